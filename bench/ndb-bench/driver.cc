@@ -94,7 +94,7 @@ void Driver::add_operation(client::Handle h, Kind kind, std::uint64_t row) {
 FragmentId Driver::fragment_of(std::uint64_t row) const {
   char image[kRowBytes];
   make_image(row, 0, image);
-  return client_.routing().write(table_.id, key_hash({image, 8})).fragment;
+  return client_.routing().row(table_.id, key_hash({image, 8})).fragment;
 }
 
 void Driver::submit(Time start) {
@@ -171,23 +171,23 @@ void Driver::run_scans(const Work& work) {
     client::ScanOptions o;
     o.filter = std::string(filter.view());
     o.count_only = true;
-    const auto s = client_.scan_open(table_.id, o);
+    const auto s = client_.scans().open(table_.id, o);
     NDB_CHECK(s != client::kNoScan);
     loop_.step(env::Event{});
-    while (client_.scan_state(s) == client::ScanState::running) {
+    while (client_.scans().state(s) == client::ScanState::running) {
       loop_.run_once(100 * kMillisecond);
     }
-    report_.rows_scanned += client_.scan_scanned(s);
+    report_.rows_scanned += client_.scans().scanned(s);
     report_.operations++;
     report_.transactions++;
     report_.latency.add(os::Loop::now() - start);
-    if (client_.scan_state(s) == client::ScanState::failed) {
+    if (client_.scans().state(s) == client::ScanState::failed) {
       report_.errors++;
-      report_.first_error = std::string(error_info(client_.scan_error(s)).sentence);
-    } else if (client_.scan_rows(s) != work.rows / 2) {
+      report_.first_error = std::string(error_info(client_.scans().error(s)).sentence);
+    } else if (client_.scans().rows(s) != work.rows / 2) {
       report_.wrong++;
     }
-    client_.scan_close(s);
+    client_.scans().close(s);
     loop_.step(env::Event{});
   }
 }

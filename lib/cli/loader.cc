@@ -89,7 +89,7 @@ Loader::GroupPtr Loader::spare() {
 // The group of the row's fragment that is being filled.
 Loader::GroupPtr& Loader::group_for(std::uint64_t hash) {
   std::size_t f = 0;
-  if (machine_.routing().knows(table_->id)) f = machine_.routing().write(table_->id, hash).fragment;
+  if (machine_.routing().knows(table_->id)) f = machine_.routing().row(table_->id, hash).fragment;
   if (f >= open_.size()) open_.resize(f + 1);
   if (!open_[f]) open_[f] = spare();
   return open_[f];

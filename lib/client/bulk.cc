@@ -153,7 +153,7 @@ Scan& Scan::operator=(Scan&& o) noexcept {
 }
 Scan::~Scan() {
   if (core_ && scan_ != kNoScan) {
-    core_->with([&](ClientMachine& m) { m.scan_close(scan_); });
+    core_->with([&](ClientMachine& m) { m.scans().close(scan_); });
   }
 }
 
@@ -173,9 +173,9 @@ Result<bool> Scan::next(Bytes* image) {
       ClientMachine& m = core_->machine();
       Bytes rows;
       std::uint32_t count = 0;
-      state = m.scan_state(scan_);
-      error = m.scan_error(scan_);
-      got = m.scan_batch(scan_, &rows, &count);
+      state = m.scans().state(scan_);
+      error = m.scans().error(scan_);
+      got = m.scans().batch(scan_, &rows, &count);
       if (got) rows_.assign(rows);
       return got || state == ScanState::finished || state == ScanState::failed;
     });
@@ -185,7 +185,7 @@ Result<bool> Scan::next(Bytes* image) {
       return Failure{error, {}};
     }
     at_ = 0;
-    core_->with([&](ClientMachine& m) { m.scan_drop(scan_); });  // the next one is in flight meanwhile
+    core_->with([&](ClientMachine& m) { m.scans().drop(scan_); });  // the next one is in flight meanwhile
   }
 }
 

@@ -116,7 +116,7 @@ Batch Cluster::batch() { return Batch(core_); }
 
 Result<Scan> Cluster::scan(const Table& t, ScanOptions options) {
   Scan s(core_);
-  core_->with([&](ClientMachine& m) { s.scan_ = m.scan_open(t.id(), std::move(options)); });
+  core_->with([&](ClientMachine& m) { s.scan_ = m.scans().open(t.id(), std::move(options)); });
   if (s.scan_ == kNoScan) return Failure{Error::too_many_open, "too many open scans"};
   return s;
 }
@@ -131,7 +131,7 @@ Result<std::uint64_t> Cluster::count(const Table& t, std::string filter) {
   auto more = s->next(&nothing);
   if (!more) return more.failure();
   std::uint64_t rows = 0;
-  core_->with([&](ClientMachine& m) { rows = m.scan_rows(s->scan_); });
+  core_->with([&](ClientMachine& m) { rows = m.scans().rows(s->scan_); });
   return rows;
 }
 

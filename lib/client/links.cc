@@ -1,24 +1,24 @@
-// Links to data nodes: made when they are needed, closed when their node is gone from the catalog.
-#include "client/machine.h"
-#include "text/answer.h"
+#include "client/links.h"
+
+#include "wire/messages.h"
 
 namespace ndb::client {
 
-ClientMachine::Peer* ClientMachine::peer(NodeId node, std::uint8_t lane) {
+Peer* Links::peer(NodeId node, std::uint8_t worker_link) {
   if (node >= peers_.size() || peers_[node].node == 0) return nullptr;
   Peer& p = peers_[node];
-  if (lane == 0) return &p;
-  return lane <= p.lanes.size() ? &p.lanes[lane - 1u] : nullptr;
+  if (worker_link == 0) return &p;
+  return worker_link <= p.workers.size() ? &p.workers[worker_link - 1u] : nullptr;
 }
 
-ClientMachine::Peer* ClientMachine::peer_of_link(env::LinkId link) {
+Peer* Links::peer_of_link(env::LinkId link) {
   if (link >= link_end_.size() || link_end_[link].node == 0) return nullptr;
-  Peer* p = peer(link_end_[link].node, link_end_[link].lane);
+  Peer* p = peer(link_end_[link].node, link_end_[link].worker_link);
   return p != nullptr && p->link == link && !p->closing ? p : nullptr;
 }
 
 // Of a connect() that is still the newest one of its peer.
-ClientMachine::Peer* ClientMachine::peer_of_tag(std::uint64_t tag) {
+Peer* Links::peer_of_tag(std::uint64_t tag) {
   Peer* p = peer(static_cast<NodeId>(tag & 0xffff), static_cast<std::uint8_t>(tag >> 48 & 0xff));
   return p != nullptr && p->state == Peer::State::connecting && p->connects == static_cast<std::uint32_t>(tag >> 16)
              ? p
@@ -26,20 +26,19 @@ ClientMachine::Peer* ClientMachine::peer_of_tag(std::uint64_t tag) {
 }
 
 // To a worker: by its own link when that is up, else by its node's.
-ClientMachine::Peer* ClientMachine::up(const Route& r, Time now, env::Outbox& out) {
-  if (Peer* lane = peer(r.node, static_cast<std::uint8_t>(r.worker + 1))) {
-    if (lane->state == Peer::State::up && !lane->closing) return lane;
+Peer* Links::up(const Route& r, Time now, env::Outbox& out) {
+  if (Peer* worker = peer(r.node, static_cast<std::uint8_t>(r.worker + 1))) {
+    if (worker->state == Peer::State::up && !worker->closing) return worker;
     const Peer& node = peers_[r.node];
-    if (node.state == Peer::State::up && !node.closing && r.worker < node.worker_links) lane->wanted = true;
+    if (node.state == Peer::State::up && !node.closing && r.worker < node.worker_links) worker->wanted = true;
   }
   return up(r.node, now, out);
 }
 
-// The peer when its link is ready for requests; otherwise a link is asked for.
-ClientMachine::Peer* ClientMachine::up(NodeId node, Time now, env::Outbox& out) {
-  if (node == 0 || !catalog_) return nullptr;
+Peer* Links::up(NodeId node, Time now, env::Outbox& out) {
+  if (node == 0 || !context_.catalog) return nullptr;
   if (node >= peers_.size() || peers_[node].node == 0) {
-    const meta::Node* n = catalog_->node(node);
+    const meta::Node* n = context_.catalog->node(node);
     if (n == nullptr || n->type != meta::NodeType::data || n->port == 0) return nullptr;
     if (node >= peers_.size()) peers_.resize(node + std::size_t{1});
     Peer& fresh = peers_[node];
@@ -54,28 +53,27 @@ ClientMachine::Peer* ClientMachine::up(NodeId node, Time now, env::Outbox& out) 
   if (p.state == Peer::State::idle)
     connect_peers(now, out);
   else if (now - p.since > limits::kClientPatience)
-    note_trouble(now);
+    context_.late = true;
   return nullptr;
 }
 
-void ClientMachine::connect_peers(Time now, env::Outbox& out) {
+void Links::connect_peers(Time now, env::Outbox& out) {
   for (Peer& p : peers_) {
     connect_peer(p, now, out);
-    for (Peer& lane : p.lanes) connect_peer(lane, now, out);
+    for (Peer& worker : p.workers) connect_peer(worker, now, out);
   }
 }
 
-void ClientMachine::connect_peer(Peer& p, Time now, env::Outbox& out) {
+void Links::connect_peer(Peer& p, Time now, env::Outbox& out) {
   if (p.state == Peer::State::greeting && now - p.since > limits::kConnectTimeout && !p.closing) {
-    p.closing = true;  // its port accepts connections, but no process answers
-    out.close(p.link);
+    close(p, out);  // its port accepts connections, but no process answers
   }
   if (!p.wanted || p.state != Peer::State::idle) return;
   if (now < p.next_connect) {
     out.wake_at(p.next_connect);
     return;
   }
-  const meta::Node* n = catalog_ ? catalog_->node(p.node) : nullptr;
+  const meta::Node* n = context_.catalog ? context_.catalog->node(p.node) : nullptr;
   if (n == nullptr || n->port == 0 || n->state == meta::NodeState::down) {
     p.wanted = false;  // the next request that needs it asks again
     return;
@@ -87,30 +85,11 @@ void ClientMachine::connect_peer(Peer& p, Time now, env::Outbox& out) {
   p.since = now;
   p.connects++;
   p.next_connect = now + limits::kConnectRetry;
-  out.connect(std::uint64_t{p.lane} << 48 | std::uint64_t{p.connects} << 16 | p.node, p.host, p.port);
+  out.connect(std::uint64_t{p.worker_link} << 48 | std::uint64_t{p.connects} << 16 | p.node, p.host, p.port);
 }
 
-void ClientMachine::on_link_up(Time now, const env::Event& e, env::Outbox& out) {
+void Links::on_link_up(Time now, const env::Event& e, env::Outbox& out) {
   if (e.link >= link_end_.size()) link_end_.resize(e.link + 1);
-  if (e.tag == kManagementTag) {
-    if (management_ != Management::connecting) {
-      out.close(e.link);
-      return;
-    }
-    management_ = Management::asking;
-    management_link_ = e.link;
-    management_text_.clear();
-    bool data_node = false;
-    catalog_source(&data_node);
-    if (data_node) {
-      greet(out.link(e.link), 0);
-      ask_for_catalog(now, out.link(e.link));
-      return;
-    }
-    out.link(e.link).raw(
-        text::write_request("ndb get catalog", {{"have", std::to_string(catalog_ ? catalog_->version : 0)}}));
-    return;
-  }
   Peer* p = peer_of_tag(e.tag);
   if (p == nullptr) {
     out.close(e.link);
@@ -121,79 +100,124 @@ void ClientMachine::on_link_up(Time now, const env::Event& e, env::Outbox& out) 
   p->link = e.link;
   p->closing = false;
   p->silent = false;
-  link_end_[e.link] = {p->node, p->lane};
-  greet(out.link(e.link), p->lane);
+  link_end_[e.link] = {p->node, p->worker_link};
+  greet(out.link(e.link), p->worker_link);
 }
 
-void ClientMachine::greet(Writer& w, std::uint8_t lane) const {
+void Links::greet(Writer& w, std::uint8_t worker_link) const {
   wire::Hello hello;
   hello.kind = wire::PeerKind::api;
-  hello.node = options_.node;
-  hello.session = options_.session;
-  hello.worker_links = lane;
-  if (catalog_) {
-    hello.cluster_id = catalog_->cluster_id;
-    hello.cluster_name = catalog_->name;
-    hello.view = catalog_->view;
+  hello.node = context_.options.node;
+  hello.session = context_.options.session;
+  hello.worker_links = worker_link;
+  if (context_.catalog) {
+    hello.cluster_id = context_.catalog->cluster_id;
+    hello.cluster_name = context_.catalog->name;
+    hello.view = context_.catalog->view;
   }
   auto at = wire::begin_message(w, wire::Type::hello, kControl, 0);
   wire::encode(w, hello);
   wire::end_message(w, at);
 }
 
-void ClientMachine::on_link_down(Time now, const env::Event& e, env::Outbox& out) {
-  if (e.link == management_link_ && management_ == Management::asking) {
-    finish_management(now, out, "the management server closed the connection");
+void Links::on_hello(Time now, Peer& p, Bytes body, env::Outbox& out) {
+  Reader r(body);
+  wire::Hello hello;
+  if (!wire::decode(r, &hello) || hello.protocol != wire::kProtocolVersion || hello.node != p.node) {
+    context_.trouble =
+        "a process other than node " + std::to_string(p.node) + " listens on " + p.host + ":" + std::to_string(p.port);
+    close(p, out);
+    context_.refresh();
     return;
   }
-  if (e.link >= link_end_.size() || link_end_[e.link].node == 0) return;
-  Peer* p = peer(link_end_[e.link].node, link_end_[e.link].lane);
-  link_end_[e.link] = {};
-  if (p == nullptr || p->link != e.link) return;
+  p.state = Peer::State::up;
+  p.lost = false;
+  p.view = hello.view;
+  if (p.worker_link == 0) {
+    p.worker_links = hello.worker_links;
+    while (p.workers.size() < p.worker_links) {
+      Peer& worker = p.workers.emplace_back();
+      worker.node = p.node;
+      worker.worker_link = static_cast<std::uint8_t>(p.workers.size());
+    }
+  }
+  context_.saw_view(hello.view);
+  context_.trouble.clear();
+  context_.retry_all(now);  // requests that waited for this link
+}
+
+void Links::on_refused(Time now, Peer& p, Bytes body, env::Outbox& out) {
+  Reader r(body);
+  r.u16();
+  context_.trouble = "node " + std::to_string(p.node) + " refused the connection: " + r.text();
+  if (p.worker_link != 0) p.next_connect = now + limits::kRefusedRetry;
+  close(p, out);
+  context_.refresh();
+}
+
+const Peer* Links::on_link_down(env::LinkId link) {
+  if (link >= link_end_.size() || link_end_[link].node == 0) return nullptr;
+  Peer* p = peer(link_end_[link].node, link_end_[link].worker_link);
+  link_end_[link] = {};
+  if (p == nullptr || p->link != link) return nullptr;
   const bool was_up = p->state == Peer::State::up;
   p->state = Peer::State::idle;
   p->link = 0;
   p->lost = !p->closing;
   p->closing = false;
   p->wanted = false;
-  if (was_up) counts_.links_lost++;
-  if (catalog_from_ == p->node && p->lane == 0) catalog_request_ = 0;
-  for (Handle h = 0; h < slots_.size(); h++) {
-    if (!slots_[h]) continue;
-    Slot& s = *slots_[h];
-    const bool open_there = (s.begun || s.inside) && s.route.node == p->node && !s.finished;
-    const bool not_sent =
-        s.state == SlotState::building || s.state == SlotState::ready || s.state == SlotState::pausing;
-    if (s.link == e.link && s.state == SlotState::sent) {
-      step_lost(s, h, now);
-    } else if (s.link == e.link && s.state == SlotState::asking) {
-      pause(s, now, SlotState::must_ask);
-    } else if (open_there && s.link == e.link && not_sent) {
-      s.link = 0;  // noticed by its next send(), or attempt
-    }
-  }
-  scans_lost(now, e.link);
-  refresh();
+  if (was_up) context_.counts.links_lost++;
+  context_.refresh();
+  return p;
 }
 
-void ClientMachine::on_no_link(Time now, const env::Event& e, env::Outbox& out) {
-  if (e.tag == kManagementTag) {
-    if (management_ == Management::connecting) {
-      bool data_node = false;
-      const Endpoint* m = catalog_source(&data_node);
-      const std::string who = data_node ? "no data node" : "no management server";
-      finish_management(now, out, who + " answers on " + m->host + ":" + std::to_string(m->port));
-    }
-    return;
-  }
-  Peer* p = peer_of_tag(e.tag);
-  if (p == nullptr) return;
+const Peer* Links::on_no_link(std::uint64_t tag) {
+  Peer* p = peer_of_tag(tag);
+  if (p == nullptr) return nullptr;
   p->state = Peer::State::idle;
   p->wanted = false;
   p->lost = true;
-  trouble_ = "node " + std::to_string(p->node) + " does not answer on " + p->host + ":" + std::to_string(p->port);
-  if (catalog_from_ == p->node && p->lane == 0) catalog_request_ = 0;
-  refresh();
+  context_.trouble =
+      "node " + std::to_string(p->node) + " does not answer on " + p->host + ":" + std::to_string(p->port);
+  context_.refresh();
+  return p;
+}
+
+void Links::catalog_changed(Time now, env::Outbox& out) {
+  auto leave_if_gone = [&](Peer& p) {
+    p.lost = false;
+    const meta::Node* n = context_.catalog->node(p.node);
+    const bool gone = n == nullptr || n->state == meta::NodeState::down || n->port != p.port || n->address != p.host ||
+                      n->incarnation != p.incarnation;
+    if (!gone) return;
+    p.next_connect = now;
+    if (p.link != 0 && !p.closing) {
+      close(p, out);
+    }
+  };
+  for (Peer& p : peers_) {
+    if (p.node == 0) continue;
+    leave_if_gone(p);
+    for (Peer& worker : p.workers) leave_if_gone(worker);
+  }
+}
+
+Peer* Links::next_responsive(NodeId after) {
+  for (std::size_t i = 1; i <= peers_.size(); i++) {
+    Peer& p = peers_[(after + i) % peers_.size()];
+    if (p.node != 0 && p.state == Peer::State::up && !p.closing && !p.silent) return &p;
+  }
+  for (Peer& p : peers_) p.silent = false;
+  return nullptr;
+}
+
+bool Links::any_lost() const {
+  return std::any_of(peers_.begin(), peers_.end(), [](const Peer& p) { return p.lost; });
+}
+
+void Links::close(Peer& p, env::Outbox& out) {
+  p.closing = true;
+  out.close(p.link);
 }
 
 }  // namespace ndb::client

@@ -7,9 +7,10 @@
 // The first batches are small, as most owners want a few rows; each one after them is twice as large.
 #include <algorithm>
 #include <cmath>
+#include <utility>
 
 #include "base/probe.h"
-#include "client/machine.h"
+#include "client/scans.h"
 #include "store/index.h"
 
 namespace ndb::client {
@@ -29,10 +30,10 @@ std::uint32_t share_of(std::uint32_t rows, std::size_t fragments) {
 
 }  // namespace
 
-std::shared_ptr<const ClientMachine::Ordering> ClientMachine::ordering(TableId table, std::uint64_t index) {
+std::shared_ptr<const Scans::Ordering> Scans::ordering(TableId table, std::uint64_t index) {
   std::shared_ptr<const Ordering>& known = orderings_[index];
   if (known != nullptr) return known;
-  const meta::Table& t = *catalog_->table(table);
+  const meta::Table& t = *context_.catalog->table(table);
   const meta::OrderedIndex* i = t.ordered_index(index);
   auto shape = store::RowShape::make(t);
   if (i != nullptr && i->ready && shape) known = std::make_shared<Ordering>(*i, std::move(*shape));
@@ -40,31 +41,31 @@ std::shared_ptr<const ClientMachine::Ordering> ClientMachine::ordering(TableId t
 }
 
 // The catalog has changed since the last step of the scan.
-void ClientMachine::follow_range(Scan& s) {
-  const auto before = std::exchange(s.routing, routing_);
+void Scans::follow_range(Scan& s) {
+  const auto before = std::exchange(s.routing, context_.routing);
   s.ordering = ordering(s.table, s.options.range->index);
-  if (before && before->read_places(s.table) == routing_->read_places(s.table)) {
+  if (before && before->read_places(s.table) == context_.routing->read_places(s.table)) {
     for (Cursor& c : s.cursors) {  // a dead node never answers
-      if (c.node != routing_->fragment(s.table, c.fragment).node) c.request = 0;
+      if (c.node != context_.routing->fragment(s.table, c.fragment).node) c.request = 0;
     }
     return;
   }
   if (before) NDB_PROBE("client.range_follows_rows");
   s.cursors.clear();
-  for (const FragmentId f : routing_->scanned(s.table)) s.cursors.emplace_back().fragment = f;
+  for (const FragmentId f : context_.routing->scanned(s.table)) s.cursors.emplace_back().fragment = f;
   s.heads.clear();
   s.strands.assign(s.cursors.size(), {});
   for (Strand& t : s.strands) t.place = s.merged;
   s.without_rows = s.strands.size();
 }
 
-bool ClientMachine::wants_rows(const Scan& s, std::size_t strand) {
+bool Scans::wants_rows(const Scan& s, std::size_t strand) {
   const Strand& t = s.strands[strand];
   const std::size_t ahead = s.rows < kLongRange ? 1 : kMergedAhead;
   return s.batches.size() < ahead && t.rows.size() - t.at <= t.few;
 }
 
-void ClientMachine::ask_for_range(Scan& s, std::size_t strand, const Route& route, env::Outbox& out) {
+void Scans::ask_for_range(Scan& s, std::size_t strand, const Route& route, env::Outbox& out) {
   const Cursor& c = s.cursors[strand];
   const RangeOptions& o = *s.options.range;
   Strand& t = s.strands[strand];
@@ -79,7 +80,7 @@ void ClientMachine::ask_for_range(Scan& s, std::size_t strand, const Route& rout
   r.table = s.table;
   r.fragment = c.fragment;
   r.batch_rows = s.options.batch_rows != 0 ? s.options.batch_rows : t.batch;
-  r.view = routing_->view(s.table);
+  r.view = context_.routing->view(s.table);
   r.index = o.index;
   r.filter_bytes = static_cast<std::uint32_t>(s.options.filter.size());
   r.first_bytes = static_cast<std::uint16_t>(first.size());
@@ -97,7 +98,7 @@ void ClientMachine::ask_for_range(Scan& s, std::size_t strand, const Route& rout
   wire::end_message(w, at);
 }
 
-void ClientMachine::on_range_batch(Time now, Bytes body) {
+void Scans::on_range_batch(Time now, Bytes body) {
   if (body.size() < sizeof(wire::RangeBatch)) return;
   const auto head = load<wire::RangeBatch>(body.data());
   ScanHandle h = 0;
@@ -134,7 +135,7 @@ auto later(const auto& strands, bool descending) {
 }  // namespace
 
 // The strand has a row: it takes part.
-void ClientMachine::next_head(Scan& s, std::size_t strand) {
+void Scans::next_head(Scan& s, std::size_t strand) {
   Strand& t = s.strands[strand];
   store::SortBuffer buffer;
   const auto bytes = load<std::uint32_t>(t.rows.data() + t.at);
@@ -143,7 +144,7 @@ void ClientMachine::next_head(Scan& s, std::size_t strand) {
   std::push_heap(s.heads.begin(), s.heads.end(), later(s.strands, s.options.range->descending));
 }
 
-void ClientMachine::merge(Scan& s) {
+void Scans::merge(Scan& s) {
   while (s.without_rows == 0 && !s.heads.empty() && s.batches.size() < kMergedAhead) {
     Batch b;
     if (!s.spare.empty()) {

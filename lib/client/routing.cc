@@ -16,40 +16,32 @@ bool all_down(const meta::Catalog& c, GroupId id) {
 }
 }  // namespace
 
-Routing::Routing(const meta::Catalog& c) {
-  for (const auto& [id, table] : c.tables) {
-    if (id >= tables_.size()) tables_.resize(id + 1);
-    OneTable& t = tables_[id];
-    const meta::Distribution& d = table->distribution;
-    if (d.map.size() != limits::kBuckets) continue;
-    t.view = d.view;
-    t.indexed = !table->unique.empty();
-    for (std::size_t f = 0; f < d.groups.size(); f++) {
-      Route r;
-      r.fragment = static_cast<FragmentId>(f);
-      if (d.groups[f] != kNoGroup) r.node = c.primary(d.groups[f], r.fragment);
-      if (const meta::Node* n = r.node ? c.node(r.node) : nullptr) r.worker = c.worker(*n, r.fragment);
-      r.lost = r.node == 0 && all_down(c, d.groups[f]);
-      t.primaries.push_back(r);
-    }
-    std::vector<bool> seen(d.groups.size());
-    for (std::uint32_t b = 0; b < limits::kBuckets; b++) {
-      const auto bucket = static_cast<std::uint16_t>(b);
-      FragmentId read = d.read_target(bucket, d.phase);
-      FragmentId write = d.write_targets(bucket, d.phase).first;
-      if (read >= seen.size() || write >= seen.size()) {  // an invalid catalog
-        t = OneTable{};
-        break;
-      }
-      t.read.push_back(read);
-      t.write.push_back(write);
-      seen[read] = true;
-    }
-    if (t.read.empty()) continue;
-    for (std::size_t f = 0; f < seen.size(); f++) {
-      if (seen[f]) t.scanned.push_back(static_cast<FragmentId>(f));
-    }
+const Routing::TableRoutes* Routing::look_up(TableId id) const {
+  last_table_ = id;
+  if (const auto known = tables_.find(id); known != tables_.end()) return last_ = &known->second;
+  last_ = nullptr;
+  const meta::Catalog& c = *catalog_;
+  const meta::Table* table = c.table(id);
+  if (table == nullptr) return nullptr;
+  const meta::Distribution& d = table->distribution;
+  TableRoutes t;
+  t.map = past_commit_point(d.phase) && !d.next.empty() ? d.next : d.map;
+  if (t.map.size() != limits::kBuckets) return nullptr;
+  t.view = d.view;
+  t.indexed = !table->unique.empty();
+  std::vector<bool> has_buckets(d.groups.size());
+  for (const FragmentId f : t.map) {
+    if (f >= has_buckets.size()) return nullptr;  // an invalid catalog
+    has_buckets[f] = true;
   }
+  for (FragmentId f = 0; f < d.groups.size(); f++) {
+    Route r{.node = c.primary({id, f}), .fragment = f};
+    if (const meta::Node* n = c.node(r.node)) r.worker = c.worker(*n, f);
+    r.lost = r.node == 0 && all_down(c, d.groups[f]);
+    t.primaries.push_back(r);
+    if (has_buckets[f]) t.scanned.push_back(f);
+  }
+  return last_ = &(tables_[id] = std::move(t));
 }
 
 }  // namespace ndb::client

@@ -1,11 +1,11 @@
-// Where a client sends an operation. The catalog is inverted once, when it arrives, so that the hot path is three array
-// look-ups: table -> bucket -> fragment -> (node, worker).
+// Where a client sends an operation. A table's routes are computed when it is first used, so a new catalog costs the same
+// however many tables it has. After that: table -> bucket -> fragment -> (node, worker).
 //
-// A read goes to the read target of its bucket under the table's present phase; a write or a locking read to the first
-// write target (the data node does the double writing). A client's idea of the phase may be old: the node checks it
-// and refuses with stale_view.
+// In every phase of a reorganisation, a bucket is read where it is written first (the data node does the double
+// writing). A client's idea of the phase may be old: the node checks it and refuses with stale_view.
 #pragma once
 #include <memory>
+#include <unordered_map>
 #include <vector>
 
 #include "base/ids.h"
@@ -22,41 +22,43 @@ struct Route {
 
 class Routing {
  public:
-  explicit Routing(const meta::Catalog& c);
+  explicit Routing(std::shared_ptr<const meta::Catalog> catalog) : catalog_(std::move(catalog)) {}
 
-  bool knows(TableId table) const { return table < tables_.size() && !tables_[table].read.empty(); }
+  bool knows(TableId table) const { return routes(table) != nullptr; }
   // Writes to it also have to change rows of unique indexes; or the table is not known.
-  bool indexed(TableId table) const { return table >= tables_.size() || tables_[table].indexed; }
-  // REQUIRES: knows(table).
-  Route read(TableId table, std::uint64_t hash) const {
-    const OneTable& t = tables_[table];
-    return t.primaries[t.read[meta::bucket_of(hash)]];
-  }
-  Route write(TableId table, std::uint64_t hash) const {
-    const OneTable& t = tables_[table];
-    return t.primaries[t.write[meta::bucket_of(hash)]];
+  bool indexed(TableId table) const { return !knows(table) || routes(table)->indexed; }
+  // REQUIRES for all that follow: knows(table).
+  Route row(TableId table, std::uint64_t hash) const {
+    const TableRoutes& t = *routes(table);
+    return t.primaries[t.map[meta::bucket_of(hash)]];
   }
   // The primary of one fragment; node 0 when there is no such fragment.
   Route fragment(TableId table, FragmentId f) const {
-    const OneTable& t = tables_[table];
+    const TableRoutes& t = *routes(table);
     return f < t.primaries.size() ? t.primaries[f] : Route{};
   }
-  std::size_t fragments(TableId table) const { return tables_[table].primaries.size(); }
+  std::size_t fragments(TableId table) const { return routes(table)->primaries.size(); }
   // The fragments that a scan has to visit: all that some bucket reads from.
-  const std::vector<FragmentId>& scanned(TableId table) const { return tables_[table].scanned; }
+  const std::vector<FragmentId>& scanned(TableId table) const { return routes(table)->scanned; }
   // Where each bucket is read.
-  const std::vector<FragmentId>& read_places(TableId table) const { return tables_[table].read; }
-  View view(TableId table) const { return tables_[table].view; }
+  const std::vector<FragmentId>& read_places(TableId table) const { return routes(table)->map; }
+  View view(TableId table) const { return routes(table)->view; }
 
  private:
-  struct OneTable {
-    std::vector<FragmentId> read, write;  // by bucket
-    std::vector<Route> primaries;         // by fragment
+  struct TableRoutes {
+    meta::BucketMap map;
+    std::vector<Route> primaries;  // by fragment
     std::vector<FragmentId> scanned;
     View view = 0;
     bool indexed = true;
   };
-  std::vector<OneTable> tables_;  // by id; dropped ones are empty
+  const TableRoutes* routes(TableId table) const { return table == last_table_ ? last_ : look_up(table); }
+  const TableRoutes* look_up(TableId table) const;
+
+  std::shared_ptr<const meta::Catalog> catalog_;
+  mutable std::unordered_map<TableId, TableRoutes> tables_;  // those that were used
+  mutable TableId last_table_ = 0;
+  mutable const TableRoutes* last_ = nullptr;
 };
 
 }  // namespace ndb::client

@@ -9,10 +9,11 @@
 //
 // A request number of a scan: bit 31 · 8 bits scan · 23 bits that count the requests.
 #include <algorithm>
+#include <utility>
 
 #include "base/check.h"
 #include "base/probe.h"
-#include "client/machine.h"
+#include "client/scans.h"
 #include "store/index.h"
 
 namespace ndb::client {
@@ -23,7 +24,7 @@ constexpr std::uint64_t kCatalogsAsked = 8;  // so many catalogs must lack a tab
 static_assert(limits::kClientScansMax < 256);
 }  // namespace
 
-ScanHandle ClientMachine::scan_open(TableId table, ScanOptions options, std::uint64_t tag) {
+ScanHandle Scans::open(TableId table, ScanOptions options, std::uint64_t tag) {
   ScanHandle h = 0;
   while (h < scans_.size() && scans_[h]->used) h++;
   if (h == limits::kClientScansMax) return kNoScan;
@@ -43,7 +44,7 @@ ScanHandle ClientMachine::scan_open(TableId table, ScanOptions options, std::uin
   return h;
 }
 
-bool ClientMachine::scan_batch(ScanHandle h, Bytes* rows, std::uint32_t* count) {
+bool Scans::batch(ScanHandle h, Bytes* rows, std::uint32_t* count) {
   Scan& s = *scans_[h];
   if (s.batches.empty()) return false;
   *rows = s.batches.front().bytes.view();
@@ -51,7 +52,7 @@ bool ClientMachine::scan_batch(ScanHandle h, Bytes* rows, std::uint32_t* count) 
   return true;
 }
 
-void ClientMachine::scan_drop(ScanHandle h) {
+void Scans::drop(ScanHandle h) {
   Scan& s = *scans_[h];
   NDB_CHECK(!s.batches.empty());
   s.spare.push_back(std::move(s.batches.front()));
@@ -59,28 +60,28 @@ void ClientMachine::scan_drop(ScanHandle h) {
   scans_ready_.push_back(h);
 }
 
-void ClientMachine::scan_close(ScanHandle h) { scans_[h]->used = false; }
+void Scans::close(ScanHandle h) { scans_[h]->used = false; }
 
 // Sends every request that can be sent now. The others are retried until the deadline has passed without any answer.
-void ClientMachine::flush_scan(Scan& s, ScanHandle h, Time now, env::Outbox& out) {
+void Scans::flush_scan(Scan& s, ScanHandle h, Time now, env::Outbox& out) {
   if (s.state != ScanState::running) return;
   if (now < s.next_try) {
-    next_tick_ = std::min(next_tick_, s.next_try);
+    context_.next_tick = std::min(context_.next_tick, s.next_try);
     return;
   }
-  if (!catalog_ || !routing_->knows(s.table)) {
-    if (s.unknown_since == 0) s.unknown_since = counts_.catalog_answers + 1;
-    if (catalog_ && counts_.catalog_answers - s.unknown_since + 1 >= kCatalogsAsked)
+  if (!context_.catalog || !context_.routing->knows(s.table)) {
+    if (s.unknown_since == 0) s.unknown_since = context_.counts.catalog_answers + 1;
+    if (context_.catalog && context_.counts.catalog_answers - s.unknown_since + 1 >= kCatalogsAsked)
       return scan_failed(s, Error::no_such_table);
-    refresh();
-    return scan_pauses(s, now, catalog_ ? Error::no_such_table : Error::unreachable);
+    context_.refresh();
+    return scan_pauses(s, now, context_.catalog ? Error::no_such_table : Error::unreachable);
   }
   s.unknown_since = 0;
-  if (s.routing != routing_) s.options.range ? follow_range(s) : follow_rows(s);
+  if (s.routing != context_.routing) s.options.range ? follow_range(s) : follow_rows(s);
   if (s.options.range && s.ordering == nullptr) {
-    const meta::OrderedIndex* index = catalog_->table(s.table)->ordered_index(s.options.range->index);
+    const meta::OrderedIndex* index = context_.catalog->table(s.table)->ordered_index(s.options.range->index);
     if (index == nullptr) return scan_failed(s, Error::no_such_index);
-    refresh();
+    context_.refresh();
     return scan_pauses(s, now, Error::not_ready);
   }
   if (s.options.range) merge(s);
@@ -95,9 +96,9 @@ void ClientMachine::flush_scan(Scan& s, ScanHandle h, Time now, env::Outbox& out
     Cursor& c = s.cursors[i];
     if (busy >= s.options.parallel) break;
     if (c.request != 0 || c.cursor == store::kScanEnd || (s.options.range && !wants_rows(s, i))) continue;
-    const Route route = routing_->fragment(s.table, c.fragment);
-    if (route.node == 0) refresh();
-    const Peer* p = up(route, now, out);
+    const Route route = context_.routing->fragment(s.table, c.fragment);
+    if (route.node == 0) context_.refresh();
+    const Peer* p = links_.up(route, now, out);
     blocked = blocked || p == nullptr;
     lost = lost || route.lost;
     if (p == nullptr) continue;
@@ -113,11 +114,11 @@ void ClientMachine::flush_scan(Scan& s, ScanHandle h, Time now, env::Outbox& out
   }
   if (!blocked) s.unreached_since = 0;
   if (blocked && s.unreached_since == 0) s.unreached_since = now;
-  if (blocked && now - s.unreached_since >= options_.patience(lost)) return scan_failed(s, Error::unreachable);
+  if (blocked && now - s.unreached_since >= context_.options.patience(lost)) return scan_failed(s, Error::unreachable);
   if (blocked) scan_pauses(s, now, s.error == Error::ok ? Error::node_failure : s.error);
 }
 
-void ClientMachine::ask_for_batch(const Scan& s, const Cursor& c, const Route& route, env::Outbox& out) {
+void Scans::ask_for_batch(const Scan& s, const Cursor& c, const Route& route, env::Outbox& out) {
   Writer& w = out.link(c.link);
   const auto at = wire::begin_message(w, wire::Type::scan, route.worker, 0);
   wire::ScanRequest r{};
@@ -125,7 +126,7 @@ void ClientMachine::ask_for_batch(const Scan& s, const Cursor& c, const Route& r
   r.table = s.table;
   r.fragment = c.fragment;
   r.batch_rows = s.options.batch_rows;
-  r.view = routing_->view(s.table);
+  r.view = context_.routing->view(s.table);
   r.cursor = c.cursor;
   r.filter_bytes = static_cast<std::uint32_t>(s.options.filter.size());
   r.flags = s.options.count_only ? wire::kScanCountOnly : s.options.summary ? wire::kScanSummary : std::uint8_t{0};
@@ -135,12 +136,12 @@ void ClientMachine::ask_for_batch(const Scan& s, const Cursor& c, const Route& r
 }
 
 // The catalog has changed since the last step of the scan.
-void ClientMachine::follow_rows(Scan& s) {
-  const auto before = std::exchange(s.routing, routing_);
-  const std::vector<FragmentId>& now = routing_->read_places(s.table);
+void Scans::follow_rows(Scan& s) {
+  const auto before = std::exchange(s.routing, context_.routing);
+  const std::vector<FragmentId>& now = context_.routing->read_places(s.table);
   const bool moved = before && before->read_places(s.table) != now;
   for (Cursor& c : s.cursors) {  // an answer from an old place would be late; one from a dead node never comes
-    if (moved || c.node != routing_->fragment(s.table, c.fragment).node) c.request = 0;
+    if (moved || c.node != context_.routing->fragment(s.table, c.fragment).node) c.request = 0;
   }
   if (before && !moved) return;
   const bool sums = s.options.count_only || s.options.summary;
@@ -151,16 +152,16 @@ void ClientMachine::follow_rows(Scan& s) {
     NDB_PROBE("client.scan_follows_rows");
     s.past.push_back({before, std::vector<std::uint64_t>(before->fragments(s.table))});
     for (const Cursor& c : s.cursors) s.past.back().cursor[c.fragment] = c.cursor;
-    auto shape = store::RowShape::make(*catalog_->table(s.table));
+    auto shape = store::RowShape::make(*context_.catalog->table(s.table));
     s.shape = std::make_shared<store::RowShape>(std::move(*shape));
   }
   // A fragment that rows have come to is read from its beginning.
-  std::vector<bool> grown(routing_->fragments(s.table), !moved || sums);
+  std::vector<bool> grown(context_.routing->fragments(s.table), !moved || sums);
   for (std::size_t b = 0; moved && b < now.size(); b++) {
     if (before->read_places(s.table)[b] != now[b]) grown[now[b]] = true;
   }
   std::vector<Cursor> cursors;
-  for (const FragmentId f : routing_->scanned(s.table)) {
+  for (const FragmentId f : context_.routing->scanned(s.table)) {
     Cursor c;
     c.fragment = f;
     for (const Cursor& old : s.cursors) {
@@ -172,7 +173,7 @@ void ClientMachine::follow_rows(Scan& s) {
 }
 
 // Was this row returned, or passed, at its former place?
-bool ClientMachine::given_before(const Scan& s, Bytes image) {
+bool Scans::given_before(const Scan& s, Bytes image) {
   const std::uint64_t hash = s.shape->hash_of_image(image);
   return std::any_of(s.past.begin(), s.past.end(), [&](const Past& p) {
     const FragmentId f = p.routing->read_places(s.table)[meta::bucket_of(hash)];
@@ -181,9 +182,8 @@ bool ClientMachine::given_before(const Scan& s, Bytes image) {
 }
 
 // The cursor that has its answer; nullptr: there is nothing in it, or it is of an earlier time.
-ClientMachine::Cursor* ClientMachine::answered(std::uint32_t request, Error error, View view, Time now,
-                                               ScanHandle* scan) {
-  saw_view(view);
+Scans::Cursor* Scans::answered(std::uint32_t request, Error error, View view, Time now, ScanHandle* scan) {
+  context_.saw_view(view);
   const ScanHandle h = *scan = request >> 23 & 0xff;
   if ((request & kScanBit) == 0 || h >= scans_.size() || !scans_[h]->used) return nullptr;
   Scan& s = *scans_[h];
@@ -195,7 +195,7 @@ ClientMachine::Cursor* ClientMachine::answered(std::uint32_t request, Error erro
     // A table or an index may be new to the node.
     const bool unknown = error == Error::no_such_table || error == Error::no_such_index;
     const bool again = unknown || (is_temporary(error) && error != Error::single_user);
-    if (again) refresh();
+    if (again) context_.refresh();
     again ? scan_pauses(s, now, error) : scan_failed(s, error);
     return nullptr;
   }
@@ -205,7 +205,7 @@ ClientMachine::Cursor* ClientMachine::answered(std::uint32_t request, Error erro
   return &*c;
 }
 
-void ClientMachine::on_scan_batch(Time now, Bytes body) {
+void Scans::on_scan_batch(Time now, Bytes body) {
   if (body.size() < sizeof(wire::ScanBatch)) return;
   const auto head = load<wire::ScanBatch>(body.data());
   ScanHandle h = 0;
@@ -220,7 +220,7 @@ void ClientMachine::on_scan_batch(Time now, Bytes body) {
   scans_ready_.push_back(h);
 }
 
-void ClientMachine::keep_batch(Scan& s, Bytes rows, std::uint32_t count) {
+void Scans::keep_batch(Scan& s, Bytes rows, std::uint32_t count) {
   Batch b;
   if (!s.spare.empty()) {
     b = std::move(s.spare.back());
@@ -246,25 +246,22 @@ void ClientMachine::keep_batch(Scan& s, Bytes rows, std::uint32_t count) {
     s.spare.push_back(std::move(b));
 }
 
-void ClientMachine::scan_failed(Scan& s, Error e) {
+void Scans::scan_failed(Scan& s, Error e) {
   s.state = ScanState::failed;
   s.error = e;
 }
 
-void ClientMachine::scan_pauses(Scan& s, Time now, Error e) {
+void Scans::scan_pauses(Scan& s, Time now, Error e) {
   s.error = e;
-  counts_.retries++;
-  if (s.deadline == 0) s.deadline = now + options_.deadline;
+  context_.counts.retries++;
+  if (s.deadline == 0) s.deadline = now + context_.options.deadline;
   if (now >= s.deadline) return scan_failed(s, e);
   s.attempts = static_cast<std::uint16_t>(std::min(s.attempts + 1, 1000));
-  const Time most =
-      std::min<Time>(limits::kClientBackOffMin << std::min<int>(s.attempts, 6), limits::kClientBackOffMax);
-  s.next_try = now + most / 2 + static_cast<Time>(prng_.below(static_cast<std::uint64_t>(most / 2) + 1));
-  next_tick_ = std::min(next_tick_, s.next_try);
+  s.next_try = context_.back_off(now, s.attempts);
 }
 
 // Repeats the requests of a link that is gone.
-void ClientMachine::scans_lost(Time now, env::LinkId link) {
+void Scans::link_lost(Time now, env::LinkId link) {
   for (const auto& s : scans_) {
     if (!s->used || s->state != ScanState::running) continue;
     for (Cursor& c : s->cursors) {
@@ -272,6 +269,29 @@ void ClientMachine::scans_lost(Time now, env::LinkId link) {
       c.request = 0;
       scan_pauses(*s, now, Error::node_failure);
     }
+  }
+}
+
+bool Scans::any_open() const {
+  return std::any_of(scans_.begin(), scans_.end(), [](const auto& s) { return s->used; });
+}
+
+void Scans::flush(Time now, env::Outbox& out) {
+  while (!scans_ready_.empty()) {
+    ScanHandle h = scans_ready_.back();
+    scans_ready_.pop_back();
+    if (scans_[h]->used) flush_scan(*scans_[h], h, now, out);
+  }
+}
+
+void Scans::tick(Time now, env::Outbox& out) {
+  for (ScanHandle h = 0; h < scans_.size(); h++) {
+    Scan& s = *scans_[h];
+    if (!s.used || s.state != ScanState::running) continue;
+    for (const Cursor& c : s.cursors) {
+      if (c.request != 0 && now - c.sent_at > limits::kClientPatience) context_.late = true;
+    }
+    flush_scan(s, h, now, out);
   }
 }
 

@@ -1,8 +1,9 @@
-// The life of a transaction's slot: built, sent, answered; repeated, asked for its outcome, given up.
+#include "client/transactions.h"
+
 #include <algorithm>
+#include <utility>
 
 #include "base/check.h"
-#include "client/machine.h"
 
 namespace ndb::client {
 
@@ -18,7 +19,14 @@ bool worth_repeating(Error e) { return is_temporary(e) && e != Error::single_use
 
 }  // namespace
 
-Handle ClientMachine::open(std::uint64_t tag) {
+Transactions::Transactions(Context& context, Links& links) : context_(context), links_(links) {
+  NDB_CHECK(context_.options.slots > 0 && context_.options.slots <= limits::kClientSlotsMax);
+  for (std::uint32_t i = context_.options.slots; i-- > 0;) free_.push_back(i);
+  slots_.resize(context_.options.slots);
+  in_doubt_.resize(limits::kClientWritesMax);
+}
+
+Handle Transactions::open(std::uint64_t tag) {
   if (free_.empty()) return kNoHandle;
   const Handle h = free_.back();
   free_.pop_back();
@@ -47,7 +55,7 @@ Handle ClientMachine::open(std::uint64_t tag) {
   return h;
 }
 
-void ClientMachine::add(Handle h, wire::Op op, TableId table, std::uint64_t hash, Bytes key, Bytes payload) {
+void Transactions::add(Handle h, wire::Op op, TableId table, std::uint64_t hash, Bytes key, Bytes payload) {
   Slot& s = *slots_[h];
   NDB_CHECK(s.state == SlotState::building);
   NDB_CHECK(key.size() <= limits::kKeyBytesMax && s.operations < limits::kOperationsPerTransactionMax);
@@ -56,7 +64,7 @@ void ClientMachine::add(Handle h, wire::Op op, TableId table, std::uint64_t hash
     s.hash = hash;
   }
   if (changes_or_locks(op)) s.writes = true;
-  if (op >= wire::Op::insert && (!routing_ || routing_->indexed(table))) s.indexed = true;
+  if (op >= wire::Op::insert && (!context_.routing || context_.routing->indexed(table))) s.indexed = true;
   s.operations++;
   wire::Operation head{op,    0,   static_cast<std::uint16_t>(key.size()), static_cast<std::uint32_t>(payload.size()),
                        table, hash};
@@ -66,7 +74,7 @@ void ClientMachine::add(Handle h, wire::Op op, TableId table, std::uint64_t hash
   if (!payload.empty()) std::memcpy(p + sizeof head + key.size(), payload.data(), payload.size());
 }
 
-void ClientMachine::send(Handle h, std::uint8_t flags) {
+void Transactions::send(Handle h, std::uint8_t flags) {
   Slot& s = *slots_[h];
   NDB_CHECK(s.state == SlotState::building);
   s.flags = static_cast<std::uint8_t>(flags & ~wire::kBegin);
@@ -86,7 +94,7 @@ void ClientMachine::send(Handle h, std::uint8_t flags) {
   ready_.push_back(h);
 }
 
-void ClientMachine::ask_again(Handle h) {
+void Transactions::ask_again(Handle h) {
   Slot& s = *slots_[h];
   NDB_CHECK(s.state == SlotState::building && s.result.state == wire::TxnState::unknown && s.number != 0);
   s.only_asks = true;
@@ -97,18 +105,18 @@ void ClientMachine::ask_again(Handle h) {
   ready_.push_back(h);
 }
 
-std::uint32_t ClientMachine::request_of(const Slot& s, Handle h) const {
+std::uint32_t Transactions::request_of(const Slot& s, Handle h) const {
   return static_cast<std::uint32_t>(s.generation & 0x7fff) << kSlotBits | h;
 }
 
-ClientMachine::Slot* ClientMachine::slot_of_request(std::uint32_t request, Handle* h) {
+Transactions::Slot* Transactions::slot_of_request(std::uint32_t request, Handle* h) {
   *h = request & ((1u << kSlotBits) - 1);
   if (*h >= slots_.size() || !slots_[*h]) return nullptr;
   Slot* s = slots_[*h].get();
   return request_of(*s, *h) == request ? s : nullptr;
 }
 
-bool ClientMachine::draw_number(Slot& s) {
+bool Transactions::draw_number(Slot& s) {
   if (!s.writes && (s.flags & wire::kCommit) != 0) {
     s.number = next_read_number_++;
     return true;
@@ -123,13 +131,13 @@ bool ClientMachine::draw_number(Slot& s) {
   return false;
 }
 
-void ClientMachine::drop_number(Slot& s) {
+void Transactions::drop_number(Slot& s) {
   if (s.number != 0 && s.number < std::uint64_t{1} << 40) in_doubt_[s.number % limits::kClientWritesMax] = false;
   s.number = 0;
 }
 
 // Encodes the slot's step into its node's link. False: it cannot be sent now (the slot pauses), or it was finished.
-bool ClientMachine::try_send(Slot& s, Handle h, Time now, env::Outbox& out) {
+bool Transactions::try_send(Slot& s, Handle h, Time now, env::Outbox& out) {
   if ((s.begun || s.inside) && s.link == 0) {  // the link of an open transaction has died, and the transaction with it
     step_lost(s, h, now);
     return true;
@@ -138,21 +146,21 @@ bool ClientMachine::try_send(Slot& s, Handle h, Time now, env::Outbox& out) {
     return s.state != SlotState::ready && s.state != SlotState::pausing;
   }
   if (!s.begun && !s.inside) {
-    if (!catalog_ || !routing_->knows(s.table)) {
-      if (catalog_ && s.attempts > 8) {  // it is in no catalog of the last tenth of a second
+    if (!context_.catalog || !context_.routing->knows(s.table)) {
+      if (context_.catalog && s.attempts > 8) {  // it is in no catalog of the last tenth of a second
         finish(s, h, Error::no_such_table, wire::TxnState::aborted, false);
         return true;
       }
-      refresh();
+      context_.refresh();
       return false;
     }
-    s.route = s.writes ? routing_->write(s.table, s.hash) : routing_->read(s.table, s.hash);
-    Peer* p = up(s.route, now, out);
+    s.route = context_.routing->row(s.table, s.hash);
+    Peer* p = links_.up(s.route, now, out);
     if (p == nullptr) {
       if (s.last_error == Error::ok) s.last_error = Error::unreachable;
-      if (s.route.node == 0) refresh();
+      if (s.route.node == 0) context_.refresh();
       if (s.unreached_since == 0) s.unreached_since = now;
-      if (now - s.unreached_since < options_.patience(s.route.lost)) return false;
+      if (now - s.unreached_since < context_.options.patience(s.route.lost)) return false;
       finish(s, h, Error::unreachable, wire::TxnState::aborted, false);
       return true;
     }
@@ -179,19 +187,19 @@ bool ClientMachine::try_send(Slot& s, Handle h, Time now, env::Outbox& out) {
   s.state = SlotState::sent;
   s.sent_at = now;
   s.attempts++;
-  counts_.sent++;
+  context_.counts.sent++;
   return true;
 }
 
-void ClientMachine::on_execute_reply(Time now, Bytes body) {
+void Transactions::on_execute_reply(Time now, Bytes body) {
   if (body.size() < sizeof(wire::ExecuteReply)) return;
   const auto head = load<wire::ExecuteReply>(body.data());
-  saw_view(head.view);
+  context_.saw_view(head.view);
   Handle h;
   Slot* slot = slot_of_request(head.request, &h);
   if (slot == nullptr || slot->state != SlotState::sent) return;
   Slot& s = *slot;
-  counts_.answered++;
+  context_.counts.answered++;
   if (head.state == wire::TxnState::unknown) {
     s.last_error = Error::outcome_unknown;
     pause(s, now, SlotState::must_ask);
@@ -203,9 +211,9 @@ void ClientMachine::on_execute_reply(Time now, Bytes body) {
     return;
   }
   if (head.state == wire::TxnState::aborted) {
-    const bool behind = catalog_ && head.view < catalog_->view &&
+    const bool behind = context_.catalog && head.view < context_.catalog->view &&
                         (head.error == Error::no_such_table || head.error == Error::bad_row_image);
-    if (head.error == Error::stale_view || head.error == Error::not_ready) refresh();
+    if (head.error == Error::stale_view || head.error == Error::not_ready) context_.refresh();
     if (repeatable(s) && (s.flags & wire::kAbort) == 0 && (worth_repeating(error) || behind)) {
       drop_number(s);  // that transaction is over for good: the repeat is another one
       s.commit_sent = false;
@@ -224,19 +232,19 @@ void ClientMachine::on_execute_reply(Time now, Bytes body) {
 }
 
 // The step failed without any effect: it is repeated after a pause.
-void ClientMachine::failed_step(Slot& s, Handle h, Time now, Error e) {
+void Transactions::failed_step(Slot& s, Handle h, Time now, Error e) {
   s.last_error = e;
   start_over(s);
   if (now >= s.deadline) {
     expire(s, h);
     return;
   }
-  counts_.retries++;
+  context_.counts.retries++;
   pause(s, now, SlotState::pausing);
 }
 
 // The link died while the step was in flight.
-void ClientMachine::step_lost(Slot& s, Handle h, Time now) {
+void Transactions::step_lost(Slot& s, Handle h, Time now) {
   s.last_error = Error::node_failure;
   if (s.commit_sent && (s.writes || s.begun)) {
     pause(s, now, SlotState::must_ask);
@@ -250,24 +258,20 @@ void ClientMachine::step_lost(Slot& s, Handle h, Time now) {
   }
 }
 
-void ClientMachine::pause(Slot& s, Time now, SlotState next) {
-  const int doublings = std::min<int>(s.attempts, 6);
-  Time most = std::min<Time>(limits::kClientBackOffMin << doublings, limits::kClientBackOffMax);
-  Time wait = most / 2 + static_cast<Time>(prng_.below(static_cast<std::uint64_t>(most / 2) + 1));
+void Transactions::pause(Slot& s, Time now, SlotState next) {
   s.state = next;
+  s.next_try = context_.back_off(now, s.attempts);
   if (s.attempts < 1000) s.attempts++;
-  s.next_try = now + wait;
   earliest_try_ = std::min(earliest_try_, s.next_try);
-  next_tick_ = std::min(next_tick_, s.next_try);
 }
 
 // Asks the present primary of the fragment that now has the first operation's row: wherever the transaction ran, that
 // primary knows its outcome.
-void ClientMachine::ask_outcome(Slot& s, Handle h, Time now, env::Outbox& out) {
-  Route r = routing_ && routing_->knows(s.table) ? routing_->write(s.table, s.hash) : Route{};
-  Peer* p = up(r, now, out);
+void Transactions::ask_outcome(Slot& s, Handle h, Time now, env::Outbox& out) {
+  Route r = context_.routing && context_.routing->knows(s.table) ? context_.routing->row(s.table, s.hash) : Route{};
+  Peer* p = links_.up(r, now, out);
   if (p == nullptr) {
-    refresh();
+    context_.refresh();
     pause(s, now, SlotState::must_ask);
     return;
   }
@@ -276,11 +280,11 @@ void ClientMachine::ask_outcome(Slot& s, Handle h, Time now, env::Outbox& out) {
   s.node = p->node;
   s.sent_at = now;
   s.state = SlotState::asking;
-  counts_.outcomes_asked++;
+  context_.counts.outcomes_asked++;
   Writer& w = out.link(p->link);
   auto at = wire::begin_message(w, wire::Type::outcome, r.worker, 0);
   w.u32(request_of(s, h));
-  w.u64(options_.session);
+  w.u64(context_.options.session);
   w.u64(s.number);
   w.u32(s.table);
   w.u16(r.fragment);
@@ -290,7 +294,7 @@ void ClientMachine::ask_outcome(Slot& s, Handle h, Time now, env::Outbox& out) {
   wire::end_message(w, at);
 }
 
-void ClientMachine::on_outcome_reply(Time now, Bytes body) {
+void Transactions::on_outcome_reply(Time now, Bytes body) {
   Reader r(body);
   const std::uint32_t request = r.u32();
   const std::uint8_t outcome = r.u8();
@@ -304,8 +308,8 @@ void ClientMachine::on_outcome_reply(Time now, Bytes body) {
     return;
   }
   if (outcome != 2) {  // still under way, not durable, not yet ruled out, or asked of the wrong node: no answer yet
-    if (static_cast<Error>(r.u16()) == Error::stale_view) refresh();
-    saw_view(r.u64());
+    if (static_cast<Error>(r.u16()) == Error::stale_view) context_.refresh();
+    context_.saw_view(r.u64());
     const Epoch epoch = r.u64();
     s.durable_when = outcome == 3 && !r.bad() ? epoch : 0;
     if (now >= s.deadline)
@@ -325,7 +329,7 @@ void ClientMachine::on_outcome_reply(Time now, Bytes body) {
   failed_step(s, h, now, s.last_error == Error::outcome_unknown ? Error::node_failure : s.last_error);
 }
 
-void ClientMachine::expire(Slot& s, Handle h) {
+void Transactions::expire(Slot& s, Handle h) {
   s.finished = true;
   if (s.only_asks || (s.commit_sent && (s.writes || s.begun))) {
     finish(s, h, Error::outcome_unknown, wire::TxnState::unknown, false);
@@ -335,9 +339,9 @@ void ClientMachine::expire(Slot& s, Handle h) {
   finish(s, h, s.last_error == Error::ok ? Error::unreachable : s.last_error, wire::TxnState::aborted, false);
 }
 
-void ClientMachine::finish(Slot& s, Handle h, Error e, wire::TxnState state, bool answered) {
+void Transactions::finish(Slot& s, Handle h, Error e, wire::TxnState state, bool answered) {
   s.result.error = state == wire::TxnState::aborted && s.verdict != Error::ok ? s.verdict : e;
-  if (s.number != 0) s.result.id = {options_.session, s.number};
+  if (s.number != 0) s.result.id = {context_.options.session, s.number};
   if (answered || state != wire::TxnState::aborted) s.inside = false;  // else its node may still have it: release()
   if (state != wire::TxnState::open) {
     s.finished = true;
@@ -366,7 +370,7 @@ void ClientMachine::finish(Slot& s, Handle h, Error e, wire::TxnState state, boo
   done_.push_back(h);
 }
 
-const StepResult* ClientMachine::take() {
+const StepResult* Transactions::take() {
   while (done_head_ < done_.size()) {
     const Handle h = done_[done_head_++];
     Slot& s = *slots_[h];
@@ -379,7 +383,7 @@ const StepResult* ClientMachine::take() {
   return nullptr;
 }
 
-void ClientMachine::release(Handle h) {
+void Transactions::release(Handle h) {
   Slot& s = *slots_[h];
   NDB_CHECK(s.state != SlotState::free);
   const bool on_its_way = s.state != SlotState::building && s.state != SlotState::complete;
@@ -402,13 +406,69 @@ void ClientMachine::release(Handle h) {
   recycle(s, h);
 }
 
-void ClientMachine::recycle(Slot& s, Handle h) {
+void Transactions::recycle(Slot& s, Handle h) {
   drop_number(s);
   s.state = SlotState::free;
   s.reported = false;
   s.generation++;
   in_use_--;
   free_.push_back(h);
+}
+
+void Transactions::flush(Time now, env::Outbox& out) {
+  ready_now_.swap(ready_);
+  for (Handle h : ready_now_) {
+    Slot& s = *slots_[h];
+    if (s.state != SlotState::ready) continue;
+    if (s.deadline == 0) s.deadline = now + context_.options.deadline;
+    if (s.only_asks) {
+      ask_outcome(s, h, now, out);
+    } else if (!try_send(s, h, now, out) && s.state == SlotState::ready) {
+      pause(s, now, SlotState::pausing);
+    }
+  }
+  ready_now_.clear();
+}
+
+void Transactions::tick(Time now, env::Outbox& out) {
+  earliest_try_ = kNever;
+  const bool all = std::exchange(context_.retry_now, false);
+  for (Handle h = 0; h < slots_.size(); h++) {
+    if (!slots_[h]) continue;
+    Slot& s = *slots_[h];
+    const bool pauses = s.state == SlotState::pausing || s.state == SlotState::must_ask;
+    if (!pauses && s.state != SlotState::sent && s.state != SlotState::asking) continue;
+    const bool late = !pauses && now - s.sent_at > limits::kClientPatience;
+    if (late) context_.late = true;
+    if (now >= s.deadline) {
+      expire(s, h);
+    } else if (!pauses) {
+      if (late && s.state == SlotState::asking) pause(s, now, SlotState::must_ask);
+    } else if (now < s.next_try && !all) {
+      earliest_try_ = std::min(earliest_try_, s.next_try);
+    } else if (s.state == SlotState::must_ask) {
+      ask_outcome(s, h, now, out);
+    } else if (!try_send(s, h, now, out) && s.state == SlotState::pausing) {
+      pause(s, now, SlotState::pausing);
+    }
+  }
+}
+
+void Transactions::link_lost(Time now, env::LinkId link, NodeId node) {
+  for (Handle h = 0; h < slots_.size(); h++) {
+    if (!slots_[h]) continue;
+    Slot& s = *slots_[h];
+    const bool open_there = (s.begun || s.inside) && s.route.node == node && !s.finished;
+    const bool not_sent =
+        s.state == SlotState::building || s.state == SlotState::ready || s.state == SlotState::pausing;
+    if (s.link == link && s.state == SlotState::sent) {
+      step_lost(s, h, now);
+    } else if (s.link == link && s.state == SlotState::asking) {
+      pause(s, now, SlotState::must_ask);
+    } else if (open_there && s.link == link && not_sent) {
+      s.link = 0;  // noticed by its next send(), or attempt
+    }
+  }
 }
 
 }  // namespace ndb::client

@@ -9,7 +9,7 @@
 // A step that fails with a temporary error before anything is open for its owner starts again with the reads, each time
 // as a new transaction at the node.
 #include "base/probe.h"
-#include "client/machine.h"
+#include "client/transactions.h"
 
 namespace ndb::client {
 
@@ -17,7 +17,7 @@ namespace {
 constexpr int kRacesMax = 3;  // after that an existing row is reported to the owner
 }  // namespace
 
-std::uint8_t ClientMachine::flags_of(const Slot& s) const {
+std::uint8_t Transactions::flags_of(const Slot& s) const {
   unsigned flags = s.flags;
   if (s.stage == Stage::reading) flags &= ~unsigned{wire::kCommit | wire::kDurable | wire::kKeepGoing};
   if (s.stage == Stage::writing) flags &= ~unsigned{wire::kKeepGoing};
@@ -27,16 +27,16 @@ std::uint8_t ClientMachine::flags_of(const Slot& s) const {
 }
 
 // Tables that are written to, made ready: ok; stale_view when one of them is not known yet.
-Error ClientMachine::look_for_indexed(Slot& s) {
+Error Transactions::look_for_indexed(Slot& s) {
   Error unknown = Error::ok;
   auto find = [&](TableId id) -> std::shared_ptr<const IndexedTable> {
-    if (!routing_ || !routing_->knows(id)) {
+    if (!context_.routing || !context_.routing->knows(id)) {
       unknown = Error::stale_view;
       return nullptr;
     }
-    if (!routing_->indexed(id)) return nullptr;
+    if (!context_.routing->indexed(id)) return nullptr;
     auto& t = indexed_[id];
-    if (t == nullptr) t = IndexedTable::make(*catalog_, id);
+    if (t == nullptr) t = IndexedTable::make(*context_.catalog, id);
     return t;
   };
   if (!s.upkeep) s.upkeep = std::make_unique<Upkeep>();
@@ -45,14 +45,14 @@ Error ClientMachine::look_for_indexed(Slot& s) {
 }
 
 // Turns the owner's step into the stages that keep the indexes. False: it waits for a catalog, or is finished.
-bool ClientMachine::keep_indexes(Slot& s, Handle h) {
+bool Transactions::keep_indexes(Slot& s, Handle h) {
   const Error e = look_for_indexed(s);
   if (e == Error::stale_view) {
-    if (catalog_ && s.attempts > 8) {  // it is in no catalog of the last tenth of a second
+    if (context_.catalog && s.attempts > 8) {  // it is in no catalog of the last tenth of a second
       end_with(s, h, Error::no_such_table);
       return s.state == SlotState::ready || s.state == SlotState::pausing;
     }
-    refresh();
+    context_.refresh();
     return false;
   }
   if (e != Error::ok) {
@@ -67,7 +67,7 @@ bool ClientMachine::keep_indexes(Slot& s, Handle h) {
   return s.state == SlotState::ready || s.state == SlotState::pausing;
 }
 
-void ClientMachine::read_old_rows(Slot& s) {
+void Transactions::read_old_rows(Slot& s) {
   s.stage = Stage::reading;
   s.request.truncate(kHead);
   s.upkeep->write_reads(s.request);
@@ -78,7 +78,7 @@ void ClientMachine::read_old_rows(Slot& s) {
   s.hash = first.hash;
 }
 
-void ClientMachine::write_new_rows(Slot& s, Handle h) {
+void Transactions::write_new_rows(Slot& s, Handle h) {
   s.request.truncate(kHead);
   std::uint16_t operations = 0;
   if (Error e = s.upkeep->write_step(s.request, &operations); e != Error::ok) {
@@ -89,7 +89,7 @@ void ClientMachine::write_new_rows(Slot& s, Handle h) {
   s.operations = operations;
 }
 
-void ClientMachine::old_rows_read(Slot& s, Handle h, Bytes results) {
+void Transactions::old_rows_read(Slot& s, Handle h, Bytes results) {
   s.inside = !s.begun;
   s.upkeep->take_images(results);
   s.state = SlotState::ready;
@@ -98,7 +98,7 @@ void ClientMachine::old_rows_read(Slot& s, Handle h, Bytes results) {
 }
 
 // The transaction cannot succeed: it is aborted at the node, then the owner gets the error.
-void ClientMachine::end_with(Slot& s, Handle h, Error verdict) {
+void Transactions::end_with(Slot& s, Handle h, Error verdict) {
   s.verdict = verdict;
   if (!s.begun && !s.inside) {
     finish(s, h, verdict, wire::TxnState::aborted, false);
@@ -110,7 +110,7 @@ void ClientMachine::end_with(Slot& s, Handle h, Error verdict) {
 }
 
 // Nothing has happened; the owner's step will be repeated.
-void ClientMachine::start_over(Slot& s) {
+void Transactions::start_over(Slot& s) {
   if (s.stage == Stage::plain) return;
   NDB_PROBE("client.indexes_again");
   s.inside = false;
@@ -122,7 +122,7 @@ void ClientMachine::start_over(Slot& s) {
 }
 
 // Another client has inserted a row that a write was to insert.
-Error ClientMachine::judge_race(Slot& s, Error e) const {
+Error Transactions::judge_race(Slot& s, Error e) const {
   if (s.stage != Stage::writing || e != Error::row_exists || !s.upkeep->raced() || s.races >= kRacesMax) return e;
   NDB_PROBE("client.row_made_meanwhile");
   s.races++;

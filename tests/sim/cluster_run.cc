@@ -75,28 +75,28 @@ Time Scanner::act(Time now, client::ClientMachine& m) {
     rows.clear();
     doubled.clear();
     client::ScanOptions o;
-    scan_ = m.scan_open(table_.id(), o);
+    scan_ = m.scans().open(table_.id(), o);
     if (scan_ == client::kNoScan) return now + 10 * kMillisecond;
   }
   Bytes bytes;
   std::uint32_t count = 0;
-  while (m.scan_batch(scan_, &bytes, &count)) {
+  while (m.scans().batch(scan_, &bytes, &count)) {
     Reader r(bytes);
     for (std::uint32_t i = 0; i < count; i++) {
       Bytes image = r.bytes32();
       std::uint64_t id = table_.id_of(image);
       if (!rows.emplace(id, std::string(image)).second) doubled = "row " + std::to_string(id) + " twice in one scan";
     }
-    m.scan_drop(scan_);
+    m.scans().drop(scan_);
   }
-  client::ScanState s = m.scan_state(scan_);
+  client::ScanState s = m.scans().state(scan_);
   if (s == client::ScanState::finished) {
-    m.scan_close(scan_);
+    m.scans().close(scan_);
     done = true;
     return kNever;
   }
   if (s == client::ScanState::failed) {
-    m.scan_close(scan_);
+    m.scans().close(scan_);
     scan_ = client::kNoScan;
   }
   return now + 5 * kMillisecond;

@@ -82,22 +82,22 @@ class RangeReader : public sim::Actor {
     client::ScanOptions o;
     o.range = range_->asked();
     if (prng_.chance(0.5)) o.batch_rows = static_cast<std::uint16_t>(1 + prng_.below(40));
-    scan_ = m.scan_open(run_.table.id(), o);
+    scan_ = m.scans().open(run_.table.id(), o);
     return scan_ != client::kNoScan;
   }
   // Takes a batch, if there is one. True: the range has been read to its end, and is right so far.
   bool read(client::ClientMachine& m) {
     Bytes bytes;
     std::uint32_t count = 0;
-    if (m.scan_batch(scan_, &bytes, &count)) {
+    if (m.scans().batch(scan_, &bytes, &count)) {
       if (const std::string wrong = range_->take(bytes, count); !wrong.empty())
         run_.world.fail("a range of an ordered index gave " + wrong);
-      m.scan_drop(scan_);
+      m.scans().drop(scan_);
       return false;
     }
-    const client::ScanState s = m.scan_state(scan_);
+    const client::ScanState s = m.scans().state(scan_);
     if (s == client::ScanState::running) return false;
-    m.scan_close(scan_);
+    m.scans().close(scan_);
     scan_ = client::kNoScan;
     if (s == client::ScanState::finished) ranges++;
     return s == client::ScanState::finished;
@@ -117,7 +117,7 @@ class SlowReader : public RangeReader {
   Time act(Time now, client::ClientMachine& m) override {
     if (!m.catalog() || !m.catalog()->table(run_.table.id())) return now + 10 * kMillisecond;
     if (run_.quiet) {
-      if (scan_ != client::kNoScan) m.scan_close(scan_);
+      if (scan_ != client::kNoScan) m.scans().close(scan_);
       scan_ = client::kNoScan;
       return kNever;
     }

@@ -5,7 +5,7 @@ namespace ndb::simtest {
 Time SteadyReader::act(Time now, client::ClientMachine& m) {
   if (!m.catalog() || !m.catalog()->table(all_.run.table.id())) return now + 10 * kMillisecond;
   if (all_.run.quiet) {
-    if (scan_ != client::kNoScan) m.scan_close(scan_);
+    if (scan_ != client::kNoScan) m.scans().close(scan_);
     scan_ = client::kNoScan;
     return kNever;
   }
@@ -57,23 +57,23 @@ void SteadyReader::read(client::ClientMachine& m) {
     client::ScanOptions o;
     o.batch_rows = static_cast<std::uint16_t>(1 + prng_.below(40));
     o.parallel = static_cast<std::uint32_t>(1 + prng_.below(4));
-    scan_ = m.scan_open(all_.run.table.id(), o);
+    scan_ = m.scans().open(all_.run.table.id(), o);
     if (scan_ == client::kNoScan) return;
   }
   Bytes bytes;
   std::uint32_t count = 0;
-  if (m.scan_batch(scan_, &bytes, &count)) {
+  if (m.scans().batch(scan_, &bytes, &count)) {
     Reader r(bytes);
     for (std::uint32_t i = 0; i < count; i++) {
       const std::uint64_t id = all_.run.table.id_of(r.bytes32());
       if (!seen_.insert(id).second) all_.run.world.fail("a slow scan gave row " + std::to_string(id) + " twice");
     }
-    m.scan_drop(scan_);
+    m.scans().drop(scan_);
     return;
   }
-  if (m.scan_state(scan_) == client::ScanState::running) return;
-  if (m.scan_state(scan_) == client::ScanState::finished) judge();
-  m.scan_close(scan_);
+  if (m.scans().state(scan_) == client::ScanState::running) return;
+  if (m.scans().state(scan_) == client::ScanState::finished) judge();
+  m.scans().close(scan_);
   scan_ = client::kNoScan;
 }
 

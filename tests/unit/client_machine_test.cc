@@ -10,8 +10,8 @@ TEST_CASE("a one-shot goes to the primary of its key and comes back with its res
   Handle a = w.insert(0), b = w.insert(1);
   auto first = w.expect(wire::Type::execute);
   auto second = w.expect(wire::Type::execute);
-  CHECK(first.node == w.machine.routing().write(kTable, 0).node);
-  CHECK(second.node == w.machine.routing().write(kTable, 1).node);
+  CHECK(first.node == w.machine.routing().row(kTable, 0).node);
+  CHECK(second.node == w.machine.routing().row(kTable, 1).node);
   CHECK(first.node != second.node);
   auto head = load<wire::Execute>(first.body.data());
   CHECK(+head.flags == (wire::kBegin | wire::kCommit));

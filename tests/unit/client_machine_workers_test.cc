@@ -14,7 +14,7 @@ struct Workers : World {
     for (auto& [id, n] : c->nodes) n.workers = 2;
     return c;
   }
-  client::Route route(std::uint64_t hash) const { return machine.routing().write(kTable, hash); }
+  client::Route route(std::uint64_t hash) const { return machine.routing().row(kTable, hash); }
   env::LinkId worker_link(std::uint64_t hash) { return worker_link_of[{route(hash).node, route(hash).worker}]; }
   // A hash whose row is at the same node as that of the key 0, at the worker that is asked for.
   std::uint64_t hash_at(WorkerId worker) const {

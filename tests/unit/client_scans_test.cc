@@ -54,26 +54,26 @@ struct Reading : World {
   void read(client::ScanHandle s) {  // all that has arrived
     Bytes rows;
     std::uint32_t count = 0;
-    while (machine.scan_batch(s, &rows, &count)) {
+    while (machine.scans().batch(s, &rows, &count)) {
       Reader r(rows);
       for (std::uint32_t i = 0; i < count; i++) given.push_back(static_cast<int>(shape.get(r.bytes32(), 0).i));
-      machine.scan_drop(s);
+      machine.scans().drop(s);
     }
     machine.flush(now, out);
     carry_out();
   }
   client::ScanHandle open(client::ScanOptions o = {}) {
-    const auto s = machine.scan_open(kTable, std::move(o));
+    const auto s = machine.scans().open(kTable, std::move(o));
     run(5 * kMillisecond);
     return s;
   }
   void read_to_the_end(client::ScanHandle s) {
-    for (int i = 0; i < 200 && machine.scan_state(s) == ScanState::running; i++) {
+    for (int i = 0; i < 200 && machine.scans().state(s) == ScanState::running; i++) {
       run(60 * kMillisecond);
       if (said(wire::Type::scan)) answer(50);
       read(s);
     }
-    CHECK(machine.scan_state(s) == ScanState::finished);
+    CHECK(machine.scans().state(s) == ScanState::finished);
     std::sort(given.begin(), given.end());
     std::vector<int> all(200);
     std::iota(all.begin(), all.end(), 0);
@@ -103,7 +103,7 @@ TEST_CASE("a scan waits for its reader as long as it takes, and keeps nothing at
   w.now += 600 * kSecond;
   w.run(20 * kMillisecond);
   w.read_to_the_end(s);
-  w.machine.scan_close(s);
+  w.machine.scans().close(s);
 }
 
 TEST_CASE("a scan goes on at another node when one dies") {
@@ -140,11 +140,11 @@ TEST_CASE("rows are counted again from the beginning when they move") {
   const auto s = w.open(o);
   w.answer(40);
   w.adopt(two_nodes(12, 4));
-  for (int i = 0; i < 100 && w.machine.scan_state(s) == ScanState::running; i++) {
+  for (int i = 0; i < 100 && w.machine.scans().state(s) == ScanState::running; i++) {
     w.run(10 * kMillisecond);
     if (w.said(wire::Type::scan)) w.answer(50);
   }
-  CHECK(w.machine.scan_rows(s) == 200);
+  CHECK(w.machine.scans().rows(s) == 200);
 }
 
 TEST_CASE("a scan that nobody answers fails at its deadline") {
@@ -156,21 +156,21 @@ TEST_CASE("a scan that nobody answers fails at its deadline") {
   w.lose(1);
   w.lose(2);
   w.run(29 * kSecond);
-  CHECK(w.machine.scan_state(s) == ScanState::running);
+  CHECK(w.machine.scans().state(s) == ScanState::running);
   w.run(3 * kSecond);
-  CHECK(w.machine.scan_state(s) == ScanState::failed);
-  CHECK(is_temporary(w.machine.scan_error(s)));
+  CHECK(w.machine.scans().state(s) == ScanState::failed);
+  CHECK(is_temporary(w.machine.scans().error(s)));
 }
 
 TEST_CASE("a scan of a table that is not there fails when several catalogs lack it") {
   Reading w;
-  const auto none = w.machine.scan_open(99, {});
+  const auto none = w.machine.scans().open(99, {});
   w.run(2 * kSecond);  // a node does not answer
-  CHECK(w.machine.scan_state(none) == ScanState::running);
-  for (int i = 0; i < 100 && w.machine.scan_state(none) == ScanState::running; i++) {
+  CHECK(w.machine.scans().state(none) == ScanState::running);
+  for (int i = 0; i < 100 && w.machine.scans().state(none) == ScanState::running; i++) {
     w.run(20 * kMillisecond);
     while (w.said(wire::Type::get_catalog)) w.give_catalog(w.expect(wire::Type::get_catalog), nullptr);
   }
-  CHECK(w.machine.scan_state(none) == ScanState::failed);
-  CHECK(w.machine.scan_error(none) == Error::no_such_table);
+  CHECK(w.machine.scans().state(none) == ScanState::failed);
+  CHECK(w.machine.scans().error(none) == Error::no_such_table);
 }

@@ -1,0 +1,84 @@
+// What the classes of a client share: its options, the catalog, the next tick, and the reasons to fetch a newer catalog.
+#pragma once
+#include <algorithm>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "base/prng.h"
+#include "client/routing.h"
+#include "env/limits.h"
+#include "meta/catalog.h"
+
+namespace ndb::client {
+
+struct Endpoint {
+  std::string host;
+  std::uint16_t port = 0;
+};
+
+struct ClientOptions {
+  std::uint64_t session = 0;                     // 64 random bits, not 0: TxnId::session of all its transactions
+  std::uint64_t seed = 0;                        // of pauses
+  NodeId node = 0;                               // API node id, or 0
+  std::vector<Endpoint> management;              // servers that are asked for the catalog, by the text protocol
+  std::vector<Endpoint> data_nodes;              // asked for the first catalog when no management server answers
+  std::shared_ptr<const meta::Catalog> catalog;  // when it is known already
+  std::uint32_t slots = 1024;                    // at most limits::kClientSlotsMax
+  Time deadline = limits::kClientDeadline;
+  // Fail earlier when the primary of a row cannot be reached for so long; for two fifths of it when all members of its
+  // node group are down.
+  Time node_patience = kNever;
+  Time patience(bool lost) const { return lost ? node_patience / 5 * 2 : node_patience; }
+};
+
+// Counted since the start.
+struct ClientCounts {
+  std::uint64_t sent = 0, answered = 0, retries = 0, outcomes_asked = 0, catalogs = 0, catalog_answers = 0,
+                links_lost = 0;
+};
+
+struct Context {
+  explicit Context(ClientOptions o) : options(std::move(o)), prng(options.seed) {}
+
+  const ClientOptions options;
+  Prng prng;
+  ClientCounts counts;
+  std::string trouble;  // why the last attempt to reach a node failed
+
+  // ---- the catalog; null until one is known
+  std::shared_ptr<const meta::Catalog> catalog;
+  std::shared_ptr<const Routing> routing;  // a scan keeps the one that it began with
+  void set_catalog(std::shared_ptr<const meta::Catalog> c) {
+    routing = std::make_shared<Routing>(c);
+    catalog = std::move(c);
+  }
+
+  // ---- reasons to look for a newer one (CatalogFetcher)
+  bool refresh_now = false;
+  bool late = false;     // a node is slow to answer; a newer catalog may say that it is gone
+  View wanted_view = 0;  // the newest view that any node has mentioned
+  void refresh() { refresh_now = true; }
+  void saw_view(View v) {
+    if (!catalog || v <= catalog->view || v <= wanted_view) return;
+    wanted_view = v;
+    refresh();
+  }
+
+  // ---- retries
+  Time next_tick = 0;
+  bool retry_now = false;  // the next tick repeats all requests that pause
+  void retry_all(Time now) {
+    retry_now = true;
+    next_tick = now;
+  }
+  // Schedules a tick after a randomised pause that doubles with each attempt, and returns its time.
+  Time back_off(Time now, int attempts) {
+    const Time most = std::min<Time>(limits::kClientBackOffMin << std::min(attempts, 6), limits::kClientBackOffMax);
+    const Time at = now + most / 2 + static_cast<Time>(prng.below(static_cast<std::uint64_t>(most / 2) + 1));
+    next_tick = std::min(next_tick, at);
+    return at;
+  }
+};
+
+}  // namespace ndb::client

@@ -1,0 +1,147 @@
+// A client's scans of whole tables (scans.cc) and of ranges of ordered indexes (ranges.cc). A scan survives failures of
+// nodes, moves of rows, and pauses of its owner of any length. It fails when it could read nothing for a whole deadline.
+#pragma once
+#include <deque>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "client/context.h"
+#include "client/links.h"
+#include "store/sort_order.h"
+#include "wire/messages.h"
+
+namespace ndb::client {
+
+using ScanHandle = std::uint32_t;
+inline constexpr ScanHandle kNoScan = UINT32_MAX;
+
+enum class ScanState : std::uint8_t { running, finished, failed };
+
+// The rows between two places of an ordered index, in its order; client/index_range.h makes it.
+struct RangeOptions {
+  std::uint64_t index = 0;  // meta::OrderedIndex::id
+  std::string first, last;  // store::SortPlace
+  bool behind_first = false, behind_last = true;
+  bool descending = false;   // from the last place back to the first
+  std::uint32_t wanted = 0;  // about so many rows are needed, and no more are fetched at first; 0 = unknown
+};
+
+struct ScanOptions {
+  std::string filter;  // store/filter.h; empty = all rows
+  bool count_only = false;
+  bool summary = false;  // instead of rows a description of each fragment (wire::kScanSummary)
+  std::optional<RangeOptions> range{};
+  std::uint16_t batch_rows = 0;  // 0 = the server's choice
+  std::uint32_t parallel = limits::kClientScanParallel;
+};
+
+class Scans {
+ public:
+  Scans(Context& context, Links& links) : context_(context), links_(links) {}
+
+  // ---- for the owner of the machine
+  ScanHandle open(TableId table, ScanOptions options, std::uint64_t tag = 0);  // kNoScan: too many
+  ScanState state(ScanHandle s) const { return scans_[s]->state; }
+  Error error(ScanHandle s) const { return scans_[s]->error; }
+  // The oldest batch that has arrived: rows, each u32 bytes and image. False: none now. Valid until drop.
+  bool batch(ScanHandle s, Bytes* rows, std::uint32_t* count);
+  void drop(ScanHandle s);  // done with that batch
+  // Rows counted (count_only), rows looked at so far.
+  std::uint64_t rows(ScanHandle s) const { return scans_[s]->rows; }
+  std::uint64_t scanned(ScanHandle s) const { return scans_[s]->scanned; }  // rows that nodes looked at
+  void close(ScanHandle s);                                                 // at any time
+
+  // ---- for the machine
+  bool any_open() const;
+  bool wants_flush() const { return !scans_ready_.empty(); }
+  void flush(Time now, env::Outbox& out);
+  void tick(Time now, env::Outbox& out);
+  void on_scan_batch(Time now, Bytes body);
+  void on_range_batch(Time now, Bytes body);
+  void link_lost(Time now, env::LinkId link);
+  void catalog_changed() { orderings_.clear(); }
+
+ private:
+  struct Cursor {  // of a scan, in one fragment
+    FragmentId fragment = 0;
+    std::uint64_t cursor = 0;   // store::kScanEnd: read to its end
+    std::uint32_t request = 0;  // 0 = none in flight
+    NodeId node = 0;
+    env::LinkId link = 0;
+    Time sent_at = 0;
+  };
+  struct Batch {
+    Writer bytes;
+    std::uint32_t rows = 0;
+  };
+  struct Past {  // the position of a scan when rows moved
+    std::shared_ptr<const Routing> routing;
+    std::vector<std::uint64_t> cursor;  // by fragment
+  };
+  struct Ordering {  // an ordered index, prepared for comparisons of rows
+    Ordering(const meta::OrderedIndex& index, store::RowShape s) : shape(std::move(s)), order(index, shape) {}
+    store::RowShape shape;
+    store::SortOrder order;
+  };
+  struct Strand {       // the rows of one fragment, in the order of an index; one for each cursor
+    std::string place;  // of the last row that was received; empty = none yet
+    std::string rows;   // that wait to be merged: u32 bytes, image
+    std::size_t at = 0;
+    std::size_t few = 0;      // when so many bytes are left, the next batch is asked for
+    std::uint16_t batch = 0;  // rows that were asked for last
+    std::string head;         // sort key of the first row that waits
+    bool empty() const { return at == rows.size(); }
+  };
+  struct Scan {
+    bool used = false;
+    ScanState state = ScanState::running;
+    Error error = Error::ok;
+    std::uint16_t attempts = 0;
+    std::uint64_t unknown_since = 0;  // catalog_answers + 1 when the table was first missing; 0 = it is known
+    TableId table = 0;
+    ScanOptions options;
+    std::uint64_t tag = 0;
+    std::uint64_t rows = 0, scanned = 0;
+    Time deadline = 0, next_try = 0, unreached_since = 0;  // 0: nothing is late
+    std::shared_ptr<const Routing> routing;
+    std::vector<Cursor> cursors;
+    std::vector<Past> past;
+    std::shared_ptr<const store::RowShape> shape;  // when there is a past
+    std::shared_ptr<const Ordering> ordering;      // of a range: null = its index cannot be used now
+    std::vector<Strand> strands;
+    std::vector<std::size_t> heads;  // a heap of those with rows, the next row's first
+    std::size_t without_rows = 0;    // strands that hold up the others: what they have next is not known
+    std::string merged;              // sort key of the last row that was given to the owner; empty = none
+    std::deque<Batch> batches;
+    std::vector<Batch> spare;
+  };
+
+  // --- scans.cc
+  void flush_scan(Scan& s, ScanHandle h, Time now, env::Outbox& out);
+  void ask_for_batch(const Scan& s, const Cursor& c, const Route& route, env::Outbox& out);
+  void follow_rows(Scan& s);
+  static bool given_before(const Scan& s, Bytes image);
+  Cursor* answered(std::uint32_t request, Error error, View view, Time now, ScanHandle* scan);
+  static void keep_batch(Scan& s, Bytes rows, std::uint32_t count);
+  static void scan_failed(Scan& s, Error e);
+  void scan_pauses(Scan& s, Time now, Error e);
+  // --- ranges.cc
+  std::shared_ptr<const Ordering> ordering(TableId table, std::uint64_t index);
+  void follow_range(Scan& s);
+  static bool wants_rows(const Scan& s, std::size_t strand);
+  void ask_for_range(Scan& s, std::size_t strand, const Route& route, env::Outbox& out);
+  static void next_head(Scan& s, std::size_t strand);
+  static void merge(Scan& s);
+
+  Context& context_;
+  Links& links_;
+  std::map<std::uint64_t, std::shared_ptr<const Ordering>> orderings_;
+  std::vector<std::unique_ptr<Scan>> scans_;
+  std::vector<ScanHandle> scans_ready_;
+  std::uint32_t scan_requests_ = 0;
+};
+
+}  // namespace ndb::client

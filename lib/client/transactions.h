@@ -1,0 +1,170 @@
+// A client's transactions. Each lives in a slot, where its requests are built, sent, repeated and answered.
+// client/machine.h describes the interface and its promises.
+#pragma once
+#include <map>
+#include <memory>
+#include <vector>
+
+#include "client/context.h"
+#include "client/indexes.h"
+#include "client/links.h"
+#include "wire/messages.h"
+
+namespace ndb::client {
+
+using Handle = std::uint32_t;  // a slot
+inline constexpr Handle kNoHandle = UINT32_MAX;
+
+struct StepResult {
+  Handle handle = kNoHandle;
+  Error error = Error::ok;  // why it was aborted, or of the first operation that failed
+  wire::TxnState state = wire::TxnState::open;
+  bool answered = false;  // `bytes` holds `results` OpResults
+  std::uint16_t results = 0;
+  Bytes bytes;            // valid until the next send() on this handle, or release()
+  std::uint64_t tag = 0;  // the owner's, of open()
+  TxnId id;               // when something was sent
+};
+
+// Walks StepResult::bytes.
+class ResultReader {
+ public:
+  explicit ResultReader(const StepResult& r) : rest_(r.bytes), left_(r.results) {}
+  // The next operation's result; `image` is the row that a read found. False at the end.
+  bool next(Error* error, Bytes* image) {
+    if (left_ == 0 || rest_.size() < sizeof(wire::OpResult)) return false;
+    auto head = load<wire::OpResult>(rest_.data());
+    rest_.remove_prefix(sizeof head);
+    if (rest_.size() < head.bytes) return false;
+    *error = head.error;
+    *image = rest_.substr(0, head.bytes);
+    rest_.remove_prefix(head.bytes);
+    left_--;
+    return true;
+  }
+
+ private:
+  Bytes rest_;
+  std::uint16_t left_;
+};
+
+class Transactions {
+ public:
+  Transactions(Context& context, Links& links);
+
+  // ---- for the owner of the machine
+  Handle open(std::uint64_t tag);
+  void add(Handle h, wire::Op op, TableId table, std::uint64_t hash, Bytes key, Bytes payload);
+  std::size_t operations(Handle h) const { return slots_[h]->operations; }
+  Error last_error(Handle h) const { return slots_[h]->last_error; }
+  void send(Handle h, std::uint8_t flags);
+  const StepResult* take();
+  void ask_again(Handle h);
+  void release(Handle h);
+  std::uint32_t in_use() const { return in_use_; }
+
+  // ---- for the machine
+  bool wants_flush() const { return !ready_.empty(); }
+  bool wants_tick() const { return earliest_try_ != kNever; }
+  void flush(Time now, env::Outbox& out);
+  void tick(Time now, env::Outbox& out);  // repeats that are due, late answers, deadlines
+  void on_execute_reply(Time now, Bytes body);
+  void on_outcome_reply(Time now, Bytes body);
+  void link_lost(Time now, env::LinkId link, NodeId node);
+  void catalog_changed() { indexed_.clear(); }
+
+ private:
+  enum class SlotState : std::uint8_t {
+    free,
+    building,  // the owner's: operations are being added, or an open transaction waits for its next step
+    ready,     // in ready_: to be sent by flush()
+    sent,      // in flight
+    pausing,   // to be sent again at next_try
+    must_ask,  // the outcome is to be asked for at next_try
+    asking,    // the outcome has been asked for
+    complete,  // released by the owner while in flight, and answered now
+  };
+  static constexpr std::size_t kHead = sizeof(wire::Execute);  // of a request; then its operations
+  // The stage of a step, when unique indexes have to be kept (upkeep.cc).
+  enum class Stage : std::uint8_t {
+    plain,    // the owner's operations as they are
+    reading,  // old rows are read under locks; then
+    writing,  // the owner's operations and those on index rows
+    ending,   // it cannot succeed: its transaction is aborted, then `verdict` is reported
+  };
+  struct Slot {
+    SlotState state = SlotState::free;
+    std::uint8_t flags = 0;
+    bool begun = false;        // its first step was answered with `open`
+    bool writes = false;       // the step has operations that change rows or take locks
+    bool abandoned = false;    // released while in flight
+    bool commit_sent = false;  // a commit may have been received: the outcome counts
+    bool finished = false;     // committed, aborted or given up: nothing to abort in release()
+    bool only_asks = false;    // ask_again(): nothing is repeated
+    bool reported = false;     // in done_, not taken yet
+    bool indexed = false;      // writes to a table with unique indexes, or one that is not known yet
+    Stage stage = Stage::plain;
+    bool inside = false;  // begun at its node by a stage of a step that may still be repeated
+    std::uint8_t races = 0;
+    Error verdict = Error::ok;
+    std::unique_ptr<Upkeep> upkeep;
+    std::uint16_t generation = 0;
+    std::uint16_t operations = 0;
+    std::uint16_t attempts = 0;
+    Error last_error = Error::ok;
+    NodeId node = 0;  // where it was sent
+    Route route{};    // of an open transaction: fixed by its first step
+    std::uint32_t incarnation = 0;
+    env::LinkId link = 0;
+    TableId table = 0;  // of the first operation
+    std::uint64_t hash = 0;
+    std::uint64_t number = 0;
+    Epoch durable_when = 0;  // committed; durable when this epoch is
+    Time deadline = 0, sent_at = 0, next_try = 0, unreached_since = 0;
+    Writer request;  // Execute and its operations, kept for repeats
+    Writer reply;
+    StepResult result;
+  };
+
+  bool try_send(Slot& s, Handle h, Time now, env::Outbox& out);  // false: no route or no link now
+  void ask_outcome(Slot& s, Handle h, Time now, env::Outbox& out);
+  void step_lost(Slot& s, Handle h, Time now);
+  void failed_step(Slot& s, Handle h, Time now, Error e);
+  bool draw_number(Slot& s);  // false: too many writes without a known outcome
+  void drop_number(Slot& s);
+  void pause(Slot& s, Time now, SlotState next);
+  void finish(Slot& s, Handle h, Error e, wire::TxnState state, bool answered);
+  void expire(Slot& s, Handle h);
+  void recycle(Slot& s, Handle h);
+  bool repeatable(const Slot& s) const { return !s.begun; }
+  Slot* slot_of_request(std::uint32_t request, Handle* h);
+  std::uint32_t request_of(const Slot& s, Handle h) const;
+  // --- upkeep.cc
+  bool keep_indexes(Slot& s, Handle h);  // false: cannot be sent, or was finished
+  Error look_for_indexed(Slot& s);
+  void read_old_rows(Slot& s);
+  void write_new_rows(Slot& s, Handle h);
+  void old_rows_read(Slot& s, Handle h, Bytes results);
+  void end_with(Slot& s, Handle h, Error verdict);
+  void start_over(Slot& s);
+  std::uint8_t flags_of(const Slot& s) const;
+  Error judge_race(Slot& s, Error e) const;
+
+  Context& context_;
+  Links& links_;
+  std::map<TableId, std::shared_ptr<const IndexedTable>> indexed_;  // those that were written to
+  std::vector<std::unique_ptr<Slot>> slots_;
+  std::vector<Handle> free_;
+  std::vector<Handle> ready_;
+  std::vector<Handle> ready_now_;
+  std::vector<Handle> done_;  // from done_head_ on
+  std::size_t done_head_ = 0;
+  std::uint32_t in_use_ = 0;
+  // Nodes remember outcomes by number mod kClientWritesMax: a number whose place is still in doubt is skipped.
+  std::uint64_t next_number_ = 1;
+  std::uint64_t next_read_number_ = std::uint64_t{1} << 40;  // one-shots that only read leave no outcome
+  std::vector<bool> in_doubt_;                               // by number mod kClientWritesMax
+  Time earliest_try_ = kNever;                               // of pausing slots
+};
+
+}  // namespace ndb::client
