@@ -110,7 +110,7 @@ class Crowd : public env::Machine {
   }
 
   void take_results(Client& c, Time now) {
-    while (const client::StepResult* r = c.machine.take()) {
+    while (const client::RequestResult* r = c.machine.take()) {
       client::ResultReader rows(*r);
       Error e = r->error;
       Bytes image;

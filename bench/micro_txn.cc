@@ -19,7 +19,7 @@ constexpr env::LinkId kClient = 1;
 class World {
  public:
   World() : worker_(options()) {
-    meta::ConfigImage image;
+    meta::StoredConfig image;
     image.name = "bench";
     image.replicas = 1;
     meta::ConfigNode m, d;
@@ -30,7 +30,7 @@ class World {
     image.nodes = {d, m};
     meta::ChangeConfig config;
     config.cluster_id = 1;
-    config.generation.image = std::make_shared<meta::ConfigImage>(image);
+    config.generation.image = std::make_shared<meta::StoredConfig>(image);
     must(config);
     meta::NodeJoins join;
     join.node = 1;

@@ -13,15 +13,15 @@ namespace {
 
 constexpr std::uint64_t kReasonsShown = 10;  // on stderr
 constexpr int kInputPauseMs = 20;            // without input; then smaller transactions than --batch are sent
-constexpr Time kSettle = 5 * kSecond;
+constexpr Time kReplyPatience = 5 * kSecond;
 constexpr const char* kConflict = "a row with this primary key exists already, with other values";
 
 }  // namespace
 
 Importer::Importer(client::ClientOptions options, ImportOptions o)
-    : o_(std::move(o)), loader_(std::move(options), o_.load, [this](const Origin& row, Fate fate, Error e) {
-        return hear(row, fate, e);
-      }) {
+    : o_(std::move(o)),
+      loader_(std::move(options), o_.load,
+              [this](const Origin& row, LoadResult load_result, Error e) { return hear(row, load_result, e); }) {
   loader_.tick = [this] { show_progress(); };
 }
 
@@ -79,20 +79,20 @@ Failure Importer::stop_at(const Input& input, const client::Record& r) {
 }
 
 // The loader's result for a row.
-Failure Importer::hear(const Origin& row, Fate fate, Error e) {
-  switch (fate) {
-    case Fate::loaded:
+Failure Importer::hear(const Origin& row, LoadResult load_result, Error e) {
+  switch (load_result) {
+    case LoadResult::loaded:
       counts_.imported++;
       return {};
-    case Fate::there:
+    case LoadResult::there:
       counts_.skipped++;
       return {};
-    case Fate::conflict:
+    case LoadResult::conflict:
       counts_.conflicts++;
       if (!o_.ignore_existing) return reject(row, kConflict);
       counts_.skipped++;
       return report(row, kConflict);
-    case Fate::refused:
+    case LoadResult::refused:
       break;
   }
   return reject(row, std::string(error_info(e).sentence));
@@ -192,9 +192,9 @@ Failure Importer::check_quotes(int fd, const std::string& name) {
   return failure;
 }
 
-void Importer::settle() {
+void Importer::await_replies() {
   o_.max_rejects = UINT64_MAX;
-  loader_.settle(kSettle);
+  loader_.await_replies(kReplyPatience);
 }
 
 Failure Importer::finish() { return loader_.finish(); }

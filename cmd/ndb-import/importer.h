@@ -14,9 +14,9 @@
 
 namespace ndb::tool {
 
-using cli::Fate;
 using cli::Loader;
 using cli::LoadOptions;
+using cli::LoadResult;
 using cli::Origin;
 
 struct ImportOptions {
@@ -53,9 +53,9 @@ class Importer {
   // Reads one file to its end; `name` is for messages. A failure ends the
   // import.
   Failure import_file(int fd, const std::string& name);
-  Failure finish();  // waits for all rows in flight
-  void settle();     // after a failure: waits for the rows in flight, so that counts()
-                     // is complete
+  Failure finish();      // waits for all rows in flight
+  void await_replies();  // after a failure: waits for the rows in flight, so that counts()
+                         // is complete
   const ImportCounts& counts() const { return counts_; }
   Failure obstacle() const { return loader_.obstacle(); }  // why there is no progress; ok: there is
   std::function<void(const ImportCounts&)> progress;
@@ -63,7 +63,7 @@ class Importer {
  private:
   Failure take_first(const client::Record& r, const std::string& file);
   Failure take_record(const client::Record& r, const std::string& file);
-  Failure hear(const Origin& row, Fate fate, Error e);
+  Failure hear(const Origin& row, LoadResult load_result, Error e);
   Failure reject(const Origin& row, const std::string& why);
   Failure report(const Origin& row, const std::string& why);
   Failure write_reject(const Origin& row, const std::string& why);

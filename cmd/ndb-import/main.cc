@@ -91,18 +91,18 @@ Failure import_files(tool::Importer& importer, const std::vector<std::string>& f
   if (f) return f;
   f = with_each(files, [&](int fd, const std::string& name) { return importer.import_file(fd, name); });
   if (!f) return importer.finish();
-  importer.settle();
+  importer.await_replies();
   return f;
 }
 
-struct Words {  // options as they were given
+struct Arguments {  // options as they were given
   std::vector<std::string> files;
   std::string table, columns, input_format, delimiter = ",", quote = "\"", comment, binary = "hex";
   std::uint64_t timeout_s = 600;
   bool quiet = false, version = false;
 };
 
-void declare(CLI::App& app, cli::Tool& tool, Words& w, tool::ImportOptions& o) {
+void declare(CLI::App& app, cli::Tool& tool, Arguments& w, tool::ImportOptions& o) {
   app.set_help_flag("-h,--help", "print this help and exit");
   app.get_formatter()->column_width(36);
   app.add_option("-c,--connectstring,--ndb-connectstring", tool.connectstring,
@@ -147,7 +147,7 @@ void declare(CLI::App& app, cli::Tool& tool, Words& w, tool::ImportOptions& o) {
 }
 
 // Combines the options; returns an error sentence when they do not fit together.
-std::string interpret(const CLI::App& app, cli::Tool& tool, const Words& w, tool::ImportOptions& o) {
+std::string interpret(const CLI::App& app, cli::Tool& tool, const Arguments& w, tool::ImportOptions& o) {
   if (w.table.empty()) return "--table is missing; see 'ndb-import --help'";
   client::CsvOptions& csv = o.input.csv;
   if (!character(w.delimiter, false, &csv.delimiter)) return "--delimiter takes one character";
@@ -183,7 +183,7 @@ int run(int argc, char** argv) {
   cli::Tool tool("ndb-import");
   CLI::App app{"rows from text files into a table", "ndb-import"};
   tool::ImportOptions o;
-  Words w;
+  Arguments w;
   declare(app, tool, w, o);
   try {
     app.parse(argc, argv);

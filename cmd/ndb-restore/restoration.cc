@@ -54,14 +54,16 @@ Failure Restoration::open_loader(Restored& r) {
   client.slots = static_cast<std::uint32_t>(options_.load.inflight);
   place_ = r.name;
   loader_ = std::make_unique<cli::Loader>(
-      std::move(client), options_.load, [this, &r](const cli::Origin&, cli::Fate fate, Error e) -> Failure {
-        r.written += fate == cli::Fate::loaded;
-        r.there += fate == cli::Fate::there;
-        if (fate == cli::Fate::loaded || fate == cli::Fate::there) return {};
+      std::move(client), options_.load,
+      [this, &r](const cli::Origin&, cli::LoadResult load_result, Error e) -> Failure {
+        r.written += load_result == cli::LoadResult::loaded;
+        r.there += load_result == cli::LoadResult::there;
+        if (load_result == cli::LoadResult::loaded || load_result == cli::LoadResult::there) return {};
         r.rejected++;
         reject("table '" + r.name + "': " +
-               (fate == cli::Fate::conflict ? "a row with this primary key exists already, with other values"
-                                            : std::string(error_info(e).sentence)));
+               (load_result == cli::LoadResult::conflict
+                    ? "a row with this primary key exists already, with other values"
+                    : std::string(error_info(e).sentence)));
         return {};
       });
   return loader_->open_table(r.name);

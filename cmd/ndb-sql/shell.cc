@@ -8,10 +8,10 @@
 #include <sstream>
 
 #include "cli/status.h"
-#include "meta/words.h"
+#include "meta/listed.h"
 #include "os/files.h"
 #include "sql/definition.h"
-#include "sql/words.h"
+#include "sql/tokens.h"
 #include "text/table.h"
 
 namespace ndb::tool {

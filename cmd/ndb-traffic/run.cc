@@ -12,7 +12,7 @@
 #include "commands.h"
 #include "os/files.h"
 #include "os/loop.h"
-#include "rows.h"
+#include "generated_rows.h"
 #include "stop_sign.h"
 #include "text/json.h"
 #include "worker.h"

@@ -10,7 +10,7 @@
 #include "journal.h"
 #include "os/loop.h"
 #include "replicas.h"
-#include "rows.h"
+#include "generated_rows.h"
 #include "text/json.h"
 
 namespace ndb::traffic {

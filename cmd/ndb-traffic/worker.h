@@ -9,7 +9,7 @@
 #include "client/cluster.h"
 #include "journal.h"
 #include "latency.h"
-#include "rows.h"
+#include "generated_rows.h"
 
 namespace ndb::traffic {
 

@@ -210,7 +210,7 @@ Failure Loader::finish() {
   return {};
 }
 
-void Loader::settle(Time at_most) {
+void Loader::await_replies(Time at_most) {
   const Time deadline = os::Loop::now() + at_most;
   while (in_flight_ > 0 && os::Loop::now() < deadline) take_results(true);
 }
@@ -222,7 +222,7 @@ void Loader::step(bool wait) {
 
 Failure Loader::take_results(bool wait) {
   step(wait);
-  while (const client::StepResult* r = machine_.take()) {
+  while (const client::RequestResult* r = machine_.take()) {
     if (r->state == wire::TxnState::unknown) {  // its outcome is asked for again
       machine_.ask_again(r->handle);
       continue;
@@ -266,26 +266,26 @@ Failure Loader::obstacle() const {
 }
 
 // What became of the rows of one transaction. Rows in `again` are sent once more.
-Failure Loader::judge(Group& g, const client::StepResult& r, std::vector<Row>* again) {
+Failure Loader::judge(Group& g, const client::RequestResult& r, std::vector<Row>* again) {
   const bool committed = r.state == wire::TxnState::committed;
   client::ResultReader results(r);
   for (Row& row : g.rows) {
     Error e = r.error;
     Bytes image;
     if (committed && !results.next(&e, &image)) e = Error::outcome_unknown;
-    Fate fate = Fate::refused;
-    if (!decide(g, row, &e, image, &fate))
+    LoadResult load_result = LoadResult::refused;
+    if (!decide(g, row, &e, image, &load_result))
       again->push_back(row);
-    else if (fate == Fate::refused && !is_about_row(e))
+    else if (load_result == LoadResult::refused && !is_about_row(e))
       return {e, {}};
-    else if (Failure f = tell(g, row, fate, e))
+    else if (Failure f = tell(g, row, load_result, e))
       return f;
   }
   return {};
 }
 
 // False: the row is sent again, perhaps to be compared.
-bool Loader::decide(Group& g, Row& row, Error* e, Bytes image, Fate* fate) {
+bool Loader::decide(Group& g, Row& row, Error* e, Bytes image, LoadResult* load_result) {
   const Error compared = std::exchange(row.compare, Error::ok);
   const bool unanswered = *e == Error::outcome_unknown;  // the transaction was committed
   if (is_temporary(*e) || *e == Error::txn_aborted || (unanswered && compared != Error::ok)) {
@@ -294,14 +294,16 @@ bool Loader::decide(Group& g, Row& row, Error* e, Bytes image, Fate* fate) {
     return false;
   }
   if (compared == Error::ok) {
-    if (*e == Error::ok) *fate = Fate::loaded;
+    if (*e == Error::ok) *load_result = LoadResult::loaded;
     if (*e == Error::row_exists || *e == Error::unique_violation || unanswered) row.compare = *e;
     return row.compare == Error::ok;
   }
   if (*e == Error::ok) {
     const bool same = image == g.image(row);
     if (o_.replace && !same) return false;
-    *fate = !same ? Fate::conflict : compared == Error::outcome_unknown ? Fate::loaded : Fate::there;
+    *load_result = !same                                ? LoadResult::conflict
+                   : compared == Error::outcome_unknown ? LoadResult::loaded
+                                                        : LoadResult::there;
     return true;
   }
   if (*e != Error::no_such_row) return true;
@@ -310,10 +312,10 @@ bool Loader::decide(Group& g, Row& row, Error* e, Bytes image, Fate* fate) {
 }
 
 // The next rows with one of its keys may go.
-Failure Loader::tell(const Group& g, const Row& row, Fate fate, Error e) {
-  const bool taken = !o_.replace && !indexed_ && fate != Fate::refused;
+Failure Loader::tell(const Group& g, const Row& row, LoadResult load_result, Error e) {
+  const bool taken = !o_.replace && !indexed_ && load_result != LoadResult::refused;
   turns_.leave(indexed_ ? std::span<const std::uint64_t>(g.keys) : std::span(&row.hash, 1), taken, &freed_);
-  return hear_({row.file, row.line, g.raw(row)}, fate, e);
+  return hear_({row.file, row.line, g.raw(row)}, load_result, e);
 }
 
 }  // namespace ndb::cli

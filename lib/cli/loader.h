@@ -39,7 +39,7 @@ struct Origin {
   Bytes raw;
 };
 
-enum class Fate : std::uint8_t {
+enum class LoadResult : std::uint8_t {
   loaded,
   there,     // the same row was in the table already
   conflict,  // another row with its primary key is
@@ -49,7 +49,7 @@ enum class Fate : std::uint8_t {
 class Loader {
  public:
   // What became of a row, and why when it was refused. A failure ends the import.
-  using Hear = std::function<Failure(const Origin& row, Fate fate, Error error)>;
+  using Hear = std::function<Failure(const Origin& row, LoadResult load_result, Error error)>;
   Loader(client::ClientOptions client, LoadOptions o, Hear hear);
 
   Failure open_table(const std::string& name);
@@ -61,7 +61,7 @@ class Loader {
   Failure pump(bool wait);  // handles results and retries; `wait`: blocks until a result arrives
   Failure finish();         // until the outcome of all rows is known
   // After a failure: waits at most this long for the results of rows in flight.
-  void settle(Time at_most);
+  void await_replies(Time at_most);
   bool idle() const { return in_flight_ == 0 && again_.empty() && freed_.empty(); }
   // Why there has been no progress for a second or more; ok: there has been some.
   Failure obstacle() const;
@@ -107,9 +107,9 @@ class Loader {
   void send_again();
   void step(bool wait);
   Failure take_results(bool wait);
-  Failure judge(Group& g, const client::StepResult& r, std::vector<Row>* again);
-  bool decide(Group& g, Row& row, Error* e, Bytes image, Fate* fate);
-  Failure tell(const Group& g, const Row& row, Fate fate, Error e);
+  Failure judge(Group& g, const client::RequestResult& r, std::vector<Row>* again);
+  bool decide(Group& g, Row& row, Error* e, Bytes image, LoadResult* load_result);
+  Failure tell(const Group& g, const Row& row, LoadResult load_result, Error e);
 
   LoadOptions o_;
   Hear hear_;

@@ -67,7 +67,7 @@ struct Answer;
 }  // namespace detail
 
 // Changes of a table with unique indexes also change its index rows (indexes.h); a value that another row has is
-// unique_violation. Such a step is two round trips when old rows have to be read, and fails as a whole.
+// unique_violation. Such a request is two round trips when old rows have to be read, and fails as a whole.
 //
 // Operations are collected and sent with the next read(), execute() or commit(). A transaction that is first sent by
 // its commit() is one message, and the library repeats it when an error is temporary.

@@ -122,7 +122,7 @@ class Core {
     return me.done;
   }
   void collect() {
-    while (const StepResult* r = machine_.take()) {
+    while (const RequestResult* r = machine_.take()) {
       Answer& a = answer(r->handle);
       a.ready = true;
       a.error = r->error;

@@ -73,7 +73,7 @@ bool IndexedTable::index_row(std::size_t index, Bytes image, Writer& row) const 
   return i.shape.encode(values, row) == Error::ok;
 }
 
-Error Upkeep::begin(Bytes operations, std::uint16_t count, const Find& find) {
+Error IndexMaintenance::begin(Bytes operations, std::uint16_t count, const Find& find) {
   operations_.clear();
   operations_.raw(operations);
   count_ = count;
@@ -104,7 +104,7 @@ Error Upkeep::begin(Bytes operations, std::uint16_t count, const Find& find) {
   return Error::ok;
 }
 
-void Upkeep::write_reads(Writer& request) const {
+void IndexMaintenance::write_reads(Writer& request) const {
   for (const auto& [name, row] : rows_) {
     if (!row.read) continue;
     const std::uint64_t hash = row.table->shape().hash(name.second);
@@ -112,7 +112,7 @@ void Upkeep::write_reads(Writer& request) const {
   }
 }
 
-void Upkeep::take_images(Bytes results) {
+void IndexMaintenance::take_images(Bytes results) {
   for (auto& [name, row] : rows_) {
     if (!row.read || results.size() < sizeof(wire::OpResult)) continue;
     const auto head = load<wire::OpResult>(results.data());
@@ -125,8 +125,8 @@ void Upkeep::take_images(Bytes results) {
 }
 
 // The effect of an operation on its row, and on itself: a write of a missing row becomes an insert.
-Error Upkeep::follow(Operation& op, Row& row, Bytes payload) {
-  op.keeps_indexes = 1;
+Error IndexMaintenance::follow(Operation& op, Row& row, Bytes payload) {
+  op.maintains_indexes = 1;
   if (!row.known) return Error::ok;
   if (op.kind == Op::write && !row.now) {
     op.kind = Op::insert;
@@ -145,7 +145,7 @@ Error Upkeep::follow(Operation& op, Row& row, Bytes payload) {
   return Error::ok;
 }
 
-Error Upkeep::write_step(Writer& request, std::uint16_t* operations) {
+Error IndexMaintenance::write_request(Writer& request, std::uint16_t* operations) {
   for (auto& [name, row] : rows_) row.now = row.before;
   raced_ = false;
   Bytes rest = operations_.view();
@@ -168,7 +168,7 @@ Error Upkeep::write_step(Writer& request, std::uint16_t* operations) {
   return Error::ok;
 }
 
-void Upkeep::write_index_rows(Writer& request, bool inserts, std::uint32_t* operations) const {
+void IndexMaintenance::write_index_rows(Writer& request, bool inserts, std::uint32_t* operations) const {
   Writer old_row, new_row;
   store::KeyBuffer buffer;
   for (const auto& [name, row] : rows_) {

@@ -1,4 +1,4 @@
-// Unique indexes, kept by the client: the operations that it adds to a step of a transaction.
+// Unique indexes, kept by the client: the operations that it adds to a request of a transaction.
 //
 // A unique index is a hidden table keyed by the indexed columns (meta/table.h). Its rows change in the same transaction
 // as the rows they index, so two-phase commit makes both changes or neither. A duplicate value is a key that exists
@@ -7,15 +7,15 @@
 //   1. read     the rows whose old values matter are read under exclusive locks; none are when rows are only
 //               inserted, or no indexed column changes
 //   2. write    the owner's operations, in order; then, for each row, the difference between what it was before the
-//               step and what it is behind it: old index rows are removed, then new ones inserted
+//               request and what it is behind it: old index rows are removed, then new ones inserted
 //
-// So values are compared as they are after the step: two rows may exchange theirs. A missing row cannot be locked: an
+// So values are compared as they are after the request: two rows may exchange theirs. A missing row cannot be locked: an
 // operation that needs it (update, replace, remove) ends the transaction with no_such_row here, and a write becomes an
-// insert. If another client inserts the row meanwhile, that insert fails (`raced`) and the step is repeated.
+// insert. If another client inserts the row meanwhile, that insert fails (`raced`) and the request is repeated.
 //
-// Costs: copies of the operations and of the rows read; memory is allocated. Steps without unique indexes do not use
-// this code. REQUIRES: one step at a time; begin(), then write_reads() and take_images() when reads() > 0, then
-// write_step().
+// Costs: copies of the operations and of the rows read; memory is allocated. Requests without unique indexes do not use
+// this code. REQUIRES: one request at a time; begin(), then write_reads() and take_images() when reads() > 0, then
+// write_request().
 #pragma once
 #include <functional>
 #include <map>
@@ -55,7 +55,7 @@ class IndexedTable {
   std::vector<bool> indexed_;  // by column
 };
 
-class Upkeep {
+class IndexMaintenance {
  public:
   using Find = std::function<std::shared_ptr<const IndexedTable>(TableId)>;  // null: a table without unique indexes
 
@@ -68,15 +68,15 @@ class Upkeep {
   std::size_t reads() const { return reads_; }
   void write_reads(Writer& request) const;
   void take_images(Bytes results);  // the OpResults of these reads
-  // Appends the step and says how many operations it has. The owner's come first.
-  Error write_step(Writer& request, std::uint16_t* operations);
-  // An insert of this step replaces a write whose row did not exist.
+  // Appends the request and says how many operations it has. The owner's come first.
+  Error write_request(Writer& request, std::uint16_t* operations);
+  // An insert of this request replaces a write whose row did not exist.
   bool raced() const { return raced_; }
 
  private:
   struct Row {
     std::shared_ptr<const IndexedTable> table;
-    bool known = false;  // its state before the step is known: absent, as an insert comes first, or read
+    bool known = false;  // its state before the request is known: absent, as an insert comes first, or read
     bool read = false;
     std::optional<std::string> before, now;
   };

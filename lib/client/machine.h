@@ -1,7 +1,7 @@
 // The deterministic core of a client: transactions and scans in, frames to data nodes out. Like a node it is a machine:
 // events in, effects out, no clock, no thread; the same code runs on sockets (os::Loop) and in the simulator.
 //
-// A transaction lives in a slot: take one with open(), add operations, send() a step, and find its StepResult in
+// A transaction lives in a slot: take one with open(), add operations, send() a request, and find its RequestResult in
 // take(). Slots and the bytes in them are pooled: in steady state an operation allocates nothing. Requests that one
 // step makes for one node leave in one frame; a reply finds its slot by the request number, without a search.
 //
@@ -9,19 +9,19 @@
 //   m.add(h, wire::Op::insert, table, hash, key, image);      // any number of operations, of any fragments
 //   m.send(h, wire::kCommit);                                 // begin and commit in one message: a one-shot
 //   ... m.flush(now, out), or the next step, sends ...
-//   while (const StepResult* r = m.take()) { ...; m.release(r->handle); }
+//   while (const RequestResult* r = m.take()) { ...; m.release(r->handle); }
 //
-// Without kCommit the transaction stays open (StepResult::state): add() and send() the next step, the last with kCommit
+// Without kCommit the transaction stays open (RequestResult::state): add() and send() the next request, the last with kCommit
 // or kAbort.
 //
 // Promises
-//  * Routing: a step goes to the primary of the first operation's key, which becomes the coordinator.
-//  * One-shot transactions, and the first step of others, are repeated by the machine itself when the error is
+//  * Routing: a request goes to the primary of the first operation's key, which becomes the coordinator.
+//  * One-shot transactions, and the first request of others, are repeated by the machine itself when the error is
 //    temporary, with a randomised growing pause, until `deadline` is over. When the connection dies before the answer,
 //    the machine first asks for the outcome, and only repeats the transaction, as a new one, when that is `aborted`; so
-//    no write happens twice. A one-shot whose commit is learnt in this way has StepResult::answered = false: the
+//    no write happens twice. A one-shot whose commit is learnt in this way has RequestResult::answered = false: the
 //    results of its operations are not known.
-//  * Later steps of an open transaction are never repeated: the owner gets the error, a temporary one
+//  * Later requests of an open transaction are never repeated: the owner gets the error, a temporary one
 //    (is_temporary(error)) when running the whole transaction again may help. Only for its commit does the machine ask
 //    for the outcome.
 //  * outcome_unknown means that no node could tell until the deadline. Such a transaction may still be committed, when
@@ -31,8 +31,8 @@
 //    from data nodes that it connects to for that.
 //    As long as something is open and a node of the catalog is gone it looks again every kClientTick: a catalog without
 //    that node is due soon.
-//  * Writes of a table with unique indexes bring the changes of the index rows along (indexes.h): a step may become two
-//    messages, reads under locks and then the writes; its results are those of the owner's operations. A step that
+//  * Writes of a table with unique indexes bring the changes of the index rows along (indexes.h): a request may become two
+//    messages, reads under locks and then the writes; its results are those of the owner's operations. A request that
 //    has such writes fails as a whole: kKeepGoing does not count for it.
 //  * At most kClientWritesMax writing transactions are in flight or open at a time; more wait.
 //
@@ -62,7 +62,7 @@ class ClientMachine : public env::Machine, private CatalogFetcher::Owner {
   ClientMachine& operator=(const ClientMachine&) = delete;
 
   void step(Time now, const env::Event& event, env::Outbox& out) override;
-  // Sends the steps given to send() since the last step. For owners that wrap the machine: after their calls, in a
+  // Sends the requests given to send() since the last step. For owners that wrap the machine: after their calls, in a
   // step.
   void flush(Time now, env::Outbox& out);
   // Something waits for flush(): the owner should step.
@@ -82,12 +82,12 @@ class ClientMachine : public env::Machine, private CatalogFetcher::Owner {
     transactions_.add(h, op, table, hash, key, payload);
   }
   std::size_t operations(Handle h) const { return transactions_.operations(h); }
-  // Why the last attempt of the step in flight failed; ok: it is the first attempt.
+  // Why the last attempt of the request in flight failed; ok: it is the first attempt.
   Error last_error(Handle h) const { return transactions_.last_error(h); }
-  // flags: kCommit, kAbort, kKeepGoing, kDurable. A step without operations only commits or aborts.
+  // flags: kCommit, kAbort, kKeepGoing, kDurable. A request without operations only commits or aborts.
   void send(Handle h, std::uint8_t flags) { transactions_.send(h, flags); }
-  // The next transaction with a result, each step once; nullptr = none now.
-  const StepResult* take() { return transactions_.take(); }
+  // The next transaction with a result, each request once; nullptr = none now.
+  const RequestResult* take() { return transactions_.take(); }
   // After a result with TxnState::unknown: asks for the outcome by the same id, until a deadline of its own. The result
   // is committed, aborted (also for any request that still lies in a link) or unknown again.
   // REQUIRES: such a result of this handle was taken, and neither send() nor release() called since.

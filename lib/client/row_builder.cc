@@ -4,7 +4,7 @@
 
 #include "base/text.h"
 #include "client/text.h"
-#include "meta/words.h"
+#include "meta/listed.h"
 
 namespace ndb::client {
 

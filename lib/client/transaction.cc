@@ -136,7 +136,7 @@ Failure Transaction::send(std::uint8_t flags, const std::function<void(Error, By
   const detail::Answer a = answer_to([&](ClientMachine& m) { m.send(handle_, flags); });
   if (a.id.number != 0) id_ = a.id;
   if (each && a.results > 0) {
-    StepResult r;
+    RequestResult r;
     r.results = a.results;
     r.bytes = a.bytes;
     ResultReader rows(r);

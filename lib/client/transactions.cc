@@ -106,7 +106,7 @@ void Transactions::ask_again(Handle h) {
 }
 
 std::uint32_t Transactions::request_of(const Slot& s, Handle h) const {
-  return static_cast<std::uint32_t>(s.generation & 0x7fff) << kSlotBits | h;
+  return static_cast<std::uint32_t>(s.uses & 0x7fff) << kSlotBits | h;
 }
 
 Transactions::Slot* Transactions::slot_of_request(std::uint32_t request, Handle* h) {
@@ -136,13 +136,13 @@ void Transactions::drop_number(Slot& s) {
   s.number = 0;
 }
 
-// Encodes the slot's step into its node's link. False: it cannot be sent now (the slot pauses), or it was finished.
+// Encodes the slot's request into its node's link. False: it cannot be sent now (the slot pauses), or it was finished.
 bool Transactions::try_send(Slot& s, Handle h, Time now, env::Outbox& out) {
   if ((s.begun || s.inside) && s.link == 0) {  // the link of an open transaction has died, and the transaction with it
-    step_lost(s, h, now);
+    request_lost(s, h, now);
     return true;
   }
-  if (s.indexed && s.stage == Stage::plain && (s.flags & wire::kAbort) == 0 && !keep_indexes(s, h)) {
+  if (s.indexed && s.stage == Stage::plain && (s.flags & wire::kAbort) == 0 && !maintain_indexes(s, h)) {
     return s.state != SlotState::ready && s.state != SlotState::pausing;
   }
   if (!s.begun && !s.inside) {
@@ -170,7 +170,7 @@ bool Transactions::try_send(Slot& s, Handle h, Time now, env::Outbox& out) {
     if (s.number == 0 && !draw_number(s)) return false;
   }
   if (out.backlog(s.link) > limits::kFrameBytesFull) return false;
-  s.generation++;
+  s.uses++;
   const std::uint8_t flags = flags_of(s);
   wire::Execute head{request_of(s, h), flags, 0, s.operations, s.number};
   Writer& w = out.link(s.link);
@@ -217,7 +217,7 @@ void Transactions::on_execute_reply(Time now, Bytes body) {
     if (repeatable(s) && (s.flags & wire::kAbort) == 0 && (worth_repeating(error) || behind)) {
       drop_number(s);  // that transaction is over for good: the repeat is another one
       s.commit_sent = false;
-      failed_step(s, h, now, error);
+      request_failed(s, h, now, error);
       return;
     }
     s.finished = true;
@@ -227,12 +227,12 @@ void Transactions::on_execute_reply(Time now, Bytes body) {
   s.reply.clear();
   s.reply.raw(body.substr(sizeof head));
   s.result.results =
-      s.stage == Stage::writing ? std::min(std::uint16_t{head.results}, s.upkeep->count()) : head.results;
+      s.stage == Stage::writing ? std::min(std::uint16_t{head.results}, s.maintenance->count()) : head.results;
   finish(s, h, error, head.state, true);
 }
 
-// The step failed without any effect: it is repeated after a pause.
-void Transactions::failed_step(Slot& s, Handle h, Time now, Error e) {
+// The request failed without any effect: it is repeated after a pause.
+void Transactions::request_failed(Slot& s, Handle h, Time now, Error e) {
   s.last_error = e;
   start_over(s);
   if (now >= s.deadline) {
@@ -243,15 +243,15 @@ void Transactions::failed_step(Slot& s, Handle h, Time now, Error e) {
   pause(s, now, SlotState::pausing);
 }
 
-// The link died while the step was in flight.
-void Transactions::step_lost(Slot& s, Handle h, Time now) {
+// The link died while the request was in flight.
+void Transactions::request_lost(Slot& s, Handle h, Time now) {
   s.last_error = Error::node_failure;
   if (s.commit_sent && (s.writes || s.begun)) {
     pause(s, now, SlotState::must_ask);
     s.next_try = now;
   } else if (repeatable(s) && (s.flags & wire::kAbort) == 0) {
     drop_number(s);
-    failed_step(s, h, now, Error::node_failure);
+    request_failed(s, h, now, Error::node_failure);
   } else {
     s.finished = true;
     finish(s, h, (s.flags & wire::kAbort) != 0 ? Error::ok : Error::node_failure, wire::TxnState::aborted, false);
@@ -275,7 +275,7 @@ void Transactions::ask_outcome(Slot& s, Handle h, Time now, env::Outbox& out) {
     pause(s, now, SlotState::must_ask);
     return;
   }
-  s.generation++;
+  s.uses++;
   s.link = p->link;
   s.node = p->node;
   s.sent_at = now;
@@ -318,7 +318,7 @@ void Transactions::on_outcome_reply(Time now, Bytes body) {
       pause(s, now, SlotState::must_ask);
     return;
   }
-  if (s.begun || s.only_asks) {  // its earlier steps cannot be repeated here
+  if (s.begun || s.only_asks) {  // its earlier requests cannot be repeated here
     s.finished = true;
     finish(s, h, Error::node_failure, wire::TxnState::aborted, false);
     return;
@@ -326,7 +326,7 @@ void Transactions::on_outcome_reply(Time now, Bytes body) {
   drop_number(s);  // aborted for good: the repeat is another transaction
   s.durable_when = 0;
   s.commit_sent = false;
-  failed_step(s, h, now, s.last_error == Error::outcome_unknown ? Error::node_failure : s.last_error);
+  request_failed(s, h, now, s.last_error == Error::outcome_unknown ? Error::node_failure : s.last_error);
 }
 
 void Transactions::expire(Slot& s, Handle h) {
@@ -359,7 +359,7 @@ void Transactions::finish(Slot& s, Handle h, Error e, wire::TxnState state, bool
       release(h);
     return;
   }
-  // The owner may add the next step at once.
+  // The owner may add the next request at once.
   s.state = SlotState::building;
   s.operations = 0;
   s.indexed = false;
@@ -370,7 +370,7 @@ void Transactions::finish(Slot& s, Handle h, Error e, wire::TxnState state, bool
   done_.push_back(h);
 }
 
-const StepResult* Transactions::take() {
+const RequestResult* Transactions::take() {
   while (done_head_ < done_.size()) {
     const Handle h = done_[done_head_++];
     Slot& s = *slots_[h];
@@ -410,7 +410,7 @@ void Transactions::recycle(Slot& s, Handle h) {
   drop_number(s);
   s.state = SlotState::free;
   s.reported = false;
-  s.generation++;
+  s.uses++;
   in_use_--;
   free_.push_back(h);
 }
@@ -462,7 +462,7 @@ void Transactions::link_lost(Time now, env::LinkId link, NodeId node) {
     const bool not_sent =
         s.state == SlotState::building || s.state == SlotState::ready || s.state == SlotState::pausing;
     if (s.link == link && s.state == SlotState::sent) {
-      step_lost(s, h, now);
+      request_lost(s, h, now);
     } else if (s.link == link && s.state == SlotState::asking) {
       pause(s, now, SlotState::must_ask);
     } else if (open_there && s.link == link && not_sent) {

@@ -15,7 +15,7 @@ namespace ndb::client {
 using Handle = std::uint32_t;  // a slot
 inline constexpr Handle kNoHandle = UINT32_MAX;
 
-struct StepResult {
+struct RequestResult {
   Handle handle = kNoHandle;
   Error error = Error::ok;  // why it was aborted, or of the first operation that failed
   wire::TxnState state = wire::TxnState::open;
@@ -26,10 +26,10 @@ struct StepResult {
   TxnId id;               // when something was sent
 };
 
-// Walks StepResult::bytes.
+// Walks RequestResult::bytes.
 class ResultReader {
  public:
-  explicit ResultReader(const StepResult& r) : rest_(r.bytes), left_(r.results) {}
+  explicit ResultReader(const RequestResult& r) : rest_(r.bytes), left_(r.results) {}
   // The next operation's result; `image` is the row that a read found. False at the end.
   bool next(Error* error, Bytes* image) {
     if (left_ == 0 || rest_.size() < sizeof(wire::OpResult)) return false;
@@ -58,7 +58,7 @@ class Transactions {
   std::size_t operations(Handle h) const { return slots_[h]->operations; }
   Error last_error(Handle h) const { return slots_[h]->last_error; }
   void send(Handle h, std::uint8_t flags);
-  const StepResult* take();
+  const RequestResult* take();
   void ask_again(Handle h);
   void release(Handle h);
   std::uint32_t in_use() const { return in_use_; }
@@ -76,7 +76,7 @@ class Transactions {
  private:
   enum class SlotState : std::uint8_t {
     free,
-    building,  // the owner's: operations are being added, or an open transaction waits for its next step
+    building,  // the owner's: operations are being added, or an open transaction waits for its next request
     ready,     // in ready_: to be sent by flush()
     sent,      // in flight
     pausing,   // to be sent again at next_try
@@ -85,7 +85,7 @@ class Transactions {
     complete,  // released by the owner while in flight, and answered now
   };
   static constexpr std::size_t kHead = sizeof(wire::Execute);  // of a request; then its operations
-  // The stage of a step, when unique indexes have to be kept (upkeep.cc).
+  // The stage of a request, when unique indexes have to be kept (index_maintenance.cc).
   enum class Stage : std::uint8_t {
     plain,    // the owner's operations as they are
     reading,  // old rows are read under locks; then
@@ -95,8 +95,8 @@ class Transactions {
   struct Slot {
     SlotState state = SlotState::free;
     std::uint8_t flags = 0;
-    bool begun = false;        // its first step was answered with `open`
-    bool writes = false;       // the step has operations that change rows or take locks
+    bool begun = false;        // its first request was answered with `open`
+    bool writes = false;       // the request has operations that change rows or take locks
     bool abandoned = false;    // released while in flight
     bool commit_sent = false;  // a commit may have been received: the outcome counts
     bool finished = false;     // committed, aborted or given up: nothing to abort in release()
@@ -104,16 +104,16 @@ class Transactions {
     bool reported = false;     // in done_, not taken yet
     bool indexed = false;      // writes to a table with unique indexes, or one that is not known yet
     Stage stage = Stage::plain;
-    bool inside = false;  // begun at its node by a stage of a step that may still be repeated
+    bool inside = false;  // begun at its node by a stage of a request that may still be repeated
     std::uint8_t races = 0;
     Error verdict = Error::ok;
-    std::unique_ptr<Upkeep> upkeep;
-    std::uint16_t generation = 0;
+    std::unique_ptr<IndexMaintenance> maintenance;
+    std::uint16_t uses = 0;
     std::uint16_t operations = 0;
     std::uint16_t attempts = 0;
     Error last_error = Error::ok;
     NodeId node = 0;  // where it was sent
-    Route route{};    // of an open transaction: fixed by its first step
+    Route route{};    // of an open transaction: fixed by its first request
     std::uint32_t incarnation = 0;
     env::LinkId link = 0;
     TableId table = 0;  // of the first operation
@@ -123,13 +123,13 @@ class Transactions {
     Time deadline = 0, sent_at = 0, next_try = 0, unreached_since = 0;
     Writer request;  // Execute and its operations, kept for repeats
     Writer reply;
-    StepResult result;
+    RequestResult result;
   };
 
   bool try_send(Slot& s, Handle h, Time now, env::Outbox& out);  // false: no route or no link now
   void ask_outcome(Slot& s, Handle h, Time now, env::Outbox& out);
-  void step_lost(Slot& s, Handle h, Time now);
-  void failed_step(Slot& s, Handle h, Time now, Error e);
+  void request_lost(Slot& s, Handle h, Time now);
+  void request_failed(Slot& s, Handle h, Time now, Error e);
   bool draw_number(Slot& s);  // false: too many writes without a known outcome
   void drop_number(Slot& s);
   void pause(Slot& s, Time now, SlotState next);
@@ -139,8 +139,8 @@ class Transactions {
   bool repeatable(const Slot& s) const { return !s.begun; }
   Slot* slot_of_request(std::uint32_t request, Handle* h);
   std::uint32_t request_of(const Slot& s, Handle h) const;
-  // --- upkeep.cc
-  bool keep_indexes(Slot& s, Handle h);  // false: cannot be sent, or was finished
+  // --- index_maintenance.cc
+  bool maintain_indexes(Slot& s, Handle h);  // false: cannot be sent, or was finished
   Error look_for_indexed(Slot& s);
   void read_old_rows(Slot& s);
   void write_new_rows(Slot& s, Handle h);

@@ -37,8 +37,8 @@ Kind node_kind(meta::NodeType t) noexcept {
   return t == meta::NodeType::api ? Kind::api : Kind::ndb_mgmd;
 }
 
-meta::ConfigImage to_image(const Config& config, std::string text, std::string_view name) {
-  meta::ConfigImage image;
+meta::StoredConfig to_image(const Config& config, std::string text, std::string_view name) {
+  meta::StoredConfig image;
   image.text = std::move(text);
   const auto written = config.system.find("Name");
   image.name = written == config.system.end() ? std::string(name) : written->second;
@@ -64,7 +64,7 @@ meta::ConfigImage to_image(const Config& config, std::string text, std::string_v
   return image;
 }
 
-ParseResult from_image(const meta::ConfigImage& image) {
+ParseResult from_image(const meta::StoredConfig& image) {
   ParseResult r = parse_any(image.text);
   if (!image.name.empty()) r.config.system["Name"] = image.name;
   return r;

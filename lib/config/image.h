@@ -11,10 +11,10 @@ namespace ndb::config {
 
 // Requires: `config` came from `text` without errors. The cluster's name is the written one, else `name`. A data node
 // in reserve without a NodeGroup gets none, so that it can be enabled later.
-meta::ConfigImage to_image(const Config& config, std::string text, std::string_view name);
+meta::StoredConfig to_image(const Config& config, std::string text, std::string_view name);
 
 // The configuration of an image: its text, parsed again, with the image's name.
-ParseResult from_image(const meta::ConfigImage& image);
+ParseResult from_image(const meta::StoredConfig& image);
 
 // A node's value: the image's, else the table's default.
 std::string_view value_of(const meta::ConfigNode& node, std::string_view parameter);

@@ -153,7 +153,7 @@ class Reader2 {
     return out;
   }
 
-  Words words_;
+  U32Reader words_;
   Item item_;
   std::map<Kind, Entries> defaults_;
 };
@@ -252,7 +252,7 @@ class Reader1 {
     return true;
   }
 
-  Words words_;
+  U32Reader words_;
   std::map<std::uint32_t, Entries> sections_;
 };
 
@@ -292,7 +292,7 @@ Result<std::string> write_v1(const Image& image) {
 Result<Image> read_v1(Bytes bytes) { return Reader1(bytes.substr(8, bytes.size() - 12)).read(); }
 
 Result<Image> read_v2(Bytes bytes) {
-  Words length(bytes.substr(8));
+  U32Reader length(bytes.substr(8));
   if (length.next() != bytes.size() / 4) return malformed("not as long as it says");
   return Reader2(bytes.substr(8, bytes.size() - 12)).read();
 }

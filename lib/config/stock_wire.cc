@@ -185,7 +185,7 @@ Image make_image(const Config& c, NodeId for_node) {
 
 Result<Config> make_config(const Image& image, bool stock) { return ConfigMaker(stock).make(image); }
 
-std::uint32_t Words::next() {
+std::uint32_t U32Reader::next() {
   if (bytes_.size() < 4) {
     bad_ = true;
     bytes_ = {};
@@ -197,7 +197,7 @@ std::uint32_t Words::next() {
   return w;
 }
 
-bool Words::text(std::uint32_t length, std::size_t padded, std::string* out) {
+bool U32Reader::text(std::uint32_t length, std::size_t padded, std::string* out) {
   if (length == 0 || padded > bytes_.size()) {
     bad_ = true;
     bytes_ = {};
@@ -216,7 +216,7 @@ std::size_t padded_size(std::size_t length, bool old_padding) {
 }
 }  // namespace
 
-bool Words::entry_value(Type type, bool old_padding, Value* out) {
+bool U32Reader::entry_value(Type type, bool old_padding, Value* out) {
   out->type = type;
   switch (type) {
     case Type::number:
@@ -260,7 +260,7 @@ void put_value(std::string& out, const Value& v, bool old_padding) {
 }
 
 std::uint32_t exclusive_or(Bytes words) {
-  Words w(words);
+  U32Reader w(words);
   std::uint32_t sum = 0;
   for (std::size_t n = words.size() / 4; n > 0; n--) sum ^= w.next();
   return sum;

@@ -48,9 +48,9 @@ Result<std::string> write_v1(const Image&);
 std::string write_v2(const Image&);
 
 // Big-endian words, one after the other; the first short read makes it bad for good.
-class Words {
+class U32Reader {
  public:
-  explicit Words(Bytes bytes) : bytes_(bytes) {}
+  explicit U32Reader(Bytes bytes) : bytes_(bytes) {}
   std::uint32_t next();
   bool text(std::uint32_t length, std::size_t padded,
             std::string* out);  // length with its zero byte

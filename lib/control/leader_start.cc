@@ -2,7 +2,7 @@
 #include <algorithm>
 
 #include "control/leader.h"
-#include "meta/words.h"
+#include "meta/listed.h"
 
 namespace ndb::control {
 

@@ -9,7 +9,7 @@ config::Settings LiveValues::settings(const meta::Catalog& catalog, NodeId node)
   auto take = [&](const auto& values) {
     for (const auto& [name, value] : values) s.set(name, value);
   };
-  if (const meta::ConfigImage* image = catalog.config()) {
+  if (const meta::StoredConfig* image = catalog.config()) {
     const auto n = std::find_if(image->nodes.begin(), image->nodes.end(), [&](const meta::ConfigNode& x) {
       return x.type == meta::NodeType::data && (node == 0 || x.id == node);
     });

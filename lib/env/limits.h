@@ -65,7 +65,7 @@ inline constexpr std::size_t kRedoBlockBytes = std::size_t{256} << 10;  // a blo
 inline constexpr std::size_t kRedoBlockBytesMax = kFrameBytesMax + kRedoBlockBytes;  // with one huge record in it
 inline constexpr std::size_t kRedoBufferBytesMax = std::size_t{64} << 20;  // appended, not written to the file yet
 inline constexpr std::size_t kRedoWriteBytes = std::size_t{1} << 20;       // written at once, without a flush
-// of a worker's ring and buffer, whichever is smaller (txn/room.h)
+// of a worker's ring and buffer, whichever is smaller (txn/redo_marks.h)
 inline constexpr std::uint64_t kRedoUnderWayMax = std::uint64_t{32} << 20;
 inline constexpr std::uint64_t kRedoReserveMax = std::uint64_t{8} << 20;
 inline constexpr std::uint64_t kRedoAmpleMax = std::uint64_t{48} << 20;

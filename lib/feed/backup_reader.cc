@@ -4,7 +4,7 @@
 #include <set>
 #include <utility>
 
-#include "meta/words.h"
+#include "meta/listed.h"
 
 namespace ndb::feed {
 

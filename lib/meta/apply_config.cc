@@ -6,7 +6,7 @@ namespace {
 
 Failure illegal(std::string text) { return {Error::illegal_change, std::move(text)}; }
 
-Failure check_image(const ConfigImage& image) {
+Failure check_image(const StoredConfig& image) {
   if (image.replicas < 1 || image.replicas > limits::kReplicasMax) {
     return illegal(words("NoOfReplicas is ", image.replicas, "; it takes 1 to ", limits::kReplicasMax));
   }
@@ -27,7 +27,7 @@ Failure check_image(const ConfigImage& image) {
   return {};
 }
 
-const ConfigNode* find(const ConfigImage& image, NodeId id) {
+const ConfigNode* find(const StoredConfig& image, NodeId id) {
   for (const ConfigNode& n : image.nodes) {
     if (n.id == id) return &n;
   }
@@ -53,7 +53,7 @@ Failure check_gone(const Catalog& c, const Node& n) {
   return {};
 }
 
-Failure check_against(const Catalog& c, const ConfigImage& image) {
+Failure check_against(const Catalog& c, const StoredConfig& image) {
   if (image.name != c.name) {
     return illegal(words("the name of the cluster may not change: it is \"", c.name,
                          "\", the new configuration says \"", image.name, "\""));
@@ -84,7 +84,7 @@ Failure check_against(const Catalog& c, const ConfigImage& image) {
 
 // Takes over the nodes of the new configuration. A node changed by `SetNodeEnabled` stays so until the configuration
 // itself changes that setting.
-void take_over(Catalog& c, const ConfigImage& image, const ConfigImage* before) {
+void take_over(Catalog& c, const StoredConfig& image, const StoredConfig* before) {
   std::erase_if(c.nodes, [&](const auto& entry) { return find(image, entry.first) == nullptr; });
   for (const ConfigNode& from : image.nodes) {
     const bool known = c.nodes.contains(from.id);
@@ -109,9 +109,9 @@ CommandResult run(Change& change, const ChangeConfig& x) {
                         x.expect_generation, "; look at the difference and repeat"));
   }
   if (x.generation.image == nullptr) return refuse(Error::illegal_change, "the change carries no configuration");
-  const ConfigImage& image = *x.generation.image;
+  const StoredConfig& image = *x.generation.image;
   if (auto f = check_image(image)) return refuse(std::move(f));
-  const ConfigImage* before = c.config();
+  const StoredConfig* before = c.config();
   if (c.generation == 0) {
     if (x.cluster_id == 0) return refuse(Error::illegal_change, "the first configuration needs a cluster id");
   } else {
@@ -125,7 +125,7 @@ CommandResult run(Change& change, const ChangeConfig& x) {
     c.name = image.name;
   }
   c.replicas = image.replicas;
-  const std::shared_ptr<const ConfigImage> old = before == nullptr ? nullptr : c.generation_of(c.generation)->image;
+  const std::shared_ptr<const StoredConfig> old = before == nullptr ? nullptr : c.generation_of(c.generation)->image;
   take_over(c, image, old.get());
   Generation g = x.generation;
   g.number = ++c.generation;

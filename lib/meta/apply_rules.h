@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "meta/command.h"
-#include "meta/words.h"
+#include "meta/listed.h"
 
 namespace ndb::meta::rules {
 

@@ -22,7 +22,7 @@ namespace {
 // The smallest MaxNoOfTables of all data nodes.
 std::uint64_t tables_max(const Catalog& c) {
   std::uint64_t most = limits::kTablesMax;
-  const ConfigImage* image = c.config();
+  const StoredConfig* image = c.config();
   for (std::size_t i = 0; image != nullptr && i < image->nodes.size(); i++) {
     const ConfigNode& n = image->nodes[i];
     auto v = n.values.find("MaxNoOfTables");

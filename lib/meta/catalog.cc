@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <set>
 
-#include "meta/words.h"
+#include "meta/listed.h"
 
 namespace ndb::meta {
 

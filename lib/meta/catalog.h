@@ -66,13 +66,13 @@ struct ConfigNode {
   std::map<std::string, std::string> values;
   friend bool operator==(const ConfigNode&, const ConfigNode&) = default;
 };
-struct ConfigImage {
+struct StoredConfig {
   std::string text;  // as given, in the ini dialect
   std::string name;  // [system] Name
   std::uint32_t replicas = 2;
   std::map<std::string, std::string> system;
   std::vector<ConfigNode> nodes;  // ascending by id
-  friend bool operator==(const ConfigImage&, const ConfigImage&) = default;
+  friend bool operator==(const StoredConfig&, const StoredConfig&) = default;
 };
 struct Generation {
   std::uint64_t number = 0;
@@ -80,7 +80,7 @@ struct Generation {
   std::string who;          // user@host
   std::string source;       // file name, "set", "rollback 3"
   std::string message;
-  std::shared_ptr<const ConfigImage> image;
+  std::shared_ptr<const StoredConfig> image;
 };
 
 enum class JobKind : std::uint8_t { reorganise = 1 };
@@ -186,7 +186,7 @@ struct Catalog {
     const auto* g = generations.find(static_cast<std::uint32_t>(number));
     return g == nullptr ? nullptr : g->get();
   }
-  const ConfigImage* config() const {
+  const StoredConfig* config() const {
     const Generation* g = generation_of(generation);
     return g == nullptr ? nullptr : g->image.get();
   }
@@ -274,8 +274,8 @@ void encode_for_client(Writer& w, const Catalog& c, const Tables* before);
 // *c: the client's previous catalog, replaced by the new one. Also reads an encoded catalog.
 bool decode_for_client(Reader& r, Catalog* c);
 
-void encode(Writer& w, const ConfigImage& image);
-bool decode(Reader& r, ConfigImage* image);
+void encode(Writer& w, const StoredConfig& image);
+bool decode(Reader& r, StoredConfig* image);
 std::uint64_t fingerprint(const Catalog& c);  // block_hash of the encoding
 
 }  // namespace ndb::meta

@@ -317,7 +317,7 @@ void decode(Reader& r, Generation* g) {
   g->source = text(r);
   g->message = text(r);
   if (!flag(r)) return;
-  auto image = std::make_shared<ConfigImage>();
+  auto image = std::make_shared<StoredConfig>();
   if (!meta::decode(r, image.get())) r.fail();
   g->image = std::move(image);
 }

@@ -32,7 +32,7 @@ std::map<std::string, std::string> decode_values(Reader& r) {
 
 }  // namespace
 
-void encode(Writer& w, const ConfigImage& image) {
+void encode(Writer& w, const StoredConfig& image) {
   w.bytes32(image.text);
   w.bytes32(image.name);
   w.u32(image.replicas);
@@ -49,8 +49,8 @@ void encode(Writer& w, const ConfigImage& image) {
   }
 }
 
-bool decode(Reader& r, ConfigImage* image) {
-  ConfigImage v;
+bool decode(Reader& r, StoredConfig* image) {
+  StoredConfig v;
   v.text = text(r, limits::kConfigTextBytesMax);
   v.name = text(r);
   v.replicas = r.u32();

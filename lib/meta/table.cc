@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "meta/codec.h"
-#include "meta/words.h"
+#include "meta/listed.h"
 
 namespace ndb::meta {
 

@@ -183,7 +183,7 @@ struct Table {
   std::vector<OrderedIndex> ordered;
   std::uint16_t added = 0;  // so many of the last columns were added later: older rows do not have them (store/row.h)
   // Its rows may be written only together with those of other tables.
-  bool kept_by_clients() const { return !unique.empty() || index_of != 0; }
+  bool needs_index_maintenance() const { return !unique.empty() || index_of != 0; }
   const OrderedIndex* ordered_index(std::uint64_t index) const {
     for (const OrderedIndex& i : ordered) {
       if (i.id == index) return &i;

@@ -103,7 +103,7 @@ bool has_more(const Column& c) { return c.now_by_default || c.old_rows; }
 std::uint8_t format_of(const Table& t) {
   if (!t.ordered.empty() || t.added != 0 || std::any_of(t.columns.begin(), t.columns.end(), has_more))
     return kFormatOfChanges;
-  return t.kept_by_clients() ? kFormatOfIndexes : codec::kFormat;
+  return t.needs_index_maintenance() ? kFormatOfIndexes : codec::kFormat;
 }
 
 void encode_column(Writer& w, const Column& c) {

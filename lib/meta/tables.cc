@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/hash.h"
-#include "meta/words.h"
+#include "meta/listed.h"
 
 namespace ndb::meta {
 

@@ -100,7 +100,7 @@ void apply_config(Context& context, Session& s, const Request& r, NewConfig next
       return context.answer(s, change_reply(context, r, id, *before, {}));
     }
   }
-  const meta::ConfigImage* image = context.seen->config();
+  const meta::StoredConfig* image = context.seen->config();
   if (image == nullptr) return refuse({Error::not_ready, context.core.not_confirmed()}, "");
   if (next.expect_generation != 0 && next.expect_generation != context.seen->generation) {
     return refuse({Error::generation_moved,
@@ -135,7 +135,7 @@ void apply_config(Context& context, Session& s, const Request& r, NewConfig next
   change_config.expect_generation = context.seen->generation;
   auto text = wanted ? std::move(next.text) : image->text;
   const config::Config& config = wanted ? parsed.config : present;
-  auto made = std::make_shared<meta::ConfigImage>(config::to_image(config, std::move(text), context.seen->name));
+  auto made = std::make_shared<meta::StoredConfig>(config::to_image(config, std::move(text), context.seen->name));
   change_config.generation = {0, context.now_s(), next.who, next.source, next.message, std::move(made)};
   change(context, s, r, std::move(change_config), ours ? report : std::string{});
 }

@@ -34,7 +34,7 @@ bool node_taken(const Context& context, NodeId id, const Session& asker) {
 
 // For callers that ask for a certain id.
 bool dedicated(const Context& context, NodeId id) {
-  const meta::ConfigImage* image = context.seen->config();
+  const meta::StoredConfig* image = context.seen->config();
   if (image == nullptr) return false;
   for (const meta::ConfigNode& n : image->nodes) {
     if (n.id == id) return config::value_of(n, "Dedicated") == "1";

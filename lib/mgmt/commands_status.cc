@@ -154,7 +154,7 @@ void show_variables(Context& context, Session& s, const Request& r) {
 
 void show_config(Context& context, Session& s, const Request& r) {
   Reply reply(reply_header(r));
-  const meta::ConfigImage* image = context.seen->config();
+  const meta::StoredConfig* image = context.seen->config();
   const auto wanted = r.number("NodeId");
   const std::string_view name = r.text("Name");
   if (image != nullptr) {

@@ -197,7 +197,7 @@ void Server::propose_file() {
   change.cluster_id = now_is->generation == 0 ? (prng_.next() | 1) : 0;
   std::string name = now_is->name;
   if (now_is->generation == 0 && options_.default_logic) name = config::default_cluster_name(now_s());
-  auto image = std::make_shared<meta::ConfigImage>(config::to_image(*file_, options_.config_text, name));
+  auto image = std::make_shared<meta::StoredConfig>(config::to_image(*file_, options_.config_text, name));
   if (now_is->generation != 0) {
     file_checked_ = true;
     config::ParseResult present = config::from_image(*now_is->config());
@@ -237,7 +237,7 @@ std::vector<control::Peers::Server> Server::servers() const {
   if (options_.alone) return {};
   std::vector<control::Peers::Server> found;
   const auto now_is = catalog();
-  const meta::ConfigImage* image = now_is->config() != nullptr ? now_is->config() : stored_config_.image.get();
+  const meta::StoredConfig* image = now_is->config() != nullptr ? now_is->config() : stored_config_.image.get();
   if (image != nullptr) {
     for (const meta::ConfigNode& n : image->nodes) {
       if (n.type != meta::NodeType::mgm || n.id == options_.node) continue;

@@ -14,7 +14,7 @@ void Node::on_epoch_order(const wire::EpochOrder& o) {
   epoch_order_ = o;
   epoch_order_open_ = true;
   if (o.epoch >= epoch_) raise_epoch(o.epoch + 1);
-  workers_.tell_all({.kind = Word::Kind::epoch_step,
+  workers_.tell_all({.kind = Directive::Kind::epoch_step,
                      .a = static_cast<std::uint64_t>(o.step),
                      .b = o.epoch,
                      .number = ++epoch_number_});

@@ -48,7 +48,7 @@ void Node::on_catalog(std::shared_ptr<const meta::Catalog> catalog) {
   check_own_state();
   if (start_ == StartStage::joined && stop_ != Stop::gone) {
     tell_state();
-    workers_.tell_all({.kind = Word::Kind::catalog, .catalog = catalog_});
+    workers_.tell_all({.kind = Directive::Kind::catalog, .catalog = catalog_});
   }
 }
 
@@ -59,10 +59,10 @@ void Node::apply_config() {
   const std::uint64_t memory = settings.data_memory / workers_.size();
   if (options_.memory_bytes == 0 && (memory > memory_told_ || start_ != StartStage::joined)) {
     memory_told_ = memory;
-    workers_.tell_all({.kind = Word::Kind::memory, .a = memory});
+    workers_.tell_all({.kind = Directive::Kind::memory, .a = memory});
   }
-  workers_.tell_all({.kind = Word::Kind::lock_wait, .a = static_cast<std::uint64_t>(settings.lock_wait)});
-  workers_.tell_all({.kind = Word::Kind::inactive, .a = static_cast<std::uint64_t>(settings.inactive)});
+  workers_.tell_all({.kind = Directive::Kind::lock_wait, .a = static_cast<std::uint64_t>(settings.lock_wait)});
+  workers_.tell_all({.kind = Directive::Kind::inactive, .a = static_cast<std::uint64_t>(settings.inactive)});
 }
 
 // Declared dead, or removed from the configuration: the rows here belong to no replica any more.
@@ -166,7 +166,7 @@ void Node::join() {
 void Node::extend_lease(Time until) {
   if (lease_returned_ || stop_ == Stop::gone) return;
   serve_until_ = std::max(serve_until_, until);
-  workers_.tell_all({.kind = Word::Kind::lease, .a = static_cast<std::uint64_t>(serve_until_)});
+  workers_.tell_all({.kind = Directive::Kind::lease, .a = static_cast<std::uint64_t>(serve_until_)});
 }
 
 View Node::oldest_open() const {
@@ -176,7 +176,7 @@ View Node::oldest_open() const {
   return v;
 }
 
-// Tables with ordered indexes that some unit has not finished.
+// Tables with ordered indexes that some worker has not finished.
 std::vector<TableId> Node::indexing() const {
   std::vector<TableId> all;
   for (const WorkerProxy& w : workers_) all.insert(all.end(), w.status.indexing.begin(), w.status.indexing.end());

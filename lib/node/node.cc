@@ -78,7 +78,7 @@ void Node::step(Time now, const env::Event& event, env::Outbox& out) {
         plane_.stored(event);
       } else {
         workers_.tell(txn::worker_of_tag(event.tag),
-                      {.kind = Word::Kind::stored, .status = event.status, .a = event.tag});
+                      {.kind = Directive::Kind::stored, .status = event.status, .a = event.tag});
       }
       break;
     case EventKind::parcel:
@@ -129,19 +129,19 @@ NodeId Node::sender(env::LinkId link) const {
 }
 
 void Node::dispatch(Bytes payload, env::LinkId link, NodeId from) {
-  wire::Message run[Unit::kRun];
+  wire::Message run[WorkerPart::kRun];
   std::size_t n = 0;
   bool damaged = false;
   wire::Message m;
   auto take_run = [&] {
-    if (n != 0 && peers_.known(link)) workers_[0].unit->take(run, n, link, from);
+    if (n != 0 && peers_.known(link)) workers_[0].part->take(run, n, link, from);
     n = 0;
   };
   while (wire::next_message(payload, &m, &damaged)) {
     const bool ours = m.to < workers_.size() && m.type >= static_cast<std::uint16_t>(wire::Type::execute);
     if (ours && workers_.alone()) {
       run[n++] = m;
-      if (n == Unit::kRun) take_run();
+      if (n == WorkerPart::kRun) take_run();
     } else if (ours) {
       if (peers_.known(link)) workers_.pass_on(m, link, from);
     } else {
@@ -208,7 +208,7 @@ void Node::tell_state() {
   if (damaged_) s |= kDamaged;
   if (s == state_told_) return;
   state_told_ = s;
-  workers_.tell_all({.kind = Word::Kind::state, .a = s});
+  workers_.tell_all({.kind = Directive::Kind::state, .a = s});
 }
 
 // The catalog version that all workers have reached.
@@ -225,8 +225,8 @@ void Node::on_peer_change(const control::Peers::Change& c) {
   using Kind = control::Peers::Change::Kind;
   if (c.kind == Kind::turned_away) log(env::Severity::warning, "turned away: " + c.text);
   if (c.peer == wire::PeerKind::data && c.node != 0) {
-    if (c.kind == Kind::up) workers_.tell_all({.kind = Word::Kind::node_up, .node = c.node, .link = c.link});
-    if (c.kind == Kind::down) workers_.tell_all({.kind = Word::Kind::node_down, .node = c.node});
+    if (c.kind == Kind::up) workers_.tell_all({.kind = Directive::Kind::node_up, .node = c.node, .link = c.link});
+    if (c.kind == Kind::down) workers_.tell_all({.kind = Directive::Kind::node_down, .node = c.node});
   }
   if (c.peer == wire::PeerKind::api) {
     workers_.client_changed(c);

@@ -1,8 +1,8 @@
 // A data node: one member of the metadata log, the links to its peers, the services that run beside a leader, and W
-// units, a worker with its mover each (docs/ARCHITECTURE.md). One unit is stepped here; several are parts (unit.h).
+// workers (docs/ARCHITECTURE.md). A single worker is stepped here; several are parts (worker_part.h).
 //
 //   frame in -> messages to worker kControl: here
-//            -> messages to worker w: its unit: reorg::Mover, else txn::Worker
+//            -> messages to worker w: its reorg::Mover, else txn::Worker
 //
 // A start: learn the log's leader -> ask for admission (NodeJoins) -> fill the replicas from their primaries -> ask
 // to be in sync (NodeInSync) -> serve -> leave (NodeDown). A node that finds itself declared dead ends with
@@ -33,7 +33,7 @@ class Node : public env::Machine, private control::Plane::Owner {
   ~Node() override;
   void step(Time now, const env::Event& event, env::Outbox& out) override;
   std::size_t parts() const override { return workers_.alone() ? 0 : workers_.size(); }
-  env::Part* part(std::size_t i) override { return workers_[i].unit.get(); }
+  env::Part* part(std::size_t i) override { return workers_[i].part.get(); }
   std::unique_ptr<env::Parcel> parcel_for(std::size_t part) override { return workers_.parcel_for(part); }
 
   // For tests, reports and the simulator's checks.
@@ -41,7 +41,7 @@ class Node : public env::Machine, private control::Plane::Owner {
   const control::Leader& leader() const { return leader_; }
   const control::Driver& driver() const { return plane_.driver(); }
   std::size_t workers() const { return workers_.size(); }
-  const txn::Worker& worker(std::size_t i) const { return workers_[i].unit->worker(); }
+  const txn::Worker& worker(std::size_t i) const { return workers_[i].part->worker(); }
   bool in_sync() const;
   bool stopping() const { return stop_ != Stop::no; }
   // That it serves, or which nodes it waits for when it cannot continue alone. Empty: its start is under way.
@@ -141,13 +141,13 @@ class Node : public env::Machine, private control::Plane::Owner {
   Epoch epoch_ = 1;
   wire::EpochOrder epoch_order_;  // under way
   bool epoch_order_open_ = false;
-  std::uint64_t epoch_number_ = 0;  // of the order, for the units
+  std::uint64_t epoch_number_ = 0;  // of the order, for the workers
 
   Stop stop_ = Stop::no;
   int stop_status_ = kExitStop;
   bool stop_forced_ = false;
   Epoch stop_epoch_ = 0;         // to be durable before the node leaves
-  std::uint64_t stop_mark_ = 0;  // the units take nothing new
+  std::uint64_t stop_mark_ = 0;  // the workers take nothing new
   bool stop_heard_ = false;
   bool lease_returned_ = false;
   std::uint64_t lease_mark_ = 0;  // ... and serve no client

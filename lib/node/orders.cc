@@ -52,14 +52,14 @@ void Node::on_order(const wire::Message& m, env::LinkId link) {
     case wire::OrderKind::complaint:
       break;  // for management servers
     case wire::OrderKind::report:
-      for (TableId t : tables_named(o.text)) workers_.tell_all({.kind = Word::Kind::report_on, .a = t});
+      for (TableId t : tables_named(o.text)) workers_.tell_all({.kind = Directive::Kind::report_on, .a = t});
       asked_.push_back({link, m.from, o.request, ++reports_asked_, o.text != "now"});
-      workers_.tell_all({.kind = Word::Kind::report});
+      workers_.tell_all({.kind = Directive::Kind::report});
       break;
   }
 }
 
-// Answers the servers that asked for a report, once every unit has reported.
+// Answers the servers that asked for a report, once every worker has reported.
 void Node::send_reports() {
   if (asked_.empty()) return;
   std::uint64_t answered = UINT64_MAX;
@@ -92,7 +92,7 @@ void Node::begin_stop(int status, bool forced) {
   stop_epoch_ = in_sync() && !options_.disks.empty() ? epoch_ : 0;  // acknowledged rows must not be lost
   stop_deadline_ = now_ + 4 * kSecond;
   log(env::Severity::info, "stopping");
-  stop_mark_ = workers_.tell_all({.kind = Word::Kind::no_new});
+  stop_mark_ = workers_.tell_all({.kind = Directive::Kind::no_new});
 }
 
 // New transactions go to other nodes; those under way get a moment to finish; then the node announces its stop in the
@@ -109,7 +109,7 @@ void Node::continue_stop() {
     } else if (!lease_returned_) {
       lease_returned_ = true;
       serve_until_ = 0;
-      lease_mark_ = workers_.tell_all({.kind = Word::Kind::lease, .a = 0});
+      lease_mark_ = workers_.tell_all({.kind = Directive::Kind::lease, .a = 0});
     }
     if (stop_ == Stop::draining && workers_.heard(lease_mark_)) {
       meta::Command c;

@@ -1,18 +1,18 @@
-// Messages between a node and its units (unit.h). With one worker the unit obeys each word at once, in the node's step;
-// with more, words travel in parcels, and a unit is a machine of its own that lags behind the node.
+// Messages between a node and its workers (worker_part.h). With one worker the worker obeys each directive at once, in the node's step;
+// with more, directives travel in parcels, and a worker is a machine of its own that lags behind the node.
 //
-//   Node --ToUnit: words, and messages of peers and clients, in the order in which the node saw them--> Unit
-//   Node <--FromUnit: what it says on links, and to the other units; then its state-------------------- Unit
+//   Node --ToWorker: directives, and messages of peers and clients, in the order in which the node saw them--> WorkerPart
+//   Node <--FromWorker: what it says on links, and to the other workers; then its state-------------------- WorkerPart
 //
-// A unit obeys in order, so its state is the one it would have in the node's thread, only later. What the node promises
-// to others for its units (heartbeats, reports of epochs and jobs, "in sync", "leaving") it reads from their states.
-// Each state says which words the unit had received, so a promise is never ahead of the units. For links, `heard` also
-// identifies output that a unit wrote for an earlier holder of a link's number.
+// A worker obeys in order, so its state is the one it would have in the node's thread, only later. What the node promises
+// to others for its workers (heartbeats, reports of epochs and jobs, "in sync", "leaving") it reads from their states.
+// Each state says which directives the worker had received, so a promise is never ahead of the workers. For links, `heard` also
+// identifies output that a worker wrote for an earlier holder of a link's number.
 //
-// A client whose Hello names a worker has its link to that unit alone. The word `client_here` keeps its place in the
-// order of all words; what the node has read of the link by then goes with it or before, and the socket goes with that
-// parcel. So the unit sees the link's messages in order, and nothing of the number's earlier holders after them. A
-// later epoch in these messages moves the unit to that epoch by itself; its parcels tell the node before anything else.
+// A client whose Hello names a worker has its link to that worker alone. The directive `client_here` keeps its place in the
+// order of all directives; what the node has read of the link by then goes with it or before, and the socket goes with that
+// parcel. So the worker sees the link's messages in order, and nothing of the number's earlier holders after them. A
+// later epoch in these messages moves the worker to that epoch by itself; its parcels tell the node before anything else.
 #pragma once
 #include <memory>
 #include <set>
@@ -27,7 +27,7 @@
 
 namespace ndb::node {
 
-struct Word {
+struct Directive {
   enum class Kind : std::uint8_t {
     messages,   // from `link` and `node` (0 = a client): bytes [a, b) of the parcel; backlog = unsent bytes of the link
     client_up,  // link, session a, node
@@ -59,12 +59,12 @@ struct Word {
 enum State : std::uint64_t {
   kJoined = 1,   // admitted: the disk may be read
   kInSync = 2,   // checkpoints may be written
-  kDamaged = 4,  // some unit's files are: no unit continues with its own
+  kDamaged = 4,  // some worker's files are: no worker continues with its own
 };
 
 // A consistent state: all values are of the same moment.
 struct Status {
-  std::uint64_t heard = 0;  // the node's words up to this mark
+  std::uint64_t heard = 0;  // the node's directives up to this mark
   Version version = 0;      // of its catalog
   View oldest_open = 0;
   Epoch durable_wanted = 0;
@@ -97,27 +97,27 @@ struct Details {
   work::StepTime longest_step;  // of the thread that steps it
 };
 
-struct FromUnit;
+struct FromWorker;
 
-struct ToUnit : env::Parcel {
+struct ToWorker : env::Parcel {
   std::uint64_t mark = 0;
   Epoch epoch = 0;
-  std::vector<Word> words;
+  std::vector<Directive> directives;
   Writer bytes;
-  std::vector<std::unique_ptr<FromUnit>> empties;  // buffers that go round
+  std::vector<std::unique_ptr<FromWorker>> empties;  // buffers that go round
 };
 
-struct FromUnit : env::Parcel {
+struct FromWorker : env::Parcel {
   struct Piece {
     env::LinkId link = 0;
     std::size_t begin = 0, end = 0;
   };
-  unsigned answers = 0;  // answers this many ToUnits
+  unsigned answers = 0;  // answers this many ToWorkers
   Epoch epoch = 0;
   Status status;
-  std::vector<Piece> pieces;  // of `bytes`: what the unit says on links
+  std::vector<Piece> pieces;  // of `bytes`: what the worker says on links
   Writer bytes;
-  Writer others;  // messages to other units of this node
+  Writer others;  // messages to other workers of this node
   std::vector<std::pair<env::Severity, std::string>> logs;
   bool has_details = false;
   Details details;
@@ -125,9 +125,9 @@ struct FromUnit : env::Parcel {
   wire::BackupProgress backup;
   bool has_job = false;
   reorg::JobReport job;
-  std::uint64_t reports = 0;  // report words heard
+  std::uint64_t reports = 0;  // report directives heard
   std::string fragments;      // to the latest of them
-  std::vector<std::unique_ptr<ToUnit>> empties;
+  std::vector<std::unique_ptr<ToWorker>> empties;
 };
 
 }  // namespace ndb::node

@@ -2,7 +2,7 @@
 #include <algorithm>
 
 #include "base/probe.h"
-#include "meta/words.h"
+#include "meta/listed.h"
 #include "node/node.h"
 
 namespace ndb::node {

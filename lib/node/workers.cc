@@ -17,13 +17,13 @@ Workers::Workers(const NodeOptions& options, control::Peers& peers) : options_(o
     o.inactive = defaults.inactive;
     o.memory_ahead = options.memory_ahead;
     WorkerProxy& w = all_[n];
-    w.unit = std::make_unique<Unit>(o);
+    w.part = std::make_unique<WorkerPart>(o);
     if (n < options.disks.size()) {
-      w.unit->attach_disk(*options.disks[n], {options.disk_cluster, options.node, n, options.workers},
+      w.part->attach_disk(*options.disks[n], {options.disk_cluster, options.node, n, options.workers},
                           options.seed | 1);
     }
-    if (n < options.backup_files.size()) w.unit->attach_backups(*options.backup_files[n]);
-    w.unit->tell(&only_);
+    if (n < options.backup_files.size()) w.part->attach_backups(*options.backup_files[n]);
+    w.part->tell(&only_);
     accept(w, only_);
   }
 }
@@ -33,32 +33,32 @@ Workers::Workers(const NodeOptions& options, control::Peers& peers) : options_(o
 void Workers::begin(Time now, Epoch epoch, env::Outbox& out) {
   epoch_ = epoch;
   out_ = &out;
-  if (alone()) all_[0].unit->begin(now, epoch, out);
+  if (alone()) all_[0].part->begin(now, epoch, out);
 }
 
 void Workers::set_epoch(Epoch epoch) {
   epoch_ = epoch;
-  if (alone()) all_[0].unit->set_epoch(epoch);
+  if (alone()) all_[0].part->set_epoch(epoch);
 }
 
 void Workers::look() {
   if (!alone()) return;
-  all_[0].unit->tell(&only_);
+  all_[0].part->tell(&only_);
   accept(all_[0], only_);
 }
 
 void Workers::run() {
   if (!alone()) return;
-  all_[0].unit->run();
+  all_[0].part->run();
   look();
 }
 
 // ---- to the workers
 
-ToUnit& Workers::next_for(WorkerProxy& w) {
+ToWorker& Workers::next_for(WorkerProxy& w) {
   if (w.next) return *w.next;
   if (w.spare.empty()) {
-    w.next = std::make_unique<ToUnit>();
+    w.next = std::make_unique<ToWorker>();
   } else {
     w.next = std::move(w.spare.back());
     w.spare.pop_back();
@@ -66,16 +66,16 @@ ToUnit& Workers::next_for(WorkerProxy& w) {
   return *w.next;
 }
 
-void Workers::tell(WorkerProxy& w, const Word& word) {
+void Workers::tell(WorkerProxy& w, const Directive& directive) {
   if (alone())
-    w.unit->obey(word);
+    w.part->obey(directive);
   else
-    next_for(w).words.push_back(word);
+    next_for(w).directives.push_back(directive);
 }
 
-std::uint64_t Workers::tell_all(const Word& word) {
+std::uint64_t Workers::tell_all(const Directive& directive) {
   mark_++;
-  for (WorkerProxy& w : all_) tell(w, word);
+  for (WorkerProxy& w : all_) tell(w, directive);
   return mark_;
 }
 
@@ -85,23 +85,23 @@ bool Workers::heard(std::uint64_t mark) const {
 
 // Its bytes are appended to those before it.
 void Workers::pass_on(const wire::Message& m, env::LinkId link, NodeId from) {
-  ToUnit& next = next_for(all_[m.to]);
+  ToWorker& next = next_for(all_[m.to]);
   const std::size_t at = next.bytes.size();
   next.bytes.raw(Bytes(m.body.data() - wire::kMessageHeaderBytes, wire::kMessageHeaderBytes + m.body.size()));
-  if (!next.words.empty()) {
-    Word& last = next.words.back();
-    if (last.kind == Word::Kind::messages && last.link == link && last.node == from && last.b == at) {
+  if (!next.directives.empty()) {
+    Directive& last = next.directives.back();
+    if (last.kind == Directive::Kind::messages && last.link == link && last.node == from && last.b == at) {
       last.b = next.bytes.size();
       return;
     }
   }
-  Word w;
+  Directive w;
   w.link = link;
   w.node = from;
   w.a = at;
   w.b = next.bytes.size();
   w.backlog = out_->backlog(link);
-  next.words.push_back(std::move(w));
+  next.directives.push_back(std::move(w));
 }
 
 void Workers::peer_up(env::LinkId link) {
@@ -114,29 +114,31 @@ void Workers::client_changed(const control::Peers::Change& c) {
   using Kind = control::Peers::Change::Kind;
   const bool up = c.kind == Kind::up;
   if (!up && c.kind != Kind::down) return;
-  Word word{
-      .kind = up ? Word::Kind::client_up : Word::Kind::client_down, .node = c.node, .link = c.link, .a = c.session};
+  Directive directive{.kind = up ? Directive::Kind::client_up : Directive::Kind::client_down,
+                      .node = c.node,
+                      .link = c.link,
+                      .a = c.session};
   if (c.worker_links == 0) {
-    tell_all(word);
+    tell_all(directive);
     return;
   }
   WorkerProxy& w = all_[c.worker_links - 1u];
   mark_++;
   if (up) {
-    word.kind = Word::Kind::client_here;
-    tell(w, word);
+    directive.kind = Directive::Kind::client_here;
+    tell(w, directive);
     w.next->links.push_back(c.link);
   } else {  // before it went there
     std::erase(next_for(w).links, c.link);
-    tell(w, word);
+    tell(w, directive);
   }
 }
 
 std::unique_ptr<env::Parcel> Workers::parcel_for(std::size_t part) {
   WorkerProxy& w = all_[part];
   if (w.under_way == kUnderWayMax) return nullptr;
-  if ((!w.next || w.next->words.empty()) && w.told_epoch == epoch_) return nullptr;
-  ToUnit& next = next_for(w);
+  if ((!w.next || w.next->directives.empty()) && w.told_epoch == epoch_) return nullptr;
+  ToWorker& next = next_for(w);
   next.mark = mark_;
   next.epoch = w.told_epoch = epoch_;
   next.empties.swap(w.empties);
@@ -155,7 +157,7 @@ bool Workers::behind() const {
 
 Epoch Workers::on_parcel(const env::Event& event) {
   WorkerProxy& w = all_[event.tag];
-  std::unique_ptr<FromUnit> r(static_cast<FromUnit*>(event.parcel->release()));
+  std::unique_ptr<FromWorker> r(static_cast<FromWorker*>(event.parcel->release()));
   NDB_CHECK(w.under_way >= r->answers);
   w.under_way -= r->answers;
   for (auto& e : r->empties) w.spare.push_back(std::move(e));
@@ -176,14 +178,14 @@ Epoch Workers::on_parcel(const env::Event& event) {
 }
 
 // Output for a link number that has another holder by now is dropped.
-void Workers::send_pieces(const FromUnit& r) {
-  for (const FromUnit::Piece& p : r.pieces) {
+void Workers::send_pieces(const FromWorker& r) {
+  for (const FromWorker::Piece& p : r.pieces) {
     if (!peers_.known(p.link) || p.link >= link_since_.size() || r.status.heard < link_since_[p.link]) continue;
     out_->link(p.link).raw(r.bytes.view().substr(p.begin, p.end - p.begin));
   }
 }
 
-void Workers::accept(WorkerProxy& w, FromUnit& r) {
+void Workers::accept(WorkerProxy& w, FromWorker& r) {
   news_.fills |= w.status.filled_epoch == 0 && r.status.filled_epoch != 0;
   news_.recovered |= !w.status.recovered && r.status.recovered;
   w.status = r.status;

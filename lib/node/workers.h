@@ -12,12 +12,12 @@
 #include "env/machine.h"
 #include "node/options.h"
 #include "node/parcel.h"
-#include "node/unit.h"
+#include "node/worker_part.h"
 
 namespace ndb::node {
 
 struct WorkerProxy {
-  std::unique_ptr<Unit> unit;
+  std::unique_ptr<WorkerPart> part;
   Status status;
   Details details;
   reorg::JobReport job;
@@ -26,9 +26,9 @@ struct WorkerProxy {
   std::uint64_t reports = 0;  // answered
   std::string fragments;
   // of a part
-  std::unique_ptr<ToUnit> next;
-  std::vector<std::unique_ptr<ToUnit>> spare;
-  std::vector<std::unique_ptr<FromUnit>> empties;
+  std::unique_ptr<ToWorker> next;
+  std::vector<std::unique_ptr<ToWorker>> spare;
+  std::vector<std::unique_ptr<FromWorker>> empties;
   Epoch told_epoch = 0;
   unsigned under_way = 0;  // parcels without an answer
 };
@@ -47,7 +47,7 @@ class Workers {
   void set_epoch(Epoch epoch);  // the node has moved forward to it
   void look();                  // the state of the only worker, as it is within the step
   void run();
-  Time wake() const { return alone() ? all_[0].unit->wake() : kNever; }
+  Time wake() const { return alone() ? all_[0].part->wake() : kNever; }
   // Since the last call: whether a worker has begun to be filled, has read its files, or is at another stage of a
   // backup.
   struct News {
@@ -56,10 +56,10 @@ class Workers {
   News take_news() { return std::exchange(news_, {}); }
 
   // --- to them
-  void tell(std::size_t worker, const Word& w) {
+  void tell(std::size_t worker, const Directive& w) {
     if (worker < all_.size()) tell(all_[worker], w);
   }
-  std::uint64_t tell_all(const Word& w);  // the mark that tells when all have received it
+  std::uint64_t tell_all(const Directive& w);  // the mark that tells when all have received it
   bool heard(std::uint64_t mark) const;
   void pass_on(const wire::Message& m, env::LinkId link, NodeId from);  // a message for one that is a part
   void peer_up(env::LinkId link);                                       // it has said Hello
@@ -88,21 +88,21 @@ class Workers {
   Epoch filled_epoch() const;  // the latest; see txn::Worker
 
  private:
-  static constexpr unsigned kUnderWayMax = 2;  // one in work, one waiting; further words collect in the next
+  static constexpr unsigned kUnderWayMax = 2;  // one in work, one waiting; further directives collect in the next
   static constexpr std::size_t kEmptiesMax = 8;
 
-  static ToUnit& next_for(WorkerProxy& w);
-  void tell(WorkerProxy& w, const Word& word);
-  void accept(WorkerProxy& w, FromUnit& r);
-  void send_pieces(const FromUnit& r);
+  static ToWorker& next_for(WorkerProxy& w);
+  void tell(WorkerProxy& w, const Directive& directive);
+  void accept(WorkerProxy& w, FromWorker& r);
+  void send_pieces(const FromWorker& r);
 
   const NodeOptions& options_;
   control::Peers& peers_;
   std::vector<WorkerProxy> all_;
   Epoch epoch_ = 1;
   env::Outbox* out_ = nullptr;
-  FromUnit only_;                          // of the worker that is stepped here
-  std::uint64_t mark_ = 0;                 // of the last word to all
+  FromWorker only_;                        // of the worker that is stepped here
+  std::uint64_t mark_ = 0;                 // of the last directive to all
   std::vector<std::uint64_t> link_since_;  // by link: the mark of its peer's Hello
   News news_;
 };

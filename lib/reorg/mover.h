@@ -17,7 +17,7 @@
 #include "meta/catalog.h"
 #include "reorg/messages.h"
 #include "reorg/pace.h"
-#include "reorg/rows.h"
+#include "reorg/row_access.h"
 #include "wire/messages.h"
 
 namespace ndb::reorg {
@@ -34,7 +34,7 @@ class Mover {
     virtual bool reachable(NodeId node) const = 0;
     virtual Writer& to(NodeId node) = 0;
   };
-  Mover(NodeId node, WorkerId worker, Rows& rows, Sender& sender)
+  Mover(NodeId node, WorkerId worker, RowAccess& rows, Sender& sender)
       : node_(node), worker_(worker), rows_(rows), sender_(sender) {}
 
   void set_catalog(Time now, std::shared_ptr<const meta::Catalog> catalog);
@@ -116,7 +116,7 @@ class Mover {
 
   NodeId node_;
   WorkerId worker_;
-  Rows& rows_;
+  RowAccess& rows_;
   Sender& sender_;
   std::shared_ptr<const meta::Catalog> catalog_;
   std::uint64_t job_ = 0;

@@ -11,7 +11,7 @@ void Pace::set(const meta::Pace& wanted, std::uint32_t movers) {
   movers_ = std::max(movers, 1u);
 }
 
-void Pace::look(Time now, const Rows& rows, bool working) {
+void Pace::look(Time now, const RowAccess& rows, bool working) {
   now_ = now;
   if (const std::uint64_t served = rows.served(); served != served_) {
     served_ = served;

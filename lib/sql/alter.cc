@@ -6,7 +6,7 @@
 #include "client/text.h"
 #include "sql/definition.h"
 #include "sql/scratch.h"
-#include "sql/words.h"
+#include "sql/tokens.h"
 
 namespace ndb::sql {
 
@@ -17,9 +17,9 @@ using Alter = meta::AlterTable::Change;
 Failure cannot(std::string why) { return {Error::bad_definition, std::move(why)}; }
 
 // Walks over the tokens of a statement.
-class Words {
+class TokenReader {
  public:
-  explicit Words(std::string_view statement) : all_(tokens(statement)) {
+  explicit TokenReader(std::string_view statement) : all_(tokens(statement)) {
     while (!all_.empty() && all_.back().text == ";") all_.pop_back();
   }
   bool at_end() const { return at_ >= all_.size(); }
@@ -65,7 +65,7 @@ const meta::Table* named(const meta::Catalog& catalog, const std::string& name, 
   return t;
 }
 
-Result<meta::AlterTable> create_index(Words& w, const meta::Catalog& catalog) {
+Result<meta::AlterTable> create_index(TokenReader& w, const meta::Catalog& catalog) {
   meta::AlterTable a;
   a.change = Alter::add_index;
   a.if_needed = w.take({"IF", "NOT", "EXISTS"});
@@ -82,7 +82,7 @@ Result<meta::AlterTable> create_index(Words& w, const meta::Catalog& catalog) {
 }
 
 // SQLite's statement names no table: the only one that has such an index.
-Result<meta::AlterTable> drop_index(Words& w, const meta::Catalog& catalog) {
+Result<meta::AlterTable> drop_index(TokenReader& w, const meta::Catalog& catalog) {
   meta::AlterTable a;
   a.change = Alter::drop_index;
   a.if_needed = w.take({"IF", "EXISTS"});
@@ -127,7 +127,7 @@ Result<meta::AlterTable> add_column(meta::AlterTable a, const std::string& defin
   return a;
 }
 
-Result<meta::AlterTable> alter_table(Words& w, const meta::Catalog& catalog, const std::string& now) {
+Result<meta::AlterTable> alter_table(TokenReader& w, const meta::Catalog& catalog, const std::string& now) {
   meta::AlterTable a;
   a.table = w.name();
   Failure why;
@@ -229,7 +229,7 @@ bool alters_table(const std::vector<std::string>& w) {
 
 Result<meta::AlterTable> parse_alter(const std::string& statement, const meta::Catalog& catalog,
                                      const std::string& now) {
-  Words w(statement);
+  TokenReader w(statement);
   if (w.take({"CREATE", "INDEX"})) return create_index(w, catalog);
   if (w.take({"DROP", "INDEX"})) return drop_index(w, catalog);
   if (w.take({"ALTER", "TABLE"})) return alter_table(w, catalog, now);

@@ -6,7 +6,7 @@
 #include "sql/alter.h"
 #include "sql/exact.h"
 #include "sql/scratch.h"
-#include "sql/words.h"
+#include "sql/tokens.h"
 #include "store/row.h"
 
 namespace ndb::sql {

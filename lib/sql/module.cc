@@ -10,9 +10,9 @@
 #include "sql/definition.h"
 #include "sql/exact.h"
 #include "sql/plan.h"
-#include "sql/rows.h"
+#include "sql/row_source.h"
 #include "sql/state.h"
-#include "sql/words.h"
+#include "sql/tokens.h"
 
 namespace ndb::sql {
 
@@ -22,7 +22,7 @@ constexpr std::size_t kOperationsCollected = 500;  // outside BEGIN: sent togeth
 
 struct Cursor : sqlite3_vtab_cursor {
   explicit Cursor(VirtualTable& t) : sqlite3_vtab_cursor{}, rows(*t.state, t.table, t.written) {}
-  Rows rows;
+  RowSource rows;
 };
 
 int failed(VirtualTable& t, const Failure& f) {
@@ -81,7 +81,7 @@ int close(sqlite3_vtab_cursor* c) {
 }
 
 // The row with these values of a key, the primary one or that of a unique index.
-Failure one_row(VirtualTable& t, Rows& rows, int plan, sqlite3_value** argv) {
+Failure one_row(VirtualTable& t, RowSource& rows, int plan, sqlite3_value** argv) {
   const meta::Table& definition = t.table.definition();
   const std::size_t index = plan == kPoint ? 0 : static_cast<std::size_t>(plan - kUnique);
   const auto& columns = plan == kPoint ? definition.primary_key : definition.unique[index].columns;
@@ -248,7 +248,7 @@ Failure find_rivals(VirtualTable& t, std::size_t index, const bool& locks, Bytes
       if (k != key && row && same(*row)) rivals->insert(k);
     }
   }
-  Rows there(*t.state, t.table, locks);
+  RowSource there(*t.state, t.table, locks);
   if (Failure f = there.by_unique(index, values)) return f;
   if (there.at_end()) return {};
   const Bytes other = shape.key_of(there.image(), buffer);
@@ -284,7 +284,7 @@ Failure with_index(VirtualTable& t, Failure f) {
 // Has another row of the table this key?
 Failure look_for_key(VirtualTable& t, Bytes key, bool* there) {
   const auto* mine = t.state->own(t.table.id(), key);
-  Rows row(*t.state, t.table, t.written);
+  RowSource row(*t.state, t.table, t.written);
   Failure f = mine == nullptr ? row.by_key(key) : Failure{};
   *there = mine != nullptr ? mine->has_value() : !row.at_end();
   return f;

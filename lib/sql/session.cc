@@ -9,7 +9,7 @@
 #include "sql/show.h"
 #include "sql/state.h"
 #include "sql/statement.h"
-#include "sql/words.h"
+#include "sql/tokens.h"
 
 namespace ndb::sql {
 

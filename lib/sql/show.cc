@@ -4,7 +4,7 @@
 
 #include "base/text.h"
 #include "sql/definition.h"
-#include "sql/words.h"
+#include "sql/tokens.h"
 
 namespace ndb::sql {
 

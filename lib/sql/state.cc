@@ -1,9 +1,9 @@
 #include "sql/state.h"
 
-#include "meta/words.h"
+#include "meta/listed.h"
 #include "sql/definition.h"
 #include "sql/exact.h"
-#include "sql/words.h"
+#include "sql/tokens.h"
 
 namespace ndb::sql {
 

@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include "meta/words.h"
+#include "meta/listed.h"
 #include "sql/definition.h"
-#include "sql/words.h"
+#include "sql/tokens.h"
 
 namespace ndb::sql {
 

@@ -1,6 +1,6 @@
 #include "sql/translate.h"
 
-#include "meta/words.h"
+#include "meta/listed.h"
 #include "sql/definition.h"
 #include "sql/translator.h"
 

@@ -4,7 +4,7 @@
 // know is refused.
 #pragma once
 #include "sql/translate.h"
-#include "sql/words.h"
+#include "sql/tokens.h"
 
 namespace ndb::sql {
 

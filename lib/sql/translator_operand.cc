@@ -1,7 +1,7 @@
 // Operands: literals, columns, parentheses, CASE, CAST.
 #include <cstdlib>
 
-#include "meta/words.h"
+#include "meta/listed.h"
 #include "sql/definition.h"
 #include "sql/translator.h"
 

@@ -1,7 +1,7 @@
 // SELECT, VALUES and WITH. The FROM clause is read first, because it defines the names before it.
 #include <algorithm>
 
-#include "meta/words.h"
+#include "meta/listed.h"
 #include "sql/definition.h"
 #include "sql/translator.h"
 

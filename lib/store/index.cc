@@ -58,9 +58,9 @@ void HashIndex::free_segment(Segment* s) {
 void HashIndex::point(std::uint64_t first, std::uint64_t n, Segment* s) { std::fill_n(directory_.get() + first, n, s); }
 
 bool HashIndex::place(Segment& s, std::uint32_t h, RowRef ref, unsigned reach) noexcept {
-  Bucket& home = s.bucket[h % kBuckets];
+  Line& home = s.line[h % kLines];
   for (unsigned d = 0; d <= reach; d++) {
-    Bucket& b = s.bucket[(h + d) % kBuckets];
+    Line& b = s.line[(h + d) % kLines];
     const unsigned free = ~b.used & kFull;
     if (free == 0) continue;
     if (d > 0 && home.gone == UINT8_MAX) return false;  // only reached by hundreds of equal hashes
@@ -87,7 +87,7 @@ bool HashIndex::insert_away(std::uint32_t h, RowRef ref) {
   while (!place(*segment_of(h), h, ref, kReach)) {
     if (split(h)) continue;
     // No memory, or too many equal hashes: the rest of the segment is the last resort.
-    if (!place(*segment_of(h), h, ref, kBuckets - 1)) return false;
+    if (!place(*segment_of(h), h, ref, kLines - 1)) return false;
     break;
   }
   entries_++;
@@ -102,7 +102,7 @@ bool HashIndex::may_double() const {
 
 bool HashIndex::split(std::uint32_t h) {
   Segment* old = segment_of(h);
-  const unsigned depth = old->bucket[0].depth;
+  const unsigned depth = old->line[0].depth;
   if (depth == kDepthMax) return false;
   if (depth == depth_ && !may_double()) return false;
   Segment* upper = new_segment();
@@ -112,13 +112,13 @@ bool HashIndex::split(std::uint32_t h) {
   const std::uint64_t first = (std::uint64_t{h} >> shift_) & ~(n - 1);
   point(first + n / 2, n / 2, upper);
 
-  // First all that fit into their own buckets, so that no bucket has more entries elsewhere than before.
+  // First all that fit into their own lines, so that no line has more entries elsewhere than before.
   const Segment before = *old;
   std::memset(old, 0, sizeof *old);
   const std::uint32_t bit = 1u << (31 - depth);
-  Entry rest[kBuckets * kEntries];
+  Entry rest[kLines * kEntries];
   unsigned rest_count = 0;
-  for (const Bucket& b : before.bucket) {
+  for (const Line& b : before.line) {
     for (unsigned m = b.used; m != 0; m &= m - 1) {
       const int i = std::countr_zero(m);
       Segment& s = b.hash[i] & bit ? *upper : *old;
@@ -127,9 +127,9 @@ bool HashIndex::split(std::uint32_t h) {
   }
   for (unsigned i = 0; i < rest_count; i++) {
     Segment& s = rest[i].hash & bit ? *upper : *old;
-    NDB_CHECK(place(s, rest[i].hash, rest[i].ref, kBuckets - 1));
+    NDB_CHECK(place(s, rest[i].hash, rest[i].ref, kLines - 1));
   }
-  old->bucket[0].depth = upper->bucket[0].depth = static_cast<std::uint8_t>(depth + 1);
+  old->line[0].depth = upper->line[0].depth = static_cast<std::uint8_t>(depth + 1);
   at_depth_[depth]--;
   at_depth_[depth + 1] += 2;
   return true;
@@ -155,18 +155,18 @@ void HashIndex::halve_directory() {
 
 unsigned HashIndex::count(const Segment& s) noexcept {
   unsigned n = 0;
-  for (const Bucket& b : s.bucket) n += static_cast<unsigned>(std::popcount(b.used));
+  for (const Line& b : s.line) n += static_cast<unsigned>(std::popcount(b.used));
   return n;
 }
 
-// A slot of bucket `home` has become free and some of its entries are elsewhere: moves one back.
+// A slot of line `home` has become free and some of its entries are elsewhere: moves one back.
 void HashIndex::pull_back(Segment& s, unsigned home) noexcept {
-  Bucket& to = s.bucket[home];
+  Line& to = s.line[home];
   for (unsigned d = to.reach; d >= 1; d--) {
-    Bucket& from = s.bucket[(home + d) % kBuckets];
+    Line& from = s.line[(home + d) % kLines];
     for (unsigned m = from.used; m != 0; m &= m - 1) {
       const int i = std::countr_zero(m);
-      if (from.hash[i] % kBuckets != home) continue;
+      if (from.hash[i] % kLines != home) continue;
       fill(to, ~to.used & kFull, from.hash[i], from.ref[i]);
       from.used = static_cast<std::uint8_t>(from.used & ~(1u << i));
       to.reach = static_cast<std::uint8_t>(d);
@@ -182,10 +182,10 @@ void HashIndex::pull_back(Segment& s, unsigned home) noexcept {
 
 bool HashIndex::erase(std::uint32_t h, RowRef ref) {
   Segment& s = *segment_of(h);
-  const unsigned home_no = h % kBuckets;
-  Bucket& home = s.bucket[home_no];
+  const unsigned home_no = h % kLines;
+  Line& home = s.line[home_no];
   for (unsigned d = 0; d <= home.reach; d++) {
-    Bucket& b = s.bucket[(home_no + d) % kBuckets];
+    Line& b = s.line[(home_no + d) % kLines];
     for (unsigned m = match(b, h); m != 0; m &= m - 1) {
       const int i = std::countr_zero(m);
       if (b.ref[i] != ref) continue;
@@ -199,7 +199,7 @@ bool HashIndex::erase(std::uint32_t h, RowRef ref) {
       } else if (home.gone > 0) {
         pull_back(s, home_no);
       }
-      // Checking whether the segment can be joined costs a walk over it, so only one bucket in eight does that when it
+      // Checking whether the segment can be joined costs a walk over it, so only one line in eight does that when it
       // becomes empty.
       if (b.used == 0 && home_no % 8 == 0) [[unlikely]]
         try_join(h);
@@ -217,9 +217,9 @@ bool HashIndex::erase(std::uint32_t h, RowRef ref) {
 bool HashIndex::replace(std::uint32_t h, RowRef old_ref, RowRef new_ref) {
   NDB_CHECK(new_ref != 0);
   Segment& s = *segment_of(h);
-  const unsigned reach = s.bucket[h % kBuckets].reach;
+  const unsigned reach = s.line[h % kLines].reach;
   for (unsigned d = 0; d <= reach; d++) {
-    Bucket& b = s.bucket[(h + d) % kBuckets];
+    Line& b = s.line[(h + d) % kLines];
     for (unsigned m = match(b, h); m != 0; m &= m - 1) {
       const int i = std::countr_zero(m);
       if (b.ref[i] != old_ref) continue;
@@ -235,21 +235,21 @@ bool HashIndex::replace(std::uint32_t h, RowRef old_ref, RowRef new_ref) {
 void HashIndex::try_join(std::uint32_t h) {
   for (;;) {
     Segment* s = segment_of(h);
-    const unsigned depth = s->bucket[0].depth;
+    const unsigned depth = s->line[0].depth;
     if (depth == 0) return;
     Segment* other = segment_of(h ^ 1u << (32 - depth));
-    if (other->bucket[0].depth != depth) return;
+    if (other->line[0].depth != depth) return;
     if (count(*s) + count(*other) > kJoinEntries) return;
     const std::uint64_t n = std::uint64_t{1} << (depth_ - depth + 1);
     const std::uint64_t first = (std::uint64_t{h} >> shift_) & ~(n - 1);
-    for (const Bucket& b : other->bucket) {
+    for (const Line& b : other->line) {
       for (unsigned m = b.used; m != 0; m &= m - 1) {
         const int i = std::countr_zero(m);
-        NDB_CHECK(place(*s, b.hash[i], b.ref[i], kBuckets - 1));
+        NDB_CHECK(place(*s, b.hash[i], b.ref[i], kLines - 1));
       }
     }
     point(first, n, s);
-    s->bucket[0].depth = static_cast<std::uint8_t>(depth - 1);
+    s->line[0].depth = static_cast<std::uint8_t>(depth - 1);
     at_depth_[depth] -= 2;
     at_depth_[depth - 1]++;
     free_segment(other);
@@ -259,7 +259,7 @@ void HashIndex::try_join(std::uint32_t h) {
 }
 
 void HashIndex::collect(const Segment& s, const HashRange& hashes, std::vector<Entry>& out) {
-  for (const Bucket& b : s.bucket) {
+  for (const Line& b : s.line) {
     for (unsigned m = b.used; m != 0; m &= m - 1) {
       const int i = std::countr_zero(m);
       if (b.hash[i] >= hashes.from && b.hash[i] < hashes.to) out.push_back({b.hash[i], b.ref[i]});
@@ -304,7 +304,7 @@ std::uint64_t HashIndex::scan(std::uint64_t cursor, std::vector<Entry>& out, std
   HashRange hashes{range_begin + place % width, range_begin + width};
 
   const Segment* s = segment_of(static_cast<std::uint32_t>(hashes.from));
-  const std::uint64_t segment_width = std::uint64_t{1} << (32 - s->bucket[0].depth);
+  const std::uint64_t segment_width = std::uint64_t{1} << (32 - s->line[0].depth);
   hashes.to = std::min(hashes.to, (hashes.from & ~(segment_width - 1)) + segment_width);
   const std::size_t before = out.size();
   collect(*s, hashes, out);
@@ -319,7 +319,7 @@ std::uint64_t HashIndex::scan(std::uint64_t cursor, std::vector<Entry>& out, std
 void HashIndex::range(const HashRange& hashes, std::vector<Entry>& out) const {
   for (std::uint64_t h = hashes.from; h < hashes.to;) {
     const Segment* s = segment_of(static_cast<std::uint32_t>(h));
-    const std::uint64_t width = std::uint64_t{1} << (32 - s->bucket[0].depth);
+    const std::uint64_t width = std::uint64_t{1} << (32 - s->line[0].depth);
     collect(*s, hashes, out);
     h = (h & ~(width - 1)) + width;
   }
@@ -333,7 +333,7 @@ bool HashIndex::take_segment(std::vector<Entry>& out) {
   while (i < size && directory_[i] == &kEmpty) i++;
   NDB_CHECK(i < size);
   Segment* s = directory_[i];
-  const unsigned depth = s->bucket[0].depth;
+  const unsigned depth = s->line[0].depth;
   const std::size_t before = out.size();
   collect(*s, {0, std::uint64_t{1} << 32}, out);
   entries_ -= out.size() - before;

@@ -1,10 +1,10 @@
 // The hash index of a fragment: extendible hashing (Fagin and others, 1979) over segments of 4 KiB.
 //
-//   directory (the high bits of the hash) -> segment -> bucket (the low 6 bits) -> 7 entries in one cache line
+//   directory (the high bits of the hash) -> segment -> line (the low 6 bits) -> 7 entries in one cache line
 //
-// A bucket that is full puts its next entry into one of the following buckets of the segment; it remembers how far
+// A line that is full puts its next entry into one of the following lines of the segment; it remembers how far
 // away the farthest is and, in 32 bits, which hashes are away, so that most misses touch one line. A segment is
-// full when there is no room within kReach buckets, at about 90 % load; it is then split in two by one more bit of
+// full when there is no room within kReach lines, at about 90 % load; it is then split in two by one more bit of
 // its hashes (2 us). Never more than one segment is split at a time; the directory (8 bytes a segment) is doubled
 // by a copy of itself. Two neighbouring segments that have become nearly empty are joined again.
 //
@@ -60,8 +60,8 @@ class HashIndex {
     std::uint32_t hash;
     RowRef ref;
   };
-  static constexpr unsigned kBuckets = 64;  // a segment
-  static constexpr unsigned kEntries = 7;   // a bucket
+  static constexpr unsigned kLines = 64;   // a segment
+  static constexpr unsigned kEntries = 7;  // a line
   static constexpr unsigned kRangeBitsMax = kScanRangeBitsMax;
 
   explicit HashIndex(Slab& slab);
@@ -78,16 +78,16 @@ class HashIndex {
   // The entry with hash h for which eq(ref) is true; 0 = none.
   template <class Eq>
   RowRef find(std::uint32_t h, Eq eq) const {
-    const Bucket& home = home_of(h);
+    const Line& home = home_of(h);
     for (unsigned m = match(home, h); m != 0; m &= m - 1) {
       RowRef r = home.ref[std::countr_zero(m)];
       if (eq(r)) return r;
     }
     if ((home.away & away_bit(h)) == 0) [[likely]]
       return 0;
-    const Bucket* first = segment_start(home);
+    const Line* first = segment_start(home);
     for (unsigned d = 1; d <= home.reach; d++) {
-      const Bucket& b = first[(h + d) % kBuckets];
+      const Line& b = first[(h + d) % kLines];
       for (unsigned m = match(b, h); m != 0; m &= m - 1) {
         RowRef r = b.ref[std::countr_zero(m)];
         if (eq(r)) return r;
@@ -98,7 +98,7 @@ class HashIndex {
 
   // false = memory full, nothing changed. REQUIRES: the pair is not in the index; ref is not 0.
   bool insert(std::uint32_t h, RowRef ref) {
-    Bucket& home = home_of(h);
+    Line& home = home_of(h);
     const unsigned free = ~home.used & kFull;
     if (free == 0 || segments_ == 0) [[unlikely]]
       return insert_away(h, ref);
@@ -135,35 +135,35 @@ class HashIndex {
   std::uint64_t bytes() const noexcept;  // segments and directory
 
  private:
-  struct alignas(64) Bucket {
+  struct alignas(64) Line {
     std::uint32_t hash[kEntries];
     std::uint8_t used;   // one bit an entry
     std::uint8_t gone;   // entries that belong here and are elsewhere
     std::uint8_t reach;  // distance of the farthest of those (or of one that has left since)
-    std::uint8_t depth;  // in bucket 0: how many bits of the hash all entries of the segment share
+    std::uint8_t depth;  // in line 0: how many bits of the hash all entries of the segment share
     RowRef ref[kEntries];
     std::uint32_t away;  // away_bit() of all entries that are elsewhere
   };
-  static_assert(sizeof(Bucket) == 64);
+  static_assert(sizeof(Line) == 64);
   struct Segment {
-    Bucket bucket[kBuckets];
+    Line line[kLines];
   };
   static_assert(sizeof(Segment) == 4096);
   static constexpr unsigned kFull = (1u << kEntries) - 1;
   static constexpr unsigned kReach = 12;
-  static constexpr unsigned kDepthMax = 26;  // the low 6 bits name the bucket
+  static constexpr unsigned kDepthMax = 26;  // the low 6 bits name the line
   static_assert(kRangeBitsMax == kDepthMax);
   // The limit on directory entries: always this many, and more in proportion to the number of segments or to DataMemory
   // (a thousandth of it). So equal hashes, which no directory can tell apart, do not grow it further.
   static constexpr std::uint64_t kDirectoryBase = 4096;
   static constexpr std::uint64_t kDirectoryPerSegment = 16;
-  static constexpr std::uint64_t kBudgetPerDirectoryEntry = 8192;    // bytes
-  static constexpr unsigned kJoinEntries = kBuckets * kEntries / 2;  // both together
+  static constexpr std::uint64_t kBudgetPerDirectoryEntry = 8192;  // bytes
+  static constexpr unsigned kJoinEntries = kLines * kEntries / 2;  // both together
 
   static const Segment kEmpty;  // stands for all of an empty index; never written
 
   static std::uint32_t away_bit(std::uint32_t h) noexcept { return 1u << (h >> 6 & 31); }
-  static unsigned match(const Bucket& b, std::uint32_t h) noexcept {
+  static unsigned match(const Line& b, std::uint32_t h) noexcept {
 #if defined(__SSE2__)
     const auto* p = reinterpret_cast<const __m128i*>(b.hash);
     const __m128i v = _mm_set1_epi32(static_cast<int>(h));
@@ -178,17 +178,17 @@ class HashIndex {
     return m & b.used;
 #endif
   }
-  static void fill(Bucket& b, unsigned free, std::uint32_t h, RowRef ref) noexcept {
+  static void fill(Line& b, unsigned free, std::uint32_t h, RowRef ref) noexcept {
     const int i = std::countr_zero(free);
     b.hash[i] = h;
     b.ref[i] = ref;
     b.used = static_cast<std::uint8_t>(b.used | 1u << i);
   }
-  static const Bucket* segment_start(const Bucket& b) noexcept {
-    return reinterpret_cast<const Bucket*>(reinterpret_cast<std::uintptr_t>(&b) & ~std::uintptr_t{4095});
+  static const Line* segment_start(const Line& b) noexcept {
+    return reinterpret_cast<const Line*>(reinterpret_cast<std::uintptr_t>(&b) & ~std::uintptr_t{4095});
   }
   Segment* segment_of(std::uint32_t h) const noexcept { return directory_[std::uint64_t{h} >> shift_]; }
-  Bucket& home_of(std::uint32_t h) const noexcept { return segment_of(h)->bucket[h % kBuckets]; }
+  Line& home_of(std::uint32_t h) const noexcept { return segment_of(h)->line[h % kLines]; }
   static bool place(Segment& s, std::uint32_t h, RowRef ref, unsigned reach) noexcept;
   static unsigned count(const Segment& s) noexcept;
   static void collect(const Segment& s, const HashRange& hashes, std::vector<Entry>& out);

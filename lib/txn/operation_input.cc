@@ -20,7 +20,7 @@ Error check_operation(const TableState& t, const Operation& op, Bytes key, Bytes
   const store::RowShape& shape = t.shape;
   if (key.size() > limits::kKeyBytesMax || !shape.valid_key(key)) return Error::bad_row_image;
   if (shape.hash(key) != op.hash) return Error::bad_row_image;
-  if (t.guarded && op.kind >= Op::insert && op.keeps_indexes == 0) return Error::indexes_not_kept;
+  if (t.guarded && op.kind >= Op::insert && op.maintains_indexes == 0) return Error::indexes_not_kept;
   if (op.kind == Op::insert || op.kind == Op::replace || op.kind == Op::write) {
     if (payload.size() > limits::kRowBytesMax) return Error::row_too_large;
     if (!shape.valid_image(payload) || !shape.key_equals(payload, key)) return Error::bad_row_image;

@@ -43,7 +43,7 @@ TableState& Replicas::open_table(const std::shared_ptr<const meta::Table>& table
     auto shape = store::RowShape::make(*table);
     NDB_CHECK(shape.ok());
     t.shape = std::move(*shape);
-    t.guarded = table->kept_by_clients();
+    t.guarded = table->needs_index_maintenance();
   }
   t.table = table;
   return t;

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "meta/words.h"
+#include "meta/listed.h"
 #include "view/numbers.h"
 
 namespace ndb::view {

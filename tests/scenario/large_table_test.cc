@@ -31,7 +31,7 @@ class Loader : public sim::Actor {
     }
     return next_ <= kRows ? now + kMillisecond : kNever;
   }
-  void answered(Time, const client::StepResult& r, client::ClientMachine& m) override {
+  void answered(Time, const client::RequestResult& r, client::ClientMachine& m) override {
     REQUIRE(r.state == wire::TxnState::committed);
     loaded += std::min(kBatch, kRows + 1 - r.tag);
     under_way_--;

@@ -28,7 +28,7 @@ class Holder final : public sim::Actor {
     }
     return now + 20 * kMillisecond;
   }
-  void answered(Time, const client::StepResult& r, client::ClientMachine& m) override {
+  void answered(Time, const client::RequestResult& r, client::ClientMachine& m) override {
     open_ = r.state == wire::TxnState::open;
     if (open_) return;
     committed += r.state == wire::TxnState::committed;

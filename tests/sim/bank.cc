@@ -16,13 +16,13 @@ struct Bank {
 
 class Teller : public sim::Actor {
  public:
-  Teller(Bank& bank, std::uint64_t seed, std::size_t lanes) : bank_(bank), prng_(seed), lanes_(lanes) {}
+  Teller(Bank& bank, std::uint64_t seed, std::size_t actors) : bank_(bank), prng_(seed), actors_(actors) {}
 
   Time act(Time now, client::ClientMachine& m) override {
     if (!m.catalog() || !m.catalog()->table(bank_.run.table.id())) return now + 10 * kMillisecond;
     Time again = kNever;
-    for (std::size_t i = 0; i < lanes_.size(); i++) {
-      Lane& l = lanes_[i];
+    for (std::size_t i = 0; i < actors_.size(); i++) {
+      Actor& l = actors_[i];
       if (l.state != State::idle || bank_.run.quiet) continue;
       if (now >= l.next) begin(i, m);
       if (l.state == State::idle && l.next < again) again = l.next;
@@ -30,8 +30,8 @@ class Teller : public sim::Actor {
     return again;
   }
 
-  void answered(Time now, const client::StepResult& r, client::ClientMachine& m) override {
-    Lane& l = lanes_[r.tag];
+  void answered(Time now, const client::RequestResult& r, client::ClientMachine& m) override {
+    Actor& l = actors_[r.tag];
     NDB_CHECK(l.handle == r.handle);
     if (l.state == State::locking && r.state == wire::TxnState::open) return move(l, r, m);
     if (l.state == State::committing || l.state == State::blind) {
@@ -45,10 +45,10 @@ class Teller : public sim::Actor {
   }
 
   void lost() override {
-    for (Lane& l : lanes_) l = Lane();
+    for (Actor& l : actors_) l = Actor();
   }
   bool is_idle() const {
-    for (const Lane& l : lanes_) {
+    for (const Actor& l : actors_) {
       if (l.state != State::idle) return false;
     }
     return true;
@@ -56,19 +56,19 @@ class Teller : public sim::Actor {
 
  private:
   enum class State : std::uint8_t { idle, locking, committing, blind, summing };
-  struct Lane {
+  struct Actor {
     State state = State::idle;
     client::Handle handle = client::kNoHandle;
     std::uint64_t from = 0, to = 0;
     Time next = 0;
   };
-  void idle(Lane& l, Time now) {
+  void idle(Actor& l, Time now) {
     l.state = State::idle;
     l.handle = client::kNoHandle;
     l.next = now + static_cast<Time>(prng_.below(20)) * kMillisecond;
   }
   void begin(std::size_t i, client::ClientMachine& m) {
-    Lane& l = lanes_[i];
+    Actor& l = actors_[i];
     l.handle = m.open(i);
     if (l.handle == client::kNoHandle) return;
     const TestTable& t = bank_.run.table;
@@ -86,7 +86,7 @@ class Teller : public sim::Actor {
     t.add(m, l.handle, wire::Op::read_exclusive, l.to);
     m.send(l.handle, 0);
   }
-  void move(Lane& l, const client::StepResult& r, client::ClientMachine& m) {
+  void move(Actor& l, const client::RequestResult& r, client::ClientMachine& m) {
     const TestTable& t = bank_.run.table;
     client::ResultReader reader(r);
     std::uint64_t balance[2] = {0, 0};
@@ -105,7 +105,7 @@ class Teller : public sim::Actor {
     t.put(m, l.handle, wire::Op::write, l.to, balance[1] + amount);
     m.send(l.handle, prng_.chance(0.05) ? wire::kAbort : wire::kCommit);
   }
-  void sum(const client::StepResult& r) {
+  void sum(const client::RequestResult& r) {
     client::ResultReader reader(r);
     std::uint64_t total = 0, rows = 0;
     Error e = Error::ok;
@@ -124,7 +124,7 @@ class Teller : public sim::Actor {
 
   Bank& bank_;
   Prng prng_;
-  std::vector<Lane> lanes_;
+  std::vector<Actor> actors_;
 };
 
 // Opens the accounts, once.
@@ -142,7 +142,7 @@ class Opener : public sim::Actor {
     m.send(handle_, wire::kCommit);
     return kNever;
   }
-  void answered(Time, const client::StepResult& r, client::ClientMachine& m) override {
+  void answered(Time, const client::RequestResult& r, client::ClientMachine& m) override {
     if (r.state != wire::TxnState::committed) {
       bank_.run.world.fail("the accounts cannot be opened: error " + std::to_string(static_cast<int>(r.error)));
     }

@@ -161,10 +161,10 @@ void ClusterRun::calm(const std::function<bool()>& idle) {
   if (nemesis) nemesis->calm();
   if (world.failed()) return;
   quiet = true;
-  if (!world.run_until(idle, kSettleLimit))
+  if (!world.run_until(idle, kRecoveryLimit))
     world.fail("something still waits for an answer after a minute of calm: " + cluster.describe());
   if (world.failed()) return;
-  cluster.await_health(kSettleLimit);
+  cluster.await_health(kRecoveryLimit);
   world.run_for(kSecond);  // the last commit points travel
 }
 
@@ -173,7 +173,7 @@ std::map<std::uint64_t, std::string> ClusterRun::scan_all(const TestTable& t) {
   Scanner scanner(t);
   sim::ProcessId p = cluster.add_client(scanner, kClientLimit);
   world.start(p);
-  if (!world.run_until([&] { return scanner.done; }, kSettleLimit)) world.fail("a scan does not end in the quiet");
+  if (!world.run_until([&] { return scanner.done; }, kRecoveryLimit)) world.fail("a scan does not end in the quiet");
   if (!scanner.doubled.empty()) world.fail(scanner.doubled);
   world.kill(p, false);
   return scanner.rows;

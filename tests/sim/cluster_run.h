@@ -11,9 +11,9 @@
 
 namespace ndb::simtest {
 
-inline constexpr Time kStartLimit = 30 * kSecond;   // without faults
-inline constexpr Time kSettleLimit = 60 * kSecond;  // after calm
-inline constexpr Time kClientLimit = 8 * kSecond;   // deadline of a transaction
+inline constexpr Time kStartLimit = 30 * kSecond;     // without faults
+inline constexpr Time kRecoveryLimit = 60 * kSecond;  // after calm
+inline constexpr Time kClientLimit = 8 * kSecond;     // deadline of a transaction
 
 // A table (id ubigint primary key, value ubigint, data varbinary(8000)), all not null; or with a unique index on the
 // value, which may be null there: 0.

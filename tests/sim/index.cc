@@ -73,7 +73,7 @@ class RangeReader : public sim::Actor {
   RangeReader(ClusterRun& run, std::uint64_t seed) : run_(run), prng_(seed) {}
   std::uint64_t ranges = 0;
   void lost() override { scan_ = client::kNoScan; }
-  void answered(Time, const client::StepResult&, client::ClientMachine&) override {}
+  void answered(Time, const client::RequestResult&, client::ClientMachine&) override {}
 
  protected:
   // REQUIRES: none is being read. False: there is no index to use now, or no place for a scan.
@@ -134,7 +134,7 @@ class SlowReader : public RangeReader {
     return now + static_cast<Time>(prng_.below(prng_.chance(0.1) ? 500 : 40)) * kMillisecond;
   }
 
-  void answered(Time, const client::StepResult& r, client::ClientMachine& m) override {
+  void answered(Time, const client::RequestResult& r, client::ClientMachine& m) override {
     if (r.state == wire::TxnState::committed) {
       for (const auto& [id, image] : next_) {
         all_.may_be[id] = {run_.table.value_of(image)};
@@ -238,7 +238,7 @@ void check_ranges(ClusterRun& run, const Rows& rows) {
   FinalReader reader(run, all, rows.next_value + 1);
   const sim::ProcessId p = run.cluster.add_client(reader, kClientLimit);
   run.world.start(p);
-  if (!run.world.run_until([&] { return reader.done; }, kSettleLimit))
+  if (!run.world.run_until([&] { return reader.done; }, kRecoveryLimit))
     run.world.fail("a range does not end in the quiet");
   run.world.kill(p, false);
 }

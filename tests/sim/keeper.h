@@ -23,10 +23,10 @@ struct Rows {
   std::uint64_t data_bytes = 40;  // of a row, at most
   // Every transaction that writes, in the order in which they began, while `noting`. No two change a row at the same
   // time.
-  enum class Fate : std::uint8_t { open, committed, aborted };
+  enum class LoadResult : std::uint8_t { open, committed, aborted };
   struct Note {
     Epoch from = 0, upto = UINT64_MAX;  // it was decided in one of these epochs
-    Fate fate = Fate::open;
+    LoadResult fate = LoadResult::open;
     std::vector<std::pair<std::uint64_t, std::uint64_t>> writes;  // id, value
   };
   bool noting = false;
@@ -36,12 +36,12 @@ struct Rows {
 
 class Keeper : public sim::Actor {
  public:
-  // Rows first_id .. first_id + ids - 1, at most `lanes` transactions at a time, about `pause` between two.
-  Keeper(Rows& rows, std::uint64_t seed, std::uint64_t first_id, std::uint64_t ids, std::size_t lanes, Time pause)
-      : all_(rows), prng_(seed), first_(first_id), ids_(ids), lanes_(lanes), pause_(pause) {}
+  // Rows first_id .. first_id + ids - 1, at most `actors` transactions at a time, about `pause` between two.
+  Keeper(Rows& rows, std::uint64_t seed, std::uint64_t first_id, std::uint64_t ids, std::size_t actors, Time pause)
+      : all_(rows), prng_(seed), first_(first_id), ids_(ids), actors_(actors), pause_(pause) {}
 
   Time act(Time now, client::ClientMachine& m) override;
-  void answered(Time now, const client::StepResult& r, client::ClientMachine& m) override;
+  void answered(Time now, const client::RequestResult& r, client::ClientMachine& m) override;
   void lost() override;
   bool is_idle() const;
 
@@ -51,7 +51,7 @@ class Keeper : public sim::Actor {
     wire::Op op;
     std::set<std::uint64_t> before{};  // where the outcome is not known: what it may be without this change
   };
-  struct Lane {
+  struct Actor {
     bool busy = false, reads = false, in_doubt = false;
     std::vector<Change> changes;
     std::uint64_t read_id = 0;
@@ -62,17 +62,17 @@ class Keeper : public sim::Actor {
   const std::set<std::uint64_t>& now_is(std::uint64_t id);
   void begin(std::size_t i, client::ClientMachine& m);
   Change draw(std::uint64_t id);  // what must succeed, as far as is known
-  void give_up(Lane& l);
-  void note(const Lane& l, Rows::Fate fate, Epoch upto);
-  void check_read(const Lane& l, const client::StepResult& r);
-  void check_refusal(const Lane& l, const client::StepResult& r);
+  void give_up(Actor& l);
+  void note(const Actor& l, Rows::LoadResult fate, Epoch upto);
+  void check_read(const Actor& l, const client::RequestResult& r);
+  void check_refusal(const Actor& l, const client::RequestResult& r);
   std::string words(std::uint64_t id);
   std::string whereabouts(std::uint64_t id) const;
 
   Rows& all_;
   Prng prng_;
   std::uint64_t first_, ids_;
-  std::vector<Lane> lanes_;
+  std::vector<Actor> actors_;
   Time pause_;
 };
 

@@ -67,7 +67,7 @@ struct Large {
       nodes += (i != 0 ? " " : "") + std::to_string(s.groups * s.replicas + i + 1);
     order("ndb create nodegroup", {{"nodes", nodes}});
     order("ndb start reorg", {{"table", "t"}});
-    if (!run.world.run_until([&] { return run.cluster.newest()->running_job() == nullptr; }, kSettleLimit))
+    if (!run.world.run_until([&] { return run.cluster.newest()->running_job() == nullptr; }, kRecoveryLimit))
       run.world.fail("the reorganisation does not end");
   }
   void order(const std::string& command, std::vector<std::pair<std::string, std::string>> keys) {
@@ -88,7 +88,7 @@ Verdict run_large(std::uint64_t seed) {
     run.world.start(run.cluster.add_client(keeper, kClientLimit));
     run.world.run_for(300 * kMillisecond);
     large.lose_a_node();
-    run.cluster.await_health(kSettleLimit);
+    run.cluster.await_health(kRecoveryLimit);
     large.grow();
     run.calm([&] { return keeper.is_idle(); });
     check_rows(run, large.rows);

@@ -17,7 +17,7 @@ namespace {
 
 constexpr std::uint16_t kPort = 2000;
 constexpr std::uint16_t kHello = 1, kMember = 10;
-constexpr Time kSettle = 20 * kSecond;
+constexpr Time kConvergenceLimit = 20 * kSecond;
 
 struct Setting {
   std::uint32_t members = 3;
@@ -248,7 +248,7 @@ struct Members {
     return s;
   }
   // Everybody has the same version, nothing is open, somebody leads.
-  bool settled() const {
+  bool converged() const {
     std::set<Version> versions;
     bool leading = false;
     for (LogMachine* m : machines) {
@@ -274,14 +274,14 @@ Verdict run_log(std::uint64_t seed) {
   sim::NemesisOptions options;
   options.victims = all;
   sim::Nemesis nemesis(m.world, seed, options);
-  bool up = m.world.run_until([&] { return m.checks.changes() > 0; }, kSettle);
+  bool up = m.world.run_until([&] { return m.checks.changes() > 0; }, kConvergenceLimit);
   if (!up) m.world.fail("no first change within 20 s without a fault");
   nemesis.begin();
   m.world.run_for(static_cast<Time>(prng.between(3, 15)) * kSecond);
   nemesis.calm();
   m.world.run_for(kSecond);
   m.quiet = true;
-  if (!m.world.run_until([&] { return m.settled(); }, kSettle)) {
+  if (!m.world.run_until([&] { return m.converged(); }, kConvergenceLimit)) {
     m.world.fail("the members do not agree within 20 s of calm: " + m.describe());
   }
   return verdict_of(m.world, std::to_string(m.setting.members) + " members, " + std::to_string(m.checks.entries()) +

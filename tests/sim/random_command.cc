@@ -7,8 +7,8 @@ namespace {
 
 constexpr NodeId kDataNodes = 8;
 
-meta::ConfigImage first_image() {
-  meta::ConfigImage image;
+meta::StoredConfig first_image() {
+  meta::StoredConfig image;
   image.name = "sim";
   image.text = "[ndbd default]\nNoOfReplicas=2\n";
   image.replicas = 2;
@@ -34,13 +34,13 @@ meta::CommandBody change_config(Prng& prng, const meta::Catalog& c) {
   meta::ChangeConfig x;
   x.expect_generation = c.generation;
   x.cluster_id = 4711;
-  meta::ConfigImage image = c.config() && prng.chance(0.95) ? *c.config() : first_image();
+  meta::StoredConfig image = c.config() && prng.chance(0.95) ? *c.config() : first_image();
   image.text += "#" + std::to_string(prng.below(1000)) + "\n";
   if (image.nodes.size() > 6 && prng.chance(0.2)) {
     image.nodes.erase(image.nodes.begin() + static_cast<long>(prng.below(image.nodes.size())));
   }
   if (image.text.size() > 2000) image.text.resize(100);
-  x.generation.image = std::make_shared<const meta::ConfigImage>(std::move(image));
+  x.generation.image = std::make_shared<const meta::StoredConfig>(std::move(image));
   x.generation.who = "somebody@somewhere";
   return x;
 }

@@ -24,7 +24,7 @@ namespace {
 
 constexpr Time kLateAnswer = kSecond;  // an answer of a node that is gone by now arrives within this time
 
-enum class Fate : std::uint8_t { open, acknowledged, refused };
+enum class LoadResult : std::uint8_t { open, acknowledged, refused };
 
 struct Write {
   std::uint64_t id, value;
@@ -32,7 +32,7 @@ struct Write {
 struct Txn {
   std::vector<Write> writes;
   bool durable = false;
-  Fate fate = Fate::open;
+  LoadResult fate = LoadResult::open;
   Epoch from = 0, upto = 0;    // decided in one of these
   std::uint64_t restarts = 0;  // of the cluster, when it was answered
   Time answered = 0;
@@ -55,14 +55,14 @@ class Model {
     txns_.push_back(std::move(t));
     return static_cast<std::uint32_t>(txns_.size() - 1);
   }
-  void end(std::uint32_t number, Fate fate, Epoch upto) {
+  void end(std::uint32_t number, LoadResult fate, Epoch upto) {
     Txn& t = txns_[number];
     t.fate = fate;
     t.upto = upto;
     t.restarts = run_.cluster.restarts();
     t.answered = run_.world.now();
-    (fate == Fate::acknowledged ? acked : refused)++;
-    durable += fate == Fate::acknowledged && t.durable;
+    (fate == LoadResult::acknowledged ? acked : refused)++;
+    durable += fate == LoadResult::acknowledged && t.durable;
   }
   // What the row can be now, the cluster not having been restarted since the last verification.
   std::set<std::uint64_t> now_is(std::uint64_t id) const {
@@ -71,8 +71,8 @@ class Model {
     std::set<std::uint64_t> v = i->second.base;
     for (std::uint32_t n : i->second.history) {
       const Txn& t = txns_[n];
-      if (t.fate == Fate::acknowledged) v.clear();
-      if (t.fate != Fate::refused) v.insert(value_of(t, id));
+      if (t.fate == LoadResult::acknowledged) v.clear();
+      if (t.fate != LoadResult::refused) v.insert(value_of(t, id));
     }
     return v;
   }
@@ -82,7 +82,7 @@ class Model {
     for (const Txn& t : txns_) e = std::max(e, t.upto);
     return e;
   }
-  bool settled() const { return run_.cluster.restarts() == restarts_verified_; }
+  bool verified() const { return run_.cluster.restarts() == restarts_verified_; }
   void note_restart() {  // call often: remembers when it was, and its epoch
     if (run_.cluster.restarts() == restarts_.size()) return;
     restarts_.resize(run_.cluster.restarts(), {run_.world.now(), run_.cluster.restored_epoch()});
@@ -108,7 +108,8 @@ class Model {
   Verdict judge(const Txn& t) const;
   // Both changed one row, in this order, and the same restarts came after them: when the second is in, so is the first.
   static bool precedes(const Txn& first, const Txn& second) {
-    return first.fate == Fate::acknowledged && second.fate == Fate::acknowledged && first.restarts == second.restarts;
+    return first.fate == LoadResult::acknowledged && second.fate == LoadResult::acknowledged &&
+           first.restarts == second.restarts;
   }
   void verify_row(std::uint64_t id, Row& row, std::uint64_t value, std::vector<Place>& places);
   void fail(std::uint64_t id, const std::string& what) {
@@ -129,8 +130,8 @@ class Model {
 
 // With respect to the restarts since the last verification.
 Model::Verdict Model::judge(const Txn& t) const {
-  if (t.fate == Fate::refused) return Verdict::out;
-  if (t.fate != Fate::acknowledged) return Verdict::either;
+  if (t.fate == LoadResult::refused) return Verdict::out;
+  if (t.fate != LoadResult::acknowledged) return Verdict::either;
   if (t.durable) return Verdict::in;
   Verdict v = Verdict::in;
   for (std::size_t i = restarts_verified_; i < restarts_.size(); i++) {
@@ -148,8 +149,8 @@ Model::Verdict Model::judge(const Txn& t) const {
 }
 
 std::string Model::words(const Txn& t) const {
-  static const char* const kFates[] = {"open", "acknowledged", "refused"};
-  return std::string(t.durable ? "durable " : "") + kFates[static_cast<int>(t.fate)] + " in epochs " +
+  static const char* const kLoadResults[] = {"open", "acknowledged", "refused"};
+  return std::string(t.durable ? "durable " : "") + kLoadResults[static_cast<int>(t.fate)] + " in epochs " +
          std::to_string(t.from) + ".." + std::to_string(t.upto) + " at " + sim::time_text(t.answered);
 }
 
@@ -202,7 +203,7 @@ void Model::verify(const std::map<std::uint64_t, std::string>& found, std::uint6
   for (std::size_t n = 0; n < txns_.size(); n++) {
     if (places[n].in && places[n].out)
       return fail(txns_[n].writes[0].id, "was written by half a transaction, " + words(txns_[n]));
-    lost += txns_[n].fate == Fate::acknowledged && places[n].out;
+    lost += txns_[n].fate == LoadResult::acknowledged && places[n].out;
   }
   for (auto& [id, row] : rows_) {
     auto i = found.find(id);
@@ -217,17 +218,17 @@ void Model::verify(const std::map<std::uint64_t, std::string>& found, std::uint6
 class Writer : public sim::Actor {
  public:
   Writer(ClusterRun& run, Model& model, std::uint64_t seed, std::uint64_t first_id, std::uint64_t ids,
-         std::size_t lanes, Time pause)
-      : run_(run), model_(model), prng_(seed), first_(first_id), ids_(ids), lanes_(lanes), pause_(pause) {}
+         std::size_t actors, Time pause)
+      : run_(run), model_(model), prng_(seed), first_(first_id), ids_(ids), actors_(actors), pause_(pause) {}
 
   Time act(Time now, client::ClientMachine& m) override {
     if (!m.catalog() || !m.catalog()->table(run_.table.id())) return now + 10 * kMillisecond;
     model_.note_restart();
     Time again = kNever;
-    for (std::size_t i = 0; i < lanes_.size(); i++) {
-      Lane& l = lanes_[i];
+    for (std::size_t i = 0; i < actors_.size(); i++) {
+      Actor& l = actors_[i];
       if (l.busy || run_.quiet) continue;
-      if (!model_.settled()) {
+      if (!model_.verified()) {
         l.next = now + 20 * kMillisecond;
       } else if (now >= l.next) {
         begin(i, now, m);
@@ -236,10 +237,10 @@ class Writer : public sim::Actor {
     }
     return again;
   }
-  void answered(Time now, const client::StepResult& r, client::ClientMachine& m) override {
+  void answered(Time now, const client::RequestResult& r, client::ClientMachine& m) override {
     model_.note_restart();
-    Lane& l = lanes_[r.tag];
-    const bool undisturbed = model_.settled() && l.restarts == run_.cluster.restarts();
+    Actor& l = actors_[r.tag];
+    const bool undisturbed = model_.verified() && l.restarts == run_.cluster.restarts();
     if (l.reads) {
       if (r.state == wire::TxnState::committed && r.answered && undisturbed) check_read(l, r);
     } else if (r.state == wire::TxnState::unknown) {
@@ -249,7 +250,7 @@ class Writer : public sim::Actor {
     } else {
       const bool refused = r.state == wire::TxnState::aborted;
       if (refused && undisturbed && !l.in_doubt) check_refusal(l, r);
-      model_.end(l.txn, refused ? Fate::refused : Fate::acknowledged, m.epoch());
+      model_.end(l.txn, refused ? LoadResult::refused : LoadResult::acknowledged, m.epoch());
     }
     m.release(r.handle);
     l.busy = l.in_doubt = false;
@@ -257,11 +258,11 @@ class Writer : public sim::Actor {
   }
   void lost() override { NDB_CHECK(false); }  // nothing kills clients here
   bool is_idle() const {
-    return std::none_of(lanes_.begin(), lanes_.end(), [](const Lane& l) { return l.busy; });
+    return std::none_of(actors_.begin(), actors_.end(), [](const Actor& l) { return l.busy; });
   }
 
  private:
-  struct Lane {
+  struct Actor {
     bool busy = false, reads = false, in_doubt = false;
     std::uint32_t txn = 0;
     std::vector<std::uint64_t> ids;
@@ -269,12 +270,12 @@ class Writer : public sim::Actor {
     Time next = 0;
   };
   bool taken(std::uint64_t id) const {
-    return std::any_of(lanes_.begin(), lanes_.end(), [&](const Lane& l) {
+    return std::any_of(actors_.begin(), actors_.end(), [&](const Actor& l) {
       return l.busy && std::find(l.ids.begin(), l.ids.end(), id) != l.ids.end();
     });
   }
   void begin(std::size_t i, Time now, client::ClientMachine& m) {
-    Lane& l = lanes_[i];
+    Actor& l = actors_[i];
     l.ids.clear();
     l.reads = prng_.chance(0.2);
     const std::uint64_t n = l.reads ? 1 : 1 + prng_.below(5);
@@ -316,7 +317,7 @@ class Writer : public sim::Actor {
     run_.table.put(m, h, op, id, value, std::string(prng_.below(200), 'x'));
     return {id, value};
   }
-  void check_read(const Lane& l, const client::StepResult& r) {
+  void check_read(const Actor& l, const client::RequestResult& r) {
     client::ResultReader reader(r);
     Error e = Error::ok;
     Bytes image;
@@ -328,7 +329,7 @@ class Writer : public sim::Actor {
                       words(l.ids[0]));
     }
   }
-  void check_refusal(const Lane& l, const client::StepResult& r) {
+  void check_refusal(const Actor& l, const client::RequestResult& r) {
     if (r.error != Error::row_exists && r.error != Error::no_such_row) return;
     std::string s;
     for (std::uint64_t id : l.ids) s += " " + std::to_string(id) + " (" + words(id) + ")";
@@ -344,7 +345,7 @@ class Writer : public sim::Actor {
   Model& model_;
   Prng prng_;
   std::uint64_t first_, ids_;
-  std::vector<Lane> lanes_;
+  std::vector<Actor> actors_;
   Time pause_;
 };
 
@@ -376,7 +377,7 @@ struct Restarts {
       old_scanners.push_back(std::move(scanner));
     }
     // What is read is what must be there after the next restart, too: it has to be durable.
-    if (!scanner && !model.settled() && idle() && run.cluster.newest()->durable_epoch >= model.newest()) {
+    if (!scanner && !model.verified() && idle() && run.cluster.newest()->durable_epoch >= model.newest()) {
       scan_restarts = run.cluster.restarts();
       scanner = std::make_unique<Scanner>(run.table);
       scanning = run.cluster.add_client(*scanner, kClientLimit);
@@ -425,7 +426,7 @@ Verdict run_restart(std::uint64_t seed) {
     if (diskless) options.allowed = bit(sim::Fault::break_links) | bit(sim::Fault::slow_disk);
     run.faults(draw_length(run.prng), options);
     all.stopped = true;
-    run.calm([&] { return !all.ordering && all.model.settled() && all.idle(); });
+    run.calm([&] { return !all.ordering && all.model.verified() && all.idle(); });
     if (!run.world.failed()) run.cluster.check_rows("t");
     all.model.verify(run.scan_all(), run.cluster.restarts());
   }

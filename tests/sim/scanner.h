@@ -14,7 +14,7 @@ class Scanner : public sim::Actor {
   std::string doubled;  // what is wrong: a row that came twice
   bool done = false;
 
-  void answered(Time, const client::StepResult&, client::ClientMachine&) override {}
+  void answered(Time, const client::RequestResult&, client::ClientMachine&) override {}
   void lost() override {}
   Time act(Time now, client::ClientMachine& m) override;
 

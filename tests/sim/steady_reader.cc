@@ -32,14 +32,14 @@ void SteadyReader::write(client::ClientMachine& m) {
   m.send(h, static_cast<std::uint8_t>(wire::kCommit | (all_.durable ? wire::kDurable : 0)));
 }
 
-void SteadyReader::answered(Time, const client::StepResult& r, client::ClientMachine& m) {
+void SteadyReader::answered(Time, const client::RequestResult& r, client::ClientMachine& m) {
   if (r.state == wire::TxnState::committed) {
     for (std::uint64_t end = std::min(kRows, written_ + 10); written_ < end; written_++)
       all_.may_be[kFirst + written_] = {1};
   }
   if (all_.noting && r.state != wire::TxnState::unknown) {
     Rows::Note& n = all_.notes[note_ - 1];
-    n.fate = r.state == wire::TxnState::committed ? Rows::Fate::committed : Rows::Fate::aborted;
+    n.fate = r.state == wire::TxnState::committed ? Rows::LoadResult::committed : Rows::LoadResult::aborted;
     n.upto = m.epoch();
   }
   m.release(r.handle);

@@ -13,7 +13,7 @@ class SteadyReader : public sim::Actor {
   SteadyReader(Rows& rows, std::uint64_t seed) : all_(rows), prng_(seed) {}
 
   Time act(Time now, client::ClientMachine& m) override;
-  void answered(Time now, const client::StepResult& r, client::ClientMachine& m) override;
+  void answered(Time now, const client::RequestResult& r, client::ClientMachine& m) override;
   void lost() override;
   bool is_idle() const { return !writing_; }
   std::uint64_t scans() const { return scans_; }

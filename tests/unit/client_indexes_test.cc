@@ -75,7 +75,7 @@ std::vector<std::string> words(Bytes operations) {
     s += (op.table == kByNumber ? " number " : " ") + std::to_string(load<std::int32_t>(k.data()));
     if (op.table == kByNumber && op.kind == Op::insert) s += " -> " + std::to_string(hidden.get(p, 1).i);
     CHECK(+op.hash == (op.table == kByNumber ? hidden : people().shape()).hash(k));
-    CHECK((op.keeps_indexes == 1) == (op.table != kTable));
+    CHECK((op.maintains_indexes == 1) == (op.table != kTable));
     all.push_back(std::move(s));
   }
   return all;
@@ -84,7 +84,7 @@ std::vector<std::string> words(Bytes operations) {
 struct Step {
   Writer operations;
   std::uint16_t count = 0;
-  client::Upkeep upkeep;
+  client::IndexMaintenance maintenance;
   Error error = Error::ok;
 
   Step& add(Op op, int id, Bytes payload = {}) {
@@ -97,10 +97,10 @@ struct Step {
     return *this;
   }
   std::vector<std::string> reads() {
-    error =
-        upkeep.begin(operations.view(), count, [](TableId id) { return client::IndexedTable::make(*catalog(), id); });
+    error = maintenance.begin(operations.view(), count,
+                              [](TableId id) { return client::IndexedTable::make(*catalog(), id); });
     Writer w;
-    upkeep.write_reads(w);
+    maintenance.write_reads(w);
     return words(w.view());
   }
   // `rows`: what each of the reads found; empty = nothing.
@@ -110,10 +110,10 @@ struct Step {
       found.put(wire::OpResult{r.empty() ? Error::no_such_row : Error::ok, 0, static_cast<std::uint32_t>(r.size())});
       found.raw(r);
     }
-    upkeep.take_images(found.view());
+    maintenance.take_images(found.view());
     Writer w;
     std::uint16_t all = 0;
-    error = upkeep.write_step(w, &all);
+    error = maintenance.write_request(w, &all);
     if (error != Error::ok) return {};
     auto said = words(w.view());
     CHECK(said.size() == all);
@@ -130,7 +130,7 @@ TEST_CASE("an insert brings its index row, a null has none") {
   s.add(Op::insert, 7, row(7, 50)).add(Op::insert, 8, row(8, kNull));
   CHECK(s.reads().empty());
   CHECK(s.writes() == Said{"insert 7", "insert 8", "insert number 50 -> 7"});
-  CHECK_FALSE(s.upkeep.raced());
+  CHECK_FALSE(s.maintenance.raced());
 }
 
 TEST_CASE("a remove reads the row and takes its index row along") {
@@ -166,9 +166,9 @@ TEST_CASE("a write of a row that is not there becomes an insert, which may be ra
   s.add(Op::write, 7, row(7, 50));
   CHECK(s.reads() == Said{"read_exclusive 7"});
   CHECK(s.writes({row(7, 40)}) == Said{"write 7", "remove number 40", "insert number 50 -> 7"});
-  CHECK_FALSE(s.upkeep.raced());
+  CHECK_FALSE(s.maintenance.raced());
   CHECK(s.writes({""}) == Said{"insert 7", "insert number 50 -> 7"});
-  CHECK(s.upkeep.raced());
+  CHECK(s.maintenance.raced());
 }
 
 TEST_CASE("what has to find a row that is not there is no such row, before anything is written") {
@@ -237,7 +237,7 @@ TEST_CASE("an insert is one message with its index row, and one result") {
   CHECK(+head_of(said).flags == (wire::kBegin | wire::kCommit));  // it fails as a whole
   CHECK(+head_of(said).operations == 2);
   w.reply(said, Error::unique_violation, wire::TxnState::aborted);
-  const client::StepResult* r = w.machine.take();
+  const client::RequestResult* r = w.machine.take();
   REQUIRE(r != nullptr);
   CHECK(r->error == Error::unique_violation);  // not temporary: not repeated
   w.machine.release(h);
@@ -258,7 +258,7 @@ TEST_CASE("an update reads the old row under a lock and commits with the second 
   CHECK(+head_of(said).flags == (wire::kCommit | wire::kDurable));
   CHECK(+head_of(said).number == drawn);
   w.reply(said, Error::ok, wire::TxnState::committed);
-  const client::StepResult* r = w.machine.take();
+  const client::RequestResult* r = w.machine.take();
   REQUIRE(r != nullptr);
   CHECK(r->state == wire::TxnState::committed);
   CHECK(+r->results == 1);
@@ -294,7 +294,7 @@ TEST_CASE("a row that is not there ends the transaction at its node, and is said
   CHECK(+head_of(said).flags == wire::kAbort);
   CHECK(+head_of(said).operations == 0);
   w.reply(said, Error::ok, wire::TxnState::aborted);
-  const client::StepResult* r = w.machine.take();
+  const client::RequestResult* r = w.machine.take();
   REQUIRE(r != nullptr);
   CHECK(r->error == Error::no_such_row);
   CHECK(r->state == wire::TxnState::aborted);
@@ -313,7 +313,7 @@ TEST_CASE("a write whose row is made meanwhile is done again, three times at mos
     w.reply(said, Error::row_exists, wire::TxnState::aborted);
     if (i < 3) w.run(60 * kMillisecond);
   }
-  const client::StepResult* r = w.machine.take();
+  const client::RequestResult* r = w.machine.take();
   REQUIRE(r != nullptr);
   CHECK(r->error == Error::row_exists);
 }
@@ -332,7 +332,7 @@ TEST_CASE("the link lost between the messages: nothing has happened, all is done
   w.run(200 * kMillisecond);
   CHECK_FALSE(w.said(wire::Type::execute));
   w.tell_outcome(w.expect(wire::Type::outcome), 1);
-  const client::StepResult* r = w.machine.take();
+  const client::RequestResult* r = w.machine.take();
   REQUIRE(r != nullptr);
   CHECK(r->state == wire::TxnState::committed);
   w.machine.release(r->handle);
@@ -361,7 +361,7 @@ TEST_CASE("the deadline between the messages: the owner hears of it, the node is
   World::Sent said;
   const Handle h = stuck_in_between(w, &said);
   w.run(400 * kMillisecond);
-  const client::StepResult* r = w.machine.take();
+  const client::RequestResult* r = w.machine.take();
   REQUIRE(r != nullptr);
   CHECK(r->state == wire::TxnState::aborted);
   w.out.slot(w.link_of[said.node]).unsent = 0;
@@ -403,7 +403,7 @@ TEST_CASE("a step of an open transaction keeps its indexes, and is not repeated"
   World w(with_catalog(catalog()));
   const Handle h = send(w, Op::insert, 7, row(7, 50), 0);
   w.reply(w.expect(wire::Type::execute), Error::ok, wire::TxnState::open);
-  const client::StepResult* r = w.machine.take();
+  const client::RequestResult* r = w.machine.take();
   REQUIRE(r != nullptr);
   CHECK(r->state == wire::TxnState::open);
   const std::string k = key(7);

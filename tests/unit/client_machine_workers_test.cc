@@ -26,7 +26,7 @@ struct Workers : World {
   }
   void finish(const Sent& to) {
     reply(to, Error::ok, wire::TxnState::committed);
-    const client::StepResult* r = machine.take();
+    const client::RequestResult* r = machine.take();
     REQUIRE(r != nullptr);
     machine.release(r->handle);
   }
@@ -86,7 +86,7 @@ TEST_CASE("the loss of a worker's link is the loss of what went over it, and of 
   CHECK(w.expect(wire::Type::outcome).to == w.route(a).worker);
   CHECK_FALSE(w.said(wire::Type::outcome));
   w.reply(second, Error::ok, wire::TxnState::committed);
-  const client::StepResult* r = w.machine.take();
+  const client::RequestResult* r = w.machine.take();
   REQUIRE(r != nullptr);
   CHECK(r->handle == kept);
   CHECK(r->handle != lost);

@@ -191,7 +191,7 @@ TEST_CASE("a configuration becomes an image for the metadata log and comes back"
       "[ndbd]\nNodeId=4\nHostName=d\nDisabled=1\n[api]\n";
   const ParseResult r = parse_ini(text);
   REQUIRE(r.ok());
-  const meta::ConfigImage image = to_image(r.config, text, default_cluster_name(1795202439));
+  const meta::StoredConfig image = to_image(r.config, text, default_cluster_name(1795202439));
   CHECK(image.name == "MC_20261120192039");
   CHECK(image.system.at("Name") == image.name);
   CHECK(image.replicas == 2);

@@ -45,7 +45,7 @@ struct World : LoneWorld {
   }
   NodeState state(NodeId id) const { return catalog().node(id)->state; }
   void change_interval(const char* interval) {
-    auto image = std::make_shared<ConfigImage>(*catalog().config());
+    auto image = std::make_shared<StoredConfig>(*catalog().config());
     for (ConfigNode& n : image->nodes) {
       if (n.type == NodeType::data) n.values["HeartbeatIntervalDbDb"] = interval;
     }

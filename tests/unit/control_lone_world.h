@@ -32,7 +32,7 @@ struct LoneWorld {
     REQUIRE_FALSE(member->start(now));
     run(2 * kSecond);
     REQUIRE(member->leading());
-    auto image = std::make_shared<meta::ConfigImage>();
+    auto image = std::make_shared<meta::StoredConfig>();
     image->name = "c";
     image->replicas = replicas;
     image->nodes = std::move(nodes);

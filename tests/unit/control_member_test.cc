@@ -93,7 +93,7 @@ struct World : test::LogWorld<Member> {
     }
     return all;
   }
-  bool settled(const std::map<std::uint64_t, Role>& expected) {
+  bool converged(const std::map<std::uint64_t, Role>& expected) {
     return run_until([&] { return roles() == expected && !at(leader()).log().change_pending(); }, 20 * kSecond);
   }
   RequestId propose(std::uint64_t id, meta::CommandBody body, RequestId request = {}) {
@@ -107,7 +107,7 @@ struct World : test::LogWorld<Member> {
     c.cluster_id = 77;
     auto image = meta::test::image_of(2, {1, 2});
     image.text += "# " + std::to_string(++configs) + "\n";  // a change, each time
-    c.generation.image = std::make_shared<const meta::ConfigImage>(std::move(image));
+    c.generation.image = std::make_shared<const meta::StoredConfig>(std::move(image));
     return c;
   }
   bool answered(const RequestId& r, Time limit = 5 * kSecond) {
@@ -133,7 +133,7 @@ struct World : test::LogWorld<Member> {
       expected[id] = Role::voter;
     }
     want(w);
-    REQUIRE(settled(expected));
+    REQUIRE(converged(expected));
   }
 };
 
@@ -204,11 +204,11 @@ TEST_CASE("the membership follows what is wanted; proposals find the leader") {
     expected[id] = id <= 6 || id == 10 ? Role::voter : Role::standby;
   }
   w.want(all);
-  REQUIRE(w.settled(expected));
+  REQUIRE(w.converged(expected));
   REQUIRE(w.run_until([&] { return w.same_everywhere(); }, kSecond));
   all.erase(all.begin() + 3, all.end());
   w.want(all);
-  REQUIRE(w.settled({{1, Role::voter}, {2, Role::voter}, {3, Role::voter}}));
+  REQUIRE(w.converged({{1, Role::voter}, {2, Role::voter}, {3, Role::voter}}));
 }
 
 TEST_CASE("what gives rows a new place waits until the leader lets it, wherever it was asked for") {
@@ -242,10 +242,10 @@ TEST_CASE("a dead leader is replaced and demoted, comes back and leads again") {
   REQUIRE(second != 1);
   CHECK(w.at(second).catalog()->leader_raft_id == second);
   w.alive(1, false);
-  REQUIRE(w.settled({{1, Role::spare}, {2, Role::voter}, {3, Role::voter}, {4, Role::voter}}));
+  REQUIRE(w.converged({{1, Role::spare}, {2, Role::voter}, {3, Role::voter}, {4, Role::voter}}));
   REQUIRE(!w.start(1));
   w.alive(1, true);
-  REQUIRE(w.settled({{1, Role::voter}, {2, Role::voter}, {3, Role::voter}, {4, Role::voter}}));
+  REQUIRE(w.converged({{1, Role::voter}, {2, Role::voter}, {3, Role::voter}, {4, Role::voter}}));
   CHECK(w.at(1).catalog()->generation == 1);
   // Leadership prefers a management server.
   REQUIRE(w.run_until([&] { return w.leader() == 1; }, 30 * kSecond));
@@ -279,7 +279,7 @@ TEST_CASE("a member that dies while it is being promoted does not keep others fr
   auto all = w.wanted;
   all.push_back({4, false, true, false});
   w.want(all);
-  REQUIRE(w.settled({{1, Role::voter}, {2, Role::voter}, {3, Role::voter}, {4, Role::standby}}));
+  REQUIRE(w.converged({{1, Role::voter}, {2, Role::voter}, {3, Role::voter}, {4, Role::standby}}));
   w.kill(4);
   REQUIRE(w.answered(w.propose(1, w.config(0))));  // which member 4 would have to receive before it votes
   all.back().wants_vote = true;
@@ -447,7 +447,7 @@ void random_history(std::uint64_t seed) {
   }
   for (std::uint64_t id : ids) w.alive(id, true);
   REQUIRE(w.run_until([&] { return w.leader() != 0; }, 30 * kSecond));
-  REQUIRE(w.settled(everybody));
+  REQUIRE(w.converged(everybody));
   RequestId last = w.propose(ids.back(), w.config(0));
   REQUIRE(w.answered(last));
   REQUIRE(w.run_until([&] { return w.same_everywhere(); }, 10 * kSecond));

@@ -286,7 +286,7 @@ class FakeCluster {
       return Error::ok;
     }
     const meta::Table& definition = *catalog.table(TableId{op.table});
-    if (definition.kept_by_clients() && op.keeps_indexes == 0) return Error::indexes_not_kept;
+    if (definition.needs_index_maintenance() && op.maintains_indexes == 0) return Error::indexes_not_kept;
     if (op.kind == wire::Op::insert && there) {
       return definition.index_of != 0 ? Error::unique_violation : Error::row_exists;
     }

@@ -24,11 +24,11 @@ std::vector<Command> one_of_each() {
   config.expect_generation = 3;
   config.cluster_id = 5;
   config.generation = {9, 1700000000, "op@host", "set", "words", nullptr};
-  ConfigImage image = image_of(2, {1, 2});
+  StoredConfig image = image_of(2, {1, 2});
   image.nodes[0].disabled = true;
   image.nodes[1].has_group_wish = true;
   image.nodes[1].wished_group = 3;
-  config.generation.image = std::make_shared<const ConfigImage>(image);
+  config.generation.image = std::make_shared<const StoredConfig>(image);
   CreateTable create{table_named("t"), true};
   create.table.columns[1].default_value = "x";
   StartReorg start;

@@ -28,7 +28,7 @@ TEST_CASE("the first configuration makes the cluster, later ones count up") {
   CHECK(s.refused(Error::generation_moved, x) ==
         "the configuration is at generation 1, the change was made from generation 0; look at the "
         "difference and repeat");
-  ConfigImage image = image_of(2, {1, 2, 3});
+  StoredConfig image = image_of(2, {1, 2, 3});
   image.nodes[2].has_group_wish = true;
   CHECK(s.configure(image).ids == std::vector<std::uint64_t>{2});
   CHECK(s.node(3).no_group_wish);
@@ -38,8 +38,8 @@ TEST_CASE("the first configuration makes the cluster, later ones count up") {
 TEST_CASE("what a configuration may not change") {
   Story s = small_cluster(4);
   s.ok(s.down(4));
-  auto refused = [&](const ConfigImage& image) { return s.refused(Error::illegal_change, s.config_change(image)); };
-  ConfigImage image = image_of(2, {1, 2, 3, 4});
+  auto refused = [&](const StoredConfig& image) { return s.refused(Error::illegal_change, s.config_change(image)); };
+  StoredConfig image = image_of(2, {1, 2, 3, 4});
   image.name = "other";
   CHECK(refused(image) ==
         "the name of the cluster may not change: it is \"tests\", the new configuration says "
@@ -78,7 +78,7 @@ TEST_CASE("a configuration that is none") {
   ChangeConfig none;
   none.cluster_id = 1;
   s.refused(Error::illegal_change, none);
-  auto refused = [&](const ConfigImage& image) { return s.refused(Error::illegal_change, s.config_change(image)); };
+  auto refused = [&](const StoredConfig& image) { return s.refused(Error::illegal_change, s.config_change(image)); };
   CHECK(refused(image_of(0, {1})) == "NoOfReplicas is 0; it takes 1 to 4");
   refused(image_of(5, {1}));
   refused(image_of(2, {0}));
@@ -86,7 +86,7 @@ TEST_CASE("a configuration that is none") {
   refused(image_of(2, {}, {256}, {}));
   CHECK(refused(image_of(2, {1, 1})) == "node 1 is there twice");
   refused(image_of(2, {2, 1}));
-  ConfigImage image = image_of(2, {1});
+  StoredConfig image = image_of(2, {1});
   image.nodes[0].has_group_wish = true;
   image.nodes[0].wished_group = 72;
   CHECK(refused(image) == "node 1: NodeGroup=72 is neither 0 to 71 nor 65536");
@@ -105,7 +105,7 @@ TEST_CASE("a node disabled by command stays so until the configuration says some
   Story s = small_cluster(3);
   s.ok(s.down(3));
   s.ok(SetNodeEnabled{3, false});
-  ConfigImage image = image_of(2, {1, 2, 3, 4});
+  StoredConfig image = image_of(2, {1, 2, 3, 4});
   s.configure(image);
   CHECK(s.node(3).disabled);
   image.nodes[2].disabled = true;
@@ -123,13 +123,13 @@ TEST_CASE("the last generations are kept") {
   Catalog c;
   Version index = 0;
   for (std::uint64_t g = 0; g < limits::kGenerationsKept + 5; g++) {
-    ConfigImage image = image_of(1, {1});
+    StoredConfig image = image_of(1, {1});
     image.text = std::to_string(g);
     Command command;
     ChangeConfig x;
     x.expect_generation = g;
     x.cluster_id = 1;
-    x.generation.image = std::make_shared<const ConfigImage>(image);
+    x.generation.image = std::make_shared<const StoredConfig>(image);
     command.body = std::move(x);
     REQUIRE(apply(&c, ++index, command).changed);
   }

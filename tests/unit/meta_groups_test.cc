@@ -151,7 +151,7 @@ TEST_CASE("too many fragments") {
   Story s;
   std::vector<NodeId> nodes;
   for (NodeId id = 1; id <= 144; id++) nodes.push_back(id);
-  ConfigImage image = image_of(2, nodes, {200}, {201});
+  StoredConfig image = image_of(2, nodes, {200}, {201});
   Command command;
   command.body = s.config_change(image);
   apply(&s.c, s.c.version + 1, command);

@@ -157,7 +157,7 @@ TEST_CASE("primary and backups go round from fragment mod replicas") {
 
 TEST_CASE("the first start fills groups: wishes first, the rest in the order of ids") {
   Story s;
-  ConfigImage image = image_of(2, {1, 2, 3, 4, 5, 6, 7});
+  StoredConfig image = image_of(2, {1, 2, 3, 4, 5, 6, 7});
   image.nodes[0].has_group_wish = true;  // node 1 wants group 3
   image.nodes[0].wished_group = 3;
   image.nodes[4].has_group_wish = true;  // node 5 wants none
@@ -201,7 +201,7 @@ TEST_CASE("the first start fills groups: wishes first, the rest in the order of 
 
 TEST_CASE("too many wishes for one group") {
   Story s;
-  ConfigImage image = image_of(2, {1, 2, 3});
+  StoredConfig image = image_of(2, {1, 2, 3});
   for (std::size_t i = 0; i < 3; i++) {
     image.nodes[i].has_group_wish = true;
     image.nodes[i].wished_group = 1;

@@ -48,7 +48,7 @@ class Chaos {
     for (NodeId id = 1; id <= 8; id++) {
       if (c.generation == 0 || random_.chance(0.95)) ids.push_back(id);
     }
-    ConfigImage image = image_of(random_.chance(0.95) ? replicas_ : 4, ids);
+    StoredConfig image = image_of(random_.chance(0.95) ? replicas_ : 4, ids);
     for (ConfigNode& n : image.nodes) {
       n.disabled = random_.chance(0.02);
       n.has_group_wish = random_.chance(0.2);
@@ -58,7 +58,7 @@ class Chaos {
     ChangeConfig x;
     x.expect_generation = c.generation + (random_.chance(0.1) ? 1 : 0);
     x.cluster_id = 9;
-    x.generation.image = std::make_shared<const ConfigImage>(image);
+    x.generation.image = std::make_shared<const StoredConfig>(image);
     return x;
   }
   CommandBody joins() {

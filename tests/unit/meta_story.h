@@ -10,9 +10,9 @@
 
 namespace ndb::meta::test {
 
-inline ConfigImage image_of(std::uint32_t replicas, const std::vector<NodeId>& data,
-                            const std::vector<NodeId>& mgm = {49}, const std::vector<NodeId>& api = {51, 52}) {
-  ConfigImage image;
+inline StoredConfig image_of(std::uint32_t replicas, const std::vector<NodeId>& data,
+                             const std::vector<NodeId>& mgm = {49}, const std::vector<NodeId>& api = {51, 52}) {
+  StoredConfig image;
   image.text = "[ndbd default]\n";
   image.name = "tests";
   image.replicas = replicas;
@@ -88,13 +88,13 @@ struct Story {
     return o.text;
   }
 
-  CommandResult configure(const ConfigImage& image) { return ok(config_change(image)); }
-  ChangeConfig config_change(const ConfigImage& image) const {
+  CommandResult configure(const StoredConfig& image) { return ok(config_change(image)); }
+  ChangeConfig config_change(const StoredConfig& image) const {
     ChangeConfig x;
     x.expect_generation = c.generation;
     x.cluster_id = 4711;
     x.generation.who = "op@host";
-    x.generation.image = std::make_shared<const ConfigImage>(image);
+    x.generation.image = std::make_shared<const StoredConfig>(image);
     return x;
   }
   NodeJoins joins(NodeId id, std::uint8_t workers = 1) const {

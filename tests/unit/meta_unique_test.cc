@@ -67,7 +67,7 @@ TEST_CASE("the tables of indexes need names and places") {
 
 TEST_CASE("hidden tables count for MaxNoOfTables") {
   Story s;
-  ConfigImage image = image_of(2, {1, 2});
+  StoredConfig image = image_of(2, {1, 2});
   for (ConfigNode& n : image.nodes) n.values["MaxNoOfTables"] = "4";
   s.configure(image);
   s.ok(LeaderStarts{1});

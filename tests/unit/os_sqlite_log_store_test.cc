@@ -292,7 +292,7 @@ TEST_CASE("a member lives on a file, and people can read it", "[os]") {
     REQUIRE_FALSE(m.bootstrap());
     REQUIRE_FALSE(m.start(now));
     meta::ChangeConfig c;
-    auto image = std::make_shared<meta::ConfigImage>();
+    auto image = std::make_shared<meta::StoredConfig>();
     image->text = "[ndb_mgmd]\n";
     image->nodes.push_back({49, meta::NodeType::mgm, "here", false, kNoGroup, false, {}});
     c.cluster_id = 5;

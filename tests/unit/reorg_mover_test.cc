@@ -12,7 +12,7 @@ using namespace ndb::reorg;
 namespace {
 
 // A fragment without rows that counts how often, and for how much, it is asked; a range after the other.
-struct FakeRows : Rows {
+struct FakeRows : RowAccess {
   std::vector<std::size_t> takes, drops;
   std::uint64_t served_now = 0;
   bool is_primary(FragmentRef) const override { return true; }

@@ -2,7 +2,7 @@
 #include <catch2/catch.hpp>
 
 #include "sql/definition.h"
-#include "sql/words.h"
+#include "sql/tokens.h"
 #include "unit/sql_world.h"
 
 using namespace ndb;

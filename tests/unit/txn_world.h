@@ -24,7 +24,7 @@ struct Reply {
 class World {
  public:
   explicit World(std::vector<NodeId> with_group, std::vector<NodeId> without = {}, std::uint8_t replicas = 2) {
-    meta::ConfigImage image;
+    meta::StoredConfig image;
     image.name = "test";
     image.replicas = replicas;
     meta::ConfigNode m;
@@ -40,7 +40,7 @@ class World {
     std::sort(image.nodes.begin(), image.nodes.end(), [](auto& a, auto& b) { return a.id < b.id; });
     meta::ChangeConfig c;
     c.cluster_id = 1;
-    c.generation.image = std::make_shared<meta::ConfigImage>(image);
+    c.generation.image = std::make_shared<meta::StoredConfig>(image);
     must(c);
     for (NodeId n : with_group) join(n);
     must(meta::StartCluster{with_group});
@@ -262,7 +262,7 @@ class World {
         REQUIRE(shape.encode_patch(1, store::Value::of_int(k.b), p) == Error::ok);
         img = std::string(p.view());
       }
-      body.put(wire::Operation{k.kind, keeps_indexes, static_cast<std::uint16_t>(kk.size()),
+      body.put(wire::Operation{k.kind, maintains_indexes, static_cast<std::uint16_t>(kk.size()),
                                static_cast<std::uint32_t>(img.size()), table_id, shape.hash(kk)});
       body.raw(kk);
       body.raw(img);
@@ -299,7 +299,7 @@ class World {
   std::map<std::uint32_t, Reply> replies;
   store::RowShape shape;
   TableId table_id = 0;
-  std::uint8_t keeps_indexes = 0;  // said of every operation
+  std::uint8_t maintains_indexes = 0;  // said of every operation
   std::uint64_t memory_bytes = std::uint64_t{64} << 20;
 
  private:
@@ -308,7 +308,7 @@ class World {
     env::Outbox out;
     Writer self;
   };
-  static void add_config(meta::ConfigImage& image, NodeId n, bool outside) {
+  static void add_config(meta::StoredConfig& image, NodeId n, bool outside) {
     meta::ConfigNode d;
     d.id = n;
     d.host = "127.0.0.1";

@@ -1,4 +1,4 @@
-#include "sql/words.h"
+#include "sql/tokens.h"
 
 #include <sqlite3.h>
 

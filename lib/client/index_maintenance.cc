@@ -1,12 +1,12 @@
-// Steps that write to tables with unique indexes, and their stages (indexes.h).
+// Requests that write to tables with unique indexes, and their stages (indexes.h).
 //
 //   owner        machine                                        coordinator
 //     | send ---->| execute (begin): read_exclusive old rows ---->|
 //     |           |<------------------------- open, their images -|   not when rows are only inserted
-//     |           | execute (commit): the step, index rows ------>|
+//     |           | execute (commit): the request, index rows ------>|
 //     |<- result -|<---------------------------------- committed -|
 //
-// A step that fails with a temporary error before anything is open for its owner starts again with the reads, each time
+// A request that fails with a temporary error before anything is open for its owner starts again with the reads, each time
 // as a new transaction at the node.
 #include "base/probe.h"
 #include "client/transactions.h"
@@ -39,13 +39,13 @@ Error Transactions::look_for_indexed(Slot& s) {
     if (t == nullptr) t = IndexedTable::make(*context_.catalog, id);
     return t;
   };
-  if (!s.upkeep) s.upkeep = std::make_unique<Upkeep>();
-  const Error e = s.upkeep->begin(s.request.view().substr(kHead), s.operations, find);
+  if (!s.maintenance) s.maintenance = std::make_unique<IndexMaintenance>();
+  const Error e = s.maintenance->begin(s.request.view().substr(kHead), s.operations, find);
   return unknown != Error::ok ? unknown : e;
 }
 
-// Turns the owner's step into the stages that keep the indexes. False: it waits for a catalog, or is finished.
-bool Transactions::keep_indexes(Slot& s, Handle h) {
+// Turns the owner's request into the stages that keep the indexes. False: it waits for a catalog, or is finished.
+bool Transactions::maintain_indexes(Slot& s, Handle h) {
   const Error e = look_for_indexed(s);
   if (e == Error::stale_view) {
     if (context_.catalog && s.attempts > 8) {  // it is in no catalog of the last tenth of a second
@@ -57,9 +57,9 @@ bool Transactions::keep_indexes(Slot& s, Handle h) {
   }
   if (e != Error::ok) {
     end_with(s, h, e);
-  } else if (!s.upkeep->writes_indexed()) {
+  } else if (!s.maintenance->writes_indexed()) {
     s.indexed = false;
-  } else if (s.upkeep->reads() > 0) {
+  } else if (s.maintenance->reads() > 0) {
     read_old_rows(s);
   } else {
     write_new_rows(s, h);
@@ -70,9 +70,9 @@ bool Transactions::keep_indexes(Slot& s, Handle h) {
 void Transactions::read_old_rows(Slot& s) {
   s.stage = Stage::reading;
   s.request.truncate(kHead);
-  s.upkeep->write_reads(s.request);
-  s.operations = static_cast<std::uint16_t>(s.upkeep->reads());
-  if (s.begun) return;  // its first step has named the anchor
+  s.maintenance->write_reads(s.request);
+  s.operations = static_cast<std::uint16_t>(s.maintenance->reads());
+  if (s.begun) return;  // its first request has named the anchor
   const auto first = load<wire::Operation>(s.request.data() + kHead);
   s.table = first.table;
   s.hash = first.hash;
@@ -81,7 +81,7 @@ void Transactions::read_old_rows(Slot& s) {
 void Transactions::write_new_rows(Slot& s, Handle h) {
   s.request.truncate(kHead);
   std::uint16_t operations = 0;
-  if (Error e = s.upkeep->write_step(s.request, &operations); e != Error::ok) {
+  if (Error e = s.maintenance->write_request(s.request, &operations); e != Error::ok) {
     end_with(s, h, e);
     return;
   }
@@ -91,7 +91,7 @@ void Transactions::write_new_rows(Slot& s, Handle h) {
 
 void Transactions::old_rows_read(Slot& s, Handle h, Bytes results) {
   s.inside = !s.begun;
-  s.upkeep->take_images(results);
+  s.maintenance->take_images(results);
   s.state = SlotState::ready;
   ready_.push_back(h);
   write_new_rows(s, h);
@@ -109,7 +109,7 @@ void Transactions::end_with(Slot& s, Handle h, Error verdict) {
   s.request.truncate(kHead);
 }
 
-// Nothing has happened; the owner's step will be repeated.
+// Nothing has happened; the owner's request will be repeated.
 void Transactions::start_over(Slot& s) {
   if (s.stage == Stage::plain) return;
   NDB_PROBE("client.indexes_again");
@@ -117,13 +117,13 @@ void Transactions::start_over(Slot& s) {
   s.verdict = Error::ok;
   s.stage = Stage::plain;
   s.request.truncate(kHead);
-  s.request.raw(s.upkeep->operations());
-  s.operations = s.upkeep->count();
+  s.request.raw(s.maintenance->operations());
+  s.operations = s.maintenance->count();
 }
 
 // Another client has inserted a row that a write was to insert.
 Error Transactions::judge_race(Slot& s, Error e) const {
-  if (s.stage != Stage::writing || e != Error::row_exists || !s.upkeep->raced() || s.races >= kRacesMax) return e;
+  if (s.stage != Stage::writing || e != Error::row_exists || !s.maintenance->raced() || s.races >= kRacesMax) return e;
   NDB_PROBE("client.row_made_meanwhile");
   s.races++;
   return Error::row_changed;

@@ -1,7 +1,7 @@
-// A unit that is a part: clients on links of its own, beside what the node tells it.
+// A worker that is a part: clients on links of its own, beside what the node tells it.
 #include <catch2/catch.hpp>
 
-#include "node/unit.h"
+#include "node/worker_part.h"
 
 using namespace ndb;
 using namespace ndb::node;
@@ -12,7 +12,7 @@ constexpr env::LinkId kOwn = 3, kOther = 4;
 constexpr NodeId kApi = 20;
 
 struct World {
-  Unit unit{[] {
+  WorkerPart worker{[] {
     txn::WorkerOptions o;
     o.node = 1;
     o.worker = 1;
@@ -24,20 +24,20 @@ struct World {
   std::uint64_t mark = 0;
 
   World() {
-    tell({.kind = Word::Kind::client_here, .node = kApi, .link = kOwn, .a = 77});
+    tell({.kind = Directive::Kind::client_here, .node = kApi, .link = kOwn, .a = 77});
     REQUIRE(take()->status.own_links == 1);
   }
   void step(const env::Event& e) {
     out.begin_step();
-    unit.step(now += kMillisecond, e, out);
+    worker.step(now += kMillisecond, e, out);
   }
-  void tell(Word w, Epoch epoch = 1, Bytes bytes = {}) {
-    auto words = std::make_unique<ToUnit>();
-    words->mark = ++mark;
-    words->epoch = epoch;
-    words->words.push_back(std::move(w));
-    words->bytes.raw(bytes);
-    std::unique_ptr<env::Parcel> parcel = std::move(words);
+  void tell(Directive w, Epoch epoch = 1, Bytes bytes = {}) {
+    auto directives = std::make_unique<ToWorker>();
+    directives->mark = ++mark;
+    directives->epoch = epoch;
+    directives->directives.push_back(std::move(w));
+    directives->bytes.raw(bytes);
+    std::unique_ptr<env::Parcel> parcel = std::move(directives);
     env::Event e;
     e.kind = env::EventKind::parcel;
     e.parcel = &parcel;
@@ -57,8 +57,8 @@ struct World {
     e.link = link;
     step(e);
   }
-  std::unique_ptr<FromUnit> take() {
-    return std::unique_ptr<FromUnit>(static_cast<FromUnit*>(unit.parcel().release()));
+  std::unique_ptr<FromWorker> take() {
+    return std::unique_ptr<FromWorker>(static_cast<FromWorker*>(worker.parcel().release()));
   }
   // What the shell would send now.
   std::size_t sent(env::LinkId link) {
@@ -82,13 +82,13 @@ struct World {
 
 }  // namespace
 
-TEST_CASE("what a unit says on its own links stays in its outbox; the rest goes into its parcel, once") {
+TEST_CASE("what a worker says on its own links stays in its outbox; the rest goes into its parcel, once") {
   World w;
   w.frame(kOwn, World::request());
   CHECK(w.sent(kOwn) > 0);
   CHECK(w.take() == nullptr);  // nothing of it is the node's
 
-  w.tell({.kind = Word::Kind::client_up, .node = 0, .link = kOther, .a = 78});
+  w.tell({.kind = Directive::Kind::client_up, .node = 0, .link = kOther, .a = 78});
   const std::string bytes = World::request();
   w.tell({.node = 0, .link = kOther, .a = 0, .b = bytes.size()}, 1, bytes);
   w.frame(kOwn, World::request());
@@ -104,22 +104,22 @@ TEST_CASE("what a unit says on its own links stays in its outbox; the rest goes 
   CHECK(w.take() == nullptr);
 }
 
-TEST_CASE("what was said on a link of the node is forgotten with the word that it went") {
+TEST_CASE("what was said on a link of the node is forgotten with the directive that it went") {
   World w;
-  w.tell({.kind = Word::Kind::client_up, .node = 0, .link = kOther, .a = 78});
+  w.tell({.kind = Directive::Kind::client_up, .node = 0, .link = kOther, .a = 78});
   const std::string bytes = World::request();
   w.tell({.node = 0, .link = kOther, .a = 0, .b = bytes.size()}, 1, bytes);
-  w.tell({.kind = Word::Kind::client_down, .link = kOther});  // before a parcel was taken
+  w.tell({.kind = Directive::Kind::client_down, .link = kOther});  // before a parcel was taken
   auto parcel = w.take();
   REQUIRE(parcel != nullptr);
   CHECK(parcel->pieces.empty());
 }
 
-TEST_CASE("a unit moves to the epoch that a client brings, and tells its node") {
+TEST_CASE("a worker moves to the epoch that a client brings, and tells its node") {
   World w;
   w.frame(kOwn, World::request(), 9);
   CHECK(w.out.epoch == 9);
-  w.tell({.kind = Word::Kind::no_new}, 4);
+  w.tell({.kind = Directive::Kind::no_new}, 4);
   auto parcel = w.take();
   REQUIRE(parcel != nullptr);
   CHECK(parcel->epoch == 9);
@@ -154,20 +154,20 @@ TEST_CASE("a client that is not in the configuration any more is turned away") {
   api.id = kApi;
   api.type = meta::NodeType::api;
   c->nodes[kApi] = api;
-  w.tell({.kind = Word::Kind::catalog, .catalog = c});
+  w.tell({.kind = Directive::Kind::catalog, .catalog = c});
   CHECK(w.out.closes.empty());
   auto next = std::make_shared<meta::Catalog>(*c);
   next->version = 2;
   SECTION("removed") { next->nodes.clear(); }
   SECTION("disabled") { next->nodes[kApi].disabled = true; }
-  w.tell({.kind = Word::Kind::catalog, .catalog = next});
+  w.tell({.kind = Directive::Kind::catalog, .catalog = next});
   CHECK(w.out.closes == std::vector<env::LinkId>{kOwn});
 }
 
 TEST_CASE("after its end nothing is heard of a link") {
   World w;
   SECTION("it broke") { w.down(kOwn); }
-  SECTION("it went before it came here") { w.tell({.kind = Word::Kind::client_down, .link = kOwn}); }
+  SECTION("it went before it came here") { w.tell({.kind = Directive::Kind::client_down, .link = kOwn}); }
   w.frame(kOwn, World::request());
   CHECK(w.sent(kOwn) == 0);
   CHECK(w.out.closes.empty());

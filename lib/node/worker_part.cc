@@ -1,33 +1,33 @@
-#include "node/unit.h"
+#include "node/worker_part.h"
 
 #include <algorithm>
 #include <tuple>
 
 namespace ndb::node {
 
-Unit::Unit(txn::WorkerOptions options)
+WorkerPart::WorkerPart(txn::WorkerOptions options)
     : options_(options), worker_(options), mover_(options.node, options.worker, *this, *this) {
   worker_.moves().row_moved = [this](FragmentRef to, std::uint64_t tag, bool ok) { mover_.on_row_moved(to, tag, ok); };
   worker_.moves().row_locked = [this](FragmentRef f, std::uint32_t hold, bool ok, Bytes image, Bytes key,
                                       std::uint64_t hash) { mover_.on_row_locked(f, hold, ok, image, key, hash); };
 }
 
-void Unit::begin(Time now, Epoch epoch, env::Outbox& out) {
+void WorkerPart::begin(Time now, Epoch epoch, env::Outbox& out) {
   now_ = now;
   out_ = &out;
   worker_.begin(now, out, self_);
   set_epoch(epoch);
 }
 
-void Unit::set_epoch(Epoch epoch) {
+void WorkerPart::set_epoch(Epoch epoch) {
   epoch_ = epoch;
   worker_.set_epoch(epoch);
 }
 
 // ---- in
 
-void Unit::obey(const Word& w) {
-  using Kind = Word::Kind;
+void WorkerPart::obey(const Directive& w) {
+  using Kind = Directive::Kind;
   switch (w.kind) {
     case Kind::messages:
       break;  // step() has the bytes
@@ -96,15 +96,15 @@ void Unit::obey(const Word& w) {
   }
 }
 
-// The last ones stay: units answer at different times, and each answer serves all who asked.
-void Unit::report_on(TableId id) {
+// The last ones stay: workers answer at different times, and each answer serves all who asked.
+void WorkerPart::report_on(TableId id) {
   constexpr std::size_t kReported = 64;
   std::erase(reported_, id);
   reported_.push_back(id);
   if (reported_.size() > kReported) reported_.pop_front();
 }
 
-void Unit::take(const wire::Message* m, std::size_t n, env::LinkId link, NodeId from) {
+void WorkerPart::take(const wire::Message* m, std::size_t n, env::LinkId link, NodeId from) {
   if (n > 1) {
     for (std::size_t i = 0; i < n; i++) worker_.prefetch(m[i]);
     for (std::size_t i = 0; i < n; i++) worker_.prefetch_row(m[i]);
@@ -118,7 +118,7 @@ void Unit::take(const wire::Message* m, std::size_t n, env::LinkId link, NodeId 
   }
 }
 
-void Unit::take_all(Bytes payload, env::LinkId link, NodeId from) {
+void WorkerPart::take_all(Bytes payload, env::LinkId link, NodeId from) {
   wire::Message run[kRun];
   std::size_t n = 0;
   bool damaged = false;
@@ -133,7 +133,7 @@ void Unit::take_all(Bytes payload, env::LinkId link, NodeId from) {
 
 // ---- the end of a step
 
-void Unit::run() {
+void WorkerPart::run() {
   if (now_ >= worker_.wake()) worker_.on_time();
   mover_.pump(now_);
   worker_.end();
@@ -142,8 +142,8 @@ void Unit::run() {
   epoch_progress();
 }
 
-// Handles the messages of worker and mover to themselves until none is left. The others are for other units.
-void Unit::run_loopback() {
+// Handles the messages of worker and mover to themselves until none is left. The others are for other workers.
+void WorkerPart::run_loopback() {
   while (!self_.empty()) {
     std::swap(self_, self_swap_);
     self_.clear();
@@ -169,7 +169,7 @@ void Unit::run_loopback() {
   }
 }
 
-void Unit::disk_progress() {
+void WorkerPart::disk_progress() {
   if (!worker_.persistence().has_disk() || (state_ & kJoined) == 0 || worker_.persistence().disk_failed()) return;
   if (!worker_.persistence().recovered()) {
     if ((state_ & kDamaged) == 0) worker_.recover_some();
@@ -179,7 +179,7 @@ void Unit::disk_progress() {
   worker_.persistence().checkpoint_step((state_ & kInSync) != 0 && !idle);
 }
 
-void Unit::epoch_progress() {
+void WorkerPart::epoch_progress() {
   if (epoch_number_ == epoch_done_) return;
   bool ready = false;
   switch (epoch_step_) {
@@ -201,7 +201,7 @@ void Unit::epoch_progress() {
   if (ready) epoch_done_ = epoch_number_;
 }
 
-Time Unit::wake() const {
+Time WorkerPart::wake() const {
   const bool recovers = worker_.persistence().has_disk() && !worker_.persistence().recovered() &&
                         !worker_.persistence().files_damaged() && !worker_.persistence().disk_failed() &&
                         (state_ & (kJoined | kDamaged)) == kJoined;
@@ -210,7 +210,7 @@ Time Unit::wake() const {
 
 // ---- out
 
-void Unit::tell_status(Status* s) const {
+void WorkerPart::tell_status(Status* s) const {
   s->heard = heard_;
   s->version = catalog_ ? catalog_->version : 0;
   s->oldest_open = worker_.oldest_open();
@@ -231,7 +231,7 @@ void Unit::tell_status(Status* s) const {
   s->indexing = worker_.indexing();
 }
 
-void Unit::tell_details(Details* d) {
+void WorkerPart::tell_details(Details* d) {
   d->memory_used = worker_.replicas().memory_used();
   d->memory_total = worker_.replicas().memory_total();
   d->rows = worker_.replicas().primary_rows();
@@ -244,7 +244,7 @@ void Unit::tell_details(Details* d) {
 }
 
 // When it has come to another stage; meanwhile together with the details.
-void Unit::tell_backup(FromUnit* r) {
+void WorkerPart::tell_backup(FromWorker* r) {
   const wire::BackupProgress& now = worker_.backup().progress();
   const bool news = now.stage != backup_.stage || now.attempt != backup_.attempt || now.backup != backup_.backup;
   r->has_backup = news || (r->has_details && now.stage == wire::BackupStage::copying);
@@ -252,7 +252,7 @@ void Unit::tell_backup(FromUnit* r) {
 }
 
 // While a job runs: when something has changed, or the job has entered another phase.
-void Unit::tell_job(FromUnit* r) {
+void WorkerPart::tell_job(FromWorker* r) {
   r->has_job = false;
   if (!catalog_ || catalog_->running_job() == nullptr) return;
   const auto key = [](const reorg::JobReport& j) { return std::tuple(j.job, j.phase, j.view); };
@@ -263,7 +263,7 @@ void Unit::tell_job(FromUnit* r) {
   r->job = job_;
 }
 
-std::string Unit::fragments_text() const {
+std::string WorkerPart::fragments_text() const {
   static const char* const roles[] = {"joining", "backup", "takeover", "primary"};
   std::string t;
   for (const TableId id : reported_) {
@@ -281,7 +281,7 @@ std::string Unit::fragments_text() const {
   return t;
 }
 
-void Unit::tell(FromUnit* r, bool details) {
+void WorkerPart::tell(FromWorker* r, bool details) {
   tell_status(&r->status);
   tell_job(r);
   const bool asked = reports_ != reports_told_;

@@ -5,10 +5,10 @@
 
 namespace ndb::sql {
 
-class Rows {
+class RowSource {
  public:
   // `written`: this transaction changes the table. Rows that such a statement reads are locked.
-  Rows(Session::State& s, const client::Table& t, const bool& written) : state_(s), table_(t), written_(written) {}
+  RowSource(Session::State& s, const client::Table& t, const bool& written) : state_(s), table_(t), written_(written) {}
 
   // Each positions on the first row; then next() until at_end().
   void nothing();

@@ -1,7 +1,7 @@
-// A worker with its mover: everything of a node that touches rows. The only unit of a node is stepped by the node, in
+// A worker with its mover: everything of a node that touches rows. The only worker of a node is stepped by the node, in
 // its thread; several are parts (env/machine.h), spoken to by parcels (parcel.h) and by clients on links of their own.
 //
-// One step: begin, then words and messages in order, then run.
+// One step: begin, then directives and messages in order, then run.
 #pragma once
 #include <deque>
 #include <memory>
@@ -13,9 +13,9 @@
 
 namespace ndb::node {
 
-class Unit final : public env::Part, private reorg::Rows, private reorg::Mover::Sender {
+class WorkerPart final : public env::Part, private reorg::RowAccess, private reorg::Mover::Sender {
  public:
-  explicit Unit(txn::WorkerOptions options);
+  explicit WorkerPart(txn::WorkerOptions options);
   void attach_disk(store::Disk& disk, const store::DiskIdentity& identity, std::uint64_t life) {
     worker_.persistence().attach_disk(disk, identity, life);
   }
@@ -25,14 +25,14 @@ class Unit final : public env::Part, private reorg::Rows, private reorg::Mover::
   // --- in the node's thread
   void begin(Time now, Epoch epoch, env::Outbox& out);
   void set_epoch(Epoch epoch);
-  void obey(const Word& w);
+  void obey(const Directive& w);
   void report_on(TableId id);
   // A few messages at once, so that their rows are fetched together.
   static constexpr std::size_t kRun = 16;
   void take(const wire::Message* m, std::size_t n, env::LinkId link, NodeId from);
   void run();
   // The state after the step, and what else is new. Details only when they are requested, or due and wanted.
-  void tell(FromUnit* r, bool details = true);
+  void tell(FromWorker* r, bool details = true);
 
   // --- as a part
   void step(Time now, const env::Event& event, env::Outbox& out) override;
@@ -46,20 +46,20 @@ class Unit final : public env::Part, private reorg::Rows, private reorg::Mover::
   void take_all(Bytes payload, env::LinkId link, NodeId from);
   void tell_status(Status* s) const;
   void tell_details(Details* d);
-  void tell_backup(FromUnit* r);
-  void tell_job(FromUnit* r);
+  void tell_backup(FromWorker* r);
+  void tell_job(FromWorker* r);
   std::string fragments_text() const;
-  // unit_part.cc
+  // worker_part_parcels.cc
   bool owns(env::LinkId link) const { return link < own_.size() && own_[link].here; }
-  void hear(ToUnit& words);
-  void client_came(const Word& w);
+  void hear(ToWorker& directives);
+  void client_came(const Directive& w);
   void client_left(env::LinkId link);
   void take_foreign(Bytes payload, env::LinkId link);
   void check_clients();
-  FromUnit& next();
+  FromWorker& next();
   void collect();
   void forget_output(env::LinkId link);
-  // reorg::Rows
+  // reorg::RowAccess
   bool is_primary(FragmentRef f) const override { return worker_.moves().is_primary(f); }
   reorg::Taken take(FragmentRef from, FragmentId to, std::uint64_t cursor, std::size_t rows_max, Writer& w) override {
     const txn::RowMoves::Taken t = worker_.moves().take(from, to, cursor, rows_max, w);
@@ -138,8 +138,8 @@ class Unit final : public env::Part, private reorg::Rows, private reorg::Mover::
   std::size_t collected_ = 0;  // of the outbox's touched links: these are our own
   std::uint64_t heard_ = 0;
   Status told_;
-  std::unique_ptr<FromUnit> next_;  // the next parcel, as far as it is known
-  std::vector<std::unique_ptr<FromUnit>> spare_;
+  std::unique_ptr<FromWorker> next_;  // the next parcel, as far as it is known
+  std::vector<std::unique_ptr<FromWorker>> spare_;
 };
 
 }  // namespace ndb::node

@@ -1,4 +1,4 @@
-#include "rows.h"
+#include "generated_rows.h"
 
 #include "base/hash.h"
 #include "base/prng.h"

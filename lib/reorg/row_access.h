@@ -18,9 +18,9 @@ struct Taken {
   bool again = false;         // nothing was taken: try the same cursor later
 };
 
-class Rows {
+class RowAccess {
  public:
-  virtual ~Rows() = default;
+  virtual ~RowAccess() = default;
   virtual bool is_primary(FragmentRef f) const = 0;
   // Share-locks committed rows of the next range of `from` whose bucket goes to `to`; appends their change bytes.
   // Examines about `rows_max` rows.

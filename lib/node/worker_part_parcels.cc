@@ -1,34 +1,34 @@
-// A unit that is a part: words of the node in, parcels out, and clients on links of its own.
+// A worker that is a part: directives of the node in, parcels out, and clients on links of its own.
 #include <algorithm>
 
 #include "base/probe.h"
-#include "node/unit.h"
+#include "node/worker_part.h"
 
 namespace ndb::node {
 
-void Unit::step(Time now, const env::Event& event, env::Outbox& out) {
+void WorkerPart::step(Time now, const env::Event& event, env::Outbox& out) {
   using env::EventKind;
-  std::unique_ptr<ToUnit> words;
-  if (event.kind == EventKind::parcel) words.reset(static_cast<ToUnit*>(event.parcel->release()));
+  std::unique_ptr<ToWorker> directives;
+  if (event.kind == EventKind::parcel) directives.reset(static_cast<ToWorker*>(event.parcel->release()));
   Epoch epoch = epoch_;
-  if (words != nullptr) epoch = std::max(epoch, words->epoch);
+  if (directives != nullptr) epoch = std::max(epoch, directives->epoch);
   if (event.kind == EventKind::frame && event.epoch > epoch && event.epoch - epoch < limits::kEpochLeapMax) {
-    NDB_PROBE("unit.epoch_from_client");
+    NDB_PROBE("worker.epoch_from_client");
     epoch = event.epoch;
   }
   out.epoch = epoch;
   collected_ = std::min(collected_, out.touched().size());  // output of earlier steps may have left
   begin(now, epoch, out);
-  if (words != nullptr) {
-    hear(*words);
-    FromUnit& r = next();
+  if (directives != nullptr) {
+    hear(*directives);
+    FromWorker& r = next();
     r.answers++;
-    for (auto& e : words->empties) spare_.push_back(std::move(e));
-    words->empties.clear();
-    words->words.clear();
-    words->bytes.clear();
-    words->links.clear();
-    r.empties.push_back(std::move(words));
+    for (auto& e : directives->empties) spare_.push_back(std::move(e));
+    directives->empties.clear();
+    directives->directives.clear();
+    directives->bytes.clear();
+    directives->links.clear();
+    r.empties.push_back(std::move(directives));
   }
   if (event.kind == EventKind::frame && owns(event.link)) take_foreign(event.data, event.link);
   if (event.kind == EventKind::link_down) client_left(event.link);
@@ -39,28 +39,28 @@ void Unit::step(Time now, const env::Event& event, env::Outbox& out) {
 
 // ---- in
 
-void Unit::hear(ToUnit& words) {
-  heard_ = words.mark;
-  for (const Word& w : words.words) {
-    if (w.kind == Word::Kind::messages) {
+void WorkerPart::hear(ToWorker& directives) {
+  heard_ = directives.mark;
+  for (const Directive& w : directives.directives) {
+    if (w.kind == Directive::Kind::messages) {
       if (!owns(w.link)) out_->slot(w.link).unsent = w.backlog;
-      take_all(words.bytes.view().substr(w.a, w.b - w.a), w.link, w.node);
+      take_all(directives.bytes.view().substr(w.a, w.b - w.a), w.link, w.node);
       continue;
     }
-    // Output for a link that has closed, written before the unit knew it: it must not reach the number's next holder.
-    if (w.kind == Word::Kind::client_down) {
+    // Output for a link that has closed, written before the worker knew it: it must not reach the number's next holder.
+    if (w.kind == Directive::Kind::client_down) {
       forget_output(w.link);
       client_left(w.link);  // it closed before it was ours
     }
-    if (w.kind == Word::Kind::node_down && links_[w.node] != 0) forget_output(links_[w.node]);
-    if (w.kind == Word::Kind::client_here) client_came(w);
+    if (w.kind == Directive::Kind::node_down && links_[w.node] != 0) forget_output(links_[w.node]);
+    if (w.kind == Directive::Kind::client_here) client_came(w);
     obey(w);
-    if (w.kind == Word::Kind::catalog) check_clients();
+    if (w.kind == Directive::Kind::catalog) check_clients();
   }
 }
 
 // Messages of a client, which the node has not checked.
-void Unit::take_foreign(Bytes payload, env::LinkId link) {
+void WorkerPart::take_foreign(Bytes payload, env::LinkId link) {
   wire::Message run[kRun];
   std::size_t n = 0;
   bool damaged = false;
@@ -76,21 +76,21 @@ void Unit::take_foreign(Bytes payload, env::LinkId link) {
   }
   take(run, n, link, 0);
   if (!damaged) return;
-  NDB_PROBE("unit.malformed_from_client");
+  NDB_PROBE("worker.malformed_from_client");
   out_->log(env::Severity::warning, "node " + std::to_string(options_.node) +
                                         ": malformed frame from a client of worker " + std::to_string(options_.worker) +
                                         ", link closed");
   out_->close(link);
 }
 
-void Unit::client_came(const Word& w) {
+void WorkerPart::client_came(const Directive& w) {
   if (w.link >= own_.size()) own_.resize(w.link + 1);
   NDB_CHECK(!own_[w.link].here);
   own_[w.link] = {true, w.node};
   own_links_++;
 }
 
-void Unit::client_left(env::LinkId link) {
+void WorkerPart::client_left(env::LinkId link) {
   if (!owns(link)) return;
   own_[link] = {};
   own_links_--;
@@ -98,7 +98,7 @@ void Unit::client_left(env::LinkId link) {
 }
 
 // As control::Peers does for the links of the node: a client that is no longer in the configuration is turned away.
-void Unit::check_clients() {
+void WorkerPart::check_clients() {
   if (catalog_->generation == 0) return;
   for (env::LinkId link = 1; link < own_.size(); link++) {
     if (!own_[link].here || own_[link].api_node == 0) continue;
@@ -109,10 +109,10 @@ void Unit::check_clients() {
 
 // ---- out
 
-FromUnit& Unit::next() {
+FromWorker& WorkerPart::next() {
   if (next_ != nullptr) return *next_;
   if (spare_.empty()) {
-    next_ = std::make_unique<FromUnit>();
+    next_ = std::make_unique<FromWorker>();
     return *next_;
   }
   next_ = std::move(spare_.back());
@@ -126,7 +126,7 @@ FromUnit& Unit::next() {
 }
 
 // Output for links of the node goes into the next parcel; output for our own links stays in place.
-void Unit::collect() {
+void WorkerPart::collect() {
   std::vector<env::LinkId>& touched = out_->touched();
   std::size_t kept = collected_;
   for (std::size_t i = collected_; i < touched.size(); i++) {
@@ -138,7 +138,7 @@ void Unit::collect() {
     env::Outbox::Out& slot = out_->slot(link);
     slot.touched = false;
     if (slot.bytes.empty()) continue;
-    FromUnit& r = next();
+    FromWorker& r = next();
     const std::size_t at = r.bytes.size();
     r.bytes.raw(slot.bytes.view());
     r.pieces.push_back({link, at, r.bytes.size()});
@@ -153,14 +153,14 @@ void Unit::collect() {
   }
 }
 
-void Unit::forget_output(env::LinkId link) {
+void WorkerPart::forget_output(env::LinkId link) {
   out_->slot(link).bytes.clear();
   if (next_ == nullptr) return;
-  std::erase_if(next_->pieces, [&](const FromUnit::Piece& p) { return p.link == link; });
+  std::erase_if(next_->pieces, [&](const FromWorker::Piece& p) { return p.link == link; });
 }
 
-std::unique_ptr<env::Parcel> Unit::parcel() {
-  FromUnit& r = next();
+std::unique_ptr<env::Parcel> WorkerPart::parcel() {
+  FromWorker& r = next();
   // Details wait for the next answer, unless a start is being watched.
   tell(&r, r.answers != 0 || joining_ || !worker_.persistence().recovered());
   r.epoch = epoch_;

@@ -1,4 +1,4 @@
-#include "sql/rows.h"
+#include "sql/row_source.h"
 
 #include <algorithm>
 
@@ -16,7 +16,7 @@ void put_row(std::string* out, Bytes image) {
 }
 }  // namespace
 
-void Rows::nothing() {
+void RowSource::nothing() {
   at_end_ = true;
   scan_over_ = own_over_ = true;
   counting_ = false;
@@ -25,7 +25,7 @@ void Rows::nothing() {
   at_ = 0;
 }
 
-Failure Rows::by_key(Bytes key) {
+Failure RowSource::by_key(Bytes key) {
   nothing();
   if (const auto* mine = state_.own(table_.id(), key)) {
     if (*mine) {
@@ -49,7 +49,7 @@ Failure Rows::by_key(Bytes key) {
   return {};
 }
 
-Failure Rows::by_unique(std::size_t index, client::Values values) {
+Failure RowSource::by_unique(std::size_t index, client::Values values) {
   nothing();
   Result<bool> found(false);
   if (!locks()) {
@@ -65,7 +65,7 @@ Failure Rows::by_unique(std::size_t index, client::Values values) {
   return {};
 }
 
-Failure Rows::count_only() {
+Failure RowSource::count_only() {
   counting_ = true;
   auto n = state_.cluster->count(table_);
   if (!n) return n.failure();
@@ -75,7 +75,8 @@ Failure Rows::count_only() {
   return {};
 }
 
-void Rows::copied(TableCopy& copy, std::vector<std::uint16_t> columns, std::string stored, const std::string& filter) {
+void RowSource::copied(TableCopy& copy, std::vector<std::uint16_t> columns, std::string stored,
+                       const std::string& filter) {
   nothing();
   copy_ = &copy;
   copied_row_ = TableCopy::kNone;
@@ -85,7 +86,7 @@ void Rows::copied(TableCopy& copy, std::vector<std::uint16_t> columns, std::stri
   next_copied();
 }
 
-void Rows::next_copied() {
+void RowSource::next_copied() {
   at_end_ = true;
   if (!equal_columns_.empty()) {
     copied_row_ = copy_->find(equal_columns_, equal_, copied_row_);
@@ -101,7 +102,7 @@ void Rows::next_copied() {
   }
 }
 
-Failure Rows::scan(client::ScanOptions options, const store::SortOrder* order) {
+Failure RowSource::scan(client::ScanOptions options, const store::SortOrder* order) {
   nothing();
   options_ = std::move(options);
   scan_over_ = own_over_ = delivered_ = false;
@@ -117,7 +118,7 @@ Failure Rows::scan(client::ScanOptions options, const store::SortOrder* order) {
   return next();
 }
 
-Failure Rows::start_scan() {
+Failure RowSource::start_scan() {
   piece_ = 0;
   auto s = state_.cluster->scan(table_, options_);
   if (!s) return s.failure();
@@ -125,7 +126,7 @@ Failure Rows::start_scan() {
   return {};
 }
 
-Failure Rows::next() {
+Failure RowSource::next() {
   if (copy_ != nullptr) {
     next_copied();
     return {};
@@ -157,7 +158,7 @@ Failure Rows::next() {
   }
 }
 
-Failure Rows::more() {
+Failure RowSource::more() {
   piece_ = !options_.range ? kPieceBytes : std::clamp(2 * piece_, kFirstInOrder, kPieceBytes);
   std::size_t rows = 0;
   Bytes image;
@@ -183,7 +184,7 @@ Failure Rows::more() {
   return locks() ? lock_pending() : Failure{};
 }
 
-Failure Rows::lock_pending() {
+Failure RowSource::lock_pending() {
   std::string locked;
   store::KeyBuffer buffer;
   for (std::size_t at = 0; at < pending_.size();) {
@@ -200,7 +201,7 @@ Failure Rows::lock_pending() {
   return f;
 }
 
-void Rows::sort_own(const store::SortOrder& order) {
+void RowSource::sort_own(const store::SortOrder& order) {
   order_ = &order;
   own_over_ = true;
   own_.clear();
@@ -212,14 +213,14 @@ void Rows::sort_own(const store::SortOrder& order) {
   if (!options_.range->descending) std::reverse(own_.begin(), own_.end());
 }
 
-void Rows::add_own_before(Bytes sort_key) {
+void RowSource::add_own_before(Bytes sort_key) {
   while (!own_.empty() && (sort_key.empty() || (Bytes(own_.back().first) < sort_key) != options_.range->descending)) {
     put_row(&pending_, own_.back().second);
     own_.pop_back();
   }
 }
 
-void Rows::add_own() {
+void RowSource::add_own() {
   auto i = state_.changed.find(table_.id());
   if (i == state_.changed.end()) return;
   for (const auto& [key, image] : i->second) {
