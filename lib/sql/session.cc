@@ -154,7 +154,7 @@ Failure Session::one(const std::string& statement, Sink& sink) {
 
 Failure Session::run(const std::string& statement, Sink& sink, bool* gave_rows) {
   State& s = *state_;
-  follow_catalog(s);
+  follow_catalog(s, statement);
   s.failure = {};
   s.changing = false;
   std::optional<Statement> prepared(std::in_place, s);
@@ -230,7 +230,7 @@ Failure Session::create_table(const std::string& statement) {
 
 Failure Session::create_table_as(const CreateAs& create, Sink& sink) {
   if (in_transaction()) return {Error::schema_busy, "tables cannot be created between BEGIN and COMMIT"};
-  follow_catalog(*state_);
+  follow_catalog(*state_, create.query);
   auto definition = definition_for(*state_, create);
   if (!definition) return definition.failure();
   auto parsed = parse_create_table(*definition);

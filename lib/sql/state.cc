@@ -18,33 +18,65 @@ namespace {
 bool same_definition(const meta::Table& a, const meta::Table& b) {
   return a.id == b.id && a.name == b.name && a.columns == b.columns && a.unique == b.unique && a.ordered == b.ordered;
 }
+
+std::string qualified(const Session::State& s, const std::string& name) {
+  return (s.embedded ? "temp." : "main.") + quoted(name);
+}
+
+void register_table(Session::State& s, const meta::Catalog& catalog, const meta::Table* t) {
+  if (t == nullptr || t->index_of != 0 || s.registered.count(t->name) != 0) return;
+  execute_own(s, "CREATE VIRTUAL TABLE " + qualified(s, t->name) + " USING ndb");
+  s.registered[t->name] = catalog.tables.at(t->id);
+  for (const meta::Column& c : t->columns) {
+    if (type_of(c).exact()) s.exact[t->name].insert(lowered(t->name + "." + c.name));
+  }
+}
+
+// Replaces the virtual tables whose definitions have changed.
+void update_registered(Session::State& s, const meta::Catalog& catalog) {
+  std::vector<std::string> outdated;
+  s.followed.differences(catalog.tables.map(), [&](TableId, const auto* before, const auto* now) {
+    const auto i = before == nullptr ? s.registered.end() : s.registered.find((*before)->name);
+    if (i == s.registered.end() || (now != nullptr && same_definition(**now, *i->second))) return;
+    execute_own(s, "DROP TABLE " + qualified(s, i->first));
+    outdated.push_back(i->first);
+    s.exact.erase(i->first);
+    s.registered.erase(i);
+  });
+  s.followed = catalog.tables.map();
+  for (const std::string& name : outdated) register_table(s, catalog, catalog.table(name));
+}
+
+// No table can be registered within a transaction, and lists of tables must be complete.
+bool needs_all_tables(std::string_view name) {
+  for (const char* known : {"begin", "sqlite_master", "sqlite_schema", "table_list", "pragma_table_list"}) {
+    if (same_name(name, known)) return true;
+  }
+  return false;
+}
 }  // namespace
 
 void follow_catalog(Session::State& s) {
   if (sqlite3_get_autocommit(s.db) == 0) return;
-  const std::string schema = s.embedded ? "temp." : "main.";
   const auto catalog = s.cluster->catalog();
   if (catalog->version == s.synced) return;
-  for (auto i = s.registered.begin(); i != s.registered.end();) {
-    const auto* now = catalog->tables.pointer(i->second->id);
-    if (now != nullptr && (*now == i->second || same_definition(**now, *i->second))) {
-      i->second = *now;
-      ++i;
-      continue;
-    }
-    execute_own(s, "DROP TABLE " + schema + quoted(i->first));
-    s.exact.erase(i->first);
-    i = s.registered.erase(i);
-  }
-  for (const auto& [id, t] : catalog->tables) {
-    if (s.registered.count(t->name) != 0 || t->index_of != 0) continue;
-    execute_own(s, "CREATE VIRTUAL TABLE " + schema + quoted(t->name) + " USING ndb");
-    s.registered[t->name] = t;
-    for (const meta::Column& c : t->columns) {
-      if (type_of(c).exact()) s.exact[t->name].insert(lowered(t->name + "." + c.name));
-    }
-  }
+  update_registered(s, *catalog);
+  for (const auto& [id, t] : catalog->tables) register_table(s, *catalog, t.get());
   s.synced = catalog->version;
+}
+
+void follow_catalog(Session::State& s, std::string_view statement) {
+  constexpr std::size_t kFewTables = 64;
+  if (sqlite3_get_autocommit(s.db) == 0) return;
+  const auto catalog = s.cluster->catalog();
+  if (catalog->tables.size() <= kFewTables) return follow_catalog(s);
+  update_registered(s, *catalog);
+  for (const Token& token : tokens(statement)) {
+    if (token.kind == Token::Kind::sign || token.kind == Token::Kind::number) continue;
+    const std::string name = unquoted(std::string(token.text));
+    if (needs_all_tables(name)) return follow_catalog(s);
+    register_table(s, *catalog, catalog->table(name));
+  }
 }
 
 void forget_tables(Session::State& s) {

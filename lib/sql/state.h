@@ -32,9 +32,10 @@ struct Session::State {
   std::shared_ptr<client::Cluster> cluster;
   std::map<std::string, std::shared_ptr<const meta::Table>> registered;  // virtual tables, by name, as they were made
   Version synced = 0;                                                    // the catalog that they were made from
-  bool own_statement = false;                                            // the authorizer lets our own statements pass
-  bool reading_only = true;                                              // the statement that runs changes nothing
-  bool changing = false;  // the statement that runs was understood and changes something
+  meta::Tables::Map followed;  // the tables with which `registered` was compared last
+  bool own_statement = false;  // the authorizer lets our own statements pass
+  bool reading_only = true;    // the statement that runs changes nothing
+  bool changing = false;       // the statement that runs was understood and changes something
   // What SQLite reports about the statement that it prepares, as far as translate.h needs it: "table.column", lower
   // case.
   std::map<std::string, std::set<std::string>> exact;  // the exact columns of each table that has any
@@ -94,6 +95,8 @@ extern const sqlite3_module kModule;
 
 // Makes SQLite's virtual tables those of the catalog. Not inside BEGIN: a ROLLBACK would undo it.
 void follow_catalog(Session::State& s);
+// The same, but of many tables only those that the statement may use: SQLite needs quadratic time to register all.
+void follow_catalog(Session::State& s, std::string_view statement);
 void forget_tables(Session::State& s);                        // REQUIRES: embedded
 void execute_own(Session::State& s, const std::string& sql);  // a statement that the user did not write
 
