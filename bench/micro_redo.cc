@@ -4,6 +4,7 @@
 #include <cstdlib>
 #include <string>
 
+#include "base/text.h"
 #include "store/checkpoint.h"
 #include "store/redo.h"
 
@@ -59,7 +60,7 @@ void checkpoint_write(benchmark::State& state) {
   meta::Table t;
   for (int i = 0; i < 10; i++) {
     meta::Column c;
-    c.name = "c" + std::to_string(i);
+    c.name = fmt::format("c{}", i);
     c.type = meta::Type::uinteger;
     c.nullable = false;
     t.columns.push_back(c);

@@ -7,6 +7,7 @@
 #include <numeric>
 
 #include "base/prng.h"
+#include "base/text.h"
 #include "store/filter.h"
 #include "store/fragment.h"
 
@@ -22,7 +23,7 @@ const RowShape& shape() {
     meta::Table t;
     for (int i = 0; i < 10; i++) {
       meta::Column c;
-      c.name = "c" + std::to_string(i);
+      c.name = fmt::format("c{}", i);
       c.type = meta::Type::uinteger;
       c.nullable = false;
       t.columns.push_back(c);

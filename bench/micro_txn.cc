@@ -5,6 +5,7 @@
 #include <memory>
 
 #include "base/prng.h"
+#include "base/text.h"
 #include "meta/command.h"
 #include "txn/worker.h"
 
@@ -45,7 +46,7 @@ class World {
     table.table.name = "t";
     for (int i = 0; i < 10; i++) {
       meta::Column c;
-      c.name = "c" + std::to_string(i);
+      c.name = fmt::format("c{}", i);
       c.type = meta::Type::uinteger;
       c.nullable = false;
       table.table.columns.push_back(c);

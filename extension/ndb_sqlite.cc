@@ -13,6 +13,7 @@
 #include <memory>
 #include <string>
 
+#include "base/text.h"
 #include "cli/connect.h"
 #include "cli/tool.h"
 #include "ndb-sql/management_schema.h"
@@ -58,8 +59,7 @@ void ndb_connect(sqlite3_context* context, int arguments, sqlite3_value** argume
     x.state.cluster->refresh();
   }
   sql::follow_catalog(x.state);
-  const std::string answer =
-      x.state.cluster->catalog()->name + ": " + std::to_string(x.state.registered.size()) + " tables";
+  const std::string answer = fmt::format("{}: {} tables", x.state.cluster->catalog()->name, x.state.registered.size());
   sqlite3_result_text(context, answer.c_str(), static_cast<int>(answer.size()), SQLITE_TRANSIENT);
 }
 

@@ -7,6 +7,7 @@
 #include <sstream>
 #include <thread>
 
+#include "base/text.h"
 #include "driver.h"
 #include "options.h"
 #include "processes.h"
@@ -107,7 +108,7 @@ class Bench {
     if (own_ != nullptr) {
       for (const auto& p : own_->processes()) all.emplace_back(p.name, cpu_seconds(p.pid()));
     }
-    for (pid_t p : o_.pids) all.emplace_back("pid" + std::to_string(p), cpu_seconds(p));
+    for (pid_t p : o_.pids) all.emplace_back(fmt::format("pid{}", p), cpu_seconds(p));
     return all;
   }
 

@@ -8,6 +8,7 @@
 #include <functional>
 #include <sstream>
 
+#include "base/text.h"
 #include "env/limits.h"
 
 namespace bench {
@@ -54,9 +55,7 @@ std::uint64_t number(const char* name, const char* text, std::uint64_t least, st
   char* end = nullptr;
   const unsigned long long v = std::strtoull(text, &end, 10);
   if (*text == 0 || *end != 0 || v < least || v > most) {
-    fail("--" + std::string(name) + "=" + text + " is not a number from " + std::to_string(least) + " to " +
-             std::to_string(most),
-         2);
+    fail(fmt::format("--{}={} is not a number from {} to {}", name, text, least, most), 2);
   }
   return v;
 }

@@ -17,6 +17,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "base/text.h"
 #include "os/files.h"
 #include "os/loop.h"
 
@@ -93,7 +94,7 @@ Process::~Process() {
 }
 
 double cpu_seconds(pid_t pid) {
-  std::ifstream f("/proc/" + std::to_string(pid) + "/stat");
+  std::ifstream f(fmt::format("/proc/{}/stat", pid));
   std::string all((std::istreambuf_iterator<char>(f)), {});
   const std::size_t close = all.rfind(')');
   if (close == std::string::npos) return 0;
@@ -178,16 +179,16 @@ Result<std::unique_ptr<OwnCluster>> OwnCluster::start(const Options& o) {
   c->keep_ = o.keep;
   const std::string port = std::to_string(free_port());
   c->connectstring_ = "127.0.0.1:" + port;
-  std::string ini = "[ndbd default]\nNoOfReplicas=2\nDataMemory=" + std::to_string(o.memory_mb) + "M\n";
+  std::string ini = fmt::format("[ndbd default]\nNoOfReplicas=2\nDataMemory={}M\n", o.memory_mb);
   ini += o.parameters;
   if (o.diskless) ini += "Diskless=1\n";
-  if (o.workers > 1) ini += "ThreadConfig=ldm={count=" + std::to_string(o.workers) + "}\n";
+  if (o.workers > 1) ini += fmt::format("ThreadConfig=ldm={{count={}}}\n", o.workers);
   ini += "[ndb_mgmd]\nNodeId=101\nHostName=127.0.0.1\nPortNumber=" + port + "\nDataDir=" + c->directory_ + "/mgmd\n";
   os::make_directories(c->directory_ + "/mgmd");
   for (std::uint32_t i = 1; i <= o.nodes; i++) {
-    const std::string dir = c->directory_ + "/node" + std::to_string(i);
+    const std::string dir = fmt::format("{}/node{}", c->directory_, i);
     os::make_directories(dir);
-    ini += "[ndbd]\nNodeId=" + std::to_string(i) + "\nHostName=127.0.0.1\nDataDir=" + dir + "\n";
+    ini += fmt::format("[ndbd]\nNodeId={}\nHostName=127.0.0.1\nDataDir={}\n", i, dir);
   }
   ini += "[api]\nNodeId=150\n[api]\nNodeId=151\n";
   const std::string file = c->directory_ + "/config.ini";
@@ -264,7 +265,7 @@ Failure create_table(cli::Management& m, const std::string& name) {
   };
   column("a");
   column("b");
-  for (int i = 1; i <= 8; i++) column("c" + std::to_string(i));
+  for (int i = 1; i <= 8; i++) column(fmt::format("c{}", i));
   j["primary_key"] = {"a", "b"};
   auto r = m.request("ndb create table", {{"request", cli::Management::draw_request_id()}}, j.dump());
   return r.failure();
@@ -292,7 +293,7 @@ Result<double> run_import(const std::string& connectstring, const std::string& t
   std::vector<std::string> arguments{program, "--quiet", "--table=" + table, file.path};
   if (!connectstring.empty()) arguments.push_back("--connectstring=" + connectstring);
   const int status = run_program(arguments).first;
-  if (status != 0) return Failure{Error::os_failed, "ndb-import ended with status " + std::to_string(status)};
+  if (status != 0) return Failure{Error::os_failed, fmt::format("ndb-import ended with status {}", status)};
   return static_cast<double>(os::Loop::now() - start) / 1e9;
 }
 

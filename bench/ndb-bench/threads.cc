@@ -5,12 +5,14 @@
 #include <filesystem>
 #include <fstream>
 
+#include "base/text.h"
+
 namespace bench {
 
 std::vector<ThreadUse> thread_use(pid_t process) {
   std::vector<ThreadUse> all;
   std::error_code gone;
-  std::filesystem::directory_iterator tasks("/proc/" + std::to_string(process) + "/task", gone), end;
+  std::filesystem::directory_iterator tasks(fmt::format("/proc/{}/task", process), gone), end;
   for (; !gone && tasks != end; tasks.increment(gone)) {
     const std::string dir = tasks->path().string();
     ThreadUse u;

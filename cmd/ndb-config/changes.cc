@@ -5,6 +5,7 @@
 #include <cstdio>
 #include <set>
 
+#include "base/text.h"
 #include "cli/json_value.h"
 #include "cli/status.h"
 #include "os/files.h"
@@ -140,8 +141,8 @@ void ApplyOptions::declare(Options& o) {
 
 Failure ApplyOptions::check(const StoredConfig& present) const {
   if (if_generation == 0 || if_generation == present.generation) return {};
-  return {Error::generation_moved, "the configuration is at generation " + std::to_string(present.generation) +
-                                       ", not " + std::to_string(if_generation)};
+  return {Error::generation_moved,
+          fmt::format("the configuration is at generation {}, not {}", present.generation, if_generation)};
 }
 
 int judge(const Tool& tool, const ApplyOptions& options, const Comparison& c, const std::string& source) {
@@ -166,14 +167,14 @@ int report_applied(Tool& tool, const ApplyOptions& options, const Comparison& c,
     return kExitDone;
   }
   if (c.changes.empty()) {
-    print_line("nothing to do: the same as generation " + std::to_string(generation));
+    print_line(fmt::format("nothing to do: the same as generation {}", generation));
     return kExitDone;
   }
   print(config::diff_text(c.changes) + "\n");
   if (options.dry_run) {
-    print_line("would become generation " + std::to_string(generation + 1) + "; then:");
+    print_line(fmt::format("would become generation {}; then:", generation + 1));
   } else {
-    print_line("configuration generation " + std::to_string(generation) + " is in force; next steps:");
+    print_line(fmt::format("configuration generation {} is in force; next steps:", generation));
   }
   print(config::plan_text(c.plan));
   if (!c.plan.steps.empty() && c.plan.worst < config::Restart::system && !options.dry_run) {

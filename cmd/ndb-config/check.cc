@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include "base/text.h"
 #include "changes.h"
 #include "commands.h"
 #include "text/json.h"
@@ -20,8 +21,8 @@ struct Check final : Command {
     const auto errors = std::count_if(f->problems.begin(), f->problems.end(),
                                       [](const config::Problem& p) { return p.severity == config::Severity::error; });
     if (!f->ok) {
-      return tool.refuse("'" + f->source + "' has " + std::to_string(errors) + (errors == 1 ? " error" : " errors") +
-                         "; correct it and check again");
+      return tool.refuse(fmt::format("'{}' has {}{}; correct it and check again", f->source, errors,
+                                     errors == 1 ? " error" : " errors"));
     }
     if (tool.json()) {
       text::Json j;
@@ -29,8 +30,8 @@ struct Check final : Command {
       print_line(j.member("warnings", f->problems.size()).end_object().text());
       return kExitDone;
     }
-    print_line("'" + f->source + "' is correct: " + std::to_string(f->config.nodes.size()) + " nodes" +
-               (f->problems.empty() ? "" : ", " + std::to_string(f->problems.size()) + " warnings"));
+    print_line(fmt::format("'{}' is correct: {} nodes{}", f->source, f->config.nodes.size(),
+                           f->problems.empty() ? "" : fmt::format(", {} warnings", f->problems.size())));
     return kExitDone;
   }
 };

@@ -1,6 +1,7 @@
 // diff            the generation before the present one, and the present one
 // diff A          A (a generation) and the present one; FILE: the present one and the file
 // diff A B|FILE   as they are given
+#include "base/text.h"
 #include "changes.h"
 #include "commands.h"
 
@@ -23,7 +24,7 @@ struct Diff final : Command {
   }
 
   int run(Tool& tool) override {
-    if (sides.size() > 2) return tool.usage("two sides can be compared, not " + std::to_string(sides.size()));
+    if (sides.size() > 2) return tool.usage(fmt::format("two sides can be compared, not {}", sides.size()));
     Side a, b;
     std::string first = "0", second = "0";
     if (sides.size() == 2) {
@@ -64,7 +65,7 @@ struct Diff final : Command {
     auto stored = read_config(tool, std::stoull(word));
     if (!stored) return tool.fail(stored.failure());
     generation_ = stored->generation;
-    *side = {*stored, "generation " + std::to_string(stored->generation)};
+    *side = {*stored, fmt::format("generation {}", stored->generation)};
     return kExitDone;
   }
 

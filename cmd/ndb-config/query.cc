@@ -86,7 +86,7 @@ struct QueryCommand final : Command {
   }
 
   Result<StoredConfig> of_node(Tool& tool) const {
-    if (from_node > UINT16_MAX) return Failure{Error::no_such_node, "no data node " + std::to_string(from_node)};
+    if (from_node > UINT16_MAX) return Failure{Error::no_such_node, fmt::format("no data node {}", from_node)};
     auto status = read_status(tool);
     if (!status) return status.failure();
     return read_config_of_node(tool, *status, static_cast<NodeId>(from_node));

@@ -1,4 +1,5 @@
 // The text of an earlier generation becomes a new one: history is never rewritten.
+#include "base/text.h"
 #include "changes.h"
 #include "commands.h"
 
@@ -25,7 +26,7 @@ struct Rollback final : Command {
     if (!old) return tool.fail(old.failure());
     if (auto f = options.check(*present)) return tool.fail(f);
     const Comparison c = compare(tool, *present, old->config, false);
-    const std::string source = "generation " + std::to_string(generation);
+    const std::string source = fmt::format("generation {}", generation);
     ApplyOptions lenient = options;  // its warnings were accepted once before
     lenient.accept_warnings = true;
     if (int status = judge(tool, lenient, c, source); status != kExitDone) return status;

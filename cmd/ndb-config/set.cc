@@ -1,5 +1,6 @@
 // Single parameters. The present configuration is written out again with the change, which drops the comments of its
 // text; the previous generation still has them.
+#include "base/text.h"
 #include "changes.h"
 #include <algorithm>
 #include <set>
@@ -170,8 +171,8 @@ struct Set final : Command {
       print_line(j.end_object().text());
     } else {
       const char* holds = options.dry_run ? "would hold" : changed ? "holds" : "nothing to do: holds already";
-      print_line(std::string(holds) + " in " + (who == "all" ? "all running data nodes" : "nodes " + who) +
-                 " until their next start; the configuration stays generation " + std::to_string(present.generation));
+      print_line(fmt::format("{} in {} until their next start; the configuration stays generation {}", holds,
+                             who == "all" ? "all running data nodes" : "nodes " + who, present.generation));
     }
     return kExitDone;
   }
@@ -187,7 +188,7 @@ struct Set final : Command {
       for (NodeId id : ids) {
         const config::Node* n = present.config.find(id);
         if (n == nullptr) {
-          *why = "no node " + std::to_string(id) + " in the configuration";
+          *why = fmt::format("no node {} in the configuration", id);
           return false;
         }
         if (id != ids.front() && n->kind != *kind) {

@@ -5,6 +5,7 @@
 
 #include <cerrno>
 
+#include "base/text.h"
 #include "os/files.h"
 
 namespace ndb::tool {
@@ -41,7 +42,7 @@ Failure Importer::write_reject(const Origin& row, const std::string& why) {
   if (rejects_ == nullptr) return os::os_failure("write", o_.rejects_path, errno);
   std::string line;
   client::put_csv(&line, *row.file);
-  line += "," + std::to_string(row.line) + ",";
+  line += fmt::format(",{},", row.line);
   client::put_csv_quoted(&line, why);
   line += ",";
   client::put_csv_quoted(&line, row.raw);
@@ -63,8 +64,8 @@ Failure Importer::reject(const Origin& row, const std::string& why) {
   counts_.rejected++;
   if (Failure f = report(row, why)) return f;
   if (counts_.rejected <= o_.max_rejects) return {};
-  return {Error::internal, "stopped after " + std::to_string(counts_.rejected) + " rejected row" +
-                               (counts_.rejected == 1 ? "" : "s") + " (--max-rejects)"};
+  return {Error::internal, fmt::format("stopped after {} rejected row{} (--max-rejects)", counts_.rejected,
+                                       counts_.rejected == 1 ? "" : "s")};
 }
 
 // The start of the next row is unknown, so reading stops.
@@ -72,8 +73,9 @@ Failure Importer::stop_at(const Input& input, const client::Record& r) {
   counts_.read++;
   counts_.rejected++;
   if (Failure f = write_reject({&input.name(), r.line, r.raw}, input.problem())) return f;
-  std::string sentence = "'" + input.name() + "', line " + std::to_string(r.line) + ": " + input.problem() +
-                         ", so the start of the next row is unknown; correct it and repeat the command";
+  std::string sentence =
+      fmt::format("'{}', line {}: {}, so the start of the next row is unknown; correct it and repeat the command",
+                  input.name(), r.line, input.problem());
   if (input.csv()) sentence += ", or use --one-line when no value holds a line end";
   return {Error::bad_message, sentence};
 }

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cerrno>
 
+#include "base/text.h"
 #include "client/json_rows.h"
 #include "client/tsv.h"
 #include "os/files.h"
@@ -67,7 +68,7 @@ Failure Input::read() {
   const std::size_t held = buffer_.size();
   if (held > kRecordBytesMax) {
     const std::uint64_t line = (reader_ ? reader_->line() : skipped_) + 1;
-    return {Error::bad_message, "'" + name_ + "': the record on line " + std::to_string(line) + " does not end"};
+    return {Error::bad_message, fmt::format("'{}': the record on line {} does not end", name_, line)};
   }
   if (Failure f = before_read_()) return f;
   buffer_.resize(held + kReadBytes);

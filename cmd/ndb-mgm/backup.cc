@@ -128,13 +128,13 @@ struct BackupCommand final : Command {
     auto r = tool.change("ndb start backup", std::move(keys), change, names);
     if (!r) return refuse(tool, r.failure());
     const std::uint64_t number = static_cast<std::uint64_t>(std::strtoull(r->value("backup").c_str(), nullptr, 10));
-    if (change.dry_run) return say(tool, "would start backup " + std::to_string(number), number, false);
-    if (!wait) return say(tool, "backup " + std::to_string(number) + " has begun", number, true);
+    if (change.dry_run) return say(tool, fmt::format("would start backup {}", number), number, false);
+    if (!wait) return say(tool, fmt::format("backup {} has begun", number), number, true);
     return await(tool, number);
   }
 
   int await(Tool& tool, std::uint64_t number) {
-    const std::string who = "backup " + std::to_string(number);
+    const std::string who = fmt::format("backup {}", number);
     tool.on_interrupt(who + " continues; 'ndb-mgm backup status' shows it");
     const Time deadline = timeout_s == 0 ? kNever : os::monotonic_now() + static_cast<Time>(timeout_s) * kSecond;
     Progress progress(who, "rows", tool.json());
@@ -153,8 +153,8 @@ struct BackupCommand final : Command {
       if (b->running()) return tool.refuse(who + " is still running", kExitStillRunning);
       if (b->kept()) {
         return say(tool,
-                   who + " is complete: " + show_count(b->rows) + " rows, " + show_bytes(b->bytes) + ", epoch " +
-                       std::to_string(b->epoch),
+                   fmt::format("{} is complete: {} rows, {}, epoch {}", who, show_count(b->rows), show_bytes(b->bytes),
+                               b->epoch),
                    number, true, &*b);
       }
       return tool.fail({static_cast<Error>(b->error), who + " has no result: " + b->detail});
@@ -171,7 +171,7 @@ struct BackupCommand final : Command {
       return kExitDone;
     }
     if (id != 0) std::erase_if(*all, [&](const BackupRow& b) { return b.id != id; });
-    if (id != 0 && all->empty()) return tool.fail({Error::no_such_backup, "there is no backup " + std::to_string(id)});
+    if (id != 0 && all->empty()) return tool.fail({Error::no_such_backup, fmt::format("there is no backup {}", id)});
     if (status && all->size() > 1) all->resize(1);
     Table table({"id", "state", "percent", "started", "seconds", "rows", "size", "epoch", "detail"});
     for (const BackupRow& b : *all) {
@@ -184,7 +184,7 @@ struct BackupCommand final : Command {
     if (tool.json()) {
       if (all->empty()) return say(tool, "there is no backup yet", 0, false);
       const BackupRow& b = all->front();
-      return say(tool, "backup " + std::to_string(b.id) + ": " + b.state, b.id, false, &b);
+      return say(tool, fmt::format("backup {}: {}", b.id, b.state), b.id, false, &b);
     }
     if (all->empty() && tool.format() == Format::table) {
       print_line("there is no backup yet");
@@ -199,10 +199,9 @@ struct BackupCommand final : Command {
     if (!all) return tool.fail(all.failure());
     const auto b =
         std::find_if(all->begin(), all->end(), [&](const BackupRow& x) { return id == 0 ? x.running() : x.id == id; });
-    if (b == all->end() && id != 0)
-      return tool.fail({Error::no_such_backup, "there is no backup " + std::to_string(id)});
+    if (b == all->end() && id != 0) return tool.fail({Error::no_such_backup, fmt::format("there is no backup {}", id)});
     if (b == all->end() || !b->running()) return say(tool, "nothing to do: no such backup is running", id, false);
-    const std::string who = "backup " + std::to_string(b->id);
+    const std::string who = fmt::format("backup {}", b->id);
     auto r = tool.change("ndb abort backup", {{"backup", std::to_string(b->id)}}, change);
     if (!r) return refuse(tool, r.failure());
     return say(tool, change.dry_run ? "would abort " + who : who + " is aborted", b->id, !change.dry_run);
@@ -210,7 +209,7 @@ struct BackupCommand final : Command {
 
   int remove(Tool& tool) {
     if (id == 0) return tool.usage("remove needs the id of a backup");
-    const std::string who = "backup " + std::to_string(id);
+    const std::string who = fmt::format("backup {}", id);
     auto r = tool.change("ndb remove backup", {{"backup", std::to_string(id)}}, change);
     if (!r) return refuse(tool, r.failure());
     const bool changed = r->value("changed") == "1";
@@ -234,7 +233,7 @@ struct BackupCommand final : Command {
       gone.push_back(b.id);
     }
     const std::string which = (gone.size() == 1 ? "backup " : "backups ") + join_ids(gone, ", ");
-    const std::string text = gone.empty()     ? "nothing to do: there are " + std::to_string(kept) + " backups"
+    const std::string text = gone.empty()     ? fmt::format("nothing to do: there are {} backups", kept)
                              : change.dry_run ? "would remove " + which
                                               : "removed " + which;
     return say(tool, text, gone.empty() ? 0 : gone.front(), !gone.empty() && !change.dry_run);

@@ -1,4 +1,5 @@
 // A health check for cron and for monitoring systems, with the exit statuses of monitoring plugins.
+#include "base/text.h"
 #include "cli/findings.h"
 #include "commands.h"
 #include "text/json.h"
@@ -65,15 +66,14 @@ struct Check final : Command {
       all++;
       serving += n.state == "in_sync" ? 1 : 0;
       if (n.memory_used && n.memory_total && *n.memory_total != 0) {
-        data += " memory_" + std::to_string(n.id) + "=" + std::to_string(*n.memory_used) + "B;;;0;" +
-                std::to_string(*n.memory_total);
+        data += fmt::format(" memory_{}={}B;;;0;{}", n.id, *n.memory_used, *n.memory_total);
       }
     }
-    const std::string nodes = std::to_string(serving) + " of " + std::to_string(all) + " data nodes serve";
+    const std::string nodes = fmt::format("{} of {} data nodes serve", serving, all);
     std::string line = worst == Severity::info      ? "OK: " + nodes
                        : worst == Severity::warning ? "WARNING: " + found[0].sentence
                                                     : "CRITICAL: " + found[0].sentence;
-    print_line(line + " | data_nodes=" + std::to_string(serving) + ";;;0;" + std::to_string(all) + data);
+    print_line(fmt::format("{} | data_nodes={};;;0;{}{}", line, serving, all, data));
     for (const Finding& f : found) {
       if (f.severity == Severity::info) continue;
       print_line(f.sentence + (f.advice.empty() ? "" : "; " + f.advice));

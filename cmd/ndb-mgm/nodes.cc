@@ -80,7 +80,7 @@ Result<std::vector<NodeId>> named_nodes(const ClusterStatus& status, const std::
   std::vector<NodeId> once;
   for (NodeId id : *ids) {
     if (status.node(id) == nullptr) {
-      return Failure{Error::no_such_node, "no node " + std::to_string(id) + " in the configuration"};
+      return Failure{Error::no_such_node, fmt::format("no node {} in the configuration", id)};
     }
     if (!contains(once, id)) once.push_back(id);
   }
@@ -98,7 +98,7 @@ Failure foresee(const ClusterStatus& s, const OrderTo& o) {
   std::size_t data = 0;
   for (NodeId id : o.nodes) {
     const NodeStatus& n = *s.node(id);
-    const std::string who = "node " + std::to_string(id);
+    const std::string who = fmt::format("node {}", id);
     if (n.type == "api") return {Error::wrong_node_type, who + " is an API node; end its program instead"};
     if (!n.connected) return {Error::no_contact, "no contact with " + who};
     if (n.data() && n.state == "joining" && !o.abort && !o.force) return {Error::bad_node_state, who + " is starting"};
@@ -119,7 +119,7 @@ Failure foresee(const ClusterStatus& s, const OrderTo& o) {
   for (NodeId id : o.nodes) {
     const NodeStatus& n = *s.node(id);
     if (n.data() && n.state == "in_sync" && !s.group_survives(id, o.nodes)) {
-      return {Error::would_lose_group, "node group " + std::to_string(*n.group) + " would lose its last member"};
+      return {Error::would_lose_group, fmt::format("node group {} would lose its last member", *n.group)};
     }
   }
   return {};
@@ -193,14 +193,14 @@ std::string nothing_to_do(const ClusterStatus& s, const std::vector<NodeId>& nod
 }
 
 Result<Restarted> await_restart(Tool& tool, const NodeStatus& before, bool stock, bool nostart, Time deadline) {
-  Progress progress("node " + std::to_string(before.id), "rows");
+  Progress progress(fmt::format("node {}", before.id), "rows");
   std::uint64_t version = 0;
   std::uint64_t applied = 0;  // what the node must have applied; set when it is first seen in sync again
   while (true) {
     auto s = read_status(tool, kPatience);
     if (!s) return s.failure();
     const NodeStatus* n = s->node(before.id);
-    if (n == nullptr) return Failure{Error::no_such_node, "node " + std::to_string(before.id) + " was removed"};
+    if (n == nullptr) return Failure{Error::no_such_node, fmt::format("node {} was removed", before.id)};
     const bool management = !n->data();
     const bool again = stock || management || n->incarnation != before.incarnation;
     if (management && n->connected && !n->stopping) return Restarted{*n, true};

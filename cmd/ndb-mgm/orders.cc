@@ -98,7 +98,7 @@ struct Stop final : NodeOrder {
     auto down = await_state(tool, order_.nodes, "down", deadline, &last);
     if (!down) return tool.fail(down.failure());
     if (*down) return kExitDone;
-    return tool.refuse(who_ + " did not end within " + std::to_string(timeout_s_) + " s", kExitStillRunning);
+    return tool.refuse(fmt::format("{} did not end within {} s", who_, timeout_s_), kExitStillRunning);
   }
 };
 
@@ -135,7 +135,7 @@ struct Restart final : NodeOrder {
 
   // A process that has ended does not come back by itself.
   int not_back(const Tool& tool, const NodeStatus& n) const {
-    const std::string who = "node " + std::to_string(n.id), after = " after " + std::to_string(timeout_s_) + " s";
+    const std::string who = fmt::format("node {}", n.id), after = fmt::format(" after {} s", timeout_s_);
     if (!n.ended.empty()) return tool.refuse(who + " has ended: " + n.ended, kExitDegraded);
     if (!n.connected) return tool.refuse(who + " is down" + after + "; start it again", kExitDegraded);
     return tool.refuse(who + " is still " + n.state + after + "; it continues, 'ndb-mgm wait' waits for it",

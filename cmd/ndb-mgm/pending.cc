@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "base/text.h"
 #include "cli/config.h"
 #include "config/diff.h"
 
@@ -53,9 +54,10 @@ Result<std::map<NodeId, PendingRestart>> pending_restarts(Tool& tool, const Clus
       if (!old) return old.failure();
       const auto plan = config::restart_plan(config::diff(old->config, present->config), present->config);
       if (plan.worst >= config::Restart::system) {
-        return Failure{Error::illegal_change, "a change since generation " + std::to_string(generation) +
-                                                  " requires a stop of the whole cluster; see 'ndb-config diff " +
-                                                  std::to_string(generation) + "'"};
+        return Failure{
+            Error::illegal_change,
+            fmt::format("a change since generation {} requires a stop of the whole cluster; see 'ndb-config diff {}'",
+                        generation, generation)};
       }
       for (const config::RestartStep& step : plan.steps) {
         for (NodeId id : step.nodes) {

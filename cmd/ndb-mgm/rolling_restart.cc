@@ -12,6 +12,7 @@
 
 #include <algorithm>
 
+#include "base/text.h"
 #include "cli/config.h"
 #include "commands.h"
 #include "latency.h"
@@ -85,10 +86,9 @@ class RollingRestart final : public Command {
     if (!only) return only.failure();
     for (NodeId id : *only) {
       const NodeStatus* n = s.node(id);
-      if (n == nullptr) return Failure{Error::no_such_node, "no node " + std::to_string(id) + " in the configuration"};
+      if (n == nullptr) return Failure{Error::no_such_node, fmt::format("no node {} in the configuration", id)};
       if (n->type == "api")
-        return Failure{Error::wrong_node_type,
-                       "node " + std::to_string(id) + " is an API node; restart its program instead"};
+        return Failure{Error::wrong_node_type, fmt::format("node {} is an API node; restart its program instead", id)};
       if (n->type == "mgm" && !pending_) steps.insert(steps.begin(), {id, false, ""});
     }
     std::erase_if(steps,
@@ -111,19 +111,19 @@ class RollingRestart final : public Command {
   Failure check(const ClusterStatus& s) const {
     if (s.job != 0) {
       return {Error::schema_busy,
-              "job " + std::to_string(s.job) + " (a reorganisation) is running; wait for it with 'ndb-reorg wait'"};
+              fmt::format("job {} (a reorganisation) is running; wait for it with 'ndb-reorg wait'", s.job)};
     }
     for (const Step& step : steps_) {
       const NodeStatus& n = *s.node(step.node);
-      const std::string who = "node " + std::to_string(n.id);
+      const std::string who = fmt::format("node {}", n.id);
       if (!n.connected)
         return {Error::no_contact, "no contact with " + who + "; start it first, or leave it out with --nodes"};
       if (n.state == "joining") return {Error::bad_node_state, who + " is starting; wait for it with 'ndb-mgm wait'"};
       if (n.state == "not_started")
-        return {Error::bad_node_state, who + " waits to be started; 'ndb-mgm start " + std::to_string(n.id) + "'"};
+        return {Error::bad_node_state, fmt::format("{} waits to be started; 'ndb-mgm start {}'", who, n.id)};
       if (!n.data() || s.group_survives(n.id)) continue;
       return {Error::would_lose_group,
-              "node group " + std::to_string(*n.group) + " would be without a member while " + who + " restarts"};
+              fmt::format("node group {} would be without a member while {} restarts", *n.group, who)};
     }
     return {};
   }
@@ -162,8 +162,7 @@ class RollingRestart final : public Command {
     if (!at_start.stock) measure_before(tool);
     for (std::size_t i = 0; i < steps_.size(); ++i) {
       const Time node_began = os::monotonic_now();
-      tool.on_interrupt("node " + std::to_string(steps_[i].node) + " is still restarting; continue with " +
-                        rest(i + 1));
+      tool.on_interrupt(fmt::format("node {} is still restarting; continue with {}", steps_[i].node, rest(i + 1)));
       Failure trouble;
       say(tool, "restarting", i, {});
       int status = restart_one(tool, steps_[i], &trouble);
@@ -195,7 +194,7 @@ class RollingRestart final : public Command {
 
   int restart_one(Tool& tool, const Step& step, Failure* trouble) {
     const Time deadline = timeout_s_ == 0 ? kNever : os::monotonic_now() + static_cast<Time>(timeout_s_) * kSecond;
-    const std::string who = "node " + std::to_string(step.node);
+    const std::string who = fmt::format("node {}", step.node);
     ClusterStatus s;
     while (true) {  // until a peer can take over
       auto now = read_status(tool, kPatience);
@@ -215,7 +214,7 @@ class RollingRestart final : public Command {
     if (!r) return refused(r.failure(), trouble);
     if (r->reached) return kExitDone;
     *trouble = {Error::internal,
-                who + " did not come back in sync within " + std::to_string(timeout_s_) + " s: it is " + r->node.state};
+                fmt::format("{} did not come back in sync within {} s: it is {}", who, timeout_s_, r->node.state)};
     return kExitStillRunning;
   }
   static int refused(const Failure& f, Failure* trouble) {
@@ -243,10 +242,10 @@ class RollingRestart final : public Command {
       const auto now = probe_->median();
       if (now && *now <= latency_max_) return kExitDone;
       if (os::monotonic_now() >= deadline) {
-        *trouble = {Error::internal, now ? "a commit takes " + std::to_string(*now / kMicrosecond) + " us, more than " +
-                                               std::to_string(latency_max_ / kMicrosecond) +
-                                               " (before: " + std::to_string(latency_before_ / kMicrosecond) + ")"
-                                         : "no commit succeeds"};
+        *trouble = {Error::internal,
+                    now ? fmt::format("a commit takes {} us, more than {} (before: {})", *now / kMicrosecond,
+                                      latency_max_ / kMicrosecond, latency_before_ / kMicrosecond)
+                        : "no commit succeeds"};
         return kExitDegraded;
       }
       timespec pause{0, 100'000'000};
@@ -276,8 +275,7 @@ class RollingRestart final : public Command {
         if (!n.data() || n.state != "in_sync") continue;
         const NodeStatus* m = now->node(n.id);
         if (m != nullptr && m->state == "in_sync" && m->incarnation == n.incarnation) continue;
-        *trouble = {Error::internal,
-                    "node " + std::to_string(n.id) + " failed while the first restarted node was watched"};
+        *trouble = {Error::internal, fmt::format("node {} failed while the first restarted node was watched", n.id)};
         return kExitDegraded;
       }
       timespec pause{0, 250'000'000};
@@ -304,8 +302,7 @@ class RollingRestart final : public Command {
     }
     text += "; when it is back, continue with " + rest(at);
     if (pending_ && at_start.generation > 1) {
-      text +=
-          ", or go back with 'ndb-config rollback " + std::to_string(at_start.generation - 1) + "' and then the same";
+      text += fmt::format(", or go back with 'ndb-config rollback {}' and then the same", at_start.generation - 1);
     }
     return tool.fail({trouble.error, text}, status);
   }
@@ -326,9 +323,8 @@ class RollingRestart final : public Command {
     const double left = static_cast<double>(os::monotonic_now() - began_) / static_cast<double>(kSecond) /
                         static_cast<double>(at + 1) * static_cast<double>(rest);
     if (!tool.json()) {
-      print_line("node " + id + " is back in sync after " + show_seconds(seconds) + " (" + std::to_string(at + 1) +
-                 " of " + std::to_string(steps_.size()) + ")" +
-                 (rest == 0 ? "" : ", about " + show_seconds(left) + " left"));
+      print_line(fmt::format("node {} is back in sync after {} ({} of {}){}", id, show_seconds(seconds), at + 1,
+                             steps_.size(), rest == 0 ? "" : ", about " + show_seconds(left) + " left"));
       return;
     }
     text::Json j;

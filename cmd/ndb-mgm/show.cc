@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <map>
 
+#include "base/text.h"
 #include "cli/status.h"
 #include "commands.h"
 #include "pending.h"
@@ -35,7 +36,7 @@ namespace {
 
 std::string memory_of(const NodeStatus& n) {
   if (!n.memory_used || !n.memory_total || *n.memory_total == 0) return "";
-  return std::to_string(*n.memory_used * 100 / *n.memory_total) + "% of " + show_bytes(*n.memory_total);
+  return fmt::format("{}% of {}", *n.memory_used * 100 / *n.memory_total, show_bytes(*n.memory_total));
 }
 
 struct Show final : Command {
@@ -53,13 +54,13 @@ struct Show final : Command {
     Table table({"node", "type", "host", "state", "group", "generation", "rows", "memory"});
     for (const NodeStatus& n : s.nodes) {
       std::string state = n.state;
-      if (n.state == "joining" && n.percent != 0) state += " " + std::to_string(n.percent) + "%";
+      if (n.state == "joining" && n.percent != 0) state += fmt::format(" {}%", n.percent);
       if (n.id == s.leader) state += ", leader";
       if (n.id == s.single_user && n.type == "api") state += ", single user";
       const std::string group = !n.data() ? "" : n.group ? std::to_string(*n.group) : "none";
       const bool due = !pending || pending->count(n.id) != 0;
       const std::string generation =
-          n.data() && n.generation != 0 ? std::to_string(n.generation) + (due ? "*" : "") : "";
+          n.data() && n.generation != 0 ? fmt::format("{}{}", n.generation, due ? "*" : "") : "";
       table.row({std::to_string(n.id), n.type, host_of(s, n), state, group, generation,
                  n.rows ? show_count(*n.rows) : "", memory_of(n)});
     }
@@ -91,17 +92,15 @@ struct Show final : Command {
       if (c.node == 0) ++hosts[host_part(c.address)];
     }
     for (const auto& [host, count] : hosts) {
-      table->row(
-          {"-", "client", host, count == 1 ? "connected" : std::to_string(count) + " connected", "", "", "", ""});
+      table->row({"-", "client", host, count == 1 ? "connected" : fmt::format("{} connected", count), "", "", "", ""});
     }
   }
 
   static void heading(const ClusterStatus& s) {
-    std::string text = "cluster " + s.name + ": " + (s.started ? "started" : "not started") +
-                       ", configuration generation " + std::to_string(s.generation) + ", version " +
-                       std::to_string(s.version);
-    if (s.single_user != 0) text += ", single user mode for node " + std::to_string(s.single_user);
-    if (s.job != 0) text += ", job " + std::to_string(s.job) + " is running";
+    std::string text = fmt::format("cluster {}: {}, configuration generation {}, version {}", s.name,
+                                   s.started ? "started" : "not started", s.generation, s.version);
+    if (s.single_user != 0) text += fmt::format(", single user mode for node {}", s.single_user);
+    if (s.job != 0) text += fmt::format(", job {} is running", s.job);
     if (s.leader == 0) text += "; " + s.leaderless() + ": nothing can be changed";
     print_line(text + "\n");
   }

@@ -1,4 +1,5 @@
 // One line a node, with what it is doing. Status 3 when a node group is not complete.
+#include "base/text.h"
 #include "commands.h"
 #include "nodes.h"
 #include "text/json.h"
@@ -39,7 +40,7 @@ struct Status final : Command {
       const std::string group = !n.data() ? "" : n.group ? std::to_string(*n.group) : "none";
       table.row({std::to_string(id), n.state, group, n.phase != 0 ? std::to_string(n.phase) : "",
                  n.state == "joining" ? std::to_string(n.percent) : "",
-                 n.seconds_left ? std::to_string(*n.seconds_left) + " s" : "",
+                 n.seconds_left ? fmt::format("{} s", *n.seconds_left) : "",
                  n.ended.empty() ? n.doing : "ended: " + n.ended});
       j.object().member("id", id).member("state", n.state).member("connected", n.connected).name("group");
       if (n.data() && n.group)

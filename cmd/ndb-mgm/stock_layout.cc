@@ -1,5 +1,7 @@
 #include "stock_layout.h"
 
+#include "base/text.h"
+
 namespace ndb::cli {
 
 namespace {
@@ -8,8 +10,7 @@ constexpr std::uint64_t kSpokenVersion = 8 << 16 | 4 << 8 | 8;  // what our own 
 
 std::string version_words(const NodeStatus& n) {
   const std::uint64_t v = n.ndb_version != 0 ? n.ndb_version : kSpokenVersion;
-  const std::string number =
-      std::to_string(v >> 16 & 255) + "." + std::to_string(v >> 8 & 255) + "." + std::to_string(v & 255);
+  const std::string number = fmt::format("{}.{}.{}", v >> 16 & 255, v >> 8 & 255, v & 255);
   return "mysql-" + number + " ndb-" + number;
 }
 
@@ -34,14 +35,14 @@ NodeId master_of(const ClusterStatus& s) {
 std::string show_node(const ClusterStatus& s, const NodeStatus& n, NodeId master) {
   const bool single = s.single_user == n.id && n.type == "api";
   if (!n.connected) {
-    return "id=" + std::to_string(n.id) + " (not connected, accepting connect from " +
-           (n.host.empty() ? "any host" : n.host) + (single ? ", allowed single user" : "") + ")\n";
+    return fmt::format("id={} (not connected, accepting connect from {}{})\n", n.id,
+                       n.host.empty() ? "any host" : n.host, single ? ", allowed single user" : "");
   }
   const std::string& address = n.address.empty() ? n.host : n.address;
-  std::string line = "id=" + std::to_string(n.id) + "\t@" + address + "  (" + version_words(n);
+  std::string line = fmt::format("id={}\t@{}  ({}", n.id, address, version_words(n));
   if (n.data()) {
     if (const std::string state = state_words(s, n); state != "started") line += ", " + state;
-    line += n.group ? ", Nodegroup: " + std::to_string(*n.group) : ", no nodegroup";
+    line += n.group ? fmt::format(", Nodegroup: {}", *n.group) : ", no nodegroup";
     if (n.id == master) line += ", *";
   }
   if (single) line += ", allowed single user";
@@ -65,15 +66,15 @@ std::string stock_show(const ClusterStatus& s) {
       ++count;
       lines += show_node(s, n, master);
     }
-    text += std::string(part.header) + "\t" + std::to_string(count) + " node(s)\n" + lines + "\n";
+    text += fmt::format("{}\t{} node(s)\n{}\n", part.header, count, lines);
   }
   return text;
 }
 
 std::string stock_status(const ClusterStatus& s, const NodeStatus& n) {
-  const std::string line = "Node " + std::to_string(n.id) + ": " + state_words(s, n);
+  const std::string line = fmt::format("Node {}: {}", n.id, state_words(s, n));
   if (!n.connected) return line + "\n";
-  const std::string phase = n.state == "joining" ? " (Last completed phase " + std::to_string(n.phase) + ")" : "";
+  const std::string phase = n.state == "joining" ? fmt::format(" (Last completed phase {})", n.phase) : "";
   return line + phase + " (" + version_words(n) + ")\n";
 }
 

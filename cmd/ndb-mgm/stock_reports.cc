@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <cstdlib>
 
+#include "base/text.h"
+
 namespace ndb::cli {
 
 std::uint64_t NodeEvent::number(const char* field) const {
@@ -42,21 +44,21 @@ Result<std::vector<NodeEvent>> dump_events(Tool& tool, text::stock::EventType ty
 std::string stock_memory(const NodeEvent& e) {
   const std::uint64_t used = e.number("pages_used"), total = e.number("pages_total"), block = e.number("block");
   const char* what = block == text::stock::kRows ? "Data" : block == text::stock::kIndexes ? "Index" : "<unknown>";
-  return "Node " + std::to_string(e.node) + ": " + what + " usage is " +
-         std::to_string(total == 0 ? 0 : used * 100 / total) + "%(" + std::to_string(used) + " " +
-         std::to_string(e.number("page_size_bytes") >> 10) + "K pages of total " + std::to_string(total) + ")\n";
+  return fmt::format("Node {}: {} usage is {}%({} {}K pages of total {})\n", e.node, what,
+                     total == 0 ? 0 : used * 100 / total, used, e.number("page_size_bytes") >> 10, total);
 }
 
 std::string stock_backup_status(const NodeEvent& e) {
-  const std::string who = "Node " + std::to_string(e.node) + ": ";
+  const std::string who = fmt::format("Node {}: ", e.node);
   if (e.number("starting_node") == 0) return who + "Backup not started\n";
   auto both = [&](const std::string& name) {
     return std::to_string(e.number((name + "_hi").c_str()) << 32 | e.number((name + "_lo").c_str()));
   };
-  return who + "Local backup status: backup " + std::to_string(e.number("backup_id")) + " started from node " +
-         std::to_string(e.number("starting_node")) + "\n #Records: " + both("n_records") +
-         " #LogRecords: " + both("n_log_records") + "\n Data: " + both("n_bytes") +
-         " bytes Log: " + both("n_log_bytes") + " bytes\n";
+  return fmt::format(
+      "{}Local backup status: backup {} started from node {}\n #Records: {} #LogRecords: {}\n Data: {} bytes Log: {} "
+      "bytes\n",
+      who, e.number("backup_id"), e.number("starting_node"), both("n_records"), both("n_log_records"), both("n_bytes"),
+      both("n_log_bytes"));
 }
 
 Failure add_stock_memory(Tool& tool, ClusterStatus* status) {

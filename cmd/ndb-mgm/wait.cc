@@ -52,10 +52,10 @@ struct Wait final : Command {
       const NodeStatus* n = last.node(id);
       const std::string is = n == nullptr ? "gone" : n->state;
       const std::string why = n == nullptr || n->ended.empty() ? "" : " (it ended: " + n->ended + ")";
-      if (is != wanted) late += (late.empty() ? "node " : ", node ") + std::to_string(id) + " is " + is + why;
+      if (is != wanted) late += fmt::format("{}{} is {}{}", late.empty() ? "node " : ", node ", id, is, why);
     }
     if (!*reached) {
-      return tool.refuse("still waiting for '" + wanted + "' after " + std::to_string(timeout_s) + " s: " + late,
+      return tool.refuse(fmt::format("still waiting for '{}' after {} s: {}", wanted, timeout_s, late),
                          kExitStillRunning);
     }
     print_order(tool, node_list(nodes) + (nodes.size() == 1 ? " is " : " are ") + wanted, nodes, false, false);

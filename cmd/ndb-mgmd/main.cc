@@ -8,6 +8,7 @@
 #include <filesystem>
 #include <iostream>
 
+#include "base/text.h"
 #include "cli/exit.h"
 #include "cli/signals.h"
 #include "cli/version.h"
@@ -171,7 +172,7 @@ int serve(const Options& o, const Plan& p, os::Daemon& daemon) {
   auto fail = [&](const Failure& f) { return daemon.failed(1, f) ? 1 : complain(f); };
   Late machine;
   os::LoopOptions loop_options;
-  loop_options.log_name = "ndb-mgmd " + std::to_string(p.node);
+  loop_options.log_name = fmt::format("ndb-mgmd {}", p.node);
   loop_options.log_times = os::log_times_named(o.log_times);
   if (o.verbose) loop_options.log_from = env::Severity::debug;
   os::Loop loop(machine, loop_options);
@@ -201,16 +202,15 @@ int serve(const Options& o, const Plan& p, os::Daemon& daemon) {
   machine.server = std::make_unique<mgmt::Server>(store, files, std::move(options));
   loop.stop_on_signals();
   if (!o.port_file.empty()) {
-    if (Failure f = os::write_file_atomically(o.port_file, std::to_string(*port) + "\n")) return fail(f);
+    if (Failure f = os::write_file_atomically(o.port_file, fmt::format("{}\n", *port))) return fail(f);
   }
   const std::string fault = os::arm_fault();
   if (!fault.empty()) loop.log(env::Severity::warning, "this process will kill itself at '" + fault + "' (NDB_FAULT)");
   daemon.detach();
-  if (o.no_wait) daemon.ready("management server " + std::to_string(p.node) + " is starting");
+  if (o.no_wait) daemon.ready(fmt::format("management server {} is starting", p.node));
   if (daemon.awaited()) machine.daemon = &daemon;
-  loop.log(env::Severity::info,
-           "management server " + std::to_string(p.node) + " listens on port " + std::to_string(*port));
-  if (p.web) loop.log(env::Severity::info, "pages and metrics on port " + std::to_string(*web));
+  loop.log(env::Severity::info, fmt::format("management server {} listens on port {}", p.node, *port));
+  if (p.web) loop.log(env::Severity::info, fmt::format("pages and metrics on port {}", *web));
   if (!o.config_file.empty() && !o.connectstring.empty()) {
     loop.log(env::Severity::warning, "the servers of the connect string are ignored beside a configuration file");
   }
@@ -226,7 +226,7 @@ int serve(const Options& o, const Plan& p, os::Daemon& daemon) {
 // Nothing to do, unless the running server differs from the one that was asked for.
 int answer_running(const Options& o, const Plan& p) {
   const std::string who =
-      "management server " + std::to_string(p.node) + " is already running (process " + p.running->process + ")";
+      fmt::format("management server {} is already running (process {})", p.node, p.running->process);
   std::string why = p.running->difference.empty() ? "" : p.running->difference + "; stop it first";
   if (o.reload) why = "it does not read the file again; use 'ndb-config apply'";
   if (o.initial) why = "--initial would delete its files; stop it first";
@@ -250,7 +250,7 @@ int run(Options o, char** argv) {
   daemon_options.out_path = os::out_path(p.directory, p.node);
   daemon_options.foreground = o.nodaemon || o.interactive;
   if (!daemon_options.foreground) {
-    cli::on_interrupt("ndb-mgmd", "management server " + std::to_string(p.node) + " is still starting");
+    cli::on_interrupt("ndb-mgmd", fmt::format("management server {} is still starting", p.node));
   }
   auto daemon = os::daemonise(daemon_options);
   if (!daemon.ok()) refuse(daemon.failure());

@@ -27,7 +27,7 @@ namespace {
 
 constexpr int kTriesEachRound = 30;  // a second apart; then a message says that the server is still trying
 
-std::string store_directory(const std::string& base, NodeId id) { return base + "/ndb_" + std::to_string(id) + "_mgm"; }
+std::string store_directory(const std::string& base, NodeId id) { return fmt::format("{}/ndb_{}_mgm", base, id); }
 
 std::string log_file(const std::string& base, NodeId id) { return store_directory(base, id) + "/" + os::kMetaFileName; }
 
@@ -47,7 +47,7 @@ File read_config(const std::string& path) {
       if (p.severity == config::Severity::error && errors++ == 0) first = config::problem_line(p);
     }
     refuse("configuration file '" + path + "' is not valid: " + first +
-           (errors > 1 ? " (and " + std::to_string(errors - 1) + " more)" : ""));
+           (errors > 1 ? fmt::format(" (and {} more)", errors - 1) : ""));
   }
   return {std::move(parsed.config), std::move(*read)};
 }
@@ -105,8 +105,8 @@ std::optional<config::Config> stored_config(const std::string& log, NodeId id) {
     refuse({state.error(), state.failure().sentence() + (of_use ? advice : "")});
   }
   if (state->node != 0 && state->node != id) {
-    refuse("metadata file '" + log + "' belongs to management server " + std::to_string(state->node) + ", not to " +
-           std::to_string(id) + advice);
+    refuse(
+        fmt::format("metadata file '{}' belongs to management server {}, not to {}{}", log, state->node, id, advice));
   }
   const meta::Generation stored = log::look_at(*state).generation;
   if (!stored.image) return std::nullopt;

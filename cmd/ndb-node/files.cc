@@ -1,6 +1,7 @@
 // `ndb-node --check-files` and `--dump`: show the contents of a node's files. Both only read.
 #include <iostream>
 
+#include "base/text.h"
 #include "log/stored.h"
 #include "os/file_disk.h"
 #include "os/files.h"
@@ -49,11 +50,11 @@ void check_worker(const std::string& dir, const std::string& name, const log::St
   report->good = report->good && good;
   const store::DiskIdentity& whose = (*disk)->identity();
   if (whose.node != 0 && whose.node != id) {
-    report->wrong(name, "its files belong to node " + std::to_string(whose.node));
+    report->wrong(name, fmt::format("its files belong to node {}", whose.node));
   }
   if (whose.cluster != 0 && stored.cluster != 0 && whose.cluster != stored.cluster) {
-    report->wrong(name, "its files belong to cluster " + std::to_string(whose.cluster) + ", the metadata file to " +
-                            std::to_string(stored.cluster));
+    report->wrong(
+        name, fmt::format("its files belong to cluster {}, the metadata file to {}", whose.cluster, stored.cluster));
   }
   Nobody nobody;
   const Epoch upto = stored.cluster == 0 ? UINT64_MAX : stored.durable;  // the durable epoch is unknown: all of it
@@ -63,12 +64,11 @@ void check_worker(const std::string& dir, const std::string& name, const log::St
   }
   const auto& r = recovery.report();
   if (r.empty) return report->line(name, "a start finds nothing here");
-  std::string text = "a start comes to epoch " + std::to_string(r.epoch) + " with checkpoint " +
-                     std::to_string(r.checkpoint) + " (" + std::to_string(r.rows) + " rows) and " +
-                     std::to_string(r.applied) + " records of the redo log";
+  std::string text =
+      fmt::format("a start comes to epoch {} with checkpoint {} ({} rows) and {} records of the redo log", r.epoch,
+                  r.checkpoint, r.rows, r.applied);
   if (r.epoch < stored.durable) {
-    text +=
-        "; epoch " + std::to_string(stored.durable) + " was durable: what is missing has to come from its node group";
+    text += fmt::format("; epoch {} was durable: what is missing has to come from its node group", stored.durable);
   }
   report->line(name, text);
 }
@@ -85,12 +85,11 @@ bool check_node(const std::string& data_dir, NodeId id) {
     report.wrong(os::kMetaFileName, state.failure().sentence());
   } else {
     stored = log::look_at(*state);
-    report.line(os::kMetaFileName, "good, snapshot at " + std::to_string(state->snapshot.index) + " and " +
-                                       std::to_string(state->entries.size()) + " entries, cluster " +
-                                       std::to_string(stored.cluster) + " node " + std::to_string(stored.node) +
-                                       " durable epoch " + std::to_string(stored.durable));
+    report.line(os::kMetaFileName,
+                fmt::format("good, snapshot at {} and {} entries, cluster {} node {} durable epoch {}",
+                            state->snapshot.index, state->entries.size(), stored.cluster, stored.node, stored.durable));
     if (stored.node != 0 && stored.node != id) {
-      report.wrong(os::kMetaFileName, "it belongs to node " + std::to_string(stored.node));
+      report.wrong(os::kMetaFileName, fmt::format("it belongs to node {}", stored.node));
     }
   }
   auto workers = os::worker_directories(dir);
@@ -124,7 +123,7 @@ int check_files(const Options& o) {
   if (o.node_id != 0) std::erase_if(ids, [&](NodeId id) { return id != o.node_id; });
   if (ids.empty()) {
     return complain("'" + data_dir + "' has no files of " +
-                    (o.node_id != 0 ? "data node " + std::to_string(o.node_id) : "a data node") +
+                    (o.node_id != 0 ? fmt::format("data node {}", o.node_id) : "a data node") +
                     " (ndb_<id>_fs); say where they are with --datadir");
   }
   for (NodeId id : ids) {

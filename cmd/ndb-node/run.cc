@@ -11,6 +11,7 @@
 #include <string_view>
 #include <thread>
 
+#include "base/text.h"
 #include "cli/exit.h"
 #include "cli/node_list.h"
 #include "cli/server_command.h"
@@ -69,17 +70,15 @@ Failure check_stored(const std::string& path, NodeId id, const Settings& setting
                    "metadata file '" + path + "' " + why + kInitial + "give it its own directory"};
   };
   if (stored.cluster != 0 && settings.cluster != 0 && stored.cluster != settings.cluster) {
-    std::string why = "belongs to another cluster (" + std::to_string(stored.cluster) + ", this one is " +
-                      std::to_string(settings.cluster) + ")";
+    std::string why = fmt::format("belongs to another cluster ({}, this one is {})", stored.cluster, settings.cluster);
     const auto& image = stored.generation.image;
     if (image != nullptr && image->replicas != settings.replicas) {
-      why +=
-          " with NoOfReplicas=" + std::to_string(image->replicas) + " (here " + std::to_string(settings.replicas) + ")";
+      why += fmt::format(" with NoOfReplicas={} (here {})", image->replicas, settings.replicas);
     }
     return refused(why);
   }
   if (stored.node != 0 && stored.node != id) {
-    return refused("belongs to node " + std::to_string(stored.node) + ", not to node " + std::to_string(id));
+    return refused(fmt::format("belongs to node {}, not to node {}", stored.node, id));
   }
   return {};
 }
@@ -127,7 +126,7 @@ cli::ServerFacts facts_of(const Options& o, const Settings& s, const std::string
 
 // Nothing to do, unless the running node differs from the one that was asked for.
 int answer_running(const Options& o, NodeId id, const cli::RunningServer& running) {
-  const std::string who = "node " + std::to_string(id) + " is already running (process " + running.process + ")";
+  const std::string who = fmt::format("node {} is already running (process {})", id, running.process);
   std::string why = running.difference;
   if (o.initial) why = "--initial would delete its files";
   if (o.nodaemon || o.foreground) why = "it cannot also run in the foreground here";
@@ -179,7 +178,7 @@ struct Process {
 
 Failure Process::listen() {
   os::LoopOptions o;
-  o.log_name = "ndb-node " + std::to_string(id);
+  o.log_name = fmt::format("ndb-node {}", id);
   o.log_times = os::log_times_named(options.log_times);
   o.part_threads = options.worker_threads == "yes" ||
                    (options.worker_threads == "auto" && std::thread::hardware_concurrency() > settings.workers());
@@ -209,7 +208,7 @@ Failure Process::open_files() {
   }
   for (WorkerId w = 0; !settings.diskless && w < settings.workers(); w++) {
     os::FileDiskOptions d;
-    d.directory = dir + "/w" + std::to_string(w);
+    d.directory = fmt::format("{}/w{}", dir, w);
     d.identity = {settings.cluster, id, w, settings.workers()};
     d.layout = settings.redo();
     d.write_files = settings.write_redo_files;
@@ -254,7 +253,7 @@ Failure Process::begin(const cli::ConnectString& servers) {
   machine.node = std::make_unique<node::Node>(*store, n);
   loop->stop_on_signals();
   if (options.port_file.empty()) return {};
-  return os::write_file_atomically(options.port_file, std::to_string(n.port) + "\n");
+  return os::write_file_atomically(options.port_file, fmt::format("{}\n", n.port));
 }
 
 void Process::end() {
@@ -273,7 +272,7 @@ int serve(Process& process, os::Daemon& daemon) {
   const Options& o = process.options;
   os::Loop& loop = *process.loop;
   daemon.detach();
-  if (o.no_wait) daemon.ready("node " + std::to_string(process.id) + " is starting");
+  if (o.no_wait) daemon.ready(fmt::format("node {} is starting", process.id));
   if (daemon.awaited()) process.machine.daemon = &daemon;
   if (!o.tls_path.empty()) {
     loop.log(env::Severity::warning, "--ndb-tls-search-path is ignored: this program has no TLS");
@@ -302,9 +301,7 @@ int complain(const Failure& failure, int status) {
 }
 int complain(const std::string& sentence, int status) { return complain(Failure{Error::ok, sentence}, status); }
 
-std::string file_system_of(const std::string& data_dir, NodeId id) {
-  return data_dir + "/ndb_" + std::to_string(id) + "_fs";
-}
+std::string file_system_of(const std::string& data_dir, NodeId id) { return fmt::format("{}/ndb_{}_fs", data_dir, id); }
 
 int run(const Options& o, int argc, char** argv) {
   if (o.tls_mode != "relaxed") {
@@ -331,8 +328,9 @@ int run(const Options& o, int argc, char** argv) {
     return answer_running(o, id, *running);
   }
   if (const std::string where = running_elsewhere(*servers, id, o, *settings); !where.empty()) {
-    return complain({Error::in_use, "node " + std::to_string(id) + " is already running at " + where +
-                                        " with another data directory; stop it first"});
+    return complain(
+        {Error::in_use,
+         fmt::format("node {} is already running at {} with another data directory; stop it first", id, where)});
   }
   process.n.nowait = std::move(*nowait);
   if (Failure f = os::check_contents({process.dir, is_ours}, "give the node a data directory of its own")) {
@@ -344,8 +342,7 @@ int run(const Options& o, int argc, char** argv) {
   daemon_options.out_path = os::out_path(base, id);
   daemon_options.foreground = o.nodaemon || o.foreground;
   if (!daemon_options.foreground) {
-    cli::on_interrupt("ndb-node", "node " + std::to_string(id) + " is still starting; 'ndb-mgm wait " +
-                                      std::to_string(id) + "' waits for it");
+    cli::on_interrupt("ndb-node", fmt::format("node {} is still starting; 'ndb-mgm wait {}' waits for it", id, id));
   }
   auto daemon = os::daemonise(daemon_options);
   if (!daemon.ok()) return complain(daemon.failure());

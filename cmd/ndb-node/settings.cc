@@ -3,6 +3,7 @@
 
 #include <cstdlib>
 
+#include "base/text.h"
 #include "config/config.h"
 #include "program.h"
 
@@ -13,7 +14,7 @@ namespace {
 // `disabled`: the nodes in reserve as the server knows them now; empty: the text decides.
 bool kept_in_reserve(const config::Config& config, const config::Node& n, const std::string& disabled) {
   if (disabled.empty()) return config::in_reserve(config, n);
-  return (" " + disabled + " ").find(" " + std::to_string(n.id) + " ") != std::string::npos;
+  return (" " + disabled + " ").find(fmt::format(" {} ", n.id)) != std::string::npos;
 }
 
 Result<Settings> settings_for(NodeId id, const std::string& text, const std::string& disabled) {
@@ -21,11 +22,11 @@ Result<Settings> settings_for(NodeId id, const std::string& text, const std::str
   if (!parsed.ok()) return Failure{Error::internal, "the management server's configuration cannot be read"};
   const config::Node* n = parsed.config.find(id);
   if (n == nullptr || n->kind != config::Kind::ndbd) {
-    return Failure{Error::wrong_node_id, "node id " + std::to_string(id) + " is not a data node of the configuration"};
+    return Failure{Error::wrong_node_id, fmt::format("node id {} is not a data node of the configuration", id)};
   }
   if (kept_in_reserve(parsed.config, *n, disabled)) {
     return Failure{Error::bad_node_state,
-                   "node " + std::to_string(id) + " is kept in reserve; take it out with 'ndb-mgm enable' first"};
+                   fmt::format("node {} is kept in reserve; take it out with 'ndb-mgm enable' first", id)};
   }
   return Settings{config::settings_of(parsed.config, *n), 0, 0, {}};
 }

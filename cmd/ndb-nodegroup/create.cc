@@ -1,6 +1,7 @@
 // One command makes all its groups in one change of the cluster: all or none.
 #include <algorithm>
 
+#include "base/text.h"
 #include "cli/node_groups.h"
 #include "commands.h"
 #include "text/json.h"
@@ -37,7 +38,7 @@ struct Create final : Command {
     }
     const std::string made = (done->groups.size() == 1 ? "node group " : "node groups ") + join_ids(done->groups, ", ");
     std::string text = (change.dry_run ? "would create " : "created ") + made;
-    if (!change.dry_run && done->version != 0) text += " at version " + std::to_string(done->version);
+    if (!change.dry_run && done->version != 0) text += fmt::format(" at version {}", done->version);
     if (!done->as_asked.empty()) text += "; " + there(*done);
     print_line(text);
     if (!change.dry_run) tool.note("new tables use every group; move the old ones with 'ndb-reorg start --all'");

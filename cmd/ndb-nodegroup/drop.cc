@@ -1,3 +1,4 @@
+#include "base/text.h"
 #include "cli/node_groups.h"
 #include "commands.h"
 #include "text/json.h"
@@ -15,7 +16,7 @@ struct Drop final : Command {
   }
 
   int run(Tool& tool) override {
-    if (group >= kNoGroup) return tool.usage("'" + std::to_string(group) + "' is not the number of a node group");
+    if (group >= kNoGroup) return tool.usage(fmt::format("'{}' is not the number of a node group", group));
     auto done = drop_group(tool, static_cast<GroupId>(group), change);
     if (!done) return tool.fail(done.failure());
     if (tool.json()) {
@@ -27,7 +28,7 @@ struct Drop final : Command {
       print_line(j.member("group", group).end_object().text());
       return kExitDone;
     }
-    const std::string name = "node group " + std::to_string(group);
+    const std::string name = fmt::format("node group {}", group);
     if (!done->changed) {
       print_line("nothing to do: there is no " + name);
     } else {

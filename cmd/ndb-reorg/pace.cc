@@ -64,7 +64,7 @@ struct ChangePace : Command {
     keys.emplace_back("job", std::to_string(id));
     auto r = tool.change("ndb set reorg", std::move(keys), change);
     if (!r) return refused(tool, r.failure());
-    const std::string n = "job " + std::to_string(id);
+    const std::string n = fmt::format("job {}", id);
     if (change.dry_run) return say(tool, id, false, "would change the pace of " + n);
     const bool changed = r->value("changed") == "1";
     return say(tool, id, changed, changed ? n + " " + what : "nothing to do: " + n + " " + what + " already");

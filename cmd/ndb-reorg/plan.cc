@@ -135,7 +135,7 @@ void print_plans(const Tool& tool, const std::vector<Plan>& plans) {
   for (const Plan& p : plans) {
     table.row({p.table, p.groups_before, p.groups_after, std::to_string(p.fragments_before),
                std::to_string(p.fragments_after), p.rows, p.rows_moved, p.bytes_moved,
-               std::to_string(p.buckets_moved) + "/" + std::to_string(p.buckets)});
+               fmt::format("{}/{}", p.buckets_moved, p.buckets)});
   }
   table.print(tool.format());
   if (!any) tool.note("nothing to do: the rows are where they should be");

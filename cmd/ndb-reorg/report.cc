@@ -1,4 +1,5 @@
 // The course of a reorganisation: how fast it was, and what clients noticed.
+#include "base/text.h"
 #include "commands.h"
 #include "view/page.h"
 
@@ -26,7 +27,7 @@ struct ReportCommand final : Command {
     } else if (tool.format() == Format::tsv) {
       print_samples(*record);
     } else {
-      print_line("reorganisation " + std::to_string(record->job.id) + " of " + record->job.what());
+      print_line(fmt::format("reorganisation {} of {}", record->job.id, record->job.what()));
       for (const std::string& line : view::job_summary(*record)) print_line(line);
       Table phases({"phase", "time"});
       for (const auto& [name, seconds] : record->phases) {

@@ -1,4 +1,5 @@
 // One request is one cluster job, whatever the number of tables: it continues without this program.
+#include "base/text.h"
 #include "commands.h"
 #include "os/files.h"
 #include "text/json.h"
@@ -54,8 +55,8 @@ struct Start final : Command {
       if (tool.json()) print_json(job, changed);
       return kExitDone;
     }
-    tool.on_interrupt("job " + std::to_string(job.id) + " (" + job.what() +
-                      ") continues; 'ndb-reorg wait' waits for it, 'ndb-reorg cancel' ends it");
+    tool.on_interrupt(fmt::format("job {} ({}) continues; 'ndb-reorg wait' waits for it, 'ndb-reorg cancel' ends it",
+                                  job.id, job.what()));
     auto end = wait_for_job(tool, job.id, static_cast<Time>(timeout_s) * kSecond);
     if (!end) return tool.fail(end.failure());
     const int status = report_end(tool, *end);
@@ -78,7 +79,7 @@ struct Start final : Command {
   }
 
   void say(Tool& tool, const Job& job, bool changed) const {
-    const std::string number = "job " + std::to_string(job.id);
+    const std::string number = fmt::format("job {}", job.id);
     if (job.id == 0) {
       print_line(which.names.size() == 1 ? "nothing to do: table '" + which.names[0] + "' is spread as asked already"
                                          : "nothing to do: the tables are spread as asked already");

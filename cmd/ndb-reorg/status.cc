@@ -1,3 +1,4 @@
+#include "base/text.h"
 #include "commands.h"
 
 namespace ndb::cli {
@@ -5,7 +6,7 @@ namespace {
 
 void add_row(Table* table, const Job& j) {
   table->row({std::to_string(j.id), j.table, std::to_string(j.tables), std::to_string(j.tables_moved), j.state,
-              j.paused ? j.phase + " (paused)" : j.phase, std::to_string(j.percent) + "%", show_count(j.rows_moved),
+              j.paused ? j.phase + " (paused)" : j.phase, fmt::format("{}%", j.percent), show_count(j.rows_moved),
               show_count(j.rows_to_move), show_when(j.started_s), j.detail});
 }
 

@@ -5,6 +5,7 @@
 
 #include <map>
 
+#include "base/text.h"
 #include "cli/json_value.h"
 #include "commands.h"
 #include "text/json.h"
@@ -56,8 +57,7 @@ Verdict judge(const std::string& table, const JsonValue& o, int look, Fragments*
     for (const JsonValue& r : replicas) {
       const JsonValue& first = replicas.front();
       equal &= r["rows"].text == first["rows"].text && r["checksum"].text == first["checksum"].text;
-      difference += std::to_string(r["rows"].number() - first["rows"].number()) + " " +
-                    std::to_string(checksum(r) - checksum(first)) + " ";
+      difference += fmt::format("{} {} ", r["rows"].number() - first["rows"].number(), checksum(r) - checksum(first));
       v.replicas.push_back(
           {number, r["node"].text, r["role"].text, r["checksum"].text, r["rows"].number(), r["bytes"].number()});
     }
@@ -105,7 +105,7 @@ struct Verify final : Command {
     }
     if (!changing.empty()) tool.note("rows change too fast to compare the replicas of " + changing);
     if (missing != 0) {
-      tool.note(std::to_string(missing) + " replicas did not answer; those that did are equal");
+      tool.note(fmt::format("{} replicas did not answer; those that did are equal", missing));
     }
     return missing == 0 && changing.empty() ? kExitDone : kExitDegraded;
   }

@@ -1,9 +1,10 @@
+#include "base/text.h"
 #include "commands.h"
 
 namespace ndb::cli {
 
 int report_end(Tool& tool, const Job& job) {
-  const std::string who = "job " + std::to_string(job.id) + " on " + job.what();
+  const std::string who = fmt::format("job {} on {}", job.id, job.what());
   if (job.running()) {
     tool.note(who +
               (job.state == "waiting" ? " still waits for another job" : " is still running (" + job.phase + ")") +
@@ -16,11 +17,11 @@ int report_end(Tool& tool, const Job& job) {
   }
   const std::string why =
       job.detail.empty() ? std::string(error_info(static_cast<Error>(job.error)).sentence) : job.detail;
-  const std::string left = job.tables < 2 ? "the table is as before, it may be started again"
-                                          : std::to_string(job.tables_moved) + " tables were moved, " +
-                                                std::to_string(job.tables - job.tables_moved) +
-                                                " are as before; start it again for these";
-  return tool.refuse("error " + std::to_string(job.error) + ": " + who + " was rolled back: " + why + "; " + left);
+  const std::string left = job.tables < 2
+                               ? "the table is as before, it may be started again"
+                               : fmt::format("{} tables were moved, {} are as before; start it again for these",
+                                             job.tables_moved, job.tables - job.tables_moved);
+  return tool.refuse(fmt::format("error {}: {} was rolled back: {}; {}", job.error, who, why, left));
 }
 
 namespace {

@@ -117,7 +117,7 @@ Failure ClusterBackup::write_table(std::uint32_t id, Restored& r) {
     const Bytes row = column_of_.empty() ? image : convert(image, &why);
     if (why.empty()) return loader_->add({&place_, r.rows, {}}, row);
     r.rejected++;
-    reject("table '" + r.name + "', row " + std::to_string(r.rows) + ": " + why);
+    reject(fmt::format("table '{}', row {}: {}", r.name, r.rows, why));
     return {};
   });
   const Failure end = close_loader();

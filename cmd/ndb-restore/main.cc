@@ -2,6 +2,7 @@
 #include <chrono>
 #include <cstdio>
 
+#include "base/text.h"
 #include "cli/dispatch.h"
 #include "cli/progress.h"
 #include "cli/passphrase.h"
@@ -51,7 +52,7 @@ struct Restore final : cli::Command {
     auto found = open(tool, std::move(o), &number);
     if (!found) return tool.fail(found.failure());
     Restoration& restorer = **found;
-    cli::Progress progress("backup " + std::to_string(number), "rows", quiet);
+    cli::Progress progress(fmt::format("backup {}", number), "rows", quiet);
     restorer.progress = [&](std::uint64_t done) { progress.update(done, restorer.rows_in_backup(), "restoring"); };
     std::uint64_t rejected = 0;
     restorer.reject = [&](const std::string& sentence) {
@@ -136,10 +137,10 @@ struct Restore final : cli::Command {
       return status;
     }
     if (failure) return tool.fail(failure);
-    std::string line = dry_run ? "backup " + std::to_string(number) +
-                                     " can be restored: " + cli::show_count(restorer.rows_in_backup()) + " rows in "
+    std::string line = dry_run ? fmt::format("backup {} can be restored: {} rows in ", number,
+                                             cli::show_count(restorer.rows_in_backup()))
                                : "restored " + cli::show_count(written) + " rows of ";
-    line += std::to_string(restorer.tables().size()) + (restorer.tables().size() == 1 ? " table" : " tables");
+    line += fmt::format("{}{}", restorer.tables().size(), restorer.tables().size() == 1 ? " table" : " tables");
     if (there > 0) line += ", " + cli::show_count(there) + " existed already";
     if (rejected > 0) line += ", " + cli::show_count(rejected) + " could not be restored";
     cli::print_line(line + " in " + cli::show_seconds(seconds));

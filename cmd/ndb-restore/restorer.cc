@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/text.h"
+
 namespace ndb::restore {
 
 namespace {
@@ -28,7 +30,7 @@ std::string set_type(const native::Column& from, meta::Column* to) {
   const std::uint32_t bytes = latin1 ? 3 * from.length : from.length;
   auto text = [&](meta::Type type) {
     if (native::charset_of(from) == native::Charset::none)
-      return "its collation " + std::to_string(from.collation()) + " is not known";
+      return fmt::format("its collation {} is not known", from.collation());
     to->type = latin1 && type == meta::Type::character ? meta::Type::varchar : type;
     to->length = type == meta::Type::text ? 0 : bytes;
     return std::string();
@@ -89,7 +91,7 @@ std::string set_type(const native::Column& from, meta::Column* to) {
     default:
       break;
   }
-  return "its type " + std::to_string(static_cast<std::uint32_t>(from.type)) + " is not known";
+  return fmt::format("its type {} is not known", static_cast<std::uint32_t>(from.type));
 }
 
 bool has_date(Type t) { return t == Type::date || t == Type::datetime || t == Type::timestamp; }
@@ -247,8 +249,7 @@ std::string Restorer::long_value(const native::Table& t, const StoredRow& row, s
   native::LongValue v;
   if (!native::split_long(*row[column], &v)) return "its head is damaged";
   if (v.bytes > limits::kRowBytesMax)
-    return "it has " + std::to_string(v.bytes) + " bytes, and a row has room for " +
-           std::to_string(limits::kRowBytesMax);
+    return fmt::format("it has {} bytes, and a row has room for {}", v.bytes, limits::kRowBytesMax);
   out->assign(v.first);
   const auto table = parts_.find(t.id);
   if (out->size() < v.bytes && table != parts_.end()) {
@@ -295,7 +296,7 @@ Failure Restorer::put(const native::Table& t, const StoredRow& row) {
   if (why.empty()) image = builder_.build(record_, &why);
   if (why.empty()) return loader_->add({&place_, r.rows, {}}, image);
   r.rejected++;
-  reject("table '" + r.name + "', row " + std::to_string(r.rows) + ": " + why);
+  reject(fmt::format("table '{}', row {}: {}", r.name, r.rows, why));
   return {};
 }
 
@@ -341,9 +342,9 @@ Failure Restorer::run() {
   for (const auto& [id, r] : restored_) {
     const std::uint32_t all = backup_.tables.at(id).fragments;
     if (fragments_[id].size() >= all) continue;
-    return {Error::os_failed, "the files hold " + std::to_string(fragments_[id].size()) + " of the " +
-                                  std::to_string(all) + " fragments of table '" + r.from +
-                                  "': the files of a data node are missing"};
+    return {Error::os_failed,
+            fmt::format("the files hold {} of the {} fragments of table '{}': the files of a data node are missing",
+                        fragments_[id].size(), all, r.from)};
   }
   if (Failure f = create_tables()) return f;
   return options_.dry_run || !options_.data ? Failure{} : write_rows();

@@ -6,6 +6,7 @@
 #include <iostream>
 #include <unistd.h>
 
+#include "base/text.h"
 #include "cli/connect.h"
 #include "cli/signals.h"
 #include "cli/version.h"
@@ -79,7 +80,7 @@ int run(int argc, char** argv) {
     status = shell.run_terminal();
   } else if (!statements.empty()) {
     for (std::size_t i = 0; i < statements.size() && (status == 0 || keep_going); i++) {
-      status = shell.run_text(statements[i], statements.size() > 1 ? "-e " + std::to_string(i + 1) : "");
+      status = shell.run_text(statements[i], statements.size() > 1 ? fmt::format("-e {}", i + 1) : "");
     }
   } else {
     status = shell.run_stream(file.empty() ? std::cin : script, file.empty() ? "<stdin>" : file);

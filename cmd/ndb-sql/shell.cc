@@ -7,6 +7,7 @@
 #include <histedit.h>
 #include <sstream>
 
+#include "base/text.h"
 #include "cli/status.h"
 #include "meta/listed.h"
 #include "os/files.h"
@@ -62,7 +63,7 @@ int Shell::statements(const std::string& sql, const std::string& place, std::siz
     g_running = nullptr;
     if (f) {
       const auto lines = std::count(sql.begin(), sql.begin() + static_cast<std::ptrdiff_t>(begin), '\n');
-      const std::string number = line == 0 ? "" : ":" + std::to_string(line + static_cast<std::size_t>(lines));
+      const std::string number = line == 0 ? "" : fmt::format(":{}", line + static_cast<std::size_t>(lines));
       const int status = failed(std::move(f), place.empty() ? "" : place + number + ": ", within);
       if (!keep_going_) return status;
       continue;
@@ -161,7 +162,7 @@ int Shell::run(std::istream& in, const std::string& place, bool lines) {
     if (waiting.empty()) first = read;
     if (!line.empty() && line[0] == '.' && sql::blank(waiting)) {
       int status = 0;
-      const std::string where = place.empty() ? "" : place + (lines ? ":" + std::to_string(read) : "") + ": ";
+      const std::string where = place.empty() ? "" : place + (lines ? fmt::format(":{}", read) : "") + ": ";
       if (!dot_command(line, where, &status)) return status_;
       if (status != 0 && status_ == 0) status_ = status;
       if (status != 0 && !keep_going_) return status;

@@ -3,6 +3,7 @@
 #include <cstdio>
 #include <vector>
 
+#include "base/text.h"
 #include "client/csv.h"
 #include "client/json_rows.h"
 #include "client/text.h"
@@ -185,8 +186,8 @@ class JsonPrinter : public Printer {
     if (open_)
       put("]}\n");
     else
-      put("{\"format_version\":1,\"changed\":" + std::string(changes > 0 ? "true" : "false") +
-          ",\"changes\":" + std::to_string(changes) + "}\n");
+      put(fmt::format("{{\"format_version\":1,\"changed\":{},\"changes\":{}}}\n", changes > 0 ? "true" : "false",
+                      changes));
     open_ = false;
     std::fflush(stdout);
   }

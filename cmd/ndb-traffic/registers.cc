@@ -9,6 +9,7 @@
 #include <thread>
 
 #include "base/prng.h"
+#include "base/text.h"
 #include "cli/connect.h"
 #include "cli/output.h"
 #include "cli/tool.h"
@@ -90,7 +91,7 @@ struct Registers final : cli::Command {
   void operation(std::int64_t row, Access kind, std::uint64_t number) {
     RegisterOp op;
     op.kind = kind;
-    op.who = "client " + std::to_string(number + 1);
+    op.who = fmt::format("client {}", number + 1);
     if (kind != Access::read) op.value = ++values_;
     op.called = os::Loop::now();
     bool nothing = false;
@@ -138,7 +139,7 @@ struct Registers final : cli::Command {
     for (auto& [row, ops] : history_) {
       wrong = client::not_linearizable(std::move(ops));
       if (wrong.empty()) continue;
-      wrong = "row " + std::to_string(row) + " is not linearizable: " + wrong;
+      wrong = fmt::format("row {} is not linearizable: {}", row, wrong);
       break;
     }
     text::Json j;
@@ -154,7 +155,7 @@ struct Registers final : cli::Command {
     } else if (Failure f = os::write_file_atomically(summary_file, j.text() + "\n")) {
       return tool.fail(f);
     }
-    if (errors_ != 0) tool.note(std::to_string(errors_) + " operations failed, the last one with: " + last_error_);
+    if (errors_ != 0) tool.note(fmt::format("{} operations failed, the last one with: {}", errors_, last_error_));
     return wrong.empty() ? cli::kExitDone : tool.refuse(wrong);
   }
 

@@ -6,6 +6,7 @@
 #include <thread>
 
 #include "base/hash.h"
+#include "base/text.h"
 #include "cli/connect.h"
 #include "cli/output.h"
 #include "cli/tool.h"
@@ -155,14 +156,13 @@ struct Run final : cli::Command {
         batch.insert(s.bank, row, i);
       }
       if (auto failed = batch.finish(); !failed.empty()) {
-        return {failed.front().error, "account " + std::to_string(failed.front().number) + " cannot be opened"};
+        return {failed.front().error, fmt::format("account {} cannot be opened", failed.front().number)};
       }
       // The epochs before a durable one are durable.
       const client::Value first[] = {client::Value::of_int(0), client::Value::of_int(kBalance)};
       if (Failure f = run_patiently(s, [&](client::Transaction& x) { return x.replace(s.bank, first); })) return f;
     } else if (*count != accounts) {
-      return {Error::row_exists,
-              "table '" + bank_name + "' has " + std::to_string(*count) + " rows, not " + std::to_string(accounts)};
+      return {Error::row_exists, fmt::format("table '{}' has {} rows, not {}", bank_name, *count, accounts)};
     }
     s.journal.add(Kind::bank, accounts, static_cast<std::uint64_t>(kBalance) * accounts);
     return {};

@@ -4,6 +4,7 @@
 #include <unordered_set>
 
 #include "base/hash.h"
+#include "base/text.h"
 #include "cli/connect.h"
 #include "cli/output.h"
 #include "commands.h"
@@ -67,8 +68,8 @@ struct Verify final : cli::Command {
       bank_ok =
           accounts->rows == journal->accounts && accounts->balances == journal->bank_sum && accounts->duplicated == 0;
       if (!bank_ok) {
-        say("the bank has " + std::to_string(accounts->rows) + " accounts with " + std::to_string(accounts->balances) +
-            ", expected are " + std::to_string(journal->accounts) + " with " + std::to_string(journal->bank_sum));
+        say(fmt::format("the bank has {} accounts with {}, expected are {} with {}", accounts->rows, accounts->balances,
+                        journal->accounts, journal->bank_sum));
       }
     }
     for (const std::string& s : sentences_) tool.note(s);
@@ -168,8 +169,8 @@ struct Verify final : cli::Command {
   // Unexpected rows can hide as many missing ones: then the checksum differs.
   void compare_others(const Sum& expected, Seen& seen) {
     if (seen.others == expected) return;
-    say("of the rows before the traffic " + std::to_string(seen.others.rows) + " exist, expected are " +
-        std::to_string(expected.rows) + (seen.others.rows == expected.rows ? " with other contents" : ""));
+    say(fmt::format("of the rows before the traffic {} exist, expected are {}{}", seen.others.rows, expected.rows,
+                    seen.others.rows == expected.rows ? " with other contents" : ""));
     if (seen.others.rows < expected.rows)
       seen.lost += expected.rows - seen.others.rows;
     else if (seen.others.rows > expected.rows)
@@ -184,11 +185,10 @@ struct Verify final : cli::Command {
     const std::int64_t id = t.shape().get(image, t.definition().primary_key.front()).i;
     if (e == journal.rows.end() || (!e->second.one && !e->second.two)) {
       seen.duplicated++;
-      say("row " + std::to_string(id) + " exists, but " +
-          (e == journal.rows.end() ? "no client wrote it" : "it was deleted"));
+      say(fmt::format("row {} exists, but {}", id, e == journal.rows.end() ? "no client wrote it" : "it was deleted"));
     } else if (!e->second.allows(hash)) {
       seen.wrong++;
-      say("row " + std::to_string(id) + " is not what was acknowledged");
+      say(fmt::format("row {} is not what was acknowledged", id));
     }
   }
 
@@ -218,19 +218,17 @@ struct Verify final : cli::Command {
       said.push_back("table '" + t.name() + "' is being reorganised (" + d.phase + ")");
     }
     for (const Fragment& f : d.fragments) {
-      const std::string name = "table '" + t.name() + "', fragment " + std::to_string(f.number);
+      const std::string name = fmt::format("table '{}', fragment {}", t.name(), f.number);
       const Sum wanted = f.number < seen.fragments.size() ? seen.fragments[f.number] : Sum{};
       if (f.replicas.size() != f.members) {
         p.equal = false;
-        said.push_back(name + ": " + std::to_string(f.replicas.size()) + " of " + std::to_string(f.members) +
-                       " replicas are known");
+        said.push_back(fmt::format("{}: {} of {} replicas are known", name, f.replicas.size(), f.members));
       }
       for (const Replica& r : f.replicas) {
         if (Sum{r.rows, r.checksum} != wanted) {
           p.misplaced++;
-          said.push_back(name + ": node " + std::to_string(r.node) + " holds " + std::to_string(r.rows) +
-                         " rows, the distribution says " + std::to_string(wanted.rows) +
-                         (r.rows == wanted.rows ? " with other contents" : ""));
+          said.push_back(fmt::format("{}: node {} holds {} rows, the distribution says {}{}", name, r.node, r.rows,
+                                     wanted.rows, r.rows == wanted.rows ? " with other contents" : ""));
         }
         if (r.rows != f.replicas.front().rows || r.checksum != f.replicas.front().checksum) p.equal = false;
       }

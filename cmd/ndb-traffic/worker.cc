@@ -4,6 +4,7 @@
 #include <thread>
 
 #include "base/hash.h"
+#include "base/text.h"
 #include "os/daemon.h"
 #include "os/loop.h"
 
@@ -74,7 +75,7 @@ bool Worker::ended(const Failure& failure, const char* what, std::int64_t id, Ti
   if (failure.error == Error::outcome_unknown || failure.error == Error::timed_out) shared_.unknown++;
   std::lock_guard lock(shared_.mutex);
   if (shared_.sentences.size() < kSentencesMax) {
-    shared_.sentences.push_back(interval + ": " + what + " of " + std::to_string(id) + ": " + failure.sentence());
+    shared_.sentences.push_back(fmt::format("{}: {} of {}: {}", interval, what, id, failure.sentence()));
   }
   return false;
 }
@@ -161,9 +162,9 @@ void Worker::read_own() {
   if (!ended(r ? Failure{} : r.failure(), "read", row.id, began)) return;
   shared_.reads++;
   if (!*r)
-    wrong("read of " + std::to_string(row.id) + ": an acknowledged row is missing");
+    wrong(fmt::format("read of {}: an acknowledged row is missing", row.id));
   else if (found != image)
-    wrong("read of " + std::to_string(row.id) + ": an older row, or another one");
+    wrong(fmt::format("read of {}: an older row, or another one", row.id));
 }
 
 void Worker::read_sample() {
@@ -197,7 +198,7 @@ void Worker::transfer() {
       const Value key[] = {Value::of_int(ids[i])};
       auto found = x.read(shared_.bank, key, &image, Lock::exclusive);
       if (!found) return found.failure();
-      if (!*found) return {Error::no_such_row, "account " + std::to_string(ids[i]) + " is gone"};
+      if (!*found) return {Error::no_such_row, fmt::format("account {} is gone", ids[i])};
       balances[i] = balance(image);
     }
     for (int i = 0; i < 2; i++) {

@@ -77,7 +77,7 @@ bool parse_number(std::string_view text, std::int64_t* number) {
 
 std::string node_list(const std::vector<NodeId>& ids) {
   std::string out = ids.size() == 1 ? "node " : "nodes ";
-  for (std::size_t i = 0; i < ids.size(); i++) out += (i ? ", " : "") + std::to_string(ids[i]);
+  for (std::size_t i = 0; i < ids.size(); i++) out += fmt::format("{}{}", i ? ", " : "", ids[i]);
   return out;
 }
 

@@ -1,5 +1,7 @@
-// Conversions of text that every folder needs.
+// Conversions of text that every folder needs, and fmt::format().
 #pragma once
+#include <fmt/core.h>
+
 #include <cstdint>
 #include <string>
 #include <string_view>

@@ -3,6 +3,7 @@
 #include <pwd.h>
 #include <unistd.h>
 
+#include "base/text.h"
 #include "cli/status.h"
 #include "config/stock_binary.h"
 #include "os/files.h"
@@ -38,8 +39,8 @@ Result<StoredConfig> read_config(Tool& tool, std::uint64_t generation) {
   if (!r && Tool::unknown_command(r.failure())) {
     auto stock = read_stock(tool, 0);
     if (stock && generation != 0 && stock->generation != generation) {
-      return Failure{Error::no_such_generation, "a stock management server knows only its present generation, " +
-                                                    std::to_string(stock->generation)};
+      return Failure{Error::no_such_generation,
+                     fmt::format("a stock management server knows only its present generation, {}", stock->generation)};
     }
     return stock;
   }
@@ -56,8 +57,7 @@ Result<StoredConfig> read_config(Tool& tool, std::uint64_t generation) {
   if (!parsed.ok()) {
     for (const config::Problem& p : parsed.problems) {
       if (p.severity == config::Severity::error) {
-        return Failure{Error::bad_definition,
-                       "generation " + std::to_string(s.generation) + ": " + config::problem_line(p)};
+        return Failure{Error::bad_definition, fmt::format("generation {}: {}", s.generation, config::problem_line(p))};
       }
     }
   }
@@ -67,9 +67,9 @@ Result<StoredConfig> read_config(Tool& tool, std::uint64_t generation) {
 
 Result<StoredConfig> read_config_of_node(Tool& tool, const ClusterStatus& status, NodeId node) {
   const NodeStatus* n = status.node(node);
-  if (n == nullptr || !n->data()) return Failure{Error::no_such_node, "no data node " + std::to_string(node)};
+  if (n == nullptr || !n->data()) return Failure{Error::no_such_node, fmt::format("no data node {}", node)};
   if (n->state == "down" || (!status.stock && n->generation == 0)) {
-    return Failure{Error::bad_node_state, "node " + std::to_string(node) + " is not running"};
+    return Failure{Error::bad_node_state, fmt::format("node {} is not running", node)};
   }
   return status.stock ? read_stock(tool, node) : read_config(tool, n->generation);
 }

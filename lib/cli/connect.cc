@@ -328,7 +328,7 @@ void remember_nodes(const meta::Catalog& c) {
   for (const auto& [id, n] : c.nodes) {
     if (n.type != meta::NodeType::data || n.port == 0) continue;
     const bool ipv6 = n.address.find(':') != std::string::npos;
-    text += (ipv6 ? "[" + n.address + "]" : n.address) + ":" + std::to_string(n.port) + "\n";
+    text += fmt::format("{}:{}\n", ipv6 ? "[" + n.address + "]" : n.address, n.port);
   }
   auto before = os::read_file(kNodesFile, std::size_t{1} << 16);
   if (!text.empty() && (!before || *before != text)) (void)os::write_file_atomically(kNodesFile, text);

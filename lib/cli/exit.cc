@@ -2,6 +2,7 @@
 
 #include <cstdio>
 
+#include "base/text.h"
 #include "cli/output.h"
 #include "os/standard_streams.h"
 #include "text/json.h"
@@ -90,7 +91,7 @@ bool failures_are_json() noexcept { return g_json; }
 
 std::string numbered(const Failure& failure) {
   if (failure.error == Error::internal) return failure.sentence();
-  return "error " + std::to_string(static_cast<unsigned>(failure.error)) + ": " + failure.sentence();
+  return fmt::format("error {}: {}", static_cast<unsigned>(failure.error), failure.sentence());
 }
 
 std::string error_line(std::string_view tool, const Failure& failure) {

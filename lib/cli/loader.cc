@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "base/text.h"
 
 namespace ndb::cli {
 
@@ -247,7 +248,7 @@ Failure Loader::take_results(bool wait) {
   if (tick) tick();
   if (o_.patience == 0 || idle() || os::Loop::now() - progress_ <= o_.patience) return {};
   const Failure why = obstacle();
-  return {why.error, why.text + "; no progress for " + std::to_string(o_.patience / kSecond) + " s (--timeout)"};
+  return {why.error, fmt::format("{}; no progress for {} s (--timeout)", why.text, o_.patience / kSecond)};
 }
 
 Failure Loader::obstacle() const {

@@ -4,6 +4,7 @@
 
 #include <cstdio>
 
+#include "base/text.h"
 #include "cli/output.h"
 #include "os/files.h"
 
@@ -29,8 +30,8 @@ std::string Progress::line(const std::string& what, const std::string& unit, std
                            const std::string& doing, double elapsed_s, double rate) {
   std::string s = what + ": " + doing;
   if (total != 0) {
-    s += " " + std::to_string(done >= total ? 100 : done * 100 / total) + "%, " + show_count(done) + " of " +
-         show_count(total) + " " + unit;
+    s += fmt::format(" {}%, {} of {} {}", done >= total ? 100 : done * 100 / total, show_count(done), show_count(total),
+                     unit);
   } else if (done != 0) {
     s += " " + show_count(done) + " " + unit;
   }

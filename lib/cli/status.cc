@@ -81,8 +81,7 @@ Result<ClusterStatus> read_fresh_status(Tool& tool) { return read_status_with(to
 
 Failure check_version(const ClusterStatus& s, std::uint64_t if_version) {
   if (if_version == 0 || s.view <= if_version) return {};
-  return {Error::version_moved,
-          "the cluster changed at version " + std::to_string(s.view) + ", after version " + std::to_string(if_version)};
+  return {Error::version_moved, fmt::format("the cluster changed at version {}, after version {}", s.view, if_version)};
 }
 
 Failure drop_in_words(const Failure& f, const std::string& group) {

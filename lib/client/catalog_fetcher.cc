@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/text.h"
 #include "text/answer.h"
 #include "wire/messages.h"
 
@@ -27,7 +28,7 @@ bool CatalogFetcher::on_source_event(Time now, const env::Event& e, env::Outbox&
       bool data_node = false;
       const Endpoint* m = catalog_source(&data_node);
       const std::string who = data_node ? "no data node" : "no management server";
-      finish_management(now, out, who + " answers on " + m->host + ":" + std::to_string(m->port));
+      finish_management(now, out, fmt::format("{} answers on {}:{}", who, m->host, m->port));
     }
   } else if (e.kind == Kind::link_down && asking) {
     finish_management(now, out, "the management server closed the connection");
@@ -137,7 +138,7 @@ void CatalogFetcher::on_catalog(Time now, Bytes body, env::Outbox& out) {
   const std::string bytes = std::exchange(catalog_pieces_, {});
   Reader news(bytes);
   if (!meta::decode_for_client(news, c.get())) {
-    context_.trouble = "node " + std::to_string(catalog_from_) + " sent a catalog that cannot be read";
+    context_.trouble = fmt::format("node {} sent a catalog that cannot be read", catalog_from_);
     return;
   }
   adopt(std::move(c), now, out);

@@ -80,7 +80,7 @@ Failure Cluster::wait_for(Version version, Time timeout) {
     const Time soon = std::min(deadline, core_->now() + 20 * kMillisecond);
     if (core_->wait(soon, [&] { return core_->machine().catalog()->version >= version; })) return {};
     if (core_->now() >= deadline) {
-      return {Error::timed_out, "version " + std::to_string(version) + " of the catalog did not arrive"};
+      return {Error::timed_out, fmt::format("version {} of the catalog did not arrive", version)};
     }
   }
 }

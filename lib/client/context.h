@@ -1,4 +1,5 @@
-// What the classes of a client share: its options, the catalog, the next tick, and the reasons to fetch a newer catalog.
+// What the classes of a client share: its options, the catalog, the next tick, and the reasons to fetch a newer
+// catalog.
 #pragma once
 #include <algorithm>
 #include <memory>

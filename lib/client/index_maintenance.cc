@@ -6,8 +6,8 @@
 //     |           | execute (commit): the request, index rows ------>|
 //     |<- result -|<---------------------------------- committed -|
 //
-// A request that fails with a temporary error before anything is open for its owner starts again with the reads, each time
-// as a new transaction at the node.
+// A request that fails with a temporary error before anything is open for its owner starts again with the reads, each
+// time as a new transaction at the node.
 #include "base/probe.h"
 #include "client/transactions.h"
 

@@ -9,9 +9,9 @@
 //   2. write    the owner's operations, in order; then, for each row, the difference between what it was before the
 //               request and what it is behind it: old index rows are removed, then new ones inserted
 //
-// So values are compared as they are after the request: two rows may exchange theirs. A missing row cannot be locked: an
-// operation that needs it (update, replace, remove) ends the transaction with no_such_row here, and a write becomes an
-// insert. If another client inserts the row meanwhile, that insert fails (`raced`) and the request is repeated.
+// So values are compared as they are after the request: two rows may exchange theirs. A missing row cannot be locked:
+// an operation that needs it (update, replace, remove) ends the transaction with no_such_row here, and a write becomes
+// an insert. If another client inserts the row meanwhile, that insert fails (`raced`) and the request is repeated.
 //
 // Costs: copies of the operations and of the rows read; memory is allocated. Requests without unique indexes do not use
 // this code. REQUIRES: one request at a time; begin(), then write_reads() and take_images() when reads() > 0, then

@@ -4,6 +4,8 @@
 #include <set>
 #include <unordered_set>
 
+#include "base/text.h"
+
 namespace ndb::client {
 namespace {
 
@@ -11,7 +13,7 @@ using Kind = RegisterOp::Kind;
 
 std::string seconds(Time t) {
   const std::string micros = std::to_string(t % kSecond / kMicrosecond);
-  return std::to_string(t / kSecond) + "." + std::string(6 - micros.size(), '0') + micros;
+  return fmt::format("{}.{}{}", t / kSecond, std::string(6 - micros.size(), '0'), micros);
 }
 
 struct Event {  // of a doubly linked list in the order of time
@@ -119,9 +121,9 @@ class Search {
   }
   std::string describe() const {
     auto words = [](const RegisterOp& o) {
-      std::string s = o.kind == Kind::read    ? "read " + std::to_string(o.seen)
-                      : o.kind == Kind::write ? "write " + std::to_string(o.value)
-                                              : "swap " + std::to_string(o.seen) + " for " + std::to_string(o.value);
+      std::string s = o.kind == Kind::read    ? fmt::format("read {}", o.seen)
+                      : o.kind == Kind::write ? fmt::format("write {}", o.value)
+                                              : fmt::format("swap {} for {}", o.seen, o.value);
       return s + " by " + o.who + " [" + seconds(o.called) + ", " +
              (o.returned == kNever ? std::string("unknown") : seconds(o.returned)) + "]";
     };

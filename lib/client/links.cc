@@ -1,5 +1,6 @@
 #include "client/links.h"
 
+#include "base/text.h"
 #include "wire/messages.h"
 
 namespace ndb::client {
@@ -124,8 +125,7 @@ void Links::on_hello(Time now, Peer& p, Bytes body, env::Outbox& out) {
   Reader r(body);
   wire::Hello hello;
   if (!wire::decode(r, &hello) || hello.protocol != wire::kProtocolVersion || hello.node != p.node) {
-    context_.trouble =
-        "a process other than node " + std::to_string(p.node) + " listens on " + p.host + ":" + std::to_string(p.port);
+    context_.trouble = fmt::format("a process other than node {} listens on {}:{}", p.node, p.host, p.port);
     close(p, out);
     context_.refresh();
     return;
@@ -149,7 +149,7 @@ void Links::on_hello(Time now, Peer& p, Bytes body, env::Outbox& out) {
 void Links::on_refused(Time now, Peer& p, Bytes body, env::Outbox& out) {
   Reader r(body);
   r.u16();
-  context_.trouble = "node " + std::to_string(p.node) + " refused the connection: " + r.text();
+  context_.trouble = fmt::format("node {} refused the connection: {}", p.node, r.text());
   if (p.worker_link != 0) p.next_connect = now + limits::kRefusedRetry;
   close(p, out);
   context_.refresh();
@@ -177,8 +177,7 @@ const Peer* Links::on_no_link(std::uint64_t tag) {
   p->state = Peer::State::idle;
   p->wanted = false;
   p->lost = true;
-  context_.trouble =
-      "node " + std::to_string(p->node) + " does not answer on " + p->host + ":" + std::to_string(p->port);
+  context_.trouble = fmt::format("node {} does not answer on {}:{}", p->node, p->host, p->port);
   context_.refresh();
   return p;
 }

@@ -1,6 +1,7 @@
 #include "client/machine.h"
 
 #include "base/check.h"
+#include "base/text.h"
 
 namespace ndb::client {
 
@@ -74,7 +75,7 @@ void ClientMachine::on_frame(Time now, const env::Event& e, env::Outbox& out) {
     if (p == nullptr || p->node != node) return;
   }
   if (damaged) {
-    context_.trouble = "node " + std::to_string(node) + " sends malformed messages";
+    context_.trouble = fmt::format("node {} sends malformed messages", node);
     links_.close(*p, out);
   }
 }

@@ -11,8 +11,8 @@
 //   ... m.flush(now, out), or the next step, sends ...
 //   while (const RequestResult* r = m.take()) { ...; m.release(r->handle); }
 //
-// Without kCommit the transaction stays open (RequestResult::state): add() and send() the next request, the last with kCommit
-// or kAbort.
+// Without kCommit the transaction stays open (RequestResult::state): add() and send() the next request, the last with
+// kCommit or kAbort.
 //
 // Promises
 //  * Routing: a request goes to the primary of the first operation's key, which becomes the coordinator.
@@ -31,9 +31,9 @@
 //    from data nodes that it connects to for that.
 //    As long as something is open and a node of the catalog is gone it looks again every kClientTick: a catalog without
 //    that node is due soon.
-//  * Writes of a table with unique indexes bring the changes of the index rows along (indexes.h): a request may become two
-//    messages, reads under locks and then the writes; its results are those of the owner's operations. A request that
-//    has such writes fails as a whole: kKeepGoing does not count for it.
+//  * Writes of a table with unique indexes bring the changes of the index rows along (indexes.h): a request may become
+//    two messages, reads under locks and then the writes; its results are those of the owner's operations. A request
+//    that has such writes fails as a whole: kKeepGoing does not count for it.
 //  * At most kClientWritesMax writing transactions are in flight or open at a time; more wait.
 //
 // This class only assembles the ones that do the work, and delivers events to them:

@@ -1,5 +1,5 @@
-// Where a client sends an operation. A table's routes are computed when it is first used, so a new catalog costs the same
-// however many tables it has. After that: table -> bucket -> fragment -> (node, worker).
+// Where a client sends an operation. A table's routes are computed when it is first used, so a new catalog costs the
+// same however many tables it has. After that: table -> bucket -> fragment -> (node, worker).
 //
 // In every phase of a reorganisation, a bucket is read where it is written first (the data node does the double
 // writing). A client's idea of the phase may be old: the node checks it and refuses with stale_view.

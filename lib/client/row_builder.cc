@@ -131,8 +131,8 @@ Bytes RowBuilder::build(const Record& r, std::string* why) {
   why->clear();
   if (!r.names.empty()) *why = name_by_record(r);
   if (why->empty() && r.fields.size() != field_column_.size()) {
-    *why = std::to_string(r.fields.size()) + (r.fields.size() == 1 ? " field, " : " fields, ") +
-           std::to_string(field_column_.size()) + " expected";
+    *why = fmt::format("{}{}{} expected", r.fields.size(), r.fields.size() == 1 ? " field, " : " fields, ",
+                       field_column_.size());
   }
   if (!why->empty()) return {};
   values_ = defaults_;

@@ -1,5 +1,6 @@
 // A client's scans of whole tables (scans.cc) and of ranges of ordered indexes (ranges.cc). A scan survives failures of
-// nodes, moves of rows, and pauses of its owner of any length. It fails when it could read nothing for a whole deadline.
+// nodes, moves of rows, and pauses of its owner of any length. It fails when it could read nothing for a whole
+// deadline.
 #pragma once
 #include <deque>
 #include <map>

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <set>
 
+#include "base/text.h"
 #include "config/raw.h"
 #include "env/limits.h"
 
@@ -206,7 +207,7 @@ class Builder {
       if (it == s.values.end()) continue;
       const auto id = static_cast<NodeId>(to_number(it->second));
       if (!taken.insert(id).second) {
-        error(s.line, "node id " + std::to_string(id) + " is given twice");
+        error(s.line, fmt::format("node id {} is given twice", id));
         s.values["NodeId"] = "0";
       }
     }
@@ -226,8 +227,7 @@ class Builder {
         while (next <= most && taken.count(static_cast<NodeId>(next))) next++;
       }
       if (next > most) {
-        error(s.line, "no node id up to " + std::to_string(most) + " is left for this [" +
-                          std::string(kind_name(s.kind)) + "]");
+        error(s.line, fmt::format("no node id up to {} is left for this [{}]", most, kind_name(s.kind)));
         s.values["NodeId"] = "0";
         continue;
       }
@@ -277,23 +277,22 @@ class Builder {
     s.values.erase("NodeId2");
     l.written = std::move(s.values);
     if (l.node1 == l.node2) {
-      error(s.line, "a link from node " + std::to_string(l.node1) + " to itself");
+      error(s.line, fmt::format("a link from node {} to itself", l.node1));
       return;
     }
     const auto k1 = kind_of(l.node1), k2 = kind_of(l.node2);
     if (!k1 || !k2) {
-      error(s.line, "a link to node " + std::to_string(k1 ? l.node2 : l.node1) + ", which is not in the configuration");
+      error(s.line, fmt::format("a link to node {}, which is not in the configuration", k1 ? l.node2 : l.node1));
       return;
     }
     if (!may_link(*k1, *k2)) {
-      error(s.line, "a link between " + std::string(kind_name(*k1)) + " node " + std::to_string(l.node1) + " and " +
-                        std::string(kind_name(*k2)) + " node " + std::to_string(l.node2) +
-                        "; API nodes have links to data nodes only");
+      error(s.line, fmt::format("a link between {} node {} and {} node {}; API nodes have links to data nodes only",
+                                kind_name(*k1), l.node1, kind_name(*k2), l.node2));
       return;
     }
     orient(l, *k1, *k2);
     if (!origin_.links.emplace(std::pair(l.node1, l.node2), s.line).second) {
-      error(s.line, "a second link between node " + std::to_string(l.node1) + " and node " + std::to_string(l.node2));
+      error(s.line, fmt::format("a second link between node {} and node {}", l.node1, l.node2));
       return;
     }
     config_.links.push_back(std::move(l));

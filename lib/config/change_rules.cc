@@ -123,7 +123,7 @@ std::string steps(std::uint64_t from, std::uint64_t to) {
   while (from != to && from > 0 && to > 0) {
     const bool up = to > from;
     from = up ? (to - from > from ? from * 2 : to) : ((from + 1) / 2 > to ? (from + 1) / 2 : to);
-    out += (out.empty() ? "" : ", ") + std::to_string(from);
+    out += fmt::format("{}{}", out.empty() ? "" : ", ", from);
   }
   return out;
 }

@@ -3,6 +3,7 @@
 #include <set>
 
 #include "base/log_destination.h"
+#include "base/text.h"
 #include "config/raw.h"
 #include "env/limits.h"
 
@@ -64,7 +65,7 @@ class Checker {
     const auto it = origin_.defaults.find(k);
     return it == origin_.defaults.end() ? 0 : it->second;
   }
-  static std::string named(const Node& n) { return "node " + std::to_string(n.id); }
+  static std::string named(const Node& n) { return fmt::format("node {}", n.id); }
   std::string host(const Node& n) const { return effective(c_, n, "HostName"); }
 
   void counts() {
@@ -111,13 +112,13 @@ class Checker {
     const auto parts = effective_number(c_, n, "NoOfFragmentLogParts");
     static const std::set<std::uint64_t> kParts{4, 6, 8, 10, 12, 16, 20, 24, 32};
     if (!kParts.count(parts)) {
-      error(line, named(n) + ": NoOfFragmentLogParts " + std::to_string(parts) +
-                      " is none of 4, 6, 8, 10, 12, 16, 20, 24, 32");
+      error(line,
+            fmt::format("{}: NoOfFragmentLogParts {} is none of 4, 6, 8, 10, 12, 16, 20, 24, 32", named(n), parts));
     }
     const std::uint64_t workers = ldm_threads(effective(c_, n, "ThreadConfig")).value_or(1);
     if (workers < 1 || workers > limits::kWorkersMax) {
-      error(line, named(n) + ": ThreadConfig asks for " + std::to_string(workers) + " workers (ldm); a node has 1 to " +
-                      std::to_string(limits::kWorkersMax));
+      error(line, fmt::format("{}: ThreadConfig asks for {} workers (ldm); a node has 1 to {}", named(n), workers,
+                              limits::kWorkersMax));
     }
     if (!written_value(c_, n, "TransactionMemory").empty()) {
       for (const char* old : {"MaxNoOfConcurrentIndexOperations", "MaxNoOfFiredTriggers", "MaxNoOfLocalOperations",
@@ -134,8 +135,8 @@ class Checker {
     }
     const auto wish = written_value(c_, n, "NodeGroup");
     if (!wish.empty() && n.group >= limits::kGroupsMax && n.group != kNoGroup) {
-      error(line, named(n) + ": NodeGroup " + wish + " is neither below " + std::to_string(limits::kGroupsMax) +
-                      " nor 65536 (no group yet)");
+      error(line, fmt::format("{}: NodeGroup {} is neither below {} nor 65536 (no group yet)", named(n), wish,
+                              limits::kGroupsMax));
     }
     if (wish.empty() && in_reserve(c_, n)) {
       warning(line, named(n) +
@@ -155,13 +156,13 @@ class Checker {
     for (const auto& [group, nodes] : members) {
       const int line = origin_.node(nodes.back()->id);
       if (group >= limits::kGroupsMax && written_value(c_, *nodes.back(), "NodeGroup").empty()) {
-        error(line, "more than " + std::to_string(limits::kGroupsMax) + " node groups");
+        error(line, fmt::format("more than {} node groups", limits::kGroupsMax));
       }
       if (nodes.size() != size) {
-        error(line, "node group " + std::to_string(group) + " has " + std::to_string(nodes.size()) +
-                        (nodes.size() == 1 ? " member" : " members") + ", NoOfReplicas is " + std::to_string(size));
+        error(line, fmt::format("node group {} has {}{}, NoOfReplicas is {}", group, nodes.size(),
+                                nodes.size() == 1 ? " member" : " members", size));
       } else if (std::all_of(nodes.begin(), nodes.end(), [&](const Node* n) { return in_reserve(c_, *n); })) {
-        error(line, "all members of node group " + std::to_string(group) + " are in reserve");
+        error(line, fmt::format("all members of node group {} are in reserve", group));
       }
     }
   }
@@ -204,8 +205,8 @@ class Checker {
       if (port.empty() || port == "0") continue;
       const auto [it, fresh] = taken.emplace(std::pair(host(n), port), n.id);
       if (fresh) continue;
-      error(origin_.node(n.id), named(n) + " and node " + std::to_string(it->second) +
-                                    " have the same host and port: " + quoted(host(n) + ":" + port));
+      error(origin_.node(n.id), fmt::format("{} and node {} have the same host and port: {}", named(n), it->second,
+                                            quoted(host(n) + ":" + port)));
     }
   }
 
@@ -216,9 +217,9 @@ class Checker {
       if (n.kind != Kind::ndbd || n.group == kNoGroup || loopback_host(host(n))) continue;
       const auto [it, fresh] = seen.emplace(std::pair(n.group, host(n)), n.id);
       if (!fresh) {
-        warning(origin_.node(n.id), "node " + std::to_string(it->second) + " and " + named(n) +
-                                        " are replicas of each other on one host " + quoted(host(n)) +
-                                        ": its loss stops the cluster");
+        warning(origin_.node(n.id),
+                fmt::format("node {} and {} are replicas of each other on one host {}: its loss stops the cluster",
+                            it->second, named(n), quoted(host(n))));
       }
     }
   }
@@ -249,9 +250,9 @@ class Checker {
       if (v.count("PreferIPVersion")) versions.insert(v.at("PreferIPVersion"));
       const auto server = static_cast<NodeId>(to_number(v.at("NodeIdServer")));
       if (server != l.node1 && server != l.node2) {
-        error(origin_.link(l), "NodeIdServer " + std::to_string(server) + " is not an end of the link");
+        error(origin_.link(l), fmt::format("NodeIdServer {} is not an end of the link", server));
       } else if (v.at(server == l.node1 ? "HostName1" : "HostName2").empty()) {
-        error(origin_.link(l), "node " + std::to_string(server) + " listens for this link and needs a HostName");
+        error(origin_.link(l), fmt::format("node {} listens for this link and needs a HostName", server));
       }
     }
     if (versions.count("5")) error(default_line(Kind::tcp), "PreferIPVersion is neither 4 nor 6");

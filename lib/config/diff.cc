@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 #include <set>
 
+#include "base/text.h"
 #include "config/raw.h"
 
 namespace ndb::config {
@@ -181,13 +182,13 @@ std::string header(const Change& c) {
   std::string out = "[";
   if (is_node(c.section)) {
     out += std::string(kind_name(c.section)) + "(" + std::string(kind_type_name(c.section)) + ")]\n";
-    return out + "NodeId=" + std::to_string(c.nodes.at(0)) + "\n";
+    return fmt::format("{}NodeId={}\n", out, c.nodes.at(0));
   }
   out += std::string(kind_type_name(c.section));
   if (is_link(c.section) && c.nodes.empty()) return out + " default]\n";
   out += "]\n";
   if (c.nodes.size() == 2) {
-    out += "NodeId1=" + std::to_string(c.nodes[0]) + "\nNodeId2=" + std::to_string(c.nodes[1]) + "\n";
+    out += fmt::format("NodeId1={}\nNodeId2={}\n", c.nodes[0], c.nodes[1]);
   }
   return out;
 }

@@ -3,6 +3,7 @@
 #include <set>
 
 #include "base/check.h"
+#include "base/text.h"
 #include "config/raw.h"
 #include "env/limits.h"
 
@@ -30,7 +31,7 @@ std::string rule(const Config& c, const Node& n, std::string_view name) {
   if (name == "FileSystemPath") return effective(c, n, "DataDir");
   if (name == "BackupDataDir") return effective(c, n, "FileSystemPath");
   if (name == "LogDestination") {
-    return "FILE:filename=ndb_" + std::to_string(n.id) + "_cluster.log,maxsize=1000000,maxfiles=6";
+    return fmt::format("FILE:filename=ndb_{}_cluster.log,maxsize=1000000,maxfiles=6", n.id);
   }
   return {};
 }
@@ -95,7 +96,7 @@ bool has_errors(const std::vector<Problem>& problems) noexcept {
 }
 
 std::string problem_line(const Problem& p) {
-  std::string line = p.line ? "line " + std::to_string(p.line) + ": " : std::string();
+  std::string line = p.line ? fmt::format("line {}: ", p.line) : std::string();
   return line + (p.severity == Severity::error ? "error: " : "warning: ") + p.text;
 }
 
@@ -256,7 +257,7 @@ std::vector<Problem> set_parameter(Config& config, Kind kind, const std::vector<
   for (NodeId id : nodes) {
     Node* n = next.find(id);
     if (!n || n->kind != kind) {
-      add_error(problems, 0, "node " + std::to_string(id) + " is not a [" + section + "] of the configuration");
+      add_error(problems, 0, fmt::format("node {} is not a [{}] of the configuration", id, section));
       return problems;
     }
     change(n->written);

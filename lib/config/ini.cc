@@ -1,5 +1,6 @@
 // NDB's ini dialect: `[section]` or `[section default]`, then `name=value` or `name:value`, `#` to
 // the end of the line is a comment wherever it stands.
+#include "base/text.h"
 #include "config/raw.h"
 #include "env/limits.h"
 
@@ -26,7 +27,7 @@ class IniReader {
  public:
   ParseResult read(std::string_view text) {
     if (text.size() > limits::kConfigTextBytesMax) {
-      error("the text is larger than " + std::to_string(limits::kConfigTextBytesMax) + " bytes");
+      error(fmt::format("the text is larger than {} bytes", limits::kConfigTextBytesMax));
       return {{}, std::move(problems_)};
     }
     while (!text.empty()) {
@@ -43,7 +44,7 @@ class IniReader {
 
   void read_line(std::string_view line) {
     if (line.size() > limits::kConfigLineBytesMax) {
-      error("the line is longer than " + std::to_string(limits::kConfigLineBytesMax) + " bytes");
+      error(fmt::format("the line is longer than {} bytes", limits::kConfigLineBytesMax));
       return;
     }
     line = trim(line.substr(0, line.find('#')));

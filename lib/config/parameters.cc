@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "base/text.h"
 #include "base/utf8.h"
 
 namespace ndb::config {
@@ -301,9 +302,9 @@ std::string show_value(const Parameter& p, std::string_view canonical) {
   if (p.type == ValueType::boolean) return canonical == "1" ? "true" : "false";
   if (p.type == ValueType::size) {
     const std::uint64_t n = to_number(canonical);
-    if (n != 0 && n % (std::uint64_t{1} << 30) == 0) return std::to_string(n >> 30) + "G";
-    if (n != 0 && n % (std::uint64_t{1} << 20) == 0) return std::to_string(n >> 20) + "M";
-    if (n != 0 && n % (std::uint64_t{1} << 10) == 0) return std::to_string(n >> 10) + "K";
+    if (n != 0 && n % (std::uint64_t{1} << 30) == 0) return fmt::format("{}G", n >> 30);
+    if (n != 0 && n % (std::uint64_t{1} << 20) == 0) return fmt::format("{}M", n >> 20);
+    if (n != 0 && n % (std::uint64_t{1} << 10) == 0) return fmt::format("{}K", n >> 10);
   }
   return std::string(canonical);
 }

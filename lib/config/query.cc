@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/text.h"
+
 namespace ndb::config {
 namespace {
 
@@ -115,7 +117,7 @@ std::string differences_from_defaults(const Config& c) {
   };
   section(Kind::system, "[SYSTEM]", effective_system(c));
   for (const Node& n : c.nodes) {
-    section(n.kind, "[" + std::string(kind_name(n.kind)) + "] node " + std::to_string(n.id), effective_values(c, n));
+    section(n.kind, fmt::format("[{}] node {}", kind_name(n.kind), n.id), effective_values(c, n));
   }
   return out;
 }

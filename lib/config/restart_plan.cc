@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <set>
 
+#include "base/text.h"
 #include "config/diff.h"
 
 namespace ndb::config {
@@ -18,7 +19,7 @@ Restart stronger(Restart a, Restart b) { return std::max(a, b); }
 std::string name_of(const Change& c) {
   if (!c.parameter.empty()) return c.parameter;
   std::string out = is_link(c.section) ? "link " : "node ";
-  for (std::size_t i = 0; i < c.nodes.size(); i++) out += (i ? "-" : "") + std::to_string(c.nodes[i]);
+  for (std::size_t i = 0; i < c.nodes.size(); i++) out += fmt::format("{}{}", i ? "-" : "", c.nodes[i]);
   return out + (c.kind == ChangeKind::added ? " added" : " removed");
 }
 
@@ -133,13 +134,13 @@ std::string plan_text(const RestartPlan& plan) {
   if (plan.steps.empty()) return out + "no node needs to restart\n";
   int number = 0;
   for (const RestartStep& s : plan.steps) {
-    out += std::to_string(++number) + ". ";
+    out += fmt::format("{}. ", ++number);
     if (s.restart == Restart::initial_system) {
       out += "take a backup, start a new cluster, restore";
     } else if (s.nodes.size() > 1 || s.restart == Restart::system) {
       out += "stop and start all data nodes";
     } else {
-      out += "restart node " + std::to_string(s.nodes[0]);
+      out += fmt::format("restart node {}", s.nodes[0]);
       if (s.restart == Restart::initial_node) out += " with --initial";
     }
     out += " (" + list(s.parameters) + ")\n";

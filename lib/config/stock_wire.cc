@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "base/text.h"
 #include "config/raw.h"
 
 namespace ndb::config::binary {
@@ -115,7 +116,7 @@ class ConfigMaker {
     const std::uint64_t value = number(item.entries, kKeyNodeId);
     if (value < id->least || value > id->most) return malformed("a node id out of range");
     n.id = static_cast<NodeId>(value);
-    if (!ids_.insert(n.id).second) return malformed("node " + std::to_string(n.id) + " twice");
+    if (!ids_.insert(n.id).second) return malformed(fmt::format("node {} twice", n.id));
     if (auto f = values_of(n.kind, item.entries, &n.written)) return f;
     n.written.erase("NodeId");
     // Made from MaxNoOfExecutionThreads by NDB's server, not by a user.

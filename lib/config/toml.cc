@@ -18,6 +18,7 @@
 #define TOML_ASSERT(condition) ((condition) ? void() : toml_is_malformed())
 #include <toml++/toml.h>
 
+#include "base/text.h"
 #include "config/raw.h"
 #include "env/limits.h"
 
@@ -51,7 +52,7 @@ class TomlReader {
  public:
   ParseResult read(std::string_view text) {
     if (text.size() > limits::kConfigTextBytesMax) {
-      error(0, "the text is larger than " + std::to_string(limits::kConfigTextBytesMax) + " bytes");
+      error(0, fmt::format("the text is larger than {} bytes", limits::kConfigTextBytesMax));
       return {{}, std::move(problems_)};
     }
     int line = 1;

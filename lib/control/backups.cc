@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/text.h"
+
 namespace ndb::control {
 
 using wire::BackupStage;
@@ -19,7 +21,7 @@ wire::BackupProgress Backups::progress(const meta::Catalog& c, const meta::Backu
     const wire::BackupProgress p = current ? r->last.backup : wire::BackupProgress{};
     if (p.stage == BackupStage::failed) {
       all.error = p.error;
-      all.detail = "node " + std::to_string(node) + ": " + p.detail;
+      all.detail = fmt::format("node {}: {}", node, p.detail);
     }
     all.stage = std::min(all.stage, p.stage);
     all.epoch = std::max(all.epoch, p.epoch);

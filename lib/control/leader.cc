@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/probe.h"
+#include "base/text.h"
 
 namespace ndb::control {
 
@@ -89,7 +90,7 @@ void Leader::step(Time now, Member& member, const Peers& peers, env::Outbox& out
     unconfirmed_ = 0;
     cap_ = kNever;  // proposals of an earlier leader are before this term in the log, or refused
     lease_request_ = {};
-    out.log(env::Severity::info, "leading the metadata log, leader number " + std::to_string(number));
+    out.log(env::Severity::info, fmt::format("leading the metadata log, leader number {}", number));
   } else if (was_away(now)) {
     // Heartbeats may be waiting unread, so silence proves nothing, and another member may lead by now. Leases are given
     // again when an entry without effect has been committed.
@@ -282,7 +283,7 @@ bool Leader::last_in_sync(const meta::Catalog& catalog, const meta::Node& node) 
 
 void Leader::declare(Time now, Member& member, const meta::Node& node, Watch& watch, bool forced, env::Outbox& out) {
   const std::string reason = forced ? "its port refuses connections" : "no heartbeat within its lease";
-  out.log(env::Severity::warning, "declaring node " + std::to_string(node.id) + " dead: " + reason);
+  out.log(env::Severity::warning, fmt::format("declaring node {} dead: {}", node.id, reason));
   meta::Command c;
   // The leader number voids the verdict if another leader takes over first: that leader has heard the node.
   c.body = meta::NodeDown{node.id, node.incarnation, reason, forced, number_};

@@ -1,6 +1,7 @@
 // Starts of the whole cluster: the first one, and restarts from its disks.
 #include <algorithm>
 
+#include "base/text.h"
 #include "control/leader.h"
 #include "meta/listed.h"
 
@@ -15,7 +16,7 @@ bool takes_part(const meta::Node& n) { return n.type == meta::NodeType::data && 
 Time sum(Time a, Time b) { return a == kNever || b == kNever ? kNever : a + b; }
 
 std::string nodes_text(const std::vector<NodeId>& nodes) {
-  return meta::words(nodes.size() == 1 ? "node " : "nodes ", meta::listed(nodes));
+  return fmt::format("{}{}", nodes.size() == 1 ? "node " : "nodes ", meta::listed(nodes));
 }
 
 }  // namespace
@@ -68,7 +69,7 @@ void Leader::start_cluster(Time now, Member& member, env::Outbox& out) {
   if (!start_request_.none() && now < start_retry_) {
     return wait_until(now, "for another try: the first start was refused", start_retry_, out);
   }
-  out.log(env::Severity::info, "first start of the cluster with " + std::to_string(joining.size()) + " data nodes");
+  out.log(env::Severity::info, fmt::format("first start of the cluster with {} data nodes", joining.size()));
   meta::Command c;
   c.body = meta::StartCluster{std::move(joining)};
   start_request_ = member.propose(now, std::move(c));
@@ -113,10 +114,10 @@ void Leader::restart_cluster(Time now, Member& member, env::Outbox& out) {
     const bool can_come = std::any_of(g.members.begin(), g.members.end(), [&](NodeId n) {
       return std::find(absent.begin(), absent.end(), n) != absent.end() || skip.count(n) != 0;
     });
-    const std::string what = meta::words("node group ", id, " with the files of epoch ", catalog->durable_epoch);
+    const std::string what = fmt::format("node group {} with the files of epoch {}", id, catalog->durable_epoch);
     wait_until(now,
-               can_come ? meta::words("for one of nodes ", meta::listed(g.members), " of ", what)
-                        : meta::words("in vain: none of nodes ", meta::listed(g.members), " returned to ", what),
+               can_come ? fmt::format("for one of nodes {} of {}", meta::listed(g.members), what)
+                        : fmt::format("in vain: none of nodes {} returned to {}", meta::listed(g.members), what),
                kNever, out);
     waiting_.in_vain = !can_come;
     return;
@@ -130,8 +131,8 @@ void Leader::restart_cluster(Time now, Member& member, env::Outbox& out) {
     return wait_until(now, "for " + nodes_text(absent) + " (StartPartitionedTimeout: no node group is complete)",
                       partitioned, out);
   }
-  out.log(env::Severity::info, "restart of the cluster from " + std::to_string(x.nodes.size()) +
-                                   " data nodes' disks, epoch " + std::to_string(x.epoch));
+  out.log(env::Severity::info,
+          fmt::format("restart of the cluster from {} data nodes' disks, epoch {}", x.nodes.size(), x.epoch));
   meta::Command c;
   c.body = std::move(x);
   restart_request_ = member.propose(now, std::move(c));

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/text.h"
+
 namespace ndb::control {
 
 namespace {
@@ -261,7 +263,7 @@ void Peers::close_mute(Time now, env::Outbox& out) {
     ++mute_closed_;
     if (mute_told_ == 0 || now - mute_told_ >= kSecond) {
       std::string text = "closing the link of " + link.address + ": no hello in time";
-      if (mute_closed_ > 1) text += " (nor on " + std::to_string(mute_closed_ - 1) + " other links)";
+      if (mute_closed_ > 1) text += fmt::format(" (nor on {} other links)", mute_closed_ - 1);
       out.log(env::Severity::warning, std::move(text));
       mute_told_ = now;
       mute_closed_ = 0;

@@ -51,8 +51,8 @@ void Peers::received_hello(Time now, env::LinkId id, Link& link, Bytes body, env
   const std::uint32_t protocol = body.size() >= 4 ? load<std::uint32_t>(body.data()) : wire::kProtocolVersion;
   if (protocol != wire::kProtocolVersion) {
     refuse(id, link,
-           {Error::wrong_protocol, "protocol version " + std::to_string(protocol) + " at the peer, " +
-                                       std::to_string(wire::kProtocolVersion) + " here"},
+           {Error::wrong_protocol,
+            fmt::format("protocol version {} at the peer, {} here", protocol, wire::kProtocolVersion)},
            out);
     return;
   }
@@ -63,7 +63,7 @@ void Peers::received_hello(Time now, env::LinkId id, Link& link, Bytes body, env
   Failure why = check(hello);
   if (!why) why = check_fresh(now, hello, link);
   if (!why && hello.kind == wire::PeerKind::api && clients_ >= out.links_max - out.links_max / kKeptForNodes) {
-    why = {Error::too_many_open, std::to_string(clients_) + " clients are connected"};
+    why = {Error::too_many_open, fmt::format("{} clients are connected", clients_)};
   }
   if (why) {
     refuse(id, link, why, out);
@@ -140,10 +140,10 @@ Failure Peers::check(const wire::Hello& hello) const {
   }
   const std::uint8_t most = hello.kind == wire::PeerKind::api ? self_.worker_links : std::uint8_t{0};
   if (hello.worker_links > most) {
-    return {Error::bad_message, "a link for worker " + std::to_string(hello.worker_links - 1) + ", where " +
-                                    std::to_string(most) + " workers take such links"};
+    return {Error::bad_message,
+            fmt::format("a link for worker {}, where {} workers take such links", hello.worker_links - 1, most)};
   }
-  const std::string who = "node id " + std::to_string(hello.node);
+  const std::string who = fmt::format("node id {}", hello.node);
   if (hello.node == 0) {
     if (hello.kind == wire::PeerKind::api) return {};
     return {Error::wrong_node_id, std::string(kind_word(hello.kind)) + " without a node id"};
@@ -153,7 +153,7 @@ Failure Peers::check(const wire::Hello& hello) const {
   const meta::Node* node = catalog_->node(hello.node);
   if (node == nullptr) {
     return {Error::no_such_node,
-            who + " is not in the configuration (generation " + std::to_string(catalog_->generation) + ")"};
+            fmt::format("{} is not in the configuration (generation {})", who, catalog_->generation)};
   }
   if (static_cast<int>(node->type) != static_cast<int>(hello.kind)) {
     return {Error::wrong_node_id, who + " is " + kind_word(static_cast<wire::PeerKind>(node->type)) +
@@ -165,8 +165,8 @@ Failure Peers::check(const wire::Hello& hello) const {
 
 Failure Peers::check_fresh(Time now, const wire::Hello& hello, const Link& link) const {
   if (link.expected != 0 && hello.node != link.expected) {
-    return {Error::wrong_node_id, "node " + std::to_string(hello.node) + " answers at " + link.address + ", node " +
-                                      std::to_string(link.expected) + " was expected"};
+    return {Error::wrong_node_id,
+            fmt::format("node {} answers at {}, node {} was expected", hello.node, link.address, link.expected)};
   }
   if (link.server != 0 && hello.kind != wire::PeerKind::mgm) {
     return {Error::wrong_node_id, std::string(kind_word(hello.kind)) + " answers at " + link.address};
@@ -174,14 +174,12 @@ Failure Peers::check_fresh(Time now, const wire::Hello& hello, const Link& link)
   if (hello.kind == wire::PeerKind::api) return {};
   const meta::Node* node = catalog_ ? catalog_->node(hello.node) : nullptr;
   if (node != nullptr && hello.incarnation != 0 && hello.incarnation < node->incarnation) {
-    return {Error::wrong_node_id, "node " + std::to_string(hello.node) + ", incarnation " +
-                                      std::to_string(hello.incarnation) + " was replaced by incarnation " +
-                                      std::to_string(node->incarnation)};
+    return {Error::wrong_node_id, fmt::format("node {}, incarnation {} was replaced by incarnation {}", hello.node,
+                                              hello.incarnation, node->incarnation)};
   }
   const env::LinkId old = link_of(hello.node);
   if (old != 0 && links_[old]->hello.raft_id != hello.raft_id && now - links_[old]->heard < limits::kLease) {
-    return {Error::in_use,
-            "node id " + std::to_string(hello.node) + " is in use by the process at " + links_[old]->address};
+    return {Error::in_use, fmt::format("node id {} is in use by the process at {}", hello.node, links_[old]->address)};
   }
   return {};
 }

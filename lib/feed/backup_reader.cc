@@ -4,11 +4,10 @@
 #include <set>
 #include <utility>
 
+#include "base/text.h"
 #include "meta/listed.h"
 
 namespace ndb::feed {
-
-using meta::words;
 
 void BackupReader::add(PartSource& source) { sources_.push_back(&source); }
 
@@ -73,9 +72,9 @@ Failure BackupReader::choose(std::uint64_t backup) {
   for (const Part& p : parts_) ids.insert(p.name.backup);
   if (ids.empty()) return {Error::no_such_backup, "there is no backup here"};
   if (backup != 0 && !ids.contains(backup))
-    return {Error::no_such_backup, words("there is no backup ", backup, " here")};
+    return {Error::no_such_backup, fmt::format("there is no backup {} here", backup)};
   if (backup == 0 && ids.size() > 1)
-    return {Error::no_such_backup, words("there are the backups ", meta::listed(ids), ": say which")};
+    return {Error::no_such_backup, fmt::format("there are the backups {}: say which", meta::listed(ids))};
   if (backup == 0) backup = *ids.begin();
   std::erase_if(parts_, [&](const Part& p) { return p.name.backup != backup; });
   std::uint32_t attempt = 0;
@@ -93,13 +92,14 @@ Failure BackupReader::check_complete() {
     if (missing.erase({p.name.node, p.name.worker}) == 0)
       return {Error::bad_message, p.path + " is there twice, or does not belong to the backup"};
     if (p.end.epoch != end_.epoch)
-      return {Error::bad_message, p.path + words(" ends with epoch ", p.end.epoch, ", and others with ", end_.epoch)};
+      return {Error::bad_message,
+              p.path + fmt::format(" ends with epoch {}, and others with {}", p.end.epoch, end_.epoch)};
   }
   if (missing.empty()) return {};
   std::set<std::string> names;
   for (const auto& [node, worker] : missing) names.insert(file_of({0, 0, node, worker}));
-  return {Error::no_such_backup, words("backup ", id(), " is not complete: ", meta::listed(names),
-                                       names.size() == 1 ? " is" : " are", " missing")};
+  return {Error::no_such_backup, fmt::format("backup {} is not complete: {}{} missing", id(), meta::listed(names),
+                                             names.size() == 1 ? " is" : " are")};
 }
 
 Failure BackupReader::read_definitions(Part& part, std::map<TableId, meta::Table>* tables) {

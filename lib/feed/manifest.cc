@@ -1,13 +1,12 @@
 #include "feed/manifest.h"
 
+#include "base/text.h"
 #include "env/limits.h"
 
 namespace ndb::feed {
 
-std::string directory_of(std::uint64_t backup) { return "BACKUP-" + std::to_string(backup); }
-std::string file_of(const PartName& name) {
-  return "part." + std::to_string(name.node) + "." + std::to_string(name.worker);
-}
+std::string directory_of(std::uint64_t backup) { return fmt::format("BACKUP-{}", backup); }
+std::string file_of(const PartName& name) { return fmt::format("part.{}.{}", name.node, name.worker); }
 
 void encode(Writer& w, const PartHead& h) {
   w.u32(PartHead::kVersion);

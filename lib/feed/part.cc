@@ -1,6 +1,7 @@
 #include "feed/part.h"
 
 #include "base/hash.h"
+#include "base/text.h"
 
 namespace ndb::feed {
 
@@ -72,7 +73,7 @@ Bytes PartEncoder::end(std::uint64_t when_ms) {
 // ---- reading
 
 Failure PartReader::damaged(std::uint64_t offset, const std::string& what) const {
-  return {Error::bad_message, source_.name() + " is damaged at offset " + std::to_string(offset) + ": " + what};
+  return {Error::bad_message, fmt::format("{} is damaged at offset {}: {}", source_.name(), offset, what)};
 }
 
 Result<PartName> PartReader::identify() {

@@ -1,3 +1,4 @@
+#include "base/text.h"
 #include "meta/apply_rules.h"
 
 namespace ndb::meta {
@@ -7,14 +8,14 @@ namespace {
 std::string stale(const Catalog& c, Version expected) {
   if (expected == 0) return {};
   if (expected > c.version) {
-    return words("version ", expected, " was expected, but the cluster is only at ", c.version,
-                 "; is this the right cluster?");
+    return fmt::format("version {} was expected, but the cluster is only at {}; is this the right cluster?", expected,
+                       c.version);
   }
   if (expected < c.changed_version) {
-    return words("version ", expected,
-                 " was expected, but tables, node groups, jobs or the configuration changed at "
-                 "version ",
-                 c.changed_version, "; look again and repeat");
+    return fmt::format(
+        "version {} was expected, but tables, node groups, jobs or the configuration changed at version {}; look again "
+        "and repeat",
+        expected, c.changed_version);
   }
   return {};
 }
@@ -70,14 +71,14 @@ CommandResult run(Change& change, const LeaderStarts& x) {
     roll_back(change, id, Error::node_failure, "the leader of the metadata log changed");
   }
   CommandResult o = done({c.leader_number});
-  if (!rolled_back.empty()) o.text = words("rolled back job ", listed(rolled_back));
+  if (!rolled_back.empty()) o.text = fmt::format("rolled back job {}", listed(rolled_back));
   return o;
 }
 
 CommandResult run(Change& change, const AllowLease& x) {
   Catalog& c = change.c;
   if (x.leader_number != c.leader_number) return refuse(Error::version_moved, "another leader leads by now");
-  if (x.ms > kLeaseMax / kMillisecond) return refuse(Error::illegal_change, words("no lease lasts ", x.ms, " ms"));
+  if (x.ms > kLeaseMax / kMillisecond) return refuse(Error::illegal_change, fmt::format("no lease lasts {} ms", x.ms));
   const std::uint32_t ms = x.ms * kMillisecond <= limits::kLease ? 0 : x.ms;
   if (ms == c.lease_ms) return nothing_to_do("nothing to do");
   c.lease_ms = ms;
@@ -89,16 +90,15 @@ CommandResult run(Change& change, const SetSingleUser& x) {
   if (x.api_node == c.single_user) return nothing_to_do("nothing to do");
   if (x.api_node != 0) {
     const Node* n = c.node(x.api_node);
-    if (n == nullptr) return refuse(Error::no_such_node, words("no node ", x.api_node, " in the configuration"));
+    if (n == nullptr) return refuse(Error::no_such_node, fmt::format("no node {} in the configuration", x.api_node));
     if (n->type != NodeType::api || n->disabled) {
       return refuse(Error::wrong_node_id,
-                    words("node ", x.api_node, n->disabled ? " is disabled" : " is not an API node",
-                          "; single user mode takes an API node that can connect"));
+                    fmt::format("node {}{}; single user mode takes an API node that can connect", x.api_node,
+                                n->disabled ? " is disabled" : " is not an API node"));
     }
     if (c.single_user != 0) {
-      return refuse(Error::bad_node_state, words("node ", c.single_user,
-                                                 " is the single user already; leave single "
-                                                 "user mode first"));
+      return refuse(Error::bad_node_state,
+                    fmt::format("node {} is the single user already; leave single user mode first", c.single_user));
     }
   }
   c.single_user = x.api_node;
@@ -108,19 +108,20 @@ CommandResult run(Change& change, const SetSingleUser& x) {
 CommandResult run(Change& change, const SetNodeEnabled& x) {
   Catalog& c = change.c;
   auto i = c.nodes.find(x.node);
-  if (i == c.nodes.end()) return refuse(Error::no_such_node, words("no node ", x.node, " in the configuration"));
+  if (i == c.nodes.end()) return refuse(Error::no_such_node, fmt::format("no node {} in the configuration", x.node));
   Node& n = i->second;
   if (n.type == NodeType::mgm) {
-    return refuse(Error::wrong_node_id, words("node ", x.node, " is a management node; it cannot be disabled"));
+    return refuse(Error::wrong_node_id, fmt::format("node {} is a management node; it cannot be disabled", x.node));
   }
   if (n.disabled == !x.enabled) {
-    return nothing_to_do(words("node ", x.node, x.enabled ? " is enabled already" : " is disabled already"));
+    return nothing_to_do(fmt::format("node {}{}", x.node, x.enabled ? " is enabled already" : " is disabled already"));
   }
   if (!x.enabled && n.state != NodeState::down) {
-    return refuse(Error::bad_node_state, words("node ", x.node, " is ", name_of(n.state), "; stop it first"));
+    return refuse(Error::bad_node_state, fmt::format("node {} is {}; stop it first", x.node, name_of(n.state)));
   }
   if (!x.enabled && c.single_user == x.node) {
-    return refuse(Error::bad_node_state, words("node ", x.node, " is the single user; leave single user mode first"));
+    return refuse(Error::bad_node_state,
+                  fmt::format("node {} is the single user; leave single user mode first", x.node));
   }
   n.disabled = !x.enabled;
   return done();

@@ -2,6 +2,7 @@
 // rows that are older than a column have its default (store/row.h), and a truncated table is another one.
 #include <algorithm>
 
+#include "base/text.h"
 #include "meta/apply_rules.h"
 
 namespace ndb::meta::rules {
@@ -16,7 +17,7 @@ CommandResult add_index(Change& change, Table t, const AlterTable& x) {
   if (index.name.empty() && columns_exist) index.name = default_index_name(t, index.parts);
   const auto named = [&](const auto& i) { return same_name(i.name, index.name); };
   if (std::any_of(t.ordered.begin(), t.ordered.end(), named) || std::any_of(t.unique.begin(), t.unique.end(), named)) {
-    auto text = words("index \"", index.name, "\" of table \"", t.name, "\" exists already");
+    auto text = fmt::format("index \"{}\" of table \"{}\" exists already", index.name, t.name);
     return x.if_needed ? nothing_to_do(std::move(text)) : refuse(Error::table_exists, std::move(text));
   }
   index.id = OrderedIndex::make_id(change.index, 0);
@@ -32,10 +33,10 @@ CommandResult drop_index(Change& change, Table t, const AlterTable& x) {
   const auto named = [&](const auto& i) { return same_name(i.name, x.name); };
   if (std::any_of(t.unique.begin(), t.unique.end(), named)) {
     return refuse(Error::bad_definition,
-                  words("\"", x.name, "\" is a unique index of table \"", t.name, "\", which goes with the table"));
+                  fmt::format("\"{}\" is a unique index of table \"{}\", which goes with the table", x.name, t.name));
   }
   if (std::erase_if(t.ordered, named) == 0) {
-    auto text = words("table \"", t.name, "\" has no index \"", x.name, "\"");
+    auto text = fmt::format("table \"{}\" has no index \"{}\"", t.name, x.name);
     return x.if_needed ? nothing_to_do(std::move(text)) : refuse(Error::no_such_index, std::move(text));
   }
   const TableId id = t.id;
@@ -46,7 +47,8 @@ CommandResult drop_index(Change& change, Table t, const AlterTable& x) {
 CommandResult add_column(Change& change, Table t, const AlterTable& x) {
   if (std::any_of(t.columns.begin(), t.columns.end(),
                   [&](const Column& c) { return same_name(c.name, x.column.name); }))
-    return refuse(Error::bad_definition, words("table \"", t.name, "\" has a column \"", x.column.name, "\" already"));
+    return refuse(Error::bad_definition,
+                  fmt::format("table \"{}\" has a column \"{}\" already", t.name, x.column.name));
   t.columns.push_back(x.column);
   t.added++;
   if (auto f = check_definition(t)) return refuse(std::move(f));
@@ -60,7 +62,7 @@ CommandResult rename_column(Change& change, Table t, const AlterTable& x) {
   const auto column =
       std::find_if(t.columns.begin(), t.columns.end(), [&](const Column& c) { return same_name(c.name, x.name); });
   if (column == t.columns.end()) {
-    return refuse(Error::no_such_column, words("table \"", t.name, "\" has no column \"", x.name, "\""));
+    return refuse(Error::no_such_column, fmt::format("table \"{}\" has no column \"{}\"", t.name, x.name));
   }
   if (column->name == x.new_name) return nothing_to_do("the column has this name already");
   column->name = x.new_name;
@@ -87,7 +89,7 @@ CommandResult rename_table(Change& change, Table t, const AlterTable& x) {
   for (const Table& renamed : all) {
     const Table* other = change.c.table(renamed.name);
     if (other != nullptr && other->id != renamed.id) {
-      return refuse(Error::table_exists, words("table \"", other->name, "\" exists already"));
+      return refuse(Error::table_exists, fmt::format("table \"{}\" exists already", other->name));
     }
   }
   for (Table& renamed : all) change.definition(std::move(renamed));
@@ -131,10 +133,11 @@ CommandResult truncate(Change& change, const Table& old) {
 
 CommandResult run(Change& change, const AlterTable& x) {
   const Table* t = change.c.table(x.table);
-  if (t == nullptr) return refuse(Error::no_such_table, words("no such table: \"", x.table, "\""));
+  if (t == nullptr) return refuse(Error::no_such_table, fmt::format("no such table: \"{}\"", x.table));
   if (t->index_of != 0) {
-    return refuse(Error::bad_definition, words("table \"", t->name, "\" holds a unique index of table \"",
-                                               change.c.table(t->index_of)->name, "\" and changes with it"));
+    return refuse(Error::bad_definition,
+                  fmt::format("table \"{}\" holds a unique index of table \"{}\" and changes with it", t->name,
+                              change.c.table(t->index_of)->name));
   }
   switch (x.change) {
     case Alter::add_index:

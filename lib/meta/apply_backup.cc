@@ -1,5 +1,6 @@
 // The log entries of backups (meta/backup.h).
 #include "base/probe.h"
+#include "base/text.h"
 #include "meta/apply_rules.h"
 
 namespace ndb::meta {
@@ -69,11 +70,12 @@ void forget_old_backups(Catalog& c) {
 // The backup with this id and attempt, if it runs.
 Result<Backup*> running(Catalog& c, std::uint64_t id, std::uint32_t attempt) {
   const auto i = c.backup_jobs.find(id);
-  if (i == c.backup_jobs.end()) return Failure{Error::no_such_backup, words("there is no backup ", id)};
+  if (i == c.backup_jobs.end()) return Failure{Error::no_such_backup, fmt::format("there is no backup {}", id)};
   if (!i->second.running())
-    return Failure{Error::no_such_backup, words("backup ", id, " does not run: it is ", name_of(i->second.state))};
+    return Failure{Error::no_such_backup,
+                   fmt::format("backup {} does not run: it is {}", id, name_of(i->second.state))};
   if (attempt != 0 && i->second.attempt != attempt)
-    return Failure{Error::version_moved, words("backup ", id, " has begun again")};
+    return Failure{Error::version_moved, fmt::format("backup {} has begun again", id)};
   return &i->second;
 }
 
@@ -92,26 +94,29 @@ void keep_backup_complete(Change& change) {
   b.writers = writers_now(c);
   if (b.writers.empty()) fail(&b, Error::node_failure, "a node group has no running member");
   if (b.attempt > limits::kBackupAttemptsMax)
-    fail(&b, Error::node_failure, words("data nodes were lost in each of ", limits::kBackupAttemptsMax, " attempts"));
+    fail(&b, Error::node_failure,
+         fmt::format("data nodes were lost in each of {} attempts", limits::kBackupAttemptsMax));
 }
 
 CommandResult run(Change& change, const StartBackup& x) {
   Catalog& c = change.c;
   if (const Backup* b = c.running_backup()) {
-    return refuse(Error::backup_running, words("backup ", b->id, " is running; wait for it, or abort it"));
+    return refuse(Error::backup_running, fmt::format("backup {} is running; wait for it, or abort it", b->id));
   }
   if (!x.options.recipient.empty() && x.options.recipient.size() != limits::kRecipientBytes)
     return refuse(Error::bad_definition, "the key for the encryption is malformed");
   if (!x.options.directory.empty() && x.options.directory[0] != '/')
-    return refuse(Error::bad_definition, words("'", x.options.directory, "' is not an absolute path"));
+    return refuse(Error::bad_definition, fmt::format("'{}' is not an absolute path", x.options.directory));
   Backup b;
   b.id = x.backup != 0 ? x.backup : c.next_backup;
   if (b.id < c.next_backup)
-    return refuse(Error::backup_exists, words("ids of backups only grow: the next one is at least ", c.next_backup));
-  if (b.id > limits::kBackupIdMax) return refuse(Error::bad_definition, words("ids end at ", limits::kBackupIdMax));
+    return refuse(Error::backup_exists,
+                  fmt::format("ids of backups only grow: the next one is at least {}", c.next_backup));
+  if (b.id > limits::kBackupIdMax)
+    return refuse(Error::bad_definition, fmt::format("ids end at {}", limits::kBackupIdMax));
   for (const std::string& name : x.tables) {
     const Table* t = c.table(name);
-    if (t == nullptr || t->index_of != 0) return refuse(Error::no_such_table, words("no table \"", name, "\""));
+    if (t == nullptr || t->index_of != 0) return refuse(Error::no_such_table, fmt::format("no table \"{}\"", name));
     b.tables.push_back(t->id);
     for (const UniqueIndex& u : t->unique) b.tables.push_back(u.table);
   }
@@ -135,9 +140,9 @@ CommandResult run(Change& change, const AdvanceBackup& x) {
   auto b = running(change.c, x.backup, x.attempt);
   if (!b) return refuse(b.failure());
   if ((*b)->state >= x.state)
-    return nothing_to_do(words("backup ", x.backup, " is ", name_of((*b)->state), " already"));
+    return nothing_to_do(fmt::format("backup {} is {} already", x.backup, name_of((*b)->state)));
   if (x.state == BackupState::closing && (*b)->state == BackupState::recording)
-    return refuse(Error::version_moved, words("backup ", x.backup, " has no rows yet"));
+    return refuse(Error::version_moved, fmt::format("backup {} has no rows yet", x.backup));
   (*b)->state = x.state;
   (*b)->changed = change.index;
   (x.state == BackupState::copying ? (*b)->since : (*b)->epoch) = x.epoch;
@@ -148,7 +153,7 @@ CommandResult run(Change& change, const EndBackup& x) {
   auto b = running(change.c, x.backup, x.attempt);
   if (!b) return refuse(b.failure());
   if (x.error == Error::ok && (*b)->state != BackupState::closing)
-    return refuse(Error::version_moved, words("backup ", x.backup, " is not being closed"));
+    return refuse(Error::version_moved, fmt::format("backup {} is not being closed", x.backup));
   (*b)->changed = change.index;
   (*b)->ended_s = x.now_s;
   (*b)->rows = x.rows;
@@ -161,10 +166,12 @@ CommandResult run(Change& change, const EndBackup& x) {
 
 CommandResult run(Change& change, const RemoveBackup& x) {
   const auto i = change.c.backup_jobs.find(x.backup);
-  if (i == change.c.backup_jobs.end()) return refuse(Error::no_such_backup, words("there is no backup ", x.backup));
+  if (i == change.c.backup_jobs.end())
+    return refuse(Error::no_such_backup, fmt::format("there is no backup {}", x.backup));
   if (i->second.running())
-    return refuse(Error::backup_running, words("backup ", x.backup, " is running; abort it instead"));
-  if (i->second.state != BackupState::done) return nothing_to_do(words("backup ", x.backup, " has no files any more"));
+    return refuse(Error::backup_running, fmt::format("backup {} is running; abort it instead", x.backup));
+  if (i->second.state != BackupState::done)
+    return nothing_to_do(fmt::format("backup {} has no files any more", x.backup));
   i->second.state = BackupState::removed;
   i->second.changed = change.index;
   return done({x.backup});

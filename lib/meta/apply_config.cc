@@ -1,4 +1,5 @@
 // Configuration changes: what the log itself must guarantee. The proposer checks whether values are in range.
+#include "base/text.h"
 #include "meta/apply_rules.h"
 
 namespace ndb::meta::rules {
@@ -8,19 +9,19 @@ Failure illegal(std::string text) { return {Error::illegal_change, std::move(tex
 
 Failure check_image(const StoredConfig& image) {
   if (image.replicas < 1 || image.replicas > limits::kReplicasMax) {
-    return illegal(words("NoOfReplicas is ", image.replicas, "; it takes 1 to ", limits::kReplicasMax));
+    return illegal(fmt::format("NoOfReplicas is {}; it takes 1 to {}", image.replicas, limits::kReplicasMax));
   }
   NodeId last = 0;
   for (const ConfigNode& n : image.nodes) {
-    if (n.id == 0 || n.id > limits::kNodeIdMax) return illegal(words("node id ", n.id, " is out of range"));
-    if (n.id == last) return illegal(words("node ", n.id, " is there twice"));
+    if (n.id == 0 || n.id > limits::kNodeIdMax) return illegal(fmt::format("node id {} is out of range", n.id));
+    if (n.id == last) return illegal(fmt::format("node {} is there twice", n.id));
     if (n.id < last) return illegal("the nodes are not in the order of their ids");
     if (n.type == NodeType::data && n.id > limits::kDataNodeIdMax) {
-      return illegal(words("data node ", n.id, ": the ids of data nodes end at ", limits::kDataNodeIdMax));
+      return illegal(fmt::format("data node {}: the ids of data nodes end at {}", n.id, limits::kDataNodeIdMax));
     }
     if (n.has_group_wish && n.wished_group != kNoGroup && n.wished_group >= limits::kGroupsMax) {
-      return illegal(words("node ", n.id, ": NodeGroup=", n.wished_group, " is neither 0 to ", limits::kGroupsMax - 1,
-                           " nor ", kNoGroup));
+      return illegal(fmt::format("node {}: NodeGroup={} is neither 0 to {} nor {}", n.id, n.wished_group,
+                                 limits::kGroupsMax - 1, kNoGroup));
     }
     last = n.id;
   }
@@ -37,30 +38,30 @@ const ConfigNode* find(const StoredConfig& image, NodeId id) {
 Failure check_gone(const Catalog& c, const Node& n) {
   if (n.state != NodeState::down) {
     return illegal(
-        words("node ", n.id, " is missing in the new configuration but is ", name_of(n.state), "; stop it first"));
+        fmt::format("node {} is missing in the new configuration but is {}; stop it first", n.id, name_of(n.state)));
   }
   if (n.group != kNoGroup) {
-    return illegal(words("node ", n.id, " is missing in the new configuration but belongs to node group ", n.group,
-                         holds_fragments(c, n.group)
-                             ? ", which holds data; move the tables off the group and drop it first"
-                             : "; drop the group first"));
+    return illegal(
+        fmt::format("node {} is missing in the new configuration but belongs to node group {}{}", n.id, n.group,
+                    holds_fragments(c, n.group) ? ", which holds data; move the tables off the group and drop it first"
+                                                : "; drop the group first"));
   }
   if (c.single_user == n.id) {
-    return illegal(words("node ", n.id,
-                         " is missing in the new configuration but is the single user; leave single "
-                         "user mode first"));
+    return illegal(fmt::format(
+        "node {} is missing in the new configuration but is the single user; leave single user mode first", n.id));
   }
   return {};
 }
 
 Failure check_against(const Catalog& c, const StoredConfig& image) {
   if (image.name != c.name) {
-    return illegal(words("the name of the cluster may not change: it is \"", c.name,
-                         "\", the new configuration says \"", image.name, "\""));
+    return illegal(fmt::format(
+        "the name of the cluster may not change: it is \"{}\", the new configuration says \"{}\"", c.name, image.name));
   }
   if (c.started && image.replicas != c.replicas) {
-    return illegal(words("NoOfReplicas may not change once the cluster has started: it is ", c.replicas,
-                         ", the new configuration says ", image.replicas));
+    return illegal(
+        fmt::format("NoOfReplicas may not change once the cluster has started: it is {}, the new configuration says {}",
+                    c.replicas, image.replicas));
   }
   for (const auto& [id, n] : c.nodes) {
     const ConfigNode* next = find(image, id);
@@ -69,14 +70,15 @@ Failure check_against(const Catalog& c, const StoredConfig& image) {
       continue;
     }
     if (next->type != n.type) {
-      return illegal(words("node ", id, " may not change from ", name_of(n.type), " node to ", name_of(next->type),
-                           " node; take a new node id"));
+      return illegal(fmt::format("node {} may not change from {} node to {} node; take a new node id", id,
+                                 name_of(n.type), name_of(next->type)));
     }
     if (next->disabled && !n.disabled && n.state != NodeState::down) {
-      return illegal(words("node ", id, " is ", name_of(n.state), " and cannot be disabled; stop it first"));
+      return illegal(fmt::format("node {} is {} and cannot be disabled; stop it first", id, name_of(n.state)));
     }
     if (next->disabled && c.single_user == id) {
-      return illegal(words("node ", id, " is the single user and cannot be disabled; leave single user mode first"));
+      return illegal(
+          fmt::format("node {} is the single user and cannot be disabled; leave single user mode first", id));
     }
   }
   return {};
@@ -104,9 +106,9 @@ void take_over(Catalog& c, const StoredConfig& image, const StoredConfig* before
 CommandResult run(Change& change, const ChangeConfig& x) {
   Catalog& c = change.c;
   if (x.expect_generation != c.generation) {
-    return refuse(Error::generation_moved,
-                  words("the configuration is at generation ", c.generation, ", the change was made from generation ",
-                        x.expect_generation, "; look at the difference and repeat"));
+    return refuse(Error::generation_moved, fmt::format("the configuration is at generation {}, the change was made "
+                                                       "from generation {}; look at the difference and repeat",
+                                                       c.generation, x.expect_generation));
   }
   if (x.generation.image == nullptr) return refuse(Error::illegal_change, "the change carries no configuration");
   const StoredConfig& image = *x.generation.image;
@@ -117,7 +119,7 @@ CommandResult run(Change& change, const ChangeConfig& x) {
   } else {
     if (auto f = check_against(c, image)) return refuse(std::move(f));
     if (before != nullptr && *before == image) {
-      return nothing_to_do(words("generation ", c.generation, " is the same configuration"), {c.generation});
+      return nothing_to_do(fmt::format("generation {} is the same configuration", c.generation), {c.generation});
     }
   }
   if (c.generation == 0) {

@@ -1,4 +1,5 @@
 // Node groups. The commit point of their creation and removal is the entry itself.
+#include "base/text.h"
 #include "meta/apply_rules.h"
 
 namespace ndb::meta {
@@ -17,7 +18,7 @@ const Group* lost_target(const Catalog& c) {
 }
 
 std::string lost_target_text(const Group& g) {
-  return words("node group ", g.id, ", which rows were being copied to, has no member in sync any more");
+  return fmt::format("node group {}, which rows were being copied to, has no member in sync any more", g.id);
 }
 
 }  // namespace ndb::meta
@@ -34,7 +35,7 @@ namespace {
 Failure schema_change_allowed(const Catalog& c) {
   if (c.single_user != 0) {
     return {Error::single_user,
-            words("the cluster is in single user mode for node ", c.single_user, "; leave it first")};
+            fmt::format("the cluster is in single user mode for node {}; leave it first", c.single_user)};
   }
   if (!c.started) return {Error::not_ready, "the cluster has not been started"};
   return schema_lock(c);
@@ -44,18 +45,19 @@ Failure schema_change_allowed(const Catalog& c) {
 Failure check_candidate(const Catalog& c, NodeId id) {
   if (id == 0 || id > limits::kDataNodeIdMax) {
     return {Error::bad_node_id,
-            words("node id ", id, " is invalid: data nodes have ids 1 to ", limits::kDataNodeIdMax)};
+            fmt::format("node id {} is invalid: data nodes have ids 1 to {}", id, limits::kDataNodeIdMax)};
   }
   const Node* n = c.node(id);
   if (n == nullptr) {
     return {Error::node_in_group,
-            words("node ", id, " is not in the configuration (generation ", c.generation, "); add it there first")};
+            fmt::format("node {} is not in the configuration (generation {}); add it there first", id, c.generation)};
   }
   if (n->type != NodeType::data) {
-    return {Error::node_in_group, words("node ", id, " is ", n->type == NodeType::api ? "an API" : "a management",
-                                        " node; a node group takes data nodes")};
+    return {Error::node_in_group, fmt::format("node {} is {} node; a node group takes data nodes", id,
+                                              n->type == NodeType::api ? "an API" : "a management")};
   }
-  if (n->group != kNoGroup) return {Error::node_in_group, words("node ", id, " is already in node group ", n->group)};
+  if (n->group != kNoGroup)
+    return {Error::node_in_group, fmt::format("node {} is already in node group {}", id, n->group)};
   return {};
 }
 
@@ -68,9 +70,9 @@ Failure check_alive(const Catalog& c, const std::vector<NodeId>& nodes) {
     if (n.state == NodeState::joining) starting = id;
   }
   if (starting != 0) {
-    return {Error::node_restart_running, words("node ", starting, " is still starting; wait until it is up")};
+    return {Error::node_restart_running, fmt::format("node {} is still starting; wait until it is up", starting)};
   }
-  return {Error::all_nodes_dead, words("none of the nodes ", listed(nodes), " is alive; start one of them first")};
+  return {Error::all_nodes_dead, fmt::format("none of the nodes {} is alive; start one of them first", listed(nodes))};
 }
 
 Failure check_groups(const Catalog& c, const CreateGroups& x) {
@@ -79,7 +81,7 @@ Failure check_groups(const Catalog& c, const CreateGroups& x) {
     for (const NodeId id : nodes) {
       if (auto f = check_candidate(c, id)) return f;
       if (std::find(seen.begin(), seen.end(), id) != seen.end()) {
-        return {Error::node_repeated, words("node ", id, " is listed twice")};
+        return {Error::node_repeated, fmt::format("node {} is listed twice", id)};
       }
       seen.push_back(id);
     }
@@ -88,13 +90,13 @@ Failure check_groups(const Catalog& c, const CreateGroups& x) {
   for (const auto& nodes : x.groups) {
     if (nodes.size() != c.replicas) {
       return {Error::wrong_number_of_nodes,
-              words("a node group takes ", c.replicas, c.replicas == 1 ? " node" : " nodes", " (NoOfReplicas), ",
-                    nodes.size(), nodes.size() == 1 ? " is given" : " are given", nodes.empty() ? "" : ": ",
-                    listed(nodes))};
+              fmt::format("a node group takes {}{} (NoOfReplicas), {}{}{}{}", c.replicas,
+                          c.replicas == 1 ? " node" : " nodes", nodes.size(),
+                          nodes.size() == 1 ? " is given" : " are given", nodes.empty() ? "" : ": ", listed(nodes))};
     }
   }
   if (c.groups.size() + x.groups.size() > limits::kGroupsMax) {
-    return {Error::bad_group_id, words("a cluster takes at most ", limits::kGroupsMax, " node groups")};
+    return {Error::bad_group_id, fmt::format("a cluster takes at most {} node groups", limits::kGroupsMax)};
   }
   for (const auto& nodes : x.groups) {
     if (auto f = check_alive(c, nodes)) return f;
@@ -128,15 +130,15 @@ CommandResult run(Change& change, const DropGroup& x) {
   Catalog& c = change.c;
   if (auto f = schema_change_allowed(c)) return refuse(std::move(f));
   const Group* g = c.group(x.group);
-  if (g == nullptr) return refuse(Error::no_such_group, words("no such node group: ", x.group));
+  if (g == nullptr) return refuse(Error::no_such_group, fmt::format("no such node group: {}", x.group));
   std::vector<std::string> users;
   for (const auto& [id, t] : c.tables) {
     if (holds_fragments(*t, x.group)) users.push_back(t->name);
   }
   if (!users.empty()) {
-    return refuse(Error::group_in_use, words("node group ", x.group, " holds fragments of ", users.size(),
-                                             users.size() == 1 ? " table: " : " tables: ", listed(users),
-                                             "; drop them, or reorganise them off the group"));
+    return refuse(Error::group_in_use,
+                  fmt::format("node group {} holds fragments of {}{}{}; drop them, or reorganise them off the group",
+                              x.group, users.size(), users.size() == 1 ? " table: " : " tables: ", listed(users)));
   }
   for (const NodeId id : g->members) c.nodes[id].group = kNoGroup;
   c.groups.erase(x.group);

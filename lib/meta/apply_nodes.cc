@@ -1,5 +1,6 @@
 // Data nodes join and leave; starts of the whole cluster.
 #include "base/probe.h"
+#include "base/text.h"
 #include "meta/apply_rules.h"
 
 namespace ndb::meta::rules {
@@ -21,19 +22,19 @@ namespace {
 Failure usable(const Catalog& c, NodeId id) {
   const Node* n = c.node(id);
   if (n == nullptr) {
-    return {Error::no_such_node, words("no node ", id, " in the configuration (generation ", c.generation, ")")};
+    return {Error::no_such_node, fmt::format("no node {} in the configuration (generation {})", id, c.generation)};
   }
   if (n->type != NodeType::data) {
     return {Error::wrong_node_id,
-            words("node ", id, " is configured as ", name_of(n->type), " node, not as data node")};
+            fmt::format("node {} is configured as {} node, not as data node", id, name_of(n->type))};
   }
-  if (n->disabled) return {Error::bad_node_state, words("node ", id, " is disabled; enable it first")};
+  if (n->disabled) return {Error::bad_node_state, fmt::format("node {} is disabled; enable it first", id)};
   return {};
 }
 
 Failure wrong_incarnation(const Node& n, std::uint32_t incarnation) {
-  return {Error::version_moved, words("node ", n.id, " has incarnation ", n.incarnation, ", not ", incarnation,
-                                      ": it was started again since")};
+  return {Error::version_moved, fmt::format("node {} has incarnation {}, not {}: it was started again since", n.id,
+                                            n.incarnation, incarnation)};
 }
 
 // Fails when a group holds more than copies and has no member in sync: all nodes are then restored together, from their
@@ -42,7 +43,7 @@ Failure some_group_lost(const Catalog& c) {
   for (const auto& [id, g] : c.groups) {
     if (in_sync_members(c, id) == 0 && holds_rows_that_count(c, id)) {
       return {Error::not_ready,
-              words("node group ", id, " has no member in sync: all nodes restart together, from their disks")};
+              fmt::format("node group {} has no member in sync: all nodes restart together, from their disks", id)};
     }
   }
   return {};
@@ -55,7 +56,7 @@ CommandResult run(Change& change, const NodeJoins& x) {
   if (auto f = usable(c, x.node)) return refuse(std::move(f));
   if (x.workers < 1 || x.workers > limits::kWorkersMax) {
     return refuse(Error::bad_definition,
-                  words("node ", x.node, " has ", x.workers, " workers; a node takes 1 to ", limits::kWorkersMax));
+                  fmt::format("node {} has {} workers; a node takes 1 to {}", x.node, x.workers, limits::kWorkersMax));
   }
   Node& n = c.nodes[x.node];
   // The node has a new process, so what the old one held in memory is gone. While a peer in sync has the rows, this
@@ -63,9 +64,10 @@ CommandResult run(Change& change, const NodeJoins& x) {
   const bool without_rows = x.initial || (x.empty_disk && x.raft_id != n.raft_id);
   if (without_rows && n.state == NodeState::in_sync && n.group != kNoGroup && in_sync_members(c, n.group, n.id) == 0 &&
       holds_rows_that_count(c, n.group)) {
-    return refuse(Error::would_lose_group, words("node ", x.node, " was the last member of node group ", n.group,
-                                                 " in sync and comes without its rows: letting it in would lose them; "
-                                                 "declare it down by force to give up the group's rows"));
+    return refuse(Error::would_lose_group,
+                  fmt::format("node {} was the last member of node group {} in sync and comes without its rows: "
+                              "letting it in would lose them; declare it down by force to give up the group's rows",
+                              x.node, n.group));
   }
   n.state = NodeState::joining;
   n.incarnation++;
@@ -86,9 +88,9 @@ CommandResult run(Change& change, const NodeInSync& x) {
   if (auto f = usable(c, x.node)) return refuse(std::move(f));
   Node& n = c.nodes[x.node];
   if (n.incarnation != x.incarnation) return refuse(wrong_incarnation(n, x.incarnation));
-  if (n.state == NodeState::in_sync) return nothing_to_do(words("node ", x.node, " is in sync already"));
+  if (n.state == NodeState::in_sync) return nothing_to_do(fmt::format("node {} is in sync already", x.node));
   if (n.state != NodeState::joining) {
-    return refuse(Error::bad_node_state, words("node ", x.node, " is down; it must join first"));
+    return refuse(Error::bad_node_state, fmt::format("node {} is down; it must join first", x.node));
   }
   if (!c.started) {
     return refuse(Error::not_ready, "the cluster has not been started; its first start brings the nodes in sync");
@@ -96,14 +98,18 @@ CommandResult run(Change& change, const NodeInSync& x) {
   const Group* g = c.group(n.group);
   const View view = g == nullptr ? 0 : g->content_view();
   if (x.group_view != view) {
-    return refuse(Error::version_moved,
-                  g == nullptr ? words("node ", x.node, " belongs to no node group any more; ask again")
-                               : words("node group ", g->id, " changed at version ", view, ", node ", x.node,
-                                       " was confirmed for version ", x.group_view, "; ask the primaries again"));
+    return refuse(
+        Error::version_moved,
+        g == nullptr
+            ? fmt::format("node {} belongs to no node group any more; ask again", x.node)
+            : fmt::format(
+                  "node group {} changed at version {}, node {} was confirmed for version {}; ask the primaries again",
+                  g->id, view, x.node, x.group_view));
   }
   if (g != nullptr && in_sync_members(c, g->id) == 0 && holds_fragments(c, g->id)) {
-    return refuse(Error::would_lose_group, words("node group ", g->id, " has no member in sync that node ", x.node,
-                                                 " could have got its rows from"));
+    return refuse(
+        Error::would_lose_group,
+        fmt::format("node group {} has no member in sync that node {} could have got its rows from", g->id, x.node));
   }
   if (g != nullptr) {
     if (auto f = some_group_lost(c)) {
@@ -120,26 +126,27 @@ CommandResult run(Change& change, const NodeInSync& x) {
 CommandResult run(Change& change, const NodeDown& x) {
   Catalog& c = change.c;
   auto i = c.nodes.find(x.node);
-  if (i == c.nodes.end()) return refuse(Error::no_such_node, words("no node ", x.node, " in the configuration"));
+  if (i == c.nodes.end()) return refuse(Error::no_such_node, fmt::format("no node {} in the configuration", x.node));
   Node& n = i->second;
-  if (n.type != NodeType::data) return refuse(Error::wrong_node_id, words("node ", x.node, " is not a data node"));
+  if (n.type != NodeType::data) return refuse(Error::wrong_node_id, fmt::format("node {} is not a data node", x.node));
   if (n.incarnation != x.incarnation) return refuse(wrong_incarnation(n, x.incarnation));
   if (x.leader_number != 0 && x.leader_number != c.leader_number) {
-    return refuse(Error::version_moved, words("the verdict on node ", x.node, " was made by an earlier leader"));
+    return refuse(Error::version_moved, fmt::format("the verdict on node {} was made by an earlier leader", x.node));
   }
-  if (n.state == NodeState::down) return nothing_to_do(words("node ", x.node, " is down already"));
+  if (n.state == NodeState::down) return nothing_to_do(fmt::format("node {} is down already", x.node));
   const bool last = n.state == NodeState::in_sync && n.group != kNoGroup && in_sync_members(c, n.group, n.id) == 0;
   if (last && !x.forced && holds_rows_that_count(c, n.group)) {
-    return refuse(Error::would_lose_group, words("node ", x.node, " is the last member of node group ", n.group,
-                                                 " in sync; start another member and wait until it is in sync, or "
-                                                 "force it and lose the group"));
+    return refuse(Error::would_lose_group,
+                  fmt::format("node {} is the last member of node group {} in sync; start another member and wait "
+                              "until it is in sync, or force it and lose the group",
+                              x.node, n.group));
   }
   n.state = NodeState::down;
   change.view();
   change.group(n.group);
   give_up_lost_copies(change, false);
   CommandResult o = done();
-  if (last) o.text = words("node group ", n.group, " has no member in sync any more");
+  if (last) o.text = fmt::format("node group {} has no member in sync any more", n.group);
   return o;
 }
 
@@ -149,8 +156,9 @@ CommandResult run(Change& change, const EpochDurable& x) {
   if (x.epoch <= change.c.durable_epoch) return nothing_to_do("that epoch is durable already");
   if (x.view != 0 && x.view != change.c.view) {
     NDB_PROBE("meta.epoch_durable_too_late");
-    return refuse(Error::version_moved, words("the view is ", change.c.view, ", not ", x.view,
-                                              ": nodes may have joined or left since epoch ", x.epoch, " was flushed"));
+    return refuse(Error::version_moved,
+                  fmt::format("the view is {}, not {}: nodes may have joined or left since epoch {} was flushed",
+                              change.c.view, x.view, x.epoch));
   }
   // Otherwise the other groups would get ahead of what the files of the lost group hold.
   if (auto f = some_group_lost(change.c)) {
@@ -165,11 +173,11 @@ CommandResult run(Change& change, const RestartCluster& x) {
   Catalog& c = change.c;
   if (!c.started) return refuse(Error::bad_node_state, "the cluster has never been started");
   if (x.epoch != c.durable_epoch) {
-    return refuse(Error::version_moved, words("epoch ", x.epoch, " is not the durable one, ", c.durable_epoch));
+    return refuse(Error::version_moved, fmt::format("epoch {} is not the durable one, {}", x.epoch, c.durable_epoch));
   }
   for (const auto& [id, n] : c.nodes) {
     if (n.state == NodeState::in_sync && n.group != kNoGroup) {
-      return refuse(Error::bad_node_state, words("node ", id, " is in sync: the cluster runs"));
+      return refuse(Error::bad_node_state, fmt::format("node {} is in sync: the cluster runs", id));
     }
   }
   std::map<GroupId, std::uint32_t> back;
@@ -178,14 +186,15 @@ CommandResult run(Change& change, const RestartCluster& x) {
     const Node& n = c.nodes[m.node];
     if (n.incarnation != m.incarnation) return refuse(wrong_incarnation(n, m.incarnation));
     if (n.state != NodeState::joining) {
-      return refuse(Error::bad_node_state, words("node ", m.node, " is not joining"));
+      return refuse(Error::bad_node_state, fmt::format("node {} is not joining", m.node));
     }
     back[n.group]++;
   }
   for (const auto& [id, g] : c.groups) {
     if (holds_rows_that_count(c, id) && back[id] == 0) {
-      return refuse(Error::would_lose_group,
-                    words("node group ", id, " has no member with its rows; start one of nodes ", listed(g.members)));
+      return refuse(
+          Error::would_lose_group,
+          fmt::format("node group {} has no member with its rows; start one of nodes {}", id, listed(g.members)));
     }
   }
   NDB_PROBE("meta.restart_cluster");
@@ -216,11 +225,11 @@ Failure check_starters(const Catalog& c, const std::vector<NodeId>& nodes) {
   for (std::size_t i = 0; i < nodes.size(); i++) {
     if (auto f = usable(c, nodes[i])) return f;
     if (std::count(nodes.begin(), nodes.end(), nodes[i]) > 1) {
-      return {Error::node_repeated, words("node ", nodes[i], " is listed twice")};
+      return {Error::node_repeated, fmt::format("node {} is listed twice", nodes[i])};
     }
     if (c.node(nodes[i])->state != NodeState::joining) {
-      return {Error::bad_node_state, words("node ", nodes[i], " is ", name_of(c.node(nodes[i])->state),
-                                           "; a first start takes nodes that have just joined")};
+      return {Error::bad_node_state, fmt::format("node {} is {}; a first start takes nodes that have just joined",
+                                                 nodes[i], name_of(c.node(nodes[i])->state))};
     }
   }
   return {};
@@ -237,8 +246,8 @@ Failure assign(const Catalog& c, std::vector<NodeId> nodes, Members* groups) {
   for (const auto& [g, members] : *groups) {
     if (members.size() > c.replicas) {
       return {Error::wrong_number_of_nodes,
-              words("node group ", g, " takes ", c.replicas, " nodes (NoOfReplicas), but ", members.size(),
-                    " wish to be in it: ", listed(members))};
+              fmt::format("node group {} takes {} nodes (NoOfReplicas), but {} wish to be in it: {}", g, c.replicas,
+                          members.size(), listed(members))};
     }
   }
   for (const NodeId id : nodes) {
@@ -270,13 +279,13 @@ CommandResult run(Change& change, const StartCluster& x) {
     return refuse(Error::wrong_number_of_nodes, "there is no data node to form a node group");
   }
   if (groups.size() > limits::kGroupsMax) {
-    return refuse(Error::bad_group_id, words("a cluster takes at most ", limits::kGroupsMax, " node groups"));
+    return refuse(Error::bad_group_id, fmt::format("a cluster takes at most {} node groups", limits::kGroupsMax));
   }
   for (auto& [g, members] : groups) {
     if (members.size() != c.replicas) {
       return refuse(Error::wrong_number_of_nodes,
-                    words("node group ", g, " has ", members.size(), " of ", c.replicas,
-                          " nodes (NoOfReplicas): ", listed(members), "; start the missing ones"));
+                    fmt::format("node group {} has {} of {} nodes (NoOfReplicas): {}; start the missing ones", g,
+                                members.size(), c.replicas, listed(members)));
     }
     std::sort(members.begin(), members.end());
   }

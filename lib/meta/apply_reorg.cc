@@ -6,6 +6,7 @@
 //   waiting --ContinueReorg--> a lot moves --AdvanceReorg, seven times--> between two lots --ContinueReorg--> ..
 //                                                                         no table is left: done
 #include "base/probe.h"
+#include "base/text.h"
 #include "meta/apply_rules.h"
 
 namespace ndb::meta::rules {
@@ -19,12 +20,12 @@ Phase successor(Phase p) {
 // The active job with this id, or why there is none.
 Result<Job*> active(Catalog& c, std::uint64_t id) {
   auto i = c.jobs.find(id);
-  if (i == c.jobs.end()) return Failure{Error::no_such_job, words("no such job: ", id)};
+  if (i == c.jobs.end()) return Failure{Error::no_such_job, fmt::format("no such job: {}", id)};
   Job& j = i->second;
   if (!j.active()) {
     return Failure{Error::no_such_job,
-                   words("job ", id, " (table \"", j.table_name, "\") does not run any more: it is ", name_of(j.state),
-                         j.detail.empty() ? "" : ", ", j.detail)};
+                   fmt::format("job {} (table \"{}\") does not run any more: it is {}{}{}", id, j.table_name,
+                               name_of(j.state), j.detail.empty() ? "" : ", ", j.detail)};
   }
   return &j;
 }
@@ -193,15 +194,17 @@ CommandResult run(Change& change, const StartReorg& x) {
   std::vector<TableId> ids;
   for (const Table* t : *tables) ids.push_back(t->id);
   if (ids.empty()) {
-    return nothing_to_do(x.tables.size() == 1
-                             ? words("table \"", c.table(x.tables[0])->name, "\" uses all node groups as asked already")
-                             : std::string("all tables use all node groups as asked already"));
+    return nothing_to_do(x.tables.size() == 1 ? fmt::format("table \"{}\" uses all node groups as asked already",
+                                                            c.table(x.tables[0])->name)
+                                              : std::string("all tables use all node groups as asked already"));
   }
-  if (const Job* j = job_that_does(c, ids, x.drain)) return nothing_to_do(words("job ", j->id, " does that"), {j->id});
+  if (const Job* j = job_that_does(c, ids, x.drain))
+    return nothing_to_do(fmt::format("job {} does that", j->id), {j->id});
   const auto waiting =
       std::count_if(c.jobs.begin(), c.jobs.end(), [](const auto& j) { return j.second.state == JobState::waiting; });
   if (waiting >= limits::kJobsWaitingMax)
-    return refuse(Error::schema_busy, words(waiting, " reorganisations wait already; wait for one, or cancel it"));
+    return refuse(Error::schema_busy,
+                  fmt::format("{} reorganisations wait already; wait for one, or cancel it", waiting));
   Job j;
   j.id = c.next_job;
   j.total = static_cast<std::uint32_t>(ids.size());
@@ -231,7 +234,7 @@ CommandResult run(Change& change, const ContinueReorg& x) {
   if (!job) return refuse(job.failure());
   Job& j = **job;
   if (&j != c.next_job_to_run() || j.phase != Phase::none) {
-    return refuse(Error::version_moved, words("it is not the turn of job ", x.job));
+    return refuse(Error::version_moved, fmt::format("it is not the turn of job {}", x.job));
   }
   auto lot = next_lot(c, change.index, &j);
   change.changed();
@@ -251,8 +254,8 @@ CommandResult run(Change& change, const AdvanceReorg& x) {
   if (!job) return refuse(job.failure());
   Job& j = **job;
   if (j.tables.empty() || x.phase != successor(j.phase)) {
-    return refuse(Error::version_moved, words("job ", x.job, " is in phase ", name_of(j.phase), ", which ",
-                                              name_of(x.phase), " does not follow"));
+    return refuse(Error::version_moved, fmt::format("job {} is in phase {}, which {} does not follow", x.job,
+                                                    name_of(j.phase), name_of(x.phase)));
   }
   if (const Group* lost = lost_target(c); x.phase == Phase::switched && lost != nullptr) {
     return refuse(Error::not_ready, lost_target_text(*lost));
@@ -286,7 +289,7 @@ CommandResult run(Change& change, const ChangePace& x) {
   Pace& pace = (*job)->pace;
   const Pace wanted{x.rows_per_s.value_or(pace.rows_per_s), x.max_p99_us.value_or(pace.max_p99_us),
                     x.paused.value_or(pace.paused)};
-  if (wanted == pace) return nothing_to_do(words("job ", x.job, " has this pace already"), {x.job});
+  if (wanted == pace) return nothing_to_do(fmt::format("job {} has this pace already", x.job), {x.job});
   pace = wanted;
   change.changed();
   return done({x.job});
@@ -297,15 +300,16 @@ CommandResult run(Change& change, const AbortReorg& x) {
   auto job = active(c, x.job);
   if (!job) return refuse(job.failure());
   Job& j = **job;
-  if (j.undoing) return nothing_to_do(words("job ", x.job, " is being rolled back already"));
+  if (j.undoing) return nothing_to_do(fmt::format("job {} is being rolled back already", x.job));
   if (!past_commit_point(j.phase)) {
     roll_back(change, x.job, x.error, x.detail);
     return done({x.job});
   }
   if (j.queue.empty()) {
-    return refuse(Error::past_commit_point,
-                  words("job ", x.job, " (table \"", j.table_name, "\") is in phase ", name_of(j.phase),
-                        ", past its commit point: it can only go forward; wait for it"));
+    return refuse(
+        Error::past_commit_point,
+        fmt::format("job {} (table \"{}\") is in phase {}, past its commit point: it can only go forward; wait for it",
+                    x.job, j.table_name, name_of(j.phase)));
   }
   j.queue = {};
   j.pace.paused = false;
@@ -313,7 +317,7 @@ CommandResult run(Change& change, const AbortReorg& x) {
   j.detail = x.detail;
   change.changed();
   CommandResult o = done({x.job});
-  o.text = words("the ", j.tables.size(), " tables that are past their commit point complete their move");
+  o.text = fmt::format("the {} tables that are past their commit point complete their move", j.tables.size());
   return o;
 }
 

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "base/text.h"
 #include "meta/apply_rules.h"
 
 namespace ndb::meta::rules {
@@ -10,11 +11,12 @@ Failure schema_lock(const Catalog& c, const Table* table) {
   const Job* j = table == nullptr ? c.running_job() : c.job_of(table->id);
   if (j == nullptr) return {};
   const bool can_end = !past_commit_point(j->phase) || !j->queue.empty();
-  return {Error::schema_busy, words(table != nullptr || j->total == 1
-                                        ? words("table \"", table != nullptr ? table->name : j->table_name, "\" is")
-                                        : words(j->total, " tables are"),
-                                    " being reorganised (job ", j->id, ", ", j->undoing ? "rolling back, " : "",
-                                    name_of(j->phase), "); wait for it", can_end ? ", or cancel it" : "")};
+  return {Error::schema_busy,
+          fmt::format("{} being reorganised (job {}, {}{}); wait for it{}",
+                      table != nullptr || j->total == 1
+                          ? fmt::format("table \"{}\" is", table != nullptr ? table->name : j->table_name)
+                          : fmt::format("{} tables are", j->total),
+                      j->id, j->undoing ? "rolling back, " : "", name_of(j->phase), can_end ? ", or cancel it" : "")};
 }
 
 namespace {
@@ -40,19 +42,19 @@ CommandResult run(Change& change, const CreateTable& x) {
   Catalog& c = change.c;
   if (auto f = check_definition(x.table)) return refuse(std::move(f));
   if (const Table* t = c.table(x.table.name)) {
-    if (x.if_not_exists) return nothing_to_do(words("table \"", t->name, "\" exists already"), {t->id});
-    return refuse(Error::table_exists, words("table \"", t->name, "\" exists already"));
+    if (x.if_not_exists) return nothing_to_do(fmt::format("table \"{}\" exists already", t->name), {t->id});
+    return refuse(Error::table_exists, fmt::format("table \"{}\" exists already", t->name));
   }
   std::vector<Table> hidden;
   for (const UniqueIndex& i : x.table.unique) {
     const Table& h = hidden.emplace_back(hidden_table(x.table, i));
     if (c.table(h.name) != nullptr) {
       return refuse(Error::table_exists,
-                    words("table \"", h.name, "\", which is to hold a unique index, exists already"));
+                    fmt::format("table \"{}\", which is to hold a unique index, exists already", h.name));
     }
   }
   if (const std::uint64_t most = tables_max(c); c.tables.size() + hidden.size() >= most) {
-    return refuse(Error::too_many_tables, words("the cluster takes at most ", most, " tables (MaxNoOfTables)"));
+    return refuse(Error::too_many_tables, fmt::format("the cluster takes at most {} tables (MaxNoOfTables)", most));
   }
   auto distribution = new_distribution(c);
   if (!distribution) return refuse(distribution.failure());
@@ -84,12 +86,13 @@ CommandResult run(Change& change, const DropTable& x) {
   Catalog& c = change.c;
   const Table* t = c.table(x.name);
   if (t == nullptr) {
-    auto text = words("no such table: \"", x.name, "\"");
+    auto text = fmt::format("no such table: \"{}\"", x.name);
     return x.if_exists ? nothing_to_do(std::move(text)) : refuse(Error::no_such_table, std::move(text));
   }
   if (t->index_of != 0) {
-    return refuse(Error::bad_definition, words("table \"", t->name, "\" holds a unique index of table \"",
-                                               c.table(t->index_of)->name, "\" and is dropped with it"));
+    return refuse(Error::bad_definition,
+                  fmt::format("table \"{}\" holds a unique index of table \"{}\" and is dropped with it", t->name,
+                              c.table(t->index_of)->name));
   }
   const TableId id = t->id;
   const std::vector<UniqueIndex> unique = t->unique;

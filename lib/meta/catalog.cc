@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "base/text.h"
 #include "meta/listed.h"
 
 namespace ndb::meta {
@@ -121,12 +122,12 @@ namespace {
 // Appends the fragments of one more group.
 Failure add_group(const Catalog& c, const Group& g, std::vector<GroupId>* groups) {
   if (c.primary(g.id, 0) == 0) {
-    return {Error::not_ready, words("node group ", g.id, " has no member in sync; start its nodes ", listed(g.members),
-                                    " or drop the group")};
+    return {Error::not_ready, fmt::format("node group {} has no member in sync; start its nodes {} or drop the group",
+                                          g.id, listed(g.members))};
   }
   const std::uint32_t n = fragments_on(c, g);
   if (groups->size() + n > limits::kFragmentsMax) {
-    return {Error::too_many_fragments, words("a table takes at most ", limits::kFragmentsMax, " fragments")};
+    return {Error::too_many_fragments, fmt::format("a table takes at most {} fragments", limits::kFragmentsMax)};
   }
   groups->insert(groups->end(), n, g.id);
   return {};
@@ -178,7 +179,7 @@ bool lies_as_asked(const Catalog& c, const std::vector<GroupId>& groups, const s
 Result<std::vector<const Table*>> tables_to_move(const Catalog& c, const std::vector<std::string>& names,
                                                  const std::vector<GroupId>& drain) {
   for (const GroupId g : drain) {
-    if (c.group(g) == nullptr) return Failure{Error::no_such_group, words("no such node group: ", g)};
+    if (c.group(g) == nullptr) return Failure{Error::no_such_group, fmt::format("no such node group: {}", g)};
   }
   std::vector<const Table*> tables;
   const std::vector<GroupId>* groups = nullptr;  // of the previous table; most tables have the same
@@ -195,7 +196,7 @@ Result<std::vector<const Table*>> tables_to_move(const Catalog& c, const std::ve
   std::set<TableId> known;
   for (const std::string& name : names) {
     const Table* t = c.table(name);
-    if (t == nullptr) return Failure{Error::no_such_table, words("no such table: \"", name, "\"")};
+    if (t == nullptr) return Failure{Error::no_such_table, fmt::format("no such table: \"{}\"", name)};
     if (!known.insert(t->id).second) continue;
     add(t);
     for (const UniqueIndex& i : t->unique) {
@@ -219,7 +220,7 @@ bool uneven(const std::vector<FragmentId>& map, std::size_t fragments) {
 
 Result<Distribution> planned_distribution(const Catalog& c, const Table& t, const std::vector<GroupId>& drain) {
   for (const GroupId g : drain) {
-    if (c.group(g) == nullptr) return Failure{Error::no_such_group, words("no such node group: ", g)};
+    if (c.group(g) == nullptr) return Failure{Error::no_such_group, fmt::format("no such node group: {}", g)};
   }
   Distribution d = t.distribution;
   std::vector<FragmentId> from, to;
@@ -239,8 +240,11 @@ Result<Distribution> planned_distribution(const Catalog& c, const Table& t, cons
   if (!drains && !grows) return t.distribution;
   for (std::size_t f = old_n; f < d.groups.size(); f++) to.push_back(static_cast<FragmentId>(f));
   if (to.empty()) {
-    return Failure{Error::bad_group_id, words("no node group would remain for table \"", t.name,
-                                              "\"; leave one out of the groups to drain, or create one first")};
+    return Failure{
+        Error::bad_group_id,
+        fmt::format(
+            "no node group would remain for table \"{}\"; leave one out of the groups to drain, or create one first",
+            t.name)};
   }
   if (!drains && from.size() == old_n) {  // plain growth: the number of fragments alone determines the map
     d.next = extended_map(d.map, static_cast<std::uint32_t>(old_n), static_cast<std::uint32_t>(d.groups.size()));
@@ -256,53 +260,54 @@ namespace {
 
 std::string describe(const Table& t) {
   const Distribution& d = t.distribution;
-  std::string s = words("table ", t.id, " \"", t.name, "\" columns=", t.columns.size(), " fragments=");
+  std::string s = fmt::format("table {} \"{}\" columns={} fragments=", t.id, t.name, t.columns.size());
   for (std::size_t f = 0; f < d.groups.size();) {  // "0-3:g0 4-7:g1"
     std::size_t end = f;
     while (end < d.groups.size() && d.groups[end] == d.groups[f]) end++;
-    s += words(f == 0 ? "" : ",", f, "-", end - 1, ":");
-    s += d.groups[f] == kNoGroup ? "gone" : words("g", d.groups[f]);
+    s += fmt::format("{}{}-{}:", f == 0 ? "" : ",", f, end - 1);
+    s += d.groups[f] == kNoGroup ? "gone" : fmt::format("g{}", d.groups[f]);
     f = end;
   }
-  s += words(" phase=", name_of(d.phase), " view=", d.view);
+  s += fmt::format(" phase={} view={}", name_of(d.phase), d.view);
   if (!d.next.empty()) {
     std::uint32_t moving = 0;
     for (std::uint32_t b = 0; b < limits::kBuckets; b++) moving += d.next[b] != d.map[b] ? 1 : 0;
-    s += words(" moving=", moving, "/", limits::kBuckets);
+    s += fmt::format(" moving={}/{}", moving, limits::kBuckets);
   }
-  if (t.added != 0) s += words(" added=", t.added);
-  for (const OrderedIndex& i : t.ordered) s += words(" index=", i.name, i.ready ? "" : "(building)");
+  if (t.added != 0) s += fmt::format(" added={}", t.added);
+  for (const OrderedIndex& i : t.ordered) s += fmt::format(" index={}{}", i.name, i.ready ? "" : "(building)");
   return s + "\n";
 }
 
 }  // namespace
 
 std::string describe(const Catalog& c) {
-  std::string s = words("version=", c.version, " view=", c.view, " changed=", c.changed_version, " name=", c.name,
-                        " cluster=", c.cluster_id, c.started ? " started" : " not started", " replicas=", c.replicas,
-                        " generation=", c.generation, " leader_number=", c.leader_number, " leader=", c.leader_raft_id);
-  if (c.lease_ms != 0) s += words(" lease_ms=", c.lease_ms);
-  if (c.single_user != 0) s += words(" single_user=", c.single_user);
+  std::string s = fmt::format(
+      "version={} view={} changed={} name={} cluster={}{} replicas={} generation={} leader_number={} leader={}",
+      c.version, c.view, c.changed_version, c.name, c.cluster_id, c.started ? " started" : " not started", c.replicas,
+      c.generation, c.leader_number, c.leader_raft_id);
+  if (c.lease_ms != 0) s += fmt::format(" lease_ms={}", c.lease_ms);
+  if (c.single_user != 0) s += fmt::format(" single_user={}", c.single_user);
   s += "\n";
   for (const auto& [id, n] : c.nodes) {
-    s += words("node ", id, " ", name_of(n.type), " ", n.host);
+    s += fmt::format("node {} {} {}", id, name_of(n.type), n.host);
     if (n.type == NodeType::data) {
-      s += words(" ", name_of(n.state), " incarnation=", n.incarnation, " raft=", n.raft_id, " at=", n.address, ":",
-                 n.port, " workers=", n.workers, " generation=", n.generation);
-      s += n.group == kNoGroup ? std::string(" no group") : words(" group=", n.group);
+      s += fmt::format(" {} incarnation={} raft={} at={}:{} workers={} generation={}", name_of(n.state), n.incarnation,
+                       n.raft_id, n.address, n.port, n.workers, n.generation);
+      s += n.group == kNoGroup ? std::string(" no group") : fmt::format(" group={}", n.group);
     }
     s += n.disabled ? " disabled\n" : "\n";
   }
-  for (const auto& [id, g] : c.groups) s += words("group ", id, " nodes=", listed(g.members), " view=", g.view, "\n");
+  for (const auto& [id, g] : c.groups) s += fmt::format("group {} nodes={} view={}\n", id, listed(g.members), g.view);
   for (const auto& [id, t] : c.tables) s += describe(*t);
   for (const auto& [id, j] : c.jobs) {
-    s += words("job ", id, " reorganise \"", j.table_name, "\" ", name_of(j.state), " phase=", name_of(j.phase),
-               " tables=", j.moved, "/", j.total, " leader_number=", j.leader_number, " rows=", j.rows_moved, "/",
-               j.rows_to_move);
-    if (j.error != Error::ok) s += words(" error=", static_cast<int>(j.error), " ", j.detail);
+    s += fmt::format("job {} reorganise \"{}\" {} phase={} tables={}/{} leader_number={} rows={}/{}", id, j.table_name,
+                     name_of(j.state), name_of(j.phase), j.moved, j.total, j.leader_number, j.rows_moved,
+                     j.rows_to_move);
+    if (j.error != Error::ok) s += fmt::format(" error={} {}", static_cast<int>(j.error), j.detail);
     s += "\n";
   }
-  s += words("generations=", c.generations.size(), " requests=", c.requests.size(), "\n");
+  s += fmt::format("generations={} requests={}\n", c.generations.size(), c.requests.size());
   return s;
 }
 

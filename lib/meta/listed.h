@@ -1,24 +1,12 @@
-// Sentences from pieces: words("node ", 3, " is down").
+// Lists in sentences.
 #pragma once
 #include <string>
-#include <string_view>
-#include <type_traits>
 
 #include "base/text.h"
 #include "env/limits.h"
 
 namespace ndb::meta {
 
-inline void append_word(std::string& s, std::string_view v) { s.append(v); }
-template <class T>
-requires std::is_integral_v<T>
-inline void append_word(std::string& s, T v) { s.append(std::to_string(v)); }
-template <class... Pieces>
-std::string words(const Pieces&... pieces) {
-  std::string s;
-  (append_word(s, pieces), ...);
-  return s;
-}
 // "1, 2, 3" of any range of numbers or strings; after limits::kNamesShown of them "and 7 more".
 template <class Range>
 std::string listed(const Range& range) {
@@ -27,9 +15,9 @@ std::string listed(const Range& range) {
   for (const auto& v : range) {
     if (n++ >= limits::kNamesShown) continue;
     if (!s.empty()) s.append(", ");
-    append_word(s, v);
+    s += fmt::format("{}", v);
   }
-  if (n > limits::kNamesShown) s.append(words(" and ", n - limits::kNamesShown, " more"));
+  if (n > limits::kNamesShown) s += fmt::format(" and {} more", n - limits::kNamesShown);
   return s;
 }
 

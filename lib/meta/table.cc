@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/text.h"
 #include "meta/codec.h"
 #include "meta/listed.h"
 
@@ -107,7 +108,7 @@ namespace {
 // Empty = fine, else what is wrong with it.
 std::string wrong_name(std::string_view name) {
   if (name.empty()) return "is empty";
-  if (name.size() > limits::kNameBytesMax) return words("is longer than ", limits::kNameBytesMax, " bytes");
+  if (name.size() > limits::kNameBytesMax) return fmt::format("is longer than {} bytes", limits::kNameBytesMax);
   for (const char ch : name) {
     const auto u = static_cast<unsigned char>(ch);
     if (u < 0x20 || u == 0x7f) return "contains a control character";
@@ -126,7 +127,7 @@ std::string wrong_column(const Column& c) {
     case Type::varchar:
     case Type::varbinary:
       if (c.length < 1 || c.length > limits::kRowBytesMax) {
-        return words("takes a length of 1 to ", limits::kRowBytesMax, " bytes");
+        return fmt::format("takes a length of 1 to {} bytes", limits::kRowBytesMax);
       }
       break;
     case Type::bit:
@@ -152,16 +153,17 @@ Failure bad(std::string text) { return {Error::bad_definition, std::move(text)};
 
 Failure check_columns(const Table& t) {
   if (t.columns.empty() || t.columns.size() > limits::kColumnsMax) {
-    return bad(words("a table takes 1 to ", limits::kColumnsMax, " columns, \"", t.name, "\" has ", t.columns.size()));
+    return bad(
+        fmt::format("a table takes 1 to {} columns, \"{}\" has {}", limits::kColumnsMax, t.name, t.columns.size()));
   }
   std::vector<std::string> names;
   std::uint64_t row_bytes = (t.columns.size() + 7) / 8;
   for (const Column& c : t.columns) {
     if (auto wrong = wrong_name(c.name); !wrong.empty()) {
-      return bad(words("the name of column ", names.size() + 1, " ", wrong));
+      return bad(fmt::format("the name of column {} {}", names.size() + 1, wrong));
     }
     if (auto wrong = wrong_column(c); !wrong.empty()) {
-      return bad(words("column \"", c.name, "\": ", name_of(c.type), " ", wrong));
+      return bad(fmt::format("column \"{}\": {} {}", c.name, name_of(c.type), wrong));
     }
     std::string name = c.name;
     std::transform(name.begin(), name.end(), name.begin(), lower);
@@ -170,19 +172,19 @@ Failure check_columns(const Table& t) {
   }
   std::sort(names.begin(), names.end());
   if (auto twice = std::adjacent_find(names.begin(), names.end()); twice != names.end()) {
-    return bad(words("two columns have the name \"", *twice, "\""));
+    return bad(fmt::format("two columns have the name \"{}\"", *twice));
   }
   if (row_bytes > limits::kRowBytesMax) {
-    return bad(words("a row could take ", row_bytes, " bytes, more than ", limits::kRowBytesMax,
-                     "; use text or blob for long values"));
+    return bad(fmt::format("a row could take {} bytes, more than {}; use text or blob for long values", row_bytes,
+                           limits::kRowBytesMax));
   }
   return {};
 }
 
 Failure check_primary_key(const Table& t) {
-  if (t.primary_key.empty()) return bad(words("table \"", t.name, "\" needs a primary key"));
+  if (t.primary_key.empty()) return bad(fmt::format("table \"{}\" needs a primary key", t.name));
   if (t.primary_key.size() > limits::kKeyColumnsMax) {
-    return bad(words("a primary key takes at most ", limits::kKeyColumnsMax, " columns"));
+    return bad(fmt::format("a primary key takes at most {} columns", limits::kKeyColumnsMax));
   }
   std::uint64_t key_bytes = 0;
   for (std::size_t i = 0; i < t.primary_key.size(); i++) {
@@ -191,16 +193,16 @@ Failure check_primary_key(const Table& t) {
     const Column& c = t.columns[number];
     if (std::find(t.primary_key.begin(), t.primary_key.begin() + static_cast<std::ptrdiff_t>(i), number) !=
         t.primary_key.begin() + static_cast<std::ptrdiff_t>(i)) {
-      return bad(words("column \"", c.name, "\" is in the primary key twice"));
+      return bad(fmt::format("column \"{}\" is in the primary key twice", c.name));
     }
-    if (c.nullable) return bad(words("column \"", c.name, "\" is in the primary key and must be not null"));
+    if (c.nullable) return bad(fmt::format("column \"{}\" is in the primary key and must be not null", c.name));
     if (c.type == Type::float32 || c.type == Type::float64 || c.type == Type::text || c.type == Type::blob) {
-      return bad(words("column \"", c.name, "\" of type ", name_of(c.type), " cannot be in the primary key"));
+      return bad(fmt::format("column \"{}\" of type {} cannot be in the primary key", c.name, name_of(c.type)));
     }
     key_bytes += bytes_max(c);
   }
   if (key_bytes > limits::kKeyBytesMax) {
-    return bad(words("a primary key could take ", key_bytes, " bytes, more than ", limits::kKeyBytesMax));
+    return bad(fmt::format("a primary key could take {} bytes, more than {}", key_bytes, limits::kKeyBytesMax));
   }
   return {};
 }
@@ -212,7 +214,7 @@ Failure check_distribution_key(const Table& t) {
       return bad("the distribution key must be a part of the primary key");
     }
     if (std::find(seen.begin(), seen.end(), number) != seen.end()) {
-      return bad(words("column \"", t.columns[number].name, "\" is in the distribution key twice"));
+      return bad(fmt::format("column \"{}\" is in the distribution key twice", t.columns[number].name));
     }
     seen.push_back(number);
   }
@@ -222,7 +224,7 @@ Failure check_distribution_key(const Table& t) {
 // A unique index is valid when its hidden table is.
 Failure check_unique(const Table& t) {
   if (t.unique.size() > limits::kUniqueIndexesMax) {
-    return bad(words("a table takes at most ", limits::kUniqueIndexesMax, " unique indexes"));
+    return bad(fmt::format("a table takes at most {} unique indexes", limits::kUniqueIndexesMax));
   }
   if (!t.unique.empty() && t.index_of != 0) return bad("an index has no indexes");
   std::vector<std::string> names;
@@ -231,7 +233,7 @@ Failure check_unique(const Table& t) {
     std::string name = i.name;
     std::transform(name.begin(), name.end(), name.begin(), lower);
     if (std::find(names.begin(), names.end(), name) != names.end()) {
-      return bad(words("two unique indexes have the name \"", i.name, "\""));
+      return bad(fmt::format("two unique indexes have the name \"{}\"", i.name));
     }
     names.push_back(std::move(name));
     for (const std::uint16_t c : i.columns) {
@@ -242,14 +244,14 @@ Failure check_unique(const Table& t) {
     if (auto wrong = wrong_name(hidden.name); !wrong.empty()) f = bad("the name of its table " + wrong);
     if (!f) f = check_columns(hidden);
     if (!f) f = check_primary_key(hidden);
-    if (f) return bad(words("unique index \"", i.name, "\": ", f.text));
+    if (f) return bad(fmt::format("unique index \"{}\": {}", i.name, f.text));
   }
   return {};
 }
 
 Failure check_ordered(const Table& t) {
   if (t.ordered.size() > limits::kOrderedIndexesMax) {
-    return bad(words("a table takes at most ", limits::kOrderedIndexesMax, " ordered indexes"));
+    return bad(fmt::format("a table takes at most {} ordered indexes", limits::kOrderedIndexesMax));
   }
   if (!t.ordered.empty() && t.index_of != 0) return bad("an index has no indexes");
   std::vector<std::string> names;
@@ -257,27 +259,27 @@ Failure check_ordered(const Table& t) {
   for (const OrderedIndex& i : t.ordered) {
     if (auto wrong = wrong_name(i.name); !wrong.empty()) return bad("the name of an index " + wrong);
     if (std::any_of(names.begin(), names.end(), [&](const std::string& n) { return same_name(n, i.name); })) {
-      return bad(words("two indexes have the name \"", i.name, "\""));
+      return bad(fmt::format("two indexes have the name \"{}\"", i.name));
     }
     names.push_back(i.name);
-    const auto wrong = [&](std::string text) { return bad(words("index \"", i.name, "\": ", text)); };
+    const auto wrong = [&](std::string text) { return bad(fmt::format("index \"{}\": {}", i.name, text)); };
     if (i.parts.empty() || i.parts.size() > limits::kKeyColumnsMax) {
-      return wrong(words("an index has 1 to ", limits::kKeyColumnsMax, " columns"));
+      return wrong(fmt::format("an index has 1 to {} columns", limits::kKeyColumnsMax));
     }
     std::uint64_t bytes = 0;
     std::vector<bool> seen(t.columns.size());
     for (const OrderedIndex::Part& p : i.parts) {
       if (p.column >= t.columns.size()) return wrong("it names a column that does not exist");
       const Column& c = t.columns[p.column];
-      if (seen[p.column]) return wrong(words("column \"", c.name, "\" is in it twice"));
+      if (seen[p.column]) return wrong(fmt::format("column \"{}\" is in it twice", c.name));
       seen[p.column] = true;
       if (c.type == Type::text || c.type == Type::blob) {
-        return wrong(words("column \"", c.name, "\" of type ", name_of(c.type), " cannot be in an index"));
+        return wrong(fmt::format("column \"{}\" of type {} cannot be in an index", c.name, name_of(c.type)));
       }
       bytes += bytes_max(c);
     }
     if (bytes > limits::kIndexBytesMax) {
-      return wrong(words("its columns could take ", bytes, " bytes, more than ", limits::kIndexBytesMax));
+      return wrong(fmt::format("its columns could take {} bytes, more than {}", bytes, limits::kIndexBytesMax));
     }
   }
   return {};
@@ -288,18 +290,19 @@ Failure check_added(const Table& t) {
   if (t.added >= t.columns.size()) return bad("all columns of a table cannot have been added later");
   const std::size_t first = t.columns.size() - t.added;
   for (const std::uint16_t c : t.primary_key) {
-    if (c >= first) return bad(words("column \"", t.columns[c].name, "\" was added later and cannot be in the key"));
+    if (c >= first)
+      return bad(fmt::format("column \"{}\" was added later and cannot be in the key", t.columns[c].name));
   }
   for (std::size_t i = 0; i < t.columns.size(); i++) {
     const Column& c = t.columns[i];
-    if (c.old_rows && i < first) return bad(words("column \"", c.name, "\" is as old as the table"));
+    if (c.old_rows && i < first) return bad(fmt::format("column \"{}\" is as old as the table", c.name));
     if (i >= first && !c.nullable && !c.old_rows) {
-      return bad(words("column \"", c.name, "\" is not null: it needs a default, for the rows that are there"));
+      return bad(fmt::format("column \"{}\" is not null: it needs a default, for the rows that are there", c.name));
     }
     const bool time =
         c.type == Type::date || c.type == Type::time || c.type == Type::datetime || c.type == Type::timestamp;
     if (c.now_by_default && (!time || c.default_value)) {
-      return bad(words("column \"", c.name, "\" of type ", name_of(c.type), " cannot have the time as its default"));
+      return bad(fmt::format("column \"{}\" of type {} cannot have the time as its default", c.name, name_of(c.type)));
     }
   }
   return {};
@@ -331,7 +334,7 @@ std::string default_index_name(const Table& t, const std::vector<OrderedIndex::P
 
 Table hidden_table(const Table& t, const UniqueIndex& index) {
   Table hidden;
-  hidden.name = words(t.name, "$", index.name);
+  hidden.name = fmt::format("{}${}", t.name, index.name);
   for (const std::uint16_t c : index.columns) {
     hidden.primary_key.push_back(static_cast<std::uint16_t>(hidden.columns.size()));
     hidden.columns.push_back(t.columns[c]);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/text.h"
 #include "mgmt/commands.h"
 
 namespace ndb::mgmt {
@@ -31,9 +32,9 @@ std::string time_text(std::int64_t s) {
   const std::int64_t doy = doe - (365 * yoe + yoe / 4 - yoe / 100);
   const std::int64_t mp = (5 * doy + 2) / 153;
   const std::int64_t month = mp < 10 ? mp + 3 : mp - 9;
-  auto two = [](std::int64_t v) { return (v < 10 ? "0" : "") + std::to_string(v); };
-  return std::to_string(yoe + era * 400 + (month <= 2 ? 1 : 0)) + "-" + two(month) + "-" +
-         two(doy - (153 * mp + 2) / 5 + 1) + " " + two(s / 3600 % 24) + ":" + two(s / 60 % 60) + ":" + two(s % 60);
+  auto two = [](std::int64_t v) { return fmt::format("{}{}", v < 10 ? "0" : "", v); };
+  return fmt::format("{}-{}-{} {}:{}:{}", yoe + era * 400 + (month <= 2 ? 1 : 0), two(month),
+                     two(doy - (153 * mp + 2) / 5 + 1), two(s / 3600 % 24), two(s / 60 % 60), two(s % 60));
 }
 
 int category_of(std::string_view word) {
@@ -64,37 +65,37 @@ struct Told {
 };
 
 Told tell(const meta::LeaderStarts&, const meta::CommandResult& o, const meta::Catalog& c) {
-  std::string text = "new leader of the metadata log, leader number " + std::to_string(c.leader_number);
+  std::string text = fmt::format("new leader of the metadata log, leader number {}", c.leader_number);
   if (!o.text.empty()) text += "; " + o.text;
   return {o.text.empty() ? env::Severity::info : env::Severity::warning, kInfo, 0, std::move(text)};
 }
 Told tell(const meta::ChangeConfig& x, const meta::CommandResult&, const meta::Catalog& c) {
   return {env::Severity::info, kInfo, 0,
-          "configuration generation " + std::to_string(c.generation) + " from " + x.generation.source};
+          fmt::format("configuration generation {} from {}", c.generation, x.generation.source)};
 }
 Told tell(const meta::NodeJoins& x, const meta::CommandResult&, const meta::Catalog&) {
   return {env::Severity::info, kNodeRestart, x.node,
-          "node " + std::to_string(x.node) + " joins" + (x.initial || x.empty_disk ? " without data" : ""),
+          fmt::format("node {} joins{}", x.node, x.initial || x.empty_disk ? " without data" : ""),
           stock::start(false)};
 }
 Told tell(const meta::StartCluster&, const meta::CommandResult&, const meta::Catalog& c) {
   return {env::Severity::info, kStartup, 0,
-          "the cluster has started with " + std::to_string(c.groups.size()) + " node groups"};
+          fmt::format("the cluster has started with {} node groups", c.groups.size())};
 }
 Told tell(const meta::NodeInSync& x, const meta::CommandResult&, const meta::Catalog&) {
-  return {env::Severity::info, kStartup, x.node, "node " + std::to_string(x.node) + " is started", stock::start(true)};
+  return {env::Severity::info, kStartup, x.node, fmt::format("node {} is started", x.node), stock::start(true)};
 }
 Told tell(const meta::NodeDown& x, const meta::CommandResult&, const meta::Catalog&) {
-  return {env::Severity::alert, kShutdown, x.node, "node " + std::to_string(x.node) + " is down: " + x.reason,
+  return {env::Severity::alert, kShutdown, x.node, fmt::format("node {} is down: {}", x.node, x.reason),
           stock::stop(x.reason != "stopped")};
 }
 Told tell(const meta::CreateGroups&, const meta::CommandResult& o, const meta::Catalog&) {
   std::string text = "created node group";
-  for (std::uint64_t id : o.ids) text += " " + std::to_string(id);
+  for (std::uint64_t id : o.ids) text += fmt::format(" {}", id);
   return {env::Severity::info, kSchema, 0, std::move(text)};
 }
 Told tell(const meta::DropGroup& x, const meta::CommandResult&, const meta::Catalog&) {
-  return {env::Severity::info, kSchema, 0, "dropped node group " + std::to_string(x.group)};
+  return {env::Severity::info, kSchema, 0, fmt::format("dropped node group {}", x.group)};
 }
 Told tell(const meta::CreateTable& x, const meta::CommandResult&, const meta::Catalog&) {
   return {env::Severity::info, kSchema, 0, "created table '" + x.table.name + "'"};
@@ -132,39 +133,38 @@ Told tell(const meta::IndexesReady& x, const meta::CommandResult&, const meta::C
   return {env::Severity::info, kSchema, 0, t == nullptr ? "" : "table '" + t->name + "': its indexes are complete"};
 }
 std::string tables_of(const meta::Job& j) {
-  return j.total == 1 ? "table '" + j.table_name + "'" : std::to_string(j.total) + " tables";
+  return j.total == 1 ? "table '" + j.table_name + "'" : fmt::format("{} tables", j.total);
 }
 Told tell(const meta::StartReorg&, const meta::CommandResult& o, const meta::Catalog& c) {
   auto j = o.ids.empty() ? c.jobs.end() : c.jobs.find(o.ids.front());
   if (j == c.jobs.end()) return {};
   const bool waits = j->second.state == meta::JobState::waiting;
-  return {
-      env::Severity::info, kSchema, 0,
-      "reorganisation " + std::to_string(j->first) + " of " + tables_of(j->second) + (waits ? " waits" : " begins")};
+  return {env::Severity::info, kSchema, 0,
+          fmt::format("reorganisation {} of {}{}", j->first, tables_of(j->second), waits ? " waits" : " begins")};
 }
 Told tell(const meta::ContinueReorg& x, const meta::CommandResult&, const meta::Catalog& c) {
   auto j = c.jobs.find(x.job);
   if (j == c.jobs.end()) return {};
   const meta::Job& job = j->second;
-  std::string text = "reorganisation " + std::to_string(x.job);
+  std::string text = fmt::format("reorganisation {}", x.job);
   if (job.state == meta::JobState::rolled_back) {
-    text += " ends after " + std::to_string(job.moved) + " of " + tables_of(job) + ": " + job.detail;
+    text += fmt::format(" ends after {} of {}: {}", job.moved, tables_of(job), job.detail);
     return {env::Severity::warning, kSchema, 0, std::move(text)};
   }
-  text += ": " + std::to_string(job.moved) + " of " + tables_of(job) + " moved";
+  text += fmt::format(": {} of {} moved", job.moved, tables_of(job));
   return {env::Severity::info, kSchema, 0, std::move(text)};
 }
 Told tell(const meta::ChangePace& x, const meta::CommandResult&, const meta::Catalog& c) {
   const auto j = c.jobs.find(x.job);
   if (j == c.jobs.end()) return {};
   const meta::Pace& pace = j->second.pace;
-  std::string text = "reorganisation " + std::to_string(x.job) + (pace.paused ? " is paused" : " continues");
-  if (pace.rows_per_s != 0) text += ", at most " + std::to_string(pace.rows_per_s) + " rows a second";
-  if (pace.max_p99_us != 0) text += ", slower when the p99 exceeds " + std::to_string(pace.max_p99_us) + " us";
+  std::string text = fmt::format("reorganisation {}{}", x.job, pace.paused ? " is paused" : " continues");
+  if (pace.rows_per_s != 0) text += fmt::format(", at most {} rows a second", pace.rows_per_s);
+  if (pace.max_p99_us != 0) text += fmt::format(", slower when the p99 exceeds {} us", pace.max_p99_us);
   return {env::Severity::info, kSchema, 0, std::move(text)};
 }
 Told tell(const meta::AdvanceReorg& x, const meta::CommandResult&, const meta::Catalog& c) {
-  std::string text = "reorganisation " + std::to_string(x.job);
+  std::string text = fmt::format("reorganisation {}", x.job);
   const auto j = c.jobs.find(x.job);
   if (x.phase == meta::Phase::none && j != c.jobs.end() && j->second.active()) return {};  // more tables follow
   text += x.phase == meta::Phase::none ? " is finished" : std::string(": ") + meta::name_of(x.phase);
@@ -172,31 +172,31 @@ Told tell(const meta::AdvanceReorg& x, const meta::CommandResult&, const meta::C
 }
 Told tell(const meta::AbortReorg& x, const meta::CommandResult&, const meta::Catalog&) {
   return {env::Severity::warning, kSchema, 0,
-          "reorganisation " + std::to_string(x.job) + " is rolled back: " + Failure{x.error, x.detail}.sentence()};
+          fmt::format("reorganisation {} is rolled back: {}", x.job, Failure{x.error, x.detail}.sentence())};
 }
 Told tell(const meta::SetSingleUser& x, const meta::CommandResult&, const meta::Catalog&) {
   return {env::Severity::info, kInfo, x.api_node,
-          x.api_node == 0 ? "single user mode has ended" : "single user mode for node " + std::to_string(x.api_node)};
+          x.api_node == 0 ? "single user mode has ended" : fmt::format("single user mode for node {}", x.api_node)};
 }
 Told tell(const meta::AllowLease& x, const meta::CommandResult&, const meta::Catalog& c) {
   return {env::Severity::debug, kInfo, 0,
-          "leases last up to " + std::to_string(x.ms != 0 ? x.ms : c.longest_lease() / kMillisecond) + " ms"};
+          fmt::format("leases last up to {} ms", x.ms != 0 ? x.ms : c.longest_lease() / kMillisecond)};
 }
 Told tell(const meta::EpochDurable& x, const meta::CommandResult&, const meta::Catalog&) {
-  return {env::Severity::debug, kInfo, 0, "epoch " + std::to_string(x.epoch) + " is durable"};
+  return {env::Severity::debug, kInfo, 0, fmt::format("epoch {} is durable", x.epoch)};
 }
 Told tell(const meta::RestartCluster& x, const meta::CommandResult&, const meta::Catalog&) {
   return {env::Severity::warning, kStartup, 0,
-          "the cluster was restarted from its disks at epoch " + std::to_string(x.epoch)};
+          fmt::format("the cluster was restarted from its disks at epoch {}", x.epoch)};
 }
 Told tell(const meta::SetNodeEnabled& x, const meta::CommandResult&, const meta::Catalog&) {
   return {env::Severity::info, kInfo, x.node,
-          "node " + std::to_string(x.node) + (x.enabled ? " is enabled" : " is disabled")};
+          fmt::format("node {}{}", x.node, x.enabled ? " is enabled" : " is disabled")};
 }
 
 Told tell(const meta::StartBackup&, const meta::CommandResult& o, const meta::Catalog& c) {
   const meta::Backup& b = c.backup_jobs.at(o.ids.front());
-  const std::string text = "backup " + std::to_string(b.id) + " begins";
+  const std::string text = fmt::format("backup {} begins", b.id);
   return {env::Severity::info, kBackup, b.writers.begin()->first, text, stock::backup_started(b.id)};
 }
 Told tell(const meta::EndBackup& x, const meta::CommandResult&, const meta::Catalog& c) {
@@ -204,16 +204,15 @@ Told tell(const meta::EndBackup& x, const meta::CommandResult&, const meta::Cata
   const NodeId node = b.writers.empty() ? NodeId{0} : b.writers.begin()->first;
   if (b.state == meta::BackupState::failed) {
     return {env::Severity::warning, kBackup, node,
-            "backup " + std::to_string(b.id) + " has ended without a result: " + Failure{b.error, b.detail}.sentence(),
+            fmt::format("backup {} has ended without a result: {}", b.id, Failure{b.error, b.detail}.sentence()),
             stock::backup_aborted(b.id, static_cast<unsigned>(b.error))};
   }
   return {env::Severity::info, kBackup, node,
-          "backup " + std::to_string(b.id) + " is complete: epoch " + std::to_string(b.epoch) + ", " +
-              std::to_string(b.rows) + " rows, " + std::to_string(b.bytes) + " bytes",
+          fmt::format("backup {} is complete: epoch {}, {} rows, {} bytes", b.id, b.epoch, b.rows, b.bytes),
           stock::backup_completed(b.id, b.epoch, b.rows, b.changes, b.bytes)};
 }
 Told tell(const meta::RemoveBackup& x, const meta::CommandResult&, const meta::Catalog&) {
-  return {env::Severity::info, kBackup, 0, "backup " + std::to_string(x.backup) + " is removed"};
+  return {env::Severity::info, kBackup, 0, fmt::format("backup {} is removed", x.backup)};
 }
 
 // Routine events, which are not reported.
@@ -236,7 +235,7 @@ void ClusterLog::applied(const control::Member::Applied& a) {
 void ClusterLog::disk_trouble(NodeId id, std::string_view trouble) {
   auto i = disk_trouble_.find(id);
   if (i == disk_trouble_.end() ? trouble.empty() : i->second == trouble) return;
-  const std::string who = "node " + std::to_string(id) + ": ";
+  const std::string who = fmt::format("node {}: ", id);
   if (trouble.empty()) {
     add(env::Severity::info, kInfo, id, who + "there is room on its disk again");
     disk_trouble_.erase(i);

@@ -1,6 +1,7 @@
 // Requests that change tables, node groups, jobs and nodes: words into a command of the metadata log.
 #include <algorithm>
 
+#include "base/text.h"
 #include "mgmt/commands.h"
 #include "store/row.h"
 #include "text/table.h"
@@ -51,7 +52,7 @@ void ndb_create_nodegroup(Context& context, Session& s, const Request& r) {
 void drop_nodegroup(Context& context, Session& s, const Request& r) {
   const std::int64_t group = r.number(r.has("ng") ? "ng" : "group");
   if (group < 0 || group >= kNoGroup) {
-    context.complain(s, r, {Error::no_such_group, "no node group " + std::to_string(group)});
+    context.complain(s, r, {Error::no_such_group, fmt::format("no node group {}", group)});
     return;
   }
   change(context, s, r, meta::DropGroup{static_cast<GroupId>(group)});
@@ -62,12 +63,12 @@ void enter_single_user(Context& context, Session& s, const Request& r) {
   const std::int64_t id = r.number("nodeId");
   const meta::Node* n = context.seen->node(as_node(id));
   if (n == nullptr || n->type != meta::NodeType::api) {
-    context.complain(s, r, {Error::not_an_api_node, "node " + std::to_string(id) + " is not an API node"});
+    context.complain(s, r, {Error::not_an_api_node, fmt::format("node {} is not an API node", id)});
     return;
   }
   for (const auto& [other, node] : context.seen->nodes) {
     if (node.type == meta::NodeType::data && node.state == meta::NodeState::joining) {
-      context.complain(s, r, {Error::bad_node_state, "node " + std::to_string(other) + " is starting"});
+      context.complain(s, r, {Error::bad_node_state, fmt::format("node {} is starting", other)});
       return;
     }
   }
@@ -193,7 +194,7 @@ std::string change_reply(const Context& context, const Request& r, const meta::R
     const std::string_view name = r.command->name;
     if (name == "ndb create nodegroup") {
       std::string groups;
-      for (std::uint64_t g : o.ids) groups += (groups.empty() ? "" : " ") + std::to_string(g);
+      for (std::uint64_t g : o.ids) groups += fmt::format("{}{}", groups.empty() ? "" : " ", g);
       reply.key("groups", groups);
     }
     if (name == "ndb create table") reply.key("table", o.ids.front());

@@ -1,6 +1,7 @@
 // Requests about the configuration: NDB's binary ones, and our own with texts and history.
 #include <algorithm>
 
+#include "base/text.h"
 #include "config/diff.h"
 #include "config/image.h"
 #include "config/stock_binary.h"
@@ -52,7 +53,7 @@ Failure judge(const std::vector<config::Problem>& problems, bool accept_warnings
   if (!error && (accept_warnings || problems.empty())) return {};
   if (!error) worst = problems.begin();
   std::string text = config::problem_line(*worst);
-  if (problems.size() > 1) text += " (and " + std::to_string(problems.size() - 1) + " more)";
+  if (problems.size() > 1) text += fmt::format(" (and {} more)", problems.size() - 1);
   if (!error) text += "; accept the warnings to continue";
   return {Error::illegal_change, std::move(text)};
 }
@@ -104,8 +105,8 @@ void apply_config(Context& context, Session& s, const Request& r, NewConfig next
   if (image == nullptr) return refuse({Error::not_ready, context.core.not_confirmed()}, "");
   if (next.expect_generation != 0 && next.expect_generation != context.seen->generation) {
     return refuse({Error::generation_moved,
-                   "the configuration is at generation " + std::to_string(context.seen->generation) +
-                       ", the change was made from generation " + std::to_string(next.expect_generation)},
+                   fmt::format("the configuration is at generation {}, the change was made from generation {}",
+                               context.seen->generation, next.expect_generation)},
                   "");
   }
   config::ParseResult parsed = config::parse_any(next.text);
@@ -128,7 +129,7 @@ void apply_config(Context& context, Session& s, const Request& r, NewConfig next
     Reply reply(reply_header(r));
     reply.ok().key("changed", 0).key("version", context.seen->version).key("generation", context.seen->generation);
     return context.answer(
-        s, reply.key("text", "the configuration is the same as generation " + std::to_string(context.seen->generation))
+        s, reply.key("text", fmt::format("the configuration is the same as generation {}", context.seen->generation))
                .done_json(report));
   }
   meta::ChangeConfig change_config;
@@ -150,7 +151,7 @@ void get_config(Context& context, Session& s, const Request& r) {
     const meta::Node* n = context.seen->node(static_cast<NodeId>(std::min<std::int64_t>(from, 255)));
     number = n == nullptr ? 0 : n->generation;
     if (number == 0) {
-      context.answer(s, reply.key("result", "node " + std::to_string(from) + " runs with no configuration").done());
+      context.answer(s, reply.key("result", fmt::format("node {} runs with no configuration", from)).done());
       return;
     }
   }
@@ -190,8 +191,8 @@ void set_config(Context& context, Session& s, const Request& r) {
   if (!config) return refuse("Failed to unpack config: " + config.failure().sentence());
   const std::uint64_t generation = config::to_number((*config).system["ConfigGenerationNumber"]);
   if (generation != context.seen->generation) {
-    return refuse("Invalid generation in configuration: " + std::to_string(generation) + ", the present one is " +
-                  std::to_string(context.seen->generation));
+    return refuse(fmt::format("Invalid generation in configuration: {}, the present one is {}", generation,
+                              context.seen->generation));
   }
   if ((*config).system["Name"] != context.seen->name) {
     return refuse("Invalid configuration name, '" + (*config).system["Name"] + "' is not '" + context.seen->name + "'");
@@ -235,10 +236,9 @@ void ndb_get_config(Context& context, Session& s, const Request& r) {
   if (number == 0 && context.stored_config.number > context.seen->generation && !context.core.caught_up())
     g = &context.stored_config;  // before the log has a leader
   if (g == nullptr || g->image == nullptr) {
-    const std::string why = context.seen->generation == 0
-                                ? context.core.not_confirmed()
-                                : "no generation " + std::to_string(number) + "; the present one is " +
-                                      std::to_string(context.seen->generation);
+    const std::string why = context.seen->generation == 0 ? context.core.not_confirmed()
+                                                          : fmt::format("no generation {}; the present one is {}",
+                                                                        number, context.seen->generation);
     context.complain(s, r, {Error::no_such_generation, why});
     return;
   }
@@ -248,7 +248,7 @@ void ndb_get_config(Context& context, Session& s, const Request& r) {
   if (context.seen->generation != 0) {  // `ndb enable node` does not write it into the text
     std::string disabled;
     for (const auto& [id, n] : context.seen->nodes) {
-      if (n.disabled) disabled += (disabled.empty() ? "" : " ") + std::to_string(id);
+      if (n.disabled) disabled += fmt::format("{}{}", disabled.empty() ? "" : " ", id);
     }
     reply.key("disabled", disabled.empty() ? "none" : disabled);
   }
@@ -270,8 +270,8 @@ void ndb_config_history(Context& context, Session& s, const Request& r) {
 void ndb_apply_config(Context& context, Session& s, const Request& r) {
   if (r.bad_bulk) {
     context.complain(s, r,
-                     {Error::illegal_change, "the configuration is empty or longer than " +
-                                                 std::to_string(limits::kTextBulkBytesMax) + " bytes"});
+                     {Error::illegal_change,
+                      fmt::format("the configuration is empty or longer than {} bytes", limits::kTextBulkBytesMax)});
     return;
   }
   NewConfig next;
@@ -289,13 +289,13 @@ void ndb_rollback_config(Context& context, Session& s, const Request& r) {
   const meta::Generation* g = number == 0 ? nullptr : find_generation(*context.seen, number);
   if (g == nullptr || g->image == nullptr) {
     context.complain(s, r,
-                     {Error::no_such_generation, "no generation " + std::to_string(number) + "; the present one is " +
-                                                     std::to_string(context.seen->generation)});
+                     {Error::no_such_generation,
+                      fmt::format("no generation {}; the present one is {}", number, context.seen->generation)});
     return;
   }
   NewConfig next;
   next.text = g->image->text;
-  next.source = "rollback " + std::to_string(number);
+  next.source = fmt::format("rollback {}", number);
   next.who = r.text("who", s.address);
   next.message = r.text("message");
   next.expect_generation = static_cast<std::uint64_t>(std::max<std::int64_t>(r.number("expect_generation"), 0));

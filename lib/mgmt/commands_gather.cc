@@ -3,6 +3,7 @@
 // are unknown.
 #include <algorithm>
 
+#include "base/text.h"
 #include "mgmt/commands.h"
 #include "mgmt/report.h"
 
@@ -37,7 +38,7 @@ void gather(Context& context, Session& s, const Request& r, std::vector<TableId>
     if (node.group != kNoGroup) nodes.push_back(id);
   }
   std::string order = "tables";
-  for (TableId t : tables) order += " " + std::to_string(t);
+  for (TableId t : tables) order += fmt::format(" {}", t);
   Gather& g = *ask_nodes(context, s, r, nodes, order).gather;
   for (TableId t : tables) g.tables[t];
 }

@@ -5,6 +5,7 @@
 //    the levels of the cluster log, which the management servers use. Every data node and management server is told.
 #include <algorithm>
 
+#include "base/text.h"
 #include "config/image.h"
 #include "mgmt/commands.h"
 
@@ -45,7 +46,7 @@ Failure live_nodes(const Context& context, const Request& r, const config::Param
   if (nodes->empty()) return {Error::no_contact, "no contact with any data node"};
   for (NodeId id : *nodes) {
     const meta::Node* n = context.seen->node(id);
-    const std::string who = "node " + std::to_string(id);
+    const std::string who = fmt::format("node {}", id);
     if (n == nullptr || n->type != meta::NodeType::data) return {Error::no_such_node, "no data " + who};
     if (!connected(context, *n)) return {Error::no_contact, "no contact with " + who};
   }
@@ -84,7 +85,7 @@ void tell_live(Context& context, Session& s, const Request& r, const config::Par
     context.core.set_live(text);
     context.log.add(env::Severity::info, kInfo, 0, "the cluster: " + what);
   } else {
-    for (NodeId id : nodes) context.log.add(env::Severity::info, kInfo, id, "node " + std::to_string(id) + ": " + what);
+    for (NodeId id : nodes) context.log.add(env::Severity::info, kInfo, id, fmt::format("node {}: {}", id, what));
   }
   done();
 }

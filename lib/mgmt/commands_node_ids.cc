@@ -4,6 +4,7 @@
 // session ends, or an operator purges stale sessions: whichever comes first.
 #include <algorithm>
 
+#include "base/text.h"
 #include "config/image.h"
 #include "mgmt/commands.h"
 
@@ -119,9 +120,9 @@ void give_nodeid(Context& context, Session& s, const Request& r) {
   } else if (static_cast<std::uint32_t>(r.number("version")) < kOldestClient) {
     failure = {Error::wrong_node_id, "incompatible version " + std::string(r.text("version"))};
   } else if (!known_type(type)) {
-    failure = {Error::wrong_node_id, "unknown node type " + std::to_string(type)};
+    failure = {Error::wrong_node_id, fmt::format("unknown node type {}", type)};
   } else if (wanted < 0 || wanted > static_cast<std::int64_t>(limits::kNodeIdMax)) {
-    failure = {Error::wrong_node_id, "no node with id " + std::to_string(wanted) + " in the configuration"};
+    failure = {Error::wrong_node_id, fmt::format("no node with id {} in the configuration", wanted)};
   } else {
     failure = allocate_node(context, s, static_cast<meta::NodeType>(type), static_cast<NodeId>(wanted), &given);
   }

@@ -1,6 +1,7 @@
 // Orders to processes: stop, restart, start. The whole order is checked before any process receives it.
 #include <algorithm>
 
+#include "base/text.h"
 #include "mgmt/commands.h"
 
 namespace ndb::mgmt {
@@ -34,7 +35,7 @@ Failure check_order(const Context& context, const Order& order) {
   std::vector<NodeId> data;
   for (NodeId id : order.nodes) {
     const meta::Node* n = context.seen->node(id);
-    const std::string who = "node " + std::to_string(id);
+    const std::string who = fmt::format("node {}", id);
     if (n == nullptr) return {Error::no_such_node, "no " + who + " in the configuration"};
     if (n->type == meta::NodeType::api)
       return {Error::wrong_node_type, who + " is an API node; end its program instead"};
@@ -71,7 +72,7 @@ Failure check_order(const Context& context, const Order& order) {
     const bool concerned =
         std::any_of(data.begin(), data.end(), [&, g = id](NodeId d) { return context.seen->node(d)->group == g; });
     if (concerned && leaving != 0 && left == 0) {
-      return {Error::would_lose_group, "node group " + std::to_string(id) + " would lose its last member"};
+      return {Error::would_lose_group, fmt::format("node group {} would lose its last member", id)};
     }
   }
   return {};
@@ -113,7 +114,7 @@ Failure give_order(Context& context, Order* order) {
       context.orders.ordered[id] = {order->kind != wire::OrderKind::stop, context.now,
                                     context.seen->node(id)->incarnation};
     context.log.add(env::Severity::info, stops ? kShutdown : kStartup, id,
-                    "node " + std::to_string(id) + (stops ? " was told to stop" : " was told to start"));
+                    fmt::format("node {}{}", id, stops ? " was told to stop" : " was told to start"));
   }
   if (order->whole && stops && order->kind == wire::OrderKind::stop) context.orders.system_stop = context.now;
   if (order->disconnect && order->whole && stops && !context.peers.links(wire::PeerKind::data).empty()) {
@@ -183,7 +184,7 @@ void on_node_order(Context& context, env::LinkId link, Bytes body) {
   if (order.kind == wire::OrderKind::complaint) {
     const NodeId id = context.peers.node_of(link);
     context.orders.ended[id] = order.text;
-    context.log.add(env::Severity::alert, kShutdown, id, "node " + std::to_string(id) + " ends: " + order.text);
+    context.log.add(env::Severity::alert, kShutdown, id, fmt::format("node {} ends: {}", id, order.text));
   }
   if (context.peers.kind_of(link) != wire::PeerKind::mgm) return;
   const bool whole = order.text.find("whole") != std::string::npos;
@@ -195,7 +196,7 @@ void on_node_order(Context& context, env::LinkId link, Bytes body) {
 void die(Context& context, const std::string& why) {
   context.out->log(env::Severity::critical, why);
   context.log.add(env::Severity::alert, kShutdown, context.options.node,
-                  "node " + std::to_string(context.options.node) + " ends: " + why);
+                  fmt::format("node {} ends: {}", context.options.node, why));
   Writer body;
   wire::encode(body, wire::NodeOrder{wire::OrderKind::complaint, 0, why});
   for (env::LinkId link : context.peers.links(wire::PeerKind::mgm))

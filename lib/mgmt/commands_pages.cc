@@ -1,6 +1,7 @@
 // What people look at: where the buckets of tables are, the course of a reorganisation, and the status page (Web).
 #include <algorithm>
 
+#include "base/text.h"
 #include "mgmt/commands.h"
 #include "view/page.h"
 
@@ -66,7 +67,7 @@ void ndb_map(Context& context, Session& s, const Request& r) {
     f = {Error::no_such_table, "no table '" + std::string(table) + "'"};
   if (!f) f = read_groups(r.text("drain"), &drain);
   for (const GroupId g : drain) {
-    if (!f && context.seen->group(g) == nullptr) f = {Error::no_such_group, "no node group " + std::to_string(g)};
+    if (!f && context.seen->group(g) == nullptr) f = {Error::no_such_group, fmt::format("no node group {}", g)};
   }
   if (f) return context.complain(s, r, f);
   const bool planned = r.number("plan") != 0 || !drain.empty();
@@ -79,15 +80,15 @@ void ndb_job_record(Context& context, Session& s, const Request& r) {
   const auto job = id != 0 ? c.jobs.find(id) : c.jobs.empty() ? c.jobs.end() : std::prev(c.jobs.end());
   if (job == c.jobs.end())
     return context.complain(s, r,
-                            {Error::no_such_job, id == 0 ? "there was no job yet" : "no job " + std::to_string(id)});
+                            {Error::no_such_job, id == 0 ? "there was no job yet" : fmt::format("no job {}", id)});
   const Monitor::JobRecord* record = context.monitor.job(job->first);
   if (record == nullptr) {
-    const std::string who = "job " + std::to_string(job->first);
+    const std::string who = fmt::format("job {}", job->first);
     return context.complain(s, r,
                             {Error::no_such_job, job->second.state == meta::JobState::waiting
                                                      ? who + " has not begun"
-                                                     : "management server " + std::to_string(context.options.node) +
-                                                           " has not seen the course of " + who});
+                                                     : fmt::format("management server {} has not seen the course of {}",
+                                                                   context.options.node, who)});
   }
   Json j;
   j.object().member("format_version", 1).member("changed", false).name("job");

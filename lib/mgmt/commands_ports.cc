@@ -2,6 +2,7 @@
 // Nodes of this product report theirs when they join; ports set here are stored by this server only.
 #include <algorithm>
 
+#include "base/text.h"
 #include "mgmt/commands.h"
 
 namespace ndb::mgmt {
@@ -52,7 +53,7 @@ void set_connection_parameter(Context& context, Session& s, const Request& r) {
   if (pair.first == 0) {
     context.answer(s, reply.key("message", "").key("result", "no such connection or parameter").done());
   } else if (port < -UINT16_MAX || port > UINT16_MAX) {  // negative: chosen by the system
-    context.answer(s, reply.key("message", "").key("result", std::to_string(port) + " is not a port").done());
+    context.answer(s, reply.key("message", "").key("result", fmt::format("{} is not a port", port)).done());
   } else {
     context.ports[pair] = static_cast<int>(port);
     context.answer(s, reply.key("message", "").ok().done());
@@ -77,7 +78,7 @@ void set_ports(Context& context, Session& s, const Request& r) {
     if (good && node != nullptr) told[std::minmax(node->id, static_cast<NodeId>(other))] = static_cast<int>(port);
   }
   if (wrong.empty() && static_cast<std::int64_t>(lines.size()) != r.number("num_ports")) {
-    wrong = "expected " + std::to_string(r.number("num_ports")) + " ports, got " + std::to_string(lines.size());
+    wrong = fmt::format("expected {} ports, got {}", r.number("num_ports"), lines.size());
   }
   if (!wrong.empty()) {
     context.answer(s, reply.key("result", wrong).done());

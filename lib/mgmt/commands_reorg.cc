@@ -1,6 +1,7 @@
 // Reorganisations for operators: a plan, a start that is checked against the nodes' memory, a cancel.
 #include <algorithm>
 
+#include "base/text.h"
 #include "mgmt/commands.h"
 #include "mgmt/report.h"
 #include "text/table.h"
@@ -53,9 +54,11 @@ Failure check_taken(const meta::Catalog& c, const std::vector<GroupId>& drain, c
     });
     if (taken) continue;
     std::string nodes;
-    for (NodeId n : g.members) nodes += (nodes.empty() ? "" : ", ") + std::to_string(n);
-    return {Error::all_nodes_dead, "none of the nodes " + nodes + " of node group " + std::to_string(id) +
-                                       " serves and answers; wait until one does ('ndb-mgm wait')"};
+    for (NodeId n : g.members) nodes += fmt::format("{}{}", nodes.empty() ? "" : ", ", n);
+    return {
+        Error::all_nodes_dead,
+        fmt::format("none of the nodes {} of node group {} serves and answers; wait until one does ('ndb-mgm wait')",
+                    nodes, id)};
   }
   return {};
 }

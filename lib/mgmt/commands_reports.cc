@@ -2,6 +2,7 @@
 // that the nodes have sent anyway.
 #include <algorithm>
 
+#include "base/text.h"
 #include "env/limits.h"
 #include "mgmt/commands.h"
 
@@ -59,7 +60,7 @@ void dump_events(Context& context, Session& s, const Request& r) {
   const std::vector<NodeId> wanted = read_nodes(r.text("nodes"));
   std::string wrong;
   if (type != stock::kMemoryUsage && type != stock::kBackupStatus && type != stock::kSavedEvent)
-    wrong = "ndb_logevent_type " + std::to_string(type) + " not supported";
+    wrong = fmt::format("ndb_logevent_type {} not supported", type);
   else if (wanted.empty() && !r.text("nodes").empty())
     wrong = "invalid nodes: '" + std::string(r.text("nodes")) + "'";
   if (!wrong.empty()) {
@@ -106,9 +107,8 @@ void dump_state(Context& context, Session& s, const Request& r) {
   if (const control::Leader::Report* report = context.leader.report(node->id)) {
     const std::uint64_t total = report->last.memory_total, used = report->last.memory_used;
     context.log.add(env::Severity::info, kStatistics, node->id,
-                    "node " + std::to_string(node->id) + " uses " +
-                        std::to_string(total == 0 ? 0 : used * 100 / total) + "% (" + std::to_string(used) +
-                        " bytes of " + std::to_string(total) + ") of its memory",
+                    fmt::format("node {} uses {}% ({} bytes of {}) of its memory", node->id,
+                                total == 0 ? 0 : used * 100 / total, used, total),
                     memory_of(context, node->id).front());
   }
   context.answer(s, Reply(reply_header(r)).ok().done());

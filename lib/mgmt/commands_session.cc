@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <tuple>
 
+#include "base/text.h"
 #include "mgmt/commands.h"
 
 namespace ndb::mgmt {
@@ -26,7 +27,7 @@ void check_connection(Context& context, Session& s, const Request& r) {
 }
 
 void get_mgmd_nodeid(Context& context, Session& s, const Request& r) {
-  context.answer(s, Reply(reply_header(r)).line("nodeid:" + std::to_string(context.options.node)).done());
+  context.answer(s, Reply(reply_header(r)).line(fmt::format("nodeid:{}", context.options.node)).done());
 }
 
 void get_session_id(Context& context, Session& s, const Request& r) {

@@ -1,6 +1,7 @@
 // Read-only requests: NDB's, and our own about the state of the cluster.
 #include <algorithm>
 
+#include "base/text.h"
 #include "config/image.h"
 #include "mgmt/commands.h"
 #include "mgmt/report.h"
@@ -120,7 +121,7 @@ void get_status(Context& context, Session& s, const Request& r) {
       ++count;
       const bool up = connected(context, node);
       const bool data = type == meta::NodeType::data;
-      const std::string prefix = "node." + std::to_string(id) + ".";
+      const std::string prefix = fmt::format("node.{}.", id);
       const control::Leader::Report* report = context.leader.report(id);
       const bool starting = data && up && node.state != meta::NodeState::in_sync;
       body.key(prefix + "type", stock_type(type)).key(prefix + "status", status_word(context, node));
@@ -160,7 +161,7 @@ void show_config(Context& context, Session& s, const Request& r) {
   if (image != nullptr) {
     for (const meta::ConfigNode& n : image->nodes) {
       if (wanted != 0 && wanted != n.id) continue;
-      reply.line(std::string("[") + meta::name_of(n.type) + " " + std::to_string(n.id) + "]");
+      reply.line(fmt::format("[{} {}]", meta::name_of(n.type), n.id));
       for (const auto& [key, value] : n.values) {
         if (name.empty() || name == key) reply.line(key + "=" + value);
       }
@@ -263,7 +264,7 @@ void ndb_show_job(Context& context, Session& s, const Request& r) {
                                         : --context.seen->jobs.end();
   if (i == context.seen->jobs.end()) {
     context.complain(s, r,
-                     {Error::no_such_job, wanted == 0 ? "there was no job yet" : "no job " + std::to_string(wanted)});
+                     {Error::no_such_job, wanted == 0 ? "there was no job yet" : fmt::format("no job {}", wanted)});
     return;
   }
   const std::string json = job_json(i->second, progress_of(context, i->second));

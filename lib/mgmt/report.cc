@@ -314,7 +314,7 @@ void read_fresh(std::string_view report, NodeId node, Fresh* fresh) {
 }
 
 void read_replicas(std::string_view text, TableId table, NodeId node, Replicas* replicas) {
-  const std::string prefix = "fragment." + std::to_string(table) + ".";
+  const std::string prefix = fmt::format("fragment.{}.", table);
   for (std::string_view line : split_words(text, "\n")) {
     const std::size_t equal = line.find('=');
     std::int64_t fragment = 0;
@@ -372,7 +372,7 @@ Failure check_memory(const Plan& plan, const meta::Catalog& catalog,
   for (const Plan::Move& m : plan.moves) {
     if (m.from_group != m.to_group) needed[m.to_group] += m.bytes;
   }
-  auto kib = [](std::uint64_t bytes) { return std::to_string((bytes + 1023) / 1024) + " KiB"; };
+  auto kib = [](std::uint64_t bytes) { return fmt::format("{} KiB", (bytes + 1023) / 1024); };
   for (const auto& [group, bytes] : needed) {
     const meta::Group* g = catalog.group(group);
     if (g == nullptr) continue;
@@ -381,9 +381,9 @@ Failure check_memory(const Plan& plan, const meta::Catalog& catalog,
       if (i == reports.end() || catalog.node(id)->state == meta::NodeState::down) continue;
       const std::uint64_t total = i->second->memory_total, used = std::min(i->second->memory_used, total);
       if (total == 0 || bytes <= total - used) continue;
-      return {Error::not_enough_memory, "the rows to move need " + kib(bytes) + " at node " + std::to_string(id) +
-                                            ", which has " + kib(total - used) + " of its " + kib(total) +
-                                            " DataMemory free"};
+      return {Error::not_enough_memory,
+              fmt::format("the rows to move need {} at node {}, which has {} of its {} DataMemory free", kib(bytes), id,
+                          kib(total - used), kib(total))};
     }
   }
   return {};

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/text.h"
 #include "mgmt/commands.h"
 
 namespace ndb::mgmt {
@@ -191,7 +192,7 @@ void Server::on_peer_change(const control::Peers::Change& c) {
   if (c.node == 0 || (c.kind != What::up && c.kind != What::down)) return;
   const bool up = c.kind == What::up;
   log_.add(up ? env::Severity::info : env::Severity::alert, kConnection, c.node,
-           "node " + std::to_string(c.node) + (up ? " connected" : " disconnected"), stock::connected(c.node, up));
+           fmt::format("node {}{}", c.node, up ? " connected" : " disconnected"), stock::connected(c.node, up));
 }
 
 void Server::on_applied(const control::Member::Applied& entry) {

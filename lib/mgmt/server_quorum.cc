@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <set>
 
+#include "base/text.h"
 #include "mgmt/server.h"
 
 namespace ndb::mgmt {
@@ -32,8 +33,7 @@ std::string Server::no_quorum() const {
   const Votes v = votes();
   const std::size_t here = v.others + v.own;
   if (2 * here > v.all || v.all == 0) return {};
-  std::string text = "of " + std::to_string(v.all) + " voters, " + std::to_string(here) +
-                     (here == 1 ? " is reachable" : " are reachable");
+  std::string text = fmt::format("of {} voters, {}{}", v.all, here, here == 1 ? " is reachable" : " are reachable");
   std::set<std::uint64_t> members;
   for (const log::MemberInfo& m : member_.log().members()) members.insert(m.raft_id);
   std::vector<NodeId> anew;

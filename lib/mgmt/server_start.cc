@@ -1,6 +1,7 @@
 // How a management server becomes a running member of the metadata log, with or without stored files.
 #include <algorithm>
 
+#include "base/text.h"
 #include "config/diff.h"
 #include "config/image.h"
 #include "log/stored.h"
@@ -146,7 +147,7 @@ std::string Server::not_confirmed() const {
   if (file_) {
     for (NodeId id : management_nodes(*file_)) {
       const bool there = id == options_.node || peers_.link_of(id) != 0 || contains(options_.nowait, id);
-      if (!there) missing += (missing.empty() ? "" : ", ") + std::to_string(id);
+      if (!there) missing += fmt::format("{}{}", missing.empty() ? "" : ", ", id);
     }
   }
   return missing.empty() ? text : text + "; waiting for the management servers " + missing;
@@ -155,7 +156,7 @@ std::string Server::not_confirmed() const {
 std::string Server::standing() const {
   constexpr Time kElection = 2 * kSecond;    // the voters have a leader by then, if they can have one
   constexpr Time kAdmission = 10 * kSecond;  // a leader admits a server without files by then, on a busy machine, too
-  const std::string who = "management server " + std::to_string(options_.node);
+  const std::string who = fmt::format("management server {}", options_.node);
   if (leave_status_ >= 0) return {};
   if (!plane_.started()) {
     const std::string why = not_confirmed();
@@ -179,8 +180,10 @@ void Server::on_turned_away(const control::Peers::Change& c) {
   for (const log::MemberInfo& m : member_.log().members()) {
     if (m.raft_id != options_.raft_id && peers_.link_of_raft(m.raft_id) != 0) return;
   }
-  fail("management server " + std::to_string(c.node) + " has begun another cluster: " + c.text +
-       "; of two such servers the one with the higher node id ends; start it with --initial to let it join");
+  fail(
+      fmt::format("management server {} has begun another cluster: {}; of two such servers the one with the higher "
+                  "node id ends; start it with --initial to let it join",
+                  c.node, c.text));
 }
 
 void Server::start_member(bool bootstrap) {
@@ -204,8 +207,8 @@ void Server::propose_file() {
     const std::vector<config::Change> changes = config::diff(present.config, *file_);
     if (changes.empty()) return;
     if (config::has_errors(config::check_change(present.config, *file_))) {
-      fail("the configuration file '" + options_.config_source + "' is not an allowed change of generation " +
-           std::to_string(now_is->generation));
+      fail(fmt::format("the configuration file '{}' is not an allowed change of generation {}", options_.config_source,
+                       now_is->generation));
       return;
     }
   }
@@ -224,11 +227,11 @@ void Server::check_file_against_catalog() {
   config::ParseResult present = config::from_image(*now_is->config());
   const std::vector<config::Change> changes = config::diff(present.config, *file_);
   if (changes.empty()) return;
-  fail("the configuration file '" + options_.config_source + "' differs from generation " +
-       std::to_string(now_is->generation) + " of the cluster:\n" + config::diff_text(changes) +
-       "to take over the cluster's configuration start without --config-file, or with its present text ('ndb-config "
-       "show'); "
-       "to change it to the file start with --reload");
+  fail(
+      fmt::format("the configuration file '{}' differs from generation {} of the cluster:\n{}to take over the "
+                  "cluster's configuration start without --config-file, or with its present text ('ndb-config show'); "
+                  "to change it to the file start with --reload",
+                  options_.config_source, now_is->generation, config::diff_text(changes)));
 }
 
 // Addresses of the management servers: from the catalog; before that is known from the stored configuration, else from

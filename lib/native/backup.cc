@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "base/text.h"
 #include "os/files.h"
 
 namespace ndb::native {
@@ -33,7 +34,7 @@ void find_files(const std::string& directory, int depth, std::map<std::uint32_t,
     if (os::is_directory(path)) {
       find_files(path, depth + 1, found);
     } else if (parse_name(name, &id, &node)) {
-      const std::string stem = directory + "/BACKUP-" + std::to_string(id), of = "." + std::to_string(node);
+      const std::string stem = fmt::format("{}/BACKUP-{}", directory, id), of = fmt::format(".{}", node);
       (*found)[id].push_back({path, stem + "-0" + of + ".Data", stem + of + ".log", node});
     }
   }
@@ -185,7 +186,7 @@ Result<Backup> open_backup(const std::string& directory, std::uint32_t id, std::
   if (found.empty()) return refuse("holds no backup (BACKUP-<id>.<node>.ctl)");
   if (id == 0 && found.size() > 1) {
     std::string ids;
-    for (const auto& [number, sets] : found) ids += (ids.empty() ? "" : ", ") + std::to_string(number);
+    for (const auto& [number, sets] : found) ids += fmt::format("{}{}", ids.empty() ? "" : ", ", number);
     return refuse("holds the backups " + ids + ": choose one with --backupid");
   }
   Backup b;
@@ -194,8 +195,8 @@ Result<Backup> open_backup(const std::string& directory, std::uint32_t id, std::
     if (node == 0 || s.node == node) b.files.push_back(std::move(s));
   }
   if (b.files.empty())
-    return refuse("holds no files of backup " + std::to_string(b.id) +
-                  (node == 0 ? "" : " of node " + std::to_string(node)));
+    return refuse(
+        fmt::format("holds no files of backup {}{}", b.id, node == 0 ? "" : fmt::format(" of node {}", node)));
   for (const FileSet& s : b.files) {
     for (const std::string& path : {s.data, s.log}) {
       if (!os::exists(path)) return Failure{Error::os_failed, "'" + path + "' is missing"};

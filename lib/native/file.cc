@@ -9,6 +9,7 @@
 #include <vector>
 #include <zlib.h>
 
+#include "base/text.h"
 #include "os/files.h"
 
 namespace ndb::native {
@@ -113,7 +114,7 @@ BackupFile::BackupFile(std::string path, std::unique_ptr<Layers> layers)
 BackupFile::~BackupFile() = default;
 
 Failure BackupFile::damaged(const std::string& why) const {
-  return {Error::bad_message, "'" + path_ + "' is damaged at byte " + std::to_string(position_) + ": " + why};
+  return {Error::bad_message, fmt::format("'{}' is damaged at byte {}: {}", path_, position_, why)};
 }
 
 Result<std::unique_ptr<BackupFile>> BackupFile::open(const std::string& path, const std::string& password) {

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "base/probe.h"
+#include "base/text.h"
 #include "node/node.h"
 
 namespace ndb::node {
@@ -41,7 +42,7 @@ void Node::on_catalog(std::shared_ptr<const meta::Catalog> catalog) {
     start_ = StartStage::joined;
     incarnation_ = self->incarnation;
     peers_.set_incarnation(incarnation_);
-    log(env::Severity::info, "admitted to the cluster, incarnation " + std::to_string(incarnation_));
+    log(env::Severity::info, fmt::format("admitted to the cluster, incarnation {}", incarnation_));
   }
   member_.log().set_reluctant(!in_sync());
   if (catalog_->generation != config_generation_) apply_config();
@@ -83,7 +84,7 @@ void Node::check_own_state() {
     // Half filled, by peers that are lost: its own files may be the ones from which the cluster restarts.
     NDB_PROBE("node.group_lost_while_filling");
     log(env::Severity::warning,
-        "node group " + std::to_string(self->group) + " was lost while it filled this node; restarting from disk");
+        fmt::format("node group {} was lost while it filled this node; restarting from disk", self->group));
     stop_ = Stop::gone;
     stop_status_ = kExitRestart;
     return;
@@ -93,8 +94,7 @@ void Node::check_own_state() {
       was_in_sync_ = true;
       std::uint64_t fetched = 0;
       for (const WorkerProxy& w : workers_) fetched += w.status.fetched_rows;
-      log(env::Severity::info,
-          "in sync, serving; " + std::to_string(fetched) + " rows were fetched from its node group");
+      log(env::Severity::info, fmt::format("in sync, serving; {} rows were fetched from its node group", fetched));
     }
     return;
   }

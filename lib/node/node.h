@@ -13,6 +13,7 @@
 #include <string>
 #include <vector>
 
+#include "base/text.h"
 #include "control/plane.h"
 #include "env/machine.h"
 #include "node/options.h"
@@ -92,7 +93,7 @@ class Node : public env::Machine, private control::Plane::Owner {
   void continue_stop();
   void die(const std::string& why);  // with status 1; the management servers make an event of it
   void log(env::Severity s, std::string text) {
-    out_->log(s, "node " + std::to_string(options_.node) + ": " + std::move(text));
+    out_->log(s, fmt::format("node {}: {}", options_.node, std::move(text)));
   }
   View oldest_open() const;
   std::vector<TableId> indexing() const;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/probe.h"
+#include "base/text.h"
 #include "node/node.h"
 
 namespace ndb::node {
@@ -139,8 +140,7 @@ const std::vector<NodeId>& Node::api_nodes() {
 std::string Node::clients_text() const {
   std::string t;
   for (env::LinkId link : peers_.links(wire::PeerKind::api)) {
-    t += "client." + std::to_string(peers_.session_of(link)) + "=" + std::to_string(peers_.node_of(link)) + " " +
-         peers_.address_of(link) + "\n";
+    t += fmt::format("client.{}={} {}\n", peers_.session_of(link), peers_.node_of(link), peers_.address_of(link));
   }
   return t;
 }
@@ -162,7 +162,7 @@ std::string Node::report_text(bool tables) const {
     fragments += w.fragments;
   }
   std::string t;
-  auto add = [&](const char* name, std::uint64_t v) { t += std::string(name) + "=" + std::to_string(v) + "\n"; };
+  auto add = [&](const char* name, std::uint64_t v) { t += fmt::format("{}={}\n", name, v); };
   add("version", catalog_->version);
   add("view", catalog_->view);
   add("oldest_open", oldest_open());

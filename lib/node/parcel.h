@@ -1,18 +1,21 @@
-// Messages between a node and its workers (worker_part.h). With one worker the worker obeys each directive at once, in the node's step;
-// with more, directives travel in parcels, and a worker is a machine of its own that lags behind the node.
+// Messages between a node and its workers (worker_part.h). With one worker the worker obeys each directive at once, in
+// the node's step; with more, directives travel in parcels, and a worker is a machine of its own that lags behind the
+// node.
 //
-//   Node --ToWorker: directives, and messages of peers and clients, in the order in which the node saw them--> WorkerPart
-//   Node <--FromWorker: what it says on links, and to the other workers; then its state-------------------- WorkerPart
+//   Node --ToWorker: directives, and messages of peers and clients, in the order in which the node saw them-->
+//   WorkerPart Node <--FromWorker: what it says on links, and to the other workers; then its state--------------------
+//   WorkerPart
 //
-// A worker obeys in order, so its state is the one it would have in the node's thread, only later. What the node promises
-// to others for its workers (heartbeats, reports of epochs and jobs, "in sync", "leaving") it reads from their states.
-// Each state says which directives the worker had received, so a promise is never ahead of the workers. For links, `heard` also
-// identifies output that a worker wrote for an earlier holder of a link's number.
+// A worker obeys in order, so its state is the one it would have in the node's thread, only later. What the node
+// promises to others for its workers (heartbeats, reports of epochs and jobs, "in sync", "leaving") it reads from their
+// states. Each state says which directives the worker had received, so a promise is never ahead of the workers. For
+// links, `heard` also identifies output that a worker wrote for an earlier holder of a link's number.
 //
-// A client whose Hello names a worker has its link to that worker alone. The directive `client_here` keeps its place in the
-// order of all directives; what the node has read of the link by then goes with it or before, and the socket goes with that
-// parcel. So the worker sees the link's messages in order, and nothing of the number's earlier holders after them. A
-// later epoch in these messages moves the worker to that epoch by itself; its parcels tell the node before anything else.
+// A client whose Hello names a worker has its link to that worker alone. The directive `client_here` keeps its place in
+// the order of all directives; what the node has read of the link by then goes with it or before, and the socket goes
+// with that parcel. So the worker sees the link's messages in order, and nothing of the number's earlier holders after
+// them. A later epoch in these messages moves the worker to that epoch by itself; its parcels tell the node before
+// anything else.
 #pragma once
 #include <memory>
 #include <set>

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "base/probe.h"
+#include "base/text.h"
 #include "meta/listed.h"
 #include "node/node.h"
 
@@ -42,7 +43,7 @@ void Node::describe_start(wire::Heartbeat* h) {
       percent = std::min(percent, w.details.filled_percent);
       from.insert(w.details.fills_from.begin(), w.details.fills_from.end());
     }
-    what = from.empty() ? "joining its node group" : meta::words("fetching rows from node ", meta::listed(from));
+    what = from.empty() ? "joining its node group" : fmt::format("fetching rows from node {}", meta::listed(from));
   }
   if (what != stage_) {
     stage_ = what;
@@ -66,7 +67,7 @@ void Node::cluster_waits(std::string why) {
 std::string Node::standing() const {
   constexpr Time kElection = 2 * kSecond;        // an existing leader is found by then, and answers
   constexpr Time kHeardOf = 250 * kMillisecond;  // by then the leader knows that this node waits for others
-  const std::string who = meta::words("node ", options_.node);
+  const std::string who = fmt::format("node {}", options_.node);
   if (in_sync()) return who + " serves";
   if (!start_wanted_) return who + " is waiting for the order to start";
   if (start_ != StartStage::joined) {
@@ -87,8 +88,8 @@ void Node::give_up_start() {
   if (now_ < start_until_) return;
   NDB_PROBE("node.start_given_up");
   log(env::Severity::critical,
-      "the start was not over in " + std::to_string(options_.start_failure / kMillisecond) +
-          " ms (StartFailureTimeout): " + (cluster_waits_.empty() ? stage_ : "waiting " + cluster_waits_));
+      fmt::format("the start was not over in {} ms (StartFailureTimeout): {}", options_.start_failure / kMillisecond,
+                  cluster_waits_.empty() ? stage_ : "waiting " + cluster_waits_));
   begin_stop(kExitError, true);
 }
 

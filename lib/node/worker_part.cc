@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <tuple>
 
+#include "base/text.h"
+
 namespace ndb::node {
 
 WorkerPart::WorkerPart(txn::WorkerOptions options)
@@ -272,10 +274,9 @@ std::string WorkerPart::fragments_text() const {
     for (FragmentId f = 0; f < fragments; f++) {
       const txn::Replica* r = worker_.replica({id, f});
       if (r == nullptr) continue;
-      t += "fragment." + std::to_string(id) + "." + std::to_string(f) + "=" + roles[static_cast<int>(r->role)] +
-           " rows=" + std::to_string(r->rows.rows()) + " checksum=" + std::to_string(r->rows.checksum()) +
-           " appended=" + std::to_string(r->appended) + " committed=" + std::to_string(r->committed) +
-           " bytes=" + std::to_string(r->rows.bytes()) + "\n";
+      t += fmt::format("fragment.{}.{}={} rows={} checksum={} appended={} committed={} bytes={}\n", id, f,
+                       roles[static_cast<int>(r->role)], r->rows.rows(), r->rows.checksum(), r->appended, r->committed,
+                       r->rows.bytes());
     }
   }
   return t;

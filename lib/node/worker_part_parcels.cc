@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "base/probe.h"
+#include "base/text.h"
 #include "node/worker_part.h"
 
 namespace ndb::node {
@@ -77,9 +78,8 @@ void WorkerPart::take_foreign(Bytes payload, env::LinkId link) {
   take(run, n, link, 0);
   if (!damaged) return;
   NDB_PROBE("worker.malformed_from_client");
-  out_->log(env::Severity::warning, "node " + std::to_string(options_.node) +
-                                        ": malformed frame from a client of worker " + std::to_string(options_.worker) +
-                                        ", link closed");
+  out_->log(env::Severity::warning, fmt::format("node {}: malformed frame from a client of worker {}, link closed",
+                                                options_.node, options_.worker));
   out_->close(link);
 }
 

@@ -9,6 +9,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/text.h"
+
 namespace ndb::os {
 namespace {
 
@@ -43,12 +45,10 @@ Fd inherited_pipe() {
 
 }  // namespace
 
-std::string pid_path(const std::string& directory, NodeId id) {
-  return directory + "/ndb_" + std::to_string(id) + ".pid";
-}
+std::string pid_path(const std::string& directory, NodeId id) { return fmt::format("{}/ndb_{}.pid", directory, id); }
 
 std::string out_path(const std::string& directory, NodeId id) {
-  return directory + "/ndb_" + std::to_string(id) + "_out.log";
+  return fmt::format("{}/ndb_{}_out.log", directory, id);
 }
 
 // The result on the pipe: i32 status, u16 number of the failure, its sentence up to the end. No result at all: the
@@ -75,9 +75,8 @@ void Daemon::hear(int fd, int child) {
   const int status = WIFEXITED(ended) ? WEXITSTATUS(ended) : 0;
   status_ = status != 0 ? status : 1;
   failure_ = {Error::os_failed,
-              WIFSIGNALED(ended)
-                  ? "the server was ended by signal " + std::to_string(WTERMSIG(ended)) + " before it was ready"
-                  : "the server ended with status " + std::to_string(status) + " before it was ready"};
+              WIFSIGNALED(ended) ? fmt::format("the server was ended by signal {} before it was ready", WTERMSIG(ended))
+                                 : fmt::format("the server ended with status {} before it was ready", status)};
 }
 
 Daemon::~Daemon() {

@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <sys/resource.h>
 
+#include "base/text.h"
 #include "os/loop_impl.h"
 
 namespace ndb::os {
@@ -36,7 +37,7 @@ Result<std::uint16_t> Loop::Impl::listen(const std::string& host, std::uint16_t 
     });
   }
   if (bound != 0) return bound;
-  Failure f = os_failure("listen on", (host.empty() ? "*" : host) + ":" + std::to_string(port), error);
+  Failure f = os_failure("listen on", fmt::format("{}:{}", host.empty() ? "*" : host, port), error);
   if (error == EADDRINUSE) f.error = Error::in_use;
   return f;
 }
@@ -56,10 +57,10 @@ void Loop::Impl::count_places() {
   const rlim_t places = r.rlim_cur > in_use ? r.rlim_cur - in_use : 1;
   outbox.links_max = std::min<std::size_t>(places, limits::kLinksMax);
   if (outbox.links_max == limits::kLinksMax) return;
-  log.add(env::Severity::warning, std::to_string(outbox.links_max) + " connections can be open at the same time, not " +
-                                      std::to_string(limits::kLinksMax) + ": this process may open " +
-                                      std::to_string(r.rlim_cur) +
-                                      " files (the hard limit; 'ulimit -Hn', LimitNOFILE of a systemd unit)");
+  log.add(env::Severity::warning,
+          fmt::format("{} connections can be open at the same time, not {}: this process may open {} files (the hard "
+                      "limit; 'ulimit -Hn', LimitNOFILE of a systemd unit)",
+                      outbox.links_max, limits::kLinksMax, r.rlim_cur));
 }
 
 void Loop::Impl::make_room() {
@@ -71,8 +72,7 @@ void Loop::Impl::make_room() {
   deliver(e);
   crowded = false;
   if (link_count < before) {
-    warn_sometimes("closed " + std::to_string(before - link_count) +
-                   " idle connections for others: " + std::to_string(before) + " were open");
+    warn_sometimes(fmt::format("closed {} idle connections for others: {} were open", before - link_count, before));
   }
 }
 
@@ -93,8 +93,8 @@ void Loop::Impl::on_listener(Listener& listener) {
     }
     if (full() && !std::exchange(asked, true)) make_room();
     if (full()) {
-      warn_sometimes("turned a connection from " + address_text(a) + " away: " + std::to_string(link_count) +
-                     " are open, and in use");
+      warn_sometimes(
+          fmt::format("turned a connection from {} away: {} are open, and in use", address_text(a), link_count));
       continue;
     }
     adopt(std::move(socket), true, listener.text, address_text(a), listener.tag);

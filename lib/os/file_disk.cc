@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "base/check.h"
+#include "base/text.h"
 #include "env/limits.h"
 #include "os/file_disk_impl.h"
 
@@ -74,7 +75,7 @@ std::uint64_t space_of(const std::string& directory, bool redo_only) {
   return held;
 }
 
-std::string megabytes(std::uint64_t bytes) { return std::to_string((bytes + (1 << 20) - 1) >> 20) + " MB"; }
+std::string megabytes(std::uint64_t bytes) { return fmt::format("{} MB", (bytes + (1 << 20) - 1) >> 20); }
 
 // The configuration differs from the one with which the files were made: a sentence.
 std::string misfit(const RedoFileHeader& h, const DiskIdentity& want, const RedoLayout& layout) {
@@ -82,17 +83,15 @@ std::string misfit(const RedoFileHeader& h, const DiskIdentity& want, const Redo
       ": start the node with --initial, which deletes its data here and fetches it from its node "
       "group, or ";
   if (h.identity.cluster != want.cluster) {
-    return "belongs to another cluster (" + std::to_string(h.identity.cluster) + ", this one is " +
-           std::to_string(want.cluster) + ")" + initial + "give it its own directory";
+    return fmt::format("belongs to another cluster ({}, this one is {}){}give it its own directory", h.identity.cluster,
+                       want.cluster, initial);
   }
   if (h.identity.node != want.node || h.identity.worker != want.worker) {
-    return "belongs to node " + std::to_string(h.identity.node) + " worker " + std::to_string(h.identity.worker) +
-           ", not to node " + std::to_string(want.node) + " worker " + std::to_string(want.worker) + initial +
-           "give it its own directory";
+    return fmt::format("belongs to node {} worker {}, not to node {} worker {}{}give it its own directory",
+                       h.identity.node, h.identity.worker, want.node, want.worker, initial);
   }
   auto changed = [&](const char* parameter, std::uint64_t then, std::uint64_t now) {
-    return std::string("was made with ") + parameter + "=" + std::to_string(then) + ", the configuration says " +
-           std::to_string(now) + initial + "set it back";
+    return fmt::format("was made with {}={}, the configuration says {}{}set it back", parameter, then, now, initial);
   };
   if (h.identity.workers != want.workers) return changed("MaxNoOfExecutionThreads", h.identity.workers, want.workers);
   if (h.layout.file_bytes != layout.file_bytes) {
@@ -148,12 +147,12 @@ Failure FileDisk::Impl::look(bool* found) {
       if (std::string m = misfit(h, options.identity, options.layout); !m.empty()) {
         return {Error::os_failed, "'" + p + "' " + m};
       }
-      if (h.number != n) wrong = "it calls itself number " + std::to_string(h.number);
+      if (h.number != n) wrong = fmt::format("it calls itself number {}", h.number);
     }
     headers.resize(options.layout.files);
     files.resize(options.layout.files);
     if (n >= options.layout.files) {
-      notes.push_back("'" + p + "' is none of the " + std::to_string(options.layout.files) + " files of the redo log");
+      notes.push_back(fmt::format("'{}' is none of the {} files of the redo log", p, options.layout.files));
       continue;
     }
     if (wrong.empty()) {
@@ -265,10 +264,10 @@ Failure FileDisk::check_room(const std::string& file_system_path, std::uint32_t 
   auto free = free_bytes(file_system_path);
   if (!free.ok()) return free.failure();
   if (*free + held >= needed) return {};
-  std::string text = "the disk of '" + file_system_path + "' is too small: the redo log needs " + megabytes(needed) +
-                     " (NoOfFragmentLogFiles=" + std::to_string(layout.files) +
-                     " times FragmentLogFileSize=" + std::to_string(layout.file_bytes);
-  if (workers > 1) text += ", for each of " + std::to_string(workers) + " workers";
+  std::string text = fmt::format(
+      "the disk of '{}' is too small: the redo log needs {} (NoOfFragmentLogFiles={} times FragmentLogFileSize={}",
+      file_system_path, megabytes(needed), layout.files, layout.file_bytes);
+  if (workers > 1) text += fmt::format(", for each of {} workers", workers);
   return {Error::os_failed, text + "), " + megabytes(*free + held) + " are free"};
 }
 
@@ -348,11 +347,11 @@ Result<std::uint64_t> FileDisk::checkpoint_bytes(std::uint64_t id) {
 
 std::string FileDisk::redo_place(std::uint64_t position) const {
   const RedoLayout& l = impl_->options.layout;
-  return "'" + impl_->redo_path(l.file_of(position)) + "' at offset " + std::to_string(l.offset_of(position));
+  return fmt::format("'{}' at offset {}", impl_->redo_path(l.file_of(position)), l.offset_of(position));
 }
 
 std::string FileDisk::checkpoint_place(std::uint64_t id, std::uint64_t offset) const {
-  return "'" + impl_->checkpoint_path(id) + "' at offset " + std::to_string(offset);
+  return fmt::format("'{}' at offset {}", impl_->checkpoint_path(id), offset);
 }
 
 // ---- orders

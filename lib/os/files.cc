@@ -15,6 +15,7 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include "base/text.h"
 #include "os/resolver.h"
 
 namespace ndb::os {
@@ -72,7 +73,7 @@ Result<std::string> read_file(const std::string& path, std::size_t bytes_max) {
 }
 
 Failure write_file_atomically(const std::string& path, Bytes content, unsigned mode) {
-  std::string temporary = path + ".new." + std::to_string(::getpid());
+  std::string temporary = fmt::format("{}.new.{}", path, ::getpid());
   Fd fd(::open(temporary.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode));
   if (!fd) return os_failure("create", temporary, errno);
   int e = write_all(fd.get(), content);
@@ -216,7 +217,7 @@ Result<Fd> lock_file(const std::string& path, std::string_view about) {
     int e = errno;
     return e != EWOULDBLOCK ? os_failure("lock", path, e) : held(fd.get(), path);
   }
-  const std::string text = std::to_string(::getpid()) + "\n" + std::string(about);
+  const std::string text = fmt::format("{}\n{}", ::getpid(), about);
   if (::ftruncate(fd.get(), 0) != 0) return os_failure("write", path, errno);
   if (int e = write_all(fd.get(), text); e != 0) return os_failure("write", path, e);
   return fd;

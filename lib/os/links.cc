@@ -3,6 +3,7 @@
 #include <netinet/tcp.h>
 #include <sys/socket.h>
 
+#include "base/text.h"
 #include "os/loop_impl.h"
 
 namespace ndb::os {
@@ -285,8 +286,8 @@ bool Loop::Impl::build_frames(Link& l, Bytes payload) {
   for (std::size_t i = 0; i < cuts.size(); ++i) {
     Bytes part = payload.substr(begin, cuts[i] - begin);
     if (part.size() > limits::kFrameBytesMax) {
-      log.add(env::Severity::error, "closed the connection with " + l.peer + ": a message of " +
-                                        std::to_string(part.size()) + " bytes was to be sent");
+      log.add(env::Severity::error,
+              fmt::format("closed the connection with {}: a message of {} bytes was to be sent", l.peer, part.size()));
       end(l, Why::broken);
       return false;
     }
@@ -314,7 +315,7 @@ void Loop::Impl::send_iov(Link& l, std::size_t total) {
     counts.bytes_out += taken;
   } else if (l.unsent() + total > limits::kUnsentBytesMax) {
     log.add(env::Severity::warning,
-            "closed the connection with " + l.peer + ": it has left " + std::to_string(l.unsent()) + " bytes unread");
+            fmt::format("closed the connection with {}: it has left {} bytes unread", l.peer, l.unsent()));
     end(l, Why::broken);
     return;
   }

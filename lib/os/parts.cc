@@ -1,6 +1,7 @@
 // The threads of a machine's parts, and the loop between them.
 #include <algorithm>
 
+#include "base/text.h"
 #include "os/part_thread.h"
 
 namespace ndb::os {
@@ -13,7 +14,7 @@ void Loop::Impl::start_parts() {
   if (!options.part_threads) part_outboxes.resize(machine.parts());
   if (!options.part_threads) return;
   for (std::size_t i = 0; i < machine.parts() && !exited; i++) {
-    parts.push_back(std::make_unique<PartThread>(*machine.part(i), *this, "worker " + std::to_string(i)));
+    parts.push_back(std::make_unique<PartThread>(*machine.part(i), *this, fmt::format("worker {}", i)));
   }
 }
 

@@ -12,6 +12,7 @@
 #include <thread>
 #include <utility>
 
+#include "base/text.h"
 #include "env/limits.h"
 #include "os/asio.h"
 #include "os/files.h"
@@ -60,7 +61,7 @@ std::string address_text(const SocketAddress& a) {
   if (a.family() != AF_INET && a.family() != AF_INET6) return "unknown";
   const std::string host = host_text(a);
   const bool brackets = host.find(':') != std::string::npos;
-  return (brackets ? "[" + host + "]" : host) + ":" + std::to_string(port_of(a));
+  return fmt::format("{}:{}", brackets ? "[" + host + "]" : host, port_of(a));
 }
 
 std::uint16_t port_of(const SocketAddress& a) {

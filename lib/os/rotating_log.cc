@@ -8,6 +8,8 @@
 #include <cerrno>
 #include <cstdio>
 
+#include "base/text.h"
+
 namespace ndb::os {
 
 RotatingLog::RotatingLog(LogDestination to) : to_(std::move(to)) {}
@@ -35,8 +37,8 @@ Failure RotatingLog::open_file() {
 
 void RotatingLog::rotate() {
   for (std::uint32_t n = to_.files_max - 1; n > 0; --n) {
-    const std::string from = n == 1 ? to_.path : to_.path + "." + std::to_string(n - 1);
-    ::rename(from.c_str(), (to_.path + "." + std::to_string(n)).c_str());  // some are not there yet
+    const std::string from = n == 1 ? to_.path : fmt::format("{}.{}", to_.path, n - 1);
+    ::rename(from.c_str(), (fmt::format("{}.{}", to_.path, n)).c_str());  // some are not there yet
   }
   if (to_.files_max == 1) ::unlink(to_.path.c_str());
   if (Failure f = open_file()) ::dprintf(STDERR_FILENO, "%s\n", f.sentence().c_str());

@@ -32,24 +32,22 @@ struct Scratch {
 };
 
 std::string dump_snapshot(const log::Snapshot& s) {
-  std::string out = "snapshot at " + std::to_string(s.index) + " term " + std::to_string(s.term) + " bytes " +
-                    std::to_string(s.data.size());
+  std::string out = fmt::format("snapshot at {} term {} bytes {}", s.index, s.term, s.data.size());
   meta::Catalog c;
   Reader r(s.data);
   if (!meta::decode(r, &c)) return out + ": damaged, it is not a catalog\n";
-  out += ": catalog version " + std::to_string(c.version) + " cluster " + std::to_string(c.cluster_id) + " '" + c.name +
-         "' generation " + std::to_string(c.generation) + " durable epoch " + std::to_string(c.durable_epoch) + "\n";
+  out += fmt::format(": catalog version {} cluster {} '{}' generation {} durable epoch {}\n", c.version, c.cluster_id,
+                     c.name, c.generation, c.durable_epoch);
   for (const auto& [id, n] : c.nodes) {
-    out += std::string("  ") + meta::name_of(n.type) + " node " + std::to_string(id);
+    out += fmt::format("  {} node {}", meta::name_of(n.type), id);
     if (n.type == meta::NodeType::data) {
-      out += std::string(" ") + meta::name_of(n.state) + " incarnation " + std::to_string(n.incarnation);
-      if (n.group != kNoGroup) out += " group " + std::to_string(n.group);
+      out += fmt::format(" {} incarnation {}", meta::name_of(n.state), n.incarnation);
+      if (n.group != kNoGroup) out += fmt::format(" group {}", n.group);
     }
     out += "\n";
   }
   for (const auto& [id, t] : c.tables) {
-    out += "  table " + std::to_string(id) + " '" + t->name + "' fragments " +
-           std::to_string(t->distribution.groups.size()) + "\n";
+    out += fmt::format("  table {} '{}' fragments {}\n", id, t->name, t->distribution.groups.size());
   }
   return out;
 }
@@ -81,8 +79,7 @@ std::string judge_log_file(SqliteFile& file, bool* empty) {
   *empty = id == 0 && version == 0 && things == 0;
   if (!*empty && id != kLogApplicationId) return "it belongs to another program";
   if (version > kLogVersion) {
-    return "it was written by a newer version (format " + std::to_string(version) + ", this one knows " +
-           std::to_string(kLogVersion) + ")";
+    return fmt::format("it was written by a newer version (format {}, this one knows {})", version, kLogVersion);
   }
   return {};
 }
@@ -110,11 +107,11 @@ bool read_log(SqliteFile& file, log::Store::State* s, std::string* fault) {
     log::Entry e{entries.number_at(0), entries.number_at(1), static_cast<std::uint16_t>(entries.number_at(2)),
                  entries.blob_at(3)};
     if (log_checksum(e) != entries.number_at(4)) {
-      *fault = "entry " + std::to_string(e.index) + " is damaged (checksum)";
+      *fault = fmt::format("entry {} is damaged (checksum)", e.index);
       return false;
     }
     if (!s->entries.empty() && s->entries.back().index + 1 != e.index) {
-      *fault = "entry " + std::to_string(s->entries.back().index + 1) + " is missing";
+      *fault = fmt::format("entry {} is missing", s->entries.back().index + 1);
       return false;
     }
     s->entries.push_back(std::move(e));
@@ -157,13 +154,11 @@ Result<log::Store::State> read_log_file(const std::string& path) {
 }
 
 std::string dump_log(const log::Store::State& s) {
-  std::string out = "metadata file, raft id " + std::to_string(s.raft_id) + " term " + std::to_string(s.term) +
-                    " vote " + std::to_string(s.vote);
-  out += s.node != 0 ? " management server " + std::to_string(s.node) + "\n" : "\n";
+  std::string out = fmt::format("metadata file, raft id {} term {} vote {}", s.raft_id, s.term, s.vote);
+  out += s.node != 0 ? fmt::format(" management server {}\n", s.node) : "\n";
   if (s.snapshot.present()) out += dump_snapshot(s.snapshot);
   for (const log::Entry& e : s.entries) {
-    out += "entry " + std::to_string(e.index) + " term " + std::to_string(e.term) + " bytes " +
-           std::to_string(e.data.size()) + " ";
+    out += fmt::format("entry {} term {} bytes {} ", e.index, e.term, e.data.size());
     meta::Command c;
     Reader r(e.data);
     if (e.type != kCommand) {
@@ -176,7 +171,7 @@ std::string dump_log(const log::Store::State& s) {
     }
     out += "\n";
   }
-  return out + "end: entries " + std::to_string(s.entries.size()) + "\n";
+  return fmt::format("{}end: entries {}\n", out, s.entries.size());
 }
 
 }  // namespace ndb::os

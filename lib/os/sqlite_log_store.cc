@@ -6,6 +6,7 @@
 #include <filesystem>
 #include <utility>
 
+#include "base/text.h"
 #include "os/sqlite_log_read.h"
 #include "os/sqlite_mirror.h"
 
@@ -89,8 +90,8 @@ Failure SqliteLogStore::create() {
                 " term INTEGER NOT NULL, membership_index INTEGER NOT NULL, membership BLOB NOT NULL,"
                 " data BLOB NOT NULL, crc INTEGER NOT NULL);") &&
             create_mirror_tables(file_) &&
-            file_.run(("PRAGMA application_id=" + std::to_string(kLogApplicationId)).c_str()) &&
-            file_.run(("PRAGMA user_version=" + std::to_string(kLogVersion)).c_str()) && file_.run("COMMIT");
+            file_.run((fmt::format("PRAGMA application_id={}", kLogApplicationId)).c_str()) &&
+            file_.run((fmt::format("PRAGMA user_version={}", kLogVersion)).c_str()) && file_.run("COMMIT");
   if (!ok) return refuse("it cannot be created: " + file_.error());
   std::string directory = std::filesystem::path(path_).parent_path().string();
   return sync_directory(directory.empty() ? "." : directory);

@@ -2,6 +2,7 @@
 
 #include <set>
 
+#include "base/text.h"
 #include "meta/catalog.h"
 #include "os/files.h"
 
@@ -12,7 +13,7 @@ namespace {
 template <class Numbers>
 std::string listed(const Numbers& numbers) {
   std::string s;
-  for (auto n : numbers) s += (s.empty() ? "" : ",") + std::to_string(n);
+  for (auto n : numbers) s += fmt::format("{}{}", s.empty() ? "" : ",", n);
   return s;
 }
 

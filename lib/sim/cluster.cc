@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/text.h"
 #include "sim/index_checks.h"
 
 namespace ndb::sim {
@@ -11,7 +12,7 @@ constexpr std::uint16_t kDataPort = 2202;
 constexpr NodeId kFirstManagement = 145;
 constexpr std::uint32_t kDurableRounds = 3;  // what a node in sync holds is on its disk after so many durable epochs
 constexpr Time kAngel = 100 * kMillisecond;  // until a process that wants to be restarted is
-std::string host(const char* kind, std::size_t i) { return kind + std::to_string(i); }
+std::string host(const char* kind, std::size_t i) { return fmt::format("{}{}", kind, i); }
 }  // namespace
 
 Cluster::Cluster(World& world, std::uint64_t seed, ClusterSettings settings)
@@ -31,16 +32,16 @@ Cluster::Cluster(World& world, std::uint64_t seed, ClusterSettings settings)
 }
 
 std::string Cluster::config_text() const {
-  std::string s = "[ndbd default]\nNoOfReplicas=" + std::to_string(settings_.replicas) +
-                  "\nDataMemory=16M\nTransactionDeadlockDetectionTimeout=" + std::to_string(settings_.lock_wait_ms) +
-                  "\nDiskless=" + (settings_.diskless ? "1" : "0") +
-                  "\nTimeBetweenGlobalCheckpoints=" + std::to_string(settings_.epoch_ms) + "\n";
+  std::string s = fmt::format(
+      "[ndbd "
+      "default]\nNoOfReplicas={}\nDataMemory=16M\nTransactionDeadlockDetectionTimeout={}\nDiskless={}"
+      "\nTimeBetweenGlobalCheckpoints={}\n",
+      settings_.replicas, settings_.lock_wait_ms, settings_.diskless ? "1" : "0", settings_.epoch_ms);
   for (std::uint32_t i = 0; i < settings_.management; i++) {
-    s += "[ndb_mgmd]\nNodeId=" + std::to_string(kFirstManagement + i) + "\nHostName=" + host("m", i + 1) + "\n";
+    s += fmt::format("[ndb_mgmd]\nNodeId={}\nHostName={}\n", kFirstManagement + i, host("m", i + 1));
   }
   for (std::uint32_t i = 0; i < data_nodes(); i++) {
-    s += "[ndbd]\nNodeId=" + std::to_string(i + 1) + "\nHostName=" + host("n", i + 1) +
-         "\nServerPort=" + std::to_string(kDataPort) + "\n";
+    s += fmt::format("[ndbd]\nNodeId={}\nHostName={}\nServerPort={}\n", i + 1, host("n", i + 1), kDataPort);
     if (i >= settings_.groups * settings_.replicas) s += "NodeGroup=65536\n";
   }
   return s + "[mysqld]\n[mysqld]\n";
@@ -63,7 +64,7 @@ std::uint64_t Cluster::raft_id(ProcessId p) {
 
 void Cluster::add_management(std::uint32_t i) {
   auto p = static_cast<ProcessId>(world_.processes());
-  ProcessSpec s = spec_for("mgmd " + std::to_string(kFirstManagement + i), host("m", i + 1), kManagementPort, true);
+  ProcessSpec s = spec_for(fmt::format("mgmd {}", kFirstManagement + i), host("m", i + 1), kManagementPort, true);
   s.make = [this, p, i](const StartInfo& info) {
     mgmt::ServerOptions o;
     o.node = static_cast<NodeId>(kFirstManagement + i);
@@ -88,7 +89,7 @@ void Cluster::add_management(std::uint32_t i) {
 
 void Cluster::add_data(NodeId id) {
   auto p = static_cast<ProcessId>(world_.processes());
-  ProcessSpec s = spec_for("node " + std::to_string(id), host("n", id), kDataPort, false);
+  ProcessSpec s = spec_for(fmt::format("node {}", id), host("n", id), kDataPort, false);
   s.make = [this, p, id](const StartInfo& info) {
     node::NodeOptions o;
     o.node = id;
@@ -131,7 +132,7 @@ void Cluster::add_data(NodeId id) {
 
 ProcessId Cluster::add_client(Actor& actor, Time deadline) {
   std::size_t n = clients_.size() + 1;
-  ProcessSpec s = spec_for("client " + std::to_string(n), host("c", n), 0, false);
+  ProcessSpec s = spec_for(fmt::format("client {}", n), host("c", n), 0, false);
   s.make = [this, &actor, deadline](const StartInfo& info) {
     client::ClientOptions o;
     o.session = info.seed | 1;
@@ -202,28 +203,27 @@ bool Cluster::all_applied() const {
 
 // "101 term 3 leader 100 of 100v 101v 102": raft ids by their last digits; v = voter, s = spare.
 std::string Cluster::members_of(const log::Log& log) {
-  std::string s = std::to_string(log.raft_id() % 1000) + " term " + std::to_string(log.term()) + " leader " +
-                  std::to_string(log.leader_raft_id() % 1000) + " of";
+  std::string s = fmt::format("{} term {} leader {} of", log.raft_id() % 1000, log.term(), log.leader_raft_id() % 1000);
   for (const auto& i : log.members()) {
-    s += " " + std::to_string(i.raft_id % 1000) +
-         (i.role == log::Role::voter   ? "v"
-          : i.role == log::Role::spare ? "s"
-                                       : "");
+    s += fmt::format(" {}{}", i.raft_id % 1000,
+                     i.role == log::Role::voter   ? "v"
+                     : i.role == log::Role::spare ? "s"
+                                                  : "");
   }
   return s;
 }
 
 std::string Cluster::describe() const {
   auto c = newest();
-  std::string s = "version " + std::to_string(c->version);
+  std::string s = fmt::format("version {}", c->version);
   for (ProcessId p = 0; p < management_.size() + data_.size(); p++) {
     const control::Member* own = member_of(p);
-    s += "; " + world_.name(p) + (own ? " at " + std::to_string(own->catalog()->version) : std::string(" dead"));
+    s += "; " + world_.name(p) + (own ? fmt::format(" at {}", own->catalog()->version) : std::string(" dead"));
     if (p < management_.size()) {
       if (own && static_cast<mgmt::Server*>(world_.machine(p))->leading()) s += " leading";
       const auto& d = processes_[p].disk->store().durable();
-      s += " (" + std::to_string(d.raft_id % 1000) + " term " + std::to_string(d.term) + ", stored from " +
-           std::to_string(d.snapshot.index) + " " + std::to_string(d.entries.size()) + " entries)";
+      s += fmt::format(" ({} term {}, stored from {} {} entries)", d.raft_id % 1000, d.term, d.snapshot.index,
+                       d.entries.size());
     }
     if (own) s += " (" + members_of(own->log()) + ")";
     if (p >= management_.size()) {
@@ -260,7 +260,7 @@ void Cluster::look_for_restarts(const meta::Catalog& c) {
     restart_seen_ = g.restarted;
     restored_epoch_ = c.durable_epoch;
     restarts_++;
-    world_.remark("the cluster came back at epoch " + std::to_string(c.durable_epoch));
+    world_.remark(fmt::format("the cluster came back at epoch {}", c.durable_epoch));
   }
 }
 
@@ -283,7 +283,7 @@ void Cluster::exited(ProcessId p, int status) {
     // Without its files it is not admitted while no other node has its rows in memory: it is started again.
     world_.after(kSecond, [this, p] { world_.start(p); });
   } else if (status != 0) {
-    world_.fail(world_.name(p) + " ended with status " + std::to_string(status));
+    world_.fail(fmt::format("{} ended with status {}", world_.name(p), status));
   }
 }
 
@@ -414,7 +414,7 @@ bool Cluster::await_health(Time limit) {
 
 bool Cluster::check_fragment(const meta::Catalog& c, const meta::Table& t, FragmentId f, std::uint64_t* rows) {
   const FragmentRef ref{t.id, f};
-  const std::string where = "table " + t.name + " fragment " + std::to_string(f);
+  const std::string where = fmt::format("table {} fragment {}", t.name, f);
   const meta::Group* g = t.distribution.groups[f] == kNoGroup ? nullptr : c.group(t.distribution.groups[f]);
   std::uint64_t checksum = 0, count = 0;
   bool first = true;
@@ -424,7 +424,7 @@ bool Cluster::check_fragment(const meta::Catalog& c, const meta::Table& t, Fragm
     for (std::size_t w = 0; n && w < n->workers(); w++) {
       txn::Replica* r = n->worker(w).replica(ref);
       if (!r) continue;
-      const std::string at = where + " at node " + std::to_string(id);
+      const std::string at = fmt::format("{} at node {}", where, id);
       if (!member) {
         if (r->rows.rows() != 0) world_.fail(at + ": rows where none should be");
         continue;
@@ -438,12 +438,11 @@ bool Cluster::check_fragment(const meta::Catalog& c, const meta::Table& t, Fragm
       }
       if (found.size() != r->rows.rows()) world_.fail(at + ": a scan finds another number of rows");
       if (const std::string wrong = broken_index(r->rows); !wrong.empty()) world_.fail(at + ": " + wrong);
-      world_.remark(at + ": " + (r->is_primary() ? "primary" : "backup") + ", appended " + std::to_string(r->appended) +
-                    ", committed " + std::to_string(r->committed) + ", prepared " + std::to_string(r->prepared.size()) +
-                    ", rows " + std::to_string(r->rows.rows()) + ", checksum " + std::to_string(r->rows.checksum()));
+      world_.remark(fmt::format("{}: {}, appended {}, committed {}, prepared {}, rows {}, checksum {}", at,
+                                r->is_primary() ? "primary" : "backup", r->appended, r->committed, r->prepared.size(),
+                                r->rows.rows(), r->rows.checksum()));
       if (!first && (checksum != r->rows.checksum() || count != r->rows.rows())) {
-        world_.fail(at + ": differs from the other replica: " + std::to_string(r->rows.rows()) + " rows, not " +
-                    std::to_string(count));
+        world_.fail(fmt::format("{}: differs from the other replica: {} rows, not {}", at, r->rows.rows(), count));
       }
       first = false;
       checksum = r->rows.checksum();
@@ -461,8 +460,8 @@ std::string Cluster::whereabouts(TableId table, Bytes key, std::uint64_t hash) c
   if (t == nullptr) return "the table is gone";
   const meta::Distribution& d = t->distribution;
   const std::uint16_t b = meta::bucket_of(hash);
-  std::string s = "bucket " + std::to_string(b) + " of fragment " + std::to_string(d.map[b]);
-  if (d.moves(b)) s += " -> " + std::to_string(d.next[b]);
+  std::string s = fmt::format("bucket {} of fragment {}", b, d.map[b]);
+  if (d.moves(b)) s += fmt::format(" -> {}", d.next[b]);
   s += std::string(", phase ") + meta::name_of(d.phase);
   for (NodeId id = 1; id <= data_nodes(); id++) {
     node::Node* n = data_node(id);
@@ -472,10 +471,9 @@ std::string Cluster::whereabouts(TableId table, Bytes key, std::uint64_t hash) c
         const store::RowRef ref = r == nullptr ? 0 : r->rows.find(key, hash);
         if (ref == 0) continue;
         const store::Row* row = r->rows.row(ref);
-        s += "; node " + std::to_string(id) + " fragment " + std::to_string(f) + " (" +
-             roles[static_cast<std::size_t>(r->role)] + ", committed " + std::to_string(r->committed) + " of " +
-             std::to_string(r->appended) + "): sequence " + std::to_string(row->sequence) +
-             (row->committed() ? "" : ", uncommitted");
+        s += fmt::format("; node {} fragment {} ({}, committed {} of {}): sequence {}{}", id, f,
+                         roles[static_cast<std::size_t>(r->role)], r->committed, r->appended, row->sequence,
+                         row->committed() ? "" : ", uncommitted");
       }
     }
   }

@@ -12,6 +12,7 @@
 
 #include "base/check.h"
 #include "base/prng.h"
+#include "base/text.h"
 #include "store/disk.h"
 #include "store/redo_file.h"
 
@@ -44,21 +45,20 @@ class MemoryDisk : public store::Disk {
   }
   Result<Bytes> read_checkpoint(std::uint64_t id, std::uint64_t offset, std::size_t max) override {
     auto i = checkpoints_.find(id);
-    if (i == checkpoints_.end()) return {Error::os_failed, "no checkpoint " + std::to_string(id)};
+    if (i == checkpoints_.end()) return {Error::os_failed, fmt::format("no checkpoint {}", id)};
     if (offset >= i->second.size()) return Bytes();
     return Bytes(i->second).substr(static_cast<std::size_t>(offset), max);
   }
   Result<std::uint64_t> checkpoint_bytes(std::uint64_t id) override {
     auto i = checkpoints_.find(id);
-    if (i == checkpoints_.end()) return {Error::os_failed, "no checkpoint " + std::to_string(id)};
+    if (i == checkpoints_.end()) return {Error::os_failed, fmt::format("no checkpoint {}", id)};
     return std::uint64_t{i->second.size()};
   }
   std::string redo_place(std::uint64_t position) const override {
-    return "'redo." + std::to_string(layout_.file_of(position)) + "' at offset " +
-           std::to_string(layout_.offset_of(position));
+    return fmt::format("'redo.{}' at offset {}", layout_.file_of(position), layout_.offset_of(position));
   }
   std::string checkpoint_place(std::uint64_t id, std::uint64_t offset) const override {
-    return "'checkpoint." + std::to_string(id) + "' at offset " + std::to_string(offset);
+    return fmt::format("'checkpoint.{}' at offset {}", id, offset);
   }
   void start(std::uint64_t keep, std::uint64_t end) override {
     NDB_CHECK(keep <= end && orders_.empty() && writes_.empty());

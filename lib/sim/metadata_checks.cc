@@ -2,43 +2,42 @@
 
 #include <algorithm>
 
+#include "base/text.h"
+
 namespace ndb::sim {
 namespace {
 
 std::string broken_nodes(const meta::Catalog& c) {
   for (const auto& [id, g] : c.groups) {
-    if (g.id != id) return "group " + std::to_string(id) + " is called " + std::to_string(g.id);
-    if (g.members.size() != c.replicas)
-      return "group " + std::to_string(id) + " has " + std::to_string(g.members.size()) + " members";
+    if (g.id != id) return fmt::format("group {} is called {}", id, g.id);
+    if (g.members.size() != c.replicas) return fmt::format("group {} has {} members", id, g.members.size());
     if (!std::is_sorted(g.members.begin(), g.members.end()))
-      return "members of group " + std::to_string(id) + " are not sorted";
+      return fmt::format("members of group {} are not sorted", id);
     for (NodeId n : g.members) {
       const meta::Node* node = c.node(n);
-      if (!node) return "member " + std::to_string(n) + " of group " + std::to_string(id) + " does not exist";
-      if (node->group != id)
-        return "node " + std::to_string(n) + " does not know that it is in group " + std::to_string(id);
+      if (!node) return fmt::format("member {} of group {} does not exist", n, id);
+      if (node->group != id) return fmt::format("node {} does not know that it is in group {}", n, id);
     }
   }
   for (const auto& [id, n] : c.nodes) {
-    if (n.id != id) return "node " + std::to_string(id) + " is called " + std::to_string(n.id);
+    if (n.id != id) return fmt::format("node {} is called {}", id, n.id);
     if (n.group == kNoGroup) continue;
     const meta::Group* g = c.group(n.group);
-    if (!g) return "node " + std::to_string(id) + " is in group " + std::to_string(n.group) + ", which does not exist";
+    if (!g) return fmt::format("node {} is in group {}, which does not exist", id, n.group);
     if (std::find(g->members.begin(), g->members.end(), id) == g->members.end()) {
-      return "node " + std::to_string(id) + " is no member of its group";
+      return fmt::format("node {} is no member of its group", id);
     }
-    if (n.type != meta::NodeType::data) return "node " + std::to_string(id) + " is in a group but is no data node";
+    if (n.type != meta::NodeType::data) return fmt::format("node {} is in a group but is no data node", id);
   }
   return {};
 }
 
 std::string broken_map(const meta::Catalog& c, const meta::Distribution& d, const std::vector<FragmentId>& map) {
-  if (map.size() != limits::kBuckets) return std::to_string(map.size()) + " buckets";
+  if (map.size() != limits::kBuckets) return fmt::format("{} buckets", map.size());
   for (FragmentId f : map) {
-    if (f >= d.groups.size()) return "a bucket on fragment " + std::to_string(f) + ", which does not exist";
-    if (d.groups[f] == kNoGroup) return "a bucket on fragment " + std::to_string(f) + ", which is gone";
-    if (!c.group(d.groups[f]))
-      return "fragment " + std::to_string(f) + " on group " + std::to_string(d.groups[f]) + ", which does not exist";
+    if (f >= d.groups.size()) return fmt::format("a bucket on fragment {}, which does not exist", f);
+    if (d.groups[f] == kNoGroup) return fmt::format("a bucket on fragment {}, which is gone", f);
+    if (!c.group(d.groups[f])) return fmt::format("fragment {} on group {}, which does not exist", f, d.groups[f]);
   }
   return {};
 }
@@ -70,7 +69,7 @@ std::string broken_rule(const meta::Catalog& c) {
     if (!c.table(id)) return "a job runs for a table that does not exist";
   }
   for (const auto& [id, t] : c.tables) {
-    if (t->id != id) return "table " + std::to_string(id) + " is called " + std::to_string(t->id);
+    if (t->id != id) return fmt::format("table {} is called {}", id, t->id);
     if (std::string s = broken_table(c, *t); !s.empty()) return "table " + t->name + ": " + s;
   }
   return {};
@@ -82,10 +81,10 @@ std::uint64_t MetadataChecks::check_fingerprint(ProcessId p, const meta::Catalog
   if (i->second.fingerprint == 0) {
     i->second.fingerprint = print;
     if (std::string s = broken_rule(c); !s.empty()) {
-      world_.fail("the catalog at version " + std::to_string(c.version) + " breaks a rule: " + s);
+      world_.fail(fmt::format("the catalog at version {} breaks a rule: {}", c.version, s));
     }
   } else if (i->second.fingerprint != print) {
-    world_.fail("I2: " + world_.name(p) + " has another catalog at version " + std::to_string(c.version));
+    world_.fail(fmt::format("I2: {} has another catalog at version {}", world_.name(p), c.version));
   }
   return print;
 }
@@ -101,7 +100,7 @@ void MetadataChecks::applied(ProcessId p, const control::Member::Applied& a) {
     e.command = command;
     first_seen(a);
   } else if (e.command != command) {
-    world_.fail("I2: " + world_.name(p) + " applied another command at index " + std::to_string(a.index));
+    world_.fail(fmt::format("I2: {} applied another command at index {}", world_.name(p), a.index));
   }
 }
 
@@ -110,16 +109,16 @@ void MetadataChecks::first_seen(const control::Member::Applied& a) {
   Request& r = requests_[a.command.request];
   if (r.index != 0 && r.index < a.index) {
     if (!(r.outcome == a.outcome))
-      world_.fail("I4: a repeated request got another outcome, index " + std::to_string(a.index));
+      world_.fail(fmt::format("I4: a repeated request got another outcome, index {}", a.index));
     bool changed = a.catalog->view == a.index || a.catalog->changed_version == a.index;
-    if (changed) world_.fail("I4: a repeated request changed the catalog again, index " + std::to_string(a.index));
+    if (changed) world_.fail(fmt::format("I4: a repeated request changed the catalog again, index {}", a.index));
     return;
   }
   r.index = a.index;
   r.outcome = a.outcome;
   if (r.floor >= a.index) {
-    world_.fail("a request came into the log at " + std::to_string(a.index) + " though " + std::to_string(r.floor) +
-                " was answered before it was made");
+    world_.fail(
+        fmt::format("a request came into the log at {} though {} was answered before it was made", a.index, r.floor));
   }
 }
 
@@ -137,8 +136,8 @@ void MetadataChecks::finished(ProcessId p, const control::Member::Finished& f) {
     return world_.fail(world_.name(p) + " answered a request that no member has in its log");
   }
   if (!(i->second.outcome == f.outcome)) {
-    return world_.fail(world_.name(p) + " answered with another outcome than the log's, index " +
-                       std::to_string(i->second.index));
+    return world_.fail(
+        fmt::format("{} answered with another outcome than the log's, index {}", world_.name(p), i->second.index));
   }
   answered_++;
   answered_up_to_ = std::max(answered_up_to_, i->second.index);

@@ -1,5 +1,7 @@
 #include "sim/nemesis.h"
 
+#include "base/text.h"
+
 namespace ndb::sim {
 namespace {
 const char* const kNames[kFaults] = {"kill",      "power",  "pause",       "cut_pair", "cut_one_way",
@@ -34,7 +36,7 @@ std::string Nemesis::profile() const {
     if (mean_[f] == 0) continue;
     if (!s.empty()) s += ", ";
     s += kNames[f];
-    s += " every " + std::to_string(mean_[f] / kMillisecond) + " ms";
+    s += fmt::format(" every {} ms", mean_[f] / kMillisecond);
   }
   return s.empty() ? "no faults" : s;
 }
@@ -234,7 +236,7 @@ void Nemesis::strike_network(Fault f) {
     case Fault::break_links: {
       double chance = prng_.chance(0.5) ? 1.0 : 0.3;
       std::size_t n = world_.network().break_links(a, b, chance);
-      world_.remark("breaks " + std::to_string(n) + " links between " + world_.name(a) + " and " + world_.name(b));
+      world_.remark(fmt::format("breaks {} links between {} and {}", n, world_.name(a), world_.name(b)));
       struck_++;
       return;
     }
@@ -264,7 +266,7 @@ void Nemesis::cut_for(Time duration, std::vector<std::pair<ProcessId, ProcessId>
 
 void Nemesis::calm() {
   calm_ = true;
-  world_.remark("nemesis: calm from here on, after " + std::to_string(struck_) + " faults");
+  world_.remark(fmt::format("nemesis: calm from here on, after {} faults", struck_));
   world_.network().settings = usual_;
   world_.network().heal_all();
   for (ProcessId p : options_.victims) {

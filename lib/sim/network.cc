@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/text.h"
 #include "env/limits.h"
 #include "sim/world.h"
 #include "wire/frame.h"
@@ -257,7 +258,7 @@ void Network::deliver_input(std::uint32_t connection, std::uint32_t life, unsign
     wire::FrameState state = wire::open_frame(e.in, &h);
     if (state == wire::FrameState::incomplete) return;
     if (state == wire::FrameState::damaged) {
-      world_.remark(world_.name(e.process) + ": damaged frame, link " + std::to_string(e.link));
+      world_.remark(fmt::format("{}: damaged frame, link {}", world_.name(e.process), e.link));
       return close(e.process, e.link);
     }
     data = e.in.substr(wire::kFrameHeaderBytes, h.payload_bytes);

@@ -1,4 +1,5 @@
 // Connecting, cuts, breaks, and what the death of a process does to its connections.
+#include "base/text.h"
 #include "env/limits.h"
 #include "sim/network.h"
 #include "sim/world.h"
@@ -79,10 +80,10 @@ void Network::open(const Dial& d, ProcessId to, bool text) {
   c.end[0].process = d.from;
   c.end[0].tag = d.wish.tag;
   c.end[0].text_in = c.end[0].text_out = d.wish.text;
-  c.end[0].peer = d.wish.host + ":" + std::to_string(d.wish.port);
+  c.end[0].peer = fmt::format("{}:{}", d.wish.host, d.wish.port);
   c.end[1].process = to;
   c.end[1].text_in = c.end[1].text_out = text;
-  c.end[1].peer = world_.spec(d.from).host + ":" + std::to_string(next_port_);
+  c.end[1].peer = fmt::format("{}:{}", world_.spec(d.from).host, next_port_);
   next_port_ = next_port_ == 60000 ? 40000 : next_port_ + 1;
   push(index, 0, Item::Kind::up, {});
   push(index, 1, Item::Kind::up, {});

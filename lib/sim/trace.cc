@@ -2,6 +2,8 @@
 
 #include <cstdio>
 
+#include "base/text.h"
+
 namespace ndb::sim {
 namespace {
 const char* kind_name(env::EventKind k) {
@@ -47,10 +49,10 @@ std::string Trace::format(const Line& l, const std::vector<std::string>& names) 
   s += ' ';
   if (!l.text.empty()) return s + l.text;
   s += std::string(". ") + kind_name(l.kind);
-  if (l.link) s += " link " + std::to_string(l.link);
-  if (l.tag) s += " tag " + std::to_string(l.tag);
-  if (l.type) s += " type " + std::to_string(l.type);
-  if (l.bytes) s += " " + std::to_string(l.bytes) + " bytes";
+  if (l.link) s += fmt::format(" link {}", l.link);
+  if (l.tag) s += fmt::format(" tag {}", l.tag);
+  if (l.type) s += fmt::format(" type {}", l.type);
+  if (l.bytes) s += fmt::format(" {} bytes", l.bytes);
   return s;
 }
 

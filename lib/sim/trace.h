@@ -14,6 +14,7 @@
 #include "base/bytes.h"
 #include "base/hash.h"
 #include "base/ids.h"
+#include "base/text.h"
 #include "env/machine.h"
 
 namespace ndb::sim {
@@ -69,7 +70,7 @@ class Trace {
   void keep(Line l) {
     if (ring_.size() == kLinesKept) ring_.pop_front();
     ring_.push_back(std::move(l));
-    if (sink) sink(format(ring_.back(), {}) + " hash " + std::to_string(hash_));
+    if (sink) sink(fmt::format("{} hash {}", format(ring_.back(), {}), hash_));
   }
 
   std::uint64_t hash_ = 0x243f6a8885a308d3u;

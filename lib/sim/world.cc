@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/text.h"
 #include "base/work.h"
 #include "env/limits.h"
 
@@ -44,7 +45,7 @@ void World::start(ProcessId id) {
     p.spec.clock_offset = static_cast<Time>(prng_.below(1000)) * kMillisecond - now_;
     p.no_power = false;
   }
-  remark(p.spec.name + " starts (start " + std::to_string(p.start_number) + ")");
+  remark(fmt::format("{} starts (start {})", p.spec.name, p.start_number));
   p.machine = p.spec.make({id, p.start_number, prng_.next()});
   NDB_CHECK(p.machine != nullptr);
   p.parts.resize(p.machine->parts());
@@ -226,8 +227,8 @@ void World::deliver_plain(ProcessId id, const env::Event& e) {
 void World::judge_step(ProcessId id, std::uint64_t work_before) {
   const std::uint64_t work = work::meter.units - work_before;
   if (work > limits::kStepWorkMax) {
-    fail(processes_[id]->spec.name + " did " + std::to_string(work) + " units of work in one step, " +
-         std::to_string(work::meter.most_units) + " of them " + work::meter.most);
+    fail(fmt::format("{} did {} units of work in one step, {} of them {}", processes_[id]->spec.name, work,
+                     work::meter.most_units, work::meter.most));
   }
 }
 
@@ -248,7 +249,7 @@ void World::step_process(ProcessId id, const env::Event& e) {
   p.stepping = false;
   if (p.outbox.exit_wanted && !p.kill_wanted) {
     int status = p.outbox.exit_status;
-    remark(p.spec.name + " exits with " + std::to_string(status));
+    remark(fmt::format("{} exits with {}", p.spec.name, status));
     end_process(id, false, true, status);
     return;
   }

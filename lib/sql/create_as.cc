@@ -1,5 +1,6 @@
 #include "sql/create_as.h"
 
+#include "base/text.h"
 #include "meta/listed.h"
 #include "sql/definition.h"
 #include "sql/statement.h"
@@ -32,11 +33,11 @@ std::vector<Column> columns_of(sqlite3* db, const std::string& query) {
 }
 
 std::string type_name(ValueType t) {
-  const std::string fraction = t.digits > 0 ? "(" + std::to_string(std::min(t.digits, 6)) + ")" : "";
+  const std::string fraction = t.digits > 0 ? fmt::format("({})", std::min(t.digits, 6)) : "";
   switch (t.kind) {
     case Kind::whole:
     case Kind::decimal:
-      return "DECIMAL(65," + std::to_string(t.digits) + ")";
+      return fmt::format("DECIMAL(65,{})", t.digits);
     case Kind::integer:
       return "BIGINT";
     case Kind::text:

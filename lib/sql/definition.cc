@@ -3,6 +3,7 @@
 #include <map>
 #include <sqlite3.h>
 
+#include "base/text.h"
 #include "sql/alter.h"
 #include "sql/exact.h"
 #include "sql/scratch.h"
@@ -250,7 +251,7 @@ std::string quoted(std::string_view name) {
 }
 
 std::string declared_type(const meta::Column& c) {
-  auto with = [](const char* name, std::uint32_t n) { return std::string(name) + "(" + std::to_string(n) + ")"; };
+  auto with = [](const char* name, std::uint32_t n) { return fmt::format("{}({})", name, n); };
   auto time = [&](const char* name) { return c.scale == 0 ? std::string(name) : with(name, c.scale); };
   switch (c.type) {
     case Type::tinyint:
@@ -278,7 +279,7 @@ std::string declared_type(const meta::Column& c) {
     case Type::float64:
       return "double";
     case Type::decimal:
-      return "decimal(" + std::to_string(c.precision) + "," + std::to_string(c.scale) + ")";
+      return fmt::format("decimal({},{})", c.precision, c.scale);
     case Type::character:
       return with("char", c.length);
     case Type::varchar:

@@ -2,6 +2,7 @@
 
 #include <cstring>
 
+#include "base/text.h"
 #include "sql/convert.h"
 #include "store/filter.h"
 
@@ -63,7 +64,7 @@ bool plan_key(const std::vector<std::uint16_t>& key, sqlite3_index_info* info) {
 
 std::string equal_plan(const std::vector<std::uint16_t>& columns) {
   std::string plan;
-  for (const std::uint16_t c : columns) plan += '=' + std::to_string(c) + ' ';
+  for (const std::uint16_t c : columns) plan += fmt::format("={} ", c);
   return plan;
 }
 
@@ -123,7 +124,7 @@ void Usable::forget_limit() {
 
 std::string Usable::text() const {
   std::string plan;
-  for (const Condition& c : conditions) plan += c.op + std::to_string(c.column) + " ";
+  for (const Condition& c : conditions) plan += fmt::format("{}{} ", c.op, c.column);
   return plan;
 }
 

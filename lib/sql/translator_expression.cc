@@ -99,7 +99,7 @@ std::string Translator::as(const Value& v, ValueType wanted) {
   }
   if (!wanted.exact()) {
     if (!v.type.exact()) return v.sql;
-    return "ndb_text(" + v.sql + ", " + number_text(v.type.kind) + ", " + std::to_string(v.type.digits) + ")";
+    return fmt::format("ndb_text({}, {}, {})", v.sql, number_text(v.type.kind), v.type.digits);
   }
   if (v.type.exact()) return v.sql;
   if (v.type.kind == Kind::integer && !wanted.number() && !literal(v)) {
@@ -180,7 +180,7 @@ Value Translator::calculate(const Value& left, const std::string& op, const Valu
   if (op == "/" && whole) return call("ndb_quotient", 0);
   if (op == "/") {
     const int digits = std::min(a.digits + 4, Number::kDigits);
-    return {"ndb_divide(" + arguments + ", " + std::to_string(digits) + ")", {kind, digits}};
+    return {fmt::format("ndb_divide({}, {})", arguments, digits), {kind, digits}};
   }
   if (!whole) refuse("'" + op + "' requires whole numbers: write CAST(.. AS INTEGER)");
   return {"ndb_bits(" + as(left, {Kind::whole}) + ", '" + op + "', " + as(right, {Kind::whole}) + ")", {Kind::whole}};

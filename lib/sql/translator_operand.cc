@@ -1,6 +1,7 @@
 // Operands: literals, columns, parentheses, CASE, CAST.
 #include <cstdlib>
 
+#include "base/text.h"
 #include "meta/listed.h"
 #include "sql/definition.h"
 #include "sql/translator.h"
@@ -178,10 +179,10 @@ Value Translator::cast(const Scope& scope) {
     const std::string number = as(v, t);
     if (declared.find('(') == std::string::npos && t.kind == Kind::decimal)
       return {number, {Kind::decimal, v.type.digits}};
-    return {"ndb_round(" + number + ", " + std::to_string(t.digits) + ")", t};
+    return {fmt::format("ndb_round({}, {})", number, t.digits), t};
   }
   if (t.kind == Kind::date) {
-    return {"ndb_exact(date(" + plain(v) + "), " + std::to_string(static_cast<int>(t.kind)) + ")", t};
+    return {fmt::format("ndb_exact(date({}), {})", plain(v), static_cast<int>(t.kind)), t};
   }
   if (t.exact()) return {as(v, t), t};
   if (v.type.number() && t.kind == Kind::integer) return {"ndb_integer(" + v.sql + ")", t};

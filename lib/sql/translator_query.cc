@@ -1,6 +1,7 @@
 // SELECT, VALUES and WITH. The FROM clause is read first, because it defines the names before it.
 #include <algorithm>
 
+#include "base/text.h"
 #include "meta/listed.h"
 #include "sql/definition.h"
 #include "sql/translator.h"
@@ -123,7 +124,7 @@ void Translator::part(const Scope* outer, Query* q, Scope* scope) {
       row.values = true;
       row.before = q->parts.empty() || !q->parts.back().values ? "VALUES " : ", ";
       while (!take(")") && !at_end()) {
-        row.items.push_back({expression(*scope), "column" + std::to_string(row.items.size() + 1), false, {}});
+        row.items.push_back({expression(*scope), fmt::format("column{}", row.items.size() + 1), false, {}});
         take(",");
       }
       q->parts.push_back(std::move(row));
@@ -271,7 +272,7 @@ void Translator::source(Scope* scope, std::string* out) {
     Query q = query(scope->outer);
     expect(")");
     std::string table = alias();
-    if (table.empty()) table = "ndb " + std::to_string(at_);  // so that its columns can be named
+    if (table.empty()) table = fmt::format("ndb {}", at_);  // so that its columns can be named
     *out += text(q) + ") AS " + quoted(table);
     scope->sources.push_back({table, std::move(q.columns), {}});
     return;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/hash.h"
+#include "base/text.h"
 #include "base/work.h"
 
 namespace ndb::store {
@@ -210,7 +211,7 @@ bool CheckpointReader::read_chunk(ChunkKind* kind, Bytes* body) {
 bool CheckpointReader::parse_head(Bytes body) {
   Reader r(body);
   if (std::uint32_t v = r.u32(); !r.bad() && v != CheckpointHead::kVersion) {
-    fail("version " + std::to_string(v) + " of the format is not known");
+    fail(fmt::format("version {} of the format is not known", v));
     return false;
   }
   head_.identity.node = r.u16();
@@ -225,7 +226,7 @@ bool CheckpointReader::parse_head(Bytes body) {
   head_.complete = r.u64();
   head_.definitions = r.u64();
   if (!r.done() || head_.id != id_) {
-    fail(r.done() ? "it is another one, number " + std::to_string(head_.id) : "its head");
+    fail(r.done() ? fmt::format("it is another one, number {}", head_.id) : "its head");
     return false;
   }
   return true;

@@ -1,4 +1,5 @@
 // Checkpoints as text, and the check of everything that a worker's disk holds.
+#include "base/text.h"
 #include "store/checkpoint.h"
 
 namespace ndb::store {
@@ -15,16 +16,14 @@ class OneFile : public DiskReader {
   Result<std::uint64_t> checkpoint_bytes(std::uint64_t) override { return std::uint64_t{file_.size()}; }
   std::string redo_place(std::uint64_t) const override { return {}; }
   std::string checkpoint_place(std::uint64_t, std::uint64_t offset) const override {
-    return "offset " + std::to_string(offset);
+    return fmt::format("offset {}", offset);
   }
 
  private:
   Bytes file_;
 };
 
-std::string name(const FragmentRef& ref) {
-  return "table " + std::to_string(ref.table) + " fragment " + std::to_string(ref.fragment);
-}
+std::string name(const FragmentRef& ref) { return fmt::format("table {} fragment {}", ref.table, ref.fragment); }
 
 }  // namespace
 
@@ -32,17 +31,15 @@ std::string dump_checkpoint(DiskReader& disk, std::uint64_t id, bool rows) {
   CheckpointReader reader(disk, id);
   if (Failure f = reader.open()) return "damaged: " + f.sentence() + "\n";
   const CheckpointHead& h = reader.head();
-  std::string out = "checkpoint " + std::to_string(h.id) + " cluster " + std::to_string(h.identity.cluster) + " node " +
-                    std::to_string(h.identity.node) + " worker " + std::to_string(h.identity.worker) + " of " +
-                    std::to_string(h.identity.workers) + "\nredo from " + std::to_string(h.from.position) +
-                    ", complete epoch " + std::to_string(h.complete) + ", newest epoch " +
-                    std::to_string(reader.end().newest) + "\n";
+  std::string out = fmt::format(
+      "checkpoint {} cluster {} node {} worker {} of {}\nredo from {}, complete epoch {}, newest epoch {}\n", h.id,
+      h.identity.cluster, h.identity.node, h.identity.worker, h.identity.workers, h.from.position, h.complete,
+      reader.end().newest);
   while (true) {
     switch (reader.next()) {
       case CheckpointReader::Item::fragment:
-        out += name(reader.fragment().ref) + " sequence " + std::to_string(reader.fragment().sequence) +
-               " redo position " + std::to_string(reader.fragment().redo_position) + " state bytes " +
-               std::to_string(reader.state().size()) + "\n";
+        out += fmt::format("{} sequence {} redo position {} state bytes {}\n", name(reader.fragment().ref),
+                           reader.fragment().sequence, reader.fragment().redo_position, reader.state().size());
         break;
       case CheckpointReader::Item::rows: {
         std::uint64_t n = 0;
@@ -52,17 +49,16 @@ std::string dump_checkpoint(DiskReader& disk, std::uint64_t id, bool rows) {
         while (reader.row(&sequence, &image)) {
           n++;
           if (rows) {
-            lines += "    row sequence " + std::to_string(sequence) + " bytes " + std::to_string(image.size()) + "\n";
+            lines += fmt::format("    row sequence {} bytes {}\n", sequence, image.size());
           }
         }
-        out += "  rows " + std::to_string(n) + "\n" + lines;
+        out += fmt::format("  rows {}\n{}", n, lines);
         break;
       }
       case CheckpointReader::Item::fragment_end:
         break;
       case CheckpointReader::Item::end:
-        return out + "end: fragments " + std::to_string(reader.end().fragments) + " rows " +
-               std::to_string(reader.end().rows) + "\n";
+        return fmt::format("{}end: fragments {} rows {}\n", out, reader.end().fragments, reader.end().rows);
       case CheckpointReader::Item::failed:
         return out + "damaged: " + reader.failure().sentence() + "\n";
     }
@@ -101,9 +97,8 @@ bool check_disk(DiskReader& disk, std::vector<std::string>* lines) {
       good = false;
       continue;
     }
-    lines->push_back(disk.checkpoint_place(id, 0) + ": good, " + std::to_string(reader.end().rows) + " rows of " +
-                     std::to_string(reader.end().fragments) + " fragments, newest epoch " +
-                     std::to_string(reader.end().newest));
+    lines->push_back(fmt::format("{}: good, {} rows of {} fragments, newest epoch {}", disk.checkpoint_place(id, 0),
+                                 reader.end().rows, reader.end().fragments, reader.end().newest));
     const std::uint64_t position = reader.head().from.position;
     if (!chained && position >= inventory.redo_begin && position <= inventory.redo_end) {
       from = reader.head().from;
@@ -134,11 +129,11 @@ bool check_disk(DiskReader& disk, std::vector<std::string>* lines) {
     lines->push_back("damaged: " + reader.failure().sentence());
     return false;
   }
-  std::string line = "redo log: good, " + std::to_string(blocks) + " blocks from position " + std::to_string(begin) +
-                     " to " + std::to_string(reader.position()) + ", complete up to epoch " + std::to_string(complete);
+  std::string line = fmt::format("redo log: good, {} blocks from position {} to {}, complete up to epoch {}", blocks,
+                                 begin, reader.position(), complete);
   if (reader.cut_bytes() != 0) {
-    line += "; " + std::to_string(reader.cut_bytes()) + " bytes behind " + disk.redo_place(reader.position()) +
-            " will be cut (" + reader.reason() + ")";
+    line += fmt::format("; {} bytes behind {} will be cut ({})", reader.cut_bytes(), disk.redo_place(reader.position()),
+                        reader.reason());
   }
   lines->push_back(line);
   return good;

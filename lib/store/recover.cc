@@ -1,4 +1,5 @@
 #include "base/probe.h"
+#include "base/text.h"
 #include "store/recover.h"
 
 #include <algorithm>
@@ -44,7 +45,7 @@ void Recovery::begin() {
 
 void Recovery::give_up_checkpoint(std::string why) {
   NDB_PROBE("store.checkpoint_of_no_use");
-  reasons_.push_back("checkpoint " + std::to_string(candidates_.back()) + ": " + why);
+  reasons_.push_back(fmt::format("checkpoint {}: {}", candidates_.back(), why));
   report_.notes.push_back("not used, " + reasons_.back());
   candidates_.pop_back();
   checkpoint_.reset();
@@ -81,12 +82,12 @@ Recovery::State Recovery::choose() {
     from_ = checkpoint_->head().from;
     complete_ = checkpoint_->head().complete;
     if (from_.position < inventory_.redo_begin || from_.position > inventory_.redo_end) {
-      give_up_checkpoint("the redo log that it needs, from position " + std::to_string(from_.position) + ", is gone");
+      give_up_checkpoint(fmt::format("the redo log that it needs, from position {}, is gone", from_.position));
       return State::working;
     }
     if (checkpoint_->end().newest > options_.upto) {
-      give_up_checkpoint("it holds epoch " + std::to_string(checkpoint_->end().newest) +
-                         ", which is later than the last durable one, " + std::to_string(options_.upto));
+      give_up_checkpoint(fmt::format("it holds epoch {}, which is later than the last durable one, {}",
+                                     checkpoint_->end().newest, options_.upto));
       return State::working;
     }
   }
@@ -156,25 +157,26 @@ Recovery::State Recovery::judge_scan() {
   report_.keep = from_;
   report_.epoch = complete_upto(options_.upto);
   if (options_.exactly && report_.epoch < options_.upto) {
-    return fail({Error::os_failed, disk_.redo_place(report_.end) + ": the redo log ends here (" +
-                                       (redo_->reason().empty() ? "end of the file" : redo_->reason()) +
-                                       "); it is complete up to epoch " + std::to_string(report_.epoch) +
-                                       " only, but epoch " + std::to_string(options_.upto) + " was durable"});
+    return fail(
+        {Error::os_failed,
+         fmt::format("{}: the redo log ends here ({}); it is complete up to epoch {} only, but epoch {} was durable",
+                     disk_.redo_place(report_.end), redo_->reason().empty() ? "end of the file" : redo_->reason(),
+                     report_.epoch, options_.upto)});
   }
   if (checkpoint_ && checkpoint_->end().newest > report_.epoch) {
-    give_up_checkpoint("it holds epoch " + std::to_string(checkpoint_->end().newest) +
-                       ", but the redo log is complete up to epoch " + std::to_string(report_.epoch) + " only");
+    give_up_checkpoint(fmt::format("it holds epoch {}, but the redo log is complete up to epoch {} only",
+                                   checkpoint_->end().newest, report_.epoch));
     return State::working;
   }
   if (checkpoint_ && !restarts_.empty() && checkpoint_->end().newest > restarts_.front().epoch) {
-    give_up_checkpoint("it holds epoch " + std::to_string(checkpoint_->end().newest) +
-                       ", but the node restarted at epoch " + std::to_string(restarts_.front().epoch) + " after it");
+    give_up_checkpoint(fmt::format("it holds epoch {}, but the node restarted at epoch {} after it",
+                                   checkpoint_->end().newest, restarts_.front().epoch));
     return State::working;
   }
   if (report_.cut_bytes != 0) {
     NDB_PROBE("store.torn_tail");
-    report_.notes.push_back(disk_.redo_place(report_.end) + ": cut " + std::to_string(report_.cut_bytes) +
-                            " bytes that were never made durable (" + redo_->reason() + ")");
+    report_.notes.push_back(fmt::format("{}: cut {} bytes that were never made durable ({})",
+                                        disk_.redo_place(report_.end), report_.cut_bytes, redo_->reason()));
   }
   work_all_ = (checkpoint_ ? checkpoint_->size() : 0) + 2 * (report_.end - from_.position);
   redo_ = std::make_unique<RedoReader>(disk_, inventory_, from_);

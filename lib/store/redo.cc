@@ -4,6 +4,7 @@
 #include <cstring>
 
 #include "base/hash.h"
+#include "base/text.h"
 
 namespace ndb::store {
 namespace {
@@ -232,9 +233,9 @@ RedoReader::State RedoReader::judge_some() {
     return failure_ ? State::damaged : State::end;
   }
   if (b.durable > position_) {
-    failure_ = {Error::os_failed, disk_.redo_place(position_) + ": the redo log is damaged (" + reason_ +
-                                      ", and what follows at position " + std::to_string(judged_) +
-                                      " was written after this place had been made durable)"};
+    failure_ = {Error::os_failed, fmt::format("{}: the redo log is damaged ({}, and what follows at position {} was "
+                                              "written after this place had been made durable)",
+                                              disk_.redo_place(position_), reason_, judged_)};
     return State::damaged;
   }
   cut_bytes_ = std::max(cut_bytes_, judged_ + b.bytes - position_);

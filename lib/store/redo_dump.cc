@@ -1,6 +1,7 @@
 // The redo log as text, for `ndb-node --dump` and for troubleshooting.
 #include <cstdio>
 
+#include "base/text.h"
 #include "store/redo.h"
 #include "store/redo_file.h"
 
@@ -18,7 +19,7 @@ class OneFile : public DiskReader {
   Result<Bytes> read_checkpoint(std::uint64_t, std::uint64_t, std::size_t) override { return Bytes(); }
   Result<std::uint64_t> checkpoint_bytes(std::uint64_t) override { return std::uint64_t{0}; }
   std::string redo_place(std::uint64_t position) const override {
-    return "offset " + std::to_string(position - first_ + RedoLayout::kHeaderBytes);
+    return fmt::format("offset {}", position - first_ + RedoLayout::kHeaderBytes);
   }
   std::string checkpoint_place(std::uint64_t, std::uint64_t) const override { return {}; }
 
@@ -30,10 +31,10 @@ class OneFile : public DiskReader {
 void dump_entry(const RedoEntry& e, std::string* out) {
   *out += "  ";
   *out += redo_kind_name(e.kind);
-  if (e.ref.table != 0) *out += " table " + std::to_string(e.ref.table) + " fragment " + std::to_string(e.ref.fragment);
-  if (e.sequence != 0) *out += " sequence " + std::to_string(e.sequence);
-  *out += " epoch " + std::to_string(e.epoch);
-  if (!e.record.empty()) *out += " bytes " + std::to_string(e.record.size());
+  if (e.ref.table != 0) *out += fmt::format(" table {} fragment {}", e.ref.table, e.ref.fragment);
+  if (e.sequence != 0) *out += fmt::format(" sequence {}", e.sequence);
+  *out += fmt::format(" epoch {}", e.epoch);
+  if (!e.record.empty()) *out += fmt::format(" bytes {}", e.record.size());
   *out += '\n';
 }
 
@@ -51,16 +52,15 @@ std::string dump_redo(DiskReader& disk, std::uint64_t from) {
   while ((state = reader.next(&b)) == RedoReader::State::block) {
     char life[24];
     std::snprintf(life, sizeof life, "%016llx", static_cast<unsigned long long>(b.life));
-    out += "block at " + std::to_string(b.position) + " bytes " + std::to_string(b.bytes) + " epoch " +
-           std::to_string(b.epoch) + " durable " + std::to_string(b.durable) + " life " + life +
-           (b.first_of_life ? " (begins)\n" : "\n");
+    out += fmt::format("block at {} bytes {} epoch {} durable {} life {}{}", b.position, b.bytes, b.epoch, b.durable,
+                       life, b.first_of_life ? " (begins)\n" : "\n");
     RedoEntry e;
     while (next_redo_entry(b.entries, &e)) dump_entry(e, &out);
   }
   if (state == RedoReader::State::damaged) return out + "damaged: " + reader.failure().sentence() + "\n";
-  out += "end at " + std::to_string(reader.position());
+  out += fmt::format("end at {}", reader.position());
   if (reader.cut_bytes() != 0) {
-    out += ", " + std::to_string(reader.cut_bytes()) + " bytes behind it are of no use: " + reader.reason();
+    out += fmt::format(", {} bytes behind it are of no use: {}", reader.cut_bytes(), reader.reason());
   }
   return out + "\n";
 }
@@ -68,12 +68,11 @@ std::string dump_redo(DiskReader& disk, std::uint64_t from) {
 std::string dump_redo_file(Bytes file) {
   RedoFileHeader h;
   if (std::string wrong = RedoFileHeader::decode(file, &h); !wrong.empty()) return "damaged: " + wrong + "\n";
-  std::string out = "redo file " + std::to_string(h.number) + " of " + std::to_string(h.layout.files) + ", " +
-                    std::to_string(h.layout.file_bytes) + " bytes, cluster " + std::to_string(h.identity.cluster) +
-                    " node " + std::to_string(h.identity.node) + " worker " + std::to_string(h.identity.worker) +
-                    " of " + std::to_string(h.identity.workers);
+  std::string out =
+      fmt::format("redo file {} of {}, {} bytes, cluster {} node {} worker {} of {}", h.number, h.layout.files,
+                  h.layout.file_bytes, h.identity.cluster, h.identity.node, h.identity.worker, h.identity.workers);
   if (!h.entered) return out + ", empty\n";
-  out += ", first position " + std::to_string(h.first) + "\n";
+  out += fmt::format(", first position {}\n", h.first);
   if (file.size() < RedoLayout::kHeaderBytes) return out + "damaged: the file ends in its header\n";
   OneFile one(file.substr(0, h.layout.file_bytes), h.first);
   return out + dump_redo(one);

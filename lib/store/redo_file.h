@@ -5,6 +5,7 @@
 
 #include "base/hash.h"
 #include "base/ids.h"
+#include "base/text.h"
 #include "store/disk.h"
 
 namespace ndb::store {
@@ -54,7 +55,7 @@ struct RedoFileHeader {
     Reader r(bytes.substr(0, kBytes));
     if (r.raw(8) != kMagic) return "the file does not begin as a redo file does";
     if (r.u32() != crc32c(bytes.substr(12, kBytes - 12))) return "the checksum of the file's header is wrong";
-    if (std::uint32_t v = r.u32(); v != kVersion) return "version " + std::to_string(v) + " of the format is not known";
+    if (std::uint32_t v = r.u32(); v != kVersion) return fmt::format("version {} of the format is not known", v);
     h->identity.cluster = r.u64();
     h->identity.node = r.u16();
     h->identity.worker = r.u8();

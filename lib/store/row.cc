@@ -3,6 +3,8 @@
 #include <cstring>
 #include <string>
 
+#include "base/text.h"
+
 namespace ndb::store {
 namespace {
 
@@ -60,10 +62,10 @@ Error RowShape::check_columns(const meta::Table& table, std::string* why) {
     return Error::bad_definition;
   };
   if (table.columns.empty() || table.columns.size() > limits::kColumnsMax) {
-    return refuse("a table has 1 to " + std::to_string(limits::kColumnsMax) + " columns");
+    return refuse(fmt::format("a table has 1 to {} columns", limits::kColumnsMax));
   }
   if (table.primary_key.empty() || table.primary_key.size() > limits::kKeyColumnsMax) {
-    return refuse("a primary key has 1 to " + std::to_string(limits::kKeyColumnsMax) + " columns");
+    return refuse(fmt::format("a primary key has 1 to {} columns", limits::kKeyColumnsMax));
   }
   std::size_t image = (table.columns.size() + 7) / 8;
   for (const meta::Column& c : table.columns) {
@@ -83,7 +85,7 @@ Error RowShape::check_columns(const meta::Table& table, std::string* why) {
     key += columns_[c].bytes + (columns_[c].variable ? 2u : 0u);
   }
   if (key > limits::kKeyBytesMax) {
-    return refuse("the primary key is longer than " + std::to_string(limits::kKeyBytesMax) + " bytes");
+    return refuse(fmt::format("the primary key is longer than {} bytes", limits::kKeyBytesMax));
   }
   std::vector<bool> seen(columns_.size());
   for (std::uint16_t c : table.distribution_key) {

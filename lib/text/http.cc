@@ -87,7 +87,7 @@ HttpReader::Got HttpReader::next(HttpRequest* request, int* status) {
 }
 
 std::string http_bytes(const HttpAnswer& a, bool close, bool head_only) {
-  std::string s = "HTTP/1.1 " + std::to_string(a.status) + " ";
+  std::string s = fmt::format("HTTP/1.1 {} ", a.status);
   s.append(reason_of(a.status)).append("\r\nContent-Type: ").append(a.type);
   s.append("\r\nContent-Length: ").append(std::to_string(a.body.size()));
   if (a.status == 405) s.append("\r\nAllow: GET, HEAD");

@@ -1,5 +1,7 @@
 #include "text/reply.h"
 
+#include "base/text.h"
+
 namespace ndb::text {
 
 namespace {
@@ -29,7 +31,7 @@ std::string reply_header(const Request& r) {
 
 std::string result_of(const Failure& failure) {
   if (!failure) return "Ok";
-  return std::to_string(static_cast<unsigned>(failure.error)) + "-" + one_line(failure.sentence());
+  return fmt::format("{}-{}", static_cast<unsigned>(failure.error), one_line(failure.sentence()));
 }
 
 Reply& Reply::key(std::string_view name, std::string_view value) {

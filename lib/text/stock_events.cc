@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/text.h"
 #include "env/limits.h"
 #include "text/commands.h"
 
@@ -20,18 +21,16 @@ std::string words_of(std::string_view text) {
     for (std::size_t i = at; i < std::min(at + 4, text.size()); ++i) {
       word |= static_cast<std::uint32_t>(static_cast<unsigned char>(text[i])) << (8 * (i - at));
     }
-    out += std::to_string(word) + " ";
+    out += fmt::format("{} ", word);
   }
   return out;
 }
 
-std::string version_field() { return "version=" + std::to_string(kTextVersion) + "\n"; }
+std::string version_field() { return fmt::format("version={}\n", kTextVersion); }
 
 }  // namespace
 
-Body connected(NodeId node, bool up) {
-  return {up ? kConnected : kDisconnected, "node=" + std::to_string(node) + "\n"};
-}
+Body connected(NodeId node, bool up) { return {up ? kConnected : kDisconnected, fmt::format("node={}\n", node)}; }
 
 Body start(bool completed) { return {completed ? kStartCompleted : kStartStarted, version_field()}; }
 
@@ -44,26 +43,23 @@ Body stop(bool forced) {
 Body info(std::string_view text) { return {kInfoEvent, "data=" + words_of(text) + "\n"}; }
 
 Body memory_usage(std::uint64_t used_pages, std::uint64_t total_pages, MemoryBlock block) {
-  return {kMemoryUsage, "gth=0\npage_size_bytes=" + std::to_string(limits::kPageBytes) + "\npages_used=" +
-                            std::to_string(used_pages) + "\npages_total=" + std::to_string(total_pages) +
-                            "\nblock=" + std::to_string(int{block}) + "\n"};
+  return {kMemoryUsage, fmt::format("gth=0\npage_size_bytes={}\npages_used={}\npages_total={}\nblock={}\n",
+                                    limits::kPageBytes, used_pages, total_pages, int{block})};
 }
 
 Body backup_status(std::uint64_t id, std::uint64_t rows, std::uint64_t changes, std::uint64_t bytes) {
-  std::string fields = "starting_node=0\nbackup_id=" + std::to_string(id) + "\n";
+  std::string fields = fmt::format("starting_node=0\nbackup_id={}\n", id);
   for (const auto& [name, value] : {std::pair<const char*, std::uint64_t>{"n_bytes", bytes},
                                     {"n_records", rows},
                                     {"n_log_bytes", 0},
                                     {"n_log_records", changes}}) {
-    fields += std::string(name) + "_lo=" + std::to_string(value & UINT32_MAX) + "\n";
-    fields += std::string(name) + "_hi=" + std::to_string(value >> 32) + "\n";
+    fields += fmt::format("{}_lo={}\n", name, value & UINT32_MAX);
+    fields += fmt::format("{}_hi={}\n", name, value >> 32);
   }
   return {kBackupStatus, std::move(fields)};
 }
 
-Body backup_started(std::uint64_t id) {
-  return {kBackupStarted, "starting_node=0\nbackup_id=" + std::to_string(id) + "\n"};
-}
+Body backup_started(std::uint64_t id) { return {kBackupStarted, fmt::format("starting_node=0\nbackup_id={}\n", id)}; }
 
 // 64-bit counters travel in two halves.
 Body backup_completed(std::uint64_t id, std::uint64_t epoch, std::uint64_t rows, std::uint64_t changes,
@@ -73,27 +69,24 @@ Body backup_completed(std::uint64_t id, std::uint64_t epoch, std::uint64_t rows,
                                     {"n_records", rows},
                                     {"n_log_bytes", 0},
                                     {"n_log_records", changes}}) {
-    low += std::string(name) + "=" + std::to_string(value & UINT32_MAX) + "\n";
-    high += std::string(name) + "_hi=" + std::to_string(value >> 32) + "\n";
+    low += fmt::format("{}={}\n", name, value & UINT32_MAX);
+    high += fmt::format("{}_hi={}\n", name, value >> 32);
   }
   const std::string gci = std::to_string(epoch & UINT32_MAX);
-  return {kBackupCompleted, "starting_node=0\nbackup_id=" + std::to_string(id) + "\nstart_gci=" + gci +
-                                "\nstop_gci=" + gci + "\n" + low + high};
+  return {kBackupCompleted,
+          fmt::format("starting_node=0\nbackup_id={}\nstart_gci={}\nstop_gci={}\n{}{}", id, gci, gci, low, high)};
 }
 
 Body backup_aborted(std::uint64_t id, unsigned error) {
-  return {kBackupAborted,
-          "starting_node=0\nbackup_id=" + std::to_string(id) + "\nerror=" + std::to_string(error) + "\n"};
+  return {kBackupAborted, fmt::format("starting_node=0\nbackup_id={}\nerror={}\n", id, error)};
 }
 
 Body saved(std::uint64_t number, std::int64_t when_s, std::string_view text) {
-  return {kSavedEvent, "data=25 " + std::to_string(number) + " " + std::to_string(when_s) + " " +
-                           std::to_string(kInfoEvent) + " " + words_of(text) + "\n"};
+  return {kSavedEvent, fmt::format("data=25 {} {} {} {}\n", number, when_s, kInfoEvent, words_of(text))};
 }
 
 std::string block(const Body& body, std::int64_t when_s, NodeId node) {
-  return "log event reply\ntype=" + std::to_string(body.type) + "\ntime=" + std::to_string(when_s) +
-         "\nsource_nodeid=" + std::to_string(node) + "\n" + body.fields + "\n";
+  return fmt::format("log event reply\ntype={}\ntime={}\nsource_nodeid={}\n{}\n", body.type, when_s, node, body.fields);
 }
 
 }  // namespace ndb::text::stock

@@ -38,8 +38,7 @@ bool get_number(const Value& o, const char* name, T* v, Failure* why) {
   auto i = o.find(name);
   if (i == o.end() || i->is_null()) return true;
   if (!i->is_number_unsigned() || i->get<std::uint64_t>() > std::numeric_limits<T>::max()) {
-    *why =
-        bad("'" + std::string(name) + "' is not a number from 0 to " + std::to_string(std::numeric_limits<T>::max()));
+    *why = bad(fmt::format("'{}' is not a number from 0 to {}", name, std::numeric_limits<T>::max()));
     return false;
   }
   *v = static_cast<T>(i->get<std::uint64_t>());
@@ -104,7 +103,7 @@ bool parse_unique(const Value& o, meta::Table* t, Failure* why) {
   auto i = o.find("unique");
   if (i == o.end() || i->is_null()) return true;
   if (!i->is_array() || i->size() > limits::kUniqueIndexesMax) {
-    *why = bad("'unique' is not a list of at most " + std::to_string(limits::kUniqueIndexesMax) + " indexes");
+    *why = bad(fmt::format("'unique' is not a list of at most {} indexes", limits::kUniqueIndexesMax));
     return false;
   }
   for (const Value& v : *i) {
@@ -150,7 +149,7 @@ bool parse_indexes(const Value& o, meta::Table* t, Failure* why) {
   const auto i = o.find("indexes");
   if (i == o.end() || i->is_null()) return true;
   if (!i->is_array() || i->size() > limits::kOrderedIndexesMax) {
-    *why = bad("'indexes' is not a list of at most " + std::to_string(limits::kOrderedIndexesMax) + " indexes");
+    *why = bad(fmt::format("'indexes' is not a list of at most {} indexes", limits::kOrderedIndexesMax));
     return false;
   }
   for (const Value& v : *i) {
@@ -231,7 +230,7 @@ Result<meta::CreateTable> parse_table(std::string_view json) {
   auto columns = o.find("columns");
   if (columns == o.end() || !columns->is_array()) return bad("'columns' is not a list");
   if (columns->size() > limits::kColumnsMax) {
-    return bad("more than " + std::to_string(limits::kColumnsMax) + " columns");
+    return bad(fmt::format("more than {} columns", limits::kColumnsMax));
   }
   for (const Value& v : *columns) {
     if (!parse_column(v, &t.columns.emplace_back(), &why)) return why;

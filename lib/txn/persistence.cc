@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/probe.h"
+#include "base/text.h"
 #include "base/work.h"
 
 namespace ndb::txn {
@@ -148,9 +149,9 @@ void Persistence::end_recovery() {
   const meta::Group* group = self == nullptr ? nullptr : context_.catalog->group(self->group);
   const bool young = group != nullptr && group->since == recovers_upto_;
   if (young || (!r.empty && r.epoch == recovers_upto_)) restored_ = recovers_upto_ + 1;
-  context_.log(env::Severity::info, "recovered epoch " + std::to_string(r.epoch) + ": " + std::to_string(r.rows) +
-                                        " rows of checkpoint " + std::to_string(r.checkpoint) + ", " +
-                                        std::to_string(r.applied) + " records of the redo log");
+  context_.log(env::Severity::info,
+               fmt::format("recovered epoch {}: {} rows of checkpoint {}, {} records of the redo log", r.epoch, r.rows,
+                           r.checkpoint, r.applied));
   disk_->start(r.keep.position, r.end);
   for (const std::uint64_t id : r.checkpoints) {
     if (id != r.checkpoint) disk_->remove_checkpoint(id);

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "base/probe.h"
+#include "base/text.h"
 
 namespace ndb::txn {
 
@@ -167,7 +168,7 @@ void Replication::on_resume(const StreamAck& a, NodeId from) {
   if (held < r->committed) {  // only a joining replica can lack committed records: it must be filled again
     NDB_PROBE("txn.resume_behind_commit");
     context_.log(env::Severity::warning,
-                 "node " + std::to_string(from) + " resumes a stream before records that are committed");
+                 fmt::format("node {} resumes a stream before records that are committed", from));
     return;
   }
   p->streaming = true;

@@ -2,12 +2,11 @@
 
 #include <algorithm>
 
+#include "base/text.h"
 #include "meta/listed.h"
 #include "view/numbers.h"
 
 namespace ndb::view {
-
-using meta::words;
 
 namespace {
 
@@ -29,13 +28,13 @@ class Collector {
     if (status_.leader == 0)
       add(Severity::critical, 0, status_.leaderless() + ": nothing can be changed", "start more of the voters");
     if (status_.single_user != 0) {
-      add(Severity::warning, 0, words("only API node ", status_.single_user, " is admitted (single user mode)"),
+      add(Severity::warning, 0, fmt::format("only API node {} is admitted (single user mode)", status_.single_user),
           "'ndb-mgm single-user exit' admits all");
     }
   }
 
   void data_node(const NodeStatus& n) {
-    const std::string who = words("node ", n.id);
+    const std::string who = fmt::format("node {}", n.id);
     if (n.disabled) return;
     if (n.state == "in_sync") {
       if (!n.doing.empty()) add(Severity::warning, n.id, who + ": " + n.doing);
@@ -43,14 +42,14 @@ class Collector {
     } else if (n.state == "joining") {
       add(Severity::info, n.id, who + " is joining" + progress(n));
     } else if (n.state == "not_started") {
-      add(Severity::warning, n.id, who + " waits for the order to start", words("'ndb-mgm start ", n.id, "'"));
+      add(Severity::warning, n.id, who + " waits for the order to start", fmt::format("'ndb-mgm start {}'", n.id));
     } else {
       std::string sentence = who + (n.restarting ? " is restarting" : " is down");
-      if (n.group) sentence += words(", node group ", *n.group, " has ", copies(*n.group));
+      if (n.group) sentence += fmt::format(", node group {} has {}", *n.group, copies(*n.group));
       if (!n.ended.empty()) sentence += "; it ended: " + n.ended;
       const bool expected = n.restarting || !n.group;
       add(expected ? Severity::info : Severity::warning, n.id, std::move(sentence),
-          n.restarting ? "" : words("'ndb-node --ndb-nodeid=", n.id, "' on ", n.host, " starts it"));
+          n.restarting ? "" : fmt::format("'ndb-node --ndb-nodeid={}' on {} starts it", n.id, n.host));
     }
     if (n.state == "in_sync" && !n.group && !status_.stock) {
       add(Severity::info, n.id, who + " is in no node group and holds no rows",
@@ -60,13 +59,13 @@ class Collector {
 
   void management_server(const NodeStatus& n) {
     if (n.connected) return;
-    add(Severity::warning, n.id, words("management server ", n.id, " is down"),
-        words("'ndb-mgmd --ndb-nodeid=", n.id, "' on ", n.host, " starts it"));
+    add(Severity::warning, n.id, fmt::format("management server {} is down", n.id),
+        fmt::format("'ndb-mgmd --ndb-nodeid={}' on {} starts it", n.id, n.host));
   }
 
   void job(const Job& j) {
     if (!j.running()) return;
-    std::string sentence = words("job ", j.id, " ");
+    std::string sentence = fmt::format("job {} ", j.id);
     if (j.state == "waiting")
       sentence += "waits for the job before it, and then moves " + j.what();
     else if (j.state == "rolling_back")
@@ -76,8 +75,8 @@ class Collector {
     else
       sentence += "moves " + j.what() + ": " + progress(j);
     add(Severity::info, 0, std::move(sentence),
-        j.paused ? words("'ndb-reorg resume --job=", j.id, "' continues it")
-                 : words("'ndb-reorg wait --job=", j.id, "' waits for its end"));
+        j.paused ? fmt::format("'ndb-reorg resume --job={}' continues it", j.id)
+                 : fmt::format("'ndb-reorg wait --job={}' waits for its end", j.id));
   }
 
   std::vector<Finding> found;
@@ -87,8 +86,8 @@ class Collector {
   static std::string progress(const NodeStatus& n) {
     std::string s;
     if (!n.doing.empty()) s += ": " + n.doing;
-    if (n.percent != 0) s += words(s.empty() ? ": " : ", ", n.percent, " %");
-    if (n.seconds_left) s += words(", ", *n.seconds_left, " s left");
+    if (n.percent != 0) s += fmt::format("{}{} %", s.empty() ? ": " : ", ", n.percent);
+    if (n.seconds_left) s += fmt::format(", {} s left", *n.seconds_left);
     return s;
   }
 
@@ -96,8 +95,8 @@ class Collector {
   static std::string progress(const Job& j) {
     std::string s = j.phase == "none" ? "between two tables" : j.phase;
     if (j.phase == "copying" && j.rows_to_move != 0)
-      s += words(", ", std::min<std::uint64_t>(100, j.rows_moved * 100 / j.rows_to_move), " %");
-    if (j.seconds_left != 0) s += words(", ", j.seconds_left, " s left");
+      s += fmt::format(", {} %", std::min<std::uint64_t>(100, j.rows_moved * 100 / j.rows_to_move));
+    if (j.seconds_left != 0) s += fmt::format(", {} s left", j.seconds_left);
     return s;
   }
 
@@ -109,7 +108,7 @@ class Collector {
       members++;
       serve += n.state == "in_sync" && n.connected ? 1 : 0;
     }
-    return words(serve, " of ", members, " copies of its rows");
+    return fmt::format("{} of {} copies of its rows", serve, members);
   }
 
   void memory(const NodeStatus& n) {
@@ -117,7 +116,7 @@ class Collector {
     const std::uint64_t percent = *n.memory_used * 100 / *n.memory_total;
     if (percent < limits_.memory_warning) return;
     add(percent < limits_.memory_critical ? Severity::warning : Severity::critical, n.id,
-        words("node ", n.id, " uses ", percent, " % of its DataMemory (", show_bytes(*n.memory_total), ")"),
+        fmt::format("node {} uses {} % of its DataMemory ({})", n.id, percent, show_bytes(*n.memory_total)),
         "raise DataMemory, or add a node group and spread the tables");
   }
 

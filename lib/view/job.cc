@@ -1,5 +1,6 @@
 #include "view/job.h"
 
+#include "base/text.h"
 #include "view/json_value.h"
 
 namespace ndb::view {
@@ -28,7 +29,7 @@ Job read_job(const JsonValue& v) {
   return j;
 }
 
-std::string Job::what() const { return tables < 2 ? "table '" + table + "'" : std::to_string(tables) + " tables"; }
+std::string Job::what() const { return tables < 2 ? "table '" + table + "'" : fmt::format("{} tables", tables); }
 
 Result<Job> parse_job(std::string_view json) {
   auto v = JsonValue::parse(json);

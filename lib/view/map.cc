@@ -42,7 +42,7 @@ std::string names_of(const ClusterMap::Row& row, std::size_t letters) {
     s += (s.empty() ? "" : ", ") + name;
     shown++;
   }
-  if (shown < row.tables.size()) s += " and " + std::to_string(row.tables.size() - shown) + " more";
+  if (shown < row.tables.size()) s += fmt::format(" and {} more", row.tables.size() - shown);
   return s;
 }
 
@@ -76,8 +76,7 @@ Result<ClusterMap> parse_map(std::string_view json) {
 
 std::string map_text(const ClusterMap& m) {
   std::vector<std::vector<std::string>> cells{{"TABLE"}};
-  for (const auto& g : m.groups)
-    cells[0].push_back("GROUP " + std::to_string(g.id) + " (" + node_list(g.members) + ")");
+  for (const auto& g : m.groups) cells[0].push_back(fmt::format("GROUP {} ({})", g.id, node_list(g.members)));
   for (const ClusterMap::Row& row : m.rows) {
     std::vector<std::string>& line = cells.emplace_back();
     line.push_back(names_of(row, 40));
@@ -98,7 +97,7 @@ std::string map_text(const ClusterMap& m) {
     out += '\n';
   }
   if (m.rows.empty()) out += "there are no tables\n";
-  if (m.left_out != 0) out += "and " + std::to_string(m.left_out) + " more tables; name those that you want to see\n";
+  if (m.left_out != 0) out += fmt::format("and {} more tables; name those that you want to see\n", m.left_out);
   return out;
 }
 
@@ -110,7 +109,7 @@ std::string map_svg(const ClusterMap& m, bool alone) {
   const double right = margin + kNames + kColumn * static_cast<double>(m.groups.size());
   for (std::size_t i = 0; i < m.groups.size(); i++) {
     const double x = margin + kNames + kColumn * static_cast<double>(i);
-    svg.text(x, margin + 10, "node group " + std::to_string(m.groups[i].id), "ink strong");
+    svg.text(x, margin + 10, fmt::format("node group {}", m.groups[i].id), "ink strong");
     svg.text(x, margin + 26, node_list(m.groups[i].members));
   }
   double y = margin + kHead - 12;
@@ -134,7 +133,7 @@ std::string map_svg(const ClusterMap& m, bool alone) {
     y += kRow;
   }
   svg.line(margin, y, right, y);
-  if (m.left_out != 0) svg.text(margin, y += 20, "and " + std::to_string(m.left_out) + " more tables");
+  if (m.left_out != 0) svg.text(margin, y += 20, fmt::format("and {} more tables", m.left_out));
   if (moves) {
     svg.rectangle(margin, y + 18, 12, 5, "bar").text(margin + 18, y + 24, "now");
     svg.rectangle(margin + 54, y + 18, 12, 5, "accent").text(margin + 72, y + 24, "after the reorganisation");

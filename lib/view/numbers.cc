@@ -3,6 +3,8 @@
 #include <array>
 #include <cstdio>
 
+#include "base/text.h"
+
 namespace ndb::view {
 
 std::string show_bytes(std::uint64_t bytes) {
@@ -37,7 +39,7 @@ std::string show_seconds(double s) {
 
 std::string show_us(std::uint64_t us) {
   char out[48];
-  if (us < 1000) return std::to_string(us) + " µs";
+  if (us < 1000) return fmt::format("{} µs", us);
   std::snprintf(out, sizeof out,
                 us < 10000     ? "%.1f ms"
                 : us < 1000000 ? "%.0f ms"

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/text.h"
 #include "view/chart.h"
 #include "view/json_value.h"
 #include "view/numbers.h"
@@ -73,7 +74,7 @@ std::vector<std::vector<std::string>> node_rows(const ClusterStatus& s) {
     if (!n.data()) continue;
     std::string memory;
     if (n.memory_used && n.memory_total && *n.memory_total != 0)
-      memory = std::to_string(*n.memory_used * 100 / *n.memory_total) + " %";
+      memory = fmt::format("{} %", *n.memory_used * 100 / *n.memory_total);
     std::string state = n.state == "in_sync" ? "serves" : n.state == "not_started" ? "waits" : n.state;
     if (!n.doing.empty()) state += ", " + n.doing;
     rows.push_back({std::to_string(n.id), n.host, n.group ? std::to_string(*n.group) : "", state, count(n.rows), memory,
@@ -145,8 +146,7 @@ std::string status_page(const StatusPage& p) {
     page.add("p", f.sentence + (f.advice.empty() ? "" : "; " + f.advice), colour);
   }
   page.add("p",
-           show_count(rows) + " rows, configuration " + std::to_string(s.generation) + ", answered by node " +
-               std::to_string(s.answering),
+           fmt::format("{} rows, configuration {}, answered by node {}", show_count(rows), s.generation, s.answering),
            "soft");
   page.add("h2", "Data nodes");
   page.table({"#Node", "Host", "#Group", "State", "#Rows", "#Memory", "#Reads/s", "#Writes/s", "#p99 of reads",
@@ -205,7 +205,7 @@ std::vector<std::string> job_summary(const JobRecord& r) {
 }
 
 std::string job_page(const JobRecord& r) {
-  Page page("Reorganisation " + std::to_string(r.job.id) + " of " + r.job.what(), false);
+  Page page(fmt::format("Reorganisation {} of {}", r.job.id, r.job.what()), false);
   for (const std::string& line : job_summary(r)) page.add("p", line);
   std::vector<Band> bands;
   for (const LoadSample& s : r.samples) {

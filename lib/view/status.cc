@@ -81,7 +81,7 @@ std::string ClusterStatus::missing_groups() const {
       (connected ? starting : down).push_back(id);
     }
     if (runs) continue;
-    text += (text.empty() ? "node group " : "; node group ") + std::to_string(g.id) + " has no running member: ";
+    text += fmt::format("{}{} has no running member: ", text.empty() ? "node group " : "; node group ", g.id);
     if (!down.empty()) text += node_list(down) + (down.size() == 1 ? " is down" : " are down");
     if (!down.empty() && !starting.empty()) text += ", ";
     if (!starting.empty()) text += node_list(starting) + (starting.size() == 1 ? " is starting" : " are starting");

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/text.h"
 #include "view/numbers.h"
 
 namespace ndb::view {
@@ -59,10 +60,10 @@ std::string time(const std::optional<std::uint64_t>& us) { return us && *us != 0
 std::string node_line(const NodeStatus& n) {
   std::string memory = "-";
   if (n.memory_used && n.memory_total && *n.memory_total != 0)
-    memory = std::to_string(*n.memory_used * 100 / *n.memory_total) + " %";
+    memory = fmt::format("{} %", *n.memory_used * 100 / *n.memory_total);
   std::string state = n.state == "in_sync" ? "serves" : n.state == "not_started" ? "waits" : n.state;
   if (!n.doing.empty()) state += ": " + n.doing;
-  if (n.percent != 0) state += ", " + std::to_string(n.percent) + " %";
+  if (n.percent != 0) state += fmt::format(", {} %", n.percent);
   return right(std::to_string(n.id), 5) + right(n.group ? std::to_string(*n.group) : "-", 7) +
          right(number(n.reads_per_s), 11) + right(number(n.writes_per_s), 11) + right(time(n.read_p99_us), 11) +
          right(time(n.transaction_p99_us), 11) + right(memory, 8) + right(number(n.rows), 15) + "  " + state;
@@ -80,7 +81,7 @@ std::vector<Line> node_lines(const ClusterStatus& s, std::size_t most) {
       {" NODE  GROUP    READS/S   WRITES/S   READ P99  TRANS P99  MEMORY           ROWS  STATE", Style::soft}};
   for (std::size_t i = 0; i < nodes.size(); i++) {
     if (most != 0 && lines.size() + 1 >= most && i + 1 < nodes.size()) {
-      lines.push_back({"and " + std::to_string(nodes.size() - i) + " more data nodes", Style::soft});
+      lines.push_back({fmt::format("and {} more data nodes", nodes.size() - i), Style::soft});
       break;
     }
     lines.push_back({node_line(*nodes[i]), nodes[i]->state == "in_sync" ? Style::plain : Style::warning});
@@ -106,8 +107,8 @@ std::string job_line(const Job& j) {
 std::vector<std::string> top_lines(const TopView& v, std::size_t width, std::size_t height, bool colour) {
   const ClusterStatus& s = v.status;
   std::vector<Line> head, tail;
-  head.push_back({s.name + "  version " + std::to_string(s.version) + ", configuration " +
-                      std::to_string(s.generation) + ", answered by node " + std::to_string(s.answering),
+  head.push_back({fmt::format("{}  version {}, configuration {}, answered by node {}", s.name, s.version, s.generation,
+                              s.answering),
                   Style::strong});
   if (!v.trouble.empty()) head.push_back({v.trouble, Style::critical});
   for (const Finding& f : findings(s, {})) {
