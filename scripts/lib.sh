@@ -4,10 +4,11 @@
 say() { printf '== %s\n' "$*" >&2; }
 
 # Installs what scripts/packages lists (and the packages named) and is not there yet. Needs root or sudo only when something is missing.
-install_packages() {
-  local wanted missing=() p
-  wanted="$(sed 's/#.*//' scripts/packages) $*"
-  for p in $wanted; do
+install_packages() { install_missing "$(sed 's/#.*//' scripts/packages) $*"; }
+install_demo_packages() { install_missing "$(sed '/^# tests$/,$d; s/#.*//' scripts/packages)"; }
+install_missing() {
+  local missing=() p
+  for p in $1; do
     dpkg-query -W -f='${Status}' "$p" 2>/dev/null | grep -q 'ok installed' || missing+=("$p")
   done
   [ "${#missing[@]}" -eq 0 ] && return 0

@@ -4,7 +4,7 @@ target_compile_options(test_main PRIVATE -O0 -g0)
 # Tests of single functions run for a moment and are a third of what there is to compile.
 set(quick "")
 if(CMAKE_BUILD_TYPE STREQUAL "Release")
-  set(quick -O1 -DCATCH_CONFIG_FAST_COMPILE)
+  set(quick -Og -DCATCH_CONFIG_FAST_COMPILE)
 endif()
 
 # Sets RESULT to the sources to compile for these tests: several at once (together.cmake), except those that define something in a

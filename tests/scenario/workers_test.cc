@@ -17,8 +17,8 @@ struct Pair {
   Keeper keeper;
   sim::ProcessId client = 0;
 
-  explicit Pair(std::uint64_t seed, bool worker_links = false, std::size_t actors = 4)
-      : run(seed, settings(worker_links)), rows(run), keeper(rows, seed, 1, 200, actors, kMillisecond) {
+  explicit Pair(std::uint64_t seed, bool worker_links = false, std::size_t tasks = 4)
+      : run(seed, settings(worker_links)), rows(run), keeper(rows, seed, 1, 200, tasks, kMillisecond) {
     REQUIRE(run.begin());
     client = run.cluster.add_client(keeper, kClientLimit);
     run.world.start(client);

@@ -29,14 +29,14 @@ constexpr std::size_t kListMost = 900;  // elements; the row ends at 8000 bytes
 
 class Appender : public sim::Actor {
  public:
-  Appender(Lists& l, std::uint64_t seed, std::string name, std::size_t actors, Time pause)
-      : all_(l), prng_(seed), name_(std::move(name)), actors_(actors), pause_(pause) {}
+  Appender(Lists& l, std::uint64_t seed, std::string name, std::size_t tasks, Time pause)
+      : all_(l), prng_(seed), name_(std::move(name)), tasks_(tasks), pause_(pause) {}
 
   Time act(Time now, client::ClientMachine& m) override {
     if (!m.catalog() || !m.catalog()->table(all_.run.table.id())) return now + 10 * kMillisecond;
     Time again = kNever;
-    for (std::size_t i = 0; i < actors_.size(); i++) {
-      Actor& l = actors_[i];
+    for (std::size_t i = 0; i < tasks_.size(); i++) {
+      Task& l = tasks_[i];
       if (l.state != State::idle || all_.run.quiet) continue;
       if (now >= l.next) begin(i, m);
       if (l.state == State::idle && l.next < again) again = l.next;
@@ -45,7 +45,7 @@ class Appender : public sim::Actor {
   }
 
   void answered(Time now, const client::RequestResult& r, client::ClientMachine& m) override {
-    Actor& l = actors_[r.tag];
+    Task& l = tasks_[r.tag];
     if (l.state == State::reading) {
       bool good = read_lists(l, r);
       if (good && r.state == wire::TxnState::open) return append(l, m);
@@ -62,18 +62,18 @@ class Appender : public sim::Actor {
     l.next = now + static_cast<Time>(prng_.below(static_cast<std::uint64_t>(2 * pause_)));
   }
   void lost() override {
-    for (Actor& l : actors_) {
+    for (Task& l : tasks_) {
       if (l.state == State::writing) record(l, ListTxn::Outcome::unknown);
-      l = Actor();
+      l = Task();
     }
   }
   bool is_idle() const {
-    return std::all_of(actors_.begin(), actors_.end(), [](const Actor& l) { return l.state == State::idle; });
+    return std::all_of(tasks_.begin(), tasks_.end(), [](const Task& l) { return l.state == State::idle; });
   }
 
  private:
   enum class State : std::uint8_t { idle, reading, writing };
-  struct Actor {
+  struct Task {
     State state = State::idle;
     client::Handle handle = client::kNoHandle;
     ListTxn txn;
@@ -81,7 +81,7 @@ class Appender : public sim::Actor {
     Time next = 0;
   };
   void begin(std::size_t i, client::ClientMachine& m) {
-    Actor& l = actors_[i];
+    Task& l = tasks_[i];
     l.handle = m.open(i);
     if (l.handle == client::kNoHandle) return;
     l.txn = ListTxn();
@@ -103,7 +103,7 @@ class Appender : public sim::Actor {
     l.state = State::reading;
     m.send(l.handle, static_cast<std::uint8_t>(l.to_append.empty() ? wire::kCommit : 0));
   }
-  bool read_lists(Actor& l, const client::RequestResult& r) {
+  bool read_lists(Task& l, const client::RequestResult& r) {
     if (!r.answered || r.error != Error::ok) return false;
     client::ResultReader reader(r);
     for (ListTxn::Read& read : l.txn.reads) {
@@ -114,7 +114,7 @@ class Appender : public sim::Actor {
     }
     return true;
   }
-  void append(Actor& l, client::ClientMachine& m) {
+  void append(Task& l, client::ClientMachine& m) {
     for (const ListTxn::Read& r : l.txn.reads) {
       if (std::find(l.to_append.begin(), l.to_append.end(), r.key) == l.to_append.end()) continue;
       sim::List next = r.list;
@@ -128,7 +128,7 @@ class Appender : public sim::Actor {
     l.state = State::writing;
     m.send(l.handle, prng_.chance(0.05) ? wire::kAbort : wire::kCommit);
   }
-  void record(Actor& l, ListTxn::Outcome o) {
+  void record(Task& l, ListTxn::Outcome o) {
     l.txn.outcome = o;
     l.txn.who = "txn " + std::to_string(all_.history.size()) + " of " + name_ + l.txn.who;
     all_.run.world.remark(l.txn.who + (o == ListTxn::Outcome::committed ? " committed"
@@ -142,7 +142,7 @@ class Appender : public sim::Actor {
   Lists& all_;
   Prng prng_;
   std::string name_;
-  std::vector<Actor> actors_;
+  std::vector<Task> tasks_;
   Time pause_;
 };
 

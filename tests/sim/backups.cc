@@ -56,8 +56,8 @@ struct MemoryPart final : feed::PartSource {
   Bytes bytes_;
 };
 
-bool within(const Rows::Note& t, Epoch e) { return t.fate == Rows::LoadResult::committed && t.upto <= e; }
-bool beyond(const Rows::Note& t, Epoch e) { return t.fate == Rows::LoadResult::aborted || t.from > e; }
+bool within(const Rows::Note& t, Epoch e) { return t.outcome == Rows::Outcome::committed && t.upto <= e; }
+bool beyond(const Rows::Note& t, Epoch e) { return t.outcome == Rows::Outcome::aborted || t.from > e; }
 
 // What the rows of a backup say of each transaction.
 struct Found {
@@ -72,7 +72,7 @@ bool explain(const Rows& rows, const std::vector<std::uint32_t>& history, std::u
   for (std::size_t k = 0; k <= history.size(); k++) {
     if (k > 0) {
       const Rows::Note& t = rows.notes[history[k - 1]];
-      if (t.fate == Rows::LoadResult::aborted) continue;
+      if (t.outcome == Rows::Outcome::aborted) continue;
       is = std::find_if(t.writes.begin(), t.writes.end(), [&](const auto& w) { return w.first == id; })->second;
     }
     const bool rest_is_out = std::none_of(history.begin() + static_cast<std::ptrdiff_t>(k), history.end(),
@@ -83,7 +83,7 @@ bool explain(const Rows& rows, const std::vector<std::uint32_t>& history, std::u
   if (fits.empty()) return false;
   for (std::size_t i = 0; i < history.size(); i++) {
     const Rows::Note& t = rows.notes[history[i]];
-    if (t.fate != Rows::LoadResult::committed) continue;
+    if (t.outcome != Rows::Outcome::committed) continue;
     if (i < fits.front()) (*found)[history[i]].in = true;
     if (i >= fits.back()) (*found)[history[i]].out = true;
   }
@@ -125,7 +125,7 @@ void check_backup(ClusterRun& run, const Rows& rows, const meta::Backup& b) {
       const Rows::Note& t = rows.notes[n];
       for (const auto& w : t.writes) {
         if (w.first != id) continue;
-        s += " " + std::to_string(w.second) + (t.fate == Rows::LoadResult::aborted ? " (aborted)" : "") + " in " +
+        s += " " + std::to_string(w.second) + (t.outcome == Rows::Outcome::aborted ? " (aborted)" : "") + " in " +
              std::to_string(t.from) + ".." + std::to_string(t.upto);
       }
     }

@@ -16,13 +16,13 @@ struct Bank {
 
 class Teller : public sim::Actor {
  public:
-  Teller(Bank& bank, std::uint64_t seed, std::size_t actors) : bank_(bank), prng_(seed), actors_(actors) {}
+  Teller(Bank& bank, std::uint64_t seed, std::size_t tasks) : bank_(bank), prng_(seed), tasks_(tasks) {}
 
   Time act(Time now, client::ClientMachine& m) override {
     if (!m.catalog() || !m.catalog()->table(bank_.run.table.id())) return now + 10 * kMillisecond;
     Time again = kNever;
-    for (std::size_t i = 0; i < actors_.size(); i++) {
-      Actor& l = actors_[i];
+    for (std::size_t i = 0; i < tasks_.size(); i++) {
+      Task& l = tasks_[i];
       if (l.state != State::idle || bank_.run.quiet) continue;
       if (now >= l.next) begin(i, m);
       if (l.state == State::idle && l.next < again) again = l.next;
@@ -31,7 +31,7 @@ class Teller : public sim::Actor {
   }
 
   void answered(Time now, const client::RequestResult& r, client::ClientMachine& m) override {
-    Actor& l = actors_[r.tag];
+    Task& l = tasks_[r.tag];
     NDB_CHECK(l.handle == r.handle);
     if (l.state == State::locking && r.state == wire::TxnState::open) return move(l, r, m);
     if (l.state == State::committing || l.state == State::blind) {
@@ -45,10 +45,10 @@ class Teller : public sim::Actor {
   }
 
   void lost() override {
-    for (Actor& l : actors_) l = Actor();
+    for (Task& l : tasks_) l = Task();
   }
   bool is_idle() const {
-    for (const Actor& l : actors_) {
+    for (const Task& l : tasks_) {
       if (l.state != State::idle) return false;
     }
     return true;
@@ -56,19 +56,19 @@ class Teller : public sim::Actor {
 
  private:
   enum class State : std::uint8_t { idle, locking, committing, blind, summing };
-  struct Actor {
+  struct Task {
     State state = State::idle;
     client::Handle handle = client::kNoHandle;
     std::uint64_t from = 0, to = 0;
     Time next = 0;
   };
-  void idle(Actor& l, Time now) {
+  void idle(Task& l, Time now) {
     l.state = State::idle;
     l.handle = client::kNoHandle;
     l.next = now + static_cast<Time>(prng_.below(20)) * kMillisecond;
   }
   void begin(std::size_t i, client::ClientMachine& m) {
-    Actor& l = actors_[i];
+    Task& l = tasks_[i];
     l.handle = m.open(i);
     if (l.handle == client::kNoHandle) return;
     const TestTable& t = bank_.run.table;
@@ -86,7 +86,7 @@ class Teller : public sim::Actor {
     t.add(m, l.handle, wire::Op::read_exclusive, l.to);
     m.send(l.handle, 0);
   }
-  void move(Actor& l, const client::RequestResult& r, client::ClientMachine& m) {
+  void move(Task& l, const client::RequestResult& r, client::ClientMachine& m) {
     const TestTable& t = bank_.run.table;
     client::ResultReader reader(r);
     std::uint64_t balance[2] = {0, 0};
@@ -124,7 +124,7 @@ class Teller : public sim::Actor {
 
   Bank& bank_;
   Prng prng_;
-  std::vector<Actor> actors_;
+  std::vector<Task> tasks_;
 };
 
 // Opens the accounts, once.

@@ -7,8 +7,8 @@ namespace ndb::simtest {
 Time Keeper::act(Time now, client::ClientMachine& m) {
   if (!m.catalog() || !m.catalog()->table(all_.run.table.id())) return now + 10 * kMillisecond;
   Time again = kNever;
-  for (std::size_t i = 0; i < actors_.size(); i++) {
-    Actor& l = actors_[i];
+  for (std::size_t i = 0; i < tasks_.size(); i++) {
+    Task& l = tasks_[i];
     if (l.busy || all_.run.quiet) continue;
     if (now >= l.next) begin(i, m);
     if (!l.busy && l.next < again) again = l.next;
@@ -17,10 +17,10 @@ Time Keeper::act(Time now, client::ClientMachine& m) {
 }
 
 void Keeper::answered(Time now, const client::RequestResult& r, client::ClientMachine& m) {
-  Actor& l = actors_[r.tag];
+  Task& l = tasks_[r.tag];
   if (r.state == wire::TxnState::committed) {
     all_.acked++;
-    note(l, Rows::LoadResult::committed, m.epoch());
+    note(l, Rows::Outcome::committed, m.epoch());
     for (const Change& c : l.changes) all_.may_be[c.id] = {c.value};
     if (l.reads && r.answered) check_read(l, r);
   } else if (r.state == wire::TxnState::unknown) {
@@ -31,11 +31,11 @@ void Keeper::answered(Time now, const client::RequestResult& r, client::ClientMa
       return;
     }
   } else if (l.in_doubt) {
-    note(l, Rows::LoadResult::aborted, m.epoch());
+    note(l, Rows::Outcome::aborted, m.epoch());
     for (const Change& c : l.changes) all_.may_be[c.id] = c.before;
   } else {
     all_.refused++;
-    note(l, Rows::LoadResult::aborted, m.epoch());
+    note(l, Rows::Outcome::aborted, m.epoch());
     if (!l.reads) check_refusal(l, r);
   }
   m.release(r.handle);
@@ -44,18 +44,18 @@ void Keeper::answered(Time now, const client::RequestResult& r, client::ClientMa
 }
 
 void Keeper::lost() {
-  for (Actor& l : actors_) {
+  for (Task& l : tasks_) {
     if (l.busy) give_up(l);
-    l = Actor();
+    l = Task();
   }
 }
 
 bool Keeper::is_idle() const {
-  return std::none_of(actors_.begin(), actors_.end(), [](const Actor& l) { return l.busy; });
+  return std::none_of(tasks_.begin(), tasks_.end(), [](const Task& l) { return l.busy; });
 }
 
 bool Keeper::taken(std::uint64_t id) const {
-  for (const Actor& l : actors_) {
+  for (const Task& l : tasks_) {
     if (!l.busy) continue;
     if (l.reads && l.read_id == id) return true;
     for (const Change& c : l.changes) {
@@ -72,7 +72,7 @@ const std::set<std::uint64_t>& Keeper::now_is(std::uint64_t id) {
 }
 
 void Keeper::begin(std::size_t i, client::ClientMachine& m) {
-  Actor& l = actors_[i];
+  Task& l = tasks_[i];
   client::Handle h = m.open(i);
   if (h == client::kNoHandle) return;
   l.changes.clear();
@@ -121,13 +121,13 @@ Keeper::Change Keeper::draw(std::uint64_t id) {
   return {id, value, prng_.chance(0.6) ? wire::Op::replace : wire::Op::write};
 }
 
-void Keeper::note(const Actor& l, Rows::LoadResult fate, Epoch upto) {
+void Keeper::note(const Task& l, Rows::Outcome outcome, Epoch upto) {
   if (!all_.noting || l.reads) return;
-  all_.notes[l.note].fate = fate;
+  all_.notes[l.note].outcome = outcome;
   all_.notes[l.note].upto = upto;
 }
 
-void Keeper::give_up(Actor& l) {
+void Keeper::give_up(Task& l) {
   all_.unknown++;
   for (Change& c : l.changes) {
     c.before = now_is(c.id);
@@ -135,7 +135,7 @@ void Keeper::give_up(Actor& l) {
   }
 }
 
-void Keeper::check_read(const Actor& l, const client::RequestResult& r) {
+void Keeper::check_read(const Task& l, const client::RequestResult& r) {
   client::ResultReader reader(r);
   Error e = Error::ok;
   Bytes image;
@@ -155,7 +155,7 @@ std::string Keeper::whereabouts(std::uint64_t id) const {
   return all_.run.cluster.whereabouts(all_.run.table.id(), key, all_.run.table.hash(key));
 }
 
-void Keeper::check_refusal(const Actor& l, const client::RequestResult& r) {
+void Keeper::check_refusal(const Task& l, const client::RequestResult& r) {
   if (r.error != Error::row_exists && r.error != Error::no_such_row) return;
   std::string s;
   for (const Change& c : l.changes) s += " " + std::to_string(c.id) + " (" + words(c.id) + ") " + whereabouts(c.id);

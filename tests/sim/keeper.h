@@ -23,10 +23,10 @@ struct Rows {
   std::uint64_t data_bytes = 40;  // of a row, at most
   // Every transaction that writes, in the order in which they began, while `noting`. No two change a row at the same
   // time.
-  enum class LoadResult : std::uint8_t { open, committed, aborted };
+  enum class Outcome : std::uint8_t { open, committed, aborted };
   struct Note {
     Epoch from = 0, upto = UINT64_MAX;  // it was decided in one of these epochs
-    LoadResult fate = LoadResult::open;
+    Outcome outcome = Outcome::open;
     std::vector<std::pair<std::uint64_t, std::uint64_t>> writes;  // id, value
   };
   bool noting = false;
@@ -36,9 +36,9 @@ struct Rows {
 
 class Keeper : public sim::Actor {
  public:
-  // Rows first_id .. first_id + ids - 1, at most `actors` transactions at a time, about `pause` between two.
-  Keeper(Rows& rows, std::uint64_t seed, std::uint64_t first_id, std::uint64_t ids, std::size_t actors, Time pause)
-      : all_(rows), prng_(seed), first_(first_id), ids_(ids), actors_(actors), pause_(pause) {}
+  // Rows first_id .. first_id + ids - 1, at most `tasks` transactions at a time, about `pause` between two.
+  Keeper(Rows& rows, std::uint64_t seed, std::uint64_t first_id, std::uint64_t ids, std::size_t tasks, Time pause)
+      : all_(rows), prng_(seed), first_(first_id), ids_(ids), tasks_(tasks), pause_(pause) {}
 
   Time act(Time now, client::ClientMachine& m) override;
   void answered(Time now, const client::RequestResult& r, client::ClientMachine& m) override;
@@ -51,7 +51,7 @@ class Keeper : public sim::Actor {
     wire::Op op;
     std::set<std::uint64_t> before{};  // where the outcome is not known: what it may be without this change
   };
-  struct Actor {
+  struct Task {
     bool busy = false, reads = false, in_doubt = false;
     std::vector<Change> changes;
     std::uint64_t read_id = 0;
@@ -62,17 +62,17 @@ class Keeper : public sim::Actor {
   const std::set<std::uint64_t>& now_is(std::uint64_t id);
   void begin(std::size_t i, client::ClientMachine& m);
   Change draw(std::uint64_t id);  // what must succeed, as far as is known
-  void give_up(Actor& l);
-  void note(const Actor& l, Rows::LoadResult fate, Epoch upto);
-  void check_read(const Actor& l, const client::RequestResult& r);
-  void check_refusal(const Actor& l, const client::RequestResult& r);
+  void give_up(Task& l);
+  void note(const Task& l, Rows::Outcome outcome, Epoch upto);
+  void check_read(const Task& l, const client::RequestResult& r);
+  void check_refusal(const Task& l, const client::RequestResult& r);
   std::string words(std::uint64_t id);
   std::string whereabouts(std::uint64_t id) const;
 
   Rows& all_;
   Prng prng_;
   std::uint64_t first_, ids_;
-  std::vector<Actor> actors_;
+  std::vector<Task> tasks_;
   Time pause_;
 };
 

@@ -23,14 +23,14 @@ struct Registers {
 
 class User : public sim::Actor {
  public:
-  User(Registers& r, std::uint64_t seed, std::string name, std::size_t actors, Time pause)
-      : all_(r), prng_(seed), name_(std::move(name)), actors_(actors), pause_(pause) {}
+  User(Registers& r, std::uint64_t seed, std::string name, std::size_t tasks, Time pause)
+      : all_(r), prng_(seed), name_(std::move(name)), tasks_(tasks), pause_(pause) {}
 
   Time act(Time now, client::ClientMachine& m) override {
     if (!m.catalog() || !m.catalog()->table(all_.run.table.id())) return now + 10 * kMillisecond;
     Time again = kNever;
-    for (std::size_t i = 0; i < actors_.size(); i++) {
-      Actor& l = actors_[i];
+    for (std::size_t i = 0; i < tasks_.size(); i++) {
+      Task& l = tasks_[i];
       if (l.state != State::idle || all_.run.quiet) continue;
       if (now >= l.next) begin(i, m);
       if (l.state == State::idle && l.next < again) again = l.next;
@@ -39,7 +39,7 @@ class User : public sim::Actor {
   }
 
   void answered(Time now, const client::RequestResult& r, client::ClientMachine& m) override {
-    Actor& l = actors_[r.tag];
+    Task& l = tasks_[r.tag];
     if (l.state == State::locking && r.state == wire::TxnState::open) return swap(l, r, m);
     switch (r.state) {
       case wire::TxnState::committed:
@@ -58,13 +58,13 @@ class User : public sim::Actor {
   }
 
   void lost() override {
-    for (Actor& l : actors_) {
+    for (Task& l : tasks_) {
       if (l.state == State::sent) give_up(l);
-      l = Actor();
+      l = Task();
     }
   }
   bool is_idle() const {
-    return std::all_of(actors_.begin(), actors_.end(), [](const Actor& l) { return l.state == State::idle; });
+    return std::all_of(tasks_.begin(), tasks_.end(), [](const Task& l) { return l.state == State::idle; });
   }
 
  private:
@@ -73,14 +73,14 @@ class User : public sim::Actor {
     std::uint64_t key;
     RegisterOp op;
   };
-  struct Actor {
+  struct Task {
     State state = State::idle;
     client::Handle handle = client::kNoHandle;
     std::vector<Pending> ops;
     Time next = 0;
   };
   Time now() const { return all_.run.world.now(); }
-  void add(Actor& l, std::uint64_t key, Kind kind) {
+  void add(Task& l, std::uint64_t key, Kind kind) {
     RegisterOp o;
     o.kind = kind;
     o.called = now();
@@ -89,7 +89,7 @@ class User : public sim::Actor {
     l.ops.push_back({key, o});
   }
   void begin(std::size_t i, client::ClientMachine& m) {
-    Actor& l = actors_[i];
+    Task& l = tasks_[i];
     l.handle = m.open(i);
     if (l.handle == client::kNoHandle) return;
     const TestTable& t = all_.run.table;
@@ -125,7 +125,7 @@ class User : public sim::Actor {
     *ok = reader.next(&e, &image) && (e == Error::ok || e == Error::no_such_row);
     return *ok && e == Error::ok ? all_.run.table.value_of(image) : 0;
   }
-  void swap(Actor& l, const client::RequestResult& r, client::ClientMachine& m) {
+  void swap(Task& l, const client::RequestResult& r, client::ClientMachine& m) {
     bool ok = false;
     RegisterOp& o = l.ops[0].op;
     o.seen = first_value(r, &ok);
@@ -138,7 +138,7 @@ class User : public sim::Actor {
     all_.run.table.put(m, l.handle, wire::Op::replace, l.ops[0].key, o.value);
     m.send(l.handle, wire::kCommit);
   }
-  void committed(Actor& l, const client::RequestResult& r) {
+  void committed(Task& l, const client::RequestResult& r) {
     for (Pending& p : l.ops) {
       if (p.op.kind == Kind::read) {
         bool ok = false;
@@ -150,7 +150,7 @@ class User : public sim::Actor {
       all_.done++;
     }
   }
-  void give_up(Actor& l) {
+  void give_up(Task& l) {
     for (Pending& p : l.ops) {
       if (p.op.kind == Kind::read) continue;
       all_.history[p.key].push_back(p.op);
@@ -161,7 +161,7 @@ class User : public sim::Actor {
   Registers& all_;
   Prng prng_;
   std::string name_;
-  std::vector<Actor> actors_;
+  std::vector<Task> tasks_;
   Time pause_;
 };
 

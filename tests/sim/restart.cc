@@ -24,7 +24,7 @@ namespace {
 
 constexpr Time kLateAnswer = kSecond;  // an answer of a node that is gone by now arrives within this time
 
-enum class LoadResult : std::uint8_t { open, acknowledged, refused };
+enum class Outcome : std::uint8_t { open, acknowledged, refused };
 
 struct Write {
   std::uint64_t id, value;
@@ -32,7 +32,7 @@ struct Write {
 struct Txn {
   std::vector<Write> writes;
   bool durable = false;
-  LoadResult fate = LoadResult::open;
+  Outcome outcome = Outcome::open;
   Epoch from = 0, upto = 0;    // decided in one of these
   std::uint64_t restarts = 0;  // of the cluster, when it was answered
   Time answered = 0;
@@ -55,14 +55,14 @@ class Model {
     txns_.push_back(std::move(t));
     return static_cast<std::uint32_t>(txns_.size() - 1);
   }
-  void end(std::uint32_t number, LoadResult fate, Epoch upto) {
+  void end(std::uint32_t number, Outcome outcome, Epoch upto) {
     Txn& t = txns_[number];
-    t.fate = fate;
+    t.outcome = outcome;
     t.upto = upto;
     t.restarts = run_.cluster.restarts();
     t.answered = run_.world.now();
-    (fate == LoadResult::acknowledged ? acked : refused)++;
-    durable += fate == LoadResult::acknowledged && t.durable;
+    (outcome == Outcome::acknowledged ? acked : refused)++;
+    durable += outcome == Outcome::acknowledged && t.durable;
   }
   // What the row can be now, the cluster not having been restarted since the last verification.
   std::set<std::uint64_t> now_is(std::uint64_t id) const {
@@ -71,8 +71,8 @@ class Model {
     std::set<std::uint64_t> v = i->second.base;
     for (std::uint32_t n : i->second.history) {
       const Txn& t = txns_[n];
-      if (t.fate == LoadResult::acknowledged) v.clear();
-      if (t.fate != LoadResult::refused) v.insert(value_of(t, id));
+      if (t.outcome == Outcome::acknowledged) v.clear();
+      if (t.outcome != Outcome::refused) v.insert(value_of(t, id));
     }
     return v;
   }
@@ -108,7 +108,7 @@ class Model {
   Verdict judge(const Txn& t) const;
   // Both changed one row, in this order, and the same restarts came after them: when the second is in, so is the first.
   static bool precedes(const Txn& first, const Txn& second) {
-    return first.fate == LoadResult::acknowledged && second.fate == LoadResult::acknowledged &&
+    return first.outcome == Outcome::acknowledged && second.outcome == Outcome::acknowledged &&
            first.restarts == second.restarts;
   }
   void verify_row(std::uint64_t id, Row& row, std::uint64_t value, std::vector<Place>& places);
@@ -130,8 +130,8 @@ class Model {
 
 // With respect to the restarts since the last verification.
 Model::Verdict Model::judge(const Txn& t) const {
-  if (t.fate == LoadResult::refused) return Verdict::out;
-  if (t.fate != LoadResult::acknowledged) return Verdict::either;
+  if (t.outcome == Outcome::refused) return Verdict::out;
+  if (t.outcome != Outcome::acknowledged) return Verdict::either;
   if (t.durable) return Verdict::in;
   Verdict v = Verdict::in;
   for (std::size_t i = restarts_verified_; i < restarts_.size(); i++) {
@@ -149,8 +149,8 @@ Model::Verdict Model::judge(const Txn& t) const {
 }
 
 std::string Model::words(const Txn& t) const {
-  static const char* const kLoadResults[] = {"open", "acknowledged", "refused"};
-  return std::string(t.durable ? "durable " : "") + kLoadResults[static_cast<int>(t.fate)] + " in epochs " +
+  static const char* const kOutcomes[] = {"open", "acknowledged", "refused"};
+  return std::string(t.durable ? "durable " : "") + kOutcomes[static_cast<int>(t.outcome)] + " in epochs " +
          std::to_string(t.from) + ".." + std::to_string(t.upto) + " at " + sim::time_text(t.answered);
 }
 
@@ -203,7 +203,7 @@ void Model::verify(const std::map<std::uint64_t, std::string>& found, std::uint6
   for (std::size_t n = 0; n < txns_.size(); n++) {
     if (places[n].in && places[n].out)
       return fail(txns_[n].writes[0].id, "was written by half a transaction, " + words(txns_[n]));
-    lost += txns_[n].fate == LoadResult::acknowledged && places[n].out;
+    lost += txns_[n].outcome == Outcome::acknowledged && places[n].out;
   }
   for (auto& [id, row] : rows_) {
     auto i = found.find(id);
@@ -218,15 +218,15 @@ void Model::verify(const std::map<std::uint64_t, std::string>& found, std::uint6
 class Writer : public sim::Actor {
  public:
   Writer(ClusterRun& run, Model& model, std::uint64_t seed, std::uint64_t first_id, std::uint64_t ids,
-         std::size_t actors, Time pause)
-      : run_(run), model_(model), prng_(seed), first_(first_id), ids_(ids), actors_(actors), pause_(pause) {}
+         std::size_t tasks, Time pause)
+      : run_(run), model_(model), prng_(seed), first_(first_id), ids_(ids), tasks_(tasks), pause_(pause) {}
 
   Time act(Time now, client::ClientMachine& m) override {
     if (!m.catalog() || !m.catalog()->table(run_.table.id())) return now + 10 * kMillisecond;
     model_.note_restart();
     Time again = kNever;
-    for (std::size_t i = 0; i < actors_.size(); i++) {
-      Actor& l = actors_[i];
+    for (std::size_t i = 0; i < tasks_.size(); i++) {
+      Task& l = tasks_[i];
       if (l.busy || run_.quiet) continue;
       if (!model_.verified()) {
         l.next = now + 20 * kMillisecond;
@@ -239,7 +239,7 @@ class Writer : public sim::Actor {
   }
   void answered(Time now, const client::RequestResult& r, client::ClientMachine& m) override {
     model_.note_restart();
-    Actor& l = actors_[r.tag];
+    Task& l = tasks_[r.tag];
     const bool undisturbed = model_.verified() && l.restarts == run_.cluster.restarts();
     if (l.reads) {
       if (r.state == wire::TxnState::committed && r.answered && undisturbed) check_read(l, r);
@@ -250,7 +250,7 @@ class Writer : public sim::Actor {
     } else {
       const bool refused = r.state == wire::TxnState::aborted;
       if (refused && undisturbed && !l.in_doubt) check_refusal(l, r);
-      model_.end(l.txn, refused ? LoadResult::refused : LoadResult::acknowledged, m.epoch());
+      model_.end(l.txn, refused ? Outcome::refused : Outcome::acknowledged, m.epoch());
     }
     m.release(r.handle);
     l.busy = l.in_doubt = false;
@@ -258,11 +258,11 @@ class Writer : public sim::Actor {
   }
   void lost() override { NDB_CHECK(false); }  // nothing kills clients here
   bool is_idle() const {
-    return std::none_of(actors_.begin(), actors_.end(), [](const Actor& l) { return l.busy; });
+    return std::none_of(tasks_.begin(), tasks_.end(), [](const Task& l) { return l.busy; });
   }
 
  private:
-  struct Actor {
+  struct Task {
     bool busy = false, reads = false, in_doubt = false;
     std::uint32_t txn = 0;
     std::vector<std::uint64_t> ids;
@@ -270,12 +270,12 @@ class Writer : public sim::Actor {
     Time next = 0;
   };
   bool taken(std::uint64_t id) const {
-    return std::any_of(actors_.begin(), actors_.end(), [&](const Actor& l) {
+    return std::any_of(tasks_.begin(), tasks_.end(), [&](const Task& l) {
       return l.busy && std::find(l.ids.begin(), l.ids.end(), id) != l.ids.end();
     });
   }
   void begin(std::size_t i, Time now, client::ClientMachine& m) {
-    Actor& l = actors_[i];
+    Task& l = tasks_[i];
     l.ids.clear();
     l.reads = prng_.chance(0.2);
     const std::uint64_t n = l.reads ? 1 : 1 + prng_.below(5);
@@ -317,7 +317,7 @@ class Writer : public sim::Actor {
     run_.table.put(m, h, op, id, value, std::string(prng_.below(200), 'x'));
     return {id, value};
   }
-  void check_read(const Actor& l, const client::RequestResult& r) {
+  void check_read(const Task& l, const client::RequestResult& r) {
     client::ResultReader reader(r);
     Error e = Error::ok;
     Bytes image;
@@ -329,7 +329,7 @@ class Writer : public sim::Actor {
                       words(l.ids[0]));
     }
   }
-  void check_refusal(const Actor& l, const client::RequestResult& r) {
+  void check_refusal(const Task& l, const client::RequestResult& r) {
     if (r.error != Error::row_exists && r.error != Error::no_such_row) return;
     std::string s;
     for (std::uint64_t id : l.ids) s += " " + std::to_string(id) + " (" + words(id) + ")";
@@ -345,7 +345,7 @@ class Writer : public sim::Actor {
   Model& model_;
   Prng prng_;
   std::uint64_t first_, ids_;
-  std::vector<Actor> actors_;
+  std::vector<Task> tasks_;
   Time pause_;
 };
 

@@ -39,7 +39,7 @@ void SteadyReader::answered(Time, const client::RequestResult& r, client::Client
   }
   if (all_.noting && r.state != wire::TxnState::unknown) {
     Rows::Note& n = all_.notes[note_ - 1];
-    n.fate = r.state == wire::TxnState::committed ? Rows::LoadResult::committed : Rows::LoadResult::aborted;
+    n.outcome = r.state == wire::TxnState::committed ? Rows::Outcome::committed : Rows::Outcome::aborted;
     n.upto = m.epoch();
   }
   m.release(r.handle);

@@ -28,14 +28,14 @@ constexpr std::uint64_t kNoRow = UINT64_MAX;
 
 class Chooser : public sim::Actor {
  public:
-  Chooser(Values& all, std::uint64_t seed, std::uint64_t first_id, std::uint64_t ids, std::size_t actors, Time pause)
-      : all_(all), prng_(seed), first_(first_id), ids_(ids), actors_(actors), pause_(pause) {}
+  Chooser(Values& all, std::uint64_t seed, std::uint64_t first_id, std::uint64_t ids, std::size_t tasks, Time pause)
+      : all_(all), prng_(seed), first_(first_id), ids_(ids), tasks_(tasks), pause_(pause) {}
 
   Time act(Time now, client::ClientMachine& m) override {
     if (!m.catalog() || !m.catalog()->table(all_.run.table.id())) return now + 10 * kMillisecond;
     Time again = kNever;
-    for (std::size_t i = 0; i < actors_.size(); i++) {
-      Actor& l = actors_[i];
+    for (std::size_t i = 0; i < tasks_.size(); i++) {
+      Task& l = tasks_[i];
       if (l.busy || all_.run.quiet) continue;
       if (now >= l.next) begin(i, m);
       if (!l.busy && l.next < again) again = l.next;
@@ -43,7 +43,7 @@ class Chooser : public sim::Actor {
     return again;
   }
   void answered(Time now, const client::RequestResult& r, client::ClientMachine& m) override {
-    Actor& l = actors_[r.tag];
+    Task& l = tasks_[r.tag];
     if (r.state == wire::TxnState::open) return second_step(l, r.handle, m);
     if (r.state == wire::TxnState::committed) {
       all_.acked++;
@@ -64,14 +64,14 @@ class Chooser : public sim::Actor {
     l.next = now + static_cast<Time>(prng_.below(static_cast<std::uint64_t>(2 * pause_)));
   }
   void lost() override {
-    for (Actor& l : actors_) {
+    for (Task& l : tasks_) {
       if (!l.busy) continue;
       give_up(l);
       leave(l);
     }
   }
   bool is_idle() const {
-    return std::none_of(actors_.begin(), actors_.end(), [](const Actor& l) { return l.busy; });
+    return std::none_of(tasks_.begin(), tasks_.end(), [](const Task& l) { return l.busy; });
   }
 
  private:
@@ -80,7 +80,7 @@ class Chooser : public sim::Actor {
     wire::Op op;
     std::set<std::uint64_t> before{};  // where the outcome is not known: what it may be without this change
   };
-  struct Actor {
+  struct Task {
     bool busy = false, sure = true;  // sure: every operation must find its row as it needs it
     bool in_doubt = false;
     bool more = false, gives_up = false;
@@ -88,7 +88,7 @@ class Chooser : public sim::Actor {
     Time since = 0, next = 0;
   };
 
-  void leave(Actor& l) {
+  void leave(Task& l) {
     for (const Change& c : l.changes) {
       if (auto i = all_.wanted.find(c.value); i != all_.wanted.end()) all_.wanted.erase(i);
       all_.last_held[c.value] = all_.now();
@@ -105,7 +105,7 @@ class Chooser : public sim::Actor {
     if (fresh) i->second = {kNoRow};
     return i->second;
   }
-  void give_up(Actor& l) {
+  void give_up(Task& l) {
     all_.unknown++;
     for (Change& c : l.changes) {
       c.before = now_is(c.id);
@@ -114,7 +114,7 @@ class Chooser : public sim::Actor {
   }
 
   void begin(std::size_t i, client::ClientMachine& m) {
-    Actor& l = actors_[i];
+    Task& l = tasks_[i];
     const client::Handle h = m.open(i);
     if (h == client::kNoHandle) return;
     l.changes.clear();
@@ -131,7 +131,7 @@ class Chooser : public sim::Actor {
     l.gives_up = l.more && prng_.chance(0.2);
     m.send(h, l.more ? std::uint8_t{0} : commit());
   }
-  void second_step(Actor& l, client::Handle h, client::ClientMachine& m) {
+  void second_step(Task& l, client::Handle h, client::ClientMachine& m) {
     if (l.gives_up) {
       m.send(h, wire::kAbort);
       return;
@@ -141,7 +141,7 @@ class Chooser : public sim::Actor {
   }
   std::uint8_t commit() const { return static_cast<std::uint8_t>(wire::kCommit | (all_.durable ? wire::kDurable : 0)); }
 
-  void add_some(Actor& l, client::Handle h, client::ClientMachine& m) {
+  void add_some(Task& l, client::Handle h, client::ClientMachine& m) {
     for (std::uint64_t n = 1 + prng_.below(3); n > 0; n--) {
       const std::uint64_t id = first_ + prng_.below(ids_);
       const std::uint64_t value = prng_.chance(0.1) ? 0 : 1 + prng_.below(all_.values);
@@ -164,11 +164,11 @@ class Chooser : public sim::Actor {
     }
   }
   bool mine(std::uint64_t id) const {
-    return std::any_of(actors_.begin(), actors_.end(), [&](const Actor& l) {
+    return std::any_of(tasks_.begin(), tasks_.end(), [&](const Task& l) {
       return l.busy && std::any_of(l.changes.begin(), l.changes.end(), [&](const Change& c) { return c.id == id; });
     });
   }
-  Change draw(Actor& l, std::uint64_t id, std::uint64_t value) {
+  Change draw(Task& l, std::uint64_t id, std::uint64_t value) {
     static constexpr wire::Op kAny[] = {wire::Op::insert, wire::Op::write, wire::Op::update, wire::Op::replace,
                                         wire::Op::remove};
     const std::set<std::uint64_t>& is = now_is(id);
@@ -183,7 +183,7 @@ class Chooser : public sim::Actor {
     return {id, op == wire::Op::remove ? kNoRow : value, op, {}};
   }
 
-  void judge(const Actor& l, Error e) {
+  void judge(const Task& l, Error e) {
     if (e == Error::indexes_not_kept) return all_.run.world.fail("a write came without its index rows");
     if (e == Error::unique_violation) all_.taken++;
     if (all_.shared) return;
@@ -203,7 +203,7 @@ class Chooser : public sim::Actor {
     return std::any_of(all_.may_be.begin(), all_.may_be.end(),
                        [&](const auto& row) { return row.first != c.id && row.second.contains(c.value); });
   }
-  static std::string words(const Actor& l) {
+  static std::string words(const Task& l) {
     std::string s;
     for (const Change& c : l.changes) {
       s += " row " + std::to_string(c.id) + (c.value == kNoRow ? " away" : " to value " + std::to_string(c.value));
@@ -214,7 +214,7 @@ class Chooser : public sim::Actor {
   Values& all_;
   Prng prng_;
   std::uint64_t first_, ids_;
-  std::vector<Actor> actors_;
+  std::vector<Task> tasks_;
   Time pause_;
 };
 

@@ -234,6 +234,27 @@ TEST_CASE("cut, changed and foreign messages are dropped") {
   REQUIRE(w.run_until([&] { return w.everywhere("hello!"); }, 2 * kSecond));
 }
 
+void change_membership(World& w, std::uint64_t id, std::uint64_t other) {
+  switch (w.prng.below(5)) {
+    case 0:
+      w.at(id).assign(w.now, other, Role::standby);
+      break;
+    case 1:
+      w.at(id).assign(w.now, other, Role::voter);
+      break;
+    case 2:
+      w.at(id).remove(w.now, other);
+      break;
+    case 3:
+      w.at(id).add(w.now, other);
+      break;
+    default:
+      w.at(id).transfer(w.now, other);
+      break;
+  }
+  w.collect(*w.nodes[id]);
+}
+
 // Random histories. `truth` in drain() is the invariant: all members apply the same entries in the same order, none is
 // skipped, none is applied twice, and none that one member has applied is ever replaced.
 void random_history(std::uint64_t seed) {
@@ -271,25 +292,7 @@ void random_history(std::uint64_t seed) {
     }
     if (w.prng.chance(0.004)) w.cut.clear();
     if (w.prng.chance(0.003) && w.up(id) && w.at(id).leader()) {
-      std::uint64_t other = ids[w.prng.below(ids.size())];
-      switch (w.prng.below(5)) {
-        case 0:
-          w.at(id).assign(w.now, other, Role::standby);
-          break;
-        case 1:
-          w.at(id).assign(w.now, other, Role::voter);
-          break;
-        case 2:
-          w.at(id).remove(w.now, other);
-          break;
-        case 3:
-          w.at(id).add(w.now, other);
-          break;
-        default:
-          w.at(id).transfer(w.now, other);
-          break;
-      }
-      w.collect(*w.nodes[id]);
+      change_membership(w, id, ids[w.prng.below(ids.size())]);
     }
   }
   // Calm: everything works again, and whoever is a member catches up.

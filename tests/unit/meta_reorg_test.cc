@@ -370,21 +370,25 @@ TEST_CASE("draining moves a table off a group, which then can be dropped") {
     after.view = before.view;
     CHECK(after == before);
   }
-  SECTION("the old group goes while a new one comes") {
-    s.ok(CreateGroups{{{5, 6}}});
-    s.ok(s.reorganise("t", {0}));
-    s.finish(2);
-    CHECK(distribution(s).groups == std::vector<GroupId>{kNoGroup, kNoGroup, 1, 1, 2, 2});
-    CHECK(buckets_by_group(distribution(s)) == std::map<GroupId, std::uint32_t>{{1, 1920}, {2, 1920}});
-    s.ok(s.reorganise("t"));  // and back onto all of them, with holes in front
-    CHECK(distribution(s).groups == std::vector<GroupId>{kNoGroup, kNoGroup, 1, 1, 2, 2, 0, 0});
-    s.ok(AbortReorg{3, Error::ok, "no"});
-    CHECK(s.c.jobs.at(3).error == Error::cancelled);
-    CHECK(distribution(s).groups == std::vector<GroupId>{kNoGroup, kNoGroup, 1, 1, 2, 2});
-    s.ok(s.reorganise("t"));
-    s.finish(4);
-    for (const auto& [g, n] : buckets_by_group(distribution(s))) CHECK(n == 1280);
-  }
+}
+
+TEST_CASE("draining: the old group goes while a new one comes") {
+  Story s = grown();
+  s.ok(s.reorganise("t"));
+  s.finish(1);
+  s.ok(CreateGroups{{{5, 6}}});
+  s.ok(s.reorganise("t", {0}));
+  s.finish(2);
+  CHECK(distribution(s).groups == std::vector<GroupId>{kNoGroup, kNoGroup, 1, 1, 2, 2});
+  CHECK(buckets_by_group(distribution(s)) == std::map<GroupId, std::uint32_t>{{1, 1920}, {2, 1920}});
+  s.ok(s.reorganise("t"));  // and back onto all of them, with holes in front
+  CHECK(distribution(s).groups == std::vector<GroupId>{kNoGroup, kNoGroup, 1, 1, 2, 2, 0, 0});
+  s.ok(AbortReorg{3, Error::ok, "no"});
+  CHECK(s.c.jobs.at(3).error == Error::cancelled);
+  CHECK(distribution(s).groups == std::vector<GroupId>{kNoGroup, kNoGroup, 1, 1, 2, 2});
+  s.ok(s.reorganise("t"));
+  s.finish(4);
+  for (const auto& [g, n] : buckets_by_group(distribution(s))) CHECK(n == 1280);
 }
 
 TEST_CASE("the last 64 jobs are kept") {

@@ -13,9 +13,9 @@ using Json = nlohmann::json;
 namespace {
 
 Json json_of(const std::string& reply) { return Json::parse(bulk_of(reply)); }
-const std::string kTable =
-    R"({"name":"t","columns":[{"name":"id","type":"bigint","nullable":false},{"name":"c","type":"varchar","length":20}],)"
-    R"("primary_key":["id"]})";
+const std::string kTable = R"({"name":"t","columns":[{"name":"id","type":"bigint","nullable":false},)"
+                           R"({"name":"c","type":"varchar","length":20}],)"
+                           R"("primary_key":["id"]})";
 std::string create_table(const std::string& json, const std::string& keys = {}) {
   return with_bulk("ndb create table", json, keys);
 }

@@ -58,17 +58,52 @@ struct Plain {
 
 }  // namespace
 
+namespace {
+struct Known {
+  std::string image;
+  Sequence sequence;
+  bool committed;
+};
+
+void compare_with_model(World& w, const std::map<std::string, Known>& model) {
+  Fragment& f = w.fragment;
+  std::vector<RowRef> out;
+  std::map<std::uint16_t, BucketSum> sums;
+  std::uint64_t rows = 0, checksum = 0;
+  for (const auto& [key, k] : model) {
+    if (!k.committed) continue;
+    rows++;
+    checksum += block_hash(k.image);
+    BucketSum& s = sums[meta::bucket_of(w.shape.hash(key))];
+    s.rows++;
+    s.sum += block_hash(k.image);
+  }
+  REQUIRE(f.rows() == rows);
+  REQUIRE(f.rows_uncommitted() == model.size() - rows);
+  REQUIRE(f.checksum() == checksum);
+  for (std::uint16_t b = 0; b < limits::kBuckets; b++) {
+    REQUIRE(f.bucket_sum(b) == (sums.count(b) ? sums[b] : BucketSum{}));
+  }
+  std::set<std::string> seen;
+  for (std::uint64_t cursor = 0; cursor != kScanEnd;) {
+    out.clear();
+    cursor = f.scan(cursor, out, 100);
+    for (RowRef r : out) {
+      KeyBuffer buffer;
+      const std::string key(w.shape.key_of(f.image(r), buffer));
+      REQUIRE(seen.insert(key).second);
+      REQUIRE(model.at(key).committed);
+    }
+  }
+  REQUIRE(seen.size() == rows);
+}
+}  // namespace
+
 TEST_CASE("a fragment agrees with a model") {
   World w(text_table());
   Fragment& f = w.fragment;
-  struct Known {
-    std::string image;
-    Sequence sequence;
-    bool committed;
-  };
   std::map<std::string, Known> model;  // by key
   Prng random(21);
-  std::vector<RowRef> out;
   std::size_t largest = 0;
   for (std::uint64_t round = 1; round <= 60000; round++) {
     const bool growing = round < 35000;
@@ -122,34 +157,7 @@ TEST_CASE("a fragment agrees with a model") {
     }
     if (round % 5000 != 0) continue;
     largest = std::max(largest, model.size());
-    std::map<std::uint16_t, BucketSum> sums;
-    std::uint64_t rows = 0, checksum = 0;
-    for (const auto& [key, k] : model) {
-      if (!k.committed) continue;
-      rows++;
-      checksum += block_hash(k.image);
-      BucketSum& s = sums[meta::bucket_of(w.shape.hash(key))];
-      s.rows++;
-      s.sum += block_hash(k.image);
-    }
-    REQUIRE(f.rows() == rows);
-    REQUIRE(f.rows_uncommitted() == model.size() - rows);
-    REQUIRE(f.checksum() == checksum);
-    for (std::uint16_t b = 0; b < limits::kBuckets; b++) {
-      REQUIRE(f.bucket_sum(b) == (sums.count(b) ? sums[b] : BucketSum{}));
-    }
-    std::set<std::string> seen;
-    for (std::uint64_t cursor = 0; cursor != kScanEnd;) {
-      out.clear();
-      cursor = f.scan(cursor, out, 100);
-      for (RowRef r : out) {
-        KeyBuffer buffer;
-        const std::string key(w.shape.key_of(f.image(r), buffer));
-        REQUIRE(seen.insert(key).second);
-        REQUIRE(model.at(key).committed);
-      }
-    }
-    REQUIRE(seen.size() == rows);
+    compare_with_model(w, model);
   }
   CHECK(largest > 5000);
   while (f.drop_some()) {
@@ -159,8 +167,7 @@ TEST_CASE("a fragment agrees with a model") {
   CHECK(f.bytes() < 1000);
   CHECK(w.memory.used_bytes() == 0);
   const Text t = text_row(w.shape, 1, 1, 1);
-  CHECK(f.put(t.key, t.hash, t.image, 1) == Error::ok);
-  CHECK(f.rows() == 1);
+  CHECK((f.put(t.key, t.hash, t.image, 1) == Error::ok && f.rows() == 1));
 }
 
 TEST_CASE("checksums do not depend on the order, and tell different rows") {
