@@ -1,5 +1,7 @@
 cmake_minimum_required(VERSION 3.25)
-project(ndb-tools VERSION 0.1.0 LANGUAGES CXX)
+file(STRINGS lib/cli/version.h version REGEX kToolVersion)
+string(REGEX MATCH "[0-9]+[0-9.]+" version "${version}")
+project(ndb-tools VERSION ${version} LANGUAGES CXX)
 
 # Sources are found by folder: lib/<folder>/*.cc is the library ndb_<folder>, cmd/<tool>/*.cc the program <tool>,
 # tests/unit/<folder>_*.cc the test program unit_<folder>. Adding a file needs no change here.
@@ -120,8 +122,8 @@ foreach(tool IN LISTS tools)
     add_executable(${tool} ${sources})
     ndb_compile_quickly(${sources})
     target_include_directories(${tool} PRIVATE lib cmd)
-    if(tool MATCHES "^ndb-(mgm|config|nodegroup|reorg)$")
-      target_link_libraries(${tool} PRIVATE ndb_cli)  # they only talk to management servers, and start fast
+    if(tool MATCHES "^ndb-(mgm|config|nodegroup|reorg|changes|apply)$")
+      target_link_libraries(${tool} PRIVATE ndb_cli)  # without SQL and servers they start fast
     elseif(tool STREQUAL "ndb-restore")
       target_link_libraries(${tool} PRIVATE ndb_cli ndb_native)
     else()

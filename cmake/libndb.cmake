@@ -45,6 +45,7 @@ function(ndb_add_header header list)
 endfunction()
 set(headers "")
 ndb_add_header(client/cluster.h headers)
+ndb_add_header(client/feed_reader.h headers)
 ndb_add_header(cli/connect.h headers)
 
 include(GNUInstallDirs)

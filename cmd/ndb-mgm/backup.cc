@@ -1,6 +1,10 @@
-// Backups: start, watch, list, abort and remove them.
+// Backups: start, watch, list, verify, fetch, abort and remove them; control the archive.
+#include <unistd.h>
+
 #include <algorithm>
 
+#include "archive.h"
+#include "backup_parts.h"
 #include "base/text.h"
 #include "cli/json_value.h"
 #include "cli/passphrase.h"
@@ -21,38 +25,49 @@ struct BackupRow {
   std::uint64_t id = 0, epoch = 0, rows = 0, bytes = 0, percent = 0, error = 0;
   std::int64_t started_s = 0, ended_s = 0;
   std::string state, detail;
+  std::vector<NodeId> nodes;
   bool running() const { return state == "recording" || state == "copying" || state == "closing"; }
   bool kept() const { return state == "done"; }
 };
 
 struct BackupCommand final : Command {
-  std::string verb, directory, password_file, compress = "zstd";
-  std::uint64_t id = 0, keep = 0, timeout_s = 0;
+  std::string verb, subject, directory, password_file, compress = "zstd";
+  std::uint64_t id = 0, keep = 0, timeout_s = 0, lag_s = 10;
   std::vector<std::string> tables;
-  bool wait = false, encrypt = false;
+  bool wait = false, encrypt = false, nodaemon = false;
   ChangeOptions change;
 
   void declare(Options& o) override {
-    o.text("verb", &verb, "start, status, list, abort, remove or prune", "VERB", true);
-    o.number("id", &id, "the backup; without it: the next, the running or the newest one", "ID");
+    o.text("verb", &verb, "start, status, list, verify, fetch, abort, remove, prune or archive", "VERB", true);
+    o.text("id", &subject, "the backup (default: the next, running or newest one); archive: start, stop or status",
+           "ID");
     o.list("--table", &tables, "start: only this table; may be given again", "NAME");
-    o.text("--to", &directory, "start: a directory that all data nodes share, in place of BackupDataDir", "DIR");
+    o.text("--to", &directory, "start, archive, prune: the shared directory of the backups; fetch: a file, or -",
+           "PATH");
     o.flag("--encrypt", &encrypt, "start: encrypt with a passphrase");
     o.text("--password-file", &password_file, "file with the passphrase; -: standard input", "FILE");
     o.choice("--compress", &compress, "start: how to compress", {"zstd", "none"});
     o.flag("-w,--wait", &wait, "start: wait until the backup is complete");
     o.number("--timeout", &timeout_s, "with --wait: the longest wait; 0 = no limit", "SECONDS");
     o.number("--keep", &keep, "prune: the number of complete backups that stay", "N");
+    o.number("--lag", &lag_s, "archive start: how far the archive may be behind (10)", "SECONDS");
+    o.flag("--nodaemon", &nodaemon, "archive start: stay in the foreground");
     change.declare(o);
   }
 
   int run(Tool& tool) override {
+    if (verb == "archive") return archive(tool);
+    std::int64_t number = 0;
+    if (!subject.empty() && (!parse_number(subject, &number) || number < 0))
+      return tool.usage("'" + subject + "' is not the id of a backup");
+    id = static_cast<std::uint64_t>(number);
+    if (verb == "verify" || verb == "fetch") return read_parts(tool);
     if (verb == "start") return start(tool);
     if (verb == "list" || verb == "status") return show(tool);
     if (verb == "abort") return abort(tool);
     if (verb == "remove") return remove(tool);
     if (verb == "prune") return prune(tool);
-    return tool.usage("'" + verb + "' is none of start, status, list, abort, remove, prune");
+    return tool.usage("'" + verb + "' is none of start, status, list, verify, fetch, abort, remove, prune, archive");
   }
 
  private:
@@ -79,6 +94,7 @@ struct BackupCommand final : Command {
       row.detail = b["detail"].text;
       row.started_s = static_cast<std::int64_t>(b["started_s"].number());
       row.ended_s = static_cast<std::int64_t>(b["ended_s"].number());
+      for (const JsonValue& n : b["nodes"].items) row.nodes.push_back(static_cast<NodeId>(n.number()));
       all.push_back(std::move(row));
     }
     return all;
@@ -99,24 +115,66 @@ struct BackupCommand final : Command {
     return kExitDone;
   }
 
+  // Returns an exit status.
+  int read_seal(const Tool& tool, feed::SealOptions* seal) const {
+    seal->compress = compress == "zstd";
+    if (!encrypt) return password_file.empty() ? kExitDone : tool.usage("--password-file belongs to --encrypt");
+    auto passphrase = read_passphrase(password_file);
+    if (!passphrase) return tool.fail(passphrase.failure());
+    if (passphrase->empty())
+      return tool.usage(
+          fmt::format("--encrypt needs a passphrase: give --password-file, or set {}", kPassphraseVariable));
+    auto recipient = feed::recipient_of(*passphrase);
+    if (!recipient) return tool.fail(recipient.failure());
+    seal->recipient = *recipient;
+    return kExitDone;
+  }
+
+  int archive(Tool& tool) {
+    if (subject != "start" && subject != "stop" && subject != "status")
+      return tool.usage("archive needs start, stop or status");
+    if (directory.empty()) return tool.usage("archive needs --to=DIR, the directory of the backups");
+    if (lag_s == 0 || lag_s > 3600) return tool.usage("--lag is between 1 and 3600");
+    ArchiveOptions o{directory, {}, static_cast<Time>(lag_s) * kSecond, nodaemon, change.dry_run};
+    if (const int status = read_seal(tool, &o.seal)) return status;
+    return subject == "start"  ? start_archive(tool, o)
+           : subject == "stop" ? stop_archive(tool, o)
+                               : show_archive(tool, o);
+  }
+
+  int read_parts(Tool& tool) {
+    const bool fetch = verb == "fetch";
+    if (fetch && (directory.empty() || (directory == "-" && ::isatty(STDOUT_FILENO))))
+      return tool.usage("fetch needs --to=FILE, or --to=- and a pipe");
+    auto all = read(tool);
+    if (!all) return tool.fail(all.failure());
+    const auto b =
+        std::find_if(all->begin(), all->end(), [&](const BackupRow& x) { return x.kept() && (id == 0 || x.id == id); });
+    if (b == all->end())
+      return tool.fail({Error::no_such_backup, "there is no complete backup" + (id == 0 ? "" : " " + subject)});
+    const auto passphrase = read_passphrase(password_file);
+    if (!passphrase) return tool.fail(passphrase.failure());
+    const auto cluster = connect_cluster(tool.connectstring);
+    if (!cluster) return tool.fail(cluster.failure());
+    tool.on_interrupt("nothing was changed");
+    RemoteParts parts;
+    if (Failure f = find_parts(**cluster, b->id, b->nodes, &parts)) return tool.fail(f);
+    if (fetch && change.dry_run) return say(tool, fmt::format("would fetch backup {}", b->id), b->id, false, &*b);
+    if (Failure f = fetch ? fetch_parts(parts, b->started_s, directory) : verify_parts(parts, *passphrase))
+      return tool.fail(f);
+    if (fetch && directory == "-") return kExitDone;
+    return say(tool,
+               fmt::format("backup {} is {}: {} rows, {}", b->id, fetch ? "in '" + directory + "'" : "intact",
+                           show_count(b->rows), show_bytes(b->bytes)),
+               b->id, false, &*b);
+  }
+
   int start(Tool& tool) {
     Tool::Keys keys{{"backup", std::to_string(id)}, {"compress", compress == "zstd" ? "1" : "0"}};
     if (!directory.empty()) keys.emplace_back("directory", directory);
-    if (encrypt) {
-      auto passphrase = read_passphrase(password_file);
-      if (!passphrase) return tool.fail(passphrase.failure());
-      if (passphrase->empty()) {
-        return tool.usage(std::string("--encrypt needs a passphrase: give --password-file, or set ") +
-                          kPassphraseVariable);
-      }
-      auto recipient = feed::recipient_of(*passphrase);
-      if (!recipient) return tool.fail(recipient.failure());
-      std::string text = base64_encode(*recipient);
-      std::erase(text, '\n');
-      keys.emplace_back("recipient", text);
-    } else if (!password_file.empty()) {
-      return tool.usage("--password-file belongs to --encrypt");
-    }
+    feed::SealOptions seal;
+    if (const int status = read_seal(tool, &seal)) return status;
+    if (encrypt) keys.emplace_back("recipient", trim(base64_encode(seal.recipient)));
     std::string names;
     if (tables.size() == 1) keys.emplace_back("table", tables[0]);
     if (tables.size() > 1) {
@@ -225,13 +283,17 @@ struct BackupCommand final : Command {
     auto all = read(tool);  // the newest first
     if (!all) return tool.fail(all.failure());
     std::uint64_t kept = 0;
+    Epoch oldest = 0;
     std::vector<std::uint64_t> gone;
     for (const BackupRow& b : *all) {
+      if (b.kept() && kept < keep) oldest = b.epoch;
       if (!b.kept() || ++kept <= keep) continue;
       auto r = tool.change("ndb remove backup", {{"backup", std::to_string(b.id)}}, change);
       if (!r) return refuse(tool, r.failure());
       gone.push_back(b.id);
     }
+    if (Failure f = directory.empty() || change.dry_run ? Failure{} : prune_archive(directory, oldest))
+      return tool.fail(f);
     const std::string which = (gone.size() == 1 ? "backup " : "backups ") + join_ids(gone, ", ");
     const std::string text = gone.empty()     ? fmt::format("nothing to do: there are {} backups", kept)
                              : change.dry_run ? "would remove " + which

@@ -12,6 +12,7 @@
 #include "cli/exit.h"
 #include "cli/signals.h"
 #include "cli/version.h"
+#include "cli/version.h"
 #include "config/image.h"
 #include "mgmt/report.h"
 #include "mgmt/server.h"
@@ -30,8 +31,6 @@ namespace {
 
 using namespace ndb;
 using namespace ndb::mgmd;
-
-constexpr const char* kVersion = "ndb-mgmd 0.1.0";
 
 int complain(const Failure& f, int status = 1) {
   return cli::report_refusal("ndb-mgmd", f.sentence(), status, f.error);
@@ -306,7 +305,7 @@ int do_as_told(int argc, char** argv) {
   Options o;
   CLI::App app{"A management server of the cluster."};
   app.name("ndb-mgmd");
-  app.set_version_flag("-V,--version", kVersion);
+  app.set_version_flag("-V,--version", "ndb-mgmd " + std::string(cli::kToolVersion));
   declare(app, o);
   try {
     app.parse(argc, argv);

@@ -2,18 +2,17 @@
 #include <CLI/CLI.hpp>
 
 #include "cli/exit.h"
+#include "cli/version.h"
 #include "program.h"
 
 namespace ndb::node_program {
 namespace {
 
-constexpr const char* kVersion = "ndb-node 0.1.0";
-
 int do_as_told(int argc, char** argv) {
   Options o;
   CLI::App app{"A data node of the cluster."};
   app.name("ndb-node");
-  app.set_version_flag("-V,--version", kVersion);
+  app.set_version_flag("-V,--version", "ndb-node " + std::string(cli::kToolVersion));
   app.add_option("-c,--connectstring,--ndb-connectstring", o.connectstring,
                  "management servers, host[:port][,..]; else NDB_CONNECTSTRING, ndb.toml, localhost:1186");
   app.add_option("--ndb-nodeid", o.node_id, "this node's id in the configuration")->check(CLI::Range(1, 144));

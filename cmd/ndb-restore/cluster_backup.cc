@@ -1,121 +1,119 @@
 #include "cluster_backup.h"
 
-#include <fcntl.h>
-#include <sys/stat.h>
-#include <unistd.h>
-
 #include <algorithm>
-#include <cerrno>
 
 #include "base/text.h"
 #include "client/text.h"
 
 namespace ndb::restore {
 
-namespace {
-constexpr Bytes kMagic{"NDBPART1", 8};
-constexpr int kDepthMax = 8;
-
-Failure find_in(const std::string& directory, int depth, std::vector<std::string>* paths) {
-  auto names = os::list_directory(directory);
-  if (!names) return names.failure();
-  for (const std::string& name : *names) {
-    const std::string path = directory + "/" + name;
-    if (os::is_directory(path)) {
-      if (depth < kDepthMax) {
-        if (Failure f = find_in(path, depth + 1, paths)) return f;
-      }
-    } else if (name.starts_with("part.") && !name.ends_with(".new")) {
-      auto part = FilePart::open(path);
-      if (!part) return part.failure();
-      auto begin = (*part)->read(0, std::min<std::uint64_t>((*part)->size(), kMagic.size()));
-      if (begin && *begin == kMagic) paths->push_back(path);
-    }
-  }
-  return {};
-}
-}  // namespace
-
-Result<std::unique_ptr<FilePart>> FilePart::open(const std::string& path) {
-  auto part = std::make_unique<FilePart>();
-  part->path_ = path;
-  part->file_ = os::Fd(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
-  struct stat s {};
-  if (!part->file_ || ::fstat(part->file_.get(), &s) != 0) return os::os_failure("open", path, errno);
-  part->size_ = static_cast<std::uint64_t>(s.st_size);
-  return part;
-}
-
-Result<Bytes> FilePart::read(std::uint64_t offset, std::size_t n) {
-  buffer_.resize(n);
-  for (std::size_t done = 0; done < n;) {
-    const ssize_t got = ::pread(file_.get(), buffer_.data() + done, n - done, static_cast<off_t>(offset + done));
-    if (got < 0 && errno == EINTR) continue;
-    if (got < 0) return os::os_failure("read", path_, errno);
-    if (got == 0) return Failure{Error::bad_message, name() + " was cut off while it was read"};
-    done += static_cast<std::size_t>(got);
-  }
-  return Bytes(buffer_);
-}
-
-Result<std::vector<std::string>> find_parts(const std::string& directory) {
-  std::vector<std::string> paths;
-  if (Failure f = find_in(directory, 0, &paths)) return f;
-  return paths;
-}
-
-Failure ClusterBackup::open(const std::vector<std::string>& paths, std::uint64_t backup) {
-  for (const std::string& path : paths) {
-    auto part = FilePart::open(path);
-    if (!part) return part.failure();
-    reader_.add(**part);
-    files_.push_back(std::move(*part));
-  }
-  if (Failure f = reader_.open(backup, options_.password)) return f;
+Failure ClusterBackup::open(std::vector<FilePart> parts, std::uint64_t backup) {
+  files_ = std::move(parts);
+  const Result<std::uint64_t> chosen = backup == 0 && options_.until ? newest_before(*options_.until) : backup;
+  if (!chosen) return chosen.failure();
+  for (FilePart& part : files_) reader_.add(part);
+  if (Failure f = reader_.open(*chosen, options_.password)) return f;
+  if (Failure f = reader_.check()) return f;  // before anything is made
+  if (Failure f = reader_.read_changes()) return f;
+  epoch_ = reader_.epoch();
+  if (Failure f = options_.until ? replay_archive(*options_.until) : Failure{}) return f;
   std::vector<Candidate> tables;
   for (const auto& [id, t] : reader_.tables()) {
-    if (t.index_of == 0) tables.push_back({id, t.name, t.name});
+    if (t.index_of == 0 && !t.name.empty()) tables.push_back({id, t.name, t.name});
   }
   rows_ = reader_.rows();
   return choose(tables);
 }
 
-Failure ClusterBackup::run() {
-  if (Failure f = reader_.check()) return f;  // before anything is made
-  if (Failure f = reader_.read_changes()) return f;
-  for (const auto& [id, r] : restored_) {
-    meta::Table t = reader_.tables().at(id);
-    t.name = r.name;
-    if (!options_.dry_run && options_.schema) {
-      if (Failure f = create(id, t)) return f;
-    }
+// If there is none, the oldest one: replay_archive() then says what can be restored.
+Result<std::uint64_t> ClusterBackup::newest_before(const feed::PointInTime& until) {
+  std::set<std::uint64_t, std::greater<>> ids;
+  for (FilePart& part : files_) {
+    const auto name = feed::PartReader(part).identify();
+    if (!name) return name.failure();
+    ids.insert(name->backup);
   }
-  if (!options_.data) return {};
-  for (auto& [id, r] : restored_) {
-    if (Failure f = write_table(id, r)) return f;
+  for (const std::uint64_t id : ids) {
+    feed::BackupReader reader;
+    for (FilePart& part : files_) reader.add(part);
+    if (!reader.open(id, options_.password) && reader.epoch() <= until.epoch && reader.written_ms() <= until.time_ms)
+      return id;
+  }
+  return *ids.rbegin();
+}
+
+Failure ClusterBackup::replay_archive(const feed::PointInTime& until) {
+  const auto names = os::list_directory(options_.archive);
+  if (!names)
+    return {Error::feed_gap, "there is no archive in '" + options_.archive + "'; --archive names another directory"};
+  feed::ArchiveReplay replay(reader_.about().cluster, reader_.epoch(), until,
+                             [&](const feed::EntryHead& head, Bytes body) { return reader_.replay(head, body); });
+  for (const std::string& name : feed::split_segments(*names, reader_.epoch()).rest) {
+    if (!replay.wants_more()) break;
+    auto segment = FilePart::open(options_.archive + "/" + name);
+    if (Failure f = segment ? replay.read(*segment, options_.password) : segment.failure()) return f;
+  }
+  epoch_ = replay.epoch();
+  const auto when = [](std::uint64_t ms) { return cli::show_when(static_cast<std::int64_t>(ms / 1000)); };
+  const std::string backup =
+      fmt::format("backup {} is of epoch {} ({} UTC)", id(), reader_.epoch(), when(reader_.written_ms()));
+  if (replay.too_early()) return {Error::feed_gap, "that point precedes the backup: " + backup};
+  const bool latest = until.epoch == UINT64_MAX && until.time_ms == UINT64_MAX;
+  if (replay.reached() || (latest && !replay.gap())) return {};
+  return {Error::feed_gap,
+          fmt::format("{}, and the archive {} after epoch {} ({} UTC)", backup, replay.gap() ? "has a gap" : "ends",
+                      epoch_, when(std::max(replay.time_ms(), reader_.written_ms())))};
+}
+
+Failure ClusterBackup::print_rows() {
+  for (const auto& [id, r] : restored_) {
+    from_ = *store::RowShape::make(reader_.tables().at(id));
+    std::vector<client::TextField> fields(from_.columns());
+    const Failure f = reader_.each_row(id, [&, &table = r](Bytes image) {
+      texts_.assign(fields.size(), {});
+      for (std::uint16_t i = 0; i < fields.size(); i++) {
+        const store::Value v = from_.get(image, i);
+        if (!v.is_null()) client::value_to_text(from_.column(i).column, v, &texts_[i]);
+        fields[i] = {texts_[i], v.is_null() ? client::TextField::Kind::null : client::TextField::Kind::text};
+      }
+      return print_row(table, fields);
+    });
+    if (f) return f;
   }
   return {};
 }
 
-Failure ClusterBackup::write_table(std::uint32_t id, Restored& r) {
-  auto count = [&] {
-    r.rows++;
-    if (++done_ % 1024 == 0 && progress) progress(done_);
-  };
-  if (options_.dry_run) {  // reads and checks everything
-    return reader_.each_row(id, [&](Bytes) -> Failure {
-      count();
+Failure ClusterBackup::run() {
+  if (options_.print) return print_rows();
+  std::map<std::uint32_t, meta::Table> definitions;
+  for (auto& [id, r] : restored_) {
+    (definitions[id] = reader_.tables().at(id)).name = r.name;
+    if (!options_.dry_run || !options_.data) continue;
+    const Failure f = reader_.each_row(id, [&, &table = r](Bytes image) -> Failure {
+      table.rows++;
+      table.bytes += image.size();
       return {};
     });
+    if (f) return f;
   }
+  if (Failure f = create_tables(definitions)) return f;
+  if (!options_.data || options_.dry_run) return {};
+  for (auto& [id, r] : restored_) {
+    if (Failure f = write_table(id, r)) return f;
+  }
+  return verify();
+}
+
+Failure ClusterBackup::write_table(std::uint32_t id, Restored& r) {
   if (Failure f = open_loader(r)) return f;
   if (Failure f = prepare(id)) return f;
   std::string why;
   const Failure f = reader_.each_row(id, [&](Bytes image) -> Failure {
-    count();
+    r.rows++;
+    if (++done_ % 1024 == 0 && progress) progress(done_);
     why.clear();
     const Bytes row = column_of_.empty() ? image : convert(image, &why);
-    if (why.empty()) return loader_->add({&place_, r.rows, {}}, row);
+    if (why.empty()) return load_row(r, row);
     r.rejected++;
     reject(fmt::format("table '{}', row {}: {}", r.name, r.rows, why));
     return {};
@@ -132,7 +130,7 @@ Failure ClusterBackup::prepare(std::uint32_t id) {
   auto shape = store::RowShape::make(then);
   if (!shape) return shape.failure();
   from_ = std::move(*shape);
-  if (then.columns == now.columns && then.primary_key == now.primary_key) return {};
+  if (then.columns == now.columns && then.primary_key == now.primary_key && then.added == now.added) return {};
   values_.assign(now.columns.size(), store::Value::null());
   texts_.assign(now.columns.size(), {});
   scratch_.assign(now.columns.size(), {});
@@ -142,9 +140,6 @@ Failure ClusterBackup::prepare(std::uint32_t id) {
                                    [&](const meta::Column& x) { return same_name(x.name, c.name); });
     column_of_.push_back(same == then.columns.end() ? -1 : static_cast<int>(same - then.columns.begin()));
     if (same != then.columns.end()) continue;
-    if (!c.default_value && !c.nullable)
-      return {Error::no_such_column, "table '" + now.name + "': the backup has no column '" + c.name +
-                                         "', which cannot be null and has no default"};
     if (c.default_value && client::value_from_text(c, *c.default_value, &values_[i], &texts_[i]) != Error::ok)
       return {Error::bad_definition, "table '" + now.name + "': the default of column '" + c.name + "' is no value"};
   }

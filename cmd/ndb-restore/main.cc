@@ -1,6 +1,6 @@
 // ndb-restore: backups of this cluster, and native backups of MySQL NDB Cluster, into this cluster.
-#include <chrono>
 #include <cstdio>
+#include <ctime>
 
 #include "base/text.h"
 #include "cli/dispatch.h"
@@ -10,6 +10,7 @@
 #include "os/files.h"
 #include "os/loop.h"
 #include "restorer.h"
+#include "stock_options.h"
 #include "text/json.h"
 
 namespace ndb::restore {
@@ -17,15 +18,31 @@ namespace {
 
 constexpr std::uint64_t kReasonsShown = 10;
 
+// Seconds since 1970; 0: the text is no time.
+std::int64_t parse_time(const std::string& text) {
+  std::int64_t seconds = 0;
+  if (text[0] == '@') return parse_number(text.substr(1), &seconds) ? seconds : 0;
+  for (const char* form : {"%F %T", "%FT%T", "%FT%TZ", "%F %R"}) {
+    std::tm t{};
+    if (const char* end = ::strptime(text.c_str(), form, &t); end != nullptr && *end == '\0') return ::timegm(&t);
+  }
+  return 0;
+}
+
 struct Restore final : cli::Command {
-  std::string directory, password_file, zero_dates, only;
+  std::string directory, password_file, zero_dates, only, to_epoch, to_time;
+  Options options;
+  StockOptions stock;
   std::vector<std::string> tables, excluded, renamed;
   std::uint64_t id = 0, node = 0, timeout_s = 600;
   bool dry_run = false, replace = false, quiet = false;
 
   void declare(cli::Options& o) override {
-    o.text("DIR", &directory, "directory with the files of all data nodes; subdirectories are searched, too", "DIR",
-           true);
+    o.text("PATH", &directory,
+           "a directory with the files of all data nodes, a fetched backup, or - for standard input", "PATH");
+    o.text("--to-epoch", &to_epoch, "go on through the archive up to this epoch, or to its end", "EPOCH|latest");
+    o.text("--to-time", &to_time, "the same up to a time: 'YYYY-MM-DD HH:MM:SS' (UTC), or @SECONDS since 1970", "TIME");
+    o.text("--archive", &options.archive, "the archive, if it is not the directory ARCHIVE in or next to PATH", "DIR");
     o.number("-b,--backupid", &id, "which backup, if the directory holds several");
     o.number("-n,--nodeid", &node, "restore only what this data node has written");
     o.list("--table", &tables, "restore this table only, TABLE or DATABASE.TABLE; may be given again", "NAME");
@@ -40,10 +57,19 @@ struct Restore final : cli::Command {
     o.flag("--quiet", &quiet, "no progress");
     o.number("--timeout", &timeout_s, "stop after this long without progress because of a temporary error; 0 = never",
              "SECONDS");
+    o.flag("--exclude-missing-columns", &options.exclude_missing_columns,
+           "leave out columns that an existing table lacks");
+    o.flag("--exclude-missing-tables", &options.exclude_missing_tables, "leave out tables that do not exist here");
+    o.flag("--print-data", &options.print, "print the rows as tab-separated values, and restore nothing");
+    stock.declare(o);
   }
 
   int run(cli::Tool& tool) override {
-    Options o;
+    Options o = options;
+    if (directory.empty()) directory = stock.backup_path;
+    if (directory.empty()) return tool.usage("name a backup: a directory, a file, or -; see 'ndb-restore --help'");
+    if (directory == "-" && password_file == "-")
+      return tool.usage("the backup and its passphrase cannot both be on standard input");
     if (Failure f = interpret(&o)) return tool.usage(f.text);
     auto password = cli::read_passphrase(password_file);
     if (!password) return tool.fail(password.failure());
@@ -62,6 +88,7 @@ struct Restore final : cli::Command {
     const Time start = os::Loop::now();
     const Failure failure = restorer.run();
     progress.finish();
+    if (options.print && !failure) return rejected == 0 ? cli::kExitDone : cli::kExitRefused;
     return report(tool, restorer, number, static_cast<double>(os::Loop::now() - start) / 1e9, failure);
   }
 
@@ -83,21 +110,46 @@ struct Restore final : cli::Command {
     o->dry_run = dry_run;
     o->load.replace = replace;
     o->load.patience = static_cast<Time>(std::min<std::uint64_t>(timeout_s, 1u << 30)) * kSecond;
+    o->one_node = node != 0;
+    if (Failure f = interpret_point(o)) return f;
+    return stock.interpret(o);
+  }
+
+  Failure interpret_point(Options* o) const {
+    if (to_epoch.empty() && to_time.empty()) return {};
+    if (!to_epoch.empty() && !to_time.empty()) return {Error::bad_definition, "give either --to-epoch or --to-time"};
+    o->until.emplace();
+    if (!to_time.empty()) {
+      const std::int64_t seconds = parse_time(to_time);
+      if (seconds <= 0 || seconds > UINT32_MAX)
+        return {Error::bad_definition, "--to-time: '" + to_time + "' is neither 'YYYY-MM-DD HH:MM:SS' nor @SECONDS"};
+      o->until->time_ms = static_cast<std::uint64_t>(seconds) * 1000;
+    } else if (std::int64_t epoch = 0; parse_number(to_epoch, &epoch) && epoch > 0) {
+      o->until->epoch = static_cast<Epoch>(epoch);
+    } else if (to_epoch != "latest") {
+      return {Error::bad_definition, "--to-epoch: '" + to_epoch + "' is neither an epoch nor latest"};
+    }
+    const std::string inside = directory + "/" + feed::kArchiveDirectory;
+    const std::string beside =
+        (os::is_directory(directory) ? directory + "/../" : directory.substr(0, directory.rfind('/') + 1)) +
+        feed::kArchiveDirectory;
+    if (o->archive.empty()) o->archive = !os::is_directory(inside) && os::is_directory(beside) ? beside : inside;
     return {};
   }
 
   // Whichever kind of backup the directory holds. Sets its number.
   Result<std::unique_ptr<Restoration>> open(cli::Tool& tool, Options o, std::uint64_t* number) const {
-    if (!os::is_directory(directory)) return Failure{Error::os_failed, "'" + directory + "' is no directory"};
     auto parts = find_parts(directory);
     if (!parts) return parts.failure();
     if (!parts->empty()) {
       if (node != 0) return Failure{Error::bad_definition, "--nodeid is for native backups of NDB Cluster"};
       auto backup = std::make_unique<ClusterBackup>(tool, std::move(o));
-      if (Failure f = backup->open(*parts, id)) return f;
+      if (Failure f = backup->open(std::move(*parts), id)) return f;
       *number = backup->id();
       return std::unique_ptr<Restoration>(std::move(backup));
     }
+    if (o.until)
+      return Failure{Error::no_such_backup, "'" + directory + "' holds no backup that an archive could continue"};
     auto backup =
         native::open_backup(directory, static_cast<std::uint32_t>(id), static_cast<std::uint32_t>(node), o.password);
     if (!backup) return backup.failure();
@@ -119,7 +171,7 @@ struct Restore final : cli::Command {
       created = created || r.created;
       tables_json.object().member("table", r.name).member("from", r.from).member("created", r.created);
       tables_json.member("rows", r.rows).member("written", r.written).member("existing", r.there);
-      tables_json.member("rejected", r.rejected).end_object();
+      tables_json.member("rejected", r.rejected).member("verified", r.verified).end_object();
     }
     const int status = failure ? cli::exit_status(failure.error) : rejected != 0 ? cli::kExitRefused : cli::kExitDone;
     if (tool.json()) {
@@ -127,7 +179,8 @@ struct Restore final : cli::Command {
       std::snprintf(time, sizeof time, "%.3f", seconds);
       text::Json j;
       j.object().member("format_version", 1).member("changed", created || written > 0).member("backup", number);
-      j.member("rows", dry_run ? restorer.rows_in_backup() : rows)
+      j.member("epoch", restorer.epoch())
+          .member("rows", rows)
           .member("written", written)
           .member("existing", there)
           .member("rejected", rejected);
@@ -137,10 +190,10 @@ struct Restore final : cli::Command {
       return status;
     }
     if (failure) return tool.fail(failure);
-    std::string line = dry_run ? fmt::format("backup {} can be restored: {} rows in ", number,
-                                             cli::show_count(restorer.rows_in_backup()))
+    std::string line = dry_run ? fmt::format("backup {} can be restored: {} rows in ", number, cli::show_count(rows))
                                : "restored " + cli::show_count(written) + " rows of ";
     line += fmt::format("{}{}", restorer.tables().size(), restorer.tables().size() == 1 ? " table" : " tables");
+    if (restorer.epoch() != 0) line += fmt::format(" as of epoch {}", restorer.epoch());
     if (there > 0) line += ", " + cli::show_count(there) + " existed already";
     if (rejected > 0) line += ", " + cli::show_count(rejected) + " could not be restored";
     cli::print_line(line + " in " + cli::show_seconds(seconds));

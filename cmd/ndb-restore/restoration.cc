@@ -1,10 +1,29 @@
 #include "restoration.h"
 
 #include <algorithm>
+#include <numeric>
 
-#include "text/table.h"
+#include "base/hash.h"
+#include "base/text.h"
+#include "cli/json_value.h"
+#include "cli/schema.h"
 
 namespace ndb::restore {
+
+bool has_column(const meta::Table& t, const std::string& name) {
+  return std::any_of(t.columns.begin(), t.columns.end(), [&](const auto& c) { return same_name(c.name, name); });
+}
+
+Failure print_row(const Restored& table, const std::vector<client::TextField>& fields) {
+  std::string line;
+  client::put_tsv(&line, table.from);
+  for (const client::TextField& f : fields) {
+    line += '\t';
+    f.kind == client::TextField::Kind::null ? void(line += client::kTsvNull) : client::put_tsv(&line, f.text);
+  }
+  cli::print_line(line);
+  return {};
+}
 
 Failure Restoration::choose(const std::vector<Candidate>& tables) {
   std::map<std::string, std::string> taken;  // name here -> name in the backup
@@ -14,10 +33,15 @@ Failure Restoration::choose(const std::vector<Candidate>& tables) {
   };
   for (const Candidate& t : tables) {
     for (const std::string& name : {t.name, t.full_name}) found.insert(name);
-    if ((!options_.include.empty() && !named(options_.include, t)) || named(options_.exclude, t)) continue;
+    const std::string database =
+        t.full_name == t.name ? "" : t.full_name.substr(0, t.full_name.size() - t.name.size() - 1);
+    const bool all = options_.include.empty() && options_.include_databases.empty();
+    const bool by_database =
+        (all || options_.include_databases.contains(database)) && !options_.exclude_databases.contains(database);
+    if (!(by_database || named(options_.include, t)) || named(options_.exclude, t)) continue;
     Restored r;
     r.from = t.full_name;
-    r.name = t.name;
+    r.name = options_.prefixes.contains(database) ? options_.prefixes.at(database) + "_" + t.name : t.name;
     for (const std::string& name : {t.name, r.from}) {
       if (const auto i = options_.renamed.find(name); i != options_.renamed.end()) r.name = i->second;
     }
@@ -37,13 +61,98 @@ Failure Restoration::choose(const std::vector<Candidate>& tables) {
   return restored_.empty() ? Failure{Error::no_such_table, "the backup has no such tables"} : Failure{};
 }
 
-Failure Restoration::create(std::uint32_t id, const meta::Table& definition) {
-  text::Json json;
-  json.object().member("name", definition.name).member("if_not_exists", true);
-  text::write_definition(json, definition);
-  auto reply = tool_.change("ndb create table", {}, {}, json.end_object().text());
-  if (!reply) return {reply.error(), "table '" + definition.name + "': " + reply.failure().sentence()};
-  restored_[id].created = reply->value("changed") == "1";
+Failure Restoration::check_columns(const meta::Table& then, const meta::Table& now) const {
+  for (const meta::Column& c : then.columns) {
+    if (has_column(now, c.name) || options_.exclude_missing_columns) continue;
+    return {Error::no_such_column,
+            fmt::format("table '{}' lacks the backup's column '{}'; --exclude-missing-columns leaves it out", now.name,
+                        c.name)};
+  }
+  for (const meta::Column& c : now.columns) {
+    if (has_column(then, c.name) || c.nullable || c.default_value) continue;
+    return {Error::no_such_column,
+            fmt::format("table '{}': the backup has no column '{}', which cannot be null and has no default", now.name,
+                        c.name)};
+  }
+  return {};
+}
+
+Failure Restoration::check_memory(std::uint64_t bytes) {
+  const auto reply = tool_.ask("ndb status");
+  const auto status = reply ? cli::JsonValue::parse(reply->bulk) : reply.failure();
+  if (!status) return status.failure();
+  const std::uint64_t each = bytes / std::max<std::size_t>(1, (*status)["groups"].items.size());
+  for (const cli::JsonValue& node : (*status)["nodes"].items) {
+    const std::uint64_t total = node["memory_total"].number(),
+                        free = total - std::min(total, node["memory_used"].number());
+    if (node["group"].is_null() || total == 0 || each <= free) continue;
+    return {Error::memory_full, fmt::format("the rows need about {} on each data node, and node {} has {} free",
+                                            cli::show_bytes(each), node["id"].text, cli::show_bytes(free))};
+  }
+  return {};
+}
+
+Failure Restoration::create_tables(const std::map<std::uint32_t, meta::Table>& definitions) {
+  constexpr std::uint64_t kRowOverhead = 32, kOrderedBytes = 12, kUniqueBytes = 56;
+  const auto cluster = cli::connect_cluster(tool_.connectstring);
+  if (!cluster) return cluster.failure();
+  const auto catalog = (*cluster)->catalog();
+  std::uint64_t bytes = 0;
+  std::vector<std::uint32_t> missing;
+  for (const auto& [id, t] : definitions) {
+    if (const meta::Table* now = catalog->table(t.name)) {
+      if (Failure f = check_columns(t, *now)) return f;
+    } else if (options_.exclude_missing_tables) {
+      restored_.erase(id);
+    } else if (!options_.schema) {
+      return {Error::no_such_table, "no such table: '" + t.name + "'; restore the schema first"};
+    } else {
+      missing.push_back(id);
+      bytes += restored_[id].bytes +
+               restored_[id].rows * (kRowOverhead + t.ordered.size() * kOrderedBytes + t.unique.size() * kUniqueBytes);
+    }
+  }
+  if (options_.dry_run) return check_memory(bytes);
+  for (const std::uint32_t id : missing) {
+    const auto made = cli::create_table(tool_, definitions.at(id), true);
+    if (!made) return {made.error(), "table '" + restored_[id].name + "': " + made.failure().sentence()};
+    restored_[id].created = tool_.last_reply().value("changed") == "1";
+  }
+  return {};
+}
+
+Failure Restoration::load_row(Restored& r, Bytes image) {
+  r.checksums.push_back(block_hash(image));
+  return loader_->add({&place_, r.rows, {}}, image);
+}
+
+Failure Restoration::verify() {
+  for (auto& [id, r] : restored_) {
+    if (r.rejected != 0 || options_.one_node) continue;
+    const auto reply = tool_.ask("ndb describe table", {{"name", r.name}});
+    const auto table = reply ? cli::JsonValue::parse(reply->bulk) : reply.failure();
+    if (!table) return table.failure();
+    std::uint64_t rows = 0, checksum = 0;
+    for (const cli::JsonValue& fragment : (*table)["distribution"]["fragments"].items) {
+      for (const cli::JsonValue& replica : fragment["replicas"].items) {
+        if (replica["role"].text != "primary") continue;
+        rows += replica["rows"].number();
+        checksum += std::strtoull(replica["checksum"].text.c_str(), nullptr, 16);
+      }
+    }
+    std::vector<std::uint64_t> sent = std::move(r.checksums);
+    if (sent.size() != rows) {  // a row that was being moved is in the backup twice
+      std::sort(sent.begin(), sent.end());
+      sent.erase(std::unique(sent.begin(), sent.end()), sent.end());
+    }
+    r.verified = sent.size() == rows && std::accumulate(sent.begin(), sent.end(), std::uint64_t{0}) == checksum;
+    if (r.verified) continue;
+    const std::string text =
+        fmt::format("table '{}' differs from the backup: it has {} rows, the backup {}; others may have written to it",
+                    r.name, rows, sent.size());
+    if (r.created) return {Error::verify_failed, text};
+    tool_.note("warning: " + text);
+  }
   return {};
 }
 

@@ -3,11 +3,14 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 
 #include "cli/loader.h"
 #include "cli/tool.h"
+#include "client/tsv.h"
+#include "feed/archive.h"
 
 namespace ndb::restore {
 
@@ -15,7 +18,14 @@ struct Options {
   std::string password;
   std::set<std::string> include, exclude;      // "table" or "database.table"
   std::map<std::string, std::string> renamed;  // the same -> table
-  std::string zero_date;                       // in place of 0000-00-00: a date, or "null"
+  std::set<std::string> include_databases, exclude_databases;
+  std::map<std::string, std::string> prefixes;  // database -> prefix of its tables' names
+  std::optional<feed::PointInTime> until;
+  std::string archive;    // its directory
+  bool one_node = false;  // only a share of the rows is restored
+  bool exclude_missing_columns = false, exclude_missing_tables = false;
+  bool print = false;     // rows go to standard output, not to a cluster
+  std::string zero_date;  // in place of 0000-00-00: a date, or "null"
   bool schema = true, data = true, dry_run = false;
   cli::LoadOptions load;
 };
@@ -23,8 +33,13 @@ struct Options {
 struct Restored {  // a table
   std::string from, name;
   std::uint64_t rows = 0, written = 0, there = 0, rejected = 0;
-  bool created = false;
+  std::uint64_t bytes = 0;  // of its rows; known in a dry run
+  bool created = false, verified = false;
+  std::vector<std::uint64_t> checksums;  // of each row that was sent
 };
+
+bool has_column(const meta::Table& t, const std::string& name);
+Failure print_row(const Restored& table, const std::vector<client::TextField>& fields);  // --print-data
 
 class Restoration {
  public:
@@ -32,6 +47,7 @@ class Restoration {
   virtual Failure run() = 0;
   const std::map<std::uint32_t, Restored>& tables() const { return restored_; }  // by their ids in the backup
   std::uint64_t rows_in_backup() const { return rows_; }
+  Epoch epoch() const { return epoch_; }  // that is restored; 0 = unknown
   std::function<void(std::uint64_t done)> progress;
   std::function<void(const std::string& sentence)> reject;  // a row that was not restored, and why
 
@@ -44,18 +60,25 @@ class Restoration {
     std::string name, full_name;  // equal when there are no databases
   };
   Failure choose(const std::vector<Candidate>& tables);
-  // Makes the table here, or finds one with this name.
-  Failure create(std::uint32_t id, const meta::Table& definition);
+  // Checks that all of them fit into the cluster, then creates those that are missing.
+  Failure create_tables(const std::map<std::uint32_t, meta::Table>& definitions);
   // Begins to write rows into this table.
   Failure open_loader(Restored& r);
+  Failure load_row(Restored& r, Bytes image);
   Failure close_loader();
+  Failure verify();  // compares row counts and checksums of the tables with what was sent
 
   cli::Tool& tool_;
   const Options options_;
   std::map<std::uint32_t, Restored> restored_;
   std::uint64_t rows_ = 0, done_ = 0;
+  Epoch epoch_ = 0;
   std::unique_ptr<cli::Loader> loader_;
   std::string place_;  // of the rows, for messages
+
+ private:
+  Failure check_columns(const meta::Table& then, const meta::Table& now) const;
+  Failure check_memory(std::uint64_t bytes);
 };
 
 }  // namespace ndb::restore

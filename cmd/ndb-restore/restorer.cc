@@ -144,19 +144,15 @@ Result<meta::Table> Restorer::definition(const native::Table& t, const std::stri
   return out;
 }
 
-Failure Restorer::create_tables() {
-  std::vector<std::pair<std::uint32_t, meta::Table>> tables;
+Failure Restorer::define_tables() {
+  std::map<std::uint32_t, meta::Table> tables;
   for (const auto& [id, r] : restored_) {  // all are looked at before the first one is made
     auto t = definition(backup_.tables.at(id), r.name);
     if (!t) return t.failure();
     if (Failure f = meta::check_definition(*t)) return {f.error, "table '" + r.from + "': " + f.sentence()};
-    tables.emplace_back(id, std::move(*t));
+    tables[id] = std::move(*t);
   }
-  if (options_.dry_run || !options_.schema) return {};
-  for (const auto& [id, t] : tables) {
-    if (Failure f = create(id, t)) return f;
-  }
-  return {};
+  return create_tables(tables);
 }
 
 // Every fragment has a head, its rows, a zero, and an end with their number.
@@ -231,6 +227,10 @@ Failure Restorer::survey() {
   for (const native::FileSet& files : backup_.files) {
     Failure failure = each_row(files, [&](const native::Table& t, Bytes bytes) -> Failure {
       rows_ += restored_.count(t.id);
+      if (options_.dry_run && restored_.contains(t.id)) {
+        restored_[t.id].rows++;
+        restored_[t.id].bytes += bytes.size();
+      }
       if (!t.holds_parts || restored_.count(t.parts_of) == 0) return {};
       if (!native::split_row(t, bytes, &row)) return {Error::bad_row_image, {}};
       native::Change* change = changes_.find(t, native::key_of(t, row));
@@ -291,10 +291,12 @@ Failure Restorer::put(const native::Table& t, const StoredRow& row) {
   r.rows++;
   if (++done_ % 1024 == 0 && progress) progress(done_);
   std::string why;
-  for (std::size_t i = 0; i < t.columns.size() && why.empty(); i++) why = value_text(t, row, i, &record_.fields[i]);
+  for (std::size_t i = 0; i < columns_.size() && why.empty(); i++)
+    why = value_text(t, row, columns_[i], &record_.fields[i]);
+  if (options_.print && why.empty()) return print_row(r, record_.fields);
   Bytes image;
   if (why.empty()) image = builder_.build(record_, &why);
-  if (why.empty()) return loader_->add({&place_, r.rows, {}}, image);
+  if (why.empty()) return load_row(r, image);
   r.rejected++;
   reject(fmt::format("table '{}', row {}: {}", r.name, r.rows, why));
   return {};
@@ -302,15 +304,21 @@ Failure Restorer::put(const native::Table& t, const StoredRow& row) {
 
 Failure Restorer::begin_table(const native::Table& t) {
   Restored& r = restored_[t.id];
-  if (Failure f = open_loader(r)) return f;
-  if (Failure f = builder_.begin(loader_->table(), {{}, true})) return f;
-  std::vector<std::string> columns;
-  for (const native::Column& c : t.columns) columns.push_back(c.name);
-  if (Failure f = builder_.name_fields(columns)) return {f.error, "table '" + r.name + "': " + f.sentence()};
-  texts_.assign(columns.size(), {});
-  record_.fields.assign(columns.size(), {});
+  if (Failure f = options_.print ? Failure{} : open_loader(r)) return f;
+  std::vector<std::string> names;
+  columns_.clear();
+  for (std::size_t i = 0; i < t.columns.size(); i++) {
+    if (!options_.print && !has_column(*loader_->table(), t.columns[i].name)) continue;
+    columns_.push_back(i);
+    names.push_back(t.columns[i].name);
+  }
+  texts_.assign(t.columns.size(), {});
+  record_.fields.assign(names.size(), {});
   open_ = t.id;
-  return {};
+  if (options_.print) return {};
+  if (Failure f = builder_.begin(loader_->table(), {{}, true})) return f;
+  const Failure f = builder_.name_fields(names);
+  return f ? Failure{f.error, "table '" + r.name + "': " + f.sentence()} : f;
 }
 
 Failure Restorer::end_table() {
@@ -341,13 +349,16 @@ Failure Restorer::run() {
   if (Failure f = survey()) return f;
   for (const auto& [id, r] : restored_) {
     const std::uint32_t all = backup_.tables.at(id).fragments;
-    if (fragments_[id].size() >= all) continue;
+    if (fragments_[id].size() >= all || options_.one_node) continue;
     return {Error::os_failed,
             fmt::format("the files hold {} of the {} fragments of table '{}': the files of a data node are missing",
                         fragments_[id].size(), all, r.from)};
   }
-  if (Failure f = create_tables()) return f;
-  return options_.dry_run || !options_.data ? Failure{} : write_rows();
+  if (options_.print) return write_rows();
+  if (Failure f = define_tables()) return f;
+  if (options_.dry_run || !options_.data) return {};
+  if (Failure f = write_rows()) return f;
+  return verify();
 }
 
 }  // namespace ndb::restore

@@ -29,7 +29,7 @@ class Restorer final : public Restoration {
 
   Failure choose_tables();
   Result<meta::Table> definition(const native::Table& t, const std::string& name) const;
-  Failure create_tables();
+  Failure define_tables();
   Failure survey();
   Failure take_part(const native::Table& parts, const native::StoredRow& row);
   Failure write_rows();
@@ -49,6 +49,7 @@ class Restorer final : public Restoration {
   client::RowBuilder builder_;
   std::vector<std::string> texts_;
   client::Record record_;
+  std::vector<std::size_t> columns_;  // the backup's, of its fields
 };
 
 }  // namespace ndb::restore

@@ -1,8 +1,6 @@
 #include "management_schema.h"
 
-#include <cstdlib>
-
-#include "text/table.h"
+#include "cli/schema.h"
 
 namespace ndb::tool {
 
@@ -12,24 +10,16 @@ class ManagementSchema : public sql::Schema {
  public:
   explicit ManagementSchema(cli::Tool& tool) : tool_(tool) {}
   Result<Version> create_table(const meta::Table& t, bool if_not_exists) override {
-    text::Json json;
-    json.object().member("name", t.name).member("if_not_exists", if_not_exists);
-    text::write_definition(json, t);
-    json.end_object();
-    return version_of(tool_.change("ndb create table", {}, {}, json.text()));
+    return cli::create_table(tool_, t, if_not_exists);
   }
   Result<Version> alter_table(const meta::AlterTable& change, const meta::Table& t) override {
-    return version_of(tool_.change("ndb alter table", {{"name", t.name}}, {}, text::write_change(change, t)));
+    return cli::alter_table(tool_, change, t);
   }
   Result<Version> drop_table(const std::string& name, bool if_exists) override {
-    return version_of(tool_.change("ndb drop table", {{"name", name}, {"if_exists", if_exists ? "1" : "0"}}, {}));
+    return cli::drop_table(tool_, name, if_exists);
   }
 
  private:
-  static Result<Version> version_of(const Result<cli::Tool::Reply>& r) {
-    if (!r) return r.failure();
-    return static_cast<Version>(std::strtoull(r->value("version").c_str(), nullptr, 10));
-  }
   cli::Tool& tool_;
 };
 

@@ -53,7 +53,7 @@ void declare_common(CLI::App& app, Tool& tool, std::vector<std::string> formats)
 }
 
 int parse_and_run(CLI::App& app, Tool& tool, std::span<const Subcommand> table, std::vector<std::string> words) {
-  declare_common(app, tool, {"table", "json", "tsv"});
+  declare_common(app, tool, table.front().make()->formats());
   bool version = false;
   app.add_flag("--version", version, "print the version and exit");
   std::vector<std::pair<CLI::App*, std::unique_ptr<Command>>> commands;

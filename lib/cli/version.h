@@ -1,7 +1,7 @@
-// What the tools say for --version.
+// The project's version. CMake reads it here.
 #pragma once
 #include <string_view>
 
 namespace ndb::cli {
-inline constexpr std::string_view kToolVersion = "0.1.0";
+inline constexpr std::string_view kToolVersion = "0.2.0";
 }  // namespace ndb::cli

@@ -29,7 +29,14 @@
 #include "client/machine.h"
 #include "store/row.h"
 
+namespace ndb::feed {
+struct Batch;
+}
+
 namespace ndb::client {
+
+class FeedReader;
+struct FeedOptions;
 
 using store::Value;
 using Values = std::span<const Value>;
@@ -175,6 +182,24 @@ class Scan {
   bool temporary_ = false;
 };
 
+// The committed changes of tables, each exactly once, in batches of whole durable epochs (docs/FEED.md). Its types are
+// in client/feed_reader.h.
+//
+//   auto feed = cluster->feed({.after = last_epoch, .tables = {"accounts"}});
+//   for (auto batch = feed.next(); batch; batch = feed.next()) ...  // remember (*batch)->epoch to resume there
+class Feed {
+ public:
+  // The next batch, valid until the next call; null: there was none within the timeout. feed_gap: the data nodes have
+  // overwritten what comes next.
+  Result<const feed::Batch*> next(Time timeout = kNever);
+  FeedReader& reader() { return *reader_; }  // its position, the newest durable epoch, why it waits
+
+ private:
+  friend class Cluster;
+  std::shared_ptr<detail::Core> core_;
+  std::shared_ptr<FeedReader> reader_;
+};
+
 class Cluster : public std::enable_shared_from_this<Cluster> {
  public:
   // Waits until the catalog is known. unreachable: the sentence says which server did not answer.
@@ -202,6 +227,8 @@ class Cluster : public std::enable_shared_from_this<Cluster> {
   Batch batch();
   Result<Scan> scan(const Table& t, ScanOptions options = {});
   Result<std::uint64_t> count(const Table& t, std::string filter = {});  // repeated while errors are temporary
+  Feed feed(const FeedOptions& options);
+  Result<std::string> call(Call call);  // asks one data node (client/calls.h)
   ClientCounts counts() const;
   Time now() const;    // the host's clock
   void sleep(Time d);  // the connection stays active meanwhile

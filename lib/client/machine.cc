@@ -28,6 +28,7 @@ void ClientMachine::flush(Time now, env::Outbox& out) {
   }
   transactions_.flush(now, out);
   scans_.flush(now, out);
+  calls_.flush(now, out);
   fetcher_.flush(now, out);
   links_.connect_peers(now, out);
   if (anything_open() || fetcher_.busy() || transactions_.wants_tick()) out.wake_at(context_.next_tick);
@@ -49,12 +50,16 @@ void ClientMachine::on_event(Time now, const env::Event& e, env::Outbox& out) {
     case env::EventKind::link_down:
       if (const Peer* p = links_.on_link_down(e.link)) {
         fetcher_.peer_lost(*p);
+        calls_.peer_lost(*p);
         transactions_.link_lost(now, e.link, p->node);
         scans_.link_lost(now, e.link);
       }
       return;
     case env::EventKind::no_link:
-      if (const Peer* p = links_.on_no_link(e.tag)) fetcher_.peer_lost(*p);
+      if (const Peer* p = links_.on_no_link(e.tag)) {
+        fetcher_.peer_lost(*p);
+        calls_.peer_lost(*p);
+      }
       return;
     default:
       return;
@@ -90,6 +95,8 @@ void ClientMachine::on_message(Time now, Peer& p, const wire::Message& m, env::O
       return scans_.on_scan_batch(now, m.body);
     case wire::Type::range_batch:
       return scans_.on_range_batch(now, m.body);
+    case wire::Type::call_reply:
+      return calls_.on_reply(m.body);
     case wire::Type::catalog:
       return fetcher_.on_catalog(now, m.body, out);
     case wire::Type::hello:

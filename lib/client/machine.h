@@ -38,13 +38,14 @@
 //
 // This class only assembles the ones that do the work, and delivers events to them:
 //
-//   Transactions, Scans, CatalogFetcher ──▶ Links ──▶ Context (options, catalog, ticks)
+//   Transactions, Scans, Calls, CatalogFetcher ──▶ Links ──▶ Context (options, catalog, ticks)
 //
 // REQUIRES: calls are made between steps, in the thread that steps. Handles are used until release(), once.
 #pragma once
 #include <memory>
 #include <string>
 
+#include "client/calls.h"
 #include "client/catalog_fetcher.h"
 #include "client/context.h"
 #include "client/links.h"
@@ -66,7 +67,9 @@ class ClientMachine : public env::Machine, private CatalogFetcher::Owner {
   // step.
   void flush(Time now, env::Outbox& out);
   // Something waits for flush(): the owner should step.
-  bool wants_flush() const { return transactions_.wants_flush() || scans_.wants_flush() || context_.refresh_now; }
+  bool wants_flush() const {
+    return transactions_.wants_flush() || scans_.wants_flush() || calls_.wants_flush() || context_.refresh_now;
+  }
 
   // --- the catalog
   std::shared_ptr<const meta::Catalog> catalog() const { return context_.catalog; }  // null until one is known
@@ -97,6 +100,7 @@ class ClientMachine : public env::Machine, private CatalogFetcher::Owner {
   std::uint32_t in_use() const { return transactions_.in_use(); }
 
   Scans& scans() { return scans_; }
+  Calls& calls() { return calls_; }
 
   const ClientCounts& counts() const { return context_.counts; }
   // The newest epoch of any answer. Earlier commits belong to this epoch or an earlier one, later requests to this one
@@ -107,7 +111,7 @@ class ClientMachine : public env::Machine, private CatalogFetcher::Owner {
   void on_event(Time now, const env::Event& e, env::Outbox& out);
   void on_frame(Time now, const env::Event& e, env::Outbox& out);
   void on_message(Time now, Peer& p, const wire::Message& m, env::Outbox& out);
-  bool anything_open() const override { return transactions_.in_use() > 0 || scans_.any_open(); }
+  bool anything_open() const override { return transactions_.in_use() > 0 || scans_.any_open() || calls_.any_open(); }
   void catalog_changed(Time now, env::Outbox& out) override;
 
   Context context_;
@@ -115,6 +119,7 @@ class ClientMachine : public env::Machine, private CatalogFetcher::Owner {
   CatalogFetcher fetcher_{context_, links_, *this};
   Transactions transactions_{context_, links_};
   Scans scans_{context_, links_};
+  Calls calls_{context_, links_};
   Epoch epoch_ = 0;
 };
 

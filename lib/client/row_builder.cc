@@ -10,8 +10,6 @@ namespace ndb::client {
 
 namespace {
 
-bool is_binary(meta::Type t) { return t == meta::Type::binary || t == meta::Type::varbinary || t == meta::Type::blob; }
-
 // The beginning of a value, for a sentence, which is one line.
 std::string shown(Bytes value) {
   std::string out;

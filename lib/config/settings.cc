@@ -40,6 +40,7 @@ constexpr Field kFields[] = {
        const bool no_limit = to_number(v) == find_parameter(Kind::ndbd, "TransactionInactiveTimeout")->most;
        s.inactive = no_limit ? kNever : ms_or_never(v);
      }},
+    {"FeedBeforeImages", [](Settings& s, Text v) { s.before_images = v == "1"; }},
     {"HeartbeatIntervalDbDb", [](Settings& s, Text v) { s.heartbeat_interval = ms(v); }},
     {"TimeBetweenEpochs", [](Settings& s, Text v) { s.between_epochs = ms(v); }},
     {"TimeBetweenGlobalCheckpoints", [](Settings& s, Text v) { s.between_durable_epochs = ms(v); }},

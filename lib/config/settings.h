@@ -37,6 +37,7 @@ struct Settings {
   std::uint64_t data_memory = 0;
   Time lock_wait = 0;
   Time inactive = kNever;
+  bool before_images = false;
 
   // --- at once, and one value for the whole cluster: that of its first data node
   Time heartbeat_interval = 0;

@@ -51,7 +51,7 @@ void EpochClock::order(wire::EpochStep step) {
   step_ = step;
   for (auto& [id, t] : takers_) {
     t.answered = false;
-    orders.push_back({id, {round_, epoch_, step}});
+    orders.push_back({id, {round_, epoch_, step, time_ms_}});
   }
 }
 
@@ -104,7 +104,7 @@ void EpochClock::step(Time now, Member& member, const Leader& leader, env::Outbo
     if (running_ && now >= repeat_) {
       repeat_ = now + kRepeat;
       for (const auto& [id, t] : takers_) {
-        if (!t.answered) orders.push_back({id, {round_, epoch_, step_}});
+        if (!t.answered) orders.push_back({id, {round_, epoch_, step_, time_ms_}});
       }
     }
   }
@@ -128,6 +128,7 @@ void EpochClock::step(Time now, Member& member, const Leader& leader, env::Outbo
         order(wire::EpochStep::make_visible);
         break;
       case wire::EpochStep::make_visible:
+        time_ms_ = out.unix_ms(now);
         order(wire::EpochStep::flush);
         break;
       case wire::EpochStep::flush: {

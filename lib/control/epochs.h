@@ -67,8 +67,9 @@ class EpochClock {
   bool was_leading_ = false;
   std::uint64_t round_ = 0;
   Epoch epoch_ = 0;
-  Epoch highest_ = 0;  // of all epochs that nodes have reported
-  Epoch again_ = 0;    // the round has to restart with this epoch
+  std::uint64_t time_ms_ = 0;  // when it ended
+  Epoch highest_ = 0;          // of all epochs that nodes have reported
+  Epoch again_ = 0;            // the round has to restart with this epoch
   wire::EpochStep step_ = wire::EpochStep::enter;
   Epoch wanted_ = 0;
   Epoch present_ = 0;

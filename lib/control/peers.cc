@@ -389,7 +389,7 @@ wire::PeerKind Peers::kind_of(env::LinkId id) const {
 }
 std::uint64_t Peers::session_of(env::LinkId id) const {
   const wire::Hello* h = hello_of(id);
-  return h != nullptr ? h->session : 0;
+  return h != nullptr && h->kind == wire::PeerKind::api ? h->session : 0;
 }
 const std::string& Peers::address_of(env::LinkId id) const {
   const Link* link = find(id);

@@ -159,6 +159,10 @@ Failure Peers::check(const wire::Hello& hello) const {
     return {Error::wrong_node_id, who + " is " + kind_word(static_cast<wire::PeerKind>(node->type)) +
                                       " in the configuration, the peer is " + kind_word(hello.kind)};
   }
+  if (hello.kind != wire::PeerKind::api && hello.feature_level() < catalog_->feature_level) {
+    return {Error::wrong_protocol, fmt::format("{} runs a program that is too old for feature level {}; upgrade it",
+                                               who, catalog_->feature_level)};
+  }
   if (node->disabled) return {Error::wrong_node_id, who + " is disabled in the configuration"};
   return {};
 }
@@ -229,6 +233,7 @@ void Peers::say_hello(env::LinkId id, env::Outbox& out, std::uint8_t worker_link
   h.incarnation = self_.incarnation;
   h.port = self_.port;
   h.workers = self_.workers;
+  h.session = meta::kNewestLevel;
   h.view = catalog_ ? catalog_->view : 0;
   h.worker_links = worker_links;
   Writer& w = out.link(id);

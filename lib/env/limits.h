@@ -80,7 +80,10 @@ inline constexpr std::size_t kChangeLogBytes = std::size_t{64}
 inline constexpr std::uint32_t kBackupsKept = 64;      // in the catalog
 inline constexpr std::uint64_t kBackupIdMax = 0xfffffffe;
 inline constexpr std::uint32_t kBackupAttemptsMax = 20;
-inline constexpr std::size_t kRecipientBytes = 48;  // the public key of an encrypted backup, with its salt
+inline constexpr std::size_t kRecipientBytes = 48;           // the public key of an encrypted backup, with its salt
+inline constexpr std::uint32_t kFileReadBytes = 512u << 10;  // of redo or a backup, in one answer to a client
+inline constexpr std::size_t kFileReadsMax = 256;            // that wait at one worker
+inline constexpr std::size_t kHistoryKept = 256;             // tenures and rollbacks, each (meta/history.h)
 // clients
 inline constexpr std::uint32_t kClientSlotsMax = 65536;  // transactions in flight of one client machine
 inline constexpr std::uint32_t kClientWritesMax =

@@ -107,6 +107,9 @@ class Outbox {
     exit_wanted = true;
   }
 
+  // Milliseconds since 1970: to label things for people, never to decide.
+  std::uint64_t unix_ms(Time now) const { return static_cast<std::uint64_t>((now + unix_offset) / kMillisecond); }
+
   // --- the environment's side
   struct Out {
     Writer bytes;
@@ -136,6 +139,7 @@ class Outbox {
   // The input of this step has been waiting since then at most: what came while the thread was busy is as old as the
   // round of steps before. 0 = it has not waited.
   Time input_since = 0;
+  Time unix_offset = 0;  // nanoseconds since 1970 = now + this
   // Too much input waits for a part: the environment reads no link until a step resets this.
   bool hold_input = false;
   Epoch epoch = 0;  // put into every frame header by the environment

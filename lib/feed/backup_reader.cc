@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "base/hash.h"
 #include "base/text.h"
 #include "meta/listed.h"
 
@@ -22,15 +23,18 @@ Failure BackupReader::open(std::uint64_t backup, Bytes passphrase) {
   }
   if (Failure f = choose(backup)) return f;
   for (Part& p : parts_) {
-    if (Failure f = open_part(p, passphrase)) return f;
+    if (Failure f = open_part(*p.reader, p.path, passphrase, &p.head, &p.end)) return f;
     if (p.head.cluster != parts_.front().head.cluster)
       return {Error::wrong_cluster, p.path + " is from another cluster than " + parts_.front().path};
   }
   head_ = parts_.front().head;
   end_ = parts_.front().end;
+  PartReader& first = *parts_.front().reader;
+  if (const auto end = first.read(first.blocks().back(), &written_ms_); !end) return end.failure();
   if (Failure f = check_complete()) return f;
   for (Part& p : parts_) {
     std::map<TableId, meta::Table> tables;
+    end_.version = std::min(+end_.version, +p.end.version);
     if (Failure f = read_definitions(p, &tables)) return f;
     if (&p == &parts_.front())
       tables_ = std::move(tables);
@@ -38,11 +42,7 @@ Failure BackupReader::open(std::uint64_t backup, Bytes passphrase) {
       std::erase_if(tables_, [&](const auto& t) { return !tables.contains(t.first); });  // dropped meanwhile
   }
   for (const auto& [id, t] : tables_) {
-    auto shape = store::RowShape::make(t);
-    if (!shape) return {Error::bad_message, "the definition of table '" + t.name + "' in the backup is damaged"};
-    Content& c = content_[id];
-    c.shape = std::move(*shape);
-    c.changes = std::make_unique<MergedChanges>(c.shape);
+    if (Failure f = set_shape(t)) return f;
   }
   for (Part& p : parts_) {
     if (Failure f = read_counts(p)) return f;
@@ -50,20 +50,32 @@ Failure BackupReader::open(std::uint64_t backup, Bytes passphrase) {
   return {};
 }
 
-Failure BackupReader::open_part(Part& p, Bytes passphrase) {
-  if (Failure f = p.reader->open(passphrase)) return f;
-  const auto& blocks = p.reader->blocks();
-  if (blocks.empty() || blocks.front().kind != BlockKind::head || blocks.back().kind != BlockKind::end)
-    return {Error::bad_message, p.path + " is damaged: it has no head or no end"};
-  auto head = p.reader->read(blocks.front());
-  if (!head) return head.failure();
-  Reader r(*head);
-  if (!decode(r, &p.head)) return {Error::bad_message, p.path + " was written by a newer program, or is damaged"};
-  auto end = p.reader->read(blocks.back());
-  if (!end) return end.failure();
-  if (end->size() != sizeof(PartEnd)) return {Error::bad_message, p.path + " is damaged: its end"};
-  p.end = load<PartEnd>(end->data());
+Failure BackupReader::set_shape(const meta::Table& t) {
+  auto shape = store::RowShape::make(t);
+  if (!shape) return {Error::bad_message, "the definition of table '" + t.name + "' in the backup is damaged"};
+  Content& c = content_[t.id];
+  c.shape = std::move(*shape);
+  if (!c.changes) c.changes = std::make_unique<MergedChanges>(c.shape);
   return {};
+}
+
+Failure BackupReader::replay(const EntryHead& head, Bytes body) {
+  const TableId id = head.table;
+  if (head.kind == EntryKind::dropped) tables_.erase(id);
+  if (head.kind == EntryKind::changes && tables_.contains(id) && !content_.at(id).changes->add(head, body)) {
+    return {Error::bad_message, "a change does not fit its table"};
+  }
+  if (head.kind != EntryKind::defined) return {};
+  meta::Table t;
+  Reader r(body);
+  if (!meta::decode(r, &t) || t.id != id || meta::check_definition(t))
+    return {Error::bad_message, "the definition of a table"};
+  if (!tables_.contains(id) && t.created <= end_.version) return {};  // the backup lacks its earlier rows
+  if (tables_.contains(id) && tables_[id].columns.size() > t.columns.size()) return {};  // the backup's is newer
+  for (auto& [other_id, other] : tables_) {  // it is replaced, unless a later entry gives it another name
+    if (other_id != id && same_name(other.name, t.name)) other.name.clear();
+  }
+  return set_shape(tables_[id] = std::move(t));
 }
 
 // Leaves the parts of one backup, of its last attempt.
@@ -124,6 +136,7 @@ Failure BackupReader::read_counts(Part& part) {
     if (!block) return block.failure();
     for (Reader r(*block); r.left() > 0;) {
       const auto count = r.get<FragmentCount>();
+      part.counts[count.ref()] = {count.rows, count.checksum};
       const auto t = tables_.find(count.table);
       if (t != tables_.end() && t->second.index_of == 0) rows_ += count.rows;
     }
@@ -133,7 +146,17 @@ Failure BackupReader::read_counts(Part& part) {
 
 Failure BackupReader::check() {
   for (const Part& p : parts_) {
-    if (Failure f = p.reader->check()) return f;
+    std::map<FragmentRef, store::BucketSum> found;
+    for (const auto& [fragment, sum] : p.counts) found[fragment];
+    for (const BlockPlace& place : p.reader->blocks()) {
+      const auto block = p.reader->read(place);
+      if (!block) return block.failure();
+      if (place.kind != BlockKind::rows) continue;
+      Reader r(*block);
+      store::BucketSum& sum = found[FragmentRef{r.u32(), r.u16()}];
+      for (r.u16(); r.left() > 0; sum.rows++) sum.sum += block_hash(r.bytes32());
+    }
+    if (found != p.counts) return {Error::verify_failed, p.path + " is damaged: its rows differ from its manifest"};
   }
   return {};
 }

@@ -17,6 +17,7 @@
 #include "feed/merged_changes.h"
 #include "feed/part.h"
 #include "meta/table.h"
+#include "store/bucket_sums.h"
 
 namespace ndb::feed {
 
@@ -30,11 +31,14 @@ class BackupReader {
   std::uint64_t id() const { return parts_.front().name.backup; }
   const PartHead& about() const { return head_; }
   Epoch epoch() const { return end_.epoch; }
+  std::uint64_t written_ms() const { return written_ms_; }  // since 1970, soon after the end of that epoch
   const std::map<TableId, meta::Table>& tables() const { return tables_; }  // also hidden ones, of unique indexes
   std::uint64_t rows() const { return rows_; }                              // that were copied, of these tables
 
-  Failure check();  // reads all parts and compares their checksums
+  Failure check();  // reads all parts and compares their rows with the counts and checksums of the manifest
   Failure read_changes();
+  // Then an entry of the archive (feed/archive.h). A table that another one has replaced loses its name.
+  Failure replay(const EntryHead& head, Bytes body);
   using TakeRow = std::function<Failure(Bytes image)>;
   Failure each_row(TableId table, const TakeRow& take);
 
@@ -45,6 +49,7 @@ class BackupReader {
     PartName name;
     PartHead head;
     PartEnd end;
+    std::map<FragmentRef, store::BucketSum> counts;  // as its manifest says
   };
   struct Content {
     store::RowShape shape;
@@ -52,7 +57,7 @@ class BackupReader {
     std::string arrived;  // changes: rows that a reorganisation brought to a fragment after its rows had been copied
   };
   Failure choose(std::uint64_t backup);
-  Failure open_part(Part& p, Bytes passphrase);
+  Failure set_shape(const meta::Table& t);
   Failure check_complete();
   Failure read_definitions(Part& part, std::map<TableId, meta::Table>* tables);
   Failure read_counts(Part& part);
@@ -65,7 +70,7 @@ class BackupReader {
   PartEnd end_;
   std::map<TableId, meta::Table> tables_;
   std::map<TableId, Content> content_;
-  std::uint64_t rows_ = 0;
+  std::uint64_t rows_ = 0, written_ms_ = 0;
 };
 
 }  // namespace ndb::feed

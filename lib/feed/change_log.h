@@ -1,5 +1,5 @@
-// The committed changes of a worker's fragments, in the order in which they were committed there. Backups, archives and
-// change feeds read them here, each at its own pace.
+// The committed changes of a worker's fragments, in the order in which they were committed there. A backup reads them
+// here, at its own pace.
 //
 // The log is bounded: when it is full it drops its oldest entries, and a reader that has not read them finds them gone.
 // So no reader delays a writer. Without readers it records nothing.

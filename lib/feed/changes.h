@@ -12,7 +12,9 @@ namespace ndb::feed {
 enum class EntryKind : std::uint8_t {
   changes = 1,   // of one transaction in one fragment, decided in `epoch`
   arrived = 2,   // rows that a reorganisation brought to this fragment, as they were in `epoch`
-  complete = 3,  // every change of `epoch` and of earlier ones precedes this entry
+  complete = 3,  // every change of `epoch` and of earlier ones precedes this entry; `number`: its time in ms
+  defined = 4,   // the definition of a table that is new or has changed (meta::encode)
+  dropped = 5,   // the table is gone
 };
 inline constexpr std::uint8_t kMoving = 1;    // rows of the table are moving: other fragments may have the same changes
 inline constexpr std::uint8_t kBackedUp = 2;  // the running backup takes this fragment from this worker
@@ -33,6 +35,12 @@ struct EntryHead {
 };
 static_assert(sizeof(EntryHead) == 40);
 #pragma pack(pop)
+
+inline void put_entry(Writer& w, EntryHead head, Bytes body) {
+  head.bytes = static_cast<std::uint32_t>(sizeof head + body.size());
+  w.put(head);
+  w.raw(body);
+}
 
 // The next entry of a run; false at the end or when the rest is damaged (then `rest` is not empty).
 inline bool next_entry(Bytes& rest, EntryHead* h, Bytes* changes) {

@@ -34,4 +34,20 @@ bool decode(Reader& r, PartHead* h) {
   return !r.bad();
 }
 
+Failure open_part(PartReader& reader, const std::string& name, Bytes passphrase, PartHead* about, PartEnd* summary) {
+  if (Failure f = reader.open(passphrase)) return f;
+  const auto& blocks = reader.blocks();
+  if (blocks.empty() || blocks.front().kind != BlockKind::head || blocks.back().kind != BlockKind::end)
+    return {Error::bad_message, name + " is damaged: it has no head or no end"};
+  auto head = reader.read(blocks.front());
+  if (!head) return head.failure();
+  Reader r(*head);
+  if (!decode(r, about)) return {Error::bad_message, name + " was written by a newer program, or is damaged"};
+  auto end = reader.read(blocks.back());
+  if (!end) return end.failure();
+  if (end->size() != sizeof(PartEnd)) return {Error::bad_message, name + " is damaged: its end"};
+  *summary = load<PartEnd>(end->data());
+  return {};
+}
+
 }  // namespace ndb::feed

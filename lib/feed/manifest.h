@@ -42,4 +42,7 @@ struct PartEnd {
 static_assert(sizeof(PartEnd) == 40);
 #pragma pack(pop)
 
+// Opens a part, and reads its first and its last block.
+Failure open_part(PartReader& reader, const std::string& name, Bytes passphrase, PartHead* about, PartEnd* summary);
+
 }  // namespace ndb::feed

@@ -139,13 +139,6 @@ Result<Bytes> PartReader::fetch(const BlockPlace& place) {
   return whole;
 }
 
-Failure PartReader::check() {
-  for (const BlockPlace& place : blocks_) {
-    if (auto block = fetch(place); !block) return block.failure();
-  }
-  return {};
-}
-
 Result<Bytes> PartReader::read(const BlockPlace& place, std::uint64_t* when_ms) {
   auto block = fetch(place);
   if (!block) return block.failure();

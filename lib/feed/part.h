@@ -99,8 +99,6 @@ class PartReader {
   const std::vector<BlockPlace>& blocks() const { return blocks_; }
   // The plain content; valid until the next call.
   Result<Bytes> read(const BlockPlace& place, std::uint64_t* when_ms = nullptr);
-  // Reads all blocks and compares their checksums.
-  Failure check();
 
  private:
   Result<Bytes> fetch(const BlockPlace& place);  // with its head

@@ -156,7 +156,14 @@ Failure Opener::open(Bytes envelope, Bytes passphrase) {
   if (envelope.size() != kRecipientBytes + kKeyBytes) return {Error::bad_message, "its key is damaged"};
   if (passphrase.empty()) return {Error::bad_definition, "it is encrypted: give its passphrase"};
   const Bytes recipient = envelope.substr(kSaltBytes, kKeyBytes), once = envelope.substr(kRecipientBytes);
-  const PrivateKey own = key_of_passphrase(passphrase, envelope.substr(0, kSaltBytes));
+  // An archive has thousands of files with one salt, and deriving the key takes 0.1 s.
+  thread_local std::string last;
+  thread_local PrivateKey own;
+  const Bytes salt = envelope.substr(0, kSaltBytes);
+  if (const std::string input = std::string(salt).append(passphrase); !own || input != last) {
+    own = key_of_passphrase(passphrase, salt);
+    last = input;
+  }
   if (!own) return {Error::os_failed, "too little memory to derive a key from the passphrase"};
   if (public_key(own) != recipient) return {Error::bad_definition, "the passphrase is wrong"};
   key_ = shared_key(own, once, recipient, once);

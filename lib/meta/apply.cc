@@ -41,6 +41,7 @@ CommandResult apply(Catalog* c, Version index, const Command& command) {
   } else {
     outcome = std::visit([&](const auto& x) { return rules::run(change, x); }, command.body);
     if (outcome.changed) rules::keep_backup_complete(change);
+    if (outcome.changed) record_history(c, index);
   }
   if (outcome.text.size() > limits::kOutcomeTextBytesMax) outcome.text.resize(limits::kOutcomeTextBytesMax);
   c->version = index;
@@ -83,6 +84,18 @@ CommandResult run(Change& change, const AllowLease& x) {
   if (ms == c.lease_ms) return nothing_to_do("nothing to do");
   c.lease_ms = ms;
   return done();
+}
+
+CommandResult run(Change& change, const RaiseLevel& x) {
+  Catalog& c = change.c;
+  if (x.level > kNewestLevel)
+    return refuse(Error::illegal_change, fmt::format("there is no feature level {}", x.level));
+  if (x.level <= c.feature_level) return nothing_to_do(fmt::format("the feature level is {} already", c.feature_level));
+  if (c.feature_level < kLevelWithFeed) c.history.begin = c.durable_epoch;
+  c.feature_level = x.level;
+  CommandResult result = done();
+  result.text = fmt::format("feature level {}", x.level);
+  return result;
 }
 
 CommandResult run(Change& change, const SetSingleUser& x) {

@@ -124,6 +124,7 @@ CommandResult run(Change& change, const ChangeConfig& x) {
   }
   if (c.generation == 0) {
     c.cluster_id = x.cluster_id;
+    c.feature_level = x.feature_level;
     c.name = image.name;
   }
   c.replicas = image.replicas;

@@ -99,5 +99,6 @@ void keep_backup_complete(Change& change);
 CommandResult run(Change& change, const ChangePace& x);
 CommandResult run(Change& change, const AlterTable& x);
 CommandResult run(Change& change, const IndexesReady& x);
+CommandResult run(Change& change, const RaiseLevel& x);
 
 }  // namespace ndb::meta::rules

@@ -11,6 +11,7 @@
 #include "base/errors.h"
 #include "base/ids.h"
 #include "meta/backup.h"
+#include "meta/history.h"
 #include "meta/requests.h"
 #include "meta/shared_map.h"
 #include "meta/tables.h"
@@ -147,6 +148,11 @@ struct Job {
   friend bool operator==(const Job&, const Job&) = default;
 };
 
+// A cluster uses only what its feature level allows, so servers of the previous release can run in it until an operator
+// raises the level. Version 0.1 knows level 1.
+inline constexpr std::uint8_t kLevelWithFeed = 2;
+inline constexpr std::uint8_t kNewestLevel = kLevelWithFeed;
+
 struct Catalog {
   Version version = 0;           // index of the last applied log entry
   View view = 0;                 // of the last entry that changed topology or a distribution
@@ -161,12 +167,14 @@ struct Catalog {
   std::uint64_t leader_raft_id = 0;
   NodeId single_user = 0;      // the only API node that is served (single user mode); 0 = all
   std::uint32_t lease_ms = 0;  // the longest lease that a leader may give; 0 = limits::kLease
+  std::uint8_t feature_level = 1;
   TableId next_table = 1;
   std::uint64_t next_job = 1;
   std::uint64_t next_backup = 1;  // no lower id is free, also after the loss of a whole cluster (NodeJoins::backup)
   std::map<NodeId, Node> nodes;
   std::map<GroupId, Group> groups;
   Tables tables;
+  History history;
   std::map<std::uint64_t, Job> jobs;                         // the last 64
   std::map<std::uint64_t, Backup> backup_jobs;               // the last limits::kBackupsKept
   SharedMap<std::shared_ptr<const Generation>> generations;  // the last limits::kGenerationsKept

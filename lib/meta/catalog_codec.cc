@@ -19,6 +19,7 @@ constexpr std::uint8_t kFormatWithLease = 2;    // 1 is without
 constexpr std::uint8_t kFormatWithQueues = 3;   // jobs with several tables
 constexpr std::uint8_t kFormatOfClients = 4;    // nodes, groups and tables only
 constexpr std::uint8_t kFormatWithBackups = 5;  // and with the paces of jobs
+constexpr std::uint8_t kFormatWithLevel = 6;    // and with the history
 
 GroupId decode_group_id(Reader& r) {
   const GroupId g = r.u32();
@@ -83,6 +84,7 @@ void decode(Reader& r, Group* g) {
 // The oldest format that can say all of this: a node of the previous release reads the catalog until somebody uses what
 // that node does not know.
 std::uint8_t format_of(const Catalog& c) {
+  if (c.feature_level > 1) return kFormatWithLevel;
   const bool paces = std::any_of(c.jobs.begin(), c.jobs.end(), [](const auto& j) { return j.second.pace != Pace{}; });
   return paces || c.next_backup > 1 ? kFormatWithBackups : kFormatWithQueues;
 }
@@ -242,12 +244,15 @@ void encode_header(Writer& w, const Catalog& c) {
   w.u64(c.next_job);
   w.u32(c.lease_ms);
   if (format_of(c) >= kFormatWithBackups) w.u64(c.next_backup);
+  if (format_of(c) < kFormatWithLevel) return;
+  w.u8(c.feature_level);
+  meta::encode(w, c.history);
 }
 
 // The format.
 std::uint8_t decode_header(Reader& r, Catalog* c) {
   const std::uint8_t format = r.u8();
-  if (format < codec::kFormat || format > kFormatWithBackups || format == kFormatOfClients) r.fail();
+  if (format < codec::kFormat || format > kFormatWithLevel || format == kFormatOfClients) r.fail();
   c->version = r.u64();
   c->view = r.u64();
   c->cluster_id = r.u64();
@@ -265,6 +270,10 @@ std::uint8_t decode_header(Reader& r, Catalog* c) {
   if (format >= kFormatWithLease) c->lease_ms = r.u32();
   if (c->lease_ms > kLeaseMax / kMillisecond) r.fail();
   if (format >= kFormatWithBackups) c->next_backup = r.u64();
+  if (format < kFormatWithLevel) return format;
+  c->feature_level = r.u8();
+  if (c->feature_level < kLevelWithFeed || c->feature_level > kNewestLevel) r.fail();
+  meta::decode(r, &c->history);
   return format;
 }
 
@@ -343,7 +352,7 @@ void encode(Writer& w, const Catalog& c) {
   count(w, c.tables.size());
   c.tables.map().each_block(encode_block, [&](const std::string& bytes) { w.raw(bytes); });
   count(w, c.jobs.size());
-  const bool newest = format_of(c) == kFormatWithBackups;
+  const bool newest = format_of(c) >= kFormatWithBackups;
   for (const auto& [id, j] : c.jobs) encode(w, j, newest);
   if (newest) {
     count(w, c.backup_jobs.size());

@@ -29,11 +29,14 @@ void put(Writer& w, const ChangeConfig& x) {
   w.u64(x.expect_generation);
   w.u64(x.cluster_id);
   codec::encode(w, x.generation);
+  if (x.feature_level != 1) w.u8(x.feature_level);
 }
 void take(Reader& r, ChangeConfig* x) {
   x->expect_generation = r.u64();
   x->cluster_id = r.u64();
   codec::decode(r, &x->generation);
+  if (r.left() > 0) x->feature_level = r.u8();
+  if (x->feature_level == 0 || x->feature_level > kNewestLevel) r.fail();
 }
 
 void put(Writer& w, const NodeJoins& x) {
@@ -329,6 +332,9 @@ void take(Reader& r, AlterTable* x) {
   x->if_needed = flag(r);
 }
 
+void put(Writer& w, const RaiseLevel& x) { w.u8(x.level); }
+void take(Reader& r, RaiseLevel* x) { x->level = r.u8(); }
+
 void put(Writer& w, const IndexesReady& x) {
   w.u32(x.table);
   w.u64(x.created);
@@ -400,7 +406,8 @@ const char* name_of(const CommandBody& b) {
                                       "remove backup",
                                       "change pace",
                                       "alter table",
-                                      "indexes ready"};
+                                      "indexes ready",
+                                      "raise feature level"};
   static_assert(std::size(names) == std::variant_size_v<CommandBody>);
   return names[b.index()];
 }

@@ -25,8 +25,9 @@ struct LeaderStarts {
 // appear down and without a group; nodes that are gone must be down, hold no data, and leave their (empty) group first.
 struct ChangeConfig {
   std::uint64_t expect_generation = 0;
-  std::uint64_t cluster_id = 0;  // used when this is generation 1
-  Generation generation;         // number is assigned by apply
+  std::uint64_t cluster_id = 0;    // used when this is generation 1
+  Generation generation;           // number is assigned by apply
+  std::uint8_t feature_level = 1;  // used when this is generation 1
 };
 // A data node asks to be let in (again). Allowed when it is configured, enabled and down (or when its old incarnation
 // still counts as up: this entry then first declares that one dead). `initial` = it has no rows. `empty_disk` = its
@@ -203,11 +204,16 @@ struct IndexesReady {
   Version created = 0;
 };
 
+// Every server knows this feature level. There is no way back.
+struct RaiseLevel {
+  std::uint8_t level = 0;
+};
+
 using CommandBody =
     std::variant<LeaderStarts, ChangeConfig, NodeJoins, StartCluster, NodeInSync, NodeDown, CreateGroups, DropGroup,
                  CreateTable, DropTable, StartReorg, AdvanceReorg, AbortReorg, SetSingleUser, SetNodeEnabled,
                  EpochDurable, RestartCluster, AllowLease, ContinueReorg, StartBackup, AdvanceBackup, EndBackup,
-                 RemoveBackup, ChangePace, AlterTable, IndexesReady>;
+                 RemoveBackup, ChangePace, AlterTable, IndexesReady, RaiseLevel>;
 
 struct Command {
   RequestId request;

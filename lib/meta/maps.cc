@@ -6,14 +6,22 @@
 
 namespace ndb::meta {
 
-std::uint32_t old_fragments(const Distribution& d) {
-  return std::uint32_t{*std::max_element(d.map.begin(), d.map.end())} + 1;
+BucketMap::BucketMap(std::vector<FragmentId> map) {
+  if (map.empty()) return;
+  FragmentId highest = 0;
+  for (const FragmentId f : map) highest = std::max(highest, f);
+  fragments_ = highest + 1u;
+  map_ = std::make_shared<const std::vector<FragmentId>>(std::move(map));
+  at_ = map_->data();
 }
+
+std::uint32_t old_fragments(const Distribution& d) { return d.map.fragments(); }
 
 std::vector<FragmentId> initial_map(std::uint32_t fragments) {
   NDB_CHECK(fragments > 0 && fragments <= limits::kFragmentsMax);
   std::vector<FragmentId> map(limits::kBuckets);
-  for (std::uint32_t i = 0; i < limits::kBuckets; i++) map[i] = static_cast<FragmentId>(i % fragments);
+  for (std::uint32_t i = 0; i < limits::kBuckets; i++)
+    map[i] = i < fragments ? static_cast<FragmentId>(i) : map[i - fragments];
   return map;
 }
 

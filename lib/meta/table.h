@@ -45,6 +45,8 @@ enum class Type : std::uint8_t {
   blob,  // in the row, up to the row limit
 };
 
+inline bool is_binary(Type t) { return t == Type::binary || t == Type::varbinary || t == Type::blob; }
+
 struct Column {
   std::string name;
   Type type = Type::integer;
@@ -91,9 +93,8 @@ struct PhaseStep {
 class BucketMap {
  public:
   BucketMap() = default;
-  BucketMap(std::vector<FragmentId> map)  // NOLINT: a vector is what it is made of, everywhere
-      : map_(map.empty() ? nullptr : std::make_shared<const std::vector<FragmentId>>(std::move(map))),
-        at_(map_ == nullptr ? nullptr : map_->data()) {}
+  BucketMap(std::vector<FragmentId> map);                 // NOLINT: a vector is what it is made of, everywhere
+  std::uint32_t fragments() const { return fragments_; }  // 1 + the highest one
   FragmentId operator[](std::size_t bucket) const { return at_[bucket]; }  // REQUIRES: !empty()
   bool empty() const { return at_ == nullptr; }
   std::size_t size() const { return map_ == nullptr ? 0 : map_->size(); }
@@ -111,6 +112,7 @@ class BucketMap {
  private:
   std::shared_ptr<const std::vector<FragmentId>> map_;
   const FragmentId* at_ = nullptr;
+  std::uint32_t fragments_ = 0;
 };
 
 struct Distribution {
@@ -192,6 +194,11 @@ struct Table {
   }
   friend bool operator==(const Table&, const Table&) = default;
 };
+
+// Whether the two differ in their distributions at most.
+inline bool same_definition(const Table& a, const Table& b) {
+  return a.id == b.id && a.name == b.name && a.columns == b.columns && a.unique == b.unique && a.ordered == b.ordered;
+}
 
 inline std::uint16_t bucket_of(std::uint64_t hash) {
   return static_cast<std::uint16_t>(static_cast<std::uint32_t>(hash) % limits::kBuckets);

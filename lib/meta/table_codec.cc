@@ -15,7 +15,7 @@ void encode_map(Writer& w, const BucketMap& map, const BucketMap* before) {
   if (map.empty()) return w.u8(static_cast<std::uint8_t>(MapForm::empty));
   if (before != nullptr && map == *before) return w.u8(static_cast<std::uint8_t>(MapForm::same));
   NDB_CHECK(map.size() == limits::kBuckets);
-  const std::uint32_t n = *std::max_element(map.begin(), map.end()) + 1u;
+  const std::uint32_t n = map.fragments();
   bool regular = true;
   std::uint32_t due = 0;  // i mod n: a division for each bucket would take most of the time
   for (std::uint32_t i = 0; i < limits::kBuckets && regular; i++) {
@@ -35,7 +35,7 @@ BucketMap decode_map(Reader& r, std::size_t fragments, const BucketMap* before) 
   const auto form = codec::number(r, MapForm::same);
   if (form == MapForm::empty) return {};
   if (form == MapForm::same) {
-    if (before == nullptr || before->empty() || *std::max_element(before->begin(), before->end()) >= fragments) {
+    if (before == nullptr || before->empty() || before->fragments() > fragments) {
       r.fail();
       return {};
     }

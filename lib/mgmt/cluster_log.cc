@@ -178,6 +178,9 @@ Told tell(const meta::SetSingleUser& x, const meta::CommandResult&, const meta::
   return {env::Severity::info, kInfo, x.api_node,
           x.api_node == 0 ? "single user mode has ended" : fmt::format("single user mode for node {}", x.api_node)};
 }
+Told tell(const meta::RaiseLevel& x, const meta::CommandResult&, const meta::Catalog&) {
+  return {env::Severity::info, kInfo, 0, fmt::format("the feature level is {} now", x.level)};
+}
 Told tell(const meta::AllowLease& x, const meta::CommandResult&, const meta::Catalog& c) {
   return {env::Severity::debug, kInfo, 0,
           fmt::format("leases last up to {} ms", x.ms != 0 ? x.ms : c.longest_lease() / kMillisecond)};

@@ -91,6 +91,7 @@ const Handlers kHandlers = {
     {"ndb abort backup", ndb_abort_backup},
     {"ndb remove backup", ndb_remove_backup},
     {"ndb set reorg", ndb_set_reorg},
+    {"ndb upgrade", ndb_upgrade},
     {"ndb enable node", ndb_enable_node},
     {"ndb disable node", ndb_disable_node},
     {"ndb stop node", ndb_stop_node},

@@ -87,6 +87,7 @@ void exit_single_user(Context&, Session&, const Request&);
 void ndb_create_table(Context&, Session&, const Request&);
 void ndb_alter_table(Context&, Session&, const Request&);
 void ndb_drop_table(Context&, Session&, const Request&);
+void ndb_upgrade(Context&, Session&, const Request&);
 void ndb_enable_node(Context&, Session&, const Request&);
 void ndb_disable_node(Context&, Session&, const Request&);
 // Proposes a change, or with dry_run answers at once. `bulk` is JSON for the reply.

@@ -113,6 +113,24 @@ void ndb_drop_table(Context& context, Session& s, const Request& r) {
   change(context, s, r, meta::DropTable{std::string(r.text("name")), r.number("if_exists") != 0});
 }
 
+void ndb_upgrade(Context& context, Session& s, const Request& r) {
+  const auto c = context.catalog();
+  std::vector<NodeId> old, absent;
+  for (const auto& [id, n] : c->nodes) {
+    if (n.type == meta::NodeType::api || id == context.options.node || c->feature_level == meta::kNewestLevel) continue;
+    const wire::Hello* hello = context.peers.hello_of(context.peers.link_of(id));
+    const bool needed = n.type == meta::NodeType::mgm || n.group != kNoGroup || n.state != meta::NodeState::down;
+    if (hello == nullptr && needed && !n.disabled) absent.push_back(id);
+    if (hello != nullptr && hello->feature_level() < meta::kNewestLevel) old.push_back(id);
+  }
+  if (old.empty() && absent.empty()) return change(context, s, r, meta::RaiseLevel{meta::kNewestLevel});
+  context.complain(s, r,
+                   {Error::bad_node_state,
+                    old.empty() ? fmt::format("start {} first: every server must show that it runs the new program",
+                                              node_list(absent))
+                                : fmt::format("restart {} with the new program first", node_list(old))});
+}
+
 void ndb_enable_node(Context& context, Session& s, const Request& r) { set_enabled(context, s, r, true); }
 void ndb_disable_node(Context& context, Session& s, const Request& r) { set_enabled(context, s, r, false); }
 

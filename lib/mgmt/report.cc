@@ -197,7 +197,7 @@ std::string status_json(const meta::Catalog& c, const Seen& seen) {
       .member("replicas", c.replicas)
       .member("leader", seen.leader)
       .member("no_quorum", seen.no_quorum);
-  j.member("node", seen.answering).member("single_user", c.single_user);
+  j.member("node", seen.answering).member("single_user", c.single_user).member("feature_level", c.feature_level);
   j.member("job", job != nullptr ? job->id : std::uint64_t{0});
   if (seen.fresh != nullptr) write_clients(j, *seen.fresh);
   j.name("nodes").array();

@@ -26,7 +26,11 @@ Server::Votes Server::votes() const {
 // Would the remaining voters be no majority?
 bool Server::vote_is_needed() const {
   const Votes v = votes();
-  return v.others > 0 && 2 * v.others <= v.all;
+  const auto members = member_.log().members();
+  const bool voter = std::any_of(members.begin(), members.end(), [&](const log::MemberInfo& m) {
+    return m.raft_id == options_.raft_id && m.role == log::Role::voter;
+  });
+  return v.others > 0 && 2 * v.others <= v.all + (voter ? 0 : 1);  // the leader may be about to give it a vote
 }
 
 std::string Server::no_quorum() const {

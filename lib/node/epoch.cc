@@ -17,7 +17,8 @@ void Node::on_epoch_order(const wire::EpochOrder& o) {
   workers_.tell_all({.kind = Directive::Kind::epoch_step,
                      .a = static_cast<std::uint64_t>(o.step),
                      .b = o.epoch,
-                     .number = ++epoch_number_});
+                     .number = ++epoch_number_,
+                     .time_ms = o.time_ms});
 }
 
 void Node::epoch_progress() {

@@ -64,6 +64,7 @@ void Node::apply_config() {
   }
   workers_.tell_all({.kind = Directive::Kind::lock_wait, .a = static_cast<std::uint64_t>(settings.lock_wait)});
   workers_.tell_all({.kind = Directive::Kind::inactive, .a = static_cast<std::uint64_t>(settings.inactive)});
+  workers_.tell_all({.kind = Directive::Kind::old_rows, .a = settings.before_images});
 }
 
 // Declared dead, or removed from the configuration: the rows here belong to no replica any more.

@@ -44,6 +44,7 @@ struct Directive {
     memory,       // a bytes
     lock_wait,    // a ns
     inactive,     // a ns
+    old_rows,     // a: changes carry before images
     epoch_step,   // step a of closing epoch b: Status::epoch_done becomes `number` when it is done here
     no_new,       // no new transactions: the node is about to stop
     stored,       // an order to its disk has ended: tag a, status
@@ -56,6 +57,7 @@ struct Directive {
   std::uint64_t a = 0, b = 0;
   std::uint64_t number = 0;
   std::uint64_t backlog = 0;
+  std::uint64_t time_ms = 0;  // epoch_step: as in wire::EpochOrder
   std::shared_ptr<const meta::Catalog> catalog = nullptr;
 };
 

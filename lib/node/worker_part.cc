@@ -72,9 +72,13 @@ void WorkerPart::obey(const Directive& w) {
     case Kind::inactive:
       worker_.set_inactive(static_cast<Time>(w.a));
       break;
+    case Kind::old_rows:
+      worker_.set_before_images(w.a != 0);
+      break;
     case Kind::epoch_step:
       epoch_step_ = static_cast<wire::EpochStep>(w.a);
       epoch_closing_ = w.b;
+      epoch_time_ms_ = w.time_ms;
       epoch_number_ = w.number;
       epoch_flushing_ = false;
       if (epoch_step_ == wire::EpochStep::make_visible) worker_.replication().mark_epoch();
@@ -83,11 +87,7 @@ void WorkerPart::obey(const Directive& w) {
       worker_.stop_accepting();
       break;
     case Kind::stored:
-      if ((w.a & txn::BackupWriter::kTag) != 0) {
-        worker_.backup().on_disk(w.a, w.status);
-      } else {
-        worker_.persistence().on_disk(w.a, w.status);
-      }
+      worker_.on_disk(w.a, w.status);
       break;
     case Kind::report_on:
       report_on(static_cast<TableId>(w.a));
@@ -195,7 +195,7 @@ void WorkerPart::epoch_progress() {
     case wire::EpochStep::flush:
       if (!epoch_flushing_) {
         epoch_flushing_ = true;
-        worker_.persistence().flush_epoch(epoch_closing_);
+        worker_.persistence().flush_epoch(epoch_closing_, epoch_time_ms_);
       }
       ready = worker_.persistence().flushed_epoch() >= epoch_closing_;
       break;
@@ -223,6 +223,10 @@ void WorkerPart::tell_status(Status* s) const {
   s->epoch_done = epoch_done_;
   s->fetched_rows = worker_.counters().fetched_rows;
   s->filled = joining_ && s->recovered && worker_.filled();
+  if (const Epoch lacked = worker_.persistence().covers_after(); s->filled && lacked > catalog_->durable_epoch) {
+    s->durable_wanted = std::max(s->durable_wanted, lacked);
+    s->filled = false;
+  }
   s->quiet = worker_.quiet();
   s->damaged = worker_.persistence().files_damaged();
   s->disk_failed = worker_.persistence().disk_failed();

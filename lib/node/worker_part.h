@@ -120,6 +120,7 @@ class WorkerPart final : public env::Part, private reorg::RowAccess, private reo
   bool joining_ = false;     // it fills replicas
   wire::EpochStep epoch_step_ = wire::EpochStep::enter;
   Epoch epoch_closing_ = 0;
+  std::uint64_t epoch_time_ms_ = 0;
   std::uint64_t epoch_number_ = 0, epoch_done_ = 0;
   bool epoch_flushing_ = false;
   std::uint64_t reports_ = 0, reports_told_ = 0;

@@ -14,6 +14,7 @@
 #include <thread>
 #include <utility>
 
+#include "os/background_reader.h"
 #include "os/direct_file.h"
 #include "os/files.h"
 
@@ -43,6 +44,7 @@ struct BackupDirectory::Impl {
   std::function<void(std::uint64_t, int)> stored;
   NodeId node = 0;
   WorkerId worker = 0;
+  BackgroundReader reader;
 
   mutable std::mutex mutex;
   std::condition_variable changed;
@@ -227,6 +229,18 @@ void BackupDirectory::remove(std::uint64_t backup, const std::string& directory)
   o.name = {backup, 0, impl_->node, impl_->worker};
   o.directory = directory;
   impl_->order(std::move(o));
+}
+
+void BackupDirectory::read_back(std::uint64_t backup, const std::string& directory, std::uint64_t offset,
+                                std::size_t bytes, std::uint64_t tag) {
+  const std::string path =
+      impl_->folder(directory, backup) + "/" + feed::file_of({backup, 0, impl_->node, impl_->worker});
+  impl_->reader.read(path, offset, bytes, [i = impl_.get(), tag] { i->stored(tag, 0); });
+}
+
+Result<Bytes> BackupDirectory::read_result(std::uint64_t* part_bytes) {
+  *part_bytes = impl_->reader.file_bytes();
+  return impl_->reader.result();
 }
 
 std::size_t BackupDirectory::backlog() const { return impl_->backlog; }

@@ -26,6 +26,9 @@ class BackupDirectory : public feed::BackupFiles {
   void finish(std::uint64_t tag) override;
   void remove(std::uint64_t backup, const std::string& directory) override;
   Failure failure() const override;
+  void read_back(std::uint64_t backup, const std::string& directory, std::uint64_t offset, std::size_t bytes,
+                 std::uint64_t tag) override;
+  Result<Bytes> read_result(std::uint64_t* part_bytes) override;
 
   // The highest id of a backup in this directory; 0 = none. Reads its names only.
   static std::uint64_t last_backup(const std::string& directory);

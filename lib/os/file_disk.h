@@ -58,6 +58,8 @@ class FileDisk : public store::Disk {
   std::size_t backlog() const override;
   bool append(Bytes blocks) override;
   void flush(std::uint64_t tag) override;
+  void read_back(std::uint64_t position, std::size_t bytes, std::uint64_t tag) override;
+  Result<Bytes> read_result() override;
   void trim(std::uint64_t position) override;
   void begin_checkpoint(std::uint64_t id) override;
   void write_checkpoint(std::uint64_t id, Bytes bytes) override;

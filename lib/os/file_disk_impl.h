@@ -10,6 +10,7 @@
 #include <thread>
 #include <vector>
 
+#include "os/background_reader.h"
 #include "os/direct_file.h"
 #include "os/file_disk.h"
 #include "os/files.h"
@@ -38,6 +39,7 @@ struct FileDisk::Impl {
   // ---- the worker's side
   bool started = false;
   std::uint64_t keep = 0, end = 0, checkpoint_id = 0;
+  BackgroundReader reader;  // for feeds
 
   // ---- shared
   mutable std::mutex mutex;

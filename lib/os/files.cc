@@ -28,7 +28,7 @@ std::string parent_of(const std::string& path) {
 }
 
 // 0, or errno.
-int write_all(int fd, Bytes b) {
+int write_fully(int fd, Bytes b) {
   while (!b.empty()) {
     ssize_t n = ::write(fd, b.data(), b.size());
     if (n < 0 && errno == EINTR) continue;
@@ -76,7 +76,7 @@ Failure write_file_atomically(const std::string& path, Bytes content, unsigned m
   std::string temporary = fmt::format("{}.new.{}", path, ::getpid());
   Fd fd(::open(temporary.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode));
   if (!fd) return os_failure("create", temporary, errno);
-  int e = write_all(fd.get(), content);
+  int e = write_fully(fd.get(), content);
   if (e == 0 && ::fsync(fd.get()) != 0) e = errno;
   if (e == 0 && ::close(fd.release()) != 0) e = errno;
   if (e != 0) {
@@ -94,8 +94,13 @@ Failure write_file_atomically(const std::string& path, Bytes content, unsigned m
 Failure append_file(const std::string& path, Bytes content) {
   Fd fd(::open(path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644));
   if (!fd) return os_failure("open", path, errno);
-  if (int e = write_all(fd.get(), content); e != 0) return os_failure("append to", path, e);
+  if (int e = write_fully(fd.get(), content); e != 0) return os_failure("append to", path, e);
   return {};
+}
+
+Failure write_all(int fd, Bytes content, const std::string& path) {
+  const int e = write_fully(fd, content);
+  return e == 0 ? Failure{} : os_failure("write", path, e);
 }
 
 Failure make_directories(const std::string& path) {
@@ -219,7 +224,7 @@ Result<Fd> lock_file(const std::string& path, std::string_view about) {
   }
   const std::string text = fmt::format("{}\n{}", ::getpid(), about);
   if (::ftruncate(fd.get(), 0) != 0) return os_failure("write", path, errno);
-  if (int e = write_all(fd.get(), text); e != 0) return os_failure("write", path, e);
+  if (int e = write_fully(fd.get(), text); e != 0) return os_failure("write", path, e);
   return fd;
 }
 

@@ -50,6 +50,7 @@ Result<std::string> read_file(const std::string& path, std::size_t bytes_max = s
 Failure write_file_atomically(const std::string& path, Bytes content, unsigned mode = 0644);
 Failure append_file(const std::string& path, Bytes content);  // created if missing; not synced
 Failure make_directories(const std::string& path);            // like mkdir -p; fine if it exists
+Failure write_all(int fd, Bytes content, const std::string& path);
 Failure sync_directory(const std::string& path);
 Failure remove_file(const std::string& path);  // fine if it does not exist
 bool exists(const std::string& path);

@@ -135,8 +135,10 @@ void Loop::Impl::timed_step(env::Machine& m, Time now, const env::Event& event, 
     constexpr Time kAwake = 20 * kMicrosecond;  // between two steps of a thread that has not slept in between
     input_since = now - stepped_until < kAwake ? round_began : now;
     round_began = now;
+    unix_offset = unix_now_ns() - now;
   }
   out.input_since = input_since;
+  out.unix_offset = unix_offset;
   out.begin_step();
   step_watch.begin(now);
   m.step(now, event, out);

@@ -165,6 +165,7 @@ struct Loop::Impl {
   Time next_deadline = kNever;
   Time last_warning = -kSecond;
   bool new_round = true;  // no step of this round has begun; then: of env::Outbox::input_since
+  Time unix_offset = 0;   // as of this round
   Time round_began = 0, stepped_until = 0, input_since = 0;
   Loop::Counts counts;
 

@@ -33,10 +33,9 @@ Cluster::Cluster(World& world, std::uint64_t seed, ClusterSettings settings)
 
 std::string Cluster::config_text() const {
   std::string s = fmt::format(
-      "[ndbd "
-      "default]\nNoOfReplicas={}\nDataMemory=16M\nTransactionDeadlockDetectionTimeout={}\nDiskless={}"
-      "\nTimeBetweenGlobalCheckpoints={}\n",
-      settings_.replicas, settings_.lock_wait_ms, settings_.diskless ? "1" : "0", settings_.epoch_ms);
+      "[ndbd default]\nNoOfReplicas={}\nDataMemory=16M\nTransactionDeadlockDetectionTimeout={}\n"
+      "Diskless={:d}\nTimeBetweenGlobalCheckpoints={}\nFeedBeforeImages={:d}\n",
+      settings_.replicas, settings_.lock_wait_ms, settings_.diskless, settings_.epoch_ms, settings_.before_images);
   for (std::uint32_t i = 0; i < settings_.management; i++) {
     s += fmt::format("[ndb_mgmd]\nNodeId={}\nHostName={}\n", kFirstManagement + i, host("m", i + 1));
   }

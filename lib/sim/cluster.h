@@ -30,7 +30,8 @@ struct ClusterSettings {
   std::uint8_t workers = 1;
   bool worker_links = false;  // several workers: each takes clients on links of its own
   std::uint32_t lock_wait_ms = 300;
-  bool diskless = false;               // rows in memory only: a group lives as long as one of its members
+  bool diskless = false;  // rows in memory only: a group lives as long as one of its members
+  bool before_images = false;
   std::uint32_t redo_files = 4;        // of a worker's redo log: NoOfFragmentLogFiles
   std::uint32_t redo_file_kib = 256;   // and FragmentLogFileSize, without the header
   std::uint32_t epoch_ms = 2000;       // TimeBetweenGlobalCheckpoints

@@ -50,6 +50,18 @@ class MemoryBackups : public feed::BackupFiles {
     parts_.erase(name);
   }
   Failure failure() const override { return {}; }
+  void read_back(std::uint64_t backup, const std::string&, std::uint64_t offset, std::size_t bytes,
+                 std::uint64_t tag) override {
+    const auto part = parts_.find(feed::directory_of(backup) + "/" + feed::file_of({backup, 0, node_, worker_}));
+    read_size_ = part == parts_.end() ? 0 : part->second.size();
+    read_ = offset < read_size_ ? part->second.substr(offset, bytes) : "";
+    world_.after(world_.draw_store_delay(process_),
+                 [this, tag, start = world_.start_number(process_)] { world_.stored_now(process_, start, tag, 0); });
+  }
+  Result<Bytes> read_result(std::uint64_t* part_bytes) override {
+    *part_bytes = read_size_;
+    return Bytes(read_);
+  }
   void drop() {  // what is being written; also when the process dies
     round_++;
     encoder_.reset();
@@ -65,8 +77,8 @@ class MemoryBackups : public feed::BackupFiles {
   const WorkerId worker_;
   ProcessId process_ = 0;
   std::optional<feed::PartEncoder> encoder_;
-  std::string name_, bytes_;
-  std::uint64_t written_ = 0, round_ = 0;
+  std::string name_, bytes_, read_;
+  std::uint64_t written_ = 0, round_ = 0, read_size_ = 0;
 };
 
 }  // namespace ndb::sim

@@ -95,6 +95,12 @@ class MemoryDisk : public store::Disk {
     NDB_CHECK(position <= position_);
     trim_ = std::max(trim_, position);
   }
+  void read_back(std::uint64_t position, std::size_t bytes, std::uint64_t tag) override {
+    NDB_CHECK(position + bytes <= durable_);
+    read_ = {position, bytes};
+    order({Kind::read, tag, 0, 0, 0, {}});
+  }
+  Result<Bytes> read_result() override { return read_redo(read_.first, read_.second); }
 
   // ---- checkpoints
   void begin_checkpoint(std::uint64_t id) override {
@@ -177,7 +183,7 @@ class MemoryDisk : public store::Disk {
   }
 
  private:
-  enum class Kind : std::uint8_t { flush, finish, remove };
+  enum class Kind : std::uint8_t { flush, finish, remove, read };
   struct Order {
     Kind kind;
     std::uint64_t tag;
@@ -223,6 +229,8 @@ class MemoryDisk : public store::Disk {
       case Kind::finish:
         checkpoints_[o.id] = std::move(o.content);
         return;
+      case Kind::read:
+        return;
       case Kind::remove:
         checkpoints_.erase(o.id);
         return;
@@ -255,6 +263,7 @@ class MemoryDisk : public store::Disk {
   std::uint64_t written_ = 0;
   std::map<std::uint32_t, std::uint64_t> entering_;  // headers since start()
   std::deque<Order> orders_;
+  std::pair<std::uint64_t, std::size_t> read_;
   std::uint64_t writing_id_ = 0;
   std::string writing_;
   bool broken_ = false;

@@ -25,7 +25,6 @@ bool is_bytes(Type t) {
   return t == Type::character || t == Type::varchar || t == Type::text || t == Type::binary || t == Type::varbinary ||
          t == Type::blob;
 }
-bool is_binary(Type t) { return t == Type::binary || t == Type::varbinary || t == Type::blob; }
 
 }  // namespace
 

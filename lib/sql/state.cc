@@ -14,11 +14,6 @@ void execute_own(Session::State& s, const std::string& sql) {
 }
 
 namespace {
-// Whether a virtual table of the one is good for the other.
-bool same_definition(const meta::Table& a, const meta::Table& b) {
-  return a.id == b.id && a.name == b.name && a.columns == b.columns && a.unique == b.unique && a.ordered == b.ordered;
-}
-
 std::string qualified(const Session::State& s, const std::string& name) {
   return (s.embedded ? "temp." : "main.") + quoted(name);
 }

@@ -11,6 +11,7 @@
 //
 // Costs: append() copies into a buffer, 5 ns and 0.1 ns a byte; no order waits for the device.
 #pragma once
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -35,6 +36,10 @@ struct RedoLayout {
   }
   std::uint64_t first_of(std::uint64_t position) const { return position - position % data_bytes(); }
   std::uint64_t offset_of(std::uint64_t position) const { return kHeaderBytes + position % data_bytes(); }
+  // What lies before this position is overwritten once the log has reached `end`.
+  std::uint64_t oldest(std::uint64_t end) const {
+    return std::max(first_of(end) + data_bytes(), capacity()) - capacity();
+  }
   // Bytes that may follow `end` when everything from `keep` on is needed.
   std::uint64_t room(std::uint64_t keep, std::uint64_t end) const { return first_of(keep) + capacity() - end; }
 };
@@ -82,6 +87,10 @@ class Disk : public DiskReader {
   [[nodiscard]] virtual bool append(Bytes blocks) = 0;
   virtual void flush(std::uint64_t tag) = 0;      // all that was appended before
   virtual void trim(std::uint64_t position) = 0;  // redo before it is not needed any more
+  // Reads durable redo for a feed, up to the end of its file. One read at a time. Once the tag has ended, read_result()
+  // has the bytes; they are void if the ring has come round to them meanwhile.
+  virtual void read_back(std::uint64_t position, std::size_t bytes, std::uint64_t tag) = 0;
+  virtual Result<Bytes> read_result() = 0;
 
   // ---- checkpoints, after start(); one at a time is being written
   virtual void begin_checkpoint(std::uint64_t id) = 0;

@@ -12,9 +12,9 @@ namespace {
 constexpr std::size_t kCrcFrom = 8;                      // magic and crc are not covered
 constexpr std::size_t kWindow = std::size_t{256} << 10;  // read at a time, which is part of a step
 
-std::uint32_t block_crc(Bytes block) { return crc32c(block.substr(kCrcFrom)); }
-
 }  // namespace
+
+std::uint32_t redo_block_crc(Bytes block) { return crc32c(block.substr(kCrcFrom)); }
 
 bool next_redo_entry(Bytes& rest, RedoEntry* e) {
   if (rest.size() < sizeof(RedoEntryHead)) return false;
@@ -51,7 +51,7 @@ void RedoWriter::close() {
   h.epoch = epoch_;
   h.previous = previous_;
   save(p, h);
-  h.crc = block_crc({p, n});
+  h.crc = redo_block_crc({p, n});
   save(p, h);
   first_of_life_ = false;
   previous_ = h.crc;
@@ -62,7 +62,7 @@ void RedoWriter::close() {
 Bytes RedoWriter::take(std::uint64_t durable, Epoch now) {
   NDB_CHECK(durable <= position_);
   durable_ = durable;
-  epoch_ = now;
+  epoch_ = std::max(epoch_, now);
   close();
   return buffer_.view();
 }
@@ -126,7 +126,7 @@ bool RedoReader::look(std::uint64_t position, RedoBlock* b, std::string* why) {
     *why = "a block that cannot be read";
     return false;
   }
-  if (block_crc(block) != h.crc) {
+  if (redo_block_crc(block) != h.crc) {
     *why = "a block with a wrong checksum";
     return false;
   }

@@ -49,7 +49,7 @@ struct RedoBlockHead {
   std::uint64_t position;
   std::uint64_t life;
   std::uint64_t durable;
-  Epoch epoch;             // of the worker when it made the block
+  Epoch epoch;             // the worker's; no entry of this life so far has a later one
   std::uint32_t previous;  // crc of the block before; 0 in the first of a life
   std::uint32_t reserved;
 };
@@ -64,6 +64,12 @@ struct RedoEntryHead {
   Epoch epoch;
 };
 static_assert(sizeof(RedoEntryHead) == 28);
+// The record of a `complete` entry; only feeds read it (docs/FEED.md).
+struct EpochMark {
+  Version version = 0;        // of the worker's catalog
+  Epoch covers_after = 0;     // in this life, the log has every change of the epochs after this one
+  std::uint64_t time_ms = 0;  // when the epoch ended, since 1970
+};
 #pragma pack(pop)
 
 // Where a reader begins, with what it needs to tell the log's next block from one that an earlier life left there. All
@@ -85,6 +91,8 @@ struct RedoEntry {
 // The next entry of a block's entries; false at the end, or when the rest is damaged (then `rest` is not empty).
 bool next_redo_entry(Bytes& rest, RedoEntry* e);
 
+std::uint32_t redo_block_crc(Bytes block);  // what its head must say
+
 // Encodes entries into blocks; its memory is kept. Per step: entries, take(), Disk::append, clear().
 // Costs: 20 ns for an entry of 100 bytes, checksum included; no allocation in steady state.
 class RedoWriter {
@@ -96,7 +104,9 @@ class RedoWriter {
     add(RedoKind::record, ref, sequence, epoch, record);
   }
   void state(const FragmentRef& ref, Epoch epoch, Bytes bytes) { add(RedoKind::state, ref, 0, epoch, bytes); }
-  void complete(Epoch epoch) { add(RedoKind::complete, {}, 0, epoch, {}); }
+  void complete(Epoch epoch, const EpochMark& mark = {}) {
+    add(RedoKind::complete, {}, 0, epoch, {reinterpret_cast<const char*>(&mark), sizeof mark});
+  }
   void created(const FragmentRef& ref, Epoch epoch) { add(RedoKind::created, ref, 0, epoch, {}); }
   void dropped(const FragmentRef& ref, Epoch epoch) { add(RedoKind::dropped, ref, 0, epoch, {}); }
   void cut(const FragmentRef& ref, Sequence sequence, Epoch epoch) { add(RedoKind::cut, ref, sequence, epoch, {}); }
@@ -121,6 +131,7 @@ class RedoWriter {
  private:
   void add(RedoKind kind, const FragmentRef& ref, Sequence sequence, Epoch epoch, Bytes record) {
     if (buffer_.size() == begin_) open();
+    if (epoch > epoch_) epoch_ = epoch;
     const std::size_t n = sizeof(RedoEntryHead) + record.size();
     NDB_CHECK(n <= limits::kFrameBytesMax);
     char* p = buffer_.extend(n);

@@ -128,6 +128,14 @@ class RowShape {
   // The stored form; empty when null.
   Bytes stored(Bytes image, std::uint16_t column) const;
   Value get(Bytes image, std::uint16_t column) const;
+  // Takes the value of this column off the front of a key. REQUIRES: the columns before it in the key were taken.
+  Value next_of_key(Bytes& key, std::uint16_t column) const {
+    const ColumnShape& c = columns_[column];
+    Reader r(key);
+    const Bytes value = c.variable ? r.bytes16() : r.raw(c.bytes);
+    key = r.raw(r.left());
+    return from_stored(c.column, value);
+  }
 
   // ---- encoding. All append to the Writer; an error leaves it unchanged.
   // One value a column, in definition order. null_in_not_null, value_out_of_range, row_too_large.

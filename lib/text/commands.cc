@@ -100,6 +100,7 @@ constexpr CommandSpec kCommands[] = {
     {"ndb start backup", "#Content-Length,Content-Type," NDB_CHANGE ",#backup,table,directory,recipient,#compress"},
     {"ndb abort backup", NDB_CHANGE ",#backup"},
     {"ndb remove backup", NDB_CHANGE ",#backup!"},
+    {"ndb upgrade", NDB_CHANGE},
     {"ndb enable node", NDB_CHANGE ",#node!"},
     {"ndb disable node", NDB_CHANGE ",#node!"},
     // --- our own: processes

@@ -179,6 +179,14 @@ void write_column(Json& json, const meta::Column& c) {
   json.end_object();
 }
 
+bool parse_old_rows(const Value& column, meta::Column* c, Failure* why) {
+  std::string text;
+  if (!get(column, "old_rows", &text, why)) return false;
+  if (column.contains("old_rows") && !base64_decode(text, &c->old_rows.emplace()))
+    *why = bad("'old_rows' is not base64");
+  return !*why;
+}
+
 constexpr const char* kChanges[] = {"",        "add index", "drop index", "add column", "rename column", "rename table",
                                     "truncate"};
 
@@ -210,17 +218,12 @@ Result<meta::AlterTable> parse_change(std::string_view text, const meta::Table& 
   x.change = static_cast<meta::AlterTable::Change>(n);
   if (const auto index = o.find("index"); index != o.end() && !parse_index(*index, t, &x.index, &why)) return why;
   if (const auto column = o.find("column"); column != o.end()) {
-    std::string old_rows, bytes;
-    if (!parse_column(*column, &x.column, &why) || !get(*column, "old_rows", &old_rows, &why)) return why;
-    if (column->contains("old_rows")) {
-      if (!base64_decode(old_rows, &bytes)) return bad("'old_rows' is not base64");
-      x.column.old_rows = std::move(bytes);
-    }
+    if (!parse_column(*column, &x.column, &why) || !parse_old_rows(*column, &x.column, &why)) return why;
   }
   return x;
 }
 
-Result<meta::CreateTable> parse_table(std::string_view json) {
+Result<meta::CreateTable> parse_table(std::string_view json, bool with_old_rows) {
   const Value o = Value::parse(json.begin(), json.end(), nullptr, false);
   if (o.is_discarded() || !o.is_object()) return bad("the definition is not a JSON object");
   meta::CreateTable create;
@@ -234,6 +237,7 @@ Result<meta::CreateTable> parse_table(std::string_view json) {
   }
   for (const Value& v : *columns) {
     if (!parse_column(v, &t.columns.emplace_back(), &why)) return why;
+    if (with_old_rows && !parse_old_rows(v, &t.columns.back(), &why)) return why;
   }
   if (!parse_key(o, "primary_key", t, &t.primary_key, &why)) return why;
   if (!parse_key(o, "distribution_key", t, &t.distribution_key, &why)) return why;

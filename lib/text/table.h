@@ -12,8 +12,8 @@
 namespace ndb::text {
 
 // Fails with bad_definition and words that name the member; whether the definition makes sense (keys, lengths) is
-// checked by the catalog's rules.
-Result<meta::CreateTable> parse_table(std::string_view json);
+// checked by the catalog's rules. `with_old_rows`: also reads Column::old_rows, which a new table must not have.
+Result<meta::CreateTable> parse_table(std::string_view json, bool with_old_rows = false);
 
 // {"tables":["a", "b"]}: the tables of `ndb start reorg`.
 Result<std::vector<std::string>> parse_names(std::string_view json);

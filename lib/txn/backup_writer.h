@@ -25,6 +25,7 @@ class BackupWriter {
       : context_(context), replicas_(replicas), recorder_(recorder) {}
 
   void attach(feed::BackupFiles& files) { files_ = &files; }
+  feed::BackupFiles* files() const { return files_; }
   void catalog_changed();
   void step();
   void on_disk(std::uint64_t tag, int status);

@@ -20,11 +20,9 @@ void ChangeRecorder::copy(Replica& r, const RecordHead& head, Bytes body) {
     case RecordKind::rows:
       changes = body;
       break;
-    case RecordKind::decide: {
-      const std::size_t participants = body.size() < 2 ? 0 : load<std::uint16_t>(body.data());
-      changes = body.substr(std::min(body.size(), 2 + participants * 6));
+    case RecordKind::decide:
+      changes = store::changes_of_decision(body);
       break;
-    }
     case RecordKind::commit:
       if (const Prepared* q = r.prepared.find(head.txn())) changes = q->changes;
       break;

@@ -1,5 +1,5 @@
-// Copies the changes that are committed on this worker into a log in memory, while somebody reads them: a backup, an
-// archive or a change feed. On the way of every commit, so it does nothing more.
+// Copies the changes that are committed on this worker into a log in memory, while a backup reads them. It is on
+// the path of every commit, so it does nothing more.
 #pragma once
 #include "feed/change_log.h"
 #include "txn/context.h"

@@ -55,6 +55,7 @@ struct Context {
   const WorkerId worker;
   Time lock_wait;
   Time inactive;
+  bool before_images = false;  // changes carry the old row, for feeds
 
   // ---- time
   Time now = 0;

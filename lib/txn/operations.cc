@@ -46,8 +46,12 @@ Bytes pending_image(const Branch& branch, const Touched& t) {
   return branch.changes.view().substr(t.change + sizeof(Change) + c.key_bytes, c.image_bytes);
 }
 
+Bytes before_image(const Context& context, const Branch& branch, const Touched& t) {
+  return context.before_images && !t.inserted ? branch.replica->rows.image(t.row) : Bytes{};
+}
+
 // Replaces the branch's earlier change of the row.
-void record_change(Branch& branch, Touched& t, ChangeKind kind, Bytes key, Bytes image) {
+void record_change(Branch& branch, Touched& t, const Operation& op, ChangeKind kind, Bytes key, Bytes image) {
   if (t.change != Touched::kNone) {
     auto c = load<Change>(branch.changes.data() + t.change);
     c.kind = ChangeKind::none;
@@ -61,8 +65,10 @@ void record_change(Branch& branch, Touched& t, ChangeKind kind, Bytes key, Bytes
     return;
   }
   t.change = static_cast<std::uint32_t>(branch.changes.size());
+  const bool doubles = static_cast<std::uint8_t>(op.kind) >= kDoublePut;
+  const auto flags = static_cast<std::uint8_t>((t.inserted ? store::kInserts : 0) | (doubles ? store::kDoubles : 0));
   branch.changes.put(
-      Change{kind, 0, static_cast<std::uint16_t>(key.size()), static_cast<std::uint32_t>(image.size()), t.hash});
+      Change{kind, flags, static_cast<std::uint16_t>(key.size()), static_cast<std::uint32_t>(image.size()), t.hash});
   branch.changes.raw(key);
   branch.changes.raw(image);
   branch.live++;
@@ -140,7 +146,7 @@ Progress Operations::put_image(Branch& branch, Touched& t, const Operation& op, 
     return fail(branch, Error::memory_full);
   }
   t.hash = op.hash;
-  record_change(branch, t, ChangeKind::put, {}, image);
+  record_change(branch, t, op, ChangeKind::put, before_image(context_, branch, t), image);
   return succeed(branch, (branch.flags & kBranchWantImages) != 0 ? image : Bytes{});
 }
 
@@ -188,7 +194,7 @@ Progress Operations::change(std::uint32_t id, const Operation& op, Bytes key, By
   NDB_CHECK(t.inserted || branch.replica->rows.row(ref)->committed());
   if (t.removed && !creates) return kind == kDoubleRemove ? succeed(branch) : fail(branch, Error::no_such_row);
   if (removes) {
-    record_change(branch, t, ChangeKind::remove, key, {});
+    record_change(branch, t, op, ChangeKind::remove, key, before_image(context_, branch, t));
     return succeed(branch);
   }
   if (op.kind != Op::update) return put_image(branch, t, op, payload);

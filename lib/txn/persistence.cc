@@ -54,7 +54,9 @@ void Persistence::log_dropped(const Replica& r) {
 }
 
 void Persistence::log_state(const Replica& r, Bytes state) {
-  if (logs()) redo_->state(r.ref, context_.epoch, state);
+  if (!logs()) return;
+  redo_->state(r.ref, context_.epoch, state);
+  covers_after_ = std::max(covers_after_, context_.epoch);
 }
 
 void Persistence::end_step() {
@@ -76,14 +78,20 @@ bool Persistence::room_to_move() const {
   return !logs() || (checkpoints_->redo_room() >= marks_.moving && disk_->backlog() <= kBacklogMax);
 }
 
-void Persistence::flush_epoch(Epoch e) {
+// Epochs become durable without this node until it is in sync.
+void Persistence::catalog_changed() {
+  if (!std::exchange(in_sync_, context_.in_sync(context_.node)))
+    covers_after_ = std::max(covers_after_, context_.catalog->durable_epoch);
+}
+
+void Persistence::flush_epoch(Epoch e, std::uint64_t time_ms) {
   if (!has_disk()) {
     flushed_epoch_ = std::max(flushed_epoch_, e);
     return;
   }
   if (!logs()) return;
   if (filled_ != 0) redo_->filled(std::exchange(filled_, 0));
-  redo_->complete(e);
+  redo_->complete(e, {context_.catalog->version, covers_after_, time_ms});
   end_step();
   const std::uint64_t tag = tags_.take();
   flushes_.push_back({tag, e});
@@ -152,6 +160,7 @@ void Persistence::end_recovery() {
   context_.log(env::Severity::info,
                fmt::format("recovered epoch {}: {} rows of checkpoint {}, {} records of the redo log", r.epoch, r.rows,
                            r.checkpoint, r.applied));
+  redo_begin_ = disk_->list().redo_begin;
   disk_->start(r.keep.position, r.end);
   for (const std::uint64_t id : r.checkpoints) {
     if (id != r.checkpoint) disk_->remove_checkpoint(id);

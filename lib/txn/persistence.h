@@ -43,11 +43,19 @@ class Persistence {
   // Whether a reorganisation may add rows: clients do not wait for its checkpoints.
   bool room_to_move() const;
 
+  // ---- reading it back. REQUIRES: logs()
+  store::Disk& disk() const { return *disk_; }
+  std::uint64_t oldest_redo() const { return std::max(redo_begin_, disk_->layout().oldest(disk_->position())); }
+
   // ---- epochs
-  void flush_epoch(Epoch e);
+  void flush_epoch(Epoch e, std::uint64_t time_ms = 0);
+  void catalog_changed();
   Epoch flushed_epoch() const { return flushed_epoch_; }
   // Peers have filled this worker: no earlier epoch can be flushed exactly; 0 = already logged.
   Epoch filled_epoch() const { return filled_; }
+  // This log lacks changes up to this epoch. The node is not in sync before they are durable in its peers' logs, so
+  // that a feed finds every epoch in some log.
+  Epoch covers_after() const { return covers_after_; }
   void rows_arrive();  // from a peer that fills this worker
 
   // ---- recovery
@@ -93,6 +101,9 @@ class Persistence {
   Epoch flushed_epoch_ = 0;
   Epoch restored_ = 0;
   Epoch filled_ = 0;
+  Epoch covers_after_ = 0;  // see store::EpochMark
+  bool in_sync_ = false;
+  std::uint64_t redo_begin_ = 0;  // at the start
   bool failed_ = false;
   bool damaged_ = false;
 };

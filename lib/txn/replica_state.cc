@@ -27,15 +27,8 @@ void encode_state(const Replica& r, Writer& w) {
 bool decode_state(Replica& r, Reader& in) {
   r.prepared.clear();
   r.decided.clear();
-  std::uint32_t n = in.u32();
-  for (std::uint32_t i = 0; i < n && !in.bad(); i++) {
-    TxnId t;
-    t.session = in.u64();
-    t.number = in.u64();
-    const auto anchor = in.get<Anchor>();
-    r.prepared.make(t).set(anchor, in.text());
-  }
-  n = in.u32();
+  store::read_prepared(in, [&](const TxnId& t, const Anchor& a, Bytes changes) { r.prepared.make(t).set(a, changes); });
+  const std::uint32_t n = in.u32();
   for (std::uint32_t i = 0; i < n && !in.bad(); i++) {
     TxnId t;
     t.session = in.u64();

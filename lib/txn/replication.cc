@@ -19,8 +19,7 @@ bool first_visible(const Replica& r, const RecordHead& h, Bytes body, std::uint6
     if (q == nullptr) return false;
     body = q->changes;
   } else if (h.kind == RecordKind::decide) {
-    const std::size_t participants = body.size() < 2 ? 0 : load<std::uint16_t>(body.data());
-    body.remove_prefix(std::min(body.size(), 2 + participants * 6));
+    body = store::changes_of_decision(body);
   } else if (h.kind != RecordKind::write) {
     return false;
   }
@@ -202,7 +201,9 @@ void Replication::commit_to(Replica& r, Sequence upto) {
       pending = r.pending.front();
       r.pending.pop_front();
     }
-    persistence_.log(r, r.committed, head.epoch, records.substr(0, head.bytes));
+    // A new primary may repeat its predecessor's commit record. Feeds expect a `prepare` for each one in the log.
+    const bool repeated = head.kind == RecordKind::commit && r.prepared.find(head.txn()) == nullptr;
+    if (!repeated) persistence_.log(r, r.committed, head.epoch, records.substr(0, head.bytes));
     recorder_.record(r, head, body);
     listener_->committed(r, r.committed, head, body, pending);
     r.buffer.release(r.buffer.begin() + head.bytes);

@@ -31,7 +31,8 @@ Worker::Worker(const WorkerOptions& options)
       restorer_(context_, replicas_, effects_),
       requests_(context_, replicas_, clients_, participant_, coordinator_),
       scans_(context_, replicas_, clients_, index_builder_),
-      backup_(context_, replicas_, recorder_) {
+      backup_(context_, replicas_, recorder_),
+      files_(context_, clients_, persistence_, backup_) {
   replication_.set_listener(&effects_);
 }
 
@@ -90,6 +91,7 @@ void Worker::on_message(const wire::Message& m, env::LinkId link, NodeId from) {
   if (type == Type::scan) return scans_.on_request(m, link);
   if (type == Type::range) return scans_.on_range(m, link);
   if (type == Type::outcome) return requests_.on_outcome(m, link);
+  if (type >= Type::feed_state && type <= Type::backup_read) return files_.on_call(m, link);
   if (from == 0) return;  // the rest is sent by data nodes only
   switch (type) {
     case Type::stream:
@@ -116,6 +118,11 @@ void Worker::on_message(const wire::Message& m, env::LinkId link, NodeId from) {
     default:
       return;
   }
+}
+
+void Worker::on_disk(std::uint64_t tag, int status) {
+  if ((tag & FileServer::kTag) != 0) return files_.on_disk();
+  (tag & BackupWriter::kTag) != 0 ? backup_.on_disk(tag, status) : persistence_.on_disk(tag, status);
 }
 
 // ---- time
@@ -153,6 +160,7 @@ Time Worker::wake() const {
 void Worker::set_catalog(std::shared_ptr<const meta::Catalog> catalog) {
   const std::shared_ptr<const meta::Catalog> before = std::exchange(context_.catalog, std::move(catalog));
   clients_.release_replies();
+  persistence_.catalog_changed();
   backup_.catalog_changed();
   if (context_.catalog->view == before->view) return;
   context_.next_round = std::min(context_.next_round, context_.now);
@@ -166,6 +174,7 @@ void Worker::client_down(env::LinkId link) {
   if (!clients_.down(link)) return;
   participant_.client_down(link);
   coordinator_.client_down(link);
+  files_.client_down(link);
 }
 
 void Worker::node_up(NodeId node, env::LinkId link) {

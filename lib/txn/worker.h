@@ -12,6 +12,7 @@
 //                        RecordEffects ◀┘     └── Takeover, FillSender, FillReceiver      roles, joining replicas
 //
 //                                       └──▶ ChangeRecorder ──▶ BackupWriter    what is committed, for backups
+//   FileServer                                                          redo and backups, for clients
 //
 //   below all of them: Replicas (the rows), IndexBuilder, Context (time, catalog, links, work)
 //
@@ -30,6 +31,7 @@
 #include "txn/clients.h"
 #include "txn/context.h"
 #include "txn/coordinator.h"
+#include "txn/file_server.h"
 #include "txn/fill_receiver.h"
 #include "txn/fill_sender.h"
 #include "txn/index_builder.h"
@@ -61,6 +63,7 @@ class Worker {
   // `from`: the data node that sent it; 0 = a client (its link tells which).
   void on_message(const wire::Message& m, env::LinkId link, NodeId from);
   void on_time();  // call when wake() is reached
+  void on_disk(std::uint64_t tag, int status);
   Time wake() const;
   void set_catalog(std::shared_ptr<const meta::Catalog> catalog);
   void client_up(env::LinkId link, std::uint64_t session, NodeId api_node) { clients_.up(link, session, api_node); }
@@ -71,6 +74,7 @@ class Worker {
   void serve_until(Time t) { context_.serve_until = t; }  // the lease
   void set_lock_wait(Time t) { context_.lock_wait = t; }
   void set_inactive(Time t) { context_.inactive = t; }
+  void set_before_images(bool on) { context_.before_images = on; }
   void set_memory(std::uint64_t bytes) { replicas_.set_memory(bytes); }
   void stop_accepting() { context_.stopping = true; }  // orderly shutdown: new transactions go elsewhere
   // Restores rows from the disk, a bounded piece per call; true when done.
@@ -125,6 +129,7 @@ class Worker {
   ClientRequests requests_;
   Scans scans_;
   BackupWriter backup_;
+  FileServer files_;
 };
 
 }  // namespace ndb::txn

@@ -153,11 +153,13 @@ void encode(Writer& w, const EpochOrder& o) {
   w.u64(o.round);
   w.u64(o.epoch);
   w.u8(static_cast<std::uint8_t>(o.step));
+  w.u64(o.time_ms);
 }
 bool decode(Reader& r, EpochOrder* o) {
   o->round = r.u64();
   o->epoch = r.u64();
   o->step = static_cast<EpochStep>(r.u8());
+  o->time_ms = r.left() > 0 ? r.u64() : 0;  // version 0.1 sends none
   return !r.bad() && o->step >= EpochStep::enter && o->step <= EpochStep::flush;
 }
 void encode(Writer& w, const EpochReport& o) {

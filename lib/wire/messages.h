@@ -43,6 +43,11 @@ enum class Type : std::uint16_t {
   outcome_reply =
       37,  // u32 request, u8: 0 ask again · 1 committed · 2 aborted for good · 3 committed, and durable when
            // the epoch is: ask again; u16 error: why 0; u64 view; u64 epoch of 3
+  // Calls: each begins with u32 request and is answered with call_reply.
+  feed_state = 38,   // u64 epoch that is to become durable, or 0: FeedState, meta::History
+  redo_read = 39,    // u64 position, u32 bytes at most: RedoExtent, bytes of the redo log
+  backup_read = 40,  // u64 offset, u32 bytes at most, u64 backup: u64 size of this worker's part, bytes of it
+  call_reply = 41,   // u32 request, u16 error, then the result or a sentence
   // --- coordinator <-> participant
   branch_execute = 50,
   branch_reply,
@@ -82,13 +87,14 @@ struct Hello {
   NodeId node = 0;  // 0 = an API client without an id
   std::uint64_t raft_id = 0;
   std::uint32_t incarnation = 0;
-  std::uint64_t session = 0;  // API clients: their TxnId::session
+  std::uint64_t session = 0;  // API clients: their TxnId::session; servers: the highest feature level they know
   std::uint16_t port = 0;     // where it listens for frame links; 0 = it does not
   std::uint8_t workers = 0;
   std::uint64_t view = 0;  // of the sender's catalog
   // From an API client: 1 + the only worker that this link is for; 0 = for all. From a data node to a client: the
   // number of workers that take links of their own. Omitted from the encoding when it is 0.
   std::uint8_t worker_links = 0;
+  std::uint64_t feature_level() const { return session == 0 ? 1 : session; }  // of a server
 };
 void encode(Writer& w, const Hello& h);
 bool decode(Reader& r, Hello* h);
@@ -166,6 +172,7 @@ struct EpochOrder {
   std::uint64_t round = 0;
   Epoch epoch = 0;  // to be closed
   EpochStep step = EpochStep::enter;
+  std::uint64_t time_ms = 0;  // flush: since 1970, by the leader's clock; no decision of the epoch is later
 };
 void encode(Writer& w, const EpochOrder& o);
 bool decode(Reader& r, EpochOrder* o);
@@ -317,6 +324,19 @@ struct RangeBatch {
   std::uint64_t view;
 };
 static_assert(sizeof(RangeBatch) == 24);
+
+struct FeedState {
+  Version version;  // of the node's catalog, which the next two and the history come from
+  View view;
+  Epoch durable;
+  Epoch epoch;            // the worker's
+  std::uint64_t time_ms;  // since 1970
+};
+// No bytes follow if the position that was asked for is outside [begin, end).
+struct RedoExtent {
+  std::uint64_t begin, end;
+  Epoch durable;  // if the log has the end of this epoch at all, it is before `end`
+};
 #pragma pack(pop)
 
 }  // namespace ndb::wire

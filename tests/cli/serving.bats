@@ -38,6 +38,7 @@ both_serve() {
 @test "each command says how far its server has come, in the first start and in the next" {
   both_serve
   ndb-sql -e 'CREATE TABLE t (id INT PRIMARY KEY)'
+  until_voters 3
   ndb-mgm shutdown
   for id in 1 2 10; do until_true gone_daemon $id; done
   says 'management server 10 is waiting for a leader of the metadata log: of 3 voters, 1 is reachable' ndb-mgmd -f config.ini

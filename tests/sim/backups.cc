@@ -109,6 +109,14 @@ void check_backup(ClusterRun& run, const Rows& rows, const meta::Backup& b) {
                                        : Failure{Error::internal, "row " + std::to_string(id) + " has two values"};
   });
   if (f) return run.world.fail(who + f.sentence());
+  check_state(rows, values, b.epoch, who);
+}
+
+}  // namespace
+
+void check_state(const Rows& rows, const std::map<std::uint64_t, std::uint64_t>& values, Epoch epoch,
+                 const std::string& who) {
+  ClusterRun& run = rows.run;
   std::map<std::uint64_t, std::vector<std::uint32_t>> histories;
   for (std::uint32_t n = 0; n < rows.notes.size(); n++) {
     for (const auto& [id, value] : rows.notes[n].writes) histories[id].push_back(n);
@@ -119,7 +127,7 @@ void check_backup(ClusterRun& run, const Rows& rows, const meta::Backup& b) {
     const auto i = values.find(id);
     const std::uint64_t value = i == values.end() ? kAbsent : i->second;
     expected += value != kAbsent;
-    if (explain(rows, history, id, value, b.epoch, &found)) continue;
+    if (explain(rows, history, id, value, epoch, &found)) continue;
     std::string s = "row " + std::to_string(id) + " is " + std::to_string(value) + " (0 = absent); it was written";
     for (const std::uint32_t n : history) {
       const Rows::Note& t = rows.notes[n];
@@ -137,8 +145,6 @@ void check_backup(ClusterRun& run, const Rows& rows, const meta::Backup& b) {
       return run.world.fail(who + "it has half a transaction: of row " + std::to_string(rows.notes[n].writes[0].first));
   }
 }
-
-}  // namespace
 
 std::uint64_t check_backups(ClusterRun& run, const Rows& rows) {
   std::uint64_t complete = 0;

@@ -25,6 +25,10 @@ class BackupOperator {
   bool stopped_ = false, busy_ = false;
 };
 
+// Fails the world unless these rows (id -> value) are the result of exactly the transactions up to the epoch.
+void check_state(const Rows& rows, const std::map<std::uint64_t, std::uint64_t>& values, Epoch epoch,
+                 const std::string& who);
+
 // At the end, in the quiet: compares every backup with what the clients have noted (Rows::notes). Fails the world.
 // Returns how many were complete.
 std::uint64_t check_backups(ClusterRun& run, const Rows& rows);

@@ -3,12 +3,14 @@
 //   move      node groups are made, tables are spread over them, jobs are cancelled   (I8)
 //   drain     as move, and tables are taken off a group again
 //   backup    as drain, and backups are made, each of which must hold exactly the rows of one epoch        (I10)
+//   second_cluster  as drain or ddl, and a client keeps a copy from the change feed (follower.h)         (I10)
 //   ddl       several tables are made and dropped, node groups come and go, configurations change         (I2)
 // Law: every acknowledged row is there once, with its value, where the distribution says; nothing else is there. And
 // a scan that takes its time gives each row that is there all the while exactly once (steady_reader.h).
 #include <algorithm>
 
 #include "backups.h"
+#include "follower.h"
 #include "keeper.h"
 #include "management.h"
 #include "steady_reader.h"
@@ -16,7 +18,10 @@
 namespace ndb::simtest {
 namespace {
 
-Verdict run_rows(std::uint64_t seed, Management::Kind kind, bool backs_up = false) {
+enum class Copy : std::uint8_t { none, backups, feed };
+
+Verdict run_rows(std::uint64_t seed, Management::Kind kind, Copy copy = Copy::none) {
+  const bool backs_up = copy == Copy::backups;
   sim::ClusterSettings settings = growing_cluster(seed);
   const bool crowded = Prng(seed ^ 0x72696e67u).chance(kind == Management::Kind::drain ? 0.1 : 0.05);
   if (crowded) {  // rows that are more than the smallest redo ring holds: replicas are filled a piece at a time
@@ -25,15 +30,20 @@ Verdict run_rows(std::uint64_t seed, Management::Kind kind, bool backs_up = fals
     settings.redo_files = 3;
     settings.redo_file_kib = 64;
   }
+  if (copy == Copy::feed) settings.diskless = false;
+  if (copy == Copy::feed && !crowded) settings.redo_file_kib = 2048;
+  settings.before_images = copy != Copy::none && seed % 3 == 0;
   ClusterRun run(seed, settings);
   Rows rows(run);
   if (crowded) rows.data_bytes = 1200;
-  rows.noting = backs_up;
+  rows.noting = copy != Copy::none;
   Management management(run, kind);
   BackupOperator backups(run, backs_up ? run.prng.next() : 0);
   std::uint64_t complete = 0;
   std::vector<std::unique_ptr<Keeper>> keepers;
   SteadyReader reader(rows, seed);
+  Follower follower(rows, seed, crowded);
+  std::string followed;
   if (run.begin()) {
     std::uint64_t n = run.prng.between(1, 4);
     std::uint64_t ids = run.prng.between(5, 400);
@@ -51,6 +61,7 @@ Verdict run_rows(std::uint64_t seed, Management::Kind kind, bool backs_up = fals
       run.world.start(run.cluster.add_client(*keepers.back(), kClientLimit));
     }
     run.world.start(run.cluster.add_client(reader, kClientLimit));
+    if (copy == Copy::feed) run.world.start(run.cluster.add_client(follower, kClientLimit));
     run.world.run_for(static_cast<Time>(run.prng.below(1000)) * kMillisecond);
     management.begin();
     if (backs_up) backups.begin();
@@ -65,13 +76,14 @@ Verdict run_rows(std::uint64_t seed, Management::Kind kind, bool backs_up = fals
     run.calm(idle);
     check_rows(run, rows);
     if (backs_up) complete = check_backups(run, rows);
+    if (copy == Copy::feed) followed = follower.check();
   }
   return run.verdict(
       std::to_string(rows.acked) + " acknowledged, " + std::to_string(rows.refused) + " refused, " +
       std::to_string(rows.unknown) + " unknown, " + std::to_string(rows.reads) + " read, " +
       std::to_string(reader.scans()) + " slow scans; " + std::to_string(management.accepted) + " orders accepted, " +
       std::to_string(management.refused) + " refused, " + std::to_string(run.cluster.newest()->groups.size()) +
-      " groups" +
+      " groups" + followed +
       (backs_up ? "; " + std::to_string(complete) + " of " + std::to_string(backups.begun) + " backups complete" : ""));
 }
 
@@ -81,7 +93,10 @@ Verdict run_move(std::uint64_t seed) { return run_rows(seed, Management::Kind::m
 Verdict run_ddl(std::uint64_t seed) { return run_rows(seed, Management::Kind::ddl); }
 Verdict run_drain(std::uint64_t seed) { return run_rows(seed, Management::Kind::drain); }
 Verdict run_backup(std::uint64_t seed) {
-  return run_rows(seed, seed % 2 == 0 ? Management::Kind::drain : Management::Kind::move, true);
+  return run_rows(seed, seed % 2 == 0 ? Management::Kind::drain : Management::Kind::move, Copy::backups);
+}
+Verdict run_second_cluster(std::uint64_t seed) {
+  return run_rows(seed, seed % 4 == 0 ? Management::Kind::ddl : Management::Kind::drain, Copy::feed);
 }
 
 }  // namespace ndb::simtest

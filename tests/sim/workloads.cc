@@ -11,6 +11,7 @@ Verdict run_restart(std::uint64_t seed);
 Verdict run_ddl(std::uint64_t seed);
 Verdict run_drain(std::uint64_t seed);
 Verdict run_backup(std::uint64_t seed);
+Verdict run_second_cluster(std::uint64_t seed);
 Verdict run_unique(std::uint64_t seed);
 Verdict run_index(std::uint64_t seed);
 Verdict run_large(std::uint64_t seed);
@@ -26,6 +27,7 @@ const std::vector<Workload>& workloads() {
       {"ddl", "catalogs stay identical and rows whole while the schema changes (I2)", run_ddl},
       {"drain", "rows stay whole while tables are taken off node groups, too (I8)", run_drain},
       {"backup", "a backup holds exactly the transactions up to its epoch, whatever fails and moves (I10)", run_backup},
+      {"second_cluster", "the change feed has every change once, whatever fails and moves (I10)", run_second_cluster},
       {"unique", "no two rows share a unique value, and every index row stands for a row", run_unique},
       {"index", "ordered indexes give every row once, in order, while they come and go (I9)", run_index},
       {"large", "clusters of many nodes start, grow, fail and idle like small ones", run_large},

@@ -70,7 +70,8 @@ std::vector<Command> one_of_each() {
                                            RemoveBackup{7},
                                            ChangePace{4, 1000, std::nullopt, true},
                                            alter,
-                                           IndexesReady{3, 17}};
+                                           IndexesReady{3, 17},
+                                           RaiseLevel{2}};
   std::vector<Command> all;
   for (const CommandBody& body : bodies) all.push_back({{11, 12}, 13, body});
   return all;
@@ -90,6 +91,7 @@ Catalog full() {
   s.ok(s.reorganise("a", {1}));  // waits
   s.ok(s.down(5));
   s.ok(SetNodeEnabled{5, false});
+  s.ok(RaiseLevel{2});
   s.ok(SetSingleUser{51});
   s.ok(AllowLease{8000, s.c.leader_number});
   s.ok(StartBackup{0, {"a"}, {"/backups", "", true}, 1700000000});

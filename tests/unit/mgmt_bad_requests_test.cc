@@ -108,6 +108,7 @@ const Command kCommands[] = {
     {"ndb abort backup", "", "", "expect_version,dry_run,backup", "request"},
     {"ndb remove backup", "backup", "", "expect_version,dry_run", "request"},
     {"ndb set reorg", "", "", "expect_version,dry_run,job,rate,max_p99_us,paused", "request"},
+    {"ndb upgrade", "", "", "expect_version,dry_run", "request"},
     {"ndb enable node", "node", "", "expect_version,dry_run", "request"},
     {"ndb disable node", "node", "", "expect_version,dry_run", "request"},
     {"ndb stop node", "", "nodes", "abort,force", ""},

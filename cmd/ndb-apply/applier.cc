@@ -1,0 +1,224 @@
+#include "applier.h"
+
+#include <unordered_set>
+#include <utility>
+
+#include "base/text.h"
+#include "cli/schema.h"
+#include "text/table.h"
+
+namespace ndb::apply {
+
+namespace {
+constexpr std::size_t kTransactionOperations = 16384, kTransactionBytes = 4u << 20;
+constexpr std::size_t kRequestRows = 1024;
+constexpr Time kPatience = 600 * kSecond;  // with temporary errors
+}  // namespace
+
+Failure Applier::take(const Line& line) {
+  if (line.operation == "start") return start(line);
+  if (position_.source.empty())
+    return {Error::bad_message, "the input does not begin with the first line of ndb-changes"};
+  if (line.operation == "table") return define(line);
+  if (line.epoch == 0) return {Error::bad_message, "it has no epoch"};
+  if (line.epoch <= read_.number || (line.applied && resolves_conflicts_)) return {};
+  if (line.operation == "epoch") {
+    for (; complete_ < rows_.size(); complete_++) rows_[complete_].time_ms = line.time_ms;
+    read_ = {position_.source, "", line.epoch, line.time_ms, line.durable};
+  } else if (line.operation == "insert" || line.operation == "update" || line.operation == "delete") {
+    const auto target = targets_.find(line.table);
+    if (target == targets_.end())
+      return {Error::bad_message, fmt::format("no line has defined table '{}'", line.table)};
+    Row& row = rows_.emplace_back(&target->second);
+    if (local_) row.shown = line.key;
+    return target->second.convert(line, &row.key, &row.image);
+  } else if (line.operation != "drop") {
+    return {Error::bad_message, fmt::format("the operation '{}' is not known", line.operation)};
+  }
+  return {};
+}
+
+Failure Applier::start(const Line& line) {
+  const std::string own = hex(cluster_.catalog()->cluster_id);
+  if (line.cluster.size() != own.size()) return {Error::bad_message, "it names no cluster"};
+  if (line.cluster == own)
+    return {Error::wrong_cluster, "these changes come from the cluster that they would be applied to"};
+  if (Failure f = commit()) return f;
+  rows_.clear();  // an earlier ndb-changes ended within an epoch
+  if (Failure f = status_.create(tool_)) return f;
+  const auto rows = status_.read();
+  if (!rows) return rows.failure();
+  position_ = {std::string(line.cluster)};
+  source_ids_.clear();
+  for (const StatusRow& row : *rows) {
+    if (row.source != line.cluster) continue;
+    if (row.table.empty()) position_ = row;
+    if (!row.table.empty() && row.number != 0) source_ids_[row.table] = row.number;
+  }
+  read_ = position_;
+  if (position_.number != 0 && line.epoch > position_.number) {
+    return {
+        Error::feed_gap,
+        fmt::format("the input begins after epoch {}, but this cluster is at epoch {}; run ndb-changes with --from={}",
+                    line.epoch, position_.number, position_.number)};
+  }
+  if (resolves_conflicts_) local_.emplace(cluster_, position_.local_epoch, own > line.cluster);
+  return {};
+}
+
+// ---- tables
+
+Failure Applier::define(const Line& line) {
+  auto parsed = text::parse_table(line.definition, true);
+  if (!parsed) return parsed.failure();
+  const std::string name = parsed->table.name = line.table;
+  if (Failure f = commit()) return f;
+  const bool known = source_ids_.contains(name) && source_ids_[name] == line.id;
+  // A recording may repeat old definitions; they must not undo newer ones.
+  const bool replayed = line.epoch <= position_.number && source_ids_.contains(name) && source_ids_[name] > line.id;
+  if (replayed) return {};
+  if (Failure f = known || resolves_conflicts_ ? Failure{} : make_room(name, line.id)) return f;
+  if (Failure f = targets_[name].open(tool_, cluster_, parsed->table)) return f;
+  return known ? Failure{} : record_table(name, line.id);
+}
+
+// In the source another table has this name now: a truncated, a new or a renamed one.
+Failure Applier::make_room(const std::string& name, std::uint64_t id) {
+  const auto former =
+      std::find_if(source_ids_.begin(), source_ids_.end(), [&](const auto& t) { return t.second == id; });
+  const bool taken = source_ids_.contains(name);
+  if (former != source_ids_.end()) {  // tables may have exchanged their names: the other one waits for its own line
+    if (Failure f = taken ? rename(name, fmt::format("ndb_renamed_{}", source_ids_[name])) : Failure{}) return f;
+    return rename(std::string(former->first), name);
+  }
+  if (!taken) return {};
+  std::erase_if(rows_, [&](const Row& row) { return row.target == &targets_[name]; });
+  const auto version = cli::drop_table(tool_, name, true);
+  return version ? cluster_.wait_for(*version) : version.failure();
+}
+
+Failure Applier::rename(const std::string& from, const std::string& to) {
+  meta::AlterTable alter;
+  alter.change = meta::AlterTable::Change::rename_table;
+  alter.table = from;
+  alter.new_name = to;
+  if (const auto table = cluster_.table(from)) {
+    const auto version = cli::alter_table(tool_, alter, table->definition());
+    if (Failure f = version ? cluster_.wait_for(*version) : version.failure()) return f;
+  }
+  if (auto target = targets_.extract(from)) {
+    target.key() = to;
+    targets_.insert(std::move(target));
+  }
+  const std::uint64_t id = source_ids_[from];
+  if (Failure f = record_table(from, 0)) return f;
+  return record_table(to, id);
+}
+
+Failure Applier::record_table(const std::string& name, std::uint64_t id) {
+  source_ids_[name] = id;
+  if (id == 0) source_ids_.erase(name);
+  return cluster_.run(
+      [&](client::Transaction& x) {
+        return status_.write(x, {position_.source, name, id});
+      },
+      kPatience);
+}
+
+// ---- rows
+
+// Removals come first. Rows with unique values are removed before they are written, as they may exchange these values.
+std::vector<Applier::Write> Applier::plan() {
+  std::map<const Target*, std::unordered_set<Bytes>> seen;
+  std::vector<Write> removals, writes;
+  for (std::size_t i = complete_; i-- > 0;) {
+    Row& row = rows_[i];
+    if (!seen[row.target].insert(row.key).second) continue;
+    if (row.image.empty() || !row.target->table().unique().empty()) removals.push_back({&row, true});
+    if (!row.image.empty()) writes.push_back({&row, false});
+  }
+  removals.insert(removals.end(), writes.begin(), writes.end());
+  return removals;
+}
+
+Failure Applier::commit() {
+  if (read_.number == position_.number) return {};
+  const std::vector<Write> all = plan();
+  if (local_) read_.local_epoch = local_->forgotten();
+  std::span rest(all);
+  for (std::size_t most = kTransactionOperations; position_.number != read_.number;) {
+    std::size_t n = 0;
+    for (std::size_t operations = 0, bytes = 0; n < rest.size() && operations < most && bytes < kTransactionBytes;
+         n++) {
+      operations += 1 + rest[n].row->target->table().unique().size();
+      bytes += rest[n].row->key.size() + rest[n].row->image.size();
+    }
+    const StatusRow then = n == rest.size() ? read_ : position_;
+    const Failure f = cluster_.run([&](client::Transaction& x) { return transact(x, rest.first(n), then); }, kPatience);
+    if (f.error == Error::txn_too_large && n > 1) {
+      most = n / 2;
+    } else if (f) {
+      return f;
+    } else {
+      counts_.split += n == rest.size() && n != all.size();
+      rest = rest.subspan(n);
+      position_ = then;
+    }
+  }
+  if (local_) local_->forget(position_.time_ms);
+  counts_.rows += complete_;
+  rows_.erase(rows_.begin(), rows_.begin() + static_cast<std::ptrdiff_t>(std::exchange(complete_, 0)));
+  return {};
+}
+
+Failure Applier::transact(client::Transaction& x, std::span<const Write> writes, const StatusRow& then) {
+  const auto stored = status_.lock_position(x, position_.source);
+  if (!stored) return stored.failure();
+  if (*stored != position_.number) {
+    return {Error::in_use, fmt::format("the position changed from epoch {} to {}: another ndb-apply is running, or "
+                                       "this cluster restarted; run the command again",
+                                       position_.number, *stored)};
+  }
+  if (local_) judge(writes);
+  for (std::size_t i = 0; i < writes.size(); i += kRequestRows) {
+    if (Failure f = execute(x, writes.subspan(i, std::min(kRequestRows, writes.size() - i)))) return f;
+  }
+  if (local_) {  // the rows are locked now, so no local write can slip in between
+    if (Failure f = local_->catch_up()) return f;
+    if (judge(writes)) return {Error::row_changed, {}};
+  }
+  return status_.write(x, then);
+}
+
+Failure Applier::execute(client::Transaction& x, std::span<const Write> writes) {
+  std::vector<bool> exists;
+  for (const auto& [row, removes] : writes) {
+    if (!removes || row->lost) continue;
+    if (Failure f = x.add(wire::Op::read_exclusive, row->target->table(), row->key)) return f;
+  }
+  if (x.collected() > 0) {
+    if (Failure f = x.execute([&](Error e, Bytes) { exists.push_back(e == Error::ok); })) return f;
+  }
+  std::size_t next = 0;
+  for (const auto& [row, removes] : writes) {
+    if (row->lost || (removes && !exists.at(next++))) continue;
+    if (Failure f = x.add(removes ? wire::Op::remove : wire::Op::write, row->target->table(), row->key,
+                          removes ? Bytes() : row->image))
+      return f;
+  }
+  return x.collected() > 0 ? x.execute() : Failure{};
+}
+
+bool Applier::judge(std::span<const Write> writes) {
+  const std::uint64_t before = counts_.conflicts;
+  for (const auto& [row, removes] : writes) {
+    if (row->lost || !local_->beats(row->target->table().id(), row->key, row->time_ms)) continue;
+    row->lost = true;
+    counts_.conflicts++;
+    tool_.note(fmt::format("conflict: table '{}', key {}: the source's write loses to a later one here",
+                           row->target->table().name(), row->shown));
+  }
+  return counts_.conflicts != before;
+}
+
+}  // namespace ndb::apply

@@ -1,0 +1,69 @@
+// Applies the lines of one source. It collects the last state of each row over whole epochs, and writes these rows and
+// its position in one transaction.
+//
+// Epochs that are too large for that take several transactions, and the last one moves the position. Writing a last
+// state twice does no harm, so a restart in between loses and repeats nothing.
+#pragma once
+#include <map>
+#include <optional>
+#include <span>
+#include <vector>
+
+#include "input.h"
+#include "local_writes.h"
+#include "status.h"
+#include "target.h"
+
+namespace ndb::apply {
+
+class Applier {
+ public:
+  Applier(cli::Tool& tool, client::Cluster& cluster, bool resolves_conflicts)
+      : tool_(tool), cluster_(cluster), status_(cluster), resolves_conflicts_(resolves_conflicts) {}
+
+  Failure take(const Line& line);
+  Failure commit();  // the epochs that are complete
+  std::size_t rows_waiting() const { return complete_; }
+
+  const StatusRow& position() const { return position_; }
+  struct Counts {
+    std::uint64_t rows = 0, conflicts = 0, split = 0;
+  };
+  const Counts& counts() const { return counts_; }
+
+ private:
+  struct Row {
+    const Target* target = nullptr;
+    std::string key{}, image{};
+    std::string shown{};  // its key as JSON, for the log of conflicts
+    std::uint64_t time_ms = 0;
+    bool lost = false;
+  };
+  struct Write {
+    Row* row;
+    bool removes;
+  };
+  Failure start(const Line& line);
+  Failure define(const Line& line);
+  Failure make_room(const std::string& name, std::uint64_t id);
+  Failure rename(const std::string& from, const std::string& to);
+  Failure record_table(const std::string& name, std::uint64_t id);
+  std::vector<Write> plan();
+  Failure transact(client::Transaction& x, std::span<const Write> writes, const StatusRow& then);
+  Failure execute(client::Transaction& x, std::span<const Write> writes);
+  bool judge(std::span<const Write> writes);  // true: more of them have lost
+
+  cli::Tool& tool_;
+  client::Cluster& cluster_;
+  StatusTable status_;
+  const bool resolves_conflicts_;
+  std::optional<LocalWrites> local_;
+  StatusRow position_, read_;                        // committed; complete in the input
+  std::map<std::string, std::uint64_t> source_ids_;  // of tables
+  std::map<std::string, Target, std::less<>> targets_;
+  std::vector<Row> rows_;
+  std::size_t complete_ = 0;  // so many of them belong to complete epochs
+  Counts counts_;
+};
+
+}  // namespace ndb::apply

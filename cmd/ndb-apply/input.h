@@ -1,0 +1,35 @@
+// Reads the JSON lines of ndb-changes from standard input.
+#pragma once
+#include <string>
+
+#include "base/errors.h"
+#include "base/ids.h"
+#include "client/json_rows.h"
+
+namespace ndb::apply {
+
+struct Line {  // its views are valid until the next line is read
+  Bytes operation, table, cluster;
+  Bytes key, row, definition;  // JSON objects
+  std::uint64_t epoch = 0, id = 0, time_ms = 0, durable = 0;
+  bool applied = false;
+};
+
+class Input {
+ public:
+  // False: the input has ended. A last line without its end is dropped: its writer died.
+  Result<bool> next(Line* line);
+  bool ready() const;  // more can be read without waiting
+  std::uint64_t line_number() const { return lines_; }
+
+ private:
+  bool parse(Bytes text, Line* line);
+  bool member(Bytes name, Line* line);
+
+  std::string buffer_;
+  std::size_t at_ = 0;
+  std::uint64_t lines_ = 0;
+  client::JsonScanner scanner_;
+};
+
+}  // namespace ndb::apply

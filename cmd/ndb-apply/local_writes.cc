@@ -1,0 +1,33 @@
+#include "local_writes.h"
+
+namespace ndb::apply {
+
+Failure LocalWrites::catch_up() {
+  client::FeedReader& reader = feed_.reader();
+  reader.find_head();
+  while (reader.head() == 0 || reader.position() < reader.head()) {
+    const auto next = feed_.next(client::FeedReader::kPoll);
+    if (!next) return {next.error(), "the target's own changes: " + next.failure().sentence()};
+    if (*next == nullptr) continue;
+    const feed::Batch& batch = **next;
+    store::KeyBuffer buffer;
+    for (const feed::Change& c : batch.changes) {
+      if (c.applied || c.operation >= feed::Operation::define) continue;
+      written_[{c.table->definition->id, std::string(c.key(buffer))}] = batch.time_ms;
+    }
+    epochs_.emplace_back(batch.epoch, batch.time_ms);
+  }
+  return {};
+}
+
+bool LocalWrites::beats(TableId table, const std::string& key, std::uint64_t time_ms) const {
+  const auto local = written_.find({table, key});
+  return local != written_.end() && (local->second > time_ms || (local->second == time_ms && wins_ties_));
+}
+
+void LocalWrites::forget(std::uint64_t time_ms) {
+  std::erase_if(written_, [&](const auto& w) { return w.second < time_ms; });
+  for (; !epochs_.empty() && epochs_.front().second < time_ms; epochs_.pop_front()) forgotten_ = epochs_.front().first;
+}
+
+}  // namespace ndb::apply

@@ -1,0 +1,36 @@
+// What applications have written to the target lately, from its own feed: for --conflicts=last-epoch-wins.
+//
+// Both directions compare the same two numbers, the times at which the two epochs ended, so they pick the same winner.
+#pragma once
+#include <deque>
+#include <map>
+#include <string>
+
+#include "client/cluster.h"
+#include "client/feed_reader.h"
+
+namespace ndb::apply {
+
+class LocalWrites {
+ public:
+  LocalWrites(client::Cluster& cluster, Epoch after, bool wins_ties)
+      : feed_(cluster.feed({.after = after == 0 ? client::FeedOptions::kOldest : after})),
+        forgotten_(after),
+        wins_ties_(wins_ties) {}
+
+  Failure catch_up();  // with every commit so far
+  // Whether a local write beats the source's write of an epoch that ended at this time.
+  bool beats(TableId table, const std::string& key, std::uint64_t time_ms) const;
+  // The source has no more writes before this time.
+  void forget(std::uint64_t time_ms);
+  Epoch forgotten() const { return forgotten_; }
+
+ private:
+  client::Feed feed_;
+  std::map<std::pair<TableId, std::string>, std::uint64_t> written_;  // row -> time of its last epoch
+  std::deque<std::pair<Epoch, std::uint64_t>> epochs_;                // with their times
+  Epoch forgotten_;
+  const bool wins_ties_;
+};
+
+}  // namespace ndb::apply

@@ -1,0 +1,63 @@
+#include "status.h"
+
+#include "base/text.h"
+#include "cli/schema.h"
+#include "feed/batch.h"
+
+namespace ndb::apply {
+
+using store::Value;
+
+namespace {
+meta::Table status_definition() {
+  meta::Table t;
+  t.name = feed::kApplyStatus;
+  for (const char* name : {"source", "table_name"})
+    t.columns.push_back(
+        {.name = name, .type = meta::Type::varchar, .length = limits::kNameBytesMax, .nullable = false});
+  for (const char* name : {"number", "time_ms", "durable", "local_epoch"})
+    t.columns.push_back({.name = name, .type = meta::Type::ubigint, .nullable = false});
+  t.primary_key = {0, 1};
+  return t;
+}
+}  // namespace
+
+Failure StatusTable::create(cli::Tool& tool) {
+  if (cluster_.catalog()->table(feed::kApplyStatus) != nullptr) return {};
+  const auto version = cli::create_table(tool, status_definition(), true);
+  return version ? cluster_.wait_for(*version) : version.failure();
+}
+
+Result<std::vector<StatusRow>> StatusTable::read() {
+  std::vector<StatusRow> rows;
+  auto table = cluster_.table(feed::kApplyStatus);
+  if (table.error() == Error::no_such_table) return rows;
+  if (!table) return table.failure();
+  if (table->definition().columns != status_definition().columns) {
+    return {Error::bad_definition, fmt::format("table '{}' was not made by ndb-apply; rename it", feed::kApplyStatus)};
+  }
+  table_ = *table;
+  auto scan = cluster_.scan(table_);
+  if (!scan) return scan.failure();
+  for (Bytes image;;) {
+    const auto more = scan->next(&image);
+    if (!more) return more.failure();
+    if (!*more) return rows;
+    const auto get = [&](std::uint16_t column) { return table_.shape().get(image, column); };
+    rows.push_back({std::string(get(0).bytes), std::string(get(1).bytes), get(2).u, get(3).u, get(4).u, get(5).u});
+  }
+}
+
+Result<Epoch> StatusTable::lock_position(client::Transaction& x, const std::string& source) const {
+  std::string image;
+  const auto found = x.read(table_, {{Value::of_bytes(source), Value::of_bytes("")}}, &image, client::Lock::exclusive);
+  if (!found) return found.failure();
+  return *found ? table_.shape().get(image, 2).u : 0;
+}
+
+Failure StatusTable::write(client::Transaction& x, const StatusRow& row) const {
+  return x.write(table_, {{Value::of_bytes(row.source), Value::of_bytes(row.table), Value::of_uint(row.number),
+                           Value::of_uint(row.time_ms), Value::of_uint(row.durable), Value::of_uint(row.local_epoch)}});
+}
+
+}  // namespace ndb::apply

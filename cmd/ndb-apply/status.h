@@ -1,0 +1,34 @@
+// The table ndb_apply_status in the target cluster. For each source it has one row with the position, and one for each
+// table with the id that the table has in the source.
+#pragma once
+#include <string>
+#include <vector>
+
+#include "cli/tool.h"
+
+namespace ndb::apply {
+
+struct StatusRow {
+  std::string source;         // the id of a cluster
+  std::string table{};        // empty: the position
+  std::uint64_t number = 0;   // the last epoch that is applied, or the id of the table
+  std::uint64_t time_ms = 0;  // when that epoch ended
+  Epoch durable = 0;          // the newest epoch of the source, when that one was read
+  Epoch local_epoch = 0;      // no change of the target up to this epoch can win a conflict any more
+};
+
+class StatusTable {
+ public:
+  explicit StatusTable(client::Cluster& cluster) : cluster_(cluster) {}
+  Failure create(cli::Tool& tool);
+  // Opens the table. No rows if it does not exist.
+  Result<std::vector<StatusRow>> read();
+  Result<Epoch> lock_position(client::Transaction& x, const std::string& source) const;  // 0 = none
+  Failure write(client::Transaction& x, const StatusRow& row) const;
+
+ private:
+  client::Cluster& cluster_;
+  client::Table table_;
+};
+
+}  // namespace ndb::apply

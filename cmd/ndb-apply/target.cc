@@ -1,0 +1,94 @@
+#include "target.h"
+
+#include <algorithm>
+
+#include "base/text.h"
+#include "cli/schema.h"
+
+namespace ndb::apply {
+
+namespace {
+
+bool has(const auto& items, const std::string& name) {
+  return std::any_of(items.begin(), items.end(), [&](const auto& x) { return same_name(x.name, name); });
+}
+
+// The next change that makes `here` more like `source`.
+std::optional<meta::AlterTable> next_change(const client::Table& table, const meta::Table& source) {
+  using Change = meta::AlterTable::Change;
+  const meta::Table& here = table.definition();
+  meta::AlterTable alter;
+  alter.table = here.name;
+  for (std::size_t i = 0; i < source.columns.size(); i++) {
+    if (has(here.columns, source.columns[i].name)) continue;
+    const bool renamed = i < here.columns.size() && here.columns[i].type == source.columns[i].type &&
+                         !has(source.columns, here.columns[i].name);
+    alter.change = renamed ? Change::rename_column : Change::add_column;
+    alter.column = source.columns[i];
+    alter.new_name = alter.column.name;
+    if (renamed) alter.name = here.columns[i].name;
+    return alter;
+  }
+  for (const meta::OrderedIndex& index : source.ordered) {
+    if (has(here.ordered, index.name)) continue;
+    alter.change = Change::add_index;
+    alter.index = index;
+    for (auto& part : alter.index.parts)
+      part.column = static_cast<std::uint16_t>(table.column(source.columns[part.column].name));
+    return alter;
+  }
+  return {};
+}
+
+// A table of the primary key's columns alone; its rows have the same keys.
+meta::Table key_table(const meta::Table& t) {
+  meta::Table keys;
+  keys.name = t.name;
+  for (const std::uint16_t column : t.primary_key) {
+    keys.primary_key.push_back(static_cast<std::uint16_t>(keys.columns.size()));
+    keys.columns.push_back(t.columns[column]);
+  }
+  return keys;
+}
+
+}  // namespace
+
+Failure Target::open(cli::Tool& tool, client::Cluster& cluster, const meta::Table& source) {
+  Result<Version> version = cluster.catalog()->version;
+  if (cluster.catalog()->table(source.name) == nullptr) version = cli::create_table(tool, source, true);
+  while (true) {
+    if (Failure f = version ? cluster.wait_for(*version) : version.failure()) return f;
+    auto table = cluster.table(source.name);
+    if (!table) return table.failure();
+    table_ = *table;
+    if (table_.definition().primary_key != source.primary_key) {
+      return {Error::bad_definition,
+              fmt::format("table '{}' has another primary key here than in the source", source.name)};
+    }
+    const auto change = next_change(table_, source);
+    if (!change) break;
+    version = cli::alter_table(tool, *change, table_.definition());
+  }
+  rows_ = {};
+  keys_ = {};
+  if (Failure f = rows_.begin(std::make_shared<meta::Table>(table_.definition()), {})) return f;
+  return keys_.begin(std::make_shared<meta::Table>(key_table(table_.definition())), {});
+}
+
+Failure Target::convert(const Line& line, std::string* key, std::string* image) {
+  const bool removes = line.operation == "delete";
+  client::RowBuilder& builder = removes ? keys_ : rows_;
+  std::size_t consumed = 0;
+  if (reader_.next(removes ? line.key : line.row, true, &record_, &consumed) != client::RecordReader::State::record) {
+    return {Error::bad_message, removes ? "it has no key" : "it has no row"};
+  }
+  std::string why;
+  const Bytes built = builder.build(record_, &why);
+  if (!why.empty()) return {Error::bad_row_image, fmt::format("table '{}': {}", table_.name(), why)};
+  store::KeyBuffer buffer;
+  *key = builder.shape().key_of(built, buffer);
+  *image = removes ? Bytes() : built;
+  return {};
+}
+
+}  // namespace ndb::apply

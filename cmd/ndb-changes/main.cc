@@ -1,0 +1,85 @@
+// ndb-changes: the committed changes of a cluster, one line each.
+#include "base/text.h"
+#include "cli/dispatch.h"
+#include "client/feed_reader.h"
+#include "printer.h"
+
+namespace ndb::changes {
+namespace {
+
+constexpr Time kSilence = 5 * kSecond;  // without a batch; then it says what it waits for
+
+struct Changes final : cli::Command {
+  client::FeedOptions options;
+  std::string from = "oldest";
+  std::uint64_t interval_ms = 200, timeout_s = 60;
+  bool follow = false, before = false;
+
+  std::vector<std::string> formats() const override { return {"json", "tsv"}; }
+  void declare(cli::Options& o) override {
+    o.list("-t,--table", &options.tables, "only this table; may be given again", "NAME");
+    o.text("--from", &from, "begin after this epoch, now, or with the oldest change that is left (default)",
+           "EPOCH|now|oldest");
+    o.flag("-f,--follow", &follow, "keep printing new changes");
+    o.flag("--before", &before, "also print each row as it was before; needs FeedBeforeImages");
+    o.number("--interval", &interval_ms, "with --follow: ask for a durable epoch this often (200)", "MS");
+    o.number("--timeout", &timeout_s, "without --follow: give up after this long without progress (60)", "SECONDS");
+  }
+
+  int run(cli::Tool& tool) override {
+    std::int64_t epoch = 0;
+    const bool number = parse_number(from, &epoch) && epoch >= 0;
+    if (!number && from != "now" && from != "oldest")
+      return tool.usage("--from: '" + from + "' is neither an epoch, nor now, nor oldest");
+    if (interval_ms < 10 || interval_ms > 60'000) return tool.usage("--interval is between 10 and 60000");
+    options.after = number ? static_cast<Epoch>(epoch) : from == "now" ? options.kNow : options.kOldest;
+    options.interval = static_cast<Time>(interval_ms) * kMillisecond;
+    tool.on_interrupt("--from with the last epoch that was printed continues from there");
+    auto cluster = cli::connect_cluster(tool.connectstring);
+    if (!cluster) return tool.fail(cluster.failure());
+    for (const std::string& name : options.tables) {
+      if (const auto table = (*cluster)->table(name); !table) return tool.fail(table.failure());
+    }
+    const Failure failure = print(tool, **cluster);
+    return failure ? tool.fail(failure) : cli::kExitDone;
+  }
+
+  Result<const feed::Batch*> next(const cli::Tool& tool, client::Feed& feed) const {
+    for (Time waited = kSecond;; waited += kSecond) {
+      const auto batch = feed.next(kSecond);
+      if (!batch || *batch != nullptr) return batch;
+      const std::string why = feed.reader().trouble().empty() ? "no epoch becomes durable" : feed.reader().trouble();
+      if (!follow && static_cast<std::uint64_t>(waited / kSecond) >= timeout_s) return {Error::unreachable, why};
+      if (waited == kSilence) tool.note("waiting: " + why);
+    }
+  }
+
+  Failure print(const cli::Tool& tool, client::Cluster& cluster) const {
+    client::Feed feed = cluster.feed(options);
+    Printer printer(tool.format_word != "tsv", before);
+    Time marked = 0;
+    for (bool first = true, last = false; !last && !cli::output_failed(); first = false) {
+      const auto found = next(tool, feed);
+      if (!found) return found.failure();
+      const feed::Batch& batch = **found;
+      if (first) printer.start(cluster.catalog()->cluster_id, batch.after);
+      for (const feed::Change& c : batch.changes) {
+        if (Failure f = printer.change(c)) return f;
+      }
+      last = !follow && batch.epoch >= feed.reader().head();
+      if (batch.changes.empty() && !first && !last && cluster.now() - marked < kSecond) continue;
+      marked = cluster.now();
+      printer.end_of_epoch(batch.epoch, batch.time_ms, feed.reader().durable());
+    }
+    return {};
+  }
+};
+
+}  // namespace
+}  // namespace ndb::changes
+
+int main(int argc, char** argv) {
+  using namespace ndb;
+  static constexpr cli::Subcommand kTable[] = {{"", "", cli::make_command<changes::Changes>}};
+  return cli::tool_main("ndb-changes", "print the committed changes of a cluster", kTable, argc, argv);
+}

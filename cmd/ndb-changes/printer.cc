@@ -1,0 +1,131 @@
+#include "printer.h"
+
+#include <cstdio>
+#include <iterator>
+
+#include "base/text.h"
+#include "client/json_rows.h"
+#include "client/text.h"
+#include "client/tsv.h"
+#include "text/table.h"
+
+namespace ndb::changes {
+
+using feed::Operation;
+
+namespace {
+constexpr std::size_t kWriteBytes = 64u << 10;
+constexpr const char* kOperations[] = {"insert", "update", "delete", "table", "drop"};
+}  // namespace
+
+void Printer::write() {
+  std::fwrite(out_.data(), 1, out_.size(), stdout);
+  out_.clear();
+}
+
+void Printer::start(std::uint64_t cluster, Epoch after) {
+  out_ += json_ ? fmt::format(R"({{"operation":"start","epoch":{},"cluster":"{}","format_version":1}})", after,
+                              hex(cluster))
+                : fmt::format("start\t{}\t{}", after, hex(cluster));
+  out_ += '\n';
+}
+
+void Printer::end_of_epoch(Epoch epoch, std::uint64_t time_ms, Epoch durable) {
+  out_ += json_
+              ? fmt::format(R"({{"operation":"epoch","epoch":{},"time_ms":{},"durable":{}}})", epoch, time_ms, durable)
+              : fmt::format("epoch\t{}\t{}\t{}", epoch, time_ms, durable);
+  out_ += '\n';
+  write();
+  std::fflush(stdout);
+}
+
+void Printer::begin_line(const feed::Change& c) {
+  const char* operation = kOperations[static_cast<int>(c.operation)];
+  if (json_) {
+    fmt::format_to(std::back_inserter(out_), R"({{"operation":"{}","epoch":{},"table":)", operation, c.epoch);
+    text::quote_json(&out_, c.table->definition->name);
+  } else {
+    fmt::format_to(std::back_inserter(out_), "{}\t{}\t", operation, c.epoch);
+    client::put_tsv(&out_, c.table->definition->name);
+  }
+}
+
+void Printer::schema_change(const feed::Change& c) {
+  const meta::Table& t = *c.table->definition;
+  out_ += fmt::format("{}{}", json_ ? R"(,"id":)" : "\t", t.id);
+  if (c.operation == Operation::drop) return;
+  if (json_) {
+    text::Json definition;
+    text::write_definition(definition.object().member("name", t.name), t);
+    out_ += R"(,"definition":)" + definition.end_object().text();
+  } else {
+    for (const meta::Column& column : t.columns) client::put_tsv(&(out_ += '\t'), column.name);
+  }
+}
+
+Failure Printer::change(const feed::Change& c) {
+  const meta::Table& t = *c.table->definition;
+  TableId& newest = newest_[t.name];
+  if (c.operation == Operation::define) newest = t.id;
+  if (t.id != newest) return {};  // a last write to a table that was truncated meanwhile
+  const bool had_row = c.operation == Operation::update || c.operation == Operation::remove;
+  if (before_ && had_row && c.before.empty()) {
+    return {
+        Error::no_feed,
+        fmt::format(
+            "a change in epoch {} lacks the old row; 'ndb-config set FeedBeforeImages=1' records old rows from now on",
+            c.epoch)};
+  }
+  begin_line(c);
+  if (c.operation >= Operation::define) {
+    schema_change(c);
+  } else {
+    out_ += json_ ? R"(,"transaction":")" : "\t";
+    fmt::format_to(std::back_inserter(out_), "{:016x}.{}", c.txn.session, c.txn.number);
+    if (json_) out_ += c.applied ? R"(","applied":true)" : "\"";
+    put_key(c);
+    put_row(R"(,"row":{)", *c.table, c.after);
+    if (before_) put_row(R"(,"before":{)", *c.table, c.before);
+  }
+  out_ += json_ ? "}\n" : "\n";
+  if (out_.size() >= kWriteBytes) write();
+  return {};
+}
+
+void Printer::put_key(const feed::Change& c) {
+  const meta::Table& t = *c.table->definition;
+  store::KeyBuffer buffer;
+  Bytes key = c.key(buffer);
+  if (json_) out_ += R"(,"key":{)";
+  for (const std::uint16_t i : t.primary_key)
+    put_value(t.columns[i], c.table->shape.next_of_key(key, i), i == t.primary_key[0]);
+  if (json_) out_ += '}';
+}
+
+void Printer::put_row(const char* name, const feed::Table& t, Bytes image) {
+  if (json_ && image.empty()) return;
+  if (json_) out_ += name;
+  for (std::uint16_t i = 0; i < t.shape.columns(); i++) {
+    put_value(t.definition->columns[i], image.empty() ? store::Value::null() : t.shape.get(image, i), i == 0);
+  }
+  if (json_) out_ += '}';
+}
+
+void Printer::put_value(const meta::Column& column, const store::Value& v, bool first) {
+  if (json_) {
+    if (!first) out_ += ',';
+    text::quote_json(&out_, column.name);
+  }
+  out_ += json_ ? ':' : '\t';
+  if (v.is_null()) {
+    out_ += json_ ? "null" : client::kTsvNull;
+  } else if (column.type <= meta::Type::float64 || column.type == meta::Type::year || column.type == meta::Type::bit) {
+    client::value_to_text(column, v, &out_);
+  } else {
+    text_.clear();
+    is_binary(column.type) ? client::put_hex(v.bytes, &text_) : client::value_to_text(column, v, &text_);
+    json_ ? client::put_json(&out_, text_) : client::put_tsv(&out_, text_);
+  }
+}
+
+}  // namespace ndb::changes

@@ -1,0 +1,213 @@
+#include "archive.h"
+
+#include <csignal>
+#include <thread>
+#include <utility>
+
+#include "base/hash.h"
+#include "base/text.h"
+#include "client/feed_reader.h"
+#include "feed/archive.h"
+#include "os/daemon.h"
+#include "text/json.h"
+
+namespace ndb::cli {
+namespace {
+
+constexpr std::size_t kSegmentBytes = 1u << 20;  // a smaller segment is rewritten with what follows it
+constexpr std::size_t kSegmentBytesMax = 64u << 20;
+constexpr Time kArchivePatience = 30 * kSecond;  // with the cluster, while it starts and stops
+
+volatile std::sig_atomic_t archive_stops = 0;
+
+std::string in_archive(const std::string& directory, const std::string& name = {}) {
+  return fmt::format("{}/{}{}{}", directory, feed::kArchiveDirectory, name.empty() ? "" : "/", name);
+}
+std::string pid_file(const ArchiveOptions& o) { return in_archive(o.directory, "archiver.pid"); }
+
+// The file `position`. It is written after each segment, and can be read without the passphrase.
+struct ArchivePosition {
+  struct {
+    std::uint64_t cluster = 0;
+    Epoch since = 0, epoch = 0;  // there is no gap between them
+    std::uint64_t time_ms = 0;
+  } head;
+  std::map<TableId, meta::Table> tables;  // as of that epoch
+
+  Failure write(const std::string& directory) const {
+    Writer w;
+    w.u32(0);
+    w.put(head);
+    for (const auto& [id, t] : tables) meta::encode(w, t);
+    w.patch(0, crc32c(w.view().substr(4)));
+    return os::write_file_atomically(in_archive(directory, "position"), w.view(), 0640);
+  }
+  Failure read(const std::string& directory) {
+    const std::string path = in_archive(directory, "position");
+    if (!os::exists(path)) return {};
+    const auto bytes = os::read_file(path);
+    if (!bytes) return bytes.failure();
+    Reader r(*bytes);
+    if (const std::uint32_t crc = r.u32(); crc != crc32c({r.at(), r.left()})) r.fail();
+    head = r.get<decltype(head)>();
+    for (meta::Table t; r.left() > 0 && meta::decode(r, &t); t = {}) tables[t.id] = t;
+    return r.done() ? Failure{}
+                    : Failure{Error::bad_message,
+                              "'" + path + "' is damaged; remove it, start the archive, and make a backup"};
+  }
+};
+
+class Archiver {
+ public:
+  Archiver(const Tool& tool, const ArchiveOptions& options, os::Daemon& daemon)
+      : tool_(tool), options_(options), daemon_(daemon) {}
+
+  Failure run() {
+    if (Failure f = position_.read(options_.directory)) return f;
+    const auto cluster = connect_cluster(tool_.connectstring);
+    if (!cluster) return cluster.failure();
+    const std::uint64_t id = (*cluster)->catalog()->cluster_id;
+    if (position_.head.cluster != 0 && position_.head.cluster != id) {
+      return {Error::wrong_cluster, "'" + in_archive(options_.directory) + "' is the archive of another cluster"};
+    }
+    while (true) {
+      position_.head.cluster = id;
+      const Failure failure = follow(**cluster);
+      if (Failure f = flush()) return f;
+      if (failure.error != Error::feed_gap) return failure;
+      tool_.note("warning: the archive has a gap: " + failure.sentence());
+      position_ = {};
+      segment_ = {};
+    }
+  }
+
+ private:
+  Failure follow(client::Cluster& cluster) {
+    client::FeedOptions from{.interval = std::min(options_.lag / 4, 500 * kMillisecond)};
+    if (position_.head.epoch != 0) from.after = position_.head.epoch;
+    for (const auto& [id, t] : position_.tables) from.known.push_back(t);
+    client::Feed feed = cluster.feed(from);
+    client::FeedReader& reader = feed.reader();
+    Time deadline = daemon_.awaited() ? cluster.now() + kArchivePatience : kNever, next_flush = 0;
+    for (bool stopping = false; !stopping || reader.head() == 0 || reader.position() < reader.head();) {
+      const bool told = archive_stops != 0 || os::exists(in_archive(options_.directory, "stop"));
+      if (told && !std::exchange(stopping, true)) {  // it still archives what was committed by now
+        reader.find_head();
+        deadline = cluster.now() + kArchivePatience / 6;
+      }
+      if (cluster.now() > deadline) return {Error::unreachable, "the cluster delivers no changes: " + reader.trouble()};
+      const auto batch = feed.next(100 * kMillisecond);
+      if (!batch) return batch.failure();
+      if (*batch != nullptr) add(**batch);
+      if (!unwritten_ || (cluster.now() < next_flush && segment_.plain_bytes() < kSegmentBytesMax)) continue;
+      next_flush = cluster.now() + options_.lag / 2;
+      if (Failure f = flush()) return f;
+      if (!stopping) deadline = kNever;
+      if (!daemon_.awaited()) continue;
+      daemon_.detach();
+      daemon_.ready("");
+    }
+    return {};
+  }
+
+  void add(const feed::Batch& batch) {
+    segment_.add(batch);
+    for (const feed::Change& c : batch.changes) {
+      if (c.operation == feed::Operation::define) position_.tables[c.table->definition->id] = *c.table->definition;
+      if (c.operation == feed::Operation::drop) position_.tables.erase(c.table->definition->id);
+    }
+    if (position_.head.epoch == 0) position_.head.since = batch.after;
+    position_.head.epoch = batch.epoch;
+    position_.head.time_ms = batch.time_ms;
+    unwritten_ = true;
+  }
+
+  Failure flush() {
+    if (!std::exchange(unwritten_, false)) return {};
+    const std::string path = in_archive(options_.directory, feed::segment_file(segment_.after()));
+    if (Failure f = os::write_file_atomically(path, segment_.encode(position_.head.cluster, options_.seal), 0640))
+      return f;
+    if (segment_.plain_bytes() >= kSegmentBytes) segment_ = {};
+    return position_.write(options_.directory);
+  }
+
+  const Tool& tool_;
+  const ArchiveOptions& options_;
+  os::Daemon& daemon_;
+  ArchivePosition position_;
+  feed::SegmentWriter segment_;
+  bool unwritten_ = false;
+};
+
+int report_archive(const Tool& tool, const ArchiveOptions& options, bool changed, const std::string& what) {
+  ArchivePosition p;
+  if (Failure f = p.read(options.directory)) return tool.fail(f);
+  const auto time_s = static_cast<std::int64_t>(p.head.time_ms / 1000);
+  const std::int64_t lag_s = p.head.epoch == 0 ? 0 : std::max<std::int64_t>(0, os::unix_now_ns() / kSecond - time_s);
+  text::Json j;
+  j.object()
+      .member("format_version", 1)
+      .member("changed", changed)
+      .member("running", os::lock_holder(pid_file(options)).has_value());
+  j.member("since", p.head.since)
+      .member("epoch", p.head.epoch)
+      .member("time_s", time_s)
+      .member("lag_seconds", lag_s)
+      .end_object();
+  const std::string covered = fmt::format("; it takes a backup of epoch {} or later up to epoch {} ({} UTC)",
+                                          p.head.since, p.head.epoch, show_when(time_s));
+  print_line(tool.json() ? j.text() : what + (p.head.epoch == 0 ? "" : covered));
+  return kExitDone;
+}
+
+}  // namespace
+
+int start_archive(Tool& tool, const ArchiveOptions& options) {
+  if (os::lock_holder(pid_file(options)))
+    return report_archive(tool, options, false, "nothing to do: the archive is running");
+  if (options.dry_run) return report_archive(tool, options, false, "would start the archive");
+  if (Failure f = os::make_directories(in_archive(options.directory))) return tool.fail(f);
+  if (Failure f = os::remove_file(in_archive(options.directory, "stop"))) return tool.fail(f);
+  auto daemon = os::daemonise({pid_file(options), in_archive(options.directory, "archiver.log"), options.foreground});
+  if (!daemon) return tool.fail(daemon.failure());
+  if (daemon->is_caller()) {
+    return daemon->caller_status() == 0 ? report_archive(tool, options, true, "the archive is running")
+                                        : tool.fail(daemon->caller_failure());
+  }
+  std::signal(SIGTERM, [](int) { archive_stops = 1; });
+  const Failure failure = Archiver(tool, options, *daemon).run();
+  if (!failure) return kExitDone;
+  return daemon->failed(exit_status(failure.error), failure) ? kExitRefused : tool.fail(failure);
+}
+
+int stop_archive(Tool& tool, const ArchiveOptions& options) {
+  const auto holder = os::lock_holder(pid_file(options));
+  if (!holder) return report_archive(tool, options, false, "nothing to do: the archive is stopped");
+  if (options.dry_run) return report_archive(tool, options, false, "would stop the archive");
+  // A file, not a signal: on a shared mount the process may belong to another host.
+  if (Failure f = os::append_file(in_archive(options.directory, "stop"), {})) return tool.fail(f);
+  for (const Time deadline = os::monotonic_now() + kArchivePatience; os::lock_holder(pid_file(options));) {
+    if (os::monotonic_now() > deadline) return tool.refuse("the archive is still stopping", kExitStillRunning);
+    std::this_thread::sleep_for(std::chrono::milliseconds(10));
+  }
+  return report_archive(tool, options, true, "the archive is stopped");
+}
+
+int show_archive(Tool& tool, const ArchiveOptions& options) {
+  const bool running = os::lock_holder(pid_file(options)).has_value();
+  const int status =
+      report_archive(tool, options, false, running ? "the archive is running" : "the archive is stopped");
+  return status == kExitDone && !running ? kExitDegraded : status;
+}
+
+Failure prune_archive(const std::string& directory, Epoch oldest_backup) {
+  if (!os::is_directory(in_archive(directory))) return {};
+  auto names = os::list_directory(in_archive(directory));
+  if (!names) return names.failure();
+  for (const std::string& name : feed::split_segments(*names, oldest_backup).earlier) {
+    if (Failure f = os::remove_file(in_archive(directory, name))) return f;
+  }
+  return {};
+}
+
+}  // namespace ndb::cli

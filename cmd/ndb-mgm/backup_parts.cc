@@ -1,0 +1,92 @@
+#include "backup_parts.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <cerrno>
+
+#include "base/text.h"
+#include "feed/backup_reader.h"
+#include "feed/tar.h"
+#include "os/files.h"
+
+namespace ndb::cli {
+
+Result<std::string> RemotePart::fetch(std::uint64_t offset) {
+  Writer w;
+  w.u64(offset);
+  w.u32(limits::kFileReadBytes);
+  w.u64(name_.backup);
+  const auto answer = cluster_.call(
+      {name_.node, name_.worker, wire::Type::backup_read, std::string(w.view()), limits::kClientDeadline});
+  if (!answer)
+    return {answer.error(),
+            fmt::format("cannot read {} from node {}: {}", name(), name_.node, answer.failure().sentence())};
+  Reader r(*answer);
+  size_ = r.u64();
+  if (r.left() == 0) return {Error::bad_message, name() + " is cut off"};
+  return std::string(r.raw(r.left()));
+}
+
+Result<Bytes> RemotePart::read(std::uint64_t offset, std::size_t n) {
+  window_.erase(0, offset < window_at_ ? SIZE_MAX : offset - window_at_);
+  window_at_ = offset;
+  while (window_.size() < n) {
+    const auto more = fetch(offset + window_.size());
+    if (!more) return more.failure();
+    window_ += *more;
+  }
+  return Bytes(window_).substr(0, n);
+}
+
+Failure find_parts(client::Cluster& cluster, std::uint64_t backup, const std::vector<NodeId>& writers,
+                   RemoteParts* parts) {
+  const auto catalog = cluster.catalog();
+  for (const NodeId id : writers) {
+    const meta::Node* node = catalog->node(id);
+    if (node == nullptr)
+      return {Error::no_such_node,
+              fmt::format("node {} wrote a part of backup {} and has left the cluster", id, backup)};
+    for (WorkerId w = 0; w < node->workers; w++) {
+      if (Failure f = parts->emplace_back(cluster, feed::PartName{backup, 0, id, w}).open()) return f;
+    }
+  }
+  return {};
+}
+
+Failure verify_parts(RemoteParts& parts, Bytes passphrase) {
+  feed::BackupReader reader;
+  for (RemotePart& part : parts) reader.add(part);
+  if (Failure f = reader.open(0, passphrase)) return f;
+  if (Failure f = reader.check()) return f;
+  return reader.read_changes();
+}
+
+namespace {
+Failure write_tar(RemoteParts& parts, std::int64_t time_s, int fd, const std::string& path) {
+  for (RemotePart& part : parts) {
+    const std::uint64_t size = part.size();
+    if (Failure f = os::write_all(fd, feed::tar_header({part.path(), size}, time_s), path)) return f;
+    for (std::uint64_t at = 0; at < size; at += limits::kFileReadBytes) {
+      const auto piece = part.read(at, std::min<std::uint64_t>(limits::kFileReadBytes, size - at));
+      if (Failure f = piece ? os::write_all(fd, *piece, path) : piece.failure()) return f;
+    }
+    if (Failure f = os::write_all(fd, std::string(feed::tar_padding(size), '\0'), path)) return f;
+  }
+  return os::write_all(fd, std::string(2 * feed::kTarBlock, '\0'), path);
+}
+}  // namespace
+
+Failure fetch_parts(RemoteParts& parts, std::int64_t time_s, const std::string& path) {
+  if (path == "-") return write_tar(parts, time_s, STDOUT_FILENO, "standard output");
+  const std::string unfinished = path + ".new";
+  const os::Fd file(::open(unfinished.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0640));
+  if (!file) return os::os_failure("create", path, errno);
+  Failure f = write_tar(parts, time_s, file.get(), path);
+  if (!f && (::fsync(file.get()) != 0 || ::rename(unfinished.c_str(), path.c_str()) != 0))
+    f = os::os_failure("write", path, errno);
+  if (f) (void)os::remove_file(unfinished);
+  return f;
+}
+
+}  // namespace ndb::cli

@@ -1,0 +1,31 @@
+// Finds the parts of backups: in directories, or in the tar file that `ndb-mgm backup fetch` writes.
+#pragma once
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "feed/part.h"
+#include "os/files.h"
+
+namespace ndb::restore {
+
+class FilePart final : public feed::PartSource {
+ public:
+  // "-": a temporary copy of standard input.
+  static Result<FilePart> open(const std::string& path);
+  FilePart slice(std::string name, std::uint64_t offset, std::uint64_t size) const;
+  std::string name() const override { return "'" + path_ + "'"; }
+  std::uint64_t size() const override { return size_; }
+  Result<Bytes> read(std::uint64_t offset, std::size_t n) override;
+
+ private:
+  std::string path_;
+  std::shared_ptr<os::Fd> file_;
+  std::uint64_t begin_ = 0, size_ = 0;
+  std::string buffer_;
+};
+
+// A directory is searched at any depth, and may have none.
+Result<std::vector<FilePart>> find_parts(const std::string& path);
+
+}  // namespace ndb::restore

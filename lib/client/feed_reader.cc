@@ -1,0 +1,207 @@
+#include "client/feed_reader.h"
+
+#include <utility>
+
+#include "base/probe.h"
+#include "base/text.h"
+
+namespace ndb::client {
+
+namespace {
+constexpr Time kStateEvery = 50 * kMillisecond;
+constexpr Time kMemberPatience = 2 * kSecond;  // its log does not grow, although a later epoch is durable
+}  // namespace
+
+FeedReader::FeedReader(FeedOptions options) : options_(std::move(options)), builder_(options_.tables, options_.known) {
+  find_head();
+}
+
+void FeedReader::close(ClientMachine& m) {
+  m.calls().cancel(std::exchange(state_call_, 0));
+  for (auto& [id, s] : sources_) next_member(s, 0, m);
+}
+
+const feed::Batch* FeedReader::step(Time now, ClientMachine& m) {
+  if (failure_ || !m.catalog()) return nullptr;
+  poll_state(now, m);
+  if (!begun_ || failure_ || m.catalog()->view < state_.view) return nullptr;
+  builder_.follow(m.catalog()->tables, std::max(m.epoch(), +state_.epoch));
+  Epoch gap = history_.begin;
+  update_sources(m);
+  for (auto& [id, s] : sources_) {
+    if (s.tenure.since <= through_ && through_ < state_.durable) read(s, now, m);
+    if (s.gaps.size() < s.tenure.members.size()) continue;
+    Epoch first = s.tenure.until;
+    for (const auto& [node, epoch] : s.gaps) first = std::min(first, epoch);
+    gap = std::max(gap, first);
+  }
+  if (gap <= through_) return deliver();
+  close(m);
+  sources_.clear();
+  on_gap(gap);
+  return nullptr;
+}
+
+void FeedReader::on_gap(Epoch available_after) {
+  if (options_.after == FeedOptions::kOldest && !delivered_) {
+    batch_.epoch = through_ = available_after;
+    return;
+  }
+  failure_ = {Error::feed_gap,
+              fmt::format("the redo logs lack the changes of epochs {} to {}; start again from a backup", through_ + 1,
+                          available_after)};
+}
+
+// ---- what is durable
+
+void FeedReader::poll_state(Time now, ClientMachine& m) {
+  if (state_call_ != 0 && m.calls().answered(state_call_)) on_state(m.calls().take(std::exchange(state_call_, 0)), m);
+  if (state_call_ != 0 || now < next_state_) return;
+  if (now >= next_epoch_) {
+    next_epoch_ = now + options_.interval;
+    wanted_ = state_.durable + 1;
+  }
+  const Epoch wanted = std::max(wanted_, head_wanted_);
+  next_state_ = now + (wanted > state_.durable && trouble_.empty() ? kPoll : kStateEvery);
+  std::vector<NodeId> nodes;
+  for (const auto& [id, n] : m.catalog()->nodes) {
+    if (n.state == meta::NodeState::in_sync && n.group != kNoGroup) nodes.push_back(id);
+  }
+  if (nodes.empty()) {
+    trouble_ = "no data node serves";
+    return m.refresh();
+  }
+  Writer w;
+  w.u64(wanted);
+  state_call_ = m.calls().start(
+      {nodes[state_turn_ % nodes.size()], 0, wire::Type::feed_state, std::string(w.view()), kMemberPatience});
+}
+
+void FeedReader::on_state(Result<std::string> answer, ClientMachine& m) {
+  if (std::exchange(state_outdated_, false)) return;
+  Reader r(*answer);
+  const auto state = r.get<wire::FeedState>();
+  meta::History history;
+  if (!answer || !decode(r, &history)) {
+    if (answer.error() == Error::no_feed) failure_ = answer.failure();
+    trouble_ = answer ? "a data node sends malformed messages" : answer.failure().sentence();
+    state_turn_++;
+    return m.refresh();
+  }
+  if (state.version < state_.version) return;
+  state_ = state;
+  history_ = std::move(history);
+  if (m.catalog()->view < state.view) m.refresh();
+  // Another node may be in a later epoch than this one. The leader learns that in the first round.
+  if (head_ != 0 || state.durable < head_wanted_) return;
+  if (head_rounds_-- > 0) {
+    head_wanted_ = std::max(+state.epoch, state.durable + 1);
+    return;
+  }
+  head_ = state.durable;
+  if (std::exchange(begun_, true)) return;
+  through_ = options_.after == FeedOptions::kNow      ? head_
+             : options_.after == FeedOptions::kOldest ? history_.begin
+                                                      : options_.after;
+  batch_.epoch = through_;
+  if (through_ > head_)
+    failure_ = {Error::feed_gap, fmt::format("the cluster has not reached epoch {}: it is at {}", through_, head_)};
+}
+
+// ---- the logs
+
+void FeedReader::update_sources(ClientMachine& m) {
+  for (auto& [id, s] : sources_) s.tenure.until = 0;
+  for (const meta::Tenure& t : history_.tenures) {
+    if (t.until > through_) sources_[{t.began, t.group}].tenure = t;
+  }
+  for (auto& [id, s] : sources_) {
+    if (s.tenure.until == 0) next_member(s, 0, m);
+  }
+  std::erase_if(sources_, [](const auto& s) { return s.second.tenure.until == 0; });
+}
+
+void FeedReader::next_member(Source& s, Time now, ClientMachine& m) {
+  for (const Log& log : s.logs) m.calls().cancel(log.call);
+  s.logs.clear();
+  s.turn++;
+  s.not_before = now + limits::kConnectRetry;
+}
+
+void FeedReader::read(Source& s, Time now, ClientMachine& m) {
+  if (now < s.not_before) return;
+  const meta::Node* node = m.catalog()->node(s.node());
+  if (node == nullptr) s.gaps[s.node()] = s.tenure.until;
+  if (s.gaps.contains(s.node())) return next_member(s, 0, m);
+  if (s.logs.empty()) {
+    for (WorkerId w = 0; w < node->workers; w++) s.logs.push_back({feed::RedoCursor(through_)});
+    s.incarnation = node->incarnation;
+    s.progress = 0;
+  }
+  if (s.progress == 0) s.progress = now;
+  bool good = s.incarnation == node->incarnation;
+  for (WorkerId w = 0; good && w < s.logs.size(); w++) good = read_log(s, w, now, m);
+  if (good) return;
+  NDB_PROBE("feed.next_member");
+  next_member(s, now, m);
+}
+
+// False: another member has to be asked.
+bool FeedReader::read_log(Source& s, WorkerId worker, Time now, ClientMachine& m) {
+  Log& log = s.logs[worker];
+  if (log.call != 0 && m.calls().answered(log.call)) {
+    const auto answer = m.calls().take(std::exchange(log.call, 0));
+    if (!answer) trouble_ = fmt::format("node group {}: {}", s.tenure.group, answer.failure().sentence());
+    Reader r(*answer);
+    const auto extent = r.get<wire::RedoExtent>();
+    if (r.bad()) return false;
+    if (r.left() > 0) s.progress = now;
+    log.cursor.on_bytes(log.position, extent, r.raw(r.left()));
+    if (log.cursor.at_end()) log.not_before = now + kPoll;
+  }
+  if (log.cursor.through() <= through_) log.cursor.advance(state_.durable, history_);
+  if (log.cursor.gap() != 0) {
+    s.gaps[s.node()] = log.cursor.gap();
+    return false;
+  }
+  const bool behind = log.cursor.through() <= through_;
+  if (behind && log.cursor.at_end() && now - s.progress > kMemberPatience) return false;
+  const auto wanted = log.cursor.wanted();
+  if (log.call != 0 || !wanted || now < log.not_before || (!behind && log.cursor.at_end())) return true;
+  Writer w;
+  w.u64(log.position = wanted->position);
+  w.u32(wanted->bytes);
+  log.call = m.calls().start({s.node(), worker, wire::Type::redo_read, std::string(w.view())});
+  return true;
+}
+
+const feed::Batch* FeedReader::deliver() {
+  Epoch upto = state_.durable;
+  std::uint64_t time_ms = sources_.empty() ? state_.time_ms : UINT64_MAX;
+  for (const auto& [id, s] : sources_) {
+    upto = std::min(upto, s.logs.empty() ? s.tenure.since : s.tenure.until);
+    for (const Log& log : s.logs) {
+      upto = std::min(upto, log.cursor.through());
+      time_ms = std::min(time_ms, log.cursor.time_ms());
+    }
+  }
+  if (upto <= through_) return nullptr;
+  entries_.clear();
+  bool read_any = false;
+  for (auto& [id, s] : sources_) {
+    for (Log& log : s.logs) log.cursor.take(upto, &entries_);
+    read_any = read_any || !s.logs.empty();
+    s.gaps.clear();
+    s.progress = 0;
+  }
+  through_ = upto;
+  if (!read_any && !sources_.empty()) return nullptr;  // no table existed then; the next batch includes these epochs
+  batch_.after = std::exchange(batch_.epoch, upto);
+  batch_.time_ms = time_ms;
+  failure_ = builder_.build(entries_.view(), &batch_);
+  delivered_ = true;
+  trouble_.clear();
+  return failure_ ? nullptr : &batch_;
+}
+
+}  // namespace ndb::client

@@ -1,0 +1,75 @@
+// The archive: the change feed in files, for point-in-time recovery (docs/FEED.md; docs/FORMATS.md, section 12). Each
+// segment has the form of a backup's part, with a head, blocks of entries, and an end that names its epochs.
+#pragma once
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "feed/batch.h"
+#include "feed/part.h"
+
+namespace ndb::feed {
+
+inline constexpr const char* kArchiveDirectory = "ARCHIVE";
+inline constexpr std::string_view kSegmentPrefix = "after.";
+std::string segment_file(Epoch after);  // names sort by epoch
+// The segments among the sorted names of a directory: those that end before an epoch, and the rest.
+struct Segments {
+  std::vector<std::string> earlier, rest;
+};
+Segments split_segments(std::vector<std::string> names, Epoch epoch);
+
+class SegmentWriter {
+ public:
+  void add(const Batch& batch);
+  bool empty() const { return epoch_ == 0; }
+  std::size_t plain_bytes() const { return bytes_; }
+  Epoch after() const { return after_; }
+  std::string encode(std::uint64_t cluster, const SealOptions& options) const;  // all that was added so far
+
+ private:
+  void put(const EntryHead& head, Bytes body);
+  std::vector<Writer> blocks_;
+  std::size_t bytes_ = 0;
+  Epoch after_ = 0, epoch_ = 0;
+  std::uint64_t time_ms_ = 0;
+};
+
+struct PointInTime {
+  Epoch epoch = UINT64_MAX;
+  std::uint64_t time_ms = UINT64_MAX;  // the last epoch that had ended by then; neither = the end of the archive
+};
+
+// Passes on the entries between a backup and a point in time. Segments are given in the order of their names.
+class ArchiveReplay {
+ public:
+  using Take = std::function<Failure(const EntryHead& head, Bytes body)>;
+  ArchiveReplay(std::uint64_t cluster, Epoch backup, PointInTime until, Take take)
+      : cluster_(cluster),
+        backup_(backup),
+        until_(until),
+        take_(std::move(take)),
+        epoch_(backup),
+        reached_(until.epoch <= backup) {}
+
+  Failure read(PartSource& segment, Bytes passphrase);
+  bool wants_more() const { return !reached_ && !gap_; }
+  bool reached() const { return reached_; }  // it has passed on all entries up to the point
+  bool gap() const { return gap_; }          // the segment after epoch() is missing
+  bool too_early() const { return too_early_ || until_.epoch < backup_; }  // the point precedes the backup
+  Epoch epoch() const { return epoch_; }
+  std::uint64_t time_ms() const { return time_ms_; }  // of that epoch; 0 = unknown
+
+ private:
+  Failure complete(Epoch epoch, std::uint64_t time_ms);
+  const std::uint64_t cluster_;
+  const Epoch backup_;
+  const PointInTime until_;
+  const Take take_;
+  Epoch epoch_;
+  std::uint64_t time_ms_ = 0;
+  bool reached_, gap_ = false, too_early_ = false;
+  Writer open_;  // entries of epochs that are not complete yet
+};
+
+}  // namespace ndb::feed

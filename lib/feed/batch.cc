@@ -1,0 +1,146 @@
+#include "feed/batch.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "base/probe.h"
+#include "base/text.h"
+
+namespace ndb::feed {
+
+namespace {
+
+struct Logged {
+  EntryHead entry;
+  store::ChangeView change;
+  bool doubles() const { return (change.head.flags & store::kDoubles) != 0; }
+};
+
+// Around the commit point of a reorganisation, some transactions write a row first in its old fragment and others in
+// its new one. Their double writes give the order: one of the fragments has all changes of the epoch (docs/BACKUP.md).
+void order_moving_rows(std::vector<Logged>& all) {
+  using Row = std::tuple<TableId, Epoch, std::uint64_t>;
+  const auto row_of = [](const Logged& l) { return Row{+l.entry.table, +l.entry.epoch, +l.change.head.hash}; };
+  std::map<Row, std::map<FragmentId, std::vector<std::size_t>>> moving;
+  for (const Logged& l : all) {
+    if (l.doubles()) moving[row_of(l)];
+  }
+  for (std::size_t i = 0; i < all.size() && !moving.empty(); i++) {
+    if (const auto row = moving.find(row_of(all[i])); row != moving.end())
+      row->second[+all[i].entry.fragment].push_back(i);
+  }
+  for (const auto& [row, fragments] : moving) {
+    const std::vector<std::size_t>* longest = &fragments.begin()->second;
+    std::vector<std::size_t> places;
+    for (const auto& [fragment, list] : fragments) {
+      if (list.size() > longest->size()) longest = &list;
+      std::copy_if(list.begin(), list.end(), std::back_inserter(places),
+                   [&](std::size_t i) { return !all[i].doubles(); });
+    }
+    if (places.empty() || all[places.front()].entry.fragment == all[places.back()].entry.fragment) continue;
+    NDB_PROBE("feed.row_changes_in_two_fragments");
+    std::map<TxnId, std::size_t> rank;
+    for (const std::size_t i : *longest) rank[all[i].entry.txn()] = i;
+    std::multimap<std::size_t, Logged> ordered;
+    for (const std::size_t i : places) ordered.emplace(rank[all[i].entry.txn()], all[i]);
+    std::sort(places.begin(), places.end());
+    auto next = ordered.begin();
+    for (const std::size_t i : places) all[i] = next++->second;
+  }
+}
+
+}  // namespace
+
+BatchBuilder::BatchBuilder(std::vector<std::string> names, const std::vector<meta::Table>& known)
+    : names_(std::move(names)), first_(known.empty()) {
+  for (const meta::Table& t : known) {
+    const auto pointer = std::make_shared<const meta::Table>(t);
+    last_.put(t.id, pointer);
+    if (remember(pointer)) tables_[t.id].announced = true;
+  }
+}
+
+// False: the table is not delivered, or only its distribution has changed.
+bool BatchBuilder::remember(const meta::Tables::Pointer& t) {
+  if (same_name(t->name, kApplyStatus)) apply_status_ = t->id;
+  const bool named = std::any_of(names_.begin(), names_.end(), [&](const auto& n) { return same_name(n, t->name); });
+  if (t->index_of != 0 || t->id == apply_status_ || !(named || names_.empty() || tables_.contains(t->id))) return false;
+  auto shape = store::RowShape::make(*t);
+  if (!shape) return false;
+  Followed& f = tables_[t->id];
+  if (f.table && meta::same_definition(*f.table->definition, *t)) return false;
+  retired_.push_back(std::exchange(f.table, std::make_shared<Table>(t, std::move(*shape))));
+  f.announced = false;
+  return true;
+}
+
+void BatchBuilder::follow(const meta::Tables& tables, Epoch seen) {
+  if (std::exchange(first_, false)) seen = 0;
+  last_.differences(tables.map(), [&](TableId id, const auto*, const auto* now) {
+    if (now == nullptr ? tables_.contains(id) : remember(*now)) schema_changes_.push_back({seen, id, now == nullptr});
+  });
+  last_ = tables.map();
+}
+
+void BatchBuilder::announce(Followed& f, Epoch epoch, Batch* batch) {
+  if (std::exchange(f.announced, true)) return;
+  batch->changes.push_back({.operation = Operation::define, .table = f.table.get(), .epoch = epoch});
+}
+
+void BatchBuilder::schema_changes(Epoch upto, Batch* batch) {
+  for (; !schema_changes_.empty() && schema_changes_.front().seen <= upto; schema_changes_.pop_front()) {
+    const SchemaChange& s = schema_changes_.front();
+    const Epoch epoch = std::max(upto, batch->after + 1);
+    Followed& f = tables_.at(s.table);
+    announce(f, epoch, batch);
+    if (!s.dropped) continue;
+    batch->changes.push_back({.operation = Operation::drop, .table = f.table.get(), .epoch = epoch});
+    retired_.push_back(f.table);
+    tables_.erase(s.table);
+  }
+}
+
+Failure BatchBuilder::build(Bytes entries, Batch* batch) {
+  batch->changes.clear();
+  retired_.clear();
+  schema_changes(batch->after, batch);
+  std::vector<Logged> all;
+  std::set<TxnId> applied;
+  Bytes changes;
+  for (Logged l; next_entry(entries, &l.entry, &changes);) {
+    if (l.entry.table == apply_status_) applied.insert(l.entry.txn());
+    if (!tables_.contains(+l.entry.table)) continue;
+    while (store::next_change(changes, &l.change)) all.push_back(l);
+  }
+  order_moving_rows(all);
+  const auto earlier = [](const Logged& a, const Logged& b) { return a.entry.epoch < b.entry.epoch; };
+  if (!std::is_sorted(all.begin(), all.end(), earlier)) std::stable_sort(all.begin(), all.end(), earlier);
+  for (const Logged& l : all) {
+    if (l.doubles()) continue;
+    Followed& f = tables_.at(+l.entry.table);
+    for (std::size_t i = 0; !f.announced && i < schema_changes_.size(); i++) {  // in order: it may reuse a name
+      announce(tables_.at(schema_changes_[i].table), l.entry.epoch, batch);
+    }
+    Change c{.applied = applied.contains(l.entry.txn()),
+             .table = f.table.get(),
+             .epoch = l.entry.epoch,
+             .txn = l.entry.txn(),
+             .before = l.change.before()};
+    const bool removes = l.change.head.kind == store::ChangeKind::remove;
+    const bool inserts = (l.change.head.flags & store::kInserts) != 0;
+    c.operation = removes ? Operation::remove : inserts ? Operation::insert : Operation::update;
+    removes ? c.removed_key = l.change.key : c.after = l.change.image;
+    const store::RowShape& shape = f.table->shape;
+    if (!(removes ? shape.valid_key(c.removed_key) : shape.valid_image(c.after)) ||
+        (!c.before.empty() && !shape.valid_image(c.before))) {
+      return {Error::bad_row_image,
+              fmt::format("a change in epoch {} does not fit table '{}'", c.epoch, f.table->definition->name)};
+    }
+    batch->changes.push_back(c);
+  }
+  schema_changes(batch->epoch, batch);
+  return {};
+}
+
+}  // namespace ndb::feed

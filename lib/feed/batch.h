@@ -1,0 +1,86 @@
+// What a change feed delivers at a time: all changes of some whole epochs, as if no row had ever moved.
+#pragma once
+#include <deque>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "feed/changes.h"
+#include "meta/tables.h"
+#include "store/row.h"
+
+namespace ndb::feed {
+
+// ndb-apply records its position in this table, in every transaction. Feeds leave the table out.
+inline constexpr const char* kApplyStatus = "ndb_apply_status";
+
+struct Table {
+  meta::Tables::Pointer definition;
+  store::RowShape shape;
+};
+
+enum class Operation : std::uint8_t {
+  insert,
+  update,
+  remove,
+  // The table's definition precedes its first change and follows each ALTER TABLE. A table with the name of an
+  // earlier one and a higher id replaces that one, and begins empty: TRUNCATE, or DROP and CREATE.
+  define,
+  drop,
+};
+
+struct Change {
+  Operation operation = Operation::insert;
+  bool applied = false;  // by ndb-apply: it comes from another cluster
+  const Table* table = nullptr;
+  Epoch epoch = 0;
+  TxnId txn{};
+  Bytes removed_key{};
+  Bytes after{};   // an image, unless the row is removed
+  Bytes before{};  // an image, if the row existed and the data nodes have FeedBeforeImages
+  Bytes key(store::KeyBuffer& buffer) const { return after.empty() ? removed_key : table->shape.key_of(after, buffer); }
+};
+
+struct Batch {
+  Epoch after = 0, epoch = 0;  // it holds the epochs (after, epoch]
+  std::uint64_t time_ms = 0;   // when `epoch` ended, since 1970
+  // Ascending by epoch; the changes of one row in the order in which they were made. Valid until the next batch.
+  std::vector<Change> changes;
+};
+
+// Turns the entries of all redo logs into batches, and follows the definitions of tables.
+class BatchBuilder {
+ public:
+  // `names`: the tables to deliver; none = all. `known`: definitions that an earlier reader has delivered.
+  BatchBuilder(std::vector<std::string> names, const std::vector<meta::Table>& known);
+
+  // The tables as they were in this epoch, at the latest.
+  void follow(const meta::Tables& tables, Epoch seen);
+  // Fills in the batch's changes; they point into `entries`.
+  Failure build(Bytes entries, Batch* batch);
+
+ private:
+  struct Followed {
+    std::shared_ptr<const Table> table;
+    bool announced = false;
+  };
+  struct SchemaChange {
+    Epoch seen;
+    TableId table;
+    bool dropped;
+  };
+  bool remember(const meta::Tables::Pointer& t);
+  void announce(Followed& f, Epoch epoch, Batch* batch);
+  void schema_changes(Epoch upto, Batch* batch);
+
+  std::vector<std::string> names_;
+  meta::Tables::Map last_;
+  bool first_ = false;
+  TableId apply_status_ = 0;
+  std::map<TableId, Followed> tables_;
+  std::deque<SchemaChange> schema_changes_;
+  std::vector<std::shared_ptr<const Table>> retired_;  // the last batch may still point to them
+};
+
+}  // namespace ndb::feed

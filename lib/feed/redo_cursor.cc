@@ -1,0 +1,202 @@
+#include "feed/redo_cursor.h"
+
+#include <utility>
+
+#include "base/probe.h"
+#include "store/record.h"
+
+namespace ndb::feed {
+
+using store::RecordKind;
+using store::RedoBlockHead;
+
+namespace {
+constexpr std::uint32_t kProbeBytes = limits::kRedoBlockBytes + (32u << 10);  // nearly always has the head of a block
+constexpr std::uint64_t kNearEnough = 4096;
+
+// The first head of a block in these bytes of a log.
+std::optional<RedoBlockHead> first_head(std::uint64_t position, Bytes bytes) {
+  for (std::size_t i = 0; i + sizeof(RedoBlockHead) <= bytes.size(); i++) {
+    if (load<std::uint32_t>(bytes.data() + i) != RedoBlockHead::kMagic) continue;
+    if (const auto h = load<RedoBlockHead>(bytes.data() + i); h.position == position + i) return h;
+  }
+  return {};
+}
+}  // namespace
+
+// ---- finding the place
+
+std::optional<RedoCursor::Read> RedoCursor::wanted() const {
+  if (stage_ == Stage::extent) return Read{};
+  if (stage_ == Stage::searching)
+    return Read{fetch_at_, static_cast<std::uint32_t>(std::min<std::uint64_t>(kProbeBytes, high_ - fetch_at_))};
+  const std::size_t ahead = buffer_.size() - block_end_;
+  const bool enough =
+      ahead >= limits::kFileReadBytes && ahead >= load<RedoBlockHead>(buffer_.data() + block_end_).bytes;
+  if (enough) return {};
+  return Read{fetch_at_, limits::kFileReadBytes};
+}
+
+void RedoCursor::on_bytes(std::uint64_t position, const wire::RedoExtent& extent, Bytes bytes) {
+  if (stage_ != Stage::extent && position != fetch_at_) return;
+  extent_ = extent;
+  switch (stage_) {
+    case Stage::extent:
+      low_ = extent.begin;
+      high_ = extent.end;
+      return search();
+    case Stage::searching: {
+      const auto head = first_head(position, bytes);
+      if (position < extent.begin) {
+        low_ = extent.begin;
+      } else if (head && head->epoch <= through_) {
+        low_ = head->position;
+      } else {
+        high_ = position;
+      }
+      return search();
+    }
+    case Stage::aligning:
+      return align(bytes);
+    case Stage::reading:
+      buffer_.erase(0, at_);
+      block_end_ -= std::exchange(at_, 0);
+      buffer_ += bytes;
+      fetch_at_ += bytes.size();
+      return;
+  }
+}
+
+void RedoCursor::search() {
+  const bool found = high_ <= low_ + kNearEnough;
+  stage_ = found ? Stage::aligning : Stage::searching;
+  fetch_at_ =
+      found ? std::max<std::uint64_t>(low_ - std::min(low_, margin_), +extent_.begin) : low_ + (high_ - low_) / 2;
+  may_go_back_ = fetch_at_ > extent_.begin;
+}
+
+// No entry before a block is later than the block's epoch, so reading can begin at any block up to through_.
+void RedoCursor::align(Bytes bytes) {
+  if (fetch_at_ < extent_.begin) return start_over(margin_);
+  const auto head = first_head(fetch_at_, bytes);
+  if (head) {
+    const bool too_late = head->position != 0 && head->epoch > through_;
+    if (too_late && may_go_back_) return start_over(8 * margin_ + kNearEnough);  // within epochs that were undone
+    if (too_late) return lacks(head->epoch);
+    buffer_ = bytes.substr(head->position - fetch_at_);
+  }
+  fetch_at_ += bytes.size();
+  if (head || fetch_at_ >= extent_.end) stage_ = Stage::reading;
+  if (!head && stage_ == Stage::reading && fetch_at_ != 0) lacks(extent_.durable);
+}
+
+void RedoCursor::start_over(std::uint64_t margin) {
+  *this = RedoCursor(through_);
+  margin_ = margin;
+}
+
+// ---- reading
+
+void RedoCursor::advance(Epoch durable, const meta::History& history) {
+  const Epoch from = through_;
+  while (stage_ == Stage::reading && gap_ == 0 && through_ == from) {
+    if (at_ == block_end_ && !open_block()) return;
+    Bytes rest = Bytes(buffer_).substr(at_, block_end_ - at_);
+    store::RedoEntry e;
+    if (!store::next_redo_entry(rest, &e)) return lacks(durable);
+    bool is_mark = e.kind == store::RedoKind::complete && e.epoch > through_;
+    if (is_mark && e.record.size() < sizeof(store::EpochMark)) return lacks(e.epoch);  // written by version 0.1
+    const auto mark = is_mark ? load<store::EpochMark>(e.record.data()) : store::EpochMark{};
+    if (is_mark && history.undone(e.epoch, mark.version)) {
+      NDB_PROBE("feed.epoch_undone");
+      is_mark = false;
+    }
+    if (is_mark && e.epoch > durable) return;
+    at_ = block_end_ - rest.size();
+    if (is_mark) on_mark(e, mark);
+    if (e.kind == store::RedoKind::record) on_record(e);
+    if (Reader state(e.record); e.kind == store::RedoKind::state) {
+      store::read_prepared(state, [&](const TxnId& t, const auto&, Bytes changes) { prepared_[{t, e.ref}] = changes; });
+    }
+  }
+}
+
+// False: the next block is not here.
+bool RedoCursor::open_block() {
+  const Bytes rest = Bytes(buffer_).substr(at_);
+  const bool has_head = rest.size() >= sizeof(RedoBlockHead);
+  const auto h = has_head ? load<RedoBlockHead>(rest.data()) : RedoBlockHead{};
+  const bool whole = has_head && rest.size() >= h.bytes;
+  const bool plausible =
+      h.position == fetch_at_ - rest.size() && h.bytes > sizeof h && h.bytes <= limits::kRedoBlockBytesMax;
+  if (has_head && (!plausible || (whole && h.crc != store::redo_block_crc(rest.substr(0, h.bytes))))) {
+    lacks(extent_.durable);  // damaged; another member's log may be intact
+    return false;
+  }
+  if (!whole) {
+    if (at_end() && extent_.durable > through_) lacks(extent_.durable);
+    if (fetch_at_ < extent_.begin) start_over(margin_);  // overtaken by the ring: the search finds what is left
+    return false;
+  }
+  if ((h.flags & RedoBlockHead::kFirstOfLife) != 0) {  // what the last life left after its last mark is void
+    entries_.clear();
+    prepared_.clear();
+    unprepared_ = UINT64_MAX;
+    may_go_back_ = false;
+  }
+  block_end_ = at_ + h.bytes;
+  at_ += sizeof h;
+  return true;
+}
+
+void RedoCursor::on_mark(const store::RedoEntry& e, const store::EpochMark& mark) {
+  if (mark.covers_after > through_) return lacks(mark.covers_after);
+  if (unprepared_ <= e.epoch) {
+    NDB_PROBE("feed.commit_without_prepare");
+    return may_go_back_ ? start_over(8 * margin_ + kProbeBytes) : lacks(unprepared_);
+  }
+  through_ = e.epoch;
+  time_ms_ = mark.time_ms;
+}
+
+void RedoCursor::on_record(const store::RedoEntry& e) {
+  Bytes record = e.record, changes;
+  store::RecordHead h;
+  if (!next_record(record, &h, &changes)) return lacks(extent_.durable);
+  const std::pair key{h.txn(), e.ref};
+  decltype(prepared_)::node_type prepared;
+  switch (h.kind) {
+    case RecordKind::write:
+      break;
+    case RecordKind::decide:
+      changes = store::changes_of_decision(changes);
+      break;
+    case RecordKind::commit:
+      prepared = prepared_.extract(key);
+      changes = prepared ? Bytes(prepared.mapped()) : Bytes();
+      if (!prepared && h.epoch > through_) unprepared_ = std::min(unprepared_, +h.epoch);
+      break;
+    case RecordKind::prepare:
+      prepared_[key] = changes.substr(std::min(changes.size(), sizeof(store::Anchor)));
+      return;
+    case RecordKind::abort:
+      prepared_.erase(key);
+      return;
+    default:
+      return;  // rows that move or fill a replica are no changes
+  }
+  if (changes.empty() || h.epoch <= through_) return;
+  put_entry(
+      entries_,
+      {.fragment = e.ref.fragment, .table = e.ref.table, .epoch = h.epoch, .session = h.session, .number = h.number},
+      changes);
+}
+
+void RedoCursor::take(Epoch upto, Writer* entries) {
+  later_.clear();
+  Bytes rest = entries_.view(), changes;
+  for (EntryHead h; next_entry(rest, &h, &changes);) put_entry(h.epoch <= upto ? *entries : later_, h, changes);
+  std::swap(entries_, later_);
+}
+
+}  // namespace ndb::feed

@@ -1,0 +1,76 @@
+#include "meta/history.h"
+
+#include <algorithm>
+
+#include "meta/catalog.h"
+#include "meta/codec.h"
+
+namespace ndb::meta {
+
+bool History::undone(Epoch epoch, Version completed) const {
+  return std::any_of(rollbacks.begin(), rollbacks.end(),
+                     [&](const Rollback& r) { return r.version > completed && r.epoch < epoch; });
+}
+
+void record_history(Catalog* c, Version index) {
+  if (c->feature_level < kLevelWithFeed) return;
+  History& h = c->history;
+  std::set<GroupId> open;
+  for (Tenure& t : h.tenures) {
+    if (t.until == Tenure::kOpen && !holds_rows_that_count(*c, t.group)) t.until = c->durable_epoch;
+    if (t.until == Tenure::kOpen) open.insert(t.group);
+  }
+  std::erase_if(h.tenures, [](const Tenure& t) { return t.since == t.until; });
+  bool restarted = false;
+  for (const auto& [id, g] : c->groups) {
+    if (!open.contains(id) && holds_rows_that_count(*c, id))
+      h.tenures.push_back({index, id, g.members, c->durable_epoch});
+    restarted = restarted || g.restarted == index;
+  }
+  if (restarted) h.rollbacks.push_back({index, c->durable_epoch});
+  if (h.rollbacks.size() > limits::kHistoryKept) {
+    h.rollbacks.erase(h.rollbacks.begin());
+    h.begin = std::max(h.begin, h.rollbacks[limits::kHistoryKept / 2].epoch);  // beyond what the forgotten one undid
+  }
+  static_assert(limits::kHistoryKept > limits::kGroupsMax, "only closed tenures are forgotten");
+  while (h.tenures.size() > limits::kHistoryKept) {
+    const auto oldest = std::min_element(h.tenures.begin(), h.tenures.end(),
+                                         [](const Tenure& a, const Tenure& b) { return a.until < b.until; });
+    h.begin = std::max(h.begin, oldest->until);
+    h.tenures.erase(oldest);
+  }
+}
+
+void encode(Writer& w, const History& h) {
+  w.u64(h.begin);
+  codec::count(w, h.tenures.size());
+  for (const Tenure& t : h.tenures) {
+    w.u64(t.began);
+    w.u32(t.group);
+    w.u64(t.since);
+    w.u64(t.until);
+    codec::count(w, t.members.size());
+    for (const NodeId n : t.members) w.u16(n);
+  }
+  codec::count(w, h.rollbacks.size());
+  for (const Rollback& r : h.rollbacks) w.put(r);
+}
+
+bool decode(Reader& r, History* h) {
+  h->begin = r.u64();
+  h->tenures.resize(codec::count(r, limits::kHistoryKept, 32));
+  for (Tenure& t : h->tenures) {
+    t.began = r.u64();
+    t.group = r.u32();
+    t.since = r.u64();
+    t.until = r.u64();
+    t.members.resize(codec::count(r, limits::kReplicasMax, sizeof(NodeId)));
+    for (NodeId& n : t.members) n = r.u16();
+    if (t.members.empty()) r.fail();
+  }
+  h->rollbacks.resize(codec::count(r, limits::kHistoryKept, sizeof(Rollback)));
+  for (Rollback& x : h->rollbacks) x = r.get<Rollback>();
+  return !r.bad();
+}
+
+}  // namespace ndb::meta

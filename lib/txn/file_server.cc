@@ -1,0 +1,105 @@
+#include "txn/file_server.h"
+
+#include "base/text.h"
+
+namespace ndb::txn {
+
+template <class Head>
+void FileServer::reply(const Call& call, const Head& head, Bytes bytes, Error error) {
+  if (call.link == 0) return;
+  Writer& w = context_.writer(call.link);
+  const std::size_t at = wire::begin_message(w, wire::Type::call_reply, 0, context_.worker);
+  w.u32(call.request);
+  w.put(error);
+  if (error == Error::ok) w.put(head);
+  w.raw(bytes);
+  wire::end_message(w, at);
+}
+
+void FileServer::refuse(const Call& call, const Failure& failure) { reply(call, 0, failure.text, failure.error); }
+
+void FileServer::on_call(const wire::Message& m, env::LinkId link) {
+  const Clients::Client* client = clients_.find(link);
+  if (client == nullptr) return;
+  const auto type = static_cast<wire::Type>(m.type);
+  Reader r(m.body);
+  Call call{.link = link, .request = r.u32(), .redo = type == wire::Type::redo_read};
+  const NodeId single = context_.catalog->single_user;
+  if (single != 0 && client->api_node != single) return refuse(call, {Error::single_user, {}});
+  if (type == wire::Type::feed_state) return tell_state(call, r.u64());
+  call.position = r.u64();
+  call.bytes = std::min(r.u32(), limits::kFileReadBytes);
+  if (!call.redo) call.backup = r.u64();
+  if (r.bad()) return refuse(call, {Error::bad_message, {}});
+  if (reads_.size() >= limits::kFileReadsMax) return refuse(call, {Error::too_many_open, {}});
+  reads_.push_back(call);
+  if (reads_.size() == 1) next_read();
+}
+
+void FileServer::tell_state(const Call& call, Epoch wanted) {
+  const meta::Catalog& c = *context_.catalog;
+  if (!context_.in_sync(context_.node) || !context_.serving()) return refuse(call, {Error::not_ready, {}});
+  if (!persistence_.has_disk()) return refuse(call, {Error::no_feed, "a diskless cluster has no change feed"});
+  if (c.feature_level < meta::kLevelWithFeed) {
+    return refuse(call, {Error::no_feed, "the change feed needs feature level 2; 'ndb-mgm upgrade' raises it"});
+  }
+  clients_.want_durable(std::min(wanted, std::max(context_.epoch, c.durable_epoch + 1)));
+  Writer history;
+  encode(history, c.history);
+  reply(call, wire::FeedState{c.version, c.view, c.durable_epoch, context_.epoch, context_.out->unix_ms(context_.now)},
+        history.view());
+}
+
+void FileServer::next_read() {
+  while (!reads_.empty() && !begin_read(reads_.front())) reads_.pop_front();
+}
+
+bool FileServer::begin_read(const Call& call) {
+  const std::uint64_t tag = kDiskTag | kTag | std::uint64_t{context_.worker} << 48;
+  if (call.link == 0) return false;
+  if (context_.out->backlog(call.link) > limits::kFrameBytesFull || (call.redo && !persistence_.logs())) {
+    refuse(call, {Error::not_ready, {}});
+    return false;
+  }
+  if (call.redo) {
+    store::Disk& disk = persistence_.disk();
+    const std::uint64_t end = disk.durable();
+    const bool there = call.bytes != 0 && call.position >= persistence_.oldest_redo() && call.position < end;
+    there ? disk.read_back(call.position, std::min(call.bytes, end - call.position), tag) : reply_redo(call, {});
+    return there;
+  }
+  const auto b = context_.catalog->backup_jobs.find(call.backup);
+  if (b == context_.catalog->backup_jobs.end() || backup_.files() == nullptr) {
+    refuse(call, {Error::no_such_backup, fmt::format("there is no backup {}", call.backup)});
+    return false;
+  }
+  backup_.files()->read_back(call.backup, b->second.options.directory, call.position, call.bytes, tag);
+  return true;
+}
+
+void FileServer::reply_redo(const Call& call, Bytes bytes) {
+  const wire::RedoExtent extent{persistence_.oldest_redo(), persistence_.disk().durable(),
+                                context_.catalog->durable_epoch};
+  reply(call, extent, call.position < extent.begin ? Bytes() : bytes);
+}
+
+void FileServer::on_disk() {
+  const Call call = reads_.front();
+  reads_.pop_front();
+  std::uint64_t size = 0;
+  const Result<Bytes> bytes = call.redo ? persistence_.disk().read_result() : backup_.files()->read_result(&size);
+  if (!bytes) {
+    refuse(call, bytes.failure());
+  } else {
+    call.redo ? reply_redo(call, *bytes) : reply(call, size, *bytes);
+  }
+  next_read();
+}
+
+void FileServer::client_down(env::LinkId link) {
+  for (Call& call : reads_) {
+    if (call.link == link) call.link = 0;
+  }
+}
+
+}  // namespace ndb::txn

@@ -1,0 +1,47 @@
+// Serves pieces of this worker's files to clients: the redo log to change feeds (docs/FEED.md), and parts of backups.
+// It remembers nothing about a reader, so no reader can hold up a writer.
+#pragma once
+#include <deque>
+
+#include "txn/backup_writer.h"
+#include "txn/clients.h"
+#include "txn/context.h"
+#include "txn/persistence.h"
+
+namespace ndb::txn {
+
+class FileServer {
+ public:
+  FileServer(Context& context, Clients& clients, const Persistence& persistence, const BackupWriter& backup)
+      : context_(context), clients_(clients), persistence_(persistence), backup_(backup) {}
+
+  void on_call(const wire::Message& m, env::LinkId link);  // feed_state, redo_read, backup_read
+  void on_disk();
+  void client_down(env::LinkId link);
+
+  // Tags of its reads have this bit, besides those of DiskTags.
+  static constexpr std::uint64_t kTag = std::uint64_t{1} << 61;
+
+ private:
+  struct Call {
+    env::LinkId link = 0;  // 0 = the client is gone
+    std::uint32_t request = 0;
+    bool redo = false;
+    std::uint64_t position = 0, bytes = 0, backup = 0;
+  };
+  void tell_state(const Call& call, Epoch wanted);
+  void next_read();
+  bool begin_read(const Call& call);  // false: it is answered
+  void reply_redo(const Call& call, Bytes bytes);
+  template <class Head>
+  void reply(const Call& call, const Head& head, Bytes bytes, Error error = Error::ok);
+  void refuse(const Call& call, const Failure& failure);
+
+  Context& context_;
+  Clients& clients_;
+  const Persistence& persistence_;
+  const BackupWriter& backup_;
+  std::deque<Call> reads_;  // the first one is under way
+};
+
+}  // namespace ndb::txn
