@@ -135,10 +135,8 @@ Error ClientRequests::find_outcome(const TxnId& t, FragmentRef anchor, std::uint
   const std::uint16_t bucket = meta::bucket_of(hash);
   const meta::Distribution& d = r->table.table->distribution;
   if (d.write_targets(bucket, d.phase).first != anchor.fragment) return Error::stale_view;
-  if (r->decided.find(t) != nullptr) {
-    *outcome = Outcome::committed;
-    return Error::ok;
-  }
+  // It is committed, but some participant may not show its changes yet (I5).
+  if (r->decided.find(t) != nullptr) return Error::not_ready;
   *outcome = r->outcomes.get(t);
   // Until the old fragment has sent its outcomes, this one cannot know that a transaction was never seen.
   if (d.moves(bucket) && meta::past_commit_point(d.phase)) return Error::not_ready;

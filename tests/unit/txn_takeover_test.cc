@@ -10,6 +10,38 @@ using wire::TxnState;
 
 // Node n returns and leads again. The record on its way to it is lost; the old primary drops its own copy, as it must.
 // The third replica still holds the record and takes over when the two others are killed.
+TEST_CASE("a client that asks for an outcome hears 'committed' only when readers see all changes") {
+  World w({1, 2}, {}, 1);
+  w.make_table();
+  int b = 1;
+  while (w.primary_of(b, true) == w.primary_of(0, true)) b++;
+  const NodeId anchor = w.primary_of(0, true), other = w.primary_of(b, true);
+  const std::uint64_t t = w.new_number();
+  const auto said_committed = [&] {
+    Writer q;
+    q.u32(1);
+    q.put(TxnId{kSession, t});
+    q.u32(w.table_id);
+    q.u16(w.fragment_of(0));
+    q.u64(w.shape.hash(w.key(0)));
+    q.u8(0);
+    q.u64(0);
+    wire::Message m;
+    m.type = static_cast<std::uint16_t>(wire::Type::outcome);
+    m.body = q.view();
+    w.step(anchor, [&](txn::Worker& worker) { worker.on_message(m, kClientLink, 0); });
+    w.pump();
+    return w.others.back().second.at(4) == 1;
+  };
+  w.hold(anchor, other);
+  w.send({{Op::insert, 0, 7}, {Op::insert, b, 7}}, wire::kBegin | wire::kCommit, t);
+  for (int i = 0; i < 3 && w.read(0) != 7; i++) w.release_once(anchor, other);
+  REQUIRE((w.read(0) == 7 && w.read(b) == -1));
+  CHECK_FALSE(said_committed());
+  w.release(anchor, other);
+  CHECK((said_committed() && w.read(b) == 7));
+}
+
 TEST_CASE("a record that a new primary never had is not said to be aborted while another replica holds it") {
   World w({1, 2, 3}, {}, 3);
   w.make_table();
