@@ -313,7 +313,7 @@ CASES
   ndb-mgm -e 'EXIT SINGLE USER MODE'
   [ "$(ndb-mgm single-user exit --format=json | json 'j["changed"]')" = False ]
   ndb-mgm -e 'START BACKUP'
-  [ "$(ndb-mgm backup status --format=json | json 'j["state"]')" = done ]
+  [ "$(ndb-mgm backup status --format=json | json 'j["state"]')" = "done" ]
 }
 
 @test "a change that is answered late is made once" {

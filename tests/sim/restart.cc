@@ -82,7 +82,7 @@ class Model {
     for (const Txn& t : txns_) e = std::max(e, t.upto);
     return e;
   }
-  bool verified() const { return run_.cluster.restarts() == restarts_verified_; }
+  bool all_verified() const { return run_.cluster.restarts() == restarts_verified_; }
   void note_restart() {  // call often: remembers when it was, and its epoch
     if (run_.cluster.restarts() == restarts_.size()) return;
     restarts_.resize(run_.cluster.restarts(), {run_.world.now(), run_.cluster.restored_epoch()});
@@ -228,7 +228,7 @@ class Writer : public sim::Actor {
     for (std::size_t i = 0; i < tasks_.size(); i++) {
       Task& l = tasks_[i];
       if (l.busy || run_.quiet) continue;
-      if (!model_.verified()) {
+      if (!model_.all_verified()) {
         l.next = now + 20 * kMillisecond;
       } else if (now >= l.next) {
         begin(i, now, m);
@@ -240,7 +240,7 @@ class Writer : public sim::Actor {
   void answered(Time now, const client::RequestResult& r, client::ClientMachine& m) override {
     model_.note_restart();
     Task& l = tasks_[r.tag];
-    const bool undisturbed = model_.verified() && l.restarts == run_.cluster.restarts();
+    const bool undisturbed = model_.all_verified() && l.restarts == run_.cluster.restarts();
     if (l.reads) {
       if (r.state == wire::TxnState::committed && r.answered && undisturbed) check_read(l, r);
     } else if (r.state == wire::TxnState::unknown) {
@@ -377,7 +377,7 @@ struct Restarts {
       old_scanners.push_back(std::move(scanner));
     }
     // What is read is what must be there after the next restart, too: it has to be durable.
-    if (!scanner && !model.verified() && idle() && run.cluster.newest()->durable_epoch >= model.newest()) {
+    if (!scanner && !model.all_verified() && idle() && run.cluster.newest()->durable_epoch >= model.newest()) {
       scan_restarts = run.cluster.restarts();
       scanner = std::make_unique<Scanner>(run.table);
       scanning = run.cluster.add_client(*scanner, kClientLimit);
@@ -426,7 +426,7 @@ Verdict run_restart(std::uint64_t seed) {
     if (diskless) options.allowed = bit(sim::Fault::break_links) | bit(sim::Fault::slow_disk);
     run.faults(draw_length(run.prng), options);
     all.stopped = true;
-    run.calm([&] { return !all.ordering && all.model.verified() && all.idle(); });
+    run.calm([&] { return !all.ordering && all.model.all_verified() && all.idle(); });
     if (!run.world.failed()) run.cluster.check_rows("t");
     all.model.verify(run.scan_all(), run.cluster.restarts());
   }

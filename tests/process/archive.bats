@@ -1,0 +1,93 @@
+#!/usr/bin/env bats
+# Point-in-time recovery, and backups as single files.
+
+setup() {
+  load ../cli/cluster
+  load live
+  start_cluster 1 2
+  load_rows 1000
+  TO=$DIR/shared
+  set -o pipefail
+}
+teardown() {
+  end_ours KILL "$TO/ARCHIVE/archiver.pid"
+  finish
+}
+
+rows() { ndb-sql --format=csv -e "SELECT * FROM $1" | sort; }
+epoch_now() { ndb-changes --from=now | tail -n 1 | jq .epoch; }
+refused() { # TEXT WORDS..
+  run "${@:2}"
+  echo "$output"
+  [[ $status -eq 1 && ${#lines[@]} -eq 1 && $output == *"$1"* ]]
+}
+
+@test "any epoch comes back, also across a killed archiver and changes of the schema" {
+  export NDB_BACKUP_PASSPHRASE='open sesame'
+  ndb-mgm backup archive start --to="$TO" --encrypt --compress=none --lag=1 3>&-
+  ndb-mgm backup archive start --to="$TO" --format=json | jq -e '.running and (.changed | not)'
+  ndb-mgm backup start --wait --encrypt --to="$TO"
+  ndb-sql -e "UPDATE t SET word = 'secret-word' WHERE id % 3 = 0" -e 'DELETE FROM t WHERE id % 7 = 0'
+  rows t >"$DIR/t1"
+  first=$(epoch_now)
+  end_ours KILL "$TO/ARCHIVE/archiver.pid"
+  stopped() { ! ndb-mgm backup archive status --to="$TO"; }
+  until_true stopped
+  ndb-sql -e 'UPDATE t SET n = -n WHERE id < 50'
+  rows t >"$DIR/t2"
+  second=$(epoch_now)
+  ndb-sql -e 'TRUNCATE TABLE t' -e "INSERT INTO t VALUES (1, 1, 'new')"
+  ndb-mgm backup archive start --to="$TO" --encrypt 3>&-
+  ndb-sql -e 'ALTER TABLE t ADD COLUMN more INT' -e "INSERT INTO t VALUES (2, 2, 'newer', 2)" -e 'DROP TABLE bank'
+  ndb-mgm backup archive stop --to="$TO"
+  run grep -rl secret-word "$TO"
+  [ "$status" -eq 1 ]
+  ndb-restore "$TO" --to-epoch="$first" --table=t --rename=t:t1
+  ndb-restore "$TO/BACKUP-1" --to-epoch="$second" --table=t --rename=t:t2
+  ndb-restore "$TO" --to-epoch=latest --rename=t:t3 --format=json | jq -e '[.tables[] | [.table, .verified]] == [["t3", true]]'
+  diff "$DIR/t1" <(rows t1)
+  diff "$DIR/t2" <(rows t2)
+  diff <(rows t) <(rows t3)
+  refused 'the archive ends after epoch' ndb-restore "$TO" --to-epoch=999999
+  refused 'that point precedes the backup' ndb-restore "$TO" --to-time='2001-01-01 00:00'
+  segments=("$TO"/ARCHIVE/after.*)
+  printf 'XX' | dd of="${segments[-1]}" bs=1 seek=300 conv=notrunc status=none
+  refused 'is damaged' ndb-restore "$TO" --to-epoch=latest
+}
+
+@test "a missing segment is named; prune keeps what the oldest backup needs" {
+  for n in 1 2 3; do
+    ndb-mgm backup archive start --to="$TO" 3>&-
+    ndb-mgm backup start --wait --to="$TO"
+    ndb-sql -e "UPDATE t SET n = $n"
+    ndb-mgm backup archive stop --to="$TO"
+  done
+  segments=("$TO"/ARCHIVE/after.*)
+  rm "${segments[1]}"
+  refused 'the archive has a gap after epoch' ndb-restore "$TO" -b 1 --to-epoch=latest
+  ndb-mgm backup prune --keep=1 --to="$TO"
+  [ ! -e "${segments[0]}" ]
+  ndb-restore "$TO/BACKUP-3" --to-epoch=latest --table=t --rename=t:last
+  diff <(rows t) <(rows last)
+}
+
+@test "verify and fetch read a backup through the data nodes; a stream restores" {
+  ndb-mgm backup start --wait
+  ndb-mgm backup verify
+  ndb-mgm backup fetch 1 --to=- | ndb-restore - --table=t --rename=t:piped
+  diff <(rows t) <(rows piped)
+  ndb-mgm backup fetch --to="$DIR/one.tar"
+  [ "$(tar -tf "$DIR/one.tar" | paste -sd ' ')" = 'BACKUP-1/part.1.0 BACKUP-1/part.2.0' ]
+  [ "$(ndb-restore "$DIR/one.tar" --print-data | grep -c word)" -eq 1000 ]
+  ndb-sql -e 'CREATE TABLE narrow (id BIGINT PRIMARY KEY, n BIGINT)'
+  refused "lacks the backup's column 'word'" ndb-restore "$DIR/one.tar" --rename=t:narrow --dry-run
+  ndb-restore "$DIR/one.tar" --rename=t:narrow --exclude-missing-columns
+  truncate -s 3000 "$DIR/one.tar"
+  refused 'is cut off' ndb-restore "$DIR/one.tar"
+  refused 'neither a directory nor' ndb-restore "$DIR/config.ini"
+  refused 'No space left' sh -c 'ndb-mgm backup fetch --to=- >/dev/full'
+  printf 'XX' | dd of="$DIR/BACKUP/BACKUP-1/part.2.0" bs=1 seek=500 conv=notrunc status=none
+  refused "'BACKUP-1/part.2.0' is damaged" ndb-mgm backup verify 1
+  kill_all node1
+  refused 'node 1 does not answer' ndb-mgm backup verify 1
+}

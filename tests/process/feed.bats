@@ -1,0 +1,124 @@
+#!/usr/bin/env bats
+# The change feed and a second cluster. The source has two node groups' worth of nodes with two workers each; the target
+# has one node.
+
+setup() {
+  load ../cli/cluster
+  load live
+  REPLICAS=1 MEMORY=64M start_mgmd 1
+  start_node 1 --initial
+  ndb-mgm wait 1 --timeout=60
+  TARGET=$NDB_CONNECTSTRING TARGET_DIR=$DIR
+  MEMORY=64M DEFAULTS=$'ThreadConfig=ldm={count=2}\nFragmentLogFileSize=4M\nNoOfFragmentLogFiles=4\nHeartbeatIntervalDbDb=500' start_cluster 1 2 3:free 4:free
+  SOURCE=$NDB_CONNECTSTRING
+  set -o pipefail
+}
+teardown() {
+  finish
+  DIR=$TARGET_DIR finish
+}
+
+rows() { ndb-sql -c "$1" --format=tsv -e "SELECT * FROM $2" | sort; }
+equal() { for table; do diff <(rows "$SOURCE" "$table") <(rows "$TARGET" "$table") >"$DIR/difference.log" || return 1; done; }
+copy() { ndb-changes --from="$(ndb-apply -c "$TARGET" --position)" | ndb-apply -c "$TARGET" "$@"; }
+follow() { # FROM TO NAME [OPTION..]
+  ndb-changes -c "$1" --follow 2>>"$DIR/$3.log" 3>&- | ndb-apply -c "$2" "${@:4}" >>"$DIR/$3.log" 2>&1 3>&- &
+  echo $! >"$DIR/$3.started"
+}
+
+@test "one line for each change, with the old row on request; --from continues" {
+  ndb-sql -e "INSERT INTO t VALUES (1, 1, 'one')" -e 'UPDATE t SET word = NULL' -e 'INSERT INTO bank VALUES (1, 1)'
+  ndb-changes --table=t >"$DIR/first"
+  [ "$(jq -c 'select(.key) | [.operation, .table, .key.id, .row.word]' "$DIR/first" | paste -sd ' ')" = '["insert","t",1,"one"] ["update","t",1,null]' ]
+  run ndb-changes --before
+  [[ $status -eq 1 && $output == *"lacks the old row"* ]]
+  ndb-config set FeedBeforeImages=1
+  ndb-changes --from=now | jq -e -s 'all(.key | not)'
+  ndb-sql -e 'UPDATE t SET n = 2' -e 'DELETE FROM t'
+  ndb-changes --before --format=tsv --from="$(tail -n 1 "$DIR/first" | jq .epoch)" | grep -E '^(insert|update|delete)' | cut -f 1,3,5- >"$DIR/rest"
+  diff "$DIR/rest" <(printf '%s\n' 'update t 1 1 2 \N 1 1 \N' 'delete t 1 \N \N \N 1 2 \N' | tr ' ' '\t')
+  run ndb-changes --from=99999999
+  [[ $status -eq 1 && $output == *"has not reached epoch 99999999"* ]]
+}
+
+@test "the second cluster stays exact through kill -9 of a node and of ndb-apply, a reorganisation and a restart of everything" {
+  load_rows 20000
+  start_traffic
+  follow "$SOURCE" "$TARGET" apply
+  traffic_goes_on
+  kill_all node1
+  traffic_goes_on
+  start_node 1
+  await_sync
+  kill_all apply
+  [ "$(ndb-sql -c "$TARGET" --format=tsv -e 'SELECT sum(balance) % 100 FROM bank' | tail -n 1)" = 0 ] # whole transfers
+  follow "$SOURCE" "$TARGET" apply
+  ndb-nodegroup create --nodes=3,4
+  ndb-reorg start --all --wait
+  traffic_goes_on
+  ndb-reorg start --all --drain=0 --wait
+  prove
+  ndb-sql --durable -e "INSERT INTO t VALUES (-1, 1, 'durable')"
+  kill_all node1 node2 node3 node4
+  for id in 1 2 3 4; do start_node $id; done
+  await_sync
+  ndb-sql -e "INSERT INTO t VALUES (-2, 2, 'later')"
+  until_true equal t bank
+  ndb-apply -c "$TARGET" --status --format=json | jq -e '.sources[0].lag_seconds < 30'
+}
+
+@test "all types, unique values that change hands, and changes of the schema arrive" {
+  ndb-sql -e "CREATE TABLE u (k VARCHAR(9), d DATE, code INT UNIQUE, x DECIMAL(30,4), b VARBINARY(9), f DOUBLE, big BIGINT UNSIGNED, PRIMARY KEY (d, k))" \
+    -e "INSERT INTO u VALUES ('a\"b', '2026-01-02', 1, '12345678901234567890.1234', x'00ff', 0.1, '18446744073709551615'), ('', '1999-12-31', 2, NULL, x'', 1e300, 0)"
+  load_rows 10
+  copy
+  ndb-sql -e 'UPDATE u SET code = code + 10' -e 'UPDATE u SET code = 13 - code' -e 'TRUNCATE TABLE t' -e "INSERT INTO t VALUES (77, 7, 'new')" \
+    -e 'INSERT INTO bank VALUES (1, 1)'
+  copy
+  equal t u bank
+  ndb-sql -e 'ALTER TABLE bank ADD COLUMN owner INT NOT NULL DEFAULT 5' -e 'ALTER TABLE bank RENAME TO accounts' -e "DELETE FROM u WHERE k = ''" \
+    -e 'CREATE TABLE bank (id INT PRIMARY KEY)' -e 'INSERT INTO bank VALUES (9)' -e 'ALTER TABLE t RENAME COLUMN word TO name'
+  copy
+  equal t u bank accounts
+  ndb-changes | ndb-apply -c "$TARGET" --format=json | jq -e '.changed == false'
+  equal t u bank accounts
+}
+
+@test "two clusters that write to each other agree, and the later write wins" {
+  load_rows 20
+  copy --conflicts=last-epoch-wins
+  ndb-sql --durable -e "UPDATE t SET word = 'early' WHERE id = 1"
+  ndb-sql -c "$TARGET" --durable -e "UPDATE t SET word = 'middle' WHERE id <= 2"
+  ndb-sql --durable -e "DELETE FROM t WHERE id = 2"
+  follow "$SOURCE" "$TARGET" there --conflicts=last-epoch-wins
+  follow "$TARGET" "$SOURCE" back --conflicts=last-epoch-wins
+  write() { for n in $(seq 200); do echo "UPDATE t SET n = $2$n WHERE id = $((3 + RANDOM % 18));"; done | ndb-sql -c "$1" --durable >/dev/null; }
+  write "$SOURCE" 1 3>&- &
+  write "$TARGET" 2
+  wait $!
+  until_true equal t
+  [ "$(rows "$SOURCE" 't WHERE id <= 2' | head -n -1)" = $'1\t1\tmiddle' ]
+  grep -F "conflict: table 't', key {\"id\":1}" "$DIR/there.log"
+}
+
+@test "a gap, damaged input and the wrong cluster each get one sentence and apply nothing" {
+  load_rows 10
+  copy
+  ndb-sql -e 'DELETE FROM t'
+  refuses() { # TEXT; the input on standard input
+    run ndb-apply -c "${2:-$TARGET}"
+    echo "$output"
+    [[ $status -eq 1 && ${#lines[@]} -eq 1 && $output == *"$1"* ]]
+  }
+  ndb-changes >"$DIR/all"
+  refuses 'run ndb-changes with --from=' <<<"$(ndb-changes --from=now)"
+  refuses 'not a JSON line of ndb-changes' < <(sed '/"delete"/s/"key"/key/' "$DIR/all")
+  refuses 'the input is empty' </dev/null
+  refuses 'come from the cluster' "$SOURCE" <"$DIR/all"
+  sed '/"delete"/q' "$DIR/all" | ndb-apply -c "$TARGET" # it ends within an epoch
+  [ "$(rows "$TARGET" t | wc -l)" -eq 11 ]
+  for n in 1 2 3 4 5 6 7 8; do seq 100000 | sed "s/.*/&,$n,some longer words/" | ndb-import --table=t --replace --quiet; done
+  run ndb-changes --from="$(ndb-apply -c "$TARGET" --position)"
+  [[ $status -eq 1 && $output == *"the redo logs lack the changes of epochs"* ]]
+  ndb-changes | tail -n 1 | jq -e '.operation == "epoch"'
+}
