@@ -10,7 +10,8 @@ class ManagementSchema : public sql::Schema {
  public:
   explicit ManagementSchema(cli::Tool& tool) : tool_(tool) {}
   Result<Version> create_table(const meta::Table& t, bool if_not_exists) override {
-    return cli::create_table(tool_, t, if_not_exists);
+    const auto version = cli::create_table(tool_, t, if_not_exists);
+    return version && tool_.last_reply().value("changed") != "1" ? Version{0} : version;  // 0: it existed
   }
   Result<Version> alter_table(const meta::AlterTable& change, const meta::Table& t) override {
     return cli::alter_table(tool_, change, t);

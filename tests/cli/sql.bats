@@ -63,6 +63,12 @@ count() { ndb-sql --format=csv -e 'SELECT count(*) FROM t' | tail -n 1 | tr -d '
   done
 }
 
+@test "CREATE TABLE IF NOT EXISTS .. AS SELECT leaves an existing table alone" {
+  ndb-sql -e 'CREATE TABLE kept (id INT PRIMARY KEY)' -e 'INSERT INTO kept VALUES (1)'
+  for id in 1 2; do ndb-sql -e "CREATE TABLE IF NOT EXISTS kept AS SELECT $id AS id"; done
+  [ "$(ndb-sql --format=tsv -e 'SELECT sum(id) FROM kept' -e 'DROP TABLE kept' | tail -n 1)" = 1 ]
+}
+
 @test "a transaction is there whole, or not at all" {
   local before
   before=$(count)
