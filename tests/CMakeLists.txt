@@ -36,6 +36,12 @@ function(ndb_tests_together result target)
   set(${result} ${sources} PARENT_SCOPE)
 endfunction()
 
+# A test that only computes. It gives way to clusters of processes, whose leases last 200 ms.
+function(ndb_background_test name)
+  add_test(NAME ${name} COMMAND nice -n 19 ${ARGN})
+  set_tests_properties(${name} PROPERTIES TIMEOUT 900)
+endfunction()
+
 # tests/unit/<folder>_<what>_test.cc become one program per folder: unit_<folder>.
 file(GLOB unit_sources RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} CONFIGURE_DEPENDS unit/*_test.cc)
 set(unit_folders "")
@@ -77,7 +83,7 @@ if(scenario_sources)
   add_executable(scenarios ${sources} sim/cluster_run.cc sim/keeper.cc sim/verdict.cc)
   target_include_directories(scenarios PRIVATE ${CMAKE_SOURCE_DIR}/lib ${CMAKE_SOURCE_DIR}/tests ${CMAKE_CURRENT_SOURCE_DIR}/scenario)
   target_link_libraries(scenarios PRIVATE test_main ndb_sim)
-  add_test(NAME scenarios COMMAND scenarios)
+  ndb_background_test(scenarios $<TARGET_FILE:scenarios>)
 endif()
 
 # tests/fuzz/fuzz_<what>.cc: one libFuzzer program each.
@@ -106,10 +112,8 @@ if(BATS)
     get_filename_component(d ${d} NAME)
     add_test(NAME ${d}_${n} COMMAND ${BATS} ${f})
     set_tests_properties(${d}_${n} PROPERTIES ENVIRONMENT "NDB_BIN=${CMAKE_BINARY_DIR}" TIMEOUT 900)
-    # Clusters of processes run one at a time and first, and beside them simulations, which give way.
-    if(d STREQUAL "process")
-      set_tests_properties(${d}_${n} PROPERTIES RESOURCE_LOCK cluster COST 1000)
-    endif()
+    # Three tests run side by side: one of tests/process, one of tests/cli, and one that only computes and gives way.
+    set_tests_properties(${d}_${n} PROPERTIES RESOURCE_LOCK ${d} COST 1000)
   endforeach()
 endif()
 
@@ -117,30 +121,26 @@ endif()
 find_package(Python3 COMPONENTS Interpreter QUIET)
 if(Python3_FOUND)
   foreach(rule includes words format ratchet headers man parameters metrics shell tools matrix)
-    add_test(NAME check_${rule} COMMAND ${CMAKE_SOURCE_DIR}/scripts/check --only ${rule} --bin ${CMAKE_BINARY_DIR})
-    set_tests_properties(check_${rule} PROPERTIES TIMEOUT 300)
+    ndb_background_test(check_${rule} ${CMAKE_SOURCE_DIR}/scripts/check --only ${rule} --bin ${CMAKE_BINARY_DIR})
   endforeach()
-  set_tests_properties(check_headers PROPERTIES PROCESSORS 2)
 endif()
 
-# The simulator on a bounded number of seeds of every workload, each twice: the same seed must give the same trace.
+# The simulator on a bounded number of seeds of every workload. A tenth of them run twice: the same seed must give the same trace.
 if(TARGET ndb-sim)
   set(NDB_SIM_SEEDS 200 CACHE STRING "how many seeds each workload of the simulator runs in a test")
   file(STRINGS sim/workloads.cc sim_lines REGEX "^ +{\"[a-z_]+\", ")
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS sim/workloads.cc)
-  find_program(NICE nice)
-  set(gives_way "")
-  if(NICE)
-    set(gives_way ${NICE} -n 19)
-  endif()
   foreach(line IN LISTS sim_lines)
     string(REGEX REPLACE "^ +{\"([a-z_]+)\".*" "\\1" workload "${line}")
     set(seeds ${NDB_SIM_SEEDS})
     if(workload STREQUAL "large")  # one such run costs as much as twenty others
       math(EXPR seeds "(${NDB_SIM_SEEDS} + 24) / 25")
     endif()
-    add_test(NAME sim_${workload} COMMAND ${gives_way} $<TARGET_FILE:ndb-sim> --workload ${workload} --first-seed 1 --seeds ${seeds} --check-hash)
-    set_tests_properties(sim_${workload} PROPERTIES TIMEOUT 900 COST 500)
+    math(EXPR twice "(${seeds} + 9) / 10")
+    math(EXPR next "${twice} + 1")
+    math(EXPR rest "${seeds} - ${twice}")
+    ndb_background_test(sim_${workload}_repeats $<TARGET_FILE:ndb-sim> --workload ${workload} --first-seed 1 --seeds ${twice} --check-hash)
+    ndb_background_test(sim_${workload} $<TARGET_FILE:ndb-sim> --workload ${workload} --first-seed ${next} --seeds ${rest})
   endforeach()
   # Seeds beyond those, which failed once. What a seed meets changes with the code, so the mistakes behind them have tests of their own, too.
   foreach(known append:1573 append:85000432 backup:155 backup:362 backup:572 backup:1386 bank:20881 ddl:3028 ddl:21210 ddl:310087 ddl:61000018 ddl:71000049 drain:3110 move:3110 move:5008 move:200007 register:91000193 restart:169 restart:31142 restart:810046

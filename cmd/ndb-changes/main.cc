@@ -49,7 +49,7 @@ struct Changes final : cli::Command {
       const auto batch = feed.next(kSecond);
       if (!batch || *batch != nullptr) return batch;
       const std::string why = feed.reader().trouble().empty() ? "no epoch becomes durable" : feed.reader().trouble();
-      if (!follow && static_cast<std::uint64_t>(waited / kSecond) >= timeout_s) return {Error::unreachable, why};
+      if (!follow && static_cast<std::uint64_t>(waited / kSecond) >= timeout_s) return {Error::not_ready, why};
       if (waited == kSilence) tool.note("waiting: " + why);
     }
   }

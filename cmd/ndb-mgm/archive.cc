@@ -95,7 +95,7 @@ class Archiver {
         reader.find_head();
         deadline = cluster.now() + kArchivePatience / 6;
       }
-      if (cluster.now() > deadline) return {Error::unreachable, "the cluster delivers no changes: " + reader.trouble()};
+      if (cluster.now() > deadline) return {Error::not_ready, "the cluster delivers no changes: " + reader.trouble()};
       const auto batch = feed.next(100 * kMillisecond);
       if (!batch) return batch.failure();
       if (*batch != nullptr) add(**batch);

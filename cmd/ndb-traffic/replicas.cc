@@ -67,8 +67,7 @@ struct Rows final : cli::Command {
       }
       for (const Fragment& f : d->fragments) {
         for (const Replica& r : f.replicas) {
-          char checksum[17];
-          std::snprintf(checksum, sizeof checksum, "%016llx", static_cast<unsigned long long>(r.checksum));
+          const std::string checksum = hex(r.checksum);
           out.row({table, std::to_string(f.number), std::to_string(r.node), r.role, std::to_string(r.rows), checksum});
           j.object().member("table", table).member("fragment", f.number).member("node", r.node).member("role", r.role);
           j.member("rows", r.rows).member("checksum", checksum).end_object();

@@ -83,8 +83,7 @@ struct Verify final : cli::Command {
   int report(cli::Tool& tool, const Journal& j, const Seen& seen, const Placement& p, bool bank_ok) {
     std::uint64_t expected = j.others ? j.others->rows : 0;
     for (const auto& [key, e] : j.rows) expected += e.absent && !e.one && !e.two ? 0 : 1;
-    char checksum[17];
-    std::snprintf(checksum, sizeof checksum, "%016llx", static_cast<unsigned long long>(seen.checksum));
+    const std::string checksum = hex(seen.checksum);
     const bool good = seen.lost + seen.wrong + seen.duplicated + p.misplaced == 0 && p.equal && bank_ok;
     if (tool.json()) {
       text::Json out;

@@ -73,6 +73,7 @@ void FeedReader::poll_state(Time now, ClientMachine& m) {
   }
   Writer w;
   w.u64(wanted);
+  w.u64(batch_.time_ms);
   state_call_ = m.calls().start(
       {nodes[state_turn_ % nodes.size()], 0, wire::Type::feed_state, std::string(w.view()), kMemberPatience});
 }

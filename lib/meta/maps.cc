@@ -29,8 +29,8 @@ std::vector<FragmentId> extended_map(const std::vector<FragmentId>& old, std::ui
   NDB_CHECK(old.size() == limits::kBuckets);
   NDB_CHECK(old_n > 0 && new_n > old_n && new_n <= limits::kFragmentsMax);
   std::vector<FragmentId> map = old;
-  for (std::uint32_t i = 0; i < limits::kBuckets; i++) {
-    if (i % new_n >= old_n) map[i] = static_cast<FragmentId>(i % new_n);
+  for (std::uint32_t f = old_n; f < new_n; f++) {
+    for (std::uint32_t i = f; i < limits::kBuckets; i += new_n) map[i] = static_cast<FragmentId>(f);
   }
   return map;
 }

@@ -61,7 +61,7 @@ struct Column {
   friend bool operator==(const Column&, const Column&) = default;
 };
 
-enum class Phase : std::uint8_t {  // of a reorganisation; DESIGN "Reorganisation"
+enum class Phase : std::uint8_t {  // of a reorganisation (docs/REORG.md)
   none = 0,
   prepare,   // new fragments exist, empty, invisible           reads old   writes old
   doubling,  // waiting for every node to have this view        reads old   writes old, then new

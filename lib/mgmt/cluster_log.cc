@@ -279,7 +279,8 @@ void ClusterLog::add(env::Severity severity, int category, NodeId node, std::str
   events_.push_back(std::move(e));
   // Routine events do not push out others.
   auto debug = [](const EventRecord& r) { return r.severity == env::Severity::debug; };
-  const auto debugs = static_cast<std::size_t>(std::count_if(events_.begin(), events_.end(), debug));
+  const auto debugs =
+      !debug(events_.back()) ? 0 : static_cast<std::size_t>(std::count_if(events_.begin(), events_.end(), debug));
   if (debugs > limits::kDebugEventsKept) events_.erase(std::find_if(events_.begin(), events_.end(), debug));
   if (events_.size() > limits::kEventsKept) events_.pop_front();
 }

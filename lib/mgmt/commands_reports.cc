@@ -48,9 +48,9 @@ stock::Body backup_of(const Context& context, NodeId id) {
   const meta::Backup* running = context.seen->running_backup();
   const control::Leader::Report* report = context.leader.report(id);
   if (running == nullptr || report == nullptr || report->last.backup.backup != running->id)
-    return stock::backup_status(0, 0, 0, 0);
+    return stock::backup_status(0, 0, 0, 0, 0);
   const wire::BackupProgress& p = report->last.backup;
-  return stock::backup_status(running->id, p.rows, p.changes, p.bytes);
+  return stock::backup_status(context.options.node, running->id, p.rows, p.changes, p.bytes);
 }
 
 }  // namespace

@@ -225,6 +225,9 @@ void work_metrics(MetricsPage& page, const MetricsInput& in, const std::vector<D
   });
   number(Metric::node_replication_records, &Statistics::stream_records);
   number(Metric::node_replication_pending, &Statistics::unacknowledged_bytes);
+  each(Metric::node_feed_lag, [&](const std::string& id, const Statistics& s) {
+    page.add({{"node", id}}, seconds_text(static_cast<Time>(s.feed_lag_ms) * kMillisecond));
+  });
   page.begin(Metric::node_longest_step);
   for (const auto& [id, step] : in.seen.longest_steps)
     page.add({{"node", std::to_string(id)}}, seconds_text(step.first * kMicrosecond));
@@ -259,6 +262,21 @@ void job_metrics(MetricsPage& page, const MetricsInput& in) {
   if (job != nullptr) page.add({{"job_id", id}}, job->pace.paused ? 1 : 0);
 }
 
+void backup_metrics(MetricsPage& page, const meta::Catalog& c) {
+  std::map<std::string_view, std::uint64_t> in_state;
+  meta::Backup newest;
+  for (const auto& [id, b] : c.backup_jobs) {
+    in_state[b.running() ? "running" : name_of(b.state)]++;
+    if (b.state == meta::BackupState::done) newest = b;
+  }
+  page.begin(Metric::backups);
+  for (const char* state : {"running", "done", "failed"}) page.add({{"state", state}}, in_state[state]);
+  page.begin(Metric::backup_time);
+  page.add({}, static_cast<std::uint64_t>(newest.ended_s));
+  page.begin(Metric::backup_size);
+  page.add({}, newest.bytes);
+}
+
 }  // namespace
 
 std::string metrics_text(const MetricsInput& in, Exposition exposition) {
@@ -268,6 +286,7 @@ std::string metrics_text(const MetricsInput& in, Exposition exposition) {
   state_metrics(page, in, nodes);
   work_metrics(page, in, nodes);
   job_metrics(page, in);
+  backup_metrics(page, in.catalog);
   page.begin(Metric::sessions);
   page.add({}, in.sessions);
   return page.take();

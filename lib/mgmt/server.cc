@@ -129,7 +129,7 @@ void Server::hand_over() {
 
 // Until another server leads and, where the others need it, has taken this server's vote away.
 bool Server::waits_to_leave() {
-  if (member_.leading()) return true;
+  if (member_.leading()) return votes().others > 0;  // servers that stop together leave one without a successor
   if (!gives_vote_back_ || !no_quorum().empty()) return false;
   const std::uint64_t leader = member_.leader_raft_id();
   if (const env::LinkId link = peers_.link_of_raft(leader); leader != told_leader_ && link != 0) {

@@ -95,6 +95,7 @@ struct Details {
   std::uint64_t memory_used = 0, memory_total = 0, rows = 0;
   txn::WorkerCounters counters;
   std::uint64_t unacknowledged_bytes = 0;
+  std::uint64_t feed_lag_ms = 0;
   const char* recovering = "";
   int recovered_percent = 0;
   int filled_percent = 100;

@@ -27,6 +27,7 @@ void Node::statistics() {
     s.lock_waits += c.lock_waits;
     s.stream_records += c.stream_records;
     s.unacknowledged_bytes += w.details.unacknowledged_bytes;
+    s.feed_lag_ms = std::max(s.feed_lag_ms, w.details.feed_lag_ms);
     s.fetched_rows += c.fetched_rows;
     s.moved_rows += c.moved_rows;
     s.client_links += w.status.own_links;

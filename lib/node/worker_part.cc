@@ -243,6 +243,7 @@ void WorkerPart::tell_details(Details* d) {
   d->rows = worker_.replicas().primary_rows();
   d->counters = worker_.counters();
   d->unacknowledged_bytes = worker_.unacknowledged_bytes();
+  d->feed_lag_ms = worker_.files().feed_lag_ms();
   d->recovering = worker_.persistence().recovering(&d->recovered_percent);
   d->longest_step = out_ != nullptr ? out_->longest_step : work::StepTime{};
   d->fills_from.clear();

@@ -48,7 +48,6 @@ class Mover {
   bool working() const { return !tasks_.empty(); }
   // Fills the report to the leader. True when it has changed since the last call.
   bool report(JobReport* r);
-  void remember_change() { changed_ = true; }  // the report was not sent after all
 
  private:
   struct Batch {

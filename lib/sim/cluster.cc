@@ -399,6 +399,7 @@ bool Cluster::lose_files(NodeId id) {
   world_.remark(world_.name(p) + " has lost its files; " + describe());
   processes_[p].disk->wipe();
   processes_[p].rows->wipe();
+  lost_files_ = true;
   processes_[p].incomplete = kDurableRounds;
   return true;
 }

@@ -81,6 +81,7 @@ class Cluster {
   bool lose_files(NodeId id);
   bool log_survives_loss(NodeId id);
   std::uint64_t restarts() const { return restarts_; }      // of the whole cluster from its disks
+  bool lost_files() const { return lost_files_; }           // of any data node
   Epoch restored_epoch() const { return restored_epoch_; }  // by the last of them
 
   // Waits until the cluster is healthy and no log holds an entry that is not applied yet; fails the world after
@@ -137,6 +138,7 @@ class Cluster {
   View restart_seen_ = 0;
   Epoch durable_seen_ = 0;
   std::uint64_t restarts_ = 0;
+  bool lost_files_ = false;
   Epoch restored_epoch_ = 0;
   Operator* operator_ = nullptr;
   ProcessId operator_process_ = 0;

@@ -56,7 +56,6 @@ class Nemesis {
   void begin();
   void calm();                  // heals and restarts everything; no fault after it
   std::string profile() const;  // "kill every 1.2 s, spikes every 0.3 s"
-  std::uint64_t struck() const { return struck_; }
 
  private:
   void plan(std::size_t fault);

@@ -70,10 +70,8 @@ void Operator::again(Time now, env::Outbox& out) {
 void Operator::send(Time now, env::Outbox& out) {
   Order& o = orders_.front();
   if (o.changes && o.request.empty()) {
-    char id[40];
-    std::snprintf(id, sizeof id, "%016llx%016llx", static_cast<unsigned long long>(prng_.next()),
-                  static_cast<unsigned long long>(prng_.next()));
-    o.request = id;
+    o.request = hex(prng_.next());
+    o.request += hex(prng_.next());
   }
   text::Keys keys = o.keys;
   if (o.changes) keys.emplace_back("request", o.request);

@@ -44,7 +44,6 @@ class Trace {
   void mix(std::uint64_t v) noexcept { hash_ = (hash_ ^ v) * 0x9e3779b97f4a7c15u, hash_ ^= hash_ >> 29; }
   // Every line as it comes, formatted: for comparing two runs. Slow.
   std::function<void(const std::string&)> sink;
-  void keep_events(bool on) { keep_events_ = on; }  // events in the ring beside the lines
 
   std::uint64_t hash() const noexcept { return hash_; }
   std::uint64_t events() const noexcept { return events_; }

@@ -89,7 +89,6 @@ class World {
   void hold_parcels(ProcessId p, bool to_parts, bool from_parts);
   // An event made by the world itself, delivered at once; the machine must not be in a step.
   ProcessId stepping() const { return stepping_; }  // kNobody = no machine is in a step
-  void poke(ProcessId p, const env::Event& e) { step_process(p, e); }
   // A store of `p` finished an order of this start after its own delay; completions keep the order of the calls.
   void stored(ProcessId p, std::uint32_t start_number, std::uint64_t tag, int status);
   // The same at once: the caller has waited already. For the delay: draw_store_delay().

@@ -65,7 +65,6 @@ class Translator {
   bool take(std::string_view word, std::string* copy);  // appends it
   void expect(std::string_view word);
   void copy(std::string* out);  // the next token, whatever it is
-  void copy_until(std::string_view word, std::string* out);
   std::string name();
   std::string alias();  // behind a table or a column, or nothing
   bool at_end() const { return at_ >= tokens_.size(); }
@@ -95,7 +94,6 @@ class Translator {
   std::string view(Source* s);
   void merge(Scope* scope, bool natural, std::string* out);
   void clauses(const Scope& scope, std::string* out);
-  void windows(const Scope& scope, std::string* out);
   void window(const Scope& scope, std::string* out);
   bool sorted(const Scope& scope, std::string* out);  // terms behind ORDER BY, GROUP BY
   void limits(const Scope& scope, std::string* out);

@@ -50,8 +50,7 @@ std::string dump_redo(DiskReader& disk, std::uint64_t from) {
   RedoBlock b;
   RedoReader::State state;
   while ((state = reader.next(&b)) == RedoReader::State::block) {
-    char life[24];
-    std::snprintf(life, sizeof life, "%016llx", static_cast<unsigned long long>(b.life));
+    const std::string life = hex(b.life);
     out += fmt::format("block at {} bytes {} epoch {} durable {} life {}{}", b.position, b.bytes, b.epoch, b.durable,
                        life, b.first_of_life ? " (begins)\n" : "\n");
     RedoEntry e;

@@ -36,14 +36,6 @@ RowRef Slab::ref_of(const void* slot) const noexcept {
   return page << kSlotBits | inside / stride_[page];
 }
 
-std::uint64_t Slab::free_slots_bytes() const noexcept {
-  std::uint64_t sum = 0;
-  for (std::size_t i = 0; i < info_.size(); i++) {
-    sum += std::uint64_t{stride_[i]} * static_cast<std::uint64_t>(info_[i].capacity - info_[i].used);
-  }
-  return sum;
-}
-
 // The shortest run of pages in which slots of this class leave almost nothing over.
 std::uint32_t Slab::pages_of(unsigned c) noexcept {
   std::uint32_t best = 1;

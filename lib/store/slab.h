@@ -118,8 +118,6 @@ class Slab {
   static std::uint32_t rounded(std::size_t bytes) noexcept { return stride_of(class_of(bytes)); }
 
   Memory& memory() const noexcept { return memory_; }
-  // In pages that are in use. Walks all pages: for status only.
-  std::uint64_t free_slots_bytes() const noexcept;
 
  private:
   struct PageInfo {

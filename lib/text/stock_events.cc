@@ -47,8 +47,9 @@ Body memory_usage(std::uint64_t used_pages, std::uint64_t total_pages, MemoryBlo
                                     limits::kPageBytes, used_pages, total_pages, int{block})};
 }
 
-Body backup_status(std::uint64_t id, std::uint64_t rows, std::uint64_t changes, std::uint64_t bytes) {
-  std::string fields = fmt::format("starting_node=0\nbackup_id={}\n", id);
+Body backup_status(std::uint16_t starter, std::uint64_t id, std::uint64_t rows, std::uint64_t changes,
+                   std::uint64_t bytes) {
+  std::string fields = fmt::format("starting_node={}\nbackup_id={}\n", starter, id);
   for (const auto& [name, value] : {std::pair<const char*, std::uint64_t>{"n_bytes", bytes},
                                     {"n_records", rows},
                                     {"n_log_bytes", 0},

@@ -37,8 +37,8 @@ Body start(bool completed);
 Body stop(bool forced);
 Body info(std::string_view text);  // cut after 95 bytes: a client has room for 24 words
 Body memory_usage(std::uint64_t used_pages, std::uint64_t total_pages, MemoryBlock block);
-Body backup_status(std::uint64_t id, std::uint64_t rows, std::uint64_t changes,
-                   std::uint64_t bytes);  // id 0: none runs
+Body backup_status(std::uint16_t starter, std::uint64_t id, std::uint64_t rows, std::uint64_t changes,
+                   std::uint64_t bytes);  // starter 0: none runs
 Body backup_started(std::uint64_t id);
 Body backup_completed(std::uint64_t id, std::uint64_t epoch, std::uint64_t rows, std::uint64_t changes,
                       std::uint64_t bytes);

@@ -14,9 +14,10 @@ constexpr Time kCheckpointPause = 250 * kMicrosecond;  // between pieces, for ot
 constexpr std::size_t kCheckpointBacklog = 4u << 20;
 constexpr Time kCheckpointRetry = 2 * kSecond;  // after a checkpoint that found no disk space
 constexpr Time kTellFull = 60 * kSecond;
-// Bytes of redo since the start of the last checkpoint that trigger the next one; fewer for a small log.
-std::uint64_t checkpoint_after(const store::RedoLayout& l) {
-  return std::min<std::uint64_t>(std::uint64_t{64} << 20, l.capacity() / 4);
+// Bytes of redo since the start of the last checkpoint that trigger the next one. They grow with the rows as far as the
+// ring allows; with a fixed number, loading a table would take quadratic time.
+std::uint64_t checkpoint_after(const store::RedoLayout& l, std::uint64_t memory_used) {
+  return std::min(std::max(std::uint64_t{64} << 20, memory_used / 2), l.capacity() / 4);
 }
 }  // namespace
 
@@ -81,7 +82,8 @@ bool Checkpoints::due(bool allowed) const {
   if (writing_ || finish_tag_ != 0 || finished_.size() > 1 || (full_ && context_.now < next_try_)) return false;
   const std::uint64_t since = redo_.position() - redo_at_last_;
   const bool tight = redo_room() < marks_.ample;
-  return (tight && since >= marks_.early) || (allowed && since >= checkpoint_after(disk_.layout()));
+  return (tight && since >= marks_.early) ||
+         (allowed && since >= checkpoint_after(disk_.layout(), replicas_.memory_used()));
 }
 
 void Checkpoints::begin(Epoch flushed) {

@@ -26,7 +26,7 @@ void FileServer::on_call(const wire::Message& m, env::LinkId link) {
   Call call{.link = link, .request = r.u32(), .redo = type == wire::Type::redo_read};
   const NodeId single = context_.catalog->single_user;
   if (single != 0 && client->api_node != single) return refuse(call, {Error::single_user, {}});
-  if (type == wire::Type::feed_state) return tell_state(call, r.u64());
+  if (type == wire::Type::feed_state) return tell_state(call, r);
   call.position = r.u64();
   call.bytes = std::min(r.u32(), limits::kFileReadBytes);
   if (!call.redo) call.backup = r.u64();
@@ -36,7 +36,9 @@ void FileServer::on_call(const wire::Message& m, env::LinkId link) {
   if (reads_.size() == 1) next_read();
 }
 
-void FileServer::tell_state(const Call& call, Epoch wanted) {
+void FileServer::tell_state(const Call& call, Reader& r) {
+  const Epoch wanted = r.u64();
+  feeds_.erase(call.link);
   const meta::Catalog& c = *context_.catalog;
   if (!context_.in_sync(context_.node) || !context_.serving()) return refuse(call, {Error::not_ready, {}});
   if (!persistence_.has_disk()) return refuse(call, {Error::no_feed, "a diskless cluster has no change feed"});
@@ -44,6 +46,7 @@ void FileServer::tell_state(const Call& call, Epoch wanted) {
     return refuse(call, {Error::no_feed, "the change feed needs feature level 2; 'ndb-mgm upgrade' raises it"});
   }
   clients_.want_durable(std::min(wanted, std::max(context_.epoch, c.durable_epoch + 1)));
+  if (const std::uint64_t time_ms = r.u64()) feeds_[call.link] = {context_.now, time_ms};
   Writer history;
   encode(history, c.history);
   reply(call, wire::FeedState{c.version, c.view, c.durable_epoch, context_.epoch, context_.out->unix_ms(context_.now)},
@@ -96,7 +99,17 @@ void FileServer::on_disk() {
   next_read();
 }
 
+std::uint64_t FileServer::feed_lag_ms() const {
+  std::uint64_t lag = 0;
+  for (const auto& [link, feed] : feeds_) {
+    const std::uint64_t now_ms = context_.out->unix_ms(context_.now);
+    if (context_.now - feed.heard < 60 * kSecond) lag = std::max(lag, now_ms - std::min(now_ms, feed.time_ms));
+  }
+  return lag;
+}
+
 void FileServer::client_down(env::LinkId link) {
+  feeds_.erase(link);
   for (Call& call : reads_) {
     if (call.link == link) call.link = 0;
   }

@@ -1,7 +1,8 @@
 // Serves pieces of this worker's files to clients: the redo log to change feeds (docs/FEED.md), and parts of backups.
-// It remembers nothing about a reader, so no reader can hold up a writer.
+// It keeps no redo for a reader, so no reader can hold up a writer.
 #pragma once
 #include <deque>
+#include <map>
 
 #include "txn/backup_writer.h"
 #include "txn/clients.h"
@@ -18,6 +19,8 @@ class FileServer {
   void on_call(const wire::Message& m, env::LinkId link);  // feed_state, redo_read, backup_read
   void on_disk();
   void client_down(env::LinkId link);
+  // Of the slowest feed that has asked this worker within the last minute; 0 = there is none.
+  std::uint64_t feed_lag_ms() const;
 
   // Tags of its reads have this bit, besides those of DiskTags.
   static constexpr std::uint64_t kTag = std::uint64_t{1} << 61;
@@ -29,7 +32,7 @@ class FileServer {
     bool redo = false;
     std::uint64_t position = 0, bytes = 0, backup = 0;
   };
-  void tell_state(const Call& call, Epoch wanted);
+  void tell_state(const Call& call, Reader& r);
   void next_read();
   bool begin_read(const Call& call);  // false: it is answered
   void reply_redo(const Call& call, Bytes bytes);
@@ -42,6 +45,11 @@ class FileServer {
   const Persistence& persistence_;
   const BackupWriter& backup_;
   std::deque<Call> reads_;  // the first one is under way
+  struct Feed {
+    Time heard;
+    std::uint64_t time_ms;  // of its last epoch
+  };
+  std::map<env::LinkId, Feed> feeds_;
 };
 
 }  // namespace ndb::txn

@@ -12,6 +12,7 @@ namespace ndb::txn {
 namespace {
 constexpr Time kFillRetry = 200 * kMillisecond;  // doubled when an answer took longer
 constexpr int kOutrunMax = 6;
+constexpr std::uint64_t kFillsAtOnce = 64;  // without a disk
 }  // namespace
 
 void FillReceiver::request() {
@@ -24,20 +25,25 @@ void FillReceiver::request() {
   constexpr std::uint64_t kWhole = kFillWindow * kFillBatchBytes;
   const std::uint64_t in_flight = persistence_.marks().fill;
   const bool bounded = persistence_.has_disk();
-  const std::uint64_t at_once = bounded ? std::max<std::uint64_t>(1, in_flight / kWhole) : UINT64_MAX;
+  const std::uint64_t at_once = bounded ? std::max<std::uint64_t>(1, in_flight / kWhole) : kFillsAtOnce;
   const std::uint64_t window = bounded ? std::min(kWhole, in_flight / at_once) : 0;
   auto asked = [&](const Replica& r) {
     return r.resumed || (r.fill_asked != 0 && context_.now - r.fill_asked < kFillRetry << r.fill_outrun);
   };
-  std::uint64_t under_way = 0;
-  for (const Replica& r : replicas_) under_way += r.role == Role::joining && !r.filled && asked(r);
-  for (Replica& r : replicas_) {
+  std::erase_if(under_way_, [&](const FragmentRef& ref) {
+    const Replica* r = replicas_.find(ref);
+    return r == nullptr || r->role != Role::joining || r->filled || !asked(*r);
+  });
+  if (filled()) return;
+  for (FragmentRef at = unfilled_; Replica* next = replicas_.next(&at);) {
+    Replica& r = *next;
     if (r.role != Role::joining || r.filled || r.primary == 0 || asked(r) || !context_.can_reach(r.primary)) continue;
     if (context_.step_full()) {
       context_.next_round = context_.now + Context::kPause;
       return;
     }
-    if (under_way++ >= at_once) return;
+    if (under_way_.size() >= at_once) return;
+    under_way_.insert(r.ref);
     r.fill_asked = context_.now;
     request_rows(r, window);
   }
@@ -166,6 +172,7 @@ bool FillReceiver::begin(Replica& r, const FillRows& h, Reader& in) {
   r.fill_batches = h.batch - 1;
   r.fill_since = requests_ + 1;
   r.resumed = true;
+  under_way_.insert(r.ref);
   r.followed = h.group_view;
   Reader state_in(state);
   if (!decode_state(r, state_in)) return false;

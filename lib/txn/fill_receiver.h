@@ -57,6 +57,7 @@ class FillReceiver {
   Replication& replication_;
   Participant& participant_;
   std::uint32_t requests_ = 0;
+  std::set<FragmentRef> under_way_;  // replicas that have asked for rows or receive them
   mutable FragmentRef unfilled_;     // no replica before this one is to be filled
   std::vector<store::RowRef> here_;  // scratch: our rows of the range, sorted
   std::vector<bool> came_;           // scratch: which of them the primary has, too

@@ -97,7 +97,7 @@ bool Replicas::free_some() {
 }
 
 std::uint64_t Replicas::primary_rows() {
-  constexpr std::size_t kTables = 512;
+  constexpr std::size_t kTables = 128;
   for (std::size_t n = 0; n < kTables; n++) {
     if (rows_at_ >= tables_.size()) {
       rows_known_ = std::exchange(rows_sum_, 0);

@@ -33,13 +33,11 @@ void Takeover::view_changed(const meta::Catalog& before) {
 }
 
 namespace {
-// For each fragment the view in which the running reorganisation made it; 0 = it is older. When a job is rolled back,
+// The view in which the running reorganisation made the fragment; 0 = it is older. When a job is rolled back,
 // the next one may reuse its fragment numbers, and a node may learn of both at once. The view tells such fragments
 // apart.
-std::vector<View> births(const meta::Distribution& d) {
-  std::vector<View> born(d.groups.size(), d.steps.empty() ? View{0} : d.steps.front().view);
-  for (std::size_t b = 0; b < d.map.size() && !d.steps.empty(); b++) born[d.map[b]] = 0;
-  return born;
+View birth(const meta::Distribution& d, FragmentId f) {
+  return d.steps.empty() || f < old_fragments(d) ? 0 : d.steps.front().view;
 }
 }  // namespace
 
@@ -54,18 +52,18 @@ void Takeover::update_table(const std::shared_ptr<const meta::Table>& table) {
     t.replicas.pop_back();
   }
   t.replicas.resize(d.groups.size());
-  const std::vector<View> born = births(d);
   for (FragmentId f = 0; f < d.groups.size(); f++) {
     const bool here = self != nullptr && self->group != kNoGroup && d.groups[f] == self->group &&
                       self->state != meta::NodeState::down && c.worker(*self, f) == context_.worker;
     const Replica* r = t.replicas[f].get();
-    const bool another = r != nullptr && born[f] != 0 && r->born != born[f] && r->group_view != 0;
+    const View born = birth(d, f);
+    const bool another = r != nullptr && born != 0 && r->born != born && r->group_view != 0;
     if (!here || another) drop(std::move(t.replicas[f]));
     if (!here) continue;
     if (!t.replicas[f]) {
       Replica& made = replicas_.add(t, f);
       made.group = d.groups[f];
-      made.born = born[f];
+      made.born = born;
       made.role = self->state == meta::NodeState::in_sync ? Role::backup : Role::joining;
       persistence_.log_created(made);
     }

@@ -106,6 +106,7 @@ class Worker {
   BackupWriter& backup() { return backup_; }
   const BackupWriter& backup() const { return backup_; }
   const std::vector<TableId>& indexing() const { return index_builder_.unfinished(); }
+  const FileServer& files() const { return files_; }
   RowMoves& moves() { return moves_; }
   const RowMoves& moves() const { return moves_; }
 

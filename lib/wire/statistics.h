@@ -35,6 +35,7 @@ struct Statistics {
   Histogram read_time;
   Histogram transaction_time;
   Histogram scan_time;
+  std::uint64_t feed_lag_ms = 0;  // now
   friend bool operator==(const Statistics&, const Statistics&) = default;
 };
 static_assert(sizeof(Statistics) % sizeof(std::uint64_t) == 0);

@@ -25,7 +25,8 @@ Time Follower::act(Time now, client::ClientMachine& m) {
   }
   if (const Failure& f = reader_->failure()) {
     missed_ = true;
-    if (f.error != Error::feed_gap || !may_miss_) rows_.run.world.fail("the feed fails: " + f.sentence());
+    const bool excused = small_ring_ || rows_.run.cluster.lost_files();
+    if (f.error != Error::feed_gap || !excused) rows_.run.world.fail("the feed fails: " + f.sentence());
   }
   return now + client::FeedReader::kPoll;
 }

@@ -11,8 +11,8 @@ namespace ndb::simtest {
 
 class Follower : public sim::Actor {
  public:
-  // `may_miss`: the faults of this run can destroy redo that it has not read.
-  Follower(Rows& rows, std::uint64_t seed, bool may_miss) : rows_(rows), prng_(seed), may_miss_(may_miss) {}
+  // `small_ring`: the nodes may overwrite redo that it has not read.
+  Follower(Rows& rows, std::uint64_t seed, bool small_ring) : rows_(rows), prng_(seed), small_ring_(small_ring) {}
 
   Time act(Time now, client::ClientMachine& m) override;
   void answered(Time, const client::RequestResult&, client::ClientMachine&) override {}
@@ -30,7 +30,7 @@ class Follower : public sim::Actor {
   };
   Rows& rows_;
   Prng prng_;
-  const bool may_miss_;
+  const bool small_ring_;
   std::optional<client::FeedReader> reader_;
   Epoch position_ = 0;
   Time pause_until_ = 0;

@@ -12,6 +12,7 @@
 #include "backups.h"
 #include "follower.h"
 #include "keeper.h"
+#include "long_locker.h"
 #include "management.h"
 #include "steady_reader.h"
 
@@ -42,6 +43,7 @@ Verdict run_rows(std::uint64_t seed, Management::Kind kind, Copy copy = Copy::no
   std::uint64_t complete = 0;
   std::vector<std::unique_ptr<Keeper>> keepers;
   SteadyReader reader(rows, seed);
+  LongLocker locker(run, seed, SteadyReader::kFirst);
   Follower follower(rows, seed, crowded);
   std::string followed;
   if (run.begin()) {
@@ -61,6 +63,7 @@ Verdict run_rows(std::uint64_t seed, Management::Kind kind, Copy copy = Copy::no
       run.world.start(run.cluster.add_client(*keepers.back(), kClientLimit));
     }
     run.world.start(run.cluster.add_client(reader, kClientLimit));
+    if (seed % 5 == 1) run.world.start(run.cluster.add_client(locker, kClientLimit));
     if (copy == Copy::feed) run.world.start(run.cluster.add_client(follower, kClientLimit));
     run.world.run_for(static_cast<Time>(run.prng.below(1000)) * kMillisecond);
     management.begin();

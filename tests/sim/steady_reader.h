@@ -17,9 +17,9 @@ class SteadyReader : public sim::Actor {
   void lost() override;
   bool is_idle() const { return !writing_; }
   std::uint64_t scans() const { return scans_; }
+  static constexpr std::uint64_t kFirst = 2'000'000, kRows = 150;
 
  private:
-  static constexpr std::uint64_t kFirst = 2'000'000, kRows = 150;
   void write(client::ClientMachine& m);
   void read(client::ClientMachine& m);
   void judge();
