@@ -68,5 +68,14 @@
         nodes: "{{ outdated | intersect(ndb_data_nodes | map(attribute='NodeId')) }}"
       vars:
         outdated: "{{ groups['ndb'] | map('extract', hostvars, ['ndb_programs', 'outdated']) | select('defined') | flatten }}"
+      register: ndb_restarted
+      run_once: true
+      delegate_to: "{{ ndb_admin_host }}"
+
+    - name: Turn on the features of the new release
+      ndb.cluster.feature_level:
+        connectstring: "{{ ndb_connectstring }}"
+      # In check mode, old servers were not restarted, and would refuse.
+      when: ndb_raise_feature_level | bool and not (ansible_check_mode and ndb_restarted is changed)
       run_once: true
       delegate_to: "{{ ndb_admin_host }}"

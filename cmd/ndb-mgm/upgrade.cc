@@ -1,6 +1,7 @@
 // The last step of a rolling upgrade: raises the cluster's feature level.
+#include "cli/tool.h"
 #include "commands.h"
-#include "nodes.h"
+#include "text/json.h"
 
 namespace ndb::cli {
 namespace {
@@ -22,7 +23,10 @@ struct Upgrade final : Command {
     if (r->value("would_change") == "1") text = "would raise the cluster to " + r->value("text");
     if (changed)
       text = "raised the cluster to " + r->value("text") + "; servers of earlier releases can no longer join";
-    print_order(tool, text, {}, changed, change.dry_run);
+    text::Json j;
+    j.object().member("format_version", 1).member("changed", changed).member("text", text);
+    if (change.dry_run) j.member("would_change", r->value("would_change") == "1");
+    print_line(tool.json() ? j.end_object().text() : text);
     return kExitDone;
   }
 };

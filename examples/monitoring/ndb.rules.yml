@@ -81,3 +81,18 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'Reorganisation {{ $labels.job_id }} has moved no row for half an hour'
+
+      - alert: NdbBackupOld
+        expr: time() - max(ndb_backup_last_success_timestamp_seconds > 0) > 26 * 3600
+        labels: {severity: warning}
+        annotations:
+          summary: 'The last complete backup is {{ $value | humanizeDuration }} old'
+          description: ndb-mgm backup list shows why later ones failed.
+
+      - alert: NdbFeedBehind
+        expr: max(ndb_node_feed_lag_seconds) > 60
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: 'A reader of the change feed is {{ $value | humanizeDuration }} behind'
+          description: It fails when the redo logs no longer hold its changes.

@@ -49,6 +49,21 @@
           - group is changed and drop is changed and remove is changed
           - removed is changed and removed_again is not changed
 
+    - ndb.cluster.backup: &backup {passphrase: secret, keep: 1}
+      check_mode: true
+      register: backup_wish
+    - ndb.cluster.backup: *backup
+      register: saved
+    - ndb.cluster.backup: *backup
+      register: saved_again
+    - ndb.cluster.feature_level:
+      check_mode: true
+      register: level
+    - ansible.builtin.assert:
+        that:
+          - backup_wish is changed and saved is changed and saved_again is not changed
+          - saved.backup == 1 and saved_again.backup == 1 and level is not changed
+
     - ndb.cluster.nodegroup: {group: 7, state: absent}
       register: dropped
     - ndb.cluster.reorg:

@@ -20,7 +20,7 @@ job() { # the one whose line has this word, as cron runs it: with sh, in the tes
 }
 
 @test "jobs print nothing when all is well" {
-  [ -z "$(job ndb-mgm)" ]
+  [ -z "$(job check)" ]
   [ -z "$(job ndb-import)" ]
   [ -z "$(job ndb-import)" ]
   [ -z "$(job ndb-reorg)" ]
@@ -30,6 +30,11 @@ job() { # the one whose line has this word, as cron runs it: with sh, in the tes
   [ "$(ls "$DIR/saved")" = "$(date +%F).ini" ]
   ndb-config diff "$DIR/saved/$(date +%F).ini"
   [ "$(ndb-sql --format=tsv -e 'SELECT count(*) FROM items' | tail -n 1)" = 100 ]
+}
+
+@test "seven backups stay" {
+  for _ in $(seq 8); do [ -z "$(job backup)" ]; done
+  [ "$(ndb-mgm backup list --format=json | json '[b["id"] for b in j["backups"] if b["state"] == "done"]')" = "[8, 7, 6, 5, 4, 3, 2]" ]
 }
 
 @test "an import does not begin while another one runs" {
@@ -48,5 +53,5 @@ job() { # the one whose line has this word, as cron runs it: with sh, in the tes
   [[ $(NDB_CONNECTSTRING=127.0.0.1:$(free_port) job ndb-config) == *"no management server answers"* ]]
   [ "$(cat "$DIR"/saved/*.ini)" = kept ]
   ndb-mgm stop 2 --wait
-  [[ $(job ndb-mgm) == *2*down* ]]
+  [[ $(job check) == *2*down* ]]
 }

@@ -45,6 +45,14 @@ compare() { python3 "$BATS_TEST_DIRNAME/restored.py" "$DIR/backups/changed/expec
   [ "$(ndb-sql --format=csv -e "SELECT count(*) FROM old_times WHERE d = '1980-01-01'" | tail -n 1 | tr -d '\r')" = 1 ]
 }
 
+@test "a script for NDB's ndb_restore works: definitions once, then the rows of each node" {
+  local common=(-b 2 --include-tables=shop.orders '--rewrite-database=shop,copy')
+  ndb-restore -n 1 -m --disable-indexes --backup-path="$DIR/backups/changed/node1/BACKUP-2" "${common[@]}"
+  for n in 1 2; do ndb-restore -n $n -r --backup-path="$DIR/backups/changed/node$n/BACKUP-2" "${common[@]}"; done
+  ndb-restore -n 1 --rebuild-indexes --backup-path="$DIR/backups/changed/node1/BACKUP-2" "${common[@]}"
+  compare orders=copy_orders
+}
+
 @test "a compressed backup" {
   ndb-restore --table=flex --table=strings --rename=flex:flex2 --rename=strings:strings2 "$DIR/backups/compressed"
   compare flex=flex2 strings=strings2

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# examples/add-node.sh, the whole job on 20,000 rows, and examples/test-cluster.sh.
+# examples/add-node.sh, the whole job on 20,000 rows, and the other examples.
 
 EXAMPLE=$BATS_TEST_DIRNAME/../../examples/add-node.sh
 
@@ -29,3 +29,7 @@ EXAMPLE=$BATS_TEST_DIRNAME/../../examples/add-node.sh
   [[ $output == *"kept in reserve"* ]]
   [ "${lines[${#lines[@]} - 1]}" = '{"rows":3000,"found":3000,"groups":2,"restarted":false}' ]
 }
+
+@test "a lost cluster returns to a chosen second, on fewer nodes" { "$BATS_TEST_DIRNAME/../../examples/backup.sh"; }
+
+@test "a second cluster follows the first one" { "$BATS_TEST_DIRNAME/../../examples/second-cluster.sh"; }

@@ -19,6 +19,15 @@ ndb_data_dir: /var/lib/ndb
 # How long the cluster has to stay healthy after a change of its configuration.
 ndb_watch_seconds: 10
 
+# Whether upgrade ends by turning on the new features. Until then, the cluster can return to the previous release.
+ndb_raise_feature_level: false
+
+# The playbook backup does nothing if a backup is younger than this, in seconds.
+ndb_backup_max_age: 3600
+# ndb_backup_keep: 7
+# ndb_backup_dir: /mnt/backups
+# ndb_backup_passphrase: "{{ vault_ndb_backup_passphrase }}"
+
 # The nodes that remove-nodes removes.
 ndb_remove: []
 

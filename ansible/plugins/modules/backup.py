@@ -1,0 +1,81 @@
+#!/usr/bin/python
+"""Makes sure that a recent backup exists."""
+import time
+
+from ansible.module_utils.basic import AnsibleModule
+from ansible_collections.ndb.cluster.plugins.module_utils.tools import OPTIONS, Tools
+
+DOCUMENTATION = r"""
+module: backup
+short_description: Make sure that a running cluster has a recent backup
+description:
+  - Waits for a running backup. Makes a new one unless the newest backup of all tables is recent enough.
+  - Verifies that backup, and only then removes old ones.
+options:
+  max_age:
+    description: A backup that began at most so many seconds ago is recent enough. With 0, every call makes a backup.
+    type: int
+    default: 3600
+  keep:
+    description: The number of complete backups that stay. By default, all of them.
+    type: int
+  to:
+    description: A directory that all data nodes share, instead of their C(BackupDataDir).
+    type: path
+  passphrase:
+    description: Encrypt with this passphrase.
+    type: str
+extends_documentation_fragment: [ndb.cluster.tools]
+"""
+
+EXAMPLES = r"""
+- name: Back up, and keep a week of backups
+  ndb.cluster.backup:
+    keep: 7
+"""
+
+RETURN = r"""
+backup:
+  description: The id of the recent backup; null if check mode would make one.
+  type: int
+  returned: always
+"""
+
+RUNNING = ("recording", "copying", "closing")
+
+
+def complete_backups(tools):
+    """The newest first."""
+    while True:
+        backups = tools.run("ndb-mgm", "backup", "list")["backups"]
+        if not any(b["state"] in RUNNING for b in backups):
+            return [b for b in backups if b["state"] == "done"]
+        time.sleep(1)
+
+
+def main():
+    module = AnsibleModule(
+        argument_spec={"max_age": {"type": "int", "default": 3600}, "keep": {"type": "int"}, "to": {"type": "path"},
+                       "passphrase": {"type": "str", "no_log": True}, **OPTIONS}, supports_check_mode=True)
+    max_age, keep, to, passphrase = (module.params[name] for name in ("max_age", "keep", "to", "passphrase"))
+    tools = Tools(module)
+    backups = complete_backups(tools)
+    recent = next((b["id"] for b in backups if max_age and b["started_s"] >= time.time() - max_age and not b["tables"]
+                   and b["directory"] == (to or "") and b["encrypted"] == bool(passphrase)), None)
+    changed = recent is None or bool(keep and len(backups) > keep)
+    if module.check_mode:
+        module.exit_json(changed=changed, backup=recent)
+
+    where = ["--to=" + to] if to else []
+    secret = ["--password-file=-"] if passphrase else []
+    if recent is None:
+        encrypt = ["--encrypt", *secret] if secret else []
+        recent = tools.run("ndb-mgm", "backup", "start", "--wait", *where, *encrypt, stdin=passphrase)["backup"]
+    tools.run("ndb-mgm", "backup", "verify", recent, *secret, stdin=passphrase)
+    if keep:
+        tools.run("ndb-mgm", "backup", "prune", "--keep=%d" % keep, *where)
+    module.exit_json(changed=changed, backup=recent)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,52 @@
+#!/usr/bin/env bats
+# A rolling upgrade from the programs in NDB_OLD_BIN, and back. scripts/try-upgrade runs it.
+
+source "$BATS_TEST_DIRNAME/../cli/cluster.bash"
+source "$BATS_TEST_DIRNAME/../process/live.bash"
+teardown() { finish; }
+
+old() { PATH=${NDB_OLD_BIN:?}:$PATH "$@"; }
+new() { "$@"; }
+healthy() { ndb-mgm check --quiet >/dev/null; }
+
+# replace old|new SERVER..: one after the other; a data node's id, or mgmd
+replace() {
+  local server
+  for server in "${@:2}"; do
+    if [ "$server" = mgmd ]; then
+      end_and_wait "$DIR/mgmd.started"
+      $1 mgmd_again
+    else
+      ndb-mgm stop "$server" --wait
+      until_true ended "$DIR/node$server.started"
+      $1 start_node "$server"
+    fi
+    await_sync
+    until_true healthy
+    traffic_goes_on
+  done
+}
+
+@test "two releases work together until the feature level is raised" {
+  [ "$(old ndb-node --version)" != "$(ndb-node --version)" ]
+  old start_cluster 1 2 3 4
+  old load_rows 50000
+  old start_traffic
+
+  replace new mgmd 1 3
+  run ndb-mgm upgrade
+  [[ $status -eq 1 && $output == *2* ]]
+  ndb-reorg start --all --drain=1 --wait
+  ndb-reorg start --all --wait
+  ndb-mgm backup start --wait
+  replace new 2 4
+  replace old 4 3 2 1 mgmd
+  replace new mgmd 1 2 3 4
+
+  run ndb-changes --from=now
+  [[ $status -eq 1 && $output == *"ndb-mgm upgrade"* ]]
+  [ "$(ndb-mgm upgrade --format=json | jq .changed)" = true ]
+  traffic_goes_on
+  [ "$(ndb-changes --table=bank | grep -c '"update"')" -gt 0 ]
+  prove
+}
