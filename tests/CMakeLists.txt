@@ -94,7 +94,7 @@ if(NDB_FUZZ)
     add_executable(${n} ${s})
     target_compile_options(${n} PRIVATE -fsanitize=fuzzer)
     target_link_options(${n} PRIVATE -fsanitize=fuzzer)
-    target_link_libraries(${n} PRIVATE ndb_cli ndb_sql ndb_node ndb_mgmt)
+    target_link_libraries(${n} PRIVATE ndb_cli ndb_sql ndb_node ndb_mgmt ndb_native)
   endforeach()
 endif()
 

@@ -12,9 +12,7 @@ using native::ObjectKind;
 using native::StoredRow;
 using native::Type;
 
-constexpr std::uint32_t kFragmentBegins = 2, kFragmentEnds = 3, kFiller = 8;
-constexpr std::size_t kRowWordsMax = std::size_t{1} << 22;
-constexpr std::string_view kPartNumber = "NDB$PART", kPartData = "NDB$DATA", kPrimaryKey = "NDB$PK";
+constexpr std::string_view kPartNumber = "NDB$PART", kPartData = "NDB$DATA";
 
 std::string full_name(const native::Table& t) { return t.database + "." + t.name; }
 
@@ -94,6 +92,24 @@ std::string set_type(const native::Column& from, meta::Column* to) {
   return fmt::format("its type {} is not known", static_cast<std::uint32_t>(from.type));
 }
 
+void add_index(const native::Table& index, meta::Table* t) {
+  std::vector<std::uint16_t> columns;  // without NDB's own last one
+  for (const native::Column& c : index.columns) {
+    const auto own =
+        std::find_if(t->columns.begin(), t->columns.end(), [&](const auto& x) { return x.name == c.name; });
+    if (own != t->columns.end()) columns.push_back(static_cast<std::uint16_t>(own - t->columns.begin()));
+  }
+  if (index.kind == ObjectKind::unique_index) {
+    meta::UniqueIndex& u = t->unique.emplace_back();
+    u.name = index.name.substr(0, index.name.find('$'));  // "code$unique"
+    u.columns = std::move(columns);
+  } else if (index.kind == ObjectKind::ordered_index) {
+    meta::OrderedIndex& o = t->ordered.emplace_back();
+    o.name = index.name;
+    for (const std::uint16_t c : columns) o.parts.push_back({c});
+  }
+}
+
 bool has_date(Type t) { return t == Type::date || t == Type::datetime || t == Type::timestamp; }
 
 }  // namespace
@@ -131,15 +147,12 @@ Result<meta::Table> Restorer::definition(const native::Table& t, const std::stri
   }
   if (out.distribution_key.size() == out.primary_key.size()) out.distribution_key.clear();
   for (const auto& [id, index] : backup_.tables) {
-    if (index.kind != ObjectKind::unique_index || index.index_of != t.database + "/def/" + t.name) continue;
-    meta::UniqueIndex& u = out.unique.emplace_back();
-    u.name = index.name.substr(0, index.name.find('$'));  // "code$unique"
-    for (const native::Column& c : index.columns) {
-      const auto own =
-          std::find_if(out.columns.begin(), out.columns.end(), [&](const auto& x) { return x.name == c.name; });
-      if (c.name != kPrimaryKey && own != out.columns.end())
-        u.columns.push_back(static_cast<std::uint16_t>(own - out.columns.begin()));
-    }
+    if (index.index_of == t.database + "/def/" + t.name) add_index(index, &out);
+  }
+  // MySQL makes a unique and an ordered index of each UNIQUE key, with one name.
+  for (meta::OrderedIndex& o : out.ordered) {
+    if (std::any_of(out.unique.begin(), out.unique.end(), [&](const auto& u) { return same_name(u.name, o.name); }))
+      o.name += "_ordered";
   }
   return out;
 }
@@ -153,50 +166,6 @@ Failure Restorer::define_tables() {
     tables[id] = std::move(*t);
   }
   return create_tables(tables);
-}
-
-// Every fragment has a head, its rows, a zero, and an end with their number.
-template <class F>
-Failure Restorer::each_row(const native::FileSet& files, F f) {
-  auto file = native::BackupFile::open(files.data, options_.password);
-  if (!file) return file.failure();
-  auto header = native::read_header(**file);
-  if (!header) return header.failure();
-  if (header->kind != 3) return (*file)->damaged("it is no data file");
-  while (true) {
-    auto end = (*file)->at_end();
-    if (!end) return end.failure();
-    if (*end) return {};
-    auto head = (*file)->read(8);
-    if (!head) return head.failure();
-    const std::uint32_t kind = native::big_endian(head->data()), words = native::big_endian(head->data() + 4);
-    if (words < 2 || words > kRowWordsMax) return (*file)->damaged("a section has an impossible length");
-    auto body = (*file)->read((std::size_t{words} - 2) * 4);
-    if (!body) return body.failure();
-    if (kind == kFiller) continue;
-    if (kind != kFragmentBegins || body->size() < 8) return (*file)->damaged("a fragment begins without its head");
-    const std::uint32_t id = native::big_endian(body->data()), fragment = native::big_endian(body->data() + 4);
-    const auto table = backup_.tables.find(id);
-    fragments_[id].insert(fragment);
-    std::uint64_t rows = 0;
-    for (;; rows++) {
-      auto length = (*file)->read(4);
-      if (!length) return length.failure();
-      const std::size_t n = native::big_endian(length->data());
-      if (n == 0) break;
-      if (n > kRowWordsMax) return (*file)->damaged("a row has an impossible length");
-      auto row = (*file)->read(n * 4);
-      if (!row) return row.failure();
-      if (table == backup_.tables.end()) continue;
-      if (Failure failure = f(table->second, *row)) {
-        return failure.error == Error::bad_row_image ? (*file)->damaged("a row does not fit its table") : failure;
-      }
-    }
-    auto foot = (*file)->read(24);
-    if (!foot) return foot.failure();
-    if (native::big_endian(foot->data()) != kFragmentEnds || native::big_endian(foot->data() + 16) != rows)
-      return (*file)->damaged("the end of a fragment does not name the number of its rows");
-  }
 }
 
 Failure Restorer::take_part(const native::Table& parts, const StoredRow& row) {
@@ -225,17 +194,18 @@ Failure Restorer::survey() {
   }
   StoredRow row;
   for (const native::FileSet& files : backup_.files) {
-    Failure failure = each_row(files, [&](const native::Table& t, Bytes bytes) -> Failure {
-      rows_ += restored_.count(t.id);
-      if (options_.dry_run && restored_.contains(t.id)) {
-        restored_[t.id].rows++;
-        restored_[t.id].bytes += bytes.size();
-      }
-      if (!t.holds_parts || restored_.count(t.parts_of) == 0) return {};
-      if (!native::split_row(t, bytes, &row)) return {Error::bad_row_image, {}};
-      native::Change* change = changes_.find(t, native::key_of(t, row));
-      return change != nullptr && !native::Changes::apply(*change, &row) ? Failure{} : take_part(t, row);
-    });
+    Failure failure = native::each_row(
+        backup_, files, options_.password, &fragments_, [&](const native::Table& t, Bytes bytes) -> Failure {
+          rows_ += restored_.count(t.id);
+          if (options_.dry_run && restored_.contains(t.id)) {
+            restored_[t.id].rows++;
+            restored_[t.id].bytes += bytes.size();
+          }
+          if (!t.holds_parts || restored_.count(t.parts_of) == 0) return {};
+          if (!native::split_row(t, bytes, &row)) return {Error::bad_row_image, {}};
+          native::Change* change = changes_.find(t, native::key_of(t, row));
+          return change != nullptr && !native::Changes::apply(*change, &row) ? Failure{} : take_part(t, row);
+        });
     if (failure) return failure;
   }
   for (const auto& [id, t] : backup_.tables) {
@@ -329,12 +299,13 @@ Failure Restorer::end_table() {
 Failure Restorer::write_rows() {
   StoredRow row;
   for (const native::FileSet& files : backup_.files) {
-    Failure failure = each_row(files, [&](const native::Table& t, Bytes bytes) -> Failure {
-      if (restored_.count(t.id) == 0) return {};
-      if (!native::split_row(t, bytes, &row)) return {Error::bad_row_image, {}};
-      native::Change* change = changes_.find(t, native::key_of(t, row));
-      return change != nullptr && !native::Changes::apply(*change, &row) ? Failure{} : put(t, row);
-    });
+    Failure failure = native::each_row(
+        backup_, files, options_.password, &fragments_, [&](const native::Table& t, Bytes bytes) -> Failure {
+          if (restored_.count(t.id) == 0) return {};
+          if (!native::split_row(t, bytes, &row)) return {Error::bad_row_image, {}};
+          native::Change* change = changes_.find(t, native::key_of(t, row));
+          return change != nullptr && !native::Changes::apply(*change, &row) ? Failure{} : put(t, row);
+        });
     if (failure) return failure;
   }
   for (const auto& [id, r] : restored_) {

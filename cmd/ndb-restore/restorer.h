@@ -6,12 +6,12 @@
 #pragma once
 #include <map>
 #include <memory>
-#include <set>
 #include <string>
 #include <vector>
 
 #include "client/row_builder.h"
 #include "native/changes.h"
+#include "native/data.h"
 #include "restoration.h"
 
 namespace ndb::restore {
@@ -24,8 +24,6 @@ class Restorer final : public Restoration {
  private:
   // A value's parts, by the name of its row and its column.
   using Parts = std::map<std::pair<std::string, std::uint32_t>, std::map<std::uint32_t, std::string>>;
-  template <class F>
-  Failure each_row(const native::FileSet& files, F f);  // f(const native::Table&, Bytes row)
 
   Failure choose_tables();
   Result<meta::Table> definition(const native::Table& t, const std::string& name) const;
@@ -42,8 +40,8 @@ class Restorer final : public Restoration {
 
   native::Backup backup_;
   native::Changes changes_;
-  std::map<std::uint32_t, std::set<std::uint32_t>> fragments_;  // that were found
-  std::map<std::uint32_t, Parts> parts_;                        // by table
+  native::Fragments fragments_;           // that were found
+  std::map<std::uint32_t, Parts> parts_;  // by table
   // The table that is being written:
   std::uint32_t open_ = 0;
   client::RowBuilder builder_;

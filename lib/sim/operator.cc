@@ -1,6 +1,6 @@
 #include "sim/operator.h"
 
-#include <cstdio>
+#include "base/text.h"
 
 namespace ndb::sim {
 namespace {

@@ -34,6 +34,7 @@ compare() { python3 "$BATS_TEST_DIRNAME/restored.py" "$DIR/backups/changed/expec
   [[ $output == *", 2 could not be restored"* ]]
   compare numbers strings times docs orders flex visits nothing notes
   ndb-sql -e 'SHOW CREATE TABLE orders' | grep -q 'UNIQUE ("code")'
+  ndb-sql -e 'SHOW CREATE TABLE orders' | grep -q INDEX
 }
 
 @test "a second restore changes nothing; another name makes another table" {

@@ -8,7 +8,7 @@ using namespace ndb::reorg;
 
 namespace {
 
-struct Clients : Rows {
+struct Clients : RowAccess {
   Histogram times;
   std::uint64_t operations = 0;
   void wait_for(Time each, int requests) {
