@@ -16,21 +16,21 @@ bool Node::serves(const meta::Node& peer) {
   }
   const wire::Hello* hello = peers_.hello_of(peers_.link_of(peer.id));
   if (hello != nullptr && hello->incarnation == peer.incarnation) return true;
-  const Time since = said_to_serve_.try_emplace(peer.id, now_).first->second;
-  out_->wake_at(since + kBelieved);
-  return now_ - since >= kBelieved;
+  const Time since = said_to_serve_.try_emplace(peer.id, context_.now).first->second;
+  context_.out->wake_at(since + kBelieved);
+  return context_.now - since >= kBelieved;
 }
 
 // Our files are damaged. If a serving peer has all our rows, we start again without files and fetch them. While the
 // cluster is down a peer may bring it back, so we wait for that; when no node can, the files are refused (the log has
 // said where they are damaged).
 void Node::give_up_files() {
-  const meta::Node* self = catalog_->node(options_.node);
-  const meta::Group* group = self == nullptr ? nullptr : catalog_->group(self->group);
+  const meta::Node* self = context_.self();
+  const meta::Group* group = self == nullptr ? nullptr : context_.catalog->group(self->group);
   bool helped = false, hope = false;
   if (group != nullptr) {
     for (NodeId id : group->members) {
-      const meta::Node* peer = catalog_->node(id);
+      const meta::Node* peer = context_.catalog->node(id);
       if (id == options_.node || peer == nullptr) continue;
       hope = true;
       helped = serves(*peer) || helped;
@@ -38,16 +38,16 @@ void Node::give_up_files() {
   }
   if (helped) {
     log(env::Severity::warning, "its files are damaged, its node group has its rows: starting again with --initial");
-    out_->exit(kExitRestartInitial);
+    context_.out->exit(kExitRestartInitial);
     return;
   }
   // The other nodes learn this from the leader with their next heartbeats. Exiting now would make the leader wait for
   // this node.
   constexpr Time kTold = kSecond;
-  if (cluster_in_vain_ && in_vain_since_ == kNever) in_vain_since_ = now_;
-  const Time stop_at = !hope ? now_ : in_vain_since_ == kNever ? kNever : in_vain_since_ + kTold;
-  if (stop_at != kNever) out_->wake_at(stop_at);
-  if (now_ >= stop_at) {
+  if (cluster_in_vain_ && in_vain_since_ == kNever) in_vain_since_ = context_.now;
+  const Time stop_at = !hope ? context_.now : in_vain_since_ == kNever ? kNever : in_vain_since_ + kTold;
+  if (stop_at != kNever) context_.out->wake_at(stop_at);
+  if (context_.now >= stop_at) {
     die("its files are damaged and no other node has its rows; stopping, nothing was changed");
   }
 }

@@ -1,4 +1,4 @@
-// What the node does with a new catalog: its configuration, its own state, joining, its lease, and its reports.
+// What the node does with a new catalog: its configuration, its own state, joining, its lease, and its heartbeats.
 #include <algorithm>
 
 #include "base/probe.h"
@@ -30,33 +30,34 @@ bool rows_are_lost(const meta::Catalog& c) {
 }  // namespace
 
 void Node::on_catalog(std::shared_ptr<const meta::Catalog> catalog) {
-  catalog_ = std::move(catalog);
-  peers_.update(catalog_);
-  if (epoch_ <= catalog_->durable_epoch) {  // a decision in a durable epoch would be lost with it, undetected
-    raise_epoch(catalog_->durable_epoch + 1);
+  context_.catalog = std::move(catalog);
+  peers_.update(context_.catalog);
+  if (epoch_ <= context_.catalog->durable_epoch) {  // a decision in a durable epoch would be lost with it, undetected
+    raise_epoch(context_.catalog->durable_epoch + 1);
   }
-  const meta::Node* self = catalog_->node(options_.node);
-  const meta::CommandResult* joined = start_ == StartStage::asking ? catalog_->outcome_of(join_request_) : nullptr;
+  const meta::Node* self = context_.self();
+  const meta::CommandResult* joined =
+      start_ == StartStage::asking ? context_.catalog->outcome_of(join_request_) : nullptr;
   if (self != nullptr && joined != nullptr && joined->error == Error::ok && self->raft_id == options_.raft_id &&
       self->port == options_.port && self->state != NodeState::down) {
     start_ = StartStage::joined;
-    incarnation_ = self->incarnation;
-    peers_.set_incarnation(incarnation_);
-    log(env::Severity::info, fmt::format("admitted to the cluster, incarnation {}", incarnation_));
+    context_.incarnation = self->incarnation;
+    peers_.set_incarnation(context_.incarnation);
+    log(env::Severity::info, fmt::format("admitted to the cluster, incarnation {}", context_.incarnation));
   }
   member_.log().set_reluctant(!in_sync());
-  if (catalog_->generation != config_generation_) apply_config();
+  if (context_.catalog->generation != config_generation_) apply_config();
   check_own_state();
   if (start_ == StartStage::joined && stop_ != Stop::gone) {
     tell_state();
-    workers_.tell_all({.kind = Directive::Kind::catalog, .catalog = catalog_});
+    workers_.tell_all({.kind = Directive::Kind::catalog, .catalog = context_.catalog});
   }
 }
 
 // Parameters that this node obeys. Limits of memory only grow while it runs.
 void Node::apply_config() {
-  config_generation_ = catalog_->generation;
-  const config::Settings settings = plane_.live().settings(*catalog_, options_.node);
+  config_generation_ = context_.catalog->generation;
+  const config::Settings settings = plane_.live().settings(*context_.catalog, options_.node);
   const std::uint64_t memory = settings.data_memory / workers_.size();
   if (options_.memory_bytes == 0 && (memory > memory_told_ || start_ != StartStage::joined)) {
     memory_told_ = memory;
@@ -70,10 +71,10 @@ void Node::apply_config() {
 // Declared dead, or removed from the configuration: the rows here belong to no replica any more.
 void Node::check_own_state() {
   if (start_ != StartStage::joined) return;
-  const meta::Node* self = catalog_->node(options_.node);
-  const bool mine = self != nullptr && self->incarnation == incarnation_ && self->state != NodeState::down;
+  const meta::Node* self = context_.self();
+  const bool mine = self != nullptr && self->incarnation == context_.incarnation && self->state != NodeState::down;
   if (mine && self->state == NodeState::in_sync && self->group != kNoGroup && !options_.disks.empty() &&
-      rows_are_lost(*catalog_)) {
+      rows_are_lost(*context_.catalog)) {
     // Some rows are in no node's memory any more: all nodes restart from their disks, at one epoch.
     NDB_PROBE("node.group_lost");
     log(env::Severity::critical, "a node group has lost all its members; restarting from disk");
@@ -81,7 +82,8 @@ void Node::check_own_state() {
     stop_status_ = kExitRestart;
     return;
   }
-  if (mine && self->state == NodeState::joining && workers_.filled_epoch() != 0 && is_lost(*catalog_, self->group)) {
+  if (mine && self->state == NodeState::joining && workers_.filled_epoch() != 0 &&
+      is_lost(*context_.catalog, self->group)) {
     // Half filled, by peers that are lost: its own files may be the ones from which the cluster restarts.
     NDB_PROBE("node.group_lost_while_filling");
     log(env::Severity::warning,
@@ -111,14 +113,16 @@ void Node::check_own_state() {
 
 void Node::join() {
   if (stop_ != Stop::no) return;
-  const meta::Node* self = catalog_->node(options_.node);
+  const meta::Node* self = context_.self();
   // Admitted, and declared dead before it could learn of the admission.
   if (start_ == StartStage::asking && !member_.proposing(join_request_)) {
     NDB_PROBE("node.let_in_and_dead");
     start_ = StartStage::waiting;
   }
   if (start_ == StartStage::waiting) {
-    if (!start_wanted_ || now_ < next_join_ || catalog_->generation == 0 || self == nullptr || self->disabled) return;
+    if (!start_wanted_ || context_.now < next_join_ || context_.catalog->generation == 0 || self == nullptr ||
+        self->disabled)
+      return;
     if (self->type != meta::NodeType::data || member_.leader_raft_id() == 0) return;
     meta::Command c;
     meta::NodeJoins j;
@@ -128,7 +132,7 @@ void Node::join() {
     j.port = options_.port;
     j.workers = options_.workers;
     // Not the catalog's value, which may still be that of an old snapshot.
-    j.generation = options_.generation != 0 ? options_.generation : catalog_->generation;
+    j.generation = options_.generation != 0 ? options_.generation : context_.catalog->generation;
     j.initial = options_.disks.empty();
     j.empty_disk = !options_.disks.empty() && !options_.has_rows;
     j.backup = options_.last_backup;
@@ -136,32 +140,44 @@ void Node::join() {
     start_ = StartStage::asking;
     join_request_ = member_.draw_request_id();
     c.request = join_request_;
-    member_.propose(now_, std::move(c));
+    member_.propose(context_.now, std::move(c));
     return;
   }
-  if (start_ != StartStage::joined || self == nullptr || self->incarnation != incarnation_) return;
+  if (start_ != StartStage::joined || self == nullptr || self->incarnation != context_.incarnation) return;
   if (self->state != NodeState::joining || !sync_request_.none()) return;
   View group_view = 0;
   if (self->group != kNoGroup) {
-    const meta::Group* g = catalog_->group(self->group);
+    const meta::Group* g = context_.catalog->group(self->group);
     if (g == nullptr) return;
     group_view = g->content_view();
     // By this same catalog: another group view would require other replicas to be filled.
     for (const WorkerProxy& w : workers_) {
-      if (!w.status.filled || w.status.version != catalog_->version) return;
+      if (!w.status.filled || w.status.version != context_.catalog->version) return;
     }
-  } else if (!catalog_->started) {
+  } else if (!context_.catalog->started) {
     const bool wishes = self->wished_group != kNoGroup || !self->no_group_wish;
     if (wishes) return;  // the first start of the cluster will admit it
   }
   meta::Command c;
-  c.body = meta::NodeInSync{options_.node, incarnation_, group_view};
+  c.body = meta::NodeInSync{options_.node, context_.incarnation, group_view};
   sync_request_ = member_.draw_request_id();
   c.request = sync_request_;
-  member_.propose(now_, std::move(c), now_ + kSecond);
+  member_.propose(context_.now, std::move(c), context_.now + kSecond);
 }
 
-// ---- heartbeats and reports
+// StartFailureTimeout, from the moment the node may start.
+void Node::give_up_start() {
+  if (options_.start_failure == kNever || !start_wanted_ || was_in_sync_ || in_sync() || stop_ != Stop::no) return;
+  if (start_until_ == 0) start_until_ = context_.now + options_.start_failure;
+  context_.out->wake_at(start_until_);
+  if (context_.now < start_until_) return;
+  NDB_PROBE("node.start_given_up");
+  log(env::Severity::critical, fmt::format("the start was not over in {} ms (StartFailureTimeout): {}",
+                                           options_.start_failure / kMillisecond, progress_.stage()));
+  begin_stop(kExitError, true);
+}
+
+// ---- heartbeats
 
 // A leaving node serves no client any more: its successors do, from the log entry on, which it may be the last to see.
 void Node::extend_lease(Time until) {
@@ -170,50 +186,34 @@ void Node::extend_lease(Time until) {
   workers_.tell_all({.kind = Directive::Kind::lease, .a = static_cast<std::uint64_t>(serve_until_)});
 }
 
-View Node::oldest_open() const {
-  View v = catalog_->view;
-  if (start_ != StartStage::joined) return v;
-  for (const WorkerProxy& w : workers_) v = std::min(v, w.status.oldest_open);
-  return v;
-}
-
-// Tables with ordered indexes that some worker has not finished.
-std::vector<TableId> Node::indexing() const {
-  std::vector<TableId> all;
-  for (const WorkerProxy& w : workers_) all.insert(all.end(), w.status.indexing.begin(), w.status.indexing.end());
-  std::sort(all.begin(), all.end());
-  all.erase(std::unique(all.begin(), all.end()), all.end());
-  return all.size() > wire::Heartbeat::kIndexingTold ? std::vector<TableId>{0} : all;
-}
-
 void Node::heartbeat() {
-  const View open = oldest_open();
-  const Version shown = version();
+  const View open = context_.oldest_open();
+  const Version shown = context_.version();
   Epoch wanted = 0;
   for (const WorkerProxy& w : workers_) wanted = std::max(wanted, w.status.durable_wanted);
   if (stop_ == Stop::draining) wanted = std::max(wanted, stop_epoch_);
-  const bool waits = wanted > told_wanted_ && wanted > catalog_->durable_epoch;
-  std::vector<TableId> indexing = this->indexing();
+  const bool waits = wanted > told_wanted_ && wanted > context_.catalog->durable_epoch;
+  std::vector<TableId> indexing = workers_.indexing();
   const bool news = start_ == StartStage::joined &&
                     (told_version_ != shown || told_open_ != open || waits || told_indexing_ != indexing);
   told_wanted_ = wanted;
-  if (now_ < next_heartbeat_ && !news) return;
-  next_heartbeat_ = limits::next_beat(now_);
+  if (context_.now < next_heartbeat_ && !news) return;
+  next_heartbeat_ = limits::next_beat(context_.now);
   told_version_ = shown;
   told_open_ = open;
   told_indexing_ = indexing;
   wire::Heartbeat h;
   h.indexing = std::move(indexing);
   h.node = options_.node;
-  h.incarnation = incarnation_;
-  h.sent = static_cast<std::uint64_t>(now_);
+  h.incarnation = context_.incarnation;
+  h.sent = static_cast<std::uint64_t>(context_.now);
   h.version = shown;
   h.oldest_open = open;
   h.durable_wanted = wanted;
   h.restored = workers_.restored();
   for (const WorkerProxy& w : workers_) {
     for (const auto& [node, incarnation] : w.status.awaited) {
-      const meta::Node* n = catalog_->node(node);
+      const meta::Node* n = context_.catalog->node(node);
       const bool told = std::find(h.awaited.begin(), h.awaited.end(), node) != h.awaited.end();
       if (n != nullptr && n->incarnation == incarnation && !told) h.awaited.push_back(node);
     }
@@ -221,9 +221,9 @@ void Node::heartbeat() {
     h.memory_total += w.details.memory_total;
     h.rows += w.details.rows;
   }
-  h.clients = api_nodes();
+  h.clients = reports_.api_nodes();
   h.backup = workers_.backup_progress();
-  work::StepTime longest = out_->longest_step;
+  work::StepTime longest = context_.out->longest_step;
   for (const WorkerProxy& w : workers_) {
     if (w.details.longest_step.took > longest.took) longest = w.details.longest_step;
   }
@@ -233,40 +233,17 @@ void Node::heartbeat() {
                       : (start_ == StartStage::joined ? (workers_.recovered() || damaged_ ? 5 : 4)
                          : start_wanted_              ? 1
                                                       : 0);
-  describe_start(&h);
+  progress_.describe(start_wanted_, damaged_, &h);
+  if (in_sync()) h.doing = disk_trouble();
   if (member_.leading()) {
-    cluster_waits(leader_.waiting().text);
-    cluster_waits_s_ = leader_.waiting().left_s(now_);
+    progress_.cluster_waits(leader_.waiting().text, leader_.waiting().left_s(context_.now));
     cluster_in_vain_ = leader_.waiting().in_vain;
-    const std::uint64_t lease = leader_.heard(now_, h, member_);
-    if (lease != 0) extend_lease(now_ + static_cast<Time>(lease));
+    const std::uint64_t lease = leader_.heard(context_.now, h, member_);
+    if (lease != 0) extend_lease(context_.now + static_cast<Time>(lease));
   }
   Writer body;
   encode(body, h);
   plane_.tell_servers(wire::Type::heartbeat, body.view());
-}
-
-void Node::job_reports() {
-  if (start_ != StartStage::joined || catalog_->running_job() == nullptr) return;
-  reorg::JobReport r;
-  bool changed = false;
-  if (!workers_.job_report(&r, &changed)) return;
-  if (!changed && now_ < next_report_) {
-    out_->wake_at(next_report_);
-    return;
-  }
-  // Rows are moved by the thousand: not every batch is reported.
-  if (changed && now_ < next_report_ &&
-      !std::all_of(r.fragments.begin(), r.fragments.end(), [](const auto& f) { return f.done; })) {
-    out_->wake_at(next_report_);
-    return;
-  }
-  workers_.job_told();
-  next_report_ = now_ + 20 * kMillisecond;
-  out_->wake_at(next_report_);
-  r.node = options_.node;
-  r.incarnation = incarnation_;
-  plane_.report(r);
 }
 
 }  // namespace ndb::node

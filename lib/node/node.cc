@@ -7,7 +7,6 @@
 namespace ndb::node {
 
 using env::EventKind;
-using meta::NodeState;
 
 namespace {
 
@@ -30,7 +29,7 @@ Node::Node(log::Store& store, NodeOptions options)
       peers_(plane_.peers()),
       leader_(plane_.leader()),
       workers_(options_, peers_),
-      catalog_(member_.catalog()),
+      context_{options_, plane_, workers_, member_.catalog()},
       memory_told_(options_.memory_each()),
       start_wanted_(!options_.nostart) {
   member_.log().set_reluctant(true);
@@ -38,29 +37,23 @@ Node::Node(log::Store& store, NodeOptions options)
 
 Node::~Node() = default;
 
-bool Node::in_sync() const {
-  const meta::Node* n = catalog_->node(options_.node);
-  return n != nullptr && start_ == StartStage::joined && n->incarnation == incarnation_ &&
-         n->state == NodeState::in_sync;
-}
-
 bool Node::begin() {
-  began_ = now_;
+  progress_.begin();
   // The voters have to find each other before anything is committed: their last known addresses are tried.
   const auto expected = member_.expected();
   if (const Failure f = plane_.start(false)) {
     log(env::Severity::critical, f.sentence());
-    out_->exit(kExitError);
+    context_.out->exit(kExitError);
     return false;
   }
-  catalog_ = member_.catalog();
+  context_.catalog = member_.catalog();
   peers_.update(expected, options_.servers);
   return true;
 }
 
 void Node::step(Time now, const env::Event& event, env::Outbox& out) {
-  now_ = now;
-  out_ = &out;
+  context_.now = now;
+  context_.out = &out;
   if (event.kind == EventKind::frame && event.epoch > epoch_ && event.epoch - epoch_ < limits::kEpochLeapMax)
     epoch_ = event.epoch;
   out.epoch = epoch_;
@@ -71,7 +64,7 @@ void Node::step(Time now, const env::Event& event, env::Outbox& out) {
       if (!begin()) return;
       break;
     case EventKind::frame:
-      on_frame(event);
+      dispatch(event.data, event.link, sender(event.link));
       break;
     case EventKind::stored:
       if ((event.tag & txn::kDiskTag) == 0) {
@@ -103,13 +96,11 @@ void Node::step(Time now, const env::Event& event, env::Outbox& out) {
   workers_.run();
   on_workers();
   disk_progress();
-  epoch_progress();
+  epoch_orders_.report_if_done(epoch_);
   give_up_start();
   continue_stop();
   heartbeat();
-  job_reports();
-  statistics();
-  send_reports();
+  reports_.send_due();
   plane_.finish();
   if (workers_.any([](const Status& s) { return s.out_of_memory; })) {
     die("DataMemory is too small for the rows of this node; raise it");
@@ -121,8 +112,6 @@ void Node::step(Time now, const env::Event& event, env::Outbox& out) {
 }
 
 // ---- messages
-
-void Node::on_frame(const env::Event& event) { dispatch(event.data, event.link, sender(event.link)); }
 
 NodeId Node::sender(env::LinkId link) const {
   return peers_.known(link) && peers_.kind_of(link) == wire::PeerKind::data ? peers_.node_of(link) : NodeId{0};
@@ -153,7 +142,7 @@ void Node::dispatch(Bytes payload, env::LinkId link, NodeId from) {
   take_run();
   if (damaged) {
     log(env::Severity::warning, "malformed frame from " + peers_.address_of(link) + ", link closed");
-    out_->close(link);
+    context_.out->close(link);
   }
 }
 
@@ -163,12 +152,11 @@ void Node::on_control(const wire::Message& m, env::LinkId link) {
     case wire::Type::heartbeat_ok: {
       Reader r(m.body);
       wire::HeartbeatOk ok;
-      if (!wire::decode(r, &ok) || ok.sent > static_cast<std::uint64_t>(now_) ||
+      if (!wire::decode(r, &ok) || ok.sent > static_cast<std::uint64_t>(context_.now) ||
           ok.lease_ns > static_cast<std::uint64_t>(meta::kLeaseMax)) {
         return;
       }
-      cluster_waits(std::move(ok.waiting));
-      cluster_waits_s_ = ok.left_s;
+      progress_.cluster_waits(std::move(ok.waiting), ok.left_s);
       cluster_in_vain_ = ok.in_vain;
       extend_lease(static_cast<Time>(ok.sent + ok.lease_ns));
       return;
@@ -191,13 +179,13 @@ void Node::on_control(const wire::Message& m, env::LinkId link) {
 
 void Node::on_workers() {
   const Workers::News news = workers_.take_news();
-  if (news.recovered || news.backup) next_heartbeat_ = now_;
+  if (news.recovered || news.backup) next_heartbeat_ = context_.now;
   if (news.fills) check_own_state();
 }
 
 void Node::raise_epoch(Epoch e) {
   epoch_ = e;
-  out_->epoch = e;
+  context_.out->epoch = e;
   workers_.set_epoch(e);
 }
 
@@ -211,14 +199,6 @@ void Node::tell_state() {
   workers_.tell_all({.kind = Directive::Kind::state, .a = s});
 }
 
-// The catalog version that all workers have reached.
-Version Node::version() const {
-  Version v = catalog_->version;
-  if (start_ != StartStage::joined) return v;
-  for (const WorkerProxy& w : workers_) v = std::min(v, w.status.version);
-  return v;
-}
-
 // ---- the control plane
 
 void Node::on_peer_change(const control::Peers::Change& c) {
@@ -230,18 +210,24 @@ void Node::on_peer_change(const control::Peers::Change& c) {
   }
   if (c.peer == wire::PeerKind::api) {
     workers_.client_changed(c);
-    api_nodes_stale_ = true;
+    reports_.clients_changed();
   }
   if (c.kind != Kind::up) return;
   workers_.peer_up(c.link);
-  if (c.peer != wire::PeerKind::api) next_heartbeat_ = now_;
+  if (c.peer != wire::PeerKind::api) next_heartbeat_ = context_.now;
+}
+
+void Node::on_epoch_order(const wire::EpochOrder& o) {
+  if (!in_sync() || !epoch_orders_.is_news(o)) return;
+  if (o.epoch >= epoch_) raise_epoch(o.epoch + 1);
+  epoch_orders_.begin(o);
 }
 
 void Node::on_result(const control::Member::Finished& f) {
   const meta::CommandResult& result = f.outcome;
   if (f.request == join_request_ && start_ == StartStage::asking && result.error != Error::ok) {
     start_ = StartStage::waiting;
-    next_join_ = now_ + 500 * kMillisecond;
+    next_join_ = context_.now + 500 * kMillisecond;
     const bool again =
         is_temporary(result.error) || result.error == Error::timed_out || result.error == Error::bad_node_state;
     if (again)

@@ -16,8 +16,9 @@
 #include "base/text.h"
 #include "control/plane.h"
 #include "env/machine.h"
-#include "node/options.h"
-#include "node/workers.h"
+#include "node/epoch_orders.h"
+#include "node/reports.h"
+#include "node/start_progress.h"
 
 namespace ndb::node {
 
@@ -43,22 +44,14 @@ class Node : public env::Machine, private control::Plane::Owner {
   const control::Driver& driver() const { return plane_.driver(); }
   std::size_t workers() const { return workers_.size(); }
   const txn::Worker& worker(std::size_t i) const { return workers_[i].part->worker(); }
-  bool in_sync() const;
+  bool in_sync() const { return context_.in_sync(); }
   bool stopping() const { return stop_ != Stop::no; }
   // That it serves, or which nodes it waits for when it cannot continue alone. Empty: its start is under way.
-  std::string standing() const;
+  std::string standing() const { return progress_.standing(start_wanted_, damaged_); }
 
  private:
-  struct Asked {  // for a report
-    env::LinkId link = 0;
-    WorkerId from = 0;
-    std::uint32_t request = 0;
-    std::uint64_t number = 0;
-    bool tables = false;
-  };
   enum class Stop : std::uint8_t { no, draining, leaving, gone };
 
-  void on_frame(const env::Event& event);
   NodeId sender(env::LinkId link) const;  // the data node behind it; 0 = none
   void dispatch(Bytes payload, env::LinkId link, NodeId from);
   void on_control(const wire::Message& m, env::LinkId link);
@@ -66,43 +59,30 @@ class Node : public env::Machine, private control::Plane::Owner {
   void on_workers();
   void raise_epoch(Epoch e);
   void tell_state();
-  Version version() const;
   // --- what the control plane tells
   void on_peer_change(const control::Peers::Change& c) override;
   void on_catalog(std::shared_ptr<const meta::Catalog> catalog) override;
   void on_result(const control::Member::Finished& f) override;
-  void on_epoch(Epoch present) override;
+  void on_epoch(Epoch present) override { raise_epoch(present); }
   void on_epoch_order(const wire::EpochOrder& o) override;
 
   void apply_config();
   void heartbeat();
   void extend_lease(Time until);
-  void job_reports();
-  void statistics();  // statistics.cc
-  void epoch_progress();
   void disk_progress();
   const char* disk_trouble() const;
   bool serves(const meta::Node& peer);
   void give_up_files();
-  void report_epoch();
   void join();
   void check_own_state();
   void on_order(const wire::Message& m, env::LinkId link);
-  void send_reports();
   void begin_stop(int status, bool forced);
   void continue_stop();
   void die(const std::string& why);  // with status 1; the management servers make an event of it
   void log(env::Severity s, std::string text) {
-    out_->log(s, fmt::format("node {}: {}", options_.node, std::move(text)));
+    context_.out->log(s, fmt::format("node {}: {}", options_.node, std::move(text)));
   }
-  View oldest_open() const;
-  std::vector<TableId> indexing() const;
-  void describe_start(wire::Heartbeat* h);
   void give_up_start();
-  void cluster_waits(std::string why);
-  std::string report_text(bool tables) const;
-  std::string clients_text() const;
-  const std::vector<NodeId>& api_nodes();  // that are connected here
 
   NodeOptions options_;
   const log::Store& store_;
@@ -111,38 +91,30 @@ class Node : public env::Machine, private control::Plane::Owner {
   control::Peers& peers_;
   control::Leader& leader_;
   Workers workers_;
-  std::shared_ptr<const meta::Catalog> catalog_;
+  Context context_;
+  Reports reports_{context_};
+  StartProgress progress_{context_};
+  EpochOrders epoch_orders_{context_};
 
-  Time now_ = 0;
-  env::Outbox* out_ = nullptr;
   std::uint64_t state_told_ = 0;
   std::uint64_t memory_told_ = 0;
-  std::vector<Asked> asked_;
-  std::uint64_t reports_asked_ = 0;
 
   Time next_heartbeat_ = 0;
   Version told_version_ = 0;
   View told_open_ = 0;
   Epoch told_wanted_ = 0;
   std::vector<TableId> told_indexing_;
-  Time next_report_ = 0;
-  Time next_statistics_ = 0;
   Time serve_until_ = 0;
 
   enum class StartStage : std::uint8_t { waiting, asking, joined } start_ = StartStage::waiting;
   meta::RequestId join_request_;
   Time next_join_ = 0;
-  std::uint32_t incarnation_ = 0;
   meta::RequestId sync_request_;
   bool was_in_sync_ = false;
   bool start_wanted_ = true;
-  Time began_ = 0;
   Time start_until_ = 0;  // StartFailureTimeout; 0 = the start has not begun
 
   Epoch epoch_ = 1;
-  wire::EpochOrder epoch_order_;  // under way
-  bool epoch_order_open_ = false;
-  std::uint64_t epoch_number_ = 0;  // of the order, for the workers
 
   Stop stop_ = Stop::no;
   int stop_status_ = kExitStop;
@@ -154,19 +126,11 @@ class Node : public env::Machine, private control::Plane::Owner {
   std::uint64_t lease_mark_ = 0;  // ... and serve no client
   Time stop_deadline_ = kNever;
   meta::RequestId stop_request_;
-  std::string cluster_waits_;  // why the cluster cannot be started yet, as reported by the leader
-  std::uint32_t cluster_waits_s_ = 0;
-  Time cluster_waits_since_ = 0;          // since when the leader has given this reason
   Time in_vain_since_ = kNever;           // since when cluster_in_vain_ is true
   bool cluster_in_vain_ = false;          // some group's rows are in no files any more
   std::map<NodeId, Time> said_to_serve_;  // only the catalog says so, since then
   bool damaged_ = false;                  // our files are damaged, so that no start can use them
-  std::string stage_;                     // the present step of the start, since when, and its progress then
-  Time stage_since_ = 0;
-  int stage_from_ = 0;
-  std::uint64_t config_generation_ = 0;  // applied here
-  std::vector<NodeId> api_nodes_;
-  bool api_nodes_stale_ = false;
+  std::uint64_t config_generation_ = 0;   // applied here
 };
 
 }  // namespace ndb::node

@@ -258,4 +258,12 @@ Epoch Workers::filled_epoch() const {
   return e;
 }
 
+std::vector<TableId> Workers::indexing() const {
+  std::vector<TableId> all;
+  for (const WorkerProxy& w : all_) all.insert(all.end(), w.status.indexing.begin(), w.status.indexing.end());
+  std::sort(all.begin(), all.end());
+  all.erase(std::unique(all.begin(), all.end()), all.end());
+  return all.size() > wire::Heartbeat::kIndexingTold ? std::vector<TableId>{0} : all;
+}
+
 }  // namespace ndb::node

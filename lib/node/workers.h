@@ -83,6 +83,7 @@ class Workers {
   bool every(Predicate p) const {
     return std::all_of(begin(), end(), [&](const WorkerProxy& w) { return p(w.status); });
   }
+  std::vector<TableId> indexing() const;  // tables with ordered indexes that some worker has not finished
   bool recovered() const;
   Epoch restored() const;      // 1 + the epoch that all workers' files gave back exactly
   Epoch filled_epoch() const;  // the latest; see txn::Worker

@@ -32,7 +32,7 @@ class Trace {
     mix(std::uint64_t{e.link} << 32 ^ e.tag ^ e.epoch << 48 ^ static_cast<std::uint64_t>(e.status));
     if (!e.data.empty()) mix(block_hash(e.data));
     events_++;
-    if (keep_events_) keep({at, process, e.kind, e.link, e.tag, first_type(e), e.data.size(), {}});
+    keep({at, process, e.kind, e.link, e.tag, first_type(e), e.data.size(), {}});
   }
   void line(Time at, ProcessId process, std::string text) {
     mix(static_cast<std::uint64_t>(at));
@@ -74,7 +74,6 @@ class Trace {
 
   std::uint64_t hash_ = 0x243f6a8885a308d3u;
   std::uint64_t events_ = 0;
-  bool keep_events_ = true;
   std::deque<Line> ring_;
 };
 

@@ -1,0 +1,177 @@
+#include "node/reports.h"
+
+#include <algorithm>
+#include <charconv>
+#include <utility>
+
+#include "base/text.h"
+#include "wire/statistics.h"
+
+namespace ndb::node {
+
+namespace {
+// "tables 5 7"
+std::vector<TableId> tables_named(std::string_view text) {
+  std::vector<TableId> ids;
+  while (!text.empty()) {
+    const std::string_view word = text.substr(0, text.find(' '));
+    text.remove_prefix(std::min(text.size(), word.size() + 1));
+    TableId id = 0;
+    if (std::from_chars(word.data(), word.data() + word.size(), id).ec == std::errc{}) ids.push_back(id);
+  }
+  return ids;
+}
+}  // namespace
+
+void Reports::on_order(const wire::NodeOrder& o, env::LinkId link, WorkerId from) {
+  for (TableId t : tables_named(o.text)) context_.workers.tell_all({.kind = Directive::Kind::report_on, .a = t});
+  asked_.push_back({link, from, o.request, ++reports_asked_, o.text != "now"});
+  context_.workers.tell_all({.kind = Directive::Kind::report});
+}
+
+void Reports::send_due() {
+  send_job();
+  send_statistics();
+  send_answers();
+}
+
+void Reports::send_job() {
+  if (!context_.admitted() || context_.catalog->running_job() == nullptr) return;
+  reorg::JobReport r;
+  bool changed = false;
+  if (!context_.workers.job_report(&r, &changed)) return;
+  if (!changed && context_.now < next_report_) {
+    context_.out->wake_at(next_report_);
+    return;
+  }
+  // Rows are moved by the thousand: not every batch is reported.
+  if (changed && context_.now < next_report_ &&
+      !std::all_of(r.fragments.begin(), r.fragments.end(), [](const auto& f) { return f.done; })) {
+    context_.out->wake_at(next_report_);
+    return;
+  }
+  context_.workers.job_told();
+  next_report_ = context_.now + 20 * kMillisecond;
+  context_.out->wake_at(next_report_);
+  r.node = context_.options.node;
+  r.incarnation = context_.incarnation;
+  context_.plane.report(r);
+}
+
+void Reports::send_statistics() {
+  if (context_.now < next_statistics_) return;  // the next heartbeat comes sooner
+  const Time every = context_.catalog->running_job() != nullptr ? limits::kStatisticsOfJobs : limits::kStatisticsEvery;
+  next_statistics_ = context_.now - context_.now % every + every;
+  const std::vector<env::LinkId> servers = peers_.links(wire::PeerKind::mgm);
+  if (servers.empty() || !context_.admitted()) return;
+  wire::Statistics s;
+  s.incarnation = context_.incarnation;
+  s.sent_ns = static_cast<std::uint64_t>(context_.now);
+  s.node_links = peers_.links(wire::PeerKind::data).size();
+  s.client_links = peers_.links(wire::PeerKind::api).size();
+  s.management_links = servers.size();
+  for (const WorkerProxy& w : context_.workers) {
+    const txn::WorkerCounters& c = w.details.counters;
+    s.reads += c.reads;
+    s.writes += c.writes;
+    s.scanned += c.scanned_rows;
+    s.commits += c.commits;
+    s.aborts += c.aborts;
+    s.lock_waits += c.lock_waits;
+    s.stream_records += c.stream_records;
+    s.unacknowledged_bytes += w.details.unacknowledged_bytes;
+    s.feed_lag_ms = std::max(s.feed_lag_ms, w.details.feed_lag_ms);
+    s.fetched_rows += c.fetched_rows;
+    s.moved_rows += c.moved_rows;
+    s.client_links += w.status.own_links;
+    s.read_time += c.read_time;
+    s.transaction_time += c.transaction_time;
+    s.scan_time += c.scan_time;
+  }
+  Writer body;
+  encode(body, s);
+  for (const env::LinkId link : servers) context_.plane.send(link, wire::Type::statistics, body.view());
+}
+
+// Answers the servers that asked for a report, once every worker has reported.
+void Reports::send_answers() {
+  if (asked_.empty()) return;
+  std::uint64_t answered = UINT64_MAX;
+  for (const WorkerProxy& w : context_.workers) answered = std::min(answered, w.reports);
+  while (!asked_.empty() && asked_.front().number <= answered) {
+    const Asked a = asked_.front();
+    asked_.erase(asked_.begin());
+    if (!peers_.known(a.link)) continue;
+    Writer& w = context_.out->link(a.link);
+    std::size_t at = wire::begin_message(w, wire::Type::node_report, a.from, kControl);
+    w.u32(a.request);
+    w.bytes32(report_text(a.tables));
+    wire::end_message(w, at);
+  }
+}
+
+const std::vector<NodeId>& Reports::api_nodes() {
+  if (!std::exchange(api_nodes_stale_, false)) return api_nodes_;
+  api_nodes_.clear();
+  for (env::LinkId link : peers_.links(wire::PeerKind::api)) {
+    if (const NodeId id = peers_.node_of(link); id != 0) api_nodes_.push_back(id);
+  }
+  std::sort(api_nodes_.begin(), api_nodes_.end());
+  api_nodes_.erase(std::unique(api_nodes_.begin(), api_nodes_.end()), api_nodes_.end());
+  return api_nodes_;
+}
+
+std::string Reports::clients_text() const {
+  std::string t;
+  for (env::LinkId link : peers_.links(wire::PeerKind::api)) {
+    t += fmt::format("client.{}={} {}\n", peers_.session_of(link), peers_.node_of(link), peers_.address_of(link));
+  }
+  return t;
+}
+
+std::string Reports::report_text(bool tables) const {
+  txn::WorkerCounters n;
+  std::string fragments;
+  for (const WorkerProxy& w : context_.workers) {
+    const txn::WorkerCounters& c = w.details.counters;
+    n.reads += c.reads;
+    n.writes += c.writes;
+    n.commits += c.commits;
+    n.aborts += c.aborts;
+    n.lock_waits += c.lock_waits;
+    n.scanned_rows += c.scanned_rows;
+    n.stream_records += c.stream_records;
+    n.copied_rows += c.copied_rows;
+    n.moved_rows += c.moved_rows;
+    fragments += w.fragments;
+  }
+  std::string t;
+  auto add = [&](const char* name, std::uint64_t v) { t += fmt::format("{}={}\n", name, v); };
+  add("version", context_.catalog->version);
+  add("view", context_.catalog->view);
+  add("oldest_open", context_.oldest_open());
+  add("reads", n.reads);
+  add("writes", n.writes);
+  add("commits", n.commits);
+  add("aborts", n.aborts);
+  add("lock_waits", n.lock_waits);
+  add("scanned_rows", n.scanned_rows);
+  add("stream_records", n.stream_records);
+  add("copied_rows", n.copied_rows);
+  add("moved_rows", n.moved_rows);
+  for (const std::string& line : context_.plane.live().lines()) t += "live." + line + "\n";
+  for (const auto& [name, value] : context_.plane.live().kept()) t += "kept." + name + "=" + value + "\n";
+  if (tables) return t + fragments;
+  std::uint64_t rows = 0, used = 0, total = 0;
+  for (const WorkerProxy& w : context_.workers) {
+    rows += w.details.rows;
+    used += w.details.memory_used;
+    total += w.details.memory_total;
+  }
+  add("rows", rows);
+  add("memory_used", used);
+  add("memory_total", total);
+  return t + clients_text();
+}
+
+}  // namespace ndb::node
