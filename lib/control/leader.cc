@@ -124,7 +124,9 @@ void Leader::want_members(Time now, Member& member, const Peers& peers) {
       self != nullptr && self->type == meta::NodeType::data && self->state != meta::NodeState::in_sync};
   for (const env::LinkId link : peers.links(wire::PeerKind::mgm)) {
     const std::uint64_t raft = peers.raft_of(link);
-    if (raft != 0) wanted[raft] = {raft, true, leaving_.count(raft) == 0, true};
+    // One that leaves stays a standby, and so learns that its vote is gone.
+    if (raft != 0)
+      wanted[raft] = {.raft_id = raft, .wants_vote = !leaving_.contains(raft), .alive = true, .management = true};
   }
   for (const auto& [raft, when] : lost_) {
     if (now - when < kMemberGrace && leaving_.count(raft) == 0)

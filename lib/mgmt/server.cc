@@ -134,12 +134,15 @@ bool Server::waits_to_leave() {
   const std::uint64_t leader = member_.leader_raft_id();
   if (const env::LinkId link = peers_.link_of_raft(leader); leader != told_leader_ && link != 0) {
     told_leader_ = leader;
+    promotion_over_ = now_ + limits::kMetaPromotion;
     Writer body;
     wire::encode(body, wire::NodeOrder{wire::OrderKind::leaving, 0, {}});
     plane_.send(link, wire::Type::node_order, body.view());
   }
   for (const log::MemberInfo& m : member_.log().members()) {
-    if (m.raft_id == options_.raft_id) return m.role != log::Role::spare;
+    if (m.raft_id != options_.raft_id) continue;
+    if (m.role == log::Role::standby) return now_ < promotion_over_;
+    return m.role == log::Role::voter;
   }
   return true;  // not known yet
 }

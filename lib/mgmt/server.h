@@ -115,6 +115,7 @@ class Server final : public env::Machine, private ServerCore, private control::P
   std::map<std::pair<NodeId, NodeId>, int> ports_;
   bool gives_vote_back_ = false;   // this server asks to be demoted before it ends
   std::uint64_t told_leader_ = 0;  // that was asked
+  Time promotion_over_ = kNever;   // until then, a vote that this leader gave before may still arrive
   int leave_status_ = -1;          // this server ends with this status, at the latest at leave_at_; -1 = it does not
   Time leave_at_ = kNever;
   Monitor monitor_;
