@@ -1,4 +1,7 @@
 // ndb-changes: the committed changes of a cluster, one line each.
+#include <poll.h>
+#include <unistd.h>
+
 #include "base/text.h"
 #include "cli/dispatch.h"
 #include "client/feed_reader.h"
@@ -8,6 +11,12 @@ namespace ndb::changes {
 namespace {
 
 constexpr Time kSilence = 5 * kSecond;  // without a batch; then it says what it waits for
+
+// While the cluster is down nothing is written, so no failing write would end a pipeline whose reader has exited.
+bool reader_is_gone() {
+  pollfd output{STDOUT_FILENO, 0, 0};
+  return ::poll(&output, 1, 0) == 1;
+}
 
 struct Changes final : cli::Command {
   client::FeedOptions options;
@@ -50,6 +59,7 @@ struct Changes final : cli::Command {
       if (!batch || *batch != nullptr) return batch;
       const std::string why = feed.reader().trouble().empty() ? "no epoch becomes durable" : feed.reader().trouble();
       if (!follow && static_cast<std::uint64_t>(waited / kSecond) >= timeout_s) return {Error::not_ready, why};
+      if (reader_is_gone()) return {Error::os_failed, "nobody reads the output any more"};
       if (waited == kSilence) tool.note("waiting: " + why);
     }
   }

@@ -15,7 +15,7 @@ struct Upgrade final : Command {
     auto r = tool.change("ndb upgrade", {}, change);
     if (!r && Tool::unknown_command(r.failure())) {
       return tool.fail(
-          {Error::not_supported, "'upgrade' needs a management server of this product, version 0.2 or later"});
+          {Error::not_supported, "this management server is NDB's own, or of a release without 'upgrade'"});
     }
     if (!r) return tool.fail(r.failure());
     const bool changed = r->value("changed") == "1";

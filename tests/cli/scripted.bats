@@ -163,6 +163,7 @@ VERBS='0 ndb-mgm show
 1 ndb-mgm events
 0 ndb-mgm report memory
 1 ndb-mgm backup start
+1 ndb-mgm upgrade
 0 ndb-mgm check
 0 ndb-mgm why
 1 ndb-mgm top

@@ -177,7 +177,8 @@ class Chaos {
       const Job* j = c.next_job_to_run();
       return ChangePace{j == nullptr ? random_.below(5) : j->id, random_.below(3), std::nullopt, random_.chance(0.5)};
     }
-    if (random_.chance(0.06)) return backup(c);
+    if (random_.chance(c.running_backup() == nullptr ? 0.06 : 0.4)) return backup(c);
+    if (random_.chance(0.02)) return RaiseLevel{static_cast<std::uint8_t>(random_.between(1, kNewestLevel + 1))};
     if (dice < 6) return config(c);
     if (dice < 24) return joins();
     if (dice < 29) return c.started && random_.chance(0.8) ? create_table() : start_cluster(c);
@@ -244,7 +245,7 @@ std::vector<std::string> all_names() { return names_of(std::make_index_sequence<
 
 TEST_CASE("random histories: same entries, same bytes") {
   std::map<std::string, int> applied, refused;
-  for (std::uint64_t seed = 1; seed <= 40; seed++) {
+  for (std::uint64_t seed = 1; seed <= 80; seed++) {
     INFO("seed " << seed);
     Chaos chaos(seed);
     Prng random(seed + 1000);

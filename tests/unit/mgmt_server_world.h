@@ -131,6 +131,7 @@ struct ServerWorld {
     h.kind = wire::PeerKind::data;
     h.node = id;
     h.raft_id = 100u + id;
+    h.session = meta::kNewestLevel;
     h.cluster_name = std::move(cluster);
     received[link].clear();
     message(link, wire::Type::hello, h);
