@@ -155,7 +155,7 @@ delay() { # every host's link goes through a wire that holds each packet for hal
     ip link set "$host-bridge" up
     rm -rf "$dir/$host.vde"
     # shellcheck disable=SC2016
-    setsid bash -c 'vde_switch --hub --tap "$0-a" --sock "$1" & until [ -e "$1/ctl" ]; do sleep 0.05; done
+    setsid bash -c 'sleep infinity | vde_switch --hub --tap "$0-a" --sock "$1" & until [ -e "$1/ctl" ]; do sleep 0.05; done
       sleep infinity | wirefilter -v "$1:tap://$0-b" -d "$2"' "$host" "$dir/$host.vde" "$((ms / 2))" \
       </dev/null >"$dir/$host.wire.log" 2>&1 &
     echo $! >"$dir/$host.wire"
