@@ -14,10 +14,9 @@ using feed::BlockKind;
 using wire::BackupStage;
 
 namespace {
-constexpr std::size_t kPiece = 64u << 10;    // of rows, in one step: about 50 us
-constexpr Time kPause = 250 * kMicrosecond;  // between two
-constexpr Time kIdle = 10 * kMillisecond;    // while only changes have to be written
-constexpr std::size_t kBacklog = 16u << 20;  // bytes that the file's thread has not written yet
+constexpr Time kClientsStay = 100 * kMillisecond;  // after their last request
+constexpr Time kIdle = 10 * kMillisecond;          // while only changes have to be written
+constexpr std::size_t kBacklog = 16u << 20;        // bytes that the file's thread has not written yet
 constexpr std::size_t kScanRows = 1024;
 constexpr std::size_t kTablesTogether = 256;  // definitions in one block
 
@@ -73,6 +72,7 @@ void BackupWriter::begin(const meta::Backup& b) {
   recording_ = true;
   next_ = {};
   next_definition_ = 1;
+  served_ = context_.counters.reads + context_.counters.writes;
   next_piece_ = context_.now;
 }
 
@@ -108,10 +108,21 @@ void BackupWriter::write_head(const meta::Backup& b) {
 
 // ---- a little at a time
 
+// At full speed a worker and its compressing thread take a whole processor. Beside clients they take a tenth of that,
+// in bursts that are shorter than a request.
+void BackupWriter::choose_pace() {
+  constexpr Pace kAlone{64u << 10, 250 * kMicrosecond, feed::kBlockBytes};
+  constexpr Pace kBesideClients{16u << 10, kMillisecond, 32u << 10};
+  const std::uint64_t served = context_.counters.reads + context_.counters.writes;
+  if (std::exchange(served_, served) != served) clients_until_ = context_.now + kClientsStay;
+  pace_ = context_.now < clients_until_ ? kBesideClients : kAlone;
+}
+
 void BackupWriter::step() {
   if (context_.now < next_piece_) return;
   work::Doing doing("writing a backup");
-  next_piece_ = context_.now + kPause;
+  choose_pace();
+  next_piece_ = context_.now + pace_.pause;
   if (const Failure f = files_->failure()) return give_up(f.error, f.sentence());
   if (read_to_ < recorder_.log().begin()) {
     NDB_PROBE("txn.backup_too_slow");
@@ -148,14 +159,14 @@ bool BackupWriter::take_changes() {
     changes_.raw(changes);
   }
   work::add(entries.size() / 64);
-  if (changes_.size() >= feed::kBlockBytes) flush(BlockKind::changes, &changes_);
+  if (changes_.size() >= pace_.block_bytes) flush(BlockKind::changes, &changes_);
   return read_to_ == log.end();
 }
 
 // ---- rows
 
 void BackupWriter::copy_rows() {
-  const std::uint64_t until = progress_.bytes + rows_.size() + kPiece;
+  const std::uint64_t until = progress_.bytes + rows_.size() + pace_.piece_bytes;
   while (progress_.bytes + rows_.size() < until && !context_.step_full()) {
     if (!open_ && !next_fragment()) {
       flush(BlockKind::rows, &rows_);
@@ -189,7 +200,7 @@ void BackupWriter::copy_some(Replica& r) {
   const bool moving = !d.next.empty();
   const std::uint64_t row_bytes = r.rows.bytes() / std::max<std::uint64_t>(1, r.rows.rows()) + 1;
   found_.clear();
-  cursor_ = r.rows.scan(cursor_, found_, std::clamp<std::size_t>(kPiece / row_bytes, 1, kScanRows));
+  cursor_ = r.rows.scan(cursor_, found_, std::clamp<std::size_t>(pace_.piece_bytes / row_bytes, 1, kScanRows));
   for (const store::RowRef ref : found_) {
     const Bytes image = r.rows.image(ref);
     if (moving && !is_current(d, r.ref.fragment, r.table.shape.hash_of_image(image))) continue;
@@ -201,7 +212,7 @@ void BackupWriter::copy_some(Replica& r) {
     rows_.bytes32(image);
     count_.rows++;
     count_.checksum += block_hash(image);
-    if (rows_.size() >= feed::kBlockBytes) flush(BlockKind::rows, &rows_);
+    if (rows_.size() >= pace_.block_bytes) flush(BlockKind::rows, &rows_);
   }
   if (cursor_ == store::kScanEnd) end_fragment();
 }

@@ -36,6 +36,12 @@ class BackupWriter {
   static constexpr std::uint64_t kTag = std::uint64_t{1} << 62;
 
  private:
+  struct Pace {
+    std::size_t piece_bytes;  // of rows, in one step
+    Time pause;
+    std::size_t block_bytes;
+  };
+  void choose_pace();
   void begin(const meta::Backup& b);
   void stop();
   void give_up(Error error, std::string detail);
@@ -63,6 +69,9 @@ class BackupWriter {
   bool finishing_ = false;
   std::uint64_t tag_ = 0;
   Time next_piece_ = kNever;
+  Pace pace_{};
+  std::uint64_t served_ = 0;  // operations of clients, at the last step
+  Time clients_until_ = 0;
 
   // the fragment that is being copied
   FragmentRef next_;  // where to look for the next one
