@@ -129,7 +129,7 @@ class Writer {
   Bytes view() const noexcept { return {buffer_.get(), size_}; }
 
  private:
-  void grow(std::size_t n) {
+  [[gnu::noinline]] void grow(std::size_t n) {
     std::size_t c = capacity_ ? capacity_ * 2 : 256;
     while (c - size_ < n) c *= 2;
     auto b = std::make_unique_for_overwrite<char[]>(c);

@@ -23,10 +23,37 @@ constexpr std::array<std::uint32_t, 256> make_table() {
 constexpr auto kTable = make_table();
 
 #if defined(__x86_64__)
+// The instruction takes three cycles, but a new one can start in every cycle. So three strips are summed side by side,
+// and joined: a checksum is linear, and kSkip gives what each of its bytes becomes over a strip of zeros.
+constexpr std::size_t kStrip = 128;
+constexpr auto kSkip = [] {
+  std::array<std::array<std::uint32_t, 256>, 4> skip{};
+  for (unsigned place = 0; place < 4; place++) {
+    for (unsigned bit = 1; bit < 256; bit *= 2) {
+      std::uint32_t c = bit << 8 * place;
+      for (std::size_t i = 0; i < kStrip; i++) c = kTable[c & 0xffu] ^ (c >> 8);
+      for (unsigned lower = 0; lower < bit; lower++) skip[place][bit + lower] = c ^ skip[place][lower];
+    }
+  }
+  return skip;
+}();
+std::uint64_t skip_strip(std::uint64_t c) {
+  return kSkip[0][c & 0xff] ^ kSkip[1][c >> 8 & 0xff] ^ kSkip[2][c >> 16 & 0xff] ^ kSkip[3][c >> 24];
+}
+
 __attribute__((target("sse4.2"))) std::uint32_t crc32c_sse42(Bytes data, std::uint32_t seed) {
   std::uint64_t c = ~seed;
   const char* p = data.data();
   std::size_t n = data.size();
+  for (; n >= 3 * kStrip; n -= 3 * kStrip, p += 3 * kStrip) {
+    std::uint64_t second = 0, third = 0;
+    for (std::size_t i = 0; i < kStrip; i += 8) {
+      c = _mm_crc32_u64(c, load<std::uint64_t>(p + i));
+      second = _mm_crc32_u64(second, load<std::uint64_t>(p + kStrip + i));
+      third = _mm_crc32_u64(third, load<std::uint64_t>(p + 2 * kStrip + i));
+    }
+    c = skip_strip(skip_strip(c) ^ second) ^ third;
+  }
   for (; n >= 8; n -= 8, p += 8) c = _mm_crc32_u64(c, load<std::uint64_t>(p));
   auto c32 = static_cast<std::uint32_t>(c);
   for (; n > 0; n--, p++) c32 = _mm_crc32_u8(c32, static_cast<std::uint8_t>(*p));

@@ -17,8 +17,8 @@ TEST_CASE("crc32c agrees with the check value of the Castagnoli polynomial, both
   CHECK(crc32c("123456789") == 0xe3069283u);
   CHECK(crc32c_portable("123456789") == 0xe3069283u);
   std::string s;
-  for (int i = 0; i < 300; i++) {
-    s.push_back(static_cast<char>(i * 7));
+  for (int i = 0; i < 1300; i++) {
+    s.push_back(static_cast<char>(i * 7 + i / 100));
     REQUIRE(crc32c(s) == crc32c_portable(s));
   }
 }
