@@ -22,10 +22,6 @@ option(NDB_UNITY "compile several sources at once: a third of the time for all o
 option(NDB_DEBUG_INFO "compile with full debug information" OFF)
 option(NDB_FUZZ "build tests/fuzz with libFuzzer (clang)" OFF)
 
-find_program(NDB_CCACHE ccache)
-if(NDB_CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
-  set(CMAKE_CXX_COMPILER_LAUNCHER ${NDB_CCACHE})
-endif()
 find_program(NDB_LLD ld.lld NAMES ld.lld ld.lld-14)
 if(NDB_LLD)
   add_link_options(-fuse-ld=lld)
@@ -57,10 +53,21 @@ find_package(SQLite3 REQUIRED)
 find_package(ZLIB REQUIRED)
 find_package(OpenSSL REQUIRED COMPONENTS Crypto)
 
+# Every file reads the same standard headers. They are precompiled once for each level of optimisation. Programs are compiled like
+# libraries (-fPIC), so that both can use the result.
+set(CMAKE_CXX_COMPILE_OPTIONS_PIE ${CMAKE_CXX_COMPILE_OPTIONS_PIC})
+file(CONFIGURE OUTPUT empty.cc CONTENT "")
+foreach(level full light)
+  add_library(headers_${level} OBJECT ${CMAKE_BINARY_DIR}/empty.cc)
+  target_precompile_headers(headers_${level} PRIVATE <algorithm> <array> <charconv> <chrono> <cmath> <deque> <functional> <map> <memory>
+                            <mutex> <optional> <set> <span> <string> <unordered_map> <variant> <vector> <fmt/format.h>)
+endforeach()
+target_compile_options(headers_light PRIVATE $<$<CONFIG:Release>:-Og>)
+
 # Sources that are compiled together may not use one name for two things, even if it is local to each.
 function(ndb_compile_together)
   if(NDB_UNITY)
-    set_target_properties(${ARGN} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 8)
+    set_target_properties(${ARGN} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 8 PRECOMPILE_HEADERS_REUSE_FROM headers_full)
   endif()
 endfunction()
 
@@ -68,6 +75,7 @@ endfunction()
 function(ndb_optimise_lightly)
   foreach(target IN LISTS ARGN)
     target_compile_options(${target} PRIVATE $<$<CONFIG:Release>:-Og>)
+    set_target_properties(${target} PROPERTIES PRECOMPILE_HEADERS_REUSE_FROM headers_light)
   endforeach()
 endfunction()
 
@@ -76,7 +84,7 @@ function(ndb_compile_quickly)
   foreach(source IN LISTS ARGN)
     file(STRINGS ${source} found REGEX "#include <CLI/CLI.hpp>" LIMIT_COUNT 1)
     if(found)
-      set_source_files_properties(${source} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON COMPILE_OPTIONS -O0)
+      set_source_files_properties(${source} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON SKIP_PRECOMPILE_HEADERS ON COMPILE_OPTIONS -O0)
     endif()
   endforeach()
 endfunction()

@@ -1,11 +1,6 @@
 # Catch2 v2's main costs 12 s to compile, so it is compiled once.
 add_library(test_main STATIC test_main.cc)
 target_compile_options(test_main PRIVATE -O0 -g0)
-# Tests of single functions run for a moment and are a third of what there is to compile.
-set(quick "")
-if(CMAKE_BUILD_TYPE STREQUAL "Release")
-  set(quick -Og -DCATCH_CONFIG_FAST_COMPILE)
-endif()
 
 # Sets RESULT to the sources to compile for these tests: several at once (together.cmake), except those that define something in a
 # namespace of the project.
@@ -57,7 +52,8 @@ foreach(folder IN LISTS unit_folders)
   add_executable(unit_${folder} ${sources})
   target_include_directories(unit_${folder} PRIVATE ${CMAKE_SOURCE_DIR}/lib ${CMAKE_SOURCE_DIR}/tests ${CMAKE_CURRENT_SOURCE_DIR}/unit)
   target_link_libraries(unit_${folder} PRIVATE test_main ndb_${folder})
-  target_compile_options(unit_${folder} PRIVATE ${quick})
+  ndb_optimise_lightly(unit_${folder})  # they run for a moment and are a third of what there is to compile
+  target_compile_definitions(unit_${folder} PRIVATE $<$<CONFIG:Release>:CATCH_CONFIG_FAST_COMPILE>)
   if(folder STREQUAL "os")
     target_link_libraries(unit_os PRIVATE ndb_store ndb_control)  # stores are tested with what writes to them
   endif()
