@@ -31,11 +31,13 @@ refused() { # TEXT WORDS..
   local total n
   for n in 1 2; do
     ndb-restore --table=bank --rename="bank:bank$n" "$DIR/BACKUP/BACKUP-$n"
+  done
+  prove # ends the transfers: a scan beside them is no snapshot
+  for n in 1 2; do
     total=$(value "SELECT sum(balance) FROM bank$n")
     echo "backup $n: $total"
     [ "$total" = "$(value 'SELECT sum(balance) FROM bank')" ]
   done
-  prove
 }
 
 @test "every value of every type comes back, and so does a unique index" {
@@ -107,8 +109,8 @@ refused() { # TEXT WORDS..
   start_node 2
   await_sync
   ndb-restore --table=bank --rename=bank:bank_after --backupid=21 "$DIR/BACKUP"
-  [ "$(value 'SELECT sum(balance) FROM bank_after')" = "$(value 'SELECT sum(balance) FROM bank')" ]
   prove
+  [ "$(value 'SELECT sum(balance) FROM bank_after')" = "$(value 'SELECT sum(balance) FROM bank')" ]
 }
 
 @test "NDB's own protocol: START BACKUP WAIT COMPLETED" {

@@ -50,6 +50,8 @@ follow() { # FROM TO NAME [OPTION..]
   traffic_goes_on
   start_node 1
   await_sync
+  has_accounts() { [ "$(rows "$TARGET" bank 2>/dev/null | wc -l)" -eq 101 ]; }
+  until_true has_accounts
   kill_all apply
   [ "$(ndb-sql -c "$TARGET" --format=tsv -e 'SELECT sum(balance) % 100 FROM bank' | tail -n 1)" = 0 ] # whole transfers
   follow "$SOURCE" "$TARGET" apply
