@@ -96,7 +96,7 @@ class Collector {
     std::string s = j.phase == "none" ? "between two tables" : j.phase;
     if (j.phase == "copying" && j.rows_to_move != 0)
       s += fmt::format(", {} %", std::min<std::uint64_t>(100, j.rows_moved * 100 / j.rows_to_move));
-    if (j.seconds_left != 0) s += fmt::format(", {} s left", j.seconds_left);
+    if (j.seconds_left != 0 && !j.paused) s += fmt::format(", {} s left", j.seconds_left);
     return s;
   }
 

@@ -21,7 +21,7 @@ job() { ndb-reorg status --format=json | json "$1"; }
 
 @test "a slow job, paused, resumed, and let go" {
   [[ "$(ndb-reorg start --table=t --rate=500)" == "started job 1"* ]]
-  moves() { [ "$(job 'j["rows_moved"]')" -gt 0 ]; }
+  moves() { [ "$(job 'j["rows_moved"] > 0 and bool(j["seconds_left"])')" = True ]; }
   until_true moves
   [ "$(job 'j["phase"], j["rate"], j["paused"]')" = "('copying', 500, False)" ]
   [ "$(ndb-reorg pause)" = "job 1 is paused" ]
