@@ -49,8 +49,7 @@ Failure Cluster::open_table(const meta::Catalog& c, TableId id, Table* t) {
 }
 
 void Cluster::refresh() {
-  const Version had = catalog()->version;
-  for (int i = 0; i < 2 && catalog()->version == had; i++) {  // the first answer may be to an earlier question
+  for (int i = 0; i < 2; i++) {  // the first answer may be to an earlier question, or from a node that lags
     std::uint64_t answers = 0;
     core_->with([&](ClientMachine& m) {
       answers = m.counts().catalog_answers;
