@@ -335,7 +335,8 @@ void Transactions::expire(Slot& s, Handle h) {
     finish(s, h, Error::outcome_unknown, wire::TxnState::unknown, false);
     return;
   }
-  // An open transaction whose node is silent is over for its owner; the node gets rid of it by itself.
+  // It is over for its owner. But while the link lives, the node may hold it open, with its locks: release() aborts it.
+  s.inside = s.inside || s.begun || (s.state == SlotState::sent && !s.commit_sent);
   finish(s, h, s.last_error == Error::ok ? Error::unreachable : s.last_error, wire::TxnState::aborted, false);
 }
 
@@ -458,7 +459,7 @@ void Transactions::link_lost(Time now, env::LinkId link, NodeId node) {
   for (Handle h = 0; h < slots_.size(); h++) {
     if (!slots_[h]) continue;
     Slot& s = *slots_[h];
-    const bool open_there = (s.begun || s.inside) && s.route.node == node && !s.finished;
+    const bool open_there = ((s.begun && !s.finished) || s.inside) && s.route.node == node;
     const bool not_sent =
         s.state == SlotState::building || s.state == SlotState::ready || s.state == SlotState::pausing;
     if (s.link == link && s.state == SlotState::sent) {
