@@ -92,6 +92,7 @@ bool Reactor::give_back_signals() {
   ::signal(SIGTERM, SIG_DFL);
   ::signal(SIGINT, SIG_DFL);
   impl_->system.begin_turn();
+  impl_->system.drain();
   impl_->context.poll();  // what came before is still in Asio's pipe
   impl_->signals.reset();
   ::pthread_sigmask(SIG_SETMASK, &before, nullptr);

@@ -107,3 +107,20 @@ TEST_CASE("a reactor sleeps as long as it was told to", "[os]") {
   CHECK(reactor.turn(kNever, true));
   CHECK_FALSE(reactor.turn(0, true));
 }
+
+TEST_CASE("a caller that is never accepted does not keep a process from ending") {
+  Reactor reactor;
+  reactor.take_signals([] { return true; });
+  SocketAddress local, peer;
+  parse_address("127.0.0.1", 0, &local);
+  int error = 0, calls = 0;
+  Acceptor acceptor(reactor, local, false, &error);
+  acceptor.on_caller([&] {
+    if (++calls == 100) acceptor.accept(&peer, &error);  // ends a test that would spin
+  });
+  const Fd caller(::socket(AF_INET, SOCK_STREAM, 0));
+  const SocketAddress to = acceptor.address();
+  REQUIRE(::connect(caller.get(), to.get(), to.length) == 0);
+  reactor.give_back_signals();
+  CHECK(calls <= 1);
+}
