@@ -468,6 +468,9 @@ ROWS
   [ "$(json "$question" <<<"$output")" = "$before" ]
   ndb-sql -e 'INSERT INTO seen VALUES (6)'
   ndb-config history --format=tsv | grep -q '^1' # all generations are back
+  until_voters 3
+  leads_again() { [ "$(ndb-mgm show --format=json | json 'j["leader"]')" = 10 ]; }
+  until_true leads_again
 }
 
 @test "shutdown ends all processes" {
