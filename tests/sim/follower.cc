@@ -49,17 +49,25 @@ void Follower::apply(const feed::Change& c) {
 }
 
 void Follower::compare_histories() {
-  std::map<std::uint64_t, std::size_t> next;
+  auto is_certain = [&](const Rows::Note& t) {
+    return t.outcome == Rows::Outcome::committed && (!missed_ || t.upto <= position_);
+  };
+  std::map<std::uint64_t, std::size_t> next, certain;  // by row: changes that are explained; committed writes to come
+  for (const Rows::Note& t : rows_.notes) {
+    for (const auto& write : t.writes) certain[write.first] += is_certain(t);
+  }
   std::uint64_t explained = 0;
   for (const Rows::Note& t : rows_.notes) {
     if (t.outcome == Rows::Outcome::aborted) continue;
     for (const auto& [id, value] : t.writes) {
       const std::vector<Seen>& seen = seen_[id];
       std::size_t& n = next[id];
-      if (n < seen.size() && seen[n].value == value && seen[n].epoch <= t.upto) {
+      certain[id] -= is_certain(t);
+      // A write of unknown outcome must not take the change of its repetition, which has the same value.
+      if (n + (is_certain(t) ? 0 : certain[id]) < seen.size() && seen[n].value == value && seen[n].epoch <= t.upto) {
         n++;
         explained++;
-      } else if (t.outcome == Rows::Outcome::committed && (!missed_ || t.upto <= position_)) {
+      } else if (is_certain(t)) {
         return rows_.run.world.fail(
             fmt::format("the feed lacks value {} of row {}, of epochs {} to {}", value, id, t.from, t.upto));
       }
