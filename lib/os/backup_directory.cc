@@ -14,6 +14,7 @@
 #include <thread>
 #include <utility>
 
+#include "env/limits.h"
 #include "os/background_reader.h"
 #include "os/direct_file.h"
 #include "os/files.h"
@@ -144,10 +145,14 @@ Failure BackupDirectory::Impl::carry_out(const Order& o) {
 Failure BackupDirectory::Impl::begin(const Order& o) {
   abandon();
   const std::string where = folder(o.directory, o.name.backup);
-  if (Failure f = make_directories(where)) return f;
   path = where + "/" + feed::file_of(o.name);
-  if (Failure f = remove_file(path)) return f;
-  file = Fd(::open((path + kUnfinished).c_str(), O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0640));
+  // In a shared directory, a node that clears away an earlier attempt may remove the empty folder.
+  for (std::uint32_t attempt = 0; attempt < limits::kDataNodeIdMax; attempt++) {
+    if (Failure f = make_directories(where)) return f;
+    if (Failure f = remove_file(path)) return f;
+    file = Fd(::open((path + kUnfinished).c_str(), O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0640));
+    if (file || errno != ENOENT) break;
+  }
   if (!file) return os_failure("create", path, errno);
   DirectAppender::use(file.get());
   at = 0;
@@ -174,7 +179,8 @@ Failure BackupDirectory::Impl::finish() {
 
 Failure BackupDirectory::Impl::remove(const std::string& where, const feed::PartName& name) {
   const std::string mine = where + "/" + feed::file_of(name);
-  if (file && path == mine) abandon();
+  if (path != mine && !exists(mine) && !exists(mine + kUnfinished)) return {};  // the folder belongs to other nodes
+  if (path == mine) abandon();
   if (Failure f = remove_file(mine + kUnfinished)) return f;
   if (Failure f = remove_file(mine)) return f;
   ::rmdir(where.c_str());  // fails while others have files there

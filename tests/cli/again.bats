@@ -41,7 +41,7 @@ prepare() { # COMMAND
 again() {
   run bash -c "$1 --format=json 2>>'$DIR/err'"
   changed=$(tail -n 1 <<<"$output" | json 'str(j["changed"]).lower() if "changed" in j else "-"')
-  echo "$1: $status $changed"
+  echo "$1: $status $changed $output"
 }
 
 @test "the second call of every command returns what ndb(7) says" {
