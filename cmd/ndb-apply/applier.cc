@@ -77,8 +77,20 @@ Failure Applier::define(const Line& line) {
   // A recording may repeat old definitions; they must not undo newer ones.
   const bool replayed = line.epoch <= position_.number && source_ids_.contains(name) && source_ids_[name] > line.id;
   if (replayed) return {};
-  if (Failure f = known || resolves_conflicts_ ? Failure{} : make_room(name, line.id)) return f;
-  if (Failure f = targets_[name].open(tool_, cluster_, parsed->table)) return f;
+  const bool rebuilt = std::ranges::any_of(source_ids_, [&](const auto& t) { return t.second == line.former_id; });
+  const std::uint64_t id = rebuilt ? line.former_id : line.id;
+  const bool in_place = source_ids_.contains(name) && source_ids_[name] == id;
+  if (Failure f = in_place || resolves_conflicts_ ? Failure{} : make_room(name, id)) return f;
+  // Without an id, the table comes from a backup, which may be older than the rebuild.
+  if (!known && line.former_id != 0) {
+    const auto former = text::parse_table(line.former, true);
+    if (Failure f = former ? rebuild(tool_, cluster_, former->table, parsed->table) : former.failure()) return f;
+  }
+  Target& target = targets_[name];
+  if (Failure f = target.open(tool_, cluster_, parsed->table)) return f;
+  if (const client::Table& t = target.table(); t.definition().side != 0) {
+    if (Failure f = targets_[name + std::string(meta::kSideSuffix)].use(t.side())) return f;
+  }
   return known ? Failure{} : record_table(name, line.id);
 }
 
@@ -92,7 +104,9 @@ Failure Applier::make_room(const std::string& name, std::uint64_t id) {
     return rename(std::string(former->first), name);
   }
   if (!taken) return {};
-  std::erase_if(rows_, [&](const Row& row) { return row.target == &targets_[name]; });
+  std::erase_if(rows_, [&](const Row& row) {
+    return row.target == &targets_[name] || row.target->table().name() == name + std::string(meta::kSideSuffix);
+  });
   const auto version = cli::drop_table(tool_, name, true);
   return version ? cluster_.wait_for(*version) : version.failure();
 }

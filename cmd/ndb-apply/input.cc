@@ -61,12 +61,14 @@ bool Input::member(Bytes name, Line* line) {
   if (name == "key") line->key = value;
   if (name == "row") line->row = value;
   if (name == "definition") line->definition = value;
+  if (name == "former") line->former = value;
   if (name == "applied") line->applied = value == "true";
-  std::uint64_t* number = name == "epoch"     ? &line->epoch
-                          : name == "id"      ? &line->id
-                          : name == "time_ms" ? &line->time_ms
-                          : name == "durable" ? &line->durable
-                                              : nullptr;
+  std::uint64_t* number = name == "epoch"       ? &line->epoch
+                          : name == "id"        ? &line->id
+                          : name == "former_id" ? &line->former_id
+                          : name == "time_ms"   ? &line->time_ms
+                          : name == "durable"   ? &line->durable
+                                                : nullptr;
   std::int64_t n = 0;
   if (number == nullptr) return true;
   if (!parse_number(value, &n) || n < 0) return false;

@@ -10,8 +10,8 @@ namespace ndb::apply {
 
 struct Line {  // its views are valid until the next line is read
   Bytes operation, table, cluster;
-  Bytes key, row, definition;  // JSON objects
-  std::uint64_t epoch = 0, id = 0, time_ms = 0, durable = 0;
+  Bytes key, row, definition, former;  // JSON objects
+  std::uint64_t epoch = 0, id = 0, former_id = 0, time_ms = 0, durable = 0;
   bool applied = false;
 };
 

@@ -51,7 +51,7 @@ struct Apply final : cli::Command {
   }
 
   int run(cli::Tool& tool) override {
-    auto cluster = cli::connect_cluster(tool.connectstring);
+    auto cluster = cli::connect_cluster(tool.connectstring, 3 * kSecond, kNever, true);
     if (!cluster) return tool.fail(cluster.failure());
     if (status || position) return show(tool, **cluster);
     tool.on_interrupt("repeating the command continues after the last epoch that was applied");

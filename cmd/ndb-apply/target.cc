@@ -37,6 +37,12 @@ std::optional<meta::AlterTable> next_change(const client::Table& table, const me
       part.column = static_cast<std::uint16_t>(table.column(source.columns[part.column].name));
     return alter;
   }
+  for (const meta::UniqueIndex& index : here.unique) {
+    if (has(source.unique, index.name)) continue;
+    alter.change = Change::drop_index;
+    alter.name = index.name;
+    return alter;
+  }
   return {};
 }
 
@@ -53,7 +59,28 @@ meta::Table key_table(const meta::Table& t) {
 
 }  // namespace
 
-Failure Target::open(cli::Tool& tool, client::Cluster& cluster, const meta::Table& source) {
+Failure rebuild(cli::Tool& tool, client::Cluster& cluster, meta::Table former, meta::Table source) {
+  constexpr Time kLookAgain = 200 * kMillisecond;
+  auto here = cluster.table(former.name = source.name);
+  for (; here && here->definition().alteration.target; here = cluster.table(source.name)) {  // begun by an earlier run
+    cluster.sleep(kLookAgain);
+    cluster.refresh();
+  }
+  if (!here) return {};
+  // It is rebuilt already if it lacks only columns that were added since.
+  meta::Table first = source;
+  first.columns.resize(std::min(source.columns.size(), here->definition().columns.size()));
+  if (!needs_rebuild(here->definition(), first) && needs_rebuild(former, first)) return {};
+  Target before;
+  if (Failure f = before.open(tool, cluster, former)) return f;
+  source.foreign.clear();
+  const auto started = cli::redefine_table(tool, source, before.table().definition());
+  const auto version = started ? cli::await_redefinition(tool, *started) : started.failure();
+  return version ? cluster.wait_for(*version) : version.failure();
+}
+
+Failure Target::open(cli::Tool& tool, client::Cluster& cluster, meta::Table source) {
+  source.foreign.clear();
   Result<Version> version = cluster.catalog()->version;
   if (cluster.catalog()->table(source.name) == nullptr) version = cli::create_table(tool, source, true);
   while (true) {
@@ -69,6 +96,11 @@ Failure Target::open(cli::Tool& tool, client::Cluster& cluster, const meta::Tabl
     if (!change) break;
     version = cli::alter_table(tool, *change, table_.definition());
   }
+  return use(table_);
+}
+
+Failure Target::use(const client::Table& table) {
+  table_ = table;
   rows_ = {};
   keys_ = {};
   if (Failure f = rows_.begin(std::make_shared<meta::Table>(table_.definition()), {})) return f;

@@ -8,8 +8,10 @@ namespace ndb::apply {
 
 class Target {
  public:
-  // Creates the table if it is missing, and adds the columns and ordered indexes that it lacks.
-  Failure open(cli::Tool& tool, client::Cluster& cluster, const meta::Table& source);
+  // Creates the table if it is missing, without foreign keys. Adds the columns and ordered indexes that it lacks, and
+  // drops the unique indexes that the source lacks.
+  Failure open(cli::Tool& tool, client::Cluster& cluster, meta::Table source);
+  Failure use(const client::Table& table);  // as it is
   const client::Table& table() const { return table_; }
   // The image is empty if the line deletes the row.
   Failure convert(const Line& line, std::string* key, std::string* image);
@@ -20,5 +22,8 @@ class Target {
   client::JsonReader reader_;
   client::Record record_;
 };
+
+// The source has rebuilt a table. If the table here still is like its former version, it is rebuilt in the same way.
+Failure rebuild(cli::Tool& tool, client::Cluster& cluster, meta::Table former, meta::Table source);
 
 }  // namespace ndb::apply

@@ -5,8 +5,9 @@
 
 #include "base/text.h"
 #include "client/json_rows.h"
-#include "client/text.h"
+#include "store/text.h"
 #include "client/tsv.h"
+#include "store/long_value.h"
 #include "text/table.h"
 
 namespace ndb::changes {
@@ -24,6 +25,7 @@ void Printer::write() {
 }
 
 void Printer::start(std::uint64_t cluster, Epoch after) {
+  marked_ = after;
   out_ += json_ ? fmt::format(R"({{"operation":"start","epoch":{},"cluster":"{}","format_version":1}})", after,
                               hex(cluster))
                 : fmt::format("start\t{}\t{}", after, hex(cluster));
@@ -31,6 +33,8 @@ void Printer::start(std::uint64_t cluster, Epoch after) {
 }
 
 void Printer::end_of_epoch(Epoch epoch, std::uint64_t time_ms, Epoch durable) {
+  marked_ = epoch;
+  marked_ms_ = time_ms;
   out_ += json_
               ? fmt::format(R"({{"operation":"epoch","epoch":{},"time_ms":{},"durable":{}}})", epoch, time_ms, durable)
               : fmt::format("epoch\t{}\t{}\t{}", epoch, time_ms, durable);
@@ -55,9 +59,13 @@ void Printer::schema_change(const feed::Change& c) {
   out_ += fmt::format("{}{}", json_ ? R"(,"id":)" : "\t", t.id);
   if (c.operation == Operation::drop) return;
   if (json_) {
-    text::Json definition;
-    text::write_definition(definition.object().member("name", t.name), t);
-    out_ += R"(,"definition":)" + definition.end_object().text();
+    const auto definition = [](const meta::Table& version) {
+      text::Json j;
+      text::write_definition(j.object().member("name", version.name), version);
+      return j.end_object().text();
+    };
+    out_ += R"(,"definition":)" + definition(t);
+    if (t.former) out_ += fmt::format(R"(,"former_id":{},"former":{})", t.former->id, definition(*t.former));
   } else {
     for (const meta::Column& column : t.columns) client::put_tsv(&(out_ += '\t'), column.name);
   }
@@ -68,8 +76,10 @@ Failure Printer::change(const feed::Change& c) {
   TableId& newest = newest_[t.name];
   if (c.operation == Operation::define) newest = t.id;
   if (t.id != newest) return {};  // a last write to a table that was truncated meanwhile
+  if (t.owner != 0 && c.operation >= Operation::define) return {};  // all side tables have the same columns
+  if (c.operation == Operation::define && t.since > marked_) end_of_epoch(t.since, marked_ms_, t.since);
   const bool had_row = c.operation == Operation::update || c.operation == Operation::remove;
-  if (before_ && had_row && c.before.empty()) {
+  if (before_ && had_row && c.before.empty() && t.owner == 0) {
     return {
         Error::no_feed,
         fmt::format(
@@ -119,11 +129,14 @@ void Printer::put_value(const meta::Column& column, const store::Value& v, bool 
   out_ += json_ ? ':' : '\t';
   if (v.is_null()) {
     out_ += json_ ? "null" : client::kTsvNull;
+  } else if (v.reference) {
+    const store::LongValue value = *store::LongValue::of(v.bytes);
+    fmt::format_to(std::back_inserter(out_), R"({{"long_value":"{} {} {}"}})", value.id, value.bytes, value.checksum);
   } else if (column.type <= meta::Type::float64 || column.type == meta::Type::year || column.type == meta::Type::bit) {
-    client::value_to_text(column, v, &out_);
+    store::value_to_text(column, v, &out_);
   } else {
     text_.clear();
-    is_binary(column.type) ? client::put_hex(v.bytes, &text_) : client::value_to_text(column, v, &text_);
+    is_binary(column.type) ? store::put_hex(v.bytes, &text_) : store::value_to_text(column, v, &text_);
     json_ ? client::put_json(&out_, text_) : client::put_tsv(&out_, text_);
   }
 }

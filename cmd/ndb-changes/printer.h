@@ -26,6 +26,8 @@ class Printer {
   const bool json_, before_;
   std::map<std::string, TableId> newest_;  // by name
   std::string out_, text_;
+  Epoch marked_ = 0;
+  std::uint64_t marked_ms_ = 0;
 };
 
 }  // namespace ndb::changes

@@ -32,8 +32,27 @@ Importer::~Importer() {
 
 Failure Importer::open_table(const std::string& name) {
   if (Failure f = loader_.open_table(name)) return f;
+  o_.rows.now = os::utc_text(os::unix_now_ns());
+  if (loader_.table()->side != 0) {
+    o_.rows.encode = [this](client::Values row, Writer& image) {
+      return o_.dry_run ? try_row(row) : loader_.encode(row, image);
+    };
+  }
   if (Failure f = builder_.begin(loader_.table(), o_.rows)) return f;
   return builder_.name_fields(o_.columns);
+}
+
+// Whether the row would fit, once it has its number and its long values are in parts.
+Failure Importer::try_row(client::Values row) const {
+  std::vector<store::Value> values(row.begin(), row.end());
+  for (std::size_t c = 0; c < values.size(); c++) {
+    const meta::Column& column = loader_.table()->columns[c];
+    if (is_long(column.type)) values[c].bytes = {};
+    if (column.auto_increment && values[c].is_null()) values[c] = store::Value::of_int(1);
+  }
+  Writer image;
+  const Error e = loader_.shape().encode(values, image);
+  return e == Error::ok ? Failure{} : loader_.shape().explain(values, e);
 }
 
 Failure Importer::write_reject(const Origin& row, const std::string& why) {

@@ -66,6 +66,7 @@ class Importer {
   Failure hear(const Origin& row, LoadResult load_result, Error e);
   Failure reject(const Origin& row, const std::string& why);
   Failure report(const Origin& row, const std::string& why);
+  Failure try_row(client::Values row) const;
   Failure write_reject(const Origin& row, const std::string& why);
   Failure stop_at(const Input& input, const client::Record& r);
   Failure await_input(int fd);

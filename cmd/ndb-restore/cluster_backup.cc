@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
-#include "client/text.h"
+#include "store/text.h"
 
 namespace ndb::restore {
 
@@ -19,7 +19,7 @@ Failure ClusterBackup::open(std::vector<FilePart> parts, std::uint64_t backup) {
   if (Failure f = options_.until ? replay_archive(*options_.until) : Failure{}) return f;
   std::vector<Candidate> tables;
   for (const auto& [id, t] : reader_.tables()) {
-    if (t.index_of == 0 && !t.name.empty()) tables.push_back({id, t.name, t.name});
+    if (t.owner == 0 && !t.name.empty()) tables.push_back({id, t.name, t.name});
   }
   rows_ = reader_.rows();
   return choose(tables);
@@ -67,14 +67,25 @@ Failure ClusterBackup::replay_archive(const feed::PointInTime& until) {
 
 Failure ClusterBackup::print_rows() {
   for (const auto& [id, r] : restored_) {
-    from_ = *store::RowShape::make(reader_.tables().at(id));
-    std::vector<client::TextField> fields(from_.columns());
+    const meta::Table& t = reader_.tables().at(id);
+    const store::RowShape shape = *store::RowShape::make(t), side = *store::RowShape::make(meta::side_table(t));
+    std::map<std::uint64_t, std::map<std::uint64_t, std::string>> parts;
+    const auto keep = [&](Bytes image) {
+      parts[side.get(image, 0).u][side.get(image, 1).u] = side.stored(image, 2);
+      return Failure{};
+    };
+    if (Failure f = reader_.tables().contains(t.side) ? reader_.each_row(t.side, keep) : Failure{}) return f;
+    std::vector<client::TextField> fields(shape.columns());
     const Failure f = reader_.each_row(id, [&, &table = r](Bytes image) {
-      texts_.assign(fields.size(), {});
+      std::vector<std::string> texts(fields.size());
       for (std::uint16_t i = 0; i < fields.size(); i++) {
-        const store::Value v = from_.get(image, i);
-        if (!v.is_null()) client::value_to_text(from_.column(i).column, v, &texts_[i]);
-        fields[i] = {texts_[i], v.is_null() ? client::TextField::Kind::null : client::TextField::Kind::text};
+        const store::Value v = shape.get(image, i);
+        if (v.reference) {
+          for (const auto& [number, part] : parts[store::LongValue::of(v.bytes)->id]) texts[i] += part;
+        } else if (!v.is_null()) {
+          store::value_to_text(t.columns[i], v, &texts[i]);
+        }
+        fields[i] = {texts[i], v.is_null() ? client::TextField::Kind::null : client::TextField::Kind::text};
       }
       return print_row(table, fields);
     });
@@ -95,6 +106,9 @@ Failure ClusterBackup::run() {
       return {};
     });
     if (f) return f;
+    if (!reader_.tables().contains(definitions[id].side)) continue;
+    reader_.each_row(definitions[id].side,
+                     [&table = r](Bytes image) { return table.bytes += image.size(), Failure{}; });
   }
   if (Failure f = create_tables(definitions)) return f;
   if (!options_.data || options_.dry_run) return {};
@@ -105,66 +119,48 @@ Failure ClusterBackup::run() {
 }
 
 Failure ClusterBackup::write_table(std::uint32_t id, Restored& r) {
-  if (Failure f = open_loader(r)) return f;
-  if (Failure f = prepare(id)) return f;
-  std::string why;
+  const meta::Table& then = reader_.tables().at(id);
+  if (Failure f = reader_.tables().contains(then.side) ? write_side(then.side, r) : Failure{}) return f;
+  if (Failure f = open_loader(r, true)) return f;
+  const meta::Table& now = *loader_->table();
+  const bool same = then.columns == now.columns && then.primary_key == now.primary_key && then.added == now.added;
+  const store::RowConverter converter(then, now);
+  Writer converted;
   const Failure f = reader_.each_row(id, [&](Bytes image) -> Failure {
     r.rows++;
     if (++done_ % 1024 == 0 && progress) progress(done_);
-    why.clear();
-    const Bytes row = column_of_.empty() ? image : convert(image, &why);
-    if (why.empty()) return load_row(r, row);
+    converted.clear();
+    const Failure misfit = same ? Failure{} : converter.convert(image, converted);
+    if (!misfit) return load_row(r, same ? image : converted.view());
     r.rejected++;
-    reject(fmt::format("table '{}', row {}: {}", r.name, r.rows, why));
+    reject(fmt::format("table '{}', row {}: {}", r.name, r.rows, misfit.sentence()));
     return {};
   });
   const Failure end = close_loader();
   return f ? f : end;
 }
 
-// Compares the table in the backup with the one here. Columns are found by their names.
-Failure ClusterBackup::prepare(std::uint32_t id) {
-  const meta::Table& then = reader_.tables().at(id);
-  const meta::Table& now = *loader_->table();
-  column_of_.clear();
-  auto shape = store::RowShape::make(then);
-  if (!shape) return shape.failure();
-  from_ = std::move(*shape);
-  if (then.columns == now.columns && then.primary_key == now.primary_key && then.added == now.added) return {};
-  values_.assign(now.columns.size(), store::Value::null());
-  texts_.assign(now.columns.size(), {});
-  scratch_.assign(now.columns.size(), {});
-  for (std::size_t i = 0; i < now.columns.size(); i++) {
-    const meta::Column& c = now.columns[i];
-    const auto same = std::find_if(then.columns.begin(), then.columns.end(),
-                                   [&](const meta::Column& x) { return same_name(x.name, c.name); });
-    column_of_.push_back(same == then.columns.end() ? -1 : static_cast<int>(same - then.columns.begin()));
-    if (same != then.columns.end()) continue;
-    if (c.default_value && client::value_from_text(c, *c.default_value, &values_[i], &texts_[i]) != Error::ok)
-      return {Error::bad_definition, "table '" + now.name + "': the default of column '" + c.name + "' is no value"};
-  }
-  return {};
-}
-
-// Values of another type go through their text.
-Bytes ClusterBackup::convert(Bytes image, std::string* why) {
-  const meta::Table& now = *loader_->table();
-  for (std::size_t i = 0; i < column_of_.size(); i++) {
-    if (column_of_[i] < 0) continue;
-    const auto from = static_cast<std::uint16_t>(column_of_[i]);
-    const meta::Column &was = from_.column(from).column, &is = now.columns[i];
-    values_[i] = from_.get(image, from);
-    const bool same = was.type == is.type && was.precision == is.precision && was.scale == is.scale;
-    if (same || values_[i].is_null()) continue;
-    texts_[i].clear();
-    client::value_to_text(was, values_[i], &texts_[i]);
-    if (client::value_from_text(is, texts_[i], &values_[i], &scratch_[i]) == Error::ok) continue;
-    *why = "column '" + is.name + "': '" + texts_[i] + "' is no value of its type";
-    return {};
-  }
-  image_.clear();
-  if (const Error e = loader_->shape().encode(values_, image_); e != Error::ok) *why = error_info(e).sentence;
-  return image_.view();
+// Parts keep their ids, so references stay valid. Values that no row had taken are left out.
+Failure ClusterBackup::write_side(TableId side, const Restored& owner) {
+  const store::RowShape shape = *store::RowShape::make(meta::side_table({}));
+  std::set<std::uint64_t> left_out;
+  if (!owner.created) left_out.insert(0);  // the table keeps its own counter
+  Failure f = reader_.each_row(side, [&](Bytes image) {
+    if (shape.get(image, 0).u != 0 && shape.get(image, 1).u == 0) left_out.insert(shape.get(image, 0).u);
+    return Failure{};
+  });
+  Restored parts;
+  parts.name = owner.name + std::string(meta::kSideSuffix);
+  const auto load = [&](Bytes image) {
+    if (left_out.contains(shape.get(image, 0).u)) return Failure{};
+    const Failure closed = loader_ ? Failure{} : open_loader(parts, true);
+    return closed ? closed : load_row(parts, image);
+  };
+  if (!f) f = reader_.each_row(side, load);
+  const Failure end = close_loader();
+  if (parts.rejected != 0)
+    return {Error::verify_failed, "table '" + owner.name + "': its long values cannot be restored"};
+  return f ? f : end;
 }
 
 }  // namespace ndb::restore

@@ -51,7 +51,7 @@ struct Restore final : cli::Command {
     o.choice("--only", &only, "restore only the tables' definitions, or only their rows", {"schema", "data"});
     o.text("--password-file", &password_file, "file with the password of an encrypted backup; -: standard input",
            "FILE");
-    o.text("--zero-dates", &zero_dates, "write this date for 0000-00-00, which is no date; or null", "DATE");
+    o.text("--zero-dates", &zero_dates, "write this date, or null, instead of 0000-00-00", "DATE");
     o.flag("--replace", &replace, "replace rows that already exist");
     o.flag("--dry-run", &dry_run, "read and check everything, change nothing");
     o.flag("--quiet", &quiet, "no progress");

@@ -10,9 +10,7 @@
 
 namespace ndb::restore {
 
-bool has_column(const meta::Table& t, const std::string& name) {
-  return std::any_of(t.columns.begin(), t.columns.end(), [&](const auto& c) { return same_name(c.name, name); });
-}
+bool has_column(const meta::Table& t, const std::string& name) { return t.column(name) >= 0; }
 
 Failure print_row(const Restored& table, const std::vector<client::TextField>& fields) {
   std::string line;
@@ -98,7 +96,7 @@ Failure Restoration::create_tables(const std::map<std::uint32_t, meta::Table>& d
   if (!cluster) return cluster.failure();
   const auto catalog = (*cluster)->catalog();
   std::uint64_t bytes = 0;
-  std::vector<std::uint32_t> missing;
+  std::deque<std::uint32_t> missing;
   for (const auto& [id, t] : definitions) {
     if (const meta::Table* now = catalog->table(t.name)) {
       if (Failure f = check_columns(t, *now)) return f;
@@ -112,10 +110,36 @@ Failure Restoration::create_tables(const std::map<std::uint32_t, meta::Table>& d
                restored_[id].rows * (kRowOverhead + t.ordered.size() * kOrderedBytes + t.unique.size() * kUniqueBytes);
     }
   }
-  if (options_.dry_run) return check_memory(bytes);
-  for (const std::uint32_t id : missing) {
-    const auto made = cli::create_table(tool_, definitions.at(id), true);
-    if (!made) return {made.error(), "table '" + restored_[id].name + "': " + made.failure().sentence()};
+  return options_.dry_run ? check_memory(bytes) : create_missing(definitions, std::move(missing));
+}
+
+// Parents come first. A foreign key is left out if its parent is not restored.
+Failure Restoration::create_missing(const std::map<std::uint32_t, meta::Table>& definitions,
+                                    std::deque<std::uint32_t> missing) {
+  const auto is_missing = [&](std::uint32_t id) { return std::ranges::count(missing, id) > 0; };
+  for (std::size_t deferred = 0; !missing.empty();) {
+    const std::uint32_t id = missing.front();
+    missing.pop_front();
+    meta::Table t = definitions.at(id);
+    bool waits = false;
+    for (meta::ForeignKey key : std::exchange(t.foreign, {})) {
+      const auto parent = std::ranges::find(restored_, key.parent, [](const auto& r) { return r.second.from; });
+      if (parent == restored_.end()) {
+        tool_.note(fmt::format("warning: table '{}' loses its foreign key '{}': table '{}' is not restored", t.name,
+                               key.name, key.parent));
+        continue;
+      }
+      waits = waits || is_missing(parent->first);
+      key.parent = parent->second.name;
+      t.foreign.push_back(std::move(key));
+    }
+    if (waits && deferred++ <= missing.size()) {
+      missing.push_back(id);
+      continue;
+    }
+    deferred = 0;
+    const auto made = cli::create_table(tool_, t, true);
+    if (!made) return {made.error(), "table '" + t.name + "': " + made.failure().sentence()};
     restored_[id].created = tool_.last_reply().value("changed") == "1";
   }
   return {};
@@ -156,11 +180,12 @@ Failure Restoration::verify() {
   return {};
 }
 
-Failure Restoration::open_loader(Restored& r) {
+Failure Restoration::open_loader(Restored& r, bool replays) {
   auto servers = cli::find_connectstring(tool_.connectstring);
   if (!servers) return servers.failure();
   client::ClientOptions client = cli::client_options(*servers);
   client.slots = static_cast<std::uint32_t>(options_.load.inflight);
+  client.replays = replays;
   place_ = r.name;
   loader_ = std::make_unique<cli::Loader>(
       std::move(client), options_.load,

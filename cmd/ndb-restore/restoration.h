@@ -63,7 +63,7 @@ class Restoration {
   // Checks that all of them fit into the cluster, then creates those that are missing.
   Failure create_tables(const std::map<std::uint32_t, meta::Table>& definitions);
   // Begins to write rows into this table.
-  Failure open_loader(Restored& r);
+  Failure open_loader(Restored& r, bool replays = false);  // client::ClientOptions::replays
   Failure load_row(Restored& r, Bytes image);
   Failure close_loader();
   Failure verify();  // compares row counts and checksums of the tables with what was sent
@@ -78,6 +78,7 @@ class Restoration {
 
  private:
   Failure check_columns(const meta::Table& then, const meta::Table& now) const;
+  Failure create_missing(const std::map<std::uint32_t, meta::Table>& definitions, std::deque<std::uint32_t> missing);
   Failure check_memory(std::uint64_t bytes);
 };
 

@@ -182,9 +182,7 @@ Failure Restorer::take_part(const native::Table& parts, const StoredRow& row) {
     key.append(reinterpret_cast<const char*>(&n), sizeof n);
     key.append(*row[i]);
   }
-  // Of a value that no row can hold nothing is kept.
-  if (data != nullptr && std::uint64_t{number} * data->size() <= limits::kRowBytesMax)
-    parts_[parts.parts_of][{key, parts.parts_column}][number] = *data;
+  if (data != nullptr) parts_[parts.parts_of][{key, parts.parts_column}][number] = *data;
   return {};
 }
 
@@ -218,8 +216,6 @@ Failure Restorer::survey() {
 std::string Restorer::long_value(const native::Table& t, const StoredRow& row, std::size_t column, std::string* out) {
   native::LongValue v;
   if (!native::split_long(*row[column], &v)) return "its head is damaged";
-  if (v.bytes > limits::kRowBytesMax)
-    return fmt::format("it has {} bytes, and a row has room for {}", v.bytes, limits::kRowBytesMax);
   out->assign(v.first);
   const auto table = parts_.find(t.id);
   if (out->size() < v.bytes && table != parts_.end()) {
@@ -286,7 +282,8 @@ Failure Restorer::begin_table(const native::Table& t) {
   record_.fields.assign(names.size(), {});
   open_ = t.id;
   if (options_.print) return {};
-  if (Failure f = builder_.begin(loader_->table(), {{}, true})) return f;
+  if (Failure f = builder_.begin(loader_->table(), {{}, true, std::bind_front(&cli::Loader::encode, loader_.get())}))
+    return f;
   const Failure f = builder_.name_fields(names);
   return f ? Failure{f.error, "table '" + r.name + "': " + f.sentence()} : f;
 }

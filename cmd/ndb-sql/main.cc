@@ -31,7 +31,7 @@ int run(int argc, char** argv) {
   CLI::App app{"SQL over the tables of a cluster", "ndb-sql"};
   std::vector<std::string> statements;
   std::string file, format = "table";
-  bool keep_going = false, durable = false, wait = false, version = false;
+  bool keep_going = false, durable = false, wait = false, dry_run = false, version = false;
   app.set_help_flag("-h,--help", "print this help and exit");
   app.get_formatter()->column_width(36);
   app.add_option("-c,--connectstring,--ndb-connectstring", tool.connectstring,
@@ -45,6 +45,7 @@ int run(int argc, char** argv) {
   app.add_option("--format", format, "how results are printed: table, csv, tsv or json")
       ->type_name("WORD")
       ->check(CLI::IsMember({"table", "csv", "tsv", "json"}));
+  app.add_flag("--dry-run", dry_run, "print the plans of ALTER TABLE and CREATE INDEX; change nothing");
   app.add_flag("--durable", durable, "commits wait until they are on disk");
   app.add_option("-f,--file,FILE", file, "run the statements of this file; without it and without -e: standard input")
       ->type_name("FILE");
@@ -74,6 +75,7 @@ int run(int argc, char** argv) {
   if (!cluster) return tool.fail(cluster.failure());
   auto session = std::make_unique<sql::Session>(*cluster, tool::management_schema(tool));
   session->set_durable(durable);
+  session->set_dry_run(dry_run);
   tool::Shell shell(tool, std::move(session), format, keep_going);
   int status = 0;
   if (terminal) {

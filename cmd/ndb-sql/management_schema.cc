@@ -1,5 +1,6 @@
 #include "management_schema.h"
 
+#include "cli/json_value.h"
 #include "cli/schema.h"
 
 namespace ndb::tool {
@@ -19,9 +20,26 @@ class ManagementSchema : public sql::Schema {
   Result<Version> drop_table(const std::string& name, bool if_exists) override {
     return cli::drop_table(tool_, name, if_exists);
   }
+  Result<Redefined> redefine_table(const meta::Table& definition, const meta::Table& t, Until until) override {
+    const auto reply = cli::redefine_table(tool_, definition, t, until == Until::planned);
+    const auto plan = reply ? cli::JsonValue::parse(reply->bulk) : reply.failure();
+    const auto version = !plan                   ? plan.failure()
+                         : until == Until::ended ? cli::await_redefinition(tool_, *reply)
+                                                 : Version{0};
+    if (!version) return version.failure();
+    Redefined done{*version};
+    if (until == Until::started) done.report.emplace_back("job", reply->value("job"));
+    for (const char* name : {"method", "rows", "bytes", "seconds"}) done.report.emplace_back(name, (*plan)[name].text);
+    return done;
+  }
+  void waits(const Failure& why) override {
+    const std::string reason = why.text.substr(0, why.text.find(';'));
+    if (std::exchange(told_, reason) != reason) tool_.note("waiting: " + reason);
+  }
 
  private:
   cli::Tool& tool_;
+  std::string told_;
 };
 
 }  // namespace

@@ -6,7 +6,7 @@
 #include "base/text.h"
 #include "client/csv.h"
 #include "client/json_rows.h"
-#include "client/text.h"
+#include "store/text.h"
 #include "client/tsv.h"
 #include "text/json.h"
 
@@ -34,9 +34,9 @@ std::ptrdiff_t digits(Bytes number) {
 std::string text_of(const Cell& c) {
   std::string text;
   if (c.kind == Cell::Kind::real)
-    client::put_real(c.real, &text);
+    store::put_real(c.real, &text);
   else if (c.kind == Cell::Kind::blob)
-    client::put_hex(c.bytes, &text);
+    store::put_hex(c.bytes, &text);
   else
     text = c.bytes;
   return text;

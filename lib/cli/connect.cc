@@ -272,6 +272,7 @@ client::ClientOptions client_options(const ConnectString& c) {
   } while (o.session == 0);
   o.seed = os::random_seed();
   o.node = c.node_id;
+  o.is_local = os::is_local_host;
   o.management = c.servers;
   o.data_nodes = c.data_nodes;
   return o;
@@ -337,11 +338,12 @@ void remember_nodes(const meta::Catalog& c) {
 }  // namespace
 
 Result<std::shared_ptr<client::Cluster>> connect_cluster(const std::string& connectstring, Time timeout,
-                                                         Time node_patience) {
+                                                         Time node_patience, bool replays) {
   auto servers = find_connectstring(connectstring);
   if (!servers) return servers.failure();
   client::ClientOptions options = client_options(*servers);
   options.node_patience = node_patience;
+  options.replays = replays;
   if (node_patience != kNever) options.deadline = std::max(options.deadline, node_patience);
   for (client::Endpoint& e : remembered_nodes()) options.data_nodes.push_back(std::move(e));
   auto c = client::Cluster::connect(std::move(options), loop_host(), timeout);

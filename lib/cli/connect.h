@@ -73,6 +73,7 @@ client::MakeHost loop_host();
 //
 // `node_patience`: how long an operation waits for a data node that does not run; kNever: as long as for anything else.
 Result<std::shared_ptr<client::Cluster>> connect_cluster(const std::string& connectstring = {},
-                                                         Time timeout = 3 * kSecond, Time node_patience = kNever);
+                                                         Time timeout = 3 * kSecond, Time node_patience = kNever,
+                                                         bool replays = false);
 
 }  // namespace ndb::cli

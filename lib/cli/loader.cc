@@ -4,6 +4,9 @@
 
 #include "base/check.h"
 #include "base/text.h"
+#include "cli/connect.h"
+#include "client/side_table.h"
+#include "os/files.h"
 
 namespace ndb::cli {
 
@@ -19,7 +22,8 @@ constexpr std::uint64_t kPumpEvery = 512;   // rows
 bool is_about_row(Error e) {
   return e == Error::row_exists || e == Error::unique_violation || e == Error::null_in_not_null ||
          e == Error::value_out_of_range || e == Error::row_too_large || e == Error::bad_row_image ||
-         e == Error::txn_too_large;
+         e == Error::txn_too_large || e == Error::no_parent_row || e == Error::row_referenced ||
+         e == Error::check_violation;
 }
 
 os::LoopOptions quiet() {
@@ -53,25 +57,48 @@ Failure Loader::open_table(const std::string& name) {
     loop_.step(env::Event{});
     loop_.run_once(20 * kMillisecond);
   }
-  if (table_->index_of != 0) {
+  if (table_->owner != 0 && !(table_->purpose == meta::Purpose::side && machine_.options().replays)) {
     return {Error::indexes_not_kept,
             "table '" + name + "' holds a unique index: its rows come with those of its table"};
   }
   auto shape = store::RowShape::make(*table_);
   if (!shape) return shape.failure();
   shape_ = std::move(*shape);
-  indexed_ = client::IndexedTable::make(*machine_.catalog(), table_->id);
+  if (!table_->unique.empty()) indexed_ = &rules_.emplace(machine_.catalog()).of(table_->id);
   if (indexed_) o_.batch_rows = 1;  // a value that is taken fails its whole transaction
-  return {};
+  // A row may refer to the one before it.
+  if (std::ranges::count(table_->children, table_->name) > 0 && !machine_.options().replays)
+    o_.batch_rows = o_.inflight = 1;
+  if (table_->side == 0) return {};
+  client::ClientOptions options = machine_.options();
+  options.session = os::random_seed() | 1;
+  options.catalog = machine_.catalog();
+  const auto cluster = client::Cluster::connect(options, loop_host());
+  const auto table = cluster ? (*cluster)->table(name) : cluster.failure();
+  cluster_ = *cluster;
+  opened_ = *table;
+  return table.failure();
+}
+
+Failure Loader::encode(client::Values row, Writer& image) {
+  const Error e = shape_.encode(row, image);
+  if (!cluster_) return e == Error::ok ? Failure{} : shape_.explain(row, e);
+  image.clear();
+  std::string there;
+  if (e != Error::ok && !o_.replace) {
+    std::vector<store::Value> values;
+    for (const std::uint16_t c : table_->primary_key) values.push_back(row[c]);
+    if (Writer key; shape_.encode_key(values, key) == Error::ok) cluster_->read(opened_, key.view(), &there);
+  }
+  return client::SideTable(*cluster_, opened_).encode(row, true, image, nullptr, there);
 }
 
 // Hashes of the primary key and of the values of unique indexes.
 void Loader::gather_keys(std::uint64_t hash, Bytes image) {
   keys_.assign(1, hash);
-  for (std::size_t i = 0; indexed_ && i < indexed_->indexes(); i++) {
-    index_row_.clear();
-    if (!indexed_->index_row(i, image, index_row_)) continue;
-    const std::uint64_t key = indexed_->index(i).shape.hash_of_image(index_row_.view()) + i + 1;
+  if (indexed_ == nullptr) return;
+  for (const client::DerivedRow& row : indexed_->derive(image)) {
+    const std::uint64_t key = row.name.hash + row.name.table;
     const std::size_t place = client::Turns::place_of(key);
     const bool shared =
         std::any_of(keys_.begin(), keys_.end(), [&](auto k) { return client::Turns::place_of(k) == place; });
@@ -266,9 +293,19 @@ Failure Loader::obstacle() const {
   return {e, std::string(error_info(e).sentence)};
 }
 
+// The transaction has failed as a whole, because of some row: each is sent alone.
+void Loader::split(const Group& g) {
+  for (const Row& r : g.rows) {
+    Group& alone = *again_.emplace_back(spare());
+    append(alone, {r.file, r.line, g.raw(r)}, r.hash, g.key(r), g.image(r));
+    alone.rows[0].compare = r.compare;
+  }
+}
+
 // What became of the rows of one transaction. Rows in `again` are sent once more.
 Failure Loader::judge(Group& g, const client::RequestResult& r, std::vector<Row>* again) {
   const bool committed = r.state == wire::TxnState::committed;
+  if (!committed && is_about_row(r.error) && g.rows.size() > 1) return split(g), Failure{};
   client::ResultReader results(r);
   for (Row& row : g.rows) {
     Error e = r.error;
@@ -316,6 +353,10 @@ bool Loader::decide(Group& g, Row& row, Error* e, Bytes image, LoadResult* load_
 Failure Loader::tell(const Group& g, const Row& row, LoadResult load_result, Error e) {
   const bool taken = !o_.replace && !indexed_ && load_result != LoadResult::refused;
   turns_.leave(indexed_ ? std::span<const std::uint64_t>(g.keys) : std::span(&row.hash, 1), taken, &freed_);
+  for (std::uint16_t c = 0; cluster_ && load_result != LoadResult::loaded && c < shape_.columns(); c++) {
+    const store::Value v = shape_.get(g.image(row), c);
+    if (v.reference) client::SideTable(*cluster_, opened_).discard(store::LongValue::of(v.bytes)->id);
+  }
   return hear_({row.file, row.line, g.raw(row)}, load_result, e);
 }
 

@@ -16,8 +16,7 @@
 #include <unordered_map>
 #include <vector>
 
-#include "client/indexes.h"
-#include "client/machine.h"
+#include "client/cluster.h"
 #include "client/turns.h"
 #include "os/loop.h"
 #include "store/row.h"
@@ -56,6 +55,8 @@ class Loader {
   const std::shared_ptr<const meta::Table>& table() const { return table_; }
   const store::RowShape& shape() const { return shape_; }
 
+  // Writes long values and draws numbers. A row that exists keeps equal long values, so that it compares as equal.
+  Failure encode(client::Values row, Writer& image);
   Failure add(const Origin& origin, Bytes image);
   Failure flush();          // sends groups that are not full, too
   Failure pump(bool wait);  // handles results and retries; `wait`: blocks until a result arrives
@@ -108,6 +109,7 @@ class Loader {
   void step(bool wait);
   Failure take_results(bool wait);
   Failure judge(Group& g, const client::RequestResult& r, std::vector<Row>* again);
+  void split(const Group& g);
   bool decide(Group& g, Row& row, Error* e, Bytes image, LoadResult* load_result);
   Failure tell(const Group& g, const Row& row, LoadResult load_result, Error e);
 
@@ -117,12 +119,14 @@ class Loader {
   os::Loop loop_;
   std::shared_ptr<const meta::Table> table_;
   store::RowShape shape_;
-  std::shared_ptr<const client::IndexedTable> indexed_;  // null: no unique indexes
+  std::optional<client::Rules> rules_;
+  const client::TableRules* indexed_ = nullptr;  // null: no unique indexes
+  std::shared_ptr<client::Cluster> cluster_;     // for the side table, if there is one
+  client::Table opened_;
   client::Turns turns_;
   std::vector<std::uint64_t> keys_;  // of the row that is being added
-  Writer index_row_;
-  std::vector<GroupPtr> open_;    // by fragment: being filled
-  std::vector<GroupPtr> flying_;  // by handle
+  std::vector<GroupPtr> open_;       // by fragment: being filled
+  std::vector<GroupPtr> flying_;     // by handle
   std::vector<GroupPtr> spares_;
   std::deque<GroupPtr> again_;                             // to be sent again
   std::unordered_map<client::Turns::Row, GroupPtr> held_;  // rows that wait for their turn

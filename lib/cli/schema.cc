@@ -2,6 +2,8 @@
 
 #include <cstdlib>
 
+#include "base/text.h"
+#include "cli/job.h"
 #include "text/table.h"
 
 namespace ndb::cli {
@@ -22,6 +24,22 @@ Result<Version> create_table(Tool& tool, const meta::Table& table, bool if_not_e
 
 Result<Version> alter_table(Tool& tool, const meta::AlterTable& change, const meta::Table& table) {
   return version_in(tool.change("ndb alter table", {{"name", table.name}}, {}, text::write_change(change, table)));
+}
+
+Result<Tool::Reply> redefine_table(Tool& tool, const meta::Table& definition, const meta::Table& from, bool dry_run) {
+  text::Json json;
+  text::write_definition(json.object().member("name", from.name), definition);
+  return tool.change("ndb redefine table", {{"based_on", hex(fingerprint(from))}}, {dry_run}, json.end_object().text());
+}
+
+Result<Version> await_redefinition(Tool& tool, const Tool::Reply& started) {
+  const std::uint64_t id = std::strtoull(started.value("job").c_str(), nullptr, 10);
+  if (id == 0) return version_in(started);
+  const auto job = wait_for_job(tool, id, 0);
+  if (!job) return job.failure();
+  if (job->state != "done")
+    return {static_cast<Error>(job->error), fmt::format("{} is as before (job {}): {}", job->what(), id, job->detail)};
+  return tool.wait_for_change(0, kMillisecond);
 }
 
 Result<Version> drop_table(Tool& tool, const std::string& name, bool if_exists) {

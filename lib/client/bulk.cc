@@ -3,6 +3,7 @@
 
 #include "client/cluster.h"
 #include "client/core.h"
+#include "client/side_table.h"
 
 namespace ndb::client {
 
@@ -103,7 +104,8 @@ void Batch::add(wire::Op op, const Table& t, Bytes key, Bytes payload, std::uint
 void Batch::change(wire::Op op, const Table& t, Values row, std::uint64_t number) {
   State& s = *state_;
   s.payload.clear();
-  if (Error e = t.shape().encode(row, s.payload); e != Error::ok) {
+  Cluster cluster(s.core);
+  if (Error e = SideTable(cluster, t).encode(row, true, s.payload, nullptr).error; e != Error::ok) {
     s.failed.push_back({number, e});
     return;
   }
@@ -116,10 +118,8 @@ void Batch::update(const Table& t, Values key, Changes changes, std::uint64_t nu
   s.key.clear();
   s.payload.clear();
   Error e = t.shape().encode_key(key, s.key);
-  for (const auto& [column, value] : changes) {
-    if (e != Error::ok) break;
-    e = column < t.shape().columns() ? t.shape().encode_patch(column, value, s.payload) : Error::no_such_column;
-  }
+  Cluster cluster(s.core);
+  if (e == Error::ok) e = SideTable(cluster, t).encode_patch(changes, s.payload, nullptr).error;
   if (e != Error::ok)
     s.failed.push_back({number, e});
   else

@@ -24,6 +24,7 @@ class CatalogFetcher {
   // False: the event does not concern the link to a source.
   bool on_source_event(Time now, const env::Event& e, env::Outbox& out);
   void on_catalog(Time now, Bytes body, env::Outbox& out);
+  void adopt(std::shared_ptr<const meta::Catalog> c, Time now, env::Outbox& out);
   void peer_lost(const Peer& p) {
     if (catalog_from_ == p.node && p.worker_link == 0) catalog_request_ = 0;
   }
@@ -33,7 +34,6 @@ class CatalogFetcher {
 
   void look_for_catalog(Time now, env::Outbox& out);
   void ask_for_catalog(Time now, Writer& w);
-  void adopt(std::shared_ptr<const meta::Catalog> c, Time now, env::Outbox& out);
   const Endpoint* catalog_source(bool* data_node) const;
   void on_source_up(Time now, env::LinkId link, env::Outbox& out);
   void on_first_catalog(Time now, const env::Event& e, env::Outbox& out);

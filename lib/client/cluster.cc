@@ -5,13 +5,6 @@
 
 namespace ndb::client {
 
-int Table::column(std::string_view name) const {
-  for (std::size_t i = 0; i < definition_->columns.size(); i++) {
-    if (same_name(definition_->columns[i].name, name)) return static_cast<int>(i);
-  }
-  return -1;
-}
-
 Result<std::shared_ptr<Cluster>> Cluster::connect(ClientOptions options, const MakeHost& make_host, Time timeout) {
   auto core = std::make_shared<detail::Core>(std::move(options), make_host);
   const Time deadline = core->now() + timeout;
@@ -32,7 +25,20 @@ std::shared_ptr<const meta::Catalog> Cluster::catalog() const {
   return c;
 }
 
-Failure Cluster::open_table(const meta::Catalog& c, TableId id, Table* t) {
+// One on this host, if there is any. Clients spread evenly over equally good ones.
+TableId Cluster::nearest_copy(const meta::Catalog& c, const meta::Table& t) const {
+  const ClientOptions& options = core_->machine().options();
+  std::vector<TableId> near = t.copies;
+  std::erase_if(near, [&](TableId id) {
+    return options.is_local == nullptr || std::ranges::none_of(c.group(c.home({id, 0}))->members, [&](NodeId n) {
+             return options.is_local(c.node(n)->address);
+           });
+  });
+  if (near.empty()) near = t.copies;
+  return near[options.seed % near.size()];
+}
+
+Failure Cluster::open_table(const meta::Catalog& c, TableId id, Table* t) const {
   const auto* found = c.tables.pointer(id);
   if (found == nullptr) return {Error::no_such_table, {}};
   t->definition_ = *found;
@@ -45,7 +51,11 @@ Failure Cluster::open_table(const meta::Catalog& c, TableId id, Table* t) {
   for (const meta::UniqueIndex& u : t->definition_->unique) {
     if (Failure f = open_table(c, u.table, &t->unique_.emplace_back())) return f;
   }
-  return {};
+  const meta::Table& d = *t->definition_;
+  if (Failure f = d.side == 0 ? Failure{} : open_table(c, d.side, (t->side_ = std::make_shared<Table>()).get()))
+    return f;
+  return d.copies.empty() ? Failure{}
+                          : open_table(c, nearest_copy(c, d), (t->near_copy_ = std::make_shared<Table>()).get());
 }
 
 void Cluster::refresh() {
@@ -85,6 +95,9 @@ Failure Cluster::wait_for(Version version, Time timeout) {
 }
 
 Result<bool> Cluster::read(const Table& t, Bytes key, std::string* image) {
+  if (t.near_copy_ && catalog()->table(t.near_copy_->id()) != nullptr) {
+    if (auto found = read(*t.near_copy_, key, image); found.error() != Error::no_such_table) return found;
+  }
   Transaction x = begin();
   if (Failure f = x.add(wire::Op::read, t, key)) return f;
   bool found = false;

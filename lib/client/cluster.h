@@ -44,7 +44,8 @@ using Changes = std::span<const std::pair<std::uint16_t, Value>>;  // column, it
 
 enum class Lock : std::uint8_t { none, shared, exclusive };
 
-// A table as it was defined when it was looked up. Cheap to copy.
+// A table as it was defined when it was looked up. Cheap to copy. After TRUNCATE or a rebuild (docs/SCHEMA.md) its
+// operations fail with no_such_table: look it up again.
 class Table {
  public:
   Table() = default;
@@ -53,7 +54,8 @@ class Table {
   const meta::Table& definition() const { return *definition_; }
   const store::RowShape& shape() const { return *shape_; }
   // The number of a column, by its name (case of letters does not matter); -1 = no such column.
-  int column(std::string_view name) const;
+  int column(std::string_view name) const { return definition_->column(name); }
+  const Table& side() const { return *side_; }  // REQUIRES: definition().side != 0
   // The hidden tables of its unique indexes, in the order of definition().unique: for reading only.
   const std::vector<Table>& unique() const { return unique_; }
   // How its ordered indexes order rows, in the order of definition().ordered (index_range.h).
@@ -65,6 +67,7 @@ class Table {
   std::shared_ptr<const meta::Table> definition_;
   std::shared_ptr<const store::RowShape> shape_;
   std::vector<Table> unique_;
+  std::shared_ptr<Table> side_, near_copy_;
   std::vector<std::shared_ptr<const store::SortOrder>> orders_;
 };
 
@@ -73,7 +76,7 @@ class Core;
 struct Answer;
 }  // namespace detail
 
-// Changes of a table with unique indexes also change its index rows (indexes.h); a value that another row has is
+// Changes of a table with unique indexes also change its index rows (write_plan.h); a value that another row has is
 // unique_violation. Such a request is two round trips when old rows have to be read, and fails as a whole.
 //
 // Operations are collected and sent with the next read(), execute() or commit(). A transaction that is first sent by
@@ -95,7 +98,15 @@ class Transaction {
   Failure update(const Table& t, Values key, Changes changes);
   Failure remove(const Table& t, Values key);
   // The same with encoded keys and images (store/row.h).
-  Failure add(wire::Op op, const Table& t, Bytes key, Bytes payload = {});
+  Failure add(wire::Op op, const Table& t, Bytes key, Bytes payload = {}, std::uint8_t flags = 0);
+  // Gives a row another primary key. Foreign keys treat that as an update.
+  Failure move(const Table& t, Bytes old_key, Bytes image);
+  // An image for this transaction, with long values and, for a new row, its number (side_table.h).
+  Failure encode(const Table& t, Values row, bool is_new, Writer& image);
+  Bytes last_row() const { return payload_.view(); }  // of insert() or write(): it has the AUTO_INCREMENT number
+  std::vector<DerivedRow> take_cascaded() {
+    return std::exchange(cascaded_, {});
+  }  // rows that foreign keys have changed
 
   // Reads one row at once: true and its image (t.shape().get(image, column)), or false: no such row.
   Result<bool> read(const Table& t, Values key, std::string* image, Lock lock = Lock::none);
@@ -129,6 +140,8 @@ class Transaction {
   bool over_ = false;
   TxnId id_;
   Writer key_, payload_;
+  std::vector<DerivedRow> cascaded_;
+  std::vector<std::pair<Table, std::vector<std::uint64_t>>> long_values_;  // written for its rows
 };
 
 // Many small transactions at once: each operation is a transaction. They are sent as they are added, with a bounded
@@ -234,8 +247,12 @@ class Cluster : public std::enable_shared_from_this<Cluster> {
   void sleep(Time d);  // the connection stays active meanwhile
 
  private:
+  friend class Batch;
+  friend class SideTable;
+  friend class Transaction;
   explicit Cluster(std::shared_ptr<detail::Core> core) : core_(std::move(core)) {}
-  static Failure open_table(const meta::Catalog& c, TableId id, Table* t);
+  Failure open_table(const meta::Catalog& c, TableId id, Table* t) const;
+  TableId nearest_copy(const meta::Catalog& c, const meta::Table& t) const;
   std::shared_ptr<detail::Core> core_;
 };
 

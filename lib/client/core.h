@@ -20,7 +20,12 @@ struct Answer {
   wire::TxnState state = wire::TxnState::open;
   TxnId id;
   std::uint16_t results = 0;
-  Bytes bytes;  // in the machine, until the next send() or release()
+  Bytes bytes;                         // in the machine, until the next send() or release()
+  const Findings* findings = nullptr;  // the same
+};
+
+struct Numbers {  // of AUTO_INCREMENT: [next, end) belong to this client
+  std::uint64_t next = 0, end = 0, used = 0;
 };
 
 class Core {
@@ -64,6 +69,12 @@ class Core {
     if (h >= answers_.size()) answers_.resize(h + std::size_t{1});
     return answers_[h];
   }
+
+  // For side tables, by their ids. The first two: as machine().
+  std::uint64_t long_values = 0;
+  std::map<TableId, std::uint64_t> next_sweep_ms;
+  std::mutex numbers_mutex;
+  std::map<TableId, Numbers> numbers;
 
  private:
   // A thread that sleeps while another one pumps; the pumping one checks whether its result has arrived.
@@ -130,6 +141,7 @@ class Core {
       a.id = r->id;
       a.results = r->results;
       a.bytes = r->bytes;
+      a.findings = r->findings;
     }
   }
 

@@ -5,7 +5,7 @@
 
 #include "base/text.h"
 #include "base/utf8.h"
-#include "client/text.h"
+#include "store/text.h"
 
 namespace ndb::client {
 
@@ -246,9 +246,9 @@ bool JsonReader::value(Bytes name, TextField* f) {
   const Bytes all = scan_.since(start);
   Bytes member;
   inner_.begin(all, 0);
-  if (all.find('\\') == Bytes::npos && inner_.take('{') && inner_.text(&member) && member == "bytes" &&
-      inner_.take(':') && inner_.text(&f->text) && inner_.take('}')) {
-    f->kind = TextField::Kind::hex;
+  if (all.find('\\') == Bytes::npos && inner_.take('{') && inner_.text(&member) &&
+      (member == "bytes" || member == "long_value") && inner_.take(':') && inner_.text(&f->text) && inner_.take('}')) {
+    f->kind = member == "bytes" ? TextField::Kind::hex : TextField::Kind::reference;
     return true;
   }
   problem_ = "the value of '" + std::string(name) + "' is an " + (c == '{' ? "object" : "array");
@@ -258,7 +258,7 @@ bool JsonReader::value(Bytes name, TextField* f) {
 void put_json(std::string* out, Bytes text) {
   if (!is_utf8(text)) {
     *out += "{\"bytes\":\"";
-    put_hex(text, out);
+    store::put_hex(text, out);
     *out += "\"}";
     return;
   }

@@ -15,7 +15,8 @@ ClientMachine::~ClientMachine() = default;
 void ClientMachine::step(Time now, const env::Event& event, env::Outbox& out) {
   // A Lamport clock, as in a node: a request after an answer is never in an earlier epoch than that answer.
   if (event.kind == env::EventKind::frame && event.epoch > epoch_) epoch_ = event.epoch;
-  out.epoch = epoch_;
+  out.epoch = std::max(out.epoch, epoch_);
+  unix_ms_ = out.unix_ms(now);
   if (!fetcher_.on_source_event(now, event, out)) on_event(now, event, out);
   flush(now, out);
 }
@@ -26,8 +27,10 @@ void ClientMachine::flush(Time now, env::Outbox& out) {
     transactions_.tick(now, out);
     scans_.tick(now, out);
   }
-  transactions_.flush(now, out);
-  scans_.flush(now, out);
+  do {
+    transactions_.flush(now, out);
+    scans_.flush(now, out);
+  } while (transactions_.continue_searches());
   calls_.flush(now, out);
   fetcher_.flush(now, out);
   links_.connect_peers(now, out);

@@ -31,9 +31,9 @@
 //    from data nodes that it connects to for that.
 //    As long as something is open and a node of the catalog is gone it looks again every kClientTick: a catalog without
 //    that node is due soon.
-//  * Writes of a table with unique indexes bring the changes of the index rows along (indexes.h): a request may become
-//    two messages, reads under locks and then the writes; its results are those of the owner's operations. A request
-//    that has such writes fails as a whole: kKeepGoing does not count for it.
+//  * Writes of a table with rules, such as unique indexes, bring their consequences (write_plan.h): a request may
+//    become more messages, reads under locks and then the writes; its results are those of the owner's operations. A
+//    request that has such writes fails as a whole: kKeepGoing does not count for it.
 //  * At most kClientWritesMax writing transactions are in flight or open at a time; more wait.
 //
 // This class only assembles the ones that do the work, and delivers events to them:
@@ -75,14 +75,19 @@ class ClientMachine : public env::Machine, private CatalogFetcher::Owner {
   std::shared_ptr<const meta::Catalog> catalog() const { return context_.catalog; }  // null until one is known
   const Routing& routing() const { return *context_.routing; }                       // REQUIRES: catalog() != null
   void refresh() { context_.refresh(); }  // look for a newer one soon; its arrival shows in catalog()
+  void adopt(std::shared_ptr<const meta::Catalog> c, Time now, env::Outbox& out) {
+    fetcher_.adopt(std::move(c), now, out);
+  }
   // Why the last attempt to reach a node failed; empty = none did.
   const std::string& trouble() const { return context_.trouble; }
 
   // --- transactions
-  Handle open(std::uint64_t tag = 0) { return transactions_.open(tag); }  // kNoHandle: all slots are in use
+  // kNoHandle: all slots are in use.
+  Handle open(std::uint64_t tag = 0, Intent intent = Intent::write) { return transactions_.open(tag, intent); }
   // REQUIRES: the slot is not in flight. `hash` = key_hash of the distribution key (store/row.h makes both).
-  void add(Handle h, wire::Op op, TableId table, std::uint64_t hash, Bytes key, Bytes payload = {}) {
-    transactions_.add(h, op, table, hash, key, payload);
+  void add(Handle h, wire::Op op, TableId table, std::uint64_t hash, Bytes key, Bytes payload = {},
+           std::uint8_t flags = 0) {
+    transactions_.add(h, op, table, hash, key, payload, flags);
   }
   std::size_t operations(Handle h) const { return transactions_.operations(h); }
   // Why the last attempt of the request in flight failed; ok: it is the first attempt.
@@ -106,6 +111,8 @@ class ClientMachine : public env::Machine, private CatalogFetcher::Owner {
   // The newest epoch of any answer. Earlier commits belong to this epoch or an earlier one, later requests to this one
   // or a later one.
   Epoch epoch() const { return epoch_; }
+  const ClientOptions& options() const { return context_.options; }
+  std::uint64_t unix_ms() const { return unix_ms_; }  // as of the last step
 
  private:
   void on_event(Time now, const env::Event& e, env::Outbox& out);
@@ -117,10 +124,11 @@ class ClientMachine : public env::Machine, private CatalogFetcher::Owner {
   Context context_;
   Links links_{context_};
   CatalogFetcher fetcher_{context_, links_, *this};
-  Transactions transactions_{context_, links_};
   Scans scans_{context_, links_};
+  Transactions transactions_{context_, links_, scans_};
   Calls calls_{context_, links_};
   Epoch epoch_ = 0;
+  std::uint64_t unix_ms_ = 0;
 };
 
 }  // namespace ndb::client

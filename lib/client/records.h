@@ -10,10 +10,11 @@ namespace ndb::client {
 
 struct TextField {
   enum class Kind : std::uint8_t {
-    text,  // the value as text (client/text.h)
+    text,  // the value as text (store/text.h)
     bare,  // the same, but without quotes in a CSV file: may be the word that stands for null
     null,
-    hex,  // the bytes of a text, as binary columns have them
+    hex,        // the bytes of a text, as binary columns have them
+    reference,  // id, length and checksum of a long value (store/long_value.h)
   };
   Bytes text;
   Kind kind = Kind::text;

@@ -28,7 +28,9 @@ const Routing::TableRoutes* Routing::look_up(TableId id) const {
   t.map = past_commit_point(d.phase) && !d.next.empty() ? d.next : d.map;
   if (t.map.size() != limits::kBuckets) return nullptr;
   t.view = d.view;
-  t.indexed = !table->unique.empty();
+  t.rules = table->has_rules();
+  t.insert_rules = table->has_insert_rules();
+  t.rules_view = table->rules_view;
   std::vector<bool> has_buckets(d.groups.size());
   for (const FragmentId f : t.map) {
     if (f >= has_buckets.size()) return nullptr;  // an invalid catalog

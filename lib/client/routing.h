@@ -10,6 +10,7 @@
 
 #include "base/ids.h"
 #include "meta/catalog.h"
+#include "store/long_value.h"
 
 namespace ndb::client {
 
@@ -25,9 +26,13 @@ class Routing {
   explicit Routing(std::shared_ptr<const meta::Catalog> catalog) : catalog_(std::move(catalog)) {}
 
   bool knows(TableId table) const { return routes(table) != nullptr; }
-  // Writes to it also have to change rows of unique indexes; or the table is not known.
-  bool indexed(TableId table) const { return !knows(table) || routes(table)->indexed; }
   // REQUIRES for all that follow: knows(table).
+  // The write may have consequences or conditions (write_plan.h).
+  bool needs_plan(TableId table, bool inserts, Bytes payload) const {
+    const TableRoutes& t = *routes(table);
+    return t.rules && (t.insert_rules || !inserts || payload.find(store::kReferenceMark) != Bytes::npos);
+  }
+  View rules_view(TableId table) const { return routes(table)->rules_view; }
   Route row(TableId table, std::uint64_t hash) const {
     const TableRoutes& t = *routes(table);
     return t.primaries[t.map[meta::bucket_of(hash)]];
@@ -50,7 +55,8 @@ class Routing {
     std::vector<Route> primaries;  // by fragment
     std::vector<FragmentId> scanned;
     View view = 0;
-    bool indexed = true;
+    View rules_view = 0;
+    bool rules = false, insert_rules = false;
   };
   const TableRoutes* routes(TableId table) const { return table == last_table_ ? last_ : look_up(table); }
   const TableRoutes* look_up(TableId table) const;

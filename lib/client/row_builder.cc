@@ -1,10 +1,12 @@
 #include "client/row_builder.h"
 
 #include <algorithm>
+#include <sstream>
 
 #include "base/text.h"
-#include "client/text.h"
+#include "store/text.h"
 #include "meta/listed.h"
+#include "store/long_value.h"
 
 namespace ndb::client {
 
@@ -61,8 +63,10 @@ Failure RowBuilder::name_fields(const std::vector<std::string>& names) {
   for (std::size_t c = 0; c < columns.size(); c++) {
     if (named[c]) continue;
     if (columns[c].default_value) {
-      value_from_text(columns[c], *columns[c].default_value, &defaults_[c], &default_text_[c]);
-    } else if (!columns[c].nullable) {
+      store::value_from_text(columns[c], *columns[c].default_value, &defaults_[c], &default_text_[c]);
+    } else if (columns[c].now_by_default && !options_.now.empty()) {
+      store::value_from_text(columns[c], store::time_for(columns[c], options_.now), &defaults_[c], &default_text_[c]);
+    } else if (!columns[c].nullable && !columns[c].auto_increment) {
       return {Error::null_in_not_null, "column '" + columns[c].name + "' has no default and no field"};
     }
   }
@@ -94,35 +98,30 @@ bool RowBuilder::set_value(std::uint16_t column, const TextField& f, std::string
   const meta::Column& c = table_->columns[column];
   const bool null_word = f.kind == TextField::Kind::bare && f.text == options_.null_text;
   if (f.kind == TextField::Kind::null || (null_word && (c.nullable || !store::is_variable(c.type)))) {
-    if (!c.nullable) *why = "column '" + c.name + "' is not nullable";
+    if (!c.nullable && !c.auto_increment) *why = "column '" + c.name + "' is not nullable";
     values_[column] = store::Value::null();
-    return c.nullable;
+    return why->empty();
+  }
+  if (f.kind == TextField::Kind::reference) {
+    store::LongValue value;
+    if (!(std::istringstream(std::string(f.text)) >> value.id >> value.bytes >> value.checksum))
+      *why = "column '" + c.name + "': a malformed reference";
+    values_[column] = store::Value::of_reference(scratch_[column] = value.reference());
+    return why->empty();
   }
   const bool hex = f.kind == TextField::Kind::hex || (is_binary(c.type) && !options_.raw_binary && !f.text.empty());
   if (!hex) {
-    if (value_from_text(c, f.text, &values_[column], &scratch_[column]) == Error::ok) return true;
+    if (store::value_from_text(c, f.text, &values_[column], &scratch_[column]) == Error::ok) return true;
     *why = "column '" + c.name + "': '" + shown(f.text) + "' is not a value of its type";
     return false;
   }
   scratch_[column].clear();
-  if (!bytes_from_hex(f.text, &scratch_[column])) {
+  if (!store::bytes_from_hex(f.text, &scratch_[column])) {
     *why = "column '" + c.name + "': '" + shown(f.text) + "' is not 0x and hexadecimal digits (see --binary)";
     return false;
   }
   values_[column] = store::Value::of_bytes(scratch_[column]);
   return true;
-}
-
-std::string RowBuilder::why_not_encoded(Error e) const {
-  for (std::size_t c = 0; c < values_.size() && e == Error::value_out_of_range; c++) {
-    if (values_[c].is_null()) continue;
-    std::string room(store::stored_bytes(table_->columns[c]), 0);
-    const bool fits = store::is_variable(table_->columns[c].type)
-                          ? values_[c].bytes.size() <= room.size()
-                          : store::to_stored(table_->columns[c], values_[c], room.data()) == Error::ok;
-    if (!fits) return "column '" + table_->columns[c].name + "': value out of the range of its column";
-  }
-  return std::string(error_info(e).sentence);
 }
 
 Bytes RowBuilder::build(const Record& r, std::string* why) {
@@ -138,9 +137,9 @@ Bytes RowBuilder::build(const Record& r, std::string* why) {
     if (!set_value(field_column_[i], r.fields[i], why)) return {};
   }
   image_.clear();
-  const Error e = shape_.encode(values_, image_);
-  if (e == Error::ok) return image_.view();
-  *why = why_not_encoded(e);
+  Failure f = options_.encode ? options_.encode(values_, image_) : Failure{shape_.encode(values_, image_), {}};
+  if (!f) return image_.view();
+  *why = (options_.encode ? f : shape_.explain(values_, f.error)).sentence();
   return {};
 }
 

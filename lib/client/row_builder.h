@@ -1,5 +1,6 @@
 // Makes row images of a table from the records of a text file.
 #pragma once
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -13,6 +14,8 @@ struct RowOptions {
   std::string null_text{};  // a bare field that is this text is null; the empty one also the empty text, where null
                             // is not allowed
   bool raw_binary = false;  // fields of binary columns are the bytes themselves, not 0x and hexadecimal digits
+  std::function<Failure(std::span<const store::Value>, Writer&)> encode{};  // instead of RowShape::encode()
+  std::string now{};                                                        // "2026-11-20 12:00:00", for defaults
 };
 
 class RowBuilder {
@@ -35,7 +38,6 @@ class RowBuilder {
   int find_column(Bytes name) const;  // -1 = none
   std::string name_by_record(const Record& r);
   bool set_value(std::uint16_t column, const TextField& f, std::string* why);
-  std::string why_not_encoded(Error e) const;
 
   RowOptions options_;
   std::shared_ptr<const meta::Table> table_;

@@ -77,6 +77,8 @@ void Scans::flush_scan(Scan& s, ScanHandle h, Time now, env::Outbox& out) {
     return scan_pauses(s, now, context_.catalog ? Error::no_such_table : Error::unreachable);
   }
   s.unknown_since = 0;
+  if (context_.catalog->table(s.table)->purpose == meta::Purpose::retired && s.options.flags != wire::kScanRetired)
+    return scan_failed(s, Error::no_such_table);
   if (s.routing != context_.routing) s.options.range ? follow_range(s) : follow_rows(s);
   if (s.options.range && s.ordering == nullptr) {
     const meta::OrderedIndex* index = context_.catalog->table(s.table)->ordered_index(s.options.range->index);
@@ -129,7 +131,7 @@ void Scans::ask_for_batch(const Scan& s, const Cursor& c, const Route& route, en
   r.view = context_.routing->view(s.table);
   r.cursor = c.cursor;
   r.filter_bytes = static_cast<std::uint32_t>(s.options.filter.size());
-  r.flags = s.options.count_only ? wire::kScanCountOnly : s.options.summary ? wire::kScanSummary : std::uint8_t{0};
+  r.flags = s.options.count_only ? wire::kScanCountOnly : s.options.summary ? wire::kScanSummary : s.options.flags;
   w.put(r);
   w.raw(s.options.filter);
   wire::end_message(w, at);

@@ -31,12 +31,13 @@ struct RangeOptions {
 };
 
 struct ScanOptions {
-  std::string filter;  // store/filter.h; empty = all rows
+  std::string filter{};  // store/filter.h; empty = all rows
   bool count_only = false;
   bool summary = false;  // instead of rows a description of each fragment (wire::kScanSummary)
   std::optional<RangeOptions> range{};
   std::uint16_t batch_rows = 0;  // 0 = the server's choice
   std::uint32_t parallel = limits::kClientScanParallel;
+  std::uint8_t flags = 0;  // wire::kScanUncommitted, wire::kScanRetired
 };
 
 class Scans {

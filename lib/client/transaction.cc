@@ -1,5 +1,6 @@
 #include "client/cluster.h"
 #include "client/core.h"
+#include "client/side_table.h"
 
 namespace ndb::client {
 
@@ -14,18 +15,39 @@ Transaction& Transaction::operator=(Transaction&& o) noexcept {
   id_ = o.id_;
   key_ = std::move(o.key_);
   payload_ = std::move(o.payload_);
+  cascaded_ = std::move(o.cascaded_);
+  long_values_ = std::exchange(o.long_values_, {});
   return *this;
 }
 Transaction::~Transaction() { abort(); }
 
 void Transaction::abort() {
   over_ = true;
-  if (handle_ == kNoHandle) return;
-  core_->with([&](ClientMachine& m) { m.release(handle_); });
+  if (handle_ != kNoHandle) core_->with([&](ClientMachine& m) { m.release(handle_); });
   handle_ = kNoHandle;
+  for (const auto& [table, ids] : std::exchange(long_values_, {})) {
+    Cluster cluster(core_);
+    for (const std::uint64_t id : ids) {
+      if (SideTable(cluster, table).discard(id)) return;  // a later writer removes them
+    }
+  }
 }
 
-Failure Transaction::add(wire::Op op, const Table& t, Bytes key, Bytes payload) {
+Failure Transaction::encode(const Table& t, Values row, bool is_new, Writer& image) {
+  Cluster cluster(core_);
+  std::vector<std::uint64_t> written;
+  Failure f = SideTable(cluster, t).encode(row, is_new, image, &written);
+  if (!written.empty()) long_values_.emplace_back(t, std::move(written));
+  return f;
+}
+
+Failure Transaction::move(const Table& t, Bytes old_key, Bytes image) {
+  store::KeyBuffer buffer;
+  if (Failure f = add(wire::Op::remove, t, old_key, image)) return f;
+  return add(wire::Op::insert, t, t.shape().key_of(image, buffer), image);
+}
+
+Failure Transaction::add(wire::Op op, const Table& t, Bytes key, Bytes payload, std::uint8_t flags) {
   if (over_) return {Error::txn_aborted, {}};
   if (!t.shape().valid_key(key)) return {Error::bad_row_image, "a key that does not fit table '" + t.name() + "'"};
   const std::uint64_t hash = t.shape().hash(key);
@@ -37,7 +59,7 @@ Failure Transaction::add(wire::Op op, const Table& t, Bytes key, Bytes payload) 
     } else if (m.operations(handle_) >= limits::kOperationsPerTransactionMax) {
       failure = {Error::too_many_open, "too many operations in one step of a transaction"};
     } else {
-      m.add(handle_, op, t.id(), hash, key, payload);
+      m.add(handle_, op, t.id(), hash, key, payload, flags);
     }
   });
   return failure;
@@ -45,7 +67,7 @@ Failure Transaction::add(wire::Op op, const Table& t, Bytes key, Bytes payload) 
 
 Failure Transaction::change(wire::Op op, const Table& t, Values row) {
   payload_.clear();
-  if (Error e = t.shape().encode(row, payload_); e != Error::ok) return {e, {}};
+  if (Failure f = encode(t, row, op != wire::Op::replace, payload_)) return f;
   store::KeyBuffer buffer;
   return add(op, t, t.shape().key_of(payload_.view(), buffer), payload_.view());
 }
@@ -54,11 +76,11 @@ Failure Transaction::update(const Table& t, Values key, Changes changes) {
   key_.clear();
   payload_.clear();
   if (Error e = t.shape().encode_key(key, key_); e != Error::ok) return {e, {}};
-  for (const auto& [column, value] : changes) {
-    if (column >= t.shape().columns()) return {Error::no_such_column, {}};
-    if (Error e = t.shape().encode_patch(column, value, payload_); e != Error::ok) return {e, {}};
-  }
-  return add(wire::Op::update, t, key_.view(), payload_.view());
+  Cluster cluster(core_);
+  std::vector<std::uint64_t> written;
+  const Failure f = SideTable(cluster, t).encode_patch(changes, payload_, &written);
+  if (!written.empty()) long_values_.emplace_back(t, std::move(written));
+  return f ? f : add(wire::Op::update, t, key_.view(), payload_.view());
 }
 
 Failure Transaction::remove(const Table& t, Values key) {
@@ -144,12 +166,14 @@ Failure Transaction::send(std::uint8_t flags, const std::function<void(Error, By
     Bytes image;
     while (rows.next(&e, &image)) each(e, image);
   }
+  if (a.findings != nullptr)
+    cascaded_.insert(cascaded_.end(), a.findings->cascaded.begin(), a.findings->cascaded.end());
   if (a.state == wire::TxnState::open) return {};  // reads that found nothing are no failure of the transaction
   // With a commit an error is that of a read that found nothing.
   const Failure failure{a.state == wire::TxnState::committed ? Error::ok
                         : a.error == Error::ok               ? Error::txn_aborted
                                                              : a.error,
-                        {}};
+                        a.findings != nullptr && a.findings->refusal.error == a.error ? a.findings->refusal.text : ""};
   over_ = true;
   if (a.state != wire::TxnState::unknown) abort();  // gives the slot back; outcome() may need it
   return failure;

@@ -19,14 +19,15 @@ bool worth_repeating(Error e) { return is_temporary(e) && e != Error::single_use
 
 }  // namespace
 
-Transactions::Transactions(Context& context, Links& links) : context_(context), links_(links) {
+Transactions::Transactions(Context& context, Links& links, Scans& scans)
+    : context_(context), links_(links), scans_(scans) {
   NDB_CHECK(context_.options.slots > 0 && context_.options.slots <= limits::kClientSlotsMax);
   for (std::uint32_t i = context_.options.slots; i-- > 0;) free_.push_back(i);
   slots_.resize(context_.options.slots);
   in_doubt_.resize(limits::kClientWritesMax);
 }
 
-Handle Transactions::open(std::uint64_t tag) {
+Handle Transactions::open(std::uint64_t tag, Intent intent) {
   if (free_.empty()) return kNoHandle;
   const Handle h = free_.back();
   free_.pop_back();
@@ -36,11 +37,13 @@ Handle Transactions::open(std::uint64_t tag) {
   NDB_CHECK(s.state == SlotState::free);
   s.state = SlotState::building;
   s.begun = s.writes = s.abandoned = s.commit_sent = s.finished = false;
-  s.indexed = s.inside = s.only_asks = false;
+  s.needs_plan = s.inside = s.only_asks = false;
   s.stage = Stage::plain;
   s.races = 0;
   s.verdict = Error::ok;
   s.durable_when = 0;
+  s.judged = s.rules_view = 0;
+  s.intent = context_.options.replays ? Intent::replay : intent;
   s.operations = s.attempts = 0;
   s.last_error = Error::ok;
   s.node = 0;
@@ -55,7 +58,8 @@ Handle Transactions::open(std::uint64_t tag) {
   return h;
 }
 
-void Transactions::add(Handle h, wire::Op op, TableId table, std::uint64_t hash, Bytes key, Bytes payload) {
+void Transactions::add(Handle h, wire::Op op, TableId table, std::uint64_t hash, Bytes key, Bytes payload,
+                       std::uint8_t flags) {
   Slot& s = *slots_[h];
   NDB_CHECK(s.state == SlotState::building);
   NDB_CHECK(key.size() <= limits::kKeyBytesMax && s.operations < limits::kOperationsPerTransactionMax);
@@ -64,9 +68,9 @@ void Transactions::add(Handle h, wire::Op op, TableId table, std::uint64_t hash,
     s.hash = hash;
   }
   if (changes_or_locks(op)) s.writes = true;
-  if (op >= wire::Op::insert && (!context_.routing || context_.routing->indexed(table))) s.indexed = true;
+  judge(s, op, table, payload);
   s.operations++;
-  wire::Operation head{op,    0,   static_cast<std::uint16_t>(key.size()), static_cast<std::uint32_t>(payload.size()),
+  wire::Operation head{op,    flags, static_cast<std::uint16_t>(key.size()), static_cast<std::uint32_t>(payload.size()),
                        table, hash};
   char* p = s.request.extend(sizeof head + key.size() + payload.size());
   save(p, head);
@@ -79,6 +83,7 @@ void Transactions::send(Handle h, std::uint8_t flags) {
   NDB_CHECK(s.state == SlotState::building);
   s.flags = static_cast<std::uint8_t>(flags & ~wire::kBegin);
   if (!s.begun) s.flags |= wire::kBegin;
+  s.plan.reset();
   s.verdict = Error::ok;
   s.races = 0;
   s.attempts = 0;
@@ -142,7 +147,8 @@ bool Transactions::try_send(Slot& s, Handle h, Time now, env::Outbox& out) {
     request_lost(s, h, now);
     return true;
   }
-  if (s.indexed && s.stage == Stage::plain && (s.flags & wire::kAbort) == 0 && !maintain_indexes(s, h)) {
+  const bool unplanned = s.needs_plan || (s.judged != 0 && s.judged != context_.catalog->view);
+  if (unplanned && s.stage == Stage::plain && (s.flags & wire::kAbort) == 0 && !make_plan(s, h)) {
     return s.state != SlotState::ready && s.state != SlotState::pausing;
   }
   if (!s.begun && !s.inside) {
@@ -174,7 +180,7 @@ bool Transactions::try_send(Slot& s, Handle h, Time now, env::Outbox& out) {
   const std::uint8_t flags = flags_of(s);
   wire::Execute head{request_of(s, h), flags, 0, s.operations, s.number};
   Writer& w = out.link(s.link);
-  const auto n = static_cast<std::uint32_t>(s.request.size());
+  const auto n = static_cast<std::uint32_t>(s.request.size() + (s.rules_view != 0 ? sizeof(View) : 0));
   char* p = w.extend(wire::kMessageHeaderBytes + n);
   save<std::uint32_t>(p, n);
   save<std::uint16_t>(p + 4, static_cast<std::uint16_t>(wire::Type::execute));
@@ -182,7 +188,8 @@ bool Transactions::try_send(Slot& s, Handle h, Time now, env::Outbox& out) {
   p[7] = 0;
   p += wire::kMessageHeaderBytes;
   save(p, head);
-  std::memcpy(p + kHead, s.request.data() + kHead, n - kHead);
+  std::memcpy(p + kHead, s.request.data() + kHead, s.request.size() - kHead);
+  if (s.rules_view != 0) save(p + s.request.size(), s.rules_view);
   if ((flags & wire::kCommit) != 0) s.commit_sent = true;
   s.state = SlotState::sent;
   s.sent_at = now;
@@ -207,14 +214,18 @@ void Transactions::on_execute_reply(Time now, Bytes body) {
   }
   const Error error = judge_race(s, head.error);
   if (s.stage == Stage::reading && head.state == wire::TxnState::open) {
-    old_rows_read(s, h, body.substr(sizeof head));
-    return;
+    s.inside = !s.begun;
+    s.plan->take_rows(body.substr(sizeof head));
+    s.state = SlotState::ready;
+    ready_.push_back(h);
+    return follow_plan(s, h);
   }
   if (head.state == wire::TxnState::aborted) {
     const bool behind = context_.catalog && head.view < context_.catalog->view &&
                         (head.error == Error::no_such_table || head.error == Error::bad_row_image);
     if (head.error == Error::stale_view || head.error == Error::not_ready) context_.refresh();
-    if (repeatable(s) && (s.flags & wire::kAbort) == 0 && (worth_repeating(error) || behind)) {
+    if (repeatable(s) && (s.flags & wire::kAbort) == 0 &&
+        (worth_repeating(error) || behind || (s.stage == Stage::ending && worth_repeating(s.verdict)))) {
       drop_number(s);  // that transaction is over for good: the repeat is another one
       s.commit_sent = false;
       request_failed(s, h, now, error);
@@ -226,8 +237,7 @@ void Transactions::on_execute_reply(Time now, Bytes body) {
   s.begun = true;
   s.reply.clear();
   s.reply.raw(body.substr(sizeof head));
-  s.result.results =
-      s.stage == Stage::writing ? std::min(std::uint16_t{head.results}, s.maintenance->count()) : head.results;
+  s.result.results = s.stage == Stage::writing ? std::min(std::uint16_t{head.results}, s.plan->count()) : head.results;
   finish(s, h, error, head.state, true);
 }
 
@@ -350,6 +360,8 @@ void Transactions::finish(Slot& s, Handle h, Error e, wire::TxnState state, bool
   }
   s.result.state = state;
   s.result.answered = answered;
+  s.result.findings = s.plan ? &s.plan->findings() : nullptr;
+  s.judged = s.rules_view = 0;
   s.result.bytes = answered ? s.reply.view() : Bytes();
   if (!answered) s.result.results = 0;
   if (s.abandoned) {
@@ -363,7 +375,7 @@ void Transactions::finish(Slot& s, Handle h, Error e, wire::TxnState state, bool
   // The owner may add the next request at once.
   s.state = SlotState::building;
   s.operations = 0;
-  s.indexed = false;
+  s.needs_plan = false;
   s.stage = Stage::plain;
   s.writes = s.writes && state == wire::TxnState::open;
   s.request.truncate(kHead);
@@ -394,7 +406,7 @@ void Transactions::release(Handle h) {
   }
   if (((s.begun && !s.finished) || s.inside) && s.link != 0) {
     s.begun = true;
-    s.finished = s.inside = s.indexed = false;
+    s.finished = s.inside = s.needs_plan = false;
     s.stage = Stage::plain;
     s.verdict = Error::ok;
     s.abandoned = true;
@@ -460,8 +472,8 @@ void Transactions::link_lost(Time now, env::LinkId link, NodeId node) {
     if (!slots_[h]) continue;
     Slot& s = *slots_[h];
     const bool open_there = ((s.begun && !s.finished) || s.inside) && s.route.node == node;
-    const bool not_sent =
-        s.state == SlotState::building || s.state == SlotState::ready || s.state == SlotState::pausing;
+    const bool not_sent = s.state == SlotState::building || s.state == SlotState::ready ||
+                          s.state == SlotState::pausing || s.state == SlotState::searching;
     if (s.link == link && s.state == SlotState::sent) {
       request_lost(s, h, now);
     } else if (s.link == link && s.state == SlotState::asking) {

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "client/context.h"
-#include "client/indexes.h"
+#include "client/write_plan.h"
 #include "client/links.h"
 #include "wire/messages.h"
 
@@ -21,9 +21,10 @@ struct RequestResult {
   wire::TxnState state = wire::TxnState::open;
   bool answered = false;  // `bytes` holds `results` OpResults
   std::uint16_t results = 0;
-  Bytes bytes;            // valid until the next send() on this handle, or release()
-  std::uint64_t tag = 0;  // the owner's, of open()
-  TxnId id;               // when something was sent
+  Bytes bytes;                         // valid until the next send() on this handle, or release()
+  std::uint64_t tag = 0;               // the owner's, of open()
+  TxnId id;                            // when something was sent
+  const Findings* findings = nullptr;  // if the request had a plan; valid as long as `bytes`
 };
 
 // Walks RequestResult::bytes.
@@ -50,11 +51,11 @@ class ResultReader {
 
 class Transactions {
  public:
-  Transactions(Context& context, Links& links);
+  Transactions(Context& context, Links& links, Scans& scans);
 
   // ---- for the owner of the machine
-  Handle open(std::uint64_t tag);
-  void add(Handle h, wire::Op op, TableId table, std::uint64_t hash, Bytes key, Bytes payload);
+  Handle open(std::uint64_t tag, Intent intent);
+  void add(Handle h, wire::Op op, TableId table, std::uint64_t hash, Bytes key, Bytes payload, std::uint8_t flags);
   std::size_t operations(Handle h) const { return slots_[h]->operations; }
   Error last_error(Handle h) const { return slots_[h]->last_error; }
   void send(Handle h, std::uint8_t flags);
@@ -71,25 +72,27 @@ class Transactions {
   void on_execute_reply(Time now, Bytes body);
   void on_outcome_reply(Time now, Bytes body);
   void link_lost(Time now, env::LinkId link, NodeId node);
-  void catalog_changed() { indexed_.clear(); }
+  void catalog_changed() { rules_.reset(); }
+  bool continue_searches();  // true: there is more to flush
 
  private:
   enum class SlotState : std::uint8_t {
     free,
-    building,  // the owner's: operations are being added, or an open transaction waits for its next request
-    ready,     // in ready_: to be sent by flush()
-    sent,      // in flight
-    pausing,   // to be sent again at next_try
-    must_ask,  // the outcome is to be asked for at next_try
-    asking,    // the outcome has been asked for
-    complete,  // released by the owner while in flight, and answered now
+    building,   // the owner's: operations are being added, or an open transaction waits for its next request
+    ready,      // in ready_: to be sent by flush()
+    sent,       // in flight
+    searching,  // its plan waits for a scan
+    pausing,    // to be sent again at next_try
+    must_ask,   // the outcome is to be asked for at next_try
+    asking,     // the outcome has been asked for
+    complete,   // released by the owner while in flight, and answered now
   };
   static constexpr std::size_t kHead = sizeof(wire::Execute);  // of a request; then its operations
-  // The stage of a request, when unique indexes have to be kept (index_maintenance.cc).
+  // The stage of a request, when it has a plan (transactions_planned.cc).
   enum class Stage : std::uint8_t {
     plain,    // the owner's operations as they are
     reading,  // old rows are read under locks; then
-    writing,  // the owner's operations and those on index rows
+    writing,  // the owner's operations and those that follow
     ending,   // it cannot succeed: its transaction is aborted, then `verdict` is reported
   };
   struct Slot {
@@ -102,12 +105,16 @@ class Transactions {
     bool finished = false;     // committed, aborted or given up: nothing to abort in release()
     bool only_asks = false;    // ask_again(): nothing is repeated
     bool reported = false;     // in done_, not taken yet
-    bool indexed = false;      // writes to a table with unique indexes, or one that is not known yet
+    bool needs_plan = false;
+    View judged = 0;      // the view in which that was decided; 0: nothing is written
+    View rules_view = 0;  // the newest rules that the request obeys
+    Intent intent = Intent::write;
+    ScanHandle scan = kNoScan;
     Stage stage = Stage::plain;
     bool inside = false;  // begun at its node by a stage of a request that may still be repeated
     std::uint8_t races = 0;
     Error verdict = Error::ok;
-    std::unique_ptr<IndexMaintenance> maintenance;
+    std::unique_ptr<WritePlan> plan;
     std::uint16_t uses = 0;
     std::uint16_t operations = 0;
     std::uint16_t attempts = 0;
@@ -139,12 +146,11 @@ class Transactions {
   bool repeatable(const Slot& s) const { return !s.begun; }
   Slot* slot_of_request(std::uint32_t request, Handle* h);
   std::uint32_t request_of(const Slot& s, Handle h) const;
-  // --- index_maintenance.cc
-  bool maintain_indexes(Slot& s, Handle h);  // false: cannot be sent, or was finished
-  Error look_for_indexed(Slot& s);
-  void read_old_rows(Slot& s);
-  void write_new_rows(Slot& s, Handle h);
-  void old_rows_read(Slot& s, Handle h, Bytes results);
+  // --- transactions_planned.cc
+  bool judge(Slot& s, wire::Op op, TableId table, Bytes payload) const;  // false: the table is not known
+  bool make_plan(Slot& s, Handle h);                                     // false: cannot be sent now, or was finished
+  void follow_plan(Slot& s, Handle h);
+  void search(Slot& s, Handle h);
   void end_with(Slot& s, Handle h, Error verdict);
   void start_over(Slot& s);
   std::uint8_t flags_of(const Slot& s) const;
@@ -152,7 +158,9 @@ class Transactions {
 
   Context& context_;
   Links& links_;
-  std::map<TableId, std::shared_ptr<const IndexedTable>> indexed_;  // those that were written to
+  Scans& scans_;
+  std::shared_ptr<Rules> rules_;  // of the catalog, once they are needed
+  std::vector<Handle> searching_;
   std::vector<std::unique_ptr<Slot>> slots_;
   std::vector<Handle> free_;
   std::vector<Handle> ready_;

@@ -292,7 +292,7 @@ void Leader::declare(Time now, Member& member, const meta::Node& node, Watch& wa
   watch.verdict = member.propose(now, std::move(c));
 }
 
-bool Leader::barrier_reached(const meta::Catalog& catalog, View v) const {
+bool Leader::barrier_reached(const meta::Catalog& catalog, View v, bool transactions) const {
   if (!leading()) return false;
   for (const auto& [id, node] : catalog.nodes) {
     if (node.type != meta::NodeType::data || node.state != meta::NodeState::in_sync) continue;
@@ -300,7 +300,7 @@ bool Leader::barrier_reached(const meta::Catalog& catalog, View v) const {
     auto r = reports_.find(id);
     if (w == watched_.end() || !w->second.heard || w->second.incarnation != node.incarnation) return false;
     if (r == reports_.end() || r->second.last.incarnation != node.incarnation) return false;
-    if (r->second.last.version < v || r->second.last.oldest_open < v) return false;
+    if (r->second.last.version < v || (transactions && r->second.last.oldest_open < v)) return false;
   }
   return true;
 }

@@ -78,7 +78,8 @@ class Leader {
   // --- the barrier of reorganisations
   // True when every in-sync node has reported to this leader that it has applied version v and has nothing open that is
   // older than v. False when this process does not lead.
-  bool barrier_reached(const meta::Catalog& catalog, View v) const;
+  // Without `transactions`, it is enough that they have the view.
+  bool barrier_reached(const meta::Catalog& catalog, View v, bool transactions = true) const;
   // The oldest view that a transaction or scan may still be running in, over all in-sync and joining nodes; 0 =
   // unknown.
   View oldest_open(const meta::Catalog& catalog) const;

@@ -41,7 +41,8 @@ void Plane::run() {
     driver_.step(now_, member_, leader_, *out_);
     index_watch_.step(now_, member_, leader_);
     backups_.step(now_, member_, leader_);
-    epochs_.want(std::max(driver_.durable_wanted(), backups_.durable_wanted()));
+    alterations_.step(now_, member_, leader_);
+    epochs_.want(std::max({driver_.durable_wanted(), backups_.durable_wanted(), alterations_.durable_wanted()}));
     epochs_.step(now_, member_, leader_, *out_);
     if (epochs_.present() > out_->epoch) {
       out_->epoch = epochs_.present();

@@ -19,6 +19,7 @@
 #include <memory>
 #include <string_view>
 
+#include "control/alterations.h"
 #include "control/backups.h"
 #include "control/catalog_feed.h"
 #include "control/driver.h"
@@ -111,6 +112,7 @@ class Plane {
   Leader leader_;
   Driver driver_;
   Backups backups_;
+  Alterations alterations_;
   IndexWatch index_watch_;
   EpochClock epochs_;
   CatalogFeed feed_;

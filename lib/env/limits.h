@@ -20,6 +20,10 @@ inline constexpr std::uint32_t kColumnsMax = 512;
 inline constexpr std::uint32_t kKeyColumnsMax = 32;
 inline constexpr std::uint32_t kUniqueIndexesMax = 16;   // of one table
 inline constexpr std::uint32_t kOrderedIndexesMax = 32;  // the same
+inline constexpr std::uint32_t kConstraintsMax = 32;     // foreign keys of one table, and checks
+inline constexpr std::uint32_t kFormerVersionsKept = 4;  // definitions of a rebuilt table, for readers of the feed
+inline constexpr std::uint64_t kLongValueBytesMax = std::uint64_t{1} << 30;
+inline constexpr std::uint32_t kValuePartBytes = 29900;
 inline constexpr std::uint32_t kNameBytesMax = 128;
 inline constexpr std::uint32_t kBuckets =
     3840;  // per table: divisible by every count of fragments up to 6, by 8, 10, 12 ..

@@ -7,6 +7,7 @@
 #include "base/hash.h"
 #include "base/text.h"
 #include "meta/listed.h"
+#include "store/row_converter.h"
 
 namespace ndb::feed {
 
@@ -70,7 +71,14 @@ Failure BackupReader::replay(const EntryHead& head, Bytes body) {
   Reader r(body);
   if (!meta::decode(r, &t) || t.id != id || meta::check_definition(t))
     return {Error::bad_message, "the definition of a table"};
-  if (!tables_.contains(id) && t.created <= end_.version) return {};  // the backup lacks its earlier rows
+  if (t.former && tables_.contains(t.former->id)) {
+    tables_.at(t.former->id).name.clear();
+    content_[id].rebuilt = true;
+    if (Failure f = set_shape(*t.former)) return f;
+    tables_.try_emplace(id);
+  }
+  const bool lacking = t.created <= end_.version || t.since != 0;  // its earlier rows
+  if (!tables_.contains(id) && lacking) return {};
   if (tables_.contains(id) && tables_[id].columns.size() > t.columns.size()) return {};  // the backup's is newer
   for (auto& [other_id, other] : tables_) {  // it is replaced, unless a later entry gives it another name
     if (other_id != id && same_name(other.name, t.name)) other.name.clear();
@@ -123,7 +131,7 @@ Failure BackupReader::read_definitions(Part& part, std::map<TableId, meta::Table
       meta::Table t;
       if (!meta::decode(r, &t) || meta::check_definition(t))
         return {Error::bad_message, part.path + " is damaged: the definition of a table"};
-      (*tables)[t.id] = std::move(t);
+      if (t.owner == 0 || t.purpose <= meta::Purpose::side) (*tables)[t.id] = std::move(t);
     }
   }
   return {};
@@ -138,7 +146,7 @@ Failure BackupReader::read_counts(Part& part) {
       const auto count = r.get<FragmentCount>();
       part.counts[count.ref()] = {count.rows, count.checksum};
       const auto t = tables_.find(count.table);
-      if (t != tables_.end() && t->second.index_of == 0) rows_ += count.rows;
+      if (t != tables_.end() && t->second.owner == 0) rows_ += count.rows;
     }
   }
   return {};
@@ -186,6 +194,16 @@ Failure BackupReader::read_changes() {
 
 Failure BackupReader::each_row(TableId table, const TakeRow& take) {
   const Content& c = content_.at(table);
+  if (const meta::Table& t = tables_.at(table);
+      c.rebuilt && t.former && t.former->id < table && tables_.contains(t.former->id)) {
+    const store::RowConverter converter(*t.former, t);
+    const Failure failure = each_row(t.former->id, [&](Bytes image) {
+      Writer converted;
+      const Failure f = converter.convert(image, converted);
+      return f ? f : offer(parts_.front(), c, converted.view(), take);
+    });
+    return failure ? failure : c.changes->each_image(take);
+  }
   for (const Part& part : parts_) {
     for (const BlockPlace& place : part.reader->blocks()) {
       if (place.kind != BlockKind::rows || place.table != table) continue;

@@ -57,18 +57,25 @@ BatchBuilder::BatchBuilder(std::vector<std::string> names, const std::vector<met
   for (const meta::Table& t : known) {
     const auto pointer = std::make_shared<const meta::Table>(t);
     last_.put(t.id, pointer);
-    if (remember(pointer)) tables_[t.id].announced = true;
+    if (remember(pointer) && t.since == 0) tables_[t.id].announced = true;
   }
 }
 
 // False: the table is not delivered, or only its distribution has changed.
 bool BatchBuilder::remember(const meta::Tables::Pointer& t) {
   if (same_name(t->name, kApplyStatus)) apply_status_ = t->id;
-  const bool named = std::any_of(names_.begin(), names_.end(), [&](const auto& n) { return same_name(n, t->name); });
-  if (t->index_of != 0 || t->id == apply_status_ || !(named || names_.empty() || tables_.contains(t->id))) return false;
+  const bool named = std::any_of(names_.begin(), names_.end(),
+                                 [&](const auto& n) {
+                                   return same_name(t->owner == 0 ? n : n + std::string(meta::kSideSuffix), t->name);
+                                 }) ||
+                     (t->former && tables_.contains(t->former->id));
+  if ((t->owner != 0 && t->purpose != meta::Purpose::side) || t->id == apply_status_ ||
+      !(named || names_.empty() || tables_.contains(t->id)))
+    return false;
   auto shape = store::RowShape::make(*t);
   if (!shape) return false;
   Followed& f = tables_[t->id];
+  if (!f.table && t->since != 0) rebuilds_.emplace(t->since, t->id);
   if (f.table && meta::same_definition(*f.table->definition, *t)) return false;
   retired_.push_back(std::exchange(f.table, std::make_shared<Table>(t, std::move(*shape))));
   f.announced = false;
@@ -84,8 +91,32 @@ void BatchBuilder::follow(const meta::Tables& tables, Epoch seen) {
 }
 
 void BatchBuilder::announce(Followed& f, Epoch epoch, Batch* batch) {
+  if (rebuilds_.contains({f.table->definition->since, f.table->definition->id})) return;
   if (std::exchange(f.announced, true)) return;
   batch->changes.push_back({.operation = Operation::define, .table = f.table.get(), .epoch = epoch});
+}
+
+// The epochs to come may have changes of versions that the catalog has dropped.
+Failure BatchBuilder::recall_former(Batch* batch) {
+  for (const auto& [since, id] : std::set(rebuilds_)) {
+    for (meta::Tables::Pointer t = tables_.at(id).table->definition; t->since > batch->after; t = t->former) {
+      if (!t->former)
+        return {Error::feed_gap, fmt::format("table '{}' was rebuilt too often since epoch {}", t->name, batch->after)};
+      if (tables_.try_emplace(t->former->id).second) remember(t->former);
+      announce(tables_.at(t->former->id), batch->after + 1, batch);
+    }
+    for (auto t = tables_.at(id).table->definition; t->former; t = t->former) {
+      if (tables_.contains(t->former->id)) tables_.at(t->former->id).replaced = true;
+    }
+  }
+  return {};
+}
+
+void BatchBuilder::rebuilds_before(Epoch epoch, Batch* batch) {
+  while (!rebuilds_.empty() && rebuilds_.begin()->first < epoch) {
+    const auto [since, id] = rebuilds_.extract(rebuilds_.begin()).value();
+    announce(tables_.at(id), std::max(since, batch->after) + 1, batch);
+  }
 }
 
 void BatchBuilder::schema_changes(Epoch upto, Batch* batch) {
@@ -94,7 +125,8 @@ void BatchBuilder::schema_changes(Epoch upto, Batch* batch) {
     const Epoch epoch = std::max(upto, batch->after + 1);
     Followed& f = tables_.at(s.table);
     announce(f, epoch, batch);
-    if (!s.dropped) continue;
+    if (!s.dropped || f.replaced) continue;
+    rebuilds_.erase({f.table->definition->since, s.table});
     batch->changes.push_back({.operation = Operation::drop, .table = f.table.get(), .epoch = epoch});
     retired_.push_back(f.table);
     tables_.erase(s.table);
@@ -104,6 +136,8 @@ void BatchBuilder::schema_changes(Epoch upto, Batch* batch) {
 Failure BatchBuilder::build(Bytes entries, Batch* batch) {
   batch->changes.clear();
   retired_.clear();
+  if (Failure f = recall_former(batch)) return f;
+  rebuilds_before(batch->after + 1, batch);
   schema_changes(batch->after, batch);
   std::vector<Logged> all;
   std::set<TxnId> applied;
@@ -118,6 +152,7 @@ Failure BatchBuilder::build(Bytes entries, Batch* batch) {
   if (!std::is_sorted(all.begin(), all.end(), earlier)) std::stable_sort(all.begin(), all.end(), earlier);
   for (const Logged& l : all) {
     if (l.doubles()) continue;
+    rebuilds_before(l.entry.epoch, batch);
     Followed& f = tables_.at(+l.entry.table);
     for (std::size_t i = 0; !f.announced && i < schema_changes_.size(); i++) {  // in order: it may reuse a name
       announce(tables_.at(schema_changes_[i].table), l.entry.epoch, batch);
@@ -139,6 +174,7 @@ Failure BatchBuilder::build(Bytes entries, Batch* batch) {
     }
     batch->changes.push_back(c);
   }
+  rebuilds_before(batch->epoch, batch);
   schema_changes(batch->epoch, batch);
   return {};
 }

@@ -3,6 +3,7 @@
 #include <deque>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -25,7 +26,8 @@ enum class Operation : std::uint8_t {
   update,
   remove,
   // The table's definition precedes its first change and follows each ALTER TABLE. A table with the name of an
-  // earlier one and a higher id replaces that one, and begins empty: TRUNCATE, or DROP and CREATE.
+  // earlier one and a higher id replaces that one, and begins empty: TRUNCATE, or DROP and CREATE. But a
+  // rebuilt table begins with the rows of its `former` version, converted; it follows all changes of its epoch `since`.
   define,
   drop,
 };
@@ -64,6 +66,7 @@ class BatchBuilder {
   struct Followed {
     std::shared_ptr<const Table> table;
     bool announced = false;
+    bool replaced = false;
   };
   struct SchemaChange {
     Epoch seen;
@@ -73,6 +76,8 @@ class BatchBuilder {
   bool remember(const meta::Tables::Pointer& t);
   void announce(Followed& f, Epoch epoch, Batch* batch);
   void schema_changes(Epoch upto, Batch* batch);
+  Failure recall_former(Batch* batch);
+  void rebuilds_before(Epoch epoch, Batch* batch);
 
   std::vector<std::string> names_;
   meta::Tables::Map last_;
@@ -80,6 +85,7 @@ class BatchBuilder {
   TableId apply_status_ = 0;
   std::map<TableId, Followed> tables_;
   std::deque<SchemaChange> schema_changes_;
+  std::set<std::pair<Epoch, TableId>> rebuilds_;       // not announced yet
   std::vector<std::shared_ptr<const Table>> retired_;  // the last batch may still point to them
 };
 

@@ -49,6 +49,11 @@ CommandResult apply(Catalog* c, Version index, const Command& command) {
   return outcome;
 }
 
+Failure rules_allowed(const Catalog& c) {
+  if (c.feature_level >= kLevelWithRules) return {};
+  return {Error::illegal_change, "this needs a higher feature level: run 'ndb-mgm upgrade' first"};
+}
+
 CommandResult dry_run(const Catalog& c, const Command& command) {
   Catalog copy = c;
   Command once = command;

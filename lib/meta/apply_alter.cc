@@ -32,16 +32,58 @@ CommandResult add_index(Change& change, Table t, const AlterTable& x) {
 CommandResult drop_index(Change& change, Table t, const AlterTable& x) {
   const auto named = [&](const auto& i) { return same_name(i.name, x.name); };
   if (std::any_of(t.unique.begin(), t.unique.end(), named)) {
-    return refuse(Error::bad_definition,
-                  fmt::format("\"{}\" is a unique index of table \"{}\", which goes with the table", x.name, t.name));
+    std::erase_if(t.unique, named);
+    return run(change, RedefineTable{std::move(t)});
   }
   if (std::erase_if(t.ordered, named) == 0) {
     auto text = fmt::format("table \"{}\" has no index \"{}\"", t.name, x.name);
     return x.if_needed ? nothing_to_do(std::move(text)) : refuse(Error::no_such_index, std::move(text));
   }
+  for (const ForeignKey& key : t.foreign) {
+    if (supporting_index(t, key) == nullptr)
+      return refuse(Error::bad_definition, fmt::format("foreign key \"{}\" needs index \"{}\"", key.name, x.name));
+  }
   const TableId id = t.id;
   change.definition(std::move(t));
   return done({id});
+}
+
+// Stores a table with other columns or names, and what follows for its hidden tables and its foreign keys.
+CommandResult store_with_hidden(Change& change, const Table& t) {
+  const Table before = *change.c.table(t.id);
+  std::vector<Table> all{t};
+  if (auto f = check_definition(t)) return refuse(std::move(f));
+  for (const UniqueIndex& u : t.unique) {
+    Table& hidden = all.emplace_back(*change.c.table(u.table));
+    hidden.columns = hidden_table(t, u).columns;
+    hidden.name = hidden_table(t, u).name;
+  }
+  for (const TableId id : t.copies) {
+    all.emplace_back(*change.c.table(id)).columns = t.columns;
+    all.back().added = t.added;
+  }
+  if (t.side != 0) all.emplace_back(*change.c.table(t.side)).name = side_table(t).name;
+  for (Table& changed : all) {
+    const Table* other = change.c.table(changed.name);
+    if (other != nullptr && other->id != changed.id)
+      return refuse(Error::table_exists, fmt::format("table \"{}\" exists already", other->name));
+    if (auto f = check_definition(changed)) return refuse(std::move(f));
+    change.definition(std::move(changed));
+  }
+  follow_rename(change, before, t);
+  return done({t.id});
+}
+
+// Readers of the feed match the columns of a table's versions by name. A dropped column gives its name up.
+void rename_in_former(Table* t, const std::string& from, const std::string& to) {
+  if (!t->former) return;
+  Table former = *t->former;
+  for (std::size_t i = 0; i < former.columns.size(); i++) {
+    std::string& name = former.columns[i].name;
+    name = same_name(name, from) ? to : same_name(name, to) ? fmt::format("$dropped {}", i) : name;
+  }
+  rename_in_former(&former, from, to);
+  t->former = Definition(std::move(former));
 }
 
 CommandResult add_column(Change& change, Table t, const AlterTable& x) {
@@ -51,109 +93,57 @@ CommandResult add_column(Change& change, Table t, const AlterTable& x) {
                   fmt::format("table \"{}\" has a column \"{}\" already", t.name, x.column.name));
   t.columns.push_back(x.column);
   t.added++;
-  if (auto f = check_definition(t)) return refuse(std::move(f));
-  const TableId id = t.id;
-  change.definition(std::move(t));
-  return done({id});
+  rename_in_former(&t, "", x.column.name);
+  const TableId side = t.side;
+  if (auto f = add_side(change, &t)) return refuse(std::move(f));
+  if (t.side != side) restart_backup(change, t.id, t);
+  if (t.has_rules() && change.c.feature_level >= kLevelWithRules) t.rules_view = change.index;
+  return store_with_hidden(change, t);
 }
 
-// The hidden tables of its unique indexes have columns of the same name.
 CommandResult rename_column(Change& change, Table t, const AlterTable& x) {
-  const auto column =
-      std::find_if(t.columns.begin(), t.columns.end(), [&](const Column& c) { return same_name(c.name, x.name); });
-  if (column == t.columns.end()) {
+  const int number = t.column(x.name);
+  if (number < 0)
     return refuse(Error::no_such_column, fmt::format("table \"{}\" has no column \"{}\"", t.name, x.name));
+  if (std::exchange(t.columns[static_cast<std::size_t>(number)].name, x.new_name) == x.new_name)
+    return nothing_to_do("the column has this name already");
+  for (const Check& check : t.checks) {
+    if (std::ranges::count(check.columns, number) > 0)
+      return refuse(Error::bad_definition,
+                    fmt::format("check \"{}\" uses column \"{}\"; drop it first", check.name, x.name));
   }
-  if (column->name == x.new_name) return nothing_to_do("the column has this name already");
-  column->name = x.new_name;
-  if (auto f = check_definition(t)) return refuse(std::move(f));
-  for (const UniqueIndex& u : t.unique) {
-    Table hidden = *change.c.table(u.table);
-    hidden.columns = hidden_table(t, u).columns;
-    change.definition(std::move(hidden));
-  }
-  const TableId id = t.id;
-  change.definition(std::move(t));
-  return done({id});
+  rename_in_former(&t, x.name, x.new_name);
+  return store_with_hidden(change, t);
 }
 
-CommandResult rename_table(Change& change, Table t, const AlterTable& x) {
-  if (t.name == x.new_name) return nothing_to_do("the table has this name already");
-  t.name = x.new_name;
-  if (auto f = check_definition(t)) return refuse(std::move(f));
-  std::vector<Table> all{t};
-  for (const UniqueIndex& u : t.unique) {
-    all.push_back(*change.c.table(u.table));
-    all.back().name = hidden_table(t, u).name;
-  }
-  for (const Table& renamed : all) {
-    const Table* other = change.c.table(renamed.name);
-    if (other != nullptr && other->id != renamed.id) {
-      return refuse(Error::table_exists, fmt::format("table \"{}\" exists already", other->name));
+CommandResult alter(Change& change, Table t, const AlterTable& x) {
+  switch (x.change) {
+    case Alter::add_index:
+      return add_index(change, t, x);
+    case Alter::drop_index:
+      return drop_index(change, t, x);
+    case Alter::add_column:
+      return add_column(change, t, x);
+    case Alter::rename_column:
+      return rename_column(change, t, x);
+    case Alter::rename_table:
+      if (std::exchange(t.name, x.new_name) == x.new_name) return nothing_to_do("the table has this name already");
+      return store_with_hidden(change, t);
+    case Alter::truncate: {  // with another id, replicas, clients and transactions treat it as a new table
+      const CommandResult dropped = run(change, DropTable{t.name});
+      return dropped.changed ? run(change, CreateTable{t}) : dropped;
     }
   }
-  for (Table& renamed : all) change.definition(std::move(renamed));
-  return done({t.id});
-}
-
-// Its tables get other ids, so replicas, clients and transactions treat them as new ones. They are spread as new tables
-// are.
-CommandResult truncate(Change& change, const Table& old) {
-  Catalog& c = change.c;
-  std::vector<Table> all{old};
-  for (const UniqueIndex& u : old.unique) all.push_back(*c.table(u.table));
-  for (const Table& t : all) {
-    if (auto f = schema_lock(c, &t)) return refuse(std::move(f));
-  }
-  auto distribution = new_distribution(c);
-  if (!distribution) return refuse(distribution.failure());
-  for (Table& t : all) {
-    c.tables.erase(t.id);
-    t.id = c.next_table++;
-    t.created = change.index;
-    t.distribution = *distribution;
-    t.added = 0;
-    for (Column& column : t.columns) column.old_rows.reset();
-  }
-  Table& t = all.front();
-  for (std::size_t i = 0; i < t.unique.size(); i++) {
-    t.unique[i].table = all[i + 1].id;
-    all[i + 1].index_of = t.id;
-  }
-  for (std::size_t i = 0; i < t.ordered.size(); i++) {
-    t.ordered[i].id = OrderedIndex::make_id(change.index, i);
-    t.ordered[i].ready = true;
-  }
-  const TableId id = t.id;
-  for (Table& fresh : all) change.table(std::move(fresh));
-  return done({id});
+  return refuse(Error::bad_definition, "unknown change of a table");
 }
 
 }  // namespace
 
 CommandResult run(Change& change, const AlterTable& x) {
-  const Table* t = change.c.table(x.table);
-  if (t == nullptr) return refuse(Error::no_such_table, fmt::format("no such table: \"{}\"", x.table));
-  if (t->index_of != 0) {
-    return refuse(Error::bad_definition,
-                  fmt::format("table \"{}\" holds a unique index of table \"{}\" and changes with it", t->name,
-                              change.c.table(t->index_of)->name));
-  }
-  switch (x.change) {
-    case Alter::add_index:
-      return add_index(change, *t, x);
-    case Alter::drop_index:
-      return drop_index(change, *t, x);
-    case Alter::add_column:
-      return add_column(change, *t, x);
-    case Alter::rename_column:
-      return rename_column(change, *t, x);
-    case Alter::rename_table:
-      return rename_table(change, *t, x);
-    case Alter::truncate:
-      return truncate(change, *t);
-  }
-  return refuse(Error::bad_definition, "unknown change of a table");
+  const auto t = user_table(change.c, x.table);
+  if (!t) return refuse(t.failure());
+  if (auto f = alteration_lock(change.c, **t)) return refuse(std::move(f));
+  return all_or_nothing(change, [&](Change& trial) { return alter(trial, **t, x); });
 }
 
 CommandResult run(Change& change, const IndexesReady& x) {

@@ -79,23 +79,34 @@ Result<Backup*> running(Catalog& c, std::uint64_t id, std::uint32_t attempt) {
   return &i->second;
 }
 
-}  // namespace
-
-void keep_backup_complete(Change& change) {
-  Catalog& c = change.c;
-  const Backup* running = c.running_backup();
-  if (running == nullptr || complete(c, *running)) return;
+void begin_again(Change& change, Backup& b) {
   NDB_PROBE("meta.backup_begins_again");
-  Backup& b = c.backup_jobs.at(running->id);
   b.attempt++;
   b.changed = change.index;
   b.state = BackupState::recording;
   b.since = b.epoch = 0;
-  b.writers = writers_now(c);
+  b.writers = writers_now(change.c);
   if (b.writers.empty()) fail(&b, Error::node_failure, "a node group has no running member");
   if (b.attempt > limits::kBackupAttemptsMax)
     fail(&b, Error::node_failure,
          fmt::format("data nodes were lost in each of {} attempts", limits::kBackupAttemptsMax));
+}
+
+}  // namespace
+
+void keep_backup_complete(Change& change) {
+  const Backup* b = change.c.running_backup();
+  if (b != nullptr && !complete(change.c, *b)) begin_again(change, change.c.backup_jobs.at(b->id));
+}
+
+void restart_backup(Change& change, TableId before, const Table& after) {
+  const Backup* running = change.c.running_backup();
+  if (running == nullptr || !running->holds(before)) return;
+  Backup& b = change.c.backup_jobs.at(running->id);
+  for (const TableId id : {after.id, after.side}) {
+    if (id != 0 && !b.holds(id)) b.tables.insert(std::ranges::lower_bound(b.tables, id), id);
+  }
+  begin_again(change, b);
 }
 
 CommandResult run(Change& change, const StartBackup& x) {
@@ -116,9 +127,9 @@ CommandResult run(Change& change, const StartBackup& x) {
     return refuse(Error::bad_definition, fmt::format("ids end at {}", limits::kBackupIdMax));
   for (const std::string& name : x.tables) {
     const Table* t = c.table(name);
-    if (t == nullptr || t->index_of != 0) return refuse(Error::no_such_table, fmt::format("no table \"{}\"", name));
+    if (t == nullptr || t->owner != 0) return refuse(Error::no_such_table, fmt::format("no table \"{}\"", name));
     b.tables.push_back(t->id);
-    for (const UniqueIndex& u : t->unique) b.tables.push_back(u.table);
+    for (const TableId id : t->hidden()) b.tables.push_back(id);
   }
   std::sort(b.tables.begin(), b.tables.end());
   b.tables.erase(std::unique(b.tables.begin(), b.tables.end()), b.tables.end());

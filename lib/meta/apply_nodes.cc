@@ -200,6 +200,7 @@ CommandResult run(Change& change, const RestartCluster& x) {
   NDB_PROBE("meta.restart_cluster");
   for (const auto& m : x.nodes) c.nodes[m.node].state = NodeState::in_sync;
   give_up_lost_copies(change, true);
+  repeat_alterations(change);
   if (const Job* j = c.running_job(); j != nullptr && !j->tables.empty() && !past_commit_point(j->phase)) {
     if (j->resume_on_failure) {
       copy_again(change, j->id);

@@ -118,13 +118,54 @@ const Job* job_that_does(const Catalog& c, const std::vector<TableId>& ids, cons
   return nullptr;
 }
 
+CommandResult start_moves(Change& change, const StartReorg& x) {
+  Catalog& c = change.c;
+  auto tables = tables_to_move(c, x.tables, x.drain);
+  if (!tables) return refuse(tables.failure());
+  std::vector<TableId> ids;
+  for (const Table* t : *tables) ids.push_back(t->id);
+  if (ids.empty()) {
+    return nothing_to_do(x.tables.size() == 1 ? fmt::format("table \"{}\" uses all node groups as asked already",
+                                                            c.table(x.tables[0])->name)
+                                              : std::string("all tables use all node groups as asked already"));
+  }
+  if (const Job* j = job_that_does(c, ids, x.drain))
+    return nothing_to_do(fmt::format("job {} does that", j->id), {j->id});
+  const auto waiting =
+      std::count_if(c.jobs.begin(), c.jobs.end(), [](const auto& j) { return j.second.state == JobState::waiting; });
+  if (waiting >= limits::kJobsWaitingMax)
+    return refuse(Error::schema_busy,
+                  fmt::format("{} reorganisations wait already; wait for one, or cancel it", waiting));
+  Job j;
+  j.id = c.next_job;
+  j.total = static_cast<std::uint32_t>(ids.size());
+  j.table_name = c.table(ids.front())->name;
+  j.queue = TableQueue(std::move(ids));
+  j.drain = x.drain;
+  j.resume_on_failure = x.resume_on_failure;
+  j.started_s = x.now_s;
+  j.rows_to_move = x.rows_to_move;
+  j.pace = x.pace;
+  if (c.next_job_to_run() == nullptr) {
+    auto lot = next_lot(c, change.index, &j);
+    if (!lot) return refuse(lot.failure());
+    begin(change, &j, std::move(*lot));
+  }
+  c.next_job++;
+  const std::uint64_t id = j.id;
+  c.jobs[id] = std::move(j);
+  forget_old_jobs(c);
+  change.changed();
+  return done({id});
+}
+
+}  // namespace
+
 void forget_old_jobs(Catalog& c) {
   for (auto i = c.jobs.begin(); c.jobs.size() > limits::kJobsKept && i != c.jobs.end();) {
     i = i->second.active() ? std::next(i) : c.jobs.erase(i);
   }
 }
-
-}  // namespace
 
 void roll_back(Change& change, std::uint64_t job, Error error, std::string detail) {
   Job& j = change.c.jobs.at(job);
@@ -188,44 +229,10 @@ void copy_again(Change& change, std::uint64_t job) {
 }
 
 CommandResult run(Change& change, const StartReorg& x) {
-  Catalog& c = change.c;
-  auto tables = tables_to_move(c, x.tables, x.drain);
-  if (!tables) return refuse(tables.failure());
-  std::vector<TableId> ids;
-  for (const Table* t : *tables) ids.push_back(t->id);
-  if (ids.empty()) {
-    return nothing_to_do(x.tables.size() == 1 ? fmt::format("table \"{}\" uses all node groups as asked already",
-                                                            c.table(x.tables[0])->name)
-                                              : std::string("all tables use all node groups as asked already"));
-  }
-  if (const Job* j = job_that_does(c, ids, x.drain))
-    return nothing_to_do(fmt::format("job {} does that", j->id), {j->id});
-  const auto waiting =
-      std::count_if(c.jobs.begin(), c.jobs.end(), [](const auto& j) { return j.second.state == JobState::waiting; });
-  if (waiting >= limits::kJobsWaitingMax)
-    return refuse(Error::schema_busy,
-                  fmt::format("{} reorganisations wait already; wait for one, or cancel it", waiting));
-  Job j;
-  j.id = c.next_job;
-  j.total = static_cast<std::uint32_t>(ids.size());
-  j.table_name = c.table(ids.front())->name;
-  j.queue = TableQueue(std::move(ids));
-  j.drain = x.drain;
-  j.resume_on_failure = x.resume_on_failure;
-  j.started_s = x.now_s;
-  j.rows_to_move = x.rows_to_move;
-  j.pace = x.pace;
-  if (c.next_job_to_run() == nullptr) {
-    auto lot = next_lot(c, change.index, &j);
-    if (!lot) return refuse(lot.failure());
-    begin(change, &j, std::move(*lot));
-  }
-  c.next_job++;
-  const std::uint64_t id = j.id;
-  c.jobs[id] = std::move(j);
-  forget_old_jobs(c);
-  change.changed();
-  return done({id});
+  const CommandResult moves = start_moves(change, x);
+  if (moves.error != Error::ok) return moves;
+  const CommandResult copies = follow_groups(change, x);
+  return moves.changed || !copies.changed ? moves : copies;
 }
 
 CommandResult run(Change& change, const ContinueReorg& x) {
@@ -301,6 +308,7 @@ CommandResult run(Change& change, const AbortReorg& x) {
   if (!job) return refuse(job.failure());
   Job& j = **job;
   if (j.undoing) return nothing_to_do(fmt::format("job {} is being rolled back already", x.job));
+  if (j.alters() && !past_commit_point(j.phase)) return abort_alteration(change, j, x);
   if (!past_commit_point(j.phase)) {
     roll_back(change, x.job, x.error, x.detail);
     return done({x.job});

@@ -71,6 +71,45 @@ using meta::holds_fragments;
 // Number of members of the group that are in sync, without `but`.
 std::uint32_t in_sync_members(const Catalog& c, GroupId g, NodeId but = 0);
 
+void forget_old_jobs(Catalog& c);
+
+// Runs a rule of several steps on a copy of the catalog, so that a refusal in any of them changes nothing.
+template <class Rule>
+CommandResult all_or_nothing(Change& change, Rule rule) {
+  Catalog copy = change.c;
+  Change trial{copy, change.index};
+  CommandResult result = rule(trial);
+  if (result.changed) change.c = std::move(copy);
+  return result;
+}
+
+// ---- tables (apply_tables.cc)
+Result<const Table*> user_table(const Catalog& c, const std::string& name);
+// schema_busy while a job alters this table, or one that a foreign key connects it with.
+Failure alteration_lock(const Catalog& c, const Table& t);
+Table as_defined(const Table& t);  // without what the cluster has assigned
+// Stores a new, empty table: on all node groups, or `only` on one.
+Result<TableId> add_table(Change& change, Table t, GroupId only = kNoGroup);
+Failure add_side(Change& change, Table* t);  // if it needs one and has none
+// Completes t->copies; the ids of new ones are appended to *added.
+Failure add_copies(Change& change, Table* t, std::vector<TableId>* added);
+
+// ---- foreign keys (apply_foreign.cc)
+// Completes the foreign keys of a definition and adds their indexes. Checks them, and those that refer to it.
+Failure resolve_foreign_keys(const Catalog& c, Table* t);
+// Updates Table::children of the parents that the table had before, or has now.
+void link_parents(Change& change, const Table& before);
+// A table or one of its columns has another name.
+void follow_rename(Change& change, const Table& before, const Table& after);
+
+// ---- alterations (apply_redefine.cc)
+CommandResult abort_alteration(Change& change, Job& job, const AbortReorg& x);
+void repeat_alterations(Change& change);  // the cluster was restored from its disks
+// Gives fully replicated tables copies on the node groups that this reorganisation uses. Its ids are those of new jobs.
+CommandResult follow_groups(Change& change, const StartReorg& x);
+// A running backup begins again: a table has another definition, and perhaps another id.
+void restart_backup(Change& change, TableId before, const Table& after);
+
 CommandResult run(Change& change, const LeaderStarts& x);
 CommandResult run(Change& change, const ChangeConfig& x);
 CommandResult run(Change& change, const NodeJoins& x);
@@ -100,5 +139,7 @@ CommandResult run(Change& change, const ChangePace& x);
 CommandResult run(Change& change, const AlterTable& x);
 CommandResult run(Change& change, const IndexesReady& x);
 CommandResult run(Change& change, const RaiseLevel& x);
+CommandResult run(Change& change, const RedefineTable& x);
+CommandResult run(Change& change, const AdvanceAlteration& x);
 
 }  // namespace ndb::meta::rules

@@ -38,73 +38,150 @@ std::uint64_t tables_max(const Catalog& c) {
 
 }  // namespace
 
-CommandResult run(Change& change, const CreateTable& x) {
-  Catalog& c = change.c;
-  if (auto f = check_definition(x.table)) return refuse(std::move(f));
-  if (const Table* t = c.table(x.table.name)) {
-    if (x.if_not_exists) return nothing_to_do(fmt::format("table \"{}\" exists already", t->name), {t->id});
-    return refuse(Error::table_exists, fmt::format("table \"{}\" exists already", t->name));
-  }
-  std::vector<Table> hidden;
-  for (const UniqueIndex& i : x.table.unique) {
-    const Table& h = hidden.emplace_back(hidden_table(x.table, i));
-    if (c.table(h.name) != nullptr) {
-      return refuse(Error::table_exists,
-                    fmt::format("table \"{}\", which is to hold a unique index, exists already", h.name));
+Result<const Table*> user_table(const Catalog& c, const std::string& name) {
+  const Table* t = c.table(name);
+  if (t == nullptr) return {Error::no_such_table, fmt::format("no such table: \"{}\"", name)};
+  if (t->owner == 0) return t;
+  return {Error::bad_definition,
+          fmt::format("table \"{}\" holds {} of table \"{}\" and changes with it", t->name,
+                      t->purpose == Purpose::unique_index ? "a unique index" : "data", c.table(t->owner)->name)};
+}
+
+Failure alteration_lock(const Catalog& c, const Table& t) {
+  for (const auto& [id, job] : c.jobs) {
+    const auto altered = [&name = job.table_name](const std::string& other) { return same_name(name, other); };
+    if (!job.alters()) continue;
+    if (altered(t.name) || std::ranges::any_of(t.children, altered) ||
+        std::ranges::any_of(t.foreign, altered, &ForeignKey::parent)) {
+      return {Error::schema_busy, fmt::format("table \"{}\" is being altered (job {}, {}); wait for it", job.table_name,
+                                              id, name_of(job.phase))};
     }
   }
-  if (const std::uint64_t most = tables_max(c); c.tables.size() + hidden.size() >= most) {
-    return refuse(Error::too_many_tables, fmt::format("the cluster takes at most {} tables (MaxNoOfTables)", most));
+  return {};
+}
+
+Table as_defined(const Table& t) {
+  Table d;
+  d.name = t.name;
+  d.columns = t.columns;
+  for (Column& column : d.columns) column.old_rows.reset();
+  d.primary_key = t.primary_key;
+  d.distribution_key = t.distribution_key;
+  for (const UniqueIndex& u : t.unique) d.unique.push_back({u.name, u.columns});
+  for (const OrderedIndex& i : t.ordered) d.ordered.push_back({i.name, i.parts});
+  d.foreign = t.foreign;
+  d.checks = t.checks;
+  d.balance = t.balance;
+  d.fully_replicated = t.fully_replicated;
+  return d;
+}
+
+Result<TableId> add_table(Change& change, Table t, GroupId only) {
+  Catalog& c = change.c;
+  if (t.name.empty()) t.name = fmt::format("{:.100}${}", c.table(t.owner)->name, c.next_table);
+  if (auto f = check_definition(t)) return f;
+  if (c.table(t.name) != nullptr) return {Error::table_exists, fmt::format("table \"{}\" exists already", t.name)};
+  if (const std::uint64_t most = tables_max(c); c.tables.size() >= most) {
+    return {Error::too_many_tables, fmt::format("the cluster takes at most {} tables (MaxNoOfTables)", most)};
   }
-  auto distribution = new_distribution(c);
-  if (!distribution) return refuse(distribution.failure());
-  Table t = x.table;
-  t.id = c.next_table++;
+  auto distribution = new_distribution(c, t.balance, only);
+  if (!distribution) return distribution.failure();
+  t.id = c.next_table;
   t.created = change.index;
-  t.distribution = *distribution;
-  t.index_of = 0;
-  t.added = 0;
-  for (Column& column : t.columns) column.old_rows.reset();
+  t.distribution = std::move(*distribution);
   for (std::size_t i = 0; i < t.ordered.size(); i++) {  // there are no rows yet: all replicas have these indexes
     t.ordered[i].id = OrderedIndex::make_id(change.index, i);
     t.ordered[i].ready = true;
   }
-  for (std::size_t i = 0; i < hidden.size(); i++) {
-    Table& h = hidden[i];
-    t.unique[i].table = h.id = c.next_table++;
-    h.index_of = t.id;
-    h.created = change.index;
-    h.distribution = *distribution;
-  }
-  const TableId id = t.id;
   change.table(std::move(t));
-  for (Table& h : hidden) change.table(std::move(h));
-  return done({id});
+  return c.next_table++;
+}
+
+Failure add_side(Change& change, Table* t) {
+  const bool needed =
+      std::ranges::any_of(t->columns, [](const Column& c) { return is_long(c.type) || c.auto_increment; });
+  if (t->side != 0 || !needed || change.c.feature_level < kLevelWithRules) return {};
+  const auto id = add_table(change, side_table(*t));
+  if (id) t->side = *id;
+  return id.failure();
+}
+
+Failure add_copies(Change& change, Table* t, std::vector<TableId>* added) {
+  const Catalog& c = change.c;
+  std::vector<GroupId> groups;
+  for (const auto& [id, group] : c.groups) {
+    if (t->fully_replicated && !being_drained(c, id)) groups.push_back(id);
+  }
+  if (groups.size() == 1) groups.clear();  // the table itself has all rows there
+  std::erase_if(t->copies, [&](TableId id) { return std::erase(groups, c.home({id, 0})) == 0; });
+  for (const GroupId group : groups) {
+    Table copy;
+    copy.columns = t->columns;
+    copy.added = t->added;
+    copy.primary_key = t->primary_key;
+    copy.distribution_key = t->distribution_key;
+    copy.owner = t->id;
+    copy.purpose = Purpose::copy;
+    const auto id = add_table(change, std::move(copy), group);
+    if (!id) return id.failure();
+    t->copies.push_back(*id);
+    added->push_back(*id);
+  }
+  return {};
+}
+
+namespace {
+CommandResult create_table(Change& change, Table t) {
+  if (auto f = alteration_lock(change.c, t)) return refuse(std::move(f));
+  if (auto f = resolve_foreign_keys(change.c, &t)) return refuse(std::move(f));
+  const auto id = add_table(change, t);
+  if (!id) return refuse(id.failure());
+  t = *change.c.table(*id);
+  for (UniqueIndex& u : t.unique) {
+    const auto hidden = add_table(change, hidden_table(t, u));
+    if (!hidden) return refuse(hidden.failure());
+    u.table = *hidden;
+  }
+  std::vector<TableId> copies;
+  if (auto f = add_side(change, &t)) return refuse(std::move(f));
+  if (auto f = add_copies(change, &t, &copies)) return refuse(std::move(f));
+  if (t.has_rules() || t.side != 0) change.definition(t);
+  link_parents(change, t);
+  return done({*id});
+}
+}  // namespace
+
+CommandResult run(Change& change, const CreateTable& x) {
+  if (auto f = check_definition(x.table)) return refuse(std::move(f));
+  if (const Table* t = change.c.table(x.table.name)) {
+    if (x.if_not_exists) return nothing_to_do(fmt::format("table \"{}\" exists already", t->name), {t->id});
+    return refuse(Error::table_exists, fmt::format("table \"{}\" exists already", t->name));
+  }
+  return all_or_nothing(change, [&](Change& trial) { return create_table(trial, as_defined(x.table)); });
 }
 
 CommandResult run(Change& change, const DropTable& x) {
   Catalog& c = change.c;
-  const Table* t = c.table(x.name);
-  if (t == nullptr) {
-    auto text = fmt::format("no such table: \"{}\"", x.name);
-    return x.if_exists ? nothing_to_do(std::move(text)) : refuse(Error::no_such_table, std::move(text));
+  const auto found = user_table(c, x.name);
+  if (found.error() == Error::no_such_table && x.if_exists) return nothing_to_do(found.failure().text);
+  if (!found) return refuse(found.failure());
+  const Table t = **found;
+  if (auto f = alteration_lock(c, t)) return refuse(std::move(f));
+  for (const std::string& child : t.children) {
+    if (child != t.name)
+      return refuse(Error::row_referenced,
+                    fmt::format("table \"{}\" has a foreign key to table \"{}\"; drop that first", child, t.name));
   }
-  if (t->index_of != 0) {
-    return refuse(Error::bad_definition,
-                  fmt::format("table \"{}\" holds a unique index of table \"{}\" and is dropped with it", t->name,
-                              c.table(t->index_of)->name));
+  std::vector<TableId> all = t.hidden();
+  all.insert(all.begin(), t.id);
+  for (const TableId id : all) {
+    if (auto f = schema_lock(c, c.table(id))) return refuse(std::move(f));
   }
-  const TableId id = t->id;
-  const std::vector<UniqueIndex> unique = t->unique;
-  if (auto f = schema_lock(c, t)) return refuse(std::move(f));
-  for (const UniqueIndex& i : unique) {
-    if (auto f = schema_lock(c, c.table(i.table))) return refuse(std::move(f));
-  }
-  for (const UniqueIndex& i : unique) c.tables.erase(i.table);
-  c.tables.erase(id);
+  for (const TableId id : all) c.tables.erase(id);
+  link_parents(change, t);
   change.view();
   change.changed();
-  return done({id});
+  return done({t.id});
 }
 
 }  // namespace ndb::meta::rules

@@ -53,14 +53,21 @@ const CommandResult* Catalog::outcome_of(const RequestId& id) const {
 
 const Job* Catalog::running_job() const {
   for (auto i = jobs.rbegin(); i != jobs.rend(); ++i) {
-    if (i->second.state == JobState::running) return &i->second;
+    if (i->second.state == JobState::running && !i->second.alters()) return &i->second;
   }
   return nullptr;
 }
 
 const Job* Catalog::next_job_to_run() const {
   if (const Job* job = running_job()) return job;
-  const auto first = std::find_if(jobs.begin(), jobs.end(), [](const auto& j) { return j.second.active(); });
+  const auto first =
+      std::find_if(jobs.begin(), jobs.end(), [](const auto& j) { return j.second.state == JobState::waiting; });
+  return first == jobs.end() ? nullptr : &first->second;
+}
+
+const Job* Catalog::current_job() const {
+  if (const Job* job = next_job_to_run()) return job;
+  const auto first = std::find_if(jobs.begin(), jobs.end(), [](const auto& j) { return j.second.alters(); });
   return first == jobs.end() ? nullptr : &first->second;
 }
 
@@ -108,24 +115,25 @@ std::vector<NodeId> Catalog::backups(GroupId group_id, FragmentId fragment) cons
 
 // --- placement of fragments
 
-std::uint32_t fragments_on(const Catalog& c, const Group& g) {
+std::uint32_t fragments_on(const Catalog& c, const Group& g, Balance balance) {
   std::uint32_t workers = limits::kWorkersMax;
   for (const NodeId id : g.members) {
     const Node* n = c.node(id);
     workers = std::min(workers, n == nullptr ? 1u : std::max(1u, std::uint32_t{n->workers}));
   }
-  return c.replicas * workers;
+  if (balance == Balance::rp_by_node || balance == Balance::ra_by_node) workers = 1;
+  return balance == Balance::rp_by_ldm || balance == Balance::rp_by_node ? c.replicas * workers : workers;
 }
 
 namespace {
 
 // Appends the fragments of one more group.
-Failure add_group(const Catalog& c, const Group& g, std::vector<GroupId>* groups) {
+Failure add_group(const Catalog& c, const Group& g, Balance balance, std::vector<GroupId>* groups) {
   if (c.primary(g.id, 0) == 0) {
     return {Error::not_ready, fmt::format("node group {} has no member in sync; start its nodes {} or drop the group",
                                           g.id, listed(g.members))};
   }
-  const std::uint32_t n = fragments_on(c, g);
+  const std::uint32_t n = fragments_on(c, g, balance);
   if (groups->size() + n > limits::kFragmentsMax) {
     return {Error::too_many_fragments, fmt::format("a table takes at most {} fragments", limits::kFragmentsMax)};
   }
@@ -133,29 +141,24 @@ Failure add_group(const Catalog& c, const Group& g, std::vector<GroupId>* groups
   return {};
 }
 
-}  // namespace
-
-namespace {
-
 bool contains(const std::vector<GroupId>& v, GroupId g) { return std::find(v.begin(), v.end(), g) != v.end(); }
 
-// Whether a running or waiting reorganisation moves tables off this group.
+}  // namespace
+
 bool being_drained(const Catalog& c, GroupId g) {
   return std::any_of(c.jobs.begin(), c.jobs.end(),
                      [&](const auto& j) { return j.second.active() && contains(j.second.drain, g); });
 }
 
-}  // namespace
-
-Result<Distribution> new_distribution(const Catalog& c) {
+Result<Distribution> new_distribution(const Catalog& c, Balance balance, GroupId only) {
   Distribution d;
   if (c.groups.empty()) {
     return Failure{Error::not_ready, c.started ? "there is no node group; create one first"
                                                : "the cluster has not been started: there is no node group yet"};
   }
   for (const auto& [id, g] : c.groups) {
-    if (being_drained(c, id)) continue;
-    if (auto f = add_group(c, g, &d.groups)) return f;
+    if (being_drained(c, id) || (only != kNoGroup && id != only)) continue;
+    if (auto f = add_group(c, g, balance, &d.groups)) return f;
   }
   if (d.groups.empty()) {
     return Failure{Error::not_ready, "tables are being moved off all node groups; wait for that, or cancel it"};
@@ -185,6 +188,7 @@ Result<std::vector<const Table*>> tables_to_move(const Catalog& c, const std::ve
   const std::vector<GroupId>* groups = nullptr;  // of the previous table; most tables have the same
   bool lies = false;
   auto add = [&](const Table* t) {
+    if (t->purpose == Purpose::copy || t->purpose == Purpose::retired) return;
     if (groups == nullptr || *groups != t->distribution.groups) lies = lies_as_asked(c, t->distribution.groups, drain);
     groups = &t->distribution.groups;
     if (t->distribution.phase != Phase::none || !lies) tables.push_back(t);
@@ -199,8 +203,8 @@ Result<std::vector<const Table*>> tables_to_move(const Catalog& c, const std::ve
     if (t == nullptr) return Failure{Error::no_such_table, fmt::format("no such table: \"{}\"", name)};
     if (!known.insert(t->id).second) continue;
     add(t);
-    for (const UniqueIndex& i : t->unique) {
-      if (known.insert(i.table).second) add(c.table(i.table));
+    for (const TableId id : t->hidden()) {
+      if (known.insert(id).second) add(c.table(id));
     }
   }
   return tables;
@@ -223,6 +227,7 @@ Result<Distribution> planned_distribution(const Catalog& c, const Table& t, cons
     if (c.group(g) == nullptr) return Failure{Error::no_such_group, fmt::format("no such node group: {}", g)};
   }
   Distribution d = t.distribution;
+  if (t.purpose == Purpose::copy) return d;  // it belongs to its group
   std::vector<FragmentId> from, to;
   for (std::size_t f = 0; f < d.groups.size(); f++) {
     if (d.groups[f] == kNoGroup) continue;
@@ -234,7 +239,7 @@ Result<Distribution> planned_distribution(const Catalog& c, const Table& t, cons
   const std::size_t old_n = d.groups.size();
   for (const auto& [id, g] : c.groups) {
     if (contains(t.distribution.groups, id) || contains(drain, id)) continue;
-    if (auto f = add_group(c, g, &d.groups)) return f;
+    if (auto f = add_group(c, g, t.balance, &d.groups)) return f;
   }
   const bool grows = d.groups.size() > old_n;
   if (!drains && !grows) return t.distribution;

@@ -84,9 +84,9 @@ struct Generation {
   std::shared_ptr<const StoredConfig> image;
 };
 
-enum class JobKind : std::uint8_t { reorganise = 1 };
+enum class JobKind : std::uint8_t { reorganise = 1, alter };
 enum class JobState : std::uint8_t {
-  running = 0,  // one at a time; between two lots of its tables its phase is `none`
+  running = 0,  // one reorganisation at a time; between two lots of its tables its phase is `none`
   done,
   rolled_back,  // it ended before all its tables were where requested; `moved` of them are
   waiting,      // for earlier jobs
@@ -144,6 +144,12 @@ struct Job {
   std::uint64_t rows_moved = 0;    // so far, without the tables that are moving
   bool undoing = false;            // the moving tables are rolled back: copies are being removed
   Pace pace;
+  // An alteration (docs/SCHEMA.md) runs beside other jobs. It has no lots, and these instead:
+  TableId table = 0;
+  View view = 0;                 // in which its present step began
+  bool rows_pending = false;     // in this step a management server goes through the rows
+  std::vector<TableId> retired;  // dropped at its end; after a rebuild the old version is the first
+  bool alters() const { return kind == JobKind::alter && active(); }
   bool active() const { return state == JobState::running || state == JobState::waiting; }
   friend bool operator==(const Job&, const Job&) = default;
 };
@@ -151,6 +157,7 @@ struct Job {
 // A cluster uses only what its feature level allows, so servers of the previous release can run in it until an operator
 // raises the level. Version 0.1 knows level 1.
 inline constexpr std::uint8_t kLevelWithFeed = 2;
+inline constexpr std::uint8_t kLevelWithRules = 2;  // constraints, long values, alterations
 inline constexpr std::uint8_t kNewestLevel = kLevelWithFeed;
 
 struct Catalog {
@@ -204,7 +211,8 @@ struct Catalog {
     return lease_ms * kMillisecond > limits::kLease ? lease_ms * kMillisecond : limits::kLease;
   }
   const Backup* running_backup() const;    // nullptr = none
-  const Job* running_job() const;          // nullptr = none
+  const Job* current_job() const;          // of any kind: the one that an operator means by default
+  const Job* running_job() const;          // reorganisation; nullptr = none
   const Job* next_job_to_run() const;      // the one that runs, else the first one that waits
   const Job* job_of(TableId table) const;  // that moves this table now
 
@@ -241,11 +249,12 @@ bool holds_rows_that_count(const Catalog& c, GroupId group);
 // lost, but the job cannot continue. nullptr = none.
 const Group* lost_target(const Catalog& c);
 std::string lost_target_text(const Group& g);
-// Fragments that a new table gets on this group: replicas for each worker that every member has.
-std::uint32_t fragments_on(const Catalog& c, const Group& g);
+// Fragments that a new table gets on this group: by default, replicas for each worker that every member has.
+std::uint32_t fragments_on(const Catalog& c, const Group& g, Balance balance = {});
+bool being_drained(const Catalog& c, GroupId g);  // by a running or waiting reorganisation
 // The distribution of a table that is created now. not_ready: no group, or one without an in-sync member.
-Result<Distribution> new_distribution(const Catalog& c);
-// The tables that a reorganisation moves, each with the hidden tables of its unique indexes: `names`, or all when it is
+Result<Distribution> new_distribution(const Catalog& c, Balance balance = {}, GroupId only = kNoGroup);
+// The tables that a reorganisation moves, each with its hidden tables: `names`, or all when it is
 // empty, without those that are already where requested. A moving table is among them: it may still be rolled back.
 // Cheap: checks groups, not buckets.
 Result<std::vector<const Table*>> tables_to_move(const Catalog& c, const std::vector<std::string>& names,

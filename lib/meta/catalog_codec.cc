@@ -93,8 +93,7 @@ void encode(Writer& w, const Job& j, bool paces) {
   w.u64(j.id);
   w.u8(static_cast<std::uint8_t>(j.kind));
   w.u8(static_cast<std::uint8_t>(j.state));
-  count(w, j.tables.size());
-  for (const TableId t : j.tables) w.u32(t);
+  codec::encode_tables(w, j.tables);
   count(w, j.queue.size());
   for (std::size_t i = 0; i < j.queue.size(); i++) w.u32(j.queue[i]);
   w.u32(j.total);
@@ -115,22 +114,21 @@ void encode(Writer& w, const Job& j, bool paces) {
   w.u64(j.pace.rows_per_s);
   w.u32(j.pace.max_p99_us);
   flag(w, j.pace.paused);
-}
-
-std::vector<TableId> decode_tables(Reader& r, std::size_t max) {
-  std::vector<TableId> ids(count(r, max, sizeof(TableId)));
-  for (TableId& t : ids) t = r.u32();
-  return ids;
+  if (j.kind != JobKind::alter) return;
+  w.u32(j.table);
+  w.u64(j.view);
+  flag(w, j.rows_pending);
+  codec::encode_tables(w, j.retired);
 }
 
 void decode(Reader& r, Job* j, std::uint8_t format) {
   const bool queues = format >= kFormatWithQueues;
   j->id = r.u64();
-  j->kind = number(r, JobKind::reorganise, JobKind::reorganise);
+  j->kind = number(r, JobKind::alter, JobKind::reorganise);
   j->state = number(r, queues ? JobState::waiting : JobState::rolled_back);
   if (queues) {
-    j->tables = decode_tables(r, limits::kLotTables);
-    if (std::vector<TableId> ids = decode_tables(r, limits::kTablesMax); !ids.empty())
+    j->tables = codec::decode_tables(r, limits::kLotTables);
+    if (std::vector<TableId> ids = codec::decode_tables(r, limits::kTablesMax); !ids.empty())
       j->queue = TableQueue(std::move(ids));
     j->total = r.u32();
     j->moved = r.u32();
@@ -156,6 +154,11 @@ void decode(Reader& r, Job* j, std::uint8_t format) {
   j->pace.rows_per_s = r.u64();
   j->pace.max_p99_us = r.u32();
   j->pace.paused = flag(r);
+  if (j->kind != JobKind::alter) return;
+  j->table = r.u32();
+  j->view = r.u64();
+  j->rows_pending = flag(r);
+  j->retired = codec::decode_tables(r, limits::kTablesMax);
 }
 
 void encode(Writer& w, const RequestId& id) {

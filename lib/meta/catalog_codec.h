@@ -15,5 +15,7 @@ void encode(Writer& w, const Column& c);
 void decode(Reader& r, Column* c);
 void encode(Writer& w, const OrderedIndex& i);
 void decode(Reader& r, OrderedIndex* i);
+void encode_tables(Writer& w, const std::vector<TableId>& ids);
+std::vector<TableId> decode_tables(Reader& r, std::size_t max);
 
 }  // namespace ndb::meta::codec

@@ -21,13 +21,16 @@ bool group_holds(const Catalog& c, const Group& g) {
 bool indexes_hold(const Catalog& c, const Table& t) {
   for (const UniqueIndex& i : t.unique) {
     const Table* hidden = c.table(i.table);
-    if (hidden == nullptr || hidden->index_of != t.id || hidden->primary_key.size() != i.columns.size()) return false;
+    if (hidden == nullptr || hidden->owner != t.id || hidden->primary_key.size() != i.columns.size()) return false;
     if (hidden->columns != hidden_table(t, i).columns) return false;
   }
-  if (t.index_of == 0) return true;
-  const Table* of = c.table(t.index_of);
+  const auto exists = [&](TableId id) { return c.table(id) != nullptr; };
+  if (!std::ranges::all_of(t.hidden(), exists) || !std::ranges::all_of(t.alteration.tables, exists)) return false;
+  if (t.owner == 0) return true;
+  const Table* of = c.table(t.owner);
   return of != nullptr &&
-         std::any_of(of->unique.begin(), of->unique.end(), [&](const UniqueIndex& i) { return i.table == t.id; });
+         (t.purpose == Purpose::retired ||
+          std::ranges::count(of->hidden(), t.id) + std::ranges::count(of->alteration.tables, t.id) > 0);
 }
 
 }  // namespace
@@ -64,6 +67,8 @@ bool catalog_holds(const Catalog& c) {
   }
   for (const auto& [id, j] : c.jobs) {
     if (id >= c.next_job) return false;
+    if (j.alters() && c.table(j.table) == nullptr) return false;
+    if (j.alters()) continue;
     if ((j.state != JobState::running || j.tables.empty()) && (j.phase != Phase::none || !j.tables.empty()))
       return false;
     for (const TableId moving : j.tables) {

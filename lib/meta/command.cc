@@ -344,6 +344,22 @@ void take(Reader& r, IndexesReady* x) {
   x->created = r.u64();
 }
 
+void put(Writer& w, const RedefineTable& x) {
+  encode(w, x.table);
+  w.u64(x.based_on);
+  w.put(x.now_s);
+  w.u64(x.rows);
+}
+void take(Reader& r, RedefineTable* x) {
+  if (!decode(r, &x->table)) r.fail();
+  x->based_on = r.u64();
+  x->now_s = r.get<std::int64_t>();
+  x->rows = r.u64();
+}
+
+void put(Writer& w, const AdvanceAlteration& x) { w.put(x); }
+void take(Reader& r, AdvanceAlteration* x) { *x = r.get<AdvanceAlteration>(); }
+
 // The number on the wire is the position in CommandBody: new commands go to its end.
 template <std::size_t I = 0>
 void take_body(Reader& r, std::size_t kind, CommandBody* body) {
@@ -407,7 +423,9 @@ const char* name_of(const CommandBody& b) {
                                       "change pace",
                                       "alter table",
                                       "indexes ready",
-                                      "raise feature level"};
+                                      "raise feature level",
+                                      "redefine table",
+                                      "advance alteration"};
   static_assert(std::size(names) == std::variant_size_v<CommandBody>);
   return names[b.index()];
 }

@@ -204,6 +204,21 @@ struct IndexesReady {
   Version created = 0;
 };
 
+// Gives a table another definition; columns are matched by name. If rows must be checked or copied, this starts a job
+// (docs/SCHEMA.md), and the result has its id.
+struct RedefineTable {
+  Table table;
+  std::uint64_t based_on = 0;  // fingerprint() of the definition that it was made from; 0 = any
+  std::int64_t now_s = 0;
+  std::uint64_t rows = 0;  // an estimate
+};
+// The step of this job that began in this view is complete.
+struct AdvanceAlteration {
+  std::uint64_t job = 0;
+  View view = 0;
+  std::uint64_t rows = 0;
+};
+
 // Every server knows this feature level. There is no way back.
 struct RaiseLevel {
   std::uint8_t level = 0;
@@ -213,7 +228,7 @@ using CommandBody =
     std::variant<LeaderStarts, ChangeConfig, NodeJoins, StartCluster, NodeInSync, NodeDown, CreateGroups, DropGroup,
                  CreateTable, DropTable, StartReorg, AdvanceReorg, AbortReorg, SetSingleUser, SetNodeEnabled,
                  EpochDurable, RestartCluster, AllowLease, ContinueReorg, StartBackup, AdvanceBackup, EndBackup,
-                 RemoveBackup, ChangePace, AlterTable, IndexesReady, RaiseLevel>;
+                 RemoveBackup, ChangePace, AlterTable, IndexesReady, RaiseLevel, RedefineTable, AdvanceAlteration>;
 
 struct Command {
   RequestId request;
@@ -224,6 +239,9 @@ struct Command {
 void encode(Writer& w, const Command& c);
 bool decode(Reader& r, Command* c);
 const char* name_of(const CommandBody& b);  // "create table", for logs
+
+// Fails while servers of a release without constraints, long values and alterations may run in the cluster.
+Failure rules_allowed(const Catalog& c);
 
 // Applies one entry. Pure: the result depends on the arguments only. Postcondition: c->version == index.
 CommandResult apply(Catalog* c, Version index, const Command& command);

@@ -226,7 +226,7 @@ Failure check_unique(const Table& t) {
   if (t.unique.size() > limits::kUniqueIndexesMax) {
     return bad(fmt::format("a table takes at most {} unique indexes", limits::kUniqueIndexesMax));
   }
-  if (!t.unique.empty() && t.index_of != 0) return bad("an index has no indexes");
+  if (!t.unique.empty() && t.owner != 0) return bad("an index has no indexes");
   std::vector<std::string> names;
   for (const UniqueIndex& i : t.unique) {
     if (auto wrong = wrong_name(i.name); !wrong.empty()) return bad("the name of a unique index " + wrong);
@@ -253,7 +253,7 @@ Failure check_ordered(const Table& t) {
   if (t.ordered.size() > limits::kOrderedIndexesMax) {
     return bad(fmt::format("a table takes at most {} ordered indexes", limits::kOrderedIndexesMax));
   }
-  if (!t.ordered.empty() && t.index_of != 0) return bad("an index has no indexes");
+  if (!t.ordered.empty() && t.purpose == Purpose::unique_index) return bad("an index has no indexes");
   std::vector<std::string> names;
   for (const UniqueIndex& u : t.unique) names.push_back(u.name);
   for (const OrderedIndex& i : t.ordered) {
@@ -308,6 +308,38 @@ Failure check_added(const Table& t) {
   return {};
 }
 
+Failure check_constraints(const Table& t) {
+  if (std::max(t.foreign.size(), t.checks.size()) > limits::kConstraintsMax)
+    return bad(fmt::format("a table takes at most {0} foreign keys and {0} checks", limits::kConstraintsMax));
+  std::vector<std::string> names;
+  const auto check = [&](const auto& c) -> Failure {
+    if (auto wrong = wrong_name(c.name); !wrong.empty()) return bad("the name of a constraint " + wrong);
+    if (std::ranges::any_of(names, [&](const std::string& n) { return same_name(n, c.name); }))
+      return bad(fmt::format("two constraints have the name \"{}\"", c.name));
+    names.push_back(c.name);
+    if (std::ranges::all_of(c.columns, [&](std::uint16_t n) { return n < t.columns.size(); })) return {};
+    return bad(fmt::format("constraint \"{}\" names a column that does not exist", c.name));
+  };
+  for (const Check& c : t.checks) {
+    if (auto f = check(c)) return f;
+    if (c.expression.size() > limits::kMetaTextBytesMax) return bad("check \"" + c.name + "\" is too long");
+  }
+  for (const ForeignKey& k : t.foreign) {
+    if (auto f = check(k)) return f;
+    for (const std::uint16_t n : k.columns) {
+      if (t.columns[n].nullable || (k.on_delete != Action::set_null && k.on_update != Action::set_null)) continue;
+      return bad(
+          fmt::format("foreign key \"{}\" sets column \"{}\" to null, which is NOT NULL", k.name, t.columns[n].name));
+    }
+  }
+  int counters = 0;
+  for (const Column& c : t.columns) {
+    if (c.auto_increment && (!is_integer(c.type) || c.default_value || ++counters > 1))
+      return bad(fmt::format("column \"{}\": AUTO_INCREMENT takes one integer column without a default", c.name));
+  }
+  return {};
+}
+
 }  // namespace
 
 Failure check_definition(const Table& t) {
@@ -317,6 +349,7 @@ Failure check_definition(const Table& t) {
   if (auto f = check_distribution_key(t)) return f;
   if (auto f = check_unique(t)) return f;
   if (auto f = check_ordered(t)) return f;
+  if (auto f = check_constraints(t)) return f;
   return check_added(t);
 }
 
@@ -347,10 +380,11 @@ Table hidden_table(const Table& t, const UniqueIndex& index) {
   for (Column& c : hidden.columns) {
     c.nullable = false;
     c.default_value.reset();
-    c.now_by_default = false;
+    c.now_by_default = c.auto_increment = false;
     c.old_rows.reset();
   }
-  hidden.index_of = t.id;
+  hidden.owner = t.id;
+  hidden.purpose = Purpose::unique_index;
   return hidden;
 }
 

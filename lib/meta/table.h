@@ -42,10 +42,12 @@ enum class Type : std::uint8_t {
   year,
   bit,  // length in bits, 1..64
   text,
-  blob,  // in the row, up to the row limit
+  blob,  // in the row while they fit, else in parts (store/long_value.h)
 };
 
 inline bool is_binary(Type t) { return t == Type::binary || t == Type::varbinary || t == Type::blob; }
+inline bool is_long(Type t) { return t == Type::text || t == Type::blob; }
+inline bool is_integer(Type t) { return t <= Type::ubigint; }
 
 struct Column {
   std::string name;
@@ -58,8 +60,13 @@ struct Column {
   bool now_by_default = false;                 // the default is the time of the insert instead
   // Of a column that was added later: what older rows have in it, in stored form (store/value.h); nothing = null.
   std::optional<std::string> old_rows{};
+  bool auto_increment = false;
   friend bool operator==(const Column&, const Column&) = default;
 };
+
+inline bool same_type(const Column& a, const Column& b) {
+  return a.type == b.type && a.length == b.length && a.precision == b.precision && a.scale == b.scale;
+}
 
 enum class Phase : std::uint8_t {  // of a reorganisation (docs/REORG.md)
   none = 0,
@@ -144,7 +151,7 @@ struct Distribution {
 };
 
 // A unique index: a hidden table keyed by the indexed columns. A row that has a value in all of them has one index row;
-// a row with a null in one of them has none. Clients maintain it (lib/client/indexes.h).
+// a row with a null in one of them has none. Clients maintain it (lib/client/write_plan.h).
 struct UniqueIndex {
   std::string name;
   std::vector<std::uint16_t> columns;  // in key order
@@ -172,6 +179,57 @@ struct OrderedIndex {
 };
 static_assert(limits::kOrderedIndexesMax <= 1u << OrderedIndex::kPlaceBits);
 
+// What happens to a row when the row that it refers to is removed, or changes the referenced values.
+enum class Action : std::uint8_t { no_action, restrict, cascade, set_null };
+inline constexpr const char* kActions[] = {"NO ACTION", "RESTRICT", "CASCADE", "SET NULL"};
+
+struct ForeignKey {
+  std::string name;
+  std::vector<std::uint16_t> columns;
+  std::string parent;
+  std::vector<std::string> parent_columns;  // its primary key or a unique index; empty in a request: the primary key
+  Action on_delete = Action::no_action, on_update = Action::no_action;
+  friend bool operator==(const ForeignKey&, const ForeignKey&) = default;
+};
+
+struct Check {
+  std::string name;
+  std::string expression;              // in SQLite's language
+  std::vector<std::uint16_t> columns;  // that it uses
+  friend bool operator==(const Check&, const Check&) = default;
+};
+
+// Fragments on each node group: one for each replica (RP) or one for all (RA); for each worker (LDM) or for all (NODE).
+enum class Balance : std::uint8_t { rp_by_ldm, ra_by_ldm, rp_by_node, ra_by_node };
+inline constexpr const char* kBalances[] = {"FOR_RP_BY_LDM", "FOR_RA_BY_LDM", "FOR_RP_BY_NODE", "FOR_RA_BY_NODE"};
+
+// Why a table exists. All but the first kind are hidden, and belong to a table of a user (docs/SCHEMA.md).
+enum class Purpose : std::uint8_t {
+  user,
+  unique_index,
+  side,          // parts of long values, and the counter of AUTO_INCREMENT
+  copy,          // all rows of a fully replicated table, on one node group
+  next_version,  // the rows in their new shape, during a rebuild
+  key_guard,     // new primary key -> old one, during a rebuild
+  retired,       // about to be dropped
+};
+
+struct Table;
+// A table's definition inside another table or a command; it has no distribution. May be empty.
+struct Definition : std::shared_ptr<const Table> {
+  Definition() = default;
+  explicit Definition(Table t);
+  friend bool operator==(const Definition& a, const Definition& b);
+};
+
+// What clients and data nodes must know of the job that alters a table.
+struct Alteration {
+  Phase phase = Phase::none;
+  Definition target;
+  std::vector<TableId> tables;  // hidden ones that are being filled
+  friend bool operator==(const Alteration&, const Alteration&) = default;
+};
+
 struct Table {
   TableId id = 0;
   std::string name;
@@ -181,11 +239,31 @@ struct Table {
   Distribution distribution;
   Version created = 0;
   std::vector<UniqueIndex> unique;
-  TableId index_of = 0;  // hidden: holds a unique index of that table
+  TableId owner = 0;  // of a hidden table
   std::vector<OrderedIndex> ordered;
   std::uint16_t added = 0;  // so many of the last columns were added later: older rows do not have them (store/row.h)
-  // Its rows may be written only together with those of other tables.
-  bool needs_index_maintenance() const { return !unique.empty() || index_of != 0; }
+  Purpose purpose = Purpose::user;
+  TableId side = 0;
+  std::vector<ForeignKey> foreign;
+  std::vector<std::string> children;  // tables with a foreign key to this one
+  std::vector<Check> checks;
+  Balance balance = Balance::rp_by_ldm;
+  bool fully_replicated = false;
+  std::vector<TableId> copies;
+  Alteration alteration;
+  View rules_view = 0;  // writers must know this view: since then a write has other consequences
+  Definition former;    // the version that this one has replaced in a rebuild,
+  Epoch since = 0;      // ... after this epoch
+
+  // Even an insert has consequences or conditions (client/write_plan.h).
+  bool has_insert_rules() const {
+    return !unique.empty() || !foreign.empty() || !checks.empty() || !copies.empty() || alteration.target;
+  }
+  bool has_rules() const { return has_insert_rules() || has_long_values() || !children.empty(); }
+  bool has_long_values() const;
+  int column(std::string_view column_name) const;  // -1: there is none
+  std::vector<std::string> names(const std::vector<std::uint16_t>& numbers) const;
+  std::vector<TableId> hidden() const;  // without those of an alteration
   const OrderedIndex* ordered_index(std::uint64_t index) const {
     for (const OrderedIndex& i : ordered) {
       if (i.id == index) return &i;
@@ -197,7 +275,8 @@ struct Table {
 
 // Whether the two differ in their distributions at most.
 inline bool same_definition(const Table& a, const Table& b) {
-  return a.id == b.id && a.name == b.name && a.columns == b.columns && a.unique == b.unique && a.ordered == b.ordered;
+  return a.id == b.id && a.name == b.name && a.columns == b.columns && a.unique == b.unique && a.ordered == b.ordered &&
+         a.foreign == b.foreign && a.checks == b.checks && a.side == b.side;
 }
 
 inline std::uint16_t bucket_of(std::uint64_t hash) {
@@ -232,9 +311,19 @@ std::string default_index_name(const Table& t, const std::vector<OrderedIndex::P
 // The hidden table of one of its unique indexes, without id and distribution: named "table$index", keyed by the indexed
 // columns; the other columns are those of the primary key that are not among them.
 Table hidden_table(const Table& t, const UniqueIndex& index);
+inline constexpr std::string_view kSideSuffix = "$side";
+Table side_table(const Table& t);
+// The table whose primary key the foreign key names: the parent, or one of its unique indexes. Nothing: neither.
+std::optional<TableId> referenced_key(const Table& parent, const ForeignKey& key);
+// The ordered index with exactly the columns of the foreign key, or null.
+const OrderedIndex* supporting_index(const Table& t, const ForeignKey& key);
+bool uses_rules(const Table& t);                         // it needs kLevelWithRules
+bool needs_rebuild(const Table& from, const Table& to);  // rows change their shape or their place
+std::uint64_t fingerprint(const Table& t);               // of what a user has defined
 
 // Format 1; 2 when the table has unique indexes or holds one; 3 when it has ordered indexes, added columns or defaults
-// that are the time. A program that does not support them can read neither the table nor its catalog.
+// that are the time; 4 when it has anything newer. A program that does not support them can read neither the table nor
+// its catalog.
 //
 // `before`: the table in front of this one in the same bytes, if any; a map that both share is written once.
 void encode(Writer& w, const Table& t, const Table* before = nullptr);

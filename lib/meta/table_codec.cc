@@ -97,13 +97,15 @@ void decode(Reader& r, Distribution* d, const Distribution* before) {
 
 constexpr std::uint8_t kFormatOfIndexes = 2;
 constexpr std::uint8_t kFormatOfChanges = 3;  // ordered indexes, added columns, defaults that are the time
+constexpr std::uint8_t kFormatOfRules = 4;    // constraints, more kinds of hidden tables, alterations
 
 bool has_more(const Column& c) { return c.now_by_default || c.old_rows; }
 
 std::uint8_t format_of(const Table& t) {
+  if (uses_rules(t)) return kFormatOfRules;
   if (!t.ordered.empty() || t.added != 0 || std::any_of(t.columns.begin(), t.columns.end(), has_more))
     return kFormatOfChanges;
-  return t.needs_index_maintenance() ? kFormatOfIndexes : codec::kFormat;
+  return !t.unique.empty() || t.owner != 0 ? kFormatOfIndexes : codec::kFormat;
 }
 
 void encode_column(Writer& w, const Column& c) {
@@ -158,7 +160,8 @@ void decode_indexes(Reader& r, Table* t) {
     i.columns = decode_numbers(r);
     i.table = r.u32();
   }
-  t->index_of = r.u32();
+  t->owner = r.u32();
+  if (t->owner != 0) t->purpose = Purpose::unique_index;
 }
 
 void decode_changes(Reader& r, Table* t) {
@@ -170,9 +173,122 @@ void decode_changes(Reader& r, Table* t) {
   }
 }
 
+void encode_names(Writer& w, const std::vector<std::string>& names) {
+  codec::count(w, names.size());
+  for (const std::string& name : names) w.bytes32(name);
+}
+
+std::vector<std::string> decode_names(Reader& r) {
+  std::vector<std::string> names(codec::count(r, limits::kTablesMax, 4));
+  for (std::string& name : names) name = codec::text(r);
+  return names;
+}
+
+void encode_rules(Writer& w, const Table& t) {
+  w.put(t.purpose);
+  w.u32(t.side);
+  for (const Column& c : t.columns) codec::flag(w, c.auto_increment);
+  codec::count(w, t.foreign.size());
+  for (const ForeignKey& k : t.foreign) {
+    w.bytes32(k.name);
+    encode(w, k.columns);
+    w.bytes32(k.parent);
+    encode_names(w, k.parent_columns);
+    w.put(k.on_delete);
+    w.put(k.on_update);
+  }
+  encode_names(w, t.children);
+  codec::count(w, t.checks.size());
+  for (const Check& c : t.checks) {
+    w.bytes32(c.name);
+    w.bytes32(c.expression);
+    encode(w, c.columns);
+  }
+  w.put(t.balance);
+  codec::flag(w, t.fully_replicated);
+  codec::encode_tables(w, t.copies);
+  w.put(t.alteration.phase);
+  codec::encode_tables(w, t.alteration.tables);
+  w.u64(t.rules_view);
+  w.u64(t.since);
+  for (const Definition* d : {&t.alteration.target, &t.former}) {
+    codec::flag(w, d->get() != nullptr);
+    if (*d) meta::encode(w, **d);
+  }
+}
+
+bool decode_table(Reader& r, Table* t, const Table* before, std::uint32_t depth);
+
+void decode_rules(Reader& r, Table* t, std::uint32_t depth) {
+  t->purpose = codec::number(r, Purpose::retired);
+  t->side = r.u32();
+  for (Column& c : t->columns) c.auto_increment = codec::flag(r);
+  t->foreign.resize(codec::count(r, limits::kConstraintsMax, 18));
+  for (ForeignKey& k : t->foreign) {
+    k = {codec::text(r),
+         decode_numbers(r),
+         codec::text(r),
+         decode_names(r),
+         codec::number(r, Action::set_null),
+         codec::number(r, Action::set_null)};
+  }
+  t->children = decode_names(r);
+  t->checks.resize(codec::count(r, limits::kConstraintsMax, 12));
+  for (Check& c : t->checks) c = {codec::text(r), codec::text(r), decode_numbers(r)};
+  t->balance = codec::number(r, Balance::ra_by_node);
+  t->fully_replicated = codec::flag(r);
+  t->copies = codec::decode_tables(r, limits::kGroupsMax);
+  t->alteration.phase = codec::number(r, Phase::switched);
+  t->alteration.tables = codec::decode_tables(r, limits::kTablesMax);
+  t->rules_view = r.u64();
+  t->since = r.u64();
+  for (Definition* d : {&t->alteration.target, &t->former}) {
+    if (!codec::flag(r)) continue;
+    Table inner;
+    if (depth == limits::kFormerVersionsKept || !decode_table(r, &inner, nullptr, depth + 1) || check_definition(inner))
+      return r.fail();
+    *d = Definition(std::move(inner));
+  }
+}
+
+bool decode_table(Reader& r, Table* t, const Table* before, std::uint32_t depth) {
+  Table v;
+  const std::uint8_t format = r.u8();
+  if (format < codec::kFormat || format > kFormatOfRules) r.fail();
+  v.id = r.u32();
+  v.name = codec::text(r, limits::kMetaTextBytesMax);
+  v.columns.resize(codec::count(r, UINT16_MAX, 13));
+  for (Column& c : v.columns) {
+    if (r.bad()) return false;
+    decode_column(r, &c);
+  }
+  v.primary_key = decode_numbers(r);
+  v.distribution_key = decode_numbers(r);
+  decode(r, &v.distribution, before == nullptr ? nullptr : &before->distribution);
+  v.created = r.u64();
+  if (format >= kFormatOfIndexes) decode_indexes(r, &v);
+  if (format >= kFormatOfChanges) decode_changes(r, &v);
+  if (format == kFormatOfRules) decode_rules(r, &v, depth);
+  if (!r.bad() && format != format_of(v)) r.fail();  // one form only
+  if (r.bad()) return false;
+  *t = std::move(v);
+  return true;
+}
+
 }  // namespace
 
 namespace codec {
+
+void encode_tables(Writer& w, const std::vector<TableId>& ids) {
+  count(w, ids.size());
+  for (const TableId t : ids) w.u32(t);
+}
+
+std::vector<TableId> decode_tables(Reader& r, std::size_t max) {
+  std::vector<TableId> ids(count(r, max, sizeof(TableId)));
+  for (TableId& t : ids) t = r.u32();
+  return ids;
+}
 
 void encode(Writer& w, const Column& c) {
   encode_column(w, c);
@@ -226,35 +342,15 @@ void encode(Writer& w, const Table& t, const Table* before) {
     encode(w, i.columns);
     w.u32(i.table);
   }
-  w.u32(t.index_of);
+  w.u32(t.owner);
   if (format == kFormatOfIndexes) return;
   codec::count(w, t.ordered.size());
   for (const OrderedIndex& i : t.ordered) codec::encode(w, i);
   w.u16(t.added);
   for (const Column& c : t.columns) encode_more(w, c);
+  if (format == kFormatOfRules) encode_rules(w, t);
 }
 
-bool decode(Reader& r, Table* t, const Table* before) {
-  Table v;
-  const std::uint8_t format = r.u8();
-  if (format < codec::kFormat || format > kFormatOfChanges) r.fail();
-  v.id = r.u32();
-  v.name = codec::text(r, limits::kMetaTextBytesMax);
-  v.columns.resize(codec::count(r, UINT16_MAX, 13));
-  for (Column& c : v.columns) {
-    if (r.bad()) return false;
-    decode_column(r, &c);
-  }
-  v.primary_key = decode_numbers(r);
-  v.distribution_key = decode_numbers(r);
-  decode(r, &v.distribution, before == nullptr ? nullptr : &before->distribution);
-  v.created = r.u64();
-  if (format >= kFormatOfIndexes) decode_indexes(r, &v);
-  if (format == kFormatOfChanges) decode_changes(r, &v);
-  if (!r.bad() && format != format_of(v)) r.fail();  // one form only
-  if (r.bad()) return false;
-  *t = std::move(v);
-  return true;
-}
+bool decode(Reader& r, Table* t, const Table* before) { return decode_table(r, t, before, 0); }
 
 }  // namespace ndb::meta

@@ -128,6 +128,17 @@ Told tell(const meta::AlterTable& x, const meta::CommandResult&, const meta::Cat
   }
   return {env::Severity::info, kSchema, 0, std::move(text)};
 }
+Told tell(const meta::RedefineTable& x, const meta::CommandResult& o, const meta::Catalog&) {
+  return {env::Severity::info, kSchema, 0,
+          o.ids.empty() ? "altered table '" + x.table.name + "'"
+                        : fmt::format("job {} alters table '{}'", o.ids[0], x.table.name)};
+}
+Told tell(const meta::AdvanceAlteration& x, const meta::CommandResult&, const meta::Catalog& c) {
+  const meta::Job& job = c.jobs.at(x.job);
+  return {env::Severity::info, kSchema, 0,
+          fmt::format("job {} on table '{}': {}", x.job, job.table_name,
+                      job.active() ? name_of(job.phase) : name_of(job.state))};
+}
 Told tell(const meta::IndexesReady& x, const meta::CommandResult&, const meta::Catalog& c) {
   const meta::Table* t = c.table(x.table);
   return {env::Severity::info, kSchema, 0, t == nullptr ? "" : "table '" + t->name + "': its indexes are complete"};

@@ -84,6 +84,7 @@ const Handlers kHandlers = {
     {"ndb drop nodegroup", ndb_drop_nodegroup},
     {"ndb create table", ndb_create_table},
     {"ndb alter table", ndb_alter_table},
+    {"ndb redefine table", ndb_redefine_table},
     {"ndb drop table", ndb_drop_table},
     {"ndb start reorg", ndb_start_reorg},
     {"ndb cancel reorg", ndb_cancel_reorg},

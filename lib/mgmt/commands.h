@@ -86,6 +86,9 @@ void enter_single_user(Context&, Session&, const Request&);
 void exit_single_user(Context&, Session&, const Request&);
 void ndb_create_table(Context&, Session&, const Request&);
 void ndb_alter_table(Context&, Session&, const Request&);
+void ndb_redefine_table(Context&, Session&, const Request&);
+void finish_redefine(Context&, Session&, Waiting& w);
+Result<meta::CreateTable> definition_in(const Context&, const Request&);
 void ndb_drop_table(Context&, Session&, const Request&);
 void ndb_upgrade(Context&, Session&, const Request&);
 void ndb_enable_node(Context&, Session&, const Request&);
@@ -103,6 +106,7 @@ void ndb_start_reorg(Context&, Session&, const Request&);
 void ndb_cancel_reorg(Context&, Session&, const Request&);
 void ndb_set_reorg(Context&, Session&, const Request&);
 Failure read_groups(std::string_view words, std::vector<GroupId>* groups);
+std::map<NodeId, const wire::Heartbeat*> last_reports(const Context&);
 void finish_start_reorg(Context&, Session&, Waiting& w);
 void add_job(const Context&, std::uint64_t id, Reply* reply);
 

@@ -30,7 +30,7 @@ void write_backup(Json& j, const Context& context, const meta::Backup& b) {
   j.name("tables").array();
   for (const TableId id : b.tables) {
     const meta::Table* t = c.table(id);
-    if (t != nullptr && t->index_of == 0) j.value(t->name);
+    if (t != nullptr && t->owner == 0) j.value(t->name);
   }
   j.end_array().name("nodes").array();
   for (const auto& [node, incarnation] : b.writers) j.value(node);

@@ -77,11 +77,7 @@ void enter_single_user(Context& context, Session& s, const Request& r) {
 void exit_single_user(Context& context, Session& s, const Request& r) { change(context, s, r, meta::SetSingleUser{0}); }
 
 void ndb_create_table(Context& context, Session& s, const Request& r) {
-  if (r.bad_bulk) {
-    context.complain(s, r, {Error::bad_definition, "the definition is empty or too long"});
-    return;
-  }
-  Result<meta::CreateTable> table = text::parse_table(r.bulk);
+  Result<meta::CreateTable> table = definition_in(context, r);
   if (!table) {
     context.complain(s, r, table.failure());
     return;
@@ -216,7 +212,7 @@ std::string change_reply(const Context& context, const Request& r, const meta::R
       reply.key("groups", groups);
     }
     if (name == "ndb create table") reply.key("table", o.ids.front());
-    if (name == "ndb start reorg") add_job(context, o.ids.front(), &reply);
+    if (name == "ndb start reorg" || name == "ndb redefine table") add_job(context, o.ids.front(), &reply);
     if (name.ends_with(" backup")) reply.key("backup", o.ids.front());
     if (name.ends_with(" config")) reply.key("generation", o.ids.front());
   }

@@ -74,6 +74,7 @@ void finish_gather(Context& context, Waiting& w) {
     finish_live(context, *s, w.request, *w.gather);
     return;
   }
+  if (w.request.command->name == "ndb redefine table") return finish_redefine(context, *s, w);
   if (w.request.command->name != "ndb describe table") {
     finish_start_reorg(context, *s, w);
     return;

@@ -31,7 +31,7 @@ std::string map_json(const meta::Catalog& c, std::string_view table, bool planne
   j.end_array().name("tables").array();
   std::size_t shown = 0, left_out = 0;
   for (const auto& [id, t] : c.tables) {
-    if (!table.empty() ? !same_name(t->name, table) : t->index_of != 0) continue;
+    if (!table.empty() ? !same_name(t->name, table) : t->owner != 0) continue;
     if (shown == kMappedTables) {
       left_out = c.tables.size() - shown;
       break;

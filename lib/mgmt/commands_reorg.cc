@@ -97,6 +97,14 @@ void add(const Plan& one, Plan* all) {
 
 }  // namespace
 
+std::map<NodeId, const wire::Heartbeat*> last_reports(const Context& context) {
+  std::map<NodeId, const wire::Heartbeat*> reports;
+  for (const auto& [id, node] : context.seen->nodes) {
+    if (const control::Leader::Report* report = context.leader.report(id)) reports[id] = &report->last;
+  }
+  return reports;
+}
+
 Failure read_groups(std::string_view words, std::vector<GroupId>* groups) {
   for (std::string_view word : split_words(words)) {
     std::int64_t group = 0;
@@ -144,10 +152,7 @@ void finish_start_reorg(Context& context, Session& s, Waiting& w) {
     return;
   }
   const std::vector<const meta::Table*>& moving = *planning;
-  std::map<NodeId, const wire::Heartbeat*> reports;
-  for (const auto& [id, node] : context.seen->nodes) {
-    if (const control::Leader::Report* report = context.leader.report(id)) reports[id] = &report->last;
-  }
+  const auto reports = last_reports(context);
   std::string bulk;
   Plan plan;
   if (r.number("dry_run") != 0) {
@@ -175,7 +180,7 @@ void finish_start_reorg(Context& context, Session& s, Waiting& w) {
 void ndb_cancel_reorg(Context& context, Session& s, const Request& r) {
   auto job = static_cast<std::uint64_t>(r.number("job"));
   if (job == 0) {
-    const meta::Job* next = context.seen->next_job_to_run();
+    const meta::Job* next = context.seen->current_job();
     if (next == nullptr) {
       context.complain(s, r, {Error::no_such_job, "no job is running"});
       return;
@@ -186,7 +191,7 @@ void ndb_cancel_reorg(Context& context, Session& s, const Request& r) {
 }
 
 void ndb_set_reorg(Context& context, Session& s, const Request& r) {
-  const meta::Job* next = context.seen->next_job_to_run();
+  const meta::Job* next = context.seen->current_job();
   Failure f = check_pace(r);
   if (!f && r.number("job") == 0 && next == nullptr) f = {Error::no_such_job, "no job is running"};
   if (f) {

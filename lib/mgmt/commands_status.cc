@@ -248,11 +248,17 @@ void ndb_describe_table(Context& context, Session& s, const Request& r) {
 }
 
 Progress progress_of(const Context& context, const meta::Job& job) {
+  if (job.kind == meta::JobKind::alter) {
+    const RowPass* pass = context.passes.find(job.id);
+    if (pass == nullptr) return {};
+    return {job.rows_moved == 0, pass->rows(),
+            static_cast<std::uint32_t>(std::min<std::uint64_t>(99, pass->rows() * 100 / (job.rows_to_move + 1)))};
+  }
   return context.monitor.progress(job, context.plane.driver(), *context.seen);
 }
 
 void ndb_list_jobs(Context& context, Session& s, const Request& r) {
-  const meta::Job* running = context.seen->running_job();
+  const meta::Job* running = context.seen->current_job();
   const Progress progress = running != nullptr ? progress_of(context, *running) : Progress{};
   context.answer(s, Reply(reply_header(r)).ok().done_json(jobs_json(*context.seen, progress)));
 }

@@ -14,6 +14,7 @@
 #include "mgmt/node_ids.h"
 #include "mgmt/options.h"
 #include "mgmt/orders.h"
+#include "mgmt/row_passes.h"
 #include "mgmt/sessions.h"
 
 namespace ndb::mgmt {
@@ -58,6 +59,7 @@ struct Context {
   Orders& orders;
   std::map<std::pair<NodeId, NodeId>, int>& ports;  // told with `set ports`; negative: chosen by the system
   const Monitor& monitor;
+  const RowPasses& passes;
 
   std::shared_ptr<const meta::Catalog> catalog() const { return member.catalog(); }
   std::int64_t now_s() const { return (now + options.unix_offset_ns) / kSecond; }

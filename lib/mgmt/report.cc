@@ -171,7 +171,10 @@ void write_job(Json& j, const meta::Job& job, const Progress& progress) {
   const std::uint64_t moved = job.rows_moved + (progress.known ? progress.rows_moved : 0);
   std::uint64_t percent = progress.percent;
   if (job.state != meta::JobState::running) percent = job.state == meta::JobState::done ? 100 : 0;
-  j.object().member("format_version", 1).member("id", job.id).member("kind", "reorganise");
+  j.object()
+      .member("format_version", 1)
+      .member("id", job.id)
+      .member("kind", job.kind == meta::JobKind::alter ? "alter" : "reorganise");
   j.member("state", job_state_word(job)).member("table", job.table_name).member("tables", job.total);
   j.member("tables_moved", job.moved).member("tables_moving", job.tables.size());
   j.member("tables_waiting", job.queue.size());
@@ -189,7 +192,7 @@ void write_job(Json& j, const meta::Job& job, const Progress& progress) {
 }  // namespace
 
 std::string status_json(const meta::Catalog& c, const Seen& seen) {
-  const meta::Job* job = c.running_job();
+  const meta::Job* job = c.current_job();
   Json j;
   j.object().member("format_version", 1).member("version", c.version).member("view", c.view);
   j.member("generation", c.generation).member("cluster", c.name).member("cluster_id", hex(c.cluster_id));
@@ -219,7 +222,7 @@ std::string tables_json(const meta::Catalog& c) {
     j.member("fragments", fragments_in(t->distribution.map));
     write_list(j, "groups", groups_of(t->distribution));
     j.member("phase", meta::name_of(t->distribution.phase));
-    if (const meta::Table* of = c.table(t->index_of)) j.member("index_of", of->name);
+    if (const meta::Table* of = c.table(t->owner)) j.member("index_of", of->name);
     j.end_object();
   }
   return j.end_array().end_object().text();
@@ -230,7 +233,7 @@ std::string table_json(const meta::Catalog& c, const meta::Table& t, const Repli
   Json j;
   j.object().member("format_version", 1).member("version", c.version).member("view", c.view).member("id", t.id);
   j.member("name", t.name).member("created", t.created);
-  if (const meta::Table* of = c.table(t.index_of)) j.member("index_of", of->name);
+  if (const meta::Table* of = c.table(t.owner)) j.member("index_of", of->name);
   write_definition(j, t);
   j.name("distribution").object().member("view", d.view).member("phase", meta::name_of(d.phase));
   j.member("buckets", d.map.size());
@@ -278,7 +281,7 @@ std::string jobs_json(const meta::Catalog& c, const Progress& progress) {
   Json j;
   j.object().member("format_version", 1).name("jobs").array();
   for (auto i = c.jobs.rbegin(); i != c.jobs.rend(); ++i)
-    write_job(j, i->second, i->second.state == meta::JobState::running ? progress : Progress{});
+    write_job(j, i->second, &i->second == c.current_job() ? progress : Progress{});
   return j.end_array().end_object().text();
 }
 

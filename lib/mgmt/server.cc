@@ -36,7 +36,7 @@ Server::Server(log::Store& store, ConfigFiles& files, ServerOptions options)
       context_{
           now_,   out_,           seen_,           options_,           files_, plane_,    member_, peers_,    leader_,
           file_,  stored_config_, stored_cluster_, current_at_latest_, *this,  sessions_, log_,    node_ids_, orders_,
-          ports_, monitor_} {}
+          ports_, monitor_,       passes_} {}
 
 Server::~Server() = default;
 
@@ -44,7 +44,25 @@ void Server::step(Time now, const env::Event& event, env::Outbox& out) {
   now_ = now;
   out_ = &out;
   plane_.begin(now, out);
-  const bool ours = web_.on_event(event) || peers_.on_event(now, event, out);
+  if (!passes_.on_event(now, event, out)) on_event(event);
+  if (!plane_.started() && must_bootstrap_) try_first_start();
+  leader_.keep_votes(orders_.system_stop != 0);
+  plane_.run();
+  act();
+  if (orders_.leave_behind_nodes != kNever &&
+      (now >= orders_.leave_behind_nodes || peers_.links(wire::PeerKind::data).empty())) {
+    orders_.leave_behind_nodes = kNever;
+    leave(0, false);
+  }
+  if (leave_status_ >= 0 && (now >= leave_at_ || !waits_to_leave())) out.exit(leave_status_);
+  plane_.finish();
+  if (leave_status_ >= 0) out.wake_at(leave_at_);
+  if (orders_.leave_behind_nodes != kNever) out.wake_at(orders_.leave_behind_nodes);
+  out_ = nullptr;
+}
+
+void Server::on_event(const env::Event& event) {
+  const bool ours = web_.on_event(event) || peers_.on_event(now_, event, *out_);
   switch (event.kind) {
     case env::EventKind::start:
       begin();
@@ -77,20 +95,6 @@ void Server::step(Time now, const env::Event& event, env::Outbox& out) {
     case env::EventKind::timer:
       break;
   }
-  if (!plane_.started() && must_bootstrap_) try_first_start();
-  leader_.keep_votes(orders_.system_stop != 0);
-  plane_.run();
-  act();
-  if (orders_.leave_behind_nodes != kNever &&
-      (now >= orders_.leave_behind_nodes || peers_.links(wire::PeerKind::data).empty())) {
-    orders_.leave_behind_nodes = kNever;
-    leave(0, false);
-  }
-  if (leave_status_ >= 0 && (now >= leave_at_ || !waits_to_leave())) out.exit(leave_status_);
-  plane_.finish();
-  if (leave_status_ >= 0) out.wake_at(leave_at_);
-  if (orders_.leave_behind_nodes != kNever) out.wake_at(orders_.leave_behind_nodes);
-  out_ = nullptr;
 }
 
 void Server::act() {
@@ -99,6 +103,8 @@ void Server::act() {
   watch_quorum();
   log_.disk_trouble(options_.node, store_.disk_full() ? "its disk is full" : "");
   monitor_.step(now_, context_.now_s(), *seen_, plane_.driver(), *out_);
+  if (plane_.started() && !member_.failed)
+    passes_.step(now_, member_, monitor_.samples().empty() ? 0 : monitor_.samples().back().transaction_p99_us, *out_);
   sessions_.check_waiting();
   web_.step();
   log_.ping();

@@ -53,6 +53,7 @@ class Server final : public env::Machine, private ServerCore, private control::P
   std::string no_quorum() const override;
   void watch_quorum();
   // --- server.cc: events, messages, what the control plane tells
+  void on_event(const env::Event& event);
   void on_frame(const env::Event& event);
   void on_message(env::LinkId link, const wire::Message& message);
   void act();
@@ -119,6 +120,7 @@ class Server final : public env::Machine, private ServerCore, private control::P
   int leave_status_ = -1;          // this server ends with this status, at the latest at leave_at_; -1 = it does not
   Time leave_at_ = kNever;
   Monitor monitor_;
+  RowPasses passes_{options_.seed ^ 0x7061};
   Context context_;
   Sessions sessions_{context_};
   Web web_{context_};

@@ -1,4 +1,4 @@
-// Rows of a native backup: which bytes belong to which column, and what they say as text (client/text.h).
+// Rows of a native backup: which bytes belong to which column, and what they say as text (store/text.h).
 #pragma once
 #include <optional>
 #include <string>

@@ -63,7 +63,7 @@ std::string broken_rule(const meta::Catalog& c) {
   if (c.view > c.version) return "the view is ahead of the version";
   if (std::string s = broken_nodes(c); !s.empty()) return s;
   std::size_t running = 0;
-  for (const auto& [id, j] : c.jobs) running += j.state == meta::JobState::running;
+  for (const auto& [id, j] : c.jobs) running += j.state == meta::JobState::running && !j.alters();
   if (running > 1) return "two jobs run at once";
   for (TableId id : running == 1 ? c.running_job()->tables : std::vector<TableId>{}) {
     if (!c.table(id)) return "a job runs for a table that does not exist";

@@ -1,6 +1,6 @@
-// Statements that change a table: CREATE INDEX, DROP INDEX, ALTER TABLE, TRUNCATE. Each is one entry of the metadata
-// log. SQLite's own parser reads the definitions of indexes and columns.
+// Statements that change a table: CREATE INDEX, DROP INDEX, ALTER TABLE, RENAME TABLE, TRUNCATE.
 #pragma once
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -12,17 +12,15 @@ namespace ndb::sql {
 
 // Whether a statement that begins with these words (in upper case) is one of them.
 bool alters_table(const std::vector<std::string>& first_words);
-// `now`: the time, as SQLite prints it, for new columns that have it as their default.
-Result<meta::AlterTable> parse_alter(const std::string& statement, const meta::Catalog& catalog,
-                                     const std::string& now);
 
-struct IndexClause {
-  std::string name;     // empty: after its columns
-  std::string columns;  // "(a, b DESC)"
+struct Alter {
+  meta::Tables::Pointer table;             // null: there is nothing to do
+  meta::Table definition;                  // that it gets,
+  std::optional<meta::AlterTable> change;  // ... unless there is a command for just this change
+  bool explain = false;                    // only the plan is wanted
+  bool nowait = false;                     // neither for other jobs, nor for the end of its own
 };
-// "INDEX name (a, b DESC)" in CREATE TABLE, which SQLite does not know: such clauses leave the statement.
-std::vector<IndexClause> cut_out_indexes(std::string* create_table);
-// Refused: expressions, WHERE, and collations other than BINARY.
-Result<meta::OrderedIndex> parse_index(const IndexClause& clause, const meta::Table& t);
+// `now`: the time, as SQLite prints it, for new columns that have it as their default.
+Result<Alter> parse_alter(const std::string& statement, const meta::Catalog& catalog, const std::string& now);
 
 }  // namespace ndb::sql

@@ -2,7 +2,7 @@
 
 #include <cmath>
 
-#include "client/text.h"
+#include "store/text.h"
 #include "sql/exact.h"
 
 namespace ndb::sql {
@@ -43,7 +43,7 @@ Error from_sqlite(const meta::Column& c, sqlite3_value* v, Value* out, std::stri
     const auto n = kind == SQLITE_BLOB ? Number::decoded(blob_of(v)) : Number::of_double(sqlite3_value_double(v));
     return n ? exact_to_stored(c, *n, out, scratch) : Error::value_out_of_range;
   }
-  if (kind == SQLITE_TEXT || kind == SQLITE_BLOB) return client::value_from_text(c, text_of(v), out, scratch);
+  if (kind == SQLITE_TEXT || kind == SQLITE_BLOB) return store::value_from_text(c, text_of(v), out, scratch);
   if (type.exact() && !type.number()) return Error::value_out_of_range;
   if (kind == SQLITE_INTEGER) {
     *out = Value::of_int(sqlite3_value_int64(v));
@@ -84,7 +84,7 @@ void to_sqlite_as_text(const meta::Column& c, const Value& v, sqlite3_context* c
   const auto whole = type_of(c).kind == Kind::whole ? exact_from_stored(c, v).to_int64() : std::nullopt;
   if (whole) return sqlite3_result_int64(ctx, *whole);
   std::string text;
-  client::value_to_text(c, v, &text);
+  store::value_to_text(c, v, &text);
   sqlite3_result_text(ctx, text.data(), static_cast<int>(text.size()), SQLITE_TRANSIENT);
 }
 

@@ -4,7 +4,7 @@
 #include <sqlite3.h>
 
 #include "base/text.h"
-#include "sql/alter.h"
+#include "sql/clauses.h"
 #include "sql/exact.h"
 #include "sql/scratch.h"
 #include "sql/tokens.h"
@@ -55,6 +55,10 @@ const std::map<std::string, NamedType>& named_types() {
       {"BIT", {Type::bit, Type::bit, N::length, 1}},
       {"TEXT", {Type::text, Type::text, N::none, 0}},
       {"BLOB", {Type::blob, Type::blob, N::none, 0}},
+      {"MEDIUMTEXT", {Type::text, Type::text, N::none, 0}},
+      {"MEDIUMBLOB", {Type::blob, Type::blob, N::none, 0}},
+      {"LONGTEXT", {Type::text, Type::text, N::none, 0}},
+      {"LONGBLOB", {Type::blob, Type::blob, N::none, 0}},
   };
   return all;
 }
@@ -89,27 +93,11 @@ Failure refuse_what_is_not_kept(const std::string& statement) {
     if (before == "ON" && w == "CONFLICT")
       return bad("ON CONFLICT in a table's definition is not supported by this cluster");
     before = w;
-    for (const char* no : {"CHECK", "COLLATE", "REFERENCES", "FOREIGN", "GENERATED", "AUTOINCREMENT", "STRICT"}) {
+    for (const char* no : {"COLLATE", "GENERATED", "DEFERRABLE", "STRICT"}) {
       if (w == no) return bad(w + " in a table's definition is not supported by this cluster");
     }
   }
   return {};
-}
-
-// SQLite's representation of UNIQUE: an index for each, with columns by number.
-void parse_unique(const Scratch& db, meta::Table* t) {
-  std::vector<std::string> indexes;
-  db.query("PRAGMA index_list(" + quoted(t->name) + ")", [&](sqlite3_stmt* s) {
-    if (text(s, 3) == "u") indexes.insert(indexes.begin(), text(s, 1));  // the newest is named first
-  });
-  for (const std::string& name : indexes) {
-    meta::UniqueIndex u;
-    db.query("PRAGMA index_info(" + quoted(name) + ")",
-             [&](sqlite3_stmt* s) { u.columns.push_back(static_cast<std::uint16_t>(sqlite3_column_int(s, 1))); });
-    if (u.columns == t->primary_key) continue;
-    u.name = meta::default_index_name(*t, u.columns);
-    t->unique.push_back(std::move(u));
-  }
 }
 
 }  // namespace
@@ -165,10 +153,9 @@ Failure parse_type(const std::string& declared, meta::Column* c) {
 
 Result<CreateTable> parse_create_table(const std::string& statement) {
   Scratch db;
-  std::string without_indexes = statement;
-  const std::vector<IndexClause> indexes = cut_out_indexes(&without_indexes);
-  if (Failure f = db.run(without_indexes)) return f;
+  const Clauses clauses = split_clauses(statement);
   if (Failure f = refuse_what_is_not_kept(statement)) return f;
+  if (Failure f = db.run(clauses.statement)) return f;
   CreateTable create;
   const auto w = words(statement, 6);
   create.if_not_exists = w.size() > 4 && w[2] == "IF" && w[3] == "NOT" && w[4] == "EXISTS";
@@ -191,12 +178,7 @@ Result<CreateTable> parse_create_table(const std::string& statement) {
   if (failure) return failure;
   if (key.empty()) return bad("table '" + t.name + "' has no PRIMARY KEY; every table of the cluster needs one");
   for (const auto& [position, column] : key) t.primary_key.push_back(column);
-  parse_unique(db, &t);
-  for (const IndexClause& clause : indexes) {
-    auto index = parse_index(clause, t);
-    if (!index) return index.failure();
-    t.ordered.push_back(std::move(*index));
-  }
+  if (Failure f = add_clauses(clauses, &t)) return f;
   if (Failure f = meta::check_definition(t)) return f;
   auto shape = store::RowShape::make(t);
   if (!shape) return shape.failure();
@@ -308,11 +290,6 @@ std::string declared_type(const meta::Column& c) {
   return "blob";
 }
 
-std::string time_for(const meta::Column& c, const std::string& now) {
-  constexpr std::size_t kDate = 10;
-  return c.type == Type::date ? now.substr(0, kDate) : c.type == Type::time ? now.substr(kDate + 1) : now;
-}
-
 std::string index_columns(const meta::Table& t, const meta::OrderedIndex& index) {
   std::string out;
   for (const meta::OrderedIndex::Part& p : index.parts) {
@@ -333,19 +310,30 @@ std::string create_statement(const meta::Table& t) {
       out += "'";
     }
     if (c.now_by_default) out += " DEFAULT CURRENT_TIMESTAMP";
+    if (c.auto_increment) out += " AUTO_INCREMENT";
   }
-  auto columns = [&](const std::vector<std::uint16_t>& numbers) {
-    for (std::size_t i = 0; i < numbers.size(); i++) out += (i ? ", " : "") + quoted(t.columns[numbers[i]].name);
-    out += ")";
+  const auto list = [](const std::vector<std::string>& names) {
+    std::string all;
+    for (const std::string& name : names) all += (all.empty() ? "(" : ", ") + quoted(name);
+    return all + ")";
   };
-  out += ", PRIMARY KEY (";
-  columns(t.primary_key);
+  out += ", PRIMARY KEY " + list(t.names(t.primary_key));
   for (const meta::UniqueIndex& u : t.unique) {
-    out += ", UNIQUE (";
-    columns(u.columns);
+    out += ", UNIQUE " + (u.name == default_index_name(t, u.columns) ? "" : quoted(u.name) + " ") +
+           list(t.names(u.columns));
   }
   for (const meta::OrderedIndex& i : t.ordered) out += ", INDEX " + quoted(i.name) + " " + index_columns(t, i);
-  return out + ")";
+  for (const meta::ForeignKey& k : t.foreign) {
+    out += fmt::format(", CONSTRAINT {} FOREIGN KEY {} REFERENCES {} {} ON DELETE {} ON UPDATE {}", quoted(k.name),
+                       list(t.names(k.columns)), quoted(k.parent), list(k.parent_columns),
+                       meta::kActions[static_cast<int>(k.on_delete)], meta::kActions[static_cast<int>(k.on_update)]);
+  }
+  for (const meta::Check& c : t.checks) out += fmt::format(", CONSTRAINT {} CHECK ({})", quoted(c.name), c.expression);
+  out += ")";
+  if (t.balance != meta::Balance{})
+    out += fmt::format(" PARTITION_BALANCE={}", meta::kBalances[static_cast<int>(t.balance)]);
+  if (t.fully_replicated) out += " FULLY_REPLICATED=1";
+  return t.distribution_key.empty() ? out : out + " PARTITION BY KEY " + list(t.names(t.distribution_key));
 }
 
 }  // namespace ndb::sql

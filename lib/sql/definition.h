@@ -2,9 +2,8 @@
 //
 // The statement is run in a scratch database in memory, and SQLite's description of the table is read. Types have the
 // meaning they have in NDB and MySQL: INT is 4 bytes, BIGINT 8, DECIMAL(p,s), CHAR(n), VARCHAR(n), DATETIME(f) and so
-// on, with UNSIGNED. A primary key is required. UNIQUE makes a unique index, named after its columns, INDEX [name]
-// (columns) an ordered one. Clauses that the cluster does not support are refused: CHECK, COLLATE, REFERENCES,
-// generated columns, AUTOINCREMENT, ON CONFLICT, defaults that are neither constants nor the time.
+// on, with UNSIGNED. A primary key is required. clauses.h reads indexes, constraints and options. Refused: COLLATE,
+// generated columns, ON CONFLICT, deferred constraints, defaults that are neither constants nor the time.
 #pragma once
 #include <string>
 
@@ -31,8 +30,6 @@ struct DropTable {
 };
 Result<DropTable> parse_drop_table(const std::string& statement);
 
-// The part of this time ("2026-11-20 12:00:00.000") that such a column takes.
-std::string time_for(const meta::Column& c, const std::string& now);
 // "("a", "b" DESC)"
 std::string index_columns(const meta::Table& t, const meta::OrderedIndex& index);
 // The CREATE TABLE statement of this table.

@@ -1,6 +1,6 @@
 #include "sql/exact.h"
 
-#include "client/text.h"
+#include "store/text.h"
 #include "store/decimal.h"
 
 namespace ndb::sql {
@@ -94,7 +94,7 @@ std::optional<Number> exact_from_text(Kind kind, Bytes text) {
   const meta::Column c = column_of(kind == Kind::time ? meta::Type::time : meta::Type::timestamp, kMicroDigits);
   Value v;
   std::string scratch;
-  if (client::value_from_text(c, text, &v, &scratch) != Error::ok) return {};
+  if (store::value_from_text(c, text, &v, &scratch) != Error::ok) return {};
   return Number::scaled(v.i, kMicroDigits);
 }
 
@@ -106,10 +106,10 @@ std::string exact_to_text(ValueType type, const Number& n) {
   if (!us) return n.text(type.digits);
   std::string out;
   if (type.kind == Kind::date && *us % (kDaySeconds * 1'000'000) == 0) {
-    client::value_to_text(column_of(meta::Type::date, 0), Value::of_int(*us / (kDaySeconds * 1'000'000)), &out);
+    store::value_to_text(column_of(meta::Type::date, 0), Value::of_int(*us / (kDaySeconds * 1'000'000)), &out);
   } else {
     const meta::Type t = type.kind == Kind::time ? meta::Type::time : meta::Type::datetime;
-    client::value_to_text(column_of(t, digits), Value::of_int(*us), &out);
+    store::value_to_text(column_of(t, digits), Value::of_int(*us), &out);
   }
   return out;
 }
@@ -124,7 +124,7 @@ Number exact_from_stored(const meta::Column& c, const Value& v) {
 }
 
 Error exact_to_stored(const meta::Column& c, const Number& n, Value* v, std::string* scratch) {
-  if (c.type == meta::Type::decimal) return client::value_from_text(c, n.text(0), v, scratch);
+  if (c.type == meta::Type::decimal) return store::value_from_text(c, n.text(0), v, scratch);
   if (c.type == meta::Type::ubigint || c.type == meta::Type::bit) {
     const auto whole = n.to_uint64();
     *v = Value::of_uint(whole.value_or(0));

@@ -5,7 +5,8 @@
 #include <cstring>
 #include <new>
 
-#include "client/text.h"
+#include "store/text.h"
+#include "client/side_table.h"
 #include "sql/convert.h"
 #include "sql/definition.h"
 #include "sql/exact.h"
@@ -19,6 +20,7 @@ namespace ndb::sql {
 namespace {
 
 constexpr std::size_t kOperationsCollected = 500;  // outside BEGIN: sent together
+constexpr std::size_t kBytesCollected = 1u << 20;
 
 struct Cursor : sqlite3_vtab_cursor {
   explicit Cursor(VirtualTable& t) : sqlite3_vtab_cursor{}, rows(*t.state, t.table, t.written) {}
@@ -28,9 +30,18 @@ struct Cursor : sqlite3_vtab_cursor {
 int failed(VirtualTable& t, const Failure& f) {
   t.state->failure = f;
   t.state->failure.text = f.sentence();
+  if (f.error == Error::no_such_table) {
+    t.state->failure.text = "table '" + t.table.name() + "' was altered or dropped meanwhile";
+    if (t.state->embedded) t.state->failure.text += "; SELECT ndb_connect(), then repeat the transaction";
+  }
   sqlite3_free(t.zErrMsg);
   t.zErrMsg = sqlite3_mprintf("%s", t.state->failure.text.c_str());
-  return f.error == Error::row_exists || f.error == Error::unique_violation ? SQLITE_CONSTRAINT : SQLITE_ERROR;
+  const bool violation = f.error == Error::check_violation || f.error == Error::null_in_not_null ||
+                         f.error == Error::no_parent_row || f.error == Error::row_referenced;
+  // The transaction has ended, so OR IGNORE must not go on.
+  const bool constraint =
+      f.error == Error::row_exists || f.error == Error::unique_violation || (violation && !t.ignores);
+  return constraint ? SQLITE_CONSTRAINT : SQLITE_ERROR;
 }
 
 int connect(sqlite3* db, void* aux, int argc, const char* const* argv, sqlite3_vtab** out, char** message) {
@@ -152,56 +163,66 @@ int eof(sqlite3_vtab_cursor* cursor) { return static_cast<Cursor*>(cursor)->rows
 
 int column(sqlite3_vtab_cursor* cursor, sqlite3_context* ctx, int i) {
   auto& c = *static_cast<Cursor*>(cursor);
-  const VirtualTable& t = table_of(c.pVtab);
-  if (c.rows.image().empty()) {
-    sqlite3_result_null(ctx);
-  } else {
-    const auto n = static_cast<std::uint16_t>(i);
-    const auto to = t.state->embedded ? to_sqlite_as_text : to_sqlite;
-    to(t.table.definition().columns[n], t.table.shape().get(c.rows.image(), n), ctx);
+  VirtualTable& t = table_of(c.pVtab);
+  const auto n = static_cast<std::uint16_t>(i);
+  store::Value value = c.rows.image().empty() ? store::Value() : t.table.shape().get(c.rows.image(), n);
+  std::string whole;
+  if (value.reference && sqlite3_vtab_nochange(ctx) != 0) {
+    store::KeyBuffer buffer;
+    t.state->unread[{t.table.id(), std::string(t.table.shape().key_of(c.rows.image(), buffer))}] = c.rows.image();
+    return SQLITE_OK;
   }
+  if (value.reference) {
+    if (Failure f = client::SideTable(*t.state->cluster, t.table).read(value, [&](Bytes piece) { whole += piece; }))
+      return failed(t, f);
+    value = store::Value::of_bytes(whole);
+  }
+  (t.state->embedded ? to_sqlite_as_text : to_sqlite)(t.table.definition().columns[n], value, ctx);
   return SQLITE_OK;
 }
 
 int rowid(sqlite3_vtab_cursor* cursor, sqlite3_int64* number) {
   auto& c = *static_cast<Cursor*>(cursor);
-  const VirtualTable& t = table_of(c.pVtab);
+  VirtualTable& t = table_of(c.pVtab);
   if (c.rows.image().empty()) return SQLITE_ERROR;
+  t.outgrown = t.outgrown || t.table.shape().is_newer(c.rows.image());
   store::KeyBuffer buffer;
   *number = t.state->row_numbers[t.table.id()].of(t.table.shape().key_of(c.rows.image(), buffer));
   return SQLITE_OK;
 }
 
-// Adds one operation to the transaction and remembers its effect.
+// Changes the columns that are known here, and leaves the newer ones as they are.
+Failure update_known(VirtualTable& t, Bytes key, Bytes image) {
+  const store::RowShape& shape = t.table.shape();
+  Writer patch;
+  for (std::uint16_t c = 0; c < shape.columns(); c++) {
+    if (!shape.column(c).in_key) shape.encode_patch(c, shape.get(image, c), patch);
+  }
+  return t.state->transaction->add(wire::Op::update, t.table, key, patch.view());
+}
+
+// Adds one operation to the transaction and remembers its effect. A remove with an image moves the row to that one's
+// key, and the write of that image follows.
 Failure change(VirtualTable& t, wire::Op op, Bytes key, Bytes image) {
   Session::State& s = *t.state;
-  s.begin();
-  if (Failure f = s.transaction->add(op, t.table, key, image)) return f;
+  const bool removes = op == wire::Op::remove;
+  if (const auto* mine = s.own(t.table.id(), key); removes && mine != nullptr && !*mine) return {};  // by a cascade
+  if (removes && !image.empty() && t.outgrown) return {Error::no_such_table, {}};
+  if (Failure f = op == wire::Op::replace && t.outgrown ? update_known(t, key, image)
+                                                        : s.transaction->add(op, t.table, key, image))
+    return f;
   s.collected++;
-  auto& mine = s.changed[t.table.id()][std::string(key)];
-  if (op == wire::Op::remove)
-    mine.reset();
-  else
-    mine = std::string(image);
+  s.collected_bytes += image.size();
+  s.changed[t.table.id()][std::string(key)] = removes ? std::nullopt : std::optional<std::string>(image);
   // Between BEGIN and COMMIT each statement gets its own failure; otherwise the commit reports it.
-  const bool alone = sqlite3_get_autocommit(s.db) != 0;
-  return alone && s.collected < kOperationsCollected ? Failure{} : s.flush();
+  const bool collects =
+      sqlite3_get_autocommit(s.db) != 0 && s.collected < kOperationsCollected && s.collected_bytes < kBytesCollected;
+  return collects || (removes && !image.empty()) ? Failure{} : s.flush();
 }
 
-// The column that encode() refused.
-Failure name_the_column(const VirtualTable& t, const std::vector<store::Value>& values, Error e) {
-  for (std::size_t i = 0; i < values.size() && e == Error::value_out_of_range; i++) {
-    const meta::Column& c = t.table.definition().columns[i];
-    if (values[i].is_null()) continue;
-    std::string room(store::stored_bytes(c), 0);
-    const bool fits = store::is_variable(c.type) ? values[i].bytes.size() <= room.size()
-                                                 : store::to_stored(c, values[i], room.data()) == Error::ok;
-    if (!fits) return {e, "column '" + c.name + "': " + std::string(error_info(e).sentence)};
-  }
-  return {e, {}};
-}
-
-Failure encode_row(const VirtualTable& t, bool insert, sqlite3_value** columns, Writer* image) {
+// `old_key`: null for a new row.
+Failure encode_row(const VirtualTable& t, const std::string* old_key, sqlite3_value** columns, Writer* image) {
+  const bool insert = old_key == nullptr;
   const auto& named = t.state->named_columns;
   const auto& definition = t.table.definition().columns;
   std::vector<store::Value> values(definition.size());
@@ -212,18 +233,23 @@ Failure encode_row(const VirtualTable& t, bool insert, sqlite3_value** columns, 
     }
     if (insert && values[i].is_null() && definition[i].default_value && named &&
         named->count(lowered(definition[i].name)) == 0) {
-      client::value_from_text(definition[i], *definition[i].default_value, &values[i], &scratch[i]);
+      store::value_from_text(definition[i], *definition[i].default_value, &values[i], &scratch[i]);
     }
     if (insert && values[i].is_null() && definition[i].now_by_default && named &&
         named->count(lowered(definition[i].name)) == 0) {
-      client::value_from_text(definition[i], time_for(definition[i], t.state->time_now()), &values[i], &scratch[i]);
+      store::value_from_text(definition[i], store::time_for(definition[i], t.state->time_now()), &values[i],
+                             &scratch[i]);
     }
-    if (values[i].is_null() && !definition[i].nullable) {
-      return {Error::null_in_not_null, "column '" + definition[i].name + "' is not nullable"};
+    if (!insert && sqlite3_value_nochange(columns[i]) != 0 && is_long(definition[i].type)) {
+      const auto old = t.state->unread.find({t.table.id(), *old_key});
+      if (old != t.state->unread.end()) values[i] = t.table.shape().get(old->second, static_cast<std::uint16_t>(i));
     }
+    const bool assigned = insert && values[i].is_null() != (sqlite3_value_type(columns[i]) == SQLITE_NULL);
+    if (t.state->returning && (assigned || (insert && values[i].is_null() && definition[i].auto_increment)))
+      return {Error::illegal_change, "RETURNING cannot show the value that column '" + definition[i].name +
+                                         "' gets; use last_insert_rowid() or SELECT"};
   }
-  if (Error e = t.table.shape().encode(values, *image); e != Error::ok) return name_the_column(t, values, e);
-  return {};
+  return t.state->transaction->encode(t.table, values, insert, *image);
 }
 
 // Keys of other rows that have a value of this row in a unique index. Nothing is locked, unless the statement locks the
@@ -314,7 +340,7 @@ Failure put(VirtualTable& t, const std::string* old_key, const std::string& key,
   }
   if (in_place) return change(t, wire::Op::replace, key, image);
   if (old_key != nullptr) {
-    if (Failure f = change(t, wire::Op::remove, *old_key, {})) return f;
+    if (Failure f = change(t, wire::Op::remove, *old_key, image)) return f;
   }
   if (conflict == SQLITE_REPLACE) return change(t, wire::Op::write, key, image);
   const auto* mine = t.state->own(t.table.id(), key);
@@ -326,8 +352,10 @@ Failure put(VirtualTable& t, const std::string* old_key, const std::string& key,
 }
 
 // argv[0]: the number of the old row, or null for an INSERT; argv[1]: not used; then the columns.
-int update(sqlite3_vtab* v, int argc, sqlite3_value** argv, sqlite3_int64*) {
+int update(sqlite3_vtab* v, int argc, sqlite3_value** argv, sqlite3_int64* inserted) {
   VirtualTable& t = table_of(v);
+  t.state->begin();
+  t.ignores = sqlite3_vtab_on_conflict(t.state->db) == SQLITE_IGNORE;
   Failure f;
   if (t.state->embedded) t.state->watch_statements();
   std::string old_key;
@@ -338,11 +366,14 @@ int update(sqlite3_vtab* v, int argc, sqlite3_value** argv, sqlite3_int64*) {
     return f ? failed(t, f) : SQLITE_OK;
   }
   Writer image;
-  f = encode_row(t, !had, argv + 2, &image);
+  f = encode_row(t, had ? &old_key : nullptr, argv + 2, &image);
   if (!f) {
     store::KeyBuffer buffer;
     const std::string key(t.table.shape().key_of(image.view(), buffer));
     f = put(t, had ? &old_key : nullptr, key, image.view());
+    for (std::uint16_t c = 0; c < t.table.shape().columns(); c++) {
+      if (t.table.definition().columns[c].auto_increment) *inserted = t.table.shape().get(image.view(), c).i;
+    }
   }
   return f ? failed(t, with_index(t, std::move(f))) : SQLITE_OK;
 }
@@ -376,7 +407,7 @@ int rollback(sqlite3_vtab* v) {
 }
 
 int rename(sqlite3_vtab* v, const char*) {
-  return failed(table_of(v), {Error::illegal_change, "tables of the cluster cannot be renamed"});
+  return failed(table_of(v), {Error::illegal_change, "write SELECT ndb_sql('ALTER TABLE ..')"});
 }
 
 }  // namespace

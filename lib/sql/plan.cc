@@ -174,6 +174,7 @@ std::string filter_of(const client::Table& table, const std::vector<Condition>& 
                                    : c.op == '>' ? store::Compare::gt
                                                  : store::Compare::ge;
     w.compare(c.column, compare, constant);
+    if (is_long(table.definition().columns[c.column].type)) w.like_prefix(c.column, store::kReferenceMark).op_or();
     if (++tests > 1) w.op_and();
   }
   // SQLite has to judge a constant beyond the column's range.
@@ -188,7 +189,9 @@ std::vector<std::uint16_t> equal_columns(const client::Table& table, const std::
     const meta::Column& column = table.definition().columns[c.column];
     store::Value constant;
     std::string scratch;
-    if (c.op != '=' || !filter_constant(column, c.value, &constant, &scratch)) continue;
+    if (c.op != '=' || (is_long(column.type) && table.definition().side != 0) ||
+        !filter_constant(column, c.value, &constant, &scratch))
+      continue;
     const std::size_t end = stored->size();
     if (store::is_variable(column.type)) {
       stored->append(constant.bytes);

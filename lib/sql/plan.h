@@ -13,7 +13,9 @@ namespace ndb::sql {
 struct VirtualTable : sqlite3_vtab {
   Session::State* state = nullptr;
   client::Table table;
-  bool written = false;  // by the transaction that is open
+  bool written = false;   // by the transaction that is open
+  bool ignores = false;   // its last change was OR IGNORE
+  bool outgrown = false;  // rows have columns that were added since `table` was looked up
 };
 inline VirtualTable& table_of(sqlite3_vtab* t) { return *static_cast<VirtualTable*>(t); }
 

@@ -46,8 +46,6 @@ const char* refusal(const std::vector<std::string>& w) {
   if (w.empty()) return nullptr;
   if (w[0] == "SAVEPOINT" || w[0] == "RELEASE") return "savepoints are not supported; use BEGIN, COMMIT, ROLLBACK";
   if (w[0] == "ATTACH" || w[0] == "DETACH") return "other databases cannot be attached";
-  if (w[0] == "CREATE" && w.size() > 1 && w[1] == "UNIQUE")
-    return "unique indexes cannot be added to a table: name UNIQUE columns in CREATE TABLE";
   if (w[0] == "CREATE" && w.size() > 1 && w[1] != "TEMP" && w[1] != "TEMPORARY") {
     return "only tables can be created in the cluster (temporary views and triggers live in this session)";
   }
@@ -84,7 +82,7 @@ std::int64_t Session::changes() const { return state_->changing ? sqlite3_change
 std::vector<std::shared_ptr<const meta::Table>> Session::tables() const {
   std::vector<std::shared_ptr<const meta::Table>> all;
   for (const auto& [id, t] : state_->cluster->catalog()->tables) {
-    if (t->index_of == 0) all.push_back(t);
+    if (t->owner == 0) all.push_back(t);
   }
   return all;
 }
@@ -111,6 +109,8 @@ Failure Session::one(const std::string& statement, Sink& sink) {
   state_->changing = false;
   if (statement.find('\0') != std::string::npos) return {Error::bad_definition, "the statement contains a zero byte"};
   const auto w = words(statement, 3);
+  if (alters_table(w)) return alter_table(statement, sink);
+  if (dry_run_) return {Error::illegal_change, "--dry-run takes only ALTER TABLE and CREATE INDEX"};
   if (w.size() > 1 && w[0] == "CREATE" && w[1] == "TABLE") {
     const auto as = parse_create_as(statement);
     return as ? create_table_as(*as, sink) : create_table(statement);
@@ -122,7 +122,6 @@ Failure Session::one(const std::string& statement, Sink& sink) {
                                                          nullptr, nullptr, nullptr, nullptr) == SQLITE_OK;
     if (!temporary) return drop_table(statement);
   }
-  if (alters_table(w)) return alter_table(statement);
   if (w.size() > 1 && w[0] == "PRAGMA" && w[1] == "DURABLE") return pragma_durable(statement, sink);
   if (auto shown = show(*state_->cluster, statement, sink)) return *shown;
   if (const char* why = refusal(w)) return {Error::illegal_change, why};
@@ -135,8 +134,10 @@ Failure Session::one(const std::string& statement, Sink& sink) {
     const bool alone = sqlite3_get_autocommit(state_->db) != 0;
     bool gave_rows = false;
     Failure f = run(statement, sink, &gave_rows);
-    // An index may have been dropped since the statement was planned.
-    const bool temporary = is_temporary(f.error) || f.error == Error::no_such_index;
+    // An index may have been dropped since the statement was planned, or a table rebuilt.
+    const bool outdated = f.error == Error::no_such_index || state_->failure.error == Error::no_such_table;
+    if (outdated) state_->cluster->refresh();
+    const bool temporary = is_temporary(f.error) || outdated;
     const bool again = f && alone && !gave_rows && temporary && f.error != Error::single_user &&
                        f.error != Error::unreachable && state_->cluster->now() < deadline && !state_->interrupted;
     if (again) {
@@ -167,6 +168,7 @@ Failure Session::run(const std::string& statement, Sink& sink, bool* gave_rows) 
   if (f) return f;
   s.reading_only = prepared->read_only();
   s.changing = !s.reading_only;
+  s.returning = !prepared->columns().empty();
   s.named_columns.reset();
   if (std::vector<std::string> columns; s.changing && insert_columns(statement, &columns)) {
     s.named_columns.emplace(columns.begin(), columns.end());
@@ -225,7 +227,7 @@ Failure Session::create_table(const std::string& statement) {
   if (!is_utf8(statement)) return {Error::bad_definition, "the definition is not UTF-8: names and defaults must be"};
   auto create = parse_create_table(statement);
   if (!create) return create.failure();
-  return wait_for(schema_->create_table(create->table, create->if_not_exists));
+  return in_turn([&] { return wait_for(schema_->create_table(create->table, create->if_not_exists)); });
 }
 
 Failure Session::create_table_as(const CreateAs& create, Sink& sink) {
@@ -246,24 +248,49 @@ Failure Session::create_table_as(const CreateAs& create, Sink& sink) {
   return f;
 }
 
-Failure Session::alter_table(const std::string& statement) {
+// Repeats a change while a job holds its table, or another change has come first.
+Failure Session::in_turn(const std::function<Failure()>& change) {
+  constexpr Time kLookAgain = 200 * kMillisecond;
+  while (true) {
+    Failure f = change();
+    if ((f.error != Error::schema_busy && f.error != Error::version_moved) || state_->interrupted) return f;
+    if (f.error == Error::schema_busy) schema_->waits(f);
+    state_->cluster->sleep(kLookAgain);
+  }
+}
+
+Failure Session::alter_table(const std::string& statement, Sink& sink) {
   if (in_transaction()) return {Error::schema_busy, "tables cannot be changed between BEGIN and COMMIT"};
   if (!is_utf8(statement)) return {Error::bad_definition, "the definition is not UTF-8: names and defaults must be"};
-  const std::string now = state_->time_now();
-  auto catalog = state_->cluster->catalog();
-  auto change = parse_alter(statement, *catalog, now);
-  if (change.error() == Error::no_such_table || change.error() == Error::no_such_index) {  // it may be a new one
-    state_->cluster->wait_for(catalog->version + 1, 200 * kMillisecond);
-    catalog = state_->cluster->catalog();
-    change = parse_alter(statement, *catalog, now);
+  Failure failure;
+  in_turn([&] {
+    state_->cluster->refresh();
+    const auto alter = parse_alter(statement, *state_->cluster->catalog(), state_->time_now());
+    failure = alter && alter->table ? carry_out(*alter, sink) : alter.failure();
+    return alter->nowait && failure.error == Error::schema_busy ? Failure{} : failure;
+  });
+  return failure;
+}
+
+Failure Session::carry_out(const Alter& alter, Sink& sink) {
+  using enum Schema::Until;
+  const Schema::Until until = alter.explain || dry_run_ ? planned : alter.nowait ? started : ended;
+  if (alter.change && until != planned) {
+    const bool builds = alter.change->change == meta::AlterTable::Change::add_index;
+    const Failure room =
+        builds ? schema_->redefine_table(alter.definition, *alter.table, planned).failure() : Failure{};
+    if (room.error == Error::not_enough_memory) return room;
+    if (Failure f = wait_for(schema_->alter_table(*alter.change, *alter.table))) return f;
+  } else {
+    const auto done = schema_->redefine_table(alter.definition, *alter.table, until);
+    if (Failure f = done ? wait_for(done->version) : done.failure()) return f;
+    if (until != ended) show_row(done->report, sink);
   }
-  if (!change) return change.failure();
-  if (change->table.empty()) return {};  // DROP INDEX IF EXISTS
-  auto table = state_->cluster->table(change->table);
-  if (!table) return table.failure();
-  if (Failure f = wait_for(schema_->alter_table(*change, table->definition()))) return f;
-  if (change->change != meta::AlterTable::Change::add_index) return {};
-  return wait_for_index(table->name(), change->index.name);
+  for (const meta::OrderedIndex& index : alter.definition.ordered) {
+    if (Failure f = until == ended && index.id == 0 ? wait_for_index(alter.table->name, index.name) : Failure{})
+      return f;
+  }
+  return {};
 }
 
 Failure Session::wait_for_index(const std::string& table, const std::string& index) {
@@ -284,7 +311,7 @@ Failure Session::drop_table(const std::string& statement) {
   if (in_transaction()) return {Error::schema_busy, "tables cannot be dropped between BEGIN and COMMIT"};
   auto drop = parse_drop_table(statement);
   if (!drop) return drop.failure();
-  return wait_for(schema_->drop_table(drop->name, drop->if_exists));
+  return in_turn([&] { return wait_for(schema_->drop_table(drop->name, drop->if_exists)); });
 }
 
 }  // namespace ndb::sql

@@ -32,6 +32,13 @@ class Schema {
   virtual Result<Version> drop_table(const std::string& name, bool if_exists) = 0;
   // `t`: the table that it is about, as known here.
   virtual Result<Version> alter_table(const meta::AlterTable& change, const meta::Table& t) = 0;
+  virtual void waits(const Failure&) {}  // a change has to wait, for this reason
+  enum class Until : std::uint8_t { planned, started, ended };
+  struct Redefined {
+    Version version = 0;
+    std::vector<std::pair<std::string, std::string>> report{};  // its plan and its job, by names
+  };
+  virtual Result<Redefined> redefine_table(const meta::Table& definition, const meta::Table& t, Until until) = 0;
 };
 
 struct Cell {
@@ -66,6 +73,7 @@ class Session {
   void interrupt();              // thread- and signal-safe: the statement that runs fails soon
   std::vector<std::shared_ptr<const meta::Table>> tables() const;  // as the client knows them now
   void set_durable(bool on);                                       // commits wait until their epoch is on disk
+  void set_dry_run(bool on) { dry_run_ = on; }  // changes of tables give their plans; nothing else runs
 
   struct State;
 
@@ -75,12 +83,15 @@ class Session {
   Failure pragma_durable(const std::string& statement, Sink& sink);
   Failure create_table(const std::string& statement);
   Failure drop_table(const std::string& statement);
-  Failure alter_table(const std::string& statement);
+  Failure alter_table(const std::string& statement, Sink& sink);
+  Failure carry_out(const struct Alter& alter, Sink& sink);
+  Failure in_turn(const std::function<Failure()>& change);
   Failure wait_for_index(const std::string& table, const std::string& index);
   Failure create_table_as(const struct CreateAs& create, Sink& sink);
   Failure wait_for(Result<Version> done);
   std::unique_ptr<State> state_;
   std::unique_ptr<Schema> schema_;
+  bool dry_run_ = false;
 };
 
 }  // namespace ndb::sql

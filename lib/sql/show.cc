@@ -117,6 +117,16 @@ std::optional<Failure> pragma_index(client::Cluster& cluster, const std::string&
 
 }  // namespace
 
+void show_row(const std::vector<std::pair<std::string, std::string>>& named, Sink& sink) {
+  std::vector<std::string> names;
+  Texts values;
+  for (const auto& [name, value] : named) {
+    names.push_back(name);
+    values.push_back(value);
+  }
+  give(sink, names, {values});
+}
+
 std::optional<Failure> show(client::Cluster& cluster, const std::string& statement, Sink& sink) {
   auto w = words(statement);
   std::erase(w, ";");
@@ -125,7 +135,7 @@ std::optional<Failure> show(client::Cluster& cluster, const std::string& stateme
   if (w.size() == 2 && w[0] == "SHOW" && w[1] == "TABLES") {
     std::vector<Texts> rows;
     for (const auto& [id, t] : cluster.catalog()->tables) {
-      if (t->index_of == 0) rows.push_back({t->name});
+      if (t->owner == 0) rows.push_back({t->name});
     }
     std::sort(rows.begin(), rows.end());
     give(sink, {"Table"}, rows);

@@ -9,5 +9,6 @@ namespace ndb::sql {
 
 // Nothing: another kind of statement.
 std::optional<Failure> show(client::Cluster& cluster, const std::string& statement, Sink& sink);
+void show_row(const std::vector<std::pair<std::string, std::string>>& named, Sink& sink);
 
 }  // namespace ndb::sql

@@ -19,7 +19,7 @@ std::string qualified(const Session::State& s, const std::string& name) {
 }
 
 void register_table(Session::State& s, const meta::Catalog& catalog, const meta::Table* t) {
-  if (t == nullptr || t->index_of != 0 || s.registered.count(t->name) != 0) return;
+  if (t == nullptr || t->owner != 0 || s.registered.count(t->name) != 0) return;
   execute_own(s, "CREATE VIRTUAL TABLE " + qualified(s, t->name) + " USING ndb");
   s.registered[t->name] = catalog.tables.at(t->id);
   for (const meta::Column& c : t->columns) {
@@ -95,7 +95,9 @@ void Session::State::watch_statements() {
   for (sqlite3_stmt* p = sqlite3_next_stmt(db, nullptr); p != nullptr; p = sqlite3_next_stmt(db, p)) {
     if (sqlite3_stmt_busy(p) == 0) continue;
     running++;
-    if (writing == nullptr && sqlite3_stmt_readonly(p) == 0) writing = sqlite3_sql(p);
+    if (writing != nullptr || sqlite3_stmt_readonly(p) != 0) continue;
+    writing = sqlite3_sql(p);
+    returning = sqlite3_column_count(p) > 0;
   }
   if (cursors == 0 && writing == nullptr) {  // a statement begins, and no other one runs
     copies.clear();

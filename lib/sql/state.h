@@ -44,6 +44,7 @@ struct Session::State {
   // Columns that the INSERT names, in lower case; nothing = all. SQLite gives NULL for the others, whatever their
   // default.
   std::optional<std::set<std::string>> named_columns;
+  bool returning = false;  // SQLite gives it the values of the statement, not those of the row
   bool durable = false;
   bool interrupted = false;
 
@@ -64,8 +65,11 @@ struct Session::State {
   std::map<TableId, TableCopy> copies;                                 // the same
   std::map<TableId, std::pair<client::TableSummary, Time>> summaries;  // and since when; for estimates
   std::size_t collected = 0;                                           // operations in it that were not sent yet
+  std::size_t collected_bytes = 0;
   // The changes of this transaction, by table and key: the image, or nothing for a removed row.
   std::map<TableId, std::map<std::string, std::optional<std::string>>> changed;
+  // Rows that an UPDATE is about to change, if it leaves long values of theirs unread.
+  std::map<std::pair<TableId, std::string>, std::string> unread;
   Failure failure;  // of the present statement: more precise than SQLite's number
 
   Failure begin() {
@@ -74,13 +78,18 @@ struct Session::State {
   }
   void end() {
     transaction.reset();
-    collected = 0;
+    collected = collected_bytes = 0;
     changed.clear();
+    unread.clear();
   }
   Failure flush() {
     if (collected == 0 || !transaction) return {};
-    collected = 0;
-    return transaction->execute();
+    collected = collected_bytes = 0;
+    Failure f = transaction->execute();
+    for (client::DerivedRow& row : transaction->take_cascaded()) {
+      changed[row.name.table][row.name.key] = row.image.empty() ? std::nullopt : std::optional(std::move(row.image));
+    }
+    return f;
   }
   // This transaction's change of a row: nullptr = none.
   const std::optional<std::string>* own(TableId t, Bytes key) const {

@@ -50,6 +50,9 @@ Failure Statement::prepare(const std::string& sql) {
   if (compile(sql) != SQLITE_OK) {
     std::string why = sqlite3_errmsg(state_.db);
     if (why.find(".ROWID is prohibited") != std::string::npos) why = "no such column: rowid";
+    if (why.starts_with("UPSERT"))
+      why += "; use INSERT OR REPLACE, or INSERT OR IGNORE and then UPDATE in one transaction";
+    if (why.find("RETURNING is not") != std::string::npos) why += "; SELECT the rows in the same transaction";
     return {why.rfind("no such table:", 0) == 0 ? Error::no_such_table : Error::bad_definition, why};
   }
   for (int i = 0; i < sqlite3_column_count(stmt_); i++) columns_.emplace_back(sqlite3_column_name(stmt_, i));

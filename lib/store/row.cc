@@ -297,7 +297,7 @@ Error RowShape::encode(std::span<const Value> values, Writer& image) const {
     if (v.is_null()) {
       if (s.null_bit == ColumnShape::kNotNull) return Error::null_in_not_null;
     } else if (s.variable) {
-      if (v.kind != Value::Kind::bytes || v.bytes.size() > s.bytes) return Error::value_out_of_range;
+      if (!fits_variable(s.column, v)) return Error::value_out_of_range;
       total += v.bytes.size();
     }
   }
@@ -328,6 +328,17 @@ Error RowShape::encode(std::span<const Value> values, Writer& image) const {
   if (e == Error::ok && image.size() - start > limits::kRowBytesMax) e = Error::row_too_large;
   if (e != Error::ok) image.truncate(start);
   return e;
+}
+
+Failure RowShape::explain(std::span<const Value> values, Error error) const {
+  Writer unused;
+  for (std::uint16_t c = 0; c < std::min(values.size(), columns_.size()); c++) {
+    if (encode_patch(c, values[c], unused) != error) continue;
+    const std::string column = "column '" + columns_[c].column.name + "'";
+    return {error, error == Error::null_in_not_null ? column + " is not nullable"
+                                                    : fmt::format("{}: {}", column, error_info(error).sentence)};
+  }
+  return {error, {}};
 }
 
 Error RowShape::encode_key(std::span<const Value> values, Writer& key) const {
@@ -363,7 +374,7 @@ Error RowShape::encode_patch(std::uint16_t column, const Value& value, Writer& p
   } else if (!s.variable) {
     patch.u32(s.bytes);
     e = to_stored(s.column, value, patch.extend(s.bytes));
-  } else if (value.kind != Value::Kind::bytes || value.bytes.size() > s.bytes) {
+  } else if (!fits_variable(s.column, value)) {
     e = Error::value_out_of_range;
   } else {
     patch.bytes32(value.bytes);

@@ -138,6 +138,8 @@ class RowShape {
   // ---- encoding. All append to the Writer; an error leaves it unchanged.
   // One value a column, in definition order. null_in_not_null, value_out_of_range, row_too_large.
   Error encode(std::span<const Value> values, Writer& image) const;
+  // The error of encode() in words, with the column that caused it.
+  Failure explain(std::span<const Value> values, Error error) const;
   // One value a key column, in key order.
   Error encode_key(std::span<const Value> values, Writer& key) const;
   // One column of a patch.

@@ -90,7 +90,7 @@ Error RowShape::encode_added(std::span<const Value> values, Writer& image) const
       continue;
     }
     if (c.variable) {
-      if (v.kind != Value::Kind::bytes || v.bytes.size() > c.bytes) return Error::value_out_of_range;
+      if (!fits_variable(c.column, v)) return Error::value_out_of_range;
       stored[i] = v.bytes;
     } else {
       const std::size_t at = fixed.size();

@@ -6,6 +6,7 @@
 
 #include "env/limits.h"
 #include "store/decimal.h"
+#include "store/long_value.h"
 
 namespace ndb::store {
 namespace {
@@ -13,7 +14,6 @@ namespace {
 using meta::Type;
 
 constexpr std::int64_t kDayMicroseconds = 86'400'000'000;
-constexpr std::int64_t kFirstDay = -719'528;          // 0000-01-01
 constexpr std::int64_t kLastDay = 2'932'896;          // 9999-12-31
 constexpr std::int64_t kTimeMax = 3'020'399'999'999;  // 838:59:59.999999
 
@@ -52,13 +52,12 @@ IntegerForm integer_form(const meta::Column& c) {
     case Type::ubigint:
       return {8, false, 0, UINT64_MAX};
     case Type::date:
-      return signed_form(4, kFirstDay, kLastDay);
+      return signed_form(4, kZeroDate, kLastDay);
     case Type::time:
       return signed_form(8, -kTimeMax, kTimeMax);
     case Type::datetime:
-      return signed_form(8, kFirstDay * kDayMicroseconds, (kLastDay + 1) * kDayMicroseconds - 1);
     case Type::timestamp:
-      return signed_form(8, 0, (kLastDay + 1) * kDayMicroseconds - 1);
+      return signed_form(8, kZeroDate * kDayMicroseconds, (kLastDay + 1) * kDayMicroseconds - 1);
     case Type::year:
       return {2, false, 0, 2155};
     case Type::bit:
@@ -71,6 +70,7 @@ IntegerForm integer_form(const meta::Column& c) {
 bool holds(const meta::Column& c, const IntegerForm& f, std::uint64_t bits) {
   if (f.is_signed) {
     auto v = static_cast<std::int64_t>(bits);
+    if (c.type == Type::timestamp && v < 0) return v == f.min;
     return v >= f.min && v <= static_cast<std::int64_t>(f.max);
   }
   if (c.type == Type::year && bits != 0 && bits < 1901) return false;
@@ -144,6 +144,12 @@ Error decimal_to_stored(const meta::Column& c, const Value& v, char* out) {
 
 }  // namespace
 
+bool fits_variable(const meta::Column& c, const Value& v) {
+  if (v.kind != Value::Kind::bytes) return false;
+  if (!is_long(c.type)) return v.bytes.size() <= c.length && !v.reference;
+  return v.bytes.size() <= limits::kRowBytesMax && v.reference == LongValue::of(v.bytes).has_value();
+}
+
 bool is_variable(meta::Type type) {
   return type == Type::varchar || type == Type::varbinary || type == Type::text || type == Type::blob;
 }
@@ -181,7 +187,7 @@ Error to_stored(const meta::Column& c, const Value& v, char* out) {
       return decimal_to_stored(c, v, out);
     case Type::character:
     case Type::binary: {
-      if (v.kind != Value::Kind::bytes) return Error::value_out_of_range;
+      if (v.kind != Value::Kind::bytes || v.reference) return Error::value_out_of_range;
       Bytes b = v.bytes;
       if (c.type == Type::character) b = without_blanks(b);
       if (b.size() > c.length) return Error::value_out_of_range;
@@ -206,9 +212,10 @@ Value from_stored(const meta::Column& c, Bytes s) {
     case Type::binary:
     case Type::varchar:
     case Type::varbinary:
+      return Value::of_bytes(s);
     case Type::text:
     case Type::blob:
-      return Value::of_bytes(s);
+      return LongValue::of(s) ? Value::of_reference(s) : Value::of_bytes(s);
     default:
       break;
   }

@@ -28,6 +28,7 @@ namespace ndb::store {
 struct Value {
   enum class Kind : std::uint8_t { null, int64, uint64, float64, bytes };
   Kind kind = Kind::null;
+  bool reference = false;  // `bytes` only refer to the value (store/long_value.h)
   union {
     std::int64_t i;
     std::uint64_t u = 0;
@@ -60,9 +61,21 @@ struct Value {
     x.bytes = v;
     return x;
   }
+  static Value of_reference(Bytes v) {
+    Value x = of_bytes(v);
+    x.reference = true;
+    return x;
+  }
   bool is_null() const { return kind == Kind::null; }
 };
 
+// MySQL's dates with a zero month or day, such as 0000-00-00, have the numbers before the first real day.
+inline constexpr std::int64_t kFirstDay = -719'528;  // 0000-01-01
+inline constexpr std::int64_t kZeroDatesPerYear = 32 + 12;
+inline constexpr std::int64_t kZeroDate = kFirstDay - 10'000 * kZeroDatesPerYear;
+
+// Whether a row can hold this value in a variable column. REQUIRES: not null.
+bool fits_variable(const meta::Column& column, const Value& value);
 bool is_variable(meta::Type type);
 // Bytes of the stored form: of a fixed type exactly, of a variable one at most. 0 = not a possible column
 // (a char without length, a decimal of 66 digits).

@@ -91,6 +91,7 @@ constexpr CommandSpec kCommands[] = {
     {"ndb create nodegroup", NDB_CHANGE ",nodes!"},
     {"ndb drop nodegroup", NDB_CHANGE ",#group!"},
     {"ndb create table", NDB_BULK "," NDB_CHANGE},
+    {"ndb redefine table", NDB_BULK "," NDB_CHANGE ",based_on"},
     {"ndb alter table", NDB_BULK "," NDB_CHANGE ",name!"},
     {"ndb drop table", NDB_CHANGE ",name!,#if_exists"},
     {"ndb start reorg",

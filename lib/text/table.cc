@@ -3,6 +3,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/text.h"
+#include "meta/listed.h"
 
 namespace ndb::text {
 
@@ -65,7 +66,8 @@ bool parse_column(const Value& o, meta::Column* c, Failure* why) {
   std::string type;
   if (!get(o, "name", &c->name, why) || !get(o, "type", &type, why) || !get_number(o, "length", &c->length, why) ||
       !get_number(o, "precision", &c->precision, why) || !get_number(o, "scale", &c->scale, why) ||
-      !get(o, "nullable", &c->nullable, why) || !get(o, "now_by_default", &c->now_by_default, why)) {
+      !get(o, "nullable", &c->nullable, why) || !get(o, "now_by_default", &c->now_by_default, why) ||
+      !get(o, "auto_increment", &c->auto_increment, why)) {
     why->text = "column '" + c->name + "': " + why->text;
     return false;
   }
@@ -158,6 +160,65 @@ bool parse_indexes(const Value& o, meta::Table* t, Failure* why) {
   return true;
 }
 
+template <class Enum, std::size_t N>
+bool get_word(const Value& o, const char* name, const char* const (&words)[N], Enum* v, Failure* why) {
+  std::string word = words[0];
+  if (!get(o, name, &word, why)) return false;
+  for (std::size_t i = 0; i < N; i++) {
+    *v = static_cast<Enum>(i);
+    if (same_name(word, words[i])) return true;
+  }
+  *why = bad(fmt::format("'{}' is none of {}", name, meta::listed(words)));
+  return false;
+}
+
+bool parse_constraints(const Value& o, meta::Table* t, Failure* why) {
+  static const Value none = Value::array();
+  const auto list = [](const Value& v, const char* name) -> const Value& { return v.contains(name) ? v[name] : none; };
+  for (const Value& v : list(o, "foreign_keys")) {
+    meta::ForeignKey& k = t->foreign.emplace_back();
+    if (!get(v, "name", &k.name, why) || !parse_key(v, "columns", *t, &k.columns, why) ||
+        !get(v, "parent", &k.parent, why) || !get_word(v, "on_delete", meta::kActions, &k.on_delete, why) ||
+        !get_word(v, "on_update", meta::kActions, &k.on_update, why))
+      return false;
+    for (const Value& c : list(v, "parent_columns"))
+      k.parent_columns.push_back(c.is_string() ? c.get<std::string>() : "");
+  }
+  for (const Value& v : list(o, "checks")) {
+    meta::Check& c = t->checks.emplace_back();
+    if (!get(v, "name", &c.name, why) || !get(v, "expression", &c.expression, why) ||
+        !parse_key(v, "columns", *t, &c.columns, why))
+      return false;
+  }
+  return get_word(o, "partition_balance", meta::kBalances, &t->balance, why) &&
+         get(o, "fully_replicated", &t->fully_replicated, why);
+}
+
+Json& write_names(Json& json, const char* member, const std::vector<std::string>& names) {
+  json.name(member).array();
+  for (const std::string& name : names) json.value(name);
+  return json.end_array();
+}
+
+void write_constraints(Json& json, const meta::Table& t) {
+  if (t.balance != meta::Balance{}) json.member("partition_balance", meta::kBalances[static_cast<int>(t.balance)]);
+  if (t.fully_replicated) json.member("fully_replicated", true);
+  if (t.foreign.empty() && t.checks.empty()) return;
+  json.name("foreign_keys").array();
+  for (const meta::ForeignKey& k : t.foreign) {
+    write_names(json.object().member("name", k.name), "columns", t.names(k.columns)).member("parent", k.parent);
+    write_names(json, "parent_columns", k.parent_columns)
+        .member("on_delete", meta::kActions[static_cast<int>(k.on_delete)]);
+    json.member("on_update", meta::kActions[static_cast<int>(k.on_update)]).end_object();
+  }
+  json.end_array().name("checks").array();
+  for (const meta::Check& c : t.checks) {
+    write_names(json.object().member("name", c.name).member("expression", c.expression), "columns", t.names(c.columns))
+        .end_object();
+  }
+  json.end_array();
+}
+
 void write_index(Json& json, const meta::OrderedIndex& index, const meta::Table& t) {
   json.object().member("name", index.name).name("columns").array();
   for (const meta::OrderedIndex::Part& p : index.parts) {
@@ -175,6 +236,7 @@ void write_column(Json& json, const meta::Column& c) {
     json.null();
   }
   if (c.now_by_default) json.member("now_by_default", true);
+  if (c.auto_increment) json.member("auto_increment", true);
   if (c.old_rows) json.member("old_rows", base64_encode(*c.old_rows));
   json.end_object();
 }
@@ -241,7 +303,7 @@ Result<meta::CreateTable> parse_table(std::string_view json, bool with_old_rows)
   }
   if (!parse_key(o, "primary_key", t, &t.primary_key, &why)) return why;
   if (!parse_key(o, "distribution_key", t, &t.distribution_key, &why)) return why;
-  if (!parse_unique(o, &t, &why) || !parse_indexes(o, &t, &why)) return why;
+  if (!parse_unique(o, &t, &why) || !parse_indexes(o, &t, &why) || !parse_constraints(o, &t, &why)) return why;
   if (t.distribution_key == t.primary_key) t.distribution_key.clear();
   return create;
 }
@@ -262,11 +324,9 @@ Result<std::vector<std::string>> parse_names(std::string_view json) {
 void write_definition(Json& json, const meta::Table& t) {
   json.name("columns").array();
   for (const meta::Column& c : t.columns) write_column(json, c);
-  json.end_array().name("primary_key").array();
-  for (std::uint16_t n : t.primary_key) json.value(t.columns[n].name);
-  json.end_array().name("distribution_key").array();
-  for (std::uint16_t n : t.distribution_key.empty() ? t.primary_key : t.distribution_key) json.value(t.columns[n].name);
-  json.end_array();
+  write_names(json.end_array(), "primary_key", t.names(t.primary_key));
+  write_names(json, "distribution_key", t.names(t.distribution_key.empty() ? t.primary_key : t.distribution_key));
+  write_constraints(json, t);
   if (!t.ordered.empty()) {
     json.name("indexes").array();
     for (const meta::OrderedIndex& i : t.ordered) write_index(json, i, t);
@@ -275,9 +335,7 @@ void write_definition(Json& json, const meta::Table& t) {
   if (t.unique.empty()) return;
   json.name("unique").array();
   for (const meta::UniqueIndex& u : t.unique) {
-    json.object().member("name", u.name).name("columns").array();
-    for (std::uint16_t n : u.columns) json.value(t.columns[n].name);
-    json.end_array().end_object();
+    write_names(json.object().member("name", u.name), "columns", t.names(u.columns)).end_object();
   }
   json.end_array();
 }

@@ -41,7 +41,7 @@ void ClientRequests::on_execute(const wire::Message& m, env::LinkId link) {
   const bool reads = operations.size() >= sizeof(Operation) && load<Operation>(operations.data()).kind == Op::read;
   if (reads && read_now(head, operations, link, m.from)) return;
   Replica* only = nullptr;
-  if (const Error e = find_only(operations, head.operations, &only); e != Error::ok) return refuse(e);
+  if (const Error e = find_only(head, operations, &only); e != Error::ok) return refuse(e);
   if (only != nullptr) {
     participant_.start(head, operations, link, client->session, *only);
   } else {
@@ -68,11 +68,12 @@ Error ClientRequests::route(const Operation& op, bool locks, Replica** replica, 
 }
 
 // When all operations go to one fragment here, *only is its replica; otherwise the transaction needs a coordinator.
-Error ClientRequests::find_only(Bytes operations, std::uint16_t count, Replica** only) const {
+Error ClientRequests::find_only(const Execute& head, Bytes operations, Replica** only) const {
+  const View view = view_of(head.flags, operations);
   Replica* first = nullptr;
   Operation op;
   Bytes key, payload;
-  for (std::uint16_t i = 0; i < count; i++) {
+  for (std::uint16_t i = 0; i < head.operations; i++) {
     if (!next_operation(operations, &op, &key, &payload)) return Error::bad_message;
     Replica* r = nullptr;
     meta::Targets targets;
@@ -83,7 +84,7 @@ Error ClientRequests::find_only(Bytes operations, std::uint16_t count, Replica**
     } else if (routed != Error::ok || r != first || targets.two) {
       return Error::ok;
     }
-    if (const Error e = check_operation(r->table, op, key, payload); e != Error::ok) return e;
+    if (const Error e = check_operation(r->table, op, key, payload, view); e != Error::ok) return e;
     if (targets.two) return Error::ok;
   }
   *only = first;
@@ -108,7 +109,7 @@ bool ClientRequests::read_now(const Execute& head, Bytes operations, env::LinkId
     meta::Targets targets;
     if (next_operation(operations, &op, &key, &payload)) {
       e = route(op, false, &r, &targets);
-      if (e == Error::ok) e = check_operation(r->table, op, key, payload);
+      if (e == Error::ok) e = check_operation(r->table, op, key, payload, 0);
     }
     if (e != Error::ok) {
       w.truncate(before);

@@ -27,7 +27,7 @@ class ClientRequests {
   Error admit(const Clients::Client& client, env::LinkId link) const;
   Error route(const wire::Operation& op, bool locks, Replica** replica, meta::Targets* targets) const;
   bool read_now(const wire::Execute& head, Bytes operations, env::LinkId link, WorkerId client);
-  Error find_only(Bytes operations, std::uint16_t count, Replica** only) const;
+  Error find_only(const wire::Execute& head, Bytes operations, Replica** only) const;
   Error find_outcome(const TxnId& t, FragmentRef anchor, std::uint64_t hash, Outcome* outcome);
 
   Context& context_;

@@ -98,7 +98,8 @@ Error Coordinator::read_operations(Coordination& c, std::uint16_t count) const {
     o.at = static_cast<std::uint32_t>(c.body.size() - rest.size());
     if (!next_operation(rest, &op, &key, &payload)) return Error::bad_message;
     const TableState* t = replicas_.table(op.table);
-    const Error e = t == nullptr ? Error::no_such_table : check_operation(*t, op, key, payload);
+    const Error e =
+        t == nullptr ? Error::no_such_table : check_operation(*t, op, key, payload, view_of(c.flags, c.body.view()));
     c.operations.push_back(o);
     if (e != Error::ok) return e;
   }
@@ -243,7 +244,7 @@ void Coordinator::on_reply(const wire::Message& m) {
   b.awaited = b.awaited || (r.wrote & kBranchReadSoon) != 0;
   b.prepared = r.prepared != 0;
   c.outstanding--;
-  if (r.error != Error::ok) c.error = r.error;  // the last of several errors
+  if (r.error != Error::ok && c.error != Error::row_exists) c.error = r.error;  // that one explains others
   Reader in(m.body.substr(sizeof r));
   for (std::uint16_t i = 0; c.round == 1 && i < r.results && i < b.sent.size(); i++) {
     const auto result = in.get<wire::OpResult>();

@@ -306,12 +306,13 @@ void Coordinator::view_changed() {
       if (c.state == CoordinationState::committing) c.resent = 0;
       continue;
     }
-    bool lost = false;
+    bool lost = false, closed = false;
     for (std::uint32_t i = 0; i < c.branches_used; i++) {
       const Context::Home home = context_.home(c.branches[i].ref);
       lost = lost || !home.exists || home.node != c.branches[i].node;
+      closed = closed || (home.exists && replicas_.table(c.branches[i].ref.table)->closed != Error::ok);
     }
-    if (lost) abort(n, Error::node_failure, true);
+    if (lost || closed) abort(n, lost ? Error::node_failure : Error::stale_view, true);
   }
   resend_commits();
 }

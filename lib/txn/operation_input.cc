@@ -16,11 +16,20 @@ bool next_operation(Bytes& rest, Operation* op, Bytes* key, Bytes* payload) {
   return op->kind >= Op::read && op->kind <= Op::remove;
 }
 
-Error check_operation(const TableState& t, const Operation& op, Bytes key, Bytes payload) {
+View view_of(std::uint8_t flags, Bytes operations) {
+  return (flags & wire::kWithView) != 0 && operations.size() >= sizeof(View)
+             ? load<View>(operations.end() - sizeof(View))
+             : 0;
+}
+
+Error check_operation(const TableState& t, const Operation& op, Bytes key, Bytes payload, View client) {
+  if (t.closed != Error::ok) return t.closed;
+  if (op.kind >= Op::insert && client < t.rules_view) return Error::stale_view;
   const store::RowShape& shape = t.shape;
   if (key.size() > limits::kKeyBytesMax || !shape.valid_key(key)) return Error::bad_row_image;
   if (shape.hash(key) != op.hash) return Error::bad_row_image;
-  if (t.guarded && op.kind >= Op::insert && op.maintains_indexes == 0) return Error::indexes_not_kept;
+  if (t.guarded && op.kind >= Op::insert && (op.flags & wire::kPlanned) == 0)
+    return client > t.rules_view ? Error::not_ready : Error::indexes_not_kept;  // the rule may have been dropped
   if (op.kind == Op::insert || op.kind == Op::replace || op.kind == Op::write) {
     if (payload.size() > limits::kRowBytesMax) return Error::row_too_large;
     if (!shape.valid_image(payload) || !shape.key_equals(payload, key)) return Error::bad_row_image;

@@ -11,6 +11,8 @@ namespace ndb::txn {
 bool next_operation(Bytes& rest, wire::Operation* op, Bytes* key, Bytes* payload);
 
 // Checks a client's operation against the table: a wrong hash or key would store a row where no look-up finds it.
-Error check_operation(const TableState& t, const wire::Operation& op, Bytes key, Bytes payload);
+Error check_operation(const TableState& t, const wire::Operation& op, Bytes key, Bytes payload, View client);
+// The view of the client that has sent these operations with these wire::ExecuteFlags.
+View view_of(std::uint8_t flags, Bytes operations);
 
 }  // namespace ndb::txn

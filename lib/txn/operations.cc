@@ -35,7 +35,7 @@ Progress fail(Branch& branch, Error e) {
 
 // Two rows of a table with the same indexed value have the same key in the hidden table of the index.
 Progress fail_existing(Branch& branch) {
-  return fail(branch, branch.replica->table.table->index_of != 0 ? Error::unique_violation : Error::row_exists);
+  return fail(branch, branch.replica->table.table->owner != 0 ? Error::unique_violation : Error::row_exists);
 }
 
 // The image that the branch will commit for a row that it holds; empty when it removes the row.
@@ -47,7 +47,9 @@ Bytes pending_image(const Branch& branch, const Touched& t) {
 }
 
 Bytes before_image(const Context& context, const Branch& branch, const Touched& t) {
-  return context.before_images && !t.inserted ? branch.replica->rows.image(t.row) : Bytes{};
+  return context.before_images && !t.inserted && branch.replica->table.table->owner == 0
+             ? branch.replica->rows.image(t.row)
+             : Bytes{};
 }
 
 // Replaces the branch's earlier change of the row.
@@ -134,6 +136,10 @@ Progress Operations::read(std::uint32_t id, const Operation& op, Bytes key) {
     if (locks_.owner(row->lock) == id) return found(branch, pending_image(branch, locks_.owned(row->lock)));
     return found(branch, row->committed() ? row->view() : Bytes{});
   }
+  if ((op.flags & wire::kNoWait) != 0 && locks_.contended(row->lock) && locks_.owner(row->lock) != id) {
+    add_result(branch, Error::lock_timeout, {});
+    return Progress::done;
+  }
   std::size_t i = 0;
   const LockMode mode = op.kind == Op::read_shared ? LockMode::shared : LockMode::exclusive;
   if (const Progress p = lock(id, ref, mode, &i); p != Progress::done) return p;
@@ -182,17 +188,18 @@ Progress Operations::change(std::uint32_t id, const Operation& op, Bytes key, By
   const auto kind = static_cast<std::uint8_t>(op.kind);
   const bool creates = op.kind == Op::write || kind == kDoublePut;
   const bool removes = op.kind == Op::remove || kind == kDoubleRemove;
+  const bool may_miss = kind == kDoubleRemove || (removes && (op.flags & wire::kIfExists) != 0);
   const store::RowRef ref = branch.replica->rows.find(key, op.hash);
   if (ref == 0) {
     if (creates) return insert(id, op, key, payload);
-    return kind == kDoubleRemove ? succeed(branch) : fail(branch, Error::no_such_row);
+    return may_miss ? succeed(branch) : fail(branch, Error::no_such_row);
   }
   std::size_t i = 0;
   if (const Progress p = lock(id, ref, LockMode::exclusive, &i); p != Progress::done) return p;
   Touched& t = branch.touched[i];
   t.hash = op.hash;
   NDB_CHECK(t.inserted || branch.replica->rows.row(ref)->committed());
-  if (t.removed && !creates) return kind == kDoubleRemove ? succeed(branch) : fail(branch, Error::no_such_row);
+  if (t.removed && !creates) return may_miss ? succeed(branch) : fail(branch, Error::no_such_row);
   if (removes) {
     record_change(branch, t, op, ChangeKind::remove, key, before_image(context_, branch, t));
     return succeed(branch);

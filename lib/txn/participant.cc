@@ -66,6 +66,17 @@ bool Participant::knows(const TxnId& t) const {
   return false;
 }
 
+std::vector<Bytes> Participant::uncommitted_images(const Replica& r) const {
+  std::vector<Bytes> images;
+  for (const std::uint32_t id : branches_) {
+    Bytes rest = branches_[id].replica == &r ? branches_[id].changes.view() : Bytes();
+    for (ChangeView c; next_change(rest, &c);) {
+      if (c.head.kind == ChangeKind::put) images.push_back(c.image);
+    }
+  }
+  return images;
+}
+
 // ---- operations
 
 void Participant::start(const wire::Execute& head, Bytes operations, env::LinkId link, std::uint64_t session,

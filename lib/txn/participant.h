@@ -66,6 +66,7 @@ class Participant {
   void ask_anchors();
   void ask_anchor(const TxnId& t, const Anchor& anchor, FragmentRef ref, std::uint32_t id = 0);
   bool knows(const TxnId& t) const;
+  std::vector<Bytes> uncommitted_images(const Replica& r) const;  // valid until the next operation
 
   // ---- rows that a reorganisation moves (RowMoves)
   std::uint32_t hold_rows(Replica& r);  // a branch for share(); 0 = too many are open

@@ -199,9 +199,11 @@ void Participant::ask_anchors() {
 
 void Participant::ask_anchor(const TxnId& t, const Anchor& anchor, FragmentRef ref, std::uint32_t id) {
   const Context::Home home = context_.home(anchor.ref());
-  if (home.node == 0) return;
-  context_.send(home.node, home.worker, Type::branch_ask,
-                BranchMessage{0, id, t.session, t.number, ref.table, ref.fragment, 0, anchor, Error::ok, 0, 0});
+  BranchMessage m{0, id, t.session, t.number, ref.table, ref.fragment, 0, anchor, Error::ok, 0, 0};
+  if (home.node != 0) return context_.send(home.node, home.worker, Type::branch_ask, m);
+  if (anchor.table >= context_.catalog->next_table || context_.catalog->table(+anchor.table) != nullptr) return;
+  m.error = Error::no_such_table;  // the anchor was dropped: no decision will ever come
+  context_.send(context_.node, context_.worker, Type::branch_answer, m);
 }
 
 }  // namespace ndb::txn

@@ -95,7 +95,9 @@ struct Fill {
 struct TableState {
   std::shared_ptr<const meta::Table> table;
   store::RowShape shape;
-  bool guarded = false;  // has unique indexes or is one: only clients that maintain them may write
+  bool guarded = false;      // only clients that obey its rules may write
+  Error closed = Error::ok;  // the answer to every operation: another table takes its place
+  View rules_view = 0;
   store::OrderedIndexes::Orders orders{};
   std::vector<std::unique_ptr<struct Replica>> replicas;  // by fragment; null = none on this worker
 };

@@ -43,8 +43,12 @@ TableState& Replicas::open_table(const std::shared_ptr<const meta::Table>& table
     auto shape = store::RowShape::make(*table);
     NDB_CHECK(shape.ok());
     t.shape = std::move(*shape);
-    t.guarded = table->needs_index_maintenance();
   }
+  t.guarded = table->has_insert_rules() || (table->owner != 0 && table->purpose != meta::Purpose::side);
+  t.rules_view = table->rules_view;
+  t.closed = table->purpose == meta::Purpose::retired           ? Error::no_such_table
+             : table->alteration.phase == meta::Phase::switched ? Error::not_ready
+                                                                : Error::ok;
   t.table = table;
   return t;
 }

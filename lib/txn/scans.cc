@@ -11,11 +11,12 @@ using wire::RangeRequest;
 using wire::ScanBatch;
 using wire::ScanRequest;
 
-Error Scans::admit(const FragmentRef& f, View view, NodeId api_node) const {
+Error Scans::admit(const FragmentRef& f, View view, const Clients::Client& client, bool retired) const {
   if (!context_.serving() || context_.stopping) return Error::not_ready;
-  if (context_.catalog->single_user != 0 && api_node != context_.catalog->single_user) return Error::single_user;
+  if (context_.catalog->single_user != 0 && client.api_node != context_.catalog->single_user) return Error::single_user;
   const TableState* t = replicas_.table(f.table);
   if (t == nullptr) return Error::no_such_table;
+  if (t->closed != Error::ok && !retired) return t->closed;
   const Replica* r = replicas_.find(f);
   if (r == nullptr || !r->is_primary()) return Error::stale_view;
   if (r->role == Role::takeover) return Error::not_ready;
@@ -42,7 +43,7 @@ void Scans::on_request(const wire::Message& m, env::LinkId link) {
   ScanBatch h{q.request, Error::ok, 0, 0, 0, q.cursor, context_.catalog->view};
   w.put(h);
   const Bytes encoded_filter = m.body.substr(sizeof q);
-  h.error = admit({q.table, q.fragment}, q.view, client->api_node);
+  h.error = admit({q.table, q.fragment}, q.view, *client, (q.flags & wire::kScanRetired) != 0);
   if (h.error == Error::ok && (encoded_filter.size() != q.filter_bytes || !store::is_cursor(q.cursor)))
     h.error = Error::bad_message;
   if (h.error == Error::ok) {
@@ -52,6 +53,13 @@ void Scans::on_request(const wire::Message& m, env::LinkId link) {
     if (filter && (q.flags & wire::kScanSummary) != 0) {
       summarise(r, w);
       h.rows = 1;
+      h.cursor = store::kScanEnd;
+    } else if (filter && (q.flags & wire::kScanUncommitted) != 0) {
+      for (const Bytes image : participant_.uncommitted_images(r)) {
+        if (!filter->matches(image)) continue;
+        w.bytes32(image);
+        h.rows++;
+      }
       h.cursor = store::kScanEnd;
     } else if (filter) {
       read(q, *filter, w, &h);
@@ -146,7 +154,7 @@ void Scans::on_range(const wire::Message& m, env::LinkId link) {
   RangeBatch h{q.request, Error::ok, 0, 0, 0, context_.catalog->view};
   w.put(h);
   Range range;
-  h.error = admit({q.table, q.fragment}, q.view, client->api_node);
+  h.error = admit({q.table, q.fragment}, q.view, *client);
   if (h.error == Error::ok) h.error = find_range(q, m.body.substr(sizeof q), &range);
   if (h.error == Error::ok) read(q, range, w, &h);
   w.patch(head_at, h);

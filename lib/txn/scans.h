@@ -12,21 +12,27 @@
 #include "txn/clients.h"
 #include "txn/context.h"
 #include "txn/index_builder.h"
+#include "txn/participant.h"
 #include "txn/replicas.h"
 
 namespace ndb::txn {
 
 class Scans {
  public:
-  Scans(Context& context, const Replicas& replicas, const Clients& clients, IndexBuilder& index_builder)
-      : context_(context), replicas_(replicas), clients_(clients), index_builder_(index_builder) {}
+  Scans(Context& context, const Replicas& replicas, const Clients& clients, IndexBuilder& index_builder,
+        const Participant& participant)
+      : context_(context),
+        replicas_(replicas),
+        clients_(clients),
+        index_builder_(index_builder),
+        participant_(participant) {}
 
   void on_request(const wire::Message& m, env::LinkId link);
   void on_range(const wire::Message& m, env::LinkId link);
 
  private:
   struct Range;
-  Error admit(const FragmentRef& f, View view, NodeId api_node) const;
+  Error admit(const FragmentRef& f, View view, const Clients::Client& client, bool retired = false) const;
   void read(const wire::ScanRequest& q, const store::Filter& filter, Writer& w, wire::ScanBatch* batch);
   static void summarise(const Replica& r, Writer& w);
   bool reads_here(const Replica& r, Bytes image) const;
@@ -37,6 +43,7 @@ class Scans {
   const Replicas& replicas_;
   const Clients& clients_;
   IndexBuilder& index_builder_;
+  const Participant& participant_;
   std::vector<store::RowRef> found_;  // scratch
   Writer rows_;                       // the same
 };

@@ -30,7 +30,7 @@ Worker::Worker(const WorkerOptions& options)
       effects_(context_, replicas_, participant_, coordinator_, moves_, fill_receiver_, takeover_),
       restorer_(context_, replicas_, effects_),
       requests_(context_, replicas_, clients_, participant_, coordinator_),
-      scans_(context_, replicas_, clients_, index_builder_),
+      scans_(context_, replicas_, clients_, index_builder_, participant_),
       backup_(context_, replicas_, recorder_),
       files_(context_, clients_, persistence_, backup_) {
   replication_.set_listener(&effects_);

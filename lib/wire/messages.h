@@ -216,6 +216,7 @@ enum ExecuteFlags : std::uint8_t {
   kAbort = 4,
   kKeepGoing = 8,  // a failing operation fails alone; without it the first failing write aborts the transaction
   kDurable = 16,   // answer when the commit's epoch is durable
+  kWithView = 32,  // the operations are followed by u64: the view whose rules they obey (meta::Table::rules_view)
 };
 struct Execute {
   std::uint32_t request;  // echoed in the reply; chosen by the client
@@ -236,10 +237,14 @@ enum class Op : std::uint8_t {
   write = 7,    // payload = image; insert or replace
   remove = 8,   // no_such_row when there is none
 };
+enum OperationFlags : std::uint8_t {
+  kPlanned = 1,   // this transaction also does what follows from the write (client/write_plan.h)
+  kNoWait = 2,    // a locking read of a row that others have locked gives lock_timeout at once, and does not fail
+  kIfExists = 4,  // removing a row that is not there is no error
+};
 struct Operation {
   Op kind;
-  std::uint8_t
-      maintains_indexes;  // 1: this transaction changes the rows of unique indexes accordingly (client/indexes.h)
+  std::uint8_t flags;
   std::uint16_t key_bytes;
   std::uint32_t payload_bytes;
   std::uint32_t table;
@@ -283,6 +288,8 @@ inline constexpr std::uint8_t kScanCountOnly = 1;  // no images; the matches are
 // Instead of rows one description of the fragment: u64 rows, u16 indexes, for each u64 id, u16 columns, and for each
 // column an f64: how many different values it has in proportion to the rows, together with the columns before it.
 inline constexpr std::uint8_t kScanSummary = 2;
+inline constexpr std::uint8_t kScanUncommitted = 4;  // only rows that open transactions are writing
+inline constexpr std::uint8_t kScanRetired = 8;      // the table may be retired
 struct ScanBatch {
   std::uint32_t request;
   Error error;

@@ -26,12 +26,8 @@ compare() { python3 "$BATS_TEST_DIRNAME/restored.py" "$DIR/backups/changed/expec
   [ "$(ndb-sql --format=csv -e 'SHOW TABLES' | wc -l)" -le 1 ]
 }
 
-@test "all tables come back with the rows of one moment; what has no room is named" {
-  run ndb-restore "$DIR/backups/changed"
-  echo "$output"
-  [ "$status" -eq 1 ]
-  [[ $output == *"table 'times', row "*"column 'd': '0000-00-00' is not a value of its type"* ]]
-  [[ $output == *", 2 could not be restored"* ]]
+@test "all tables come back with the rows of one moment" {
+  ndb-restore "$DIR/backups/changed"
   compare numbers strings times docs orders flex visits nothing notes
   ndb-sql -e 'SHOW CREATE TABLE orders' | grep -q 'UNIQUE ("code")'
   ndb-sql -e 'SHOW CREATE TABLE orders' | grep -q INDEX
@@ -42,7 +38,7 @@ compare() { python3 "$BATS_TEST_DIRNAME/restored.py" "$DIR/backups/changed/expec
   [ "$status" -eq 0 ]
   [ "$(json '[j["changed"], j["written"], j["existing"]]' <<<"$output")" = '[False, 0, 20000]' ]
   run ndb-restore --table=times --rename=shop.times:old_times --zero-dates=1980-01-01 "$DIR/backups/changed"
-  [[ $output == *"restored 149 rows of 1 table, 1 could not be restored"* ]]
+  [[ $output == *"restored 150 rows of 1 table"* ]]
   [ "$(ndb-sql --format=csv -e "SELECT count(*) FROM old_times WHERE d = '1980-01-01'" | tail -n 1 | tr -d '\r')" = 1 ]
 }
 
@@ -57,9 +53,8 @@ compare() { python3 "$BATS_TEST_DIRNAME/restored.py" "$DIR/backups/changed/expec
 @test "a compressed backup" {
   ndb-restore --table=flex --table=strings --rename=flex:flex2 --rename=strings:strings2 "$DIR/backups/compressed"
   compare flex=flex2 strings=strings2
-  run ndb-restore --table=docs --rename=docs:docs2 "$DIR/backups/compressed"
-  [ "$status" -eq 1 ]
-  [[ $output == *"table 'docs2', row "*": column "*": it has 100000 bytes, and a row has room for 30000"* ]]
+  ndb-restore --table=docs --rename=docs:docs2 "$DIR/backups/compressed"
+  [ "$(ndb-sql --format=tsv -e 'SELECT * FROM docs2' | wc -L)" -gt 100000 ]
 }
 
 @test "missing, damaged, foreign and mixed files: one sentence, and nothing is made" {

@@ -1,7 +1,4 @@
-"""Compares tables of the cluster with the content that a backup is known to have: restored.py EXPECTED TABLE[=NAME]..
-
-Rows that the cluster cannot hold are left out: values of more than 30000 bytes, and dates that do not exist.
-"""
+"""Compares tables of the cluster with the content that a backup is known to have: restored.py EXPECTED TABLE[=NAME].."""
 import base64
 import decimal
 import json
@@ -29,11 +26,6 @@ def plain(column, value):
     return value
 
 
-def restorable(row):
-    text = [v["b64"] if isinstance(v, dict) else v for v in row.values()]
-    return not any(isinstance(v, str) and (len(v) > 30000 or v.startswith(("0000-00-00", "2024-05-00"))) for v in text)
-
-
 def main():
     decimal.getcontext().prec = 80
     expected_dir, tables = sys.argv[1], sys.argv[2:]
@@ -41,7 +33,7 @@ def main():
         table, _, name = word.partition("=")
         with open(f"{expected_dir}/{table}.jsonl", encoding="utf-8") as f:
             expected = [json.loads(line) for line in f]
-        wanted = sorted(json.dumps({k: plain(k, v) for k, v in r.items()}, sort_keys=True) for r in expected if restorable(r))
+        wanted = sorted(json.dumps({k: plain(k, v) for k, v in r.items()}, sort_keys=True) for r in expected)
         found = sorted(json.dumps({k: plain(k, v) for k, v in r.items()}, sort_keys=True) for r in rows_of(name or table))
         if wanted != found:
             lost, extra = set(wanted) - set(found), set(found) - set(wanted)

@@ -91,3 +91,18 @@ refused() { # TEXT WORDS..
   kill_all node1
   refused 'node 1 does not answer' ndb-mgm backup verify 1
 }
+
+@test "long values, counters and foreign keys come back, also from behind a rebuild" {
+  ndb-sql -e 'CREATE TABLE d (id INT PRIMARY KEY AUTO_INCREMENT, t BIGINT REFERENCES t, a INT, b BLOB);
+    INSERT INTO d (t, a, b) VALUES (1, 1, randomblob(70000)), (2, 2, randomblob(70000)); ALTER TABLE t MODIFY word TEXT'
+  ndb-mgm backup archive start --to="$TO" --lag=1 3>&-
+  ndb-mgm backup start --wait --to="$TO"
+  ndb-sql -e 'UPDATE d SET a = 7 WHERE id = 1; ALTER TABLE d MODIFY a DECIMAL(5,1); UPDATE d SET b = randomblob(99999) WHERE id = 2;
+    INSERT INTO d (t) VALUES (3); DELETE FROM d WHERE id = 3'
+  epoch=$(epoch_now)
+  ndb-mgm backup archive stop --to="$TO"
+  ndb-restore "$TO" --to-epoch="$epoch" --table=t --table=d --rename=t:t2 --rename=d:d2
+  for table in d d2; do ndb-sql -e "INSERT INTO $table (t) VALUES (4)"; done
+  cmp <(rows d) <(rows d2)
+  refused "of table 'd2'" ndb-sql -e 'DELETE FROM t2'
+}

@@ -124,3 +124,18 @@ follow() { # FROM TO NAME [OPTION..]
   [[ $status -eq 1 && $output == *"the redo logs lack the changes of epochs"* ]]
   ndb-changes | tail -n 1 | jq -e '.operation == "epoch"'
 }
+
+@test "the second cluster follows rebuilds, long values and cascades, whether it is late or not" {
+  ndb-sql -e "CREATE TABLE d (id INT PRIMARY KEY AUTO_INCREMENT, t BIGINT REFERENCES t ON DELETE CASCADE, a INT, b BLOB);
+    INSERT INTO t VALUES (1, 1, 'x'), (2, 2, 'y'); INSERT INTO d (t, a, b) VALUES (1, 1, randomblob(70000)), (2, 2, randomblob(70000))"
+  copy
+  ndb-sql -e "UPDATE d SET a = 5; ALTER TABLE d MODIFY a VARCHAR(9); UPDATE d SET a = 'six' WHERE id = 1;
+    ALTER TABLE d DROP PRIMARY KEY, ADD PRIMARY KEY (t, id); ALTER TABLE d RENAME a TO c; DELETE FROM t WHERE id = 2"
+  copy
+  equal t d
+  follow "$SOURCE" "$TARGET" follower
+  ndb-sql -e "INSERT INTO d (t, b) VALUES (1, randomblob(40000))"
+  until_true equal d
+  ndb-sql -e "UPDATE d SET b = randomblob(50000); ALTER TABLE d DROP c; ALTER TABLE d ADD c INT; INSERT INTO d (t) VALUES (1)"
+  until_true equal d
+}

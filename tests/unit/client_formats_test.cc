@@ -8,7 +8,7 @@
 #include "client/csv.h"
 #include "client/json_rows.h"
 #include "client/row_builder.h"
-#include "client/text.h"
+#include "store/text.h"
 #include "client/tsv.h"
 #include "store/decimal.h"
 
@@ -121,15 +121,15 @@ void print(Format f, const meta::Column& c, const Value& v, std::string* out) {
   std::string text;
   bool number = false;
   if (v.kind == Value::Kind::float64) {
-    client::put_real(v.d, &text);
+    store::put_real(v.d, &text);
     number = true;
   } else if (c.type == Type::decimal && c.precision <= 15) {
-    client::put_real(std::stod(store::decimal_to_text(v.bytes, c.scale)), &text);
+    store::put_real(std::stod(store::decimal_to_text(v.bytes, c.scale)), &text);
     number = true;
   } else if (c.type == Type::binary || c.type == Type::varbinary || c.type == Type::blob) {
-    client::put_hex(v.bytes, &text);
+    store::put_hex(v.bytes, &text);
   } else {
-    client::value_to_text(c, v, &text);
+    store::value_to_text(c, v, &text);
   }
   if (f == Format::csv) client::put_csv(out, text);
   if (f == Format::tsv) client::put_tsv(out, text);

@@ -1,5 +1,5 @@
 // Unique indexes, kept by the client: which operations a step becomes, and the stages in which it goes.
-#include "client/indexes.h"
+#include "client/write_plan.h"
 #include "unit/client_machine_world.h"
 
 using namespace ndb;
@@ -32,27 +32,28 @@ std::shared_ptr<meta::Catalog> catalog(View view = 10) {
   return c;
 }
 
-const client::IndexedTable& people() {
-  static const auto table = client::IndexedTable::make(*catalog(), kPeople);
-  return *table;
+const std::shared_ptr<client::Rules>& rules() {
+  static const auto all = std::make_shared<client::Rules>(catalog());
+  return all;
 }
+const client::TableRules& people() { return rules()->of(kPeople); }
 
 constexpr int kNull = -1;
 Value number(int n) { return n == kNull ? Value::null() : Value::of_int(n); }
 std::string row(int id, int n, Bytes note = "x") {
   Writer w;
-  REQUIRE(people().shape().encode(std::vector<Value>{Value::of_int(id), number(n), Value::of_bytes(note)}, w) ==
+  REQUIRE(people().shape.encode(std::vector<Value>{Value::of_int(id), number(n), Value::of_bytes(note)}, w) ==
           Error::ok);
   return std::string(w.view());
 }
 std::string key(int id) {
   Writer w;
-  REQUIRE(people().shape().encode_key(std::vector<Value>{Value::of_int(id)}, w) == Error::ok);
+  REQUIRE(people().shape.encode_key(std::vector<Value>{Value::of_int(id)}, w) == Error::ok);
   return std::string(w.view());
 }
 std::string patch(std::uint16_t column, const Value& v) {
   Writer w;
-  REQUIRE(people().shape().encode_patch(column, v, w) == Error::ok);
+  REQUIRE(people().shape.encode_patch(column, v, w) == Error::ok);
   return std::string(w.view());
 }
 
@@ -65,7 +66,7 @@ const char* name_of(Op op) {
 // The operations of a request in words: "insert 7 (number 5)", "insert number 5 -> 7".
 std::vector<std::string> words(Bytes operations) {
   std::vector<std::string> all;
-  const store::RowShape& hidden = people().index(0).shape;
+  const store::RowShape& hidden = rules()->of(kByNumber).shape;
   while (!operations.empty()) {
     const auto op = load<wire::Operation>(operations.data());
     const Bytes k = operations.substr(sizeof op, op.key_bytes);
@@ -74,8 +75,8 @@ std::vector<std::string> words(Bytes operations) {
     std::string s = name_of(op.kind);
     s += (op.table == kByNumber ? " number " : " ") + std::to_string(load<std::int32_t>(k.data()));
     if (op.table == kByNumber && op.kind == Op::insert) s += " -> " + std::to_string(hidden.get(p, 1).i);
-    CHECK(+op.hash == (op.table == kByNumber ? hidden : people().shape()).hash(k));
-    CHECK((op.maintains_indexes == 1) == (op.table != kTable));
+    CHECK(+op.hash == (op.table == kByNumber ? hidden : people().shape).hash(k));
+    CHECK((op.flags == wire::kPlanned) == (op.table != kTable));
     all.push_back(std::move(s));
   }
   return all;
@@ -83,24 +84,22 @@ std::vector<std::string> words(Bytes operations) {
 
 struct Step {
   Writer operations;
-  std::uint16_t count = 0;
-  client::IndexMaintenance maintenance;
+  std::optional<client::WritePlan> plan;
   Error error = Error::ok;
 
   Step& add(Op op, int id, Bytes payload = {}) {
     const std::string k = key(id);
     operations.put(wire::Operation{op, 0, static_cast<std::uint16_t>(k.size()),
-                                   static_cast<std::uint32_t>(payload.size()), kPeople, people().shape().hash(k)});
+                                   static_cast<std::uint32_t>(payload.size()), kPeople, people().shape.hash(k)});
     operations.raw(k);
     operations.raw(payload);
-    count++;
     return *this;
   }
   std::vector<std::string> reads() {
-    error = maintenance.begin(operations.view(), count,
-                              [](TableId id) { return client::IndexedTable::make(*catalog(), id); });
+    plan.emplace(rules(), client::Intent::write, operations.view());
     Writer w;
-    maintenance.write_reads(w);
+    if (plan->advance() == client::WritePlan::Need::rows) plan->write_request(w);
+    error = plan->findings().refusal.error;
     return words(w.view());
   }
   // `rows`: what each of the reads found; empty = nothing.
@@ -110,10 +109,11 @@ struct Step {
       found.put(wire::OpResult{r.empty() ? Error::no_such_row : Error::ok, 0, static_cast<std::uint32_t>(r.size())});
       found.raw(r);
     }
-    maintenance.take_images(found.view());
+    if (!reads().empty()) plan->take_rows(found.view());
+    REQUIRE(plan->advance() == client::WritePlan::Need::nothing);
     Writer w;
-    std::uint16_t all = 0;
-    error = maintenance.write_request(w, &all);
+    const std::uint16_t all = plan->write_request(w);
+    error = plan->findings().refusal.error;
     if (error != Error::ok) return {};
     auto said = words(w.view());
     CHECK(said.size() == all);
@@ -130,7 +130,7 @@ TEST_CASE("an insert brings its index row, a null has none") {
   s.add(Op::insert, 7, row(7, 50)).add(Op::insert, 8, row(8, kNull));
   CHECK(s.reads().empty());
   CHECK(s.writes() == Said{"insert 7", "insert 8", "insert number 50 -> 7"});
-  CHECK_FALSE(s.maintenance.raced());
+  CHECK_FALSE(s.plan->raced());
 }
 
 TEST_CASE("a remove reads the row and takes its index row along") {
@@ -166,9 +166,9 @@ TEST_CASE("a write of a row that is not there becomes an insert, which may be ra
   s.add(Op::write, 7, row(7, 50));
   CHECK(s.reads() == Said{"read_exclusive 7"});
   CHECK(s.writes({row(7, 40)}) == Said{"write 7", "remove number 40", "insert number 50 -> 7"});
-  CHECK_FALSE(s.maintenance.raced());
+  CHECK_FALSE(s.plan->raced());
   CHECK(s.writes({""}) == Said{"insert 7", "insert number 50 -> 7"});
-  CHECK(s.maintenance.raced());
+  CHECK(s.plan->raced());
 }
 
 TEST_CASE("what has to find a row that is not there is no such row, before anything is written") {
@@ -187,8 +187,8 @@ TEST_CASE("only the difference that a step makes is written to the index") {
   s.add(Op::update, 8, patch(1, Value::of_int(90))).add(Op::update, 9, patch(1, Value::of_int(80)));
   CHECK(s.reads() == Said{"read_exclusive 8", "read_exclusive 9"});
   CHECK(s.writes({row(8, 80), row(9, 90)}) == Said{"insert 7", "update 7", "update 8", "update 9", "remove number 80",
-                                                   "remove number 90", "insert number 51 -> 7", "insert number 90 -> 8",
-                                                   "insert number 80 -> 9"});
+                                                   "remove number 90", "insert number 51 -> 7", "insert number 80 -> 9",
+                                                   "insert number 90 -> 8"});
   Step gone;
   gone.add(Op::insert, 7, row(7, 50)).add(Op::remove, 7);
   CHECK(gone.reads().empty());
@@ -217,7 +217,7 @@ namespace {
 Handle send(World& w, Op op, int id, Bytes payload, int flags = wire::kCommit) {
   const Handle h = w.machine.open(static_cast<std::uint64_t>(id));
   const std::string k = key(id);
-  w.machine.add(h, op, kPeople, people().shape().hash(k), k, payload);
+  w.machine.add(h, op, kPeople, people().shape.hash(k), k, payload);
   w.machine.send(h, static_cast<std::uint8_t>(flags));
   w.machine.flush(w.now, w.out);
   w.carry_out();
@@ -407,7 +407,7 @@ TEST_CASE("a step of an open transaction keeps its indexes, and is not repeated"
   REQUIRE(r != nullptr);
   CHECK(r->state == wire::TxnState::open);
   const std::string k = key(7);
-  w.machine.add(h, Op::remove, kPeople, people().shape().hash(k), k);
+  w.machine.add(h, Op::remove, kPeople, people().shape.hash(k), k);
   w.machine.send(h, wire::kCommit);
   w.machine.flush(w.now, w.out);
   w.carry_out();

@@ -286,9 +286,10 @@ class FakeCluster {
       return Error::ok;
     }
     const meta::Table& definition = *catalog.table(TableId{op.table});
-    if (definition.needs_index_maintenance() && op.maintains_indexes == 0) return Error::indexes_not_kept;
+    if ((definition.has_insert_rules() || definition.owner != 0) && (op.flags & wire::kPlanned) == 0)
+      return Error::indexes_not_kept;
     if (op.kind == wire::Op::insert && there) {
-      return definition.index_of != 0 ? Error::unique_violation : Error::row_exists;
+      return definition.owner != 0 ? Error::unique_violation : Error::row_exists;
     }
     const bool needs = op.kind == wire::Op::update || op.kind == wire::Op::replace || op.kind == wire::Op::remove;
     if (needs && !there) return Error::no_such_row;

@@ -145,7 +145,7 @@ TEST_CASE("renaming reaches the tables of unique indexes") {
   CHECK(s.refused(Error::table_exists, alter(Alter::rename_table, "", "Other")) == "table \"other\" exists already");
   s.ok(alter(Alter::rename_table, "", "u"));
   CHECK(s.c.table("u")->id == id);
-  CHECK(s.c.table("u$v")->index_of == id);
+  CHECK(s.c.table("u$v")->owner == id);
   CHECK(s.c.table("t") == nullptr);
   CHECK(s.c.table("t$v") == nullptr);
 }
@@ -159,7 +159,7 @@ TEST_CASE("a truncated table is another one; one that moves has to wait") {
   const Table& t = *s.c.table("t");
   CHECK(s.c.table(id) == nullptr);
   CHECK(s.c.tables.size() == 2);
-  CHECK(s.c.table("t$v")->index_of == t.id);
+  CHECK(s.c.table("t$v")->owner == t.id);
   CHECK(t.unique[0].table == s.c.table("t$v")->id);
   CHECK(t.ordered[0].id != old_index);
   CHECK(t.ordered[0].ready);

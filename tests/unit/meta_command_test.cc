@@ -71,7 +71,9 @@ std::vector<Command> one_of_each() {
                                            ChangePace{4, 1000, std::nullopt, true},
                                            alter,
                                            IndexesReady{3, 17},
-                                           RaiseLevel{2}};
+                                           RaiseLevel{2},
+                                           RedefineTable{side_table({}), 5, 6, 7},
+                                           AdvanceAlteration{1, 2, 3}};
   std::vector<Command> all;
   for (const CommandBody& body : bodies) all.push_back({{11, 12}, 13, body});
   return all;

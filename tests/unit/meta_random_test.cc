@@ -100,6 +100,21 @@ class Chaos {
     if (random_.chance(0.3)) x.table.unique = {{"u", {1}, 0}};
     return x;
   }
+  CommandBody redefine(const Catalog& c) {
+    for (const auto& [id, j] : c.jobs) {
+      if (j.alters() && random_.chance(0.05)) return AbortReorg{id, Error::cancelled, ""};
+      if (j.alters() && random_.chance(0.9)) return AdvanceAlteration{id, j.view, 0};
+    }
+    const Table* old = c.table(table());
+    if (old == nullptr) return AdvanceAlteration{};
+    Table t = *old;
+    if (random_.chance(0.3)) t.columns.back().nullable = !t.columns.back().nullable;
+    if (random_.chance(0.3)) t.unique = {{"q", {1}, 0}};
+    t.foreign.clear();
+    if (random_.chance(0.3)) t.foreign = {{"f", t.primary_key, table(), {}}};
+    t.fully_replicated = random_.chance(0.3);
+    return RedefineTable{t};
+  }
   CommandBody alter_table(const Catalog& c) {
     const std::set<TableId>& unfinished = c.tables.with_new_indexes();
     if (random_.chance(0.3))
@@ -179,6 +194,7 @@ class Chaos {
     }
     if (random_.chance(c.running_backup() == nullptr ? 0.06 : 0.4)) return backup(c);
     if (random_.chance(0.02)) return RaiseLevel{static_cast<std::uint8_t>(random_.between(1, kNewestLevel + 1))};
+    if (random_.chance(0.1)) return redefine(c);
     if (dice < 6) return config(c);
     if (dice < 24) return joins();
     if (dice < 29) return c.started && random_.chance(0.8) ? create_table() : start_cluster(c);

@@ -41,7 +41,7 @@ TEST_CASE("a table with unique indexes comes and goes with the tables that hold 
   REQUIRE(name != nullptr);
   CHECK(t.unique[0].table == email->id);
   CHECK(t.unique[1].table == name->id);
-  CHECK(email->index_of == t.id);
+  CHECK(email->owner == t.id);
   CHECK(email->distribution.map == t.distribution.map);
   CHECK(email->primary_key == std::vector<std::uint16_t>{0});
   CHECK(email->columns[0].name == "email");
@@ -170,5 +170,5 @@ TEST_CASE("an index is spread with its table") {
   s.finish(s.ok(s.reorganise("people")).ids.at(0));
   CHECK(s.c.table("people")->distribution.groups.size() == 4);
   CHECK(s.c.table("people$email")->distribution.groups.size() == 4);
-  CHECK(s.c.table("people$email")->index_of == s.c.table("people")->id);
+  CHECK(s.c.table("people$email")->owner == s.c.table("people")->id);
 }

@@ -101,6 +101,8 @@ const Command kCommands[] = {
     {"ndb start reorg", "", "", "Content-Length,expect_version,dry_run,all,resume_on_failure,rate,max_p99_us",
      "Content-Type,request,table,drain"},
     {"ndb cancel reorg", "", "", "expect_version,dry_run,job", "request"},
+    {"ndb redefine table", "Content-Length", "", "expect_version,dry_run",
+     "Content-Type,Content-Transfer-Encoding,request,based_on"},
     {"ndb alter table", "Content-Length", "name", "expect_version,dry_run",
      "Content-Type,Content-Transfer-Encoding,request"},
     {"ndb start backup", "", "", "Content-Length,expect_version,dry_run,backup,compress",

@@ -25,6 +25,9 @@ class FakeSchema : public sql::Schema {
     fake_.change(meta::IndexesReady{static_cast<TableId>(o.ids.at(0)), fake_.catalog.version});
     return fake_.catalog.version;
   }
+  Result<Redefined> redefine_table(const meta::Table&, const meta::Table&, Until) override {
+    return Error::illegal_change;  // that needs a cluster: tests/cli/alter.bats
+  }
   Result<Version> drop_table(const std::string& name, bool if_exists) override {
     if (fake_.catalog.table(name) == nullptr) {
       if (if_exists) return Version{0};

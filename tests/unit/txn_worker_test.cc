@@ -67,7 +67,7 @@ TEST_CASE("who does not keep unique indexes cannot write to the table, nor to it
 TEST_CASE("a key that exists in the table of a unique index is a value that is taken") {
   World w({1, 2});
   w.make_table(true);
-  w.maintains_indexes = 1;
+  w.operation_flags = wire::kPlanned;
   CHECK(w.exec({{Op::insert, 5, 50}}).head.state == TxnState::committed);
   CHECK(w.exec({{Op::insert, 5, 51}}).head.error == Error::row_exists);
   w.use_index();

@@ -262,7 +262,7 @@ class World {
         REQUIRE(shape.encode_patch(1, store::Value::of_int(k.b), p) == Error::ok);
         img = std::string(p.view());
       }
-      body.put(wire::Operation{k.kind, maintains_indexes, static_cast<std::uint16_t>(kk.size()),
+      body.put(wire::Operation{k.kind, operation_flags, static_cast<std::uint16_t>(kk.size()),
                                static_cast<std::uint32_t>(img.size()), table_id, shape.hash(kk)});
       body.raw(kk);
       body.raw(img);
@@ -299,7 +299,7 @@ class World {
   std::map<std::uint32_t, Reply> replies;
   store::RowShape shape;
   TableId table_id = 0;
-  std::uint8_t maintains_indexes = 0;  // said of every operation
+  std::uint8_t operation_flags = 0;  // said of every operation
   std::uint64_t memory_bytes = std::uint64_t{64} << 20;
 
  private:

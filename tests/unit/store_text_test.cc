@@ -1,11 +1,9 @@
 // Values as text, both ways.
 #include <catch2/catch.hpp>
 
-#include "client/text.h"
+#include "store/text.h"
 
 using namespace ndb;
-using client::value_from_text;
-using client::value_to_text;
 using meta::Type;
 
 namespace {
@@ -16,13 +14,13 @@ meta::Column column(Type t, std::uint32_t length = 0, unsigned precision = 0, un
 std::string there_and_back(const meta::Column& c, Bytes text) {
   store::Value v;
   std::string scratch, out;
-  if (value_from_text(c, text, &v, &scratch) != Error::ok) return "!";
+  if (store::value_from_text(c, text, &v, &scratch) != Error::ok) return "!";
   char stored[64];
   if (!store::is_variable(c.type)) {
     if (store::to_stored(c, v, stored) != Error::ok) return "!";
     v = store::from_stored(c, Bytes(stored, store::stored_bytes(c)));
   }
-  value_to_text(c, v, &out);
+  store::value_to_text(c, v, &out);
   return out;
 }
 }  // namespace
@@ -71,8 +69,8 @@ TEST_CASE("dates and times") {
   std::string scratch;
   for (std::int64_t d = -719'528; d <= 2'932'896; d += 1) {
     std::string text;
-    value_to_text(column(Type::date), store::Value::of_int(d), &text);
-    if (value_from_text(column(Type::date), text, &v, &scratch) != Error::ok || v.i != d) FAIL(text);
+    store::value_to_text(column(Type::date), store::Value::of_int(d), &text);
+    if (store::value_from_text(column(Type::date), text, &v, &scratch) != Error::ok || v.i != d) FAIL(text);
   }
 }
 

@@ -1,4 +1,4 @@
-#include "client/text.h"
+#include "store/text.h"
 
 #include <charconv>
 #include <cmath>
@@ -6,12 +6,11 @@
 #include "base/text.h"
 #include "store/decimal.h"
 
-namespace ndb::client {
+namespace ndb::store {
 
 namespace {
 
 using meta::Type;
-using store::Value;
 
 constexpr std::int64_t kSecondUs = 1'000'000;
 constexpr std::int64_t kDayUs = 86'400 * kSecondUs;
@@ -31,6 +30,10 @@ struct Date {
   unsigned month, day;
 };
 Date date_of(std::int64_t z) {
+  if (z >= kZeroDate && z < kFirstDay) {
+    const auto n = static_cast<unsigned>((z - kZeroDate) % kZeroDatesPerYear);
+    return {(z - kZeroDate) / kZeroDatesPerYear, n < 32 ? 0 : n - 31, n < 32 ? n : 0};
+  }
   z += 719468;
   const std::int64_t era = (z >= 0 ? z : z - 146096) / 146097;
   const auto doe = static_cast<unsigned>(z - era * 146097);
@@ -64,8 +67,8 @@ bool take_date(Bytes* t, std::int64_t* days) {
       !take_digits(t, 1, 2, &d)) {
     return false;
   }
-  if (m < 1 || m > 12 || d < 1) return false;
-  *days = days_of(y, m, d);
+  if (m > 12 || d > 31) return false;
+  *days = m != 0 && d != 0 ? days_of(y, m, d) : kZeroDate + y * kZeroDatesPerYear + (m == 0 ? d : 31 + m);
   const Date back = date_of(*days);
   return back.month == m && back.day == d;  // no 30th of February
 }
@@ -212,7 +215,7 @@ Error value_from_text(const meta::Column& c, Bytes text, Value* v, std::string* 
     case Type::decimal: {
       std::string plain;
       if (text.find_first_of("eE") != Bytes::npos && without_exponent(text, &plain)) text = plain;
-      Error e = store::decimal_from_text(text, c.precision, c.scale, scratch);
+      Error e = decimal_from_text(text, c.precision, c.scale, scratch);
       *v = Value::of_bytes(*scratch);
       return e;
     }
@@ -266,7 +269,7 @@ void value_to_text(const meta::Column& c, const Value& v, std::string* out) {
       r = std::to_chars(digits, digits + sizeof digits, v.d);
       break;
     case Type::decimal:
-      *out += store::decimal_to_text(v.bytes, c.scale);
+      *out += decimal_to_text(v.bytes, c.scale);
       return;
     case Type::date:
       put_date(v.i, out);
@@ -292,6 +295,11 @@ void value_to_text(const meta::Column& c, const Value& v, std::string* out) {
                                         : std::to_chars(digits, digits + sizeof digits, v.i);
   }
   out->append(digits, static_cast<std::size_t>(r.ptr - digits));
+}
+
+std::string time_for(const meta::Column& c, const std::string& now) {
+  constexpr std::size_t kDate = 10;
+  return c.type == Type::date ? now.substr(0, kDate) : c.type == Type::time ? now.substr(kDate + 1) : now;
 }
 
 void put_hex(Bytes bytes, std::string* out) {
@@ -321,4 +329,4 @@ void put_real(double d, std::string* out) {
   if (text.find_first_of(".e") == Bytes::npos) *out += ".0";
 }
 
-}  // namespace ndb::client
+}  // namespace ndb::store

@@ -1,0 +1,77 @@
+#include "client/checks.h"
+
+#include <sqlite3.h>
+
+#include "base/text.h"
+#include "store/text.h"
+
+namespace ndb::client {
+
+namespace {
+
+constexpr int kCheckBytesMax = 1 << 20;  // of any intermediate result
+
+const char* affinity(meta::Type t) {
+  if (t == meta::Type::float32 || t == meta::Type::float64) return "REAL";
+  if (t <= meta::Type::decimal || t == meta::Type::year || t == meta::Type::bit) return "NUMERIC";
+  return is_binary(t) ? "BLOB" : "TEXT";
+}
+
+// Two SELECTs are ours; subqueries could run for ever.
+int refuse_subqueries(void* selects, int action, const char*, const char*, const char*, const char*) {
+  if (action == SQLITE_SELECT) return ++*static_cast<int*>(selects) <= 2 ? SQLITE_OK : SQLITE_DENY;
+  return action == SQLITE_FUNCTION ? SQLITE_OK : SQLITE_DENY;
+}
+
+}  // namespace
+
+Checks::Checks(const meta::Table& t) : table_(t) {
+  if (t.checks.empty()) return;
+  sqlite3_open(":memory:", &db_);
+  sqlite3_limit(db_, SQLITE_LIMIT_LENGTH, kCheckBytesMax);
+  int selects = 0;
+  sqlite3_set_authorizer(db_, refuse_subqueries, &selects);
+  for (const meta::Check& check : t.checks) {
+    std::string sql = "SELECT NOT (" + check.expression + "\n) FROM (SELECT 0";
+    for (const std::uint16_t c : check.columns) {
+      char* column =
+          sqlite3_mprintf(", CAST(? AS %s) AS \"%w\"", affinity(t.columns[c].type), t.columns[c].name.c_str());
+      sql += column;
+      sqlite3_free(column);
+    }
+    selects = 0;
+    if (sqlite3_prepare_v2(db_, (sql + ")").c_str(), -1, &statements_.emplace_back(), nullptr) != SQLITE_OK)
+      malformed_ = {Error::bad_definition, fmt::format("check '{}': {}", check.name, sqlite3_errmsg(db_))};
+  }
+  sqlite3_set_authorizer(db_, nullptr, nullptr);
+}
+
+Checks::~Checks() {
+  for (sqlite3_stmt* s : statements_) sqlite3_finalize(s);
+  sqlite3_close(db_);
+}
+
+Failure Checks::test(const store::RowShape& shape, Bytes image) const {
+  if (malformed_) return malformed_;
+  for (std::size_t i = 0; i < statements_.size(); i++) {
+    const meta::Check& check = table_.checks[i];
+    sqlite3_stmt* s = statements_[i];
+    sqlite3_reset(s);
+    int number = 0;
+    for (const std::uint16_t c : check.columns) {
+      const store::Value v = shape.get(image, c);
+      if (v.reference)
+        return {Error::row_too_large, fmt::format("check '{}' takes only values that fit into their row", check.name)};
+      std::string text;
+      if (!v.is_null()) store::value_to_text(table_.columns[c], v, &text);
+      sqlite3_bind_text(s, ++number, v.is_null() ? nullptr : text.data(), static_cast<int>(text.size()),
+                        SQLITE_TRANSIENT);
+    }
+    if (sqlite3_step(s) == SQLITE_ROW && sqlite3_column_int(s, 0) == 0) continue;
+    return {Error::check_violation,
+            fmt::format("check '{}' of table '{}' fails: {}", check.name, table_.name, check.expression)};
+  }
+  return {};
+}
+
+}  // namespace ndb::client

@@ -1,0 +1,265 @@
+#include "client/side_table.h"
+
+#include <forward_list>
+
+#include "base/text.h"
+#include "client/core.h"
+#include "store/filter.h"
+
+namespace ndb::client {
+
+using limits::kValuePartBytes;
+using store::LongValue;
+using store::side_key;
+
+namespace {
+
+constexpr std::uint64_t kPartsTogether = 32;
+constexpr std::uint64_t kClaimLasts_ms = 3'600'000;
+constexpr std::uint64_t kNumbersTogetherMax = 65536;
+constexpr std::size_t kPatchValueBytes = 4096;  // the rest of the row is not known
+constexpr std::uint16_t kPartColumn = 1, kDataColumn = 2;
+
+void count_parts(Bytes parts, LongValue* value) {
+  for (std::size_t at = 0; at < parts.size(); at += kValuePartBytes)
+    value->checksum = value->checksum * 31 + block_hash(parts.substr(at, kValuePartBytes));
+  value->bytes += parts.size();
+}
+
+bool refers_to(const Value& v, Bytes bytes) {
+  if (!v.reference) return false;
+  LongValue value{LongValue::of(v.bytes)->id};
+  count_parts(bytes, &value);
+  return value.reference() == v.bytes;
+}
+
+}  // namespace
+
+std::string SideTable::side_row(std::uint64_t value, std::uint64_t part, Bytes data) const {
+  Writer image;
+  table_.side().shape().encode({{Value::of_uint(value), Value::of_uint(part), Value::of_bytes(data)}}, image);
+  return std::string(image.view());
+}
+
+// ---- long values
+
+Result<std::uint64_t> SideTable::claim(std::uint64_t bytes_max) {
+  if (table_.definition().side == 0) return Error::row_too_large;
+  std::uint64_t id = 0, now = 0;
+  bool due = false;
+  detail::Core& core = *cluster_.core_;
+  core.with([&](ClientMachine& m) {
+    id = std::max<std::uint64_t>(1, m.options().session + core.long_values++);
+    now = m.unix_ms();
+    std::uint64_t& next = core.next_sweep_ms[table_.side().id()];
+    due = now >= next;
+    if (due) next = now + kClaimLasts_ms;
+  });
+  if (due) sweep(now);
+  Writer data;
+  data.u64(LongValue{id, bytes_max}.parts());
+  data.u64(now);
+  const Failure f = cluster_.run([&](Transaction& x) {
+    return x.add(wire::Op::insert, table_.side(), side_key(id, 0), side_row(id, 0, data.view()));
+  });
+  return f ? Result<std::uint64_t>(f) : id;
+}
+
+void SideTable::sweep(std::uint64_t now_ms) {
+  store::FilterWriter claims;
+  claims.compare(kPartColumn, store::Compare::eq, Value::of_int(0))
+      .compare(0, store::Compare::ne, Value::of_int(0))
+      .op_and();
+  auto scan = cluster_.scan(table_.side(), {.filter = std::string(claims.view())});
+  for (Bytes image; scan && *scan->next(&image);) {
+    Reader data(table_.side().shape().stored(image, kDataColumn));
+    data.u64();
+    if (data.u64() + kClaimLasts_ms < now_ms) discard(table_.side().shape().get(image, 0).u);
+  }
+}
+
+Failure SideTable::discard(std::uint64_t id) {
+  return cluster_.run([&](Transaction& x) -> Failure {
+    std::string image;
+    const auto claimed = x.read_key(table_.side(), side_key(id, 0), &image, Lock::exclusive);
+    if (!claimed || !*claimed) return claimed.failure();
+    const std::uint64_t parts = std::min(Reader(table_.side().shape().stored(image, kDataColumn)).u64(),
+                                         LongValue{id, limits::kLongValueBytesMax}.parts());
+    for (std::uint64_t part = 0; part <= parts; part++) {
+      if (Failure f = x.add(wire::Op::remove, table_.side(), side_key(id, part), {}, wire::kIfExists)) return f;
+      if (Failure f = x.collected() >= limits::kScanBatchRows ? x.execute() : Failure{}) return f;
+    }
+    return {};
+  });
+}
+
+Result<std::string> SideTable::write(const std::function<Failure(std::string*)>& next, std::uint64_t bytes_max) {
+  const Failure too_long{Error::value_out_of_range, "a TEXT or BLOB value takes at most 1 GiB"};
+  const auto id = bytes_max > limits::kLongValueBytesMax ? too_long : claim(bytes_max);
+  if (!id) return id.failure();
+  LongValue value{*id};
+  Batch batch = cluster_.batch();
+  Failure failure;
+  const auto finish = [&] {
+    for (const Batch::Failed& failed : batch.finish()) failure = {failed.error, {}};
+  };
+  std::string held, piece;
+  do {
+    piece.clear();
+    failure = next(&piece);
+    Bytes rest = held += piece;
+    if (value.bytes + rest.size() > bytes_max) failure = too_long;
+    while (!failure && rest.size() >= (piece.empty() ? 1 : kValuePartBytes)) {
+      const Bytes part = rest.substr(0, kValuePartBytes);
+      rest.remove_prefix(part.size());
+      count_parts(part, &value);
+      batch.add(wire::Op::write, table_.side(), side_key(*id, value.parts()), side_row(*id, value.parts(), part));
+      if (value.parts() % kPartsTogether == 0) finish();
+    }
+    held.erase(0, held.size() - rest.size());
+  } while (!failure && !piece.empty());
+  finish();
+  if (!failure) return value.reference();
+  discard(*id);
+  return failure;
+}
+
+Result<std::string> SideTable::write(Bytes value) {
+  const auto next = [&](std::string* piece) {
+    value.remove_prefix((*piece = value.substr(0, kValuePartBytes)).size());
+    return Failure{};
+  };
+  return write(next, value.size());
+}
+
+Failure SideTable::read(const Value& v, const std::function<void(Bytes)>& take) {
+  if (!v.reference || table_.definition().side == 0) return take(v.bytes), Failure{};
+  const LongValue value = *LongValue::of(v.bytes);
+  LongValue seen{value.id};
+  std::string parts;
+  while (seen.bytes < value.bytes) {
+    bool gone = false;
+    const Failure failure = cluster_.run([&](Transaction& x) {
+      parts.clear();
+      gone = false;
+      for (std::uint64_t part = seen.parts() + 1; part <= std::min(value.parts(), seen.parts() + kPartsTogether);
+           part++) {
+        if (Failure f = x.add(wire::Op::read, table_.side(), side_key(value.id, part))) return f;
+      }
+      return x.execute([&](Error, Bytes image) {
+        gone = gone || image.empty();
+        if (!gone) parts += table_.side().shape().stored(image, kDataColumn);
+      });
+    });
+    if (failure) return failure;
+    if (gone || parts.empty()) return {Error::row_changed, {}};
+    count_parts(parts, &seen);
+    take(parts);
+  }
+  return seen.reference() == v.bytes
+             ? Failure{}
+             : Failure{Error::verify_failed, "the parts of a long value do not match its checksum"};
+}
+
+Failure SideTable::encode(Values row, bool numbers, Writer& image, std::vector<std::uint64_t>* written, Bytes same) {
+  const store::RowShape& shape = table_.shape();
+  const auto& columns = table_.definition().columns;
+  if (table_.definition().side == 0 || row.size() != columns.size()) {
+    const Error e = shape.encode(row, image);
+    return e == Error::ok ? Failure{} : shape.explain(row, e);
+  }
+  std::vector<Value> values(row.begin(), row.end());
+  std::forward_list<std::string> references;
+  const auto move_out = [&](std::uint16_t c) -> Failure {
+    const bool kept = !same.empty() && refers_to(shape.get(same, c), values[c].bytes);
+    auto reference = kept ? std::string(shape.stored(same, c)) : write(values[c].bytes);
+    if (!reference) return reference.failure();
+    if (!kept && written != nullptr) written->push_back(LongValue::of(*reference)->id);
+    values[c] = Value::of_reference(references.emplace_front(std::move(*reference)));
+    return {};
+  };
+  std::multimap<std::size_t, std::uint16_t, std::greater<>> movable;
+  for (std::uint16_t c = 0; c < columns.size(); c++) {
+    if (Failure f = columns[c].auto_increment && (numbers || !values[c].is_null()) ? number(c, &values[c]) : Failure{})
+      return f;
+    if (!is_long(columns[c].type) || values[c].kind != Value::Kind::bytes || values[c].reference) continue;
+    if (Failure f = store::fits_variable(columns[c], values[c]) ? Failure{} : move_out(c)) return f;
+    if (values[c].bytes.size() > 2 * sizeof(LongValue)) movable.emplace(values[c].bytes.size(), c);
+  }
+  Error e = shape.encode(values, image);
+  for (auto next = movable.begin(); e == Error::row_too_large && next != movable.end(); ++next) {
+    if (Failure f = move_out(next->second)) return f;
+    e = shape.encode(values, image);
+  }
+  return e == Error::ok ? Failure{} : shape.explain(values, e);
+}
+
+Failure SideTable::encode_patch(Changes changes, Writer& patch, std::vector<std::uint64_t>* written) {
+  for (const auto& [column, value] : changes) {
+    if (column >= table_.shape().columns()) return {Error::no_such_column, {}};
+    const bool moves = table_.definition().side != 0 && is_long(table_.definition().columns[column].type) &&
+                       !value.reference && (value.bytes.size() > kPatchValueBytes || LongValue::of(value.bytes));
+    const auto reference = moves ? write(value.bytes) : std::string();
+    if (!reference) return reference.failure();
+    if (moves && written != nullptr) written->push_back(LongValue::of(*reference)->id);
+    if (Error e = table_.shape().encode_patch(column, moves ? Value::of_reference(*reference) : value, patch);
+        e != Error::ok)
+      return {e, {}};
+  }
+  return {};
+}
+
+// ---- AUTO_INCREMENT
+
+// A client's blocks grow with the numbers that it has used, so it wastes at most an eighth.
+Failure SideTable::number(std::uint16_t column, Value* value) {
+  const bool given = !value->is_null();
+  if (Writer unused; given && (value->i <= 0 || table_.shape().encode_patch(column, *value, unused) != Error::ok))
+    return {};
+  const std::lock_guard lock(cluster_.core_->numbers_mutex);
+  detail::Numbers& n = cluster_.core_->numbers[table_.side().id()];
+  if (given && value->u < n.next) return {};
+  if (const std::uint64_t wanted = given ? value->u : n.next; wanted >= n.end) {
+    const std::uint64_t count = std::clamp<std::uint64_t>(n.used / 8, 1, kNumbersTogetherMax);
+    const auto first = reserve(column, given ? wanted : 0, count);
+    if (!first) return first.failure();
+    n.next = n.end = *first;
+    if (given && wanted < *first) return {};
+    n.end += count;
+  }
+  if (!given) *value = Value::of_uint(n.next);
+  n.next = value->u + 1;
+  n.used++;
+  return {};
+}
+
+// Takes `count` numbers from the counter, from `least` on, and returns the first. If the counter is beyond a `least`
+// other than 0, it is only returned. A new counter begins behind the rows that are there.
+Result<std::uint64_t> SideTable::reserve(std::uint16_t column, std::uint64_t least, std::uint64_t count) {
+  std::uint64_t first = 0;
+  const Failure failure = cluster_.run([&](Transaction& x) -> Failure {
+    std::string counter;
+    const auto found = x.read_key(table_.side(), side_key(0, 0), &counter, Lock::exclusive);
+    auto scan = !found ? found.failure() : *found ? Result<Scan>(Scan()) : cluster_.scan(table_);
+    if (!scan) return scan.failure();
+    first = *found ? Reader(table_.side().shape().stored(counter, kDataColumn)).u64() : 1;
+    for (Bytes image; !*found;) {
+      const auto more = scan->next(&image);
+      if (!more) return more.failure();
+      if (!*more) break;
+      if (const Value v = table_.shape().get(image, column); v.i > 0) first = std::max(first, v.u + 1);
+    }
+    if (*found && least != 0 && least < first) return {};
+    first = std::max(first, least);
+    Writer next;
+    next.u64(first + count);
+    Failure f = x.add(*found ? wire::Op::replace : wire::Op::insert, table_.side(), side_key(0, 0),
+                      side_row(0, 0, next.view()));
+    // A block outlives a loss of power in this client, so it must in the cluster. One number is lost with its row.
+    if (!f) f = x.commit(count > 1);
+    return f.error == Error::row_exists ? Failure{Error::row_changed, {}} : f;
+  });
+  return failure ? Result<std::uint64_t>(failure) : first;
+}
+
+}  // namespace ndb::client

@@ -1,0 +1,47 @@
+// Long values and AUTO_INCREMENT in the blocking API (store/long_value.h has the layout).
+//
+// Transactions and batches use this by themselves for values that do not fit their row. To stream a value:
+//
+//   SideTable side(cluster, table);
+//   auto reference = side.write([&](std::string* piece) { ..; });        // until a piece is empty
+//   x.insert(table, {{Value::of_int(7), Value::of_reference(*reference)}});
+//   side.read(table.shape().get(image, 1), [&](Bytes piece) { ..; });
+//
+// Parts are written in transactions of their own, before the row; readers see the value when the row is committed. The
+// next writer removes values that no row has taken within an hour.
+#pragma once
+#include "client/cluster.h"
+#include "store/long_value.h"
+
+namespace ndb::client {
+
+class SideTable {
+ public:
+  SideTable(Cluster& cluster, const Table& table) : cluster_(cluster), table_(table) {}  // both must outlive this
+
+  // Returns a reference for one column of one row.
+  Result<std::string> write(const std::function<Failure(std::string* piece)>& next,
+                            std::uint64_t bytes_max = limits::kLongValueBytesMax);
+  Result<std::string> write(Bytes value);
+  // Any TEXT or BLOB value, in pieces. row_changed: another transaction has replaced it meanwhile.
+  Failure read(const Value& value, const std::function<void(Bytes piece)>& take);
+  Failure discard(std::uint64_t id);  // unless a row has taken the value
+
+  // RowShape::encode(), but values move out of the row, the longest first, until it fits. *written gets their ids.
+  // Those that the image `same` has already are not written again. `numbers`: a null becomes the next AUTO_INCREMENT
+  // number.
+  Failure encode(Values row, bool numbers, Writer& image, std::vector<std::uint64_t>* written, Bytes same = {});
+  Failure encode_patch(Changes changes, Writer& patch, std::vector<std::uint64_t>* written);
+
+ private:
+  std::string side_row(std::uint64_t value, std::uint64_t part, Bytes data) const;
+  Result<std::uint64_t> claim(std::uint64_t bytes_max);
+  void sweep(std::uint64_t now_ms);
+  Failure number(std::uint16_t column, Value* value);
+  Result<std::uint64_t> reserve(std::uint16_t column, std::uint64_t least, std::uint64_t count);
+
+  Cluster& cluster_;
+  const Table& table_;
+};
+
+}  // namespace ndb::client

@@ -1,0 +1,134 @@
+#include "client/table_rules.h"
+
+#include <algorithm>
+
+namespace ndb::client {
+
+namespace {
+
+RowName row_name(TableId table, const store::RowShape& shape, Bytes image) {
+  store::KeyBuffer buffer;
+  const Bytes key = shape.key_of(image, buffer);
+  return {table, std::string(key), shape.hash(key)};
+}
+
+std::vector<std::uint16_t> column_numbers(const meta::Table& t, const std::vector<std::string>& names) {
+  std::vector<std::uint16_t> numbers;
+  for (const std::string& name : names) numbers.push_back(static_cast<std::uint16_t>(t.column(name)));
+  return numbers;
+}
+
+std::vector<Reference> references_of(const meta::Catalog& c, const meta::Table& child) {
+  std::vector<Reference> all;
+  const auto add = [&](const meta::ForeignKey& key, bool pending) {
+    const meta::Table& parent = *c.table(key.parent);
+    const TableId keyed = *referenced_key(parent, key);
+    all.push_back({&key, child.id, parent.id, column_numbers(parent, key.parent_columns), keyed,
+                   *store::RowShape::make(*c.table(keyed)), pending});
+  };
+  for (const meta::ForeignKey& key : child.foreign) add(key, false);
+  const meta::Definition& next = child.alteration.target;
+  if (!next || next->id != child.id) return all;
+  for (const meta::ForeignKey& key : next->foreign) {
+    if (std::ranges::count(child.foreign, key) == 0) add(key, true);
+  }
+  return all;
+}
+
+}  // namespace
+
+std::optional<RowName> Reference::target(const store::RowShape& shape, Bytes image,
+                                         const std::vector<std::uint16_t>& columns) const {
+  if (image.empty()) return {};
+  std::vector<store::Value> values;
+  for (const std::uint16_t c : columns) {
+    if (values.emplace_back(shape.get(image, c)).is_null()) return {};
+  }
+  Writer encoded;
+  if (keyed_shape.encode_key(values, encoded) != Error::ok) return RowName{};
+  return RowName{keyed, std::string(encoded.view()), keyed_shape.hash(encoded.view())};
+}
+
+TableRules::TableRules(const meta::Catalog& c, const meta::Table& t)
+    : table(t), shape(*store::RowShape::make(t)), parents(references_of(c, t)), checks_(t) {
+  for (const std::string& name : t.children) {
+    for (Reference& r : references_of(c, *c.table(name))) {
+      if (r.parent == t.id) children.push_back(std::move(r));
+    }
+  }
+  for (const TableId id : t.hidden()) {
+    if (id != t.side) ready_.push_back(derived(t, *c.table(id)));
+  }
+  const meta::Definition& next = t.alteration.target;
+  if (!next) return;
+  next_checks_.emplace(*next);
+  if (next->id != t.id) to_next_.emplace(t, *next);
+  for (const TableId id : t.alteration.tables) filling_.push_back(derived(*next, *c.table(id)));
+}
+
+TableRules::Derived TableRules::derived(const meta::Table& source, const meta::Table& hidden) {
+  return {hidden, {source, hidden}, column_numbers(source, hidden.names(hidden.primary_key))};
+}
+
+RowName TableRules::name_of(Bytes image) const { return row_name(table.id, shape, image); }
+
+bool TableRules::touches(Bytes patch) const {
+  if (!parents.empty() || !children.empty() || !table.checks.empty() || !table.copies.empty() ||
+      table.alteration.target)
+    return true;
+  for (Reader r(patch); r.left() > 0;) {
+    const std::uint16_t column = r.u16();
+    r.u8();
+    r.bytes32();
+    if (r.bad() || column >= shape.columns() || is_long(table.columns[column].type)) return true;
+    if (std::ranges::any_of(ready_, [&](const Derived& d) { return std::ranges::count(d.key, column) > 0; }))
+      return true;
+  }
+  return false;
+}
+
+std::vector<DerivedRow> TableRules::rows_in(const std::vector<Derived>& tables, Bytes image, Bytes old_key) {
+  std::vector<DerivedRow> rows;
+  const store::Value key = store::Value::of_bytes(old_key);
+  for (const Derived& d : tables) {
+    if (image.empty() ||
+        std::ranges::any_of(d.key, [&](std::uint16_t c) { return d.converter.from().is_null(image, c); }))
+      continue;
+    const bool guard = d.table.purpose == meta::Purpose::key_guard;
+    Writer part;
+    if (guard || d.table.purpose == meta::Purpose::unique_index)
+      d.converter.convert(image, part, guard ? &key : nullptr);
+    const Bytes row = part.empty() ? image : part.view();
+    rows.push_back({row_name(d.table.id, d.converter.to(), row), std::string(row)});
+  }
+  return rows;
+}
+
+std::vector<DerivedRow> TableRules::derive(Bytes image) const { return rows_in(ready_, image, {}); }
+
+Result<std::vector<DerivedRow>> TableRules::derive_next(Bytes image, bool checked) const {
+  if (image.empty() || !next_checks_) return std::vector<DerivedRow>();
+  store::KeyBuffer buffer;
+  const Bytes key = shape.key_of(image, buffer);
+  Writer converted;
+  if (Failure f = to_next_ ? to_next_->convert(image, converted) : Failure{}) return f;
+  if (to_next_) image = converted.view();
+  if (Failure f = checked ? next_checks_->test(to_next_ ? to_next_->to() : shape, image) : Failure{}) return f;
+  return rows_in(filling_, image, key);
+}
+
+std::string TableRules::origin_text(TableId id, Bytes image) const {
+  const Derived& d = *std::ranges::find(filling_, id, [](const Derived& x) { return x.table.id; });
+  const store::RowShape& its = d.converter.to();
+  if (d.table.purpose == meta::Purpose::key_guard)
+    return key_text(its.stored(image, static_cast<std::uint16_t>(its.columns() - 1)));
+  const meta::Table& next = *table.alteration.target;
+  std::vector<store::Value> values;
+  for (const std::uint16_t c : column_numbers(d.table, next.names(next.primary_key)))
+    values.push_back(its.get(image, c));
+  Writer key;
+  d.converter.from().encode_key(values, key);
+  return store::key_text(next, d.converter.from(), key.view());
+}
+
+}  // namespace ndb::client

@@ -1,0 +1,89 @@
+// What the catalog says about writes to one table, prepared for use: which rows of hidden tables each row has, and
+// which constraints it must obey. During an alteration this includes those of the table's next definition.
+#pragma once
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "client/checks.h"
+#include "meta/catalog.h"
+#include "store/row_converter.h"
+
+namespace ndb::client {
+
+struct RowName {
+  TableId table = 0;
+  std::string key;
+  std::uint64_t hash = 0;
+  friend auto operator<=>(const RowName&, const RowName&) = default;
+};
+
+struct DerivedRow {
+  RowName name;
+  std::string image;
+  friend bool operator==(const DerivedRow&, const DerivedRow&) = default;
+};
+
+// A foreign key.
+struct Reference {
+  const meta::ForeignKey* key = nullptr;
+  TableId child = 0, parent = 0;
+  std::vector<std::uint16_t> parent_columns{};
+  TableId keyed = 0;  // the table with these columns as its primary key: the parent, or a unique index of it
+  store::RowShape keyed_shape{};
+  bool pending = false;  // it is being added: it restricts, whatever its actions are
+
+  // The row of `keyed` that these columns name. Nothing: one is null. An empty key: no row can have these values.
+  std::optional<RowName> target(const store::RowShape& shape, Bytes image,
+                                const std::vector<std::uint16_t>& columns) const;
+};
+
+class TableRules {
+ public:
+  TableRules(const meta::Catalog& c, const meta::Table& t);  // REQUIRES: both outlive this
+
+  const meta::Table& table;
+  const store::RowShape shape;
+  std::vector<Reference> parents, children;
+
+  RowName name_of(Bytes image) const;
+  bool touches(Bytes patch) const;  // its consequences depend on the old row
+  Failure check(Bytes image) const { return checks_.test(shape, image); }
+  std::vector<DerivedRow> derive(Bytes image) const;  // of unique indexes and copies
+  // Those in the tables that the alteration fills. `checked`: fails unless the row obeys the next definition's checks.
+  Result<std::vector<DerivedRow>> derive_next(Bytes image, bool checked) const;
+  std::string key_text(Bytes key) const { return store::key_text(table, shape, key); }
+  std::string origin_text(TableId derived, Bytes image) const;  // the key of the row that this one is derived from
+
+ private:
+  struct Derived {
+    const meta::Table& table;
+    store::RowConverter converter;
+    std::vector<std::uint16_t> key;  // columns of the source
+  };
+  static Derived derived(const meta::Table& source, const meta::Table& hidden);
+  static std::vector<DerivedRow> rows_in(const std::vector<Derived>& tables, Bytes image, Bytes old_key);
+
+  std::vector<Derived> ready_, filling_;
+  std::optional<store::RowConverter> to_next_;  // of a rebuild
+  Checks checks_;
+  std::optional<Checks> next_checks_;
+};
+
+// The rules of all tables of one catalog, made when they are first needed.
+class Rules {
+ public:
+  explicit Rules(std::shared_ptr<const meta::Catalog> catalog) : catalog_(std::move(catalog)) {}
+  const meta::Catalog& catalog() const { return *catalog_; }
+  const TableRules& of(TableId id) {
+    return tables_.try_emplace(id, *catalog_, *catalog_->table(id)).first->second;
+  }  // REQUIRES: it exists
+
+ private:
+  std::shared_ptr<const meta::Catalog> catalog_;
+  std::map<TableId, TableRules> tables_;
+};
+
+}  // namespace ndb::client

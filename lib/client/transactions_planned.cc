@@ -1,0 +1,146 @@
+// Requests that write to tables with rules, and their stages (write_plan.h).
+//
+//   owner        machine                                        coordinator
+//     | send ---->| execute (begin): read_exclusive old rows ---->|
+//     |           |<------------------------- open, their images -|   as often as the plan needs rows
+//     |           | execute (commit): the request, and more ----->|
+//     |<- result -|<---------------------------------- committed -|
+//
+// A request that fails with a temporary error before anything is open for its owner starts again with the reads, each
+// time as a new transaction at the node.
+#include "base/probe.h"
+#include "client/transactions.h"
+
+namespace ndb::client {
+
+namespace {
+constexpr int kRacesMax = 3;  // after that an existing row is reported to the owner
+}  // namespace
+
+std::uint8_t Transactions::flags_of(const Slot& s) const {
+  unsigned flags = s.flags;
+  if (s.stage == Stage::reading) flags &= ~unsigned{wire::kCommit | wire::kDurable | wire::kKeepGoing};
+  if (s.stage == Stage::writing) flags &= ~unsigned{wire::kKeepGoing};
+  if (s.stage == Stage::ending) flags = wire::kAbort;
+  if (s.inside) flags &= ~unsigned{wire::kBegin};
+  if (s.rules_view != 0) flags |= wire::kWithView;
+  return static_cast<std::uint8_t>(flags);
+}
+
+// Notes what the catalog says about one operation of the request.
+bool Transactions::judge(Slot& s, wire::Op op, TableId table, Bytes payload) const {
+  if (op < wire::Op::insert && s.intent < Intent::fill) return true;
+  const bool known = context_.routing && context_.routing->knows(table);
+  const bool special = s.intent >= Intent::fill || (op == wire::Op::remove && !payload.empty());
+  s.needs_plan =
+      s.needs_plan || !known || special || context_.routing->needs_plan(table, op == wire::Op::insert, payload);
+  if (!known) return false;
+  if (s.judged == 0) s.judged = context_.catalog->view;
+  s.rules_view = std::max(s.rules_view, context_.routing->rules_view(table));
+  return true;
+}
+
+bool Transactions::make_plan(Slot& s, Handle h) {
+  const Bytes operations = s.request.view().substr(kHead);
+  bool known = true;
+  s.needs_plan = false;
+  s.judged = 0;
+  for (Reader r(operations); r.left() > 0;) {
+    const auto op = r.get<wire::Operation>();
+    r.raw(op.key_bytes);
+    known = judge(s, op.kind, op.table, r.raw(op.payload_bytes)) && known;
+  }
+  if (!known && (!context_.catalog || s.attempts <= 8)) {
+    context_.refresh();
+    return false;
+  }
+  if (!known) {  // it is in no catalog of the last tenth of a second
+    end_with(s, h, Error::no_such_table);
+  } else if (s.needs_plan) {
+    if (!rules_) rules_ = std::make_shared<Rules>(context_.catalog);
+    s.plan = std::make_unique<WritePlan>(rules_, s.intent, operations);
+    follow_plan(s, h);
+  }
+  return s.state == SlotState::ready || s.state == SlotState::pausing;
+}
+
+void Transactions::follow_plan(Slot& s, Handle h) {
+  const WritePlan::Need need = s.plan->advance();
+  if (const Failure& f = s.plan->findings().refusal) {
+    // The constraint may have been dropped: the next transaction should know.
+    if (f.error != Error::no_such_row && f.error != Error::bad_row_image) context_.refresh();
+    return end_with(s, h, f.error);
+  }
+  if (need == WritePlan::Need::search) {
+    s.state = SlotState::searching;
+    return searching_.push_back(h);
+  }
+  s.stage = need == WritePlan::Need::rows ? Stage::reading : Stage::writing;
+  s.request.truncate(kHead);
+  s.operations = s.plan->write_request(s.request);
+  s.rules_view = std::max(s.rules_view, s.plan->view());
+  if (s.begun || s.inside) return;  // its first request has named the anchor
+  const auto first = load<wire::Operation>(s.request.data() + kHead);
+  s.table = first.table;
+  s.hash = first.hash;
+}
+
+bool Transactions::continue_searches() {
+  if (searching_.empty()) return false;
+  for (const Handle h : std::exchange(searching_, {})) search(*slots_[h], h);
+  return wants_flush() || scans_.wants_flush();
+}
+
+void Transactions::search(Slot& s, Handle h) {
+  Error error = Error::ok;
+  for (WritePlan::Search* next; error == Error::ok && (next = s.plan->next_search()) != nullptr;
+       next->scans.pop_back()) {
+    if (s.scan == kNoScan) s.scan = scans_.open(next->table, next->scans.back());
+    if (s.scan == kNoScan) return searching_.push_back(h);
+    Bytes rows;
+    for (std::uint32_t count = 0; scans_.batch(s.scan, &rows, &count); scans_.drop(s.scan))
+      s.plan->take_found(*next, rows);
+    if (scans_.state(s.scan) == ScanState::running) return searching_.push_back(h);
+    if (scans_.state(s.scan) == ScanState::failed) error = scans_.error(s.scan);
+    scans_.close(std::exchange(s.scan, kNoScan));
+  }
+  s.state = SlotState::ready;
+  ready_.push_back(h);
+  if (error == Error::no_such_table || error == Error::no_such_index) error = Error::stale_view;
+  error == Error::ok ? follow_plan(s, h) : end_with(s, h, error);
+}
+
+// The transaction cannot succeed: it is aborted at the node, then the owner gets the error.
+void Transactions::end_with(Slot& s, Handle h, Error verdict) {
+  s.verdict = verdict;
+  if (!s.begun && !s.inside) {
+    finish(s, h, verdict, wire::TxnState::aborted, false);
+    return;
+  }
+  s.stage = Stage::ending;
+  s.operations = 0;
+  s.request.truncate(kHead);
+}
+
+// Nothing has happened; the owner's request will be repeated.
+void Transactions::start_over(Slot& s) {
+  if (s.stage == Stage::plain) return;
+  NDB_PROBE("client.indexes_again");
+  s.inside = false;
+  s.verdict = Error::ok;
+  s.stage = Stage::plain;
+  s.request.truncate(kHead);
+  s.request.raw(s.plan->operations());
+  s.operations = s.plan->count();
+}
+
+// Another client has inserted a row that a write was to insert, or a table that the plan has brought in is gone.
+Error Transactions::judge_race(Slot& s, Error e) const {
+  if (s.stage != Stage::plain && e == Error::no_such_table && s.plan && s.plan->has_rules()) return Error::stale_view;
+  if (s.stage != Stage::writing || e != Error::row_exists || !s.plan->raced() || s.races >= kRacesMax) return e;
+  NDB_PROBE("client.row_made_meanwhile");
+  s.races++;
+  return Error::row_changed;
+}
+
+}  // namespace ndb::client

@@ -1,0 +1,256 @@
+#include "client/write_plan.h"
+
+#include <algorithm>
+
+#include "base/text.h"
+#include "store/long_value.h"
+
+namespace ndb::client {
+
+using wire::Op;
+
+namespace {
+constexpr std::size_t kReadsTogether = 1024;  // their rows fit into one frame
+}  // namespace
+
+WritePlan::WritePlan(std::shared_ptr<Rules> rules, Intent intent, Bytes operations)
+    : rules_(std::move(rules)), intent_(intent), operations_(operations) {
+  for (Reader r(operations_); r.left() > 0;) {
+    const auto head = r.get<wire::Operation>();
+    requested_.push_back({head, r.raw(head.key_bytes), r.raw(head.payload_bytes)});
+  }
+}
+
+WritePlan::Need WritePlan::advance() {
+  if (wanted_.empty()) {
+    rows_.clear();
+    removes_.clear();
+    inserts_.clear();
+    request_.clear();
+    request_operations_ = 0;
+    findings_ = {};
+    findings_.refusal = compute();
+    if (request_operations_ > UINT16_MAX)
+      findings_.refusal = {Error::txn_too_large, "the write would change more than 65535 rows; change fewer at a time"};
+    if (findings_.refusal) return Need::nothing;
+    if (wanted_.empty()) return open_searches_.empty() ? Need::nothing : Need::search;
+    // The first operation names the transaction's anchor, which must not be in a table that an alteration drops.
+    if (rules_->catalog().table(wanted_.front().table)->owner != 0)
+      wanted_.insert(wanted_.begin(), rows_.begin()->first);
+  }
+  request_.clear();
+  request_operations_ = 0;
+  for (const RowName& name : std::span(wanted_).first(std::min(wanted_.size(), kReadsTogether))) {
+    const bool skips = intent_ >= Intent::fill && requested_.size() > 1 && rows_.contains(name);
+    add(reads_[name].lock, name, {}, skips ? wire::kNoWait : wire::kPlanned);
+  }
+  return Need::rows;
+}
+
+std::uint16_t WritePlan::write_request(Writer& request) const {
+  request.raw(request_.view());
+  return static_cast<std::uint16_t>(request_operations_);
+}
+
+void WritePlan::take_rows(Bytes results) {
+  Reader r(results);
+  for (const RowName& name : std::span(wanted_).first(request_operations_)) {
+    const auto head = r.get<wire::OpResult>();
+    const Bytes image = r.raw(head.bytes);
+    Read& read = reads_[name];
+    if (std::exchange(read.answered, true)) continue;
+    read.busy = head.error == Error::lock_timeout;
+    read.image = image;
+  }
+  wanted_.erase(wanted_.begin(), wanted_.begin() + static_cast<std::ptrdiff_t>(request_operations_));
+}
+
+void WritePlan::add(Op op, const RowName& name, Bytes payload, std::uint8_t flags) {
+  request_.put(wire::Operation{op, flags, static_cast<std::uint16_t>(name.key.size()),
+                               static_cast<std::uint32_t>(payload.size()), name.table, name.hash});
+  request_.raw(name.key);
+  request_.raw(payload);
+  request_operations_++;
+  if (op >= Op::insert) view_ = std::max(view_, rules_->catalog().table(name.table)->rules_view);
+}
+
+const WritePlan::Read* WritePlan::read(const RowName& name, Op lock) {
+  Read& r = reads_[name];
+  if (r.lock < lock) {
+    r = {lock};
+    wanted_.push_back(name);
+  }
+  return r.answered ? &r : nullptr;
+}
+
+WritePlan::Row& WritePlan::row(const RowName& name) {
+  return rows_.try_emplace(name, Row{&rules_->of(name.table)}).first->second;
+}
+
+// False: it has to be read first.
+bool WritePlan::load(const RowName& name) {
+  Row& r = row(name);
+  if (const Read* found = r.known ? nullptr : read(name, Op::read_exclusive)) {
+    r.known = true;
+    r.before = r.requested = r.now = found->image;
+  }
+  return r.known;
+}
+
+Failure WritePlan::compute() {
+  if (intent_ >= Intent::fill) {
+    for (const Requested& op : requested_) {
+      const RowName name = op.name();
+      const TableRules& t = *row(name).rules;
+      const Read* found = read(name, Op::read_shared);
+      if (found != nullptr && found->busy) findings_.locked.push_back(name.key);
+      if (Failure f = found == nullptr ? Failure{} : inspect(name, found->image))
+        findings_.misfits.push_back({f.error, fmt::format("row {}: {}", t.key_text(name.key), f.sentence())});
+    }
+  } else {
+    if (Failure f = load_requested(); f || !wanted_.empty()) return f;
+    for (const Requested& op : requested_) {
+      if (const Error e = follow(op); e != Error::ok) return {e, {}};
+    }
+    if (Failure f = intent_ == Intent::write ? cascade() : Failure{}; f || !wanted_.empty() || !open_searches_.empty())
+      return f;
+    for (const auto& [name, r] : rows_) {
+      if (Failure f = derive(r)) return f;
+      if (r.now == r.requested) continue;
+      add(r.now.empty() ? Op::remove : r.requested.empty() ? Op::insert : Op::replace, name, r.now);
+      findings_.cascaded.push_back({name, r.now});
+    }
+  }
+  for (const RowName& name : removes_) add(Op::remove, name);
+  for (const auto& [name, image] : inserts_) add(Op::insert, name, image);
+  if (intent_ != Intent::write) return {};
+  for (const auto& [name, r] : rows_) {
+    if (Failure f = r.now.empty() ? Failure{} : r.rules->check(r.now)) return f;
+    for (const Reference& ref : r.rules->parents) {
+      if (Failure f = check_parent(ref, *r.rules, r.before, r.now)) return f;
+    }
+  }
+  return follow_long_values();
+}
+
+Failure WritePlan::load_requested() {
+  for (const Requested& op : requested_) {
+    if (op.head.kind < Op::insert || !rules_->catalog().table(+op.head.table)->has_rules()) continue;
+    const RowName name = op.name();
+    const bool first = !rows_.contains(name);
+    Row& r = row(name);
+    const store::RowShape& shape = r.rules->shape;
+    const bool removes = op.head.kind == Op::remove;
+    const bool has_image = removes ? !op.payload.empty() : op.head.kind != Op::update;
+    if (!shape.valid_key(op.key) ||
+        (has_image && !(shape.valid_image(op.payload) && (removes || shape.key_equals(op.payload, op.key)))))
+      return {Error::bad_row_image, {}};
+    if (first && op.head.kind == Op::insert) r.known = true;
+    if (op.head.kind != Op::update || r.rules->touches(op.payload)) load(name);
+  }
+  return {};
+}
+
+// Adds an operation of the owner, and notes its effect on its row.
+Error WritePlan::follow(Requested op) {
+  const RowName name = op.name();
+  const auto found = op.head.kind < Op::insert ? rows_.end() : rows_.find(name);
+  if (found != rows_.end()) op.head.flags |= wire::kPlanned;
+  if (found != rows_.end() && found->second.known) {
+    Row& r = found->second;
+    if (op.head.kind == Op::write && r.now.empty()) {
+      op.head.kind = Op::insert;
+      raced_ = raced_ || r.before.empty();
+    }
+    if ((op.head.kind == Op::insert) != r.now.empty()) return r.now.empty() ? Error::no_such_row : Error::row_exists;
+    if (op.head.kind == Op::remove) {
+      r.now.clear();
+      r.moved = op.payload;
+    } else if (op.head.kind == Op::update) {
+      Writer changed;
+      if (const Error e = r.rules->shape.apply_update(r.now, op.payload, changed); e != Error::ok) return e;
+      r.now = changed.view();
+    } else {
+      r.now = op.payload;
+    }
+    r.requested = r.now;
+  }
+  add(op.head.kind, name, op.head.kind == Op::remove ? Bytes() : op.payload, op.head.flags);
+  return Error::ok;
+}
+
+// In the tables that are being filled, a row has all its derived rows or none. The first one tells which.
+Failure WritePlan::derive(const Row& r) {
+  if (r.before == r.now) return {};
+  differ(r.rules->derive(r.before), r.rules->derive(r.now));
+  const meta::Phase phase = r.rules->table.alteration.phase;
+  if (phase == meta::Phase::none) return {};
+  auto before = r.rules->derive_next(r.before, false);
+  const Read* first = before->empty() ? nullptr : read(before->front().name, Op::read_exclusive);
+  if (first == nullptr || first->image != before->front().image) before->clear();
+  auto now = r.rules->derive_next(phase >= meta::Phase::doubling ? Bytes(r.now) : Bytes(), true);
+  if (!now)
+    return {now.error(),
+            "the table is being altered, and the row does not fit its next definition: " + now.failure().sentence()};
+  differ(std::move(*before), std::move(*now));
+  return {};
+}
+
+void WritePlan::differ(std::vector<DerivedRow> before, std::vector<DerivedRow> now) {
+  for (DerivedRow& old : before) {
+    if (std::erase(now, old) == 0) removes_.insert(std::move(old.name));
+  }
+  for (DerivedRow& fresh : now) inserts_.emplace(std::move(fresh.name), std::move(fresh.image));
+}
+
+// A row that gets a long value takes its claim away. A value that no row keeps loses its parts.
+Failure WritePlan::follow_long_values() {
+  std::map<std::pair<TableId, Bytes>, int> uses;  // by side table and reference
+  for (const auto& [name, r] : rows_) {
+    const meta::Table& t = r.rules->table;
+    for (std::uint16_t c = 0; t.side != 0 && c < t.columns.size(); c++) {
+      for (const std::string* image : {&r.before, &r.now}) {
+        const store::Value v =
+            image->empty() || !is_long(t.columns[c].type) ? store::Value() : r.rules->shape.get(*image, c);
+        if (v.reference) uses[{t.side, v.bytes}] += image == &r.now ? 1 : -1;
+      }
+    }
+  }
+  for (const auto& [which, more] : uses) {
+    const store::LongValue value = *store::LongValue::of(which.second);
+    if (more > 1) return {Error::bad_row_image, "two rows cannot share a long value"};
+    for (std::uint64_t part = more > 0 ? 0 : 1; part <= (more < 0 ? value.parts() : 0); part++) {
+      const std::string key = store::side_key(value.id, part);
+      add(Op::remove, {which.first, key, key_hash(key)}, {}, part == 0 ? wire::kPlanned : wire::kIfExists);
+    }
+  }
+  return {};
+}
+
+Failure WritePlan::inspect(const RowName& name, Bytes image) {
+  const TableRules& t = rules_->of(name.table);
+  for (const Reference& ref : t.parents) {
+    if (Failure f = ref.pending && intent_ == Intent::verify ? check_parent(ref, t, {}, image) : Failure{}) return f;
+  }
+  auto rows = t.derive_next(image, true);
+  if (!rows) return rows.failure();
+  std::size_t missing = 0;
+  for (const DerivedRow& derived : *rows) {
+    const Read* there = read(derived.name, Op::read_shared);
+    const auto rival = inserts_.find(derived.name);
+    const Bytes other = rival != inserts_.end() ? Bytes(rival->second)
+                        : there != nullptr      ? Bytes(there->image)
+                                                : Bytes();
+    missing += there != nullptr && other.empty();
+    if (other.empty() || other == derived.image) continue;
+    const std::string origin = t.origin_text(derived.name.table, other);
+    if (origin == t.key_text(name.key)) return {Error::verify_failed, "its copy differs"};
+    return {Error::unique_violation, fmt::format("row {} has the same value", origin)};
+  }
+  if (missing == 0) return {};
+  if (intent_ == Intent::verify || missing < rows->size()) return {Error::verify_failed, "its copy is missing"};
+  differ({}, std::move(*rows));
+  return {};
+}
+
+}  // namespace ndb::client

@@ -1,0 +1,120 @@
+// What follows from the writes of one request: rows of unique indexes and of other hidden tables, the actions of
+// foreign keys, the parts of long values; and whether the constraints allow them. All of it is part of the owner's
+// transaction, so two-phase commit makes all changes or none (docs/SCHEMA.md).
+//
+// A plan is a pure function of the request and of rows that were read under locks. advance() computes it from the
+// start, as far as these rows allow, and says what it needs next. Plain inserts need nothing.
+//
+// Values are compared as they are after the request: two rows may exchange theirs. A missing row cannot be locked:
+// an operation that needs it ends the transaction with no_such_row, and a write becomes an insert. If another client
+// inserts the row meanwhile, that insert fails (`raced`) and the request is repeated.
+#pragma once
+#include <set>
+
+#include "client/scans.h"
+#include "client/table_rules.h"
+#include "wire/messages.h"
+
+namespace ndb::client {
+
+enum class Intent : std::uint8_t {
+  write,
+  replay,  // of changes that have passed their constraints elsewhere, and bring cascades and parts along
+  // The request reads rows of a table that is being altered:
+  fill,    // each gets its rows in the tables that are being filled
+  verify,  // each must have them, and obey the new constraints
+};
+
+// What a plan has found out, besides its operations.
+struct Findings {
+  Failure refusal;
+  std::vector<DerivedRow> cascaded;  // changed by foreign keys; no image: removed
+  std::vector<Failure> misfits;      // fill, verify: one for each row that the next definition does not take
+  std::vector<std::string> locked;   // fill, verify: keys that were left out. A single key is waited for
+};
+
+class WritePlan {
+ public:
+  // `operations`: as in a request. A remove may carry the image that its row gets under another key.
+  // REQUIRES: the catalog has all tables that are written.
+  WritePlan(std::shared_ptr<Rules> rules, Intent intent, Bytes operations);
+
+  enum class Need : std::uint8_t { nothing, rows, search };
+  Need advance();  // nothing: the plan is complete, or refused
+  // Appends the reads that are needed, or else the owner's operations and those that follow. Returns their number.
+  std::uint16_t write_request(Writer& request) const;
+  void take_rows(Bytes results);  // the OpResults of those reads
+
+  // The rows that refer to a locked row: first those of open transactions, then the committed ones.
+  struct Search {
+    TableId table = 0;
+    std::vector<ScanOptions> scans;  // still to be made, from the back
+    std::set<RowName> found{};
+  };
+  Search* next_search();  // null: all are complete
+  void take_found(Search& search, Bytes rows);
+
+  const Findings& findings() const { return findings_; }
+  Bytes operations() const { return operations_; }
+  std::uint16_t count() const { return static_cast<std::uint16_t>(requested_.size()); }
+  bool has_rules() const { return !rows_.empty(); }
+  bool raced() const { return raced_; }
+  View view() const { return view_; }  // the newest rules that it obeys
+
+ private:
+  struct Requested {
+    wire::Operation head;
+    Bytes key, payload;
+    RowName name() const { return {head.table, std::string(key), head.hash}; }
+  };
+  struct Read {
+    wire::Op lock = wire::Op::read;
+    bool answered = false, busy = false;
+    std::string image{};
+  };
+  struct Row {  // empty images: there is no such row
+    const TableRules* rules = nullptr;
+    bool known = false;  // else it gets only updates without consequences
+    std::string before{}, now{};
+    std::string requested{};  // after the owner's operations
+    std::string moved{};      // it continues as this row
+  };
+
+  // --- write_plan.cc
+  Failure compute();
+  const Read* read(const RowName& name, wire::Op lock);  // null: it is needed
+  Row& row(const RowName& name);
+  bool load(const RowName& name);
+  Failure load_requested();
+  Error follow(Requested op);
+  Failure derive(const Row& r);
+  void differ(std::vector<DerivedRow> before, std::vector<DerivedRow> now);
+  Failure follow_long_values();
+  Failure inspect(const RowName& name, Bytes image);
+  void add(wire::Op op, const RowName& name, Bytes payload = {}, std::uint8_t flags = wire::kPlanned);
+  // --- write_plan_foreign.cc
+  Failure cascade();
+  const Search* search(const Reference& ref, const Row& parent);
+  Failure act(const Reference& ref, const Row& parent, const RowName& child, std::vector<RowName>* changed);
+  Failure check_parent(const Reference& ref, const TableRules& child, Bytes before, Bytes now);
+
+  std::shared_ptr<Rules> rules_;
+  const Intent intent_;
+  const std::string operations_;
+  std::vector<Requested> requested_;
+  std::map<RowName, Read> reads_;
+  std::map<std::pair<TableId, std::string>, Search> searches_;  // by table and filter
+  std::deque<Search*> open_searches_;
+  // Of the last advance():
+  std::vector<RowName> wanted_;
+  std::map<RowName, Row> rows_;
+  std::set<RowName> removes_;                    // in hidden tables
+  std::multimap<RowName, std::string> inserts_;  // the same
+  Writer request_;
+  std::size_t request_operations_ = 0;
+  Findings findings_;
+  bool raced_ = false;
+  View view_ = 0;
+};
+
+}  // namespace ndb::client

@@ -1,0 +1,120 @@
+// Foreign keys in a plan. A child shares the lock of the row that it refers to. Whoever takes that row away locks it
+// exclusively and then searches for children: those that hold or held the lock have written their rows by then.
+#include "base/probe.h"
+#include "base/text.h"
+#include "client/index_range.h"
+#include "client/write_plan.h"
+#include "store/filter.h"
+
+namespace ndb::client {
+
+Failure WritePlan::check_parent(const Reference& ref, const TableRules& child, Bytes before, Bytes now) {
+  const auto target = ref.target(child.shape, now, ref.key->columns);
+  if (!target || target == ref.target(child.shape, before, ref.key->columns) || inserts_.contains(*target)) return {};
+  if (const auto own = rows_.find(*target); own != rows_.end() && own->second.known) {
+    if (!own->second.now.empty()) return {};
+  } else if (!target->key.empty() && !removes_.contains(*target)) {
+    const Read* parent = read(*target, wire::Op::read_shared);
+    if (parent != nullptr && parent->busy) findings_.locked.push_back(child.name_of(now).key);
+    if (parent == nullptr || parent->busy || !parent->image.empty()) return {};
+  }
+  return {Error::no_parent_row, fmt::format("foreign key '{}' of table '{}': table '{}' has no such row", ref.key->name,
+                                            child.table.name, ref.key->parent)};
+}
+
+Failure WritePlan::cascade() {
+  std::vector<std::tuple<const Reference*, RowName, RowName>> referring;  // key, child, what it referred to
+  const auto refers = [&](const Reference& ref, const Row& child, const RowName& target) {
+    return ref.target(child.rules->shape, child.before, ref.key->columns) == target &&
+           ref.target(child.rules->shape, child.now, ref.key->columns) == target;
+  };
+  std::vector<RowName> changed;
+  for (const auto& [name, r] : rows_) {
+    if (!r.rules->children.empty()) changed.push_back(name);
+  }
+  for (std::size_t i = 0; i < changed.size(); i++) {
+    const Row parent = rows_.at(changed[i]);
+    for (const Reference& ref : parent.rules->children) {
+      const auto target = ref.target(parent.rules->shape, parent.before, ref.parent_columns);
+      if (!target || target == ref.target(parent.rules->shape, parent.moved.empty() ? parent.now : parent.moved,
+                                          ref.parent_columns))
+        continue;
+      const Search* children = read(*target, wire::Op::read_exclusive) == nullptr ? nullptr : search(ref, parent);
+      if (children == nullptr) continue;
+      for (const RowName& child : children->found) {
+        if (!load(child) || !refers(ref, rows_.at(child), *target)) continue;
+        referring.emplace_back(&ref, child, *target);
+        if (Failure f = act(ref, parent, child, &changed)) return f;
+      }
+    }
+  }
+  if (!wanted_.empty() || !open_searches_.empty()) return {};
+  for (const auto& [ref, name, target] : referring) {
+    const Row& child = rows_.at(name);
+    if (!refers(*ref, child, target)) continue;
+    return {Error::row_referenced,
+            fmt::format("foreign key '{}': row {} of table '{}' refers to the row", ref->key->name,
+                        child.rules->key_text(name.key), child.rules->table.name)};
+  }
+  return {};
+}
+
+Failure WritePlan::act(const Reference& ref, const Row& parent, const RowName& name, std::vector<RowName>* changed) {
+  const Bytes successor = parent.moved.empty() ? parent.now : parent.moved;
+  const meta::Action action = successor.empty() ? ref.key->on_delete : ref.key->on_update;
+  if (ref.pending || action <= meta::Action::restrict) return {};
+  NDB_PROBE("client.cascade");
+  changed->push_back(name);
+  Row& child = rows_.at(name);
+  const std::string old = std::exchange(child.now, {});
+  if (successor.empty() && action == meta::Action::cascade) return {};
+  const store::RowShape& shape = child.rules->shape;
+  std::vector<store::Value> values;
+  for (std::uint16_t c = 0; c < shape.columns(); c++) values.push_back(shape.get(old, c));
+  for (std::size_t i = 0; i < ref.parent_columns.size(); i++) {
+    values[ref.key->columns[i]] =
+        action == meta::Action::cascade ? parent.rules->shape.get(successor, ref.parent_columns[i]) : store::Value();
+  }
+  Writer image;
+  if (const Error e = shape.encode(values, image); e != Error::ok) return shape.explain(values, e);
+  Row& place = row(child.rules->name_of(image.view()));
+  if (!place.now.empty()) return {Error::row_exists, {}};
+  place.known = true;
+  place.now = image.view();
+  if (&place != &child) child.moved = place.now;
+  return {};
+}
+
+// Null: it is not complete yet, or no child can have these values.
+const WritePlan::Search* WritePlan::search(const Reference& ref, const Row& parent) {
+  const TableRules& child = rules_->of(ref.child);
+  std::vector<store::Value> values;
+  store::FilterWriter filter;
+  for (std::size_t i = 0; i < ref.parent_columns.size(); i++) {
+    values.push_back(parent.rules->shape.get(parent.before, ref.parent_columns[i]));
+    if (Writer unused; child.shape.encode_patch(ref.key->columns[i], values[i], unused) != Error::ok) return nullptr;
+    filter.compare(ref.key->columns[i], store::Compare::eq, values[i]);
+    if (i > 0) filter.op_and();
+  }
+  const auto [at, fresh] = searches_.try_emplace({ref.child, std::string(filter.view())});
+  Search& s = at->second;
+  if (!fresh) return s.scans.empty() ? &s : nullptr;
+  s = {ref.child,
+       {{.filter = at->first.second},
+        {.filter = at->first.second, .parallel = UINT32_MAX, .flags = wire::kScanUncommitted}}};
+  if (const meta::OrderedIndex* index = supporting_index(child.table, *ref.key); index != nullptr && index->ready)
+    set_range(store::SortOrder(*index, child.shape), values, {}, {}, &s.scans[0].range.emplace());
+  open_searches_.push_back(&s);
+  return nullptr;
+}
+
+WritePlan::Search* WritePlan::next_search() {
+  while (!open_searches_.empty() && open_searches_.front()->scans.empty()) open_searches_.pop_front();
+  return open_searches_.empty() ? nullptr : open_searches_.front();
+}
+
+void WritePlan::take_found(Search& s, Bytes rows) {
+  for (Reader r(rows); r.left() > 0;) s.found.insert(rules_->of(s.table).name_of(r.bytes32()));
+}
+
+}  // namespace ndb::client

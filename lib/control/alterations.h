@@ -1,0 +1,27 @@
+// Beside the leader: ends those steps of alterations (docs/SCHEMA.md) that only wait. Such a step is complete when all
+// data nodes know of it, and everything that was decided until then is visible and durable.
+#pragma once
+#include <map>
+
+#include "control/leader.h"
+#include "control/member.h"
+
+namespace ndb::control {
+
+class Alterations {
+ public:
+  void step(Time now, Member& member, const Leader& leader);
+  Epoch durable_wanted() const { return durable_wanted_; }
+
+ private:
+  struct Step {
+    View view = 0;
+    Epoch durable = 0;  // when it was looked at last
+    int epochs = 0;     // that became durable since all nodes know of it
+    meta::RequestId asked{};
+  };
+  std::map<std::uint64_t, Step> steps_;  // by job
+  Epoch durable_wanted_ = 0;
+};
+
+}  // namespace ndb::control

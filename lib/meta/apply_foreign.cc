@@ -1,0 +1,113 @@
+// Foreign keys in the catalog. A child names its parent, and the parent lists its children.
+#include <set>
+
+#include "meta/apply_rules.h"
+
+namespace ndb::meta::rules {
+namespace {
+
+Failure bad_key(const Table& t, const ForeignKey& key, const std::string& why) {
+  return {Error::bad_definition, fmt::format("foreign key \"{}\" of table \"{}\": {}", key.name, t.name, why)};
+}
+
+// Equal values of the two columns are equal as store::Value.
+bool comparable(const Column& a, const Column& b) {
+  if (is_integer(a.type) && is_integer(b.type)) return true;
+  return same_type(a, b) ||
+         (a.type == b.type && (a.type == Type::character || a.type == Type::varchar || a.type == Type::varbinary));
+}
+
+Failure check_key(const Table& t, const ForeignKey& key, const Table& parent) {
+  if (key.columns.size() != key.parent_columns.size() || !referenced_key(parent, key)) {
+    return bad_key(
+        t, key,
+        fmt::format("it needs a primary key or unique index ({}) of table \"{}\" with as many columns as its own",
+                    listed(key.parent_columns), parent.name));
+  }
+  for (std::size_t i = 0; i < key.columns.size(); i++) {
+    const Column &own = t.columns[key.columns[i]],
+                 &other = parent.columns[static_cast<std::size_t>(parent.column(key.parent_columns[i]))];
+    if (!comparable(own, other))
+      return bad_key(t, key, fmt::format("columns \"{}\" and \"{}\" have different types", own.name, other.name));
+  }
+  return {};
+}
+
+bool leads_to(const Catalog& c, const std::string& from, const std::string& to) {
+  std::set<std::string> seen{from};
+  for (std::vector<std::string> open{from}; !open.empty();) {
+    const Table& t = *c.table(open.back());
+    open.pop_back();
+    for (const ForeignKey& key : t.foreign) {
+      if (key.parent == to) return true;
+      if (seen.insert(key.parent).second) open.push_back(key.parent);
+    }
+  }
+  return false;
+}
+
+std::set<std::string> parents_of(const Table* t) {
+  if (t == nullptr) return {};
+  std::set<std::string> all = parents_of(t->alteration.target.get());
+  for (const ForeignKey& key : t->foreign) all.insert(key.parent);
+  return all;
+}
+
+}  // namespace
+
+Failure resolve_foreign_keys(const Catalog& c, Table* t) {
+  for (ForeignKey& key : t->foreign) {
+    const auto found = same_name(key.parent, t->name) ? Result<const Table*>(t) : user_table(c, key.parent);
+    if (!found) return bad_key(*t, key, found.failure().text);
+    const Table& parent = **found;
+    key.parent = parent.name;
+    if (key.parent_columns.empty()) key.parent_columns = parent.names(parent.primary_key);
+    if (auto f = check_key(*t, key, parent)) return f;
+    if (&parent != t && leads_to(c, parent.name, t->name))
+      return bad_key(*t, key, fmt::format("it closes a circle through table \"{}\"", parent.name));
+    if (supporting_index(*t, key) != nullptr) continue;
+    OrderedIndex& index = t->ordered.emplace_back();
+    index.name = key.name;
+    for (const std::uint16_t column : key.columns) index.parts.push_back({column});
+  }
+  const Table* now = c.table(t->name);
+  for (std::size_t i = 0; now != nullptr && i < now->children.size(); i++) {
+    const Table& child = *c.table(now->children[i]);
+    for (const ForeignKey& key : child.foreign) {
+      if (auto f = &child != now && key.parent == t->name ? check_key(child, key, *t) : Failure{}) return f;
+    }
+  }
+  return check_definition(*t);
+}
+
+void link_parents(Change& change, const Table& before) {
+  const std::set<std::string> now = parents_of(change.c.table(before.name));
+  std::set<std::string> all = parents_of(&before);
+  all.insert(now.begin(), now.end());
+  for (const std::string& name : all) {
+    if (change.c.table(name) == nullptr) continue;  // it was its own parent
+    Table parent = *change.c.table(name);
+    std::erase(parent.children, before.name);
+    if (now.contains(name)) parent.children.push_back(before.name);
+    parent.rules_view = change.index;
+    change.definition(std::move(parent));
+  }
+}
+
+void follow_rename(Change& change, const Table& before, const Table& after) {
+  std::set<std::string> related = parents_of(&before);
+  related.insert(before.children.begin(), before.children.end());
+  for (const std::string& name : related) {
+    Table t = *change.c.table(name == before.name ? after.name : name);
+    std::ranges::replace(t.children, before.name, after.name);
+    for (ForeignKey& key : t.foreign) {
+      if (key.parent != before.name) continue;
+      key.parent = after.name;
+      for (std::string& column : key.parent_columns)
+        column = after.columns[static_cast<std::size_t>(before.column(column))].name;
+    }
+    change.definition(std::move(t));
+  }
+}
+
+}  // namespace ndb::meta::rules

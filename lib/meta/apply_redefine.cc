@@ -1,0 +1,284 @@
+// Another definition for a table: at once if no row is concerned, else as a job. docs/SCHEMA.md explains its phases.
+#include "base/probe.h"
+#include "meta/apply_rules.h"
+
+namespace ndb::meta::rules {
+namespace {
+
+void retire(Change& change, TableId id, TableId owner, Job* job) {
+  const Table& old = *change.c.table(id);
+  Table t;
+  t.id = id;
+  t.name = fmt::format("{:.100}${}", job->table_name, id);
+  t.columns = old.columns;
+  t.added = old.added;
+  t.primary_key = old.primary_key;
+  t.distribution_key = old.distribution_key;
+  t.distribution = old.distribution;
+  t.created = old.created;
+  t.owner = owner;
+  t.purpose = Purpose::retired;
+  change.definition(std::move(t));
+  job->retired.push_back(id);
+}
+
+Definition as_former(Table t, std::uint32_t versions) {
+  t.former = versions > 1 && t.former ? as_former(*t.former, versions - 1) : Definition();
+  return Definition(std::move(t));
+}
+
+// The target of an alteration as a table: in the place of the old one, or of the next version that was filled.
+Table completed(const Change& change, const Table& old) {
+  Table t = *old.alteration.target;
+  const Table& place = *change.c.table(t.id);
+  t.distribution = place.distribution;
+  t.created = place.created;
+  t.children = old.children;
+  t.rules_view = change.index;
+  t.former = t.id == old.id ? old.former : as_former(old, limits::kFormerVersionsKept);
+  t.since = t.id == old.id ? old.since : change.c.durable_epoch;
+  for (std::size_t i = 0; i < t.ordered.size(); i++) {
+    OrderedIndex& index = t.ordered[i];
+    index.id = OrderedIndex::make_id(change.index, i);
+    for (const OrderedIndex& built : place.ordered) {
+      if (built.name == index.name && built.parts == index.parts) index = built;
+    }
+  }
+  return t;
+}
+
+void commit(Change& change, const Table& old, Job* job) {
+  const Table t = completed(change, old);
+  const std::vector<TableId> kept = t.hidden();
+  for (const auto& ids : {std::vector{old.id}, old.hidden(), old.alteration.tables}) {
+    for (const TableId id : ids) {
+      if (id != t.id && std::ranges::count(kept, id) == 0) retire(change, id, t.id, job);
+    }
+  }
+  for (const TableId id : kept) {
+    Table hidden = *change.c.table(id);
+    hidden.owner = t.id;
+    for (const UniqueIndex& u : t.unique) {
+      const std::string name = hidden_table(t, u).name;
+      if (u.table == id && change.c.table(name) == nullptr) hidden.name = name;
+    }
+    change.definition(std::move(hidden));
+  }
+  change.definition(t);
+  link_parents(change, old);
+  restart_backup(change, old.id, t);
+  job->table = t.id;
+}
+
+Failure drop_retired(Change& change, Job* job) {
+  for (const TableId id : job->retired) {
+    if (auto f = schema_lock(change.c, change.c.table(id))) return f;
+  }
+  for (const TableId id : std::exchange(job->retired, {})) change.c.tables.erase(id);
+  return {};
+}
+
+// The hidden tables of a rebuild. Where two rows could get the same key, the guard says whose the new row is.
+std::vector<Table> tables_of_rebuild(const Table& old, const Table& target) {
+  std::vector<Table> tables;
+  const auto same = [&](std::uint16_t a, std::uint16_t b) {
+    const Column &x = old.columns[a], &y = target.columns[b];
+    return x.name == y.name && (same_type(x, y) || (is_integer(x.type) && is_integer(y.type)));
+  };
+  if (!std::ranges::equal(old.primary_key, target.primary_key, same)) {
+    Table& guard = tables.emplace_back(hidden_table(target, {"", target.primary_key}));
+    guard.columns.push_back({.name = "$old key", .type = Type::varbinary, .length = limits::kKeyBytesMax});
+    guard.purpose = Purpose::key_guard;
+  }
+  Table& next = tables.emplace_back(as_defined(target));
+  next.unique.clear();
+  next.foreign.clear();
+  next.checks.clear();
+  next.fully_replicated = false;
+  next.purpose = Purpose::next_version;
+  return tables;
+}
+
+// Creates the hidden tables that the target needs and the table lacks, and fills in t->alteration.
+Failure prepare_target(Change& change, Table* t, Table target) {
+  const bool rebuild = needs_rebuild(*t, target);
+  Failure failure;
+  const auto add = [&](Table hidden) {
+    hidden.name.clear();
+    hidden.owner = t->id;
+    const auto id = add_table(change, std::move(hidden));
+    if (!id) failure = id.failure();
+    return t->alteration.tables.emplace_back(*id);
+  };
+  TableId place = target.id = t->id;
+  target.side = t->side;
+  if (rebuild) {
+    for (Table& hidden : tables_of_rebuild(*t, target)) place = add(std::move(hidden));
+  } else {
+    target.added = t->added;
+    target.copies = t->copies;
+    for (std::size_t i = 0; i < t->columns.size(); i++) target.columns[i].old_rows = t->columns[i].old_rows;
+  }
+  for (UniqueIndex& u : target.unique) {
+    const auto same = std::ranges::find_if(
+        t->unique, [&](const UniqueIndex& x) { return x.name == u.name && x.columns == u.columns; });
+    u.table = !rebuild && same != t->unique.end() ? same->table : add(hidden_table(target, u));
+  }
+  if (!failure) failure = add_copies(change, &target, &t->alteration.tables);
+  if (!failure) failure = add_side(change, &target);
+  t->side = target.side;
+  target.id = place;
+  t->alteration.target = Definition(std::move(target));
+  return failure;
+}
+
+// New foreign keys are enforced on the old rows and keys.
+Failure check_new_keys(const Table& t, const Table& target, bool* any) {
+  for (const ForeignKey& key : target.foreign) {
+    const auto same = [&](const ForeignKey& k) {
+      return k.parent == key.parent && k.parent_columns == key.parent_columns &&
+             t.names(k.columns) == target.names(key.columns);
+    };
+    if (std::ranges::any_of(t.foreign, same)) continue;
+    *any = true;
+    if (needs_rebuild(t, target) || (key.parent == t.name && !referenced_key(t, key)))
+      return {Error::bad_definition, fmt::format("add foreign key \"{}\" in a statement of its own", key.name)};
+  }
+  return {};
+}
+
+CommandResult redefine(Change& change, Table t, const RedefineTable& x) {
+  Catalog& c = change.c;
+  Table target = as_defined(x.table);
+  target.name = t.name;
+  bool validates =
+      std::ranges::any_of(target.checks, [&](const Check& k) { return std::ranges::count(t.checks, k) == 0; });
+  Failure f = alteration_lock(c, target);
+  if (!f) f = check_definition(target);
+  if (!f) f = resolve_foreign_keys(c, &target);
+  if (!f) f = check_new_keys(t, target, &validates);
+  if (!f) f = prepare_target(change, &t, target);
+  if (f) return refuse(std::move(f));
+  if (target == as_defined(t) && t.alteration.target->copies == t.copies && t.side == c.table(t.id)->side)
+    return nothing_to_do("the table is defined like that already");
+  Job job;
+  job.table_name = t.name;
+  if (!validates && t.alteration.tables.empty()) {
+    commit(change, t, &job);
+    f = drop_retired(change, &job);
+    return f ? refuse(std::move(f)) : done();
+  }
+  if (std::ranges::count_if(c.jobs, [](const auto& j) { return j.second.alters(); }) >= limits::kJobsWaitingMax)
+    return refuse(Error::schema_busy, fmt::format("{} tables are being altered already", limits::kJobsWaitingMax));
+  job.id = c.next_job++;
+  job.kind = JobKind::alter;
+  job.state = JobState::running;
+  job.total = 1;
+  job.table = t.id;
+  job.resume_on_failure = true;
+  job.started_s = x.now_s;
+  job.rows_to_move = x.rows;
+  job.phase = t.alteration.phase = Phase::prepare;
+  job.view = t.rules_view = change.index;
+  change.definition(t);
+  link_parents(change, t);
+  c.jobs[job.id] = job;
+  forget_old_jobs(c);
+  return done({job.id});
+}
+
+void enter(Change& change, Job& job, Phase phase, bool rows_pending) {
+  job.phase = phase;
+  job.rows_pending = rows_pending;
+  job.view = change.index;
+  Table t = *change.c.table(job.table);
+  if (t.alteration.target) t.alteration.phase = phase;
+  if (phase == Phase::doubling) t.rules_view = change.index;
+  change.definition(std::move(t));
+}
+
+// The parts of long values of a dropped column are still in the side table.
+bool leaves_parts(const Table& t, const Job& job) {
+  return t.former && !job.retired.empty() && job.retired.front() == t.former->id && t.side != 0 &&
+         std::ranges::any_of(t.former->columns,
+                             [&](const Column& c) { return is_long(c.type) && t.column(c.name) < 0; });
+}
+
+}  // namespace
+
+CommandResult run(Change& change, const RedefineTable& x) {
+  const auto t = user_table(change.c, x.table.name);
+  if (!t) return refuse(t.failure());
+  if (auto f = rules_allowed(change.c)) return refuse(std::move(f));
+  if (auto f = alteration_lock(change.c, **t)) return refuse(std::move(f));
+  if (x.based_on != 0 && x.based_on != fingerprint(**t))
+    return refuse(Error::version_moved, fmt::format("table \"{}\" was altered meanwhile", x.table.name));
+  return all_or_nothing(change, [&](Change& trial) { return redefine(trial, **t, x); });
+}
+
+CommandResult run(Change& change, const AdvanceAlteration& x) {
+  const auto found = change.c.jobs.find(x.job);
+  if (found == change.c.jobs.end() || !found->second.alters() || found->second.view != x.view)
+    return refuse(Error::version_moved, fmt::format("job {} is past that step", x.job));
+  Job& job = found->second;
+  const Table t = *change.c.table(job.table);
+  if (job.phase == Phase::prepare) {
+    enter(change, job, Phase::doubling, false);
+  } else if (job.phase == Phase::doubling) {
+    enter(change, job, t.alteration.tables.empty() ? Phase::deciding : Phase::copying, true);
+  } else if (job.rows_pending) {
+    if (job.phase != Phase::cleaning) job.rows_moved = x.rows;
+    enter(change, job, std::max(job.phase, Phase::deciding), job.phase == Phase::copying);
+  } else if (job.phase == Phase::deciding && t.alteration.target->id != t.id) {
+    enter(change, job, Phase::switched, false);
+  } else if (job.phase != Phase::cleaning) {
+    NDB_PROBE("meta.alteration_commits");
+    commit(change, t, &job);
+    enter(change, job, Phase::cleaning, leaves_parts(*change.c.table(job.table), job));
+  } else {
+    if (auto f = drop_retired(change, &job)) return refuse(std::move(f));
+    enter(change, job, Phase::none, false);
+    job.moved = job.undoing ? 0 : 1;
+    job.state = std::exchange(job.undoing, false) ? JobState::rolled_back : JobState::done;
+    job.pace = {};
+  }
+  return done({x.job});
+}
+
+CommandResult abort_alteration(Change& change, Job& job, const AbortReorg& x) {
+  const Table before = *change.c.table(job.table);
+  for (const TableId id : before.alteration.tables) retire(change, id, job.table, &job);
+  Table t = before;
+  t.alteration = {};
+  t.rules_view = change.index;
+  change.definition(std::move(t));
+  link_parents(change, before);
+  job.error = x.error == Error::ok ? Error::cancelled : x.error;
+  job.detail = x.detail;
+  job.undoing = true;
+  job.pace = {};
+  enter(change, job, Phase::cleaning, false);
+  return done({job.id});
+}
+
+// Each phase begins when the work of the one before is durable, except for the passes over the rows.
+void repeat_alterations(Change& change) {
+  for (auto& [id, job] : change.c.jobs) {
+    if (!job.alters()) continue;
+    const Phase phase = job.phase == Phase::copying || job.phase == Phase::deciding ? Phase::doubling : job.phase;
+    enter(change, job, phase, phase == Phase::cleaning && leaves_parts(*change.c.table(job.table), job));
+  }
+}
+
+CommandResult follow_groups(Change& change, const StartReorg& x) {
+  CommandResult result = nothing_to_do({});
+  const Tables tables = change.c.tables;
+  for (const auto& [id, t] : tables) {
+    const auto named = [&name = t->name](const std::string& other) { return same_name(name, other); };
+    if (!t->fully_replicated || !(x.tables.empty() || std::ranges::any_of(x.tables, named))) continue;
+    if (CommandResult one = run(change, RedefineTable{*t, 0, x.now_s, 0}); !one.ids.empty()) result = std::move(one);
+  }
+  return result;
+}
+
+}  // namespace ndb::meta::rules

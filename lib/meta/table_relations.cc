@@ -1,0 +1,92 @@
+// How a table relates to its hidden tables, to its parents and to other versions of itself.
+#include <algorithm>
+
+#include "base/hash.h"
+#include "base/text.h"
+#include "meta/table.h"
+
+namespace ndb::meta {
+
+Definition::Definition(Table t) {
+  t.distribution = {};
+  t.alteration = {};
+  shared_ptr::operator=(std::make_shared<const Table>(std::move(t)));
+}
+
+bool operator==(const Definition& a, const Definition& b) { return a && b ? *a == *b : !a && !b; }
+
+bool Table::has_long_values() const {
+  return side != 0 && std::ranges::any_of(columns, [](const Column& c) { return is_long(c.type); });
+}
+
+int Table::column(std::string_view column_name) const {
+  const auto c = std::ranges::find_if(columns, [&](const Column& x) { return same_name(x.name, column_name); });
+  return c == columns.end() ? -1 : static_cast<int>(c - columns.begin());
+}
+
+std::vector<std::string> Table::names(const std::vector<std::uint16_t>& numbers) const {
+  std::vector<std::string> all;
+  for (const std::uint16_t n : numbers) all.push_back(columns[n].name);
+  return all;
+}
+
+std::vector<TableId> Table::hidden() const {
+  std::vector<TableId> all = copies;
+  for (const UniqueIndex& u : unique) all.push_back(u.table);
+  if (side != 0) all.push_back(side);
+  return all;
+}
+
+Table side_table(const Table& t) {
+  Table side;
+  side.name = t.name + std::string(kSideSuffix);
+  side.columns = {{.name = "value", .type = Type::ubigint, .nullable = false},
+                  {.name = "part", .type = Type::uinteger, .nullable = false},
+                  {.name = "data", .type = Type::varbinary, .length = limits::kValuePartBytes, .nullable = false}};
+  side.primary_key = {0, 1};
+  side.owner = t.id;
+  side.purpose = Purpose::side;
+  return side;
+}
+
+std::optional<TableId> referenced_key(const Table& parent, const ForeignKey& key) {
+  const auto named = [&](const auto& columns) {
+    return std::ranges::equal(parent.names(columns), key.parent_columns, same_name);
+  };
+  if (named(parent.primary_key)) return parent.id;
+  for (const UniqueIndex& u : parent.unique) {
+    if (named(u.columns)) return u.table;
+  }
+  return {};
+}
+
+const OrderedIndex* supporting_index(const Table& t, const ForeignKey& key) {
+  for (const OrderedIndex& i : t.ordered) {
+    if (std::ranges::equal(i.parts, key.columns, {}, &OrderedIndex::Part::column)) return &i;
+  }
+  return nullptr;
+}
+
+bool uses_rules(const Table& t) {
+  return t.purpose > Purpose::unique_index || t.side != 0 || !t.foreign.empty() || !t.children.empty() ||
+         !t.checks.empty() || t.balance != Balance{} || t.fully_replicated || t.rules_view != 0 || t.since != 0 ||
+         std::ranges::any_of(t.columns, &Column::auto_increment);
+}
+
+bool needs_rebuild(const Table& from, const Table& to) {
+  const auto same = [](const Column& a, const Column& b) {
+    return a.name == b.name && same_type(a, b) && a.nullable == b.nullable;
+  };
+  return !std::ranges::equal(from.columns, to.columns, same) || from.primary_key != to.primary_key ||
+         from.distribution_key != to.distribution_key || from.balance != to.balance;
+}
+
+std::uint64_t fingerprint(const Table& t) {
+  Table defined = *Definition(t);
+  for (OrderedIndex& i : defined.ordered) i.ready = true;
+  Writer w;
+  encode(w, defined);
+  return block_hash(w.view());
+}
+
+}  // namespace ndb::meta

@@ -1,0 +1,94 @@
+// Another definition for a table: its plan, and a start that is checked against the nodes' memory.
+#include "base/text.h"
+#include "client/checks.h"
+#include "mgmt/commands.h"
+#include "mgmt/report.h"
+#include "text/table.h"
+
+namespace ndb::mgmt {
+
+namespace {
+
+constexpr std::uint64_t kAlteredRowsPerSecond = 100'000;  // docs/PERFORMANCE.md
+constexpr std::uint64_t kIndexEntryBytes = 16;
+
+// Bytes of a row with its index entries, if variable columns are a quarter full.
+std::uint64_t typical_row(const meta::Table& t) {
+  std::uint64_t bytes = 32 + kIndexEntryBytes * t.ordered.size();
+  for (const meta::Column& c : t.columns)
+    bytes += store::is_variable(c.type) ? 2 + std::min(c.length / 4, 32u) : bytes_max(c);
+  return bytes;
+}
+
+// What the hidden tables of the alteration will hold.
+Plan plan_alteration(const meta::Catalog& c, const meta::Table& t, const Replicas& replicas) {
+  Plan plan;
+  std::uint64_t bytes = 0;
+  for (const auto& [place, replica] : replicas) {
+    if (replica.role != "primary") continue;
+    plan.rows += replica.rows;
+    bytes += replica.bytes;
+  }
+  const std::uint64_t beyond = bytes - std::min(bytes, plan.rows * typical_row(t));
+  const auto add = [&](const meta::Distribution& d, std::uint64_t needed) {
+    plan.bytes_moved += needed;
+    for (const GroupId g : d.groups)
+      plan.moves.push_back({.from_group = kNoGroup, .to_group = g, .bytes = needed / d.groups.size()});
+  };
+  for (const TableId id : t.alteration.tables) {
+    const meta::Table& hidden = *c.table(id);
+    const bool whole = hidden.purpose == meta::Purpose::next_version || hidden.purpose == meta::Purpose::copy;
+    add(hidden.distribution, plan.rows * typical_row(hidden) + (whole ? beyond : 0));
+  }
+  for (const meta::OrderedIndex& index : t.ordered) {
+    if (index.created() == c.version) add(t.distribution, plan.rows * kIndexEntryBytes);
+  }
+  return plan;
+}
+
+}  // namespace
+
+Result<meta::CreateTable> definition_in(const Context& context, const Request& r) {
+  if (r.bad_bulk) return {Error::bad_definition, "the definition is empty or too long"};
+  auto parsed = text::parse_table(r.bulk);
+  if (!parsed) return parsed;
+  const meta::Table& t = parsed->table;
+  Failure f = uses_rules(t) ? rules_allowed(*context.seen) : Failure{};
+  if (!f) f = check_definition(t);
+  if (!f) f = store::RowShape::make(t).failure();
+  if (!f) f = client::Checks(t).malformed();
+  return f ? f : parsed;
+}
+
+void ndb_redefine_table(Context& context, Session& s, const Request& r) {
+  const auto parsed = definition_in(context, r);
+  if (Failure f = parsed ? rules_allowed(*context.seen) : parsed.failure()) return context.complain(s, r, f);
+  const meta::Table* t = context.seen->table(parsed->table.name);
+  if (t == nullptr)
+    return context.complain(s, r, {Error::no_such_table, "no such table: '" + parsed->table.name + "'"});
+  gather(context, s, r, {t->id});
+  context.sessions.waiting().back()->request.bulk = r.bulk;
+}
+
+void finish_redefine(Context& context, Session& s, Waiting& w) {
+  const Request r = w.request;
+  meta::RedefineTable x{text::parse_table(r.bulk)->table,
+                        std::strtoull(std::string(r.text("based_on")).c_str(), nullptr, 16), context.now_s()};
+  meta::Catalog after = *context.seen;
+  const bool job = !apply(&after, after.version + 1, {{}, 0, x}).ids.empty();
+  const meta::Table* t = after.table(x.table.name);
+  const Plan plan = t != nullptr ? plan_alteration(after, *t, w.gather->tables[t->id]) : Plan{};
+  if (Failure f = check_memory(plan, after, last_reports(context))) return context.complain(s, r, f);
+  Json j;
+  j.object().member("method", !job                                ? (plan.moves.empty() ? "instant" : "index")
+                              : t->alteration.target->id != t->id ? "rebuild"
+                              : plan.moves.empty()                ? "validate"
+                                                                  : "fill");
+  j.member("rows", x.rows = plan.rows)
+      .member("bytes", plan.bytes_moved)
+      .member("seconds", job ? plan.rows / kAlteredRowsPerSecond + 1 : 0);
+  s.busy = false;
+  change(context, s, r, std::move(x), j.end_object().text());
+}
+
+}  // namespace ndb::mgmt

@@ -1,0 +1,41 @@
+// A TEXT or BLOB value that does not fit into its row. The row holds a reference, and the table's side table the parts:
+//
+//   value  part   data
+//   id     1..n   limits::kValuePartBytes of the value each, the last one what is left. They never change
+//   id     0      a claim {u64 parts at most, u64 time}: no row refers to the value yet
+//   0      0      u64: the next number of AUTO_INCREMENT
+//
+// A reference is a mark of 16 bytes and three u64. A short value that looks like one is stored in parts, too.
+#pragma once
+#include <optional>
+#include <string>
+
+#include "base/bytes.h"
+#include "env/limits.h"
+
+namespace ndb::store {
+
+inline constexpr Bytes kReferenceMark{"\xff\x00ndb\x9c\x51long\xe7\x0b\xc4\x86\xfe", 16};
+
+struct LongValue {
+  std::uint64_t id = 0, bytes = 0, checksum = 0;
+
+  std::uint64_t parts() const { return (bytes + limits::kValuePartBytes - 1) / limits::kValuePartBytes; }
+  std::string reference() const {
+    return std::string(kReferenceMark).append(reinterpret_cast<const char*>(this), sizeof *this);
+  }
+  static std::optional<LongValue> of(Bytes stored) {
+    if (stored.size() != kReferenceMark.size() + sizeof(LongValue) || !stored.starts_with(kReferenceMark)) return {};
+    const auto value = load<LongValue>(stored.data() + kReferenceMark.size());
+    return value.bytes <= limits::kLongValueBytesMax ? std::optional(value) : std::nullopt;
+  }
+};
+
+inline std::string side_key(std::uint64_t value, std::uint64_t part) {
+  Writer key;
+  key.u64(value);
+  key.u32(static_cast<std::uint32_t>(part));
+  return std::string(key.view());
+}
+
+}  // namespace ndb::store

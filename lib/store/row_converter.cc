@@ -1,0 +1,62 @@
+#include "store/row_converter.h"
+
+#include <forward_list>
+
+#include "base/text.h"
+#include "store/text.h"
+
+namespace ndb::store {
+
+RowConverter::RowConverter(const meta::Table& from, const meta::Table& to)
+    : from_(*RowShape::make(from)), to_(*RowShape::make(to)) {
+  for (const meta::Column& c : to.columns) sources_.push_back(from.column(c.name));
+}
+
+Failure RowConverter::convert(Bytes image, Writer& out, const Value* last) const {
+  std::vector<Value> values(sources_.size());
+  std::forward_list<std::string> texts;
+  for (std::uint16_t i = 0; i < values.size(); i++) {
+    const meta::Column& to = to_.column(i).column;
+    Bytes text;
+    if (sources_[i] >= 0) {
+      const auto source = static_cast<std::uint16_t>(sources_[i]);
+      const meta::Column& from = from_.column(source).column;
+      values[i] = from_.get(image, source);
+      if (values[i].is_null() || values[i].reference || same_type(from, to) ||
+          (is_integer(from.type) && is_integer(to.type)))
+        continue;
+      value_to_text(from, values[i], &texts.emplace_front());
+      text = texts.front();
+      // "5.00" is an integer, and "2026-01-01 00:00:00" a date.
+      const std::size_t rest = is_integer(to.type)           ? text.find('.')
+                               : to.type == meta::Type::date ? text.find(' ')
+                                                             : Bytes::npos;
+      if (text.find_first_not_of("0.: ", rest) == Bytes::npos) text = text.substr(0, rest);
+    } else if (to.default_value && to_.column(i).added == 0) {
+      text = *to.default_value;
+    } else {
+      if (to.old_rows) values[i] = from_stored(to, *to.old_rows);
+      continue;
+    }
+    if (const Error e = value_from_text(to, text, &values[i], &texts.emplace_front()); e != Error::ok)
+      return {e, fmt::format("column '{}': '{}' is no value of its type", to.name, text.substr(0, 60))};
+  }
+  if (last != nullptr) values.back() = *last;
+  const Error e = to_.encode(values, out);
+  return e == Error::ok ? Failure{} : to_.explain(values, e);
+}
+
+std::string key_text(const meta::Table& t, const RowShape& shape, Bytes key) {
+  std::string text;
+  for (const std::uint16_t c : t.primary_key) {
+    const meta::Column& column = t.columns[c];
+    const Value v = shape.next_of_key(key, c);
+    const char* quote = column.type <= meta::Type::decimal || is_binary(column.type) ? "" : "'";
+    text.append(text.empty() ? "(" : ", ").append(quote);
+    is_binary(column.type) ? put_hex(v.bytes, &text) : value_to_text(column, v, &text);
+    text += quote;
+  }
+  return text + ")";
+}
+
+}  // namespace ndb::store

@@ -1,0 +1,24 @@
+// Turns rows of one table into rows of another. Columns are matched by name, and those without a match get their
+// default. Values of another type go through their text. Equal input always gives equal output.
+#pragma once
+#include "store/row.h"
+
+namespace ndb::store {
+
+class RowConverter {
+ public:
+  RowConverter(const meta::Table& from, const meta::Table& to);  // REQUIRES: valid definitions
+  const RowShape& from() const { return from_; }
+  const RowShape& to() const { return to_; }
+  // Appends the image. A failure names the column. `last`, if given, is the value of the last column.
+  Failure convert(Bytes image, Writer& out, const Value* last = nullptr) const;
+
+ private:
+  RowShape from_, to_;
+  std::vector<int> sources_;  // by column of `to`; -1: none
+};
+
+// "(7, 'Oslo')"
+std::string key_text(const meta::Table& t, const RowShape& shape, Bytes key);
+
+}  // namespace ndb::store

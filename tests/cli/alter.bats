@@ -1,0 +1,147 @@
+#!/usr/bin/env bats
+# Constraints, long values and online changes of tables, on two node groups.
+
+setup_file() {
+  load cluster
+  load ../process/live
+  MEMORY=96M DEFAULTS=HeartbeatIntervalDbDb=1500 start_cluster 1 2 3 4
+}
+teardown_file() {
+  load cluster
+  stop_cluster
+}
+setup() { load cluster; }
+
+sql() { ndb-sql --format=csv -e "$1" | tr -d '\r' | tail -n +2 | paste -sd ' '; return "${PIPESTATUS[0]}"; }
+gives() { diff <(sql "$1") <(echo "$2"); }
+refused() { # STATEMENT WORDS
+  run ndb-sql -e "$1"
+  echo "$output"
+  [[ $status -eq 1 && $output == *"$2"* ]]
+}
+stored_rows() { ndb-reorg plan --table="$1" --format=json | jq '[.. | .rows? // empty][0]'; }
+numbers() { # TABLE ROWS
+  sql "CREATE TABLE $1 (id INT PRIMARY KEY, n INT, word VARCHAR(20))"
+  seq "$2" | sed 's/.*/&,&,w&/' | ndb-import --quiet --table="$1"
+}
+
+@test "a unique index comes and goes; a duplicate names both rows and changes nothing" {
+  numbers u 3000
+  sql 'UPDATE u SET n = 5 WHERE id = 2900'
+  refused 'CREATE UNIQUE INDEX by_n ON u (n)' '(2900)'
+  [[ $output == *'(5)'* ]]
+  sql 'UPDATE u SET n = 5 WHERE id = 2901; UPDATE u SET n = NULL WHERE id IN (2900, 2901); CREATE UNIQUE INDEX by_n ON u (n)'
+  gives 'SELECT word FROM u WHERE n = 77' w77
+  refused 'INSERT INTO u VALUES (0, 77, NULL)' "'by_n'"
+  sql 'DROP INDEX by_n; INSERT INTO u VALUES (0, 77, NULL)'
+}
+
+@test "columns, keys and placement change; values that do not fit are listed" {
+  numbers c 2000
+  [[ $(ndb-sql --dry-run --format=csv -e 'ALTER TABLE c DROP n') == *rebuild,2000,* ]]
+  refused 'ALTER TABLE c MODIFY n TINYINT' "column 'n'"
+  [ "$(grep -o 'row (' <<<"$output" | wc -l)" -eq 10 ]
+  sql 'CREATE INDEX c_n ON c (n); ALTER TABLE c MODIFY n DECIMAL(9,2) NOT NULL, ADD UNIQUE (word), ADD more INT DEFAULT 4'
+  gives 'SELECT * FROM c WHERE n > 1999' 2000,2000.00,w2000,4
+  refused 'ALTER TABLE c DROP PRIMARY KEY, ADD PRIMARY KEY (more)' 'has the same value'
+  refused 'ALTER TABLE c DROP COLUMN n' "index 'c_n'"
+  sql 'ALTER TABLE c DROP PRIMARY KEY, ADD PRIMARY KEY (word, n), DROP id, PARTITION BY KEY (word)'
+  sql 'ALTER TABLE c PARTITION_BALANCE=FOR_RA_BY_NODE; ALTER TABLE c ALTER more SET DEFAULT 9; RENAME TABLE c TO d'
+  gives "INSERT INTO d (n, word) VALUES (1, 'x'); SELECT count(*), sum(n), sum(more) FROM d" 2001,2001001.00,8009
+  ndb-reorg plan --table=d --format=json | jq -e '[.. | .fragments_before? // empty][0] == 2'
+}
+
+@test "a job can be paused and cancelled; the next change waits for it, other tables do not" {
+  numbers j 60000
+  exec 7> >(ndb-sql >"$DIR/holder" 2>&1 3>&-)
+  echo "BEGIN; INSERT INTO bank VALUES (1, 1); SELECT 'open';" >&7
+  until_true grep -q open "$DIR/holder"
+  job=$(sql 'ALTER TABLE j NOWAIT MODIFY n BIGINT' | cut -d, -f1)
+  ndb-reorg pause
+  exec 7>&-
+  ndb-reorg status --format=json | jq -e '.kind == "alter" and .table == "j" and .paused'
+  refused 'ALTER TABLE j NOWAIT DROP word' "job $job"
+  ndb-sql -e 'ALTER TABLE j DROP word' 2>"$DIR/waits" 3>&- &
+  waiting=$!
+  until_true grep -q "waiting: .*job $job" "$DIR/waits"
+  sql 'ALTER TABLE bank ADD CHECK (id > 0)'
+  ndb-mgm backup start --wait
+  ndb-reorg cancel
+  wait "$waiting"
+  gives 'DESCRIBE j' 'id,int,NO,PRI, n,int,YES,"",'
+  gives 'SELECT count(*) FROM j' 60000
+  refused "ALTER TABLE j $(seq -s, -f 'ADD c%g CHAR(255)' 40)" 'DataMemory free'
+}
+
+@test "foreign keys restrict, cascade and set null, also within a transaction" {
+  sql "CREATE TABLE city (id INT PRIMARY KEY, code CHAR(3) UNIQUE);
+    CREATE TABLE shop (city INT REFERENCES city ON DELETE CASCADE ON UPDATE CASCADE, n INT, PRIMARY KEY (city, n));
+    CREATE TABLE clerk (id INT PRIMARY KEY, city INT, n INT, born CHAR(3),
+      FOREIGN KEY (city, n) REFERENCES shop ON DELETE SET NULL ON UPDATE CASCADE);
+    INSERT INTO city VALUES (1, 'OSL'), (2, 'ROM'); INSERT INTO shop VALUES (1, 1), (1, 2), (2, 1);
+    INSERT INTO clerk VALUES (1, 1, 2, 'ROM'), (2, 2, 1, 'XXX')"
+  refused 'INSERT INTO shop VALUES (3, 1)' "table 'city' has no such row"
+  refused 'ALTER TABLE clerk ADD FOREIGN KEY (born) REFERENCES city (code)' 'row (2)'
+  sql 'UPDATE clerk SET born = NULL WHERE id = 2; ALTER TABLE clerk ADD FOREIGN KEY (born) REFERENCES city (code)'
+  refused 'DELETE FROM city WHERE id = 2' "row (1) of table 'clerk'"
+  refused 'DROP TABLE city' 'has a foreign key'
+  refused 'ALTER TABLE city ADD FOREIGN KEY (id) REFERENCES clerk' circle
+  sql 'ALTER TABLE city MODIFY id BIGINT; ALTER TABLE city RENAME TO town; UPDATE town SET id = 7 WHERE id = 1'
+  gives 'SELECT city FROM clerk ORDER BY id' '7 2'
+  gives 'BEGIN; INSERT INTO shop VALUES (7, 9); DELETE FROM town WHERE id = 7; SELECT * FROM shop; COMMIT' 2,1
+  gives 'SELECT * FROM clerk WHERE id = 1' 1,,,ROM
+  printf '2,5\n8,1\n2,6\n' | ndb-import --table=shop --max-rejects=1 || true
+  gives 'SELECT count(*) FROM shop' 3
+}
+
+@test "AUTO_INCREMENT never gives a number twice, and CHECK holds for every writer" {
+  sql 'CREATE TABLE a (id INT PRIMARY KEY AUTO_INCREMENT, n INT CHECK (n > 0), at DATETIME NOT NULL DEFAULT CURRENT_TIMESTAMP)'
+  gives 'INSERT INTO a (n) VALUES (1), (1); SELECT last_insert_rowid()' 2
+  gives 'INSERT INTO a (id, n) VALUES (50, 1); DELETE FROM a; INSERT INTO a (n) VALUES (1); SELECT id FROM a' 51
+  seq 3 | xargs -P3 -I{} sh -c 'seq 2000 | ndb-import --quiet --table=a --columns=n'
+  refused 'UPDATE a SET n = n - 1' "check 'a_chk_1'"
+  echo 0 | ndb-import --table=a --columns=n 2>&1 | grep CHECK
+  refused 'ALTER TABLE a ADD CHECK (n < 2000)' 'n < 2000'
+  refused 'ALTER TABLE a ADD CHECK (n < random())' non-deterministic
+  gives 'SELECT count(*), min(n) FROM a' 6001,1
+}
+
+@test "long values are written, compared, dumped, moved with their rows, and leave no parts behind" {
+  sql "CREATE TABLE doc (id INT PRIMARY KEY, n INT, a TEXT, b BLOB);
+    INSERT INTO doc VALUES (1, 1, printf('%.*c', 100000, 'x'), randomblob(3000000)), (2, 2, hex(randomblob(9000)), randomblob(19000)),
+      (3, 3, '', x'ff006e64629c516c6f6e67e70bc486fe$(printf '%048d' 0)')"
+  gives "SELECT id, length(b) FROM doc WHERE a > 'xx' AND a < 'y'" 1,3000000
+  parts=$(stored_rows doc\$side)
+  [ "$parts" -eq 107 ]
+  ndb-sql --format=csv -e 'SELECT * FROM doc ORDER BY id' >"$DIR/docs.csv"
+  refused 'INSERT INTO doc VALUES (1, 1, NULL, randomblob(99999))' exists
+  sql 'UPDATE doc SET id = id + 10; ALTER TABLE doc MODIFY n BIGINT; UPDATE doc SET id = id - 10; DELETE FROM doc WHERE id = 2'
+  ndb-import --table=doc --header "$DIR/docs.csv"
+  ndb-sql --format=csv -e 'SELECT * FROM doc ORDER BY id' | cmp - "$DIR/docs.csv"
+  [ "$(stored_rows doc\$side)" -eq "$parts" ]
+  sql 'ALTER TABLE doc DROP b'
+  [ "$(stored_rows doc\$side)" -eq 4 ]
+  sql "UPDATE doc SET a = 'short'"
+  [ "$(stored_rows doc\$side)" -eq 0 ]
+}
+
+@test "random statements give the same answers as in a local SQLite database" {
+  python3 "$BATS_TEST_DIRNAME/differential.py" --statements "${NDB_STATEMENTS:-3000}" --seed "${NDB_SEED:-1}"
+}
+
+@test "the order-entry example keeps its invariants" {
+  "$BATS_TEST_DIRNAME/../../examples/orders.py" --seconds 2 --extension "$NDB_BIN/ndb_sqlite"
+}
+
+@test "a fully replicated table has all rows on every node group, and follows the groups" {
+  numbers f 500
+  sql 'ALTER TABLE f FULLY_REPLICATED=1; UPDATE f SET n = 0 WHERE id = 7; ALTER TABLE f ADD m INT DEFAULT 3'
+  copies() { ndb-reorg plan --table=f --format=json | jq -c '[.. | select(.groups_before? and .table != "f") | [.groups_before[], .rows]]'; }
+  [ "$(copies)" = '[[0,500],[1,500]]' ]
+  gives 'SELECT * FROM f WHERE id = 7' 7,0,w7,3
+  ndb-reorg start --table=f --drain=1 --wait
+  [ "$(copies)" = '[]' ]
+  ndb-reorg start --table=f --wait
+  ndb-reorg wait
+  [ "$(copies)" = '[[0,500],[1,500]]' ]
+}

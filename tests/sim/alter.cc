@@ -1,0 +1,239 @@
+// The workload `alter`: clients read and write rows of their own, which refer to parents that come and go, while the
+// table gets other types, keys, indexes and constraints, is moved, and nodes die. Laws:
+//   * every read, and the end, finds a row as it was acknowledged (I8)
+//   * hidden tables have exactly the rows that follow from their table (I9), and no job finds a wrong copy
+//   * a table with a foreign key has no orphan, and one with a check no row that violates it
+#include "client/table_rules.h"
+#include "management.h"
+#include "sql/alter.h"
+#include "sql/definition.h"
+#include "text/table.h"
+
+namespace ndb::simtest {
+namespace altering {
+
+using store::Value;
+constexpr std::int64_t kAbsent = -1;
+
+struct Model {
+  ClusterRun& run;
+  std::uint64_t values = 0;
+  bool durable = false;
+  std::map<std::int64_t, std::set<std::int64_t>> may_be{};  // row -> its value; rows in doubt are not used again
+  std::int64_t newest_parent = 0;
+  std::uint64_t acked = 0;
+};
+
+void add(client::ClientMachine& m, client::Handle h, wire::Op op, const char* table, std::vector<Value> values) {
+  const meta::Table& t = *m.catalog()->table(table);
+  const store::RowShape shape = *store::RowShape::make(t);
+  values.resize(t.columns.size());
+  Writer image;
+  NDB_CHECK(shape.encode(values, image) == Error::ok);
+  store::KeyBuffer buffer;
+  const Bytes key = shape.key_of(image.view(), buffer);
+  m.add(h, op, t.id, shape.hash(key), key, op == wire::Op::write ? image.view() : Bytes());
+}
+
+// One transaction at a time. The client without rows adds new parents and removes recent ones.
+class User : public sim::Actor {
+ public:
+  User(Model& model, std::int64_t first, std::uint64_t rows)
+      : model_(model), prng_(model.run.prng.next()), first_(first), rows_(rows) {}
+  bool busy = false;
+
+  Time act(Time now, client::ClientMachine& m) override {
+    if (busy || model_.run.quiet) return kNever;
+    if (now < next_) return next_;
+    next_ = now + static_cast<Time>(prng_.between(1, 20)) * kMillisecond;
+    row_ = first_ + draw(rows_ + 1);
+    if (!m.catalog() || !m.catalog()->table("t") || may_be().size() > 1) return next_;
+    const client::Handle h = m.open();
+    const Value parent = Value::of_int(model_.newest_parent - draw(2));
+    op_ = prng_.chance(0.25) ? wire::Op::read : prng_.chance(0.25) ? wire::Op::remove : wire::Op::write;
+    value_ = op_ == wire::Op::remove || rows_ == 0 ? kAbsent : draw(model_.values);
+    table_ = m.catalog()->tables.at(m.catalog()->table("t")->id);
+    const bool refers = !table_->foreign.empty() || table_->alteration.target || prng_.chance(0.02);
+    if (rows_ != 0) {
+      add(m, h, op_, "t",
+          {Value::of_int(row_), Value::of_int(value_), Value::of_int(row_ % 3), refers ? parent : Value()});
+    } else if (op_ == wire::Op::write) {
+      add(m, h, op_, "p", {Value::of_int(++model_.newest_parent)});
+    } else {
+      add(m, h, op_ = wire::Op::remove, "p", {parent});
+    }
+    m.send(h, model_.durable ? wire::kCommit | wire::kDurable : wire::kCommit);
+    busy = true;
+    return kNever;
+  }
+
+  void answered(Time, const client::RequestResult& r, client::ClientMachine& m) override {
+    Error e = r.error;
+    Bytes image;
+    if (r.state == wire::TxnState::unknown) lost();
+    if (op_ == wire::Op::read && client::ResultReader(r).next(&e, &image)) {
+      expect(image.empty() ? kAbsent : store::RowShape::make(*table_)->get(image, 1).i);
+    } else if (op_ != wire::Op::read && r.state == wire::TxnState::committed) {
+      model_.acked++;
+      may_be() = {value_};
+    } else if (e == Error::no_such_row) {
+      expect(kAbsent);
+    } else if (e == Error::indexes_not_kept || e == Error::bad_row_image) {
+      model_.run.world.fail(std::string(error_info(e).sentence));
+    }
+    busy = false;
+    m.release(r.handle);
+  }
+
+  void lost() override {
+    if (std::exchange(busy, false) && op_ != wire::Op::read && rows_ != 0) may_be().insert({value_, kAbsent - 1});
+  }
+
+ private:
+  std::int64_t draw(std::uint64_t n) { return static_cast<std::int64_t>(prng_.below(n)); }
+  std::set<std::int64_t>& may_be() { return model_.may_be.try_emplace(row_, std::set{kAbsent}).first->second; }
+  void expect(std::int64_t found) {
+    if (!may_be().contains(found))
+      model_.run.world.fail(fmt::format("row {} has {}, not {}", row_, found, *may_be().begin()));
+  }
+
+  Model& model_;
+  Prng prng_;
+  std::int64_t first_, row_ = 0, value_ = 0;
+  std::uint64_t rows_;
+  wire::Op op_ = wire::Op::read;
+  meta::Tables::Pointer table_;
+  Time next_ = 0;
+};
+
+std::string json_of(const meta::Table& t) {
+  text::Json j;
+  text::write_definition(j.object().member("name", t.name), t);
+  return j.end_object().text();
+}
+
+// Gives an order now and then, until it is quiet.
+void alter(ClusterRun& run, bool* busy) {
+  static constexpr const char* kChanges[] = {"t MODIFY value BIGINT",
+                                             "t MODIFY value INT NOT NULL",
+                                             "t MODIFY id BIGINT",
+                                             "t ADD UNIQUE u (value)",
+                                             "t ADD UNIQUE v (k, value)",
+                                             "t DROP CONSTRAINT u",
+                                             "t DROP PRIMARY KEY, ADD PRIMARY KEY (k, id)",
+                                             "t DROP PRIMARY KEY, ADD PRIMARY KEY (id)",
+                                             "t ADD x INT, ADD y TEXT",
+                                             "t DROP x, DROP y",
+                                             "t ADD CONSTRAINT f FOREIGN KEY (parent) REFERENCES p ON DELETE SET NULL",
+                                             "t ADD CONSTRAINT f FOREIGN KEY (parent) REFERENCES p",
+                                             "t DROP CONSTRAINT f",
+                                             "t ADD CONSTRAINT c CHECK (value % 50 <> 7)",
+                                             "t FULLY_REPLICATED=1",
+                                             "t FULLY_REPLICATED=0",
+                                             "t PARTITION_BALANCE=FOR_RA_BY_NODE",
+                                             "p MODIFY id BIGINT"};
+  if (run.quiet) return;
+  run.world.after(static_cast<Time>(run.prng.between(10, 200)) * kMillisecond, [&run, busy] { alter(run, busy); });
+  const std::string statement = std::string("ALTER TABLE ") + kChanges[run.prng.below(std::size(kChanges))];
+  const auto parsed = sql::parse_alter(statement, *run.cluster.newest(), "");
+  if (!parsed || std::exchange(*busy, true)) return;
+  run.world.remark(statement);
+  sim::Order order{"ndb redefine table", {}, json_of(parsed->definition), true, {}, {}};
+  if (run.prng.chance(0.05)) order = {"ndb cancel reorg", {{"job", "0"}}, {}, true, {}, {}};
+  order.done = [busy](const text::Answer&) { *busy = false; };
+  run.cluster.op().order(std::move(order));
+}
+
+struct Dump : sim::Actor {
+  std::map<TableId, client::ScanHandle> scans;
+  std::map<TableId, std::multiset<std::string>> rows;
+  Version version = 0;
+  bool done = false;
+
+  Time act(Time now, client::ClientMachine& m) override {
+    if (!m.catalog() || m.catalog()->view < version) return m.refresh(), now + 10 * kMillisecond;
+    done = true;
+    for (const auto& [id, t] : m.catalog()->tables) {
+      if (!scans.contains(id)) scans[id] = m.scans().open(id, {});
+      Bytes batch;
+      for (std::uint32_t n = 0; m.scans().batch(scans[id], &batch, &n); m.scans().drop(scans[id])) {
+        for (Reader r(batch); r.left() > 0;) rows[id].emplace(r.bytes32());
+      }
+      done = done && m.scans().state(scans[id]) == client::ScanState::finished;
+    }
+    return now + 5 * kMillisecond;
+  }
+  void answered(Time, const client::RequestResult&, client::ClientMachine&) override {}
+  void lost() override {}
+};
+
+std::string broken_law(Model& model, Dump& dump, const meta::Catalog& c) {
+  const client::TableRules t(c, *c.table("t")), p(c, *c.table("p"));
+  std::set<std::int64_t> parents;
+  for (const std::string& image : dump.rows[p.table.id]) parents.insert(p.shape.get(image, 0).i);
+  std::map<TableId, std::multiset<std::string>> derived;
+  for (const std::string& image : dump.rows[t.table.id]) {
+    const std::int64_t id = t.shape.get(image, 0).i;
+    const Value parent = t.shape.get(image, 3);
+    if (!model.may_be[id].contains(t.shape.get(image, 1).i)) return fmt::format("row {} is not as acknowledged", id);
+    if (!t.parents.empty() && !parent.is_null() && !parents.contains(parent.i))
+      return fmt::format("row {} is an orphan", id);
+    if (const Failure f = t.check(image)) return f.text;
+    for (const client::DerivedRow& row : t.derive(image)) derived[row.name.table].insert(row.image);
+    model.may_be.erase(id);
+  }
+  for (const auto& [id, values] : model.may_be) {
+    if (!values.contains(kAbsent)) return fmt::format("row {} is lost", id);
+  }
+  for (const auto& [id, table] : c.tables) {
+    if (table->owner != 0 && dump.rows[id] != derived[id]) return "table " + table->name + " does not match its owner";
+    if (model.run.cluster.check_rows(table->name) != dump.rows[id].size())
+      return "a scan misses rows of " + table->name;
+  }
+  for (const auto& [id, job] : c.jobs) {
+    if (job.error == Error::verify_failed) return job.detail;
+  }
+  return c.tables.size() == 2 + t.table.hidden().size() ? "" : "a hidden table is left over";
+}
+
+}  // namespace altering
+
+Verdict run_alter(std::uint64_t seed) {
+  using namespace altering;
+  ClusterRun run(seed, growing_cluster(seed));
+  Model model{run, run.prng.chance(0.5) ? 1'000'000u : 300u, !run.cluster.settings().diskless && run.prng.chance(0.4)};
+  if (!run.cluster.start(kStartLimit)) return run.verdict("");
+  const std::string key = run.prng.chance(0.5) ? "CONSTRAINT f REFERENCES p ON DELETE SET NULL" : "";
+  for (const std::string& t : {std::string("p (id INT PRIMARY KEY)"),
+                               "t (id INT PRIMARY KEY, value INT, k INT NOT NULL, parent INT " + key + ")"}) {
+    if (!run.ask("ndb create table", {}, json_of(sql::parse_create_table("CREATE TABLE " + t)->table)).ok())
+      run.world.fail("cannot create " + t);
+  }
+  std::deque<User> users;
+  for (std::int64_t i = 0; i < 4; i++) {
+    run.world.start(run.cluster.add_client(
+        users.emplace_back(model, i * 1000, i == 0 ? 0 : run.prng.between(1, run.prng.chance(0.7) ? 10 : 200)),
+        kClientLimit));
+  }
+  Management management(run, Management::Kind::drain, {"t", "p"});
+  bool busy = false;
+  management.begin();
+  alter(run, &busy);
+  run.faults(draw_length(run.prng) / 2, model.durable ? run.cluster.ruthless_options() : run.cluster.nemesis_options());
+  management.end();
+  run.calm([&] {
+    return !busy && !management.busy() && !run.cluster.newest()->current_job() &&
+           std::ranges::none_of(users, &User::busy);
+  });
+  if (run.world.failed()) return run.verdict("");
+  const auto c = run.cluster.newest();
+  Dump dump;
+  dump.version = c->view;
+  run.world.start(run.cluster.add_client(dump, kClientLimit));
+  if (!run.world.run_until([&] { return dump.done; }, kRecoveryLimit))
+    run.world.fail("a scan does not end in the quiet");
+  if (const std::string law = broken_law(model, dump, *c); !law.empty()) run.world.fail(law);
+  return run.verdict(fmt::format("{} acknowledged, {} jobs", model.acked, c->next_job - 1));
+}
+
+}  // namespace ndb::simtest
