@@ -49,7 +49,7 @@ Result<std::uint64_t> SideTable::claim(std::uint64_t bytes_max) {
   bool due = false;
   detail::Core& core = *cluster_.core_;
   core.with([&](ClientMachine& m) {
-    id = std::max<std::uint64_t>(1, m.options().session + core.long_values++);
+    id = std::max<std::uint64_t>(1, block_hash(side_key(m.options().session, core.long_values++)));
     now = m.unix_ms();
     std::uint64_t& next = core.next_sweep_ms[table_.side().id()];
     due = now >= next;

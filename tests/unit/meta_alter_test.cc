@@ -70,8 +70,7 @@ TEST_CASE("an ordered index is built, then ready") {
   AlterTable again = alter(Alter::drop_index, "by_v");
   again.if_needed = true;
   CHECK_FALSE(s.ok(again).changed);
-  CHECK(s.refused(Error::bad_definition, alter(Alter::drop_index, "v")) ==
-        "\"v\" is a unique index of table \"t\", which goes with the table");
+  s.refused(Error::illegal_change, alter(Alter::drop_index, "v"));  // a unique one needs feature level 2
 }
 
 TEST_CASE("what cannot be an ordered index") {

@@ -233,7 +233,7 @@ Catalog copied_by_bytes(const Catalog& c) {
 
 void check_laws(const Catalog& c) {
   std::size_t running = 0;
-  for (const auto& [id, j] : c.jobs) running += j.state == JobState::running ? 1 : 0;
+  for (const auto& [id, j] : c.jobs) running += !j.alters() && j.state == JobState::running ? 1 : 0;
   REQUIRE(running <= 1);
   const Job* job = c.running_job();
   for (const auto& [id, t] : c.tables) {

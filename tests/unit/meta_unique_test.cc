@@ -52,7 +52,7 @@ TEST_CASE("a table with unique indexes comes and goes with the tables that hold 
   CHECK(name->columns.size() == 3);
 
   CHECK(s.refused(Error::bad_definition, DropTable{"people$email", false}) ==
-        "table \"people$email\" holds a unique index of table \"people\" and is dropped with it");
+        "table \"people$email\" holds a unique index of table \"people\" and changes with it");
   s.ok(DropTable{"people", false});
   CHECK(s.c.tables.empty());
 }
@@ -60,8 +60,7 @@ TEST_CASE("a table with unique indexes comes and goes with the tables that hold 
 TEST_CASE("the tables of indexes need names and places") {
   Story s = small_cluster();
   s.ok(s.create("people$name"));
-  CHECK(s.refused(Error::table_exists, people()) ==
-        "table \"people$name\", which is to hold a unique index, exists already");
+  CHECK(s.refused(Error::table_exists, people()) == "table \"people$name\" exists already");
   CHECK(s.c.tables.size() == 1);
 }
 

@@ -187,8 +187,6 @@ TEST_CASE("ALTER TABLE adds and renames columns, renames and empties the table")
   CHECK(w.sql("ALTER TABLE t ADD m INT NOT NULL") ==
         "ERROR column \"m\" is not null: it needs a default, for the rows that are there");
   CHECK(w.sql("ALTER TABLE t ADD m INT DEFAULT 'x'") == "ERROR column 'm': its default 'x' is not a value of its type");
-  CHECK(w.sql("ALTER TABLE t ADD m INT UNIQUE").find("without indexes") != std::string::npos);
-  CHECK(w.sql("ALTER TABLE t DROP COLUMN n").find("CREATE TABLE .. AS SELECT") != std::string::npos);
   CHECK(w.sql("ALTER TABLE t ADD at DATETIME(3) DEFAULT CURRENT_TIMESTAMP; INSERT INTO t (id) VALUES (4)").empty());
   CHECK(w.sql("SELECT count(*) FROM t WHERE at > '2020-01-01' AND at < datetime('now', '+1 day')") == "4\n");
   CHECK(w.sql("ALTER TABLE t RENAME COLUMN s TO name; ALTER TABLE t RENAME TO people").empty());

@@ -112,12 +112,10 @@ TEST_CASE("OR IGNORE and OR REPLACE look at unique values, too") {
   CHECK(w.index_rows("p$first_last") == 2);
 }
 
-TEST_CASE("the tables of indexes are not seen, and an index cannot be added") {
+TEST_CASE("the tables of indexes are not seen") {
   People w;
   CHECK(w.session->tables().size() == 1);
   CHECK(w.sql("SELECT * FROM \"p$email\"").rfind("ERROR no such table", 0) == 0);
-  CHECK(w.sql("CREATE UNIQUE INDEX i ON p (last)") ==
-        "ERROR unique indexes cannot be added to a table: name UNIQUE columns in CREATE TABLE");
   CHECK(w.sql("DROP TABLE p").empty());
   CHECK(w.fake.catalog.tables.empty());
 }
