@@ -108,6 +108,7 @@ class Cluster:
 
     def __init__(self, programs, directory, nodes, defaults, servers=(201,), clients=4):
         self.programs, self.directory = programs, directory
+        self.environment = None  # of tools
         ports = free_ports(len(servers))
         self.connectstring = ",".join(f"127.0.0.1:{p}" for p in ports)
         config = os.path.join(directory, "config.ini")
@@ -127,6 +128,14 @@ class Cluster:
     def processes(self):
         return {**self.servers, **self.nodes}
 
+    def issue_certificates(self):
+        authority = os.path.join(self.directory, "ca")
+        for words in ["init"], ["node", *map(str, self.processes()), "--host=127.0.0.1"], ["client", "admin", "--role=operator"]:
+            self.tool("ndb-cert", *words, f"--dir={authority}")
+        for p in self.processes().values():
+            p.words.append(f"--ndb-tls-search-path={authority}")
+        self.environment = {**os.environ, "NDB_TLS_SEARCH_PATH": os.path.join(authority, "admin")}
+
     def start(self, timeout=60):
         for p in self.processes().values():
             p.start()
@@ -139,7 +148,7 @@ class Cluster:
     def tool(self, *words, check=True, timeout=600, **more):
         """One of the programs, named by its first word."""
         return run(os.path.join(self.programs, words[0]), *words[1:], f"--connectstring={self.connectstring}", check=check,
-                   timeout=timeout, **more)
+                   timeout=timeout, env=self.environment, **more)
 
     def answer(self, *words, timeout=60):
         """What it prints with --format=json."""

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "store/filter.h"
+#include "client/index_range.h"
 
 namespace bench {
 
@@ -192,6 +193,43 @@ void Driver::run_scans(const Work& work) {
   }
 }
 
+// 100 consecutive rows of an index that begins with column a.
+void Driver::run_ranges(const Work& work) {
+  constexpr std::int64_t kRows = 100;
+  const auto indexes = client_.catalog()->table(table_.id)->ordered;
+  if (indexes.empty() || work.rows <= kRows) {
+    report_.errors++;
+    report_.first_error = "ranges need an ordered index and more than 100 rows";
+    return;
+  }
+  const store::SortOrder order(indexes[0], table_.shape);
+  client::Scans& scans = client_.scans();
+  std::map<client::ScanHandle, Time> running;
+  while (report_.operations < work.operations) {
+    while (running.size() < work.inflight && report_.operations + running.size() < work.operations) {
+      const auto first = static_cast<std::int64_t>(prng_.below(work.rows - kRows));
+      client::ScanOptions o{.range = client::RangeOptions()};
+      client::set_range(order, {}, {{store::Value::of_int(first)}}, {{store::Value::of_int(first + kRows), false}},
+                        &*o.range);
+      const client::ScanHandle s = scans.open(table_.id, std::move(o));
+      if (s == client::kNoScan) break;
+      running[s] = os::Loop::now();
+    }
+    loop_.step(env::Event{});
+    loop_.run_once(100 * kMillisecond);
+    report_.operations += std::erase_if(running, [&](const auto& entry) {
+      const auto [s, start] = entry;
+      Bytes rows;
+      for (std::uint32_t count; scans.batch(s, &rows, &count); scans.drop(s)) report_.rows_scanned += count;
+      if (scans.state(s) == client::ScanState::running) return false;
+      report_.latency.add(os::Loop::now() - start);
+      scans.close(s);
+      return true;
+    });
+  }
+  report_.wrong = report_.rows_scanned != work.operations * kRows;
+}
+
 void Driver::warm_up() {
   Work w;
   w.kind = Kind::mix;
@@ -207,8 +245,8 @@ Report Driver::run(const Work& work) {
   report_ = Report{};
   stride_ = kStride % work.rows;
   while (stride_ == 0 || std::gcd(stride_, work.rows) != 1) stride_++;
-  if (work.kind == Kind::scan) {
-    run_scans(work);
+  if (work.kind == Kind::scan || work.kind == Kind::range) {
+    work.kind == Kind::scan ? run_scans(work) : run_ranges(work);
     return std::move(report_);
   }
   next_ = work.first;

@@ -13,7 +13,7 @@
 
 namespace bench {
 
-enum class Kind : std::uint8_t { insert, read, update, remove, mix, multi, scan };  // what a transaction does
+enum class Kind : std::uint8_t { insert, read, update, remove, mix, multi, scan, range };  // what a transaction does
 
 // The table: key (a, b), eight columns c1 .. c8, all 4-byte integers, none nullable: 40 bytes of data a row.
 struct TableInfo {
@@ -67,6 +67,7 @@ class Driver : public ndb::env::Machine {
   void make_image(std::uint64_t row, std::int32_t generation, char* image) const;
   std::uint64_t row_of(std::uint64_t n) const { return n * stride_ % work_.rows; }
   ndb::FragmentId fragment_of(std::uint64_t row) const;
+  void run_ranges(const Work& work);
   void run_scans(const Work& work);
 
   ndb::client::ClientMachine client_;

@@ -56,10 +56,10 @@ class Bench {
 
   Run run() {
     Run all;
-    if (Failure f = drop_table(*management_, o_.table)) {
+    if (Failure f = o_.existing ? Failure{} : drop_table(*management_, o_.table)) {
       fail("cannot drop table '" + o_.table + "': " + f.sentence(), error_info(f.error).exit_status);
     }
-    if (Failure f = create_table(*management_, o_.table))
+    if (Failure f = o_.existing ? Failure{} : create_table(*management_, o_.table))
       fail("cannot create table '" + o_.table + "': " + f.sentence());
     for (std::uint32_t i = 0; i < o_.threads; i++) {
       auto options = cli::client_options(servers_);
@@ -123,13 +123,13 @@ class Bench {
 
   Work work_of(const std::string& name) {
     static const std::map<std::string, Kind> kinds{
-        {"insert", Kind::insert}, {"read", Kind::read}, {"update", Kind::update},
-        {"delete", Kind::remove}, {"mix", Kind::mix},   {"multi", Kind::multi},
-        {"scan", Kind::scan},     {"half", Kind::read}, {"durable", Kind::update}};
+        {"insert", Kind::insert}, {"read", Kind::read},     {"update", Kind::update}, {"delete", Kind::remove},
+        {"mix", Kind::mix},       {"multi", Kind::multi},   {"scan", Kind::scan},     {"range", Kind::range},
+        {"half", Kind::read},     {"durable", Kind::update}};
     auto k = kinds.find(name);
     if (k == kinds.end()) {
       fail("unknown phase '" + name +
-               "'; there are insert, read, update, delete, mix, multi, scan, half, durable, import",
+               "'; there are insert, read, update, delete, mix, multi, scan, range, half, durable, import",
            2);
     }
     Work w;

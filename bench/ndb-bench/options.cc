@@ -26,7 +26,7 @@ void usage(FILE* to) {
       "  --threads=T         clients, a thread each (4)\n"
       "  --inflight=P        transactions in flight of each client (64); at a fixed rate up to 4096\n"
       "  --ops-per-txn=K     operations in a transaction (1)\n"
-      "  --phases=LIST       of insert, read, update, delete, mix, multi, scan, half, durable, import\n"
+      "  --phases=LIST       of insert, read, update, delete, mix, multi, scan, range, half, durable, import\n"
       "                      (insert,read,update,read,delete). multi: transactions over two fragments or more; scan: "
       "counts\n"
       "                      with a filter; half: reads at half the rate of the phases 'read' before it; durable: "
@@ -41,6 +41,7 @@ void usage(FILE* to) {
       "  --by-thread         what each thread of its data nodes has used in each phase\n"
       "  --pids=LIST         other processes whose processor time is shown\n"
       "  --table=NAME        dropped, created and dropped (ndb_bench)\n"
+      "  --existing          use the table as it is\n"
       "  --keep-table        do not drop it at the end\n"
       "  --vs-redis          three times in turn with redis-server and redis-benchmark; prints the ratios\n"
       "  --histogram         the latency buckets of each phase\n"
@@ -104,6 +105,7 @@ std::vector<Known> known(Options& o) {
       flag("by-thread", o.by_thread),
       {"pids", true, [&o](const char* t) { add_pids(o, t); }},
       text("table", o.table),
+      flag("existing", o.existing),
       flag("keep-table", o.keep_table),
       flag("vs-redis", o.vs_redis),
       flag("histogram", o.histogram),

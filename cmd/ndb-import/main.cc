@@ -9,6 +9,7 @@
 #include "cli/output.h"
 #include "cli/progress.h"
 #include "cli/tool.h"
+#include "cli/security_options.h"
 #include "cli/version.h"
 #include "importer.h"
 #include "os/files.h"
@@ -182,6 +183,7 @@ Result<std::uint64_t> count_bytes(const std::vector<std::string>& files) {
 int run(int argc, char** argv) {
   cli::Tool tool("ndb-import");
   CLI::App app{"rows from text files into a table", "ndb-import"};
+  cli::declare_search_path(app);
   tool::ImportOptions o;
   Arguments w;
   declare(app, tool, w, o);

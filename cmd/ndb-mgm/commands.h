@@ -18,6 +18,7 @@ std::unique_ptr<Command> make_start();
 std::unique_ptr<Command> make_shutdown();
 std::unique_ptr<Command> make_rolling_restart();
 std::unique_ptr<Command> make_single_user();
+std::unique_ptr<Command> make_audit();
 std::unique_ptr<Command> make_upgrade();
 std::unique_ptr<Command> make_enable();
 std::unique_ptr<Command> make_disable();

@@ -102,6 +102,7 @@ struct Show final : Command {
     if (s.single_user != 0) text += fmt::format(", single user mode for node {}", s.single_user);
     if (s.job != 0) text += fmt::format(", job {} is running", s.job);
     if (s.leader == 0) text += "; " + s.leaderless() + ": nothing can be changed";
+    for (const std::string& expiry : s.expiries) text += "\n" + expiry;
     print_line(text + "\n");
   }
 };

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cstdlib>
 #include <filesystem>
+#include <fstream>
 #include <iostream>
 
 #include "base/text.h"
@@ -15,9 +16,11 @@
 #include "cli/version.h"
 #include "config/image.h"
 #include "mgmt/report.h"
+#include "mgmt/access.h"
 #include "mgmt/server.h"
 #include "os/daemon.h"
 #include "os/fault.h"
+#include "os/file_key.h"
 #include "os/files.h"
 #include "os/loop.h"
 #include "os/own_directory.h"
@@ -58,6 +61,20 @@ struct Names final : mgmt::HostNames {
 struct ClusterLog final : mgmt::EventLog {
   std::unique_ptr<os::RotatingLog> file;
   void add(std::string_view line) override { file->add(line); }
+};
+
+struct AuditFile final : mgmt::AuditLog {
+  explicit AuditFile(std::string p) : path(std::move(p)) {}
+  std::string path;
+  void add(const std::string& line) override { (void)os::append_file(path, line + "\n"); }
+  std::string tail(std::size_t bytes) override {
+    std::ifstream in(path, std::ios::ate);
+    const auto from = std::max<std::streamoff>(0, in.tellg() - static_cast<std::streamoff>(bytes));
+    std::string text;
+    if (in.seekg(from); from > 0) std::getline(in, text);  // half a line
+    std::getline(in, text, '\0');
+    return text;
+  }
 };
 
 // The directory of the metadata log; with --skip-config-cache a temporary one that is deleted when the process ends.
@@ -149,11 +166,11 @@ std::uint16_t earlier_port(const std::string& port_file) {
 
 // Requires: the store is locked, so that no other process uses the files that are deleted.
 Failure open_store(const std::string& directory, bool initial, NodeId node, os::SqliteLogStore* store) {
-  if (initial) {
-    if (Failure f = os::remove_contents({directory, is_of_store}, os::kMetaFileName + std::string(os::kLockSuffix))) {
-      return f;
-    }
-  }
+  const auto clear = [&] {
+    return initial ? os::remove_contents({directory, is_of_store}, os::kMetaFileName + std::string(os::kLockSuffix))
+                   : Failure{};
+  };
+  if (Failure f = os::FileKey::prepare(directory, os::FileKey::has_password(), clear)) return f;
   if (Failure f = store->open()) return f;
   if (store->load().node == 0) store->set_node(node);
   return {};
@@ -164,7 +181,6 @@ void warn_unused(const Options& o, os::Loop& loop) {
   if (o.interactive) {
     loop.log(env::Severity::warning, "--interactive: no client runs inside this server; operate it with 'ndb-mgm'");
   }
-  if (!o.tls_path.empty()) loop.log(env::Severity::warning, "--ndb-tls-search-path is ignored: this server has no TLS");
 }
 
 int serve(const Options& o, const Plan& p, os::Daemon& daemon) {
@@ -173,6 +189,7 @@ int serve(const Options& o, const Plan& p, os::Daemon& daemon) {
   os::LoopOptions loop_options;
   loop_options.log_name = fmt::format("ndb-mgmd {}", p.node);
   loop_options.log_times = os::log_times_named(o.log_times);
+  loop_options.answer_stranger = std::bind_front(mgmt::answer_stranger, p.node);
   if (o.verbose) loop_options.log_from = env::Severity::debug;
   os::Loop loop(machine, loop_options);
   auto port = loop.listen(p.bind, p.port != 0 ? p.port : earlier_port(o.port_file), true);
@@ -196,6 +213,8 @@ int serve(const Options& o, const Plan& p, os::Daemon& daemon) {
   Files files;
   mgmt::ServerOptions options = server_options(o, p, raft_id, *port);
   Names names(loop);
+  AuditFile audit(fmt::format("{}/ndb_{}_audit.log", p.directory, p.node));
+  options.audit_log = &audit;
   options.host_names = &names;
   options.event_log = cluster_log.file ? &cluster_log : nullptr;
   machine.server = std::make_unique<mgmt::Server>(store, files, std::move(options));
@@ -213,6 +232,7 @@ int serve(const Options& o, const Plan& p, os::Daemon& daemon) {
   if (!o.config_file.empty() && !o.connectstring.empty()) {
     loop.log(env::Severity::warning, "the servers of the connect string are ignored beside a configuration file");
   }
+  loop.log(env::Severity::info, o.security.notice());
   warn_unused(o, loop);
   if (o.reload && o.config_file.empty()) loop.log(env::Severity::warning, "--reload without a file changes nothing");
   const int status = loop.run();
@@ -235,6 +255,26 @@ int answer_running(const Options& o, const Plan& p) {
   return 0;
 }
 
+void secure(const Options& o, Plan* p) {
+  const auto is_set = [&](const config::Node& n, const char* name) {
+    return config::effective(p->config, n, name) == "1";
+  };
+  const config::Node& self = *p->config.find(p->node);
+  if (Failure f =
+          o.security.use_certificate(p->node, true, is_set(self, "RequireTls") || is_set(self, "RequireCertificate")))
+    refuse(f);
+  if (Failure f = p->web ? o.security.check_address(p->web->first) : Failure{}) refuse(f);
+  if (Failure f = o.security.check_address(p->bind)) {
+    if (!o.bind_address.empty()) refuse(f);
+    std::cerr << "ndb-mgmd: warning: " << f.sentence() << "\n";
+    p->bind = "127.0.0.1";
+  }
+  const bool encrypted = std::ranges::any_of(
+      p->config.nodes, [&](const auto& n) { return n.kind == config::Kind::ndbd && is_set(n, "EncryptedFileSystem"); });
+  if (encrypted && !os::FileKey::has_password())
+    std::cerr << "ndb-mgmd: warning: without --filesystem-password-file this server's metadata is not encrypted\n";
+}
+
 int run(Options o, char** argv) {
   if (o.skip_config_file) o.config_file.clear();
   Plan p = make_plan(o);
@@ -243,6 +283,7 @@ int run(Options o, char** argv) {
     std::cout << config::effective_text(p.config, {});
     return 0;
   }
+  secure(o, &p);
   check_files(o, p);
   os::DaemonOptions daemon_options;
   daemon_options.pid_path = os::pid_path(p.directory, p.node);
@@ -289,11 +330,7 @@ void declare(CLI::App& app, Options& o) {
                "stay in the foreground; the server has no built-in client: use ndb-mgm");
   app.add_option("--ndb-log-timestamps", o.log_times, "times in the server's own log: utc (default), system, legacy")
       ->transform(CLI::IsMember({"utc", "system", "legacy"}, CLI::ignore_case));
-  app.add_option("--ndb-tls-search-path", o.tls_path, "ignored with a warning: this server has no TLS");
-  app.add_option("--ndb-mgm-tls", o.tls_mode,
-                 "relaxed (default), the only mode of a server without TLS; strict and deferred "
-                 "are refused")
-      ->transform(CLI::IsMember({"relaxed", "strict", "deferred"}, CLI::ignore_case));
+  o.security.declare(app);
   app.add_option("--log-name", o.log_name, "the server's name in the lines of the cluster log (MgmtSrvr)");
   app.add_option("--format", o.format, "output format: table, which is a sentence, or json")
       ->check(CLI::IsMember({"table", "json"}));

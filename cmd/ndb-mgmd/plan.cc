@@ -101,7 +101,8 @@ std::optional<config::Config> stored_config(const std::string& log, NodeId id) {
   const char* const advice = ": put the right file back, or start with --initial, which deletes what is stored here";
   auto state = os::read_log_file(log);
   if (!state.ok()) {
-    const bool of_use = state.error() != Error::in_use && ::access(log.c_str(), R_OK) == 0;
+    const bool of_use =
+        state.error() != Error::in_use && state.error() != Error::not_authorised && ::access(log.c_str(), R_OK) == 0;
     refuse({state.error(), state.failure().sentence() + (of_use ? advice : "")});
   }
   if (state->node != 0 && state->node != id) {
@@ -140,7 +141,8 @@ void check_arguments(const Options& o) {
   if (o.mycnf && !o.config_file.empty()) refuse("--mycnf and --config-file exclude each other");
   if (o.mycnf || !o.suffix.empty())
     refuse("this server does not read my.cnf; write its sections into a file and give that with -f");
-  if (o.tls_mode != "relaxed") refuse("--ndb-mgm-tls=" + o.tls_mode + " cannot be obeyed: this server has no TLS");
+  if (Failure f = o.security.begin()) refuse(f);
+  if (Failure f = o.security.use_certificate(static_cast<NodeId>(o.node_id), true, false)) refuse(f);
   if (o.connectstring.starts_with('.') || o.connectstring.starts_with('/')) {
     refuse("'" + o.connectstring + "' is not a connect string; a configuration file is given with -f");
   }

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "cli/connect.h"
+#include "cli/security_options.h"
 #include "cli/server_command.h"
 #include "config/config.h"
 
@@ -31,8 +32,7 @@ struct Options {
   std::string log_name;
   std::string suffix;
   std::string log_times;
-  std::string tls_path;
-  std::string tls_mode = "relaxed";
+  cli::ServerSecurity security;
   unsigned node_id = 0;
   bool initial = false;
   bool reload = false;

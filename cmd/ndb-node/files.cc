@@ -10,6 +10,8 @@
 #include "program.h"
 #include "store/checkpoint.h"
 #include "store/recover.h"
+#include "cli/server_command.h"
+#include "os/file_key.h"
 
 namespace ndb::node_program {
 
@@ -127,6 +129,7 @@ int check_files(const Options& o) {
                     " (ndb_<id>_fs); say where they are with --datadir");
   }
   for (NodeId id : ids) {
+    if (Failure f = os::FileKey::of(file_system_of(data_dir, id)).failure()) return complain(f);
     if (Failure f = os::check_unlocked(file_system_of(data_dir, id) + "/lock")) {
       return complain({f.error, f.sentence() + "; stop the node first"});
     }
@@ -154,6 +157,13 @@ int dump_file(const std::string& path) {
     }
     std::cout << "'" << path << "' is not locked; the last process was " << bytes->substr(0, bytes->find('\n')) << "\n";
     return 0;
+  }
+  const std::string whole_path = cli::real_path(path);
+  const auto key = os::FileKey::of(os::parent_of(os::parent_of(whole_path)));
+  if (!key) return complain(key.failure());
+  if (*key) {
+    (*key)->decrypt(whole_path, 0, bytes->data(), bytes->size());
+    bytes->resize(os::FileKey::plain_size(bytes->size()));
   }
   const std::string text = store::dump_store_file(*bytes);
   if (text.empty()) {

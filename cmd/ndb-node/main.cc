@@ -30,11 +30,7 @@ int do_as_told(int argc, char** argv) {
       ->check(CLI::IsMember({"auto", "yes", "no"}));
   app.add_option("--ndb-log-timestamps", o.log_times, "times in the node's log: utc (default), system, legacy")
       ->transform(CLI::IsMember({"utc", "system", "legacy"}, CLI::ignore_case));
-  app.add_option("--ndb-tls-search-path", o.tls_path, "ignored with a warning: this program has no TLS");
-  app.add_option("--ndb-mgm-tls", o.tls_mode,
-                 "relaxed (default), the only mode of a program without TLS; strict and deferred "
-                 "are refused")
-      ->transform(CLI::IsMember({"relaxed", "strict", "deferred"}, CLI::ignore_case));
+  o.security.declare(app);
   app.add_flag("--no-wait", o.no_wait, "return as soon as it listens, before it serves");
   app.add_flag("--nodaemon", o.nodaemon, "stay in the foreground");
   app.add_flag("--foreground", o.foreground, "same as --nodaemon");
@@ -49,6 +45,7 @@ int do_as_told(int argc, char** argv) {
     if (e.get_exit_code() == 0) return app.exit(e);  // --help, --version
     return complain(cli::usage_sentence(e.what()) + "; see 'ndb-node --help'", 2);
   }
+  if (Failure f = o.security.begin()) return complain(f);
   if (!o.dump.empty()) return dump_file(o.dump);
   return o.check_files ? check_files(o) : run(o, argc, argv);
 }

@@ -6,6 +6,7 @@
 #include "base/errors.h"
 #include "base/ids.h"
 #include "cli/connect.h"
+#include "cli/security_options.h"
 #include "config/settings.h"
 #include "store/disk.h"
 
@@ -20,8 +21,7 @@ struct Options {
   std::string nowait_nodes;
   std::string worker_threads = "auto";
   std::string log_times;
-  std::string tls_path;
-  std::string tls_mode = "relaxed";
+  cli::ServerSecurity security;
   int connect_retries = 12;
   int connect_retry_delay_s = 5;
   bool initial = false;

@@ -22,6 +22,7 @@
 #include "os/daemon.h"
 #include "os/fault.h"
 #include "os/file_disk.h"
+#include "os/file_key.h"
 #include "os/files.h"
 #include "os/loop.h"
 #include "os/own_directory.h"
@@ -61,7 +62,7 @@ Failure check_stored(const std::string& path, NodeId id, const Settings& setting
   if (!os::exists(path)) return {};
   auto state = os::read_log_file(path);
   if (!state.ok()) {
-    if (state.error() == Error::in_use) return state.failure();
+    if (state.error() == Error::in_use || state.error() == Error::not_authorised) return state.failure();
     return {Error::os_failed, state.failure().sentence() + kInitial + "put the file back"};
   }
   const log::Stored stored = log::look_at(*state);
@@ -148,6 +149,13 @@ std::string running_elsewhere(const cli::ConnectString& servers, NodeId id, cons
   return settings.running_at;
 }
 
+Failure check_security(const Options& o, NodeId id, const Settings& s) {
+  if (s.encrypted_files && !os::FileKey::has_password())
+    return {Error::bad_definition, "EncryptedFileSystem=1 needs a password; give --filesystem-password-file"};
+  if (Failure f = o.security.use_certificate(id, false, s.require_tls || s.require_certificate)) return f;
+  return o.security.check_address(o.bind_address.empty() ? s.host : o.bind_address);
+}
+
 struct Process {
   Process(const Options& o, NodeId node, const Settings& s, const std::string& base, cli::ServerFacts f)
       : options(o), id(node), settings(s), dir(file_system_of(base, node)), facts(std::move(f)) {}
@@ -203,9 +211,8 @@ Failure Process::open_files() {
   if (!settings.diskless) {
     if (Failure f = os::FileDisk::check_room(dir, settings.workers(), settings.redo(), options.initial)) return f;
   }
-  if (options.initial) {
-    if (Failure f = os::remove_contents({dir, is_ours}, kLock)) return f;
-  }
+  const auto clear = [&] { return options.initial ? os::remove_contents({dir, is_ours}, kLock) : Failure{}; };
+  if (Failure f = os::FileKey::prepare(dir, settings.encrypted_files, clear)) return f;
   for (WorkerId w = 0; !settings.diskless && w < settings.workers(); w++) {
     os::FileDiskOptions d;
     d.directory = fmt::format("{}/w{}", dir, w);
@@ -224,6 +231,7 @@ Failure Process::open_files() {
   for (WorkerId w = 0; w < settings.workers(); w++) {
     backups.push_back(std::make_unique<os::BackupDirectory>(
         backup_dir, id, w, [this](std::uint64_t tag, int status) { stored(tag, status); }));
+    if (settings.encrypted_files) backups.back()->encrypt_like(dir);
     n.backup_files.push_back(backups.back().get());
   }
   n.last_backup = os::BackupDirectory::last_backup(backup_dir);
@@ -274,9 +282,9 @@ int serve(Process& process, os::Daemon& daemon) {
   daemon.detach();
   if (o.no_wait) daemon.ready(fmt::format("node {} is starting", process.id));
   if (daemon.awaited()) process.machine.daemon = &daemon;
-  if (!o.tls_path.empty()) {
-    loop.log(env::Severity::warning, "--ndb-tls-search-path is ignored: this program has no TLS");
-  }
+  loop.log(env::Severity::info, o.security.notice());
+  if (Failure f = process.settings.lock_memory ? cli::lock_memory() : Failure{})
+    loop.log(env::Severity::warning, f.sentence());
   if (process.settings.real_time) {
     if (Failure f = os::set_real_time(true)) {
       loop.log(env::Severity::warning, "RealtimeScheduler=1 is not obeyed: " + f.sentence());
@@ -304,17 +312,16 @@ int complain(const std::string& sentence, int status) { return complain(Failure{
 std::string file_system_of(const std::string& data_dir, NodeId id) { return fmt::format("{}/ndb_{}_fs", data_dir, id); }
 
 int run(const Options& o, int argc, char** argv) {
-  if (o.tls_mode != "relaxed") {
-    return complain("--ndb-mgm-tls=" + o.tls_mode + " cannot be obeyed: this program has no TLS");
-  }
   auto servers = cli::find_connectstring(o.connectstring);
   if (!servers.ok()) return complain(servers.failure(), 2);
   const NodeId id = o.node_id != 0 ? static_cast<NodeId>(o.node_id) : servers->node_id;
   if (id == 0) return complain("no node id: give --ndb-nodeid=N, or nodeid=N in the connect string", 2);
   auto nowait = cli::parse_node_list(o.nowait_nodes);
   if (!nowait.ok()) return complain("--nowait-nodes: " + nowait.failure().sentence(), 2);
+  if (Failure f = o.security.use_certificate(id, false, false)) return complain(f);
   auto settings = fetch_settings(*servers, id, o);
   if (!settings.ok()) return complain(settings.failure(), error_info(settings.error()).exit_status);
+  if (Failure f = check_security(o, id, *settings)) return complain(f);
   const std::string base = o.data_dir.empty() ? settings->data_dir : o.data_dir;
   const std::string files = o.data_dir.empty() ? settings->file_system_path : o.data_dir;
   for (const std::string& directory : {base, files}) {

@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "cli/connect.h"
 #include "cli/signals.h"
+#include "cli/security_options.h"
 #include "cli/version.h"
 #include "management_schema.h"
 #include "os/files.h"
@@ -29,6 +30,7 @@ Failure open_script(const std::string& path, std::ifstream* script) {
 int run(int argc, char** argv) {
   cli::Tool tool("ndb-sql");
   CLI::App app{"SQL over the tables of a cluster", "ndb-sql"};
+  cli::declare_search_path(app);
   std::vector<std::string> statements;
   std::string file, format = "table";
   bool keep_going = false, durable = false, wait = false, dry_run = false, version = false;

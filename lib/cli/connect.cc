@@ -125,7 +125,7 @@ struct Management::Impl : env::Machine {
     ours,
     stock
   } kind = Kind::unknown;  // of the server at the other end of `link`
-  std::string request, input, trouble;
+  std::string request, input, trouble, tls_trouble;
   text::Answer reply;
   os::LoopOptions quiet;
   std::unique_ptr<os::Loop> loop;
@@ -136,6 +136,8 @@ struct Management::Impl : env::Machine {
   }
 
   void step(Time, const env::Event& e, env::Outbox& out) override {
+    if ((e.kind == env::EventKind::no_link || e.kind == env::EventKind::link_down) && !e.data.empty())
+      tls_trouble = e.data;
     switch (e.kind) {
       case env::EventKind::timer:
         if (state == State::connecting && link == 0 && tried == 0)
@@ -229,6 +231,7 @@ Result<text::Answer> Management::exchange(const std::string& command, const Keys
   Impl& m = *impl_;
   m.request = text::write_request(command, keys, bulk);
   m.tried = 0;
+  m.tls_trouble.clear();
   m.state = m.link != 0 ? Impl::State::asking : Impl::State::connecting;
   const Time deadline = os::Loop::now() + timeout;
   m.loop->step(env::Event{});
@@ -245,6 +248,8 @@ Result<text::Answer> Management::exchange(const std::string& command, const Keys
     m.loop->run_once(left);
   }
   if (m.state == Impl::State::failed) {
+    if (!m.tls_trouble.empty())
+      return Failure{Error::tls_failed, "no TLS with the management server: " + m.tls_trouble};
     return Failure{Error::unreachable,
                    m.trouble.empty() ? "no management server answers at '" + m.servers.text + "'" : m.trouble};
   }

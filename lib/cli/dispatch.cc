@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "cli/security_options.h"
 #include "cli/version.h"
 
 namespace ndb::cli {
@@ -47,6 +48,7 @@ void declare_common(CLI::App& app, Tool& tool, std::vector<std::string> formats)
   AppOptions o(app);
   o.text("-c,--connectstring,--ndb-connectstring", &tool.connectstring,
          "management servers: host[:port][,host[:port]...]", "STRING", false);
+  declare_search_path(app);
   o.choice("--format", &tool.format_word, "output format", std::move(formats));
   app.get_formatter()->column_width(36);
   app.set_help_flag("-h,--help", "print this help and exit");

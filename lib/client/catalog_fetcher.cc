@@ -197,6 +197,7 @@ void CatalogFetcher::on_management_text(Time now, Bytes text, env::Outbox& out) 
     std::string why = "the management server answered: " + result;
     if (result.empty() || result.starts_with("Unknown command"))
       why = "the management server is NDB's own, or older than this program";
+    if (answer.failure().error == Error::tls_failed) why = answer.failure().text;
     finish_management(now, out, why);
     return;
   }

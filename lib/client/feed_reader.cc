@@ -84,7 +84,7 @@ void FeedReader::on_state(Result<std::string> answer, ClientMachine& m) {
   const auto state = r.get<wire::FeedState>();
   meta::History history;
   if (!answer || !decode(r, &history)) {
-    if (answer.error() == Error::no_feed) failure_ = answer.failure();
+    if (answer.error() == Error::no_feed || answer.error() == Error::no_read_right) failure_ = answer.failure();
     trouble_ = answer ? "a data node sends malformed messages" : answer.failure().sentence();
     state_turn_++;
     return m.refresh();

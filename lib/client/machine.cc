@@ -18,6 +18,8 @@ void ClientMachine::step(Time now, const env::Event& event, env::Outbox& out) {
   out.epoch = std::max(out.epoch, epoch_);
   unix_ms_ = out.unix_ms(now);
   if (!fetcher_.on_source_event(now, event, out)) on_event(now, event, out);
+  if ((event.kind == env::EventKind::no_link || event.kind == env::EventKind::link_down) && !event.data.empty())
+    context_.trouble = fmt::format("no TLS with a server: {}", event.data);
   flush(now, out);
 }
 

@@ -31,6 +31,7 @@ struct Settings {
   bool write_redo_files = false;  // when they are made
   bool diskless = false;
   bool real_time = false;
+  bool require_tls = false, require_certificate = false, encrypted_files = false, lock_memory = false;
   Time start_failure = kNever;
 
   // --- at once

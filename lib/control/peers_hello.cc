@@ -22,6 +22,13 @@ const char* kind_word(wire::PeerKind k) {
   return "a process";
 }
 
+Failure check_identity(const wire::Hello& hello, const env::Identity* who) {
+  if (who == nullptr || hello.kind == wire::PeerKind::api) return {};
+  if (!who->has(env::Right::join)) return {Error::not_authorised, who->lacks(env::Right::join)};
+  if (who->node == 0 || who->node == hello.node) return {};
+  return {Error::not_authorised, fmt::format("certificate '{}' is not one for node {}", who->name, hello.node)};
+}
+
 }  // namespace
 
 bool Peers::on_message(Time now, env::LinkId id, const wire::Message& message, env::Outbox& out) {
@@ -60,7 +67,8 @@ void Peers::received_hello(Time now, env::LinkId id, Link& link, Bytes body, env
     refuse(id, link, {Error::bad_message, "malformed or repeated hello"}, out);
     return;
   }
-  Failure why = check(hello);
+  Failure why = check_identity(hello, out.identity(id).get());
+  if (!why) why = check(hello);
   if (!why) why = check_fresh(now, hello, link);
   if (!why && hello.kind == wire::PeerKind::api && clients_ >= out.links_max - out.links_max / kKeptForNodes) {
     why = {Error::too_many_open, fmt::format("{} clients are connected", clients_)};

@@ -131,6 +131,8 @@ bool Plane::on_message(env::LinkId link, const wire::Message& m) {
     return true;
   }
   if (!peers_.known(link)) return true;
+  if (peers_.kind_of(link) == wire::PeerKind::api && right_for(static_cast<wire::Type>(m.type)) == env::Right::join)
+    return true;
   const bool from_node = peers_.kind_of(link) == wire::PeerKind::data;
   switch (static_cast<wire::Type>(m.type)) {
     case wire::Type::member:

@@ -57,6 +57,8 @@ inline constexpr std::size_t kPartBytesFull = 2 * kReceiveBytes;      // waiting
 inline constexpr std::uint32_t kLinksMax = 16384;
 inline constexpr std::size_t kUnsentBytesMax = std::size_t{256} << 20;  // a peer with more unread data is cut off
 inline constexpr std::size_t kAcceptsPerRound = 64;
+inline constexpr std::size_t kHandshakesPerHostMax = 1024;                // that wait to be computed
+inline constexpr std::size_t kHandshakeBytesMax = std::size_t{16} << 10;  // from a peer that is not known yet
 // transactions, per worker
 inline constexpr std::uint32_t kOpenTransactionsMax = 16384;
 inline constexpr std::uint32_t kOpenOperationsMax = 65536;

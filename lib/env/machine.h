@@ -15,6 +15,7 @@
 #include "base/bytes.h"
 #include "base/ids.h"
 #include "base/work.h"
+#include "env/identity.h"
 
 namespace ndb::env {
 
@@ -51,7 +52,7 @@ struct Event {
   EventKind kind = EventKind::timer;
   LinkId link = 0;
   std::uint64_t tag = 0;
-  Bytes data;  // valid during the step only
+  Bytes data;  // valid during the step only; link_down and no_link: why TLS failed, if it did
   Epoch epoch = 0;
   int status = 0;
   bool refused = false;                       // no_link
@@ -82,6 +83,11 @@ class Outbox {
   }
   // Bytes written in this step and in earlier ones that the peer's socket has not taken yet.
   std::size_t backlog(LinkId id) const { return id < out_.size() ? out_[id].unsent + out_[id].bytes.size() : 0; }
+
+  // Of the link's peer. Null: the cluster has no certificates, and everybody may do everything.
+  std::shared_ptr<const Identity> identity(LinkId id) const { return id < out_.size() ? out_[id].identity : nullptr; }
+  std::int64_t certificate_expires_s = 0;  // of this process; 0: it has none
+  std::uint64_t handshakes_failed = 0;
 
   struct Connect {
     std::uint64_t tag;
@@ -115,6 +121,7 @@ class Outbox {
     Writer bytes;
     std::size_t unsent = 0;  // kept up to date by the environment
     bool touched = false;
+    std::shared_ptr<const Identity> identity;
   };
   Out& slot(LinkId id) {
     if (id >= out_.size()) out_.resize(id + 1);

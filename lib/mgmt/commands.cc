@@ -83,6 +83,7 @@ const Handlers kHandlers = {
     {"ndb create nodegroup", ndb_create_nodegroup},
     {"ndb drop nodegroup", ndb_drop_nodegroup},
     {"ndb create table", ndb_create_table},
+    {"ndb audit", ndb_audit},
     {"ndb alter table", ndb_alter_table},
     {"ndb redefine table", ndb_redefine_table},
     {"ndb drop table", ndb_drop_table},

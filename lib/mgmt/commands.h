@@ -85,6 +85,7 @@ void ndb_drop_nodegroup(Context&, Session&, const Request&);
 void enter_single_user(Context&, Session&, const Request&);
 void exit_single_user(Context&, Session&, const Request&);
 void ndb_create_table(Context&, Session&, const Request&);
+void ndb_audit(Context&, Session&, const Request&);
 void ndb_alter_table(Context&, Session&, const Request&);
 void ndb_redefine_table(Context&, Session&, const Request&);
 void finish_redefine(Context&, Session&, Waiting& w);

@@ -1,4 +1,6 @@
 // Requests about the session itself.
+#include <fmt/chrono.h>
+
 #include <algorithm>
 #include <tuple>
 
@@ -7,14 +9,21 @@
 
 namespace ndb::mgmt {
 
-void get_version(Context& context, Session& s, const Request&) {
-  Reply reply("version");
+std::string answer_stranger(NodeId server, std::string_view command) {
+  Reply reply(command == "get version" ? "version" : std::string(command) + " reply");
+  if (command == "set clientversion" || command == "check connection") return reply.ok().done();
+  if (command == "get mgmd nodeid") return reply.line(fmt::format("nodeid:{}", server)).done();
+  if (command != "get version") return {};
   reply.key("id", text::kTextVersion)
       .key("major", 8)
       .key("minor", 4)
       .key("build", 8)
       .key("string", text::kTextVersionWords);
-  context.answer(s, reply.key("mysql_major", 8).key("mysql_minor", 4).key("mysql_build", 8).done());
+  return reply.key("mysql_major", 8).key("mysql_minor", 4).key("mysql_build", 8).done();
+}
+
+void get_version(Context& context, Session& s, const Request& r) {
+  context.answer(s, answer_stranger(context.options.node, r.command->name));
 }
 
 void set_client_version(Context& context, Session& s, const Request& r) {
@@ -27,7 +36,7 @@ void check_connection(Context& context, Session& s, const Request& r) {
 }
 
 void get_mgmd_nodeid(Context& context, Session& s, const Request& r) {
-  context.answer(s, Reply(reply_header(r)).line(fmt::format("nodeid:{}", context.options.node)).done());
+  context.answer(s, answer_stranger(context.options.node, r.command->name));
 }
 
 void get_session_id(Context& context, Session& s, const Request& r) {
@@ -76,13 +85,30 @@ void bye(Context& context, Session& s, const Request&) {
 }
 
 void start_tls(Context& context, Session& s, const Request& r) {
-  context.answer(s, Reply(reply_header(r)).key("result", "this server has no TLS certificate").done());
+  context.answer(s, Reply(reply_header(r))
+                        .key("result", s.identity ? "Already Connected" : "this server has no TLS certificate")
+                        .done());
 }
-void list_certs(Context& context, Session& s, const Request& r) { context.answer(s, Reply(reply_header(r)).done()); }
-void get_tls_stats(Context& context, Session& s, const Request& r) {
+void list_certs(Context& context, Session& s, const Request& r) {
   Reply reply(reply_header(r));
-  reply.key("accepted", context.sessions.opened()).key("upgraded", 0).key("current", context.sessions.all().size());
-  context.answer(s, reply.key("tls", 0).key("authfail", 0).done());
+  for (const auto& [link, other] : context.sessions.all()) {
+    if (!other->identity) continue;
+    reply.key("session", other->number)
+        .key("address", other->address.substr(0, other->address.rfind(':')))
+        .key("serial", other->identity->serial);
+    reply.key("name", other->identity->name)
+        .key("expires", fmt::format("{:%d-%b-%Y}", fmt::gmtime(other->identity->expires_s)));
+  }
+  context.answer(s, reply.done());
+}
+
+// Either all sessions have TLS, or none.
+void get_tls_stats(Context& context, Session& s, const Request& r) {
+  const std::uint64_t opened = context.sessions.opened(), open = context.sessions.all().size(),
+                      failed = context.out->handshakes_failed;
+  Reply reply(reply_header(r));
+  reply.key("accepted", opened + failed).key("upgraded", s.identity ? opened : 0).key("current", open);
+  context.answer(s, reply.key("tls", s.identity ? open : 0).key("authfail", failed).done());
 }
 
 // The session ends here and the link continues as one of Peers: everything behind the request is frames.

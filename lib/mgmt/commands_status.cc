@@ -183,6 +183,8 @@ Seen what_is_seen(const Context& context) {
   seen.ended = context.orders.ended;
   seen.leader = leader_node(context);
   seen.answering = context.options.node;
+  for (const auto& [name, end] : context.access.certificates())
+    seen.certificates[name] = std::max<std::int64_t>(0, end - context.now_s());
   if (seen.leader == 0) seen.no_quorum = context.core.no_quorum();
   for (const auto& [id, node] : context.seen->nodes) {
     seen.connected[id] = connected(context, node);

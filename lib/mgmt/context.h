@@ -9,6 +9,7 @@
 
 #include "config/config.h"
 #include "control/plane.h"
+#include "mgmt/access.h"
 #include "mgmt/cluster_log.h"
 #include "mgmt/monitor.h"
 #include "mgmt/node_ids.h"
@@ -60,12 +61,14 @@ struct Context {
   std::map<std::pair<NodeId, NodeId>, int>& ports;  // told with `set ports`; negative: chosen by the system
   const Monitor& monitor;
   const RowPasses& passes;
+  Access& access;
 
   std::shared_ptr<const meta::Catalog> catalog() const { return member.catalog(); }
   std::int64_t now_s() const { return (now + options.unix_offset_ns) / kSecond; }
   void answer(Session& session, std::string_view bytes) const {
     session.busy = false;
     out->link(session.link).raw(bytes);
+    access.finish(session, bytes);
   }
   void complain(Session& session, const Request& request, const Failure& failure) const {  // the usual reply
     answer(session, Reply(reply_header(request)).failed(failure).done());

@@ -135,6 +135,8 @@ void cluster_metrics(MetricsPage& page, const MetricsInput& in) {
   page.add({}, in.seen.leader != 0 ? 1 : 0);
   page.begin(Metric::configuration_generation);
   page.add({}, c.generation);
+  page.begin(Metric::certificate_left);
+  for (const auto& [name, left] : in.seen.certificates) page.add({{"name", name}}, std::to_string(left));
   page.begin(Metric::metadata_version);
   page.add({}, c.version);
   page.begin(Metric::durable_age);

@@ -26,6 +26,14 @@ class EventLog {
   virtual void add(std::string_view line) = 0;
 };
 
+// Who has changed what: a line of JSON each.
+class AuditLog {
+ public:
+  virtual ~AuditLog() = default;
+  virtual void add(const std::string& line) = 0;
+  virtual std::string tail(std::size_t bytes) = 0;  // whole lines
+};
+
 // Addresses of host names of the configuration. Asking never blocks: an unknown name is looked up in the background,
 // and the server gets a timer event when the answer is known.
 class HostNames {
@@ -48,12 +56,13 @@ struct ServerOptions {
   bool reload = false;                          // propose the file when it differs from the present generation
   std::vector<NodeId> nowait;                   // management servers that the first start does not wait for
   std::vector<control::Peers::Server> connect;  // of the connect string
-  bool alone = false;                  // begin with the file at once, and never look for other management servers
-  bool default_logic = true;           // the first generation gets what its file leaves open: the cluster's name
-  bool node_id_checks = true;          // a node id is given only to callers from its configured host
-  std::string log_name = "MgmtSrvr";   // in the lines of the cluster log
-  HostNames* host_names = nullptr;     // none: names are compared as they are written
-  EventLog* event_log = nullptr;       // none: the process's own log
+  bool alone = false;                 // begin with the file at once, and never look for other management servers
+  bool default_logic = true;          // the first generation gets what its file leaves open: the cluster's name
+  bool node_id_checks = true;         // a node id is given only to callers from its configured host
+  std::string log_name = "MgmtSrvr";  // in the lines of the cluster log
+  HostNames* host_names = nullptr;    // none: names are compared as they are written
+  EventLog* event_log = nullptr;      // none: the process's own log
+  AuditLog* audit_log = nullptr;
   std::uint32_t snapshot_entries = 0;  // of the metadata log, for tests (control::MemberOptions); 0 = as many as usual
 };
 

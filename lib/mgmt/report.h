@@ -45,6 +45,7 @@ struct Seen {
   std::map<NodeId, std::string> ended;               // why the process ended, in its last message, until it is back
   std::map<NodeId, std::pair<std::uint32_t, std::string>> longest_steps;  // microseconds, and in words
   std::map<NodeId, Time> silence;                                         // since the last heartbeat
+  std::map<std::string, std::int64_t> certificates;                       // seconds until they expire
   struct Load {
     std::uint64_t reads_per_s = 0, writes_per_s = 0, read_p99_us = 0, transaction_p99_us = 0;
   };

@@ -33,10 +33,28 @@ Server::Server(log::Store& store, ConfigFiles& files, ServerOptions options)
       peers_(plane_.peers()),
       leader_(plane_.leader()),
       seen_(member_.catalog()),
-      context_{
-          now_,   out_,           seen_,           options_,           files_, plane_,    member_, peers_,    leader_,
-          file_,  stored_config_, stored_cluster_, current_at_latest_, *this,  sessions_, log_,    node_ids_, orders_,
-          ports_, monitor_,       passes_} {}
+      context_{now_,
+               out_,
+               seen_,
+               options_,
+               files_,
+               plane_,
+               member_,
+               peers_,
+               leader_,
+               file_,
+               stored_config_,
+               stored_cluster_,
+               current_at_latest_,
+               *this,
+               sessions_,
+               log_,
+               node_ids_,
+               orders_,
+               ports_,
+               monitor_,
+               passes_,
+               access_} {}
 
 Server::~Server() = default;
 
@@ -107,6 +125,7 @@ void Server::act() {
     passes_.step(now_, member_, monitor_.samples().empty() ? 0 : monitor_.samples().back().transaction_p99_us, *out_);
   sessions_.check_waiting();
   web_.step();
+  access_.step();
   log_.ping();
   if (member_.failed && leave_status_ < 0) {
     die(context_, "the metadata log failed: " + member_.failure);
@@ -177,7 +196,12 @@ void Server::on_message(env::LinkId link, const wire::Message& m) {
       }
       break;
     case wire::Type::statistics:
-      if (peers_.kind_of(link) == wire::PeerKind::data) monitor_.on_statistics(now_, peers_.node_of(link), m.body);
+      if (ours && peers_.kind_of(link) == wire::PeerKind::data)
+        monitor_.on_statistics(now_, peers_.node_of(link), m.body);
+      break;
+    case wire::Type::certificate:
+      if (ours)
+        access_.saw_certificate(fmt::format("node-{}", peers_.node_of(link)), Reader(m.body).get<std::int64_t>());
       break;
     case wire::Type::node_report:
       if (ours) on_node_report(context_, link, m.body);

@@ -124,6 +124,7 @@ class Server final : public env::Machine, private ServerCore, private control::P
   Context context_;
   Sessions sessions_{context_};
   Web web_{context_};
+  Access access_{context_};
   ClusterLog log_{context_};
 };
 

@@ -28,6 +28,8 @@ struct Session {
   std::uint64_t number;  // links are used again, numbers are not
   std::string address;   // of the peer, with its port
   RequestReader reader;
+  std::shared_ptr<const env::Identity> identity;  // null: there is no TLS
+  std::string audited;                            // the change that has not been answered yet
   Time since = 0;       // time of its last whole request; before the first one, of its connection
   bool useful = false;  // it has made a request
   std::uint32_t client_version = 0;

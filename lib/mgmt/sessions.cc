@@ -25,7 +25,11 @@ bool asks_catalog(const Request& r) {
 }  // namespace
 
 void Sessions::open(env::LinkId link, std::string address) {
-  sessions_[link] = std::make_unique<Session>(context_.now, link, next_session_++, std::move(address));
+  Session& s = *(sessions_[link] = std::make_unique<Session>(context_.now, link, next_session_++, std::move(address)));
+  s.identity = context_.out->identity(link);
+  if (!s.identity) return;
+  s.client_version = text::kTextVersion;  // it was said before TLS began
+  if (s.identity->role != env::Role::node) context_.access.saw_certificate(s.identity->name, s.identity->expires_s);
 }
 
 void Sessions::on_text(const env::Event& event) {
@@ -66,6 +70,10 @@ void Sessions::read_requests(Session& s) {
         NDB_CHECK(handler != handlers().end());
         s.since = context_.now;
         s.useful = true;
+        if (const Failure f = context_.access.begin(s, r)) {
+          context_.complain(s, r, f);
+          break;
+        }
         if (asks_catalog(r) && !context_.core.is_current()) {
           std::string bulk = std::move(r.bulk);
           Waiting& w = wait(s, r, context_.current_at_latest);
@@ -94,6 +102,7 @@ void Sessions::close(env::LinkId link) {
   auto i = sessions_.find(link);
   if (i == sessions_.end()) return;
   std::erase_if(waiting_, [&](const auto& w) { return w->link == link; });  // its proposal continues
+  context_.access.finish(*i->second, {});
   context_.node_ids.release_session(i->second->number);
   context_.log.forget(link);
   sessions_.erase(i);

@@ -56,6 +56,7 @@ struct Directive {
   int status = 0;
   std::uint64_t a = 0, b = 0;
   std::uint64_t number = 0;
+  std::shared_ptr<const env::Identity> identity{};  // of a client
   std::uint64_t backlog = 0;
   std::uint64_t time_ms = 0;  // epoch_step: as in wire::EpochOrder
   std::shared_ptr<const meta::Catalog> catalog = nullptr;

@@ -64,6 +64,10 @@ void Reports::send_statistics() {
   next_statistics_ = context_.now - context_.now % every + every;
   const std::vector<env::LinkId> servers = peers_.links(wire::PeerKind::mgm);
   if (servers.empty() || !context_.admitted()) return;
+  if (Writer expires; context_.out->certificate_expires_s != 0) {
+    expires.put(context_.out->certificate_expires_s);
+    context_.plane.tell_servers(wire::Type::certificate, expires.view());
+  }
   wire::Statistics s;
   s.incarnation = context_.incarnation;
   s.sent_ns = static_cast<std::uint64_t>(context_.now);

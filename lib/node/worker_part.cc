@@ -35,7 +35,7 @@ void WorkerPart::obey(const Directive& w) {
       break;  // step() has the bytes
     case Kind::client_up:
     case Kind::client_here:
-      worker_.client_up(w.link, w.a, w.node);
+      worker_.client_up(w.link, w.a, w.node, w.identity);
       break;
     case Kind::client_down:
       worker_.client_down(w.link);

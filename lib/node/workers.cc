@@ -117,7 +117,8 @@ void Workers::client_changed(const control::Peers::Change& c) {
   Directive directive{.kind = up ? Directive::Kind::client_up : Directive::Kind::client_down,
                       .node = c.node,
                       .link = c.link,
-                      .a = c.session};
+                      .a = c.session,
+                      .identity = out_->identity(c.link)};
   if (c.worker_links == 0) {
     tell_all(directive);
     return;

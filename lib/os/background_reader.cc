@@ -30,6 +30,7 @@ Result<Bytes> BackgroundReader::read_now(const std::string& path, std::uint64_t 
   char* aligned = buffer_.data() + (kBlock - reinterpret_cast<std::uintptr_t>(buffer_.data()) % kBlock);
   const ssize_t n = TEMP_FAILURE_RETRY(::pread(file.get(), aligned, whole, static_cast<off_t>(offset - skip)));
   if (n < 0) return os_failure("read", path, errno);
+  if (key) key->decrypt(path, offset - skip, aligned, static_cast<std::size_t>(n));
   const Bytes got(aligned, static_cast<std::size_t>(n));
   return got.substr(std::min(skip, got.size()), bytes);
 }

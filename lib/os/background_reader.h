@@ -8,6 +8,7 @@
 
 #include "base/bytes.h"
 #include "base/errors.h"
+#include "os/file_key.h"
 
 namespace ndb::os {
 
@@ -18,6 +19,7 @@ class BackgroundReader {
   // After `done`, until the next read. There are fewer bytes at the end of the file.
   const Result<Bytes>& result() const { return result_; }
   std::uint64_t file_bytes() const { return file_bytes_; }
+  std::shared_ptr<const FileKey> key;  // of the files, if they are encrypted
 
  private:
   Result<Bytes> read_now(const std::string& path, std::uint64_t offset, std::size_t bytes);

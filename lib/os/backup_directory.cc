@@ -41,7 +41,7 @@ struct BackupDirectory::Impl {
     std::uint64_t part = 0;
   };
 
-  std::string base;
+  std::string base, key_directory;
   std::function<void(std::uint64_t, int)> stored;
   NodeId node = 0;
   WorkerId worker = 0;
@@ -156,7 +156,10 @@ Failure BackupDirectory::Impl::begin(const Order& o) {
   if (!file) return os_failure("create", path, errno);
   DirectAppender::use(file.get());
   at = 0;
-  encoder.emplace(o.name, o.seal);
+  const auto recipient =
+      o.seal.recipient.empty() && !key_directory.empty() ? FileKey::recipient(key_directory) : o.seal.recipient;
+  if (!recipient) return recipient.failure();
+  encoder.emplace(o.name, feed::SealOptions{o.seal.compress, *recipient});
   return append(encoder->begin());
 }
 
@@ -249,6 +252,7 @@ Result<Bytes> BackupDirectory::read_result(std::uint64_t* part_bytes) {
   return impl_->reader.result();
 }
 
+void BackupDirectory::encrypt_like(std::string directory) { impl_->key_directory = std::move(directory); }
 std::size_t BackupDirectory::backlog() const { return impl_->backlog; }
 std::uint64_t BackupDirectory::written() const { return impl_->written; }
 

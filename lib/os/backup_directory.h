@@ -32,6 +32,8 @@ class BackupDirectory : public feed::BackupFiles {
 
   // The highest id of a backup in this directory; 0 = none. Reads its names only.
   static std::uint64_t last_backup(const std::string& directory);
+  // Backups without a passphrase of their own get the password of this directory (file_key.h).
+  void encrypt_like(std::string directory);
 
  private:
   struct Impl;

@@ -15,6 +15,7 @@
 #include <span>
 #include <utility>
 
+#include "os/credentials.h"
 #include "os/reactor.h"
 
 namespace ndb::os {
@@ -34,8 +35,11 @@ class Channel {
 
   // The socket must take more before the peer has all: the loop calls send() when it can.
   virtual bool holds_output() const { return false; }
+  virtual bool revoked(const Credentials::Loaded&) const { return false; }
 
   TcpSocket socket;
+  std::shared_ptr<const env::Identity> identity;  // of the peer, after the handshake
+  std::string trouble;                            // why it is broken, if that is more than a lost connection
 };
 
 // Makes the channel of a new socket; `accepted`: the peer has called.

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/text.h"
+#include "os/file_key.h"
 
 namespace ndb::os {
 namespace {
@@ -17,11 +18,6 @@ namespace {
 constexpr std::size_t kWordBytes = 6;             // before the sentence
 constexpr const char* kMark = "NDB_DAEMON_PID";   // set by exec_again to the process that is a daemon already
 constexpr const char* kPipe = "NDB_DAEMON_PIPE";  // ... and to the descriptor on which its caller waits
-
-std::string directory_of(const std::string& path) {
-  const std::size_t slash = path.rfind('/');
-  return slash == std::string::npos ? "." : path.substr(0, slash + 1);
-}
 
 void redirect(int from, int to) {
   if (from >= 0) ::dup2(from, to);
@@ -123,7 +119,7 @@ Result<Daemon> daemonise(const DaemonOptions& options) {
       // Checked here already, for a clear answer; created and locked later. A refused start leaves nothing behind.
       if (Failure f = check_unlocked(options.pid_path)) return f;
       for (const std::string& path : {options.pid_path, options.out_path}) {
-        const std::string place = exists(path) ? path : directory_of(path);
+        const std::string place = exists(path) ? path : parent_of(path);
         if (::access(place.c_str(), W_OK) != 0) return os_failure("open", path, errno);
       }
     }
@@ -162,6 +158,7 @@ Failure exec_again(char* const argv[], const Daemon& daemon) {
   if (daemon.pipe_ && ::fcntl(daemon.pipe_.get(), F_SETFD, 0) == 0) {
     ::setenv(kPipe, std::to_string(daemon.pipe_.get()).c_str(), 1);
   }
+  FileKey::bequeath();
   ::execvp(argv[0], argv);
   ::execv("/proc/self/exe", argv);
   int e = errno;

@@ -64,6 +64,16 @@ void Loop::Impl::count_places() {
 }
 
 void Loop::Impl::make_room() {
+  // Strangers go first, the oldest ones.
+  std::vector<Link*> strangers;
+  for (const auto& l : greeting) {
+    if (l->accepted) strangers.push_back(l.get());
+  }
+  if (strangers.size() > 2 * limits::kAcceptsPerRound) {
+    std::ranges::nth_element(strangers, strangers.begin() + limits::kAcceptsPerRound, {}, &Link::deadline);
+    for (Link* l : std::span(strangers).first(limits::kAcceptsPerRound)) refuse(*l);
+    return;
+  }
   const std::size_t before = link_count;
   env::Event e;
   e.kind = env::EventKind::crowded;
@@ -97,7 +107,7 @@ void Loop::Impl::on_listener(Listener& listener) {
           fmt::format("turned a connection from {} away: {} are open, and in use", address_text(a), link_count));
       continue;
     }
-    adopt(std::move(socket), true, listener.text, address_text(a), listener.tag);
+    adopt(std::move(socket), {}, listener.text, address_text(a), listener.tag);
   }
 }
 
@@ -160,7 +170,7 @@ void Loop::Impl::on_dial(Dial& d, int error) {
     return;
   }
   const std::unique_ptr<Dial> owned = take(d);
-  adopt(std::move(d.socket), false, d.wish.text, address_text(peer), d.wish.tag);
+  adopt(std::move(d.socket), d.wish.host, d.wish.text, address_text(peer), d.wish.tag);
 }
 
 void Loop::Impl::give_up(Dial& d) {

@@ -9,6 +9,7 @@
 #include <cstring>
 
 #include "base/check.h"
+#include "os/files.h"
 
 namespace ndb::os {
 namespace {
@@ -66,9 +67,11 @@ int DirectAppender::begin(int fd, std::uint64_t offset) {
   return 0;
 }
 
-int DirectAppender::append(int fd, std::uint64_t offset, Bytes bytes) {
+int DirectAppender::append(int fd, std::uint64_t offset, Bytes bytes, const FileKey* key, const std::string& path) {
+  if (key != nullptr && !sealed_) sealed_.reset(static_cast<char*>(std::aligned_alloc(kBlock, kBufferBytes)));
   if (fd != fd_ || offset != base_ + used_) {
     if (int e = begin(fd, offset); e != 0) return e;
+    if (key != nullptr && used_ > 0) key->decrypt(path, base_, buffer_.get(), kBlock);
   }
   while (!bytes.empty()) {
     const std::size_t n = std::min(bytes.size(), kBufferBytes - used_);
@@ -77,7 +80,8 @@ int DirectAppender::append(int fd, std::uint64_t offset, Bytes bytes) {
     bytes.remove_prefix(n);
     const std::size_t whole = used_ - used_ % kBlock, end = (used_ + kBlock - 1) / kBlock * kBlock;
     std::memset(buffer_.get() + used_, 0, end - used_);
-    if (int e = write_blocks(fd, buffer_.get(), end, base_); e != 0) {
+    if (key != nullptr) key->encrypt(path, base_, buffer_.get(), sealed_.get(), end);
+    if (int e = write_blocks(fd, (key != nullptr ? sealed_ : buffer_).get(), end, base_); e != 0) {
       fd_ = -1;
       return e;
     }
@@ -86,6 +90,17 @@ int DirectAppender::append(int fd, std::uint64_t offset, Bytes bytes) {
     used_ -= whole;
   }
   return 0;
+}
+
+Result<Bytes> read_piece(const FileKey* key, int fd, const std::string& path, std::uint64_t offset, std::size_t max,
+                         std::string* buffer) {
+  const std::size_t unit = key != nullptr ? FileKey::kBlock : 1, skip = offset % unit;
+  buffer->resize((skip + std::min(max, std::size_t{4} << 20) + unit - 1) / unit * unit);
+  const ssize_t n = TEMP_FAILURE_RETRY(::pread(fd, buffer->data(), buffer->size(), static_cast<off_t>(offset - skip)));
+  if (n < 0) return os_failure("read", path, errno);
+  const Bytes got(buffer->data(), static_cast<std::size_t>(n));
+  if (key != nullptr) key->decrypt(path, offset - skip, buffer->data(), got.size());
+  return got.substr(std::min(skip, got.size()), max);
 }
 
 }  // namespace ndb::os

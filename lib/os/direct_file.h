@@ -9,6 +9,7 @@
 #include <memory>
 
 #include "base/bytes.h"
+#include "os/file_key.h"
 
 namespace ndb::os {
 
@@ -22,7 +23,7 @@ class DirectAppender {
   static void use(int fd);
   // At `offset`: the end of the last write, or any other place; then the bytes before it in its block are read first.
   // 0, or errno; after an error the content of the range of `bytes` is undefined.
-  int append(int fd, std::uint64_t offset, Bytes bytes);
+  int append(int fd, std::uint64_t offset, Bytes bytes, const FileKey* key = nullptr, const std::string& path = {});
 
  private:
   struct Free {
@@ -30,10 +31,14 @@ class DirectAppender {
   };
   int begin(int fd, std::uint64_t offset);
 
-  std::unique_ptr<char, Free> buffer_;
+  std::unique_ptr<char, Free> buffer_, sealed_;
   int fd_ = -1;
   std::uint64_t base_ = 0;  // of the buffer in the file, a multiple of kBlock
   std::size_t used_ = 0;
 };
+
+// Reads at most `max` bytes into the buffer. `key`: null, unless the file is encrypted.
+Result<Bytes> read_piece(const FileKey* key, int fd, const std::string& path, std::uint64_t offset, std::size_t max,
+                         std::string* buffer);
 
 }  // namespace ndb::os

@@ -33,16 +33,6 @@ bool number_of(const std::string& name, const std::string& what, std::uint64_t* 
   return true;
 }
 
-Result<Bytes> pread_some(int fd, const std::string& path, std::uint64_t offset, std::size_t max, std::string* buffer) {
-  buffer->resize(std::min(max, std::size_t{4} << 20));
-  ssize_t n;
-  do {
-    n = ::pread(fd, buffer->data(), buffer->size(), static_cast<off_t>(offset));
-  } while (n < 0 && errno == EINTR);
-  if (n < 0) return os_failure("read", path, errno);
-  return Bytes(*buffer).substr(0, static_cast<std::size_t>(n));
-}
-
 // Bytes from here on that were reserved and never written, which read as zeros; 0 = some were written, or it is
 // unknown.
 std::size_t hole_at(int fd, std::uint64_t offset, std::size_t max) {
@@ -118,7 +108,7 @@ void FileDisk::Impl::adopt_header(const std::vector<std::string>& names) {
     options.layout.files = std::max(options.layout.files, static_cast<std::uint32_t>(n + 1));
     if (!fd) continue;
     RedoFileHeader h;
-    const auto head = pread_some(fd.get(), p, 0, RedoFileHeader::kBytes, &buffer);
+    const auto head = read_piece(key.get(), fd.get(), p, 0, RedoFileHeader::kBytes, &buffer);
     if (!head || !RedoFileHeader::decode(*head, &h).empty()) continue;
     options.identity = h.identity;
     options.layout = h.layout;
@@ -129,6 +119,9 @@ void FileDisk::Impl::adopt_header(const std::vector<std::string>& names) {
 // Opens what is there and reads the headers. Changes nothing.
 Failure FileDisk::Impl::look(bool* found) {
   *found = false;
+  const auto opened = FileKey::of(parent_of(options.directory));
+  if (!opened) return opened.failure();
+  key = reader.key = *opened;
   auto names = list_directory(options.directory);
   if (!names) return names.failure();
   if (read_only && options.identity.node == 0) adopt_header(*names);
@@ -139,7 +132,7 @@ Failure FileDisk::Impl::look(bool* found) {
     const std::string p = path(name);
     Fd fd(::open(p.c_str(), (read_only ? O_RDONLY : O_RDWR) | O_CLOEXEC));
     if (!fd) return os_failure("open", p, errno);
-    auto head = pread_some(fd.get(), p, 0, RedoFileHeader::kBytes, &buffer);
+    auto head = read_piece(key.get(), fd.get(), p, 0, RedoFileHeader::kBytes, &buffer);
     if (!head) return head.failure();
     RedoFileHeader h;
     std::string wrong = RedoFileHeader::decode(*head, &h);
@@ -185,7 +178,7 @@ Failure FileDisk::Impl::make_file(std::uint32_t n) {
   h.layout = options.layout;
   h.number = n;
   headers[n] = h;
-  if (int e = redo_out.append(files[n].get(), 0, h.encode()); e != 0) return os_failure("write", p, e);
+  if (int e = redo_out.append(files[n].get(), 0, h.encode(), key.get(), p); e != 0) return os_failure("write", p, e);
   if (::fsync(files[n].get()) != 0) return os_failure("sync", p, errno);
   return {};
 }
@@ -325,7 +318,7 @@ Result<Bytes> FileDisk::read_redo(std::uint64_t position, std::size_t max) {
     impl_->buffer.assign(empty, '\0');
     return Bytes(impl_->buffer);
   }
-  return pread_some(impl_->files[n].get(), impl_->redo_path(n), offset, wanted, &impl_->buffer);
+  return read_piece(impl_->key.get(), impl_->files[n].get(), impl_->redo_path(n), offset, wanted, &impl_->buffer);
 }
 
 Result<Bytes> FileDisk::read_checkpoint(std::uint64_t id, std::uint64_t offset, std::size_t max) {
@@ -335,14 +328,16 @@ Result<Bytes> FileDisk::read_checkpoint(std::uint64_t id, std::uint64_t offset, 
     if (!impl_->reading) return os_failure("open", p, errno);
     impl_->reading_id = id;
   }
-  return pread_some(impl_->reading.get(), p, offset, max, &impl_->buffer);
+  if (impl_->key) max = std::min(max, std::max(*checkpoint_bytes(id), offset) - offset);
+  return read_piece(impl_->key.get(), impl_->reading.get(), p, offset, max, &impl_->buffer);
 }
 
 Result<std::uint64_t> FileDisk::checkpoint_bytes(std::uint64_t id) {
   struct stat s {};
   const std::string p = impl_->checkpoint_path(id);
   if (::stat(p.c_str(), &s) != 0) return os_failure("open", p, errno);
-  return static_cast<std::uint64_t>(s.st_size);
+  const auto size = static_cast<std::uint64_t>(s.st_size);
+  return impl_->key ? FileKey::plain_size(size) : size;
 }
 
 std::string FileDisk::redo_place(std::uint64_t position) const {

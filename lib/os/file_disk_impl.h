@@ -28,6 +28,7 @@ struct FileDisk::Impl {
 
   // ---- set at open
   FileDiskOptions options;
+  std::shared_ptr<const FileKey> key;  // null: the files are not encrypted
   bool read_only = false;
   std::vector<Fd> files;                       // by number; none = not there
   std::vector<store::RedoFileHeader> headers;  // after start() the thread's

@@ -98,14 +98,15 @@ Failure FileDisk::Impl::write_redo(std::uint64_t position, Bytes bytes) {
       h.number = n;
       h.entered = true;
       h.first = first;
-      if (int e = redo_out.append(files[n].get(), 0, h.encode()); e != 0) {
+      if (int e = redo_out.append(files[n].get(), 0, h.encode(), key.get(), redo_path(n)); e != 0) {
         return os_failure("write", redo_path(n), e);
       }
       if (::fdatasync(files[n].get()) != 0) return os_failure("sync", redo_path(n), errno);
     }
     const auto part =
         static_cast<std::size_t>(std::min<std::uint64_t>(bytes.size(), first + l.data_bytes() - position));
-    if (int e = redo_out.append(files[n].get(), l.offset_of(position), bytes.substr(0, part)); e != 0) {
+    if (int e = redo_out.append(files[n].get(), l.offset_of(position), bytes.substr(0, part), key.get(), redo_path(n));
+        e != 0) {
       return os_failure("write", redo_path(n), e);
     }
     touched.insert(n);
@@ -143,12 +144,16 @@ int FileDisk::Impl::on_checkpoint(const Order& o, const char** what) {
     }
     case Order::Kind::write:
       *what = "write";
-      if (int e = checkpoint_out.append(checkpoint.get(), checkpoint_at, o.bytes); e != 0) return e;
+      if (int e = checkpoint_out.append(checkpoint.get(), checkpoint_at, o.bytes, key.get(), checkpoint_path(o.id));
+          e != 0)
+        return e;
       checkpoint_at += o.bytes.size();
       return 0;
     case Order::Kind::finish:
       *what = "write";
-      if (::ftruncate(checkpoint.get(), static_cast<off_t>(checkpoint_at)) != 0) return errno;
+      if (::ftruncate(checkpoint.get(),
+                      static_cast<off_t>(key ? FileKey::stored_size(checkpoint_at) : checkpoint_at)) != 0)
+        return errno;
       *what = "sync";
       if (::fsync(checkpoint.get()) != 0) return errno;
       checkpoint.reset();

@@ -21,12 +21,6 @@
 namespace ndb::os {
 namespace {
 
-std::string parent_of(const std::string& path) {
-  auto slash = path.rfind('/');
-  if (slash == std::string::npos) return ".";
-  return slash == 0 ? "/" : path.substr(0, slash);
-}
-
 // 0, or errno.
 int write_fully(int fd, Bytes b) {
   while (!b.empty()) {
@@ -125,6 +119,12 @@ Failure sync_directory(const std::string& path) {
 Failure remove_file(const std::string& path) {
   if (::unlink(path.c_str()) != 0 && errno != ENOENT) return os_failure("remove", path, errno);
   return {};
+}
+
+std::string parent_of(const std::string& path) {
+  auto slash = path.rfind('/');
+  if (slash == std::string::npos) return ".";
+  return slash == 0 ? "/" : path.substr(0, slash);
 }
 
 bool exists(const std::string& path) {

@@ -52,7 +52,8 @@ Failure append_file(const std::string& path, Bytes content);  // created if miss
 Failure make_directories(const std::string& path);            // like mkdir -p; fine if it exists
 Failure write_all(int fd, Bytes content, const std::string& path);
 Failure sync_directory(const std::string& path);
-Failure remove_file(const std::string& path);  // fine if it does not exist
+Failure remove_file(const std::string& path);    // fine if it does not exist
+std::string parent_of(const std::string& path);  // its directory
 bool exists(const std::string& path);
 bool is_directory(const std::string& path);
 // Names in a directory, sorted, without "." and "..".

@@ -55,7 +55,8 @@ void Backlog::drop(std::size_t n) {
 
 // --- the beginning
 
-void Loop::Impl::adopt(TcpSocket socket, bool accepted, bool text, std::string peer, std::uint64_t tag) {
+void Loop::Impl::adopt(TcpSocket socket, const std::string& dialled, bool text, std::string peer, std::uint64_t tag) {
+  const bool accepted = dialled.empty();
   const int fd = socket.fd();
   set_option(fd, IPPROTO_TCP, TCP_NODELAY, 1);
   set_option(fd, SOL_SOCKET, SO_KEEPALIVE, 1);
@@ -63,8 +64,11 @@ void Loop::Impl::adopt(TcpSocket socket, bool accepted, bool text, std::string p
   set_option(fd, IPPROTO_TCP, TCP_KEEPINTVL, kProbeEvery_s);
   set_option(fd, IPPROTO_TCP, TCP_KEEPCNT, kProbes);
   set_option(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, kStuck_ms);
-  auto l = std::make_unique<Link>(options.make_channel ? options.make_channel(std::move(socket), accepted)
-                                                       : std::make_unique<PlainChannel>(std::move(socket)));
+  auto l = std::make_unique<Link>(
+      options.make_channel ? options.make_channel(std::move(socket), accepted)
+      : credentials        ? make_tls_channel(std::move(socket), {credentials->current(), text, dialled,
+                                                           accepted ? &handshakes : nullptr, options.answer_stranger})
+                           : std::make_unique<PlainChannel>(std::move(socket)));
   l->accepted = accepted;
   l->text = text;
   l->peer = std::move(peer);
@@ -78,7 +82,7 @@ void Loop::Impl::adopt(TcpSocket socket, bool accepted, bool text, std::string p
 
 void Loop::Impl::greet(Link& l) {
   const Io io = l.channel->handshake();
-  if (io == Io::done) {
+  if (io == Io::done && !(loaded && l.channel->revoked(*loaded))) {
     l.greeting = false;
     announce(take(greeting, l));
   } else if (io == Io::blocked) {
@@ -90,7 +94,11 @@ void Loop::Impl::greet(Link& l) {
 }
 
 void Loop::Impl::refuse(Link& l) {
-  if (!l.accepted) due.push_back({env::EventKind::no_link, 0, l.tag, false});
+  if (!l.accepted) due.push_back({env::EventKind::no_link, 0, l.tag, false, l.channel->trouble});
+  if (!l.channel->trouble.empty()) {
+    outbox.handshakes_failed++;
+    warn_sometimes(fmt::format("no TLS with {}: {}", l.peer, l.channel->trouble));
+  }
   bury(take(greeting, l));
 }
 
@@ -106,6 +114,7 @@ void Loop::Impl::announce(std::unique_ptr<Link> owned) {
   env::Outbox::Out& slot = outbox.slot(l.id);
   outbox.give_back(slot.bytes);
   slot.unsent = 0;
+  slot.identity = l.channel->identity;
   links[l.id] = std::move(owned);
   ++link_count;
   env::Event e;
@@ -128,6 +137,24 @@ void Loop::Impl::take_over(std::unique_ptr<Link> owned) {
   links[l.id] = std::move(owned);
   ++link_count;
   await_output(l);
+}
+
+void Loop::Impl::follow_credentials(Time now) {
+  next_credentials = now + kSecond / 2;
+  const auto before = std::exchange(loaded, credentials->current());
+  outbox.certificate_expires_s = loaded->own.expires_s;
+  if (loaded == before) return;
+  if (before && upstream == nullptr) {
+    log.add(
+        loaded->trouble ? env::Severity::warning : env::Severity::info,
+        loaded->trouble ? "keeps its certificate: " + loaded->trouble.sentence() : "has read its certificates again");
+  }
+  for (const auto& l : links) {
+    if (!l || !l->channel->revoked(*loaded)) continue;
+    log.add(env::Severity::warning, fmt::format("closed the connection with {}: certificate '{}' is revoked", l->peer,
+                                                l->channel->identity->name));
+    end(*l, Why::broken);
+  }
 }
 
 // --- readiness
@@ -365,7 +392,7 @@ void Loop::Impl::end(Link& l, Why why) {
   }
   std::unique_ptr<Link> owned = std::move(links[id]);
   --link_count;
-  due.push_back({env::EventKind::link_down, id, 0, false});
+  due.push_back({env::EventKind::link_down, id, 0, false, l.channel->trouble});
   outbox.give_back(outbox.slot(id).bytes);
   outbox.slot(id).unsent = 0;
   l.id = 0;

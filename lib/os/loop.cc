@@ -68,6 +68,7 @@ bool Loop::Impl::round(Time max_wait) {
     if (upstream != nullptr) upstream->take_in();
   }
   Time t = monotonic_now();
+  if (credentials && !exited && t >= next_credentials) follow_credentials(t);
   if (!exited && t >= next_deadline) expire(t);
   if (!exited && t >= outbox.wake) {
     env::Event e;
@@ -114,6 +115,7 @@ void Loop::Impl::run_due() {
     e.link = d.link;
     e.tag = d.tag;
     e.refused = d.refused;
+    e.data = d.trouble;
     step_once(e);
     if (d.kind == env::EventKind::link_down) {
       outbox.give_back(outbox.slot(d.link).bytes);

@@ -49,8 +49,9 @@ struct LoopOptions {
   LogTimes log_times = LogTimes::utc;
   bool part_threads = true;  // each part of the machine has a thread; else they are stepped in turn, in the loop's
   bool real_time = false;    // these threads ask for real-time scheduling; the loop's own is its owner's
-  // Makes what lies between a link and its socket (os/channel.h). Empty: bytes pass as they are.
+  // Makes what lies between a link and its socket (os/channel.h). Empty: TLS if the process has credentials.
   std::function<std::unique_ptr<Channel>(TcpSocket socket, bool accepted)> make_channel;
+  std::function<std::string(std::string_view command)> answer_stranger;  // os/tls_channel.h
   std::string log_name;  // when set, every line carries it: "ndb-node 3"
 };
 

@@ -26,6 +26,7 @@
 #include "os/reactor.h"
 #include "os/resolver.h"
 #include "os/step_watch.h"
+#include "os/tls_channel.h"
 #include "wire/frame.h"
 
 namespace ndb::os {
@@ -117,7 +118,9 @@ struct Loop::Impl {
   bool full() const { return link_count + greeting.size() + lingering.size() >= outbox.links_max; }
   void count_places();  // for links, when all files are open
   void make_room();     // the machine may close links for newcomers
-  void adopt(TcpSocket socket, bool accepted, bool text, std::string peer, std::uint64_t tag);  // it is connected
+  // The socket is connected. `dialled`: the host that this side has called; empty: the peer has called.
+  void adopt(TcpSocket socket, const std::string& dialled, bool text, std::string peer, std::uint64_t tag);
+  void follow_credentials(Time now);
   void greet(Link& l);                         // as far as the channel's handshake gets
   void refuse(Link& l);                        // its handshake has failed
   void announce(std::unique_ptr<Link> link);   // it is up
@@ -178,6 +181,7 @@ struct Loop::Impl {
     env::LinkId link;
     std::uint64_t tag;
     bool refused;
+    std::string trouble{};
   };
   std::deque<Due> due;
   std::vector<std::unique_ptr<Link>> greeting;
@@ -205,6 +209,10 @@ struct Loop::Impl {
   std::vector<std::unique_ptr<PartThread>> parts;  // of the machine, from its start to its exit
   std::vector<env::Outbox> part_outboxes;          // of parts without threads
 
+  const std::shared_ptr<Credentials> credentials = Credentials::of_process();
+  std::shared_ptr<const Credentials::Loaded> loaded;
+  Time next_credentials = 0;
+  Handshakes handshakes{[this](Handshakes::Task task) { post(std::move(task), 0, 0); }};
   std::unique_ptr<Resolver> resolver;  // made when a name is first asked for; last, so that it goes first
 };
 

@@ -81,6 +81,7 @@ class TcpSocket {
   void on_ready(std::function<void(Ready)> callback);
   void await_output();  // one callback when the socket can send
   void call_again();    // in the next turn, as if there were more input
+  void call_later();    // not for the input that is there, until call_again()
   Moved receive(char* to, std::size_t most);
   Moved send(std::span<const iovec> bytes);
   void end_output();  // the peer sees an end of file after what was sent

@@ -108,7 +108,10 @@ void TcpSocket::await_output() {
   });
 }
 
-void TcpSocket::call_again() { state_->found_input(); }
+void TcpSocket::call_again() {
+  if (state_) state_->found_input();
+}
+void TcpSocket::call_later() { state_->has_input = false; }
 
 // The system says how much it still has (TCP_INQ; 1 stands for the end of input). A short answer would not do: the end
 // may have come with the last bytes, and has no edge of its own then.

@@ -6,6 +6,7 @@
 
 #include "base/bytes.h"
 #include "base/errors.h"
+#include "os/file_key.h"
 
 struct sqlite3;
 struct sqlite3_stmt;
@@ -32,6 +33,9 @@ class SqliteFile {
   // In WAL mode: from now on the file grows in multiples of `bytes`, and its write-ahead log keeps `wal_bytes` or more,
   // until it is closed. Overwriting then needs no further space. False: the disk is full.
   bool reserve(std::uint64_t bytes, std::uint64_t wal_bytes);
+  std::shared_ptr<const FileKey> key;  // for the values that its owner passes through these two
+  std::string sealed(Bytes plain) const { return key ? key->seal(plain) : std::string(plain); }
+  std::string unsealed(std::string stored) const { return key ? key->unseal(stored) : std::move(stored); }
   ::sqlite3* handle() const { return db_; }
   const std::string& path() const { return path_; }
 

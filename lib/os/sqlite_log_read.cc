@@ -96,7 +96,7 @@ bool read_log(SqliteFile& file, log::Store::State* s, std::string* fault) {
   SqliteStatement snapshot(file, "SELECT idx, term, membership_index, membership, data, crc FROM snapshot");
   if (snapshot.row()) {
     s->snapshot = {snapshot.number_at(0), snapshot.number_at(1), snapshot.number_at(2), snapshot.blob_at(3),
-                   snapshot.blob_at(4)};
+                   file.unsealed(snapshot.blob_at(4))};
     if (log_checksum(s->snapshot) != snapshot.number_at(5)) {
       *fault = "its snapshot is damaged (checksum)";
       return false;
@@ -105,7 +105,7 @@ bool read_log(SqliteFile& file, log::Store::State* s, std::string* fault) {
   SqliteStatement entries(file, "SELECT idx, term, type, data, crc FROM log ORDER BY idx");
   while (entries.row()) {
     log::Entry e{entries.number_at(0), entries.number_at(1), static_cast<std::uint16_t>(entries.number_at(2)),
-                 entries.blob_at(3)};
+                 file.unsealed(entries.blob_at(3))};
     if (log_checksum(e) != entries.number_at(4)) {
       *fault = fmt::format("entry {} is damaged (checksum)", e.index);
       return false;
@@ -144,6 +144,9 @@ Result<log::Store::State> read_log_file(const std::string& path) {
     return Failure{Error::os_failed, "metadata file '" + path + "': " + why};
   };
   SqliteFile file;
+  const auto key = FileKey::of(parent_of(path));
+  if (!key) return key.failure();
+  file.key = *key;
   if (Failure f = file.open(copy, kCopyBusyMs)) return refused(f.sentence());
   bool empty = false;
   if (std::string wrong = judge_log_file(file, &empty); !wrong.empty()) return refused(wrong);

@@ -70,6 +70,9 @@ Failure SqliteLogStore::refuse(const std::string& why) const {
 }
 
 Failure SqliteLogStore::check_or_create() {
+  const auto key = FileKey::of(parent_of(path_));
+  if (!key) return key.failure();
+  file_.key = *key;
   // Nothing is written until it is clear that the file is ours.
   bool empty = false;
   if (std::string wrong = judge_log_file(file_, &empty); !wrong.empty()) return refuse(wrong);
@@ -149,6 +152,7 @@ void SqliteLogStore::put_snapshot(std::uint64_t tag, log::Snapshot snapshot, std
 }
 
 void SqliteLogStore::mirror_catalog(std::shared_ptr<const meta::Catalog> catalog) {
+  if (file_.key) return;
   std::lock_guard lock(mutex_);
   mirror_ = std::move(catalog);
   changed_.notify_all();
@@ -319,7 +323,8 @@ bool SqliteLogStore::put_number(const char* key, std::uint64_t value) {
 bool SqliteLogStore::write_entries(const std::vector<log::Entry>& entries) {
   SqliteStatement s(file_, "INSERT INTO log(idx, term, type, data, crc) VALUES(?,?,?,?,?)");
   for (const log::Entry& e : entries) {
-    if (!s.number(e.index).number(e.term).number(e.type).blob(e.data).number(log_checksum(e)).done()) return false;
+    if (!s.number(e.index).number(e.term).number(e.type).blob(file_.sealed(e.data)).number(log_checksum(e)).done())
+      return false;
   }
   return true;
 }
@@ -328,7 +333,7 @@ bool SqliteLogStore::write_snapshot(const log::Snapshot& s, std::uint64_t keep_f
   SqliteStatement put(file_,
                       "INSERT OR REPLACE INTO snapshot(id, idx, term, membership_index, membership, data, crc) "
                       "VALUES(1,?,?,?,?,?,?)");
-  put.number(s.index).number(s.term).number(s.membership_index).blob(s.membership).blob(s.data);
+  put.number(s.index).number(s.term).number(s.membership_index).blob(s.membership).blob(file_.sealed(s.data));
   if (!put.number(log_checksum(s)).done()) return false;
   bool nothing_stays = keep_from_index > s.index;
   SqliteStatement shorten(file_, nothing_stays ? "DELETE FROM log" : "DELETE FROM log WHERE idx < ?");

@@ -23,6 +23,7 @@ Memory::Memory(std::uint64_t budget_bytes, Ahead ahead) : ahead_(std::move(ahead
   for (std::uint64_t bytes = kReserveBytes; bytes >= 2 * kChunkBytes; bytes /= 2) {
     void* p = ::mmap(nullptr, bytes + kChunkBytes, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
     if (p == MAP_FAILED) continue;
+    ::madvise(p, bytes + kChunkBytes, MADV_DONTDUMP);
     mapping_ = static_cast<char*>(p);
     mapping_bytes_ = bytes + kChunkBytes;
     auto at = reinterpret_cast<std::uintptr_t>(p);
@@ -114,7 +115,8 @@ bool Memory::open_chunk(std::uint32_t chunk) {
 
 void Memory::close_chunk(std::uint32_t chunk) {
   // It stays accessible (and counted by strict overcommit), but no memory backs it.
-  ::madvise(base_ + chunk * kChunkBytes, kChunkBytes, MADV_DONTNEED);
+  char* p = base_ + chunk * kChunkBytes;
+  if (::madvise(p, kChunkBytes, MADV_DONTNEED) != 0) std::fill_n(p, kChunkBytes, 0);  // it is locked
 }
 
 }  // namespace ndb::store

@@ -64,6 +64,9 @@ const std::string& Answer::value(const std::string& key) const {
 }
 
 Failure Answer::failure() const {
+  if (header == "Authorization failed")
+    return {Error::tls_failed,
+            "the management server requires a certificate; give its directory with --ndb-tls-search-path"};
   const std::string& result = value("result");
   if (result.empty() || result == "Ok") return {};
   const std::size_t dash = result.find('-');

@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "env/identity.h"
 
 namespace ndb::text {
 
@@ -25,6 +26,7 @@ namespace ndb::text {
 struct CommandSpec {
   std::string_view name;
   std::string_view arguments;
+  env::Right right = env::Right::join;
 };
 
 struct Request {

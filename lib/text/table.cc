@@ -278,6 +278,7 @@ Result<meta::AlterTable> parse_change(std::string_view text, const meta::Table& 
   while (n < std::size(kChanges) && change != kChanges[n]) n++;
   if (n == std::size(kChanges)) return bad("'" + change + "' is no change of a table");
   x.change = static_cast<meta::AlterTable::Change>(n);
+  if (x.change == meta::AlterTable::Change::rename_table) return x;
   if (const auto index = o.find("index"); index != o.end() && !parse_index(*index, t, &x.index, &why)) return why;
   if (const auto column = o.find("column"); column != o.end()) {
     if (!parse_column(*column, &x.column, &why) || !parse_old_rows(*column, &x.column, &why)) return why;

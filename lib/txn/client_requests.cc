@@ -22,12 +22,30 @@ Error ClientRequests::admit(const Clients::Client& client, env::LinkId link) con
   return context_.out->backlog(link) > limits::kFrameBytesFull ? Error::too_many_open : Error::ok;
 }
 
+// A shared lock, which foreign keys take on parents, needs a role that writes.
+Error ClientRequests::authorise(const Clients::Client& client, const Execute& head, Bytes operations) const {
+  Operation op, last{};
+  Bytes key, payload;
+  for (std::uint16_t i = 0; i < head.operations && next_operation(operations, &op, &key, &payload); last = op, i++) {
+    if (op.table == last.table && op.kind == last.kind) continue;
+    if (op.kind >= Op::read_exclusive ? !clients_.allows(client, env::Right::write, op.table)
+                                      : op.kind == Op::read_shared && !client.restricted->has(env::Right::write))
+      return Error::no_write_right;
+    if (!clients_.allows(client, right_for(wire::Type::execute), op.table)) return Error::no_read_right;
+  }
+  return client.restricted->has(env::Right::read) ? Error::ok : Error::no_read_right;
+}
+
 void ClientRequests::on_execute(const wire::Message& m, env::LinkId link) {
   const Clients::Client* client = clients_.find(link);
   if (m.body.size() < sizeof(Execute) || client == nullptr) return;
   const auto head = load<Execute>(m.body.data());
   const Bytes operations = m.body.substr(sizeof head);
   auto refuse = [&](Error e) { clients_.refuse(link, m.from, head.request, e); };
+  if (const Error e = client->restricted ? authorise(*client, head, operations) : Error::ok; e != Error::ok) {
+    coordinator_.abandon({client->session, head.number}, link);
+    return refuse(e);
+  }
   if ((head.flags & wire::kBegin) != 0) {
     if (const Error e = admit(*client, link); e != Error::ok) return refuse(e);
   }
@@ -163,9 +181,12 @@ void ClientRequests::on_outcome(const wire::Message& m, env::LinkId link) {
   const std::uint64_t hash = in.u64();
   const bool durable = in.u8() != 0;
   Epoch epoch = in.u64();
-  if (in.bad()) return;
+  const Clients::Client* client = clients_.find(link);
+  if (in.bad() || client == nullptr) return;
   Outcome outcome = Outcome::unknown;
-  const Error e = find_outcome(txn, anchor, hash, &outcome);
+  const Error e = !clients_.allows(*client, right_for(wire::Type::outcome), anchor.table)
+                      ? Error::no_read_right
+                      : find_outcome(txn, anchor, hash, &outcome);
   // The epoch of the decision is not remembered; it is not later than the current one.
   if (epoch == 0) epoch = context_.epoch;
   const bool later = durable && outcome == Outcome::committed && epoch > context_.catalog->durable_epoch;

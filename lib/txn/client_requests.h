@@ -24,6 +24,7 @@ class ClientRequests {
   void on_outcome(const wire::Message& m, env::LinkId link);
 
  private:
+  Error authorise(const Clients::Client& client, const wire::Execute& head, Bytes operations) const;
   Error admit(const Clients::Client& client, env::LinkId link) const;
   Error route(const wire::Operation& op, bool locks, Replica** replica, meta::Targets* targets) const;
   bool read_now(const wire::Execute& head, Bytes operations, env::LinkId link, WorkerId client);

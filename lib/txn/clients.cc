@@ -4,9 +4,18 @@
 
 namespace ndb::txn {
 
-void Clients::up(env::LinkId link, std::uint64_t session, NodeId api_node) {
+void Clients::up(env::LinkId link, std::uint64_t session, NodeId api_node,
+                 std::shared_ptr<const env::Identity> identity) {
   if (link >= clients_.size()) clients_.resize(link + 1);
-  clients_[link] = {session, api_node, true};
+  clients_[link] = {session, api_node, true, identity && identity->restricted() ? std::move(identity) : nullptr};
+}
+
+bool Clients::allows(const Client& client, env::Right right, TableId table) const {
+  if (!client.restricted) return true;
+  if (table == 0) return client.restricted->has(right, "");
+  const meta::Table* t = context_.catalog->table(table);
+  if (t != nullptr && t->owner != 0) t = context_.catalog->table(t->owner);
+  return t == nullptr || client.restricted->has(right, t->name);  // a missing table has its own error
 }
 
 bool Clients::down(env::LinkId link) {

@@ -14,11 +14,14 @@ class Clients {
     std::uint64_t session = 0;
     NodeId api_node = 0;
     bool up = false;
+    std::shared_ptr<const env::Identity> restricted;  // null: it may use all tables
   };
 
   explicit Clients(Context& context) : context_(context) {}
 
-  void up(env::LinkId link, std::uint64_t session, NodeId api_node);
+  void up(env::LinkId link, std::uint64_t session, NodeId api_node, std::shared_ptr<const env::Identity> identity);
+  // Table 0 stands for all. A hidden table counts as its owner.
+  bool allows(const Client& client, env::Right right, TableId table) const;
   bool down(env::LinkId link);  // false: there was none
   // Null: no client uses this link.
   const Client* find(env::LinkId link) const {

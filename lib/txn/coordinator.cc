@@ -40,6 +40,11 @@ std::uint32_t Coordinator::open(const TxnId& t, env::LinkId link) {
   return n;
 }
 
+void Coordinator::abandon(const TxnId& t, env::LinkId link) {
+  const std::uint32_t n = find(t);
+  if (n != 0 && coordinations_[n].link == link && !coordinations_[n].decided()) abort(n, Error::txn_aborted, false);
+}
+
 bool Coordinator::knows(const TxnId& t) const {
   for (const std::uint32_t n : coordinations_) {
     if (coordinations_[n].txn == t) return true;
@@ -62,7 +67,7 @@ void Coordinator::on_request(const wire::Execute& head, Bytes operations, env::L
     open_by_session_[session].push_back(n);
   }
   Coordination& c = coordinations_[n];
-  if (c.state != CoordinationState::open) return refuse(Error::bad_message, TxnState::open);
+  if (c.state != CoordinationState::open || c.link != link) return refuse(Error::bad_message, TxnState::open);
   c.request = head.request;
   c.flags = head.flags;
   c.since = context_.now;

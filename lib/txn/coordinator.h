@@ -54,6 +54,7 @@ class Coordinator {
   void adopt(const Replica& r);
 
   // ---- outcomes
+  void abandon(const TxnId& t, env::LinkId link);  // aborts it, if it is open on this link
   bool knows(const TxnId& t) const;
   // A transaction that was never seen here: a record rules out a later commit, so that the answer stays true.
   void forbid(Replica& r, const TxnId& t);

@@ -66,7 +66,10 @@ class Worker {
   void on_disk(std::uint64_t tag, int status);
   Time wake() const;
   void set_catalog(std::shared_ptr<const meta::Catalog> catalog);
-  void client_up(env::LinkId link, std::uint64_t session, NodeId api_node) { clients_.up(link, session, api_node); }
+  void client_up(env::LinkId link, std::uint64_t session, NodeId api_node,
+                 std::shared_ptr<const env::Identity> identity = {}) {
+    clients_.up(link, session, api_node, std::move(identity));
+  }
   void client_down(env::LinkId link);
   void node_up(NodeId node, env::LinkId link);
   void node_down(NodeId node);

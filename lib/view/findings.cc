@@ -20,6 +20,7 @@ class Collector {
 
   void cluster() {
     if (status_.stock) return;
+    for (const std::string& expiry : status_.expiries) add(Severity::warning, 0, expiry, "'ndb-cert renew' renews it");
     if (!status_.started) {
       add(Severity::critical, 0, "the cluster has not started", "start the data nodes that are down");
     } else if (const std::string missing = status_.missing_groups(); !missing.empty()) {

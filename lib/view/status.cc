@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "view/json_value.h"
+#include "env/identity.h"
 
 namespace ndb::view {
 
@@ -127,6 +128,10 @@ Result<ClusterStatus> parse_status(std::string_view json) {
   s.started = o["started"].boolean();
   s.leader = static_cast<NodeId>(o["leader"].number());
   s.no_quorum = o["no_quorum"].text;
+  for (const JsonValue& c : o["certificates"].items) {
+    const auto left = static_cast<std::int64_t>(c["seconds_left"].number());
+    if (left <= env::kExpiryNotice_s) s.expiries.push_back(expiry_sentence(c["name"].text, left));
+  }
   s.answering = static_cast<NodeId>(o["node"].number());
   s.single_user = static_cast<NodeId>(o["single_user"].number());
   for (const JsonValue& n : o["nodes"].items) s.nodes.push_back(read_node(n));
@@ -143,6 +148,12 @@ Result<ClusterStatus> parse_status(std::string_view json) {
     for (const JsonValue& m : g["members"].items) group.members.push_back(static_cast<NodeId>(m.number()));
   }
   return s;
+}
+
+std::string expiry_sentence(const std::string& certificate, std::int64_t seconds_left) {
+  if (seconds_left <= 0) return fmt::format("certificate '{}' has expired", certificate);
+  return fmt::format("certificate '{}' expires within {} days", certificate,
+                     (seconds_left + env::kDay_s - 1) / env::kDay_s);
 }
 
 }  // namespace ndb::view

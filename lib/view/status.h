@@ -46,7 +46,8 @@ struct ClusterStatus {
   std::string name, json;  // the server's own words; empty for a stock one
   std::uint64_t version = 0, view = 0, generation = 0, job = 0, replicas = 0;
   bool started = false;
-  std::string no_quorum;  // why the leader is unknown; may be empty
+  std::vector<std::string> expiries;  // a sentence for each certificate that expires soon
+  std::string no_quorum;              // why the leader is unknown; may be empty
   NodeId leader = 0, answering = 0, single_user = 0;
   std::vector<NodeStatus> nodes;  // by id
   struct Group {
@@ -73,5 +74,7 @@ struct ClusterStatus {
 };
 
 Result<ClusterStatus> parse_status(std::string_view json);  // of `ndb status`
+
+std::string expiry_sentence(const std::string& certificate, std::int64_t seconds_left);
 
 }  // namespace ndb::view

@@ -10,6 +10,7 @@
 #include "base/errors.h"
 #include "base/ids.h"
 #include "wire/frame.h"
+#include "env/identity.h"
 
 namespace ndb::wire {
 
@@ -30,7 +31,8 @@ enum class Type : std::uint16_t {
   epoch_order = 17,   // leader -> data node: EpochOrder
   epoch_report = 18,  // data node -> leader: EpochReport
   relay = 19,  // data node -> mgmd -> data node without a link: u64 to, u64 from (raft ids), bytes of control::Member
-  statistics = 20,  // data node -> management servers: Statistics (wire/statistics.h)
+  statistics = 20,   // data node -> management servers: Statistics (wire/statistics.h)
+  certificate = 21,  // data node -> management servers: i64, when its certificate expires
   // --- client <-> worker
   execute = 30,        // Execute, ops
   execute_reply = 31,  // ExecuteReply, results
@@ -75,6 +77,28 @@ enum class Type : std::uint16_t {
   job_order,
   job_report,
 };
+
+// All that a client may send after its hello, and the right that it needs. Other messages from clients are dropped.
+struct ClientMessage {
+  Type type;
+  const char* name;
+  env::Right right;
+  const char* scope;
+};
+inline constexpr ClientMessage kClientMessages[] = {
+    {Type::get_catalog, "get_catalog", env::Right::observe, ""},
+    {Type::execute, "execute", env::Right::read, "on each table; write to change or lock rows"},
+    {Type::scan, "scan", env::Right::read, "on the table"},
+    {Type::range, "range", env::Right::read, "on the table"},
+    {Type::outcome, "outcome", env::Right::read, "on the table"},
+    {Type::feed_state, "feed_state", env::Right::read, "on all tables"},
+    {Type::redo_read, "redo_read", env::Right::read, "on all tables"},
+    {Type::backup_read, "backup_read", env::Right::read, "on all tables"},
+};
+constexpr env::Right right_for(Type type) {
+  const auto found = std::ranges::find(kClientMessages, type, &ClientMessage::type);
+  return found == std::end(kClientMessages) ? env::Right::join : found->right;
+}
 
 // --- links ---
 

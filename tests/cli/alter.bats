@@ -79,7 +79,7 @@ numbers() { # TABLE ROWS
     CREATE TABLE clerk (id INT PRIMARY KEY, city INT, n INT, born CHAR(3),
       FOREIGN KEY (city, n) REFERENCES shop ON DELETE SET NULL ON UPDATE CASCADE);
     INSERT INTO city VALUES (1, 'OSL'), (2, 'ROM'); INSERT INTO shop VALUES (1, 1), (1, 2), (2, 1);
-    INSERT INTO clerk VALUES (1, 1, 2, 'ROM'), (2, 2, 1, 'XXX')"
+    INSERT INTO clerk VALUES (1, 1, 2, 'ROM'), (2, 2, 1, 'NIL')"
   refused 'INSERT INTO shop VALUES (3, 1)' "table 'city' has no such row"
   refused 'ALTER TABLE clerk ADD FOREIGN KEY (born) REFERENCES city (code)' 'row (2)'
   sql 'UPDATE clerk SET born = NULL WHERE id = 2; ALTER TABLE clerk ADD FOREIGN KEY (born) REFERENCES city (code)'

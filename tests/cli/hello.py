@@ -21,14 +21,21 @@ def frame(payload):
     return head[:8] + struct.pack("<I", crc32c(head + payload)) + head[12:] + payload
 
 
-def main():
-    words = dict(w.split("=", 1) for w in sys.argv[2:])
+def message(kind, worker, body):
+    return struct.pack("<IHBB", len(body), kind, worker, 0) + body
+
+
+def greeting(words):
     cluster, name = words.get("cluster", "0:").split(":")
     name = name.encode()
     body = struct.pack("<IQI", int(words.get("protocol", 4)), int(cluster, 16), len(name)) + name
     body += struct.pack("<BHQIQHBQ", 1, int(words.get("node", 0)), 0, 0, 77, 0, 0, 0)
+    return frame(message(1, 255, body))
+
+
+def main():
     with socket.create_connection(("127.0.0.1", int(sys.argv[1])), timeout=10) as s:
-        s.sendall(frame(struct.pack("<IHBB", len(body), 1, 255, 0) + body))
+        s.sendall(greeting(dict(w.split("=", 1) for w in sys.argv[2:])))
         got = b""
         while chunk := s.recv(65536):
             got += chunk
@@ -39,4 +46,5 @@ def main():
     print(got[38:38 + length].decode())
 
 
-main()
+if __name__ == "__main__":
+    main()

@@ -189,8 +189,8 @@ stop_mgmd() {
   refused 'runs on this computer' -f "$DIR/elsewhere.ini" --configdir="$DIR"
   refused 'which is not this computer' -f "$DIR/elsewhere.ini" --configdir="$DIR" --ndb-nodeid=10
   # of TLS
-  refused '--ndb-mgm-tls=strict cannot be obeyed' -f "$CONFIG" --configdir="$DIR" --ndb-mgm-tls=strict
-  refused '--ndb-mgm-tls=deferred cannot be obeyed' -f "$CONFIG" --configdir="$DIR" --ndb-mgm-tls=DEFERRED
+  refused 'must use TLS' -f "$CONFIG" --configdir="$DIR" --ndb-mgm-tls=strict
+  refused 'must use TLS' -f "$CONFIG" --configdir="$DIR" --ndb-mgm-tls=DEFERRED
   # of its own section
   refused "'$DIR/none'" -f "$DIR/nodir.ini" --ndb-nodeid=10 --configdir="$DIR"
   # words that belong to nothing
@@ -337,7 +337,7 @@ PYTHON
   until_true answers
   kill -0 "$(cat "$DIR/pid")" # in the foreground
   grep -q "no client runs inside this server" "$DIR/log"
-  grep -q -- "--ndb-tls-search-path is ignored: this server has no TLS" "$DIR/log"
+  grep -q -- "there is no certificate" "$DIR/log"
   grep -Eq '^[0-9]{4}-[0-9]{2}-[0-9]{2} [0-9:]{8} INFO -- ' "$DIR/log"
   stop_mgmd
   TZ=EST5 run_mgmd --ndb-log-timestamps=System

@@ -166,6 +166,7 @@ VERBS='0 ndb-mgm show
 1 ndb-mgm upgrade
 0 ndb-mgm check
 0 ndb-mgm why
+1 ndb-mgm audit
 1 ndb-mgm top
 1 ndb-mgm map
 1 ndb-mgm metrics

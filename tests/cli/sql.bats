@@ -141,7 +141,7 @@ count() { ndb-sql --format=csv -e 'SELECT count(*) FROM t' | tail -n 1 | tr -d '
 702|"a"|CREATE TABLE wide (id INT PRIMARY KEY, a VARBINARY(40000))
 CASES
   [ "$(count)" = "$before" ]
-  ndb-sql -e 'CREATE TABLE texts (id INT PRIMARY KEY, a TEXT)'
+  ndb-sql -e 'CREATE TABLE texts (id INT PRIMARY KEY, a VARCHAR(20000))'
   run ndb-sql -e 'INSERT INTO texts VALUES (1, hex(zeroblob(20000)))'
   [ "$status" -eq 1 ]
   [[ $output == *"'a'"* ]]

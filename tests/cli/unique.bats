@@ -54,9 +54,6 @@ rows() { ndb-reorg verify --table=p --format=json | json '[t["rows"] for t in j[
 @test "what is kept is shown, and what makes it is accepted" {
   printf '.schema p\n' | ndb-sql | grep -q 'UNIQUE ("email")'
   [ "$(printf '.tables\n' | ndb-sql | xargs)" = p ]
-  run ndb-sql -e 'CREATE UNIQUE INDEX i ON p (n)'
-  [ "$status" -eq 1 ]
-  [[ $output == *"name UNIQUE columns in CREATE TABLE"* ]]
   run ndb-sql -e 'DROP TABLE "p$email"'
   [ "$status" -eq 1 ]
   [[ $output == *"holds a unique index of table \"p\""* ]]

@@ -41,10 +41,10 @@ start_apart() {
     for i in 1 2; do printf '[ndbd]\nNodeId=%s\nHostName=10.77.0.%s\n' "$i" "$i"; done
     printf '[mysqld]\nNodeId=50\n[mysqld]\nNodeId=51\n'
   } >"$DIR/config.ini"
-  ip netns exec "$HUB-10" ndb-mgmd -f "$DIR/config.ini" --configdir="$DIR" --nodaemon >"$DIR/mgmd.log" 2>&1 3>&- &
+  ip netns exec "$HUB-10" ndb-mgmd -f "$DIR/config.ini" --configdir="$DIR" --nodaemon --insecure >"$DIR/mgmd.log" 2>&1 3>&- &
   echo $! >"$DIR/mgmd.started"
   for i in 1 2; do
-    ip netns exec "$HUB-$i" ndb-node --ndb-nodeid="$i" --nodaemon --initial >"$DIR/node$i.log" 2>&1 3>&- &
+    ip netns exec "$HUB-$i" ndb-node --ndb-nodeid="$i" --nodaemon --insecure --initial >"$DIR/node$i.log" 2>&1 3>&- &
     echo $! >"$DIR/node$i.started"
   done
   here ndb-mgm wait 1 2 --timeout=60

@@ -103,6 +103,7 @@ const Command kCommands[] = {
     {"ndb cancel reorg", "", "", "expect_version,dry_run,job", "request"},
     {"ndb redefine table", "Content-Length", "", "expect_version,dry_run",
      "Content-Type,Content-Transfer-Encoding,request,based_on"},
+    {"ndb audit", "", "", "", ""},
     {"ndb alter table", "Content-Length", "name", "expect_version,dry_run",
      "Content-Type,Content-Transfer-Encoding,request"},
     {"ndb start backup", "", "", "Content-Length,expect_version,dry_run,backup,compress",
@@ -269,4 +270,28 @@ TEST_CASE("a thousand idle sessions") {
   CHECK(w.say(idle[500], "check connection\n\n") == kAlive);
   CHECK(w.catalog()->version == before);
   CHECK_THAT(w.ask("ndb disable node\nnode: 4\n\n"), Contains("changed: 1"));
+}
+
+TEST_CASE("every role is refused exactly the commands for which it lacks the right") {
+  using env::Role;
+  for (const Role role : {Role::none, Role::monitor, Role::reader, Role::application, Role::operator_, Role::node}) {
+    auto w = std::make_unique<ServerWorld>();
+    for (const Command& c : kCommands) {
+      INFO(c.name << " as " << env::kRoles[static_cast<int>(role)]);
+      std::string request = c.name + "\n";
+      for (const std::string& name : names(c.needs_numbers + "," + c.needs_texts)) request += name + ": 1\n";
+      request += c.name == "set ports" ? "\n1=2\n\n" : c.needs_numbers == "Content-Length" ? "\nx\n" : "\n";
+      const env::Right right = std::ranges::find(text::commands(), c.name, &text::CommandSpec::name)->right;
+      const bool allowed = role >= env::kLeastRole[static_cast<int>(right)];
+      w->out.slot(w->next_link).identity =
+          std::make_shared<env::Identity>(env::Identity{"x", "", role, 0, {{{"*"}, {"*"}, {"*"}}}});
+      const Version before = w->catalog()->version;
+      CHECK((w->ask(request).find("lacks the right") == std::string::npos) == allowed);
+      if (!allowed || right == env::Right::observe) {
+        CHECK((w->catalog()->version == before && !w->out.exit_wanted));
+      } else {
+        w = std::make_unique<ServerWorld>();
+      }
+    }
+  }
 }

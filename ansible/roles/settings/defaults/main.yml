@@ -16,6 +16,13 @@ ndb_parameters: {}
 ndb_clients: 10  # how many programs can use the tables at the same time
 ndb_data_dir: /var/lib/ndb
 
+# Certificates. Each server gets one, and root on each host one of an operator. Back up the authority's directory.
+ndb_insecure: false  # true: none; whoever reaches a server can read and change everything
+ndb_ca_host: "{{ ndb_admin_host }}"  # needs the package ndb-tools
+ndb_ca_dir: /etc/ndb/ca
+ndb_renew_within_days: 30
+ndb_revoked: []  # names of holders
+
 # How long the cluster has to stay healthy after a change of its configuration.
 ndb_watch_seconds: 10
 

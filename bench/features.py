@@ -1,6 +1,6 @@
-"""The figures of scripts/bench --only backup, as one line of JSON: backup.py PROGRAMS ROWS
+"""The figures of scripts/bench --only backup, index or tls, as one line of JSON: features.py PROGRAMS ROWS WHICH
 
-Two clusters of two data nodes each. Ratios compare the medians of alternating runs.
+Clusters have two data nodes. Ratios compare the medians of alternating runs.
 """
 import contextlib
 import json
@@ -21,11 +21,13 @@ HOT_ROWS = 10_000
 
 
 @contextlib.contextmanager
-def cluster():
+def cluster(secure=False):
     with tempfile.TemporaryDirectory(prefix="ndb-measure.") as directory:
         c = Cluster(PROGRAMS, directory, {1: None, 2: None},
-                    ["NoOfReplicas=2", f"DataMemory={ROWS * 100 // 2**20 + 256}M", "FragmentLogFileSize=64M"])
+                    ["NoOfReplicas=2", f"DataMemory={ROWS * 300 // 2**20 + 256}M", "FragmentLogFileSize=64M"])
         try:
+            if secure:
+                c.issue_certificates()
             c.start()
             yield c
         finally:
@@ -123,5 +125,57 @@ def feeds(source, target):
             "feed_writer_ratio": ratio(lambda: updates(source, 1_000_000)["ops_per_second"], epochs)}
 
 
-with cluster() as first, cluster() as second:
-    print(json.dumps({name: round(value, 2) for name, value in {**backups(first, second), **feeds(first, second)}.items()}))
+def backup():
+    with cluster() as first, cluster() as second:
+        return {**backups(first, second), **feeds(first, second)}
+
+
+def index():
+    def sql(statement):
+        return timed(lambda: c.tool("ndb-sql", "-e", statement))
+
+    def inserts():
+        sql("TRUNCATE TABLE ndb_bench")
+        return bench(c, "--existing", f"--rows={ROWS}", "--phases=insert")["ops_per_second"]
+
+    def memory():
+        time.sleep(1.5)  # heartbeats report it
+        return c.answer("ndb-mgm", "report", "memory")["nodes"][0]["memory_used"]
+
+    @contextlib.contextmanager
+    def indexed():
+        yield sql("CREATE INDEX i ON ndb_bench (a, b)")
+        sql("DROP INDEX i")
+
+    def p99():
+        return bench(c, "--existing", f"--rows={ROWS}", "--phases=update", "--operations=10000", "--rate=10000")["p99_ms"]
+
+    def during(statement, undo):
+        return repeating(lambda: sql(statement) + sql(undo))
+
+    with cluster() as c:
+        bench(c, f"--rows={ROWS}", "--phases=insert")
+        before = memory()
+        with indexed() as seconds:
+            figures = {"index_build_rows_per_second": ROWS / seconds, "index_bytes_per_row": (memory() - before) / ROWS,
+                       "range_rows_per_second":
+                           bench(c, "--existing", f"--rows={ROWS}", "--phases=range", "--operations=50000")["rows_per_second"]}
+        return {**figures, "insert_ratio_with_index": ratio(inserts, indexed),
+                "join_seconds": sql("SELECT sum(y.c1) FROM ndb_bench x JOIN ndb_bench y USING (a, b) WHERE x.a < 200000"),
+                "index_p99_ratio": ratio(p99, lambda: during("CREATE INDEX i ON ndb_bench (c1)", "DROP INDEX i")),
+                "unique_p99_ratio": ratio(p99, lambda: during("CREATE UNIQUE INDEX i ON ndb_bench (b)", "DROP INDEX i")),
+                "add_column_ms": 1000 * sql("ALTER TABLE ndb_bench ADD z INT"),
+                "rebuild_rows_per_second": ROWS / sql("ALTER TABLE ndb_bench MODIFY c1 BIGINT")}
+
+
+def tls():
+    def with_by_without(phase):
+        rates = [[bench(c, f"--rows={ROWS}", f"--phases=insert,{phase}")["ops_per_second"] for c in (secure, plain)] for _ in range(TURNS)]
+        return statistics.median(r[0] for r in rates) / statistics.median(r[1] for r in rates)
+
+    with cluster() as plain, cluster(secure=True) as secure:
+        return {"reads_ratio": with_by_without("read"), "writes_ratio": with_by_without("update"),
+                "first_answer_ms": 1000 * statistics.median(timed(lambda: secure.tool("ndb-mgm", "show")) for _ in range(9))}
+
+
+print(json.dumps({name: round(value, 2) for name, value in globals()[sys.argv[3]]().items()}))

@@ -1,0 +1,51 @@
+#!/usr/bin/python
+DOCUMENTATION = """
+module: certificates
+short_description: Issue, renew and revoke the certificates of one host
+description: Runs ndb-cert on the host of the certificate authority, which it creates for a new cluster.
+extends_documentation_fragment: [ndb.cluster.tools]
+options:
+  dir: {description: The directory of the authority., type: path, required: true}
+  nodes: {description: The ids of the host's servers., type: list, elements: int, default: []}
+  host: {description: Its name or address., type: str, required: true}
+  operator: {description: The name of the certificate for its tools., type: str, required: true}
+  renew_within: {description: Renew those that expire within so many days., type: int, default: 30}
+  revoked: {description: Names of certificates to revoke., type: list, elements: str, default: []}
+"""
+EXAMPLES = """
+- ndb.cluster.certificates: {dir: /etc/ndb/ca, nodes: [1], host: db1, operator: root@db1}
+"""
+RETURN = """
+files: {description: "What the host needs, relative to I(dir).", type: list, returned: always}
+"""
+import os
+import shutil
+
+from ansible.module_utils.basic import AnsibleModule
+from ansible_collections.ndb.cluster.plugins.module_utils.tools import DONE, OPTIONS, Tools
+
+
+def main():
+    module = AnsibleModule({**OPTIONS, "dir": {"type": "path", "required": True},
+                            "nodes": {"type": "list", "elements": "int", "default": []},
+                            "host": {"type": "str", "required": True}, "operator": {"type": "str", "required": True},
+                            "renew_within": {"type": "int", "default": 30},
+                            "revoked": {"type": "list", "elements": "str", "default": []}}, supports_check_mode=True)
+    p, tools = module.params, Tools(module)
+    if not os.path.isdir(p["dir"]) and tools.call("ndb-mgm", "show")[0] in DONE:
+        module.fail_json(msg="the cluster runs, and %s has no authority: restore it, or set ndb_insecure for a cluster "
+                             "without certificates" % p["dir"])
+    directory = os.path.join(module.tmpdir, "ca") if module.check_mode else p["dir"]
+    if module.check_mode and os.path.isdir(p["dir"]):
+        shutil.copytree(p["dir"], directory)
+    holders = [p["operator"]] + ["node-%d" % n for n in p["nodes"]]
+    commands = [["init"], ["client", p["operator"], "--role=operator"], *(["node", n, "--host", p["host"]] for n in p["nodes"]),
+                ["renew", *holders, "--within", p["renew_within"]], *(["revoke", name] for name in p["revoked"])]
+    changes = [tools.run("ndb-cert", *words, "--dir", directory)["changed"] for words in commands]
+    files = [h + "/" + name for h in holders if os.path.isdir(os.path.join(p["dir"], h))
+             for name in sorted(os.listdir(os.path.join(p["dir"], h)), reverse=True)]  # keys before their certificates
+    module.exit_json(changed=any(changes), files=files)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,58 @@
+- name: Say whether the servers may run without certificates
+  ansible.builtin.lineinfile:
+    path: /etc/default/ndb-server
+    regexp: "^#?NDB_INSECURE="
+    line: "{{ '' if ndb_insecure else '#' }}NDB_INSECURE=1"
+    create: true
+    mode: "0644"
+
+- name: Issue and distribute certificates
+  when: not ndb_insecure and ndb_program.stat.exists | default(true)
+  vars:
+    ids: "{{ ndb_data_ids + ([ndb_mgmd_id] if ndb_mgmd_id is defined else []) }}"
+    operator: "root@{{ inventory_hostname }}"
+    places: >-
+      {%- set found = {operator: ['/root/ndb-tls', 'root']} -%}
+      {%- for id in ids -%}
+      {%- set _ = found.update({'node-' ~ id: ['/etc/ndb/tls/node-' ~ id, 'ndb']}) -%}
+      {%- endfor -%}
+      {{ found }}
+  block:
+    - name: Issue, renew and revoke
+      ndb.cluster.certificates:
+        dir: "{{ ndb_ca_dir }}"
+        connectstring: "{{ ndb_connectstring }}"
+        nodes: "{{ ids }}"
+        host: "{{ ndb_address }}"
+        operator: "{{ operator }}"
+        renew_within: "{{ ndb_renew_within_days }}"
+        revoked: "{{ ndb_revoked }}"
+      delegate_to: "{{ ndb_ca_host }}"
+      throttle: 1
+      register: ndb_issued
+
+    - name: Read the files
+      ansible.builtin.slurp:
+        src: "{{ ndb_ca_dir }}/{{ item }}"
+      delegate_to: "{{ ndb_ca_host }}"
+      loop: "{{ ndb_issued.files }}"
+      register: ndb_files
+      no_log: true
+
+    - name: Create their directories
+      ansible.builtin.file:
+        path: "{{ item[0] }}"
+        owner: "{{ item[1] }}"
+        state: directory
+        mode: "0700"
+      loop: "{{ places.values() | list }}"
+
+    - name: Write the files
+      ansible.builtin.copy:
+        content: "{{ item.content | b64decode }}"
+        dest: "{{ places[item.item | dirname][0] }}/{{ item.item | basename }}"
+        owner: "{{ places[item.item | dirname][1] }}"
+        mode: "0600"
+      loop: "{{ ndb_files.results }}"
+      no_log: true
+      diff: false

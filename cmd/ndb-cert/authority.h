@@ -1,0 +1,41 @@
+// The certificate authority of one cluster, as a directory:
+//
+//   NDB-Cluster-cert, NDB-Cluster-private-key, ndb-revoked
+//   .issued/SERIAL          every certificate that it has signed
+//   NAME/, node-ID/         all that one holder needs: its search path
+#pragma once
+#include "os/certificate.h"
+#include "os/files.h"
+
+namespace ndb::cert {
+
+struct Holder {
+  env::Identity identity;
+  os::Hosts hosts;
+  bool revoked = false;
+};
+
+class Authority {
+ public:
+  explicit Authority(std::string directory) : directory_(std::move(directory)) {}
+  // These return false if there was nothing to do.
+  Result<bool> create(const std::string& cluster, std::uint64_t days);
+  Failure open();
+  Result<bool> grant(const Holder& wanted, std::uint64_t days);
+  Result<bool> revoke(const std::string& name);
+
+  Failure issue(const Holder& holder, std::uint64_t days, bool new_key);
+  std::vector<Holder> holders() const;
+  env::Identity own() const { return os::identity_of(certificate_.get()); }
+
+ private:
+  os::Certificate sign(const Holder& holder, EVP_PKEY* key, std::uint64_t days) const;
+
+  const std::string directory_;
+  os::Fd lock_;
+  os::Certificate certificate_;
+  os::PrivateKey key_;
+  os::RevocationList revoked_;
+};
+
+}  // namespace ndb::cert

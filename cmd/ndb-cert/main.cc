@@ -1,0 +1,262 @@
+// ndb-cert: certificates of a cluster, and the password of a server's files. It works on files, never on a cluster.
+#include <iostream>
+
+#include "authority.h"
+#include "base/utf8.h"
+#include "cli/dispatch.h"
+#include "meta/listed.h"
+#include "os/file_key.h"
+#include "os/resolver.h"
+#include "text/commands.h"
+#include "text/json.h"
+
+namespace ndb::cert {
+namespace {
+
+using cli::Options;
+using cli::Tool;
+
+constexpr std::uint64_t kDaysMax = 36500;
+
+int say(Tool& tool, const Result<bool>& changed, const std::string& done) {
+  if (!changed) return tool.fail(changed.failure());
+  const std::string text = *changed ? done : "nothing to do";
+  text::Json j;
+  cli::print_line(
+      tool.json()
+          ? j.object().member("format_version", 1).member("changed", *changed).member("text", text).end_object().text()
+          : text);
+  return cli::kExitDone;
+}
+
+bool is_name(const std::string& name) {
+  return !name.empty() && name.size() <= 253 && name[0] != '.' &&
+         std::ranges::all_of(name, [](unsigned char c) { return std::isalnum(c) || std::strchr("-_.@", c); });
+}
+
+// A name stands for its present addresses, too: a caller is recognised by its address.
+Failure add_hosts(const std::vector<std::string>& words, os::Hosts* hosts) {
+  std::set<std::string> addresses;
+  for (const std::string& host : words) {
+    if (os::SocketAddress numeric; !os::parse_address(host, 0, &numeric)) {
+      if (!is_name(host)) return {Error::wrong_host, "'" + host + "' is not a host"};
+      hosts->names.push_back(host);
+    }
+    const auto found = os::look_up(host, 0);
+    if (!found) return found.failure();
+    for (const os::SocketAddress& a : *found) addresses.insert(os::host_text(a));
+  }
+  hosts->addresses.assign(addresses.begin(), addresses.end());
+  return {};
+}
+
+struct AuthorityCommand : cli::Command {
+  std::string directory = "ndb-ca";
+  std::uint64_t days = 365;
+  void declare(Options& o) override { o.text("--dir", &directory, "the directory of the authority (ndb-ca)", "DIR"); }
+  void declare_with_days(Options& o) {
+    AuthorityCommand::declare(o);
+    o.number("--days", &days, "how long it is valid (365; init: 3650)");
+  }
+  int run(Tool& tool) final {
+    if (days > kDaysMax) return tool.usage(fmt::format("--days is at most {}", kDaysMax));
+    Authority authority(directory);
+    if (Failure f = open(authority)) return tool.fail(f);
+    return act(tool, authority);
+  }
+  virtual Failure open(Authority& authority) { return authority.open(); }
+  virtual int act(Tool& tool, Authority& authority) = 0;
+};
+
+struct Init final : AuthorityCommand {
+  std::string cluster = "ndb";
+  Init() { days = 3650; }
+  void declare(Options& o) override {
+    declare_with_days(o);
+    o.text("--cluster", &cluster, "a name for the authority's certificate (ndb)", "NAME");
+  }
+  Failure open(Authority&) override { return {}; }
+  int act(Tool& tool, Authority& a) override {
+    if (!is_name(cluster)) return tool.usage("a name has letters, digits and - _ . @");
+    return say(tool, a.create(cluster, days),
+               "created an authority in '" + directory + "'; keep its key away from the servers");
+  }
+};
+
+struct Node final : AuthorityCommand {
+  std::vector<std::string> ids, hosts;
+  void declare(Options& o) override {
+    o.list("id", &ids, "ids of data nodes and management servers", "ID", true);
+    o.list("--host", &hosts, "a name or address of their host; may be given again", "HOST", true);
+    declare_with_days(o);
+  }
+  int act(Tool& tool, Authority& a) override {
+    const auto nodes = cli::parse_node_ids(ids);
+    Holder h;
+    if (Failure f = nodes ? add_hosts(hosts, &h.hosts) : nodes.failure()) return tool.usage(f.sentence());
+    std::vector<std::string> issued;
+    for (const NodeId id : *nodes) {
+      h.identity = {fmt::format("node-{}", id), {}, env::Role::node, id, {}};
+      const auto changed = a.grant(h, days);
+      if (!changed) return tool.fail(changed.failure());
+      if (*changed) issued.push_back(directory + "/" + h.identity.name);
+    }
+    return say(tool, !issued.empty(), "issued " + meta::listed(issued));
+  }
+};
+
+struct Client final : AuthorityCommand {
+  Holder h;
+  std::string role;
+  std::vector<std::string> hosts;
+  void declare(Options& o) override {
+    o.text("name", &h.identity.name, "a person or a program", "NAME", true);
+    o.choice("--role", &role, "what it may do", {"operator", "application", "reader", "monitor"});
+    o.list("--read", &h.identity.tables[0], "a table that it may read; may end with *, and be given again", "TABLE");
+    o.list("--write", &h.identity.tables[1], "the same for reading and writing", "TABLE");
+    o.list("--schema", &h.identity.tables[2], "the same for creating, altering and dropping", "TABLE");
+    o.list("--host", &hosts, "only from this host; may be given again", "HOST");
+    declare_with_days(o);
+  }
+  int act(Tool& tool, Authority& a) override {
+    env::Identity& who = h.identity;
+    if (role.empty()) return tool.usage("--role is required");
+    if (!is_name(who.name) || who.name.starts_with("node-"))
+      return tool.usage("a name has letters, digits and - _ . @, and does not begin with 'node-'");
+    who.role = static_cast<env::Role>(std::ranges::find(env::kRoles, role) - env::kRoles);
+    for (std::size_t right = 0; right < who.tables.size(); right++) {
+      if (!std::ranges::all_of(who.tables[right], is_utf8)) return tool.usage("names of tables are UTF-8");
+      if (!who.tables[right].empty() && !(who.restricted() && who.has(static_cast<env::Right>(right))))
+        return tool.usage(fmt::format("--{} has no meaning for role {}", env::kRights[right], role));
+    }
+    if (who.role == env::Role::reader && who.tables[0].empty()) who.tables[0] = {"*"};
+    if (who.role == env::Role::application && who.tables == decltype(who.tables){})
+      return tool.usage("an application needs --read, --write or --schema");
+    if (Failure f = add_hosts(hosts, &h.hosts)) return tool.usage(f.sentence());
+    return say(tool, a.grant(h, days),
+               fmt::format("issued {}/{}; that directory is its --ndb-tls-search-path", directory, who.name));
+  }
+};
+
+struct List final : AuthorityCommand {
+  int act(Tool& tool, Authority& a) override {
+    cli::Table table({"name", "role", "state", "expires", "rights"});
+    text::Json j;
+    j.object().member("format_version", 1).member("changed", false).name("certificates").array();
+    std::vector<Holder> all = a.holders();
+    all.insert(all.begin(), {a.own(), {}});
+    for (const auto& [who, hosts, revoked] : all) {
+      const std::int64_t left = who.expires_s - os::unix_now_ns() / kSecond;
+      const char *state = revoked                        ? "revoked"
+                          : left <= 0                    ? "expired"
+                          : left <= env::kExpiryNotice_s ? "expiring"
+                                                         : "valid",
+                 *role = env::kRoles[static_cast<int>(who.role)];
+      std::string rights;
+      for (std::size_t right = 0; right < who.tables.size(); right++) {
+        for (const std::string& name : who.tables[right]) rights += fmt::format("{}={} ", env::kRights[right], name);
+      }
+      for (const std::string& address : hosts.addresses) rights += "host=" + address + " ";
+      table.row({who.name, role, state, cli::show_when(who.expires_s), std::string(trim(rights))});
+      j.object()
+          .member("name", who.name)
+          .member("role", role)
+          .member("state", state)
+          .member("expires_s", who.expires_s)
+          .member("rights", trim(rights))
+          .end_object();
+    }
+    tool.json() ? cli::print_line(j.end_array().end_object().text()) : table.print(tool.format());
+    return cli::kExitDone;
+  }
+};
+
+struct Renew final : AuthorityCommand {
+  std::vector<std::string> names;
+  std::uint64_t within = env::kExpiryNotice_s / env::kDay_s;
+  void declare(Options& o) override {
+    o.list("name", &names, "only these", "NAME");
+    o.number("--within", &within, "those that expire within so many days (30)", "DAYS");
+    declare_with_days(o);
+  }
+  int act(Tool& tool, Authority& a) override {
+    std::vector<Holder> all = a.holders();
+    std::erase_if(all, [&](const Holder& h) {
+      return h.revoked || (!names.empty() && std::ranges::count(names, h.identity.name) == 0);
+    });
+    if (all.size() < names.size())
+      return tool.refuse("a certificate with such a name is missing or revoked; see 'ndb-cert list'");
+    std::vector<std::string> renewed;
+    for (const Holder& h : all) {
+      if (h.identity.expires_s >
+          os::unix_now_ns() / kSecond + static_cast<std::int64_t>(std::min(within, kDaysMax)) * env::kDay_s)
+        continue;
+      if (Failure f = a.issue(h, days, false)) return tool.fail(f);
+      renewed.push_back(h.identity.name);
+    }
+    return say(tool, !renewed.empty(),
+               "renewed " + meta::listed(renewed) + "; copy the files to their holders, who need no restart");
+  }
+};
+
+struct Revoke final : AuthorityCommand {
+  std::string name;
+  void declare(Options& o) override {
+    o.text("name", &name, "its holder", "NAME", true);
+    AuthorityCommand::declare(o);
+  }
+  int act(Tool& tool, Authority& a) override {
+    return say(tool, a.revoke(name),
+               fmt::format("revoked '{}'; each server obeys as soon as it has the file {}{}", name, directory,
+                           os::kRevokedFile));
+  }
+};
+
+struct Password final : cli::Command {
+  std::string directory;
+  void declare(Options& o) override {
+    o.text("directory", &directory, "of a server's files, such as ndb_3_fs", "DIR", true);
+  }
+  int run(Tool& tool) override {
+    std::string old_one, new_one;
+    if (!std::getline(std::cin, old_one) || !std::getline(std::cin, new_one))
+      return tool.usage("standard input needs two lines: the old password and the new one");
+    return say(tool, os::FileKey::change_password(directory, old_one, new_one),
+               "changed the password; earlier backups keep the old one");
+  }
+};
+
+struct Rights final : cli::Command {
+  void declare(Options&) override {}
+  std::vector<std::string> formats() const override { return {"table", "tsv"}; }
+  int run(Tool& tool) override {
+    cli::Table table({"kind", "request", "least_role", "right", "scope"});
+    const auto row = [&](const char* kind, std::string_view name, env::Right right, const char* scope) {
+      table.row({kind, std::string(name), env::kRoles[static_cast<int>(env::kLeastRole[static_cast<int>(right)])],
+                 env::kRights[static_cast<int>(right)], scope});
+    };
+    for (const text::CommandSpec& c : text::commands())
+      row("command", c.name, c.right, c.right == env::Right::schema ? "on the table" : "");
+    for (const wire::ClientMessage& m : wire::kClientMessages) row("message", m.name, m.right, m.scope);
+    table.print(tool.format());
+    return cli::kExitDone;
+  }
+};
+
+constexpr cli::Subcommand kTable[] = {
+    {"init", "create the certificate authority of a cluster", cli::make_command<Init>},
+    {"node", "issue certificates to servers", cli::make_command<Node>},
+    {"client", "issue a certificate to a person or a program", cli::make_command<Client>},
+    {"list", "list who has which role, and until when", cli::make_command<List>},
+    {"renew", "renew the certificates that expire soon", cli::make_command<Renew>},
+    {"revoke", "revoke all certificates of one holder", cli::make_command<Revoke>},
+    {"password", "change the password of a server's encrypted files", cli::make_command<Password>},
+    {"rights", "list the right that each request needs", cli::make_command<Rights>},
+};
+
+}  // namespace
+}  // namespace ndb::cert
+
+int main(int argc, char** argv) {
+  return ndb::cli::tool_main("ndb-cert", "manage the certificates of a cluster", ndb::cert::kTable, argc, argv);
+}

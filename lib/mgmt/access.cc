@@ -1,0 +1,91 @@
+#include "mgmt/access.h"
+
+#include "mgmt/commands.h"
+#include "text/table.h"
+#include "view/findings.h"
+
+namespace ndb::mgmt {
+
+// Also those that a change gives a name to, or constrains with a new foreign key.
+std::vector<std::string> Access::tables_of(const Request& r) const {
+  if (r.has("name")) {
+    const auto change = text::parse_change(r.bulk, {});
+    const bool renames = change && change->change == meta::AlterTable::Change::rename_table;
+    return renames ? std::vector{std::string(r.text("name")), change->new_name}
+                   : std::vector{std::string(r.text("name"))};
+  }
+  const auto parsed = text::parse_table(r.bulk);
+  const meta::Table* now = context_.seen->table(parsed->table.name);
+  std::vector<std::string> tables{parsed->table.name};
+  for (const meta::ForeignKey& key : parsed->table.foreign) {
+    if (now == nullptr || std::ranges::count(now->foreign, key) == 0) tables.push_back(key.parent);
+  }
+  return tables;
+}
+
+Failure Access::begin(Session& s, Request& r) {
+  const env::Right right = r.command->right;
+  if (s.identity && !s.identity->has(right)) return {Error::not_authorised, s.identity->lacks(right)};
+  if (right != env::Right::schema && right != env::Right::operate) return {};
+  std::string details;
+  for (const std::string& table : right == env::Right::schema ? tables_of(r) : std::vector<std::string>()) {
+    if (s.identity && !s.identity->has(right, table))
+      return {Error::not_authorised, s.identity->lacks(right) + " on table '" + table + "'"};
+    details += " table=" + table;
+  }
+  if (r.number("dry_run") != 0 || r.command->name == "ndb audit" || r.command->name == "get nodeid") return {};
+  for (const auto& [key, value] : r.values) {
+    if (right == env::Right::schema || key.starts_with("Content-") || key == "request" || key == "recipient" ||
+        key.find("password") != std::string::npos)
+      continue;
+    details += fmt::format(" {}={}", key, value);
+  }
+  s.audited = std::string(r.command->name) + details;
+  if (s.identity) r.values["who"] = s.identity->name;
+  return {};
+}
+
+void Access::finish(Session& s, std::string_view answer) {
+  constexpr std::string_view kResult = "\nresult: ";
+  const std::string what = std::exchange(s.audited, {});
+  if (what.empty() || answer.find("\nresult: Ok\nchanged: 0\n") != std::string_view::npos) return;
+  const std::size_t at = answer.find(kResult);
+  std::string_view result = at == std::string_view::npos ? "unknown" : answer.substr(at + kResult.size());
+  result = result.substr(0, result.find('\n'));
+  if (s.identity && result == "Ok")
+    context_.log.add(env::Severity::info, kInfo, 0, fmt::format("'{}': {}", s.identity->name, what));
+  if (context_.options.audit_log == nullptr) return;
+  Json j;
+  j.object()
+      .member("when_s", context_.now_s())
+      .member("who", s.identity ? s.identity->name : "")
+      .member("address", s.address);
+  context_.options.audit_log->add(
+      j.member("server", context_.options.node).member("what", what).member("result", result).end_object().text());
+}
+
+void Access::saw_certificate(const std::string& name, std::int64_t expires_s) {
+  if (expires_.size() < limits::kLinksMax || expires_.contains(name)) expires_[name] = expires_s;
+}
+
+void Access::step() {
+  if (context_.out->certificate_expires_s == 0 || context_.now < next_look_) return;
+  next_look_ = context_.now + kSecond;
+  const std::int64_t now = context_.now_s();
+  std::erase_if(expires_, [&](const auto& c) { return c.second + env::kDay_s < now; });
+  saw_certificate(fmt::format("node-{}", context_.options.node), context_.out->certificate_expires_s);
+  for (const auto& [name, end] : expires_) {
+    if (end - now > env::kExpiryNotice_s || now - announced_[name] < env::kDay_s) continue;
+    announced_[name] = now;
+    context_.log.add(env::Severity::warning, kInfo, 0, view::expiry_sentence(name, end - now));
+  }
+}
+
+void ndb_audit(Context& context, Session& s, const Request& r) {
+  AuditLog* log = context.options.audit_log;
+  context.answer(
+      s,
+      Reply(reply_header(r)).ok().done_text(log == nullptr ? "\n" : log->tail(limits::kTextBulkBytesMax / 2) + "\n"));
+}
+
+}  // namespace ndb::mgmt

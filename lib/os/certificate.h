@@ -1,0 +1,32 @@
+// X.509 certificates, keys and revocation lists in PEM files, with the file names of NDB (docs/SECURITY.md).
+#pragma once
+#include <openssl/pem.h>
+#include <openssl/x509v3.h>
+
+#include <memory>
+
+#include "base/errors.h"
+#include "env/identity.h"
+
+namespace ndb::os {
+
+inline constexpr const char *kAuthorityFile = "/NDB-Cluster", *kNodeFile = "/ndb-node", *kClientFile = "/ndb-api";
+inline constexpr const char *kCertificateSuffix = "-cert", *kKeySuffix = "-private-key", *kRevokedFile = "/ndb-revoked";
+
+using Certificate = std::shared_ptr<X509>;
+using PrivateKey = std::shared_ptr<EVP_PKEY>;
+using RevocationList = std::shared_ptr<X509_CRL>;
+
+Result<std::vector<Certificate>> read_certificates(const std::string& path);  // at least one
+Result<PrivateKey> read_private_key(const std::string& path);                 // refused if all users can read it
+Result<RevocationList> read_revoked(const std::string& directory);            // null: it has none
+bool is_revoked(const RevocationList& list, X509* certificate);
+
+env::Identity identity_of(X509* certificate);
+struct Hosts {
+  std::vector<std::string> names, addresses;
+  friend bool operator==(const Hosts&, const Hosts&) = default;
+};
+Hosts hosts_of(X509* certificate);
+
+}  // namespace ndb::os

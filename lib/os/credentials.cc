@@ -1,0 +1,87 @@
+#include "os/credentials.h"
+
+#include <openssl/ssl.h>
+#include <sys/stat.h>
+
+#include "os/certificate.h"
+#include "os/files.h"
+
+namespace ndb::os {
+
+namespace {
+
+std::shared_ptr<Credentials> find_credentials(const std::string& subdirectory,
+                                              std::initializer_list<const char*> names) {
+  const char *given = std::getenv(kSearchPathVariable), *home = std::getenv("HOME");
+  const std::string path = given != nullptr ? given : home != nullptr ? std::string(home) + "/ndb-tls" : "";
+  for (const std::string_view entry : split_words(path, ":")) {
+    for (const std::string& directory : {std::string(entry) + subdirectory, std::string(entry)}) {
+      for (const char* name : names) {
+        if (exists(directory + name + kCertificateSuffix)) return std::make_shared<Credentials>(directory, name);
+      }
+    }
+  }
+  return nullptr;
+}
+
+std::shared_ptr<Credentials>& process_credentials() {
+  static std::shared_ptr<Credentials> credentials = find_credentials("", {kClientFile});
+  return credentials;
+}
+
+}  // namespace
+
+std::shared_ptr<Credentials> Credentials::of_process() { return process_credentials(); }
+
+std::shared_ptr<Credentials> Credentials::for_server(NodeId id, bool management) {
+  return process_credentials() = find_credentials(fmt::format("/node-{}", id),
+                                                  {kNodeFile, management ? "/ndb-mgm-server" : "/ndb-data-node"});
+}
+
+std::shared_ptr<const Credentials::Loaded> Credentials::current() {
+  const std::lock_guard lock(mutex_);
+  if (loaded_ && monotonic_now() < next_look_) return loaded_;
+  next_look_ = monotonic_now() + kSecond / 2;
+  std::string stamps;
+  for (const std::string& path : {stem_ + kCertificateSuffix, stem_ + kKeySuffix, directory_ + kRevokedFile,
+                                  directory_ + kAuthorityFile + kCertificateSuffix}) {
+    if (struct stat s{}; ::stat(path.c_str(), &s) == 0)
+      stamps += fmt::format("{} {} {},", s.st_ino, s.st_ctim.tv_sec, s.st_ctim.tv_nsec);
+  }
+  if (std::exchange(stamps_, stamps) == stamps && loaded_) return loaded_;
+  auto next = loaded_ ? std::make_shared<Loaded>(*loaded_) : std::make_shared<Loaded>();
+  next->trouble = load(next.get());
+  return loaded_ = next;
+}
+
+Failure Credentials::load(Loaded* into) const {
+  const auto revoked = read_revoked(directory_);
+  if (!revoked) return revoked.failure();
+  into->revoked = *revoked;
+  const auto chain = read_certificates(stem_ + kCertificateSuffix);
+  const auto key = chain ? read_private_key(stem_ + kKeySuffix) : chain.failure();
+  if (!key) return key.failure();
+  const std::string authority = directory_ + kAuthorityFile + kCertificateSuffix;
+  const auto trusted =
+      exists(authority) || chain->size() == 1 ? read_certificates(authority) : std::vector{chain->back()};
+  if (!trusted) return trusted.failure();
+  const std::shared_ptr<SSL_CTX> context(SSL_CTX_new(TLS_method()), SSL_CTX_free);
+  SSL_CTX* c = context.get();
+  if (SSL_CTX_use_cert_and_key(c, chain->front().get(), key->get(), nullptr, 1) != 1)
+    return {Error::tls_failed, fmt::format("'{}{}' is not the key of its certificate", stem_, kKeySuffix)};
+  for (const Certificate& issuer : std::span(*chain).subspan(1)) {
+    if (X509_self_signed(issuer.get(), 0) != 1) SSL_CTX_add1_chain_cert(c, issuer.get());
+  }
+  for (const Certificate& anchor : *trusted) X509_STORE_add_cert(SSL_CTX_get_cert_store(c), anchor.get());
+  X509_STORE_set_flags(SSL_CTX_get_cert_store(c), X509_V_FLAG_PARTIAL_CHAIN);
+  SSL_CTX_set_min_proto_version(c, TLS1_3_VERSION);
+  SSL_CTX_set_ciphersuites(c, "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256");
+  SSL_CTX_set1_groups_list(c, "X25519:P-256");
+  SSL_CTX_set_num_tickets(c, 0);  // each connection shows a certificate, and nothing can be replayed
+  SSL_CTX_set_mode(c, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_NO_AUTO_CHAIN);
+  into->context = context;
+  into->own = identity_of(chain->front().get());
+  return {};
+}
+
+}  // namespace ndb::os

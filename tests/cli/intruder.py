@@ -1,0 +1,72 @@
+"""Speaks to the ports of a secured cluster with Python's own TLS. DIR has a certificate.
+KIND is text, web, frames, or transporter: frames on a management port.
+
+intruder.py enter KIND PORT DIR    prints 'served' or 'refused'; DIR '-': without TLS
+intruder.py messages KIND PORT DIR sends messages of every type with random contents
+intruder.py siege DIR PORT..       half-open connections, endless handshakes and garbage, until it is ended
+"""
+import contextlib
+import glob
+import random
+import re
+import resource
+import socket
+import ssl
+import struct
+import sys
+
+from hello import frame, greeting, message
+
+
+def context(directory):
+    c = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    c.check_hostname, c.verify_mode = False, ssl.CERT_NONE
+    for key in glob.glob(directory + "/ndb-*-private-key"):
+        c.load_cert_chain(key.replace("private-key", "cert"), key)
+    return c
+
+
+def connect(port, directory, kind=None):
+    s = socket.create_connection(("127.0.0.1", int(port)), timeout=20)
+    s = s if directory == "-" else context(directory).wrap_socket(s)
+    if kind == "transporter":
+        s.sendall(b"transporter connect\n\n")
+    return s
+
+
+def enter(kind, port, directory):
+    request, sign = {"text": (b"get status\n\n", b"node.1.type"), "web": (b"GET /metrics HTTP/1.0\r\n\r\n", b"ndb_")}.get(
+        kind, (greeting({}), b"NDBF.{24}\x01\x00"))
+    got = b""
+    with contextlib.suppress(ssl.SSLError, ConnectionError), connect(port, directory, kind) as s:
+        s.sendall(request)
+        while not re.search(sign, got, re.S) and not got.endswith(b"\n\n") and (more := s.recv(65536)):
+            got += more
+    print("served" if re.search(sign, got, re.S) else "refused")
+
+
+def messages(kind, port, directory):
+    for number in range(2, 128):
+        with contextlib.suppress(OSError), connect(port, directory, kind) as s:
+            s.sendall(greeting({}))
+            s.recv(65536)
+            for size in (0, 4, 12, 30, 64, 200):
+                for worker in (0, 255):
+                    s.sendall(frame(message(number, worker, bytes(random.choices([0, 0, 0, 1, 2, 255], k=size)))))
+
+
+def siege(directory, *ports):
+    most = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+    resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
+    held = []
+    for i in range(min(10_000, most - 100)):
+        with contextlib.suppress(OSError):
+            held.append(connect(ports[i % len(ports)], "-"))
+            held[-1].sendall([b"", b"\x16\x03\x01\x3f\xff\x01", b"get ver"][i % 3])
+    print(len(held), flush=True)
+    for _ in range(100_000):
+        with contextlib.suppress(OSError), connect(random.choice(ports), random.choice([directory, "none"])) as s:
+            s.sendall(random.choice([random.randbytes(3000), b"NDBF" + struct.pack("<I", 2**32 - 1) + bytes(16)]))
+
+
+globals()[sys.argv[1]](*sys.argv[2:])

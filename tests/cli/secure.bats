@@ -1,0 +1,187 @@
+#!/usr/bin/env bats
+# I12: certificates, roles, and encryption at rest, on one cluster.
+load cluster.bash
+
+intruder() { python3 -B "$BATS_TEST_DIRNAME/intruder.py" "$@"; }
+cert() { ndb-cert "$@" --dir="$CA"; }
+as() { NDB_TLS_SEARCH_PATH=$CA/$1 "${@:2}"; }
+node() { start_node "$@" --ndb-tls-search-path="$CA" --filesystem-password-file="$PASSWORD"; }
+value() { ndb-sql --format=tsv -e "$1" | tail -n 1; }
+# refused WORDS COMMAND..
+refused() {
+  run "${@:2}"
+  echo "${*:2}: $status $output"
+  [[ $status -ne 0 && $status -ne 124 && $output == *"$1"* ]]
+}
+every_port() {
+  local place
+  for place in "text $PORT" "transporter $PORT" "frames $NODE_PORT" "web $WEB_PORT"; do
+    # shellcheck disable=SC2086
+    [ "$(intruder enter $place "$2")" = "$1" ] || { echo "$2 is not $1 at $place"; return 1; }
+  done
+}
+
+setup_file() {
+  export CA=$BATS_FILE_TMPDIR/ca PASSWORD=$BATS_FILE_TMPDIR/password NODE_PORT WEB_PORT MGMD_OPTIONS
+  export NDB_TLS_SEARCH_PATH=$CA/operator
+  echo 'first password' >"$PASSWORD"
+  cert init
+  cert node 1 2 10 --host=127.0.0.1
+  for role in operator reader monitor; do cert client $role --role=$role; done
+  cert client application --role=application --write='shop_*' --schema='shop_*' --read=prices
+  WEB_PORT=$(free_port)
+  MGMD_OPTIONS="--ndb-tls-search-path=$CA --filesystem-password-file=$PASSWORD --metrics-address=127.0.0.1:$WEB_PORT"
+  DEFAULTS=$'RequireTls=1\nEncryptedFileSystem=1\nMaxNoOfExecutionThreads=2\nFragmentLogFileSize=4M\nNoOfFragmentLogFiles=4' start_mgmd 1 2
+  node 1
+  node 2
+  await_sync
+  NODE_PORT=$(ss -Hltnp | sed -n "s/.*127.0.0.1:\([0-9]*\) .*pid=$(cat "$DIR/node1.started"),.*/\1/p")
+  ndb-sql -e "CREATE TABLE salaries (id INT PRIMARY KEY, v VARCHAR(200), INDEX i (v)); CREATE TABLE prices (id INT PRIMARY KEY);
+    INSERT INTO salaries VALUES (0, 'confidential')"
+}
+teardown_file() { stop_cluster; }
+
+@test "ndb-cert can be repeated, and keeps keys to their owner" {
+  for words in init 'node 1 --host=127.0.0.1' 'client reader --role=reader' renew; do
+    # shellcheck disable=SC2086
+    [ "$(cert $words)" = 'nothing to do' ]
+  done
+  [ "$(find "$CA" -name '*-key' -printf '%m\n' | sort -u)" = 600 ]
+  cert list | grep 'application  *valid.*write=shop_'
+  refused 'a name has' cert client ../x --role=reader
+  refused 'no meaning' cert client x --role=reader --write=t
+}
+
+@test "every port refuses no, expired, foreign, revoked and wrong-host certificates" {
+  cert client thief --role=operator
+  every_port served "$CA/thief"
+  cert revoke thief
+  until_true every_port refused "$CA/thief"
+  cert client old --role=operator --days=0
+  cert client far --role=operator --host=192.0.2.1
+  ndb-cert init --dir="$DIR/other"
+  ndb-cert client foreign --role=operator --dir="$DIR/other"
+  for holder in - none "$CA/old" "$CA/far" "$DIR/other/foreign"; do every_port refused "$holder"; done
+  refused revoked as thief ndb-mgm show
+  refused expired as old ndb-sql -e 'SELECT 1'
+  refused certificate as none ndb-mgm show
+  cert revoke old
+}
+
+@test "a certificate that openssl has made works with a role, and not without" {
+  for unit in role=reader sales; do
+    mkdir "$DIR/$unit"
+    openssl req -x509 -newkey ed25519 -nodes -subj "/CN=report/OU=$unit/OU=read=prices" -days 90 -CA "$CA/NDB-Cluster-cert" \
+      -CAkey "$CA/NDB-Cluster-private-key" -keyout "$DIR/$unit/ndb-api-private-key" -out "$DIR/$unit/ndb-api-cert"
+    cp "$CA/NDB-Cluster-cert" "$DIR/$unit"
+  done
+  ndb-sql --ndb-tls-search-path="$DIR/role=reader" -e 'SELECT * FROM prices'
+  every_port refused "$DIR/sales"
+}
+
+@test "rights by table hold for keys, scans, ranges, feeds and the schema" {
+  as application ndb-sql -e "CREATE TABLE shop_a (id INT PRIMARY KEY AUTO_INCREMENT, u INT UNIQUE, t TEXT);
+    INSERT INTO shop_a (u, t) VALUES (1, hex(zeroblob(50000))); ALTER TABLE shop_a MODIFY u BIGINT; SELECT * FROM prices"
+  for query in 'SELECT * FROM salaries'{,' WHERE id = 0'," WHERE v > 'a' ORDER BY v LIMIT 1"} 'SELECT count(*) FROM salaries'; do
+    as reader ndb-sql -e "$query"
+    for who in application monitor; do refused "'read'" as $who ndb-sql -e "$query"; done
+  done
+  for who in application reader; do
+    refused "'write'" as $who ndb-sql -e 'INSERT INTO prices VALUES (1)'
+    for statement in 'DROP TABLE prices' 'TRUNCATE TABLE prices' 'ALTER TABLE shop_a RENAME TO b' \
+      'CREATE TABLE shop_b (id INT PRIMARY KEY REFERENCES salaries (id))'; do
+      refused "'schema'" as $who ndb-sql -e "$statement"
+    done
+    refused "'operate'" as $who ndb-mgm stop 1
+  done
+  as reader ndb-changes --from=now
+  refused "'read'" as application timeout 20 ndb-changes --from=now
+  as monitor ndb-mgm show
+  as monitor ndb-mgm report memory
+  ndb-mgm audit | grep 'application .*create table.*shop_a'
+}
+
+@test "no message of a client harms a server" {
+  for who in monitor reader application; do
+    intruder messages transporter "$PORT" "$CA/$who"
+    intruder messages frames "$NODE_PORT" "$CA/$who"
+  done
+  ndb-mgm wait --timeout=60
+  [ "$(value 'SELECT v FROM salaries')" = confidential ]
+}
+
+@test "expiry is announced, and renewal needs no restart" {
+  announced() { ndb-mgm show 2>&1 | grep -q "node-1.* expires"; }
+  silent() { ! announced; }
+  cert renew node-1 --within=400 --days=5
+  until_true announced
+  ndb-mgm metrics | grep 'ndb_certificate_left_seconds.*node-1.* 43[0-9]\{4\}'
+  until_true grep -q 'node-1.* expires' "$DIR"/*.log
+  cert renew
+  until_true silent
+}
+
+@test "operators and applications are served during a siege, and memory stays bounded" {
+  resident() { awk '/^VmRSS/ { kb += $2 } END { print kb }' "/proc/$(cat "$DIR/mgmd.started")/status" "/proc/$(cat "$DIR/node1.started")/status"; }
+  before=$(resident)
+  python3 -B "$BATS_TEST_DIRNAME/intruder.py" siege "$CA/monitor" "$PORT" "$NODE_PORT" >"$DIR/held" 3>&- &
+  echo $! >"$DIR/siege.started"
+  until_true test -s "$DIR/held"
+  for _ in 1 2 3 4 5; do
+    ndb-mgm show >/dev/null
+    [ "$(value 'SELECT v FROM salaries')" = confidential ]
+  done
+  echo "$(cat "$DIR/held") connections, $(($(resident) - before)) kB"
+  [ $(($(resident) - before)) -lt 200000 ]
+  end_ours TERM "$DIR/siege.started"
+}
+
+@test "a recorded session has no row in clear text" {
+  record() { strace -f -s 100000 -e trace=network,read,write,writev -o "$DIR/trace" "$@"; }
+  record true || skip "strace cannot run here"
+  record ndb-sql -e "INSERT INTO salaries VALUES (-1, 'confidential'); SELECT v FROM salaries"
+  grep -q 'send' "$DIR/trace"
+  [ "$(grep confidential "$DIR/trace" | grep -vc 'write(1,')" = 0 ]
+}
+
+@test "files have no value in clear text, and open with a changed password only" {
+  seq 100000 | sed "s/\$/,confidential$(printf %0150d 0)/" | ndb-import --table=salaries --quiet
+  ndb-sql --durable -e 'DELETE FROM salaries WHERE id < 1'
+  ndb-mgm backup start --wait
+  end_ours KILL "$DIR"/{node1,node2,mgmd}.started
+  end_and_wait "$DIR"/{node1,node2,mgmd}.started
+  [ -z "$(grep -rlE 'confidential|salaries' "$DIR"/ndb_*_{fs,mgm})" ]
+  refused passphrase ndb-restore --dry-run "$DIR/BACKUP/BACKUP-1"
+  cp "$PASSWORD" "$DIR/old"
+  echo 'second password' >"$PASSWORD"
+  tree_state "$DIR/ndb_1_fs" | grep -v key >"$DIR/before"
+  for d in "$DIR"/ndb_*_{fs,mgm}; do cat "$DIR/old" "$PASSWORD" | ndb-cert password "$d"; done
+  mgmd_again
+  refused password timeout 30 ndb-node --ndb-nodeid=1 --nodaemon --ndb-tls-search-path="$CA" --filesystem-password-file="$DIR/old"
+  refused password timeout 30 ndb-node --ndb-nodeid=1 --nodaemon --ndb-tls-search-path="$CA"
+  refused 'not one for node 1' ndb-node --ndb-nodeid=1 --nodaemon --ndb-tls-search-path="$CA/node-2"
+  tree_state "$DIR/ndb_1_fs" | grep -v key | diff "$DIR/before" -
+  node 1
+  node 2
+  await_sync
+  ndb-mgm restart 2 --initial --wait
+  ndb-mgm restart 1 --wait
+  [ "$(value 'SELECT count(*) FROM salaries')" = 100000 ]
+  ndb-sql -e 'DROP TABLE salaries'
+  ndb-restore --table=salaries --passphrase-file="$DIR/old" "$DIR/BACKUP/BACKUP-1"
+  [ "$(value 'SELECT count(*) FROM salaries')" = 100000 ]
+}
+
+@test "without a certificate a server listens on loopback only" {
+  printf '[ndb_mgmd]\nHostName=localhost\nPortNumber=0\n[ndbd]\n[ndbd]\n[api]\n' >"$DIR/plain.ini"
+  refused 'loopback only' timeout 20 ndb-mgmd -f "$DIR/plain.ini" --configdir="$BATS_TEST_TMPDIR" --nodaemon --bind-address=0.0.0.0
+}
+
+@test "the table of rights in ndb(7) is that of the programs" {
+  ndb-cert rights --format=tsv | sed '1d; s/\t$//; s/\t/ Ta /g; s/^/.It /' |
+    diff - <(grep -E '^\.It (command|message) Ta' "$BATS_TEST_DIRNAME/../../man/ndb.7")
+}
+
+@test "examples/secure.sh" {
+  "$BATS_TEST_DIRNAME/../../examples/secure.sh" 3>&-
+}
