@@ -1,27 +1,29 @@
 #!/bin/bash
 # Grows a running cluster from two data nodes to four, while clients read and write, and proves that nothing was lost.
 #
-#   examples/add-node.sh [--rows N] [--json] [--keep] [--dir DIR]
+#   examples/add-node.sh [--rows N] [--json] [--keep] [--dir DIR] [--stock]
 #
 #   --rows N   N generated rows instead of those of Debian's tor-geoipdb
 #   --json     what is done goes to standard error; standard output is one JSON line
 #   --keep     leave the cluster running, and its files
 #   --dir DIR  where the files go (a scratch directory that is removed at the end)
+#   --stock    the same job on NDB Cluster's own programs, which are in $NDB_STOCK (docs/STOCK.md)
 #
 # Everything runs on 127.0.0.1. The programs are looked for in $NDB_BIN, else in build/release, else in $PATH.
 # Exit status: 0 nothing lost, nothing doubled, no client saw an error, replicas equal. 1 otherwise. 2 usage.
 set -euo pipefail
 
-rows=0 json=false keep=false dir=''
+rows=0 stock=false json=false keep=false dir=''
 while [ $# -gt 0 ]; do
   case "$1" in
     --rows) rows=${2:?--rows needs a number}; shift 2 ;;
     --rows=*) rows=${1#*=}; shift ;;
+    --stock) stock=true; shift ;;
     --json) json=true; shift ;;
     --keep) keep=true; shift ;;
     --dir) dir=${2:?--dir needs a directory}; shift 2 ;;
     --dir=*) dir=${1#*=}; shift ;;
-    -h | --help) sed -n '2,12s/^# \{0,1\}//p' "$0"; exit 0 ;;
+    -h | --help) sed -n '2,13s/^# \{0,1\}//p' "$0"; exit 0 ;;
     *) echo "add-node.sh: '$1' is not known; see --help" >&2; exit 2 ;;
   esac
 done
@@ -61,6 +63,11 @@ mark() { echo "$1" >>marks; }                          # from here on, latencies
 fail() { echo "add-node.sh: $*" >&2; exit 1; }
 
 began=$(now)
+if $stock; then
+  # shellcheck source=/dev/null
+  . "$here/add-node-stock.bash"
+  exit
+fi
 
 step "1. Start a management server and two data nodes."
 mkdir -p mgmd node1 node2 node3 node4

@@ -14,7 +14,7 @@ struct Apply final : Command {
   }
 
   int run(Tool& tool) override {
-    auto f = read_config_file(tool, file);
+    auto f = read_config_file(tool, file, true);
     if (!f) return tool.fail(f.failure());
     if (!f->ok) return tool.fail({Error::illegal_change, "'" + f->source + "' has errors; nothing was changed"});
     auto present = read_config(tool);

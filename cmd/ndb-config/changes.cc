@@ -10,6 +10,7 @@
 #include "cli/status.h"
 #include "os/files.h"
 #include "text/json.h"
+#include "config/stock_patch.h"
 
 namespace ndb::cli {
 
@@ -87,7 +88,7 @@ void print_refused(const Tool& tool, const std::string& source) {
   }
 }
 
-Result<FileConfig> read_config_file(const Tool& tool, const std::string& path) {
+Result<FileConfig> read_config_file(Tool& tool, const std::string& path, bool for_cluster) {
   auto text = read_input(path);
   if (!text) return text.failure();
   FileConfig f;
@@ -97,6 +98,8 @@ Result<FileConfig> read_config_file(const Tool& tool, const std::string& path) {
   f.ok = parsed.ok();
   f.config = std::move(parsed.config);
   f.problems = std::move(parsed.problems);
+  const auto unused = [](const config::Problem& p) { return p.text.ends_with("not used here"); };
+  if (for_cluster && std::ranges::any_of(f.problems, unused) && tool.is_stock()) std::erase_if(f.problems, unused);
   print_problems(tool, f.source, f.problems);
   return f;
 }
@@ -107,7 +110,12 @@ Comparison compare(Tool& tool, const StoredConfig& from, const config::Config& t
   Comparison c;
   c.changes = config::diff(named, to);
   if (!c.changes.empty()) c.problems = config::check_change(named, to, removable_nodes(tool, c.changes));
+  if (stock) {
+    const std::uint64_t version = config::to_number(tool.ask("get version")->value("id"));
+    std::ranges::copy(config::check_stock_change(c.changes, version), std::back_inserter(c.problems));
+  }
   for (config::Change& change : c.changes) {
+    change.used = change.used || stock;
     if (stock && change.restart == config::Restart::online)
       change.restart = config::Restart::node;  // it applies nothing online
   }
@@ -183,19 +191,25 @@ int report_applied(Tool& tool, const ApplyOptions& options, const Comparison& c,
   return kExitDone;
 }
 
-int apply_text(Tool& tool, const ApplyOptions& options, const StoredConfig& present, const config::Config& next,
+int apply_text(Tool& tool, const ApplyOptions& options, const StoredConfig& present, config::Config next,
                const std::string& text, const std::string& source) {
-  if (present.stock()) return tool.refuse_stock("apply");
   if (auto f = options.check(present)) return tool.fail(f);
-  const Comparison c = compare(tool, present, next, false);
+  next.stock = present.stock();
+  const Comparison c = compare(tool, present, next, present.stock());
   if (int status = judge(tool, options, c, source); status != kExitDone) return status;
   if (c.changes.empty()) return report_applied(tool, options, c, present.generation, false);
+  tool.on_interrupt("the change may have been made; check with 'ndb-config history'");
+  if (present.stock()) {
+    if (options.dry_run) return report_applied(tool, options, c, present.generation, false);
+    const Failure f =
+        set_stock_config(tool, present, config::patch_config(present.binary, next), source, options.message);
+    return f ? tool.fail(f) : report_applied(tool, options, c, present.generation + 1, true);
+  }
   Tool::Keys keys{{"expect_generation", std::to_string(present.generation)},
                   {"message", options.message},
                   {"who", who_am_i()},
                   {"source", source}};
   if (options.accept_warnings || options.dry_run) keys.emplace_back("accept_warnings", "1");
-  tool.on_interrupt("the change may have been made; check with 'ndb-config history'");
   auto r = tool.change("ndb apply config", keys, ChangeOptions{.dry_run = options.dry_run}, text);
   if (r) {
     const std::uint64_t generation =

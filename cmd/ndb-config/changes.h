@@ -19,7 +19,7 @@ struct FileConfig {
   std::vector<config::Problem> problems;
   bool ok = false;
 };
-Result<FileConfig> read_config_file(const Tool& tool, const std::string& path);
+Result<FileConfig> read_config_file(Tool& tool, const std::string& path, bool for_cluster = false);
 
 struct Comparison {
   std::vector<config::Change> changes;
@@ -41,7 +41,7 @@ struct ApplyOptions {
 };
 // Compares with `present`, checks the conditions, applies the change, and prints the next steps. The exit
 // status.
-int apply_text(Tool& tool, const ApplyOptions& options, const StoredConfig& present, const config::Config& next,
+int apply_text(Tool& tool, const ApplyOptions& options, const StoredConfig& present, config::Config next,
                const std::string& text, const std::string& source);
 // The problems that the server's answer lists when it has refused, besides its sentence.
 void print_refused(const Tool& tool, const std::string& source);

@@ -55,7 +55,7 @@ struct Diff final : Command {
 
   int load(Tool& tool, const std::string& word, Side* side) {
     if (!is_number(word)) {
-      auto f = read_config_file(tool, word);
+      auto f = read_config_file(tool, word, true);
       if (!f) return tool.fail(f.failure());
       if (!f->ok) return tool.refuse("'" + f->source + "' has errors; correct it first");
       side->config.config = f->config;

@@ -1,6 +1,7 @@
 #include "cli/json_value.h"
 #include "cli/tool.h"
 #include "commands.h"
+#include "cli/config.h"
 
 namespace ndb::cli {
 namespace {
@@ -12,17 +13,19 @@ struct History final : Command {
 
   int run(Tool& tool) override {
     auto r = tool.ask("ndb config history", {{"limit", std::to_string(limit)}});
-    if (!r) return Tool::unknown_command(r.failure()) ? tool.refuse_stock("history") : tool.fail(r.failure());
+    const auto json = r ? r->bulk : Tool::unknown_command(r.failure()) ? stock_history(tool, limit) : r.failure();
+    if (!json) return tool.fail(json.failure());
     if (tool.json()) {
-      print_line(with_changed(r->bulk, false));
+      print_line(with_changed(*json, false));
       return kExitDone;
     }
-    auto v = JsonValue::parse(r->bulk);
+    auto v = JsonValue::parse(*json);
     if (!v) return tool.fail(v.failure());
     Table table({"generation", "when", "who", "source", "nodes", "message"});
     for (const JsonValue& g : (*v)["generations"].items) {
-      table.row({g["generation"].text, show_when(static_cast<std::int64_t>(g["when_s"].number())), g["who"].text,
-                 g["source"].text, g["nodes"].text, g["message"].text});
+      table.row({g["generation"].text,
+                 g["when_s"].number() == 0 ? "" : show_when(static_cast<std::int64_t>(g["when_s"].number())),
+                 g["who"].text, g["source"].text, g["nodes"].text, g["message"].text});
     }
     table.print(tool.format());
     return kExitDone;

@@ -20,15 +20,15 @@ struct Rollback final : Command {
   int run(Tool& tool) override {
     auto present = read_config(tool);
     if (!present) return tool.fail(present.failure());
-    if (present->stock()) return tool.refuse_stock("rollback");
     if (generation == 0) return tool.usage("'0' is not a generation to go back to");
     auto old = read_config(tool, generation);
     if (!old) return tool.fail(old.failure());
     if (auto f = options.check(*present)) return tool.fail(f);
-    const Comparison c = compare(tool, *present, old->config, false);
     const std::string source = fmt::format("generation {}", generation);
     ApplyOptions lenient = options;  // its warnings were accepted once before
     lenient.accept_warnings = true;
+    if (present->stock()) return apply_text(tool, lenient, *present, old->config, old->text, source);
+    const Comparison c = compare(tool, *present, old->config, false);
     if (int status = judge(tool, lenient, c, source); status != kExitDone) return status;
     if (c.changes.empty()) return report_applied(tool, options, c, present->generation, false);
     tool.on_interrupt("the change may have been made; check with 'ndb-config history'");

@@ -14,6 +14,7 @@
 #include "feed/seal.h"
 #include "os/files.h"
 #include "text/json.h"
+#include "cli/stock_reports.h"
 
 namespace ndb::cli {
 namespace {
@@ -61,6 +62,9 @@ struct BackupCommand final : Command {
     if (!subject.empty() && (!parse_number(subject, &number) || number < 0))
       return tool.usage("'" + subject + "' is not the id of a backup");
     id = static_cast<std::uint64_t>(number);
+    if (verb == "start" || verb == "status" || verb == "abort") {
+      if (tool.is_stock()) return verb == "start" ? start_in_stock(tool) : running_in_stock(tool);
+    }
     if (verb == "verify" || verb == "fetch") return read_parts(tool);
     if (verb == "start") return start(tool);
     if (verb == "list" || verb == "status") return show(tool);
@@ -189,6 +193,51 @@ struct BackupCommand final : Command {
     if (change.dry_run) return say(tool, fmt::format("would start backup {}", number), number, false);
     if (!wait) return say(tool, fmt::format("backup {} has begun", number), number, true);
     return await(tool, number);
+  }
+
+  int start_in_stock(Tool& tool) const {
+    if (!directory.empty() || !tables.empty() || change.if_version != 0)
+      return tool.refuse_stock("--to, --table or --if-version");
+    if (feed::SealOptions unused; !encrypt && read_seal(tool, &unused) != kExitDone) return kExitUsage;
+    Tool::Keys keys{{"completed", wait ? "2" : "1"}, {"backupid", id == 0 ? "" : subject}};
+    if (encrypt) {
+      const auto password = read_passphrase(password_file);
+      if (!password) return tool.fail(password.failure());
+      const auto allowed = [](char c) { return c > ' ' && c <= '~' && std::strchr("!\"$%'\\^", c) == nullptr; };
+      if (password->empty() || password->size() > 256 || !std::ranges::all_of(*password, allowed))
+        return tool.usage("for NDB, a passphrase has 1 to 256 ASCII characters, without blanks and ! \" $ % ' \\ ^");
+      keys.insert(keys.end(),
+                  {{"encryption_password", *password}, {"password_length", std::to_string(password->size())}});
+    }
+    if (change.dry_run) return say(tool, "would start a backup", id, false);
+    tool.on_interrupt("the backup continues; 'ndb-mgm backup status' shows it");
+    constexpr std::uint64_t kWeek_s = 604'800;
+    const auto r = tool.order("start backup", keys, static_cast<Time>(timeout_s == 0 ? kWeek_s : timeout_s) * kSecond);
+    if (!r) return tool.fail(r.failure());
+    return say(tool, "backup " + r->value("id") + (wait ? " is complete" : " has begun"),
+               std::strtoull(r->value("id").c_str(), nullptr, 10), true);
+  }
+
+  // NDB knows only the backup that is running.
+  int running_in_stock(Tool& tool) const {
+    const auto events = dump_events(tool, text::stock::kBackupStatus, {});
+    if (!events) return tool.fail(events.failure());
+    BackupRow b;
+    b.state = "copying";
+    for (const NodeEvent& e : *events) {
+      if (e.number("starting_node") == 0 || (id != 0 && e.number("backup_id") != id)) continue;
+      b.id = e.number("backup_id");
+      b.rows += e.number("n_records_hi") << 32 | e.number("n_records_lo");
+      b.bytes += e.number("n_bytes_hi") << 32 | e.number("n_bytes_lo");
+    }
+    const std::string who = fmt::format("backup {}", b.id);
+    if (b.id == 0) return say(tool, id == 0 ? "no backup is running" : "this backup is not running", id, false);
+    if (verb == "status")
+      return say(tool, fmt::format("{} is running: {} rows, {}", who, show_count(b.rows), show_bytes(b.bytes)), b.id,
+                 false, &b);
+    if (change.dry_run) return say(tool, "would abort " + who, b.id, false);
+    const auto r = tool.order("abort backup", {{"id", std::to_string(b.id)}});
+    return r ? say(tool, who + " is aborted", b.id, true) : tool.fail(r.failure());
   }
 
   int await(Tool& tool, std::uint64_t number) {

@@ -11,7 +11,7 @@
 #include "nodes.h"
 #include "statement.h"
 #include "stock_layout.h"
-#include "stock_reports.h"
+#include "cli/stock_reports.h"
 #include "text/json.h"
 
 namespace ndb::cli {

@@ -17,6 +17,13 @@ std::string list(const std::vector<std::string>& names) {
   return all;
 }
 
+Failure needs_stop(std::uint64_t generation) {
+  return Failure{
+      Error::illegal_change,
+      fmt::format("a change since generation {} requires a stop of the whole cluster; see 'ndb-config diff {}'",
+                  generation, generation)};
+}
+
 // Values that a node was told to keep, where the configuration has another one by now.
 Failure add_kept(Tool& tool, const ClusterStatus& s, std::map<NodeId, PendingRestart>* pending) {
   if (std::all_of(s.nodes.begin(), s.nodes.end(), [](const NodeStatus& n) { return n.kept.empty(); })) return {};
@@ -36,11 +43,36 @@ Failure add_kept(Tool& tool, const ClusterStatus& s, std::map<NodeId, PendingRes
   return {};
 }
 
+// NDB's data nodes tell what they run with. Its management servers do not: they restart if a change that concerns them
+// has reached no data node yet.
+Result<std::map<NodeId, PendingRestart>> pending_in_stock(Tool& tool, const ClusterStatus& s) {
+  std::map<NodeId, PendingRestart> pending, servers;
+  const auto present = read_config(tool);
+  bool begun = false;
+  for (const NodeStatus& n : s.nodes) {
+    if (!n.data() || !n.up()) continue;
+    auto own = present ? read_config_of_node(tool, s, n.id) : present.failure();
+    if (!own) return own.failure();
+    begun = begun || own->generation == present->generation;
+    const auto plan = config::restart_plan(config::diff(own->config, present->config), present->config, true);
+    if (plan.worst >= config::Restart::system) return needs_stop(own->generation);
+    for (const config::RestartStep& step : plan.steps) {
+      const PendingRestart restart{step.restart == config::Restart::initial_node, list(step.parameters)};
+      const NodeStatus* who = s.node(step.nodes[0]);
+      if (who == &n && own->generation != present->generation) pending[n.id] = restart;
+      if (who != nullptr && who->type == "mgm") servers[who->id] = restart;
+    }
+  }
+  if (!begun) pending.merge(servers);
+  return pending;
+}
+
 }  // namespace
 
 // Every node is judged by the changes between its own generation and the present one, and by the values that it was
 // told to keep.
 Result<std::map<NodeId, PendingRestart>> pending_restarts(Tool& tool, const ClusterStatus& s) {
+  if (s.stock) return pending_in_stock(tool, s);
   std::map<NodeId, PendingRestart> pending;
   std::set<std::uint64_t> older;
   for (const NodeStatus& n : s.nodes) {
@@ -54,10 +86,7 @@ Result<std::map<NodeId, PendingRestart>> pending_restarts(Tool& tool, const Clus
       if (!old) return old.failure();
       const auto plan = config::restart_plan(config::diff(old->config, present->config), present->config);
       if (plan.worst >= config::Restart::system) {
-        return Failure{
-            Error::illegal_change,
-            fmt::format("a change since generation {} requires a stop of the whole cluster; see 'ndb-config diff {}'",
-                        generation, generation)};
+        return needs_stop(generation);
       }
       for (const config::RestartStep& step : plan.steps) {
         for (NodeId id : step.nodes) {

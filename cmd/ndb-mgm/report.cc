@@ -3,7 +3,7 @@
 
 #include "commands.h"
 #include "nodes.h"
-#include "stock_reports.h"
+#include "cli/stock_reports.h"
 #include "text/json.h"
 
 namespace ndb::cli {

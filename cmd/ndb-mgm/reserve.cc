@@ -1,6 +1,8 @@
 // Data nodes in reserve: in the configuration, and ignored until they are enabled.
 #include "commands.h"
 #include "nodes.h"
+#include "cli/config.h"
+#include "config/stock_patch.h"
 
 namespace ndb::cli {
 namespace {
@@ -17,10 +19,11 @@ class Reserve : public Command {
   int run(Tool& tool) override {
     const std::string id = std::to_string(node_);
     auto r = tool.change(enable_ ? "ndb enable node" : "ndb disable node", {{"node", id}}, change_);
-    if (!r)
-      return Tool::unknown_command(r.failure()) ? tool.refuse_stock(enable_ ? "enable" : "disable")
-                                                : tool.fail(r.failure());
-    const bool changed = r->value("changed") == "1";
+    const auto result = r                                    ? r->value("changed") == "1"
+                        : Tool::unknown_command(r.failure()) ? in_rondb(tool)
+                                                             : r.failure();
+    if (!result) return tool.fail(result.failure());
+    const bool changed = *result;
     std::string text = "node " + id + (enable_ ? " is enabled; start it with --initial" : " is in reserve");
     if (change_.dry_run)
       text = std::string("would ") + (enable_ ? "enable" : "disable") + " node " + id;
@@ -31,6 +34,28 @@ class Reserve : public Command {
   }
 
  private:
+  // First the stored configuration, then the running nodes; a repetition completes the second step.
+  Result<bool> in_rondb(Tool& tool) const {
+    const auto present = read_config(tool);
+    const auto status = present ? read_status(tool) : present.failure();
+    if (!status) return status.failure();
+    const auto id = static_cast<NodeId>(node_);
+    const auto active = id == node_ ? config::is_active(present->binary, id) : std::nullopt;
+    if (!active || change_.if_version != 0) return stock_failure(enable_ ? "enable" : "disable");
+    const NodeStatus* node = status->node(id);
+    if (!enable_ && node != nullptr && node->connected)
+      return Failure{Error::bad_node_state, "the node is running; stop it first"};
+    if (change_.dry_run) return false;
+    const std::string verb = enable_ ? "activate" : "deactivate";
+    if (*active != enable_) {
+      if (Failure f = set_stock_config(tool, *present, config::with_active(present->binary, id, enable_), verb,
+                                       "node " + std::to_string(id)))
+        return f;
+    }
+    if (const auto r = tool.order(verb, {{"node", std::to_string(id)}}); !r) return r.failure();
+    return *active != enable_;
+  }
+
   bool enable_;
   std::uint64_t node_ = 0;
   ChangeOptions change_;

@@ -53,7 +53,6 @@ class RollingRestart final : public Command {
     auto status = pending_ ? read_fresh_status(tool) : read_status(tool);
     if (!status) return tool.fail(status.failure());
     if (auto f = check_version(*status, change_.if_version)) return tool.fail(f);
-    if (status->stock && pending_) return tool.refuse_stock("rolling-restart --pending");
     if (status->stock && on_failure_ == "rollback") return tool.refuse_stock("rolling-restart --on-failure=rollback");
     auto steps = plan(tool, *status);
     if (!steps) return tool.fail(steps.failure());
@@ -100,6 +99,9 @@ class RollingRestart final : public Command {
     auto pending = pending_restarts(tool, s);
     if (!pending) return pending.failure();
     std::vector<Step> steps;
+    for (const auto& [id, restart] : *pending) {
+      if (!s.node(id)->data()) steps.push_back({id, false, restart.why});
+    }
     for (NodeId id : s.restart_order()) {
       if (auto i = pending->find(id); i != pending->end()) {
         steps.push_back({id, initial_ || i->second.initial, i->second.why});

@@ -111,6 +111,7 @@ Failure PaceOptions::add_to(Tool::Keys* keys) const {
 }
 
 Result<std::uint64_t> present_job(Tool& tool) {
+  if (tool.is_stock()) return stock_failure("ndb-reorg");
   auto jobs = read_jobs(tool);
   if (!jobs) return jobs.failure();
   std::uint64_t id = 0;

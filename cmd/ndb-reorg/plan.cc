@@ -4,6 +4,7 @@
 #include "cli/json_value.h"
 #include "commands.h"
 #include "text/json.h"
+#include "stock.h"
 
 namespace ndb::cli {
 
@@ -67,11 +68,13 @@ std::string known(const JsonValue& v) { return v.is_null() ? "?" : show_count(v.
 
 struct PlanCommand final : Command {
   TableOptions which;
+  StockReorg stock;
   std::string drain;
   std::uint64_t if_version = 0;
 
   void declare(Options& o) override {
     which.declare(o);
+    stock.declare(o);
     o.text("--drain", &drain, "node groups that will hold no rows of the table afterwards", "GROUP[,GROUP...]");
     o.number("--if-version", &if_version, "refuse (exit 6) when the cluster has changed since this version", "VERSION");
   }
@@ -80,6 +83,10 @@ struct PlanCommand final : Command {
     auto groups = drain_words(drain);
     if (!groups) return tool.fail(groups.failure());
     auto tables = which.tables(tool);
+    if (Tool::unknown_command(tables.failure())) {
+      const Failure f = stock.prepare(tool, which, !drain.empty() || if_version != 0);
+      return f ? tool.fail(f) : stock.print_plan(tool);
+    }
     if (!tables) return TableOptions::refuse(tool, tables.failure());
     std::vector<Plan> plans;
     for (const std::string& t : *tables) {

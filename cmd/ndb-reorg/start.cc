@@ -3,12 +3,14 @@
 #include "commands.h"
 #include "os/files.h"
 #include "text/json.h"
+#include "stock.h"
 
 namespace ndb::cli {
 namespace {
 
 struct Start final : Command {
   TableOptions which;
+  StockReorg stock;
   std::string drain;
   PaceOptions pace;
   bool resume = false, wait = false;
@@ -17,6 +19,7 @@ struct Start final : Command {
 
   void declare(Options& o) override {
     which.declare(o);
+    stock.declare(o);
     o.text("--drain", &drain, "node groups that will hold no rows of the table afterwards", "GROUP[,GROUP...]");
     o.flag("--resume-on-failure", &resume,
            "if the leader fails, keep the copied rows and continue instead of rolling back");
@@ -43,13 +46,26 @@ struct Start final : Command {
       bulk = names.end_array().end_object().text();
     }
     auto r = tool.change("ndb start reorg", keys, change, bulk);
-    if (!r) return Tool::unknown_command(r.failure()) ? tool.refuse_stock("start") : tool.fail(r.failure());
+    if (!r) return Tool::unknown_command(r.failure()) ? run_in_stock(tool) : tool.fail(r.failure());
     Job job;
     job.id = std::strtoull(r->value("job").c_str(), nullptr, 10);
     job.table = r->value("table");
     job.tables = std::strtoull(r->value("tables").c_str(), nullptr, 10);
     job.state = r->value("waits") == "1" ? "waiting" : "running";
-    const bool changed = r->value("changed") == "1";
+    return follow(tool, job, r->value("changed") == "1");
+  }
+
+ private:
+  int run_in_stock(Tool& tool) {
+    if (Failure f = stock.prepare(tool, which, !(drain + pace.rate + pace.max_p99).empty() || change.if_version != 0))
+      return tool.fail(f);
+    if (change.dry_run) return stock.print_plan(tool);
+    bool changed = false;
+    const auto job = stock.start(&changed);
+    return job ? follow(tool, *job, changed) : tool.fail(job.failure());
+  }
+
+  int follow(Tool& tool, const Job& job, bool changed) {
     if (!tool.json()) say(tool, job, changed);
     if (job.id == 0 || !wait) {
       if (tool.json()) print_json(job, changed);
@@ -64,9 +80,9 @@ struct Start final : Command {
     return status;
   }
 
- private:
   int plan(Tool& tool, const std::string& groups) {
     auto tables = which.tables(tool);
+    if (Tool::unknown_command(tables.failure())) return run_in_stock(tool);
     if (!tables) return TableOptions::refuse(tool, tables.failure());
     std::vector<Plan> plans;
     for (const std::string& t : *tables) {

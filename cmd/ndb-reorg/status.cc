@@ -1,5 +1,6 @@
 #include "base/text.h"
 #include "commands.h"
+#include "text/json.h"
 
 namespace ndb::cli {
 namespace {
@@ -23,20 +24,25 @@ struct Status final : Command {
     Table table({"job", "table", "tables", "tables_moved", "state", "phase", "percent", "rows_moved", "rows_to_move",
                  "started", "detail"});
     if (all) {
-      if (tool.json()) {
+      if (tool.json() && !tool.is_stock()) {
         auto r = tool.ask("ndb list jobs");
-        if (!r) return failed(tool, r.failure());
+        if (!r) return tool.fail(r.failure());
         print_line(with_changed(r->bulk, false));
         return kExitDone;
       }
       auto jobs = read_jobs(tool);
-      if (!jobs) return failed(tool, jobs.failure());
-      for (const Job& j : *jobs) add_row(&table, j);
-      table.print(tool.format());
+      if (!jobs) return tool.fail(jobs.failure());
+      text::Json list;
+      list.object().member("format_version", 1).member("changed", false).name("jobs").array();
+      for (const Job& j : *jobs) {
+        add_row(&table, j);
+        list.raw(j.json);
+      }
+      tool.json() ? print_line(list.end_array().end_object().text()) : table.print(tool.format());
       return kExitDone;
     }
     auto j = read_job(tool, job);
-    if (!j) return failed(tool, j.failure());
+    if (!j) return tool.fail(j.failure());
     if (tool.json()) {
       print_line(j->id == 0 ? R"({"format_version":1,"changed":false,"id":0,"state":"none"})"
                             : with_changed(j->json, false));
@@ -49,10 +55,6 @@ struct Status final : Command {
     add_row(&table, *j);
     table.print(tool.format());
     return kExitDone;
-  }
-
-  static int failed(Tool& tool, const Failure& f) {
-    return Tool::unknown_command(f) ? tool.refuse_stock("status") : tool.fail(f);
   }
 };
 

@@ -12,9 +12,11 @@ int report_end(Tool& tool, const Job& job) {
     return kExitStillRunning;
   }
   if (job.state == "done") {
-    if (!tool.json()) print_line(who + " is done: " + show_count(job.rows_moved) + " rows moved");
+    if (!tool.json())
+      print_line(who + " is done" + (job.kind == "stock" ? "" : ": " + show_count(job.rows_moved) + " rows moved"));
     return kExitDone;
   }
+  if (job.state == "stopped") return tool.refuse(who + " stopped while " + job.detail + "; start it again to continue");
   const std::string why =
       job.detail.empty() ? std::string(error_info(static_cast<Error>(job.error)).sentence) : job.detail;
   const std::string left = job.tables < 2
@@ -37,7 +39,7 @@ struct Wait final : Command {
   int run(Tool& tool) override {
     tool.on_interrupt("the reorganisation continues");
     auto first = read_job(tool, job);
-    if (!first) return Tool::unknown_command(first.failure()) ? tool.refuse_stock("wait") : tool.fail(first.failure());
+    if (!first) return tool.fail(first.failure());
     if (first->id == 0) {
       if (tool.json())
         print_line(R"({"format_version":1,"changed":false,"id":0,"state":"none"})");

@@ -11,7 +11,8 @@ namespace ndb::cli {
 
 struct StoredConfig {
   config::Config config;
-  std::string text;  // as it was given; of a stock server: printed from what it serves
+  std::string text;    // as it was given; of a stock server: printed from what it serves
+  std::string binary;  // what a stock server serves
   std::uint64_t generation = 0;
   std::uint64_t primary = 0;  // PrimaryMGMNode of a stock server
   std::int64_t when_s = 0;
@@ -26,6 +27,11 @@ Result<StoredConfig> read_config(Tool& tool, std::uint64_t generation = 0);
 Result<StoredConfig> read_config_of_node(Tool& tool, const ClusterStatus& status, NodeId node);
 // Every value written out, as ini text; not from a stock server.
 Result<std::string> read_effective_config(Tool& tool, std::uint64_t generation = 0);
+
+// Gives a stock server its next generation, unless `present` is not the present one any more. Both go to the ledger.
+Failure set_stock_config(Tool& tool, const StoredConfig& present, const std::string& binary, const std::string& source,
+                         const std::string& message);
+Result<std::string> stock_history(Tool& tool, std::uint64_t limit);  // as `ndb config history` answers
 
 // "ann@ws1"
 std::string who_am_i();

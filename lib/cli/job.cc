@@ -3,6 +3,8 @@
 #include "cli/json_value.h"
 #include "cli/progress.h"
 #include "os/files.h"
+#include "cli/ledger.h"
+#include "cli/config.h"
 
 namespace ndb::cli {
 
@@ -10,18 +12,44 @@ namespace {
 
 constexpr Time kLookEvery = 200 * kMillisecond;  // for progress; phases end the waiting at once
 
+// A job whose process is gone has stopped, whatever its last record says.
+Result<std::vector<Job>> stock_jobs(Tool& tool) {
+  const auto config = read_config(tool);
+  if (!config) return config.failure();
+  const Ledger ledger(config->name);
+  const bool was_alive = os::lock_holder(ledger.pid_path()).has_value();
+  auto records = ledger.read(Ledger::kJobs);
+  if (!records) return records.failure();
+  std::vector<Job> jobs;
+  for (auto& [id, json] : *records) {
+    constexpr std::string_view kRunning = R"("state":"running")";
+    const bool alive = jobs.empty() && (was_alive || os::lock_holder(ledger.pid_path()));
+    if (const std::size_t at = json.find(kRunning); !alive && at != std::string::npos)
+      json.replace(at, kRunning.size(), R"("state":"stopped")");
+    jobs.push_back(*parse_job(json));
+  }
+  return jobs;
+}
+
 }  // namespace
 
 Result<Job> read_job(Tool& tool, std::uint64_t id, Time patience) {
   auto r = tool.ask("ndb show job", {{"job", std::to_string(id)}}, patience);
   if (r) return parse_job(r->bulk);
+  if (Tool::unknown_command(r.failure())) {
+    const auto jobs = stock_jobs(tool);
+    for (const Job& job : *jobs) {
+      if (id == 0 || job.id == id) return job;
+    }
+    r = jobs ? Failure{Error::no_such_job, fmt::format("this account has no record of job {}", id)} : jobs.failure();
+  }
   if (id == 0 && r.error() == Error::no_such_job) return Job{};
   return r.failure();
 }
 
 Result<std::vector<Job>> read_jobs(Tool& tool) {
   auto r = tool.ask("ndb list jobs");
-  if (!r) return r.failure();
+  if (!r) return Tool::unknown_command(r.failure()) ? stock_jobs(tool) : r.failure();
   return view::parse_jobs(r->bulk);
 }
 
@@ -32,7 +60,7 @@ Result<Job> wait_for_job(Tool& tool, std::uint64_t id, Time timeout) {
   while (true) {
     auto job = read_job(tool, id, kJobPatience);
     if (!job || !job->running() || os::monotonic_now() >= deadline) return job;
-    const bool many = job->tables > 1;
+    const bool many = job->tables > 1 || job->kind == "stock";
     if (!progress) progress = std::make_unique<Progress>(job->what(), many ? "tables" : "rows");
     const std::string phase = job->state == "waiting" ? "waiting for another job" : job->phase;
     if (many)

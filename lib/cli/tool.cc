@@ -98,9 +98,9 @@ Result<Tool::Reply> Tool::change(const std::string& command, Keys keys, const Ch
   }
 }
 
-Result<Tool::Reply> Tool::order(const std::string& command, const Keys& keys, Time timeout) {
+Result<Tool::Reply> Tool::order(const std::string& command, const Keys& keys, Time timeout, const std::string& bulk) {
   if (auto r = ask("check connection"); !r && silent(r.failure())) return r;
-  auto r = request(command, keys, {}, timeout);
+  auto r = request(command, keys, bulk, timeout);
   if (!r && silent(r.failure())) {
     return Failure{Error::timed_out,
                    "no answer to '" + command + "'; the outcome is unknown, check 'ndb-mgm show' before you repeat it"};

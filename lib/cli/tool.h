@@ -53,7 +53,8 @@ class Tool {
   // What the server said last, also when it refused.
   const Reply& last_reply() const { return management_->last_reply(); }
   // An order that must not be given twice (stop, restart): once sent and not answered, its outcome is unknown.
-  Result<Reply> order(const std::string& command, const Keys& keys, Time timeout = kAskTimeout);
+  Result<Reply> order(const std::string& command, const Keys& keys, Time timeout = kAskTimeout,
+                      const std::string& bulk = {});
   // Returns when the version is greater, or after at_most, with the present version (unchanged when no server answers;
   // it then sleeps instead).
   std::uint64_t wait_for_change(std::uint64_t version, Time at_most);
@@ -71,6 +72,7 @@ class Tool {
 
   // The server is not one of ours: it does not know the command.
   static bool unknown_command(const Failure& failure) noexcept;
+  bool is_stock() { return unknown_command(ask("ndb check connection").failure()); }
   // For verbs that a stock server cannot do.
   int refuse_stock(std::string_view verb) const { return fail(stock_failure(verb)); }
 

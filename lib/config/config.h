@@ -80,6 +80,7 @@ ParseResult parse_ini(std::string_view text);
 ParseResult parse_toml(std::string_view text);
 // TOML when a line starts with "[[" or "[default.", else ini.
 ParseResult parse_any(std::string_view text);
+std::optional<Values> toml_strings(std::string_view text);  // at the top level of any TOML text
 std::string print_ini(const Config&);
 std::string print_toml(const Config&);
 

@@ -100,6 +100,9 @@ RestartPlan restart_plan(const std::vector<Change>& changes, const Config& to, b
     }
     need(needs, to, c, how, who);
   }
+  for (const Change& c : changes) {
+    if (c.parameter.empty() && is_node(c.section)) needs.erase(c.nodes[0]);  // it has yet to start
+  }
   plan.online.assign(online.begin(), online.end());
   for (const auto& [id, n] : needs) plan.worst = stronger(plan.worst, n.restart);
   RestartStep together;  // data nodes that must all be down at once

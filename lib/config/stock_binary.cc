@@ -96,7 +96,7 @@ void put_section2(std::string& out, Kind kind, const Entries& entries) {
 
 class Reader2 {
  public:
-  explicit Reader2(Bytes body) : words_(body) {}
+  Reader2(Bytes body, bool with_unknown_keys) : words_(body), with_unknown_keys_(with_unknown_keys) {}
 
   Result<Image> read() {
     words_.next();  // the length, checked already
@@ -140,7 +140,7 @@ class Reader2 {
       Value v;
       if (type == Type::section || !words_.entry_value(type, false, &v) || words_.bad()) return false;
       const std::uint32_t key = word & 0x0fffffffu;
-      if (!find_parameter_by_key(item_.kind, key)) continue;
+      if (!with_unknown_keys_ && !find_parameter_by_key(item_.kind, key)) continue;
       if (!item_.entries.emplace(key, std::move(v)).second) return false;
     }
     return before - words_.left() == length;
@@ -154,6 +154,7 @@ class Reader2 {
   }
 
   U32Reader words_;
+  bool with_unknown_keys_;
   Item item_;
   std::map<Kind, Entries> defaults_;
 };
@@ -291,10 +292,10 @@ Result<std::string> write_v1(const Image& image) {
 
 Result<Image> read_v1(Bytes bytes) { return Reader1(bytes.substr(8, bytes.size() - 12)).read(); }
 
-Result<Image> read_v2(Bytes bytes) {
+Result<Image> read_v2(Bytes bytes, bool with_unknown_keys) {
   U32Reader length(bytes.substr(8));
   if (length.next() != bytes.size() / 4) return malformed("not as long as it says");
-  return Reader2(bytes.substr(8, bytes.size() - 12)).read();
+  return Reader2(bytes.substr(8, bytes.size() - 12), with_unknown_keys).read();
 }
 
 }  // namespace binary

@@ -43,7 +43,7 @@ Result<Config> make_config(const Image&, bool stock);
 inline Failure malformed(std::string what) { return {Error::bad_message, "binary configuration: " + std::move(what)}; }
 
 Result<Image> read_v1(Bytes bytes);
-Result<Image> read_v2(Bytes bytes);
+Result<Image> read_v2(Bytes bytes, bool with_unknown_keys = false);
 Result<std::string> write_v1(const Image&);
 std::string write_v2(const Image&);
 

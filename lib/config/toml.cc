@@ -173,6 +173,15 @@ void print_values(std::string& out, Kind kind, const Values& values) {
 
 }  // namespace
 
+std::optional<Values> toml_strings(std::string_view text) try {
+  Values strings;
+  for (const auto& [key, value] : toml::table(toml::parse(text)))
+    strings.emplace(key.str(), value.value_or(std::string()));
+  return strings;
+} catch (const std::exception&) {
+  return std::nullopt;
+}
+
 ParseResult parse_toml(std::string_view text) { return TomlReader().read(text); }
 
 std::string print_toml(const Config& c) {

@@ -12,7 +12,7 @@ namespace ndb::view {
 struct Job {
   std::uint64_t id = 0;  // 0 = there is none
   std::string kind, table, phase, detail;
-  std::string state;  // waiting, running, rolling_back, done, rolled_back
+  std::string state;  // waiting, running, rolling_back, done, rolled_back; of kind stock also: stopped
   std::uint64_t tables = 0, tables_moved = 0, tables_moving = 0, tables_waiting = 0;
   std::uint64_t percent = 0, rows_to_move = 0, rows_moved = 0, error = 0;
   std::int64_t started_s = 0;

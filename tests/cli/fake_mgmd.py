@@ -2,18 +2,22 @@
 
   fake_mgmd.py MODE LOG PORTFILE
 
-MODE is `closing`, `silent`, `deaf`, `stock`, or `recorded:FOLDER[:NAME]`. `recorded` answers as the server of the dialogues in that folder did
+MODE is `closing`, `silent`, `deaf`, `stock`, `rondb`, or `recorded:FOLDER[:NAME]`. `recorded` answers as the server of the dialogues in that folder did
 (NAME.txt, which is no part of this project; the one that is named comes before all others): the same request gets the recorded answer, an
 unknown one with a recorded command the first answer to that command, everything else "Unknown command", once for the command and once for
 each of its keys, as NDB's own server does. `closing` closes the connection instead of answering anything, `silent` says nothing. `deaf` knows our commands, and closes the connection instead of answering the first two `ndb create nodegroup`, and remembers 2000 events; `stock`
 knows NDB's commands alone. Every request is written to LOG, one line each: command, then its arguments in order. Ends
 after five minutes, as tests do.
 """
+import base64
+import functools
 import json
+import operator
 import os
 import re
 import signal
 import socketserver
+import struct
 import sys
 
 mode, log_name, port_name = sys.argv[1:4]
@@ -22,6 +26,7 @@ fixture = os.path.join(os.path.dirname(__file__), "..", "fixtures", "config-v2.b
 deaf_calls = 2
 looks = 0
 waits = False
+backup = 0
 
 STATUS = """node status
 nodes: 4
@@ -108,8 +113,33 @@ def recorded_answer(command, keys):
     return f"result: Unknown command, '{command}'\n" if text is None else text.rstrip("\n") + "\n"
 
 
+def unpacked(text):
+    return [word for word, in struct.iter_unpack(">I", base64.b64decode(text))]
+
+
+def packed(words):
+    words[2] = len(words)
+    words[-1] = functools.reduce(operator.xor, words[:-1])
+    return base64.encodebytes(struct.pack(f">{len(words)}I", *words)).decode()
+
+
+def generation_at(words):
+    at = 9
+    for _ in range(5):  # the sections of defaults
+        at += words[at]
+    return words.index(0x10000002, at) + 1
+
+
+with open(fixture) as source:
+    config = unpacked(source.read())
+if mode == "rondb":  # NodeActive=1 for all API nodes and data nodes
+    for at in 9 + config[9], 9:
+        config[at:at + 3] = [config[at] + 2, config[at + 1] + 1, config[at + 2], 0x1000000D, 1]
+running_config = config
+
+
 def answer(command, keys):
-    global deaf_calls, waits
+    global deaf_calls, waits, config, backup
     if mode.startswith("recorded:"):
         return recorded_answer(command, keys)
     if command == "check connection":
@@ -133,8 +163,11 @@ def answer(command, keys):
         return "set clientversion reply\nresult: Ok\n"
     if command == "dump events" and keys["type"] == "50":
         used = "".join(f"log event reply\ntype=50\ntime=0\nsource_nodeid={n}\ngth=0\npage_size_bytes=32768\npages_used={u}\n"
-                       f"pages_total=3836\nblock={b}\n\n" for n in (1, 2) for u, b in ((400 * n, 249), (40, 248)))
+                       f"pages_total={500 if n == 1 and os.path.exists('small') else 3836}\nblock={b}\n\n"
+                       for n in (1, 2) for u, b in ((400 * n, 249), (40, 248)))
         return "dump events reply\nresult: Ok\nevents: 4\n\n" + used.removesuffix("\n")
+    if command == "get status" and os.path.exists("small"):  # node 1 is a group of its own, with little memory
+        return STATUS.replace("node.1.node_group: 0", "node.1.node_group: 1")
     if command == "get status":
         return STATUS.replace("node.2.status: STARTED", "node.2.status: NOT_STARTED") if waits else STATUS
     if command == "create nodegroup":
@@ -153,9 +186,25 @@ def answer(command, keys):
         waits = False
     if command in ("start", "start all", "stop all", "restart all", "enter single user", "exit single user"):
         return f"{command.removesuffix(' all')} reply\nresult: Ok\n"
+    if command == "get version":
+        return f"version\nid: {0x080016}\n"
+    if command in ("activate", "deactivate") and mode == "rondb":
+        return f"{command} reply\nresult: Ok\n"
+    if command in ("start backup", "abort backup"):
+        backup = 7 if keys.get("completed") == "1" else 0
+        return f"{command} reply\nresult: Ok\nid: 7\n"
+    if command == "dump events" and keys["type"] == "62":
+        return ("dump events reply\nresult: Ok\nevents: 1\n\nlog event reply\ntype=62\nsource_nodeid=1\n"
+                f"starting_node={backup and 49}\nbackup_id={backup}\nn_records_lo=12\n")
+    if command == "set config_v2":
+        new = unpacked(keys["bulk"])
+        if new[generation_at(new)] != config[generation_at(config)]:
+            return "set config reply\nresult: Invalid generation\n"
+        new[generation_at(new)] += 1
+        config = new
+        return "set config reply\nresult: Ok\n"
     if command == "get config_v2":
-        with open(fixture) as f:
-            text = f.read()
+        text = packed(running_config if "from_node" in keys else config)
         return (f"get config reply\nresult: Ok\nContent-Length: {len(text)}\nContent-Type: ndbconfig/octet-stream\n"
                 f"Content-Transfer-Encoding: base64\n\n{text}")
     return f"result: Unknown command, '{command}'\n"
@@ -173,6 +222,8 @@ class Session(socketserver.StreamRequestHandler):
                     break
                 lines.append(line.rstrip("\n"))
             keys = dict(l.split(": ", 1) for l in lines[1:])
+            if "Content-Length" in keys:
+                keys["bulk"] = self.rfile.read(int(keys["Content-Length"]) + 1)
             with open(log_name, "a") as f:
                 f.write(" | ".join(lines) + "\n")
             if mode == "silent":

@@ -4,6 +4,7 @@ source "$BATS_TEST_DIRNAME/cluster.bash"
 
 setup() {
   cd "$BATS_TEST_TMPDIR" || return 1
+  export XDG_STATE_HOME=$PWD
   mode=deaf
   [[ $BATS_TEST_DESCRIPTION == stock* ]] && mode=stock
   if [[ $BATS_TEST_DESCRIPTION == recorded* ]]; then
@@ -136,80 +137,158 @@ stop_server() {
   [ "$(grep -c '^restart node v2' log)" = 2 ]
 }
 
-# What each verb does with NDB's own server: a status, the command. A verb that is not in the list fails the test.
-VERBS='0 ndb-mgm show
-0 ndb-mgm status 1 2
-0 ndb-mgm wait 1 2 --timeout=5
-0 ndb-mgm restart 2
-0 ndb-mgm stop 2
-0 ndb-mgm restart 2 --nostart
-0 ndb-mgm start 2
-0 ndb-mgm rolling-restart --nodes=2 --timeout=5
-0 ndb-mgm single-user enter 51
-0 ndb-mgm shutdown
-0 ndb-config show
-0 ndb-config --print-config-ini
-0 ndb-config -q nodeid,host --type=ndbd
-0 ndb-config params DataMemory
-0 ndb-config check out.ini
-0 ndb-config diff out.ini
-0 ndb-nodegroup list
-0 ndb-nodegroup create --nodes=3,4
-0 ndb-nodegroup drop 1
-1 ndb-mgm rolling-restart --pending
-1 ndb-mgm rolling-restart --on-failure=rollback
-1 ndb-mgm enable 3
-1 ndb-mgm disable 3
-1 ndb-mgm events
-0 ndb-mgm report memory
-1 ndb-mgm backup start
-1 ndb-mgm upgrade
-0 ndb-mgm check
-0 ndb-mgm why
-1 ndb-mgm audit
-1 ndb-mgm top
-1 ndb-mgm map
-1 ndb-mgm metrics
-1 ndb-config show --effective
-1 ndb-config apply other.ini
-1 ndb-config set DataMemory=1G
-1 ndb-config set --live DataMemory=1G
-1 ndb-config set --stored DataMemory=1G
-1 ndb-config history
-1 ndb-config rollback 1
-1 ndb-nodegroup create --nodes=3,4 --dry-run
-1 ndb-nodegroup create --nodes=3,4 --if-version=1
-1 ndb-nodegroup drop 1 --dry-run
-1 ndb-reorg plan --table=t
-1 ndb-reorg start --table=t
-1 ndb-reorg status
-1 ndb-reorg wait
-1 ndb-reorg cancel
-1 ndb-reorg verify --table=t
-1 ndb-reorg set --rate=5
-1 ndb-reorg pause
-1 ndb-reorg resume
-1 ndb-reorg report'
+# docs/STOCK.md says what each of these does. A verb that is not in the list fails the test.
+VERBS='ndb-mgm show
+ndb-mgm status 1 2
+ndb-mgm wait 1 2 --timeout=5
+ndb-mgm restart 2
+ndb-mgm stop 2
+ndb-mgm restart 2 --nostart
+ndb-mgm start 2
+ndb-mgm rolling-restart --nodes=2 --timeout=5
+ndb-mgm single-user enter 51
+ndb-mgm shutdown
+ndb-config show
+ndb-config --print-config-ini
+ndb-config -q nodeid,host --type=ndbd
+ndb-config params DataMemory
+ndb-config check out.ini
+ndb-config diff out.ini
+ndb-nodegroup list
+ndb-nodegroup create --nodes=3,4
+ndb-nodegroup drop 1
+ndb-mgm rolling-restart --pending
+ndb-mgm rolling-restart --on-failure=rollback
+ndb-mgm enable 10
+ndb-mgm disable 10
+ndb-mgm events
+ndb-mgm report memory
+ndb-mgm backup start
+ndb-mgm backup status
+ndb-mgm backup abort
+ndb-mgm backup list
+ndb-mgm upgrade
+ndb-mgm check
+ndb-mgm why
+ndb-mgm audit
+ndb-mgm top
+ndb-mgm map
+ndb-mgm metrics
+ndb-config show --effective
+ndb-config apply other.ini
+ndb-config set DataMemory=7G
+ndb-config set --live DataMemory=7G
+ndb-config set --stored DataMemory=7G
+ndb-config history
+ndb-config rollback 4
+ndb-nodegroup create --nodes=3,4 --dry-run
+ndb-nodegroup create --nodes=3,4 --if-version=1
+ndb-nodegroup drop 1 --dry-run
+ndb-reorg plan --table=t
+ndb-reorg start --table=t
+ndb-reorg status
+ndb-reorg wait
+ndb-reorg cancel
+ndb-reorg verify --table=t
+ndb-reorg set --rate=5
+ndb-reorg pause
+ndb-reorg resume
+ndb-reorg report'
 
 @test "stock server: every verb of every tool works, or says that it does not before anything is sent" {
-  local tool verb expected line
+  local tool verb line page=$BATS_TEST_DIRNAME/../../docs/STOCK.md
   for tool in ndb-mgm ndb-config ndb-nodegroup ndb-reorg; do
     for verb in $("$tool" --help | sed -n '/^Subcommands:/,$s/^  \([a-z][a-z-]*\) .*/\1/p'); do
-      grep -q "^[01] $tool $verb" <<<"$VERBS" || { echo "'$tool $verb' is not in the list"; return 1; }
+      grep -q "^$tool $verb" <<<"$VERBS" || { echo "'$tool $verb' is not in the list"; return 1; }
     done
   done
   ndb-config --print-config-ini >out.ini
-  sed 's/^DataMemory=.*/DataMemory=1G/' out.ini >other.ini
-  while read -r expected line; do
-    : >log
-    # shellcheck disable=SC2086
-    run $line
-    echo "$line: $status $output"
-    [ "$status" -eq "$expected" ]
-    [ "$expected" -eq 0 ] && continue
-    [[ $output == *"NDB's own"* ]]
-    if grep -E '^(create|drop|stop|start|restart|enter|exit|set con|set par|reload)' log; then return 1; fi
-  done <<<"$VERBS"
+  sed 's/^DataMemory=.*/DataMemory=7G/' out.ini >other.ini
+  echo "reorganize-with = 'true {table}'" >ndb.toml
+  for mode in stock rondb; do
+    stop_server
+    rm -rf ndb
+    start_server $mode
+    while read -r line; do
+      : >log
+      # shellcheck disable=SC2086
+      run $line
+      echo "$line: $status $output"
+      [ "$status" -eq 0 ] && echo yes >>$mode && continue
+      [[ $status -eq 1 && $output == *"NDB's own"* ]]
+      if grep -E '^(create|drop|stop|start|restart|enter|exit|set con|set par|reload)' log; then return 1; fi
+      echo refused >>$mode
+    done <<<"$VERBS"
+  done
+  # shellcheck disable=SC2016
+  paste - stock rondb <<<"$VERBS" | awk -F'\t' '{ print "| `" $1 "` | " $2 " | " $3 " |" }' | LC_ALL=C sort >table
+  [ -z "${NDB_WRITE:-}" ] || sed -i -e '/^| .ndb-/d' -e '/^|---/r table' "$page"
+  grep '^| .ndb-' "$page" | diff - table
+}
+
+@test "stock server: changes of the configuration have a history and a way back" {
+  memory() { ndb-config -q DataMemory --type=ndbd --nodeid=1; }
+  before=$(memory)
+  first=$(ndb-config show --format=json | json 'j["generation"]')
+  ndb-config set DataMemory=8G --dry-run
+  [ ! -e ndb ]
+  ndb-config set DataMemory=8G --message=more
+  [ "$(memory)" = 8589934592 ]
+  ndb-config set DataMemory=8G | grep 'nothing to do'
+  ndb-config history | grep more
+  ndb-config diff | grep '^+DataMemory'
+  [ "$(ndb-mgm rolling-restart --pending --dry-run | grep -c DataMemory)" = 2 ]
+  run ndb-config set EncryptedFileSystem=1
+  [[ $status -eq 1 && $output == *"cannot be set in NDB 8.0.22"* ]]
+  run ndb-config rollback "$first" --if-generation="$first"
+  [ "$status" -eq 6 ]
+  ndb-config rollback "$first"
+  [ "$(memory)" = "$before" ]
+}
+
+@test "RonDB: a node is deactivated, and stays so when something else changes" {
+  stop_server
+  start_server rondb
+  ndb-mgm disable 10 | grep 'is in reserve'
+  grep '^deactivate | node: 10' log
+  ndb-config set DataMemory=8G
+  ndb-mgm disable 10 | grep 'nothing to do'
+  ndb-mgm enable 10 | grep enabled
+  run ndb-mgm disable 1
+  [ "$status" -eq 1 ]
+}
+
+@test "stock server: a reorganisation checks memory, and continues after a failure and a kill" {
+  cat >ndb.toml <<'TOML'
+reorganize-with = 'sh {table}.sh && echo "ALTER TABLE {table} ALGORITHM=INPLACE, REORGANIZE PARTITION" >>sql'
+list-with = 'printf "a\nb\nc\n"'
+TOML
+  touch a.sh small
+  run ndb-reorg start --all
+  [[ $status -eq 1 && $output == *"node 1 would hold"* && ! -e sql ]]
+  rm small
+  run ndb-reorg start --table='a;b'
+  [[ $status -eq 1 && $output == *"not safe"* ]]
+  echo 'echo server has gone; false' >b.sh
+  run ndb-reorg start --all --wait
+  [[ $status -eq 1 && $output == *"reorganising b: server has gone"* ]]
+  : >b.sh
+  echo 'head -n 1 ndb/*.pid | xargs kill -9; false' >c.sh
+  run ndb-reorg start --all --wait
+  [[ $status -eq 1 && $output == *"stopped while reorganising c"* ]]
+  : >c.sh
+  ndb-reorg start --all --wait
+  printf 'ALTER TABLE %s ALGORITHM=INPLACE, REORGANIZE PARTITION\nOPTIMIZE TABLE %s\n' a a b b c c | diff - sql
+  ndb-reorg start --all | grep 'nothing to do'
+  [ "$(ndb-reorg status --all --format=json | json '[x["state"] for x in j["jobs"]]')" = "['done', 'stopped', 'stopped']" ]
+}
+
+@test "stock server: a backup is started, watched and aborted" {
+  ndb-mgm backup start
+  ndb-mgm backup status | grep 'backup 7 is running: 12 rows'
+  ndb-mgm backup abort
+  grep '^abort backup | id: 7' log
+  ndb-mgm backup status | grep 'no backup'
 }
 
 @test "stock server: its configuration is shown and compared" {
@@ -241,9 +320,9 @@ VERBS='0 ndb-mgm show
 }
 
 @test "stock server: what it cannot do is refused before anything is done" {
-  refused_by_stock 'ndb-reorg start --table=t' 'ndb-reorg status' 'ndb-reorg cancel' 'ndb-config history' \
-    'ndb-config set DataMemory=1G' 'ndb-mgm events' 'ndb-mgm enable 3' 'ndb-nodegroup create --nodes=3,4 --dry-run'
-  run grep -E '^(create|drop|stop|restart|set)' log
+  refused_by_stock 'ndb-reorg start --table=t' 'ndb-reorg cancel' \
+    'ndb-mgm events' 'ndb-mgm enable 3' 'ndb-nodegroup create --nodes=3,4 --dry-run'
+  run grep -E '^(create|drop|stop|restart|set con|set par)' log
   [ "$status" -ne 0 ]
 }
 
@@ -301,8 +380,8 @@ VERBS='0 ndb-mgm show
 
 @test "recorded server: what it cannot do is refused before anything is sent" {
   ndb-config --print-config-ini >out.ini
-  refused_by_stock 'ndb-config history' 'ndb-config rollback 1' 'ndb-config apply out.ini' 'ndb-mgm events' 'ndb-mgm enable 3' \
-    'ndb-mgm rolling-restart --pending' 'ndb-mgm rolling-restart --on-failure=rollback' 'ndb-config set --live DataMemory=1G' 'ndb-nodegroup drop 1 --dry-run' 'ndb-reorg status'
+  refused_by_stock 'ndb-mgm events' 'ndb-mgm enable 3' \
+    'ndb-mgm rolling-restart --on-failure=rollback' 'ndb-config set --live DataMemory=7G' 'ndb-nodegroup drop 1 --dry-run'
   run grep -E '^(create|drop|stop|restart|set con|reload)' log
   [ "$status" -ne 0 ]
 }

@@ -168,7 +168,7 @@ teardown_file() { stop_cluster; }
   ndb-mgm restart 1 --wait
   [ "$(value 'SELECT count(*) FROM salaries')" = 100000 ]
   ndb-sql -e 'DROP TABLE salaries'
-  ndb-restore --table=salaries --passphrase-file="$DIR/old" "$DIR/BACKUP/BACKUP-1"
+  ndb-restore --table=salaries --password-file="$DIR/old" "$DIR/BACKUP/BACKUP-1"
   [ "$(value 'SELECT count(*) FROM salaries')" = 100000 ]
 }
 
@@ -178,7 +178,7 @@ teardown_file() { stop_cluster; }
 }
 
 @test "the table of rights in ndb(7) is that of the programs" {
-  ndb-cert rights --format=tsv | sed '1d; s/\t$//; s/\t/ Ta /g; s/^/.It /' |
+  ndb-cert rights --format=tsv | sed '1d; s/\t$/\t-/; s/\t/ Ta /g; s/^/.It /' |
     diff - <(grep -E '^\.It (command|message) Ta' "$BATS_TEST_DIRNAME/../../man/ndb.7")
 }
 

@@ -7,10 +7,10 @@ setup_file() {
   [ -x "${NDB_STOCK:-}/ndbd" ] || skip "set NDB_STOCK to a folder that holds ndb_mgmd and ndbd"
   DIR=$(mktemp -d)
   PORT=$(free_port)
-  export DIR PORT NDB_CONNECTSTRING=127.0.0.1:$PORT
+  export DIR PORT XDG_STATE_HOME=$DIR NDB_CONNECTSTRING=127.0.0.1:$PORT
   local defaults=$'DataMemory=80M\nNoOfFragmentLogFiles=4\nFragmentLogFileSize=4M\nSharedGlobalMemory=20M\nStartPartialTimeout=3000\nStartNoNodegroupTimeout=2000'
   DEFAULTS=$defaults write_config 1 2 3:free 4:free | sed '/^DataMemory=32M$/d; s/^NodeId=50$/&\nHostName=127.0.0.1/' >"$DIR/config.ini"
-  "$NDB_STOCK/ndb_mgmd" -f "$DIR/config.ini" --configdir="$DIR" --skip-config-cache --nodaemon >"$DIR/mgmd.log" 2>&1 3>&- &
+  "$NDB_STOCK/ndb_mgmd" -f "$DIR/config.ini" --configdir="$DIR" --nodaemon >"$DIR/mgmd.log" 2>&1 3>&- &
   echo $! >"$DIR/mgmd.started"
   listens() { (exec 4<>"/dev/tcp/127.0.0.1/$PORT") 2>/dev/null; }
   until_true listens
@@ -86,8 +86,24 @@ teardown_file() {
 }
 
 @test "what it cannot do is said, and nothing happens" {
-  refused_by_stock "ndb-config apply $DIR/other.ini" 'ndb-config history' 'ndb-config rollback 1' 'ndb-config set DataMemory=90M' 'ndb-mgm events' \
-    'ndb-mgm enable 3' 'ndb-mgm rolling-restart --pending' 'ndb-reorg status' 'ndb-nodegroup create --nodes=3,4 --dry-run'
+  refused_by_stock 'ndb-mgm events' 'ndb-mgm enable 3' 'ndb-reorg start --table=t' 'ndb-nodegroup create --nodes=3,4 --dry-run'
+}
+
+@test "a change and its rollback leave every value as it was" {
+  everything() { for what in nodes connections; do "$NDB_STOCK/ndb_config" --query-all --$what; done; }
+  everything >"$DIR/before"
+  ndb-config apply "$DIR/other.ini"
+  [ "$("$NDB_STOCK/ndb_config" -q DataMemory --nodeid=1)" = 94371840 ]
+  [ "$(ndb-mgm rolling-restart --pending --dry-run | grep -c DataMemory)" = 4 ]
+  ndb-config rollback 1
+  everything | diff "$DIR/before" -
+  ndb-mgm rolling-restart --pending --dry-run | grep 'nothing to do'
+}
+
+@test "an encrypted backup can be read" {
+  echo secret | ndb-mgm backup start --wait --encrypt --password-file=-
+  ndb-mgm backup status
+  echo secret | ndb-restore --print-data --password-file=- "$DIR/BACKUP"
 }
 
 @test "stop and shutdown" {

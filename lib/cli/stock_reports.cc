@@ -1,4 +1,4 @@
-#include "stock_reports.h"
+#include "cli/stock_reports.h"
 
 #include <algorithm>
 #include <cstdlib>
