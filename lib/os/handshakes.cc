@@ -1,7 +1,8 @@
 #include "os/handshakes.h"
 
 #include <sched.h>
-#include <sys/resource.h>
+
+#include "os/real_time.h"
 
 namespace ndb::os {
 
@@ -16,10 +17,7 @@ bool Handshakes::submit(const std::string& host, bool begun, Task task) {
 }
 
 void Handshakes::work(const std::stop_token& stop) {
-  constexpr int kNiceness = 10;
-  const sched_param none{};
-  ::sched_setscheduler(0, SCHED_BATCH, &none);  // on Linux both concern this thread only
-  ::setpriority(PRIO_PROCESS, 0, kNiceness);
+  run_in_background();
   std::unique_lock lock(mutex_);
   for (std::string last; changed_.wait(lock, stop, [&] { return !waiting_.empty(); }) && !stop.stop_requested();
        lock.lock()) {

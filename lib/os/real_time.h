@@ -11,4 +11,7 @@ namespace ndb::os {
 // (`on` false) is always allowed.
 Failure set_real_time(bool on);
 
+// The opposite: the calling thread interrupts no other when it wakes up, and gets a small share of a busy processor.
+void run_in_background();
+
 }  // namespace ndb::os

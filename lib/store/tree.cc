@@ -32,7 +32,12 @@ unsigned Tree::count_before(const Node* n, const Target& t) const {
   const E* e = entries<E>(n);
   const auto below = [](const E& x, std::uint64_t head) { return x.head() < head; };
   const E* const end = e + n->count;
-  const E* low = std::lower_bound(e, end, t.head, below);
+  constexpr unsigned kPerCacheLine = 64 / sizeof(E);
+  for (unsigned i = 0; n->level == 0 && i < n->count; i += kPerCacheLine) __builtin_prefetch(e + i);  // leaves are cold
+  const E* low = e;
+  for (std::size_t left = n->count; left > 0; left /= 2) {  // std::lower_bound without a branch
+    low += std::size_t{below(low[left / 2], t.head)} * (left - left / 2);
+  }
   if (low == end || low->head() != t.head) return static_cast<unsigned>(low - e);
   const E* high = t.head == UINT64_MAX ? end : std::lower_bound(low, end, t.head + 1, below);
   while (low < high) {

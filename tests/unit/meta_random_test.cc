@@ -194,6 +194,8 @@ class Chaos {
     }
     if (random_.chance(c.running_backup() == nullptr ? 0.06 : 0.4)) return backup(c);
     if (random_.chance(0.02)) return RaiseLevel{static_cast<std::uint8_t>(random_.between(1, kNewestLevel + 1))};
+    if (const Job* j = c.next_job_to_run(); j != nullptr && random_.chance(j->tables.empty() ? 0.3 : 0.02))
+      return ContinueReorg{j->id + (random_.chance(0.25) ? 1 : 0)};
     if (random_.chance(0.1)) return redefine(c);
     if (dice < 6) return config(c);
     if (dice < 24) return joins();
@@ -211,8 +213,6 @@ class Chaos {
     if (dice < 94) return c.running_job() != nullptr || random_.chance(0.1) ? abort(c) : start_reorg();
     if (dice < 96) return SetSingleUser{static_cast<NodeId>(random_.chance(0.8) ? 0 : random_.between(49, 53))};
     if (dice < 98) return SetNodeEnabled{node(), random_.chance(0.8)};
-    if (const Job* next = c.next_job_to_run(); next != nullptr && next->tables.empty())
-      return ContinueReorg{next->id + (random_.chance(0.25) ? 1 : 0)};
     return advance(c);
   }
 
