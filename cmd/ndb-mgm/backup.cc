@@ -15,6 +15,7 @@
 #include "os/files.h"
 #include "text/json.h"
 #include "cli/stock_reports.h"
+#include "cli/config.h"
 
 namespace ndb::cli {
 namespace {
@@ -141,6 +142,13 @@ struct BackupCommand final : Command {
     if (lag_s == 0 || lag_s > 3600) return tool.usage("--lag is between 1 and 3600");
     ArchiveOptions o{directory, {}, static_cast<Time>(lag_s) * kSecond, nodaemon, change.dry_run};
     if (const int status = read_seal(tool, &o.seal)) return status;
+    if (subject == "start" && !encrypt) {
+      const config::Config c = read_config(tool)->config;
+      if (std::ranges::any_of(c.nodes, [&](const auto& n) {
+            return n.kind == config::Kind::ndbd && config::effective(c, n, "EncryptedFileSystem") == "1";
+          }))
+        return tool.refuse("this cluster encrypts its files, so its archive needs --encrypt");
+    }
     return subject == "start"  ? start_archive(tool, o)
            : subject == "stop" ? stop_archive(tool, o)
                                : show_archive(tool, o);
@@ -156,7 +164,7 @@ struct BackupCommand final : Command {
         std::find_if(all->begin(), all->end(), [&](const BackupRow& x) { return x.kept() && (id == 0 || x.id == id); });
     if (b == all->end())
       return tool.fail({Error::no_such_backup, "there is no complete backup" + (id == 0 ? "" : " " + subject)});
-    const auto passphrase = read_passphrase(password_file);
+    const auto passphrase = read_passphrase(password_file, true);
     if (!passphrase) return tool.fail(passphrase.failure());
     const auto cluster = connect_cluster(tool.connectstring);
     if (!cluster) return tool.fail(cluster.failure());

@@ -6,7 +6,7 @@
 
 namespace ndb::cli {
 
-Result<std::string> read_passphrase(const std::string& file) {
+Result<std::string> read_passphrase(const std::string& file, bool all_lines) {
   if (file.empty()) {
     const char* value = std::getenv(kPassphraseVariable);
     return std::string(value == nullptr ? "" : value);
@@ -15,7 +15,7 @@ Result<std::string> read_passphrase(const std::string& file) {
   if (!text) return text.failure();
   std::string line = text->substr(0, text->find_first_of("\r\n"));
   if (line.empty()) return Failure{Error::bad_definition, "'" + file + "' has no passphrase in its first line"};
-  return line;
+  return all_lines ? text->substr(0, text->find_last_not_of("\r\n") + 1) : line;
 }
 
 }  // namespace ndb::cli

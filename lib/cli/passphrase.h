@@ -9,6 +9,6 @@ namespace ndb::cli {
 inline constexpr const char* kPassphraseVariable = "NDB_BACKUP_PASSPHRASE";
 
 // The first line of this file ("-": standard input); without a file the environment variable. Empty: neither is there.
-Result<std::string> read_passphrase(const std::string& file);
+Result<std::string> read_passphrase(const std::string& file, bool all_lines = false);
 
 }  // namespace ndb::cli

@@ -17,6 +17,28 @@ const char* affinity(meta::Type t) {
   return is_binary(t) ? "BLOB" : "TEXT";
 }
 
+const char* collation(meta::Type t) {
+  using meta::Type;
+  return t == Type::time                                                  ? "duration"
+         : t == Type::date || t == Type::datetime || t == Type::timestamp ? "moment"
+                                                                          : "binary";
+}
+
+template <meta::Type type>
+int compare_times(void*, int a_bytes, const void* a, int b_bytes, const void* b) {
+  meta::Column c;
+  c.type = type;
+  c.scale = 6;
+  const Bytes left(static_cast<const char*>(a), static_cast<std::size_t>(a_bytes)),
+      right(static_cast<const char*>(b), static_cast<std::size_t>(b_bytes));
+  store::Value x, y;
+  std::string scratch;
+  if (store::value_from_text(c, left, &x, &scratch) != Error::ok ||
+      store::value_from_text(c, right, &y, &scratch) != Error::ok)
+    return left.compare(right);
+  return (x.i > y.i) - (x.i < y.i);
+}
+
 // Two SELECTs are ours; subqueries could run for ever.
 int refuse_subqueries(void* selects, int action, const char*, const char*, const char*, const char*) {
   if (action == SQLITE_SELECT) return ++*static_cast<int*>(selects) <= 2 ? SQLITE_OK : SQLITE_DENY;
@@ -29,13 +51,15 @@ Checks::Checks(const meta::Table& t) : table_(t) {
   if (t.checks.empty()) return;
   sqlite3_open(":memory:", &db_);
   sqlite3_limit(db_, SQLITE_LIMIT_LENGTH, kCheckBytesMax);
+  sqlite3_create_collation(db_, "duration", SQLITE_UTF8, nullptr, compare_times<meta::Type::time>);
+  sqlite3_create_collation(db_, "moment", SQLITE_UTF8, nullptr, compare_times<meta::Type::datetime>);
   int selects = 0;
   sqlite3_set_authorizer(db_, refuse_subqueries, &selects);
   for (const meta::Check& check : t.checks) {
     std::string sql = "SELECT NOT (" + check.expression + "\n) FROM (SELECT 0";
     for (const std::uint16_t c : check.columns) {
-      char* column =
-          sqlite3_mprintf(", CAST(? AS %s) AS \"%w\"", affinity(t.columns[c].type), t.columns[c].name.c_str());
+      char* column = sqlite3_mprintf(", CAST(? AS %s) COLLATE %s AS \"%w\"", affinity(t.columns[c].type),
+                                     collation(t.columns[c].type), t.columns[c].name.c_str());
       sql += column;
       sqlite3_free(column);
     }

@@ -42,6 +42,12 @@ Failure WritePlan::cascade() {
       const Search* children = read(*target, wire::Op::read_exclusive) == nullptr ? nullptr : search(ref, parent);
       if (children == nullptr) continue;
       for (const RowName& child : children->found) {
+        if (child == changed[i] && !parent.moved.empty() &&
+            ref.target(parent.rules->shape, parent.moved, ref.key->columns) == target) {
+          // It refers to itself, and has a new key.
+          const RowName place = parent.rules->name_of(parent.moved);
+          if (Failure f = row(place).now.empty() ? Failure{} : act(ref, parent, place, &changed)) return f;
+        }
         if (!load(child) || !refers(ref, rows_.at(child), *target)) continue;
         referring.emplace_back(&ref, child, *target);
         if (Failure f = act(ref, parent, child, &changed)) return f;

@@ -77,7 +77,7 @@ bool BatchBuilder::remember(const meta::Tables::Pointer& t) {
   Followed& f = tables_[t->id];
   if (!f.table && t->since != 0) rebuilds_.emplace(t->since, t->id);
   if (f.table && meta::same_definition(*f.table->definition, *t)) return false;
-  retired_.push_back(std::exchange(f.table, std::make_shared<Table>(t, std::move(*shape))));
+  retired_.push_back(std::exchange(f.table, std::make_shared<Table>(Table{t, std::move(*shape)})));
   f.announced = false;
   return true;
 }

@@ -11,6 +11,10 @@
 #include <cstring>
 #include <utility>
 
+#include <map>
+
+#include "base/text.h"
+
 namespace ndb::feed {
 
 namespace {
@@ -154,20 +158,22 @@ Failure Opener::open(Bytes envelope, Bytes passphrase) {
   key_.clear();
   if (envelope.empty()) return {};
   if (envelope.size() != kRecipientBytes + kKeyBytes) return {Error::bad_message, "its key is damaged"};
-  if (passphrase.empty()) return {Error::bad_definition, "it is encrypted: give its passphrase"};
+  if (passphrase.empty()) return {Error::bad_definition, "it is encrypted: give its passphrase with --password-file"};
   const Bytes recipient = envelope.substr(kSaltBytes, kKeyBytes), once = envelope.substr(kRecipientBytes);
   // An archive has thousands of files with one salt, and deriving the key takes 0.1 s.
-  thread_local std::string last;
-  thread_local PrivateKey own;
+  thread_local std::map<std::string, PrivateKey> derived;
   const Bytes salt = envelope.substr(0, kSaltBytes);
-  if (const std::string input = std::string(salt).append(passphrase); !own || input != last) {
-    own = key_of_passphrase(passphrase, salt);
-    last = input;
+  std::vector<Bytes> candidates = split_words(passphrase, "\r\n");  // encrypted nodes may differ in their passwords
+  candidates.push_back(passphrase);
+  for (const Bytes candidate : candidates) {
+    PrivateKey& own = derived[std::string(salt).append(candidate)];
+    if (!own) own = key_of_passphrase(candidate, salt);
+    if (!own) return {Error::os_failed, "too little memory to derive a key from the passphrase"};
+    if (public_key(own) != recipient) continue;
+    key_ = shared_key(own, once, recipient, once);
+    return key_.empty() ? Failure{Error::bad_message, "its key is damaged"} : Failure{};
   }
-  if (!own) return {Error::os_failed, "too little memory to derive a key from the passphrase"};
-  if (public_key(own) != recipient) return {Error::bad_definition, "the passphrase is wrong"};
-  key_ = shared_key(own, once, recipient, once);
-  return key_.empty() ? Failure{Error::bad_message, "its key is damaged"} : Failure{};
+  return {Error::bad_definition, "the passphrase is wrong"};
 }
 
 Result<Bytes> Opener::unseal(std::uint32_t number, Bytes about, std::uint8_t flags, std::size_t plain_bytes,

@@ -57,6 +57,7 @@ std::shared_ptr<const Credentials::Loaded> Credentials::current() {
 Failure Credentials::load(Loaded* into) const {
   const auto revoked = read_revoked(directory_);
   if (!revoked) return revoked.failure();
+  if (into->revoked && !*revoked) return {Error::tls_failed, "'" + directory_ + kRevokedFile + "' is missing"};
   into->revoked = *revoked;
   const auto chain = read_certificates(stem_ + kCertificateSuffix);
   const auto key = chain ? read_private_key(stem_ + kKeySuffix) : chain.failure();

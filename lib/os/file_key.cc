@@ -6,6 +6,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <filesystem>
+
 #include "base/check.h"
 #include "base/hash.h"
 #include "feed/seal.h"
@@ -93,7 +95,7 @@ Result<std::shared_ptr<const FileKey>> FileKey::of(const std::string& directory)
   if (!exists(key_path(directory))) return std::shared_ptr<const FileKey>();
   if (!has_password())
     return {Error::not_authorised, "the files in '" + directory + "' are encrypted; give --filesystem-password-file"};
-  if (g_secrets.directory != directory) {
+  if (std::error_code unused; !std::filesystem::equivalent(g_secrets.directory, directory, unused)) {
     const auto key = unwrap_key(key_path(directory), g_secrets.password);
     if (!key) return key.failure();
     g_secrets.directory = directory;

@@ -9,6 +9,7 @@
 #include "sql/scratch.h"
 #include "sql/tokens.h"
 #include "store/row.h"
+#include "store/text.h"
 
 namespace ndb::sql {
 
@@ -83,7 +84,13 @@ Failure parse_default(const Scratch& db, const std::string& expression, meta::Co
       })) {
     return bad("column '" + c->name + "': the default '" + expression + "' cannot be read");
   }
-  c->default_value = value;
+  // SQLite would round a long number.
+  std::string literal = expression, scratch;
+  std::erase_if(literal, [](char x) { return x == '(' || x == ')' || x == ' '; });
+  const bool number = literal.find_first_not_of("0123456789.", literal.starts_with('-')) == std::string::npos;
+  c->default_value = number && value && value->find('.') != std::string::npos ? literal : value;
+  if (store::Value v; value && store::value_from_text(*c, *c->default_value, &v, &scratch) != Error::ok)
+    return bad("column '" + c->name + "': the default " + expression + " does not fit its type");
   return {};
 }
 

@@ -14,6 +14,7 @@
 #include "sql/row_source.h"
 #include "sql/state.h"
 #include "sql/tokens.h"
+#include "base/text.h"
 
 namespace ndb::sql {
 
@@ -181,13 +182,24 @@ int column(sqlite3_vtab_cursor* cursor, sqlite3_context* ctx, int i) {
   return SQLITE_OK;
 }
 
+// Whether such an event in the parent changes rows of the child.
+bool follows(const meta::Table& child, const client::Table& parent, meta::Action meta::ForeignKey::*event) {
+  return std::ranges::any_of(child.foreign, [&](const meta::ForeignKey& k) {
+    return k.*event > meta::Action::restrict && same_name(k.parent, parent.name());
+  });
+}
+
 int rowid(sqlite3_vtab_cursor* cursor, sqlite3_int64* number) {
   auto& c = *static_cast<Cursor*>(cursor);
   VirtualTable& t = table_of(c.pVtab);
   if (c.rows.image().empty()) return SQLITE_ERROR;
   t.outgrown = t.outgrown || t.table.shape().is_newer(c.rows.image());
   store::KeyBuffer buffer;
-  *number = t.state->row_numbers[t.table.id()].of(t.table.shape().key_of(c.rows.image(), buffer));
+  const std::string key(t.table.shape().key_of(c.rows.image(), buffer));
+  *number = t.state->row_numbers[t.table.id()].of(key);
+  t.replaced.erase(key);
+  if (t.written && follows(t.table.definition(), t.table, &meta::ForeignKey::on_update))
+    t.as_read[key] = c.rows.image();
   return SQLITE_OK;
 }
 
@@ -316,6 +328,41 @@ Failure look_for_key(VirtualTable& t, Bytes key, bool* there) {
   return f;
 }
 
+// OR REPLACE deletes the row that has the key. Unless children notice that, overwriting it is the same.
+Failure make_way(VirtualTable& t, const std::string& key) {
+  t.replaced.insert(key);
+  for (const std::string& name : t.table.definition().children) {
+    const auto catalog = t.state->cluster->catalog();
+    const meta::Table* child = catalog->table(name);
+    if (child == nullptr || !follows(*child, t.table, &meta::ForeignKey::on_delete)) continue;
+    bool there = false;
+    if (Failure f = look_for_key(t, key, &there); f || !there) return f;
+    const Failure f = change(t, wire::Op::remove, key, {});
+    return f ? f : t.state->flush();
+  }
+  return {};
+}
+
+// Columns that the statement leaves alone keep what the cascades of its earlier rows have written.
+Failure keep_cascades(VirtualTable& t, const std::string& key, Writer* image) {
+  const auto read = t.as_read.extract(key);
+  if (Failure f = read && t.state->collected > 0 ? t.state->flush() : Failure{}; f || !read) return f;
+  const auto* now = t.state->own(t.table.id(), key);
+  if (now == nullptr) return {};
+  if (!*now)
+    return {Error::illegal_change,
+            "the statement has moved or deleted a row that it has yet to update; update one row at a time"};
+  const store::RowShape& shape = t.table.shape();
+  const Writer wanted = std::exchange(*image, {});
+  std::vector<store::Value> values;
+  for (std::uint16_t c = 0; c < shape.columns(); c++) {
+    const bool same = shape.is_null(wanted.view(), c) == shape.is_null(read.mapped(), c) &&
+                      shape.stored(wanted.view(), c) == shape.stored(read.mapped(), c);
+    values.push_back(shape.get(same ? Bytes(**now) : wanted.view(), c));
+  }
+  return {shape.encode(values, *image), {}};
+}
+
 // Writes a row: a new one (`old_key` is null), or in place of the one with that key. OR IGNORE skips a row that
 // conflicts with others, OR REPLACE removes the others.
 Failure put(VirtualTable& t, const std::string* old_key, const std::string& key, Bytes image) {
@@ -339,6 +386,7 @@ Failure put(VirtualTable& t, const std::string* old_key, const std::string& key,
     }
   }
   if (in_place) return change(t, wire::Op::replace, key, image);
+  if (Failure f = conflict == SQLITE_REPLACE ? make_way(t, key) : Failure{}) return f;
   if (old_key != nullptr) {
     if (Failure f = change(t, wire::Op::remove, *old_key, image)) return f;
   }
@@ -365,8 +413,10 @@ int update(sqlite3_vtab* v, int argc, sqlite3_value** argv, sqlite3_int64* inser
     f = change(t, wire::Op::remove, old_key, {});
     return f ? failed(t, f) : SQLITE_OK;
   }
+  if (had && t.replaced.contains(old_key)) return SQLITE_OK;
   Writer image;
   f = encode_row(t, had ? &old_key : nullptr, argv + 2, &image);
+  if (!f && had) f = keep_cascades(t, old_key, &image);
   if (!f) {
     store::KeyBuffer buffer;
     const std::string key(t.table.shape().key_of(image.view(), buffer));
@@ -381,6 +431,8 @@ int update(sqlite3_vtab* v, int argc, sqlite3_value** argv, sqlite3_int64* inser
 int begin(sqlite3_vtab* v) {
   table_of(v).state->begin();
   table_of(v).written = true;
+  table_of(v).as_read.clear();
+  table_of(v).replaced.clear();
   return SQLITE_OK;
 }
 

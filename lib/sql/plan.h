@@ -16,6 +16,9 @@ struct VirtualTable : sqlite3_vtab {
   bool written = false;   // by the transaction that is open
   bool ignores = false;   // its last change was OR IGNORE
   bool outgrown = false;  // rows have columns that were added since `table` was looked up
+  // SQLite computes all new rows of an UPDATE before it writes the first, which may affect the others.
+  std::map<std::string, std::string> as_read;  // by key, if the table's updates cascade to itself
+  std::set<std::string> replaced;              // keys whose rows OR REPLACE has deleted
 };
 inline VirtualTable& table_of(sqlite3_vtab* t) { return *static_cast<VirtualTable*>(t); }
 

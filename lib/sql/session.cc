@@ -81,9 +81,14 @@ bool Session::in_transaction() const { return sqlite3_get_autocommit(state_->db)
 std::int64_t Session::changes() const { return state_->changing ? sqlite3_changes64(state_->db) : 0; }
 std::vector<std::shared_ptr<const meta::Table>> Session::tables() const {
   std::vector<std::shared_ptr<const meta::Table>> all;
-  for (const auto& [id, t] : state_->cluster->catalog()->tables) {
-    if (t->owner == 0) all.push_back(t);
-  }
+  const auto catalog = state_->cluster->catalog();
+  std::set<TableId> listed;
+  const std::function<void(const meta::Table*)> add = [&](const meta::Table* t) {  // parents first
+    if (t == nullptr || t->owner != 0 || !listed.insert(t->id).second) return;
+    for (const meta::ForeignKey& key : t->foreign) add(catalog->table(key.parent));
+    all.push_back(catalog->tables.at(t->id));
+  };
+  for (const auto& [id, t] : catalog->tables) add(t.get());
   return all;
 }
 void Session::set_durable(bool on) { state_->durable = on; }

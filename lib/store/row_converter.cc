@@ -39,7 +39,7 @@ Failure RowConverter::convert(Bytes image, Writer& out, const Value* last) const
       continue;
     }
     if (const Error e = value_from_text(to, text, &values[i], &texts.emplace_front()); e != Error::ok)
-      return {e, fmt::format("column '{}': '{}' is no value of its type", to.name, text.substr(0, 60))};
+      return {e, fmt::format("column '{}': the value does not fit the type", to.name)};
   }
   if (last != nullptr) values.back() = *last;
   const Error e = to_.encode(values, out);

@@ -66,7 +66,7 @@ const std::string& Answer::value(const std::string& key) const {
 Failure Answer::failure() const {
   if (header == "Authorization failed")
     return {Error::tls_failed,
-            "the management server requires a certificate; give its directory with --ndb-tls-search-path"};
+            "the management server requires a certificate; --ndb-tls-search-path has none that this user can read"};
   const std::string& result = value("result");
   if (result.empty() || result == "Ok") return {};
   const std::size_t dash = result.find('-');

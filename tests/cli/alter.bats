@@ -125,6 +125,32 @@ numbers() { # TABLE ROWS
   [ "$(stored_rows doc\$side)" -eq 0 ]
 }
 
+@test "an UPDATE sees what its earlier rows have done" {
+  sql 'CREATE TABLE chain (id INT PRIMARY KEY, up INT REFERENCES chain (id) ON UPDATE CASCADE);
+    INSERT INTO chain VALUES (1, 1), (2, 1), (3, 2), (4, 3); UPDATE chain SET id = id + 10;
+    BEGIN; UPDATE chain SET id = id + 10; COMMIT'
+  gives 'SELECT * FROM chain ORDER BY id' '21,21 22,21 23,22 24,23'
+  sql "CREATE TABLE pair (id INT PRIMARY KEY, v TEXT); INSERT INTO pair VALUES (1, 'a'), (2, 'b'); UPDATE OR REPLACE pair SET id = id + 1"
+  gives 'SELECT v FROM pair WHERE id = 2' a
+}
+
+@test "REPLACE deletes children, and .schema lists parents first" {
+  sql 'CREATE TABLE elder (id INT PRIMARY KEY); CREATE TABLE younger (id INT PRIMARY KEY REFERENCES elder (id) ON DELETE CASCADE);
+    INSERT INTO elder VALUES (1), (2), (3), (4); INSERT INTO younger VALUES (2), (3), (4); ALTER TABLE elder MODIFY id BIGINT;
+    UPDATE OR REPLACE elder SET id = 2 WHERE id = 1; REPLACE INTO elder VALUES (3)'
+  gives 'SELECT id FROM younger' 4
+  [ "$(echo .schema | ndb-sql | grep -om 1 'elder\|younger')" = elder ]
+}
+
+@test "defaults keep all digits, and checks compare times as times" {
+  sql "CREATE TABLE fine (t TIME PRIMARY KEY CHECK (t BETWEEN '9:00:00' AND '20:00:00'), d DATETIME CHECK (d > '2020-01-01'),
+    u BIGINT UNSIGNED DEFAULT 18446744073709551615, m DECIMAL(22, 2) DEFAULT -12345678901234567.89); INSERT INTO fine (t) VALUES ('10:00:00')"
+  gives 'SELECT u, m FROM fine' 18446744073709551615,-12345678901234567.89
+  refused "INSERT INTO fine (t) VALUES ('100:00:00')" 9009
+  refused "INSERT INTO fine (t, d) VALUES ('11:00:00', '2020-01-01')" 9009
+  refused "CREATE TABLE odd (id INT PRIMARY KEY, n INT DEFAULT '1x')" 'does not fit'
+}
+
 @test "random statements give the same answers as in a local SQLite database" {
   python3 "$BATS_TEST_DIRNAME/differential.py" --statements "${NDB_STATEMENTS:-3000}" --seed "${NDB_SEED:-1}"
 }

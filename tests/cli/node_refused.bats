@@ -203,7 +203,7 @@ s = socket.socket(); s.bind(("127.0.0.1", int(sys.argv[1]))); s.listen(); print(
 
 @test "options of NDB's data node: times of the log, TLS" {
   start_mgmd 1 2
-  refused 1 "node 1 must use TLS" --ndb-nodeid=1 --ndb-mgm-tls=strict
+  refused 1 "ndb-node: node 1 must use TLS*" --ndb-nodeid=1 --ndb-mgm-tls=strict
   run ndb-node --ndb-nodeid=1 --ndb-log-timestamps=moon
   [ "$status" -eq 2 ]
   TZ=EST5 start_node 1 --ndb-log-timestamps=System --ndb-tls-search-path=/etc/tls --ndb-mgm-tls=Relaxed

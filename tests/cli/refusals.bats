@@ -72,7 +72,7 @@ end_transaction() {
   ndb-reorg start --table=u --drain=1
   local job
   job=$(ndb-reorg status --format=json | json 'j["id"]')
-  for command in 'ndb-nodegroup drop 1' 'ndb-sql -e ALTER~TABLE~u~NOWAIT~ADD~z~INT'; do
+  for command in 'ndb-nodegroup drop 1' 'ndb-sql -e ALTER~TABLE~u~NOWAIT~ADD~CHECK(id>0)'; do
     words=()
     for w in $command; do words+=("${w//\~/ }"); done
     run "${words[@]}"

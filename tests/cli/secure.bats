@@ -65,6 +65,9 @@ teardown_file() { stop_cluster; }
   refused revoked as thief ndb-mgm show
   refused expired as old ndb-sql -e 'SELECT 1'
   refused certificate as none ndb-mgm show
+  rm "$CA"/node-*/ndb-revoked
+  until_true grep -q 'ndb-revoked. is missing' "$DIR/node1.log"
+  every_port refused "$CA/thief"
   cert revoke old
 }
 
@@ -170,6 +173,15 @@ teardown_file() { stop_cluster; }
   ndb-sql -e 'DROP TABLE salaries'
   ndb-restore --table=salaries --password-file="$DIR/old" "$DIR/BACKUP/BACKUP-1"
   [ "$(value 'SELECT count(*) FROM salaries')" = 100000 ]
+}
+
+@test "a password changes while the servers run" {
+  printf 'second password\nthird\n' >"$DIR/both"
+  for d in ndb_1_fs ndb_10_mgm; do ndb-cert password "$DIR/$d" <"$DIR/both"; done
+  ndb-mgm backup start --wait
+  ndb-mgm backup verify --password-file="$DIR/both"
+  refused --encrypt ndb-mgm backup archive start --to="$DIR/archive"
+  for id in 1 10; do ndb-mgm restart $id --wait --timeout=30; done
 }
 
 @test "without a certificate a server listens on loopback only" {

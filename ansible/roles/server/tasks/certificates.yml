@@ -12,7 +12,7 @@
     ids: "{{ ndb_data_ids + ([ndb_mgmd_id] if ndb_mgmd_id is defined else []) }}"
     operator: "root@{{ inventory_hostname }}"
     places: >-
-      {%- set found = {operator: ['/root/ndb-tls', 'root']} -%}
+      {%- set found = {operator: ['~/ndb-tls', 'root']} -%}
       {%- for id in ids -%}
       {%- set _ = found.update({'node-' ~ id: ['/etc/ndb/tls/node-' ~ id, 'ndb']}) -%}
       {%- endfor -%}
