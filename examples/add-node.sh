@@ -47,7 +47,10 @@ clean_up() {
   fi
   if [ "$status" -ne 0 ]; then tail -n 20 ./*/ndb_*_out.log ./*.err >&2 2>/dev/null || true; fi
   for pid_file in ./*/ndb_*.pid; do
-    [ -s "$pid_file" ] && kill -9 "$(cat "$pid_file")" 2>/dev/null
+    [ -s "$pid_file" ] || continue
+    pid=$(cat "$pid_file")
+    mapfile -t children < <($stock && pgrep -P "$pid") # NDB's data nodes have one
+    kill -9 "$pid" "${children[@]}" 2>/dev/null || true
   done
   cd / && rm -rf "${scratch:-/nonexistent}"
   exit "$status"

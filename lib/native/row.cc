@@ -121,8 +121,9 @@ bool decimal_text(const Column& c, Bytes stored, std::string* out) {
 
 bool date_text(Bytes stored, std::string* out) {
   if (stored.size() < 3) return false;
-  const std::uint32_t v = static_cast<unsigned char>(stored[0]) | static_cast<unsigned char>(stored[1]) << 8 |
-                          static_cast<unsigned char>(stored[2]) << 16;
+  const auto v =
+      static_cast<std::uint32_t>(static_cast<unsigned char>(stored[0]) | static_cast<unsigned char>(stored[1]) << 8 |
+                                 static_cast<unsigned char>(stored[2]) << 16);
   char text[40];
   std::snprintf(text, sizeof text, "%04u-%02u-%02u", v >> 9, v >> 5 & 15, v & 31);
   out->append(text);
@@ -270,7 +271,7 @@ bool split_long(Bytes stored, LongValue* v) {
 
 Charset charset_of(const Column& c) {
   const std::uint32_t n = c.collation();
-  for (const std::uint32_t latin1 : {5, 8, 15, 31, 47, 48, 49, 94}) {
+  for (const std::uint32_t latin1 : {5u, 8u, 15u, 31u, 47u, 48u, 49u, 94u}) {
     if (n == latin1) return Charset::latin1;
   }
   const bool utf8mb3 = n == 33 || n == 76 || n == 83 || in(n, 192, 215) || n == 223;

@@ -2,7 +2,7 @@
 #include <cerrno>
 #include <fcntl.h>
 #include <netinet/tcp.h>
-#include <ranges>
+#include <array>
 
 #include "os/asio_reactor.h"
 
@@ -54,9 +54,9 @@ class InputWatch final : public asio::detail::reactor_op {
 // Asio performs the operation once, at once, in the hope of input.
 void TcpSocket::State::Watched::start(asio::detail::reactor_op* operation) {
   using asio::detail::reactor;
-  auto& socket = impl_.get_implementation();
+  auto& own = impl_.get_implementation();
   asio::use_service<reactor>(get_executor().context())
-      .start_op(reactor::read_op, socket.socket_, socket.reactor_data_, operation, false, true);
+      .start_op(reactor::read_op, own.socket_, own.reactor_data_, operation, false, true);
 }
 
 void TcpSocket::State::found_input() {
@@ -140,9 +140,10 @@ Moved TcpSocket::receive(char* to, std::size_t most) {
 
 Moved TcpSocket::send(std::span<const iovec> bytes) {
   ErrorCode error;
-  const auto buffers =
-      bytes | std::views::transform([](const iovec& v) { return asio::const_buffer(v.iov_base, v.iov_len); });
-  const std::size_t n = state_->socket.send(buffers, 0, error);
+  std::array<asio::const_buffer, 16> buffers;
+  const std::size_t count = std::min(bytes.size(), buffers.size());
+  for (std::size_t i = 0; i < count; i++) buffers[i] = {bytes[i].iov_base, bytes[i].iov_len};
+  const std::size_t n = state_->socket.send(std::span(buffers).first(count), 0, error);
   if (!error) return {Io::done, n};
   const bool later = error == asio::error::would_block || error == asio::error::interrupted;
   return {later ? Io::blocked : Io::broken, 0};

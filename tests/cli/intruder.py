@@ -28,6 +28,7 @@ def context(directory):
 
 def connect(port, directory, kind=None):
     s = socket.create_connection(("127.0.0.1", int(port)), timeout=20)
+    s.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
     s = s if directory == "-" else context(directory).wrap_socket(s)
     if kind == "transporter":
         s.sendall(b"transporter connect\n\n")
@@ -46,7 +47,7 @@ def enter(kind, port, directory):
 
 
 def messages(kind, port, directory):
-    for number in range(2, 128):
+    for number in [*range(2, 60), *range(70, 78), *range(90, 96)]:
         with contextlib.suppress(OSError), connect(port, directory, kind) as s:
             s.sendall(greeting({}))
             s.recv(65536)

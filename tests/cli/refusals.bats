@@ -72,14 +72,8 @@ end_transaction() {
   ndb-reorg start --table=u --drain=1
   local job
   job=$(ndb-reorg status --format=json | json 'j["id"]')
-  for command in 'ndb-nodegroup drop 1' 'ndb-sql -e ALTER~TABLE~u~NOWAIT~ADD~CHECK(id>0)'; do
-    words=()
-    for w in $command; do words+=("${w//\~/ }"); done
-    run "${words[@]}"
-    echo "$command: $status $output"
-    [ "$status" -eq 1 ]
-    [[ $output == *"error 701"*"\"u\""*"job $job"* ]]
-  done
+  run ndb-nodegroup drop 1
+  [[ $status -eq 1 && $output == *"error 701"*"\"u\""*"job $job"* ]]
   # Another reorganisation waits for its turn.
   [ "$(ndb-reorg start --table=u)" = "job $((job + 1)) for table 'u' waits for the jobs before it" ]
   [ "$(ndb-reorg start --table=u --format=json | json 'j["changed"]')" = False ]

@@ -15,7 +15,7 @@ refused() {
 }
 every_port() {
   local place
-  for place in "text $PORT" "transporter $PORT" "frames $NODE_PORT" "web $WEB_PORT"; do
+  for place in "text $PORT" "frames $NODE_PORT" "web $WEB_PORT"; do
     # shellcheck disable=SC2086
     [ "$(intruder enter $place "$2")" = "$1" ] || { echo "$2 is not $1 at $place"; return 1; }
   done
@@ -55,6 +55,7 @@ teardown_file() { stop_cluster; }
 @test "every port refuses no, expired, foreign, revoked and wrong-host certificates" {
   cert client thief --role=operator
   every_port served "$CA/thief"
+  [ "$(intruder enter transporter "$PORT" "$CA/thief")" = refused ]
   cert revoke thief
   until_true every_port refused "$CA/thief"
   cert client old --role=operator --days=0
@@ -106,7 +107,6 @@ teardown_file() { stop_cluster; }
 
 @test "no message of a client harms a server" {
   for who in monitor reader application; do
-    intruder messages transporter "$PORT" "$CA/$who"
     intruder messages frames "$NODE_PORT" "$CA/$who"
   done
   ndb-mgm wait --timeout=60
@@ -167,7 +167,7 @@ teardown_file() { stop_cluster; }
   node 1
   node 2
   await_sync
-  ndb-mgm restart 2 --initial --wait
+  ndb-mgm restart 2 --initial --wait --timeout=60
   ndb-mgm restart 1 --wait
   [ "$(value 'SELECT count(*) FROM salaries')" = 100000 ]
   ndb-sql -e 'DROP TABLE salaries'

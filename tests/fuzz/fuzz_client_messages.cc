@@ -19,7 +19,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     index.table = "t";
     index.change = meta::AlterTable::Change::add_index;
     index.index.name = "b";
-    index.index.columns = {{1}};
+    index.index.parts = {{1}};
     world->must(index);
     for (std::int32_t a = 0; a < 8; a++) world->exec({{wire::Op::insert, a, a}});
     world->pass_time(100 * kMillisecond);
