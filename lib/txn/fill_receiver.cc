@@ -52,8 +52,9 @@ void FillReceiver::request() {
 // A replica that begins again asks for rows when a checkpoint has made room, which takes a durable epoch. Its primary
 // may have been waiting for it since fill_end, and the epoch waits for the primary. So the primary is told not to wait.
 void FillReceiver::withdraw() {
-  for (const Replica& r : replicas_) {
+  for (Replica& r : replicas_) {
     if (r.role != Role::joining || r.filled || r.resumed || r.primary == 0) continue;
+    r.fill_since = requests_ + 1;  // the primary forgets a request whose first batch may be on its way here
     context_.send(r.primary, r.primary_worker, wire::Type::fill_ack,
                   FillMessage{r.ref.table, r.ref.fragment, 0, r.group_view, kFillBeginsAnew});
   }
