@@ -24,7 +24,7 @@ HOT_ROWS = 10_000
 def cluster(secure=False):
     with tempfile.TemporaryDirectory(prefix="ndb-measure.") as directory:
         c = Cluster(PROGRAMS, directory, {1: None, 2: None},
-                    ["NoOfReplicas=2", f"DataMemory={ROWS * 300 // 2**20 + 256}M", "FragmentLogFileSize=64M"])
+                    ["NoOfReplicas=2", f"DataMemory={ROWS * 400 // 2**20 + 256}M", "FragmentLogFileSize=64M"])
         try:
             if secure:
                 c.issue_certificates()
@@ -80,9 +80,9 @@ def follower(c, *reader):
             changes.kill()
 
 
-def ratio(measure, disturbance):
+def ratio(measure, disturbance, turns=TURNS):
     alone, disturbed = [], []
-    for _ in range(TURNS):
+    for _ in range(turns):
         alone.append(measure())
         with disturbance():
             disturbed.append(measure())
@@ -163,7 +163,7 @@ def index():
         return {**figures, "insert_ratio_with_index": ratio(inserts, indexed),
                 "join_seconds": sql("SELECT sum(y.c1) FROM ndb_bench x JOIN ndb_bench y USING (a, b) WHERE x.a < 200000"),
                 "index_p99_ratio": ratio(p99, lambda: during("CREATE INDEX i ON ndb_bench (c1)", "DROP INDEX i")),
-                "unique_p99_ratio": ratio(p99, lambda: during("CREATE UNIQUE INDEX i ON ndb_bench (b)", "DROP INDEX i")),
+                "unique_p99_ratio": ratio(p99, lambda: during("CREATE UNIQUE INDEX i ON ndb_bench (b)", "DROP INDEX i"), 1),
                 "add_column_ms": 1000 * sql("ALTER TABLE ndb_bench ADD z INT"),
                 "rebuild_rows_per_second": ROWS / sql("ALTER TABLE ndb_bench MODIFY c1 BIGINT")}
 

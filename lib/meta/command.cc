@@ -136,7 +136,7 @@ void take(Reader& r, Pace* x) {
 }
 
 void put(Writer& w, const StartReorg& x) {
-  const bool single = x.tables.size() == 1;
+  const bool single = x.tables.size() == 1 && !x.tables.front().empty();
   w.bytes32(single ? x.tables.front() : std::string());
   flag(w, x.resume_on_failure);
   count(w, x.drain.size());

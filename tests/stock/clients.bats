@@ -84,10 +84,10 @@ said() {
   [ "$status" -eq 0 ]
 }
 
-@test "backups are refused" {
-  run mgm START BACKUP
-  [ "$status" -eq 255 ]
-  said 'Backup failed' '3001: Could not start backup'
+@test "START BACKUP" {
+  run mgm START BACKUP WAIT COMPLETED
+  [ "$status" -eq 0 ]
+  said 'Backup 1' completed
 }
 
 @test "ndb_config: queries, connections, the running configuration of a node" {

@@ -63,7 +63,7 @@ teardown_file() {
   ndb-nodegroup list --format=tsv | grep -q "$(printf '^1\t3,4\t2\t')"
   ndb-nodegroup drop 1
   run ndb-nodegroup drop 1
-  [[ $status -eq 1 && $output == *"error 9010"* ]]
+  [[ $status -eq 0 && $output == *"nothing to do"* ]]
 }
 
 @test "restart, stop, single user mode" {
@@ -103,7 +103,8 @@ teardown_file() {
 @test "an encrypted backup can be read" {
   echo secret | ndb-mgm backup start --wait --encrypt --password-file=-
   ndb-mgm backup status
-  echo secret | ndb-restore --print-data --password-file=- "$DIR/BACKUP"
+  run ndb-restore --print-data --password-file=<(echo secret) "$DIR/BACKUP"
+  [[ $output == *"has no such tables"* ]] # add-node.sh --stock reads one that has rows
 }
 
 @test "stop and shutdown" {

@@ -29,7 +29,7 @@ teardown() { [ -z "${DIR:-}" ] || stop_cluster; }
   write_config 1 2 | sed 's/^NodeId=10$/&\nRequireTls=1/' >config.ini
   sign() { "$NDB_STOCK/ndb_sign_keys" --passphrase=secret --CA-search-path="$DIR" --ndb-tls-search-path="$DIR" --to-dir="$DIR" "$@"; }
   sign --create-CA
-  sign --create-key --no-config --bound-hostname=localhost
+  for type in mgmd api; do sign --create-key --no-config -t $type --bound-hostname=localhost; done
   "$NDB_STOCK/ndb_mgmd" -f config.ini --configdir="$DIR" --nodaemon --ndb-tls-search-path="$DIR" >log 2>&1 3>&- &
   echo $! >"$DIR/mgmd.started"
   until_true ndb-mgm show -c "localhost:$PORT" --ndb-tls-search-path="$DIR"

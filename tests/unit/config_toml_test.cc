@@ -219,3 +219,5 @@ TEST_CASE("the name of a cluster is the time of its first configuration") {
   CHECK(default_cluster_name(1709251199) == "MC_20240229235959");
   CHECK(default_cluster_name(-1) == "MC_19691231235959");
 }
+
+TEST_CASE("a letter beyond ASCII where a key begins is an error") { CHECK_FALSE(parse_toml("\xc4\xb6\n").ok()); }
