@@ -34,6 +34,9 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # g++ 12 reports these falsely inside the standard library when it inlines.
   add_compile_options(-Wno-error=restrict -Wno-error=stringop-overflow -Wno-error=array-bounds
                       -Wno-error=maybe-uninitialized -Wno-error=dangling-pointer -Wno-error=stringop-overread)
+  if(NDB_SANITIZE STREQUAL "thread")
+    add_compile_options(-Wno-tsan)  # Asio has fences
+  endif()
 endif()
 set(CMAKE_CXX_FLAGS_DEBUG "-O1 -g1")
 set(CMAKE_CXX_FLAGS_RELEASE "-O2")

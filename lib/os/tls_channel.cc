@@ -5,6 +5,7 @@
 
 #include "os/certificate.h"
 #include "os/resolver.h"
+#include "os/files.h"
 
 namespace ndb::os {
 
@@ -57,6 +58,8 @@ int TlsSession::judge(X509* peer) const {
   if (std::ranges::count(hosts.addresses, address) > 0 ||
       (hosts.addresses.empty() && (dialled.empty() || hosts.names.empty())))
     return X509_V_OK;
+  const bool loopback = address.starts_with("127.") || address == "::1";  // stands for all addresses of this computer
+  if (loopback && std::ranges::any_of(hosts.addresses, is_local_host)) return X509_V_OK;
   const bool named =
       !dialled.empty() && X509_check_host(peer, dialled.c_str(), 0, X509_CHECK_FLAG_NEVER_CHECK_SUBJECT, nullptr) == 1;
   return named ? X509_V_OK : X509_V_ERR_HOSTNAME_MISMATCH;
