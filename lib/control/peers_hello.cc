@@ -112,6 +112,9 @@ bool Peers::loses_to(env::LinkId old_id, const Link& link, const wire::Hello& he
 }
 
 void Peers::received_refusal(Time now, env::LinkId id, Link& link, Bytes body, env::Outbox& out) {
+  if (const auto who = out.identity(id); who && !who->has(env::Right::join)) {  // a refusal may end this process
+    return link.stage == Stage::open ? retire(id, out) : close(id, link, out);
+  }
   Reader r(body);
   const auto error = static_cast<Error>(r.u16());
   std::string text = r.text();

@@ -18,7 +18,6 @@
 #include "os/background_reader.h"
 #include "os/direct_file.h"
 #include "os/files.h"
-#include "os/real_time.h"
 
 namespace ndb::os {
 
@@ -96,7 +95,6 @@ struct BackupDirectory::Impl {
 };
 
 void BackupDirectory::Impl::work() {
-  run_in_background();
   std::unique_lock lock(mutex);
   while (true) {
     changed.wait(lock, [&] { return ending || !orders.empty(); });
