@@ -29,7 +29,7 @@ Failure Applier::take(const Line& line) {
     const auto target = targets_.find(line.table);
     if (target == targets_.end())
       return {Error::bad_message, fmt::format("no line has defined table '{}'", line.table)};
-    Row& row = rows_.emplace_back(&target->second);
+    Row& row = rows_.emplace_back(Row{&target->second});
     if (local_) row.shown = line.key;
     return target->second.convert(line, &row.key, &row.image);
   } else if (line.operation != "drop") {

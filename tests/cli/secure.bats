@@ -143,7 +143,7 @@ setup() {
 }
 
 @test "a recorded session has no row in clear text" {
-  record() { strace -f -s 100000 -e trace=network,read,write,writev -o "$DIR/trace" "$@"; }
+  record() { LSAN_OPTIONS=detect_leaks=0 strace -f -s 100000 -e trace=network,read,write,writev -o "$DIR/trace" "$@"; }
   record true || skip "strace cannot run here"
   record ndb-sql -e "INSERT INTO salaries VALUES (-1, 'confi' || 'dential'); SELECT v FROM salaries"
   grep -q 'send' "$DIR/trace"
