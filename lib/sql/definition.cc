@@ -90,7 +90,7 @@ Failure parse_default(const Scratch& db, const std::string& expression, meta::Co
   const bool number = literal.find_first_not_of("0123456789.", literal.starts_with('-')) == std::string::npos;
   c->default_value = number && value && value->find('.') != std::string::npos ? literal : value;
   if (store::Value v; value && store::value_from_text(*c, *c->default_value, &v, &scratch) != Error::ok)
-    return bad("column '" + c->name + "': the default " + expression + " does not fit its type");
+    return bad("column '" + c->name + "': its default " + expression + " is not a value of its type");
   return {};
 }
 

@@ -148,7 +148,7 @@ numbers() { # TABLE ROWS
   gives 'SELECT u, m FROM fine' 18446744073709551615,-12345678901234567.89
   refused "INSERT INTO fine (t) VALUES ('100:00:00')" 9009
   refused "INSERT INTO fine (t, d) VALUES ('11:00:00', '2020-01-01')" 9009
-  refused "CREATE TABLE odd (id INT PRIMARY KEY, n INT DEFAULT '1x')" 'does not fit'
+  refused "CREATE TABLE odd (id INT PRIMARY KEY, n INT DEFAULT '1x')" 'not a value of its type'
 }
 
 @test "random statements give the same answers as in a local SQLite database" {
