@@ -202,12 +202,10 @@ std::string status_json(const meta::Catalog& c, const Seen& seen) {
       .member("no_quorum", seen.no_quorum);
   j.member("node", seen.answering).member("single_user", c.single_user).member("feature_level", c.feature_level);
   j.member("job", job != nullptr ? job->id : std::uint64_t{0});
-  if (!seen.certificates.empty()) {
-    j.name("certificates").array();
-    for (const auto& [name, left] : seen.certificates)
-      j.object().member("name", name).member("seconds_left", left).end_object();
-    j.end_array();
-  }
+  j.name("certificates").array();
+  for (const auto& [name, left] : seen.certificates)
+    j.object().member("name", name).member("seconds_left", left).end_object();
+  j.end_array();
   if (seen.fresh != nullptr) write_clients(j, *seen.fresh);
   j.name("nodes").array();
   for (const auto& [id, node] : c.nodes) write_node(j, node, seen);

@@ -394,6 +394,7 @@ bool Cluster::lose_files(NodeId id) {
   for (NodeId other : g->members)
     safe = safe || (other != id && serves(other) && processes_[data_[other - 1u]].durable_rounds >= kDurableRounds);
   const ProcessId p = data_[id - 1u];
+  safe = safe && c->version >= checks_.newest();  // else the other member may not know that it was declared dead
   if (!safe || !log_survives_loss(id)) return false;
   world_.kill(p, true);
   world_.remark(world_.name(p) + " has lost its files; " + describe());

@@ -26,6 +26,7 @@ class MetadataChecks {
   void finished(ProcessId p, const control::Member::Finished& f);
 
   std::uint64_t entries() const { return entries_.size(); }
+  Version newest() const { return entries_.empty() ? 0 : entries_.rbegin()->first; }  // that any process ever applied
   std::uint64_t answered() const { return answered_; }
   std::uint64_t changes() const { return changes_; }
 
