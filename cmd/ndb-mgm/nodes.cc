@@ -206,7 +206,7 @@ Result<Restarted> await_restart(Tool& tool, const NodeStatus& before, bool stock
     if (management && n->connected && !n->stopping) return Restarted{*n, true};
     if (!n->connected && !n->ended.empty()) return Restarted{*n, false};
     if (nostart && n->data()) {
-      if (n->state == "not_started") return Restarted{*n, true};
+      if (n->state == "not_started" && !n->stopping) return Restarted{*n, true};
     } else if (again && n->state == "in_sync") {
       if (applied == 0) applied = std::max<std::uint64_t>(s->version, 1);
       if (stock || n->version >= applied) return Restarted{*n, true};

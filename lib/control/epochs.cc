@@ -51,7 +51,7 @@ void EpochClock::order(wire::EpochStep step) {
   step_ = step;
   for (auto& [id, t] : takers_) {
     t.answered = false;
-    orders.push_back({id, {round_, epoch_, step, time_ms_}});
+    orders.push_back({id, {round_, epoch_, step, time_ms_, view_}});
   }
 }
 
@@ -60,6 +60,7 @@ void EpochClock::begin(Time now, const meta::Catalog& c, Epoch epoch) {
   running_ = !takers_.empty();
   again_ = 0;
   round_++;
+  view_ = c.view;
   epoch_ = epoch;
   repeat_ = now + kRepeat;
   if (running_) order(wire::EpochStep::enter);
@@ -104,7 +105,7 @@ void EpochClock::step(Time now, Member& member, const Leader& leader, env::Outbo
     if (running_ && now >= repeat_) {
       repeat_ = now + kRepeat;
       for (const auto& [id, t] : takers_) {
-        if (!t.answered) orders.push_back({id, {round_, epoch_, step_, time_ms_}});
+        if (!t.answered) orders.push_back({id, {round_, epoch_, step_, time_ms_, view_}});
       }
     }
   }

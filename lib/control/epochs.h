@@ -66,6 +66,7 @@ class EpochClock {
   bool running_ = false;
   bool was_leading_ = false;
   std::uint64_t round_ = 0;
+  View view_ = 0;  // in which it began
   Epoch epoch_ = 0;
   std::uint64_t time_ms_ = 0;  // when it ended
   Epoch highest_ = 0;          // of all epochs that nodes have reported

@@ -130,7 +130,8 @@ void Leader::want_members(Time now, Member& member, const Peers& peers) {
   }
   for (const auto& [raft, when] : lost_) {
     if (now - when < kMemberGrace && leaving_.count(raft) == 0)
-      wanted.try_emplace(raft, WantedMember{raft, true, true, true});
+      wanted.try_emplace(
+          raft, WantedMember{.raft_id = raft, .wants_vote = true, .alive = true, .management = true, .missed = true});
   }
   const std::vector<log::MemberInfo> members = member.log().members();
   auto votes = [&](std::uint64_t raft) {

@@ -67,7 +67,8 @@ struct Situation {
     if (voters() != 1 || second.management) return false;
     return std::none_of(wanted.begin(), wanted.end(), [&](const WantedMember& w) {
       const log::MemberInfo* m = member(w.raft_id);
-      return w.raft_id != second.raft_id && w.alive && w.wants_vote && m != nullptr && m->role == log::Role::standby;
+      return w.raft_id != second.raft_id && w.alive && !w.missed && w.wants_vote && m != nullptr &&
+             m->role == log::Role::standby;
     });
   }
   // Would a majority of the voters be alive without this one?
@@ -76,7 +77,8 @@ struct Situation {
     for (const log::MemberInfo& m : members) {
       if (m.role != log::Role::voter || m.raft_id == id) continue;
       ++all;
-      living += alive(m.raft_id) ? 1 : 0;
+      const WantedMember* w = wish(m.raft_id);
+      living += alive(m.raft_id) && (w == nullptr || !w->missed) ? 1 : 0;
     }
     return living > all / 2;
   }
@@ -118,7 +120,7 @@ MembershipStep voter_joins(const Situation& v) {
   };
   for (const WantedMember& w : v.wanted) {
     const log::MemberInfo* m = v.member(w.raft_id);
-    if (!w.alive || !w.wants_vote || m == nullptr || m->role != log::Role::standby) continue;
+    if (!w.alive || w.missed || !w.wants_vote || m == nullptr || m->role != log::Role::standby) continue;
     if (best == nullptr || before(w, *best)) best = &w;
   }
   if (best == nullptr || v.waits_for_a_third(*best)) return {};

@@ -26,6 +26,7 @@ struct WantedMember {
   bool alive = false;
   bool management = false;  // a management server: gets its vote before data nodes
   bool joining = false;     // a data node that is not in sync: leads only while no other member can
+  bool missed = false;      // its link has just broken: it keeps its role, but no step may count on its vote
   friend bool operator==(const WantedMember&, const WantedMember&) = default;
 };
 

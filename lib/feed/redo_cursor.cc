@@ -113,7 +113,6 @@ void RedoCursor::advance(Epoch durable, const meta::History& history) {
     }
     if (is_mark && e.epoch > durable) return;
     at_ = block_end_ - rest.size();
-    if (e.kind == store::RedoKind::complete && (is_mark || e.epoch <= through_)) marked_ = e.epoch;
     if (is_mark) on_mark(e, mark);
     if (e.kind == store::RedoKind::record) on_record(e);
     if (Reader state(e.record); e.kind == store::RedoKind::state) {
@@ -143,7 +142,6 @@ bool RedoCursor::open_block() {
     entries_.clear();
     prepared_.clear();
     unprepared_ = UINT64_MAX;
-    marked_ = 0;
     may_go_back_ = false;
   }
   block_end_ = at_ + h.bytes;
@@ -169,8 +167,6 @@ void RedoCursor::on_record(const store::RedoEntry& e) {
   decltype(prepared_)::node_type prepared;
   switch (h.kind) {
     case RecordKind::write:
-      // A new primary may commit its predecessor's last write after the mark of that write's epoch.
-      if (h.epoch <= marked_) h.epoch = marked_ + 1;
       break;
     case RecordKind::decide:
       changes = store::changes_of_decision(changes);

@@ -64,7 +64,6 @@ class RedoCursor {
 
   std::map<std::pair<TxnId, FragmentRef>, std::string> prepared_;
   Epoch unprepared_ = UINT64_MAX;  // the first epoch with a commit whose `prepare` record was not seen
-  Epoch marked_ = 0;               // by the last mark that was read
   Writer entries_, later_;
 };
 

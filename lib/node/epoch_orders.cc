@@ -10,6 +10,15 @@ bool EpochOrders::is_news(const wire::EpochOrder& o) const {
 void EpochOrders::begin(const wire::EpochOrder& o) {
   order_ = o;
   open_ = true;
+  held_ = true;
+}
+
+// A node that is behind may not know yet that it has to take over from a dead primary. It would vouch for an epoch
+// whose last writes it has not logged.
+void EpochOrders::pass_on() {
+  const wire::EpochOrder& o = order_;
+  if (!held_ || context_.catalog->view < o.view) return;
+  held_ = false;
   context_.workers.tell_all({.kind = Directive::Kind::epoch_step,
                              .a = static_cast<std::uint64_t>(o.step),
                              .b = o.epoch,
@@ -18,7 +27,7 @@ void EpochOrders::begin(const wire::EpochOrder& o) {
 }
 
 void EpochOrders::report_if_done(Epoch present) {
-  if (!open_) return;
+  if (!open_ || held_) return;
   const bool ready = context_.workers.every([&](const Status& s) { return s.epoch_done == number_; });
   if (!ready && context_.workers.filled_epoch() <= order_.epoch) return;
   open_ = false;

@@ -90,6 +90,7 @@ void Node::step(Time now, const env::Event& event, env::Outbox& out) {
   }
   plane_.run();
   if (member_.failed) die(member_.failure);
+  epoch_orders_.pass_on();
   workers_.look();
   join();
   tell_state();

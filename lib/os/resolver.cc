@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <arpa/inet.h>
-#include <condition_variable>
 #include <cstring>
 #include <deque>
 #include <ifaddrs.h>
@@ -19,6 +18,8 @@
 
 namespace ndb::os {
 namespace {
+
+constexpr int kThreadsMax = 8;
 
 sockaddr_in& v4(SocketAddress& a) { return *reinterpret_cast<sockaddr_in*>(&a.storage); }
 sockaddr_in6& v6(SocketAddress& a) { return *reinterpret_cast<sockaddr_in6*>(&a.storage); }
@@ -139,15 +140,13 @@ struct Resolver::State {
     Answer answer;
   };
   std::mutex mutex;
-  std::condition_variable changed;
+  int threads = 0;
   std::deque<Question> questions;
   bool ending = false;
 
   static void work(const std::shared_ptr<State>& s) {
     std::unique_lock lock(s->mutex);
-    while (true) {
-      s->changed.wait(lock, [&] { return s->ending || !s->questions.empty(); });
-      if (s->ending) return;
+    while (!s->questions.empty()) {
       Question q = std::move(s->questions.front());
       s->questions.pop_front();
       std::vector<SocketAddress> found;
@@ -160,24 +159,24 @@ struct Resolver::State {
       }
       q.answer(std::move(found));  // under the lock, so that it never runs after the destructor
     }
+    s->threads--;
   }
 };
 
-Resolver::Resolver() : state_(std::make_shared<State>()) {
-  std::thread([s = state_] { State::work(s); }).detach();
-}
+Resolver::Resolver() : state_(std::make_shared<State>()) {}
 
 Resolver::~Resolver() {
   std::lock_guard lock(state_->mutex);
   state_->ending = true;
   state_->questions.clear();
-  state_->changed.notify_all();
 }
 
 void Resolver::ask(std::string host, std::uint16_t port, Time deadline, Answer answer) {
   std::lock_guard lock(state_->mutex);
   state_->questions.push_back({std::move(host), port, deadline, std::move(answer)});
-  state_->changed.notify_all();
+  if (state_->threads == kThreadsMax) return;
+  state_->threads++;
+  std::thread([s = state_] { State::work(s); }).detach();
 }
 
 // Shared with answers that are still to come.

@@ -35,8 +35,8 @@ std::vector<SocketAddress> own_addresses();
 // Is one of them among `own`, or a loopback address? (All of 127/8 is loopback, only one address of it an interface's.)
 bool is_own(const std::vector<SocketAddress>& addresses, const std::vector<SocketAddress>& own);
 
-// look_up() on a thread. A question whose deadline passes before its turn gets an empty answer without a look-up: so a
-// dead name server cannot pile up questions.
+// look_up() on a few threads, so that a slow name does not hold up the others. A question whose deadline passes before
+// its turn gets an empty answer without a look-up: so a dead name server cannot pile up questions.
 class Resolver {
  public:
   using Answer = std::function<void(std::vector<SocketAddress>)>;  // called on the resolver's thread

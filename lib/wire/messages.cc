@@ -154,12 +154,14 @@ void encode(Writer& w, const EpochOrder& o) {
   w.u64(o.epoch);
   w.u8(static_cast<std::uint8_t>(o.step));
   w.u64(o.time_ms);
+  w.u64(o.view);
 }
 bool decode(Reader& r, EpochOrder* o) {
   o->round = r.u64();
   o->epoch = r.u64();
   o->step = static_cast<EpochStep>(r.u8());
-  o->time_ms = r.left() > 0 ? r.u64() : 0;  // version 0.1 sends none
+  o->time_ms = r.left() > 0 ? r.u64() : 0;  // version 0.1 sends neither
+  o->view = r.left() > 0 ? r.u64() : 0;
   return !r.bad() && o->step >= EpochStep::enter && o->step <= EpochStep::flush;
 }
 void encode(Writer& w, const EpochReport& o) {

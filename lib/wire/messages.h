@@ -197,6 +197,7 @@ struct EpochOrder {
   Epoch epoch = 0;  // to be closed
   EpochStep step = EpochStep::enter;
   std::uint64_t time_ms = 0;  // flush: since 1970, by the leader's clock; no decision of the epoch is later
+  View view = 0;              // in which the round began
 };
 void encode(Writer& w, const EpochOrder& o);
 bool decode(Reader& r, EpochOrder* o);

@@ -35,6 +35,12 @@ until_true() {
 }
 # gone PID: it has ended.
 gone() { ! kill -0 "$1" 2>/dev/null; }
+# freeze PID: stops all its threads.
+freeze() {
+  frozen() { ! grep -h '^State:' "/proc/$1/task/"*/status | grep -qv stopped; }
+  kill -STOP "$1"
+  until_true frozen "$1"
+}
 # ours PID: a process of this test that runs. One that has ended leaves its number to the next program, which may be of another
 # test. (One that was just begun has no environment of its own yet, but is a child of this shell.)
 ours() {

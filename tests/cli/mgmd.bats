@@ -124,6 +124,7 @@ stop_mgmd() {
 
 @test "a second server on the same directory is refused, and nothing is changed" {
   run_mgmd
+  freeze "$(cat "$DIR/pid")" # it writes files of its own
   tree_state "$DIR" | grep -v 'log' >"$BATS_TEST_TMPDIR/before"
   run ndb-mgmd -f "$CONFIG" --configdir="$DIR" --nodaemon
   echo "$output"

@@ -54,6 +54,11 @@ TEST_CASE("the next step of the membership, by the table") {
   // One living vote less would leave two of which one is dead: not now. The dead one leaves first.
   CHECK(next({v1, v2, v3}, {m1, quiet2, dead3}) == MembershipStep{Kind::assign, 3, Role::spare});
   CHECK(next({v2, v3}, {d2, d3}, 9) == MembershipStep{});
+  // A management server whose link has just broken may be dead.
+  const WantedMember missed3{3, true, true, true, false, true};
+  CHECK(next({v1, v2, v3, {4, Role::standby}}, {m1, quiet2, missed3, d4}) ==
+        MembershipStep{Kind::assign, 4, Role::voter});
+  CHECK(next({v1, s3}, {m1, missed3}) == MembershipStep{});
   // The leader stays, wanted or not.
   CHECK(next({v1}, {d2, d3}).kind == Kind::add);
   CHECK(next({v1, v2, v3}, {d2, d3}) == MembershipStep{});

@@ -314,6 +314,7 @@ TEST_CASE("a log line has time, severity, name and one line", "[os]") {
   LoopOptions o;
   o.log_path = dir / "cluster.log";
   o.log_name = "ndb-node 3";
+  o.log_from = env::Severity::warning;  // a busy machine adds a line about a long step
   TestMachine m([](Time, const Event& e, Outbox& out) {
     if (e.kind != EventKind::start) return;
     out.log(env::Severity::warning, "two\nlines");
