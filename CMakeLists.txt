@@ -97,6 +97,10 @@ function(ndb_compile_quickly)
   endforeach()
 endfunction()
 
+# Of several copies of a template the linker takes the first, which may come from such a file. These come before all others.
+file(CONFIGURE OUTPUT strings.cc CONTENT "#include <string>\ntemplate class std::basic_string<char>;\n")
+add_library(fast_strings OBJECT ${CMAKE_BINARY_DIR}/strings.cc)
+
 # lib/<folder>/*.cc is the library ndb_<folder>; lib/LAYERS says what it is linked with.
 function(ndb_library name)
   list(TRANSFORM ARGN PREPEND ndb_ OUTPUT_VARIABLE sees)
@@ -147,6 +151,8 @@ foreach(tool IN LISTS tools)
       target_link_libraries(${tool} PRIVATE ndb_cli ndb_sql ndb_node ndb_mgmt ndb_os edit)
     endif()
     ndb_compile_together(${tool})
+    target_link_options(${tool} PRIVATE $<TARGET_OBJECTS:fast_strings>)
+    add_dependencies(${tool} fast_strings)
     add_dependencies(tools ${tool})
     install(TARGETS ${tool} RUNTIME DESTINATION bin)
   endif()

@@ -12,7 +12,7 @@ seq -f '%g,new' 50000 | ndb-import -c "$first" --table=orders --quiet
 
 step "2. A backup gives the second cluster its start; the changes after the backup's epoch follow."
 run ndb-mgm backup start -c "$first" --wait
-epoch=$(ndb-mgm backup fetch -c "$first" --to=- | ndb-restore -c "$second" --format=json - | jq .epoch)
+epoch=$(ndb-mgm backup fetch -c "$first" --to=- | ndb-restore -c "$second" --restore-epoch --format=json - | jq .epoch)
 echo "\$ ndb-changes -c $first --from=$epoch --follow | ndb-apply -c $second &"
 ndb-apply -c "$second" < <(echo "$BASHPID" >first/changes.pid && exec ndb-changes -c "$first" --from="$epoch" --follow) &
 apply=$!

@@ -50,7 +50,7 @@ Failure Applier::start(const Line& line) {
   if (!rows) return rows.failure();
   position_ = {std::string(line.cluster)};
   source_ids_.clear();
-  for (const StatusRow& row : *rows) {
+  for (const cli::StatusRow& row : *rows) {
     if (row.source != line.cluster) continue;
     if (row.table.empty()) position_ = row;
     if (!row.table.empty() && row.number != 0) source_ids_[row.table] = row.number;
@@ -167,7 +167,7 @@ Failure Applier::commit() {
       operations += 1 + rest[n].row->target->table().unique().size();
       bytes += rest[n].row->key.size() + rest[n].row->image.size();
     }
-    const StatusRow then = n == rest.size() ? read_ : position_;
+    const cli::StatusRow then = n == rest.size() ? read_ : position_;
     const Failure f = cluster_.run([&](client::Transaction& x) { return transact(x, rest.first(n), then); }, kPatience);
     if (f.error == Error::txn_too_large && n > 1) {
       most = n / 2;
@@ -185,7 +185,7 @@ Failure Applier::commit() {
   return {};
 }
 
-Failure Applier::transact(client::Transaction& x, std::span<const Write> writes, const StatusRow& then) {
+Failure Applier::transact(client::Transaction& x, std::span<const Write> writes, const cli::StatusRow& then) {
   const auto stored = status_.lock_position(x, position_.source);
   if (!stored) return stored.failure();
   if (*stored != position_.number) {

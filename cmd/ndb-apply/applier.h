@@ -11,7 +11,7 @@
 
 #include "input.h"
 #include "local_writes.h"
-#include "status.h"
+#include "cli/apply_status.h"
 #include "target.h"
 
 namespace ndb::apply {
@@ -25,7 +25,7 @@ class Applier {
   Failure commit();  // the epochs that are complete
   std::size_t rows_waiting() const { return complete_; }
 
-  const StatusRow& position() const { return position_; }
+  const cli::StatusRow& position() const { return position_; }
   struct Counts {
     std::uint64_t rows = 0, conflicts = 0, split = 0;
   };
@@ -49,16 +49,16 @@ class Applier {
   Failure rename(const std::string& from, const std::string& to);
   Failure record_table(const std::string& name, std::uint64_t id);
   std::vector<Write> plan();
-  Failure transact(client::Transaction& x, std::span<const Write> writes, const StatusRow& then);
+  Failure transact(client::Transaction& x, std::span<const Write> writes, const cli::StatusRow& then);
   Failure execute(client::Transaction& x, std::span<const Write> writes);
   bool judge(std::span<const Write> writes);  // true: more of them have lost
 
   cli::Tool& tool_;
   client::Cluster& cluster_;
-  StatusTable status_;
+  cli::StatusTable status_;
   const bool resolves_conflicts_;
   std::optional<LocalWrites> local_;
-  StatusRow position_, read_;                        // committed; complete in the input
+  cli::StatusRow position_, read_;                   // committed; complete in the input
   std::map<std::string, std::uint64_t> source_ids_;  // of tables
   std::map<std::string, Target, std::less<>> targets_;
   std::vector<Row> rows_;

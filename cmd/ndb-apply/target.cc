@@ -22,7 +22,8 @@ std::optional<meta::AlterTable> next_change(const client::Table& table, const me
   for (std::size_t i = 0; i < source.columns.size(); i++) {
     if (has(here.columns, source.columns[i].name)) continue;
     const bool renamed = i < here.columns.size() && here.columns[i].type == source.columns[i].type &&
-                         !has(source.columns, here.columns[i].name);
+                         !has(std::span(source.columns).first(std::min(source.columns.size(), here.columns.size())),
+                              here.columns[i].name);
     alter.change = renamed ? Change::rename_column : Change::add_column;
     alter.column = source.columns[i];
     alter.new_name = alter.column.name;

@@ -114,6 +114,8 @@ class Archiver {
     segment_.add(batch);
     for (const feed::Change& c : batch.changes) {
       if (c.operation == feed::Operation::define) position_.tables[c.table->definition->id] = *c.table->definition;
+      if (c.operation == feed::Operation::define && c.table->definition->former)
+        position_.tables.erase(c.table->definition->former->id);
       if (c.operation == feed::Operation::drop) position_.tables.erase(c.table->definition->id);
     }
     if (position_.head.epoch == 0) position_.head.since = batch.after;

@@ -28,6 +28,7 @@ struct BackupRow {
   std::int64_t started_s = 0, ended_s = 0;
   std::string state, detail;
   std::vector<NodeId> nodes;
+  bool partial = false;
   bool running() const { return state == "recording" || state == "copying" || state == "closing"; }
   bool kept() const { return state == "done"; }
 };
@@ -91,6 +92,7 @@ struct BackupCommand final : Command {
       BackupRow row;
       row.id = b["id"].number();
       row.state = b["state"].text;
+      row.partial = b["partial"].boolean();
       row.epoch = b["epoch"].number();
       row.rows = b["rows"].number();
       row.bytes = b["bytes"].number();
@@ -344,7 +346,7 @@ struct BackupCommand final : Command {
     std::vector<std::uint64_t> gone;
     for (const BackupRow& b : *all) {
       if (b.kept() && kept < keep) oldest = b.epoch;
-      if (!b.kept() || ++kept <= keep) continue;
+      if (!b.kept() || (b.partial && kept < keep) || ++kept <= keep) continue;
       auto r = tool.change("ndb remove backup", {{"backup", std::to_string(b.id)}}, change);
       if (!r) return refuse(tool, r.failure());
       gone.push_back(b.id);

@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "store/text.h"
+#include "cli/apply_status.h"
 
 namespace ndb::restore {
 
@@ -25,7 +26,7 @@ Failure ClusterBackup::open(std::vector<FilePart> parts, std::uint64_t backup) {
   return choose(tables);
 }
 
-// If there is none, the oldest one: replay_archive() then says what can be restored.
+// Preferably of all tables. If there is none, the oldest one: replay_archive() then says what can be restored.
 Result<std::uint64_t> ClusterBackup::newest_before(const feed::PointInTime& until) {
   std::set<std::uint64_t, std::greater<>> ids;
   for (FilePart& part : files_) {
@@ -33,13 +34,16 @@ Result<std::uint64_t> ClusterBackup::newest_before(const feed::PointInTime& unti
     if (!name) return name.failure();
     ids.insert(name->backup);
   }
+  std::uint64_t partial = 0;
   for (const std::uint64_t id : ids) {
     feed::BackupReader reader;
     for (FilePart& part : files_) reader.add(part);
-    if (!reader.open(id, options_.password) && reader.epoch() <= until.epoch && reader.written_ms() <= until.time_ms)
-      return id;
+    if (reader.open(id, options_.password) || reader.epoch() > until.epoch || reader.written_ms() > until.time_ms)
+      continue;
+    if (!reader.about().partial) return id;
+    partial = std::max(partial, id);
   }
-  return *ids.rbegin();
+  return partial != 0 ? partial : *ids.rbegin();
 }
 
 Failure ClusterBackup::replay_archive(const feed::PointInTime& until) {
@@ -115,7 +119,24 @@ Failure ClusterBackup::run() {
   for (auto& [id, r] : restored_) {
     if (Failure f = write_table(id, r)) return f;
   }
-  return verify();
+  const Failure f = verify();
+  return f || !options_.restore_epoch ? f : record_position();
+}
+
+// With the ids of the tables, ndb-apply notices those that the source has truncated or renamed since.
+Failure ClusterBackup::record_position() {
+  const auto cluster = cli::connect_cluster(tool_.connectstring);
+  if (!cluster) return cluster.failure();
+  cli::StatusTable status(**cluster);
+  if (Failure f = status.create(tool_)) return f;
+  if (const auto rows = status.read(); !rows) return rows.failure();
+  const std::string source = hex(reader_.about().cluster);
+  return (*cluster)->run([&](client::Transaction& x) {
+    for (const auto& [id, r] : restored_) {
+      if (Failure f = status.write(x, {source, r.name, id})) return f;
+    }
+    return status.write(x, {source, "", epoch_, reader_.written_ms(), epoch_});
+  });
 }
 
 Failure ClusterBackup::write_table(std::uint32_t id, Restored& r) {

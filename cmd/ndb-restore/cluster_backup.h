@@ -21,6 +21,7 @@ class ClusterBackup final : public Restoration {
   Result<std::uint64_t> newest_before(const feed::PointInTime& until);
   Failure replay_archive(const feed::PointInTime& until);
   Failure print_rows();
+  Failure record_position();
   Failure write_table(std::uint32_t id, Restored& r);
   Failure write_side(TableId side, const Restored& owner);
 

@@ -53,6 +53,7 @@ struct Restore final : cli::Command {
            "FILE");
     o.text("--zero-dates", &zero_dates, "write this date, or null, instead of 0000-00-00", "DATE");
     o.flag("--replace", &replace, "replace rows that already exist");
+    o.flag("--restore-epoch", &options.restore_epoch, "record where ndb-apply has to continue");
     o.flag("--dry-run", &dry_run, "read and check everything, change nothing");
     o.flag("--quiet", &quiet, "no progress");
     o.number("--timeout", &timeout_s, "stop after this long without progress because of a temporary error; 0 = never",
@@ -148,8 +149,9 @@ struct Restore final : cli::Command {
       *number = backup->id();
       return std::unique_ptr<Restoration>(std::move(backup));
     }
-    if (o.until)
-      return Failure{Error::no_such_backup, "'" + directory + "' holds no backup that an archive could continue"};
+    if (o.until || o.restore_epoch)
+      return Failure{Error::no_such_backup,
+                     "'" + directory + "' holds no backup that an archive or a feed could continue"};
     auto backup =
         native::open_backup(directory, static_cast<std::uint32_t>(id), static_cast<std::uint32_t>(node), o.password);
     if (!backup) return backup.failure();

@@ -24,8 +24,9 @@ struct Options {
   std::string archive;    // its directory
   bool one_node = false;  // only a share of the rows is restored
   bool exclude_missing_columns = false, exclude_missing_tables = false;
-  bool print = false;     // rows go to standard output, not to a cluster
-  std::string zero_date;  // in place of 0000-00-00: a date, or "null"
+  bool restore_epoch = false;  // for ndb-apply
+  bool print = false;          // rows go to standard output, not to a cluster
+  std::string zero_date;       // in place of 0000-00-00: a date, or "null"
   bool schema = true, data = true, dry_run = false;
   cli::LoadOptions load;
 };

@@ -338,7 +338,10 @@ bool Loader::decide(Group& g, Row& row, Error* e, Bytes image, LoadResult* load_
   }
   if (*e == Error::ok) {
     const bool same = image == g.image(row);
-    if (o_.replace && !same) return false;
+    if (o_.replace && !same) {
+      *e = compared;
+      return compared == Error::unique_violation;
+    }
     *load_result = !same                                ? LoadResult::conflict
                    : compared == Error::outcome_unknown ? LoadResult::loaded
                                                         : LoadResult::there;

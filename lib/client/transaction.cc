@@ -56,7 +56,7 @@ Failure Transaction::add(wire::Op op, const Table& t, Bytes key, Bytes payload, 
     if (handle_ == kNoHandle) handle_ = m.open();
     if (handle_ == kNoHandle) {
       failure = {Error::too_many_open, "too many transactions of this client are open"};
-    } else if (m.operations(handle_) >= limits::kOperationsPerTransactionMax) {
+    } else if (m.operations(handle_) >= limits::kOperationsPerRequestMax) {
       failure = {Error::too_many_open, "too many operations in one step of a transaction"};
     } else {
       m.add(handle_, op, t.id(), hash, key, payload, flags);

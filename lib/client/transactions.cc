@@ -62,7 +62,7 @@ void Transactions::add(Handle h, wire::Op op, TableId table, std::uint64_t hash,
                        std::uint8_t flags) {
   Slot& s = *slots_[h];
   NDB_CHECK(s.state == SlotState::building);
-  NDB_CHECK(key.size() <= limits::kKeyBytesMax && s.operations < limits::kOperationsPerTransactionMax);
+  NDB_CHECK(key.size() <= limits::kKeyBytesMax && s.operations < limits::kOperationsPerRequestMax);
   if (s.operations == 0 && !s.begun) {
     s.table = table;
     s.hash = hash;
@@ -90,9 +90,9 @@ void Transactions::send(Handle h, std::uint8_t flags) {
   s.deadline = s.unreached_since = 0;
   s.commit_sent = false;
   if (s.finished || (!s.begun && s.operations == 0)) {  // nothing to do, or over already
-    const bool abort = (flags & wire::kAbort) != 0 || s.finished;
+    const bool abort = (flags & wire::kAbort) != 0;
     finish(s, h, s.finished && !abort ? Error::txn_aborted : Error::ok,
-           abort ? wire::TxnState::aborted : wire::TxnState::committed, false);
+           abort || s.finished ? wire::TxnState::aborted : wire::TxnState::committed, false);
     return;
   }
   s.state = SlotState::ready;

@@ -102,7 +102,11 @@ Failure BatchBuilder::recall_former(Batch* batch) {
     for (meta::Tables::Pointer t = tables_.at(id).table->definition; t->since > batch->after; t = t->former) {
       if (!t->former)
         return {Error::feed_gap, fmt::format("table '{}' was rebuilt too often since epoch {}", t->name, batch->after)};
-      if (tables_.try_emplace(t->former->id).second) remember(t->former);
+      if (tables_.try_emplace(t->former->id).second) {
+        const auto former = std::make_shared<meta::Table>(*t->former);
+        former->name = tables_.at(id).table->definition->name;  // another table may have its old name by now
+        remember(former);
+      }
       announce(tables_.at(t->former->id), batch->after + 1, batch);
     }
     for (auto t = tables_.at(id).table->definition; t->former; t = t->former) {

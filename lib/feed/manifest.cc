@@ -19,6 +19,7 @@ void encode(Writer& w, const PartHead& h) {
   }
   w.u64(h.generation);
   w.u64(static_cast<std::uint64_t>(h.started_s));
+  w.u8(h.partial);
 }
 
 bool decode(Reader& r, PartHead* h) {
@@ -31,6 +32,7 @@ bool decode(Reader& r, PartHead* h) {
   }
   h->generation = r.u64();
   h->started_s = static_cast<std::int64_t>(r.u64());
+  h->partial = r.left() > 0 && r.u8() != 0;
   return !r.bad();
 }
 

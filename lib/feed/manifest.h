@@ -18,6 +18,7 @@ struct PartHead {
   std::map<NodeId, std::uint8_t> writers;  // the data nodes that write this backup, and their numbers of workers
   std::uint64_t generation = 0;            // of the configuration
   std::int64_t started_s = 0;              // since 1970
+  bool partial = false;                    // of chosen tables
 };
 void encode(Writer& w, const PartHead& h);
 bool decode(Reader& r, PartHead* h);

@@ -131,7 +131,12 @@ CommandResult alter(Change& change, Table t, const AlterTable& x) {
       return store_with_hidden(change, t);
     case Alter::truncate: {  // with another id, replicas, clients and transactions treat it as a new table
       const CommandResult dropped = run(change, DropTable{t.name});
-      return dropped.changed ? run(change, CreateTable{t}) : dropped;
+      const CommandResult made = dropped.changed ? run(change, CreateTable{t}) : dropped;
+      const Backup* b = change.c.running_backup();
+      const bool misses_it = b != nullptr && (!b->tables.empty() || b->epoch != 0);
+      if (made.changed && misses_it && change.c.feature_level >= kLevelWithFeed)
+        restart_backup(change, t.id, *change.c.table(t.name));
+      return made;
     }
   }
   return refuse(Error::bad_definition, "unknown change of a table");

@@ -27,7 +27,7 @@ void write_backup(Json& j, const Context& context, const meta::Backup& b) {
       !b.running() || expected == 0 ? 100 : std::min<std::uint64_t>(99, p.rows * 100 / expected);
   j.member("percent", b.running() ? percent : std::uint64_t{b.state == meta::BackupState::failed ? 0u : 100u});
   j.member("encrypted", !b.options.recipient.empty()).member("directory", b.options.directory);
-  j.name("tables").array();
+  j.member("partial", !b.tables.empty()).name("tables").array();
   for (const TableId id : b.tables) {
     const meta::Table* t = c.table(id);
     if (t != nullptr && t->owner == 0) j.value(t->name);

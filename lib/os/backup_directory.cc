@@ -23,6 +23,7 @@ namespace ndb::os {
 
 namespace {
 constexpr const char* kFolder = "/BACKUP";  // as NDB does
+constexpr std::size_t kWriteBytes = 900u << 10;
 constexpr const char* kUnfinished = ".new";
 constexpr std::string_view kPrefix = "BACKUP-";
 
@@ -61,6 +62,7 @@ struct BackupDirectory::Impl {
   Fd file;
   DirectAppender out;
   std::string path;  // without kUnfinished
+  std::string unwritten;
   std::uint64_t at = 0;
   std::thread thread;
 
@@ -85,6 +87,7 @@ struct BackupDirectory::Impl {
   Failure carry_out(const Order& o);
   Failure begin(const Order& o);
   Failure append(Bytes bytes);
+  Failure write();
   Failure finish();
   Failure remove(const std::string& where, const feed::PartName& name);
   void abandon() {
@@ -156,6 +159,7 @@ Failure BackupDirectory::Impl::begin(const Order& o) {
   if (!file) return os_failure("create", path, errno);
   DirectAppender::use(file.get());
   at = 0;
+  unwritten.clear();
   const auto recipient =
       o.seal.recipient.empty() && !key_directory.empty() ? FileKey::recipient(key_directory) : o.seal.recipient;
   if (!recipient) return recipient.failure();
@@ -163,15 +167,23 @@ Failure BackupDirectory::Impl::begin(const Order& o) {
   return append(encoder->begin());
 }
 
+// Each write to the device delays clients, nearly whatever its size.
 Failure BackupDirectory::Impl::append(Bytes bytes) {
-  if (const int e = out.append(file.get(), at, bytes); e != 0) return os_failure("write", path, e);
-  at += bytes.size();
+  unwritten += bytes;
+  return at == 0 || unwritten.size() >= kWriteBytes ? write() : Failure{};
+}
+
+Failure BackupDirectory::Impl::write() {
+  if (const int e = out.append(file.get(), at, unwritten); e != 0) return os_failure("write", path, e);
+  at += unwritten.size();
+  unwritten.clear();
   written = at;
   return {};
 }
 
 Failure BackupDirectory::Impl::finish() {
-  if (Failure f = append(encoder->end(now_ms()))) return f;
+  unwritten += encoder->end(now_ms());
+  if (Failure f = write()) return f;
   if (::ftruncate(file.get(), static_cast<off_t>(at)) != 0) return os_failure("write", path, errno);
   if (::fsync(file.get()) != 0) return os_failure("sync", path, errno);
   file.reset();

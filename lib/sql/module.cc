@@ -78,7 +78,19 @@ int disconnect(sqlite3_vtab* t) {
   return SQLITE_OK;
 }
 
+// A client hears of a new catalog with its next answer. An idle one would use a renamed table under its old name.
+Failure check_name(VirtualTable& t) {
+  constexpr Time kIdle = 50 * kMillisecond;
+  Session::State& s = *t.state;
+  if (s.last_active != 0 && s.cluster->now() - s.last_active > kIdle) s.cluster->refresh();
+  s.last_active = s.cluster->now();
+  const auto catalog = s.cluster->catalog();
+  const meta::Table* now = catalog->table(t.table.id());
+  return now == nullptr || now->name == t.table.name() ? Failure{} : Failure{Error::no_such_table, {}};
+}
+
 int open(sqlite3_vtab* v, sqlite3_vtab_cursor** out) {
+  if (Failure f = check_name(table_of(v))) return failed(table_of(v), f);
   Session::State& s = *table_of(v).state;
   if (s.embedded) s.watch_statements();
   s.cursors++;
@@ -386,17 +398,18 @@ Failure put(VirtualTable& t, const std::string* old_key, const std::string& key,
     }
   }
   if (in_place) return change(t, wire::Op::replace, key, image);
+  const auto* mine = t.state->own(t.table.id(), key);
+  if (conflict != SQLITE_REPLACE && mine != nullptr && mine->has_value()) {
+    return {Error::row_exists,
+            "table '" + t.table.name() + "': " + std::string(error_info(Error::row_exists).sentence)};
+  }
   if (Failure f = conflict == SQLITE_REPLACE ? make_way(t, key) : Failure{}) return f;
   if (old_key != nullptr) {
     if (Failure f = change(t, wire::Op::remove, *old_key, image)) return f;
   }
-  if (conflict == SQLITE_REPLACE) return change(t, wire::Op::write, key, image);
-  const auto* mine = t.state->own(t.table.id(), key);
-  if (mine != nullptr && mine->has_value()) {
-    return {Error::row_exists,
-            "table '" + t.table.name() + "': " + std::string(error_info(Error::row_exists).sentence)};
-  }
-  return change(t, wire::Op::insert, key, image);
+  const Failure f = change(t, conflict == SQLITE_REPLACE ? wire::Op::write : wire::Op::insert, key, image);
+  const bool cascades = old_key != nullptr && !t.table.definition().children.empty();
+  return f || !cascades ? f : t.state->flush();  // the next row may have the same children
 }
 
 // argv[0]: the number of the old row, or null for an INSERT; argv[1]: not used; then the columns.
@@ -429,6 +442,7 @@ int update(sqlite3_vtab* v, int argc, sqlite3_value** argv, sqlite3_int64* inser
 }
 
 int begin(sqlite3_vtab* v) {
+  if (Failure f = check_name(table_of(v))) return failed(table_of(v), f);
   table_of(v).state->begin();
   table_of(v).written = true;
   table_of(v).as_read.clear();

@@ -166,12 +166,11 @@ bool bound(const meta::Column& c, const Condition& x, std::string* scratch, clie
     return !rounded || from_sqlite(c, x.value, &b->value, scratch) == Error::ok;
   }
   if (!filter_constant(c, x.value, &b->value, scratch)) return false;
-  if (b->value.kind != store::Value::Kind::float64) return true;
-  if (c.type == meta::Type::float64) return true;
-  if (c.type == meta::Type::float32) {
-    b->included = true;  // the constant is rounded
+  if (c.type == meta::Type::float32 || c.type == meta::Type::float64) {
+    b->included = true;  // the constant may be rounded
     return true;
   }
+  if (b->value.kind != store::Value::Kind::float64) return true;
   const double d = b->value.d, whole = x.op == '<' || x.op == 'l' ? std::ceil(d) : std::floor(d);
   if (std::fabs(whole) > 9e15) return false;
   b->value = store::Value::of_int(static_cast<std::int64_t>(whole));

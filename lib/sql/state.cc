@@ -32,7 +32,9 @@ void update_registered(Session::State& s, const meta::Catalog& catalog) {
   std::vector<std::string> outdated;
   s.followed.differences(catalog.tables.map(), [&](TableId, const auto* before, const auto* now) {
     const auto i = before == nullptr ? s.registered.end() : s.registered.find((*before)->name);
-    if (i == s.registered.end() || (now != nullptr && same_definition(**now, *i->second))) return;
+    if (i == s.registered.end() ||
+        (now != nullptr && same_definition(**now, *i->second) && (*now)->children == i->second->children))
+      return;
     execute_own(s, "DROP TABLE " + qualified(s, i->first));
     outdated.push_back(i->first);
     s.exact.erase(i->first);

@@ -51,6 +51,7 @@ struct Session::State {
   // The SQLite connection belongs to a program that has loaded the extension (extension/ndb_sqlite.cc). Its statements
   // are not translated, so exact values are texts with a collation of their own; and nobody says where a statement
   // ends.
+  Time last_active = 0;  // when a statement last opened a table
   bool embedded = false;
   int cursors = 0;  // open ones
   bool lone_statement =

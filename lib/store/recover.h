@@ -44,7 +44,7 @@ class RecoverySink {
 
 struct RecoveryOptions {
   Epoch upto = 0;       // the last durable epoch, as the metadata log says; everything later is left out
-  bool exactly = true;  // the log must hold all of `upto`. False (peers have the rest): as much of it as is complete
+  bool exactly = true;  // the log must hold all of `upto`. False: as much as is complete; see Report::epoch
 };
 
 class Recovery {

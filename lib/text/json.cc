@@ -1,5 +1,7 @@
 #include "text/json.h"
 
+#include <algorithm>
+
 #include "base/text.h"
 #include "base/utf8.h"
 
@@ -40,8 +42,10 @@ Json& Json::value(std::string_view v) {
 void Json::quote(std::string_view s) { quote_json(&text_, s); }
 
 void quote_json(std::string* out, std::string_view s) {
-  *out += '"';
-  for (std::size_t i = 0; i < s.size();) {
+  const auto plain = [](char c) { return c >= 0x20 && c < 0x7f && c != '"' && c != '\\'; };
+  auto i = static_cast<std::size_t>(std::ranges::find_if_not(s, plain) - s.begin());
+  (*out += '"').append(s.data(), i);
+  while (i < s.size()) {
     const char c = s[i];
     const auto u = static_cast<unsigned char>(c);
     const std::size_t bytes = code_point_bytes(s.substr(i));

@@ -100,6 +100,7 @@ void BackupWriter::write_head(const meta::Backup& b) {
   h.cluster_name = c.name;
   for (const auto& [node, incarnation] : b.writers) h.writers[node] = c.nodes.at(node).workers;
   h.generation = c.generation;
+  h.partial = !b.tables.empty();
   h.started_s = b.started_s;
   Writer w;
   encode(w, h);
@@ -108,14 +109,15 @@ void BackupWriter::write_head(const meta::Backup& b) {
 
 // ---- a little at a time
 
-// At full speed a worker and its compressing thread take a whole processor. Beside clients they take a tenth of that,
-// in bursts that are shorter than a request.
+// At full speed a worker and its compressing thread take a whole processor. Beside clients they copy 4 MB a second,
+// in bursts that are shorter than a request, and more only if the backup would take too long.
 void BackupWriter::choose_pace() {
   constexpr Pace kAlone{64u << 10, 250 * kMicrosecond, feed::kBlockBytes};
-  constexpr Pace kBesideClients{16u << 10, kMillisecond, 32u << 10};
+  constexpr std::uint64_t kPiecesMax = 600'000;  // ten minutes
+  const auto piece = std::clamp<std::size_t>(replicas_.memory_used() / kPiecesMax, 4u << 10, kAlone.piece_bytes);
   const std::uint64_t served = context_.counters.reads + context_.counters.writes;
   if (std::exchange(served_, served) != served) clients_until_ = context_.now + kClientsStay;
-  pace_ = context_.now < clients_until_ ? kBesideClients : kAlone;
+  pace_ = context_.now < clients_until_ ? Pace{piece, kMillisecond, 2 * piece} : kAlone;
 }
 
 void BackupWriter::step() {

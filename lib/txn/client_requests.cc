@@ -109,7 +109,7 @@ Error ClientRequests::find_only(const Execute& head, Bytes operations, Replica**
   return Error::ok;
 }
 
-// Answers plain reads, which need no transaction. False: the request has other operations.
+// Answers plain reads, which need no transaction. False: the request has other operations, or rows of other workers.
 bool ClientRequests::read_now(const Execute& head, Bytes operations, env::LinkId link, WorkerId client) {
   Writer& w = context_.writer(link);
   const std::size_t before = w.size();
@@ -129,8 +129,10 @@ bool ClientRequests::read_now(const Execute& head, Bytes operations, env::LinkId
       e = route(op, false, &r, &targets);
       if (e == Error::ok) e = check_operation(r->table, op, key, payload, 0);
     }
+    if (w.size() - before > limits::kResultBytesMax) e = Error::result_too_large;
     if (e != Error::ok) {
       w.truncate(before);
+      if (i > 0 && e == Error::stale_view) return false;
       clients_.refuse(link, client, head.request, e);
       return true;
     }
@@ -163,6 +165,7 @@ Error ClientRequests::find_outcome(const TxnId& t, FragmentRef anchor, std::uint
   if (r->prepared.find(t) != nullptr) return Error::not_ready;
   if (*outcome != Outcome::unknown) return Error::ok;
   if (participant_.knows(t) || coordinator_.knows(t)) return Error::not_ready;
+  if (r->outcomes.may_have_forgotten(t, context_.now)) return Error::outcome_unknown;
   NDB_PROBE("txn.forbid_by_outcome");
   // The transaction was never seen. It is forbidden now, so that the answer stays true.
   coordinator_.forbid(*r, t);

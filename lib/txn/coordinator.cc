@@ -141,7 +141,8 @@ Error Coordinator::plan_first_round(Coordination& c) {
     const std::uint16_t bucket = meta::bucket_of(op.hash);
     const meta::Targets t =
         op.kind == Op::read ? meta::Targets{d.read_target(bucket, phase), 0, false} : d.write_targets(bucket, phase);
-    o.doubled = t.two && op.kind >= Op::insert;
+    // Transactions from before the commit point take their locks in the old fragment only.
+    o.doubled = t.two && (op.kind >= Op::insert || meta::past_commit_point(phase));
     o.second = t.second;
     const std::uint16_t slot = branch_for(c, {op.table, t.first});
     RemoteBranch& b = c.branches[slot];
@@ -177,6 +178,10 @@ namespace {
 
 // An operation of the second round: the result of the first.
 Operation double_write(const Coordination& c, const RequestedOperation& o, Operation op, Bytes* payload) {
+  if (op.kind < Op::insert) {  // only its lock
+    op.flags &= static_cast<std::uint8_t>(~wire::kNoWait);
+    return op;
+  }
   const bool gone = op.kind == Op::remove;
   *payload = gone ? Bytes{} : c.results.view().substr(o.result_at, o.result_bytes);
   op.kind = static_cast<Op>(gone ? kDoubleRemove : kDoublePut);
@@ -250,6 +255,8 @@ void Coordinator::on_reply(const wire::Message& m) {
   b.prepared = r.prepared != 0;
   c.outstanding--;
   if (r.error != Error::ok && c.error != Error::row_exists) c.error = r.error;  // that one explains others
+  if (c.results.size() + m.body.size() > limits::kResultBytesMax)
+    return abort(r.coordinator, Error::result_too_large, true);
   Reader in(m.body.substr(sizeof r));
   for (std::uint16_t i = 0; c.round == 1 && i < r.results && i < b.sent.size(); i++) {
     const auto result = in.get<wire::OpResult>();

@@ -3,7 +3,7 @@
 //
 //   client      coordinator = primary of the anchor      other primaries (each: its stream to its backups)
 //     | execute ->|                                          |
-//     |           | branch_execute (+prepare) -------------->| locks, changes, "prepared" record
+//     |           | branch_execute (+prepare) -------------->| locks, changes, "prepare" record
 //     |           |<---------------------- branch_reply -----| when all its replicas hold it
 //     |           | "decide" record in the anchor's stream   |
 //     |           |====== commit point: all replicas of the anchor hold the record ======
@@ -13,8 +13,8 @@
 //     |           | "forget" record in the anchor's stream   |
 //
 // A failure above the line aborts the transaction (a prepared participant asks the anchor's primary, which rules out a
-// late commit by an "aborted" record). After a failure below the line it is committed, and the new primaries complete
-// it.
+// late commit by a "decide_abort" record). After a failure below the line it is committed, and the new primaries
+// complete it.
 //
 // Files: coordinator.cc has the requests, coordinator_commit.cc what follows.
 #pragma once
@@ -98,6 +98,7 @@ class Coordinator {
   Pool<Coordination> coordinations_;
   std::unordered_map<std::uint64_t, std::vector<std::uint32_t>> open_by_session_;
   ReplicaList deciders_{&Replica::decides};  // primaries with decisions that are not confirmed, or in takeover
+  bool adopt_again_ = false;                 // there was no room for an inherited decision
   std::vector<FragmentRef> participants_;    // scratch: of a decision
   Writer held_;                              // scratch: a reply that waits for its epoch
 };

@@ -272,6 +272,11 @@ void Coordinator::free(std::uint32_t n) {
 // ---- changes around it
 
 void Coordinator::on_time() {
+  if (std::exchange(adopt_again_, false)) {
+    for (const Replica& r : replicas_) {
+      if (r.role == Role::primary) adopt(r);
+    }
+  }
   resend_commits();
   if (context_.inactive == kNever) return;
   for (const std::uint32_t n : coordinations_) {
@@ -323,7 +328,9 @@ void Coordinator::adopt(const Replica& r) {
   std::set<TxnId> known;
   for (const std::uint32_t n : coordinations_) known.insert(coordinations_[n].txn);
   r.decided.each([&](const TxnId& t, const Decided& d) {
-    const std::uint32_t n = known.count(t) != 0 ? 0 : open(t, 0);
+    if (known.contains(t)) return;
+    const std::uint32_t n = open(t, 0);
+    adopt_again_ = adopt_again_ || n == 0;
     if (n == 0) return;
     NDB_PROBE("txn.adopt_a_decision");
     Coordination& c = coordinations_[n];
@@ -349,7 +356,8 @@ void Coordinator::forbid(Replica& r, const TxnId& t) {
   replication_.append(r, {.kind = RecordKind::decide_abort, .txn = t});
 }
 
-// A participant asks for the outcome of a transaction that is anchored here.
+// A participant asks for the outcome of a transaction that is anchored here. The question aborts an undecided one:
+// prepared branches do not wait long for the locks of the others.
 void Coordinator::on_ask(const BranchMessage& m, NodeId from, WorkerId from_worker) {
   Replica* r = replicas_.find(m.anchor.ref());
   if (r == nullptr || !(r->role == Role::primary || (r->role == Role::takeover && r->tail_committed))) return;
@@ -366,7 +374,7 @@ void Coordinator::on_ask(const BranchMessage& m, NodeId from, WorkerId from_work
     abort(n, Error::node_failure, true);
     break;
   }
-  if (r->outcomes.get(m.txn()) == Outcome::aborted) {
+  if (r->outcomes.get(m.txn()) == Outcome::aborted || r->outcomes.superseded(m.txn())) {
     answer.error = Error::node_failure;
     context_.send(from, from_worker, Type::branch_answer, answer);
     return;

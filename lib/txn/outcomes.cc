@@ -6,28 +6,24 @@
 
 namespace ndb::txn {
 
-void Outcomes::find_or_make(std::uint64_t session) {
-  auto i = sessions_.find(session);
-  if (i == sessions_.end()) {
-    if (order_.size() >= kSessionsMax) {
-      sessions_.erase(order_.front());
-      order_.erase(order_.begin());
-    }
-    i = sessions_.emplace(session, std::make_unique<Window>()).first;
-    work::add(kWindow / 16);
-    order_.push_back(session);
-  }
-  last_session_ = session;
-  last_ = i->second.get();
+void Outcomes::touch(std::uint64_t session) {
+  if (const auto i = sessions_.find(session); i != sessions_.end())
+    return order_.splice(order_.end(), order_, i->second);
+  sessions_[session] = order_.insert(order_.end(), {session, evicted_});
+  work::add(kWindow / 16);
+  if (order_.size() <= kSessionsMax) return;
+  evicted_ = std::max(evicted_, order_.front().used);
+  sessions_.erase(order_.front().id);
+  order_.pop_front();
 }
 
 void Outcomes::encode(Writer& w) const {
   w.u32(static_cast<std::uint32_t>(order_.size()));
-  for (std::uint64_t s : order_) encode_session(s, w);
+  for (const Session& s : order_) encode_session(s.id, w);
 }
 
 void Outcomes::encode_session(std::uint64_t session, Writer& w) const {
-  const Window& win = *sessions_.at(session);
+  const Window& win = sessions_.at(session)->window;
   auto n = static_cast<std::uint32_t>(std::count_if(win.begin(), win.end(), [](std::uint64_t v) { return v != 0; }));
   w.u64(session);
   w.u32(n);
@@ -43,8 +39,8 @@ bool Outcomes::decode(Reader& r) {
 
 std::uint64_t Outcomes::encode_after(std::uint64_t session, std::size_t bytes_max, Writer& w) const {
   std::vector<std::uint64_t> rest;
-  for (std::uint64_t s : order_) {
-    if (s > session) rest.push_back(s);
+  for (const Session& s : order_) {
+    if (s.id > session) rest.push_back(s.id);
   }
   std::sort(rest.begin(), rest.end());
   const std::size_t head_at = w.size();
@@ -70,12 +66,8 @@ bool Outcomes::merge(Reader& r) {
     std::uint64_t s = r.u64();
     std::uint32_t k = r.u32();
     if (k > kWindow || s == 0) return false;
-    find_or_make(s);
-    for (std::uint32_t j = 0; j < k; j++) {
-      std::uint64_t v = r.u64();
-      std::uint64_t& here = last_->at((v >> 2) % kWindow);
-      if (v >> 2 > here >> 2 || here == 0) here = v;
-    }
+    touch(s);
+    for (std::uint32_t j = 0; j < k; j++) keep(r.u64());
   }
   return !r.bad();
 }
@@ -83,8 +75,6 @@ bool Outcomes::merge(Reader& r) {
 void Outcomes::clear() {
   sessions_.clear();
   order_.clear();
-  last_ = nullptr;
-  last_session_ = 0;
 }
 
 }  // namespace ndb::txn

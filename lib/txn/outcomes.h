@@ -1,15 +1,16 @@
 // Outcomes of transactions, as far back as a client may ask: for every session the last kWindow transaction numbers
 // that touched this fragment. Stream records fill it in the same order on every replica, so it survives the loss of the
-// primary. A client must not have more than kWindow transactions between the first unanswered one and the newest.
+// primary. A client skips the numbers whose slot (number % kWindow) it may still ask about.
 #pragma once
 #include <array>
 #include <cstdint>
-#include <memory>
+#include <list>
 #include <unordered_map>
 #include <vector>
 
 #include "base/bytes.h"
 #include "base/ids.h"
+#include "env/limits.h"
 
 namespace ndb::txn {
 
@@ -23,20 +24,25 @@ class Outcomes {
   static constexpr std::uint32_t kWindow = 512;
   static constexpr std::size_t kSessionsMax = 2048;
 
-  void put(const TxnId& t, Outcome f) {
+  static constexpr Time kAskedFor = 2 * limits::kClientDeadline;  // a client asks within this time
+
+  void put(const TxnId& t, Outcome f, Time now = 0) {
     if (t.session == 0) return;
-    if (t.session != last_session_ || last_ == nullptr) find_or_make(t.session);
-    last_->at(t.number % kWindow) = t.number << 2 | static_cast<std::uint64_t>(f);
+    if (order_.empty() || order_.back().id != t.session) touch(t.session);
+    order_.back().used = now;
+    keep(t.number << 2 | static_cast<std::uint64_t>(f));
   }
   Outcome get(const TxnId& t) const {
-    const Window* w = last_;
-    if (w == nullptr || t.session != last_session_) {
-      auto i = sessions_.find(t.session);
-      if (i == sessions_.end()) return Outcome::unknown;
-      w = i->second.get();
-    }
-    const std::uint64_t v = w->at(t.number % kWindow);
+    const std::uint64_t v = slot(t);
     return v >> 2 == t.number ? static_cast<Outcome>(v & 3u) : Outcome::unknown;
+  }
+  // Its client has reused its slot, so it is over and may not commit any more.
+  bool superseded(const TxnId& t) const { return slot(t) >> 2 > t.number; }
+  // So many clients write that this one may have been evicted while it waited for an answer.
+  bool may_have_forgotten(const TxnId& t, Time now) const {
+    const auto i = sessions_.find(t.session);
+    const Time evicted = i == sessions_.end() ? evicted_ : i->second->evicted_before;
+    return evicted != 0 && now - evicted < kAskedFor;
   }
   // Writes the outcomes of sessions with ids above `session` (0 = from the first), about `bytes_max` bytes. Returns the
   // last session written, UINT64_MAX at the end. merge() adds such outcomes to this object; of two transaction numbers
@@ -50,13 +56,27 @@ class Outcomes {
 
  private:
   using Window = std::array<std::uint64_t, kWindow>;
-  void find_or_make(std::uint64_t session);
+  struct Session {
+    std::uint64_t id = 0;
+    Time evicted_before = 0;  // evicted_, when this entry was made
+    Time used = 0;
+    Window window{};
+  };
+  void touch(std::uint64_t session);  // makes it the last of order_
+  void keep(std::uint64_t value) {
+    std::uint64_t& here = order_.back().window[(value >> 2) % kWindow];
+    if (value >> 2 > here >> 2 || here == 0) here = value;
+  }
+  std::uint64_t slot(const TxnId& t) const {
+    if (!order_.empty() && order_.back().id == t.session) return order_.back().window[t.number % kWindow];
+    const auto i = sessions_.find(t.session);
+    return i == sessions_.end() ? 0 : i->second->window[t.number % kWindow];
+  }
   void encode_session(std::uint64_t session, Writer& w) const;
 
-  std::unordered_map<std::uint64_t, std::unique_ptr<Window>> sessions_;
-  std::vector<std::uint64_t> order_;  // in order of first use: the oldest session is evicted first
-  std::uint64_t last_session_ = 0;
-  Window* last_ = nullptr;
+  std::list<Session> order_;  // the least recently used one is first, and is evicted
+  std::unordered_map<std::uint64_t, std::list<Session>::iterator> sessions_;
+  Time evicted_ = 0;  // the latest use of an evicted session
 };
 
 }  // namespace ndb::txn

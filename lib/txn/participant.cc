@@ -139,6 +139,7 @@ void Participant::run(std::uint32_t id) {
       fail(id, Error::stale_view);
       return;
     }
+    if (branch.results.size() > limits::kResultBytesMax) return fail(id, Error::result_too_large);
     const Progress progress = operations_.execute(id, op, key, payload);
     if (progress == Progress::pending) {
       branch.state = BranchState::waiting;

@@ -12,6 +12,7 @@
 // no locks, since a fragment in takeover serves no requests.
 #pragma once
 #include <functional>
+#include <map>
 #include <vector>
 
 #include "txn/branch.h"
@@ -107,8 +108,9 @@ class Participant {
   Pool<Branch> branches_;
   LockTable locks_;
   Operations operations_;
-  std::vector<std::uint32_t> unwanted_;  // prepared, but to be aborted
-  Writer changes_, held_;                // scratch
+  std::vector<std::uint32_t> unwanted_;    // prepared, but to be aborted
+  Writer changes_, held_;                  // scratch
+  std::map<TableId, Time> anchor_missed_;  // dropped tables that anchored prepared transactions: since when
 };
 
 }  // namespace ndb::txn

@@ -126,7 +126,7 @@ void Participant::on_commit(const BranchMessage& m, NodeId from, WorkerId from_w
     if (branches_[id].state == BranchState::idle && branches_[id].live == 0) commit_committed(id);  // nothing to commit
     return;
   }
-  if (r->role == Role::primary && r->appended == r->committed) context_.send(from, from_worker, Type::branch_done, m);
+  if (r->role == Role::primary) context_.send(from, from_worker, Type::branch_done, m);
 }
 
 void Participant::on_abort(const BranchMessage& m) {
@@ -202,7 +202,9 @@ void Participant::ask_anchor(const TxnId& t, const Anchor& anchor, FragmentRef r
   BranchMessage m{0, id, t.session, t.number, ref.table, ref.fragment, 0, anchor, Error::ok, 0, 0};
   if (home.node != 0) return context_.send(home.node, home.worker, Type::branch_ask, m);
   if (anchor.table >= context_.catalog->next_table || context_.catalog->table(+anchor.table) != nullptr) return;
-  m.error = Error::no_such_table;  // the anchor was dropped: no decision will ever come
+  // The anchor was dropped. If its coordinator had decided, it repeats the commit within this time.
+  if (context_.now - anchor_missed_.try_emplace(+anchor.table, context_.now).first->second < kSecond) return;
+  m.error = Error::no_such_table;
   context_.send(context_.node, context_.worker, Type::branch_answer, m);
 }
 

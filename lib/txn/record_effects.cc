@@ -12,8 +12,8 @@ void keep_prepared(Replica& r, const RecordHead& head, Bytes body) {
 }
 
 // Stores the participants that a decide record lists. Returns the rest of it: the anchor's own changes.
-Bytes keep_decision(Replica& r, const RecordHead& head, Bytes body) {
-  r.outcomes.put(head.txn(), Outcome::committed);
+Bytes keep_decision(Replica& r, const RecordHead& head, Bytes body, Time now) {
+  r.outcomes.put(head.txn(), Outcome::committed, now);
   Reader in(body);
   if (const std::uint16_t n = in.u16(); n > 0) {
     Decided& d = r.decided.make(head.txn());
@@ -52,7 +52,7 @@ void RecordEffects::apply_changes(Replica& r, Bytes changes, Sequence sequence, 
 void RecordEffects::apply(Replica& r, Sequence sequence, const RecordHead& head, Bytes body) {
   switch (head.kind) {
     case RecordKind::write:
-      r.outcomes.put(head.txn(), Outcome::committed);
+      r.outcomes.put(head.txn(), Outcome::committed, context_.now);
       apply_changes(r, body, sequence);
       return;
     case RecordKind::prepare:
@@ -66,12 +66,12 @@ void RecordEffects::apply(Replica& r, Sequence sequence, const RecordHead& head,
       r.prepared.erase(head.txn());
       return;
     case RecordKind::decide:
-      apply_changes(r, keep_decision(r, head, body), sequence);
+      apply_changes(r, keep_decision(r, head, body, context_.now), sequence);
       if (r.is_primary()) coordinator_.watch_decisions(r);
       return;
     case RecordKind::decide_abort:
       std::erase(r.forbidden, head.txn());
-      if (r.outcomes.get(head.txn()) == Outcome::unknown) r.outcomes.put(head.txn(), Outcome::aborted);
+      r.outcomes.put(head.txn(), Outcome::aborted, context_.now);
       return;
     case RecordKind::forget:
       r.decided.erase(head.txn());
@@ -95,7 +95,7 @@ void RecordEffects::committed(Replica& r, Sequence sequence, const RecordHead& h
     apply(r, sequence, head, body);
     if (pending.tag != 0) moves_.record_ended(r.ref, pending.tag, true);
   } else if (head.kind == RecordKind::write) {
-    r.outcomes.put(head.txn(), Outcome::committed);
+    r.outcomes.put(head.txn(), Outcome::committed, context_.now);
     participant_.write_committed(branch, sequence, head.epoch);
   } else if (head.kind == RecordKind::prepare) {
     keep_prepared(r, head, body);
@@ -104,7 +104,7 @@ void RecordEffects::committed(Replica& r, Sequence sequence, const RecordHead& h
     participant_.commit_committed(branch);
     r.prepared.erase(head.txn());
   } else if (head.kind == RecordKind::decide) {
-    keep_decision(r, head, body);
+    keep_decision(r, head, body, context_.now);
     if (r.is_primary()) coordinator_.watch_decisions(r);
     coordinator_.decided(participant_.decide_committed(branch, sequence));
   }

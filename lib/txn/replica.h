@@ -3,7 +3,8 @@
 //
 // The stream (PacificA's scheme: Lin, Yang, Zhang, Zhou, MSR-TR-2008-25): the primary numbers records 1, 2, 3 .. and
 // sends them to every in-sync replica; a record is committed when all of them hold it. Rows change only at commit, in
-// stream order, on the primary and the backups alike.
+// stream order, on the primary and the backups alike. The exception: a primary shows a prepared branch as soon as it
+// appends the commit record, because the decision is safe at the anchor.
 //
 //   committed <= acknowledged by every replica that counts <= appended       (checked wherever one of them moves)
 #pragma once
@@ -172,7 +173,7 @@ struct Replica {
     for (const TxnId& f : forbidden) {
       if (f == t) return Outcome::aborted;
     }
-    return outcomes.get(t);
+    return outcomes.superseded(t) ? Outcome::aborted : outcomes.get(t);
   }
   bool is_primary() const { return role == Role::primary || role == Role::takeover; }
   RemoteReplica* remote(NodeId n) {

@@ -95,7 +95,7 @@ void Takeover::update_replica(Replica& r) {
 }
 
 // The whole cluster was restored from its disks at one epoch: all replicas are equal, no transaction is open, and the
-// streams restart at a sequence number above all earlier ones.
+// streams restart at a sequence number on which all replicas agree.
 void Takeover::begin_streams_anew(Replica& r, View restarted) {
   NDB_PROBE("txn.streams_begin_anew");
   r.prepared.clear();

@@ -171,3 +171,27 @@ numbers() { # TABLE ROWS
   ndb-reorg wait
   [ "$(copies)" = '[[0,500],[1,500]]' ]
 }
+
+@test "a failed change of a key keeps its row; cascades follow each other; bounds are rounded outwards" {
+  numbers k 2
+  refused 'UPDATE OR FAIL k SET id = 9' 'exists'
+  gives 'SELECT count(*) FROM k' 2
+  gives 'CREATE TABLE vertex (id INT PRIMARY KEY); INSERT INTO vertex VALUES (1), (2), (3);
+    CREATE TABLE edge (a INT REFERENCES vertex ON UPDATE CASCADE, b INT REFERENCES vertex ON UPDATE CASCADE, PRIMARY KEY (a, b));
+    INSERT INTO edge VALUES (1, 2); UPDATE vertex SET id = id - 1 WHERE id IN (1, 2, 3); SELECT * FROM edge' 0,1
+  gives 'CREATE TABLE rounded (id INT PRIMARY KEY, x FLOAT, INDEX by_x (x)); INSERT INTO rounded VALUES (1, 16777216);
+    SELECT id FROM rounded WHERE x < 16777217' 1
+}
+
+@test "an idle session does not write to a table that has given its name away" {
+  numbers live 1
+  numbers fresh 1
+  {
+    echo 'INSERT INTO live (id) VALUES (2);'
+    until_true gives 'SELECT count(*) FROM live' 2 >&2
+    ndb-sql -e 'ALTER TABLE live RENAME TO retired; ALTER TABLE fresh RENAME TO live' >&2
+    sleep 0.2 # idle
+    echo 'INSERT INTO live (id) VALUES (3);'
+  } | ndb-sql
+  gives 'SELECT id FROM live ORDER BY id' '1 3'
+}

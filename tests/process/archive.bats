@@ -106,3 +106,25 @@ refused() { # TEXT WORDS..
   cmp <(rows d) <(rows d2)
   refused "of table 'd2'" ndb-sql -e 'DELETE FROM t2'
 }
+
+@test "neither a backup of chosen tables nor a restart of the archiver after rebuilds hides a table" {
+  ndb-mgm backup archive start --to="$TO" 3>&-
+  ndb-mgm backup start --wait --to="$TO"
+  ndb-mgm backup start --wait --to="$TO" --table=t
+  for statements in 'ALTER TABLE t MODIFY n DECIMAL(20); ALTER TABLE t MODIFY n VARCHAR(30)' "TRUNCATE TABLE t; INSERT INTO t VALUES (1, 'x', 'y')" 'SELECT 1'; do
+    ndb-mgm backup archive start --to="$TO" 3>&-
+    ndb-sql -e "$statements"
+    ndb-mgm backup archive stop --to="$TO"
+  done
+  ndb-mgm backup prune --keep=1 --to="$TO"
+  ndb-restore "$TO" --to-epoch=latest --table=t --rename=t:last --table=bank --rename=bank:other
+  diff <(rows t) <(rows last)
+}
+
+@test "--replace rejects a row whose unique value another row has taken" {
+  ndb-sql -e 'CREATE TABLE u (id INT PRIMARY KEY, n INT UNIQUE); INSERT INTO u VALUES (1, 10)'
+  ndb-mgm backup start --wait --to="$TO" --table=u
+  ndb-sql -e 'UPDATE u SET n = 11; INSERT INTO u VALUES (2, 10)'
+  run timeout 30 ndb-restore --replace "$TO"
+  [[ $status -ne 0 && $status -ne 124 && $output == *unique* ]]
+}

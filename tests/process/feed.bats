@@ -139,3 +139,17 @@ follow() { # FROM TO NAME [OPTION..]
   ndb-sql -e "UPDATE d SET b = randomblob(50000); ALTER TABLE d DROP c; ALTER TABLE d ADD c INT; INSERT INTO d (t) VALUES (1)"
   until_true equal d
 }
+
+@test "names of tables and columns are used again while the second cluster is late, or is being restored" {
+  load_rows 10
+  ndb-sql -e 'CREATE TABLE x (id INT PRIMARY KEY, v INT); INSERT INTO x VALUES (1, 5); INSERT INTO bank VALUES (-1, 1)'
+  ndb-mgm backup start --wait
+  ndb-mgm backup fetch --to=- | ndb-restore -c "$TARGET" --restore-epoch -
+  ndb-sql -e 'TRUNCATE TABLE bank; ALTER TABLE x RENAME TO y'
+  copy
+  equal t bank y
+  ndb-sql -e 'ALTER TABLE t MODIFY n DECIMAL(20); ALTER TABLE t RENAME TO u; CREATE TABLE t (id INT PRIMARY KEY);
+    ALTER TABLE y RENAME COLUMN v TO old; ALTER TABLE y ADD COLUMN v INT'
+  copy
+  equal t u y
+}

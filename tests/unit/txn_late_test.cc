@@ -93,6 +93,14 @@ TEST_CASE("a client is answered when its changes show everywhere, before the bac
   CHECK(w.read(b) == 1);
   CHECK_FALSE(w.worker(p).quiet());  // should q be lost, its peer will ask
   SECTION("they come to know it") { w.release(peer(q), q); }
+  SECTION("the confirmation is lost, and the fragment is never idle again") {
+    w.hold(q, p);
+    w.release(peer(q), q);
+    w.drop_held(q, p);
+    w.hold(peer(q), q);
+    w.send({{Op::update, b, 2}});
+    w.pass_time(200 * kMillisecond);
+  }
   SECTION("they do not, and take over") {
     w.kill(q);
     w.must(meta::NodeDown{q, w.catalog().node(q)->incarnation, "killed", false});
@@ -135,4 +143,14 @@ TEST_CASE("a refused request leaves nothing of its session behind") {
   CHECK(w.worker(p).coordinator().sessions() == 1);
   CHECK(w.exec({}, wire::kAbort, t, p).head.state == TxnState::aborted);
   CHECK(w.worker(p).coordinator().sessions() == 0);
+}
+
+TEST_CASE("one request reads rows of several nodes") {
+  World w({1, 2});
+  w.make_table();
+  const std::int32_t a = row_at(w, 1, 0), b = row_at(w, 2, 0);
+  w.exec({{Op::insert, a, 1}, {Op::insert, b, 2}});
+  const Reply r = w.exec({{Op::read, a}, {Op::read, b}});
+  REQUIRE(r.results.size() == 2);
+  CHECK(w.value(r.results[1].second) == 2);
 }

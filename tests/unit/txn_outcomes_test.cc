@@ -78,3 +78,25 @@ TEST_CASE("outcomes of as many sessions as are kept can be carried, of more are 
   Reader more(w.view());
   CHECK_FALSE(other.decode(more));
 }
+
+TEST_CASE("an active client outlasts short-lived ones, and an evicted one is not taken for a stranger") {
+  Outcomes o;
+  for (std::uint64_t s = 1; s <= Outcomes::kSessionsMax; s++) o.put({s, 1}, Outcome::committed, kSecond);
+  o.put({1, 2}, Outcome::committed, kSecond);
+  CHECK_FALSE(o.may_have_forgotten({9999, 1}, kSecond));
+  o.put({9999, 1}, Outcome::committed, kSecond);
+  CHECK(o.get({1, 2}) == Outcome::committed);
+  CHECK_FALSE(o.may_have_forgotten({1, 3}, kSecond));
+  CHECK(o.may_have_forgotten({2, 1}, kSecond));
+  o.put({2, 2}, Outcome::committed, kSecond);
+  CHECK(o.may_have_forgotten({2, 1}, kSecond));
+  CHECK_FALSE(o.may_have_forgotten({2, 3}, kSecond + Outcomes::kAskedFor));
+}
+
+TEST_CASE("a late abort does not erase the commit that has taken its slot") {
+  Outcomes o;
+  o.put({1, 5 + Outcomes::kWindow}, Outcome::committed);
+  o.put({1, 5}, Outcome::aborted);
+  CHECK(o.get({1, 5 + Outcomes::kWindow}) == Outcome::committed);
+  CHECK(o.superseded({1, 5}));
+}

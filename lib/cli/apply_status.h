@@ -6,7 +6,7 @@
 
 #include "cli/tool.h"
 
-namespace ndb::apply {
+namespace ndb::cli {
 
 struct StatusRow {
   std::string source;         // the id of a cluster
@@ -20,7 +20,7 @@ struct StatusRow {
 class StatusTable {
  public:
   explicit StatusTable(client::Cluster& cluster) : cluster_(cluster) {}
-  Failure create(cli::Tool& tool);
+  Failure create(Tool& tool);
   // Opens the table. No rows if it does not exist.
   Result<std::vector<StatusRow>> read();
   Result<Epoch> lock_position(client::Transaction& x, const std::string& source) const;  // 0 = none
@@ -31,4 +31,4 @@ class StatusTable {
   client::Table table_;
 };
 
-}  // namespace ndb::apply
+}  // namespace ndb::cli

@@ -1,10 +1,10 @@
-#include "status.h"
+#include "cli/apply_status.h"
 
 #include "base/text.h"
 #include "cli/schema.h"
 #include "feed/batch.h"
 
-namespace ndb::apply {
+namespace ndb::cli {
 
 using store::Value;
 
@@ -22,9 +22,9 @@ meta::Table status_definition() {
 }
 }  // namespace
 
-Failure StatusTable::create(cli::Tool& tool) {
+Failure StatusTable::create(Tool& tool) {
   if (cluster_.catalog()->table(feed::kApplyStatus) != nullptr) return {};
-  const auto version = cli::create_table(tool, status_definition(), true);
+  const auto version = create_table(tool, status_definition(), true);
   return version ? cluster_.wait_for(*version) : version.failure();
 }
 
@@ -60,4 +60,4 @@ Failure StatusTable::write(client::Transaction& x, const StatusRow& row) const {
                            Value::of_uint(row.time_ms), Value::of_uint(row.durable), Value::of_uint(row.local_epoch)}});
 }
 
-}  // namespace ndb::apply
+}  // namespace ndb::cli
