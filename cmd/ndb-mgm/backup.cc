@@ -28,7 +28,7 @@ struct BackupRow {
   std::int64_t started_s = 0, ended_s = 0;
   std::string state, detail;
   std::vector<NodeId> nodes;
-  bool partial = false;
+  std::optional<std::set<std::string>> tables;  // nothing = all
   bool running() const { return state == "recording" || state == "copying" || state == "closing"; }
   bool kept() const { return state == "done"; }
 };
@@ -92,7 +92,8 @@ struct BackupCommand final : Command {
       BackupRow row;
       row.id = b["id"].number();
       row.state = b["state"].text;
-      row.partial = b["partial"].boolean();
+      if (b["partial"].boolean()) row.tables.emplace();
+      for (const JsonValue& t : b["tables"].items) (row.tables ? *row.tables : row.tables.emplace()).insert(t.text);
       row.epoch = b["epoch"].number();
       row.rows = b["rows"].number();
       row.bytes = b["bytes"].number();
@@ -342,11 +343,16 @@ struct BackupCommand final : Command {
     auto all = read(tool);  // the newest first
     if (!all) return tool.fail(all.failure());
     std::uint64_t kept = 0;
+    std::map<decltype(BackupRow::tables), std::uint64_t> newer;
     Epoch oldest = 0;
     std::vector<std::uint64_t> gone;
     for (const BackupRow& b : *all) {
-      if (b.kept() && kept < keep) oldest = b.epoch;
-      if (!b.kept() || (b.partial && kept < keep) || ++kept <= keep) continue;
+      if (!b.kept()) continue;
+      if (++newer[b.tables] <= keep) {
+        kept++;
+        if (!b.tables || !newer.contains(std::nullopt)) oldest = b.epoch;
+        continue;
+      }
       auto r = tool.change("ndb remove backup", {{"backup", std::to_string(b.id)}}, change);
       if (!r) return refuse(tool, r.failure());
       gone.push_back(b.id);

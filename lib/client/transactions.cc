@@ -192,7 +192,7 @@ bool Transactions::try_send(Slot& s, Handle h, Time now, env::Outbox& out) {
   if (s.rules_view != 0) save(p + s.request.size(), s.rules_view);
   if ((flags & wire::kCommit) != 0) s.commit_sent = true;
   s.state = SlotState::sent;
-  s.sent_at = now;
+  s.sent_at = s.executed_at = now;
   s.attempts++;
   context_.counts.sent++;
   return true;
@@ -301,6 +301,7 @@ void Transactions::ask_outcome(Slot& s, Handle h, Time now, env::Outbox& out) {
   w.u64(s.hash);
   w.u8((s.flags & wire::kDurable) != 0 ? 1 : 0);
   w.u64(s.durable_when);
+  w.u32(static_cast<std::uint32_t>((now - s.executed_at) / kSecond));
   wire::end_message(w, at);
 }
 

@@ -128,7 +128,8 @@ class Transactions {
     std::uint64_t number = 0;
     Epoch durable_when = 0;  // committed; durable when this epoch is
     Time deadline = 0, sent_at = 0, next_try = 0, unreached_since = 0;
-    Writer request;  // Execute and its operations, kept for repeats
+    Time executed_at = 0;  // when its last request was sent
+    Writer request;        // Execute and its operations, kept for repeats
     Writer reply;
     RequestResult result;
   };

@@ -67,6 +67,7 @@ void Peers::received_hello(Time now, env::LinkId id, Link& link, Bytes body, env
     refuse(id, link, {Error::bad_message, "malformed or repeated hello"}, out);
     return;
   }
+  if (hello.kind == wire::PeerKind::api) hello.raft_id = 0;  // its end must not look like that of a member
   Failure why = check_identity(hello, out.identity(id).get());
   if (!why) why = check(hello);
   if (!why) why = check_fresh(now, hello, link);

@@ -65,6 +65,7 @@ inline constexpr std::uint32_t kOpenOperationsMax = 65536;
 inline constexpr std::uint32_t kOperationsPerRequestMax = 32768;
 inline constexpr std::size_t kStreamBytesMax = std::size_t{16} << 20;  // unacknowledged, per fragment
 inline constexpr std::size_t kResultBytesMax = std::size_t{48} << 20;  // of the rows that one request reads
+inline constexpr std::size_t kPooledBytesMax = std::size_t{2} << 20;   // a larger buffer is not kept for reuse
 inline constexpr std::uint32_t kScanBatchRows = 1024;
 inline constexpr std::uint32_t kScanBatchBytes = 256u << 10;
 // redo and checkpoints, per worker

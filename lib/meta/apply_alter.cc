@@ -52,7 +52,9 @@ CommandResult drop_index(Change& change, Table t, const AlterTable& x) {
 CommandResult store_with_hidden(Change& change, const Table& t) {
   const Table before = *change.c.table(t.id);
   std::vector<Table> all{t};
-  if (auto f = check_definition(t)) return refuse(std::move(f));
+  for (const Table* version = &t; version != nullptr; version = version->former.get()) {
+    if (auto f = check_definition(*version)) return refuse(std::move(f));
+  }
   for (const UniqueIndex& u : t.unique) {
     Table& hidden = all.emplace_back(*change.c.table(u.table));
     hidden.columns = hidden_table(t, u).columns;

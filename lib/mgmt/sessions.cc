@@ -62,6 +62,10 @@ void Sessions::read_requests(Session& s) {
   std::string complaint;
   const env::LinkId link = s.link;
   while (!s.busy && !s.ending && !s.listening) {
+    if (s.reader.unread() > 0 && context_.out->backlog(link) > limits::kTextUnreadMax) {
+      s.ending = true;
+      return context_.out->close(link);
+    }
     switch (s.reader.next(&r, &complaint)) {
       case RequestReader::Got::nothing:
         return;

@@ -78,19 +78,8 @@ int disconnect(sqlite3_vtab* t) {
   return SQLITE_OK;
 }
 
-// A client hears of a new catalog with its next answer. An idle one would use a renamed table under its old name.
-Failure check_name(VirtualTable& t) {
-  constexpr Time kIdle = 50 * kMillisecond;
-  Session::State& s = *t.state;
-  if (s.last_active != 0 && s.cluster->now() - s.last_active > kIdle) s.cluster->refresh();
-  s.last_active = s.cluster->now();
-  const auto catalog = s.cluster->catalog();
-  const meta::Table* now = catalog->table(t.table.id());
-  return now == nullptr || now->name == t.table.name() ? Failure{} : Failure{Error::no_such_table, {}};
-}
-
 int open(sqlite3_vtab* v, sqlite3_vtab_cursor** out) {
-  if (Failure f = check_name(table_of(v))) return failed(table_of(v), f);
+  if (Failure f = table_of(v).state->check_name(table_of(v).table)) return failed(table_of(v), f);
   Session::State& s = *table_of(v).state;
   if (s.embedded) s.watch_statements();
   s.cursors++;
@@ -442,7 +431,7 @@ int update(sqlite3_vtab* v, int argc, sqlite3_value** argv, sqlite3_int64* inser
 }
 
 int begin(sqlite3_vtab* v) {
-  if (Failure f = check_name(table_of(v))) return failed(table_of(v), f);
+  if (Failure f = table_of(v).state->check_name(table_of(v).table)) return failed(table_of(v), f);
   table_of(v).state->begin();
   table_of(v).written = true;
   table_of(v).as_read.clear();

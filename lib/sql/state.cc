@@ -91,6 +91,16 @@ std::string Session::State::time_now() const {
   return now;
 }
 
+// A client hears of a new catalog with its next answer. An idle one would use a renamed table under its old name.
+Failure Session::State::check_name(const client::Table& table) {
+  constexpr Time kIdle = 50 * kMillisecond;
+  if (last_active != 0 && cluster->now() - last_active > kIdle) cluster->refresh();
+  last_active = cluster->now();
+  const auto catalog = cluster->catalog();
+  const meta::Table* now = catalog->table(table.id());
+  return now == nullptr || now->name == table.name() ? Failure{} : Failure{Error::no_such_table, {}};
+}
+
 void Session::State::watch_statements() {
   int running = 0;
   const char* writing = nullptr;

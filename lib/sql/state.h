@@ -59,6 +59,7 @@ struct Session::State {
   std::string insert_text;  // the statement that named_columns are of
   std::string time_now() const;  // UTC, as SQLite prints it, with milliseconds
   void watch_statements();       // REQUIRES: embedded. Whenever SQLite begins to read or write a table
+  Failure check_name(const client::Table& table);  // no_such_table: it was renamed
 
   // The transaction of the cluster: from the first changing statement to COMMIT, ROLLBACK or the statement's end.
   std::optional<client::Transaction> transaction;

@@ -11,6 +11,15 @@ namespace {
 
 using Value = nlohmann::json;
 
+// Copying and printing a value recurse, so a deep one is discarded.
+Value parse_shallow(std::string_view json) {
+  constexpr int kDepthMax = 32;
+  bool deep = false;
+  const auto shallow = [&](int depth, Value::parse_event_t, Value&) { return !(deep = deep || depth > kDepthMax); };
+  Value v = Value::parse(json.begin(), json.end(), shallow, false);
+  return deep ? Value(Value::value_t::discarded) : v;
+}
+
 Failure bad(std::string text) { return {Error::bad_definition, std::move(text)}; }
 
 // Members by name and kind; each returns false and sets *why when the member has another kind.
@@ -265,7 +274,7 @@ std::string write_change(const meta::AlterTable& x, const meta::Table& t) {
 }
 
 Result<meta::AlterTable> parse_change(std::string_view text, const meta::Table& t) {
-  const Value o = Value::parse(text.begin(), text.end(), nullptr, false);
+  const Value o = parse_shallow(text);
   if (o.is_discarded() || !o.is_object()) return bad("the change is not a JSON object");
   meta::AlterTable x;
   x.table = t.name;
@@ -287,7 +296,7 @@ Result<meta::AlterTable> parse_change(std::string_view text, const meta::Table& 
 }
 
 Result<meta::CreateTable> parse_table(std::string_view json, bool with_old_rows) {
-  const Value o = Value::parse(json.begin(), json.end(), nullptr, false);
+  const Value o = parse_shallow(json);
   if (o.is_discarded() || !o.is_object()) return bad("the definition is not a JSON object");
   meta::CreateTable create;
   meta::Table& t = create.table;
@@ -310,7 +319,7 @@ Result<meta::CreateTable> parse_table(std::string_view json, bool with_old_rows)
 }
 
 Result<std::vector<std::string>> parse_names(std::string_view json) {
-  const Value o = Value::parse(json.begin(), json.end(), nullptr, false);
+  const Value o = parse_shallow(json);
   const auto tables = o.is_object() ? o.find("tables") : o.end();
   if (o.is_discarded() || tables == o.end() || !tables->is_array() || tables->empty())
     return bad("no list of 'tables'");

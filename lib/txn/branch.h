@@ -70,6 +70,7 @@ struct Branch {
   Writer changes;  // Change, key, image each; dead ones have kind none
   std::uint32_t dead = 0;
   std::uint32_t live = 0;
+  std::uint64_t promised = 0;  // Replicas::promise
   // results of the request under way
   Writer results;
   std::uint16_t results_count = 0;
@@ -91,9 +92,10 @@ struct Branch {
   void reset() {
     state = BranchState::free;
     touched.clear();
-    changes.clear();
-    input.clear();
-    results.clear();
+    for (Writer* w : {&changes, &input, &results}) {
+      if (w->capacity() > limits::kPooledBytesMax) *w = Writer();
+      w->clear();
+    }
     input_at = 0;
     operations_left = 0;
     wait_lock = wait_next = 0;

@@ -150,7 +150,7 @@ bool ClientRequests::read_now(const Execute& head, Bytes operations, env::LinkId
 // ---- outcomes
 
 // What became of a transaction whose first operation had a key with this hash. not_ready: the client asks again.
-Error ClientRequests::find_outcome(const TxnId& t, FragmentRef anchor, std::uint64_t hash, Outcome* outcome) {
+Error ClientRequests::find_outcome(const TxnId& t, FragmentRef anchor, std::uint64_t hash, Time age, Outcome* outcome) {
   Replica* r = replicas_.find(anchor);
   if (r == nullptr || r->role != Role::primary || !context_.serving()) return Error::stale_view;
   const std::uint16_t bucket = meta::bucket_of(hash);
@@ -165,7 +165,8 @@ Error ClientRequests::find_outcome(const TxnId& t, FragmentRef anchor, std::uint
   if (r->prepared.find(t) != nullptr) return Error::not_ready;
   if (*outcome != Outcome::unknown) return Error::ok;
   if (participant_.knows(t) || coordinator_.knows(t)) return Error::not_ready;
-  if (r->outcomes.may_have_forgotten(t, context_.now)) return Error::outcome_unknown;
+  if (r->outcomes.may_have_forgotten(t, context_.now - age)) return Error::outcome_unknown;
+  if (r->forbidden.size() >= limits::kClientWritesMax || !participant_.may_log(*r)) return Error::not_ready;
   NDB_PROBE("txn.forbid_by_outcome");
   // The transaction was never seen. It is forbidden now, so that the answer stays true.
   coordinator_.forbid(*r, t);
@@ -184,12 +185,13 @@ void ClientRequests::on_outcome(const wire::Message& m, env::LinkId link) {
   const std::uint64_t hash = in.u64();
   const bool durable = in.u8() != 0;
   Epoch epoch = in.u64();
+  const Time age = in.left() > 0 ? Time{in.u32()} * kSecond : 0;  // of the transaction; version 0.1 sends none
   const Clients::Client* client = clients_.find(link);
-  if (in.bad() || client == nullptr) return;
+  if (in.bad() || client == nullptr || (client->restricted && txn.session != client->session)) return;
   Outcome outcome = Outcome::unknown;
   const Error e = !clients_.allows(*client, right_for(wire::Type::outcome), anchor.table)
                       ? Error::no_read_right
-                      : find_outcome(txn, anchor, hash, &outcome);
+                      : find_outcome(txn, anchor, hash, age, &outcome);
   // The epoch of the decision is not remembered; it is not later than the current one.
   if (epoch == 0) epoch = context_.epoch;
   const bool later = durable && outcome == Outcome::committed && epoch > context_.catalog->durable_epoch;

@@ -29,7 +29,7 @@ class ClientRequests {
   Error route(const wire::Operation& op, bool locks, Replica** replica, meta::Targets* targets) const;
   bool read_now(const wire::Execute& head, Bytes operations, env::LinkId link, WorkerId client);
   Error find_only(const wire::Execute& head, Bytes operations, Replica** only) const;
-  Error find_outcome(const TxnId& t, FragmentRef anchor, std::uint64_t hash, Outcome* outcome);
+  Error find_outcome(const TxnId& t, FragmentRef anchor, std::uint64_t hash, Time age, Outcome* outcome);
 
   Context& context_;
   const Replicas& replicas_;

@@ -44,7 +44,9 @@ class LockTable {
   // The next parked branch that is ready, or whose time is over (it has left its queue); 0 = none.
   std::uint32_t next_ready();
   std::uint32_t next_expired();
-  Time next_deadline() const { return waits_.empty() ? kNever : waits_.front().deadline; }
+  Time next_deadline() const {
+    return !ready_.empty() ? context_.now : waits_.empty() ? kNever : waits_.front().deadline;
+  }
 
  private:
   struct Lock {

@@ -1,5 +1,7 @@
 #include "txn/operations.h"
 
+#include <utility>
+
 #include "base/probe.h"
 
 namespace ndb::txn {
@@ -86,6 +88,7 @@ Progress Operations::execute(std::uint32_t id, const Operation& op, Bytes key, B
   context_.counters.writes++;
   Branch& branch = branches_[id];
   if (waits_for_comparison(id, op)) return Progress::pending;
+  if (branch.changes.size() > limits::kRedoUnderWayMax) return fail(branch, Error::txn_too_large);
   if (const Error e = space_.admit(*branch.replica, 0); e != Error::ok) return fail(branch, e);
   if (op.kind == Op::insert) return insert(id, op, key, payload);
   return change(id, op, key, payload);
@@ -147,9 +150,17 @@ Progress Operations::read(std::uint32_t id, const Operation& op, Bytes key) {
   return found(branch, pending_image(branch, branch.touched[i]));
 }
 
+// Rows are spread evenly, so the other primaries of the group will send about as much as this one accepts.
+void Operations::promise(Branch& branch, std::size_t rows, Bytes image) {
+  const std::uint64_t bytes = rows * (sizeof(store::Row) + image.size());
+  branch.promised += bytes;
+  replicas_.promise(bytes);
+}
+
 Progress Operations::put_image(Branch& branch, Touched& t, const Operation& op, Bytes image) {
-  if (!replicas_.room_for_writes() && branch.replica->rows.grows(t.row, image.size())) {
-    return fail(branch, Error::memory_full);
+  if (branch.replica->rows.grows(t.row, image.size())) {
+    if (!replicas_.room_for_writes()) return fail(branch, Error::memory_full);
+    promise(branch, 1 + branch.replica->remotes.size(), image);
   }
   t.hash = op.hash;
   record_change(branch, t, op, ChangeKind::put, before_image(context_, branch, t), image);
@@ -179,6 +190,7 @@ Progress Operations::insert(std::uint32_t id, const Operation& op, Bytes key, By
   }
   Touched& t = branch.touched[i];
   t.inserted = true;
+  promise(branch, branch.replica->remotes.size(), image);
   return put_image(branch, t, op, image);
 }
 
@@ -236,6 +248,7 @@ void Operations::apply(std::uint32_t id, Sequence sequence) {
     locks_.release(id, t, false);
   }
   branch.touched.clear();
+  replicas_.release_promise(std::exchange(branch.promised, 0));
 }
 
 void Operations::undo(std::uint32_t id) {
@@ -248,6 +261,7 @@ void Operations::undo(std::uint32_t id) {
     if (t.inserted) branch.replica->rows.remove_ref(ref, t.hash);
   }
   branch.touched.clear();
+  replicas_.release_promise(std::exchange(branch.promised, 0));
 }
 
 // Usually that branch's transaction wrote the row in both fragments and has been decided, since the row could be

@@ -18,8 +18,7 @@ enum class Progress : std::uint8_t { done, pending, failed };
 
 class Operations {
  public:
-  Operations(Context& context, const Replicas& replicas, const RedoSpace& space, Pool<Branch>& branches,
-             LockTable& locks)
+  Operations(Context& context, Replicas& replicas, const RedoSpace& space, Pool<Branch>& branches, LockTable& locks)
       : context_(context), replicas_(replicas), space_(space), branches_(branches), locks_(locks) {}
 
   // The result, or the error, is appended to the branch's results.
@@ -39,12 +38,13 @@ class Operations {
   Progress read(std::uint32_t id, const wire::Operation& op, Bytes key);
   Progress insert(std::uint32_t id, const wire::Operation& op, Bytes key, Bytes image);
   Progress change(std::uint32_t id, const wire::Operation& op, Bytes key, Bytes payload);
+  void promise(Branch& branch, std::size_t rows, Bytes image);
   Progress put_image(Branch& branch, Touched& t, const wire::Operation& op, Bytes image);
   Progress lock(std::uint32_t id, store::RowRef row, LockMode mode, std::size_t* touched);
   bool waits_for_comparison(std::uint32_t id, const wire::Operation& op);
 
   Context& context_;
-  const Replicas& replicas_;
+  Replicas& replicas_;
   const RedoSpace& space_;
   Pool<Branch>& branches_;
   LockTable& locks_;

@@ -59,7 +59,7 @@ std::uint64_t Outcomes::encode_after(std::uint64_t session, std::size_t bytes_ma
   return UINT64_MAX;
 }
 
-bool Outcomes::merge(Reader& r) {
+bool Outcomes::merge(Reader& r, Time now) {
   std::uint32_t n = r.u32();
   if (n > kSessionsMax) return false;
   for (std::uint32_t i = 0; i < n && !r.bad(); i++) {
@@ -67,6 +67,7 @@ bool Outcomes::merge(Reader& r) {
     std::uint32_t k = r.u32();
     if (k > kWindow || s == 0) return false;
     touch(s);
+    order_.back().used = now;
     for (std::uint32_t j = 0; j < k; j++) keep(r.u64());
   }
   return !r.bad();

@@ -24,7 +24,7 @@ class Outcomes {
   static constexpr std::uint32_t kWindow = 512;
   static constexpr std::size_t kSessionsMax = 2048;
 
-  static constexpr Time kAskedFor = 2 * limits::kClientDeadline;  // a client asks within this time
+  static constexpr Time kAskedFor = 2 * limits::kClientDeadline;  // a question may be under way this long
 
   void put(const TxnId& t, Outcome f, Time now = 0) {
     if (t.session == 0) return;
@@ -39,16 +39,16 @@ class Outcomes {
   // Its client has reused its slot, so it is over and may not commit any more.
   bool superseded(const TxnId& t) const { return slot(t) >> 2 > t.number; }
   // So many clients write that this one may have been evicted while it waited for an answer.
-  bool may_have_forgotten(const TxnId& t, Time now) const {
+  bool may_have_forgotten(const TxnId& t, Time began) const {
     const auto i = sessions_.find(t.session);
     const Time evicted = i == sessions_.end() ? evicted_ : i->second->evicted_before;
-    return evicted != 0 && now - evicted < kAskedFor;
+    return evicted != 0 && began - evicted < kAskedFor;
   }
   // Writes the outcomes of sessions with ids above `session` (0 = from the first), about `bytes_max` bytes. Returns the
   // last session written, UINT64_MAX at the end. merge() adds such outcomes to this object; of two transaction numbers
   // that share a slot the newer one stays.
   std::uint64_t encode_after(std::uint64_t session, std::size_t bytes_max, Writer& w) const;
-  bool merge(Reader& r);
+  bool merge(Reader& r, Time now = 0);
   // Everything, for a replica that is being filled.
   void encode(Writer& w) const;
   bool decode(Reader& r);

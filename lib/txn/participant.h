@@ -43,6 +43,7 @@ class Participant {
 
   // ---- the anchor's branch, which is next to its coordinator
   Error may_decide(std::uint32_t id, const TxnId& t) const;
+  bool may_log(const Replica& r) const { return space_.admit(r, 0) == Error::ok; }
   // Appends the decision: the other participants, and this branch's own changes.
   void decide(std::uint32_t id, std::uint32_t coordination, Epoch epoch, const std::vector<FragmentRef>& participants);
 

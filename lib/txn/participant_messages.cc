@@ -201,8 +201,10 @@ void Participant::ask_anchor(const TxnId& t, const Anchor& anchor, FragmentRef r
   const Context::Home home = context_.home(anchor.ref());
   BranchMessage m{0, id, t.session, t.number, ref.table, ref.fragment, 0, anchor, Error::ok, 0, 0};
   if (home.node != 0) return context_.send(home.node, home.worker, Type::branch_ask, m);
-  if (anchor.table >= context_.catalog->next_table || context_.catalog->table(+anchor.table) != nullptr) return;
-  // The anchor was dropped. If its coordinator had decided, it repeats the commit within this time.
+  const meta::Table* table = context_.catalog->table(+anchor.table);
+  const bool drained = home.exists && table->distribution.groups[anchor.fragment] == kNoGroup;
+  if (!drained && (anchor.table >= context_.catalog->next_table || table != nullptr)) return;
+  // The anchor is gone. If its coordinator had decided, it repeats the commit within this time.
   if (context_.now - anchor_missed_.try_emplace(+anchor.table, context_.now).first->second < kSecond) return;
   m.error = Error::no_such_table;
   context_.send(context_.node, context_.worker, Type::branch_answer, m);

@@ -82,7 +82,7 @@ void RecordEffects::apply(Replica& r, Sequence sequence, const RecordHead& head,
       return;
     case RecordKind::outcomes: {
       Reader in(body);
-      r.outcomes.merge(in);
+      r.outcomes.merge(in, context_.now);
       return;
     }
   }

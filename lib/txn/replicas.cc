@@ -21,7 +21,12 @@ Replicas::~Replicas() = default;
 void Replicas::set_memory(std::uint64_t bytes) {
   memory_total_ = bytes;
   memory_soft_ = soft_limit(bytes);
-  memory_.set_budget(bytes);
+  memory_.set_budget(overdraft_ ? 2 * bytes : bytes);
+}
+
+void Replicas::allow_overdraft() {
+  overdraft_ = true;
+  set_memory(memory_total_);
 }
 
 Replica* Replicas::next(FragmentRef* at) const {

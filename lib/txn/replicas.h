@@ -75,8 +75,14 @@ class Replicas {
   // ---- memory
   void set_memory(std::uint64_t bytes);
   // New rows are refused when little is left; the rest is for changes that were accepted already.
-  bool room_for_writes() const { return memory_.used_bytes() < memory_soft_; }
-  std::uint64_t memory_used() const { return memory_.used_bytes(); }
+  bool room_for_writes() const { return memory_.used_bytes() + promised_ < memory_soft_; }
+  // Memory that open transactions will need when they commit.
+  void promise(std::uint64_t bytes) { promised_ += bytes; }
+  void release_promise(std::uint64_t bytes) { promised_ -= bytes; }
+  // A node in sync must apply what other primaries have accepted. It rather exceeds DataMemory than dies with its
+  // group.
+  void allow_overdraft();
+  std::uint64_t memory_used() const { return std::min(memory_.used_bytes(), memory_total_); }
   std::uint64_t memory_total() const { return memory_total_; }
   // Called for every heartbeat, so each call counts a limited number of tables; the result is the last complete one.
   std::uint64_t primary_rows();
@@ -85,6 +91,8 @@ class Replicas {
   Context& context_;
   std::uint64_t memory_total_;
   std::uint64_t memory_soft_;
+  std::uint64_t promised_ = 0;
+  bool overdraft_ = false;
   store::Memory memory_;
   store::Slab slab_;
   std::vector<std::unique_ptr<TableState>> tables_;  // by id

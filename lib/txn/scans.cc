@@ -46,6 +46,7 @@ void Scans::on_request(const wire::Message& m, env::LinkId link) {
   w.put(h);
   const Bytes encoded_filter = m.body.substr(sizeof q);
   h.error = admit({q.table, q.fragment}, q.view, *client, (q.flags & wire::kScanRetired) != 0);
+  if (context_.out->backlog(link) > limits::kFrameBytesFull) h.error = Error::too_many_open;
   if (h.error == Error::ok && (encoded_filter.size() != q.filter_bytes || !store::is_cursor(q.cursor)))
     h.error = Error::bad_message;
   if (h.error == Error::ok) {
@@ -157,6 +158,7 @@ void Scans::on_range(const wire::Message& m, env::LinkId link) {
   w.put(h);
   Range range;
   h.error = admit({q.table, q.fragment}, q.view, *client);
+  if (context_.out->backlog(link) > limits::kFrameBytesFull) h.error = Error::too_many_open;
   if (h.error == Error::ok) h.error = find_range(q, m.body.substr(sizeof q), &range);
   if (h.error == Error::ok) read(q, range, w, &h);
   w.patch(head_at, h);

@@ -195,3 +195,9 @@ numbers() { # TABLE ROWS
   } | ndb-sql
   gives 'SELECT id FROM live ORDER BY id' '1 3'
 }
+
+@test "no name of a column makes the catalog unreadable" {
+  sql 'CREATE TABLE odd (id INT PRIMARY KEY, a INT, "$dropped 1" INT); ALTER TABLE odd DROP a'
+  refused 'ALTER TABLE odd ADD a INT' dropped
+  gives 'SELECT count(*) FROM odd' 0
+}

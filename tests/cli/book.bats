@@ -26,6 +26,6 @@ teardown() {
     [ "$page" = docs/README.md ] || grep -F "(${page#docs/})" docs/README.md
   done
   for page in ./*.md docs/*.md; do
-    grep -oP '\]\(\K[^)#:]+(?=[)#])' "$page" | (cd "$(dirname "$page")" && xargs -r ls -d >/dev/null)
+    grep -oP '\]\(\K[^)#: ]+(?=[)#])' "$page" | (cd "$(dirname "$page")" && xargs -r ls -d >/dev/null)
   done
 }

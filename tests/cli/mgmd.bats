@@ -247,6 +247,12 @@ stop_mgmd() {
   [ "$(ask 'ndb get config')" = "$before" ]
 }
 
+@test "a deeply nested definition is refused" {
+  run_mgmd
+  body=$(python3 -c 'print("""{"name":"t","columns":[],"primary_key":[%s]}""" % ("[" * 400000 + "]" * 400000))')
+  ask "ndb create table\nContent-Length: ${#body}\n\n$body" | grep 'not a JSON object'
+}
+
 @test "a thousand idle connections, half a request, and a mebibyte of nothing leave the server as it was" {
   run_mgmd
   python3 - "$(cat "$DIR/port")" <<'PYTHON'

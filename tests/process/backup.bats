@@ -85,13 +85,13 @@ refused() { # TEXT WORDS..
   run ndb-mgm backup list --format=tsv
   [ "$(cut -f1 <<<"$output" | paste -sd ' ')" = 'id 20 10 2 1' ]
   refused "*ids of backups only grow: the next one is at least 21*" ndb-mgm backup start 5
+  removed() { [ ! -e "$DIR/BACKUP/BACKUP-$1" ]; }
+  [ "$(ndb-mgm backup prune --keep=1)" = 'removed backup 1' ] # 10 and 20 hold chosen tables
+  until_true removed 1
   ndb-mgm backup remove 2
   run ndb-mgm backup remove 2
   [[ $status -eq 0 && $output == "nothing to do"* ]]
-  removed() { [ ! -e "$DIR/BACKUP/BACKUP-$1" ]; }
   until_true removed 2
-  ndb-mgm backup prune --keep=2
-  until_true removed 1
   [ -e "$DIR/BACKUP/BACKUP-10/part.1.0" ]
   run ndb-mgm backup prune --keep=2
   [[ $status -eq 0 && $output == "nothing to do"* ]]

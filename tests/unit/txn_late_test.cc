@@ -154,3 +154,16 @@ TEST_CASE("one request reads rows of several nodes") {
   REQUIRE(r.results.size() == 2);
   CHECK(w.value(r.results[1].second) == 2);
 }
+
+TEST_CASE("without a backup, a queue for one row drains without a pause") {
+  World w({1}, {}, 1);
+  w.make_table();
+  w.exec({{Op::insert, 1, 0}});
+  w.pass_time(10 * kMillisecond);
+  const std::uint64_t holder = w.new_number();
+  w.exec({{Op::update, 1, 1}}, wire::kBegin, holder);
+  for (int i = 2; i <= 50; i++) w.send({{Op::update, 1, i}});
+  w.exec({}, wire::kCommit, holder);
+  for (int i = 0; i < 50 && w.worker(1).wake() <= w.now(); i++) w.step(1, [](txn::Worker& x) { x.on_time(); });
+  CHECK(w.read(1) == 50);
+}
