@@ -95,6 +95,13 @@ std::uint64_t RowMoves::drop(FragmentRef from, std::uint64_t cursor, std::size_t
   Replica* r = primary(from);
   if (r == nullptr || r->buffer.size() > limits::kStreamBytesMax / 4) return cursor;
   const meta::Distribution& d = r->table.table->distribution;
+  // No barrier waits for a dead coordinator, whose prepared insert may still commit. The scan would not see it.
+  const auto strays = [&](Bytes image) {
+    return d.next[meta::bucket_of(r->table.shape.hash_of_image(image))] != from.fragment;
+  };
+  if (cursor == 0 && r->branches > 0 && !d.next.empty() &&
+      std::ranges::any_of(participant_.uncommitted_images(*r), strays))
+    return cursor;
   found_.clear();
   const std::uint64_t next = r->rows.scan(cursor, found_, rows_max);
   removals_.clear();
