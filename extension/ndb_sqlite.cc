@@ -79,9 +79,12 @@ struct FirstValue : sql::Sink {
 void ndb_sql(sqlite3_context* context, int, sqlite3_value** argument) {
   auto& x = *static_cast<Extension*>(sqlite3_user_data(context));
   if (!x.state.cluster) return fail(context, "there is no cluster yet: SELECT ndb_connect('host:1186')");
+  if (sqlite3_get_autocommit(x.state.db) == 0)
+    return fail(context, "ndb_sql() is not possible between BEGIN and COMMIT");
   if (!x.session) x.session = std::make_unique<sql::Session>(x.state.cluster, tool::management_schema(x.tool));
   FirstValue first;
   const Failure f = x.session->execute(std::string(text_of(argument[0])), first);
+  x.state.durable = x.session->durable();
   if (x.session->in_transaction()) {
     FirstValue nothing;
     x.session->execute("ROLLBACK", nothing);

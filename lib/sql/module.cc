@@ -381,7 +381,7 @@ Failure put(VirtualTable& t, const std::string* old_key, const std::string& key,
     if (conflict == SQLITE_IGNORE && !taken && !in_place) {
       if (Failure f = look_for_key(t, key, &taken)) return f;
     }
-    if (conflict == SQLITE_IGNORE && taken) return {};
+    if ((t.skipped = conflict == SQLITE_IGNORE && taken)) return {};
     for (const std::string& other : rivals) {
       if (Failure f = change(t, wire::Op::remove, other, {})) return f;
     }
@@ -427,7 +427,10 @@ int update(sqlite3_vtab* v, int argc, sqlite3_value** argv, sqlite3_int64* inser
       if (t.table.definition().columns[c].auto_increment) *inserted = t.table.shape().get(image.view(), c).i;
     }
   }
-  return f ? failed(t, with_index(t, std::move(f))) : SQLITE_OK;
+  if (!f) return std::exchange(t.skipped, false) ? SQLITE_CONSTRAINT : SQLITE_OK;
+  const int status = failed(t, with_index(t, std::move(f)));
+  t.state->give_up();
+  return status;
 }
 
 int begin(sqlite3_vtab* v) {
@@ -468,7 +471,7 @@ int rename(sqlite3_vtab* v, const char*) {
 }  // namespace
 
 const sqlite3_module kModule = {
-    .iVersion = 1,
+    .iVersion = 2,
     .xCreate = connect,
     .xConnect = connect,
     .xBestIndex = best_index,
@@ -488,9 +491,9 @@ const sqlite3_module kModule = {
     .xRollback = rollback,
     .xFindFunction = nullptr,
     .xRename = rename,
-    .xSavepoint = nullptr,
+    .xSavepoint = [](sqlite3_vtab*, int) { return SQLITE_OK; },
     .xRelease = nullptr,
-    .xRollbackTo = nullptr,
+    .xRollbackTo = [](sqlite3_vtab* v, int) { return table_of(v).state->give_up(), SQLITE_OK; },
     .xShadowName = nullptr,
 };
 

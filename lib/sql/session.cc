@@ -158,6 +158,8 @@ Failure Session::one(const std::string& statement, Sink& sink) {
   }
 }
 
+bool Session::durable() const { return state_->durable; }
+
 Failure Session::run(const std::string& statement, Sink& sink, bool* gave_rows) {
   State& s = *state_;
   follow_catalog(s, statement);

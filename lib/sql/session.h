@@ -69,6 +69,7 @@ class Session {
   // Does the text typed so far end with a whole statement, ready for execute()?
   static bool complete(const std::string& sql);
   bool in_transaction() const;
+  bool durable() const;          // PRAGMA durable
   std::int64_t changes() const;  // rows changed by the last statement
   void interrupt();              // thread- and signal-safe: the statement that runs fails soon
   std::vector<std::shared_ptr<const meta::Table>> tables() const;  // as the client knows them now

@@ -47,11 +47,11 @@ struct Session::State {
   bool returning = false;  // SQLite gives it the values of the statement, not those of the row
   bool durable = false;
   bool interrupted = false;
+  Time last_active = 0;  // when a statement last opened a table
 
   // The SQLite connection belongs to a program that has loaded the extension (extension/ndb_sqlite.cc). Its statements
   // are not translated, so exact values are texts with a collation of their own; and nobody says where a statement
   // ends.
-  Time last_active = 0;  // when a statement last opened a table
   bool embedded = false;
   int cursors = 0;  // open ones
   bool lone_statement =
@@ -83,6 +83,12 @@ struct Session::State {
     collected = collected_bytes = 0;
     changed.clear();
     unread.clear();
+  }
+  // The cluster cannot undo a part of a transaction, so a program's COMMIT has to fail. A session rolls back itself.
+  void give_up() {
+    if (!embedded || !transaction) return;
+    transaction->abort();
+    changed.clear();
   }
   Failure flush() {
     if (collected == 0 || !transaction) return {};

@@ -67,7 +67,10 @@ void Coordinator::on_request(const wire::Execute& head, Bytes operations, env::L
     open_by_session_[session].push_back(n);
   }
   Coordination& c = coordinations_[n];
-  if (c.state != CoordinationState::open || c.link != link) return refuse(Error::bad_message, TxnState::open);
+  // A client that has given up waiting for a lock may not speak again for a long time.
+  const bool gives_up = (head.flags & wire::kAbort) != 0 && c.state == CoordinationState::executing;
+  if ((c.state != CoordinationState::open && !gives_up) || c.link != link)
+    return refuse(Error::bad_message, TxnState::open);
   c.request = head.request;
   c.flags = head.flags;
   c.since = context_.now;

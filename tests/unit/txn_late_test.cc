@@ -167,3 +167,15 @@ TEST_CASE("without a backup, a queue for one row drains without a pause") {
   for (int i = 0; i < 50 && w.worker(1).wake() <= w.now(); i++) w.step(1, [](txn::Worker& x) { x.on_time(); });
   CHECK(w.read(1) == 50);
 }
+
+TEST_CASE("a transaction that is aborted while it waits does not get the lock") {
+  World w({1, 2});
+  w.make_table();
+  w.exec({{Op::insert, 1, 0}});
+  const std::uint64_t holder = w.new_number(), waiter = w.new_number();
+  w.exec({{Op::update, 1, 1}}, wire::kBegin, holder);
+  w.send({{Op::update, 1, 2}}, wire::kBegin, waiter);
+  CHECK(w.exec({}, wire::kAbort, waiter).head.state == TxnState::aborted);
+  w.exec({}, wire::kCommit, holder);
+  CHECK(w.exec({{Op::update, 1, 3}}).head.state == TxnState::committed);
+}
