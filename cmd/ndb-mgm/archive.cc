@@ -10,6 +10,7 @@
 #include "feed/archive.h"
 #include "os/daemon.h"
 #include "text/json.h"
+#include "cli/archive_position.h"
 
 namespace ndb::cli {
 namespace {
@@ -25,45 +26,13 @@ std::string in_archive(const std::string& directory, const std::string& name = {
 }
 std::string pid_file(const ArchiveOptions& o) { return in_archive(o.directory, "archiver.pid"); }
 
-// The file `position`. It is written after each segment, and can be read without the passphrase.
-struct ArchivePosition {
-  struct {
-    std::uint64_t cluster = 0;
-    Epoch since = 0, epoch = 0;  // there is no gap between them
-    std::uint64_t time_ms = 0;
-  } head;
-  std::map<TableId, meta::Table> tables;  // as of that epoch
-
-  Failure write(const std::string& directory) const {
-    Writer w;
-    w.u32(0);
-    w.put(head);
-    for (const auto& [id, t] : tables) meta::encode(w, t);
-    w.patch(0, crc32c(w.view().substr(4)));
-    return os::write_file_atomically(in_archive(directory, "position"), w.view(), 0640);
-  }
-  Failure read(const std::string& directory) {
-    const std::string path = in_archive(directory, "position");
-    if (!os::exists(path)) return {};
-    const auto bytes = os::read_file(path);
-    if (!bytes) return bytes.failure();
-    Reader r(*bytes);
-    if (const std::uint32_t crc = r.u32(); crc != crc32c({r.at(), r.left()})) r.fail();
-    head = r.get<decltype(head)>();
-    for (meta::Table t; r.left() > 0 && meta::decode(r, &t); t = {}) tables[t.id] = t;
-    return r.done() ? Failure{}
-                    : Failure{Error::bad_message,
-                              "'" + path + "' is damaged; remove it, start the archive, and make a backup"};
-  }
-};
-
 class Archiver {
  public:
   Archiver(const Tool& tool, const ArchiveOptions& options, os::Daemon& daemon)
       : tool_(tool), options_(options), daemon_(daemon) {}
 
   Failure run() {
-    if (Failure f = position_.read(options_.directory)) return f;
+    if (Failure f = position_.read(in_archive(options_.directory))) return f;
     const auto cluster = connect_cluster(tool_.connectstring);
     if (!cluster) return cluster.failure();
     const std::uint64_t id = (*cluster)->catalog()->cluster_id;
@@ -130,7 +99,7 @@ class Archiver {
     if (Failure f = os::write_file_atomically(path, segment_.encode(position_.head.cluster, options_.seal), 0640))
       return f;
     if (segment_.plain_bytes() >= kSegmentBytes) segment_ = {};
-    return position_.write(options_.directory);
+    return position_.write(in_archive(options_.directory));
   }
 
   const Tool& tool_;
@@ -143,7 +112,7 @@ class Archiver {
 
 int report_archive(const Tool& tool, const ArchiveOptions& options, bool changed, const std::string& what) {
   ArchivePosition p;
-  if (Failure f = p.read(options.directory)) return tool.fail(f);
+  if (Failure f = p.read(in_archive(options.directory))) return tool.fail(f);
   const auto time_s = static_cast<std::int64_t>(p.head.time_ms / 1000);
   const std::int64_t lag_s = p.head.epoch == 0 ? 0 : std::max<std::int64_t>(0, os::unix_now_ns() / kSecond - time_s);
   text::Json j;
@@ -197,9 +166,15 @@ int stop_archive(Tool& tool, const ArchiveOptions& options) {
 
 int show_archive(Tool& tool, const ArchiveOptions& options) {
   const bool running = os::lock_holder(pid_file(options)).has_value();
-  const int status =
-      report_archive(tool, options, false, running ? "the archive is running" : "the archive is stopped");
-  return status == kExitDone && !running ? kExitDegraded : status;
+  ArchivePosition p;
+  if (Failure f = p.read(in_archive(options.directory))) return tool.fail(f);
+  const Time behind = os::unix_now_ns() - static_cast<Time>(p.head.time_ms) * kMillisecond;
+  const bool stuck = p.head.epoch != 0 && behind > 6 * options.lag;
+  const int status = report_archive(tool, options, false,
+                                    !running ? "the archive is stopped"
+                                    : stuck  ? "the archive is far behind; stop it and start it again to see why"
+                                             : "the archive is running");
+  return status == kExitDone && (!running || stuck) ? kExitDegraded : status;
 }
 
 Failure prune_archive(const std::string& directory, Epoch oldest_backup) {

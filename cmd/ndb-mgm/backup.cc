@@ -16,6 +16,7 @@
 #include "text/json.h"
 #include "cli/stock_reports.h"
 #include "cli/config.h"
+#include "os/backup_directory.h"
 
 namespace ndb::cli {
 namespace {
@@ -184,7 +185,22 @@ struct BackupCommand final : Command {
                b->id, false, &*b);
   }
 
+  // The shared directory may hold the backups of an earlier cluster.
+  Failure avoid_used_ids(Tool& tool) {
+    const std::uint64_t last = directory.empty() ? 0 : os::BackupDirectory::last_backup(directory, true);
+    if (last == 0 || id > last) return {};
+    if (id != 0)
+      return {Error::backup_exists, fmt::format("'{}' holds backup {}; choose a higher id", directory, last)};
+    ChangeOptions trial;
+    trial.dry_run = true;
+    const auto next = tool.change("ndb start backup", {{"backup", "0"}}, trial);
+    if (!next) return next.failure();
+    if (std::strtoull(next->value("backup").c_str(), nullptr, 10) <= last) id = last + 1;
+    return {};
+  }
+
   int start(Tool& tool) {
+    if (Failure f = avoid_used_ids(tool)) return refuse(tool, f);
     Tool::Keys keys{{"backup", std::to_string(id)}, {"compress", compress == "zstd" ? "1" : "0"}};
     if (!directory.empty()) keys.emplace_back("directory", directory);
     feed::SealOptions seal;

@@ -37,7 +37,7 @@ namespace ndb::node_program {
 namespace {
 
 constexpr const char* kInitial =
-    ": start the node with --initial, which deletes its data here and fetches it from its node group, or ";
+    ": start the node with --initial, which deletes its data here (for good, unless its node group has a copy), or ";
 
 constexpr const char* kLock = "lock";  // beside the files
 

@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "store/text.h"
 #include "cli/apply_status.h"
+#include "cli/archive_position.h"
 
 namespace ndb::restore {
 
@@ -47,6 +48,8 @@ Result<std::uint64_t> ClusterBackup::newest_before(const feed::PointInTime& unti
 }
 
 Failure ClusterBackup::replay_archive(const feed::PointInTime& until) {
+  cli::ArchivePosition written;  // first: the archiver writes it after the segments
+  if (written.read(options_.archive) || written.head.cluster != reader_.about().cluster) written = {};
   const auto names = os::list_directory(options_.archive);
   if (!names)
     return {Error::feed_gap, "there is no archive in '" + options_.archive + "'; --archive names another directory"};
@@ -63,10 +66,11 @@ Failure ClusterBackup::replay_archive(const feed::PointInTime& until) {
       fmt::format("backup {} is of epoch {} ({} UTC)", id(), reader_.epoch(), when(reader_.written_ms()));
   if (replay.too_early()) return {Error::feed_gap, "that point precedes the backup: " + backup};
   const bool latest = until.epoch == UINT64_MAX && until.time_ms == UINT64_MAX;
-  if (replay.reached() || (latest && !replay.gap())) return {};
+  const bool gap = replay.gap() || epoch_ < written.head.epoch;
+  if (replay.reached() || (latest && !gap)) return {};
   return {Error::feed_gap,
-          fmt::format("{}, and the archive {} after epoch {} ({} UTC)", backup, replay.gap() ? "has a gap" : "ends",
-                      epoch_, when(std::max(replay.time_ms(), reader_.written_ms())))};
+          fmt::format("{}, and the archive {} after epoch {} ({} UTC)", backup, gap ? "has a gap" : "ends", epoch_,
+                      when(std::max(replay.time_ms(), reader_.written_ms())))};
 }
 
 Failure ClusterBackup::print_rows() {

@@ -273,9 +273,9 @@ Failure BackupDirectory::failure() const {
   return impl_->why;
 }
 
-std::uint64_t BackupDirectory::last_backup(const std::string& directory) {
+std::uint64_t BackupDirectory::last_backup(const std::string& directory, bool shared) {
   std::uint64_t last = 0;
-  auto names = list_directory(directory + kFolder);
+  auto names = list_directory(shared ? directory : directory + kFolder);
   if (!names) return 0;
   for (const std::string& name : *names) {
     if (!name.starts_with(kPrefix) || name.size() > kPrefix.size() + 10) continue;

@@ -31,7 +31,7 @@ class BackupDirectory : public feed::BackupFiles {
   Result<Bytes> read_result(std::uint64_t* part_bytes) override;
 
   // The highest id of a backup in this directory; 0 = none. Reads its names only.
-  static std::uint64_t last_backup(const std::string& directory);
+  static std::uint64_t last_backup(const std::string& directory, bool shared = false);
   // Backups without a passphrase of their own get the password of this directory (file_key.h).
   void encrypt_like(std::string directory);
 

@@ -128,3 +128,22 @@ refused() { # TEXT WORDS..
   run timeout 30 ndb-restore --replace "$TO"
   [[ $status -ne 0 && $status -ne 124 && $output == *unique* ]]
 }
+
+@test "backups of an earlier cluster stay; a stuck archiver and a missing last segment are noticed" {
+  mkdir -p "$TO/BACKUP-1" && echo earlier >"$TO/BACKUP-1/part.1.0"
+  ndb-mgm backup archive start --to="$TO" 3>&-
+  refused 'choose a higher id' ndb-mgm backup start 1 --to="$TO"
+  ndb-mgm backup start --wait --to="$TO"
+  grep -x earlier "$TO/BACKUP-1/part.1.0"
+  ndb-mgm backup archive stop --to="$TO"
+  ndb-mgm backup archive start --to="$TO" 3>&-
+  ndb-mgm backup archive status --to="$TO"
+  freeze "$(cat "$TO/ARCHIVE/archiver.pid")"
+  stuck() { [[ $(ndb-mgm backup archive status --to="$TO" --lag=1) == *'far behind'* ]]; }
+  until_true stuck
+  kill -CONT "$(cat "$TO/ARCHIVE/archiver.pid")"
+  ndb-mgm backup archive stop --to="$TO"
+  segments=("$TO"/ARCHIVE/after.*)
+  rm "${segments[-1]}"
+  refused 'has a gap' ndb-restore "$TO/BACKUP-2" --to-epoch=latest
+}
