@@ -64,6 +64,8 @@ std::set<NodeId> removable_nodes(Tool& tool, const std::vector<config::Change>& 
   if (ids.empty()) return ids;
   auto status = read_status(tool);
   if (!status) return {};
+  const auto inferred = [](const NodeStatus& n) { return n.group && !n.serves(); };  // see infer_stock_groups()
+  if (status->stock && (!status->started || std::ranges::any_of(status->nodes, inferred))) return {};
   std::erase_if(ids, [&](NodeId id) {
     const NodeStatus* n = status->node(id);
     return n == nullptr || n->connected || n->group || (n->state != "down" && !n->disabled);

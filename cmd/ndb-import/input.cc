@@ -7,6 +7,7 @@
 #include <cerrno>
 
 #include "base/text.h"
+#include "base/utf8.h"
 #include "client/json_rows.h"
 #include "client/tsv.h"
 #include "os/files.h"
@@ -16,7 +17,7 @@ namespace ndb::tool {
 namespace {
 
 constexpr std::size_t kReadBytes = std::size_t{1} << 20;
-constexpr std::size_t kRecordBytesMax = std::size_t{16} << 20;
+constexpr std::size_t kRecordBytesMax = std::size_t{64} << 20;  // the longest value, as hexadecimal digits, fits
 
 // Does it begin with a row, an array of rows, or an empty one of them? None: too few characters are there.
 std::optional<bool> looks_like_json(Bytes text, bool last) {
@@ -44,6 +45,10 @@ Input::Input(int fd, std::string name, const InputOptions& o, std::function<Fail
 
 // Behind the lines that are skipped. False: more has to be read first.
 bool Input::open_reader() {
+  if (bytes_ == buffer_.size() && begin_ == 0) {  // nothing has been consumed
+    if (!last_ && kByteOrderMark.starts_with(buffer_)) return false;
+    if (buffer_.starts_with(kByteOrderMark)) begin_ = kByteOrderMark.size();
+  }
   for (; skipped_ < options_.skip_lines; skipped_++) {
     const std::size_t end = buffer_.find('\n', begin_);
     if (end == std::string::npos && !last_) return false;
@@ -68,7 +73,8 @@ Failure Input::read() {
   const std::size_t held = buffer_.size();
   if (held > kRecordBytesMax) {
     const std::uint64_t line = (reader_ ? reader_->line() : skipped_) + 1;
-    return {Error::bad_message, fmt::format("'{}': the record on line {} does not end", name_, line)};
+    return {Error::bad_message,
+            fmt::format("'{}': the record on line {} does not end within {} MiB", name_, line, kRecordBytesMax >> 20)};
   }
   if (Failure f = before_read_()) return f;
   buffer_.resize(held + kReadBytes);

@@ -13,7 +13,6 @@ namespace ndb::cli {
 namespace {
 
 constexpr Time kLookEvery = 100 * kMillisecond;
-constexpr Time kStockRestartTimeout = 600 * kSecond;  // a stock server answers when the node has restarted
 
 bool contains(const std::vector<NodeId>& v, NodeId id) { return std::find(v.begin(), v.end(), id) != v.end(); }
 

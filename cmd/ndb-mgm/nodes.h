@@ -8,6 +8,8 @@
 
 namespace ndb::cli {
 
+inline constexpr Time kStockRestartTimeout = 600 * kSecond;  // a stock server answers when the order is carried out
+
 inline constexpr Time kPatience = 60 * kSecond;  // with a management server that restarts meanwhile
 
 // "3 4" or "3,4" or "all" (all data nodes that are connected); fails for unknown nodes and for none.

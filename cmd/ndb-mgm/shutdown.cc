@@ -30,7 +30,8 @@ struct Shutdown final : Command {
       return nothing(tool, "the data nodes are already being stopped");
     const std::string who = node_list(nodes);
     if (!change.dry_run) {
-      auto r = tool.order("stop all", {{"abort", "0"}, {"stop", data_only ? "db" : "mgm,db"}});
+      auto r = tool.order("stop all", {{"abort", "0"}, {"stop", data_only ? "db" : "mgm,db"}},
+                          status->stock ? kStockRestartTimeout : kAskTimeout);
       if (!r && r.error() == Error::cluster_stopping) return nothing(tool, "the cluster is already being stopped");
       if (!r) return tool.fail(r.failure());
     }

@@ -30,7 +30,7 @@ struct Status final : Command {
         if (all || n.data()) nodes.push_back(n.id);
       }
     }
-    bool degraded = !s.stock && s.leader == 0;
+    bool degraded = s.stock ? !s.started : s.leader == 0;
     Table table({"node", "state", "group", "phase", "percent", "left", "doing"});
     text::Json j;
     j.object().member("format_version", 1).member("changed", false).member("version", s.version).name("nodes").array();

@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "cli/connect.h"
+#include "client/side_table.h"
 
 namespace ndb::restore {
 
@@ -13,6 +15,7 @@ using native::StoredRow;
 using native::Type;
 
 constexpr std::string_view kPartNumber = "NDB$PART", kPartData = "NDB$DATA";
+constexpr std::string_view kCounters = "sys.SYSTAB_0";  // the id of a table, and its next AUTO_INCREMENT number
 
 std::string full_name(const native::Table& t) { return t.database + "." + t.name; }
 
@@ -136,7 +139,8 @@ Result<meta::Table> Restorer::definition(const native::Table& t, const std::stri
     column.nullable = c.nullable;
     if (const std::string why = set_type(c, &column); !why.empty())
       return Failure{Error::bad_definition, "column '" + c.name + "' of table '" + full_name(t) + "': " + why};
-    if (!c.default_value.empty()) {
+    column.auto_increment = c.auto_increment && meta::is_integer(column.type);
+    if (!c.default_value.empty() && !column.auto_increment) {
       native::StoredValue v;
       std::string text;
       if (native::stored_of_log(c, c.default_value, &v) && v && native::text_of(c, *v, &text))
@@ -186,6 +190,22 @@ Failure Restorer::take_part(const native::Table& parts, const StoredRow& row) {
   return {};
 }
 
+void Restorer::take_counter(const StoredRow& row) {
+  if (row.size() != 2 || !row[0] || !row[1] || row[0]->size() < 4 || row[1]->size() < 8) return;
+  counters_[load<std::uint32_t>(row[0]->data())] = load<std::uint64_t>(row[1]->data());
+}
+
+// The numbers of rows that were deleted are not used again.
+Failure Restorer::raise_counters() {
+  const auto cluster = cli::connect_cluster(tool_.connectstring);
+  for (const auto& [id, r] : restored_) {
+    const auto table = cluster ? (*cluster)->table(r.name) : cluster.failure();
+    if (!table) return table.failure();
+    if (Failure f = client::SideTable(**cluster, *table).raise_counter(counters_[id])) return f;
+  }
+  return {};
+}
+
 Failure Restorer::survey() {
   for (const native::FileSet& files : backup_.files) {
     if (Failure f = changes_.read(files.log, options_.password, backup_)) return f;
@@ -199,6 +219,7 @@ Failure Restorer::survey() {
             restored_[t.id].rows++;
             restored_[t.id].bytes += bytes.size();
           }
+          if (full_name(t) == kCounters && native::split_row(t, bytes, &row)) take_counter(row);
           if (!t.holds_parts || restored_.count(t.parts_of) == 0) return {};
           if (!native::split_row(t, bytes, &row)) return {Error::bad_row_image, {}};
           native::Change* change = changes_.find(t, native::key_of(t, row));
@@ -326,6 +347,7 @@ Failure Restorer::run() {
   if (options_.print) return write_rows();
   if (Failure f = define_tables()) return f;
   if (options_.dry_run || !options_.data) return {};
+  if (Failure f = raise_counters()) return f;
   if (Failure f = write_rows()) return f;
   return verify();
 }

@@ -30,6 +30,8 @@ class Restorer final : public Restoration {
   Failure define_tables();
   Failure survey();
   Failure take_part(const native::Table& parts, const native::StoredRow& row);
+  void take_counter(const native::StoredRow& row);
+  Failure raise_counters();
   Failure write_rows();
   Failure begin_table(const native::Table& t);
   Failure end_table();
@@ -40,8 +42,9 @@ class Restorer final : public Restoration {
 
   native::Backup backup_;
   native::Changes changes_;
-  native::Fragments fragments_;           // that were found
-  std::map<std::uint32_t, Parts> parts_;  // by table
+  native::Fragments fragments_;                      // that were found
+  std::map<std::uint32_t, Parts> parts_;             // by table
+  std::map<std::uint32_t, std::uint64_t> counters_;  // of AUTO_INCREMENT, by table
   // The table that is being written:
   std::uint32_t open_ = 0;
   client::RowBuilder builder_;

@@ -8,6 +8,7 @@
 #include <sstream>
 
 #include "base/text.h"
+#include "base/utf8.h"
 #include "cli/status.h"
 #include "meta/listed.h"
 #include "os/files.h"
@@ -167,8 +168,7 @@ int Shell::run(std::istream& in, const std::string& place, bool lines) {
   std::string waiting;
   std::size_t read = 0, first = 1;  // lines: of all, of `waiting`
   for (std::string line; std::getline(in, line);) {
-    if (constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf"; ++read == 1 && line.starts_with(kByteOrderMark))
-      line.erase(0, kByteOrderMark.size());
+    if (++read == 1 && line.starts_with(kByteOrderMark)) line.erase(0, kByteOrderMark.size());
     if (waiting.empty()) first = read;
     if (!line.empty() && line[0] == '.' && sql::blank(waiting) && sql::Session::complete(waiting)) {
       int status = 0;

@@ -159,7 +159,12 @@ class LinePrinter : public Printer {
 class JsonPrinter : public Printer {
  public:
   void columns(const std::vector<std::string>& names) override {
-    names_ = names;
+    names_.clear();
+    for (const std::string& name : names) {  // readers of JSON keep only one of two members with the same name
+      std::string unique = name;
+      for (int n = 1; std::ranges::count(names_, unique) > 0; n++) unique = fmt::format("{}:{}", name, n);
+      names_.push_back(std::move(unique));
+    }
     std::string out = "{\"format_version\":1,\"changed\":false,\"rows\":[";
     put(out);
     open_ = true;

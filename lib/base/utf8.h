@@ -5,6 +5,8 @@
 
 namespace ndb {
 
+inline constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
+
 // Bytes of the code point at the front of a text that is not empty, 1 to 4; 0 when it does not begin with valid UTF-8:
 // a byte that cannot begin a sequence, a truncated sequence, an overlong form, half of a surrogate pair, more than
 // U+10FFFF.

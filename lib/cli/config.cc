@@ -139,7 +139,9 @@ Failure set_stock_config(Tool& tool, const StoredConfig& present, const std::str
   auto next = decode_stock(binary);
   auto known = next ? ledger.read(Ledger::kGenerations) : next.failure();
   if (!known) return known.failure();
-  const auto& way_back = known->emplace(present.generation, generation_record(present)).first->second;
+  std::string& way_back = (*known)[present.generation];
+  const auto recorded = JsonValue::parse(way_back);  // `ndb_mgmd --initial` uses the numbers again
+  if (!recorded || (*recorded)["text"].text != present.text) way_back = generation_record(present);
   if (Failure f = ledger.write(Ledger::kGenerations, present.generation, way_back)) return f;
   const auto r =
       tool.order("set config_v2", {{"Content-Type", "ndbconfig/octet-stream"}, {"Content-Transfer-Encoding", "base64"}},

@@ -108,8 +108,9 @@ Result<GroupChange> drop_group(Tool& tool, GroupId group, const ChangeOptions& o
   const Failure refused = stock ? drop_in_words(r.failure(), number) : r.failure();
   if (!may_hold_already(refused)) return refused;
   auto status = read_status(tool);
-  const bool there = !status || std::any_of(status->groups.begin(), status->groups.end(),
-                                            [&](const auto& g) { return g.id == group; });
+  const bool there =
+      !status || (stock && !status->started) ||
+      std::any_of(status->groups.begin(), status->groups.end(), [&](const auto& g) { return g.id == group; });
   if (there) return refused;
   GroupChange nothing;
   nothing.version = status->version;

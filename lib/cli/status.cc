@@ -4,6 +4,7 @@
 #include <set>
 
 #include "base/text.h"
+#include "cli/config.h"
 
 namespace ndb::cli {
 
@@ -50,7 +51,7 @@ ClusterStatus parse_stock_status(const std::map<std::string, std::string>& value
   }
   std::map<GroupId, std::vector<NodeId>> groups;
   for (auto& [id, n] : nodes) {
-    if (!n.data()) n.group.reset();
+    if (!n.data() || n.state != "in_sync") n.group.reset();  // it says 0 for those
     if (n.type == "api" && n.state == "down") n.state = "free";
     if (n.group) groups[*n.group].push_back(id);
     s.started |= n.data() && n.state == "in_sync";
@@ -63,6 +64,24 @@ ClusterStatus parse_stock_status(const std::map<std::string, std::string>& value
   return s;
 }
 
+void infer_stock_groups(ClusterStatus* s, const config::Config& config) {
+  s->replicas = config::replicas(config);
+  for (ClusterStatus::Group& g : s->groups) {
+    const auto rank = [&](const NodeStatus& n) {
+      const config::Node* configured = config.find(n.id);
+      const bool absent = n.data() && !n.group && n.state != "in_sync";
+      return std::tuple(!absent, configured == nullptr || configured->group != g.id,
+                        std::abs(n.id - g.members.front()));
+    };
+    while (g.members.size() < s->replicas) {
+      NodeStatus& n = *std::ranges::min_element(s->nodes, {}, rank);
+      if (std::get<0>(rank(n))) break;
+      n.group = g.id;
+      g.members.insert(std::ranges::upper_bound(g.members, n.id), n.id);
+    }
+  }
+}
+
 namespace {
 Result<ClusterStatus> read_status_with(Tool& tool, const Tool::Keys& keys, Time patience) {
   auto r = tool.ask("ndb status", keys, patience);
@@ -72,7 +91,10 @@ Result<ClusterStatus> read_status_with(Tool& tool, const Tool::Keys& keys, Time 
            patience);  // then it tells the single user
   auto stock = tool.ask("get status", {{"types", "NDB MGM API"}}, patience);
   if (!stock) return stock.failure();
-  return parse_stock_status(stock->values);
+  ClusterStatus s = parse_stock_status(stock->values);
+  if (std::ranges::none_of(s.nodes, [](const NodeStatus& n) { return n.data() && n.state != "in_sync"; })) return s;
+  if (const auto present = read_config(tool)) infer_stock_groups(&s, present->config);
+  return s;
 }
 }  // namespace
 

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "cli/tool.h"
+#include "config/config.h"
 #include "view/status.h"
 
 namespace ndb::cli {
@@ -17,6 +18,9 @@ Result<ClusterStatus> read_status(Tool& tool, Time patience = 0);
 // With live answers of the data nodes: present rows, clients, and values that they keep. Takes longer.
 Result<ClusterStatus> read_fresh_status(Tool& tool);
 ClusterStatus parse_stock_status(const std::map<std::string, std::string>& values);  // of `get status`
+// A stock server knows the groups of started nodes only. The other nodes fill the vacancies: those that the
+// configuration has in the group first, then those with the nearest ids.
+void infer_stock_groups(ClusterStatus* status, const config::Config& config);
 
 // Refuses with version_moved when the topology changed after `if_version` (0 = any): for orders, which the server
 // does not compare itself.

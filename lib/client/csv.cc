@@ -3,11 +3,9 @@
 #include <algorithm>
 #include <cstring>
 
-namespace ndb::client {
+#include "base/utf8.h"
 
-namespace {
-constexpr Bytes kByteOrderMark = "\xef\xbb\xbf";
-}
+namespace ndb::client {
 
 CsvReader::CsvReader(CsvOptions options) : options_(options) {
   for (const char c : {options.delimiter, '\n', options.quote}) {
@@ -17,11 +15,6 @@ CsvReader::CsvReader(CsvOptions options) : options_(options) {
 
 CsvReader::State CsvReader::next(Bytes input, bool last, Record* r, std::size_t* consumed) {
   *consumed = 0;
-  if (!begun_ && !input.empty()) {
-    if (!last && kByteOrderMark.starts_with(input) && input != kByteOrderMark) return State::more;
-    begun_ = true;
-    if (input.starts_with(kByteOrderMark)) *consumed = kByteOrderMark.size();
-  }
   while (true) {
     const Bytes rest = input.substr(*consumed);
     if (rest.empty()) return State::more;

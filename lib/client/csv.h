@@ -32,7 +32,6 @@ class CsvReader final : public RecordReader {
   State misplaced(Bytes input, bool last, std::size_t at, Record* r, std::size_t* consumed);
   CsvOptions options_;
   std::array<bool, 256> ends_bare_{};  // characters that a field without quotes does not hold
-  bool begun_ = false;                 // the place for a byte order mark has been passed
   std::string unescaped_;              // fields whose quotes were doubled
 };
 

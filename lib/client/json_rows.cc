@@ -211,6 +211,7 @@ bool JsonReader::step_result() {
   }
   if ((!first_ && !scan_.take(',')) || !scan_.text(&name) || !scan_.take(':')) return false;
   first_ = false;
+  if (name == "error") return scan_.fail("the input is the report of a command that failed");
   if (name != "rows" || scan_.peek() != '[') return scan_.skip();
   place_ = Place::rows;
   in_result_ = first_ = true;

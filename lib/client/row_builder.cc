@@ -97,7 +97,8 @@ std::string RowBuilder::name_by_record(const Record& r) {
 bool RowBuilder::set_value(std::uint16_t column, const TextField& f, std::string* why) {
   const meta::Column& c = table_->columns[column];
   const bool null_word = f.kind == TextField::Kind::bare && f.text == options_.null_text;
-  if (f.kind == TextField::Kind::null || (null_word && (c.nullable || !store::is_variable(c.type)))) {
+  if (f.kind == TextField::Kind::null ||
+      (null_word && (c.nullable || !f.text.empty() || !store::is_variable(c.type)))) {
     if (!c.nullable && !c.auto_increment) *why = "column '" + c.name + "' is not nullable";
     values_[column] = store::Value::null();
     return why->empty();

@@ -60,7 +60,8 @@ void Access::finish(Session& s, std::string_view answer) {
   const std::size_t at = answer.find(kResult);
   std::string_view result = at == std::string_view::npos ? "unknown" : answer.substr(at + kResult.size());
   result = result.substr(0, std::min(result.find('\n'), kAuditedBytesMax));
-  if (result != "Ok" && s.identity && s.identity->restricted() && !audits_refusal(s.identity->name)) return;
+  const bool refused = !answer.empty() && result != "Ok";  // a change whose sender has left may still be made
+  if (refused && s.identity && s.identity->restricted() && !audits_refusal(s.identity->name)) return;
   if (s.identity && result == "Ok")
     context_.log.add(env::Severity::info, kInfo, 0, fmt::format("'{}': {}", s.identity->name, what));
   if (context_.options.audit_log == nullptr) return;

@@ -1,6 +1,7 @@
 // What NDB's clients ask of data nodes: `dump events` (REPORT ..) and `dump state` (DUMP ..), answered from reports
 // that the nodes have sent anyway.
 #include <algorithm>
+#include <set>
 
 #include "base/text.h"
 #include "env/limits.h"
@@ -10,9 +11,10 @@ namespace ndb::mgmt {
 
 namespace {
 
-// "1,3-5" or "1 3"; empty when a word is none.
-std::vector<NodeId> read_nodes(std::string_view words) {
-  std::vector<NodeId> ids;
+// "1,3-5" or "1 3"; empty when a word is none, or when there are more words than nodes.
+std::set<NodeId> read_nodes(std::string_view words) {
+  if (words.size() > limits::kNodeIdMax * sizeof "255-255") return {};
+  std::set<NodeId> ids;
   for (std::string_view word : split_words(words, " \t,")) {
     const std::size_t dash = word.find('-');
     std::int64_t first = 0, last = 0;
@@ -20,17 +22,17 @@ std::vector<NodeId> read_nodes(std::string_view words) {
     if (dash == std::string_view::npos) last = first;
     if (dash != std::string_view::npos && !parse_number(word.substr(dash + 1), &last)) return {};
     if (first < 1 || last < first || last > limits::kNodeIdMax) return {};
-    for (std::int64_t id = first; id <= last; ++id) ids.push_back(static_cast<NodeId>(id));
+    for (std::int64_t id = first; id <= last; ++id) ids.insert(static_cast<NodeId>(id));
   }
   return ids;
 }
 
 // The data nodes that are connected, or those of `wanted` among them.
-std::vector<NodeId> reporting_nodes(const Context& context, const std::vector<NodeId>& wanted) {
+std::vector<NodeId> reporting_nodes(const Context& context, const std::set<NodeId>& wanted) {
   std::vector<NodeId> ids;
   for (const auto& [id, node] : context.seen->nodes) {
     if (node.type != meta::NodeType::data || !connected(context, node)) continue;
-    if (wanted.empty() || std::find(wanted.begin(), wanted.end(), id) != wanted.end()) ids.push_back(id);
+    if (wanted.empty() || wanted.contains(id)) ids.push_back(id);
   }
   return ids;
 }
@@ -57,12 +59,12 @@ stock::Body backup_of(const Context& context, NodeId id) {
 
 void dump_events(Context& context, Session& s, const Request& r) {
   const auto type = r.number("type");
-  const std::vector<NodeId> wanted = read_nodes(r.text("nodes"));
+  const std::set<NodeId> wanted = read_nodes(r.text("nodes"));
   std::string wrong;
   if (type != stock::kMemoryUsage && type != stock::kBackupStatus && type != stock::kSavedEvent)
     wrong = fmt::format("ndb_logevent_type {} not supported", type);
   else if (wanted.empty() && !r.text("nodes").empty())
-    wrong = "invalid nodes: '" + std::string(r.text("nodes")) + "'";
+    wrong = fmt::format("invalid nodes: '{:.200}'", r.text("nodes"));
   if (!wrong.empty()) {
     context.answer(s, Reply(reply_header(r)).key("result", wrong).done());
     return;
@@ -76,7 +78,7 @@ void dump_events(Context& context, Session& s, const Request& r) {
   if (type == stock::kSavedEvent) {
     for (const EventRecord& e : context.log.events()) {
       if (e.severity == env::Severity::debug) continue;
-      if (!wanted.empty() && std::find(wanted.begin(), wanted.end(), e.node) == wanted.end()) continue;
+      if (!wanted.empty() && !wanted.contains(e.node)) continue;
       add(stock::saved(e.number, e.when_s, e.text), e.node != 0 ? e.node : context.options.node);
     }
   } else {

@@ -94,6 +94,9 @@ void set_property(const Property& p, Column* c) {
     case 1016:
       c->length = p.number;
       break;
+    case 1017:
+      c->auto_increment = yes;
+      break;
     case 1019:
       c->length_bytes = p.number;
       break;
@@ -158,8 +161,8 @@ Failure read_control(BackupFile& file, Backup* b) {
     if (kind != kDefinition || body->size() < 4) continue;
     Table t;
     t.kind = static_cast<ObjectKind>(big_endian(body->data()));
-    const bool wanted =
-        t.kind == ObjectKind::user_table || t.kind == ObjectKind::unique_index || t.kind == ObjectKind::ordered_index;
+    const bool wanted = t.kind == ObjectKind::system_table || t.kind == ObjectKind::user_table ||
+                        t.kind == ObjectKind::unique_index || t.kind == ObjectKind::ordered_index;
     if (!wanted) continue;
     if (!parse_table(body->substr(4), &t)) return file.damaged("the definition of a table cannot be read");
     const std::uint32_t id = t.id;

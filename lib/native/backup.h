@@ -50,14 +50,20 @@ struct Column {
   std::uint32_t scale = 0;            // of a blob: the bytes of a part
   std::uint32_t length = 0;
   std::uint32_t length_bytes = 0;  // in front of each value: 0, 1 or 2
-  bool key = false, distributes = false, nullable = false;
+  bool key = false, distributes = false, nullable = false, auto_increment = false;
   std::string default_value;  // as a row holds it; empty = none
   std::uint32_t collation() const { return precision >> 16; }
   std::uint32_t digits() const { return precision & 0xffff; }
   bool is_blob() const { return type == Type::blob || type == Type::text; }
 };
 
-enum class ObjectKind : std::uint32_t { user_table = 2, unique_index = 3, ordered_index = 6, foreign_key = 25 };
+enum class ObjectKind : std::uint32_t {
+  system_table = 1,
+  user_table = 2,
+  unique_index = 3,
+  ordered_index = 6,
+  foreign_key = 25
+};
 
 struct Table {
   std::uint32_t id = 0;
@@ -79,7 +85,7 @@ struct FileSet {  // what one node, or one of its threads, has written
 struct Backup {
   std::uint32_t id = 0;
   std::uint32_t start_gcp = 0, stop_gcp = 0;
-  std::map<std::uint32_t, Table> tables;  // by id; user tables, their parts and indexes
+  std::map<std::uint32_t, Table> tables;  // by id; with their parts and indexes
   std::vector<FileSet> files;
 };
 

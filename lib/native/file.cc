@@ -93,6 +93,7 @@ class Inflater {
     return true;
   }
   bool ended() const { return ended_; }
+  std::uint64_t consumed() const { return stream_.total_in; }
 
  private:
   z_stream stream_{};
@@ -105,8 +106,8 @@ struct BackupFile::Layers {
   std::uint64_t at = 0, end = 0;
   std::unique_ptr<Cipher> cipher;
   std::unique_ptr<Inflater> inflater;
-  bool checked = false;  // the sum of the plain content is known
-  std::uint32_t expected_sum = 0, sum = 0;
+  std::uint64_t sum_at = 0;  // of an encrypted file; a compressed one has its checksum behind the deflate stream
+  std::uint32_t sum = 0;
 };
 
 BackupFile::BackupFile(std::string path, std::unique_ptr<Layers> layers)
@@ -144,11 +145,10 @@ Result<std::unique_ptr<BackupFile>> BackupFile::open(const std::string& path, co
     l->cipher = std::make_unique<Cipher>();
     if (!l->cipher->begin(password, h.substr(salt_at, salt_bytes), load<std::uint32_t>(h.data() + 0x84)))
       return refuse("cannot be decrypted");
+    l->sum_at = l->end - kTrailerBytes + 20;
     l->at = begin;
     l->end -= trailer_bytes;
     if ((flags & kDeflated) != 0) l->inflater = std::make_unique<Inflater>();
-    l->checked = (flags & kDeflated) == 0;
-    l->expected_sum = load<std::uint32_t>(trailer->data() + 20);
   } else if (h.starts_with(kCompressed)) {
     l->at = kHeadBytes;
     l->inflater = std::make_unique<Inflater>();
@@ -181,10 +181,14 @@ Failure BackupFile::fill(std::size_t wanted) {
       return damaged("its compressed content cannot be read");
     if (position_ == 0 && before == 0 && l.cipher && plain_.size() >= kPlain.size() && !plain_.starts_with(kPlain))
       return {Error::bad_message, "'" + path_ + "' cannot be decrypted: the password is wrong"};
-    if (!l.checked) continue;
+    if (!l.cipher && !l.inflater) continue;
     l.sum = static_cast<std::uint32_t>(::crc32(l.sum, reinterpret_cast<const Bytef*>(plain_.data() + before),
                                                static_cast<uInt>(plain_.size() - before)));
-    if (l.at == l.end && l.sum != l.expected_sum) return damaged("the checksum of its content is wrong");
+    if (l.inflater ? !l.inflater->ended() : l.at < l.end) continue;
+    const auto sum = read_at(l.fd.get(), path_, l.cipher ? l.sum_at : kHeadBytes + l.inflater->consumed(), 4);
+    if (!sum) return sum.failure();
+    if (sum->size() != 4 || load<std::uint32_t>(sum->data()) != l.sum)
+      return damaged("the checksum of its content is wrong");
   }
   if (l.inflater && l.at == l.end && !l.inflater->ended()) return damaged("its compressed content is cut off");
   return {};

@@ -57,7 +57,7 @@ class Collector {
       std::string sentence = who + (n.restarting ? " is restarting" : " is down");
       if (n.group) sentence += fmt::format(", node group {} has {}", *n.group, copies(*n.group));
       if (!n.ended.empty()) sentence += "; it ended: " + n.ended;
-      const bool expected = n.restarting || !n.group;
+      const bool expected = n.restarting || (!n.group && (!status_.stock || status_.started));
       add(expected ? Severity::info : Severity::warning, n.id, std::move(sentence),
           n.restarting ? ""
                        : fmt::format("'systemctl start ndb-node@{0}' or 'ndb-node --ndb-nodeid={0}' on {1} starts it",

@@ -43,7 +43,7 @@ node.2.address: 10.0.0.2
 node.3.type: NDB
 node.3.status: NO_CONTACT
 node.3.startphase: 0
-node.3.node_group: -256
+node.3.node_group: 0
 node.3.address:
 node.49.type: MGM
 node.49.status: CONNECTED

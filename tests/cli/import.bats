@@ -67,7 +67,15 @@ PY
 @test "a file that a spreadsheet wrote: a byte order mark, a header, CR LF" {
   printf '\xef\xbb\xbfid,word\r\n1,a\r\n' | ndb-import --table=t --header --quiet
   (printf '\xef'; sleep 0.1; printf '\xbb\xbf2,2,b\r\n') | ndb-import --table=t --quiet
-  [ "$(rows)" = '1,7,a 2,2,b ' ]
+  printf '\xef\xbb\xbf3\t3\tc\n' | ndb-import --table=t --input-format=tsv --quiet
+  printf '\xef\xbb\xbf{"id": 4, "word": "d"}\n' | ndb-import --table=t --quiet
+  [ "$(rows)" = '1,7,a 2,2,b 3,3,c 4,7,d ' ]
+}
+
+@test "JSON between ndb-sql and ndb-import: a failed query is no empty table, and no column hides another" {
+  run ndb-import --table=t <<<"$(ndb-sql --format=json -e 'SELECT * FROM absent')"
+  [[ $status -eq 1 && $output == *"a command that failed"* ]]
+  ndb-sql --format=json -e 'SELECT 1 AS a, 2 AS a' | jq -e '.rows == [{"a": 1, "a:1": 2}]'
 }
 
 @test "a row that exists already is rejected, replaced or left as it is" {

@@ -31,6 +31,7 @@ compare() { python3 "$BATS_TEST_DIRNAME/restored.py" "$DIR/backups/changed/expec
   compare numbers strings times docs orders flex visits nothing notes
   ndb-sql -e 'SHOW CREATE TABLE orders' | grep -q 'UNIQUE ("code")'
   ndb-sql -e 'SHOW CREATE TABLE orders' | grep -q INDEX
+  [ "$(ndb-sql --format=tsv -e "INSERT INTO notes (txt, stars) VALUES ('new', 1); SELECT last_insert_rowid() > 60" | tail -n 1)" = 1 ]
 }
 
 @test "a second restore changes nothing; another name makes another table" {
@@ -55,6 +56,18 @@ compare() { python3 "$BATS_TEST_DIRNAME/restored.py" "$DIR/backups/changed/expec
   compare flex=flex2 strings=strings2
   ndb-restore --table=docs --rename=docs:docs2 "$DIR/backups/compressed"
   [ "$(ndb-sql --format=tsv -e 'SELECT * FROM docs2' | wc -L)" -gt 100000 ]
+}
+
+@test "no flipped bit of a compressed backup goes unnoticed" {
+  cp -r "$DIR/backups/compressed" "$DIR/flipped"
+  local file=$DIR/flipped/node1/BACKUP-4/BACKUP-4-0.1.Data
+  flip() { python3 -c 'import sys; p = sys.argv[1]; b = bytearray(open(p, "rb").read()); b[int(sys.argv[2])] ^= 4; open(p, "wb").write(b)' "$file" "$1"; }
+  for at in $(seq 1000 9000 100000); do
+    flip "$at"
+    run ndb-restore --print-data "$DIR/flipped"
+    [[ $status -eq 1 && ${#lines[@]} -eq 1 ]]
+    flip "$at"
+  done
 }
 
 @test "missing, damaged, foreign and mixed files: one sentence, and nothing is made" {

@@ -144,6 +144,11 @@ setup() {
   jq -n '{name: "shop_x\nforged\u001b[8m", columns: [{name: "a", type: "int"}], primary_key: ["a"]}' |
     intruder create "$PORT" "$CA/application"
   ndb-mgm audit | grep -F 'shop_x?forged?[8m'
+  intruder ranges "$PORT" "$CA/monitor" | grep 'invalid nodes'
+  cert client sneak --role=application --schema='shop_*'
+  ndb-sql -e 'CREATE TABLE shop_gone (id INT PRIMARY KEY)'
+  intruder sneak "$PORT" "$CA/sneak" shop_gone
+  until_true grep -q '"who":"sneak".*drop table' "$DIR/ndb_10_audit.log"
 }
 
 @test "expiry is announced, and renewal needs no restart" {

@@ -158,6 +158,27 @@ TEST_CASE("a version that was passed by a change of topology is refused") {
   CHECK(check_version(*s, 43).error == Error::version_moved);
 }
 
+TEST_CASE("a stock server's nodes that are down fill the vacancies of their groups") {
+  std::string text = "[ndbd default]\nNoOfReplicas=2\n[ndb_mgmd]\nNodeId=49\nHostName=a\n[api]\n";
+  for (int id = 1; id <= 6; id++)
+    text += fmt::format("[ndbd]\nNodeId={}\nHostName=a\n{}", id, id > 2 ? "NodeGroup=65536\n" : "");
+  const auto parsed = config::parse_ini(text);
+  REQUIRE(parsed.ok());
+  const int first = GENERATE(0, 1, 2), second = GENERATE(0, 3, 4);  // these are down, like the spares 5 and 6
+  std::map<std::string, std::string> values;
+  for (int id = 1; id <= 6; id++) {
+    const bool down = id == first || id == second || id > 4;
+    values[fmt::format("node.{}.type", id)] = "NDB";
+    values[fmt::format("node.{}.status", id)] = down ? "NO_CONTACT" : "STARTED";
+    values[fmt::format("node.{}.node_group", id)] = down || id <= 2 ? "0" : "1";
+  }
+  ClusterStatus s = parse_stock_status(values);
+  infer_stock_groups(&s, parsed.config);
+  REQUIRE(s.groups.size() == 2);
+  CHECK(s.groups[0].members == std::vector<NodeId>{1, 2});
+  CHECK(s.groups[1].members == std::vector<NodeId>{3, 4});
+}
+
 TEST_CASE("a stock server's status is read in our words") {
   const ClusterStatus s = parse_stock_status({{"nodes", "3"},
                                               {"node.1.type", "NDB"},
