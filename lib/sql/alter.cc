@@ -121,8 +121,13 @@ Failure AlterParser::statement(TokenReader& w) {
   if (truncates) return command(meta::AlterTable::Change::truncate), end(w);
   if (renames) return rename(w);
   std::vector<std::string> clauses = w.list();
-  std::erase_if(clauses,
-                [](const std::string& c) { return TokenReader(c).is("ALGORITHM") || TokenReader(c).is("LOCK"); });
+  std::erase_if(clauses, [](const std::string& text) {
+    TokenReader c(text);
+    if (!c.take("ALGORITHM") && !c.take("LOCK")) return false;
+    c.take("=");
+    c.item();
+    return c.at_end();
+  });
   alone_ = clauses.size() == 1;
   for (const std::string& text : clauses) {
     if (Failure f = clause(TokenReader(text))) return f;

@@ -164,7 +164,8 @@ Failure add_constraint(const std::string& clause, meta::Table* t) {
   if (w.take("CHECK")) {
     f = add_check({name.empty() ? free_name(*t, "chk") : name, inside(w.item()), {}}, t);
   } else if (w.take({"FOREIGN", "KEY"})) {
-    f = add_foreign_key(!w.is("(") ? w.name() : name.empty() ? free_name(*t, "fk") : name, w, t);
+    const std::string index = w.is("(") ? free_name(*t, "fk") : w.name();
+    f = add_foreign_key(name.empty() ? index : name, w, t);
   } else if (w.take({"PRIMARY", "KEY"})) {
     if (!t->primary_key.empty())
       return wrong("the table has a primary key; write DROP PRIMARY KEY, ADD PRIMARY KEY (columns)");
@@ -229,7 +230,12 @@ Clauses split_clauses(const std::string& create_table) {
       continue;
     }
     if (e.take("CONSTRAINT")) e.item();
-    e.is("PRIMARY") ? void(key += ", " + element) : clauses.constraints.push_back(element);
+    if (!e.take({"PRIMARY", "KEY"})) {
+      clauses.constraints.push_back(element);
+      continue;
+    }
+    key += ", PRIMARY KEY " + e.item();
+    if (!e.at_end()) is_constraint(e) ? clauses.constraints.push_back(e.rest()) : void(key += " " + e.rest());
   }
   clauses.statement += "(" + columns + key + ")";
   clauses.options = w.rest();

@@ -13,6 +13,7 @@ Result<Translation> translate(std::string_view statement, const Tables& tables) 
 Result<Translation> Translator::run() {
   statement(&result_.sql);
   take(";");
+  if (exact_window_ && inherited_range_) refuse(kNoExactRange);
   if (!at_end()) refuse("'" + std::string(tokens_[at_].text) + "' is not supported with columns of exact types");
   if (failure_) return failure_;
   return std::move(result_);
@@ -167,6 +168,7 @@ void Translator::update(std::string* out) {
   at_ = find_from();
   std::string behind;
   if (take("FROM", &behind)) from(&scope, &behind);
+  insert_conditions(scope, &behind);
   const std::size_t after = at_;
   at_ = set;
   assignments(scope, out);

@@ -1,5 +1,5 @@
 // The parser behind translate(): one pass over the tokens, which gives each expression as new text with a type.
-// translate.cc has the statements, translator_query.cc SELECT, and the other translator_*.cc the expressions. SQLite
+// translate.cc has the statements, translator_query.cc SELECT, translator_from.cc its tables, and the other translator_*.cc the expressions. SQLite
 // has accepted the statement before, so syntax errors need no handling; syntax that this parser does not know is
 // refused.
 #pragma once
@@ -15,6 +15,9 @@ struct Value {  // an expression
   Form form = Form::other;
   std::string literal{};     // of a number or a string
   std::vector<Value> row{};  // (a, b)
+  std::string column{};      // its name, also in parentheses and before COLLATE
+  std::string as_decimal{};  // of a choice between numbers: the same with all their digits
+  Kind spells = Kind::any;   // of a text that is known to be a date or a time
 };
 
 struct Item {  // of a SELECT's list
@@ -39,6 +42,12 @@ struct Query {
   std::vector<Field> columns;
 };
 
+inline constexpr const char* kNoExactRange =
+    "RANGE with a distance does not take exact types: write ROWS, or order by CAST(.. AS REAL)";
+// The words that end a SELECT's list, or its FROM.
+inline constexpr std::string_view kClauses[] = {"FROM",  "WHERE",     "GROUP",  "HAVING", "WINDOW",   "ORDER",
+                                                "LIMIT", "INTERSECT", "EXCEPT", "UNION",  "RETURNING"};
+
 class Translator {
  public:
   Translator(std::string_view statement, const Tables& tables)
@@ -52,10 +61,15 @@ class Translator {
     std::set<std::string> merged{};  // by USING, with those of the sources before it
     std::string view{};              // the CREATE VIEW statement
   };
+  struct On {  // a condition of a join; it may name later tables and aliases, so it is read after those
+    std::size_t begin = 0, end = 0;  // tokens
+    std::size_t place = 0;           // in the text of FROM
+  };
   struct Scope {
     const Scope* outer = nullptr;
     std::vector<Source> sources;
     std::vector<Field> aliases;  // the names of a SELECT's list
+    std::vector<On> joins{};
     // In WHERE and HAVING they are replaced by their expressions, since UNION or IN may yet convert the list.
     const std::vector<Item>* spelled = nullptr;
   };
@@ -85,18 +99,20 @@ class Translator {
   // Queries
   Query query(const Scope* outer);
   std::string with(const Scope* outer);
-  void common_table(const Scope* outer, std::string* out);
+  void common_table(const Scope* outer, std::size_t first_lookup, std::string* out);
   void part(const Scope* outer, Query* q, Scope* scope);
   void items(const Scope& scope, Select* s);
   void star(const Scope& scope, const std::string& table, const std::string& text, Select* s);
   void from(Scope* scope, std::string* out);
+  void skip_condition();
+  void insert_conditions(Scope scope, std::string* from, const std::vector<Item>* list = nullptr);
   void source(Scope* scope, std::string* out);
   Source table_named(std::string* out);
   void indexed(std::string* out);
   std::string view(Source* s);
   void merge(Scope* scope, bool natural, std::string* out);
   void clauses(const Scope& scope, std::string* out, const std::vector<Item>* list = nullptr);
-  void window(const Scope& scope, std::string* out);
+  bool window(const Scope& scope, std::string* out);
   bool sorted(const Scope& scope, std::string* out);  // terms behind ORDER BY, GROUP BY
   void limits(const Scope& scope, std::string* out);
   void name_columns(Query* q);
@@ -141,6 +157,8 @@ class Translator {
   const Tables& tables_;
   std::size_t at_ = 0;
   std::vector<std::pair<std::string, std::vector<Field>>> common_;  // tables of WITH
+  std::vector<std::string> looked_up_;                              // names of tables that were not among those
+  bool exact_window_ = false, inherited_range_ = false;             // WINDOW w AS (ORDER BY exact); OVER (w RANGE 1 ..)
   bool in_view_ = false;
   Translation result_;
   Failure failure_;

@@ -81,6 +81,10 @@ ValueType Translator::combined(const std::vector<const Value*>& values) {
   if (!t.exact()) return plain_type;
   for (const Value* v : values) {
     if (v->type.exact() || v->form == Form::null) continue;
+    if (same_family(t, {v->spells})) {
+      t = joined(t, {v->spells});
+      continue;
+    }
     if (!literal(*v)) {
       if (v->type.kind == Kind::text || (v->type.kind == Kind::integer && !t.number())) return {Kind::text};
       if (v->type.kind == Kind::any && t.kind == Kind::whole) t.kind = Kind::decimal;
@@ -104,6 +108,7 @@ std::string Translator::as(const Value& v, ValueType wanted) {
     return fmt::format("ndb_text({}, {}, {})", v.sql, number_text(v.type.kind), v.type.digits);
   }
   if (v.type.exact()) return v.sql;
+  if (wanted.kind == Kind::decimal && !v.as_decimal.empty()) return v.as_decimal;
   if (v.type.kind == Kind::integer && !wanted.number() && !literal(v)) {
     refuse("a number cannot be used as a " + std::string(name_of(wanted.kind)));
   }
@@ -124,6 +129,7 @@ std::string Translator::truth(const Value& v) {
 std::string Translator::stored(const Value& v, ValueType column) {
   if (v.form == Form::row) return as(v, {});
   if (v.type.exact()) return column.exact() && same_family(v.type, column) ? v.sql : plain(v);
+  if (column.kind == Kind::decimal && !v.as_decimal.empty()) return v.as_decimal;
   if (column.number() && v.form == Form::number) {
     if (const auto n = exact_from_text(column.kind, v.literal)) return blob(*n);
   }
@@ -215,8 +221,8 @@ Value Translator::sign(const Scope& scope) {
   Value v = expression(scope, kSign);
   if (op == "+" && v.type.exact()) return {"+ " + v.sql, v.type};
   if (!v.type.exact()) {
+    if (v.form != Form::number || op == "~") return {op + " " + v.sql, v.type};
     v.sql = op + " " + v.sql;
-    if (v.form != Form::number || op == "~") v.form = Form::other;
     if (op == "-") v.literal = v.literal[0] == '-' ? v.literal.substr(1) : "-" + v.literal;
     return v;
   }
@@ -275,7 +281,7 @@ Value Translator::in(const Scope& scope, Value left, const std::string& op) {
     auto native = [&](std::size_t i) {
       return types[i].number() && values[i].form == Form::column && values[i].type.kind == Kind::integer;
     };
-    const std::string inner = text(q, [&](const Value& v, std::size_t i) {
+    const std::string inner = converted(q, [&](const Value& v, std::size_t i) {
       if (i >= types.size()) return plain(v);
       if (!native(i)) return as(v, types[i]);
       // What is no INTEGER equals none, in either form; a null would make NOT IN unknown.

@@ -45,6 +45,20 @@ bool formats_as_text(const std::string& format, std::size_t argument) {
   return true;
 }
 
+// The arguments between which a function that gives one of them chooses.
+std::vector<const Value*> choices(const std::string& name, const std::vector<Value>& arguments) {
+  const bool many = among(name, {"min", "max", "coalesce", "ifnull", "nullif", "iif"});
+  std::vector<const Value*> chosen;
+  for (std::size_t i = name == "iif" ? 1 : 0; i < arguments.size(); i++) {
+    if (many || i == 0 || (i == 2 && among(name, {"lag", "lead"}))) chosen.push_back(&arguments[i]);
+  }
+  return chosen;
+}
+
+Kind spelled_by(const std::string& name) {
+  return name == "date" ? Kind::date : name == "time" ? Kind::time : name == "datetime" ? Kind::datetime : Kind::any;
+}
+
 std::string number(int n) { return std::to_string(n); }
 
 }  // namespace
@@ -95,12 +109,9 @@ Value Translator::function(const Scope& scope, const std::string& written) {
   if (name == "sec_to_time" && arguments.size() == 1 && (!exact || arguments[0].type.number()))
     return {"ndb_round(" + as(arguments[0], {Kind::decimal}) + ", 6)", {Kind::time}};
   ValueType t{gives_integer(name) ? Kind::integer : gives_text(name) ? Kind::text : Kind::any};
-  if (gives_its_arguments(name) && !arguments.empty()) {
-    std::vector<const Value*> all;
-    for (const Value& v : arguments) all.push_back(&v);
-    t = combined(all);
-  }
-  return {sql + ")" + behind, t};
+  if (gives_its_arguments(name) && !arguments.empty())
+    t = name == "nullif" ? arguments[0].type : combined(choices(name, arguments));
+  return {.sql = sql + ")" + behind, .type = t, .spells = spelled_by(name)};
 }
 
 Value Translator::exact_function(const std::string& name, std::vector<Value>& arguments, const std::string& distinct,
@@ -125,19 +136,14 @@ Value Translator::exact_function(const std::string& name, std::vector<Value>& ar
         "ndb_exact(count(" + distinct + x.sql + ")" + behind + ", " + number(static_cast<int>(Kind::whole)) + ")";
     return {"ndb_divide(" + sum + ", " + count + ", " + number(t.digits) + ")", t};
   }
-  // The arguments between which the function chooses, and the others.
-  const std::size_t first = name == "iif" ? 1 : 0;
-  const bool many = among(name, {"min", "max", "coalesce", "ifnull", "nullif", "iif"});
-  std::vector<const Value*> chosen;
-  for (std::size_t i = first; i < arguments.size(); i++) {
-    if (many || i == 0 || (i == 2 && among(name, {"lag", "lead"}))) chosen.push_back(&arguments[i]);
-  }
-  t = name == "nullif" ? compared(chosen) : combined(chosen);
+  const std::vector<const Value*> chosen = choices(name, arguments);
+  t = combined(chosen);
+  if (name == "nullif" || (among(name, {"min", "max"}) && !t.exact())) t = compared(chosen);
   std::string sql = name + "(" + distinct;
   for (std::size_t i = 0; i < arguments.size(); i++) {
     const Value& v = arguments[i];
     const bool is_chosen = std::find(chosen.begin(), chosen.end(), &v) != chosen.end();
-    sql += (i ? ", " : "") + (is_chosen ? as(v, t) : i < first ? truth(v) : plain(v));
+    sql += (i ? ", " : "") + (is_chosen ? as(v, t) : name == "iif" ? truth(v) : plain(v));
   }
   return {sql + ")" + behind, t};
 }

@@ -1,4 +1,5 @@
 // Operands: literals, columns, parentheses, CASE, CAST.
+#include <algorithm>
 #include <cstdlib>
 
 #include "base/text.h"
@@ -56,8 +57,9 @@ Value Translator::operand(const Scope& scope) {
     expect(")");
     return {"EXISTS (" + this->text(q) + ")", {Kind::integer}, Form::boolean};
   }
-  for (const char* word : {"CURRENT_TIMESTAMP", "CURRENT_DATE", "CURRENT_TIME"}) {
-    if (take(word)) return {word, {Kind::text}};
+  for (const auto& [word, kind] :
+       {std::pair{"CURRENT_TIMESTAMP", Kind::datetime}, {"CURRENT_DATE", Kind::date}, {"CURRENT_TIME", Kind::time}}) {
+    if (take(word)) return {.sql = word, .type = {Kind::text}, .spells = kind};
   }
   return identifier(scope);
 }
@@ -79,14 +81,15 @@ Value Translator::identifier(const Scope& scope) {
       // In `o + 1 AS o`, SQLite would take an outer query's column for the alias again.
       if (scope.outer == nullptr || find(*scope.outer, {}, column) == nullptr) sql = "(" + item.value.sql + ")";
     }
-    return {sql, f->type, Form::column};
+    return {.sql = sql, .type = f->type, .form = Form::column, .column = column};
   }
   if (first.kind == Token::Kind::name && first.text[0] == '"' &&
       table.empty()) {  // no column: SQLite takes it for a text
     return {sql, {Kind::text}, Form::string, column};
   }
   const bool boolean = first.kind == Token::Kind::word && (same_name(column, "TRUE") || same_name(column, "FALSE"));
-  return {sql, {boolean ? Kind::integer : Kind::any}, boolean ? Form::boolean : Form::column};
+  if (boolean) return {sql, {Kind::integer}, Form::boolean};
+  return {.sql = sql, .type = {}, .form = Form::column, .column = column};
 }
 
 const Field* Translator::find(const Scope& scope, const std::string& table, const std::string& column) {
@@ -157,17 +160,18 @@ Value Translator::cases(const Scope& scope) {
     return p;
   };
   const ValueType t = combined(pointers(results)), test = base ? compared(pointers(tests)) : ValueType{};
-  std::string sql = "CASE";
-  if (base) sql += " " + as(tests[0], test);
-  for (std::size_t i = 0; i < results.size(); i++) {
-    if (otherwise && i + 1 == results.size()) {
-      sql += " ELSE " + as(results[i], t);
-      break;
+  const auto text = [&](ValueType type) {
+    std::string sql = base ? "CASE " + as(tests[0], test) : "CASE";
+    for (std::size_t i = 0; i + (otherwise ? 1 : 0) < results.size(); i++) {
+      const Value& when = tests[i + (base ? 1 : 0)];
+      sql += " WHEN " + (base ? as(when, test) : truth(when)) + " THEN " + as(results[i], type);
     }
-    const Value& when = tests[i + (base ? 1 : 0)];
-    sql += " WHEN " + (base ? as(when, test) : truth(when)) + " THEN " + as(results[i], t);
-  }
-  return {sql + " END", t};
+    return sql + (otherwise ? " ELSE " + as(results.back(), type) : "") + " END";
+  };
+  const bool numbers = std::ranges::all_of(results, [](const Value& v) {
+    return v.form == Form::null || (v.form == Form::number && exact_from_text(Kind::decimal, v.literal));
+  });
+  return {.sql = text(t), .type = t, .as_decimal = numbers ? text({Kind::decimal}) : ""};
 }
 
 Value Translator::cast(const Scope& scope) {

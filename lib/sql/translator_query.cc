@@ -12,9 +12,6 @@ using Form = Value::Form;
 
 namespace {
 
-constexpr std::string_view kClauses[] = {"FROM",  "WHERE",     "GROUP",  "HAVING", "WINDOW",   "ORDER",
-                                         "LIMIT", "INTERSECT", "EXCEPT", "UNION",  "RETURNING"};
-
 bool same(const std::vector<Field>& a, const std::vector<Field>& b) {
   return std::equal(a.begin(), a.end(), b.begin(), b.end(),
                     [](const Field& x, const Field& y) { return x.name == y.name && x.type.kind == y.type.kind; });
@@ -38,13 +35,17 @@ std::string Translator::with(const Scope* outer) {
   std::string out;
   if (!take("WITH", &out)) return out;
   take("RECURSIVE", &out);
-  do common_table(outer, &out);
+  const std::size_t first_lookup = looked_up_.size();
+  do common_table(outer, first_lookup, &out);
   while (take(",", &out));
   return out + " ";
 }
 
-void Translator::common_table(const Scope* outer, std::string* out) {
+void Translator::common_table(const Scope* outer, std::size_t first_lookup, std::string* out) {
   const std::string table = name();
+  for (std::size_t i = first_lookup; i < looked_up_.size(); i++) {
+    if (same_name(looked_up_[i], table)) refuse("with exact types, WITH must define '" + table + "' before it is used");
+  }
   std::vector<std::string> names;
   *out += " " + quoted(table);
   if (take("(", out)) {
@@ -142,7 +143,8 @@ void Translator::part(const Scope* outer, Query* q, Scope* scope) {
   at_ = list;
   items(*scope, &s);
   for (const Item& i : s.items) scope->aliases.push_back({i.name, i.value.type, false, {}});
-  at_ = behind;
+  at_ = failure_ ? at_ : behind;
+  insert_conditions(*scope, &s.behind, &s.items);
   clauses(*scope, &s.behind, &s.items);
   q->parts.push_back(std::move(s));
 }
@@ -160,7 +162,7 @@ void Translator::clauses(const Scope& scope, std::string* out, const std::vector
     do {
       copy(out);  // SQLite compares these names with their quotes
       take("AS", out);
-      window(scope, out);
+      exact_window_ |= window(scope, out);
     } while (take(",", out));
   }
 }
@@ -178,26 +180,28 @@ bool Translator::sorted(const Scope& scope, std::string* out) {
   return exact;
 }
 
-// ([name] [PARTITION BY ..] [ORDER BY ..] [frame])
-void Translator::window(const Scope& scope, std::string* out) {
+// ([name] [PARTITION BY ..] [ORDER BY ..] [frame]). Whether it orders by an exact value.
+bool Translator::window(const Scope& scope, std::string* out) {
   expect("(");
   *out += "(";
-  bool exact = false, range = false;
+  bool exact = false, ordered = false, range = false;
   while (!at_end() && !at(")")) {
     if (take("PARTITION", out) || at("ORDER")) {
       const bool order = take("ORDER", out);
       take("BY", out);
       exact = sorted(scope, out) && order;
+      ordered = order;
       continue;
     }
     range = range || at("RANGE");
-    if (exact && range && tokens_[at_].kind == Token::Kind::number) {
-      refuse("RANGE with a distance does not take exact types: write ROWS, or order by CAST(.. AS REAL)");
-    }
+    const bool distance = range && tokens_[at_].kind == Token::Kind::number;
+    inherited_range_ |= distance && !ordered;
+    if (exact && distance) refuse(kNoExactRange);
     copy(out);
   }
   expect(")");
   *out += ")";
+  return exact;
 }
 
 void Translator::items(const Scope& scope, Select* s) {
@@ -225,8 +229,8 @@ void Translator::items(const Scope& scope, Select* s) {
     if (!item.named && end > begin) {  // SQLite names it after its text, or after the column
       const Token& last = tokens_[end - 1];
       const char* from = tokens_[begin].text.data();
-      item.name = item.value.form == Form::column
-                      ? unquoted(std::string(last.text))
+      item.name = !item.value.column.empty()
+                      ? item.value.column
                       : std::string(from, static_cast<std::size_t>(last.text.data() + last.text.size() - from));
     }
     s->items.push_back(std::move(item));
@@ -245,140 +249,6 @@ void Translator::star(const Scope& scope, const std::string& table, const std::s
       (first ? item.star : item.more) = text;
       first = false;
       s->items.push_back(std::move(item));
-    }
-  }
-}
-
-void Translator::from(Scope* scope, std::string* out) {
-  bool natural = false, more = true;
-  while (more && !at_end()) {
-    source(scope, out);
-    if (natural || at("USING")) merge(scope, natural, out);
-    if (take("ON", out)) *out += " " + truth(expression(*scope));
-    natural = at("NATURAL");
-    more = take(",", out);
-    for (const char* w : {"NATURAL", "LEFT", "RIGHT", "FULL", "OUTER", "INNER", "CROSS", "JOIN"}) {
-      more = take(w, out) || more;
-    }
-  }
-}
-
-void Translator::source(Scope* scope, std::string* out) {
-  if (take("(", out)) {
-    if (!at("SELECT") && !at("WITH") && !at("VALUES")) {
-      from(scope, out);
-      expect(")");
-      *out += ")";
-      return;
-    }
-    Query q = query(scope->outer);
-    expect(")");
-    std::string table = alias();
-    if (table.empty()) table = fmt::format("ndb {}", at_);  // so that its columns can be named
-    *out += text(q) + ") AS " + quoted(table);
-    scope->sources.push_back({table, std::move(q.columns), {}});
-    return;
-  }
-  std::string named;
-  Source table = table_named(&named);
-  *out += table.view.empty() ? named : " " + view(&table);
-  if (take("(", out)) {  // a function that gives a table
-    while (!at_end() && !take(")", out)) {
-      *out += " " + plain(expression(*scope));
-      take(",", out);
-    }
-  }
-  if (const std::string other = alias(); !other.empty()) {
-    table.name = other;
-    *out += " AS " + quoted(other);
-  } else if (!table.view.empty()) {
-    *out += " AS " + quoted(table.name);
-  }
-  indexed(out);
-  scope->sources.push_back(std::move(table));
-}
-
-Translator::Source Translator::table_named(std::string* out) {
-  Source s;
-  std::string schema;
-  s.name = name();
-  if (take(".")) {
-    schema = s.name;
-    s.name = name();
-  }
-  bool common = false;
-  for (const auto& [n, columns] : common_) {
-    if (!schema.empty() || !same_name(n, s.name)) continue;
-    s.fields = columns;
-    common = true;
-  }
-  if (!common) {
-    TableColumns t = tables_(schema, s.name);
-    s.fields = std::move(t.fields);
-    s.view = std::move(t.view);
-    if (in_view_) schema = t.schema;  // the statement around the view may have a WITH of this name
-  }
-  *out += " " + (schema.empty() ? "" : quoted(schema) + ".") + quoted(s.name);
-  return s;
-}
-
-// A view is read as the query that it stands for, because only that has types.
-std::string Translator::view(Source* s) {
-  Translator inner(s->view, tables_);
-  inner.in_view_ = true;
-  while (!inner.at_end() && !inner.take("VIEW")) inner.at_++;
-  inner.name();
-  std::string names;
-  inner.take("(", &names);
-  while (!inner.at_end() && !inner.take("AS")) inner.copy(&names);
-  Query q = inner.query(nullptr);
-  const std::string text = inner.text(q);
-  result_.origins.merge(inner.result_.origins);
-  if (inner.failure_) refuse(inner.failure_.text);
-  if (names.empty()) {
-    s->fields = std::move(q.columns);
-    return "(" + text + ")";
-  }
-  for (std::size_t i = 0; i < s->fields.size() && i < q.columns.size(); i++) s->fields[i].type = q.columns[i].type;
-  return "(WITH " + quoted(s->name) + names + " AS (" + text + ") SELECT * FROM " + quoted(s->name) + ")";
-}
-
-// INDEXED BY name, NOT INDEXED
-void Translator::indexed(std::string* out) {
-  const int words = at("INDEXED") ? 3 : at("NOT") && at("INDEXED", 1) ? 2 : 0;
-  for (int i = 0; i < words; i++) copy(out);
-}
-
-// USING and NATURAL compare columns of the same name.
-void Translator::merge(Scope* scope, bool natural, std::string* out) {
-  Source& right = scope->sources.back();
-  std::set<std::string> names;
-  if (take("USING", out)) {
-    expect("(");
-    *out += "(";
-    while (!at_end() && !take(")", out)) {
-      const std::string column = name();
-      names.insert(lowered(column));
-      *out += quoted(column);
-      take(",", out);
-    }
-  }
-  for (const Field& f : right.fields) {
-    if (f.hidden || (!natural && names.count(lowered(f.name)) == 0)) continue;
-    const Field* other = nullptr;
-    for (auto s = scope->sources.begin(); other == nullptr && &*s != &right; ++s) {
-      for (const Field& g : s->fields) {
-        if (same_name(f.name, g.name) && !g.hidden) other = &g;
-      }
-    }
-    if (other == nullptr) continue;
-    right.merged.insert(lowered(f.name));
-    for (const Field* x : {&f, other}) {
-      if (!x->origin.empty()) result_.origins.insert(x->origin);
-    }
-    const Value a{{}, f.type}, b{{}, other->type};
-    if (compared({&a, &b}).exact() && (!f.type.exact() || !other->type.exact())) {
-      refuse("column '" + f.name + "' has a different type in each table: write ON instead of USING");
     }
   }
 }

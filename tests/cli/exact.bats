@@ -16,3 +16,37 @@ teardown_file() { stop_cluster; }
     python3 "$BATS_TEST_DIRNAME/exact.py" "$seed" 1500
   done
 }
+
+value() { ndb-sql --format=tsv -e "$1" | tail -n +2 | paste -sd ' '; }
+refused() { # WORDS STATEMENT
+  run ndb-sql -e "$2"
+  [[ $status -eq 1 && $output == *"$1"* ]]
+}
+
+@test "names mean what they mean in SQLite, wherever they stand" {
+  ndb-sql -e "CREATE TABLE n (id INT PRIMARY KEY, p DECIMAL(10,2), q INT); CREATE TABLE w (id INT PRIMARY KEY, p DECIMAL(10,2));
+    INSERT INTO n VALUES (1, 100.50, 2), (2, 9, 1), (3, 2, 0); INSERT INTO w VALUES (1, 9), (2, 2), (3, 0.5)"
+  [ "$(value 'SELECT id FROM n WHERE p IN (SELECT p FROM (SELECT DISTINCT(p) FROM w)) ORDER BY id')" = '2 3' ]
+  [ "$(value 'SELECT q FROM (SELECT q COLLATE BINARY FROM n WHERE p > 50)')" = 2 ]
+  [ "$(value 'SELECT n.p * 2 AS twice FROM n JOIN w ON w.id = n.id AND twice > 50')" = 201.00 ]
+  [ "$(value 'SELECT n.id FROM n JOIN n b ON b.id = n.id AND w.p > 6 JOIN w ON w.id = n.id WHERE w.p IS NOT NULL')" = 1 ]
+  [ "$(value 'SELECT id FROM n WHERE q IN (SELECT p FROM w ORDER BY p LIMIT 1)')" = '' ]
+  refused "define 'b' before" 'WITH a AS (SELECT sum(x) FROM b), b AS (SELECT p x FROM n) SELECT * FROM a'
+  refused RANGE 'SELECT sum(q) OVER (v RANGE 10 PRECEDING) FROM n WINDOW v AS (ORDER BY p)'
+}
+
+@test "a choice between values keeps their type and their digits" {
+  ndb-sql -e "CREATE TABLE c (id INT PRIMARY KEY, p DECIMAL(38,18), q INT, s VARCHAR(9), dt DATETIME(3));
+    INSERT INTO c VALUES (1, 100, 1, '2', '2026-01-01 10:00:00')"
+  [ "$(value "SELECT id FROM c WHERE coalesce(dt, CURRENT_TIMESTAMP, date('now')) <= '2026-01-01 10:00:00'")" = 1 ]
+  [ "$(value "SELECT coalesce(p, nullif(q, '')) > 500, max(p, s) = 100 FROM c")" = $'0\t1' ]
+  ndb-sql -e 'UPDATE c SET p = CASE id WHEN 1 THEN 1.123456789012345678 ELSE 0 END'
+  [ "$(value 'SELECT p FROM c')" = 1.123456789012345678 ]
+}
+
+@test "a missing comma loses no clause" {
+  ndb-sql -e 'CREATE TABLE k (a INT, b INT, PRIMARY KEY (a) CHECK (b > 0))'
+  refused k_chk_1 'INSERT INTO k VALUES (1, 0)'
+  refused '' 'CREATE TABLE k2 (a INT, b INT, PRIMARY KEY (a) UNIQUE (b) CHECK (b > 0))'
+  refused '' 'ALTER TABLE k ALGORITHM=COPY DROP COLUMN b'
+}

@@ -1,0 +1,171 @@
+// FROM: tables, views, joins and their conditions.
+#include <algorithm>
+
+#include "base/text.h"
+#include "sql/definition.h"
+#include "sql/translator.h"
+
+namespace ndb::sql {
+
+namespace {
+constexpr std::string_view kJoins[] = {"NATURAL", "LEFT", "RIGHT", "FULL", "OUTER", "INNER", "CROSS", "JOIN"};
+}
+
+void Translator::from(Scope* scope, std::string* out) {
+  bool natural = false, more = true;
+  while (more && !at_end()) {
+    source(scope, out);
+    if (natural || at("USING")) merge(scope, natural, out);
+    if (take("ON", out)) {
+      const std::size_t begin = at_;
+      skip_condition();
+      scope->joins.push_back({begin, at_, out->size()});
+    }
+    natural = at("NATURAL");
+    more = take(",", out);
+    for (const std::string_view w : kJoins) more = take(w, out) || more;
+  }
+}
+
+void Translator::skip_condition() {
+  const auto here = [&](std::string_view word) { return at(word); };
+  for (int depth = 0; !at_end(); at_++) {
+    const bool word_ends = std::ranges::any_of(kJoins, here) || (std::ranges::any_of(kClauses, here) && !at("FROM"));
+    if (depth == 0 && (at(",") || at(")") || at(";") || (word_ends && tokens_[at_ - 1].text != "."))) return;
+    depth += at("(") - at(")");
+  }
+}
+
+void Translator::insert_conditions(Scope scope, std::string* from, const std::vector<Item>* list) {
+  const std::size_t behind = at_;
+  scope.spelled = list;
+  for (auto on = scope.joins.rbegin(); on != scope.joins.rend() && !failure_; ++on) {
+    at_ = on->begin;
+    from->insert(on->place, " " + truth(expression(scope)));
+    if (at_ != on->end) refuse("this condition of a join is not supported with columns of exact types");
+  }
+  if (!failure_) at_ = behind;
+}
+
+void Translator::source(Scope* scope, std::string* out) {
+  if (take("(", out)) {
+    if (!at("SELECT") && !at("WITH") && !at("VALUES")) {
+      from(scope, out);
+      expect(")");
+      *out += ")";
+      return;
+    }
+    Query q = query(scope->outer);
+    expect(")");
+    std::string table = alias();
+    if (table.empty()) table = fmt::format("ndb {}", at_);  // so that its columns can be named
+    *out += text(q) + ") AS " + quoted(table);
+    scope->sources.push_back({table, std::move(q.columns), {}});
+    return;
+  }
+  std::string named;
+  Source table = table_named(&named);
+  *out += table.view.empty() ? named : " " + view(&table);
+  if (take("(", out)) {  // a function that gives a table
+    while (!at_end() && !take(")", out)) {
+      *out += " " + plain(expression(*scope));
+      take(",", out);
+    }
+  }
+  if (const std::string other = alias(); !other.empty()) {
+    table.name = other;
+    *out += " AS " + quoted(other);
+  } else if (!table.view.empty()) {
+    *out += " AS " + quoted(table.name);
+  }
+  indexed(out);
+  scope->sources.push_back(std::move(table));
+}
+
+Translator::Source Translator::table_named(std::string* out) {
+  Source s;
+  std::string schema;
+  s.name = name();
+  if (take(".")) {
+    schema = s.name;
+    s.name = name();
+  }
+  bool common = false;
+  for (const auto& [n, columns] : common_) {
+    if (!schema.empty() || !same_name(n, s.name)) continue;
+    s.fields = columns;
+    common = true;
+  }
+  if (!common) {
+    if (schema.empty()) looked_up_.push_back(s.name);
+    TableColumns t = tables_(schema, s.name);
+    s.fields = std::move(t.fields);
+    s.view = std::move(t.view);
+    if (in_view_) schema = t.schema;  // the statement around the view may have a WITH of this name
+  }
+  *out += " " + (schema.empty() ? "" : quoted(schema) + ".") + quoted(s.name);
+  return s;
+}
+
+// A view is read as the query that it stands for, because only that has types.
+std::string Translator::view(Source* s) {
+  Translator inner(s->view, tables_);
+  inner.in_view_ = true;
+  while (!inner.at_end() && !inner.take("VIEW")) inner.at_++;
+  inner.name();
+  std::string names;
+  inner.take("(", &names);
+  while (!inner.at_end() && !inner.take("AS")) inner.copy(&names);
+  Query q = inner.query(nullptr);
+  const std::string text = inner.text(q);
+  result_.origins.merge(inner.result_.origins);
+  if (inner.failure_) refuse(inner.failure_.text);
+  if (names.empty()) {
+    s->fields = std::move(q.columns);
+    return "(" + text + ")";
+  }
+  for (std::size_t i = 0; i < s->fields.size() && i < q.columns.size(); i++) s->fields[i].type = q.columns[i].type;
+  return "(WITH " + quoted(s->name) + names + " AS (" + text + ") SELECT * FROM " + quoted(s->name) + ")";
+}
+
+// INDEXED BY name, NOT INDEXED
+void Translator::indexed(std::string* out) {
+  const int words = at("INDEXED") ? 3 : at("NOT") && at("INDEXED", 1) ? 2 : 0;
+  for (int i = 0; i < words; i++) copy(out);
+}
+
+// USING and NATURAL compare columns of the same name.
+void Translator::merge(Scope* scope, bool natural, std::string* out) {
+  Source& right = scope->sources.back();
+  std::set<std::string> names;
+  if (take("USING", out)) {
+    expect("(");
+    *out += "(";
+    while (!at_end() && !take(")", out)) {
+      const std::string column = name();
+      names.insert(lowered(column));
+      *out += quoted(column);
+      take(",", out);
+    }
+  }
+  for (const Field& f : right.fields) {
+    if (f.hidden || (!natural && names.count(lowered(f.name)) == 0)) continue;
+    const Field* other = nullptr;
+    for (auto s = scope->sources.begin(); other == nullptr && &*s != &right; ++s) {
+      for (const Field& g : s->fields) {
+        if (same_name(f.name, g.name) && !g.hidden) other = &g;
+      }
+    }
+    if (other == nullptr) continue;
+    right.merged.insert(lowered(f.name));
+    for (const Field* x : {&f, other}) {
+      if (!x->origin.empty()) result_.origins.insert(x->origin);
+    }
+    const Value a{{}, f.type}, b{{}, other->type};
+    if (compared({&a, &b}).exact() && (!f.type.exact() || !other->type.exact())) {
+      refuse("column '" + f.name + "' has a different type in each table: write ON instead of USING");
+    }
+  }
+}
+
+}  // namespace ndb::sql
