@@ -239,6 +239,7 @@ Failure Process::listen() {
                    (options.worker_threads == "auto" && std::thread::hardware_concurrency() > settings.workers());
   n.worker_links = o.part_threads;
   o.real_time = settings.real_time;
+  o.log_thread = true;
   loop = std::make_unique<os::Loop>(machine, o);
   const bool everywhere = os::is_loopback_alias(settings.host) && !options.security.check_address({});
   auto port = loop->listen(options.bind_address.empty() && !everywhere ? settings.host : options.bind_address,

@@ -80,6 +80,9 @@ void Leader::on_change(Time now, const Peers::Change& change) {
 }
 
 void Leader::step(Time now, Member& member, const Peers& peers, env::Outbox& out) {
+  const bool away = was_away(now);
+  if (stepped_ != 0 && now - stepped_ > limits::kMetaElection) woke_ = now;
+  stepped_ = now;
   if (!member.leading()) {
     since_ = kNever;
     return;
@@ -93,17 +96,14 @@ void Leader::step(Time now, Member& member, const Peers& peers, env::Outbox& out
     cap_ = kNever;  // proposals of an earlier leader are before this term in the log, or refused
     lease_request_ = {};
     out.log(env::Severity::info, fmt::format("leading the metadata log, leader number {}", number));
-  } else if (was_away(now)) {
-    // Heartbeats may be waiting unread, so silence proves nothing, and another member may lead by now. Leases are given
-    // again when an entry without effect has been committed.
+    if (woke_ != 0 && now - woke_ < limits::kMetaElection) confirm(now, member);  // its election may be an old one
+  } else if (away) {
     NDB_PROBE("meta.leader_was_away");
-    begin(now);
-    unconfirmed_ = member.log().last_index();
-    meta::Command nothing;
-    nothing.body = meta::EpochDurable{member.catalog()->durable_epoch, 0};
-    member.propose(now, std::move(nothing));
+    confirm(now, member);
   }
-  stepped_ = now;
+  if (!confirmed(now, member)) since_ = now;  // heartbeats do not count yet, so silence does not either
+  if (!out.hold_input) reading_at_ = now;
+  if (now - reading_at_ > limits::kLease / 4) deaf_at_ = now;
   waiting_ = {};
   watch_nodes(now, member, peers, out);
   member.let_place(now, all_heard(*member.catalog()));
@@ -111,6 +111,16 @@ void Leader::step(Time now, Member& member, const Peers& peers, env::Outbox& out
   start_cluster(now, member, out);
   restart_cluster(now, member, out);
   want_members(now, member, peers);
+}
+
+// After a pause of this process, heartbeats may be waiting unread, so silence proves nothing, and another member may
+// lead by now. Leases are given again when an entry without effect has been committed.
+void Leader::confirm(Time now, Member& member) {
+  begin(now);
+  unconfirmed_ = member.log().last_index();
+  meta::Command nothing;
+  nothing.body = meta::EpochDurable{member.catalog()->durable_epoch, 0};
+  member.propose(now, std::move(nothing));
 }
 
 void Leader::want_members(Time now, Member& member, const Peers& peers) {
@@ -204,6 +214,9 @@ void Leader::watch_nodes(Time now, Member& member, const Peers& peers, env::Outb
       NDB_PROBE("meta.patient_with_a_joining_node");
       until = std::max(w.heard_at, w.seen) + limits::kJoiningPatience;
     }
+    if (node.state == meta::NodeState::in_sync && peers.link_of(id) != 0 && !peer_waits(now, *catalog, node))
+      w.alone_at = now;
+    until = std::max(until, std::min(until + limits::kStarvedPatience, w.alone_at + limits::kLease / 2));
     if (now < until) {
       out.wake_at(until);
     } else if (!last_in_sync(*catalog, node)) {
@@ -219,7 +232,17 @@ void Leader::watch_nodes(Time now, Member& member, const Peers& peers, env::Outb
 // When this node will have been silent for too long, if it sends nothing more.
 Time Leader::silent_from(const Watch& w) const {
   const Time silence = 2 * limits::kMetaElection + longest_ + longest_ / 10;
-  return std::max(w.heard ? w.lease_end : w.seen + silence, since_ + silence);
+  return std::max({w.heard ? w.lease_end : w.seen + silence, since_ + silence, deaf_at_ + limits::kLease});
+}
+
+// Whether another member of its group runs, and could take over. Members that share a machine are starved together.
+bool Leader::peer_waits(Time now, const meta::Catalog& catalog, const meta::Node& node) const {
+  const meta::Group* group = catalog.group(node.group);
+  return group != nullptr && std::ranges::any_of(group->members, [&](NodeId id) {
+           const Report* r = report(id);
+           return id != node.id && catalog.node(id)->state == meta::NodeState::in_sync && r != nullptr &&
+                  now < r->received + longest_ / 4 * 3;
+         });
 }
 
 // Whether writers at a node in sync wait for acknowledgements of this joining node.

@@ -114,9 +114,11 @@ class Leader {
     bool heard = false;       // by this leader, in this incarnation
     Time heard_at = 0;        // last
     Time lease_end = 0;       // when its last lease from this leader has run out, with the margin
+    Time alone_at = 0;        // last, without a peer that waits for it
     meta::RequestId verdict;  // NodeDown, proposed
   };
   void begin(Time now);
+  void confirm(Time now, Member& member);
   bool was_away(Time now) const { return now - stepped_ > limits::kLease / 2; }
   // It really leads: no other member took over while this process was stopped.
   bool confirmed(Time now, const Member& member) const {
@@ -129,6 +131,7 @@ class Leader {
   void watch_nodes(Time now, Member& member, const Peers& peers, env::Outbox& out);
   Time silent_from(const Watch& w) const;
   bool awaited(const meta::Catalog& catalog, NodeId joining) const;
+  bool peer_waits(Time now, const meta::Catalog& catalog, const meta::Node& node) const;
   bool heard_lately(Time now, const meta::Node& node) const;
   bool serves(Time now, const meta::Catalog& catalog, const meta::Group& group) const;
   bool speaks(Time now, NodeId id) const;
@@ -145,7 +148,10 @@ class Leader {
   std::set<NodeId> not_waited_for(const meta::Catalog& catalog) const;
   void want_members(Time now, Member& member, const Peers& peers);
 
-  Time stepped_ = 0;             // the last step while leading
+  Time stepped_ = 0;             // the last step
+  Time woke_ = 0;                // the last step after a pause that was long enough for an election
+  Time reading_at_ = 0;          // the last step without env::Outbox::hold_input
+  Time deaf_at_ = 0;             // the last one at which input had been held for long
   Version unconfirmed_ = 0;      // end of the log after a pause of this process: a committed entry after it shows
                                  // that a majority still follows this leader
   Time since_ = kNever;          // leading since; kNever = not leading

@@ -161,6 +161,7 @@ inline constexpr Time kLeadershipReturn = 5 * kSecond;       // before it is han
 inline constexpr Time kMembershipStep = 100 * kMillisecond;  // before a refused membership change is tried again
 inline constexpr Time kLease = 200 * kMillisecond;           // a primary serves for this long without an answer
 inline constexpr Time kJoiningPatience = 30 * kSecond;       // a linked joining node may be silent for so long
+inline constexpr Time kStarvedPatience = 2 * kSecond;        // and one in sync, while no peer could take over
 inline constexpr Time kPeerAlive = kSecond;                  // between the signs of life within a node group
 inline constexpr Time kPeerPatience = 5 * kSecond;           // without one, beyond two leases
 inline constexpr Time kConnectRetry = 50 * kMillisecond;

@@ -3,6 +3,9 @@
 #include <cerrno>
 #include <fcntl.h>
 #include <unistd.h>
+#include <utility>
+
+#include "os/io_thread.h"
 
 namespace ndb::os {
 
@@ -37,16 +40,26 @@ void LogSink::add(env::Severity severity, std::string_view text) {
   lines_ += '\n';
 }
 
+LogSink::~LogSink() { drain(); }
+
+void LogSink::write_on(std::unique_ptr<IoThread> thread) { thread_ = std::move(thread); }
+
 void LogSink::flush() noexcept {
   if (lines_.empty()) return;
-  std::string_view rest = lines_;
-  while (!rest.empty()) {
-    ssize_t n = ::write(file_ ? file_.get() : STDERR_FILENO, rest.data(), rest.size());
-    if (n < 0 && errno == EINTR) continue;
-    if (n <= 0) break;  // a full disk must not stop the server; the lines are lost
-    rest.remove_prefix(static_cast<std::size_t>(n));
-  }
-  lines_.clear();
+  auto write = [fd = file_ ? file_.get() : STDERR_FILENO, lines = std::exchange(lines_, {})] {
+    for (std::string_view rest = lines; !rest.empty();) {
+      const ssize_t n = ::write(fd, rest.data(), rest.size());
+      if (n < 0 && errno == EINTR) continue;
+      if (n <= 0) break;  // a full disk must not stop the server; the lines are lost
+      rest.remove_prefix(static_cast<std::size_t>(n));
+    }
+  };
+  thread_ ? void(thread_->submit(std::move(write), {})) : write();
+}
+
+void LogSink::drain() noexcept {
+  flush();
+  if (thread_) thread_->drain();
 }
 
 }  // namespace ndb::os

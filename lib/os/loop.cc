@@ -3,6 +3,7 @@
 #include <ctime>
 #include <fcntl.h>
 
+#include "os/io_thread.h"
 #include "os/part_thread.h"
 #include "os/watchdog.h"
 
@@ -80,7 +81,7 @@ bool Loop::Impl::round(Time max_wait) {
     deliver(e);
   }
   run_until_idle();
-  log.flush();
+  exited ? log.drain() : log.flush();
   if (exited) {
     parts.clear();
     drain_before_exit();
@@ -286,7 +287,9 @@ void Loop::Impl::drain_before_exit() {
 
 // --- the public face
 
-Loop::Loop(env::Machine& machine, LoopOptions options) : impl_(std::make_unique<Impl>(machine, options)) {}
+Loop::Loop(env::Machine& machine, LoopOptions options) : impl_(std::make_unique<Impl>(machine, options)) {
+  if (options.log_thread) impl_->log.write_on(std::make_unique<IoThread>(*this, "log"));
+}
 Loop::~Loop() = default;
 
 Result<std::uint16_t> Loop::listen(const std::string& host, std::uint16_t port, bool text, std::uint64_t tag) {
@@ -327,7 +330,7 @@ void Loop::step(const env::Event& event) {
   impl_->deliver(event);
   if (impl_->in_round) return;  // the round sends
   impl_->run_until_idle();
-  impl_->log.flush();
+  impl_->log.drain();
   if (!impl_->exited) return;
   impl_->parts.clear();
   impl_->drain_before_exit();
@@ -340,7 +343,7 @@ const std::string& Loop::complaint() const { return impl_->log.complaint(); }
 
 void Loop::log(env::Severity severity, std::string_view text) {
   impl_->log.add(severity, text);
-  if (!impl_->in_round) impl_->log.flush();
+  if (!impl_->in_round) impl_->log.drain();
 }
 
 Loop::Counts Loop::counts() const {

@@ -47,6 +47,7 @@ struct LoopOptions {
   std::string log_path;                          // empty: stderr. Appended to; created with mode 0644.
   env::Severity log_from = env::Severity::info;  // less severe lines are dropped
   LogTimes log_times = LogTimes::utc;
+  bool log_thread = false;   // LogSink::write_on()
   bool part_threads = true;  // each part of the machine has a thread; else they are stepped in turn, in the loop's
   bool real_time = false;    // these threads ask for real-time scheduling; the loop's own is its owner's
   // Makes what lies between a link and its socket (os/channel.h). Empty: TLS if the process has credentials.

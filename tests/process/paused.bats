@@ -49,3 +49,31 @@ teardown() { finish; }
   run ndb-sql --format=csv -e "SELECT count(*), sum(n) FROM u"
   [[ "${lines[1]}" == 2000,1980* ]]
 }
+
+@test "members of a group that are starved together both live on" {
+  start_cluster 1 2
+  load_rows 10
+  sleep 1.5 # a new leader is patient anyway
+  kill -STOP "$(cat "$DIR/node1.started")" "$(cat "$DIR/node2.started")"
+  sleep 0.45
+  kill -CONT "$(cat "$DIR/node1.started")" "$(cat "$DIR/node2.started")"
+  ndb-sql --durable -e 'UPDATE t SET n = 1'
+  run grep 'declaring node' "$DIR"/*.log
+  [ "$status" -eq 1 ]
+}
+
+@test "a node whose log nobody reads goes on serving" {
+  start_cluster 1 2
+  kill_all node1
+  mkfifo "$DIR/pipe"
+  exec 7<>"$DIR/pipe"
+  dd if=/dev/zero of="$DIR/pipe" oflag=nonblock bs=1 count=1M 2>/dev/null || true
+  head -c 4096 <&7 >/dev/null # room for the lines of its start
+  ndb-node --ndb-nodeid=1 --nodaemon >"$DIR/pipe" 2>&1 3>&- 7>&- &
+  echo $! >"$DIR/node1.started"
+  await_sync
+  dd if=/dev/zero of="$DIR/pipe" oflag=nonblock bs=1 count=1M 2>/dev/null || true
+  kill_all node2
+  timeout 20 ndb-sql -e "INSERT INTO t VALUES (1, 1, 'one')"
+  exec 7>&-
+}

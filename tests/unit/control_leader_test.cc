@@ -330,6 +330,28 @@ TEST_CASE("a leader that was away gives no lease before the log has moved on und
   CHECK(w.state(1) == NodeState::in_sync);
 }
 
+TEST_CASE("silence does not count while the leader holds its input") {
+  Started w;
+  w.out.hold_input = true;
+  w.beating[2] = false;
+  w.run(kSecond);
+  CHECK(w.state(2) == NodeState::in_sync);
+  w.out.hold_input = false;
+  w.run(limits::kLease + 20 * kMillisecond);
+  CHECK(w.state(2) == NodeState::down);
+}
+
+TEST_CASE("silence does not count while a leader that was away waits for its disk") {
+  Started w;
+  w.now += limits::kLease;
+  for (const Time end = w.now + 3 * kSecond; w.now < end; w.now += 10 * kMillisecond) {  // nothing is stored
+    w.heartbeats();
+    w.leader.step(w.now, *w.member, w.peers, w.out);
+  }
+  w.run(3 * kSecond);
+  for (NodeId id : {NodeId{1}, NodeId{2}, NodeId{3}}) CHECK(w.state(id) == NodeState::in_sync);
+}
+
 TEST_CASE("the barrier waits for every node in sync") {
   Started w;
   const View v = w.catalog().version + 1;

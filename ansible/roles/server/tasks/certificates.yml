@@ -67,13 +67,26 @@
         mode: "0700"
       loop: "{{ places.values() | list }}"
 
-    - name: Write the files
-      ansible.builtin.copy:
+    - name: Write keys and certificates
+      ansible.builtin.copy: &file
         content: "{{ item.content | b64decode }}"
         dest: "{{ places[item.item | dirname][0] }}/{{ item.item | basename }}"
         owner: "{{ places[item.item | dirname][1] }}"
         mode: "0600"
-      loop: "{{ ndb_files.results }}"
+      loop: "{{ ndb_files.results | rejectattr('item', 'search', '/ndb-revoked$') | list }}"
+      register: ndb_written
+      no_log: true
+      diff: false
+
+    # A server whose certificate is replaced must use the new one before its peers refuse the old one.
+    - name: Let the servers read them, which they do twice a second
+      ansible.builtin.wait_for:
+        timeout: 1
+      when: ndb_written is changed
+
+    - name: Write the lists of revoked certificates
+      ansible.builtin.copy: *file
+      loop: "{{ ndb_files.results | selectattr('item', 'search', '/ndb-revoked$') | list }}"
       no_log: true
       diff: false
 
