@@ -19,7 +19,7 @@ bool contains(const std::vector<NodeId>& v, NodeId id) { return std::find(v.begi
 // An NDB data node outside all node groups would wait for ever for a node to hand over to, and holds nothing that
 // others need.
 bool must_abort(const ClusterStatus& s, const OrderTo& o) {
-  return !o.all && std::all_of(o.nodes.begin(), o.nodes.end(), [&](NodeId id) {
+  return !o.all && s.started && std::all_of(o.nodes.begin(), o.nodes.end(), [&](NodeId id) {
     const NodeStatus* n = s.node(id);
     return n != nullptr && n->data() && !n->group;
   });

@@ -93,7 +93,9 @@ Result<ClusterStatus> read_status_with(Tool& tool, const Tool::Keys& keys, Time 
   if (!stock) return stock.failure();
   ClusterStatus s = parse_stock_status(stock->values);
   if (std::ranges::none_of(s.nodes, [](const NodeStatus& n) { return n.data() && n.state != "in_sync"; })) return s;
-  if (const auto present = read_config(tool)) infer_stock_groups(&s, present->config);
+  const auto present = read_config(tool);
+  if (!present) return present.failure();
+  infer_stock_groups(&s, present->config);
   return s;
 }
 }  // namespace

@@ -96,7 +96,7 @@ void begin_again(Change& change, Backup& b) {
   if (b.writers.empty()) fail(&b, Error::node_failure, "a node group has no running member");
   if (b.attempt > limits::kBackupAttemptsMax)
     fail(&b, Error::node_failure,
-         fmt::format("data nodes were lost in each of {} attempts", limits::kBackupAttemptsMax));
+         fmt::format("a data node was lost or a table was altered in each of {} attempts", limits::kBackupAttemptsMax));
 }
 
 }  // namespace

@@ -42,8 +42,6 @@ void LogSink::add(env::Severity severity, std::string_view text) {
 
 LogSink::~LogSink() { drain(); }
 
-void LogSink::write_on(std::unique_ptr<IoThread> thread) { thread_ = std::move(thread); }
-
 void LogSink::flush() noexcept {
   if (lines_.empty()) return;
   auto write = [fd = file_ ? file_.get() : STDERR_FILENO, lines = std::exchange(lines_, {})] {

@@ -22,7 +22,8 @@ class LogSink {
   ~LogSink();
   // For a process that must not wait for its log, on a busy disk or in a full pipe. If thousands of writes wait, further
   // lines are lost.
-  void write_on(std::unique_ptr<IoThread> thread);
+  void write_on(std::shared_ptr<IoThread> thread) { thread_ = std::move(thread); }
+  const std::shared_ptr<IoThread>& thread() const { return thread_; }
   void add(env::Severity severity, std::string_view text);
   void flush() noexcept;
   void drain() noexcept;                                       // and waits until they are written
@@ -34,7 +35,7 @@ class LogSink {
   env::Severity from_;
   LogTimes times_;
   std::string lines_, complaint_;
-  std::unique_ptr<IoThread> thread_;
+  std::shared_ptr<IoThread> thread_;
 };
 
 }  // namespace ndb::os

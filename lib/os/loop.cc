@@ -288,7 +288,7 @@ void Loop::Impl::drain_before_exit() {
 // --- the public face
 
 Loop::Loop(env::Machine& machine, LoopOptions options) : impl_(std::make_unique<Impl>(machine, options)) {
-  if (options.log_thread) impl_->log.write_on(std::make_unique<IoThread>(*this, "log"));
+  if (options.log_thread) impl_->log.write_on(std::make_shared<IoThread>(*this, "log"));
 }
 Loop::~Loop() = default;
 

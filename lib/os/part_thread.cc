@@ -15,6 +15,7 @@ PartThread::PartThread(env::Part& part, Loop::Impl& machine_loop, const std::str
       room_(::eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC)),
       loop_(part, machine_loop.options, this) {
   NDB_CHECK(room_);
+  loop_.log.write_on(machine_loop.log.thread());
   thread_ = std::thread([this] { work(); });
   ::pthread_setname_np(thread_.native_handle(), name.substr(0, 15).c_str());
 }

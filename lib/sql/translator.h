@@ -145,8 +145,9 @@ class Translator {
   std::string over(const Scope& scope);
 
   // Types
-  ValueType compared(const std::vector<const Value*>& values);  // the type in which these can be compared
-  ValueType combined(const std::vector<const Value*>& values);  // the type of a column that holds them all
+  ValueType compared(const std::vector<const Value*>& values);       // the type in which these can be compared
+  ValueType combined(const std::vector<const Value*>& values);       // the type of a column that holds them all
+  static bool all_numbers(const std::vector<const Value*>& values);  // a choice between them has Value::as_decimal
   std::string as(const Value& v, ValueType wanted);
   std::string plain(const Value& v) { return as(v, {}); }
   std::string truth(const Value& v);

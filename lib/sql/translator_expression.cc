@@ -1,4 +1,6 @@
 // Expressions: operators by precedence, as in SQLite's grammar.
+#include <algorithm>
+
 #include "base/text.h"
 #include "sql/definition.h"
 #include "sql/translator.h"
@@ -97,6 +99,13 @@ ValueType Translator::combined(const std::vector<const Value*>& values) {
   return t;
 }
 
+bool Translator::all_numbers(const std::vector<const Value*>& values) {
+  return std::ranges::all_of(values, [](const Value* v) {
+    if (v->form == Form::number) return exact_from_text(Kind::decimal, v->literal).has_value();
+    return v->form == Form::null || v->type.kind == Kind::integer || !v->as_decimal.empty();
+  });
+}
+
 std::string Translator::as(const Value& v, ValueType wanted) {
   if (v.form == Form::null) return v.sql;
   if (v.form == Form::row) {
@@ -108,7 +117,7 @@ std::string Translator::as(const Value& v, ValueType wanted) {
     return fmt::format("ndb_text({}, {}, {})", v.sql, number_text(v.type.kind), v.type.digits);
   }
   if (v.type.exact()) return v.sql;
-  if (wanted.kind == Kind::decimal && !v.as_decimal.empty()) return v.as_decimal;
+  if (wanted.number() && !v.as_decimal.empty()) return v.as_decimal;
   if (v.type.kind == Kind::integer && !wanted.number() && !literal(v)) {
     refuse("a number cannot be used as a " + std::string(name_of(wanted.kind)));
   }
@@ -129,7 +138,7 @@ std::string Translator::truth(const Value& v) {
 std::string Translator::stored(const Value& v, ValueType column) {
   if (v.form == Form::row) return as(v, {});
   if (v.type.exact()) return column.exact() && same_family(v.type, column) ? v.sql : plain(v);
-  if (column.kind == Kind::decimal && !v.as_decimal.empty()) return v.as_decimal;
+  if (column.number() && !v.as_decimal.empty()) return v.as_decimal;
   if (column.number() && v.form == Form::number) {
     if (const auto n = exact_from_text(column.kind, v.literal)) return blob(*n);
   }
@@ -281,12 +290,14 @@ Value Translator::in(const Scope& scope, Value left, const std::string& op) {
     auto native = [&](std::size_t i) {
       return types[i].number() && values[i].form == Form::column && values[i].type.kind == Kind::integer;
     };
-    const std::string inner = converted(q, [&](const Value& v, std::size_t i) {
+    const Convert convert = [&](const Value& v, std::size_t i) {
       if (i >= types.size()) return plain(v);
       if (!native(i)) return as(v, types[i]);
       // What is no INTEGER equals none, in either form; a null would make NOT IN unknown.
       return v.type.exact() ? "ifnull(ndb_native(" + v.sql + "), " + v.sql + ")" : v.sql;
-    });
+    };
+    const bool exact = std::ranges::any_of(types, &ValueType::exact);  // else a COLLATE must stay where it is
+    const std::string inner = exact ? converted(q, convert) : text(q, convert);
     for (std::size_t i = 0; i < types.size(); i++) {
       if (native(i)) types[i] = {};
     }

@@ -31,7 +31,8 @@ void Translator::skip_condition() {
   const auto here = [&](std::string_view word) { return at(word); };
   for (int depth = 0; !at_end(); at_++) {
     const bool word_ends = std::ranges::any_of(kJoins, here) || (std::ranges::any_of(kClauses, here) && !at("FROM"));
-    if (depth == 0 && (at(",") || at(")") || at(";") || (word_ends && tokens_[at_ - 1].text != "."))) return;
+    const bool qualified = tokens_[at_ - 1].text == "." || at(".", 1);
+    if (depth == 0 && (at(",") || at(")") || at(";") || (word_ends && !qualified))) return;
     depth += at("(") - at(")");
   }
 }
@@ -119,6 +120,8 @@ std::string Translator::view(Source* s) {
   Query q = inner.query(nullptr);
   const std::string text = inner.text(q);
   result_.origins.merge(inner.result_.origins);
+  exact_window_ |= inner.exact_window_;
+  inherited_range_ |= inner.inherited_range_;
   if (inner.failure_) refuse(inner.failure_.text);
   if (names.empty()) {
     s->fields = std::move(q.columns);

@@ -111,7 +111,15 @@ Value Translator::function(const Scope& scope, const std::string& written) {
   ValueType t{gives_integer(name) ? Kind::integer : gives_text(name) ? Kind::text : Kind::any};
   if (gives_its_arguments(name) && !arguments.empty())
     t = name == "nullif" ? arguments[0].type : combined(choices(name, arguments));
-  return {.sql = sql + ")" + behind, .type = t, .spells = spelled_by(name)};
+  Value result{.sql = sql + ")" + behind, .type = t, .spells = spelled_by(name)};
+  if (among(name, {"iif", "coalesce", "ifnull"}) && all_numbers(choices(name, arguments))) {
+    for (std::size_t i = 0; i < arguments.size(); i++) {
+      const bool condition = name == "iif" && i == 0;
+      result.as_decimal += (i ? ", " : name + "(") + (condition ? arguments[i].sql : as(arguments[i], {Kind::decimal}));
+    }
+    result.as_decimal += ")";
+  }
+  return result;
 }
 
 Value Translator::exact_function(const std::string& name, std::vector<Value>& arguments, const std::string& distinct,

@@ -1,5 +1,4 @@
 // Operands: literals, columns, parentheses, CASE, CAST.
-#include <algorithm>
 #include <cstdlib>
 
 #include "base/text.h"
@@ -168,9 +167,7 @@ Value Translator::cases(const Scope& scope) {
     }
     return sql + (otherwise ? " ELSE " + as(results.back(), type) : "") + " END";
   };
-  const bool numbers = std::ranges::all_of(results, [](const Value& v) {
-    return v.form == Form::null || (v.form == Form::number && exact_from_text(Kind::decimal, v.literal));
-  });
+  const bool numbers = all_numbers(pointers(results));
   return {.sql = text(t), .type = t, .as_decimal = numbers ? text({Kind::decimal}) : ""};
 }
 

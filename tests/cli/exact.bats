@@ -42,6 +42,9 @@ refused() { # WORDS STATEMENT
   [ "$(value "SELECT coalesce(p, nullif(q, '')) > 500, max(p, s) = 100 FROM c")" = $'0\t1' ]
   ndb-sql -e 'UPDATE c SET p = CASE id WHEN 1 THEN 1.123456789012345678 ELSE 0 END'
   [ "$(value 'SELECT p FROM c')" = 1.123456789012345678 ]
+  ndb-sql -e 'ALTER TABLE c ADD u BIGINT UNSIGNED; UPDATE c SET u = iif(id = 1, coalesce(NULL, 12345678901234567891), q)'
+  [ "$(value 'SELECT u FROM c')" = 12345678901234567891 ]
+  [ "$(value "SELECT id FROM c WHERE typeof(s) IN (SELECT 'TEXT' COLLATE NOCASE FROM c ORDER BY p)")" = 1 ]
 }
 
 @test "a missing comma loses no clause" {
