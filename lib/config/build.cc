@@ -192,6 +192,9 @@ class Builder {
         if (!at->values.empty()) config_.defaults[kind] = at->values;
         continue;
       }
+      if (!at->values.empty() && std::none_of(at, sections_.end(), same_kind))
+        warning(at->line,
+                fmt::format("[{0} default] has no effect behind the last [{0}]; move it up", kind_name(kind)));
       for (auto s = at + 1; s != sections_.end(); ++s) {
         if (same_kind(*s)) s->values.insert(at->values.begin(), at->values.end());
       }

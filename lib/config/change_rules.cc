@@ -86,6 +86,8 @@ constexpr Rule kRules[] = {
      "HostName of management {} changes from $1 to $2: change the connect strings of all nodes and "
      "tools, and use another "
      "management server meanwhile"},
+    {Kind::ndb_mgmd, "DataDir", Severity::warning,
+     "DataDir of management {} changes from $1 to $2: it applies when you restart that server"},
     {Kind::ndb_mgmd, "PortNumber", Severity::warning,
      "PortNumber of management {} changes from $1 to $2: change the connect strings of all nodes "
      "and tools, and use "

@@ -48,6 +48,7 @@ class Checker {
       error(default_line(Kind::ndbd), "NoOfReplicas differs between data nodes");
     }
     for (const Node& n : c_.nodes) any_node(n);
+    diskless_mix();
     heartbeat_order();
     host_mix();
     addresses();
@@ -95,8 +96,22 @@ class Checker {
     }
   }
 
+  void diskless_mix() {
+    std::set<std::string> values;
+    for (const Node& n : c_.nodes) {
+      if (n.kind == Kind::ndbd) values.insert(effective(c_, n, "Diskless"));
+    }
+    if (values.size() > 1)
+      warning(default_line(Kind::ndbd),
+              "only some data nodes are Diskless: no commit is durable while those serve alone");
+  }
+
   void data_node(const Node& n) {
     const int line = origin_.node(n.id);
+    constexpr std::uint64_t kStartMin = 3000;  // an election, and a new leader's patience
+    if (const auto ms = effective_number(c_, n, "StartFailureTimeout"); ms != 0 && ms < kStartMin)
+      warning(line, fmt::format("{}: a StartFailureTimeout of {} milliseconds is too short for a start of the cluster",
+                                named(n), ms));
     if (effective_number(c_, n, "MaxNoOfConcurrentOperations") <
         effective_number(c_, n, "MaxNoOfConcurrentTransactions")) {
       error(line, named(n) + ": MaxNoOfConcurrentOperations is below MaxNoOfConcurrentTransactions");

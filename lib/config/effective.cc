@@ -152,13 +152,18 @@ Values effective_system(const Config& c) {
 }
 
 std::optional<std::uint64_t> ldm_threads(std::string_view threads) {
-  constexpr std::string_view kCount = "count=";
-  std::size_t at = threads.find("ldm");
-  if (at == std::string::npos) return std::nullopt;
-  at = threads.find(kCount, at);
-  if (at == std::string::npos) return 1;
-  const std::string_view count = threads.substr(at + kCount.size());
-  return to_number(count.substr(0, count.find_first_not_of("0123456789")));
+  constexpr std::string_view kType = "ldm", kCount = "count=";
+  std::string text = lowered(std::string(threads));
+  std::erase(text, ' ');
+  std::optional<std::uint64_t> sum;
+  for (std::size_t at = text.find(kType); at != std::string::npos; at = text.find(kType, at + 1)) {
+    std::string_view own = std::string_view(text).substr(at + kType.size());
+    own = own.starts_with("={") ? own.substr(0, own.find('}')) : "";
+    const std::size_t count = own.find(kCount);
+    own = count == std::string::npos ? "1" : own.substr(count + kCount.size());
+    sum = sum.value_or(0) + to_number(own.substr(0, own.find_first_not_of("0123456789")));
+  }
+  return sum;
 }
 
 std::vector<Link> all_links(const Config& c) {

@@ -176,6 +176,7 @@ class Leader {
   meta::RequestId restart_request_;
   Waiting waiting_;
   bool keep_votes_ = false;
+  bool diskless_ = false;
 };
 
 }  // namespace ndb::control

@@ -20,6 +20,7 @@ void Leader::configure(const config::Settings& settings) {
   const Time lease = std::clamp(4 * settings.heartbeat_interval, limits::kLease, meta::kLeaseMax);
   if (lease != lease_) wanted_ = 0;  // it counts as changed now, even when it is changed back before the next step
   lease_ = lease;
+  diskless_ = settings.diskless;
   no_group_wait_ = settings.start_no_group;
   partial_wait_ = settings.start_partial;
   partitioned_wait_ = settings.start_partitioned;

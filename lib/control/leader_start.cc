@@ -130,8 +130,10 @@ void Leader::restart_cluster(Time now, Member& member, env::Outbox& out) {
     });
     const std::string what = fmt::format("node group {} with the files of epoch {}", id, catalog->durable_epoch);
     wait_until(now,
-               can_come ? fmt::format("for one of nodes {} of {}", meta::listed(g.members), what)
-                        : fmt::format("in vain: none of nodes {} returned to {}", meta::listed(g.members), what),
+               diskless_ && !can_come
+                   ? "in vain: the nodes are Diskless; to begin anew without tables, start all servers with --initial"
+               : can_come ? fmt::format("for one of nodes {} of {}", meta::listed(g.members), what)
+                          : fmt::format("in vain: none of nodes {} returned to {}", meta::listed(g.members), what),
                kNever, out);
     waiting_.in_vain = !can_come;
     return;

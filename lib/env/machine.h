@@ -148,6 +148,9 @@ class Outbox {
   // The input of this step has been waiting since then at most: what came while the thread was busy is as old as the
   // round of steps before. 0 = it has not waited.
   Time input_since = 0;
+  // The environment has been delivering input for milliseconds, and has more. Work that nobody waits for is left to a
+  // timer, which comes when all that input has been delivered.
+  bool long_round = false;
   Time unix_offset = 0;  // nanoseconds since 1970 = now + this
   // Too much input waits for a part: the environment reads no link until a step resets this.
   bool hold_input = false;

@@ -136,15 +136,17 @@ void WorkerPart::take_all(Bytes payload, env::LinkId link, NodeId from) {
 // ---- the end of a step
 
 void WorkerPart::run() {
-  if (now_ >= worker_.wake()) worker_.on_time();
+  // With a piece of each background job in every step, a round of many small frames would last longer than a lease.
+  deferred_ = out_->long_round;
+  if (!deferred_ && now_ >= worker_.wake()) worker_.on_time();
   if (epoch_step_ == wire::EpochStep::make_visible && worker_.roles_settled() &&
       !std::exchange(epoch_step_begun_, true))
     worker_.replication().mark_epoch();
-  mover_.pump(now_);
+  if (!deferred_) mover_.pump(now_);
   worker_.end();
   run_loopback();
   if (!worker_.roles_settled()) return;
-  disk_progress();
+  if (!deferred_) disk_progress();
   epoch_progress();
 }
 
@@ -170,7 +172,7 @@ void WorkerPart::run_loopback() {
     NDB_CHECK(!damaged);
     take(run, n, env::kSelf, options_.node);
     self_swap_.clear();
-    mover_.pump(now_);
+    if (!deferred_) mover_.pump(now_);
     worker_.end();
   }
 }
@@ -208,6 +210,7 @@ void WorkerPart::epoch_progress() {
 }
 
 Time WorkerPart::wake() const {
+  if (deferred_) return now_;
   const bool recovers = worker_.persistence().has_disk() && !worker_.persistence().recovered() &&
                         !worker_.persistence().files_damaged() && !worker_.persistence().disk_failed() &&
                         !worker_.out_of_memory() && (state_ & (kJoined | kDamaged)) == kJoined;

@@ -112,6 +112,7 @@ class WorkerPart final : public env::Part, private reorg::RowAccess, private reo
   env::LinkId links_[256] = {};  // to data nodes
 
   Time now_ = 0;
+  bool deferred_ = false;  // the last step left the background work to a timer
   Epoch epoch_ = 1;
   env::Outbox* out_ = nullptr;
   Writer self_;  // messages to this node's workers

@@ -10,7 +10,8 @@
 namespace ndb::os {
 namespace {
 
-constexpr Time kExitFlush = kSecond;  // an ending process gives its peers this long to take the last bytes
+constexpr Time kExitFlush = kSecond;           // an ending process gives its peers this long to take the last bytes
+constexpr Time kLongRound = 2 * kMillisecond;  // Outbox::long_round
 constexpr std::size_t kFlushEarly = limits::kReceiveBytes / 2;  // so that the peer can start on a long answer
 
 }  // namespace
@@ -141,10 +142,11 @@ void Loop::Impl::timed_step(env::Machine& m, Time now, const env::Event& event, 
   if (std::exchange(new_round, false)) {
     constexpr Time kAwake = 20 * kMicrosecond;  // between two steps of a thread that has not slept in between
     input_since = now - stepped_until < kAwake ? round_began : now;
-    round_began = now;
+    round_began = flushed_at = now;
     unix_offset = unix_now_ns() - now;
   }
   out.input_since = input_since;
+  out.long_round = event.kind != env::EventKind::timer && now - round_began > kLongRound;
   out.unix_offset = unix_offset;
   out.begin_step();
   step_watch.begin(now);
@@ -169,8 +171,10 @@ void Loop::Impl::carry_out() {
     }
   }
   outbox.closes.clear();
+  const bool overdue = stepped_until - flushed_at > 5 * kLongRound;  // a heartbeat may be among it
+  if (overdue) flushed_at = stepped_until;
   for (env::LinkId id : outbox.touched()) {
-    if (outbox.slot(id).bytes.size() >= kFlushEarly) flush_link(id);
+    if (overdue || outbox.slot(id).bytes.size() >= kFlushEarly) flush_link(id);
   }
   if (outbox.exit_wanted) exited = true;
 }

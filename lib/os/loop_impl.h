@@ -171,7 +171,7 @@ struct Loop::Impl {
   Time last_warning = -kSecond;
   bool new_round = true;  // no step of this round has begun; then: of env::Outbox::input_since
   Time unix_offset = 0;   // as of this round
-  Time round_began = 0, stepped_until = 0, input_since = 0;
+  Time round_began = 0, stepped_until = 0, input_since = 0, flushed_at = 0;
   Loop::Counts counts;
 
   std::vector<std::unique_ptr<Link>> links;  // by id; 0 is unused

@@ -128,6 +128,7 @@ bool World::step_part(ProcessId id, std::size_t i, const env::Event& e) {
   p.stepping = true;
   stepping_ = id;
   outbox.begin_step();
+  outbox.long_round = in_long_round(e);
   const std::uint64_t work_before = work::begin_step();
   part.step(local_time(p, now_), e, outbox);
   std::unique_ptr<env::Parcel> out = part.parcel();

@@ -175,6 +175,10 @@ class World {
   static Time world_time(const Process& p, Time local);
   void push(Time at, Kind kind, std::uint32_t a, std::uint32_t b, std::uint64_t c, int d = 0);
   void judge_step(ProcessId id, std::uint64_t work_before);
+  // env::Outbox::long_round, for an eighth of the time
+  bool in_long_round(const env::Event& e) const {
+    return e.kind != env::EventKind::timer && now_ / (7 * kMillisecond) % 8 == 0;
+  }
   void step_process(ProcessId id, const env::Event& e);
   void link_event(ProcessId id, const env::Event& e);  // to the machine, or to the part that has the link
   bool link_of_part(ProcessId id, env::LinkId link) const { return processes_[id]->links[link].part != 0; }

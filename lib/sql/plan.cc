@@ -36,21 +36,24 @@ char filter_operator(unsigned char op) {
   }
 }
 
-bool plain_collation(sqlite3_index_info* info, int constraint) {
+// The store compares as the column does. SQLite may use the other operand's collation, or BINARY for the bounds of GLOB.
+bool own_collation(const VirtualTable& t, sqlite3_index_info* info, int constraint) {
+  const auto& column = t.table.definition().columns[static_cast<std::size_t>(info->aConstraint[constraint].iColumn)];
+  const char* own = t.state->embedded && is_text_in_extension(column) ? kExactCollation : "BINARY";
   const char* collation = sqlite3_vtab_collation(info, constraint);
-  return collation == nullptr || std::strcmp(collation, "BINARY") == 0 || std::strcmp(collation, kExactCollation) == 0;
+  return collation == nullptr || std::strcmp(collation, own) == 0;
 }
 
 bool holds_text(const meta::Column& c) { return c.type == meta::Type::character || c.type == meta::Type::varchar; }
 
 // All columns of a key are compared for equality: they become the arguments, in key order.
-bool plan_key(const std::vector<std::uint16_t>& key, sqlite3_index_info* info) {
+bool plan_key(const VirtualTable& t, const std::vector<std::uint16_t>& key, sqlite3_index_info* info) {
   std::vector<int> constraint(key.size(), -1);
   for (int i = 0; i < info->nConstraint; i++) {
     const auto& c = info->aConstraint[i];
-    if (c.usable == 0 || c.op != SQLITE_INDEX_CONSTRAINT_EQ || !plain_collation(info, i)) continue;
+    if (c.usable == 0 || c.op != SQLITE_INDEX_CONSTRAINT_EQ) continue;
     for (std::size_t k = 0; k < key.size(); k++) {
-      if (c.iColumn == key[k] && constraint[k] < 0) constraint[k] = i;
+      if (c.iColumn == key[k] && constraint[k] < 0 && own_collation(t, info, i)) constraint[k] = i;
     }
   }
   for (int i : constraint) {
@@ -76,9 +79,9 @@ bool plan_one_row(const VirtualTable& t, sqlite3_index_info* info) {
   info->idxNum = kPoint;
   info->estimatedCost = 10;
   std::string plan;
-  if (plan_key(definition.primary_key, info)) plan = equal_plan(definition.primary_key);
+  if (plan_key(t, definition.primary_key, info)) plan = equal_plan(definition.primary_key);
   for (std::size_t i = 0; i < definition.unique.size() && plan.empty(); i++) {
-    if (!plan_key(definition.unique[i].columns, info)) continue;
+    if (!plan_key(t, definition.unique[i].columns, info)) continue;
     info->estimatedCost = 20;
     info->idxNum = kUnique + static_cast<int>(i);
     plan = equal_plan(definition.unique[i].columns);
@@ -94,7 +97,7 @@ bool plan_one_row(const VirtualTable& t, sqlite3_index_info* info) {
 int best_index(sqlite3_vtab* v, sqlite3_index_info* info) {
   const VirtualTable& t = table_of(v);
   if (plan_one_row(t, info)) return SQLITE_OK;
-  Usable usable = usable_conditions(info);
+  Usable usable = usable_conditions(t, info);
   if (plan_range(t, usable, info)) return SQLITE_OK;
   usable.forget_limit();
   int arguments = 0;
@@ -130,12 +133,12 @@ std::string Usable::text() const {
   return plan;
 }
 
-Usable usable_conditions(sqlite3_index_info* info) {
+Usable usable_conditions(const VirtualTable& t, sqlite3_index_info* info) {
   Usable u;
   for (int i = 0; i < info->nConstraint; i++) {
     const auto& c = info->aConstraint[i];
     const char op = filter_operator(c.op);
-    if (c.usable == 0 || op == 0 || c.iColumn < 0 || (op != 'n' && !plain_collation(info, i))) continue;
+    if (c.usable == 0 || op == 0 || c.iColumn < 0 || (op != 'n' && op != 'z' && !own_collation(t, info, i))) continue;
     u.conditions.push_back({op, static_cast<std::uint16_t>(op == 'n' ? 0 : c.iColumn), nullptr});
     u.numbers.push_back(i);
   }

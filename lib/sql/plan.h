@@ -46,7 +46,7 @@ struct Usable {
   std::string text() const;
   void forget_limit();  // only ranges use it
 };
-Usable usable_conditions(sqlite3_index_info* info);
+Usable usable_conditions(const VirtualTable& t, sqlite3_index_info* info);
 
 // Which conditions an ordered index answers: values for its first columns, then bounds of the next one. Positions in
 // the list; -1 = none.

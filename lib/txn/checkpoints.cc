@@ -10,7 +10,7 @@
 namespace ndb::txn {
 
 namespace {
-constexpr std::size_t kCheckpointPiece = 64u << 10;    // of rows, in one step: about 50 us
+constexpr std::size_t kCheckpointPiece = 64u << 10;    // of rows, in one step: up to 1 ms if they are small and cold
 constexpr Time kCheckpointPause = 250 * kMicrosecond;  // between pieces, for other work
 constexpr std::size_t kCheckpointBacklog = 4u << 20;
 constexpr Time kCheckpointRetry = 2 * kSecond;  // after a checkpoint that found no disk space

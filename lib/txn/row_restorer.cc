@@ -5,6 +5,8 @@
 namespace ndb::txn {
 
 namespace {
+constexpr std::uint64_t kReplicaUnits = 8;  // of work, to empty a replica or to set its state
+
 Failure too_little_memory() {
   return {Error::memory_full, "DataMemory is too small for the rows of this node; raise it"};
 }
@@ -24,11 +26,13 @@ void RowRestorer::reset() {
 }
 
 Failure RowRestorer::created(const FragmentRef& ref) {
+  work::add(kReplicaUnits);
   if (Replica* r = replicas_.find(ref)) empty(*r, true);
   return {};
 }
 
 Failure RowRestorer::dropped(const FragmentRef& ref) {
+  work::add(kReplicaUnits);
   if (Replica* r = replicas_.find(ref)) empty(*r, false);
   return {};
 }
@@ -36,6 +40,7 @@ Failure RowRestorer::dropped(const FragmentRef& ref) {
 Failure RowRestorer::fragment(const store::CheckpointFragment& f, Bytes state) {
   Replica* r = replicas_.find(f.ref);
   if (r == nullptr) return {};
+  work::add(kReplicaUnits);
   Reader in(state);
   if (!decode_state(*r, in)) return {Error::bad_message, "the state of a fragment in a checkpoint is damaged"};
   r->logged = true;
@@ -44,6 +49,7 @@ Failure RowRestorer::fragment(const store::CheckpointFragment& f, Bytes state) {
 
 Failure RowRestorer::state(const FragmentRef& ref, Bytes state) {
   Replica* r = replicas_.find(ref);
+  work::add(kReplicaUnits);
   Reader in(state);
   if (r == nullptr || decode_state(*r, in)) return {};
   return {Error::bad_message, "the state of a fragment in the redo log is damaged"};

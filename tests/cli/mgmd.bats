@@ -310,6 +310,9 @@ PYTHON
   start 12
   until_told "${ports[2]}" 'ndb status' '^generation: 1$'
   NDB_CONNECTSTRING=127.0.0.1:${ports[2]} until_voters 3
+  head -n -4 "$config" >"$DIR/two.ini"
+  run ndb-config -c "127.0.0.1:${ports[0]}" apply "$DIR/two.ini" --accept-warnings
+  [[ $status -eq 1 && $output == *"server 12 would be removed while it runs"* ]]
   kill -9 "$(cat "$DIR/m10.pid")"
   until_told "${ports[1]}" 'ndb disable node\nnode: 20\nrequest: 00000000000000000000000000000001' '^result: Ok'
   rm -rf "$DIR/m10/ndb_10_mgm"

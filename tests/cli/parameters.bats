@@ -64,6 +64,19 @@ teardown() {
   start_node 1 --initial
   ndb-mgm wait --timeout=30
   [ ! -e "$DIR/ndb_1_fs/w0" ]
+  ndb-sql -e 'CREATE TABLE t (id INT PRIMARY KEY)'
+  ndb-mgm shutdown
+  until_true ended "$DIR/node1.started"
+  until_true ended "$DIR/mgmd.started"
+  mgmd_again
+  start_node 1
+  advised() { ndb-mgm why | grep -q 'start all servers with --initial'; }
+  until_true advised
+  kill -9 "$(cat "$DIR/node1.started")"
+  end_and_wait "$DIR"/*.started
+  mgmd_again --initial
+  start_node 1 --initial
+  until_true ndb-mgm wait --timeout=30
 }
 
 @test "epochs: their times are obeyed as soon as the configuration has them" {

@@ -429,3 +429,15 @@ for n, (own, kids) in enumerate((a, b) for a in ("CASCADE", "SET NULL") for b in
             assert rows(everything) == rows(everything, of=model), (sql, name, rows(everything), rows(everything, of=model))
 EOF
 }
+
+@test "a condition under another collation than its column's finds the same rows with and without an index" {
+  python <<'EOF'
+rows("SELECT ndb_sql('CREATE TABLE ev (id INT PRIMARY KEY, at DATETIME, INDEX (at))')")
+rows("SELECT ndb_sql('CREATE TABLE st (id INT PRIMARY KEY, s VARCHAR(30))')")
+with db:
+    db.execute("INSERT INTO ev VALUES (1, '2026-01-15 10:15:00')")
+    db.execute("INSERT INTO st VALUES (1, '2026-01-15T10:15:00')")
+assert rows("SELECT id FROM ev WHERE at GLOB '2026-01-1*'") == [(1,)]
+assert rows("SELECT st.id FROM ev CROSS JOIN st ON ev.at = st.s") == [(1,)]
+EOF
+}

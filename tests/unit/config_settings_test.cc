@@ -62,3 +62,11 @@ TEST_CASE("a value that the table does not allow changes nothing") {
   CHECK(s.between_epochs == 0);
   s.set("NoSuchParameter", "1");
 }
+
+TEST_CASE("ThreadConfig counts the workers of its ldm items only") {
+  const auto [text, workers] = GENERATE(table<const char*, int>(
+      {{"ldm={cpubind=1},tc={count=4}", 1}, {"LDM={count=4}", 4}, {"ldm={count=2},ldm={count=2}", 4}, {"ldm,ldm", 2}}));
+  Settings s;
+  s.set("ThreadConfig", text);
+  CHECK(s.workers() == workers);
+}

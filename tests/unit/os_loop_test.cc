@@ -93,6 +93,28 @@ TEST_CASE("a frame may come byte by byte, many frames may come at once", "[os]")
   REQUIRE(turn({&loop}, [&] { return m.payloads.size() == 1002; }));
 }
 
+TEST_CASE("a long round tells the machine, and does not hold its output back", "[os]") {
+  TemporaryDirectory dir;
+  TestMachine server;
+  Loop loop(server, log_to(dir));
+  Socket peer(listen(loop));
+  std::vector<bool> told;
+  bool answered = false;
+  server.on = [&](Time, const Event& e, Outbox& out) {
+    if (e.kind != EventKind::frame) return;
+    told.push_back(out.long_round);
+    pollfd p{peer.fd, POLLIN, 0};
+    answered = ::poll(&p, 1, 5) == 1;  // the step takes 5 ms
+    put_message(out.link(e.link), "answer");
+  };
+  std::string frames;
+  for (int i = 0; i < 10; i++) frames += frame(message("question"));
+  peer.send(frames);
+  REQUIRE(turn({&loop}, [&] { return told.size() == 10; }));
+  CHECK(told.back());
+  CHECK(answered);
+}
+
 TEST_CASE("damage closes the link with a warning that names the peer", "[os]") {
   TemporaryDirectory dir;
   TestMachine m(echo);
