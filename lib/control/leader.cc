@@ -102,7 +102,7 @@ void Leader::step(Time now, Member& member, const Peers& peers, env::Outbox& out
     confirm(now, member);
   }
   if (!confirmed(now, member)) since_ = now;  // heartbeats do not count yet, so silence does not either
-  if (!out.hold_input) reading_at_ = now;
+  if (!out.hold_input) reading_at_ = out.round_began != 0 ? out.round_began : now;
   if (now - reading_at_ > limits::kLease / 4) deaf_at_ = now;
   waiting_ = {};
   watch_nodes(now, member, peers, out);

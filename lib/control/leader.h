@@ -150,8 +150,8 @@ class Leader {
 
   Time stepped_ = 0;             // the last step
   Time woke_ = 0;                // the last step after a pause that was long enough for an election
-  Time reading_at_ = 0;          // the last step without env::Outbox::hold_input
-  Time deaf_at_ = 0;             // the last one at which input had been held for long
+  Time reading_at_ = 0;          // when the environment last looked for input, without hold_input
+  Time deaf_at_ = 0;             // the last step long after that
   Version unconfirmed_ = 0;      // end of the log after a pause of this process: a committed entry after it shows
                                  // that a majority still follows this leader
   Time since_ = kNever;          // leading since; kNever = not leading

@@ -151,6 +151,7 @@ class Outbox {
   // The environment has been delivering input for milliseconds, and has more. Work that nobody waits for is left to a
   // timer, which comes when all that input has been delivered.
   bool long_round = false;
+  Time round_began = 0;  // when it last looked for input; 0 = just now
   Time unix_offset = 0;  // nanoseconds since 1970 = now + this
   // Too much input waits for a part: the environment reads no link until a step resets this.
   bool hold_input = false;

@@ -138,6 +138,7 @@ void WorkerPart::take_all(Bytes payload, env::LinkId link, NodeId from) {
 void WorkerPart::run() {
   // With a piece of each background job in every step, a round of many small frames would last longer than a lease.
   deferred_ = out_->long_round;
+  if (deferred_) worker_.backup().keep_up();
   if (!deferred_ && now_ >= worker_.wake()) worker_.on_time();
   if (epoch_step_ == wire::EpochStep::make_visible && worker_.roles_settled() &&
       !std::exchange(epoch_step_begun_, true))

@@ -10,8 +10,7 @@
 namespace ndb::os {
 namespace {
 
-constexpr Time kExitFlush = kSecond;           // an ending process gives its peers this long to take the last bytes
-constexpr Time kLongRound = 2 * kMillisecond;  // Outbox::long_round
+constexpr Time kExitFlush = kSecond;  // an ending process gives its peers this long to take the last bytes
 constexpr std::size_t kFlushEarly = limits::kReceiveBytes / 2;  // so that the peer can start on a long answer
 
 }  // namespace
@@ -146,6 +145,7 @@ void Loop::Impl::timed_step(env::Machine& m, Time now, const env::Event& event, 
     unix_offset = unix_now_ns() - now;
   }
   out.input_since = input_since;
+  out.round_began = round_began;
   out.long_round = event.kind != env::EventKind::timer && now - round_began > kLongRound;
   out.unix_offset = unix_offset;
   out.begin_step();

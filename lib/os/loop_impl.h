@@ -50,6 +50,8 @@ struct Dial {
   Time deadline = 0;
 };
 
+inline constexpr Time kLongRound = 2 * kMillisecond;  // env::Outbox::long_round
+
 // Bytes that a socket has not accepted yet, in pieces: a long backlog is never moved.
 class Backlog {
  public:

@@ -63,12 +63,15 @@ void Loop::Impl::deliver_parcel(std::size_t part, std::unique_ptr<env::Parcel> p
 
 // Parts without threads. Their answers leave together, in one frame a link.
 void Loop::Impl::step_parts() {
-  bool more = true;
-  for (int turn = 0; turn < kTurnsMax && more && !exited; turn++) {
-    more = false;
+  if (part_outboxes.empty()) return;
+  const Time began = monotonic_now();
+  bool more = true, last = false;
+  for (int turn = 0; turn < kTurnsMax && more && !last && !exited; turn++) {
+    // The last turn is for timers, which would else never come to a part that has a parcel in every turn.
+    more = last = turn > 0 && monotonic_now() - began > kLongRound;
     for (std::size_t i = 0; i < part_outboxes.size() && !exited; i++) {
       env::Outbox& out = part_outboxes[i];
-      std::unique_ptr<env::Parcel> in = machine.parcel_for(i);
+      std::unique_ptr<env::Parcel> in = last ? nullptr : machine.parcel_for(i);
       const Time now = monotonic_now();
       if (in == nullptr && now < out.wake) continue;
       NDB_CHECK(in == nullptr || in->links.empty());

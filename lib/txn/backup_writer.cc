@@ -140,6 +140,11 @@ void BackupWriter::step() {
   }
 }
 
+void BackupWriter::keep_up() {
+  if (next_piece_ == kNever || finishing_ || files_->backlog() > kBacklog) return;
+  if (read_to_ >= recorder_.log().begin() && recorder_.log().end() - read_to_ >= feed::kBlockBytes) take_changes();
+}
+
 void BackupWriter::flush(BlockKind kind, Writer* block) {
   if (!block->empty()) files_->write(kind, block->view());
   progress_.bytes += block->size();

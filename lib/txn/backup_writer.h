@@ -28,6 +28,7 @@ class BackupWriter {
   feed::BackupFiles* files() const { return files_; }
   void catalog_changed();
   void step();
+  void keep_up();  // only with the changes, in a step that leaves other work to a later one
   void on_disk(std::uint64_t tag, int status);
   Time wake() const { return next_piece_; }
   const wire::BackupProgress& progress() const { return progress_; }
