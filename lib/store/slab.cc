@@ -19,7 +19,9 @@ void Slab::free(RowRef ref) {
   save<std::uint16_t>(s, p.free_head);
   save<std::uint16_t>(s + kMarkAt, kFreeMark);
   p.free_head = static_cast<std::uint16_t>(slot);
+  free_slots_[c]++;
   if (--p.used == 0) {
+    free_slots_[c] -= p.capacity;
     unlink(c, page);
     stride_[page] = 0;
     const std::uint32_t pages = p.pages;
@@ -68,6 +70,7 @@ std::uint32_t Slab::open_page(unsigned c) {
   info_[page] = PageInfo{};
   info_[page].capacity = static_cast<std::uint16_t>(pages * limits::kPageBytes / stride);
   info_[page].pages = pages;
+  free_slots_[c] += info_[page].capacity;
   info_[page].free_head = kNoSlot;
   link(c, page);
   return page;

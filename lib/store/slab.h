@@ -99,6 +99,7 @@ class Slab {
     } else {
       slot = p.fresh++;
     }
+    free_slots_[c]--;
     if (++p.used == p.capacity) [[unlikely]]
       unlink(c, page);
     return page << kSlotBits | slot;
@@ -116,6 +117,9 @@ class Slab {
   std::uint32_t slot_bytes(RowRef ref) const noexcept { return stride_[ref >> kSlotBits]; }
   // The size that a slot for so many bytes would have.
   static std::uint32_t rounded(std::size_t bytes) noexcept { return stride_of(class_of(bytes)); }
+
+  // The bytes of the free slots that could take so many bytes. Their pages count as used.
+  std::uint64_t reusable(std::size_t bytes) const noexcept { return free_slots_[class_of(bytes)] * rounded(bytes); }
 
   Memory& memory() const noexcept { return memory_; }
 
@@ -162,6 +166,7 @@ class Slab {
   GrowingTable<std::uint16_t> stride_;  // by page number; 0 = not ours
   GrowingTable<PageInfo> info_;
   std::array<std::uint32_t, kClasses> partial_{};  // head of each class's list; 0 = none
+  std::array<std::uint64_t, kClasses> free_slots_{};
 };
 
 }  // namespace ndb::store

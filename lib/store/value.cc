@@ -114,7 +114,7 @@ Error float_to_stored(const meta::Column& c, const Value& v, char* out) {
     save(out, d);
     return Error::ok;
   }
-  if (std::fabs(d) > std::numeric_limits<float>::max()) return Error::value_out_of_range;
+  if (std::fabs(d) >= 0x1.ffffffp127) return Error::value_out_of_range;  // would round to infinity
   save(out, static_cast<float>(d) + 0.0f);
   return Error::ok;
 }

@@ -166,16 +166,16 @@ Progress Operations::read(std::uint32_t id, const Operation& op, Bytes key) {
 }
 
 // Rows are spread evenly, so the other primaries of the group will send about as much as this one accepts.
-void Operations::promise(Branch& branch, std::size_t rows, Bytes image) {
-  const std::uint64_t bytes = rows * (sizeof(store::Row) + image.size());
+void Operations::promise(Branch& branch, std::size_t here, std::size_t at_backup) {
+  const std::uint64_t bytes = here + branch.replica->remotes.size() * at_backup;
   branch.promised += bytes;
   replicas_.promise(bytes);
 }
 
 Progress Operations::put_image(Branch& branch, Touched& t, const Operation& op, Bytes image) {
   if (branch.replica->rows.grows(t.row, image.size())) {
-    if (!replicas_.room_for_writes()) return fail(branch, Error::memory_full);
-    promise(branch, 1 + branch.replica->remotes.size(), image);
+    if (!replicas_.room_for_row(image)) return fail(branch, Error::memory_full);
+    promise(branch, sizeof(store::Row) + image.size(), sizeof(store::Row) + image.size());
   }
   t.hash = op.hash;
   record_change(branch, t, op, ChangeKind::put, before_image(context_, branch, t), image);
@@ -197,7 +197,7 @@ Progress Operations::insert(std::uint32_t id, const Operation& op, Bytes key, By
     if (const Progress p = lock(id, ref, LockMode::exclusive, &i); p != Progress::done) return p;
     return fail_existing(branch);  // others only share the lock: the row exists
   }
-  if (!replicas_.room_for_writes()) return fail(branch, Error::memory_full);
+  if (!replicas_.room_for_row(image)) return fail(branch, Error::memory_full);
   if (const Error e = rows.insert_uncommitted(key, op.hash, image, 0, &ref); e != Error::ok) return fail(branch, e);
   if (locks_.acquire(id, ref, LockMode::exclusive, &i) != LockTable::Grant::granted) {
     rows.remove_ref(ref, op.hash);
@@ -205,7 +205,9 @@ Progress Operations::insert(std::uint32_t id, const Operation& op, Bytes key, By
   }
   Touched& t = branch.touched[i];
   t.inserted = true;
-  promise(branch, branch.replica->remotes.size(), image);
+  constexpr std::size_t kEntryBytes = 18;  // of an index, in pages that are partly filled
+  const std::size_t ordered = branch.replica->table.orders.size() * kEntryBytes;  // they are entered at the commit
+  promise(branch, ordered, ordered + kEntryBytes + sizeof(store::Row) + image.size());
   return put_image(branch, t, op, image);
 }
 

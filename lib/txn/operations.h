@@ -39,7 +39,7 @@ class Operations {
   Progress read(std::uint32_t id, const wire::Operation& op, Bytes key);
   Progress insert(std::uint32_t id, const wire::Operation& op, Bytes key, Bytes image);
   Progress change(std::uint32_t id, const wire::Operation& op, Bytes key, Bytes payload);
-  void promise(Branch& branch, std::size_t rows, Bytes image);
+  void promise(Branch& branch, std::size_t here, std::size_t at_backup);  // bytes
   Progress put_image(Branch& branch, Touched& t, const wire::Operation& op, Bytes image);
   Progress lock(std::uint32_t id, store::RowRef row, LockMode mode, std::size_t* touched);
   template <class Release>

@@ -77,6 +77,8 @@ class Replicas {
   store::Memory& memory() { return memory_; }
   // New rows are refused when little is left; the rest is for changes that were accepted already.
   bool room_for_writes() const { return memory_.used_bytes() + promised_ < memory_soft_; }
+  // The same for rows of this size, which may also fill the slots that deleted rows have left.
+  bool room_for_row(Bytes image) const { return room_for_writes() || room_in_slots(image); }
   // Memory that open transactions will need when they commit.
   void promise(std::uint64_t bytes) { promised_ += bytes; }
   void release_promise(std::uint64_t bytes) { promised_ -= bytes; }
@@ -89,6 +91,8 @@ class Replicas {
   std::uint64_t primary_rows();
 
  private:
+  bool room_in_slots(Bytes image) const;
+
   Context& context_;
   std::uint64_t memory_total_ = 0;
   std::uint64_t memory_soft_ = 0;

@@ -142,7 +142,6 @@ std::uint64_t RowMoves::outcomes(FragmentRef from, std::uint64_t session, Writer
 Error RowMoves::put(FragmentRef to, Bytes changes, std::uint64_t tag) {
   Replica* r = primary(to);
   if (r == nullptr) return Error::stale_view;
-  if (!replicas_.room_for_writes()) return Error::memory_full;
   if (!persistence_.room_to_move()) return Error::redo_full;
   if (const Error e = space_.admit(*r, changes.size()); e != Error::ok) return e;
   // Every image is checked: they came over the network.
@@ -151,6 +150,7 @@ Error RowMoves::put(FragmentRef to, Bytes changes, std::uint64_t tag) {
   std::uint32_t n = 0;
   while (next_change(rest, &c)) {
     if (c.head.kind != ChangeKind::put || !r->table.shape.valid_image(c.image)) return Error::bad_row_image;
+    if (!replicas_.room_for_row(c.image)) return Error::memory_full;
     n++;
   }
   if (!rest.empty()) return Error::bad_message;

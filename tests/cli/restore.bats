@@ -26,6 +26,11 @@ compare() { python3 "$BATS_TEST_DIRNAME/restored.py" "$DIR/backups/changed/expec
   [ "$(ndb-sql --format=csv -e 'SHOW TABLES' | wc -l)" -le 1 ]
 }
 
+@test "--exclude-missing-tables creates no table" {
+  ndb-restore --exclude-missing-tables "$DIR/backups/changed"
+  [ "$(ndb-sql --format=csv -e 'SHOW TABLES' | wc -l)" -le 1 ]
+}
+
 @test "all tables come back with the rows of one moment" {
   ndb-restore "$DIR/backups/changed"
   compare numbers strings times docs orders flex visits nothing notes

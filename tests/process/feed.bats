@@ -256,3 +256,12 @@ follow() { # FROM TO NAME [OPTION..]
   copy
   equal t
 }
+
+@test "ndb-apply stops when its position is changed behind its back" {
+  load_rows 10
+  follow "$SOURCE" "$TARGET" apply
+  until_true equal t
+  ndb-sql -c "$TARGET" -e 'UPDATE ndb_apply_status SET number = 1'
+  ndb-sql -e 'DELETE FROM t'
+  logged 'the position changed' "$DIR/apply.log"
+}

@@ -20,3 +20,18 @@ refused_and_serving() {
 
 @test "rows that grow" { refused_and_serving 'UPDATE wide SET body = hex(zeroblob(12000))'; }
 @test "new rows, half of them at each primary" { refused_and_serving 'INSERT INTO wide SELECT -id, hex(zeroblob(12000)) FROM wide'; }
+
+@test "new rows whose entries in ordered indexes are larger than they are" {
+  ndb-sql -e 'CREATE TABLE i (id INT PRIMARY KEY, a INT, b INT, c INT, d INT, INDEX (a), INDEX (b), INDEX (c), INDEX (d), INDEX (a, b), INDEX (c, d))'
+  refused_and_serving 'WITH RECURSIVE n(x) AS (SELECT 1 UNION ALL SELECT x + 1 FROM n LIMIT 145000) INSERT INTO i SELECT x, x, x, x, x FROM n'
+}
+
+@test "after scattered deletes, a full cluster takes new rows" {
+  ndb-sql -e 'CREATE TABLE c (id INT PRIMARY KEY, body CHAR(200))'
+  run ndb-import --table=c --quiet < <(seq 100000 | sed 's/$/,x/')
+  [[ $status -ne 0 && $output == *DataMemory* ]]
+  for n in 1 2 3; do ndb-sql -e "DELETE FROM c WHERE id % 5 = $n"; done
+  for n in $(seq 200 225); do seq "${n}000" "${n}999" | sed 's/$/,x/' | ndb-import --table=c --quiet; done
+  ndb-mgm rolling-restart
+  ndb-reorg verify --all
+}
