@@ -47,13 +47,14 @@ std::vector<std::string> segments_in(const std::string& directory) {
   return names ? feed::split_segments(*names, 0).rest : std::vector<std::string>();
 }
 
-bool last_segment_is_encrypted(const std::string& directory) {
+// It is encrypted, and none of the passphrases opens it.
+bool last_segment_is_locked(const std::string& directory, const std::string& passphrases) {
   const auto segments = segments_in(directory);
   if (segments.empty()) return false;
   const auto bytes = os::read_file(in_archive(directory, segments.back()), 2 * kSegmentBytesMax);
   if (!bytes) return false;
   feed::MemoryPart part(segments.back(), *bytes);
-  return feed::PartReader(part).open({}).error == Error::bad_definition;
+  return feed::PartReader(part).open(passphrases).error == Error::bad_definition;
 }
 
 Failure of_another_cluster(const ArchiveOptions& o) {
@@ -198,8 +199,12 @@ int start_archive(Tool& tool, const ArchiveOptions& options) {
       return tool.fail(of_another_cluster(options));
     return report_archive(tool, options, false, "nothing to do: the archive is running");
   }
-  if (options.seal.recipient.empty() && last_segment_is_encrypted(options.directory))
-    return tool.refuse("this archive is encrypted; give --encrypt, or begin another one in another directory");
+  if (last_segment_is_locked(options.directory, options.passphrases)) {
+    return tool.refuse(options.seal.recipient.empty()
+                           ? "this archive is encrypted; give --encrypt, or begin another one in another directory"
+                           : "this archive has another passphrase; to change it, keep the old one in the second line "
+                             "of --password-file");
+  }
   if (options.dry_run) return report_archive(tool, options, false, "would start the archive");
   if (Failure f = os::make_directories(in_archive(options.directory))) return tool.fail(f);
   if (Failure f = os::remove_file(stop_file(options))) return tool.fail(f);

@@ -10,6 +10,7 @@ struct ArchiveOptions {
   feed::SealOptions seal;
   Time lag = 0;
   bool foreground = false, dry_run = false;
+  std::string passphrases{};  // one a line: that of `seal`, then earlier ones
 };
 
 // Each prints its result and returns the exit status.

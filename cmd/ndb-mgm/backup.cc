@@ -129,11 +129,13 @@ struct BackupCommand final : Command {
   }
 
   // Returns an exit status.
-  int read_seal(const Tool& tool, feed::SealOptions* seal) const {
+  int read_seal(const Tool& tool, feed::SealOptions* seal, std::string* all_passphrases = nullptr) const {
     seal->compress = compress == "zstd";
     if (!encrypt) return password_file.empty() ? kExitDone : tool.usage("--password-file belongs to --encrypt");
-    auto passphrase = read_passphrase(password_file);
+    auto passphrase = read_passphrase(password_file, true);
     if (!passphrase) return tool.fail(passphrase.failure());
+    if (all_passphrases != nullptr) *all_passphrases = *passphrase;
+    if (!password_file.empty()) *passphrase = passphrase->substr(0, passphrase->find_first_of("\r\n"));
     if (passphrase->empty())
       return tool.usage(
           fmt::format("--encrypt needs a passphrase: give --password-file, or set {}", kPassphraseVariable));
@@ -150,7 +152,7 @@ struct BackupCommand final : Command {
     if (lag_s == kAsStarted) lag_s = subject == "status" ? lag_of_archive(directory) : kDefaultLagSeconds;
     if (lag_s == 0 || lag_s > 3600) return tool.usage("--lag is between 1 and 3600");
     ArchiveOptions o{directory, {}, static_cast<Time>(lag_s) * kSecond, nodaemon, change.dry_run};
-    if (const int status = read_seal(tool, &o.seal)) return status;
+    if (const int status = read_seal(tool, &o.seal, &o.passphrases)) return status;
     if (subject == "start" && !encrypt) {
       const auto read = read_config(tool);
       if (!read) return tool.fail(read.failure());

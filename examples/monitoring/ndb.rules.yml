@@ -1,4 +1,4 @@
-# Alerts for Prometheus. `ndb-mgm why` says what to do about each.
+# Alerts for Prometheus. `ndb-mgm why` says more about most of them.
 groups:
   - name: ndb
     rules:
@@ -9,6 +9,20 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} does not answer'
           description: The management server is down, or cannot be reached. Data nodes serve without it.
+
+      - alert: NdbUnwatched
+        expr: max(up{job="ndb"}) == 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: No management server answers
+          description: No other alert can fire, and the metadata log may have lost its majority.
+
+      - alert: NdbCertificateExpires
+        expr: min by (name) (ndb_certificate_left_seconds) < 14 * 86400
+        labels: {severity: warning}
+        annotations:
+          summary: 'The certificate {{ $labels.name }} expires in {{ $value | humanizeDuration }}'
 
       - alert: NdbRowsUnavailable
         expr: max(ndb_serving) == 0

@@ -42,12 +42,15 @@ struct Batch::State {
       else
         failed.push_back({flying[i].second, a.error == Error::ok ? Error::txn_aborted : a.error});
       core->machine().release(flying[i].first);
+      core->batched--;
       flying[i] = flying.back();
       flying.pop_back();
     }
   }
-  void send_waiting() {
+  // True: slots are scarce.
+  bool send_waiting() {
     std::size_t sent = 0;
+    bool scarce = false;
     core->with([&](ClientMachine& m) {
       take_answers();
       while (sent < waiting.size() && flying.size() < kBatchInFlight) {
@@ -61,14 +64,16 @@ struct Batch::State {
         flying.emplace_back(h, o.number);
         sent++;
       }
+      scarce = (core->batched += sent) > m.options().slots / 2;
     });
     waiting.erase(waiting.begin(), waiting.begin() + static_cast<std::ptrdiff_t>(sent));
     if (waiting.empty()) bytes.clear();
+    return scarce;
   }
   // Waits until no operation is queued and at most `most` are in flight.
   void drain(std::size_t most) {
     while (true) {
-      send_waiting();
+      if (send_waiting()) most = 0;  // only this batch can free its slots, and its thread may turn to another one
       if (waiting.empty() && flying.size() <= most) return;
       core->wait(kNever, [&] {
         for (const auto& [h, number] : flying) {
@@ -171,13 +176,17 @@ Result<bool> Scan::next(Bytes* image) {
     Error error = Error::ok;
     bool got = false;
     core_->wait(kNever, [&] {
+      if (got) return true;
       ClientMachine& m = core_->machine();
       Bytes rows;
       std::uint32_t count = 0;
       state = m.scans().state(scan_);
       error = m.scans().error(scan_);
       got = m.scans().batch(scan_, &rows, &count);
-      if (got) rows_.assign(rows);
+      if (got) {  // at once: another thread may step the machine, which then discards batches
+        rows_.assign(rows);
+        m.scans().drop(scan_);
+      }
       return got || state == ScanState::finished || state == ScanState::failed;
     });
     if (!got) {
@@ -186,7 +195,7 @@ Result<bool> Scan::next(Bytes* image) {
       return Failure{error, {}};
     }
     at_ = 0;
-    core_->with([&](ClientMachine& m) { m.scans().drop(scan_); });  // the next one is in flight meanwhile
+    core_->with([](ClientMachine&) {});  // the next one is in flight meanwhile
   }
 }
 

@@ -13,6 +13,9 @@
 
 namespace ndb::client {
 
+// An owner that has not stepped the machine for so long has paused. That uses up no deadline.
+inline constexpr Time kOwnerPause = 100 * kMillisecond;
+
 struct Endpoint {
   std::string host;
   std::uint16_t port = 0;
@@ -73,7 +76,7 @@ struct Context {
   bool retry_now = false;  // the next tick repeats all requests that pause
   void retry_all(Time now) {
     retry_now = true;
-    next_tick = now;
+    next_tick = std::min(next_tick, now);
   }
   // Schedules a tick after a randomised pause that doubles with each attempt, and returns its time.
   Time back_off(Time now, int attempts) {

@@ -71,6 +71,8 @@ class Core {
     return answers_[h];
   }
 
+  std::size_t batched = 0;  // slots that batches hold; as machine()
+
   // For side tables, by their ids. The first two: as machine().
   std::uint64_t long_values = 0;
   std::map<TableId, std::uint64_t> next_sweep_ms;

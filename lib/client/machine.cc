@@ -25,9 +25,10 @@ void ClientMachine::step(Time now, const env::Event& event, env::Outbox& out) {
 
 void ClientMachine::flush(Time now, env::Outbox& out) {
   if (now >= context_.next_tick) {
+    const bool paused = now - context_.next_tick > kOwnerPause;
     context_.next_tick = now + limits::kClientTick;
-    transactions_.tick(now, out);
-    scans_.tick(now, out);
+    transactions_.tick(now, paused, out);
+    scans_.tick(now, paused, out);
   }
   do {
     transactions_.flush(now, out);

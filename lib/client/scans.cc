@@ -287,12 +287,16 @@ void Scans::flush(Time now, env::Outbox& out) {
   }
 }
 
-void Scans::tick(Time now, env::Outbox& out) {
+void Scans::tick(Time now, bool paused, env::Outbox& out) {
   for (ScanHandle h = 0; h < scans_.size(); h++) {
     Scan& s = *scans_[h];
     if (!s.used || s.state != ScanState::running) continue;
-    for (const Cursor& c : s.cursors) {
-      if (c.request != 0 && now - c.sent_at > limits::kClientPatience) context_.late = true;
+    if (paused) s.deadline = s.unreached_since = 0;
+    for (Cursor& c : s.cursors) {
+      if (c.request == 0) continue;
+      if (now - c.sent_at > limits::kClientPatience) context_.late = true;
+      if (paused) c.sent_at = now;
+      if (now - c.sent_at > context_.options.deadline) scan_failed(s, Error::unreachable);
     }
     flush_scan(s, h, now, out);
   }

@@ -60,7 +60,7 @@ class Scans {
   bool any_open() const;
   bool wants_flush() const { return !scans_ready_.empty(); }
   void flush(Time now, env::Outbox& out);
-  void tick(Time now, env::Outbox& out);
+  void tick(Time now, bool paused, env::Outbox& out);
   void on_scan_batch(Time now, Bytes body);
   void on_range_batch(Time now, Bytes body);
   void link_lost(Time now, env::LinkId link);
@@ -73,7 +73,7 @@ class Scans {
     std::uint32_t request = 0;  // 0 = none in flight
     NodeId node = 0;
     env::LinkId link = 0;
-    Time sent_at = 0;
+    Time sent_at = 0;  // or when the owner came back from a pause
   };
   struct Batch {
     Writer bytes;

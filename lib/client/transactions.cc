@@ -449,7 +449,7 @@ void Transactions::flush(Time now, env::Outbox& out) {
   ready_now_.clear();
 }
 
-void Transactions::tick(Time now, env::Outbox& out) {
+void Transactions::tick(Time now, bool paused, env::Outbox& out) {
   earliest_try_ = kNever;
   const bool all = std::exchange(context_.retry_now, false);
   for (Handle h = 0; h < slots_.size(); h++) {
@@ -459,6 +459,7 @@ void Transactions::tick(Time now, env::Outbox& out) {
     if (!pauses && s.state != SlotState::sent && s.state != SlotState::asking) continue;
     const bool late = !pauses && now - s.sent_at > limits::kClientPatience;
     if (late) context_.late = true;
+    if (paused) s.deadline = std::max(s.deadline, now + kSecond);
     if (now >= s.deadline) {
       expire(s, h);
     } else if (!pauses) {

@@ -68,7 +68,8 @@ class Transactions {
   bool wants_flush() const { return !ready_.empty(); }
   bool wants_tick() const { return earliest_try_ != kNever; }
   void flush(Time now, env::Outbox& out);
-  void tick(Time now, env::Outbox& out);  // repeats that are due, late answers, deadlines
+  // Repeats that are due, late answers, deadlines. `paused`: nobody has stepped the machine, so answers may lie unread.
+  void tick(Time now, bool paused, env::Outbox& out);
   void on_execute_reply(Time now, Bytes body);
   void on_outcome_reply(Time now, Bytes body);
   void link_lost(Time now, env::LinkId link, NodeId node);

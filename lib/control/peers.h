@@ -84,6 +84,8 @@ class Peers {
     Error error = Error::ok;
     std::string text;
   };
+  // The peer's configuration, if it has refused this process as no_such_node; else 0.
+  static std::uint64_t generation_of(const Change& refusal);
 
   explicit Peers(Self self);
 

@@ -141,6 +141,12 @@ void Peers::received_refusal(Time now, env::LinkId id, Link& link, Bytes body, e
   }
 }
 
+std::uint64_t Peers::generation_of(const Change& refusal) {
+  constexpr std::string_view kBefore = "(generation ";
+  const std::size_t at = refusal.text.rfind(kBefore);
+  return at == std::string::npos ? 0 : std::strtoull(refusal.text.c_str() + at + kBefore.size(), nullptr, 10);
+}
+
 // The checks that do not depend on time: they must hold as long as the link is open.
 Failure Peers::check(const wire::Hello& hello) const {
   if (hello.cluster_id != 0 && self_.cluster_id != 0 && hello.cluster_id != self_.cluster_id) {

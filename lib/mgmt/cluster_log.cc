@@ -251,7 +251,8 @@ void ClusterLog::disk_trouble(NodeId id, std::string_view trouble) {
   if (i == disk_trouble_.end() ? trouble.empty() : i->second == trouble) return;
   const std::string who = fmt::format("node {}: ", id);
   if (trouble.empty()) {
-    add(env::Severity::info, kInfo, id, who + "there is room on its disk again");
+    add(env::Severity::info, kInfo, id,
+        who + (i->second.starts_with("its disk is full") ? "there is room on its disk again" : "over: " + i->second));
     disk_trouble_.erase(i);
     return;
   }

@@ -184,8 +184,12 @@ std::string Server::standing() const {
   return who + " is waiting for a leader of the metadata log" + (missing.empty() ? "" : ": " + missing);
 }
 
-// A server with a lower node id has begun another cluster. This one gives way if its cluster serves no node yet.
 void Server::on_turned_away(const control::Peers::Change& c) {
+  // A server that was removed would answer from its old catalog for ever. A peer that is behind may not know it yet.
+  const std::uint64_t known = std::max(stored_config_.number, seen_->generation);
+  if (c.error == Error::no_such_node && known != 0 && control::Peers::generation_of(c) > known)
+    return fail("this management server was removed from the cluster: " + c.text + "; disable its service");
+  // A server with a lower node id has begun another cluster. This one gives way if its cluster serves no node yet.
   if (c.peer != wire::PeerKind::mgm || c.error != Error::wrong_cluster || c.node == 0 || c.node > options_.node) return;
   if (options_.alone || seen_->started) return;
   for (const log::MemberInfo& m : member_.log().members()) {

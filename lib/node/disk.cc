@@ -53,11 +53,21 @@ void Node::give_up_files() {
 }
 
 // For people, while the node serves. Empty: no trouble.
-const char* Node::disk_trouble() const {
+const char* Node::trouble() const {
+  if (workers_.any([](const Status& s) { return s.disk_hangs; }))
+    return "its disk does not answer: no commit of the cluster becomes durable until it does, or the node is stopped";
   if (workers_.any([](const Status& s) { return s.disk_full; })) {
     return "its disk is full: checkpoints wait for room, and so do writes when the redo log is full";
   }
-  return store_.disk_full() ? "its disk is full" : "";
+  if (store_.disk_full()) return "its disk is full";
+  std::uint64_t fullest = 0, sum = 0;  // percentages
+  for (const WorkerProxy& w : workers_) {
+    const std::uint64_t percent = w.details.memory_used * 100 / std::max<std::uint64_t>(w.details.memory_total, 1);
+    fullest = std::max(fullest, percent);
+    sum += percent;
+  }
+  const bool skewed = fullest >= 85 && sum / workers_.size() < 80;  // else the node's own figure warns
+  return skewed ? "a worker has nearly filled its share of DataMemory, because rows are spread unevenly" : "";
 }
 
 void Node::disk_progress() {

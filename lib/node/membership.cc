@@ -232,7 +232,7 @@ void Node::heartbeat() {
                          : start_wanted_              ? 1
                                                       : 0);
   progress_.describe(start_wanted_, damaged_, &h);
-  if (in_sync()) h.doing = disk_trouble();
+  if (in_sync()) h.doing = trouble();
   if (member_.leading()) {
     progress_.cluster_waits(leader_.waiting().text, leader_.waiting().left_s(context_.now));
     cluster_in_vain_ = leader_.waiting().in_vain;

@@ -71,7 +71,7 @@ class Node : public env::Machine, private control::Plane::Owner {
   void heartbeat();
   void extend_lease(Time until);
   void disk_progress();
-  const char* disk_trouble() const;
+  const char* trouble() const;
   bool serves(const meta::Node& peer);
   void give_up_files();
   void join();

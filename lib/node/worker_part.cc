@@ -239,6 +239,7 @@ void WorkerPart::tell_status(Status* s) const {
   s->quiet = worker_.quiet();
   s->damaged = worker_.persistence().files_damaged();
   s->disk_failed = worker_.persistence().disk_failed();
+  s->disk_hangs = worker_.persistence().disk_hangs();
   s->disk_full = worker_.persistence().disk_full();
   s->out_of_memory = worker_.out_of_memory();
   s->own_links = own_links_;

@@ -20,8 +20,8 @@ class LogSink {
   // If the path cannot be opened, it complains on stderr and uses stderr.
   LogSink(const std::string& path, std::string name, env::Severity from, LogTimes times = LogTimes::utc);
   ~LogSink();
-  // For a process that must not wait for its log, on a busy disk or in a full pipe. If thousands of writes wait, further
-  // lines are lost.
+  // For a process that must not wait for its log, on a busy disk or in a full pipe. If too many writes wait,
+  // further lines are lost.
   void write_on(std::shared_ptr<IoThread> thread) { thread_ = std::move(thread); }
   const std::shared_ptr<IoThread>& thread() const { return thread_; }
   void add(env::Severity severity, std::string_view text);

@@ -36,7 +36,7 @@ char filter_operator(unsigned char op) {
   }
 }
 
-// The store compares as the column does. SQLite may use the other operand's collation, or BINARY for the bounds of GLOB.
+// The store compares as the column does. SQLite may use the other operand's collation, or BINARY for GLOB.
 bool own_collation(const VirtualTable& t, sqlite3_index_info* info, int constraint) {
   const auto& column = t.table.definition().columns[static_cast<std::size_t>(info->aConstraint[constraint].iColumn)];
   const char* own = t.state->embedded && is_text_in_extension(column) ? kExactCollation : "BINARY";

@@ -1,7 +1,7 @@
 // The parser behind translate(): one pass over the tokens, which gives each expression as new text with a type.
-// translate.cc has the statements, translator_query.cc SELECT, translator_from.cc its tables, and the other translator_*.cc the expressions. SQLite
-// has accepted the statement before, so syntax errors need no handling; syntax that this parser does not know is
-// refused.
+// translate.cc has the statements, translator_query.cc SELECT, translator_from.cc its tables, and the others the
+// expressions. SQLite has accepted the statement before, so syntax errors need no handling; syntax that this parser
+// does not know is refused.
 #pragma once
 #include "sql/translate.h"
 #include "sql/tokens.h"

@@ -97,7 +97,7 @@ void Persistence::flush_epoch(Epoch e, std::uint64_t time_ms) {
   redo_->complete(e, {context_.catalog->version, covers_after_, time_ms});
   end_step();
   const std::uint64_t tag = tags_.take();
-  flushes_.push_back({tag, e});
+  flushes_.push_back({tag, e, context_.now});
   disk_->flush(tag);
 }
 

@@ -27,6 +27,7 @@ class Persistence {
   void on_disk(std::uint64_t tag, int status);  // a request has ended
   bool disk_failed() const { return failed_; }
   bool disk_full() const { return checkpoints_ && checkpoints_->disk_full(); }
+  bool disk_hangs() const { return !flushes_.empty() && context_.now - flushes_.front().since > 10 * kSecond; }
 
   // ---- the redo log, which runs once recovery has finished
   bool logs() const { return redo_ != nullptr; }
@@ -94,6 +95,7 @@ class Persistence {
   struct Flush {
     std::uint64_t tag;
     Epoch epoch;
+    Time since;
   };
 
   Context& context_;

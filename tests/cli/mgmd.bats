@@ -319,6 +319,11 @@ PYTHON
   start 10
   until_told "${ports[0]}" 'ndb status' '"disabled":true'
   until_told "${ports[2]}" 'ndb status' '^leader: 1[12]'
+  NDB_CONNECTSTRING=127.0.0.1:${ports[0]} until_voters 3
+  kill "$(cat "$DIR/m12.pid")"
+  until_true ndb-config -c "127.0.0.1:${ports[0]}" apply "$DIR/two.ini" --accept-warnings
+  start 12
+  until_true grep -q 'was removed from the cluster' "$DIR/log12"
 }
 
 @test "node ids are given by the addresses of host names, and a name that nobody knows holds up nobody" {

@@ -38,6 +38,7 @@ refused() { # TEXT WORDS..
   second=$(epoch_now)
   ndb-sql -e 'TRUNCATE TABLE t' -e "INSERT INTO t VALUES (1, 1, 'new')"
   refused 'give --encrypt' ndb-mgm backup archive start --to="$TO" 3>&-
+  NDB_BACKUP_PASSPHRASE='open sesami' refused 'another passphrase' ndb-mgm backup archive start --to="$TO" --encrypt 3>&-
   ndb-mgm backup archive start --to="$TO" --encrypt 3>&-
   ndb-sql -e 'ALTER TABLE t ADD COLUMN more INT' -e "INSERT INTO t VALUES (2, 2, 'newer', 2)" -e 'DROP TABLE bank'
   ndb-mgm backup archive stop --to="$TO"

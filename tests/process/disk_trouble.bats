@@ -352,3 +352,13 @@ freeze_both() { kill -STOP "$(cat "$DIR/node1.started")" "$(cat "$DIR/node2.star
   # It really was another time: the lines of its log say so.
   [[ "$(head -1 "$DIR/mgmd.log")" < "$(date -u -d '9 days ago' +%Y-%m-%d)" ]]
 }
+
+@test "check names a node whose disk hangs" {
+  start_with_shim
+  echo redo >"$DIR/shim/hold"
+  ndb-sql -e "INSERT INTO t VALUES (1, 1, 'waits')"
+  named() { ndb-mgm check | grep -q 'node 1: its disk does not answer'; }
+  until_true named
+  rm "$DIR/shim/hold"
+  until_true ndb-mgm check
+}

@@ -18,6 +18,15 @@ refused_and_serving() {
   ndb-reorg verify --all
 }
 
+@test "check warns of a worker whose share of the memory is full" {
+  finish
+  MEMORY=16M DEFAULTS=$'MaxNoOfExecutionThreads=4\nHeartbeatIntervalDbDb=1500' start_cluster 1 2
+  ndb-sql -e 'CREATE TABLE s (a INT, b INT, c CHAR(200), PRIMARY KEY (a, b)) PARTITION BY KEY (a)'
+  run ndb-import --table=s --quiet < <(seq 50000 | sed 's/.*/1,&,x/')
+  warned() { ndb-mgm check | grep -q 'share of DataMemory'; }
+  until_true warned
+}
+
 @test "rows that grow" { refused_and_serving 'UPDATE wide SET body = hex(zeroblob(12000))'; }
 @test "new rows, half of them at each primary" { refused_and_serving 'INSERT INTO wide SELECT -id, hex(zeroblob(12000)) FROM wide'; }
 

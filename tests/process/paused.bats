@@ -77,3 +77,19 @@ teardown() { finish; }
   timeout 20 ndb-sql -e "INSERT INTO t VALUES (1, 1, 'one')"
   exec 7>&-
 }
+
+@test "a scan of a cluster that has frozen fails" {
+  start_cluster 1 2
+  mkfifo "$DIR/input"
+  timeout 50 ndb-sql --format=tsv <"$DIR/input" >"$DIR/answers" 2>&1 3>&- &
+  local session=$! status=0
+  exec 7>"$DIR/input"
+  echo 'SELECT total(n) AS first FROM t;' >&7
+  logged first "$DIR/answers"
+  for name in mgmd node1 node2; do freeze "$(cat "$DIR/$name.started")"; done
+  echo 'SELECT total(n) FROM t;' >&7
+  exec 7>&-
+  wait $session || status=$?
+  for name in mgmd node1 node2; do kill -CONT "$(cat "$DIR/$name.started")"; done
+  [ "$status" -eq 5 ]
+}

@@ -47,7 +47,8 @@ def main():
             module.fail_json(msg="a host trusts another authority than that in %s: restore the cluster's authority there, or "
                                  "remove ~/ndb-tls from a host that comes from another cluster" % p["dir"])
     elif p["trusted"] or tools.call("ndb-mgm", "show")[0] in DONE:
-        module.fail_json(msg="the cluster exists, and %s has no authority: restore it, or set ndb_insecure for a cluster "
+        module.fail_json(msg="the cluster exists, and %s has no authority: restore it, name its host in ndb_ca_host, "
+                             "or set ndb_insecure for a cluster "
                              "without certificates" % p["dir"])
     directory = os.path.join(module.tmpdir, "ca") if module.check_mode else p["dir"]
     if module.check_mode and os.path.isdir(p["dir"]):
