@@ -28,10 +28,11 @@ std::optional<meta::AlterTable> next_change(const client::Table& table, const me
   alter.table = here.name;
   for (std::size_t i = 0; i < source.columns.size(); i++) {
     if (has(here.columns, source.columns[i].name)) continue;
+    const bool gave_up_name = source.columns[i].name == fmt::format("$dropped {}", i);  // ndb-changes(1)
+    const auto common = std::span(source.columns).first(std::min(source.columns.size(), here.columns.size()));
     const bool renamed = i < here.columns.size() && !was_dropped(here, source, i) &&
                          here.columns[i].type == source.columns[i].type &&
-                         !has(std::span(source.columns).first(std::min(source.columns.size(), here.columns.size())),
-                              here.columns[i].name);
+                         (gave_up_name || !has(common, here.columns[i].name));
     alter.change = renamed ? Change::rename_column : Change::add_column;
     alter.column = source.columns[i];
     alter.new_name = alter.column.name;
@@ -129,8 +130,10 @@ Failure Target::open(cli::Tool& tool, client::Cluster& cluster, meta::Table sour
     }
     const auto change = next_change(table_, source, lenient);
     if (!change) break;
-    if (!lenient && change->change == meta::AlterTable::Change::add_column && columns_have_moved(table_, source))
-      return other_order(source.name);
+    if (change->change == meta::AlterTable::Change::add_column && columns_have_moved(table_, source)) {
+      if (!lenient) return other_order(source.name);
+      tool.note("warning: " + other_order(source.name).text);
+    }
     version = cli::alter_table(tool, *change, table_.definition());
   }
   const auto numbered = std::ranges::find_if(source.columns, &meta::Column::auto_increment);

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <filesystem>
 
 #include "base/text.h"
 #include "os/files.h"
@@ -218,6 +219,11 @@ void Importer::await_replies() {
   loader_.await_replies(kReplyPatience);
 }
 
-Failure Importer::finish() { return loader_.finish(); }
+Failure Importer::finish() {
+  const Failure f = loader_.finish();
+  std::error_code missing;  // the file must not show the rows of an earlier run
+  if (!f && rejects_ == nullptr) std::filesystem::resize_file(o_.rejects_path, 0, missing);
+  return f;
+}
 
 }  // namespace ndb::tool

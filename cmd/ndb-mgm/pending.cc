@@ -43,6 +43,23 @@ Failure add_kept(Tool& tool, const ClusterStatus& s, std::map<NodeId, PendingRes
   return {};
 }
 
+std::uint64_t memory_of(const config::Config& c, NodeId id) {
+  const config::Node* n = c.find(id);
+  return n == nullptr ? 0 : config::to_number(config::effective(c, *n, "DataMemory"));
+}
+
+// A node follows a rise of DataMemory at once, and keeps that much when a later generation takes it back. One that has
+// more than any recent generation gives it was told so with `set --live`.
+bool keeps_earlier_memory(Tool& tool, const ClusterStatus& s, const config::Config& present, const NodeStatus& n) {
+  constexpr std::uint64_t kRecent = 16;
+  const std::uint64_t has = n.memory_total.value_or(0);
+  if (has <= memory_of(present, n.id)) return false;
+  for (std::uint64_t g = s.generation - 1; g > n.generation && s.generation - g <= kRecent; g--) {
+    if (const auto then = read_config(tool, g); then && memory_of(then->config, n.id) >= has) return true;
+  }
+  return false;
+}
+
 // NDB's data nodes tell what they run with. Its management servers do not: they restart if a change that concerns them
 // has reached no data node yet.
 Result<std::map<NodeId, PendingRestart>> pending_in_stock(Tool& tool, const ClusterStatus& s) {
@@ -95,6 +112,10 @@ Result<std::map<NodeId, PendingRestart>> pending_restarts(Tool& tool, const Clus
           pending[id] = {step.restart == config::Restart::initial_node, list(step.parameters)};
         }
       }
+    }
+    for (const NodeStatus& n : s.nodes) {
+      if (n.data() && keeps_earlier_memory(tool, s, present->config, n))
+        pending.try_emplace(n.id, PendingRestart{false, "DataMemory"});
     }
   }
   if (auto f = add_kept(tool, s, &pending)) return f;

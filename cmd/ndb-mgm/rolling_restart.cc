@@ -177,6 +177,7 @@ class RollingRestart final : public Command {
     const Time began = os::monotonic_now();
     std::vector<NodeId> failed;
     began_ = began;
+    wanted_generation_ = at_start.generation;
     if (!at_start.stock) measure_before(tool);
     const bool feeds = !at_start.stock && feed_lag(tool) > 0;
     for (std::size_t i = 0; i < steps_.size(); ++i) {
@@ -232,6 +233,10 @@ class RollingRestart final : public Command {
     if (auto f = give_order(tool, s, order)) return refused(f, trouble);
     auto r = await_restart(tool, *s.node(step.node), s.stock, false, deadline);
     if (!r) return refused(r.failure(), trouble);
+    if (r->reached && pending_ && !s.stock && r->node.data() && r->node.generation < wanted_generation_) {
+      *trouble = {Error::internal, who + " is back, but still has its old configuration; its log says why"};
+      return kExitDegraded;
+    }
     if (r->reached) return kExitDone;
     if (!r->node.ended.empty()) {
       *trouble = {Error::internal, who + " did not come back; it has ended: " + r->node.ended};
@@ -402,7 +407,7 @@ class RollingRestart final : public Command {
   std::vector<std::string> nodes_;
   bool pending_ = false, initial_ = false, canary_ = false;
   std::string on_failure_ = "stop";
-  std::uint64_t timeout_s_ = 300, max_latency_us_ = 0;
+  std::uint64_t timeout_s_ = 300, max_latency_us_ = 0, wanted_generation_ = 0;
   std::unique_ptr<LatencyProbe> probe_;  // none: nothing to measure
   Time began_ = 0, latency_before_ = 0, latency_max_ = 0;
   ChangeOptions change_;

@@ -4,6 +4,7 @@
 #include "commands.h"
 #include "nodes.h"
 #include "os/files.h"
+#include "wire/trouble.h"
 
 namespace ndb::cli {
 namespace {
@@ -45,10 +46,19 @@ struct Shutdown final : Command {
                        : awaits       ? "the cluster has stopped: "
                                       : "the cluster is being stopped: ";
     print_order(tool, what + who, nodes, !change.dry_run, change.dry_run);
-    if (status->stock || status->leader != 0 || std::ranges::none_of(status->nodes, &NodeStatus::serves))
-      return kExitDone;
-    tool.note("warning: " + status->leaderless() + ", so the last commits cannot become durable");
+    const std::string obstacle = against_durability(*status);
+    if (obstacle.empty()) return kExitDone;
+    tool.note("warning: " + obstacle + ", so the last commits cannot become durable");
     return change.dry_run ? kExitDone : kExitDegraded;
+  }
+
+  static std::string against_durability(const ClusterStatus& s) {
+    if (s.stock || std::ranges::none_of(s.nodes, &NodeStatus::serves)) return {};
+    if (s.leader == 0) return s.leaderless();
+    for (const NodeStatus& n : s.nodes) {
+      if (n.serves() && n.doing == wire::kDiskHangs) return fmt::format("the disk of node {} does not answer", n.id);
+    }
+    return {};
   }
 
   int nothing(const Tool& tool, const std::string& why) const {

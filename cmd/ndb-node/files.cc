@@ -165,7 +165,7 @@ int dump_file(const std::string& path) {
   if (!key) return complain(key.failure());
   if (*key) {
     (*key)->decrypt(whole_path, 0, bytes->data(), bytes->size());
-    bytes->resize(os::FileKey::plain_size(bytes->size()));
+    bytes->erase(os::FileKey::plain_size(bytes->size()));
   }
   const std::string text = store::dump_store_file(*bytes);
   if (text.empty()) {

@@ -29,7 +29,8 @@ Failure ClusterBackup::open(std::vector<FilePart> parts, std::uint64_t backup) {
   return choose(tables);
 }
 
-// Preferably of all tables. If there is none, the oldest one: replay_archive() then says what can be restored.
+// Preferably of the archive's cluster, and of all tables. If there is none, the oldest one: replay_archive() then says
+// what can be restored.
 Result<std::uint64_t> ClusterBackup::newest_before(const feed::PointInTime& until) {
   std::set<std::uint64_t, std::greater<>> ids;
   for (FilePart& part : files_) {
@@ -37,16 +38,19 @@ Result<std::uint64_t> ClusterBackup::newest_before(const feed::PointInTime& unti
     if (!name) return name.failure();
     ids.insert(name->backup);
   }
-  std::uint64_t partial = 0;
+  cli::ArchivePosition archive;
+  if (archive.read(options_.archive)) archive = {};
+  std::tuple<bool, bool, std::uint64_t, std::uint64_t> best{false, false, 0, *ids.rbegin()};
   for (const std::uint64_t id : ids) {
     feed::BackupReader reader;
     for (FilePart& part : files_) reader.add(part);
     if (reader.open(id, options_.password) || reader.epoch() > until.epoch || reader.written_ms() > until.time_ms)
       continue;
-    if (!reader.about().partial) return id;
-    partial = std::max(partial, id);
+    const bool same_cluster = reader.about().cluster == archive.head.cluster;
+    if (same_cluster && !reader.about().partial) return id;
+    best = std::max(best, {same_cluster, !reader.about().partial, reader.written_ms(), id});
   }
-  return partial != 0 ? partial : *ids.rbegin();
+  return std::get<3>(best);
 }
 
 Failure ClusterBackup::replay_archive(const feed::PointInTime& until) {
@@ -81,6 +85,8 @@ Failure ClusterBackup::replay_archive(const feed::PointInTime& until) {
                     "and its next point, which has more changes",
                     when(replay.time_ms())));
   }
+  if (latest && !gap && epoch_ == reader_.epoch() && written.head.epoch < epoch_)
+    tool_.note("warning: the archive has nothing that follows the backup, so later changes are missing: " + backup);
   if (replay.reached() || (latest && !gap)) return {};
   return {Error::feed_gap,
           fmt::format("{}, and the archive {} after epoch {} ({} UTC)", backup, gap ? "has a gap" : "ends", epoch_,

@@ -70,7 +70,7 @@ std::vector<std::string_view> split_words(std::string_view s, std::string_view s
 }
 
 bool parse_number(std::string_view text, std::int64_t* number) {
-  if (text.starts_with('+')) text.remove_prefix(1);
+  if (text.starts_with('+') && !text.starts_with("+-")) text.remove_prefix(1);
   auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), *number);
   return error == std::errc{} && end == text.data() + text.size() && !text.empty();
 }

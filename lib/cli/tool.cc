@@ -1,6 +1,7 @@
 #include "cli/tool.h"
 
 #include <time.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cstdio>
@@ -86,7 +87,7 @@ Result<Tool::Reply> Tool::change(const std::string& command, Keys keys, const Ch
   if (options.if_version != 0) keys.emplace_back("expect_version", std::to_string(options.if_version));
   if (options.dry_run) keys.emplace_back("dry_run", "1");
   const Time deadline = os::monotonic_now() + kChangePatience;
-  while (true) {
+  for (bool told = false;; told = true) {
     auto r = request(command, keys, bulk);
     if (r || !silent(r.failure())) return r;
     if (os::monotonic_now() >= deadline) {
@@ -94,6 +95,8 @@ Result<Tool::Reply> Tool::change(const std::string& command, Keys keys, const Ch
       return Failure{Error::timed_out,
                      "no answer to '" + command + "'; the outcome is unknown, running the same command again is safe"};
     }
+    if (!told && r.error() == Error::timed_out && ::isatty(STDERR_FILENO))
+      note("no answer yet, still trying; 'ndb-mgm why' says whether the cluster has a majority");
     sleep_for(kRepeatPause);
   }
 }

@@ -82,7 +82,7 @@ struct Answer;
 // unique_violation. Such a request is two round trips when old rows have to be read, and fails as a whole.
 //
 // Operations are collected and sent with the next read(), execute() or commit(). A transaction that is first sent by
-// its commit() is one message, and the library repeats it when an error is temporary.
+// its commit() is one message (one for each megabyte), and the library repeats it when an error is temporary.
 //
 // The first failure ends the transaction: everything is rolled back, later calls fail with txn_aborted. Values and
 // images are copied. A Transaction that is destroyed while it is open is rolled back.

@@ -12,7 +12,7 @@
 //   while (const RequestResult* r = m.take()) { ...; m.release(r->handle); }
 //
 // Without kCommit the transaction stays open (RequestResult::state): add() and send() the next request, the last with
-// kCommit or kAbort.
+// kCommit or kAbort. A large request takes several messages (portion.h), and keeps its locks between them.
 //
 // Promises
 //  * Routing: a request goes to the primary of the first operation's key, which becomes the coordinator.

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "store/row.h"
 
 namespace ndb::client {
 
@@ -15,6 +16,12 @@ bool all_down(const meta::Catalog& c, GroupId id) {
          });
 }
 }  // namespace
+
+std::uint32_t Routing::row_bytes_max(TableId table) const {
+  std::uint32_t& bytes = routes(table)->row_bytes_max;
+  if (bytes == 0) bytes = store::RowShape::make(*catalog_->table(table))->image_bytes_max();
+  return bytes;
+}
 
 const Routing::TableRoutes* Routing::look_up(TableId id) const {
   last_table_ = id;

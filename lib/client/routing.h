@@ -33,6 +33,7 @@ class Routing {
     return t.rules && (t.insert_rules || !inserts || payload.find(store::kReferenceMark) != Bytes::npos);
   }
   View rules_view(TableId table) const { return routes(table)->rules_view; }
+  std::uint32_t row_bytes_max(TableId table) const;
   Route row(TableId table, std::uint64_t hash) const {
     const TableRoutes& t = *routes(table);
     return t.primaries[t.map[meta::bucket_of(hash)]];
@@ -56,6 +57,7 @@ class Routing {
     std::vector<FragmentId> scanned;
     View view = 0;
     View rules_view = 0;
+    mutable std::uint32_t row_bytes_max = 0;  // 0: nobody has asked yet
     bool rules = false, insert_rules = false;
   };
   const TableRoutes* routes(TableId table) const { return table == last_table_ ? last_ : look_up(table); }

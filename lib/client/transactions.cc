@@ -44,7 +44,7 @@ Handle Transactions::open(std::uint64_t tag, Intent intent) {
   s.durable_when = 0;
   s.judged = s.rules_view = 0;
   s.intent = context_.options.replays ? Intent::replay : intent;
-  s.operations = s.attempts = 0;
+  s.attempts = 0;
   s.last_error = Error::ok;
   s.node = 0;
   s.link = 0;
@@ -52,6 +52,7 @@ Handle Transactions::open(std::uint64_t tag, Intent intent) {
   s.deadline = s.unreached_since = 0;
   s.request.clear();
   s.request.extend(kHead);
+  s.clear_request();
   s.result.handle = h;
   s.result.id = {};
   s.result.tag = tag;
@@ -150,7 +151,7 @@ bool Transactions::try_send(Slot& s, Handle h, Time now, env::Outbox& out) {
     return true;
   }
   const bool unplanned = s.needs_plan || (s.judged != 0 && s.judged != context_.catalog->view);
-  if (unplanned && s.stage == Stage::plain && (s.flags & wire::kAbort) == 0 && !make_plan(s, h)) {
+  if (unplanned && s.stage == Stage::plain && s.portion.first() && (s.flags & wire::kAbort) == 0 && !make_plan(s, h)) {
     return s.state != SlotState::ready && s.state != SlotState::pausing;
   }
   if (s.request.size() > kRequestBytesMax) {
@@ -182,11 +183,13 @@ bool Transactions::try_send(Slot& s, Handle h, Time now, env::Outbox& out) {
     if (s.number == 0 && !draw_number(s)) return false;
   }
   if (out.backlog(s.link) > limits::kFrameBytesFull) return false;
+  const Bytes operations =
+      s.portion.cut(s.request.view().substr(kHead), s.operations, *context_.routing, context_.options.portion_bytes);
   s.uses++;
   const std::uint8_t flags = flags_of(s);
-  wire::Execute head{request_of(s, h), flags, 0, s.operations, s.number};
+  wire::Execute head{request_of(s, h), flags, 0, s.portion.operations(), s.number};
   Writer& w = out.link(s.link);
-  const auto n = static_cast<std::uint32_t>(s.request.size() + (s.rules_view != 0 ? sizeof(View) : 0));
+  const auto n = static_cast<std::uint32_t>(kHead + operations.size() + (s.rules_view != 0 ? sizeof(View) : 0));
   char* p = w.extend(wire::kMessageHeaderBytes + n);
   save<std::uint32_t>(p, n);
   save<std::uint16_t>(p + 4, static_cast<std::uint16_t>(wire::Type::execute));
@@ -194,8 +197,8 @@ bool Transactions::try_send(Slot& s, Handle h, Time now, env::Outbox& out) {
   p[7] = 0;
   p += wire::kMessageHeaderBytes;
   save(p, head);
-  std::memcpy(p + kHead, s.request.data() + kHead, s.request.size() - kHead);
-  if (s.rules_view != 0) save(p + s.request.size(), s.rules_view);
+  std::ranges::copy(operations, p + kHead);
+  if (s.rules_view != 0) save(p + kHead + operations.size(), s.rules_view);
   if ((flags & wire::kCommit) != 0) s.commit_sent = true;
   s.state = SlotState::sent;
   s.sent_at = s.executed_at = now;
@@ -222,11 +225,16 @@ void Transactions::on_execute_reply(Time now, Bytes body) {
   const bool behind = head.state == wire::TxnState::aborted && context_.catalog && head.view < context_.catalog->view &&
                       (head.error == Error::no_such_table || head.error == Error::bad_row_image);
   const Error error = behind && !repeatable(s) ? Error::stale_view : judge_race(s, head.error);
-  if (s.stage == Stage::reading && head.state == wire::TxnState::open) {
-    s.inside = !s.begun;
-    s.plan->take_rows(body.substr(sizeof head));
+  if (s.portion.first()) s.reply.clear();
+  s.reply.raw(body.substr(sizeof head));
+  if (head.state == wire::TxnState::open && (s.stage == Stage::reading || !s.portion.last())) {
+    const bool refused = head.results != s.portion.operations();
+    s.inside = !s.begun || refused;
+    if (refused) return finish(s, h, Error::bad_message, wire::TxnState::aborted, false);
     s.state = SlotState::ready;
     ready_.push_back(h);
+    if (!s.portion.last()) return s.portion.advance(error);
+    s.plan->take_rows(s.reply.view());
     return follow_plan(s, h);
   }
   if (head.state == wire::TxnState::aborted) {
@@ -234,7 +242,6 @@ void Transactions::on_execute_reply(Time now, Bytes body) {
     if (repeatable(s) && (s.flags & wire::kAbort) == 0 &&
         (worth_repeating(error) || behind || (s.stage == Stage::ending && worth_repeating(s.verdict)))) {
       drop_number(s);  // that transaction is over for good: the repeat is another one
-      s.commit_sent = false;
       request_failed(s, h, now, error);
       return;
     }
@@ -242,10 +249,10 @@ void Transactions::on_execute_reply(Time now, Bytes body) {
   }
   if (head.state == wire::TxnState::committed) s.finished = true;
   s.begun = true;
-  s.reply.clear();
-  s.reply.raw(body.substr(sizeof head));
-  s.result.results = s.stage == Stage::writing ? std::min(std::uint16_t{head.results}, s.plan->count()) : head.results;
-  finish(s, h, error, head.state, true);
+  const auto results = static_cast<std::uint16_t>(s.portion.done() + head.results);
+  s.result.results = s.stage == Stage::writing ? std::min(results, s.plan->count()) : results;
+  const bool failed_before = head.state != wire::TxnState::aborted && s.portion.error() != Error::ok;
+  finish(s, h, failed_before ? s.portion.error() : error, head.state, true);
 }
 
 // The request failed without any effect: it is repeated after a pause.
@@ -341,7 +348,6 @@ void Transactions::on_outcome_reply(Time now, Bytes body) {
   }
   drop_number(s);  // aborted for good: the repeat is another transaction
   s.durable_when = 0;
-  s.commit_sent = false;
   request_failed(s, h, now, s.last_error == Error::outcome_unknown ? Error::node_failure : s.last_error);
 }
 
@@ -380,11 +386,10 @@ void Transactions::finish(Slot& s, Handle h, Error e, wire::TxnState state, bool
   }
   // The owner may add the next request at once.
   s.state = SlotState::building;
-  s.operations = 0;
   s.needs_plan = false;
   s.stage = Stage::plain;
   s.writes = s.writes && state == wire::TxnState::open;
-  s.request.truncate(kHead);
+  s.clear_request();
   s.reported = true;
   done_.push_back(h);
 }
@@ -417,8 +422,7 @@ void Transactions::release(Handle h) {
     s.verdict = Error::ok;
     s.abandoned = true;
     s.state = SlotState::building;
-    s.operations = 0;
-    s.request.truncate(kHead);
+    s.clear_request();
     send(h, wire::kAbort);
     return;
   }

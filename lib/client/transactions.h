@@ -8,6 +8,7 @@
 #include "client/context.h"
 #include "client/write_plan.h"
 #include "client/links.h"
+#include "client/portion.h"
 #include "wire/messages.h"
 
 namespace ndb::client {
@@ -112,7 +113,7 @@ class Transactions {
     Intent intent = Intent::write;
     ScanHandle scan = kNoScan;
     Stage stage = Stage::plain;
-    bool inside = false;  // begun at its node by a stage of a request that may still be repeated
+    bool inside = false;  // begun at its node by a stage or portion of a request that may still be repeated
     std::uint8_t races = 0;
     Error verdict = Error::ok;
     std::unique_ptr<WritePlan> plan;
@@ -131,8 +132,15 @@ class Transactions {
     Time deadline = 0, sent_at = 0, next_try = 0, unreached_since = 0;
     Time executed_at = 0;  // when its last request was sent
     Writer request;        // Execute and its operations, kept for repeats
+    Portion portion;
     Writer reply;
     RequestResult result;
+
+    void clear_request() {
+      request.truncate(kHead);
+      operations = 0;
+      portion = {};
+    }
   };
 
   bool try_send(Slot& s, Handle h, Time now, env::Outbox& out);  // false: no route or no link now

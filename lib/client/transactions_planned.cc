@@ -20,6 +20,7 @@ constexpr int kRacesMax = 3;  // after that an existing row is reported to the o
 std::uint8_t Transactions::flags_of(const Slot& s) const {
   unsigned flags = s.flags;
   if (s.stage == Stage::reading) flags &= ~unsigned{wire::kCommit | wire::kDurable | wire::kKeepGoing};
+  if (!s.portion.last()) flags &= ~unsigned{wire::kCommit | wire::kDurable};
   if (s.stage == Stage::writing) flags &= ~unsigned{wire::kKeepGoing};
   if (s.stage == Stage::ending) flags = wire::kAbort;
   if (s.inside) flags &= ~unsigned{wire::kBegin};
@@ -76,7 +77,7 @@ void Transactions::follow_plan(Slot& s, Handle h) {
     return searching_.push_back(h);
   }
   s.stage = need == WritePlan::Need::rows ? Stage::reading : Stage::writing;
-  s.request.truncate(kHead);
+  s.clear_request();
   s.operations = s.plan->write_request(s.request);
   s.rules_view = std::max(s.rules_view, s.plan->view());
   name_anchor(s);
@@ -123,15 +124,15 @@ void Transactions::end_with(Slot& s, Handle h, Error verdict) {
     return;
   }
   s.stage = Stage::ending;
-  s.operations = 0;
-  s.request.truncate(kHead);
+  s.clear_request();
 }
 
 // Nothing has happened; the owner's request will be repeated.
 void Transactions::start_over(Slot& s) {
+  s.inside = s.commit_sent = false;
+  s.portion = {};
   if (s.stage == Stage::plain) return;
   NDB_PROBE("client.indexes_again");
-  s.inside = false;
   s.verdict = Error::ok;
   s.stage = Stage::plain;
   s.request.truncate(kHead);

@@ -11,7 +11,6 @@ using wire::Op;
 
 namespace {
 constexpr std::size_t kReadsTogether = 1024;
-constexpr std::size_t kBytesTogether = std::size_t{4} << 20;  // if the rows are as large as they can be
 }  // namespace
 
 WritePlan::WritePlan(std::shared_ptr<Rules> rules, Intent intent, Bytes operations)
@@ -41,9 +40,7 @@ WritePlan::Need WritePlan::advance() {
   }
   request_.clear();
   request_operations_ = 0;
-  std::size_t bytes = 0;
   for (const RowName& name : std::span(wanted_).first(std::min(wanted_.size(), kReadsTogether))) {
-    if ((bytes += rules_->of(name.table).shape.image_bytes_max()) > kBytesTogether) break;
     const bool skips = intent_ >= Intent::fill && requested_.size() > 1 && rows_.contains(name);
     add(reads_[name].lock, name, {}, skips ? wire::kNoWait : wire::kPlanned);
   }

@@ -168,7 +168,8 @@ class Checker {
     const bool any = std::any_of(c_.nodes.begin(), c_.nodes.end(), [](const Node& n) { return n.kind == Kind::ndbd; });
     // A running cluster comes to this when the nodes that it began with have left.
     if (any && members.empty())
-      warning(default_line(Kind::ndbd), "no data node has a node group, so a new cluster cannot start from this");
+      warning(default_line(Kind::ndbd),
+              "no data node has a node group; to start a new cluster from this, remove NodeGroup=65536");
     const std::size_t size = replicas(c_);
     for (const auto& [group, nodes] : members) {
       const int line = origin_.node(nodes.back()->id);

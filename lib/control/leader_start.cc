@@ -71,7 +71,8 @@ void Leader::start_cluster(Time now, Member& member, env::Outbox& out) {
   if (!missing.empty() || !with_group) {
     start_asked_ = kNever;
     if (joining.empty()) return;
-    const std::string whom = missing.empty() ? "a node with a node group" : nodes_text(missing) + " (first start)";
+    const std::string whom =
+        missing.empty() ? "a node without NodeGroup=65536" : nodes_text(missing) + " (first start)";
     wait_until(now, "for " + whom, kNever, out);
     return;
   }

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "node/node.h"
+#include "wire/trouble.h"
 
 namespace ndb::node {
 
@@ -54,8 +55,7 @@ void Node::give_up_files() {
 
 // For people, while the node serves. Empty: no trouble.
 const char* Node::trouble() const {
-  if (workers_.any([](const Status& s) { return s.disk_hangs; }))
-    return "its disk does not answer: no commit of the cluster becomes durable until it does, or the node is stopped";
+  if (workers_.any([](const Status& s) { return s.disk_hangs; })) return wire::kDiskHangs;
   if (workers_.any([](const Status& s) { return s.disk_full; })) {
     return "its disk is full: checkpoints wait for room, and so do writes when the redo log is full";
   }

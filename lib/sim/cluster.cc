@@ -141,6 +141,7 @@ ProcessId Cluster::add_client(Actor& actor, Time deadline) {
     o.seed = info.seed;
     o.slots = 64;
     o.deadline = deadline;
+    if (settings_.slice_rows < limits::kSliceRowsMin && info.seed % 4 != 0) o.portion_bytes = 64u << info.seed % 4;
     for (std::uint32_t i = 0; i < settings_.management; i++)
       o.management.push_back({host("m", i + 1), kManagementPort});
     return std::make_unique<ClientProcess>(std::move(o), actor);

@@ -108,7 +108,7 @@ std::optional<Number> Number::parse(Bytes text) {
   int exponent = 0;
   if (const std::size_t e = text.find_first_of("eE"); e != Bytes::npos) {
     Bytes digits = text.substr(e + 1);
-    if (!digits.empty() && digits[0] == '+') digits.remove_prefix(1);
+    if (digits.starts_with('+') && !digits.starts_with("+-")) digits.remove_prefix(1);
     const auto r = std::from_chars(digits.data(), digits.data() + digits.size(), exponent);
     if (digits.empty() || r.ec != std::errc() || r.ptr != digits.data() + digits.size()) return {};
     if (exponent > 1000 || exponent < -1000) return {};

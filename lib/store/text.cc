@@ -105,7 +105,7 @@ template <class T>
 Error number_from_text(Bytes text, T* v) {
   while (!text.empty() && text.front() == ' ') text.remove_prefix(1);
   while (!text.empty() && text.back() == ' ') text.remove_suffix(1);
-  if (!text.empty() && text.front() == '+') text.remove_prefix(1);
+  if (text.starts_with('+') && !text.starts_with("+-")) text.remove_prefix(1);
   auto r = std::from_chars(text.data(), text.data() + text.size(), *v);
   return r.ec == std::errc() && r.ptr == text.data() + text.size() && !text.empty() ? Error::ok
                                                                                     : Error::value_out_of_range;
@@ -115,8 +115,7 @@ Error number_from_text(Bytes text, T* v) {
 bool without_exponent(Bytes text, std::string* out) {
   constexpr int kShiftMax = 400;  // more than any double has
   const std::size_t e = text.find_first_of("eE");
-  Bytes exponent = text.substr(std::min(e, text.size() - 1) + 1);
-  if (exponent.starts_with('+')) exponent.remove_prefix(1);
+  const Bytes exponent = text.substr(std::min(e, text.size() - 1) + 1);
   int shift = 0;
   if (number_from_text(exponent, &shift) != Error::ok || shift < -kShiftMax || shift > kShiftMax) return false;
   out->assign(text.substr(0, e));

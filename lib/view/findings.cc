@@ -72,7 +72,7 @@ class Collector {
   void management_server(const NodeStatus& n) {
     if (n.connected) return;
     add(Severity::warning, n.id, fmt::format("management server {} is down", n.id),
-        fmt::format("'ndb-mgmd --ndb-nodeid={}' on {} starts it", n.id, n.host));
+        fmt::format("'systemctl start ndb-mgmd' or 'ndb-mgmd --ndb-nodeid={}' on {} starts it", n.id, n.host));
   }
 
   void job(const Job& j) {

@@ -46,6 +46,8 @@ numbers() { json '[j[k] for k in ("changed", "read", "imported", "skipped", "rej
   echo "$output"
   [ "$status" -eq 1 ]
   [[ $output == *"stopped after 2 rejected rows"* ]]
+  echo 9,1,i | ndb-import --table=t --rejects="$DIR/rejects.csv" --quiet
+  [ ! -s "$DIR/rejects.csv" ]
 }
 
 @test "the file of rejected rows is CSV, and holds them as they stood, whatever they are" {

@@ -195,6 +195,27 @@ CASES
   [ "$(count)" = "$before" ]
 }
 
+@test "at a terminal, Ctrl-C gives up what was typed or ends the statement, and the shell goes on" {
+  local screen=$BATS_TEST_TMPDIR/screen keys=$BATS_TEST_TMPDIR/keys
+  mkfifo "$keys"
+  HOME=$BATS_TEST_TMPDIR timeout 60 script -qec 'exec ndb-sql' /dev/null <"$keys" >"$screen" 3>&- &
+  local pid=$!
+  exec 5>"$keys"
+  # Again and again: a key that comes just before the shell reads, or runs the statement, is lost.
+  ctrl_c_until_prompt() { tail -n 1 "$screen" | grep -q '^\(^C\)*ndb> ' || ! printf '\003' >&5; }
+  until_true grep -q 'ndb> ' "$screen"
+  echo "SELECT 'never ended" >&5
+  until_true grep -q -e '-> ' "$screen"
+  until_true ctrl_c_until_prompt
+  echo "SELECT 6 * 7; WITH RECURSIVE c(x) AS (VALUES (1) UNION ALL SELECT x FROM c) SELECT count(*) FROM c;" >&5
+  until_true grep -qw 42 "$screen"
+  until_true ctrl_c_until_prompt
+  grep 'interrupted; this statement changed nothing' "$screen"
+  printf '%s\n' 'SELECT 6 * 9;' .quit >&5
+  wait "$pid"
+  grep -w 54 "$screen"
+}
+
 @test "after a failure, neither the rest of a typed line nor a transaction that never began is run" {
   ndb-sql -e 'CREATE TABLE kept (id INT PRIMARY KEY); INSERT INTO kept VALUES (1)'
   run ndb-sql --keep-going -e 'START TRANSACTION; DELETE FROM kept; ROLLBACK'

@@ -229,8 +229,9 @@ refused() { # TEXT WORDS..
   [[ $(ndb-restore "$TO" --to-epoch=latest --table=t --rename=t:sure 2>&1) != *warning* ]]
 }
 
-@test "an archiver ends when another cluster has taken the place of its own" {
+@test "an archiver ends when another cluster has taken the place of its own; restores tell their backups apart" {
   ndb-mgm backup archive start --to="$TO" 3>&-
+  ndb-mgm backup start 7 --wait --to="$DIR/earlier"
   end_ours KILL "$DIR"/*.started
   end_and_wait "$DIR"/*.started
   rm -r "$DIR"/ndb_*_{fs,mgm}
@@ -240,6 +241,16 @@ refused() { # TEXT WORDS..
   await_sync
   refused 'another cluster' ndb-mgm backup archive start --to="$TO" 3>&-
   until_true ended "$TO/ARCHIVE/archiver.pid"
+  rm -r "$TO/ARCHIVE"
+  ndb-sql -e 'CREATE TABLE new (id INT PRIMARY KEY)'
+  ndb-mgm backup archive start --to="$TO" 3>&-
+  ndb-mgm backup start --wait --to="$TO"
+  ndb-sql -e 'INSERT INTO new VALUES (42)'
+  ndb-mgm backup archive stop --to="$TO"
+  mv "$DIR/earlier/BACKUP-7" "$TO"
+  [ "$(ndb-restore "$TO" --to-epoch=latest --print-data | tail -n 1)" = $'new\t42' ]
+  ndb-mgm backup start --wait --to="$TO"
+  ndb-restore "$TO" --to-epoch=latest --dry-run 2>&1 | grep 'nothing that follows the backup'
 }
 
 @test "a restore gives old rows the default of their rebuild, and takes a table that has lost its AUTO_INCREMENT" {

@@ -359,6 +359,22 @@ freeze_both() { kill -STOP "$(cat "$DIR/node1.started")" "$(cat "$DIR/node2.star
   ndb-sql -e "INSERT INTO t VALUES (1, 1, 'waits')"
   named() { ndb-mgm check | grep -q 'node 1: its disk does not answer'; }
   until_true named
+  ndb-mgm shutdown --dry-run 2>&1 | grep 'disk of node 1 does not answer, so the last commits'
   rm "$DIR/shim/hold"
   until_true ndb-mgm check
+}
+
+@test "entries of the audit that find no room are written later, and leave no half line" {
+  [ "$(id -u)" -eq 0 ] && unshare -m true 2>/dev/null || skip "needs root, for a small file system"
+  start_pair
+  MOUNTED=$BATS_TEST_TMPDIR/small
+  mkdir "$MOUNTED"
+  mount -t tmpfs -o size=64k none "$MOUNTED"
+  printf '%65525s\n' '' >"$MOUNTED/audit" # ten bytes are left
+  ln -sf "$MOUNTED/audit" "$DIR/ndb_10_audit.log"
+  ndb-sql -e 'CREATE TABLE a (id INT PRIMARY KEY)' -e 'CREATE TABLE b (id INT PRIMARY KEY)'
+  [ "$(stat -c %s "$MOUNTED/audit")" -eq 65526 ]
+  mount -o remount,size=128k "$MOUNTED"
+  ndb-sql -e 'CREATE TABLE c (id INT PRIMARY KEY)'
+  [ "$(jq -r .what "$MOUNTED/audit" | sed 's/.*table=//' | paste -sd ' ')" = 'a b c' ]
 }

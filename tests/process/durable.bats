@@ -70,6 +70,32 @@ start_again() {
   [ "$(ndb-sql --format=tsv -e 'SELECT count(*) FROM t' | tail -n 1)" = 20000 ]
 }
 
+@test "a restore that outlasts the loss of all nodes says that rows may be missing, and a second one completes it" {
+  start_cluster 1 2
+  load_rows 1000
+  ndb-sql -e 'INSERT INTO bank VALUES (1, 1)'
+  ndb-mgm backup start --wait
+  ndb-sql -e 'TRUNCATE t; TRUNCATE bank' # in tables that were there before, missing rows are only a warning
+  # A lock holds the restore up between the two tables, where the loader of neither sees the restart.
+  mkfifo "$DIR/in"
+  ndb-sql <"$DIR/in" >"$DIR/holder.log" 2>&1 3>&- &
+  echo $! >"$DIR/holder.started"
+  exec 7>"$DIR/in"
+  echo "BEGIN; INSERT INTO bank VALUES (1, 1); SELECT 'locked' FROM bank;" >&7
+  logged locked "$DIR/holder.log"
+  ndb-restore "$DIR/BACKUP/BACKUP-1" >"$DIR/restore.log" 2>&1 3>&- &
+  echo $! >"$DIR/restore.started"
+  whole() { [ "$(ndb-sql --format=tsv -e 'SELECT count(*) FROM t' | tail -n 1)" = 1000 ]; }
+  until_true whole
+  kill_all node1 node2
+  kill_all holder
+  for id in 1 2; do start_node $id; done
+  ended_with restore 4
+  grep 'has restarted meanwhile' "$DIR/restore.log"
+  ndb-restore "$DIR/BACKUP/BACKUP-1"
+  whole
+}
+
 @test "a shutdown in good order loses nothing, durable or not" {
   start_cluster 1 2
   load_rows 5000

@@ -154,6 +154,16 @@ follow() { # FROM TO NAME [OPTION..]
   equal t u y
 }
 
+@test "a late second cluster follows a column that takes the name of a dropped one" {
+  for conflicts in source-wins last-epoch-wins; do
+    ndb-sql -e "DROP TABLE IF EXISTS m; CREATE TABLE m (id INT PRIMARY KEY, p INT, q INT); INSERT INTO m VALUES (1, 10, 1000)"
+    copy --conflicts=$conflicts
+    ndb-sql -e 'UPDATE m SET q = q + 1; ALTER TABLE m DROP COLUMN p; ALTER TABLE m RENAME COLUMN q TO p'
+    copy --conflicts=$conflicts
+    equal m
+  done
+}
+
 @test "a second cluster that was down follows swaps of rebuilt tables, and refuses swapped columns" {
   load_rows 10
   ndb-sql -e 'CREATE TABLE x (id INT PRIMARY KEY, v INT, w INT); INSERT INTO x VALUES (1, 5, 6)'
@@ -264,4 +274,36 @@ follow() { # FROM TO NAME [OPTION..]
   ndb-sql -c "$TARGET" -e 'UPDATE ndb_apply_status SET number = 1'
   ndb-sql -e 'DELETE FROM t'
   logged 'the position changed' "$DIR/apply.log"
+}
+
+# From now on the target makes durable only what it is asked to, so a crash undoes the rest.
+lazy_target() { ndb-config -c "$TARGET" set TimeBetweenGlobalCheckpoints=30000 --accept-warnings; }
+crash_target() {
+  DIR=$TARGET_DIR kill_all node1
+  DIR=$TARGET_DIR NDB_CONNECTSTRING=$TARGET start_node 1
+  until_true ndb-sql -c "$TARGET" -e 'SELECT count(*) FROM t'
+}
+
+@test "the first part of an epoch that needs two transactions is durable before the position advances" {
+  load_rows 17000 # a transaction of ndb-apply has 16384
+  ndb-changes -t t >"$DIR/all"
+  lazy_target
+  { grep -v '"operation":"epoch"' "$DIR/all" && tail -n 1 "$DIR/all"; } | # as one epoch
+    ndb-apply -c "$TARGET" --format=json | jq -e '.split_epochs == 1'
+  crash_target
+  [ "$(rows "$TARGET" t | wc -l)" -gt 16384 ]
+  ndb-apply -c "$TARGET" <"$DIR/all"
+  equal t
+}
+
+@test "a swap of names is not repeated after the target has lost power" {
+  ndb-sql -e "INSERT INTO t VALUES (1, 1, 'one'); INSERT INTO bank VALUES (2, 2)"
+  copy
+  lazy_target
+  ndb-sql -c "$TARGET" --durable -e 'UPDATE t SET n = n' # and with it all before
+  ndb-sql -e 'ALTER TABLE t RENAME TO x; ALTER TABLE bank RENAME TO t; ALTER TABLE x RENAME TO bank'
+  copy
+  crash_target
+  copy
+  equal t bank
 }

@@ -21,6 +21,19 @@ TEST_CASE("silence makes it look at the catalog; a node that is gone is given up
   CHECK(asked.node != m.node);
 }
 
+TEST_CASE("an answer that has arrived while the owner paused beyond the deadline still counts") {
+  World w(with_catalog());
+  w.insert(0);
+  const auto m = w.expect(wire::Type::execute);
+  w.now += 2 * limits::kClientDeadline;
+  w.run(kMillisecond);
+  CHECK(w.machine.take() == nullptr);
+  w.reply(m, Error::ok, wire::TxnState::committed);
+  const client::RequestResult* r = w.machine.take();
+  REQUIRE(r != nullptr);
+  CHECK(r->state == wire::TxnState::committed);
+}
+
 TEST_CASE("the one node that a client has a link with falls silent: the others are asked, and a management server") {
   auto options = with_catalog();
   options.management = {{"m", 1186}};

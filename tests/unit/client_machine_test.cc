@@ -263,6 +263,35 @@ TEST_CASE("a table that a node does not know yet is a temporary error of an open
   CHECK(is_temporary(r->error) == (of_node == 9));
 }
 
+TEST_CASE("a large request goes in portions, is repeated as a whole, and has one answer") {
+  World w(with_catalog());
+  const Handle h = w.machine.open();
+  for (int i = 0; i < 80; i++) w.machine.add(h, wire::Op::insert, kTable, 0, "key.", std::string(30000, 'x'));
+  w.machine.send(h, wire::kCommit | wire::kKeepGoing);
+  w.run(kMillisecond);
+  const auto answer = [&](unsigned flags, unsigned operations, Error e, wire::TxnState state) {
+    const auto m = w.expect(wire::Type::execute);
+    const auto head = load<wire::Execute>(m.body.data());
+    CHECK(m.body.size() <= sizeof head + limits::kReadBytesMax);
+    CHECK(+head.flags == (flags | wire::kKeepGoing));
+    CHECK(+head.operations == operations);
+    CHECK(w.machine.take() == nullptr);
+    w.reply(m, e, state);
+  };
+  answer(wire::kBegin, 34, Error::bad_row_image, wire::TxnState::open);
+  answer(0, 34, Error::lock_timeout, wire::TxnState::aborted);
+  w.run(60 * kMillisecond);
+  answer(wire::kBegin, 34, Error::ok, wire::TxnState::open);
+  answer(0, 34, Error::row_exists, wire::TxnState::open);
+  answer(wire::kCommit, 12, Error::ok, wire::TxnState::committed);
+  const client::RequestResult* r = w.machine.take();
+  REQUIRE(r != nullptr);
+  CHECK(r->state == wire::TxnState::committed);
+  CHECK(r->error == Error::row_exists);
+  CHECK(r->results == 80);
+  CHECK(r->bytes.size() == 80 * sizeof(wire::OpResult));
+}
+
 TEST_CASE("a request that no frame can hold fails at once") {
   World w(with_catalog());
   const Handle h = w.machine.open();

@@ -176,11 +176,13 @@ struct World {
     r.request = head.request;
     r.error = error;
     r.state = state;
-    r.results = 1;
+    r.results = std::max<std::uint16_t>(head.operations, 1);
     r.view = view;
     w.put(r);
-    w.put(wire::OpResult{error, 0, static_cast<std::uint32_t>(image.size())});
-    w.raw(image);
+    for (std::uint16_t i = 0; i < r.results; i++) {
+      w.put(wire::OpResult{error, 0, static_cast<std::uint32_t>(image.size())});
+      w.raw(image);
+    }
     wire::end_message(w, at);
     frame_on(to.link, w.view());
     carry_out();

@@ -75,6 +75,17 @@ struct People : tests::FakeCluster {
 
 }  // namespace
 
+TEST_CASE("batches of one thread that could hold all slots leave some for each other") {
+  People p;
+  std::vector<Batch> batches;
+  for (std::int64_t n = 0; n < 12; n++) {
+    Batch& b = batches.emplace_back(p.cluster->batch());
+    for (std::int64_t id = 0; id < 192; id++)
+      b.insert(p.table, {{Value::of_int(10000 + 1000 * n + id), Value::null(), Value::null()}});
+  }
+  for (Batch& b : batches) CHECK(b.finish().empty());
+}
+
 TEST_CASE("all fragments together give the order of the index, forwards and backwards") {
   People p;
   for (const bool back : {false, true}) {

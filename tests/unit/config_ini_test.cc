@@ -285,7 +285,8 @@ TEST_CASE("node groups") {
         "72 72 line 7: error: node 1: NodeGroup 72 is neither below 72 nor 65536 (no group yet) "
         "line 10: error: node 2: NodeGroup 72 is neither below 72 nor 65536 (no group yet) ");
   CHECK(groups("NodeGroup=65536\n[ndbd]\nNodeId=1\n[ndbd]\nNodeId=2\n") ==
-        "65536 65536 line 6: warning: no data node has a node group, so a new cluster cannot start from this ");
+        "65536 65536 line 6: warning: no data node has a node group; to start a new cluster from this, remove "
+        "NodeGroup=65536 ");
   // In reserve: outside until enabled, and in a group only beside somebody who is there.
   CHECK(groups("[ndbd]\nNodeId=1\n[ndbd]\nNodeId=2\n[ndbd]\nNodeId=3\nDisabled=1\nNodeGroup=65536\n") == "0 0 65536 ");
   CHECK(groups("[ndbd]\nNodeId=1\n[ndbd]\nNodeId=2\n[ndbd]\nNodeId=3\nNodeActive=0\n") ==

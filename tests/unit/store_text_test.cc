@@ -29,6 +29,8 @@ TEST_CASE("numbers") {
   CHECK(there_and_back(column(Type::integer), "-17") == "-17");
   CHECK(there_and_back(column(Type::integer), " +17 ") == "17");
   CHECK(there_and_back(column(Type::integer), "2147483648") == "!");
+  for (const Type t : {Type::integer, Type::float64}) CHECK(there_and_back(column(t), "+-5") == "!");
+  CHECK(there_and_back(column(Type::decimal, 0, 10, 2), "1e+-1") == "!");
   CHECK(there_and_back(column(Type::integer), "1x") == "!");
   CHECK(there_and_back(column(Type::integer), "") == "!");
   CHECK(there_and_back(column(Type::ubigint), "18446744073709551615") == "18446744073709551615");

@@ -9,6 +9,13 @@
       {%- set _ = found.update({'node-' ~ id: ['/etc/ndb/tls/node-' ~ id, 'ndb']}) -%}
       {%- endfor -%}
       {{ found }}
+    files: >-
+      {%- set found = [] -%}
+      {%- for file in ndb_files.results -%}
+      {%- set place = places[file.item | dirname] -%}
+      {%- set _ = found.append({'path': place[0] ~ '/' ~ file.item | basename, 'owner': place[1], 'content': file.content}) -%}
+      {%- endfor -%}
+      {{ found }}
   block:
     - name: Refuse to revoke a certificate that a host needs
       ansible.builtin.assert:
@@ -68,15 +75,10 @@
       loop: "{{ places.values() | list }}"
 
     - name: Write keys and certificates
-      ansible.builtin.copy: &file
-        content: "{{ item.content | b64decode }}"
-        dest: "{{ places[item.item | dirname][0] }}/{{ item.item | basename }}"
-        owner: "{{ places[item.item | dirname][1] }}"
-        mode: "0600"
-      loop: "{{ ndb_files.results | rejectattr('item', 'search', '/ndb-revoked$') | list }}"
+      ndb.cluster.private_files:
+        files: "{{ files | rejectattr('path', 'search', '/ndb-revoked$') | list }}"
       register: ndb_written
       no_log: true
-      diff: false
 
     # A server whose certificate is replaced must use the new one before its peers refuse the old one.
     - name: Let the servers read them, which they do twice a second
@@ -85,10 +87,9 @@
       when: ndb_written is changed
 
     - name: Write the lists of revoked certificates
-      ansible.builtin.copy: *file
-      loop: "{{ ndb_files.results | selectattr('item', 'search', '/ndb-revoked$') | list }}"
+      ndb.cluster.private_files:
+        files: "{{ files | selectattr('path', 'search', '/ndb-revoked$') | list }}"
       no_log: true
-      diff: false
 
 - name: Say whether the servers may run without certificates
   ansible.builtin.lineinfile:

@@ -1,0 +1,59 @@
+#!/usr/bin/python
+DOCUMENTATION = """
+module: private_files
+short_description: Replace files that belong together, such as a key and its certificate
+description: >-
+  Puts all new contents on the disk before it replaces the first file, so that an interruption hardly ever separates
+  them. Only their owners may read the files.
+options:
+  files: {description: "Each has I(path), I(owner), and I(content) in base64.", type: list, elements: dict, required: true}
+"""
+EXAMPLES = """
+- ndb.cluster.private_files: {files: [{path: /etc/ndb/password, owner: ndb, content: c2VjcmV0}]}
+  no_log: true
+"""
+RETURN = ""
+import base64
+import os
+import pwd
+import stat
+
+from ansible.module_utils.basic import AnsibleModule
+
+
+def is_current(path, owner, content):
+    if not os.path.exists(path):
+        return False
+    with open(path, "rb") as file:
+        status = os.fstat(file.fileno())
+        return (file.read(), status.st_uid, stat.S_IMODE(status.st_mode)) == (content, pwd.getpwnam(owner).pw_uid, 0o600)
+
+
+def stage(path, owner, content):
+    if os.path.lexists(path):
+        os.unlink(path)
+    with open(os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "wb") as file:
+        os.fchown(file.fileno(), pwd.getpwnam(owner).pw_uid, -1)
+        file.write(content)
+        file.flush()
+        os.fsync(file.fileno())
+
+
+def main():
+    module = AnsibleModule({"files": {"type": "list", "elements": "dict", "required": True}}, supports_check_mode=True)
+    files = [(os.path.expanduser(f["path"]), f["owner"], base64.b64decode(f["content"])) for f in module.params["files"]]
+    stale = [f for f in files if not is_current(*f)]
+    if not module.check_mode:
+        for path, owner, content in stale:
+            stage(path + ".new", owner, content)
+        for path, _, _ in stale:
+            os.replace(path + ".new", path)
+        for directory in {os.path.dirname(f[0]) for f in stale}:
+            descriptor = os.open(directory, os.O_RDONLY)
+            os.fsync(descriptor)
+            os.close(descriptor)
+    module.exit_json(changed=bool(stale))
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,42 @@
+#include "client/portion.h"
+
+#include <algorithm>
+
+#include "base/probe.h"
+#include "wire/messages.h"
+
+namespace ndb::client {
+
+namespace {
+constexpr std::size_t kOperationBytesMin = 128;  // a node works for each, however small it is
+}  // namespace
+
+Bytes Portion::cut(Bytes operations, std::uint16_t count, const Routing& routing, std::size_t most) {
+  const Bytes rest = operations.substr(begin_);
+  const auto left = static_cast<std::uint16_t>(count - done_);
+  bytes_ = rest.size();
+  operations_ = left;
+  if (left > 1 && rest.size() + std::size_t{left} * limits::kRowBytesMax > most) {
+    bytes_ = operations_ = 0;
+    for (std::size_t weight = 0; operations_ < left; operations_++) {
+      const auto op = load<wire::Operation>(rest.data() + bytes_);
+      const std::size_t size = sizeof op + op.key_bytes + op.payload_bytes;
+      const bool reads = op.kind < wire::Op::insert || op.kind == wire::Op::update;
+      const std::size_t row = reads && routing.knows(op.table) ? routing.row_bytes_max(op.table) : 0;
+      weight += std::max({size, row, kOperationBytesMin});
+      if (weight > most && operations_ > 0) break;
+      bytes_ += size;
+    }
+  }
+  last_ = operations_ == left;
+  return rest.substr(0, bytes_);
+}
+
+void Portion::advance(Error e) {
+  NDB_PROBE("client.next_portion");
+  begin_ += bytes_;
+  done_ += operations_;
+  if (error_ == Error::ok) error_ = e;
+}
+
+}  // namespace ndb::client
