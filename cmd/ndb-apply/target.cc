@@ -13,11 +13,24 @@ bool has(const auto& items, const std::string& name) {
   return std::any_of(items.begin(), items.end(), [&](const auto& x) { return same_name(x.name, name); });
 }
 
+// A later version has dropped the i-th column, and given its name to another one (ndb-changes(1)).
+bool gave_up_name(const meta::Table& source, std::size_t i) {
+  return source.columns[i].name == fmt::format("$dropped {}", i);
+}
+
+// `here` has the columns of `source` without the i-th one, and its former version had one in that place.
+bool lacks_only(const meta::Table& here, const meta::Table& source, std::size_t i) {
+  std::vector<meta::Column> rest = source.columns;
+  rest.erase(rest.begin() + static_cast<std::ptrdiff_t>(i));
+  return here.former->columns.size() == source.columns.size() &&
+         std::ranges::equal(here.columns, rest, same_name, &meta::Column::name, &meta::Column::name);
+}
+
 // A rebuild has dropped the i-th column of `source` here, so another one of its columns has moved to that place.
 bool was_dropped(const meta::Table& here, const meta::Table& source, std::size_t i) {
   const std::string& name = source.columns[i].name;
   return i < here.columns.size() && has(source.columns, here.columns[i].name) && !has(here.columns, name) &&
-         here.former && has(here.former->columns, name);
+         here.former && (has(here.former->columns, name) || (gave_up_name(source, i) && lacks_only(here, source, i)));
 }
 
 // The next change that makes `here` more like `source`.
@@ -28,11 +41,10 @@ std::optional<meta::AlterTable> next_change(const client::Table& table, const me
   alter.table = here.name;
   for (std::size_t i = 0; i < source.columns.size(); i++) {
     if (has(here.columns, source.columns[i].name)) continue;
-    const bool gave_up_name = source.columns[i].name == fmt::format("$dropped {}", i);  // ndb-changes(1)
     const auto common = std::span(source.columns).first(std::min(source.columns.size(), here.columns.size()));
     const bool renamed = i < here.columns.size() && !was_dropped(here, source, i) &&
                          here.columns[i].type == source.columns[i].type &&
-                         (gave_up_name || !has(common, here.columns[i].name));
+                         (gave_up_name(source, i) || !has(common, here.columns[i].name));
     alter.change = renamed ? Change::rename_column : Change::add_column;
     alter.column = source.columns[i];
     alter.new_name = alter.column.name;

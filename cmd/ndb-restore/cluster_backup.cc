@@ -1,6 +1,7 @@
 #include "cluster_backup.h"
 
 #include <algorithm>
+#include <forward_list>
 
 #include "base/text.h"
 #include "store/text.h"
@@ -207,6 +208,60 @@ Failure ClusterBackup::prepare_existing(const std::string& name, std::uint64_t c
   }
 }
 
+namespace {
+
+// Rows that had just fitted before columns were added. They fit again when long values move into parts.
+struct Overflow {
+  std::vector<std::string> parts, rows;
+  std::vector<std::string> moved;  // the parts of the last convert()
+
+  void keep(Bytes converted) {
+    parts.insert(parts.end(), moved.begin(), moved.end());
+    rows.emplace_back(converted);
+  }
+
+  Failure convert(const store::RowConverter& converter, const meta::Table& then, Bytes image, Writer& converted) {
+    const store::RowShape& shape = converter.from();
+    std::vector<store::Value> values;
+    for (std::uint16_t c = 0; c < shape.columns(); c++) values.push_back(shape.get(image, c));
+    std::forward_list<std::string> references;
+    moved.clear();
+    for (std::uint16_t c = 0; c < shape.columns(); c++) {
+      if (!is_long(then.columns[c].type) || values[c].bytes.size() <= 4 * sizeof(store::LongValue)) continue;
+      // A repeated restore finds the same id, and so the same row.
+      store::LongValue value{std::max<std::uint64_t>(1, block_hash(image) + c)};
+      value.count(values[c].bytes);
+      add_parts(value, values[c].bytes, &moved);
+      values[c] = store::Value::of_reference(references.emplace_front(value.reference()));
+    }
+    Writer smaller;
+    if (const Error e = shape.encode(values, smaller); e != Error::ok) return shape.explain(values, e);
+    converted.clear();
+    return converter.convert(smaller.view(), converted);
+  }
+
+  static void add_parts(const store::LongValue& value, Bytes bytes, std::vector<std::string>* images) {
+    const store::RowShape side = *store::RowShape::make(meta::side_table({}));
+    for (std::uint64_t part = 1; part <= value.parts(); part++) {
+      const Bytes data = bytes.substr((part - 1) * limits::kValuePartBytes, limits::kValuePartBytes);
+      Writer image;
+      NDB_CHECK(
+          side.encode({{store::Value::of_uint(value.id), store::Value::of_uint(part), store::Value::of_bytes(data)}},
+                      image) == Error::ok);
+      images->emplace_back(image.view());
+    }
+  }
+};
+
+}  // namespace
+
+Failure ClusterBackup::write_rows(Restored& r, const std::vector<std::string>& images) {
+  Failure f = open_loader(r, true);
+  for (std::size_t i = 0; !f && i < images.size(); i++) f = load_row(r, images[i]);
+  const Failure end = close_loader();
+  return f ? f : end;
+}
+
 Failure ClusterBackup::write_table(std::uint32_t id, Restored& r) {
   const meta::Table& then = reader_.tables().at(id);
   Holders holders;
@@ -218,23 +273,34 @@ Failure ClusterBackup::write_table(std::uint32_t id, Restored& r) {
   const meta::Table& now = *loader_->table();
   const bool same = then.columns == now.columns && then.primary_key == now.primary_key && then.added == now.added;
   const store::RowConverter converter(then, now);
+  const bool has_side = now.has_long_values();
+  Overflow overflow;
   Writer converted;
-  const Failure f = reader_.each_row(id, [&](Bytes image) -> Failure {
+  Failure f = reader_.each_row(id, [&](Bytes image) -> Failure {
     r.rows++;
     if (++done_ % 1024 == 0 && progress) progress(done_);
     converted.clear();
     Failure misfit = same ? Failure{} : converter.convert(image, converted);
+    const bool overflows = misfit.error == Error::row_too_large && has_side;
+    if (overflows) misfit = overflow.convert(converter, then, image, converted);
     if (!same) image = converted.view();
     if (!misfit && !holders.empty() && !hold(now, loader_->shape(), image, &holders))
       misfit = {Error::row_exists,
                 "its key was changed since, and two rows cannot share a long value; restore the table with --rename"};
+    if (!misfit && overflows) return overflow.keep(image), Failure{};
     if (!misfit) return load_row(r, image);
     r.rejected++;
     reject(fmt::format("table '{}', row {}: {}", r.name, r.rows, misfit.sentence()));
     return {};
   });
   const Failure end = close_loader();
-  return f ? f : end;
+  if (f || end || overflow.rows.empty()) return f ? f : end;
+  Restored parts;
+  parts.name = r.name + std::string(meta::kSideSuffix);
+  f = write_rows(parts, overflow.parts);
+  if (!f && parts.rejected != 0)
+    f = {Error::verify_failed, "table '" + r.name + "': its long values cannot be restored"};
+  return f ? f : write_rows(r, overflow.rows);
 }
 
 // Parts keep their ids, so references stay valid. Values that no row had taken are left out, unless a feed may bring

@@ -26,6 +26,7 @@ class ClusterBackup final : public Restoration {
   using Holders = std::map<std::uint64_t, std::string>;  // id of a long value -> key of its row
   static bool hold(const meta::Table& table, const store::RowShape& shape, Bytes image, Holders* holders);
   Failure prepare_existing(const std::string& name, std::uint64_t counter, Holders* holders);
+  Failure write_rows(Restored& r, const std::vector<std::string>& images);
   Failure write_side(TableId side, const Restored& owner, Holders* holders);
 
   std::vector<FilePart> files_;

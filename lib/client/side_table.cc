@@ -21,16 +21,10 @@ constexpr std::uint64_t kNumbersTogetherMax = 65536;
 constexpr std::size_t kPatchValueBytes = 4096;  // the rest of the row is not known
 constexpr std::uint16_t kPartColumn = 1, kDataColumn = 2;
 
-void count_parts(Bytes parts, LongValue* value) {
-  for (std::size_t at = 0; at < parts.size(); at += kValuePartBytes)
-    value->checksum = value->checksum * 31 + block_hash(parts.substr(at, kValuePartBytes));
-  value->bytes += parts.size();
-}
-
 bool refers_to(const Value& v, Bytes bytes) {
   if (!v.reference) return false;
   LongValue value{LongValue::of(v.bytes)->id};
-  count_parts(bytes, &value);
+  value.count(bytes);
   return value.reference() == v.bytes;
 }
 
@@ -87,7 +81,7 @@ Failure SideTable::append(LongValue* value, Bytes claim, Bytes parts, bool last)
     const Failure f = append(value, claim, parts.substr(0, half), false);
     return f ? f : append(value, claim, parts.substr(half), last);
   }
-  if (!failure) count_parts(parts, value);
+  if (!failure) value->count(parts);
   return failure;
 }
 
@@ -181,7 +175,7 @@ Failure SideTable::read(const Value& v, const std::function<void(Bytes)>& take) 
     });
     if (failure) return failure;
     if (gone || parts.empty()) return {Error::row_changed, {}};
-    count_parts(parts, &seen);
+    seen.count(parts);
     take(parts);
   }
   return seen.reference() == v.bytes

@@ -52,6 +52,17 @@ void order_moving_rows(std::vector<Logged>& all) {
 
 }  // namespace
 
+// Readers repeat a rebuild with the first definition that they get, so that needs the defaults of then. Null: it has.
+static meta::Tables::Pointer with_defaults_of(const meta::Tables::Pointer& earlier, meta::Table t) {
+  bool differs = false;
+  for (std::size_t i = 0; earlier && i < std::min(earlier->columns.size(), t.columns.size()); i++) {
+    const meta::Column& then = earlier->columns[i];
+    if (std::exchange(t.columns[i].default_value, then.default_value) != then.default_value) differs = true;
+    t.columns[i].now_by_default = then.now_by_default;
+  }
+  return differs && !meta::check_definition(t) ? std::make_shared<const meta::Table>(std::move(t)) : nullptr;
+}
+
 BatchBuilder::BatchBuilder(std::vector<std::string> names, const std::vector<meta::Table>& known)
     : names_(std::move(names)), first_(known.empty()) {
   for (const meta::Table& t : known) {
@@ -77,7 +88,10 @@ bool BatchBuilder::remember(const meta::Tables::Pointer& t) {
   auto shape = store::RowShape::make(*t);
   if (!shape) return false;
   Followed& f = tables_[t->id];
-  if (!f.table && t->since != 0) rebuilds_.emplace(t->since, t->id);
+  if (!f.table && t->since != 0) {
+    rebuilds_.emplace(t->since, t->id);
+    f.rebuilt = t;
+  }
   if (f.table && meta::same_definition(*f.table->definition, *t)) return false;
   retired_.push_back(std::exchange(f.table, std::make_shared<Table>(Table{t, std::move(*shape)})));
   f.announced = false;
@@ -113,6 +127,10 @@ void BatchBuilder::announce(Followed& f, Epoch epoch, Batch* batch) {
       announce(other, epoch, batch);
   }
   f.known_as = t.name;
+  if (const auto first = with_defaults_of(std::exchange(f.rebuilt, nullptr), t)) {
+    retired_.push_back(std::make_shared<Table>(Table{first, *store::RowShape::make(*first)}));
+    batch->changes.push_back({.operation = Operation::define, .table = retired_.back().get(), .epoch = epoch});
+  }
   batch->changes.push_back({.operation = Operation::define, .table = f.table.get(), .epoch = epoch});
 }
 

@@ -68,7 +68,8 @@ class BatchBuilder {
  private:
   struct Followed {
     std::shared_ptr<const Table> table;
-    std::string known_as;  // by its last announcement
+    std::string known_as;           // by its last announcement
+    meta::Tables::Pointer rebuilt;  // as it was first seen after its rebuild, until that is announced
     bool announced = false;
     bool replaced = false;
   };

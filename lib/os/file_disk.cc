@@ -207,7 +207,7 @@ Failure FileDisk::Impl::adopt() {
       }
       continue;
     }
-    if (files[n] && !empty) continue;  // its header is damaged: kept as it is until it is entered anew
+    if (!empty) continue;  // start() makes a missing one; a damaged header stays until the file is entered anew
     if (Failure f = make_file(n)) return f;
   }
   auto names = list_directory(options.directory);
@@ -230,7 +230,7 @@ Result<std::unique_ptr<FileDisk>> FileDisk::open(FileDiskOptions options) {
   if (Failure f = impl->look(&found)) return f;
   if (Failure f = impl->adopt()) return f;
   for (std::uint32_t n = 0; n < impl->files.size(); n++) {  // what recovery reads must be durable
-    if (::fdatasync(impl->files[n].get()) != 0) return os_failure("sync", impl->redo_path(n), errno);
+    if (impl->files[n] && ::fdatasync(impl->files[n].get()) != 0) return os_failure("sync", impl->redo_path(n), errno);
   }
   impl->ahead = std::make_unique<ReadAhead>();
   return std::unique_ptr<FileDisk>(new FileDisk(std::move(impl)));
@@ -304,6 +304,7 @@ store::Disk::Inventory FileDisk::list() {
   std::ranges::sort(i.checkpoints);
   std::ranges::sort(i.spills);
   store::find_redo_range(layout(), impl_->headers, &i);
+  i.next_lost = i.redo_end != 0 && impl_->headers[layout().file_of(i.redo_end)].layout.files == 0;
   impl_->ring_begin = i.ring_begin;
   return i;
 }
@@ -317,6 +318,12 @@ void FileDisk::start(std::uint64_t keep, std::uint64_t end) {
   impl_->end = impl_->fresh_at = end;
   impl_->durable = impl_->written = end;
   impl_->reading.reset();
+  for (std::uint32_t n = 0; n < impl_->files.size(); n++) {
+    if (impl_->files[n]) continue;
+    Failure f = impl_->make_file(n);
+    if (!f) f = sync_directory(impl_->options.directory);
+    if (f) impl_->fail(std::move(f));
+  }
   for (const Fd& file : impl_->files) DirectAppender::use(file.get());
   for (std::uint32_t n = 0; n < impl_->files.size(); n++) impl_->places.emplace_back(impl_->redo_path(n));
   if (Failure f = impl_->remove_spills_beyond(end, list().spills)) impl_->fail(std::move(f));

@@ -58,6 +58,7 @@ class DiskReader {
     std::uint64_t ring_begin = 0;              // what lies before is in spills
     std::vector<std::uint64_t> spills{};       // their first positions, ascending
     std::vector<std::uint64_t> checkpoints{};  // finished ones, ascending
+    bool next_lost = false;                    // the ring's file after redo_end is missing, or has a damaged header
     std::vector<std::string> notes{};          // what looked wrong, one sentence each
   };
 

@@ -11,6 +11,7 @@
 #include <string>
 
 #include "base/bytes.h"
+#include "base/hash.h"
 #include "env/limits.h"
 
 namespace ndb::store {
@@ -21,6 +22,11 @@ struct LongValue {
   std::uint64_t id = 0, bytes = 0, checksum = 0;
 
   std::uint64_t parts() const { return (bytes + limits::kValuePartBytes - 1) / limits::kValuePartBytes; }
+  void count(Bytes next_parts) {
+    for (std::size_t at = 0; at < next_parts.size(); at += limits::kValuePartBytes)
+      checksum = checksum * 31 + block_hash(next_parts.substr(at, limits::kValuePartBytes));
+    bytes += next_parts.size();
+  }
   std::string reference() const {
     return std::string(kReferenceMark).append(reinterpret_cast<const char*>(this), sizeof *this);
   }

@@ -173,6 +173,12 @@ Recovery::State Recovery::judge_scan() {
   report_.cut_bytes = redo_->cut_bytes();
   report_.keep = from_;
   report_.epoch = complete_upto(options_.upto);
+  // The log may have gone on in that file. Continuing it here would ruin it for the day when the file is found.
+  if (report_.epoch < options_.upto && inventory_.next_lost) {
+    std::string text = fmt::format("the redo log ends with epoch {}, but may have gone on", report_.epoch);
+    for (const std::string& n : inventory_.notes) text += "; " + n;
+    return fail({Error::os_failed, std::move(text)});
+  }
   if (options_.exactly && report_.epoch < options_.upto) {
     return fail(
         {Error::os_failed,

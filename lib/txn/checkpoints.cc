@@ -10,6 +10,7 @@
 namespace ndb::txn {
 
 namespace {
+constexpr std::uint64_t kShrinkingShare = 16;          // of DataMemory: when so much was freed, a checkpoint is due
 constexpr std::size_t kCheckpointPiece = 64u << 10;    // of rows, in one step: up to 1 ms if they are small and cold
 constexpr Time kCheckpointPause = 250 * kMicrosecond;  // between pieces, for other work
 constexpr std::size_t kCheckpointBacklog = 4u << 20;
@@ -70,6 +71,8 @@ Checkpoints::Checkpoints(Context& context, const Replicas& replicas, store::Disk
 }
 
 void Checkpoints::trim() {
+  memory_peak_ = std::max(memory_peak_, replicas_.memory_used());
+  memory_freed_ = std::max(memory_freed_, memory_peak_ - replicas_.memory_used());
   std::size_t i = finished_.size();
   while (i > 0 && !(finished_[i - 1].on_disk && finished_[i - 1].newest <= context_.catalog->durable_epoch)) i--;
   if (i == 0 || (i == 1 && kept_ == finished_[0].from)) return;  // none is usable, or this is done
@@ -86,6 +89,8 @@ void Checkpoints::trim() {
 bool Checkpoints::due(bool allowed, bool fetching) const {
   if (writing_ || finish_tag_ != 0 || finished_.size() > 1 || (full_ && context_.now < next_try_)) return false;
   if (owed() && !fetching) return true;
+  // Recovery loads rows in another order than they came in, so replaying their deletion would not free those pages.
+  if (allowed && memory_freed_ > replicas_.memory_total() / kShrinkingShare) return true;
   const std::uint64_t since = redo_.position() - redo_at_last_;
   if (spilling(fetching)) return allowed && since >= replicas_.memory_used() / kRowsPerRedo;
   const bool tight = redo_room() < marks_.roomy;
@@ -99,6 +104,7 @@ void Checkpoints::begin(Epoch flushed) {
   h.id = ++id_;
   h.from = redo_.place();
   h.complete = flushed;
+  memory_peak_ = memory_freed_ = 0;
   redo_at_last_ = redo_.position();
   writing_ = true;
   disk_.begin_checkpoint(h.id);

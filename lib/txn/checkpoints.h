@@ -115,6 +115,8 @@ class Checkpoints : private CheckpointTarget {
   std::uint64_t id_ = 1;  // of the latest that went there
   std::uint64_t finish_tag_ = 0;
   std::vector<Finished> finished_;  // ascending
+  std::uint64_t memory_peak_ = 0;   // since the last checkpoint began
+  std::uint64_t memory_freed_ = 0;  // the deepest fall below it
   std::uint64_t redo_at_last_ = 0;  // position when the last checkpoint began
   std::uint64_t kept_ = 0;          // redo from here on is still needed
   bool full_ = false;               // the last checkpoint found no space on the device

@@ -30,5 +30,5 @@ teardown_file() { [ -z "${DIR:-}" ] || stop_cluster; }
 }
 
 @test "modules change what they say, once" {
-  ansible-playbook "$BATS_TEST_DIRNAME/ansible.yml"
+  DIR=$DIR ansible-playbook "$BATS_TEST_DIRNAME/ansible.yml"
 }

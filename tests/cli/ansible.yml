@@ -64,6 +64,19 @@
           - backup_wish is changed and saved is changed and saved_again is not changed
           - saved.backup == 1 and saved_again.backup == 1 and level is not changed
 
+    - ndb.cluster.private_files: &files
+        files: [{path: "{{ lookup('env', 'DIR') }}/key", owner: "{{ lookup('pipe', 'id -un') }}", content: "{{ 'k' | b64encode }}"}]
+      check_mode: true
+      register: files_wish
+    - ndb.cluster.private_files: *files
+      register: written
+    - ndb.cluster.private_files: *files
+      register: written_again
+    - ansible.builtin.assert:
+        that:
+          - files_wish is changed and written is changed and written_again is not changed
+          - lookup('file', lookup('env', 'DIR') ~ '/key') == 'k'
+
     - ndb.cluster.nodegroup: {group: 7, state: absent}
       register: dropped
     - ndb.cluster.reorg:

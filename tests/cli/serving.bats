@@ -79,7 +79,7 @@ gone_daemon() { [ ! -e "$DIR/ndb_$1.pid" ]; }
   ndb-mgm status
   ndb-mgm stop 2 --wait
   ndb-config set DataMemory=2M --nodes=2 --accept-warnings
-  fails_with 'ndb-node: *DataMemory is too small for the rows of this node; raise it' ndb-node --ndb-nodeid=2
+  fails_with 'ndb-node: *DataMemory is too small for the rows of this node; raise it*' ndb-node --ndb-nodeid=2
   ndb-config set DataMemory=32M --nodes=2 --accept-warnings
   says 'node 2 serves' ndb-node --ndb-nodeid=2
 }

@@ -253,6 +253,18 @@ refused() { # TEXT WORDS..
   ndb-restore "$TO" --to-epoch=latest --dry-run 2>&1 | grep 'nothing that follows the backup'
 }
 
+@test "rows whose long values had just fitted come back after columns were added" {
+  ndb-sql -e "CREATE TABLE w (id INT PRIMARY KEY, b TEXT);
+    WITH RECURSIVE n(x) AS (SELECT 29900 UNION ALL SELECT x + 1 FROM n LIMIT 150) INSERT INTO w SELECT x, printf('%.*c', x, 'w') FROM n;
+    ALTER TABLE w ADD made DATETIME; ALTER TABLE w ADD state VARCHAR(20) NOT NULL DEFAULT 'published'"
+  ndb-mgm backup start --wait --to="$TO"
+  for _ in 1 2; do ndb-restore "$TO" --table=w --rename=w:w1 --format=json | jq -e '.tables[0].verified'; done
+  cmp <(rows w) <(rows w1)
+  ndb-sql -e 'UPDATE w1 SET id = -id WHERE id = 29985'
+  run ndb-restore "$TO" --table=w --rename=w:w1
+  [[ $output == *'cannot share a long value'* ]]
+}
+
 @test "a restore gives old rows the default of their rebuild, and takes a table that has lost its AUTO_INCREMENT" {
   ndb-sql -e 'CREATE TABLE c (id INT PRIMARY KEY AUTO_INCREMENT, v INT); INSERT INTO c (v) VALUES (1); ALTER TABLE c MODIFY id INT'
   ndb-mgm backup archive start --to="$TO" --lag=1 3>&-

@@ -309,6 +309,28 @@ freeze_both() { kill -STOP "$(cat "$DIR/node1.started")" "$(cat "$DIR/node2.star
   tree_state "$DIR/ndb_1_fs/w0" | diff - "$DIR/before"
 }
 
+@test "a start without the newest redo file changes nothing, so the file can be put back" {
+  REPLICAS=1 DEFAULTS=$'FragmentLogFileSize=4M\nNoOfFragmentLogFiles=16' start_mgmd 1
+  start_node 1
+  ndb-mgm wait 1 --timeout=60
+  ndb-sql -e 'CREATE TABLE w (id INT PRIMARY KEY, body CHAR(200))'
+  seq 25000 | sed 's/$/,x/' | ndb-import --table=w --durable --quiet
+  ndb-mgm shutdown --data-nodes-only
+  ends 1
+  mv "$DIR/ndb_1_fs/w0/redo.0001" "$DIR/away"
+  for _ in 1 2; do
+    start_node 1
+    ends 1
+  done
+  grep "may have gone on; .*redo.0001' is missing" "$DIR/node1.log"
+  mv "$DIR/away" "$DIR/ndb_1_fs/w0/redo.0001"
+  mv "$DIR/ndb_1_fs/w0/redo.0005" "$DIR/away" # never used
+  start_node 1
+  ndb-mgm wait 1 --timeout=60
+  ndb-sql --format=csv -e 'SELECT count(*) FROM w' | grep 25000
+  ls "$DIR/ndb_1_fs/w0/redo.0005"
+}
+
 @test "a damaged checkpoint is passed over" {
   DEFAULTS=$'FragmentLogFileSize=4M\nNoOfFragmentLogFiles=3' start_pair
   local i checkpoint

@@ -164,6 +164,15 @@ follow() { # FROM TO NAME [OPTION..]
   done
 }
 
+@test "a column that both clusters have dropped, and the source has added again, shifts no values" {
+  ndb-sql -e "CREATE TABLE m (id INT PRIMARY KEY, x INT, b INT, c INT); INSERT INTO m VALUES (1, 10, 20, 30)"
+  copy
+  for cluster in "$SOURCE" "$TARGET"; do ndb-sql -c "$cluster" -e 'ALTER TABLE m DROP COLUMN x'; done
+  ndb-sql -e 'ALTER TABLE m ADD COLUMN x INT'
+  copy || true # it may stop
+  [ "$(ndb-sql -c "$TARGET" --format=tsv -e 'SELECT b + c * 100 FROM m' | tail -n 1)" = 3020 ]
+}
+
 @test "a second cluster that was down follows swaps of rebuilt tables, and refuses swapped columns" {
   load_rows 10
   ndb-sql -e 'CREATE TABLE x (id INT PRIMARY KEY, v INT, w INT); INSERT INTO x VALUES (1, 5, 6)'

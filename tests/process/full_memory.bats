@@ -35,6 +35,18 @@ refused_and_serving() {
   refused_and_serving 'WITH RECURSIVE n(x) AS (SELECT 1 UNION ALL SELECT x + 1 FROM n LIMIT 145000) INSERT INTO i SELECT x, x, x, x, x FROM n'
 }
 
+@test "memory that deletes have freed is still free after a restart" {
+  ndb-sql -e 'CREATE TABLE a (id INT PRIMARY KEY, body CHAR(250)); CREATE TABLE b (id INT PRIMARY KEY, body CHAR(100))'
+  checkpoints() { find "$DIR/ndb_1_fs" -name 'checkpoint.*[0-9]'; }
+  while [ -z "$(checkpoints)" ] && ((++round < 100)); do seq 44000 | sed "s/$/,$round/" | ndb-import --table=a --replace --quiet; done
+  for n in $(seq 1000 1000 38000); do echo "DELETE FROM a WHERE id <= $n;"; done | ndb-sql
+  seq 40000 | sed 's/$/,x/' | ndb-import --table=b --quiet
+  small() { ndb-sql --durable -e 'DELETE FROM b WHERE id = 1' && [ -z "$(find "$DIR"/ndb_?_fs -name 'checkpoint.*' -size +7M)" ]; }
+  until_true small
+  ndb-mgm rolling-restart
+  ndb-sql -e "INSERT INTO b VALUES (-1, 'x')"
+}
+
 @test "after scattered deletes, a full cluster takes new rows" {
   ndb-sql -e 'CREATE TABLE c (id INT PRIMARY KEY, body CHAR(200))'
   run ndb-import --table=c --quiet < <(seq 100000 | sed 's/$/,x/')
