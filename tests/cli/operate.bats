@@ -173,17 +173,6 @@ CASES
   [ "$(ndb-config -q DataMemory --nodeid=1)" = 50331648 ]
 }
 
-@test "a node that has followed a rise of DataMemory needs a restart when that is taken back" {
-  before=$(ndb-config -q DataMemory --nodeid=1)
-  ndb-config set DataMemory=$((2 * before))
-  followed() { ndb-mgm show --format=json | jq -e ".nodes[0].memory_total > $before"; }
-  until_true followed
-  ndb-config set DataMemory="$before" --accept-warnings
-  ndb-mgm rolling-restart --pending --dry-run | grep DataMemory
-  ndb-mgm rolling-restart --pending
-  ndb-mgm rolling-restart --pending | grep 'nothing to do'
-}
-
 @test "live: in the running nodes alone; stored: in the configuration alone" {
   run ndb-config set --live MaxNoOfTables=300
   [ "$status" -eq 1 ]

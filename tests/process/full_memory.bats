@@ -56,3 +56,14 @@ refused_and_serving() {
   ndb-mgm rolling-restart
   ndb-reorg verify --all
 }
+
+@test "a node that has followed a rise of DataMemory needs a restart when that is taken back" {
+  before=$(ndb-config -q DataMemory --nodeid=1)
+  ndb-config set DataMemory=$((2 * before))
+  followed() { ndb-mgm show --format=json | jq -e ".nodes[0].memory_total > $before"; }
+  until_true followed
+  ndb-config set DataMemory="$before" --accept-warnings
+  ndb-mgm rolling-restart --pending --dry-run | grep DataMemory
+  ndb-mgm rolling-restart --pending
+  ndb-mgm rolling-restart --pending | grep 'nothing to do'
+}
