@@ -28,6 +28,12 @@ bool Node::serves(const meta::Node& peer) {
 void Node::give_up_files() {
   const meta::Node* self = context_.self();
   const meta::Group* group = self == nullptr ? nullptr : context_.catalog->group(self->group);
+  // Epochs become durable without a node whose group was dropped, so its checkpoint may be ahead of its log.
+  if (self != nullptr && self->group == kNoGroup && context_.catalog->started) {
+    log(env::Severity::warning, "its files are damaged, but it holds no rows: starting again with --initial");
+    context_.out->exit(kExitRestartInitial);
+    return;
+  }
   bool helped = false, hope = false;
   if (group != nullptr) {
     for (NodeId id : group->members) {
