@@ -52,7 +52,8 @@ void order_moving_rows(std::vector<Logged>& all) {
 
 }  // namespace
 
-// Readers repeat a rebuild with the first definition that they get, so that needs the defaults of then. Null: it has.
+// Readers repeat a rebuild with the first definition that they get, so it must have the defaults that the rebuild used.
+// Returns `t` with the defaults of `earlier`; null if they are the same.
 static meta::Tables::Pointer with_defaults_of(const meta::Tables::Pointer& earlier, meta::Table t) {
   bool differs = false;
   for (std::size_t i = 0; earlier && i < std::min(earlier->columns.size(), t.columns.size()); i++) {
