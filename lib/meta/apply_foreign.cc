@@ -6,6 +6,8 @@
 namespace ndb::meta::rules {
 namespace {
 
+constexpr std::uint8_t kLevelWithoutCircles = kLevelWithSpills;  // before it, two alterations could close one
+
 Failure bad_key(const Table& t, const ForeignKey& key, const std::string& why) {
   return {Error::bad_definition, fmt::format("foreign key \"{}\" of table \"{}\": {}", key.name, t.name, why)};
 }
@@ -33,24 +35,25 @@ Failure check_key(const Table& t, const ForeignKey& key, const Table& parent) {
   return {};
 }
 
+// With those that a running alteration adds, unless `committed`.
+std::set<std::string> parents_of(const Table* t, bool committed = false) {
+  if (t == nullptr) return {};
+  std::set<std::string> all = parents_of(committed ? nullptr : t->alteration.target.get());
+  for (const ForeignKey& key : t->foreign) all.insert(key.parent);
+  return all;
+}
+
 bool leads_to(const Catalog& c, const std::string& from, const std::string& to) {
   std::set<std::string> seen{from};
   for (std::vector<std::string> open{from}; !open.empty();) {
-    const Table& t = *c.table(open.back());
+    const Table* t = c.table(open.back());
     open.pop_back();
-    for (const ForeignKey& key : t.foreign) {
-      if (key.parent == to) return true;
-      if (seen.insert(key.parent).second) open.push_back(key.parent);
+    for (const std::string& parent : parents_of(t, c.feature_level < kLevelWithoutCircles)) {
+      if (parent == to) return true;
+      if (seen.insert(parent).second) open.push_back(parent);
     }
   }
   return false;
-}
-
-std::set<std::string> parents_of(const Table* t) {
-  if (t == nullptr) return {};
-  std::set<std::string> all = parents_of(t->alteration.target.get());
-  for (const ForeignKey& key : t->foreign) all.insert(key.parent);
-  return all;
 }
 
 }  // namespace

@@ -41,6 +41,21 @@ std::string free_name(const meta::Table& t, const char* kind) {
   }
 }
 
+// An index without a name is called after its columns: "email", or "email_2" if a different index has that name.
+// A repetition gets the same name, and is refused.
+std::string free_index_name(const meta::Table& t, const meta::OrderedIndex& index, bool unique) {
+  for (int n = 1;; n++) {
+    const std::string name = n == 1 ? index.name : fmt::format("{}_{}", index.name, n);
+    const auto other_ordered = [&](const meta::OrderedIndex& i) {
+      return same_name(i.name, name) && (unique || i.parts != index.parts);
+    };
+    const auto other_unique = [&](const meta::UniqueIndex& u) { return same_name(u.name, name); };
+    const bool reserved = unique && same_name("$" + name, meta::kSideSuffix);
+    if (!reserved && std::ranges::none_of(t.ordered, other_ordered) && std::ranges::none_of(t.unique, other_unique))
+      return name;
+  }
+}
+
 bool is_arithmetic(const Token& t) { return t.kind == Token::Kind::sign && t.text.find_first_of("+-*/%") == 0; }
 
 // Whether this token, perhaps in parentheses, stands next to an arithmetic operator.
@@ -175,8 +190,9 @@ Failure add_constraint(const std::string& clause, meta::Table* t) {
     const bool unique = w.take("UNIQUE");
     if (!w.take("INDEX") && !w.take("KEY") && !unique) return wrong("'" + clause + "' is no constraint");
     if (!w.is("(")) name = w.name();
-    const auto index = parse_index(name, w.rest(), *t);
+    auto index = parse_index(name, w.rest(), *t);
     if (!index) return index.failure();
+    if (name.empty()) index->name = free_index_name(*t, *index, unique);
     if (!unique) return t->ordered.push_back(*index), Failure{};
     meta::UniqueIndex u{index->name, {}};
     for (const auto& part : index->parts) u.columns.push_back(part.column);

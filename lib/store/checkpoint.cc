@@ -55,7 +55,7 @@ Bytes CheckpointWriter::step(std::size_t bytes_max) {
     out_.u32(head_.from.previous);
     out_.u32(0);
     out_.u64(head_.complete);
-    out_.u64(head_.definitions);
+    out_.u64(0);
     end_chunk(at);
   }
   const std::uint64_t full_at = work::meter.units + kStepUnits;
@@ -225,7 +225,7 @@ bool CheckpointReader::parse_head(Bytes body) {
   head_.from.previous = r.u32();
   r.u32();
   head_.complete = r.u64();
-  head_.definitions = r.u64();
+  r.u64();
   if (!r.done() || head_.id != id_) {
     fail(r.done() ? fmt::format("it is another one, number {}", head_.id) : "its head");
     return false;

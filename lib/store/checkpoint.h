@@ -30,9 +30,8 @@ struct CheckpointHead {
   static constexpr std::uint32_t kVersion = 1;
   DiskIdentity identity;
   std::uint64_t id = 0;
-  RedoPlace from;                 // replay begins here: not after any fragment's redo_position
-  Epoch complete = 0;             // the newest epoch that was complete in the log at `from`
-  std::uint64_t definitions = 0;  // fingerprint of the tables' definitions, for the caller to compare
+  RedoPlace from;      // replay begins here: not after any fragment's redo_position
+  Epoch complete = 0;  // the newest epoch that was complete in the log at `from`
 };
 struct CheckpointFragment {
   FragmentRef ref;

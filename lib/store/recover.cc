@@ -69,7 +69,6 @@ void Recovery::give_up_checkpoint(std::string why) {
 Recovery::State Recovery::choose() {
   restarts_.clear();
   gaps_.clear();
-  cuts_.clear();
   contained_.clear();
   if (candidates_.empty()) {
     if (reasons_.empty() && inventory_.redo_end == 0) {
@@ -110,8 +109,7 @@ Recovery::State Recovery::choose() {
   return State::working;
 }
 
-// Notes entries that void earlier ones. Both lists ascend in position and in limit: a later, lower limit replaces those
-// before it.
+// Notes complete epochs, and entries that void earlier ones. A restart at an earlier epoch replaces those before it.
 void Recovery::note_entry(const RedoEntry& e, std::uint64_t position) {
   if (e.kind == RedoKind::complete) {
     complete_ = std::max(complete_, e.epoch);
@@ -127,10 +125,6 @@ void Recovery::note_entry(const RedoEntry& e, std::uint64_t position) {
     restarts_.push_back({position, e.epoch});
   } else if (e.kind == RedoKind::filled) {
     gaps_.push_back({complete_, e.epoch});
-  } else if (e.kind == RedoKind::cut) {
-    std::vector<Cut>& cuts = cuts_[e.ref];
-    while (!cuts.empty() && cuts.back().sequence >= e.sequence) cuts.pop_back();
-    cuts.push_back({position, e.sequence});
   }
 }
 
@@ -237,7 +231,6 @@ Recovery::State Recovery::load(std::size_t bytes_max) {
         break;
       case CheckpointReader::Item::end:
         report_.checkpoint = checkpoint_->head().id;
-        report_.definitions = checkpoint_->head().definitions;
         work_done_ += checkpoint_->offset() - before;
         phase_ = Phase::replay;
         return State::working;
@@ -256,13 +249,7 @@ Recovery::State Recovery::load(std::size_t bytes_max) {
 bool Recovery::is_void(const RedoEntry& e, std::uint64_t position) const {
   auto restart = std::upper_bound(restarts_.begin(), restarts_.end(), position,
                                   [](std::uint64_t p, const Restart& r) { return p < r.position; });
-  if (restart != restarts_.end() && e.epoch > restart->epoch) return true;
-  if (e.kind != RedoKind::record || cuts_.empty()) return false;
-  auto cuts = cuts_.find(e.ref);
-  if (cuts == cuts_.end()) return false;
-  auto cut = std::upper_bound(cuts->second.begin(), cuts->second.end(), position,
-                              [](std::uint64_t p, const Cut& c) { return p < c.position; });
-  return cut != cuts->second.end() && e.sequence > cut->sequence;
+  return restart != restarts_.end() && e.epoch > restart->epoch;
 }
 
 Failure Recovery::replay_entry(const RedoEntry& e, std::uint64_t position) {

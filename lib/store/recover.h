@@ -7,7 +7,7 @@
 // later entries make void, then to replay.
 //
 // An entry is replayed when it is at or after its fragment's position in the checkpoint, its epoch is not later than
-// the one recovered to, and no later entry voids it: a restart at an earlier epoch, or a cut of its fragment before it.
+// the one recovered to, and no later restart at an earlier epoch voids it.
 // A node that was filled by its peers has no complete epoch between the one at which it had restarted and the one in
 // which it was filled: such a log is recovered to the former, and to none in between.
 //
@@ -73,9 +73,8 @@ class Recovery {
 
   // What was done, when State::done.
   struct Report {
-    bool empty = false;            // there was nothing: neither a checkpoint nor redo
-    std::uint64_t checkpoint = 0;  // the one used; 0 = none
-    std::uint64_t definitions = 0;
+    bool empty = false;                      // there was nothing: neither a checkpoint nor redo
+    std::uint64_t checkpoint = 0;            // the one used; 0 = none
     Epoch epoch = 0;                         // recovered to the end of it
     RedoPlace keep;                          // for Disk::start, until the next checkpoint
     std::uint64_t end = 0;                   // of the log: for Disk::start and RedoWriter
@@ -110,11 +109,6 @@ class Recovery {
     std::uint64_t position;
     Epoch epoch;
   };
-  struct Cut {
-    std::uint64_t position;
-    Sequence sequence;
-  };
-
   struct Gap {
     Epoch from, to;  // epochs between these are not complete
   };
@@ -137,7 +131,6 @@ class Recovery {
   Epoch complete_ = 0;
   std::vector<Restart> restarts_;                   // ascending positions; made so that epochs ascend too
   std::vector<Gap> gaps_;                           // ascending
-  std::map<FragmentRef, std::vector<Cut>> cuts_;    // the same with sequences
   std::map<FragmentRef, std::uint64_t> contained_;  // by fragment: entries before this position are in the checkpoint
   std::uint64_t work_done_ = 0, work_all_ = 0;
   Report report_;

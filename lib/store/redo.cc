@@ -255,8 +255,6 @@ std::string_view redo_kind_name(RedoKind k) {
       return "created";
     case RedoKind::dropped:
       return "dropped";
-    case RedoKind::cut:
-      return "cut";
     case RedoKind::restart:
       return "restart";
     case RedoKind::filled:

@@ -31,7 +31,6 @@ enum class RedoKind : std::uint8_t {
   complete = 2,  // `epoch` and those before are complete in this log: no later entry belongs to them
   created = 3,   // from here on the fragment exists and is empty: earlier entries about it are void
   dropped = 4,   // ... does not exist any more
-  cut = 5,       // records of the fragment with a greater sequence, before this entry, are void
   restart = 6,   // the node restarted at the end of `epoch`: records of later epochs before this entry are void
   filled = 7,    // the rows that it had missed came from its peers, logged as of `epoch`: the epochs between the last
                  // complete one and this one are not in the log one by one
@@ -109,7 +108,6 @@ class RedoWriter {
   }
   void created(const FragmentRef& ref, Epoch epoch) { add(RedoKind::created, ref, 0, epoch, {}); }
   void dropped(const FragmentRef& ref, Epoch epoch) { add(RedoKind::dropped, ref, 0, epoch, {}); }
-  void cut(const FragmentRef& ref, Sequence sequence, Epoch epoch) { add(RedoKind::cut, ref, sequence, epoch, {}); }
   void restarted(Epoch recovered) { add(RedoKind::restart, {}, 0, recovered, {}); }
   void filled(Epoch upto) { add(RedoKind::filled, {}, 0, upto, {}); }
 

@@ -24,33 +24,6 @@ std::uint64_t checkpoint_after(const store::RedoLayout& l, std::uint64_t memory_
 }
 }  // namespace
 
-// ---- one checkpoint
-
-store::Fragment* CheckpointJob::next(store::CheckpointFragment* f, Writer& state) {
-  Replica* r = replicas_.next(&cursor_);
-  if (r == nullptr) return nullptr;
-  *f = {r->ref, r->committed, redo_.position()};
-  encode_state(*r, state);
-  return &r->rows;
-}
-
-bool CheckpointJob::step(const Context& context) {
-  if (context.now < next_piece_) return true;
-  next_piece_ = context.now + kCheckpointPause;
-  if (!target_.failed()) {
-    if (target_.ready()) {
-      const Bytes piece = writer_.step(kCheckpointPiece);
-      if (!piece.empty()) target_.write(piece);
-    }
-    if (!writer_.scanned()) return true;
-    target_.write(writer_.end(context.epoch));
-  }
-  target_.end(writer_.head(), context.epoch);
-  return false;
-}
-
-// ---- all of them
-
 Checkpoints::Checkpoints(Context& context, const Replicas& replicas, store::Disk& disk,
                          const store::DiskIdentity& identity, const store::RedoWriter& redo, DiskTags& tags,
                          const store::Recovery::Report& recovered)
@@ -87,7 +60,7 @@ void Checkpoints::trim() {
 }
 
 bool Checkpoints::due(bool allowed, bool fetching) const {
-  if (writing_ || finish_tag_ != 0 || finished_.size() > 1 || (full_ && context_.now < next_try_)) return false;
+  if (writer_ || finish_tag_ != 0 || finished_.size() > 1 || (full_ && context_.now < next_try_)) return false;
   if (owed() && !fetching) return true;
   // Recovery loads rows in another order than they came in, so replaying their deletion would not free those pages.
   if (allowed && memory_freed_ > replicas_.memory_total() / kShrinkingShare) return true;
@@ -104,11 +77,12 @@ void Checkpoints::begin(Epoch flushed) {
   h.id = ++id_;
   h.from = redo_.place();
   h.complete = flushed;
-  memory_peak_ = memory_freed_ = 0;
+  memory_peak_ = 0;
+  freed_before_ = std::exchange(memory_freed_, 0);
   redo_at_last_ = redo_.position();
-  writing_ = true;
   disk_.begin_checkpoint(h.id);
-  start(h, *this);
+  cursor_ = {};
+  writer_.emplace(h, static_cast<Source&>(*this));
   if (spills_.full() && !std::exchange(advised_, true)) {
     context_.log(env::Severity::warning,
                  "the disk has too little room for the redo log to spill, so heavy writing waits for checkpoints");
@@ -136,34 +110,36 @@ void Checkpoints::spill(bool fetching) {
   if (spilling(fetching)) spills_.step(2 * replicas_.memory_used() * identity_.workers);
 }
 
-void Checkpoints::start(const store::CheckpointHead& head, CheckpointTarget& target) {
-  jobs_.push_back(std::make_unique<CheckpointJob>(head, replicas_, redo_, target));
+store::Fragment* Checkpoints::next(store::CheckpointFragment* f, Writer& state) {
+  Replica* r = replicas_.next(&cursor_);
+  if (r == nullptr) return nullptr;
+  *f = {r->ref, r->committed, redo_.position()};
+  encode_state(*r, state);
+  return &r->rows;
 }
 
 void Checkpoints::step() {
-  std::erase_if(jobs_, [&](const std::unique_ptr<CheckpointJob>& job) { return !job->step(context_); });
+  if (!writer_ || context_.now < next_piece_) return;
+  next_piece_ = context_.now + kCheckpointPause;
+  if (disk_.out_of_room()) return finish();  // the disk will answer that it is not complete
+  if (disk_.checkpoint_backlog() < kCheckpointBacklog) {
+    const Bytes piece = writer_->step(kCheckpointPiece);
+    if (!piece.empty()) disk_.write_checkpoint(id_, piece);
+  }
+  if (!writer_->scanned()) return;
+  disk_.write_checkpoint(id_, writer_->end(context_.epoch));
+  finish();
 }
 
 void Checkpoints::forget(const FragmentRef& ref) {
-  for (const auto& job : jobs_) job->forget(ref);
+  if (writer_) writer_->forget(ref);
 }
 
-Time Checkpoints::wake() const {
-  Time t = kNever;
-  for (const auto& job : jobs_) t = std::min(t, job->next_piece());
-  return t;
-}
-
-// ---- the disk, as their target
-
-bool Checkpoints::ready() { return disk_.checkpoint_backlog() < kCheckpointBacklog; }
-void Checkpoints::write(Bytes piece) { disk_.write_checkpoint(id_, piece); }
-
-void Checkpoints::end(const store::CheckpointHead& head, Epoch newest) {
-  writing_ = false;
+void Checkpoints::finish() {
   finish_tag_ = tags_.take();
-  disk_.finish_checkpoint(head.id, finish_tag_);
-  finished_.push_back({head.id, head.from.position, newest, false});
+  disk_.finish_checkpoint(id_, finish_tag_);
+  finished_.push_back({id_, writer_->head().from.position, context_.epoch, false});
+  writer_.reset();
 }
 
 bool Checkpoints::on_disk(std::uint64_t tag, bool no_room) {
@@ -181,12 +157,13 @@ bool Checkpoints::on_disk(std::uint64_t tag, bool no_room) {
   return true;
 }
 
-// The device is full. The previous checkpoint and the redo log after it stay as they are. The next checkpoint begins
-// when the ring calls for it, as this one did.
+// The device is full. The previous checkpoint and the redo log after it stay as they are. Whatever called for this
+// checkpoint calls for the next one.
 void Checkpoints::give_up() {
   NDB_PROBE("txn.checkpoint_without_room");
   finished_.pop_back();
   redo_at_last_ = finished_.empty() ? kept_ : finished_.back().from;
+  memory_freed_ = std::max(memory_freed_, freed_before_);
   full_ = true;
   next_try_ = context_.now + kCheckpointRetry;
   if (told_full_ != 0 && context_.now - told_full_ < kTellFull) return;

@@ -83,8 +83,6 @@ class Persistence {
   // The epoch that must be durable before a checkpoint frees redo; 0 = none.
   Epoch checkpoint_epoch() const { return checkpoints_ ? checkpoints_->wanted_epoch() : 0; }
   Time wake() const { return checkpoints_ ? checkpoints_->wake() : kNever; }
-  // Null: the redo log does not run.
-  Checkpoints* checkpoints() { return checkpoints_.get(); }
 
  private:
   void begin_recovery(store::RecoverySink& sink);

@@ -94,6 +94,14 @@ numbers() { # TABLE ROWS
   gives 'SELECT count(*) FROM shop' 3
 }
 
+@test "an index without a name finds a free one" {
+  sql 'CREATE TABLE named (id INT PRIMARY KEY, a INT, side INT UNIQUE, note TEXT, INDEX (a));
+    ALTER TABLE named RENAME COLUMN a TO b; ALTER TABLE named ADD a INT; ALTER TABLE named ADD INDEX (a);
+    ALTER TABLE named ADD UNIQUE (a)'
+  refused 'ALTER TABLE named ADD INDEX (a)' a_2
+  sql 'DROP INDEX a_2 ON named; DROP INDEX a_3 ON named; DROP INDEX side_2 ON named; DROP TABLE named'
+}
+
 @test "AUTO_INCREMENT never gives a number twice, and CHECK holds for every writer" {
   sql 'CREATE TABLE a (id INT PRIMARY KEY AUTO_INCREMENT, n INT CHECK (n > 0), at DATETIME NOT NULL DEFAULT CURRENT_TIMESTAMP)'
   gives 'INSERT INTO a (n) VALUES (1), (1); SELECT last_insert_rowid()' 2

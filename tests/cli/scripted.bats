@@ -7,11 +7,8 @@ setup() {
   export XDG_STATE_HOME=$PWD
   mode=deaf
   [[ $BATS_TEST_DESCRIPTION == stock* ]] && mode=stock
-  if [[ $BATS_TEST_DESCRIPTION == recorded* ]]; then
-    recorded=${NDB_MGM_DIALOGUES:-$BATS_TEST_DIRNAME/../../../shared/fixtures/mgm}
-    [ -d "$recorded" ] || skip "no recorded dialogues at '$recorded' (NDB_MGM_DIALOGUES says where)"
-    mode=recorded:$recorded
-  fi
+  recorded=$BATS_TEST_DIRNAME/../fixtures/dialogues
+  [[ $BATS_TEST_DESCRIPTION == recorded* ]] && mode=recorded:$recorded
   start_server "$mode"
 }
 teardown() { stop_server; }

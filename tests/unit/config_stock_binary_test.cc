@@ -1,7 +1,6 @@
 #include <catch2/catch.hpp>
 #include <cstring>
 #include <fstream>
-#include <iostream>
 #include <sstream>
 
 #include "base/prng.h"
@@ -43,18 +42,16 @@ std::string fixture(const std::string& name) {
   return from_base64(*text);
 }
 
-// The recorded dialogues of NDB's own server, which are not part of the project. Empty where they
-// are not there.
 std::string recorded(const std::string& name) {
-  const auto text = read_file(project_file("../shared/fixtures/mgm/" + name));
-  if (!text) std::cout << "skipped: ../shared/fixtures/mgm/" << name << " is not there\n";
-  return text.value_or("");
+  const auto text = read_file(project_file("tests/fixtures/dialogues/" + name));
+  REQUIRE(text);
+  return *text;
 }
 
 std::string recorded_config(const std::string& name) {
   const std::string text = recorded(name);
   const auto at = text.find("Transfer-Encoding: base64");
-  if (at == std::string::npos) return {};
+  REQUIRE(at != std::string::npos);
   const auto begin = text.find("\n\n", at) + 2;
   return from_base64(text.substr(begin, text.find("\n\n", begin) - begin));
 }
@@ -147,7 +144,6 @@ TEST_CASE("a configuration that NDB's server sent") {
   for (const char* name : {"show.txt", "config-query.txt"}) {
     INFO(name);
     const std::string bytes = recorded_config(name);
-    if (bytes.empty() || ini.empty()) continue;
     const Result<Config> r = decode_config(bytes);
     INFO(r.failure().sentence());
     REQUIRE(r.ok());
@@ -185,7 +181,6 @@ TEST_CASE("a configuration that NDB's server sent") {
 
 TEST_CASE("the stock queries give what NDB's ndb_config printed") {
   const std::string bytes = recorded_config("config-query.txt");
-  if (bytes.empty()) return;
   const Config c = *decode_config(bytes);
   auto first_line = [](const std::string& s) { return s.substr(0, s.find("\nexit") + 1); };
   Query q;

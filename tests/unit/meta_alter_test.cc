@@ -171,3 +171,18 @@ TEST_CASE("a truncated table is another one; one that moves has to wait") {
   CHECK(s.c.table("t")->ordered.size() == 2);
   s.ok(alter(Alter::truncate));
 }
+
+TEST_CASE("foreign keys that are added at the same time close no circle") {
+  Story s = small_cluster();
+  s.ok(RaiseLevel{kNewestLevel});
+  const auto refers = [](Table t, std::string parent) {
+    t.foreign = {{"f", t.primary_key, std::move(parent), {}}};
+    return t;
+  };
+  for (const char* name : {"a", "c"}) s.ok(s.create(name));
+  s.ok(CreateTable{refers(s.create("b").table, "c")});
+  s.ok(CreateTable{refers(s.create("d").table, "a")});
+  s.ok(RedefineTable{refers(*s.c.table("a"), "b")});
+  REQUIRE(s.c.table("a")->alteration.target);
+  CHECK_THAT(s.refused(Error::bad_definition, RedefineTable{refers(*s.c.table("c"), "d")}), Catch::Contains("circle"));
+}

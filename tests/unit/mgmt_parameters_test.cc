@@ -1,7 +1,5 @@
 // Every parameter there is: known as NDB's documentation has it, written and read in both languages, shown so that
 // nothing changes when it is applied again, and warned about when nobody obeys it.
-#include <cstdlib>
-#include <filesystem>
 #include <fstream>
 #include <set>
 #include <sstream>
@@ -222,17 +220,8 @@ TEST_CASE("every parameter: what a server shows can be applied, and changes noth
   }
 }
 
-// Where the documentation's table of parameters is at hand (NDB_PARAMETER_FACTS, else ../shared/facts).
 TEST_CASE("every parameter of NDB's documentation is known, with type, default, range and restart type") {
-  namespace fs = std::filesystem;
-  const char* told = std::getenv("NDB_PARAMETER_FACTS");
-  const fs::path path =
-      told != nullptr ? fs::path(told) : fs::path(NDB_PROJECT_DIR) / "../shared/facts/config-parameters.tsv";
-  std::ifstream in(path);
-  if (!in) {
-    WARN("no table of parameters at " << path << ": nothing is compared");
-    return;
-  }
+  std::ifstream in(NDB_PROJECT_DIR "/tests/fixtures/ndb-parameters.tsv");
   // Differs on purpose.
   const std::set<std::string> kOurs = {
       "ndbd HostName restart",

@@ -1,7 +1,5 @@
 // Recorded dialogues between stock clients and a stock server, replayed to ours: every reply must have the recorded
-// header, the recorded keys in the recorded order, and the recorded kind of result. The recordings are not part of the
-// sources: NDB_MGM_DIALOGUES, else ../shared/fixtures/mgm, says where they are.
-#include <cstdlib>
+// header, the recorded keys in the recorded order, and the recorded kind of result.
 #include <filesystem>
 #include <fstream>
 #include <sstream>
@@ -14,11 +12,6 @@ using namespace ndb::test;
 namespace {
 
 namespace fs = std::filesystem;
-
-fs::path recordings() {
-  const char* told = std::getenv("NDB_MGM_DIALOGUES");
-  return told != nullptr ? fs::path(told) : fs::path(NDB_PROJECT_DIR "/../shared/fixtures/mgm");
-}
 
 std::string read(const fs::path& p) {
   std::ifstream in(p);
@@ -76,11 +69,7 @@ const std::map<std::string, std::string> kDifferent = {
 }  // namespace
 
 TEST_CASE("recorded dialogues with stock clients get replies of the recorded shape") {
-  const fs::path folder = recordings();
-  if (!fs::is_directory(folder)) {
-    WARN("no recorded dialogues at '" << folder.string() << "': nothing is compared");
-    return;
-  }
+  const fs::path folder = NDB_PROJECT_DIR "/tests/fixtures/dialogues";
   std::size_t compared = 0;
   const std::string config = read(folder / "config-after.ini");
   std::vector<fs::path> files;

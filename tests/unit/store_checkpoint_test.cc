@@ -54,7 +54,6 @@ struct World : CheckpointWriter::Source {
     h.id = 4;
     h.from = {50, 6, 7};
     h.complete = 8;
-    h.definitions = 9;
     return h;
   }
   void finish() {
@@ -120,7 +119,6 @@ TEST_CASE("checkpoint: everything is read back, and each step is bounded") {
   REQUIRE(r.head().from.life == 6);
   REQUIRE(r.head().from.previous == 7);
   REQUIRE(r.head().complete == 8);
-  REQUIRE(r.head().definitions == 9);
   REQUIRE(r.end().newest == 12);
   const Read all = read(w.disk);
   REQUIRE(!all.failure);

@@ -419,7 +419,7 @@ TEST_CASE("recovery: damage that nothing makes up for is refused with its place"
   REQUIRE(s.failure.text.find("damaged") != std::string::npos);
 }
 
-TEST_CASE("recovery: what a cut or an earlier restart made void stays so") {
+TEST_CASE("recovery: what an earlier restart made void stays so") {
   Scene s;
   const auto r = s.recover(6);  // the node comes back at epoch 6 although its log reaches to 10
   s.disk.start(r.keep.position, r.end);
@@ -428,8 +428,6 @@ TEST_CASE("recovery: what a cut or an earlier restart made void stays so") {
   Writer w;
   w.put(Record{30, 3000});
   redo.record({5, 0}, 7, 11, w.view());
-  redo.record({5, 0}, 8, 11, w.view());
-  redo.cut({5, 0}, 7, 11);
   w.clear();
   w.put(Record{31, 3100});
   redo.record({5, 0}, 8, 12, w.view());

@@ -77,7 +77,6 @@ TEST_CASE("redo: what was written is read, entry by entry") {
   log.begin(0, 0, 5);
   log.writer->created({7, 3}, 1);
   log.writer->record({7, 3}, 1, 2, "first");
-  log.writer->cut({7, 3}, 1, 2);
   log.writer->complete(2);
   log.writer->dropped({7, 3}, 3);
   log.writer->restarted(2);
@@ -102,7 +101,7 @@ TEST_CASE("redo: what was written is read, entry by entry") {
   REQUIRE(e.sequence == 1);
   REQUIRE(e.epoch == 2);
   REQUIRE(e.record == "first");
-  for (RedoKind k : {RedoKind::cut, RedoKind::complete, RedoKind::dropped, RedoKind::restart}) {
+  for (RedoKind k : {RedoKind::complete, RedoKind::dropped, RedoKind::restart}) {
     REQUIRE(next_redo_entry(b.entries, &e));
     REQUIRE(e.kind == k);
   }

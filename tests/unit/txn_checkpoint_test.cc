@@ -1,6 +1,5 @@
 #include <catch2/catch.hpp>
 
-#include "store/checkpoint.h"
 #include "unit/txn_world.h"
 
 using namespace ndb;
@@ -47,51 +46,7 @@ struct BriskDisk : store::Disk {
   Failure failure() const override { return {}; }
 };
 
-// A checkpoint that goes elsewhere, as a backup will.
-struct Copy : txn::CheckpointTarget {
-  std::string bytes;
-  bool ended = false;
-  bool ready() override { return true; }
-  bool failed() override { return false; }
-  void write(Bytes piece) override { bytes += piece; }
-  void end(const store::CheckpointHead&, Epoch) override { ended = true; }
-};
-
 }  // namespace
-
-TEST_CASE("several checkpoints run at once, each at its own pace to its own place") {
-  BriskDisk disk;
-  World w({1, 2});
-  w.make_table();
-  w.step(1, [&](txn::Worker& x) {
-    x.persistence().attach_disk(disk, {1, 1, 0, 1}, 7);
-    while (!x.recover_some()) {
-    }
-  });
-  constexpr std::int32_t kRows = 6000;
-  for (std::int32_t i = 0; i < kRows; i++) w.send({{wire::Op::write, i, i}});
-  std::vector<Copy> copies(3);
-  auto begin = [&](std::size_t i) {
-    store::CheckpointHead head;
-    head.id = 100 + i;
-    w.step(1, [&](txn::Worker& x) { x.persistence().checkpoints()->start(head, copies[i]); });
-  };
-  auto all_ended = [&] { return copies[0].ended && copies[1].ended && copies[2].ended; };
-  begin(0);
-  for (int step = 0; step < 1000 && !all_ended(); step++) {
-    w.step(1, [](txn::Worker& x) { x.persistence().checkpoint_step(true); });
-    w.pass_time(10 * kMillisecond);
-    if (step < 2) begin(static_cast<std::size_t>(step) + 1);
-  }
-  REQUIRE(all_ended());
-  for (const Copy& c : copies) {
-    const std::string text = store::dump_checkpoint_file(c.bytes);
-    INFO(text);
-    CHECK(text.find("damaged") == std::string::npos);
-    CHECK(text.find(" rows " + std::to_string(kRows) + "\n") != std::string::npos);
-  }
-  CHECK(disk.pieces.size() > 2);  // the worker's own was under way, too
-}
 
 TEST_CASE("a checkpoint is written a piece at a time, however fast the device") {
   BriskDisk disk;
