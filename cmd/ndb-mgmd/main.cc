@@ -118,7 +118,6 @@ mgmt::ServerOptions server_options(const Options& o, const Plan& p, std::uint64_
   s.node = p.node;
   s.raft_id = raft_id;
   s.seed = os::random_seed();
-  s.unix_offset_ns = os::unix_now_ns() - os::monotonic_now();
   s.port = port;
   s.config_text = p.file_text;
   s.config_source = o.config_file;
@@ -279,7 +278,7 @@ void secure(const Options& o, Plan* p) {
     refuse(f);
   if (Failure f = p->web ? o.security.check_address(p->web->first) : Failure{}) refuse(f);
   if (Failure f = o.security.check_address(p->bind)) {
-    if (!o.bind_address.empty()) refuse(f);
+    if (!o.bind_address.empty() || f.error != Error::tls_failed) refuse(f);
     std::cerr << "ndb-mgmd: warning: " << f.sentence() << "\n";
     p->bind = "127.0.0.1";
   }

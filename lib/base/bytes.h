@@ -122,6 +122,11 @@ class Writer {
     size_ = n;
   }
   void clear() noexcept { size_ = 0; }
+  // Keeps the first n bytes, and frees all other memory. REQUIRES: 0 < n <= size().
+  void shrink(std::size_t n) {
+    buffer_.reset(static_cast<char*>(std::realloc(buffer_.release(), n)));
+    size_ = capacity_ = n;
+  }
   std::size_t size() const noexcept { return size_; }
   std::size_t capacity() const noexcept { return capacity_; }
   bool empty() const noexcept { return size_ == 0; }

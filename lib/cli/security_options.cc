@@ -72,7 +72,10 @@ Failure ServerSecurity::use_certificate(NodeId id, bool management, bool require
 Failure ServerSecurity::check_address(const std::string& host) const {
   if (insecure || os::Credentials::of_process()) return {};
   const auto is_loopback = [](const os::SocketAddress& a) { return config::loopback_host(os::host_text(a)); };
-  if (!host.empty() && std::ranges::all_of(*os::look_up(host, 0), is_loopback)) return {};
+  if (!host.empty()) {
+    const auto found = os::look_up(host, 0);
+    if (!found || std::ranges::all_of(*found, is_loopback)) return found.failure();
+  }
   return {
       Error::tls_failed,
       fmt::format(

@@ -48,6 +48,7 @@ void CatalogFetcher::on_source_up(Time now, env::LinkId link, env::Outbox& out) 
     return;
   }
   management_ = Management::asking;
+  management_since_ = now;
   management_link_ = link;
   management_text_.clear();
   bool data_node = false;
@@ -96,14 +97,13 @@ void CatalogFetcher::look_for_catalog(Time now, env::Outbox& out) {
       if (node.type == meta::NodeType::data && node.state == meta::NodeState::in_sync) links_.up(id, now, out);
     }
   }
-  if (management_ != Management::idle && now - management_since_ > limits::kConnectTimeout) {
+  if (management_ == Management::asking && now - management_since_ > limits::kConnectTimeout) {
     finish_management(now, out, "the management server does not answer");
   }
   bool data_node = false;
   const Endpoint* source = catalog_source(&data_node);
   if (source != nullptr && management_ == Management::idle) {
     management_ = Management::connecting;
-    management_since_ = now;
     out.connect(kSourceTag, source->host, source->port, !data_node);
   }
   next_refresh_ = now + limits::kConnectRetry;

@@ -9,10 +9,15 @@ Result<std::shared_ptr<Cluster>> Cluster::connect(ClientOptions options, const M
   auto core = std::make_shared<detail::Core>(std::move(options), make_host);
   const Time deadline = core->now() + timeout;
   std::string trouble;
-  const bool ok = core->wait(deadline, [&] {
+  const auto connected = [&] {
     trouble = core->machine().trouble();
     return core->machine().catalog() != nullptr;
-  });
+  };
+  bool ok = core->wait(deadline, connected);
+  // An attempt that has not failed by now still looks its host up, and the first name server is down.
+  constexpr Time kSecondNameServer = 6 * kSecond;
+  if (!ok && trouble.empty() && timeout > limits::kConnectTimeout)
+    ok = core->wait(deadline + kSecondNameServer, connected);
   if (!ok) return Failure{Error::unreachable, trouble.empty() ? "nobody answers" : trouble};
   return std::shared_ptr<Cluster>(new Cluster(std::move(core)));
 }

@@ -223,6 +223,7 @@ View last_restart(const meta::Catalog& c);
 class Cluster : public std::enable_shared_from_this<Cluster> {
  public:
   // Waits until the catalog is known. unreachable: the sentence says which server did not answer.
+  // A slow look-up of the first server's name may add six seconds.
   static Result<std::shared_ptr<Cluster>> connect(ClientOptions options, const MakeHost& make_host,
                                                   Time timeout = 10 * kSecond);
   ~Cluster();

@@ -30,7 +30,7 @@ struct ClientOptions {
   std::shared_ptr<const meta::Catalog> catalog;  // when it is known already
   std::uint32_t slots = 1024;                    // at most limits::kClientSlotsMax
   Time deadline = limits::kClientDeadline;
-  std::size_t portion_bytes = limits::kReadBytesMax;       // of a large request (portion.h)
+  std::size_t portion_bytes = limits::kReadBytesMax / 2;   // of a large request (portion.h)
   bool replays = false;                                    // it restores or replicates: Intent::replay (write_plan.h)
   bool (*is_local)(const std::string& address) = nullptr;  // fully replicated tables are read from such a node's group
   // Fail earlier when the primary of a row cannot be reached for so long; for two fifths of it when all members of its

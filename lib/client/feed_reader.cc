@@ -174,6 +174,7 @@ bool FeedReader::read_log(Source& s, WorkerId worker, Time now, ClientMachine& m
   Writer w;
   w.u64(log.position = wanted->position);
   w.u32(wanted->bytes);
+  w.u8(meta::kNewestLevel);
   log.call = m.calls().start({s.node(), worker, wire::Type::redo_read, std::string(w.view())});
   return true;
 }

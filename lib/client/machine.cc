@@ -16,7 +16,7 @@ void ClientMachine::step(Time now, const env::Event& event, env::Outbox& out) {
   // A Lamport clock, as in a node: a request after an answer is never in an earlier epoch than that answer.
   if (event.kind == env::EventKind::frame && event.epoch > epoch_) epoch_ = event.epoch;
   out.epoch = std::max(out.epoch, epoch_);
-  unix_ms_ = out.unix_ms(now);
+  unix_offset_ = out.unix_offset;
   if (!fetcher_.on_source_event(now, event, out)) on_event(now, event, out);
   if ((event.kind == env::EventKind::no_link || event.kind == env::EventKind::link_down) && !event.data.empty())
     context_.trouble = fmt::format("no TLS with a server: {}", event.data);

@@ -112,7 +112,7 @@ class ClientMachine : public env::Machine, private CatalogFetcher::Owner {
   // or a later one.
   Epoch epoch() const { return epoch_; }
   const ClientOptions& options() const { return context_.options; }
-  std::uint64_t unix_ms() const { return unix_ms_; }  // as of the last step
+  std::uint64_t unix_ms(Time now) const { return static_cast<std::uint64_t>((now + unix_offset_) / kMillisecond); }
 
  private:
   void on_event(Time now, const env::Event& e, env::Outbox& out);
@@ -128,7 +128,7 @@ class ClientMachine : public env::Machine, private CatalogFetcher::Owner {
   Transactions transactions_{context_, links_, scans_};
   Calls calls_{context_, links_};
   Epoch epoch_ = 0;
-  std::uint64_t unix_ms_ = 0;
+  Time unix_offset_ = 0;  // as of the last step
 };
 
 }  // namespace ndb::client

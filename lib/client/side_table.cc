@@ -44,7 +44,7 @@ std::uint64_t SideTable::new_id(std::uint64_t* now_ms) {
   detail::Core& core = *cluster_.core_;
   core.with([&](ClientMachine& m) {
     id = std::max<std::uint64_t>(1, block_hash(side_key(m.options().session, core.long_values++)));
-    *now_ms = m.unix_ms();
+    *now_ms = m.unix_ms(core.now());
     std::uint64_t& next = core.next_sweep_ms[table_.side().id()];
     due = *now_ms >= next;
     if (due) next = *now_ms + kClaimLasts_ms;

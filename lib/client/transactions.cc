@@ -138,7 +138,7 @@ bool Transactions::draw_number(Slot& s) {
 }
 
 void Transactions::drop_number(Slot& s) {
-  if (s.number != 0 && s.number < std::uint64_t{1} << 40) in_doubt_[s.number % limits::kClientWritesMax] = false;
+  if (s.number != 0 && s.number < kFirstReadNumber) in_doubt_[s.number % limits::kClientWritesMax] = false;
   s.number = 0;
 }
 

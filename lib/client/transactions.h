@@ -181,9 +181,10 @@ class Transactions {
   std::uint32_t in_use_ = 0;
   // Nodes remember outcomes by number mod kClientWritesMax: a number whose place is still in doubt is skipped.
   std::uint64_t next_number_ = 1;
-  std::uint64_t next_read_number_ = std::uint64_t{1} << 40;  // one-shots that only read leave no outcome
-  std::vector<bool> in_doubt_;                               // by number mod kClientWritesMax
-  Time earliest_try_ = kNever;                               // of pausing slots
+  static constexpr std::uint64_t kFirstReadNumber = std::uint64_t{1} << 61;  // never reached; nodes store 62 bits
+  std::uint64_t next_read_number_ = kFirstReadNumber;  // one-shots that only read leave no outcome
+  std::vector<bool> in_doubt_;                         // by number mod kClientWritesMax
+  Time earliest_try_ = kNever;                         // of pausing slots
 };
 
 }  // namespace ndb::client

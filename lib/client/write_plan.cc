@@ -31,7 +31,8 @@ WritePlan::Need WritePlan::advance() {
     findings_ = {};
     findings_.refusal = compute();
     if (request_operations_ > UINT16_MAX)
-      findings_.refusal = {Error::txn_too_large, "the write would change more than 65535 rows; change fewer at a time"};
+      findings_.refusal = {Error::txn_too_large,
+                           "the write would change more than 65535 rows; change fewer at a time, referring rows first"};
     if (findings_.refusal) return Need::nothing;
     if (wanted_.empty()) return open_searches_.empty() ? Need::nothing : Need::search;
     // The first operation names the transaction's anchor, which must not be in a table that an alteration drops.

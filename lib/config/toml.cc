@@ -63,9 +63,14 @@ class TomlReader {
       error(0, fmt::format("the text is larger than {} bytes", limits::kConfigTextBytesMax));
       return {{}, std::move(problems_)};
     }
-    int line = 1;
+    constexpr int kDotsMax = 2048;  // in a line: the parser recurses for each part of a dotted key
+    int line = 1, dots = 0;
     for (char c : text) {
-      if (c == '\n') line++;
+      if (c == '\n') line++, dots = 0;
+      if (c == '.' && ++dots > kDotsMax) {
+        error(line, "too many dots in one line");
+        return {{}, std::move(problems_)};
+      }
       if ((static_cast<unsigned char>(c) < 0x20 && c != '\n' && c != '\r' && c != '\t') || c == 0x7f) {
         error(line, "a control character");
         return {{}, std::move(problems_)};

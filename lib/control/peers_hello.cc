@@ -52,6 +52,7 @@ bool Peers::on_message(Time now, env::LinkId id, const wire::Message& message, e
 }
 
 void Peers::received_hello(Time now, env::LinkId id, Link& link, Bytes body, env::Outbox& out) {
+  constexpr std::size_t kHelloBytesMax = 4096;  // the name in it goes into logs
   Reader r(body);
   wire::Hello hello;
   // A newer protocol may have a longer hello: its version is checked before the rest.
@@ -63,7 +64,7 @@ void Peers::received_hello(Time now, env::LinkId id, Link& link, Bytes body, env
            out);
     return;
   }
-  if (link.stage != Stage::waiting || !decode(r, &hello) || !r.done()) {
+  if (link.stage != Stage::waiting || body.size() > kHelloBytesMax || !decode(r, &hello) || !r.done()) {
     refuse(id, link, {Error::bad_message, "malformed or repeated hello"}, out);
     return;
   }
@@ -118,7 +119,7 @@ void Peers::received_refusal(Time now, env::LinkId id, Link& link, Bytes body, e
   if (const auto who = out.identity(id); who && !who->has(env::Right::join)) {  // a refusal may end this process
     return link.stage == Stage::open ? retire(id, out) : close(id, link, out);
   }
-  Reader r(body);
+  Reader r(body.substr(0, limits::kMetaTextBytesMax));
   const auto error = static_cast<Error>(r.u16());
   std::string text = r.text();
   if (r.bad()) text = "malformed refusal";

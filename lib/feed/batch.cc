@@ -123,8 +123,9 @@ void BatchBuilder::announce(Followed& f, Epoch epoch, Batch* batch) {
     earlier = earlier && s.table != t.id;
     if (s.seen == 0 && !earlier) break;  // a new reader knows no former names
     Followed& other = tables_.at(s.table);
+    const bool outlived = last_.find(s.table) == nullptr && last_.find(t.id) != nullptr;
     if (s.table == t.owner || same_name(other.known_as, t.name) ||
-        (earlier && same_name(other.table->definition->name, t.name)))
+        ((earlier || outlived) && same_name(other.table->definition->name, t.name)))
       announce(other, epoch, batch);
   }
   f.known_as = t.name;
@@ -141,11 +142,12 @@ Failure BatchBuilder::recall_former(Batch* batch) {
     for (meta::Tables::Pointer t = tables_.at(id).table->definition; t->since > batch->after; t = t->former) {
       if (!t->former)
         return {Error::feed_gap, fmt::format("table '{}' was rebuilt too often since epoch {}", t->name, batch->after)};
-      if (const auto known = tables_[t->former->id].table;
-          !known || known->definition->columns.size() < t->former->columns.size()) {
-        const auto former = std::make_shared<meta::Table>(*t->former);
-        former->name =
-            (known ? known : tables_.at(id).table)->definition->name;  // another table may have its old name by now
+      const auto known = tables_[t->former->id].table;
+      const bool outdated = !known || known->definition->columns.size() < t->former->columns.size();
+      const std::string& name = tables_.at(id).table->definition->name;  // another table may have its old one by now
+      if (outdated || known->definition->name != name) {
+        const auto former = std::make_shared<meta::Table>(outdated ? *t->former : *known->definition);
+        former->name = name;
         remember(former);
       }
       announce(tables_.at(t->former->id), batch->after + 1, batch);

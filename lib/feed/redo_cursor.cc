@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "base/probe.h"
-#include "store/record.h"
 
 namespace ndb::feed {
 
@@ -115,8 +114,11 @@ void RedoCursor::advance(Epoch durable, const meta::History& history) {
     at_ = block_end_ - rest.size();
     if (is_mark) on_mark(e, mark);
     if (e.kind == store::RedoKind::record) on_record(e);
+    if (e.kind == store::RedoKind::dropped) pieces_.erase(e.ref);
     if (Reader state(e.record); e.kind == store::RedoKind::state) {
-      store::read_prepared(state, [&](const TxnId& t, const auto&, Bytes changes) { prepared_[{t, e.ref}] = changes; });
+      store::read_prepared(state, &pieces_[e.ref], [&](const TxnId& t, const auto&, Bytes changes) {
+        prepared_[{t, e.ref}] = changes;
+      });
     }
   }
 }
@@ -141,6 +143,7 @@ bool RedoCursor::open_block() {
   if ((h.flags & RedoBlockHead::kFirstOfLife) != 0) {  // what the last life left after its last mark is void
     entries_.clear();
     prepared_.clear();
+    pieces_.clear();
     unprepared_ = UINT64_MAX;
     may_go_back_ = false;
   }
@@ -165,11 +168,20 @@ void RedoCursor::on_record(const store::RedoEntry& e) {
   if (!next_record(record, &h, &changes)) return lacks(extent_.durable);
   const std::pair key{h.txn(), e.ref};
   decltype(prepared_)::node_type prepared;
+  Writer pieces;
+  if (h.pieced != 0) {
+    const bool complete = pieces_[e.ref].complete(h, changes);
+    pieces = pieces_[e.ref].take();
+    if (!complete && h.kind != RecordKind::prepare && h.epoch > through_) unprepared_ = std::min(unprepared_, +h.epoch);
+    if (!complete) return;
+  }
+  const Bytes own = h.pieced != 0 ? pieces.view() : store::own_changes(h, changes);
   switch (h.kind) {
+    case RecordKind::piece:
+      return pieces_[e.ref].add(changes);
     case RecordKind::write:
-      break;
     case RecordKind::decide:
-      changes = store::changes_of_decision(changes);
+      changes = own;
       break;
     case RecordKind::commit:
       prepared = prepared_.extract(key);
@@ -177,7 +189,7 @@ void RedoCursor::on_record(const store::RedoEntry& e) {
       if (!prepared && h.epoch > through_) unprepared_ = std::min(unprepared_, +h.epoch);
       break;
     case RecordKind::prepare:
-      prepared_[key] = changes.substr(std::min(changes.size(), sizeof(store::Anchor)));
+      prepared_[key] = own;
       return;
     case RecordKind::abort:
       prepared_.erase(key);

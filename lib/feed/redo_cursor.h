@@ -11,6 +11,7 @@
 
 #include "feed/changes.h"
 #include "meta/history.h"
+#include "store/record.h"
 #include "store/redo.h"
 #include "wire/messages.h"
 
@@ -63,7 +64,8 @@ class RedoCursor {
   std::size_t at_ = 0, block_end_ = 0;  // in buffer_
 
   std::map<std::pair<TxnId, FragmentRef>, std::string> prepared_;
-  Epoch unprepared_ = UINT64_MAX;  // the first epoch with a commit whose `prepare` record was not seen
+  std::map<FragmentRef, store::Pieces> pieces_;
+  Epoch unprepared_ = UINT64_MAX;  // the first epoch with a commit whose `prepare` record or pieces were not seen
   Writer entries_, later_;
 };
 

@@ -6,7 +6,7 @@
 namespace ndb::meta::rules {
 namespace {
 
-constexpr std::uint8_t kLevelWithoutCircles = kLevelWithSpills;  // before it, two alterations could close one
+constexpr std::uint8_t kLevelWithoutCircles = kLevelWithPieces;  // before it, two alterations could close one
 
 Failure bad_key(const Table& t, const ForeignKey& key, const std::string& why) {
   return {Error::bad_definition, fmt::format("foreign key \"{}\" of table \"{}\": {}", key.name, t.name, why)};

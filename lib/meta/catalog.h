@@ -161,7 +161,8 @@ inline constexpr std::uint8_t kLevelWithRules = 2;  // constraints, long values,
 // Drains include copies and tables of earlier jobs; alterations and single user mode exclude each other.
 inline constexpr std::uint8_t kLevelWithStrictJobs = 3;
 inline constexpr std::uint8_t kLevelWithSpills = 4;  // of the redo log; older programs cannot read them
-inline constexpr std::uint8_t kNewestLevel = kLevelWithSpills;
+inline constexpr std::uint8_t kLevelWithPieces = 5;  // of large transactions (store/record.h)
+inline constexpr std::uint8_t kNewestLevel = kLevelWithPieces;
 
 struct Catalog {
   Version version = 0;           // index of the last applied log entry

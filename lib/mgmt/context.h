@@ -65,7 +65,7 @@ struct Context {
   Access& access;
 
   std::shared_ptr<const meta::Catalog> catalog() const { return member.catalog(); }
-  std::int64_t now_s() const { return (now + options.unix_offset_ns) / kSecond; }
+  std::int64_t now_s() const { return (now + out->unix_offset) / kSecond; }
   void answer(Session& session, std::string_view bytes) const {
     session.busy = false;
     out->link(session.link).raw(bytes);

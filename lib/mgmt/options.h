@@ -47,7 +47,6 @@ struct ServerOptions {
   NodeId node = 0;
   std::uint64_t raft_id = 0;  // of the store, or a fresh random one
   std::uint64_t seed = 0;
-  std::int64_t unix_offset_ns = 0;              // nanoseconds since 1970 = now + this
   std::uint16_t port = 0;                       // where it really listens
   std::string config_text;                      // of the configuration file; empty = none
   std::string config_source;                    // its name

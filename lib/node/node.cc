@@ -107,7 +107,7 @@ void Node::step(Time now, const env::Event& event, env::Outbox& out) {
   reports_.send_due();
   plane_.finish();
   if (workers_.any([](const Status& s) { return s.out_of_memory; })) {
-    die("DataMemory is too small for the rows of this node; raise it, or pack them with --initial after many deletes");
+    die("DataMemory is too small for the rows of this node; raise it, or pack rows and indexes with --initial");
   }
   out.wake_at(next_heartbeat_);
   out.wake_at(workers_.wake());

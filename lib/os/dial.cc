@@ -7,6 +7,10 @@
 #include "os/loop_impl.h"
 
 namespace ndb::os {
+namespace {
+constexpr Time kLookUpTimeout = 7 * kSecond;  // the system waits 5 s for a name server before it asks the next one
+constexpr Time kLookUpPatience = 200 * kMillisecond;  // if an earlier answer can stand in
+}  // namespace
 
 Result<std::uint16_t> Loop::Impl::listen(const std::string& host, std::uint16_t port, bool text, std::uint64_t tag) {
   std::vector<SocketAddress> addresses;
@@ -117,8 +121,6 @@ void Loop::Impl::connect(env::Outbox::Connect wish) {
   auto owned = std::make_unique<Dial>(std::move(wish));
   Dial& d = *owned;
   d.number = ++dial_number;
-  d.deadline = monotonic_now() + limits::kConnectTimeout;
-  note_deadline(d.deadline);
   dials.push_back(std::move(owned));
   SocketAddress a;
   if (parse_address(d.wish.host, d.wish.port, &a)) {
@@ -126,6 +128,8 @@ void Loop::Impl::connect(env::Outbox::Connect wish) {
     try_next(d);
     return;
   }
+  d.deadline = monotonic_now() + (last_found(d.wish.host, 0).empty() ? kLookUpTimeout : kLookUpPatience);
+  note_deadline(d.deadline);
   if (!resolver) resolver = std::make_unique<Resolver>();
   resolver->ask(d.wish.host, d.wish.port, d.deadline, [this, number = d.number](std::vector<SocketAddress> found) {
     post([this, number, f = std::move(found)]() mutable { answer(number, std::move(f)); }, 0, 0);
@@ -134,15 +138,26 @@ void Loop::Impl::connect(env::Outbox::Connect wish) {
 
 void Loop::Impl::answer(std::uint64_t number, std::vector<SocketAddress> found) {
   for (auto& d : dials) {
-    if (d->number != number) continue;
+    if (d->number != number || !d->looking_up()) continue;
     d->addresses = std::move(found);
-    if (d->addresses.empty()) {
-      warn_sometimes("cannot find host '" + d->wish.host + "'");
-      d->all_refused = false;
-    }
-    try_next(*d);
-    return;
+    return end_look_up(*d);
   }
+}
+
+void Loop::Impl::end_look_up(Dial& d) {
+  if (d.addresses.empty()) {
+    d.all_refused = false;  // an earlier address may be another computer's by now
+    d.addresses = last_found(d.wish.host, d.wish.port);
+  }
+  if (d.addresses.empty()) warn_sometimes("cannot find host '" + d.wish.host + "'");
+  try_next(d);
+}
+
+// Its deadline has passed.
+void Loop::Impl::on_silence(Dial& d) {
+  if (d.exhausted) return give_up(d);
+  d.all_refused = false;
+  d.looking_up() ? end_look_up(d) : try_next(d);
 }
 
 // Starts a connection to the next address; when none is left, no_link comes in the next round (a machine that tries
@@ -152,6 +167,8 @@ void Loop::Impl::try_next(Dial& d) {
     d.socket = TcpSocket::connect(reactor, d.addresses[d.next++], [this, &d](int error) {
       if (!exited) on_dial(d, error);
     });
+    d.deadline = monotonic_now() + limits::kConnectTimeout / (d.next < d.addresses.size() ? 4 : 1);
+    note_deadline(d.deadline);
     return;
   }
   d.socket.close();
@@ -174,7 +191,7 @@ void Loop::Impl::on_dial(Dial& d, int error) {
 }
 
 void Loop::Impl::give_up(Dial& d) {
-  due.push_back({env::EventKind::no_link, 0, d.wish.tag, d.exhausted && d.all_refused});
+  due.push_back({env::EventKind::no_link, 0, d.wish.tag, d.all_refused});
   take(d);
 }
 

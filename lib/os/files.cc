@@ -102,7 +102,10 @@ Failure make_directories(const std::string& path) {
   for (std::size_t at = 1; at <= path.size(); ++at) {
     if (at != path.size() && path[at] != '/') continue;
     std::string part = path.substr(0, at);
-    if (::mkdir(part.c_str(), 0755) == 0) continue;
+    if (::mkdir(part.c_str(), 0755) == 0) {
+      (void)sync_directory(parent_of(part));  // fails in a parent that may be written but not read
+      continue;
+    }
     int e = errno;
     if (is_directory(part)) continue;
     return os_failure("create the directory", part, e == EEXIST ? ENOTDIR : e);

@@ -247,7 +247,7 @@ void Loop::Impl::expire(Time now) {
   next_deadline = kNever;
   for (std::size_t i = dials.size(); i-- > 0;) {
     if (dials[i]->deadline <= now) {
-      give_up(*dials[i]);
+      on_silence(*dials[i]);
     } else {
       note_deadline(dials[i]->deadline);
     }

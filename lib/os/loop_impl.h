@@ -47,7 +47,8 @@ struct Dial {
   std::size_t next = 0;
   bool all_refused = true;  // so far
   bool exhausted = false;   // all addresses tried
-  Time deadline = 0;
+  Time deadline = 0;        // of the look-up, or of this address
+  bool looking_up() const { return next == 0 && !exhausted; }
 };
 
 inline constexpr Time kLongRound = 2 * kMillisecond;  // env::Outbox::long_round
@@ -155,6 +156,8 @@ struct Loop::Impl {
   void try_next(Dial& d);
   void on_dial(Dial& d, int error);
   std::unique_ptr<Dial> take(Dial& d);
+  void end_look_up(Dial& d);
+  void on_silence(Dial& d);
   void give_up(Dial& d);
   void answer(std::uint64_t number, std::vector<SocketAddress> found);
 

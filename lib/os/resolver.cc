@@ -21,6 +21,16 @@ namespace {
 
 constexpr int kThreadsMax = 8;
 
+// The latest answer for each name that this process has found. Never destroyed: look-ups may outlast main().
+struct Answers {
+  std::mutex mutex;
+  std::map<std::string, std::vector<SocketAddress>> of;
+};
+Answers& answers() {
+  static auto* const all = new Answers;
+  return *all;
+}
+
 sockaddr_in& v4(SocketAddress& a) { return *reinterpret_cast<sockaddr_in*>(&a.storage); }
 sockaddr_in6& v6(SocketAddress& a) { return *reinterpret_cast<sockaddr_in6*>(&a.storage); }
 const sockaddr_in& v4(const SocketAddress& a) { return *reinterpret_cast<const sockaddr_in*>(&a.storage); }
@@ -101,8 +111,21 @@ Result<std::vector<SocketAddress>> look_up(const std::string& host, std::uint16_
     for (const SocketAddress& b : found) known = known || same_address(a, b);
     if (!known) found.push_back(a);
   }
+  if (error != boost::asio::error::host_not_found_try_again) {
+    const std::lock_guard lock(answers().mutex);
+    found.empty() ? void(answers().of.erase(host)) : void(answers().of[host] = found);
+  }
   if (error) return Failure{Error::os_failed, "cannot find host '" + host + "': " + error.message()};
   if (found.empty()) return Failure{Error::os_failed, "cannot find host '" + host + "': it has no address"};
+  return found;
+}
+
+std::vector<SocketAddress> last_found(const std::string& host, std::uint16_t port) {
+  const std::lock_guard lock(answers().mutex);
+  const auto known = answers().of.find(host);
+  if (known == answers().of.end()) return {};
+  std::vector<SocketAddress> found = known->second;
+  for (SocketAddress& a : found) set_port(&a, port);
   return found;
 }
 

@@ -30,6 +30,8 @@ void set_port(SocketAddress* a, std::uint16_t port);
 bool same_address(const SocketAddress& a, const SocketAddress& b);  // port included
 // Asks the system's resolver, and waits for it. Never empty when ok.
 Result<std::vector<SocketAddress>> look_up(const std::string& host, std::uint16_t port);
+// What the latest look_up() found that reached a name server; empty if there was none. Never blocks.
+std::vector<SocketAddress> last_found(const std::string& host, std::uint16_t port);
 // Debian maps a computer's own name to 127.0.1.1, while other computers know that name by a real address.
 bool is_loopback_alias(const std::string& host);
 // Of the interfaces of this computer, with port 0.

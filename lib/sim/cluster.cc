@@ -70,7 +70,6 @@ void Cluster::add_management(std::uint32_t i) {
     o.node = static_cast<NodeId>(kFirstManagement + i);
     o.raft_id = raft_id(p);
     o.seed = info.seed;
-    o.unix_offset_ns = 1700000000 * kSecond;
     o.port = kManagementPort;
     o.config_text = config_text();
     o.config_source = "config.ini";

@@ -241,6 +241,7 @@ void World::step_process(ProcessId id, const env::Event& e) {
   p.stepping = true;
   p.outbox.begin_step();
   p.outbox.long_round = in_long_round(e);
+  p.outbox.unix_offset = 1700000000 * kSecond;
   stepping_ = id;
   const std::uint64_t work_before = work::begin_step();
   p.machine->step(local_time(p, now_), e, p.outbox);

@@ -236,6 +236,9 @@ Result<DropTable> parse_drop_table(const std::string& statement) {
   if (at + 1 < w.size() && w[at + 1] == ".") at += 2;  // main.name
   if (at >= w.size()) return bad("the table's name is missing");
   drop.name = unquoted(w[at]);
+  for (const Token& t : tokens(statement)) {
+    if (same_name(t.text, drop.name)) drop.name = t.text;  // not in upper case: it goes into the audit
+  }
   return drop;
 }
 

@@ -61,6 +61,7 @@ Bytes CheckpointWriter::step(std::size_t bytes_max) {
   const std::uint64_t full_at = work::meter.units + kStepUnits;
   while (!scanned_ && out_.size() < bytes_max && work::meter.units < full_at) {
     if (!open_) {
+      if (!source_.ready()) break;
       next_fragment();
     } else if (rows_ == nullptr) {
       end_fragment();

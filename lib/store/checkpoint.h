@@ -54,12 +54,14 @@ class CheckpointWriter {
     // Gives the next fragment, in any order and in its current state: *f, its rows as the result, and its other state
     // (prepared transactions, decisions, outcomes: bytes of txn) appended to `state`. Null: there are no more.
     virtual Fragment* next(CheckpointFragment* f, Writer& state) = 0;
+    // False: the next fragment's state is large for the moment, so it is better taken in a later step.
+    virtual bool ready() { return true; }
   };
 
   CheckpointWriter(const CheckpointHead& head, Source& source) : head_(head), source_(source) {}
 
   // The next part of the file, about bytes_max of it (a fragment's state is never split); valid until the next call.
-  // Empty only when scanned().
+  // Empty only when scanned(), or when the source is not ready.
   Bytes step(std::size_t bytes_max);
   // The fragment is dropped or emptied: the writer does not read it any more. (A later log entry records that.)
   void forget(const FragmentRef& ref);

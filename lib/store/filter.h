@@ -62,6 +62,7 @@ class Filter {
     }
     return at == kTrue;
   }
+  std::uint64_t units() const noexcept { return test_count_ / 4; }  // of work (base/work.h) for one row, at most
   bool matches_all() const noexcept { return test_count_ == 0; }
 
  private:

@@ -2,10 +2,15 @@
 // buffer until they are committed, and written to the redo log. A record's sequence number is its position in the
 // stream, from 1. It is not stored: the message that carries records gives the number of the first one.
 //
-//   record head, 32 bytes    u32 bytes in all · u8 kind · u8 0 · u16 changes · u64 session · u64 number · u64 epoch
-//   prepare: then the anchor u32 table · u16 fragment · u16 0
+//   record head, 32 bytes   u32 bytes in all · u8 kind · u8 pieced · u16 changes · u64 session · u64 number · u64 epoch
+//   prepare: then the anchor, u32 table · u16 fragment · u16 0
 //   decide: then u16 n, and n participants u32 table · u16 fragment each
 //   write, prepare, decide, rows, drop: then changes (store/change.h)
+//   piece: then u32 bytes of the changes in the pieces before it, and changes
+//
+// The changes of a large write, prepare or decide record go ahead of it in pieces, between the records of small
+// transactions. The record itself is *pieced*: in place of its changes it has their length, a u32. A stream has pieces
+// of one transaction at a time; a piece with nothing before it drops those that no record has used.
 #pragma once
 #include <algorithm>
 
@@ -26,13 +31,14 @@ enum class RecordKind : std::uint8_t {
   drop = 8,          // rows that left for another fragment; no transaction
   forget = 9,        // in the anchor's stream: every participant shows the decision
   outcomes = 10,     // outcomes of transactions that were anchored in a fragment whose rows came here; no transaction
+  piece = 11,
 };
 
 #pragma pack(push, 1)
 struct RecordHead {
   std::uint32_t bytes;
   RecordKind kind;
-  std::uint8_t reserved;
+  std::uint8_t pieced;
   std::uint16_t changes;  // 0xffff = more than fit the field: count by walking
   std::uint64_t session;
   std::uint64_t number;
@@ -60,21 +66,49 @@ inline bool next_record(Bytes& rest, RecordHead* h, Bytes* body) {
   return true;
 }
 
+// What follows the anchor or the participants in the body of a write, prepare or decide record.
+inline Bytes own_changes(const RecordHead& head, Bytes body) {
+  std::size_t before = head.kind == RecordKind::prepare ? sizeof(Anchor) : 0;
+  if (head.kind == RecordKind::decide) before = 2 + (body.size() < 2 ? 0 : load<std::uint16_t>(body.data())) * 6u;
+  return body.substr(std::min(body.size(), before));
+}
+
+// The changes in the pieces that a reader of a stream has seen, and that no record has used yet.
+class Pieces {
+ public:
+  // The body of a piece. It is ignored if the reader has missed one before it.
+  void add(Bytes body) {
+    Reader in(body);
+    const std::uint32_t before = in.u32();
+    if (before != changes_.size()) clear();
+    if (before == changes_.size()) changes_.raw(in.raw(in.left()));
+  }
+  // Whether these are all pieces of this pieced record.
+  bool complete(const RecordHead& head, Bytes body) const {
+    return Reader(own_changes(head, body)).u32() == changes_.size();
+  }
+  Bytes view() const { return changes_.view(); }
+  Writer take() { return std::move(changes_); }
+  void set(Bytes changes) {
+    clear();
+    changes_.raw(changes);
+  }
+  void clear() { changes_ = Writer(); }
+
+ private:
+  Writer changes_;
+};
+
 // The state of a replica, in a checkpoint or the redo log, begins with its prepared transactions. Calls
-// f(TxnId, Anchor, Bytes changes) for each.
+// f(TxnId, Anchor, Bytes changes) for each. An entry whose anchor is in table 0 holds the pieces instead.
 template <class F>
-void read_prepared(Reader& state, F f) {
+void read_prepared(Reader& state, Pieces* pieces, F f) {
+  pieces->clear();
   for (std::uint32_t n = state.u32(); n > 0 && !state.bad(); n--) {
     const auto txn = state.get<TxnId>();
     const auto anchor = state.get<Anchor>();
-    f(txn, anchor, state.bytes32());
+    anchor.table == 0 ? pieces->set(state.bytes32()) : f(txn, anchor, state.bytes32());
   }
-}
-
-// The anchor's own changes in the body of a `decide` record.
-inline Bytes changes_of_decision(Bytes body) {
-  const std::size_t participants = body.size() < 2 ? 0 : load<std::uint16_t>(body.data());
-  return body.substr(std::min(body.size(), 2 + participants * 6));
 }
 
 }  // namespace ndb::store

@@ -339,6 +339,7 @@ std::vector<double> Tree::variety(std::uint64_t seed) const {
   std::vector<double> of(order_->columns(), 1);
   std::vector<std::size_t> different(of.size());
   std::size_t pairs = 0;
+  work::add(2 * (kPlaces + kValuesCounted * of.size()));
   const auto draw = [&](std::uint32_t below) {
     seed = seed * 6364136223846793005u + 1442695040888963407u;
     return static_cast<std::uint32_t>((seed >> 32) * below >> 32);

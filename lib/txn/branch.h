@@ -41,6 +41,7 @@ enum class BranchState : std::uint8_t {
   running,  // in this step, or between two slices
   waiting,  // its operation is pending
   idle,     // all requested operations are done
+  staging,  // its changes go ahead of its record, in pieces
   logging,  // its write, prepare or decide record is not committed yet
   prepared,
   finishing,  // its commit record is not committed yet; the first slice of its changes is already visible
@@ -83,8 +84,10 @@ struct Branch {
   Writer changes;            // Change, key, image each; dead ones have kind none
   std::uint32_t dead = 0;
   std::uint32_t live = 0;
-  std::uint64_t promised = 0;  // Replicas::promise
-  std::string wanted_key;      // of the row that a reorganisation waits for
+  std::size_t staged_upto = 0;     // in `changes`
+  std::uint32_t staged_bytes = 0;  // without the dead ones
+  std::uint64_t promised = 0;      // Replicas::promise
+  std::string wanted_key;          // of the row that a reorganisation waits for
   // results of the request under way
   Writer results;
   std::uint16_t results_count = 0;
@@ -116,6 +119,7 @@ struct Branch {
     wait_lock = wait_next = 0;
     wait_ticket = 0;
     dead = live = 0;
+    staged_upto = staged_bytes = 0;
     results_count = 0;
     first_error = Error::ok;
     direct = false;

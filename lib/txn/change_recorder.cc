@@ -13,9 +13,15 @@ bool ChangeRecorder::backed_up(Replica& r) const {
   return r.backed_up;
 }
 
-void ChangeRecorder::copy(Replica& r, const RecordHead& head, Bytes body) {
-  const Bytes changes = r.changes_shown_by(head, body);
-  if (changes.empty() || head.kind == RecordKind::drop) return;
+// A backup that begins between two pieces finds all of the rows by its scan.
+bool ChangeRecorder::copy(Replica& r, const RecordHead& head, Bytes body) {
+  const Bytes all = r.changes_shown_by(head, body).substr(r.recorded_bytes);
+  if (all.empty() || head.kind == RecordKind::drop) return true;
+  Bytes rest = all.size() > context_.piece_bytes() && head.kind != RecordKind::rows ? all : Bytes();
+  for (ChangeView c; all.size() - rest.size() < context_.piece_bytes() && next_change(rest, &c);) {
+  }
+  const Bytes changes = all.substr(0, all.size() - rest.size());
+  r.recorded_bytes = rest.empty() ? 0 : r.recorded_bytes + changes.size();
   NDB_CHECK(head.epoch <= context_.epoch);
   feed::EntryHead h;
   h.kind = head.kind == RecordKind::rows ? feed::EntryKind::arrived : feed::EntryKind::changes;
@@ -27,6 +33,7 @@ void ChangeRecorder::copy(Replica& r, const RecordHead& head, Bytes body) {
   h.session = head.session;
   h.number = head.number;
   log_.add(h, changes);
+  return rest.empty();
 }
 
 }  // namespace ndb::txn

@@ -12,10 +12,13 @@ class ChangeRecorder {
   explicit ChangeRecorder(const Context& context) : context_(context), log_(limits::kChangeLogBytes) {}
 
   feed::ChangeLog& log() { return log_; }
-  // The record has taken effect here. REQUIRES: the entry of its transaction in Replica::prepared still exists.
-  void record(Replica& r, const RecordHead& head, Bytes body) {
+  // The rows of the record have changed here. False: it is large, and has to be passed again for its next piece.
+  // REQUIRES: the entry of its transaction in Replica::prepared still exists.
+  bool record(Replica& r, const RecordHead& head, Bytes body) {
     if (log_.read_by_any()) [[unlikely]]
-      copy(r, head, body);
+      return copy(r, head, body);
+    r.recorded_bytes = 0;
+    return true;
   }
 
   // From now on entries say whether the running backup takes their fragment from this worker.
@@ -23,7 +26,7 @@ class ChangeRecorder {
   bool backed_up(Replica& r) const;
 
  private:
-  void copy(Replica& r, const RecordHead& head, Bytes body);
+  bool copy(Replica& r, const RecordHead& head, Bytes body);
 
   const Context& context_;
   feed::ChangeLog log_;

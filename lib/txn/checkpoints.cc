@@ -118,6 +118,12 @@ store::Fragment* Checkpoints::next(store::CheckpointFragment* f, Writer& state) 
   return &r->rows;
 }
 
+bool Checkpoints::ready() {
+  FragmentRef at = cursor_;
+  Replica* r = replicas_.next(&at);
+  return r == nullptr || state_is_due(*r, context_.now) || redo_room() < marks_.moving;
+}
+
 void Checkpoints::step() {
   if (!writer_ || context_.now < next_piece_) return;
   next_piece_ = context_.now + kCheckpointPause;

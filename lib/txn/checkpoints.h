@@ -51,6 +51,7 @@ class Checkpoints : private store::CheckpointWriter::Source {
 
  private:
   store::Fragment* next(store::CheckpointFragment* f, Writer& state) override;
+  bool ready() override;
   void finish();
   void give_up();
 

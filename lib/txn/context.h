@@ -114,6 +114,8 @@ struct Context {
   // ---- work
   // This step has done so much that background work has to wait for the next one.
   bool step_full() const { return work::meter.units - step_began >= kStepFull; }
+  // Of a large transaction's changes in one record. In tests, small transactions play large ones.
+  std::size_t piece_bytes() const { return slice_rows < limits::kSliceRowsMin ? 16 * slice_rows : 256u << 10; }
   // Far more than any ordinary client asks for at once.
   bool step_overfull() const { return work::meter.units - step_began >= 8 * limits::kStepWorkMax; }
   static constexpr std::uint64_t kStepFull = 8192;  // units of work (base/work.h)

@@ -104,6 +104,11 @@ void Coordinator::decide(std::uint32_t n) {
   }
   const std::uint32_t anchor = c.branches[0].branch;
   if (const Error e = participant_.may_decide(anchor, c.txn); e != Error::ok) return abort(n, e, true);
+  if (participant_.needs_pieces(anchor)) {
+    c.branches[0].busy = true;
+    c.outstanding = 1;
+    return participant_.begin_pieces(anchor);
+  }
   c.state = CoordinationState::deciding;
   c.epoch = context_.epoch;
   participant_.decide(anchor, n, c.epoch, participants_);

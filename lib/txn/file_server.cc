@@ -34,6 +34,11 @@ void FileServer::on_call(const wire::Message& m, env::LinkId link) {
   call.bytes = std::min(r.u32(), limits::kFileReadBytes);
   if (!call.redo) call.backup = r.u64();
   if (r.bad()) return refuse(call, {Error::bad_message, {}});
+  // An older reader would pass over the records that it does not know.
+  const std::uint8_t level = context_.catalog->feature_level, known = r.left() > 0 ? r.u8() : meta::kLevelWithSpills;
+  if (call.redo && known < level)
+    return refuse(call,
+                  {Error::no_feed, fmt::format("this program is too old for feature level {}; upgrade it", level)});
   if (reads_.size() >= limits::kFileReadsMax) return refuse(call, {Error::too_many_open, {}});
   reads_.push_back(call);
   if (reads_.size() == 1) next_read();

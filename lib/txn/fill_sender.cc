@@ -66,7 +66,7 @@ void FillSender::on_request(const wire::Message& m, NodeId from) {
   // A node that joins after the end of the reorganisation that made this fragment cannot know in which view the
   // fragment's stream began.
   const bool younger = r->born == r->group_view && q.group_view == context_.catalog->group(r->group)->view;
-  if (q.group_view != r->group_view && !younger) return;
+  if ((q.group_view != r->group_view && !younger) || !state_is_due(*r, context_.now)) return;
   forget_fill(*r, from);
   RemoteReplica p;
   p.node = from;

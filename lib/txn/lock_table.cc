@@ -10,6 +10,8 @@ std::size_t LockTable::touch(Branch& branch, store::RowRef row, std::uint32_t lo
   t.row = row;
   t.lock = lock;
   t.mode = mode;
+  constexpr std::size_t kCopiedMax = 16384;  // beyond that it never moves again; unused pages cost nothing
+  if (branch.touched.size() == kCopiedMax) branch.touched.reserve(limits::kRowLocksMax);
   branch.touched.push_back(t);
   return branch.touched.size() - 1;
 }

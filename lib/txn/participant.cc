@@ -36,6 +36,8 @@ std::uint32_t Participant::open(Replica& r, const TxnId& t) {
 void Participant::end(std::uint32_t id) {
   Branch& branch = branches_[id];
   if (branch.state == BranchState::undoing) return;
+  end_pieces(id);
+  replicas_.retire(branch.changes);
   if (branch.state == BranchState::prepared || branch.state == BranchState::finishing) {
     if (Prepared* q = branch.replica->prepared.find(branch.txn)) q->branch = 0;
   }
@@ -79,6 +81,8 @@ void Participant::continue_slices() {
     sliced_.pop_front();
     if (branches_[id].state == BranchState::running) {
       run(id);
+    } else if (branches_[id].state == BranchState::staging) {
+      continue_pieces(id);
     } else if (branches_[id].state == BranchState::undoing && !undo_some(id, Slice(context_))) {
       sliced_.push_back(id);
     }
@@ -92,6 +96,8 @@ void Participant::fail(std::uint32_t id, Error e) {
   }
   if (branches_[id].moves_rows()) {
     tell_row_locked(id, false);
+  } else if (branches_[id].state == BranchState::staging) {
+    tell_coordinator(id, Type::branch_prepared, e);
   } else {
     reply(id, e);
   }
@@ -202,9 +208,14 @@ void Participant::run(std::uint32_t id) {
 
 void Participant::requests_done(std::uint32_t id) {
   Branch& branch = branches_[id];
+  if (needs_pieces(id)) {
+    if (branch.direct) return begin_pieces(id);
+    // The coordinator will ask again when no branch waits for a lock any more, and then waits as long as it takes.
+    branch.flags = static_cast<std::uint8_t>(branch.flags & ~kBranchPrepare);
+  }
   const bool logs = branch.live > 0 && (branch.direct || (branch.flags & kBranchPrepare) != 0);
   if (logs) {
-    if (const Error e = space_.admit(*branch.replica, branch.changes.size()); e != Error::ok) {
+    if (const Error e = admit_record(id); e != Error::ok) {
       fail(id, e);
     } else {
       append(id, branch.direct ? RecordKind::write : RecordKind::prepare);
@@ -237,22 +248,22 @@ void Participant::expire_waits() {
 
 // ---- records
 
-namespace {
-// Without those that later ones have replaced.
-Bytes live_changes(const Branch& branch, Writer& scratch) {
+// Without those that later ones have replaced; of a pieced record, their length.
+Bytes Participant::changes_of_record(std::uint32_t id) {
+  const Branch& branch = branches_[id];
+  changes_.clear();
+  if (branch.replica->stager == id) return changes_.u32(branch.staged_bytes), changes_.view();
   if (branch.dead == 0) return branch.changes.view();
-  scratch.clear();
   ChangeView c;
   Bytes rest = branch.changes.view();
   while (next_change(rest, &c)) {
     if (c.head.kind == ChangeKind::none) continue;
-    scratch.put(c.head);
-    scratch.raw(c.key);
-    scratch.raw(c.image);
+    changes_.put(c.head);
+    changes_.raw(c.key);
+    changes_.raw(c.image);
   }
-  return scratch.view();
+  return changes_.view();
 }
-}  // namespace
 
 // The branch's changes, as `write` or `prepare`.
 void Participant::append(std::uint32_t id, RecordKind kind) {
@@ -260,14 +271,19 @@ void Participant::append(std::uint32_t id, RecordKind kind) {
   branch.state = BranchState::logging;
   const Anchor* anchor = kind == RecordKind::prepare ? &branch.anchor : nullptr;
   replication_.append(*branch.replica,
-                      {.kind = kind, .txn = branch.txn, .anchor = anchor, .changes = branch.live, .branch = id},
-                      live_changes(branch, changes_));
+                      {.kind = kind,
+                       .txn = branch.txn,
+                       .anchor = anchor,
+                       .changes = branch.live,
+                       .branch = id,
+                       .pieced = branch.replica->stager == id},
+                      changes_of_record(id));
 }
 
 Error Participant::may_decide(std::uint32_t id, const TxnId& t) const {
   const bool here = branches_.used(id) && branches_[id].txn == t && branches_[id].state == BranchState::idle &&
                     branches_[id].replica->role == Role::primary;
-  return here ? space_.admit(*branches_[id].replica, branches_[id].changes.size()) : Error::node_failure;
+  return here ? admit_record(id) : Error::node_failure;
 }
 
 void Participant::decide(std::uint32_t id, std::uint32_t coordination, Epoch epoch,
@@ -275,7 +291,7 @@ void Participant::decide(std::uint32_t id, std::uint32_t coordination, Epoch epo
   Branch& branch = branches_[id];
   branch.coordinator = coordination;
   branch.state = BranchState::logging;
-  const Bytes changes = live_changes(branch, changes_);
+  const Bytes changes = changes_of_record(id);
   held_.clear();
   held_.u16(static_cast<std::uint16_t>(participants.size()));
   for (const FragmentRef& f : participants) {
@@ -283,10 +299,14 @@ void Participant::decide(std::uint32_t id, std::uint32_t coordination, Epoch epo
     held_.u16(f.fragment);
   }
   held_.raw(changes);
-  replication_.append(
-      *branch.replica,
-      {.kind = RecordKind::decide, .txn = branch.txn, .changes = branch.live, .branch = id, .epoch = epoch},
-      held_.view());
+  replication_.append(*branch.replica,
+                      {.kind = RecordKind::decide,
+                       .txn = branch.txn,
+                       .changes = branch.live,
+                       .branch = id,
+                       .epoch = epoch,
+                       .pieced = branch.replica->stager == id},
+                      held_.view());
 }
 
 void Participant::write_committed(std::uint32_t id, Epoch epoch) {
@@ -295,6 +315,7 @@ void Participant::write_committed(std::uint32_t id, Epoch epoch) {
 }
 
 void Participant::prepare_committed(std::uint32_t id) {
+  end_pieces(id);
   Branch& branch = branches_[id];
   // In a takeover, the node was demoted since the record, and its successor's records about this transaction follow.
   if (branch.replica->role != Role::primary) {

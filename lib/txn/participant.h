@@ -7,7 +7,8 @@
 //                 |        `-> gone                                  the only branch, or the anchor's
 //                gone                                                nothing was written
 //
-// A large branch stays `running` for several steps, and is `undoing` before it is gone (slice.h).
+// A large branch stays `running` for several steps, and is `undoing` before it is gone (slice.h). Before it is
+// `logging`, it is `staging` (participant_pieces.cc).
 //
 // A transaction that is prepared is described by its entry in Replica::prepared, here as at the backups. The branch
 // adds the locks that it holds at the primary that prepared it. A new primary has the entry without a branch: it needs
@@ -48,6 +49,9 @@ class Participant {
   // ---- the anchor's branch, which is next to its coordinator
   Error may_decide(std::uint32_t id, const TxnId& t) const;
   bool may_log(const Replica& r) const { return space_.admit(r, 0) == Error::ok; }
+  // True: its changes have to go ahead of the decision. After begin_pieces() it answers as if it had been prepared.
+  bool needs_pieces(std::uint32_t id) const;
+  void begin_pieces(std::uint32_t id);
   // Appends the decision: the other participants, and this branch's own changes.
   void decide(std::uint32_t id, std::uint32_t coordination, Epoch epoch, const std::vector<FragmentRef>& participants);
 
@@ -70,6 +74,7 @@ class Participant {
   // This node is not the fragment's primary any more. Records in the stream stay: the new primary decides about them.
   void demote(Replica& r, Role role);
   bool finish_undoing(Replica& r, Slice slice);  // its branches in that state; false: the slice is over
+  void drop_pieces(Replica& r);                  // that no record will use
   // Asks the anchors of prepared branches whose coordinator is silent.
   void ask_anchors();
   void ask_anchor(const TxnId& t, const Anchor& anchor, FragmentRef ref, std::uint32_t id = 0);
@@ -99,13 +104,19 @@ class Participant {
   void run(std::uint32_t id);
   void requests_done(std::uint32_t id);
   void append(std::uint32_t id, RecordKind kind);
+  Bytes changes_of_record(std::uint32_t id);
+  Error admit_record(std::uint32_t id) const;
+  Error admit_piece(std::uint32_t id);
+  void continue_pieces(std::uint32_t id);
+  void append_piece(std::uint32_t id);
+  void end_pieces(std::uint32_t id);
   bool resolve(Replica& r, const TxnId& t, bool commit, Epoch epoch);
   void fail(std::uint32_t id, Error e);  // end(), with an error reply
   void end(std::uint32_t id);            // undoes what it still holds and frees it, without a reply
   bool undo_some(std::uint32_t id, Slice slice);
   void answer_client(std::uint32_t id, Error e, wire::TxnState state);
   void reply(std::uint32_t id, Error e);
-  void tell_coordinator(std::uint32_t id, wire::Type type);
+  void tell_coordinator(std::uint32_t id, wire::Type type, Error e = Error::ok);
   void tell_row_locked(std::uint32_t id, bool ok);
 
   Context& context_;

@@ -100,9 +100,9 @@ void Participant::on_prepare(const BranchMessage& m, NodeId from, WorkerId from_
   const std::uint32_t id = m.branch;
   Error e = Error::node_failure;
   if (branches_.used(id) && branches_[id].txn == m.txn() && branches_[id].state == BranchState::idle) {
-    const Branch& branch = branches_[id];
-    if (branch.live > 0) {
-      e = space_.admit(*branch.replica, branch.changes.size());
+    if (needs_pieces(id)) return begin_pieces(id);
+    if (branches_[id].live > 0) {
+      e = admit_record(id);
     } else if (context_.serving()) {
       e = Error::ok;
     }
@@ -170,13 +170,13 @@ void Participant::reply(std::uint32_t id, Error e) {
   wire::end_message(w, at);
 }
 
-void Participant::tell_coordinator(std::uint32_t id, Type type) {
+void Participant::tell_coordinator(std::uint32_t id, Type type, Error e) {
   const Branch& branch = branches_[id];
   if (branch.coordinator_node == 0) return;
   const FragmentRef ref = branch.replica->ref;
   context_.send(branch.coordinator_node, branch.coordinator_worker, type,
                 BranchMessage{branch.coordinator, id, branch.txn.session, branch.txn.number, ref.table, ref.fragment,
-                              branch.slot, branch.anchor, Error::ok, 0, 0});
+                              branch.slot, branch.anchor, e, 0, 0});
 }
 
 void Participant::answer_client(std::uint32_t id, Error e, TxnState state) {

@@ -8,7 +8,9 @@ namespace {
 
 void keep_prepared(Replica& r, const RecordHead& head, Bytes body) {
   if (body.size() < sizeof(Anchor)) return;
-  r.prepared.make(head.txn()).set(load<Anchor>(body.data()), body.substr(sizeof(Anchor)));
+  Prepared& q = r.prepared.make(head.txn());
+  q.set(load<Anchor>(body.data()), store::own_changes(head, body));
+  if (head.pieced != 0) q.changes = r.pieces.take();
 }
 
 // Stores the participants that a decide record lists.
@@ -29,6 +31,7 @@ void keep_decision(Replica& r, const RecordHead& head, Bytes body) {
 
 bool RecordEffects::show(Replica& r, Sequence sequence, const RecordHead& head, Bytes body, const Pending& pending,
                          Slice slice) {
+  NDB_CHECK(head.pieced == 0 || r.pieces.complete(head, body));
   if (pending.branch != 0)
     return head.kind == RecordKind::prepare || participant_.show(pending.branch, sequence, slice);
   const Bytes changes = r.changes_shown_by(head, body);
@@ -65,6 +68,11 @@ bool RecordEffects::apply_changes(Replica& r, Bytes changes, Sequence sequence, 
   return true;
 }
 
+void RecordEffects::drop_pieces(Replica& r) {
+  Writer changes = r.pieces.take();
+  replicas_.retire(changes);
+}
+
 void RecordEffects::update_transactions(Replica& r, const RecordHead& head, Bytes body) {
   switch (head.kind) {
     case RecordKind::write:
@@ -75,6 +83,7 @@ void RecordEffects::update_transactions(Replica& r, const RecordHead& head, Byte
       return;
     case RecordKind::commit:
     case RecordKind::abort:
+      if (Prepared* q = r.prepared.find(head.txn())) replicas_.retire(q->changes);
       r.prepared.erase(head.txn());
       return;
     case RecordKind::decide:
@@ -89,6 +98,11 @@ void RecordEffects::update_transactions(Replica& r, const RecordHead& head, Byte
     case RecordKind::forget:
       r.decided.erase(head.txn());
       return;
+    case RecordKind::piece:
+      work::add_bytes(4 * body.size());  // to pages that are new
+      if (head.changes == 0) drop_pieces(r);
+      r.pieces.add(body);
+      return;
     case RecordKind::rows:
     case RecordKind::drop:
       return;
@@ -102,6 +116,7 @@ void RecordEffects::update_transactions(Replica& r, const RecordHead& head, Byte
 
 void RecordEffects::committed(Replica& r, const RecordHead& head, Bytes body, const Pending& pending) {
   update_transactions(r, head, body);
+  if (head.pieced != 0) drop_pieces(r);
   if (pending.tag != 0) moves_.record_ended(r.ref, pending.tag, true);
   if (pending.branch == 0) return;
   if (head.kind == RecordKind::write) {

@@ -36,6 +36,7 @@ class RecordEffects final : public Replication::Listener {
 
  private:
   bool apply_changes(Replica& r, Bytes changes, Sequence sequence, bool arrived, Slice slice);
+  void drop_pieces(Replica& r);
   void update_transactions(Replica& r, const RecordHead& head, Bytes body);
 
   Context& context_;

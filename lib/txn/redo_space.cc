@@ -13,9 +13,8 @@ constexpr std::uint16_t kAnyShare = 0xffff;  // on the wire; else KiB
 // The prepared transactions of a fragment must fit one chunk of a checkpoint, and one frame. Small ones always do.
 bool too_much_prepared(const Replica& r, std::size_t bytes) {
   constexpr std::size_t kSmall = limits::kStreamBytesMax / limits::kOpenTransactionsMax;
-  if (bytes <= kSmall || r.prepared.empty()) return false;
-  bytes += r.buffer.size();
-  return r.prepared.any([&](const Prepared& q) { return (bytes += q.changes.size()) > limits::kRedoUnderWayMax; });
+  const std::size_t held = bytes <= kSmall ? 0 : r.prepared_bytes();
+  return held != 0 && held + r.buffer.size() + bytes > limits::kRedoUnderWayMax;
 }
 }  // namespace
 
@@ -47,6 +46,10 @@ bool RedoSpace::fits(std::uint64_t bytes) const {
 
 Error RedoSpace::admit(const Replica& r, std::size_t bytes) const {
   if (r.buffer.size() > limits::kStreamBytesMax || too_much_prepared(r, bytes)) return Error::stream_full;
+  return admit_piece(r, bytes);
+}
+
+Error RedoSpace::admit_piece(const Replica& r, std::size_t bytes) const {
   std::uint64_t most = share();
   for (const RemoteReplica& p : r.remotes) most = std::min(most, shares_[place(p.node, p.worker)]);
   if (most == kAny) return bytes > limits::kRedoUnderWayMax ? Error::txn_too_large : Error::ok;

@@ -27,6 +27,7 @@ class RedoSpace {
   // Whether a new record with so many bytes of changes may be appended to this stream. Not for changes that were
   // accepted already.
   Error admit(const Replica& r, std::size_t bytes) const;
+  Error admit_piece(const Replica& r, std::size_t bytes) const;  // of changes that were admitted as a whole
   // For data that no writer waits for: it must not use reserved space.
   bool fits(std::uint64_t bytes) const;
   bool tight() const { return tight_; }

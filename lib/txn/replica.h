@@ -49,17 +49,18 @@ struct RemoteReplica {
 // to that of the "commit" or "abort" record. At the primary that prepared it, a branch holds the locks of its rows.
 struct Prepared {
   Anchor anchor;
-  std::string changes;
+  Writer changes;
   std::uint32_t branch = 0;  // 0 = none: a backup, or inherited from an earlier primary
   bool resolved = false;     // primary: the "commit" or "abort" record is in the stream
   void set(const Anchor& a, Bytes what) {
     anchor = a;
-    changes.assign(what);
+    changes.clear();
+    changes.raw(what);
     branch = 0;
     resolved = false;
   }
   void reset() {
-    if (changes.capacity() > kChangesKept) changes = {};
+    if (changes.capacity() > kChangesKept) changes = Writer();
     set({}, {});
   }
   static constexpr std::size_t kChangesKept = 4096;  // memory kept for reuse
@@ -129,6 +130,7 @@ struct Replica {
   Sequence mark = 0;                   // an epoch is closed when the records up to here are visible in all replicas
   bool shown_in_part = false;          // record committed + 1, by earlier slices (slice.h)
   std::size_t shown_bytes = 0;         // where applying its changes from their bytes resumes, also in recovery
+  std::size_t recorded_bytes = 0;      // where copying them for a backup resumes, when all are applied
   Sequence late_upto = 0;              // every replica holds the records up to here, but some are not applied yet
   std::uint64_t counted = 0;           // log bytes of the buffer, as counted in RedoSpace
   bool counted_primary = false;
@@ -137,6 +139,10 @@ struct Replica {
   std::uint32_t branches = 0;  // that are open here
   std::uint32_t undoing = 0;   // of them, those in that state
   TxnMap<Prepared> prepared;
+  store::Pieces pieces;          // that are committed
+  std::uint32_t stager = 0;      // primary: the branch whose pieces are in the stream; 0 = none
+  std::size_t stager_bytes = 0;  // of all its changes
+  Time large_since = 0;          // see state_is_due()
   Outcomes outcomes;
   TxnMap<Decided> decided;       // committed here as anchor; some participants have not confirmed it
   std::vector<TxnId> forbidden;  // primary: their decide_abort records are not committed yet
@@ -181,10 +187,17 @@ struct Replica {
   }
   // The changes that become visible with a record.
   Bytes changes_shown_by(const RecordHead& head, Bytes body) const {
-    if (head.kind == RecordKind::write || head.kind == RecordKind::rows || head.kind == RecordKind::drop) return body;
-    if (head.kind == RecordKind::decide) return store::changes_of_decision(body);
+    if (head.kind == RecordKind::rows || head.kind == RecordKind::drop) return body;
+    if (head.kind == RecordKind::write || head.kind == RecordKind::decide)
+      return head.pieced != 0 ? pieces.view() : store::own_changes(head, body);
     const Prepared* q = head.kind == RecordKind::commit ? prepared.find(head.txn()) : nullptr;
-    return q == nullptr ? Bytes{} : q->changes;
+    return q == nullptr ? Bytes{} : q->changes.view();
+  }
+  // Of the changes that it holds for transactions that are not decided here.
+  std::size_t prepared_bytes() const {
+    std::size_t bytes = std::max(pieces.view().size(), stager_bytes);
+    prepared.any([&](const Prepared& q) { return bytes += q.changes.size(), false; });
+    return bytes;
   }
   bool is_primary() const { return role == Role::primary || role == Role::takeover; }
   RemoteReplica* remote(NodeId n) {

@@ -6,6 +6,8 @@
 
 namespace ndb::txn {
 
+// A state is copied in one step. So checkpoints and fills let a large transaction pass, for a while, and ask again.
+bool state_is_due(Replica& r, Time now);
 void encode_state(const Replica& r, Writer& w);
 // Replaces the replica's state. False: the bytes are damaged.
 bool decode_state(Replica& r, Reader& in);

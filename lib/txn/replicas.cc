@@ -100,8 +100,18 @@ void Replicas::remove_rows(Replica& r) {
   context_.continue_soon();
 }
 
+void Replicas::retire(Writer& buffer) {
+  if (buffer.size() <= limits::kPooledBytesMax) return;
+  retired_.push_back(std::move(buffer));
+  context_.continue_soon();
+}
+
 bool Replicas::free_some() {
-  if (!dropped_trees_.empty()) {
+  if (!retired_.empty()) {
+    Writer& w = retired_.back();
+    w.size() > limits::kPooledBytesMax ? w.shrink(w.size() - limits::kPooledBytesMax) : retired_.pop_back();
+    work::add_bytes(limits::kPooledBytesMax / 2);
+  } else if (!dropped_trees_.empty()) {
     if (!dropped_trees_.back()->drop_some()) dropped_trees_.pop_back();
   } else if (!dropped_rows_.empty()) {
     if (!dropped_rows_.back()->drop_some()) dropped_rows_.pop_back();

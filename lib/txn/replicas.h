@@ -71,6 +71,7 @@ class Replicas {
   void remove_rows(Replica& r);
   // Frees a few hundred removed rows. False: there are none.
   bool free_some();
+  void retire(Writer& buffer);  // a large one is taken, and freed in the same way: 32 MiB at once would take 4 ms
 
   // ---- memory
   void set_memory(std::uint64_t bytes);
@@ -104,6 +105,7 @@ class Replicas {
   std::vector<std::unique_ptr<Replica>> dropped_replicas_;
   std::vector<std::unique_ptr<store::Fragment>> dropped_rows_;
   std::vector<std::unique_ptr<store::Tree>> dropped_trees_;
+  std::vector<Writer> retired_;
   std::size_t rows_at_ = 0;  // primary_rows(): the next table to count
   std::uint64_t rows_sum_ = 0, rows_known_ = 0;
 };

@@ -55,8 +55,6 @@ Sequence skip_held(const Replica& r, Sequence first, Bytes* records) {
   }
   return first;
 }
-
-constexpr std::uint64_t kCountedBytesMax = 1u << 20;  // of one record; that fills a step already
 }  // namespace
 
 // ---- the primary
@@ -66,6 +64,7 @@ Sequence Replication::append(Replica& r, const NewRecord& record, Bytes body) {
   RecordHead h{};
   h.bytes = static_cast<std::uint32_t>(sizeof h + (record.anchor ? sizeof(Anchor) : 0) + body.size());
   h.kind = record.kind;
+  h.pieced = record.pieced;
   h.changes = static_cast<std::uint16_t>(std::min<std::uint32_t>(record.changes, 0xffff));
   h.session = record.txn.session;
   h.number = record.txn.number;
@@ -222,15 +221,15 @@ bool Replication::commit_next(Replica& r, std::optional<Slice> slice) {
   NDB_CHECK(next_record(rest, &head, &body));
   const bool awaited = !r.pending.empty() && r.pending.front().sequence == r.committed + 1;
   const Pending pending = awaited ? r.pending.front() : Pending{};
-  r.shown_in_part = slice && !listener_->show(r, r.committed + 1, head, body, pending, *slice);
+  r.shown_in_part = slice && r.recorded_bytes == 0 && !listener_->show(r, r.committed + 1, head, body, pending, *slice);
+  r.shown_in_part = r.shown_in_part || !recorder_.record(r, head, body);
   if (r.shown_in_part) return false;
   r.committed++;
   if (awaited) r.pending.pop_front();
   // A new primary may repeat its predecessor's commit record. Feeds expect a `prepare` for each one in the log.
   const bool repeated = head.kind == RecordKind::commit && r.prepared.find(head.txn()) == nullptr;
   if (!repeated) persistence_.log(r, r.committed, head.epoch, records.substr(0, head.bytes));
-  work::add_bytes(2 * std::min<std::uint64_t>(head.bytes, kCountedBytesMax));  // for the redo log: summed and copied
-  recorder_.record(r, head, body);
+  work::add_bytes(2 * std::uint64_t{head.bytes});  // for the redo log: summed and copied
   listener_->committed(r, head, body, pending);
   r.buffer.release(r.buffer.begin() + head.bytes);
   return true;
@@ -381,7 +380,7 @@ void Replication::follow(Replica& r) {
 
 void Replication::reset(Replica& r, Sequence committed) {
   // A fill logs only what differs from the rows in memory, so the log must have all of those.
-  if (r.shown_in_part) NDB_CHECK(commit_next(r, Slice::whole(context_)));
+  while (r.shown_in_part) commit_next(r, Slice::whole(context_));
   if (!r.pending.empty()) cut(r, r.committed + 1);
   r.buffer.reset();
   r.pending.clear();

@@ -27,6 +27,7 @@ struct NewRecord {
   std::uint32_t branch = 0;        // that waits for its commit; 0 = none
   std::uint64_t tag = 0;           // of a row move that waits for it; 0 = none
   Epoch epoch = 0;                 // of the decision; 0 = the current one
+  bool pieced = false;
 };
 
 class Replication {

@@ -16,6 +16,7 @@ Failure too_little_memory() {
 void RowRestorer::empty(Replica& r, bool logged) {
   replicas_.remove_rows(r);
   r.prepared.clear();
+  r.pieces.clear();
   r.decided.clear();
   r.outcomes.clear();
   r.logged = logged;
@@ -72,6 +73,8 @@ Failure RowRestorer::apply(const FragmentRef& ref, Sequence sequence, Epoch, Byt
   RecordHead head;
   Bytes body;
   if (!next_record(record, &head, &body)) return {Error::bad_message, "a record of the redo log is damaged"};
+  // Of a fragment that was dropped before the checkpoint reached it, and whose number is in use again.
+  if (head.pieced != 0 && !r->logged && !r->pieces.complete(head, body)) return {};
   unfinished_ = !effects_.show(*r, sequence, head, body, {}, Slice(context_));
   if (!unfinished_) effects_.committed(*r, head, body, {});
   return context_.out_of_memory ? too_little_memory() : Failure{};

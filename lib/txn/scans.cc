@@ -53,6 +53,7 @@ void Scans::on_request(const wire::Message& m, env::LinkId link) {
   if (h.error == Error::ok) {
     const Replica& r = *replicas_.find({q.table, q.fragment});
     auto filter = store::Filter::parse(encoded_filter, r.table.shape);
+    work::add(encoded_filter.size() / 16);
     h.error = filter.error();
     if (filter && (q.flags & wire::kScanSummary) != 0) {
       summarise(r, w);
@@ -60,6 +61,7 @@ void Scans::on_request(const wire::Message& m, env::LinkId link) {
       h.cursor = store::kScanEnd;
     } else if (filter && (q.flags & wire::kScanUncommitted) != 0) {
       for (const Bytes image : participant_.uncommitted_images(r)) {
+        work::add(filter->units());
         if (!filter->matches(image)) continue;
         w.bytes32(image);
         h.rows++;
@@ -89,6 +91,7 @@ void Scans::read(const ScanRequest& q, const store::Filter& filter, Writer& w, S
     h->cursor =
         r.rows.scan(h->cursor, found_, r.rows.rows_in(limits::kScanBatchBytes, std::min(rows_max - h->rows, 512u)));
     h->scanned += static_cast<std::uint32_t>(found_.size());
+    work::add(filter.units() * found_.size());
     for (store::RowRef ref : found_) {
       const Bytes image = r.rows.image(ref);
       work::add_bytes(image.size());
@@ -146,6 +149,7 @@ Error Scans::find_range(const RangeRequest& q, Bytes rest, Range* range) {
     return Error::not_ready;
   }
   auto filter = store::Filter::parse(rest.substr(0, q.filter_bytes), range->replica->table.shape);
+  work::add(q.filter_bytes / 16);
   if (!filter) return filter.error();
   range->filter = std::move(*filter);
   range->first = {rest.substr(q.filter_bytes, q.first_bytes), (q.flags & wire::kRangeBehindFirst) != 0};
@@ -189,7 +193,7 @@ void Scans::read(const RangeRequest& q, Range& range, Writer& w, RangeBatch* h) 
                           rows.rows_in(limits::kScanBatchBytes, std::min(rows_max - h->rows, kRowsTogether)), found_) &&
         !found_.empty();
     rows.fetch(found_);
-    work::add(2 * found_.size() + 1);
+    work::add((2 + range.filter.units()) * found_.size() + 1);
     h->scanned += static_cast<std::uint32_t>(found_.size());
     for (const store::RowRef ref : found_) {
       const Bytes image = rows.image(ref);

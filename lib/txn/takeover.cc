@@ -37,12 +37,15 @@ void Takeover::settle_some() {
   if (context_.roles_settled) return;
   work::Doing doing("changing the roles of fragments");
   const meta::Catalog& c = *context_.catalog;
-  for (std::uint32_t n = 0; next_table_ < c.next_table; next_table_++, n++) {
-    if (n == context_.tables_at_once || (n > 0 && context_.step_full())) {
+  const TableId first = next_table_;
+  for (std::uint32_t n = 0; next_table_ < c.next_table; next_table_++) {
+    if (n == context_.tables_at_once || (next_table_ > first && context_.step_full())) {
       NDB_PROBE("txn.roles_change_later");
       return context_.continue_soon();
     }
-    if (const auto* table = c.tables.pointer(next_table_)) update_table(*table);
+    const auto* table = c.tables.pointer(next_table_);
+    table != nullptr ? update_table(*table) : work::add(1);
+    n += table != nullptr;
   }
   context_.roles_settled = true;
   space_.count_sources();
@@ -118,6 +121,7 @@ void Takeover::update_replica(Replica& r) {
 void Takeover::begin_streams_anew(Replica& r, View restarted) {
   NDB_PROBE("txn.streams_begin_anew");
   r.prepared.clear();
+  r.pieces.clear();
   r.decided.clear();
   replication_.reset(r, restarted << 20);
 }
@@ -150,6 +154,7 @@ void Takeover::advance(Replica& r) {
   r.tail_committed = true;
   if (r.prepared.empty()) {
     r.role = Role::primary;
+    if (!r.pieces.view().empty()) participant_.drop_pieces(r);
     coordinator_.adopt(r);
     return;
   }

@@ -5,6 +5,8 @@
 //   fsync    fsync() and fdatasync() fail with EIO; each call is noted in the file `fsync.calls`
 //   full     pwrite() fails with ENOSPC
 //   hold     pwrite() waits until the file is gone
+//   names    a look-up of a host name takes five seconds, as if the first name server were down
+//   twice    a host name has two addresses: 127.0.0.2, then 127.0.0.1
 //   clock    the time of day (CLOCK_REALTIME) lies ten days back
 #include <cerrno>
 #include <cstdio>
@@ -13,6 +15,7 @@
 #include <ctime>
 #include <dlfcn.h>
 #include <fcntl.h>
+#include <netdb.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -68,6 +71,14 @@ ssize_t maybe_full(int fd, const void* bytes, std::size_t n, off_t offset) {
 }  // namespace
 
 extern "C" {
+
+int getaddrinfo(const char* host, const char* service, const addrinfo* hints, addrinfo** found) {
+  static const auto real = reinterpret_cast<decltype(&getaddrinfo)>(::dlsym(RTLD_NEXT, "getaddrinfo"));
+  if (fault("names", -1)) ::sleep(5);
+  if (!fault("twice", -1)) return real(host, service, hints, found);
+  const int error = real("127.0.0.2", service, hints, found);
+  return error != 0 ? error : real("127.0.0.1", service, hints, &(*found)->ai_next);
+}
 int fsync(int fd) { return failing_sync("fsync", fd, SYS_fsync); }
 int fdatasync(int fd) { return failing_sync("fdatasync", fd, SYS_fdatasync); }
 ssize_t pwrite(int fd, const void* bytes, std::size_t n, off_t offset) { return maybe_full(fd, bytes, n, offset); }

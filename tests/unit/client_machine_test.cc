@@ -266,7 +266,7 @@ TEST_CASE("a table that a node does not know yet is a temporary error of an open
 TEST_CASE("a large request goes in portions, is repeated as a whole, and has one answer") {
   World w(with_catalog());
   const Handle h = w.machine.open();
-  for (int i = 0; i < 80; i++) w.machine.add(h, wire::Op::insert, kTable, 0, "key.", std::string(30000, 'x'));
+  for (int i = 0; i < 80; i++) w.machine.add(h, wire::Op::insert, kTable, 0, "key.", std::string(15000, 'x'));
   w.machine.send(h, wire::kCommit | wire::kKeepGoing);
   w.run(kMillisecond);
   const auto answer = [&](unsigned flags, unsigned operations, Error e, wire::TxnState state) {

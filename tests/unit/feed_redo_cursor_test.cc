@@ -21,6 +21,15 @@ struct Log {
     w.raw(std::string(size, 'x'));
     writer.record({1, 0}, 0, epoch, w.view());
   }
+  // A piece of 1000 bytes, or the pieced record after so many.
+  void pieced(RecordKind kind, std::uint64_t txn, Epoch epoch, std::uint32_t pieces_before) {
+    const std::string changes(kind == RecordKind::piece ? 1000 : 0, 'x');
+    Writer w;
+    w.put(store::RecordHead{static_cast<std::uint32_t>(36 + changes.size()), kind, changes.empty(), 1, 1, txn, epoch});
+    w.u32(pieces_before * 1000);
+    w.raw(changes);
+    writer.record({1, 0}, 0, epoch, w.view());
+  }
   void complete(Epoch epoch, store::EpochMark mark = {}) {
     writer.complete(epoch, mark);
     bytes += writer.take(0, epoch);
@@ -81,4 +90,18 @@ TEST_CASE("epochs that a restart undid are left out, and those that a node misse
   log.history.rollbacks = {{6, 1}};
   CHECK(log.read(0, 5) == "1 20 gap");
   CHECK(log.read(4, 5) == "5 end");
+}
+
+TEST_CASE("a feed goes back for the pieces of a record, and reports a gap if they are gone") {
+  Log log;
+  log.pieced(RecordKind::piece, 98, 1, 0);  // its transaction gives up
+  for (std::uint32_t e = 1; e <= 12; e++) {
+    log.pieced(e < 12 ? RecordKind::piece : RecordKind::write, 99, e, e - 1);
+    log.record(RecordKind::write, e, e, 20'000);
+    log.complete(e);
+  }
+  CHECK(log.read(0, 2) == "1 2 end");
+  CHECK(log.read(10, 12) == "11 99 12 end");
+  log.begin = 100;
+  CHECK(log.read(10, 12) == "11 gap");
 }

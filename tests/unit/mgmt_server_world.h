@@ -36,10 +36,10 @@ inline env::Event event(env::EventKind kind, env::LinkId link = 0, Bytes data = 
 struct ServerWorld {
   explicit ServerWorld(std::string config = kConfig) {
     mgmt::ServerOptions& o = options;
+    out.unix_offset = 1790000000 * kSecond;
     o.node = 10;
     o.raft_id = 1010;
     o.seed = 7;
-    o.unix_offset_ns = std::int64_t{1790000000} * kSecond;
     o.port = 1186;
     o.config_text = std::move(config);
     o.config_source = "config.ini";

@@ -212,3 +212,52 @@ TEST_CASE("a prepared branch does not abort a transaction that is still at work"
   }
   CHECK(w.await(request) == TxnState::committed);
 }
+
+namespace {
+
+// Its transaction has written every row twice: half of its 1.5 MB of changes are dead.
+struct PiecesWorld : LargeWorld {
+  const std::uint64_t number = new_number();
+  std::uint32_t commit = 0;
+
+  explicit PiecesWorld(bool anchor_elsewhere) {
+    must(meta::RaiseLevel{meta::kLevelWithPieces});
+    auto first = all(Op::insert, 1);
+    first.insert(anchor_elsewhere ? first.begin() : first.end(), {Op::insert, key_of_node_2(), 1});
+    const NodeId coordinator = anchor_elsewhere ? 2 : 1;
+    REQUIRE(await(send(first, wire::kBegin, number)) == TxnState::open);
+    commit = send(all(Op::replace, 2), wire::kCommit, number, coordinator);
+    until([&] { return !replica(2).pieces.view().empty(); });
+  }
+  void check_all_or_nothing(NodeId n, bool all) {
+    pass_time(2 * kSecond);
+    CHECK(replica(n).rows.rows() == (all ? kLarge : 0));
+    CHECK(read(keys.back()) == (all ? 2 : -1));
+    CHECK(read(key_of_node_2()) == (all ? 1 : -1));
+    CHECK(replica(n).prepared_bytes() == 0);
+    CHECK(most < limits::kStepWorkMax);
+  }
+};
+
+}  // namespace
+
+TEST_CASE("the changes of a large transaction go ahead in pieces, and take effect with its record only") {
+  const bool anchor_elsewhere = GENERATE(false, true);
+  PiecesWorld w(anchor_elsewhere);
+  CHECK(w.replica(2).rows.rows() == 0);
+  SECTION("it commits") {
+    CHECK(w.await(w.commit) == TxnState::committed);
+    for (const NodeId n : {NodeId{1}, NodeId{2}}) w.check_all_or_nothing(n, true);
+    check_equal(w, {1, 2});
+  }
+  SECTION("its primary dies") {
+    lose(w, 1);
+    w.check_all_or_nothing(2, false);
+  }
+  SECTION("its client leaves") {
+    w.step(anchor_elsewhere ? 2 : 1, [](txn::Worker& x) { x.client_down(kClientLink); });
+    w.step(anchor_elsewhere ? 2 : 1, [](txn::Worker& x) { x.client_up(kClientLink, kSession, 0); });
+    w.pump();
+    for (const NodeId n : {NodeId{1}, NodeId{2}}) w.check_all_or_nothing(n, false);
+  }
+}
