@@ -19,7 +19,7 @@ bool reader_is_gone() {
 }
 
 struct Changes final : cli::Command {
-  client::FeedOptions options;
+  client::FeedOptions options{.patience = 0};  // next() waits, and says why
   std::string from = "oldest";
   std::uint64_t interval_ms = 200, timeout_s = 60;
   bool follow = false, before = false;

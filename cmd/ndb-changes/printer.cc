@@ -75,7 +75,7 @@ void Printer::schema_change(const feed::Change& c) {
 }
 
 Failure Printer::change(const feed::Change& c) {
-  if (c.repeated) return {};
+  if (c.repeated || c.table->shadowed) return {};
   const meta::Table& t = *c.table->definition;
   TableId& newest = newest_[t.name];
   if (c.operation == Operation::define) newest = t.id;

@@ -55,7 +55,7 @@ LatencyProbe::LatencyProbe(const std::string& connectstring) : prng_(os::random_
   for (const auto& [id, t] : cluster_->catalog()->tables) {
     key_bytes_ = key_bytes(*t);
     if (key_bytes_ == 0) continue;
-    auto table = cluster_->table(t->name);
+    auto table = cluster_->known_table(t->name);
     if (!table) continue;
     table_ = std::move(*table);
     return;

@@ -35,7 +35,7 @@ Failure StatusTable::create(Tool& tool) {
 
 Result<std::vector<StatusRow>> StatusTable::read() {
   std::vector<StatusRow> rows;
-  auto table = cluster_.table(feed::kApplyStatus);
+  auto table = cluster_.known_table(feed::kApplyStatus);
   if (table.error() == Error::no_such_table) return rows;
   if (!table) return table.failure();
   if (table->definition().columns != status_definition().columns) {

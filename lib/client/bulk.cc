@@ -22,8 +22,12 @@ struct Batch::State {
     std::uint64_t number;
   };
   std::vector<One> waiting;
-  Writer bytes;                                          // of the waiting ones
-  std::vector<std::pair<Handle, std::uint64_t>> flying;  // and their numbers
+  Writer bytes;  // of the waiting ones
+  struct Sent {
+    Handle handle;
+    std::uint64_t hash, number;
+  };
+  std::vector<Sent> flying;
   std::vector<Failed> failed;
   std::uint64_t committed = 0;
   Writer key, payload;
@@ -31,7 +35,7 @@ struct Batch::State {
   // REQUIRES: the machine may be touched.
   void take_answers() {
     for (std::size_t i = 0; i < flying.size();) {
-      detail::Answer& a = core->answer(flying[i].first);
+      detail::Answer& a = core->answer(flying[i].handle);
       if (!a.ready) {
         i++;
         continue;
@@ -40,8 +44,8 @@ struct Batch::State {
       if (a.state == wire::TxnState::committed && a.error == Error::ok)
         committed++;
       else
-        failed.push_back({flying[i].second, a.error == Error::ok ? Error::txn_aborted : a.error});
-      core->machine().release(flying[i].first);
+        failed.push_back({flying[i].number, a.error == Error::ok ? Error::txn_aborted : a.error});
+      core->machine().release(flying[i].handle);
       core->batched--;
       flying[i] = flying.back();
       flying.pop_back();
@@ -55,13 +59,14 @@ struct Batch::State {
       take_answers();
       while (sent < waiting.size() && flying.size() < kBatchInFlight) {
         const One& o = waiting[sent];
+        if (std::ranges::count(flying, o.hash, &Sent::hash) != 0) break;  // it could overtake that one
         const Handle h = m.open();
         if (h == kNoHandle) break;
         Bytes all = bytes.view();
         m.add(h, o.op, o.table, o.hash, all.substr(o.key, o.payload - o.key), all.substr(o.payload, o.end - o.payload));
         core->answer(h).ready = false;
         m.send(h, wire::kCommit);
-        flying.emplace_back(h, o.number);
+        flying.push_back({h, o.hash, o.number});
         sent++;
       }
       scarce = (core->batched += sent) > m.options().slots / 2;
@@ -76,8 +81,8 @@ struct Batch::State {
       if (send_waiting()) most = 0;  // only this batch can free its slots, and its thread may turn to another one
       if (waiting.empty() && flying.size() <= most) return;
       core->wait(kNever, [&] {
-        for (const auto& [h, number] : flying) {
-          if (core->answer(h).ready) return true;
+        for (const Sent& sent : flying) {
+          if (core->answer(sent.handle).ready) return true;
         }
         return flying.empty();
       });

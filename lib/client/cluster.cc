@@ -77,6 +77,11 @@ void Cluster::refresh() {
 }
 
 Result<Table> Cluster::table(std::string_view name) {
+  if (catalog()->table(name) != nullptr) refresh();
+  return known_table(name);
+}
+
+Result<Table> Cluster::known_table(std::string_view name) {
   for (bool asked = false;; asked = true) {
     auto c = catalog();
     if (const meta::Table* found = c->table(name)) {
@@ -124,7 +129,7 @@ Failure Cluster::run(const std::function<Failure(Transaction&)>& f, Time patienc
     Transaction t = begin();
     Failure failure = f(t);
     if (!failure && t.open()) failure = t.commit();
-    if (t.refusal_ && (!failure || failure.error == Error::txn_aborted)) failure = t.refusal_;  // f has overlooked it
+    if (t.failure_ && (!failure || failure.error == Error::txn_aborted)) failure = t.failure_;  // f has overlooked it
     t.abort();
     if (!failure || !is_temporary(failure.error) || core_->now() >= deadline) return failure;
     const Time pause = std::min(limits::kClientBackOffMin << std::min(attempt, 6), limits::kClientBackOffMax);

@@ -47,7 +47,8 @@ using Changes = std::span<const std::pair<std::uint16_t, Value>>;  // column, it
 enum class Lock : std::uint8_t { none, shared, exclusive };
 
 // A table as it was defined when it was looked up. Cheap to copy. After TRUNCATE or a rebuild (docs/SCHEMA.md) its
-// operations fail with no_such_table: look it up again.
+// operations fail with no_such_table: look it up again. It stays the same table when that is renamed. Rows that it
+// writes have the defaults in columns that were added since.
 class Table {
  public:
   Table() = default;
@@ -82,7 +83,7 @@ struct Answer;
 // unique_violation. Such a request is two round trips when old rows have to be read, and fails as a whole.
 //
 // Operations are collected and sent with the next read(), execute() or commit(). A transaction that is first sent by
-// its commit() is one message (one for each megabyte), and the library repeats it when an error is temporary.
+// its commit() is one message (one for each 512 KiB), and the library repeats it when an error is temporary.
 //
 // The first failure ends the transaction: everything is rolled back, later calls fail with txn_aborted. Values and
 // images are copied. A Transaction that is destroyed while it is open is rolled back.
@@ -117,7 +118,7 @@ class Transaction {
   // REQUIRES: a lock is asked for.
   Result<bool> read_unique(const Table& t, std::size_t index, Values values, std::string* image, Lock lock);
   // Sends the collected operations. `each` gets the result of every operation in order (a read that finds nothing:
-  // no_such_row).
+  // no_such_row), and must not use this transaction.
   Failure execute(const std::function<void(Error, Bytes image)>& each = {});
   std::size_t collected() const;
 
@@ -141,7 +142,7 @@ class Transaction {
   std::shared_ptr<detail::Core> core_;
   Handle handle_ = kNoHandle;
   bool over_ = false;
-  Failure refusal_;
+  Failure failure_;  // that has ended it
   TxnId id_;
   Writer key_, payload_;
   std::vector<DerivedRow> cascaded_;
@@ -149,7 +150,7 @@ class Transaction {
 };
 
 // Many small transactions at once: each operation is a transaction. They are sent as they are added, with a bounded
-// number in flight; finish() waits for the rest.
+// number in flight; finish() waits for the rest. Operations on the same row take effect in the order of their adding.
 class Batch {
  public:
   Batch(Batch&&) noexcept;
@@ -231,8 +232,10 @@ class Cluster : public std::enable_shared_from_this<Cluster> {
   std::shared_ptr<const meta::Catalog> catalog() const;
   // Asks a data node or a management server for a newer catalog, and waits for the answer, a second at most.
   void refresh();
-  // no_such_table only after a data node or a management server has been asked again.
+  // The table that has this name now. It calls refresh(), so keep the result.
   Result<Table> table(std::string_view name);
+  // The one that has it in catalog(), which may be old; it calls refresh() only if there is none.
+  Result<Table> known_table(std::string_view name);
   // Waits until the catalog is at this version or a later one: after a change that was made through the management
   // protocol.
   Failure wait_for(Version version, Time timeout = 10 * kSecond);
@@ -248,13 +251,14 @@ class Cluster : public std::enable_shared_from_this<Cluster> {
   // the two, again under locks.
   Result<bool> read_unique(const Table& t, std::size_t index, Values values, std::string* image);
   Transaction begin();
-  // Runs f and commits; starts again when that failed with a temporary error, until `deadline` has passed.
+  // Runs f and commits; starts again when that failed with a temporary error, until `deadline` has passed. A failure
+  // that has ended the transaction is returned even if f does not return it.
   Failure run(const std::function<Failure(Transaction&)>& f, Time deadline = limits::kClientDeadline);
   Batch batch();
   Result<Scan> scan(const Table& t, ScanOptions options = {});
   Result<std::uint64_t> count(const Table& t, std::string filter = {});  // repeated while errors are temporary
-  Feed feed(const FeedOptions& options);
-  Result<std::string> call(Call call);  // asks one data node (client/calls.h)
+  Feed feed(const FeedOptions& options);  // by default, of the changes that are committed after it returns
+  Result<std::string> call(Call call);    // asks one data node (client/calls.h)
   ClientCounts counts() const;
   // In a child of fork(): the connection is its parent's. The child may only destroy it; using it ends the child.
   bool inherited() const;

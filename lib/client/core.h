@@ -63,6 +63,14 @@ class Core {
     return wait_locked(lock, deadline, f);
   }
 
+  // Takes what has arrived, without waiting.
+  void poll() {
+    std::unique_lock lock(mutex_);
+    if (pumping_) return;
+    pump(lock, 0);
+    wake_a_driver();
+  }
+
   // REQUIRES: inside with() or in a wait()'s condition.
   ClientMachine& machine() { return machine_; }
 
@@ -123,17 +131,20 @@ class Core {
         me.changed.wait_for(lock, most, [&] { return me.done || !pumping_; });
         continue;
       }
-      pumping_ = true;
-      lock.unlock();
-      host_->pump(deadline - now);
-      lock.lock();
-      pumping_ = false;
-      collect();
-      wake_the_answered();
+      pump(lock, deadline - now);
     }
     leave(&me);
     if (!pumping_) wake_a_driver();
     return me.done;
+  }
+  void pump(std::unique_lock<std::mutex>& lock, Time most) {
+    pumping_ = true;
+    lock.unlock();
+    host_->pump(most);
+    lock.lock();
+    pumping_ = false;
+    collect();
+    wake_the_answered();
   }
   void collect() {
     while (const RequestResult* r = machine_.take()) {

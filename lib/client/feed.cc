@@ -11,11 +11,17 @@ Feed Cluster::feed(const FeedOptions& options) {
     core->with([&](ClientMachine& m) { reader->close(m); });
     delete reader;
   });
+  const Time deadline = now() + options.patience;
+  for (bool waits = options.after == FeedOptions::kNow && options.patience != 0; waits;) {
+    core_->with([&](ClientMachine& m) { waits = !feed.reader_->begin(now(), deadline, m); });
+    if (waits) sleep(kMillisecond);
+  }
   return feed;
 }
 
 Result<const feed::Batch*> Feed::next(Time timeout) {
   const Time began = core_->now();
+  if (timeout < FeedReader::kPoll) core_->poll();  // it may not get to wait
   while (true) {
     const feed::Batch* batch = nullptr;
     std::uint64_t answers = 0;

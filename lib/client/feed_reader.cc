@@ -21,6 +21,12 @@ void FeedReader::close(ClientMachine& m) {
   for (auto& [id, s] : sources_) next_member(s, 0, m);
 }
 
+bool FeedReader::begin(Time now, Time deadline, ClientMachine& m) {
+  poll_state(now, m);
+  if (!begun_ && !failure_ && now >= deadline) failure_ = {Error::unreachable, "the feed could not begin: " + trouble_};
+  return begun_ || failure_;
+}
+
 const feed::Batch* FeedReader::step(Time now, ClientMachine& m) {
   if (failure_ || !m.catalog()) return nullptr;
   poll_state(now, m);
@@ -154,6 +160,7 @@ bool FeedReader::read_log(Source& s, WorkerId worker, Time now, ClientMachine& m
   Log& log = s.logs[worker];
   if (log.call != 0 && m.calls().answered(log.call)) {
     const auto answer = m.calls().take(std::exchange(log.call, 0));
+    if (answer.error() == Error::no_feed) failure_ = answer.failure();
     if (!answer) trouble_ = fmt::format("node group {}: {}", s.tenure.group, answer.failure().sentence());
     Reader r(*answer);
     const auto extent = r.get<wire::RedoExtent>();

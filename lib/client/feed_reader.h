@@ -19,12 +19,16 @@ struct FeedOptions {
   // Definitions that an earlier reader has delivered. Without them, a table that was dropped since is left out.
   std::vector<meta::Table> known{};
   Time interval = 200 * kMillisecond;  // a reader that has caught up asks for a durable epoch so often
+  // For kNow: how long Cluster::feed() may take to find the present epoch. 0: the first Feed::next() does that.
+  Time patience = limits::kClientDeadline;
 };
 
 class FeedReader {
  public:
   explicit FeedReader(FeedOptions options);
 
+  // Only finds the first epoch, and fails if that takes until the deadline. False: call it again.
+  bool begin(Time now, Time deadline, ClientMachine& m);
   // Takes answers and starts calls. Returns the next batch, which is valid until the next step. Null: call it again
   // when a call is answered, or after kPoll.
   const feed::Batch* step(Time now, ClientMachine& m);

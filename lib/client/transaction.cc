@@ -17,7 +17,7 @@ Transaction& Transaction::operator=(Transaction&& o) noexcept {
   payload_ = std::move(o.payload_);
   cascaded_ = std::move(o.cascaded_);
   long_values_ = std::exchange(o.long_values_, {});
-  refusal_ = std::move(o.refusal_);
+  failure_ = std::move(o.failure_);
   return *this;
 }
 Transaction::~Transaction() { abort(); }
@@ -37,7 +37,7 @@ void Transaction::abort() {
 Failure Transaction::refuse(Failure f) {
   if (over_) return f;
   abort();
-  return refusal_ = std::move(f);
+  return failure_ = std::move(f);
 }
 
 Failure Transaction::encode(const Table& t, Values row, bool is_new, Writer& image) {
@@ -162,6 +162,7 @@ Result<bool> Transaction::outcome() {
   const detail::Answer a = answer_to([&](ClientMachine& m) { m.ask_again(handle_); });
   if (a.state == wire::TxnState::unknown) return Failure{Error::outcome_unknown, {}};
   abort();  // gives the slot back
+  if (a.state == wire::TxnState::committed) failure_ = {};
   return a.state == wire::TxnState::committed;
 }
 
@@ -186,6 +187,7 @@ Failure Transaction::send(std::uint8_t flags, const std::function<void(Error, By
                                                              : a.error,
                         a.findings != nullptr && a.findings->refusal.error == a.error ? a.findings->refusal.text : ""};
   over_ = true;
+  failure_ = failure;
   if (a.state != wire::TxnState::unknown) abort();  // gives the slot back; outcome() may need it
   return failure;
 }

@@ -113,6 +113,15 @@ void BatchBuilder::follow(const meta::Tables& tables, Epoch seen) {
   last_ = tables.map();
 }
 
+// The table is in the newest catalog, or a later version of it is.
+bool BatchBuilder::survives(TableId id) const {
+  return last_.find(id) != nullptr || std::ranges::any_of(tables_, [&](const auto& other) {
+           auto t = other.second.table ? other.second.table->definition : nullptr;
+           while (t && t->id > id) t = t->former;
+           return t && t->id == id && last_.find(other.first) != nullptr;
+         });
+}
+
 void BatchBuilder::announce(Followed& f, Epoch epoch, Batch* batch) {
   if (rebuilds_.contains({f.table->definition->since, f.table->definition->id})) return;
   if (std::exchange(f.announced, true)) return;
@@ -128,9 +137,15 @@ void BatchBuilder::announce(Followed& f, Epoch epoch, Batch* batch) {
         ((earlier || outlived) && same_name(other.table->definition->name, t.name)))
       announce(other, epoch, batch);
   }
+  const bool shadowed = !survives(t.id) && std::ranges::any_of(tables_, [&](const auto& other) {
+    return same_name(other.second.known_as, t.name) && survives(other.first);
+  });
+  if (shadowed != f.table->shadowed)
+    retired_.push_back(
+        std::exchange(f.table, std::make_shared<Table>(Table{f.table->definition, f.table->shape, shadowed})));
   f.known_as = t.name;
   if (const auto first = with_defaults_of(std::exchange(f.rebuilt, nullptr), t)) {
-    retired_.push_back(std::make_shared<Table>(Table{first, *store::RowShape::make(*first)}));
+    retired_.push_back(std::make_shared<Table>(Table{first, *store::RowShape::make(*first), shadowed}));
     batch->changes.push_back({.operation = Operation::define, .table = retired_.back().get(), .epoch = epoch});
   }
   batch->changes.push_back({.operation = Operation::define, .table = f.table.get(), .epoch = epoch});

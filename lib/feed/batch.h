@@ -19,6 +19,8 @@ inline constexpr const char* kApplyStatus = "ndb_apply_status";
 struct Table {
   meta::Tables::Pointer definition;
   store::RowShape shape;
+  // It is gone by now, and a table that was announced before has its name. Who goes by names must ignore it.
+  bool shadowed = false;
 };
 
 enum class Operation : std::uint8_t {
@@ -79,6 +81,7 @@ class BatchBuilder {
     bool dropped;
   };
   bool remember(const meta::Tables::Pointer& t);
+  bool survives(TableId id) const;
   void announce(Followed& f, Epoch epoch, Batch* batch);
   void schema_changes(Epoch upto, Batch* batch);
   Failure recall_former(Batch* batch);

@@ -53,7 +53,7 @@ int failed(VirtualTable& t, Failure f) {
 int connect(sqlite3* db, void* aux, int argc, const char* const* argv, sqlite3_vtab** out, char** message) {
   auto* state = static_cast<Session::State*>(aux);
   const Failure forked = state->check_process();
-  auto t = forked ? forked : state->cluster->table(argc > 2 ? argv[2] : "");
+  auto t = forked ? forked : state->cluster->known_table(argc > 2 ? argv[2] : "");
   if (!t) {
     *message = sqlite3_mprintf("%s", t.failure().sentence().c_str());
     return SQLITE_ERROR;

@@ -182,7 +182,7 @@ Failure Session::run(const std::string& statement, Sink& sink, bool* gave_rows) 
   std::optional<Statement> prepared(std::in_place, s);
   Failure f = prepared->prepare(statement);
   constexpr std::string_view kNoTable = "no such table: ";
-  if (f.error == Error::no_such_table && s.cluster->table(f.text.substr(kNoTable.size()))) {  // it is a new one
+  if (f.error == Error::no_such_table && s.cluster->known_table(f.text.substr(kNoTable.size()))) {  // it is a new one
     follow_catalog(s);
     f = prepared.emplace(s).prepare(statement);
   }

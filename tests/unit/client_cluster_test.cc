@@ -4,6 +4,7 @@
 #include <atomic>
 #include <thread>
 
+#include "client/feed_reader.h"
 #include "unit/fake_cluster.h"
 
 using namespace ndb;
@@ -226,4 +227,38 @@ TEST_CASE("a value that the client refuses ends the transaction") {
   });
   CHECK(failure.error == Error::value_out_of_range);
   CHECK(*w.cluster->count(w.table) == 0);
+}
+
+TEST_CASE("an idle client finds the table that has a name now") {
+  World w;
+  w.fake.drop_table("accounts");
+  w.fake.add_table(accounts());
+  CHECK(w.cluster->known_table("accounts")->id() == w.table.id());
+  CHECK(w.cluster->table("accounts")->id() != w.table.id());
+}
+
+TEST_CASE("run() reports a failure that its function has overlooked") {
+  World w;
+  const Failure failure = w.cluster->run([&](client::Transaction& t) {
+    for (int i = 0; i < 2; i++) t.insert(w.table, w.row(1, 1));
+    t.execute();
+    return Failure{};
+  });
+  CHECK(failure.error == Error::row_exists);
+}
+
+TEST_CASE("a batch keeps the order of the operations on a row, although the first is repeated") {
+  World w;
+  w.fake.fail_next = {Error::lock_timeout};
+  auto b = w.cluster->batch();
+  for (int amount = 1; amount <= 3; amount++) b.write(w.table, w.row(1, amount));
+  REQUIRE(b.finish().empty());
+  std::string image;
+  REQUIRE(*w.cluster->begin().read(w.table, std::vector{Value::of_int(1)}, &image));
+  CHECK(w.table.shape().get(image, 1).i == 3);
+}
+
+TEST_CASE("a feed of what happens from now on asks for the present epoch at once") {
+  World w;
+  CHECK(w.cluster->feed({}).reader().failure().error == Error::no_feed);
 }
