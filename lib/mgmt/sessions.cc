@@ -53,14 +53,18 @@ void Sessions::on_text(const env::Event& event) {
     context_.out->close(s.link);
     return;
   }
-  s.reader.feed(event.data);
-  if (s.reader.unread() > 2 * limits::kTextBulkBytesMax) {
+  // One certificate may have thousands of sessions. Below the role operator, only definitions of tables are long.
+  constexpr std::size_t kShortRequestBytes = 16u << 10;
+  const bool brief = s.identity && s.identity->restricted() && (s.busy || !s.identity->has(env::Right::schema));
+  s.received += event.data.size();
+  if (brief ? s.received > kShortRequestBytes : s.reader.unread() + event.data.size() > 2 * limits::kTextBulkBytesMax) {
     context_.out->log(env::Severity::warning,
-                      "closing the session of " + s.address + ": it sends without waiting for answers");
+                      "closing the session of " + s.address + ": it sends too much without waiting for answers");
     s.ending = true;
     context_.out->close(s.link);
     return;
   }
+  s.reader.feed(event.data);
   s.arrived = event.data.size();
   read_requests(s);
   if (auto again = sessions_.find(event.link); again != sessions_.end()) again->second->arrived = 0;
@@ -83,6 +87,7 @@ void Sessions::read_requests(Session& s) {
       case RequestReader::Got::request: {
         s.since = context_.now;
         s.useful = true;
+        s.received = s.reader.unread();
         if (const Failure f = context_.access.begin(s, r)) {
           context_.complain(s, r, f);
           break;
@@ -98,6 +103,7 @@ void Sessions::read_requests(Session& s) {
         break;
       }
       case RequestReader::Got::complaint:
+        s.received = s.reader.unread();
         context_.answer(s, "result: " + complaint + "\n\n");
         break;
       case RequestReader::Got::broken:

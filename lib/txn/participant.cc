@@ -176,7 +176,7 @@ void Participant::run(std::uint32_t id) {
   Branch& branch = branches_[id];
   branch.since = context_.now;
   for (Slice slice(context_); branch.operations_left > 0;) {
-    if (slice.over()) {
+    if (slice.over() || swamped(branch)) {
       NDB_PROBE("txn.operations_go_on_later");
       return sliced_.push_back(id);
     }

@@ -101,6 +101,7 @@ class Participant {
   std::uint32_t open(Replica& r, const TxnId& t);
   std::uint32_t find(const BranchMessage& m) const;
   Error admit_branch(const BranchExecute& h, const Replica* r, NodeId from) const;
+  bool swamped(const Branch& branch);
   void run(std::uint32_t id);
   void requests_done(std::uint32_t id);
   void append(std::uint32_t id, RecordKind kind);

@@ -155,6 +155,15 @@ void Participant::on_abort(const BranchMessage& m) {
   }
 }
 
+// Many requests at once each get a slice, and their answers add up. True: this one goes on in a later step.
+bool Participant::swamped(const Branch& branch) {
+  const env::LinkId link = context_.links[branch.coordinator_node];
+  const bool congested = link != 0 && context_.out->backlog(link) > limits::kFrameBytesFull;
+  if (!congested && !context_.step_overfull()) return false;
+  context_.continue_soon();
+  return true;
+}
+
 void Participant::reply(std::uint32_t id, Error e) {
   const Branch& branch = branches_[id];
   if (branch.coordinator_node == 0 || !context_.can_reach(branch.coordinator_node)) return;

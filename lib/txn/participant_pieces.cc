@@ -7,8 +7,8 @@
 namespace ndb::txn {
 
 namespace {
-constexpr std::size_t kPiecesAtLeast = 4;                   // fewer are not worth it
-constexpr std::size_t kWindowBytes = std::size_t{4} << 20;  // in the stream: the next piece waits
+constexpr std::size_t kPiecesAtLeast = 4;  // fewer are not worth it
+constexpr std::size_t kWindowPieces = 16;  // in the stream: the next piece waits
 constexpr Time kLookAgain = kMillisecond;
 constexpr Time kPatience = 2 * kSecond;  // for its turn, and for each piece
 }  // namespace
@@ -40,7 +40,7 @@ Error Participant::admit_piece(std::uint32_t id) {
     r.stager = id;
     r.stager_bytes = branch.changes.size();
   }
-  if (r.stager != id || r.buffer.size() > kWindowBytes) return Error::stream_full;
+  if (r.stager != id || r.buffer.size() > kWindowPieces * context_.piece_bytes()) return Error::stream_full;
   return space_.admit_piece(r, std::min(branch.changes.size(), context_.piece_bytes() + limits::kPageBytes));
 }
 

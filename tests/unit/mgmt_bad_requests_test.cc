@@ -295,3 +295,13 @@ TEST_CASE("every role is refused exactly the commands for which it lacks the rig
     }
   }
 }
+
+TEST_CASE("a monitor's session may not hold a long request, and an operator's may") {
+  const env::Role role = GENERATE(env::Role::monitor, env::Role::operator_);
+  ServerWorld w;
+  w.out.slot(w.next_link).identity = std::make_shared<env::Identity>(env::Identity{"x", "", role, 0, {}});
+  const env::LinkId link = w.open();
+  w.say(link, "ndb map\ndrain: 1\n");
+  for (int i = 0; i < 50; i++) w.say(link, "+drain: " + std::string(400, '1') + "\n");
+  CHECK(w.say(link, "\n").empty() == (role == env::Role::monitor));
+}
