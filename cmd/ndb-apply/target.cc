@@ -99,7 +99,6 @@ Failure rebuild(cli::Tool& tool, client::Cluster& cluster, meta::Table former, m
   auto here = cluster.table(former.name = source.name);
   for (; here && here->definition().alteration.target; here = cluster.table(source.name)) {  // begun by an earlier run
     cluster.sleep(kLookAgain);
-    cluster.refresh();
   }
   if (!here) return {};
   // It is rebuilt already if it lacks only columns that were added since.

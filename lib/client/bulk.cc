@@ -25,6 +25,7 @@ struct Batch::State {
   Writer bytes;  // of the waiting ones
   struct Sent {
     Handle handle;
+    TableId table;
     std::uint64_t hash, number;
   };
   std::vector<Sent> flying;
@@ -59,14 +60,15 @@ struct Batch::State {
       take_answers();
       while (sent < waiting.size() && flying.size() < kBatchInFlight) {
         const One& o = waiting[sent];
-        if (std::ranges::count(flying, o.hash, &Sent::hash) != 0) break;  // it could overtake that one
+        const auto same_row = [&](const Sent& s) { return s.hash == o.hash && s.table == o.table; };
+        if (std::ranges::any_of(flying, same_row)) break;  // it could overtake that one
         const Handle h = m.open();
         if (h == kNoHandle) break;
         Bytes all = bytes.view();
         m.add(h, o.op, o.table, o.hash, all.substr(o.key, o.payload - o.key), all.substr(o.payload, o.end - o.payload));
         core->answer(h).ready = false;
         m.send(h, wire::kCommit);
-        flying.push_back({h, o.hash, o.number});
+        flying.push_back({h, o.table, o.hash, o.number});
         sent++;
       }
       scarce = (core->batched += sent) > m.options().slots / 2;

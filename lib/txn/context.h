@@ -120,6 +120,7 @@ struct Context {
   bool step_overfull() const { return work::meter.units - step_began >= 8 * limits::kStepWorkMax; }
   static constexpr std::uint64_t kStepFull = 8192;  // units of work (base/work.h)
   std::uint64_t step_began = 0;
+  std::size_t step_results = 0;  // bytes that branches have read in this step
   WorkerCounters counters;
   OpenViews views;
   std::uint32_t open = 0;      // branches and coordinations that are open

@@ -16,7 +16,6 @@ namespace {
 void add_result(Branch& branch, Error e, Bytes image) {
   branch.results.put(OpResult{e, 0, static_cast<std::uint32_t>(image.size())});
   branch.results.raw(image);
-  work::add_bytes(4 * image.size());  // it is copied to the coordinator, and from there to the client
   branch.results_count++;
 }
 

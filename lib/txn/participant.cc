@@ -189,7 +189,9 @@ void Participant::run(std::uint32_t id) {
       return;
     }
     if (branch.results.size() > limits::kResultBytesMax) return fail(id, Error::result_too_large);
+    const std::size_t results = branch.results.size();
     const Progress progress = operations_.execute(id, op, key, payload);
+    context_.step_results += branch.results.size() - results;
     if (progress == Progress::pending) {
       branch.state = BranchState::waiting;
       return;

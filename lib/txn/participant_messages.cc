@@ -159,7 +159,7 @@ void Participant::on_abort(const BranchMessage& m) {
 bool Participant::swamped(const Branch& branch) {
   const env::LinkId link = context_.links[branch.coordinator_node];
   const bool congested = link != 0 && context_.out->backlog(link) > limits::kFrameBytesFull;
-  if (!congested && !context_.step_overfull()) return false;
+  if (!congested && context_.step_results < limits::kReadBytesMax) return false;
   context_.continue_soon();
   return true;
 }

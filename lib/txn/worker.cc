@@ -41,6 +41,7 @@ void Worker::begin(Time now, env::Outbox& out, Writer& self) {
   context_.out = &out;
   context_.self = &self;
   context_.step_began = work::meter.units;
+  context_.step_results = 0;
 }
 
 void Worker::end() {

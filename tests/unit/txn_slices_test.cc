@@ -261,3 +261,17 @@ TEST_CASE("the changes of a large transaction go ahead in pieces, and take effec
     for (const NodeId n : {NodeId{1}, NodeId{2}}) w.check_all_or_nothing(n, false);
   }
 }
+
+TEST_CASE("the answers to many requests in one frame are spread over steps") {
+  LargeWorld w;
+  REQUIRE(w.await(w.send({{Op::insert, w.keys[0], 1}})) == TxnState::committed);
+  std::vector<World::Ask> asks(limits::kSliceRowsMin, {Op::read, w.keys[0]});
+  asks.insert(asks.begin(), {Op::read, w.key_of_node_2()});
+  constexpr std::size_t kRequests = 6000;
+  w.replies.clear();
+  w.hold(2, 1);
+  for (std::size_t i = 0; i < kRequests; i++) w.send(asks);
+  w.release(2, 1);
+  CHECK(w.replies.size() < kRequests);
+  w.until([&] { return w.replies.size() == kRequests; });
+}
