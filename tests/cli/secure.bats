@@ -144,7 +144,7 @@ setup() {
   jq -n '{name: "shop_x\nforged\u001b[8m", columns: [{name: "a", type: "int"}], primary_key: ["a"]}' |
     intruder create "$PORT" "$CA/application"
   ndb-mgm audit | grep -F 'shop_x?forged?[8m'
-  intruder ranges "$PORT" "$CA/monitor" | grep 'invalid nodes'
+  intruder ranges "$PORT" "$CA/operator" | grep 'invalid nodes' # a monitor may not send so much
   cert client sneak --role=application --schema='shop_*'
   ndb-sql -e 'CREATE TABLE shop_gone (id INT PRIMARY KEY)'
   intruder sneak "$PORT" "$CA/sneak" shop_gone
