@@ -51,18 +51,18 @@ std::optional<meta::AlterTable> next_change(const client::Table& table, const me
     if (renamed) alter.name = here.columns[i].name;
     return alter;
   }
+  for (const meta::UniqueIndex& index : here.unique) {  // first: an ordered index may take its name
+    if (lenient || has(source.unique, index.name)) continue;
+    alter.change = Change::drop_index;
+    alter.name = index.name;
+    return alter;
+  }
   for (const meta::OrderedIndex& index : source.ordered) {
-    if (has(here.ordered, index.name)) continue;
+    if (has(here.ordered, index.name) || has(here.unique, index.name)) continue;
     alter.change = Change::add_index;
     alter.index = index;
     for (auto& part : alter.index.parts)
       part.column = static_cast<std::uint16_t>(table.column(source.columns[part.column].name));
-    return alter;
-  }
-  for (const meta::UniqueIndex& index : here.unique) {
-    if (lenient || has(source.unique, index.name)) continue;
-    alter.change = Change::drop_index;
-    alter.name = index.name;
     return alter;
   }
   return {};
@@ -110,8 +110,12 @@ Failure rebuild(cli::Tool& tool, client::Cluster& cluster, meta::Table former, m
   if (!news && !needs_rebuild(here->definition(), first) && needs_rebuild(former, first)) return {};
   Target before;
   if (Failure f = before.open(tool, cluster, former, true)) return f;
+  // Constraints may be newer than the rebuild, and than the rows here.
+  const meta::Table& old = before.table().definition();
   source.foreign.clear();
-  return redefine(tool, cluster, source, before.table().definition());
+  std::erase_if(source.checks, [&](const auto& check) { return !has(old.checks, check.name); });
+  std::erase_if(source.unique, [&](const auto& index) { return !has(old.unique, index.name); });
+  return redefine(tool, cluster, source, old);
 }
 
 bool is_outdated(const meta::Table& source, const meta::Table& here) {

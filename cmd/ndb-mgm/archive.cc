@@ -197,6 +197,9 @@ int start_archive(Tool& tool, const ArchiveOptions& options) {
   if (os::lock_holder(pid_file(options))) {
     if (ArchivePosition p; !p.read(in_archive(options.directory)) && cluster_replaced(tool, p))
       return tool.fail(of_another_cluster(options));
+    if (!options.seal.recipient.empty() && !segments_in(options.directory).empty() &&
+        !last_segment_is_locked(options.directory, ""))
+      tool.note("warning: the last file of the archive is not encrypted; if it runs without --encrypt, stop it first");
     return report_archive(tool, options, false, "nothing to do: the archive is running");
   }
   if (last_segment_is_locked(options.directory, options.passphrases)) {

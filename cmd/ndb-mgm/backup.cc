@@ -32,6 +32,7 @@ struct BackupRow {
   std::string state, detail, directory;
   std::vector<NodeId> nodes;
   std::optional<std::set<std::string>> tables;  // nothing = all
+  bool tables_gone = false;                     // some have no name any more, and are there as numbers
   bool running() const { return state == "recording" || state == "copying" || state == "closing"; }
   bool kept() const { return state == "done"; }
 };
@@ -63,6 +64,7 @@ struct BackupCommand final : Command {
   }
 
   int run(Tool& tool) override {
+    if (const char* option = unused_option()) return tool.usage(fmt::format("backup {} takes no {}", verb, option));
     if (verb == "archive") return archive(tool);
     std::int64_t number = 0;
     if (!subject.empty() && (!parse_number(subject, &number) || number < 0))
@@ -81,6 +83,17 @@ struct BackupCommand final : Command {
   }
 
  private:
+  // One that was given, and would not do what it says.
+  const char* unused_option() const {
+    const bool writes = verb == "start" || verb == "archive", prunes = verb == "prune";
+    if (!tables.empty() && verb != "start") return "--table";
+    if (encrypt && !writes) return "--encrypt";
+    if (compress != "zstd" && !writes) return "--compress";
+    if (!directory.empty() && !writes && !prunes && verb != "fetch") return "--to";
+    if (keep != 0 && !prunes) return "--keep";
+    return prunes && !subject.empty() ? "id" : nullptr;
+  }
+
   static int refuse(const Tool& tool, const Failure& f) {
     return Tool::unknown_command(f) ? tool.refuse_stock("backup") : tool.fail(f);
   }
@@ -98,6 +111,8 @@ struct BackupCommand final : Command {
       row.state = b["state"].text;
       if (b["partial"].boolean()) row.tables.emplace();
       for (const JsonValue& t : b["tables"].items) (row.tables ? *row.tables : row.tables.emplace()).insert(t.text);
+      for (const JsonValue& t : b["gone_tables"].items) row.tables->insert(fmt::format("${}", t.number()));
+      row.tables_gone = !b["gone_tables"].items.empty();
       row.epoch = b["epoch"].number();
       row.rows = b["rows"].number();
       row.bytes = b["bytes"].number();
@@ -183,7 +198,7 @@ struct BackupCommand final : Command {
     if (!cluster) return tool.fail(cluster.failure());
     tool.on_interrupt("nothing was changed");
     RemoteParts parts;
-    if (Failure f = find_parts(**cluster, b->id, b->nodes, &parts)) return tool.fail(f);
+    if (Failure f = find_parts(**cluster, b->id, b->nodes, b->bytes, &parts)) return tool.fail(f);
     if (fetch && change.dry_run) return say(tool, fmt::format("would fetch backup {}", b->id), b->id, false, &*b);
     if (Failure f = fetch ? fetch_parts(parts, b->started_s, directory) : verify_parts(parts, *passphrase))
       return tool.fail(f);
@@ -373,6 +388,8 @@ struct BackupCommand final : Command {
 
   int prune(Tool& tool) {
     if (keep == 0) return tool.usage("prune needs --keep=N, the number of backups that stay");
+    if (keep >= limits::kBackupsKept)
+      return tool.usage(fmt::format("--keep is below {}: the cluster lists no more backups", limits::kBackupsKept));
     auto all = read(tool);  // the newest first
     if (!all) return tool.fail(all.failure());
     if (!directory.empty()) directory = std::filesystem::absolute(directory);
@@ -390,6 +407,10 @@ struct BackupCommand final : Command {
       const bool spared = elsewhere && !directory.empty() && !b.directory.empty();
       if (++newer[b.tables] <= keep || spared) {
         kept++;
+        if (b.tables_gone && !spared) {
+          tool.note(
+              fmt::format("backup {} stays: it has tables that have been dropped, truncated or rebuilt since", b.id));
+        }
         if (beside_archive && elsewhere) continue;
         if (!b.tables || !newer.contains(std::nullopt)) oldest = b.epoch;
         continue;

@@ -18,8 +18,9 @@ Result<std::string> RemotePart::fetch(std::uint64_t offset) {
   w.u64(offset);
   w.u32(limits::kFileReadBytes);
   w.u64(name_.backup);
-  const auto answer = cluster_.call(
-      {name_.node, name_.worker, wire::Type::backup_read, std::string(w.view()), limits::kClientDeadline});
+  w.u8(name_.worker);
+  const auto answer =
+      cluster_.call({name_.node, server_, wire::Type::backup_read, std::string(w.view()), limits::kClientDeadline});
   if (!answer)
     return {answer.error(),
             fmt::format("cannot read {} from node {}: {}", name(), name_.node, answer.failure().sentence())};
@@ -40,19 +41,34 @@ Result<Bytes> RemotePart::read(std::uint64_t offset, std::size_t n) {
   return Bytes(window_).substr(0, n);
 }
 
-Failure find_parts(client::Cluster& cluster, std::uint64_t backup, const std::vector<NodeId>& writers,
+Failure find_parts(client::Cluster& cluster, std::uint64_t backup, std::vector<NodeId> writers, std::uint64_t bytes,
                    RemoteParts* parts) {
   const auto catalog = cluster.catalog();
-  for (const NodeId id : writers) {
-    const meta::Node* node = catalog->node(id);
-    if (node == nullptr)
-      return {Error::no_such_node,
-              fmt::format("node {} wrote a part of backup {} and has left the cluster", id, backup)};
-    for (WorkerId w = 0; w < node->workers; w++) {
-      if (Failure f = parts->emplace_back(cluster, feed::PartName{backup, 0, id, w}).open()) return f;
+  std::uint64_t found = 0;
+  Failure missing;
+  for (WorkerId w = 0; w < limits::kWorkersMax && found < bytes; w++) {
+    for (const NodeId id : std::exchange(writers, {})) {
+      const meta::Node* node = catalog->node(id);
+      if (node == nullptr)
+        return {Error::no_such_node,
+                fmt::format("node {} wrote a part of backup {} and has left the cluster", id, backup)};
+      const bool has_worker = w < node->workers;
+      RemotePart part(cluster, {backup, 0, id, w}, has_worker ? w : WorkerId{0});
+      if (Failure f = part.open()) {
+        if (w == 0) return f;
+        if (has_worker && !missing) missing = f;
+        continue;
+      }
+      found += part.size();
+      parts->push_back(std::move(part));
+      writers.push_back(id);
     }
   }
-  return {};
+  if (found == bytes) return {};
+  if (missing) return missing;
+  return {Error::verify_failed,
+          fmt::format("the parts of backup {} have {} bytes instead of {}: one is missing or damaged", backup, found,
+                      bytes)};
 }
 
 Failure verify_parts(RemoteParts& parts, Bytes passphrase) {

@@ -9,7 +9,8 @@ namespace ndb::cli {
 
 class RemotePart final : public feed::PartSource {
  public:
-  RemotePart(client::Cluster& cluster, const feed::PartName& name) : cluster_(cluster), name_(name) {}
+  RemotePart(client::Cluster& cluster, const feed::PartName& name, WorkerId server)
+      : cluster_(cluster), name_(name), server_(server) {}
   Failure open() { return fetch(0).failure(); }
   std::string path() const { return feed::directory_of(name_.backup) + "/" + feed::file_of(name_); }
   std::string name() const override { return "'" + path() + "'"; }
@@ -20,12 +21,14 @@ class RemotePart final : public feed::PartSource {
   Result<std::string> fetch(std::uint64_t offset);
   client::Cluster& cluster_;
   const feed::PartName name_;
+  const WorkerId server_;  // the worker that is asked for it
   std::uint64_t size_ = 0, window_at_ = 0;
   std::string window_;
 };
 
 using RemoteParts = std::deque<RemotePart>;
-Failure find_parts(client::Cluster& cluster, std::uint64_t backup, const std::vector<NodeId>& writers,
+// The writers may have had other numbers of workers then, so it looks for parts until they have `bytes` together.
+Failure find_parts(client::Cluster& cluster, std::uint64_t backup, std::vector<NodeId> writers, std::uint64_t bytes,
                    RemoteParts* parts);
 Failure verify_parts(RemoteParts& parts, Bytes passphrase);
 // As a tar file, which appears when it is complete; "-" is standard output.

@@ -248,7 +248,8 @@ int serve(const Options& o, const Plan& p, os::Daemon& daemon) {
   loop.log(env::Severity::info, o.security.notice());
   warn_unused(o, loop);
   if (o.reload && o.config_file.empty()) loop.log(env::Severity::warning, "--reload without a file changes nothing");
-  const int status = loop.run();
+  int status = loop.run();
+  if (loop.give_back_signals() && restarts(status)) status = 0;
   if (!restarts(status)) cli::report_end(daemon, loop.complaint(), status);
   store.drain();
   machine.server.reset();

@@ -64,7 +64,9 @@ Failure check_stored(const std::string& path, NodeId id, const Settings& setting
   auto state = os::read_log_file(path);
   if (!state.ok()) {
     if (!os::is_damage(state.failure())) return state.failure();
-    return {Error::os_failed, state.failure().sentence() + kInitial + "put the file back"};
+    return {Error::os_failed, state.failure().sentence() +
+                                  ": move it away with its -wal and -shm, but not its .key, and start the node again; "
+                                  "the rows stay, and the others send the metadata"};
   }
   const log::Stored stored = log::look_at(*state);
   auto refused = [&](const std::string& why) {
@@ -91,8 +93,8 @@ Failure check_dispensable(const std::string& path, NodeId id, const Settings& se
   if (const auto state = os::read_log_file(path)) {
     const log::Stored stored = log::look_at(*state);
     const meta::Node* self = stored.expected->node(id);
-    if (stored.cluster != settings.cluster || self == nullptr || !holds_fragments(*stored.expected, self->group))
-      return {};
+    const bool without_rows = self == nullptr || !holds_fragments(*stored.expected, self->group);
+    if (stored.cluster != 0 && (stored.cluster != settings.cluster || without_rows)) return {};
   }
   return {
       Error::would_lose_group,
@@ -280,7 +282,7 @@ Failure Process::open_files() {
   const std::string backup_dir = options.data_dir.empty() ? settings.backup_dir : options.data_dir;
   for (WorkerId w = 0; w < settings.workers(); w++) {
     backups.push_back(std::make_unique<os::BackupDirectory>(
-        backup_dir, id, w, [this](std::uint64_t tag, int status) { stored(tag, status); }));
+        backup_dir, id, w, settings.workers(), [this](std::uint64_t tag, int status) { stored(tag, status); }));
     if (settings.encrypted_files) backups.back()->encrypt_like(dir);
     n.backup_files.push_back(backups.back().get());
   }

@@ -84,6 +84,7 @@ Result<Settings> fetch_settings(const cli::ConnectString& servers, NodeId id, co
     if (!is_temporary(why.error) && why.error != Error::no_such_generation) return why;
     // Nobody would start it once more. But the reason for --initial, that a peer has its rows, may not last.
     if (attempt >= o.connect_retries && (o.initial || !os::is_started_again())) return why;
+    if (attempt == o.connect_retries) fmt::print(stderr, "ndb-node: {}; it goes on asking\n", why.sentence());
     usleep(std::max<useconds_t>(static_cast<useconds_t>(o.connect_retry_delay_s) * (attempt < 10 ? 20000 : 1000000),
                                 10000));
   }

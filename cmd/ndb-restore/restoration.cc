@@ -44,7 +44,7 @@ Failure Restoration::choose(const std::vector<Candidate>& tables) {
     for (const std::string& name : {t.name, r.from}) {
       if (const auto i = options_.renamed.find(name); i != options_.renamed.end()) r.name = i->second;
     }
-    const auto [other, fresh] = taken.emplace(r.name, r.from);
+    const auto [other, fresh] = taken.emplace(lowered(r.name), r.from);
     if (!fresh) {
       return {Error::bad_definition, "tables '" + other->second + "' and '" + r.from + "' would both be called '" +
                                          r.name + "': give one of them another name with --rename=" + r.from + ":NAME"};

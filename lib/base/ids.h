@@ -22,6 +22,8 @@ inline constexpr Time kMicrosecond = 1000;
 inline constexpr Time kMillisecond = 1000 * kMicrosecond;
 inline constexpr Time kSecond = 1000 * kMillisecond;
 inline constexpr Time kNever = INT64_MAX;
+// For a time-out that a user has chosen: it may be kNever.
+constexpr Time deadline_after(Time now, Time timeout) { return now + (timeout < kNever / 2 ? timeout : kNever / 2); }
 
 // A transaction's id, unique for the life of the cluster: `session` is 64 random bits that a client draws when it
 // connects, `number` counts that session's transactions from 1. Repeating a request under the same id asks for the

@@ -1,6 +1,7 @@
 // Batches and scans of the blocking API.
-#include <unordered_map>
+#include <algorithm>
 
+#include "base/hash.h"
 #include "client/cluster.h"
 #include "client/core.h"
 #include "client/side_table.h"
@@ -17,7 +18,7 @@ struct Batch::State {
   struct One {
     wire::Op op;
     TableId table;
-    std::uint64_t hash;
+    std::uint64_t hash, row;        // of the partition key, and of the whole key
     std::size_t key, payload, end;  // offsets in bytes
     std::uint64_t number;
   };
@@ -26,7 +27,7 @@ struct Batch::State {
   struct Sent {
     Handle handle;
     TableId table;
-    std::uint64_t hash, number;
+    std::uint64_t row, number;
   };
   std::vector<Sent> flying;
   std::vector<Failed> failed;
@@ -52,15 +53,16 @@ struct Batch::State {
       flying.pop_back();
     }
   }
-  // True: slots are scarce.
+  // True: they must not be left in flight, because this thread may turn to something else. Only this batch can free its
+  // slots, which may be scarce; and rules need a second message, until which the row is locked.
   bool send_waiting() {
     std::size_t sent = 0;
-    bool scarce = false;
+    bool urgent = false;
     core->with([&](ClientMachine& m) {
       take_answers();
       while (sent < waiting.size() && flying.size() < kBatchInFlight) {
         const One& o = waiting[sent];
-        const auto same_row = [&](const Sent& s) { return s.hash == o.hash && s.table == o.table; };
+        const auto same_row = [&](const Sent& s) { return s.row == o.row && s.table == o.table; };
         if (std::ranges::any_of(flying, same_row)) break;  // it could overtake that one
         const Handle h = m.open();
         if (h == kNoHandle) break;
@@ -68,26 +70,25 @@ struct Batch::State {
         m.add(h, o.op, o.table, o.hash, all.substr(o.key, o.payload - o.key), all.substr(o.payload, o.end - o.payload));
         core->answer(h).ready = false;
         m.send(h, wire::kCommit);
-        flying.push_back({h, o.table, o.hash, o.number});
+        flying.push_back({h, o.table, o.row, o.number});
+        const meta::Table* t = m.catalog()->table(o.table);
+        urgent = urgent || (t != nullptr && t->has_rules());
         sent++;
       }
-      scarce = (core->batched += sent) > m.options().slots / 2;
+      urgent = (core->batched += sent) > m.options().slots / 2 || urgent;
     });
     waiting.erase(waiting.begin(), waiting.begin() + static_cast<std::ptrdiff_t>(sent));
     if (waiting.empty()) bytes.clear();
-    return scarce;
+    return urgent;
   }
   // Waits until no operation is queued and at most `most` are in flight.
   void drain(std::size_t most) {
     while (true) {
-      if (send_waiting()) most = 0;  // only this batch can free its slots, and its thread may turn to another one
+      if (send_waiting()) most = 0;
       if (waiting.empty() && flying.size() <= most) return;
-      core->wait(kNever, [&] {
-        for (const Sent& sent : flying) {
-          if (core->answer(sent.handle).ready) return true;
-        }
-        return flying.empty();
-      });
+      core->wait(
+          flying.empty() ? core->now() + limits::kClientBackOffMin : kNever,  // then others hold all slots
+          [&] { return std::ranges::any_of(flying, [&](const Sent& s) { return core->answer(s.handle).ready; }); });
     }
   }
 };
@@ -104,7 +105,7 @@ void Batch::add(wire::Op op, const Table& t, Bytes key, Bytes payload, std::uint
     s.failed.push_back({number, Error::bad_row_image});
     return;
   }
-  State::One o{op, t.id(), t.shape().hash(key), s.bytes.size(), 0, 0, number};
+  State::One o{op, t.id(), t.shape().hash(key), block_hash(key), s.bytes.size(), 0, 0, number};
   s.bytes.raw(key);
   o.payload = s.bytes.size();
   s.bytes.raw(payload);

@@ -7,7 +7,7 @@ namespace ndb::client {
 
 Result<std::shared_ptr<Cluster>> Cluster::connect(ClientOptions options, const MakeHost& make_host, Time timeout) {
   auto core = std::make_shared<detail::Core>(std::move(options), make_host);
-  const Time deadline = core->now() + timeout;
+  const Time deadline = deadline_after(core->now(), timeout);
   std::string trouble;
   const auto connected = [&] {
     trouble = core->machine().trouble();
@@ -95,7 +95,7 @@ Result<Table> Cluster::known_table(std::string_view name) {
 }
 
 Failure Cluster::wait_for(Version version, Time timeout) {
-  const Time deadline = core_->now() + timeout;
+  const Time deadline = deadline_after(core_->now(), timeout);
   while (true) {
     core_->with([](ClientMachine& m) { m.refresh(); });
     const Time soon = std::min(deadline, core_->now() + 20 * kMillisecond);
@@ -124,7 +124,7 @@ Result<bool> Cluster::read(const Table& t, Bytes key, std::string* image) {
 Transaction Cluster::begin() { return Transaction(core_); }
 
 Failure Cluster::run(const std::function<Failure(Transaction&)>& f, Time patience) {
-  const Time deadline = core_->now() + patience;
+  const Time deadline = deadline_after(core_->now(), patience);
   for (int attempt = 0;; attempt++) {
     Transaction t = begin();
     Failure failure = f(t);
@@ -163,7 +163,7 @@ Result<std::uint64_t> Cluster::count(const Table& t, std::string filter) {
 Time Cluster::now() const { return core_->now(); }
 
 void Cluster::sleep(Time d) {
-  core_->wait(core_->now() + d, [] { return false; });
+  core_->wait(deadline_after(core_->now(), d), [] { return false; });
 }
 
 ClientCounts Cluster::counts() const {

@@ -100,7 +100,8 @@ class Transaction {
   // One value for each column of the primary key, in key order.
   Failure update(const Table& t, Values key, Changes changes);
   Failure remove(const Table& t, Values key);
-  // The same with encoded keys and images (store/row.h).
+  // The same with encoded keys and images (store/row.h). A read that is added in this way does not see the index rows
+  // and cascades of the operations that are collected with it.
   Failure add(wire::Op op, const Table& t, Bytes key, Bytes payload = {}, std::uint8_t flags = 0);
   // Gives a row another primary key. Foreign keys treat that as an update.
   Failure move(const Table& t, Bytes old_key, Bytes image);
@@ -149,8 +150,9 @@ class Transaction {
   std::vector<std::pair<Table, std::vector<std::uint64_t>>> long_values_;  // written for its rows
 };
 
-// Many small transactions at once: each operation is a transaction. They are sent as they are added, with a bounded
-// number in flight; finish() waits for the rest. Operations on the same row take effect in the order of their adding.
+// Many small transactions at once: each operation is a transaction. They are sent in groups of 64, with a bounded
+// number in flight; finish() sends the rest and waits, so call it before a pause. Operations on the same row take
+// effect in the order of their adding. No row stays locked between two calls.
 class Batch {
  public:
   Batch(Batch&&) noexcept;

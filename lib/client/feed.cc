@@ -11,7 +11,7 @@ Feed Cluster::feed(const FeedOptions& options) {
     core->with([&](ClientMachine& m) { reader->close(m); });
     delete reader;
   });
-  const Time deadline = now() + options.patience;
+  const Time deadline = deadline_after(now(), options.patience);
   for (bool waits = options.after == FeedOptions::kNow && options.patience != 0; waits;) {
     core_->with([&](ClientMachine& m) { waits = !feed.reader_->begin(now(), deadline, m); });
     if (waits) sleep(kMillisecond);
@@ -60,7 +60,7 @@ View last_restart(const meta::Catalog& c) {
 
 // Another node may be in a later epoch than the one that answers, so this takes two rounds.
 Failure Cluster::wait_for_disks(Time timeout) {
-  const Time deadline = now() + timeout;
+  const Time deadline = deadline_after(now(), timeout);
   Epoch wanted = 0;
   for (int rounds = 0; now() < deadline; refresh(), sleep(limits::kClientBackOffMax)) {
     const auto known = catalog();

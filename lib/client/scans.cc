@@ -257,7 +257,7 @@ void Scans::scan_failed(Scan& s, Error e) {
 void Scans::scan_pauses(Scan& s, Time now, Error e) {
   s.error = e;
   context_.counts.retries++;
-  if (s.deadline == 0) s.deadline = now + context_.options.deadline;
+  if (s.deadline == 0) s.deadline = deadline_after(now, context_.options.deadline);
   if (now >= s.deadline) return scan_failed(s, e);
   s.attempts = static_cast<std::uint16_t>(std::min(s.attempts + 1, 1000));
   s.next_try = context_.back_off(now, s.attempts);

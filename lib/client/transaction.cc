@@ -4,6 +4,13 @@
 
 namespace ndb::client {
 
+namespace {
+bool follows_other_rows(const meta::Catalog& c, TableId id) {
+  const meta::Table* t = c.table(id);
+  return t != nullptr && (t->owner != 0 || !t->foreign.empty());
+}
+}  // namespace
+
 Transaction::Transaction(std::shared_ptr<detail::Core> core) : core_(std::move(core)) {}
 Transaction::Transaction(Transaction&& o) noexcept { *this = std::move(o); }
 Transaction& Transaction::operator=(Transaction&& o) noexcept {
@@ -110,6 +117,10 @@ Result<bool> Transaction::read_key(const Table& t, Bytes key, std::string* image
   const wire::Op op = lock == Lock::none     ? wire::Op::read
                       : lock == Lock::shared ? wire::Op::read_shared
                                              : wire::Op::read_exclusive;
+  // Index rows and cascades follow all operations of their request, so this read has to be in the next one.
+  if (collected() != 0 && follows_other_rows(*Cluster(core_).catalog(), t.id())) {
+    if (Failure f = execute()) return f;
+  }
   if (Failure f = add(op, t, key)) return f;
   bool found = false;
   Failure failed = execute([&](Error e, Bytes row) {

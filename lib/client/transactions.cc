@@ -224,7 +224,9 @@ void Transactions::on_execute_reply(Time now, Bytes body) {
   // The node may not know a new table or column yet.
   const bool behind = head.state == wire::TxnState::aborted && context_.catalog && head.view < context_.catalog->view &&
                       (head.error == Error::no_such_table || head.error == Error::bad_row_image);
-  const Error error = behind && !repeatable(s) ? Error::stale_view : judge_race(s, head.error);
+  // Or this client does not know one, and has cut its portions for narrower rows.
+  const bool ahead = head.error == Error::result_too_large && context_.catalog && head.view > context_.catalog->view;
+  const Error error = ahead || (behind && !repeatable(s)) ? Error::stale_view : judge_race(s, head.error);
   if (s.portion.first()) s.reply.clear();
   s.reply.raw(body.substr(sizeof head));
   if (head.state == wire::TxnState::open && (s.stage == Stage::reading || !s.portion.last())) {
@@ -443,7 +445,7 @@ void Transactions::flush(Time now, env::Outbox& out) {
   for (Handle h : ready_now_) {
     Slot& s = *slots_[h];
     if (s.state != SlotState::ready) continue;
-    if (s.deadline == 0) s.deadline = now + context_.options.deadline;
+    if (s.deadline == 0) s.deadline = deadline_after(now, context_.options.deadline);
     if (s.only_asks) {
       ask_outcome(s, h, now, out);
     } else if (!try_send(s, h, now, out) && s.state == SlotState::ready) {

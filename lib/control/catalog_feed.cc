@@ -22,6 +22,7 @@ void CatalogFeed::note(const meta::Catalog& c) {
     return;
   }
   past_.push_back({c.view, c.version, c.tables});
+  encoded_ahead_ = false;
   if (past_.size() > kPastKept) past_.pop_front();
 }
 
@@ -50,6 +51,7 @@ void CatalogFeed::forget(env::LinkId link) {
 }
 
 void CatalogFeed::pump(Time now, env::Outbox& out) {
+  if (!encoded_ahead_ && !(encoded_ahead_ = meta::encode_ahead(past_.back().tables))) out.wake_at(now + kLookAgain);
   if (askers_.empty()) return;
   std::size_t pieces = 0;
   bool blocked = true;

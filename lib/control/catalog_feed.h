@@ -49,6 +49,7 @@ class CatalogFeed {
 
   std::vector<Asker> askers_;
   std::deque<Past> past_;
+  bool encoded_ahead_ = true;  // the tables of the last one
   std::deque<Encoded> encoded_;
 };
 

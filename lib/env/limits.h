@@ -47,11 +47,12 @@ inline constexpr std::size_t kMetaPieceBytes = std::size_t{256} << 10;  // of a 
 inline constexpr std::size_t kMetaSnapshotBytesMax = std::size_t{1} << 30;
 inline constexpr std::uint32_t kMetaTablesAtOnce = 512;  // read in one step
 // frames
-inline constexpr std::size_t kFrameBytesMax = std::size_t{64} << 20;  // a larger one closes the link
-inline constexpr std::size_t kFrameBytesFull = std::size_t{8} << 20;  // a sender refuses new work beyond this
-inline constexpr std::size_t kReceiveBytes = std::size_t{256} << 10;  // read from one link in one step
-inline constexpr Epoch kEpochLeapMax = 1u << 20;                      // a larger leap of a client is ignored
-inline constexpr std::size_t kPartBytesFull = 2 * kReceiveBytes;      // waiting for a worker's thread: no link is read
+inline constexpr std::size_t kFrameBytesMax = std::size_t{64} << 20;       // a larger one closes the link
+inline constexpr std::size_t kClientFrameBytesMax = std::size_t{1} << 20;  // the same for a restricted certificate
+inline constexpr std::size_t kFrameBytesFull = std::size_t{8} << 20;       // a sender refuses new work beyond this
+inline constexpr std::size_t kReceiveBytes = std::size_t{256} << 10;       // read from one link in one step
+inline constexpr Epoch kEpochLeapMax = 1u << 20;                           // a larger leap of a client is ignored
+inline constexpr std::size_t kPartBytesFull = 2 * kReceiveBytes;  // waiting for a worker's thread: no link is read
 // Links of a process, if it may open so many files. When all are in use, idle ones are closed for new ones
 // (EventKind::crowded).
 inline constexpr std::uint32_t kLinksMax = 16384;
@@ -66,7 +67,7 @@ inline constexpr std::uint32_t kBranchesMax = 65536;
 inline constexpr std::uint32_t kRowLocksMax = 524288;
 inline constexpr std::uint32_t kOperationsPerRequestMax = 32768;
 inline constexpr std::size_t kStreamBytesMax = std::size_t{16} << 20;  // unacknowledged, per fragment
-inline constexpr std::size_t kResultBytesMax = std::size_t{48} << 20;  // of the rows that one request reads
+inline constexpr std::size_t kResultBytesMax = std::size_t{2} << 20;   // of the rows that one request reads
 // The same for a reader, if each row were as large as its table allows.
 inline constexpr std::size_t kReadBytesMax = std::size_t{1} << 20;
 inline constexpr std::size_t kPooledBytesMax = std::size_t{2} << 20;  // a larger buffer is not kept for reuse

@@ -27,28 +27,33 @@ class Blob {
   }                                                    // NOLINT
   Blob(const char* text) : Blob(std::string(text)) {}  // NOLINT
   // The first thread that needs the bytes makes them: for a snapshot, that is the store's. They must not be empty.
-  static Blob deferred(std::function<std::string()> make) {
+  // That thread also frees what `make` holds: an old catalog takes milliseconds once it shares no table any more.
+  using Make = std::function<std::string()>;
+  static Blob deferred(Make make) {
     Blob b;
     b.shared_ = std::make_shared<Shared>();
-    b.shared_->make = std::move(make);
+    b.shared_->deferred = true;
+    b.shared_->make = std::make_shared<const Make>(std::move(make));
     return b;
   }
   const std::string& str() const {
     static const std::string none;
     if (shared_ == nullptr) return none;
-    if (const std::string* known = shared_->bytes; known == nullptr) {
-      const auto* made = new std::string(shared_->make());
-      if (!shared_->bytes.compare_exchange_strong(known, made)) delete made;
+    if (const auto make = shared_->bytes == nullptr ? shared_->make.load() : nullptr) {
+      const auto* made = new std::string((*make)());
+      if (const std::string* known = nullptr; !shared_->bytes.compare_exchange_strong(known, made)) delete made;
+      shared_->make = std::shared_ptr<const Make>();
     }
     return *shared_->bytes;
   }
   operator Bytes() const { return str(); }  // NOLINT
-  bool empty() const { return shared_ == nullptr || (!shared_->make && str().empty()); }
+  bool empty() const { return shared_ == nullptr || (!shared_->deferred && str().empty()); }
   std::size_t size() const { return str().size(); }
 
  private:
   struct Shared {
-    std::function<std::string()> make;
+    bool deferred = false;
+    std::atomic<std::shared_ptr<const Make>> make;  // until there are bytes
     std::atomic<const std::string*> bytes{nullptr};
     ~Shared() { delete bytes.load(); }
   };

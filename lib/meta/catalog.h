@@ -294,6 +294,8 @@ class CatalogDecoder {
 
 // What clients need: nodes, groups and tables. With `before`, the tables that the client has, only those that differ.
 void encode_for_client(Writer& w, const Catalog& c, const Tables* before);
+// Encodes a few hundred tables in advance, so that a whole catalog takes only copying later. True: all are encoded.
+bool encode_ahead(const Tables& tables);
 // *c: the client's previous catalog, replaced by the new one. Also reads an encoded catalog.
 bool decode_for_client(Reader& r, Catalog* c);
 

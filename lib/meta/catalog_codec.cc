@@ -312,28 +312,6 @@ void decode_requests(Reader& r, Catalog* c) {
 
 namespace codec {
 
-void encode(Writer& w, const Generation& g) {
-  w.u64(g.number);
-  w.u64(static_cast<std::uint64_t>(g.when_s));
-  w.bytes32(g.who);
-  w.bytes32(g.source);
-  w.bytes32(g.message);
-  flag(w, g.image != nullptr);
-  if (g.image) meta::encode(w, *g.image);
-}
-
-void decode(Reader& r, Generation* g) {
-  g->number = r.u64();
-  g->when_s = static_cast<std::int64_t>(r.u64());
-  g->who = text(r);
-  g->source = text(r);
-  g->message = text(r);
-  if (!flag(r)) return;
-  auto image = std::make_shared<StoredConfig>();
-  if (!meta::decode(r, image.get())) r.fail();
-  g->image = std::move(image);
-}
-
 RequestId decode_request_id(Reader& r) {
   RequestId id;
   id.high = r.u64();
@@ -422,6 +400,12 @@ bool decode(Reader& r, Catalog* c) {
 }
 
 // --- for clients
+
+bool encode_ahead(const Tables& tables) {
+  constexpr std::size_t kBlocks = limits::kMetaTablesAtOnce / 2 / Tables::Map::kWidth;
+  const auto ignore = [](const std::string&) {};
+  return tables.map().each_block(encode_block, ignore, kBlocks);
+}
 
 void encode_for_client(Writer& w, const Catalog& c, const Tables* before) {
   w.u8(kFormatOfClients);

@@ -1,5 +1,5 @@
 // The encoding of a configuration in the catalog.
-#include "meta/catalog.h"
+#include "meta/catalog_codec.h"
 #include "meta/codec.h"
 
 namespace ndb::meta {
@@ -70,5 +70,31 @@ bool decode(Reader& r, StoredConfig* image) {
   *image = std::move(v);
   return true;
 }
+
+namespace codec {
+
+void encode(Writer& w, const Generation& g) {
+  w.u64(g.number);
+  w.u64(static_cast<std::uint64_t>(g.when_s));
+  w.bytes32(g.who);
+  w.bytes32(g.source);
+  w.bytes32(g.message);
+  flag(w, g.image != nullptr);
+  if (g.image) meta::encode(w, *g.image);
+}
+
+void decode(Reader& r, Generation* g) {
+  g->number = r.u64();
+  g->when_s = static_cast<std::int64_t>(r.u64());
+  g->who = text(r);
+  g->source = text(r);
+  g->message = text(r);
+  if (!flag(r)) return;
+  auto image = std::make_shared<StoredConfig>();
+  if (!meta::decode(r, image.get())) r.fail();
+  g->image = std::move(image);
+}
+
+}  // namespace codec
 
 }  // namespace ndb::meta

@@ -155,9 +155,10 @@ class SharedMap {
   // Calls f(const std::string&) for the encoded values of kWidth keys at a time, in order. The string lives as long as
   // a map that contains it. write(const std::vector<Value>&) encodes values that are not cached yet. Any thread may
   // call this.
+  // It ends early, with false, when it has had to encode `most` blocks and needs another.
   template <class Write, class F>
-  void each_block(Write write, F f) const {
-    if (root_ != nullptr) blocks(*root_, height_, 0, write, f);
+  bool each_block(Write write, F f, std::size_t most = SIZE_MAX) const {
+    return root_ == nullptr || blocks(*root_, height_, write, f, &most);
   }
 
  private:
@@ -251,10 +252,11 @@ class SharedMap {
     }
   }
   template <class Write, class F>
-  static void blocks(const Node& n, unsigned h, Key prefix, Write& write, F& f) {
+  static bool blocks(const Node& n, unsigned h, Write& write, F& f, std::size_t* most) {
     if (h == 1) {
       const std::string* bytes = n.bytes.load(std::memory_order_acquire);
       if (bytes == nullptr) {
+        if ((*most)-- == 0) return false;
         const std::string* made = new std::string(write(n.values));
         if (n.bytes.compare_exchange_strong(bytes, made, std::memory_order_acq_rel)) {
           bytes = made;
@@ -263,12 +265,9 @@ class SharedMap {
         }
       }
       f(*bytes);
-      return;
+      return true;
     }
-    std::size_t place = 0;
-    for (Key digits = n.present; digits != 0; digits &= digits - 1) {
-      blocks(*n.children[place++], h - 1, prefix << kBits | static_cast<Key>(std::countr_zero(digits)), write, f);
-    }
+    return std::ranges::all_of(n.children, [&](const Ref& child) { return blocks(*child, h - 1, write, f, most); });
   }
 
   Ref root_;

@@ -32,6 +32,10 @@ void write_backup(Json& j, const Context& context, const meta::Backup& b) {
     const meta::Table* t = c.table(id);
     if (t != nullptr && t->owner == 0) j.value(t->name);
   }
+  j.end_array().name("gone_tables").array();
+  for (const TableId id : b.tables) {
+    if (c.table(id) == nullptr) j.value(id);
+  }
   j.end_array().name("nodes").array();
   for (const auto& [node, incarnation] : b.writers) j.value(node);
   j.end_array().member("error", static_cast<unsigned>(b.error)).member("detail", b.detail).end_object();

@@ -241,7 +241,7 @@ void ndb_get_catalog(Context& context, Session& s, const Request& r) {
     context.answer(s, reply.done());
     return;
   }
-  constexpr std::size_t kPieceBytes = 2048 * kBase64LineBytes;
+  constexpr std::size_t kPieceBytes = 1024 * kBase64LineBytes;
   const log::Blob catalog = context.plane.encoded_catalog();
   context.out->link(s.link).raw(reply.before_bulk("application/octet-stream", "base64", base64_size(catalog.size())));
   answer_in_pieces(context, s, r, [&context, catalog, at = std::size_t{0}](Session& to) mutable {

@@ -45,7 +45,7 @@ struct BackupDirectory::Impl {
   std::string base, key_directory;
   std::function<void(std::uint64_t, int)> stored;
   NodeId node = 0;
-  WorkerId worker = 0;
+  WorkerId worker = 0, workers = 1;
   BackgroundReader reader;
 
   mutable std::mutex mutex;
@@ -139,7 +139,9 @@ Failure BackupDirectory::Impl::carry_out(const Order& o) {
       return f;
     }
     case Order::Kind::remove:
-      (void)remove(folder(o.directory, o.name.backup), o.name);  // it is tried again at the next start
+      // The node may have had more workers then. What fails is tried again at the next start.
+      for (feed::PartName name = o.name; name.worker < limits::kWorkersMax; name.worker += workers)
+        (void)remove(folder(o.directory, name.backup), name);
       return {};
   }
   return {};
@@ -202,11 +204,12 @@ Failure BackupDirectory::Impl::remove(const std::string& where, const feed::Part
   return {};
 }
 
-BackupDirectory::BackupDirectory(std::string directory, NodeId node, WorkerId worker,
+BackupDirectory::BackupDirectory(std::string directory, NodeId node, WorkerId worker, WorkerId workers,
                                  std::function<void(std::uint64_t, int)> stored)
     : impl_(std::make_unique<Impl>()) {
   impl_->node = node;
   impl_->worker = worker;
+  impl_->workers = workers;
   impl_->base = std::move(directory);
   impl_->stored = std::move(stored);
 }
@@ -252,10 +255,9 @@ void BackupDirectory::remove(std::uint64_t backup, const std::string& directory)
   impl_->order(std::move(o));
 }
 
-void BackupDirectory::read_back(std::uint64_t backup, const std::string& directory, std::uint64_t offset,
-                                std::size_t bytes, std::uint64_t tag) {
-  const std::string path =
-      impl_->folder(directory, backup) + "/" + feed::file_of({backup, 0, impl_->node, impl_->worker});
+void BackupDirectory::read_back(std::uint64_t backup, WorkerId writer, const std::string& directory,
+                                std::uint64_t offset, std::size_t bytes, std::uint64_t tag) {
+  const std::string path = impl_->folder(directory, backup) + "/" + feed::file_of({backup, 0, impl_->node, writer});
   impl_->reader.read(path, offset, bytes, [i = impl_.get(), tag] { i->stored(tag, 0); });
 }
 

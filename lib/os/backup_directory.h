@@ -16,7 +16,7 @@ class BackupDirectory : public feed::BackupFiles {
  public:
   // `directory`: BackupDataDir; a folder in it is made when it is needed. `stored`: called on the thread when a part is
   // finished.
-  BackupDirectory(std::string directory, NodeId node, WorkerId worker,
+  BackupDirectory(std::string directory, NodeId node, WorkerId worker, WorkerId workers,
                   std::function<void(std::uint64_t tag, int status)> stored);
   ~BackupDirectory() override;  // carries out pending orders; an unfinished part is removed
 
@@ -27,8 +27,8 @@ class BackupDirectory : public feed::BackupFiles {
   void finish(std::uint64_t tag) override;
   void remove(std::uint64_t backup, const std::string& directory) override;
   Failure failure() const override;
-  void read_back(std::uint64_t backup, const std::string& directory, std::uint64_t offset, std::size_t bytes,
-                 std::uint64_t tag) override;
+  void read_back(std::uint64_t backup, WorkerId writer, const std::string& directory, std::uint64_t offset,
+                 std::size_t bytes, std::uint64_t tag) override;
   Result<Bytes> read_result(std::uint64_t* part_bytes) override;
 
   // The highest id of a backup in this directory; 0 = none. Reads its names only.

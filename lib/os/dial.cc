@@ -10,6 +10,7 @@ namespace ndb::os {
 namespace {
 constexpr Time kLookUpTimeout = 7 * kSecond;  // the system waits 5 s for a name server before it asks the next one
 constexpr Time kLookUpPatience = 200 * kMillisecond;  // if an earlier answer can stand in
+constexpr int kPortAttempts = 8;                      // to find one that is free on all addresses
 }  // namespace
 
 Result<std::uint16_t> Loop::Impl::listen(const std::string& host, std::uint16_t port, bool text, std::uint64_t tag) {
@@ -23,24 +24,28 @@ Result<std::uint16_t> Loop::Impl::listen(const std::string& host, std::uint16_t 
     if (!found) return found.failure();
     addresses = std::move(*found);
   }
+  // If another server had the port on one of the addresses, the two would share the callers of this name.
+  std::vector<Acceptor> acceptors;
   int error = 0;
-  std::uint16_t bound = 0;
-  for (SocketAddress& a : addresses) {
-    if (bound != 0 && host.empty()) break;
-    if (bound != 0) set_port(&a, bound);
-    int e = 0;
-    Acceptor acceptor(reactor, a, host.empty(), &e);
-    if (e != 0) {
+  for (int attempts = port == 0 ? kPortAttempts : 1; attempts > 0 && acceptors.empty(); attempts--) {
+    error = 0;
+    for (SocketAddress a : addresses) {
+      if (!acceptors.empty() && host.empty()) break;
+      if (!acceptors.empty()) set_port(&a, port_of(acceptors[0].address()));
+      int e = 0;
+      Acceptor acceptor(reactor, a, host.empty(), &e);
+      if (e == 0) acceptors.push_back(std::move(acceptor));
       if (error == 0 || e == EADDRINUSE) error = e;
-      continue;
     }
-    if (bound == 0) bound = port_of(acceptor.address());
+    if (error == EADDRINUSE) acceptors.clear();
+  }
+  for (Acceptor& acceptor : acceptors) {
     listeners.push_back(std::make_unique<Listener>(Listener{std::move(acceptor), text, tag}));
     listeners.back()->acceptor.on_caller([this, &listener = *listeners.back()] {
       if (!exited) on_listener(listener);
     });
   }
-  if (bound != 0) return bound;
+  if (!acceptors.empty()) return port_of(listeners.back()->acceptor.address());
   Failure f = os_failure("listen on", fmt::format("{}:{}", host.empty() ? "*" : host, port), error);
   if (error == EADDRINUSE) f.error = Error::in_use;
   return f;

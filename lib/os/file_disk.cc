@@ -151,11 +151,13 @@ Failure FileDisk::Impl::look(bool* found) {
       headers[n] = h;
     } else {
       notes.push_back("'" + p + "' at offset 0: " + wrong);
+      first_lost = first_lost || (n == 0 && head->find_first_not_of('\0') != Bytes::npos);
     }
     files[n] = std::move(fd);
   }
   headers.resize(options.layout.files);
   files.resize(options.layout.files);
+  first_lost = first_lost || (files.size() > 1 && !files[0] && files[1]);
   return {};
 }
 
@@ -185,7 +187,7 @@ Failure FileDisk::Impl::make_file(std::uint32_t n) {
 // Completes the ring and removes what a crash left of a checkpoint. A file that is missing or has no header is only
 // made again while the log is empty; else it is reported, and Recovery judges whether it is needed.
 Failure FileDisk::Impl::adopt() {
-  const bool empty = std::none_of(headers.begin(), headers.end(), [](const auto& h) { return h.entered; });
+  const bool empty = !first_lost && std::ranges::none_of(headers, &RedoFileHeader::entered);
   if (empty) notes.clear();
   for (std::uint32_t n = 0; n < options.layout.files; n++) {
     struct stat s {};
@@ -304,7 +306,7 @@ store::Disk::Inventory FileDisk::list() {
   std::ranges::sort(i.checkpoints);
   std::ranges::sort(i.spills);
   store::find_redo_range(layout(), impl_->headers, &i);
-  i.next_lost = i.redo_end != 0 && impl_->headers[layout().file_of(i.redo_end)].layout.files == 0;
+  i.next_lost = i.redo_end == 0 ? impl_->first_lost : impl_->headers[layout().file_of(i.redo_end)].layout.files == 0;
   impl_->ring_begin = i.ring_begin;
   return i;
 }

@@ -38,7 +38,9 @@ struct FileDisk::Impl {
   std::vector<Fd> files;                       // by number; none = not there
   std::vector<store::RedoFileHeader> headers;  // after start() the thread's
   std::vector<std::string> notes;
-  std::string buffer;            // of reads
+  bool first_lost =
+      false;           // the first file is missing beside others, or its header is damaged: the log may not be empty
+  std::string buffer;  // of reads
   std::uint64_t ring_begin = 0;  // as list() found it
   std::string reading_path;      // a checkpoint or a spill
   Fd reading;

@@ -11,6 +11,7 @@
 #include "base/check.h"
 #include "base/hash.h"
 #include "feed/seal.h"
+#include "os/file_disk.h"
 #include "os/files.h"
 #include "os/sqlite_log_store.h"
 
@@ -109,9 +110,11 @@ Failure FileKey::prepare(const std::string& directory, bool encrypted, const std
   const auto before = read_file(path);
   if (Failure f = clear()) return f;
   if (exists(path) == encrypted) return of(directory).failure();
-  if (!encrypted || exists(directory + "/" + kMetaFileName))
-    return {Error::os_failed, "the files in '" + directory + (encrypted ? "' are not" : "' are") +
-                                  " encrypted; changing that needs --initial"};
+  const std::string files = "the files in '" + directory + "' are ";
+  if (!encrypted) return {Error::os_failed, files + "encrypted; changing that needs --initial"};
+  if (const auto rows = worker_directories(directory);
+      exists(directory + "/" + kMetaFileName) || (rows && !rows->empty()))
+    return {Error::os_failed, files + "not encrypted, or '" + path + "' is missing; put it back, or use --initial"};
   // The password may have been changed since this process was given one.
   if (g_secrets.inherited && before) return write_file_atomically(path, *before, 0600);
   g_secrets.directory = directory;

@@ -10,8 +10,7 @@
 namespace ndb::os {
 namespace {
 
-constexpr std::size_t kPieceBytes = std::size_t{256} << 10;  // of a backlog
-constexpr std::size_t kPiecesSent = 16;                      // at once
+constexpr std::size_t kPiecesSent = 16;  // of a backlog, at once
 
 // A frame is one step of its receiver, so only a single message may make it large.
 bool overfull(Bytes payload) {
@@ -27,41 +26,6 @@ constexpr int kProbeAfter_s = 60, kProbeEvery_s = 10, kProbes = 3, kStuck_ms = 9
 void set_option(int fd, int level, int option, int value) { ::setsockopt(fd, level, option, &value, sizeof value); }
 
 }  // namespace
-
-void Backlog::add(Bytes b) {
-  bytes_ += b.size();
-  while (!b.empty()) {
-    if (pieces_.empty() || pieces_.back().size() >= kPieceBytes) pieces_.emplace_back();
-    Writer& last = pieces_.back();
-    const std::size_t n = std::min(b.size(), kPieceBytes - last.size());
-    last.raw(b.substr(0, n));
-    b.remove_prefix(n);
-  }
-}
-
-std::size_t Backlog::front(iovec* v, std::size_t most) const {
-  std::size_t n = 0;
-  for (; n < most && first_ + n < pieces_.size(); n++) {
-    const std::size_t skip = n == 0 ? at_ : 0;
-    const Bytes piece = pieces_[first_ + n].view().substr(skip);
-    v[n] = {const_cast<char*>(piece.data()), piece.size()};
-  }
-  return n;
-}
-
-void Backlog::drop(std::size_t n) {
-  bytes_ -= n;
-  for (at_ += n; first_ < pieces_.size() && at_ >= pieces_[first_].size(); first_++) {
-    at_ -= pieces_[first_].size();
-    pieces_[first_] = Writer();
-  }
-  if (first_ == pieces_.size()) {
-    *this = Backlog();
-  } else if (first_ > pieces_.size() / 2) {
-    pieces_.erase(pieces_.begin(), pieces_.begin() + static_cast<std::ptrdiff_t>(first_));
-    first_ = 0;
-  }
-}
 
 // --- the beginning
 
@@ -240,6 +204,12 @@ void Loop::Impl::receive(Link& l) {
   std::size_t before = l.in.size();
   if (before >= wire::kFrameHeaderBytes) {
     std::size_t whole = wire::kFrameHeaderBytes + load<std::uint32_t>(l.in.data() + 4);
+    if (const auto& who = l.channel->identity; who && who->restricted() && whole > limits::kClientFrameBytesMax) {
+      warn_sometimes(fmt::format("closed the connection with {}: certificate '{}' may not send a message of {} bytes",
+                                 l.peer, who->name, whole));
+      end(l, Why::broken);
+      return run_due();
+    }
     if (whole > limits::kReceiveBytes) {
       receive_big(l, whole);
       return;

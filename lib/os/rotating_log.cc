@@ -50,7 +50,7 @@ void RotatingLog::add(std::string_view text) {
   if (to_.syslog) ::syslog(LOG_INFO, "%s", line.c_str());
   line += '\n';
   if (to_.console && ::write(STDERR_FILENO, line.data(), line.size()) < 0) return;
-  if (!file_) return;
+  if (!file_ && (to_.path.empty() || open_file())) return;
   if (bytes_ != 0 && bytes_ + line.size() > to_.bytes_max) rotate();
   const ssize_t n = ::write(file_.get(), line.data(), line.size());
   if (n > 0) bytes_ += static_cast<std::uint64_t>(n);

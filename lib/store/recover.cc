@@ -71,7 +71,7 @@ Recovery::State Recovery::choose() {
   gaps_.clear();
   contained_.clear();
   if (candidates_.empty()) {
-    if (reasons_.empty() && inventory_.redo_end == 0) {
+    if (reasons_.empty() && inventory_.redo_end == 0 && !inventory_.next_lost) {
       report_.empty = true;
       phase_ = Phase::ended;
       return State::done;

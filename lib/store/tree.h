@@ -25,6 +25,7 @@ namespace ndb::store {
 class Tree {
  public:
   static constexpr std::uint64_t kEntryUnits = 6;  // of work (base/work.h), to insert, replace or erase an entry
+  static constexpr std::size_t kNodeBytes = 2048;
 
   Tree(Slab& slab, std::shared_ptr<const SortOrder> order) : slab_(slab), order_(std::move(order)) {}
   ~Tree();  // of a large one, call drop_some() before
@@ -57,7 +58,6 @@ class Tree {
   unsigned height() const noexcept { return root_ == 0 ? 0 : node(root_)->level + 1u; }
 
   static constexpr unsigned kHeightMax = 12;
-  static constexpr std::size_t kNodeBytes = 2048;
 
  private:
   struct Node {  // then its entries, or its links

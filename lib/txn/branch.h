@@ -84,10 +84,11 @@ struct Branch {
   Writer changes;            // Change, key, image each; dead ones have kind none
   std::uint32_t dead = 0;
   std::uint32_t live = 0;
-  std::size_t staged_upto = 0;     // in `changes`
-  std::uint32_t staged_bytes = 0;  // without the dead ones
-  std::uint64_t promised = 0;      // Replicas::promise
-  std::string wanted_key;          // of the row that a reorganisation waits for
+  std::size_t staged_upto = 0;        // in `changes`
+  std::uint32_t staged_bytes = 0;     // without the dead ones
+  std::uint64_t promised = 0;         // Replicas::promise
+  std::uint32_t promised_splits = 0;  // its share of the replica's
+  std::string wanted_key;             // of the row that a reorganisation waits for
   // results of the request under way
   Writer results;
   std::uint16_t results_count = 0;

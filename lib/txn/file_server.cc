@@ -32,7 +32,10 @@ void FileServer::on_call(const wire::Message& m, env::LinkId link) {
   if (type == wire::Type::feed_state) return tell_state(call, r);
   call.position = r.u64();
   call.bytes = std::min(r.u32(), limits::kFileReadBytes);
-  if (!call.redo) call.backup = r.u64();
+  if (!call.redo) {
+    call.backup = r.u64();
+    call.writer = r.left() > 0 ? r.u8() : context_.worker;
+  }
   if (r.bad()) return refuse(call, {Error::bad_message, {}});
   // An older reader would pass over the records that it does not know.
   const std::uint8_t level = context_.catalog->feature_level, known = r.left() > 0 ? r.u8() : meta::kLevelWithSpills;
@@ -87,7 +90,7 @@ bool FileServer::begin_read(Call& call) {
     refuse(call, {Error::no_such_backup, fmt::format("there is no backup {}", call.backup)});
     return false;
   }
-  backup_.files()->read_back(call.backup, b->second.options.directory, call.position, call.bytes, tag);
+  backup_.files()->read_back(call.backup, call.writer, b->second.options.directory, call.position, call.bytes, tag);
   return true;
 }
 

@@ -31,6 +31,7 @@ class FileServer {
     std::uint32_t request = 0;
     bool redo = false;
     std::uint64_t position = 0, bytes = 0, backup = 0;
+    WorkerId writer = 0;  // of the part
     store::RedoFile from = store::RedoFile::none;
   };
   void tell_state(const Call& call, Reader& r);

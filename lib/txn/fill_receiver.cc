@@ -308,12 +308,18 @@ bool FillReceiver::filled() const {
 }
 
 int FillReceiver::filled_percent(std::set<NodeId>* from) const {
-  std::uint64_t sum = 0, joining = 0;
-  for (const Replica& r : replicas_) {
-    if (r.role != Role::joining) continue;
-    joining++;
-    sum += r.filled ? 100 : r.fill_percent;
-    if (!r.filled && r.primary != 0) from->insert(r.primary);
+  constexpr std::size_t kSample = 128;  // of the tables, evenly spread
+  const std::size_t every = 1 + context_.catalog->tables.size() / kSample;
+  std::uint64_t sum = 0, joining = 0, tables = 0;
+  for (TableId id = 0; id < context_.catalog->next_table; id++) {
+    const TableState* t = replicas_.table(id);
+    if (t == nullptr || tables++ % every != 0) continue;
+    for (const auto& r : t->replicas) {
+      if (!r || r->role != Role::joining) continue;
+      joining++;
+      sum += r->filled ? 100 : r->fill_percent;
+      if (!r->filled && r->primary != 0) from->insert(r->primary);
+    }
   }
   return joining == 0 ? 100 : static_cast<int>(sum / joining);
 }

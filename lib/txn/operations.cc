@@ -1,5 +1,6 @@
 #include "txn/operations.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/probe.h"
@@ -12,6 +13,24 @@ using wire::Operation;
 using wire::OpResult;
 
 namespace {
+
+constexpr std::size_t kEntryBytes = 18;  // of an index, in pages that are partly filled
+
+// The ordered indexes in which the row gets another place.
+std::size_t moving_entries(const Replica& r, const Touched& t, Bytes image) {
+  const auto moves = [&](const auto& order) { return !order->same(r.rows.image(t.row), image); };
+  return t.inserted ? 0 : static_cast<std::size_t>(std::ranges::count_if(r.table.orders, moves));
+}
+
+// What such an entry may take. Its old place frees nothing until a whole node is empty, and its new one may split a
+// node, until open transactions have been promised that for all nodes.
+std::size_t bytes_of_moving_entry(Branch& branch) {
+  Replica& r = *branch.replica;
+  if (r.promised_splits * store::Tree::kNodeBytes >= r.rows.rows() * kEntryBytes) return kEntryBytes;
+  r.promised_splits++;
+  branch.promised_splits++;
+  return store::Tree::kNodeBytes;
+}
 
 void add_result(Branch& branch, Error e, Bytes image) {
   branch.results.put(OpResult{e, 0, static_cast<std::uint32_t>(image.size())});
@@ -177,6 +196,11 @@ Progress Operations::put_image(Branch& branch, Touched& t, const Operation& op, 
     if (!replicas_.room_for_row(image)) return fail(branch, Error::memory_full);
     promise(branch, sizeof(store::Row) + image.size(), sizeof(store::Row) + image.size());
   }
+  if (const std::size_t entries = moving_entries(*branch.replica, t, image); entries != 0) {
+    if (!replicas_.room_for_indexes()) return fail(branch, Error::memory_full);
+    const std::size_t bytes = entries * bytes_of_moving_entry(branch);
+    promise(branch, bytes, bytes);
+  }
   t.hash = op.hash;
   record_change(branch, t, op, ChangeKind::put, before_image(context_, branch, t), image);
   return succeed(branch, (branch.flags & kBranchWantImages) != 0 ? image : Bytes{});
@@ -205,7 +229,6 @@ Progress Operations::insert(std::uint32_t id, const Operation& op, Bytes key, By
   }
   Touched& t = branch.touched[i];
   t.inserted = true;
-  constexpr std::size_t kEntryBytes = 18;  // of an index, in pages that are partly filled
   const std::size_t ordered = branch.replica->table.orders.size() * kEntryBytes;  // they are entered at the commit
   promise(branch, ordered, ordered + kEntryBytes + sizeof(store::Row) + image.size());
   return put_image(branch, t, op, image);
@@ -253,6 +276,7 @@ bool Operations::release_rows(Branch& branch, Slice slice, Release release) {
   if (branch.touched.capacity() * sizeof(Touched) > limits::kPooledBytesMax) branch.touched.shrink_to_fit();
   branch.released = 0;
   replicas_.release_promise(std::exchange(branch.promised, 0));
+  if (branch.promised_splits != 0) branch.replica->promised_splits -= std::exchange(branch.promised_splits, 0);
   return true;
 }
 

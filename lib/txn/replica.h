@@ -136,8 +136,9 @@ struct Replica {
   bool counted_primary = false;
 
   // ---- transactions
-  std::uint32_t branches = 0;  // that are open here
-  std::uint32_t undoing = 0;   // of them, those in that state
+  std::uint32_t branches = 0;         // that are open here
+  std::uint32_t undoing = 0;          // of them, those in that state
+  std::uint32_t promised_splits = 0;  // nodes of ordered indexes that they may split
   TxnMap<Prepared> prepared;
   store::Pieces pieces;          // that are committed
   std::uint32_t stager = 0;      // primary: the branch whose pieces are in the stream; 0 = none

@@ -26,11 +26,9 @@ void Replicas::set_memory(std::uint64_t bytes) {
   memory_.set_budget(kOverdraft * bytes);
 }
 
-// Indexes may need new pages, for which a part of the reserve is used.
 bool Replicas::room_in_slots(Bytes image) const {
   const std::uint64_t wanted = memory_.used_bytes() + promised_;
-  return wanted < memory_soft_ + slab_.reusable(sizeof(store::Row) + image.size()) &&
-         wanted < memory_total_ - memory_total_ / 100;
+  return wanted < memory_soft_ + slab_.reusable(sizeof(store::Row) + image.size()) && room_for_indexes();
 }
 
 bool Replicas::overdrawn() {

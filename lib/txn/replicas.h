@@ -80,6 +80,8 @@ class Replicas {
   bool room_for_writes() const { return memory_.used_bytes() + promised_ < memory_soft_; }
   // The same for rows of this size, which may also fill the slots that deleted rows have left.
   bool room_for_row(Bytes image) const { return room_for_writes() || room_in_slots(image); }
+  // Indexes may need new pages for rows that need none. They get a part of the reserve.
+  bool room_for_indexes() const { return memory_.used_bytes() + promised_ < memory_total_ - memory_total_ / 100; }
   // Memory that open transactions will need when they commit.
   void promise(std::uint64_t bytes) { promised_ += bytes; }
   void release_promise(std::uint64_t bytes) { promised_ -= bytes; }

@@ -5,7 +5,7 @@
 namespace ndb::txn {
 
 namespace {
-constexpr std::uint64_t kReplicaUnits = 8;  // of work, to empty a replica or to set its state
+constexpr std::uint64_t kReplicaUnits = 8;  // of work, to empty a replica, to set its state, or to find it cold
 
 Failure too_little_memory() {
   return {Error::memory_full, "DataMemory is too small for the rows of this node; raise it"};
@@ -70,6 +70,7 @@ Failure RowRestorer::apply(const FragmentRef& ref, Sequence sequence, Epoch, Byt
   unfinished_ = false;
   Replica* r = replicas_.find(ref);
   if (r == nullptr) return {};
+  work::add(kReplicaUnits);
   RecordHead head;
   Bytes body;
   if (!next_record(record, &head, &body)) return {Error::bad_message, "a record of the redo log is damaged"};

@@ -49,7 +49,7 @@ enum class Type : std::uint16_t {
   // Calls: each begins with u32 request and is answered with call_reply.
   feed_state = 38,   // u64 epoch that is to become durable, u64 time of the reader's epoch: FeedState, meta::History
   redo_read = 39,    // u64 position, u32 bytes at most, u8 feature level: RedoExtent, bytes of the redo log
-  backup_read = 40,  // u64 offset, u32 bytes at most, u64 backup: u64 size of this worker's part, bytes of it
+  backup_read = 40,  // u64 offset, u32 bytes at most, u64 backup, u8 worker: u64 size of its part, bytes of it
   call_reply = 41,   // u32 request, u16 error, then the result or a sentence
   // --- coordinator <-> participant
   branch_execute = 50,

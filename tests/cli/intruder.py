@@ -5,7 +5,7 @@ intruder.py enter KIND PORT DIR    prints 'served' or 'refused'; DIR '-': withou
 intruder.py messages KIND PORT DIR sends messages of every type with random contents
 intruder.py operations PORT DIR    well-formed operations of every kind, also on tables that cannot exist
 intruder.py siege DIR PORT..       half-open connections, endless handshakes and garbage, until it is ended
-intruder.py hoard PORT DIR         unfinished frames of 62 MiB on eight links; prints how many links are left
+intruder.py hoard PORT DIR N BYTES unfinished frames of this size on N links; prints how many links are left
 intruder.py leap PORT DIR          drives the epoch of a data node three million ahead
 intruder.py flood KIND PORT DIR    thousands of requests at once; prints 'closed' or 'open'
 intruder.py create PORT DIR        sends standard input as the definition of a table; prints the answer
@@ -75,13 +75,14 @@ def operations(port, directory):
             assert s.recv(65536)
 
 
-def hoard(port, directory):
-    links = [connect(port, directory) for _ in range(8)]
-    for s in links:
+def hoard(port, directory, count, size):
+    links = []
+    for _ in range(int(count)):
+        links.append(s := connect(port, directory))
         with contextlib.suppress(OSError):
             s.sendall(greeting({}))
             s.recv(65536)
-            s.sendall(b"NDBF" + struct.pack("<I", 63 << 20) + bytes(16) + bytes(62 << 20))
+            s.sendall(b"NDBF" + struct.pack("<I", int(size)) + bytes(16) + bytes(int(size) - 1))
     print(len(links) - len(select.select(links, [], [], 1)[0]))
 
 

@@ -143,3 +143,26 @@ flip() { # FILE OFFSET: one byte becomes another
   run ndb-node --dump "$DIR/empty"
   [ "$status" -eq 1 ]
 }
+
+@test "a start does not take a log whose only used file is damaged or missing for an empty one" {
+  REPLICAS=1 start_mgmd 1
+  start_node 1 --initial
+  ndb-mgm wait 1 --timeout=30
+  ndb-sql --durable -e 'CREATE TABLE t (id INT PRIMARY KEY); INSERT INTO t VALUES (7)'
+  end_ours KILL "$DIR/node1.started"
+  until_true ended "$DIR/node1.started"
+  local first=$DIR/ndb_1_fs/w0/redo.0000 before
+  cp "$first" "$DIR/good"
+  for damage in "flip $first 20" "rm $first"; do
+    $damage
+    before=$(tree_state "$DIR/ndb_1_fs/w0")
+    run timeout 30 ndb-node --ndb-nodeid=1 --nodaemon
+    echo "$output"
+    [[ $status -eq 1 && $output == *redo.0000* ]]
+    [ "$before" = "$(tree_state "$DIR/ndb_1_fs/w0")" ]
+  done
+  cp "$DIR/good" "$first"
+  start_node 1
+  ndb-mgm wait 1 --timeout=30
+  ndb-sql -e 'SELECT id FROM t' | grep 7
+}

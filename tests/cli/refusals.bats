@@ -124,6 +124,7 @@ end_transaction() {
   run hello cluster=5:other
   echo "$output"
   [[ $output == *"cluster 'other' (0000000000000005) at the peer, cluster "*" here"* ]]
+  [[ $(hello "cluster=5:$(printf 'x%.0s' {1..5000})") != *xxxx* ]]
   run hello node=99
   echo "$output"
   [[ $output == *"node id 99 is not in the configuration"* ]]

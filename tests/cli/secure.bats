@@ -130,7 +130,8 @@ setup() {
   intruder leap "$NODE_PORT" "$CA/monitor"
   seq 20 | sed 's/.*/BEGIN; INSERT INTO turns VALUES (&, 0); UPDATE turns SET n = & WHERE id = 0; COMMIT;/' | ndb-sql
   ndb-changes --table=turns | jq -e -s '[.[] | select(.key.id == 0).row.n] == [range(21)]'
-  [ "$(intruder hoard "$NODE_PORT" "$CA/monitor")" -le 4 ]
+  [ "$(intruder hoard "$NODE_PORT" "$CA/application" 8 63000000)" -eq 0 ]
+  [ "$(intruder hoard "$NODE_PORT" "$CA/monitor" 400 1000000)" -le 300 ]
   cert client pest --role=monitor
   for _ in $(seq 70); do refused 'lacks the right' as pest ndb-nodegroup drop 0; done
   [ "$(grep -c '"who":"pest"' "$DIR/ndb_10_audit.log")" -eq 60 ]
@@ -235,6 +236,10 @@ setup() {
   refused password timeout 30 ndb-node --ndb-nodeid=1 --nodaemon --ndb-tls-search-path="$CA"
   refused 'not one for node 1' ndb-node --ndb-nodeid=1 --nodaemon --ndb-tls-search-path="$CA/node-2"
   tree_state "$DIR/ndb_1_fs" | grep -v key | diff "$DIR/before" -
+  mkdir "$DIR/aside"
+  mv "$DIR"/ndb_1_fs/ndb_meta.sqlite* "$DIR/aside"
+  refused "key' is missing" timeout 30 ndb-node --ndb-nodeid=1 --nodaemon --ndb-tls-search-path="$CA" --filesystem-password-file="$PASSWORD"
+  mv "$DIR"/aside/* "$DIR/ndb_1_fs"
   node 1
   node 2
   await_sync

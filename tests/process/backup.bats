@@ -130,3 +130,18 @@ print(answer.decode().strip())' "$PORT"
   refused "*cannot create*" ndb-mgm backup start --wait --to=/proc/nowhere
   [ "$(value 'SELECT count(*) FROM things')" = 2 ]
 }
+
+@test "prune keeps the last backups of tables that are gone; a verb refuses the options of others" {
+  for table in gone1 gone2; do
+    ndb-sql -e "CREATE TABLE $table (id INT PRIMARY KEY)"
+    ndb-mgm backup start --wait --table=$table
+    ndb-sql -e "DROP TABLE $table"
+  done
+  ndb-mgm backup prune --keep=1
+  [ "$(ndb-mgm backup list --format=json | jq '[.backups[:2][] | select(.state == "done")] | length')" -eq 2 ]
+  for words in 'fetch --to=/dev/null --encrypt' 'prune --keep=1 --table=t' 'prune 3 --keep=1' 'verify --to=/' 'prune --keep=64'; do
+    # shellcheck disable=SC2086
+    run ndb-mgm backup $words
+    [ "$status" -eq 2 ]
+  done
+}

@@ -316,3 +316,14 @@ crash_target() {
   copy
   equal t bank
 }
+
+@test "a late second cluster rebuilds a table without the constraints that came later; an index may change its kind" {
+  ndb-sql -e "CREATE TABLE k (id INT PRIMARY KEY, a INT, b INT, UNIQUE KEY i (b)); INSERT INTO k VALUES (1, 0, 1), (2, 0, 2)"
+  copy
+  ndb-sql -e 'ALTER TABLE k MODIFY b BIGINT; UPDATE k SET a = id; ALTER TABLE k ADD CHECK (a > 0); CREATE UNIQUE INDEX u ON k (a)'
+  copy
+  equal k
+  ndb-sql -e 'ALTER TABLE k DROP INDEX i; CREATE INDEX i ON k (b); UPDATE k SET b = 0'
+  copy
+  equal k
+}

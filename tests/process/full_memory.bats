@@ -67,3 +67,30 @@ refused_and_serving() {
   ndb-mgm rolling-restart --pending
   ndb-mgm rolling-restart --pending | grep 'nothing to do'
 }
+
+@test "updates of indexed columns do not take a node beyond its memory" {
+  ndb-sql -e 'CREATE TABLE i (id INT PRIMARY KEY, a INT, b INT, INDEX (a), INDEX (a, id), INDEX (a, b), INDEX (a, b, id), INDEX (b, a))'
+  run ndb-import --table=i --quiet < <(seq 300000 | sed 's/.*/&,&,0/')
+  [[ $status -ne 0 && $output == *DataMemory* ]]
+  for n in $(seq 0 39); do echo "UPDATE i SET a = abs(random() % 100000) WHERE id % 40 = $n;"; done >"$DIR/updates.sql"
+  run ndb-sql --keep-going "$DIR/updates.sql"
+  ndb-mgm show --format=json | jq -e '.nodes[0:2] | all(.memory_used < .memory_total)'
+  ndb-mgm rolling-restart
+}
+
+@test "open transactions that update indexed columns are promised the splitting of each index once" {
+  ndb-sql -e 'CREATE TABLE i (id INT PRIMARY KEY, a INT, INDEX (a), INDEX (a, id))'
+  seq 40000 | sed 's/.*/&,&/' | ndb-import --table=i --quiet
+  mkfifo "$DIR/end"
+  exec 8<>"$DIR/end"
+  local sessions=()
+  for n in $(seq 0 11); do
+    { echo "BEGIN; UPDATE i SET a = -a WHERE id > $n * 400 AND id <= $n * 400 + 400; SELECT 'open' FROM i WHERE id = 1 + $n * 400;"
+      read -r -t 60 -u 8
+      echo 'COMMIT;'; } | ndb-sql >"$DIR/session$n" 3>&- &
+    sessions+=($!)
+    until_true grep -q open "$DIR/session$n"
+  done
+  seq 12 >&8
+  for session in "${sessions[@]}"; do wait "$session"; done
+}

@@ -61,6 +61,12 @@ rows_of_t() { ndb-sql --format=tsv -e 'SELECT count(*) FROM t' | tail -n 1; }
   until_true ended "$DIR/node2.started"
   run ndb-node --ndb-nodeid=1 --initial
   [[ $status == 1 && $output == *"last copy"* ]]
+  mkdir "$DIR/aside"
+  mv "$DIR"/ndb_1_fs/ndb_meta.sqlite* "$DIR/aside"
+  : >"$DIR/ndb_1_fs/ndb_meta.sqlite"
+  run ndb-node --ndb-nodeid=1 --initial
+  [[ $status == 1 && $output == *"last copy"* ]]
+  cp "$DIR"/aside/* "$DIR/ndb_1_fs"
   start_node 2 --initial --force
   start_node 1
   await_sync 1 2

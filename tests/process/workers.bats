@@ -82,3 +82,20 @@ links_more_than() { [ "$(links_of 1)" -gt "$1" ]; }
   kill_node 2
   [ "$(query 'SELECT count(*), sum(n) FROM t WHERE id <= 40000')" = 30000,450015000 ]
 }
+
+@test "backups are fetched and removed whole after the number of workers has changed" {
+  DEFAULTS='ThreadConfig=ldm={count=2}' start_cluster 1 2
+  load_rows 1000
+  ndb-mgm backup start --wait
+  for workers in 3 1; do
+    ndb-config set "ThreadConfig=ldm={count=$workers}" --accept-warnings
+    ndb-mgm rolling-restart --initial
+    ndb-mgm backup verify 1
+    [ "$(ndb-mgm backup fetch 1 --to=- | tar -t | grep -c part)" -eq 4 ]
+  done
+  mv "$DIR/BACKUP/BACKUP-1/part.2.1" "$DIR/away"
+  run ndb-mgm backup fetch 1 --to=/dev/null
+  [[ $status -ne 0 && $output == *missing* ]]
+  ndb-mgm backup remove 1
+  until_true test ! -e "$DIR/BACKUP/BACKUP-1"
+}

@@ -262,3 +262,15 @@ TEST_CASE("a feed of what happens from now on asks for the present epoch at once
   World w;
   CHECK(w.cluster->feed({}).reader().failure().error == Error::no_feed);
 }
+
+TEST_CASE("a time-out of kNever does not end at once") {
+  World w(kNever);
+  w.fake.fail_next = {Error::lock_timeout, Error::lock_timeout};
+  const auto body = [&](client::Transaction& t) {
+    t.write(w.table, w.row(1, 1));
+    return t.execute();
+  };
+  CHECK_FALSE(w.cluster->run(body, kNever));
+  w.fake.fail_next = {Error::lock_timeout};
+  CHECK_FALSE(w.cluster->run([&](client::Transaction& t) { return t.write(w.table, w.row(2, 1)); }, 0));
+}

@@ -221,3 +221,9 @@ TEST_CASE("the name of a cluster is the time of its first configuration") {
 }
 
 TEST_CASE("a letter beyond ASCII where a key begins is an error") { CHECK_FALSE(parse_toml("\xc4\xb6\n").ok()); }
+
+TEST_CASE("a key of a hundred thousand parts is an error, not a deep recursion") {
+  std::string key = "a";
+  for (int i = 0; i < 100'000; i++) key += ".a";
+  CHECK_THAT(problems(key + " = 1\n"), Catch::Contains("too many dots"));
+}

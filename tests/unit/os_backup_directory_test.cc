@@ -10,7 +10,7 @@ TEST_CASE("a node without a part of a backup leaves the shared folder to those t
   std::string shared = std::filesystem::temp_directory_path() / "ndb-backups-XXXXXX";
   REQUIRE(::mkdtemp(shared.data()) != nullptr);
   std::filesystem::create_directory(shared + "/BACKUP-7");
-  os::BackupDirectory(shared, 3, 0, [](std::uint64_t, int) {}).remove(7, shared);
+  os::BackupDirectory(shared, 3, 0, 1, [](std::uint64_t, int) {}).remove(7, shared);
   CHECK(std::filesystem::exists(shared + "/BACKUP-7"));
   std::filesystem::remove_all(shared);
 }

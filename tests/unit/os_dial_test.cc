@@ -123,6 +123,15 @@ TEST_CASE("a taken port is a sentence", "[os]") {
   CHECK(nowhere.failure().text.find("cannot find host 'no-such-host.invalid'") == 0);
 }
 
+TEST_CASE("a port that is taken on one of the addresses is not shared", "[os]") {
+  for (const char* address : {"127.0.0.1", "::1"}) {
+    TestMachine m;
+    Loop first(m), second(m);
+    const auto port = first.listen(address, 0, true);
+    if (port) CHECK(second.listen("", *port, true).error() == Error::in_use);  // there may be no IPv6
+  }
+}
+
 TEST_CASE("listening without a host takes callers of both families", "[os]") {
   TestMachine m;
   Loop loop(m);

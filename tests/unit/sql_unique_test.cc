@@ -157,3 +157,30 @@ TEST_CASE("UPDATE OR REPLACE and OR IGNORE within a transaction see what it did"
   CHECK(w.sql("UPDATE OR REPLACE p SET email = 'n@x' WHERE id = 2; COMMIT").empty());
   CHECK(w.all() == "1|a@x\n2|n@x\n3|NULL\n4|NULL\n");
 }
+
+TEST_CASE("a transaction's reads see the index rows and cascades of the writes that it has collected") {
+  People w;
+  w.sql("CREATE TABLE c (id INT PRIMARY KEY, p INT REFERENCES p (id) ON DELETE CASCADE); INSERT INTO c VALUES (1, 2)");
+  using client::Value;
+  const client::Table p = *w.cluster->table("p"), c = *w.cluster->table("c");
+  auto x = w.cluster->begin();
+  std::string image;
+  const auto has = [&](Bytes email) {
+    return *x.read_unique(p, 0, std::vector{Value::of_bytes(email)}, &image, client::Lock::exclusive);
+  };
+  x.insert(p, std::vector{Value::of_int(5), Value::of_bytes("e@x"), Value::of_int(5), Value::of_int(5)});
+  CHECK(has("e@x"));
+  x.remove(p, std::vector{Value::of_int(2)});
+  CHECK_FALSE(*x.read(c, std::vector{Value::of_int(1)}, &image));
+  CHECK_FALSE(x.commit());
+}
+
+TEST_CASE("a batch leaves no row locked between two calls") {
+  People w;
+  using client::Value;
+  const client::Table p = *w.cluster->table("p");
+  auto b = w.cluster->batch();
+  for (int i = 10; i < 10 + 64; i++)
+    b.write(p, std::vector{Value::of_int(i), Value::null(), Value::of_int(i), Value::of_int(i)});
+  CHECK(b.committed() == 64);
+}

@@ -61,7 +61,8 @@ struct SqlWorld {
   SqlWorld() {
     auto c = client::Cluster::connect(fake.options(), fake.host());
     REQUIRE(c);
-    session = std::make_unique<sql::Session>(*c, std::make_unique<FakeSchema>(fake));
+    cluster = *c;
+    session = std::make_unique<sql::Session>(cluster, std::make_unique<FakeSchema>(fake));
   }
   std::string sql(const std::string& text) {
     Lines lines;
@@ -71,6 +72,7 @@ struct SqlWorld {
     return f ? "ERROR " + f.sentence() : lines.text;
   }
   FakeCluster fake;
+  std::shared_ptr<client::Cluster> cluster;
   std::unique_ptr<sql::Session> session;
   std::vector<std::string> header;
   Error error = Error::ok;
