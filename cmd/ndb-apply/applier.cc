@@ -204,7 +204,7 @@ std::vector<Applier::Write> Applier::plan() {
 Failure Applier::commit() {
   if (read_.number == position_.number) return {};
   const std::vector<Write> all = plan();
-  if (local_) read_.local_epoch = local_->forgotten();
+  read_.local_epoch = local_ ? local_->forgotten() : 0;
   std::span rest(all);
   for (std::size_t most = kTransactionOperations; position_.number != read_.number;) {
     std::size_t n = 0;
@@ -279,7 +279,7 @@ Failure Applier::execute(client::Transaction& x, std::span<const Write> writes) 
 bool Applier::judge(std::span<const Write> writes) {
   const std::uint64_t before = counts_.conflicts;
   for (const auto& [row, removes] : writes) {
-    if (row->lost || !local_->beats(row->target->table().id(), row->key, row->time_ms)) continue;
+    if (row->lost || !local_->beats(row->target->table(), row->key, row->time_ms)) continue;
     row->lost = true;
     counts_.conflicts++;
     tool_.note(fmt::format("conflict: table '{}', key {}: the source's write loses to a later one here",

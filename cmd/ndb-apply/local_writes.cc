@@ -1,5 +1,7 @@
 #include "local_writes.h"
 
+#include "store/row_converter.h"
+
 namespace ndb::apply {
 
 Failure LocalWrites::catch_up() {
@@ -12,16 +14,24 @@ Failure LocalWrites::catch_up() {
     const feed::Batch& batch = **next;
     store::KeyBuffer buffer;
     for (const feed::Change& c : batch.changes) {
+      const meta::Table& t = *c.table->definition;
+      const TableId first = first_version(t);
       if (c.applied || c.operation >= feed::Operation::define) continue;
-      written_[{c.table->definition->id, std::string(c.key(buffer))}] = batch.time_ms;
+      written_[{first, store::key_text(t, c.table->shape, c.key(buffer))}] = batch.time_ms;
     }
     epochs_.emplace_back(batch.epoch, batch.time_ms);
   }
   return {};
 }
 
-bool LocalWrites::beats(TableId table, const std::string& key, std::uint64_t time_ms) const {
-  const auto local = written_.find({table, key});
+TableId LocalWrites::first_version(const meta::Table& t) {
+  if (const auto known = first_versions_.find(t.id); known != first_versions_.end()) return known->second;
+  return first_versions_[t.id] = t.former ? first_version(*t.former) : t.id;
+}
+
+bool LocalWrites::beats(const client::Table& table, Bytes key, std::uint64_t time_ms) {
+  const meta::Table& t = table.definition();
+  const auto local = written_.find({first_version(t), store::key_text(t, table.shape(), key)});
   return local != written_.end() && (local->second > time_ms || (local->second == time_ms && wins_ties_));
 }
 

@@ -20,15 +20,21 @@ class LocalWrites {
 
   Failure catch_up();  // with every commit so far
   // Whether a local write beats the source's write of an epoch that ended at this time.
-  bool beats(TableId table, const std::string& key, std::uint64_t time_ms) const;
+  bool beats(const client::Table& table, Bytes key, std::uint64_t time_ms);
   // The source has no more writes before this time.
   void forget(std::uint64_t time_ms);
   Epoch forgotten() const { return forgotten_; }
 
  private:
+  // A rebuild changes the id of a table, and may change the bytes of its keys. So a row is named by the id of the
+  // table's first version, and by its key as text.
+  using Row = std::pair<TableId, std::string>;
+  TableId first_version(const meta::Table& t);
+
   client::Feed feed_;
-  std::map<std::pair<TableId, std::string>, std::uint64_t> written_;  // row -> time of its last epoch
-  std::deque<std::pair<Epoch, std::uint64_t>> epochs_;                // with their times
+  std::map<TableId, TableId> first_versions_;
+  std::map<Row, std::uint64_t> written_;                // row -> time of its last epoch
+  std::deque<std::pair<Epoch, std::uint64_t>> epochs_;  // with their times
   Epoch forgotten_;
   const bool wins_ties_;
 };

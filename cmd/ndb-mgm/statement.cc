@@ -138,6 +138,13 @@ Result<Statement> backup(const Words& w) {
   }
   Statement s{Kind::backup, {}};
   if (w.size() > 2 && is_number(w[2])) s.words.push_back(w[2]);
+  for (const std::string& word : std::span(w).subspan(2 + s.words.size())) {
+    if (is(word, "ENCRYPT"))
+      return Statement{Kind::refused, {"this statement does not encrypt; use 'ndb-mgm backup start --encrypt'"}};
+    const auto known = {"WAIT", "STARTED", "COMPLETED", "NOWAIT", "SNAPSHOTEND"};
+    if (std::ranges::none_of(known, [&](const char* k) { return is(word, k); }))
+      return bad(word.substr(0, word.find('=')));  // a password may follow
+  }
   return s;
 }
 
@@ -159,6 +166,7 @@ Result<Statement> read_statement(std::string_view text) {
   };
   if (is_number(first) || is(first, "ALL")) return about_nodes(w);
   if (is(first, "SHOW")) return Statement{Kind::show, {}};
+  if (is(first, "SHUTDOWN") && w.size() > 1) return bad(w[1]);
   if (is(first, "SHUTDOWN")) return Statement{Kind::words, {"shutdown"}};
   if (is(first, "CREATE") || is(first, "DROP")) return node_group(w);
   if (is(first, "CLUSTERLOG")) return cluster_log(w);

@@ -144,8 +144,14 @@ Failure ClusterBackup::run() {
   for (auto& [id, r] : restored_) {
     if (Failure f = write_table(id, r)) return f;
   }
-  const Failure f = verify();
-  return f || !options_.restore_epoch ? f : record_position();
+  if (Failure f = verify()) return f;
+  if (Failure f = options_.restore_epoch ? record_position() : Failure{}) return f;
+  const auto is_status = [](const auto& r) { return same_name(r.second.name, feed::kApplyStatus); };
+  const bool all_sources = std::ranges::any_of(restored_, is_status);
+  if (!all_sources && !options_.restore_epoch) return {};
+  const auto cluster = cli::connect_cluster(tool_.connectstring);
+  if (!cluster) return cluster.failure();
+  return cli::StatusTable(**cluster).disregard_local_writes(all_sources ? "" : hex(reader_.about().cluster));
 }
 
 // With the ids of the tables, ndb-apply notices those that the source has truncated or renamed since.

@@ -112,18 +112,20 @@ struct Restore final : cli::Command {
     o->zero_date = zero_dates;
     o->schema = only != "data";
     o->data = only != "schema";
-    if (o->restore_epoch && !o->data)
-      return {Error::bad_definition, "--restore-epoch needs the rows; leave out --only=schema"};
     o->dry_run = dry_run;
     o->load.replace = replace;
     o->load.patience = static_cast<Time>(std::min<std::uint64_t>(timeout_s, 1u << 30)) * kSecond;
     o->one_node = node != 0;
     if (Failure f = interpret_point(o)) return f;
-    return stock.interpret(o);
+    if (Failure f = stock.interpret(o)) return f;
+    if (o->restore_epoch && !o->data)
+      return {Error::bad_definition, "--restore-epoch needs the rows, not only the schema"};
+    return {};
   }
 
   Failure interpret_point(Options* o) const {
-    if (to_epoch.empty() && to_time.empty()) return {};
+    if (to_epoch.empty() && to_time.empty())
+      return o->archive.empty() ? Failure{} : Failure{Error::bad_definition, "--archive needs --to-epoch or --to-time"};
     if (!to_epoch.empty() && !to_time.empty()) return {Error::bad_definition, "give either --to-epoch or --to-time"};
     o->until.emplace();
     if (!to_time.empty()) {

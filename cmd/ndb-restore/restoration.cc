@@ -60,6 +60,11 @@ Failure Restoration::choose(const std::vector<Candidate>& tables) {
     if (!databases.contains(name) && name != "mysql" && name != "sys")  // those are never restored
       return {Error::no_such_table, "the backup has no database '" + name + "'"};
   }
+  std::set<std::string> wanted = options_.include_databases;
+  for (const auto& [name, prefix] : options_.prefixes) wanted.insert(name);
+  for (const std::string& name : wanted) {
+    if (!databases.contains(name)) return {Error::no_such_table, "the backup has no database '" + name + "'"};
+  }
   for (const auto& [name, to] : options_.renamed) {
     if (found.count(name) == 0) return {Error::no_such_table, "the backup has no table '" + name + "' to rename"};
   }

@@ -35,6 +35,7 @@ Failure StockOptions::interpret(Options* o) const {
     o->prefixes[std::string(names[0])] = names[1];
   }
   if (meta_ || data_ || rebuild_indexes_) {
+    if (!o->schema || !o->data) return {Error::bad_definition, "--only does not go with -m, -r or --rebuild-indexes"};
     o->schema = meta_;
     o->data = data_;
   }

@@ -83,6 +83,19 @@ Failure StatusTable::choose(const std::string& source, const std::vector<std::st
   });
 }
 
+Failure StatusTable::disregard_local_writes(const std::string& source) {
+  auto rows = read();
+  if (Failure f = rows ? cluster_.wait_for_disks() : rows.failure()) return f;
+  return cluster_.run([&](client::Transaction& x) {
+    for (StatusRow& row : *rows) {
+      if (!row.table.empty() || (!source.empty() && row.source != source)) continue;
+      row.local_epoch = cluster_.catalog()->durable_epoch;
+      if (Failure f = write(x, row)) return f;
+    }
+    return x.commit(true);
+  });
+}
+
 Failure StatusTable::follow_rename(const std::string& source, const std::string& from, const std::string& to) {
   const std::string only = source + kChosen, name = lowered(from);
   return cluster_.run([&](client::Transaction& x) {

@@ -29,6 +29,9 @@ class StatusTable {
   // The position is about to hold for these tables only; none = all. With `continues`, it holds for the tables that
   // were chosen before, and others are refused: their earlier changes are missing.
   Failure choose(const std::string& source, const std::vector<std::string>& tables, bool continues);
+  // After a restore: its rows are no writes of applications, which could win a conflict, and a restored local_epoch is
+  // one of another cluster. Empty: for every source.
+  Failure disregard_local_writes(const std::string& source);
   // A chosen table may be chosen by its new name, too.
   Failure follow_rename(const std::string& source, const std::string& from, const std::string& to);
 

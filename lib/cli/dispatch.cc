@@ -11,19 +11,26 @@
 namespace ndb::cli {
 namespace {
 
+// An empty value is most likely an unset variable of a script. Taking it for no value would widen the command.
+std::string refuse_empty(const std::string& value) { return value.empty() ? "it is empty" : ""; }
+
 class AppOptions final : public Options {
  public:
   explicit AppOptions(CLI::App& app) : app_(app) {}
   void flag(const char* names, bool* value, const char* help) override { app_.add_flag(names, *value, help); }
   void text(const char* names, std::string* value, const char* help, const char* meta, bool required) override {
-    app_.add_option(names, *value, help)->required(required)->type_name(type_of(names, meta));
+    CLI::Option* o = app_.add_option(names, *value, help)->required(required)->type_name(type_of(names, meta));
+    const auto may_be_empty = {"execute", "message", "fields", "rows"};
+    if (std::ranges::none_of(may_be_empty, [&](const char* name) { return o->check_lname(name); }))
+      o->check(refuse_empty);
   }
   void number(const char* names, std::uint64_t* value, const char* help, const char* meta, bool required) override {
-    app_.add_option(names, *value, help)->required(required)->type_name(type_of(names, meta));
+    app_.add_option(names, *value, help)->required(required)->type_name(type_of(names, meta))->check(refuse_empty);
   }
   void list(const char* names, std::vector<std::string>* values, const char* help, const char* meta,
             bool required) override {
     CLI::Option* o = app_.add_option(names, *values, help)->required(required)->type_name(type_of(names, meta));
+    if (!o->check_lname("execute")) o->check(refuse_empty);
     if (names[0] == '-') o->expected(1)->multi_option_policy(CLI::MultiOptionPolicy::TakeAll)->allow_extra_args(false);
   }
   void choice(const char* names, std::string* value, const char* help, std::vector<std::string> words) override {

@@ -140,7 +140,7 @@ void FeedReader::next_member(Source& s, Time now, ClientMachine& m) {
 void FeedReader::read(Source& s, Time now, ClientMachine& m) {
   if (now < s.not_before) return;
   const meta::Node* node = m.catalog()->node(s.node());
-  if (node == nullptr) s.gaps[s.node()] = s.tenure.until;
+  if (node == nullptr || node->type != meta::NodeType::data) s.gaps[s.node()] = s.tenure.until;
   if (s.gaps.contains(s.node())) return next_member(s, 0, m);
   if (s.logs.empty()) {
     for (WorkerId w = 0; w < node->workers; w++) s.logs.push_back({feed::RedoCursor(through_)});

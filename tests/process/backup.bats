@@ -145,3 +145,15 @@ print(answer.decode().strip())' "$PORT"
     [ "$status" -eq 2 ]
   done
 }
+
+@test "words that would be ignored, or are empty, are refused" {
+  refused '*backup start --encrypt*' ndb-mgm -e "START BACKUP ENCRYPT PASSWORD='x'"
+  refused "*no database 'shop'" ndb-restore --rewrite-database=shop,copy "$DIR/BACKUP"
+  for option in --include-tables --to-time --backupid; do
+    run ndb-restore --dry-run $option '' "$DIR/BACKUP"
+    [[ $status -eq 2 && $output == *empty* ]]
+  done
+  run ndb-mgm -e 'SHUTDOWN 2'
+  [ "$status" -ne 0 ]
+  ndb-mgm wait 1 2 --timeout=5
+}

@@ -327,3 +327,16 @@ crash_target() {
   copy
   equal k
 }
+
+@test "the later write wins although its table was rebuilt since; restored rows are no writes" {
+  ndb-sql -e "CREATE TABLE m (id INT PRIMARY KEY, w VARCHAR(9)); INSERT INTO m VALUES (1, 'old'), (2, 'old')"
+  ndb-mgm backup start --wait
+  ndb-sql --durable -e "UPDATE m SET w = 'new' WHERE id = 2"
+  ndb-mgm backup fetch --to=- | ndb-restore -c "$TARGET" --restore-epoch -
+  copy --conflicts=last-epoch-wins
+  equal m
+  ndb-sql --durable -e "ALTER TABLE m MODIFY id BIGINT; UPDATE m SET w = 'early' WHERE id = 1"
+  ndb-sql -c "$TARGET" --durable -e "UPDATE m SET w = 'late' WHERE id = 1"
+  copy --conflicts=last-epoch-wins
+  rows "$TARGET" m | grep late
+}
