@@ -112,9 +112,23 @@ Failure rebuild(cli::Tool& tool, client::Cluster& cluster, meta::Table former, m
   if (Failure f = before.open(tool, cluster, former, true)) return f;
   // Constraints may be newer than the rebuild, and than the rows here.
   const meta::Table& old = before.table().definition();
-  source.foreign.clear();
+  std::erase_if(source.foreign, [&](const meta::ForeignKey& key) {
+    return std::ranges::none_of(old.foreign, [&](const meta::ForeignKey& k) {
+      return k.parent == key.parent && k.parent_columns == key.parent_columns &&
+             old.names(k.columns) == source.names(key.columns);
+    });
+  });
   std::erase_if(source.checks, [&](const auto& check) { return !has(old.checks, check.name); });
   std::erase_if(source.unique, [&](const auto& index) { return !has(old.unique, index.name); });
+  const auto warn = [&](const auto& before_rebuild, const auto& after) {
+    for (const auto& constraint : before_rebuild) {
+      if (!has(after, constraint.name))
+        tool.note(fmt::format("warning: table '{}' loses '{}', which the source lacks", old.name, constraint.name));
+    }
+  };
+  warn(old.foreign, source.foreign);
+  warn(old.checks, source.checks);
+  warn(old.unique, source.unique);
   return redefine(tool, cluster, source, old);
 }
 
@@ -149,6 +163,8 @@ Failure Target::open(cli::Tool& tool, client::Cluster& cluster, meta::Table sour
       if (!lenient) return other_order(source.name);
       tool.note("warning: " + other_order(source.name).text);
     }
+    if (lenient && change->change != meta::AlterTable::Change::add_index)
+      tool.note(fmt::format("warning: table '{}' gets column '{}', as in the source", source.name, change->new_name));
     version = cli::alter_table(tool, *change, table_.definition());
   }
   const auto numbered = std::ranges::find_if(source.columns, &meta::Column::auto_increment);

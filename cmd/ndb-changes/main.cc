@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include "base/text.h"
+#include "cli/apply_status.h"
 #include "cli/dispatch.h"
 #include "client/feed_reader.h"
 #include "printer.h"
@@ -68,12 +69,16 @@ struct Changes final : cli::Command {
     client::Feed feed = cluster.feed(options);
     Printer printer(tool.format_word != "tsv", before);
     Time marked = 0;
+    Result<std::map<TableId, Epoch>> restored = std::map<TableId, Epoch>();
     for (bool first = true, last = false; !last && !cli::output_failed(); first = false) {
       const auto found = next(tool, feed);
       if (!found) return found.failure();
       const feed::Batch& batch = **found;
+      if (first && !(restored = cli::StatusTable(cluster).restores())) return restored.failure();
       if (first) printer.start(cluster.catalog()->cluster_id, batch.after, options.tables);
-      for (const feed::Change& c : batch.changes) {
+      for (feed::Change c : batch.changes) {
+        if (const auto until = restored->find(c.table->definition->id); until != restored->end())
+          c.applied = c.applied || c.epoch <= until->second;
         if (Failure f = printer.change(c)) return f;
       }
       last = !follow && batch.epoch >= feed.reader().head();

@@ -12,6 +12,7 @@
 #include "cli/tool.h"
 #include "cli/security_options.h"
 #include "cli/version.h"
+#include "cli/words.h"
 #include "importer.h"
 #include "os/files.h"
 #include "text/json.h"
@@ -205,7 +206,7 @@ int run(int argc, char** argv) {
   Arguments w;
   declare(app, tool, w, o);
   try {
-    app.parse(argc, argv);
+    app.parse(ndb::cli::words_to_parse({argv + 1, argv + argc}));
   } catch (const CLI::Success&) {
     std::cout << app.help();
     return 0;

@@ -141,6 +141,8 @@ Result<Statement> backup(const Words& w) {
   for (const std::string& word : std::span(w).subspan(2 + s.words.size())) {
     if (is(word, "ENCRYPT"))
       return Statement{Kind::refused, {"this statement does not encrypt; use 'ndb-mgm backup start --encrypt'"}};
+    if (is(word, "SNAPSHOTSTART"))
+      return Statement{Kind::refused, {"a backup holds the state at its end, not at its start"}};
     const auto known = {"WAIT", "STARTED", "COMPLETED", "NOWAIT", "SNAPSHOTEND"};
     if (std::ranges::none_of(known, [&](const char* k) { return is(word, k); }))
       return bad(word.substr(0, word.find('=')));  // a password may follow

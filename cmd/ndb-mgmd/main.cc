@@ -14,6 +14,7 @@
 #include "cli/signals.h"
 #include "cli/version.h"
 #include "cli/version.h"
+#include "cli/words.h"
 #include "config/image.h"
 #include "mgmt/report.h"
 #include "mgmt/access.h"
@@ -360,7 +361,7 @@ int do_as_told(int argc, char** argv) {
   app.set_version_flag("-V,--version", "ndb-mgmd " + std::string(cli::kToolVersion));
   declare(app, o);
   try {
-    app.parse(argc, argv);
+    app.parse(ndb::cli::words_to_parse({argv + 1, argv + argc}));
   } catch (const CLI::ExtrasError&) {
     const std::vector<std::string> extra = app.remaining();
     const auto option = std::find_if(extra.begin(), extra.end(), [](const auto& w) { return w.starts_with('-'); });

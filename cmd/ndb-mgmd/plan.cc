@@ -98,15 +98,17 @@ NodeId node_id_of_file(const config::Config& config) {
 
 // The newest configuration in a stored log, which stays as it is.
 std::optional<config::Config> stored_config(const std::string& log, NodeId id) {
-  const char* const advice = ": put the right file back, or start with --initial, which deletes what is stored here";
+  const char* const advice =
+      ": move it away with its -wal and -shm, but not its .key, and start with -f and without "
+      "--initial; the others send the metadata";
   auto state = os::read_log_file(log);
   if (!state.ok()) {
     const bool of_use = os::is_damage(state.failure()) && ::access(log.c_str(), R_OK) == 0;
     refuse({state.error(), state.failure().sentence() + (of_use ? advice : "")});
   }
   if (state->node != 0 && state->node != id) {
-    refuse(
-        fmt::format("metadata file '{}' belongs to management server {}, not to {}{}", log, state->node, id, advice));
+    refuse(fmt::format("metadata file '{}' belongs to management server {}, not to {}: give each its own directory",
+                       log, state->node, id));
   }
   const meta::Generation stored = log::look_at(*state).generation;
   if (!stored.image) return std::nullopt;

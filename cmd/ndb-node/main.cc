@@ -3,6 +3,7 @@
 
 #include "cli/exit.h"
 #include "cli/version.h"
+#include "cli/words.h"
 #include "program.h"
 
 namespace ndb::node_program {
@@ -46,7 +47,7 @@ int do_as_told(int argc, char** argv) {
   app.add_option("--dump", o.dump, "print the contents of a node's file: redo, checkpoint, metadata, lock")
       ->excludes(check);
   try {
-    app.parse(argc, argv);
+    app.parse(ndb::cli::words_to_parse({argv + 1, argv + argc}));
   } catch (const CLI::ParseError& e) {
     if (e.get_exit_code() == 0) return app.exit(e);  // --help, --version
     return complain(cli::usage_sentence(e.what()) + "; see 'ndb-node --help'", 2);

@@ -79,7 +79,9 @@ Failure check_stored(const std::string& path, NodeId id, const Settings& setting
     if (image != nullptr && image->replicas != settings.replicas) {
       why += fmt::format(" with NoOfReplicas={} (here {})", image->replicas, settings.replicas);
     }
-    return refused(why + "; if this cluster has replaced that one by mistake, --force-quorum brings it back; if not");
+    return refused(why +
+                   "; if this cluster has replaced that one by mistake, stop the management servers, move their "
+                   "files away and start them without --initial (see also --force-quorum in ndb-node(8)); if not");
   }
   if (stored.node != 0 && stored.node != id) {
     return refused(fmt::format("belongs to node {}, not to node {}", stored.node, id));

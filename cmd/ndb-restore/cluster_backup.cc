@@ -151,7 +151,9 @@ Failure ClusterBackup::run() {
   if (!all_sources && !options_.restore_epoch) return {};
   const auto cluster = cli::connect_cluster(tool_.connectstring);
   if (!cluster) return cluster.failure();
-  return cli::StatusTable(**cluster).disregard_local_writes(all_sources ? "" : hex(reader_.about().cluster));
+  std::vector<std::string> tables;
+  for (const auto& [id, r] : restored_) tables.push_back(r.name);
+  return cli::StatusTable(**cluster).note_restore(all_sources ? "" : hex(reader_.about().cluster), tables);
 }
 
 // With the ids of the tables, ndb-apply notices those that the source has truncated or renamed since.

@@ -11,6 +11,7 @@
 #include "cli/signals.h"
 #include "cli/security_options.h"
 #include "cli/version.h"
+#include "cli/words.h"
 #include "management_schema.h"
 #include "os/files.h"
 #include "shell.h"
@@ -55,7 +56,7 @@ int run(int argc, char** argv) {
   app.add_flag("--wait", wait, "wait for data nodes that do not run, instead of failing after some seconds");
   app.add_flag("--version", version, "print the version and exit");
   try {
-    app.parse(argc, argv);
+    app.parse(ndb::cli::words_to_parse({argv + 1, argv + argc}));
   } catch (const CLI::Success&) {
     std::cout << app.help();
     return 0;

@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "cli/schema.h"
+#include "client/feed_reader.h"
 #include "feed/batch.h"
 
 namespace ndb::cli {
@@ -13,6 +14,7 @@ using store::Value;
 
 namespace {
 constexpr const char* kChosen = "/only";  // behind the source, in the rows that name its chosen tables
+constexpr const char* kRestored = "/restored";
 
 meta::Table status_definition() {
   meta::Table t;
@@ -83,17 +85,37 @@ Failure StatusTable::choose(const std::string& source, const std::vector<std::st
   });
 }
 
-Failure StatusTable::disregard_local_writes(const std::string& source) {
+Failure StatusTable::note_restore(const std::string& source, const std::vector<std::string>& tables) {
   auto rows = read();
   if (Failure f = rows ? cluster_.wait_for_disks() : rows.failure()) return f;
+  client::Feed now = cluster_.feed({});
+  if (const Failure& f = now.reader().failure()) return f.error == Error::no_feed ? Failure{} : f;
+  const Epoch epoch = now.reader().position();
+  std::erase_if(*rows, [&](const StatusRow& r) { return !r.table.empty() || (!source.empty() && r.source != source); });
+  for (StatusRow& position : *rows) position.local_epoch = epoch;
+  const auto catalog = cluster_.catalog();
+  for (const std::string& name : tables) {
+    if (const meta::Table* t = catalog->table(name))
+      rows->push_back({hex(catalog->cluster_id) + kRestored, std::to_string(t->id), epoch});
+  }
   return cluster_.run([&](client::Transaction& x) {
-    for (StatusRow& row : *rows) {
-      if (!row.table.empty() || (!source.empty() && row.source != source)) continue;
-      row.local_epoch = cluster_.catalog()->durable_epoch;
+    for (const StatusRow& row : *rows) {
       if (Failure f = write(x, row)) return f;
     }
     return x.commit(true);
   });
+}
+
+Result<std::map<TableId, Epoch>> StatusTable::restores() {
+  const auto rows = read();
+  if (!rows && rows.error() != Error::bad_definition) return rows.failure();
+  std::map<TableId, Epoch> found;
+  const std::string own = hex(cluster_.catalog()->cluster_id) + kRestored;
+  for (const StatusRow& row : rows ? *rows : std::vector<StatusRow>()) {
+    if (std::int64_t id = 0; row.source == own && parse_number(row.table, &id))
+      found[static_cast<TableId>(id)] = row.number;
+  }
+  return found;
 }
 
 Failure StatusTable::follow_rename(const std::string& source, const std::string& from, const std::string& to) {

@@ -1,7 +1,9 @@
 // The table ndb_apply_status in the target cluster. For each source it has one row with the position, and one for each
 // table with the id that the table has in the source. If the position holds for chosen tables only, these
-// have rows under the source's id with "/only".
+// have rows under the source's id with "/only". The rows under the cluster's own id with "/restored" say until which
+// epoch ndb-restore has written a table.
 #pragma once
+#include <map>
 #include <string>
 #include <vector>
 
@@ -29,9 +31,10 @@ class StatusTable {
   // The position is about to hold for these tables only; none = all. With `continues`, it holds for the tables that
   // were chosen before, and others are refused: their earlier changes are missing.
   Failure choose(const std::string& source, const std::vector<std::string>& tables, bool continues);
-  // After a restore: its rows are no writes of applications, which could win a conflict, and a restored local_epoch is
-  // one of another cluster. Empty: for every source.
-  Failure disregard_local_writes(const std::string& source);
+  // After a restore of these tables. Its rows are no writes of applications, which could win a conflict here or in the
+  // source; and a restored local_epoch is one of another cluster. `source` is empty for all.
+  Failure note_restore(const std::string& source, const std::vector<std::string>& tables);
+  Result<std::map<TableId, Epoch>> restores();  // up to these epochs
   // A chosen table may be chosen by its new name, too.
   Failure follow_rename(const std::string& source, const std::string& from, const std::string& to);
 

@@ -7,6 +7,7 @@
 
 #include "cli/security_options.h"
 #include "cli/version.h"
+#include "cli/words.h"
 
 namespace ndb::cli {
 namespace {
@@ -79,8 +80,7 @@ int parse_and_run(CLI::App& app, Tool& tool, std::span<const Subcommand> table, 
   app.require_subcommand(0, 1);
   CLI::App* wanted = &app;
   try {
-    std::reverse(words.begin(), words.end());
-    app.parse(words);
+    app.parse(words_to_parse(words));
     if (!app.get_subcommands().empty()) wanted = app.get_subcommands().front();
     if (version) {
       print_line(tool.name() + " " + std::string(kToolVersion));

@@ -48,8 +48,8 @@ std::string Server::no_quorum() const {
   if (anew.empty()) return text;
   std::sort(anew.begin(), anew.end());
   return text + "; " + node_list(anew) + (anew.size() == 1 ? " has" : " have") +
-         " come back without earlier files: to begin a new cluster, start the management servers with "
-         "--initial, too";
+         " come back without earlier metadata: start the other voters with their files, or see --force-quorum in "
+         "ndb-node(8); to give up all tables and their rows, start the management servers with --initial, too";
 }
 
 void Server::watch_quorum() {

@@ -66,8 +66,8 @@ std::string megabytes(std::uint64_t bytes) { return fmt::format("{} MB", (bytes 
 // The configuration differs from the one with which the files were made: a sentence.
 std::string misfit(const RedoFileHeader& h, const DiskIdentity& want, const RedoLayout& layout) {
   const std::string initial =
-      ": start the node with --initial, which deletes its data here and fetches it from its node "
-      "group, or ";
+      ": start the node with --initial, which deletes its data here (for good, unless its node group has a "
+      "copy), or ";
   if (h.identity.cluster != want.cluster) {
     return fmt::format("belongs to another cluster ({}, this one is {}){}give it its own directory", h.identity.cluster,
                        want.cluster, initial);

@@ -25,8 +25,9 @@ class Collector {
     if (status_.full_disk != 0)
       add(Severity::warning, status_.full_disk,
           fmt::format("the disk of management server {} is full", status_.full_disk), "make room on it");
-    if (!status_.started) {
-      add(Severity::critical, 0, "the cluster has not started", "start the data nodes that are down");
+    if (!status_.started) {  // or a restarted server has not caught up
+      add(Severity::critical, 0, status_.leader == 0 ? "the cluster does not run" : "the cluster has not started",
+          "start the data nodes that are down");
     } else if (const std::string missing = status_.missing_groups(); !missing.empty()) {
       add(Severity::critical, 0, missing, "its rows cannot be read; start one of these nodes");
     }

@@ -85,7 +85,7 @@ nobody() {
 
 @test "a metadata file that is garbage, cut off or of another program" {
   make_files
-  local rest=": put the right file back, or start with --initial, which deletes what is stored here"
+  local rest=": move it away with its -wal and -shm, but not its .key, and start with -f and without --initial; the others send the metadata"
   sqlite3 "$META" 'PRAGMA wal_checkpoint(TRUNCATE)' >/dev/null
   rm -f "$META"-*
   cp "$META" "$DIR/keep"
@@ -115,9 +115,9 @@ nobody() {
   SERVER=
   rm -f "$BASE/ndb_10.pid"
   mv "$STORE" "$BASE/ndb_11_mgm"
-  refused "ndb-mgmd: metadata file '$BASE/ndb_11_mgm/ndb_meta.sqlite' belongs to management server 10, not to 11: put *--initial*" \
+  refused "ndb-mgmd: metadata file '$BASE/ndb_11_mgm/ndb_meta.sqlite' belongs to management server 10, not to 11: give each its own directory" \
     --ndb-nodeid=11 --configdir="$BASE"
-  refused "ndb-mgmd: metadata file '$BASE/ndb_11_mgm/ndb_meta.sqlite' belongs to management server 10, not to 11: put *--initial*" \
+  refused "ndb-mgmd: metadata file '$BASE/ndb_11_mgm/ndb_meta.sqlite' belongs to management server 10, not to 11: give each its own directory" \
     -f "$DIR/config.ini" --reload --ndb-nodeid=11 --configdir="$BASE"
 }
 

@@ -236,8 +236,8 @@ s = socket.socket(); s.bind(("127.0.0.1", int(sys.argv[1]))); s.listen(); print(
   ndb-mgm show | grep -Eq "no leader of the metadata log is known \($few\): nothing can be changed"
   start_node 1 --initial
   start_node 2 --initial
-  why="$few; nodes 1, 2 have come back without earlier files: to begin a new cluster, start the\
- management servers with --initial, too"
+  why="$few; nodes 1, 2 have come back without earlier metadata: start the other voters with their files, or see --force-quorum\
+ in ndb-node.8.; to give up all tables and their rows, start the management servers with --initial, too"
   says_why() { ndb-mgm show | grep -Eq "is known \($why\): nothing can be changed"; }
   until_true says_why
   run ndb-mgm wait --timeout=1

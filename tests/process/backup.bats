@@ -148,11 +148,14 @@ print(answer.decode().strip())' "$PORT"
 
 @test "words that would be ignored, or are empty, are refused" {
   refused '*backup start --encrypt*' ndb-mgm -e "START BACKUP ENCRYPT PASSWORD='x'"
-  refused "*no database 'shop'" ndb-restore --rewrite-database=shop,copy "$DIR/BACKUP"
+  ndb-mgm backup start 100 --wait --table=things
+  refused "*no database 'shop'" ndb-restore -b 100 --rewrite-database=shop,copy "$DIR/BACKUP"
   for option in --include-tables --to-time --backupid; do
     run ndb-restore --dry-run $option '' "$DIR/BACKUP"
     [[ $status -eq 2 && $output == *empty* ]]
   done
+  run ndb-mgm backup prune --keep=1 --to= --dry-run
+  [ "$status" -eq 2 ]
   run ndb-mgm -e 'SHUTDOWN 2'
   [ "$status" -ne 0 ]
   ndb-mgm wait 1 2 --timeout=5

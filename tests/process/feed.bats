@@ -334,9 +334,22 @@ crash_target() {
   ndb-sql --durable -e "UPDATE m SET w = 'new' WHERE id = 2"
   ndb-mgm backup fetch --to=- | ndb-restore -c "$TARGET" --restore-epoch -
   copy --conflicts=last-epoch-wins
+  ndb-changes -c "$TARGET" | ndb-apply --conflicts=last-epoch-wins
   equal m
+  rows "$SOURCE" m | grep new
   ndb-sql --durable -e "ALTER TABLE m MODIFY id BIGINT; UPDATE m SET w = 'early' WHERE id = 1"
   ndb-sql -c "$TARGET" --durable -e "UPDATE m SET w = 'late' WHERE id = 1"
   copy --conflicts=last-epoch-wins
   rows "$TARGET" m | grep late
+}
+
+@test "a second cluster keeps its foreign keys when it follows a rebuild" {
+  ndb-sql -e "CREATE TABLE p (id INT PRIMARY KEY); CREATE TABLE c (id INT PRIMARY KEY, p INT REFERENCES p (id), v INT)"
+  ndb-mgm backup start --wait
+  ndb-mgm backup fetch --to=- | ndb-restore -c "$TARGET" --restore-epoch -
+  ndb-sql -e 'INSERT INTO p VALUES (1); INSERT INTO c VALUES (1, 1, 1); ALTER TABLE c MODIFY v BIGINT; UPDATE c SET v = 1 << 40'
+  copy
+  equal c
+  run ndb-sql -c "$TARGET" -e 'INSERT INTO c VALUES (2, 2, 2)'
+  [[ $status -ne 0 && $output == *'foreign key'* ]]
 }

@@ -53,6 +53,22 @@ rows_of_t() { ndb-sql --format=tsv -e 'SELECT count(*) FROM t' | tail -n 1; }
   [ "$(rows_of_t)" = 1000 ]
 }
 
+@test "a node whose metadata file is lost continues with that of the management server" {
+  start_cluster 1 2
+  seq 1000 | sed 's/.*/&,&,w/' | ndb-import --table=t --durable --quiet
+  ndb-mgm stop all --wait
+  end_and_wait "$DIR"/{node1,node2,mgmd}.started
+  rm -r "$DIR/ndb_2_fs" "$DIR"/ndb_1_fs/ndb_meta.sqlite*
+  cp "$DIR"/ndb_10_mgm/ndb_meta.sqlite "$DIR/ndb_1_fs"
+  cp "$DIR"/ndb_10_mgm/ndb_meta.sqlite-wal "$DIR/ndb_1_fs" || true
+  start_node 1 --datadir="$DIR" --force-quorum --nowait-nodes=2
+  mgmd_again --initial
+  until_true has_generation
+  start_node 2
+  await_sync 1 2
+  [ "$(rows_of_t)" = 1000 ]
+}
+
 @test "--initial keeps what may be the last copy, unless it is forced" {
   start_cluster 1 2
   load_rows 1000

@@ -160,7 +160,11 @@ TEST_CASE("UPDATE OR REPLACE and OR IGNORE within a transaction see what it did"
 
 TEST_CASE("a transaction's reads see the index rows and cascades of the writes that it has collected") {
   People w;
-  w.sql("CREATE TABLE c (id INT PRIMARY KEY, p INT REFERENCES p (id) ON DELETE CASCADE); INSERT INTO c VALUES (1, 2)");
+  const auto child =
+      sql::parse_create_table("CREATE TABLE c (id INT PRIMARY KEY, p INT REFERENCES p (id) ON DELETE CASCADE)");
+  w.fake.catalog.feature_level = meta::kLevelWithPieces;
+  REQUIRE(w.fake.change(meta::CreateTable{child->table}).text == "");
+  REQUIRE(w.sql("INSERT INTO c VALUES (1, 2)") == "");
   using client::Value;
   const client::Table p = *w.cluster->table("p"), c = *w.cluster->table("c");
   auto x = w.cluster->begin();
