@@ -100,7 +100,7 @@ NodeId node_id_of_file(const config::Config& config) {
 std::optional<config::Config> stored_config(const std::string& log, NodeId id) {
   const char* const advice =
       ": move it away with its -wal and -shm, but not its .key, and start with -f and without "
-      "--initial; the others send the metadata";
+      "--initial; the others send the metadata (a single data node needs --force-quorum)";
   auto state = os::read_log_file(log);
   if (!state.ok()) {
     const bool of_use = os::is_damage(state.failure()) && ::access(log.c_str(), R_OK) == 0;

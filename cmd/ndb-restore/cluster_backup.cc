@@ -151,8 +151,12 @@ Failure ClusterBackup::run() {
   if (!all_sources && !options_.restore_epoch) return {};
   const auto cluster = cli::connect_cluster(tool_.connectstring);
   if (!cluster) return cluster.failure();
+  // Without --restore-epoch the rows are this cluster's own news, as when it undoes a mistake.
+  if (!options_.restore_epoch && reader_.about().cluster == (*cluster)->catalog()->cluster_id) return {};
   std::vector<std::string> tables;
-  for (const auto& [id, r] : restored_) tables.push_back(r.name);
+  for (const auto& [id, r] : restored_) {
+    if (options_.restore_epoch) tables.push_back(r.name);
+  }
   return cli::StatusTable(**cluster).note_restore(all_sources ? "" : hex(reader_.about().cluster), tables);
 }
 

@@ -85,7 +85,7 @@ nobody() {
 
 @test "a metadata file that is garbage, cut off or of another program" {
   make_files
-  local rest=": move it away with its -wal and -shm, but not its .key, and start with -f and without --initial; the others send the metadata"
+  local rest=": move it away with its -wal and -shm, but not its .key, and start with -f and without --initial; the others send the metadata (a single data node needs --force-quorum)"
   sqlite3 "$META" 'PRAGMA wal_checkpoint(TRUNCATE)' >/dev/null
   rm -f "$META"-*
   cp "$META" "$DIR/keep"

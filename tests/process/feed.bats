@@ -341,6 +341,12 @@ crash_target() {
   ndb-sql -c "$TARGET" --durable -e "UPDATE m SET w = 'late' WHERE id = 1"
   copy --conflicts=last-epoch-wins
   rows "$TARGET" m | grep late
+  ndb-mgm -c "$TARGET" backup start --wait
+  ndb-sql -c "$TARGET" --durable -e "UPDATE m SET w = 'mistake'"
+  ndb-mgm -c "$TARGET" backup fetch --to=- | ndb-restore -c "$TARGET" --replace -
+  ndb-changes -c "$TARGET" | ndb-apply --conflicts=last-epoch-wins
+  rows "$SOURCE" m | grep late
+  equal m
 }
 
 @test "a second cluster keeps its foreign keys when it follows a rebuild" {
