@@ -44,6 +44,7 @@ struct BackupCommand final : Command {
   std::vector<std::string> tables;
   bool wait = false, encrypt = false, nodaemon = false;
   ChangeOptions change;
+  std::optional<Result<std::shared_ptr<client::Cluster>>> cluster_;
 
   void declare(Options& o) override {
     o.text("verb", &verb, "start, status, list, verify, fetch, abort, remove, prune or archive", "VERB", true);
@@ -386,6 +387,22 @@ struct BackupCommand final : Command {
     return 0;
   }
 
+  // As far as nodes that run can tell.
+  bool has_its_parts(const Tool& tool, const BackupRow& b) {
+    if (!cluster_) cluster_ = connect_cluster(tool.connectstring);
+    if (!*cluster_) return true;
+    client::Cluster& cluster = ***cluster_;
+    const auto catalog = cluster.catalog();
+    for (const NodeId writer : b.nodes) {
+      if (const meta::Node* n = catalog->node(writer); n != nullptr && n->state != meta::NodeState::in_sync)
+        return true;
+    }
+    RemoteParts parts;
+    const Failure f = find_parts(cluster, b.id, b.nodes, b.bytes, &parts);
+    if (f) tool.note(fmt::format("warning: backup {} does not count: {}", b.id, f.sentence()));
+    return !f;
+  }
+
   int prune(Tool& tool) {
     if (keep == 0) return tool.usage("prune needs --keep=N, the number of backups that stay");
     if (keep >= limits::kBackupsKept)
@@ -405,7 +422,9 @@ struct BackupCommand final : Command {
       auto& newer = by_place[place(b.directory)];
       const bool elsewhere = place(b.directory) != place(directory);
       const bool spared = elsewhere && !directory.empty() && !b.directory.empty();
-      if (++newer[b.tables] <= keep || spared) {
+      const bool stays = newer[b.tables] < keep || spared;
+      newer[b.tables] += !stays || spared || has_its_parts(tool, b);
+      if (stays) {
         kept++;
         if (b.tables_gone && !spared) {
           tool.note(

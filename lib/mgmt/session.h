@@ -33,11 +33,12 @@ struct Session {
   Time since = 0;       // time of its last whole request; before the first one, of its connection
   bool useful = false;  // it has made a request
   std::uint32_t client_version = 0;
-  std::size_t received = 0;  // bytes since its last whole request
-  std::size_t arrived = 0;   // bytes of the text event that is being read; 0 = none is
-  bool busy = false;         // an answer is under way: later requests wait in the reader
-  bool ending = false;       // nothing more is read
-  bool listening = false;    // `listen event`: one way from now on
+  std::size_t received = 0;   // bytes since its last whole request
+  std::size_t arrived = 0;    // bytes of the text event that is being read; 0 = none is
+  std::size_t pipelined = 0;  // requests that have followed each other without a pause
+  bool busy = false;          // an answer is under way: later requests wait in the reader
+  bool ending = false;        // nothing more is read
+  bool listening = false;     // `listen event`: one way from now on
   bool parsable = false;
   std::map<int, int> levels;  // of `listen event`: category -> level
 };

@@ -64,6 +64,8 @@ void Sessions::on_text(const env::Event& event) {
     context_.out->close(s.link);
     return;
   }
+  charge();
+  if (s.reader.unread() == 0) s.pipelined = 0;
   s.reader.feed(event.data);
   s.arrived = event.data.size();
   read_requests(s);
@@ -75,14 +77,15 @@ void Sessions::read_requests(Session& s) {
   std::string complaint;
   const env::LinkId link = s.link;
   constexpr std::size_t kRequestsAtOnce = 8;  // of a role below operator; our tools send one
-  for (std::size_t n = 0; !s.busy && !s.ending && !s.listening; n++) {
-    const bool floods = n >= kRequestsAtOnce && s.identity && s.identity->restricted();
+  while (!s.busy && !s.ending && !s.listening) {
+    const bool floods = s.pipelined++ >= kRequestsAtOnce && s.identity && s.identity->restricted();
     if (s.reader.unread() > 0 && (floods || context_.out->backlog(link) > limits::kTextUnreadMax)) {
       s.ending = true;
       return context_.out->close(link);
     }
     switch (s.reader.next(&r, &complaint)) {
       case RequestReader::Got::nothing:
+        s.pipelined = 0;
         return;
       case RequestReader::Got::request: {
         s.since = context_.now;
@@ -92,14 +95,10 @@ void Sessions::read_requests(Session& s) {
           context_.complain(s, r, f);
           break;
         }
-        if (asks_catalog(r) && !context_.core.is_current()) {
-          std::string bulk = std::move(r.bulk);
-          Waiting& w = wait(s, r, context_.current_at_latest);
-          w.kind = Waiting::Kind::catalog;
-          w.request.bulk = std::move(bulk);
-          return;
-        }
-        dispatch(context_, s, r);
+        if (asks_catalog(r) && !context_.core.is_current())
+          return postpone(s, r, Waiting::Kind::catalog, context_.current_at_latest);
+        if (asks_catalog(r) && context_.now < next_turn(s)) return postpone(s, r, Waiting::Kind::turn, next_turn(s));
+        serve(s, r);
         break;
       }
       case RequestReader::Got::complaint:
@@ -115,6 +114,36 @@ void Sessions::read_requests(Session& s) {
     }
     if (sessions_.find(link) == sessions_.end()) return;  // it has become a frame link
   }
+}
+
+Time Sessions::next_turn(const Session& s) const {
+  const auto turn = s.identity ? turns_.find(s.identity->name) : turns_.end();
+  return turn == turns_.end() || !s.identity->restricted() ? 0 : turn->second;
+}
+
+void Sessions::serve(Session& s, const Request& r) {
+  if (s.identity && s.identity->restricted()) {
+    turns_[served_.emplace_back(s.identity->name)] = (served_at_ = context_.now) + 1;
+    context_.out->wake_at(context_.now + 1);
+  }
+  dispatch(context_, s, r);
+}
+
+// A machine reads no clock, so the cost of a step is the time until the next one.
+void Sessions::charge() {
+  constexpr Time kCheap = 2 * kMillisecond, kPauseMax = 500 * kMillisecond;
+  const Time cost = context_.now - served_at_;
+  if (cost == 0) return;
+  for (const std::string& name : std::exchange(served_, {})) {
+    if (cost > kCheap) turns_[name] = context_.now + std::min(3 * cost, kPauseMax);
+  }
+}
+
+void Sessions::postpone(Session& s, Request& r, Waiting::Kind kind, Time deadline) {
+  std::string bulk = std::move(r.bulk);
+  Waiting& w = wait(s, r, deadline);
+  w.kind = kind;
+  w.request.bulk = std::move(bulk);
 }
 
 void Sessions::close(env::LinkId link) {
@@ -146,6 +175,7 @@ Waiting& Sessions::wait(Session& s, const Request& request, Time deadline) {
 
 // Answers requests whose deadline or version has been reached, and continues reading in sessions that were answered.
 void Sessions::check_waiting() {
+  charge();
   bool made_piece = false;  // one in each step
   for (std::size_t i = 0; i < waiting_.size(); ++i) {
     Waiting& w = *waiting_[i];
@@ -168,6 +198,9 @@ void Sessions::check_waiting() {
         break;
       case Waiting::Kind::catalog:
         if (context_.core.is_current()) resume(w);
+        break;
+      case Waiting::Kind::turn:
+        if (over && (w.deadline = next_turn(*find(w.link, w.session))) <= context_.now) resume(w);
         break;
       case Waiting::Kind::pieces:
         if (!std::exchange(made_piece, true)) w.done = w.piece(*find(w.link, w.session));
@@ -194,14 +227,14 @@ void Sessions::check_waiting() {
   }
 }
 
-// A request that came before the catalog was known. `w` may have moved when this returns.
+// A request that came before the catalog was known, or before its turn. `w` may have moved when this returns.
 void Sessions::resume(Waiting& w) {
   w.done = true;
   Session* s = find(w.link, w.session);
   if (s == nullptr) return;
   s->busy = false;
   const Request request = std::move(w.request);
-  dispatch(context_, *s, request);
+  serve(*s, request);
 }
 
 // New callers wait and all places are taken. Sessions without any request so far are closed first, oldest first, then

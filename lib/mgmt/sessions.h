@@ -31,11 +31,19 @@ class Sessions {
 
  private:
   void read_requests(Session& session);
+  void postpone(Session& session, Request& request, Waiting::Kind kind, Time deadline);
   void resume(Waiting& w);
+  void serve(Session& session, const Request& request);
+  // A certificate below the role operator gets one request in a step, and a quarter of the time if they are costly.
+  Time next_turn(const Session& session) const;
+  void charge();
 
   Context& context_;
   std::map<env::LinkId, std::unique_ptr<Session>> sessions_;
   std::vector<std::unique_ptr<Waiting>> waiting_;
+  std::map<std::string, Time> turns_;  // by certificate
+  std::vector<std::string> served_;    // certificates, in the step that began at served_at_
+  Time served_at_ = 0;
   std::uint64_t next_session_ = 1;
 };
 

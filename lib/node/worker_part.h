@@ -77,6 +77,9 @@ class WorkerPart final : public env::Part, private reorg::RowAccess, private reo
   std::uint64_t outcomes(FragmentRef from, std::uint64_t cursor, Writer& w) const override {
     return worker_.moves().outcomes(from, cursor, w);
   }
+  void end_of_outcomes(FragmentRef from, FragmentId to, Writer& w) const override {
+    worker_.moves().end_of_outcomes(from, to, w);
+  }
   Error put_outcomes(FragmentRef to, Bytes outcomes, std::uint64_t tag) override {
     return worker_.moves().put_outcomes(to, outcomes, tag);
   }

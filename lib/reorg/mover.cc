@@ -304,10 +304,10 @@ void Mover::on_row_locked(FragmentRef from, std::uint32_t hold, bool ok, Bytes i
   }
   t->waiting--;
   wish(0);
-  if (!ok) {  // time-out: wait for the lock again
-    if (rows_.is_primary(from) && rows_.lock_again(from, key, hash)) {
-      t->waiting++;
-    } else {
+  if (!ok) {       // time-out: wait for the lock again
+    t->waiting++;  // before: the answer may come at once
+    if (!rows_.is_primary(from) || !rows_.lock_again(from, key, hash)) {
+      t->waiting--;
       t->cursor = 0;
       t->target = 0;
     }

@@ -66,10 +66,7 @@ void Mover::pump_verify(Time now, Task& t) {
     NodeId node = 0;
     WorkerId worker = 0;
     if (!find_primary({t.from.table, to}, &node, &worker) || node == 0 || !sender_.reachable(node)) {
-      t.asked.clear();
-      t.retry = now + kRetry;
-      wish(t.retry);
-      return;
+      return verify_later(now, t);
     }
     Writer& w = sender_.to(node);
     std::size_t at = wire::begin_message(w, wire::Type::sums_request, worker, worker_);
@@ -159,6 +156,7 @@ void Mover::on_sums_reply(Time now, const wire::Message& m) {
 // Sends outcomes of transactions to the new fragments, because clients ask for an outcome where the rows are now. True:
 // all of them have the outcomes.
 bool Mover::send_outcomes(Task& t) {
+  constexpr std::uint64_t kOnlyEndLeft = UINT64_MAX - 1;  // a cursor: the end follows when all others are there
   while (t.target < t.targets.size() && t.batches.size() < kBatchesMax && t.retry <= now_) {
     if (t.cursor == UINT64_MAX) {
       t.target++;
@@ -167,7 +165,14 @@ bool Mover::send_outcomes(Task& t) {
     }
     scratch_.clear();
     const std::uint64_t start = t.cursor;
-    t.cursor = rows_.outcomes(t.from, start, scratch_);
+    if (start != kOnlyEndLeft) {
+      t.cursor = std::min(rows_.outcomes(t.from, start, scratch_), kOnlyEndLeft);
+    } else if (t.batches.empty()) {
+      rows_.end_of_outcomes(t.from, t.targets[t.target], scratch_);
+      t.cursor = UINT64_MAX;
+    } else {
+      break;
+    }
     send_batch(t, 0, start, t.targets[t.target], 0, scratch_.view());
   }
   return t.target >= t.targets.size() && t.batches.empty();

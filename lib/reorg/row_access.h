@@ -32,6 +32,8 @@ class RowAccess {
   // Appends some outcomes of transactions that `from` remembers to `w`. Returns the next cursor, UINT64_MAX at the end.
   // put_outcomes() adds them to those of `to`, in the same way as put().
   virtual std::uint64_t outcomes(FragmentRef from, std::uint64_t cursor, Writer& w) const = 0;
+  // In the same form: that `to` has all of them now.
+  virtual void end_of_outcomes(FragmentRef from, FragmentId to, Writer& w) const = 0;
   virtual Error put_outcomes(FragmentRef to, Bytes outcomes, std::uint64_t tag) = 0;
   // Removes those rows of the next range that now belong to another fragment; *busy = not possible at the moment.
   virtual std::uint64_t drop(FragmentRef from, std::uint64_t cursor, std::size_t rows_max, std::uint32_t* dropped,

@@ -168,7 +168,11 @@ Error ClientRequests::find_outcome(const TxnId& t, FragmentRef anchor, std::uint
   if (r->decided.find(t) != nullptr) return Error::not_ready;
   *outcome = r->outcomes.get(t);
   // Until the old fragment has sent its outcomes, this one cannot know that a transaction was never seen.
-  if (d.moves(bucket) && meta::past_commit_point(d.phase)) return Error::not_ready;
+  if (d.moves(bucket) && meta::past_commit_point(d.phase)) {
+    if (r->outcomes.get(Outcomes::end_of_move(d.map[bucket], anchor.fragment, d.view)) == Outcome::unknown)
+      return Error::not_ready;
+    NDB_PROBE("txn.outcome_while_cleaning");
+  }
   // Still under way here? Then there is no outcome yet.
   if (r->prepared.find(t) != nullptr) return Error::not_ready;
   if (*outcome != Outcome::unknown) return Error::ok;

@@ -48,6 +48,11 @@ class Outcomes {
   // that share a slot the newer one stays.
   std::uint64_t encode_after(std::uint64_t session, std::size_t bytes_max, Writer& w) const;
   bool merge(Reader& r, Time now = 0);
+  // Not a transaction: its outcome arrives in a new fragment after all those of an old one, in the view of cleaning.
+  static TxnId end_of_move(FragmentId from, FragmentId to, View view) {
+    constexpr std::uint64_t kSessions = std::uint64_t{0x6d6f7665} << 32;  // no likelier for a client than any others
+    return {kSessions | std::uint64_t{from} << 16 | to, view};
+  }
   // Everything, for a replica that is being filled.
   void encode(Writer& w) const;
   void note_eviction(Time now) { evicted_ = now; }  // by the sender; before decode()

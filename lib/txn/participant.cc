@@ -197,7 +197,7 @@ void Participant::run(std::uint32_t id) {
       return;
     }
     if (progress == Progress::failed && (branch.flags & kBranchKeepGoing) == 0) {
-      fail(id, branch.first_error);
+      fail(id, context_.serving() ? branch.first_error : Error::node_failure);  // it tells of the row (I6)
       return;
     }
     branch.input_at += sizeof op + op.key_bytes + op.payload_bytes;

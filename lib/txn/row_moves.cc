@@ -137,6 +137,13 @@ std::uint64_t RowMoves::outcomes(FragmentRef from, std::uint64_t session, Writer
   return r == nullptr ? UINT64_MAX : r->outcomes.encode_after(session, kOutcomesBytes, w);
 }
 
+void RowMoves::end_of_outcomes(FragmentRef from, FragmentId to, Writer& w) const {
+  Outcomes end;
+  if (const Replica* r = primary(from))
+    end.put(Outcomes::end_of_move(from.fragment, to, r->table.table->distribution.view), Outcome::committed);
+  end.encode(w);
+}
+
 // ---- the new fragment
 
 Error RowMoves::put(FragmentRef to, Bytes changes, std::uint64_t tag) {

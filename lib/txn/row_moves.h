@@ -38,6 +38,7 @@ class RowMoves {
   std::uint64_t drop(FragmentRef from, std::uint64_t cursor, std::size_t rows_max, std::uint32_t* dropped, bool* busy);
   // The outcomes that it remembers (txn/outcomes.h), a part at a time, for the fragment that receives its rows.
   std::uint64_t outcomes(FragmentRef from, std::uint64_t session, Writer& w) const;
+  void end_of_outcomes(FragmentRef from, FragmentId to, Writer& w) const;
 
   // ---- the new fragment: appends to its stream; row_moved(tag, ok) is called when the record is committed
   Error put(FragmentRef to, Bytes changes, std::uint64_t tag);

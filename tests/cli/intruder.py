@@ -8,6 +8,7 @@ intruder.py siege DIR PORT..       half-open connections, endless handshakes and
 intruder.py hoard PORT DIR N BYTES unfinished frames of this size on N links; prints how many links are left
 intruder.py leap PORT DIR          drives the epoch of a data node three million ahead
 intruder.py flood KIND PORT DIR    thousands of requests at once; prints 'closed' or 'open'
+intruder.py nag PORT DIR           repeats a costly request on 300 connections, until it is ended
 intruder.py create PORT DIR        sends standard input as the definition of a table; prints the answer
 intruder.py sneak PORT DIR TABLE   uses up the refusals that are audited, drops the table and leaves before the answer
 intruder.py ranges PORT DIR        asks for the events of 29 million nodes; prints the answer
@@ -23,6 +24,7 @@ import socket
 import ssl
 import struct
 import sys
+import time
 
 from hello import frame, greeting, message
 
@@ -107,6 +109,26 @@ def flood(kind, port, directory):
     except OSError:
         pass
     print("closed")
+
+
+def nag(port, directory):
+    links = [connect(port, directory) for _ in range(300)]
+    print("nagging", flush=True)
+    ready, end = links, time.monotonic() + 60
+    while time.monotonic() < end:
+        for s in ready:
+            s.sendall(b"ndb map\nplan: 1\n\n")
+        ready = [s for s in select.select(links, [], [], 1)[0] if whole_answer(s)]
+
+
+def whole_answer(s):
+    s.setblocking(False)
+    last = b""
+    with contextlib.suppress(ssl.SSLWantReadError):
+        while more := s.recv(1 << 16):
+            last = more
+    s.settimeout(20)
+    return last.endswith(b"}\n")
 
 
 def create(port, directory):

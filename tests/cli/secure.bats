@@ -152,6 +152,15 @@ setup() {
   until_true grep -q '"who":"sneak".*drop table' "$DIR/ndb_10_audit.log"
 }
 
+@test "a monitor's costly requests do not hold up an operator" {
+  seq 60 | sed 's/.*/CREATE TABLE many& (id INT PRIMARY KEY);/' | ndb-sql
+  python3 -B "$BATS_TEST_DIRNAME/intruder.py" nag "$PORT" "$CA/monitor" >"$DIR/nag.out" 3>&- &
+  echo $! >"$DIR/nag.started"
+  until_true grep -q nagging "$DIR/nag.out"
+  timeout 5 sh -c 'for _ in 1 2 3 4 5; do ndb-mgm show || exit; done'
+  kill "$(cat "$DIR/nag.started")"
+}
+
 @test "expiry is announced, and renewal needs no restart" {
   announced() { ndb-mgm show 2>&1 | grep -q "node-1.* expires"; }
   silent() { ! announced; }

@@ -160,3 +160,10 @@ print(answer.decode().strip())' "$PORT"
   [ "$status" -ne 0 ]
   ndb-mgm wait 1 2 --timeout=5
 }
+
+@test "prune does not count a backup that has lost a part" {
+  for id in 200 201; do ndb-mgm backup start $id --wait; done
+  rm "$DIR/BACKUP/BACKUP-201/part.2.0"
+  ndb-mgm backup prune --keep=1
+  ndb-mgm backup verify 200
+}

@@ -57,3 +57,22 @@ reorganise_to_the_end() {
   reorganise_to_the_end
   prove
 }
+
+@test "writers learn their outcomes when a new node dies while the job rests in cleaning" {
+  ndb-reorg start --table=t --rate=10000
+  cleans() { ndb-reorg status | grep -q cleaning; }
+  until_true cleans
+  ndb-reorg pause
+  cleans
+  kill -STOP "$(cat "$DIR/node3.started")" # their requests reach it, and no other replica
+  logged "declaring node 3 dead" "$DIR"/*.log
+  kill_all node3
+  traffic_goes_on
+  touch "$DIR/stop"
+  until_true gone "$TRAFFIC"
+  start_node 3
+  ndb-mgm wait 3 --timeout=60
+  ndb-reorg resume
+  ndb-reorg wait --timeout=30
+  prove
+}

@@ -42,6 +42,7 @@ struct FakeRows : RowAccess {
   bool quiet(FragmentRef, std::uint16_t, std::uint16_t) override { return true; }
   store::BucketSum sum(FragmentRef, std::uint16_t) const override { return {}; }
   std::uint64_t outcomes(FragmentRef, std::uint64_t, Writer&) const override { return UINT64_MAX; }
+  void end_of_outcomes(FragmentRef, FragmentId, Writer&) const override {}
   Error put_outcomes(FragmentRef, Bytes, std::uint64_t) override { return Error::ok; }
   Sequence appended(FragmentRef) const override { return 1; }
   bool visible(FragmentRef, Sequence) const override { return true; }

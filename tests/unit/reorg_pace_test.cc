@@ -21,6 +21,7 @@ struct Clients : RowAccess {
   bool lock_again(FragmentRef, Bytes, std::uint64_t) override { return true; }
   Error put(FragmentRef, Bytes, std::uint64_t) override { return Error::ok; }
   std::uint64_t outcomes(FragmentRef, std::uint64_t, Writer&) const override { return 0; }
+  void end_of_outcomes(FragmentRef, FragmentId, Writer&) const override {}
   Error put_outcomes(FragmentRef, Bytes, std::uint64_t) override { return Error::ok; }
   std::uint64_t drop(FragmentRef, std::uint64_t, std::size_t, std::uint32_t*, bool*) override { return 0; }
   bool freeze(FragmentRef, std::uint16_t, std::uint16_t) override { return true; }
