@@ -387,20 +387,17 @@ struct BackupCommand final : Command {
     return 0;
   }
 
-  // As far as nodes that run can tell.
-  bool has_its_parts(const Tool& tool, const BackupRow& b) {
+  Failure look_for_parts(const Tool& tool, const BackupRow& b) {
     if (!cluster_) cluster_ = connect_cluster(tool.connectstring);
-    if (!*cluster_) return true;
+    if (!*cluster_) return cluster_->failure();
     client::Cluster& cluster = ***cluster_;
     const auto catalog = cluster.catalog();
     for (const NodeId writer : b.nodes) {
       if (const meta::Node* n = catalog->node(writer); n != nullptr && n->state != meta::NodeState::in_sync)
-        return true;
+        return {Error::not_ready, fmt::format("node {} has a part of it, and is not in sync", writer)};
     }
     RemoteParts parts;
-    const Failure f = find_parts(cluster, b.id, b.nodes, b.bytes, &parts);
-    if (f) tool.note(fmt::format("warning: backup {} does not count: {}", b.id, f.sentence()));
-    return !f;
+    return find_parts(cluster, b.id, b.nodes, b.bytes, &parts);
   }
 
   int prune(Tool& tool) {
@@ -423,7 +420,9 @@ struct BackupCommand final : Command {
       const bool elsewhere = place(b.directory) != place(directory);
       const bool spared = elsewhere && !directory.empty() && !b.directory.empty();
       const bool stays = newer[b.tables] < keep || spared;
-      newer[b.tables] += !stays || spared || has_its_parts(tool, b);
+      const Failure missing = stays && !spared ? look_for_parts(tool, b) : Failure{};
+      if (missing) tool.note(fmt::format("warning: backup {} does not count: {}", b.id, missing.sentence()));
+      newer[b.tables] += !missing;
       if (stays) {
         kept++;
         if (b.tables_gone && !spared) {

@@ -22,6 +22,8 @@ bool asks_catalog(const Request& r) {
   return alone.count(r.command->name) == 0;
 }
 
+bool may_be_costly(const Request& r) { return asks_catalog(r) || r.command->name == "ndb list events"; }
+
 // The state of the cluster says that there is no leader. These answers would pass an old catalog off as the truth.
 void dispatch(Context& context, Session& s, const Request& r) {
   static const std::set<std::string_view> lists = {"ndb list tables", "ndb describe table", "ndb list jobs",
@@ -97,7 +99,7 @@ void Sessions::read_requests(Session& s) {
         }
         if (asks_catalog(r) && !context_.core.is_current())
           return postpone(s, r, Waiting::Kind::catalog, context_.current_at_latest);
-        if (asks_catalog(r) && context_.now < next_turn(s)) return postpone(s, r, Waiting::Kind::turn, next_turn(s));
+        if (may_be_costly(r) && context_.now < next_turn(s)) return postpone(s, r, Waiting::Kind::turn, next_turn(s));
         serve(s, r);
         break;
       }
@@ -123,7 +125,9 @@ Time Sessions::next_turn(const Session& s) const {
 
 void Sessions::serve(Session& s, const Request& r) {
   if (s.identity && s.identity->restricted()) {
-    turns_[served_.emplace_back(s.identity->name)] = (served_at_ = context_.now) + 1;
+    Time& turn = turns_[served_.emplace_back(s.identity->name)];
+    served_at_ = context_.now;
+    turn = std::max(turn, context_.now + 1);
     context_.out->wake_at(context_.now + 1);
   }
   dispatch(context_, s, r);
@@ -135,7 +139,7 @@ void Sessions::charge() {
   const Time cost = context_.now - served_at_;
   if (cost == 0) return;
   for (const std::string& name : std::exchange(served_, {})) {
-    if (cost > kCheap) turns_[name] = context_.now + std::min(3 * cost, kPauseMax);
+    if (cost > kCheap) turns_[name] = std::max(turns_[name], context_.now + std::min(3 * cost, kPauseMax));
   }
 }
 

@@ -169,7 +169,7 @@ Error ClientRequests::find_outcome(const TxnId& t, FragmentRef anchor, std::uint
   *outcome = r->outcomes.get(t);
   // Until the old fragment has sent its outcomes, this one cannot know that a transaction was never seen.
   if (d.moves(bucket) && meta::past_commit_point(d.phase)) {
-    if (r->outcomes.get(Outcomes::end_of_move(d.map[bucket], anchor.fragment, d.view)) == Outcome::unknown)
+    if (r->outcomes.get(Outcomes::end_of_move(d.map[bucket], anchor.fragment, d.view)) != Outcome::committed)
       return Error::not_ready;
     NDB_PROBE("txn.outcome_while_cleaning");
   }

@@ -8,7 +8,7 @@ intruder.py siege DIR PORT..       half-open connections, endless handshakes and
 intruder.py hoard PORT DIR N BYTES unfinished frames of this size on N links; prints how many links are left
 intruder.py leap PORT DIR          drives the epoch of a data node three million ahead
 intruder.py flood KIND PORT DIR    thousands of requests at once; prints 'closed' or 'open'
-intruder.py nag PORT DIR           repeats a costly request on 300 connections, until it is ended
+intruder.py nag PORT DIR           repeats costly and cheap requests on 300 connections, until it is ended
 intruder.py create PORT DIR        sends standard input as the definition of a table; prints the answer
 intruder.py sneak PORT DIR TABLE   uses up the refusals that are audited, drops the table and leaves before the answer
 intruder.py ranges PORT DIR        asks for the events of 29 million nodes; prints the answer
@@ -117,7 +117,7 @@ def nag(port, directory):
     ready, end = links, time.monotonic() + 60
     while time.monotonic() < end:
         for s in ready:
-            s.sendall(b"ndb map\nplan: 1\n\n")
+            s.sendall(b"get version\n\n" if s.fileno() % 2 else b"ndb map\nplan: 1\n\n")
         ready = [s for s in select.select(links, [], [], 1)[0] if whole_answer(s)]
 
 
@@ -128,7 +128,7 @@ def whole_answer(s):
         while more := s.recv(1 << 16):
             last = more
     s.settimeout(20)
-    return last.endswith(b"}\n")
+    return last.endswith((b"}\n", b"\n\n"))
 
 
 def create(port, directory):
