@@ -25,7 +25,8 @@ OTHERS = {
                 "99 % of the reads end within {clients_p99_ms:.1f} ms", "an operator's longest look takes {operator_alone_ms:.0f} ms without all of them",
                 "{operator_active_ms:.0f} ms beside the clients", "{operator_idle_ms:.0f} ms beside both"),
     "nodes": ("data nodes in groups of three, and three management servers", "in sync {start_seconds:.1f} s after their start",
-              "at rest a process uses {idle_processor_percent:.2f} % of a processor, and all together send {idle_messages_per_second:,.0f} messages and "
+              "at rest a data node uses {idle_node_percent:.2f} % of a processor and a management server {idle_server_percent:.2f} %",
+              "all together send {idle_messages_per_second:,.0f} messages and "
               "{idle_bytes_per_second:,.0f} bytes a second",
               "clients wait for at most {loss_of_first_members_stall_ms:.0f} ms when each group loses a member at once, "
               "{loss_of_second_members_stall_ms:.0f} ms when each loses another, and {loss_of_leader_stall_ms:.0f} ms when the leader of the metadata log is killed"),

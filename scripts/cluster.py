@@ -59,6 +59,7 @@ class Process:
     def __init__(self, words, log):
         self.words, self.log = words, log
         self.child = None
+        self.pids = set()  # that it has had
         self.down = True
         self.stopped = False
 
@@ -66,6 +67,7 @@ class Process:
         with open(self.log, "a", encoding="utf-8") as log:
             self.child = subprocess.Popen(self.words + list(more), stdout=log, stderr=log, stdin=subprocess.DEVNULL,
                                           start_new_session=True)
+        self.pids.add(self.child.pid)
         self.down = False
 
     def send(self, which):

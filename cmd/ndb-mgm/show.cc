@@ -94,6 +94,8 @@ struct Show final : Command {
     for (const auto& [host, count] : hosts) {
       table->row({"-", "client", host, count == 1 ? "connected" : fmt::format("{} connected", count), "", "", "", ""});
     }
+    if (s.clients_left_out != 0)
+      table->row({"-", "client", "", fmt::format("at least {} more", s.clients_left_out), "", "", "", ""});
   }
 
   static void heading(const ClusterStatus& s) {

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "base/probe.h"
 #include "wire/messages.h"
 
 namespace ndb::control {
@@ -10,8 +9,8 @@ namespace ndb::control {
 namespace {
 constexpr std::size_t kPastKept = 64;
 constexpr std::size_t kEncodedKept = 4;
-constexpr std::size_t kUnsentMax = 2 * limits::kMetaPieceBytes;  // unsent bytes of a link that may get more
-constexpr std::size_t kPiecesAtOnce = 4;                         // in one step
+constexpr std::size_t kUnsentMax = 2 * limits::kMetaPieceBytes;    // unsent bytes of a link that may get more
+constexpr std::size_t kBytesAtOnce = 2 * limits::kMetaPieceBytes;  // in one step
 constexpr Time kLookAgain = kMillisecond;
 constexpr Time kLookAtSlow = 20 * kMillisecond;  // when no link takes more
 }  // namespace
@@ -26,50 +25,53 @@ void CatalogFeed::note(const meta::Catalog& c) {
   if (past_.size() > kPastKept) past_.pop_front();
 }
 
-const log::Blob& CatalogFeed::encoded(Version have, const meta::Catalog& now) {
+std::shared_ptr<EncodedCatalog> CatalogFeed::encoded(Version have, const meta::Catalog& now) {
   const auto past =
       std::find_if(past_.begin(), past_.end(), [&](const Past& p) { return have >= p.view && have <= p.until; });
   const View from = have == 0 || past == past_.end() ? 0 : past->view;
   for (const Encoded& e : encoded_) {
     if (e.from == from && e.version == now.version) return e.bytes;
   }
-  if (from != 0) NDB_PROBE("meta.catalog_in_part");
-  Writer w;
-  encode_for_client(w, now, from == 0 ? nullptr : &past->tables);
   if (encoded_.size() == kEncodedKept) encoded_.pop_front();
-  encoded_.push_back({from, now.version, log::Blob(std::string(w.view()))});
+  encoded_.push_back({from, now.version, std::make_shared<EncodedCatalog>(now, from == 0 ? nullptr : &past->tables)});
   return encoded_.back().bytes;
 }
 
 void CatalogFeed::ask(env::LinkId link, WorkerId to, std::uint32_t request, Version have, const meta::Catalog& now) {
   forget(link);
-  askers_.push_back({link, to, request, now.version, now.version > have ? encoded(have, now) : log::Blob(), 0});
+  askers_.push_back({link, to, request, now.version, now.version > have ? encoded(have, now) : nullptr, 0});
 }
 
 void CatalogFeed::forget(env::LinkId link) {
   std::erase_if(askers_, [&](const Asker& a) { return a.link == link; });
 }
 
+// True: it was the last.
+bool CatalogFeed::send_piece(Asker& a, Writer& w) {
+  const std::size_t size = a.bytes ? a.bytes->size() : 0;
+  const std::size_t at = wire::begin_message(w, wire::Type::catalog, a.to, kControl);
+  w.u32(a.request);
+  w.u64(a.version);
+  w.u32(static_cast<std::uint32_t>(size));
+  w.u32(static_cast<std::uint32_t>(a.sent));
+  if (a.bytes) a.sent += a.bytes->copy(a.sent, limits::kMetaPieceBytes, w);
+  wire::end_message(w, at);
+  return a.sent == size;
+}
+
 void CatalogFeed::pump(Time now, env::Outbox& out) {
   if (!encoded_ahead_ && !(encoded_ahead_ = meta::encode_ahead(past_.back().tables))) out.wake_at(now + kLookAgain);
   if (askers_.empty()) return;
-  std::size_t pieces = 0;
-  bool blocked = true;
+  std::size_t bytes = 0;
+  bool blocked = true, encoding = false;
   std::erase_if(askers_, [&](Asker& a) {
-    while (pieces < kPiecesAtOnce && out.backlog(a.link) < kUnsentMax) {
-      const Bytes piece = Bytes(a.bytes).substr(a.sent, limits::kMetaPieceBytes);
-      Writer& w = out.link(a.link);
-      const std::size_t at = wire::begin_message(w, wire::Type::catalog, a.to, kControl);
-      w.u32(a.request);
-      w.u64(a.version);
-      w.u32(static_cast<std::uint32_t>(a.bytes.size()));
-      w.u32(static_cast<std::uint32_t>(a.sent));
-      w.raw(piece);
-      wire::end_message(w, at);
-      a.sent += piece.size();
+    if (a.bytes && !a.bytes->prepared() && (encoding || (encoding = !a.bytes->prepare_some()))) return blocked = false;
+    while (bytes < kBytesAtOnce && out.backlog(a.link) < kUnsentMax) {
+      const std::size_t before = a.sent;
+      const bool last = send_piece(a, out.link(a.link));
       blocked = false;
-      pieces += piece.size() == limits::kMetaPieceBytes ? 1 : 0;
-      if (a.sent == a.bytes.size()) return true;
+      bytes += a.sent - before;
+      if (last) return true;
     }
     return false;
   });

@@ -9,8 +9,8 @@
 #include <memory>
 #include <vector>
 
+#include "control/encoded_catalog.h"
 #include "env/machine.h"
-#include "log/store.h"
 #include "meta/catalog.h"
 
 namespace ndb::control {
@@ -24,7 +24,7 @@ class CatalogFeed {
   void forget(env::LinkId link);
   void pump(Time now, env::Outbox& out);  // requests its next call with wake_at()
   // The whole catalog, for a client that has none.
-  const log::Blob& whole(const meta::Catalog& now) { return encoded(0, now); }
+  std::shared_ptr<EncodedCatalog> whole(const meta::Catalog& now) { return encoded(0, now); }
 
  private:
   struct Asker {
@@ -32,7 +32,7 @@ class CatalogFeed {
     WorkerId to = 0;
     std::uint32_t request = 0;
     Version version = 0;
-    log::Blob bytes;  // empty: nothing is newer
+    std::shared_ptr<EncodedCatalog> bytes;  // null: nothing is newer
     std::size_t sent = 0;
   };
   struct Past {  // the tables from version `view` to `until`, both seen here
@@ -43,9 +43,10 @@ class CatalogFeed {
   struct Encoded {
     View from = 0;  // 0 = whole
     Version version = 0;
-    log::Blob bytes;
+    std::shared_ptr<EncodedCatalog> bytes;
   };
-  const log::Blob& encoded(Version have, const meta::Catalog& now);
+  static bool send_piece(Asker& a, Writer& w);
+  std::shared_ptr<EncodedCatalog> encoded(Version have, const meta::Catalog& now);
 
   std::vector<Asker> askers_;
   std::deque<Past> past_;

@@ -21,6 +21,12 @@ std::string fault_name(const meta::CommandBody& b) {
   return s;
 }
 
+std::uint64_t units_to_copy(const meta::Catalog& c) {
+  std::uint64_t units = 2 * (c.nodes.size() + c.jobs.size());
+  for (const auto& [id, b] : c.backup_jobs) units += 2 + b.writers.size();
+  return units;
+}
+
 bool places_rows(const meta::Command& c) {
   const auto* alter = std::get_if<meta::AlterTable>(&c.body);
   if (alter != nullptr) return alter->change == meta::AlterTable::Change::truncate;
@@ -66,6 +72,7 @@ log::Stored Member::load() {
 void Member::tick(Time now) {
   if (failed) return;
   paused_ = false;
+  applied_units_ = 0;
   log_.tick(now);
   after(now);
   if (leading()) {
@@ -162,10 +169,10 @@ void Member::after(Time now) {
 // Replaces the catalog by a snapshot, some tables a step. Later entries wait meanwhile.
 void Member::restore() {
   if (!log_.restored.empty()) {
-    restoring_ = std::make_unique<Restoring>(std::exchange(log_.restored, {}));
+    restoring_ = std::make_unique<Restoring>(std::exchange(log_.restored, {}), catalog_->tables);
     std::erase_if(log_.applied, [&](const log::Log::Applied& e) { return e.index <= log_.restored_index; });
   }
-  if (restoring_ == nullptr || !restoring_->decoder.step(restoring_->reader, limits::kMetaTablesAtOnce)) return;
+  if (restoring_ == nullptr || !restoring_->decoder.step(restoring_->reader, limits::kMetaTablesAtOnce / 4)) return;
   const std::unique_ptr<Restoring> whole = std::move(restoring_);
   if (whole->decoder.malformed() || !whole->reader.done()) {
     failed = true;
@@ -182,11 +189,12 @@ void Member::apply_entries() {
   if (paused_) return;
   work::Doing doing("applying the metadata log");
   restore();
-  const std::uint64_t full = work::meter.units + kApplyUnits;
+  const std::uint64_t before = work::meter.units;
+  const std::uint64_t full = before + kApplyUnits - std::min(applied_units_, kApplyUnits);
   while (restoring_ == nullptr && !failed && !log_.applied.empty() && work::meter.units < full) {
     const log::Log::Applied e = std::move(log_.applied.front());
     log_.applied.pop_front();
-    work::add(kEntryUnits);
+    work::add(kEntryUnits + units_to_copy(*catalog_));
     meta::Command command;
     Reader r(e.data);
     if (!decode(r, &command) || !r.done()) {
@@ -208,6 +216,7 @@ void Member::apply_entries() {
     applied.push_back({e.index, std::move(command), std::move(outcome), catalog_});
   }
   paused_ = late();
+  applied_units_ = paused_ ? 0 : applied_units_ + (work::meter.units - before);
 }
 
 void Member::finish(const meta::RequestId& id, const meta::CommandResult& outcome) {

@@ -151,13 +151,14 @@ class Member {
   Time next_membership_step_ = 0;
   Time next_transfer_ = 0;
   struct Restoring {  // a snapshot from the leader that is being decoded
-    explicit Restoring(log::Blob b) : bytes(std::move(b)), reader(bytes) {}
+    Restoring(log::Blob b, const meta::Tables& known) : bytes(std::move(b)), reader(bytes), decoder(known) {}
     log::Blob bytes;
     Reader reader;
     meta::CatalogDecoder decoder;
   };
   std::unique_ptr<Restoring> restoring_;
   std::shared_ptr<const meta::Catalog> loaded_;  // the stored snapshot, from load() to start()
+  std::uint64_t applied_units_ = 0;              // of work, since the last tick
   Time next_mirror_ = 0;
   Version mirrored_ = 0;  // version of the store's readable copy of the catalog
 };

@@ -164,11 +164,11 @@ Failure Peers::check(const wire::Hello& hello) const {
     return {Error::bad_message,
             fmt::format("a link for worker {}, where {} workers take such links", hello.worker_links - 1, most)};
   }
-  const std::string who = fmt::format("node id {}", hello.node);
   if (hello.node == 0) {
     if (hello.kind == wire::PeerKind::api) return {};
     return {Error::wrong_node_id, std::string(kind_word(hello.kind)) + " without a node id"};
   }
+  const std::string who = fmt::format("node id {}", hello.node);
   if (hello.node == self_.node) return {Error::wrong_node_id, who + " is the node id of this process itself"};
   if (!catalog_ || catalog_->generation == 0) return {};  // nothing known yet
   const meta::Node* node = catalog_->node(hello.node);

@@ -93,7 +93,7 @@ class Plane {
   const Driver& driver() const { return driver_; }
   // The last catalog that the owner was told.
   const std::shared_ptr<const meta::Catalog>& catalog() const { return catalog_; }
-  const log::Blob& encoded_catalog() { return feed_.whole(*catalog_); }
+  std::shared_ptr<EncodedCatalog> encoded_catalog() { return feed_.whole(*catalog_); }
 
  private:
   void drain();

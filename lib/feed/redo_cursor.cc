@@ -168,7 +168,7 @@ void RedoCursor::on_record(const store::RedoEntry& e) {
   if (!next_record(record, &h, &changes)) return lacks(extent_.durable);
   const std::pair key{h.txn(), e.ref};
   decltype(prepared_)::node_type prepared;
-  Writer pieces;
+  store::SharedBuffer pieces;
   if (h.pieced != 0) {
     const bool complete = pieces_[e.ref].complete(h, changes);
     pieces = pieces_[e.ref].take();

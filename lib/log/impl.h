@@ -169,6 +169,7 @@ struct Log::Impl {
   Blob own;                                     // of the snapshot that libraft is making
   Blob arrived;                                 // of the one from the leader
   std::map<std::uint64_t, Transfer> transfers;  // by receiver
+  std::size_t sent_in_tick = 0;                 // of their bytes
   Arriving arriving;
   std::map<std::uint64_t, std::string> memberships;  // entry index -> encoding: of the snapshot and of the log
   raft_io_snapshot_put* install = nullptr;           // a snapshot from the leader that is being stored

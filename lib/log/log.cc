@@ -64,6 +64,7 @@ void Log::tick(Time now) {
   if (!i.running() || now < next_tick()) return;
   i.last_tick = now;
   if (i.install != nullptr) return;
+  i.sent_in_tick = 0;
   i.send_pieces();
   i.hold_back();
   i.before_self_election();

@@ -189,13 +189,14 @@ void Log::Impl::send_snapshot(const raft_message& m) {
   send_pieces();
 }
 
-// Sends one piece to each waiting member, so that a step stays short, however many tables there are.
+// Sends a piece each to a few waiting members, so that a step stays short, however many tables and members there are.
 void Log::Impl::send_pieces() {
   if (raft.state != RAFT_LEADER) transfers.clear();
-  for (auto i = transfers.begin(); i != transfers.end();) {
+  for (auto i = transfers.begin(); i != transfers.end() && sent_in_tick < 2 * limits::kMetaPieceBytes;) {
     Transfer& t = i->second;
     Writer w;
     t.sent += codec::encode_piece(w, t.term, t.snapshot, t.sent);
+    sent_in_tick += w.size();
     log.sends.push_back({i->first, std::string(w.view())});
     i = t.sent == t.snapshot.data.size() ? transfers.erase(i) : std::next(i);
   }

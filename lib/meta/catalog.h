@@ -160,9 +160,10 @@ inline constexpr std::uint8_t kLevelWithFeed = 2;
 inline constexpr std::uint8_t kLevelWithRules = 2;  // constraints, long values, alterations
 // Drains include copies and tables of earlier jobs; alterations and single user mode exclude each other.
 inline constexpr std::uint8_t kLevelWithStrictJobs = 3;
-inline constexpr std::uint8_t kLevelWithSpills = 4;  // of the redo log; older programs cannot read them
-inline constexpr std::uint8_t kLevelWithPieces = 5;  // of large transactions (store/record.h)
-inline constexpr std::uint8_t kNewestLevel = kLevelWithPieces;
+inline constexpr std::uint8_t kLevelWithSpills = 4;      // of the redo log; older programs cannot read them
+inline constexpr std::uint8_t kLevelWithPieces = 5;      // of large transactions (store/record.h)
+inline constexpr std::uint8_t kLevelWithStateRests = 6;  // in checkpoints and fills (txn/state_rest.h)
+inline constexpr std::uint8_t kNewestLevel = kLevelWithStateRests;
 
 struct Catalog {
   Version version = 0;           // index of the last applied log entry
@@ -275,27 +276,35 @@ bool decode(Reader& r, Catalog* c);  // false: malformed
 // The same in bounded steps, since there may be many tables.
 class CatalogDecoder {
  public:
+  // The result shares the tables that equal these, so that only the others look changed.
+  explicit CatalogDecoder(const Tables& known = {}) : known_(known), next_(known_.begin()) { c_.tables = known; }
   // True: at the end, or malformed. `r` is the same reader each time, and its bytes stay.
   bool step(Reader& r, std::size_t tables_max);
   bool malformed() const { return part_ == Part::malformed; }
   Catalog take() { return std::move(c_); }
 
  private:
-  enum class Part : std::uint8_t { head, tables, generations, done, malformed } part_ = Part::head;
+  enum class Part : std::uint8_t { head, tables, gone, generations, laws, done, malformed } part_ = Part::head;
   bool fail() {
     part_ = Part::malformed;
     return true;
   }
+  bool read_tables(Reader& r, std::size_t most);
+  void read_jobs(Reader& r);
   std::uint8_t format_ = 0;
   std::uint32_t left_ = 0;  // of this part
-  std::vector<Table> tables_;
+  Tables known_;
+  Tables::Map::Iterator next_;  // of the parts `gone` and `laws`
+  std::vector<TableId> ids_;    // of the tables read
   Catalog c_;
 };
 
 // What clients need: nodes, groups and tables. With `before`, the tables that the client has, only those that differ.
 void encode_for_client(Writer& w, const Catalog& c, const Tables* before);
-// Encodes a few hundred tables in advance, so that a whole catalog takes only copying later. True: all are encoded.
-bool encode_ahead(const Tables& tables);
+// Without `before`, that is this head and the blocks of all tables.
+void encode_head_for_client(Writer& w, const Catalog& c);
+// Encodes a few hundred more tables, and appends the blocks so far, which live as long as `tables`. True: that was all.
+bool encode_ahead(const Tables& tables, std::vector<Bytes>* blocks = nullptr);
 // *c: the client's previous catalog, replaced by the new one. Also reads an encoded catalog.
 bool decode_for_client(Reader& r, Catalog* c);
 

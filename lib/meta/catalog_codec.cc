@@ -15,12 +15,6 @@ using codec::flag;
 using codec::number;
 using codec::text;
 
-constexpr std::uint8_t kFormatWithLease = 2;    // 1 is without
-constexpr std::uint8_t kFormatWithQueues = 3;   // jobs with several tables
-constexpr std::uint8_t kFormatOfClients = 4;    // nodes, groups and tables only
-constexpr std::uint8_t kFormatWithBackups = 5;  // and with the paces of jobs
-constexpr std::uint8_t kFormatWithLevel = 6;    // and with the history
-
 GroupId decode_group_id(Reader& r) {
   const GroupId g = r.u32();
   if (g >= limits::kGroupsMax && g != kNoGroup) r.fail();
@@ -84,81 +78,9 @@ void decode(Reader& r, Group* g) {
 // The oldest format that can say all of this: a node of the previous release reads the catalog until somebody uses what
 // that node does not know.
 std::uint8_t format_of(const Catalog& c) {
-  if (c.feature_level > 1) return kFormatWithLevel;
+  if (c.feature_level > 1) return codec::kFormatWithLevel;
   const bool paces = std::any_of(c.jobs.begin(), c.jobs.end(), [](const auto& j) { return j.second.pace != Pace{}; });
-  return paces || c.next_backup > 1 ? kFormatWithBackups : kFormatWithQueues;
-}
-
-void encode(Writer& w, const Job& j, bool paces) {
-  w.u64(j.id);
-  w.u8(static_cast<std::uint8_t>(j.kind));
-  w.u8(static_cast<std::uint8_t>(j.state));
-  codec::encode_tables(w, j.tables);
-  count(w, j.queue.size());
-  for (std::size_t i = 0; i < j.queue.size(); i++) w.u32(j.queue[i]);
-  w.u32(j.total);
-  w.u32(j.moved);
-  count(w, j.drain.size());
-  for (const GroupId g : j.drain) w.u32(g);
-  flag(w, j.undoing);
-  w.bytes32(j.table_name);
-  w.u8(static_cast<std::uint8_t>(j.phase));
-  flag(w, j.resume_on_failure);
-  w.u64(j.leader_number);
-  w.u16(static_cast<std::uint16_t>(j.error));
-  w.bytes32(j.detail);
-  w.u64(static_cast<std::uint64_t>(j.started_s));
-  w.u64(j.rows_to_move);
-  w.u64(j.rows_moved);
-  if (!paces) return;
-  w.u64(j.pace.rows_per_s);
-  w.u32(j.pace.max_p99_us);
-  flag(w, j.pace.paused);
-  if (j.kind != JobKind::alter) return;
-  w.u32(j.table);
-  w.u64(j.view);
-  flag(w, j.rows_pending);
-  codec::encode_tables(w, j.retired);
-}
-
-void decode(Reader& r, Job* j, std::uint8_t format) {
-  const bool queues = format >= kFormatWithQueues;
-  j->id = r.u64();
-  j->kind = number(r, JobKind::alter, JobKind::reorganise);
-  j->state = number(r, queues ? JobState::waiting : JobState::rolled_back);
-  if (queues) {
-    j->tables = codec::decode_tables(r, limits::kLotTables);
-    if (std::vector<TableId> ids = codec::decode_tables(r, limits::kTablesMax); !ids.empty())
-      j->queue = TableQueue(std::move(ids));
-    j->total = r.u32();
-    j->moved = r.u32();
-    j->drain.resize(count(r, limits::kNodeIdMax, sizeof(GroupId)));
-    for (GroupId& g : j->drain) g = r.u32();
-    j->undoing = flag(r);
-  } else {
-    j->total = 1;
-    j->moved = j->state == JobState::done ? 1 : 0;
-    if (const TableId t = r.u32(); j->state == JobState::running) j->tables = {t};
-  }
-  j->table_name = text(r);
-  j->phase = number(r, Phase::cleaning);
-  j->resume_on_failure = flag(r);
-  j->leader_number = r.u64();
-  j->error = static_cast<Error>(r.u16());
-  j->detail = text(r);
-  j->started_s = static_cast<std::int64_t>(r.u64());
-  j->rows_to_move = r.u64();
-  j->rows_moved = r.u64();
-  if (!queues) j->undoing = j->state == JobState::running && j->error != Error::ok;
-  if (format < kFormatWithBackups) return;
-  j->pace.rows_per_s = r.u64();
-  j->pace.max_p99_us = r.u32();
-  j->pace.paused = flag(r);
-  if (j->kind != JobKind::alter) return;
-  j->table = r.u32();
-  j->view = r.u64();
-  j->rows_pending = flag(r);
-  j->retired = codec::decode_tables(r, limits::kTablesMax);
+  return paces || c.next_backup > 1 ? codec::kFormatWithBackups : codec::kFormatWithQueues;
 }
 
 void encode(Writer& w, const RequestId& id) {
@@ -208,17 +130,13 @@ std::string encode_block(const std::vector<Tables::Pointer>& tables) {
   return std::string(w.view());
 }
 
-// Reads the table that follows those in `ascending` in an encoded catalog.
-bool decode_next(Reader& r, std::vector<Table>* ascending) {
+// Reads the table that follows `last` in an encoded catalog.
+bool decode_next(Reader& r, const Table* last, Table* t) {
   Reader ahead = r;
   ahead.u8();  // format
   const TableId id = ahead.u32();
-  const Table* last = ascending->empty() ? nullptr : &ascending->back();
-  Table t;
-  if (!decode(r, &t, in_front(last, id)) || (last != nullptr && id <= last->id)) return false;
-  if (t.distribution.map.empty() || check_definition(t)) return false;
-  ascending->push_back(std::move(t));
-  return true;
+  if (!decode(r, t, in_front(last, id)) || (last != nullptr && id <= last->id)) return false;
+  return !t->distribution.map.empty() && !check_definition(*t);
 }
 
 // With the node groups.
@@ -246,8 +164,8 @@ void encode_header(Writer& w, const Catalog& c) {
   w.u32(c.next_table);
   w.u64(c.next_job);
   w.u32(c.lease_ms);
-  if (format_of(c) >= kFormatWithBackups) w.u64(c.next_backup);
-  if (format_of(c) < kFormatWithLevel) return;
+  if (format_of(c) >= codec::kFormatWithBackups) w.u64(c.next_backup);
+  if (format_of(c) < codec::kFormatWithLevel) return;
   w.u8(c.feature_level);
   meta::encode(w, c.history);
 }
@@ -255,7 +173,7 @@ void encode_header(Writer& w, const Catalog& c) {
 // The format.
 std::uint8_t decode_header(Reader& r, Catalog* c) {
   const std::uint8_t format = r.u8();
-  if (format < codec::kFormat || format > kFormatWithLevel || format == kFormatOfClients) r.fail();
+  if (format < codec::kFormat || format > codec::kFormatWithLevel || format == codec::kFormatOfClients) r.fail();
   c->version = r.u64();
   c->view = r.u64();
   c->cluster_id = r.u64();
@@ -270,10 +188,10 @@ std::uint8_t decode_header(Reader& r, Catalog* c) {
   c->single_user = r.u16();
   c->next_table = r.u32();
   c->next_job = r.u64();
-  if (format >= kFormatWithLease) c->lease_ms = r.u32();
+  if (format >= codec::kFormatWithLease) c->lease_ms = r.u32();
   if (c->lease_ms > kLeaseMax / kMillisecond) r.fail();
-  if (format >= kFormatWithBackups) c->next_backup = r.u64();
-  if (format < kFormatWithLevel) return format;
+  if (format >= codec::kFormatWithBackups) c->next_backup = r.u64();
+  if (format < codec::kFormatWithLevel) return format;
   c->feature_level = r.u8();
   if (c->feature_level < kLevelWithFeed || c->feature_level > kNewestLevel) r.fail();
   meta::decode(r, &c->history);
@@ -333,8 +251,8 @@ void encode(Writer& w, const Catalog& c) {
   count(w, c.tables.size());
   c.tables.map().each_block(encode_block, [&](const std::string& bytes) { w.raw(bytes); });
   count(w, c.jobs.size());
-  const bool newest = format_of(c) >= kFormatWithBackups;
-  for (const auto& [id, j] : c.jobs) encode(w, j, newest);
+  const bool newest = format_of(c) >= codec::kFormatWithBackups;
+  for (const auto& [id, j] : c.jobs) codec::encode(w, j, newest);
   if (newest) {
     count(w, c.backup_jobs.size());
     for (const auto& [id, b] : c.backup_jobs) codec::encode(w, b);
@@ -349,30 +267,46 @@ void encode(Writer& w, const Catalog& c) {
   }
 }
 
+bool CatalogDecoder::read_tables(Reader& r, std::size_t most) {
+  for (; left_ > 0 && most > 0; left_--, most--) {
+    Table t;
+    if (!decode_next(r, ids_.empty() ? nullptr : c_.table(ids_.back()), &t)) return false;
+    ids_.push_back(t.id);
+    if (const Table* known = c_.table(t.id); known == nullptr || *known != t) c_.tables.put(std::move(t));
+  }
+  return true;
+}
+
+void CatalogDecoder::read_jobs(Reader& r) {
+  decode_map(r, limits::kJobsKept + limits::kJobsWaitingMax, 62, &c_.jobs, [&](Reader& in, Job* j) {
+    codec::decode(in, j, format_);
+    return j->id;
+  });
+  if (format_ < codec::kFormatWithBackups) return;
+  decode_map(r, limits::kBackupsKept + 1, 95, &c_.backup_jobs, [](Reader& in, Backup* b) {
+    codec::decode(in, b);
+    return b->id;
+  });
+}
+
 bool CatalogDecoder::step(Reader& r, std::size_t tables_max) {
   switch (part_) {
     case Part::head:
       format_ = decode_header(r, &c_);
       decode_nodes(r, &c_);
-      tables_.reserve(left_ = count(r, limits::kTablesMax, 40));
+      left_ = count(r, limits::kTablesMax, 40);
       part_ = Part::tables;
       break;
     case Part::tables:
-      for (; left_ > 0 && tables_max > 0; left_--, tables_max--) {
-        if (!decode_next(r, &tables_)) return fail();
+      if (!read_tables(r, tables_max)) return fail();
+      if (left_ == 0) part_ = Part::gone;
+      break;
+    case Part::gone:
+      for (; next_ != known_.end() && tables_max > 0; ++next_, tables_max--) {
+        if (!std::ranges::binary_search(ids_, (*next_).first)) c_.tables.erase((*next_).first);
       }
-      if (left_ > 0) break;
-      c_.tables = Tables(std::exchange(tables_, {}));
-      decode_map(r, limits::kJobsKept + limits::kJobsWaitingMax, 62, &c_.jobs, [&](Reader& in, Job* j) {
-        decode(in, j, format_);
-        return j->id;
-      });
-      if (format_ >= kFormatWithBackups) {
-        decode_map(r, limits::kBackupsKept + 1, 95, &c_.backup_jobs, [](Reader& in, Backup* b) {
-          codec::decode(in, b);
-          return b->id;
-        });
-      }
+      if (next_ != known_.end()) break;
+      read_jobs(r);
       left_ = count(r, limits::kGenerationsKept, 29);
       part_ = Part::generations;
       break;
@@ -380,7 +314,15 @@ bool CatalogDecoder::step(Reader& r, std::size_t tables_max) {
       for (std::size_t most = tables_max / 16 + 1; left_ > 0 && most > 0; left_--, most--) decode_generation(r, &c_);
       if (left_ > 0) break;
       decode_requests(r, &c_);
-      if (r.bad() || !catalog_holds(c_)) return fail();
+      next_ = c_.tables.begin();
+      part_ = Part::laws;
+      break;
+    case Part::laws:
+      for (; next_ != c_.tables.end() && tables_max > 0; ++next_, tables_max--) {
+        if (!table_holds(c_, *(*next_).second)) return fail();
+      }
+      if (next_ != c_.tables.end()) break;
+      if (!rest_holds(c_)) return fail();
       part_ = Part::done;
       return true;
     case Part::done:
@@ -401,14 +343,14 @@ bool decode(Reader& r, Catalog* c) {
 
 // --- for clients
 
-bool encode_ahead(const Tables& tables) {
+bool encode_ahead(const Tables& tables, std::vector<Bytes>* blocks) {
   constexpr std::size_t kBlocks = limits::kMetaTablesAtOnce / 2 / Tables::Map::kWidth;
-  const auto ignore = [](const std::string&) {};
-  return tables.map().each_block(encode_block, ignore, kBlocks);
+  const auto append = [&](const std::string& bytes) { blocks != nullptr ? blocks->push_back(bytes) : void(); };
+  return tables.map().each_block(encode_block, append, kBlocks);
 }
 
-void encode_for_client(Writer& w, const Catalog& c, const Tables* before) {
-  w.u8(kFormatOfClients);
+static void encode_nodes_for_client(Writer& w, const Catalog& c) {
+  w.u8(codec::kFormatOfClients);
   w.u64(c.version);
   w.u64(c.view);
   w.u64(c.cluster_id);
@@ -417,12 +359,22 @@ void encode_for_client(Writer& w, const Catalog& c, const Tables* before) {
   w.u32(c.replicas);
   w.u32(c.next_table);
   encode_nodes(w, c);
-  flag(w, before != nullptr);
+}
+
+void encode_head_for_client(Writer& w, const Catalog& c) {
+  encode_nodes_for_client(w, c);
+  flag(w, false);
+  count(w, c.tables.size());
+}
+
+void encode_for_client(Writer& w, const Catalog& c, const Tables* before) {
   if (before == nullptr) {
-    count(w, c.tables.size());
+    encode_head_for_client(w, c);
     c.tables.map().each_block(encode_block, [&](const std::string& bytes) { w.raw(bytes); });
     return;
   }
+  encode_nodes_for_client(w, c);
+  flag(w, true);
   std::vector<TableId> gone;
   std::vector<const Table*> changed;
   before->map().differences(c.tables.map(), [&](TableId id, const auto*, const auto* now) {
@@ -440,7 +392,7 @@ void encode_for_client(Writer& w, const Catalog& c, const Tables* before) {
 
 bool decode_for_client(Reader& r, Catalog* c) {
   Reader ahead = r;
-  if (ahead.u8() != kFormatOfClients) return decode(r, c);
+  if (ahead.u8() != codec::kFormatOfClients) return decode(r, c);
   Catalog v;
   r.u8();
   v.version = r.u64();
@@ -458,7 +410,9 @@ bool decode_for_client(Reader& r, Catalog* c) {
   }
   std::vector<Table> tables;
   for (std::uint32_t n = count(r, limits::kTablesMax, 40); n > 0; n--) {
-    if (!decode_next(r, &tables)) return false;
+    Table t;
+    if (!decode_next(r, tables.empty() ? nullptr : &tables.back(), &t)) return false;
+    tables.push_back(std::move(t));
   }
   if (r.bad() || !nodes_hold(v)) return false;
   std::vector<TableId> changed;
@@ -469,7 +423,7 @@ bool decode_for_client(Reader& r, Catalog* c) {
     v.tables = Tables(std::move(tables));
   }
   for (const TableId id : changed) {
-    if (id == 0 || id >= v.next_table || !table_holds(v, *v.table(id))) return false;
+    if (!table_holds(v, *v.table(id))) return false;
   }
   *c = std::move(v);
   return true;

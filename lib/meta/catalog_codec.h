@@ -1,9 +1,18 @@
-// Pieces of the catalog's encoding that commands contain too.
+// Pieces of the catalog's encoding; commands contain most of them, too.
 #pragma once
 #include "meta/catalog.h"
 
 namespace ndb::meta::codec {
 
+// Of a catalog.
+inline constexpr std::uint8_t kFormatWithLease = 2;    // 1 is without
+inline constexpr std::uint8_t kFormatWithQueues = 3;   // jobs with several tables
+inline constexpr std::uint8_t kFormatOfClients = 4;    // nodes, groups and tables only
+inline constexpr std::uint8_t kFormatWithBackups = 5;  // and with the paces of jobs
+inline constexpr std::uint8_t kFormatWithLevel = 6;    // and with the history
+
+void encode(Writer& w, const Job& j, bool paces);
+void decode(Reader& r, Job* j, std::uint8_t format);
 void encode(Writer& w, const Generation& g);
 void decode(Reader& r, Generation* g);  // malformed: the reader is bad()
 RequestId decode_request_id(Reader& r);

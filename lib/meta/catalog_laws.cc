@@ -39,7 +39,7 @@ bool table_holds(const Catalog& c, const Table& t) {
   for (const GroupId g : t.distribution.groups) {
     if (g != kNoGroup && c.group(g) == nullptr) return false;
   }
-  return indexes_hold(c, t);
+  return t.id != 0 && t.id < c.next_table && indexes_hold(c, t);
 }
 
 bool nodes_hold(const Catalog& c) {
@@ -56,11 +56,8 @@ bool nodes_hold(const Catalog& c) {
   return members == 0;
 }
 
-bool catalog_holds(const Catalog& c) {
+bool rest_holds(const Catalog& c) {
   if (!nodes_hold(c) || (c.generation != 0 && c.config() == nullptr)) return false;
-  for (const auto& [id, t] : c.tables) {
-    if (id == 0 || id >= c.next_table || !table_holds(c, *t)) return false;
-  }
   for (const auto& [id, b] : c.backup_jobs) {
     const bool key = b.options.recipient.empty() || b.options.recipient.size() == limits::kRecipientBytes;
     if (id >= c.next_backup || !key) return false;

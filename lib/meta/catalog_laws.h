@@ -6,6 +6,6 @@ namespace ndb::meta {
 
 bool nodes_hold(const Catalog& c);                   // nodes and node groups refer to each other
 bool table_holds(const Catalog& c, const Table& t);  // its groups, its indexes and their tables exist
-bool catalog_holds(const Catalog& c);                // all of that, and jobs fit their tables
+bool rest_holds(const Catalog& c);                   // nodes_hold, and jobs fit their tables
 
 }  // namespace ndb::meta

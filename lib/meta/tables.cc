@@ -138,6 +138,12 @@ void Tables::count(const Table& t, bool more) {
   }
 }
 
+std::size_t Tables::differences(const Tables& other) const {
+  std::size_t n = 0;
+  by_id_.differences(other.by_id_, [&](TableId, const Pointer*, const Pointer*) { n++; });
+  return n;
+}
+
 bool Tables::on(GroupId group, bool counting) const {
   const auto use = uses_.find(group);
   return use != uses_.end() && (!counting || use->second.counting != 0);

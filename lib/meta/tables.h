@@ -41,6 +41,8 @@ class Tables {
   // Those with ordered indexes that are being built.
   const std::set<TableId>& with_new_indexes() const { return with_new_indexes_; }
   std::size_t text_bytes() const { return text_bytes_; }  // of their columns and checks, about
+  // The number of tables that the two do not share.
+  std::size_t differences(const Tables& other) const;
   const Map& map() const { return by_id_; }
 
  private:

@@ -17,6 +17,9 @@ using Handler = void (*)(Context&, Session&, const Request&);
 using Handlers = std::map<std::string_view, Handler>;
 const Handlers& handlers();
 
+// Calls `piece` once a step, until it says that it has answered.
+void answer_in_pieces(Context&, Session&, const Request&, std::function<bool(Session&)> piece);
+
 // --- The session itself
 void get_version(Context&, Session&, const Request&);
 void set_client_version(Context&, Session&, const Request&);

@@ -13,7 +13,11 @@ constexpr std::size_t kMappedTables = 50;  // each costs a few passes over its b
 
 void write_shares(Json& j, const char* name, const meta::Distribution& d, const std::vector<FragmentId>& map) {
   std::map<GroupId, std::uint64_t> buckets;
-  for (const FragmentId f : map) buckets[d.groups[f]]++;
+  std::vector<std::uint32_t> owned(d.groups.size());
+  for (const FragmentId f : map) owned[f]++;
+  for (std::size_t f = 0; f < owned.size(); f++) {
+    if (owned[f] != 0) buckets[d.groups[f]] += owned[f];
+  }
   j.name(name).array();
   for (const auto& [group, n] : buckets) j.object().member("group", group).member("buckets", n).end_object();
   j.end_array();

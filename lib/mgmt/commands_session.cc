@@ -56,16 +56,27 @@ void get_session(Context& context, Session& s, const Request& r) {
   context.answer(s, reply.key("id", 0).done());
 }
 
-void list_sessions(Context& context, Session& s, const Request&) {
-  std::string text;
-  text.reserve(context.sessions.all().size() * 128);  // of thousands
-  for (const auto& [link, other] : context.sessions.all()) {
-    const std::string number = std::to_string(other->number);
-    text.append("session: ").append(number).append("\nsession.").append(number).append(".m_stopSelf: 0\nsession.");
-    text.append(number).append(".m_stop: 0\nsession.").append(number).append(".address: ").append(other->address);
-    text.push_back('\n');
-  }
-  context.answer(s, text + "\n");
+// There may be thousands: calls `visit` for those from *next on that one step has time for. True: that was all.
+template <class Visit>
+static bool visit_sessions(const Context& context, env::LinkId* next, Visit visit) {
+  constexpr int kAtOnce = 512;
+  auto at = context.sessions.all().lower_bound(*next);
+  for (int n = 0; n < kAtOnce && at != context.sessions.all().end(); n++, ++at) visit(*at->second);
+  if (at == context.sessions.all().end()) return true;
+  *next = at->first;
+  return false;
+}
+
+void list_sessions(Context& context, Session& s, const Request& r) {
+  answer_in_pieces(context, s, r, [&context, next = env::LinkId{0}](Session& to) mutable {
+    const bool all = visit_sessions(context, &next, [&](const Session& other) {
+      context.out->link(to.link).raw(
+          fmt::format("session: {0}\nsession.{0}.m_stopSelf: 0\nsession.{0}.m_stop: 0\nsession.{0}.address: {1}\n",
+                      other.number, other.address));
+    });
+    if (all) context.answer(to, "\n");
+    return all;
+  });
 }
 
 void purge_stale_sessions(Context& context, Session& s, const Request& r) {
@@ -89,17 +100,19 @@ void start_tls(Context& context, Session& s, const Request& r) {
                         .key("result", s.identity ? "Already Connected" : "this server has no TLS certificate")
                         .done());
 }
+
 void list_certs(Context& context, Session& s, const Request& r) {
-  Reply reply(reply_header(r));
-  for (const auto& [link, other] : context.sessions.all()) {
-    if (!other->identity) continue;
-    reply.key("session", other->number)
-        .key("address", other->address.substr(0, other->address.rfind(':')))
-        .key("serial", other->identity->serial);
-    reply.key("name", other->identity->name)
-        .key("expires", fmt::format("{:%d-%b-%Y}", fmt::gmtime(other->identity->expires_s)));
-  }
-  context.answer(s, reply.done());
+  answer_in_pieces(
+      context, s, r, [&context, reply = Reply(reply_header(r)), next = env::LinkId{0}](Session& to) mutable {
+        const bool all = visit_sessions(context, &next, [&](const Session& other) {
+          if (!other.identity) return;
+          reply.key("session", other.number).key("address", other.address.substr(0, other.address.rfind(':')));
+          reply.key("serial", other.identity->serial).key("name", other.identity->name);
+          reply.key("expires", fmt::format("{:%d-%b-%Y}", fmt::gmtime(other.identity->expires_s)));
+        });
+        if (all) context.answer(to, reply.done());
+        return all;
+      });
 }
 
 // Either all sessions have TLS, or none.

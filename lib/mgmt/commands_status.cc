@@ -227,7 +227,7 @@ void answer_status(Context& context, Session& s, const Request& r, const Fresh* 
   context.answer(s, reply.done_json(status_json(*context.seen, seen)));
 }
 
-static void answer_in_pieces(Context& context, Session& s, const Request& r, std::function<bool(Session&)> piece) {
+void answer_in_pieces(Context& context, Session& s, const Request& r, std::function<bool(Session&)> piece) {
   if (piece(s)) return;
   Waiting& w = context.wait(s, r, context.now);
   w.kind = Waiting::Kind::pieces;
@@ -242,11 +242,15 @@ void ndb_get_catalog(Context& context, Session& s, const Request& r) {
     return;
   }
   constexpr std::size_t kPieceBytes = 1024 * kBase64LineBytes;
-  const log::Blob catalog = context.plane.encoded_catalog();
-  context.out->link(s.link).raw(reply.before_bulk("application/octet-stream", "base64", base64_size(catalog.size())));
-  answer_in_pieces(context, s, r, [&context, catalog, at = std::size_t{0}](Session& to) mutable {
-    context.out->link(to.link).raw(base64_encode(Bytes(catalog).substr(at, kPieceBytes)));
-    if ((at += kPieceBytes) < catalog.size()) return false;
+  const auto catalog = context.plane.encoded_catalog();
+  answer_in_pieces(context, s, r, [&context, reply, catalog, at = std::size_t{0}](Session& to) mutable {
+    if (!catalog->prepare_some()) return false;
+    Writer& link = context.out->link(to.link);
+    if (at == 0) link.raw(reply.before_bulk("application/octet-stream", "base64", base64_size(catalog->size())));
+    Writer piece;
+    at += catalog->copy(at, kPieceBytes, piece);
+    link.raw(base64_encode(piece.view()));
+    if (at < catalog->size()) return false;
     context.answer(to, "\n");
     return true;
   });

@@ -95,7 +95,9 @@ void write_clients(Json& j, const Fresh& fresh) {
     write_list(j, "data_nodes", c.data_nodes);
     j.end_object();
   }
-  j.end_array();
+  std::uint64_t all = fresh.clients.size();
+  for (const auto& [id, n] : fresh.nodes) all = std::max(all, n.clients);
+  j.end_array().member("clients_left_out", all - fresh.clients.size());
 }
 
 void write_node(Json& j, const meta::Node& n, const Seen& seen) {
@@ -310,6 +312,7 @@ void read_fresh(std::string_view report, NodeId node, Fresh* fresh) {
     const std::size_t equal = std::min(line.find('='), line.size() - 1);
     const std::string_view name = line.substr(0, equal), value = line.substr(equal + 1);
     for (auto [which, number] : {std::pair<std::string_view, std::uint64_t*>{"rows", &n.rows},
+                                 {"clients", &n.clients},
                                  {"memory_used", &n.memory_used},
                                  {"memory_total", &n.memory_total}}) {
       if (name == which) std::from_chars(value.data(), value.data() + value.size(), *number);

@@ -18,6 +18,7 @@ namespace ndb::mgmt {
 struct Fresh {
   struct Node {
     std::uint64_t rows = 0, memory_used = 0, memory_total = 0;
+    std::uint64_t clients = 0;      // with those that it does not list
     std::vector<std::string> kept;  // "name=value": former values of the configuration, until its next start
   };
   struct Client {

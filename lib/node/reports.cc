@@ -125,10 +125,17 @@ const std::vector<NodeId>& Reports::api_nodes() {
   return api_nodes_;
 }
 
+// Those with a node id, then the lowest sessions: nodes that have the same clients choose the same.
 std::string Reports::clients_text() const {
-  std::string t;
-  for (env::LinkId link : peers_.links(wire::PeerKind::api)) {
-    t += fmt::format("client.{}={} {}\n", peers_.session_of(link), peers_.node_of(link), peers_.address_of(link));
+  constexpr std::size_t kListedMax = 256;
+  std::vector<std::tuple<bool, std::uint64_t, env::LinkId>> clients;
+  for (env::LinkId link : peers_.links(wire::PeerKind::api))
+    clients.emplace_back(peers_.node_of(link) == 0, peers_.session_of(link), link);
+  const std::size_t listed = std::min(clients.size(), kListedMax);
+  std::ranges::nth_element(clients, clients.begin() + static_cast<std::ptrdiff_t>(listed));
+  std::string t = fmt::format("clients={}\n", clients.size());
+  for (const auto& [anonymous, session, link] : std::span(clients).first(listed)) {
+    t += fmt::format("client.{}={} {}\n", session, peers_.node_of(link), peers_.address_of(link));
   }
   return t;
 }

@@ -13,6 +13,7 @@ namespace ndb::os {
 namespace {
 constexpr Time kMinute = 60 * kSecond;
 constexpr Time kBetweenLines = 10 * kSecond;
+constexpr int kBurstLines = 10;
 }  // namespace
 
 Time StepWatch::processor_time() noexcept {
@@ -44,6 +45,16 @@ void StepWatch::turn_minutes(Time now) {
   minute_began_ = now;
 }
 
+bool StepWatch::at_once(Time now, Time processor) {
+  if (now - burst_began_ > kBetweenLines) {
+    burst_began_ = now;
+    burst_lines_ = 0;
+  }
+  const bool busiest = processor > busiest_;
+  busiest_ = std::max(busiest_, processor);
+  return ++burst_lines_ <= kBurstLines || busiest;
+}
+
 bool StepWatch::end(Time now, work::StepTime* longest, std::string* text) {
   turn_minutes(now);
   const Time took = now - began_;
@@ -53,8 +64,7 @@ bool StepWatch::end(Time now, work::StepTime* longest, std::string* text) {
                               took > kMillisecond ? page_faults() - faults_ : 0};
     if (took > minute_.took) minute_ = step;
     if (took > to_log_.took) to_log_ = step;
-    if (processor > std::max(busiest_, limits::kStepMax)) {  // steps that only waited must not hide it
-      busiest_ = processor;
+    if (processor > limits::kStepMax && at_once(now, processor)) {  // steps that only waited must not hide it
       to_log_ = step;
       logged_ = 0;
     }

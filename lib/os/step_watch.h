@@ -1,6 +1,6 @@
 // Times the steps of one thread and remembers the longest of the last minute or two, which the machine reports
-// (env::Outbox::longest_step). A step longer than limits::kStepMax is logged, at most one every ten seconds, unless it
-// has used more processor time than any before it.
+// (env::Outbox::longest_step). A step longer than limits::kStepMax is logged, at most one every ten seconds, or at once
+// if it has used that much processor time; of those, ten every ten seconds, and any that is the busiest so far.
 //
 // A step has two times: elapsed time, and processor time, measured to a millisecond. A difference means that the thread
 // waited for a disk, or that others had the processor.
@@ -22,6 +22,7 @@ class StepWatch {
   static Time processor_time() noexcept;
   static std::uint64_t page_faults() noexcept;
   void turn_minutes(Time now);
+  bool at_once(Time now, Time processor);
 
   Time began_ = 0;
   std::uint64_t work_before_ = 0;
@@ -31,7 +32,9 @@ class StepWatch {
   work::StepTime minute_;     // the longest step of the present minute
   work::StepTime before_;     // and of the one before
   Time minute_began_ = 0;
-  Time busiest_ = 0;  // the most processor time of any step so far
+  Time busiest_ = 0;      // the most processor time of any step so far
+  Time burst_began_ = 0;  // of lines that were logged at once
+  int burst_lines_ = 0;
   Time logged_ = 0;
   work::StepTime to_log_;  // the longest since the last line
 };

@@ -310,7 +310,7 @@ std::vector<ProcessId> Cluster::successors(ProcessId p, bool* lonely) const {
   const meta::Node* n = c->node(id);
   const meta::Group* g = n ? c->group(n->group) : nullptr;
   if (!g) {
-    *lonely = !c->started;
+    *lonely = !c->started || (settings_.diskless && settings_.replicas == 1);  // it may become a group while it dies
     return found;
   }
   for (NodeId other : g->members) {

@@ -5,6 +5,7 @@
 #include "base/hash.h"
 #include "base/text.h"
 #include "base/work.h"
+#include "store/record.h"
 
 namespace ndb::store {
 namespace {
@@ -61,8 +62,9 @@ Bytes CheckpointWriter::step(std::size_t bytes_max) {
   const std::uint64_t full_at = work::meter.units + kStepUnits;
   while (!scanned_ && out_.size() < bytes_max && work::meter.units < full_at) {
     if (!open_) {
-      if (!source_.ready()) break;
       next_fragment();
+    } else if (in_state_) {
+      continue_state();
     } else if (rows_ == nullptr) {
       end_fragment();
     } else {
@@ -87,7 +89,7 @@ void CheckpointWriter::next_fragment() {
   total_.fragments++;
   ref_ = f.ref;
   rows_ = rows;
-  open_ = true;
+  open_ = in_state_ = true;
   cursor_ = scan_begin(rows->fill_range_bits());
   fragment_rows_ = fragment_sum_ = 0;
   const std::size_t at = begin_chunk(ChunkKind::fragment);
@@ -97,6 +99,16 @@ void CheckpointWriter::next_fragment() {
   out_.u64(f.sequence);
   out_.u64(f.redo_position);
   out_.bytes32(state_.view());
+  end_chunk(at);
+}
+
+// Also of a fragment that is forgotten: the log's records up to then may need its prepared transactions.
+void CheckpointWriter::continue_state() {
+  state_.clear();
+  in_state_ = source_.more_state(state_);
+  if (state_.empty()) return;
+  const std::size_t at = begin_chunk(ChunkKind::records);
+  out_.raw(state_.view());
   end_chunk(at);
 }
 
@@ -201,7 +213,7 @@ bool CheckpointReader::read_chunk(ChunkKind* kind, Bytes* body) {
     fail("a wrong checksum");
     return false;
   }
-  if (number != chunks_ || k < 1 || k > static_cast<std::uint32_t>(ChunkKind::end)) {
+  if (number != chunks_ || k < 1 || k > static_cast<std::uint32_t>(ChunkKind::records)) {
     fail("a chunk in the wrong place");
     return false;
   }
@@ -305,6 +317,10 @@ CheckpointReader::Item CheckpointReader::next() {
 }
 
 CheckpointReader::Item CheckpointReader::next_in_fragment(ChunkKind kind, Reader& r, Bytes body) {
+  if (kind == ChunkKind::records) {
+    state_ = body;
+    return count_state_records(body) > 0 ? Item::records : Item::failed;
+  }
   if (kind == ChunkKind::rows) {
     std::uint64_t rows = 0, sum = 0;
     while (!r.done() && !r.bad()) {

@@ -2,8 +2,9 @@
 // (docs/FORMATS.md). Fuzzy: each row is as it was when the scan reached it; replaying redo from `from` on brings all
 // rows up to date.
 //
-//   file    "NDBCKPT1", then chunks: head · for each fragment (fragment · rows .. · fragment_end) · end
+//   file    "NDBCKPT1", then chunks: head · for each fragment (fragment · records .. · rows .. · fragment_end) · end
 //   chunk   u32 bytes in all · u32 crc32c of all that follows · u32 number, from 0 · u8 kind · u8[3] 0, then its body
+//   records the rest of a large state, as records (record.h)
 //   rows    for each row: u64 sequence · u16 bytes · image
 //
 // Two guarantees make it usable. 1. A fragment's state reflects every log entry before its `redo_position`, and its
@@ -24,7 +25,7 @@
 
 namespace ndb::store {
 
-enum class ChunkKind : std::uint8_t { head = 1, fragment = 2, rows = 3, fragment_end = 4, end = 5 };
+enum class ChunkKind : std::uint8_t { head = 1, fragment = 2, rows = 3, fragment_end = 4, end = 5, records = 6 };
 
 struct CheckpointHead {
   static constexpr std::uint32_t kVersion = 1;
@@ -54,14 +55,13 @@ class CheckpointWriter {
     // Gives the next fragment, in any order and in its current state: *f, its rows as the result, and its other state
     // (prepared transactions, decisions, outcomes: bytes of txn) appended to `state`. Null: there are no more.
     virtual Fragment* next(CheckpointFragment* f, Writer& state) = 0;
-    // False: the next fragment's state is large for the moment, so it is better taken in a later step.
-    virtual bool ready() { return true; }
+    // Appends some of the records that complete the state of that fragment. False: there are no more.
+    virtual bool more_state(Writer&) { return false; }
   };
 
   CheckpointWriter(const CheckpointHead& head, Source& source) : head_(head), source_(source) {}
 
-  // The next part of the file, about bytes_max of it (a fragment's state is never split); valid until the next call.
-  // Empty only when scanned(), or when the source is not ready.
+  // The next part of the file, about bytes_max of it; valid until the next call. Empty only when scanned().
   Bytes step(std::size_t bytes_max);
   // The fragment is dropped or emptied: the writer does not read it any more. (A later log entry records that.)
   void forget(const FragmentRef& ref);
@@ -75,6 +75,7 @@ class CheckpointWriter {
 
  private:
   void next_fragment();
+  void continue_state();
   void scan_some(std::size_t bytes);
   void end_fragment();
   std::size_t begin_chunk(ChunkKind kind);
@@ -89,6 +90,7 @@ class CheckpointWriter {
   std::uint64_t bytes_ = 0;
   CheckpointEnd total_;
   bool open_ = false;         // a fragment is open
+  bool in_state_ = false;     // its rows have not begun
   Fragment* rows_ = nullptr;  // its rows; null: forgotten
   FragmentRef ref_;
   std::uint64_t cursor_ = 0;
@@ -99,7 +101,7 @@ class CheckpointWriter {
 // Reads a checkpoint; everything is checked before it is returned. Any failure names file and offset and is final.
 class CheckpointReader {
  public:
-  enum class Item : std::uint8_t { fragment, rows, fragment_end, end, failed };
+  enum class Item : std::uint8_t { fragment, records, rows, fragment_end, end, failed };
   CheckpointReader(DiskReader& disk, std::uint64_t id) : disk_(disk), id_(id) {}
 
   // The head, and the end: two reads. First, once.
@@ -111,7 +113,7 @@ class CheckpointReader {
 
   Item next();
   const CheckpointFragment& fragment() const { return fragment_; }
-  Bytes state() const { return state_; }  // of a fragment; until the next call
+  Bytes state() const { return state_; }  // after Item::fragment or records, until next()
   // After Item::rows, until next(): the rows one by one; false = no more.
   bool row(Sequence* sequence, Bytes* image);
   const Failure& failure() const { return failure_; }

@@ -41,6 +41,9 @@ std::string dump_checkpoint(DiskReader& disk, std::uint64_t id, bool rows) {
         out += fmt::format("{} sequence {} redo position {} state bytes {}\n", name(reader.fragment().ref),
                            reader.fragment().sequence, reader.fragment().redo_position, reader.state().size());
         break;
+      case CheckpointReader::Item::records:
+        out += fmt::format("  further state bytes {}\n", reader.state().size());
+        break;
       case CheckpointReader::Item::rows: {
         std::uint64_t n = 0;
         Sequence sequence;

@@ -17,6 +17,7 @@
 #include "base/bytes.h"
 #include "base/ids.h"
 #include "store/change.h"
+#include "store/shared_buffer.h"
 
 namespace ndb::store {
 
@@ -66,6 +67,23 @@ inline bool next_record(Bytes& rest, RecordHead* h, Bytes* body) {
   return true;
 }
 
+// Of a run of records that complete the state of a replica (txn/state_rest.h); 0 if it holds anything else.
+inline std::size_t count_state_records(Bytes records) {
+  std::size_t n = 0;
+  Bytes body;
+  for (RecordHead h; next_record(records, &h, &body); n++) {
+    if (h.kind != RecordKind::piece && h.kind != RecordKind::prepare && h.kind != RecordKind::outcomes) return 0;
+  }
+  return records.empty() ? n : 0;
+}
+
+// Calls f(RecordHead, Bytes body, Bytes record) for each record of a run.
+template <class F>
+void each_record(Bytes records, F f) {
+  Bytes body;
+  for (RecordHead h; next_record(records, &h, &body);) f(h, body, Bytes(body.data() - sizeof h, h.bytes));
+}
+
 // What follows the anchor or the participants in the body of a write, prepare or decide record.
 inline Bytes own_changes(const RecordHead& head, Bytes body) {
   std::size_t before = head.kind == RecordKind::prepare ? sizeof(Anchor) : 0;
@@ -81,22 +99,23 @@ class Pieces {
     Reader in(body);
     const std::uint32_t before = in.u32();
     if (before != changes_.size()) clear();
-    if (before == changes_.size()) changes_.raw(in.raw(in.left()));
+    if (before == changes_.size()) changes_.append(in.raw(in.left()));
   }
   // Whether these are all pieces of this pieced record.
   bool complete(const RecordHead& head, Bytes body) const {
     return Reader(own_changes(head, body)).u32() == changes_.size();
   }
   Bytes view() const { return changes_.view(); }
-  Writer take() { return std::move(changes_); }
+  const SharedBuffer& changes() const { return changes_; }
+  SharedBuffer take() { return std::exchange(changes_, {}); }
   void set(Bytes changes) {
     clear();
-    changes_.raw(changes);
+    changes_.append(changes);
   }
-  void clear() { changes_ = Writer(); }
+  void clear() { changes_.clear(); }
 
  private:
-  Writer changes_;
+  SharedBuffer changes_;
 };
 
 // The state of a replica, in a checkpoint or the redo log, begins with its prepared transactions. Calls

@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "store/record.h"
+
 namespace ndb::store {
 
 Recovery::Recovery(DiskReader& disk, RecoverySink& sink, RecoveryOptions options)
@@ -222,6 +224,11 @@ Recovery::State Recovery::load(std::size_t bytes_max) {
         contained_[ref] = checkpoint_->fragment().redo_position;
         report_.fragments++;
         f = sink_.fragment(checkpoint_->fragment(), checkpoint_->state());
+        break;
+      case CheckpointReader::Item::records:
+        each_record(checkpoint_->state(), [&](const RecordHead&, Bytes, Bytes record) {
+          if (!f) f = sink_.apply(ref, checkpoint_->fragment().sequence, 0, record);
+        });
         break;
       case CheckpointReader::Item::rows:
         in_rows_ = true;

@@ -24,9 +24,8 @@ std::uint64_t checkpoint_after(const store::RedoLayout& l, std::uint64_t memory_
 }
 }  // namespace
 
-Checkpoints::Checkpoints(Context& context, const Replicas& replicas, store::Disk& disk,
-                         const store::DiskIdentity& identity, const store::RedoWriter& redo, DiskTags& tags,
-                         const store::Recovery::Report& recovered)
+Checkpoints::Checkpoints(Context& context, Replicas& replicas, store::Disk& disk, const store::DiskIdentity& identity,
+                         const store::RedoWriter& redo, DiskTags& tags, const store::Recovery::Report& recovered)
     : context_(context),
       replicas_(replicas),
       disk_(disk),
@@ -114,14 +113,13 @@ store::Fragment* Checkpoints::next(store::CheckpointFragment* f, Writer& state) 
   Replica* r = replicas_.next(&cursor_);
   if (r == nullptr) return nullptr;
   *f = {r->ref, r->committed, redo_.position()};
-  encode_state(*r, state);
+  state_ = encode_state(*r, context_, state);
   return &r->rows;
 }
 
-bool Checkpoints::ready() {
-  FragmentRef at = cursor_;
-  Replica* r = replicas_.next(&at);
-  return r == nullptr || state_is_due(*r, context_.now) || redo_room() < marks_.moving;
+bool Checkpoints::more_state(Writer& records) {
+  if (!state_.empty()) state_.write_some(replicas_, context_.state_bytes(), records);
+  return !state_.empty();
 }
 
 void Checkpoints::step() {
@@ -146,6 +144,7 @@ void Checkpoints::finish() {
   disk_.finish_checkpoint(id_, finish_tag_);
   finished_.push_back({id_, writer_->head().from.position, context_.epoch, false});
   writer_.reset();
+  state_ = {};
 }
 
 bool Checkpoints::on_disk(std::uint64_t tag, bool no_room) {

@@ -22,7 +22,7 @@ namespace ndb::txn {
 class Checkpoints : private store::CheckpointWriter::Source {
  public:
   // After a recovery, which says what the disk holds. Starts the disk.
-  Checkpoints(Context& context, const Replicas& replicas, store::Disk& disk, const store::DiskIdentity& identity,
+  Checkpoints(Context& context, Replicas& replicas, store::Disk& disk, const store::DiskIdentity& identity,
               const store::RedoWriter& redo, DiskTags& tags, const store::Recovery::Report& recovered);
 
   // Frees what the newest usable checkpoint supersedes.
@@ -51,7 +51,7 @@ class Checkpoints : private store::CheckpointWriter::Source {
 
  private:
   store::Fragment* next(store::CheckpointFragment* f, Writer& state) override;
-  bool ready() override;
+  bool more_state(Writer& records) override;
   void finish();
   void give_up();
 
@@ -66,7 +66,7 @@ class Checkpoints : private store::CheckpointWriter::Source {
   };
 
   Context& context_;
-  const Replicas& replicas_;
+  Replicas& replicas_;
   store::Disk& disk_;
   const store::DiskIdentity identity_;
   const store::RedoWriter& redo_;
@@ -75,6 +75,7 @@ class Checkpoints : private store::CheckpointWriter::Source {
   Spills spills_;
   std::optional<store::CheckpointWriter> writer_;  // of the checkpoint under way
   FragmentRef cursor_;                             // its place among the replicas
+  StateRest state_;                                // of the replica that it has reached
   Time next_piece_ = 0;
   std::uint64_t id_ = 1;  // of the latest checkpoint
   std::uint64_t finish_tag_ = 0;

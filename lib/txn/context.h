@@ -96,6 +96,8 @@ struct Context {
   env::Outbox* out = nullptr;
   Writer* self = nullptr;       // messages to this node's own workers
   env::LinkId links[256] = {};  // to data nodes
+  std::uint32_t links_lost[256] = {};
+  std::uint32_t link_number(NodeId n) const { return links_lost[n] + 1; }  // of the present link, or the next
   bool can_reach(NodeId n) const { return n == node || links[n] != 0; }
   Writer& writer(env::LinkId link) { return link == env::kSelf ? *self : out->link(link); }
   // REQUIRES: can_reach(n).
@@ -116,6 +118,9 @@ struct Context {
   bool step_full() const { return work::meter.units - step_began >= kStepFull; }
   // Of a large transaction's changes in one record. In tests, small transactions play large ones.
   std::size_t piece_bytes() const { return slice_rows < limits::kSliceRowsMin ? 16 * slice_rows : 256u << 10; }
+  std::size_t state_bytes() const {
+    return std::max<std::size_t>(piece_bytes() / 4, 24);
+  }  // the same for the state of a replica
   // Far more than any ordinary client asks for at once.
   bool step_overfull() const { return work::meter.units - step_began >= 8 * limits::kStepWorkMax; }
   static constexpr std::uint64_t kStepFull = 8192;  // units of work (base/work.h)

@@ -14,6 +14,7 @@ enum class CoordinationState : std::uint8_t {
   open,  // interactive, waiting for the client
   executing,
   preparing,
+  lost,        // a later step aborts it, with `error`
   deciding,    // the decide record is not committed yet
   committing,  // decided; waiting until every participant has committed
 };

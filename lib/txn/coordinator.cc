@@ -45,11 +45,9 @@ void Coordinator::abandon(const TxnId& t, env::LinkId link) {
   if (n != 0 && coordinations_[n].link == link && !coordinations_[n].decided()) abort(n, Error::txn_aborted, false);
 }
 
-bool Coordinator::knows(const TxnId& t) const {
-  for (const std::uint32_t n : coordinations_) {
-    if (coordinations_[n].txn == t) return true;
-  }
-  return false;
+std::uint32_t Coordinator::find_or_adopted(const TxnId& t) const {
+  const auto adopted = adopted_.find(t);
+  return adopted != adopted_.end() ? adopted->second : find(t);
 }
 
 // ---- requests of clients
@@ -59,6 +57,10 @@ void Coordinator::on_request(const wire::Execute& head, Bytes operations, env::L
   const bool begins = (head.flags & wire::kBegin) != 0;
   auto refuse = [&](Error e, TxnState state) { clients_.refuse(link, 0, head.request, e, state); };
   std::uint32_t n = find(txn);
+  if (n != 0 && coordinations_[n].state == CoordinationState::lost) {
+    abort(n, coordinations_[n].error, true);
+    n = 0;
+  }
   if (n == 0 && !begins) return refuse(Error::no_such_txn, TxnState::aborted);
   if (n != 0 && begins) return refuse(Error::not_ready, TxnState::open);  // the first request is being worked on
   if (n == 0) {

@@ -20,6 +20,7 @@
 //
 // Files: coordinator.cc has the requests, coordinator_commit.cc what follows.
 #pragma once
+#include <map>
 #include <unordered_map>
 #include <vector>
 
@@ -52,12 +53,13 @@ class Coordinator {
   void node_down(NodeId node);
   // Participants may have other primaries: aborts undecided transactions and sends decisions to the new ones.
   void view_changed();
+  void abort_lost();  // those that these two have had no time for
   // Completes the decisions that an earlier primary of this anchor left unfinished.
   void adopt(const Replica& r);
 
   // ---- outcomes
   void abandon(const TxnId& t, env::LinkId link);  // aborts it, if it is open on this link
-  bool knows(const TxnId& t) const;
+  bool knows(const TxnId& t) const { return find_or_adopted(t) != 0; }
   // A transaction that was never seen here: a record rules out a later commit, so that the answer stays true.
   void forbid(Replica& r, const TxnId& t);
   // Every participant has confirmed the decisions made here up to e. REQUIRES: the epoch is later than e.
@@ -68,6 +70,7 @@ class Coordinator {
 
  private:
   std::uint32_t find(const TxnId& t) const;
+  std::uint32_t find_or_adopted(const TxnId& t) const;
   std::uint32_t open(const TxnId& t, env::LinkId link);
   Error read_operations(Coordination& c, std::uint16_t count) const;
   Error plan_first_round(Coordination& c);
@@ -90,6 +93,7 @@ class Coordinator {
   void reply(Coordination& c, wire::TxnState state);
   void abort_branch(std::uint32_t n, std::uint32_t slot);
   void abort(std::uint32_t n, Error e, bool tell_client);  // also releases the locks of one that only read
+  void lose(std::uint32_t n, Error e, Slice& slice);
   void free(std::uint32_t n);
 
   Context& context_;
@@ -99,6 +103,8 @@ class Coordinator {
   Clients& clients_;
   Pool<Coordination> coordinations_;
   std::unordered_map<std::uint64_t, std::vector<std::uint32_t>> open_by_session_;
+  std::map<TxnId, std::uint32_t> adopted_;
+  std::vector<std::uint32_t> lost_;
   static constexpr std::uint32_t kOpenOfReaderMax = 1024;
   std::unordered_map<std::string, std::uint32_t> open_by_reader_;  // by Coordination::reader
   ReplicaList deciders_{&Replica::decides};  // primaries with decisions that are not confirmed, or in takeover

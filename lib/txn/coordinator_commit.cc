@@ -1,6 +1,4 @@
 // The end of a transaction at its coordinator: commit, abort, and what failures require.
-#include <set>
-
 #include "base/probe.h"
 #include "txn/coordinator.h"
 
@@ -10,6 +8,8 @@ using wire::TxnState;
 using wire::Type;
 
 namespace {
+constexpr std::uint64_t kAbortUnits = 16;  // of work: messages to participants, and to a cold link
+
 // The message to the participant in this slot of the coordination.
 BranchMessage message_for(std::uint32_t n, const Coordination& c, std::uint32_t slot) {
   const RemoteBranch& b = c.branches[slot];
@@ -217,12 +217,15 @@ bool Coordinator::decided_upto(Epoch e) {
     if (coordinations_[n].decided() && coordinations_[n].epoch <= e) return false;
   }
   // Decisions inherited from an earlier primary that no coordination has adopted yet.
+  const auto unconfirmed = [&](const Replica& r) {
+    return r.role == Role::takeover ||
+           (r.role == Role::primary && r.decided.any([&](const Decided& d) { return d.epoch <= e; }));
+  };
   bool open = false;
   deciders_.keep_if([&](const Replica& r) {
-    const bool takeover = r.role == Role::takeover;
-    open =
-        open || takeover || (r.role == Role::primary && r.decided.any([&](const Decided& d) { return d.epoch <= e; }));
-    return takeover || (r.role == Role::primary && !r.decided.empty());
+    if (open) return true;  // there may be thousands
+    open = unconfirmed(r);
+    return open || (r.role == Role::primary && !r.decided.empty());
   });
   return !open;
 }
@@ -276,8 +279,33 @@ void Coordinator::abort(std::uint32_t n, Error e, bool tell_client) {
   free(n);
 }
 
+// A failure may end thousands of transactions. Those that this step has no time for heed no message any more.
+void Coordinator::lose(std::uint32_t n, Error e, Slice& slice) {
+  Coordination& c = coordinations_[n];
+  if (c.state == CoordinationState::lost) return;
+  if (!slice.over()) {
+    work::add(kAbortUnits);
+    return abort(n, e, true);
+  }
+  NDB_PROBE("txn.aborts_go_on_later");
+  c.state = CoordinationState::lost;
+  c.error = e;
+  lost_.push_back(n);
+}
+
+void Coordinator::abort_lost() {
+  for (Slice slice(context_); !lost_.empty() && !slice.over(); lost_.pop_back()) {
+    const std::uint32_t n = lost_.back();
+    if (!coordinations_.used(n) || coordinations_[n].state != CoordinationState::lost) continue;
+    work::add(kAbortUnits);
+    abort(n, coordinations_[n].error, true);
+  }
+}
+
 void Coordinator::free(std::uint32_t n) {
   Coordination& c = coordinations_[n];
+  if (const auto adopted = adopted_.find(c.txn); adopted != adopted_.end() && adopted->second == n)
+    adopted_.erase(adopted);
   context_.views.end(c.view);
   if (const auto open = open_by_session_.find(c.txn.session); open != open_by_session_.end()) {
     std::erase(open->second, n);
@@ -317,15 +345,17 @@ void Coordinator::client_down(env::LinkId link) {
 
 // Branches at a node that is gone (or out of reach) are lost unless they are prepared.
 void Coordinator::node_down(NodeId node) {
+  Slice slice(context_);
   for (const std::uint32_t n : coordinations_) {
     const Coordination& c = coordinations_[n];
     bool lost = false;
     for (std::uint32_t i = 0; i < c.branches_used; i++) lost = lost || c.branches[i].node == node;
-    if (lost && !c.decided()) abort(n, Error::node_failure, true);
+    if (lost && !c.decided()) lose(n, Error::node_failure, slice);
   }
 }
 
 void Coordinator::view_changed() {
+  Slice slice(context_);
   for (const std::uint32_t n : coordinations_) {
     Coordination& c = coordinations_[n];
     if (c.decided()) {
@@ -338,7 +368,7 @@ void Coordinator::view_changed() {
       lost = lost || !home.exists || home.node != c.branches[i].node;
       closed = closed || (home.exists && replicas_.table(c.branches[i].ref.table)->closed != Error::ok);
     }
-    if (lost || closed) abort(n, lost ? Error::node_failure : Error::stale_view, true);
+    if (lost || closed) lose(n, lost ? Error::node_failure : Error::stale_view, slice);
   }
   resend_commits();
 }
@@ -346,14 +376,13 @@ void Coordinator::view_changed() {
 // The participants are told again, and then a "forget" record follows.
 void Coordinator::adopt(const Replica& r) {
   if (r.decided.empty()) return;
-  std::set<TxnId> known;
-  for (const std::uint32_t n : coordinations_) known.insert(coordinations_[n].txn);
   r.decided.each([&](const TxnId& t, const Decided& d) {
-    if (known.contains(t)) return;
+    if (knows(t)) return;
     const std::uint32_t n = open(t, 0);
     adopt_again_ = adopt_again_ || n == 0;
     if (n == 0) return;
     NDB_PROBE("txn.adopt_a_decision");
+    adopted_[t] = n;
     Coordination& c = coordinations_[n];
     c.epoch = d.epoch;
     c.state = CoordinationState::committing;
@@ -389,11 +418,9 @@ void Coordinator::on_ask(const BranchMessage& m, NodeId from, WorkerId from_work
     context_.send(from, from_worker, Type::branch_answer, answer);
     return;
   }
-  for (const std::uint32_t n : coordinations_) {
-    if (coordinations_[n].txn != m.txn()) continue;
+  if (const std::uint32_t n = find_or_adopted(m.txn())) {
     if (coordinations_[n].decided() || at_work(coordinations_[n], context_.now)) return;
     abort(n, Error::node_failure, true);
-    break;
   }
   if (r->outcomes.get(m.txn()) == Outcome::aborted || r->outcomes.superseded(m.txn())) {
     answer.error = Error::node_failure;

@@ -9,10 +9,13 @@
 
 namespace ndb::txn {
 
+using store::count_state_records;
+
 namespace {
 constexpr Time kFillRetry = 200 * kMillisecond;  // doubled when an answer took longer
 constexpr int kOutrunMax = 6;
 constexpr std::uint64_t kFillsAtOnce = 64;  // without a disk
+constexpr std::uint64_t kLookUnits = 2;     // of work, at a cold replica
 }  // namespace
 
 void FillReceiver::request() {
@@ -32,31 +35,44 @@ void FillReceiver::request() {
   };
   std::erase_if(under_way_, [&](const FragmentRef& ref) {
     const Replica* r = replicas_.find(ref);
-    return r == nullptr || r->role != Role::joining || r->filled || !asked(*r);
+    if (r == nullptr || r->role != Role::joining || r->filled) return true;
+    if (!asked(*r)) unasked_ = std::min(unasked_, ref);
+    return !asked(*r);
   });
-  if (filled()) return;
-  for (FragmentRef at = unfilled_; Replica* next = replicas_.next(&at);) {
-    Replica& r = *next;
-    if (r.role != Role::joining || r.filled || r.primary == 0 || asked(r) || !context_.can_reach(r.primary)) continue;
+  bool skipped = false;
+  for (FragmentRef at = unasked_; under_way_.size() < at_once; unasked_ = skipped ? unasked_ : at) {
+    Replica* r = replicas_.next(&at);
+    if (r == nullptr || (skipped && context_.step_full())) return;
     if (context_.step_full()) {
       context_.next_round = context_.now + Context::kPause;
       return;
     }
-    if (under_way_.size() >= at_once) return;
-    under_way_.insert(r.ref);
-    r.fill_asked = context_.now;
-    request_rows(r, window);
+    work::add(kLookUnits);
+    if (r->role != Role::joining || r->filled || asked(*r)) continue;
+    if (r->primary == 0 || !context_.can_reach(r->primary)) {
+      skipped = true;
+      continue;
+    }
+    under_way_.insert(r->ref);
+    begun_.insert(r->ref);
+    r->fill_asked = context_.now;
+    request_rows(*r, window);
   }
+}
+
+void FillReceiver::acknowledge(const Replica& r, std::uint64_t batch) {
+  context_.send(r.primary, r.primary_worker, wire::Type::fill_ack,
+                FillMessage{r.ref.table, r.ref.fragment, 0, r.group_view, batch});
 }
 
 // A replica that begins again asks for rows when a checkpoint has made room, which takes a durable epoch. Its primary
 // may have been waiting for it since fill_end, and the epoch waits for the primary. So the primary is told not to wait.
 void FillReceiver::withdraw() {
-  for (Replica& r : replicas_) {
-    if (r.role != Role::joining || r.filled || r.resumed || r.primary == 0) continue;
-    r.fill_since = requests_ + 1;  // the primary forgets a request whose first batch may be on its way here
-    context_.send(r.primary, r.primary_worker, wire::Type::fill_ack,
-                  FillMessage{r.ref.table, r.ref.fragment, 0, r.group_view, kFillBeginsAnew});
+  for (const FragmentRef& ref : begun_) {
+    Replica* r = replicas_.find(ref);
+    if (r == nullptr || r->role != Role::joining || r->resumed || r->primary == 0) continue;
+    r->fill_since = requests_ + 1;  // the primary forgets a request whose first batch may be on its way here
+    acknowledge(*r, kFillBeginsAnew);
   }
 }
 
@@ -102,7 +118,7 @@ void FillReceiver::on_rows(const wire::Message& m, NodeId from) {
   }
   if (h.group_view != r->group_view) return;
   if (first && outrun(*r, h)) return;
-  if ((first || r->resumed) && !fits(h, m.body.size())) {
+  if ((first || r->resumed) && !fits(h, m.body)) {
     restart(*r);
     return;
   }
@@ -112,6 +128,7 @@ void FillReceiver::on_rows(const wire::Message& m, NodeId from) {
   if (!r->resumed || h.batch != r->fill_batches + 1) return;
   r->fill_batches = h.batch;
   r->fill_percent = h.percent;
+  if (!take_state(*r, h, in)) return damaged(*r);
   changes_.clear();
   changes_.put(RecordHead{});
   while (in.left() > 0) {
@@ -120,13 +137,12 @@ void FillReceiver::on_rows(const wire::Message& m, NodeId from) {
   log_changes(*r);
   context_.counters.fetched_rows += h.rows;
   context_.counters.copied_rows += h.rows;
-  r->fill_ack_held = space_.tight();
+  r->fill_ack_held = space_.tight() && !r->held_upto;  // no checkpoint frees the records that wait
   if (r->fill_ack_held) {
     NDB_PROBE("txn.filling_pauses");
     return;
   }
-  context_.send(from, m.from, wire::Type::fill_ack,
-                FillMessage{h.table, h.fragment, 0, r->group_view, r->fill_batches});
+  acknowledge(*r, r->fill_batches);
 }
 
 // A request is repeated when its answer takes long. The answers to both come then, and the second one compared buckets
@@ -149,7 +165,9 @@ void FillReceiver::damaged(Replica& r) {
 }
 
 // Rows that would overrun the redo log are refused: the replica begins again when a checkpoint has made room.
-bool FillReceiver::fits(const FillRows& h, std::size_t bytes) {
+bool FillReceiver::fits(const FillRows& h, Bytes body) {
+  const std::size_t records = (h.flags & kFillRecords) == 0 ? 0 : count_state_records(body.substr(sizeof h));
+  const std::size_t bytes = body.size() + records * RedoSpace::kEntryBytes;
   constexpr std::uint64_t kRowMore = sizeof(Change) - 12;  // a row's head is longer in the log than in the message
   if (space_.fits(bytes + h.rows * kRowMore + 4 * RedoSpace::kEndBytes)) return true;
   NDB_PROBE("txn.fill_overrun");
@@ -174,11 +192,23 @@ bool FillReceiver::begin(Replica& r, const FillRows& h, Reader& in) {
   r.fill_since = requests_ + 1;
   r.resumed = true;
   under_way_.insert(r.ref);
+  begun_.insert(r.ref);
+  if ((h.flags & kFillHolds) != 0) r.held_upto = r.committed;
   r.followed = h.group_view;
   if ((h.flags & kFillForgot) != 0) r.outcomes.note_eviction(context_.now);
   Reader state_in(state);
   if (!decode_state(r, state_in)) return false;
   persistence_.log_state(r, state);
+  return true;
+}
+
+// What the first batch has left out of the state.
+bool FillReceiver::take_state(Replica& r, const FillRows& h, Reader& in) {
+  if ((h.flags & kFillRecords) == 0) return true;
+  const Bytes records = in.raw(h.state_bytes);
+  if (count_state_records(records) == 0) return false;
+  if ((h.flags & kFillForgot) != 0) r.outcomes.note_eviction(context_.now);
+  replication_.complete_state(r, records, (h.flags & kFillHolds) != 0);
   return true;
 }
 
@@ -258,18 +288,17 @@ void FillReceiver::on_end(const FillMessage& m, NodeId from) {
   if (r == nullptr || r->role != Role::joining || r->primary != from || m.group_view != r->group_view) return;
   if (!r->resumed || m.batch != r->fill_batches) return;
   r->filled = true;
+  begun_.erase(r->ref);
   if (filled() && replicas_.overdrawn()) context_.out_of_memory = true;
   request();
 }
 
 // Sends the acknowledgements that were held back, and requests further rows.
 void FillReceiver::resume() {
-  for (Replica& r : replicas_) {
-    if (r.role == Role::joining && r.fill_ack_held) {
-      context_.send(r.primary, r.primary_worker, wire::Type::fill_ack,
-                    FillMessage{r.ref.table, r.ref.fragment, 0, r.group_view, r.fill_batches});
-    }
-    r.fill_ack_held = false;
+  for (const FragmentRef& ref : begun_) {
+    Replica* r = replicas_.find(ref);
+    if (r != nullptr && std::exchange(r->fill_ack_held, false) && r->role == Role::joining)
+      acknowledge(*r, r->fill_batches);
   }
   context_.next_round = context_.now;
 }
@@ -277,6 +306,8 @@ void FillReceiver::resume() {
 void FillReceiver::restart(Replica& r) {
   participant_.demote(r, Role::joining);
   unfilled_ = std::min(unfilled_, r.ref);
+  unasked_ = std::min(unasked_, r.ref);
+  if (r.filled && r.followed == r.group_view) begun_.insert(r.ref);
   r.forbidden.clear();
   r.filled = false;
   r.resumed = false;
@@ -292,10 +323,10 @@ void FillReceiver::restart(Replica& r) {
 }
 
 void FillReceiver::node_down(NodeId node) {
-  if (context_.roles_settled && context_.in_sync(context_.node)) return;
-  for (Replica& r : replicas_) {
-    // Not when it is filled: the primary waits for it, and the metadata log may declare it in sync at any moment.
-    if (r.role == Role::joining && r.primary == node && !r.filled) restart(r);
+  // Not those that are filled: the primary waits for them, and the metadata log may declare them in sync at any moment.
+  for (const FragmentRef& ref : begun_) {
+    Replica* r = replicas_.find(ref);
+    if (r != nullptr && r->role == Role::joining && r->primary == node) restart(*r);
   }
 }
 

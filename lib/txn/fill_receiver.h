@@ -38,12 +38,14 @@ class FillReceiver {
 
  private:
   void withdraw();
+  void acknowledge(const Replica& r, std::uint64_t batch);
   void request_rows(const Replica& r, std::uint64_t window);
   void on_rows(const wire::Message& m, NodeId from);
   void on_end(const FillMessage& m, NodeId from);
   bool outrun(Replica& r, const FillRows& h);
-  bool fits(const FillRows& h, std::size_t bytes);
+  bool fits(const FillRows& h, Bytes body);
   bool begin(Replica& r, const FillRows& h, Reader& in);
+  bool take_state(Replica& r, const FillRows& h, Reader& in);
   bool take_range(Replica& r, Reader& in);
   bool take_row(Replica& r, Reader& in);
   void drop_row(Replica& r, store::RowRef ref);
@@ -58,6 +60,8 @@ class FillReceiver {
   Participant& participant_;
   std::uint32_t requests_ = 0;
   std::set<FragmentRef> under_way_;  // replicas that have asked for rows or receive them
+  std::set<FragmentRef> begun_;      // have asked in their present view, and are not filled
+  FragmentRef unasked_;              // no replica before this one has to ask
   mutable FragmentRef unfilled_;     // no replica before this one is to be filled
   std::vector<store::RowRef> here_;  // scratch: our rows of the range, sorted
   std::vector<bool> came_;           // scratch: which of them the primary has, too

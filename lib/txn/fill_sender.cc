@@ -66,12 +66,12 @@ void FillSender::on_request(const wire::Message& m, NodeId from) {
   // A node that joins after the end of the reorganisation that made this fragment cannot know in which view the
   // fragment's stream began.
   const bool younger = r->born == r->group_view && q.group_view == context_.catalog->group(r->group)->view;
-  if ((q.group_view != r->group_view && !younger) || !state_is_due(*r, context_.now)) return;
+  if (q.group_view != r->group_view && !younger) return;
   forget_fill(*r, from);
   RemoteReplica p;
   p.node = from;
   p.worker = m.from;
-  p.streaming = true;
+  p.resumed_on = context_.link_number(from);
   p.acked = p.visible = r->committed;  // once it is filled
   p.sent = r->buffer.begin();
   p.sent_sequence = r->committed;
@@ -121,19 +121,23 @@ void FillSender::send_batch(Replica& r, Fill& fill, WorkerId worker) {
   const std::size_t head_at = w.size();
   FillRows h{r.ref.table, r.ref.fragment, 0, 0, r.group_view, r.committed, ++fill.sent, 0, 0};
   w.put(h);
+  const std::size_t before = w.size();
   if (std::exchange(fill.first, false)) {
     h.flags = kFillFirst;
-    if (r.outcomes.may_have_forgotten({}, context_.now)) h.flags |= kFillForgot;
-    const std::size_t before = w.size();
     if (fill.some) {
       NDB_PROBE("txn.fill_what_differs");
       h.flags |= kFillSome;
       put_bitmap(fill.wanted, w);
     }
-    encode_state(r, w);
-    h.state_bytes = static_cast<std::uint32_t>(w.size() - before);
+    fill.state = encode_state(r, context_, w);
+  } else if (!fill.state.empty()) {
+    h.flags = kFillRecords;
+    fill.state.write_some(replicas_, std::min(fill.batch_bytes, context_.state_bytes()), w);
   }
-  h.rows = add_ranges(r, fill, w);
+  h.state_bytes = static_cast<std::uint32_t>(w.size() - before);
+  if (h.flags != 0 && r.outcomes.may_have_forgotten({}, context_.now)) h.flags |= kFillForgot;
+  if (fill.state.has_changes()) h.flags |= kFillHolds;
+  if (fill.state.empty() && (h.flags & kFillRecords) == 0) h.rows = add_ranges(r, fill, w);
   context_.counters.copied_rows += h.rows;
   h.percent = static_cast<std::uint8_t>(std::min<std::uint64_t>(99, store::scan_progress(fill.cursor) * 100 >> 32));
   w.patch(head_at, h);

@@ -3,7 +3,7 @@
 //   joining (FillReceiver)               primary (FillSender)
 //     | fill_request ----------------------->|  from here on it gets every record of the stream, too
 //     |<---------------------- fill_rows (1) |  the place in the stream; prepared and decided transactions, outcomes
-//     |<------------------ fill_rows (2 ..)  |  the committed rows, some ranges of the index at a time
+//     |<------------------ fill_rows (2 ..)  |  their rest; the committed rows, some ranges of the index at a time
 //     | fill_ack --------------------------->|  a few batches are under way at once
 //     |<------------------------- fill_end   |  "I wait for your acknowledgements from now on"
 //

@@ -106,11 +106,11 @@ inline constexpr std::uint64_t kFillBeginsAnew = UINT64_MAX;
 // primary -> joining: ranges of the index, u32 first hash, u32 last hash, u32 rows each, and then their committed
 // rows (u32 bytes, u64 sequence, image each). Any other row of the joining replica in these ranges is outdated. The
 // first batch names the stream position after which records follow; prepared transactions, decisions and outcomes
-// precede its rows.
+// precede its rows. If they are large, batches with kFillRecords complete them (state_rest.h).
 struct FillRows {
   std::uint32_t table;
   std::uint16_t fragment;
-  std::uint8_t flags;    // kFillFirst, kFillSome, kFillForgot
+  std::uint8_t flags;    // kFillFirst ..
   std::uint8_t percent;  // of the fragment, with this batch
   View group_view;
   Sequence committed;  // kFillFirst: the stream continues after this
@@ -121,7 +121,9 @@ struct FillRows {
 inline constexpr std::uint8_t kFillFirst = 1;
 // With kFillFirst: only rows of these buckets (a bit each, before the state) are sent, the others are right.
 inline constexpr std::uint8_t kFillSome = 2;
-inline constexpr std::uint8_t kFillForgot = 4;  // the primary has lately evicted outcomes that clients may ask for
+inline constexpr std::uint8_t kFillForgot = 4;   // the primary has lately evicted outcomes that clients may ask for
+inline constexpr std::uint8_t kFillRecords = 8;  // state_bytes of records, and no rows
+inline constexpr std::uint8_t kFillHolds = 16;   // prepared transactions follow, which the stream's records may need
 #pragma pack(pop)
 
 inline constexpr std::uint64_t kFillWindow = 8;  // batches in flight

@@ -105,6 +105,7 @@ void record_change(Branch& branch, Touched& t, const Operation& op, ChangeKind k
   t.change = static_cast<std::uint32_t>(branch.changes.size());
   const bool doubles = static_cast<std::uint8_t>(op.kind) >= kDoublePut;
   const auto flags = static_cast<std::uint8_t>((t.inserted ? store::kInserts : 0) | (doubles ? store::kDoubles : 0));
+  store::make_room_for_changes(branch.changes, sizeof(Change) + key.size() + image.size());
   branch.changes.put(
       Change{kind, flags, static_cast<std::uint16_t>(key.size()), static_cast<std::uint32_t>(image.size()), t.hash});
   branch.changes.raw(key);

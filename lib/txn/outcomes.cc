@@ -28,9 +28,39 @@ void Outcomes::touch(std::uint64_t session) {
   order_.pop_front();
 }
 
+void Outcomes::note_eviction(Time now) {
+  evicted_ = now;
+  for (Session& s : order_) s.evicted_before = now;
+}
+
+std::size_t Outcomes::bytes() const {
+  std::size_t bytes = 0;
+  for (const Session& s : order_) bytes += 12 + 8 * s.window.slots.size();
+  work::add(order_.size() / 4);
+  return bytes;
+}
+
 void Outcomes::encode(Writer& w) const {
   w.u32(static_cast<std::uint32_t>(order_.size()));
   for (const Session& s : order_) encode_session(s.id, w);
+}
+
+std::vector<std::uint64_t> Outcomes::sessions_newest_first() const {
+  std::vector<std::uint64_t> ids;
+  for (auto s = order_.rbegin(); s != order_.rend(); ++s) ids.push_back(s->id);
+  return ids;
+}
+
+void Outcomes::encode_some(std::vector<std::uint64_t>* sessions, std::size_t bytes_max, Writer& w) const {
+  const std::size_t head_at = w.size();
+  std::uint32_t n = 0;
+  w.u32(n);
+  for (; !sessions->empty() && (n == 0 || w.size() - head_at < bytes_max); sessions->pop_back()) {
+    if (!sessions_.contains(sessions->back())) continue;
+    encode_session(sessions->back(), w);
+    n++;
+  }
+  w.patch(head_at, n);
 }
 
 void Outcomes::encode_session(std::uint64_t session, Writer& w) const {
@@ -54,6 +84,7 @@ std::uint64_t Outcomes::encode_after(std::uint64_t session, std::size_t bytes_ma
     if (s.id > session) rest.push_back(s.id);
   }
   std::sort(rest.begin(), rest.end());
+  work::add(order_.size());
   const std::size_t head_at = w.size();
   w.u32(0);
   std::uint32_t n = 0;

@@ -55,7 +55,11 @@ class Outcomes {
   }
   // Everything, for a replica that is being filled.
   void encode(Writer& w) const;
-  void note_eviction(Time now) { evicted_ = now; }  // by the sender; before decode()
+  // The same in parts, for merge(). encode_some() takes at least one of these sessions off their end.
+  std::vector<std::uint64_t> sessions_newest_first() const;
+  void encode_some(std::vector<std::uint64_t>* sessions, std::size_t bytes_max, Writer& w) const;
+  std::size_t bytes() const;     // of that, at most
+  void note_eviction(Time now);  // by the sender; before decode() or merge()
   bool decode(Reader& r);
   void clear();
 

@@ -10,6 +10,10 @@ using wire::OpResult;
 using wire::TxnState;
 using wire::Type;
 
+namespace {
+constexpr std::uint64_t kEndUnits = 4;  // of work, to end a cold branch
+}  // namespace
+
 Participant::Participant(Context& context, Replicas& replicas, RedoSpace& space, Replication& replication,
                          Clients& clients)
     : context_(context),
@@ -33,7 +37,7 @@ std::uint32_t Participant::open(Replica& r, const TxnId& t) {
   return id;
 }
 
-void Participant::end(std::uint32_t id) {
+void Participant::end(std::uint32_t id, Slice slice) {
   Branch& branch = branches_[id];
   if (branch.state == BranchState::undoing) return;
   end_pieces(id);
@@ -42,12 +46,12 @@ void Participant::end(std::uint32_t id) {
     if (Prepared* q = branch.replica->prepared.find(branch.txn)) q->branch = 0;
   }
   if (branch.direct) context_.views.end(branch.view);
-  if (Fragments* open = branch.direct ? nullptr : open_in_.find(branch.txn)) {
-    std::erase(open->all, branch.replica->ref);
+  if (Branches* open = branch.direct ? nullptr : open_in_.find(branch.txn)) {
+    std::erase(open->all, id);
     if (open->all.empty()) open_in_.erase(branch.txn);
   }
   branch.replica->undoing++;
-  if (undo_some(id, Slice(context_))) return;
+  if (undo_some(id, slice)) return;
   NDB_PROBE("txn.undo_goes_on_later");
   branch.reset();
   branch.state = BranchState::undoing;
@@ -76,6 +80,7 @@ bool Participant::finish_undoing(Replica& r, Slice slice) {
 // A branch may have ended since it was listed, and another one may have its number.
 void Participant::continue_slices() {
   work::Doing doing("working on a large transaction");
+  Slice undoing(context_);
   for (std::size_t n = sliced_.size(); n > 0; n--) {
     const std::uint32_t id = sliced_.front();
     sliced_.pop_front();
@@ -83,8 +88,8 @@ void Participant::continue_slices() {
       run(id);
     } else if (branches_[id].state == BranchState::staging) {
       continue_pieces(id);
-    } else if (branches_[id].state == BranchState::undoing && !undo_some(id, Slice(context_))) {
-      sliced_.push_back(id);
+    } else if (branches_[id].state == BranchState::undoing) {
+      if (!undo_some(id, undoing.share(kEndUnits))) sliced_.push_back(id);
     }
   }
 }
@@ -169,17 +174,34 @@ bool writes_once_too_late(const Branch& branch, const Operation& op) {
   }
   return d.moves(meta::bucket_of(op.hash));
 }
+
+// The rows of a large table are in no cache. Those of the next operations are fetched together.
+constexpr std::uint16_t kFetchedTogether = 32;
+void prefetch(const Branch& branch) {
+  std::uint64_t existing[kFetchedTogether];
+  std::size_t n = 0;
+  const char* at = branch.input.data() + branch.input_at;
+  for (auto left = std::min(branch.operations_left, kFetchedTogether); left > 0; left--) {
+    const auto op = load<Operation>(at);
+    branch.replica->rows.prefetch(op.hash);
+    if (op.kind != Op::insert) existing[n++] = op.hash;
+    at += sizeof op + op.key_bytes + op.payload_bytes;
+  }
+  for (const std::uint64_t hash : std::span(existing, n)) branch.replica->rows.prefetch_row(hash);
+}
 }  // namespace
 
 // Executes the remaining operations; called again when a pending one can continue, and for the next slice.
 void Participant::run(std::uint32_t id) {
   Branch& branch = branches_[id];
   branch.since = context_.now;
-  for (Slice slice(context_); branch.operations_left > 0;) {
+  Slice slice(context_);
+  for (std::uint32_t done = 0; branch.operations_left > 0; done++) {
     if (slice.over() || swamped(branch)) {
       NDB_PROBE("txn.operations_go_on_later");
       return sliced_.push_back(id);
     }
+    if (done % kFetchedTogether == 0 && branch.operations_left > 1) prefetch(branch);
     const char* at = branch.input.data() + branch.input_at;
     const auto op = load<Operation>(at);
     const Bytes key(at + sizeof op, op.key_bytes);
@@ -408,13 +430,14 @@ void Participant::client_down(env::LinkId link) {
 }
 
 void Participant::node_down(NodeId node) {
+  Slice slice(context_);
   for (const std::uint32_t id : branches_) {
     Branch& branch = branches_[id];
     if (branch.direct || branch.coordinator_node != node) continue;
     if (branch.state == BranchState::logging) {
       branch.abort_wanted = false;  // becomes prepared, then asks the anchor
     } else if (branch.state != BranchState::prepared && branch.state != BranchState::finishing) {
-      end(id);
+      end(id, slice.share(kEndUnits));
     }
   }
 }
@@ -424,6 +447,7 @@ void Participant::demote(Replica& r, Role role) {
   r.frozen_waiters.clear();
   r.frozen_from = r.frozen_to = 0;
   if (r.branches == 0) return;
+  work::add(branches_.in_use() / 8);
   for (const std::uint32_t id : branches_) {
     if (branches_[id].replica != &r) continue;
     switch (branches_[id].state) {
@@ -438,60 +462,6 @@ void Participant::demote(Replica& r, Role role) {
         fail(id, Error::node_failure);
     }
   }
-}
-
-// ---- rows that a reorganisation moves
-
-std::uint32_t Participant::hold_rows(Replica& r) {
-  const std::uint32_t id = open(r, {});
-  if (id != 0) branches_[id].state = BranchState::idle;
-  return id;
-}
-
-LockTable::Grant Participant::share(std::uint32_t id, store::RowRef row) {
-  if (locks_.contended(branches_[id].replica->rows.row(row)->lock)) return LockTable::Grant::wait;
-  std::size_t touched = 0;
-  return locks_.acquire(id, row, LockMode::shared, &touched);
-}
-
-bool Participant::request_row(Replica& r, Bytes key, std::uint64_t hash) {
-  const std::uint32_t id = open(r, {0, hash});
-  if (id == 0) return false;
-  held_.clear();
-  held_.put(Operation{Op::read_shared, 0, static_cast<std::uint16_t>(key.size()), 0, r.ref.table, hash});
-  held_.raw(key);
-  branches_[id].wanted_key = key;
-  branches_[id].request_operations(held_.view(), 1);
-  run(id);
-  return true;
-}
-
-// The end of request_row: the lock is held, or the row is gone by now (no image), or it must be tried again (!ok).
-void Participant::tell_row_locked(std::uint32_t id, bool ok) {
-  const Branch& branch = branches_[id];
-  Reader in(branch.results.view());
-  const auto result = in.get<OpResult>();
-  const std::string image(ok && result.error == Error::ok ? in.raw(result.bytes) : Bytes{});
-  const std::string key = branch.wanted_key;
-  if (row_locked) row_locked(branch.replica->ref, id, ok, image, key, branch.txn.number);
-}
-
-void Participant::release_rows(std::uint32_t id) {
-  if (branches_.used(id) && branches_[id].moves_rows()) end(id);
-}
-
-// Open transactions do not matter, whatever they have locked: their changes enter no checksum before they commit.
-bool Participant::commits_in(const Replica& r, std::uint16_t from, std::uint16_t to) const {
-  if (r.branches == 0) return false;
-  for (const std::uint32_t id : branches_) {
-    const Branch& branch = branches_[id];
-    if (branch.replica != &r || !branch.commit_under_way()) continue;
-    for (const Touched& t : branch.touched) {
-      const std::uint16_t b = meta::bucket_of(t.hash);
-      if ((t.removed || t.change != Touched::kNone) && b >= from && b < to) return true;
-    }
-  }
-  return false;
 }
 
 }  // namespace ndb::txn

@@ -113,7 +113,9 @@ class Participant {
   void end_pieces(std::uint32_t id);
   bool resolve(Replica& r, const TxnId& t, bool commit, Epoch epoch);
   void fail(std::uint32_t id, Error e);  // end(), with an error reply
-  void end(std::uint32_t id);            // undoes what it still holds and frees it, without a reply
+  // Undoes what it still holds and frees it, without a reply.
+  void end(std::uint32_t id) { end(id, Slice(context_)); }
+  void end(std::uint32_t id, Slice slice);
   bool undo_some(std::uint32_t id, Slice slice);
   void answer_client(std::uint32_t id, Error e, wire::TxnState state);
   void reply(std::uint32_t id, Error e);
@@ -129,11 +131,11 @@ class Participant {
   LockTable locks_;
   Operations operations_;
   std::vector<std::uint32_t> unwanted_;  // prepared, but to be aborted
-  struct Fragments {
-    std::vector<FragmentRef> all;
+  struct Branches {
+    std::vector<std::uint32_t> all;
     void reset() { all.clear(); }
   };
-  TxnMap<Fragments> open_in_;              // where a transaction with a coordinator has branches
+  TxnMap<Branches> open_in_;               // of each transaction with a coordinator
   std::deque<std::uint32_t> sliced_;       // branches that go on in the next step
   Writer changes_, held_;                  // scratch
   std::map<TableId, Time> anchor_missed_;  // dropped tables that anchored prepared transactions: since when

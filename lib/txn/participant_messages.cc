@@ -42,8 +42,9 @@ Error Participant::admit_branch(const BranchExecute& h, const Replica* r, NodeId
   }
   // A client may give two transactions the same number. Messages and records could not tell their branches apart.
   const TxnId txn{h.session, h.number};
-  const Fragments* open = open_in_.find(txn);
-  if (r->prepared.find(txn) != nullptr || (open != nullptr && std::ranges::count(open->all, r->ref) != 0))
+  const Branches* open = open_in_.find(txn);
+  const auto here = [&](std::uint32_t id) { return branches_[id].replica == r; };
+  if (r->prepared.find(txn) != nullptr || (open != nullptr && std::ranges::any_of(open->all, here)))
     return Error::node_failure;
   // A double write, unlike writes of this node's view: see writes_once_too_late().
   if ((h.flags & kBranchWantImages) != 0 && h.view > context_.catalog->view) return Error::not_ready;
@@ -65,7 +66,7 @@ void Participant::on_execute(const wire::Message& m, NodeId from) {
     if (e == Error::ok && (id = open(*r, txn)) == 0) e = Error::too_many_open;
     if (e == Error::ok) {
       Branch& branch = branches_[id];
-      open_in_.make(txn).all.push_back(r->ref);
+      open_in_.make(txn).all.push_back(id);
       branch.coordinator_node = from;
       branch.coordinator_worker = m.from;
       branch.coordinator = h.coordinator;
@@ -90,10 +91,10 @@ std::uint32_t Participant::find(const BranchMessage& m) const {
     return b.txn == m.txn() && b.replica->ref == m.ref() && !b.direct && b.anchor.ref() == m.anchor.ref();
   };
   if (branches_.used(m.branch) && fits(m.branch)) return m.branch;
-  for (const std::uint32_t id : branches_) {
-    if (fits(id)) return id;
-  }
-  return 0;
+  const Branches* open = open_in_.find(m.txn());
+  if (open == nullptr) return 0;
+  const auto found = std::ranges::find_if(open->all, fits);
+  return found == open->all.end() ? 0 : *found;
 }
 
 void Participant::on_prepare(const BranchMessage& m, NodeId from, WorkerId from_worker) {

@@ -79,7 +79,7 @@ void Participant::append_piece(std::uint32_t id) {
     changes_.raw(branch.changes.view().substr(at, branch.staged_upto - at));
     count++;
   }
-  work::add_bytes(4 * (branch.staged_upto - from));  // it is read, and copied to the stream and to the links
+  work::add_bytes(8 * (branch.staged_upto - from));  // it is copied to the stream and to the links, often to new pages
   branch.since = context_.now;
   if (count == 0) return;
   branch.staged_bytes += static_cast<std::uint32_t>(changes_.size() - sizeof branch.staged_bytes);

@@ -90,7 +90,7 @@ void Persistence::flush_epoch(Epoch e, std::uint64_t time_ms) {
     flushed_epoch_ = std::max(flushed_epoch_, e);
     return;
   }
-  if (!logs()) return;
+  if (!recovered()) return;
   // The node stops while a restart, once there is room on the disk, can still log what it needs to free the ring.
   if (checkpoints_->disk_full() && ring_room() < marks_.reserve / 8) failed_ = true;
   if (filled_ != 0) redo_->filled(std::exchange(filled_, 0));
@@ -110,7 +110,7 @@ void Persistence::rows_arrive() {
 
 void Persistence::checkpoint_step(bool allowed) {
   work::Doing doing("writing a checkpoint");
-  if (!logs()) return;
+  if (!logs() || unlogged_) return;
   checkpoints_->trim();
   const bool skips = fetching() && !checkpoints_->disk_full();
   if (checkpoints_->due(allowed, skips)) {
@@ -131,6 +131,7 @@ const char* Persistence::recovering(int* percent) const {
 bool Persistence::recover_some(store::RecoverySink& sink) {
   work::Doing doing("recovering rows");
   if (recovered()) return true;
+  if (unlogged_) return log_new_replicas();
   if (damaged_ || context_.out_of_memory) return false;
   if (!recovery_) begin_recovery(sink);
   if (!recovery_->ready()) {
@@ -149,7 +150,7 @@ bool Persistence::recover_some(store::RecoverySink& sink) {
     return false;
   }
   end_recovery();
-  return true;
+  return log_new_replicas();
 }
 
 void Persistence::begin_recovery(store::RecoverySink& sink) {
@@ -186,11 +187,19 @@ void Persistence::end_recovery() {
   }
   flushed_epoch_ = r.epoch;
   if (!r.empty) redo_->restarted(r.epoch);
-  for (Replica& replica : replicas_) {
-    if (!replica.logged) log_created(replica);
+  unlogged_.emplace();
+}
+
+// True: all are logged.
+bool Persistence::log_new_replicas() {
+  for (std::uint32_t n = 0; unlogged_ && n < 2 * context_.tables_at_once; n++) {
+    Replica* r = replicas_.next(&*unlogged_);
+    if (r == nullptr) unlogged_.reset();
+    if (r != nullptr && !r->logged) log_created(*r);
   }
   end_step();
-  disk_->flush(tags_.take());  // entries that the restart voided must stay void
+  if (!unlogged_) disk_->flush(tags_.take());  // entries that the restart voided must stay void
+  return !unlogged_;
 }
 
 }  // namespace ndb::txn

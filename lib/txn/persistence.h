@@ -70,7 +70,7 @@ class Persistence {
   // exist but are not filled yet; peers supply what could not be restored.
   bool recover_some(store::RecoverySink& sink);
   Time recover_at() const { return recover_at_; }  // the next call has nothing to do before
-  bool recovered() const { return !has_disk() || logs(); }
+  bool recovered() const { return !has_disk() || (logs() && !unlogged_); }
   // 1 + the epoch that was restored exactly, if nothing has been added since; 0 = none.
   Epoch restored() const { return restored_; }
   bool files_damaged() const { return damaged_; }  // recover_some() has logged why, with file and offset
@@ -87,6 +87,7 @@ class Persistence {
  private:
   void begin_recovery(store::RecoverySink& sink);
   void end_recovery();
+  bool log_new_replicas();
   std::uint64_t oldest_in_ring() const { return std::max(redo_begin_, disk_->layout().oldest(disk_->position())); }
 
   enum class Fill : std::uint8_t { none, under_way, over };
@@ -104,6 +105,7 @@ class Persistence {
   DiskTags tags_;
   RedoMarks marks_;
   std::unique_ptr<store::Recovery> recovery_;  // while it runs
+  std::optional<FragmentRef> unlogged_;        // after it: the log may not know the replicas from here on
   Time recover_at_ = 0;
   Epoch recovers_upto_ = 0;  // the durable epoch when it began
   std::unique_ptr<store::RedoWriter> redo_;

@@ -69,7 +69,7 @@ bool RecordEffects::apply_changes(Replica& r, Bytes changes, Sequence sequence, 
 }
 
 void RecordEffects::drop_pieces(Replica& r) {
-  Writer changes = r.pieces.take();
+  store::SharedBuffer changes = r.pieces.take();
   replicas_.retire(changes);
 }
 
@@ -99,7 +99,7 @@ void RecordEffects::update_transactions(Replica& r, const RecordHead& head, Byte
       r.decided.erase(head.txn());
       return;
     case RecordKind::piece:
-      work::add_bytes(4 * body.size());  // to pages that are new
+      work::add_bytes(8 * body.size());  // to pages that are new
       if (head.changes == 0) drop_pieces(r);
       r.pieces.add(body);
       return;

@@ -18,16 +18,13 @@ bool too_much_prepared(const Replica& r, std::size_t bytes) {
 }
 }  // namespace
 
-RedoSpace::RedoSpace(Context& context, const Replicas& replicas, const Persistence& persistence)
-    : context_(context),
-      replicas_(replicas),
-      persistence_(persistence),
-      shares_((limits::kDataNodeIdMax + 1) * limits::kWorkersMax, kAny) {}
+RedoSpace::RedoSpace(Context& context, const Persistence& persistence)
+    : context_(context), persistence_(persistence), shares_((limits::kDataNodeIdMax + 1) * limits::kWorkersMax, kAny) {}
 
 // Log bytes that each source may have in its streams.
 std::uint64_t RedoSpace::share() const {
   if (!persistence_.logs()) return kAny;
-  return low_ ? 0 : persistence_.marks().under_way / std::max<std::size_t>(1, sources_.size());
+  return low_ ? 0 : persistence_.marks().under_way / sources_.size();
 }
 
 std::uint64_t RedoSpace::room() const {
@@ -66,13 +63,10 @@ void RedoSpace::count(Replica& r) {
   (r.counted_primary ? own_ : followed_) += r.counted;
 }
 
-void RedoSpace::count_sources() {
-  sources_ = {{context_.node, context_.worker}};
-  for (const Replica& r : replicas_) count_source(r);
-}
-
 void RedoSpace::count_source(const Replica& r) {
-  if (!r.is_primary() && r.primary != 0) sources_.emplace(r.primary, r.primary_worker);
+  if (r.is_primary() || r.primary == 0) return;
+  sources_.emplace(r.primary, r.primary_worker);
+  recounted_.emplace(r.primary, r.primary_worker);
 }
 
 std::uint16_t RedoSpace::share_to_send() const {

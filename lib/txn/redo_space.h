@@ -22,7 +22,7 @@ class RedoSpace {
   // The record that ends an open transaction: a commit, an abort, a forget.
   static constexpr std::uint64_t kEndBytes = 256;
 
-  RedoSpace(Context& context, const Replicas& replicas, const Persistence& persistence);
+  RedoSpace(Context& context, const Persistence& persistence);
 
   // Whether a new record with so many bytes of changes may be appended to this stream. Not for changes that were
   // accepted already.
@@ -38,8 +38,11 @@ class RedoSpace {
   // Called after each change of a stream's buffer or of the replica's role.
   void count(Replica& r);
   // Which workers send streams here.
-  void count_sources();
+  // Between begin_recount() and end_recount(), every replica is counted; the earlier ones stay until the end.
+  void begin_recount() { recounted_ = {{context_.node, context_.worker}}; }
   void count_source(const Replica& r);
+  void end_recount() { sources_ = recounted_; }
+  std::size_t other_sources() const { return sources_.size() - 1; }
 
   // Shares on the wire (StreamAck): what this worker grants to each source, and what others grant to it.
   std::uint16_t share_to_send() const;
@@ -60,11 +63,10 @@ class RedoSpace {
   }
 
   Context& context_;
-  const Replicas& replicas_;
   const Persistence& persistence_;
   std::uint64_t own_ = 0;       // log bytes in the streams of fragments whose primary is here
   std::uint64_t followed_ = 0;  // and in the others
-  std::set<std::pair<NodeId, WorkerId>> sources_;
+  std::set<std::pair<NodeId, WorkerId>> sources_{{context_.node, context_.worker}}, recounted_;
   bool low_ = false;
   bool tight_ = false;
   Time told_ = 0;                      // when the last warning about it was logged

@@ -20,6 +20,7 @@
 #include "store/fragment.h"
 #include "txn/outcomes.h"
 #include "txn/record.h"
+#include "txn/state_rest.h"
 #include "txn/stream_buffer.h"
 #include "txn/txn_map.h"
 
@@ -36,8 +37,8 @@ enum class Role : std::uint8_t {
 struct RemoteReplica {
   NodeId node = 0;
   WorkerId worker = 0;
-  bool streaming = false;  // it has said where to resume: records are sent
-  bool counts = false;     // writes wait for its acknowledgement
+  std::uint32_t resumed_on = 0;  // the Context::link_number on which it has said where to resume
+  bool counts = false;           // writes wait for its acknowledgement
   Sequence acked = 0;
   Sequence sent_sequence = 0;  // the last record sent
   std::uint64_t sent = 0;      // position in the stream buffer after it
@@ -49,21 +50,17 @@ struct RemoteReplica {
 // to that of the "commit" or "abort" record. At the primary that prepared it, a branch holds the locks of its rows.
 struct Prepared {
   Anchor anchor;
-  Writer changes;
+  store::SharedBuffer changes;
   std::uint32_t branch = 0;  // 0 = none: a backup, or inherited from an earlier primary
   bool resolved = false;     // primary: the "commit" or "abort" record is in the stream
   void set(const Anchor& a, Bytes what) {
     anchor = a;
     changes.clear();
-    changes.raw(what);
+    changes.append(what);
     branch = 0;
     resolved = false;
   }
-  void reset() {
-    if (changes.capacity() > kChangesKept) changes = Writer();
-    set({}, {});
-  }
-  static constexpr std::size_t kChangesKept = 4096;  // memory kept for reuse
+  void reset() { set({}, {}); }
 };
 
 // A commit decision in the anchor's stream, and the participants that must apply it.
@@ -93,6 +90,7 @@ struct Fill {
   bool done = false;
   bool some = false;  // only rows of the `wanted` buckets are sent
   std::vector<bool> wanted;
+  StateRest state;  // goes before the rows
 };
 
 struct TableState {
@@ -143,7 +141,6 @@ struct Replica {
   store::Pieces pieces;          // that are committed
   std::uint32_t stager = 0;      // primary: the branch whose pieces are in the stream; 0 = none
   std::size_t stager_bytes = 0;  // of all its changes
-  Time large_since = 0;          // see state_is_due()
   Outcomes outcomes;
   TxnMap<Decided> decided;       // committed here as anchor; some participants have not confirmed it
   std::vector<TxnId> forbidden;  // primary: their decide_abort records are not committed yet
@@ -160,7 +157,8 @@ struct Replica {
   std::vector<Fill> fills;  // primary
   bool filled = false;      // joining: every row is here, and the primary waits for our acknowledgements
   std::uint64_t fill_batches = 0;
-  std::vector<bool> refilled;  // joining: the buckets whose rows are sent; none = all
+  std::optional<Sequence> held_upto;  // joining: committed records wait for the prepared transactions of its state
+  std::vector<bool> refilled;         // joining: the buckets whose rows are sent; none = all
   std::uint8_t fill_percent = 0;
   bool fill_ack_held = false;  // held until there is room in the redo log
   Time fill_asked = 0;
@@ -232,10 +230,17 @@ class ReplicaList {
   // Those for which keep(replica) is false leave the list. True: some are left. keep must not change the list.
   template <class Keep>
   bool keep_if(Keep keep) {
-    std::erase_if(all_,
-                  [&, i = std::size_t{0}](Replica* r) mutable { return i++ < next_ || !(r->*listed_ = keep(*r)); });
+    std::erase_if(all_, [&, i = std::size_t{0}](Replica* r) mutable {
+      return i++ < next_ || !(keep(*r) || (r->*listed_ = false));
+    });
     next_ = 0;
     return !all_.empty();
+  }
+  // The same up to the first one that is kept.
+  template <class Keep>
+  bool drop_until(Keep keep) {
+    while (size() != 0 && !keep(*all_[next_])) take();
+    return size() != 0;
   }
   std::size_t size() const { return all_.size() - next_; }
 

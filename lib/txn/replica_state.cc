@@ -2,16 +2,9 @@
 
 namespace ndb::txn {
 
-bool state_is_due(Replica& r, Time now) {
-  constexpr std::size_t kLargeBytes = 1u << 20;
-  constexpr Time kPatience = 3 * kSecond;
-  if (r.large_since == 0) r.large_since = now;
-  if (r.prepared_bytes() > kLargeBytes && now - r.large_since < kPatience) return false;
-  r.large_since = 0;
-  return true;
-}
+namespace {
 
-void encode_state(const Replica& r, Writer& w) {
+void encode_prepared(const Replica& r, Writer& w) {
   const Bytes pieces = r.pieces.view();
   w.u32(static_cast<std::uint32_t>(r.prepared.size() + !pieces.empty()));
   if (!pieces.empty()) {
@@ -25,6 +18,9 @@ void encode_state(const Replica& r, Writer& w) {
     w.put(q.anchor);
     w.bytes32(q.changes.view());
   });
+}
+
+void encode_decided(const Replica& r, Writer& w) {
   w.u32(static_cast<std::uint32_t>(r.decided.size()));
   r.decided.each([&](const TxnId& t, const Decided& d) {
     w.u64(t.session);
@@ -36,7 +32,31 @@ void encode_state(const Replica& r, Writer& w) {
       w.u16(f.fragment);
     }
   });
-  r.outcomes.encode(w);
+}
+
+}  // namespace
+
+StateRest encode_state(const Replica& r, const Context& context, Writer& w) {
+  const std::size_t most =
+      context.catalog->feature_level < meta::kLevelWithStateRests ? SIZE_MAX : context.state_bytes();
+  const std::size_t before = w.size();
+  StateRest rest(r.ref);
+  if (r.prepared_bytes() > most) {
+    if (!r.pieces.view().empty()) rest.add_changes({}, {}, r.pieces.changes());
+    r.prepared.each([&](const TxnId& t, const Prepared& q) { rest.add_changes(t, q.anchor, q.changes); });
+    w.u32(0);
+  } else {
+    encode_prepared(r, w);
+  }
+  encode_decided(r, w);
+  if (r.outcomes.bytes() > most) {
+    rest.add_outcomes(r.outcomes);
+    Outcomes().encode(w);
+  } else {
+    r.outcomes.encode(w);
+  }
+  work::add_bytes(8 * (w.size() - before));
+  return rest;
 }
 
 bool decode_state(Replica& r, Reader& in) {

@@ -2,13 +2,13 @@
 // the first batch of a fill contain it (docs/FORMATS.md).
 #pragma once
 #include "base/bytes.h"
+#include "txn/context.h"
 #include "txn/replica.h"
 
 namespace ndb::txn {
 
-// A state is copied in one step. So checkpoints and fills let a large transaction pass, for a while, and ask again.
-bool state_is_due(Replica& r, Time now);
-void encode_state(const Replica& r, Writer& w);
+// Leaves out prepared transactions, and outcomes, that are more than a step should copy.
+StateRest encode_state(const Replica& r, const Context& context, Writer& w);
 // Replaces the replica's state. False: the bytes are damaged.
 bool decode_state(Replica& r, Reader& in);
 

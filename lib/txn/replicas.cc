@@ -71,6 +71,7 @@ void Replicas::remove_table(TableId id) { dropped_tables_.push_back(std::move(ta
 
 Replica& Replicas::add(TableState& t, FragmentId fragment) {
   t.replicas[fragment] = std::make_unique<Replica>(FragmentRef{t.table->id, fragment}, t, slab_, memory_);
+  size_++;
   define_ordered(*t.replicas[fragment]);
   return *t.replicas[fragment];
 }
@@ -82,6 +83,7 @@ void Replicas::define_ordered(Replica& r) {
 }
 
 void Replicas::remove(std::unique_ptr<Replica> r) {
+  size_--;
   dropped_replicas_.push_back(std::move(r));
   context_.continue_soon();
 }
@@ -102,6 +104,11 @@ void Replicas::retire(Writer& buffer) {
   if (buffer.size() <= limits::kPooledBytesMax) return;
   retired_.push_back(std::move(buffer));
   context_.continue_soon();
+}
+
+void Replicas::retire(store::SharedBuffer& buffer) {
+  if (Writer* memory = buffer.unshared()) retire(*memory);
+  buffer.clear();
 }
 
 bool Replicas::free_some() {

@@ -19,6 +19,7 @@ class Replicas {
   Replicas(Context& context, const WorkerOptions& options);
   ~Replicas();
 
+  bool empty() const { return size_ == 0; }
   TableState* table(TableId id) const { return id < tables_.size() ? tables_[id].get() : nullptr; }
   // Null: it has no replica on this worker.
   Replica* find(FragmentRef ref) const {
@@ -72,6 +73,7 @@ class Replicas {
   // Frees a few hundred removed rows. False: there are none.
   bool free_some();
   void retire(Writer& buffer);  // a large one is taken, and freed in the same way: 32 MiB at once would take 4 ms
+  void retire(store::SharedBuffer& buffer);
 
   // ---- memory
   void set_memory(std::uint64_t bytes);
@@ -103,6 +105,7 @@ class Replicas {
   store::Memory memory_;
   store::Slab slab_;
   std::vector<std::unique_ptr<TableState>> tables_;  // by id
+  std::size_t size_ = 0;                             // their replicas
   std::vector<std::unique_ptr<TableState>> dropped_tables_;
   std::vector<std::unique_ptr<Replica>> dropped_replicas_;
   std::vector<std::unique_ptr<store::Fragment>> dropped_rows_;

@@ -98,7 +98,7 @@ void Replication::flush() {
   while (Replica* r = dirty_.take()) {
     if (!r->is_primary()) continue;
     for (RemoteReplica& p : r->remotes) {
-      if (p.streaming && p.sent_sequence < r->appended && context_.can_reach(p.node)) send_stream(*r, p);
+      if (streams_to(p) && p.sent_sequence < r->appended && context_.can_reach(p.node)) send_stream(*r, p);
     }
     advance(*r);  // when no other replica counts, it commits now, which may make other streams dirty
   }
@@ -114,7 +114,7 @@ void Replication::advance(Replica& r) {
   for (const RemoteReplica& p : r.remotes) {
     if (p.counts) {
       stable = std::min(stable, p.acked);
-    } else if (p.streaming && p.sent_sequence < stable) {
+    } else if (streams_to(p) && p.sent_sequence < stable) {
       NDB_PROBE("txn.commit_waits_for_filling_peer");
       stable = p.sent_sequence;
       mark_dirty(r);
@@ -139,7 +139,7 @@ void Replication::tell_committed() {
   while (Replica* r = untold_.take()) {
     if (!r->is_primary()) continue;
     for (RemoteReplica& p : r->remotes) {
-      if (p.streaming && p.told_committed < r->committed && context_.can_reach(p.node)) send_stream(*r, p);
+      if (streams_to(p) && p.told_committed < r->committed && context_.can_reach(p.node)) send_stream(*r, p);
     }
   }
 }
@@ -178,7 +178,7 @@ void Replication::on_resume(const StreamAck& a, NodeId from) {
   // After an interrupted takeover, even earlier numbers may stand for other records there. So it compares them all.
   if (a.followed < r->group_view && context_.catalog->feature_level >= kLevelWithComparedTails)
     held = std::clamp(Sequence{a.committed}, r->committed, held);
-  p->streaming = true;
+  p->resumed_on = context_.link_number(from);
   p->acked = held;
   p->sent = position_after(*r, held);
   p->sent_sequence = held;
@@ -314,8 +314,25 @@ void Replication::on_stream(const wire::Message& m, NodeId from) {
   r->appended += n;
   space_.count(*r);
   const Sequence upto = std::min<Sequence>(s.committed, r->appended);
-  if (upto > r->committed) commit_to(*r, upto);
+  if (r->held_upto) {
+    r->held_upto = upto;
+  } else if (upto > r->committed) {
+    commit_to(*r, upto);
+  }
   acks_.add(*r);  // also without news: a primary drops acknowledgements until it knows of their view
+}
+
+void Replication::complete_state(Replica& r, Bytes records, bool holds) {
+  store::each_record(records, [&](const RecordHead& head, Bytes body, Bytes record) {
+    persistence_.log(r, r.committed, context_.epoch, record);
+    listener_->committed(r, head, body, {});
+  });
+  if (holds || !r.held_upto) return;
+  const Sequence upto = std::min(*std::exchange(r.held_upto, {}), r.appended);
+  if (upto <= r.committed) return;
+  NDB_PROBE("txn.records_waited_for_state");
+  commit_to(r, upto);
+  acks_.add(r);
 }
 
 StreamAck Replication::acknowledgement(const Replica& r) const {
@@ -330,6 +347,7 @@ void Replication::resume(const Replica& r) {
 void Replication::tell_sources() {
   std::set<std::pair<NodeId, WorkerId>> told;
   for (const Replica& r : replicas_) {
+    if (told.size() == space_.other_sources()) return;
     if (r.is_primary() || r.primary == 0 || !told.emplace(r.primary, r.primary_worker).second) continue;
     context_.send(r.primary, r.primary_worker, wire::Type::stream_ack, acknowledgement(r));
   }
@@ -386,6 +404,7 @@ void Replication::reset(Replica& r, Sequence committed) {
   r.pending.clear();
   r.appended = r.committed = committed;
   r.late_upto = 0;
+  r.held_upto.reset();
   space_.count(r);
 }
 
@@ -403,15 +422,25 @@ void Replication::view_changed() {
 }
 
 void Replication::node_up(NodeId node) {
-  for (const Replica& r : replicas_) {
-    const bool follows = r.role == Role::backup || (r.role == Role::joining && r.filled);
-    if (follows && r.primary == node) resume(r);
-  }
+  const meta::Node *self = context_.catalog->node(context_.node), *other = context_.catalog->node(node);
+  if (context_.roles_settled && self != nullptr && other != nullptr && self->group != other->group) return;
+  resuming_[node] = {};
+  continue_resuming();
 }
 
-void Replication::node_down(NodeId node) {
-  for (Replica& r : replicas_) {
-    if (RemoteReplica* p = r.remote(node)) p->streaming = false;
+// Until its turn, a replica looks to its primary like one whose message is under way.
+void Replication::continue_resuming() {
+  constexpr std::uint64_t kResumeUnits = 4;
+  for (Slice slice(context_); !resuming_.empty() && !slice.over();) {
+    auto& [node, at] = *resuming_.begin();
+    const Replica* r = replicas_.next(&at);
+    if (r == nullptr) {
+      resuming_.erase(resuming_.begin());
+      continue;
+    }
+    work::add(kResumeUnits);
+    const bool follows = r->role == Role::backup || (r->role == Role::joining && r->filled);
+    if (follows && r->primary == node) resume(*r);
   }
 }
 
@@ -428,7 +457,7 @@ void Replication::mark_epoch() {
 }
 
 bool Replication::marks_visible() {
-  return !marked_.keep_if([](const Replica& r) {
+  return !marked_.drop_until([](const Replica& r) {
     const bool behind = std::any_of(r.remotes.begin(), r.remotes.end(),
                                     [&](const RemoteReplica& p) { return p.counts && p.visible < r.mark; });
     return r.is_primary() && (behind || r.committed < r.mark);

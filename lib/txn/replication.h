@@ -5,6 +5,7 @@
 // change of view it says where to resume (stream_resume). What a record means to rows and transactions is the
 // listener's business.
 #pragma once
+#include <map>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -74,7 +75,11 @@ class Replication {
   void forget(Replica& r);  // it is removed
   void view_changed();      // the catalog has a new view, and the roles are set
   void node_up(NodeId node);
-  void node_down(NodeId node);
+  void continue_resuming();  // the streams from nodes whose links have come up
+  // It has said where to resume, on its present link: records are sent.
+  bool streams_to(const RemoteReplica& p) const { return p.resumed_on == context_.link_number(p.node); }
+  // Applies and logs records of a joining replica's StateRest. holds: the stream's records still have to wait.
+  void complete_state(Replica& r, Bytes records, bool holds);
   // The share of this worker's redo log has changed: tells every primary that sends streams here.
   void tell_sources();
 
@@ -109,6 +114,7 @@ class Replication {
   ReplicaList unmarked_{&Replica::since_mark};   // written to since the last mark
   ReplicaList marked_{&Replica::mark_open};      // the mark is not known to be visible everywhere
   Time tell_commits_at_ = kNever;
+  std::map<NodeId, FragmentRef> resuming_;                   // by primary: the next replica to look at
   std::vector<std::pair<NodeId, StreamAck>> early_resumes_;  // of views that this node does not know yet
 };
 

@@ -29,6 +29,13 @@ class Slice {
     context_.continue_soon();
     return true;
   }
+  // For each of many transactions in turn, which costs these units besides its rows. The first one gets a whole slice.
+  Slice share(std::uint64_t units) {
+    work::add(units);
+    const Slice share = *this;
+    rows_++;
+    return share;
+  }
 
  private:
   Context& context_;

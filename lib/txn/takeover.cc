@@ -16,21 +16,27 @@ void Takeover::view_changed(const meta::Catalog& before) {
   const Standing standing = self == nullptr
                                 ? Standing{}
                                 : Standing{self->group, group == nullptr ? 0 : group->view, self->workers, self->state};
-  if (std::exchange(standing_, standing) != standing) {
+  // A node that has been away may learn of thousands of tables at once. It has no replica then, and serves nobody.
+  const bool changed = std::exchange(standing_, standing) != standing;
+  const bool idle = replicas_.empty() && (standing.state != meta::NodeState::in_sync || standing.group == kNoGroup);
+  const bool all_later = idle && (changed || before.tables.differences(now.tables) > context_.tables_at_once);
+  if (changed || all_later) {
     context_.roles_settled = false;
     next_table_ = 0;
-    if (before.version == 0 && (joining() || standing.group == kNoGroup)) return;  // all tables are new; none serves
+    space_.begin_recount();
   }
+  if (all_later) return;
   before.tables.map().differences(now.tables.map(), [&](TableId id, const auto*, const auto* table) {
-    if (table == nullptr) {
-      TableState* t = replicas_.table(id);
-      if (t == nullptr) return;
-      for (auto& r : t->replicas) drop(std::move(r));
-      replicas_.remove_table(id);
-    } else {
-      update_table(*table);
-    }
+    table == nullptr ? drop_table(id) : update_table(*table);
   });
+}
+
+void Takeover::drop_table(TableId id) {
+  work::add(1);
+  TableState* t = replicas_.table(id);
+  if (t == nullptr) return;
+  for (auto& r : t->replicas) drop(std::move(r));
+  replicas_.remove_table(id);
 }
 
 void Takeover::settle_some() {
@@ -44,11 +50,11 @@ void Takeover::settle_some() {
       return context_.continue_soon();
     }
     const auto* table = c.tables.pointer(next_table_);
-    table != nullptr ? update_table(*table) : work::add(1);
+    table != nullptr ? update_table(*table) : drop_table(next_table_);
     n += table != nullptr;
   }
   context_.roles_settled = true;
-  space_.count_sources();
+  space_.end_recount();
 }
 
 namespace {
@@ -149,7 +155,7 @@ void Takeover::become_backup(Replica& r) {
 void Takeover::advance(Replica& r) {
   if (r.committed < r.takeover_end) return;
   for (const RemoteReplica& p : r.remotes) {
-    if (p.counts && !p.streaming) return;
+    if (p.counts && !replication_.streams_to(p)) return;
   }
   r.tail_committed = true;
   if (r.prepared.empty()) {

@@ -52,6 +52,7 @@ class Takeover {
 
  private:
   void update_table(const std::shared_ptr<const meta::Table>& table);
+  void drop_table(TableId id);
   void update_replica(Replica& r);
   void become_primary(Replica& r);
   void become_backup(Replica& r);

@@ -16,7 +16,7 @@ Worker::Worker(const WorkerOptions& options)
       replicas_(context_, options),
       index_builder_(context_, replicas_),
       persistence_(context_, replicas_),
-      space_(context_, replicas_, persistence_),
+      space_(context_, persistence_),
       recorder_(context_),
       replication_(context_, replicas_, persistence_, space_, recorder_),
       clients_(context_),
@@ -137,7 +137,9 @@ void Worker::on_time() {
   if (context_.now >= context_.continue_at) {
     context_.continue_at = kNever;
     if (!context_.roles_settled) follow_view();
+    replication_.continue_resuming();
     replication_.continue_commits();
+    coordinator_.abort_lost();
     participant_.continue_slices();
     fill_sender_.continue_fills();
     while (!context_.step_full() && replicas_.free_some()) {
@@ -196,10 +198,10 @@ void Worker::node_up(NodeId node, env::LinkId link) {
 
 void Worker::node_down(NodeId node) {
   context_.links[node] = 0;
+  context_.links_lost[node]++;
   space_.node_down(node);
   coordinator_.node_down(node);
   participant_.node_down(node);
-  replication_.node_down(node);
   fill_sender_.node_down(node);
   fill_receiver_.node_down(node);
 }

@@ -64,6 +64,7 @@ struct ClusterStatus {
     std::vector<NodeId> data_nodes;
   };
   std::vector<Client> clients;  // only with `fresh`
+  std::uint64_t clients_left_out = 0;
 
   const NodeStatus* node(NodeId id) const;
   bool has_jobs() const { return !stock && leader != 0; }  // they can be listed, and are not stale

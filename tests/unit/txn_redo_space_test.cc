@@ -344,6 +344,27 @@ TEST_CASE("a joining replica that begins anew while its ring is tight is not wai
   CHECK(d.w.exec({{wire::Op::write, row, -1}}).head.error == Error::ok);
 }
 
+TEST_CASE("a large state comes back from a checkpoint") {
+  Disks d({1, 2});
+  d.w.must(meta::RaiseLevel{meta::kLevelWithStateRests});
+  d.give(1, kLarge);
+  d.give(2, kSmall);
+  const FragmentRef ref{d.w.table_id, 0};
+  constexpr std::uint64_t kSessions = 100;
+  for (std::uint64_t n = 0; n < kSessions * txn::Outcomes::kWindow; n++)
+    d.w.worker(2).replica(ref)->outcomes.put({1000 + n % kSessions, 1 + n / kSessions}, txn::Outcome::committed);
+  for (std::int32_t row = 0; row < 1000; row++) d.w.exec({{wire::Op::write, row, row}});
+  for (int i = 0; i < 2; i++) d.checkpoint(2);
+  d.close_epoch({1, 2});
+  lose(d.w, 2);
+  sim::MemoryDisk& disk = *d.disks[2];
+  CHECK_THAT(store::dump_checkpoint(disk, disk.list().checkpoints.at(0)), Catch::Contains("further state"));
+  d.w.join(2);
+  d.start(2);
+  for (std::uint64_t session = 1000; session < 1000 + kSessions; session++)
+    REQUIRE(d.w.worker(2).replica(ref)->outcomes.get({session, 7}) == txn::Outcome::committed);
+}
+
 TEST_CASE("rows that outgrow the ring take few checkpoints, and come back from its spills") {
   Disks d({1, 2});
   d.w.must(meta::RaiseLevel{meta::kLevelWithSpills});

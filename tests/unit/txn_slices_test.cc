@@ -2,6 +2,7 @@
 #include <catch2/catch.hpp>
 
 #include "base/work.h"
+#include "txn/replica_state.h"
 #include "txn_world.h"
 
 using namespace ndb;
@@ -274,4 +275,117 @@ TEST_CASE("the answers to many requests in one frame are spread over steps") {
   w.release(2, 1);
   CHECK(w.replies.size() < kRequests);
   w.until([&] { return w.replies.size() == kRequests; });
+}
+
+namespace {
+
+// As many outcomes as a replica keeps: 8 MiB.
+constexpr std::uint64_t kCrowd = txn::Outcomes::kSessionsMax - 1;
+void remember_a_crowd(txn::Replica& r) {
+  for (std::uint64_t session = 1000; session < 1000 + kCrowd; session++) {
+    for (std::uint64_t n = 1; n <= txn::Outcomes::kWindow; n++) r.outcomes.put({session, n}, txn::Outcome::committed);
+  }
+}
+bool remembers_the_crowd(const txn::Replica& r) {
+  for (std::uint64_t session = 1000; session < 1000 + kCrowd; session++) {
+    if (r.outcomes.get({session, 1 + session % txn::Outcomes::kWindow}) != txn::Outcome::committed) return false;
+  }
+  return true;
+}
+
+// Node 1 has a large state: the pieces of a transaction, or the same as a prepared one, and many outcomes.
+struct StateWorld : PiecesWorld {
+  explicit StateWorld(bool prepared) : PiecesWorld(prepared) {
+    must(meta::RaiseLevel{meta::kLevelWithStateRests});
+    hold(1, 2);
+    hold(2, 1);
+    for (int i = 0; i < 100 && (prepared ? replica(1).prepared.empty() : replica(1).pieces.view().empty()); i++) {
+      pass_time(10 * kMillisecond);
+      release_once(1, 2);
+      release_once(2, 1);
+    }
+    REQUIRE(replica(1).prepared.empty() != prepared);
+    REQUIRE(replica(1).prepared_bytes() > 200'000);
+    remember_a_crowd(*worker(1).replica(replica(1).ref));
+  }
+};
+
+}  // namespace
+
+TEST_CASE("a large state is taken at once, and written in many steps as it was then") {
+  const bool prepared = GENERATE(false, true);
+  StateWorld w(prepared);
+  const txn::Replica& original = w.replica(1);
+  const auto changes_of = [&](const txn::Replica& r) {
+    return std::string(prepared ? r.prepared.find({kSession, w.number})->changes.view() : r.pieces.view());
+  };
+  const std::string changes = changes_of(original);
+  txn::Context context({});
+  context.catalog = std::make_shared<meta::Catalog>(w.catalog());
+  Writer state;
+  txn::StateRest rest = encode_state(original, context, state);
+  CHECK(state.size() < 100);
+  w.release(1, 2);
+  w.release(2, 1);
+  REQUIRE(w.await(w.commit) == TxnState::committed);
+
+  LargeWorld other;
+  txn::Replica& copy = *other.worker(2).replica(original.ref);
+  Reader in(state.view());
+  REQUIRE(decode_state(copy, in));
+  while (!rest.empty()) {
+    Writer records;
+    rest.write_some(w.worker(1).replicas(), context.state_bytes(), records);
+    REQUIRE(records.size() < 2 * context.state_bytes() + 1000);
+    other.step(2, [&](txn::Worker& x) { x.replication().complete_state(copy, records.view(), true); });
+  }
+  CHECK((changes_of(copy) == changes));
+  CHECK(remembers_the_crowd(copy));
+  CHECK(other.most < limits::kStepWorkMax);
+}
+
+TEST_CASE("a node that joins gets a large state in many steps, while its transaction commits") {
+  LargeWorld w;
+  w.must(meta::RaiseLevel{meta::kLevelWithStateRests});
+  lose(w, 2);
+  remember_a_crowd(*w.worker(1).replica(w.replica(1).ref));
+  const std::uint64_t number = w.new_number();
+  REQUIRE(w.await(w.send(w.all(Op::insert, 1), wire::kBegin, number)) == TxnState::open);
+  REQUIRE(w.await(w.send(w.all(Op::replace, 2), 0, number)) == TxnState::open);
+  w.hold(2, 1);
+  w.join(2);
+  w.pass_time(30 * kMillisecond);
+  const std::uint32_t commit = w.send(w.all(Op::replace, 3), wire::kCommit, number);
+  w.until([&] { return w.replica(1).pieces.view().size() > 600'000; });
+  w.release_once(2, 1);  // only the request: the first batches are not acknowledged
+  REQUIRE(w.await(commit) == TxnState::committed);
+  REQUIRE(w.replica(2).held_upto);
+  w.release(2, 1);
+  w.until([&] { return w.worker(2).filled(); });
+  let_in(w, 2);
+  w.until([&] { return w.replica(2).committed == w.replica(1).committed; });
+  check_equal(w, {1, 2});
+  CHECK(remembers_the_crowd(w.replica(2)));
+  CHECK(w.most < limits::kStepWorkMax);
+}
+
+TEST_CASE("the transactions that a failure ends are aborted in many steps") {
+  constexpr std::size_t kOpen = 10000;
+  const bool coordinated_here = GENERATE(false, true);
+  LargeWorld w;
+  const std::int32_t there = w.key_of_node_2();
+  REQUIRE(w.exec({{Op::insert, there, 1}}).head.state == TxnState::committed);
+  std::uint64_t last = 0;
+  for (std::size_t i = 0; i < kOpen; i++) {
+    std::vector<World::Ask> asks{{Op::insert, w.keys[i], 1}, {Op::read_shared, there}};
+    if (!coordinated_here) std::swap(asks[0], asks[1]);
+    REQUIRE(w.exec(asks, wire::kBegin, last = w.new_number()).head.state == TxnState::open);
+  }
+  w.kill(2);
+  CHECK(w.replica(1).rows.rows_uncommitted() > kOpen / 2);
+  w.pump();
+  if (coordinated_here) CHECK(w.exec({}, wire::kCommit, last).head.state == TxnState::aborted);
+  w.until([&] { return w.worker(1).quiet(); });
+  CHECK(w.replica(1).rows.rows_uncommitted() == 0);
+  CHECK(w.replica(1).rows.rows() == 0);
 }
