@@ -1,6 +1,7 @@
 // Another definition for a table: at once if no row is concerned, else as a job. docs/SCHEMA.md explains its phases.
 #include "base/probe.h"
 #include "meta/apply_rules.h"
+#include "meta/table_walk.h"
 
 namespace ndb::meta::rules {
 namespace {
@@ -277,13 +278,13 @@ void repeat_alterations(Change& change) {
 CommandResult follow_groups(Change& change, const StartReorg& x) {
   CommandResult result = nothing_to_do({});
   const Tables tables = change.c.tables;
-  for (const auto& [id, t] : tables) {
-    const auto named = [&name = t->name](const std::string& other) { return same_name(name, other); };
-    if (!t->fully_replicated || !(x.tables.empty() || std::ranges::any_of(x.tables, named))) continue;
+  walk_tables(tables, [&](const Table& t) {
+    const auto named = [&](const std::string& other) { return same_name(t.name, other); };
+    if (!t.fully_replicated || !(x.tables.empty() || std::ranges::any_of(x.tables, named))) return;
     const bool strict = change.c.feature_level >= kLevelWithStrictJobs;
-    CommandResult one = try_to_redefine(change, {*t, 0, x.now_s, 0}, strict ? x.drain : std::vector<GroupId>());
+    CommandResult one = try_to_redefine(change, {t, 0, x.now_s, 0}, strict ? x.drain : std::vector<GroupId>());
     if (!one.ids.empty() || (strict && one.changed && !result.changed)) result = std::move(one);
-  }
+  });
   return result;
 }
 

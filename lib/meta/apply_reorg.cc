@@ -123,6 +123,7 @@ CommandResult start_moves(Change& change, const StartReorg& x) {
   auto tables = tables_to_move(c, x.tables, x.drain);
   if (!tables) return refuse(tables.failure());
   std::vector<TableId> ids;
+  ids.reserve(tables->size());
   for (const Table* t : *tables) ids.push_back(t->id);
   if (ids.empty()) {
     return nothing_to_do(x.tables.size() == 1 ? fmt::format("table \"{}\" uses all node groups as asked already",

@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "meta/listed.h"
+#include "meta/table_walk.h"
 
 namespace ndb::meta {
 
@@ -199,7 +200,8 @@ Result<std::vector<const Table*>> tables_to_move(const Catalog& c, const std::ve
     if (t->distribution.phase != Phase::none || !lies || unsettled) tables.push_back(t);
   };
   if (names.empty()) {
-    for (const auto& [id, t] : c.tables) add(t.get());
+    tables.reserve(c.tables.size());
+    walk_tables(c.tables, [&](const Table& t) { add(&t); });
     return tables;
   }
   std::set<TableId> known;

@@ -11,6 +11,7 @@
 #include <memory>
 
 #include "base/check.h"
+#include "base/prefetch.h"
 #include "env/limits.h"
 
 namespace ndb::store {
@@ -39,6 +40,9 @@ class BucketSums {
     const Chunk& c = chunks_[bucket / 64];
     const std::uint64_t bit = std::uint64_t{1} << (bucket % 64);
     return c.present & bit ? c.sums[index(c, bucket)] : BucketSum{};
+  }
+  void prefetch(std::uint16_t bucket) const {
+    if (chunks_) prefetch_line(chunks_[bucket / 64].sums.get() + index(chunks_[bucket / 64], bucket));
   }
   void clear() {
     chunks_.reset();

@@ -40,6 +40,7 @@ class Fragment {
 
   // ---- reading
   void prefetch(std::uint64_t hash) const noexcept { index_.prefetch(meta::index_hash(hash)); }
+  void prefetch_sum(std::uint64_t hash) const { sums_.prefetch(meta::bucket_of(hash)); }  // before a commit
   // Once the index line is cached: prefetches the row that probably matches.
   void prefetch_row(std::uint64_t hash) const noexcept {
     RowRef r = index_.candidate(meta::index_hash(hash));

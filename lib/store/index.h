@@ -26,6 +26,7 @@
 #include <vector>
 
 #include "base/check.h"
+#include "base/prefetch.h"
 #include "store/slab.h"
 
 #if defined(__SSE2__)
@@ -69,7 +70,7 @@ class HashIndex {
   HashIndex(const HashIndex&) = delete;
   HashIndex& operator=(const HashIndex&) = delete;
 
-  void prefetch(std::uint32_t h) const noexcept { __builtin_prefetch(&home_of(h)); }
+  void prefetch(std::uint32_t h) const noexcept { prefetch_line(&home_of(h)); }
   // The first entry with this hash (a wrong one at most once in 2^32 / entries), without comparing keys.
   RowRef candidate(std::uint32_t h) const noexcept {
     return find(h, [](RowRef) { return true; });

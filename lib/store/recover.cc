@@ -305,6 +305,10 @@ Recovery::State Recovery::replay(std::size_t bytes_max) {
     block_rest_ = rest;
   }
   if (!block_rest_.empty() || redo_->position() < report_.end) return State::working;
+  for (; !contained_.empty(); contained_.erase(contained_.begin())) {  // thousands are too many for a destructor
+    if (step_full()) return State::working;
+    work::add(2);
+  }
   phase_ = Phase::ended;
   return State::done;
 }

@@ -22,6 +22,7 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
+#include "base/prefetch.h"
 #include "store/memory.h"
 
 namespace ndb::store {
@@ -109,8 +110,8 @@ class Slab {
   Row* at(RowRef ref) const noexcept { return reinterpret_cast<Row*>(address(ref >> kSlotBits, ref & kSlotMask)); }
   void prefetch(RowRef ref) const noexcept {
     const char* p = address(ref >> kSlotBits, ref & kSlotMask);
-    __builtin_prefetch(p);
-    __builtin_prefetch(p + 63);
+    prefetch_line(p);
+    prefetch_line(p + 63);
   }
   RowRef ref_of(const void* slot) const noexcept;
   // The actual size of the slot.

@@ -4,6 +4,7 @@
 #include <cstring>
 
 #include "base/check.h"
+#include "base/prefetch.h"
 #include "base/work.h"
 
 namespace ndb::store {
@@ -33,7 +34,7 @@ unsigned Tree::count_before(const Node* n, const Target& t) const {
   const auto below = [](const E& x, std::uint64_t head) { return x.head() < head; };
   const E* const end = e + n->count;
   constexpr unsigned kPerCacheLine = 64 / sizeof(E);
-  for (unsigned i = 0; n->level == 0 && i < n->count; i += kPerCacheLine) __builtin_prefetch(e + i);  // leaves are cold
+  for (unsigned i = 0; n->level == 0 && i < n->count; i += kPerCacheLine) prefetch_line(e + i);  // leaves are cold
   const E* low = e;
   for (std::size_t left = n->count; left > 0; left /= 2) {  // std::lower_bound without a branch
     low += std::size_t{below(low[left / 2], t.head)} * (left - left / 2);

@@ -222,11 +222,14 @@ bool Coordinator::decided_upto(Epoch e) {
            (r.role == Role::primary && r.decided.any([&](const Decided& d) { return d.epoch <= e; }));
   };
   bool open = false;
+  std::uint32_t settled = 0;  // after a takeover there are thousands
   deciders_.keep_if([&](const Replica& r) {
-    if (open) return true;  // there may be thousands
-    open = unconfirmed(r);
-    return open || (r.role == Role::primary && !r.decided.empty());
+    open = open || settled == 4 * context_.tables_at_once || unconfirmed(r);
+    if (open || (r.role == Role::primary && !r.decided.empty())) return true;
+    settled++;
+    return false;
   });
+  if (settled == 4 * context_.tables_at_once) context_.continue_soon();
   return !open;
 }
 

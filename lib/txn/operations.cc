@@ -285,6 +285,9 @@ bool Operations::apply(std::uint32_t id, Sequence sequence, Slice slice) {
   Branch& branch = branches_[id];
   store::Fragment& rows = branch.replica->rows;
   return release_rows(branch, slice, [&](Touched& t) {
+    constexpr std::size_t kAhead = 4;
+    if (branch.released + kAhead < branch.touched.size())
+      rows.prefetch_sum(branch.touched[branch.released + kAhead].hash);
     store::RowRef ref = t.row;
     if (t.removed) {
       locks_.release(id, t, true);

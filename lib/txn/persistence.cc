@@ -192,7 +192,7 @@ void Persistence::end_recovery() {
 
 // True: all are logged.
 bool Persistence::log_new_replicas() {
-  for (std::uint32_t n = 0; unlogged_ && n < 2 * context_.tables_at_once; n++) {
+  for (std::uint32_t n = 0; unlogged_ && n < context_.tables_at_once; n++) {
     Replica* r = replicas_.next(&*unlogged_);
     if (r == nullptr) unlogged_.reset();
     if (r != nullptr && !r->logged) log_created(*r);

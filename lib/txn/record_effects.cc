@@ -43,20 +43,27 @@ bool RecordEffects::show(Replica& r, Sequence sequence, const RecordHead& head, 
 
 // arrived: the rows come from another fragment; a transaction here may hold their keys.
 bool RecordEffects::apply_changes(Replica& r, Bytes changes, Sequence sequence, bool arrived, Slice slice) {
-  constexpr int kChangesAhead = 8;  // whose index slots are prefetched
+  constexpr int kChangesAhead = 16;  // whose index slots are prefetched
   ChangeView c;
   store::KeyBuffer buffer;
   Bytes rest = changes.substr(std::exchange(r.shown_bytes, 0));
   Bytes ahead = rest;
   ChangeView a;
-  for (int i = 0; i < kChangesAhead && next_change(ahead, &a); i++) r.rows.prefetch(a.head.hash);
+  const auto fetch_next = [&] {
+    if (!next_change(ahead, &a)) return false;
+    r.rows.prefetch(a.head.hash);
+    r.rows.prefetch_sum(a.head.hash);
+    return true;
+  };
+  for (int i = 0; i < kChangesAhead && fetch_next(); i++) {
+  }
   for (std::size_t left = rest.size(); next_change(rest, &c); left = rest.size()) {
     if (slice.over()) {
       NDB_PROBE("txn.record_goes_on_later");
       r.shown_bytes = changes.size() - left;
       return false;
     }
-    if (next_change(ahead, &a)) r.rows.prefetch(a.head.hash);
+    fetch_next();
     if (c.head.kind == ChangeKind::put) {
       const Bytes key = r.table.shape.key_of(c.image, buffer);
       if (arrived && participant_.put_under_writer(r, c, key, sequence)) continue;

@@ -447,21 +447,32 @@ void Replication::continue_resuming() {
 // ---- epochs
 
 void Replication::mark_epoch() {
-  while (Replica* r = unmarked_.take()) {
-    if (!r->is_primary()) continue;
-    r->mark = r->appended;
-    marked_.add(*r);
-  }
+  to_mark_ = unmarked_.size();
+  mark_some();
   flush();
   tell_committed();
 }
 
+// After a change of view, all streams have to be marked. A late mark only includes more records.
+void Replication::mark_some() {
+  for (std::uint32_t n = 4 * context_.tables_at_once; to_mark_ > 0 && n > 0; to_mark_--, n--) {
+    Replica* r = unmarked_.take();
+    if (r == nullptr || !r->is_primary()) continue;
+    r->mark = r->appended;
+    marked_.add(*r);
+  }
+}
+
 bool Replication::marks_visible() {
-  return !marked_.drop_until([](const Replica& r) {
+  mark_some();
+  std::uint32_t left = 4 * context_.tables_at_once;
+  const bool open = marked_.drop_until([&](const Replica& r) {
     const bool behind = std::any_of(r.remotes.begin(), r.remotes.end(),
                                     [&](const RemoteReplica& p) { return p.counts && p.visible < r.mark; });
-    return r.is_primary() && (behind || r.committed < r.mark);
+    return --left == 0 || (r.is_primary() && (behind || r.committed < r.mark));
   });
+  if (left == 0 || to_mark_ > 0) context_.continue_soon();
+  return !open && to_mark_ == 0;
 }
 
 }  // namespace ndb::txn

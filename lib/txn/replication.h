@@ -95,6 +95,7 @@ class Replication {
   void advance(Replica& r);
   void commit_to(Replica& r, Sequence upto);
   bool commit_next(Replica& r, std::optional<Slice> slice);
+  void mark_some();
   void cut(Replica& r, Sequence first);
   void send_stream(Replica& r, RemoteReplica& p);
   void tell_committed();
@@ -113,6 +114,7 @@ class Replication {
   ReplicaList late_{&Replica::late};             // more records are committed than were applied
   ReplicaList unmarked_{&Replica::since_mark};   // written to since the last mark
   ReplicaList marked_{&Replica::mark_open};      // the mark is not known to be visible everywhere
+  std::size_t to_mark_ = 0;                      // the first of unmarked_, for the epoch that closes
   Time tell_commits_at_ = kNever;
   std::map<NodeId, FragmentRef> resuming_;                   // by primary: the next replica to look at
   std::vector<std::pair<NodeId, StreamAck>> early_resumes_;  // of views that this node does not know yet

@@ -5,7 +5,7 @@
 namespace ndb::txn {
 
 namespace {
-constexpr std::uint64_t kReplicaUnits = 8;  // of work, to empty a replica, to set its state, or to find it cold
+constexpr std::uint64_t kRestoreUnits = 8;  // of work, to empty a replica, to set its state, or to find it cold
 
 Failure too_little_memory() {
   return {Error::memory_full, "DataMemory is too small for the rows of this node; raise it"};
@@ -27,13 +27,13 @@ void RowRestorer::reset() {
 }
 
 Failure RowRestorer::created(const FragmentRef& ref) {
-  work::add(kReplicaUnits);
+  work::add(kRestoreUnits);
   if (Replica* r = replicas_.find(ref)) empty(*r, true);
   return {};
 }
 
 Failure RowRestorer::dropped(const FragmentRef& ref) {
-  work::add(kReplicaUnits);
+  work::add(kRestoreUnits);
   if (Replica* r = replicas_.find(ref)) empty(*r, false);
   return {};
 }
@@ -41,7 +41,7 @@ Failure RowRestorer::dropped(const FragmentRef& ref) {
 Failure RowRestorer::fragment(const store::CheckpointFragment& f, Bytes state) {
   Replica* r = replicas_.find(f.ref);
   if (r == nullptr) return {};
-  work::add(kReplicaUnits);
+  work::add(kRestoreUnits);
   Reader in(state);
   if (!decode_state(*r, in)) return {Error::bad_message, "the state of a fragment in a checkpoint is damaged"};
   r->logged = true;
@@ -50,7 +50,7 @@ Failure RowRestorer::fragment(const store::CheckpointFragment& f, Bytes state) {
 
 Failure RowRestorer::state(const FragmentRef& ref, Bytes state) {
   Replica* r = replicas_.find(ref);
-  work::add(kReplicaUnits);
+  work::add(kRestoreUnits);
   Reader in(state);
   if (r == nullptr || decode_state(*r, in)) return {};
   return {Error::bad_message, "the state of a fragment in the redo log is damaged"};
@@ -70,7 +70,7 @@ Failure RowRestorer::apply(const FragmentRef& ref, Sequence sequence, Epoch, Byt
   unfinished_ = false;
   Replica* r = replicas_.find(ref);
   if (r == nullptr) return {};
-  work::add(kReplicaUnits);
+  work::add(kRestoreUnits);
   RecordHead head;
   Bytes body;
   if (!next_record(record, &head, &body)) return {Error::bad_message, "a record of the redo log is damaged"};

@@ -58,7 +58,7 @@ void Takeover::settle_some() {
 }
 
 namespace {
-constexpr std::uint64_t kRoleUnits = 16;  // of work
+constexpr std::uint64_t kRoleUnits = 32;  // of work
 
 // The view in which the running reorganisation made the fragment; 0 = it is older. When a job is rolled back,
 // the next one may reuse its fragment numbers, and a node may learn of both at once. The view tells such fragments
@@ -141,7 +141,7 @@ void Takeover::become_primary(Replica& r) {
     r.takeover_view = r.group_view;
     r.mark = std::min(r.mark, r.appended);
   }
-  coordinator_.watch_decisions(r);
+  if (r.role == Role::takeover || !r.decided.empty()) coordinator_.watch_decisions(r);
   replication_.lead(r, context_.catalog->backups(r.group, r.ref.fragment));
 }
 
