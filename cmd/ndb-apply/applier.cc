@@ -1,5 +1,8 @@
 #include "applier.h"
 
+#include <fmt/format.h>
+
+#include <set>
 #include <unordered_set>
 #include <utility>
 
@@ -113,6 +116,9 @@ Failure Applier::define(const Line& line) {
   const auto place = [&](const meta::Column& c) { return target.table().column(c.name); };
   if (!resolves_conflicts_ && !std::ranges::is_sorted(parsed->table.columns, {}, place)) return other_order(name);
   if (const client::Table& t = target.table(); t.definition().side != 0) {
+    if (resolves_conflicts_ && !targets_.contains(name + std::string(meta::kSideSuffix)))
+      tool_.note(
+          fmt::format("warning: table '{}' has AUTO_INCREMENT or long values; write to it in one cluster only", name));
     if (Failure f = targets_[name + std::string(meta::kSideSuffix)].use(t.side())) return f;
   }
   return known ? Failure{} : record_tables({{name, line.id}}, false);
@@ -217,6 +223,13 @@ Failure Applier::commit() {
     const Failure f = cluster_.run([&](client::Transaction& x) { return transact(x, rest.first(n), then); }, kPatience);
     if (f.error == Error::txn_too_large && n > 1) {
       most = n / 2;
+    } else if (f.error == Error::unique_violation) {
+      std::set<std::string> tables;
+      for (const Write& w : rest.first(n)) {
+        if (!w.row->target->table().unique().empty()) tables.insert(w.row->target->table().definition().name);
+      }
+      return {f.error, fmt::format("{}; look in {} for a value that the source has written in epochs {} to {}",
+                                   f.sentence(), fmt::join(tables, ", "), position_.number + 1, read_.number)};
     } else if (f) {
       return f;
     } else {

@@ -180,6 +180,8 @@ Failure Importer::import_file(int fd, const std::string& name) {
     if (*state == Input::State::record) {
       f = first && record.names.empty() ? take_first(record, file) : take_record(record, file);
     } else if (*state == Input::State::damaged) {
+      if (first && o_.header && o_.columns.empty())
+        return {Error::bad_message, fmt::format("the header of '{}' is damaged: {}", file, input.problem())};
       counts_.read++;
       f = reject({&file, record.line, record.raw}, input.problem());
     } else if (*state == Input::State::broken) {

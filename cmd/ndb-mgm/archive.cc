@@ -57,9 +57,9 @@ bool last_segment_is_locked(const std::string& directory, const std::string& pas
   return feed::PartReader(part).open(passphrases).error == Error::bad_definition;
 }
 
-Failure of_another_cluster(const ArchiveOptions& o) {
+Failure of_another_cluster(const std::string& directory) {
   return {Error::wrong_cluster,
-          "'" + in_archive(o.directory) + "' is the archive of another cluster; give this one another directory"};
+          "'" + in_archive(directory) + "' is the archive of another cluster; give this one another directory"};
 }
 
 // Whether a cluster answers that is not the one of the archive.
@@ -78,7 +78,7 @@ class Archiver {
     const auto cluster = connect_cluster(tool_.connectstring);
     if (!cluster) return cluster.failure();
     const std::uint64_t id = (*cluster)->catalog()->cluster_id;
-    if (position_.head.cluster != 0 && position_.head.cluster != id) return of_another_cluster(options_);
+    if (position_.head.cluster != 0 && position_.head.cluster != id) return of_another_cluster(options_.directory);
     while (true) {
       position_.head.cluster = id;
       const Failure failure = follow(**cluster);
@@ -111,7 +111,7 @@ class Archiver {
       const auto batch = feed.next(100 * kMillisecond);
       if (!batch) return batch.failure();
       const bool silent = *batch == nullptr && cluster.now() > heard + kSilence;
-      if (silent && cluster_replaced(tool_, position_)) return of_another_cluster(options_);
+      if (silent && cluster_replaced(tool_, position_)) return of_another_cluster(options_.directory);
       if (silent || *batch != nullptr) heard = cluster.now();
       if (*batch != nullptr) add(**batch);
       if (!unwritten_ || (cluster.now() < next_flush && segment_.plain_bytes() < kSegmentBytesMax)) continue;
@@ -195,8 +195,7 @@ std::uint64_t lag_of_archive(const std::string& directory) {
 
 int start_archive(Tool& tool, const ArchiveOptions& options) {
   if (os::lock_holder(pid_file(options))) {
-    if (ArchivePosition p; !p.read(in_archive(options.directory)) && cluster_replaced(tool, p))
-      return tool.fail(of_another_cluster(options));
+    if (Failure f = check_owner_of_archive(tool, options.directory)) return tool.fail(f);
     if (!options.seal.recipient.empty() && !segments_in(options.directory).empty() &&
         !last_segment_is_locked(options.directory, ""))
       tool.note("warning: the last file of the archive is not encrypted; if it runs without --encrypt, stop it first");
@@ -257,6 +256,11 @@ int show_archive(Tool& tool, const ArchiveOptions& options) {
                                     : gap    ? "the archive has a gap since the last backup; make a new backup"
                                              : "the archive is running");
   return status == kExitDone && (!running || stuck || gap) ? kExitDegraded : status;
+}
+
+Failure check_owner_of_archive(const Tool& tool, const std::string& directory) {
+  ArchivePosition p;
+  return !p.read(in_archive(directory)) && cluster_replaced(tool, p) ? of_another_cluster(directory) : Failure{};
 }
 
 Failure prune_archive(const std::string& directory, Epoch oldest_backup) {

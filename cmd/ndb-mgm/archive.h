@@ -21,6 +21,7 @@ std::uint64_t lag_of_archive(const std::string& directory);  // the seconds that
 int start_archive(Tool& tool, const ArchiveOptions& options);
 int stop_archive(Tool& tool, const ArchiveOptions& options);
 int show_archive(Tool& tool, const ArchiveOptions& options);
+Failure check_owner_of_archive(const Tool& tool, const std::string& directory);  // wrong_cluster: it is another one
 // Removes the segments that end before this epoch.
 Failure prune_archive(const std::string& directory, Epoch oldest_backup);
 

@@ -407,6 +407,8 @@ struct BackupCommand final : Command {
     auto all = read(tool);  // the newest first
     if (!all) return tool.fail(all.failure());
     if (!directory.empty()) directory = std::filesystem::absolute(directory);
+    const bool archived = !directory.empty() && has_archive(directory);
+    if (Failure f = archived ? check_owner_of_archive(tool, directory) : Failure{}) return tool.fail(f);
     std::uint64_t kept = 0;
     std::map<std::filesystem::path, std::map<decltype(BackupRow::tables), std::uint64_t>> by_place;
     const auto place = [](const std::string& d) { return (std::filesystem::path(d) / "").lexically_normal(); };
@@ -437,7 +439,6 @@ struct BackupCommand final : Command {
       if (!r) return refuse(tool, r.failure());
       gone.push_back(b.id);
     }
-    const bool archived = !directory.empty() && has_archive(directory);
     const std::uint64_t unlisted = archived ? unlisted_backup(*all) : 0;
     if (unlisted != 0) {
       tool.note(

@@ -13,7 +13,6 @@
 #include "cli/exit.h"
 #include "cli/signals.h"
 #include "cli/version.h"
-#include "cli/version.h"
 #include "cli/words.h"
 #include "config/image.h"
 #include "mgmt/report.h"
@@ -29,6 +28,7 @@
 #include "os/rotating_log.h"
 #include "os/sqlite_log_read.h"
 #include "os/sqlite_log_store.h"
+#include "os/step_watch.h"
 #include "plan.h"
 
 namespace {
@@ -291,6 +291,7 @@ void secure(const Options& o, Plan* p) {
 }
 
 int run(Options o, char** argv) {
+  os::tune_allocator();
   if (o.skip_config_file) o.config_file.clear();
   Plan p = make_plan(o);
   if (p.running) return answer_running(o, p);

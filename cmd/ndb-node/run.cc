@@ -3,7 +3,6 @@
 //
 // Checks everything that may be refused before it creates or removes anything: the configuration, the directory, the
 // port, the lock, the owner of existing files.
-#include <malloc.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -29,6 +28,7 @@
 #include "os/real_time.h"
 #include "os/sqlite_log_read.h"
 #include "os/sqlite_log_store.h"
+#include "os/step_watch.h"
 #include "os/io_thread.h"
 #include "program.h"
 #include "os/resolver.h"
@@ -159,8 +159,8 @@ void keep_layout_of_files(const std::string& dir, NodeId id, Settings* s) {
   const auto state = os::read_log_file(dir + "/" + os::kMetaFileName);
   const auto catalog = state ? log::look_at(*state).expected : nullptr;
   const meta::Node* self = catalog ? catalog->node(id) : nullptr;
-  if (self == nullptr || self->generation == 0) return;
-  s->generation = self->generation;
+  if (s->generation <= 1) return;  // the configuration has never changed
+  s->generation = self != nullptr && self->generation != 0 ? self->generation : s->generation - 1;
   s->thread_config.clear();
   s->execution_threads = 2 * workers;
   s->redo_file_bytes = layout.file_bytes;
@@ -373,9 +373,7 @@ int complain(const std::string& sentence, int status) { return complain(Failure{
 std::string file_system_of(const std::string& data_dir, NodeId id) { return fmt::format("{}/ndb_{}_fs", data_dir, id); }
 
 int run(const Options& o, int argc, char** argv) {
-  // Left to itself, glibc raises this threshold to 32 MiB, and then copies large buffers when they grow (I11).
-  ::mallopt(M_MMAP_THRESHOLD, 2 << 20);
-  ::mallopt(M_TRIM_THRESHOLD, 16 << 20);
+  os::tune_allocator();
   auto servers = cli::find_connectstring(o.connectstring);
   if (!servers.ok()) return complain(servers.failure(), 2);
   const NodeId id = o.node_id != 0 ? static_cast<NodeId>(o.node_id) : servers->node_id;

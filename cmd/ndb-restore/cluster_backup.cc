@@ -207,7 +207,8 @@ bool ClusterBackup::hold(const meta::Table& table, const store::RowShape& shape,
 }
 
 // Raises the table's AUTO_INCREMENT counter to that of the backup, and finds the rows that hold long values.
-Failure ClusterBackup::prepare_existing(const std::string& name, std::uint64_t counter, Holders* holders) {
+// Returns its definition.
+Result<meta::Table> ClusterBackup::prepare_existing(const std::string& name, std::uint64_t counter, Holders* holders) {
   const auto cluster = cli::connect_cluster(tool_.connectstring);
   const auto table = cluster ? (*cluster)->table(name) : cluster.failure();
   if (!table) return table.failure();
@@ -215,9 +216,31 @@ Failure ClusterBackup::prepare_existing(const std::string& name, std::uint64_t c
   auto scan = (*cluster)->scan(*table);
   for (Bytes image;;) {
     const auto more = scan ? scan->next(&image) : scan.failure();
-    if (!more || !*more) return more.failure();
+    if (!more) return more.failure();
+    if (!*more) return table->definition();
     hold(table->definition(), table->shape(), image, holders);
   }
+}
+
+// Adds the long values that only those columns of a table refer to which are not long any more, or gone.
+Failure ClusterBackup::find_excluded(TableId id, const meta::Table& now, std::set<std::uint64_t>* values) {
+  const meta::Table& then = reader_.tables().at(id);
+  std::vector<std::uint16_t> excluded, kept;
+  for (std::uint16_t c = 0; c < then.columns.size(); c++) {
+    if (!is_long(then.columns[c].type)) continue;
+    const int place = now.column(then.columns[c].name);
+    (place >= 0 && is_long(now.columns[static_cast<std::size_t>(place)].type) ? kept : excluded).push_back(c);
+  }
+  if (excluded.empty()) return {};
+  const store::RowShape shape = *store::RowShape::make(then);
+  return reader_.each_row(id, [&](Bytes image) {
+    for (const std::uint16_t c : excluded) {
+      const store::Value v = shape.get(image, c);
+      const auto shares = [&](std::uint16_t other) { return shape.stored(image, other) == v.bytes; };
+      if (v.reference && std::ranges::none_of(kept, shares)) values->insert(store::LongValue::of(v.bytes)->id);
+    }
+    return Failure{};
+  });
 }
 
 namespace {
@@ -279,8 +302,7 @@ Failure ClusterBackup::write_table(std::uint32_t id, Restored& r) {
   Holders holders;
   // A table keeps its side table when it loses the last column that needs one.
   const bool side = then.has_long_values() || std::ranges::any_of(then.columns, &meta::Column::auto_increment);
-  if (Failure f = side && reader_.tables().contains(then.side) ? write_side(then.side, r, &holders) : Failure{})
-    return f;
+  if (Failure f = side && reader_.tables().contains(then.side) ? write_side(id, r, &holders) : Failure{}) return f;
   if (Failure f = open_loader(r, true)) return f;
   const meta::Table& now = *loader_->table();
   const bool same = then.columns == now.columns && then.primary_key == now.primary_key && then.added == now.added;
@@ -317,7 +339,8 @@ Failure ClusterBackup::write_table(std::uint32_t id, Restored& r) {
 
 // Parts keep their ids, so references stay valid. Values that no row had taken are left out, unless a feed may bring
 // their rows.
-Failure ClusterBackup::write_side(TableId side, const Restored& owner, Holders* holders) {
+Failure ClusterBackup::write_side(TableId id, const Restored& owner, Holders* holders) {
+  const TableId side = reader_.tables().at(id).side;
   const store::RowShape shape = *store::RowShape::make(meta::side_table({}));
   std::set<std::uint64_t> left_out;
   std::uint64_t counter = 0;
@@ -328,7 +351,11 @@ Failure ClusterBackup::write_side(TableId side, const Restored& owner, Holders* 
     if (value != 0 && shape.get(image, 1).u == 0 && !options_.restore_epoch) left_out.insert(value);
     return Failure{};
   });
-  if (!f && !owner.created) f = prepare_existing(owner.name, counter, holders);
+  if (!f && !owner.created) {
+    const auto now = prepare_existing(owner.name, counter, holders);
+    if (!now || !now->has_long_values()) return now.failure();
+    f = find_excluded(id, *now, &left_out);
+  }
   Restored parts;
   parts.name = owner.name + std::string(meta::kSideSuffix);
   const auto load = [&](Bytes image) {

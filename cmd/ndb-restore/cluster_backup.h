@@ -25,9 +25,10 @@ class ClusterBackup final : public Restoration {
   Failure write_table(std::uint32_t id, Restored& r);
   using Holders = std::map<std::uint64_t, std::string>;  // id of a long value -> key of its row
   static bool hold(const meta::Table& table, const store::RowShape& shape, Bytes image, Holders* holders);
-  Failure prepare_existing(const std::string& name, std::uint64_t counter, Holders* holders);
+  Result<meta::Table> prepare_existing(const std::string& name, std::uint64_t counter, Holders* holders);
+  Failure find_excluded(TableId id, const meta::Table& now, std::set<std::uint64_t>* values);
   Failure write_rows(Restored& r, const std::vector<std::string>& images);
-  Failure write_side(TableId side, const Restored& owner, Holders* holders);
+  Failure write_side(TableId id, const Restored& owner, Holders* holders);
 
   std::vector<FilePart> files_;
   feed::BackupReader reader_;

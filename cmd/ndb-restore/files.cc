@@ -1,6 +1,7 @@
 #include "files.h"
 
 #include <fcntl.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -101,6 +102,11 @@ Result<Bytes> FilePart::read(std::uint64_t offset, std::size_t n) {
 }
 
 Result<std::vector<FilePart>> find_parts(const std::string& path) {
+  // A month of backups has thousands of parts, and each stays open.
+  if (rlimit files{}; ::getrlimit(RLIMIT_NOFILE, &files) == 0) {
+    files.rlim_cur = files.rlim_max;
+    (void)::setrlimit(RLIMIT_NOFILE, &files);
+  }
   std::vector<FilePart> parts;
   if (Failure f = os::is_directory(path) ? find_in(path, 0, &parts) : find_in_tar(path, &parts)) return f;
   return parts;

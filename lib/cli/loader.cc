@@ -344,6 +344,16 @@ Failure Loader::judge(Group& g, const client::RequestResult& r, std::vector<Row>
   return first;
 }
 
+namespace {
+// A row that is older than a column lacks it, so its bytes differ from those of an equal new one.
+bool same_values(const store::RowShape& shape, Bytes a, Bytes b) {
+  for (std::uint16_t c = 0; c < shape.columns(); c++) {
+    if (shape.is_null(a, c) != shape.is_null(b, c) || shape.stored(a, c) != shape.stored(b, c)) return false;
+  }
+  return true;
+}
+}  // namespace
+
 // False: the row is sent again, perhaps to be compared.
 bool Loader::decide(Group& g, Row& row, Error* e, Bytes image, LoadResult* load_result) {
   const Error compared = std::exchange(row.compare, Error::ok);
@@ -359,7 +369,7 @@ bool Loader::decide(Group& g, Row& row, Error* e, Bytes image, LoadResult* load_
     return row.compare == Error::ok;
   }
   if (*e == Error::ok) {
-    const bool same = image == g.image(row);
+    const bool same = image == g.image(row) || (table_->added != 0 && same_values(shape_, image, g.image(row)));
     if (o_.replace && !row.numbered && !same) {
       *e = compared;
       return compared == Error::unique_violation;

@@ -275,16 +275,24 @@ Result<std::uint64_t> SideTable::after_rows(std::uint16_t column) {
   }
 }
 
-// A client's blocks grow with the numbers that it has used, so it wastes at most an eighth.
+// A client's blocks grow with the numbers that it has used or skipped, so it wastes at most an eighth.
 Failure SideTable::number(std::uint16_t column, Value* value) {
+  const auto fits = [&](const Value& v) {
+    Writer unused;
+    return v.i > 0 && table_.shape().encode_patch(column, v, unused) == Error::ok;
+  };
   const bool given = !value->is_null();
-  if (Writer unused; given && (value->i <= 0 || table_.shape().encode_patch(column, *value, unused) != Error::ok))
-    return {};
+  if (given && !fits(*value)) return {};
   const std::lock_guard lock(cluster_.core_->numbers_mutex);
   detail::Numbers& n = cluster_.core_->numbers[table_.side().id()];
   if (given && value->u < n.next) return {};
-  if (const std::uint64_t wanted = given ? value->u : n.next; wanted >= n.end) {
-    const std::uint64_t count = std::clamp<std::uint64_t>(n.used / 8, 1, kNumbersTogetherMax);
+  const std::uint64_t wanted = given ? value->u : n.next, skips = n.used == 0 ? 0 : wanted - n.next;
+  if (wanted >= n.end) {
+    std::uint64_t count = std::clamp<std::uint64_t>(n.used / 8, 1, kNumbersTogetherMax);
+    std::uint64_t gaps =
+        given && count > 1 ? n.skipped / 8 : 0;  // or each row of a sparse import would wait for the disk
+    while (gaps > 0 && !fits(Value::of_uint(wanted + 2 * gaps))) gaps /= 2;
+    count += gaps;
     const auto first = reserve(column, given ? wanted : 0, count);
     if (!first) return first.failure();
     n.next = n.end = *first;
@@ -294,6 +302,7 @@ Failure SideTable::number(std::uint16_t column, Value* value) {
   if (!given) *value = Value::of_uint(n.next);
   n.next = value->u + 1;
   n.used++;
+  n.skipped += skips;
   return {};
 }
 

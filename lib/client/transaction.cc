@@ -173,7 +173,7 @@ Result<bool> Transaction::outcome() {
   const detail::Answer a = answer_to([&](ClientMachine& m) { m.ask_again(handle_); });
   if (a.state == wire::TxnState::unknown) return Failure{Error::outcome_unknown, {}};
   abort();  // gives the slot back
-  if (a.state == wire::TxnState::committed) failure_ = {};
+  failure_ = {a.state == wire::TxnState::committed ? Error::ok : Error::node_failure, {}};
   return a.state == wire::TxnState::committed;
 }
 

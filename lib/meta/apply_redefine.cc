@@ -1,7 +1,6 @@
 // Another definition for a table: at once if no row is concerned, else as a job. docs/SCHEMA.md explains its phases.
 #include "base/probe.h"
 #include "meta/apply_rules.h"
-#include "meta/table_walk.h"
 
 namespace ndb::meta::rules {
 namespace {
@@ -278,13 +277,15 @@ void repeat_alterations(Change& change) {
 CommandResult follow_groups(Change& change, const StartReorg& x) {
   CommandResult result = nothing_to_do({});
   const Tables tables = change.c.tables;
-  walk_tables(tables, [&](const Table& t) {
+  for (const auto& [id, outline] : tables.outlines()) {
+    if (!outline.fully_replicated) continue;
+    const Table& t = *tables.at(id);
     const auto named = [&](const std::string& other) { return same_name(t.name, other); };
-    if (!t.fully_replicated || !(x.tables.empty() || std::ranges::any_of(x.tables, named))) return;
+    if (!x.tables.empty() && std::ranges::none_of(x.tables, named)) continue;
     const bool strict = change.c.feature_level >= kLevelWithStrictJobs;
     CommandResult one = try_to_redefine(change, {t, 0, x.now_s, 0}, strict ? x.drain : std::vector<GroupId>());
     if (!one.ids.empty() || (strict && one.changed && !result.changed)) result = std::move(one);
-  });
+  }
   return result;
 }
 

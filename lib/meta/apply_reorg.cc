@@ -106,14 +106,14 @@ void begin(Change& change, Job* j, std::vector<Table> lot) {
 }
 
 // An active job that already moves all of these tables as requested; nullptr: none.
-const Job* job_that_does(const Catalog& c, const std::vector<TableId>& ids, const std::vector<GroupId>& drain) {
+const Job* job_that_does(const Catalog& c, std::vector<TableId> ids, const std::vector<GroupId>& drain) {
+  if (!std::ranges::is_sorted(ids)) std::ranges::sort(ids);
   for (const auto& [id, j] : c.jobs) {
     if (!j.active() || j.error != Error::ok || j.drain != drain) continue;
     std::vector<TableId> its = j.tables;
     for (std::size_t i = 0; i < j.queue.size(); i++) its.push_back(j.queue[i]);
-    std::sort(its.begin(), its.end());
-    if (std::all_of(ids.begin(), ids.end(), [&](TableId t) { return std::binary_search(its.begin(), its.end(), t); }))
-      return &j;
+    if (!std::ranges::is_sorted(its)) std::ranges::sort(its);
+    if (std::ranges::includes(its, ids)) return &j;
   }
   return nullptr;
 }
@@ -122,9 +122,7 @@ CommandResult start_moves(Change& change, const StartReorg& x) {
   Catalog& c = change.c;
   auto tables = tables_to_move(c, x.tables, x.drain);
   if (!tables) return refuse(tables.failure());
-  std::vector<TableId> ids;
-  ids.reserve(tables->size());
-  for (const Table* t : *tables) ids.push_back(t->id);
+  std::vector<TableId> ids = std::move(*tables);
   if (ids.empty()) {
     return nothing_to_do(x.tables.size() == 1 ? fmt::format("table \"{}\" uses all node groups as asked already",
                                                             c.table(x.tables[0])->name)

@@ -5,7 +5,6 @@
 
 #include "base/text.h"
 #include "meta/listed.h"
-#include "meta/table_walk.h"
 
 namespace ndb::meta {
 
@@ -180,12 +179,12 @@ bool lies_as_asked(const Catalog& c, const std::vector<GroupId>& groups, const s
 
 }  // namespace
 
-Result<std::vector<const Table*>> tables_to_move(const Catalog& c, const std::vector<std::string>& names,
-                                                 const std::vector<GroupId>& drain) {
+Result<std::vector<TableId>> tables_to_move(const Catalog& c, const std::vector<std::string>& names,
+                                            const std::vector<GroupId>& drain) {
   for (const GroupId g : drain) {
     if (c.group(g) == nullptr) return Failure{Error::no_such_group, fmt::format("no such node group: {}", g)};
   }
-  std::vector<const Table*> tables;
+  std::vector<TableId> tables;
   const std::vector<GroupId>* groups = nullptr;  // of the previous table; most tables have the same
   bool lies = false;
   const bool strict = c.feature_level >= kLevelWithStrictJobs;
@@ -193,15 +192,17 @@ Result<std::vector<const Table*>> tables_to_move(const Catalog& c, const std::ve
   const bool unsettled = strict && !drain.empty() && std::ranges::any_of(c.jobs, [&](const auto& j) {
                            return j.second.active() && j.second.queue.size() > 0 && j.second.drain != drain;
                          });
-  auto add = [&](const Table* t) {
-    if (t->purpose == Purpose::copy || t->purpose == Purpose::retired) return;
-    if (groups == nullptr || *groups != t->distribution.groups) lies = lies_as_asked(c, t->distribution.groups, drain);
-    groups = &t->distribution.groups;
-    if (t->distribution.phase != Phase::none || !lies || unsettled) tables.push_back(t);
+  auto look_at = [&](TableId id, const Tables::Outline& t) {
+    if (t.purpose == Purpose::copy || t.purpose == Purpose::retired) return;
+    if (groups == nullptr || (groups != t.groups.get() && *groups != *t.groups))
+      lies = lies_as_asked(c, *t.groups, drain);
+    groups = t.groups.get();
+    if (t.moving || !lies || unsettled) tables.push_back(id);
   };
+  auto add = [&](TableId id) { look_at(id, *c.tables.outlines().find(id)); };
   if (names.empty()) {
     tables.reserve(c.tables.size());
-    walk_tables(c.tables, [&](const Table& t) { add(&t); });
+    for (const auto& [id, outline] : c.tables.outlines()) look_at(id, outline);
     return tables;
   }
   std::set<TableId> known;
@@ -209,12 +210,12 @@ Result<std::vector<const Table*>> tables_to_move(const Catalog& c, const std::ve
     const Table* t = c.table(name);
     if (t == nullptr) return Failure{Error::no_such_table, fmt::format("no such table: \"{}\"", name)};
     if (!known.insert(t->id).second) continue;
-    add(t);
+    add(t->id);
     for (const TableId id : t->hidden()) {
-      if (known.insert(id).second) add(c.table(id));
+      if (known.insert(id).second) add(id);
     }
     for (const TableId id : t->alteration.tables) {
-      if (strict && known.insert(id).second) add(c.table(id));
+      if (strict && known.insert(id).second) add(id);
     }
   }
   return tables;

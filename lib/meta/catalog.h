@@ -264,8 +264,8 @@ Result<Distribution> new_distribution(const Catalog& c, Balance balance = {}, Gr
 // The tables that a reorganisation moves, each with its hidden tables: `names`, or all when it is
 // empty, without those that are already where requested. A moving table is among them: it may still be rolled back.
 // Cheap: checks groups, not buckets.
-Result<std::vector<const Table*>> tables_to_move(const Catalog& c, const std::vector<std::string>& names,
-                                                 const std::vector<GroupId>& drain);
+Result<std::vector<TableId>> tables_to_move(const Catalog& c, const std::vector<std::string>& names,
+                                            const std::vector<GroupId>& drain);
 // The distribution that a reorganisation would give this table: `groups` with the new fragments, `map`, `next`. An
 // empty `next`: nothing to do. Costs a few passes over the buckets.
 Result<Distribution> planned_distribution(const Catalog& c, const Table& t, const std::vector<GroupId>& drain);

@@ -48,12 +48,15 @@ const Table* Tables::find(std::string_view name) const {
 Tables::Tables(std::vector<Table> ascending) {
   std::vector<std::pair<std::uint32_t, Pointer>> by_id;
   std::vector<std::pair<std::uint32_t, TableId>> places;
+  std::vector<std::pair<std::uint32_t, Outline>> outlines;
+  outlines.reserve(ascending.size());
   by_id.reserve(ascending.size());
   places.reserve(ascending.size());
   for (Table& t : ascending) {
     share_maps(&t);
     count(t, true);
     places.emplace_back(place_of(t.name), t.id);
+    outlines.emplace_back(t.id, outline_of(t));
     by_id.emplace_back(t.id, std::make_shared<const Table>(std::move(t)));
   }
   std::sort(places.begin(), places.end());
@@ -64,6 +67,13 @@ Tables::Tables(std::vector<Table> ascending) {
   }
   by_id_ = Map(std::move(by_id));
   by_name_ = SharedMap<std::vector<TableId>>(std::move(by_name));
+  outlines_ = SharedMap<Outline>(std::move(outlines));
+}
+
+Tables::Outline Tables::outline_of(const Table& t) {
+  const Distribution& d = t.distribution;
+  if (!last_groups_ || *last_groups_ != d.groups) last_groups_ = std::make_shared<const std::vector<GroupId>>(d.groups);
+  return {last_groups_, t.purpose, d.phase != Phase::none, t.fully_replicated};
 }
 
 void Tables::share_maps(Table* t) {
@@ -97,6 +107,7 @@ void Tables::put(Pointer t) {
     ids.push_back(id);
     by_name_.put(place, std::move(ids));
   }
+  outlines_.put(id, outline_of(*t));
   by_id_.put(id, std::move(t));
 }
 
@@ -105,6 +116,7 @@ void Tables::erase(TableId id) {
   if (t == nullptr) return;
   count(*t, false);
   forget_name(*t);
+  outlines_.erase(id);
   by_id_.erase(id);
 }
 

@@ -17,6 +17,14 @@ class Tables {
   using Pointer = std::shared_ptr<const Table>;
   using Map = SharedMap<Pointer>;
 
+  // What decides whether a reorganisation concerns a table. Thousands of outlines are much quicker to look through than
+  // their tables, which are in no cache.
+  struct Outline {
+    std::shared_ptr<const std::vector<GroupId>> groups;  // of its fragments; neighbours share equal ones
+    Purpose purpose;
+    bool moving, fully_replicated;
+  };
+
   Tables() = default;
   explicit Tables(std::vector<Table> ascending);  // by id; costs about a microsecond a table
 
@@ -44,6 +52,7 @@ class Tables {
   // The number of tables that the two do not share.
   std::size_t differences(const Tables& other) const;
   const Map& map() const { return by_id_; }
+  const SharedMap<Outline>& outlines() const { return outlines_; }  // by id
 
  private:
   static constexpr std::uint64_t kTableUnits = 64;  // of work: making and storing a changed table
@@ -53,9 +62,12 @@ class Tables {
   void count(const Table& t, bool more);
   void share_maps(Table* t);
   void forget_name(const Table& t);
+  Outline outline_of(const Table& t);
 
   Map by_id_;
   SharedMap<std::vector<TableId>> by_name_;  // under some bits of the name's hash
+  SharedMap<Outline> outlines_;
+  std::shared_ptr<const std::vector<GroupId>> last_groups_;  // of the outline that was made last
   std::map<GroupId, Use> uses_;
   std::set<TableId> with_new_indexes_;
   std::size_t text_bytes_ = 0;

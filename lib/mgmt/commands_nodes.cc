@@ -53,7 +53,14 @@ Failure check_order(const Context& context, const Order& order) {
     }
     data.push_back(id);
   }
-  if (order.whole || order.force) return {};
+  if (order.whole) return {};
+  // Each loses its vote in the metadata log for good, and the others might be no majority.
+  const auto emptied = std::ranges::count_if(context.orders.ordered, [](const auto& o) { return o.second.initial; });
+  if (order.kind == wire::OrderKind::restart_initial && !data.empty() && std::ssize(data) + emptied > 1) {
+    return {Error::several_nodes,
+            "several data nodes cannot delete their files at the same time; use 'ndb-mgm rolling-restart --initial'"};
+  }
+  if (order.force) return {};
   if (data.size() > 1 && !order.abort) {
     return {Error::several_nodes,
             "several data nodes cannot be stopped gracefully at the same time; stop one after the other, or abort"};
@@ -120,8 +127,9 @@ Failure give_order(Context& context, Order* order) {
     context.send(context.peers.link_of(id), wire::Type::node_order, body.view());
     if (!stops) context.orders.told_to_start[id] = context.now;
     if (stops)
-      context.orders.ordered[id] = {order->kind != wire::OrderKind::stop, context.now,
-                                    context.seen->node(id)->incarnation};
+      context.orders.ordered[id] = {
+          order->kind != wire::OrderKind::stop, context.now, context.seen->node(id)->incarnation,
+          order->kind == wire::OrderKind::restart_initial && context.seen->node(id)->type == meta::NodeType::data};
     context.log.add(env::Severity::info, stops ? kShutdown : kStartup, id,
                     fmt::format("node {}{}", id, stops ? " was told to stop" : " was told to start"));
   }

@@ -38,9 +38,9 @@ Failure parse(const Request& r, meta::StartReorg* x) {
 }
 
 // The tables to plan for: those that move already have their plan.
-Result<std::vector<const meta::Table*>> tables_to_plan(const meta::Catalog& c, const meta::StartReorg& x) {
+Result<std::vector<TableId>> tables_to_plan(const meta::Catalog& c, const meta::StartReorg& x) {
   auto tables = meta::tables_to_move(c, x.tables, x.drain);
-  if (tables) std::erase_if(*tables, [](const meta::Table* t) { return t->distribution.phase != meta::Phase::none; });
+  if (tables) std::erase_if(*tables, [&](TableId id) { return c.tables.outlines().find(id)->moving; });
   return tables;
 }
 
@@ -120,7 +120,7 @@ Failure read_groups(std::string_view words, std::vector<GroupId>* groups) {
 void ndb_start_reorg(Context& context, Session& s, const Request& r) {
   meta::StartReorg x;
   Failure f = parse(r, &x);
-  std::vector<const meta::Table*> moving;
+  std::vector<TableId> moving;
   if (!f) {
     auto tables = tables_to_plan(*context.seen, x);
     if (tables) moving = std::move(*tables);
@@ -136,7 +136,7 @@ void ndb_start_reorg(Context& context, Session& s, const Request& r) {
   if (r.number("dry_run") != 0) {
     counted = {context.seen->table(x.tables[0])->id};
   } else if (moving.size() <= kCountedTables) {
-    for (const meta::Table* t : moving) counted.push_back(t->id);
+    counted = std::move(moving);
   }
   gather(context, s, r, std::move(counted));
   context.sessions.waiting().back()->gather->reorg = std::move(x);
@@ -151,7 +151,7 @@ void finish_start_reorg(Context& context, Session& s, Waiting& w) {
     context.complain(s, r, planning.failure());
     return;
   }
-  const std::vector<const meta::Table*>& moving = *planning;
+  const std::vector<TableId>& moving = *planning;
   const auto reports = last_reports(context);
   std::string bulk;
   Plan plan;
@@ -161,10 +161,13 @@ void finish_start_reorg(Context& context, Session& s, Waiting& w) {
     plan = plan_of(t, after, w.gather->tables[t.id]);
     bulk = plan_json(t, after, plan, !after.distribution.next.empty());
   } else if (moving.size() <= kCountedTables) {
-    for (const meta::Table* t : moving)
-      add(plan_of(*t, planned(*context.seen, *t, x.drain), w.gather->tables[t->id]), &plan);
+    for (const TableId id : moving) {
+      const meta::Table& t = *context.seen->table(id);
+      add(plan_of(t, planned(*context.seen, t, x.drain), w.gather->tables[id]), &plan);
+    }
   } else {
-    plan = estimate(*context.seen, *moving[0], planned(*context.seen, *moving[0], x.drain), moving.size(), reports);
+    const meta::Table& first = *context.seen->table(moving[0]);
+    plan = estimate(*context.seen, first, planned(*context.seen, first, x.drain), moving.size(), reports);
   }
   Failure f = plan.moves.empty() ? Failure{} : check_taken(*context.seen, x.drain, w.gather->heard);
   if (!f) f = check_memory(plan, *context.seen, reports);

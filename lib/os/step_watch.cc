@@ -1,5 +1,6 @@
 #include "os/step_watch.h"
 
+#include <malloc.h>
 #include <sys/resource.h>
 
 #include <algorithm>
@@ -9,6 +10,14 @@
 #include "env/limits.h"
 
 namespace ndb::os {
+
+void tune_allocator() {
+  // Left to itself, glibc raises this threshold to 32 MiB, and then copies large buffers when they grow.
+  ::mallopt(M_MMAP_THRESHOLD, 2 << 20);
+  ::mallopt(M_TRIM_THRESHOLD, 16 << 20);
+  // It would also collect freed small blocks, and merge them all when a large one is freed.
+  ::mallopt(M_MXFAST, 0);
+}
 
 namespace {
 constexpr Time kMinute = 60 * kSecond;

@@ -11,6 +11,9 @@
 
 namespace ndb::os {
 
+// Keeps the allocator from saving up work for one long step. For a server's start.
+void tune_allocator();
+
 class StepWatch {
  public:
   // Around each step, with the time; end() is called after it.

@@ -19,6 +19,11 @@ void FileServer::reply(const Call& call, const Head& head, Bytes bytes, Error er
 
 void FileServer::refuse(const Call& call, const Failure& failure) { reply(call, 0, failure.text, failure.error); }
 
+void FileServer::refuse_old(const Call& call) {
+  refuse(call, {Error::no_feed, fmt::format("this program is too old for feature level {}; upgrade it",
+                                            context_.catalog->feature_level)});
+}
+
 void FileServer::on_call(const wire::Message& m, env::LinkId link) {
   const Clients::Client* client = clients_.find(link);
   if (client == nullptr) return;
@@ -39,9 +44,10 @@ void FileServer::on_call(const wire::Message& m, env::LinkId link) {
   if (r.bad()) return refuse(call, {Error::bad_message, {}});
   // An older reader would pass over the records that it does not know.
   const std::uint8_t level = context_.catalog->feature_level, known = r.left() > 0 ? r.u8() : meta::kLevelWithSpills;
-  if (call.redo && known < level)
-    return refuse(call,
-                  {Error::no_feed, fmt::format("this program is too old for feature level {}; upgrade it", level)});
+  if (call.redo && known < level) {
+    too_old_.insert(link);
+    return refuse_old(call);
+  }
   if (reads_.size() >= limits::kFileReadsMax) return refuse(call, {Error::too_many_open, {}});
   reads_.push_back(call);
   if (reads_.size() == 1) next_read();
@@ -50,6 +56,7 @@ void FileServer::on_call(const wire::Message& m, env::LinkId link) {
 void FileServer::tell_state(const Call& call, Reader& r) {
   const Epoch wanted = r.u64();
   feeds_.erase(call.link);
+  if (too_old_.contains(call.link)) return refuse_old(call);  // only this refusal ends a reader of version 0.3
   const meta::Catalog& c = *context_.catalog;
   if (!context_.in_sync(context_.node) || !context_.serving()) return refuse(call, {Error::not_ready, {}});
   if (!persistence_.has_disk()) return refuse(call, {Error::no_feed, "a diskless cluster has no change feed"});
@@ -125,6 +132,7 @@ std::uint64_t FileServer::feed_lag_ms() const {
 
 void FileServer::client_down(env::LinkId link) {
   feeds_.erase(link);
+  too_old_.erase(link);
   for (Call& call : reads_) {
     if (call.link == link) call.link = 0;
   }

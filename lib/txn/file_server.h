@@ -3,6 +3,7 @@
 #pragma once
 #include <deque>
 #include <map>
+#include <set>
 
 #include "txn/backup_writer.h"
 #include "txn/clients.h"
@@ -34,6 +35,7 @@ class FileServer {
     WorkerId writer = 0;  // of the part
     store::RedoFile from = store::RedoFile::none;
   };
+  void refuse_old(const Call& call);
   void tell_state(const Call& call, Reader& r);
   void next_read();
   bool begin_read(Call& call);  // false: it is answered
@@ -52,6 +54,7 @@ class FileServer {
     std::uint64_t time_ms;  // of its last epoch
   };
   std::map<env::LinkId, Feed> feeds_;
+  std::set<env::LinkId> too_old_;  // to read the redo log
 };
 
 }  // namespace ndb::txn

@@ -197,7 +197,7 @@ bool FillReceiver::begin(Replica& r, const FillRows& h, Reader& in) {
   r.followed = h.group_view;
   if ((h.flags & kFillForgot) != 0) r.outcomes.note_eviction(context_.now);
   Reader state_in(state);
-  if (!decode_state(r, state_in)) return false;
+  if (!decode_state(r, state_in, context_.now)) return false;
   persistence_.log_state(r, state);
   return true;
 }
@@ -307,6 +307,7 @@ void FillReceiver::restart(Replica& r) {
   participant_.demote(r, Role::joining);
   unfilled_ = std::min(unfilled_, r.ref);
   unasked_ = std::min(unasked_, r.ref);
+  // The primary still waits for it, so withdraw() has to find it.
   if (r.filled && r.followed == r.group_view) begun_.insert(r.ref);
   r.forbidden.clear();
   r.filled = false;

@@ -135,7 +135,7 @@ void FillSender::send_batch(Replica& r, Fill& fill, WorkerId worker) {
     fill.state.write_some(replicas_, std::min(fill.batch_bytes, context_.state_bytes()), w);
   }
   h.state_bytes = static_cast<std::uint32_t>(w.size() - before);
-  if (h.flags != 0 && r.outcomes.may_have_forgotten({}, context_.now)) h.flags |= kFillForgot;
+  if (h.flags != 0 && r.outcomes.evicted_lately(context_.now)) h.flags |= kFillForgot;
   if (fill.state.has_changes()) h.flags |= kFillHolds;
   if (fill.state.empty() && (h.flags & kFillRecords) == 0) h.rows = add_ranges(r, fill, w);
   context_.counters.copied_rows += h.rows;

@@ -73,9 +73,10 @@ void Outcomes::encode_session(std::uint64_t session, Writer& w) const {
   }
 }
 
-bool Outcomes::decode(Reader& r) {
+bool Outcomes::decode(Reader& r, Time now) {
   clear();
-  return merge(r);
+  arrived_ = now;
+  return take(r, 0);
 }
 
 std::uint64_t Outcomes::encode_after(std::uint64_t session, std::size_t bytes_max, Writer& w) const {
@@ -102,6 +103,11 @@ std::uint64_t Outcomes::encode_after(std::uint64_t session, std::size_t bytes_ma
 }
 
 bool Outcomes::merge(Reader& r, Time now) {
+  arrived_ = now;
+  return take(r, now);
+}
+
+bool Outcomes::take(Reader& r, Time used) {
   std::uint32_t n = r.u32();
   if (n > kSessionsMax) return false;
   for (std::uint32_t i = 0; i < n && !r.bad(); i++) {
@@ -110,7 +116,7 @@ bool Outcomes::merge(Reader& r, Time now) {
     if (k > kWindow || s == 0) return false;
     touch(s);
     work::add(k / 16);
-    order_.back().used = now;
+    order_.back().used = used;
     for (std::uint32_t j = 0; j < k; j++) keep(r.u64());
   }
   return !r.bad();

@@ -39,15 +39,17 @@ class Outcomes {
   bool superseded(const TxnId& t) const { return slot(t) >> 2 > t.number; }
   // So many clients write that this one may have been evicted while it waited for an answer.
   bool may_have_forgotten(const TxnId& t, Time began) const {
+    // Outcomes arrive without the times of evictions. If there has been any, no room is left.
+    if (arrived_ != 0 && began < arrived_ && order_.size() == kSessionsMax) return true;
     const auto i = sessions_.find(t.session);
-    const Time evicted = i == sessions_.end() ? evicted_ : i->second->evicted_before;
-    return evicted != 0 && began - evicted < kAskedFor;
+    return shortly_after(i == sessions_.end() ? evicted_ : i->second->evicted_before, began);
   }
+  bool evicted_lately(Time now) const { return shortly_after(evicted_, now); }
   // Writes the outcomes of sessions with ids above `session` (0 = from the first), about `bytes_max` bytes. Returns the
   // last session written, UINT64_MAX at the end. merge() adds such outcomes to this object; of two transaction numbers
   // that share a slot the newer one stays.
   std::uint64_t encode_after(std::uint64_t session, std::size_t bytes_max, Writer& w) const;
-  bool merge(Reader& r, Time now = 0);
+  bool merge(Reader& r, Time now);
   // Not a transaction: its outcome arrives in a new fragment after all those of an old one, in the view of cleaning.
   static TxnId end_of_move(FragmentId from, FragmentId to, View view) {
     constexpr std::uint64_t kSessions = std::uint64_t{0x6d6f7665} << 32;  // no likelier for a client than any others
@@ -60,7 +62,7 @@ class Outcomes {
   void encode_some(std::vector<std::uint64_t>* sessions, std::size_t bytes_max, Writer& w) const;
   std::size_t bytes() const;     // of that, at most
   void note_eviction(Time now);  // by the sender; before decode() or merge()
-  bool decode(Reader& r);
+  bool decode(Reader& r, Time now);
   void clear();
 
  private:
@@ -79,6 +81,8 @@ class Outcomes {
     Time used = 0;
     Window window{};
   };
+  static bool shortly_after(Time evicted, Time t) { return evicted != 0 && t - evicted < kAskedFor; }
+  bool take(Reader& r, Time used);
   void touch(std::uint64_t session);  // makes it the last of order_
   void keep(std::uint64_t value) { order_.back().window.keep(value); }
   std::uint64_t slot(const TxnId& t) const {
@@ -91,6 +95,7 @@ class Outcomes {
   std::list<Session> order_;  // the least recently used one is first, and is evicted
   std::unordered_map<std::uint64_t, std::list<Session>::iterator> sessions_;
   Time evicted_ = 0;  // the latest use of an evicted session
+  Time arrived_ = 0;  // when outcomes last came from a file, a peer or another fragment
 };
 
 }  // namespace ndb::txn

@@ -123,7 +123,7 @@ struct Replica {
   StreamBuffer buffer;                 // records (committed, appended]
   std::vector<RemoteReplica> remotes;  // primary: the other in-sync replicas, and joining ones that are being filled
   std::deque<Pending> pending;         // ascending by sequence
-  bool resumed = false;                // backup: stream_resume was sent in this view
+  bool resumed = false;                // backup: stream_resume was sent in this view; joining: the first batch is here
   View followed = 0;                   // backup: the last view in which it followed its primary's stream
   Sequence mark = 0;                   // an epoch is closed when the records up to here are visible in all replicas
   bool shown_in_part = false;          // record committed + 1, by earlier slices (slice.h)

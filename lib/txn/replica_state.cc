@@ -59,7 +59,7 @@ StateRest encode_state(const Replica& r, const Context& context, Writer& w) {
   return rest;
 }
 
-bool decode_state(Replica& r, Reader& in) {
+bool decode_state(Replica& r, Reader& in, Time now) {
   r.prepared.clear();
   r.decided.clear();
   store::read_prepared(in, &r.pieces,
@@ -78,7 +78,7 @@ bool decode_state(Replica& r, Reader& in) {
       d.participants.push_back({table, in.u16()});
     }
   }
-  return !in.bad() && r.outcomes.decode(in);
+  return !in.bad() && r.outcomes.decode(in, now);
 }
 
 }  // namespace ndb::txn

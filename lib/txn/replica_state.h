@@ -10,6 +10,6 @@ namespace ndb::txn {
 // Leaves out prepared transactions, and outcomes, that are more than a step should copy.
 StateRest encode_state(const Replica& r, const Context& context, Writer& w);
 // Replaces the replica's state. False: the bytes are damaged.
-bool decode_state(Replica& r, Reader& in);
+bool decode_state(Replica& r, Reader& in, Time now);
 
 }  // namespace ndb::txn

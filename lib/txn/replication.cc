@@ -158,7 +158,7 @@ void Replication::on_ack(const StreamAck& a, NodeId from) {
 void Replication::on_resume(const StreamAck& a, NodeId from) {
   Replica* r = replicas_.find({a.table, a.fragment});
   if (r == nullptr || a.group_view > r->group_view) {
-    if (early_resumes_.size() < kEarlyResumesMax) early_resumes_.emplace_back(from, a);
+    if (early_resumes_.size() < kEarlyResumesMax) early_resumes_.insert({{a.table, a.fragment}, {from, a}});
     return;
   }
   RemoteReplica* p = r->is_primary() && a.group_view == r->group_view ? r->remote(from) : nullptr;
@@ -367,6 +367,7 @@ void Replication::on_message(const wire::Message& m, NodeId from) {
 // ---- roles
 
 void Replication::lead(Replica& r, const std::vector<NodeId>& backups) {
+  wake_resumes(r);
   r.remotes.clear();
   for (const NodeId n : backups) {
     RemoteReplica p;
@@ -390,6 +391,7 @@ void Replication::count(Replica& r, RemoteReplica& p) {
 }
 
 void Replication::follow(Replica& r) {
+  wake_resumes(r);
   r.remotes.clear();
   r.resumed = true;
   space_.count(r);
@@ -415,10 +417,12 @@ void Replication::forget(Replica& r) {
   for (ReplicaList* list : {&dirty_, &acks_, &untold_, &late_, &unmarked_, &marked_}) list->remove(r);
 }
 
+void Replication::wake_resumes(const Replica& r) {
+  for (auto [i, end] = early_resumes_.equal_range(r.ref); i != end;) due_resumes_.insert(early_resumes_.extract(i++));
+}
+
 void Replication::view_changed() {
-  std::vector<std::pair<NodeId, StreamAck>> early;
-  early.swap(early_resumes_);
-  for (const auto& [node, a] : early) on_resume(a, node);
+  for (const auto& [ref, resume] : std::exchange(due_resumes_, {})) on_resume(resume.second, resume.first);
 }
 
 void Replication::node_up(NodeId node) {

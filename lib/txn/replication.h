@@ -101,6 +101,9 @@ class Replication {
   void tell_committed();
   StreamAck acknowledgement(const Replica& r) const;
   void resume(const Replica& r);
+  void wake_resumes(const Replica& r);
+
+  using Resumes = std::multimap<FragmentRef, std::pair<NodeId, StreamAck>>;
 
   Context& context_;
   Replicas& replicas_;
@@ -116,8 +119,9 @@ class Replication {
   ReplicaList marked_{&Replica::mark_open};      // the mark is not known to be visible everywhere
   std::size_t to_mark_ = 0;                      // the first of unmarked_, for the epoch that closes
   Time tell_commits_at_ = kNever;
-  std::map<NodeId, FragmentRef> resuming_;                   // by primary: the next replica to look at
-  std::vector<std::pair<NodeId, StreamAck>> early_resumes_;  // of views that this node does not know yet
+  std::map<NodeId, FragmentRef> resuming_;  // by primary: the next replica to look at
+  Resumes early_resumes_;                   // of views that their replicas do not know yet
+  Resumes due_resumes_;                     // whose replicas have had a new role since
 };
 
 }  // namespace ndb::txn

@@ -172,7 +172,7 @@ Error RowMoves::put_outcomes(FragmentRef to, Bytes outcomes, std::uint64_t tag) 
   if (const Error e = space_.admit(*r, outcomes.size()); e != Error::ok) return e;
   Outcomes check;  // they came over the network
   Reader in(outcomes);
-  if (!check.merge(in) || !in.done()) return Error::bad_message;
+  if (!check.merge(in, 0) || !in.done()) return Error::bad_message;
   replication_.append(*r, {.kind = RecordKind::outcomes, .tag = tag}, outcomes);
   return Error::ok;
 }

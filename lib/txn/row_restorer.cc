@@ -43,7 +43,8 @@ Failure RowRestorer::fragment(const store::CheckpointFragment& f, Bytes state) {
   if (r == nullptr) return {};
   work::add(kRestoreUnits);
   Reader in(state);
-  if (!decode_state(*r, in)) return {Error::bad_message, "the state of a fragment in a checkpoint is damaged"};
+  if (!decode_state(*r, in, context_.now))
+    return {Error::bad_message, "the state of a fragment in a checkpoint is damaged"};
   r->logged = true;
   return {};
 }
@@ -52,7 +53,7 @@ Failure RowRestorer::state(const FragmentRef& ref, Bytes state) {
   Replica* r = replicas_.find(ref);
   work::add(kRestoreUnits);
   Reader in(state);
-  if (r == nullptr || decode_state(*r, in)) return {};
+  if (r == nullptr || decode_state(*r, in, context_.now)) return {};
   return {Error::bad_message, "the state of a fragment in the redo log is damaged"};
 }
 

@@ -103,6 +103,27 @@ PY
   [ "$(ndb-sql --format=csv -e 'SELECT * FROM people ORDER BY id' | tail -n +2 | tr '\r\n' ' ')" = '1,a  2,b  3,  4,d  6,c  ' ]
 }
 
+@test "a row that is older than a column is the same as its export" {
+  ndb-sql -e "CREATE TABLE grown (id INT PRIMARY KEY); INSERT INTO grown VALUES (1), (2), (3);
+    ALTER TABLE grown ADD COLUMN w VARCHAR(5); ALTER TABLE grown ADD COLUMN n INT NOT NULL DEFAULT 4"
+  ndb-sql --format=csv -e 'SELECT * FROM grown' >"$DIR/grown.csv"
+  [ "$(ndb-import --table=grown --quiet --format=json "$DIR/grown.csv" | numbers)" = '[False, 3, 0, 3, 0]' ]
+  [ "$(printf '1,"",4\n2,,5\n' | ndb-import --table=grown --quiet --max-rejects=2 --format=json | json 'j["conflicts"]')" = 2 ]
+}
+
+@test "AUTO_INCREMENT numbers with gaps do not wait for the disk one by one, and leave room for more" {
+  ndb-sql -e 'CREATE TABLE sparse (id INT PRIMARY KEY AUTO_INCREMENT, n INT)'
+  seq -f '%.0f,1' 21000 21000 2100000000 | timeout 60 ndb-import --table=sparse --quiet
+  ndb-sql -e 'INSERT INTO sparse (n) VALUES (2)'
+  [ "$(ndb-sql --format=tsv -e 'SELECT id > 2100000000 FROM sparse WHERE n = 2' | tail -n 1)" = 1 ]
+}
+
+@test "--replace with --inflight=1 takes the unique values that earlier rows give up" {
+  ndb-sql -e 'CREATE TABLE ranks (id INT PRIMARY KEY, r INT UNIQUE)'
+  paste -d, <(seq 200) <(seq 200) | ndb-import --table=ranks --quiet
+  paste -d, <(seq 200) <(seq 0 199) | ndb-import --table=ranks --quiet --replace --inflight=1
+}
+
 @test "--dry-run reads and checks everything, and changes nothing" {
   [ "$(printf '1,1,a\n2,300,b\n' | ndb-import --table=t --dry-run --max-rejects=1 --quiet --format=json 2>/dev/null | json 'j["changed"], j["rejected"]')" = \
     '(False, 1)' ]

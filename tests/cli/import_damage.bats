@@ -45,6 +45,12 @@ rows() { ndb-sql --format=tsv -e 'SELECT * FROM t ORDER BY id' | tail -n +2; }
   [ "$(cut -d, -f2 "$DIR/rejects" | tr '\n' ' ')" = '2 4 ' ]
 }
 
+@test "a damaged header ends the import, since it says where the values go" {
+  run ndb-import --table=t --quiet --one-line --header --max-rejects=9 < <(printf 'id,"b"x,a\n1,b,a\n')
+  [[ $status -eq 1 && $output == *'the header of'* ]]
+  [ -z "$(rows)" ]
+}
+
 @test "JSON that is cut short ends the import with an error" {
   ndb-sql --format=json -e "SELECT 1 AS id, 'a' AS a UNION SELECT 2, 'b'" | head -c -10 >"$DIR/cut"
   run ndb-import --table=t --quiet "$DIR/cut"

@@ -100,6 +100,26 @@ refused() { # TEXT WORDS..
   [[ $status -eq 3 && $output == *'lacks the last changes'* ]]
 }
 
+@test "prune leaves the archive of another cluster alone" {
+  ndb-mgm backup archive start --to="$TO" 3>&-
+  ndb-mgm backup start --wait --to="$TO"
+  ndb-mgm backup archive stop --to="$TO"
+  finish
+  start_cluster 1 2
+  ndb-mgm backup start --wait --to="$DIR/own"
+  refused 'the archive of another cluster' ndb-mgm backup prune --keep=7 --to="$TO"
+}
+
+@test "a restore leaves out long columns, and reads a directory of many backups" {
+  ndb-sql -e 'CREATE TABLE d (id INT PRIMARY KEY, a BLOB, b BLOB); INSERT INTO d VALUES (1, randomblob(70000), randomblob(70000));
+    CREATE TABLE bare (id INT PRIMARY KEY); CREATE TABLE half (id INT PRIMARY KEY, b BLOB)'
+  for _ in {1..16}; do ndb-mgm backup start --wait --to="$TO" --table=d; done
+  for table in bare half; do (ulimit -Sn 32 && ndb-restore "$TO" -b 16 --rename="d:$table" --exclude-missing-columns); done
+  cmp <(rows bare) <(rows '(SELECT id FROM d)')
+  cmp <(rows half) <(rows '(SELECT id, b FROM d)')
+  [ "$(rows '"d$side"' | wc -l)" -gt "$(rows '"half$side"' | wc -l)" ]
+}
+
 @test "verify and fetch read a backup through the data nodes; a stream restores" {
   ndb-mgm backup start --wait
   ndb-mgm backup verify

@@ -125,6 +125,15 @@ follow() { # FROM TO NAME [OPTION..]
   ndb-changes | tail -n 1 | jq -e '.operation == "epoch"'
 }
 
+@test "when both clusters write, AUTO_INCREMENT gets a warning, and a refused unique value its table" {
+  ndb-sql -e 'CREATE TABLE numbered (id INT PRIMARY KEY AUTO_INCREMENT, u INT UNIQUE); INSERT INTO numbered VALUES (1, 1)'
+  copy --conflicts=last-epoch-wins 2>&1 | grep "table 'numbered' has AUTO_INCREMENT"
+  ndb-sql -c "$TARGET" -e 'INSERT INTO numbered VALUES (2, 7)'
+  ndb-sql -e 'INSERT INTO numbered VALUES (3, 7)'
+  run copy --conflicts=last-epoch-wins
+  [[ $status -eq 1 && $output == *'look in numbered for a value'* ]]
+}
+
 @test "the second cluster follows rebuilds, long values and cascades, whether it is late or not" {
   ndb-sql -e "CREATE TABLE d (id INT PRIMARY KEY AUTO_INCREMENT, t BIGINT REFERENCES t ON DELETE CASCADE, a INT, b BLOB);
     INSERT INTO t VALUES (1, 1, 'x'), (2, 2, 'y'); INSERT INTO d (t, a, b) VALUES (1, 1, randomblob(70000)), (2, 2, randomblob(70000))"

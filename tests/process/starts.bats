@@ -82,6 +82,17 @@ count() { ndb-sql --format=csv -e "SELECT count(*) FROM t" | sed -n 2p | tr -d '
   ndb-mgm wait 1 2 --timeout=30
 }
 
+@test "a node that has lost its metadata keeps the layout of its redo log, and the change stays pending" {
+  start_cluster 1 2
+  load_rows 100
+  ndb-config set NoOfFragmentLogFiles=7 --accept-warnings
+  kill_all node2
+  rm "$DIR"/ndb_2_fs/ndb_meta.sqlite*
+  start_node 2
+  ndb-mgm wait 2 --timeout=30
+  ndb-mgm rolling-restart --pending --dry-run --format=json | jq -e '.order | length == 2'
+}
+
 @test "a node restart reads its own files and fetches only what is missing; after --initial all of it" {
   start_cluster 1 2
   load_rows 20000

@@ -97,6 +97,8 @@ constexpr Said kAsked[] = {
     {"stop v2\nnode:\"3 4\"\nabort: 0\nforce: 0", "stop reply\nresult: 5031-*"},
     {"restart node v2\nnode:\"1 2\"\nabort: 1\ninitialstart: 0\nnostart: 0\nforce: 0", "restart reply\nresult: 5028-*"},
     {"restart node\nnode:\"1 2\"\nabort: 1\ninitialstart: 0\nnostart: 0", "restart reply\nresult: 5028-*"},
+    {"restart node v2\nnode:\"1 3\"\nabort: 1\ninitialstart: 1\nnostart: 0\nforce: 0", "restart reply\nresult: 5031-*"},
+    {"restart node v2\nnode:\"1 3\"\nabort: 0\ninitialstart: 1\nnostart: 0\nforce: 1", "restart reply\nresult: 5031-*"},
     {"restart node v2\nnode:\"20\"\nabort: 0\ninitialstart: 0\nnostart: 0\nforce: 0", "restart reply\nresult: 5002-*"},
     {"create nodegroup\nnodes:\"1 2\"", "create nodegroup reply\nng: -1\nerror_code: 322\nresult: 322-*"},
     {"drop nodegroup\nng: 9", "drop nodegroup reply\nresult: 9010-*"},

@@ -15,7 +15,7 @@ int carry(const Outcomes& from, Outcomes& to, std::size_t bytes_max) {
     Writer w;
     at = from.encode_after(at, bytes_max, w);
     Reader in(w.view());
-    REQUIRE(to.merge(in));
+    REQUIRE(to.merge(in, 0));
     REQUIRE(in.done());
     REQUIRE(chunks < 10000);
   }
@@ -56,12 +56,12 @@ TEST_CASE("a damaged chunk of outcomes is refused") {
   CHECK(some.encode_after(0, 1 << 16, w) == kEnd);
   for (std::size_t cut = 0; cut < w.size(); cut++) {
     Reader in(w.view().substr(0, cut));
-    CHECK_FALSE((none.merge(in) && in.done()));
+    CHECK_FALSE((none.merge(in, 0) && in.done()));
   }
   Writer empty;
   CHECK(some.encode_after(1, 1 << 16, empty) == kEnd);
   Reader in(empty.view());
-  CHECK((none.merge(in) && in.done()));
+  CHECK((none.merge(in, 0) && in.done()));
 }
 
 TEST_CASE("outcomes of as many sessions as are kept can be carried, of more are refused") {
@@ -70,13 +70,13 @@ TEST_CASE("outcomes of as many sessions as are kept can be carried, of more are 
   Writer w;
   full.encode(w);
   Reader in(w.view());
-  REQUIRE(other.decode(in));
+  REQUIRE(other.decode(in, 0));
   CHECK(in.done());
   CHECK(other.get({1, 1}) == Outcome::committed);
   CHECK(other.get({Outcomes::kSessionsMax, 1}) == Outcome::committed);
   w.patch(0, static_cast<std::uint32_t>(Outcomes::kSessionsMax + 1));
   Reader more(w.view());
-  CHECK_FALSE(other.decode(more));
+  CHECK_FALSE(other.decode(more, 0));
 }
 
 TEST_CASE("an active client outlasts short-lived ones, and an evicted one is not taken for a stranger") {
@@ -91,6 +91,20 @@ TEST_CASE("an active client outlasts short-lived ones, and an evicted one is not
   o.put({2, 2}, Outcome::committed, kSecond);
   CHECK(o.may_have_forgotten({2, 1}, kSecond));
   CHECK_FALSE(o.may_have_forgotten({2, 3}, kSecond + Outcomes::kAskedFor));
+}
+
+TEST_CASE("a copy of the outcomes does not take an evicted client for a stranger either") {
+  const bool evicts = GENERATE(false, true), merges = GENERATE(false, true);
+  constexpr Time kCopied = 600 * kSecond;
+  Outcomes o, copy;
+  for (std::uint64_t s = 1; s <= (evicts ? Outcomes::kSessionsMax + 1 : 9); s++)
+    o.put({s, 1}, Outcome::committed, kSecond);
+  Writer w;
+  o.encode(w);
+  Reader in(w.view());
+  REQUIRE((merges ? copy.merge(in, kCopied) : copy.decode(in, kCopied)));
+  CHECK(copy.may_have_forgotten({1, 1}, kSecond) == evicts);
+  CHECK_FALSE(copy.may_have_forgotten({9999, 1}, kCopied + kSecond));
 }
 
 TEST_CASE("a late abort does not erase the commit that has taken its slot") {

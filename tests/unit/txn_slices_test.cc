@@ -332,7 +332,7 @@ TEST_CASE("a large state is taken at once, and written in many steps as it was t
   LargeWorld other;
   txn::Replica& copy = *other.worker(2).replica(original.ref);
   Reader in(state.view());
-  REQUIRE(decode_state(copy, in));
+  REQUIRE(decode_state(copy, in, 0));
   while (!rest.empty()) {
     Writer records;
     rest.write_some(w.worker(1).replicas(), context.state_bytes(), records);
