@@ -1,7 +1,5 @@
 #include "applier.h"
 
-#include <fmt/format.h>
-
 #include <set>
 #include <unordered_set>
 #include <utility>
@@ -63,6 +61,11 @@ Failure Applier::start(const Line& line) {
     if (row.source != line.cluster) continue;
     if (row.table.empty()) position_ = row;
     if (!row.table.empty() && row.number != 0) source_ids_[row.table] = row.number;
+  }
+  if (!resolves_conflicts_ && position_.number == 0 && std::ranges::count(line.follows, own) != 0) {
+    return {Error::wrong_cluster,
+            "the source follows this cluster, so its changes would undo newer ones here; to reverse the direction, "
+            "first restore a backup of it with --restore-epoch"};
   }
   read_ = position_;
   began_after_ = position_.number;
@@ -224,12 +227,15 @@ Failure Applier::commit() {
     if (f.error == Error::txn_too_large && n > 1) {
       most = n / 2;
     } else if (f.error == Error::unique_violation) {
-      std::set<std::string> tables;
+      std::set<const Target*> named;
+      std::string tables;
       for (const Write& w : rest.first(n)) {
-        if (!w.row->target->table().unique().empty()) tables.insert(w.row->target->table().definition().name);
+        const client::Table& t = w.row->target->table();
+        if (!t.unique().empty() && named.insert(w.row->target).second)
+          tables += (tables.empty() ? "" : ", ") + t.definition().name;
       }
       return {f.error, fmt::format("{}; look in {} for a value that the source has written in epochs {} to {}",
-                                   f.sentence(), fmt::join(tables, ", "), position_.number + 1, read_.number)};
+                                   f.sentence(), tables, position_.number + 1, read_.number)};
     } else if (f) {
       return f;
     } else {

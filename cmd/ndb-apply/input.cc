@@ -54,9 +54,10 @@ bool Input::member(Bytes name, Line* line) {
   if (name == "operation") return scanner_.text(&line->operation);
   if (name == "table") return scanner_.text(&line->table);
   if (name == "cluster") return scanner_.text(&line->cluster);
-  if (name == "tables" && scanner_.take('[')) {
-    for (Bytes table; scanner_.text(&table);) {
-      line->tables.emplace_back(table);
+  if ((name == "tables" || name == "follows") && scanner_.take('[')) {
+    std::vector<std::string>& texts = name == "tables" ? line->tables : line->follows;
+    for (Bytes text; scanner_.text(&text);) {
+      texts.emplace_back(text);
       if (!scanner_.take(',')) break;
     }
     return scanner_.take(']');

@@ -75,7 +75,8 @@ struct Changes final : cli::Command {
       if (!found) return found.failure();
       const feed::Batch& batch = **found;
       if (first && !(restored = cli::StatusTable(cluster).restores())) return restored.failure();
-      if (first) printer.start(cluster.catalog()->cluster_id, batch.after, options.tables);
+      if (first)
+        printer.start(cluster.catalog()->cluster_id, batch.after, options.tables, cli::StatusTable(cluster).sources());
       for (feed::Change c : batch.changes) {
         if (const auto until = restored->find(c.table->definition->id); until != restored->end())
           c.applied = c.applied || c.epoch <= until->second;

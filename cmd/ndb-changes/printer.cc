@@ -25,12 +25,16 @@ void Printer::write() {
   out_.clear();
 }
 
-void Printer::start(std::uint64_t cluster, Epoch after, const std::vector<std::string>& tables) {
+void Printer::start(std::uint64_t cluster, Epoch after, const std::vector<std::string>& tables,
+                    const std::vector<std::string>& follows) {
   marked_ = after;
-  std::string chosen;
-  for (const std::string& name : tables) client::put_json(&(chosen += chosen.empty() ? R"(,"tables":[)" : ","), name);
+  const auto member = [](const std::string& name, const std::vector<std::string>& texts) {
+    std::string json;
+    for (const std::string& text : texts) client::put_json(&(json += json.empty() ? ",\"" + name + "\":[" : ","), text);
+    return json.empty() ? json : json + "]";
+  };
   out_ += json_ ? fmt::format(R"({{"operation":"start","epoch":{},"cluster":"{}","format_version":1{}}})", after,
-                              hex(cluster), tables.empty() ? "" : chosen + "]")
+                              hex(cluster), member("tables", tables) + member("follows", follows))
                 : fmt::format("start\t{}\t{}", after, hex(cluster));
   out_ += '\n';
 }

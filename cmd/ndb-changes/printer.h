@@ -11,7 +11,8 @@ class Printer {
  public:
   Printer(bool json, bool before) : json_(json), before_(before) {}
 
-  void start(std::uint64_t cluster, Epoch after, const std::vector<std::string>& tables);
+  void start(std::uint64_t cluster, Epoch after, const std::vector<std::string>& tables,
+             const std::vector<std::string>& follows);
   Failure change(const feed::Change& c);
   void end_of_epoch(Epoch epoch, std::uint64_t time_ms, Epoch durable);  // flushes
 

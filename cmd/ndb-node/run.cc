@@ -283,8 +283,9 @@ Failure Process::open_files() {
   }
   const std::string backup_dir = options.data_dir.empty() ? settings.backup_dir : options.data_dir;
   for (WorkerId w = 0; w < settings.workers(); w++) {
-    backups.push_back(std::make_unique<os::BackupDirectory>(
-        backup_dir, id, w, settings.workers(), [this](std::uint64_t tag, int status) { stored(tag, status); }));
+    backups.push_back(
+        std::make_unique<os::BackupDirectory>(backup_dir, settings.cluster, id, w, settings.workers(),
+                                              [this](std::uint64_t tag, int status) { stored(tag, status); }));
     if (settings.encrypted_files) backups.back()->encrypt_like(dir);
     n.backup_files.push_back(backups.back().get());
   }

@@ -47,10 +47,7 @@ Result<Settings> settings_in_files(const std::string& directory, NodeId id) {
   if (!s) return s;
   s->cluster = stored.cluster;
   s->generation = stored.generation.number;
-  for (const meta::ConfigNode& n : stored.generation.image->nodes) {
-    const auto port = static_cast<std::uint16_t>(config::to_number(config::value_of(n, "PortNumber")));
-    if (n.type == meta::NodeType::mgm) s->servers.push_back({n.id, n.host, port});
-  }
+  s->servers = control::Peers::servers_of(*stored.generation.image);
   return s;
 }
 

@@ -106,6 +106,15 @@ Failure StatusTable::note_restore(const std::string& source, const std::vector<s
   });
 }
 
+std::vector<std::string> StatusTable::sources() {
+  const auto rows = read();
+  std::vector<std::string> found;
+  for (const StatusRow& row : rows ? *rows : std::vector<StatusRow>()) {
+    if (row.table.empty() && row.number != 0) found.push_back(row.source);
+  }
+  return found;
+}
+
 Result<std::map<TableId, Epoch>> StatusTable::restores() {
   const auto rows = read();
   if (!rows && rows.error() != Error::bad_definition) return rows.failure();

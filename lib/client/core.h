@@ -26,7 +26,7 @@ struct Answer {
 
 struct Numbers {  // of AUTO_INCREMENT: [next, end) belong to this client
   std::uint64_t next = 0, end = 0, used = 0;
-  std::uint64_t skipped = 0;  // between numbers that the application has given
+  std::uint64_t skipped = 0;  // between given numbers, since another client last moved the counter
 };
 
 class Core {

@@ -286,15 +286,19 @@ Failure SideTable::number(std::uint16_t column, Value* value) {
   const std::lock_guard lock(cluster_.core_->numbers_mutex);
   detail::Numbers& n = cluster_.core_->numbers[table_.side().id()];
   if (given && value->u < n.next) return {};
-  const std::uint64_t wanted = given ? value->u : n.next, skips = n.used == 0 ? 0 : wanted - n.next;
+  const std::uint64_t wanted = given ? value->u : n.next;
+  std::uint64_t skips = n.used == 0 ? 0 : wanted - n.next;
   if (wanted >= n.end) {
     std::uint64_t count = std::clamp<std::uint64_t>(n.used / 8, 1, kNumbersTogetherMax);
-    std::uint64_t gaps =
-        given && count > 1 ? n.skipped / 8 : 0;  // or each row of a sparse import would wait for the disk
+    // Without these, each row of a sparse import would wait for the disk.
+    std::uint64_t gaps = given && count > 1 ? n.skipped / 8 : 0;
     while (gaps > 0 && !fits(Value::of_uint(wanted + 2 * gaps))) gaps /= 2;
     count += gaps;
-    const auto first = reserve(column, given ? wanted : 0, count);
+    std::uint64_t counter = 0;
+    const auto first = reserve(column, given ? wanted : 0, count, &counter);
     if (!first) return first.failure();
+    if (counter != n.end)
+      skips = n.skipped = 0;  // the gap may be what this client has wasted, and would feed on itself
     n.next = n.end = *first;
     if (given && wanted < *first) return {};
     n.end += count;
@@ -307,8 +311,9 @@ Failure SideTable::number(std::uint16_t column, Value* value) {
 }
 
 // Takes `count` numbers from the counter, from `least` on, and returns the first. If the counter is beyond a `least`
-// other than 0, it is only returned. A new counter begins behind the rows that are there.
-Result<std::uint64_t> SideTable::reserve(std::uint16_t column, std::uint64_t least, std::uint64_t count) {
+// other than 0, it is only returned. A new counter begins behind the rows that are there. *before: where it stood.
+Result<std::uint64_t> SideTable::reserve(std::uint16_t column, std::uint64_t least, std::uint64_t count,
+                                         std::uint64_t* before) {
   std::uint64_t first = 0;
   const Failure failure = run([&](Transaction& x) -> Failure {
     std::string counter;
@@ -318,6 +323,7 @@ Result<std::uint64_t> SideTable::reserve(std::uint16_t column, std::uint64_t lea
                                                    : Reader(table_.side().shape().stored(counter, kDataColumn)).u64();
     if (!stored) return stored.failure();
     first = *stored;
+    if (before != nullptr) *before = first;
     if (*found && count != 0 && least != 0 && least < first) return {};
     first = std::max(first, least);
     Writer next;

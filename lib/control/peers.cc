@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "config/image.h"
 
 namespace ndb::control {
 
@@ -41,6 +42,31 @@ void Peers::update(std::shared_ptr<const meta::Catalog> catalog) {
     self_.cluster_name = catalog_->name;
   }
   recheck_ = true;
+  next_ = 0;
+}
+
+std::vector<Peers::Server> Peers::servers_of(const meta::StoredConfig& config) {
+  std::vector<Server> servers;
+  for (const meta::ConfigNode& n : config.nodes) {
+    if (n.type != meta::NodeType::mgm) continue;
+    servers.push_back({n.id, n.host, static_cast<std::uint16_t>(config::to_number(config::value_of(n, "PortNumber")))});
+  }
+  return servers;
+}
+
+// Entries keep their places, since links and dials refer to them. One without a host is not dialled.
+void Peers::follow_servers(const std::vector<Server>& configured) {
+  for (Server& s : servers_) {
+    const auto now = std::ranges::find(configured, s.node, &Server::node);
+    if (s.node != 0) s = now == configured.end() ? Server{s.node, {}, 0} : *now;
+  }
+  for (const Server& c : configured) {
+    const auto is_it = [&](const Server& s) { return s.node == c.node || (s.host == c.host && s.port == c.port); };
+    if (std::ranges::any_of(servers_, is_it)) continue;
+    servers_.push_back(c);
+    server_ids_.push_back(0);
+    server_dials_.emplace_back();
+  }
   next_ = 0;
 }
 

@@ -66,6 +66,7 @@ class Peers {
     std::uint16_t port = 0;
     friend bool operator==(const Server&, const Server&) = default;
   };
+  static std::vector<Server> servers_of(const meta::StoredConfig& config);
   struct Change {
     enum class Kind : std::uint8_t {
       up,            // sent a valid Hello
@@ -99,6 +100,8 @@ class Peers {
   // either changed. Links to nodes that the catalog does not allow any more are closed in the next tick().
   void update(std::shared_ptr<const meta::Catalog> catalog, std::vector<Server> servers);
   void update(std::shared_ptr<const meta::Catalog> catalog);
+  // Also links to those servers of the configuration that the list lacks, and no longer to those that it has lost.
+  void follow_servers(const std::vector<Server>& configured);
 
   bool on_event(Time now, const env::Event& event, env::Outbox& out);
   bool on_message(Time now, env::LinkId link, const wire::Message& message, env::Outbox& out);

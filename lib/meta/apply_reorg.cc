@@ -64,10 +64,24 @@ void end(Job* j) {
   j->state = j->error == Error::ok ? JobState::done : JobState::rolled_back;
 }
 
+// In all that planned_distribution() looks at. Most tables do, and a plan takes several passes over the buckets.
+bool lie_alike(const Table& a, const Table& b) {
+  const Distribution &x = a.distribution, &y = b.distribution;
+  return a.purpose == b.purpose && a.balance == b.balance && x.groups == y.groups && x.map == y.map && x.next == y.next;
+}
+
+Result<Distribution> same_plan(const Table& t, const Table& planned) {
+  Distribution d = t.distribution;
+  d.groups = planned.distribution.groups;
+  d.next = planned.distribution.next;
+  return d;
+}
+
 // Takes the next lot from the job's queue and plans it; tables that need no move any more are skipped.
 Result<std::vector<Table>> next_lot(const Catalog& c, View now, Job* j) {
   std::erase_if(j->drain, [&](GroupId g) { return c.group(g) == nullptr; });  // dropped while the job waited
   std::vector<Table> lot;
+  const Table* previous = nullptr;  // of the lot, before its move
   std::size_t fragments = 0;
   while (!j->queue.empty() && lot.size() < limits::kLotTables) {
     const Table* t = c.table(j->queue[0]);
@@ -77,7 +91,8 @@ Result<std::vector<Table>> next_lot(const Catalog& c, View now, Job* j) {
       j->total--;
       continue;
     }
-    auto planned = planned_distribution(c, *t, j->drain);
+    auto planned = previous != nullptr && lie_alike(*previous, *t) ? same_plan(*t, lot.back())
+                                                                   : planned_distribution(c, *t, j->drain);
     if (!planned) return planned.failure();
     if (planned->next.empty()) {
       j->moved++;
@@ -89,6 +104,7 @@ Result<std::vector<Table>> next_lot(const Catalog& c, View now, Job* j) {
     moving.distribution.steps = {{now, Phase::prepare}};
     fragments += moving.distribution.groups.size();
     lot.push_back(std::move(moving));
+    previous = t;
   }
   return lot;
 }

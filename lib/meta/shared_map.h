@@ -103,6 +103,11 @@ class SharedMap {
     using reference = Entry;
     Entry operator*() const { return {key_, path_[0].node->values[path_[0].place]}; }
     Iterator& operator++() {
+      if (const Key later = path_[0].node->present >> (key_ & (kWidth - 1)) >> 1; later != 0) {
+        key_ += 1 + static_cast<Key>(std::countr_zero(later));
+        path_[0].place++;
+        return *this;
+      }
       for (unsigned h = 0; h < height_; h++) {
         Step& s = path_[h];
         if (++s.place < static_cast<std::size_t>(std::popcount(s.node->present))) {

@@ -91,10 +91,15 @@ void obey(Context& context, wire::OrderKind kind, bool whole) {
     // The data nodes first make their rows durable, and need a majority for that.
     context.out->log(env::Severity::info, "told to stop after the data nodes");
     context.orders.leave_behind_nodes = context.now + kLeaveBehindNodes;
+    context.orders.leave_behind_ordered = kNever;
     return;
   }
   context.out->log(env::Severity::info, kind == wire::OrderKind::stop ? "told to stop" : "told to restart");
   const bool stop = kind == wire::OrderKind::stop;
+  if (stop && !whole && !context.orders.ordered.empty()) {  // whether the rest needs its vote back shows only then
+    context.orders.leave_behind_ordered = context.now + kLeaveBehindNodes;
+    return;
+  }
   context.core.leave(stop ? 0 : kExitRestart, stop && !whole);
 }
 

@@ -19,6 +19,7 @@ struct Orders {
   std::map<NodeId, std::string> ended;  // why they ended, from the node's last message
   Time system_stop = 0;                 // the whole cluster was ordered to stop; 0 = no
   Time leave_behind_nodes = kNever;     // a shutdown of everything: this server ends last
+  Time leave_behind_ordered = kNever;   // a stop of this server alone: those that were told before it go first
   std::uint32_t next_request = 1;       // numbers of node_order messages
 };
 

@@ -74,10 +74,14 @@ void Server::step(Time now, const env::Event& event, env::Outbox& out) {
     orders_.leave_behind_nodes = kNever;
     leave(0, false);
   }
+  if (orders_.leave_behind_ordered != kNever && (now >= orders_.leave_behind_ordered || orders_.ordered.empty())) {
+    orders_.leave_behind_ordered = kNever;
+    leave(0, true);
+  }
   if (leave_status_ >= 0 && (now >= leave_at_ || !waits_to_leave())) out.exit(leave_status_);
   plane_.finish();
   if (leave_status_ >= 0) out.wake_at(leave_at_);
-  if (orders_.leave_behind_nodes != kNever) out.wake_at(orders_.leave_behind_nodes);
+  out.wake_at(std::min(orders_.leave_behind_nodes, orders_.leave_behind_ordered));
   out_ = nullptr;
 }
 

@@ -58,7 +58,7 @@ class Server final : public env::Machine, private ServerCore, private control::P
   void on_message(env::LinkId link, const wire::Message& message);
   void act();
   void leave(int status, bool alone) override;
-  bool leaving() const override { return leave_status_ >= 0; }
+  bool leaving() const override { return leave_status_ >= 0 || orders_.leave_behind_ordered != kNever; }
   void set_live(const std::string& text) override;
   void hand_over();
   bool waits_to_leave();

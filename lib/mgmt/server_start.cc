@@ -275,11 +275,8 @@ std::vector<control::Peers::Server> Server::servers() const {
   const auto now_is = catalog();
   const meta::StoredConfig* image = now_is->config() != nullptr ? now_is->config() : stored_config_.image.get();
   if (image != nullptr) {
-    for (const meta::ConfigNode& n : image->nodes) {
-      if (n.type != meta::NodeType::mgm || n.id == options_.node) continue;
-      const std::uint64_t port = config::to_number(config::value_of(n, "PortNumber"));
-      found.push_back({n.id, n.host, static_cast<std::uint16_t>(port)});
-    }
+    found = control::Peers::servers_of(*image);
+    std::erase_if(found, [&](const control::Peers::Server& s) { return s.node == options_.node; });
     return found;
   }
   if (!file_) return options_.connect;

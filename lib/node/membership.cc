@@ -35,6 +35,7 @@ void Node::on_catalog(std::shared_ptr<const meta::Catalog> catalog) {
   if (epoch_ <= context_.catalog->durable_epoch) {  // a decision in a durable epoch would be lost with it, undetected
     raise_epoch(context_.catalog->durable_epoch + 1);
   }
+  const bool was_joined = start_ == StartStage::joined;
   const meta::Node* self = context_.self();
   const meta::CommandResult* joined =
       start_ == StartStage::asking ? context_.catalog->outcome_of(join_request_) : nullptr;
@@ -46,7 +47,11 @@ void Node::on_catalog(std::shared_ptr<const meta::Catalog> catalog) {
     log(env::Severity::info, fmt::format("admitted to the cluster, incarnation {}", context_.incarnation));
   }
   member_.log().set_reluctant(!in_sync());
-  if (context_.catalog->generation != config_generation_) apply_config();
+  const bool reconfigured = context_.catalog->generation != config_generation_;
+  if (reconfigured) apply_config();
+  // Not earlier: until a server has said who it is, it could be dialled under two names at once.
+  if (start_ == StartStage::joined && (reconfigured || !was_joined) && context_.catalog->config() != nullptr)
+    peers_.follow_servers(control::Peers::servers_of(*context_.catalog->config()));
   check_own_state();
   if (start_ == StartStage::joined && stop_ != Stop::gone) {
     tell_state();

@@ -14,6 +14,7 @@
 #include <thread>
 #include <utility>
 
+#include "base/text.h"
 #include "env/limits.h"
 #include "os/background_reader.h"
 #include "os/direct_file.h"
@@ -26,6 +27,7 @@ constexpr const char* kFolder = "/BACKUP";  // as NDB does
 constexpr std::size_t kWriteBytes = 900u << 10;
 constexpr const char* kUnfinished = ".new";
 constexpr std::string_view kPrefix = "BACKUP-";
+constexpr std::string_view kClaim = ".cluster.";
 
 std::uint64_t now_ms() { return static_cast<std::uint64_t>(unix_now_ns() / 1'000'000); }
 }  // namespace
@@ -42,7 +44,7 @@ struct BackupDirectory::Impl {
     std::uint64_t part = 0;
   };
 
-  std::string base, key_directory;
+  std::string base, key_directory, claim;
   std::function<void(std::uint64_t, int)> stored;
   NodeId node = 0;
   WorkerId worker = 0, workers = 1;
@@ -85,6 +87,11 @@ struct BackupDirectory::Impl {
   }
   void work();
   Failure carry_out(const Order& o);
+  bool is_foreign(const std::string& where) const {
+    const auto names = list_directory(where);
+    return names && std::ranges::any_of(*names, [&](const auto& n) { return n.starts_with(kClaim) && n != claim; });
+  }
+  Failure take(const std::string& where);
   Failure begin(const Order& o);
   Failure append(Bytes bytes);
   Failure write();
@@ -147,6 +154,17 @@ Failure BackupDirectory::Impl::carry_out(const Order& o) {
   return {};
 }
 
+// Of two clusters that do so at once, at least one sees the other's claim.
+Failure BackupDirectory::Impl::take(const std::string& where) {
+  if (!is_foreign(where)) {
+    const Fd mine(::open((where + "/" + claim).c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0640));
+    if (!mine && errno != ENOENT) return os_failure("create", path, errno);
+    if (!is_foreign(where)) return {};
+  }
+  (void)remove_file(where + "/" + claim);
+  return {Error::in_use, "'" + where + "' belongs to another cluster; give each cluster a directory of its own"};
+}
+
 Failure BackupDirectory::Impl::begin(const Order& o) {
   abandon();
   const std::string where = folder(o.directory, o.name.backup);
@@ -154,6 +172,7 @@ Failure BackupDirectory::Impl::begin(const Order& o) {
   // In a shared directory, a node that clears away an earlier attempt may remove the empty folder.
   for (std::uint32_t attempt = 0; attempt < limits::kDataNodeIdMax; attempt++) {
     if (Failure f = make_directories(where)) return f;
+    if (Failure f = take(where)) return f;
     if (Failure f = remove_file(path)) return f;
     file = Fd(::open((path + kUnfinished).c_str(), O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0640));
     if (file || errno != ENOENT) break;
@@ -198,15 +217,19 @@ Failure BackupDirectory::Impl::remove(const std::string& where, const feed::Part
   const std::string mine = where + "/" + feed::file_of(name);
   if (path != mine && !exists(mine) && !exists(mine + kUnfinished)) return {};  // the folder belongs to other nodes
   if (path == mine) abandon();
+  if (is_foreign(where)) return {};
   if (Failure f = remove_file(mine + kUnfinished)) return f;
   if (Failure f = remove_file(mine)) return f;
+  if (const auto left = list_directory(where); left && *left == std::vector{claim})
+    (void)remove_file(where + "/" + claim);
   ::rmdir(where.c_str());  // fails while others have files there
   return {};
 }
 
-BackupDirectory::BackupDirectory(std::string directory, NodeId node, WorkerId worker, WorkerId workers,
-                                 std::function<void(std::uint64_t, int)> stored)
+BackupDirectory::BackupDirectory(std::string directory, std::uint64_t cluster, NodeId node, WorkerId worker,
+                                 WorkerId workers, std::function<void(std::uint64_t, int)> stored)
     : impl_(std::make_unique<Impl>()) {
+  impl_->claim = std::string(kClaim) + hex(cluster);
   impl_->node = node;
   impl_->worker = worker;
   impl_->workers = workers;

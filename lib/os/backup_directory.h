@@ -2,6 +2,8 @@
 // thread of its own compresses, encrypts and writes them.
 //
 // A part is written as part.<node>.<worker>.new and renamed when it is durable, so a file without that ending is whole.
+// Two clusters may share a directory and choose the same id. So a writer first claims the folder with an empty file
+// .cluster.<id of the cluster>, and nobody touches a folder that another cluster has claimed.
 #pragma once
 #include <functional>
 #include <memory>
@@ -16,7 +18,7 @@ class BackupDirectory : public feed::BackupFiles {
  public:
   // `directory`: BackupDataDir; a folder in it is made when it is needed. `stored`: called on the thread when a part is
   // finished.
-  BackupDirectory(std::string directory, NodeId node, WorkerId worker, WorkerId workers,
+  BackupDirectory(std::string directory, std::uint64_t cluster, NodeId node, WorkerId worker, WorkerId workers,
                   std::function<void(std::uint64_t tag, int status)> stored);
   ~BackupDirectory() override;  // carries out pending orders; an unfinished part is removed
 

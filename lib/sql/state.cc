@@ -135,9 +135,10 @@ Failure Session::State::check_name(const client::Table& table) {
   const meta::Table* now = catalog->table(table.id());
   if (now == nullptr || now == &table.definition()) return {};
   const auto& known = table.definition().columns;
-  const bool same_columns =
-      !embedded ||
-      std::ranges::mismatch(known, now->columns, {}, &meta::Column::name, &meta::Column::name).in1 == known.end();
+  const auto alike = [](const auto& a, const auto& b) {
+    return a.name == b.name && a.auto_increment == b.auto_increment;
+  };
+  const bool same_columns = !embedded || std::ranges::mismatch(known, now->columns, alike).in1 == known.end();
   return now->name == table.name() && same_columns ? Failure{} : Failure{Error::no_such_table, {}};
 }
 

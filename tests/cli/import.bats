@@ -118,6 +118,16 @@ PY
   [ "$(ndb-sql --format=tsv -e 'SELECT id > 2100000000 FROM sparse WHERE n = 2' | tail -n 1)" = 1 ]
 }
 
+@test "a client that continues behind the numbers of others does not use up AUTO_INCREMENT" {
+  ndb-sql -e 'CREATE TABLE turns (id INT PRIMARY KEY AUTO_INCREMENT, n INT)'
+  count_is() { [ "$(ndb-sql --format=tsv -e 'SELECT count(*) FROM turns' | tail -n 1)" -eq "$1" ]; }
+  for round in {1..80}; do
+    ndb-sql --format=tsv -e "INSERT INTO turns (n) VALUES (1); SELECT (max(id) + 1) || ',2' FROM turns" | tail -n 1
+    until_true count_is $((2 * round))
+  done | ndb-import --table=turns --quiet
+  [ "$(ndb-sql --format=tsv -e 'SELECT max(id) FROM turns' | tail -n 1)" -lt 1000 ]
+}
+
 @test "--replace with --inflight=1 takes the unique values that earlier rows give up" {
   ndb-sql -e 'CREATE TABLE ranks (id INT PRIMARY KEY, r INT UNIQUE)'
   paste -d, <(seq 200) <(seq 200) | ndb-import --table=ranks --quiet

@@ -101,6 +101,7 @@ refused() { # TEXT WORDS..
 }
 
 @test "prune leaves the archive of another cluster alone" {
+  TO=$BATS_TEST_TMPDIR/shared
   ndb-mgm backup archive start --to="$TO" 3>&-
   ndb-mgm backup start --wait --to="$TO"
   ndb-mgm backup archive stop --to="$TO"
@@ -117,7 +118,7 @@ refused() { # TEXT WORDS..
   for table in bare half; do (ulimit -Sn 32 && ndb-restore "$TO" -b 16 --rename="d:$table" --exclude-missing-columns); done
   cmp <(rows bare) <(rows '(SELECT id FROM d)')
   cmp <(rows half) <(rows '(SELECT id, b FROM d)')
-  [ "$(rows '"d$side"' | wc -l)" -gt "$(rows '"half$side"' | wc -l)" ]
+  ndb-mgm backup start --wait --table=half | grep ': 4 rows' # its row, and the three parts of one value
 }
 
 @test "verify and fetch read a backup through the data nodes; a stream restores" {

@@ -125,6 +125,16 @@ follow() { # FROM TO NAME [OPTION..]
   ndb-changes | tail -n 1 | jq -e '.operation == "epoch"'
 }
 
+@test "a pipeline in the wrong direction does not undo the changes of the first cluster" {
+  ndb-sql -e 'INSERT INTO bank VALUES (1, 1)'
+  copy
+  ndb-sql -e 'UPDATE bank SET balance = 2'
+  reversed() { ndb-changes -c "$TARGET" --from=oldest | ndb-apply -c "$SOURCE"; }
+  run reversed
+  [[ $status -ne 0 && $output == *'the source follows this cluster'* ]]
+  rows "$SOURCE" bank | grep -x $'1\t2'
+}
+
 @test "when both clusters write, AUTO_INCREMENT gets a warning, and a refused unique value its table" {
   ndb-sql -e 'CREATE TABLE numbered (id INT PRIMARY KEY AUTO_INCREMENT, u INT UNIQUE); INSERT INTO numbered VALUES (1, 1)'
   copy --conflicts=last-epoch-wins 2>&1 | grep "table 'numbered' has AUTO_INCREMENT"

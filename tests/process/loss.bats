@@ -89,6 +89,38 @@ rows_of_t() { ndb-sql --format=tsv -e 'SELECT count(*) FROM t' | tail -n 1; }
   [ "$(rows_of_t)" = 1000 ]
 }
 
+@test "a data node goes on when its peer and the management server are stopped together" {
+  start_cluster 1 2
+  start_traffic
+  ndb-mgm stop 1 10
+  for process in node1 mgmd; do until_true ended "$DIR/$process.started"; done
+  traffic_goes_on
+}
+
+@test "running data nodes link to a management server that is added or has a new port, and it can take over" {
+  start_cluster 1 2
+  second=$(free_port)
+  mkdir "$DIR/second"
+  printf '[ndb_mgmd]\nNodeId=11\nHostName=127.0.0.1\nPortNumber=%s\nDataDir=%s\n' "$second" "$DIR/second" >>"$DIR/config.ini"
+  ndb-config apply "$DIR/config.ini" --accept-warnings
+  ndb-mgmd -f "$DIR/config.ini" --configdir="$DIR/second" --ndb-nodeid=11 --nodaemon >"$DIR/second.log" 2>&1 3>&- &
+  echo $! >"$DIR/second.started"
+  linked() { [ "$(grep -c 'node [12] connected' "$1")" -ge 2 ]; }
+  until_true linked "$DIR/second/ndb_11_cluster.log"
+  moved=$(free_port)
+  sed -i "s/=$PORT\$/=$moved/" "$DIR/config.ini"
+  ndb-config apply "$DIR/config.ini" --accept-warnings
+  ndb-mgm stop 10
+  until_true ended "$DIR/mgmd.started"
+  rm "$DIR/ndb_10_cluster.log"
+  mgmd_again
+  export NDB_CONNECTSTRING=127.0.0.1:$moved
+  until_true linked "$DIR/ndb_10_cluster.log"
+  until_voters 3
+  kill_all second
+  ndb-sql -e 'CREATE TABLE u (id INT PRIMARY KEY); INSERT INTO u VALUES (1)'
+}
+
 @test "a transaction that commits while all nodes stop survives" {
   start_cluster 1 2
   load_rows 10
