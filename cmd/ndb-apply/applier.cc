@@ -64,8 +64,8 @@ Failure Applier::start(const Line& line) {
   }
   if (!resolves_conflicts_ && position_.number == 0 && std::ranges::count(line.follows, own) != 0) {
     return {Error::wrong_cluster,
-            "the source follows this cluster, so its changes would undo newer ones here; to reverse the direction, "
-            "first restore a backup of it with --restore-epoch"};
+            "the source follows this cluster, so its changes would undo newer ones here; use "
+            "--conflicts=last-epoch-wins in both directions, or restore its backup into a new cluster"};
   }
   read_ = position_;
   began_after_ = position_.number;

@@ -74,9 +74,13 @@ struct Changes final : cli::Command {
       const auto found = next(tool, feed);
       if (!found) return found.failure();
       const feed::Batch& batch = **found;
-      if (first && !(restored = cli::StatusTable(cluster).restores())) return restored.failure();
-      if (first)
-        printer.start(cluster.catalog()->cluster_id, batch.after, options.tables, cli::StatusTable(cluster).sources());
+      if (first) {
+        cli::StatusTable status(cluster);
+        if (!(restored = status.restores())) return restored.failure();
+        const auto follows = status.sources();
+        if (!follows) return follows.failure();
+        printer.start(cluster.catalog()->cluster_id, batch.after, options.tables, *follows);
+      }
       for (feed::Change c : batch.changes) {
         if (const auto until = restored->find(c.table->definition->id); until != restored->end())
           c.applied = c.applied || c.epoch <= until->second;

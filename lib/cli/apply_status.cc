@@ -106,8 +106,9 @@ Failure StatusTable::note_restore(const std::string& source, const std::vector<s
   });
 }
 
-std::vector<std::string> StatusTable::sources() {
+Result<std::vector<std::string>> StatusTable::sources() {
   const auto rows = read();
+  if (!rows && rows.error() != Error::bad_definition) return rows.failure();
   std::vector<std::string> found;
   for (const StatusRow& row : rows ? *rows : std::vector<StatusRow>()) {
     if (row.table.empty() && row.number != 0) found.push_back(row.source);

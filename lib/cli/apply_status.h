@@ -35,7 +35,7 @@ class StatusTable {
   // source; and a restored local_epoch is one of another cluster. `source` is empty for all.
   Failure note_restore(const std::string& source, const std::vector<std::string>& tables);
   Result<std::map<TableId, Epoch>> restores();  // up to these epochs
-  std::vector<std::string> sources();           // the clusters that have a position here, as far as that can be read
+  Result<std::vector<std::string>> sources();   // the clusters that have a position here
   // A chosen table may be chosen by its new name, too.
   Failure follow_rename(const std::string& source, const std::string& from, const std::string& to);
 

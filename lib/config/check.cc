@@ -258,9 +258,19 @@ class Checker {
     if (!any && !c_.nodes.empty()) warning(0, "there is no arbitrator: every ArbitrationRank is 0");
   }
 
+  std::size_t possible_links() const {
+    std::map<Kind, std::size_t> before;  // nodes
+    std::size_t links = 0;
+    for (const Node& n : c_.nodes) {
+      for (const auto& [kind, count] : before) links += may_link(kind, n.kind) ? count : 0;
+      before[n.kind]++;
+    }
+    return links;
+  }
+
   void links() {
     std::set<std::string> versions;
-    if (all_links(c_).size() > c_.links.size()) {  // the implied ones all say the same
+    if (possible_links() > c_.links.size()) {  // the implied ones all say the same
       versions.insert(effective_values(c_, Link{}).at("PreferIPVersion"));
     }
     for (const Link& l : c_.links) {

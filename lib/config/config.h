@@ -15,6 +15,7 @@
 // Pure: no file, no clock, no name resolution. So two rules are left to the management server: the
 // cluster's Name when none is written, and whether host names resolve (`hosts`).
 #pragma once
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -96,6 +97,8 @@ std::vector<Problem> set_parameter(Config& config, Kind kind, const std::vector<
 
 // Effective values. `effective` gives "" where there is no value.
 Values effective_values(const Config&, const Node&);  // with NodeId, and NodeGroup for data nodes
+// Without most of the table's defaults, which take much longer than the rest.
+Values effective_values(const Config&, const Node&, const std::function<bool(const Parameter&)>& with_default);
 Values effective_values(const Config&, const Link&);  // with NodeId1, NodeId2, NodeIdServer, PortNumber, HostName1/2
 Values effective_system(const Config&);
 // Every value that is obeyed here or was written, in the ini dialect. `name`: the cluster's, when none is written.

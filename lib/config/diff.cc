@@ -64,7 +64,11 @@ class Differ {
   }
 
   void node(const Node& a, const Node& b) {
-    Values x = effective_values(from_, a), y = effective_values(to_, b);
+    const auto none = [](const Parameter&) { return false; };
+    Values stated = effective_values(from_, a, none);
+    stated.merge(effective_values(to_, b, none));
+    const auto may_differ = [&](const Parameter& p) { return from_.stock != to_.stock || stated.contains(p.name); };
+    Values x = effective_values(from_, a, may_differ), y = effective_values(to_, b, may_differ);
     // The group from the rule is only a first proposal; the cluster knows the real groups.
     if (written_value(from_, a, "NodeGroup").empty() && written_value(to_, b, "NodeGroup").empty()) {
       x.erase("NodeGroup");

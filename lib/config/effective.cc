@@ -25,6 +25,7 @@ const std::string* find_written(const Config& c, Kind kind, const Values& own, s
 }
 
 // Defaults that depend on other values.
+constexpr std::string_view kByRule[] = {"NodeId", "NodeGroup", "FileSystemPath", "BackupDataDir", "LogDestination"};
 std::string rule(const Config& c, const Node& n, std::string_view name) {
   if (name == "NodeId") return std::to_string(n.id);
   if (name == "NodeGroup" && n.kind == Kind::ndbd) return std::to_string(n.group);
@@ -70,9 +71,12 @@ void link_rules(const Config& c, const Link& l, Values& v) {
   if (effective(c, *a, "RequireTls") == "1" || effective(c, *b, "RequireTls") == "1") v["RequireLinkTls"] = "1";
 }
 
-void add_table_defaults(const Config& c, Kind kind, Values& v) {
+bool any_parameter(const Parameter&) { return true; }
+
+void add_table_defaults(const Config& c, Kind kind, Values& v,
+                        const std::function<bool(const Parameter&)>& wanted = any_parameter) {
   for (const Parameter& p : parameters()) {
-    if (p.kind == kind && !p.unset() && !p.mandatory()) v.emplace(p.name, default_of(p, c.stock));
+    if (p.kind == kind && !p.unset() && !p.mandatory() && wanted(p)) v.emplace(p.name, default_of(p, c.stock));
   }
 }
 
@@ -125,15 +129,17 @@ std::uint64_t effective_number(const Config& c, const Node& n, std::string_view 
   return to_number(effective(c, n, name));
 }
 
-Values effective_values(const Config& c, const Node& n) {
+Values effective_values(const Config& c, const Node& n) { return effective_values(c, n, any_parameter); }
+
+Values effective_values(const Config& c, const Node& n, const std::function<bool(const Parameter&)>& with_default) {
   Values v = n.written;
   add_section_defaults(c, n.kind, v);
-  for (const Parameter& p : parameters()) {
-    if (p.kind != n.kind || v.count(p.name)) continue;
-    std::string value = rule(c, n, p.name);
-    if (!value.empty()) v.emplace(p.name, std::move(value));
+  for (const std::string_view name : kByRule) {
+    if (v.contains(name) || find_parameter(n.kind, name) == nullptr) continue;
+    std::string value = rule(c, n, name);
+    if (!value.empty()) v.emplace(name, std::move(value));
   }
-  add_table_defaults(c, n.kind, v);
+  add_table_defaults(c, n.kind, v, with_default);
   return v;
 }
 

@@ -58,7 +58,7 @@ meta::StoredConfig to_image(const Config& config, std::string text, std::string_
     const auto defaults = config.defaults.find(n.kind);
     static const Values kNone;
     out.values = plain(worth_keeping(n.kind, n.written, defaults == config.defaults.end() ? kNone : defaults->second,
-                                     effective_values(config, n)));
+                                     effective_values(config, n, &Parameter::used)));
     image.nodes.push_back(std::move(out));
   }
   return image;

@@ -1,6 +1,8 @@
 #include "config/parameters.h"
 
 #include <algorithm>
+#include <map>
+#include <vector>
 #include <array>
 
 #include "base/text.h"
@@ -170,10 +172,15 @@ bool can_be_live(std::string_view name) noexcept {
 
 const Parameter* find_parameter(Kind kind, std::string_view name) noexcept {
   if (is_node(kind) && same_name(name, "Id")) name = "NodeId";
-  for (const Parameter& p : kTable) {
-    if (p.kind == kind && same_name(p.name, name)) return &p;
-  }
-  return nullptr;
+  static const auto by_length = [] {
+    std::map<std::pair<Kind, std::size_t>, std::vector<const Parameter*>> found;
+    for (const Parameter& p : kTable) found[{p.kind, p.name.size()}].push_back(&p);
+    return found;
+  }();
+  const auto candidates = by_length.find({kind, name.size()});
+  if (candidates == by_length.end()) return nullptr;
+  const auto p = std::ranges::find_if(candidates->second, [&](const Parameter* c) { return same_name(c->name, name); });
+  return p == candidates->second.end() ? nullptr : *p;
 }
 
 const Parameter* find_parameter_by_key(Kind kind, std::uint32_t key) noexcept {

@@ -61,8 +61,13 @@ void Peers::follow_servers(const std::vector<Server>& configured) {
     if (s.node != 0) s = now == configured.end() ? Server{s.node, {}, 0} : *now;
   }
   for (const Server& c : configured) {
-    const auto is_it = [&](const Server& s) { return s.node == c.node || (s.host == c.host && s.port == c.port); };
-    if (std::ranges::any_of(servers_, is_it)) continue;
+    bool listed = false;
+    for (std::size_t i = 0; i < servers_.size(); i++) {
+      const bool there = servers_[i].host == c.host && servers_[i].port == c.port;
+      if (there && server_ids_[i] != c.node) server_ids_[i] = 0;  // it has taken the address of another
+      listed = listed || there || servers_[i].node == c.node;
+    }
+    if (listed) continue;
     servers_.push_back(c);
     server_ids_.push_back(0);
     server_dials_.emplace_back();

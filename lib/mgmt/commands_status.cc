@@ -1,5 +1,6 @@
 // Read-only requests: NDB's, and our own about the state of the cluster.
 #include <algorithm>
+#include <deque>
 
 #include "base/text.h"
 #include "config/image.h"
@@ -258,12 +259,26 @@ void ndb_get_catalog(Context& context, Session& s, const Request& r) {
 
 void ndb_list_tables(Context& context, Session& s, const Request& r) {
   const Reply reply = Reply(reply_header(r)).ok().key("version", context.seen->version);
-  answer_in_pieces(context, s, r,
-                   [&context, reply, c = context.seen, j = Json(), next = TableId{0}](Session& to) mutable {
-                     if (!write_some_tables(j, *c, &next)) return false;
-                     context.answer(to, reply.done_json(j.text()));
-                     return true;
-                   });
+  struct Listing {
+    Json json;
+    TableId next = 0;
+    std::deque<std::string> pieces;  // none leaves until their size is known
+    std::size_t bytes = 0;
+    bool written = false;
+  };
+  answer_in_pieces(context, s, r, [&context, reply, c = context.seen, l = Listing()](Session& to) mutable {
+    Writer& link = context.out->link(to.link);
+    if (!l.written) {
+      l.written = write_some_tables(l.json, *c, &l.next);
+      l.bytes += l.pieces.emplace_back(l.json.take()).size();
+      if (!l.written) return false;
+      link.raw(reply.before_bulk("application/json", "", l.bytes));
+    }
+    link.raw(l.pieces.front());
+    l.pieces.pop_front();
+    if (l.pieces.empty()) context.answer(to, "\n");
+    return l.pieces.empty();
+  });
 }
 
 void ndb_describe_table(Context& context, Session& s, const Request& r) {

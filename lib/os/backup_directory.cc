@@ -178,6 +178,7 @@ Failure BackupDirectory::Impl::begin(const Order& o) {
     if (file || errno != ENOENT) break;
   }
   if (!file) return os_failure("create", path, errno);
+  if (Failure f = take(where)) return f;  // again: such a node may have removed the claim, too
   DirectAppender::use(file.get());
   at = 0;
   unwritten.clear();

@@ -4,6 +4,7 @@
 #include <string>
 #include <string_view>
 #include <type_traits>
+#include <utility>
 
 namespace ndb::text {
 
@@ -30,6 +31,7 @@ class Json {
     return name(n).value(v);
   }
   const std::string& text() const { return text_; }
+  std::string take() { return std::exchange(text_, {}); }  // the text so far; the rest continues it
 
  private:
   Json& open(char c);

@@ -16,7 +16,7 @@ constexpr Time kCheckpointPause = 250 * kMicrosecond;  // between pieces, for ot
 constexpr std::size_t kCheckpointBacklog = 4u << 20;
 constexpr Time kCheckpointRetry = 2 * kSecond;  // after a checkpoint that found no disk space
 constexpr Time kTellFull = 60 * kSecond;
-constexpr std::uint64_t kRowsPerRedo = 2;  // in bytes, when a checkpoint ends the spilling
+constexpr std::uint64_t kRowsPerRedo = 3;  // in bytes, when a checkpoint ends the spilling
 // Bytes of redo since the start of the last checkpoint that trigger the next one. They grow with the rows as far as the
 // ring allows; with a fixed number, loading a table would take quadratic time.
 std::uint64_t checkpoint_after(const store::RedoLayout& l, std::uint64_t memory_used) {
