@@ -184,18 +184,6 @@ s = socket.socket(); s.bind(("127.0.0.1", int(sys.argv[1]))); s.listen(); print(
     --ndb-nodeid=2 --datadir="$DIR/place"
 }
 
-@test "another size or number of redo files, or of workers, without --initial or a metadata file" {
-  make_files
-  rm "$DIR/ndb_1_fs/ndb_meta.sqlite"*
-  ndb-config set FragmentLogFileSize=8M --accept-warnings
-  refused 1 "ndb-node: '$DIR/ndb_1_fs/w0/redo.0000' was made with FragmentLogFileSize=16777216, the configuration says 8388608: start the node with --initial, which *, or set it back" \
-    --ndb-nodeid=1
-  ndb-config set FragmentLogFileSize=16M NoOfFragmentLogFiles=4 --accept-warnings
-  refused 1 "ndb-node: '$DIR/ndb_1_fs/w0/redo.0000' was made with NoOfFragmentLogFiles=16, the configuration says 4: *" --ndb-nodeid=1
-  ndb-config set NoOfFragmentLogFiles=16 MaxNoOfExecutionThreads=4 --accept-warnings
-  refused 1 "ndb-node: '$DIR/ndb_1_fs/w0/redo.0000' was made with MaxNoOfExecutionThreads=*" --ndb-nodeid=1
-}
-
 @test "a metadata file that is garbage, cut off, or of another program" {
   make_files
   local meta=$DIR/ndb_1_fs/ndb_meta.sqlite

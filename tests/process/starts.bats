@@ -82,10 +82,10 @@ count() { ndb-sql --format=csv -e "SELECT count(*) FROM t" | sed -n 2p | tr -d '
   ndb-mgm wait 1 2 --timeout=30
 }
 
-@test "a node that has lost its metadata keeps the layout of its redo log, and the change stays pending" {
+@test "a node that has lost its metadata keeps its redo log and its workers, and the change stays pending" {
   start_cluster 1 2
   load_rows 100
-  ndb-config set NoOfFragmentLogFiles=7 --accept-warnings
+  ndb-config set NoOfFragmentLogFiles=7 FragmentLogFileSize=9M MaxNoOfExecutionThreads=4 --accept-warnings
   kill_all node2
   rm "$DIR"/ndb_2_fs/ndb_meta.sqlite*
   start_node 2
