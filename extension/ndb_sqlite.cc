@@ -59,6 +59,9 @@ void ndb_connect(sqlite3_context* context, int arguments, sqlite3_value** argume
     tool->connectstring = arguments > 0 ? text_of(argument[0]) : x.tool ? Bytes(x.tool->connectstring) : Bytes();
     auto cluster = cli::connect_cluster(tool->connectstring, kConnectPatience, kFailover);
     if (!cluster) return fail(context, cluster.failure().sentence());
+    if (x.state.cluster &&
+        (x.state.cluster->inherited() || x.state.cluster->catalog()->cluster_id != (*cluster)->catalog()->cluster_id))
+      x.state.undoable.clear();
     x.disconnect();
     x.tool = std::move(tool);
     sql::forget_tables(x.state);
@@ -90,10 +93,13 @@ void ndb_sql(sqlite3_context* context, int, sqlite3_value** argument) {
   if (sqlite3_get_autocommit(x.state.db) == 0)
     return fail(context, "ndb_sql() is not possible between BEGIN and COMMIT");
   if (!x.session) x.session = std::make_unique<sql::Session>(x.state.cluster, tool::management_schema(*x.tool));
+  // For the program, its own statements and these are one session.
   x.session->set_durable(x.state.durable);
+  x.session->undoable() = x.state.undoable;
   FirstValue first;
   const Failure f = x.session->execute(std::string(text_of(argument[0])), first);
   x.state.durable = x.session->durable();
+  x.state.undoable = x.session->undoable();
   if (x.session->in_transaction()) {
     FirstValue nothing;
     x.session->execute("ROLLBACK", nothing);

@@ -29,6 +29,11 @@ Failure Applier::take(const Line& line) {
     return drop_replaced();
   } else if (line.operation == "insert" || line.operation == "update" || line.operation == "delete") {
     if (line.table.starts_with(kReplaced)) return {};  // the source follows a cluster, too
+    if (dropped_here_.contains(line.table)) {
+      return {Error::feed_gap, fmt::format("table '{}' was dropped here, so its earlier rows are missing; begin again "
+                                           "with a backup, or name the other tables with ndb-changes --table",
+                                           line.table)};
+    }
     const auto target = targets_.find(line.table);
     // The counter of a column that is no longer AUTO_INCREMENT.
     if (target == targets_.end() && line.table.ends_with(meta::kSideSuffix) &&
@@ -75,6 +80,13 @@ Failure Applier::start(const Line& line) {
         fmt::format("the input begins after epoch {}, but this cluster is at epoch {}; run ndb-changes with --from={}",
                     line.epoch, position_.number, position_.number)};
   }
+  const auto is_other_position = [&](const cli::StatusRow& r) { return r.table.empty() && r.number == line.epoch; };
+  if (position_.number == 0 && line.epoch != 0 && std::ranges::any_of(*rows, is_other_position)) {
+    return {Error::feed_gap,
+            fmt::format("the input begins after epoch {}, which is the position of another source; for a new source, "
+                        "run ndb-changes without --from, or begin with its backup",
+                        line.epoch)};
+  }
   if (Failure f = status_.choose(position_.source, line.tables, position_.number != 0)) return f;
   if (resolves_conflicts_) local_.emplace(cluster_, position_.local_epoch, own > line.cluster);
   return {};
@@ -105,6 +117,13 @@ Failure Applier::define(const Line& line) {
   if (Failure f = surplus && !resolves_conflicts_ ? set_aside(name) : Failure{}) return f;
   const std::uint64_t id = rebuilt ? line.former_id : line.id;
   const bool in_place = source_ids_.contains(name) && source_ids_[name] == id;
+  // Creating it again would pass a part of its rows for all.
+  const bool dropped = in_place && !resolves_conflicts_ && cluster_.table(name).failure().error == Error::no_such_table;
+  for (const std::string& part : {name, name + std::string(meta::kSideSuffix)}) {
+    dropped_here_.erase(part);
+    if (dropped) dropped_here_.insert(part);
+  }
+  if (dropped) return {};
   if (resolves_conflicts_ && !in_place && (source_ids_.contains(name) || recorded(id)))
     tool_.note(fmt::format("warning: the source has truncated, replaced or renamed table '{}'; do so here, too", name));
   if (Failure f = in_place || resolves_conflicts_ ? Failure{} : make_room(name, id)) return f;
@@ -196,18 +215,37 @@ Failure Applier::record_tables(const Ids& ids, bool durable) {
 
 // ---- rows
 
-// Removals come first. Rows with unique values are removed before they are written, as they may exchange these values.
+// Removals come first. They include rows with unique values, which may have to make way for others (stands_in_way).
 std::vector<Applier::Write> Applier::plan() {
+  rules_.emplace(cluster_.catalog());
+  wanted_.clear();
   std::map<const Target*, std::unordered_set<Bytes>> seen;
   std::vector<Write> removals, writes;
   for (std::size_t i = complete_; i-- > 0;) {
     Row& row = rows_[i];
     if (!seen[row.target].insert(row.key).second) continue;
     if (row.image.empty() || !row.target->table().unique().empty()) removals.push_back({&row, true});
-    if (!row.image.empty()) writes.push_back({&row, false});
+    if (row.image.empty()) continue;
+    writes.push_back({&row, false});
+    for (client::DerivedRow& value : unique_values(row, row.image)) wanted_.emplace(std::move(value.name), &row);
   }
   removals.insert(removals.end(), writes.begin(), writes.end());
   return removals;
+}
+
+std::vector<client::DerivedRow> Applier::unique_values(const Row& row, Bytes image) {
+  const client::Table& t = row.target->table();
+  if (t.unique().empty() || rules_->catalog().table(t.id()) == nullptr) return {};
+  return rules_->of(t.id()).derive(image);
+}
+
+// Whether another row takes a unique value of the stored one. Only then may a row that stays be missing for a while.
+bool Applier::stands_in_way(const Row& row, Bytes stored) {
+  if (row.target->table().shape().is_newer(stored)) return true;
+  return std::ranges::any_of(unique_values(row, stored), [&](const client::DerivedRow& value) {
+    const auto taker = wanted_.find(value.name);
+    return taker != wanted_.end() && taker->second != &row;
+  });
 }
 
 Failure Applier::commit() {
@@ -277,17 +315,22 @@ Failure Applier::transact(client::Transaction& x, std::span<const Write> writes,
 }
 
 Failure Applier::execute(client::Transaction& x, std::span<const Write> writes) {
-  std::vector<bool> exists;
+  std::vector<std::string> stored;  // empty: there is no such row
   for (const auto& [row, removes] : writes) {
     if (!removes || row->lost) continue;
     if (Failure f = x.add(wire::Op::read_exclusive, row->target->table(), row->key)) return f;
   }
   if (x.collected() > 0) {
-    if (Failure f = x.execute([&](Error e, Bytes) { exists.push_back(e == Error::ok); })) return f;
+    if (Failure f = x.execute([&](Error e, Bytes image) { stored.emplace_back(e == Error::ok ? image : Bytes()); }))
+      return f;
   }
   std::size_t next = 0;
   for (const auto& [row, removes] : writes) {
-    if (row->lost || (removes && !exists.at(next++))) continue;
+    if (row->lost) continue;
+    if (removes) {
+      const std::string& now = stored.at(next++);
+      if (now.empty() || (!row->image.empty() && !stands_in_way(*row, now))) continue;
+    }
     if (Failure f = x.add(removes ? wire::Op::remove : wire::Op::write, row->target->table(), row->key,
                           removes ? Bytes() : row->image))
       return f;

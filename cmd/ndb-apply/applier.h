@@ -6,12 +6,14 @@
 #pragma once
 #include <map>
 #include <optional>
+#include <set>
 #include <span>
 #include <vector>
 
 #include "input.h"
 #include "local_writes.h"
 #include "cli/apply_status.h"
+#include "client/table_rules.h"
 #include "target.h"
 
 namespace ndb::apply {
@@ -54,6 +56,8 @@ class Applier {
   Failure record_tables(const Ids& ids, bool durable);
   Failure check_position(client::Transaction& x) const;
   std::vector<Write> plan();
+  std::vector<client::DerivedRow> unique_values(const Row& row, Bytes image);
+  bool stands_in_way(const Row& row, Bytes stored);
   Failure transact(client::Transaction& x, std::span<const Write> writes, const cli::StatusRow& then);
   Failure execute(client::Transaction& x, std::span<const Write> writes);
   bool judge(std::span<const Write> writes);  // true: more of them have lost
@@ -67,8 +71,12 @@ class Applier {
   std::map<std::string, std::uint64_t> source_ids_;  // of tables
   Epoch began_after_ = 0;                            // the position at the start
   std::map<std::string, Target, std::less<>> targets_;
+  std::set<std::string, std::less<>> dropped_here_;  // tables that were followed
   std::vector<Row> rows_;
   std::size_t complete_ = 0;  // so many of them belong to complete epochs
+  // Of the last plan():
+  std::optional<client::Rules> rules_;
+  std::map<client::RowName, const Row*> wanted_;  // unique values, and the rows that get them
   Counts counts_;
 };
 

@@ -122,6 +122,9 @@ Comparison compare(Tool& tool, const StoredConfig& from, const config::Config& t
       change.restart = config::Restart::node;  // it applies nothing online
   }
   c.plan = config::restart_plan(c.changes, to, stock);
+  for (const config::RestartStep& step : c.plan.steps) {
+    if (!stock && to.find(step.nodes[0])->kind == config::Kind::ndb_mgmd) c.servers.push_back(step.nodes[0]);
+  }
   return c;
 }
 
@@ -187,9 +190,11 @@ int report_applied(Tool& tool, const ApplyOptions& options, const Comparison& c,
     print_line(fmt::format("configuration generation {} is in force; next steps:", generation));
   }
   print(config::plan_text(c.plan));
-  if (!c.plan.steps.empty() && c.plan.worst < config::Restart::system && !options.dry_run) {
-    tool.note("'ndb-mgm rolling-restart --pending' does that");
-  }
+  if (options.dry_run) return kExitDone;
+  if (!c.servers.empty())
+    tool.note("'ndb-mgm rolling-restart --nodes=" + join_ids(c.servers) + "' restarts the management servers");
+  if (c.plan.steps.size() > c.servers.size() && c.plan.worst < config::Restart::system)
+    tool.note("'ndb-mgm rolling-restart --pending' restarts the data nodes");
   return kExitDone;
 }
 

@@ -224,7 +224,8 @@ void Importer::await_replies() {
 Failure Importer::finish() {
   const Failure f = loader_.finish();
   std::error_code missing;  // the file must not show the rows of an earlier run
-  if (!f && rejects_ == nullptr) std::filesystem::resize_file(o_.rejects_path, 0, missing);
+  if (!f && rejects_ == nullptr && !std::filesystem::is_symlink(o_.rejects_path, missing))
+    std::filesystem::resize_file(o_.rejects_path, 0, missing);
   return f;
 }
 

@@ -63,8 +63,8 @@ Failure of_another_cluster(const std::string& directory) {
 }
 
 // Whether a cluster answers that is not the one of the archive.
-bool cluster_replaced(const Tool& tool, const ArchivePosition& archived) {
-  const auto cluster = connect_cluster(tool.connectstring);
+bool cluster_replaced(const Tool& tool, const ArchivePosition& archived, Time patience = 10 * kSecond) {
+  const auto cluster = connect_cluster(tool.connectstring, patience);
   return cluster && archived.head.cluster != 0 && (*cluster)->catalog()->cluster_id != archived.head.cluster;
 }
 
@@ -229,6 +229,7 @@ int start_archive(Tool& tool, const ArchiveOptions& options) {
 int stop_archive(Tool& tool, const ArchiveOptions& options) {
   const auto holder = os::lock_holder(pid_file(options));
   if (!holder) return report_archive(tool, options, false, "nothing to do: the archive is stopped");
+  if (Failure f = check_owner_of_archive(tool, options.directory)) return tool.fail(f);
   if (options.dry_run) return report_archive(tool, options, false, "would stop the archive");
   // A file, not a signal: on a shared mount the process may belong to another host.
   if (Failure f = os::append_file(stop_file(options), {})) return tool.fail(f);
@@ -247,6 +248,8 @@ int show_archive(Tool& tool, const ArchiveOptions& options) {
   const bool running = os::lock_holder(pid_file(options)).has_value();
   ArchivePosition p;
   if (Failure f = p.read(in_archive(options.directory))) return tool.fail(f);
+  const bool foreign = cluster_replaced(tool, p, 3 * kSecond);
+  if (foreign) tool.note("warning: " + of_another_cluster(options.directory).sentence());
   const Time behind = os::unix_now_ns() - static_cast<Time>(p.head.time_ms) * kMillisecond;
   const bool stuck = p.head.epoch != 0 && behind > 6 * options.lag;
   const bool gap = no_backup_since_gap(options);
@@ -255,7 +258,7 @@ int show_archive(Tool& tool, const ArchiveOptions& options) {
                                     : stuck  ? "the archive is far behind; stop it and start it again to see why"
                                     : gap    ? "the archive has a gap since the last backup; make a new backup"
                                              : "the archive is running");
-  return status == kExitDone && (!running || stuck || gap) ? kExitDegraded : status;
+  return status == kExitDone && (!running || stuck || gap || foreign) ? kExitDegraded : status;
 }
 
 Failure check_owner_of_archive(const Tool& tool, const std::string& directory) {

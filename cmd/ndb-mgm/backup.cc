@@ -18,7 +18,6 @@
 #include "text/json.h"
 #include "cli/stock_reports.h"
 #include "cli/config.h"
-#include "os/backup_directory.h"
 
 namespace ndb::cli {
 namespace {
@@ -413,7 +412,7 @@ struct BackupCommand final : Command {
     std::map<std::filesystem::path, std::map<decltype(BackupRow::tables), std::uint64_t>> by_place;
     const auto place = [](const std::string& d) { return (std::filesystem::path(d) / "").lexically_normal(); };
     const bool beside_archive = std::ranges::any_of(
-        *all, [&](const BackupRow& b) { return b.kept() && place(b.directory) == place(directory); });
+        *all, [&](const BackupRow& b) { return b.kept() && !b.tables && place(b.directory) == place(directory); });
     Epoch oldest = 0;
     std::vector<std::uint64_t> gone;
     for (const BackupRow& b : *all) {

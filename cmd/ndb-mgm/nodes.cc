@@ -100,6 +100,8 @@ Failure foresee(const ClusterStatus& s, const OrderTo& o) {
     const std::string who = fmt::format("node {}", id);
     if (n.type == "api") return {Error::wrong_node_type, who + " is an API node; end its program instead"};
     if (!n.connected) return {Error::no_contact, "no contact with " + who};
+    if (!n.data() && o.initial && !s.stock)
+      return {Error::wrong_node_type, who + " is a management server; stop it, and start ndb-mgmd with --initial"};
     if (n.data() && n.state == "joining" && !o.abort && !o.force) return {Error::bad_node_state, who + " is starting"};
     if (o.kind == OrderKind::start && n.state != "not_started") {
       return {Error::bad_node_state, who + " is not waiting to be started: it is " + n.state};
@@ -261,7 +263,9 @@ Result<bool> await_state(Tool& tool, const std::vector<NodeId>& nodes, const std
       constexpr std::uint64_t kServes = 101;  // its phase, by its own word
       const bool fleeting = n != nullptr && n->data() && state == "in_sync" &&
                             (n->stopping || !n->connected || (!last->stock && n->phase < kServes));
-      const bool there = n != nullptr && (n->state == state || (state == "down" && n->state == "free"));
+      const bool there =
+          n != nullptr && (n->state == state || (state == "down" && n->state == "free") ||
+                           (state == "gone" && !n->connected && (n->state == "down" || last->leader == 0)));
       if (!there || fleeting) missing.push_back(id);
     }
     if (missing.empty()) return true;

@@ -52,6 +52,7 @@ void print_order(const Tool& tool, const std::string& text, const std::vector<No
 
 // States for `wait`: in_sync, started, down, stopped, not_started, connected, joining. Empty: no such word.
 std::string state_of_word(const std::string& word);
+// The state "gone" is "down", or without contact while no leader could record it.
 // Waits until all nodes are in the state; false when the deadline passed first. `last`: the status at the end.
 Result<bool> await_state(Tool& tool, const std::vector<NodeId>& nodes, const std::string& state, Time deadline,
                          ClusterStatus* last);

@@ -27,12 +27,28 @@ class NodeOrder : public Command {
     auto nodes = named_nodes(*status, ids_);
     if (!nodes) return tool.fail(nodes.failure());
     order_.nodes = std::move(*nodes);
+    if (order_.force && !order_.initial && !status->stock) add_what_goes_down_too(*status);
     who_ = node_list(order_.nodes);
     if (int refused = check(tool); refused != kExitDone) return refused;
     return change_.dry_run ? foretell(tool, *status) : carry_out(tool, *status);
   }
 
  private:
+  void add_what_goes_down_too(const ClusterStatus& status) {
+    const auto is_last = [&](NodeId id) {
+      const NodeStatus& n = *status.node(id);
+      return n.data() && n.group && n.serves() && std::ranges::none_of(status.nodes, [&](const NodeStatus& peer) {
+               return peer.group == n.group && peer.state == "in_sync" &&
+                      std::ranges::count(order_.nodes, peer.id) == 0;
+             });
+    };
+    if (std::ranges::none_of(order_.nodes, is_last)) return;
+    for (const NodeStatus& n : status.nodes) {
+      if (n.data() && n.connected && !n.stopping && std::ranges::count(order_.nodes, n.id) == 0)
+        order_.nodes.push_back(n.id);
+    }
+  }
+
   int foretell(Tool& tool, const ClusterStatus& status) const {
     OrderTo rest = order_;
     rest.nodes = left_to_do(status, order_);
@@ -97,9 +113,14 @@ struct Stop final : NodeOrder {
     const bool server_stays = before.stock || std::ranges::any_of(before.nodes, [&](const NodeStatus& n) {
                                 return n.type == "mgm" && n.connected && std::ranges::count(order_.nodes, n.id) == 0;
                               });
+    // The last data nodes may take the majority with them; then nobody can record that they are down.
+    const bool data_stays = before.stock || std::ranges::any_of(before.nodes, [&](const NodeStatus& n) {
+                              return n.data() && n.connected && std::ranges::count(order_.nodes, n.id) == 0;
+                            });
     ClusterStatus last;
-    const Result<bool> down = server_stays ? await_state(tool, order_.nodes, "down", deadline, &last)
-                                           : await_no_server(tool, before, deadline);
+    const Result<bool> down = server_stays
+                                  ? await_state(tool, order_.nodes, data_stays ? "down" : "gone", deadline, &last)
+                                  : await_no_server(tool, before, deadline);
     if (!down) return tool.fail(down.failure());
     if (*down) return kExitDone;
     return tool.refuse(fmt::format("{} did not end within {} s", who_, timeout_s_), kExitStillRunning);

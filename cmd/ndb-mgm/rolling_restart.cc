@@ -230,7 +230,11 @@ class RollingRestart final : public Command {
       tool.wait_for_change(s.version, 100 * kMillisecond);
     }
     const OrderTo order{.kind = OrderKind::restart, .nodes = {step.node}, .initial = step.initial};
-    if (auto f = give_order(tool, s, order)) return refused(f, trouble);
+    const Time vote_is_back = std::min(deadline, os::monotonic_now() + 30 * kSecond);  // that of the node before
+    while (auto f = give_order(tool, s, order)) {
+      if (f.error != Error::several_nodes || os::monotonic_now() >= vote_is_back) return refused(f, trouble);
+      s.version = tool.wait_for_change(s.version, 100 * kMillisecond);
+    }
     auto r = await_restart(tool, *s.node(step.node), s.stock, false, deadline);
     if (!r) return refused(r.failure(), trouble);
     if (r->reached && pending_ && !s.stock && r->node.data() && r->node.generation < wanted_generation_) {
@@ -365,11 +369,12 @@ class RollingRestart final : public Command {
 
   // The command for what is left, from step `at` on.
   std::string rest(std::size_t at) const {
-    if (pending_) return "'ndb-mgm rolling-restart --pending'";
+    if (pending_ && nodes_.empty() && !initial_) return "'ndb-mgm rolling-restart --pending'";
     std::vector<NodeId> left;
     for (std::size_t i = at; i < steps_.size(); ++i) left.push_back(steps_[i].node);
     if (left.empty()) return "nothing: it was the last one";
-    return "'ndb-mgm rolling-restart --nodes=" + join_ids(left) + (initial_ ? " --initial'" : "'");
+    return fmt::format("'ndb-mgm rolling-restart {}--nodes={}{}'", pending_ ? "--pending " : "", join_ids(left),
+                       initial_ ? " --initial" : "");
   }
 
   void say_restarted(const Tool& tool, std::size_t at, Time began) const {

@@ -41,17 +41,37 @@ Result<std::uint64_t> ClusterBackup::newest_before(const feed::PointInTime& unti
   }
   cli::ArchivePosition archive;
   if (archive.read(options_.archive)) archive = {};
-  std::tuple<bool, bool, std::uint64_t, std::uint64_t> best{false, false, 0, *ids.rbegin()};
+  struct Choice {
+    bool same_cluster = false, whole = false;
+    std::uint64_t written_ms = 0, id = 0;
+    auto operator<=>(const Choice&) const = default;
+  };
+  Choice best{.id = *ids.rbegin()}, foreign;
+  std::map<std::uint64_t, Failure> unreadable;
   for (const std::uint64_t id : ids) {
     feed::BackupReader reader;
     for (FilePart& part : files_) reader.add(part);
-    if (reader.open(id, options_.password) || reader.epoch() > until.epoch || reader.written_ms() > until.time_ms)
-      continue;
-    const bool same_cluster = reader.about().cluster == archive.head.cluster;
-    if (same_cluster && !reader.about().partial) return id;
-    best = std::max(best, {same_cluster, !reader.about().partial, reader.written_ms(), id});
+    if (Failure f = reader.open(id, options_.password)) unreadable[id] = std::move(f);
+    if (unreadable.contains(id) || reader.epoch() > until.epoch || reader.written_ms() > until.time_ms) continue;
+    const Choice c{reader.about().cluster == archive.head.cluster, !reader.about().partial, reader.written_ms(), id};
+    best = std::max(best, c);
+    if (!c.same_cluster && c.written_ms > foreign.written_ms) foreign = c;
   }
-  return std::get<3>(best);
+  if (best.same_cluster && foreign.written_ms > std::max(best.written_ms, archive.head.time_ms)) {
+    return {Error::wrong_cluster,
+            fmt::format("backup {} is newer than the archive, and of another cluster; restore it without a point in "
+                        "time, or give --backupid={} for the cluster of the archive",
+                        foreign.id, best.id)};
+  }
+  if (best.written_ms != 0 && !best.whole && options_.include.empty()) {
+    if (!unreadable.empty()) return unreadable.rbegin()->second;
+    tool_.note(
+        fmt::format("warning: backup {} has only chosen tables, and none of all tables precedes that point", best.id));
+  }
+  for (const auto& [id, failure] : unreadable) {
+    if (id > best.id) tool_.note(fmt::format("warning: backup {} is left out: {}", id, failure.sentence()));
+  }
+  return best.id;
 }
 
 Failure ClusterBackup::replay_archive(const feed::PointInTime& until) {
@@ -88,6 +108,10 @@ Failure ClusterBackup::replay_archive(const feed::PointInTime& until) {
   }
   if (latest && !gap && epoch_ == reader_.epoch() && written.head.epoch < epoch_)
     tool_.note("warning: the archive has nothing that follows the backup, so later changes are missing: " + backup);
+  constexpr Time kLongAgo = 3600 * kSecond;
+  if (latest && !gap && epoch_ > reader_.epoch() &&
+      static_cast<Time>(replay.time_ms()) * kMillisecond < os::unix_now_ns() - kLongAgo)
+    tool_.note(fmt::format("the archive ends at {} UTC", when(replay.time_ms())));
   if (replay.reached() || (latest && !gap)) return {};
   return {Error::feed_gap,
           fmt::format("{}, and the archive {} after epoch {} ({} UTC)", backup, gap ? "has a gap" : "ends", epoch_,

@@ -203,6 +203,7 @@ void CatalogFetcher::on_management_text(Time now, Bytes text, env::Outbox& out) 
   }
   context_.counts.catalog_answers++;
   if (answer.value("Content-Length").empty()) {  // it has nothing newer
+    if (context_.catalog) management_next_++;    // it may be cut off from the cluster
     refresh_wanted_ = context_.catalog == nullptr;
     finish_management(now, out, context_.catalog ? "" : "the cluster has no configuration yet");
     return;

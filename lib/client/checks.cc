@@ -2,6 +2,8 @@
 
 #include <sqlite3.h>
 
+#include <algorithm>
+#include <memory>
 #include <utility>
 
 #include "base/text.h"
@@ -11,8 +13,15 @@ namespace ndb::client {
 
 namespace {
 
-constexpr int kCheckBytesMax = 1 << 17;  // of any intermediate result
-constexpr int kPatternBytesMax = 1024;   // of LIKE and GLOB
+constexpr int kCheckBytesMax = 1 << 17;             // of any intermediate result
+constexpr int kPatternBytesMax = 1024;              // of LIKE and GLOB
+constexpr std::size_t kTextBytesMax = 16 << 10;     // of all expressions of a new definition
+constexpr std::uint64_t kComparisonsMax = 1 << 22;  // of bytes, for one row
+
+// These may compare each byte of their first argument with each of the second.
+constexpr std::pair<const char*, int> kSearches[] = {{"instr", 2}, {"replace", 3}, {"trim", 2},
+                                                     {"ltrim", 2}, {"rtrim", 2},   {"like", 2},
+                                                     {"like", 3},  {"glob", 2},    {"json_patch", 2}};
 
 const char* affinity(meta::Type t) {
   if (t == meta::Type::float32 || t == meta::Type::float64) return "REAL";
@@ -42,28 +51,84 @@ int compare_times(void*, int a_bytes, const void* a, int b_bytes, const void* b)
   return (x.i > y.i) - (x.i < y.i);
 }
 
+struct Seen {
+  int selects = 0;
+  bool search = false;
+};
+
 // Two SELECTs are ours. Subqueries could run for ever, and printf() for as long as a number says.
 // fts3_tokenizer() takes a pointer.
-int refuse_endless(void* selects, int action, const char*, const char* function, const char*, const char*) {
-  if (action == SQLITE_SELECT) return ++*static_cast<int*>(selects) <= 2 ? SQLITE_OK : SQLITE_DENY;
+int refuse_endless(void* context, int action, const char*, const char* function, const char*, const char*) {
+  Seen& seen = *static_cast<Seen*>(context);
+  if (action == SQLITE_SELECT) return ++seen.selects <= 2 ? SQLITE_OK : SQLITE_DENY;
   if (action != SQLITE_FUNCTION) return SQLITE_DENY;
+  for (const auto& search : kSearches) seen.search = seen.search || same_name(function, search.first);
   for (const char* refused : {"printf", "format", "fts3_tokenizer", "rtreenode", "rtreedepth", "rtreecheck"}) {
     if (same_name(function, refused)) return SQLITE_DENY;
   }
   return SQLITE_OK;
 }
 
+std::size_t text_bytes(const meta::Table& t) {
+  std::size_t bytes = 0;
+  for (const meta::Check& check : t.checks) bytes += check.expression.size();
+  return bytes;
+}
+
+sqlite3* open_bounded() {
+  sqlite3* db = nullptr;
+  sqlite3_open(":memory:", &db);
+  sqlite3_limit(db, SQLITE_LIMIT_LENGTH, kCheckBytesMax);
+  sqlite3_limit(db, SQLITE_LIMIT_LIKE_PATTERN_LENGTH, kPatternBytesMax);
+  return db;
+}
+
 }  // namespace
+
+// SQLite cannot interrupt a function. So this takes the place of one that searches, charges for the call in advance,
+// and lets a second database run the original.
+struct Checks::Search {
+  Checks& checks;
+  const std::string call;
+  sqlite3_stmt* original = nullptr;
+
+  static void run(sqlite3_context* context, int count, sqlite3_value** arguments) {
+    Search& s = *static_cast<Search*>(sqlite3_user_data(context));
+    if (s.checks.originals_ == nullptr) s.checks.originals_ = open_bounded();
+    if (s.original == nullptr) sqlite3_prepare_v2(s.checks.originals_, s.call.c_str(), -1, &s.original, nullptr);
+    for (int i = 0; i < count; i++) sqlite3_bind_value(s.original, i + 1, arguments[i]);
+    s.checks.comparisons_ += static_cast<std::uint64_t>(sqlite3_value_bytes(arguments[0])) *
+                             static_cast<std::uint64_t>(sqlite3_value_bytes(arguments[1]));
+    if (s.checks.comparisons_ > kComparisonsMax)
+      sqlite3_result_error(context, "it searches long texts for too long patterns", -1);
+    else if (sqlite3_step(s.original) == SQLITE_ROW)
+      sqlite3_result_value(context, sqlite3_column_value(s.original, 0));
+    else
+      sqlite3_result_error(context, sqlite3_errmsg(s.checks.originals_), -1);
+    sqlite3_reset(s.original);
+  }
+  static void end(void* self) {
+    const std::unique_ptr<Search> s(static_cast<Search*>(self));
+    sqlite3_finalize(s->original);
+  }
+};
+
+Failure Checks::admit(const meta::Table& t) {
+  if (text_bytes(t) <= kTextBytesMax) return Checks(t).malformed_;
+  return {Error::bad_definition, fmt::format("the checks of a table have at most {} bytes together", kTextBytesMax)};
+}
 
 Checks::Checks(const meta::Table& t) : table_(t) {
   if (t.checks.empty()) return;
-  sqlite3_open(":memory:", &db_);
-  sqlite3_limit(db_, SQLITE_LIMIT_LENGTH, kCheckBytesMax);
-  sqlite3_limit(db_, SQLITE_LIMIT_LIKE_PATTERN_LENGTH, kPatternBytesMax);
+  db_ = open_bounded();
+  for (const auto& [name, count] : kSearches) {
+    auto* search = new Search{*this, fmt::format("SELECT {}(?, ?{})", name, count == 3 ? ", ?" : "")};
+    sqlite3_create_function_v2(db_, name, count, SQLITE_UTF8, search, Search::run, nullptr, nullptr, Search::end);
+  }
   sqlite3_create_collation(db_, "duration", SQLITE_UTF8, nullptr, compare_times<meta::Type::time>);
   sqlite3_create_collation(db_, "moment", SQLITE_UTF8, nullptr, compare_times<meta::Type::datetime>);
-  int selects = 0;
-  sqlite3_set_authorizer(db_, refuse_endless, &selects);
+  Seen seen;
+  sqlite3_set_authorizer(db_, refuse_endless, &seen);
   for (const meta::Check& check : t.checks) {
     std::string sql = " FROM (SELECT 0";
     for (const std::uint16_t c : check.columns) {
@@ -77,7 +142,7 @@ Checks::Checks(const meta::Table& t) : table_(t) {
     for (const std::string& text : {"SELECT CASE WHEN " + check.expression + "\nTHEN 1 END" + sql + ")",
                                     "SELECT NOT (" + check.expression + "\n)" + sql + ")"}) {
       sqlite3_finalize(statement);
-      selects = 0;
+      seen.selects = 0;
       const char* rest = nullptr;
       const bool good = sqlite3_prepare_v2(db_, text.c_str(), -1, &statement, &rest) == SQLITE_OK;
       if (good && rest == text.c_str() + text.size() &&
@@ -89,15 +154,23 @@ Checks::Checks(const meta::Table& t) : table_(t) {
     }
   }
   sqlite3_set_authorizer(db_, nullptr, nullptr);
+  searches_ = seen.search;
+}
+
+std::size_t Checks::rows_in_a_step() const {
+  constexpr std::size_t kSearchedRows = 8;
+  return std::clamp<std::size_t>(kTextBytesMax / (text_bytes(table_) + 1), 1, searches_ ? kSearchedRows : SIZE_MAX);
 }
 
 Checks::~Checks() {
   for (sqlite3_stmt* s : statements_) sqlite3_finalize(s);
   sqlite3_close(db_);
+  sqlite3_close(originals_);
 }
 
 Failure Checks::test(const store::RowShape& shape, Bytes image) const {
   if (malformed_) return malformed_;
+  comparisons_ = 0;
   for (std::size_t i = 0; i < statements_.size(); i++) {
     const meta::Check& check = table_.checks[i];
     sqlite3_stmt* s = statements_[i];
@@ -112,9 +185,10 @@ Failure Checks::test(const store::RowShape& shape, Bytes image) const {
       sqlite3_bind_text(s, ++number, v.is_null() ? nullptr : text.data(), static_cast<int>(text.size()),
                         SQLITE_TRANSIENT);
     }
-    if (sqlite3_step(s) == SQLITE_ROW && sqlite3_column_int(s, 0) == 0) continue;
-    return {Error::check_violation,
-            fmt::format("check '{}' of table '{}' fails: {}", check.name, table_.name, check.expression)};
+    const bool evaluated = sqlite3_step(s) == SQLITE_ROW;
+    if (evaluated && sqlite3_column_int(s, 0) == 0) continue;
+    return {Error::check_violation, fmt::format("check '{}' of table '{}' fails: {}", check.name, table_.name,
+                                                evaluated ? check.expression.c_str() : sqlite3_errmsg(db_))};
   }
   return {};
 }

@@ -11,17 +11,24 @@ namespace ndb::client {
 
 class Checks {
  public:
+  static Failure admit(const meta::Table& t);  // a new definition
+
   explicit Checks(const meta::Table& t);  // REQUIRES: the table outlives this
   ~Checks();
   Checks(const Checks&) = delete;
   Checks& operator=(const Checks&) = delete;
 
-  const Failure& malformed() const { return malformed_; }
+  std::size_t rows_in_a_step() const;  // that a management server may test, however costly they turn out
   Failure test(const store::RowShape& shape, Bytes image) const;  // check_violation names the check
 
  private:
+  struct Search;
+
   const meta::Table& table_;
   sqlite3* db_ = nullptr;
+  sqlite3* originals_ = nullptr;
+  bool searches_ = false;
+  mutable std::uint64_t comparisons_ = 0;  // for the row under test
   std::vector<sqlite3_stmt*> statements_;
   Failure malformed_;
 };

@@ -98,7 +98,8 @@ bool RowBuilder::set_value(std::uint16_t column, const TextField& f, std::string
   const meta::Column& c = table_->columns[column];
   const bool null_word = f.kind == TextField::Kind::bare && f.text == options_.null_text;
   if (f.kind == TextField::Kind::null ||
-      (null_word && (c.nullable || !f.text.empty() || !store::is_variable(c.type)))) {
+      (null_word &&
+       (c.nullable || !f.text.empty() || !(store::is_variable(c.type) || c.type == meta::Type::character)))) {
     if (!c.nullable && !c.auto_increment) *why = "column '" + c.name + "' is not nullable";
     values_[column] = store::Value::null();
     return why->empty();

@@ -163,7 +163,10 @@ void Leader::want_members(Time now, Member& member, const Peers& peers) {
       // A joining node gets no vote, but keeps one that it has: a restart of all nodes from their disks may need it.
       const bool joining = node.state == meta::NodeState::joining;
       const bool wants_vote = up && (!joining || votes(node.raft_id));
-      wanted.try_emplace(node.raft_id, WantedMember{node.raft_id, wants_vote, alive, false, joining});
+      WantedMember& w =
+          wanted.try_emplace(node.raft_id, WantedMember{node.raft_id, wants_vote, alive, false, joining}).first->second;
+      if (const meta::Group* group = catalog->group(node.group))
+        w.place = std::ranges::find(group->members, id) - group->members.begin();
       present[id] = node.raft_id;
       holders_[node.raft_id] = id;
     }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <tuple>
 
 #include "env/limits.h"
 
@@ -39,6 +40,19 @@ struct Situation {
   std::size_t voters() const {
     return static_cast<std::size_t>(std::count_if(members.begin(), members.end(),
                                                   [](const log::MemberInfo& m) { return m.role == log::Role::voter; }));
+  }
+  // The votes at this member's place. A data node outside all node groups comes last: nothing tells where it stands.
+  std::size_t votes_beside(const WantedMember& w) const {
+    if (!w.place) return w.management ? 0 : limits::kVotersMax + 1;
+    return static_cast<std::size_t>(std::ranges::count_if(members, [&](const log::MemberInfo& m) {
+      return m.role == log::Role::voter && wish(m.raft_id) != nullptr && wish(m.raft_id)->place == w.place;
+    }));
+  }
+  bool all_voters_answer() const {
+    return std::ranges::all_of(members, [&](const log::MemberInfo& m) {
+      const WantedMember* w = wish(m.raft_id);
+      return m.role != log::Role::voter || (w != nullptr && w->alive && !w->missed);
+    });
   }
   // Dead, or a data node that is out of the cluster although its process runs.
   bool idle(std::uint64_t id) const {
@@ -115,24 +129,24 @@ MembershipStep newcomer(const Situation& v) {
 
 MembershipStep voter_joins(const Situation& v) {
   const WantedMember* best = nullptr;
-  auto before = [](const WantedMember& a, const WantedMember& b) {
-    return a.management != b.management ? a.management : a.raft_id < b.raft_id;
-  };
+  const auto rank = [&](const WantedMember& w) { return std::tuple(!w.management, v.votes_beside(w), w.raft_id); };
   for (const WantedMember& w : v.wanted) {
     const log::MemberInfo* m = v.member(w.raft_id);
     if (!w.alive || w.missed || !w.wants_vote || m == nullptr || m->role != log::Role::standby) continue;
-    if (best == nullptr || before(w, *best)) best = &w;
+    if (best == nullptr || rank(w) < rank(*best)) best = &w;
   }
   if (best == nullptr || v.waits_for_a_third(*best)) return {};
   if (v.voters() < limits::kVotersMax) return {Kind::assign, best->raft_id, log::Role::voter};
-  if (!best->management) return {};
-  std::uint64_t last = 0;  // a data node makes room
+  const WantedMember* last = nullptr;  // a data node makes room
   for (const log::MemberInfo& m : v.members) {
     if (m.role != log::Role::voter || m.raft_id == v.leader || v.management(m.raft_id)) continue;
-    if (v.can_spare(m.raft_id)) last = std::max(last, m.raft_id);
+    const WantedMember* w = v.wish(m.raft_id);  // voter_leaves() has demoted those without one
+    if (v.can_spare(m.raft_id) && (last == nullptr || rank(*w) > rank(*last))) last = w;
   }
-  if (last == 0) return {};
-  return {Kind::assign, last, log::Role::standby};
+  if (last == nullptr) return {};
+  const bool evens_out = v.votes_beside(*last) > v.votes_beside(*best) + 1 && v.all_voters_answer();
+  if (!best->management && !evens_out) return {};
+  return {Kind::assign, last->raft_id, log::Role::standby};
 }
 
 }  // namespace

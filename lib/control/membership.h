@@ -2,9 +2,11 @@
 // cluster. A function maps the wanted and the actual members to the next single step. The leader carries that step out,
 // waits until it has ended, and asks again.
 //
-// Every wanted process receives the log (standby). Votes go to management servers first, then by ascending raft id, to
-// limits::kVotersMax members at most. A data node becomes the second voter only when a third is available: with two
-// voters neither may be lost, and a first start that lost its first data node with its files could not be repeated.
+// Every wanted process receives the log (standby). Votes go to management servers first, and to limits::kVotersMax
+// members at most. The rest is spread evenly over the places within node groups: if the first members of all groups
+// share a rack or a zone, and the second ones another, neither gets more votes than it must. A data node becomes the
+// second voter only when a third is available: with two voters neither may be lost, and a first start that lost its
+// first data node with its files could not be repeated.
 //
 // A dead voter is demoted to spare where that keeps the quorum among live members: one of an even number of voters, one
 // of several dead ones, or one that another member can replace. A single dead voter of an odd number keeps its vote.
@@ -14,6 +16,7 @@
 // leader never demotes or removes itself.
 #pragma once
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "log/log.h"
@@ -24,9 +27,10 @@ struct WantedMember {
   std::uint64_t raft_id = 0;
   bool wants_vote = false;
   bool alive = false;
-  bool management = false;  // a management server: gets its vote before data nodes
-  bool joining = false;     // a data node that is not in sync: leads only while no other member can
-  bool missed = false;      // its link has just broken: it keeps its role, but no step may count on its vote
+  bool management = false;             // a management server: gets its vote before data nodes
+  bool joining = false;                // a data node that is not in sync: leads only while no other member can
+  bool missed = false;                 // its link has just broken: it keeps its role, but no step may count on its vote
+  std::optional<std::size_t> place{};  // of a data node among the members of its node group
   friend bool operator==(const WantedMember&, const WantedMember&) = default;
 };
 

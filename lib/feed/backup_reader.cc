@@ -62,9 +62,14 @@ Failure BackupReader::set_shape(const meta::Table& t) {
 
 Failure BackupReader::replay(const EntryHead& head, Bytes body) {
   const TableId id = head.table;
-  if (head.kind == EntryKind::dropped) tables_.erase(id);
-  if (head.kind == EntryKind::changes && tables_.contains(id) && !content_.at(id).changes->add(head, body)) {
-    return {Error::bad_message, "a change does not fit its table"};
+  if (head.kind == EntryKind::dropped) {
+    tables_.erase(id);
+    content_.erase(id);
+  }
+  if (head.kind == EntryKind::changes && tables_.contains(id)) {
+    Content& c = content_.at(id);
+    if (!c.changes->add(head, body)) return {Error::bad_message, "a change does not fit its table"};
+    if (c.changes->size() > c.tidy_at) tidy(id);
   }
   if (head.kind != EntryKind::defined) return {};
   meta::Table t;
@@ -84,6 +89,22 @@ Failure BackupReader::replay(const EntryHead& head, Bytes body) {
     if (other_id != id && same_name(other.name, t.name)) other.name.clear();
   }
   return set_shape(tables_[id] = std::move(t));
+}
+
+// A queue has new keys without end. Its removed rows need not be remembered, unless the backup has them.
+void BackupReader::tidy(TableId table) {
+  Content& c = content_.at(table);
+  auto changes = std::exchange(c.changes, std::make_unique<MergedChanges>(c.shape));
+  std::size_t rows = 0;
+  const Failure unread = each_row(table, [&](Bytes image) {
+    store::KeyBuffer buffer;
+    changes->keep(c.shape.key_of(image, buffer));
+    rows++;
+    return Failure{};
+  });
+  if (!unread) changes->forget_removed();  // otherwise the failure recurs if this table is restored
+  c.tidy_at = 2 * changes->size() + rows / 2 + kChangesUntidied;
+  c.changes = std::move(changes);
 }
 
 // Leaves the parts of one backup, of its last attempt.

@@ -6,6 +6,7 @@
 //   r.each_row(table, f)                       every row once; those of a table that was being moved may come twice
 //
 // Memory: the last change of each row that was changed while the backup was made, and rows that were moved then.
+// Of the archive, the last change of each row that exists now or in the backup.
 #pragma once
 #include <functional>
 #include <map>
@@ -43,6 +44,7 @@ class BackupReader {
   Failure each_row(TableId table, const TakeRow& take);
 
  private:
+  static constexpr std::size_t kChangesUntidied = 50'000;
   struct Part {
     std::unique_ptr<PartReader> reader;
     std::string path;  // of its source
@@ -57,9 +59,11 @@ class BackupReader {
     bool rebuilt = false;                     // since the backup: it began with the rows of its former version
     std::vector<meta::Column> first_columns;  // after that rebuild, with the defaults that its rows got
     std::string arrived;  // changes: rows that a reorganisation brought to a fragment after its rows had been copied
+    std::size_t tidy_at = kChangesUntidied;  // changed rows
   };
   Failure choose(std::uint64_t backup);
   Failure set_shape(const meta::Table& t);
+  void tidy(TableId table);
   Failure check_complete();
   Failure read_definitions(Part& part, std::map<TableId, meta::Table>* tables);
   Failure read_counts(Part& part);

@@ -28,6 +28,14 @@ bool MergedChanges::add(const EntryHead& head, Bytes changes) {
   return changes.empty();
 }
 
+void MergedChanges::keep(Bytes key) {
+  if (const auto i = rows_.find(std::string(key)); i != rows_.end()) i->second.kept = true;
+}
+
+void MergedChanges::forget_removed() {
+  std::erase_if(rows_, [](const auto& row) { return !row.second.kept && row.second.last().image.empty(); });
+}
+
 const std::string* MergedChanges::find(Bytes key) const {
   const auto i = rows_.find(std::string(key));
   return i == rows_.end() ? nullptr : &i->second.last().image;

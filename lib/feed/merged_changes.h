@@ -25,6 +25,9 @@ class MergedChanges {
   bool add(const EntryHead& head, Bytes changes);
   // Null: no change of this row. Empty: it was removed.
   const std::string* find(Bytes key) const;
+  // Forgets the removed rows, except those that were named to keep(). REQUIRES: later changes have no earlier epochs.
+  void keep(Bytes key);
+  void forget_removed();
   std::size_t size() const { return rows_.size(); }
   // f(const std::string& image) for each row that a change has left; stops at a failure.
   template <class F>
@@ -46,6 +49,7 @@ class MergedChanges {
   struct Row {
     Epoch epoch = 0;
     std::vector<Record> records;
+    bool kept = false;
     const Record& last() const;
   };
   const store::RowShape& shape_;

@@ -1,5 +1,6 @@
 // Orders to processes: stop, restart, start. The whole order is checked before any process receives it.
 #include <algorithm>
+#include <set>
 
 #include "base/text.h"
 #include "mgmt/commands.h"
@@ -21,6 +22,22 @@ struct Order {
   int ordered = 0;          // filled in
   bool disconnect = false;  // filled in: this server itself is among them
 };
+
+// Whether a majority of the voters stays when these data nodes go, and those that were told before.
+bool majority_stays(const Context& context, const std::vector<NodeId>& data) {
+  std::set<std::uint64_t> going;
+  for (const auto& [id, n] : context.seen->nodes) {
+    if (std::ranges::count(data, id) != 0 || context.orders.ordered.contains(id)) going.insert(n.raft_id);
+  }
+  std::size_t all = 0, staying = 0;
+  for (const log::MemberInfo& m : context.member.log().members()) {
+    if (m.role != log::Role::voter) continue;
+    ++all;
+    const bool here = m.raft_id == context.member.raft_id() || context.peers.link_of_raft(m.raft_id) != 0;
+    if (here && !going.contains(m.raft_id)) ++staying;
+  }
+  return 2 * staying > all;
+}
 
 Failure check_order(const Context& context, const Order& order) {
   const bool stops_all = order.whole && order.kind == wire::OrderKind::stop;  // also what is stopping already
@@ -44,6 +61,8 @@ Failure check_order(const Context& context, const Order& order) {
         i != context.orders.ordered.end() && context.now - i->second.at < kOrderForgotten && !stops_all) {
       return {Error::node_stopping, who + (i->second.restarts ? " is already restarting" : " is already stopping")};
     }
+    if (n->type == meta::NodeType::mgm && order.kind == wire::OrderKind::restart_initial)
+      return {Error::wrong_node_type, who + " is a management server; stop it, and start ndb-mgmd with --initial"};
     if (n->type != meta::NodeType::data) continue;
     if (n->state == meta::NodeState::joining && !order.abort && !order.force && !stops_all) {
       return {Error::bad_node_state, who + " is starting"};
@@ -82,6 +101,12 @@ Failure check_order(const Context& context, const Order& order) {
     if (concerned && leaving != 0 && left == 0) {
       return {Error::would_lose_group, fmt::format("node group {} would lose its last member", id)};
     }
+  }
+  // A single node that keeps its files hands its vote over, or brings it back.
+  if ((data.size() > 1 || order.kind == wire::OrderKind::restart_initial) && !majority_stays(context, data)) {
+    return {Error::several_nodes, "without " + node_list(data) +
+                                      ", the metadata log would have no majority; wait until the other nodes are back, "
+                                      "and take one node at a time"};
   }
   return {};
 }

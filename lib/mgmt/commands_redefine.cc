@@ -63,7 +63,7 @@ Result<meta::CreateTable> definition_in(const Context& context, const Request& r
   if (!f) f = room_for_definitions(context);
   if (!f) f = check_definition(t);
   if (!f) f = store::RowShape::make(t).failure();
-  if (!f) f = client::Checks(t).malformed();
+  if (!f) f = client::Checks::admit(t);
   return f ? f : parsed;
 }
 

@@ -1,6 +1,7 @@
 #include "mgmt/row_pass.h"
 
 #include "base/text.h"
+#include "client/checks.h"
 #include "store/long_value.h"
 
 namespace ndb::mgmt {
@@ -8,6 +9,11 @@ namespace ndb::mgmt {
 namespace {
 constexpr std::size_t kPassRows = 96, kPassBytes = 128u << 10;  // in one transaction
 constexpr Time kPassBackOff = 20 * kMillisecond;
+
+// The checks of all rows of a transaction are evaluated in one step.
+std::size_t rows_at_once(const meta::Table& t) {
+  return t.alteration.target ? std::min(kPassRows, client::Checks(*t.alteration.target).rows_in_a_step()) : kPassRows;
+}
 }  // namespace
 
 RowPass::RowPass(client::ClientMachine& client, const meta::Job& job)
@@ -18,7 +24,7 @@ RowPass::RowPass(client::ClientMachine& client, const meta::Job& job)
       table_(client.catalog()->tables.at(job.table)),
       scanned_(phase_ == meta::Phase::cleaning ? client.catalog()->tables.at(job.retired.front()) : table_),
       shape_(*store::RowShape::make(*scanned_)),
-      batch_rows_(kPassRows) {}
+      batch_rows_(rows_at_once(*table_)) {}
 
 RowPass::~RowPass() {
   if (scan_ != client::kNoScan) client_.scans().close(scan_);

@@ -8,15 +8,17 @@ namespace ndb::node {
 
 // Does this node really serve? After a failure of all nodes the catalog still says so of processes that are gone. The
 // incarnation in its first message on the link is proof; otherwise it is believed when it has not been declared dead
-// for some time. That needs a link: the last member of a group stays "in sync" while its host is off.
+// for some time. That needs signs of life: the last member of a group stays "in sync" while its host is off, or while
+// its next process waits to be started.
 bool Node::serves(const meta::Node& peer) {
   constexpr Time kBelieved = 3 * kSecond;  // longer than the detection of a failure takes
   const wire::Hello* hello = peers_.hello_of(peers_.link_of(peer.id));
-  if (peer.state != meta::NodeState::in_sync || hello == nullptr) {
+  const bool said = peer.state == meta::NodeState::in_sync && hello != nullptr;
+  if (said && hello->incarnation == peer.incarnation) return true;
+  if (!said || !peer_watch_.hears(peer.id)) {
     said_to_serve_.erase(peer.id);
     return false;
   }
-  if (hello->incarnation == peer.incarnation) return true;
   const Time since = said_to_serve_.try_emplace(peer.id, context_.now).first->second;
   context_.out->wake_at(since + kBelieved);
   return context_.now - since >= kBelieved;

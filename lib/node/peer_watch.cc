@@ -4,7 +4,12 @@ namespace ndb::node {
 
 void PeerWatch::heard(NodeId from) {
   peers_[from].heard = context_.now;
-  peers_[from].says_alive = true;
+  peers_[from].said_alive = context_.now;
+}
+
+bool PeerWatch::hears(NodeId peer) const {
+  const auto p = peers_.find(peer);
+  return p != peers_.end() && p->second.said_alive != 0 && context_.now - p->second.said_alive < 2 * limits::kPeerAlive;
 }
 
 std::vector<NodeId> PeerWatch::silent_peers(bool leased) {
@@ -22,7 +27,7 @@ std::vector<NodeId> PeerWatch::silent_peers(bool leased) {
     Peer& p = peers_[id];
     if (p.incarnation != node.incarnation) p = {node.incarnation, context_.now};
     const bool needed = context_.in_sync() && node.state == meta::NodeState::in_sync && holds_fragments(c, group->id);
-    if ((!leased && !p.reported) || !needed || (link != 0 && !p.says_alive)) p.heard = context_.now;
+    if ((!leased && !p.reported) || !needed || (link != 0 && p.said_alive == 0)) p.heard = context_.now;
     p.reported = context_.now - p.heard > limits::kPeerPatience + 2 * c.longest_lease();
     if (p.reported) silent.push_back(id);
   }

@@ -12,7 +12,8 @@ class PeerWatch {
  public:
   explicit PeerWatch(const Context& context) : context_(context) {}
 
-  void heard(NodeId from);  // wire::Type::alive
+  void heard(NodeId from);        // wire::Type::alive
+  bool hears(NodeId peer) const;  // lately; only a process that the cluster has admitted sends that message
   // Call it with each heartbeat. `leased`: the leader answers this node; otherwise silence proves nothing.
   std::vector<NodeId> silent_peers(bool leased);
 
@@ -20,8 +21,8 @@ class PeerWatch {
   struct Peer {
     std::uint32_t incarnation = 0;
     Time heard = 0;
-    bool says_alive = false;  // older releases do not; for them an open link counts
-    bool reported = false;    // which may cost this node its lease
+    Time said_alive = 0;    // older releases do not; for them an open link counts
+    bool reported = false;  // which may cost this node its lease
   };
 
   const Context& context_;

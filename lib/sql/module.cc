@@ -152,9 +152,10 @@ int filter(sqlite3_vtab_cursor* cursor, int plan, const char* plan_text, int arg
   if (!c.rows.locks() && !changed && !sorted && t.state->lone_statement) {
     TableCopy& copy = t.state->copies[t.table.id()];
     if ((f = copy.ask(*t.state->cluster, t.table, plan == kScan))) return failed(t, f);
-    if (copy.complete()) {
-      std::string stored;
-      const auto columns = equal_columns(t.table, all, &stored);
+    std::string stored;
+    const auto columns = copy.complete() ? equal_columns(t.table, all, &stored) : std::vector<std::uint16_t>();
+    const bool by_key = (plan == kPoint || (plan >= kUnique && plan < kRange)) && names_one_row(t.table, all);
+    if (copy.complete() && (!columns.empty() || !by_key)) {  // a key is faster than a walk
       c.rows.copied(copy, columns, std::move(stored), columns.empty() ? filter_of(t.table, all) : "");
       return SQLITE_OK;
     }

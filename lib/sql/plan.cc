@@ -206,8 +206,11 @@ std::vector<std::uint16_t> equal_columns(const client::Table& table, const std::
     const meta::Column& column = table.definition().columns[c.column];
     store::Value constant;
     std::string scratch;
-    if (c.op != '=' || (is_long(column.type) && table.definition().side != 0) ||
-        !filter_constant(column, c.value, &constant, &scratch))
+    if (c.op != '=' || (is_long(column.type) && table.definition().side != 0)) continue;
+    // As for a key: SQLite compares again, so a value that was rounded only finds a row too many.
+    const bool like_a_key = type_of(column).exact() || is_binary(column.type);
+    if (like_a_key ? from_sqlite(column, c.value, &constant, &scratch) != Error::ok
+                   : !filter_constant(column, c.value, &constant, &scratch))
       continue;
     const std::size_t end = stored->size();
     if (store::is_variable(column.type)) {

@@ -172,6 +172,8 @@ Failure Session::one(const std::string& statement, Sink& sink) {
   }
 }
 
+std::map<View, Time>& Session::undoable() { return state_->undoable; }
+
 bool Session::durable() const { return state_->durable; }
 
 Failure Session::run(const std::string& statement, Sink& sink, bool* gave_rows) {

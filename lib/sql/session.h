@@ -14,6 +14,7 @@
 // One thread.
 #pragma once
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -69,9 +70,10 @@ class Session {
   // Does the text typed so far end with a whole statement, ready for execute()?
   static bool complete(const std::string& sql);
   bool in_transaction() const;
-  bool durable() const;          // PRAGMA durable
-  std::int64_t changes() const;  // rows changed by the last statement
-  void interrupt();              // thread- and signal-safe: the statement that runs fails soon
+  std::map<View, Time>& undoable();  // its commits that a restart may undo (state.h)
+  bool durable() const;              // PRAGMA durable
+  std::int64_t changes() const;      // rows changed by the last statement
+  void interrupt();                  // thread- and signal-safe: the statement that runs fails soon
   std::vector<std::shared_ptr<const meta::Table>> tables() const;  // as the client knows them now
   void set_durable(bool on);                                       // commits wait until their epoch is on disk
   void set_dry_run(bool on) { dry_run_ = on; }  // changes of tables give their plans; nothing else runs

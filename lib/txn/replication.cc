@@ -9,8 +9,7 @@
 namespace ndb::txn {
 
 namespace {
-constexpr int kAhead = 8;  // records whose rows are prefetched
-constexpr std::size_t kEarlyResumesMax = 65536;
+constexpr int kAhead = 8;                            // records whose rows are prefetched
 constexpr std::uint8_t kLevelWithComparedTails = 3;  // before it, backups drop what is sent again
 
 // The hash of the first row that becomes visible with a record, at a replica that applies it from its bytes.
@@ -158,7 +157,12 @@ void Replication::on_ack(const StreamAck& a, NodeId from) {
 void Replication::on_resume(const StreamAck& a, NodeId from) {
   Replica* r = replicas_.find({a.table, a.fragment});
   if (r == nullptr || a.group_view > r->group_view) {
-    if (early_resumes_.size() < kEarlyResumesMax) early_resumes_.insert({{a.table, a.fragment}, {from, a}});
+    // It is not sent again, so none may be lost. A node's newer one replaces its older one.
+    auto [i, end] = early_resumes_.equal_range({a.table, a.fragment});
+    while (i != end)
+      i = i->second.first == from && i->second.second.group_view <= a.group_view ? early_resumes_.erase(i)
+                                                                                 : std::next(i);
+    early_resumes_.insert({{a.table, a.fragment}, {from, a}});
     return;
   }
   RemoteReplica* p = r->is_primary() && a.group_view == r->group_view ? r->remote(from) : nullptr;
@@ -423,6 +427,9 @@ void Replication::wake_resumes(const Replica& r) {
 
 void Replication::view_changed() {
   for (const auto& [ref, resume] : std::exchange(due_resumes_, {})) on_resume(resume.second, resume.first);
+  std::erase_if(early_resumes_, [&](const auto& resume) {  // of dropped tables
+    return resume.first.table < context_.catalog->next_table && context_.catalog->table(resume.first.table) == nullptr;
+  });
 }
 
 void Replication::node_up(NodeId node) {

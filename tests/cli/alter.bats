@@ -270,3 +270,11 @@ numbers() { # TABLE ROWS
     -e 'ALTER TABLE recased MODIFY ID BIGINT AUTO_INCREMENT; INSERT INTO recased (v) VALUES (1)'
   refused 'ALTER TABLE recased MODIFY v DECIMAL(9,2)' 'would round'
 }
+
+@test "the costliest check that is accepted does not cost the management server its lead" {
+  ndb-sql -e 'CREATE TABLE costly (id INT PRIMARY KEY)'
+  seq 300 | ndb-import --table=costly --quiet
+  leads=$(grep -c 'leading the metadata log' "$DIR/mgmd.log")
+  timeout 60 ndb-sql -e "ALTER TABLE costly ADD CHECK (trim(hex(zeroblob(1000)), replace(hex(zeroblob(1000)), '0', '1') || '0') = '')"
+  [ "$(grep -c 'leading the metadata log' "$DIR/mgmd.log")" = "$leads" ]
+}

@@ -36,6 +36,8 @@ restart_mgmd() {
 9026 stop 77 --dry-run
 325 stop x
 5002 stop 50
+5002 restart 10 --initial
+5002 restart 10 --initial --dry-run
 5062 single-user enter 1
 CASES
   ndb-mgm status

@@ -100,6 +100,38 @@ refused() { # TEXT WORDS..
   [[ $status -eq 3 && $output == *'lacks the last changes'* ]]
 }
 
+@test "prune keeps the archive for a full backup elsewhere, although one of a table lies beside the archive" {
+  ndb-mgm backup archive start --to="$TO" 3>&-
+  ndb-mgm backup start --wait --to="$DIR/full"
+  for _ in 1 2; do
+    ndb-mgm backup archive stop --to="$TO"
+    ndb-mgm backup archive start --to="$TO" 3>&-
+  done
+  ndb-mgm backup start --wait --table=t --to="$TO"
+  ndb-mgm backup archive stop --to="$TO"
+  ndb-mgm backup prune --keep=7 --to="$TO"
+  ndb-restore "$DIR/full" --archive="$TO/ARCHIVE" --to-epoch=latest --dry-run --rename=t:again
+}
+
+@test "a restore forgets rows that came and went after the backup, but not those that it had" {
+  ndb-sql -e 'CREATE TABLE queue (id INT PRIMARY KEY); INSERT INTO queue VALUES (-1), (-2), (-3)'
+  ndb-mgm backup archive start --to="$TO" 3>&-
+  ndb-mgm backup start --wait --to="$TO"
+  ndb-sql -e 'DELETE FROM queue WHERE id = -1; INSERT INTO queue VALUES (-4)'
+  for ((from = 0; from < 600000; from += 20000)); do
+    seq $from $((from + 19999)) | ndb-import --table=queue --quiet
+    ndb-sql -e 'DELETE FROM queue WHERE id >= 0'
+  done
+  ndb-sql -e 'DELETE FROM queue WHERE id = -2; INSERT INTO queue VALUES (7)'
+  ndb-mgm backup archive stop --to="$TO"
+  python3 - "$TO" <<'END'
+import resource, subprocess, sys
+rows = subprocess.check_output(["ndb-restore", sys.argv[1], "--to-epoch=latest", "--table=queue", "--print-data"], text=True)
+assert sorted(rows.splitlines()[-3:]) == ["queue\t-3", "queue\t-4", "queue\t7"] and rows.count("queue\t") == 3, rows
+assert resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss < 80_000, "KiB"
+END
+}
+
 @test "prune leaves the archive of another cluster alone" {
   TO=$BATS_TEST_TMPDIR/shared
   ndb-mgm backup archive start --to="$TO" 3>&-
@@ -109,6 +141,24 @@ refused() { # TEXT WORDS..
   start_cluster 1 2
   ndb-mgm backup start --wait --to="$DIR/own"
   refused 'the archive of another cluster' ndb-mgm backup prune --keep=7 --to="$TO"
+  run ndb-mgm backup archive status --to="$TO"
+  [[ $status -eq 3 && $output == *'the archive of another cluster'*'up to epoch'* ]]
+
+  ndb-mgm backup start 9 --wait --to="$TO" # the archive does not know that its cluster was replaced
+  refused 'backup 9 is newer' ndb-restore "$TO" --to-epoch=latest --print-data
+  ndb-restore "$TO" --to-epoch=latest --backupid=1 --print-data
+}
+
+@test "a backup of one table does not stand in for a damaged backup of all" {
+  ndb-mgm backup archive start --to="$TO" 3>&-
+  ndb-mgm backup start --wait --to="$TO"
+  ndb-mgm backup start --wait --to="$TO" --table=t
+  ndb-mgm backup archive stop --to="$TO"
+  parts=("$TO"/BACKUP-1/*.*)
+  truncate -s -5 "${parts[@]}"
+  run ndb-restore "$TO" --to-epoch=latest --print-data
+  [[ $status -eq 1 && $output == *BACKUP-1* ]]
+  ndb-restore "$TO" --to-epoch=latest --print-data --table=t
 }
 
 @test "a restore leaves out long columns, and reads a directory of many backups" {

@@ -48,6 +48,25 @@ start_again() {
   done
 }
 
+@test "a program with the SQLite extension does not drop the original of a copy that a restart has undone" {
+  DEFAULTS=TimeBetweenGlobalCheckpoints=30000 start_cluster 1 2
+  ndb-sql --durable -e 'CREATE TABLE copy (id INT PRIMARY KEY)' -e "INSERT INTO t VALUES (1, 1, 'one')"
+  mkfifo "$DIR/statements"
+  sqlite3 -cmd ".load $BIN/ndb_sqlite" <"$DIR/statements" >"$DIR/said" 2>&1 3>&- &
+  program=$!
+  exec 7>"$DIR/statements"
+  echo "SELECT ndb_connect(); INSERT INTO copy SELECT id FROM t; SELECT 'copied';" >&7
+  until_true grep -q copied "$DIR/said"
+  kill_all node1 node2
+  for id in 1 2; do start_node $id 7>&-; done
+  await_sync 1 2
+  echo "SELECT ndb_sql('DROP TABLE t');" >&7
+  exec 7>&-
+  wait "$program" || true
+  grep 'may have undone commits' "$DIR/said"
+  ndb-sql -e 'SELECT word FROM t' | grep one
+}
+
 @test "an import that outlasts the loss of all nodes says that rows may be missing, and a second one completes it" {
   start_cluster 1 2
   seq 20000 | sed 's/.*/&,&,word&/' >"$DIR/t.csv"

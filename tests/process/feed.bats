@@ -378,3 +378,33 @@ crash_target() {
   run ndb-sql -c "$TARGET" -e 'INSERT INTO c VALUES (2, 2, 2)'
   [[ $status -ne 0 && $output == *'foreign key'* ]]
 }
+
+@test "an update of more rows than fit a transaction deletes none of them in the target, unless they exchange values" {
+  ndb-sql -e 'CREATE TABLE u (id INT PRIMARY KEY, name INT UNIQUE, v INT)'
+  seq 20000 | sed 's/.*/&,&,0/' | ndb-import --table=u --quiet
+  copy
+  ndb-sql -e 'UPDATE u SET v = 1, name = -name' -e 'UPDATE u SET name = 0 WHERE id = 1' \
+    -e 'UPDATE u SET name = -1 WHERE id = 2' -e 'UPDATE u SET name = -2 WHERE id = 1'
+  copy
+  equal u
+  [ "$(ndb-changes -c "$TARGET" -t u | jq -c 'select(.operation == "delete").key.id' | grep -cvx '[12]')" = 0 ]
+}
+
+@test "the position of one source is not taken for that of another" {
+  load_rows 10
+  copy
+  position=$(ndb-apply -c "$TARGET" --position)
+  run ndb-apply -c "$TARGET" < <(ndb-changes --from="$position" | jq -c 'if .cluster then .cluster = "0123456789abcdef" else . end')
+  [[ $status -eq 1 && $output == *'position of another source'* ]]
+}
+
+@test "a followed table that is dropped in the target does not come back with a part of its rows" {
+  load_rows 10
+  copy
+  ndb-sql -c "$TARGET" -e 'DROP TABLE t'
+  copy
+  ndb-sql -e 'UPDATE t SET n = 5 WHERE id = 1'
+  run copy
+  [[ $status -eq 1 && $output == *"table 't' was dropped here"* ]]
+  ndb-changes -t bank --from="$(ndb-apply -c "$TARGET" --position)" | ndb-apply -c "$TARGET"
+}

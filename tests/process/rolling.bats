@@ -132,3 +132,10 @@ start_copy() {
   [ "$(ndb-sql --format=csv -e 'SELECT count(*) FROM t' | tail -1 | tr -d '\r')" = 500 ]
   ndb-reorg verify --all
 }
+
+@test "a change for management servers names the command that restarts them" {
+  run ndb-config set --section=ndb_mgmd "LogDestination=FILE:filename=$DIR/other.log"
+  [[ $status -eq 0 && $output == *"rolling-restart --nodes=10,11'"* && $output != *--pending* ]]
+  ndb-mgm rolling-restart --nodes=10,11 --timeout=60
+  until_true test -s "$DIR/other.log"
+}

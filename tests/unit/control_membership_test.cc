@@ -1,5 +1,7 @@
 // Which change of the metadata log's membership comes next (lib/control/membership.h).
+#include <bit>
 #include <catch2/catch.hpp>
+#include <numeric>
 
 #include "control/membership.h"
 
@@ -62,6 +64,32 @@ TEST_CASE("the next step of the membership, by the table") {
   // The leader stays, wanted or not.
   CHECK(next({v1}, {d2, d3}).kind == Kind::add);
   CHECK(next({v1, v2, v3}, {d2, d3}) == MembershipStep{});
+}
+
+TEST_CASE("whoever has voted so far, the votes end up spread over the places within node groups") {
+  const unsigned replicas = GENERATE(2u, 3u), servers = GENERATE(1u, 3u), nodes = 12;
+  for (unsigned voted = 0; voted < 1u << nodes; voted++) {
+    if (static_cast<unsigned>(std::popcount(voted)) + servers > 7) continue;
+    std::vector<MemberInfo> members;
+    std::vector<WantedMember> wanted;
+    for (unsigned i = 0; i < nodes + servers; i++) {
+      members.push_back({i + 1, i >= nodes || (voted >> i & 1) != 0 ? Role::voter : Role::standby});
+      wanted.push_back({.raft_id = i + 1, .wants_vote = true, .alive = true, .management = i >= nodes});
+      if (i < 6 || (i >= 12 - 2 * replicas && i < nodes)) wanted.back().place = i % replicas;  // not all have a group
+    }
+    for (int steps = 0;; steps++) {
+      const MembershipStep s = control::next_membership_step(members, wanted, nodes + 1);
+      if (s == MembershipStep{}) break;
+      if (steps == 20) FAIL("the votes keep moving");
+      members[s.raft_id - 1].role = s.role;
+    }
+    std::vector<unsigned> votes(replicas);
+    for (unsigned i = 0; i < nodes; i++) {
+      if (members[i].role == Role::voter) votes.at(wanted[i].place.value())++;
+    }
+    REQUIRE(std::accumulate(votes.begin(), votes.end(), servers) == 7);
+    REQUIRE(std::ranges::max(votes) - std::ranges::min(votes) <= 1);
+  }
 }
 
 }  // namespace

@@ -1,5 +1,6 @@
 // Joins and subqueries that ask a table again and again: the right rows, with few questions to the cluster.
 #include <catch2/catch.hpp>
+#include <ctime>
 
 #include "unit/sql_world.h"
 
@@ -27,6 +28,18 @@ TEST_CASE("a join by key asks the cluster a few times, not once a row") {
     const auto before = w.fake.operations + w.fake.scans + w.fake.one_shots;
     CHECK(w.sql(join) == "5000|12507500\n");
     CHECK(w.fake.operations + w.fake.scans + w.fake.one_shots - before < 300);
+  }
+}
+
+TEST_CASE("a join on binary values does not walk the table for each row") {
+  tests::SqlWorld w;
+  const std::string type = GENERATE("BINARY(8)", "VARBINARY(8)");
+  w.sql("CREATE TABLE t (k " + type + " PRIMARY KEY, other " + type + ")");
+  w.sql(series(3000) + "INSERT INTO t SELECT CAST(10000000 + i AS BLOB), CAST(10003001 - i AS BLOB) FROM c");
+  for (const std::string on : {"y.k = x.other", "y.other = x.k"}) {
+    const auto cost = std::clock();
+    CHECK(w.sql("SELECT count(y.k) FROM t x LEFT JOIN t y ON " + on) == "3000\n");
+    CHECK(std::clock() - cost < CLOCKS_PER_SEC / 3);
   }
 }
 

@@ -179,6 +179,30 @@ TEST_CASE("a transaction's reads see the index rows and cascades of the writes t
   CHECK_FALSE(x.commit());
 }
 
+TEST_CASE("one request that changes the keys of both parents of a row cascades twice") {
+  People w;
+  w.fake.catalog.feature_level = meta::kLevelWithPieces;
+  const auto child = sql::parse_create_table(
+      std::string(
+          "CREATE TABLE c (id INT, a INT REFERENCES p (id) ON UPDATE CASCADE, b INT REFERENCES p (id) ON UPDATE "
+          "CASCADE, PRIMARY KEY ") +
+      GENERATE("(id))", "(a))", "(b))", "(a, b))"));
+  REQUIRE(w.fake.change(meta::CreateTable{child->table}).text == "");
+  REQUIRE(w.sql("INSERT INTO c VALUES (1, 3, 4), (2, 4, 3)") == "");
+  using client::Value;
+  const client::Table p = *w.cluster->table("p");
+  auto x = w.cluster->begin();
+  for (const int id : {3, 4}) {
+    Writer before, after;
+    store::KeyBuffer key;
+    p.shape().encode(std::vector{Value::of_int(id), Value::null(), Value::null(), Value::of_int(2)}, before);
+    p.shape().encode(std::vector{Value::of_int(10 * id), Value::null(), Value::null(), Value::of_int(2)}, after);
+    REQUIRE_FALSE(x.move(p, p.shape().key_of(before.view(), key), after.view()));
+  }
+  REQUIRE(x.commit().text == "");
+  CHECK(w.sql("SELECT * FROM c ORDER BY id") == "1|30|40\n2|40|30\n");
+}
+
 TEST_CASE("a batch leaves no row locked between two calls") {
   People w;
   using client::Value;

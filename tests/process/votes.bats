@@ -1,0 +1,37 @@
+#!/usr/bin/env bats
+# Who votes in the metadata log, and orders that would cost its majority.
+load ../cli/cluster
+
+teardown() { stop_cluster; }
+
+@test "with more nodes than votes, the first members of all groups may fail at once" {
+  MEMORY=8M start_mgmd {1..8}
+  for id in 1 3 5 7 2 4 6 8; do start_node $id; done
+  await_sync
+  ndb-sql -e 'CREATE TABLE t (id INT PRIMARY KEY)'
+  ndb-mgm stop 2 4 6 --abort --wait # the others get their votes
+  for id in 2 4 6; do until_true ended "$DIR/node$id.started" && start_node $id; done
+  even() { [ "$(ndb-mgm show --format=json | json 'sorted(n["id"] % 2 for n in j["nodes"] if n["vote"])')" = '[0, 0, 0, 0, 1, 1, 1]' ]; }
+  until_true even
+  await_sync
+  end_ours KILL "$DIR"/node[1357].started
+  ndb-sql -e 'INSERT INTO t VALUES (1), (2), (3), (4), (5), (6), (7), (8)'
+}
+
+@test "orders that would leave no majority are refused, and a forced one names all nodes that it stops" {
+  REPLICAS=3 start_mgmd 1 2 3
+  for id in 1 2 3; do start_node $id; done
+  await_sync
+  until_voters 4
+  run ndb-mgm stop 1 2 --abort
+  [[ $status -eq 1 && $output == *'would have no majority'* ]]
+  stop_cluster
+
+  start_mgmd 1 2 3 4
+  for id in 1 2 3 4; do start_node $id; done
+  await_sync
+  ndb-mgm stop 3 --wait
+  [ "$(ndb-mgm stop 2 --force --dry-run)" = 'would stop node 2' ]
+  [ "$(ndb-mgm stop 4 --force --dry-run)" = 'would stop nodes 4, 1, 2' ]
+  [ "$(ndb-mgm stop 4 --force --wait)" = 'stopped nodes 4, 1, 2' ]
+}
