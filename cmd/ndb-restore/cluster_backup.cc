@@ -114,8 +114,9 @@ Failure ClusterBackup::replay_archive(const feed::PointInTime& until) {
     tool_.note(fmt::format("the archive ends at {} UTC", when(replay.time_ms())));
   if (replay.reached() || (latest && !gap)) return {};
   return {Error::feed_gap,
-          fmt::format("{}, and the archive {} after epoch {} ({} UTC)", backup, gap ? "has a gap" : "ends", epoch_,
-                      when(std::max(replay.time_ms(), reader_.written_ms())))};
+          fmt::format("{}, and the archive {} after epoch {} ({} UTC){}", backup, gap ? "has a gap" : "ends", epoch_,
+                      when(std::max(replay.time_ms(), reader_.written_ms())),
+                      gap ? "" : "; one that runs is some seconds behind")};
 }
 
 Failure ClusterBackup::print_rows() {

@@ -215,7 +215,7 @@ Failure Restoration::open_loader(Restored& r, bool replays) {
         r.rejected++;
         reject("table '" + r.name + "': " +
                (load_result == cli::LoadResult::conflict
-                    ? "a row with this primary key exists already, with other values"
+                    ? "a row with this primary key exists already, with other values; see --replace"
                     : std::string(error_info(e).sentence)));
         return {};
       });

@@ -9,7 +9,7 @@ void retire(Change& change, TableId id, TableId owner, Job* job) {
   const Table& old = *change.c.table(id);
   Table t;
   t.id = id;
-  t.name = fmt::format("{:.100}${}", job->table_name, id);
+  t.name = hidden_name(job->table_name, id);
   t.columns = old.columns;
   t.added = old.added;
   t.primary_key = old.primary_key;

@@ -76,9 +76,16 @@ Table as_defined(const Table& t) {
   return d;
 }
 
+std::string hidden_name(std::string_view owner, TableId id) {
+  std::string name;
+  for (int characters = 100; name.empty() || name.size() > limits::kNameBytesMax; characters--)
+    name = fmt::format("{:.{}}${}", owner, characters, id);
+  return name;
+}
+
 Result<TableId> add_table(Change& change, Table t, GroupId only) {
   Catalog& c = change.c;
-  if (t.name.empty()) t.name = fmt::format("{:.100}${}", c.table(t.owner)->name, c.next_table);
+  if (t.name.empty()) t.name = hidden_name(c.table(t.owner)->name, c.next_table);
   if (auto f = check_definition(t)) return f;
   if (c.table(t.name) != nullptr) return {Error::table_exists, fmt::format("table \"{}\" exists already", t.name)};
   if (const std::uint64_t most = tables_max(c); c.tables.size() >= most) {

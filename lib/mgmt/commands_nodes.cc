@@ -39,6 +39,33 @@ bool majority_stays(const Context& context, const std::vector<NodeId>& data) {
   return 2 * staying > all;
 }
 
+Failure check_survival(const Context& context, const Order& order, const std::vector<NodeId>& data) {
+  for (const auto& [id, group] : context.seen->groups) {
+    std::size_t left = 0;
+    std::size_t leaving = 0;
+    for (NodeId member : group.members) {
+      const meta::Node* n = context.seen->node(member);
+      if (n == nullptr || n->state != meta::NodeState::in_sync) continue;
+      const bool goes =
+          std::find(data.begin(), data.end(), member) != data.end() || context.orders.ordered.count(member) != 0;
+      // Without a leader, the dead stay "in sync".
+      if (goes || connected(context, *n) || context.member.leader_raft_id() != 0) ++(goes ? leaving : left);
+    }
+    const bool concerned =
+        std::any_of(data.begin(), data.end(), [&, g = id](NodeId d) { return context.seen->node(d)->group == g; });
+    if (concerned && leaving != 0 && left == 0) {
+      return {Error::would_lose_group, fmt::format("node group {} would lose its last member", id)};
+    }
+  }
+  // A single node that keeps its files hands its vote over, or brings it back.
+  if ((data.size() > 1 || order.kind == wire::OrderKind::restart_initial) && !majority_stays(context, data)) {
+    return {Error::several_nodes, "without " + node_list(data) +
+                                      ", the metadata log would have no majority; wait until the other nodes are back, "
+                                      "and take one node at a time"};
+  }
+  return {};
+}
+
 Failure check_order(const Context& context, const Order& order) {
   const bool stops_all = order.whole && order.kind == wire::OrderKind::stop;  // also what is stopping already
   const auto told = [&](NodeId id) {
@@ -85,30 +112,7 @@ Failure check_order(const Context& context, const Order& order) {
             "several data nodes cannot be stopped gracefully at the same time; stop one after the other, or abort"};
   }
   if (order.kind == wire::OrderKind::start) return {};
-  for (const auto& [id, group] : context.seen->groups) {
-    std::size_t left = 0;
-    std::size_t leaving = 0;
-    for (NodeId member : group.members) {
-      const meta::Node* n = context.seen->node(member);
-      if (n == nullptr || n->state != meta::NodeState::in_sync) continue;
-      const bool goes =
-          std::find(data.begin(), data.end(), member) != data.end() || context.orders.ordered.count(member) != 0;
-      // Without a leader, the dead stay "in sync".
-      if (goes || connected(context, *n) || context.member.leader_raft_id() != 0) ++(goes ? leaving : left);
-    }
-    const bool concerned =
-        std::any_of(data.begin(), data.end(), [&, g = id](NodeId d) { return context.seen->node(d)->group == g; });
-    if (concerned && leaving != 0 && left == 0) {
-      return {Error::would_lose_group, fmt::format("node group {} would lose its last member", id)};
-    }
-  }
-  // A single node that keeps its files hands its vote over, or brings it back.
-  if ((data.size() > 1 || order.kind == wire::OrderKind::restart_initial) && !majority_stays(context, data)) {
-    return {Error::several_nodes, "without " + node_list(data) +
-                                      ", the metadata log would have no majority; wait until the other nodes are back, "
-                                      "and take one node at a time"};
-  }
-  return {};
+  return check_survival(context, order, data);
 }
 
 void obey(Context& context, wire::OrderKind kind, bool whole) {

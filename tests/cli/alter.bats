@@ -278,3 +278,10 @@ numbers() { # TABLE ROWS
   timeout 60 ndb-sql -e "ALTER TABLE costly ADD CHECK (trim(hex(zeroblob(1000)), replace(hex(zeroblob(1000)), '0', '1') || '0') = '')"
   [ "$(grep -c 'leading the metadata log' "$DIR/mgmd.log")" = "$leads" ]
 }
+
+@test "a table whose name has many bytes in few characters can be rebuilt" {
+  name=$(printf '表%.0s' {1..42})
+  ndb-sql -e "CREATE TABLE \"$name\" (id INT PRIMARY KEY, v INT); INSERT INTO \"$name\" VALUES (1, 2)"
+  ndb-sql -e "ALTER TABLE \"$name\" MODIFY v BIGINT"
+  gives "SELECT v FROM \"$name\"" 2
+}

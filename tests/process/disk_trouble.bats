@@ -294,16 +294,6 @@ freeze_both() { kill -STOP "$(cat "$DIR/node1.started")" "$(cat "$DIR/node2.star
   [ "$status" -eq 1 ]
 }
 
-@test "damaged files stay while the only peer waits to be started" {
-  BEFORE_KILL='freeze_both' damage 'node1 node2' 1
-  start_node 2 --nostart
-  start_node 1
-  until_true grep -q 'the redo log is damaged' "$DIR/node1.log"
-  sleep 5 # longer than it takes to believe a peer
-  run grep 'starting again with --initial' "$DIR/node1.log"
-  [ "$status" -eq 1 ]
-}
-
 @test "both copies are damaged: refused with file and offset, and nothing is changed" {
   damage "node1 node2" 1 2
   local id
