@@ -117,16 +117,10 @@ Failure Applier::define(const Line& line) {
   if (Failure f = surplus && !resolves_conflicts_ ? set_aside(name) : Failure{}) return f;
   const std::uint64_t id = rebuilt ? line.former_id : line.id;
   const bool in_place = source_ids_.contains(name) && source_ids_[name] == id;
-  // Creating it again would pass a part of its rows for all.
-  const bool dropped = in_place && !resolves_conflicts_ && cluster_.table(name).failure().error == Error::no_such_table;
-  for (const std::string& part : {name, name + std::string(meta::kSideSuffix)}) {
-    dropped_here_.erase(part);
-    if (dropped) dropped_here_.insert(part);
-  }
-  if (dropped) return {};
   if (resolves_conflicts_ && !in_place && (source_ids_.contains(name) || recorded(id)))
     tool_.note(fmt::format("warning: the source has truncated, replaced or renamed table '{}'; do so here, too", name));
   if (Failure f = in_place || resolves_conflicts_ ? Failure{} : make_room(name, id)) return f;
+  if (was_dropped_here(name, id)) return known ? Failure{} : record_tables({{name, line.id}}, false);
   // Without an id, the table comes from a backup, which may be older than the rebuild.
   if (!known && line.former_id != 0) {
     const auto former = text::parse_table(line.former, true);
@@ -144,6 +138,17 @@ Failure Applier::define(const Line& line) {
     if (Failure f = targets_[name + std::string(meta::kSideSuffix)].use(t.side())) return f;
   }
   return known ? Failure{} : record_tables({{name, line.id}}, false);
+}
+
+// Creating such a table again would pass a part of its rows for all. So it stays away, and its changes are refused.
+bool Applier::was_dropped_here(const std::string& name, std::uint64_t id) {
+  const bool followed = !resolves_conflicts_ && source_ids_.contains(name) && source_ids_[name] == id;
+  const bool dropped = followed && cluster_.table(name).failure().error == Error::no_such_table;
+  for (const std::string& part : {name, name + std::string(meta::kSideSuffix)}) {
+    dropped_here_.erase(part);
+    if (dropped) dropped_here_.insert(part);
+  }
+  return dropped;
 }
 
 // In the source another table has this name now: a truncated, a new or a renamed one.

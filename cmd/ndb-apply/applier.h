@@ -47,6 +47,7 @@ class Applier {
   };
   Failure start(const Line& line);
   Failure define(const Line& line);
+  bool was_dropped_here(const std::string& name, std::uint64_t id);
   Failure make_room(const std::string& name, std::uint64_t id);
   static constexpr const char* kReplaced = "ndb_replaced_";
   Failure set_aside(const std::string& name);

@@ -13,10 +13,11 @@ namespace ndb::client {
 
 namespace {
 
-constexpr int kCheckBytesMax = 1 << 17;             // of any intermediate result
-constexpr int kPatternBytesMax = 1024;              // of LIKE and GLOB
-constexpr std::size_t kTextBytesMax = 16 << 10;     // of all expressions of a new definition
-constexpr std::uint64_t kComparisonsMax = 1 << 22;  // of bytes, for one row
+constexpr int kCheckBytesMax = 1 << 17;                // of any intermediate result
+constexpr int kPatternBytesMax = 1024;                 // of LIKE and GLOB
+constexpr std::size_t kTextBytesMax = 16 << 10;        // of all expressions of a new definition
+constexpr int kJsonCallsMax = 16, kArgumentsMax = 12;  // the same; JSON is searched once for each argument
+constexpr std::uint64_t kComparisonsMax = 1 << 22;     // of bytes, for one row
 
 // These may compare each byte of their first argument with each of the second.
 constexpr std::pair<const char*, int> kSearches[] = {{"instr", 2}, {"replace", 3}, {"trim", 2},
@@ -54,6 +55,7 @@ int compare_times(void*, int a_bytes, const void* a, int b_bytes, const void* b)
 struct Seen {
   int selects = 0;
   bool search = false;
+  int json_calls = 0;
 };
 
 // Two SELECTs are ours. Subqueries could run for ever, and printf() for as long as a number says.
@@ -63,6 +65,7 @@ int refuse_endless(void* context, int action, const char*, const char* function,
   if (action == SQLITE_SELECT) return ++seen.selects <= 2 ? SQLITE_OK : SQLITE_DENY;
   if (action != SQLITE_FUNCTION) return SQLITE_DENY;
   for (const auto& search : kSearches) seen.search = seen.search || same_name(function, search.first);
+  if (const std::string name = lowered(function); name.starts_with("json") || name.starts_with("->")) seen.json_calls++;
   for (const char* refused : {"printf", "format", "fts3_tokenizer", "rtreenode", "rtreedepth", "rtreecheck"}) {
     if (same_name(function, refused)) return SQLITE_DENY;
   }
@@ -114,13 +117,14 @@ struct Checks::Search {
 };
 
 Failure Checks::admit(const meta::Table& t) {
-  if (text_bytes(t) <= kTextBytesMax) return Checks(t).malformed_;
+  if (text_bytes(t) <= kTextBytesMax) return Checks(t, true).malformed_;
   return {Error::bad_definition, fmt::format("the checks of a table have at most {} bytes together", kTextBytesMax)};
 }
 
-Checks::Checks(const meta::Table& t) : table_(t) {
+Checks::Checks(const meta::Table& t, bool is_new) : table_(t) {
   if (t.checks.empty()) return;
   db_ = open_bounded();
+  if (is_new) sqlite3_limit(db_, SQLITE_LIMIT_FUNCTION_ARG, kArgumentsMax);
   for (const auto& [name, count] : kSearches) {
     auto* search = new Search{*this, fmt::format("SELECT {}(?, ?{})", name, count == 3 ? ", ?" : "")};
     sqlite3_create_function_v2(db_, name, count, SQLITE_UTF8, search, Search::run, nullptr, nullptr, Search::end);
@@ -154,7 +158,10 @@ Checks::Checks(const meta::Table& t) : table_(t) {
     }
   }
   sqlite3_set_authorizer(db_, nullptr, nullptr);
-  searches_ = seen.search;
+  searches_ = seen.search || seen.json_calls > 0;
+  if (is_new && !malformed_ && seen.json_calls > 2 * kJsonCallsMax)  // each was prepared twice
+    malformed_ = {Error::bad_definition,
+                  fmt::format("the checks of a table call at most {} JSON functions", kJsonCallsMax)};
 }
 
 std::size_t Checks::rows_in_a_step() const {

@@ -13,7 +13,7 @@ class Checks {
  public:
   static Failure admit(const meta::Table& t);  // a new definition
 
-  explicit Checks(const meta::Table& t);  // REQUIRES: the table outlives this
+  explicit Checks(const meta::Table& t) : Checks(t, false) {}  // REQUIRES: the table outlives this
   ~Checks();
   Checks(const Checks&) = delete;
   Checks& operator=(const Checks&) = delete;
@@ -23,6 +23,7 @@ class Checks {
 
  private:
   struct Search;
+  Checks(const meta::Table& t, bool is_new);
 
   const meta::Table& table_;
   sqlite3* db_ = nullptr;

@@ -25,8 +25,8 @@ class MergedChanges {
   bool add(const EntryHead& head, Bytes changes);
   // Null: no change of this row. Empty: it was removed.
   const std::string* find(Bytes key) const;
-  // Forgets the removed rows, except those that were named to keep(). REQUIRES: later changes have no earlier epochs.
   void keep(Bytes key);
+  // Forgets the removed rows, except those that were named to keep(). REQUIRES: later changes have no earlier epochs.
   void forget_removed();
   std::size_t size() const { return rows_.size(); }
   // f(const std::string& image) for each row that a change has left; stops at a failure.

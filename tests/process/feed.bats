@@ -403,8 +403,12 @@ crash_target() {
   copy
   ndb-sql -c "$TARGET" -e 'DROP TABLE t'
   copy
-  ndb-sql -e 'UPDATE t SET n = 5 WHERE id = 1'
+  for change in 't DROP COLUMN word' 't MODIFY n BIGINT' 't RENAME TO u'; do
+    ndb-sql -e "ALTER TABLE $change"
+    copy
+  done
+  ndb-sql -e 'UPDATE u SET n = 5 WHERE id = 1'
   run copy
-  [[ $status -eq 1 && $output == *"table 't' was dropped here"* ]]
+  [[ $status -eq 1 && $output == *"table 'u' was dropped here"* ]]
   ndb-changes -t bank --from="$(ndb-apply -c "$TARGET" --position)" | ndb-apply -c "$TARGET"
 }

@@ -39,5 +39,13 @@ TEST_CASE("a check may search, but not for long") {
   std::string many = "1";
   for (int i = 0; i < 20; i++) many += " AND instr(hex(zeroblob(500)), hex(zeroblob(500)))";
   CHECK_THAT(trouble(many), Catch::Contains("too long patterns"));
+  std::string json = "1", paths;
+  for (int i = 0; i < 17; i++) {
+    CHECK(trouble(json) == "");
+    json += i % 2 == 0 ? " AND '[1]' ->> 0" : " AND json_valid('1')";
+    paths += ", '$'";
+  }
+  CHECK_THAT(trouble(json), Catch::Contains("JSON functions"));
+  CHECK_THAT(trouble("json_extract('1'" + paths + ")"), Catch::Contains("too many arguments"));
   CHECK_THAT(trouble("1" + std::string(20000, ' ')), Catch::Contains("bytes together"));
 }
