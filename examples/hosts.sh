@@ -92,6 +92,7 @@ boot() {
     [ "$SECONDS" -lt "$end" ] || fail "host $host does not start: $(tail -n 5 "$dir/$host.log")"
     sleep 0.1
   done
+  ip link delete "$host" 2>/dev/null || true # the kernel removes that of a crashed host only after a while
   ip link add "$host" type veth peer name eth0 netns "$pid"
   ip link set "$host" master lan up
   nsenter --target "$pid" --net sh -c "ip link set lo up; ip address add $network.$number/24 dev eth0; ip link set eth0 up"

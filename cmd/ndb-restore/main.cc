@@ -143,6 +143,8 @@ struct Restore final : cli::Command {
         (os::is_directory(directory) ? directory + "/../" : directory.substr(0, directory.rfind('/') + 1)) +
         feed::kArchiveDirectory;
     if (o->archive.empty()) o->archive = !os::is_directory(inside) && os::is_directory(beside) ? beside : inside;
+    if (const std::string below = o->archive + "/" + feed::kArchiveDirectory; os::is_directory(below))
+      o->archive = below;
     return {};
   }
 

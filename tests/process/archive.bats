@@ -111,6 +111,7 @@ refused() { # TEXT WORDS..
   ndb-mgm backup archive stop --to="$TO"
   ndb-mgm backup prune --keep=7 --to="$TO"
   ndb-restore "$DIR/full" --archive="$TO/ARCHIVE" --to-epoch=latest --dry-run --rename=t:again
+  [[ $(ndb-restore "$DIR/full" --archive="$TO" --to-epoch=latest --dry-run --rename=t:again 2>&1) == 'backup 1 can be'* ]]
 }
 
 @test "a restore forgets rows that came and went after the backup, but not those that it had" {

@@ -11,6 +11,7 @@ options:
   operator: {description: The name of the certificate for its tools., type: str, required: true}
   renew_within: {description: Renew those that expire within so many days., type: int, default: 30}
   trusted: {description: "The hosts' NDB-Cluster-cert files; each must know the authority.", type: list, elements: str, default: []}
+  lists: {description: "The hosts' ndb-revoked files; the authority must know their revocations.", type: list, elements: str, default: []}
   revoked: {description: Names of certificates to revoke., type: list, elements: str, default: []}
 """
 EXAMPLES = """
@@ -19,6 +20,7 @@ EXAMPLES = """
 RETURN = """
 files: {description: "What the host needs, relative to I(dir).", type: list, returned: always}
 """
+import base64
 import os
 import re
 import shutil
@@ -31,12 +33,29 @@ def certificates_in(text):
     return {"".join(body.split()) for body in re.findall("BEGIN CERTIFICATE-+([^-]+)", text)}
 
 
+def revoked_by(text, directory):
+    """The serial numbers of this authority that the revocation lists in a text contain."""
+    lists = b"".join(base64.b64decode(body) for body in re.findall("BEGIN X509 CRL-+([^-]+)", text))
+    issued = os.path.join(directory, ".issued")
+    names = os.listdir(issued) if os.path.isdir(issued) else []
+    return {name for name in names if "." not in name and bytes.fromhex(name) in lists}
+
+
+def own_list(directory):
+    path = os.path.join(directory, "ndb-revoked")
+    if not os.path.exists(path):
+        return ""
+    with open(path, encoding="ascii") as file:
+        return file.read()
+
+
 def main():
     module = AnsibleModule({**OPTIONS, "dir": {"type": "path", "required": True},
                             "nodes": {"type": "list", "elements": "int", "default": []},
                             "host": {"type": "str", "required": True}, "operator": {"type": "str", "required": True},
                             "renew_within": {"type": "int", "default": 30},
                             "trusted": {"type": "list", "elements": "str", "default": []},
+                            "lists": {"type": "list", "elements": "str", "default": []},
                             "revoked": {"type": "list", "elements": "str", "default": []}}, supports_check_mode=True)
     p, tools = module.params, Tools(module)
     own = os.path.join(p["dir"], "NDB-Cluster-cert")
@@ -46,6 +65,10 @@ def main():
         if any(not authorities & certificates_in(text) for text in p["trusted"]):
             module.fail_json(msg="a host trusts another authority than that in %s: restore the cluster's authority there, or "
                                  "remove ~/ndb-tls from a host that comes from another cluster" % p["dir"])
+        if revoked_by("".join(p["lists"]), p["dir"]) - revoked_by(own_list(p["dir"]), p["dir"]):
+            module.fail_json(msg="the authority in %s is older than the hosts' revocations, and would hand out revoked "
+                                 "certificates: copy ~/ndb-tls/ndb-revoked of an up-to-date host into it and into each of "
+                                 "its directories" % p["dir"])
     elif p["trusted"] or tools.call("ndb-mgm", "show")[0] in DONE:
         module.fail_json(msg="the cluster exists, and %s has no authority: restore it, name its host in ndb_ca_host, "
                              "or set ndb_insecure for a cluster "

@@ -32,7 +32,13 @@
       register: ndb_trusted
       failed_when: false
 
-    - name: Look for them on the hosts that this run leaves out
+    - name: Look for its revocations
+      ansible.builtin.slurp:
+        src: ~/ndb-tls/ndb-revoked
+      register: ndb_list
+      failed_when: false
+
+    - name: Look for certificates on the hosts that this run leaves out
       ansible.builtin.slurp:
         src: ~/ndb-tls/NDB-Cluster-cert
       delegate_to: "{{ item }}"
@@ -52,6 +58,9 @@
         renew_within: "{{ ndb_renew_within_days }}"
         trusted: >-
           {{ (groups['ndb'] | map('extract', hostvars, 'ndb_trusted') | select('defined') | list + ndb_trusted_elsewhere.results)
+             | selectattr('content', 'defined') | map(attribute='content') | unique | map('b64decode') | list }}
+        lists: >-
+          {{ groups['ndb'] | map('extract', hostvars, 'ndb_list') | select('defined')
              | selectattr('content', 'defined') | map(attribute='content') | unique | map('b64decode') | list }}
         revoked: "{{ ndb_revoked }}"
       delegate_to: "{{ ndb_ca_host }}"
