@@ -116,7 +116,7 @@ Failure ClusterBackup::replay_archive(const feed::PointInTime& until) {
   return {Error::feed_gap,
           fmt::format("{}, and the archive {} after epoch {} ({} UTC){}", backup, gap ? "has a gap" : "ends", epoch_,
                       when(std::max(replay.time_ms(), reader_.written_ms())),
-                      gap ? "" : "; one that runs is some seconds behind")};
+                      gap ? "" : "; a running archive is some seconds behind")};
 }
 
 Failure ClusterBackup::print_rows() {

@@ -15,7 +15,7 @@ namespace {
 
 constexpr int kCheckBytesMax = 1 << 17;                // of any intermediate result
 constexpr int kPatternBytesMax = 1024;                 // of LIKE and GLOB
-constexpr std::size_t kTextBytesMax = 16 << 10;        // of all expressions of a new definition
+constexpr std::size_t kTextBytesMax = 16 << 10;        // of all expressions, in admit()
 constexpr int kJsonCallsMax = 16, kArgumentsMax = 12;  // the same; JSON is searched once for each argument
 constexpr std::uint64_t kComparisonsMax = 1 << 22;     // of bytes, for one row
 
@@ -118,13 +118,14 @@ struct Checks::Search {
 
 Failure Checks::admit(const meta::Table& t) {
   if (text_bytes(t) <= kTextBytesMax) return Checks(t, true).malformed_;
-  return {Error::bad_definition, fmt::format("the checks of a table have at most {} bytes together", kTextBytesMax)};
+  return {Error::bad_definition,
+          fmt::format("the checks of a table that is altered have at most {} bytes together", kTextBytesMax)};
 }
 
-Checks::Checks(const meta::Table& t, bool is_new) : table_(t) {
+Checks::Checks(const meta::Table& t, bool for_server) : table_(t) {
   if (t.checks.empty()) return;
   db_ = open_bounded();
-  if (is_new) sqlite3_limit(db_, SQLITE_LIMIT_FUNCTION_ARG, kArgumentsMax);
+  if (for_server) sqlite3_limit(db_, SQLITE_LIMIT_FUNCTION_ARG, kArgumentsMax);
   for (const auto& [name, count] : kSearches) {
     auto* search = new Search{*this, fmt::format("SELECT {}(?, ?{})", name, count == 3 ? ", ?" : "")};
     sqlite3_create_function_v2(db_, name, count, SQLITE_UTF8, search, Search::run, nullptr, nullptr, Search::end);
@@ -159,9 +160,9 @@ Checks::Checks(const meta::Table& t, bool is_new) : table_(t) {
   }
   sqlite3_set_authorizer(db_, nullptr, nullptr);
   searches_ = seen.search || seen.json_calls > 0;
-  if (is_new && !malformed_ && seen.json_calls > 2 * kJsonCallsMax)  // each was prepared twice
+  if (for_server && !malformed_ && seen.json_calls > 2 * kJsonCallsMax)  // each was prepared twice
     malformed_ = {Error::bad_definition,
-                  fmt::format("the checks of a table call at most {} JSON functions", kJsonCallsMax)};
+                  fmt::format("the checks of a table that is altered call at most {} JSON functions", kJsonCallsMax)};
 }
 
 std::size_t Checks::rows_in_a_step() const {

@@ -11,19 +11,21 @@ namespace ndb::client {
 
 class Checks {
  public:
-  static Failure admit(const meta::Table& t);  // a new definition
+  // Whether they are cheap enough for a management server, which evaluates them when it alters a table.
+  static Failure admit(const meta::Table& t);
 
   explicit Checks(const meta::Table& t) : Checks(t, false) {}  // REQUIRES: the table outlives this
   ~Checks();
   Checks(const Checks&) = delete;
   Checks& operator=(const Checks&) = delete;
 
+  const Failure& malformed() const { return malformed_; }
   std::size_t rows_in_a_step() const;  // that a management server may test, however costly they turn out
   Failure test(const store::RowShape& shape, Bytes image) const;  // check_violation names the check
 
  private:
   struct Search;
-  Checks(const meta::Table& t, bool is_new);
+  Checks(const meta::Table& t, bool for_server);
 
   const meta::Table& table_;
   sqlite3* db_ = nullptr;

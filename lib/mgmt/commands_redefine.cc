@@ -63,13 +63,14 @@ Result<meta::CreateTable> definition_in(const Context& context, const Request& r
   if (!f) f = room_for_definitions(context);
   if (!f) f = check_definition(t);
   if (!f) f = store::RowShape::make(t).failure();
-  if (!f) f = client::Checks::admit(t);
+  if (!f) f = client::Checks(t).malformed();
   return f ? f : parsed;
 }
 
 void ndb_redefine_table(Context& context, Session& s, const Request& r) {
   const auto parsed = definition_in(context, r);
   if (Failure f = parsed ? rules_allowed(*context.seen) : parsed.failure()) return context.complain(s, r, f);
+  if (Failure f = client::Checks::admit(parsed->table)) return context.complain(s, r, f);
   const meta::Table* t = context.seen->table(parsed->table.name);
   if (t == nullptr)
     return context.complain(s, r, {Error::no_such_table, "no such table: '" + parsed->table.name + "'"});

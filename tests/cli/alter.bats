@@ -285,3 +285,9 @@ numbers() { # TABLE ROWS
   ndb-sql -e "ALTER TABLE \"$name\" MODIFY v BIGINT"
   gives "SELECT v FROM \"$name\"" 2
 }
+
+@test "a check that is too costly for ALTER TABLE is still taken by CREATE TABLE, as a restore needs it" {
+  wide="CHECK (coalesce($(seq -s , 13), id) > 0)"
+  ndb-sql -e "CREATE TABLE wide (id INT PRIMARY KEY, $wide); CREATE TABLE narrow (id INT PRIMARY KEY)"
+  refused "ALTER TABLE narrow ADD $wide" 'too many arguments'
+}

@@ -33,12 +33,23 @@ def certificates_in(text):
     return {"".join(body.split()) for body in re.findall("BEGIN CERTIFICATE-+([^-]+)", text)}
 
 
-def revoked_by(text, directory):
-    """The serial numbers of this authority that the revocation lists in a text contain."""
-    lists = b"".join(base64.b64decode(body) for body in re.findall("BEGIN X509 CRL-+([^-]+)", text))
-    issued = os.path.join(directory, ".issued")
-    names = os.listdir(issued) if os.path.isdir(issued) else []
-    return {name for name in names if "." not in name and bytes.fromhex(name) in lists}
+def elements(der):
+    """The tags and contents of the values that follow each other in DER."""
+    while der:
+        start = 2 + (der[1] & 0x7F if der[1] & 0x80 else 0)
+        end = start + (int.from_bytes(der[2:start], "big") if start > 2 else der[1])
+        yield der[0], der[start:end]
+        der = der[end:]
+
+
+def revoked_by(text):
+    """The serial numbers in the revocation lists of a text."""
+    serials = set()
+    for body in re.findall("BEGIN X509 CRL-+([^-]+)", text):
+        signed = next(elements(next(elements(base64.b64decode(body)))[1]))[1]
+        for entries in [content for tag, content in elements(signed) if tag == 0x30][2:]:  # after algorithm and issuer
+            serials |= {next(elements(entry))[1] for _, entry in elements(entries)}
+    return serials
 
 
 def own_list(directory):
@@ -65,10 +76,10 @@ def main():
         if any(not authorities & certificates_in(text) for text in p["trusted"]):
             module.fail_json(msg="a host trusts another authority than that in %s: restore the cluster's authority there, or "
                                  "remove ~/ndb-tls from a host that comes from another cluster" % p["dir"])
-        if revoked_by("".join(p["lists"]), p["dir"]) - revoked_by(own_list(p["dir"]), p["dir"]):
-            module.fail_json(msg="the authority in %s is older than the hosts' revocations, and would hand out revoked "
-                                 "certificates: copy ~/ndb-tls/ndb-revoked of an up-to-date host into it and into each of "
-                                 "its directories" % p["dir"])
+        if revoked_by("".join(p["lists"])) - revoked_by(own_list(p["dir"])):
+            module.fail_json(msg="the authority in %s is older than the hosts' revocations, and would undo them: copy "
+                                 "~/ndb-tls/ndb-revoked of an up-to-date host into it and into each holder's directory "
+                                 "there; after a change of the authority, remove that file from the hosts" % p["dir"])
     elif p["trusted"] or tools.call("ndb-mgm", "show")[0] in DONE:
         module.fail_json(msg="the cluster exists, and %s has no authority: restore it, name its host in ndb_ca_host, "
                              "or set ndb_insecure for a cluster "

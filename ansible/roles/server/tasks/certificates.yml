@@ -32,11 +32,15 @@
       register: ndb_trusted
       failed_when: false
 
-    - name: Look for its revocations
+    - name: Look for the revocations that the hosts know
       ansible.builtin.slurp:
         src: ~/ndb-tls/ndb-revoked
-      register: ndb_list
+      delegate_to: "{{ item }}"
+      loop: "{{ groups['ndb'] }}"
+      run_once: true
+      register: ndb_lists
       failed_when: false
+      ignore_unreachable: true
 
     - name: Look for certificates on the hosts that this run leaves out
       ansible.builtin.slurp:
@@ -60,8 +64,7 @@
           {{ (groups['ndb'] | map('extract', hostvars, 'ndb_trusted') | select('defined') | list + ndb_trusted_elsewhere.results)
              | selectattr('content', 'defined') | map(attribute='content') | unique | map('b64decode') | list }}
         lists: >-
-          {{ groups['ndb'] | map('extract', hostvars, 'ndb_list') | select('defined')
-             | selectattr('content', 'defined') | map(attribute='content') | unique | map('b64decode') | list }}
+          {{ ndb_lists.results | selectattr('content', 'defined') | map(attribute='content') | unique | map('b64decode') | list }}
         revoked: "{{ ndb_revoked }}"
       delegate_to: "{{ ndb_ca_host }}"
       throttle: 1
