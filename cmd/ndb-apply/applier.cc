@@ -62,6 +62,7 @@ Failure Applier::start(const Line& line) {
   if (!rows) return rows.failure();
   position_ = {std::string(line.cluster)};
   source_ids_.clear();
+  goal_ = cli::StatusTable::goal(*rows, position_.source);
   for (const cli::StatusRow& row : *rows) {
     if (row.source != line.cluster) continue;
     if (row.table.empty()) position_ = row;
@@ -305,6 +306,7 @@ Failure Applier::check_position(client::Transaction& x) const {
 }
 
 Failure Applier::transact(client::Transaction& x, std::span<const Write> writes, const cli::StatusRow& then) {
+  cluster_.sleep(std::min(std::exchange(ahead_, 0), kSecond));
   if (Failure f = check_position(x)) return f;
   if (local_) judge(writes);
   for (std::size_t i = 0; i < writes.size(); i += kRequestRows) {
@@ -313,7 +315,13 @@ Failure Applier::transact(client::Transaction& x, std::span<const Write> writes,
   if (local_) {  // the rows are locked now, so no local write can slip in between
     if (Failure f = local_->catch_up()) return f;
     if (judge(writes)) return {Error::row_changed, {}};
+    // A local write that follows these must be the later one for the source, too.
+    if (!writes.empty() && local_->time_ms() <= read_.time_ms) {
+      ahead_ = static_cast<Time>(read_.time_ms - local_->time_ms()) * kMillisecond;
+      return {Error::row_changed, fmt::format("the source's clock is {} s ahead of this cluster's", ahead_ / kSecond)};
+    }
   }
+  if (Failure f = then.number == position_.number ? status_.write_goal(x, read_) : Failure{}) return f;
   // The position would not show that a restart has undone the first part of an epoch.
   const Failure f = status_.write(x, then);
   return f ? f : x.commit(then.number == position_.number);

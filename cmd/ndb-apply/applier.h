@@ -2,7 +2,8 @@
 // its position in one transaction.
 //
 // Epochs that are too large for that take several transactions, and the last one moves the position. Writing a last
-// state twice does no harm, so a restart in between loses and repeats nothing.
+// state twice does no harm, so a restart in between loses and repeats nothing. After it, the applier collects the same
+// epochs again: an earlier state of a row could clash with a later one of another.
 #pragma once
 #include <map>
 #include <optional>
@@ -26,6 +27,7 @@ class Applier {
   Failure take(const Line& line);
   Failure commit();  // the epochs that are complete
   std::size_t rows_waiting() const { return complete_; }
+  bool repeats_split() const { return read_.number < goal_; }  // more epochs belong to the next commit
 
   const cli::StatusRow& position() const { return position_; }
   struct Counts {
@@ -71,6 +73,8 @@ class Applier {
   cli::StatusRow position_, read_;                   // committed; complete in the input
   std::map<std::string, std::uint64_t> source_ids_;  // of tables
   Epoch began_after_ = 0;                            // the position at the start
+  Epoch goal_ = 0;                                   // of the last commit that an earlier run has split
+  Time ahead_ = 0;                                   // the source's clock, if it has held up the last transaction
   std::map<std::string, Target, std::less<>> targets_;
   std::set<std::string, std::less<>> dropped_here_;  // tables that were followed
   std::vector<Row> rows_;

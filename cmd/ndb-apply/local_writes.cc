@@ -20,6 +20,7 @@ Failure LocalWrites::catch_up() {
       written_[{first, store::key_text(t, c.table->shape, c.key(buffer))}] = batch.time_ms;
     }
     epochs_.emplace_back(batch.epoch, batch.time_ms);
+    time_ms_ = std::max(time_ms_, batch.time_ms);
   }
   return {};
 }

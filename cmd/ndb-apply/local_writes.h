@@ -23,6 +23,7 @@ class LocalWrites {
   bool beats(const client::Table& table, Bytes key, std::uint64_t time_ms);
   // The source has no more writes before this time.
   void forget(std::uint64_t time_ms);
+  std::uint64_t time_ms() const { return time_ms_; }  // of this cluster, at the last catch_up()
   Epoch forgotten() const { return forgotten_; }
 
  private:
@@ -36,6 +37,7 @@ class LocalWrites {
   std::map<Row, std::uint64_t> written_;                // row -> time of its last epoch
   std::deque<std::pair<Epoch, std::uint64_t>> epochs_;  // with their times
   Epoch forgotten_;
+  std::uint64_t time_ms_ = 0;
   const bool wins_ties_;
 };
 

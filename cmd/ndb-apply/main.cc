@@ -73,7 +73,8 @@ struct Apply final : cli::Command {
         if (Failure earlier = applier.commit()) return earlier;
         return {f.error, fmt::format("line {}: {}", input.line_number(), f.sentence())};
       }
-      if (line.operation != "epoch" || (applier.rows_waiting() < kRowsTogether && input.ready())) continue;
+      if (line.operation != "epoch" || applier.repeats_split()) continue;
+      if (applier.rows_waiting() < kRowsTogether && input.ready()) continue;
       if (Failure f = applier.commit()) return f;
       if (report_s == 0 || static_cast<std::uint64_t>((os::monotonic_now() - reported) / kSecond) < report_s) continue;
       reported = os::monotonic_now();

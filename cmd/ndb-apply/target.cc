@@ -1,6 +1,7 @@
 #include "target.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/text.h"
 #include "cli/schema.h"
@@ -51,18 +52,25 @@ std::optional<meta::AlterTable> next_change(const client::Table& table, const me
     if (renamed) alter.name = here.columns[i].name;
     return alter;
   }
+  const auto place = [&](std::uint16_t c) { return static_cast<std::uint16_t>(table.column(source.columns[c].name)); };
   for (const meta::UniqueIndex& index : here.unique) {  // first: an ordered index may take its name
-    if (lenient || has(source.unique, index.name)) continue;
+    const auto is_it = [&](const meta::UniqueIndex& other) {
+      return same_name(other.name, index.name) && std::ranges::equal(index.columns, other.columns, {}, {}, place);
+    };
+    if (lenient || std::ranges::any_of(source.unique, is_it)) continue;
     alter.change = Change::drop_index;
     alter.name = index.name;
     return alter;
   }
   for (const meta::OrderedIndex& index : source.ordered) {
-    if (has(here.ordered, index.name) || has(here.unique, index.name)) continue;
-    alter.change = Change::add_index;
     alter.index = index;
-    for (auto& part : alter.index.parts)
-      part.column = static_cast<std::uint16_t>(table.column(source.columns[part.column].name));
+    for (auto& part : alter.index.parts) part.column = place(part.column);
+    const auto namesake =
+        std::ranges::find_if(here.ordered, [&](const auto& x) { return same_name(x.name, index.name); });
+    const bool exists = namesake != here.ordered.end();
+    if (has(here.unique, index.name) || (exists && (lenient || namesake->parts == alter.index.parts))) continue;
+    alter.change = exists ? Change::drop_index : Change::add_index;
+    if (exists) alter.name = std::exchange(alter.index, {}).name;
     return alter;
   }
   return {};

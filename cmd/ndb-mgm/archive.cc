@@ -228,6 +228,7 @@ int start_archive(Tool& tool, const ArchiveOptions& options) {
 
 int stop_archive(Tool& tool, const ArchiveOptions& options) {
   const auto holder = os::lock_holder(pid_file(options));
+  if (!has_archive(options.directory)) tool.note(fmt::format("warning: '{}' has no archive", options.directory));
   if (!holder) return report_archive(tool, options, false, "nothing to do: the archive is stopped");
   if (Failure f = check_owner_of_archive(tool, options.directory)) return tool.fail(f);
   if (options.dry_run) return report_archive(tool, options, false, "would stop the archive");

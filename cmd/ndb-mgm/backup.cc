@@ -407,12 +407,17 @@ struct BackupCommand final : Command {
     if (!all) return tool.fail(all.failure());
     if (!directory.empty()) directory = std::filesystem::absolute(directory);
     const bool archived = !directory.empty() && has_archive(directory);
+    if (!directory.empty() && !os::is_directory(directory))
+      tool.note(fmt::format("warning: this host has no directory '{}'", directory));
     if (Failure f = archived ? check_owner_of_archive(tool, directory) : Failure{}) return tool.fail(f);
     std::uint64_t kept = 0;
     std::map<std::filesystem::path, std::map<decltype(BackupRow::tables), std::uint64_t>> by_place;
     const auto place = [](const std::string& d) { return (std::filesystem::path(d) / "").lexically_normal(); };
-    const bool beside_archive = std::ranges::any_of(
-        *all, [&](const BackupRow& b) { return b.kept() && !b.tables && place(b.directory) == place(directory); });
+    // The archive serves the backups elsewhere only while it has no usable one of its own.
+    const bool beside_archive =
+        archived && std::ranges::any_of(*all, [&](const BackupRow& b) {
+          return b.kept() && !b.tables && place(b.directory) == place(directory) && !look_for_parts(tool, b);
+        });
     Epoch oldest = 0;
     std::vector<std::uint64_t> gone;
     for (const BackupRow& b : *all) {
@@ -431,7 +436,7 @@ struct BackupCommand final : Command {
               fmt::format("backup {} stays: it has tables that have been dropped, truncated or rebuilt since", b.id));
         }
         if (beside_archive && elsewhere) continue;
-        if (!b.tables || !newer.contains(std::nullopt)) oldest = b.epoch;
+        if (!b.tables || newer[std::nullopt] == 0) oldest = b.epoch;
         continue;
       }
       auto r = tool.change("ndb remove backup", {{"backup", std::to_string(b.id)}}, change);

@@ -7,6 +7,7 @@
 #include "cli/status.h"
 #include "cli/tool.h"
 #include "commands.h"
+#include "os/credentials.h"
 #include "config/parameters.h"
 #include "nodes.h"
 #include "statement.h"
@@ -198,7 +199,8 @@ struct Execute final : Command {
   static int tls_info(Tool& tool) {
     auto r = tool.ask("get tls stats");
     if (!r) return tool.fail(r.failure());
-    std::string text = "this connection is in clear text\n";
+    std::string text =
+        os::Credentials::of_process() ? "this connection uses TLS\n" : "this connection is in clear text\n";
     for (const char* count : {"accepted", "upgraded", "current", "tls", "authfail"}) {
       text += std::string(count) + ": " + r->value(count) + "\n";
     }

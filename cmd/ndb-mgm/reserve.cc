@@ -24,7 +24,8 @@ class Reserve : public Command {
                                                              : r.failure();
     if (!result) return tool.fail(result.failure());
     const bool changed = *result;
-    std::string text = "node " + id + (enable_ ? " is enabled; start it with --initial" : " is in reserve");
+    std::string text =
+        "node " + id + (enable_ ? " is enabled; start it, with --initial if it has no files" : " is in reserve");
     if (change_.dry_run)
       text = std::string("would ") + (enable_ ? "enable" : "disable") + " node " + id;
     else if (!changed)

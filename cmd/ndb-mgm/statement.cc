@@ -174,7 +174,7 @@ Result<Statement> read_statement(std::string_view text) {
   if (is(first, "CLUSTERLOG")) return cluster_log(w);
   if (is(first, "TLS") && followed_by({"INFO"})) return Statement{Kind::tls_info, {}};
   if (is(first, "START") && followed_by({"TLS"})) {
-    return Statement{Kind::refused, {"this program has no TLS; the connection stays in clear text"}};
+    return Statement{Kind::refused, {"this program uses TLS whenever it has a certificate; see TLS INFO"}};
   }
   if (is(first, "START") || is(first, "ABORT")) return backup(w);
   if (is(first, "ENTER") && followed_by({"SINGLE", "USER", "MODE"}) && w.size() == 5) {

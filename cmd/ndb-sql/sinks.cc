@@ -165,7 +165,7 @@ class JsonPrinter : public Printer {
       for (int n = 1; std::ranges::count(names_, unique) > 0; n++) unique = fmt::format("{}:{}", name, n);
       names_.push_back(std::move(unique));
     }
-    std::string out = "{\"format_version\":1,\"changed\":false,\"rows\":[";
+    std::string out = "{\"format_version\":1,\"rows\":[";
     put(out);
     open_ = true;
     first_ = true;
@@ -189,7 +189,7 @@ class JsonPrinter : public Printer {
   }
   void statement_done(std::int64_t changes) override {
     if (open_)
-      put("]}\n");
+      put(fmt::format("],\"changed\":{}}}\n", changes > 0));
     else
       put(fmt::format("{{\"format_version\":1,\"changed\":{},\"changes\":{}}}\n", changes > 0 ? "true" : "false",
                       changes));

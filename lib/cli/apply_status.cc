@@ -15,6 +15,7 @@ using store::Value;
 namespace {
 constexpr const char* kChosen = "/only";  // behind the source, in the rows that name its chosen tables
 constexpr const char* kRestored = "/restored";
+constexpr const char* kSplit = "/split";
 
 meta::Table status_definition() {
   meta::Table t;
@@ -136,6 +137,15 @@ Failure StatusTable::follow_rename(const std::string& source, const std::string&
         x.read(table_, {{Value::of_bytes(only), Value::of_bytes(name)}}, &image, client::Lock::exclusive);
     return chosen && *chosen ? write(x, {only, lowered(to)}) : chosen.failure();
   });
+}
+
+Failure StatusTable::write_goal(client::Transaction& x, const StatusRow& position) const {
+  return write(x, {position.source + kSplit, "epoch", position.number});
+}
+
+Epoch StatusTable::goal(const std::vector<StatusRow>& rows, const std::string& source) {
+  const auto row = std::ranges::find(rows, source + kSplit, &StatusRow::source);
+  return row == rows.end() ? 0 : row->number;
 }
 
 Failure StatusTable::write(client::Transaction& x, const StatusRow& row) const {

@@ -1,7 +1,8 @@
 // The table ndb_apply_status in the target cluster. For each source it has one row with the position, and one for each
 // table with the id that the table has in the source. If the position holds for chosen tables only, these
 // have rows under the source's id with "/only". The rows under the cluster's own id with "/restored" say until which
-// epoch ndb-restore has written a table.
+// epoch ndb-restore has written a table. The row under the source's id with "/split" names the last epoch that needed
+// several transactions.
 #pragma once
 #include <map>
 #include <string>
@@ -28,6 +29,8 @@ class StatusTable {
   Result<std::vector<StatusRow>> read();
   Result<Epoch> lock_position(client::Transaction& x, const std::string& source) const;  // 0 = none
   Failure write(client::Transaction& x, const StatusRow& row) const;
+  Failure write_goal(client::Transaction& x, const StatusRow& position) const;  // some rows may be that far already
+  static Epoch goal(const std::vector<StatusRow>& rows, const std::string& source);  // 0 = none
   // The position is about to hold for these tables only; none = all. With `continues`, it holds for the tables that
   // were chosen before, and others are refused: their earlier changes are missing.
   Failure choose(const std::string& source, const std::vector<std::string>& tables, bool continues);

@@ -142,6 +142,9 @@ CommandResult run(Change& change, const DropGroup& x) {
   }
   for (const NodeId id : g->members) c.nodes[id].group = kNoGroup;
   c.groups.erase(x.group);
+  for (auto& [id, job] : c.jobs) {  // a later group may take its id; members of older releases leave it in the job
+    if (job.active() && c.feature_level >= kLevelWithStateRests) std::erase(job.drain, x.group);
+  }
   change.view();
   change.changed();
   return done({x.group});

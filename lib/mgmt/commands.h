@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "config/config.h"
 #include "mgmt/context.h"
 #include "mgmt/metrics.h"
 #include "mgmt/report.h"
@@ -72,6 +73,9 @@ void set_ports(Context&, Session&, const Request&);
 const meta::Node* node_of(const Context&, const Request&, std::string_view key);
 
 // --- Configurations
+// For every way of changing the configuration.
+std::vector<config::Problem> check_config_change(const Context&, const config::Config& present,
+                                                 const config::Config& next);
 void get_config(Context&, Session&, const Request&);
 void set_config(Context&, Session&, const Request&);
 void reload_config(Context&, Session&, const Request&);

@@ -97,18 +97,6 @@ std::set<NodeId> removable_nodes(const Context& context) {
   return ids;
 }
 
-// Members close their links to a server that is removed, and the log may still need its vote.
-void check_servers(const Context& context, const config::Config& next, std::vector<config::Problem>* problems) {
-  for (const auto& [id, n] : context.seen->nodes) {
-    if (n.type != meta::NodeType::mgm || next.find(id) != nullptr || !connected(context, n)) continue;
-    problems->push_back(
-        {0, config::Severity::error,
-         fmt::format("management server {0} would be removed while it runs: start its successor, if it has "
-                     "one, and use 'ndb-mgm stop {0}' first",
-                     id)});
-  }
-}
-
 // What all ways of changing the configuration share. NDB's requests get only the result, ours the report.
 void apply_config(Context& context, Session& s, const Request& r, NewConfig next) {
   const bool ours = r.command->name.starts_with("ndb ");
@@ -139,8 +127,7 @@ void apply_config(Context& context, Session& s, const Request& r, NewConfig next
   std::vector<config::Problem> of_change;  // only their warnings have to be accepted
   if (parsed.ok()) {
     changes = config::diff(present, parsed.config);
-    if (!changes.empty()) of_change = config::check_change(present, parsed.config, removable_nodes(context));
-    check_servers(context, parsed.config, &of_change);
+    if (!changes.empty()) of_change = check_config_change(context, present, parsed.config);
   }
   std::vector<config::Problem> problems = parsed.problems;
   problems.insert(problems.end(), of_change.begin(), of_change.end());
@@ -167,6 +154,21 @@ void apply_config(Context& context, Session& s, const Request& r, NewConfig next
 }
 
 }  // namespace
+
+std::vector<config::Problem> check_config_change(const Context& context, const config::Config& present,
+                                                 const config::Config& next) {
+  std::vector<config::Problem> problems = config::check_change(present, next, removable_nodes(context));
+  // Members close their links to a server that is removed, and the log may still need its vote.
+  for (const auto& [id, n] : context.seen->nodes) {
+    if (n.type != meta::NodeType::mgm || next.find(id) != nullptr || !connected(context, n)) continue;
+    problems.push_back(
+        {0, config::Severity::error,
+         fmt::format("management server {0} would be removed while it runs: start its successor, if it has "
+                     "one, and use 'ndb-mgm stop {0}' first",
+                     id)});
+  }
+  return problems;
+}
 
 void get_config(Context& context, Session& s, const Request& r) {
   Reply reply(reply_header(r));

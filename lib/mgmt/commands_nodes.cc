@@ -155,7 +155,7 @@ Failure give_order(Context& context, Order* order) {
   for (NodeId id : order->nodes) {
     ++order->ordered;
     if (id == context.options.node) {
-      order->disconnect = true;
+      order->disconnect = stops;
       continue;
     }
     context.send(context.peers.link_of(id), wire::Type::node_order, body.view());

@@ -234,9 +234,10 @@ void Server::propose_file() {
     config::ParseResult present = config::from_image(*now_is->config());
     const std::vector<config::Change> changes = config::diff(present.config, *file_);
     if (changes.empty()) return;
-    if (config::has_errors(config::check_change(present.config, *file_))) {
-      fail(fmt::format("the configuration file '{}' is not an allowed change of generation {}", options_.config_source,
-                       now_is->generation));
+    for (const config::Problem& problem : check_config_change(context_, present.config, *file_)) {
+      if (problem.severity != config::Severity::error) continue;
+      fail(fmt::format("the configuration file '{}' is not an allowed change of generation {}: {}",
+                       options_.config_source, now_is->generation, problem.text));
       return;
     }
   }

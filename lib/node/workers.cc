@@ -50,6 +50,11 @@ void Workers::look() {
 }
 
 void Workers::run() {
+  std::erase_if(congested_, [&](env::LinkId link) {
+    if (out_->backlog(link) > limits::kFrameBytesFull) return false;
+    for (WorkerProxy& w : all_) tell(w, {.kind = Directive::Kind::messages, .link = link});
+    return true;
+  });
   if (!alone()) return;
   all_[0].part->run();
   look();
@@ -103,6 +108,7 @@ void Workers::pass_on(const wire::Message& m, env::LinkId link, NodeId from) {
   w.a = at;
   w.b = next.bytes.size();
   w.backlog = out_->backlog(link);
+  if (w.backlog > limits::kFrameBytesFull) congested_.insert(link);
   next.directives.push_back(std::move(w));
 }
 

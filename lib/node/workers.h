@@ -107,6 +107,7 @@ class Workers {
   FromWorker only_;                        // of the worker that is stepped here
   std::uint64_t mark_ = 0;                 // of the last directive to all
   std::vector<std::uint64_t> link_since_;  // by link: the mark of its peer's Hello
+  std::set<env::LinkId> congested_;        // a worker believes so until it is told otherwise
   News news_;
 };
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/utf8.h"
 #include "meta/listed.h"
 #include "sql/definition.h"
 #include "sql/exact.h"
@@ -32,8 +33,10 @@ Failure read_columns(const std::string& list, const meta::Table& t, std::vector<
 
 // "orders_fk_2"
 std::string free_name(const meta::Table& t, const char* kind) {
+  std::size_t bytes = std::min<std::size_t>(t.name.size(), 100);
+  while (!is_utf8(Bytes(t.name).substr(0, bytes))) bytes--;
   for (int n = 1;; n++) {
-    const std::string name = fmt::format("{:.100}_{}_{}", t.name, kind, n);
+    const std::string name = fmt::format("{}_{}_{}", t.name.substr(0, bytes), kind, n);
     const auto named = [&](const auto& x) { return same_name(x.name, name); };
     if (std::ranges::none_of(t.foreign, named) && std::ranges::none_of(t.checks, named) &&
         std::ranges::none_of(t.ordered, named))

@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "sql/clauses.h"
 #include "sql/exact.h"
+#include "sql/number.h"
 #include "sql/scratch.h"
 #include "sql/tokens.h"
 #include "store/row.h"
@@ -90,7 +91,9 @@ Failure parse_default(const Scratch& db, const std::string& expression, meta::Co
   // SQLite would round a long number.
   std::string literal = expression, scratch;
   std::erase_if(literal, [](char x) { return x == '(' || x == ')' || x == ' '; });
-  const bool number = literal.find_first_not_of("0123456789.", literal.starts_with('-')) == std::string::npos;
+  if (literal.starts_with('+')) literal.erase(0, 1);
+  const bool real = c->type == meta::Type::float64 && Number::parse(literal).has_value();
+  const bool number = real || literal.find_first_not_of("0123456789.", literal.starts_with('-')) == std::string::npos;
   c->default_value = number && value && value->find('.') != std::string::npos ? literal : value;
   if (store::Value v; value && store::value_from_text(*c, *c->default_value, &v, &scratch) != Error::ok)
     return bad("column '" + c->name + "': its default " + expression + " is not a value of its type");

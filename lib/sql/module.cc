@@ -161,10 +161,9 @@ int filter(sqlite3_vtab_cursor* cursor, int plan, const char* plan_text, int arg
     }
   }
   if (plan >= kRange) {
-    const store::SortOrder* order =
-        sorted ? t.table.orders()[static_cast<std::size_t>(plan - kRange) / 4].get() : nullptr;
+    const store::SortOrder* order = t.table.orders()[static_cast<std::size_t>(plan - kRange) / 4].get();
     auto [options, loose] = range_of(t, plan, all);
-    f = c.rows.scan(std::move(options), order);
+    f = c.rows.scan(std::move(options), order, sorted);
     if (!f && sorted && loose > 0) f = c.rows.sort_behind(loose);
   } else if ((plan == kPoint || plan >= kUnique) && names_one_row(t.table, all))
     f = one_row(t, c.rows, plan, argv);

@@ -14,20 +14,47 @@ std::optional<std::string> unique_key(const client::Table& table, std::size_t in
 }
 
 void OwnRows::set(Bytes key, Row row) {
-  history_.emplace_back(rows_.insert_or_assign(std::string(key), std::move(row)).first);
+  const auto entry = rows_->try_emplace(std::string(key), Entry{{}, rows_->size()}).first;
+  entry->second.row = std::move(row);
+  history_.emplace_back(entry);
+}
+
+bool OwnRows::Keys::contains(Bytes key) const {
+  if (empty()) return false;
+  const auto i = rows_->find(key);
+  return i != rows_->end() && i->second.number < count_;
+}
+
+std::vector<std::pair<std::string, std::string>> OwnRows::between(const store::SortOrder& order, store::SortPlace first,
+                                                                  store::SortPlace last) {
+  store::SortBuffer buffer;
+  Ordered& known = ordered_[order.id()];
+  for (; known.seen < history_.size(); known.seen++) {
+    const auto& [key, entry] = *history_[known.seen];
+    if (entry.row) known.had_key.emplace(order.sort_key(*entry.row, buffer), key);
+  }
+  std::vector<std::pair<std::string, std::string>> found;
+  auto i = known.had_key.lower_bound({std::string(first.key), {}});
+  while (i != known.had_key.end() && last.follows(i->first)) {
+    const Row& row = *find(i->second);
+    const bool current = row && order.sort_key(*row, buffer) == i->first;
+    if (current && !first.follows(i->first)) found.emplace_back(i->first, *row);
+    i = current ? std::next(i) : known.had_key.erase(i);
+  }
+  return found;
 }
 
 const OwnRows::Row* OwnRows::find(Bytes key) const {
-  const auto i = rows_.find(key);
-  return i == rows_.end() ? nullptr : &i->second;
+  const auto i = rows_->find(key);
+  return i == rows_->end() ? nullptr : &i->second.row;
 }
 
 std::set<std::string> OwnRows::with(const client::Table& table, std::size_t index, const std::string& key) {
   const auto key_of = [&](const Row& row) { return row ? unique_key(table, index, *row) : std::nullopt; };
   Index& known = indexes_[table.definition().unique[index].columns];
   for (; known.seen < history_.size(); known.seen++) {
-    const auto& [primary_key, row] = *history_[known.seen];
-    if (const auto its = key_of(row)) known.had_key[*its].insert(primary_key);
+    const auto& [primary_key, entry] = *history_[known.seen];
+    if (const auto its = key_of(entry.row)) known.had_key[*its].insert(primary_key);
   }
   const auto found = known.had_key.find(key);
   if (found == known.had_key.end()) return {};

@@ -1,6 +1,7 @@
 // What the open transaction has changed in one table. Its statements read these rows in place of the cluster's.
 #pragma once
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -17,11 +18,32 @@ std::optional<std::string> unique_key(const client::Table& table, std::size_t in
 class OwnRows {
  public:
   using Row = std::optional<std::string>;  // the image, or nothing for a removed row
-  using Rows = std::map<std::string, Row, std::less<>>;
+  struct Entry {
+    Row row;
+    std::size_t number = 0;  // so many other rows were changed before its first change
+  };
+  using Rows = std::map<std::string, Entry, std::less<>>;
+
+  // The keys of the rows that had been changed at some moment. It outlives the transaction.
+  class Keys {
+   public:
+    Keys() = default;
+    explicit Keys(std::shared_ptr<const Rows> rows) : rows_(std::move(rows)), count_(rows_->size()) {}
+    bool empty() const { return count_ == 0; }
+    bool contains(Bytes key) const;
+
+   private:
+    std::shared_ptr<const Rows> rows_;
+    std::size_t count_ = 0;
+  };
 
   void set(Bytes key, Row row);
   const Row* find(Bytes key) const;  // null: not changed
-  const Rows& all() const { return rows_; }
+  const Rows& all() const { return *rows_; }
+  Keys keys() const { return Keys(rows_); }
+  // The sort keys and images of the rows between two places of an ordered index, in its order.
+  std::vector<std::pair<std::string, std::string>> between(const store::SortOrder& order, store::SortPlace first,
+                                                           store::SortPlace last);
   // The primary keys of those that have this key in a unique index. Several only while a violation is undetected.
   std::set<std::string> with(const client::Table& table, std::size_t index, const std::string& key);
 
@@ -31,7 +53,13 @@ class OwnRows {
     std::unordered_map<std::string, std::set<std::string>> had_key;  // at some time
   };
 
-  Rows rows_;
+  struct Ordered {
+    std::size_t seen = 0;                                   // so much of history_
+    std::set<std::pair<std::string, std::string>> had_key;  // sort key at some time, and primary key
+  };
+
+  std::shared_ptr<Rows> rows_ = std::make_shared<Rows>();
+  std::map<std::uint64_t, Ordered> ordered_;  // by their ids
   std::vector<Rows::const_iterator> history_;
   std::map<std::vector<std::uint16_t>, Index> indexes_;  // by their columns; each follows history_ when it is asked
 };

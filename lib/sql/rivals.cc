@@ -44,7 +44,8 @@ Failure with_index(VirtualTable& t, Failure f) {
   const auto own = t.state->changed.find(t.table.id());
   if (f.error != Error::unique_violation || own == t.state->changed.end()) return f;
   int rows = 0;
-  for (const auto& [key, row] : own->second.all()) {
+  for (const auto& [key, entry] : own->second.all()) {
+    const OwnRows::Row& row = entry.row;
     for (std::size_t i = 0; row && i < t.table.unique().size(); i++) {
       std::set<std::string> rivals;
       if (find_rivals(t, i, false, key, *row, &rivals) || rivals.empty()) continue;

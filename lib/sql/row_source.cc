@@ -129,8 +129,9 @@ void RowSource::next_copied() {
   }
 }
 
-Failure RowSource::scan(client::ScanOptions options, const store::SortOrder* order) {
+Failure RowSource::scan(client::ScanOptions options, const store::SortOrder* order, bool sorted) {
   nothing();
+  order_ = sorted ? order : nullptr;
   options_ = std::move(options);
   scan_over_ = false;
   if (locks()) {
@@ -207,7 +208,7 @@ Failure RowSource::more() {
       scan_.reset();
       break;
     }
-    if (!own_keys_.empty() && own_keys_.contains(std::string(table_.shape().key_of(image, buffer)))) continue;
+    if (!own_keys_.empty() && own_keys_.contains(table_.shape().key_of(image, buffer))) continue;
     if (order_ != nullptr && !own_.empty()) {
       store::SortBuffer sort_buffer;
       add_own_before(order_->sort_key(image, sort_buffer));
@@ -238,18 +239,20 @@ Failure RowSource::lock_pending() {
 }
 
 void RowSource::set_own_aside(const store::SortOrder* order) {
-  order_ = order;
   own_.clear();
-  own_keys_.clear();
+  own_keys_ = {};
   const auto changed = state_.changed.find(table_.id());
   if (changed == state_.changed.end()) return;
-  store::SortBuffer buffer;
-  for (const auto& [key, image] : changed->second.all()) {
-    own_keys_.insert(key);
-    if (image) own_.emplace_back(order != nullptr ? order->sort_key(*image, buffer) : Bytes(), *image);
+  own_keys_ = changed->second.keys();
+  if (const auto& r = options_.range) {
+    own_ = changed->second.between(*order, {r->first, r->behind_first}, {r->last, r->behind_last});
+  } else {
+    const Result<store::Filter> filter = store::Filter::parse(options_.filter, table_.shape());
+    for (const auto& [key, entry] : changed->second.all()) {
+      if (entry.row && (!filter || filter->matches(*entry.row))) own_.emplace_back(Bytes(), *entry.row);
+    }
   }
-  if (order != nullptr) std::sort(own_.begin(), own_.end());
-  if (order == nullptr || !options_.range->descending) std::reverse(own_.begin(), own_.end());
+  if (order_ == nullptr || !options_.range->descending) std::reverse(own_.begin(), own_.end());
 }
 
 void RowSource::add_own_before(Bytes sort_key) {

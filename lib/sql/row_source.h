@@ -1,7 +1,5 @@
 // The rows that one cursor of a virtual table walks over: one row by its key, a count without columns, or a scan.
 #pragma once
-#include <unordered_set>
-
 #include "sql/state.h"
 #include "store/filter.h"
 
@@ -19,8 +17,8 @@ class RowSource {
   Failure by_unique(std::size_t index, client::Values values);
   Failure count_only();
   Failure need_image();  // SQLite does not announce that it will ask for a rowid: a count becomes a scan
-  // `order`: SQLite relies on the order of the range. So this transaction's own rows take their places in it.
-  Failure scan(client::ScanOptions options, const store::SortOrder* order = nullptr);
+  // `order`: that of the range. `sorted`: SQLite relies on it, so this transaction's own rows take their places in it.
+  Failure scan(client::ScanOptions options, const store::SortOrder* order = nullptr, bool sorted = false);
   // After such a scan: puts all its rows in the order of the index without its first columns.
   Failure sort_behind(std::size_t columns);
   // From memory: the rows with these stored forms in these columns, or, without any columns, those that pass the
@@ -46,7 +44,7 @@ class RowSource {
   client::ScanOptions options_;
   // The rows that the transaction had changed when the scan began. They come from here, and all others from the data
   // nodes, so each comes once, whatever the program changes or commits while its cursor is open.
-  std::unordered_set<std::string> own_keys_;
+  OwnRows::Keys own_keys_;
   const store::SortOrder* order_ = nullptr;               // in which they take their places; null: they come last
   std::vector<std::pair<std::string, std::string>> own_;  // sort key and image, the next one last
   std::optional<client::Scan> scan_;

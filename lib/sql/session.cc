@@ -21,7 +21,11 @@ int authorize(void* state, int action, const char* table, const char* column, co
               const char* trigger) {
   auto& s = *static_cast<Session::State*>(state);
   if (s.own_statement) return SQLITE_OK;
+  s.fires_trigger = s.fires_trigger || (trigger != nullptr && s.triggers.contains(trigger));
   switch (action) {
+    case SQLITE_CREATE_TEMP_TRIGGER:
+      s.triggers.insert(table);
+      return SQLITE_OK;
     case SQLITE_READ:
     case SQLITE_INSERT:
     case SQLITE_UPDATE:
@@ -44,15 +48,14 @@ int authorize(void* state, int action, const char* table, const char* column, co
 }
 
 // Whether DROP, TRUNCATE, ALTER or CREATE INDEX names something that is not the cluster's.
-bool names_local_table(sqlite3* db, const std::string& statement) {
+bool names_local_table(Session::State& s, const std::string& statement) {
   const auto w = words(statement);
   auto name = w.begin() + 1;
   if (w[0] == "CREATE") name = std::ranges::find(w, "ON");
   while (name != w.end() && (*name == "TABLE" || *name == "IF" || *name == "EXISTS" || *name == "ON")) ++name;
   if (name == w.end()) return false;
   if (name + 1 != w.end() && name[1] == ".") return !same_name(unquoted(*name), "main");
-  return sqlite3_table_column_metadata(db, "temp", unquoted(*name).c_str(), nullptr, nullptr, nullptr, nullptr, nullptr,
-                                       nullptr) == SQLITE_OK;
+  return s.is_temporary(unquoted(*name));
 }
 
 const char* refusal(const std::vector<std::string>& w) {
@@ -130,7 +133,7 @@ Failure Session::one(const std::string& statement, Sink& sink) {
   state_->changing = false;
   if (statement.find('\0') != std::string::npos) return {Error::bad_definition, "the statement contains a zero byte"};
   const auto w = words(statement, 3);
-  if (alters_table(w) && names_local_table(state_->db, statement))
+  if (alters_table(w) && names_local_table(*state_, statement))
     return {Error::illegal_change, "only tables of the cluster can be altered or truncated"};
   if (alters_table(w)) return alter_table(statement, sink);
   if (dry_run_) return {Error::illegal_change, "--dry-run takes only ALTER TABLE and CREATE INDEX"};
@@ -138,7 +141,7 @@ Failure Session::one(const std::string& statement, Sink& sink) {
     const auto as = parse_create_as(statement);
     return as ? create_table_as(*as, sink) : create_table(statement);
   }
-  if (w.size() > 1 && w[0] == "DROP" && w[1] == "TABLE" && !names_local_table(state_->db, statement))
+  if (w.size() > 1 && w[0] == "DROP" && w[1] == "TABLE" && !names_local_table(*state_, statement))
     return drop_table(statement);
   if (w.size() > 1 && w[0] == "PRAGMA" && w[1] == "DURABLE") return pragma_durable(statement, sink);
   state_->refresh_catalog();

@@ -43,8 +43,11 @@ struct Session::State {
   std::map<std::string, std::set<std::string>> exact;  // the exact columns of each table that has any
   std::set<std::string> exact_reads;
   bool exact_write = false;
-  InsertHead insert;       // SQLite gives NULL for the columns that it does not name, whatever their default
-  bool returning = false;  // SQLite gives it the values of the statement, not those of the row
+  std::set<std::string> triggers;  // the names of all that were created
+  bool fires_trigger = false;
+  std::string exact_in_trigger;  // a column that one uses; its text is not translated
+  InsertHead insert;             // SQLite gives NULL for the columns that it does not name, whatever their default
+  bool returning = false;        // SQLite gives it the values of the statement, not those of the row
   // Set for SELECT count(*) FROM table: the rows that the nodes have counted, and SQLite therefore need not.
   std::optional<std::uint64_t> counted;
   bool durable = false;
@@ -64,6 +67,7 @@ struct Session::State {
   std::string time_now() const;  // UTC, as SQLite prints it, with milliseconds
   void watch_statements();       // REQUIRES: embedded. Whenever SQLite begins to read or write a table
   void refresh_catalog();
+  bool is_temporary(const std::string& name);  // a table or a view of this session, which hides the cluster's
   Failure check_process() const;
   Failure check_name(const client::Table& table);  // no_such_table: it was renamed, or one of its columns
 

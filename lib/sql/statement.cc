@@ -45,16 +45,29 @@ bool note_column(Session::State& s, bool read, const char* table, const char* co
   if (exact == s.exact.end()) return true;
   const std::string name = lowered(column == nullptr ? table : std::string(table) + "." + column);
   if (column != nullptr && exact->second.count(name) == 0) return true;
-  if (read || trigger != nullptr) s.exact_reads.insert(name);
+  if (read) s.exact_reads.insert(name);
+  if (s.fires_trigger && trigger != nullptr) s.exact_in_trigger = name;  // or in a view that it uses
   s.exact_write = s.exact_write || !read;
   return true;
+}
+
+bool Session::State::is_temporary(const std::string& name) {
+  constexpr const char* kSql =
+      "SELECT 1 FROM sqlite_temp_schema WHERE type IN ('table', 'view') AND name = ? COLLATE NOCASE";
+  sqlite3_stmt* s = nullptr;
+  sqlite3_prepare_v2(db, kSql, -1, &s, nullptr);
+  sqlite3_bind_text(s, 1, name.c_str(), -1, nullptr);
+  const bool found = sqlite3_step(s) == SQLITE_ROW;
+  sqlite3_finalize(s);
+  return found;
 }
 
 int Statement::compile(const std::string& sql) {
   sqlite3_finalize(stmt_);
   stmt_ = nullptr;
   state_.exact_reads.clear();
-  state_.exact_write = false;
+  state_.exact_write = state_.fires_trigger = false;
+  state_.exact_in_trigger.clear();
   return sqlite3_prepare_v2(state_.db, sql.c_str(), -1, &stmt_, nullptr);
 }
 
@@ -77,20 +90,23 @@ Failure Statement::prepare(const std::string& sql) {
   for (int i = 0; i < sqlite3_column_count(stmt_); i++) columns_.emplace_back(sqlite3_column_name(stmt_, i));
   cells_.resize(columns_.size());
   texts_.resize(columns_.size());
-  if (const auto name = counted_table(sql); name && own_table("", *name).schema != "temp") state_.counted = 0;
+  if (const auto name = counted_table(sql); name && !state_.is_temporary(*name)) state_.counted = 0;
   if (state_.exact_reads.empty() && !state_.exact_write && !may_be_exact(state_, sql)) return {};
   return translate_it(sql);
 }
 
 Failure Statement::translate_it(const std::string& sql) {
   const std::set<std::string> reads = state_.exact_reads;
+  std::string untranslated = state_.exact_in_trigger;
   auto t = translate(
       sql, [this](const std::string& schema, const std::string& table) { return this->table(schema, table); });
   if (!t) return t.failure();
   for (const std::string& column : reads) {
-    if (t->origins.count(column) != 0) continue;
+    if (!t->origins.contains(column)) untranslated = column;
+  }
+  if (!untranslated.empty()) {
     return {Error::bad_definition,
-            "a trigger uses '" + column + "', whose type SQLite lacks: write a statement instead"};
+            "a trigger uses '" + untranslated + "', whose type SQLite lacks: write a statement instead"};
   }
   if (compile(t->sql) != SQLITE_OK) {
     return {Error::bad_definition, std::string(sqlite3_errmsg(state_.db)) + " (of columns whose types SQLite lacks)"};
@@ -100,10 +116,7 @@ Failure Statement::translate_it(const std::string& sql) {
 }
 
 TableColumns Statement::table(const std::string& schema, const std::string& name) {
-  const bool temporary =
-      lowered(schema) == "temp" ||
-      (schema.empty() && sqlite3_table_column_metadata(state_.db, "temp", name.c_str(), nullptr, nullptr, nullptr,
-                                                       nullptr, nullptr, nullptr) == SQLITE_OK);
+  const bool temporary = lowered(schema) == "temp" || (schema.empty() && state_.is_temporary(name));
   const auto catalog = state_.cluster->catalog();
   const auto* t = temporary ? nullptr : catalog->table(name);
   if (t == nullptr || state_.registered.count(t->name) == 0) return own_table(schema, name);

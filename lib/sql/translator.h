@@ -60,6 +60,7 @@ class Translator {
     std::vector<Field> fields;
     std::set<std::string> merged{};  // by USING, with those of the sources before it
     std::string view{};              // the CREATE VIEW statement
+    bool right = false;              // of a RIGHT or FULL JOIN
   };
   struct On {  // a condition of a join; it may name later tables and aliases, so it is read after those
     std::size_t begin = 0, end = 0;  // tokens

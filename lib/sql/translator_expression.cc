@@ -35,6 +35,8 @@ std::optional<ValueType> as_one_of(ValueType t, const Value& v) {
   return ValueType{t.kind, t.number() ? 0 : t.digits};
 }
 
+bool holds_exact(const Value& v) { return v.type.exact() || std::ranges::any_of(v.row, holds_exact); }
+
 ValueType joined(ValueType a, ValueType b) {  // of one family
   return {a.kind == b.kind ? a.kind : a.number() ? Kind::decimal : Kind::datetime, std::max(a.digits, b.digits)};
 }
@@ -157,6 +159,8 @@ Value Translator::compare(const Value& left, const std::string& op, const Value&
     }
     return boolean(l + ") " + op + " " + r + ")");
   }
+  if ((left.form == Form::row || right.form == Form::row) && (holds_exact(left) || holds_exact(right)))
+    refuse("a list with exact types cannot be compared with a query: compare its values one by one");
   const ValueType t = compared({&left, &right});
   if (!t.exact()) return boolean(left.sql + " " + op + " " + right.sql);
   const std::string both = as(left, t) + " " + op + " " + as(right, t);
@@ -264,11 +268,12 @@ Value Translator::between(const Scope& scope, const Value& left, const std::stri
 
 Value Translator::in(const Scope& scope, Value left, const std::string& op) {
   if (!take("(")) {  // the name of a table
-    std::string table = op;
-    do copy(&table);
-    while (take(".", &table));
-    if (left.type.exact()) refuse("'" + table + "' does not take exact types: write IN (SELECT ..)");
-    return boolean(left.sql + " " + table);
+    std::string table;
+    Source s = table_named(&table);
+    if (!s.view.empty()) table = " " + view(&s);
+    if (holds_exact(left) || std::ranges::any_of(s.fields, &ValueType::exact, &Field::type))
+      refuse("'IN " + s.name + "' does not take exact types: write IN (SELECT ..)");
+    return boolean(left.sql + " " + op + table);
   }
   std::vector<Value> single{left};
   const std::vector<Value>& values = left.form == Form::row ? left.row : single;

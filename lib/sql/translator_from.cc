@@ -9,12 +9,24 @@ namespace ndb::sql {
 
 namespace {
 constexpr std::string_view kJoins[] = {"NATURAL", "LEFT", "RIGHT", "FULL", "OUTER", "INNER", "CROSS", "JOIN"};
+
+// SQLite calls the second `id` of a subquery `id:1`.
+std::vector<Field> with_unique_names(std::vector<Field> fields) {
+  std::set<std::string> taken;
+  for (Field& f : fields) {
+    const std::size_t colon = f.name.find_last_not_of("0123456789");
+    const std::string stem = colon != std::string::npos && f.name[colon] == ':' ? f.name.substr(0, colon) : f.name;
+    for (int n = 1; !taken.insert(lowered(f.name)).second; n++) f.name = fmt::format("{}:{}", stem, n);
+  }
+  return fields;
 }
+}  // namespace
 
 void Translator::from(Scope* scope, std::string* out) {
-  bool natural = false, more = true;
+  bool natural = false, right = false, more = true;
   while (more && !at_end()) {
     source(scope, out);
+    if (right && !scope->sources.empty()) scope->sources.back().right = true;
     if (natural || at("USING")) merge(scope, natural, out);
     if (take("ON", out)) {
       const std::size_t begin = at_;
@@ -23,7 +35,12 @@ void Translator::from(Scope* scope, std::string* out) {
     }
     natural = at("NATURAL");
     more = take(",", out);
-    for (const std::string_view w : kJoins) more = take(w, out) || more;
+    right = false;
+    for (const std::string_view w : kJoins) {
+      if (!take(w, out)) continue;
+      more = true;
+      right = right || w == "RIGHT" || w == "FULL";
+    }
   }
 }
 
@@ -61,7 +78,7 @@ void Translator::source(Scope* scope, std::string* out) {
     std::string table = alias();
     if (table.empty()) table = fmt::format("ndb {}", at_);  // so that its columns can be named
     *out += text(q) + ") AS " + quoted(table);
-    scope->sources.push_back({table, std::move(q.columns), {}});
+    scope->sources.push_back({table, with_unique_names(std::move(q.columns)), {}});
     return;
   }
   std::string named;
@@ -80,6 +97,7 @@ void Translator::source(Scope* scope, std::string* out) {
     *out += " AS " + quoted(table.name);
   }
   indexed(out);
+  table.fields = with_unique_names(std::move(table.fields));
   scope->sources.push_back(std::move(table));
 }
 

@@ -1,5 +1,6 @@
 // SELECT, VALUES and WITH. The FROM clause is read first, because it defines the names before it.
 #include <algorithm>
+#include <span>
 
 #include "base/text.h"
 #include "meta/listed.h"
@@ -242,10 +243,15 @@ void Translator::star(const Scope& scope, const std::string& table, const std::s
   bool first = true;
   for (const Source& source : scope.sources) {
     if (!table.empty() && !same_name(source.name, table)) continue;
+    const std::span later(&source + 1, scope.sources.data() + scope.sources.size());
     for (const Field& f : source.fields) {
       if (f.hidden || (table.empty() && source.merged.count(lowered(f.name)) != 0)) continue;
       if (!f.origin.empty()) result_.origins.insert(f.origin);
-      Item item{{quoted(source.name) + "." + quoted(f.name), f.type, Form::column}, f.name};
+      // Where a row has no partner on the left, a merged column takes its value from the right.
+      const bool either =
+          std::ranges::any_of(later, &Source::right) &&
+          std::ranges::any_of(later, [&](const Source& x) { return x.merged.contains(lowered(f.name)); });
+      Item item{{(either ? "" : quoted(source.name) + ".") + quoted(f.name), f.type, Form::column}, f.name};
       (first ? item.star : item.more) = text;
       first = false;
       s->items.push_back(std::move(item));

@@ -158,13 +158,17 @@ void LockTable::enqueue(std::uint32_t id, std::uint32_t n, LockMode mode) {
   branch.wait_lock = n;
   branch.wait_mode = mode;
   Lock& l = locks_[n];
+  context_.counters.lock_waits++;
+  if (l.wait_head != 0 && find_shared(id, n) != SIZE_MAX) {  // the other waiters wait for it anyway
+    branch.wait_next = std::exchange(l.wait_head, id);
+    return;
+  }
   if (l.wait_tail != 0) {
     branches_[l.wait_tail].wait_next = id;
   } else {
     l.wait_head = id;
   }
   l.wait_tail = id;
-  context_.counters.lock_waits++;
 }
 
 void LockTable::park(std::uint32_t id) {

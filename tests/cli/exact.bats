@@ -53,3 +53,21 @@ refused() { # WORDS STATEMENT
   refused '' 'CREATE TABLE k2 (a INT, b INT, PRIMARY KEY (a) UNIQUE (b) CHECK (b > 0))'
   refused '' 'ALTER TABLE k ALGORITHM=COPY DROP COLUMN b'
 }
+
+@test "a star whose columns are converted keeps those of the same name apart, and the key of a FULL JOIN" {
+  ndb-sql -e "CREATE TABLE s1 (id INT PRIMARY KEY, p DECIMAL(10,2)); CREATE TABLE s2 (id INT PRIMARY KEY, p DECIMAL(10,2));
+    CREATE TABLE s3 (id INT PRIMARY KEY, a DOUBLE, b DOUBLE); INSERT INTO s1 VALUES (1, 1.5); INSERT INTO s2 VALUES (1, 2.5), (2, 3.5)"
+  for rows in 's1 FULL JOIN s2 USING (id)' '(SELECT s2.id, s1.p, s2.p FROM s2 LEFT JOIN s1 USING (id))' v c; do
+    ndb-sql -e "DELETE FROM s3; CREATE TEMP VIEW v AS SELECT * FROM s1 RIGHT JOIN s2 USING (id);
+      WITH c AS (SELECT * FROM s1 FULL JOIN s2 USING (id)) INSERT INTO s3 SELECT * FROM $rows"
+    [ "$(value 'SELECT id, ifnull(a, 0), b FROM s3 ORDER BY id')" = $'1\t1.5\t2.5 2\t0\t3.5' ]
+  done
+}
+
+@test "a temporary view hides a table of the cluster; a default keeps its digits" {
+  ndb-sql -e "CREATE TABLE h (id INT PRIMARY KEY, p DECIMAL(30,2) DEFAULT +1234567890123456789.12); INSERT INTO h (id) VALUES (1)"
+  view='CREATE TEMP VIEW h AS SELECT p + 1 AS p FROM main.h;'
+  [ "$(value "$view SELECT * FROM h")" = 1234567890123456790.12 ]
+  refused 'DROP VIEW' "$view DROP TABLE h"
+  refused 'only tables of the cluster' "$view TRUNCATE TABLE h"
+}

@@ -314,6 +314,9 @@ PYTHON
   run ndb-config -c "127.0.0.1:${ports[0]}" apply "$DIR/two.ini" --accept-warnings
   [[ $status -eq 1 && $output == *"server 12 would be removed while it runs"* ]]
   kill -9 "$(cat "$DIR/m10.pid")"
+  until_true gone "$(cat "$DIR/m10.pid")"
+  run timeout 30 ndb-mgmd -f "$DIR/two.ini" --ndb-nodeid=10 --configdir="$DIR/m10" --nodaemon --reload 3>&-
+  [[ $status -eq 1 && $output == *"server 12 would be removed while it runs"* ]]
   until_told "${ports[1]}" 'ndb disable node\nnode: 20\nrequest: 00000000000000000000000000000001' '^result: Ok'
   rm -rf "$DIR/m10/ndb_10_mgm"
   start 10
@@ -368,4 +371,16 @@ PYTHON
 @test "stop --wait of the only management server ends when the server has" {
   run_mgmd
   timeout 30 ndb-mgm -c "127.0.0.1:$(cat "$DIR/port")" stop 10 --wait
+}
+
+@test "a restart does not read the file, which may have changed" {
+  mkdir "$DIR/data"
+  sed -i 's/^PortNumber=0/&\nDataDir=data/' "$CONFIG"
+  cd "$DIR"
+  ndb-mgmd -f "$CONFIG" --port-file="$DIR/port" --nodaemon >>"$DIR/log" 2>&1 3>&- &
+  echo $! >"$DIR/pid"
+  until_true serves
+  echo nonsense >>"$CONFIG"
+  timeout 30 ndb-mgm -c "127.0.0.1:$(cat "$DIR/port")" restart 10 --wait
+  until_true serves
 }

@@ -18,7 +18,7 @@ count() { ndb-sql --format=csv -e 'SELECT count(*) FROM t' | tail -n 1 | tr -d '
   ndb-sql -e "INSERT INTO t VALUES (1, 10, 'one', 1), (2, 20, NULL, 2), (3, 30, 'a\"b', NULL)"
   [ "$(ndb-sql --format=csv -e 'SELECT * FROM t ORDER BY id')" = $'id,n,word,u\r\n1,10,one,1\r\n2,20,,2\r\n3,30,"a""b",\r' ]
   [ "$(ndb-sql --format=json -e 'SELECT word, n FROM t WHERE id = 2')" = \
-    '{"format_version":1,"changed":false,"rows":[{"word":null,"n":20}]}' ]
+    '{"format_version":1,"rows":[{"word":null,"n":20}],"changed":false}' ]
   run ndb-sql -e 'SELECT id, word FROM t ORDER BY id'
   [ "$status" -eq 0 ]
   [ "${lines[0]}" = 'id  word' ]

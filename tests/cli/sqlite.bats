@@ -387,6 +387,44 @@ assert min(took[-2:]) < 3 * took[0], took
 EOF
 }
 
+@test "within a transaction, ranges find what a table of SQLite's own finds, and in constant time" {
+  python <<'EOF'
+import random, time
+columns = "(id INT PRIMARY KEY, a INT, w VARCHAR(4), x INT)"
+model = sqlite3.connect(":memory:")
+for sql in ["CREATE TABLE rg " + columns, "CREATE INDEX rg_a ON rg (a)", "CREATE INDEX rg_w ON rg (w DESC, a)"]:
+    rows("SELECT ndb_sql(?)", sql), model.execute(sql)
+pick = random.Random(1).choice
+for _ in range(3000):
+    i, a, w, x = pick(range(20)), pick([None, *range(8)]), pick([None, "a", "ab", "b", ""]), pick(range(3))
+    op, way = pick(["=", "<", "<=", ">", ">=", "IS"]), pick(["", "DESC"])
+    where, *values = pick([(f"a {op} ?", a), (f"w {op} ?", w), (f"w = ? AND a {op} ?", w, a), (f"x {op} ?", x),
+                           ("a > ? AND a <= ?", x, a)])
+    sql, *values = pick([("INSERT OR REPLACE INTO rg VALUES (?, ?, ?, ?)", i, a, w, x)] * 4 +
+                        [(f"UPDATE rg SET a = (a + 3) % 8 WHERE {where}", *values),
+                         (f"DELETE FROM rg WHERE {where} AND id % 3 = 0", *values),
+                         (f"SELECT * FROM rg WHERE {where} ORDER BY id", *values),
+                         (f"SELECT a FROM rg WHERE {where} ORDER BY a {way} LIMIT 5", *values)])
+    assert rows(sql, *values) == rows(sql, *values, of=model), (sql, values)
+    if pick(range(30)) == 0:
+        end = pick([sqlite3.Connection.commit, sqlite3.Connection.rollback])
+        end(db), end(model)
+def seconds(first):
+    began = time.process_time()
+    for i in range(first, first + 500):
+        rows("INSERT INTO rg VALUES (?, ?, NULL, 0)", i, i)
+        assert db.execute("UPDATE rg SET x = 1 WHERE a = ?", (i,)).rowcount == 1
+    return time.process_time() - began
+took = [seconds(500 * n) for n in range(1, 9)]
+assert min(took[-2:]) < 3 * took[0], took
+EOF
+}
+
+@test "unnamed checks get names in a table with a long name" {
+  name=$(printf 'ä%.0s' {1..62})
+  ndb-sql -e "CREATE TABLE \"x$name\" (id INT PRIMARY KEY, CHECK (id > 0))"
+}
+
 @test "an order is kept when several texts equal one number; a query may ask for rowid alone" {
   python <<'EOF'
 rows("SELECT ndb_sql(?)", "CREATE TABLE lo (id INT PRIMARY KEY, s VARCHAR(4), n INT, INDEX (s, n))")

@@ -112,6 +112,10 @@ refused() { # TEXT WORDS..
   ndb-mgm backup prune --keep=7 --to="$TO"
   ndb-restore "$DIR/full" --archive="$TO/ARCHIVE" --to-epoch=latest --dry-run --rename=t:again
   [[ $(ndb-restore "$DIR/full" --archive="$TO" --to-epoch=latest --dry-run --rename=t:again 2>&1) == 'backup 1 can be'* ]]
+  ndb-mgm backup start --wait --to="$TO" # nor does a full one that lacks a part count
+  rm "$TO/BACKUP-3/part.2.0"
+  ndb-mgm backup prune --keep=7 --to="$TO"
+  ndb-restore "$DIR/full" --archive="$TO" --to-epoch=latest --dry-run --rename=t:again
 }
 
 @test "a restore forgets rows that came and went after the backup, but not those that it had" {

@@ -345,6 +345,13 @@ crash_target() {
   ndb-sql -e 'ALTER TABLE k DROP INDEX i; CREATE INDEX i ON k (b); UPDATE k SET b = 0'
   copy
   equal k
+  ndb-sql -e 'CREATE TABLE r (id INT PRIMARY KEY, a INT, b INT, UNIQUE KEY u (a), KEY o (a)); INSERT INTO r VALUES (1, 1, 1)'
+  copy
+  ndb-sql -e 'ALTER TABLE r DROP INDEX u; CREATE UNIQUE INDEX u ON r (b, a); ALTER TABLE r DROP INDEX o; CREATE INDEX o ON r (b)' \
+    -e 'INSERT INTO r VALUES (2, 1, 2)'
+  copy
+  equal r
+  ndb-sql -c "$TARGET" -e 'SHOW CREATE TABLE r' | grep -E 'o"? \("?b'
 }
 
 @test "the later write wins although its table was rebuilt since; restored rows are no writes" {
@@ -411,4 +418,31 @@ crash_target() {
   run copy
   [[ $status -eq 1 && $output == *"table 'u' was dropped here"* ]]
   ndb-changes -t bank --from="$(ndb-apply -c "$TARGET" --position)" | ndb-apply -c "$TARGET"
+}
+
+@test "changes from a cluster whose clock is ahead wait, so that a write which follows them is the later one" {
+  ndb-sql -e "INSERT INTO t VALUES (1, 1, 'one')"
+  ahead=$(($(date +%s%3N) + 3000))
+  ndb-changes | sed -E "s/\"time_ms\":[0-9]+/\"time_ms\":$ahead/" | ndb-apply -c "$TARGET" --conflicts=last-epoch-wins
+  [ "$(date +%s%3N)" -gt "$ahead" ]
+  equal t
+}
+
+@test "after an interruption between the transactions of a commit, its epochs are applied together again" {
+  ndb-sql -e 'CREATE TABLE w (id INT PRIMARY KEY, u INT UNIQUE); INSERT INTO w VALUES (0, 0)'
+  copy
+  ndb-sql -e 'INSERT INTO w VALUES (1, 7)'
+  ndb-changes --from="$(ndb-apply -c "$TARGET" --position)" >"$DIR/small"
+  ndb-sql -e 'WITH RECURSIVE n(i) AS (SELECT 100 UNION ALL SELECT i + 1 FROM n WHERE i < 12000) INSERT INTO w SELECT i, i FROM n' \
+    -e 'UPDATE w SET u = 8 WHERE id = 1; INSERT INTO w VALUES (2, 7)'
+  ndb-changes --from="$(tail -n 1 "$DIR/small" | jq .epoch)" >"$DIR/all"
+  { jq -c 'select(.key.id > 2)' "$DIR/all" && jq -c 'select(.key and .key.id <= 2)' "$DIR/all" && tail -n 1 "$DIR/all"; } >"$DIR/large" # one epoch
+  first=$(head -n 1 "$DIR/large" | jq .key.id)
+  ndb-sql -c "$TARGET" -e "INSERT INTO w VALUES (3, $first)" # stops the last transaction
+  cat "$DIR/small" "$DIR/large" >"$DIR/both"
+  run ndb-apply -c "$TARGET" <"$DIR/both"
+  [[ $status -eq 1 && $(rows "$TARGET" 'w WHERE id = 2') == 2* ]]
+  ndb-sql -c "$TARGET" -e 'DELETE FROM w WHERE id = 3'
+  { cat "$DIR/small" && sleep 1 && cat "$DIR/large"; } | ndb-apply -c "$TARGET" # the input pauses
+  equal w
 }

@@ -101,6 +101,20 @@ TEST_CASE("new tables keep off a group that is being emptied") {
   s.ok(DropGroup{1});
 }
 
+TEST_CASE("a waiting drain forgets a group that is dropped, because a new one may take its id") {
+  Story s = with_tables(2);
+  s.ok(RaiseLevel{kNewestLevel});
+  s.ok(s.reorganise(""));
+  s.finish(1);
+  s.ok(s.reorganise("t0", {1}));
+  s.ok(s.reorganise("t1", {1}));
+  s.finish(2);
+  s.ok(DropTable{"t1"});
+  REQUIRE(being_drained(s.c, 1));
+  s.ok(DropGroup{1});
+  CHECK(!being_drained(s.c, 1));
+}
+
 TEST_CASE("a job of many tables that is cancelled says how many have moved") {
   Story s = with_tables(kLot + 3);
   s.ok(s.reorganise(""));

@@ -156,6 +156,9 @@ TEST_CASE("what would be rounded or compared as text is refused, with what to wr
   w.sql(
       "CREATE TEMP TABLE log (id INT); CREATE TEMP TRIGGER r AFTER INSERT ON log BEGIN "
       "INSERT INTO t (id, d) VALUES (new.id, 1234567890123456.78); END;");
+  w.sql(
+      "CREATE TEMP TABLE log2 (id INT); CREATE TEMP TRIGGER r2 AFTER INSERT ON log2 BEGIN UPDATE t SET d = d + 1; "
+      "END;");
   const std::pair<const char*, const char*> cases[] = {
       {"SELECT floor(d) FROM t", "floor(CAST(.. AS REAL))"},
       {"SELECT printf('%.2f', d) FROM t", "%s with round("},
@@ -166,6 +169,9 @@ TEST_CASE("what would be rounded or compared as text is refused, with what to wr
       {"SELECT h * 2 FROM t", "time_to_sec"},
       {"SELECT d & 1 FROM t", "CAST(.. AS INTEGER)"},
       {"INSERT INTO log VALUES (9)", "a trigger uses 't'"},
+      {"INSERT INTO log2 SELECT id FROM t WHERE d > 1", "a trigger uses 't.d'"},
+      {"WITH k AS (SELECT u FROM t) DELETE FROM t WHERE id NOT IN k", "IN (SELECT"},
+      {"SELECT * FROM t WHERE (u, id) < (SELECT 50, 0)", "one by one"},
       {"CREATE TEMP TABLE x AS SELECT d FROM t", "CAST(.. AS TEXT)"},
       {"CREATE TEMP TABLE x (a INT, d DECIMAL(20,2))", "TEXT or REAL"},
       {"SELECT sum(d) OVER (ORDER BY d RANGE 5 PRECEDING) FROM t", "ROWS"},

@@ -144,6 +144,22 @@ TEST_CASE("three transactions share many rows, and the last one may write them")
   CHECK(w.most < limits::kStepWorkMax);
 }
 
+TEST_CASE("a transaction that shares a row may write it before those that wait for it") {
+  World w({1, 2});
+  w.make_table();
+  REQUIRE(w.exec({{Op::insert, 1, 1}}).head.state == TxnState::committed);
+  const std::uint64_t first = w.new_number(), second = w.new_number();
+  for (const std::uint64_t n : {first, second}) w.exec({{Op::read_shared, 1}}, wire::kBegin, n);
+  const std::uint32_t other = w.send({{Op::update, 1, 3}});
+  w.pass_time(10 * kMillisecond);
+  const std::uint32_t sharer = w.send({{Op::update, 1, 2}}, wire::kCommit, first);
+  w.pass_time(10 * kMillisecond);
+  w.exec({}, wire::kAbort, second);
+  w.pass_time(100 * kMillisecond);
+  CHECK(w.replies.count(sharer) + w.replies.count(other) == 2);
+  CHECK(w.read(1) == 3);
+}
+
 TEST_CASE("a commit that shows in part when its table is dropped is recorded whole") {
   LargeWorld w;
   const std::uint32_t request = w.send(w.all(Op::insert, 1));
