@@ -16,7 +16,19 @@ constexpr std::size_t kRequestRows = 1024;
 constexpr Time kPatience = 600 * kSecond;  // with temporary errors
 }  // namespace
 
+// The source may follow a cluster, too. What it has set aside may yet get another name, so it stays until it is dropped.
 Failure Applier::take(const Line& line) {
+  if (!line.table.starts_with(kReplaced) && !line.table.starts_with(kRetired)) return take_line(line);
+  const std::string name = kRetired + std::string(line.table.substr(line.table.find('_') + 1));
+  Line retired = line;
+  retired.table = name;
+  if (line.operation != "drop") return take_line(retired);
+  if (!source_ids_.contains(name) || source_ids_[name] != line.id) return {};
+  const Failure f = commit();
+  return f ? f : set_aside(name);
+}
+
+Failure Applier::take_line(const Line& line) {
   if (line.operation == "start") return start(line);
   if (position_.source.empty())
     return {Error::bad_message, "the input does not begin with the first line of ndb-changes"};
@@ -28,7 +40,6 @@ Failure Applier::take(const Line& line) {
     read_ = {position_.source, "", line.epoch, line.time_ms, line.durable};
     return drop_replaced();
   } else if (line.operation == "insert" || line.operation == "update" || line.operation == "delete") {
-    if (line.table.starts_with(kReplaced)) return {};  // the source follows a cluster, too
     if (dropped_here_.contains(line.table)) {
       return {Error::feed_gap, fmt::format("table '{}' was dropped here, so its earlier rows are missing; begin again "
                                            "with a backup, or name the other tables with ndb-changes --table",
@@ -108,7 +119,7 @@ Failure Applier::define(const Line& line) {
   // A recording may repeat old definitions; they must not undo newer ones.
   if (line.epoch <= position_.number && source_ids_.contains(name)) {
     const auto here = cluster_.table(name);
-    if (source_ids_[name] > line.id ||
+    if ((source_ids_[name] > line.id && line.current < position_.number) ||
         (source_ids_[name] == line.id && here && is_outdated(parsed->table, here->definition())))
       return {};
   }

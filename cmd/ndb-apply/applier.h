@@ -47,11 +47,13 @@ class Applier {
     Row* row;
     bool removes;
   };
+  Failure take_line(const Line& line);
   Failure start(const Line& line);
   Failure define(const Line& line);
   bool was_dropped_here(const std::string& name, std::uint64_t id);
   Failure make_room(const std::string& name, std::uint64_t id);
   static constexpr const char* kReplaced = "ndb_replaced_";
+  static constexpr const char* kRetired = "ndb_retired_";
   Failure set_aside(const std::string& name);
   Failure drop_replaced();
   Failure rename(const std::string& from, const std::string& to);

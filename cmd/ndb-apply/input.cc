@@ -74,6 +74,7 @@ bool Input::member(Bytes name, Line* line) {
   std::uint64_t* number = name == "epoch"       ? &line->epoch
                           : name == "id"        ? &line->id
                           : name == "former_id" ? &line->former_id
+                          : name == "current"   ? &line->current
                           : name == "time_ms"   ? &line->time_ms
                           : name == "durable"   ? &line->durable
                                                 : nullptr;

@@ -65,6 +65,10 @@ struct Changes final : cli::Command {
     }
   }
 
+  static bool has_its_name(const meta::Catalog& catalog, const meta::Table& t) {
+    return catalog.table(t.id) != nullptr && catalog.table(t.id)->name == t.name;
+  }
+
   Failure print(const cli::Tool& tool, client::Cluster& cluster) const {
     client::Feed feed = cluster.feed(options);
     Printer printer(tool.format_word != "tsv", before);
@@ -84,7 +88,9 @@ struct Changes final : cli::Command {
       for (feed::Change c : batch.changes) {
         if (const auto until = restored->find(c.table->definition->id); until != restored->end())
           c.applied = c.applied || c.epoch <= until->second;
-        if (Failure f = printer.change(c)) return f;
+        const bool current =
+            c.operation == feed::Operation::define && has_its_name(*cluster.catalog(), *c.table->definition);
+        if (Failure f = printer.change(c, current ? feed.reader().durable() : 0)) return f;
       }
       last = !follow && batch.epoch >= feed.reader().head();
       if (batch.changes.empty() && !first && !last && cluster.now() - marked < kSecond) continue;

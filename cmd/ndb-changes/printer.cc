@@ -78,13 +78,14 @@ void Printer::schema_change(const feed::Change& c) {
   }
 }
 
-Failure Printer::change(const feed::Change& c) {
+Failure Printer::change(const feed::Change& c, Epoch current) {
   if (c.repeated || c.table->shadowed) return {};
   const meta::Table& t = *c.table->definition;
   TableId& newest = newest_[t.name];
   if (c.operation == Operation::define) newest = t.id;
   if (t.id != newest) return {};  // a last write to a table that was truncated meanwhile
   if (t.owner != 0 && c.operation >= Operation::define) return {};  // all side tables have the same columns
+  // The rows before a rebuild have to be applied before it.
   if (c.operation == Operation::define && t.since > marked_) end_of_epoch(t.since, marked_ms_, t.since);
   const bool had_row = c.operation == Operation::update || c.operation == Operation::remove;
   if (before_ && had_row && c.before.empty() && t.owner == 0) {
@@ -97,6 +98,7 @@ Failure Printer::change(const feed::Change& c) {
   begin_line(c);
   if (c.operation >= Operation::define) {
     schema_change(c);
+    if (json_ && current != 0) out_ += fmt::format(R"(,"current":{})", current);
   } else {
     out_ += json_ ? R"(,"transaction":")" : "\t";
     fmt::format_to(std::back_inserter(out_), "{:016x}.{}", c.txn.session, c.txn.number);

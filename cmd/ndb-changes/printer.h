@@ -13,7 +13,8 @@ class Printer {
 
   void start(std::uint64_t cluster, Epoch after, const std::vector<std::string>& tables,
              const std::vector<std::string>& follows);
-  Failure change(const feed::Change& c);
+  // `current`: an epoch at which the table still had the name of this definition; 0 = none is known.
+  Failure change(const feed::Change& c, Epoch current);
   void end_of_epoch(Epoch epoch, std::uint64_t time_ms, Epoch durable);  // flushes
 
  private:

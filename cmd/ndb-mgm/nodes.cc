@@ -249,10 +249,10 @@ bool await_no_server(Tool& tool, const ClusterStatus& status, Time deadline) {
 }
 
 Result<bool> await_state(Tool& tool, const std::vector<NodeId>& nodes, const std::string& state, Time deadline,
-                         ClusterStatus* last) {
+                         ClusterStatus* last, Time patience) {
   Progress progress("waiting", "nodes");
   while (true) {
-    auto s = read_status(tool, kPatience);
+    auto s = read_status(tool, patience);
     if (!s) return s.failure();
     *last = std::move(*s);
     std::vector<NodeId> missing;

@@ -55,7 +55,7 @@ std::string state_of_word(const std::string& word);
 // The state "gone" is "down", or without contact while no leader could record it.
 // Waits until all nodes are in the state; false when the deadline passed first. `last`: the status at the end.
 Result<bool> await_state(Tool& tool, const std::vector<NodeId>& nodes, const std::string& state, Time deadline,
-                         ClusterStatus* last);
+                         ClusterStatus* last, Time patience = kPatience);
 // Waits until no management server answers any more; false when the deadline passed first.
 bool await_no_server(Tool& tool, const ClusterStatus& status, Time deadline);
 

@@ -117,10 +117,15 @@ struct Stop final : NodeOrder {
     const bool data_stays = before.stock || std::ranges::any_of(before.nodes, [&](const NodeStatus& n) {
                               return n.data() && n.connected && std::ranges::count(order_.nodes, n.id) == 0;
                             });
+    // The connect string may name no server but those that stop.
+    const bool server_stops = std::ranges::any_of(
+        order_.nodes, [&](NodeId id) { return before.node(id) != nullptr && before.node(id)->type == "mgm"; });
+    const Time patience = server_stops ? 3 * kSecond : kPatience;
     ClusterStatus last;
-    const Result<bool> down = server_stays
-                                  ? await_state(tool, order_.nodes, data_stays ? "down" : "gone", deadline, &last)
-                                  : await_no_server(tool, before, deadline);
+    const Result<bool> down =
+        server_stays ? await_state(tool, order_.nodes, data_stays ? "down" : "gone", deadline, &last, patience)
+                     : await_no_server(tool, before, deadline);
+    if (server_stops && down.error() == Error::unreachable) return kExitDone;
     if (!down) return tool.fail(down.failure());
     if (*down) return kExitDone;
     return tool.refuse(fmt::format("{} did not end within {} s", who_, timeout_s_), kExitStillRunning);

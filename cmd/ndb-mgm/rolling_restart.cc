@@ -104,7 +104,8 @@ class RollingRestart final : public Command {
       if (n == nullptr) return Failure{Error::no_such_node, fmt::format("no node {} in the configuration", id)};
       if (n->type == "api")
         return Failure{Error::wrong_node_type, fmt::format("node {} is an API node; restart its program instead", id)};
-      if (n->type == "mgm" && !pending_) steps.insert(steps.begin(), {id, false, ""});
+      if (n->type == "mgm" && !pending_ && std::ranges::count(steps, id, &Step::node) == 0)
+        steps.insert(steps.begin(), {id, false, ""});
     }
     std::erase_if(steps,
                   [&](const Step& step) { return std::find(only->begin(), only->end(), step.node) == only->end(); });

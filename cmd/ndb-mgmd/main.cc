@@ -315,7 +315,8 @@ int run(Options o, char** argv) {
   if (!restarts(status)) return status;
   std::vector<char*> next = next_arguments(argv, status);
   // The file has said where the log is, and may have changed since.
-  std::string id = fmt::format("--ndb-nodeid={}", p.node), directory = "--configdir=" + cli::real_path(p.store + "/..");
+  std::string id = fmt::format("--ndb-nodeid={}", p.node),
+              directory = "--configdir=" + cli::real_path(p.store.substr(0, p.store.rfind('/') + 1));
   if (o.node_id == 0) next.insert(next.begin() + 1, id.data());
   if (o.config_dir.empty() && o.config_cache) next.insert(next.begin() + 1, directory.data());
   refuse(os::exec_again(next.data(), *daemon));

@@ -341,9 +341,9 @@ int serve(Process& process, os::Daemon& daemon) {
   if (daemon.awaited()) process.machine.daemon = &daemon;
   loop.log(env::Severity::info, o.security.notice());
   if (process.settings.keeps_layout) {
-    loop.log(
-        env::Severity::warning,
-        "it keeps the redo log, workers and encryption of its files; 'ndb-mgm rolling-restart --pending' changes them");
+    loop.log(env::Severity::warning,
+             "it keeps the place, redo log, workers and encryption of its files; "
+             "'ndb-mgm rolling-restart --pending' changes them");
   }
   if (Failure f = process.settings.lock_memory ? cli::lock_memory() : Failure{})
     loop.log(env::Severity::warning, f.sentence());

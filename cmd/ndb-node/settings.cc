@@ -58,6 +58,22 @@ void prefer_own_cluster(NodeId id, const Options& o, Settings* settings) {
   if (own && own->cluster != settings->cluster && own->replicas == settings->replicas) *settings = *own;
 }
 
+// How far the metadata in this directory reaches; 0 = it has none of this cluster.
+Version version_in(const std::string& directory, NodeId id, std::uint64_t cluster) {
+  const auto state = os::read_log_file(file_system_of(directory, id) + "/" + os::kMetaFileName);
+  const log::Stored stored = state ? log::look_at(*state) : log::Stored{};
+  return stored.cluster == cluster ? stored.last_index : 0;
+}
+
+// A new FileSystemPath needs --initial, unless the files were moved there. A stopped cluster would lack its rows.
+void keep_last_path(NodeId id, const std::string& path, std::uint64_t generation, Settings* s) {
+  if (path.empty() || path == s->file_system_path) return;
+  if (version_in(path, id, s->cluster) <= version_in(s->file_system_path, id, s->cluster)) return;
+  s->file_system_path = path;
+  s->generation = generation;
+  s->keeps_layout = true;
+}
+
 }  // namespace
 
 Result<Settings> fetch_settings(const cli::ConnectString& servers, NodeId id, const Options& o) {
@@ -73,6 +89,8 @@ Result<Settings> fetch_settings(const cli::ConnectString& servers, NodeId id, co
       s->last_copy = !reply->value("last_copy").empty();
       s->led = reply->value("no_leader").empty();
       s->provisional = !reply->value("provisional").empty();
+      const std::uint64_t last_generation = std::strtoull(reply->value("last_generation").c_str(), nullptr, 10);
+      if (!o.initial && o.data_dir.empty()) keep_last_path(id, reply->value("last_path"), last_generation, &*s);
       if (s->provisional && !o.initial) prefer_own_cluster(id, o, &*s);
       if (s->cluster != 0 || !s->provisional) return s;
     }

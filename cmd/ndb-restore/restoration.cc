@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "cli/json_value.h"
 #include "cli/schema.h"
+#include "client/side_table.h"
 
 namespace ndb::restore {
 
@@ -71,8 +72,25 @@ Failure Restoration::choose(const std::vector<Candidate>& tables) {
   return restored_.empty() ? Failure{Error::no_such_table, "the backup has no such tables"} : Failure{};
 }
 
+static bool may_round(const meta::Column& from, const meta::Column& to) {
+  using meta::Type;
+  if (to.type == Type::float32) return from.type != Type::float32;
+  if (to.type == Type::float64)
+    return from.type == Type::decimal || from.type == Type::bigint || from.type == Type::ubigint;
+  const bool timed = from.type == Type::datetime || from.type == Type::timestamp;
+  if (to.type == Type::date) return timed;
+  const bool fractions =
+      to.type == Type::decimal || to.type == Type::time || to.type == Type::datetime || to.type == Type::timestamp;
+  return fractions && (from.type == Type::float32 || from.type == Type::float64 || from.scale > to.scale);
+}
+
 Failure Restoration::check_columns(const meta::Table& then, const meta::Table& now) const {
   for (const meta::Column& c : then.columns) {
+    if (const int i = now.column(c.name); i >= 0 && may_round(c, now.columns[static_cast<std::size_t>(i)])) {
+      tool_.note(fmt::format(
+          "warning: column '{}' of table '{}' keeps fewer digits than the backup's, so values may be rounded", c.name,
+          now.name));
+    }
     if (has_column(now, c.name) || options_.exclude_missing_columns) continue;
     return {Error::no_such_column,
             fmt::format("table '{}' lacks the backup's column '{}'; --exclude-missing-columns leaves it out", now.name,
@@ -166,6 +184,15 @@ Failure Restoration::load_row(Restored& r, Bytes image) {
 Failure Restoration::verify() {
   const auto cluster = cli::connect_cluster(tool_.connectstring);
   if (!cluster) return cluster.failure();
+  for (const auto& [id, r] : restored_) {  // the backup may have no counter for the column that is numbered here
+    const auto table = (*cluster)->known_table(r.name);
+    if (r.created || !table) continue;
+    const auto& columns = table->definition().columns;
+    const auto numbered = std::ranges::find_if(columns, &meta::Column::auto_increment);
+    if (numbered == columns.end()) continue;
+    const auto column = static_cast<std::uint16_t>(numbered - columns.begin());
+    if (Failure f = client::SideTable(**cluster, *table).recount(column)) return f;
+  }
   if (Failure f = (*cluster)->wait_for_disks(options_.load.patience != 0 ? options_.load.patience : kNever / 2))
     return f;
   if (client::last_restart(*(*cluster)->catalog()) > restart_)

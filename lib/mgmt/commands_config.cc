@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "config/diff.h"
 #include "config/image.h"
+#include "config/settings.h"
 #include "config/stock_binary.h"
 #include "mgmt/commands.h"
 
@@ -74,6 +75,17 @@ std::string running_at(const Context& context, std::int64_t node) {
   const control::Leader::Report* report = context.leader.report(id);
   if (link == 0 || report == nullptr || context.now - report->received > kLately) return {};
   return std::string(without_port(context.peers.address_of(link)));
+}
+
+// Where a node had its files when it ran last, if the configuration has changed since.
+void add_last_path(const Context& context, NodeId id, std::uint64_t generation, Reply* reply) {
+  const bool stored = context.stored_catalog && context.stored_catalog->version > context.seen->version;
+  const meta::Catalog& c = stored ? *context.stored_catalog : *context.seen;
+  const meta::Generation* last = c.node(id) == nullptr ? nullptr : c.generation_of(c.node(id)->generation);
+  if (last == nullptr || last->image == nullptr || last->number >= generation) return;
+  const config::Config config = config::from_image(*last->image).config;
+  if (const config::Node* n = config.find(id); n != nullptr && n->kind == config::Kind::ndbd)
+    reply->key("last_generation", last->number).key("last_path", config::settings_of(config, *n).file_system_path);
 }
 
 // No running node is known to have the rows of this one.
@@ -293,6 +305,7 @@ void ndb_get_config(Context& context, Session& s, const Request& r) {
   if (const std::string at = running_at(context, r.number("node")); !at.empty()) reply.key("running_at", at);
   if (r.number("node") != 0) {
     if (last_copy(context, static_cast<NodeId>(r.number("node")))) reply.key("last_copy", 1);
+    add_last_path(context, static_cast<NodeId>(r.number("node")), g->number, &reply);
     if (context.member.leader_raft_id() == 0) reply.key("no_leader", 1);
     if (provisional(context)) reply.key("provisional", 1);
   }

@@ -49,8 +49,9 @@ struct Context {
   control::Member& member;  // of the plane, like the next two
   control::Peers& peers;
   control::Leader& leader;
-  const std::optional<config::Config>& file;  // the configuration file, parsed
-  const meta::Generation& stored_config;      // as the stored log says, until the catalog is known
+  const std::optional<config::Config>& file;                   // the configuration file, parsed
+  const std::shared_ptr<const meta::Catalog>& stored_catalog;  // after all stored entries; may be null
+  const meta::Generation& stored_config;                       // as the stored log says, until the catalog is known
   const std::uint64_t& stored_cluster;
   const Time& current_at_latest;  // questions about the catalog wait so long for it
 

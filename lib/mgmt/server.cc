@@ -33,28 +33,10 @@ Server::Server(log::Store& store, ConfigFiles& files, ServerOptions options)
       peers_(plane_.peers()),
       leader_(plane_.leader()),
       seen_(member_.catalog()),
-      context_{now_,
-               out_,
-               seen_,
-               options_,
-               files_,
-               plane_,
-               member_,
-               peers_,
-               leader_,
-               file_,
-               stored_config_,
-               stored_cluster_,
-               current_at_latest_,
-               *this,
-               sessions_,
-               log_,
-               node_ids_,
-               orders_,
-               ports_,
-               monitor_,
-               passes_,
-               access_} {
+      context_{now_,    out_,      seen_, options_,        files_,         plane_,          member_,
+               peers_,  leader_,   file_, stored_catalog_, stored_config_, stored_cluster_, current_at_latest_,
+               *this,   sessions_, log_,  node_ids_,       orders_,        ports_,          monitor_,
+               passes_, access_} {
   load();
 }
 

@@ -98,6 +98,7 @@ class Server final : public env::Machine, private ServerCore, private control::P
   control::Peers& peers_;
   control::Leader& leader_;
   std::uint64_t stored_cluster_ = 0;  // as the stored log says, until the catalog is known
+  std::shared_ptr<const meta::Catalog> stored_catalog_;
   meta::Generation stored_config_;
   bool must_bootstrap_ = false;  // nothing stored here, and the lowest id: this server makes the first start
   Time first_start_from_ = 0;    // until then, `nowait` servers and data nodes of an existing cluster can say Hello

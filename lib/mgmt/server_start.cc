@@ -42,6 +42,7 @@ void Server::load() {
   was_empty_ = stored.empty;
   told_until_ = stored.last_index;
   stored_cluster_ = stored.cluster;
+  stored_catalog_ = std::move(stored.expected);
   stored_config_ = std::move(stored.generation);  // data nodes need it before they can take part in an election
 }
 

@@ -107,7 +107,8 @@ void Node::step(Time now, const env::Event& event, env::Outbox& out) {
   reports_.send_due();
   plane_.finish();
   if (workers_.any([](const Status& s) { return s.out_of_memory; })) {
-    die("DataMemory is too small for the rows of this node; raise it, or pack rows and indexes with --initial");
+    die("DataMemory is too small for the rows of this node; raise it (a stopped cluster needs its nodes for that: "
+        "start them with --nostart), or, while a peer has the rows, pack them with --initial");
   }
   out.wake_at(next_heartbeat_);
   out.wake_at(workers_.wake());
@@ -237,7 +238,7 @@ void Node::on_result(const control::Member::Finished& f) {
     const bool again =
         is_temporary(result.error) || result.error == Error::timed_out || result.error == Error::bad_node_state;
     if (again)
-      log(env::Severity::warning, "not admitted: " + result.text);
+      log(env::Severity::warning, "not admitted: " + Failure{result.error, result.text}.sentence());
     else
       die("not admitted: " + result.text);
   }

@@ -52,7 +52,7 @@ void Workers::look() {
 void Workers::run() {
   std::erase_if(congested_, [&](env::LinkId link) {
     if (out_->backlog(link) > limits::kFrameBytesFull) return false;
-    for (WorkerProxy& w : all_) tell(w, {.kind = Directive::Kind::messages, .link = link});
+    for (WorkerProxy& w : all_) tell(w, {.kind = Directive::Kind::messages, .link = link, .backlog = 0});
     return true;
   });
   if (!alone()) return;

@@ -40,13 +40,12 @@ std::string type_name(ValueType t) {
       return fmt::format("DECIMAL(65,{})", t.digits);
     case Kind::integer:
       return "BIGINT";
-    case Kind::text:
-      return "TEXT";
     case Kind::time:
     case Kind::datetime:
       return std::string(name_of(t.kind)) + fraction;
     case Kind::date:
       return "DATE";
+    case Kind::text:  // or bytes
     case Kind::any:
       break;
   }
@@ -73,7 +72,7 @@ std::string type_name(const Cell& c) {
 // SQLite declares the types of one branch of a UNION, and a calculation may give more digits than its type has.
 void choose_types(Statement& query, bool united, std::vector<Column>& columns) {
   std::size_t unknown = 0;
-  std::map<std::size_t, ValueType> calculated;  // decimals
+  std::map<std::size_t, ValueType> calculated;  // decimals and times
   for (std::size_t i = 0; i < columns.size(); i++) {
     meta::Column c;
     const ValueType type = query.type(i);
@@ -83,17 +82,18 @@ void choose_types(Statement& query, bool united, std::vector<Column>& columns) {
     }
     columns[i].type = type_name(type);
     unknown += columns[i].type.empty() ? 1 : 0;
-    if (type.number()) calculated[i] = type;
+    if (type.exact() && type.kind != Kind::date) calculated[i] = type;
   }
   for (int rows = 0; (!calculated.empty() || (unknown > 0 && rows++ < kRowsLookedAt)) && query.step() == SQLITE_ROW;) {
     const auto& cells = query.row();
     for (std::size_t i = 0; i < columns.size(); i++) {
       if (!columns[i].type.empty()) continue;
-      columns[i].type = type_name(cells[i]);
+      const bool number = cells[i].kind == Cell::Kind::integer || cells[i].kind == Cell::Kind::real;
+      columns[i].type = number && query.type(i).kind == Kind::text ? "TEXT" : type_name(cells[i]);
       unknown -= columns[i].type.empty() ? 0 : 1;
     }
     for (auto& [i, type] : calculated) {
-      const std::size_t point = cells[i].kind == Cell::Kind::decimal ? cells[i].bytes.find('.') : Bytes::npos;
+      const std::size_t point = cells[i].bytes.find('.');
       if (point != Bytes::npos)
         type.digits = std::max(type.digits, static_cast<int>(cells[i].bytes.size() - point - 1));
     }

@@ -92,7 +92,10 @@ Failure parse_default(const Scratch& db, const std::string& expression, meta::Co
   std::string literal = expression, scratch;
   std::erase_if(literal, [](char x) { return x == '(' || x == ')' || x == ' '; });
   if (literal.starts_with('+')) literal.erase(0, 1);
-  const bool real = c->type == meta::Type::float64 && Number::parse(literal).has_value();
+  const auto parsed = Number::parse(literal);
+  if (parsed && c->type == meta::Type::decimal && literal.find_first_of("eE") != std::string::npos)
+    literal = parsed->text(0);
+  const bool real = parsed && c->type == meta::Type::float64;
   const bool number = real || literal.find_first_not_of("0123456789.", literal.starts_with('-')) == std::string::npos;
   c->default_value = number && value && value->find('.') != std::string::npos ? literal : value;
   if (store::Value v; value && store::value_from_text(*c, *c->default_value, &v, &scratch) != Error::ok)

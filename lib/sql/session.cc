@@ -26,6 +26,9 @@ int authorize(void* state, int action, const char* table, const char* column, co
     case SQLITE_CREATE_TEMP_TRIGGER:
       s.triggers.insert(table);
       return SQLITE_OK;
+    case SQLITE_CREATE_TEMP_VIEW:
+      s.views.insert(lowered(table));
+      return SQLITE_OK;
     case SQLITE_READ:
     case SQLITE_INSERT:
     case SQLITE_UPDATE:
@@ -198,9 +201,14 @@ Failure Session::run(const std::string& statement, Sink& sink, bool* gave_rows) 
   if (s.changing) s.insert = insert_head(statement);
   int rc;
   while ((rc = prepared->step()) == SQLITE_ROW) {
+    const std::vector<Cell>& row = prepared->row();
+    if (prepared->misread()) {
+      s.failure = {Error::internal, "the exact types of this result were misjudged; name its columns with CAST"};
+      break;
+    }
     if (!*gave_rows) sink.columns(prepared->columns());
     *gave_rows = true;
-    sink.row(prepared->row());
+    sink.row(row);
   }
   // A result without rows still has column names.
   if (rc == SQLITE_DONE && !*gave_rows && !prepared->columns().empty()) sink.columns(prepared->columns());

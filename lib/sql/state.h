@@ -43,7 +43,7 @@ struct Session::State {
   std::map<std::string, std::set<std::string>> exact;  // the exact columns of each table that has any
   std::set<std::string> exact_reads;
   bool exact_write = false;
-  std::set<std::string> triggers;  // the names of all that were created
+  std::set<std::string> triggers, views;  // the names of all that were created; views in lower case
   bool fires_trigger = false;
   std::string exact_in_trigger;  // a column that one uses; its text is not translated
   InsertHead insert;             // SQLite gives NULL for the columns that it does not name, whatever their default

@@ -10,11 +10,8 @@ namespace ndb::sql {
 
 namespace {
 
-// CAST(x AS DECIMAL) is exact whatever x is, and SQLite does not report the columns that USING compares. The text of a
-// view is translated when it is used.
-bool may_be_exact(const Session::State& s, const std::string& sql) {
-  const auto first = words(sql, 3);
-  if (first.size() == 3 && first[0] == "CREATE" && first[2] != "TABLE") return false;
+// CAST(x AS DECIMAL) is exact whatever x is, and SQLite does not report the columns that USING compares.
+bool spells_exact(const Session::State& s, const std::string& sql) {
   const auto all = tokens(sql);
   const auto has = [&](std::string_view word) {
     return std::ranges::any_of(all, [&](const Token& t) { return same_name(t.text, word); });
@@ -91,8 +88,26 @@ Failure Statement::prepare(const std::string& sql) {
   cells_.resize(columns_.size());
   texts_.resize(columns_.size());
   if (const auto name = counted_table(sql); name && !state_.is_temporary(*name)) state_.counted = 0;
-  if (state_.exact_reads.empty() && !state_.exact_write && !may_be_exact(state_, sql)) return {};
+  if (state_.exact_reads.empty() && !state_.exact_write && !may_be_exact(sql)) return {};
   return translate_it(sql);
+}
+
+// The text of a view is translated when it is used.
+bool Statement::may_be_exact(const std::string& sql) {
+  const auto first = words(sql, 3);
+  if (first.empty() || first[0] == "DROP" || first[0] == "PRAGMA") return false;
+  if (first.size() == 3 && first[0] == "CREATE" && first[2] != "TABLE") return false;
+  std::set<std::string> views = state_.views;
+  for (std::vector<std::string> texts{sql}; !texts.empty();) {
+    const std::string text = std::move(texts.back());
+    texts.pop_back();
+    if (spells_exact(state_, text)) return true;
+    for (const Token& t : views.empty() ? std::vector<Token>() : tokens(text)) {
+      const std::string name = lowered(unquoted(std::string(t.text)));
+      if (views.erase(name) != 0) texts.push_back(own_table("", name).view);
+    }
+  }
+  return false;
 }
 
 Failure Statement::translate_it(const std::string& sql) {
@@ -177,7 +192,9 @@ const std::vector<Cell>& Statement::row() {
 
 void Statement::exact_cell(std::size_t column, Bytes encoded) {
   const ValueType type = types_[column];
-  const Number n = Number::decoded(encoded).value_or(Number{});
+  const auto decoded = Number::decoded(encoded);
+  misread_ = misread_ || !decoded;
+  const Number n = decoded.value_or(Number{});
   texts_[column] = exact_to_text(type, n);
   Cell& c = cells_[column];
   c.bytes = texts_[column];

@@ -24,9 +24,11 @@ class Statement {
   int step() { return sqlite3_step(stmt_); }
   // REQUIRES: step() gave SQLITE_ROW. The cells are good until the next step.
   const std::vector<Cell>& row();
+  bool misread() const { return misread_; }  // a value was not of the type that the translation had found
 
  private:
   int compile(const std::string& sql);
+  bool may_be_exact(const std::string& sql);
   Failure translate_it(const std::string& sql);
   TableColumns table(const std::string& schema, const std::string& table);
   TableColumns own_table(const std::string& schema, const std::string& table);
@@ -36,6 +38,7 @@ class Statement {
   sqlite3_stmt* stmt_ = nullptr;
   std::vector<std::string> columns_;
   std::vector<ValueType> types_;
+  bool misread_ = false;
   std::vector<Cell> cells_;
   std::vector<std::string> texts_;  // of exact values
 };

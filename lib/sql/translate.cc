@@ -114,7 +114,9 @@ void Translator::create(std::string* out) {
 
 // The table that a statement changes.
 void Translator::target(Scope* scope, std::string* out) {
+  auto common = std::exchange(common_, {});  // WITH does not hide it
   Source table = table_named(out);
+  common_ = std::move(common);
   if (table.fields.empty()) refuse("table '" + table.name + "' is not known");
   if (take("AS", out)) {
     table.name = name();

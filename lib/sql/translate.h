@@ -26,6 +26,7 @@ struct Field {  // a column of a table, or of a query's result
   ValueType type;
   bool hidden = false;  // not among those of `*`
   std::string origin;   // "table.column" in lower case: an exact column of the cluster
+  bool alias = false;   // a name that AS gives in a SELECT's list
 };
 struct TableColumns {
   std::vector<Field> fields;  // none: there is no such table

@@ -73,6 +73,7 @@ class Translator {
     std::vector<On> joins{};
     // In WHERE and HAVING they are replaced by their expressions, since UNION or IN may yet convert the list.
     const std::vector<Item>* spelled = nullptr;
+    bool reordered = false;  // SQLite puts the merged columns of a join in parentheses first
   };
   using Convert = std::function<std::string(const Value&, std::size_t column)>;
 
@@ -160,7 +161,8 @@ class Translator {
   std::size_t at_ = 0;
   std::vector<std::pair<std::string, std::vector<Field>>> common_;  // tables of WITH
   std::vector<std::string> looked_up_;                              // names of tables that were not among those
-  bool exact_window_ = false, inherited_range_ = false;             // WINDOW w AS (ORDER BY exact); OVER (w RANGE 1 ..)
+  std::set<std::string> kept_aliases_;  // in use without being spelled out, so their columns must not be converted
+  bool exact_window_ = false, inherited_range_ = false;  // WINDOW w AS (ORDER BY exact); OVER (w RANGE 1 ..)
   bool in_view_ = false;
   Translation result_;
   Failure failure_;

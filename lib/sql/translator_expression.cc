@@ -210,6 +210,7 @@ Value Translator::calculate(const Value& left, const std::string& op, const Valu
 // TIME + TIME, DATETIME + TIME, DATETIME - DATETIME.
 Value Translator::calculate_time(const Value& left, const std::string& op, const Value& right) {
   auto type_of = [](const Value& v) -> ValueType {
+    if (v.spells != Kind::any) return {v.spells};
     if (v.type.exact() || v.form != Form::string) return v.type;
     return {exact_from_text(Kind::time, v.literal) ? Kind::time : Kind::datetime};
   };

@@ -25,7 +25,13 @@ std::vector<Field> with_unique_names(std::vector<Field> fields) {
 void Translator::from(Scope* scope, std::string* out) {
   bool natural = false, right = false, more = true;
   while (more && !at_end()) {
+    const std::size_t before = scope->sources.size();
     source(scope, out);
+    if (before > 0 && scope->sources.size() > before + 1) {  // a join in parentheses
+      if (natural || at("USING")) refuse("with exact types, a join in parentheses needs ON instead of USING");
+      for (std::size_t i = before; i < scope->sources.size(); i++)
+        scope->reordered |= !scope->sources[i].merged.empty();
+    }
     if (right && !scope->sources.empty()) scope->sources.back().right = true;
     if (natural || at("USING")) merge(scope, natural, out);
     if (take("ON", out)) {

@@ -108,9 +108,13 @@ Value Translator::function(const Scope& scope, const std::string& written) {
   }
   if (name == "sec_to_time" && arguments.size() == 1 && (!exact || arguments[0].type.number()))
     return {"ndb_round(" + as(arguments[0], {Kind::decimal}) + ", 6)", {Kind::time}};
+  if (name == "time_to_sec" && arguments.size() == 1 && arguments[0].type.kind == Kind::time)  // of any length
+    return {"CAST(" + plain({arguments[0].sql, {Kind::decimal}}) + " AS NUMERIC)", {}};
   ValueType t{gives_integer(name) ? Kind::integer : gives_text(name) ? Kind::text : Kind::any};
   if (gives_its_arguments(name) && !arguments.empty())
     t = name == "nullif" ? arguments[0].type : combined(choices(name, arguments));
+  const bool of_integer = arguments.size() == 1 && arguments[0].type.kind == Kind::integer;
+  if ((of_integer && among(name, {"sum", "abs"})) || among(name, {"sign", "random"})) t = {Kind::integer};
   Value result{.sql = sql + ")" + behind, .type = t, .spells = spelled_by(name)};
   if (among(name, {"iif", "coalesce", "ifnull"}) && all_numbers(choices(name, arguments))) {
     for (std::size_t i = 0; i < arguments.size(); i++) {
@@ -127,13 +131,13 @@ Value Translator::exact_function(const std::string& name, std::vector<Value>& ar
   Value& x = arguments[0];
   ValueType t = x.type;
   if (calculates(name)) {
+    if (t.calendar() && name != "avg")
+      refuse("'" + name + "' of a " + std::string(name_of(t.kind)) + " has no meaning: write unixepoch(..)");
     if (name == "round" && arguments.size() > 1) {
       const int digits = std::atoi(arguments[1].literal.c_str());
       return {"ndb_round(" + as(x, {Kind::decimal}) + ", " + plain(arguments[1]) + ")",
               {Kind::decimal, std::max(digits, 0)}};
     }
-    if (t.calendar() && name != "avg")
-      refuse("'" + name + "' of a " + std::string(name_of(t.kind)) + " has no meaning: write unixepoch(..)");
     if (name == "round") return {"ndb_round(" + x.sql + ", 0)", {t.kind, 0}};
     if (name == "abs") return {"ndb_abs(" + x.sql + ")", t};
     const std::string sum = "ndb_sum(" + distinct + x.sql + ")" + behind;

@@ -74,12 +74,14 @@ Value Translator::identifier(const Scope& scope) {
     column = name();
   }
   if (const Field* f = find(scope, table, column)) {
+    const std::string written = sql;
     for (std::size_t i = 0; scope.spelled != nullptr && i < scope.aliases.size(); i++) {
       const Item& item = (*scope.spelled)[i];
       if (f != &scope.aliases[i] || !item.named) continue;
       // In `o + 1 AS o`, SQLite would take an outer query's column for the alias again.
       if (scope.outer == nullptr || find(*scope.outer, {}, column) == nullptr) sql = "(" + item.value.sql + ")";
     }
+    if (f->alias && sql == written) kept_aliases_.insert(lowered(column));
     return {.sql = sql, .type = f->type, .form = Form::column, .column = column};
   }
   if (first.kind == Token::Kind::name && first.text[0] == '"' &&

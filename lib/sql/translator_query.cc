@@ -120,11 +120,12 @@ void Translator::limits(const Scope& scope, std::string* out) {
 void Translator::part(const Scope* outer, Query* q, Scope* scope) {
   scope->outer = outer;
   if (take("VALUES")) {
+    const std::size_t first = q->parts.size();
     do {
       expect("(");
       Select row;
       row.values = true;
-      row.before = q->parts.empty() || !q->parts.back().values ? "VALUES " : ", ";
+      row.before = q->parts.size() == first ? "VALUES " : ", ";
       while (!take(")") && !at_end()) {
         row.items.push_back({expression(*scope), fmt::format("column{}", row.items.size() + 1), false, {}});
         take(",");
@@ -143,7 +144,7 @@ void Translator::part(const Scope* outer, Query* q, Scope* scope) {
   const std::size_t behind = at_;
   at_ = list;
   items(*scope, &s);
-  for (const Item& i : s.items) scope->aliases.push_back({i.name, i.value.type, false, {}});
+  for (const Item& i : s.items) scope->aliases.push_back({i.name, i.value.type, false, {}, i.named});
   at_ = failure_ ? at_ : behind;
   insert_conditions(*scope, &s.behind, &s.items);
   clauses(*scope, &s.behind, &s.items);
@@ -172,7 +173,9 @@ void Translator::clauses(const Scope& scope, std::string* out, const std::vector
 bool Translator::sorted(const Scope& scope, std::string* out) {
   bool exact = false;
   do {
+    const std::set<std::string> aliases = kept_aliases_;
     const Value v = expression(scope);
+    if (v.form == Form::column) kept_aliases_ = aliases;  // a conversion changes neither groups nor orders
     exact = exact || v.type.exact();
     *out += " " + v.sql;
     if (!take("ASC", out)) take("DESC", out);
@@ -240,6 +243,8 @@ void Translator::items(const Scope& scope, Select* s) {
 
 // The columns of `*` or `table.*`.
 void Translator::star(const Scope& scope, const std::string& table, const std::string& text, Select* s) {
+  if (scope.reordered)
+    refuse("with exact types, '*' does not take USING in parentheses: name the columns, or write ON");
   bool first = true;
   for (const Source& source : scope.sources) {
     if (!table.empty() && !same_name(source.name, table)) continue;
@@ -281,8 +286,8 @@ std::string Translator::text(const Query& q) {
 std::string Translator::converted(const Query& q, const Convert& convert) {
   const auto passes_through = [&](const Select& s) {
     const bool alias = std::ranges::any_of(s.items, [](const Item& i) { return i.named && i.value.type.exact(); });
-    const bool compared = &s != &q.parts.front() && s.before.find("UNION ALL") == std::string::npos;
-    return s.values || (!alias && !compared && q.behind.find("ORDER") == std::string::npos);
+    const bool compared = &s != &q.parts.front() && s.before != ", " && s.before.find("UNION ALL") == std::string::npos;
+    return !compared && (s.values || (!alias && q.behind.find("ORDER") == std::string::npos));
   };
   if (std::ranges::all_of(q.parts, passes_through)) return text(q, convert);
   std::string names, items;
@@ -315,6 +320,8 @@ std::string Translator::text(const Query& q, const Convert& convert) {
         }
       }
       const std::string sql = convert(item.value, i);
+      if (item.named && sql != item.value.sql && kept_aliases_.contains(lowered(item.name)))
+        refuse("'" + item.name + "' changes its type here: write its expression in subqueries and GROUP BY");
       out += (columns++ ? ", " : "") + sql;
       if (!s.values && (item.named || item.value.form != Form::column || sql != item.value.sql)) {
         out += " AS " + quoted(item.name);

@@ -71,3 +71,18 @@ refused() { # WORDS STATEMENT
   refused 'DROP VIEW' "$view DROP TABLE h"
   refused 'only tables of the cluster' "$view TRUNCATE TABLE h"
 }
+
+@test "views, sums, VALUES and common tables keep the rules of exact types" {
+  ndb-sql -e "CREATE TABLE e (id INT PRIMARY KEY, n INT, u BIGINT UNSIGNED, day DATE, b VARBINARY(4), p DECIMAL(5,2));
+    INSERT INTO e VALUES (1, 2, 7, '2024-01-01', x'41', 9.99); CREATE TABLE ex (id INT PRIMARY KEY, s VARCHAR(20))"
+  views='CREATE TEMP VIEW v AS SELECT CAST(id AS DECIMAL(10,2)) / 2 FROM e; CREATE TEMP VIEW W AS SELECT * FROM v;'
+  [ "$(value "$views SELECT * FROM w; DROP VIEW w")" = 0.500000 ]
+  [ "$(value 'SELECT u / abs(n), sum(u) / sum(n) FROM e')" = $'3\t3' ]
+  [ "$(value 'SELECT n AS k FROM e GROUP BY k UNION ALL SELECT p FROM e UNION VALUES (1) UNION VALUES (3)')" = '1.00 2.00 3.00 9.99' ]
+  [ "$(value "SELECT time_to_sec(date('2026-01-01') - day) / 86400 FROM e")" = 731 ]
+  ndb-sql -e "INSERT INTO ex SELECT id, day FROM e EXCEPT VALUES (1, '2024-01-01')" \
+    -e 'WITH ex AS (SELECT 2, p FROM e) INSERT INTO ex SELECT * FROM ex'
+  [ "$(value 'SELECT * FROM ex')" = $'2\t9.99' ]
+  ndb-sql -e "CREATE TABLE y AS SELECT id, day + '00:00:00.5' AS at, coalesce(b, x'00') AS b FROM e"
+  [ "$(value "SELECT at FROM y WHERE b = x'41'")" = '2024-01-01 00:00:00.5' ]
+}

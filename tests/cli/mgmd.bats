@@ -323,7 +323,7 @@ PYTHON
   until_told "${ports[0]}" 'ndb status' '"disabled":true'
   until_told "${ports[2]}" 'ndb status' '^leader: 1[12]'
   NDB_CONNECTSTRING=127.0.0.1:${ports[0]} until_voters 3
-  kill "$(cat "$DIR/m12.pid")"
+  timeout 30 ndb-mgm -c "127.0.0.1:${ports[2]}" stop 12 --wait
   until_true ndb-config -c "127.0.0.1:${ports[0]}" apply "$DIR/two.ini" --accept-warnings
   start 12
   until_true grep -q 'was removed from the cluster' "$DIR/log12"
@@ -374,7 +374,8 @@ PYTHON
 }
 
 @test "a restart does not read the file, which may have changed" {
-  mkdir "$DIR/data"
+  mkdir -p "$DIR/data" "$DIR/disk/meta"
+  ln -s "$DIR/disk/meta" "$DIR/data/ndb_10_mgm"
   sed -i 's/^PortNumber=0/&\nDataDir=data/' "$CONFIG"
   cd "$DIR"
   ndb-mgmd -f "$CONFIG" --port-file="$DIR/port" --nodaemon >>"$DIR/log" 2>&1 3>&- &

@@ -446,3 +446,31 @@ crash_target() {
   { cat "$DIR/small" && sleep 1 && cat "$DIR/large"; } | ndb-apply -c "$TARGET" # the input pauses
   equal w
 }
+
+@test "a pipeline that begins at the oldest change again follows names that have passed to older tables" {
+  ndb-sql -e 'CREATE TABLE cur (id INT PRIMARY KEY); CREATE TABLE prev (id INT PRIMARY KEY)' \
+    -e 'INSERT INTO cur VALUES (1), (2); INSERT INTO prev VALUES (99); INSERT INTO t VALUES (1, 1, NULL)'
+  ndb-changes >"$DIR/old"
+  ndb-apply -c "$TARGET" <"$DIR/old"
+  ndb-sql -e 'DROP TABLE prev; ALTER TABLE cur RENAME TO prev; CREATE TABLE cur (id INT PRIMARY KEY); INSERT INTO cur VALUES (5)'
+  ndb-changes | ndb-apply -c "$TARGET"
+  equal cur prev
+  ndb-sql -e 'ALTER TABLE cur RENAME TO x; ALTER TABLE prev RENAME TO cur; ALTER TABLE x RENAME TO prev; INSERT INTO cur VALUES (6)'
+  ndb-changes | ndb-apply -c "$TARGET"
+  equal cur prev
+}
+
+@test "a table that the source's own ndb-apply has set aside stays until it is dropped" {
+  ndb-sql -e 'CREATE TABLE o (id INT PRIMARY KEY); INSERT INTO o VALUES (1)'
+  copy
+  ndb-sql -e 'INSERT INTO o VALUES (2); ALTER TABLE o RENAME TO ndb_replaced_1'
+  copy
+  ndb-sql -e 'ALTER TABLE ndb_replaced_1 RENAME TO kept'
+  follow "$SOURCE" "$TARGET" there
+  until_true equal kept
+  tables() { [ "$(ndb-sql -c "$TARGET" -e 'SHOW TABLES' | grep -c -E "$2")" = "$1" ]; }
+  ndb-sql -e 'ALTER TABLE kept RENAME TO ndb_replaced_2'
+  until_true tables 1 ndb_retired
+  ndb-sql -e 'DROP TABLE ndb_replaced_2'
+  until_true tables 0 'ndb_re|kept'
+}

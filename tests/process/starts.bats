@@ -93,6 +93,24 @@ count() { ndb-sql --format=csv -e "SELECT count(*) FROM t" | sed -n 2p | tr -d '
   ndb-mgm rolling-restart --pending --dry-run --format=json | jq -e '.order | length == 2'
 }
 
+@test "a cluster that stops while a change of FileSystemPath is pending comes back with its rows" {
+  start_cluster 1 2
+  load_rows 100
+  mkdir "$DIR/new"
+  ndb-config set FileSystemPath="$DIR/new" --accept-warnings
+  ndb-sql --durable -e 'DELETE FROM t WHERE id = 1'
+  kill_all mgmd node1 node2
+  mgmd_again
+  start_node 1
+  start_node 2
+  ndb-mgm wait 1 2 --timeout=30
+  ndb-mgm rolling-restart --pending
+  [[ -e $DIR/new/ndb_1_fs && -e $DIR/new/ndb_2_fs ]]
+  ndb-mgm rolling-restart
+  ndb-mgm rolling-restart --pending | grep 'nothing to do'
+  [ "$(ndb-sql --format=tsv -e 'SELECT count(*) FROM t' | tail -n 1)" = 99 ]
+}
+
 @test "a node restart reads its own files and fetches only what is missing; after --initial all of it" {
   start_cluster 1 2
   load_rows 20000
