@@ -19,6 +19,8 @@ constexpr Time kPatience = 600 * kSecond;  // with temporary errors
 // The source may follow a cluster, too. What it has set aside may yet get another name, so it stays until it is dropped.
 Failure Applier::take(const Line& line) {
   if (!line.table.starts_with(kReplaced) && !line.table.starts_with(kRetired)) return take_line(line);
+  if (resolves_conflicts_) return {};  // it follows no renames, and the other direction would bring the table back
+  // Each cluster of a chain adds a prefix, so that its own tables and those of its source keep apart.
   const std::string name = kRetired + std::string(line.table.substr(line.table.find('_') + 1));
   Line retired = line;
   retired.table = name;
@@ -119,7 +121,7 @@ Failure Applier::define(const Line& line) {
   // A recording may repeat old definitions; they must not undo newer ones.
   if (line.epoch <= position_.number && source_ids_.contains(name)) {
     const auto here = cluster_.table(name);
-    if ((source_ids_[name] > line.id && line.current < position_.number) ||
+    if ((source_ids_[name] > line.id && (!known || line.current < position_.number)) ||
         (source_ids_[name] == line.id && here && is_outdated(parsed->table, here->definition())))
       return {};
   }

@@ -19,7 +19,7 @@ class Target {
  private:
   client::Table table_;
   client::RowBuilder rows_, keys_;
-  client::JsonReader reader_;
+  client::JsonReader reader_{false};
   client::Record record_;
 };
 

@@ -66,7 +66,9 @@ struct Changes final : cli::Command {
   }
 
   static bool has_its_name(const meta::Catalog& catalog, const meta::Table& t) {
-    return catalog.table(t.id) != nullptr && catalog.table(t.id)->name == t.name;
+    const meta::Table* version = catalog.table(t.name);
+    while (version != nullptr && version->id != t.id) version = version->former.get();
+    return version != nullptr;
   }
 
   Failure print(const cli::Tool& tool, client::Cluster& cluster) const {
@@ -85,17 +87,18 @@ struct Changes final : cli::Command {
         if (!follows) return follows.failure();
         printer.start(cluster.catalog()->cluster_id, batch.after, options.tables, *follows);
       }
+      printer.begin_batch(batch.time_ms, feed.reader().durable());
       for (feed::Change c : batch.changes) {
         if (const auto until = restored->find(c.table->definition->id); until != restored->end())
           c.applied = c.applied || c.epoch <= until->second;
         const bool current =
             c.operation == feed::Operation::define && has_its_name(*cluster.catalog(), *c.table->definition);
-        if (Failure f = printer.change(c, current ? feed.reader().durable() : 0)) return f;
+        if (Failure f = printer.change(c, current)) return f;
       }
       last = !follow && batch.epoch >= feed.reader().head();
       if (batch.changes.empty() && !first && !last && cluster.now() - marked < kSecond) continue;
       marked = cluster.now();
-      printer.end_of_epoch(batch.epoch, batch.time_ms, feed.reader().durable());
+      printer.end_of_epoch(batch.epoch);
     }
     return {};
   }

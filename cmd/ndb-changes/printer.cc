@@ -39,12 +39,11 @@ void Printer::start(std::uint64_t cluster, Epoch after, const std::vector<std::s
   out_ += '\n';
 }
 
-void Printer::end_of_epoch(Epoch epoch, std::uint64_t time_ms, Epoch durable) {
+void Printer::end_of_epoch(Epoch epoch) {
   marked_ = epoch;
-  marked_ms_ = time_ms;
-  out_ += json_
-              ? fmt::format(R"({{"operation":"epoch","epoch":{},"time_ms":{},"durable":{}}})", epoch, time_ms, durable)
-              : fmt::format("epoch\t{}\t{}\t{}", epoch, time_ms, durable);
+  out_ +=
+      json_ ? fmt::format(R"({{"operation":"epoch","epoch":{},"time_ms":{},"durable":{}}})", epoch, time_ms_, durable_)
+            : fmt::format("epoch\t{}\t{}\t{}", epoch, time_ms_, durable_);
   out_ += '\n';
   write();
   std::fflush(stdout);
@@ -78,7 +77,7 @@ void Printer::schema_change(const feed::Change& c) {
   }
 }
 
-Failure Printer::change(const feed::Change& c, Epoch current) {
+Failure Printer::change(const feed::Change& c, bool current) {
   if (c.repeated || c.table->shadowed) return {};
   const meta::Table& t = *c.table->definition;
   TableId& newest = newest_[t.name];
@@ -86,7 +85,7 @@ Failure Printer::change(const feed::Change& c, Epoch current) {
   if (t.id != newest) return {};  // a last write to a table that was truncated meanwhile
   if (t.owner != 0 && c.operation >= Operation::define) return {};  // all side tables have the same columns
   // The rows before a rebuild have to be applied before it.
-  if (c.operation == Operation::define && t.since > marked_) end_of_epoch(t.since, marked_ms_, t.since);
+  if (c.operation == Operation::define && t.since > marked_) end_of_epoch(t.since);
   const bool had_row = c.operation == Operation::update || c.operation == Operation::remove;
   if (before_ && had_row && c.before.empty() && t.owner == 0) {
     return {
@@ -98,7 +97,7 @@ Failure Printer::change(const feed::Change& c, Epoch current) {
   begin_line(c);
   if (c.operation >= Operation::define) {
     schema_change(c);
-    if (json_ && current != 0) out_ += fmt::format(R"(,"current":{})", current);
+    if (json_ && current) out_ += fmt::format(R"(,"current":{})", durable_);
   } else {
     out_ += json_ ? R"(,"transaction":")" : "\t";
     fmt::format_to(std::back_inserter(out_), "{:016x}.{}", c.txn.session, c.txn.number);

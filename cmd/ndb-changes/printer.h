@@ -13,9 +13,9 @@ class Printer {
 
   void start(std::uint64_t cluster, Epoch after, const std::vector<std::string>& tables,
              const std::vector<std::string>& follows);
-  // `current`: an epoch at which the table still had the name of this definition; 0 = none is known.
-  Failure change(const feed::Change& c, Epoch current);
-  void end_of_epoch(Epoch epoch, std::uint64_t time_ms, Epoch durable);  // flushes
+  void begin_batch(std::uint64_t time_ms, Epoch durable) { time_ms_ = time_ms, durable_ = durable; }
+  Failure change(const feed::Change& c, bool current);  // current: the table still has the name of this definition
+  void end_of_epoch(Epoch epoch);                       // flushes
 
  private:
   void schema_change(const feed::Change& c);
@@ -28,8 +28,8 @@ class Printer {
   const bool json_, before_;
   std::map<std::string, TableId> newest_;  // by name
   std::string out_, text_;
-  Epoch marked_ = 0;
-  std::uint64_t marked_ms_ = 0;
+  Epoch marked_ = 0, durable_ = 0;
+  std::uint64_t time_ms_ = 0;  // of all rows of the batch, as for every other reader
 };
 
 }  // namespace ndb::changes

@@ -109,7 +109,7 @@ Failure fetch_parts(RemoteParts& parts, std::int64_t time_s, const std::string& 
   if (!f && (::fsync(file.get()) != 0 || ::rename(unfinished.c_str(), path.c_str()) != 0))
     f = os::os_failure("write", path, errno);
   if (f) (void)os::remove_file(unfinished);
-  if (!f) f = os::sync_directory(std::filesystem::absolute(path).parent_path());
+  if (!f) (void)os::sync_directory(std::filesystem::absolute(path).parent_path());  // it may not be readable
   return f;
 }
 

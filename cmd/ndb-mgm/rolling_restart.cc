@@ -182,6 +182,7 @@ class RollingRestart final : public Command {
     if (!at_start.stock) measure_before(tool);
     const bool feeds = !at_start.stock && feed_lag(tool) > 0;
     for (std::size_t i = 0; i < steps_.size(); ++i) {
+      if (pending_ && !at_start.stock && i > 0 && !still_pending(tool, &steps_[i])) continue;
       const Time node_began = os::monotonic_now();
       tool.on_interrupt(fmt::format("node {} is still restarting; continue with {}", steps_[i].node, rest(i + 1)));
       Failure trouble;
@@ -212,6 +213,17 @@ class RollingRestart final : public Command {
       return kExitDegraded;
     }
     return kExitDone;
+  }
+
+  // Another operator may have changed the configuration meanwhile, or have taken the change back.
+  bool still_pending(Tool& tool, Step* step) const {
+    const auto now = read_status(tool, kPatience);
+    if (!now || now->generation == wanted_generation_) return true;
+    const auto pending = pending_restarts(tool, *now);
+    if (!pending) return true;
+    const auto restart = pending->find(step->node);
+    if (restart != pending->end() && step->initial) step->initial = initial_ || restart->second.initial;
+    return restart != pending->end();
   }
 
   int restart_one(Tool& tool, const Step& step, Failure* trouble) {

@@ -9,6 +9,7 @@
 #include "program.h"
 #include "log/stored.h"
 #include "os/daemon.h"
+#include "os/files.h"
 #include "os/sqlite_log_read.h"
 #include "os/sqlite_log_store.h"
 
@@ -58,10 +59,14 @@ void prefer_own_cluster(NodeId id, const Options& o, Settings* settings) {
   if (own && own->cluster != settings->cluster && own->replicas == settings->replicas) *settings = *own;
 }
 
-// How far the metadata in this directory reaches; 0 = it has none of this cluster.
+// How far the metadata in this directory reaches; 0 = it has none of this cluster. Files that are in use or damaged
+// count as the newest, so that the checks of a start meet them.
 Version version_in(const std::string& directory, NodeId id, std::uint64_t cluster) {
-  const auto state = os::read_log_file(file_system_of(directory, id) + "/" + os::kMetaFileName);
-  const log::Stored stored = state ? log::look_at(*state) : log::Stored{};
+  const std::string files = file_system_of(directory, id), metadata = files + "/" + os::kMetaFileName;
+  if (!os::exists(metadata)) return os::exists(files + "/w0") ? 1 : 0;
+  const auto state = os::read_log_file(metadata);
+  if (!state) return UINT64_MAX;
+  const log::Stored stored = log::look_at(*state);
   return stored.cluster == cluster ? stored.last_index : 0;
 }
 

@@ -120,7 +120,7 @@ Failure Restoration::check_memory(std::uint64_t bytes) {
   return {};
 }
 
-Failure Restoration::create_tables(const std::map<std::uint32_t, meta::Table>& definitions) {
+Failure Restoration::create_tables(const std::map<std::uint32_t, meta::Table>& definitions, bool derived) {
   constexpr std::uint64_t kRowOverhead = 32, kOrderedBytes = 12, kUniqueBytes = 56;
   const auto cluster = cli::connect_cluster(tool_.connectstring);
   if (!cluster) return cluster.failure();
@@ -135,6 +135,9 @@ Failure Restoration::create_tables(const std::map<std::uint32_t, meta::Table>& d
       restored_.erase(id);
     } else if (!options_.schema) {
       return {Error::no_such_table, "no such table: '" + t.name + "'; restore the schema first"};
+    } else if (Failure f = derived ? meta::check_definition(t) : Failure{}) {  // before the first one is made
+      return {f.error,
+              "table '" + restored_[id].from + "': " + f.sentence() + "; create a table that fits, and repeat"};
     } else {
       missing.push_back(id);
       bytes += restored_[id].bytes +

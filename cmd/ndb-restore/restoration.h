@@ -62,7 +62,8 @@ class Restoration {
   };
   Failure choose(const std::vector<Candidate>& tables);
   // Checks that all of them fit into the cluster, then creates those that are missing.
-  Failure create_tables(const std::map<std::uint32_t, meta::Table>& definitions);
+  // `derived`: from those of NDB, so they may exceed this cluster's limits.
+  Failure create_tables(const std::map<std::uint32_t, meta::Table>& definitions, bool derived = false);
   // Begins to write rows into this table.
   Failure open_loader(Restored& r, bool replays = false);  // client::ClientOptions::replays
   Failure load_row(Restored& r, Bytes image);

@@ -163,13 +163,12 @@ Result<meta::Table> Restorer::definition(const native::Table& t, const std::stri
 
 Failure Restorer::define_tables() {
   std::map<std::uint32_t, meta::Table> tables;
-  for (const auto& [id, r] : restored_) {  // all are looked at before the first one is made
+  for (const auto& [id, r] : restored_) {
     auto t = definition(backup_.tables.at(id), r.name);
     if (!t) return t.failure();
-    if (Failure f = meta::check_definition(*t)) return {f.error, "table '" + r.from + "': " + f.sentence()};
     tables[id] = std::move(*t);
   }
-  return create_tables(tables);
+  return create_tables(tables, true);
 }
 
 Failure Restorer::take_part(const native::Table& parts, const StoredRow& row) {

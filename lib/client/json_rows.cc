@@ -192,7 +192,7 @@ bool JsonReader::step_top(Record* r) {
   const std::size_t start = scan_.at();
   Bytes name;
   if (!scan_.take('{') || (scan_.peek() != '}' && !scan_.text(&name))) return false;
-  bool result = name == "format_version";  // but a column may have that name, too
+  bool result = results_ && name == "format_version";  // but a column may have that name, too
   if (result && (!scan_.take(':') || !scan_.skip())) return false;
   if (result && scan_.peek() != '}' && (!scan_.take(',') || !scan_.text(&name) || !scan_.take(':'))) return false;
   if (result && scan_.peek() == 0) return scan_.take('[');

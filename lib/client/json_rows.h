@@ -33,6 +33,7 @@ class JsonScanner {
 
 class JsonReader final : public RecordReader {
  public:
+  explicit JsonReader(bool results = true) : results_(results) {}  // false: every object is a row
   State next(Bytes input, bool last, Record* r, std::size_t* consumed) override;
 
  private:
@@ -44,6 +45,7 @@ class JsonReader final : public RecordReader {
   bool row(Record* r);
   bool value(Bytes name, TextField* f);
 
+  bool results_;
   Place place_ = Place::top;
   bool in_result_ = false;  // the array is that of a result
   bool first_ = true;       // nothing stands in the array or the result yet

@@ -68,13 +68,11 @@ constexpr Rule kRules[] = {
      "NoOfFragmentLogFiles of {} changes from $1 to $2: requires a restart with --initial, one node "
      "after the other"},
     {Kind::ndbd, "DataDir", Severity::warning,
-     "DataDir of {} changes from $1 to $2: the node will not find its files there; restart it with "
-     "--initial, or move "
-     "them while it is down"},
+     "DataDir of {} changes from $1 to $2: its files do not move; restart it with --initial, or move them while it is "
+     "down"},
     {Kind::ndbd, "FileSystemPath", Severity::warning,
-     "FileSystemPath of {} changes from $1 to $2: the node will not find its files there; restart "
-     "it with --initial, or "
-     "move them while it is down"},
+     "FileSystemPath of {} changes from $1 to $2: its files do not move; restart it with --initial, or move them while "
+     "it is down"},
     {Kind::ndbd, "BackupDataDir", Severity::warning,
      "BackupDataDir of {} changes from $1 to $2: backups taken before stay in the old directory"},
     {Kind::ndbd, "Diskless", Severity::warning,

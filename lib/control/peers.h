@@ -100,6 +100,8 @@ class Peers {
   // either changed. Links to nodes that the catalog does not allow any more are closed in the next tick().
   void update(std::shared_ptr<const meta::Catalog> catalog, std::vector<Server> servers);
   void update(std::shared_ptr<const meta::Catalog> catalog);
+  // The catalog after all stored entries. Until a leader is elected, update() knows only the last snapshot.
+  void expect(std::shared_ptr<const meta::Catalog> stored) { stored_ = std::move(stored); }
   // Also links to those servers of the configuration that the list lacks, and no longer to those that it has lost.
   void follow_servers(const std::vector<Server>& configured);
 
@@ -176,7 +178,7 @@ class Peers {
   bool let_in() const;
 
   Self self_;
-  std::shared_ptr<const meta::Catalog> catalog_;
+  std::shared_ptr<const meta::Catalog> catalog_, stored_;
   std::vector<Server> servers_;
   std::uint32_t servers_round_ = 0;  // grows when servers_ changes: answers to older dials are ignored
   std::vector<NodeId> server_ids_;   // learnt from Hellos, beside servers_

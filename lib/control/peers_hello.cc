@@ -174,7 +174,9 @@ Failure Peers::check(const wire::Hello& hello) const {
   const meta::Node* node = catalog_->node(hello.node);
   // The entries that add or enable a server may have to come from that very server.
   const bool knows_more = hello.kind != wire::PeerKind::api && hello.cluster_id != 0 && hello.view > catalog_->view;
-  if (knows_more && (node == nullptr || node->disabled)) return {};
+  const meta::Node* stored = stored_ && stored_->version > catalog_->version ? stored_->node(hello.node) : nullptr;
+  const bool enabled_since = hello.kind != wire::PeerKind::api && stored != nullptr && !stored->disabled;
+  if ((knows_more || enabled_since) && (node == nullptr || node->disabled)) return {};
   if (node == nullptr) {
     return {Error::no_such_node,
             fmt::format("{} is not in the configuration (generation {})", who, catalog_->generation)};

@@ -215,6 +215,8 @@ struct Catalog {
   Time longest_lease() const {
     return lease_ms * kMillisecond > limits::kLease ? lease_ms * kMillisecond : limits::kLease;
   }
+  // By then a silent node has been declared dead; until then it holds up the epochs.
+  Time longest_silence() const { return longest_lease() + longest_lease() / 4; }
   const Backup* running_backup() const;    // nullptr = none
   const Job* current_job() const;          // of any kind: the one that an operator means by default
   const Job* running_job() const;          // reorganisation; nullptr = none

@@ -295,7 +295,9 @@ void ndb_get_config(Context& context, Session& s, const Request& r) {
   Reply reply(reply_header(r));
   reply.ok().key("generation", g->number).key("when_s", g->when_s).key("who", g->who).key("source", g->source);
   reply.key("message", g->message).key("name", g->image->name);
-  if (context.seen->generation != 0) {  // `ndb enable node` does not write it into the text
+  if (!context.core.caught_up() && context.stored_config.number != 0 && r.number("node") != 0) {
+    reply.key("disabled", "none");  // it may have been enabled since, and the log may need its vote to say so
+  } else if (context.seen->generation != 0) {  // `ndb enable node` does not write it into the text
     std::string disabled;
     for (const auto& [id, n] : context.seen->nodes) {
       if (n.disabled) disabled += fmt::format("{}{}", disabled.empty() ? "" : " ", id);

@@ -119,7 +119,7 @@ void obey(Context& context, wire::OrderKind kind, bool whole) {
   if (whole && kind == wire::OrderKind::stop && !context.peers.links(wire::PeerKind::data).empty()) {
     // The data nodes first make their rows durable, and need a majority for that.
     context.out->log(env::Severity::info, "told to stop after the data nodes");
-    context.orders.leave_behind_nodes = context.now + kLeaveBehindNodes;
+    context.orders.leave_behind_nodes = context.now + kLeaveBehindNodes + context.seen->longest_silence();
     context.orders.leave_behind_ordered = kNever;
     return;
   }

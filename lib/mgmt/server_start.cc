@@ -43,6 +43,7 @@ void Server::load() {
   told_until_ = stored.last_index;
   stored_cluster_ = stored.cluster;
   stored_catalog_ = std::move(stored.expected);
+  peers_.expect(stored_catalog_);
   stored_config_ = std::move(stored.generation);  // data nodes need it before they can take part in an election
 }
 

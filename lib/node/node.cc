@@ -47,6 +47,7 @@ bool Node::begin() {
   }
   context_.catalog = member_.catalog();
   // The voters have to find each other before anything is committed: their last known addresses are tried.
+  peers_.expect(expected_);
   peers_.update(std::exchange(expected_, {}), options_.servers);
   return true;
 }

@@ -5,12 +5,11 @@
 #include "sql/definition.h"
 #include "sql/statement.h"
 #include "sql/tokens.h"
+#include "store/text.h"
 
 namespace ndb::sql {
 
 namespace {
-
-constexpr int kRowsLookedAt = 1000;  // for a value of every column
 
 struct Column {
   std::string name, type;
@@ -32,73 +31,76 @@ std::vector<Column> columns_of(sqlite3* db, const std::string& query) {
   return columns;
 }
 
+// REQUIRES: an exact type.
 std::string type_name(ValueType t) {
   const std::string fraction = t.digits > 0 ? fmt::format("({})", std::min(t.digits, 6)) : "";
-  switch (t.kind) {
-    case Kind::whole:
-    case Kind::decimal:
-      return fmt::format("DECIMAL(65,{})", t.digits);
-    case Kind::integer:
-      return "BIGINT";
-    case Kind::time:
-    case Kind::datetime:
-      return std::string(name_of(t.kind)) + fraction;
-    case Kind::date:
-      return "DATE";
-    case Kind::text:  // or bytes
-    case Kind::any:
-      break;
-  }
-  return "";
+  if (t.number()) return fmt::format("DECIMAL(65,{})", t.digits);
+  return t.kind == Kind::date ? "DATE" : std::string(name_of(t.kind)) + fraction;
 }
 
-std::string type_name(const Cell& c) {
-  switch (c.kind) {
-    case Cell::Kind::integer:
-      return "BIGINT";
-    case Cell::Kind::real:
-      return "DOUBLE";
-    case Cell::Kind::text:
-      return "TEXT";
-    case Cell::Kind::blob:
-      return "BLOB";
-    case Cell::Kind::decimal:
-    case Cell::Kind::null:
-      break;
-  }
-  return "";
-}
+// Finds a type that holds all values of a column unchanged.
+class Measure {
+ public:
+  Measure(ValueType type, std::optional<meta::Column> declared) : type_(type), declared_(std::move(declared)) {}
 
-// SQLite declares the types of one branch of a UNION, and a calculation may give more digits than its type has.
-void choose_types(Statement& query, bool united, std::vector<Column>& columns) {
-  std::size_t unknown = 0;
-  std::map<std::size_t, ValueType> calculated;  // decimals and times
+  void see(const Cell& c) {
+    constexpr std::int64_t kWholeDoubles = std::int64_t{1} << 53;
+    if (c.kind == Cell::Kind::null) return;
+    if (const std::size_t point = c.bytes.find('.'); type_.exact() && point != Bytes::npos)
+      type_.digits = std::max(type_.digits, static_cast<int>(c.bytes.size() - point - 1));
+    large_ = large_ || (c.kind == Cell::Kind::integer && (c.integer > kWholeDoubles || c.integer < -kWholeDoubles));
+    kinds_.insert(c.kind);
+    if (declared_ && !fits(c)) declared_.reset();
+  }
+
+  std::string name(const std::string& declared) const {
+    if (type_.exact()) return type_name(type_);
+    if (declared_) return declared;
+    if (kinds_.contains(Cell::Kind::blob)) return "BLOB";
+    const bool real = kinds_.contains(Cell::Kind::real);
+    if (kinds_.contains(Cell::Kind::text) || type_.kind == Kind::text || (real && large_)) return "TEXT";
+    return real ? "DOUBLE" : !kinds_.empty() || type_.kind == Kind::integer ? "BIGINT" : "TEXT";
+  }
+
+ private:
+  bool fits(const Cell& c) const {
+    using meta::Type;
+    const Type t = declared_->type;
+    const bool short_enough = is_long(t) || c.bytes.size() <= declared_->length;
+    if (t == Type::float32) return false;
+    if (t == Type::float64) return c.kind == Cell::Kind::real || (c.kind == Cell::Kind::integer && !large_);
+    if (t == Type::binary) return c.kind == Cell::Kind::blob && c.bytes.size() == declared_->length;
+    if (is_binary(t)) return c.kind == Cell::Kind::blob && short_enough;
+    if (t == Type::character || t == Type::varchar || t == Type::text)
+      return c.kind == Cell::Kind::text && short_enough && (t != Type::character || !c.bytes.ends_with(' '));
+    store::Value v;
+    std::string scratch;
+    return c.kind == Cell::Kind::integer && store::value_from_text(*declared_, c.bytes, &v, &scratch) == Error::ok;
+  }
+
+  ValueType type_;
+  std::optional<meta::Column> declared_;  // while all values fit it
+  std::set<Cell::Kind> kinds_;
+  bool large_ = false;  // an integer that a DOUBLE would round
+};
+
+// SQLite declares the types of one branch of a UNION, a temporary table holds any value whatever its declared type,
+// and a calculation may give more digits than its type has.
+void choose_types(Session::State& s, Statement& query, bool united, std::vector<Column>& columns) {
+  std::map<std::size_t, Measure> measured;
   for (std::size_t i = 0; i < columns.size(); i++) {
     meta::Column c;
     const ValueType type = query.type(i);
-    if (!columns[i].type.empty() && !parse_type(columns[i].type, &c)) {
-      if (united && c.type == meta::Type::float32) columns[i].type = "DOUBLE";
-      if (!type.exact() || type == type_of(c)) continue;
-    }
-    columns[i].type = type_name(type);
-    unknown += columns[i].type.empty() ? 1 : 0;
-    if (type.exact() && type.kind != Kind::date) calculated[i] = type;
+    const bool declared = !columns[i].type.empty() && !parse_type(columns[i].type, &c);
+    const bool alike = declared && (type.exact() ? type == type_of(c) : !type_of(c).exact());
+    if (alike && !s.is_temporary(columns[i].table) && (!united || type.exact())) continue;
+    measured.try_emplace(i, type, alike && !type.exact() ? std::optional(c) : std::nullopt);
   }
-  for (int rows = 0; (!calculated.empty() || (unknown > 0 && rows++ < kRowsLookedAt)) && query.step() == SQLITE_ROW;) {
+  while (!measured.empty() && query.step() == SQLITE_ROW) {
     const auto& cells = query.row();
-    for (std::size_t i = 0; i < columns.size(); i++) {
-      if (!columns[i].type.empty()) continue;
-      const bool number = cells[i].kind == Cell::Kind::integer || cells[i].kind == Cell::Kind::real;
-      columns[i].type = number && query.type(i).kind == Kind::text ? "TEXT" : type_name(cells[i]);
-      unknown -= columns[i].type.empty() ? 0 : 1;
-    }
-    for (auto& [i, type] : calculated) {
-      const std::size_t point = cells[i].bytes.find('.');
-      if (point != Bytes::npos)
-        type.digits = std::max(type.digits, static_cast<int>(cells[i].bytes.size() - point - 1));
-    }
+    for (auto& [i, measure] : measured) measure.see(cells[i]);
   }
-  for (const auto& [i, type] : calculated) columns[i].type = type_name(type);
+  for (const auto& [i, measure] : measured) columns[i].type = measure.name(columns[i].type);
 }
 
 // The columns of the result that are the whole key of a table, or the first one.
@@ -159,7 +161,8 @@ Result<std::string> definition_for(Session::State& s, const CreateAs& create) {
   if (!query.read_only() || query.columns().empty())
     return Failure{Error::bad_definition, "CREATE TABLE .. AS needs a query that only reads"};
   auto columns = columns_of(s.db, create.query);
-  choose_types(query, std::ranges::count(words(create.query), "UNION") != 0, columns);
+  const auto may_unite = [&](const std::string& w) { return w == "UNION" || s.views.contains(lowered(unquoted(w))); };
+  choose_types(s, query, std::ranges::any_of(words(create.query), may_unite), columns);
   std::string constraint = create.definitions;
   if (!constraints) {
     for (const std::size_t k : key_of(*s.cluster->catalog(), columns)) {
@@ -172,7 +175,7 @@ Result<std::string> definition_for(Session::State& s, const CreateAs& create) {
       if (c.type == "TEXT" && same_name(c.name, unquoted(std::string(t.text)))) c.type = "VARCHAR(255)";
     }
   }
-  for (const Column& c : columns) out += quoted(c.name) + " " + (c.type.empty() ? "TEXT" : c.type) + ", ";
+  for (const Column& c : columns) out += quoted(c.name) + " " + c.type + ", ";
   return out + constraint + ")";
 }
 

@@ -197,6 +197,10 @@ void Translator::assignments(const Scope& scope, std::string* out) {
       }
       expect("=");
       const Value v = expression(scope);
+      if (types.size() == 1) {
+        *out += " = " + stored(v, types[0]);
+        continue;
+      }
       if (v.row.size() != types.size()) {
         for (const ValueType& t : types) {
           if (t.exact()) refuse("(a, b) = (SELECT ..) does not take exact types: write a = .., b = ..");

@@ -44,6 +44,8 @@ struct Query {
 
 inline constexpr const char* kNoExactRange =
     "RANGE with a distance does not take exact types: write ROWS, or order by CAST(.. AS REAL)";
+inline constexpr const char* kMixed =
+    "a choice between an exact number and a text is a text: write CAST(.. AS TEXT), or use the number itself";
 // The words that end a SELECT's list, or its FROM.
 inline constexpr std::string_view kClauses[] = {"FROM",  "WHERE",     "GROUP",  "HAVING", "WINDOW",   "ORDER",
                                                 "LIMIT", "INTERSECT", "EXCEPT", "UNION",  "RETURNING"};
@@ -119,8 +121,8 @@ class Translator {
   void limits(const Scope& scope, std::string* out);
   void name_columns(Query* q);
   std::string text(const Query& q, const Convert& convert);
-  std::string converted(const Query& q, const Convert& convert);  // the rows for a table
-  std::string text(const Query& q);                               // with one type for each column
+  std::string converted(Query q, const Convert& convert);  // the rows for a table
+  std::string text(const Query& q);                        // with one type for each column
   std::size_t find_from() const;
 
   // Expressions

@@ -61,8 +61,12 @@ std::string number_text(Kind kind) { return std::to_string(static_cast<int>(kind
 // Types
 
 ValueType Translator::compared(const std::vector<const Value*>& values) {
+  const auto may_be_number = [](const Value* v) {
+    return !v->type.exact() && v->type.kind != Kind::text && v->form != Form::null;
+  };
   ValueType t;
   for (const Value* v : values) {
+    if (v->type.mixed && std::ranges::any_of(values, may_be_number)) refuse(kMixed);
     if (!v->type.exact()) continue;
     if (t.exact() && !same_family(t, v->type)) {
       refuse("a " + std::string(name_of(t.kind)) + " cannot be compared with a " + std::string(name_of(v->type.kind)) +
@@ -74,15 +78,17 @@ ValueType Translator::compared(const std::vector<const Value*>& values) {
 }
 
 ValueType Translator::combined(const std::vector<const Value*>& values) {
+  const ValueType as_text{
+      Kind::text, 0, std::ranges::any_of(values, [](const Value* v) { return v->type.number() || v->type.mixed; })};
   ValueType t, plain_type{Kind::integer};
   for (const Value* v : values) {
     if (v->form == Form::null) continue;
     if (v->type.kind != Kind::integer) plain_type = v->type.kind == Kind::text ? ValueType{Kind::text} : ValueType{};
     if (!v->type.exact()) continue;
-    if (t.exact() && !same_family(t, v->type)) return {Kind::text};
+    if (t.exact() && !same_family(t, v->type)) return as_text;
     t = t.exact() ? joined(t, v->type) : v->type;
   }
-  if (!t.exact()) return plain_type;
+  if (!t.exact()) return as_text.mixed ? as_text : plain_type;
   for (const Value* v : values) {
     if (v->type.exact() || v->form == Form::null) continue;
     if (same_family(t, {v->spells})) {
@@ -90,12 +96,12 @@ ValueType Translator::combined(const std::vector<const Value*>& values) {
       continue;
     }
     if (!literal(*v)) {
-      if (v->type.kind == Kind::text || (v->type.kind == Kind::integer && !t.number())) return {Kind::text};
+      if (v->type.kind == Kind::text || (v->type.kind == Kind::integer && !t.number())) return as_text;
       if (v->type.kind == Kind::any && t.kind == Kind::whole) t.kind = Kind::decimal;
       continue;
     }
     const auto own = as_one_of(t, *v);
-    if (!own) return {Kind::text};
+    if (!own) return as_text;
     t = joined(t, *own);
   }
   return t;

@@ -93,6 +93,7 @@ Value Translator::function(const Scope& scope, const std::string& written) {
   }
   expect(")");
   const std::string behind = over(scope);
+  if (among(name, {"min", "max"}) && std::ranges::any_of(arguments, &ValueType::mixed, &Value::type)) refuse(kMixed);
   const bool exact = std::any_of(arguments.begin(), arguments.end(), [](const Value& v) { return v.type.exact(); });
   if (exact && (gives_its_arguments(name) || calculates(name)))
     return exact_function(name, arguments, distinct, behind);
@@ -109,7 +110,7 @@ Value Translator::function(const Scope& scope, const std::string& written) {
   if (name == "sec_to_time" && arguments.size() == 1 && (!exact || arguments[0].type.number()))
     return {"ndb_round(" + as(arguments[0], {Kind::decimal}) + ", 6)", {Kind::time}};
   if (name == "time_to_sec" && arguments.size() == 1 && arguments[0].type.kind == Kind::time)  // of any length
-    return {"CAST(" + plain({arguments[0].sql, {Kind::decimal}}) + " AS NUMERIC)", {}};
+    return {"+ CAST(" + plain({arguments[0].sql, {Kind::decimal}}) + " AS NUMERIC)", {}};
   ValueType t{gives_integer(name) ? Kind::integer : gives_text(name) ? Kind::text : Kind::any};
   if (gives_its_arguments(name) && !arguments.empty())
     t = name == "nullif" ? arguments[0].type : combined(choices(name, arguments));

@@ -13,6 +13,8 @@ using Form = Value::Form;
 
 namespace {
 
+constexpr std::string_view kBehindTerm[] = {"COLLATE", "ASC", "DESC", "NULLS", "LIMIT", ",", ")", ";"};
+
 bool same(const std::vector<Field>& a, const std::vector<Field>& b) {
   return std::equal(a.begin(), a.end(), b.begin(), b.end(),
                     [](const Field& x, const Field& y) { return x.name == y.name && x.type.kind == y.type.kind; });
@@ -171,11 +173,27 @@ void Translator::clauses(const Scope& scope, std::string* out, const std::vector
 
 // Whether one of them is exact.
 bool Translator::sorted(const Scope& scope, std::string* out) {
+  const bool orders = at_ >= 2 && same_name(tokens_[at_ - 2].text, "ORDER");
+  const Scope list{scope.outer, {}, scope.aliases};
   bool exact = false;
   do {
     const std::set<std::string> aliases = kept_aliases_;
-    const Value v = expression(scope);
-    if (v.form == Form::column) kept_aliases_ = aliases;  // a conversion changes neither groups nor orders
+    const bool cast = at("CAST");
+    const auto is_next = [&](const Field& f) {
+      return f.alias && same_name(f.name, unquoted(std::string(tokens_[at_].text)));
+    };
+    // An alias that is a whole term hides a column.
+    const bool alias =
+        orders && !at_end() &&
+        (at_ + 1 == tokens_.size() || std::ranges::any_of(kBehindTerm, [&](auto w) { return at(w, 1); })) &&
+        std::ranges::any_of(scope.aliases, is_next);
+    Value v = expression(alias ? list : scope);
+    if (cast &&
+        std::ranges::count_if(tokens(v.sql), [](const Token& t) { return t.text != "(" && t.text != ")"; }) == 1)
+      v.sql = "+ " + v.sql;  // only its column is left of it
+    const std::size_t place = v.form == Form::number ? std::strtoul(v.literal.c_str(), nullptr, 10) - 1 : SIZE_MAX;
+    if (orders && (place < scope.aliases.size() ? scope.aliases[place].type : v.type).mixed) refuse(kMixed);
+    if (!v.column.empty()) kept_aliases_ = aliases;  // a conversion changes neither groups nor orders
     exact = exact || v.type.exact();
     *out += " " + v.sql;
     if (!take("ASC", out)) take("DESC", out);
@@ -243,7 +261,7 @@ void Translator::items(const Scope& scope, Select* s) {
 
 // The columns of `*` or `table.*`.
 void Translator::star(const Scope& scope, const std::string& table, const std::string& text, Select* s) {
-  if (scope.reordered)
+  if (scope.reordered && (table.empty() || !same_name(scope.sources[0].name, table)))
     refuse("with exact types, '*' does not take USING in parentheses: name the columns, or write ON");
   bool first = true;
   for (const Source& source : scope.sources) {
@@ -283,7 +301,7 @@ std::string Translator::text(const Query& q) {
 }
 
 // Aliases, ORDER BY and set operators must see the values as they are, so an outer query converts them.
-std::string Translator::converted(const Query& q, const Convert& convert) {
+std::string Translator::converted(Query q, const Convert& convert) {
   const auto passes_through = [&](const Select& s) {
     const bool alias = std::ranges::any_of(s.items, [](const Item& i) { return i.named && i.value.type.exact(); });
     const bool compared = &s != &q.parts.front() && s.before != ", " && s.before.find("UNION ALL") == std::string::npos;
@@ -292,6 +310,15 @@ std::string Translator::converted(const Query& q, const Convert& convert) {
   if (std::ranges::all_of(q.parts, passes_through)) return text(q, convert);
   std::string names, items;
   for (std::size_t i = 0; i < q.columns.size(); i++) {
+    std::vector<const Value*> values;
+    for (const Select& s : q.parts) {
+      if (i < s.items.size()) values.push_back(&s.items[i].value);
+    }
+    const auto is_long = [&](const Value* v) {
+      return v->form == Form::number && v->literal.size() > 15 && convert(*v, i) != v->sql;
+    };
+    if (!q.columns[i].type.exact() && q.parts.size() > 1 && all_numbers(values) && std::ranges::any_of(values, is_long))
+      q.columns[i].type = {Kind::decimal};  // a DOUBLE would lose digits
     Value column{"c" + std::to_string(i), q.columns[i].type, Value::Form::column};
     names += (i ? ", " : "") + column.sql;
     if (q.parts.size() == 1 && q.parts[0].items[i].value.form == Value::Form::number)

@@ -86,3 +86,15 @@ refused() { # WORDS STATEMENT
   ndb-sql -e "CREATE TABLE y AS SELECT id, day + '00:00:00.5' AS at, coalesce(b, x'00') AS b FROM e"
   [ "$(value "SELECT at FROM y WHERE b = x'41'")" = '2024-01-01 00:00:00.5' ]
 }
+
+@test "values keep their digits and their kind on the way into a table; aliases hide columns only as whole terms" {
+  ndb-sql -e "CREATE TABLE g (id INT PRIMARY KEY, d DECIMAL(30,2), s VARCHAR(30), day DATE, f FLOAT, r DOUBLE);
+    INSERT INTO g (id, d) SELECT 1, 12345678901234567.89 UNION SELECT 2, 1; UPDATE g SET (s) = (d), f = 0.5, r = 0.1234567890123"
+  [ "$(value 'SELECT s FROM g ORDER BY id')" = '12345678901234567.89 1.00' ]
+  ndb-sql -e "CREATE TEMP VIEW v AS SELECT id, id AS n, f, id AS big FROM g UNION ALL SELECT id + 2, '007', r, 1 << 40 FROM g;
+    CREATE TABLE g2 AS SELECT * FROM v"
+  [ "$(value 'SELECT * FROM g2 WHERE id = 3')" = $'3\t007\t0.1234567890123\t1099511627776' ]
+  ndb-sql -e "UPDATE g SET day = iif(id = 1, '2024-02-01', '2024-01-31'), s = iif(id = 1, 'B', 'a')"
+  [ "$(value "SELECT strftime('%d', day) AS day FROM g ORDER BY CAST(day AS DATETIME)")" = '31 01' ]
+  [ "$(value 'SELECT s AS d FROM g WHERE day IS NOT NULL ORDER BY d COLLATE NOCASE')" = 'a B' ]
+}

@@ -97,3 +97,31 @@ compare() { python3 "$BATS_TEST_DIRNAME/restored.py" "$DIR/backups/changed/expec
   run ndb-restore
   [ "$status" -eq 2 ]
 }
+
+@test "a definition that exceeds the limits is restored into a table that fits" {
+  python3 - "$DIR/long" <<'PY'
+import os, struct, sys
+def words(*numbers): return b"".join(struct.pack(">I", n) for n in numbers)
+def head(kind): return b"NDBBCKUP" + words(0, 1, 10, kind, 1, 0, 0) + struct.pack("<I", 0x12345678) + words(0, 0)
+def text(key, s): return words(1 << 16 | key, len(s) + 1) + s.encode() + bytes(4 - len(s) % 4)
+def table(kind, name, number, columns, owner=""):
+    b = words(kind) + text(1, name) + words(2, number, 128, 1) + (text(19, owner) if owner else b"")
+    for name, type, key, length, charset, prefix, unit in columns:
+        b += text(1000, name) + words(1003, unit, 1005, length + prefix, 1006, key, 1008, 0, 1013, type,
+                                      1014, charset << 16, 1016, length, 1019, prefix, 1999, 0)
+    return words(5, len(b) // 4 + 4) + b + words(999, 0)
+columns = [("id", 7, 1, 1, 0, 0, 5), ("url", 23, 0, 400, 8, 2, 3)]  # 400 bytes of latin1 may take 1,200 in UTF-8
+row = struct.pack("<III", 0xfff3 << 16 | 4, 3, 1) + b"\2\0ab"
+files = {"1.1.ctl": head(1) + table(2, "db/def/pages", 10, columns) +
+                    table(3, "sys/def/10/url$unique", 11, columns[1:], "db/def/pages") + words(6, 4, 1, 2),
+         "1-0.1.Data": head(3) + words(2, 5, 10, 0, 0, len(row) // 4) + row + words(0, 3, 6, 10, 0, 1, 0),
+         "1.1.log": head(2) + words(0)}
+os.mkdir(sys.argv[1])
+for name, content in files.items(): open(f"{sys.argv[1]}/BACKUP-{name}", "wb").write(content)
+PY
+  run ndb-restore "$DIR/long"
+  [[ $status -eq 1 && $output == *'create a table that fits'* ]]
+  ndb-sql -e 'CREATE TABLE pages (id INT PRIMARY KEY, url VARCHAR(400) NOT NULL UNIQUE)'
+  ndb-restore "$DIR/long"
+  [ "$(ndb-sql --format=tsv -e 'SELECT url FROM pages' | tail -n 1)" = ab ]
+}

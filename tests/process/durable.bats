@@ -126,3 +126,29 @@ start_again() {
   echo "$output"
   [[ "${lines[1]}" =~ ^5000 ]]
 }
+
+@test "a shutdown waits until a silent node is declared dead, and loses nothing" {
+  DEFAULTS=HeartbeatIntervalDbDb=1500 start_cluster 1 2
+  ndb-sql --durable -e 'INSERT INTO t VALUES (1, 1, NULL)'
+  ndb-sql -e 'INSERT INTO t VALUES (2, 2, NULL)'
+  freeze "$(cat "$DIR/node2.started")"
+  ndb-mgm shutdown
+  kill_all node2
+  until_true gone "$(cat "$DIR/node1.started")"
+  start_again 1 2
+  [ "$(ndb-sql --format=tsv -e 'SELECT count(*) FROM t' | tail -n 1)" = 2 ]
+}
+
+@test "a node that was enabled starts again with the cluster, although the log needs its vote to say so" {
+  EXTRA=$(printf '[ndbd]\nNodeId=%s\nHostName=127.0.0.1\nNodeGroup=65536\nDisabled=1\n' 3 4) start_cluster 1 2
+  for id in 3 4; do
+    ndb-mgm enable "$id"
+    start_node "$id" --initial --datadir="$DIR"
+  done
+  until_voters 5
+  kill_all mgmd node1 node2 node3 node4
+  mgmd_again
+  for id in 3 4; do start_node "$id" --datadir="$DIR"; done
+  has_leader() { ndb-mgm show --format=json | jq -e '.leader > 0'; }
+  until_true has_leader
+}

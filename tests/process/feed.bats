@@ -458,6 +458,11 @@ crash_target() {
   ndb-sql -e 'ALTER TABLE cur RENAME TO x; ALTER TABLE prev RENAME TO cur; ALTER TABLE x RENAME TO prev; INSERT INTO cur VALUES (6)'
   ndb-changes | ndb-apply -c "$TARGET"
   equal cur prev
+  ndb-sql -e 'DROP TABLE prev; ALTER TABLE cur RENAME TO prev; INSERT INTO prev VALUES (7); ALTER TABLE prev MODIFY id BIGINT'
+  for _ in 1 2; do
+    ndb-changes | ndb-apply -c "$TARGET"
+    equal prev
+  done
 }
 
 @test "a table that the source's own ndb-apply has set aside stays until it is dropped" {
@@ -473,4 +478,15 @@ crash_target() {
   until_true tables 1 ndb_retired
   ndb-sql -e 'DROP TABLE ndb_replaced_2'
   until_true tables 0 'ndb_re|kept'
+  end_ours KILL "$DIR/there.started"
+  ndb-sql -e 'CREATE TABLE ndb_replaced_3 (id INT PRIMARY KEY); INSERT INTO ndb_replaced_3 VALUES (1)'
+  copy --conflicts=last-epoch-wins # the other direction would bring it back, under a longer name each time
+  tables 0 ndb_re
+}
+
+@test "the epoch line before a rebuild has the time of its rows; a row may look like a tool's result" {
+  ndb-sql -e 'CREATE TABLE j (format_version INT PRIMARY KEY, error INT); INSERT INTO j VALUES (1, 2); ALTER TABLE j MODIFY error BIGINT'
+  ndb-changes | jq -e -s 'map(select(.operation == "epoch")) | all(.time_ms > 0) and (map(.durable) | . == sort)'
+  copy
+  equal j
 }
