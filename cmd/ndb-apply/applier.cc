@@ -16,7 +16,7 @@ constexpr std::size_t kRequestRows = 1024;
 constexpr Time kPatience = 600 * kSecond;  // with temporary errors
 }  // namespace
 
-// The source may follow a cluster, too. What it has set aside may yet get another name, so it stays until it is dropped.
+// The source may follow a cluster, too. What it has set aside may yet be renamed, so it stays until it is dropped.
 Failure Applier::take(const Line& line) {
   if (!line.table.starts_with(kReplaced) && !line.table.starts_with(kRetired)) return take_line(line);
   if (resolves_conflicts_) return {};  // it follows no renames, and the other direction would bring the table back

@@ -265,6 +265,7 @@ Result<bool> await_state(Tool& tool, const std::vector<NodeId>& nodes, const std
                             (n->stopping || !n->connected || (!last->stock && n->phase < kServes));
       const bool there =
           n != nullptr && (n->state == state || (state == "down" && n->state == "free") ||
+                           (state == "in_sync" && n->type == "mgm" && n->connected && !n->stopping) ||
                            (state == "gone" && !n->connected && (n->state == "down" || last->leader == 0)));
       if (!there || fleeting) missing.push_back(id);
     }

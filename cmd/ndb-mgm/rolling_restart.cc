@@ -217,12 +217,13 @@ class RollingRestart final : public Command {
 
   // Another operator may have changed the configuration meanwhile, or have taken the change back.
   bool still_pending(Tool& tool, Step* step) const {
-    const auto now = read_status(tool, kPatience);
+    const auto now = read_fresh_status(tool);
     if (!now || now->generation == wanted_generation_) return true;
     const auto pending = pending_restarts(tool, *now);
     if (!pending) return true;
     const auto restart = pending->find(step->node);
     if (restart != pending->end() && step->initial) step->initial = initial_ || restart->second.initial;
+    if (restart == pending->end()) tool.note(fmt::format("node {} no longer has to restart", step->node));
     return restart != pending->end();
   }
 

@@ -59,13 +59,13 @@ void prefer_own_cluster(NodeId id, const Options& o, Settings* settings) {
   if (own && own->cluster != settings->cluster && own->replicas == settings->replicas) *settings = *own;
 }
 
-// How far the metadata in this directory reaches; 0 = it has none of this cluster. Files that are in use or damaged
-// count as the newest, so that the checks of a start meet them.
+// How far the metadata in this directory reaches; 0 = it has none of this cluster. Files that are in use count as the
+// newest, damaged ones as the oldest: the checks of a start are to meet them.
 Version version_in(const std::string& directory, NodeId id, std::uint64_t cluster) {
   const std::string files = file_system_of(directory, id), metadata = files + "/" + os::kMetaFileName;
   if (!os::exists(metadata)) return os::exists(files + "/w0") ? 1 : 0;
   const auto state = os::read_log_file(metadata);
-  if (!state) return UINT64_MAX;
+  if (!state) return state.error() == Error::in_use ? UINT64_MAX : 1;
   const log::Stored stored = log::look_at(*state);
   return stored.cluster == cluster ? stored.last_index : 0;
 }
@@ -87,6 +87,11 @@ Result<Settings> fetch_settings(const cli::ConnectString& servers, NodeId id, co
     auto reply = m.ask("ndb get config", {{"generation", "0"}, {"effective", "0"}, {"node", std::to_string(id)}});
     if (reply.ok() && !reply->bulk.empty()) {
       auto s = settings_for(id, reply->bulk, reply->value("disabled"));
+      if (s.error() == Error::bad_node_state && !reply->value("no_leader").empty()) {
+        // This server may have missed that it was enabled, and the log may need its vote.
+        const auto enabled = settings_for(id, reply->bulk, "none");
+        if (enabled && settings_in_files(o.data_dir.empty() ? enabled->file_system_path : o.data_dir, id)) s = enabled;
+      }
       if (!s.ok()) return s;
       s->cluster = std::strtoull(reply->value("cluster_id").c_str(), nullptr, 10);
       s->generation = std::strtoull(reply->value("generation").c_str(), nullptr, 10);

@@ -85,7 +85,8 @@ constexpr Rule kRules[] = {
      "tools, and use another "
      "management server meanwhile"},
     {Kind::ndb_mgmd, "DataDir", Severity::warning,
-     "DataDir of management {} changes from $1 to $2: it applies when you restart that server"},
+     "DataDir of management {} changes from $1 to $2: its metadata does not move; unless it has --configdir, stop it, "
+     "move its directory ndb_<id>_mgm there, and start it"},
     {Kind::ndb_mgmd, "PortNumber", Severity::warning,
      "PortNumber of management {} changes from $1 to $2: change the connect strings of all nodes "
      "and tools, and use "

@@ -144,11 +144,19 @@ void BatchBuilder::announce(Followed& f, Epoch epoch, Batch* batch) {
     retired_.push_back(
         std::exchange(f.table, std::make_shared<Table>(Table{f.table->definition, f.table->shape, shadowed})));
   f.known_as = t.name;
+  if (f.rebuilt && t.former && tables_.contains(t.former->id)) repeat_recalled(tables_.at(t.former->id), epoch, batch);
   if (const auto first = with_defaults_of(std::exchange(f.rebuilt, nullptr), t)) {
     retired_.push_back(std::make_shared<Table>(Table{first, *store::RowShape::make(*first), shadowed}));
     batch->changes.push_back({.operation = Operation::define, .table = retired_.back().get(), .epoch = epoch});
   }
   batch->changes.push_back({.operation = Operation::define, .table = f.table.get(), .epoch = epoch});
+}
+
+// A former version is announced at once, perhaps before it was created. A restore that begins in between meets it here:
+// before its first change, or else before the rebuild.
+void BatchBuilder::repeat_recalled(Followed& f, Epoch epoch, Batch* batch) {
+  if (!std::exchange(f.recalled, false)) return;
+  batch->changes.push_back({.operation = Operation::define, .repeated = true, .table = f.table.get(), .epoch = epoch});
 }
 
 // The epochs to come may have changes of versions that the catalog has dropped.
@@ -165,7 +173,9 @@ Failure BatchBuilder::recall_former(Batch* batch) {
         former->name = name;
         remember(former);
       }
-      announce(tables_.at(t->former->id), batch->after + 1, batch);
+      Followed& recalled = tables_.at(t->former->id);
+      recalled.recalled = recalled.recalled || (!recalled.announced && t->former->since == 0);
+      announce(recalled, batch->after + 1, batch);
     }
     for (auto t = tables_.at(id).table->definition; t->former; t = t->former) {
       if (tables_.contains(t->former->id)) tables_.at(t->former->id).replaced = true;
@@ -221,6 +231,7 @@ Failure BatchBuilder::build(Bytes entries, Batch* batch) {
     Followed& f = tables_.at(+l.entry.table);
     if (l.entry.epoch <= f.table->definition->since) continue;  // a copy made by its rebuild
     if (!f.announced) announce(f, l.entry.epoch, batch);
+    repeat_recalled(f, l.entry.epoch, batch);
     Change c{.applied = applied.contains(l.entry.txn()),
              .table = f.table.get(),
              .epoch = l.entry.epoch,

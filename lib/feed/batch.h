@@ -74,6 +74,7 @@ class BatchBuilder {
     meta::Tables::Pointer rebuilt;  // as it was first seen after its rebuild, until that is announced
     bool announced = false;
     bool replaced = false;
+    bool recalled = false;  // announced as a former version, and not repeated yet
   };
   struct SchemaChange {
     Epoch seen;
@@ -84,6 +85,7 @@ class BatchBuilder {
   bool survives(TableId id) const;
   void announce(Followed& f, Epoch epoch, Batch* batch);
   void schema_changes(Epoch upto, Batch* batch);
+  void repeat_recalled(Followed& f, Epoch epoch, Batch* batch);
   Failure recall_former(Batch* batch);
   void rebuilds_before(Epoch epoch, Batch* batch);
 

@@ -77,10 +77,15 @@ std::string running_at(const Context& context, std::int64_t node) {
   return std::string(without_port(context.peers.address_of(link)));
 }
 
+// Until a leader is elected, the server sees only its last snapshot; the entries behind it are stored, though.
+const meta::Catalog& newest_catalog(const Context& context) {
+  const bool stored = context.stored_catalog && context.stored_catalog->version > context.seen->version;
+  return stored ? *context.stored_catalog : *context.seen;
+}
+
 // Where a node had its files when it ran last, if the configuration has changed since.
 void add_last_path(const Context& context, NodeId id, std::uint64_t generation, Reply* reply) {
-  const bool stored = context.stored_catalog && context.stored_catalog->version > context.seen->version;
-  const meta::Catalog& c = stored ? *context.stored_catalog : *context.seen;
+  const meta::Catalog& c = newest_catalog(context);
   const meta::Generation* last = c.node(id) == nullptr ? nullptr : c.generation_of(c.node(id)->generation);
   if (last == nullptr || last->image == nullptr || last->number >= generation) return;
   const config::Config config = config::from_image(*last->image).config;
@@ -295,11 +300,9 @@ void ndb_get_config(Context& context, Session& s, const Request& r) {
   Reply reply(reply_header(r));
   reply.ok().key("generation", g->number).key("when_s", g->when_s).key("who", g->who).key("source", g->source);
   reply.key("message", g->message).key("name", g->image->name);
-  if (!context.core.caught_up() && context.stored_config.number != 0 && r.number("node") != 0) {
-    reply.key("disabled", "none");  // it may have been enabled since, and the log may need its vote to say so
-  } else if (context.seen->generation != 0) {  // `ndb enable node` does not write it into the text
+  if (const meta::Catalog& c = newest_catalog(context); c.generation != 0) {  // `ndb enable node` leaves the text alone
     std::string disabled;
-    for (const auto& [id, n] : context.seen->nodes) {
+    for (const auto& [id, n] : c.nodes) {
       if (n.disabled) disabled += fmt::format("{}{}", disabled.empty() ? "" : " ", id);
     }
     reply.key("disabled", disabled.empty() ? "none" : disabled);

@@ -252,7 +252,8 @@ void die(Context& context, const std::string& why) {
 // --- NDB's requests
 
 void start_node(Context& context, Session& s, const Request& r) {
-  Order order{.kind = wire::OrderKind::start, .nodes = {static_cast<NodeId>(r.number("node"))}};
+  Order order{.kind = wire::OrderKind::start,
+              .nodes = {static_cast<NodeId>(std::clamp<std::int64_t>(r.number("node"), 0, UINT16_MAX))}};
   context.answer(s, Reply("start reply").failed(give_order(context, &order)).done());
 }
 

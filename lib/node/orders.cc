@@ -56,8 +56,6 @@ void Node::begin_stop(int status, bool forced) {
   stop_ = Stop::draining;
   stop_epochs_left_ = !in_sync() || options_.disks.empty() ? 0 : forced ? 2 : 1;
   stop_deadline_ = context_.now + 4 * kSecond;
-  if (forced && stop_epochs_left_ > 0 && member_.leader_raft_id() != 0)
-    stop_deadline_ += context_.catalog->longest_silence();
   log(env::Severity::info, "stopping");
   stop_mark_ = workers_.tell_all({.kind = Directive::Kind::no_new, .a = 1});
 }
@@ -89,7 +87,8 @@ bool Node::drained() {
 // log, so that its fragments have new primaries before its ports close.
 void Node::continue_stop() {
   if (stop_ == Stop::draining) {
-    if (!drained() && context_.now < stop_deadline_) return;
+    const bool hopeful = stop_forced_ && in_sync() && !lease_returned_ && member_.leader_raft_id() != 0;
+    if (!drained() && context_.now < stop_deadline_ + (hopeful ? context_.catalog->longest_silence() : 0)) return;
     if (stop_forced_ && !lease_returned_ && in_sync() && !drained())
       log(env::Severity::warning, "stopping although the last commits may not be durable");
     if (start_ != StartStage::joined || member_.leader_raft_id() == 0) {

@@ -49,13 +49,17 @@ class Measure {
     if (const std::size_t point = c.bytes.find('.'); type_.exact() && point != Bytes::npos)
       type_.digits = std::max(type_.digits, static_cast<int>(c.bytes.size() - point - 1));
     large_ = large_ || (c.kind == Cell::Kind::integer && (c.integer > kWholeDoubles || c.integer < -kWholeDoubles));
+    long_real_ =
+        long_real_ || (c.kind == Cell::Kind::real && std::strtod(std::string(c.bytes).c_str(), nullptr) != c.real);
     kinds_.insert(c.kind);
     if (declared_ && !fits(c)) declared_.reset();
   }
 
+  bool rounds(const std::string& type) const { return long_real_ && (type == "TEXT" || type == "BLOB"); }
+
   std::string name(const std::string& declared) const {
-    if (type_.exact()) return type_name(type_);
     if (declared_) return declared;
+    if (type_.exact()) return type_name(type_);
     if (kinds_.contains(Cell::Kind::blob)) return "BLOB";
     const bool real = kinds_.contains(Cell::Kind::real);
     if (kinds_.contains(Cell::Kind::text) || type_.kind == Kind::text || (real && large_)) return "TEXT";
@@ -67,7 +71,9 @@ class Measure {
     using meta::Type;
     const Type t = declared_->type;
     const bool short_enough = is_long(t) || c.bytes.size() <= declared_->length;
-    if (t == Type::float32) return false;
+    if (t == Type::float32)
+      return c.kind == Cell::Kind::real &&
+             std::strtod(fmt::format("{}", static_cast<float>(c.real)).c_str(), nullptr) == c.real;
     if (t == Type::float64) return c.kind == Cell::Kind::real || (c.kind == Cell::Kind::integer && !large_);
     if (t == Type::binary) return c.kind == Cell::Kind::blob && c.bytes.size() == declared_->length;
     if (is_binary(t)) return c.kind == Cell::Kind::blob && short_enough;
@@ -75,32 +81,41 @@ class Measure {
       return c.kind == Cell::Kind::text && short_enough && (t != Type::character || !c.bytes.ends_with(' '));
     store::Value v;
     std::string scratch;
-    return c.kind == Cell::Kind::integer && store::value_from_text(*declared_, c.bytes, &v, &scratch) == Error::ok;
+    const bool of_its_kind = type_.exact() ? type_.digits <= declared_->scale : c.kind == Cell::Kind::integer;
+    return of_its_kind && store::value_from_text(*declared_, c.bytes, &v, &scratch) == Error::ok;
   }
 
   ValueType type_;
   std::optional<meta::Column> declared_;  // while all values fit it
   std::set<Cell::Kind> kinds_;
-  bool large_ = false;  // an integer that a DOUBLE would round
+  bool large_ = false;      // an integer that a DOUBLE would round
+  bool long_real_ = false;  // a DOUBLE that its text rounds
 };
 
 // SQLite declares the types of one branch of a UNION, a temporary table holds any value whatever its declared type,
 // and a calculation may give more digits than its type has.
-void choose_types(Session::State& s, Statement& query, bool united, std::vector<Column>& columns) {
+Failure choose_types(Session::State& s, Statement& query, bool united, std::vector<Column>& columns) {
   std::map<std::size_t, Measure> measured;
   for (std::size_t i = 0; i < columns.size(); i++) {
     meta::Column c;
     const ValueType type = query.type(i);
     const bool declared = !columns[i].type.empty() && !parse_type(columns[i].type, &c);
     const bool alike = declared && (type.exact() ? type == type_of(c) : !type_of(c).exact());
-    if (alike && !s.is_temporary(columns[i].table) && (!united || type.exact())) continue;
-    measured.try_emplace(i, type, alike && !type.exact() ? std::optional(c) : std::nullopt);
+    if (alike && !s.is_temporary(columns[i].table) && !united) continue;
+    measured.try_emplace(i, type, alike ? std::optional(c) : std::nullopt);
   }
-  while (!measured.empty() && query.step() == SQLITE_ROW) {
+  int step = SQLITE_DONE;
+  s.failure = {};
+  while (!measured.empty() && (step = query.step()) == SQLITE_ROW) {
     const auto& cells = query.row();
     for (auto& [i, measure] : measured) measure.see(cells[i]);
   }
-  for (const auto& [i, measure] : measured) columns[i].type = measure.name(columns[i].type);
+  for (const auto& [i, measure] : measured) {
+    columns[i].type = measure.name(columns[i].type);
+    if (measure.rounds(columns[i].type))
+      return {Error::bad_definition, "no type holds all values of column '" + columns[i].name + "': write CAST"};
+  }
+  return step == SQLITE_DONE || s.failure ? s.failure : Failure{Error::bad_definition, sqlite3_errmsg(s.db)};
 }
 
 // The columns of the result that are the whole key of a table, or the first one.
@@ -162,7 +177,7 @@ Result<std::string> definition_for(Session::State& s, const CreateAs& create) {
     return Failure{Error::bad_definition, "CREATE TABLE .. AS needs a query that only reads"};
   auto columns = columns_of(s.db, create.query);
   const auto may_unite = [&](const std::string& w) { return w == "UNION" || s.views.contains(lowered(unquoted(w))); };
-  choose_types(s, query, std::ranges::any_of(words(create.query), may_unite), columns);
+  if (Failure f = choose_types(s, query, std::ranges::any_of(words(create.query), may_unite), columns)) return f;
   std::string constraint = create.definitions;
   if (!constraints) {
     for (const std::size_t k : key_of(*s.cluster->catalog(), columns)) {

@@ -24,7 +24,7 @@ enum class Kind : std::uint8_t {
 struct ValueType {
   Kind kind = Kind::any;
   int digits = 0;      // exact: the least number of digits printed after the point
-  bool mixed = false;  // text that stands for exact numbers, too: as a text it would sort wrongly
+  bool mixed = false;  // text that stands for numbers or durations, too: it would sort and add wrongly
   bool exact() const { return kind >= Kind::whole; }
   bool number() const { return kind == Kind::whole || kind == Kind::decimal; }
   bool calendar() const { return kind == Kind::date || kind == Kind::datetime; }

@@ -74,6 +74,12 @@ std::string Translator::alias() {
   return name();
 }
 
+void Translator::jump(std::size_t end, std::size_t to) {
+  if (at_ < end && !at_end() && !at(";"))
+    refuse("'" + std::string(tokens_[at_].text) + "' is not supported here with columns of exact types");
+  if (!failure_) at_ = to;
+}
+
 // Statements
 
 void Translator::statement(std::string* out) {
@@ -167,14 +173,14 @@ void Translator::update(std::string* out) {
   expect("SET");
   *out += " SET";
   const std::size_t set = at_;
-  at_ = find_from();
+  const std::size_t end = at_ = find_from();
   std::string behind;
   if (take("FROM", &behind)) from(&scope, &behind);
   insert_conditions(scope, &behind);
   const std::size_t after = at_;
   at_ = set;
   assignments(scope, out);
-  at_ = after;
+  jump(end, after);
   *out += behind;
   clauses(scope, out);
   returning(scope, out);
@@ -231,7 +237,7 @@ void Translator::remove(std::string* out) {
 void Translator::returning(const Scope& scope, std::string* out) {
   if (take("ORDER", out)) {
     take("BY", out);
-    sorted(scope, out);
+    sorted(scope, Terms::window_order, out);
   }
   limits(scope, out);
   if (!take("RETURNING", out)) return;

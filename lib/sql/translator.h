@@ -43,9 +43,11 @@ struct Query {
 };
 
 inline constexpr const char* kNoExactRange =
-    "RANGE with a distance does not take exact types: write ROWS, or order by CAST(.. AS REAL)";
+    "RANGE with a distance does not take exact types: write ROWS, or order by CAST(.. AS REAL), unixepoch(..) or "
+    "time_to_sec(..)";
 inline constexpr const char* kMixed =
-    "a choice between an exact number and a text is a text: write CAST(.. AS TEXT), or use the number itself";
+    "a choice between an exact value and one of another type is a text: write CAST(.. AS TEXT), or use the value "
+    "itself";
 // The words that end a SELECT's list, or its FROM.
 inline constexpr std::string_view kClauses[] = {"FROM",  "WHERE",     "GROUP",  "HAVING", "WINDOW",   "ORDER",
                                                 "LIMIT", "INTERSECT", "EXCEPT", "UNION",  "RETURNING"};
@@ -89,6 +91,7 @@ class Translator {
   std::string alias();  // behind a table or a column, or nothing
   bool at_end() const { return at_ >= tokens_.size(); }
   void refuse(std::string why);
+  void jump(std::size_t end, std::size_t to);  // from the end of a list that was read out of turn
 
   // Statements
   void statement(std::string* out);
@@ -117,7 +120,9 @@ class Translator {
   void merge(Scope* scope, bool natural, std::string* out);
   void clauses(const Scope& scope, std::string* out, const std::vector<Item>* list = nullptr);
   bool window(const Scope& scope, std::string* out);
-  bool sorted(const Scope& scope, std::string* out);  // terms behind ORDER BY, GROUP BY
+  enum class Terms : std::uint8_t { groups, window_order, query_order };
+  bool sorted(const Scope& scope, Terms terms, std::string* out);  // behind ORDER BY, GROUP BY, PARTITION BY
+  bool at_alias(const Scope& scope) const;
   void limits(const Scope& scope, std::string* out);
   void name_columns(Query* q);
   std::string text(const Query& q, const Convert& convert);

@@ -27,15 +27,28 @@ bool same_family(ValueType a, ValueType b) {
 
 bool literal(const Value& v) { return v.form == Form::number || v.form == Form::string; }
 
+// A number is no TIME, except that both have a zero.
+std::optional<Number> literal_as(Kind kind, const Value& v) {
+  return kind == Kind::time && v.form == Form::number && v.literal == "0" ? Number{} : exact_from_text(kind, v.literal);
+}
+
+// Zeros at the end count: they ask for a longer quotient.
+int written_digits(const std::string& literal) {
+  const std::size_t point = literal.find('.');
+  if (point == std::string::npos || literal.find_first_of("eE") != std::string::npos) return 0;
+  return static_cast<int>(std::min<std::size_t>(literal.find_last_of("0123456789.") - point, Number::kDigits));
+}
+
 // The type of a literal among values of type `t`, if it can be one of them.
 std::optional<ValueType> as_one_of(ValueType t, const Value& v) {
-  const auto n = exact_from_text(t.kind, v.literal);
+  const auto n = literal_as(t.kind, v);
   if (!n) return {};
-  if (t.number() && v.literal.find_first_of(".eE") != std::string::npos) return ValueType{Kind::decimal, n->digits()};
+  if (t.number() && v.literal.find_first_of(".eE") != std::string::npos)
+    return ValueType{Kind::decimal, std::max(n->digits(), written_digits(v.literal))};
   return ValueType{t.kind, t.number() ? 0 : t.digits};
 }
 
-bool holds_exact(const Value& v) { return v.type.exact() || std::ranges::any_of(v.row, holds_exact); }
+bool holds_exact(const Value& v) { return v.type.exact() || v.type.mixed || std::ranges::any_of(v.row, holds_exact); }
 
 ValueType joined(ValueType a, ValueType b) {  // of one family
   return {a.kind == b.kind ? a.kind : a.number() ? Kind::decimal : Kind::datetime, std::max(a.digits, b.digits)};
@@ -49,7 +62,9 @@ std::optional<Value> constant(const Value& left, const std::string& op, const Va
   const auto n = op == "*" ? Number::multiply(*a, *b) : Number::add(*a, op == "-" ? -*b : *b);
   if (!n) return {};
   const bool integers = left.type.kind == Kind::integer && right.type.kind == Kind::integer && n->to_int64();
-  const int digits = (left.literal + right.literal).find_first_of(".eE") == std::string::npos ? 0 : 1;
+  const int l = written_digits(left.literal), r = written_digits(right.literal);
+  const int least = (left.literal + right.literal).find_first_of(".eE") == std::string::npos ? 0 : 1;
+  const int digits = std::clamp(op == "*" ? l + r : std::max(l, r), least, Number::kDigits);
   return Value{
       left.sql + " " + op + " " + right.sql, {integers ? Kind::integer : Kind::any}, Form::number, n->text(digits)};
 }
@@ -78,8 +93,14 @@ ValueType Translator::compared(const std::vector<const Value*>& values) {
 }
 
 ValueType Translator::combined(const std::vector<const Value*>& values) {
-  const ValueType as_text{
-      Kind::text, 0, std::ranges::any_of(values, [](const Value* v) { return v->type.number() || v->type.mixed; })};
+  const auto is_quantity = [](const Value* v) {
+    return v->type.number() || v->type.kind == Kind::time || v->type.mixed;
+  };
+  const auto is_plain_number = [](const Value* v) { return v->form == Form::number || v->type.kind == Kind::integer; };
+  const bool mixed =
+      std::ranges::any_of(values, is_quantity) ||
+      (std::ranges::any_of(values, &ValueType::calendar, &Value::type) && std::ranges::any_of(values, is_plain_number));
+  const ValueType as_text{Kind::text, 0, mixed};
   ValueType t, plain_type{Kind::integer};
   for (const Value* v : values) {
     if (v->form == Form::null) continue;
@@ -130,7 +151,7 @@ std::string Translator::as(const Value& v, ValueType wanted) {
     refuse("a number cannot be used as a " + std::string(name_of(wanted.kind)));
   }
   if (!literal(v)) return "ndb_exact(" + v.sql + ", " + number_text(wanted.kind) + ")";
-  const auto n = exact_from_text(wanted.kind, v.literal);
+  const auto n = literal_as(wanted.kind, v);
   if (!n) {
     refuse("'" + v.literal + "' is no " + std::string(name_of(wanted.kind)));
     return v.sql;
@@ -182,6 +203,7 @@ Value Translator::compare(const Value& left, const std::string& op, const Value&
 Value Translator::calculate(const Value& left, const std::string& op, const Value& right) {
   const ValueType l = left.type, r = right.type;
   if (!l.exact() && !r.exact()) {
+    if (l.mixed || r.mixed) refuse(kMixed);
     if (auto folded = constant(left, op, right)) return *folded;
     const bool integers = l.kind == Kind::integer && r.kind == Kind::integer;
     return {left.sql + " " + op + " " + right.sql, {integers ? Kind::integer : Kind::any}};
@@ -239,6 +261,7 @@ Value Translator::calculate_time(const Value& left, const std::string& op, const
 Value Translator::sign(const Scope& scope) {
   const std::string op(tokens_[at_++].text);
   Value v = expression(scope, kSign);
+  if (op != "+" && v.type.mixed) refuse(kMixed);
   if (op == "+" && v.type.exact()) return {"+ " + v.sql, v.type};
   if (!v.type.exact()) {
     if (v.form != Form::number || op == "~") return {op + " " + v.sql, v.type};

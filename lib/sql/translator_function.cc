@@ -84,7 +84,7 @@ std::string Translator::over(const Scope& scope) {
 Value Translator::function(const Scope& scope, const std::string& written) {
   const std::string name = lowered(written);
   std::string distinct;
-  if (take("DISTINCT")) distinct = "DISTINCT ";
+  if (!take("ALL") && take("DISTINCT")) distinct = "DISTINCT ";
   const bool star = take("*");
   std::vector<Value> arguments;
   while (!at_end() && !at(")")) {
@@ -93,7 +93,8 @@ Value Translator::function(const Scope& scope, const std::string& written) {
   }
   expect(")");
   const std::string behind = over(scope);
-  if (among(name, {"min", "max"}) && std::ranges::any_of(arguments, &ValueType::mixed, &Value::type)) refuse(kMixed);
+  const bool text_will_do = takes_text(name) || (gives_its_arguments(name) && !among(name, {"min", "max", "nullif"}));
+  if (!text_will_do && std::ranges::any_of(arguments, &ValueType::mixed, &Value::type)) refuse(kMixed);
   const bool exact = std::any_of(arguments.begin(), arguments.end(), [](const Value& v) { return v.type.exact(); });
   if (exact && (gives_its_arguments(name) || calculates(name)))
     return exact_function(name, arguments, distinct, behind);

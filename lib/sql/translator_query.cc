@@ -106,7 +106,7 @@ Query Translator::query(const Scope* outer) {
   }
   if (take("ORDER", &q.behind)) {
     take("BY", &q.behind);
-    sorted(scope, &q.behind);
+    sorted(scope, Terms::query_order, &q.behind);
   }
   limits(scope, &q.behind);
   common_.resize(known);
@@ -141,13 +141,13 @@ void Translator::part(const Scope* outer, Query* q, Scope* scope) {
   s.before = "SELECT";
   if (!take("DISTINCT", &s.before)) take("ALL", &s.before);
   const std::size_t list = at_;
-  at_ = find_from();
+  const std::size_t end = at_ = find_from();
   if (take("FROM", &s.behind)) from(scope, &s.behind);
   const std::size_t behind = at_;
   at_ = list;
   items(*scope, &s);
   for (const Item& i : s.items) scope->aliases.push_back({i.name, i.value.type, false, {}, i.named});
-  at_ = failure_ ? at_ : behind;
+  jump(end, behind);
   insert_conditions(*scope, &s.behind, &s.items);
   clauses(*scope, &s.behind, &s.items);
   q->parts.push_back(std::move(s));
@@ -159,7 +159,7 @@ void Translator::clauses(const Scope& scope, std::string* out, const std::vector
   if (take("WHERE", out)) *out += " " + truth(expression(conditions));
   if (take("GROUP", out)) {
     take("BY", out);
-    sorted(scope, out);
+    sorted(scope, Terms::groups, out);
   }
   if (take("HAVING", out)) *out += " " + truth(expression(conditions));
   if (take("WINDOW", out)) {
@@ -171,28 +171,41 @@ void Translator::clauses(const Scope& scope, std::string* out, const std::vector
   }
 }
 
+// Whether the next term is nothing but an alias. In a query's ORDER BY, that hides a column of the same name.
+bool Translator::at_alias(const Scope& scope) const {
+  std::size_t open = 0;
+  while (at("(", open)) open++;
+  std::size_t behind = open + 1;
+  while (behind <= 2 * open && at(")", behind)) behind++;
+  if (at_ + behind > tokens_.size()) return false;
+  const bool ends =
+      at_ + behind == tokens_.size() || std::ranges::any_of(kBehindTerm, [&](auto w) { return at(w, behind); });
+  const std::string name = unquoted(std::string(tokens_[at_ + open].text));
+  return ends && tokens_[at_ + open].kind != Token::Kind::string &&
+         std::ranges::any_of(scope.aliases, [&](const Field& f) { return f.alias && same_name(f.name, name); });
+}
+
 // Whether one of them is exact.
-bool Translator::sorted(const Scope& scope, std::string* out) {
-  const bool orders = at_ >= 2 && same_name(tokens_[at_ - 2].text, "ORDER");
+bool Translator::sorted(const Scope& scope, Terms terms, std::string* out) {
   const Scope list{scope.outer, {}, scope.aliases};
   bool exact = false;
   do {
     const std::set<std::string> aliases = kept_aliases_;
-    const bool cast = at("CAST");
-    const auto is_next = [&](const Field& f) {
-      return f.alias && same_name(f.name, unquoted(std::string(tokens_[at_].text)));
-    };
-    // An alias that is a whole term hides a column.
-    const bool alias =
-        orders && !at_end() &&
-        (at_ + 1 == tokens_.size() || std::ranges::any_of(kBehindTerm, [&](auto w) { return at(w, 1); })) &&
-        std::ranges::any_of(scope.aliases, is_next);
-    Value v = expression(alias ? list : scope);
+    const bool cast = at("CAST"), of_query = terms == Terms::query_order;
+    Value v = expression(of_query && at_alias(scope) ? list : scope);
     if (cast &&
         std::ranges::count_if(tokens(v.sql), [](const Token& t) { return t.text != "(" && t.text != ")"; }) == 1)
       v.sql = "+ " + v.sql;  // only its column is left of it
-    const std::size_t place = v.form == Form::number ? std::strtoul(v.literal.c_str(), nullptr, 10) - 1 : SIZE_MAX;
-    if (orders && (place < scope.aliases.size() ? scope.aliases[place].type : v.type).mixed) refuse(kMixed);
+    const std::size_t place =
+        of_query && v.form == Form::number ? std::strtoul(v.literal.c_str(), nullptr, 10) - 1 : SIZE_MAX;
+    // The term of a compound may name a column as a later part does.
+    const bool unknown =
+        of_query && scope.sources.empty() && v.form != Form::number && find(list, {}, v.column) == nullptr;
+    const bool mixed =
+        place < scope.aliases.size()
+            ? scope.aliases[place].type.mixed
+            : v.type.mixed || (unknown && std::ranges::any_of(scope.aliases, &ValueType::mixed, &Field::type));
+    if (terms != Terms::groups && mixed) refuse(kMixed);
     if (!v.column.empty()) kept_aliases_ = aliases;  // a conversion changes neither groups nor orders
     exact = exact || v.type.exact();
     *out += " " + v.sql;
@@ -211,7 +224,7 @@ bool Translator::window(const Scope& scope, std::string* out) {
     if (take("PARTITION", out) || at("ORDER")) {
       const bool order = take("ORDER", out);
       take("BY", out);
-      exact = sorted(scope, out) && order;
+      exact = sorted(scope, order ? Terms::window_order : Terms::groups, out) && order;
       ordered = order;
       continue;
     }

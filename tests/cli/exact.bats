@@ -98,3 +98,11 @@ refused() { # WORDS STATEMENT
   [ "$(value "SELECT strftime('%d', day) AS day FROM g ORDER BY CAST(day AS DATETIME)")" = '31 01' ]
   [ "$(value 'SELECT s AS d FROM g WHERE day IS NOT NULL ORDER BY d COLLATE NOCASE')" = 'a B' ]
 }
+
+@test "zero is a TIME, zeros at the end ask for digits, and a UNION widens exact columns" {
+  ndb-sql -e "CREATE TABLE z (id INT PRIMARY KEY, h TIME, d DECIMAL(4,2), f DOUBLE); INSERT INTO z VALUES (1, '01:30:00', 3, 1.2345), (2, NULL, 3, 1000)"
+  [ "$(value 'SELECT sum(coalesce(h, 0)), sum(ALL d) FROM z')" = $'01:30:00\t6.00' ]
+  [ "$(value 'SELECT 1.0000 / d, (0.50 + 0.5) / d FROM z WHERE id = 1')" = $'0.33333333\t0.333333' ]
+  ndb-sql -e 'CREATE TABLE z2 AS SELECT id, d FROM z UNION ALL SELECT id + 2, f FROM z'
+  [ "$(value 'SELECT d FROM z2 WHERE id > 2 ORDER BY id')" = '1.2345 1000.0000' ]
+}

@@ -86,10 +86,11 @@ class Generator:
             a, b, op = self.literal(0), self.literal(0), r.choice("+-*")
             x, y = a.value({}), b.value({})
             v = x + y if op == "+" else x - y if op == "-" else x * y
-            return Expression(f"({a.sql} {op} {b.sql})", "decimal" if digits(v) else "integer", digits(v), lambda _: v)
+            shown = a.digits + b.digits if op == "*" else max(a.digits, b.digits)
+            return Expression(f"({a.sql} {op} {b.sql})", "decimal" if shown else "integer", shown, lambda _: v)
         text = r.choice([str(r.randint(0, 9)), str(r.randint(0, 10 ** 20)), f"{r.randint(0, 999)}.{r.randint(0, 99):02}",
                          f"{r.randint(0, 10 ** 18)}.{r.randint(0, 99999):05}"])
-        return Expression(text, "decimal" if "." in text else "integer", digits(D(text)), lambda _: D(text))
+        return Expression(text, "decimal" if "." in text else "integer", len(text.partition(".")[2]), lambda _: D(text))
 
     def column(self, *kinds):
         name = self.random.choice([n for n, c in COLUMNS.items() if c[1] in kinds])

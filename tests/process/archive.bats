@@ -272,6 +272,23 @@ END
   diff <(rows bank) <(rows emptied)
 }
 
+@test "a late archiver keeps tables that were created or truncated after a backup, and then rebuilt" {
+  ndb-mgm backup archive start --to="$TO" 3>&-
+  ndb-mgm backup archive stop --to="$TO"
+  ndb-sql --durable -e 'UPDATE t SET n = 0'
+  ndb-mgm backup start --wait --to="$TO"
+  ndb-sql -e 'CREATE TABLE a (id INT PRIMARY KEY, v INT, x TEXT); CREATE TABLE b (id INT PRIMARY KEY, v INT); TRUNCATE TABLE t' \
+    -e "INSERT INTO a VALUES (1, 1, hex(zeroblob(30000))); INSERT INTO t VALUES (1, 1, 'new')" \
+    -e 'ALTER TABLE a MODIFY v BIGINT; ALTER TABLE b MODIFY v BIGINT; ALTER TABLE t MODIFY n BIGINT NOT NULL' \
+    -e 'INSERT INTO a VALUES (2, 2, NULL); ALTER TABLE a MODIFY v DOUBLE; INSERT INTO b VALUES (2, 2)'
+  ndb-mgm backup archive start --to="$TO" 3>&-
+  ndb-mgm backup archive stop --to="$TO"
+  for table in a b t; do
+    ndb-restore "$TO" --to-epoch=latest --table=$table --rename=$table:${table}2
+    diff <(rows $table) <(rows ${table}2)
+  done
+}
+
 @test "initial restarts wait for the archive; after a gap, its status asks for a backup" {
   ndb-mgm backup archive start --to="$TO" 3>&-
   ndb-mgm backup start --wait --to="$TO"

@@ -120,6 +120,21 @@ start_copy() {
   wait $first
 }
 
+@test "pending restarts survive an unrelated change, and end when theirs is taken back" {
+  restart_beside() { # COMMAND..
+    ndb-mgm rolling-restart --pending --canary >"$DIR/$1$2.log" 2>&1 3>&- &
+    local first=$!
+    until_true grep -q 'is back in sync' "$DIR/$1$2.log"
+    "$@" >&2
+    wait $first && cat "$DIR/$1$2.log"
+  }
+  ndb-config set --stored TransactionDeadlockDetectionTimeout=3000
+  restart_beside ndb-config set LogLevelInfo=9 | grep 'restarted nodes 1, 2'
+  ndb-config set NoOfFragmentLogFiles=7 --accept-warnings
+  restart_beside ndb-config rollback 3 --accept-warnings | grep 'node 2 no longer has to restart'
+  ndb-mgm wait 10 --timeout=5
+}
+
 @test "a canary is watched, and nodes restart with --initial when told so" {
   seq 500 | sed 's/.*/&,&/' | ndb-import --table=t --quiet
   run ndb-mgm rolling-restart --nodes=2 --initial --timeout=60

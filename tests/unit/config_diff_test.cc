@@ -144,8 +144,7 @@ TEST_CASE("what NDB takes and somebody must want") {
   CHECK(starts(judged(base, with("HostName=m1", "HostName=m1\nPortNumber=1")),
                "warning: PortNumber of management node 49"));
   CHECK(judged(base, with_default("DataDir=/x\n")) ==
-        "warning: DataDir of nodes 1, 2, 3, 4 changes from '.' to '/x': the node will not find its "
-        "files there; restart it "
+        "warning: DataDir of nodes 1, 2, 3, 4 changes from '.' to '/x': its files do not move; restart it "
         "with --initial, or move them while it is down\n");
   CHECK(starts(judged(base, with_default("BackupDataDir=/x\n")), "warning: BackupDataDir of nodes 1, 2, 3, 4"));
   CHECK(starts(judged(base, with_default("FileSystemPath=/x\n")), "warning: BackupDataDir") == false);
