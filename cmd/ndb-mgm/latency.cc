@@ -52,7 +52,13 @@ LatencyProbe::LatencyProbe(const std::string& connectstring) : prng_(os::random_
   auto cluster = connect_cluster(connectstring, kConnectPatience, kSecond);
   if (!cluster) return;
   cluster_ = std::move(*cluster);
-  for (const auto& [id, t] : cluster_->catalog()->tables) {
+  choose_table();
+}
+
+void LatencyProbe::choose_table() {
+  table_ = {};
+  const auto catalog = cluster_->catalog();
+  for (const auto& [id, t] : catalog->tables) {
     key_bytes_ = key_bytes(*t);
     if (key_bytes_ == 0) continue;
     auto table = cluster_->known_table(t->name);
@@ -63,6 +69,10 @@ LatencyProbe::LatencyProbe(const std::string& connectstring) : prng_(os::random_
 }
 
 std::optional<Time> LatencyProbe::median() {
+  if (measures()) {  // its table may have been dropped, truncated or rebuilt
+    cluster_->refresh();
+    choose_table();
+  }
   std::vector<Time> took;
   std::string image;
   for (int i = 0; i < kSamples && measures(); ++i) {

@@ -20,6 +20,8 @@ class LatencyProbe {
   std::optional<Time> median();
 
  private:
+  void choose_table();
+
   std::shared_ptr<client::Cluster> cluster_;
   client::Table table_;
   std::size_t key_bytes_ = 0;

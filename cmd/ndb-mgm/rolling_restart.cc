@@ -312,7 +312,7 @@ class RollingRestart final : public Command {
     const Time deadline = timeout_s_ == 0 ? kNever : node_began + static_cast<Time>(timeout_s_) * kSecond;
     while (true) {
       const auto now = probe_->median();
-      if (now && *now <= latency_max_) return kExitDone;
+      if (!probe_->measures() || (now && *now <= latency_max_)) return kExitDone;
       if (os::monotonic_now() >= deadline) {
         *trouble = {Error::internal,
                     now ? fmt::format("a commit takes {} us, more than {} (before: {})", *now / kMicrosecond,

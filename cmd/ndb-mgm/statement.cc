@@ -182,6 +182,7 @@ Result<Statement> read_statement(std::string_view text) {
   }
   if (is(first, "EXIT") && followed_by({"SINGLE", "USER", "MODE"}))
     return Statement{Kind::words, {"single-user", "exit"}};
+  if (is(first, "EXIT") && w.size() > 1) return bad(w[1]);
   if (is(first, "PURGE")) return Statement{Kind::request, {"purge stale sessions"}};
   if (is(first, "HELP") || first == "?") return Statement{Kind::help, {}};
   for (const char* idle : {"QUIT", "EXIT", "BYE", "CONNECT", "PROMPT"}) {

@@ -18,6 +18,7 @@
 #include "mgmt/report.h"
 #include "mgmt/access.h"
 #include "mgmt/server.h"
+#include "os/credentials.h"
 #include "os/daemon.h"
 #include "os/fault.h"
 #include "os/file_key.h"
@@ -129,6 +130,7 @@ mgmt::ServerOptions server_options(const Options& o, const Plan& p, std::uint64_
   s.nowait = p.nowait;
   s.alone = !o.config_cache && !p.file_text.empty();
   s.join = o.join;
+  s.has_certificate = os::Credentials::of_process() != nullptr;
   s.gives_way = !o.initial && !o.join && o.config_cache && !o.config_file.empty();
   s.default_logic = o.default_logic;
   s.node_id_checks = o.node_id_checks;

@@ -246,8 +246,12 @@ Failure Process::listen() {
   o.log_thread = true;
   loop = std::make_unique<os::Loop>(machine, o);
   const bool everywhere = os::is_loopback_alias(settings.host) && !options.security.check_address({});
-  auto port = loop->listen(options.bind_address.empty() && !everywhere ? settings.host : options.bind_address,
-                           settings.port, false);
+  const std::string host = options.bind_address.empty() && !everywhere ? settings.host : options.bind_address;
+  auto port = loop->listen(host, settings.port, false);
+  if (!port.ok() && options.nostart && settings.port != 0) {  // a stopped cluster needs its vote to correct ServerPort
+    loop->log(env::Severity::warning, port.failure().sentence() + "; the system chooses a port instead");
+    port = loop->listen(host, 0, false);
+  }
   if (!port.ok()) return port.failure();
   n.port = *port;
   return {};

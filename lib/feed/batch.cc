@@ -155,7 +155,8 @@ void BatchBuilder::announce(Followed& f, Epoch epoch, Batch* batch) {
 // A former version is announced at once, perhaps before it was created. A restore that begins in between meets it here:
 // before its first change, or else before the rebuild.
 void BatchBuilder::repeat_recalled(Followed& f, Epoch epoch, Batch* batch) {
-  if (!std::exchange(f.recalled, false)) return;
+  if (f.repetition != Repetition::due) return;
+  f.repetition = Repetition::done;
   batch->changes.push_back({.operation = Operation::define, .repeated = true, .table = f.table.get(), .epoch = epoch});
 }
 
@@ -174,7 +175,7 @@ Failure BatchBuilder::recall_former(Batch* batch) {
         remember(former);
       }
       Followed& recalled = tables_.at(t->former->id);
-      recalled.recalled = recalled.recalled || (!recalled.announced && t->former->since == 0);
+      if (recalled.repetition == Repetition::none && t->former->since == 0) recalled.repetition = Repetition::due;
       announce(recalled, batch->after + 1, batch);
     }
     for (auto t = tables_.at(id).table->definition; t->former; t = t->former) {

@@ -68,13 +68,14 @@ class BatchBuilder {
   Failure build(Bytes entries, Batch* batch);
 
  private:
+  enum class Repetition : std::uint8_t { none, due, done };
   struct Followed {
     std::shared_ptr<const Table> table;
     std::string known_as;           // by its last announcement
     meta::Tables::Pointer rebuilt;  // as it was first seen after its rebuild, until that is announced
     bool announced = false;
     bool replaced = false;
-    bool recalled = false;  // announced as a former version, and not repeated yet
+    Repetition repetition = Repetition::none;  // of a former version
   };
   struct SchemaChange {
     Epoch seen;

@@ -175,6 +175,17 @@ void apply_config(Context& context, Session& s, const Request& r, NewConfig next
 std::vector<config::Problem> check_config_change(const Context& context, const config::Config& present,
                                                  const config::Config& next) {
   std::vector<config::Problem> problems = config::check_change(present, next, removable_nodes(context));
+  // The servers would refuse to start, and a stopped cluster could not take it back.
+  const auto requires_tls = [](const config::Config& c) {
+    return std::ranges::any_of(c.nodes, [&](const config::Node& n) {
+      return (n.kind == config::Kind::ndbd || n.kind == config::Kind::ndb_mgmd) &&
+             (config::effective(c, n, "RequireTls") == "1" || config::effective(c, n, "RequireCertificate") == "1");
+    });
+  };
+  if (!context.options.has_certificate && requires_tls(next) && !requires_tls(present)) {
+    problems.push_back({0, config::Severity::error,
+                        "RequireTls and RequireCertificate need certificates; restart the cluster with them first"});
+  }
   // Members close their links to a server that is removed, and the log may still need its vote.
   for (const auto& [id, n] : context.seen->nodes) {
     if (n.type != meta::NodeType::mgm || next.find(id) != nullptr || !connected(context, n)) continue;

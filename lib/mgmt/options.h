@@ -58,6 +58,7 @@ struct ServerOptions {
   bool alone = false;      // begin with the file at once, and never look for other management servers
   bool join = false;       // never begin a cluster, and accept the configuration of the one that calls
   bool gives_way = false;  // a cluster that no data node has joined is given up for the one of a data node that calls
+  bool has_certificate = false;
   bool default_logic = true;          // the first generation gets what its file leaves open: the cluster's name
   bool node_id_checks = true;         // a node id is given only to callers from its configured host
   std::string log_name = "MgmtSrvr";  // in the lines of the cluster log

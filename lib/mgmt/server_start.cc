@@ -155,6 +155,7 @@ void Server::check_current() {
 }
 
 std::string Server::not_confirmed() const {
+  if (stored_config_.number > 1) return "the stored configuration is not confirmed yet: the metadata log has no leader";
   std::string text = "the cluster has no committed configuration yet";
   std::string missing;
   if (file_) {

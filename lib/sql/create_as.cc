@@ -11,6 +11,8 @@ namespace ndb::sql {
 
 namespace {
 
+constexpr int kScaleMax = 30;  // of a DECIMAL
+
 struct Column {
   std::string name, type;
   std::string table, origin;  // the column of a table that it is
@@ -41,13 +43,14 @@ std::string type_name(ValueType t) {
 // Finds a type that holds all values of a column unchanged.
 class Measure {
  public:
-  Measure(ValueType type, std::optional<meta::Column> declared) : type_(type), declared_(std::move(declared)) {}
+  Measure(ValueType type, std::optional<meta::Column> declared)
+      : type_{type.kind, std::min(type.digits, kScaleMax)}, declared_(std::move(declared)) {}
 
   void see(const Cell& c) {
     constexpr std::int64_t kWholeDoubles = std::int64_t{1} << 53;
     if (c.kind == Cell::Kind::null) return;
     if (const std::size_t point = c.bytes.find('.'); type_.exact() && point != Bytes::npos)
-      type_.digits = std::max(type_.digits, static_cast<int>(c.bytes.size() - point - 1));
+      type_.digits = std::max(type_.digits, static_cast<int>(c.bytes.find_last_not_of('0') - point));
     large_ = large_ || (c.kind == Cell::Kind::integer && (c.integer > kWholeDoubles || c.integer < -kWholeDoubles));
     long_real_ =
         long_real_ || (c.kind == Cell::Kind::real && std::strtod(std::string(c.bytes).c_str(), nullptr) != c.real);
@@ -71,9 +74,7 @@ class Measure {
     using meta::Type;
     const Type t = declared_->type;
     const bool short_enough = is_long(t) || c.bytes.size() <= declared_->length;
-    if (t == Type::float32)
-      return c.kind == Cell::Kind::real &&
-             std::strtod(fmt::format("{}", static_cast<float>(c.real)).c_str(), nullptr) == c.real;
+    if (t == Type::float32) return c.kind == Cell::Kind::real && static_cast<float>(c.real) == c.real;
     if (t == Type::float64) return c.kind == Cell::Kind::real || (c.kind == Cell::Kind::integer && !large_);
     if (t == Type::binary) return c.kind == Cell::Kind::blob && c.bytes.size() == declared_->length;
     if (is_binary(t)) return c.kind == Cell::Kind::blob && short_enough;

@@ -88,7 +88,6 @@ void Translator::statement(std::string* out) {
   if (at("CREATE")) return create(out);
   const std::size_t begin = at_;
   if (at("WITH")) {
-    Scope none;
     const std::string before = with(nullptr);
     if (at("SELECT") || at("VALUES")) {
       at_ = begin;

@@ -81,7 +81,8 @@ ValueType Translator::compared(const std::vector<const Value*>& values) {
   };
   ValueType t;
   for (const Value* v : values) {
-    if (v->type.mixed && std::ranges::any_of(values, may_be_number)) refuse(kMixed);
+    const auto clashes = [&](const Value* other) { return other != v && (other->type.mixed || may_be_number(other)); };
+    if (v->type.mixed && std::ranges::any_of(values, clashes)) refuse(kMixed);
     if (!v->type.exact()) continue;
     if (t.exact() && !same_family(t, v->type)) {
       refuse("a " + std::string(name_of(t.kind)) + " cannot be compared with a " + std::string(name_of(v->type.kind)) +
@@ -96,11 +97,7 @@ ValueType Translator::combined(const std::vector<const Value*>& values) {
   const auto is_quantity = [](const Value* v) {
     return v->type.number() || v->type.kind == Kind::time || v->type.mixed;
   };
-  const auto is_plain_number = [](const Value* v) { return v->form == Form::number || v->type.kind == Kind::integer; };
-  const bool mixed =
-      std::ranges::any_of(values, is_quantity) ||
-      (std::ranges::any_of(values, &ValueType::calendar, &Value::type) && std::ranges::any_of(values, is_plain_number));
-  const ValueType as_text{Kind::text, 0, mixed};
+  const ValueType as_text{Kind::text, 0, std::ranges::any_of(values, is_quantity)};
   ValueType t, plain_type{Kind::integer};
   for (const Value* v : values) {
     if (v->form == Form::null) continue;
@@ -160,6 +157,7 @@ std::string Translator::as(const Value& v, ValueType wanted) {
 }
 
 std::string Translator::truth(const Value& v) {
+  if (v.type.mixed) refuse(kMixed);
   return v.type.exact() ? "(" + v.sql + " <> " + blob(Number{}) + ")" : v.sql;
 }
 

@@ -102,6 +102,7 @@ Value Translator::function(const Scope& scope, const std::string& written) {
   for (std::size_t i = 0; i < arguments.size(); i++) {
     const Value& v = arguments[i];
     const bool formatted = name == "printf" || name == "format";
+    if (v.type.mixed && formatted && i > 0 && !formats_as_text(arguments[0].literal, i)) refuse(kMixed);
     if (v.type.exact() && (!takes_text(name) || (formatted && i > 0 && !formats_as_text(arguments[0].literal, i)))) {
       refuse("'" + name + "' would round a " + std::string(name_of(v.type.kind)) + " to 15 digits: write " + name +
              "(CAST(.. AS REAL)) if that will do" + (formatted ? ", or %s with round(.., digits)" : ""));
@@ -138,7 +139,8 @@ Value Translator::exact_function(const std::string& name, std::vector<Value>& ar
     if (name == "round" && arguments.size() > 1) {
       const int digits = std::atoi(arguments[1].literal.c_str());
       return {"ndb_round(" + as(x, {Kind::decimal}) + ", " + plain(arguments[1]) + ")",
-              {Kind::decimal, std::max(digits, 0)}};
+              {t.kind == Kind::time ? t.kind : Kind::decimal,
+               std::clamp(digits, 0, t.kind == Kind::time ? 6 : Number::kDigits)}};
     }
     if (name == "round") return {"ndb_round(" + x.sql + ", 0)", {t.kind, 0}};
     if (name == "abs") return {"ndb_abs(" + x.sql + ")", t};

@@ -120,7 +120,8 @@ Value Translator::in_parentheses(const Scope& scope) {
     if (q.columns.size() < 2) return v;
     v.form = Form::row;
     for (const Field& f : q.columns) {
-      if (f.type.exact()) refuse("a query of several columns that is used as a list does not take exact types");
+      if (f.type.exact() || f.type.mixed)
+        refuse("a query of several columns that is used as a list does not take exact types");
     }
     v.type = {};
     return v;
@@ -186,22 +187,26 @@ Value Translator::cast(const Scope& scope) {
   meta::Column c;
   const bool known = !parse_type(declared, &c);
   const ValueType t = known ? type_of(c) : ValueType{};
+  const bool has_digits = declared.find('(') != std::string::npos;
+  const auto rounded = [&](const std::string& sql) {
+    return Value{fmt::format("ndb_round({}, {})", sql, t.digits), t};
+  };
   if (t.kind == Kind::time && v.type.calendar()) {
     const ValueType time{Kind::time, v.type.digits};
-    return {as({"substr(" + plain({v.sql, {Kind::datetime, v.type.digits}}) + ", 12)", {}}, time), time};
+    const std::string sql = as({"substr(" + plain({v.sql, {Kind::datetime, v.type.digits}}) + ", 12)", {}}, time);
+    return has_digits ? rounded(sql) : Value{sql, time};
   }
   if (t.exact() && v.type.exact() && (t.number() != v.type.number() || t.calendar() != v.type.calendar()))
     refuse(fmt::format("a {} cannot be cast to a {}", name_of(v.type.kind), name_of(t.kind)));
   if (t.number()) {
     const std::string number = as(v, t);
-    if (declared.find('(') == std::string::npos && t.kind == Kind::decimal)
-      return {number, {Kind::decimal, v.type.digits}};
-    return {fmt::format("ndb_round({}, {})", number, t.digits), t};
+    return !has_digits && t.kind == Kind::decimal ? Value{number, {Kind::decimal, v.type.digits}} : rounded(number);
   }
   if (t.kind == Kind::date) {
-    return {fmt::format("ndb_exact(date({}), {})", plain(v), static_cast<int>(t.kind)), t};
+    const ValueType moment{Kind::datetime};
+    return {as({"substr(" + plain({as(v, moment), moment}) + ", 1, 10)", {}}, t), t};
   }
-  if (t.exact()) return {as(v, t), t};
+  if (t.exact()) return has_digits ? rounded(as(v, t)) : Value{as(v, t), t};
   if (v.type.number() && t.kind == Kind::integer) return {"ndb_integer(" + v.sql + ")", t};
   if (v.type.number() && known && t.kind == Kind::any) return {"ndb_real(" + v.sql + ")", t};
   return {"CAST(" + plain(v) + " AS" + declared + ")", t};

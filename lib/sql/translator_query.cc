@@ -328,9 +328,10 @@ std::string Translator::converted(Query q, const Convert& convert) {
       if (i < s.items.size()) values.push_back(&s.items[i].value);
     }
     const auto is_long = [&](const Value* v) {
-      return v->form == Form::number && v->literal.size() > 15 && convert(*v, i) != v->sql;
+      const auto is_long_number = [](const Token& t) { return t.kind == Token::Kind::number && t.text.size() > 15; };
+      return std::ranges::any_of(tokens(v->sql), is_long_number) && convert(*v, i) != v->sql;
     };
-    if (!q.columns[i].type.exact() && q.parts.size() > 1 && all_numbers(values) && std::ranges::any_of(values, is_long))
+    if (!q.columns[i].type.exact() && all_numbers(values) && std::ranges::any_of(values, is_long))
       q.columns[i].type = {Kind::decimal};  // a DOUBLE would lose digits
     Value column{"c" + std::to_string(i), q.columns[i].type, Value::Form::column};
     names += (i ? ", " : "") + column.sql;

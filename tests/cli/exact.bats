@@ -106,3 +106,11 @@ refused() { # WORDS STATEMENT
   ndb-sql -e 'CREATE TABLE z2 AS SELECT id, d FROM z UNION ALL SELECT id + 2, f FROM z'
   [ "$(value 'SELECT d FROM z2 WHERE id > 2 ORDER BY id')" = '1.2345 1000.0000' ]
 }
+
+@test "a cast to a time has the digits that it names; an order costs no digits" {
+  [ "$(value "SELECT CAST('2024-1-5' AS DATE), CAST('2024-01-01 23:59:59.9996' AS DATE), CAST('2024-01-01 23:59:59.9996' AS DATETIME(0)),
+    CAST('10:00:00.66' AS TIME(1))")" = $'2024-01-05\t2024-01-01\t2024-01-02 00:00:00\t10:00:00.7' ]
+  ndb-sql -e 'CREATE TABLE o (id INT PRIMARY KEY, d DECIMAL(30,2)); INSERT INTO o VALUES (1, 0)' \
+    -e 'INSERT INTO o SELECT 2, iif(id = 1, 12345678901234567.89, 0) FROM o ORDER BY id'
+  [ "$(value 'SELECT d FROM o WHERE id = 2')" = 12345678901234567.89 ]
+}

@@ -275,12 +275,17 @@ END
 @test "a late archiver keeps tables that were created or truncated after a backup, and then rebuilt" {
   ndb-mgm backup archive start --to="$TO" 3>&-
   ndb-mgm backup archive stop --to="$TO"
-  ndb-sql --durable -e 'UPDATE t SET n = 0'
+  ndb-sql -e 'CREATE TABLE wide (id INT PRIMARY KEY, x VARCHAR(20000))' -e 'INSERT INTO wide SELECT id, NULL FROM t LIMIT 100'
+  for n in $(seq 15); do ndb-sql --durable -e "UPDATE wide SET x = hex(zeroblob(9000 + $n))"; done # it takes a while to catch up
   ndb-mgm backup start --wait --to="$TO"
   ndb-sql -e 'CREATE TABLE a (id INT PRIMARY KEY, v INT, x TEXT); CREATE TABLE b (id INT PRIMARY KEY, v INT); TRUNCATE TABLE t' \
     -e "INSERT INTO a VALUES (1, 1, hex(zeroblob(30000))); INSERT INTO t VALUES (1, 1, 'new')" \
     -e 'ALTER TABLE a MODIFY v BIGINT; ALTER TABLE b MODIFY v BIGINT; ALTER TABLE t MODIFY n BIGINT NOT NULL' \
     -e 'INSERT INTO a VALUES (2, 2, NULL); ALTER TABLE a MODIFY v DOUBLE; INSERT INTO b VALUES (2, 2)'
+  ndb-mgm backup archive start --to="$TO" 3>&-
+  end_ours KILL "$TO/ARCHIVE/archiver.pid"
+  stopped() { ! ndb-mgm backup archive status --to="$TO"; }
+  until_true stopped
   ndb-mgm backup archive start --to="$TO" 3>&-
   ndb-mgm backup archive stop --to="$TO"
   for table in a b t; do

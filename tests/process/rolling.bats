@@ -120,13 +120,15 @@ start_copy() {
   wait $first
 }
 
-@test "pending restarts survive an unrelated change, and end when theirs is taken back" {
-  restart_beside() { # COMMAND..
-    ndb-mgm rolling-restart --pending --canary >"$DIR/$1$2.log" 2>&1 3>&- &
+@test "pending restarts survive a truncation and an unrelated change, and end when theirs is taken back" {
+  restart_beside() { # COMMAND..: it runs while the canary is watched
+    before=$(incarnations)
+    ndb-mgm rolling-restart --pending --canary --timeout=30 >"$DIR/beside.log" 2>&1 3>&- &
     local first=$!
-    until_true grep -q 'is back in sync' "$DIR/$1$2.log"
-    "$@" >&2
-    wait $first && cat "$DIR/$1$2.log"
+    canary_is_back() { [ "$(incarnations)" != "$before" ]; }
+    until_true canary_is_back
+    ndb-mgm wait 1 >&2 && "$@" >&2 && ndb-sql -e 'TRUNCATE TABLE t' >&2
+    wait $first && cat "$DIR/beside.log"
   }
   ndb-config set --stored TransactionDeadlockDetectionTimeout=3000
   restart_beside ndb-config set LogLevelInfo=9 | grep 'restarted nodes 1, 2'

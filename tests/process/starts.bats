@@ -147,3 +147,19 @@ count() { ndb-sql --format=csv -e "SELECT count(*) FROM t" | sed -n 2p | tr -d '
   ndb-mgm wait --timeout=60
   [ "$(ndb-sql --format=tsv -e 'SELECT count(*) FROM t' | tail -n 1)" = 1001 ]
 }
+
+@test "a setting that would keep a stopped cluster down is refused, or can be corrected with --nostart" {
+  start_cluster 1 2
+  run ndb-config set RequireTls=1 --section=ndbd
+  [[ $status -eq 1 && $output == *'need certificates'* ]]
+  taken=$(free_port)
+  ndb-config set ServerPort="$taken" --nodes=1 --accept-warnings
+  kill_all mgmd node1 node2
+  python3 -m http.server --bind 127.0.0.1 "$taken" >/dev/null 2>&1 3>&- &
+  echo $! >"$DIR/other.started"
+  until_true talks $!
+  mgmd_again
+  start_node 1 --nostart
+  until_true ndb-config rollback 1 --accept-warnings
+  grep 'chooses a port instead' "$DIR/node1.log"
+}
