@@ -159,8 +159,10 @@ void keep_layout_of_files(const std::string& dir, NodeId id, Settings* s) {
   const auto state = os::read_log_file(dir + "/" + os::kMetaFileName);
   const auto catalog = state ? log::look_at(*state).expected : nullptr;
   const meta::Node* self = catalog ? catalog->node(id) : nullptr;
-  if (s->generation <= 1) return;  // the configuration has never changed
-  s->generation = self != nullptr && self->generation != 0 ? self->generation : s->generation - 1;
+  if (!s->keeps_layout) {            // otherwise it keeps its path, too, and names its earlier generation already
+    if (s->generation <= 1) return;  // the configuration has never changed
+    s->generation = self != nullptr && self->generation != 0 ? self->generation : s->generation - 1;
+  }
   s->thread_config.clear();
   s->execution_threads = 2 * workers;
   s->redo_file_bytes = layout.file_bytes;

@@ -212,12 +212,13 @@ Failure parse_nodes(std::string_view words, std::vector<NodeId>* nodes) {
 
 // A data node that served is gone when the catalog says so and its link is down, any other one when its link is.
 void forget_orders(Context& context, NodeId lost) {
+  if (const auto o = context.orders.ordered.find(lost); o != context.orders.ordered.end()) o->second.link_lost = true;
   std::erase_if(context.orders.ordered, [&](const auto& o) {
     const meta::Node* n = context.seen->node(o.first);
     if (n == nullptr || n->incarnation != o.second.incarnation || context.now - o.second.at >= kOrderForgotten)
       return true;
     const bool serves = n->type == meta::NodeType::data && n->state == meta::NodeState::in_sync;
-    return !serves && (o.first == lost || (n->type == meta::NodeType::data && !connected(context, *n)));
+    return !serves && (o.second.link_lost || (n->type == meta::NodeType::data && !connected(context, *n)));
   });
   if (context.orders.ordered.empty()) context.orders.system_stop = 0;
   if (lost != 0) context.orders.told_to_start.erase(lost);

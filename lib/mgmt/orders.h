@@ -13,6 +13,7 @@ struct Orders {
     Time at = 0;
     std::uint64_t incarnation = 0;  // of the process that was told
     bool initial = false;           // it deletes its files
+    bool link_lost = false;         // since the order; the next process may connect before the log knows of the end
   };
   std::map<NodeId, Ordered> ordered;  // stop or restart was ordered, and the node is not known to have gone down since
   std::map<NodeId, Time> told_to_start;

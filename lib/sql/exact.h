@@ -23,8 +23,9 @@ enum class Kind : std::uint8_t {
 
 struct ValueType {
   Kind kind = Kind::any;
-  int digits = 0;      // exact: the least number of digits printed after the point
-  bool mixed = false;  // text that stands for numbers or durations, too: it would sort and add wrongly
+  int digits = 0;          // exact: the least number of digits printed after the point
+  bool mixed = false;      // text that stands for numbers or durations, too: it would sort and add wrongly
+  bool only_null = false;  // a column of a query that has nothing else: it fits any type
   bool exact() const { return kind >= Kind::whole; }
   bool number() const { return kind == Kind::whole || kind == Kind::decimal; }
   bool calendar() const { return kind == Kind::date || kind == Kind::datetime; }

@@ -146,6 +146,8 @@ Failure Session::one(const std::string& statement, Sink& sink) {
   }
   if (w.size() > 1 && w[0] == "DROP" && w[1] == "TABLE" && !names_local_table(*state_, statement))
     return drop_table(statement);
+  if (w.size() > 2 && w[0] == "PRAGMA" && w[2] == "." && words(statement, 4).back() == "DURABLE")
+    return {Error::bad_definition, "PRAGMA durable takes no database"};
   if (w.size() > 1 && w[0] == "PRAGMA" && w[1] == "DURABLE") return pragma_durable(statement, sink);
   state_->refresh_catalog();
   if (auto shown = show(*state_->cluster, statement, sink)) return *shown;

@@ -48,6 +48,8 @@ std::optional<ValueType> as_one_of(ValueType t, const Value& v) {
   return ValueType{t.kind, t.number() ? 0 : t.digits};
 }
 
+bool is_null(const Value* v) { return v->form == Form::null || v->type.only_null; }
+
 bool holds_exact(const Value& v) { return v.type.exact() || v.type.mixed || std::ranges::any_of(v.row, holds_exact); }
 
 ValueType joined(ValueType a, ValueType b) {  // of one family
@@ -77,7 +79,7 @@ std::string number_text(Kind kind) { return std::to_string(static_cast<int>(kind
 
 ValueType Translator::compared(const std::vector<const Value*>& values) {
   const auto may_be_number = [](const Value* v) {
-    return !v->type.exact() && v->type.kind != Kind::text && v->form != Form::null;
+    return !v->type.exact() && v->type.kind != Kind::text && !is_null(v);
   };
   ValueType t;
   for (const Value* v : values) {
@@ -97,10 +99,15 @@ ValueType Translator::combined(const std::vector<const Value*>& values) {
   const auto is_quantity = [](const Value* v) {
     return v->type.number() || v->type.kind == Kind::time || v->type.mixed;
   };
-  const ValueType as_text{Kind::text, 0, std::ranges::any_of(values, is_quantity)};
-  ValueType t, plain_type{Kind::integer};
+  const auto is_plain_number = [](const Value* v) {
+    return v->form == Form::number || (v->type.kind == Kind::integer && !is_null(v));
+  };
+  const bool date_or_number =
+      std::ranges::any_of(values, &ValueType::calendar, &Value::type) && std::ranges::any_of(values, is_plain_number);
+  const ValueType as_text{Kind::text, 0, date_or_number || std::ranges::any_of(values, is_quantity)};
+  ValueType t, plain_type{.kind = Kind::integer, .only_null = std::ranges::all_of(values, is_null)};
   for (const Value* v : values) {
-    if (v->form == Form::null) continue;
+    if (is_null(v)) continue;
     if (v->type.kind != Kind::integer) plain_type = v->type.kind == Kind::text ? ValueType{Kind::text} : ValueType{};
     if (!v->type.exact()) continue;
     if (t.exact() && !same_family(t, v->type)) return as_text;
@@ -108,7 +115,7 @@ ValueType Translator::combined(const std::vector<const Value*>& values) {
   }
   if (!t.exact()) return as_text.mixed ? as_text : plain_type;
   for (const Value* v : values) {
-    if (v->type.exact() || v->form == Form::null) continue;
+    if (v->type.exact() || is_null(v)) continue;
     if (same_family(t, {v->spells})) {
       t = joined(t, {v->spells});
       continue;
@@ -144,7 +151,7 @@ std::string Translator::as(const Value& v, ValueType wanted) {
   }
   if (v.type.exact()) return v.sql;
   if (wanted.number() && !v.as_decimal.empty()) return v.as_decimal;
-  if (v.type.kind == Kind::integer && !wanted.number() && !literal(v)) {
+  if (v.type.kind == Kind::integer && !is_null(&v) && !wanted.number() && !literal(v)) {
     refuse("a number cannot be used as a " + std::string(name_of(wanted.kind)));
   }
   if (!literal(v)) return "ndb_exact(" + v.sql + ", " + number_text(wanted.kind) + ")";

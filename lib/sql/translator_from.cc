@@ -189,7 +189,8 @@ void Translator::merge(Scope* scope, bool natural, std::string* out) {
       if (!x->origin.empty()) result_.origins.insert(x->origin);
     }
     const Value a{{}, f.type}, b{{}, other->type};
-    if (compared({&a, &b}).exact() && (!f.type.exact() || !other->type.exact())) {
+    const bool clash = !f.type.exact() || !other->type.exact() || (right.right && f.type.kind != other->type.kind);
+    if (compared({&a, &b}).exact() && clash) {
       refuse("column '" + f.name + "' has a different type in each table: write ON instead of USING");
     }
   }

@@ -107,7 +107,7 @@ Value Translator::function(const Scope& scope, const std::string& written) {
       refuse("'" + name + "' would round a " + std::string(name_of(v.type.kind)) + " to 15 digits: write " + name +
              "(CAST(.. AS REAL)) if that will do" + (formatted ? ", or %s with round(.., digits)" : ""));
     }
-    sql += (i ? ", " : "") + (name == "count" ? v.sql : plain(v));
+    sql += (i ? ", " : "") + (name == "count" ? v.sql : name == "iif" && i == 0 ? truth(v) : plain(v));
   }
   if (name == "sec_to_time" && arguments.size() == 1 && (!exact || arguments[0].type.number()))
     return {"ndb_round(" + as(arguments[0], {Kind::decimal}) + ", 6)", {Kind::time}};

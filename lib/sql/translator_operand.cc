@@ -188,8 +188,10 @@ Value Translator::cast(const Scope& scope) {
   const bool known = !parse_type(declared, &c);
   const ValueType t = known ? type_of(c) : ValueType{};
   const bool has_digits = declared.find('(') != std::string::npos;
-  const auto rounded = [&](const std::string& sql) {
-    return Value{fmt::format("ndb_round({}, {})", sql, t.digits), t};
+  const auto rounded = [&](const std::string& sql) -> Value {
+    if (!t.calendar()) return {fmt::format("ndb_round({}, {})", sql, t.digits), t};
+    const std::string shift = as(number("1000000000000"), {Kind::whole});  // a half goes up also before 1970
+    return {fmt::format("ndb_subtract(ndb_round(ndb_add({0}, {1}), {2}), {1})", sql, shift, t.digits), t};
   };
   if (t.kind == Kind::time && v.type.calendar()) {
     const ValueType time{Kind::time, v.type.digits};

@@ -16,8 +16,10 @@ namespace {
 constexpr std::string_view kBehindTerm[] = {"COLLATE", "ASC", "DESC", "NULLS", "LIMIT", ",", ")", ";"};
 
 bool same(const std::vector<Field>& a, const std::vector<Field>& b) {
-  return std::equal(a.begin(), a.end(), b.begin(), b.end(),
-                    [](const Field& x, const Field& y) { return x.name == y.name && x.type.kind == y.type.kind; });
+  return std::equal(a.begin(), a.end(), b.begin(), b.end(), [](const Field& x, const Field& y) {
+    return x.name == y.name && x.type.kind == y.type.kind && x.type.only_null == y.type.only_null &&
+           x.type.mixed == y.type.mixed;
+  });
 }
 
 }  // namespace
@@ -327,11 +329,10 @@ std::string Translator::converted(Query q, const Convert& convert) {
     for (const Select& s : q.parts) {
       if (i < s.items.size()) values.push_back(&s.items[i].value);
     }
-    const auto is_long = [&](const Value* v) {
-      const auto is_long_number = [](const Token& t) { return t.kind == Token::Kind::number && t.text.size() > 15; };
-      return std::ranges::any_of(tokens(v->sql), is_long_number) && convert(*v, i) != v->sql;
+    const auto is_exact_there = [&](const Value* v) {
+      return v->type.kind != Kind::integer && convert(*v, i) != v->sql;
     };
-    if (!q.columns[i].type.exact() && all_numbers(values) && std::ranges::any_of(values, is_long))
+    if (!q.columns[i].type.exact() && all_numbers(values) && std::ranges::any_of(values, is_exact_there))
       q.columns[i].type = {Kind::decimal};  // a DOUBLE would lose digits
     Value column{"c" + std::to_string(i), q.columns[i].type, Value::Form::column};
     names += (i ? ", " : "") + column.sql;

@@ -112,5 +112,13 @@ refused() { # WORDS STATEMENT
     CAST('10:00:00.66' AS TIME(1))")" = $'2024-01-05\t2024-01-01\t2024-01-02 00:00:00\t10:00:00.7' ]
   ndb-sql -e 'CREATE TABLE o (id INT PRIMARY KEY, d DECIMAL(30,2)); INSERT INTO o VALUES (1, 0)' \
     -e 'INSERT INTO o SELECT 2, iif(id = 1, 12345678901234567.89, 0) FROM o ORDER BY id'
-  [ "$(value 'SELECT d FROM o WHERE id = 2')" = 12345678901234567.89 ]
+  ndb-sql -e 'INSERT INTO o SELECT 3, 999999999999999 + 0.01 UNION SELECT 4, iif(1, 123456789.01 * 123456789.01, 0)'
+  [ "$(value 'SELECT d FROM o WHERE id > 1 ORDER BY id')" = '12345678901234567.89 999999999999999.01 15241578752659656.78' ]
+  [ "$(value "SELECT CAST('1960-01-01 10:00:00.5' AS DATETIME(0))")" = '1960-01-01 10:00:01' ]
+}
+
+@test "a column of nothing but NULL fits any type" {
+  ndb-sql -e "CREATE TABLE nu (id INT PRIMARY KEY, at DATETIME); INSERT INTO nu VALUES (1, '2024-02-01')"
+  [ "$(value "WITH a AS (SELECT NULL AS e), b AS (SELECT * FROM a UNION ALL SELECT at FROM nu) SELECT count(*) FROM b WHERE e <= '2024-02-01'")" = 1 ]
+  [ "$(value 'WITH p AS (SELECT NULL AS since) SELECT id FROM nu, p WHERE since IS NULL OR at > since')" = 1 ]
 }

@@ -97,7 +97,7 @@ count() { ndb-sql --format=csv -e "SELECT count(*) FROM t" | sed -n 2p | tr -d '
   start_cluster 1 2
   load_rows 100
   mkdir "$DIR/new"
-  ndb-config set FileSystemPath="$DIR/new" --accept-warnings
+  ndb-config set FileSystemPath="$DIR/new" NoOfFragmentLogFiles=7 --accept-warnings
   ndb-sql --durable -e 'DELETE FROM t WHERE id = 1'
   kill_all mgmd node1 node2
   mgmd_again
@@ -162,4 +162,13 @@ count() { ndb-sql --format=csv -e "SELECT count(*) FROM t" | sed -n 2p | tr -d '
   start_node 1 --nostart
   until_true ndb-config rollback 1 --accept-warnings
   grep 'chooses a port instead' "$DIR/node1.log"
+}
+
+@test "nodes that all restart with --nostart can be started at once" {
+  start_cluster 1 2 3 4
+  for _ in 1 2 3; do
+    ndb-mgm restart all --nostart --wait --timeout=30
+    ndb-mgm start all
+    ndb-mgm wait --timeout=60
+  done
 }
