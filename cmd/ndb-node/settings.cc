@@ -87,7 +87,8 @@ Result<Settings> fetch_settings(const cli::ConnectString& servers, NodeId id, co
     auto reply = m.ask("ndb get config", {{"generation", "0"}, {"effective", "0"}, {"node", std::to_string(id)}});
     if (reply.ok() && !reply->bulk.empty()) {
       auto s = settings_for(id, reply->bulk, reply->value("disabled"));
-      if (s.error() == Error::bad_node_state && !reply->value("no_leader").empty()) {
+      const bool unsure = !reply->value("no_leader").empty() || !reply->value("provisional").empty();
+      if (s.error() == Error::bad_node_state && unsure) {
         // This server may have missed that it was enabled, and the log may need its vote.
         const auto enabled = settings_for(id, reply->bulk, "none");
         if (enabled && settings_in_files(o.data_dir.empty() ? enabled->file_system_path : o.data_dir, id)) s = enabled;

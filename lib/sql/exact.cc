@@ -130,8 +130,12 @@ Error exact_to_stored(const meta::Column& c, const Number& n, Value* v, std::str
     *v = Value::of_uint(whole.value_or(0));
     return whole ? Error::ok : Error::value_out_of_range;
   }
-  const auto us = microseconds(n, c.scale);
-  if (!us) return Error::value_out_of_range;
+  // A half goes up also before 1970, as it does in a text.
+  const std::int64_t shift = c.type == meta::Type::time ? 0 : 1'000'000'000'000;
+  const auto shifted = Number::add(n, Number(shift));
+  auto us = shifted ? microseconds(*shifted, c.scale) : std::nullopt;
+  if (!us || (shift != 0 && *us < 0)) return Error::value_out_of_range;
+  *us -= shift * 1'000'000;
   constexpr std::int64_t kDay = kDaySeconds * 1'000'000;
   if (c.type == meta::Type::date && *us % kDay != 0) return Error::value_out_of_range;
   *v = Value::of_int(c.type == meta::Type::date ? *us / kDay : *us);

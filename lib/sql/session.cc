@@ -146,9 +146,10 @@ Failure Session::one(const std::string& statement, Sink& sink) {
   }
   if (w.size() > 1 && w[0] == "DROP" && w[1] == "TABLE" && !names_local_table(*state_, statement))
     return drop_table(statement);
-  if (w.size() > 2 && w[0] == "PRAGMA" && w[2] == "." && words(statement, 4).back() == "DURABLE")
+  const auto is_durable = [](const std::string& word) { return same_name(unquoted(word), "durable"); };
+  if (w.size() > 2 && w[0] == "PRAGMA" && w[2] == "." && is_durable(words(statement, 4).back()))
     return {Error::bad_definition, "PRAGMA durable takes no database"};
-  if (w.size() > 1 && w[0] == "PRAGMA" && w[1] == "DURABLE") return pragma_durable(statement, sink);
+  if (w.size() > 1 && w[0] == "PRAGMA" && is_durable(w[1])) return pragma_durable(statement, sink);
   state_->refresh_catalog();
   if (auto shown = show(*state_->cluster, statement, sink)) return *shown;
   if (const char* why = refusal(w)) return {Error::illegal_change, why};

@@ -1,6 +1,7 @@
 #include "sql/statement.h"
 
 #include <algorithm>
+#include <array>
 
 #include "meta/listed.h"
 #include "sql/definition.h"
@@ -158,7 +159,10 @@ TableColumns Statement::own_table(const std::string& schema, const std::string& 
     return std::string(reinterpret_cast<const char*>(sqlite3_column_text(s, column)));
   };
   query("PRAGMA " + (schema.empty() ? "" : quoted(schema) + ".") + "table_xinfo(" + quoted(name) + ")", [&](auto* s) {
-    t.fields.push_back({text(s, 1), {}, sqlite3_column_int(s, 6) == 1, {}});
+    const auto names = [&](const char* part) { return lowered(text(s, 2)).find(part) != std::string::npos; };
+    const bool loose =
+        names("int") || std::ranges::none_of(std::array{"char", "text", "clob", "real", "floa", "doub"}, names);
+    t.fields.push_back({text(s, 1), {.loose = loose}, sqlite3_column_int(s, 6) == 1, {}});
   });
   query("SELECT name, type, sql FROM sqlite_temp_schema WHERE type IN ('table', 'view')", [&](auto* s) {
     if (!same_name(text(s, 0), name)) return;

@@ -177,15 +177,15 @@ void Translator::merge(Scope* scope, bool natural, std::string* out) {
   }
   for (const Field& f : right.fields) {
     if (f.hidden || (!natural && names.count(lowered(f.name)) == 0)) continue;
-    const Field* other = nullptr;
+    Field* other = nullptr;
     for (auto s = scope->sources.begin(); other == nullptr && &*s != &right; ++s) {
-      for (const Field& g : s->fields) {
+      for (Field& g : s->fields) {
         if (same_name(f.name, g.name) && !g.hidden) other = &g;
       }
     }
     if (other == nullptr) continue;
     right.merged.insert(lowered(f.name));
-    for (const Field* x : {&f, other}) {
+    for (const Field* x : {&f, static_cast<const Field*>(other)}) {
       if (!x->origin.empty()) result_.origins.insert(x->origin);
     }
     const Value a{{}, f.type}, b{{}, other->type};
@@ -193,6 +193,7 @@ void Translator::merge(Scope* scope, bool natural, std::string* out) {
     if (compared({&a, &b}).exact() && clash) {
       refuse("column '" + f.name + "' has a different type in each table: write ON instead of USING");
     }
+    if (right.right && !a.type.exact()) other->type = combined({&a, &b});  // it has the values of both
   }
 }
 

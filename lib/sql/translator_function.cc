@@ -105,7 +105,10 @@ Value Translator::function(const Scope& scope, const std::string& written) {
     if (v.type.mixed && formatted && i > 0 && !formats_as_text(arguments[0].literal, i)) refuse(kMixed);
     if (v.type.exact() && (!takes_text(name) || (formatted && i > 0 && !formats_as_text(arguments[0].literal, i)))) {
       refuse("'" + name + "' would round a " + std::string(name_of(v.type.kind)) + " to 15 digits: write " + name +
-             "(CAST(.. AS REAL)) if that will do" + (formatted ? ", or %s with round(.., digits)" : ""));
+             (v.type.number()     ? "(CAST(.. AS REAL))"
+              : v.type.calendar() ? "(unixepoch(..))"
+                                  : "(time_to_sec(..))") +
+             " if that will do" + (formatted ? ", or %s with round(.., digits)" : ""));
     }
     sql += (i ? ", " : "") + (name == "count" ? v.sql : name == "iif" && i == 0 ? truth(v) : plain(v));
   }

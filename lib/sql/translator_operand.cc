@@ -209,8 +209,13 @@ Value Translator::cast(const Scope& scope) {
     return {as({"substr(" + plain({as(v, moment), moment}) + ", 1, 10)", {}}, t), t};
   }
   if (t.exact()) return has_digits ? rounded(as(v, t)) : Value{as(v, t), t};
-  if (v.type.number() && t.kind == Kind::integer) return {"ndb_integer(" + v.sql + ")", t};
-  if (v.type.number() && known && t.kind == Kind::any) return {"ndb_real(" + v.sql + ")", t};
+  // The outer CAST gives the affinity, with which SQLite compares the result with a text.
+  if (v.type.number() && t.kind == Kind::integer) return {"CAST(ndb_integer(" + v.sql + ") AS INTEGER)", t};
+  if (v.type.number() && known && t.kind == Kind::any) return {"CAST(ndb_real(" + v.sql + ") AS REAL)", t};
+  const auto names = [&](const char* part) { return lowered(declared).find(part) != std::string::npos; };
+  if (v.type.exact() && !known && !names("char") && !names("text") && !names("clob") && !names("blob"))
+    refuse("'" + declared.substr(1) +
+           "' is no type of this cluster: cast to DECIMAL, BIGINT UNSIGNED, INTEGER, REAL or TEXT");
   return {"CAST(" + plain(v) + " AS" + declared + ")", t};
 }
 

@@ -263,6 +263,8 @@ void Translator::items(const Scope& scope, Select* s) {
     const std::size_t end = at_;
     item.name = alias();
     item.named = !item.name.empty();
+    item.outer = !item.named && scope.outer != nullptr && !item.value.column.empty() &&
+                 find(Scope{nullptr, scope.sources, {}}, {}, item.value.column) == nullptr;
     if (!item.named && end > begin) {  // SQLite names it after its text, or after the column
       const Token& last = tokens_[end - 1];
       const char* from = tokens_[begin].text.data();
@@ -365,7 +367,8 @@ std::string Translator::text(const Query& q, const Convert& convert) {
       if (item.named && sql != item.value.sql && kept_aliases_.contains(lowered(item.name)))
         refuse("'" + item.name + "' changes its type here: write its expression in subqueries and GROUP BY");
       out += (columns++ ? ", " : "") + sql;
-      if (!s.values && (item.named || item.value.form != Form::column || sql != item.value.sql)) {
+      if (!s.values && !(item.outer && sql != item.value.sql) &&
+          (item.named || item.value.form != Form::column || sql != item.value.sql)) {
         out += " AS " + quoted(item.name);
       }
     }

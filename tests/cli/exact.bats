@@ -122,3 +122,16 @@ refused() { # WORDS STATEMENT
   [ "$(value "WITH a AS (SELECT NULL AS e), b AS (SELECT * FROM a UNION ALL SELECT at FROM nu) SELECT count(*) FROM b WHERE e <= '2024-02-01'")" = 1 ]
   [ "$(value 'WITH p AS (SELECT NULL AS since) SELECT id FROM nu, p WHERE since IS NULL OR at > since')" = 1 ]
 }
+
+@test "a half second goes up before 1970, too; the key of a FULL JOIN has the types of both sides" {
+  ndb-sql -e "CREATE TABLE old (id INT PRIMARY KEY, at DATETIME, u BIGINT UNSIGNED); INSERT INTO old VALUES (1, CAST('1960-01-01 10:00:00.5' AS DATETIME), 7)"
+  [ "$(value 'SELECT at FROM old')" = '1960-01-01 10:00:01' ]
+  [ "$(value 'SELECT u / x FROM (SELECT id AS x FROM old) RIGHT JOIN (SELECT 2.5 AS x) USING (x), old')" = 2.8000 ]
+}
+
+@test "a cast compares as SQLite's does; a temporary table rounds no integer; a subquery sees the outer column" {
+  ndb-sql -e 'CREATE TABLE ca (id INT PRIMARY KEY, d DECIMAL(10,2), u BIGINT UNSIGNED); INSERT INTO ca VALUES (10, 10, 10000000000000000001)'
+  [ "$(value "SELECT id FROM ca WHERE CAST(d AS REAL) > '5' AND CAST(d AS INTEGER) IN ('10')")" = 10 ]
+  [ "$(value 'SELECT id FROM ca WHERE id IN (SELECT d FROM (SELECT 1) WHERE d > 5)')" = 10 ]
+  refused '' 'CREATE TEMP TABLE i (v BIGINT); INSERT INTO i SELECT u FROM ca'
+}

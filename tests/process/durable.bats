@@ -151,4 +151,10 @@ start_again() {
   for id in 3 4; do start_node "$id" --datadir="$DIR"; done
   has_leader() { ndb-mgm show --format=json | jq -e '.leader > 0'; }
   until_true has_leader
+  kill_all mgmd node3 node4
+  rm -r "$DIR/ndb_10_mgm" # nor can a server that has lost its files say so
+  mgmd_again
+  for id in 3 4 1; do start_node "$id" --datadir="$DIR"; done
+  voters_are_back() { ndb-mgm show --format=json | jq -e '.leader > 0 and ([.nodes[] | select(.connected)] | length) >= 4'; }
+  until_true voters_are_back
 }

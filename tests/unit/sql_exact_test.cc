@@ -194,6 +194,8 @@ TEST_CASE("what would be rounded or compared as text is refused, with what to wr
       {"SELECT iif(coalesce(h, ''), 1, 0) FROM t", "use the value itself"},
       {"SELECT n / 2 FROM (SELECT u AS n FROM t) RIGHT JOIN (SELECT d AS n FROM t) USING (n)", "ON instead of USING"},
       {"PRAGMA main.durable = on", "takes no database"},
+      {"SELECT CAST(u AS UNSIGNED) FROM t", "is no type of this cluster"},
+      {"CREATE TEMP TABLE loose (v); INSERT INTO loose SELECT d FROM t", "as TEXT or REAL"},
       {"SELECT * FROM t WHERE (u, id) < (SELECT 50, 0)", "one by one"},
       {"CREATE TEMP TABLE x AS SELECT d FROM t", "CAST(.. AS TEXT)"},
       {"CREATE TEMP TABLE x (a INT, d DECIMAL(20,2))", "TEXT or REAL"},
