@@ -166,8 +166,8 @@ struct Set final : Command {
     for (const std::string& a : assignments) {
       const std::size_t equal = a.find('=');
       const config::Parameter* p = config::find_parameter(config::Kind::ndbd, a.substr(0, equal));
-      if (options.dry_run && p != nullptr && !config::can_be_live(p->name))
-        return tool.refuse(fmt::format("{} cannot be changed in running nodes; leave out --live", p->name));
+      if (options.dry_run && (p == nullptr || !config::can_be_live(p->name)))
+        return tool.refuse(fmt::format("{} cannot be changed in running nodes; leave out --live", a.substr(0, equal)));
       if (options.dry_run) continue;
       Tool::Keys keys{{"nodes", who}, {"name", a.substr(0, equal)}};
       if (equal + 1 < a.size()) keys.emplace_back("value", a.substr(equal + 1));

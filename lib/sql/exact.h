@@ -26,7 +26,7 @@ struct ValueType {
   int digits = 0;          // exact: the least number of digits printed after the point
   bool mixed = false;      // text that stands for numbers or durations, too: it would sort and add wrongly
   bool only_null = false;  // a column of a query that has nothing else: it fits any type
-  bool loose = false;      // a column of a temporary table that is neither TEXT nor REAL: it would round a long text
+  bool loose = false;      // a temporary column, neither TEXT nor REAL: it would round or missort a number
   bool exact() const { return kind >= Kind::whole; }
   bool number() const { return kind == Kind::whole || kind == Kind::decimal; }
   bool calendar() const { return kind == Kind::date || kind == Kind::datetime; }

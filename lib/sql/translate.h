@@ -24,9 +24,10 @@ namespace ndb::sql {
 struct Field {  // a column of a table, or of a query's result
   std::string name;
   ValueType type;
-  bool hidden = false;  // not among those of `*`
-  std::string origin;   // "table.column" in lower case: an exact column of the cluster
-  bool alias = false;   // a name that AS gives in a SELECT's list
+  bool hidden = false;                // not among those of `*`
+  std::string origin;                 // "table.column" in lower case: an exact column of the cluster
+  bool alias = false;                 // a name that AS gives in a SELECT's list
+  std::optional<ValueType> merged{};  // without its table's name, if a RIGHT or FULL JOIN merges it with another column
 };
 struct TableColumns {
   std::vector<Field> fields;  // none: there is no such table

@@ -26,7 +26,7 @@ struct Item {  // of a SELECT's list
   bool named = false;  // with AS
   std::string star{};  // the first column of this `*`
   std::string more{};  // another column of it
-  bool outer = false;  // a column of an outer query; a name of its own would hide that one
+  bool outer = false;  // a column of an outer query; its name in the list hides that one, as an alias does
 };
 
 struct Select {        // one part of a compound; a row of VALUES is one, too

@@ -171,6 +171,7 @@ std::string Translator::truth(const Value& v) {
 // For a column of a table. What SQLite has as a number or text is converted with the row.
 std::string Translator::stored(const Value& v, ValueType column) {
   if (v.form == Form::row) return as(v, {});
+  if (column.loose && v.type.mixed) refuse(kMixed);
   if (column.loose && v.type.kind == Kind::whole) return "ndb_integer(" + v.sql + ")";
   if (column.loose && v.type.kind == Kind::decimal)
     refuse("a temporary table has no DECIMAL: declare its column as TEXT or REAL, or write CAST");

@@ -188,12 +188,12 @@ void Translator::merge(Scope* scope, bool natural, std::string* out) {
     for (const Field* x : {&f, static_cast<const Field*>(other)}) {
       if (!x->origin.empty()) result_.origins.insert(x->origin);
     }
-    const Value a{{}, f.type}, b{{}, other->type};
+    const Value a{{}, f.type}, b{{}, other->type}, so_far{{}, other->merged.value_or(other->type)};
     const bool clash = !f.type.exact() || !other->type.exact() || (right.right && f.type.kind != other->type.kind);
     if (compared({&a, &b}).exact() && clash) {
       refuse("column '" + f.name + "' has a different type in each table: write ON instead of USING");
     }
-    if (right.right && !a.type.exact()) other->type = combined({&a, &b});  // it has the values of both
+    if (right.right && !a.type.exact()) other->merged = combined({&so_far, &a});
   }
 }
 

@@ -82,7 +82,10 @@ Value Translator::identifier(const Scope& scope) {
       if (scope.outer == nullptr || find(*scope.outer, {}, column) == nullptr) sql = "(" + item.value.sql + ")";
     }
     if (f->alias && sql == written) kept_aliases_.insert(lowered(column));
-    return {.sql = sql, .type = f->type, .form = Form::column, .column = column};
+    return {.sql = sql,
+            .type = table.empty() ? f->merged.value_or(f->type) : f->type,
+            .form = Form::column,
+            .column = column};
   }
   if (first.kind == Token::Kind::name && first.text[0] == '"' &&
       table.empty()) {  // no column: SQLite takes it for a text
@@ -213,9 +216,11 @@ Value Translator::cast(const Scope& scope) {
   if (v.type.number() && t.kind == Kind::integer) return {"CAST(ndb_integer(" + v.sql + ") AS INTEGER)", t};
   if (v.type.number() && known && t.kind == Kind::any) return {"CAST(ndb_real(" + v.sql + ") AS REAL)", t};
   const auto names = [&](const char* part) { return lowered(declared).find(part) != std::string::npos; };
-  if (v.type.exact() && !known && !names("char") && !names("text") && !names("clob") && !names("blob"))
-    refuse("'" + declared.substr(1) +
+  if ((v.type.exact() || v.type.mixed) && !known && !names("char") && !names("text") && !names("clob") &&
+      !names("blob"))
+    refuse("'" + std::string(trim(declared)) +
            "' is no type of this cluster: cast to DECIMAL, BIGINT UNSIGNED, INTEGER, REAL or TEXT");
+  if (known && is_binary(c.type) && (v.type.exact() || v.type.mixed)) declared = " BLOB";  // not SQLite's NUMERIC
   return {"CAST(" + plain(v) + " AS" + declared + ")", t};
 }
 

@@ -148,7 +148,7 @@ void Translator::part(const Scope* outer, Query* q, Scope* scope) {
   const std::size_t behind = at_;
   at_ = list;
   items(*scope, &s);
-  for (const Item& i : s.items) scope->aliases.push_back({i.name, i.value.type, false, {}, i.named});
+  for (const Item& i : s.items) scope->aliases.push_back({i.name, i.value.type, false, {}, i.named || i.outer});
   jump(end, behind);
   insert_conditions(*scope, &s.behind, &s.items);
   clauses(*scope, &s.behind, &s.items);
@@ -291,7 +291,9 @@ void Translator::star(const Scope& scope, const std::string& table, const std::s
       const bool either =
           std::ranges::any_of(later, &Source::right) &&
           std::ranges::any_of(later, [&](const Source& x) { return x.merged.contains(lowered(f.name)); });
-      Item item{{(either ? "" : quoted(source.name) + ".") + quoted(f.name), f.type, Form::column}, f.name};
+      Item item{{(either ? "" : quoted(source.name) + ".") + quoted(f.name),
+                 either ? f.merged.value_or(f.type) : f.type, Form::column},
+                f.name};
       (first ? item.star : item.more) = text;
       first = false;
       s->items.push_back(std::move(item));
@@ -364,11 +366,12 @@ std::string Translator::text(const Query& q, const Convert& convert) {
         }
       }
       const std::string sql = convert(item.value, i);
-      if (item.named && sql != item.value.sql && kept_aliases_.contains(lowered(item.name)))
-        refuse("'" + item.name + "' changes its type here: write its expression in subqueries and GROUP BY");
+      if ((item.named || item.outer) && sql != item.value.sql && kept_aliases_.contains(lowered(item.name)))
+        refuse("'" + item.name +
+               "' changes its type here: write its expression in subqueries and GROUP BY, and its table before an "
+               "outer column");
       out += (columns++ ? ", " : "") + sql;
-      if (!s.values && !(item.outer && sql != item.value.sql) &&
-          (item.named || item.value.form != Form::column || sql != item.value.sql)) {
+      if (!s.values && (item.named || item.value.form != Form::column || sql != item.value.sql)) {
         out += " AS " + quoted(item.name);
       }
     }

@@ -127,11 +127,16 @@ refused() { # WORDS STATEMENT
   ndb-sql -e "CREATE TABLE old (id INT PRIMARY KEY, at DATETIME, u BIGINT UNSIGNED); INSERT INTO old VALUES (1, CAST('1960-01-01 10:00:00.5' AS DATETIME), 7)"
   [ "$(value 'SELECT at FROM old')" = '1960-01-01 10:00:01' ]
   [ "$(value 'SELECT u / x FROM (SELECT id AS x FROM old) RIGHT JOIN (SELECT 2.5 AS x) USING (x), old')" = 2.8000 ]
+  [ "$(value 'SELECT u / old.id FROM old RIGHT JOIN (SELECT 1.0 AS id) USING (id)')" = 7 ]
 }
 
 @test "a cast compares as SQLite's does; a temporary table rounds no integer; a subquery sees the outer column" {
   ndb-sql -e 'CREATE TABLE ca (id INT PRIMARY KEY, d DECIMAL(10,2), u BIGINT UNSIGNED); INSERT INTO ca VALUES (10, 10, 10000000000000000001)'
   [ "$(value "SELECT id FROM ca WHERE CAST(d AS REAL) > '5' AND CAST(d AS INTEGER) IN ('10')")" = 10 ]
-  [ "$(value 'SELECT id FROM ca WHERE id IN (SELECT d FROM (SELECT 1) WHERE d > 5)')" = 10 ]
+  refused 'before an outer column' 'SELECT id FROM ca WHERE id IN (SELECT d FROM (SELECT 1) WHERE d > 5)'
+  [ "$(value 'SELECT id FROM ca WHERE id IN (SELECT d FROM (SELECT 1) WHERE ca.d > 5)')" = 10 ]
+  [ "$(value 'SELECT (SELECT count(*) FROM (SELECT id UNION ALL SELECT d) WHERE id = 10) FROM ca')" = 2 ]
+  [ "$(value 'SELECT CAST(u AS BINARY) = CAST(u + 1 AS BINARY) FROM ca')" = 0 ]
+  refused 'is no type' 'SELECT CAST(d AS) FROM ca'
   refused '' 'CREATE TEMP TABLE i (v BIGINT); INSERT INTO i SELECT u FROM ca'
 }
