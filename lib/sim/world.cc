@@ -246,9 +246,7 @@ void World::step_process(ProcessId id, const env::Event& e) {
   const std::uint64_t work_before = work::begin_step();
   p.machine->step(local_time(p, now_), e, p.outbox);
   stepping_ = kNobody;
-  // A sole voter replays its metadata log before it serves anyone.
-  if (e.kind != env::EventKind::start || work::meter.most != Bytes("applying the metadata log"))
-    judge_step(id, work_before);
+  judge_step(id, work_before);
   if (!p.kill_wanted) carry_out(id, p.outbox);  // else it died in the midst of the step
   p.stepping = false;
   if (p.outbox.exit_wanted && !p.kill_wanted) {
