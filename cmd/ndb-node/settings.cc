@@ -60,7 +60,7 @@ void prefer_own_cluster(NodeId id, const Options& o, Settings* settings) {
 }
 
 // How far the metadata in this directory reaches; 0 = it has none of this cluster. Files that are in use count as the
-// newest, damaged ones as the oldest: the checks of a start are to meet them.
+// newest, damaged ones as the oldest: those lose to any readable copy, but not to an empty directory.
 Version version_in(const std::string& directory, NodeId id, std::uint64_t cluster) {
   const std::string files = file_system_of(directory, id), metadata = files + "/" + os::kMetaFileName;
   if (!os::exists(metadata)) return os::exists(files + "/w0") ? 1 : 0;
