@@ -33,6 +33,11 @@ def refused(db, sql, words):
 db = connect()
 def rows(sql, *values, of=db):
     return of.execute(sql, values).fetchall()
+def agree(model, sql, values, pick, length):  # a transaction has about `length` statements
+    assert rows(sql, *values) == rows(sql, *values, of=model), (sql, values)
+    if pick(range(length)) == 0:
+        end = pick([sqlite3.Connection.commit, sqlite3.Connection.rollback])
+        end(db), end(model)
 EOF
     cat; } | /usr/bin/python3 -
 }
@@ -372,10 +377,7 @@ for _ in range(3000):
                          ("UPDATE OR IGNORE uq SET u = ? WHERE w = ? AND x = ?", u, w, x),
                          ("DELETE FROM uq WHERE u = ?", u), ("SELECT * FROM uq WHERE u = ?", u),
                          ("SELECT * FROM uq WHERE w = ? AND x = ?", w, x), ("SELECT * FROM uq ORDER BY id",)])
-    assert rows(sql, *values) == rows(sql, *values, of=model), (sql, values)
-    if pick(range(20)) == 0:
-        end = pick([sqlite3.Connection.commit, sqlite3.Connection.rollback])
-        end(db), end(model)
+    agree(model, sql, values, pick, 20)
 def seconds(first):
     began = time.process_time()
     for i in range(first, first + 1000):
@@ -405,10 +407,7 @@ for _ in range(3000):
                          (f"DELETE FROM rg WHERE {where} AND id % 3 = 0", *values),
                          (f"SELECT * FROM rg WHERE {where} ORDER BY id", *values),
                          (f"SELECT a FROM rg WHERE {where} ORDER BY a {way} LIMIT 5", *values)])
-    assert rows(sql, *values) == rows(sql, *values, of=model), (sql, values)
-    if pick(range(30)) == 0:
-        end = pick([sqlite3.Connection.commit, sqlite3.Connection.rollback])
-        end(db), end(model)
+    agree(model, sql, values, pick, 30)
 def seconds(first):
     began = time.process_time()
     for i in range(first, first + 500):
