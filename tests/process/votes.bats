@@ -9,9 +9,10 @@ teardown() { stop_cluster; }
   for id in 1 3 5 7 2 4 6 8; do start_node $id; done
   await_sync
   ndb-sql -e 'CREATE TABLE t (id INT PRIMARY KEY)'
+  even() { [ "$(ndb-mgm show --format=json | json 'sorted(n["id"] % 2 for n in j["nodes"] if n["vote"])')" = '[0, 0, 0, 0, 1, 1, 1]' ]; }
+  until_true even # with fewer than seven voters, three may be the majority
   ndb-mgm stop 2 4 6 --abort --wait # the others get their votes
   for id in 2 4 6; do until_true ended "$DIR/node$id.started" && start_node $id; done
-  even() { [ "$(ndb-mgm show --format=json | json 'sorted(n["id"] % 2 for n in j["nodes"] if n["vote"])')" = '[0, 0, 0, 0, 1, 1, 1]' ]; }
   until_true even
   await_sync
   end_ours KILL "$DIR"/node[1357].started
