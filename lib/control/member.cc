@@ -58,7 +58,6 @@ Failure Member::start(Time now) {
     replaced = true;
   }
   if (!f) after(now);
-  while (std::exchange(paused_, false) && !failed) after(now);
   if (!f && failed) return {Error::os_failed, failure};
   return f;
 }
