@@ -227,6 +227,7 @@ void Node::on_peer_change(const control::Peers::Change& c) {
 
 void Node::on_epoch_order(const wire::EpochOrder& o) {
   if (!in_sync() || !epoch_orders_.is_news(o)) return;
+  if (stop_whole_ && lease_returned_) return;  // the others may have left already, and would lack this epoch
   if (o.epoch >= epoch_) raise_epoch(o.epoch + 1);
   epoch_orders_.begin(o);
 }

@@ -80,6 +80,7 @@ class Node : public env::Machine, private control::Plane::Owner {
   void begin_stop(int status, bool forced);
   void cancel_stop(const std::string& why);
   bool drained();
+  bool leaves_with_the_others();
   void continue_stop();
   void leave_now(env::Severity severity, std::string why);
   void die(const std::string& why);  // with status 1; the management servers make an event of it
@@ -125,9 +126,11 @@ class Node : public env::Machine, private control::Plane::Owner {
   Stop stop_ = Stop::no;
   int stop_status_ = kExitStop;
   bool stop_forced_ = false;
-  Epoch stop_epoch_ = 0;         // to be durable before the node leaves
-  std::uint64_t stop_mark_ = 0;  // the workers take nothing new
-  int stop_epochs_left_ = 0;     // after stop_epoch_
+  bool stop_whole_ = false;                // all data nodes have the order
+  std::map<NodeId, env::LinkId> leaving_;  // have said on this link that they are drained; this node has link 0
+  Epoch stop_epoch_ = 0;                   // to be durable before the node leaves
+  std::uint64_t stop_mark_ = 0;            // the workers take nothing new
+  int stop_epochs_left_ = 0;               // after stop_epoch_
   bool lease_returned_ = false;
   std::uint64_t lease_mark_ = 0;  // ... and serve no client
   Time stop_deadline_ = kNever;

@@ -12,6 +12,8 @@ void Node::on_order(const wire::Message& m, env::LinkId link) {
   if (!decode(r, &o)) return;
   const bool forced = o.text.find("force") != std::string::npos;
   const int waits = o.text.find("nostart") != std::string::npos ? kExitThenWait : 0;
+  const bool ends = o.kind == wire::OrderKind::stop || o.kind == wire::OrderKind::restart;
+  stop_whole_ = stop_whole_ || (ends && o.text.find("whole") != std::string::npos);
   switch (o.kind) {
     case wire::OrderKind::stop:
       begin_stop(kExitStop, forced);
@@ -27,7 +29,10 @@ void Node::on_order(const wire::Message& m, env::LinkId link) {
       start_wanted_ = true;
       break;
     case wire::OrderKind::leaving:
-      leader_.leaves(peers_.raft_of(link));
+      if (const NodeId peer = sender(link))
+        leaving_[peer] = link;
+      else
+        leader_.leaves(peers_.raft_of(link));
       break;
     case wire::OrderKind::set_parameter:
       plane_.set_live(o.text);
@@ -83,12 +88,30 @@ bool Node::drained() {
          workers_.every([&](const Status& s) { return s.quiet && (!in_sync() || s.durable_wanted <= durable); });
 }
 
+// When the whole cluster stops, a drained node stays until all are drained. Otherwise the last ones would end an epoch
+// alone, and only their files could start the cluster again.
+bool Node::leaves_with_the_others() {
+  if (!stop_whole_ || !in_sync()) return true;
+  if (leaving_.emplace(options_.node, 0).second) {
+    Writer body;
+    encode(body, wire::NodeOrder{wire::OrderKind::leaving, 0, {}});
+    for (env::LinkId link : peers_.links(wire::PeerKind::data)) plane_.send(link, wire::Type::node_order, body.view());
+  }
+  return std::ranges::all_of(context_.catalog->nodes, [&](const auto& n) {
+    if (n.second.type != meta::NodeType::data || n.second.state != meta::NodeState::in_sync) return true;
+    const auto said = leaving_.find(n.first);
+    const env::LinkId link = peers_.link_of(n.first);
+    return said != leaving_.end() && (link == 0 || link == said->second);
+  });
+}
+
 // New transactions go to other nodes; those under way get a moment to finish; then the node announces its stop in the
 // log, so that its fragments have new primaries before its ports close.
 void Node::continue_stop() {
   if (stop_ == Stop::draining) {
     const bool hopeful = stop_forced_ && in_sync() && !lease_returned_ && member_.leader_raft_id() != 0;
-    if (!drained() && context_.now < stop_deadline_ + (hopeful ? context_.catalog->longest_silence() : 0)) return;
+    const bool ready = drained() && (lease_returned_ || leaves_with_the_others());
+    if (!ready && context_.now < stop_deadline_ + (hopeful ? context_.catalog->longest_silence() : 0)) return;
     if (stop_forced_ && !lease_returned_ && in_sync() && !drained())
       log(env::Severity::warning, "stopping although the last commits may not be durable");
     if (start_ != StartStage::joined || member_.leader_raft_id() == 0) {

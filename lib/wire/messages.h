@@ -218,7 +218,7 @@ enum class OrderKind : std::uint8_t {
   restart = 2,
   restart_initial = 3,
   start = 4,
-  leaving = 5,  // the sender, a management server, shuts down: it gives up its vote
+  leaving = 5,  // the sender shuts down: a management server gives up its vote; a data node is drained
   set_parameter = 6,
   report = 7,
   complaint = 8  // to management servers: why the sender is about to exit

@@ -140,6 +140,25 @@ rows_of_t() { ndb-sql --format=tsv -e 'SELECT count(*) FROM t' | tail -n 1; }
   [ "$(rows_of_t)" = 1 ]
 }
 
+@test "all nodes stop at one epoch, also if one of them is busy for longer" {
+  DEFAULTS=TimeBetweenGlobalCheckpoints=20 start_cluster 1 2
+  load_rows 10
+  for id in 1 2 3 4; do
+    {
+      echo "BEGIN; SELECT n FROM t WHERE id = $id; UPDATE t SET n = 0 WHERE id = $id AND n < 0; SELECT 'open $id';"
+      logged "open $id" "$DIR/sql.log"
+      ndb-mgm stop all >&2
+      sleep 0.5 # many epochs
+      echo 'ROLLBACK;'
+    } | ndb-sql | tee "$DIR/sql.log"
+    for node in 1 2; do until_true ended "$DIR/node$node.started"; done
+    start_node 1
+    start_node 2
+    await_sync 1 2
+    [ "$(for node in 1 2; do grep -o 'recovered epoch [0-9]*' "$DIR/node$node.log" | tail -n 1; done | uniq | wc -l)" = 1 ]
+  done
+}
+
 @test "a management server without files gives up the cluster that it has begun when its data nodes call" {
   DEFAULTS=HeartbeatIntervalDbDb=1500 start_cluster 1 2
   load_rows 1000
