@@ -48,6 +48,10 @@ Error from_sqlite(const meta::Column& c, sqlite3_value* v, Value* out, std::stri
   if (kind == SQLITE_TEXT || kind == SQLITE_BLOB) {
     const Error e = store::value_from_text(c, text_of(v), out, scratch);
     if (e == Error::ok || kind == SQLITE_BLOB || type.exact()) return e;
+    if (const auto n = type.kind == Kind::integer ? Number::parse(text_of(v)) : std::nullopt) {  // a DOUBLE would round
+      *out = Value::of_int(n->to_int64().value_or(0));
+      return n->to_int64() ? Error::ok : e;
+    }
     sqlite3_value* number = sqlite3_value_dup(v);  // '10.0', '1e1', ' 10'
     const bool is_number = number != nullptr && sqlite3_value_numeric_type(number) != SQLITE_TEXT;
     const Error result = is_number ? from_sqlite(c, number, out, scratch) : e;

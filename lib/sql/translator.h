@@ -8,8 +8,8 @@
 
 namespace ndb::sql {
 
-struct Value {  // an expression
-  enum class Form : std::uint8_t { other, null, number, string, boolean, column, row };
+struct Value {                                                                         // an expression
+  enum class Form : std::uint8_t { other, null, number, string, truth, column, row };  // truth: TRUE, FALSE
   std::string sql;
   ValueType type;
   Form form = Form::other;
@@ -158,6 +158,7 @@ class Translator {
   ValueType compared(const std::vector<const Value*>& values);       // the type in which these can be compared
   ValueType combined(const std::vector<const Value*>& values);       // the type of a column that holds them all
   static bool all_numbers(const std::vector<const Value*>& values);  // a choice between them has Value::as_decimal
+  std::vector<std::string> alike(const std::vector<Value>& values);
   std::string as(const Value& v, ValueType wanted);
   std::string plain(const Value& v) { return as(v, {}); }
   std::string truth(const Value& v);

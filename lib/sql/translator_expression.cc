@@ -13,7 +13,7 @@ namespace {
 
 enum Power { kOr = 1, kAnd, kNot, kEqual, kLess, kBits, kSum, kProduct, kConcat, kCollate, kSign };
 
-Value boolean(std::string sql) { return {std::move(sql), {Kind::integer}, Form::boolean}; }
+Value boolean(std::string sql) { return {std::move(sql), {Kind::integer}}; }
 
 std::string blob(const Number& n) {
   std::string out = "x'";
@@ -183,20 +183,38 @@ std::string Translator::stored(const Value& v, ValueType column) {
   return v.sql;
 }
 
+// The texts of values that are compared with each other, in one type; those of lists column by column.
+std::vector<std::string> Translator::alike(const std::vector<Value>& values) {
+  std::vector<std::string> texts;
+  if (std::ranges::none_of(values, holds_exact)) {
+    for (const Value& v : values) texts.push_back(v.sql);
+    return texts;
+  }
+  texts.resize(values.size());
+  const bool lists = std::ranges::any_of(values, [](const Value& v) { return v.form == Form::row; });
+  const std::size_t width = lists ? values[0].row.size() : 1;
+  if (lists && std::ranges::any_of(values, [&](const Value& v) { return width == 0 || v.row.size() != width; })) {
+    refuse("a list with exact types cannot be compared with a query: compare its values one by one");
+    return texts;
+  }
+  for (std::size_t c = 0; c < width; c++) {
+    std::vector<const Value*> column;
+    for (const Value& v : values) column.push_back(lists ? &v.row[c] : &v);
+    const ValueType t = compared(column);
+    const char* before = !lists ? "" : c == 0 ? "(" : ", ";
+    const char* behind = lists && c + 1 == width ? ")" : "";
+    for (std::size_t i = 0; i < values.size(); i++) texts[i] += before + as(*column[i], t) + behind;
+  }
+  return texts;
+}
+
 // Operators
 
 Value Translator::compare(const Value& left, const std::string& op, const Value& right) {
-  if (left.form == Form::row && right.form == Form::row && left.row.size() == right.row.size()) {
-    std::string l, r;
-    for (std::size_t i = 0; i < left.row.size(); i++) {
-      const ValueType t = compared({&left.row[i], &right.row[i]});
-      l += (i ? ", " : "(") + as(left.row[i], t);
-      r += (i ? ", " : "(") + as(right.row[i], t);
-    }
-    return boolean(l + ") " + op + " " + r + ")");
+  if (left.form == Form::row || right.form == Form::row) {
+    const auto both = alike({left, right});
+    return boolean(both[0] + " " + op + " " + both[1]);
   }
-  if ((left.form == Form::row || right.form == Form::row) && (holds_exact(left) || holds_exact(right)))
-    refuse("a list with exact types cannot be compared with a query: compare its values one by one");
   const ValueType t = compared({&left, &right});
   if (!t.exact()) return boolean(left.sql + " " + op + " " + right.sql);
   const std::string both = as(left, t) + " " + op + " " + as(right, t);
@@ -289,20 +307,16 @@ Value Translator::is(const Scope& scope, const Value& left) {
   std::string op = "IS";
   take("NOT", &op);
   if (take("DISTINCT", &op)) take("FROM", &op);
-  if (at("TRUE") || at("FALSE")) {
-    Value v = boolean(truth(left) + " " + op);
-    copy(&v.sql);
-    return v;
-  }
-  return compare(left, op, expression(scope, kEqual + 1));
+  const Value right = expression(scope, kEqual + 1);
+  return right.form == Form::truth ? boolean(truth(left) + " " + op + " " + right.sql) : compare(left, op, right);
 }
 
 Value Translator::between(const Scope& scope, const Value& left, const std::string& op) {
   const Value low = expression(scope, kNot);
   expect("AND");
   const Value high = expression(scope, kEqual + 1);
-  const ValueType t = compared({&left, &low, &high});
-  return boolean(as(left, t) + " " + op + " " + as(low, t) + " AND " + as(high, t));
+  const auto all = alike({left, low, high});
+  return boolean(all[0] + " " + op + " " + all[1] + " AND " + all[2]);
 }
 
 Value Translator::in(const Scope& scope, Value left, const std::string& op) {
@@ -347,18 +361,13 @@ Value Translator::in(const Scope& scope, Value left, const std::string& op) {
     }
     return boolean(list(types) + " " + op + " (" + inner + ")");
   }
-  std::vector<Value> all;
+  std::vector<Value> all{left};
   while (!take(")") && !at_end()) {
     all.push_back(expression(scope));
     take(",");
   }
-  if (left.form == Form::row) return boolean(as(left, {}));
-  std::vector<const Value*> compare_all{&left};
-  for (const Value& v : all) compare_all.push_back(&v);
-  const ValueType t = compared(compare_all);
-  std::string inner;
-  for (const Value& v : all) inner += (inner.empty() ? "" : ", ") + as(v, t);
-  return boolean(as(left, t) + " " + op + " (" + inner + ")");
+  const auto texts = alike(all);
+  return boolean(fmt::format("{} {} ({})", texts[0], op, fmt::join(texts.begin() + 1, texts.end(), ", ")));
 }
 
 // One operator behind `left`, if its precedence is at least `power`.

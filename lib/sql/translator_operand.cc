@@ -54,7 +54,7 @@ Value Translator::operand(const Scope& scope) {
     at_ += 2;
     const Query q = query(&scope);
     expect(")");
-    return {"EXISTS (" + this->text(q) + ")", {Kind::integer}, Form::boolean};
+    return {"EXISTS (" + this->text(q) + ")", {Kind::integer}};
   }
   for (const auto& [word, kind] :
        {std::pair{"CURRENT_TIMESTAMP", Kind::datetime}, {"CURRENT_DATE", Kind::date}, {"CURRENT_TIME", Kind::time}}) {
@@ -92,7 +92,7 @@ Value Translator::identifier(const Scope& scope) {
     return {sql, {Kind::text}, Form::string, column};
   }
   const bool boolean = first.kind == Token::Kind::word && (same_name(column, "TRUE") || same_name(column, "FALSE"));
-  if (boolean) return {sql, {Kind::integer}, Form::boolean};
+  if (boolean) return {sql, {Kind::integer}, Form::truth};
   return {.sql = sql, .type = {}, .form = Form::column, .column = column};
 }
 

@@ -67,8 +67,17 @@ void Translator::common_table(const Scope* outer, std::size_t first_lookup, std:
   const std::size_t begin = at_;
   std::vector<Field> columns;
   for (const std::string& n : names) columns.push_back({n, {}, false, {}});
+  if (at("SELECT", 1) || at("VALUES", 1)) {  // its first part cannot
+    expect("(");
+    Query first;
+    Scope scope;
+    part(outer, &first, &scope);
+    name_columns(&first);
+    columns = std::move(first.columns);
+    for (std::size_t i = 0; i < names.size() && i < columns.size(); i++) columns[i].name = names[i];
+  }
   std::string body;
-  for (int tries = 0; tries < 8; tries++) {
+  for (int tries = 0; tries < 8 && !failure_; tries++) {
     at_ = begin;
     const std::size_t known = common_.size();
     common_.emplace_back(table, columns);
@@ -231,7 +240,7 @@ bool Translator::window(const Scope& scope, std::string* out) {
       continue;
     }
     range = range || at("RANGE");
-    const bool distance = range && tokens_[at_].kind == Token::Kind::number;
+    const bool distance = range && (at("PRECEDING", 1) || at("FOLLOWING", 1)) && !at("UNBOUNDED");
     inherited_range_ |= distance && !ordered;
     if (exact && distance) refuse(kNoExactRange);
     copy(out);

@@ -17,6 +17,10 @@ teardown_file() { stop_cluster; }
   done
 }
 
+@test "statements of random shapes give what SQLite gives, or are refused" {
+  python3 "$BATS_TEST_DIRNAME/shapes.py" --statements 5000
+}
+
 value() { ndb-sql --format=tsv -e "$1" | tail -n +2 | paste -sd ' '; }
 refused() { # WORDS STATEMENT
   run ndb-sql -e "$2"
@@ -139,4 +143,13 @@ refused() { # WORDS STATEMENT
   [ "$(value 'SELECT CAST(u AS BINARY) = CAST(u + 1 AS BINARY) FROM ca')" = 0 ]
   refused 'is no type' 'SELECT CAST(d AS) FROM ca'
   refused '' 'CREATE TEMP TABLE i (v BIGINT); INSERT INTO i SELECT u FROM ca'
+}
+
+@test "a DECIMAL reaches a BIGINT with all digits; a recursive query begins with the types of its first part" {
+  ndb-sql -e "CREATE TABLE re (id INT PRIMARY KEY, d DECIMAL(30,2), b BIGINT, day DATE, h TIME);
+    INSERT INTO re VALUES (1, 9007199254740993, 0, '2024-01-01', '01:00:00'); UPDATE re SET b = d"
+  [ "$(value 'SELECT b FROM re')" = 9007199254740993 ]
+  refused 'out of the range' 'UPDATE re SET b = d / 2'
+  [ "$(value 'WITH RECURSIVE r(x) AS (SELECT day FROM re UNION ALL SELECT x + h FROM r, re LIMIT 3) SELECT max(x) FROM r')" = '2024-01-01 02:00:00' ]
+  refused RANGE "SELECT sum(b) OVER (ORDER BY d RANGE '100' PRECEDING) FROM re"
 }
