@@ -13,11 +13,18 @@
 namespace ndb::restore {
 
 Failure ClusterBackup::open(std::vector<FilePart> parts, std::uint64_t backup) {
-  files_ = std::move(parts);
+  Failure damage;  // of a header, so it may be of any backup
+  for (FilePart& part : parts) {
+    const auto name = feed::PartReader(part).identify();
+    if (name) files_.push_back(std::move(part));
+    if (!name) damage = name.failure();
+  }
+  if (damage && backup == 0) return {damage.error, damage.sentence() + "; --backupid can name another backup"};
   const Result<std::uint64_t> chosen = backup == 0 && options_.until ? newest_before(*options_.until) : backup;
   if (!chosen) return chosen.failure();
   for (FilePart& part : files_) reader_.add(part);
-  if (Failure f = reader_.open(*chosen, options_.password)) return f;
+  if (Failure f = reader_.open(*chosen, options_.password))
+    return damage && f.error == Error::no_such_backup ? damage : f;
   if (Failure f = reader_.check()) return f;  // before anything is made
   if (Failure f = reader_.read_changes()) return f;
   epoch_ = reader_.epoch();
@@ -35,10 +42,9 @@ Failure ClusterBackup::open(std::vector<FilePart> parts, std::uint64_t backup) {
 Result<std::uint64_t> ClusterBackup::newest_before(const feed::PointInTime& until) {
   std::set<std::uint64_t, std::greater<>> ids;
   for (FilePart& part : files_) {
-    const auto name = feed::PartReader(part).identify();
-    if (!name) return name.failure();
-    ids.insert(name->backup);
+    if (const auto name = feed::PartReader(part).identify()) ids.insert(name->backup);
   }
+  if (ids.empty()) return Failure{Error::no_such_backup, "there is no backup here"};
   cli::ArchivePosition archive;
   if (archive.read(options_.archive)) archive = {};
   struct Choice {

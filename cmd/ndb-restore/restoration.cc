@@ -27,11 +27,17 @@ Failure print_row(const Restored& table, const std::vector<client::TextField>& f
 Failure Restoration::choose(const std::vector<Candidate>& tables) {
   std::map<std::string, std::string> taken;  // name here -> name in the backup
   std::set<std::string> found, databases;
-  auto named = [](const std::set<std::string>& names, const Candidate& t) {
-    return names.count(t.name) != 0 || names.count(t.full_name) != 0;
+  for (const Candidate& t : tables) found.insert({t.name, t.full_name});
+  const auto means = [&](const std::string& given, const std::string& name) {
+    return given == name || (same_name(given, name) && !found.contains(given));  // NDB Cluster may have `t` and `T`
+  };
+  const auto known = [&](const std::string& given) {
+    return std::ranges::any_of(found, [&](const std::string& name) { return means(given, name); });
+  };
+  const auto named = [&](const std::set<std::string>& names, const Candidate& t) {
+    return std::ranges::any_of(names, [&](auto& n) { return means(n, t.name) || means(n, t.full_name); });
   };
   for (const Candidate& t : tables) {
-    for (const std::string& name : {t.name, t.full_name}) found.insert(name);
     const std::string database =
         t.full_name == t.name ? "" : t.full_name.substr(0, t.full_name.size() - t.name.size() - 1);
     databases.insert(database);
@@ -43,7 +49,7 @@ Failure Restoration::choose(const std::vector<Candidate>& tables) {
     r.from = t.full_name;
     r.name = options_.prefixes.contains(database) ? options_.prefixes.at(database) + "_" + t.name : t.name;
     for (const std::string& name : {t.name, r.from}) {
-      if (const auto i = options_.renamed.find(name); i != options_.renamed.end()) r.name = i->second;
+      for (const auto& [given, to] : options_.renamed) r.name = means(given, name) ? to : r.name;
     }
     const auto [other, fresh] = taken.emplace(lowered(r.name), r.from);
     if (!fresh) {
@@ -54,7 +60,7 @@ Failure Restoration::choose(const std::vector<Candidate>& tables) {
   }
   for (const auto* names : {&options_.include, &options_.exclude}) {
     for (const std::string& name : *names) {
-      if (found.count(name) == 0) return {Error::no_such_table, "the backup has no table '" + name + "'"};
+      if (!known(name)) return {Error::no_such_table, "the backup has no table '" + name + "'"};
     }
   }
   for (const std::string& name : options_.exclude_databases) {
@@ -67,7 +73,7 @@ Failure Restoration::choose(const std::vector<Candidate>& tables) {
     if (!databases.contains(name)) return {Error::no_such_table, "the backup has no database '" + name + "'"};
   }
   for (const auto& [name, to] : options_.renamed) {
-    if (found.count(name) == 0) return {Error::no_such_table, "the backup has no table '" + name + "' to rename"};
+    if (!known(name)) return {Error::no_such_table, "the backup has no table '" + name + "' to rename"};
   }
   return restored_.empty() ? Failure{Error::no_such_table, "the backup has no such tables"} : Failure{};
 }

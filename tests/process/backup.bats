@@ -177,3 +177,12 @@ print(answer.decode().strip())' "$PORT"
   ndb-sql -e 'INSERT INTO coarse (id) VALUES (3)'
   [ "$(value 'SELECT n FROM coarse WHERE id = 3')" -gt 70 ]
 }
+
+@test "a damaged header stops only the restore of its own backup; names have no case" {
+  for id in 901 902; do ndb-mgm backup start $id --wait --table=things --to="$DIR/two"; done
+  printf 'X' | dd of="$DIR/two/BACKUP-901/part.1.0" bs=1 seek=17 conv=notrunc status=none
+  refused '*is damaged*--backupid*' ndb-restore "$DIR/two"
+  refused '*is damaged*' ndb-restore "$DIR/two" --backupid=901
+  ndb-restore "$DIR/two" --backupid=902 --table=THINGS --rename=Things:cased
+  [ "$(rows cased)" = "$(rows things)" ]
+}
