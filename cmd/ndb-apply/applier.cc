@@ -87,7 +87,6 @@ Failure Applier::start(const Line& line) {
             "--conflicts=last-epoch-wins in both directions, or restore its backup into a new cluster"};
   }
   read_ = position_;
-  began_after_ = position_.number;
   if (position_.number != 0 && line.epoch > position_.number) {
     return {
         Error::feed_gap,
@@ -138,8 +137,11 @@ Failure Applier::define(const Line& line) {
   // Without an id, the table comes from a backup, which may be older than the rebuild.
   if (!known && line.former_id != 0) {
     const auto former = text::parse_table(line.former, true);
-    const bool news = rebuilt && !resolves_conflicts_ && began_after_ + 1 < line.epoch;
-    if (Failure f = former ? rebuild(tool_, cluster_, former->table, parsed->table, news) : former.failure()) return f;
+    if (!former) return former.failure();
+    const auto before =
+        rebuilt && !resolves_conflicts_ ? status_.begin_rebuild(position_.source, name, line.id) : TableId{0};
+    if (Failure f = before ? rebuild(tool_, cluster_, former->table, parsed->table, *before) : before.failure())
+      return f;
   }
   Target& target = targets_[name];
   if (Failure f = target.open(tool_, cluster_, parsed->table, resolves_conflicts_)) return f;

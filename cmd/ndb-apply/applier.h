@@ -74,7 +74,6 @@ class Applier {
   std::optional<LocalWrites> local_;
   cli::StatusRow position_, read_;                   // committed; complete in the input
   std::map<std::string, std::uint64_t> source_ids_;  // of tables
-  Epoch began_after_ = 0;                            // the position at the start
   Epoch goal_ = 0;                                   // of the last commit that an earlier run has split
   Time ahead_ = 0;                                   // the source's clock, if it has held up the last transaction
   std::map<std::string, Target, std::less<>> targets_;

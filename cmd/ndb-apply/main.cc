@@ -58,7 +58,7 @@ struct Apply final : cli::Command {
     Applier applier(tool, **cluster, conflicts == "last-epoch-wins");
     if (Failure f = apply(tool, applier)) return tool.fail(f);
     if (applier.position().source.empty())
-      return tool.refuse("the input is empty; pipe the output of ndb-changes into it");
+      return tool.refuse("the input is empty; it must be the output of an ndb-changes that has not failed");
     report(tool, applier);
     return cli::kExitDone;
   }

@@ -102,13 +102,14 @@ meta::Table key_table(const meta::Table& t) {
 
 }  // namespace
 
-Failure rebuild(cli::Tool& tool, client::Cluster& cluster, meta::Table former, meta::Table source, bool news) {
+Failure rebuild(cli::Tool& tool, client::Cluster& cluster, meta::Table former, meta::Table source, TableId before) {
   constexpr Time kLookAgain = 200 * kMillisecond;
   auto here = cluster.table(former.name = source.name);
   for (; here && here->definition().alteration.target; here = cluster.table(source.name)) {  // begun by an earlier run
     cluster.sleep(kLookAgain);
   }
-  if (!here) return {};
+  if (!here) return here.error() == Error::no_such_table ? Failure{} : here.failure();
+  bool news = here->id() == before;
   // It is rebuilt already if it lacks only columns that were added since.
   meta::Table first = source;
   first.columns.resize(std::min(source.columns.size(), here->definition().columns.size()));
@@ -116,10 +117,10 @@ Failure rebuild(cli::Tool& tool, client::Cluster& cluster, meta::Table former, m
     news = news && (former.column(c.name) < 0 || former.column(c.name) == here->column(c.name));
   }
   if (!news && !needs_rebuild(here->definition(), first) && needs_rebuild(former, first)) return {};
-  Target before;
-  if (Failure f = before.open(tool, cluster, former, true)) return f;
+  Target earlier;
+  if (Failure f = earlier.open(tool, cluster, former, true)) return f;
   // Constraints may be newer than the rebuild, and than the rows here.
-  const meta::Table& old = before.table().definition();
+  const meta::Table& old = earlier.table().definition();
   std::erase_if(source.foreign, [&](const meta::ForeignKey& key) {
     return std::ranges::none_of(old.foreign, [&](const meta::ForeignKey& k) {
       return k.parent == key.parent && k.parent_columns == key.parent_columns &&

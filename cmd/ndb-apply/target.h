@@ -24,8 +24,8 @@ class Target {
 };
 
 // The source has rebuilt a table. If the table here still is like its former version, it is rebuilt in the same way.
-// `news`: no earlier run can have done that.
-Failure rebuild(cli::Tool& tool, client::Cluster& cluster, meta::Table former, meta::Table source, bool news);
+// `before`: its id here when that was first tried; 0 = unknown.
+Failure rebuild(cli::Tool& tool, client::Cluster& cluster, meta::Table former, meta::Table source, TableId before);
 
 // The definition is from before a rebuild that has happened here, and that has moved columns.
 bool is_outdated(const meta::Table& source, const meta::Table& here);

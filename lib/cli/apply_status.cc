@@ -16,6 +16,7 @@ namespace {
 constexpr const char* kChosen = "/only";  // behind the source, in the rows that name its chosen tables
 constexpr const char* kRestored = "/restored";
 constexpr const char* kSplit = "/split";
+constexpr const char* kRebuild = "/rebuild";
 
 meta::Table status_definition() {
   meta::Table t;
@@ -146,6 +147,20 @@ Failure StatusTable::write_goal(client::Transaction& x, const StatusRow& positio
 Epoch StatusTable::goal(const std::vector<StatusRow>& rows, const std::string& source) {
   const auto row = std::ranges::find(rows, source + kSplit, &StatusRow::source);
   return row == rows.end() ? 0 : row->number;
+}
+
+Result<TableId> StatusTable::begin_rebuild(const std::string& source, const std::string& table, std::uint64_t id) {
+  const auto rows = read();
+  const auto here = rows ? cluster_.table(table) : rows.failure();
+  if (!here) return here.failure();
+  const auto row = std::ranges::find(*rows, source + kRebuild, &StatusRow::source);
+  if (row != rows->end() && row->durable == id) return static_cast<TableId>(row->number);
+  const Failure f = cluster_.run([&](client::Transaction& x) {
+    const Failure written = write(x, {.source = source + kRebuild, .table = "id", .number = here->id(), .durable = id});
+    return written ? written : x.commit(true);
+  });
+  if (f) return f;
+  return here->id();
 }
 
 Failure StatusTable::write(client::Transaction& x, const StatusRow& row) const {

@@ -2,7 +2,7 @@
 // table with the id that the table has in the source. If the position holds for chosen tables only, these
 // have rows under the source's id with "/only". The rows under the cluster's own id with "/restored" say until which
 // epoch ndb-restore has written a table. The row under the source's id with "/split" names the last epoch that needed
-// several transactions.
+// several transactions, and the one with "/rebuild" the last rebuild that was begun.
 #pragma once
 #include <map>
 #include <string>
@@ -31,6 +31,8 @@ class StatusTable {
   Failure write(client::Transaction& x, const StatusRow& row) const;
   Failure write_goal(client::Transaction& x, const StatusRow& position) const;  // some rows may be that far already
   static Epoch goal(const std::vector<StatusRow>& rows, const std::string& source);  // 0 = none
+  // The id that the table had here when the rebuild into the source's table `id` was first begun, which may be now.
+  Result<TableId> begin_rebuild(const std::string& source, const std::string& table, std::uint64_t id);
   // The position is about to hold for these tables only; none = all. With `continues`, it holds for the tables that
   // were chosen before, and others are refused: their earlier changes are missing.
   Failure choose(const std::string& source, const std::vector<std::string>& tables, bool continues);

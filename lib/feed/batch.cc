@@ -163,9 +163,13 @@ void BatchBuilder::repeat_recalled(Followed& f, Epoch epoch, Batch* batch) {
 // The epochs to come may have changes of versions that the catalog has dropped.
 Failure BatchBuilder::recall_former(Batch* batch) {
   for (const auto& [since, id] : std::set(rebuilds_)) {
-    for (meta::Tables::Pointer t = tables_.at(id).table->definition; t->since > batch->after; t = t->former) {
-      if (!t->former)
-        return {Error::feed_gap, fmt::format("table '{}' was rebuilt too often since epoch {}", t->name, batch->after)};
+    for (meta::Tables::Pointer t = tables_.at(id).table->definition; t->since >= batch->after; t = t->former) {
+      if (t->since != 0 && !t->former) {  // a reader that is at t->since has the rebuild yet to do
+        return {Error::feed_gap,
+                fmt::format("table '{}' was rebuilt too often since epoch {}; begin again with a backup", t->name,
+                            batch->after)};
+      }
+      if (t->since == batch->after) break;
       const auto known = tables_[t->former->id].table;
       const bool outdated = !known || known->definition->columns.size() < t->former->columns.size();
       const std::string& name = tables_.at(id).table->definition->name;  // another table may have its old one by now
