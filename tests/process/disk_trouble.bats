@@ -119,8 +119,9 @@ small_rings=$'FragmentLogFileSize=4M\nNoOfFragmentLogFiles=3'
   start_traffic
   echo "/ndb_1_fs/w0/checkpoint." >"$DIR/shim/full"
   fill_rings
-  grep -E "WARNING.*cannot write '$DIR/ndb_1_fs/w0/checkpoint.[0-9]+.new': No space left on device; this checkpoint is given up" "$DIR/node1.log"
-  ndb-mgm status --format=json | json '[n["doing"] for n in j["nodes"] if n["id"] == 1][0]' | grep 'its disk is full'
+  until_true grep -E "WARNING.*cannot write '$DIR/ndb_1_fs/w0/checkpoint.[0-9]+.new': No space left on device; this checkpoint is given up" "$DIR/node1.log"
+  says_so() { ndb-mgm status --format=json | json '[n["doing"] for n in j["nodes"] if n["id"] == 1][0]' | grep 'its disk is full'; }
+  until_true says_so
   [ "$(count)" -gt 0 ]
   rm "$DIR/shim/full"
   rings_are_emptied
