@@ -10,6 +10,7 @@
 #include "cli/status.h"
 #include "os/files.h"
 #include "text/json.h"
+#include "config/image.h"
 #include "config/stock_patch.h"
 
 namespace ndb::cli {
@@ -189,7 +190,10 @@ int report_applied(Tool& tool, const ApplyOptions& options, const Comparison& c,
   } else {
     print_line(fmt::format("configuration generation {} is in force; next steps:", generation));
   }
-  print(config::plan_text(c.plan));
+  config::RestartPlan plan = c.plan;
+  if (options.held) std::erase_if(plan.online, [](const std::string& name) { return config::can_be_live(name); });
+  if (!options.held || !plan.online.empty() || !plan.steps.empty()) print(config::plan_text(plan));
+  if (options.held) print_line("running nodes keep their values until 'ndb-mgm rolling-restart --pending'");
   if (options.dry_run) return kExitDone;
   if (!c.servers.empty())
     tool.note("'ndb-mgm rolling-restart --nodes=" + join_ids(c.servers) + "' restarts the management servers");

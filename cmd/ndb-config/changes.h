@@ -35,6 +35,7 @@ void print_comparison(const Tool& tool, const Comparison& c, const std::string& 
 // --dry-run, --if-generation, --message, --accept-warnings
 struct ApplyOptions {
   bool dry_run = false, accept_warnings = false;
+  bool held = false;  // running nodes keep values that they would otherwise follow at once
   std::uint64_t if_generation = 0;
   std::string message;
   void declare(Options& o);

@@ -68,6 +68,7 @@ struct Set final : Command {
         return tool.fail(f);
       }
     }
+    options.held = !held.empty();
     std::string source = "set";
     for (const std::string& a : assignments) source += " " + a;
     const int status = apply_text(tool, options, *present, next,

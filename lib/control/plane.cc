@@ -212,6 +212,20 @@ void Plane::report(const reorg::JobReport& report) {
   tell_servers(wire::Type::job_report, body.view());
 }
 
+Plane::Votes Plane::votes() const {
+  Votes v;
+  if (!started_) return v;
+  for (const log::MemberInfo& m : member_.log().members()) {
+    if (m.role != log::Role::voter) continue;
+    ++v.all;
+    if (m.raft_id == member_.raft_id())
+      ++v.own;
+    else if (peers_.link_of_raft(m.raft_id) != 0)
+      ++v.others;
+  }
+  return v;
+}
+
 std::string Plane::set_live(std::string_view order) {
   const std::string name = live_.take(order).first;
   configure();

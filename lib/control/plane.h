@@ -84,6 +84,11 @@ class Plane {
   // As configured and as set here. Parameters of which each data node has its own value: live().settings().
   const config::Settings& settings() const { return settings_; }
 
+  struct Votes {
+    std::size_t all = 0, own = 0, others = 0;  // own, others: of those that this process has a link to
+  };
+  Votes votes() const;
+
   Member& member() { return member_; }
   const Member& member() const { return member_; }
   Peers& peers() { return peers_; }

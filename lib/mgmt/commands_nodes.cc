@@ -23,11 +23,14 @@ struct Order {
   bool disconnect = false;  // filled in: this server itself is among them
 };
 
-// Whether a majority of the voters stays when these data nodes go, and those that were told before.
-bool majority_stays(const Context& context, const std::vector<NodeId>& data) {
+// Whether a majority of the voters stays when these nodes go, and those that were told before. This server goes last,
+// and gives its vote back.
+bool majority_stays(const Context& context, const std::vector<NodeId>& nodes) {
   std::set<std::uint64_t> going;
   for (const auto& [id, n] : context.seen->nodes) {
-    if (std::ranges::count(data, id) != 0 || context.orders.ordered.contains(id)) going.insert(n.raft_id);
+    if (std::ranges::count(nodes, id) == 0 && !context.orders.ordered.contains(id)) continue;
+    const env::LinkId link = context.peers.link_of(id);
+    going.insert(link != 0 ? context.peers.raft_of(link) : n.raft_id);
   }
   std::size_t all = 0, staying = 0;
   for (const log::MemberInfo& m : context.member.log().members()) {
@@ -57,9 +60,11 @@ Failure check_survival(const Context& context, const Order& order, const std::ve
       return {Error::would_lose_group, fmt::format("node group {} would lose its last member", id)};
     }
   }
-  // A single node that keeps its files hands its vote over, or brings it back.
-  if ((data.size() > 1 || order.kind == wire::OrderKind::restart_initial) && !majority_stays(context, data)) {
-    return {Error::several_nodes, "without " + node_list(data) +
+  // A single node waits until the others can do without its vote. Without data nodes, nobody misses the log.
+  const bool several = std::ssize(order.nodes) - std::ranges::count(order.nodes, context.options.node) > 1 &&
+                       !context.peers.links(wire::PeerKind::data).empty();
+  if ((several || order.kind == wire::OrderKind::restart_initial) && !majority_stays(context, order.nodes)) {
+    return {Error::several_nodes, "without " + node_list(order.nodes) +
                                       ", the metadata log would have no majority; wait until the other nodes are back, "
                                       "and take one node at a time"};
   }

@@ -107,6 +107,7 @@ void Server::act() {
   if (plane_.started() && !member_.failed) propose_file();
   check_file_against_catalog();
   check_current();
+  end_live_values();
   watch_quorum();
   log_.disk_trouble(options_.node, store_.disk_full() ? "its disk is full" : "");
   monitor_.step(now_, context_.now_s(), *seen_, plane_.driver(), *out_);
@@ -143,7 +144,7 @@ void Server::hand_over() {
 
 // Until another server leads and, where the others need it, has taken this server's vote away.
 bool Server::waits_to_leave() {
-  if (member_.leading()) return votes().others > 0;  // servers that stop together leave one without a successor
+  if (member_.leading()) return plane_.votes().others > 0;  // servers that stop together leave one without a successor
   if (!gives_vote_back_ || !no_quorum().empty()) return false;
   const std::uint64_t leader = member_.leader_raft_id();
   if (const env::LinkId link = peers_.link_of_raft(leader); leader != told_leader_ && link != 0) {
@@ -161,7 +162,25 @@ bool Server::waits_to_leave() {
   return true;  // not known yet
 }
 
-void Server::set_live(const std::string& text) { log_.forget_level(plane_.set_live(text)); }
+void Server::set_live(const std::string& text) {
+  const std::string name = plane_.set_live(text);
+  log_.forget_level(name);
+  for (const auto& [id, n] : seen_->nodes) {
+    if (n.type == meta::NodeType::data && n.state != meta::NodeState::down) told_live_[name][id] = n.incarnation;
+  }
+}
+
+// A live value lasts as long as one of the data nodes that were told it.
+void Server::end_live_values() {
+  std::erase_if(told_live_, [&](const auto& value) {
+    const bool lasts = std::ranges::any_of(value.second, [&](const auto& told) {
+      const meta::Node* n = seen_->node(told.first);
+      return n != nullptr && n->incarnation == told.second && n->state != meta::NodeState::down;
+    });
+    if (!lasts) log_.forget_level(plane_.set_live(value.first + "="));
+    return !lasts;
+  });
+}
 
 void Server::on_frame(const env::Event& event) {
   Bytes payload = event.data;

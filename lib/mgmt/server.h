@@ -45,10 +45,6 @@ class Server final : public env::Machine, private ServerCore, private control::P
 
  private:
   // --- server_quorum.cc
-  struct Votes {
-    std::size_t all = 0, own = 0, others = 0;  // own, others: of those that are here
-  };
-  Votes votes() const;
   bool vote_is_needed() const;
   std::string no_quorum() const override;
   void watch_quorum();
@@ -60,6 +56,7 @@ class Server final : public env::Machine, private ServerCore, private control::P
   void leave(int status, bool alone) override;
   bool leaving() const override { return leave_status_ >= 0 || orders_.leave_behind_ordered != kNever; }
   void set_live(const std::string& text) override;
+  void end_live_values();
   void hand_over();
   bool waits_to_leave();
   void on_peer_change(const control::Peers::Change& change) override;
@@ -119,6 +116,7 @@ class Server final : public env::Machine, private ServerCore, private control::P
 
   NodeIds node_ids_;
   Orders orders_;
+  std::map<std::string, std::map<NodeId, std::uint64_t>> told_live_;  // incarnations, by parameter
   std::map<std::pair<NodeId, NodeId>, int> ports_;
   bool gives_vote_back_ = false;   // this server asks to be demoted before it ends
   std::uint64_t told_leader_ = 0;  // that was asked

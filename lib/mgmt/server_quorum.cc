@@ -11,21 +11,9 @@ namespace {
 constexpr Time kQuorumPatience = 5 * kSecond;  // without a leader, until the reason is logged
 }
 
-Server::Votes Server::votes() const {
-  Votes v;
-  if (!plane_.started()) return v;
-  for (const log::MemberInfo& m : member_.log().members()) {
-    if (m.role != log::Role::voter) continue;
-    ++v.all;
-    v.others += m.raft_id != options_.raft_id && peers_.link_of_raft(m.raft_id) != 0 ? 1 : 0;
-    v.own += m.raft_id == options_.raft_id ? 1 : 0;
-  }
-  return v;
-}
-
 // Would the remaining voters be no majority?
 bool Server::vote_is_needed() const {
-  const Votes v = votes();
+  const auto v = plane_.votes();
   const auto members = member_.log().members();
   const bool voter = std::any_of(members.begin(), members.end(), [&](const log::MemberInfo& m) {
     return m.raft_id == options_.raft_id && m.role == log::Role::voter;
@@ -34,7 +22,7 @@ bool Server::vote_is_needed() const {
 }
 
 std::string Server::no_quorum() const {
-  const Votes v = votes();
+  const auto v = plane_.votes();
   const std::size_t here = v.others + v.own;
   if (2 * here > v.all || v.all == 0) return {};
   std::string text = fmt::format("of {} voters, {}{}", v.all, here, here == 1 ? " is reachable" : " are reachable");

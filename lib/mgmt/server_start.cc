@@ -180,7 +180,7 @@ std::string Server::standing() const {
   }
   const bool file_judged = !file_ || (file_checked_ && file_request_.none());
   if (seen_->generation != 0 && is_current() && file_judged) return who + " serves";
-  const bool is_member = votes().all != 0;
+  const bool is_member = plane_.votes().all != 0;
   const Time patience = is_member || !known_to_others() ? kElection : kAdmission;
   if (now_ < current_at_latest_ - kCatchUp + patience || member_.leader_raft_id() != 0) return {};
   const std::string missing = no_quorum();

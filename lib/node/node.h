@@ -80,7 +80,9 @@ class Node : public env::Machine, private control::Plane::Owner {
   void begin_stop(int status, bool forced);
   void cancel_stop(const std::string& why);
   bool drained();
-  bool leaves_with_the_others();
+  void announce_drained();
+  bool all_are_drained() const;
+  bool vote_is_spare() const;
   void continue_stop();
   void leave_now(env::Severity severity, std::string why);
   void die(const std::string& why);  // with status 1; the management servers make an event of it

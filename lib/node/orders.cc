@@ -90,19 +90,28 @@ bool Node::drained() {
 
 // When the whole cluster stops, a drained node stays until all are drained. Otherwise the last ones would end an epoch
 // alone, and only their files could start the cluster again.
-bool Node::leaves_with_the_others() {
-  if (!stop_whole_ || !in_sync()) return true;
-  if (leaving_.emplace(options_.node, 0).second) {
-    Writer body;
-    encode(body, wire::NodeOrder{wire::OrderKind::leaving, 0, {}});
-    for (env::LinkId link : peers_.links(wire::PeerKind::data)) plane_.send(link, wire::Type::node_order, body.view());
-  }
+void Node::announce_drained() {
+  leaving_[options_.node] = 0;
+  Writer body;
+  encode(body, wire::NodeOrder{wire::OrderKind::leaving, 0, {}});
+  for (env::LinkId link : peers_.links(wire::PeerKind::data)) plane_.send(link, wire::Type::node_order, body.view());
+}
+
+bool Node::all_are_drained() const {
   return std::ranges::all_of(context_.catalog->nodes, [&](const auto& n) {
     if (n.second.type != meta::NodeType::data || n.second.state != meta::NodeState::in_sync) return true;
     const auto said = leaving_.find(n.first);
     const env::LinkId link = peers_.link_of(n.first);
-    return said != leaving_.end() && (link == 0 || link == said->second);
+    return said != leaving_.end() && (link == 0 || link == said->second);  // else its earlier process said so
   });
+}
+
+// Other voters may have left a moment ago. The leader needs this node's vote to take theirs away; with three voters or
+// fewer, that would not help.
+bool Node::vote_is_spare() const {
+  const auto v = plane_.votes();
+  return v.own == 0 || v.all <= 3 || 2 * v.others > v.all || member_.leader_raft_id() == 0 ||
+         may_hold_last_copy(*context_.catalog, options_.node);
 }
 
 // New transactions go to other nodes; those under way get a moment to finish; then the node announces its stop in the
@@ -110,7 +119,8 @@ bool Node::leaves_with_the_others() {
 void Node::continue_stop() {
   if (stop_ == Stop::draining) {
     const bool hopeful = stop_forced_ && in_sync() && !lease_returned_ && member_.leader_raft_id() != 0;
-    const bool ready = drained() && (lease_returned_ || leaves_with_the_others());
+    if (stop_whole_ && in_sync() && !leaving_.contains(options_.node) && drained()) announce_drained();
+    const bool ready = lease_returned_ || (stop_whole_ && in_sync() ? all_are_drained() : drained() && vote_is_spare());
     if (!ready && context_.now < stop_deadline_ + (hopeful ? context_.catalog->longest_silence() : 0)) return;
     if (stop_forced_ && !lease_returned_ && in_sync() && !drained())
       log(env::Severity::warning, "stopping although the last commits may not be durable");

@@ -36,3 +36,35 @@ teardown() { stop_cluster; }
   [ "$(ndb-mgm stop 4 --force --dry-run)" = 'would stop nodes 4, 1, 2' ]
   [ "$(ndb-mgm stop 4 --force --wait)" = 'stopped nodes 4, 1, 2' ]
 }
+
+@test "a data node that stops just after two of three servers leaves a majority behind" {
+  mapfile -t ports < <(free_ports 2)
+  export EXTRA
+  EXTRA=$(for i in 0 1; do printf '[ndb_mgmd]\nNodeId=1%s\nHostName=127.0.0.1\nPortNumber=%s\n' $((i + 1)) "${ports[i]}"; done)
+  DIR=$(mktemp -d) PORT=$(free_port)
+  export DIR PORT NDB_CONNECTSTRING=127.0.0.1:$PORT
+  write_config 1 2 | sed "/^DataDir/d; s|^NodeId=[12][012]\?\$|&\nDataDir=$DIR|" >"$DIR/config.ini"
+  for id in 10 11 12; do
+    mgmd_again --ndb-nodeid=$id
+    mv "$DIR/mgmd.started" "$DIR/mgmd$id.started"
+  done
+  for id in 1 2; do start_node $id; done
+  await_sync
+  until_voters 5
+  run ndb-mgm stop 1 11 12
+  [[ $status -eq 1 && $output == *'would have no majority'* ]]
+  for id in 11 12 1; do ndb-mgm stop $id --wait; done
+  timeout 30 ndb-sql -e 'CREATE TABLE t (id INT PRIMARY KEY)'
+}
+
+@test "the leader follows a stored value once all data nodes have restarted" {
+  DEFAULTS=TimeBetweenGlobalCheckpoints=5000 start_mgmd 1 2
+  for id in 1 2; do start_node $id; done
+  await_sync
+  ndb-config set --stored TimeBetweenGlobalCheckpoints=50 --accept-warnings | grep 'keep their values'
+  ndb-mgm rolling-restart --pending
+  version() { ndb-mgm show --format=json | json 'j["version"]'; }
+  goal=$(($(version) + 30)) # each durable epoch is an entry
+  has_grown() { [ "$(version)" -ge $goal ]; }
+  until_true has_grown
+}
