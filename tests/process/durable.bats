@@ -154,7 +154,8 @@ start_again() {
   kill_all mgmd node3 node4
   rm -r "$DIR/ndb_10_mgm" # nor can a server that has lost its files say so
   mgmd_again
-  for id in 3 4 1; do start_node "$id" --datadir="$DIR"; done
-  voters_are_back() { ndb-mgm show --format=json | jq -e '.leader > 0 and ([.nodes[] | select(.connected)] | length) >= 4'; }
+  # The leader may have taken the votes of nodes 1 and 2, or of one of them. Either way the two are no majority.
+  for id in 3 4 1 2; do start_node "$id" --datadir="$DIR"; done
+  voters_are_back() { ndb-mgm show --format=json | jq -e '.leader > 0 and ([.nodes[] | select(.connected)] | length) >= 5'; }
   until_true voters_are_back
 }
