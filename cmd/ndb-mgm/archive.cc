@@ -1,5 +1,6 @@
 #include "archive.h"
 
+#include <algorithm>
 #include <csignal>
 #include <thread>
 #include <utility>
@@ -45,6 +46,22 @@ bool no_backup_since_gap(const ArchiveOptions& o) {
 std::vector<std::string> segments_in(const std::string& directory) {
   const auto names = os::list_directory(in_archive(directory));
   return names ? feed::split_segments(*names, 0).rest : std::vector<std::string>();
+}
+
+// It names the segments that were written, one in a line. Their own epochs may be encrypted.
+std::string list_file(const ArchiveOptions& o) { return in_archive(o.directory, "segments"); }
+
+// The last segment that was written and is gone; empty: none. Those before the first one may have been pruned.
+std::string missing_segment(const ArchiveOptions& o) {
+  const auto list = os::read_file(list_file(o));
+  if (!list) return {};
+  const auto names = split_words(*list, "\n");
+  const auto present = segments_in(o.directory);
+  std::string missing;
+  for (const std::string& name : feed::split_segments({names.begin(), names.end()}, 0).rest) {
+    if (present.empty() || (name > present.front() && !std::ranges::binary_search(present, name))) missing = name;
+  }
+  return missing;
 }
 
 // It is encrypted, and none of the passphrases opens it.
@@ -142,9 +159,12 @@ class Archiver {
 
   Failure flush() {
     if (!std::exchange(unwritten_, false)) return {};
-    const std::string path = in_archive(options_.directory, feed::segment_file(segment_.after()));
+    const std::string name = feed::segment_file(segment_.after()), path = in_archive(options_.directory, name);
     if (Failure f = os::write_file_atomically(path, segment_.encode(position_.head.cluster, options_.seal), 0640))
       return f;
+    if (std::exchange(listed_, name) != name) {
+      if (Failure f = os::append_file(list_file(options_), name + "\n")) return f;
+    }
     if (segment_.plain_bytes() >= kSegmentBytes) segment_ = {};
     return position_.write(in_archive(options_.directory));
   }
@@ -155,6 +175,7 @@ class Archiver {
   ArchivePosition position_;
   feed::SegmentWriter segment_;
   bool unwritten_ = false;
+  std::string listed_;  // the last segment that this process has added to the list
 };
 
 int report_archive(const Tool& tool, const ArchiveOptions& options, bool changed, const std::string& what) {
@@ -254,12 +275,19 @@ int show_archive(Tool& tool, const ArchiveOptions& options) {
   const Time behind = os::unix_now_ns() - static_cast<Time>(p.head.time_ms) * kMillisecond;
   const bool stuck = p.head.epoch != 0 && behind > 6 * options.lag;
   const bool gap = no_backup_since_gap(options);
+  const std::string missing = missing_segment(options);
+  if (!missing.empty()) {
+    tool.note(
+        fmt::format("warning: '{}' is missing, so earlier backups reach no later epoch; put it back, or make a "
+                    "new backup and prune the earlier ones",
+                    in_archive(options.directory, missing)));
+  }
   const int status = report_archive(tool, options, false,
                                     !running ? "the archive is stopped"
                                     : stuck  ? "the archive is far behind; stop it and start it again to see why"
                                     : gap    ? "the archive has a gap since the last backup; make a new backup"
                                              : "the archive is running");
-  return status == kExitDone && (!running || stuck || gap || foreign) ? kExitDegraded : status;
+  return status == kExitDone && (!running || stuck || gap || foreign || !missing.empty()) ? kExitDegraded : status;
 }
 
 Failure check_owner_of_archive(const Tool& tool, const std::string& directory) {

@@ -66,12 +66,18 @@ refused() { # TEXT WORDS..
     ndb-mgm backup archive stop --to="$TO"
   done
   segments=("$TO"/ARCHIVE/after.*)
+  ndb-mgm backup archive start --to="$TO" 3>&-
+  ndb-mgm backup archive status --to="$TO"
   rm "${segments[1]}"
+  run ndb-mgm backup archive status --to="$TO"
+  [[ $status -eq 3 && $output == *"${segments[1]}' is missing"* ]]
   refused 'the archive has a gap after epoch' ndb-restore "$TO" -b 1 --to-epoch=latest
   ndb-mgm backup start --wait # elsewhere: it does not replace the archive's base
   for _ in 1 2; do ndb-mgm backup start --wait --to="$DIR/monthly"; done
   [ "$(ndb-mgm backup prune --keep=1 --to="$TO")" = 'removed backups 2, 1' ]
   [ ! -e "${segments[0]}" ]
+  ndb-mgm backup archive status --to="$TO"
+  ndb-mgm backup archive stop --to="$TO"
   ln -s real.tar "$DIR/link.tar"
   ndb-mgm backup fetch --to="$DIR/link.tar"
   [[ -L $DIR/link.tar && -s $DIR/real.tar ]]
