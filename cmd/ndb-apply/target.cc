@@ -109,11 +109,12 @@ Failure rebuild(cli::Tool& tool, client::Cluster& cluster, meta::Table former, m
     cluster.sleep(kLookAgain);
   }
   if (!here) return here.error() == Error::no_such_table ? Failure{} : here.failure();
-  bool news = here->id() == before;
+  // No earlier run has rebuilt it. Nor has an operator, as far as its key and its columns tell.
+  bool news = here->id() == before && here->definition().primary_key == former.primary_key;
   // It is rebuilt already if it lacks only columns that were added since.
   meta::Table first = source;
   first.columns.resize(std::min(source.columns.size(), here->definition().columns.size()));
-  for (const meta::Column& c : here->definition().columns) {  // an operator may have been quicker
+  for (const meta::Column& c : here->definition().columns) {
     news = news && (former.column(c.name) < 0 || former.column(c.name) == here->column(c.name));
   }
   if (!news && !needs_rebuild(here->definition(), first) && needs_rebuild(former, first)) return {};
@@ -163,8 +164,9 @@ Failure Target::open(cli::Tool& tool, client::Cluster& cluster, meta::Table sour
     if (!table) return table.failure();
     table_ = *table;
     if (table_.definition().primary_key != source.primary_key) {
-      return {Error::bad_definition,
-              fmt::format("table '{}' has another primary key here than in the source", source.name)};
+      return {Error::bad_definition, fmt::format("table '{}' must have the primary key ({}) here, as the source had at "
+                                                 "this point; later changes of the key follow by themselves",
+                                                 source.name, fmt::join(source.names(source.primary_key), ", "))};
     }
     const auto change = next_change(table_, source, lenient);
     if (!change) break;

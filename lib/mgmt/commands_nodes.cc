@@ -24,7 +24,7 @@ struct Order {
 };
 
 // Whether a majority of the voters stays when these nodes go, and those that were told before. This server goes last,
-// and gives its vote back.
+// and gives its vote back; it is never counted here, since it has neither a link nor a raft id in the catalog.
 bool majority_stays(const Context& context, const std::vector<NodeId>& nodes) {
   std::set<std::uint64_t> going;
   for (const auto& [id, n] : context.seen->nodes) {

@@ -165,8 +165,13 @@ bool Server::waits_to_leave() {
 void Server::set_live(const std::string& text) {
   const std::string name = plane_.set_live(text);
   log_.forget_level(name);
+  if (text.ends_with('=')) {  // withdrawn
+    told_live_.erase(name);
+    return;
+  }
+  auto& told = told_live_[name];
   for (const auto& [id, n] : seen_->nodes) {
-    if (n.type == meta::NodeType::data && n.state != meta::NodeState::down) told_live_[name][id] = n.incarnation;
+    if (n.type == meta::NodeType::data && n.state != meta::NodeState::down) told[id] = n.incarnation;
   }
 }
 

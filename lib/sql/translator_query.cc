@@ -231,7 +231,7 @@ bool Translator::window(const Scope& scope, std::string* out) {
   expect("(");
   *out += "(";
   bool exact = false, ordered = false, range = false;
-  while (!at_end() && !at(")")) {
+  for (int depth = 0; !at_end() && (depth > 0 || !at(")"));) {
     if (take("PARTITION", out) || at("ORDER")) {
       const bool order = take("ORDER", out);
       take("BY", out);
@@ -243,6 +243,7 @@ bool Translator::window(const Scope& scope, std::string* out) {
     const bool distance = range && (at("PRECEDING", 1) || at("FOLLOWING", 1)) && !at("UNBOUNDED");
     inherited_range_ |= distance && !ordered;
     if (exact && distance) refuse(kNoExactRange);
+    depth += static_cast<int>(at("(")) - static_cast<int>(at(")"));
     copy(out);
   }
   expect(")");

@@ -152,4 +152,5 @@ refused() { # WORDS STATEMENT
   refused 'out of the range' 'UPDATE re SET b = d / 2'
   [ "$(value 'WITH RECURSIVE r(x) AS (SELECT day FROM re UNION ALL SELECT x + h FROM r, re LIMIT 3) SELECT max(x) FROM r')" = '2024-01-01 02:00:00' ]
   refused RANGE "SELECT sum(b) OVER (ORDER BY d RANGE '100' PRECEDING) FROM re"
+  refused RANGE 'SELECT sum(b) OVER (ORDER BY d RANGE BETWEEN (1) PRECEDING AND CURRENT ROW) FROM re'
 }

@@ -34,3 +34,14 @@ setup_table() {
   [[ $status -ne 0 && $output == *'rebuilt too often'* ]]
   equal r
 }
+
+@test "a primary key that the operator has changed in the target first does not stop the pipeline" {
+  ndb-sql -e 'CREATE TABLE k (id INT PRIMARY KEY, x INT NOT NULL); INSERT INTO k VALUES (1, 1), (2, 2)'
+  follow "$SOURCE" "$TARGET" pipe
+  until_true equal k
+  for cluster in "$TARGET" "$SOURCE"; do
+    ndb-sql -c "$cluster" -e 'ALTER TABLE k DROP PRIMARY KEY, ADD PRIMARY KEY (id, x)'
+  done
+  ndb-sql -e 'INSERT INTO k VALUES (1, 2)'
+  until_true equal k
+}
