@@ -1,6 +1,8 @@
 #include <time.h>
 
 #include <algorithm>
+#include <optional>
+#include <utility>
 
 #include "cli/json_value.h"
 #include "commands.h"
@@ -60,12 +62,24 @@ struct Events final : Command {
       auto r = tool.ask("ndb list events", {{"after", std::to_string(after)}, {"limit", std::to_string(kPage)}},
                         follow ? kPatience : 0);
       if (!r) return r.failure();
+      if (const auto former = std::exchange(series_, r->value("series")); former && former != series_) {
+        after = 0;  // another server process answers, which has its own numbers
+        not_before_s_ = newest_s_;
+        continue;
+      }
       auto v = JsonValue::parse(r->bulk);
       if (!v) return v.failure();
       const std::vector<JsonValue>& some = (*v)["events"].items;
-      all.insert(all.end(), some.begin(), some.end());
+      for (const JsonValue& e : some) {
+        const std::uint64_t when_s = e["when_s"].number();
+        newest_s_ = std::max(newest_s_, when_s);
+        if (when_s >= not_before_s_) all.push_back(e);
+      }
       after = std::strtoull(r->value("last").c_str(), nullptr, 10);
-      if (some.size() < kPage) break;
+      if (some.size() < kPage) {
+        not_before_s_ = 0;
+        break;
+      }
     }
     return all;
   }
@@ -113,6 +127,10 @@ struct Events final : Command {
     }
     if (tool.json() && !follow) print_line(list.end_array().end_object().text());
   }
+
+  std::optional<std::string> series_;  // to which `after` belongs
+  std::uint64_t newest_s_ = 0;         // of all events that were read
+  std::uint64_t not_before_s_ = 0;     // the earlier events of a new series were read from the former one
 };
 
 }  // namespace

@@ -282,6 +282,7 @@ void ClusterLog::add(env::Severity severity, int category, NodeId node, std::str
 void ClusterLog::add(env::Severity severity, int category, NodeId node, std::string text, stock::Body body) {
   std::ranges::replace_if(
       text, [](unsigned char c) { return c < ' '; }, ' ');  // it may quote a row's key
+  if (next_event_ == 1) begun_ = context_.now;
   EventRecord e{next_event_++, context_.now_s(), severity, category, node, std::move(text), std::move(body)};
   if (level(category) > 0 && enabled[0] && enabled[static_cast<std::size_t>(severity) + 1]) {
     if (context_.options.event_log != nullptr)
@@ -435,7 +436,9 @@ void ndb_list_events(Context& context, Session& s, const Request& r) {
     j.object().member("number", e.number).member("when_s", e.when_s).member("severity", severity);
     j.member("category", category_word(e.category)).member("node", e.node).member("text", e.text).end_object();
   }
-  context.answer(s, Reply(reply_header(r)).ok().key("last", last).done_json(j.end_array().end_object().text()));
+  Reply reply(reply_header(r));
+  reply.ok().key("last", last).key("series", fmt::format("{}.{}", context.options.node, context.log.begun()));
+  context.answer(s, reply.done_json(j.end_array().end_object().text()));
 }
 
 void refuse_test_command(Context& context, Session& s, const Request& r) {

@@ -38,6 +38,7 @@ class ClusterLog {
   bool has_disk_trouble(NodeId id) const { return disk_trouble_.contains(id); }
   void disk_trouble(NodeId id, std::string_view trouble);
   const std::deque<EventRecord>& events() const { return events_; }  // the last ones, oldest first
+  Time begun() const { return begun_; }  // the time of the first event; each process numbers its own
 
   int level(int category) const;
   void set_level(int category, int level) { levels_[category] = level; }
@@ -56,6 +57,7 @@ class ClusterLog {
   const Context& context_;
   std::deque<EventRecord> events_;
   std::uint64_t next_event_ = 1;
+  Time begun_ = 0;
   std::map<int, int> levels_;  // category -> level, as told by `set cluster loglevel`
   std::map<env::LinkId, Session*> listeners_;
   Time next_ping_ = 0;

@@ -73,10 +73,6 @@ Failure live_value(const Context& context, const Request& r, const config::Param
 void tell_live(Context& context, Session& s, const Request& r, const config::Parameter& p,
                const std::vector<NodeId>& nodes, const std::string& value, bool changed) {
   const bool keep = r.number("keep") != 0;
-  auto done = [&] {
-    context.answer(s, Reply(reply_header(r)).ok().key("applied", nodes.size()).key("changed", changed ? 1 : 0).done());
-  };
-  if (!changed && !keep) return done();
   const std::string text = (keep ? "?" : "") + std::string(p.name) + "=" + value;
   Writer body;
   wire::encode(body, wire::NodeOrder{wire::OrderKind::set_parameter, context.orders.next_request++, text});
@@ -85,14 +81,14 @@ void tell_live(Context& context, Session& s, const Request& r, const config::Par
                                                   : keep        ? " keeps its value until its next start"
                                                                 : " is " + value + " until its next start");
   if (config::one_for_all_nodes(p.name)) {
-    for (env::LinkId link : context.peers.links(wire::PeerKind::mgm))
+    for (env::LinkId link : context.peers.links(wire::PeerKind::mgm))  // one may have restarted, and have lost it
       context.send(link, wire::Type::node_order, body.view());
     context.core.set_live(text);
-    context.log.add(env::Severity::info, kInfo, 0, "the cluster: " + what);
-  } else {
+    if (changed || keep) context.log.add(env::Severity::info, kInfo, 0, "the cluster: " + what);
+  } else if (changed || keep) {
     for (NodeId id : nodes) context.log.add(env::Severity::info, kInfo, id, fmt::format("node {}: {}", id, what));
   }
-  done();
+  context.answer(s, Reply(reply_header(r)).ok().key("applied", nodes.size()).key("changed", changed ? 1 : 0).done());
 }
 
 }  // namespace
@@ -111,15 +107,11 @@ void ndb_set_live(Context& context, Session& s, const Request& r) {
     context.complain(s, r, f);
     return;
   }
-  if (config::one_for_all_nodes(p->name)) {
-    const std::string name(p->name);
-    tell_live(context, s, r, *p, nodes, value,
-              context.plane.live().line(name) != (value.empty() ? "" : name + "=" + value));
-    return;
-  }
-  // Each node knows its earlier live values.
-  Waiting& w = ask_nodes(context, s, r, nodes, "now");
-  w.gather->live = "live." + std::string(p->name) + "=" + value;
+  // Each process knows its own live values, and forgets them when it restarts.
+  const std::string name(p->name), line = name + "=" + value;
+  Gather& g = *ask_nodes(context, s, r, nodes, "now").gather;
+  g.live = "live." + line;
+  g.differs = config::one_for_all_nodes(name) && context.plane.live().line(name) != (value.empty() ? "" : line);
 }
 
 // `text`: the report of a node; `line`: "live.<name>=<value>", without a value when it was told none.
