@@ -54,9 +54,9 @@ Failure Applier::take_line(const Line& line) {
       return {};
     if (target == targets_.end())
       return {Error::bad_message, fmt::format("no line has defined table '{}'", line.table)};
-    Row& row = rows_.emplace_back(Row{&target->second});
+    Row& row = rows_.emplace_back(Row{{}, &target->second});
     if (local_) row.shown = line.key;
-    return target->second.convert(line, &row.key, &row.image);
+    return target->second.convert(line, &row);
   } else if (line.operation != "drop") {
     return {Error::bad_message, fmt::format("the operation '{}' is not known", line.operation)};
   }
@@ -101,8 +101,9 @@ Failure Applier::start(const Line& line) {
                         line.epoch)};
   }
   if (Failure f = status_.choose(position_.source, line.tables, position_.number != 0)) return f;
-  if (resolves_conflicts_) local_.emplace(cluster_, position_.local_epoch, own > line.cluster);
-  return {};
+  if (!resolves_conflicts_) return {};
+  local_.emplace(cluster_, position_.local_epoch, own > line.cluster);
+  return revise(tool_, cluster_, meta::kApplyStatus, 1);
 }
 
 // ---- tables
@@ -111,20 +112,22 @@ Failure Applier::define(const Line& line) {
   auto parsed = text::parse_table(line.definition, true);
   if (!parsed) return parsed.failure();
   const std::string name = parsed->table.name = line.table;
+  if (!resolves_conflicts_) parsed->table.revision = 0;
   if (Failure f = commit()) return f;
   if (Failure f = cluster_.run([&](client::Transaction& x) { return check_position(x); }, kPatience)) return f;
   const auto recorded = [&](std::uint64_t id) {
     return std::ranges::any_of(source_ids_, [&](const auto& t) { return t.second == id; });
   };
   const bool known = recorded(line.id);
+  const bool rebuilt = !known && recorded(line.former_id);
+  const auto here = cluster_.table(name);
+  const auto earlier = here ? earlier_version(here->definition(), parsed->table, known || rebuilt) : std::nullopt;
   // A recording may repeat old definitions; they must not undo newer ones.
   if (line.epoch <= position_.number && source_ids_.contains(name)) {
-    const auto here = cluster_.table(name);
     if ((source_ids_[name] > line.id && (!known || line.current < position_.number)) ||
-        (source_ids_[name] == line.id && here && is_outdated(parsed->table, here->definition())))
+        (source_ids_[name] == line.id && here && !earlier && is_outdated(parsed->table, here->definition())))
       return {};
   }
-  const bool rebuilt = !known && recorded(line.former_id);
   // A repeated definition of its former version has made an empty table.
   const bool surplus = known && source_ids_.contains(name) && source_ids_[name] == line.former_id;
   if (Failure f = surplus && !resolves_conflicts_ ? set_aside(name) : Failure{}) return f;
@@ -134,19 +137,8 @@ Failure Applier::define(const Line& line) {
     tool_.note(fmt::format("warning: the source has truncated, replaced or renamed table '{}'; do so here, too", name));
   if (Failure f = in_place || resolves_conflicts_ ? Failure{} : make_room(name, id)) return f;
   if (was_dropped_here(name, id)) return known ? Failure{} : record_tables({{name, line.id}}, false);
-  // Without an id, the table comes from a backup, which may be older than the rebuild.
-  if (!known && line.former_id != 0) {
-    const auto former = text::parse_table(line.former, true);
-    if (!former) return former.failure();
-    const auto before =
-        rebuilt && !resolves_conflicts_ ? status_.begin_rebuild(position_.source, name, line.id) : TableId{0};
-    if (Failure f = before ? rebuild(tool_, cluster_, former->table, parsed->table, *before) : before.failure())
-      return f;
-  }
   Target& target = targets_[name];
-  if (Failure f = target.open(tool_, cluster_, parsed->table, resolves_conflicts_)) return f;
-  const auto place = [&](const meta::Column& c) { return target.table().column(c.name); };
-  if (!resolves_conflicts_ && !std::ranges::is_sorted(parsed->table.columns, {}, place)) return other_order(name);
+  if (Failure f = earlier ? target.use(*here, *earlier) : follow(line, parsed->table, known, rebuilt)) return f;
   if (const client::Table& t = target.table(); t.definition().side != 0) {
     if (resolves_conflicts_ && !targets_.contains(name + std::string(meta::kSideSuffix)))
       tool_.note(
@@ -154,6 +146,36 @@ Failure Applier::define(const Line& line) {
     if (Failure f = targets_[name + std::string(meta::kSideSuffix)].use(t.side())) return f;
   }
   return known ? Failure{} : record_tables({{name, line.id}}, false);
+}
+
+// Makes the table here like that of the source.
+Failure Applier::follow(const Line& line, const meta::Table& source, bool known, bool rebuilt) {
+  const Mode mode = resolves_conflicts_ ? Mode::two_way : Mode::strict;
+  const auto catalog = cluster_.catalog();
+  const meta::Table* here = catalog->table(source.name);
+  const bool counted = here != nullptr && here->revision != 0 && source.revision != 0 && (known || rebuilt);
+  const bool echo = counted && source.revision <= here->revision && !needs_rebuild(*here, source);
+  // Without an id, the table comes from a backup, which may be older than the rebuild.
+  if (!known && line.former_id != 0 && !echo) {
+    auto former = text::parse_table(line.former, true);
+    if (!former) return former.failure();
+    if (!resolves_conflicts_) former->table.revision = 0;
+    const bool due = counted && here->revision <= former->table.revision;
+    if (due && may_have_swapped(*here, former->table, source.revision - 1)) return other_order(source.name);
+    const auto before = rebuilt && !resolves_conflicts_ ? status_.begin_rebuild(position_.source, source.name, line.id)
+                                                        : TableId{due ? here->id : 0};
+    if (Failure f = before ? rebuild(tool_, cluster_, former->table, source, *before, mode) : before.failure())
+      return f;
+  } else if (counted && may_have_swapped(*here, source, source.revision)) {
+    return other_order(source.name);
+  }
+  Target& target = targets_[source.name];
+  if (Failure f = target.open(tool_, cluster_, source, mode)) return f;
+  const auto place = [&](const meta::Column& c) { return target.table().column(c.name); };
+  if (std::ranges::is_sorted(source.columns, {}, place)) return {};
+  if (!resolves_conflicts_) return other_order(source.name);
+  tool_.note("warning: " + other_order(source.name).text);
+  return {};
 }
 
 // Creating such a table again would pass a part of its rows for all. So it stays away, and its changes are refused.
@@ -270,7 +292,24 @@ bool Applier::stands_in_way(const Row& row, Bytes stored) {
 }
 
 Failure Applier::commit() {
+  while (true) {
+    const Failure f = write_rows();
+    if (f.error != Error::no_such_table || !resolves_conflicts_ || !follow_own_rebuilds()) return f;
+  }
+}
+
+bool Applier::follow_own_rebuilds() {
+  cluster_.refresh();
+  bool any = false;
+  for (auto& [name, target] : targets_) any |= target.follow_own_rebuild(cluster_);
+  return any;
+}
+
+Failure Applier::write_rows() {
   if (read_.number == position_.number) return {};
+  for (Row& row : std::span(rows_).first(complete_)) {
+    if (Failure f = row.target->bring_up_to_date(&row)) return f;
+  }
   const std::vector<Write> all = plan();
   read_.local_epoch = local_ ? local_->forgotten() : 0;
   std::span rest(all);

@@ -36,9 +36,8 @@ class Applier {
   const Counts& counts() const { return counts_; }
 
  private:
-  struct Row {
-    const Target* target = nullptr;
-    std::string key{}, image{};
+  struct Row : VersionedRow {
+    Target* target = nullptr;
     std::string shown{};  // its key as JSON, for the log of conflicts
     std::uint64_t time_ms = 0;
     bool lost = false;
@@ -50,6 +49,7 @@ class Applier {
   Failure take_line(const Line& line);
   Failure start(const Line& line);
   Failure define(const Line& line);
+  Failure follow(const Line& line, const meta::Table& source, bool known, bool rebuilt);
   bool was_dropped_here(const std::string& name, std::uint64_t id);
   Failure make_room(const std::string& name, std::uint64_t id);
   static constexpr const char* kReplaced = "ndb_replaced_";
@@ -60,6 +60,8 @@ class Applier {
   using Ids = std::vector<std::pair<std::string, std::uint64_t>>;  // by name; 0 = no table has it
   Failure record_tables(const Ids& ids, bool durable);
   Failure check_position(client::Transaction& x) const;
+  Failure write_rows();
+  bool follow_own_rebuilds();
   std::vector<Write> plan();
   std::vector<client::DerivedRow> unique_values(const Row& row, Bytes image);
   bool stands_in_way(const Row& row, Bytes stored);

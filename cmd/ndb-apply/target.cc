@@ -14,11 +14,6 @@ bool has(const auto& items, const std::string& name) {
   return std::any_of(items.begin(), items.end(), [&](const auto& x) { return same_name(x.name, name); });
 }
 
-// A later version has dropped the i-th column, and given its name to another one (ndb-changes(1)).
-bool gave_up_name(const meta::Table& source, std::size_t i) {
-  return source.columns[i].name == fmt::format("$dropped {}", i);
-}
-
 // `here` has the columns of `source` without the i-th one, and its former version had one in that place.
 bool lacks_only(const meta::Table& here, const meta::Table& source, std::size_t i) {
   std::vector<meta::Column> rest = source.columns;
@@ -82,27 +77,10 @@ Failure redefine(cli::Tool& tool, client::Cluster& cluster, const meta::Table& n
   return version ? cluster.wait_for(*version) : version.failure();
 }
 
-// A missing column is then not a new one, but the result of several renames.
-bool columns_have_moved(const client::Table& here, const meta::Table& source) {
-  return std::ranges::any_of(source.columns, [&](const meta::Column& c) {
-    return here.column(c.name) >= 0 && here.column(c.name) != source.column(c.name);
-  });
-}
-
-// A table of the primary key's columns alone; its rows have the same keys.
-meta::Table key_table(const meta::Table& t) {
-  meta::Table keys;
-  keys.name = t.name;
-  for (const std::uint16_t column : t.primary_key) {
-    keys.primary_key.push_back(static_cast<std::uint16_t>(keys.columns.size()));
-    keys.columns.push_back(t.columns[column]);
-  }
-  return keys;
-}
-
 }  // namespace
 
-Failure rebuild(cli::Tool& tool, client::Cluster& cluster, meta::Table former, meta::Table source, TableId before) {
+Failure rebuild(cli::Tool& tool, client::Cluster& cluster, meta::Table former, meta::Table source, TableId before,
+                Mode mode) {
   constexpr Time kLookAgain = 200 * kMillisecond;
   auto here = cluster.table(former.name = source.name);
   for (; here && here->definition().alteration.target; here = cluster.table(source.name)) {  // begun by an earlier run
@@ -119,7 +97,7 @@ Failure rebuild(cli::Tool& tool, client::Cluster& cluster, meta::Table former, m
   }
   if (!news && !needs_rebuild(here->definition(), first) && needs_rebuild(former, first)) return {};
   Target earlier;
-  if (Failure f = earlier.open(tool, cluster, former, true)) return f;
+  if (Failure f = earlier.open(tool, cluster, former, mode == Mode::strict ? Mode::lenient : mode)) return f;
   // Constraints may be newer than the rebuild, and than the rows here.
   const meta::Table& old = earlier.table().definition();
   std::erase_if(source.foreign, [&](const meta::ForeignKey& key) {
@@ -142,6 +120,19 @@ Failure rebuild(cli::Tool& tool, client::Cluster& cluster, meta::Table former, m
   return redefine(tool, cluster, source, old);
 }
 
+Failure revise(cli::Tool& tool, client::Cluster& cluster, const std::string& table, std::uint32_t revision) {
+  meta::AlterTable alter;
+  alter.change = meta::AlterTable::Change::revise;
+  alter.revision = std::max(revision, 1u);
+  const auto here = cluster.known_table(table);
+  if (!here) return here.failure();
+  if (here->definition().revision >= alter.revision) return {};
+  const auto version = cli::alter_table(tool, alter, here->definition());
+  // The feature level is too low, or the server does not know this change.
+  if (version.error() == Error::illegal_change || version.error() == Error::bad_definition) return {};
+  return version ? cluster.wait_for(*version) : version.failure();
+}
+
 bool is_outdated(const meta::Table& source, const meta::Table& here) {
   for (std::size_t i = 0; i < source.columns.size(); i++) {
     if (was_dropped(here, source, i)) return true;
@@ -154,7 +145,8 @@ Failure other_order(const std::string& table) {
           fmt::format("the columns of table '{}' have another order here than in the source; see ndb-apply(1)", table)};
 }
 
-Failure Target::open(cli::Tool& tool, client::Cluster& cluster, meta::Table source, bool lenient) {
+Failure Target::open(cli::Tool& tool, client::Cluster& cluster, meta::Table source, Mode mode) {
+  const bool lenient = mode != Mode::strict;
   source.foreign.clear();
   Result<Version> version = cluster.catalog()->version;
   if (cluster.catalog()->table(source.name) == nullptr) version = cli::create_table(tool, source, true);
@@ -168,16 +160,19 @@ Failure Target::open(cli::Tool& tool, client::Cluster& cluster, meta::Table sour
                                                  "this point; later changes of the key follow by themselves",
                                                  source.name, fmt::join(source.names(source.primary_key), ", "))};
     }
-    const auto change = next_change(table_, source, lenient);
+    auto change = next_change(table_, source, lenient);
     if (!change) break;
-    if (change->change == meta::AlterTable::Change::add_column && columns_have_moved(table_, source)) {
-      if (!lenient) return other_order(source.name);
-      tool.note("warning: " + other_order(source.name).text);
-    }
+    // An operator has altered the table this very moment.
+    if (const auto earlier = earlier_version(table_.definition(), source, false)) return use(table_, *earlier);
+    if (change->change == meta::AlterTable::Change::add_column && columns_have_moved(table_.definition(), source) &&
+        !lenient)
+      return other_order(source.name);
     if (lenient && change->change != meta::AlterTable::Change::add_index)
       tool.note(fmt::format("warning: table '{}' gets column '{}', as in the source", source.name, change->new_name));
+    if (mode == Mode::two_way) change->revision = table_.definition().revision;  // until it has all of the next one
     version = cli::alter_table(tool, *change, table_.definition());
   }
+  if (Failure f = mode == Mode::two_way ? revise(tool, cluster, source.name, source.revision) : Failure{}) return f;
   const auto numbered = std::ranges::find_if(source.columns, &meta::Column::auto_increment);
   if (numbered == source.columns.end() || table_.definition().side != 0) return use(table_);
   meta::Table next = table_.definition();
@@ -189,15 +184,24 @@ Failure Target::open(cli::Tool& tool, client::Cluster& cluster, meta::Table sour
   return table ? use(*table) : table.failure();
 }
 
-Failure Target::use(const client::Table& table) {
+Failure Target::use(const client::Table& table, const meta::Table& version) {
   table_ = table;
   rows_ = {};
   keys_ = {};
-  if (Failure f = rows_.begin(std::make_shared<meta::Table>(table_.definition()), {})) return f;
-  return keys_.begin(std::make_shared<meta::Table>(key_table(table_.definition())), {});
+  upgrades_ = {};
+  if (Failure f = rows_.begin(std::make_shared<meta::Table>(version), {})) return f;
+  return keys_.begin(std::make_shared<meta::Table>(key_table(version)), {});
 }
 
-Failure Target::convert(const Line& line, std::string* key, std::string* image) {
+bool Target::follow_own_rebuild(client::Cluster& cluster) {
+  const auto now = cluster.known_table(table_.name());
+  if (!now || !descends_from(now->definition(), table_.id())) return false;
+  table_ = *now;
+  upgrades_ = {};
+  return true;
+}
+
+Failure Target::convert(const Line& line, VersionedRow* row) {
   const bool removes = line.operation == "delete";
   client::RowBuilder& builder = removes ? keys_ : rows_;
   std::size_t consumed = 0;
@@ -208,8 +212,7 @@ Failure Target::convert(const Line& line, std::string* key, std::string* image) 
   const Bytes built = builder.build(record_, &why);
   if (!why.empty()) return {Error::bad_row_image, fmt::format("table '{}': {}", table_.name(), why)};
   store::KeyBuffer buffer;
-  *key = builder.shape().key_of(built, buffer);
-  *image = removes ? Bytes() : built;
+  *row = {rows_.table().id, std::string(builder.shape().key_of(built, buffer)), std::string(removes ? Bytes() : built)};
   return {};
 }
 

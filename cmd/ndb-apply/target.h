@@ -3,29 +3,45 @@
 #include "cli/tool.h"
 #include "client/row_builder.h"
 #include "input.h"
+#include "versions.h"
 
 namespace ndb::apply {
+
+enum class Mode : std::uint8_t {
+  strict,
+  lenient,  // unique indexes stay, and the columns may have any order
+  two_way,  // as `lenient`, and the table takes the revisions of the source
+};
 
 class Target {
  public:
   // Creates the table if it is missing, without foreign keys. Adds the columns and ordered indexes that it lacks, and
-  // drops the unique indexes that the source lacks. `lenient`: those stay, and the columns may have any order.
-  Failure open(cli::Tool& tool, client::Cluster& cluster, meta::Table source, bool lenient);
-  Failure use(const client::Table& table);  // as it is
+  // drops the unique indexes that the source lacks.
+  Failure open(cli::Tool& tool, client::Cluster& cluster, meta::Table source, Mode mode);
+  Failure use(const client::Table& table) { return use(table, table.definition()); }  // as it is
+  Failure use(const client::Table& table, const meta::Table& version);                // whose rows the source sends
+  // True: this cluster has rebuilt the table, and table() is its new version.
+  bool follow_own_rebuild(client::Cluster& cluster);
   const client::Table& table() const { return table_; }
-  // The image is empty if the line deletes the row.
-  Failure convert(const Line& line, std::string* key, std::string* image);
+
+  Failure convert(const Line& line, VersionedRow* row);
+  Failure bring_up_to_date(VersionedRow* row) { return upgrades_.apply(table_.definition(), row); }
 
  private:
   client::Table table_;
   client::RowBuilder rows_, keys_;
   client::JsonReader reader_{false};
   client::Record record_;
+  Upgrades upgrades_;
 };
 
 // The source has rebuilt a table. If the table here still is like its former version, it is rebuilt in the same way.
 // `before`: its id here when that was first tried; 0 = unknown.
-Failure rebuild(cli::Tool& tool, client::Cluster& cluster, meta::Table former, meta::Table source, TableId before);
+Failure rebuild(cli::Tool& tool, client::Cluster& cluster, meta::Table former, meta::Table source, TableId before,
+                Mode mode);
+
+// Raises the revision of a table to this one, and to 1 at least. Before feature level 7, it does nothing.
+Failure revise(cli::Tool& tool, client::Cluster& cluster, const std::string& table, std::uint32_t revision);
 
 // The definition is from before a rebuild that has happened here, and that has moved columns.
 bool is_outdated(const meta::Table& source, const meta::Table& here);

@@ -160,22 +160,28 @@ struct Set final : Command {
     }
   }
 
-  int set_live(Tool& tool, const StoredConfig& present) const {
-    if (present.stock()) return tool.refuse_stock("set --live");
-    const std::string who = nodes.empty() ? "all" : join_words(nodes);
+  // True: a value has changed.
+  Result<bool> tell_nodes(Tool& tool, const std::string& who, bool dry_run) const {
     bool changed = false;
     for (const std::string& a : assignments) {
       const std::size_t equal = a.find('=');
-      const config::Parameter* p = config::find_parameter(config::Kind::ndbd, a.substr(0, equal));
-      if (options.dry_run && (p == nullptr || !config::can_be_live(p->name)))
-        return tool.refuse(fmt::format("{} cannot be changed in running nodes; leave out --live", a.substr(0, equal)));
-      if (options.dry_run) continue;
       Tool::Keys keys{{"nodes", who}, {"name", a.substr(0, equal)}};
       if (equal + 1 < a.size()) keys.emplace_back("value", a.substr(equal + 1));
-      auto r = tool.order("ndb set live", keys);
-      if (!r) return tool.fail(r.failure());
+      if (dry_run) keys.emplace_back("dry_run", "1");
+      const auto r = tool.order("ndb set live", keys);
+      if (!r) return r.failure();
       changed |= r->value("changed") == "1";
     }
+    return changed;
+  }
+
+  int set_live(Tool& tool, const StoredConfig& present) const {
+    if (present.stock()) return tool.refuse_stock("set --live");
+    const std::string who = nodes.empty() ? "all" : join_words(nodes);
+    const auto possible = options.dry_run || assignments.size() > 1 ? tell_nodes(tool, who, true) : false;
+    const auto told = possible && !options.dry_run ? tell_nodes(tool, who, false) : possible;
+    if (!told) return tool.fail(told.failure());
+    const bool changed = *told;
     if (tool.json()) {
       text::Json j;
       j.object().member("format_version", 1).member("changed", changed);

@@ -104,6 +104,7 @@ class RollingRestart final : public Command {
       if (n == nullptr) return Failure{Error::no_such_node, fmt::format("no node {} in the configuration", id)};
       if (n->type == "api")
         return Failure{Error::wrong_node_type, fmt::format("node {} is an API node; restart its program instead", id)};
+      if (n->disabled && !pending_) return Failure{Error::bad_node_state, fmt::format("node {} is in reserve", id)};
       if (n->type == "mgm" && !pending_ && std::ranges::count(steps, id, &Step::node) == 0)
         steps.insert(steps.begin(), {id, false, ""});
     }

@@ -177,7 +177,7 @@ Failure ClusterBackup::run() {
   }
   if (Failure f = verify()) return f;
   if (Failure f = options_.restore_epoch ? record_position() : Failure{}) return f;
-  const auto is_status = [](const auto& r) { return same_name(r.second.name, feed::kApplyStatus); };
+  const auto is_status = [](const auto& r) { return same_name(r.second.name, meta::kApplyStatus); };
   const bool all_sources = std::ranges::any_of(restored_, is_status);
   if (!all_sources && !options_.restore_epoch) return {};
   const auto cluster = cli::connect_cluster(tool_.connectstring);
@@ -194,7 +194,7 @@ Failure ClusterBackup::run() {
 // With the ids of the tables, ndb-apply notices those that the source has truncated or renamed since.
 Failure ClusterBackup::record_position() {
   for (const auto& [id, r] : restored_) {
-    if (r.verified || same_name(r.name, feed::kApplyStatus)) continue;
+    if (r.verified || same_name(r.name, meta::kApplyStatus)) continue;
     return {Error::verify_failed,
             fmt::format("table '{}' differs from the backup, so the epoch is not recorded; drop the table and repeat",
                         r.name)};

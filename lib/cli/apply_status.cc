@@ -6,7 +6,6 @@
 #include "base/text.h"
 #include "cli/schema.h"
 #include "client/feed_reader.h"
-#include "feed/batch.h"
 
 namespace ndb::cli {
 
@@ -20,7 +19,7 @@ constexpr const char* kRebuild = "/rebuild";
 
 meta::Table status_definition() {
   meta::Table t;
-  t.name = feed::kApplyStatus;
+  t.name = meta::kApplyStatus;
   for (const char* name : {"source", "table_name"})
     t.columns.push_back(
         {.name = name, .type = meta::Type::varchar, .length = limits::kNameBytesMax, .nullable = false});
@@ -32,18 +31,18 @@ meta::Table status_definition() {
 }  // namespace
 
 Failure StatusTable::create(Tool& tool) {
-  if (cluster_.catalog()->table(feed::kApplyStatus) != nullptr) return {};
+  if (cluster_.catalog()->table(meta::kApplyStatus) != nullptr) return {};
   const auto version = create_table(tool, status_definition(), true);
   return version ? cluster_.wait_for(*version) : version.failure();
 }
 
 Result<std::vector<StatusRow>> StatusTable::read() {
   std::vector<StatusRow> rows;
-  auto table = cluster_.known_table(feed::kApplyStatus);
+  auto table = cluster_.known_table(meta::kApplyStatus);
   if (table.error() == Error::no_such_table) return rows;
   if (!table) return table.failure();
   if (table->definition().columns != status_definition().columns) {
-    return {Error::bad_definition, fmt::format("table '{}' was not made by ndb-apply; rename it", feed::kApplyStatus)};
+    return {Error::bad_definition, fmt::format("table '{}' was not made by ndb-apply; rename it", meta::kApplyStatus)};
   }
   table_ = *table;
   auto scan = cluster_.scan(table_);

@@ -77,7 +77,7 @@ BatchBuilder::BatchBuilder(std::vector<std::string> names, const std::vector<met
 
 // False: the table is not delivered, or only its distribution has changed.
 bool BatchBuilder::remember(const meta::Tables::Pointer& t) {
-  if (same_name(t->name, kApplyStatus)) apply_status_ = t->id;
+  if (same_name(t->name, meta::kApplyStatus)) apply_status_ = t->id;
   const bool named = std::any_of(names_.begin(), names_.end(),
                                  [&](const auto& n) {
                                    return same_name(t->owner == 0 ? n : n + std::string(meta::kSideSuffix), t->name);

@@ -13,9 +13,6 @@
 
 namespace ndb::feed {
 
-// ndb-apply records its position in this table, in every transaction. Feeds leave the table out.
-inline constexpr const char* kApplyStatus = "ndb_apply_status";
-
 struct Table {
   meta::Tables::Pointer definition;
   store::RowShape shape;

@@ -49,8 +49,8 @@ CommandResult apply(Catalog* c, Version index, const Command& command) {
   return outcome;
 }
 
-Failure rules_allowed(const Catalog& c) {
-  if (c.feature_level >= kLevelWithRules) return {};
+Failure level_needed(const Catalog& c, std::uint8_t level) {
+  if (c.feature_level >= level) return {};
   return {Error::illegal_change, "this needs a higher feature level: run 'ndb-mgm upgrade' first"};
 }
 

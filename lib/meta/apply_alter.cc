@@ -88,6 +88,10 @@ void rename_in_former(Table* t, const std::string& from, const std::string& to) 
   t->former = Definition(std::move(former));
 }
 
+std::uint32_t revision_after(const Table& t, const AlterTable& x) {
+  return x.revision != 0 ? std::max(t.revision, x.revision) : next_revision(t);
+}
+
 CommandResult add_column(Change& change, Table t, const AlterTable& x) {
   if (std::any_of(t.columns.begin(), t.columns.end(),
                   [&](const Column& c) { return same_name(c.name, x.column.name); }))
@@ -95,6 +99,7 @@ CommandResult add_column(Change& change, Table t, const AlterTable& x) {
                   fmt::format("table \"{}\" has a column \"{}\" already", t.name, x.column.name));
   t.columns.push_back(x.column);
   t.added++;
+  t.revision = revision_after(t, x);
   rename_in_former(&t, "", x.column.name);
   const TableId side = t.side;
   if (auto f = add_side(change, &t)) return refuse(std::move(f));
@@ -115,6 +120,7 @@ CommandResult rename_column(Change& change, Table t, const AlterTable& x) {
                     fmt::format("check \"{}\" uses column \"{}\"; drop it first", check.name, x.name));
   }
   rename_in_former(&t, x.name, x.new_name);
+  t.revision = revision_after(t, x);
   return store_with_hidden(change, t);
 }
 
@@ -130,6 +136,9 @@ CommandResult alter(Change& change, Table t, const AlterTable& x) {
       return rename_column(change, t, x);
     case Alter::rename_table:
       if (std::exchange(t.name, x.new_name) == x.new_name) return nothing_to_do("the table has this name already");
+      return store_with_hidden(change, t);
+    case Alter::revise:
+      if (x.revision <= std::exchange(t.revision, x.revision)) return nothing_to_do("its revision is no lower");
       return store_with_hidden(change, t);
     case Alter::truncate: {  // with another id, replicas, clients and transactions treat it as a new table
       const CommandResult dropped = run(change, DropTable{t.name});

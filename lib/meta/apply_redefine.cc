@@ -36,6 +36,7 @@ Table completed(const Change& change, const Table& old) {
   t.children = old.children;
   t.rules_view = change.index;
   t.former = t.id == old.id ? old.former : as_former(old, limits::kFormerVersionsKept);
+  t.revision = t.id == old.id ? old.revision : std::max(t.revision, next_revision(old));
   t.since = t.id == old.id ? old.since : change.c.durable_epoch;
   for (std::size_t i = 0; i < t.ordered.size(); i++) {
     OrderedIndex& index = t.ordered[i];
@@ -153,6 +154,7 @@ CommandResult redefine(Change& change, Table t, const RedefineTable& x, const st
   target.name = t.name;
   bool validates =
       std::ranges::any_of(target.checks, [&](const Check& k) { return std::ranges::count(t.checks, k) == 0; });
+  if (needs_rebuild(t, target)) target.revision = x.table.revision;
   Failure f = alteration_lock(c, target);
   if (!f) f = check_definition(target);
   if (!f) f = resolve_foreign_keys(c, &target);
@@ -209,7 +211,7 @@ bool leaves_parts(const Table& t, const Job& job) {
 CommandResult try_to_redefine(Change& change, const RedefineTable& x, const std::vector<GroupId>& drain) {
   const auto t = user_table(change.c, x.table.name);
   if (!t) return refuse(t.failure());
-  if (auto f = rules_allowed(change.c)) return refuse(std::move(f));
+  if (auto f = level_needed(change.c, kLevelWithRules)) return refuse(std::move(f));
   if (auto f = alteration_lock(change.c, **t)) return refuse(std::move(f));
   if (x.based_on != 0 && x.based_on != fingerprint(**t))
     return refuse(Error::version_moved, fmt::format("table \"{}\" was altered meanwhile", x.table.name));

@@ -88,7 +88,10 @@ Result<const Table*> user_table(const Catalog& c, const std::string& name);
 // schema_busy while a job alters this table, or one that a foreign key connects it with.
 Failure alteration_lock(const Catalog& c, const Table& t);
 std::string hidden_name(std::string_view owner, TableId id);  // of a table that has no purpose to be named after
-Table as_defined(const Table& t);                             // without what the cluster has assigned
+inline std::uint32_t next_revision(const Table& t) {
+  return t.revision + (t.revision != 0 && t.revision != UINT32_MAX);
+}
+Table as_defined(const Table& t);  // without what the cluster has assigned
 // Stores a new, empty table: on all node groups, or `only` on one.
 Result<TableId> add_table(Change& change, Table t, GroupId only = kNoGroup);
 Failure add_side(Change& change, Table* t);  // if it needs one and has none

@@ -164,7 +164,10 @@ CommandResult run(Change& change, const CreateTable& x) {
     if (x.if_not_exists) return nothing_to_do(fmt::format("table \"{}\" exists already", t->name), {t->id});
     return refuse(Error::table_exists, fmt::format("table \"{}\" exists already", t->name));
   }
-  return all_or_nothing(change, [&](Change& trial) { return create_table(trial, as_defined(x.table)); });
+  Table t = as_defined(x.table);
+  const Table* status = change.c.table(kApplyStatus);
+  t.revision = std::max<std::uint32_t>(x.table.revision, status != nullptr && status->revision != 0);
+  return all_or_nothing(change, [&](Change& trial) { return create_table(trial, t); });
 }
 
 CommandResult run(Change& change, const DropTable& x) {

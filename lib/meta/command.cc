@@ -320,16 +320,18 @@ void put(Writer& w, const AlterTable& x) {
   codec::encode(w, x.index);
   codec::encode(w, x.column);
   flag(w, x.if_needed);
+  if (x.revision != 0) w.u32(x.revision);
 }
 void take(Reader& r, AlterTable* x) {
   using Change = AlterTable::Change;
-  x->change = codec::number(r, Change::truncate, Change::add_index);
+  x->change = codec::number(r, Change::revise, Change::add_index);
   x->table = text(r);
   x->name = text(r);
   x->new_name = text(r);
   codec::decode(r, &x->index);
   codec::decode(r, &x->column);
   x->if_needed = flag(r);
+  if (r.left() > 0 && (x->revision = r.u32()) == 0) r.fail();
 }
 
 void put(Writer& w, const RaiseLevel& x) { w.u8(x.level); }

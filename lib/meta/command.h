@@ -191,12 +191,14 @@ struct AlterTable {
     rename_column,  // `name` to `new_name`
     rename_table,   // to `new_name`
     truncate,       // the table gets another id, and its rows go with the old one
+    revise,         // only its revision changes
   } change = Change::add_index;
   std::string table;
   std::string name, new_name;
   OrderedIndex index;
   Column column;
-  bool if_needed = false;  // IF EXISTS, IF NOT EXISTS: having nothing to do is no error
+  bool if_needed = false;      // IF EXISTS, IF NOT EXISTS: having nothing to do is no error
+  std::uint32_t revision = 0;  // of the table afterwards, unless it has a higher one; 0 = count this change
 };
 // Every replica that counts has built the ordered indexes of this table that were created up to this version.
 struct IndexesReady {
@@ -240,8 +242,8 @@ void encode(Writer& w, const Command& c);
 bool decode(Reader& r, Command* c);
 const char* name_of(const CommandBody& b);  // "create table", for logs
 
-// Fails while servers of a release without constraints, long values and alterations may run in the cluster.
-Failure rules_allowed(const Catalog& c);
+// Fails while servers that do not know this feature level may run in the cluster.
+Failure level_needed(const Catalog& c, std::uint8_t level);
 
 // Applies one entry. Pure: the result depends on the arguments only. Postcondition: c->version == index.
 CommandResult apply(Catalog* c, Version index, const Command& command);

@@ -254,6 +254,9 @@ struct Table {
   View rules_view = 0;  // writers must know this view: since then a write has other consequences
   Definition former;    // the version that this one has replaced in a rebuild,
   Epoch since = 0;      // ... after this epoch
+  // Counts new and renamed columns, and rebuilds; 0 = they are not counted. Two clusters that write to each other give
+  // the same definition the same revision, so each can tell an echo of its own change from a new one.
+  std::uint32_t revision = 0;
 
   // Even an insert has consequences or conditions (client/write_plan.h).
   bool has_insert_rules() const {
@@ -276,7 +279,7 @@ struct Table {
 // Whether the two differ in their distributions at most.
 inline bool same_definition(const Table& a, const Table& b) {
   return a.id == b.id && a.name == b.name && a.columns == b.columns && a.unique == b.unique && a.ordered == b.ordered &&
-         a.foreign == b.foreign && a.checks == b.checks && a.side == b.side;
+         a.foreign == b.foreign && a.checks == b.checks && a.side == b.side && a.revision == b.revision;
 }
 
 inline std::uint16_t bucket_of(std::uint64_t hash) {
@@ -311,6 +314,9 @@ std::string default_index_name(const Table& t, const std::vector<OrderedIndex::P
 // The hidden table of one of its unique indexes, without id and distribution: named "table$index", keyed by the indexed
 // columns; the other columns are those of the primary key that are not among them.
 Table hidden_table(const Table& t, const UniqueIndex& index);
+// ndb-apply records its position in this table, in every transaction. Feeds leave the table out. If it has a revision,
+// new tables get one, too.
+inline constexpr const char* kApplyStatus = "ndb_apply_status";
 inline constexpr std::string_view kSideSuffix = "$side";
 Table side_table(const Table& t);
 // The table whose primary key the foreign key names: the parent, or one of its unique indexes. Nothing: neither.

@@ -98,10 +98,12 @@ void decode(Reader& r, Distribution* d, const Distribution* before) {
 constexpr std::uint8_t kFormatOfIndexes = 2;
 constexpr std::uint8_t kFormatOfChanges = 3;  // ordered indexes, added columns, defaults that are the time
 constexpr std::uint8_t kFormatOfRules = 4;    // constraints, more kinds of hidden tables, alterations
+constexpr std::uint8_t kFormatOfRevisions = 5;
 
 bool has_more(const Column& c) { return c.now_by_default || c.old_rows; }
 
 std::uint8_t format_of(const Table& t) {
+  if (t.revision != 0) return kFormatOfRevisions;
   if (uses_rules(t)) return kFormatOfRules;
   if (!t.ordered.empty() || t.added != 0 || std::any_of(t.columns.begin(), t.columns.end(), has_more))
     return kFormatOfChanges;
@@ -254,7 +256,7 @@ void decode_rules(Reader& r, Table* t, std::uint32_t depth) {
 bool decode_table(Reader& r, Table* t, const Table* before, std::uint32_t depth) {
   Table v;
   const std::uint8_t format = r.u8();
-  if (format < codec::kFormat || format > kFormatOfRules) r.fail();
+  if (format < codec::kFormat || format > kFormatOfRevisions) r.fail();
   v.id = r.u32();
   v.name = codec::text(r, limits::kMetaTextBytesMax);
   v.columns.resize(codec::count(r, UINT16_MAX, 13));
@@ -268,7 +270,8 @@ bool decode_table(Reader& r, Table* t, const Table* before, std::uint32_t depth)
   v.created = r.u64();
   if (format >= kFormatOfIndexes) decode_indexes(r, &v);
   if (format >= kFormatOfChanges) decode_changes(r, &v);
-  if (format == kFormatOfRules) decode_rules(r, &v, depth);
+  if (format >= kFormatOfRules) decode_rules(r, &v, depth);
+  if (format >= kFormatOfRevisions) v.revision = r.u32();
   if (!r.bad() && format != format_of(v)) r.fail();  // one form only
   if (r.bad()) return false;
   *t = std::move(v);
@@ -348,7 +351,8 @@ void encode(Writer& w, const Table& t, const Table* before) {
   for (const OrderedIndex& i : t.ordered) codec::encode(w, i);
   w.u16(t.added);
   for (const Column& c : t.columns) encode_more(w, c);
-  if (format == kFormatOfRules) encode_rules(w, t);
+  if (format >= kFormatOfRules) encode_rules(w, t);
+  if (format >= kFormatOfRevisions) w.u32(t.revision);
 }
 
 bool decode(Reader& r, Table* t, const Table* before) { return decode_table(r, t, before, 0); }

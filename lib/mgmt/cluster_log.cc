@@ -125,6 +125,9 @@ Told tell(const meta::AlterTable& x, const meta::CommandResult&, const meta::Cat
     case Change::truncate:
       text += "truncated";
       break;
+    case Change::revise:
+      text += fmt::format("has revision {}", x.revision);
+      break;
   }
   return {env::Severity::info, kSchema, 0, std::move(text)};
 }

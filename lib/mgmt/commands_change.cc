@@ -100,6 +100,9 @@ void ndb_alter_table(Context& context, Session& s, const Request& r) {
     if (auto shape = store::RowShape::make(after); !shape) x = shape.failure();
     if (Failure f = room_for_definitions(context)) x = f;
   }
+  if (x && (x->revision != 0 || x->change == meta::AlterTable::Change::revise)) {
+    if (Failure f = level_needed(*context.seen, meta::kLevelWithRevisions)) x = f;
+  }
   if (!x) {
     context.complain(s, r, x.failure());
     return;

@@ -107,6 +107,7 @@ void ndb_set_live(Context& context, Session& s, const Request& r) {
     context.complain(s, r, f);
     return;
   }
+  if (r.number("dry_run") != 0) return context.answer(s, Reply(reply_header(r)).ok().done());
   // Each process knows its own live values, and forgets them when it restarts.
   const std::string name(p->name), line = name + "=" + value;
   Gather& g = *ask_nodes(context, s, r, nodes, "now").gather;

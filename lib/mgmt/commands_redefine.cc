@@ -46,6 +46,13 @@ Plan plan_alteration(const meta::Catalog& c, const meta::Table& t, const Replica
   return plan;
 }
 
+// The definition may come from a backup of a newer cluster.
+Result<meta::CreateTable> parse_for_level(const Context& context, const Request& r) {
+  auto parsed = text::parse_table(r.bulk);
+  if (parsed && context.seen->feature_level < meta::kLevelWithRevisions) parsed->table.revision = 0;
+  return parsed;
+}
+
 }  // namespace
 
 Failure room_for_definitions(const Context& context) {
@@ -56,10 +63,10 @@ Failure room_for_definitions(const Context& context) {
 
 Result<meta::CreateTable> definition_in(const Context& context, const Request& r) {
   if (r.bad_bulk) return {Error::bad_definition, "the definition is empty or too long"};
-  auto parsed = text::parse_table(r.bulk);
+  auto parsed = parse_for_level(context, r);
   if (!parsed) return parsed;
   const meta::Table& t = parsed->table;
-  Failure f = uses_rules(t) ? rules_allowed(*context.seen) : Failure{};
+  Failure f = uses_rules(t) ? level_needed(*context.seen, meta::kLevelWithRules) : Failure{};
   if (!f) f = room_for_definitions(context);
   if (!f) f = check_definition(t);
   if (!f) f = store::RowShape::make(t).failure();
@@ -69,7 +76,8 @@ Result<meta::CreateTable> definition_in(const Context& context, const Request& r
 
 void ndb_redefine_table(Context& context, Session& s, const Request& r) {
   const auto parsed = definition_in(context, r);
-  if (Failure f = parsed ? rules_allowed(*context.seen) : parsed.failure()) return context.complain(s, r, f);
+  if (Failure f = parsed ? level_needed(*context.seen, meta::kLevelWithRules) : parsed.failure())
+    return context.complain(s, r, f);
   if (Failure f = client::Checks::admit(parsed->table)) return context.complain(s, r, f);
   const meta::Table* t = context.seen->table(parsed->table.name);
   if (t == nullptr)
@@ -80,7 +88,7 @@ void ndb_redefine_table(Context& context, Session& s, const Request& r) {
 
 void finish_redefine(Context& context, Session& s, Waiting& w) {
   const Request r = w.request;
-  meta::RedefineTable x{text::parse_table(r.bulk)->table,
+  meta::RedefineTable x{parse_for_level(context, r)->table,
                         std::strtoull(std::string(r.text("based_on")).c_str(), nullptr, 16), context.now_s()};
   meta::Catalog after = *context.seen;
   const bool job = !apply(&after, after.version + 1, {{}, 0, x}).ids.empty();

@@ -112,7 +112,7 @@ constexpr CommandSpec kCommands[] = {
     {"ndb stop node", "nodes!,#abort,#force", operate},
     {"ndb restart node", "nodes!,#initial,#nostart,#abort,#force", operate},
     {"ndb start node", "nodes!", operate},
-    {"ndb set live", "nodes!,name!,value,#keep", operate},
+    {"ndb set live", "nodes!,name!,value,#keep,#dry_run", operate},
 };
 
 #undef NDB_BULK

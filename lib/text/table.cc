@@ -265,14 +265,15 @@ bool parse_old_rows(const Value& column, meta::Column* c, Failure* why) {
   return !*why;
 }
 
-constexpr const char* kChanges[] = {"",        "add index", "drop index", "add column", "rename column", "rename table",
-                                    "truncate"};
+constexpr const char* kChanges[] = {
+    "", "add index", "drop index", "add column", "rename column", "rename table", "truncate", "revise"};
 
 }  // namespace
 
 std::string write_change(const meta::AlterTable& x, const meta::Table& t) {
   Json json;
   json.object().member("change", kChanges[static_cast<std::size_t>(x.change)]).member("if_needed", x.if_needed);
+  if (x.revision != 0) json.member("revision", x.revision);
   if (!x.name.empty()) json.member("name", x.name);
   if (!x.new_name.empty()) json.member("new_name", x.new_name);
   if (!x.index.parts.empty()) write_index(json.name("index"), x.index, t);
@@ -288,7 +289,7 @@ Result<meta::AlterTable> parse_change(std::string_view text, const meta::Table& 
   Failure why;
   std::string change;
   if (!get(o, "change", &change, &why) || !get(o, "if_needed", &x.if_needed, &why) || !get(o, "name", &x.name, &why) ||
-      !get(o, "new_name", &x.new_name, &why))
+      !get(o, "new_name", &x.new_name, &why) || !get_number(o, "revision", &x.revision, &why))
     return why;
   std::size_t n = 1;
   while (n < std::size(kChanges) && change != kChanges[n]) n++;
@@ -309,6 +310,7 @@ Result<meta::CreateTable> parse_table(std::string_view json, bool with_old_rows)
   meta::Table& t = create.table;
   Failure why;
   if (!get(o, "name", &t.name, &why) || !get(o, "if_not_exists", &create.if_not_exists, &why)) return why;
+  if (!get_number(o, "revision", &t.revision, &why)) return why;
   auto columns = o.find("columns");
   if (columns == o.end() || !columns->is_array()) return bad("'columns' is not a list");
   if (columns->size() > limits::kColumnsMax) {
@@ -343,6 +345,7 @@ void write_definition(Json& json, const meta::Table& t) {
   for (const meta::Column& c : t.columns) write_column(json, c);
   write_names(json.end_array(), "primary_key", t.names(t.primary_key));
   write_names(json, "distribution_key", t.names(t.distribution_key.empty() ? t.primary_key : t.distribution_key));
+  if (t.revision != 0) json.member("revision", t.revision);
   write_constraints(json, t);
   if (!t.ordered.empty()) {
     json.name("indexes").array();

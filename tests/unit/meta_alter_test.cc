@@ -186,3 +186,27 @@ TEST_CASE("foreign keys that are added at the same time close no circle") {
   REQUIRE(s.c.table("a")->alteration.target);
   CHECK_THAT(s.refused(Error::bad_definition, RedefineTable{refers(*s.c.table("c"), "d")}), Catch::Contains("circle"));
 }
+
+TEST_CASE("changes of columns are counted once a table has a revision") {
+  Story s = small_cluster();
+  s.ok(RaiseLevel{kNewestLevel});
+  const auto at = [](AlterTable a, std::uint32_t revision) { return a.revision = revision, a; };
+  const auto after = [&](const AlterTable& a) { return s.ok(a), s.c.table("t")->revision; };
+  s.ok(s.create("t"));
+  CHECK(after(column("a", true)) == 0);
+  CHECK(after(at(alter(Alter::revise), 5)) == 5);
+  CHECK(after(column("b", true)) == 6);
+  CHECK(after(alter(Alter::rename_column, "b", "c")) == 7);
+  CHECK(after(at(column("d", true), 3)) == 7);
+  CHECK(after(add_index("i", {{0}})) == 7);
+  CHECK(after(alter(Alter::truncate)) == 7);
+
+  s.ok(s.create(kApplyStatus));
+  s.ok(s.create("early"));
+  AlterTable status = at(alter(Alter::revise), 1);
+  status.table = kApplyStatus;
+  s.ok(status);
+  s.ok(s.create("late"));
+  CHECK(s.c.table("early")->revision == 0);
+  CHECK(s.c.table("late")->revision == 1);
+}

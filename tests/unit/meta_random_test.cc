@@ -121,7 +121,8 @@ class Chaos {
       return IndexesReady{unfinished.empty() ? static_cast<TableId>(random_.below(20)) : *unfinished.begin(),
                           c.version};
     AlterTable x;
-    x.change = static_cast<AlterTable::Change>(random_.between(1, 6));
+    x.change = static_cast<AlterTable::Change>(random_.between(1, 7));
+    if (random_.chance(0.3)) x.revision = static_cast<std::uint32_t>(random_.below(9));
     x.table = table();
     x.name = random_.chance(0.5) ? "i" : "v";
     x.new_name = x.change == AlterTable::Change::rename_table ? table() : random_.chance(0.5) ? "v" : "w";

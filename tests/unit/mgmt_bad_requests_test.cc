@@ -117,7 +117,7 @@ const Command kCommands[] = {
     {"ndb stop node", "", "nodes", "abort,force", ""},
     {"ndb restart node", "", "nodes", "initial,nostart,abort,force", ""},
     {"ndb start node", "", "nodes", "", ""},
-    {"ndb set live", "", "nodes,name", "keep", "value"},
+    {"ndb set live", "", "nodes,name", "keep,dry_run", "value"},
 };
 
 std::vector<std::string> names(const std::string& joined) {

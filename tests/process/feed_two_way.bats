@@ -1,0 +1,117 @@
+#!/usr/bin/env bats
+# ALTER TABLE while two clusters write to each other. "There" leads from the source to the target.
+load pipeline
+
+there() { copy --conflicts=last-epoch-wins; }
+back() { ndb-changes -c "$TARGET" --from="$(ndb-apply --position)" | ndb-apply --conflicts=last-epoch-wins; }
+in_target() { ndb-sql -c "$TARGET" --durable -e "$1"; }
+m() { ndb-sql -c "${1:-$SOURCE}" --format=csv -e 'SELECT * FROM m ORDER BY id' | tr -d '\r' | paste -s -d ' '; }
+# Makes a change in one cluster and waits until the other one has it; everything earlier has arrived by then.
+marked() { [ "$(rows "$1" "bank WHERE id = $2" | wc -l)" -eq 2 ]; }
+round_trip() {
+  ndb-sql -e "INSERT INTO bank VALUES ($1, 0)"
+  until_true marked "$TARGET" "$1"
+  in_target "INSERT INTO bank VALUES (-$1, 0)"
+  until_true marked "$SOURCE" "-$1"
+}
+both_follow() {
+  follow "$SOURCE" "$TARGET" there --conflicts=last-epoch-wins
+  follow "$TARGET" "$SOURCE" back --conflicts=last-epoch-wins
+  round_trip 1
+}
+
+@test "rows that the other cluster wrote before it heard of a change take that change, too" {
+  while IFS='|' read -r change expected; do
+    for c in "$SOURCE" "$TARGET"; do ndb-sql -c "$c" -e 'DROP TABLE IF EXISTS m' </dev/null; done
+    ndb-sql -e 'CREATE TABLE m (id INT PRIMARY KEY, p INT, q INT); INSERT INTO m VALUES (1, 10, 100), (3, 30, 300)' </dev/null
+    there
+    back
+    in_target 'INSERT INTO m VALUES (2, 20, 200); DELETE FROM m WHERE id = 3' </dev/null
+    ndb-sql -e "ALTER TABLE m ${change//;/; ALTER TABLE m}" </dev/null
+    for step in back there back there; do
+      $step
+      echo "$change, $step: $(m)"
+      [ "$(m)" = "$expected" ]
+    done
+    [ "$(m "$TARGET")" = "$expected" ]
+  done <<'END'
+DROP COLUMN q|id,p 1,10 2,20
+DROP COLUMN p; RENAME COLUMN q TO p|id,p 1,100 2,200
+DROP COLUMN p; RENAME COLUMN q TO p; ADD COLUMN z INT|id,p,z 1,100, 2,200,
+DROP COLUMN q; ADD COLUMN q INT DEFAULT 7|id,p,q 1,10,7 2,20,7
+RENAME COLUMN q TO old; ADD COLUMN q INT DEFAULT 7|id,p,old,q 1,10,100,7 2,20,200,7
+MODIFY id BIGINT; MODIFY p DECIMAL(5,1); DROP COLUMN q|id,p 1,10.0 2,20.0
+END
+}
+
+@test "changes in quick succession do not come back" {
+  both_follow
+  ndb-sql -e 'CREATE TABLE m (id INT PRIMARY KEY, p INT); INSERT INTO m VALUES (1, 10)'
+  for change in 'ADD COLUMN c INT' 'RENAME COLUMN p TO q' 'DROP COLUMN c' 'RENAME COLUMN q TO r' 'ADD COLUMN d INT DEFAULT 5'; do
+    ndb-sql -e "ALTER TABLE m $change"
+    ndb-sql --durable -e 'UPDATE bank SET balance = balance + 1 WHERE id = 1'
+  done
+  round_trip 2
+  round_trip 3
+  [[ $(m) == 'id,r,d 1,10,5' && $(m "$TARGET") == 'id,r,d 1,10,5' ]]
+  run grep 'gets column' "$DIR/back.log"
+  [ "$status" -eq 1 ]
+}
+
+@test "both directions outlast rebuilds of a table that the other cluster keeps writing to" {
+  both_follow
+  ndb-sql -e 'CREATE TABLE m (id INT PRIMARY KEY, p INT, q INT)'
+  round_trip 2
+  for ((n = 1; n < 3000; n++)); do
+    [ ! -e "$DIR/altered" ] || break
+    in_target "INSERT INTO m (id, p) VALUES ($n, $n)" && echo $n >>"$DIR/written"
+  done 3>&- &
+  until_true test -s "$DIR/written"
+  ndb-sql -e 'ALTER TABLE m MODIFY p BIGINT; ALTER TABLE m DROP COLUMN q; ALTER TABLE m MODIFY id BIGINT'
+  touch "$DIR/altered"
+  wait $!
+  round_trip 3
+  round_trip 4
+  equal m
+  [ "$(rows "$SOURCE" 'm WHERE p = id' | wc -l)" -eq $(($(wc -l <"$DIR/written") + 1)) ]
+}
+
+@test "either cluster can bring back a column that the other has dropped" {
+  ndb-sql -e 'CREATE TABLE m (id INT PRIMARY KEY, p INT); INSERT INTO m VALUES (1, 10)'
+  there
+  back
+  ndb-sql -e 'ALTER TABLE m DROP COLUMN p'
+  there
+  in_target 'ALTER TABLE m ADD COLUMN p INT; INSERT INTO m VALUES (2, 20)'
+  back
+  [ "$(m)" = 'id,p 1, 2,20' ]
+}
+
+@test "a row that no longer fits stops its direction until the column is wide again" {
+  ndb-sql -e 'CREATE TABLE m (id INT PRIMARY KEY, p INT)'
+  there
+  back
+  in_target 'INSERT INTO m VALUES (1, 1000)'
+  ndb-sql -e 'ALTER TABLE m MODIFY p TINYINT'
+  run back
+  [[ $status -eq 1 && $output == *"table 'm' was altered here while the source wrote to it"* ]]
+  ndb-sql -e 'ALTER TABLE m MODIFY p INT'
+  back
+  [ "$(m)" = 'id,p 1,1000' ]
+}
+
+@test "columns that have exchanged their names stop a late direction, and shift no values" {
+  ndb-sql -e 'CREATE TABLE m (id INT PRIMARY KEY, p INT, q INT); INSERT INTO m VALUES (1, 10, 100)'
+  there
+  back
+  in_target 'INSERT INTO m VALUES (2, 20, 200)'
+  swap='ALTER TABLE m RENAME COLUMN p TO x; ALTER TABLE m RENAME COLUMN q TO p; ALTER TABLE m RENAME COLUMN x TO q'
+  ndb-sql -e "$swap"
+  back
+  run there
+  [[ $status -eq 1 && $output == *'another order'* ]]
+  in_target "$swap"
+  there
+  back
+  [[ $(m) == 'id,q,p 1,10,100 2,20,200' && $(m "$TARGET") == "$(m)" ]]
+}
