@@ -120,12 +120,12 @@ Failure Applier::define(const Line& line) {
   };
   const bool known = recorded(line.id);
   const bool rebuilt = !known && recorded(line.former_id);
-  const auto here = cluster_.table(name);
-  const auto earlier = here ? earlier_version(here->definition(), parsed->table, known || rebuilt) : std::nullopt;
   // A recording may repeat old definitions; they must not undo newer ones.
   if (line.epoch <= position_.number && source_ids_.contains(name)) {
+    const auto here = cluster_.table(name);
+    const bool by_names = here && (here->definition().revision == 0 || parsed->table.revision == 0);
     if ((source_ids_[name] > line.id && (!known || line.current < position_.number)) ||
-        (source_ids_[name] == line.id && here && !earlier && is_outdated(parsed->table, here->definition())))
+        (source_ids_[name] == line.id && by_names && is_outdated(parsed->table, here->definition())))
       return {};
   }
   // A repeated definition of its former version has made an empty table.
@@ -138,7 +138,7 @@ Failure Applier::define(const Line& line) {
   if (Failure f = in_place || resolves_conflicts_ ? Failure{} : make_room(name, id)) return f;
   if (was_dropped_here(name, id)) return known ? Failure{} : record_tables({{name, line.id}}, false);
   Target& target = targets_[name];
-  if (Failure f = earlier ? target.use(*here, *earlier) : follow(line, parsed->table, known, rebuilt)) return f;
+  if (Failure f = follow(line, parsed->table, known, rebuilt, in_place)) return f;
   if (const client::Table& t = target.table(); t.definition().side != 0) {
     if (resolves_conflicts_ && !targets_.contains(name + std::string(meta::kSideSuffix)))
       tool_.note(
@@ -149,27 +149,25 @@ Failure Applier::define(const Line& line) {
 }
 
 // Makes the table here like that of the source.
-Failure Applier::follow(const Line& line, const meta::Table& source, bool known, bool rebuilt) {
+Failure Applier::follow(const Line& line, const meta::Table& source, bool known, bool rebuilt, bool in_place) {
   const Mode mode = resolves_conflicts_ ? Mode::two_way : Mode::strict;
-  const auto catalog = cluster_.catalog();
-  const meta::Table* here = catalog->table(source.name);
-  const bool counted = here != nullptr && here->revision != 0 && source.revision != 0 && (known || rebuilt);
-  const bool echo = counted && source.revision <= here->revision && !needs_rebuild(*here, source);
-  // Without an id, the table comes from a backup, which may be older than the rebuild.
-  if (!known && line.former_id != 0 && !echo) {
-    auto former = text::parse_table(line.former, true);
-    if (!former) return former.failure();
-    if (!resolves_conflicts_) former->table.revision = 0;
-    const bool due = counted && here->revision <= former->table.revision;
-    if (due && may_have_swapped(*here, former->table, source.revision - 1)) return other_order(source.name);
-    const auto before = rebuilt && !resolves_conflicts_ ? status_.begin_rebuild(position_.source, source.name, line.id)
-                                                        : TableId{due ? here->id : 0};
-    if (Failure f = before ? rebuild(tool_, cluster_, former->table, source, *before, mode) : before.failure())
-      return f;
-  } else if (counted && may_have_swapped(*here, source, source.revision)) {
-    return other_order(source.name);
+  std::optional<meta::Table> former;
+  if (!known && line.former_id != 0) {
+    const auto parsed = text::parse_table(line.former, true);
+    if (!parsed) return parsed.failure();
+    former = parsed->table;
+    if (!resolves_conflicts_) former->revision = 0;
   }
   Target& target = targets_[source.name];
+  if (source.revision != 0) {
+    const auto done = target.open_by_revision(tool_, cluster_, source, former ? &*former : nullptr, in_place);
+    if (!done || *done) return done.failure();
+  }
+  if (former) {  // without an id, the table comes from a backup, which may be older than the rebuild
+    const auto before =
+        rebuilt && !resolves_conflicts_ ? status_.begin_rebuild(position_.source, source.name, line.id) : TableId{0};
+    if (Failure f = before ? rebuild(tool_, cluster_, *former, source, *before, mode) : before.failure()) return f;
+  }
   if (Failure f = target.open(tool_, cluster_, source, mode)) return f;
   const auto place = [&](const meta::Column& c) { return target.table().column(c.name); };
   if (std::ranges::is_sorted(source.columns, {}, place)) return {};

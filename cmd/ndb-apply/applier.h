@@ -49,7 +49,7 @@ class Applier {
   Failure take_line(const Line& line);
   Failure start(const Line& line);
   Failure define(const Line& line);
-  Failure follow(const Line& line, const meta::Table& source, bool known, bool rebuilt);
+  Failure follow(const Line& line, const meta::Table& source, bool known, bool rebuilt, bool in_place);
   bool was_dropped_here(const std::string& name, std::uint64_t id);
   Failure make_room(const std::string& name, std::uint64_t id);
   static constexpr const char* kReplaced = "ndb_replaced_";

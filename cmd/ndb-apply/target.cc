@@ -14,6 +14,11 @@ bool has(const auto& items, const std::string& name) {
   return std::any_of(items.begin(), items.end(), [&](const auto& x) { return same_name(x.name, name); });
 }
 
+// A later version has dropped the i-th column, and given its name to another one.
+bool gave_up_name(const meta::Table& source, std::size_t i) {
+  return source.columns[i].name.starts_with(meta::kDropped);
+}
+
 // `here` has the columns of `source` without the i-th one, and its former version had one in that place.
 bool lacks_only(const meta::Table& here, const meta::Table& source, std::size_t i) {
   std::vector<meta::Column> rest = source.columns;
@@ -77,21 +82,55 @@ Failure redefine(cli::Tool& tool, client::Cluster& cluster, const meta::Table& n
   return version ? cluster.wait_for(*version) : version.failure();
 }
 
+// A missing column is then not a new one, but the result of several renames.
+bool columns_have_moved(const meta::Table& here, const meta::Table& source) {
+  return std::ranges::any_of(source.columns, [&](const meta::Column& c) {
+    return here.column(c.name) >= 0 && here.column(c.name) != source.column(c.name);
+  });
+}
+
+// An earlier run may have begun an alteration.
+Result<client::Table> when_unchanging(client::Cluster& cluster, const std::string& name) {
+  constexpr Time kLookAgain = 200 * kMillisecond;
+  auto table = cluster.table(name);
+  for (; table && table->definition().alteration.target; table = cluster.table(name)) cluster.sleep(kLookAgain);
+  return table;
+}
+
+// Gives each column the name that `source` has in its place. The revision stays.
+Failure rename_by_place(cli::Tool& tool, client::Cluster& cluster, meta::Table here, const meta::Table& source) {
+  const auto rename = [&](std::size_t i, const std::string& name) {
+    meta::AlterTable alter;
+    alter.change = meta::AlterTable::Change::rename_column;
+    alter.name = std::exchange(here.columns[i].name, name);
+    alter.new_name = name;
+    alter.revision = here.revision;
+    const auto version = cli::alter_table(tool, alter, here);
+    return version ? cluster.wait_for(*version) : version.failure();
+  };
+  for (std::size_t i = 0; i < here.columns.size(); i++) {
+    const std::string& name = source.columns[i].name;
+    if (here.columns[i].name == name) continue;
+    if (const int holder = here.column(name); holder > static_cast<int>(i)) {
+      if (Failure f = rename(static_cast<std::size_t>(holder), fmt::format("$moving {}", holder))) return f;
+    }
+    if (Failure f = rename(i, name)) return f;
+  }
+  return {};
+}
+
 }  // namespace
 
 Failure rebuild(cli::Tool& tool, client::Cluster& cluster, meta::Table former, meta::Table source, TableId before,
                 Mode mode) {
-  constexpr Time kLookAgain = 200 * kMillisecond;
-  auto here = cluster.table(former.name = source.name);
-  for (; here && here->definition().alteration.target; here = cluster.table(source.name)) {  // begun by an earlier run
-    cluster.sleep(kLookAgain);
-  }
+  const auto here = when_unchanging(cluster, former.name = source.name);
   if (!here) return here.error() == Error::no_such_table ? Failure{} : here.failure();
   // No earlier run has rebuilt it. Nor has an operator, as far as its key and its columns tell.
   bool news = here->id() == before && here->definition().primary_key == former.primary_key;
   // It is rebuilt already if it lacks only columns that were added since.
   meta::Table first = source;
   first.columns.resize(std::min(source.columns.size(), here->definition().columns.size()));
+  if (descends_from(here->definition(), before) && begins_like(source, here->definition())) return {};  // but for names
   for (const meta::Column& c : here->definition().columns) {
     news = news && (former.column(c.name) < 0 || former.column(c.name) == here->column(c.name));
   }
@@ -162,8 +201,6 @@ Failure Target::open(cli::Tool& tool, client::Cluster& cluster, meta::Table sour
     }
     auto change = next_change(table_, source, lenient);
     if (!change) break;
-    // An operator has altered the table this very moment.
-    if (const auto earlier = earlier_version(table_.definition(), source, false)) return use(table_, *earlier);
     if (change->change == meta::AlterTable::Change::add_column && columns_have_moved(table_.definition(), source) &&
         !lenient)
       return other_order(source.name);
@@ -172,7 +209,9 @@ Failure Target::open(cli::Tool& tool, client::Cluster& cluster, meta::Table sour
     if (mode == Mode::two_way) change->revision = table_.definition().revision;  // until it has all of the next one
     version = cli::alter_table(tool, *change, table_.definition());
   }
-  if (Failure f = mode == Mode::two_way ? revise(tool, cluster, source.name, source.revision) : Failure{}) return f;
+  if (mode == Mode::two_way && !columns_have_moved(table_.definition(), source)) {
+    if (Failure f = revise(tool, cluster, source.name, source.revision)) return f;
+  }
   const auto numbered = std::ranges::find_if(source.columns, &meta::Column::auto_increment);
   if (numbered == source.columns.end() || table_.definition().side != 0) return use(table_);
   meta::Table next = table_.definition();
@@ -182,6 +221,30 @@ Failure Target::open(cli::Tool& tool, client::Cluster& cluster, meta::Table sour
   if (Failure f = redefine(tool, cluster, next, table_.definition())) return f;
   const auto table = cluster.table(source.name);
   return table ? use(*table) : table.failure();
+}
+
+Result<bool> Target::open_by_revision(cli::Tool& tool, client::Cluster& cluster, const meta::Table& source,
+                                      const meta::Table* former, bool followed) {
+  auto table = cluster.table(source.name);
+  if (table && table->definition().revision < source.revision) table = when_unchanging(cluster, source.name);
+  if (!table || table->definition().revision == 0 || source.revision == 0) return false;
+  const meta::Table& here = table->definition();
+  const auto handled = [](const Failure& f) { return f ? Result<bool>(f) : true; };
+  const auto version = here.revision >= source.revision ? version_at(here, source) : std::nullopt;
+  const bool has_names = std::ranges::all_of(source.columns, [&](const auto& c) { return has(here.columns, c.name); });
+  if (!followed && (!version || has_names))  // it may have been made by hand
+    return has_names && columns_have_moved(here, source) ? handled(other_order(source.name)) : false;
+  if (here.revision > source.revision) return handled(use(*table, version ? *version : here));
+  if (here.revision == source.revision) {
+    if (!version) return false;  // both clusters have altered it
+    const bool lacks_index = !needs_rebuild(here, source) && next_change(*table, source, true);
+    return handled(lacks_index ? open(tool, cluster, source, Mode::two_way) : use(*table, *version));
+  }
+  const bool rebuilds = former != nullptr && here.revision <= former->revision;
+  if (!begins_like(rebuilds ? *former : source, here)) return false;
+  Failure f = rename_by_place(tool, cluster, here, rebuilds ? *former : source);
+  if (!f && rebuilds) f = rebuild(tool, cluster, *former, source, here.id, Mode::two_way);
+  return handled(f ? f : open(tool, cluster, source, Mode::two_way));
 }
 
 Failure Target::use(const client::Table& table, const meta::Table& version) {

@@ -18,6 +18,10 @@ class Target {
   // Creates the table if it is missing, without foreign keys. Adds the columns and ordered indexes that it lacks, and
   // drops the unique indexes that the source lacks.
   Failure open(cli::Tool& tool, client::Cluster& cluster, meta::Table source, Mode mode);
+  // When two clusters write to each other: follows a higher revision, and takes the rows of a lower one as they are.
+  // False: the revisions do not tell. `followed`: an earlier definition of the same table has been opened.
+  Result<bool> open_by_revision(cli::Tool& tool, client::Cluster& cluster, const meta::Table& source,
+                                const meta::Table* former, bool followed);
   Failure use(const client::Table& table) { return use(table, table.definition()); }  // as it is
   Failure use(const client::Table& table, const meta::Table& version);                // whose rows the source sends
   // True: this cluster has rebuilt the table, and table() is its new version.

@@ -20,13 +20,6 @@ meta::Table first_columns(const meta::Table& t, std::size_t n) {
   return first;
 }
 
-bool has_columns_of(const meta::Table& t, const meta::Table& source) {
-  return std::ranges::all_of(source.columns, [&](const meta::Column& c) {
-    const int i = t.column(c.name);
-    return i >= 0 && same_type(t.columns[static_cast<std::size_t>(i)], c);
-  });
-}
-
 bool same_key_columns(const meta::Table& a, const meta::Table& b) {
   return std::ranges::equal(a.names(a.primary_key), b.names(b.primary_key), same_name);
 }
@@ -51,39 +44,20 @@ meta::Table key_table(const meta::Table& t) {
   return keys;
 }
 
-std::optional<meta::Table> earlier_version(const meta::Table& here, const meta::Table& source, bool followed) {
-  if (source.revision == 0 || source.revision >= here.revision) return {};
-  if (!followed && has_columns_of(here, source)) return {};  // it may have been made by hand
+bool begins_like(const meta::Table& t, const meta::Table& other) {
+  const auto same = [](const meta::Column& a, const meta::Column& b) { return same_type(a, b); };
+  return t.columns.size() >= other.columns.size() && t.primary_key == other.primary_key &&
+         std::equal(other.columns.begin(), other.columns.end(), t.columns.begin(), same);
+}
+
+std::optional<meta::Table> version_at(const meta::Table& here, const meta::Table& source) {
   const meta::Table* then = &here;
   while (then->former && then->former->revision >= source.revision) then = then->former.get();
   const std::size_t n = source.columns.size();
-  if (n > then->columns.size() || then->columns.size() - n > then->added) return {};
+  if (!begins_like(*then, source) || then->columns.size() - n > then->added) return {};
   meta::Table version = first_columns(*then, n);
-  // Some were renamed. An exchange of names takes three steps; with fewer, the tables merely have another order.
-  if (!has_columns_of(version, source) || (followed && here.revision - source.revision >= 3)) {
-    for (std::size_t i = 0; i < n; i++) version.columns[i].name = source.columns[i].name;
-  }
-  if (!has_columns_of(version, source) || !same_key_columns(version, source)) return {};
+  for (std::size_t i = 0; i < n; i++) version.columns[i].name = source.columns[i].name;
   return version;
-}
-
-bool gave_up_name(const meta::Table& source, std::size_t i) {
-  return source.columns[i].name == fmt::format("$dropped {}", i);
-}
-
-bool columns_have_moved(const meta::Table& here, const meta::Table& source) {
-  return std::ranges::any_of(source.columns, [&](const meta::Column& c) {
-    return here.column(c.name) >= 0 && here.column(c.name) != source.column(c.name);
-  });
-}
-
-bool may_have_swapped(const meta::Table& here, const meta::Table& source, std::uint32_t revision) {
-  const std::size_t added = source.columns.size() - std::min(source.columns.size(), here.columns.size());
-  meta::Table kept = here;  // the name of a dropped column is free for another one
-  for (std::size_t i = 0; i < std::min(here.columns.size(), source.columns.size()); i++) {
-    if (gave_up_name(source, i)) kept.columns[i].name = source.columns[i].name;
-  }
-  return revision >= here.revision + added + 2 && columns_have_moved(kept, source);
 }
 
 bool descends_from(const meta::Table& t, TableId version) {

@@ -18,16 +18,13 @@ struct VersionedRow {
 // A table of the primary key's columns alone; its rows have the same keys.
 meta::Table key_table(const meta::Table& t);
 
-// What `here` was like at the lower revision of `source`, with the source's names for its columns. None: the source is
-// not behind, or the table never was like that. `followed`: the two have been in step, so positions mean the same.
-std::optional<meta::Table> earlier_version(const meta::Table& here, const meta::Table& source, bool followed);
+// Tables that have revisions in both clusters have their columns in the same order, so a column is known by its place.
+// Its name says less: the feed gives a former version its old revision, but the newest names.
 
-// A later version has dropped the i-th column, and given its name to another one (ndb-changes(1)).
-bool gave_up_name(const meta::Table& source, std::size_t i);
-// A missing column is then not a new one, but the result of several renames.
-bool columns_have_moved(const meta::Table& here, const meta::Table& source);
-// Columns of the source have taken each other's names on the way to this revision, as far as one can tell.
-bool may_have_swapped(const meta::Table& here, const meta::Table& source, std::uint32_t revision);
+// The first columns of `t` have the types and the key of `other`.
+bool begins_like(const meta::Table& t, const meta::Table& other);
+// What `here` was like at the revision of `source`, with the source's names for its columns; none: not like the source.
+std::optional<meta::Table> version_at(const meta::Table& here, const meta::Table& source);
 
 bool descends_from(const meta::Table& t, TableId version);
 

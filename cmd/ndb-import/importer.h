@@ -37,7 +37,6 @@ struct ImportCounts {
   std::uint64_t skipped = 0;    // rows that were in the table already
   std::uint64_t conflicts = 0;  // of the skipped or rejected rows: those that
                                 // differ from the row in the table
-  bool unknown = false;         // the outcome of some rows could not be learnt
 };
 
 class Importer {

@@ -112,7 +112,8 @@ class Archiver {
  private:
   Failure follow(client::Cluster& cluster) {
     client::FeedOptions from{.interval = std::min(options_.lag / 4, 500 * kMillisecond), .patience = 0};
-    if (position_.head.epoch != 0) from.after = position_.head.epoch;
+    from.resumes = position_.head.epoch != 0;
+    if (from.resumes) from.after = position_.head.epoch;
     for (const auto& [id, t] : position_.tables) from.known.push_back(t);
     client::Feed feed = cluster.feed(from);
     client::FeedReader& reader = feed.reader();

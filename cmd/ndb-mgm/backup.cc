@@ -441,6 +441,7 @@ struct BackupCommand final : Command {
       }
       auto r = tool.change("ndb remove backup", {{"backup", std::to_string(b.id)}}, change);
       if (!r) return refuse(tool, r.failure());
+      change.if_version = change.dry_run ? change.if_version : 0;  // this removal has raised it
       gone.push_back(b.id);
     }
     const std::uint64_t unlisted = archived ? unlisted_backup(*all) : 0;

@@ -12,7 +12,8 @@ constexpr Time kStateEvery = 50 * kMillisecond;
 constexpr Time kMemberPatience = 2 * kSecond;  // its log does not grow, although a later epoch is durable
 }  // namespace
 
-FeedReader::FeedReader(FeedOptions options) : options_(std::move(options)), builder_(options_.tables, options_.known) {
+FeedReader::FeedReader(FeedOptions options)
+    : options_(std::move(options)), builder_(options_.tables, options_.known, options_.resumes) {
   find_head();
 }
 

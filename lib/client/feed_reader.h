@@ -21,6 +21,7 @@ struct FeedOptions {
   Time interval = 200 * kMillisecond;  // a reader that has caught up asks for a durable epoch so often
   // For kNow: how long Cluster::feed() may take to find the present epoch. 0: the first Feed::next() does that.
   Time patience = limits::kClientDeadline;
+  bool resumes = false;  // `known` is complete, even if it is empty
 };
 
 class FeedReader {

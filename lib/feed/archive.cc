@@ -44,6 +44,7 @@ void SegmentWriter::add(const Batch& batch, bool doubtful) {
     }
     put(head, body.view());
   }
+  for (const TableId id : batch.vanished) put({.kind = EntryKind::dropped, .table = id, .epoch = batch.epoch}, {});
   epoch_ = batch.epoch;
   time_ms_ = batch.time_ms;
   // This kind uses two fields for other purposes (docs/FORMATS.md).

@@ -64,8 +64,8 @@ static meta::Tables::Pointer with_defaults_of(const meta::Tables::Pointer& earli
   return differs && !meta::check_definition(t) ? std::make_shared<const meta::Table>(std::move(t)) : nullptr;
 }
 
-BatchBuilder::BatchBuilder(std::vector<std::string> names, const std::vector<meta::Table>& known)
-    : names_(std::move(names)), first_(known.empty()) {
+BatchBuilder::BatchBuilder(std::vector<std::string> names, const std::vector<meta::Table>& known, bool resumes)
+    : names_(std::move(names)), first_(known.empty() && !resumes) {
   for (const meta::Table& t : known) {
     const auto pointer = std::make_shared<const meta::Table>(t);
     last_.put(t.id, pointer);
@@ -222,7 +222,9 @@ Failure BatchBuilder::build(Bytes entries, Batch* batch) {
   for (Logged l; next_entry(entries, &l.entry, &changes);) {
     if (l.entry.table == apply_status_) applied.insert(l.entry.txn());
     if (!tables_.contains(+l.entry.table)) {
-      if (unseen_until_ < l.entry.epoch && last_.find(+l.entry.table) == nullptr) unseen_until_ = seen_;
+      if (last_.find(+l.entry.table) != nullptr) continue;
+      if (unseen_until_ < l.entry.epoch) unseen_until_ = seen_;
+      unseen_.insert(+l.entry.table);
       continue;
     }
     while (store::next_change(changes, &l.change)) all.push_back(l);
@@ -261,6 +263,12 @@ Failure BatchBuilder::build(Bytes entries, Batch* batch) {
           {.operation = Operation::define, .repeated = true, .table = f.table.get(), .epoch = batch->epoch});
   }
   schema_changes(batch->epoch, batch);
+  batch->vanished.clear();
+  if (batch->epoch >= unseen_until_) {
+    for (const TableId id : std::exchange(unseen_, {})) {
+      if (!survives(id)) batch->vanished.push_back(id);
+    }
+  }
   batch->drop_pending =
       batch->epoch < unseen_until_ || std::ranges::any_of(schema_changes_, [&](const SchemaChange& s) {
         return s.dropped && !tables_.at(s.table).replaced;

@@ -49,6 +49,7 @@ struct Batch {
   std::uint64_t time_ms = 0;   // when `epoch` ended, since 1970
   // A table was dropped or truncated at an unknown time, perhaps before the end of this batch; a later one will say so.
   bool drop_pending = false;
+  std::vector<TableId> vanished{};  // tables with changes that came and went unseen; they are gone by `epoch`
   // Ascending by epoch; the changes of one row in the order in which they were made. Valid until the next batch.
   std::vector<Change> changes;
 };
@@ -57,7 +58,8 @@ struct Batch {
 class BatchBuilder {
  public:
   // `names`: the tables to deliver; none = all. `known`: definitions that an earlier reader has delivered.
-  BatchBuilder(std::vector<std::string> names, const std::vector<meta::Table>& known);
+  // `resumes`: there was such a reader, even if it knew no tables.
+  BatchBuilder(std::vector<std::string> names, const std::vector<meta::Table>& known, bool resumes = false);
 
   // The tables as they were in this epoch, at the latest.
   void follow(const meta::Tables& tables, Epoch seen);
@@ -75,7 +77,7 @@ class BatchBuilder {
     Repetition repetition = Repetition::none;  // of a former version
   };
   struct SchemaChange {
-    Epoch seen;
+    Epoch seen;  // 0: in the first catalog of a new reader
     TableId table;
     bool dropped;
   };
@@ -93,6 +95,7 @@ class BatchBuilder {
   Failure gap_;
   Epoch seen_ = 0;          // of last_
   Epoch unseen_until_ = 0;  // the logs had changes of a table that came and went before this epoch
+  std::set<TableId> unseen_;
   TableId apply_status_ = 0;
   std::map<TableId, Followed> tables_;
   std::deque<SchemaChange> schema_changes_;

@@ -76,16 +76,38 @@ CommandResult store_with_hidden(Change& change, const Table& t) {
   return done({t.id});
 }
 
-// Readers of the feed match the columns of a table's versions by name. A dropped column gives its name up.
-void rename_in_former(Table* t, const std::string& from, const std::string& to) {
+// What a dropped column is called once another one has its name: after its last place, unless that name is taken.
+std::string placeholder(const Table& t, const std::string& name) {
+  std::vector<const Table*> versions{&t};
+  while (versions.back()->former) versions.push_back(versions.back()->former.get());
+  const auto having = [&](std::size_t first, const std::string& column) {
+    return std::find_if(versions.begin() + static_cast<std::ptrdiff_t>(first), versions.end(),
+                        [&](const Table* version) { return version->column(column) >= 0; });
+  };
+  const auto last = having(1, name);
+  for (int n = last == versions.end() ? 0 : (*last)->column(name);; n++) {
+    if (std::string free = fmt::format("{}{}", kDropped, n); having(0, free) == versions.end()) return free;
+  }
+}
+
+// Without `dropped`, each version calls the dropped column after its own place, as before feature level 7.
+void rename_in_former(Table* t, const std::string& from, const std::string& to, const std::string& dropped) {
   if (!t->former) return;
   Table former = *t->former;
   for (std::size_t i = 0; i < former.columns.size(); i++) {
     std::string& name = former.columns[i].name;
-    name = same_name(name, from) ? to : same_name(name, to) ? fmt::format("$dropped {}", i) : name;
+    if (same_name(name, from))
+      name = to;
+    else if (same_name(name, to))
+      name = dropped.empty() ? fmt::format("{}{}", kDropped, i) : dropped;
   }
-  rename_in_former(&former, from, to);
+  rename_in_former(&former, from, to, dropped);
   t->former = Definition(std::move(former));
+}
+
+// Readers of the feed match the columns of a table's versions by name. A dropped column gives its name up.
+void rename_in_former(const Catalog& c, Table* t, const std::string& from, const std::string& to) {
+  rename_in_former(t, from, to, c.feature_level >= kLevelWithRevisions ? placeholder(*t, to) : "");
 }
 
 std::uint32_t revision_after(const Table& t, const AlterTable& x) {
@@ -100,7 +122,7 @@ CommandResult add_column(Change& change, Table t, const AlterTable& x) {
   t.columns.push_back(x.column);
   t.added++;
   t.revision = revision_after(t, x);
-  rename_in_former(&t, "", x.column.name);
+  rename_in_former(change.c, &t, "", x.column.name);
   const TableId side = t.side;
   if (auto f = add_side(change, &t)) return refuse(std::move(f));
   if (t.side != side) restart_backup(change, t.id, t);
@@ -119,7 +141,7 @@ CommandResult rename_column(Change& change, Table t, const AlterTable& x) {
       return refuse(Error::bad_definition,
                     fmt::format("check \"{}\" uses column \"{}\"; drop it first", check.name, x.name));
   }
-  rename_in_former(&t, x.name, x.new_name);
+  rename_in_former(change.c, &t, x.name, x.new_name);
   t.revision = revision_after(t, x);
   return store_with_hidden(change, t);
 }

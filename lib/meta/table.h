@@ -317,6 +317,7 @@ Table hidden_table(const Table& t, const UniqueIndex& index);
 // ndb-apply records its position in this table, in every transaction. Feeds leave the table out. If it has a revision,
 // new tables get one, too.
 inline constexpr const char* kApplyStatus = "ndb_apply_status";
+inline constexpr std::string_view kDropped = "$dropped ";  // and a number: in former versions (ndb-changes(1))
 inline constexpr std::string_view kSideSuffix = "$side";
 Table side_table(const Table& t);
 // The table whose primary key the foreign key names: the parent, or one of its unique indexes. Nothing: neither.

@@ -53,6 +53,7 @@ void ndb_describe_table(Context&, Session&, const Request&);
 void ndb_list_jobs(Context&, Session&, const Request&);
 void ndb_show_job(Context&, Session&, const Request&);
 void ndb_wait(Context&, Session&, const Request&);
+NodeId leader_node(const Context&);                      // 0 = unknown
 bool connected(const Context&, const meta::Node& node);  // with this server; an API node: with a data node, too
 void answer_status(Context&, Session&, const Request&, const Fresh* fresh);
 void finish_version(Context&, Waiting& w, bool over);
@@ -106,6 +107,8 @@ void ndb_enable_node(Context&, Session&, const Request&);
 void ndb_disable_node(Context&, Session&, const Request&);
 // Proposes a change, or with dry_run answers at once. `bulk` is JSON for the reply.
 void change(Context&, Session&, const Request&, meta::CommandBody body, std::string bulk = {});
+// True: its request id has an outcome already. That is the answer, whatever has become of the catalog since.
+bool answer_again(Context&, Session&, const Request&);
 void finish_waiting(Context&, Waiting& w, const meta::CommandResult& outcome);
 bool known_everywhere(const Context&, Version version);
 void answer_change(Context&, Waiting& w, const meta::CommandResult& outcome);

@@ -158,6 +158,16 @@ void change(Context& context, Session& s, const Request& r, meta::CommandBody bo
   w.bulk = std::move(bulk);
 }
 
+bool answer_again(Context& context, Session& s, const Request& r) {
+  meta::RequestId id;
+  const bool named = r.number("dry_run") == 0 && parse_request_id(r.text("request"), &id);
+  const meta::CommandResult* before = named ? context.seen->outcome_of(id) : nullptr;
+  if (before == nullptr) return false;
+  const bool had_plan = r.command->name == "ndb redefine table";
+  context.answer(s, change_reply(context, r, id, *before, had_plan ? "{}" : ""));
+  return true;
+}
+
 // Each data node decides which clients it admits: the answer comes when all of them know the change.
 void finish_waiting(Context& context, Waiting& w, const meta::CommandResult& outcome) {
   const std::string_view command = w.request.command->name;

@@ -123,13 +123,7 @@ void apply_config(Context& context, Session& s, const Request& r, NewConfig next
     reply.failed(f).key("changed", 0).key("version", context.seen->version).key("generation", context.seen->generation);
     context.answer(s, report.empty() ? reply.done() : reply.done_json(report));
   };
-  meta::RequestId id;
-  if (r.number("dry_run") == 0 && parse_request_id(r.text("request"), &id)) {
-    if (const meta::CommandResult* before =
-            context.seen->outcome_of(id)) {  // asked again: whatever has become of the configuration since
-      return context.answer(s, change_reply(context, r, id, *before, {}));
-    }
-  }
+  if (answer_again(context, s, r)) return;
   const meta::StoredConfig* image = context.seen->config();
   if (image == nullptr) return refuse({Error::not_ready, context.core.not_confirmed()}, "");
   if (next.expect_generation != 0 && next.expect_generation != context.seen->generation) {

@@ -44,8 +44,6 @@ NodeId node_of_raft(const Context& context, std::uint64_t raft) {
   return 0;
 }
 
-NodeId leader_node(const Context& context) { return node_of_raft(context, context.member.leader_raft_id()); }
-
 // Told to stop, or the catalog still describes the process before the one that reports.
 bool ends(const Context& context, const meta::Node& node) {
   if (context.orders.ordered.count(node.id) != 0 || (node.id == context.options.node && context.core.leaving()))
@@ -92,6 +90,8 @@ std::map<NodeId, meta::Node> nodes_of_file(const Context& context) {
 }
 
 }  // namespace
+
+NodeId leader_node(const Context& context) { return node_of_raft(context, context.member.leader_raft_id()); }
 
 bool connected(const Context& context, const meta::Node& node) {
   if (node.id == context.options.node || context.peers.link_of(node.id) != 0) return true;

@@ -39,12 +39,12 @@ void RowPasses::step_client(Time now, const env::Event& event, env::Outbox& out)
   }
 }
 
-void RowPasses::follow_jobs(const std::shared_ptr<const meta::Catalog>& c, bool leading, env::Outbox& out) {
+void RowPasses::follow_jobs(const std::shared_ptr<const meta::Catalog>& c, bool in_charge, env::Outbox& out) {
   std::erase_if(passes_, [&](const auto& p) {
-    return !leading || !c->jobs.contains(p.first) || c->jobs.at(p.first).view != p.second.view();
+    return !in_charge || !c->jobs.contains(p.first) || c->jobs.at(p.first).view != p.second.view();
   });
   for (const auto& [id, job] : c->jobs) {
-    if (!leading || !job.alters() || !job.rows_pending || passes_.contains(id)) continue;
+    if (!in_charge || !job.alters() || !job.rows_pending || passes_.contains(id)) continue;
     if (!client_) {
       client::ClientOptions options;
       options.session = options.seed = prng_.next() | 1;
@@ -61,10 +61,10 @@ void RowPasses::follow_jobs(const std::shared_ptr<const meta::Catalog>& c, bool 
   }
 }
 
-void RowPasses::step(Time now, control::Member& member, std::uint64_t p99_us, env::Outbox& out) {
+void RowPasses::step(Time now, control::Member& member, bool in_charge, std::uint64_t p99_us, env::Outbox& out) {
   const auto c = member.catalog();
   if (client_ && client_->catalog()->view < c->view) client_->adopt(c, now, out);
-  follow_jobs(c, member.leading(), out);
+  follow_jobs(c, in_charge, out);
   for (auto& [id, pass] : passes_) {
     out.wake_at(pass.step(now, c->jobs.at(id).pace, p99_us));
     if (!pass.ended() || (!asked_.none() && member.proposing(asked_))) continue;

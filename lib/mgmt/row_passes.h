@@ -1,4 +1,4 @@
-// Runs the passes of all alterations while this server leads the metadata log, and proposes their results. They share
+// Runs the passes of all alterations while this server is in charge of them, and proposes their results. They share
 // a client that lives inside the server, on links of its own, as long as there is a pass.
 #pragma once
 #include <map>
@@ -14,12 +14,12 @@ class RowPasses {
  public:
   explicit RowPasses(std::uint64_t seed) : prng_(seed) {}
   bool on_event(Time now, const env::Event& event, env::Outbox& out);  // false: it is not for the client
-  void step(Time now, control::Member& member, std::uint64_t p99_us, env::Outbox& out);
+  void step(Time now, control::Member& member, bool in_charge, std::uint64_t p99_us, env::Outbox& out);
   const RowPass* find(std::uint64_t job) const;
 
  private:
   void step_client(Time now, const env::Event& event, env::Outbox& out);
-  void follow_jobs(const std::shared_ptr<const meta::Catalog>& c, bool leading, env::Outbox& out);
+  void follow_jobs(const std::shared_ptr<const meta::Catalog>& c, bool in_charge, env::Outbox& out);
 
   Prng prng_;
   std::optional<client::ClientMachine> client_;

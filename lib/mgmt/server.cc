@@ -103,6 +103,15 @@ void Server::on_event(const env::Event& event) {
   }
 }
 
+// A data node that leads may keep the leadership until its reorganisation ends. The first server steps in meanwhile.
+bool Server::runs_passes() const {
+  if (member_.leading()) return true;
+  const meta::Node* leader = seen_->running_job() != nullptr ? seen_->node(leader_node(context_)) : nullptr;
+  if (leader == nullptr || leader->type != meta::NodeType::data) return false;
+  const std::vector<NodeId> servers = all_nodes(context_, meta::NodeType::mgm);
+  return !servers.empty() && servers.front() == options_.node;
+}
+
 void Server::act() {
   if (plane_.started() && !member_.failed) propose_file();
   check_file_against_catalog();
@@ -111,8 +120,8 @@ void Server::act() {
   watch_quorum();
   log_.disk_trouble(options_.node, store_.disk_full() ? "its disk is full" : "");
   monitor_.step(now_, context_.now_s(), *seen_, plane_.driver(), *out_);
-  if (plane_.started() && !member_.failed)
-    passes_.step(now_, member_, monitor_.samples().empty() ? 0 : monitor_.samples().back().transaction_p99_us, *out_);
+  const std::uint64_t p99_us = monitor_.samples().empty() ? 0 : monitor_.samples().back().transaction_p99_us;
+  if (plane_.started() && !member_.failed) passes_.step(now_, member_, runs_passes(), p99_us, *out_);
   sessions_.check_waiting();
   web_.step();
   access_.step();

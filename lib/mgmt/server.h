@@ -52,6 +52,7 @@ class Server final : public env::Machine, private ServerCore, private control::P
   void on_event(const env::Event& event);
   void on_frame(const env::Event& event);
   void on_message(env::LinkId link, const wire::Message& message);
+  bool runs_passes() const;
   void act();
   void leave(int status, bool alone) override;
   bool leaving() const override { return leave_status_ >= 0 || orders_.leave_behind_ordered != kNever; }

@@ -30,7 +30,7 @@ void dispatch(Context& context, Session& s, const Request& r) {
                                                    "ndb show job", "ndb list backups"};
   if (context.core.has_old_catalog() && (lists.contains(r.command->name) || r.number("dry_run") != 0))
     return context.complain(s, r, {Error::not_leader, "this server has not heard from a leader since its start"});
-  handlers().at(r.command->name)(context, s, r);
+  if (!answer_again(context, s, r)) handlers().at(r.command->name)(context, s, r);
 }
 
 }  // namespace
@@ -187,7 +187,7 @@ void Sessions::check_waiting() {
     const bool over = context_.now >= w.deadline;
     switch (w.kind) {
       case Waiting::Kind::change:
-        break;  // drain() finishes it
+        break;  // Server::on_result() finishes it
       case Waiting::Kind::gather:
         if (w.gather->missing.empty() || over) finish_gather(context_, w);
         break;

@@ -103,19 +103,22 @@ Value Translator::function(const Scope& scope, const std::string& written) {
     const Value& v = arguments[i];
     const bool formatted = name == "printf" || name == "format";
     if (v.type.mixed && formatted && i > 0 && !formats_as_text(arguments[0].literal, i)) refuse(kMixed);
-    if (v.type.exact() && (!takes_text(name) || (formatted && i > 0 && !formats_as_text(arguments[0].literal, i)))) {
+    const bool harmless = takes_text(name) || (name == "sign" && v.type.number());
+    if (v.type.exact() && (!harmless || (formatted && i > 0 && !formats_as_text(arguments[0].literal, i)))) {
       refuse("'" + name + "' would round a " + std::string(name_of(v.type.kind)) + " to 15 digits: write " + name +
              (v.type.number()     ? "(CAST(.. AS REAL))"
               : v.type.calendar() ? "(unixepoch(..))"
-                                  : "(time_to_sec(..))") +
+                                  : "(CAST(time_to_sec(..) AS REAL))") +
              " if that will do" + (formatted ? ", or %s with round(.., digits)" : ""));
     }
     sql += (i ? ", " : "") + (name == "count" ? v.sql : name == "iif" && i == 0 ? truth(v) : plain(v));
   }
   if (name == "sec_to_time" && arguments.size() == 1 && (!exact || arguments[0].type.number()))
     return {"ndb_round(" + as(arguments[0], {Kind::decimal}) + ", 6)", {Kind::time}};
-  if (name == "time_to_sec" && arguments.size() == 1 && arguments[0].type.kind == Kind::time)  // of any length
-    return {"+ CAST(" + plain({arguments[0].sql, {Kind::decimal}}) + " AS NUMERIC)", {}};
+  if (name == "time_to_sec" && arguments.size() == 1 && arguments[0].type.kind == Kind::time) {  // of any length
+    const Value seconds{arguments[0].sql, {Kind::decimal, arguments[0].type.digits}};
+    return seconds.type.digits > 0 ? seconds : Value{"+ CAST(" + plain(seconds) + " AS NUMERIC)", {}};
+  }
   ValueType t{gives_integer(name) ? Kind::integer : gives_text(name) ? Kind::text : Kind::any};
   if (gives_its_arguments(name) && !arguments.empty())
     t = name == "nullif" ? arguments[0].type : combined(choices(name, arguments));

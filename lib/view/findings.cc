@@ -86,7 +86,7 @@ class Collector {
     else if (j.paused)
       sentence += "is paused, " + progress(j);
     else
-      sentence += "moves " + j.what() + ": " + progress(j);
+      sentence += (j.kind == "alter" ? "alters " : "moves ") + j.what() + ": " + progress(j);
     add(Severity::info, 0, std::move(sentence),
         j.paused ? fmt::format("'ndb-reorg resume --job={}' continues it", j.id)
                  : fmt::format("'ndb-reorg wait --job={}' waits for its end", j.id));

@@ -381,3 +381,21 @@ END
   ndb-restore "$TO" --to-epoch=latest --table=t --table=c --rename=t:t1 --rename=c:c1
   diff <(rows t; rows c) <(rows t1; rows c1)
 }
+
+@test "an archive that knew no tables when it stopped learns of those that came and went since" {
+  ndb-sql -e 'DROP TABLE t; DROP TABLE bank'
+  ndb-mgm backup archive start --to="$TO" 3>&-
+  ndb-mgm backup archive stop --to="$TO"
+  for table in t gone; do ndb-sql -e "CREATE TABLE $table (id INT PRIMARY KEY); INSERT INTO $table VALUES (1)"; done
+  ndb-mgm backup start --wait --to="$TO"
+  ndb-sql -e 'CREATE TABLE u (id INT PRIMARY KEY); INSERT INTO u VALUES (7); TRUNCATE TABLE t; INSERT INTO t VALUES (3);
+    DROP TABLE gone'
+  ndb-mgm backup archive start --to="$TO" 3>&-
+  ndb-sql -e 'INSERT INTO u VALUES (8)'
+  ndb-mgm backup archive stop --to="$TO"
+  before=$(rows t && rows u)
+  ndb-sql -e 'DROP TABLE t; DROP TABLE u'
+  ndb-restore --to-epoch=latest "$TO"
+  [ "$(rows t && rows u)" = "$before" ]
+  refused 'no such table' ndb-sql -e 'SELECT * FROM gone'
+}

@@ -45,3 +45,27 @@ setup_table() {
   ndb-sql -e 'INSERT INTO k VALUES (1, 2)'
   until_true equal k
 }
+
+@test "a rebuild that an interrupted run has made is not repeated after a rename" {
+  setup_table
+  ndb-sql -e 'ALTER TABLE r MODIFY y BIGINT'
+  until_rebuild
+  ndb-sql -c "$TARGET" --format=csv -e "SELECT * FROM ndb_apply_status" >"$DIR/status.csv"
+  copy
+  # As if that run had ended before it recorded the new table.
+  ndb-import -c "$TARGET" --table=ndb_apply_status --replace --quiet "$DIR/status.csv"
+  ndb-sql -e 'ALTER TABLE r RENAME COLUMN y TO z'
+  copy
+  equal r
+}
+
+@test "dropped columns whose names are taken again keep apart" {
+  ndb-sql -e "CREATE TABLE r (id INT PRIMARY KEY, p INT, q VARCHAR(9), s INT NOT NULL); INSERT INTO r VALUES (1, 1, 'a', 3)"
+  copy
+  for changes in 'DROP COLUMN q; DROP COLUMN s; ADD COLUMN q INT; ADD COLUMN s INT' 'DROP COLUMN p; ADD COLUMN p INT' \
+    'DROP COLUMN q; ADD COLUMN q INT'; do
+    ndb-sql -e "UPDATE r SET p = 7; ALTER TABLE r ${changes//;/; ALTER TABLE r}"
+    copy
+    equal r
+  done
+}

@@ -100,18 +100,17 @@ END
   [ "$(m)" = 'id,p 1,1000' ]
 }
 
-@test "columns that have exchanged their names stop a late direction, and shift no values" {
+@test "a late direction follows columns that exchange their names around a rebuild" {
   ndb-sql -e 'CREATE TABLE m (id INT PRIMARY KEY, p INT, q INT); INSERT INTO m VALUES (1, 10, 100)'
   there
   back
   in_target 'INSERT INTO m VALUES (2, 20, 200)'
   swap='ALTER TABLE m RENAME COLUMN p TO x; ALTER TABLE m RENAME COLUMN q TO p; ALTER TABLE m RENAME COLUMN x TO q'
-  ndb-sql -e "$swap"
+  ndb-sql -e "$swap; ALTER TABLE m MODIFY id BIGINT; ALTER TABLE m RENAME COLUMN q TO s; ALTER TABLE m RENAME COLUMN p TO q"
   back
-  run there
-  [[ $status -eq 1 && $output == *'another order'* ]]
-  in_target "$swap"
   there
+  in_target 'ALTER TABLE m RENAME COLUMN s TO x'
   back
-  [[ $(m) == 'id,q,p 1,10,100 2,20,200' && $(m "$TARGET") == "$(m)" ]]
+  there
+  [[ $(m) == 'id,x,q 1,10,100 2,20,200' && $(m "$TARGET") == "$(m)" ]]
 }

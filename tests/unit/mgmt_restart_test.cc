@@ -105,3 +105,11 @@ TEST_CASE("a server that lost its files has not caught up before it has a config
   w.run(9 * kSecond);  // but not for ever
   CHECK_THAT(w.received[asker], Contains("generation: 0"));
 }
+
+TEST_CASE("a repeated request gets its first answer, although its table has another name by now") {
+  Started w;
+  REQUIRE_THAT(w.ask(with_bulk("ndb create table", kTable)), Contains("result: Ok"));
+  const std::string rename = with_bulk("ndb alter table", R"({"change":"rename table","new_name":"u"})",
+                                       "name: t\nrequest: " + std::string(32, '7') + "\n");
+  for (int i = 0; i < 2; i++) CHECK_THAT(w.ask(rename), Contains("result: Ok") && Contains("changed: 1"));
+}

@@ -135,6 +135,9 @@ TEST_CASE("digits are those of the columns, and none is lost") {
   CHECK(w.sql("SELECT d * f, d + f FROM t WHERE id = 3") == "30.00|100.30\n");  // 0.3 is what the DOUBLE prints as
   CHECK(w.sql("SELECT CAST('1.005' AS DECIMAL(9,2)), CAST('100:30:00' AS TIME) + '01:00:00'") == "1.01|101:30:00\n");
   CHECK(w.sql("SELECT time_to_sec(h), sec_to_time(time_to_sec(h) + 60) FROM t WHERE id = 2") == "-360000|-99:59:00\n");
+  CHECK(w.sql("SELECT time_to_sec(CAST('9999-01-01 00:00:00.000001' AS DATETIME(6)) - CAST('1000-01-01' AS DATE))") ==
+        "283980988800.000001\n");
+  CHECK(w.sql("SELECT sign(-d), sign(d - d) FROM t WHERE id = 3") == "-1|0\n");
 }
 
 TEST_CASE("moments compare as moments, whatever text they are written in") {
