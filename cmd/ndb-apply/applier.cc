@@ -132,6 +132,7 @@ Failure Applier::define(const Line& line) {
   const bool surplus = known && source_ids_.contains(name) && source_ids_[name] == line.former_id;
   if (Failure f = surplus && !resolves_conflicts_ ? set_aside(name) : Failure{}) return f;
   const std::uint64_t id = rebuilt ? line.former_id : line.id;
+  if (Failure f = resolves_conflicts_ ? notice_rename(name, id) : Failure{}) return f;
   const bool in_place = source_ids_.contains(name) && source_ids_[name] == id;
   if (resolves_conflicts_ && !in_place && (source_ids_.contains(name) || recorded(id)))
     tool_.note(fmt::format("warning: the source has truncated, replaced or renamed table '{}'; do so here, too", name));
@@ -174,6 +175,14 @@ Failure Applier::follow(const Line& line, const meta::Table& source, bool known,
   if (!resolves_conflicts_) return other_order(source.name);
   tool_.note("warning: " + other_order(source.name).text);
   return {};
+}
+
+// When two clusters write to each other, the operator renames a table in both.
+Failure Applier::notice_rename(const std::string& name, std::uint64_t id) {
+  const auto old = std::ranges::find_if(source_ids_, [&](const auto& t) { return t.second == id; });
+  if (old == source_ids_.end() || old->first == name || !cluster_.table(name)) return {};
+  if (cluster_.known_table(old->first).error() != Error::no_such_table) return {};
+  return record_tables({{old->first, 0}, {name, id}}, true);
 }
 
 // Creating such a table again would pass a part of its rows for all. So it stays away, and its changes are refused.

@@ -50,6 +50,7 @@ class Applier {
   Failure start(const Line& line);
   Failure define(const Line& line);
   Failure follow(const Line& line, const meta::Table& source, bool known, bool rebuilt, bool in_place);
+  Failure notice_rename(const std::string& name, std::uint64_t id);
   bool was_dropped_here(const std::string& name, std::uint64_t id);
   Failure make_room(const std::string& name, std::uint64_t id);
   static constexpr const char* kReplaced = "ndb_replaced_";

@@ -237,8 +237,9 @@ Result<bool> Target::open_by_revision(cli::Tool& tool, client::Cluster& cluster,
   if (here.revision > source.revision) return handled(use(*table, version ? *version : here));
   if (here.revision == source.revision) {
     if (!version) return false;  // both clusters have altered it
-    const bool lacks_index = !needs_rebuild(here, source) && next_change(*table, source, true);
-    return handled(lacks_index ? open(tool, cluster, source, Mode::two_way) : use(*table, *version));
+    const bool lacks_numbers = here.side == 0 && std::ranges::any_of(source.columns, &meta::Column::auto_increment);
+    const bool lacks_more = !needs_rebuild(here, source) && (lacks_numbers || next_change(*table, source, true));
+    return handled(lacks_more ? open(tool, cluster, source, Mode::two_way) : use(*table, *version));
   }
   const bool rebuilds = former != nullptr && here.revision <= former->revision;
   if (!begins_like(rebuilds ? *former : source, here)) return false;

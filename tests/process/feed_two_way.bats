@@ -114,3 +114,19 @@ END
   there
   [[ $(m) == 'id,x,q 1,10,100 2,20,200' && $(m "$TARGET") == "$(m)" ]]
 }
+
+@test "a table that both clusters have renamed is still followed, as is a new AUTO_INCREMENT" {
+  ndb-sql -e 'CREATE TABLE r (id INT PRIMARY KEY, a INT, b INT); INSERT INTO r VALUES (1, 10, 20)'
+  there
+  back
+  for c in "$SOURCE" "$TARGET"; do ndb-sql -c "$c" -e 'ALTER TABLE r RENAME TO m'; done
+  there
+  back
+  ndb-sql -e 'ALTER TABLE m RENAME COLUMN a TO x; ALTER TABLE m RENAME COLUMN b TO a'
+  there
+  back
+  [[ $(m) == 'id,x,a 1,10,20' && $(m "$TARGET") == "$(m)" ]]
+  ndb-sql -e 'ALTER TABLE m MODIFY id INT NOT NULL AUTO_INCREMENT'
+  there
+  in_target 'INSERT INTO m (x) VALUES (5)'
+}
