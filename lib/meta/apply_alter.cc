@@ -77,7 +77,7 @@ CommandResult store_with_hidden(Change& change, const Table& t) {
 }
 
 // What a dropped column is called once another one has its name: after its last place, unless that name is taken.
-std::string placeholder(const Table& t, const std::string& name) {
+std::string name_for_dropped(const Table& t, const std::string& name) {
   std::vector<const Table*> versions{&t};
   while (versions.back()->former) versions.push_back(versions.back()->former.get());
   const auto having = [&](std::size_t first, const std::string& column) {
@@ -107,7 +107,7 @@ void rename_in_former(Table* t, const std::string& from, const std::string& to, 
 
 // Readers of the feed match the columns of a table's versions by name. A dropped column gives its name up.
 void rename_in_former(const Catalog& c, Table* t, const std::string& from, const std::string& to) {
-  rename_in_former(t, from, to, c.feature_level >= kLevelWithRevisions ? placeholder(*t, to) : "");
+  rename_in_former(t, from, to, c.feature_level >= kLevelWithRevisions ? name_for_dropped(*t, to) : "");
 }
 
 std::uint32_t revision_after(const Table& t, const AlterTable& x) {
