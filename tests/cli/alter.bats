@@ -236,8 +236,9 @@ numbers() { # TABLE ROWS
 
 @test "no name of a column makes the catalog unreadable" {
   sql 'CREATE TABLE odd (id INT PRIMARY KEY, a INT, "$dropped 1" INT); ALTER TABLE odd DROP a'
-  refused 'ALTER TABLE odd ADD a INT' dropped
+  sql 'ALTER TABLE odd ADD a INT' # the dropped column gets a name that is free
   gives 'SELECT count(*) FROM odd' 0
+  gives 'INSERT INTO odd VALUES (1, 2, 30); SELECT a + "$dropped 1" FROM odd' 32
 }
 
 @test "AUTO_INCREMENT continues behind the rows after a pause, and after a restore" {
