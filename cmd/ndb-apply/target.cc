@@ -119,6 +119,15 @@ Failure rename_by_place(cli::Tool& tool, client::Cluster& cluster, meta::Table h
   return {};
 }
 
+// At the same revision, other names mean that both clusters have altered the table, or that the source has gone on.
+void warn_of_other_names(cli::Tool& tool, const meta::Table& here, const meta::Table& source) {
+  for (std::size_t i = 0; i < std::min(here.columns.size(), source.columns.size()); i++) {
+    if (same_name(here.columns[i].name, source.columns[i].name) || gave_up_name(source, i)) continue;
+    tool.note(fmt::format("warning: the source's column '{}' of table '{}' goes into '{}'; see CAVEATS in ndb-apply(1)",
+                          source.columns[i].name, source.name, here.columns[i].name));
+  }
+}
+
 }  // namespace
 
 Failure rebuild(cli::Tool& tool, client::Cluster& cluster, meta::Table former, meta::Table source, TableId before,
@@ -163,7 +172,8 @@ Failure revise(cli::Tool& tool, client::Cluster& cluster, const std::string& tab
   meta::AlterTable alter;
   alter.change = meta::AlterTable::Change::revise;
   alter.revision = std::max(revision, 1u);
-  const auto here = cluster.known_table(table);
+  auto here = cluster.known_table(table);
+  if (here && here->definition().revision < alter.revision) here = when_unchanging(cluster, table);
   if (!here) return here.failure();
   if (here->definition().revision >= alter.revision) return {};
   const auto version = cli::alter_table(tool, alter, here->definition());
@@ -237,6 +247,7 @@ Result<bool> Target::open_by_revision(cli::Tool& tool, client::Cluster& cluster,
   if (here.revision > source.revision) return handled(use(*table, version ? *version : here));
   if (here.revision == source.revision) {
     if (!version) return false;  // both clusters have altered it
+    warn_of_other_names(tool, here, source);
     const bool lacks_numbers = here.side == 0 && std::ranges::any_of(source.columns, &meta::Column::auto_increment);
     const bool lacks_more = !needs_rebuild(here, source) && (lacks_numbers || next_change(*table, source, true));
     return handled(lacks_more ? open(tool, cluster, source, Mode::two_way) : use(*table, *version));

@@ -24,6 +24,15 @@ bool same_key_columns(const meta::Table& a, const meta::Table& b) {
   return std::ranges::equal(a.names(a.primary_key), b.names(b.primary_key), same_name);
 }
 
+// Tables that were made by hand may differ in their types.
+bool begins_by_name(const meta::Table& t, const meta::Table& other) {
+  const auto same = [](const meta::Column& a, const meta::Column& b) {
+    return same_name(a.name, b.name) || same_type(a, b);
+  };
+  return t.columns.size() >= other.columns.size() && t.primary_key == other.primary_key &&
+         std::equal(other.columns.begin(), other.columns.end(), t.columns.begin(), same);
+}
+
 std::string image_of_key(const store::RowShape& keys, Bytes key) {
   std::vector<store::Value> values;
   for (std::uint16_t i = 0; !key.empty(); i++) values.push_back(keys.next_of_key(key, i));
@@ -54,7 +63,8 @@ std::optional<meta::Table> version_at(const meta::Table& here, const meta::Table
   const meta::Table* then = &here;
   while (then->former && then->former->revision >= source.revision) then = then->former.get();
   const std::size_t n = source.columns.size();
-  if (!begins_like(*then, source) || then->columns.size() - n > then->added) return {};
+  const bool fits = begins_like(*then, source) || (here.revision > source.revision && begins_by_name(*then, source));
+  if (!fits || then->columns.size() - n > then->added) return {};
   meta::Table version = first_columns(*then, n);
   for (std::size_t i = 0; i < n; i++) version.columns[i].name = source.columns[i].name;
   return version;

@@ -1,10 +1,16 @@
 // The last step of a rolling upgrade: raises the cluster's feature level.
 #include "cli/tool.h"
 #include "commands.h"
+#include "meta/catalog.h"
 #include "text/json.h"
 
 namespace ndb::cli {
 namespace {
+
+// Servers of earlier releases name their level only in a sentence.
+unsigned long level_in(const std::string& sentence) {
+  return std::strtoul(sentence.c_str() + std::min(sentence.find_first_of("0123456789"), sentence.size()), nullptr, 10);
+}
 
 struct Upgrade final : Command {
   ChangeOptions change;
@@ -19,6 +25,8 @@ struct Upgrade final : Command {
     }
     if (!r) return tool.fail(r.failure());
     const bool changed = r->value("changed") == "1";
+    if (!changed && r->value("would_change") != "1" && level_in(r->value("text")) < meta::kNewestLevel)
+      return tool.fail({Error::bad_node_state, "restart the management servers with the new program first"});
     std::string text = "nothing to do: " + r->value("text");
     if (r->value("would_change") == "1") text = "would raise the cluster to " + r->value("text");
     if (changed)

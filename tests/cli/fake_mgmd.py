@@ -151,6 +151,8 @@ def answer(command, keys):
             deaf_calls -= 1
             return None
         return f"ndb create nodegroup reply\nresult: Ok\nchanged: 1\nversion: 9\nrequest: {keys['request']}\ngroups: 1\n"
+    if command == "ndb upgrade" and mode == "deaf":
+        return "ndb upgrade reply\nresult: Ok\nchanged: 0\nversion: 9\ntext: the feature level is 3 already\n"
     if command == "ndb list events" and mode == "deaf":
         return events(int(keys["after"]), int(keys["limit"]))
     if command == "ndb list tables" and mode == "deaf":

@@ -35,6 +35,11 @@ stop_server() {
   [ "$(grep -o 'request: [0-9a-f]\{32\}' log | sort -u | wc -l)" = 1 ]
 }
 
+@test "upgrade is refused when the server that it asks knows no higher level than its own" {
+  run ndb-mgm upgrade
+  [[ $status -eq 1 && $output == *'restart the management servers with the new program first'* ]]
+}
+
 @test "stock server: a question goes to the next server when the first closes the connection, or says nothing" {
   local first
   for first in closing silent; do

@@ -130,3 +130,26 @@ END
   there
   in_target 'INSERT INTO m (x) VALUES (5)'
 }
+
+@test "a late row loses a dropped column although the clusters gave the table different types" {
+  ndb-sql -e 'CREATE TABLE m (id INT PRIMARY KEY, p BIGINT, q INT)'
+  in_target 'CREATE TABLE m (id INT PRIMARY KEY, p INT, q INT)'
+  there
+  back
+  in_target 'INSERT INTO m VALUES (2, 20, 200)'
+  ndb-sql -e 'ALTER TABLE m DROP COLUMN q'
+  back
+  there
+  back
+  [[ $(m) == 'id,p 2,20' && $(m "$TARGET") == "$(m)" ]]
+}
+
+@test "columns that both clusters add at the same time cause a warning" {
+  ndb-sql -e 'CREATE TABLE m (id INT PRIMARY KEY)'
+  there
+  back
+  ndb-sql --durable -e 'ALTER TABLE m ADD x INT'
+  in_target 'ALTER TABLE m ADD y INT'
+  run there
+  [[ $output == *"warning: the source's column 'x' of table 'm' goes into 'y'"* ]]
+}
