@@ -188,6 +188,12 @@ struct Set final : Command {
       j.member("dry_run", options.dry_run).member("generation", present.generation);
       print_line(j.end_object().text());
     } else {
+      if (std::ranges::all_of(assignments, [](const std::string& a) { return a.ends_with('='); })) {
+        print_line(options.dry_run ? "the nodes would follow the configuration again"
+                   : changed       ? "the nodes follow the configuration again"
+                                   : "nothing to do: the nodes follow the configuration already");
+        return kExitDone;
+      }
       const char* holds = options.dry_run ? "would hold" : changed ? "holds" : "nothing to do: holds already";
       print_line(fmt::format("{} in {} until their next start; the configuration stays generation {}", holds,
                              who == "all" ? "all running data nodes" : "nodes " + who, present.generation));

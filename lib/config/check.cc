@@ -49,6 +49,7 @@ class Checker {
     }
     for (const Node& n : c_.nodes) any_node(n);
     diskless_mix();
+    one_value_for_all();
     heartbeat_order();
     host_mix();
     addresses();
@@ -104,6 +105,26 @@ class Checker {
     if (values.size() > 1)
       warning(default_line(Kind::ndbd),
               "only some data nodes are Diskless: no commit is durable while those serve alone");
+  }
+
+  void one_value_for_all() {
+    const auto first = std::ranges::find(c_.nodes, Kind::ndbd, &Node::kind);
+    std::set<std::string> names;
+    for (const Node& n : c_.nodes) {
+      for (const auto& [name, value] : n.written) {
+        if (n.kind == Kind::ndbd && one_for_all_nodes(name)) names.insert(name);
+      }
+    }
+    for (const std::string& name : names) {
+      const std::string counts = effective(c_, *first, name);
+      const auto other = std::ranges::find_if(
+          c_.nodes, [&](const Node& n) { return n.kind == Kind::ndbd && effective(c_, n, name) != counts; });
+      if (other == c_.nodes.end()) continue;
+      warning(origin_.node(other->id),
+              fmt::format("{}: its {} has no effect, because the whole cluster uses the value of {}, {}; set it for "
+                          "all data nodes",
+                          named(*other), name, named(*first), counts));
+    }
   }
 
   void data_node(const Node& n) {

@@ -111,7 +111,10 @@ Failure check_order(const Context& context, const Order& order) {
     return {Error::several_nodes,
             "several data nodes cannot delete their files at the same time; use 'ndb-mgm rolling-restart --initial'"};
   }
-  if (order.force) return {};
+  if (order.force) {  // not even force deletes a vote that the majority needs
+    const Failure f = order.kind == wire::OrderKind::restart_initial ? check_survival(context, order, data) : Failure{};
+    return f.error == Error::several_nodes ? f : Failure{};
+  }
   if (data.size() > 1 && !order.abort) {
     return {Error::several_nodes,
             "several data nodes cannot be stopped gracefully at the same time; stop one after the other, or abort"};

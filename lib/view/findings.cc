@@ -30,6 +30,9 @@ class Collector {
           "start the data nodes that are down");
     } else if (const std::string missing = status_.missing_groups(); !missing.empty()) {
       add(Severity::critical, 0, missing, "its rows cannot be read; start one of these nodes");
+    } else if (std::ranges::none_of(status_.nodes, [](const NodeStatus& n) { return n.group.has_value(); })) {
+      add(Severity::warning, 0, "the cluster has no node group, so it can hold no tables",
+          "'ndb-nodegroup create' makes one");
     }
     if (status_.leader == 0)
       add(Severity::critical, 0, status_.leaderless() + ": nothing can be read or changed", "start more of the voters");

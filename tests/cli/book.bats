@@ -4,7 +4,7 @@ load cluster
 
 setup() { DIR=$(mktemp -d) ROOT=$BATS_TEST_DIRNAME/../..; }
 teardown() {
-  end_ours KILL "$DIR"/*.pid "$DIR"/backups/ARCHIVE/*.pid
+  end_ours KILL "$DIR"/*.started "$DIR"/*.pid "$DIR"/backups/ARCHIVE/*.pid
   rm -rf "$DIR"
 }
 
@@ -18,6 +18,39 @@ teardown() {
   export DIR && export -f ends_with
   grep -q shutdown book.sh
   LD_LIBRARY_PATH=$BIN timeout 300 bash -eux -o pipefail book.sh 3>&- || { cat output && false; }
+}
+
+@test "the commands of the reference run" {
+  rmdir "$DIR"
+  start_mgmd 1 2
+  start_node 1
+  start_node 2
+  await_sync 1 2
+  cd "$DIR" || return 1
+  ndb-sql -e 'CREATE TABLE orders (id INT PRIMARY KEY); INSERT INTO orders VALUES (7)'
+  command_in() { # PAGE PROGRAM: runs the line that begins with it, on this cluster
+    local line
+    line=$(grep -m 1 -oP "^    ([$] |[* ]+root )?\K$2.*" "$ROOT/docs/$1.md")
+    bash -e -o pipefail -c "$(sed "s/1186/$PORT/; s/ndb_49/ndb_10/; s|/var/lib/prometheus/node-exporter/||g" <<<"$line")"
+  }
+  [ "$(command_in PROTOCOL printf | head -n 3)" = "$(grep -A 3 '^    \$ printf' "$ROOT/docs/PROTOCOL.md" | sed '1d; s/^ *//')" ]
+  [ "$(command_in FORMATS sqlite3 | cut -d '|' -f 1 | paste -s)" = $'1\t2' ]
+  command_in METRICS 'ndb-mgm metrics'
+  grep -q '^ndb_' ndb.prom
+  command_in STOCK ndb-sql
+  [ "$(paste -s orders.tsv)" = $'id\t7' ]
+}
+
+@test "the scripts that the book names have the options that it gives them" {
+  cd "$ROOT" || return 1
+  grep -ohP '(?<![\w/])scripts/[a-z-]+( +--?[a-z-]+( [^-` ]+)?)+' README.md docs/[B-Z]*.md | sort -u >"$DIR/calls"
+  [ -s "$DIR/calls" ]
+  while read -ra words; do
+    for word in "${words[@]}"; do
+      echo "${words[0]}: $word"
+      [[ $word != --* ]] || grep -qwe "$word" "${words[0]}"
+    done
+  done <"$DIR/calls"
 }
 
 @test "the table of contents names every chapter, and every link has a target" {

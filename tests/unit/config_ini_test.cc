@@ -332,6 +332,9 @@ TEST_CASE("rules over several values") {
   CHECK(says(data("MaxStartFailRetries=5"), "MaxStartFailRetries needs StopOnError=0"));
   CHECK_FALSE(says(data("MaxStartFailRetries=5\nStopOnError=0"), "error"));
   CHECK(says(data("") + "[ndbd]\nNoOfReplicas=1\n", "NoOfReplicas differs between data nodes"));
+  CHECK(says(data("") + "[ndbd]\nTimeBetweenGlobalCheckpoints=100\n[ndbd]\n",
+             "its TimeBetweenGlobalCheckpoints has no effect, because the whole cluster uses the value of node"));
+  CHECK_FALSE(says(data("TimeBetweenGlobalCheckpoints=100"), "no effect"));
   CHECK(says(data("HeartbeatOrder=5"), "another data node has the same HeartbeatOrder"));
   CHECK(says(data("") + "[ndbd]\nHeartbeatOrder=1\n[ndbd]\n", "HeartbeatOrder is 0 on some data nodes"));
   CHECK(says(data("") + "[api]\nHostName=far\n", "localhost cannot be mixed with other hosts"));
