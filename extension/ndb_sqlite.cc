@@ -53,18 +53,19 @@ void ndb_connect(sqlite3_context* context, int arguments, sqlite3_value** argume
   auto& x = *static_cast<Extension*>(sqlite3_user_data(context));
   if (sqlite3_get_autocommit(x.state.db) == 0)
     return fail(context, "ndb_connect() is not possible between BEGIN and COMMIT");
+  sql::notice_discarded_tables(x.state);
   if (arguments > 0 || !x.state.cluster || x.state.cluster->inherited()) {
     if (x.state.cursors > 0) return fail(context, "close the cursors on the cluster's tables before connecting again");
     auto tool = std::make_unique<cli::Tool>("ndb_sqlite");
     tool->connectstring = arguments > 0 ? text_of(argument[0]) : x.tool ? Bytes(x.tool->connectstring) : Bytes();
     auto cluster = cli::connect_cluster(tool->connectstring, kConnectPatience, kFailover);
     if (!cluster) return fail(context, cluster.failure().sentence());
+    if (Failure f = sql::forget_tables(x.state)) return fail(context, f.sentence());
     if (x.state.cluster &&
         (x.state.cluster->inherited() || x.state.cluster->catalog()->cluster_id != (*cluster)->catalog()->cluster_id))
       x.state.undoable.clear();
     x.disconnect();
     x.tool = std::move(tool);
-    sql::forget_tables(x.state);
     x.state.cluster = std::move(*cluster);
   } else {
     x.state.cluster->refresh();
@@ -105,6 +106,7 @@ void ndb_sql(sqlite3_context* context, int, sqlite3_value** argument) {
     x.session->execute("ROLLBACK", nothing);
     if (!f) return fail(context, "the statements leave a transaction open; it was rolled back");
   }
+  sql::notice_discarded_tables(x.state);
   sql::follow_catalog(x.state);
   if (f) return fail(context, f.sentence());
   using Kind = sql::Cell::Kind;

@@ -142,7 +142,8 @@ Batch Cluster::batch() { return Batch(core_); }
 Result<Scan> Cluster::scan(const Table& t, ScanOptions options) {
   Scan s(core_);
   core_->with([&](ClientMachine& m) { s.scan_ = m.scans().open(t.id(), std::move(options)); });
-  if (s.scan_ == kNoScan) return Failure{Error::too_many_open, "too many open scans"};
+  // One stays free: a write that searches for children would wait for a scan that only its own thread can close.
+  if (s.scan_ >= limits::kClientScansMax) return Failure{Error::too_many_open, "too many open scans"};
   return s;
 }
 

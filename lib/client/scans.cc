@@ -27,7 +27,7 @@ static_assert(limits::kClientScansMax < 256);
 ScanHandle Scans::open(TableId table, ScanOptions options, std::uint64_t tag) {
   ScanHandle h = 0;
   while (h < scans_.size() && scans_[h]->used) h++;
-  if (h == limits::kClientScansMax) return kNoScan;
+  if (h > limits::kClientScansMax) return kNoScan;  // the last one is for foreign keys (Cluster::scan)
   if (h == scans_.size()) scans_.push_back(std::make_unique<Scan>());
   Scan& s = *scans_[h];
   std::vector<Batch> spare = std::move(s.spare);

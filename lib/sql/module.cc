@@ -174,6 +174,8 @@ int filter(sqlite3_vtab_cursor* cursor, int plan, const char* plan_text, int arg
 
 int next(sqlite3_vtab_cursor* cursor) {
   auto& c = *static_cast<Cursor*>(cursor);
+  Session::State& s = *table_of(c.pVtab).state;
+  if (s.embedded && c.rows.locks()) s.watch_statements();  // the writing one may have ended
   Failure f = c.rows.next();
   return f ? failed(table_of(c.pVtab), f) : SQLITE_OK;
 }
@@ -438,11 +440,11 @@ int begin(sqlite3_vtab* v) {
   return SQLITE_OK;
 }
 
-// SQLite asks every table whether it can commit: the first one commits for all.
+// SQLite asks every table whether it can commit: the first one commits for all. If a local file is locked then,
+// SQLite's transaction goes on without another begin(), so `written` must stay.
 int sync(sqlite3_vtab* v) {
   VirtualTable& t = table_of(v);
   Session::State& s = *t.state;
-  t.written = false;
   if (!s.transaction) return SQLITE_OK;
   Failure f = s.check_process();
   if (!f) f = with_index(t, s.judge_numbers(s.transaction->commit(s.durable)));

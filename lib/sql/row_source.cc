@@ -222,6 +222,7 @@ Failure RowSource::more() {
 }
 
 Failure RowSource::lock_pending() {
+  state_.begin();
   std::string locked;
   store::KeyBuffer buffer;
   for (std::size_t at = 0; at < pending_.size();) {

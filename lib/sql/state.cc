@@ -100,10 +100,25 @@ void follow_catalog(Session::State& s, std::string_view statement) {
   }
 }
 
-void forget_tables(Session::State& s) {
-  for (const auto& [name, table] : s.registered) execute_own(s, "DROP TABLE temp." + quoted(name));
-  s.registered.clear();
+void notice_discarded_tables(Session::State& s) {
+  if (s.registered.empty()) return;
+  std::set<std::string> present;
+  const auto collect = [](void* names, int, char** row, char**) {
+    static_cast<std::set<std::string>*>(names)->insert(row[0]);
+    return 0;
+  };
+  constexpr const char* kSql = "SELECT name FROM sqlite_temp_schema WHERE type = 'table' AND rootpage = 0";
+  if (sqlite3_exec(s.db, kSql, collect, &present, nullptr) != SQLITE_OK) return;
+  if (std::erase_if(s.registered, [&](const auto& t) { return !present.contains(t.first); }) > 0) s.synced = 0;
+}
+
+Failure forget_tables(Session::State& s) {
   s.synced = 0;
+  for (auto t = s.registered.begin(); t != s.registered.end(); t = s.registered.erase(t)) {
+    if (!execute_own(s, "DROP TABLE temp." + quoted(t->first)))
+      return {Error::illegal_change, fmt::format("cannot connect again: {}", sqlite3_errmsg(s.db))};
+  }
+  return {};
 }
 
 std::string Session::State::time_now() const {

@@ -126,7 +126,9 @@ extern const sqlite3_module kModule;
 void follow_catalog(Session::State& s);
 // The same, but of many tables only those that the statement may use: SQLite needs quadratic time to register all.
 void follow_catalog(Session::State& s, std::string_view statement);
-void forget_tables(Session::State& s);                        // REQUIRES: embedded
+// REQUIRES: embedded. PRAGMA temp_store discards the virtual tables; follow_catalog() then makes them again.
+void notice_discarded_tables(Session::State& s);
+Failure forget_tables(Session::State& s);                     // REQUIRES: embedded
 bool execute_own(Session::State& s, const std::string& sql);  // a statement that the user did not write
 
 }  // namespace ndb::sql

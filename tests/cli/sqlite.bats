@@ -1,46 +1,6 @@
 #!/usr/bin/env bats
 # ndb_sqlite.so in programs that know nothing of the cluster: Debian's Python and SQLite's own shell.
-
-setup_file() {
-  load cluster
-  load ../process/live
-  start_cluster 1 2
-}
-teardown_file() {
-  load cluster
-  stop_cluster
-}
-setup() { load cluster; }
-
-# python: the program on standard input, with `db` connected to the cluster
-python() {
-  { cat <<'EOF'
-import os, sqlite3, sys
-from decimal import Decimal
-def connect():
-    db = sqlite3.connect(":memory:")
-    db.enable_load_extension(True)
-    db.load_extension(os.environ["NDB_BIN"] + "/ndb_sqlite")
-    db.execute("SELECT ndb_connect(?)", (os.environ["NDB_CONNECTSTRING"],))
-    return db
-def refused(db, sql, words):
-    try:
-        db.execute(sql)
-    except sqlite3.Error as e:
-        assert words in str(e), e
-    else:
-        raise AssertionError(sql + " was accepted")
-db = connect()
-def rows(sql, *values, of=db):
-    return of.execute(sql, values).fetchall()
-def agree(model, sql, values, pick, length):  # a transaction has about `length` statements
-    assert rows(sql, *values) == rows(sql, *values, of=model), (sql, values)
-    if pick(range(length)) == 0:
-        end = pick([sqlite3.Connection.commit, sqlite3.Connection.rollback])
-        end(db), end(model)
-EOF
-    cat; } | /usr/bin/python3 -
-}
+load sqlite
 
 @test "a Python program creates a table, writes in transactions and reads; ndb-sql sees the same rows" {
   python <<'EOF'
