@@ -36,6 +36,7 @@ bool at_work(const Coordination& c, Time now) {
 
 // A job's barriers wait for transactions of older views. One that may write nothing must not hold a job up for long.
 constexpr Time kIdleBeforeJob = 5 * kSecond;
+constexpr Time kIdleBeforeStop = 2 * kSecond;  // half of the time that a node has to drain
 bool delays_a_job(const Coordination& c, const meta::Catalog& catalog) {
   return !c.reader.empty() && c.view < catalog.view && catalog.current_job() != nullptr;
 }
@@ -333,8 +334,11 @@ void Coordinator::on_time() {
     const Coordination& c = coordinations_[n];
     const Time patience =
         delays_a_job(c, *context_.catalog) ? std::min(kIdleBeforeJob, context_.inactive) : context_.inactive;
-    if (c.state == CoordinationState::open && context_.now - c.since > patience)
+    if (c.state != CoordinationState::open) continue;
+    if (context_.now - c.since > patience)
       abort(n, Error::inactive_timeout, false);
+    else if (context_.stopping && context_.now - c.since > kIdleBeforeStop)
+      abort(n, Error::node_failure, false);
   }
 }
 

@@ -95,3 +95,37 @@ teardown() { finish; }
   for name in mgmd node1 node2; do kill -CONT "$(cat "$DIR/$name.started")"; done
   [ "$status" -eq 5 ]
 }
+
+# Leaves a transaction open that has locked all rows of `u`.
+open_transaction() {
+  ndb-sql -e 'CREATE TABLE u (id INT PRIMARY KEY, n INT NOT NULL)'
+  seq 40 | sed 's/.*/&,0/' | ndb-import --table=u --quiet --durable
+  mkfifo "$DIR/input"
+  ndb-sql --format=tsv <"$DIR/input" >"$DIR/answers" 2>&1 3>&- &
+  echo $! >"$DIR/session.started"
+  exec 7>"$DIR/input"
+  echo 'BEGIN; UPDATE u SET n = 1 WHERE id = 1; UPDATE u SET n = 1; SELECT 1 AS locked;' >&7
+  logged locked "$DIR/answers"
+}
+
+@test "a coordinator that hangs with its links open loses its locks when it is declared dead" {
+  for id in 1 2; do # one of them coordinates
+    start_cluster 1 2 3 4
+    open_transaction
+    freeze "$(cat "$DIR/node$id.started")"
+    logged "declaring node $id dead" "$DIR"/*.log
+    kill_all session
+    timeout 20 ndb-sql -e 'UPDATE u SET n = n + 2'
+    [ "$(ndb-sql --format=tsv -e 'SELECT sum(n) FROM u' | tail -n 1)" = 80 ]
+    kill_all "node$id"
+    stop_cluster
+  done
+}
+
+@test "an idle transaction does not keep the nodes from stopping together" {
+  start_cluster 1 2
+  open_transaction
+  ndb-mgm shutdown
+  run grep 'may not be durable' "$DIR"/*.log
+  [ "$status" -eq 1 ]
+}
