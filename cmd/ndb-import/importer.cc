@@ -18,6 +18,12 @@ constexpr int kInputPauseMs = 20;            // without input; then smaller tran
 constexpr Time kReplyPatience = 5 * kSecond;
 constexpr const char* kConflict = "a row with this primary key exists already, with other values";
 
+bool names_most_columns(Bytes line, const meta::Table& t) {
+  const std::string text = lowered(std::string(line));
+  const auto is_named = [&](const meta::Column& c) { return text.find(lowered(c.name)) != std::string::npos; };
+  return std::ranges::count_if(t.columns, is_named) >= std::max<std::ptrdiff_t>(std::ssize(t.columns) - 1, 2);
+}
+
 }  // namespace
 
 Importer::Importer(client::ClientOptions options, ImportOptions o)
@@ -180,7 +186,7 @@ Failure Importer::import_file(int fd, const std::string& name) {
     if (*state == Input::State::record) {
       f = first && record.names.empty() ? take_first(record, file) : take_record(record, file);
     } else if (*state == Input::State::damaged) {
-      if (first && o_.header && o_.columns.empty())
+      if (first && o_.columns.empty() && (o_.header || names_most_columns(record.raw, builder_.table())))
         return {Error::bad_message, fmt::format("the header of '{}' is damaged: {}", file, input.problem())};
       counts_.read++;
       f = reject({&file, record.line, record.raw}, input.problem());

@@ -23,6 +23,9 @@ Failure RowConverter::convert(Bytes image, Writer& out, const Value* last) const
       const auto source = static_cast<std::uint16_t>(sources_[i]);
       const meta::Column& from = from_.column(source).column;
       values[i] = from_.get(image, source);
+      if (values[i].reference && !is_long(to.type))
+        return {Error::value_out_of_range,
+                fmt::format("column '{}': a value that is stored in parts needs TEXT or BLOB", to.name)};
       if (values[i].is_null() || values[i].reference || same_type(from, to) ||
           (is_integer(from.type) && is_integer(to.type)))
         continue;

@@ -80,6 +80,7 @@ void BackupWriter::stop() {
   if (std::exchange(recording_, false)) recorder_.log().close();
   for (Writer* w : {&rows_, &changes_, &counts_}) w->clear();
   finishing_ = open_ = false;
+  defining_.reset();
   progress_ = {};
   next_piece_ = kNever;
 }
@@ -232,9 +233,10 @@ void BackupWriter::end_fragment() {
 
 // ---- the end
 
-// Those of the tables as they are now. True: of all.
+// Those of the tables as they are at the first call: foreign keys name other tables. True: of all.
 bool BackupWriter::write_definitions() {
-  const meta::Catalog& c = *context_.catalog;
+  if (!defining_) defining_ = context_.catalog;
+  const meta::Catalog& c = *defining_;
   const meta::Backup* b = c.running_backup();
   Writer w;
   for (std::size_t n = 0; n < kTablesTogether && next_definition_ < c.next_table; next_definition_++) {
@@ -254,7 +256,7 @@ void BackupWriter::finish() {
   flush(BlockKind::changes, &changes_);
   flush(BlockKind::counts, &counts_);
   Writer w;
-  w.put(feed::PartEnd{since_, epoch_, context_.catalog->version, progress_.rows, progress_.changes});
+  w.put(feed::PartEnd{since_, epoch_, defining_->version, progress_.rows, progress_.changes});
   flush(BlockKind::end, &w);
   finishing_ = true;
   tag_++;

@@ -81,6 +81,7 @@ class BackupWriter {
   std::uint64_t cursor_ = 0;
   std::vector<store::RowRef> found_;
 
+  std::shared_ptr<const meta::Catalog> defining_;  // whose definitions are being written
   TableId next_definition_ = 1;
   Writer rows_, changes_, counts_;  // blocks that are being filled
   Version removed_ = 0;             // the catalog up to which old files were removed
