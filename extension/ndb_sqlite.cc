@@ -49,10 +49,17 @@ Bytes text_of(sqlite3_value* v) {
   return text == nullptr ? Bytes() : Bytes(text, static_cast<std::size_t>(sqlite3_value_bytes(v)));
 }
 
+// The data nodes compare texts in UTF-8, which sorts differently.
+bool is_utf16(sqlite3* db) {
+  const auto differs = [](void*, int, char** row, char**) { return Bytes(row[0]) != "UTF-8" ? 1 : 0; };
+  return sqlite3_exec(db, "PRAGMA encoding", differs, nullptr, nullptr) == SQLITE_ABORT;
+}
+
 void ndb_connect(sqlite3_context* context, int arguments, sqlite3_value** argument) {
   auto& x = *static_cast<Extension*>(sqlite3_user_data(context));
   if (sqlite3_get_autocommit(x.state.db) == 0)
     return fail(context, "ndb_connect() is not possible between BEGIN and COMMIT");
+  if (is_utf16(x.state.db)) return fail(context, "ndb_connect() needs a database whose encoding is UTF-8");
   sql::notice_discarded_tables(x.state);
   if (arguments > 0 || !x.state.cluster || x.state.cluster->inherited()) {
     if (x.state.cursors > 0) return fail(context, "close the cursors on the cluster's tables before connecting again");

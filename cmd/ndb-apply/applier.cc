@@ -14,6 +14,12 @@ namespace {
 constexpr std::size_t kTransactionOperations = 16384, kTransactionBytes = 4u << 20;
 constexpr std::size_t kRequestRows = 1024;
 constexpr Time kPatience = 600 * kSecond;  // with temporary errors
+
+Failure circle() {
+  return {Error::wrong_cluster,
+          "the source follows this cluster, so its changes would undo newer ones here; use "
+          "--conflicts=last-epoch-wins in both directions, or restore its backup into a new cluster"};
+}
 }  // namespace
 
 // The source may follow a cluster, too. What it has set aside may yet be renamed, so it stays until it is dropped.
@@ -37,6 +43,7 @@ Failure Applier::take_line(const Line& line) {
   if (line.operation == "table") return define(line);
   if (line.epoch == 0) return {Error::bad_message, "it has no epoch"};
   if (line.epoch <= read_.number || (line.applied && resolves_conflicts_)) return {};
+  if (line.applied && is_followed_) return circle();
   if (line.operation == "epoch") {
     for (; complete_ < rows_.size(); complete_++) rows_[complete_].time_ms = line.time_ms;
     read_ = {position_.source, "", line.epoch, line.time_ms, line.durable};
@@ -81,11 +88,8 @@ Failure Applier::start(const Line& line) {
     if (row.table.empty()) position_ = row;
     if (!row.table.empty() && row.number != 0) source_ids_[row.table] = row.number;
   }
-  if (!resolves_conflicts_ && position_.number == 0 && std::ranges::count(line.follows, own) != 0) {
-    return {Error::wrong_cluster,
-            "the source follows this cluster, so its changes would undo newer ones here; use "
-            "--conflicts=last-epoch-wins in both directions, or restore its backup into a new cluster"};
-  }
+  is_followed_ = std::ranges::count(line.follows, own) != 0;
+  if (!resolves_conflicts_ && position_.number == 0 && is_followed_) return circle();
   read_ = position_;
   if (position_.number != 0 && line.epoch > position_.number) {
     return {
@@ -100,6 +104,8 @@ Failure Applier::start(const Line& line) {
                         "run ndb-changes without --from, or begin with its backup",
                         line.epoch)};
   }
+  if (position_.number == 0 && line.epoch != 0)
+    tool_.note(fmt::format("warning: rows from before epoch {} are not copied; a backup has them", line.epoch + 1));
   if (Failure f = status_.choose(position_.source, line.tables, position_.number != 0)) return f;
   if (!resolves_conflicts_) return {};
   local_.emplace(cluster_, position_.local_epoch, own > line.cluster);

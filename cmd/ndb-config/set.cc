@@ -189,9 +189,9 @@ struct Set final : Command {
       print_line(j.end_object().text());
     } else {
       if (std::ranges::all_of(assignments, [](const std::string& a) { return a.ends_with('='); })) {
-        print_line(options.dry_run ? "the nodes would follow the configuration again"
-                   : changed       ? "the nodes follow the configuration again"
-                                   : "nothing to do: the nodes follow the configuration already");
+        print_line(options.dry_run ? "would withdraw the live value"
+                   : changed       ? "withdrew the live value"
+                                   : "nothing to do: there is no live value");
         return kExitDone;
       }
       const char* holds = options.dry_run ? "would hold" : changed ? "holds" : "nothing to do: holds already";

@@ -19,9 +19,9 @@ constexpr Time kReplyPatience = 5 * kSecond;
 constexpr const char* kConflict = "a row with this primary key exists already, with other values";
 
 bool names_most_columns(Bytes line, const meta::Table& t) {
-  const std::string text = lowered(std::string(line));
-  const auto is_named = [&](const meta::Column& c) { return text.find(lowered(c.name)) != std::string::npos; };
-  return std::ranges::count_if(t.columns, is_named) >= std::max<std::ptrdiff_t>(std::ssize(t.columns) - 1, 2);
+  const auto words = split_words(line, "\"\t\r\n ,;|");
+  const auto is_column = [&](std::string_view word) { return t.column(word) >= 0; };
+  return words.size() > 1 && is_column(words[0]) && 2 * std::ranges::count_if(words, is_column) > std::ssize(words);
 }
 
 }  // namespace

@@ -137,10 +137,12 @@ class RollingRestart final : public Command {
       const NodeStatus& n = *s.node(step.node);
       const std::string who = fmt::format("node {}", n.id);
       if (!n.connected)
-        return {Error::no_contact, "no contact with " + who + "; start it first, or leave it out with --nodes"};
+        return {Error::no_contact, "no contact with " + who + "; start it, disable it, or leave it out with --nodes"};
       if (n.state == "joining") return {Error::bad_node_state, who + " is starting; wait for it with 'ndb-mgm wait'"};
       if (n.state == "not_started")
         return {Error::bad_node_state, fmt::format("{} waits to be started; 'ndb-mgm start {}'", who, n.id)};
+      if (n.data() && s.single_user != 0)
+        return {Error::bad_node_state, who + " cannot restart alone in single user mode; leave that mode first"};
       if (!n.data() || s.group_survives(n.id)) continue;
       return {Error::would_lose_group,
               fmt::format("node group {} would be without a member while {} restarts", *n.group, who)};

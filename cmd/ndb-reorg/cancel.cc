@@ -31,6 +31,8 @@ struct Cancel final : Command {
     auto r = tool.change("ndb cancel reorg", {{"job", std::to_string(id)}}, change);
     if (!r) return tool.fail(r.failure());
     const std::string n = std::to_string(id);
+    if (r->value("changed") != "1" && r->value("would_change") != "1")
+      return say(tool, id, false, "nothing to do: " + r->value("text"));
     if (change.dry_run) return say(tool, id, false, "would cancel job " + n);
     const std::string& moves = r->value("text");
     return say(tool, id, r->value("changed") == "1",

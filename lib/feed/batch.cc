@@ -78,14 +78,13 @@ BatchBuilder::BatchBuilder(std::vector<std::string> names, const std::vector<met
 // False: the table is not delivered, or only its distribution has changed.
 bool BatchBuilder::remember(const meta::Tables::Pointer& t) {
   if (same_name(t->name, meta::kApplyStatus)) apply_status_ = t->id;
-  const bool named = std::any_of(names_.begin(), names_.end(),
-                                 [&](const auto& n) {
-                                   return same_name(t->owner == 0 ? n : n + std::string(meta::kSideSuffix), t->name);
-                                 }) ||
-                     (t->former && tables_.contains(t->former->id));
-  if ((t->owner != 0 && t->purpose != meta::Purpose::side) || t->id == apply_status_ ||
-      !(named || names_.empty() || tables_.contains(t->id)))
+  const bool named = names_.empty() || std::ranges::any_of(names_, [&](const auto& n) {
+                       return same_name(t->owner == 0 ? n : n + std::string(meta::kSideSuffix), t->name);
+                     });
+  const bool followed = tables_.contains(t->id) || (t->former && tables_.contains(t->former->id));
+  if ((t->owner != 0 && t->purpose != meta::Purpose::side) || t->id == apply_status_ || !(named || followed))
     return false;
+  if (!named && t->owner == 0) names_.push_back(t->name);  // renamed: TRUNCATE and its side table have other ids
   auto shape = store::RowShape::make(*t);
   if (!shape) return false;
   Followed& f = tables_[t->id];

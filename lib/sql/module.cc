@@ -38,6 +38,8 @@ int failed(VirtualTable& t, Failure f) {
     t.state->failure.text = "table '" + t.table.name() + "' was altered or dropped meanwhile";
     if (t.state->embedded) t.state->failure.text += "; SELECT ndb_connect(), then repeat the transaction";
   }
+  if (t.resolves && f.error == Error::row_changed && t.state->embedded)
+    t.state->failure.text += "; if the table has a new index, SELECT ndb_connect() first";
   if (f.error == Error::no_such_index && t.state->embedded) t.state->failure.text += "; SELECT ndb_connect()";
   sqlite3_free(t.zErrMsg);
   t.zErrMsg = sqlite3_mprintf("%s", t.state->failure.text.c_str());
@@ -247,9 +249,15 @@ Failure change(VirtualTable& t, wire::Op op, Bytes key, Bytes image) {
   s.collected_bytes += image.size();
   s.changed[t.table.id()].set(key, removes ? std::nullopt : OwnRows::Row(image));
   // Between BEGIN and COMMIT each statement gets its own failure; otherwise the commit reports it.
-  const bool collects =
-      sqlite3_get_autocommit(s.db) != 0 && s.collected < kOperationsCollected && s.collected_bytes < kBytesCollected;
+  const bool collects = sqlite3_get_autocommit(s.db) != 0 && !s.commits_later && s.collected < kOperationsCollected &&
+                        s.collected_bytes < kBytesCollected;
   return collects || (removes && !image.empty()) ? Failure{} : s.flush();
+}
+
+// Names are those that SQLite knows. Defaults and children are those of this definition.
+const meta::Table& newest(const VirtualTable& t, const meta::Catalog& catalog) {
+  const meta::Table* now = catalog.table(t.table.id());
+  return now != nullptr ? *now : t.table.definition();
 }
 
 // `old_key`: null for a new row.
@@ -257,8 +265,7 @@ Failure encode_row(VirtualTable& t, const std::string* old_key, sqlite3_value** 
   const bool insert = old_key == nullptr;
   const auto& named = t.state->insert.columns;
   const auto catalog = t.state->cluster->catalog();
-  const meta::Table* newest = catalog->table(t.table.id());  // may have other defaults
-  const auto& definition = (newest != nullptr ? *newest : t.table.definition()).columns;
+  const auto& definition = newest(t, *catalog).columns;
   std::vector<store::Value> values(t.table.definition().columns.size());
   std::vector<std::string> scratch(values.size());
   t.numbered = -1;
@@ -271,12 +278,11 @@ Failure encode_row(VirtualTable& t, const std::string* old_key, sqlite3_value** 
     if (insert && values[i].is_null() && has_default && !same_name(t.state->insert.table, t.table.name()))
       return {Error::illegal_change, "an INSERT in a trigger must give column '" + definition[i].name +
                                          "' a value, because NULL and its default look the same there"};
-    if (insert && values[i].is_null() && definition[i].default_value && named &&
-        named->count(lowered(definition[i].name)) == 0) {
+    const bool left_out = insert && values[i].is_null() && has_default && named &&
+                          !named->contains(lowered(t.table.definition().columns[i].name));  // as SQLite knows it
+    if (left_out && definition[i].default_value) {
       store::value_from_text(definition[i], *definition[i].default_value, &values[i], &scratch[i]);
-    }
-    if (insert && values[i].is_null() && definition[i].now_by_default && named &&
-        named->count(lowered(definition[i].name)) == 0) {
+    } else if (left_out) {
       store::value_from_text(definition[i], store::time_for(definition[i], t.state->time_now()), &values[i],
                              &scratch[i]);
     }
@@ -311,7 +317,7 @@ Failure make_way(VirtualTable& t, const std::string& key, Bytes image) {
   const auto catalog = t.state->cluster->catalog();
   bool acts_on_delete = false;
   std::vector<std::uint16_t> followed;  // columns whose changes cascade
-  for (const std::string& name : t.table.definition().children) {
+  for (const std::string& name : newest(t, *catalog).children) {
     const meta::Table* child = catalog->table(name);
     if (child == nullptr) continue;
     for (const meta::ForeignKey& k : child->foreign) {
@@ -393,7 +399,7 @@ Failure put(VirtualTable& t, const std::string* old_key, const std::string& key,
   if (old_key != nullptr) t.replaced.insert(*old_key);  // UPDATE .. FROM may offer the row again
   if (Failure f = old_key != nullptr ? change(t, wire::Op::remove, *old_key, image) : Failure{}) return f;
   const Failure f = change(t, conflict == SQLITE_REPLACE ? wire::Op::write : wire::Op::insert, key, image);
-  const bool cascades = old_key != nullptr && !t.table.definition().children.empty();
+  const bool cascades = old_key != nullptr && !newest(t, *t.state->cluster->catalog()).children.empty();
   return f || !cascades ? f : t.state->flush();  // the next row may have the same children
 }
 

@@ -168,9 +168,11 @@ Failure Session::State::judge_numbers(Failure f) {
 void Session::State::watch_statements() {
   int running = 0;
   const char* writing = nullptr;
+  commits_later = false;
   for (sqlite3_stmt* p = sqlite3_next_stmt(db, nullptr); p != nullptr; p = sqlite3_next_stmt(db, p)) {
     if (sqlite3_stmt_busy(p) == 0) continue;
     running++;
+    commits_later = commits_later || (sqlite3_stmt_readonly(p) == 0 && sqlite3_column_count(p) > 0);
     const bool paused = sqlite3_data_count(p) > 0;  // on a row of its RETURNING
     if (writing != nullptr || paused || sqlite3_stmt_readonly(p) != 0) continue;
     writing = sqlite3_sql(p);
@@ -186,6 +188,7 @@ void Session::State::watch_statements() {
   if (writing == nullptr || writing == insert_text) return;
   insert_text = writing;
   insert = insert_head(insert_text);
+  if (!insert.schema.empty() && insert.schema != "temp") insert = {};  // a local table; its trigger writes here
 }
 
 }  // namespace ndb::sql

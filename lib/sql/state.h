@@ -62,8 +62,9 @@ struct Session::State {
   bool embedded = false;
   int cursors = 0;  // open ones
   bool lone_statement =
-      true;                 // no other one has run since the first of these cursors was opened: copies serve one only
-  std::string insert_text;  // the statement that `insert` is of
+      true;  // no other one has run since the first of these cursors was opened: copies serve one only
+  bool commits_later = false;    // a statement with RETURNING runs or pauses; the commit waits for its last row
+  std::string insert_text;       // the statement that `insert` is of
   std::string time_now() const;  // UTC, as SQLite prints it, with milliseconds
   void watch_statements();       // REQUIRES: embedded. Whenever SQLite begins to read or write a table
   void refresh_catalog();

@@ -165,8 +165,11 @@ InsertHead insert_head(std::string_view sql) {
   std::size_t at = 0;
   while (at < w.size() && w[at] != "INTO") at++;
   if (at + 1 >= w.size() || (w[0] != "INSERT" && w[0] != "REPLACE" && w[0] != "WITH")) return {};
-  at += at + 3 < w.size() && w[at + 2] == "." ? 3 : 1;  // main.table
-  InsertHead head{lowered(unquoted(w[at++])), {}};
+  const bool qualified = at + 3 < w.size() && w[at + 2] == ".";
+  InsertHead head;
+  if (qualified) head.schema = lowered(unquoted(w[at + 1]));
+  at += qualified ? 3 : 1;
+  head.table = lowered(unquoted(w[at++]));
   if (at < w.size() && w[at] == "AS") at += 2;
   if (at >= w.size() || (w[at] != "(" && w[at] != "DEFAULT")) return head;
   head.columns.emplace();

@@ -26,7 +26,7 @@ std::size_t statement_end(const std::string& sql, std::size_t from = 0);
 std::size_t statement_begin(std::string_view sql);  // behind white space and comments
 // What an INSERT or REPLACE statement names, in lower case and without quotes. Of other statements it is empty.
 struct InsertHead {
-  std::string table;
+  std::string schema, table;
   std::optional<std::set<std::string>> columns;  // nothing = all; DEFAULT VALUES names an empty list
 };
 InsertHead insert_head(std::string_view sql);

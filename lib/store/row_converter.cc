@@ -60,7 +60,9 @@ std::string key_text(const meta::Table& t, const RowShape& shape, Bytes key) {
     const Value v = shape.next_of_key(key, c);
     const char* quote = column.type <= meta::Type::decimal || is_binary(column.type) ? "" : "'";
     text.append(text.empty() ? "(" : ", ").append(quote);
-    is_binary(column.type) ? put_hex(v.bytes, &text) : value_to_text(column, v, &text);
+    std::string value;
+    is_binary(column.type) ? put_hex(v.bytes, &value) : value_to_text(column, v, &value);
+    for (const char x : value) text.append(x == '\'' ? 2 : 1, x);  // different keys have different texts
     text += quote;
   }
   return text + ")";

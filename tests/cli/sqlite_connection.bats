@@ -52,3 +52,53 @@ with connect() as other:
     other.execute("UPDATE big SET k = k WHERE id = 2900")
 EOF
 }
+
+@test "a write beside a paused RETURNING reports its own failure" {
+  python <<'EOF'
+db.isolation_level = None
+rows("SELECT ndb_sql('CREATE TABLE o (id INT PRIMARY KEY); INSERT INTO o VALUES (1)')")
+refused(db, "INSERT INTO o VALUES (1), (2) RETURNING id", "exists")
+paused = db.execute("INSERT INTO o VALUES (20), (21), (22) RETURNING id")
+paused.fetchone()
+refused(db, "INSERT INTO o VALUES (1)", "exists")
+EOF
+}
+
+@test "REPLACE cascades into a table that is newer than the connection" {
+  python <<'EOF'
+rows("SELECT ndb_sql('CREATE TABLE nn (id INT PRIMARY KEY); INSERT INTO nn VALUES (1)')")
+other = connect()
+rows("SELECT ndb_sql('CREATE TABLE ch (id INT PRIMARY KEY REFERENCES nn ON DELETE CASCADE); INSERT INTO ch VALUES (1)')", of=other)
+with db:
+    db.execute("REPLACE INTO nn VALUES (1)")
+assert rows("SELECT * FROM ch", of=other) == []
+EOF
+}
+
+@test "an INSERT into a local table says nothing about the cluster's table of that name; UTF-16 is refused" {
+  python <<'EOF'
+rows("SELECT ndb_sql('CREATE TABLE mi (id INT PRIMARY KEY, st INT DEFAULT 5)')")
+db.executescript("""CREATE TABLE main.mi (id, st);
+  CREATE TEMP TRIGGER mirror AFTER INSERT ON main.mi BEGIN INSERT INTO mi (id) VALUES (new.id); END""")
+refused(db, "INSERT INTO main.mi VALUES (1, 1)", "in a trigger")
+wide = sqlite3.connect(":memory:")
+wide.execute("PRAGMA encoding = 'utf-16le'")
+wide.enable_load_extension(True)
+wide.load_extension(os.environ["NDB_BIN"] + "/ndb_sqlite")
+refused(wide, "SELECT ndb_connect()", "UTF-8")
+EOF
+}
+
+@test "NULL stays NULL when another session has renamed its column during the transaction" {
+  ndb-sql -e 'CREATE TABLE rn (id INT PRIMARY KEY, a INT DEFAULT 7)'
+  mkfifo "$DIR/input"
+  ndb-sql --format=tsv <"$DIR/input" >"$DIR/answers" 3>&- &
+  exec 7>"$DIR/input"
+  echo 'BEGIN; SELECT 1 AS begun;' >&7
+  until_true grep -q begun "$DIR/answers"
+  ndb-sql -e 'ALTER TABLE rn RENAME COLUMN a TO b'
+  echo 'SELECT count(*) FROM rn; INSERT INTO rn (id, a) VALUES (1, NULL); COMMIT;' >&7
+  exec 7>&-
+  wait $!
+  [ "$(ndb-sql --format=tsv -e 'SELECT b IS NULL FROM rn' | tail -n 1)" = 1 ]
+}

@@ -69,3 +69,16 @@ setup_table() {
     equal r
   done
 }
+
+@test "a chosen table stays chosen under a new name, also when it gets long values or is truncated" {
+  ndb-sql -e 'CREATE TABLE c (id INT PRIMARY KEY); INSERT INTO c VALUES (1)'
+  ndb-changes --follow --table=c 3>&- | ndb-apply -c "$TARGET" >"$DIR/chosen.log" 2>&1 3>&- &
+  echo $! >"$DIR/chosen.started"
+  until_true equal c
+  ndb-sql -e 'ALTER TABLE c RENAME TO d'
+  until_true equal d
+  ndb-sql -e 'ALTER TABLE d ADD body TEXT; INSERT INTO d VALUES (2, hex(randomblob(20000)))'
+  until_true equal d
+  ndb-sql -e "TRUNCATE TABLE d; INSERT INTO d VALUES (3, 'three')"
+  until_true equal d
+}

@@ -153,3 +153,25 @@ END
   run there
   [[ $output == *"warning: the source's column 'x' of table 'm' goes into 'y'"* ]]
 }
+
+@test "keys that differ only in the place of a quote do not conflict" {
+  ndb-sql -e 'CREATE TABLE k (a VARCHAR(9), b VARCHAR(9), PRIMARY KEY (a, b))'
+  there
+  back
+  ndb-sql --durable -e "INSERT INTO k VALUES ('x'', ''y', 'z')"
+  in_target "INSERT INTO k VALUES ('x', 'y'', ''z')"
+  there
+  back
+  equal k
+}
+
+@test "a direction that is resumed without its rule stops before it brings rows back" {
+  ndb-sql -e 'CREATE TABLE m (id INT PRIMARY KEY, p INT)'
+  there
+  in_target 'INSERT INTO m VALUES (1, 1)'
+  back
+  in_target 'UPDATE m SET p = 2'
+  run copy
+  [[ $status -eq 1 && $output == *--conflicts=last-epoch-wins* ]]
+  [ "$(m "$TARGET")" = 'id,p 1,2' ]
+}
