@@ -9,6 +9,7 @@
 #include "feed/batch.h"
 #include "cli/archive_position.h"
 #include "client/side_table.h"
+#include "os/files.h"
 
 namespace ndb::restore {
 
@@ -328,6 +329,15 @@ Failure ClusterBackup::write_rows(Restored& r, const std::vector<std::string>& i
   return f ? f : end;
 }
 
+// CURRENT_TIMESTAMP as a constant, so that a repeated restore writes the same rows.
+static meta::Table with_time(meta::Table t, std::uint64_t time_ms) {
+  const std::string time = os::utc_text(static_cast<std::int64_t>(time_ms) * kMillisecond);
+  for (meta::Column& c : t.columns) {
+    if (std::exchange(c.now_by_default, false) && !c.old_rows) c.default_value = store::time_for(c, time);
+  }
+  return t;
+}
+
 Failure ClusterBackup::write_table(std::uint32_t id, Restored& r) {
   const meta::Table& then = reader_.tables().at(id);
   Holders holders;
@@ -337,7 +347,7 @@ Failure ClusterBackup::write_table(std::uint32_t id, Restored& r) {
   if (Failure f = open_loader(r, true)) return f;
   const meta::Table& now = *loader_->table();
   const bool same = then.columns == now.columns && then.primary_key == now.primary_key && then.added == now.added;
-  const store::RowConverter converter(then, now);
+  const store::RowConverter converter(then, with_time(now, reader_.written_ms()));
   const bool has_side = now.has_long_values();
   Overflow overflow;
   Writer converted;

@@ -99,11 +99,12 @@ Failure Restoration::check_columns(const meta::Table& then, const meta::Table& n
     }
     if (has_column(now, c.name) || options_.exclude_missing_columns) continue;
     return {Error::no_such_column,
-            fmt::format("table '{}' lacks the backup's column '{}'; --exclude-missing-columns leaves it out", now.name,
-                        c.name)};
+            fmt::format("table '{}' lacks the backup's column '{}'; --exclude-missing-columns leaves it out, and "
+                        "--rename restores into a new table",
+                        now.name, c.name)};
   }
   for (const meta::Column& c : now.columns) {
-    if (has_column(then, c.name) || c.nullable || c.default_value) continue;
+    if (has_column(then, c.name) || c.nullable || c.default_value || c.now_by_default) continue;
     return {Error::no_such_column,
             fmt::format("table '{}': the backup has no column '{}', which cannot be null and has no default", now.name,
                         c.name)};

@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "cli/connect.h"
 #include "client/side_table.h"
+#include "os/files.h"
 
 namespace ndb::restore {
 
@@ -303,7 +304,9 @@ Failure Restorer::begin_table(const native::Table& t) {
   record_.fields.assign(names.size(), {});
   open_ = t.id;
   if (options_.print) return {};
-  if (Failure f = builder_.begin(loader_->table(), {{}, true, std::bind_front(&cli::Loader::encode, loader_.get())}))
+  if (Failure f = builder_.begin(
+          loader_->table(),
+          {{}, true, std::bind_front(&cli::Loader::encode, loader_.get()), os::utc_text(os::unix_now_ns())}))
     return f;
   const Failure f = builder_.name_fields(names);
   return f ? Failure{f.error, "table '" + r.name + "': " + f.sentence()} : f;

@@ -24,6 +24,7 @@ std::uint8_t Transactions::flags_of(const Slot& s) const {
   if (s.stage == Stage::writing) flags &= ~unsigned{wire::kKeepGoing};
   if (s.stage == Stage::ending) flags = wire::kAbort;
   if (s.inside) flags &= ~unsigned{wire::kBegin};
+  if (s.intent >= Intent::fill) flags |= wire::kBrief;
   if (s.rules_view != 0) flags |= wire::kWithView;
   return static_cast<std::uint8_t>(flags);
 }

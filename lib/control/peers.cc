@@ -323,6 +323,7 @@ void Peers::tick(Time now, env::Outbox& out) {
     if (Failure why = check(link->hello)) refuse(id, *link, why, out);
   }
   recheck_ = false;
+  watch(now, out);
   dial_servers(now, out);
   dial_nodes(now, out);
 }

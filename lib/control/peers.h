@@ -24,6 +24,8 @@
 // port is connected to every limits::kKnockRetry, and a connection that succeeds is closed again. So every process
 // learns at once of a port that refuses connections, which is the failure detector's fast path.
 //
+// The link of a data node that was declared dead is closed, and so is one between management servers that is silent.
+//
 // API clients may use seven eighths of all links (Outbox::links_max); the others are for nodes and new connections.
 //
 // Use: call on_event() first for each event (true: it concerned one of these links and is handled; link_down of a peer
@@ -109,9 +111,8 @@ class Peers {
   bool on_message(Time now, env::LinkId link, const wire::Message& message, env::Outbox& out);
   // An accepted text link that was turned into a frame link in this step.
   void adopt(Time now, env::LinkId link, std::string address);
-  void tick(Time now, env::Outbox& out);     // dials, knocks, times out, and requests its next call with wake_at()
-  void drop(NodeId node, env::Outbox& out);  // closes that node's link
-  void forget(env::LinkId link);             // another owner reads it from now on
+  void tick(Time now, env::Outbox& out);  // dials, knocks, times out, and requests its next call with wake_at()
+  void forget(env::LinkId link);          // another owner reads it from now on
   // Closes accepted links that have not said Hello, the oldest first, at most n. Returns how many.
   std::size_t make_room(std::size_t n, env::Outbox& out);
 
@@ -137,10 +138,14 @@ class Peers {
     bool ours = false;       // this side connected and says Hello first
     std::size_t server = 0;  // 1 + index into servers_ that this link came from; 0 = none
     NodeId expected = 0;     // the node that was dialled; 0 = any
-    Time deadline = kNever;  // for its Hello
+    Time deadline = kNever;  // for its Hello; when open, for a process that seems to hang
     Time heard = 0;
     std::string address;
-    wire::Hello hello;  // of the peer, when open
+    wire::Hello hello;                     // of the peer, when open
+    std::uint32_t incarnation_before = 0;  // of a data node in the catalog, when the link opened
+    bool of_member = false;                // the catalog has let the process at its other end in
+    bool beats = false;                    // the management server at its other end sends heartbeats
+    Time next_beat = 0;
   };
   struct Dial {              // one for each server entry, and for each data node that is dialled or knocked at
     bool under_way = false;  // a connect, or its link before it is open
@@ -150,6 +155,9 @@ class Peers {
   };
 
   void look_after(Time now, env::LinkId id, Link& link, env::Outbox& out);
+  void watch(Time now, env::Outbox& out);
+  void watch_node(Time now, Link& link);
+  void watch_server(Time now, env::LinkId id, Link& link, env::Outbox& out);
   void close_mute(Time now, env::Outbox& out);
   void count_client(const Link& link, bool up);
   bool link_up(Time now, const env::Event& event, env::Outbox& out);

@@ -38,6 +38,7 @@ bool at_work(const Coordination& c, Time now) {
 constexpr Time kIdleBeforeJob = 5 * kSecond;
 constexpr Time kIdleBeforeStop = 2 * kSecond;  // half of the time that a node has to drain
 bool delays_a_job(const Coordination& c, const meta::Catalog& catalog) {
+  if ((c.flags & wire::kBrief) != 0) return true;  // of a job's own pass over the rows
   return !c.reader.empty() && c.view < catalog.view && catalog.current_job() != nullptr;
 }
 }  // namespace

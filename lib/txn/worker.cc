@@ -171,10 +171,6 @@ void Worker::set_catalog(std::shared_ptr<const meta::Catalog> catalog) {
   persistence_.catalog_changed();
   backup_.catalog_changed();
   if (context_.catalog->view == before->view) return;
-  for (const auto& [id, node] : before->nodes) {  // one that hangs keeps its links
-    if (id != context_.node && node.state == meta::NodeState::in_sync && !context_.in_sync(id))
-      participant_.node_down(id);
-  }
   fill_sender_.view_changed();
   takeover_.view_changed(*before);
   follow_view();

@@ -64,7 +64,8 @@ class Collector {
       const bool expected = n.restarting || (!n.group && (!status_.stock || status_.started));
       add(expected ? Severity::info : Severity::warning, n.id, std::move(sentence),
           n.restarting ? ""
-                       : fmt::format("'systemctl start ndb-node@{0}' or 'ndb-node --ndb-nodeid={0}' on {1} starts it",
+                       : fmt::format("'systemctl start ndb-node@{0}' or 'ndb-node --ndb-nodeid={0}' on {1} starts it; "
+                                     "kill a process that hangs first",
                                      n.id, n.host));
     }
     if (n.state == "in_sync" && !n.group && !status_.stock) {

@@ -243,6 +243,7 @@ enum ExecuteFlags : std::uint8_t {
   kKeepGoing = 8,  // a failing operation fails alone; without it the first failing write aborts the transaction
   kDurable = 16,   // answer when the commit's epoch is durable
   kWithView = 32,  // the operations are followed by u64: the view whose rules they obey (meta::Table::rules_view)
+  kBrief = 64,     // the next request follows at once, unless the client hangs: the transaction may not idle for long
 };
 struct Execute {
   std::uint32_t request;  // echoed in the reply; chosen by the client

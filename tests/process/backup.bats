@@ -186,3 +186,11 @@ print(answer.decode().strip())' "$PORT"
   ndb-restore "$DIR/two" --backupid=902 --table=THINGS --rename=Things:cased
   [ "$(rows cased)" = "$(rows things)" ]
 }
+
+@test "a later column with the current time as its default gets the time of the backup" {
+  ndb-sql -e 'CREATE TABLE old (id INT PRIMARY KEY); INSERT INTO old VALUES (1);
+    CREATE TABLE new (id INT PRIMARY KEY, at TIMESTAMP NOT NULL DEFAULT CURRENT_TIMESTAMP)'
+  ndb-mgm backup start --wait --to="$DIR/timed" --table=old
+  for _ in first again; do ndb-restore "$DIR"/timed/BACKUP-* --rename=old:new; done
+  [ "$(ndb-sql --format=tsv -e "SELECT count(*) FROM new WHERE at > datetime('now', '-1 hour')" | tail -n 1)" = 1 ]
+}

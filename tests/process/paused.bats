@@ -129,3 +129,17 @@ open_transaction() {
   run grep 'may not be durable' "$DIR"/*.log
   [ "$status" -eq 1 ]
 }
+
+@test "a reorganisation goes on when a node that gets rows hangs, and the node is shown as down" {
+  start_cluster 1 2 3:free 4:free
+  load_rows 20000
+  ndb-nodegroup create --nodes=3,4
+  ndb-reorg start --table=t --rate=2000
+  copying() { ndb-reorg status | grep -q copying; }
+  until_true copying
+  freeze "$(cat "$DIR/node3.started")"
+  timeout 60 ndb-reorg wait
+  timeout 20 ndb-sql -e 'UPDATE t SET n = n + 1'
+  [[ $(ndb-mgm why) == *'node 3 is down'* ]]
+  kill_all node3
+}

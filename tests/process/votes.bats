@@ -37,7 +37,7 @@ teardown() { stop_cluster; }
   [ "$(ndb-mgm stop 4 --force --wait)" = 'stopped nodes 4, 1, 2' ]
 }
 
-@test "a data node that stops just after two of three servers leaves a majority behind" {
+three_servers() {
   mapfile -t ports < <(free_ports 2)
   export EXTRA
   EXTRA=$(for i in 0 1; do printf '[ndb_mgmd]\nNodeId=1%s\nHostName=127.0.0.1\nPortNumber=%s\n' $((i + 1)) "${ports[i]}"; done)
@@ -51,6 +51,10 @@ teardown() { stop_cluster; }
   for id in 1 2; do start_node $id; done
   await_sync
   until_voters 5
+}
+
+@test "a data node that stops just after two of three servers leaves a majority behind" {
+  three_servers
   run ndb-mgm stop 1 11 12
   [[ $status -eq 1 && $output == *'would have no majority'* ]]
   for id in 11 12 1; do ndb-mgm stop $id --wait; done
@@ -67,4 +71,13 @@ teardown() { stop_cluster; }
   goal=$(($(version) + 30)) # each durable epoch is an entry
   has_grown() { [ "$(version)" -ge $goal ]; }
   until_true has_grown
+}
+
+@test "a management server that hangs is reported, and returns when it goes on" {
+  three_servers
+  freeze "$(cat "$DIR/mgmd12.started")"
+  reported() { [[ $(ndb-mgm why) == *'management server 12 is down'* ]]; }
+  until_true reported
+  kill -CONT "$(cat "$DIR/mgmd12.started")"
+  until_true ndb-mgm check
 }

@@ -181,6 +181,18 @@ TEST_CASE("a transaction that is aborted while it waits does not get the lock") 
   CHECK(w.exec({{Op::update, 1, 3}}).head.state == TxnState::committed);
 }
 
+TEST_CASE("a transaction that has promised to be brief loses its locks when its client hangs") {
+  World w({1, 2});
+  w.make_table();
+  w.exec({{wire::Op::insert, 1, 1}, {wire::Op::insert, 2, 2}});
+  w.exec({{wire::Op::read_shared, 1}}, wire::kBegin | wire::kBrief);
+  w.exec({{wire::Op::read_shared, 2}}, wire::kBegin);
+  w.pass_time(6 * kSecond);
+  const std::uint32_t freed = w.send({{wire::Op::update, 1, 5}}), held = w.send({{wire::Op::update, 2, 5}});
+  CHECK(w.replies.contains(freed));
+  CHECK_FALSE(w.replies.contains(held));
+}
+
 TEST_CASE("transactions that a client gives the same numbers leave no lock and no open decision behind") {
   World w({1, 2});
   w.make_table();

@@ -1,0 +1,52 @@
+#include "sql/encode_row.h"
+
+#include "base/text.h"
+#include "sql/convert.h"
+#include "store/text.h"
+
+namespace ndb::sql {
+
+const meta::Table& newest(const VirtualTable& t, const meta::Catalog& catalog) {
+  const meta::Table* now = catalog.table(t.table.id());
+  return now != nullptr ? *now : t.table.definition();
+}
+
+Failure encode_row(VirtualTable& t, const std::string* old_key, sqlite3_value** columns, Writer* image) {
+  const bool insert = old_key == nullptr;
+  const auto& named = t.state->insert.columns;
+  const auto catalog = t.state->cluster->catalog();
+  const auto& definition = newest(t, *catalog).columns;
+  std::vector<store::Value> values(t.table.definition().columns.size());
+  std::vector<std::string> scratch(values.size());
+  t.numbered = -1;
+  for (std::size_t i = 0; i < values.size(); i++) {
+    if (Error e = from_sqlite(definition[i], columns[i], &values[i], &scratch[i]); e != Error::ok) {
+      if (e == Error::value_out_of_range) return store::out_of_range(definition[i]);
+      return {e, "column '" + definition[i].name + "': " + std::string(error_info(e).sentence)};
+    }
+    const bool has_default = definition[i].default_value || definition[i].now_by_default;
+    if (insert && values[i].is_null() && has_default && !same_name(t.state->insert.table, t.table.name()))
+      return {Error::illegal_change, "an INSERT in a trigger must give column '" + definition[i].name +
+                                         "' a value, because NULL and its default look the same there"};
+    const bool left_out = insert && values[i].is_null() && has_default && named &&
+                          !named->contains(lowered(t.table.definition().columns[i].name));  // as SQLite knows it
+    if (left_out && definition[i].default_value) {
+      store::value_from_text(definition[i], *definition[i].default_value, &values[i], &scratch[i]);
+    } else if (left_out) {
+      store::value_from_text(definition[i], store::time_for(definition[i], t.state->time_now()), &values[i],
+                             &scratch[i]);
+    }
+    if (!insert && sqlite3_value_nochange(columns[i]) != 0 && is_long(definition[i].type)) {
+      const auto old = t.state->unread.find({t.table.id(), *old_key});
+      if (old != t.state->unread.end()) values[i] = t.table.shape().get(old->second, static_cast<std::uint16_t>(i));
+    }
+    const bool assigned = insert && values[i].is_null() != (sqlite3_value_type(columns[i]) == SQLITE_NULL);
+    if (insert && values[i].is_null() && definition[i].auto_increment) t.numbered = static_cast<int>(i);
+    if (t.state->returning && (assigned || t.numbered >= 0))
+      return {Error::illegal_change, "RETURNING cannot show the value that column '" + definition[i].name +
+                                         "' gets; use last_insert_rowid() or SELECT"};
+  }
+  return t.state->transaction->encode(t.table, values, insert, *image);
+}
+
+}  // namespace ndb::sql
