@@ -11,9 +11,11 @@ const meta::Table& newest(const VirtualTable& t, const meta::Catalog& catalog) {
   return now != nullptr ? *now : t.table.definition();
 }
 
+bool in_trigger(const VirtualTable& t) { return !same_name(t.state->head.table, t.table.name()); }
+
 Failure encode_row(VirtualTable& t, const std::string* old_key, sqlite3_value** columns, Writer* image) {
   const bool insert = old_key == nullptr;
-  const auto& named = t.state->insert.columns;
+  const auto& named = t.state->head.columns;
   const auto catalog = t.state->cluster->catalog();
   const auto& definition = newest(t, *catalog).columns;
   std::vector<store::Value> values(t.table.definition().columns.size());
@@ -25,7 +27,7 @@ Failure encode_row(VirtualTable& t, const std::string* old_key, sqlite3_value** 
       return {e, "column '" + definition[i].name + "': " + std::string(error_info(e).sentence)};
     }
     const bool has_default = definition[i].default_value || definition[i].now_by_default;
-    if (insert && values[i].is_null() && has_default && !same_name(t.state->insert.table, t.table.name()))
+    if (insert && values[i].is_null() && has_default && in_trigger(t))
       return {Error::illegal_change, "an INSERT in a trigger must give column '" + definition[i].name +
                                          "' a value, because NULL and its default look the same there"};
     const bool left_out = insert && values[i].is_null() && has_default && named &&

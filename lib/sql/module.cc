@@ -248,9 +248,10 @@ Failure change(VirtualTable& t, wire::Op op, Bytes key, Bytes image) {
   s.collected++;
   s.collected_bytes += image.size();
   s.changed[t.table.id()].set(key, removes ? std::nullopt : OwnRows::Row(image));
-  // Between BEGIN and COMMIT each statement gets its own failure; otherwise the commit reports it.
-  const bool collects = sqlite3_get_autocommit(s.db) != 0 && !s.commits_later && s.collected < kOperationsCollected &&
-                        s.collected_bytes < kBytesCollected;
+  // Only a statement that is a transaction of its own sends its writes together. Others must get their own failures,
+  // and see the cascades of those before.
+  const bool collects = sqlite3_get_autocommit(s.db) != 0 && !s.commits_later && !in_trigger(t) &&
+                        s.collected < kOperationsCollected && s.collected_bytes < kBytesCollected;
   return collects || (removes && !image.empty()) ? Failure{} : s.flush();
 }
 
@@ -358,7 +359,7 @@ Failure put(VirtualTable& t, const std::string* old_key, const std::string& key,
   return f || !cascades ? f : t.state->flush();  // the next row may have the same children
 }
 
-// argv[0]: the number of the old row, or null for an INSERT; argv[1]: not used; then the columns.
+// argv[0]: the number of the old row, or null for an INSERT; argv[1]: that of the new one; then the columns.
 int update(sqlite3_vtab* v, int argc, sqlite3_value** argv, sqlite3_int64* inserted) {
   VirtualTable& t = table_of(v);
   t.state->begin();
@@ -375,7 +376,10 @@ int update(sqlite3_vtab* v, int argc, sqlite3_value** argv, sqlite3_int64* inser
   }
   if (had && t.replaced.contains(old_key)) return SQLITE_OK;
   Writer image;
-  f = encode_row(t, had ? &old_key : nullptr, argv + 2, &image);
+  const bool sets_rowid =
+      had ? sqlite3_value_int64(argv[1]) != sqlite3_value_int64(argv[0]) : sqlite3_value_type(argv[1]) != SQLITE_NULL;
+  f = sets_rowid ? Failure{Error::illegal_change, "a rowid cannot be set; name the column of the primary key"}
+                 : encode_row(t, had ? &old_key : nullptr, argv + 2, &image);
   if (!f && had) f = keep_cascades(t, old_key, &image);
   if (!f) {
     store::KeyBuffer buffer;

@@ -223,6 +223,7 @@ Failure RowSource::more() {
 
 Failure RowSource::lock_pending() {
   state_.begin();
+  if (Failure f = state_.flush()) return f;
   std::string locked;
   store::KeyBuffer buffer;
   for (std::size_t at = 0; at < pending_.size();) {

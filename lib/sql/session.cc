@@ -201,7 +201,7 @@ Failure Session::run(const std::string& statement, Sink& sink, bool* gave_rows) 
   s.reading_only = prepared->read_only();
   s.changing = !s.reading_only;
   s.returning = !prepared->columns().empty();
-  if (s.changing) s.insert = insert_head(statement);
+  if (s.changing) s.head = write_head(statement);
   int rc;
   while ((rc = prepared->step()) == SQLITE_ROW) {
     const std::vector<Cell>& row = prepared->row();

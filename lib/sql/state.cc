@@ -185,10 +185,10 @@ void Session::State::watch_statements() {
   }
   lone_statement = lone_statement && running <= 1;
   reading_only = writing == nullptr;
-  if (writing == nullptr || writing == insert_text) return;
-  insert_text = writing;
-  insert = insert_head(insert_text);
-  if (!insert.schema.empty() && insert.schema != "temp") insert = {};  // a local table; its trigger writes here
+  if (writing == nullptr || writing == head_text) return;
+  head_text = writing;
+  head = write_head(head_text);
+  if (!head.schema.empty() && head.schema != "temp") head = {};  // a local table; its trigger writes here
 }
 
 }  // namespace ndb::sql

@@ -46,7 +46,7 @@ struct Session::State {
   std::set<std::string> triggers, views;  // the names of all that were created; views in lower case
   bool fires_trigger = false;
   std::string exact_in_trigger;  // a column that one uses; its text is not translated
-  InsertHead insert;             // SQLite gives NULL for the columns that it does not name, whatever their default
+  WriteHead head;                // SQLite gives NULL for the columns that it does not name, whatever their default
   bool returning = false;        // SQLite gives it the values of the statement, not those of the row
   // Set for SELECT count(*) FROM table: the rows that the nodes have counted, and SQLite therefore need not.
   std::optional<std::uint64_t> counted;
@@ -64,7 +64,7 @@ struct Session::State {
   bool lone_statement =
       true;  // no other one has run since the first of these cursors was opened: copies serve one only
   bool commits_later = false;    // a statement with RETURNING runs or pauses; the commit waits for its last row
-  std::string insert_text;       // the statement that `insert` is of
+  std::string head_text;         // the statement that `head` is of
   std::string time_now() const;  // UTC, as SQLite prints it, with milliseconds
   void watch_statements();       // REQUIRES: embedded. Whenever SQLite begins to read or write a table
   void refresh_catalog();

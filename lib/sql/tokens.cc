@@ -160,13 +160,15 @@ std::string unquoted(const std::string& w) {
   return out;
 }
 
-InsertHead insert_head(std::string_view sql) {
+WriteHead write_head(std::string_view sql) {
   const auto w = words(sql);
   std::size_t at = 0;
-  while (at < w.size() && w[at] != "INTO") at++;
-  if (at + 1 >= w.size() || (w[0] != "INSERT" && w[0] != "REPLACE" && w[0] != "WITH")) return {};
+  while (at < w.size() && w[at] != "INTO" && w[at] != "UPDATE" && w[at] != "DELETE") at++;
+  if (at + 2 >= w.size() || (at != 0 && w[0] != "INSERT" && w[0] != "REPLACE" && w[0] != "WITH")) return {};
+  at += w[at] == "DELETE" ? 1 : w[at + 1] == "OR" ? 2 : 0;  // DELETE FROM, UPDATE OR IGNORE
+  if (at + 1 >= w.size()) return {};
   const bool qualified = at + 3 < w.size() && w[at + 2] == ".";
-  InsertHead head;
+  WriteHead head;
   if (qualified) head.schema = lowered(unquoted(w[at + 1]));
   at += qualified ? 3 : 1;
   head.table = lowered(unquoted(w[at++]));

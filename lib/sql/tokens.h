@@ -24,12 +24,12 @@ std::vector<Token> tokens(std::string_view sql);
 // counts as part of its statement.
 std::size_t statement_end(const std::string& sql, std::size_t from = 0);
 std::size_t statement_begin(std::string_view sql);  // behind white space and comments
-// What an INSERT or REPLACE statement names, in lower case and without quotes. Of other statements it is empty.
-struct InsertHead {
+// The table that a statement writes to, and the columns that an INSERT names; in lower case and without quotes.
+struct WriteHead {
   std::string schema, table;
   std::optional<std::set<std::string>> columns;  // nothing = all; DEFAULT VALUES names an empty list
 };
-InsertHead insert_head(std::string_view sql);
+WriteHead write_head(std::string_view sql);
 std::string unquoted(const std::string& word);
 // Only white space, comments and semicolons.
 bool blank(std::string_view sql);

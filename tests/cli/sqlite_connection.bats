@@ -102,3 +102,31 @@ EOF
   wait $!
   [ "$(ndb-sql --format=tsv -e 'SELECT b IS NULL FROM rn' | tail -n 1)" = 1 ]
 }
+
+@test "each statement of a trigger sees the effects of the one before, also outside BEGIN" {
+  setup='CREATE TABLE queue (id INT PRIMARY KEY); CREATE TABLE done (n INT PRIMARY KEY AUTO_INCREMENT, id INT);
+    CREATE TABLE kid (id INT PRIMARY KEY REFERENCES queue ON DELETE CASCADE);
+    WITH RECURSIVE s(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM s WHERE i < 1000) INSERT INTO queue SELECT i FROM s;
+    INSERT INTO kid VALUES (2), (3)'
+  export WORK='CREATE TEMP TABLE go (x); CREATE TEMP TRIGGER work AFTER INSERT ON go BEGIN
+      DELETE FROM queue WHERE id = 2; INSERT INTO queue VALUES (2); DELETE FROM queue WHERE id = 3;
+      INSERT INTO done SELECT NULL, id FROM kid; INSERT INTO done SELECT NULL, id FROM queue; END;
+    INSERT INTO go VALUES (1)'
+  in_shell() { ndb-sql -e "$WORK"; }
+  in_python() { python <<<'db.executescript(os.environ["WORK"])'; }
+  for program in in_shell in_python; do
+    ndb-sql -e "$setup"
+    $program
+    [ "$(ndb-sql --format=tsv -e 'SELECT count(*), (SELECT count(*) FROM kid) FROM done' | tail -n 1)" = $'999\t0' ]
+    ndb-sql -e 'DROP TABLE kid; DROP TABLE queue; DROP TABLE done'
+  done
+}
+
+@test "a rowid cannot be set" {
+  python <<'EOF'
+rows("SELECT ndb_sql('CREATE TABLE ro (id INTEGER PRIMARY KEY); INSERT INTO ro VALUES (1)')")
+for sql in "UPDATE ro SET rowid = 8", "INSERT INTO ro (rowid, id) VALUES (8, 9)":
+    refused(db, sql, "rowid")
+    db.rollback()
+EOF
+}
