@@ -18,10 +18,20 @@ constexpr int kInputPauseMs = 20;            // without input; then smaller tran
 constexpr Time kReplyPatience = 5 * kSecond;
 constexpr const char* kConflict = "a row with this primary key exists already, with other values";
 
-bool names_most_columns(Bytes line, const meta::Table& t) {
-  const auto words = split_words(line, "\"\t\r\n ,;|");
-  const auto is_column = [&](std::string_view word) { return t.column(word) >= 0; };
-  return words.size() > 1 && is_column(words[0]) && 2 * std::ranges::count_if(words, is_column) > std::ssize(words);
+// Of a first record that is neither a row nor a header: rejecting it would send all values to the wrong columns.
+bool resembles_header(Bytes record, const meta::Table& t) {
+  std::string text(record);
+  std::ranges::replace_if(
+      text, [](unsigned char c) { return c < 0x80 && std::isalnum(c) == 0 && c != '_'; }, ' ');
+  const auto words = split_words(text, " ");
+  const auto is_number = [](std::string_view word) { return word.find_first_not_of("0123456789") == word.npos; };
+  const auto named = std::ranges::count_if(words, [&](std::string_view word) { return t.column(word) >= 0; });
+  return named >= 2 && 2 * named >= std::ssize(words) && std::ranges::none_of(words, is_number);
+}
+
+Failure damaged_header(const std::string& file, const std::string& why) {
+  return {Error::bad_message,
+          fmt::format("the header of '{}' is damaged: {}; correct it, or give --columns", file, why)};
 }
 
 }  // namespace
@@ -135,7 +145,11 @@ Failure Importer::take_first(const client::Record& r, const std::string& file) {
             "'" + file +
                 "' begins with column names, which could also be a row: give --header, or --columns when it is a row"};
   }
-  if (!o_.header && header == Header::no) return take_record(r, file);
+  if (!o_.header && header == Header::no) {
+    std::string why;
+    if (o_.columns.empty() && resembles_header(r.raw, builder_.table())) builder_.build(r, &why);
+    return why.empty() ? take_record(r, file) : damaged_header(file, "not all of its fields name columns");
+  }
   if (!o_.columns.empty()) return {};  // --columns says more than the file
   std::vector<std::string> names;
   for (const auto& f : r.fields) names.emplace_back(f.text);
@@ -186,8 +200,9 @@ Failure Importer::import_file(int fd, const std::string& name) {
     if (*state == Input::State::record) {
       f = first && record.names.empty() ? take_first(record, file) : take_record(record, file);
     } else if (*state == Input::State::damaged) {
-      if (first && o_.columns.empty() && (o_.header || names_most_columns(record.raw, builder_.table())))
-        return {Error::bad_message, fmt::format("the header of '{}' is damaged: {}", file, input.problem())};
+      const bool may_be_header = first && o_.columns.empty() && !record.raw.starts_with('{');
+      if (may_be_header && (o_.header || resembles_header(record.raw, builder_.table())))
+        return damaged_header(file, input.problem());
       counts_.read++;
       f = reject({&file, record.line, record.raw}, input.problem());
     } else if (*state == Input::State::broken) {

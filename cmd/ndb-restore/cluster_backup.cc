@@ -333,7 +333,8 @@ Failure ClusterBackup::write_rows(Restored& r, const std::vector<std::string>& i
 static meta::Table with_time(meta::Table t, std::uint64_t time_ms) {
   const std::string time = os::utc_text(static_cast<std::int64_t>(time_ms) * kMillisecond);
   for (meta::Column& c : t.columns) {
-    if (std::exchange(c.now_by_default, false) && !c.old_rows) c.default_value = store::time_for(c, time);
+    if (c.now_by_default && !c.old_rows) c.default_value = store::time_for(c, time);  // else ADD COLUMN fixed a time
+    c.now_by_default = false;
   }
   return t;
 }

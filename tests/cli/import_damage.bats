@@ -48,8 +48,10 @@ rows() { ndb-sql --format=tsv -e 'SELECT * FROM t ORDER BY id' | tail -n +2; }
 @test "a damaged header ends the import, since it says where the values go" {
   run ndb-import --table=t --quiet --one-line --header --max-rejects=9 < <(printf 'id,"b"x,a\n1,b,a\n')
   [[ $status -eq 1 && $output == *'the header of'* ]]
-  run ndb-import --table=t --quiet --one-line --max-rejects=9 < <(printf 'id,"b"x,a\n1,b,a\n')
-  [[ $status -eq 1 && $output == *'the header of'* ]]
+  for header in 'id:"b"x:a' 'id: b: a' 'id:b:a:' 'di:b:a'; do
+    run ndb-import --table=t --quiet --one-line --delimiter=: --max-rejects=9 < <(printf '%s\n1:b:a\n' "$header")
+    [[ $status -eq 1 && $output == *'the header of'* ]]
+  done
   [ -z "$(rows)" ]
 }
 
