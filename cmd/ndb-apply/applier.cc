@@ -14,12 +14,6 @@ namespace {
 constexpr std::size_t kTransactionOperations = 16384, kTransactionBytes = 4u << 20;
 constexpr std::size_t kRequestRows = 1024;
 constexpr Time kPatience = 600 * kSecond;  // with temporary errors
-
-Failure circle() {
-  return {Error::wrong_cluster,
-          "the source follows this cluster, so its changes would undo newer ones here; use "
-          "--conflicts=last-epoch-wins in both directions, or restore its backup into a new cluster"};
-}
 }  // namespace
 
 // The source may follow a cluster, too. What it has set aside may yet be renamed, so it stays until it is dropped.
@@ -43,7 +37,6 @@ Failure Applier::take_line(const Line& line) {
   if (line.operation == "table") return define(line);
   if (line.epoch == 0) return {Error::bad_message, "it has no epoch"};
   if (line.epoch <= read_.number || (line.applied && resolves_conflicts_)) return {};
-  if (line.applied && is_followed_) return circle();
   if (line.operation == "epoch") {
     for (; complete_ < rows_.size(); complete_++) rows_[complete_].time_ms = line.time_ms;
     read_ = {position_.source, "", line.epoch, line.time_ms, line.durable};
@@ -88,8 +81,13 @@ Failure Applier::start(const Line& line) {
     if (row.table.empty()) position_ = row;
     if (!row.table.empty() && row.number != 0) source_ids_[row.table] = row.number;
   }
-  is_followed_ = std::ranges::count(line.follows, own) != 0;
-  if (!resolves_conflicts_ && position_.number == 0 && is_followed_) return circle();
+  const auto status = cluster_.known_table(meta::kApplyStatus);
+  const bool was_two_way = position_.local_epoch != 0 || (status && status->definition().revision != 0);
+  if (!resolves_conflicts_ && (position_.number == 0 || was_two_way) && std::ranges::count(line.follows, own) != 0) {
+    return {Error::wrong_cluster,
+            "the source follows this cluster, so its changes would undo newer ones here; use "
+            "--conflicts=last-epoch-wins in both directions, or restore its backup into a new cluster"};
+  }
   read_ = position_;
   if (position_.number != 0 && line.epoch > position_.number) {
     return {
@@ -105,7 +103,7 @@ Failure Applier::start(const Line& line) {
                         line.epoch)};
   }
   if (position_.number == 0 && line.epoch != 0)
-    tool_.note(fmt::format("warning: rows from before epoch {} are not copied; a backup has them", line.epoch + 1));
+    tool_.note(fmt::format("warning: rows from before epoch {} are copied only by a restore", line.epoch + 1));
   if (Failure f = status_.choose(position_.source, line.tables, position_.number != 0)) return f;
   if (!resolves_conflicts_) return {};
   local_.emplace(cluster_, position_.local_epoch, own > line.cluster);

@@ -74,7 +74,6 @@ class Applier {
   client::Cluster& cluster_;
   cli::StatusTable status_;
   const bool resolves_conflicts_;
-  bool is_followed_ = false;  // the source has applied changes of this cluster
   std::optional<LocalWrites> local_;
   cli::StatusRow position_, read_;                   // committed; complete in the input
   std::map<std::string, std::uint64_t> source_ids_;  // of tables

@@ -5,12 +5,15 @@
 
 #include "base/probe.h"
 #include "base/text.h"
+#include "control/cuts.h"
 
 namespace ndb::control {
 
 void Leader::begin(Time now) {
   since_ = now;
   watched_.clear();
+  cut_off_.clear();
+  cut_since_ = kNever;
   start_asked_ = kNever;
   start_request_ = {};
 }
@@ -26,8 +29,8 @@ std::uint64_t Leader::heard(Time now, wire::Heartbeat h, const Member& member) {
       w = Watch{};
       w.incarnation = h.incarnation;
     }
-    if (w.verdict.none() &&
-        !cut_off(now, *catalog, *node)) {  // no lease after a verdict: other members may have applied it already
+    // No lease after a verdict: other members may have applied it already.
+    if (w.verdict.none() && !cut_off_.contains(h.node)) {
       w.heard = true;
       w.heard_at = now;
       refused_.erase(h.node);
@@ -193,6 +196,7 @@ void Leader::want_members(Time now, Member& member, const Peers& peers) {
 void Leader::watch_nodes(Time now, Member& member, const Peers& peers, env::Outbox& out) {
   const auto catalog = member.catalog();
   longest_ = catalog->longest_lease();
+  watch_cuts(now, *catalog);
   for (const auto& [id, node] : catalog->nodes) {
     if (node.type != meta::NodeType::data || node.state == meta::NodeState::down) {
       watched_.erase(id);
@@ -224,8 +228,8 @@ void Leader::watch_nodes(Time now, Member& member, const Peers& peers, env::Outb
       out.wake_at(until);
     } else if (!last_in_sync(*catalog, node)) {
       declare(now, member, node,
-              cut_off(now, *catalog, node) ? "it is cut off from its node group" : "no heartbeat within its lease",
-              false, out);
+              cut_off_.contains(id) ? "it is cut off from other data nodes" : "no heartbeat within its lease", false,
+              out);
     } else if (replaceable(now, *catalog, node, until, out)) {
       declare(now, member, node, "it stays silent, and another member has restored its rows", true, out);
     }
@@ -258,21 +262,20 @@ bool Leader::awaited(const meta::Catalog& catalog, NodeId joining) const {
   });
 }
 
-// Of two members in sync that do not hear each other, the one that misses more peers goes, else the higher id.
-bool Leader::cut_off(Time now, const meta::Catalog& catalog, const meta::Node& node) const {
-  const meta::Group* group = catalog.group(node.group);
-  if (group == nullptr) return false;
-  const auto current = [&](NodeId id) {
-    const meta::Node& n = *catalog.node(id);
-    return n.state == meta::NodeState::in_sync && speaks(now, id) && report(id)->last.incarnation == n.incarnation &&
-           report(id)->last.version >= group->view;
-  };
-  const auto misses = [&](NodeId a, NodeId b) { return std::ranges::count(report(a)->last.awaited, b) != 0; };
-  const auto apart = [&](NodeId a, NodeId b) { return current(a) && current(b) && (misses(a, b) || misses(b, a)); };
-  const auto rank = [&](NodeId a) {
-    return std::pair(std::ranges::count_if(group->members, [&](NodeId b) { return apart(a, b); }), a);
-  };
-  return std::ranges::any_of(group->members, [&](NodeId id) { return apart(node.id, id) && rank(node.id) > rank(id); });
+// The nodes notice a cut at different times, and a choice from the first reports could keep both of its sides.
+void Leader::watch_cuts(Time now, const meta::Catalog& catalog) {
+  std::vector<Hearing> all;
+  const bool any = std::ranges::any_of(reports_, [](const auto& r) { return !r.second.last.awaited.empty(); });
+  for (const auto& [id, n] : catalog.nodes) {
+    if (!any) break;
+    const meta::Group* group = n.state == meta::NodeState::in_sync ? catalog.group(n.group) : nullptr;
+    if (group == nullptr || !speaks(now, id)) continue;
+    const wire::Heartbeat& h = report(id)->last;
+    if (h.incarnation == n.incarnation && h.version >= group->view) all.push_back({id, n.group, h.awaited});
+  }
+  cut_off_ = nodes_to_give_up(all);
+  cut_since_ = cut_off_.empty() ? kNever : std::min(cut_since_, now);
+  if (!cut_off_.empty() && now - cut_since_ < limits::kPeerAlive + limits::kLease) cut_off_.clear();
 }
 
 bool Leader::heard_lately(Time now, const meta::Node& node) const {

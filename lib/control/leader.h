@@ -18,7 +18,7 @@
 //
 // A node whose port refuses connections is declared dead at once: its process is gone. A group's last member in sync
 // that is merely silent is awaited, until a peer has restored its rows from disk and StartPartialTimeout has passed.
-// Of two members that reach the leader but not each other, one gets no more leases, and so is declared dead.
+// Of two nodes that reach the leader but not each other, one gets no more leases, and so is declared dead.
 //
 // Commands that place rows wait (Member::let_place) until this leader has heard every node in sync. Nodes may have died
 // while there was no leader, and rows placed on a group without live members would take the cluster down.
@@ -138,7 +138,7 @@ class Leader {
   bool all_heard(const meta::Catalog& catalog) const;
   bool last_in_sync(const meta::Catalog& catalog, const meta::Node& node) const;
   void declare(Time now, Member& member, const meta::Node& node, const char* reason, bool forced, env::Outbox& out);
-  bool cut_off(Time now, const meta::Catalog& catalog, const meta::Node& node) const;
+  void watch_cuts(Time now, const meta::Catalog& catalog);
   bool replaceable(Time now, const meta::Catalog& catalog, const meta::Node& node, Time silent_since, env::Outbox& out);
   void start_cluster(Time now, Member& member, env::Outbox& out);
   void restart_cluster(Time now, Member& member, env::Outbox& out);
@@ -164,6 +164,8 @@ class Leader {
   Time cap_ = kNever;              // limit on new leases: a shorter maximum was proposed, and may be in the log
   meta::RequestId lease_request_;  // AllowLease, proposed
   std::map<NodeId, Watch> watched_;
+  std::set<NodeId> cut_off_;  // they get no lease (control/cuts.h)
+  Time cut_since_ = kNever;
   std::map<NodeId, Report> reports_;
   std::map<std::uint64_t, NodeId> holders_;  // raft id -> node, of those seen
   std::map<std::uint64_t, Time> lost_;       // raft id of a management server -> when its link broke

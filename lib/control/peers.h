@@ -141,10 +141,9 @@ class Peers {
     Time deadline = kNever;  // for its Hello; when open, for a process that seems to hang
     Time heard = 0;
     std::string address;
-    wire::Hello hello;                     // of the peer, when open
-    std::uint32_t incarnation_before = 0;  // of a data node in the catalog, when the link opened
-    bool of_member = false;                // the catalog has let the process at its other end in
-    bool beats = false;                    // the management server at its other end sends heartbeats
+    wire::Hello hello;       // of the peer, when open
+    bool of_member = false;  // its data node was not down, when watch() looked last
+    bool beats = false;      // the management server at its other end sends heartbeats
     Time next_beat = 0;
   };
   struct Dial {              // one for each server entry, and for each data node that is dialled or knocked at

@@ -35,8 +35,10 @@ bool Peers::on_message(Time now, env::LinkId id, const wire::Message& message, e
   Link* link = find(id);
   if (link == nullptr || link->stage == Stage::closing) return true;  // a late message on a link that is being closed
   const auto type = static_cast<wire::Type>(message.type);
-  if (type == wire::Type::heartbeat && link->stage == Stage::open && link->hello.kind == wire::PeerKind::mgm)
-    return link->beats = true;
+  if (type == wire::Type::heartbeat && link->stage == Stage::open && link->hello.kind == wire::PeerKind::mgm) {
+    link->beats = true;
+    return true;
+  }
   if (type > wire::Type::refused && link->stage == Stage::open) return false;
   next_ = 0;
   if (type == wire::Type::hello) {
@@ -98,7 +100,6 @@ void Peers::received_hello(Time now, env::LinkId id, Link& link, Bytes body, env
   if (!link.ours) say_hello(id, out, hello.kind == wire::PeerKind::api ? self_.worker_links : std::uint8_t{0});
   link.stage = Stage::open;
   link.deadline = kNever;
-  if (const meta::Node* n = catalog_ ? catalog_->node(hello.node) : nullptr) link.incarnation_before = n->incarnation;
   link.hello = std::move(hello);
   if (link.hello.kind == wire::PeerKind::api) count_client(link, true);
   next_ = 0;

@@ -29,7 +29,7 @@ void Peers::watch(Time now, env::Outbox& out) {
   }
 }
 
-// Only the link of the process that was declared dead, and only once: its vote may still be needed.
+// Only once for each death, because the node's vote may still be needed. A successor that was too quick dials again.
 void Peers::watch_node(Time now, Link& link) {
   const meta::Node* n = catalog_ ? catalog_->node(link.hello.node) : nullptr;
   if (n == nullptr) return;
@@ -37,7 +37,7 @@ void Peers::watch_node(Time now, Link& link) {
     if (std::exchange(link.of_member, false)) link.deadline = now + kDeadLinkStays;
     return;
   }
-  link.of_member = n->incarnation == link.hello.incarnation || n->incarnation > link.incarnation_before;
+  link.of_member = true;
   link.deadline = kNever;
 }
 

@@ -23,6 +23,14 @@ struct Context {
     const meta::Node* n = self();
     return n != nullptr && admitted() && n->incarnation == incarnation && n->state == meta::NodeState::in_sync;
   }
+  // A node in sync that this one has no link to; 0 = none. Serving beside it would hold up transactions (PeerWatch).
+  NodeId out_of_reach() const {
+    for (const auto& [id, n] : catalog->nodes) {
+      const bool serves = n.state == meta::NodeState::in_sync && n.group != kNoGroup && id != options.node;
+      if (serves && plane.peers().link_of(id) == 0) return id;
+    }
+    return 0;
+  }
   // The catalog version that all workers have reached, and the oldest view of an open transaction.
   Version version() const { return lowest(&Status::version, catalog->version); }
   View oldest_open() const { return lowest(&Status::oldest_open, catalog->view); }

@@ -149,7 +149,7 @@ void Node::join() {
   View group_view = 0;
   if (self->group != kNoGroup) {
     const meta::Group* g = context_.catalog->group(self->group);
-    if (g == nullptr) return;
+    if (g == nullptr || context_.out_of_reach() != 0) return;
     group_view = g->content_view();
     // By this same catalog: another group view would require other replicas to be filled.
     for (const WorkerProxy& w : workers_) {

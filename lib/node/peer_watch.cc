@@ -19,16 +19,19 @@ std::vector<NodeId> PeerWatch::silent_peers(bool leased) {
   const bool due = context_.now >= next_alive_;
   if (due) next_alive_ = context_.now + limits::kPeerAlive;
   std::vector<NodeId> silent;
-  for (const NodeId id : group->members) {
-    if (id == context_.options.node) continue;
-    const meta::Node& node = *c.node(id);
+  for (const auto& [id, node] : c.nodes) {
+    if (id == context_.options.node || node.type != meta::NodeType::data || node.group == kNoGroup) continue;
     const env::LinkId link = context_.plane.peers().link_of(id);
     if (due && link != 0) context_.plane.send(link, wire::Type::alive, {});
     Peer& p = peers_[id];
     if (p.incarnation != node.incarnation) p = {node.incarnation, context_.now};
-    const bool needed = context_.in_sync() && node.state == meta::NodeState::in_sync && holds_fragments(c, group->id);
+    const bool needed = context_.in_sync() && node.state == meta::NodeState::in_sync;
     if ((!leased && !p.reported) || !needed || (link != 0 && p.said_alive == 0)) p.heard = context_.now;
     p.reported = context_.now - p.heard > limits::kPeerPatience + 2 * c.longest_lease();
+    if (p.reported && !(holds_fragments(c, group->id) && holds_fragments(c, node.group))) {
+      p.reported = false;
+      p.heard = context_.now;
+    }
     if (p.reported) silent.push_back(id);
   }
   return silent;

@@ -1,5 +1,5 @@
-// Finds the members of this node's group that it cannot hear, although both may still reach the leader. The group's
-// writes would wait for ever, so the heartbeats name them, and the leader gives one of the two up.
+// Finds the data nodes that this one cannot hear, although both may still reach the leader. Writes would wait for
+// ever, so the heartbeats name them, and the leader gives one of the two up (control/cuts.h).
 #pragma once
 #include <map>
 #include <vector>
@@ -21,7 +21,7 @@ class PeerWatch {
   struct Peer {
     std::uint32_t incarnation = 0;
     Time heard = 0;
-    Time said_alive = 0;    // older releases do not; for them an open link counts
+    Time said_alive = 0;    // older releases do not, or only within a group; for them an open link counts
     bool reported = false;  // which may cost this node its lease
   };
 

@@ -43,6 +43,8 @@ void StartProgress::describe(bool wanted, bool damaged, wire::Heartbeat* h) {
       from.insert(w.details.fills_from.begin(), w.details.fills_from.end());
     }
     what = from.empty() ? "joining its node group" : fmt::format("fetching rows from node {}", meta::listed(from));
+    if (const NodeId far = context_.out_of_reach(); far != 0 && from.empty())
+      what = fmt::format("waiting for a link to node {}", far);
   }
   if (what != stage_) {
     stage_ = what;

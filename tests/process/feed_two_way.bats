@@ -175,3 +175,15 @@ END
   [[ $status -eq 1 && $output == *--conflicts=last-epoch-wins* ]]
   [ "$(m "$TARGET")" = 'id,p 1,2' ]
 }
+
+@test "a direction that is resumed without its rule replaces no table" {
+  ndb-sql -e 'CREATE TABLE m (id INT PRIMARY KEY); INSERT INTO m VALUES (1)'
+  there
+  in_target 'INSERT INTO m VALUES (2)'
+  back
+  there
+  ndb-sql --durable -e 'TRUNCATE TABLE m'
+  in_target 'TRUNCATE TABLE m; INSERT INTO m VALUES (7)'
+  run copy
+  [[ $status -eq 1 && $(m "$TARGET") == 'id 7' ]]
+}

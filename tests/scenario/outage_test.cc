@@ -49,6 +49,22 @@ TEST_CASE("a member that reaches the leader but not its group is given up") {
   o.finish();
 }
 
+TEST_CASE("whichever data nodes lose each other, those that stay commit durably, and no group is lost") {
+  const std::vector<std::pair<NodeId, NodeId>> pairs{{1, 2}, {1, 3}, {1, 4}, {2, 3}, {2, 4}, {3, 4}};
+  const unsigned cuts = GENERATE(range(1u, 64u));
+  Outage o(cuts, {.groups = 2}, true);
+  for (std::size_t i = 0; i < pairs.size(); i++) {
+    if ((cuts >> i & 1) == 0) continue;
+    o.run.world.network().cut(o.node(pairs[i].first), o.node(pairs[i].second));
+    o.run.world.network().cut(o.node(pairs[i].second), o.node(pairs[i].first));
+  }
+  CAPTURE(cuts);
+  constexpr unsigned kBetweenGroups = 0b011110;
+  if ((cuts & kBetweenGroups) != kBetweenGroups) CHECK(o.writes_within(12 * kSecond));
+  CHECK(o.run.cluster.restarts() == 0);
+  o.finish();
+}
+
 TEST_CASE("after a loss of power the cluster restarts without a host that stays dead") {
   Outage o(1, {.parameters = "StartPartialTimeout=3000\nStartPartitionedTimeout=3000\n"}, true);
   const sim::ProcessId server = o.run.cluster.management()[0];
