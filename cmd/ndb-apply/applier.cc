@@ -81,9 +81,10 @@ Failure Applier::start(const Line& line) {
     if (row.table.empty()) position_ = row;
     if (!row.table.empty() && row.number != 0) source_ids_[row.table] = row.number;
   }
-  const auto status = cluster_.known_table(meta::kApplyStatus);
-  const bool was_two_way = position_.local_epoch != 0 || (status && status->definition().revision != 0);
-  if (!resolves_conflicts_ && (position_.number == 0 || was_two_way) && std::ranges::count(line.follows, own) != 0) {
+  // A position of this cluster itself comes from a restore of the source's backup: the two have changed their roles.
+  const auto is_own = [&](const cli::StatusRow& r) { return r.source == own && r.table.empty(); };
+  const bool reversed = position_.number != 0 && std::ranges::any_of(*rows, is_own);
+  if (!resolves_conflicts_ && !reversed && std::ranges::count(line.follows, own) != 0) {
     return {Error::wrong_cluster,
             "the source follows this cluster, so its changes would undo newer ones here; use "
             "--conflicts=last-epoch-wins in both directions, or restore its backup into a new cluster"};

@@ -87,7 +87,7 @@ struct Apply final : cli::Command {
     if (!rows) return tool.fail(rows.failure());
     std::erase_if(*rows, [](const cli::StatusRow& r) { return !r.table.empty() || r.number == 0; });
     if (position) {
-      // After a failback, the backup has brought along how far its cluster had followed this one.
+      // After a reversal, the backup has brought along how far its cluster had followed this one.
       const std::string own = hex(cluster.catalog()->cluster_id);
       if (rows->size() > 1) std::erase_if(*rows, [&](const cli::StatusRow& r) { return r.source == own; });
       if (rows->size() > 1) return tool.refuse("this cluster has several sources; --status shows their epochs");

@@ -25,7 +25,7 @@ bool same_key_columns(const meta::Table& a, const meta::Table& b) {
 }
 
 // Tables that were made by hand may differ in their types.
-bool begins_by_name(const meta::Table& t, const meta::Table& other) {
+bool begins_roughly_like(const meta::Table& t, const meta::Table& other) {
   const auto same = [](const meta::Column& a, const meta::Column& b) {
     return same_name(a.name, b.name) || same_type(a, b);
   };
@@ -63,7 +63,8 @@ std::optional<meta::Table> version_at(const meta::Table& here, const meta::Table
   const meta::Table* then = &here;
   while (then->former && then->former->revision >= source.revision) then = then->former.get();
   const std::size_t n = source.columns.size();
-  const bool fits = begins_like(*then, source) || (here.revision > source.revision && begins_by_name(*then, source));
+  const bool fits =
+      begins_like(*then, source) || (here.revision > source.revision && begins_roughly_like(*then, source));
   if (!fits || then->columns.size() - n > then->added) return {};
   meta::Table version = first_columns(*then, n);
   for (std::size_t i = 0; i < n; i++) version.columns[i].name = source.columns[i].name;

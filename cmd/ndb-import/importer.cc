@@ -18,7 +18,7 @@ constexpr int kInputPauseMs = 20;            // without input; then smaller tran
 constexpr Time kReplyPatience = 5 * kSecond;
 constexpr const char* kConflict = "a row with this primary key exists already, with other values";
 
-// Of a first record that is neither a row nor a header: rejecting it would send all values to the wrong columns.
+// Half of its words name columns. Taking such a first record for a row could send all values to the wrong columns.
 bool resembles_header(Bytes record, const meta::Table& t) {
   std::string text(record);
   std::ranges::replace_if(
@@ -146,9 +146,8 @@ Failure Importer::take_first(const client::Record& r, const std::string& file) {
                 "' begins with column names, which could also be a row: give --header, or --columns when it is a row"};
   }
   if (!o_.header && header == Header::no) {
-    std::string why;
-    if (o_.columns.empty() && resembles_header(r.raw, builder_.table())) builder_.build(r, &why);
-    return why.empty() ? take_record(r, file) : damaged_header(file, "not all of its fields name columns");
+    const bool faulty = o_.columns.empty() && resembles_header(r.raw, builder_.table());
+    return faulty ? damaged_header(file, "not all of its fields name columns") : take_record(r, file);
   }
   if (!o_.columns.empty()) return {};  // --columns says more than the file
   std::vector<std::string> names;

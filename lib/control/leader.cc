@@ -276,6 +276,13 @@ void Leader::watch_cuts(Time now, const meta::Catalog& catalog) {
   cut_off_ = nodes_to_give_up(all);
   cut_since_ = cut_off_.empty() ? kNever : std::min(cut_since_, now);
   if (!cut_off_.empty() && now - cut_since_ < limits::kPeerAlive + limits::kLease) cut_off_.clear();
+  for (const Hearing& primary : all) {  // its writers wait for a joining node that does not hear it
+    for (const NodeId id : primary.misses) {
+      const meta::Node* n = catalog.node(id);
+      const bool joins = n != nullptr && n->state == meta::NodeState::joining && joining_report(*n) != nullptr;
+      if (joins && std::ranges::count(joining_report(*n)->awaited, primary.node) != 0) cut_off_.insert(id);
+    }
+  }
 }
 
 bool Leader::heard_lately(Time now, const meta::Node& node) const {

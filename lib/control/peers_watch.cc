@@ -24,7 +24,7 @@ void Peers::watch(Time now, env::Outbox& out) {
   }
   for (const env::LinkId id : overdue) {
     NDB_PROBE("control.hung_peer");
-    out.log(env::Severity::warning, fmt::format("closing the link of node {}, which seems to hang", node_of(id)));
+    out.log(env::Severity::warning, fmt::format("closing the link of node {}, which is down or hangs", node_of(id)));
     retire(id, out);
   }
 }

@@ -101,7 +101,7 @@ inline constexpr std::size_t kHistoryKept = 256;             // tenures and roll
 inline constexpr std::uint32_t kClientSlotsMax = 65536;  // transactions in flight of one client machine
 inline constexpr std::uint32_t kClientWritesMax =
     512;                                               // of one session without a known outcome: txn::Outcomes::kWindow
-inline constexpr std::uint32_t kClientScansMax = 255;  // open scans of one client machine
+inline constexpr std::uint32_t kClientScansMax = 255;  // open scans of one client, besides one for foreign keys
 inline constexpr std::uint32_t kClientScanParallel = 4;  // cursors of one scan that are read at the same time
 // steps of a machine (base/work.h)
 inline constexpr Time kStepMax = 5 * kMillisecond;    // none takes longer

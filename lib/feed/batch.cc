@@ -81,7 +81,8 @@ bool BatchBuilder::remember(const meta::Tables::Pointer& t) {
   const bool named = names_.empty() || std::ranges::any_of(names_, [&](const auto& n) {
                        return same_name(t->owner == 0 ? n : n + std::string(meta::kSideSuffix), t->name);
                      });
-  const bool followed = tables_.contains(t->id) || (t->former && tables_.contains(t->former->id));
+  bool followed = false;
+  for (auto version = t; version && !followed; version = version->former) followed = tables_.contains(version->id);
   if ((t->owner != 0 && t->purpose != meta::Purpose::side) || t->id == apply_status_ || !(named || followed))
     return false;
   if (!named && t->owner == 0) names_.push_back(t->name);  // renamed: TRUNCATE and its side table have other ids

@@ -27,7 +27,7 @@ struct Context {
   NodeId out_of_reach() const {
     for (const auto& [id, n] : catalog->nodes) {
       const bool serves = n.state == meta::NodeState::in_sync && n.group != kNoGroup && id != options.node;
-      if (serves && plane.peers().link_of(id) == 0) return id;
+      if (serves && plane.peers().link_of(id) == 0 && holds_fragments(*catalog, n.group)) return id;
     }
     return 0;
   }

@@ -25,7 +25,7 @@ std::vector<NodeId> PeerWatch::silent_peers(bool leased) {
     if (due && link != 0) context_.plane.send(link, wire::Type::alive, {});
     Peer& p = peers_[id];
     if (p.incarnation != node.incarnation) p = {node.incarnation, context_.now};
-    const bool needed = context_.in_sync() && node.state == meta::NodeState::in_sync;
+    const bool needed = node.state == meta::NodeState::in_sync && (context_.in_sync() || node.group == group->id);
     if ((!leased && !p.reported) || !needed || (link != 0 && p.said_alive == 0)) p.heard = context_.now;
     p.reported = context_.now - p.heard > limits::kPeerPatience + 2 * c.longest_lease();
     if (p.reported && !(holds_fragments(c, group->id) && holds_fragments(c, node.group))) {

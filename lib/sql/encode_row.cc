@@ -44,7 +44,7 @@ Failure encode_row(VirtualTable& t, const std::string* old_key, sqlite3_value** 
     }
     const bool assigned = insert && values[i].is_null() != (sqlite3_value_type(columns[i]) == SQLITE_NULL);
     if (insert && values[i].is_null() && definition[i].auto_increment) t.numbered = static_cast<int>(i);
-    if (t.state->returning && (assigned || t.numbered >= 0))
+    if (t.state->returning && !in_trigger(t) && (assigned || t.numbered >= 0))
       return {Error::illegal_change, "RETURNING cannot show the value that column '" + definition[i].name +
                                          "' gets; use last_insert_rowid() or SELECT"};
   }

@@ -40,7 +40,9 @@ void register_table(Session::State& s, const meta::Catalog& catalog, const meta:
     s.synced = 0;
     return;
   }
-  s.registered[t->name] = catalog.tables.at(t->id);
+  const auto& definition = s.registered[t->name] = catalog.tables.at(t->id);
+  if (const auto* compared = s.followed.find(t->id); !compared || *compared != definition)
+    s.followed.put(t->id, definition);
   for (const meta::Column& c : t->columns) {
     if (type_of(c).exact()) s.exact[t->name].insert(lowered(t->name + "." + c.name));
   }
@@ -174,8 +176,8 @@ void Session::State::watch_statements() {
     running++;
     commits_later = commits_later || (sqlite3_stmt_readonly(p) == 0 && sqlite3_column_count(p) > 0);
     const bool paused = sqlite3_data_count(p) > 0;  // on a row of its RETURNING
-    if (writing != nullptr || paused || sqlite3_stmt_readonly(p) != 0) continue;
-    writing = sqlite3_sql(p);
+    if (paused || sqlite3_stmt_readonly(p) != 0) continue;
+    writing = writing == nullptr ? sqlite3_sql(p) : "";  // of nested ones, SQLite does not say which is the inner one
     returning = sqlite3_column_count(p) > 0;
   }
   if (cursors == 0) copies.clear();

@@ -34,7 +34,7 @@ struct Session::State {
   std::shared_ptr<client::Cluster> cluster;
   std::map<std::string, std::shared_ptr<const meta::Table>> registered;  // virtual tables, by name, as they were made
   Version synced = 0;                                                    // the catalog that they were made from
-  meta::Tables::Map followed;  // the tables with which `registered` was compared last
+  meta::Tables::Map followed;  // the tables with which `registered` was compared last; it has all of those
   bool own_statement = false;  // the authorizer lets our own statements pass
   bool reading_only = true;    // the statement that runs changes nothing
   bool changing = false;       // the statement that runs was understood and changes something

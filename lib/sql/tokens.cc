@@ -161,9 +161,15 @@ std::string unquoted(const std::string& w) {
 }
 
 WriteHead write_head(std::string_view sql) {
-  const auto w = words(sql);
+  if (sql.starts_with("\xef\xbb\xbf")) sql.remove_prefix(3);
+  auto w = words(sql);
+  std::erase(w, ";");
+  const auto names_table = [&](std::size_t i) {
+    const bool parameter = i > 0 && (w[i - 1] == ":" || w[i - 1] == "@" || w[i - 1] == "$");
+    return !parameter && (w[i] == "INTO" || w[i] == "UPDATE" || w[i] == "DELETE");
+  };
   std::size_t at = 0;
-  while (at < w.size() && w[at] != "INTO" && w[at] != "UPDATE" && w[at] != "DELETE") at++;
+  while (at < w.size() && !names_table(at)) at++;
   if (at + 2 >= w.size() || (at != 0 && w[0] != "INSERT" && w[0] != "REPLACE" && w[0] != "WITH")) return {};
   at += w[at] == "DELETE" ? 1 : w[at + 1] == "OR" ? 2 : 0;  // DELETE FROM, UPDATE OR IGNORE
   if (at + 1 >= w.size()) return {};

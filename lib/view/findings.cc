@@ -63,10 +63,11 @@ class Collector {
       if (!n.ended.empty()) sentence += "; it ended: " + n.ended;
       const bool expected = n.restarting || (!n.group && (!status_.stock || status_.started));
       add(expected ? Severity::info : Severity::warning, n.id, std::move(sentence),
-          n.restarting ? ""
-                       : fmt::format("'systemctl start ndb-node@{0}' or 'ndb-node --ndb-nodeid={0}' on {1} starts it; "
-                                     "kill a process that hangs first",
-                                     n.id, n.host));
+          n.restarting
+              ? ""
+              : fmt::format("kill it if it hangs; 'systemctl start ndb-node@{0}' or 'ndb-node --ndb-nodeid={0}' "
+                            "on {1} starts it",
+                            n.id, n.host));
     }
     if (n.state == "in_sync" && !n.group && !status_.stock) {
       add(Severity::info, n.id, who + " is in no node group and holds no rows",

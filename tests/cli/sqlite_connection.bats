@@ -130,3 +130,18 @@ for sql in "UPDATE ro SET rowid = 8", "INSERT INTO ro (rowid, id) VALUES (8, 9)"
     db.rollback()
 EOF
 }
+
+@test "a table that was created beside an open cursor is followed like the others" {
+  python <<'EOF'
+rows("SELECT ndb_sql('CREATE TABLE up (id INT PRIMARY KEY); INSERT INTO up VALUES (1), (2), (3)')")
+cursor = db.execute("SELECT id FROM up")
+rows("SELECT ndb_sql('CREATE TABLE down (id INT PRIMARY KEY REFERENCES up)')")
+cursor.close()
+rows("SELECT ndb_sql('ALTER TABLE down ADD z INT DEFAULT 5')")
+db.executescript("SELECT 1;;\nINSERT INTO down (id) VALUES (1)")
+rows("WITH n AS (SELECT :update) INSERT INTO down (id) SELECT * FROM n", 2)
+assert sorted(rows("SELECT * FROM down")) == [(1, 5), (2, 5)]
+db.create_function("inner_write", 0, lambda: refused(db, "INSERT INTO down VALUES (2, NULL)", "NULL and its default") or 3)
+refused(db, "INSERT INTO down (id) VALUES (inner_write())", "aborted")
+EOF
+}

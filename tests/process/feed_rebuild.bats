@@ -72,7 +72,7 @@ setup_table() {
 
 @test "a chosen table stays chosen under a new name, also when it gets long values or is truncated" {
   ndb-sql -e 'CREATE TABLE c (id INT PRIMARY KEY); INSERT INTO c VALUES (1)'
-  ndb-changes --follow --table=c 3>&- | ndb-apply -c "$TARGET" >"$DIR/chosen.log" 2>&1 3>&- &
+  { echo $BASHPID >"$DIR/reader.pid" && exec ndb-changes --follow --table=c; } 3>&- | ndb-apply -c "$TARGET" >"$DIR/chosen.log" 2>&1 3>&- &
   echo $! >"$DIR/chosen.started"
   until_true equal c
   ndb-sql -e 'ALTER TABLE c RENAME TO d'
@@ -81,4 +81,8 @@ setup_table() {
   until_true equal d
   ndb-sql -e "TRUNCATE TABLE d; INSERT INTO d VALUES (3, 'three')"
   until_true equal d
+  freeze "$(cat "$DIR/reader.pid")"
+  ndb-sql -e "ALTER TABLE d RENAME TO e; ALTER TABLE e MODIFY id BIGINT; ALTER TABLE e DROP COLUMN body; INSERT INTO e VALUES (4)"
+  kill -CONT "$(cat "$DIR/reader.pid")"
+  until_true equal e
 }

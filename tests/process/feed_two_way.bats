@@ -166,9 +166,9 @@ END
 }
 
 @test "a direction that is resumed without its rule stops before it brings rows back" {
-  ndb-sql -e 'CREATE TABLE m (id INT PRIMARY KEY, p INT)'
-  there
-  in_target 'INSERT INTO m VALUES (1, 1)'
+  ndb-sql -e 'CREATE TABLE m (id INT PRIMARY KEY, p INT); INSERT INTO m VALUES (1, 0)'
+  copy
+  in_target 'UPDATE m SET p = 1'
   back
   in_target 'UPDATE m SET p = 2'
   run copy
@@ -186,4 +186,15 @@ END
   in_target 'TRUNCATE TABLE m; INSERT INTO m VALUES (7)'
   run copy
   [[ $status -eq 1 && $(m "$TARGET") == 'id 7' ]]
+}
+
+@test "two clusters change their roles with a backup" {
+  ndb-sql -e 'CREATE TABLE m (id INT PRIMARY KEY); INSERT INTO m VALUES (1)'
+  copy
+  ndb-mgm -c "$TARGET" backup start --wait
+  for table in m t bank; do ndb-sql -e "DROP TABLE $table"; done
+  ndb-mgm -c "$TARGET" backup fetch --to=- | ndb-restore --restore-epoch -
+  in_target 'INSERT INTO m VALUES (2)'
+  ndb-changes -c "$TARGET" --from="$(ndb-apply --position)" | ndb-apply
+  [ "$(m)" = 'id 1 2' ]
 }

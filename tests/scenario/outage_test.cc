@@ -65,6 +65,21 @@ TEST_CASE("whichever data nodes lose each other, those that stay commit durably,
   o.finish();
 }
 
+TEST_CASE("a joining node that writers wait for is given up when it loses its group, too") {
+  Outage o(1, {.groups = 2}, true);
+  const auto cut = [&](NodeId a, NodeId b) {
+    o.run.world.network().cut(o.node(a), o.node(b));
+    o.run.world.network().cut(o.node(b), o.node(a));
+  };
+  cut(1, 3);
+  o.run.world.run_for(15 * kSecond);
+  REQUIRE_FALSE(o.run.cluster.serves(3));  // it is filled, and waits for its link
+  REQUIRE(o.writes_within(kSecond * 3));
+  cut(3, 4);
+  CHECK(o.writes_within(12 * kSecond));
+  o.finish();
+}
+
 TEST_CASE("after a loss of power the cluster restarts without a host that stays dead") {
   Outage o(1, {.parameters = "StartPartialTimeout=3000\nStartPartitionedTimeout=3000\n"}, true);
   const sim::ProcessId server = o.run.cluster.management()[0];
