@@ -14,6 +14,16 @@ namespace {
 constexpr std::size_t kTransactionOperations = 16384, kTransactionBytes = 4u << 20;
 constexpr std::size_t kRequestRows = 1024;
 constexpr Time kPatience = 600 * kSecond;  // with temporary errors
+
+// Whether the source applies the changes of this cluster. It no longer does if its backup has brought its last
+// position here: the two have changed their roles.
+bool follows(const Line& start, const std::string& own, const std::vector<cli::StatusRow>& rows) {
+  const auto i = static_cast<std::size_t>(std::ranges::find(start.follows, own) - start.follows.begin());
+  return i < start.follows.size() && std::ranges::none_of(rows, [&](const cli::StatusRow& r) {
+           return r.source == own && r.table.empty() && i < start.positions.size() &&
+                  std::to_string(r.number) == start.positions[i];
+         });
+}
 }  // namespace
 
 // The source may follow a cluster, too. What it has set aside may yet be renamed, so it stays until it is dropped.
@@ -81,10 +91,7 @@ Failure Applier::start(const Line& line) {
     if (row.table.empty()) position_ = row;
     if (!row.table.empty() && row.number != 0) source_ids_[row.table] = row.number;
   }
-  // A position of this cluster itself comes from a restore of the source's backup: the two have changed their roles.
-  const auto is_own = [&](const cli::StatusRow& r) { return r.source == own && r.table.empty(); };
-  const bool reversed = position_.number != 0 && std::ranges::any_of(*rows, is_own);
-  if (!resolves_conflicts_ && !reversed && std::ranges::count(line.follows, own) != 0) {
+  if (!resolves_conflicts_ && follows(line, own, *rows)) {
     return {Error::wrong_cluster,
             "the source follows this cluster, so its changes would undo newer ones here; use "
             "--conflicts=last-epoch-wins in both directions, or restore its backup into a new cluster"};

@@ -54,8 +54,10 @@ bool Input::member(Bytes name, Line* line) {
   if (name == "operation") return scanner_.text(&line->operation);
   if (name == "table") return scanner_.text(&line->table);
   if (name == "cluster") return scanner_.text(&line->cluster);
-  if ((name == "tables" || name == "follows") && scanner_.take('[')) {
-    std::vector<std::string>& texts = name == "tables" ? line->tables : line->follows;
+  if ((name == "tables" || name == "follows" || name == "positions") && scanner_.take('[')) {
+    std::vector<std::string>& texts = name == "tables"    ? line->tables
+                                      : name == "follows" ? line->follows
+                                                          : line->positions;
     for (Bytes text; scanner_.text(&text);) {
       texts.emplace_back(text);
       if (!scanner_.take(',')) break;

@@ -14,8 +14,9 @@ struct Line {  // its views are valid until the next line is read
   Bytes key, row, definition, former;  // JSON objects
   std::uint64_t epoch = 0, id = 0, former_id = 0, time_ms = 0, durable = 0, current = 0;
   bool applied = false;
-  std::vector<std::string> tables;   // start: the chosen ones; none = all
-  std::vector<std::string> follows;  // start: the clusters whose changes the source has applied
+  std::vector<std::string> tables;     // start: the chosen ones; none = all
+  std::vector<std::string> follows;    // start: the clusters whose changes the source has applied
+  std::vector<std::string> positions;  // start: up to which epochs
 };
 
 class Input {

@@ -26,15 +26,21 @@ void Printer::write() {
 }
 
 void Printer::start(std::uint64_t cluster, Epoch after, const std::vector<std::string>& tables,
-                    const std::vector<std::string>& follows) {
+                    const std::map<std::string, Epoch>& positions) {
   marked_ = after;
+  std::vector<std::string> follows, epochs;
+  for (const auto& [source, epoch] : positions) {
+    follows.push_back(source);
+    epochs.push_back(std::to_string(epoch));
+  }
   const auto member = [](const std::string& name, const std::vector<std::string>& texts) {
     std::string json;
     for (const std::string& text : texts) client::put_json(&(json += json.empty() ? ",\"" + name + "\":[" : ","), text);
     return json.empty() ? json : json + "]";
   };
   out_ += json_ ? fmt::format(R"({{"operation":"start","epoch":{},"cluster":"{}","format_version":1{}}})", after,
-                              hex(cluster), member("tables", tables) + member("follows", follows))
+                              hex(cluster),
+                              member("tables", tables) + member("follows", follows) + member("positions", epochs))
                 : fmt::format("start\t{}\t{}", after, hex(cluster));
   out_ += '\n';
 }

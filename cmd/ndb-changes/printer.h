@@ -12,7 +12,7 @@ class Printer {
   Printer(bool json, bool before) : json_(json), before_(before) {}
 
   void start(std::uint64_t cluster, Epoch after, const std::vector<std::string>& tables,
-             const std::vector<std::string>& follows);
+             const std::map<std::string, Epoch>& positions);
   void begin_batch(std::uint64_t time_ms, Epoch durable) { time_ms_ = time_ms, durable_ = durable; }
   Failure change(const feed::Change& c, bool current);  // current: the table still has the name of this definition
   void end_of_epoch(Epoch epoch);                       // flushes

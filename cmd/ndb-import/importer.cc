@@ -18,7 +18,8 @@ constexpr int kInputPauseMs = 20;            // without input; then smaller tran
 constexpr Time kReplyPatience = 5 * kSecond;
 constexpr const char* kConflict = "a row with this primary key exists already, with other values";
 
-// Half of its words name columns. Taking such a first record for a row could send all values to the wrong columns.
+// Two of its words or more, and half of all, name columns, and no field is a number. Taking such a first record for a
+// row could send all values to the wrong columns.
 bool resembles_header(Bytes record, const meta::Table& t) {
   std::string text(record);
   std::ranges::replace_if(
@@ -26,12 +27,14 @@ bool resembles_header(Bytes record, const meta::Table& t) {
   const auto words = split_words(text, " ");
   const auto is_number = [](std::string_view word) { return word.find_first_not_of("0123456789") == word.npos; };
   const auto named = std::ranges::count_if(words, [&](std::string_view word) { return t.column(word) >= 0; });
-  return named >= 2 && 2 * named >= std::ssize(words) && std::ranges::none_of(words, is_number);
+  const auto fields = split_words(record, ",;:|\t\r\n\"");
+  return named >= 2 && 2 * named >= std::ssize(words) && std::ranges::none_of(fields, is_number);
 }
 
 Failure damaged_header(const std::string& file, const std::string& why) {
   return {Error::bad_message,
-          fmt::format("the header of '{}' is damaged: {}; correct it, or give --columns", file, why)};
+          fmt::format("the header of '{}' is damaged: {}; correct it or --delimiter, or give --columns if it is a row",
+                      file, why)};
 }
 
 }  // namespace

@@ -5,7 +5,6 @@
 
 #include "base/text.h"
 #include "store/text.h"
-#include "cli/apply_status.h"
 #include "feed/batch.h"
 #include "cli/archive_position.h"
 #include "client/side_table.h"
@@ -192,6 +191,21 @@ Failure ClusterBackup::run() {
   return cli::StatusTable(**cluster).note_restore(all_sources ? "" : hex(reader_.about().cluster), tables);
 }
 
+// This cluster is to follow the backup's cluster, not those that that one has followed.
+Failure ClusterBackup::forget_inherited_sources(client::Cluster& cluster, cli::StatusTable& status) {
+  const auto table = std::ranges::find(restored_, meta::kApplyStatus, [](const auto& r) { return r.second.name; });
+  if (table == restored_.end()) return {};
+  auto here = status.sources();
+  if (!here) return here.failure();
+  here->erase(hex(cluster.catalog()->cluster_id));  // it shows ndb-apply that the two have changed their roles
+  const auto shape = store::RowShape::make(reader_.tables().at(table->first));
+  return reader_.each_row(table->first, [&](Bytes image) -> Failure {
+    const cli::StatusRow row = cli::StatusTable::row_of(*shape, image);
+    if (!row.table.empty() || !here->contains(row.source) || here->at(row.source) != row.number) return {};
+    return cluster.run([&](client::Transaction& x) { return status.write(x, {row.source}); });
+  });
+}
+
 // With the ids of the tables, ndb-apply notices those that the source has truncated or renamed since.
 Failure ClusterBackup::record_position() {
   for (const auto& [id, r] : restored_) {
@@ -206,6 +220,7 @@ Failure ClusterBackup::record_position() {
   if (Failure f = status.create(tool_)) return f;
   const auto earlier = status.read();
   if (!earlier) return earlier.failure();
+  if (Failure f = forget_inherited_sources(**cluster, status)) return f;
   const std::string source = hex(reader_.about().cluster);
   std::vector<std::string> chosen;
   const bool all = !reader_.about().partial && options_.include.empty() && options_.exclude.empty() &&

@@ -3,6 +3,7 @@
 #include <string>
 #include <vector>
 
+#include "cli/apply_status.h"
 #include "feed/backup_reader.h"
 #include "files.h"
 #include "restoration.h"
@@ -21,6 +22,7 @@ class ClusterBackup final : public Restoration {
   Result<std::uint64_t> newest_before(const feed::PointInTime& until);
   Failure replay_archive(const feed::PointInTime& until);
   Failure print_rows();
+  Failure forget_inherited_sources(client::Cluster& cluster, cli::StatusTable& status);
   Failure record_position();
   Failure write_table(std::uint32_t id, Restored& r);
   using Holders = std::map<std::uint64_t, std::string>;  // id of a long value -> key of its row

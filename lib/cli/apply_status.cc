@@ -51,9 +51,13 @@ Result<std::vector<StatusRow>> StatusTable::read() {
     const auto more = scan->next(&image);
     if (!more) return more.failure();
     if (!*more) return rows;
-    const auto get = [&](std::uint16_t column) { return table_.shape().get(image, column); };
-    rows.push_back({std::string(get(0).bytes), std::string(get(1).bytes), get(2).u, get(3).u, get(4).u, get(5).u});
+    rows.push_back(row_of(table_.shape(), image));
   }
+}
+
+StatusRow StatusTable::row_of(const store::RowShape& shape, Bytes image) {
+  const auto get = [&](std::uint16_t column) { return shape.get(image, column); };
+  return {std::string(get(0).bytes), std::string(get(1).bytes), get(2).u, get(3).u, get(4).u, get(5).u};
 }
 
 Result<Epoch> StatusTable::lock_position(client::Transaction& x, const std::string& source) const {
@@ -107,12 +111,12 @@ Failure StatusTable::note_restore(const std::string& source, const std::vector<s
   });
 }
 
-Result<std::vector<std::string>> StatusTable::sources() {
+Result<std::map<std::string, Epoch>> StatusTable::sources() {
   const auto rows = read();
   if (!rows && rows.error() != Error::bad_definition) return rows.failure();
-  std::vector<std::string> found;
+  std::map<std::string, Epoch> found;
   for (const StatusRow& row : rows ? *rows : std::vector<StatusRow>()) {
-    if (row.table.empty() && row.number != 0) found.push_back(row.source);
+    if (row.table.empty() && row.number != 0) found[row.source] = row.number;
   }
   return found;
 }

@@ -27,6 +27,7 @@ class StatusTable {
   Failure create(Tool& tool);
   // Opens the table. No rows if it does not exist.
   Result<std::vector<StatusRow>> read();
+  static StatusRow row_of(const store::RowShape& shape, Bytes image);
   Result<Epoch> lock_position(client::Transaction& x, const std::string& source) const;  // 0 = none
   Failure write(client::Transaction& x, const StatusRow& row) const;
   Failure write_goal(client::Transaction& x, const StatusRow& position) const;  // some rows may be that far already
@@ -39,8 +40,8 @@ class StatusTable {
   // After a restore of these tables. Its rows are no writes of applications, which could win a conflict here or in the
   // source; and a restored local_epoch is one of another cluster. `source` is empty for all.
   Failure note_restore(const std::string& source, const std::vector<std::string>& tables);
-  Result<std::map<TableId, Epoch>> restores();  // up to these epochs
-  Result<std::vector<std::string>> sources();   // the clusters that have a position here
+  Result<std::map<TableId, Epoch>> restores();     // up to these epochs
+  Result<std::map<std::string, Epoch>> sources();  // the clusters that have a position here
   // A chosen table may be chosen by its new name, too.
   Failure follow_rename(const std::string& source, const std::string& from, const std::string& to);
 

@@ -52,10 +52,12 @@ int failed(VirtualTable& t, Failure f) {
   return constraint ? SQLITE_CONSTRAINT : is_temporary(f.error) ? SQLITE_LOCKED : SQLITE_ERROR;
 }
 
-int connect(sqlite3* db, void* aux, int argc, const char* const* argv, sqlite3_vtab** out, char** message) {
+int connect(sqlite3* db, void* aux, int, const char* const* argv, sqlite3_vtab** out, char** message) {
   auto* state = static_cast<Session::State*>(aux);
   const Failure forked = state->check_process();
-  auto t = forked ? forked : state->cluster->known_table(argc > 2 ? argv[2] : "");
+  auto t = forked ? forked : state->cluster->known_table(argv[2]);
+  // SQLite connects to a table before it drops it, if it has read its schema again since.
+  if (!t && state->own_statement && state->declared.contains(argv[2])) t = state->declared.at(argv[2]);
   if (!t) {
     *message = sqlite3_mprintf("%s", t.failure().sentence().c_str());
     return SQLITE_ERROR;
@@ -76,7 +78,7 @@ int connect(sqlite3* db, void* aux, int argc, const char* const* argv, sqlite3_v
   sqlite3_vtab_config(db, SQLITE_VTAB_CONSTRAINT_SUPPORT, 1);
   auto* v = new VirtualTable{};
   v->state = state;
-  v->table = *t;
+  v->table = state->declared[argv[2]] = *t;
   *out = v;
   return SQLITE_OK;
 }

@@ -63,6 +63,7 @@ void update_registered(Session::State& s, const meta::Catalog& catalog) {
     }
     outdated.push_back(i->first);
     s.exact.erase(i->first);
+    s.declared.erase(i->first);
     s.registered.erase(i);
   });
   if (all) s.followed = catalog.tables.map();
@@ -120,6 +121,7 @@ Failure forget_tables(Session::State& s) {
     if (!execute_own(s, "DROP TABLE temp." + quoted(t->first)))
       return {Error::illegal_change, fmt::format("cannot connect again: {}", sqlite3_errmsg(s.db))};
   }
+  s.declared.clear();
   return {};
 }
 

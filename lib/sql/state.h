@@ -33,7 +33,8 @@ struct Session::State {
   sqlite3* db = nullptr;
   std::shared_ptr<client::Cluster> cluster;
   std::map<std::string, std::shared_ptr<const meta::Table>> registered;  // virtual tables, by name, as they were made
-  Version synced = 0;                                                    // the catalog that they were made from
+  std::map<std::string, client::Table> declared;  // the same, as SQLite has connected to them last
+  Version synced = 0;                             // the catalog that they were made from
   meta::Tables::Map followed;  // the tables with which `registered` was compared last; it has all of those
   bool own_statement = false;  // the authorizer lets our own statements pass
   bool reading_only = true;    // the statement that runs changes nothing

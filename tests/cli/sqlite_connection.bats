@@ -145,3 +145,18 @@ db.create_function("inner_write", 0, lambda: refused(db, "INSERT INTO down VALUE
 refused(db, "INSERT INTO down (id) VALUES (inner_write())", "aborted")
 EOF
 }
+
+@test "a program connects again after it has changed its own schema: in a child, and when a table is gone" {
+  python <<'EOF'
+rows("SELECT ndb_sql('CREATE TABLE fa (id INT PRIMARY KEY); CREATE TABLE fb (id INT PRIMARY KEY)')")
+db.executescript("CREATE TABLE l (x); ALTER TABLE l RENAME TO m")
+if os.fork() == 0:
+    rows("SELECT ndb_connect()")
+    os._exit(len(rows("SELECT * FROM fa")))
+assert os.wait()[1] == 0
+rows("SELECT ndb_sql('DROP TABLE fb')", of=connect())
+rows("SELECT ndb_connect()")
+rows("SELECT ndb_connect(?)", os.environ["NDB_CONNECTSTRING"])
+assert rows("SELECT * FROM fa") == []
+EOF
+}

@@ -197,4 +197,23 @@ END
   in_target 'INSERT INTO m VALUES (2)'
   ndb-changes -c "$TARGET" --from="$(ndb-apply --position)" | ndb-apply
   [ "$(m)" = 'id 1 2' ]
+  ndb-mgm backup start --wait
+  ndb-mgm backup fetch --to=- | ndb-restore -c "$TARGET" --restore-epoch --replace -
+  ndb-sql -e 'INSERT INTO m VALUES (3)'
+  copy
+  stale() { ndb-changes -c "$TARGET" --from="$(ndb-apply --position)" | ndb-apply; }
+  run stale
+  [[ $status -ne 0 && $output == *'the source follows this cluster'* ]]
+}
+
+@test "a new cluster follows the second one from its backup, not the first one, too" {
+  ndb-sql -e 'CREATE TABLE m (id INT PRIMARY KEY); INSERT INTO m VALUES (1)'
+  copy
+  ndb-mgm -c "$TARGET" backup start --wait
+  stop_cluster
+  start_cluster 1 2
+  ndb-mgm -c "$TARGET" backup fetch --to=- | ndb-restore --restore-epoch -
+  in_target 'INSERT INTO m VALUES (2)'
+  ndb-changes -c "$TARGET" --from="$(ndb-apply --position)" | ndb-apply
+  [ "$(m "$NDB_CONNECTSTRING")" = 'id 1 2' ]
 }
