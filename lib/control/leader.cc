@@ -264,8 +264,12 @@ bool Leader::awaited(const meta::Catalog& catalog, NodeId joining) const {
 
 // The nodes notice a cut at different times, and a choice from the first reports could keep both of its sides.
 void Leader::watch_cuts(Time now, const meta::Catalog& catalog) {
+  const auto in_sync = [&](NodeId id) {
+    return catalog.node(id) && catalog.node(id)->state == meta::NodeState::in_sync;
+  };
   std::vector<Hearing> all;
-  const bool any = std::ranges::any_of(reports_, [](const auto& r) { return !r.second.last.awaited.empty(); });
+  const bool any =
+      std::ranges::any_of(reports_, [&](const auto& r) { return std::ranges::any_of(r.second.last.awaited, in_sync); });
   for (const auto& [id, n] : catalog.nodes) {
     if (!any) break;
     const meta::Group* group = n.state == meta::NodeState::in_sync ? catalog.group(n.group) : nullptr;

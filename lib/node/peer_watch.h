@@ -21,7 +21,7 @@ class PeerWatch {
   struct Peer {
     std::uint32_t incarnation = 0;
     Time heard = 0;
-    Time said_alive = 0;    // older releases do not, or only within a group; for them an open link counts
+    Time said_alive = 0;    // older releases may not; until a peer is known to, an open link counts
     bool reported = false;  // which may cost this node its lease
   };
 

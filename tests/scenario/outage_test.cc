@@ -80,6 +80,23 @@ TEST_CASE("a joining node that writers wait for is given up when it loses its gr
   o.finish();
 }
 
+TEST_CASE("writes go on whenever a joining node loses its primary") {
+  const Time after = GENERATE(range(0, 12)) * 10 * kMillisecond;
+  Outage o(static_cast<std::uint64_t>(after), {}, true);
+  o.run.world.kill(o.node(2), false);
+  o.run.world.run_for(kSecond);
+  o.run.world.start(o.node(2));
+  bool joins = false;
+  o.run.world.on_log = [&](sim::ProcessId, env::Severity, const std::string& text) { joins |= text == "node 2 joins"; };
+  REQUIRE(o.run.world.run_until([&] { return joins; }, 5 * kSecond));
+  o.run.world.run_for(after);
+  o.run.world.network().cut(o.node(1), o.node(2));
+  o.run.world.network().cut(o.node(2), o.node(1));
+  CAPTURE(after);
+  CHECK(o.writes_within(12 * kSecond));
+  o.finish();
+}
+
 TEST_CASE("after a loss of power the cluster restarts without a host that stays dead") {
   Outage o(1, {.parameters = "StartPartialTimeout=3000\nStartPartitionedTimeout=3000\n"}, true);
   const sim::ProcessId server = o.run.cluster.management()[0];
