@@ -194,7 +194,7 @@ Failure ClusterBackup::run() {
 // This cluster is to follow the backup's cluster, not those that that one has followed.
 Failure ClusterBackup::forget_inherited_sources(client::Cluster& cluster, cli::StatusTable& status) {
   const auto table = std::ranges::find(restored_, meta::kApplyStatus, [](const auto& r) { return r.second.name; });
-  if (table == restored_.end()) return {};
+  if (table == restored_.end() || reader_.about().cluster == cluster.catalog()->cluster_id) return {};
   auto here = status.sources();
   if (!here) return here.failure();
   here->erase(hex(cluster.catalog()->cluster_id));  // it shows ndb-apply that the two have changed their roles

@@ -40,9 +40,7 @@ void register_table(Session::State& s, const meta::Catalog& catalog, const meta:
     s.synced = 0;
     return;
   }
-  const auto& definition = s.registered[t->name] = catalog.tables.at(t->id);
-  if (const auto* compared = s.followed.find(t->id); !compared || *compared != definition)
-    s.followed.put(t->id, definition);
+  s.registered[t->name] = catalog.tables.at(t->id);
   for (const meta::Column& c : t->columns) {
     if (type_of(c).exact()) s.exact[t->name].insert(lowered(t->name + "." + c.name));
   }
@@ -50,25 +48,26 @@ void register_table(Session::State& s, const meta::Catalog& catalog, const meta:
 
 // Replaces the virtual tables whose definitions have changed.
 void update_registered(Session::State& s, const meta::Catalog& catalog) {
-  std::vector<std::string> outdated;
-  bool all = true;
   s.followed.differences(catalog.tables.map(), [&](TableId, const auto* before, const auto* now) {
     const auto i = before == nullptr ? s.registered.end() : s.registered.find((*before)->name);
-    if (i == s.registered.end() ||
-        (now != nullptr && same_definition(**now, *i->second) && (*now)->children == i->second->children))
-      return;
-    if (!execute_own(s, "DROP TABLE " + qualified(s, i->first))) {  // a cursor is open on it
-      all = false;
-      return;
-    }
-    outdated.push_back(i->first);
-    s.exact.erase(i->first);
-    s.declared.erase(i->first);
-    s.registered.erase(i);
+    if (i == s.registered.end()) return;
+    const bool same = now != nullptr && same_definition(**now, *i->second) && (*now)->children == i->second->children;
+    if (!same) s.outdated.insert(i->first);
   });
-  if (all) s.followed = catalog.tables.map();
-  if (!all) s.synced = 0;
-  for (const std::string& name : outdated) register_table(s, catalog, catalog.table(name));
+  s.followed = catalog.tables.map();
+  std::vector<std::string> dropped;  // all first: a new name may differ from an old one only in case
+  for (const std::string& name : std::exchange(s.outdated, {})) {
+    if (s.registered.contains(name) && !execute_own(s, "DROP TABLE " + qualified(s, name))) {
+      s.outdated.insert(name);
+      s.synced = 0;
+      continue;
+    }
+    s.exact.erase(name);
+    s.declared.erase(name);
+    s.registered.erase(name);
+    dropped.push_back(name);
+  }
+  for (const std::string& name : dropped) register_table(s, catalog, catalog.table(name));
 }
 
 // No table can be registered within a transaction, and lists of tables must be complete.

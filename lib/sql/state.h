@@ -35,10 +35,11 @@ struct Session::State {
   std::map<std::string, std::shared_ptr<const meta::Table>> registered;  // virtual tables, by name, as they were made
   std::map<std::string, client::Table> declared;  // the same, as SQLite has connected to them last
   Version synced = 0;                             // the catalog that they were made from
-  meta::Tables::Map followed;  // the tables with which `registered` was compared last; it has all of those
-  bool own_statement = false;  // the authorizer lets our own statements pass
-  bool reading_only = true;    // the statement that runs changes nothing
-  bool changing = false;       // the statement that runs was understood and changes something
+  meta::Tables::Map followed;                     // the tables with which `registered` was compared last
+  std::set<std::string> outdated;                 // registered ones that an open cursor has kept from being replaced
+  bool own_statement = false;                     // the authorizer lets our own statements pass
+  bool reading_only = true;                       // the statement that runs changes nothing
+  bool changing = false;                          // the statement that runs was understood and changes something
   // What SQLite reports about the statement that it prepares, as far as translate.h needs it: "table.column", lower
   // case.
   std::map<std::string, std::set<std::string>> exact;  // the exact columns of each table that has any

@@ -160,3 +160,36 @@ rows("SELECT ndb_connect(?)", os.environ["NDB_CONNECTSTRING"])
 assert rows("SELECT * FROM fa") == []
 EOF
 }
+
+@test "tables that change in any way beside an open cursor are right once it is closed" {
+  python <<'EOF'
+import random
+pick, other = random.Random(1).choice, connect()
+db.isolation_level = other.isolation_level = None
+def change(sql):
+    try:
+        rows("SELECT ndb_sql(?)", sql, of=other)
+    except sqlite3.OperationalError:
+        pass
+def seen(connection, name):
+    try:
+        return sorted(rows(f"SELECT * FROM {name}", of=connection), key=repr)
+    except sqlite3.OperationalError as e:
+        return str(e)
+names = ["wa", "wb", "wc"]
+for n in range(40):
+    a, b = pick(names), pick(names)
+    change(f"CREATE TABLE {a} (id INT PRIMARY KEY); INSERT INTO {a} VALUES ({n}), (-1), (-2)")
+    rows("SELECT ndb_connect()")
+    cursor = db.execute(f"SELECT id FROM {a}")
+    for _ in range(2):
+        change(pick([f"ALTER TABLE {a} RENAME TO {b}", f"DROP TABLE {b}", f"ALTER TABLE {b} ADD c{n} INT DEFAULT {n}",
+                     f"TRUNCATE TABLE {b}", f"CREATE TABLE {a} (id INT PRIMARY KEY, x INT)"]))
+        rows("SELECT ndb_connect()")
+    cursor.close()
+    rows("SELECT ndb_connect()")
+    fresh = connect()
+    assert [seen(db, t) for t in names] == [seen(fresh, t) for t in names], n
+    fresh.close()
+EOF
+}

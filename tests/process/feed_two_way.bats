@@ -212,8 +212,23 @@ END
   ndb-mgm -c "$TARGET" backup start --wait
   stop_cluster
   start_cluster 1 2
-  ndb-mgm -c "$TARGET" backup fetch --to=- | ndb-restore --restore-epoch -
+  for _ in first again; do ndb-mgm -c "$TARGET" backup fetch --to=- | ndb-restore --restore-epoch -; done
   in_target 'INSERT INTO m VALUES (2)'
   ndb-changes -c "$TARGET" --from="$(ndb-apply --position)" | ndb-apply
   [ "$(m "$NDB_CONNECTSTRING")" = 'id 1 2' ]
+  ndb-mgm backup start --wait # and back again
+  ndb-mgm backup fetch --to=- | ndb-restore -c "$TARGET" --restore-epoch -
+  ndb-sql -e 'INSERT INTO m VALUES (3)'
+  copy
+  [ "$(m "$TARGET")" = 'id 1 2 3' ]
+}
+
+@test "a second cluster keeps its position when it restores its own backup" {
+  ndb-sql -e 'CREATE TABLE m (id INT PRIMARY KEY); INSERT INTO m VALUES (1)'
+  copy
+  ndb-mgm -c "$TARGET" backup start --wait
+  ndb-mgm -c "$TARGET" backup fetch --to=- | ndb-restore -c "$TARGET" --restore-epoch --replace -
+  ndb-sql -e 'INSERT INTO m VALUES (2)'
+  copy
+  equal m
 }
