@@ -115,7 +115,7 @@ Failure Applier::start(const Line& line) {
   if (Failure f = status_.choose(position_.source, line.tables, position_.number != 0)) return f;
   if (!resolves_conflicts_) return {};
   local_.emplace(cluster_, position_.local_epoch, own > line.cluster);
-  return revise(tool_, cluster_, meta::kApplyStatus, 1);
+  return revise(tool_, cluster_, meta::kApplyStatus, 1);  // from now on, new tables get revisions
 }
 
 // ---- tables

@@ -85,11 +85,10 @@ struct Apply final : cli::Command {
   int show(const cli::Tool& tool, client::Cluster& cluster) const {
     auto rows = cli::StatusTable(cluster).read();
     if (!rows) return tool.fail(rows.failure());
-    std::erase_if(*rows, [](const cli::StatusRow& r) { return !r.table.empty() || r.number == 0; });
+    // After a reversal, the backup has brought along how far its cluster had followed this one.
+    const std::string own = hex(cluster.catalog()->cluster_id);
+    std::erase_if(*rows, [&](const cli::StatusRow& r) { return !r.table.empty() || r.number == 0 || r.source == own; });
     if (position) {
-      // After a reversal, the backup has brought along how far its cluster had followed this one.
-      const std::string own = hex(cluster.catalog()->cluster_id);
-      if (rows->size() > 1) std::erase_if(*rows, [&](const cli::StatusRow& r) { return r.source == own; });
       if (rows->size() > 1) return tool.refuse("this cluster has several sources; --status shows their epochs");
       cli::print_line(rows->empty() ? "oldest" : std::to_string(rows->front().number));
       return cli::kExitDone;

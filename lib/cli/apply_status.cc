@@ -100,8 +100,11 @@ Failure StatusTable::note_restore(const std::string& source, const std::vector<s
   for (StatusRow& position : *rows) position.local_epoch = epoch;
   const auto catalog = cluster_.catalog();
   for (const std::string& name : tables) {
-    if (const meta::Table* t = catalog->table(name))
-      rows->push_back({hex(catalog->cluster_id) + kRestored, std::to_string(t->id), epoch});
+    const meta::Table* t = catalog->table(name);
+    if (t == nullptr) continue;
+    for (const TableId id : {t->id, t->side}) {
+      if (id != 0) rows->push_back({hex(catalog->cluster_id) + kRestored, std::to_string(id), epoch});
+    }
   }
   return cluster_.run([&](client::Transaction& x) {
     for (const StatusRow& row : *rows) {

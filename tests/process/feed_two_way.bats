@@ -232,3 +232,15 @@ END
   copy
   equal m
 }
+
+@test "a restored counter does not turn that of the first cluster back" {
+  ndb-sql -e 'CREATE TABLE m (id INT PRIMARY KEY AUTO_INCREMENT); INSERT INTO m VALUES (NULL)'
+  ndb-mgm backup start --wait
+  for _ in 2 3; do ndb-sql -e 'INSERT INTO m VALUES (NULL)'; done
+  ndb-sql --durable -e 'DELETE FROM m WHERE id > 1'
+  ndb-mgm backup fetch --to=- | ndb-restore -c "$TARGET" --restore-epoch -
+  there
+  back
+  ndb-sql -e 'INSERT INTO m VALUES (NULL)'
+  [ "$(m)" = 'id 1 4' ]
+}
