@@ -33,7 +33,7 @@ enum class Type : std::uint16_t {
   relay = 19,  // data node -> mgmd -> data node without a link: u64 to, u64 from (raft ids), bytes of control::Member
   statistics = 20,   // data node -> management servers: Statistics (wire/statistics.h)
   certificate = 21,  // data node -> management servers: i64, when its certificate expires
-  alive = 22,        // between the members of a node group, every second; empty
+  alive = 22,        // between data nodes, every second; empty
   // --- client <-> worker
   execute = 30,        // Execute, ops
   execute_reply = 31,  // ExecuteReply, results
