@@ -172,16 +172,21 @@ Failure ClusterBackup::run() {
   }
   if (Failure f = create_tables(definitions)) return f;
   if (!options_.data || options_.dry_run) return {};
+  const auto cluster = cli::connect_cluster(tool_.connectstring);
+  if (!cluster) return cluster.failure();
+  const auto status = std::ranges::find(restored_, meta::kApplyStatus, [](const auto& r) { return r.second.name; });
+  const bool all_sources = status != restored_.end();
+  // The positions of another cluster count only once its rows have been verified.
+  const bool later =
+      all_sources && options_.restore_epoch && reader_.about().cluster != (*cluster)->catalog()->cluster_id;
+  const TableId positions = later ? restored_.extract(status).key() : 0;
   for (auto& [id, r] : restored_) {
     if (Failure f = write_table(id, r)) return f;
   }
   if (Failure f = verify()) return f;
-  if (Failure f = options_.restore_epoch ? record_position() : Failure{}) return f;
-  const auto is_status = [](const auto& r) { return same_name(r.second.name, meta::kApplyStatus); };
-  const bool all_sources = std::ranges::any_of(restored_, is_status);
+  if (Failure f = options_.restore_epoch ? record_position(positions) : Failure{}) return f;
   if (!all_sources && !options_.restore_epoch) return {};
-  const auto cluster = cli::connect_cluster(tool_.connectstring);
-  if (!cluster) return cluster.failure();
+  (*cluster)->refresh();
   // Without --restore-epoch the rows are this cluster's own news, as when it undoes a mistake.
   if (!options_.restore_epoch && reader_.about().cluster == (*cluster)->catalog()->cluster_id) return {};
   std::vector<std::string> tables;
@@ -191,23 +196,24 @@ Failure ClusterBackup::run() {
   return cli::StatusTable(**cluster).note_restore(all_sources ? "" : hex(reader_.about().cluster), tables);
 }
 
-// This cluster is to follow the backup's cluster, not those that that one has followed.
-Failure ClusterBackup::forget_inherited_sources(client::Cluster& cluster, cli::StatusTable& status) {
-  const auto table = std::ranges::find(restored_, meta::kApplyStatus, [](const auto& r) { return r.second.name; });
-  if (table == restored_.end() || reader_.about().cluster == cluster.catalog()->cluster_id) return {};
-  auto here = status.sources();
-  if (!here) return here.failure();
-  here->erase(hex(cluster.catalog()->cluster_id));  // it shows ndb-apply that the two have changed their roles
-  const auto shape = store::RowShape::make(reader_.tables().at(table->first));
-  return reader_.each_row(table->first, [&](Bytes image) -> Failure {
+// This cluster is to follow the backup's cluster, so the other sources of that one are cleared. Its position of this
+// cluster shows ndb-apply that the two have changed their roles.
+Result<std::vector<cli::StatusRow>> ClusterBackup::inherited_positions(TableId table, const std::string& own) {
+  std::vector<cli::StatusRow> rows;
+  if (table == 0) return rows;
+  const auto shape = store::RowShape::make(reader_.tables().at(table));
+  const Failure f = reader_.each_row(table, [&](Bytes image) {
     const cli::StatusRow row = cli::StatusTable::row_of(*shape, image);
-    if (!row.table.empty() || !here->contains(row.source) || here->at(row.source) != row.number) return {};
-    return cluster.run([&](client::Transaction& x) { return status.write(x, {row.source}); });
+    if (row.table.empty() && row.source.size() == own.size())
+      rows.push_back(row.source == own ? row : cli::StatusRow{row.source});
+    return Failure{};
   });
+  if (f) return f;
+  return rows;
 }
 
 // With the ids of the tables, ndb-apply notices those that the source has truncated or renamed since.
-Failure ClusterBackup::record_position() {
+Failure ClusterBackup::record_position(TableId positions) {
   for (const auto& [id, r] : restored_) {
     if (r.verified || same_name(r.name, meta::kApplyStatus)) continue;
     return {Error::verify_failed,
@@ -220,7 +226,8 @@ Failure ClusterBackup::record_position() {
   if (Failure f = status.create(tool_)) return f;
   const auto earlier = status.read();
   if (!earlier) return earlier.failure();
-  if (Failure f = forget_inherited_sources(**cluster, status)) return f;
+  const auto inherited = inherited_positions(positions, hex((*cluster)->catalog()->cluster_id));
+  if (!inherited) return inherited.failure();
   const std::string source = hex(reader_.about().cluster);
   std::vector<std::string> chosen;
   const bool all = !reader_.about().partial && options_.include.empty() && options_.exclude.empty() &&
@@ -230,6 +237,9 @@ Failure ClusterBackup::record_position() {
   }
   if (Failure f = status.choose(source, chosen, false)) return f;
   return (*cluster)->run([&](client::Transaction& x) {
+    for (const cli::StatusRow& row : *inherited) {
+      if (Failure f = status.write(x, row)) return f;
+    }
     for (const cli::StatusRow& row : *earlier) {  // a table may have had another name then
       if (row.source != source || row.table.empty() || !restored_.contains(static_cast<TableId>(row.number))) continue;
       if (Failure f = status.write(x, {source, row.table, 0})) return f;

@@ -22,8 +22,8 @@ class ClusterBackup final : public Restoration {
   Result<std::uint64_t> newest_before(const feed::PointInTime& until);
   Failure replay_archive(const feed::PointInTime& until);
   Failure print_rows();
-  Failure forget_inherited_sources(client::Cluster& cluster, cli::StatusTable& status);
-  Failure record_position();
+  Result<std::vector<cli::StatusRow>> inherited_positions(TableId table, const std::string& own);
+  Failure record_position(TableId positions);  // the backup's ndb_apply_status, unless it has been restored; else 0
   Failure write_table(std::uint32_t id, Restored& r);
   using Holders = std::map<std::uint64_t, std::string>;  // id of a long value -> key of its row
   static bool hold(const meta::Table& table, const store::RowShape& shape, Bytes image, Holders* holders);

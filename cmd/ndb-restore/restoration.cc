@@ -243,10 +243,9 @@ Failure Restoration::open_loader(Restored& r, bool replays) {
   client.slots = static_cast<std::uint32_t>(options_.load.inflight);
   client.replays = replays;
   place_ = r.name;
-  auto load = options_.load;  // positions from an earlier role of this cluster must not stay
-  load.replace = load.replace || (options_.restore_epoch && same_name(r.name, meta::kApplyStatus));
   loader_ = std::make_unique<cli::Loader>(
-      std::move(client), load, [this, &r](const cli::Origin&, cli::LoadResult load_result, Error e) -> Failure {
+      std::move(client), options_.load,
+      [this, &r](const cli::Origin&, cli::LoadResult load_result, Error e) -> Failure {
         r.written += load_result == cli::LoadResult::loaded;
         r.there += load_result == cli::LoadResult::there;
         if (load_result == cli::LoadResult::loaded || load_result == cli::LoadResult::there) return {};

@@ -238,6 +238,8 @@ void Node::heartbeat() {
                                                       : 0);
   progress_.describe(start_wanted_, damaged_, &h);
   if (in_sync()) h.doing = trouble();
+  if (in_sync() && h.doing.empty() && peer_watch_.missed() != 0)
+    h.doing = fmt::format("it does not hear node {}; check the network between them", peer_watch_.missed());
   if (member_.leading()) {
     progress_.cluster_waits(leader_.waiting().text, leader_.waiting().left_s(context_.now));
     cluster_in_vain_ = leader_.waiting().in_vain;

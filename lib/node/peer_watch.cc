@@ -15,6 +15,7 @@ bool PeerWatch::hears(NodeId peer) const {
 std::vector<NodeId> PeerWatch::silent_peers(bool leased) {
   const meta::Catalog& c = *context_.catalog;
   const meta::Group* group = context_.admitted() && context_.self() ? c.group(context_.self()->group) : nullptr;
+  missed_ = 0;
   if (group == nullptr) return {};
   const bool due = context_.now >= next_alive_;
   if (due) next_alive_ = context_.now + limits::kPeerAlive;
@@ -36,6 +37,7 @@ std::vector<NodeId> PeerWatch::silent_peers(bool leased) {
       p.reported = false;
       p.heard = context_.now;
     }
+    if (context_.now - p.heard > limits::kPeerPatience) missed_ = id;
     if (p.reported) silent.push_back(id);
   }
   return silent;

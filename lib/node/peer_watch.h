@@ -16,6 +16,8 @@ class PeerWatch {
   bool hears(NodeId peer) const;  // lately; only a process that the cluster has admitted sends that message
   // Call it with each heartbeat. `leased`: the leader answers this node; otherwise silence proves nothing.
   std::vector<NodeId> silent_peers(bool leased);
+  // As of that call: one that has been silent for a while, perhaps not long enough yet with long leases; 0 = none.
+  NodeId missed() const { return missed_; }
 
  private:
   struct Peer {
@@ -28,6 +30,7 @@ class PeerWatch {
   const Context& context_;
   std::map<NodeId, Peer> peers_;
   Time next_alive_ = 0;
+  NodeId missed_ = 0;
 };
 
 }  // namespace ndb::node

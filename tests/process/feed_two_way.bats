@@ -244,3 +244,18 @@ END
   ndb-sql -e 'INSERT INTO m VALUES (NULL)'
   [ "$(m)" = 'id 1 4' ]
 }
+
+@test "a restore that fails leaves the position as it was" {
+  ndb-sql -e 'CREATE TABLE m (id INT PRIMARY KEY); INSERT INTO m VALUES (1), (2)'
+  ndb-changes >"$BATS_TEST_TMPDIR/earlier"
+  ndb-sql -e 'DELETE FROM m WHERE id = 2'
+  copy
+  ndb-mgm -c "$TARGET" backup start --wait
+  stop_cluster
+  start_cluster 1 2
+  ndb-apply <"$BATS_TEST_TMPDIR/earlier"
+  before=$(ndb-apply --position)
+  restore() { ndb-mgm -c "$TARGET" backup fetch --to=- | ndb-restore --restore-epoch -; }
+  run restore
+  [[ $status -eq 1 && $output == *'the epoch is not recorded'* && $(ndb-apply --position) == "$before" ]]
+}

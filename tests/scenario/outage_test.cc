@@ -65,6 +65,18 @@ TEST_CASE("whichever data nodes lose each other, those that stay commit durably,
   o.finish();
 }
 
+TEST_CASE("with long leases, a cut is reported before it is resolved") {
+  Outage o(1, {.groups = 2, .parameters = "HeartbeatIntervalDbDb=1500\n"}, true);
+  o.run.world.run_for(3 * kSecond);  // the nodes have heard each other
+  o.run.world.network().cut(o.node(3), o.node(1));
+  std::string log;
+  o.run.world.on_log = [&](sim::ProcessId, env::Severity, const std::string& text) { log += text + "\n"; };
+  o.run.world.run_for(8 * kSecond);
+  CHECK_THAT(log, Catch::Contains("node 1: it does not hear node 3"));
+  CHECK(o.writes_within(22 * kSecond));
+  o.finish();
+}
+
 TEST_CASE("a joining node that writers wait for is given up when it loses its group, too") {
   Outage o(1, {.groups = 2}, true);
   const auto cut = [&](NodeId a, NodeId b) {
