@@ -11,7 +11,7 @@ const meta::Table& newest(const VirtualTable& t, const meta::Catalog& catalog) {
   return now != nullptr ? *now : t.table.definition();
 }
 
-bool in_trigger(const VirtualTable& t) { return !same_name(t.state->head.table, t.table.name()); }
+bool is_named(const VirtualTable& t) { return same_name(t.state->head.table, t.table.name()); }
 
 Failure encode_row(VirtualTable& t, const std::string* old_key, sqlite3_value** columns, Writer* image) {
   const bool insert = old_key == nullptr;
@@ -27,7 +27,7 @@ Failure encode_row(VirtualTable& t, const std::string* old_key, sqlite3_value** 
       return {e, "column '" + definition[i].name + "': " + std::string(error_info(e).sentence)};
     }
     const bool has_default = definition[i].default_value || definition[i].now_by_default;
-    if (insert && values[i].is_null() && has_default && in_trigger(t))
+    if (insert && values[i].is_null() && has_default && !is_named(t))
       return {Error::illegal_change, "an INSERT in a trigger must give column '" + definition[i].name +
                                          "' a value, because NULL and its default look the same there"};
     const bool left_out = insert && values[i].is_null() && has_default && named &&
@@ -44,7 +44,7 @@ Failure encode_row(VirtualTable& t, const std::string* old_key, sqlite3_value** 
     }
     const bool assigned = insert && values[i].is_null() != (sqlite3_value_type(columns[i]) == SQLITE_NULL);
     if (insert && values[i].is_null() && definition[i].auto_increment) t.numbered = static_cast<int>(i);
-    if (t.state->returning && !in_trigger(t) && (assigned || t.numbered >= 0))
+    if (t.state->returning && is_named(t) && (assigned || t.numbered >= 0))
       return {Error::illegal_change, "RETURNING cannot show the value that column '" + definition[i].name +
                                          "' gets; use last_insert_rowid() or SELECT"};
   }

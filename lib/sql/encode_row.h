@@ -7,7 +7,8 @@ namespace ndb::sql {
 // A table's names are those that SQLite knows. Its defaults and its children are those of this definition.
 const meta::Table& newest(const VirtualTable& t, const meta::Catalog& catalog);
 
-bool in_trigger(const VirtualTable& t);  // the statement that runs is not known to name this table
+// Whether the statement that runs names this table as its target. Otherwise a trigger or a nested statement writes.
+bool is_named(const VirtualTable& t);
 
 // `old_key`: null for a new row, which gets the defaults of the columns that its statement does not name.
 Failure encode_row(VirtualTable& t, const std::string* old_key, sqlite3_value** columns, Writer* image);

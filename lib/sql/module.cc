@@ -252,7 +252,7 @@ Failure change(VirtualTable& t, wire::Op op, Bytes key, Bytes image) {
   s.changed[t.table.id()].set(key, removes ? std::nullopt : OwnRows::Row(image));
   // Only a statement that is a transaction of its own sends its writes together. Others must get their own failures,
   // and see the cascades of those before.
-  const bool collects = sqlite3_get_autocommit(s.db) != 0 && !s.commits_later && !in_trigger(t) &&
+  const bool collects = sqlite3_get_autocommit(s.db) != 0 && !s.commits_later && is_named(t) &&
                         s.collected < kOperationsCollected && s.collected_bytes < kBytesCollected;
   return collects || (removes && !image.empty()) ? Failure{} : s.flush();
 }

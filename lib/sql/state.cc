@@ -121,6 +121,7 @@ Failure forget_tables(Session::State& s) {
       return {Error::illegal_change, fmt::format("cannot connect again: {}", sqlite3_errmsg(s.db))};
   }
   s.declared.clear();
+  s.summaries.clear();  // another cluster may have other tables under these ids
   return {};
 }
 
