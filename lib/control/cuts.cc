@@ -12,7 +12,7 @@ class Choice {
   explicit Choice(const std::vector<Hearing>& all) {
     for (const Hearing& h : all) group_[h.node] = h.group;
     for (const Hearing& h : all) {
-      for (const NodeId other : h.misses) {
+      for (const NodeId other : h.awaited) {
         if (!group_.contains(other)) continue;
         apart_[h.node].insert(other);
         apart_[other].insert(h.node);

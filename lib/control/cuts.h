@@ -12,7 +12,7 @@ namespace ndb::control {
 struct Hearing {  // of a node in sync
   NodeId node = 0;
   GroupId group = kNoGroup;
-  std::span<const NodeId> misses;
+  std::span<const NodeId> awaited;  // the nodes in sync among them are those that it does not hear
 };
 
 // Nodes without which all others hear each other. Every group keeps a member; if that is impossible, only the cuts

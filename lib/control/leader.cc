@@ -5,7 +5,6 @@
 
 #include "base/probe.h"
 #include "base/text.h"
-#include "control/cuts.h"
 
 namespace ndb::control {
 
@@ -262,29 +261,35 @@ bool Leader::awaited(const meta::Catalog& catalog, NodeId joining) const {
   });
 }
 
-// The nodes notice a cut at different times, and a choice from the first reports could keep both of its sides.
-void Leader::watch_cuts(Time now, const meta::Catalog& catalog) {
+// What the nodes in sync report. None, unless some node misses one of them: this runs in every step.
+std::vector<Hearing> Leader::hearings(Time now, const meta::Catalog& catalog) const {
   const auto in_sync = [&](NodeId id) {
     return catalog.node(id) && catalog.node(id)->state == meta::NodeState::in_sync;
   };
+  if (std::ranges::none_of(reports_,
+                           [&](const auto& r) { return std::ranges::any_of(r.second.last.awaited, in_sync); }))
+    return {};
   std::vector<Hearing> all;
-  const bool any =
-      std::ranges::any_of(reports_, [&](const auto& r) { return std::ranges::any_of(r.second.last.awaited, in_sync); });
   for (const auto& [id, n] : catalog.nodes) {
-    if (!any) break;
-    const meta::Group* group = n.state == meta::NodeState::in_sync ? catalog.group(n.group) : nullptr;
+    const meta::Group* group = in_sync(id) ? catalog.group(n.group) : nullptr;
     if (group == nullptr || !speaks(now, id)) continue;
     const wire::Heartbeat& h = report(id)->last;
     if (h.incarnation == n.incarnation && h.version >= group->view) all.push_back({id, n.group, h.awaited});
   }
+  return all;
+}
+
+void Leader::watch_cuts(Time now, const meta::Catalog& catalog) {
+  const std::vector<Hearing> all = hearings(now, catalog);
   cut_off_ = nodes_to_give_up(all);
+  // The nodes notice a cut at different times, and a choice from the first reports could keep both of its sides.
   cut_since_ = cut_off_.empty() ? kNever : std::min(cut_since_, now);
   if (!cut_off_.empty() && now - cut_since_ < limits::kPeerAlive + limits::kLease) cut_off_.clear();
-  for (const Hearing& primary : all) {  // its writers wait for a joining node that does not hear it
-    for (const NodeId id : primary.misses) {
-      const meta::Node* n = catalog.node(id);
-      const bool joins = n != nullptr && n->state == meta::NodeState::joining && joining_report(*n) != nullptr;
-      if (joins && std::ranges::count(joining_report(*n)->awaited, primary.node) != 0) cut_off_.insert(id);
+  // A primary names a joining node when its writers wait for it. The joining node names a primary that it cannot hear.
+  for (const Hearing& primary : all) {
+    for (const NodeId id : primary.awaited) {
+      const wire::Heartbeat* joining = catalog.node(id) != nullptr ? joining_report(*catalog.node(id)) : nullptr;
+      if (joining != nullptr && std::ranges::count(joining->awaited, primary.node) != 0) cut_off_.insert(id);
     }
   }
 }

@@ -41,6 +41,7 @@
 #include <string>
 
 #include "config/settings.h"
+#include "control/cuts.h"
 #include "control/member.h"
 #include "control/peers.h"
 #include "env/machine.h"
@@ -138,6 +139,7 @@ class Leader {
   bool all_heard(const meta::Catalog& catalog) const;
   bool last_in_sync(const meta::Catalog& catalog, const meta::Node& node) const;
   void declare(Time now, Member& member, const meta::Node& node, const char* reason, bool forced, env::Outbox& out);
+  std::vector<Hearing> hearings(Time now, const meta::Catalog& catalog) const;
   void watch_cuts(Time now, const meta::Catalog& catalog);
   bool replaceable(Time now, const meta::Catalog& catalog, const meta::Node& node, Time silent_since, env::Outbox& out);
   void start_cluster(Time now, Member& member, env::Outbox& out);

@@ -37,8 +37,8 @@ bool at_work(const Coordination& c, Time now) {
 // A job's barriers wait for transactions of older views. One that may write nothing must not hold a job up for long.
 constexpr Time kIdleBeforeJob = 5 * kSecond;
 constexpr Time kIdleBeforeStop = 2 * kSecond;  // half of the time that a node has to drain
-bool delays_a_job(const Coordination& c, const meta::Catalog& catalog) {
-  if ((c.flags & wire::kBrief) != 0) return true;  // of a job's own pass over the rows
+bool must_be_brief(const Coordination& c, const meta::Catalog& catalog) {
+  if ((c.flags & wire::kBrief) != 0) return true;  // an alteration's pass over the rows
   return !c.reader.empty() && c.view < catalog.view && catalog.current_job() != nullptr;
 }
 }  // namespace
@@ -334,7 +334,7 @@ void Coordinator::on_time() {
   for (const std::uint32_t n : coordinations_) {
     const Coordination& c = coordinations_[n];
     const Time patience =
-        delays_a_job(c, *context_.catalog) ? std::min(kIdleBeforeJob, context_.inactive) : context_.inactive;
+        must_be_brief(c, *context_.catalog) ? std::min(kIdleBeforeJob, context_.inactive) : context_.inactive;
     if (c.state != CoordinationState::open) continue;
     if (context_.now - c.since > patience)
       abort(n, Error::inactive_timeout, false);
