@@ -27,3 +27,11 @@ teardown() { finish; }
   run ndb-mgm check --quiet
   [[ "$status" -eq 2 && "$output" == "CRITICAL: "*"no management server answers"* ]]
 }
+
+@test "a cluster without a node group is not healthy" {
+  start_cluster 1 2
+  ndb-sql -e 'DROP TABLE t; DROP TABLE bank'
+  ndb-nodegroup drop 0
+  run ndb-mgm check
+  [[ $status -ne 0 && $output == *'the cluster has no node group'* ]]
+}

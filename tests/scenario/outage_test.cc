@@ -65,6 +65,26 @@ TEST_CASE("whichever data nodes lose each other, those that stay commit durably,
   o.finish();
 }
 
+TEST_CASE("random cuts are resolved with any number of groups, replicas and workers") {
+  const std::uint32_t seed = GENERATE(range(0u, 18u));
+  const std::uint32_t groups = 2 + seed % 2, replicas = 2 + seed % 3;
+  Outage o(seed, {.replicas = replicas, .groups = groups, .workers = static_cast<std::uint8_t>(1 + seed / 6)}, true);
+  o.run.world.run_for(2 * kSecond);  // the nodes have heard each other
+  Prng prng(seed);
+  const auto any = [&] { return static_cast<NodeId>(1 + prng.next() % (groups * replicas)); };
+  for (int i = 0; i < 3; i++) {  // too few to separate whole groups
+    const NodeId a = any(), b = any();
+    if (a == b) continue;
+    o.run.world.network().cut(o.node(a), o.node(b));
+    o.run.world.network().cut(o.node(b), o.node(a));
+  }
+  CAPTURE(seed);
+  o.run.world.run_for(12 * kSecond);
+  CHECK(o.writes_within(10 * kSecond));
+  CHECK(o.run.cluster.restarts() == 0);
+  o.finish();
+}
+
 TEST_CASE("with long leases, a cut is reported before it is resolved") {
   Outage o(1, {.groups = 2, .parameters = "HeartbeatIntervalDbDb=1500\n"}, true);
   o.run.world.run_for(3 * kSecond);  // the nodes have heard each other
@@ -149,6 +169,16 @@ TEST_CASE("nor does it when the metadata log loses its majority at that moment")
   o.run.world.run_for(10 * kSecond);
   for (const sim::ProcessId p : servers) o.run.world.start(p);
   CHECK(o.run.world.run_until([&] { return o.run.cluster.serves(1); }, 120 * kSecond));  // from its files alone
+  o.finish();
+}
+
+TEST_CASE("not even force deletes a vote that the majority needs") {
+  Outage o(1, {.management = 3});
+  const auto servers = o.run.cluster.management();
+  for (const std::size_t i : {1u, 2u}) o.run.world.kill(servers[i], false);
+  const auto answer = o.run.ask("ndb restart node", {{"nodes", "1"}, {"initial", "1"}, {"force", "1"}});
+  CHECK_THAT(answer.value("result"), Catch::Contains("would have no majority"));
+  for (const std::size_t i : {1u, 2u}) o.run.world.start(servers[i]);
   o.finish();
 }
 
