@@ -108,7 +108,7 @@ void Leader::step(Time now, Member& member, const Peers& peers, env::Outbox& out
   if (now - reading_at_ > limits::kLease / 4) deaf_at_ = now;
   waiting_ = {};
   watch_nodes(now, member, peers, out);
-  member.let_place(now, all_heard(*member.catalog()));
+  member.let_place(now, all_heard(now, *member.catalog()));
   agree_on_lease(now, member, out);
   start_cluster(now, member, out);
   restart_cluster(now, member, out);
@@ -307,11 +307,13 @@ bool Leader::speaks(Time now, NodeId id) const {
   return r != nullptr && now < r->received + longest_ + longest_ / 10;
 }
 
-bool Leader::all_heard(const meta::Catalog& catalog) const {
+// A node whose lease has run out may be dead, and is soon declared so, unless it is the last member of its group.
+bool Leader::all_heard(Time now, const meta::Catalog& catalog) const {
   return std::all_of(catalog.nodes.begin(), catalog.nodes.end(), [&](const auto& n) {
     if (n.second.type != meta::NodeType::data || n.second.state != meta::NodeState::in_sync) return true;
     auto w = watched_.find(n.first);
-    return w != watched_.end() && w->second.heard && w->second.incarnation == n.second.incarnation;
+    const bool heard = w != watched_.end() && w->second.heard && w->second.incarnation == n.second.incarnation;
+    return heard && (heard_lately(now, n.second) || last_in_sync(catalog, n.second));
   });
 }
 

@@ -21,7 +21,8 @@
 // Of two nodes that reach the leader but not each other, one gets no more leases, and so is declared dead.
 //
 // Commands that place rows wait (Member::let_place) until this leader has heard every node in sync. Nodes may have died
-// while there was no leader, and rows placed on a group without live members would take the cluster down.
+// while there was no leader, and rows placed on a group without live members would take the cluster down. They also
+// wait while a silent node is about to be declared dead.
 //
 // Members of the log are all management servers and data nodes that are linked or that the catalog knows; management
 // servers and data nodes that were let in want a vote. An unknown member (a management server that has not been seen
@@ -136,7 +137,7 @@ class Leader {
   bool heard_lately(Time now, const meta::Node& node) const;
   bool serves(Time now, const meta::Catalog& catalog, const meta::Group& group) const;
   bool speaks(Time now, NodeId id) const;
-  bool all_heard(const meta::Catalog& catalog) const;
+  bool all_heard(Time now, const meta::Catalog& catalog) const;
   bool last_in_sync(const meta::Catalog& catalog, const meta::Node& node) const;
   void declare(Time now, Member& member, const meta::Node& node, const char* reason, bool forced, env::Outbox& out);
   std::vector<Hearing> hearings(Time now, const meta::Catalog& catalog) const;
