@@ -27,6 +27,7 @@ start_pair() {
 finish_pair() {
   start_node 2 --initial
   ndb-mgm wait 1 2 --timeout=30
+  until_voters 3
   ndb-sql -e 'CREATE TABLE t (id BIGINT PRIMARY KEY, n INT NOT NULL, word VARCHAR(20))'
 }
 # The same with a management server whose disk and clock can be made to fail: a file in $SHIM does it.
