@@ -192,6 +192,14 @@ Failure open_store(const std::string& directory, bool initial, NodeId node, os::
   return {};
 }
 
+// A bad destination in the cluster's own configuration must not keep the server down: correcting it takes a server.
+Result<std::unique_ptr<os::RotatingLog>> open_cluster_log(const Plan& p, os::Loop& loop) {
+  auto log = os::open_log_destination(p.log_destination, p.directory);
+  if (log.ok() || !p.file_text.empty()) return log;
+  loop.log(env::Severity::warning, log.failure().sentence() + "; cluster events go to this log instead");
+  return os::open_log_destination("CONSOLE", p.directory);
+}
+
 // Options of NDB's server that this one accepts and ignores.
 void warn_unused(const Options& o, os::Loop& loop) {
   if (o.interactive) {
@@ -220,7 +228,7 @@ int serve(const Options& o, const Plan& p, os::Daemon& daemon) {
                            [&](std::uint64_t tag, int status) { loop.deliver_stored(tag, status); });
   if (Failure f = store.lock(cli::lines_of(p.facts))) return fail(f);
   ClusterLog cluster_log;
-  auto log_file = os::open_log_destination(p.log_destination, p.directory);
+  auto log_file = open_cluster_log(p, loop);
   if (!log_file.ok()) return fail(log_file.failure());
   cluster_log.file = std::move(*log_file);
   if (Failure f = open_store(directory.path(), o.initial, p.node, &store)) return fail(f);

@@ -188,7 +188,8 @@ void look_at_own_section(const Options& o, const std::string& base, Plan* p) {
   p->log_destination = config::effective(p->config, *n, "LogDestination");
   p->directory = config::effective(p->config, *n, "DataDir");
   if (p->directory.empty() || p->directory == ".") p->directory = base;
-  if (!os::is_directory(p->directory)) refuse("DataDir '" + p->directory + "' of node " + id + " does not exist");
+  if (!os::is_directory(p->directory))
+    refuse("DataDir '" + p->directory + "' of node " + id + " does not exist; create it first");
 }
 
 // "10.0.0.1:9142", "[::1]:9142", ":9142" for all addresses
@@ -276,7 +277,7 @@ void check_files(const Options& o, const Plan& p) {
   }
   auto log = parse_log_destination(p.log_destination, p.directory);
   if (!log.ok()) refuse(log.failure());
-  if (!log->path.empty()) require(os::check_place("the cluster log", log->path));
+  if (!log->path.empty() && !p.file_text.empty()) require(os::check_place("the cluster log", log->path));
   if (!o.port_file.empty()) require(os::check_place("the port file", o.port_file));
 }
 

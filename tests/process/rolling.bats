@@ -156,3 +156,11 @@ start_copy() {
   ndb-mgm rolling-restart --nodes=10,11 --timeout=60
   until_true test -s "$DIR/other.log"
 }
+
+@test "a server comes back although its new LogDestination cannot be opened" {
+  ndb-config set --nodes=10 "LogDestination=FILE:filename=$DIR/none/cluster.log"
+  ndb-mgm rolling-restart --nodes=10 --timeout=30
+  until_true grep -q "none/cluster.log.*; cluster events go to this log instead" "$DIR/mgmd10.log"
+  ndb-sql -e 'CREATE TABLE later (id INT PRIMARY KEY)'
+  until_true grep -q "later" "$DIR/mgmd10.log"
+}
