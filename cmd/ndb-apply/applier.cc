@@ -85,11 +85,14 @@ Failure Applier::start(const Line& line) {
   if (!rows) return rows.failure();
   position_ = {std::string(line.cluster)};
   source_ids_.clear();
+  source_columns_.clear();
   goal_ = cli::StatusTable::goal(*rows, position_.source);
   for (const cli::StatusRow& row : *rows) {
     if (row.source != line.cluster) continue;
     if (row.table.empty()) position_ = row;
-    if (!row.table.empty() && row.number != 0) source_ids_[row.table] = row.number;
+    if (row.table.empty() || row.number == 0) continue;
+    source_ids_[row.table] = row.number;
+    source_columns_[row.number] = row.durable;
   }
   if (!resolves_conflicts_ && follows(line, own, *rows)) {
     return {Error::wrong_cluster,
@@ -158,7 +161,9 @@ Failure Applier::define(const Line& line) {
           fmt::format("warning: table '{}' has AUTO_INCREMENT or long values; write to it in one cluster only", name));
     if (Failure f = targets_[name + std::string(meta::kSideSuffix)].use(t.side())) return f;
   }
-  return known ? Failure{} : record_tables({{name, line.id}}, false);
+  const std::size_t columns = std::max(source_columns_[line.id], parsed->table.columns.size());
+  const bool wider = std::exchange(source_columns_[line.id], columns) != columns && !resolves_conflicts_;
+  return known && !wider ? Failure{} : record_tables({{name, line.id}}, known);
 }
 
 // Makes the table here like that of the source.
@@ -181,6 +186,8 @@ Failure Applier::follow(const Line& line, const meta::Table& source, bool known,
         rebuilt && !resolves_conflicts_ ? status_.begin_rebuild(position_.source, source.name, line.id) : TableId{0};
     if (Failure f = before ? rebuild(tool_, cluster_, *former, source, *before, mode) : before.failure()) return f;
   }
+  if (Failure f = resolves_conflicts_ ? Failure{} : check_new_columns(cluster_, source, source_columns_[line.id]))
+    return f;
   if (Failure f = target.open(tool_, cluster_, source, mode)) return f;
   const auto place = [&](const meta::Column& c) { return target.table().column(c.name); };
   if (std::ranges::is_sorted(source.columns, {}, place)) return {};
@@ -268,7 +275,7 @@ Failure Applier::record_tables(const Ids& ids, bool durable) {
   return cluster_.run(
       [&](client::Transaction& x) {
         for (const auto& [name, id] : ids) {
-          if (Failure f = status_.write(x, {position_.source, name, id})) return f;
+          if (Failure f = status_.write(x, {position_.source, name, id, 0, source_columns_[id]})) return f;
         }
         return x.commit(durable);
       },

@@ -75,10 +75,11 @@ class Applier {
   cli::StatusTable status_;
   const bool resolves_conflicts_;
   std::optional<LocalWrites> local_;
-  cli::StatusRow position_, read_;                   // committed; complete in the input
-  std::map<std::string, std::uint64_t> source_ids_;  // of tables
-  Epoch goal_ = 0;                                   // of the last commit that an earlier run has split
-  Time ahead_ = 0;                                   // the source's clock, if it has held up the last transaction
+  cli::StatusRow position_, read_;                       // committed; complete in the input
+  std::map<std::string, std::uint64_t> source_ids_;      // of tables
+  std::map<std::uint64_t, std::size_t> source_columns_;  // how many each of them had at most, by id; 0 = unknown
+  Epoch goal_ = 0;                                       // of the last commit that an earlier run has split
+  Time ahead_ = 0;                                       // the source's clock, if it has held up the last transaction
   std::map<std::string, Target, std::less<>> targets_;
   std::set<std::string, std::less<>> dropped_here_;  // tables that were followed
   std::vector<Row> rows_;

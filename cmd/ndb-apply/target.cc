@@ -82,6 +82,16 @@ Failure redefine(cli::Tool& tool, client::Cluster& cluster, const meta::Table& n
   return version ? cluster.wait_for(*version) : version.failure();
 }
 
+// The source could rename a column only after it had dropped the checks that use it. False: none does so here.
+bool drop_checks_of(cli::Tool& tool, const std::string& column, meta::Table* t) {
+  return 0 != std::erase_if(t->checks, [&](const meta::Check& check) {
+           if (std::ranges::count(check.columns, t->column(column)) == 0) return false;
+           tool.note(
+               fmt::format("warning: table '{}' loses '{}', whose column the source has renamed", t->name, check.name));
+           return true;
+         });
+}
+
 // A missing column is then not a new one, but the result of several renames.
 bool columns_have_moved(const meta::Table& here, const meta::Table& source) {
   return std::ranges::any_of(source.columns, [&](const meta::Column& c) {
@@ -154,8 +164,15 @@ Failure rebuild(cli::Tool& tool, client::Cluster& cluster, meta::Table former, m
              old.names(k.columns) == source.names(key.columns);
     });
   });
-  std::erase_if(source.checks, [&](const auto& check) { return !has(old.checks, check.name); });
-  std::erase_if(source.unique, [&](const auto& index) { return !has(old.unique, index.name); });
+  std::erase_if(source.checks, [&](const meta::Check& check) {
+    return std::ranges::none_of(
+        old.checks, [&](const auto& c) { return same_name(c.name, check.name) && c.expression == check.expression; });
+  });
+  std::erase_if(source.unique, [&](const meta::UniqueIndex& index) {
+    return std::ranges::none_of(old.unique, [&](const auto& u) {
+      return same_name(u.name, index.name) && old.names(u.columns) == source.names(index.columns);
+    });
+  });
   const auto warn = [&](const auto& before_rebuild, const auto& after) {
     for (const auto& constraint : before_rebuild) {
       if (!has(after, constraint.name))
@@ -189,6 +206,21 @@ bool is_outdated(const meta::Table& source, const meta::Table& here) {
   return false;
 }
 
+Failure check_new_columns(client::Cluster& cluster, const meta::Table& source, std::size_t known) {
+  if (known == 0 || known >= source.columns.size()) return {};
+  const auto table = cluster.table(source.name);
+  if (!table) return {};
+  const std::vector<meta::Column>& here = table->definition().columns;
+  for (std::size_t i = known; i < std::min(here.size(), source.columns.size()); i++) {
+    if (has(here, source.columns[i].name) || has(source.columns, here[i].name)) continue;
+    return {Error::bad_definition,
+            fmt::format("the target's table '{}' has its own column '{}' where the source has added '{}'; drop it, or "
+                        "rename it if the two are the same",
+                        source.name, here[i].name, source.columns[i].name)};
+  }
+  return {};
+}
+
 Failure other_order(const std::string& table) {
   return {Error::bad_definition,
           fmt::format("the columns of table '{}' have another order here than in the source; see ndb-apply(1)", table)};
@@ -214,10 +246,17 @@ Failure Target::open(cli::Tool& tool, client::Cluster& cluster, meta::Table sour
     if (change->change == meta::AlterTable::Change::add_column && columns_have_moved(table_.definition(), source) &&
         !lenient)
       return other_order(source.name);
+    const bool renames = change->change == meta::AlterTable::Change::rename_column && mode != Mode::two_way;
+    if (meta::Table next = table_.definition(); renames && drop_checks_of(tool, change->name, &next)) {
+      if (Failure f = redefine(tool, cluster, next, table_.definition())) return f;
+      continue;
+    }
     if (lenient && change->change != meta::AlterTable::Change::add_index)
       tool.note(fmt::format("warning: table '{}' gets column '{}', as in the source", source.name, change->new_name));
     if (mode == Mode::two_way) change->revision = table_.definition().revision;  // until it has all of the next one
     version = cli::alter_table(tool, *change, table_.definition());
+    if (!version)
+      return {version.error(), fmt::format("the target's table '{}': {}", source.name, version.failure().sentence())};
   }
   if (mode == Mode::two_way && !columns_have_moved(table_.definition(), source)) {
     if (Failure f = revise(tool, cluster, source.name, source.revision)) return f;

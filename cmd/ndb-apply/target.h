@@ -50,6 +50,10 @@ Failure revise(cli::Tool& tool, client::Cluster& cluster, const std::string& tab
 // The definition is from before a rebuild that has happened here, and that has moved columns.
 bool is_outdated(const meta::Table& source, const meta::Table& here);
 
+// A column that the source has added after its first `known` ones must not meet one that only this cluster has: that
+// would pass for a rename. `known` is 0 if nobody has counted.
+Failure check_new_columns(client::Cluster& cluster, const meta::Table& source, std::size_t known);
+
 Failure other_order(const std::string& table);  // of its columns
 
 }  // namespace ndb::apply

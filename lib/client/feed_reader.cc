@@ -33,7 +33,7 @@ const feed::Batch* FeedReader::step(Time now, ClientMachine& m) {
   poll_state(now, m);
   if (!begun_ || failure_ || m.catalog()->view < state_.view) return nullptr;
   builder_.follow(m.catalog()->tables, std::max(m.epoch(), +state_.epoch));
-  Epoch gap = history_.begin;
+  Epoch gap = std::max(history_.begin, seeks_oldest() ? builder_.forgotten_until() : 0);
   update_sources(m);
   for (auto& [id, s] : sources_) {
     if (s.tenure.since <= through_ && through_ < state_.durable) read(s, now, m);
@@ -50,7 +50,7 @@ const feed::Batch* FeedReader::step(Time now, ClientMachine& m) {
 }
 
 void FeedReader::on_gap(Epoch available_after) {
-  if (options_.after == FeedOptions::kOldest && !delivered_) {
+  if (seeks_oldest()) {
     batch_.epoch = through_ = available_after;
     return;
   }

@@ -71,6 +71,7 @@ class FeedReader {
   void read(Source& s, Time now, ClientMachine& m);
   bool read_log(Source& s, WorkerId worker, Time now, ClientMachine& m);
   void next_member(Source& s, Time now, ClientMachine& m);
+  bool seeks_oldest() const { return options_.after == FeedOptions::kOldest && !delivered_; }
   void on_gap(Epoch available_after);
   const feed::Batch* deliver();
 

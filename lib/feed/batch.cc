@@ -160,6 +160,16 @@ void BatchBuilder::repeat_recalled(Followed& f, Epoch epoch, Batch* batch) {
   batch->changes.push_back({.operation = Operation::define, .repeated = true, .table = f.table.get(), .epoch = epoch});
 }
 
+Epoch BatchBuilder::forgotten_until() const {
+  Epoch until = 0;
+  for (const auto& [since, id] : rebuilds_) {
+    auto oldest = tables_.at(id).table->definition;
+    while (oldest->former) oldest = oldest->former;
+    if (oldest->since != 0) until = std::max(until, oldest->since + 1);
+  }
+  return until;
+}
+
 // The epochs to come may have changes of versions that the catalog has dropped.
 Failure BatchBuilder::recall_former(Batch* batch) {
   for (const auto& [since, id] : std::set(rebuilds_)) {

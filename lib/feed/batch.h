@@ -63,6 +63,8 @@ class BatchBuilder {
 
   // The tables as they were in this epoch, at the latest.
   void follow(const meta::Tables& tables, Epoch seen);
+  // No batch can begin before this epoch has ended: the catalog has forgotten how tables looked until then.
+  Epoch forgotten_until() const;
   // Fills in the batch's changes; they point into `entries`.
   Failure build(Bytes entries, Batch* batch);
 

@@ -86,3 +86,52 @@ setup_table() {
   kill -CONT "$(cat "$DIR/reader.pid")"
   until_true equal e
 }
+
+@test "the oldest change that is left follows the rebuilds that are forgotten" {
+  setup_table
+  for type in BIGINT INT BIGINT INT BIGINT; do
+    ndb-sql -e "ALTER TABLE r MODIFY x $type"
+    copy
+  done
+  ndb-sql -e 'INSERT INTO r VALUES (3, 3, 333)'
+  ndb-changes | grep -q 333
+  # The other direction reads its own cluster's changes from there, too.
+  copy --conflicts=last-epoch-wins
+  ndb-sql -c "$TARGET" -e 'INSERT INTO r VALUES (4, 4, 444)'
+  ndb-changes -c "$TARGET" | ndb-apply --conflicts=last-epoch-wins
+  equal r
+}
+
+@test "a column that only the target has is not taken for the source's next one" {
+  for type in 'VARCHAR(9)' INT; do
+    table=own_${type%(*}
+    ndb-sql -e "CREATE TABLE $table (id INT PRIMARY KEY); INSERT INTO $table VALUES (1)"
+    copy
+    ndb-sql -e "ALTER TABLE $table ADD a INT; ALTER TABLE $table RENAME TO ${table}_2"
+    table=${table}_2
+    copy
+    ndb-sql -c "$TARGET" -e "ALTER TABLE $table ADD site VARCHAR(9) DEFAULT 'dr'"
+    ndb-sql -e "ALTER TABLE $table RENAME COLUMN a TO b; INSERT INTO $table VALUES (2, 2)"
+    copy
+    ndb-sql -e "ALTER TABLE $table ADD email $type; INSERT INTO $table VALUES (3, 3, 3)"
+    run copy
+    [[ $status -eq 1 && $output == *"its own column 'site' where the source has added 'email'"* ]]
+    [ "$(ndb-sql -c "$TARGET" --format=csv -e "SELECT min(site) FROM $table" | tail -n 1)" = $'dr\r' ]
+    ndb-sql -c "$TARGET" -e "ALTER TABLE $table DROP COLUMN site"
+    copy
+    equal "$table"
+  done
+}
+
+@test "checks that the source has dropped hold up neither a rename nor a late rebuild" {
+  ndb-sql -e 'CREATE TABLE r (id INT PRIMARY KEY, a INT, b INT, CONSTRAINT c CHECK (a > 0), CONSTRAINT d CHECK (b < 9))' \
+    -e 'INSERT INTO r VALUES (1, 1, -1)'
+  copy
+  ndb-sql -e 'ALTER TABLE r DROP CHECK d; ALTER TABLE r RENAME COLUMN b TO e'
+  copy
+  equal r
+  ndb-sql -e 'ALTER TABLE r MODIFY id BIGINT; UPDATE r SET e = 1' \
+    -e 'ALTER TABLE r DROP CHECK c; ALTER TABLE r ADD CONSTRAINT c CHECK (e > 0)'
+  copy
+  equal r
+}
