@@ -158,12 +158,13 @@ Failure rebuild(cli::Tool& tool, client::Cluster& cluster, meta::Table former, m
   if (Failure f = earlier.open(tool, cluster, former, mode == Mode::strict ? Mode::lenient : mode)) return f;
   // Constraints may be newer than the rebuild, and than the rows here.
   const meta::Table& old = earlier.table().definition();
-  std::erase_if(source.foreign, [&](const meta::ForeignKey& key) {
-    return std::ranges::none_of(old.foreign, [&](const meta::ForeignKey& k) {
+  for (meta::ForeignKey& key : std::exchange(source.foreign, {})) {
+    const auto same = std::ranges::find_if(old.foreign, [&](const meta::ForeignKey& k) {
       return k.parent == key.parent && k.parent_columns == key.parent_columns &&
-             old.names(k.columns) == source.names(key.columns);
+             old.names(k.columns) == source.names(key.columns) && !has(source.foreign, k.name);
     });
-  });
+    if (same != old.foreign.end()) source.foreign.emplace_back(std::move(key)).name = same->name;
+  }
   std::erase_if(source.checks, [&](const meta::Check& check) {
     return std::ranges::none_of(
         old.checks, [&](const auto& c) { return same_name(c.name, check.name) && c.expression == check.expression; });

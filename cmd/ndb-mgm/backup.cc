@@ -12,6 +12,7 @@
 #include "cli/progress.h"
 #include "cli/tool.h"
 #include "commands.h"
+#include "nodes.h"
 #include "feed/seal.h"
 #include "os/backup_directory.h"
 #include "os/files.h"
@@ -65,6 +66,7 @@ struct BackupCommand final : Command {
 
   int run(Tool& tool) override {
     if (const char* option = unused_option()) return tool.usage(fmt::format("backup {} takes no {}", verb, option));
+    if (Failure f = change.if_version != 0 ? read_status_for(tool, change).failure() : Failure{}) return tool.fail(f);
     if (verb == "archive") return archive(tool);
     std::int64_t number = 0;
     if (!subject.empty() && (!parse_number(subject, &number) || number < 0))

@@ -65,6 +65,7 @@ bool names_all(const std::vector<std::string>& words) {
 }
 
 Result<std::vector<NodeId>> named_nodes(const ClusterStatus& status, const std::vector<std::string>& words) {
+  if (!status.stock && status.generation == 0 && status.leader == 0) return {Error::not_leader, status.leaderless()};
   if (names_all(words)) {
     std::vector<NodeId> ids;
     for (const NodeStatus& n : status.nodes) {
@@ -110,6 +111,10 @@ Failure foresee(const ClusterStatus& s, const OrderTo& o) {
   }
   if (o.kind == OrderKind::restart && s.single_user != 0 && !o.all) {
     return {Error::bad_node_state, "no node can restart alone in single user mode; leave that mode first"};
+  }
+  if (o.initial && data > 1 && !o.all && !s.stock) {
+    return {Error::several_nodes,
+            "several data nodes cannot delete their files at the same time; use 'ndb-mgm rolling-restart --initial'"};
   }
   if (o.all || o.force || o.kind == OrderKind::start) return {};
   if (data > 1 && !o.abort) {
@@ -263,10 +268,10 @@ Result<bool> await_state(Tool& tool, const std::vector<NodeId>& nodes, const std
       constexpr std::uint64_t kServes = 101;  // its phase, by its own word
       const bool fleeting = n != nullptr && n->data() && state == "in_sync" &&
                             (n->stopping || !n->connected || (!last->stock && n->phase < kServes));
-      const bool there =
-          n != nullptr && (n->state == state || (state == "down" && n->state == "free") ||
-                           (state == "in_sync" && n->type == "mgm" && n->connected && !n->stopping) ||
-                           (state == "gone" && !n->connected && (n->state == "down" || last->leader == 0)));
+      const bool there = n != nullptr && (n->state == state || (state == "down" && n->state == "free") ||
+                                          ((state == "down" || state == "gone") && is_down(*n)) ||
+                                          (state == "in_sync" && n->type == "mgm" && n->connected && !n->stopping) ||
+                                          (state == "gone" && !n->connected && last->leader == 0));
       if (!there || fleeting) missing.push_back(id);
     }
     if (missing.empty()) return true;

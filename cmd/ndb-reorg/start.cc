@@ -33,9 +33,9 @@ struct Start final : Command {
     auto groups = drain_words(drain);
     if (!groups) return tool.fail(groups.failure());
     if (Failure f = which.check()) return TableOptions::refuse(tool, f);
-    if (change.dry_run) return plan(tool, *groups);
     Tool::Keys keys{{"drain", *groups}, {"resume_on_failure", resume ? "1" : "0"}};
     if (Failure f = pace.add_to(&keys)) return tool.usage(f.text);
+    if (change.dry_run) return plan(tool, *groups);
     std::string bulk;
     if (which.all) {
       keys.emplace_back("all", "1");

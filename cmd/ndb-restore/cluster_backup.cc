@@ -136,7 +136,7 @@ Failure ClusterBackup::print_rows() {
     };
     if (Failure f = reader_.tables().contains(t.side) ? reader_.each_row(t.side, keep) : Failure{}) return f;
     std::vector<client::TextField> fields(shape.columns());
-    const Failure f = reader_.each_row(id, [&, &table = r](Bytes image) {
+    const Failure f = reader_.each_row_once(id, [&, &table = r](Bytes image) {
       std::vector<std::string> texts(fields.size());
       for (std::uint16_t i = 0; i < fields.size(); i++) {
         const store::Value v = shape.get(image, i);
@@ -160,7 +160,7 @@ Failure ClusterBackup::run() {
   for (auto& [id, r] : restored_) {
     (definitions[id] = reader_.tables().at(id)).name = r.name;
     if (!options_.dry_run || !options_.data) continue;
-    const Failure f = reader_.each_row(id, [&, &table = r](Bytes image) -> Failure {
+    const Failure f = reader_.each_row_once(id, [&, &table = r](Bytes image) -> Failure {
       table.rows++;
       table.bytes += image.size();
       return {};

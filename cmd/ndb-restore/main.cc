@@ -153,7 +153,10 @@ struct Restore final : cli::Command {
     auto parts = find_parts(directory);
     if (!parts) return parts.failure();
     if (!parts->empty()) {
-      if (node != 0) return Failure{Error::bad_definition, "--nodeid is for native backups of NDB Cluster"};
+      if (node != 0 || !zero_dates.empty()) {
+        return Failure{Error::bad_definition,
+                       fmt::format("{} is for native backups of NDB Cluster", node != 0 ? "--nodeid" : "--zero-dates")};
+      }
       auto backup = std::make_unique<ClusterBackup>(tool, std::move(o));
       if (Failure f = backup->open(std::move(*parts), id)) return f;
       *number = backup->id();

@@ -2,6 +2,7 @@
 
 #include "cli/json_value.h"
 #include "cli/schema.h"
+#include "cli/status.h"
 
 namespace ndb::tool {
 
@@ -11,16 +12,20 @@ class ManagementSchema : public sql::Schema {
  public:
   explicit ManagementSchema(cli::Tool& tool) : tool_(tool) {}
   Result<Version> create_table(const meta::Table& t, bool if_not_exists) override {
+    if (Failure f = check_admitted()) return f;
     const auto version = cli::create_table(tool_, t, if_not_exists);
     return version && tool_.last_reply().value("changed") != "1" ? Version{0} : version;  // 0: it existed
   }
   Result<Version> alter_table(const meta::AlterTable& change, const meta::Table& t) override {
+    if (Failure f = check_admitted()) return f;
     return cli::alter_table(tool_, change, t);
   }
   Result<Version> drop_table(const std::string& name, bool if_exists) override {
+    if (Failure f = check_admitted()) return f;
     return cli::drop_table(tool_, name, if_exists);
   }
   Result<Redefined> redefine_table(const meta::Table& definition, const meta::Table& t, Until until) override {
+    if (Failure f = check_admitted()) return f;
     const auto reply = cli::redefine_table(tool_, definition, t, until == Until::planned);
     const auto plan = reply ? cli::JsonValue::parse(reply->bulk) : reply.failure();
     const auto version = !plan                   ? plan.failure()
@@ -38,6 +43,15 @@ class ManagementSchema : public sql::Schema {
   }
 
  private:
+  // A management server cannot tell the single user from others.
+  Failure check_admitted() {
+    const auto status = cli::read_status(tool_);
+    const auto own = status ? cli::find_connectstring(tool_.connectstring) : status.failure();
+    if (!own) return own.failure();
+    return status->single_user == 0 || status->single_user == own->node_id ? Failure{}
+                                                                           : Failure{Error::single_user, {}};
+  }
+
   cli::Tool& tool_;
   std::string told_;
 };

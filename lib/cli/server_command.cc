@@ -44,7 +44,8 @@ std::optional<RunningServer> find_running(const std::string& lock_path, const Se
   for (const auto& [name, value] : asked) {
     const auto has = value_of(holder->about, name);
     if (has && *has == one_line(value)) continue;
-    server.difference = "its " + name + " is " + (has ? quoted(*has) : "not known") + ", not " + quoted(value);
+    server.difference = "its " + name + " is " + (has ? quoted(*has) : "not known") +
+                        (value.empty() ? ", and this command sets none" : ", not " + quoted(value));
     break;
   }
   return server;
@@ -75,7 +76,7 @@ void report_end(os::Daemon& daemon, const std::string& complaint, int status) {
 
 std::string real_path(const std::string& path) {
   std::error_code e;
-  const auto real = std::filesystem::weakly_canonical(path, e);
+  const auto real = std::filesystem::weakly_canonical(std::filesystem::absolute(path, e), e);
   return e ? path : real.string();
 }
 

@@ -205,7 +205,8 @@ void CatalogFetcher::on_management_text(Time now, Bytes text, env::Outbox& out) 
   if (answer.value("Content-Length").empty()) {  // it has nothing newer
     if (context_.catalog) management_next_++;    // it may be cut off from the cluster
     refresh_wanted_ = context_.catalog == nullptr;
-    finish_management(now, out, context_.catalog ? "" : "the cluster has no configuration yet");
+    finish_management(
+        now, out, context_.catalog ? "" : "the cluster has no configuration yet, or its data nodes are not running");
     return;
   }
   auto c = std::make_shared<meta::Catalog>();

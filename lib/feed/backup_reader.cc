@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <set>
+#include <unordered_set>
 #include <utility>
 
 #include "base/hash.h"
@@ -243,6 +244,19 @@ Failure BackupReader::each_row(TableId table, const TakeRow& take) {
     if (Failure f = offer(parts_.front(), c, v.image, take)) return f;
   }
   return c.changes->each_image(take);
+}
+
+Failure BackupReader::each_row_once(TableId table, const TakeRow& take) {
+  std::vector<std::uint64_t> hashes;
+  if (Failure f = each_row(table, [&](Bytes image) { return hashes.push_back(block_hash(image)), Failure{}; }))
+    return f;
+  std::ranges::sort(hashes);
+  std::unordered_set<std::string> taken;  // keys of those rows whose hash repeats
+  return each_row(table, [&, &shape = content_.at(table).shape](Bytes image) {
+    store::KeyBuffer buffer;
+    const bool repeats = std::ranges::equal_range(hashes, block_hash(image)).size() > 1;
+    return repeats && !taken.emplace(shape.key_of(image, buffer)).second ? Failure{} : take(image);
+  });
 }
 
 Failure BackupReader::rows_of_block(const Part& part, const Content& c, Bytes block, const TakeRow& take) {

@@ -41,7 +41,8 @@ class BackupReader {
   // Then an entry of the archive (feed/archive.h). A table that another one has replaced loses its name.
   Failure replay(const EntryHead& head, Bytes body);
   using TakeRow = std::function<Failure(Bytes image)>;
-  Failure each_row(TableId table, const TakeRow& take);
+  Failure each_row(TableId table, const TakeRow& take);       // a row that was moving may come several times, unchanged
+  Failure each_row_once(TableId table, const TakeRow& take);  // takes memory, and reads the rows twice
 
  private:
   static constexpr std::size_t kChangesUntidied = 50'000;

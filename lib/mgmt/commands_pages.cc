@@ -73,6 +73,9 @@ void ndb_map(Context& context, Session& s, const Request& r) {
   for (const GroupId g : drain) {
     if (!f && context.seen->group(g) == nullptr) f = {Error::no_such_group, fmt::format("no node group {}", g)};
   }
+  const auto drained = [&](const auto& group) { return std::ranges::count(drain, group.first) > 0; };
+  if (!f && !drain.empty() && std::ranges::all_of(context.seen->groups, drained))
+    f = {Error::illegal_change, "no node group would be left for the rows"};
   if (f) return context.complain(s, r, f);
   const bool planned = r.number("plan") != 0 || !drain.empty();
   context.answer(s, Reply(reply_header(r)).ok().done_json(map_json(*context.seen, table, planned, drain)));
@@ -80,23 +83,21 @@ void ndb_map(Context& context, Session& s, const Request& r) {
 
 void ndb_job_record(Context& context, Session& s, const Request& r) {
   const meta::Catalog& c = *context.seen;
-  const auto id = static_cast<std::uint64_t>(r.number("job"));
-  const auto job = id != 0 ? c.jobs.find(id) : c.jobs.empty() ? c.jobs.end() : std::prev(c.jobs.end());
-  if (job == c.jobs.end())
+  const auto found = find_job(c, static_cast<std::uint64_t>(r.number("job")));
+  if (!found) return context.complain(s, r, found.failure());
+  const meta::Job& job = **found;
+  const Monitor::JobRecord* record = context.monitor.job(job.id);
+  if (record == nullptr || !record->whole) {
+    const std::string who = fmt::format("job {}", job.id);
     return context.complain(s, r,
-                            {Error::no_such_job, id == 0 ? "there was no job yet" : fmt::format("no job {}", id)});
-  const Monitor::JobRecord* record = context.monitor.job(job->first);
-  if (record == nullptr) {
-    const std::string who = fmt::format("job {}", job->first);
-    return context.complain(s, r,
-                            {Error::no_such_job, job->second.state == meta::JobState::waiting
+                            {Error::no_such_job, job.state == meta::JobState::waiting
                                                      ? who + " has not begun"
                                                      : fmt::format("management server {} has not seen the course of {}",
                                                                    context.options.node, who)});
   }
   Json j;
   j.object().member("format_version", 1).member("changed", false).name("job");
-  j.raw(job_json(job->second, progress_of(context, job->second)));
+  j.raw(job_json(job, progress_of(context, job)));
   const Time end = record->ended != 0 ? record->ended : context.now;
   j.member("ms", (end - record->began) / kMillisecond).name("phases").array();
   for (std::size_t i = 0; i < std::size(record->spent); i++) {

@@ -306,18 +306,24 @@ void ndb_list_jobs(Context& context, Session& s, const Request& r) {
   context.answer(s, Reply(reply_header(r)).ok().done_json(jobs_json(*context.seen, progress)));
 }
 
-void ndb_show_job(Context& context, Session& s, const Request& r) {
-  const auto wanted = static_cast<std::uint64_t>(r.number("job"));
-  auto i = wanted != 0                  ? context.seen->jobs.find(wanted)
-           : context.seen->jobs.empty() ? context.seen->jobs.end()
-                                        : --context.seen->jobs.end();
-  if (i == context.seen->jobs.end()) {
-    context.complain(s, r,
-                     {Error::no_such_job, wanted == 0 ? "there was no job yet" : fmt::format("no job {}", wanted)});
-    return;
+Result<const meta::Job*> find_job(const meta::Catalog& c, std::uint64_t id) {
+  if (id != 0 && !c.jobs.contains(id)) return {Error::no_such_job, fmt::format("no job {}", id)};
+  if (id != 0) return &c.jobs.at(id);
+  if (c.jobs.empty()) return {Error::no_such_job, "there was no job yet"};
+  const meta::Job* newest = &c.jobs.rbegin()->second;
+  // A reorganisation is followed by one job for each fully replicated table.
+  for (auto i = c.jobs.rbegin(); i != c.jobs.rend() && i->second.started_s == newest->started_s; ++i) {
+    if (i->second.kind == meta::JobKind::reorganise) return &i->second;
+    if (const meta::Table* t = c.table(i->second.table); t == nullptr || !t->fully_replicated) break;
   }
-  const std::string json = job_json(i->second, progress_of(context, i->second));
-  context.answer(s, Reply(reply_header(r)).ok().key("job", i->first).done_json(json));
+  return newest;
+}
+
+void ndb_show_job(Context& context, Session& s, const Request& r) {
+  const auto job = find_job(*context.seen, static_cast<std::uint64_t>(r.number("job")));
+  if (!job) return context.complain(s, r, job.failure());
+  const std::string json = job_json(**job, progress_of(context, **job));
+  context.answer(s, Reply(reply_header(r)).ok().key("job", (*job)->id).done_json(json));
 }
 
 void finish_version(Context& context, Waiting& w, bool over) {

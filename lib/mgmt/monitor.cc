@@ -38,6 +38,10 @@ void Monitor::on_statistics(Time now, NodeId id, Bytes body) {
 
 void Monitor::step(Time now, std::int64_t now_s, const meta::Catalog& catalog, const control::Driver& driver,
                    env::Outbox& out) {
+  if (next_ == 0) {
+    durable_at_ = now;
+    began_s_ = now_s;
+  }
   if (catalog.version != version_) {
     version_ = catalog.version;
     follow_job(now, now_s, catalog);
@@ -67,6 +71,7 @@ void Monitor::follow_job(Time now, std::int64_t now_s, const meta::Catalog& cata
     JobRecord& record = jobs_[id];
     record.began = now;
     record.began_s = now_s;
+    record.whole = job->started_s >= began_s_;
     record.every = limits::kStatisticsOfJobs;
     record.before = usual(now);
     while (jobs_.size() > limits::kJobRecordsKept) jobs_.erase(jobs_.begin());

@@ -42,6 +42,7 @@ class Monitor {
   struct JobRecord {
     Time began = 0, ended = 0;  // 0: it runs
     std::int64_t began_s = 0;   // since 1970
+    bool whole = false;         // false: it began before this server did
     Time every = 0;             // between two samples
     Sample before;              // what was usual in the half minute before; at 0: not known
     std::vector<Sample> samples;
@@ -84,6 +85,7 @@ class Monitor {
   Epoch durable_ = 0;
   Time durable_at_ = 0;
   Time next_ = 0;
+  std::int64_t began_s_ = 0;  // of the first step, since 1970
 };
 
 }  // namespace ndb::mgmt

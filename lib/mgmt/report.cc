@@ -171,7 +171,8 @@ Json& number_or_null(Json& j, const char* name, bool known, std::uint64_t v) {
 
 void write_job(Json& j, const meta::Job& job, const Progress& progress) {
   const std::uint64_t moved = job.rows_moved + (progress.known ? progress.rows_moved : 0);
-  std::uint64_t percent = progress.percent;
+  const bool by_rows = progress.known && job.rows_to_move != 0;
+  std::uint64_t percent = by_rows ? std::min<std::uint64_t>(99, 100 * moved / job.rows_to_move) : progress.percent;
   if (job.state != meta::JobState::running) percent = job.state == meta::JobState::done ? 100 : 0;
   j.object()
       .member("format_version", 1)

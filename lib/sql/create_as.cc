@@ -83,7 +83,9 @@ class Measure {
     store::Value v;
     std::string scratch;
     const bool of_its_kind = type_.exact() ? type_.digits <= declared_->scale : c.kind == Cell::Kind::integer;
-    return of_its_kind && store::value_from_text(*declared_, c.bytes, &v, &scratch) == Error::ok;
+    if (!of_its_kind || store::value_from_text(*declared_, c.bytes, &v, &scratch) != Error::ok) return false;
+    std::string stored(store::stored_bytes(*declared_), '\0');
+    return store::to_stored(*declared_, v, stored.data()) == Error::ok;
   }
 
   ValueType type_;

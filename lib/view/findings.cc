@@ -132,7 +132,7 @@ class Collector {
   void memory(const NodeStatus& n) {
     if (!n.memory_used || !n.memory_total || *n.memory_total == 0) return;
     const std::uint64_t percent = *n.memory_used * 100 / *n.memory_total;
-    if (percent < limits_.memory_warning) return;
+    if (percent < std::min(limits_.memory_warning, limits_.memory_critical)) return;
     add(percent < limits_.memory_critical ? Severity::warning : Severity::critical, n.id,
         fmt::format("node {} uses {} % of its DataMemory ({})", n.id, percent, show_bytes(*n.memory_total)),
         "raise DataMemory, or add a node group and spread the tables");

@@ -109,6 +109,8 @@ refused() { # WORDS STATEMENT
   [ "$(value 'SELECT 1.0000 / d, (0.50 + 0.5) / d FROM z WHERE id = 1')" = $'0.33333333\t0.333333' ]
   ndb-sql -e 'CREATE TABLE z2 AS SELECT id, d FROM z UNION ALL SELECT id + 2, f FROM z'
   [ "$(value 'SELECT d FROM z2 WHERE id > 2 ORDER BY id')" = '1.2345 1000.0000' ]
+  ndb-sql -e 'CREATE TABLE z3 AS SELECT id FROM z UNION SELECT 3000000000'
+  [ "$(value 'SELECT max(id) FROM z3')" = 3000000000 ]
 }
 
 @test "a cast to a time has the digits that it names; an order costs no digits" {

@@ -1,4 +1,4 @@
-- name: Tell the servers and the tools where the management servers are
+- name: Tell the servers where the management servers are
   ansible.builtin.lineinfile:
     path: /etc/default/ndb-server
     regexp: "^#?NDB_CONNECTSTRING="

@@ -1,0 +1,109 @@
+#!/usr/bin/env bats
+# Promises of the manual pages, at their edges: nodes in reserve, stale versions, single user mode, a cluster at rest.
+source "$BATS_TEST_DIRNAME/cluster.bash"
+
+setup() {
+  start_mgmd 1 2 3:free 4:free
+  for node in 1 2 3 4; do start_node $node --initial; done
+  ndb-mgm wait --timeout=60
+  ndb-sql -e 'CREATE TABLE t (id INT PRIMARY KEY); INSERT INTO t VALUES (1)'
+}
+teardown() {
+  end_ours KILL "$DIR"/*.pid
+  stop_cluster
+}
+
+@test "in single user mode, only that user changes the schema" {
+  ndb-mgm single-user enter 50
+  for statement in 'TRUNCATE TABLE t' 'DROP TABLE t' 'ALTER TABLE t ADD n INT' 'CREATE INDEX i ON t (id)' \
+    'CREATE TABLE u (id INT PRIMARY KEY)' 'CREATE TABLE u AS SELECT 1 AS id'; do
+    for client in '' 'nodeid=51,'; do
+      run ndb-sql -c "$client$NDB_CONNECTSTRING" -e "$statement"
+      [[ $status -ne 0 && $output == *'error 299'* ]]
+    done
+  done
+  run ndb-sql -c "nodeid=50,$NDB_CONNECTSTRING" --format=csv -e 'SELECT * FROM t' -e 'CREATE TABLE u (id INT PRIMARY KEY)' -e 'DROP TABLE t'
+  [[ $status -eq 0 && $output == $'id\r\n1\r' ]]
+}
+
+@test "a node in reserve is down" {
+  ndb-mgm stop 3 --wait
+  ndb-mgm disable 3
+  ndb-mgm stop 3 --wait --timeout=5
+  ndb-mgm wait 3 --state=down --timeout=5
+}
+
+@test "the critical threshold of memory counts below the warning threshold, too" {
+  critical() { run ndb-mgm check --memory-critical=0; [[ $status -eq 2 && $output == 'CRITICAL: node 1 uses'* ]]; }
+  until_true critical
+}
+
+@test "every verb of backup checks the version first" {
+  for verb in "archive start --to=$DIR" "archive stop --to=$DIR" abort 'prune --keep=5' 'remove 1' start; do
+    # shellcheck disable=SC2086
+    run ndb-mgm backup $verb --if-version=1
+    [ "$status" -eq 6 ]
+  done
+}
+
+@test "dry runs and plans refuse what the change would refuse" {
+  run ndb-mgm restart --force --initial 1 2 --dry-run
+  [[ $status -eq 1 && $output == *'error 5031'* ]]
+  run ndb-reorg start --all --max-p99=soon --dry-run
+  [ "$status" -eq 2 ]
+  run ndb-mgm map --drain=0
+  [[ $status -eq 1 && $output == *'no node group would be left'* ]]
+}
+
+@test "a server that is alone after a shutdown does not pass for one of a new cluster" {
+  ndb-mgm shutdown
+  cd "$DIR"
+  ndb-mgmd -f config.ini --port-file=new-port 3>&-
+  ndb-mgmd -f config.ini --port-file=new-port 3>&-
+  run ndb-mgm show
+  [[ $output == *'the cluster is not known yet'*'start its data nodes'* && $output != *'not started'* ]]
+  [ "$(ndb-mgm metrics | sed -n 's/^ndb_durable_age_seconds \([0-9]*\).*/\1/p')" -lt 60 ]
+  run ndb-mgm start 1
+  [[ $status -ne 0 && $output == *'no leader'* && $output != *'no node 1'* ]]
+}
+
+# Leaves job 1 paused in the middle of its copying.
+half_a_job() {
+  seq 2 4000 | ndb-import --table=t --quiet
+  ndb-nodegroup create --nodes=3,4
+  ndb-reorg start --all --rate=500 --resume-on-failure
+  has_moved_some() { [ "$(ndb-reorg status --job=1 --format=json | json 'j["rows_moved"] > 100')" = True ]; }
+  until_true has_moved_some
+  ndb-reorg pause --job=1
+}
+
+@test "the job that copies a fully replicated table does not hide its reorganisation" {
+  ndb-sql -e 'CREATE TABLE f (id INT PRIMARY KEY) FULLY_REPLICATED=1'
+  half_a_job
+  ndb-reorg wait --job=2
+  [ "$(ndb-reorg status --format=json | json 'j["id"], j["percent"] == 100 * j["rows_moved"] // j["rows_to_move"]')" = '(1, True)' ]
+  ndb-reorg report
+  ndb-reorg cancel
+  run ndb-reorg wait
+  [[ $status -eq 1 && $output == *'job 1'*'rolled back'* ]]
+}
+
+@test "a backup of moving rows prints and counts each of them once" {
+  half_a_job
+  ndb-mgm backup start --wait --to="$DIR/backups"
+  [ "$(ndb-restore --print-data "$DIR/backups" | cut -f2 | sort -n)" = "$(seq 4000)" ]
+  [[ $(ndb-restore --dry-run --rename=t:u "$DIR/backups") == *' 4,000 rows'* ]]
+  run ndb-restore --zero-dates=null --rename=t:u "$DIR/backups"
+  [[ $status -ne 0 && $output == *'--zero-dates is for native backups'* ]]
+}
+
+@test "a restarted server reports no course of a job that began before it did" {
+  half_a_job
+  ndb-reorg report
+  began=$(ndb-reorg status --format=json | json 'j["started_s"]')
+  is_later() { [ "$(date +%s)" -gt "$began" ]; }
+  until_true is_later
+  ndb-mgm restart 10 --wait
+  run ndb-reorg report
+  [[ $status -eq 1 && $output == *'has not seen the course of job 1'* ]]
+}
