@@ -385,9 +385,22 @@ Failure Applier::check_position(client::Transaction& x) const {
   return {};
 }
 
+// A local write that follows the source's must be the later one for the source, too.
+Failure Applier::check_clocks() {
+  if (local_->time_ms() > read_.time_ms) return {};
+  ahead_ = static_cast<Time>(read_.time_ms - local_->time_ms()) * kMillisecond;
+  return {Error::row_changed, fmt::format("the source's clock is {} s ahead of this cluster's", ahead_ / kSecond)};
+}
+
 Failure Applier::transact(client::Transaction& x, std::span<const Write> writes, const cli::StatusRow& then) {
   cluster_.sleep(std::min(std::exchange(ahead_, 0), kSecond));
   if (Failure f = check_position(x)) return f;
+  // A row that is absent takes no lock, so whoever inserts it from now on must beat its removal.
+  const bool removes = std::ranges::any_of(writes, [](const Write& w) { return w.row->image.empty(); });
+  if (local_ && removes && local_->time_ms() <= read_.time_ms) {
+    if (Failure f = local_->catch_up()) return f;
+    if (Failure f = check_clocks()) return f;
+  }
   if (local_) judge(writes);
   for (std::size_t i = 0; i < writes.size(); i += kRequestRows) {
     if (Failure f = execute(x, writes.subspan(i, std::min(kRequestRows, writes.size() - i)))) return f;
@@ -395,11 +408,7 @@ Failure Applier::transact(client::Transaction& x, std::span<const Write> writes,
   if (local_) {  // the rows are locked now, so no local write can slip in between
     if (Failure f = local_->catch_up()) return f;
     if (judge(writes)) return {Error::row_changed, {}};
-    // A local write that follows these must be the later one for the source, too.
-    if (!writes.empty() && local_->time_ms() <= read_.time_ms) {
-      ahead_ = static_cast<Time>(read_.time_ms - local_->time_ms()) * kMillisecond;
-      return {Error::row_changed, fmt::format("the source's clock is {} s ahead of this cluster's", ahead_ / kSecond)};
-    }
+    if (Failure f = writes.empty() ? Failure{} : check_clocks()) return f;
   }
   if (Failure f = then.number == position_.number ? status_.write_goal(x, read_) : Failure{}) return f;
   // The position would not show that a restart has undone the first part of an epoch.

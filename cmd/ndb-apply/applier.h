@@ -61,6 +61,7 @@ class Applier {
   using Ids = std::vector<std::pair<std::string, std::uint64_t>>;  // by name; 0 = no table has it
   Failure record_tables(const Ids& ids, bool durable);
   Failure check_position(client::Transaction& x) const;
+  Failure check_clocks();
   Failure write_rows();
   bool follow_own_rebuilds();
   std::vector<Write> plan();

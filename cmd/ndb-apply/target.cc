@@ -183,7 +183,10 @@ Failure rebuild(cli::Tool& tool, client::Cluster& cluster, meta::Table former, m
   warn(old.foreign, source.foreign);
   warn(old.checks, source.checks);
   warn(old.unique, source.unique);
-  return redefine(tool, cluster, source, old);
+  Failure f = redefine(tool, cluster, source, old);
+  if (f.error == Error::check_violation || f.error == Error::no_parent_row)
+    f.text += "; the source lacked this rule then, so drop it in the target";
+  return f;
 }
 
 Failure revise(cli::Tool& tool, client::Cluster& cluster, const std::string& table, std::uint32_t revision) {

@@ -48,7 +48,10 @@ struct Changes final : cli::Command {
     auto cluster = cli::connect_cluster(tool.connectstring);
     if (!cluster) return tool.fail(cluster.failure());
     for (const std::string& name : options.tables) {
-      if (const auto table = (*cluster)->table(name); !table) return tool.fail(table.failure());
+      const auto table = (*cluster)->table(name);
+      if (!table) return tool.fail(table.failure());
+      if (table->definition().owner != 0 || same_name(name, meta::kApplyStatus))
+        return tool.refuse("table '" + name + "' is an internal one, and cannot be chosen");
     }
     const Failure failure = print(tool, **cluster);
     return failure ? tool.fail(failure) : cli::kExitDone;

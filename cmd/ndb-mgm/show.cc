@@ -99,11 +99,10 @@ struct Show final : Command {
   }
 
   static void heading(const ClusterStatus& s) {
-    if (s.generation == 0 && s.leader == 0)  // also after a restart: only a leader knows which entries are committed
-      return print_line("the cluster is not known yet: " + s.leaderless() +
-                        "; start its data nodes and other servers\n");
     std::string text = fmt::format("cluster {}: {}, configuration generation {}, version {}", s.name,
                                    s.started ? "started" : "not started", s.generation, s.version);
+    if (s.generation == 0 && s.leader == 0)  // also after a restart: only a leader knows which entries are committed
+      text = "the cluster is not known until enough of its servers and data nodes run";
     if (s.single_user != 0) text += fmt::format(", single user mode for node {}", s.single_user);
     if (s.job != 0) text += fmt::format(", job {} is running", s.job);
     if (s.leader == 0) text += "; " + s.leaderless() + ": nothing can be changed";

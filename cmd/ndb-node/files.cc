@@ -60,9 +60,9 @@ void check_worker(const std::string& dir, const std::string& name, const log::St
   }
   Nobody nobody;
   const Epoch upto = stored.cluster == 0 ? UINT64_MAX : stored.durable;  // the durable epoch is unknown: all of it
-  store::Recovery recovery(
-      **disk, nobody,
-      {upto, false, stored.expected ? stored.expected->history.rollbacks : std::vector<meta::Rollback>()});
+  store::Recovery recovery(**disk, nobody,
+                           {upto, stored.cluster != 0 && meta::needs_whole_log(*stored.expected, id),
+                            stored.expected ? stored.expected->history.rollbacks : std::vector<meta::Rollback>()});
   if (recovery.run() == store::Recovery::State::failed) {
     return report->wrong(name, "a start is refused: " + recovery.failure().sentence());
   }

@@ -156,7 +156,7 @@ bool Persistence::recover_some(store::RecoverySink& sink) {
 void Persistence::begin_recovery(store::RecoverySink& sink) {
   store::RecoveryOptions o;
   o.upto = recovers_upto_ = context_.catalog->durable_epoch;
-  o.exactly = false;
+  o.exactly = meta::needs_whole_log(*context_.catalog, context_.node);
   o.rollbacks = context_.catalog->history.rollbacks;
   recovery_ = std::make_unique<store::Recovery>(*disk_, sink, o);
 }

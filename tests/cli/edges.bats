@@ -61,7 +61,7 @@ teardown() {
   ndb-mgmd -f config.ini --port-file=new-port 3>&-
   ndb-mgmd -f config.ini --port-file=new-port 3>&-
   run ndb-mgm show
-  [[ $output == *'the cluster is not known yet'*'start its data nodes'* && $output != *'not started'* ]]
+  [[ $output == *'the cluster is not known until enough of its servers and data nodes run'* && $output != *'not started'* ]]
   [ "$(ndb-mgm metrics | sed -n 's/^ndb_durable_age_seconds \([0-9]*\).*/\1/p')" -lt 60 ]
   run ndb-mgm start 1
   [[ $status -ne 0 && $output == *'no leader'* && $output != *'no node 1'* ]]

@@ -275,7 +275,7 @@ load pipeline
   load_rows 10
   follow "$SOURCE" "$TARGET" apply
   until_true equal t
-  ndb-sql -c "$TARGET" -e 'UPDATE ndb_apply_status SET number = 1'
+  ndb-sql -c "$TARGET" -e 'UPDATE ndb_apply_status SET number = number + 1000000' # 1 may be the true position
   ndb-sql -e 'DELETE FROM t'
   logged 'the position changed' "$DIR/apply.log"
 }

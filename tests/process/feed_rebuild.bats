@@ -94,7 +94,7 @@ setup_table() {
     copy
   done
   ndb-sql -e 'INSERT INTO r VALUES (3, 3, 333)'
-  ndb-changes | grep -q 333
+  [[ $(ndb-changes) == *'"y":333'* ]]
   # The other direction reads its own cluster's changes from there, too.
   copy --conflicts=last-epoch-wins
   ndb-sql -c "$TARGET" -e 'INSERT INTO r VALUES (4, 4, 444)'

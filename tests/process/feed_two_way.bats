@@ -259,3 +259,31 @@ END
   run restore
   [[ $status -eq 1 && $output == *'the epoch is not recorded'* && $(ndb-apply --position) == "$before" ]]
 }
+
+@test "the delete of a row that is absent here, from a clock that is ahead, also beats an insert during its transaction" {
+  ndb-sql -e 'CREATE TABLE m (id INT PRIMARY KEY, p INT); INSERT INTO m VALUES (100, 0)'
+  there
+  ndb-sql -e 'INSERT INTO m VALUES (1, 1); DELETE FROM m WHERE id = 1; UPDATE m SET p = 1'
+  ndb-changes --from="$(ndb-apply -c "$TARGET" --position)" | grep -v '"operation":"table"' >"$DIR/lines"
+  ahead=$(($(date +%s%3N) + 3000))
+  ndb-config -c "$TARGET" set TransactionDeadlockDetectionTimeout=20000 --accept-warnings
+  # A lock holds the transaction up between its reads and its commit, until that time has passed.
+  mkfifo "$DIR/holder"
+  ndb-sql -c "$TARGET" <"$DIR/holder" >"$DIR/holder.log" 3>&- &
+  exec 5>"$DIR/holder"
+  echo "BEGIN; UPDATE m SET p = 2; SELECT 'locked';" >&5
+  logged locked "$DIR/holder.log"
+  { ndb-changes | grep '"operation":"start"\|"operation":"table"' && tail -n +2 "$DIR/lines"; } |
+    sed -E "s/\"time_ms\":[0-9]+/\"time_ms\":$ahead/" >"$DIR/ahead"
+  ndb-apply -c "$TARGET" --conflicts=last-epoch-wins <"$DIR/ahead" 3>&- 5>&- &
+  applier=$!
+  later_than() { [ "$(date +%s%3N)" -gt "$1" ]; }
+  until_true later_than $((ahead - 1500))
+  in_target 'INSERT INTO m VALUES (1, 2)'
+  in_time=$(later_than "$ahead" || echo yes)
+  until_true later_than "$ahead"
+  exec 5>&-
+  wait "$applier"
+  [ -n "$in_time" ] || skip 'the insert took more than 1.5 s'
+  [ "$(m "$TARGET")" = 'id,p 100,1' ]
+}
