@@ -117,7 +117,9 @@ Failure Applier::start(const Line& line) {
     tool_.note(fmt::format("warning: rows from before epoch {} are copied only by a restore", line.epoch + 1));
   if (Failure f = status_.choose(position_.source, line.tables, position_.number != 0)) return f;
   if (!resolves_conflicts_) return {};
-  local_.emplace(cluster_, position_.local_epoch, own > line.cluster);
+  const auto restored = status_.restores();
+  if (!restored) return restored.failure();
+  local_.emplace(cluster_, position_.local_epoch, *restored, own > line.cluster);
   return revise(tool_, cluster_, meta::kApplyStatus, 1);  // from now on, new tables get revisions
 }
 

@@ -17,6 +17,7 @@ Failure LocalWrites::catch_up() {
       const meta::Table& t = *c.table->definition;
       const TableId first = first_version(t);
       if (c.applied || c.operation >= feed::Operation::define) continue;
+      if (const auto until = restored_.find(t.id); until != restored_.end() && c.epoch <= until->second) continue;
       written_[{first, store::key_text(t, c.table->shape, c.key(buffer))}] = batch.time_ms;
     }
     epochs_.emplace_back(batch.epoch, batch.time_ms);

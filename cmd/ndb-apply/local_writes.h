@@ -13,8 +13,10 @@ namespace ndb::apply {
 
 class LocalWrites {
  public:
-  LocalWrites(client::Cluster& cluster, Epoch after, bool wins_ties)
+  // `restored`: up to these epochs, ndb-restore has written these tables.
+  LocalWrites(client::Cluster& cluster, Epoch after, std::map<TableId, Epoch> restored, bool wins_ties)
       : feed_(cluster.feed({.after = after == 0 ? client::FeedOptions::kOldest : after})),
+        restored_(std::move(restored)),
         forgotten_(after),
         wins_ties_(wins_ties) {}
 
@@ -33,6 +35,7 @@ class LocalWrites {
   TableId first_version(const meta::Table& t);
 
   client::Feed feed_;
+  const std::map<TableId, Epoch> restored_;
   std::map<TableId, TableId> first_versions_;
   std::map<Row, std::uint64_t> written_;                // row -> time of its last epoch
   std::deque<std::pair<Epoch, std::uint64_t>> epochs_;  // with their times

@@ -287,3 +287,16 @@ END
   [ -n "$in_time" ] || skip 'the insert took more than 1.5 s'
   [ "$(m "$TARGET")" = 'id,p 100,1' ]
 }
+
+@test "restored rows are no writes, also after a run in one direction" {
+  ndb-sql -e 'CREATE TABLE m (id INT PRIMARY KEY, p INT); INSERT INTO m VALUES (1, 1), (2, 2)'
+  ndb-mgm backup start --wait
+  ndb-sql --durable -e 'UPDATE m SET p = 10 WHERE id = 1'
+  ndb-changes >"$DIR/backlog"
+  ndb-sql --durable -e 'UPDATE m SET p = 20 WHERE id = 2'
+  ndb-mgm backup fetch --to=- | ndb-restore -c "$TARGET" --restore-epoch -
+  ndb-apply -c "$TARGET" <"$DIR/backlog"
+  there
+  back
+  [[ $(m) == 'id,p 1,10 2,20' && $(m "$TARGET") == "$(m)" ]]
+}
