@@ -156,8 +156,15 @@ Failure rebuild(cli::Tool& tool, client::Cluster& cluster, meta::Table former, m
   if (!news && !needs_rebuild(here->definition(), first) && needs_rebuild(former, first)) return {};
   Target earlier;
   if (Failure f = earlier.open(tool, cluster, former, mode == Mode::strict ? Mode::lenient : mode)) return f;
-  // Constraints may be newer than the rebuild, and than the rows here.
   const meta::Table& old = earlier.table().definition();
+  for (std::size_t i = former.columns.size(); mode == Mode::strict && i < old.columns.size(); i++) {
+    if (has(former.columns, old.columns[i].name) || has(source.columns, old.columns[i].name)) continue;
+    return {Error::bad_definition,
+            fmt::format("the target's table '{}' has its own column '{}', which the source's rebuild would drop; save "
+                        "its values and drop it",
+                        old.name, old.columns[i].name)};
+  }
+  // Constraints may be newer than the rebuild, and than the rows here.
   for (meta::ForeignKey& key : std::exchange(source.foreign, {})) {
     const auto same = std::ranges::find_if(old.foreign, [&](const meta::ForeignKey& k) {
       return k.parent == key.parent && k.parent_columns == key.parent_columns &&

@@ -60,9 +60,10 @@ void check_worker(const std::string& dir, const std::string& name, const log::St
   }
   Nobody nobody;
   const Epoch upto = stored.cluster == 0 ? UINT64_MAX : stored.durable;  // the durable epoch is unknown: all of it
-  store::Recovery recovery(**disk, nobody,
-                           {upto, stored.cluster != 0 && meta::needs_whole_log(*stored.expected, id),
-                            stored.expected ? stored.expected->history.rollbacks : std::vector<meta::Rollback>()});
+  store::RecoveryOptions options{upto, false};
+  if (stored.expected) options.rollbacks = stored.expected->history.rollbacks;
+  options.last_copy = stored.cluster != 0 && meta::may_hold_last_log(*stored.expected, id);
+  store::Recovery recovery(**disk, nobody, options);
   if (recovery.run() == store::Recovery::State::failed) {
     return report->wrong(name, "a start is refused: " + recovery.failure().sentence());
   }

@@ -334,10 +334,8 @@ bool may_hold_last_copy(const Catalog& c, NodeId node) {
                               [&](NodeId id) { return id != node && c.node(id)->state == NodeState::in_sync; });
 }
 
-bool needs_whole_log(const Catalog& c, NodeId node) {
-  if (!may_hold_last_copy(c, node)) return false;
-  const Group& group = *c.group(c.node(node)->group);
-  return group.members.size() == 1 && group.since != c.durable_epoch;
+bool may_hold_last_log(const Catalog& c, NodeId node) {
+  return may_hold_last_copy(c, node) && c.group(c.node(node)->group)->since != c.durable_epoch;
 }
 
 }  // namespace ndb::meta

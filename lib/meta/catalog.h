@@ -255,8 +255,8 @@ bool holds_fragments(const Catalog& c, GroupId group);
 bool holds_rows_that_count(const Catalog& c, GroupId group);
 // Its group holds such rows, and no other member is in sync: the node's files may be the only ones that have them.
 bool may_hold_last_copy(const Catalog& c, NodeId node);
-// It is the only member of such a group, which had rows at the durable epoch: its log must reach that epoch.
-bool needs_whole_log(const Catalog& c, NodeId node);
+// The same, and the group had rows at the durable epoch: a restart may need this node's log up to that epoch.
+bool may_hold_last_log(const Catalog& c, NodeId node);
 // A group that the running job copies rows to, before its commit point, and that has no member in sync. Only copies are
 // lost, but the job cannot continue. nullptr = none.
 const Group* lost_target(const Catalog& c);

@@ -175,7 +175,7 @@ Recovery::State Recovery::judge_scan() {
     for (const std::string& n : inventory_.notes) text += "; " + n;
     return fail({Error::os_failed, std::move(text)});
   }
-  if (options_.exactly && report_.epoch < options_.upto) {
+  if ((options_.exactly || (options_.last_copy && report_.cut_bytes != 0)) && report_.epoch < options_.upto) {
     return fail(
         {Error::os_failed,
          fmt::format("{}: the redo log ends here ({}); it is complete up to epoch {} only, but epoch {} was durable",

@@ -156,7 +156,8 @@ bool Persistence::recover_some(store::RecoverySink& sink) {
 void Persistence::begin_recovery(store::RecoverySink& sink) {
   store::RecoveryOptions o;
   o.upto = recovers_upto_ = context_.catalog->durable_epoch;
-  o.exactly = meta::needs_whole_log(*context_.catalog, context_.node);
+  o.exactly = false;
+  o.last_copy = meta::may_hold_last_log(*context_.catalog, context_.node);
   o.rollbacks = context_.catalog->history.rollbacks;
   recovery_ = std::make_unique<store::Recovery>(*disk_, sink, o);
 }

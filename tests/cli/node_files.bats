@@ -167,24 +167,35 @@ flip() { # FILE OFFSET: one byte becomes another
   ndb-sql -e 'SELECT id FROM t' | grep 7
 }
 
-@test "the only copy of a log whose last durable block is damaged stays as it is, and serves once it is repaired" {
-  REPLICAS=1 DEFAULTS='TimeBetweenGlobalCheckpoints=30000' start_mgmd 1
-  start_node 1 --initial
-  ndb-mgm wait 1 --timeout=30
-  ndb-sql --durable -e 'CREATE TABLE t (id INT PRIMARY KEY, n INT); INSERT INTO t VALUES (3, 4242)'
+# last_block_is_damaged NODE..: only node 1 has the last durable epoch.
+last_block_is_damaged() {
+  local node file at before
+  REPLICAS=$# DEFAULTS='TimeBetweenGlobalCheckpoints=30000' start_mgmd "$@"
+  for node; do start_node "$node" --initial; done
+  ndb-mgm wait --timeout=30
+  ndb-sql -e 'CREATE TABLE t (id INT PRIMARY KEY, n INT)'
+  for node in "${@:2}"; do ndb-mgm stop "$node" --wait; done
+  ndb-sql --durable -e 'INSERT INTO t VALUES (3, 4242)'
   kill -9 "$(cat "$DIR/node1.started")"
   until_true ended "$DIR/node1.started"
   FS=$DIR/ndb_1_fs file=$DIR/ndb_1_fs/w0/redo.0000
   at=$(python3 -c 'import sys; print(len(open(sys.argv[1], "rb").read().rstrip(b"\0")) - 10)' "$file")
   flip "$file" "$at"
-  check
+  check --ndb-nodeid=1
   [[ $status -eq 1 && $output == *'a start is refused'*'was durable'* ]]
   before=$(tree_state "$FS/w0")
-  run timeout 30 ndb-node --ndb-nodeid=1 --nodaemon
+  for node in "${@:2}"; do start_node "$node"; done
+  run timeout 60 ndb-node --ndb-nodeid=1 --nodaemon
   [[ $status -eq 1 && $output == *'nothing was changed'* ]]
   [ "$before" = "$(tree_state "$FS/w0")" ]
   flip "$file" "$at"
   start_node 1
-  ndb-mgm wait 1 --timeout=30
+  ndb-mgm wait --timeout=60
   [ "$(ndb-sql --format=csv -e 'SELECT n FROM t WHERE id = 3' | tail -n 1)" = $'4242\r' ]
 }
+
+@test "the only copy of a log whose last block is damaged stays as it is, and serves once it is repaired" {
+  last_block_is_damaged 1
+}
+
+@test "so does the only current copy" { last_block_is_damaged 1 2; }

@@ -135,3 +135,14 @@ setup_table() {
   copy
   equal r
 }
+
+@test "a rebuild does not drop a column that only the target has" {
+  setup_table
+  ndb-sql -c "$TARGET" -e "ALTER TABLE r ADD site VARCHAR(9) DEFAULT 'dr'"
+  ndb-sql -e 'ALTER TABLE r MODIFY x BIGINT'
+  run copy
+  [[ $status -eq 1 && $output == *"its own column 'site'"* ]]
+  ndb-sql -c "$TARGET" -e 'ALTER TABLE r DROP COLUMN site'
+  copy
+  equal r
+}
