@@ -146,3 +146,23 @@ setup_table() {
   copy
   equal r
 }
+
+@test "a foreign key of the target keeps its name through a rebuild" {
+  ndb-sql -e 'CREATE TABLE p (id INT PRIMARY KEY); CREATE TABLE c (id INT PRIMARY KEY, p INT REFERENCES p (id), v INT)'
+  copy
+  ndb-sql -c "$TARGET" -e 'ALTER TABLE c ADD CONSTRAINT own FOREIGN KEY (p) REFERENCES p (id)'
+  ndb-sql -e 'ALTER TABLE c MODIFY v BIGINT'
+  run copy
+  [[ $status -eq 0 && $output != *loses* ]]
+  ndb-sql -c "$TARGET" -e 'ALTER TABLE c DROP CONSTRAINT own'
+}
+
+@test "an internal table cannot be chosen" {
+  ndb-sql -e 'CREATE TABLE r (id INT PRIMARY KEY, body TEXT)'
+  copy
+  # shellcheck disable=SC2016
+  for table in 'r$side' ndb_apply_status; do
+    run ndb-changes -c "$TARGET" --table="$table"
+    [[ $status -eq 1 && $output == *'cannot be chosen'* ]]
+  done
+}
