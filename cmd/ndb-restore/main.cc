@@ -55,7 +55,7 @@ struct Restore final : cli::Command {
     o.choice("--only", &only, "restore only the tables' definitions, or only their rows", {"schema", "data"});
     o.text("--password-file", &password_file, "file with the password of an encrypted backup; -: standard input",
            "FILE");
-    o.text("--zero-dates", &zero_dates, "write this date, or null, instead of 0000-00-00", "DATE");
+    o.text("--zero-dates", &zero_dates, "NDB's backups: write this date, or null, instead of 0000-00-00", "DATE");
     o.flag("--replace", &replace, "replace rows that already exist");
     o.flag("--restore-epoch", &options.restore_epoch, "record where ndb-apply has to continue");
     o.flag("--dry-run", &dry_run, "read and check everything, change nothing");

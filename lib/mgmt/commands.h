@@ -58,7 +58,7 @@ bool connected(const Context&, const meta::Node& node);  // with this server; an
 void answer_status(Context&, Session&, const Request&, const Fresh* fresh);
 void finish_version(Context&, Waiting& w, bool over);
 Seen what_is_seen(const Context&);
-// 0: the newest one, but for those that its request has brought along.
+// Id 0 means the newest job. The jobs that copy fully replicated tables for a reorganisation do not count.
 Result<const meta::Job*> find_job(const meta::Catalog&, std::uint64_t id);
 Progress progress_of(const Context&, const meta::Job& job);
 

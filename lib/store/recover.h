@@ -50,7 +50,8 @@ struct RecoveryOptions {
   bool exactly = true;  // the log must hold all of `upto`. False: as much as is complete; see Report::epoch
   // Of the cluster. A node that was down during one has marks of epochs whose numbers were used again.
   std::vector<meta::Rollback> rollbacks{};
-  bool last_copy = false;  // perhaps: what it would cut off before `upto` may be damage, and is then irreplaceable
+  // Perhaps no other node has `upto`. An unreadable end before it may be damage, so it is refused rather than cut.
+  bool last_copy = false;
 };
 
 class Recovery {
