@@ -9,25 +9,40 @@ constexpr int kEpochsAwaited = 3;
 
 void Alterations::step(Time now, Member& member, const Leader& leader) {
   durable_wanted_ = 0;
-  if (!member.leading() || !leader.leading()) return steps_.clear();
+  if (!member.leading() || !leader.leading()) {
+    steps_.clear();
+    return seals_.clear();
+  }
   const auto c = member.catalog();
   for (const auto& [id, job] : c->jobs) {
     if (!job.alters()) steps_.erase(id);
     if (!job.alters() || job.rows_pending || (job.pace.paused && !past_commit_point(job.phase))) continue;
     if (std::ranges::any_of(job.retired, [&](TableId t) { return c->job_of(t) != nullptr; })) continue;
     Step& s = steps_[id];
-    if (s.view != job.view) {
-      // Later, the nodes abort the transactions that matter, so those on other tables need not end.
-      if (!leader.barrier_reached(*c, job.view, job.phase <= meta::Phase::doubling)) continue;
-      s = {job.view, c->durable_epoch};
-    }
-    if (std::exchange(s.durable, c->durable_epoch) != c->durable_epoch) s.epochs++;
-    if (s.epochs < kEpochsAwaited) {
-      durable_wanted_ = c->durable_epoch + 1;
-    } else if (s.asked.none() || !member.proposing(s.asked)) {
-      s.asked = member.propose(now, {{}, 0, meta::AdvanceAlteration{id, job.view}});
-    }
+    // Later, the nodes abort the transactions that matter, so those on other tables need not end.
+    if (complete(s, job.view, job.phase <= meta::Phase::doubling, *c, leader))
+      propose(now, member, s, meta::AdvanceAlteration{id, job.view});
   }
+  std::erase_if(seals_, [&](const auto& s) { return !c->seals.contains(s.first); });
+  for (const auto& [table, seal] : c->seals) {
+    Step& s = seals_[table];
+    if (has_lost_group(*c) || complete(s, seal.view, false, *c, leader))
+      propose(now, member, s, meta::EndSeal{table, seal.view});
+  }
+}
+
+bool Alterations::complete(Step& s, View view, bool transactions, const meta::Catalog& c, const Leader& leader) {
+  if (s.view != view) {
+    if (!leader.barrier_reached(c, view, transactions)) return false;
+    s = {view, c.durable_epoch};
+  }
+  if (std::exchange(s.durable, c.durable_epoch) != c.durable_epoch) s.epochs++;
+  if (s.epochs < kEpochsAwaited) durable_wanted_ = c.durable_epoch + 1;
+  return s.epochs >= kEpochsAwaited;
+}
+
+void Alterations::propose(Time now, Member& member, Step& s, meta::CommandBody next) {
+  if (s.asked.none() || !member.proposing(s.asked)) s.asked = member.propose(now, {{}, 0, std::move(next)});
 }
 
 }  // namespace ndb::control

@@ -1,5 +1,5 @@
-// Beside the leader: ends those steps of alterations (docs/SCHEMA.md) that only wait. Such a step is complete when all
-// data nodes know of it, and everything that was decided until then is visible and durable.
+// Beside the leader: ends those steps of alterations (docs/SCHEMA.md) that only wait, and seals (meta::Seal). Such a
+// step is complete when all data nodes know of it, and everything that was decided until then is visible and durable.
 #pragma once
 #include <map>
 
@@ -20,7 +20,12 @@ class Alterations {
     int epochs = 0;     // that became durable since all nodes know of it
     meta::RequestId asked{};
   };
+  // Whether the step that began in this view is complete. `transactions`: those that are older have to end, too.
+  bool complete(Step& s, View view, bool transactions, const meta::Catalog& c, const Leader& leader);
+  static void propose(Time now, Member& member, Step& s, meta::CommandBody next);
+
   std::map<std::uint64_t, Step> steps_;  // by job
+  std::map<TableId, Step> seals_;
   Epoch durable_wanted_ = 0;
 };
 

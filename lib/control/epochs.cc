@@ -33,16 +33,6 @@ void EpochClock::on_report(const wire::EpochReport& r) {
 
 // Whether a group holds more than copies and has no member in sync. Then the cluster will be restored from its disks,
 // at an epoch that all groups have.
-bool EpochClock::group_lost(const meta::Catalog& c) {
-  return std::any_of(c.groups.begin(), c.groups.end(), [&](const auto& g) {
-    const bool empty = std::none_of(g.second.members.begin(), g.second.members.end(), [&](NodeId id) {
-      const meta::Node* n = c.node(id);
-      return n != nullptr && n->state == meta::NodeState::in_sync;
-    });
-    return empty && holds_rows_that_count(c, g.first);
-  });
-}
-
 bool EpochClock::all_answered() const {
   return std::all_of(takers_.begin(), takers_.end(), [](const auto& t) { return t.second.answered; });
 }
@@ -91,7 +81,7 @@ void EpochClock::step(Time now, Member& member, const Leader& leader, env::Outbo
   }
   if (c->started) tick(now, *c, out);
   if (!c->started || (!request_.none() && member.proposing(request_))) return;
-  if (group_lost(*c)) {
+  if (has_lost_group(*c)) {
     running_ = false;
     return;
   }

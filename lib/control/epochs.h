@@ -59,7 +59,6 @@ class EpochClock {
   void order(wire::EpochStep step);
   bool all_answered() const;
   static std::map<NodeId, Taker> takers_of(const meta::Catalog& c);
-  static bool group_lost(const meta::Catalog& c);
 
   Time between_epochs_ = 0, between_durable_ = 0;
   std::map<NodeId, Taker> takers_;

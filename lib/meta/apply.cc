@@ -20,12 +20,6 @@ std::string stale(const Catalog& c, Version expected) {
   return {};
 }
 
-void remember(Catalog* c, const RequestId& id, const CommandResult& outcome) {
-  if (id.none()) return;
-  c->requests.push(id, outcome);
-  while (c->requests.size() > limits::kRequestIdsKept) c->requests.pop_front();
-}
-
 }  // namespace
 
 CommandResult apply(Catalog* c, Version index, const Command& command) {
@@ -34,7 +28,7 @@ CommandResult apply(Catalog* c, Version index, const Command& command) {
     c->version = index;
     return *before;
   }
-  rules::Change change{*c, index};
+  rules::Change change{*c, index, command.request};
   CommandResult outcome;
   if (auto text = stale(*c, command.expect_version); !text.empty()) {
     outcome = rules::refuse(Error::version_moved, std::move(text));
@@ -45,7 +39,7 @@ CommandResult apply(Catalog* c, Version index, const Command& command) {
   }
   if (outcome.text.size() > limits::kOutcomeTextBytesMax) outcome.text.resize(limits::kOutcomeTextBytesMax);
   c->version = index;
-  remember(c, command.request, outcome);
+  rules::remember(c, command.request, outcome);
   return outcome;
 }
 
@@ -62,6 +56,12 @@ CommandResult dry_run(const Catalog& c, const Command& command) {
 }
 
 namespace rules {
+
+void remember(Catalog* c, const RequestId& id, CommandResult outcome) {
+  if (id.none()) return;
+  c->requests.push(id, std::move(outcome));
+  while (c->requests.size() > limits::kRequestIdsKept) c->requests.pop_front();
+}
 
 CommandResult run(Change& change, const LeaderStarts& x) {
   Catalog& c = change.c;

@@ -13,6 +13,7 @@ namespace ndb::meta::rules {
 struct Change {
   Catalog& c;
   Version index;
+  RequestId request{};
 
   void view() { c.view = index; }                // topology, a distribution or a node's state
   void changed() { c.changed_version = index; }  // tables, groups, jobs or the generation (I3)
@@ -72,12 +73,13 @@ using meta::holds_fragments;
 std::uint32_t in_sync_members(const Catalog& c, GroupId g, NodeId but = 0);
 
 void forget_old_jobs(Catalog& c);
+void remember(Catalog* c, const RequestId& id, CommandResult outcome);  // replaces an earlier one
 
 // Runs a rule of several steps on a copy of the catalog, so that a refusal in any of them changes nothing.
 template <class Rule>
 CommandResult all_or_nothing(Change& change, Rule rule) {
   Catalog copy = change.c;
-  Change trial{copy, change.index};
+  Change trial{copy, change.index, change.request};
   CommandResult result = rule(trial);
   if (result.changed) change.c = std::move(copy);
   return result;
@@ -145,5 +147,7 @@ CommandResult run(Change& change, const IndexesReady& x);
 CommandResult run(Change& change, const RaiseLevel& x);
 CommandResult run(Change& change, const RedefineTable& x);
 CommandResult run(Change& change, const AdvanceAlteration& x);
+CommandResult run(Change& change, const SealTable& x);
+CommandResult run(Change& change, const EndSeal& x);
 
 }  // namespace ndb::meta::rules

@@ -94,6 +94,17 @@ void rotate(const Catalog& c, GroupId group_id, FragmentId fragment, Take take) 
 
 }  // namespace
 
+bool Catalog::awaits_seal(const RequestId& id) const {
+  return std::ranges::any_of(seals, [&](const auto& s) { return s.second.request == id; });
+}
+
+bool Catalog::sealed(TableId id) const {
+  if (seals.empty()) return false;
+  const Table* t = table(id);
+  while (t != nullptr && t->owner != 0) t = table(t->owner);
+  return t != nullptr && seals.contains(t->id);
+}
+
 NodeId Catalog::primary(GroupId group_id, FragmentId fragment) const {
   NodeId first = 0;
   rotate(*this, group_id, fragment, [&](NodeId id) {
@@ -325,6 +336,11 @@ std::string describe(const Catalog& c) {
   }
   s += fmt::format("generations={} requests={}\n", c.generations.size(), c.requests.size());
   return s;
+}
+
+bool has_lost_group(const Catalog& c) {
+  return std::ranges::any_of(
+      c.groups, [&](const auto& g) { return c.primary(g.first, 0) == 0 && holds_rows_that_count(c, g.first); });
 }
 
 bool may_hold_last_copy(const Catalog& c, NodeId node) {

@@ -154,6 +154,15 @@ struct Job {
   friend bool operator==(const Job&, const Job&) = default;
 };
 
+// A table that is about to be dropped or truncated. Its streams hold the decisions of the transactions that are anchored
+// in it, so it must outlast them: it anchors no new ones, and goes when the others are complete.
+struct Seal {
+  View view = 0;      // in which it began
+  RequestId request;  // that asked for it; the outcome of this request is not final before the seal has ended
+  bool truncates = false;
+  friend bool operator==(const Seal&, const Seal&) = default;
+};
+
 // A cluster uses only what its feature level allows, so servers of the previous release can run in it until an operator
 // raises the level. Version 0.1 knows level 1, and 0.2 level 2.
 inline constexpr std::uint8_t kLevelWithFeed = 2;
@@ -164,7 +173,8 @@ inline constexpr std::uint8_t kLevelWithSpills = 4;      // of the redo log; old
 inline constexpr std::uint8_t kLevelWithPieces = 5;      // of large transactions (store/record.h)
 inline constexpr std::uint8_t kLevelWithStateRests = 6;  // in checkpoints and fills (txn/state_rest.h)
 inline constexpr std::uint8_t kLevelWithRevisions = 7;   // of tables
-inline constexpr std::uint8_t kNewestLevel = kLevelWithRevisions;
+inline constexpr std::uint8_t kLevelWithSeals = 8;
+inline constexpr std::uint8_t kNewestLevel = kLevelWithSeals;
 
 struct Catalog {
   Version version = 0;           // index of the last applied log entry
@@ -188,6 +198,7 @@ struct Catalog {
   std::map<GroupId, Group> groups;
   Tables tables;
   History history;
+  std::map<TableId, Seal> seals;                             // of users' tables
   std::map<std::uint64_t, Job> jobs;                         // the last 64
   std::map<std::uint64_t, Backup> backup_jobs;               // the last limits::kBackupsKept
   SharedMap<std::shared_ptr<const Generation>> generations;  // the last limits::kGenerationsKept
@@ -212,6 +223,8 @@ struct Catalog {
     return g == nullptr ? nullptr : g->image.get();
   }
   const CommandResult* outcome_of(const RequestId& id) const;
+  bool awaits_seal(const RequestId& id) const;
+  bool sealed(TableId id) const;  // a hidden table shares the seal of its owner
   // No lease that is still valid is longer than this.
   Time longest_lease() const {
     return lease_ms * kMillisecond > limits::kLease ? lease_ms * kMillisecond : limits::kLease;
@@ -253,6 +266,8 @@ bool holds_fragments(const Catalog& c, GroupId group);
 // The same, but new fragments of a reorganisation before its commit point do not count. They hold only copies, and the
 // job is rolled back when their group is lost.
 bool holds_rows_that_count(const Catalog& c, GroupId group);
+// A group that holds such rows has no member in sync. The cluster can only start again at its durable epoch.
+bool has_lost_group(const Catalog& c);
 // Its group holds such rows, and no other member is in sync: the node's files may be the only ones that have them.
 bool may_hold_last_copy(const Catalog& c, NodeId node);
 // The same, and the group had rows at the durable epoch: a restart may need this node's log up to that epoch.

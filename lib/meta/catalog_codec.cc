@@ -168,6 +168,14 @@ void encode_header(Writer& w, const Catalog& c) {
   if (format_of(c) < codec::kFormatWithLevel) return;
   w.u8(c.feature_level);
   meta::encode(w, c.history);
+  if (c.feature_level < kLevelWithSeals) return;
+  count(w, c.seals.size());
+  for (const auto& [table, seal] : c.seals) {
+    w.u32(table);
+    w.u64(seal.view);
+    encode(w, seal.request);
+    flag(w, seal.truncates);
+  }
 }
 
 // The format.
@@ -195,6 +203,12 @@ std::uint8_t decode_header(Reader& r, Catalog* c) {
   c->feature_level = r.u8();
   if (c->feature_level < kLevelWithFeed || c->feature_level > kNewestLevel) r.fail();
   meta::decode(r, &c->history);
+  if (c->feature_level < kLevelWithSeals) return format;
+  decode_map(r, limits::kTablesMax, 29, &c->seals, [](Reader& in, Seal* seal) {
+    const TableId table = in.u32();
+    *seal = {in.u64(), codec::decode_request_id(in), flag(in)};
+    return table;
+  });
   return format;
 }
 

@@ -362,6 +362,26 @@ void take(Reader& r, RedefineTable* x) {
 void put(Writer& w, const AdvanceAlteration& x) { w.put(x); }
 void take(Reader& r, AdvanceAlteration* x) { *x = r.get<AdvanceAlteration>(); }
 
+void put(Writer& w, const SealTable& x) {
+  w.bytes32(x.name);
+  flag(w, x.if_exists);
+  flag(w, x.truncates);
+}
+void take(Reader& r, SealTable* x) {
+  x->name = text(r);
+  x->if_exists = flag(r);
+  x->truncates = flag(r);
+}
+
+void put(Writer& w, const EndSeal& x) {
+  w.u32(x.table);
+  w.u64(x.view);
+}
+void take(Reader& r, EndSeal* x) {
+  x->table = r.u32();
+  x->view = r.u64();
+}
+
 // The number on the wire is the position in CommandBody: new commands go to its end.
 template <std::size_t I = 0>
 void take_body(Reader& r, std::size_t kind, CommandBody* body) {
@@ -427,7 +447,9 @@ const char* name_of(const CommandBody& b) {
                                       "indexes ready",
                                       "raise feature level",
                                       "redefine table",
-                                      "advance alteration"};
+                                      "advance alteration",
+                                      "seal table",
+                                      "end seal"};
   static_assert(std::size(names) == std::variant_size_v<CommandBody>);
   return names[b.index()];
 }

@@ -226,11 +226,24 @@ struct RaiseLevel {
   std::uint8_t level = 0;
 };
 
-using CommandBody =
-    std::variant<LeaderStarts, ChangeConfig, NodeJoins, StartCluster, NodeInSync, NodeDown, CreateGroups, DropGroup,
-                 CreateTable, DropTable, StartReorg, AdvanceReorg, AbortReorg, SetSingleUser, SetNodeEnabled,
-                 EpochDurable, RestartCluster, AllowLease, ContinueReorg, StartBackup, AdvanceBackup, EndBackup,
-                 RemoveBackup, ChangePace, AlterTable, IndexesReady, RaiseLevel, RedefineTable, AdvanceAlteration>;
+// Begins to drop or truncate a table (Seal). Refused if that could not be done now.
+struct SealTable {
+  std::string name;
+  bool if_exists = false;
+  bool truncates = false;
+};
+// Every transaction that the table anchored is complete. Drops or truncates it, or finds that this is no longer
+// possible. Either becomes the outcome of the request that sealed it.
+struct EndSeal {
+  TableId table = 0;
+  View view = 0;  // of the seal
+};
+
+using CommandBody = std::variant<LeaderStarts, ChangeConfig, NodeJoins, StartCluster, NodeInSync, NodeDown,
+                                 CreateGroups, DropGroup, CreateTable, DropTable, StartReorg, AdvanceReorg, AbortReorg,
+                                 SetSingleUser, SetNodeEnabled, EpochDurable, RestartCluster, AllowLease, ContinueReorg,
+                                 StartBackup, AdvanceBackup, EndBackup, RemoveBackup, ChangePace, AlterTable,
+                                 IndexesReady, RaiseLevel, RedefineTable, AdvanceAlteration, SealTable, EndSeal>;
 
 struct Command {
   RequestId request;

@@ -142,6 +142,9 @@ Told tell(const meta::AdvanceAlteration& x, const meta::CommandResult&, const me
           fmt::format("job {} on table '{}': {}", x.job, job.table_name,
                       job.active() ? name_of(job.phase) : name_of(job.state))};
 }
+Told tell(const meta::EndSeal&, const meta::CommandResult& o, const meta::Catalog&) {
+  return {env::Severity::info, kSchema, 0, o.text};
+}
 Told tell(const meta::IndexesReady& x, const meta::CommandResult&, const meta::Catalog& c) {
   const meta::Table* t = c.table(x.table);
   return {env::Severity::info, kSchema, 0, t == nullptr ? "" : "table '" + t->name + "': its indexes are complete"};

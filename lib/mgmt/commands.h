@@ -112,6 +112,7 @@ void change(Context&, Session&, const Request&, meta::CommandBody body, std::str
 // True: its request id has an outcome already. That is the answer, whatever has become of the catalog since.
 bool answer_again(Context&, Session&, const Request&);
 void finish_waiting(Context&, Waiting& w, const meta::CommandResult& outcome);
+void finish_seal(Context&, Waiting& w);
 bool known_everywhere(const Context&, Version version);
 void answer_change(Context&, Waiting& w, const meta::CommandResult& outcome);
 std::string change_reply(const Context&, const Request&, const meta::RequestId& id, const meta::CommandResult& o,

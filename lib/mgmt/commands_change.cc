@@ -36,6 +36,8 @@ std::vector<std::vector<NodeId>> parse_groups(std::string_view text, std::string
   return groups;
 }
 
+bool uses_seals(const Context& context) { return context.seen->feature_level >= meta::kLevelWithSeals; }
+
 void set_enabled(Context& context, Session& s, const Request& r, bool enabled) {
   change(context, s, r, meta::SetNodeEnabled{as_node(r.number("node")), enabled});
 }
@@ -107,10 +109,14 @@ void ndb_alter_table(Context& context, Session& s, const Request& r) {
     context.complain(s, r, x.failure());
     return;
   }
+  if (x->change == meta::AlterTable::Change::truncate && uses_seals(context))
+    return change(context, s, r, meta::SealTable{x->table, false, true});
   change(context, s, r, std::move(*x));
 }
 void ndb_drop_table(Context& context, Session& s, const Request& r) {
-  change(context, s, r, meta::DropTable{std::string(r.text("name")), r.number("if_exists") != 0});
+  const meta::DropTable drop{std::string(r.text("name")), r.number("if_exists") != 0};
+  if (uses_seals(context)) return change(context, s, r, meta::SealTable{drop.name, drop.if_exists});
+  change(context, s, r, drop);
 }
 
 void ndb_upgrade(Context& context, Session& s, const Request& r) {
@@ -163,6 +169,12 @@ bool answer_again(Context& context, Session& s, const Request& r) {
   const bool named = r.number("dry_run") == 0 && parse_request_id(r.text("request"), &id);
   const meta::CommandResult* before = named ? context.seen->outcome_of(id) : nullptr;
   if (before == nullptr) return false;
+  if (context.seen->awaits_seal(id)) {
+    Waiting& w = context.wait(s, r, kNever);
+    w.kind = Waiting::Kind::seal;
+    w.id = id;
+    return true;
+  }
   const bool had_plan = r.command->name == "ndb redefine table";
   context.answer(s, change_reply(context, r, id, *before, had_plan ? "{}" : ""));
   return true;
@@ -183,7 +195,19 @@ void finish_waiting(Context& context, Waiting& w, const meta::CommandResult& out
     w.outcome = outcome;
     return;
   }
+  // The outcome may be that of sealing a table, which a later entry replaces.
+  if (outcome.changed && (command == "ndb drop table" || command == "ndb alter table")) {
+    w.kind = Waiting::Kind::seal;
+    return finish_seal(context, w);
+  }
   answer_change(context, w, outcome);
+}
+
+void finish_seal(Context& context, Waiting& w) {
+  const auto c = context.catalog();
+  if (c->awaits_seal(w.id)) return;
+  const meta::CommandResult* outcome = c->outcome_of(w.id);
+  answer_change(context, w, outcome != nullptr ? *outcome : meta::CommandResult{Error::timed_out, {}, {}, false});
 }
 
 bool known_everywhere(const Context& context, Version version) {

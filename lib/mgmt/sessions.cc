@@ -212,6 +212,9 @@ void Sessions::check_waiting() {
       case Waiting::Kind::backup:
         finish_backup(context_, w);
         break;
+      case Waiting::Kind::seal:
+        finish_seal(context_, w);
+        break;
       case Waiting::Kind::everywhere:
         if (over || known_everywhere(context_, w.above)) answer_change(context_, w, w.outcome);
         break;

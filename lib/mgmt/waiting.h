@@ -37,6 +37,7 @@ struct Waiting {
     host_names,
     everywhere,
     backup,
+    seal,
     turn,  // of its certificate (Sessions::must_wait)
     pieces,
     catalog

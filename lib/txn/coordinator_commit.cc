@@ -104,6 +104,8 @@ void Coordinator::decide(std::uint32_t n) {
     c.link = 0;
     return abort(n, Error::ok, false);
   }
+  if (!participants_.empty() && context_.catalog->sealed(c.branches[0].ref.table))
+    return abort(n, Error::stale_view, true);
   const std::uint32_t anchor = c.branches[0].branch;
   if (const Error e = participant_.may_decide(anchor, c.txn); e != Error::ok) return abort(n, e, true);
   if (participant_.needs_pieces(anchor)) {

@@ -73,7 +73,9 @@ std::vector<Command> one_of_each() {
                                            IndexesReady{3, 17},
                                            RaiseLevel{2},
                                            RedefineTable{side_table({}), 5, 6, 7},
-                                           AdvanceAlteration{1, 2, 3}};
+                                           AdvanceAlteration{1, 2, 3},
+                                           SealTable{"t", true, true},
+                                           EndSeal{4, 5}};
   std::vector<Command> all;
   for (const CommandBody& body : bodies) all.push_back({{11, 12}, 13, body});
   return all;

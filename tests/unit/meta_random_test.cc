@@ -100,6 +100,11 @@ class Chaos {
     if (random_.chance(0.3)) x.table.unique = {{"u", {1}, 0}};
     return x;
   }
+  CommandBody drop_table(const Catalog& c) {
+    if (random_.chance(0.4)) return DropTable{table(), random_.chance(0.2)};
+    if (c.seals.empty() || random_.chance(0.3)) return SealTable{table(), random_.chance(0.2), random_.chance(0.5)};
+    return EndSeal{c.seals.begin()->first, c.seals.begin()->second.view + random_.chance(0.3)};
+  }
   CommandBody redefine(const Catalog& c) {
     for (const auto& [id, j] : c.jobs) {
       if (j.alters() && random_.chance(0.05)) return AbortReorg{id, Error::cancelled, ""};
@@ -195,6 +200,7 @@ class Chaos {
     }
     if (random_.chance(c.running_backup() == nullptr ? 0.06 : 0.4)) return backup(c);
     if (random_.chance(0.02)) return RaiseLevel{static_cast<std::uint8_t>(random_.between(1, kNewestLevel + 1))};
+    if (random_.chance(0.003)) return RaiseLevel{kNewestLevel};
     if (const Job* j = c.next_job_to_run(); j != nullptr && random_.chance(j->tables.empty() ? 0.3 : 0.02))
       return ContinueReorg{j->id + (random_.chance(0.25) ? 1 : 0)};
     if (random_.chance(0.1)) return redefine(c);
@@ -209,7 +215,7 @@ class Chaos {
     if (dice < 66) return create_groups(c);
     if (dice < 70) return DropGroup{static_cast<GroupId>(random_.below(4))};
     if (dice < 78) return random_.chance(0.5) ? alter_table(c) : create_table();
-    if (dice < 82) return DropTable{table(), random_.chance(0.2)};
+    if (dice < 82) return drop_table(c);
     if (dice < 91) return start_reorg();
     if (dice < 94) return c.running_job() != nullptr || random_.chance(0.1) ? abort(c) : start_reorg();
     if (dice < 96) return SetSingleUser{static_cast<NodeId>(random_.chance(0.8) ? 0 : random_.between(49, 53))};

@@ -160,6 +160,18 @@ struct ServerWorld {
     h.phase = 101;
     h.doing = troubles[id];
     message(links[id], wire::Type::heartbeat, h);
+    if (!catalog()->seals.empty()) close_epochs(id);
+  }
+  void close_epochs(NodeId id) {
+    const std::string orders = std::exchange(received[links[id]], {});
+    Bytes rest = orders;
+    bool damaged = false;
+    for (wire::Message m; wire::next_message(rest, &m, &damaged);) {
+      Reader r(m.body);
+      wire::EpochOrder o;
+      if (m.type != static_cast<std::uint16_t>(wire::Type::epoch_order) || !wire::decode(r, &o)) continue;
+      message(links[id], wire::Type::epoch_report, wire::EpochReport{id, beating[id], o.round, o.epoch + 1, 0, o.step});
+    }
   }
   // What a data node proposes comes to the leader as a forwarded command; here it is given to the log directly.
   void apply(meta::CommandBody body) {

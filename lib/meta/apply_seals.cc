@@ -1,0 +1,50 @@
+// Dropping and truncating in two entries, so that no transaction loses its decision (Seal).
+#include "meta/apply_rules.h"
+
+namespace ndb::meta::rules {
+
+namespace {
+CommandResult destroy(Change& change, const SealTable& x) {
+  if (!x.truncates) return run(change, DropTable{x.name, x.if_exists});
+  AlterTable truncate;
+  truncate.change = AlterTable::Change::truncate;
+  truncate.table = x.name;
+  return run(change, truncate);
+}
+}  // namespace
+
+CommandResult run(Change& change, const SealTable& x) {
+  if (auto f = level_needed(change.c, kLevelWithSeals)) return refuse(std::move(f));
+  Catalog copy = change.c;
+  Change trial{copy, change.index};
+  if (CommandResult result = destroy(trial, x); !result.changed) return result;
+  const Table& t = *change.c.table(x.name);
+  if (!change.c.seals.try_emplace(t.id, Seal{change.index, change.request, x.truncates}).second)
+    return refuse(Error::schema_busy, fmt::format("table \"{}\" is being dropped or truncated; wait for it", t.name));
+  change.view();
+  return done({t.id});
+}
+
+CommandResult run(Change& change, const EndSeal& x) {
+  Catalog& c = change.c;
+  const auto found = c.seals.find(x.table);
+  if (found == c.seals.end() || found->second.view != x.view) return nothing_to_do("this seal has ended");
+  const Seal seal = found->second;
+  c.seals.erase(found);
+  change.view();
+  const Table* t = c.table(x.table);
+  if (t == nullptr || t->owner != 0) {
+    remember(&c, seal.request, refuse(Error::version_moved, "the table has been rebuilt meanwhile; repeat this"));
+    return done();
+  }
+  const std::string name = t->name;
+  const CommandResult outcome = destroy(change, {name, false, seal.truncates});
+  remember(&c, seal.request, outcome);
+  CommandResult result = done();
+  result.text = !outcome.changed ? fmt::format("table '{}' stays: {}", name, outcome.text)
+                : seal.truncates ? fmt::format("table '{}': truncated", name)
+                                 : fmt::format("dropped table '{}'", name);
+  return result;
+}
+
+}  // namespace ndb::meta::rules
