@@ -53,9 +53,15 @@ Failure Applier::take_line(const Line& line) {
     return drop_replaced();
   } else if (line.operation == "insert" || line.operation == "update" || line.operation == "delete") {
     if (dropped_here_.contains(line.table)) {
-      return {Error::feed_gap, fmt::format("table '{}' was dropped here, so its earlier rows are missing; begin again "
-                                           "with a backup, or name the other tables with ndb-changes --table",
-                                           line.table)};
+      return {
+          Error::feed_gap,
+          resolves_conflicts_
+              ? fmt::format(
+                    "table '{}' was dropped or renamed here; do so in the source, too, and start both directions again",
+                    line.table)
+              : fmt::format("table '{}' was dropped here, so its earlier rows are missing; begin again "
+                            "with a backup, or name the other tables with ndb-changes --table",
+                            line.table)};
     }
     const auto target = targets_.find(line.table);
     // The counter of a column that is no longer AUTO_INCREMENT.
@@ -201,14 +207,21 @@ Failure Applier::follow(const Line& line, const meta::Table& source, bool known,
 // When two clusters write to each other, the operator renames a table in both.
 Failure Applier::notice_rename(const std::string& name, std::uint64_t id) {
   const auto old = std::ranges::find_if(source_ids_, [&](const auto& t) { return t.second == id; });
-  if (old == source_ids_.end() || old->first == name || !cluster_.table(name)) return {};
-  if (cluster_.known_table(old->first).error() != Error::no_such_table) return {};
+  if (old == source_ids_.end() || old->first == name) return {};
+  const bool has_new = cluster_.table(name).ok();
+  const bool has_old = cluster_.known_table(old->first).error() != Error::no_such_table;
+  if (has_old && !has_new) {  // a new table would lack the earlier rows
+    return {Error::illegal_change,
+            fmt::format("the source has renamed table '{}' to '{}'; do so here, too, and start both directions again",
+                        old->first, name)};
+  }
+  if (has_old || !has_new) return {};
   return record_tables({{old->first, 0}, {name, id}}, true);
 }
 
 // Creating such a table again would pass a part of its rows for all. So it stays away, and its changes are refused.
 bool Applier::was_dropped_here(const std::string& name, std::uint64_t id) {
-  const bool followed = !resolves_conflicts_ && source_ids_.contains(name) && source_ids_[name] == id;
+  const bool followed = source_ids_.contains(name) && source_ids_[name] == id;
   const bool dropped = followed && cluster_.table(name).failure().error == Error::no_such_table;
   for (const std::string& part : {name, name + std::string(meta::kSideSuffix)}) {
     dropped_here_.erase(part);

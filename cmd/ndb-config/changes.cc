@@ -31,6 +31,18 @@ Result<std::string> read_input(const std::string& path) {
   return text;
 }
 
+// Takes the parameters out of the plan that running nodes do not follow now. True: there were some.
+bool leave_out_kept(Tool& tool, const ApplyOptions& options, config::RestartPlan* plan) {
+  if (options.running == ApplyOptions::Running::follow || std::ranges::none_of(plan->online, config::can_be_live))
+    return false;
+  const auto status = read_fresh_status(tool);
+  const auto kept = [&](const std::string& name) {
+    if (options.running == ApplyOptions::Running::keep) return config::can_be_live(name);
+    return status && std::ranges::any_of(status->nodes, [&](const NodeStatus& n) { return n.keeps(name); });
+  };
+  return std::erase_if(plan->online, kept) != 0;
+}
+
 std::string plan_json(const config::RestartPlan& plan) {
   text::Json j;
   j.object().member("restart", config::restart_name(plan.worst)).name("steps").array();
@@ -170,12 +182,14 @@ int judge(const Tool& tool, const ApplyOptions& options, const Comparison& c, co
 
 int report_applied(Tool& tool, const ApplyOptions& options, const Comparison& c, std::uint64_t generation,
                    bool changed) {
+  config::RestartPlan plan = c.plan;
+  const bool held = leave_out_kept(tool, options, &plan);
   if (tool.json()) {
     text::Json j;
     j.object().member("format_version", 1).member("changed", changed).member("dry_run", options.dry_run);
     if (options.dry_run) j.member("would_change", !c.changes.empty());
     j.member("generation", generation).name("difference").raw(config::diff_json(c.changes));
-    j.name("plan").raw(plan_json(c.plan));
+    j.name("plan").raw(plan_json(plan));
     write_problems(j, c.problems);
     print_line(j.end_object().text());
     return kExitDone;
@@ -190,10 +204,8 @@ int report_applied(Tool& tool, const ApplyOptions& options, const Comparison& c,
   } else {
     print_line(fmt::format("configuration generation {} is in force; next steps:", generation));
   }
-  config::RestartPlan plan = c.plan;
-  if (options.held) std::erase_if(plan.online, [](const std::string& name) { return config::can_be_live(name); });
-  if (!options.held || !plan.online.empty() || !plan.steps.empty()) print(config::plan_text(plan));
-  if (options.held) print_line("running nodes keep their values until 'ndb-mgm rolling-restart --pending'");
+  if (!held || !plan.online.empty() || !plan.steps.empty()) print(config::plan_text(plan));
+  if (held) print_line("running nodes keep their values until 'ndb-mgm rolling-restart --pending'");
   if (options.dry_run) return kExitDone;
   if (!c.servers.empty())
     tool.note("'ndb-mgm rolling-restart --nodes=" + join_ids(c.servers) + "' restarts the management servers");

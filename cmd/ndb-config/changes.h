@@ -35,7 +35,8 @@ void print_comparison(const Tool& tool, const Comparison& c, const std::string& 
 // --dry-run, --if-generation, --message, --accept-warnings
 struct ApplyOptions {
   bool dry_run = false, accept_warnings = false;
-  bool held = false;  // running nodes keep values that they would otherwise follow at once
+  // What running nodes do with values that could change at once. By default, they keep those that they keep already.
+  enum class Running : std::uint8_t { as_before, keep, follow } running = Running::as_before;
   std::uint64_t if_generation = 0;
   std::string message;
   void declare(Options& o);

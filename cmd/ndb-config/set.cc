@@ -68,7 +68,7 @@ struct Set final : Command {
         return tool.fail(f);
       }
     }
-    options.held = !held.empty();
+    options.running = stored && !live ? ApplyOptions::Running::keep : ApplyOptions::Running::follow;
     std::string source = "set";
     for (const std::string& a : assignments) source += " " + a;
     const int status = apply_text(tool, options, *present, next,
@@ -127,8 +127,7 @@ struct Set final : Command {
         continue;
       }
       const NodeStatus* n = status->node(c.nodes[0]);
-      const auto is_kept = [&](const std::string& kept) { return kept.starts_with(c.parameter + "="); };
-      if (n == nullptr || !n->connected || std::ranges::any_of(n->kept, is_kept)) continue;
+      if (n == nullptr || !n->connected || n->keeps(c.parameter)) continue;
       const bool one = config::one_for_all_nodes(c.parameter);
       const bool told = std::any_of(held->begin(), held->end(), [&](const Held& h) { return h.name == c.parameter; });
       if (one && told) continue;

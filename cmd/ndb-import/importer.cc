@@ -115,7 +115,7 @@ Failure Importer::stop_at(const Input& input, const client::Record& r) {
   std::string sentence =
       fmt::format("'{}', line {}: {}, so the start of the next row is unknown; correct it and repeat the command",
                   input.name(), r.line, input.problem());
-  if (input.csv()) sentence += ", or use --one-line when no value holds a line end";
+  if (input.csv()) sentence += ", or use --one-line and --max-rejects when no value holds a line end";
   return {Error::bad_message, sentence};
 }
 

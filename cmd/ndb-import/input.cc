@@ -95,7 +95,17 @@ Result<Input::State> Input::next(client::Record* r) {
       begin_ += consumed;
       if (s != State::more || last_) return s;
     }
+    if (Failure f = read_more()) return f;
+  }
+}
+
+// The reader begins an unfinished record anew. A long one is therefore offered only when it may have ended.
+Failure Input::read_more() {
+  const std::size_t offered = buffer_.size() - begin_;
+  for (std::size_t seen = offered;; seen = buffer_.size()) {
     if (Failure f = read()) return f;
+    const bool grown = buffer_.size() >= std::min(2 * offered, kRecordBytesMax);
+    if (last_ || offered < kReadBytes || grown || buffer_.find('\n', seen) != std::string::npos) return {};
   }
 }
 

@@ -40,6 +40,7 @@ class Input {
  private:
   bool open_reader();
   Failure read();
+  Failure read_more();
 
   int fd_;
   std::string name_;

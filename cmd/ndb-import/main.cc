@@ -9,6 +9,7 @@
 #include "cli/connect.h"
 #include "cli/output.h"
 #include "cli/progress.h"
+#include "cli/status.h"
 #include "cli/tool.h"
 #include "cli/security_options.h"
 #include "cli/version.h"
@@ -75,8 +76,8 @@ int report(const cli::Tool& tool, const tool::Importer& importer, double seconds
   if (failure) return tool.fail(failure);
   std::string line = cli::show_count(n.imported) + (dry_run ? " rows could be imported" : " rows imported");
   if (n.skipped > 0) line += ", " + cli::show_count(n.skipped) + " exist already";
-  if (n.conflicts > 0) line += ", " + cli::show_count(n.conflicts) + " exist with other values";
   if (n.rejected > 0) line += ", " + cli::show_count(n.rejected) + " rejected";
+  if (n.conflicts > 0) line += " (" + cli::show_count(n.conflicts) + " of them with other values)";
   cli::print_line(line + " in " + cli::show_seconds(seconds) + " (" + cli::show_count(rate) + " rows/s)");
   return 0;
 }
@@ -227,7 +228,7 @@ int run(int argc, char** argv) {
   options.slots = static_cast<std::uint32_t>(o.load.inflight);
   const bool dry_run = o.dry_run;
   tool::Importer importer(std::move(options), std::move(o));
-  if (Failure f = importer.open_table(w.table)) return tool.fail(f);
+  if (Failure f = importer.open_table(w.table)) return tool.fail(cli::explained(tool, f));
   tool.on_interrupt(std::string("the rows that were imported stay; repeat the command to continue") +
                     (importer.may_number() ? ", unless they got AUTO_INCREMENT numbers" : ""));
   cli::Progress progress(w.table, "rows", w.quiet);
@@ -242,7 +243,8 @@ int run(int argc, char** argv) {
   const Time start = os::Loop::now();
   const Failure failure = import_files(importer, w.files);
   progress.finish();
-  return report(tool, importer, static_cast<double>(os::Loop::now() - start) / 1e9, dry_run, failure);
+  return report(tool, importer, static_cast<double>(os::Loop::now() - start) / 1e9, dry_run,
+                cli::explained(tool, failure));
 }
 
 }  // namespace

@@ -296,14 +296,15 @@ Failure check_owner_of_archive(const Tool& tool, const std::string& directory) {
   return !p.read(in_archive(directory)) && cluster_replaced(tool, p) ? of_another_cluster(directory) : Failure{};
 }
 
-Failure prune_archive(const std::string& directory, Epoch oldest_backup) {
-  if (!os::is_directory(in_archive(directory))) return {};
+Result<std::size_t> prune_archive(const std::string& directory, Epoch oldest_backup, bool dry_run) {
+  if (directory.empty() || !os::is_directory(in_archive(directory))) return std::size_t{0};
   auto names = os::list_directory(in_archive(directory));
   if (!names) return names.failure();
-  for (const std::string& name : feed::split_segments(*names, oldest_backup).earlier) {
-    if (Failure f = os::remove_file(in_archive(directory, name))) return f;
+  const auto earlier = feed::split_segments(*names, oldest_backup).earlier;
+  for (const std::string& name : earlier) {
+    if (Failure f = dry_run ? Failure{} : os::remove_file(in_archive(directory, name))) return f;
   }
-  return {};
+  return earlier.size();
 }
 
 }  // namespace ndb::cli

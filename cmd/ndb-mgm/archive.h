@@ -23,6 +23,6 @@ int stop_archive(Tool& tool, const ArchiveOptions& options);
 int show_archive(Tool& tool, const ArchiveOptions& options);
 Failure check_owner_of_archive(const Tool& tool, const std::string& directory);  // wrong_cluster: it is another one
 // Removes the segments that end before this epoch.
-Failure prune_archive(const std::string& directory, Epoch oldest_backup);
+Result<std::size_t> prune_archive(const std::string& directory, Epoch oldest_backup, bool dry_run);  // files
 
 }  // namespace ndb::cli

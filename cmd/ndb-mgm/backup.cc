@@ -401,6 +401,16 @@ struct BackupCommand final : Command {
     return find_parts(cluster, b.id, b.nodes, b.bytes, &parts);
   }
 
+  void say_pruned(Tool& tool, const std::vector<std::uint64_t>& gone, std::size_t files, std::uint64_t kept) {
+    std::string which = gone.empty() ? "" : (gone.size() == 1 ? "backup " : "backups ") + join_ids(gone, ", ");
+    if (files != 0)
+      which += fmt::format("{}{} {} of the archive", gone.empty() ? "" : " and ", files, files == 1 ? "file" : "files");
+    const std::string text = which.empty()    ? fmt::format("nothing to do: there are {} backups", kept)
+                             : change.dry_run ? "would remove " + which
+                                              : "removed " + which;
+    say(tool, text, gone.empty() ? 0 : gone.front(), !which.empty() && !change.dry_run);
+  }
+
   int prune(Tool& tool) {
     if (keep == 0) return tool.usage("prune needs --keep=N, the number of backups that stay");
     if (keep >= limits::kBackupsKept)
@@ -454,13 +464,9 @@ struct BackupCommand final : Command {
                       unlisted, directory));
       oldest = 0;
     }
-    if (Failure f = directory.empty() || change.dry_run ? Failure{} : prune_archive(directory, oldest))
-      return tool.fail(f);
-    const std::string which = (gone.size() == 1 ? "backup " : "backups ") + join_ids(gone, ", ");
-    const std::string text = gone.empty()     ? fmt::format("nothing to do: there are {} backups", kept)
-                             : change.dry_run ? "would remove " + which
-                                              : "removed " + which;
-    say(tool, text, gone.empty() ? 0 : gone.front(), !gone.empty() && !change.dry_run);
+    const auto files = prune_archive(directory, oldest, change.dry_run);
+    if (!files) return tool.fail(files.failure());
+    say_pruned(tool, gone, *files, kept);
     return unlisted == 0 ? kExitDone : kExitDegraded;
   }
 };

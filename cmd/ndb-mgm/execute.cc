@@ -32,7 +32,7 @@ constexpr const char* kHelp =
     "<id> ACTIVATE|DEACTIVATE                 take a data node out of reserve, or put it there\n"
     "CLUSTERLOG INFO|ON|OFF|TOGGLE [severity...]\n"
     "<id>|ALL CLUSTERLOG|LOGLEVEL <category>=<level>...\n"
-    "<id>|ALL NODELOG DEBUG ON|OFF\n"
+    "<id>|ALL NODELOG DEBUG ON|OFF (NDB Cluster only)\n"
     "<id>|ALL DUMP <code>...\n"
     "START BACKUP [<number>], ABORT BACKUP <number>\n"
     "TLS INFO\n"

@@ -26,7 +26,7 @@ class Reserve : public Command {
     const bool changed = *result;
     std::string text =
         "node " + id + (enable_ ? " is enabled; start it, with --initial if it has no files" : " is in reserve");
-    if (change_.dry_run)
+    if (change_.dry_run && !(r && r->value("would_change") == "0"))
       text = std::string("would ") + (enable_ ? "enable" : "disable") + " node " + id;
     else if (!changed)
       text = "nothing to do: node " + id + (enable_ ? " is not in reserve" : " is already in reserve");

@@ -132,7 +132,7 @@ struct Late : env::Machine {
   os::Daemon* daemon = nullptr;  // while the starting command waits
   void step(Time now, const env::Event& e, env::Outbox& out) override {
     node->step(now, e, out);
-    if (daemon == nullptr) return;
+    if (daemon == nullptr || (out.exit_wanted && out.exit_status != node::kExitRestartInitial)) return;
     const std::string standing = node->standing();
     if (standing.empty()) return;
     daemon->ready(standing);

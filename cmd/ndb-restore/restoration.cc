@@ -75,7 +75,8 @@ Failure Restoration::choose(const std::vector<Candidate>& tables) {
   for (const auto& [name, to] : options_.renamed) {
     if (!known(name)) return {Error::no_such_table, "the backup has no table '" + name + "' to rename"};
   }
-  return restored_.empty() ? Failure{Error::no_such_table, "the backup has no such tables"} : Failure{};
+  return restored_.empty() && !tables.empty() ? Failure{Error::no_such_table, "the backup has no such tables"}
+                                              : Failure{};
 }
 
 static bool may_round(const meta::Column& from, const meta::Column& to) {

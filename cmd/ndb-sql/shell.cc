@@ -84,16 +84,8 @@ int Shell::statements(const std::string& sql, const std::string& place, std::siz
   return 0;
 }
 
-// Data nodes that do not answer: the management server knows which, and whether others have their rows.
-Failure Shell::explained(Failure f) const {
-  if (f.error != Error::unreachable) return f;
-  auto status = cli::read_status(tool_);
-  const std::string missing = status ? status->missing_groups() : std::string();
-  return missing.empty() ? f : Failure{Error::not_ready, missing + "; start them, or use --wait"};
-}
-
 int Shell::failed(Failure f, const std::string& where, bool within) {
-  f = explained(std::move(f));
+  f = cli::explained(tool_, std::move(f), "start them, or use --wait");
   printer_->statement_failed();
   std::fflush(stdout);
   int status = cli::kExitInterrupted;

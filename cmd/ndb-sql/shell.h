@@ -27,7 +27,6 @@ class Shell {
   int run(std::istream& in, const std::string& place, bool lines);
   int statements(const std::string& sql, const std::string& place, std::size_t line);
   int failed(Failure f, const std::string& where, bool within);  // a transaction
-  Failure explained(Failure f) const;
   bool left_out(const std::string& statement);
   bool dot_command(const std::string& line, const std::string& where, int* status);  // false: .quit
   cli::Tool& tool_;

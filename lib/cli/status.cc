@@ -103,6 +103,13 @@ Result<ClusterStatus> read_status_with(Tool& tool, const Tool::Keys& keys, Time 
 Result<ClusterStatus> read_status(Tool& tool, Time patience) { return read_status_with(tool, {}, patience); }
 Result<ClusterStatus> read_fresh_status(Tool& tool) { return read_status_with(tool, {{"fresh", "1"}}, 0); }
 
+Failure explained(Tool& tool, Failure f, std::string_view advice) {
+  if (f.error != Error::unreachable) return f;
+  const auto status = read_status(tool);
+  const std::string missing = status ? status->missing_groups() : std::string();
+  return missing.empty() ? f : Failure{Error::not_ready, fmt::format("{}; {}", missing, advice)};
+}
+
 Failure check_version(const ClusterStatus& s, std::uint64_t if_version) {
   if (if_version == 0 || s.view <= if_version) return {};
   return {Error::version_moved, fmt::format("the cluster changed at version {}, after version {}", s.view, if_version)};

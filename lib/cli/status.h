@@ -26,6 +26,9 @@ void infer_stock_groups(ClusterStatus* status, const config::Config& config);
 // does not compare itself.
 Failure check_version(const ClusterStatus& status, std::uint64_t if_version);
 
+// Data nodes that do not answer: the management server knows which, and whether others have their rows.
+Failure explained(Tool& tool, Failure f, std::string_view advice = "start them");
+
 // Why a stock server did not drop a node group: it answers with a bare negative number.
 Failure drop_in_words(const Failure& f, const std::string& group);
 

@@ -71,7 +71,8 @@ constexpr Rule kRules[] = {
      "DataDir of {} changes from $1 to $2: its files do not move; restart it with --initial, or move them while it is "
      "down"},
     {Kind::ndbd, "FileSystemPath", Severity::warning,
-     "FileSystemPath of {} changes from $1 to $2: its files do not move; restart it with --initial, or move them while "
+     "FileSystemPath of {} changes from $1 to $2: its files do not move; restart it with --initial and delete the old "
+     "ones, or move them while "
      "it is down"},
     {Kind::ndbd, "BackupDataDir", Severity::warning,
      "BackupDataDir of {} changes from $1 to $2: backups taken before stay in the old directory"},

@@ -81,12 +81,13 @@ void Leader::start_cluster(Time now, Member& member, env::Outbox& out) {
   if (!missing_outside.empty() && now < until) {
     return wait_until(now, "for " + nodes_text(missing_outside) + " (StartNoNodegroupTimeout)", until, out);
   }
-  if (!start_request_.none() && now < start_retry_) {
-    return wait_until(now, "for another try: the first start was refused", start_retry_, out);
-  }
-  out.log(env::Severity::info, fmt::format("first start of the cluster with {} data nodes", joining.size()));
   meta::Command c;
-  c.body = meta::StartCluster{std::move(joining)};
+  c.body = meta::StartCluster{joining};
+  if (const meta::CommandResult trial = meta::dry_run(*catalog, c); !trial.changed)
+    return wait_until(now, "for its first start: " + trial.text, kNever, out);
+  if (!start_request_.none() && now < start_retry_)
+    return wait_until(now, "for another try of its first start", start_retry_, out);
+  out.log(env::Severity::info, fmt::format("first start of the cluster with {} data nodes", joining.size()));
   start_request_ = member.propose(now, std::move(c));
   start_retry_ = now + kStartRetry;
 }

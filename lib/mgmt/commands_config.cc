@@ -329,8 +329,8 @@ void ndb_config_history(Context& context, Session& s, const Request& r) {
   const auto limit = static_cast<std::size_t>(std::max<std::int64_t>(r.number("limit", 20), 0));
   context.answer(s, Reply(reply_header(r))
                         .ok()
-                        .key("generation", context.seen->generation)
-                        .done_json(history_json(*context.seen, limit)));
+                        .key("generation", newest_catalog(context).generation)
+                        .done_json(history_json(newest_catalog(context), limit)));
 }
 
 void ndb_apply_config(Context& context, Session& s, const Request& r) {

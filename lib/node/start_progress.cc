@@ -77,6 +77,8 @@ std::string StartProgress::standing(bool wanted, bool damaged) const {
     return who + (context_.plane.member().leader_raft_id() == 0 ? " is waiting for a leader of the metadata log"
                                                                 : " is waiting to be admitted");
   }
+  if (damaged && context_.self() != nullptr && context_.self()->group == kNoGroup)
+    return who + " holds no rows, and starts again without its damaged files";
   if (damaged) return who + " is waiting for a node of its group that has its rows: its own files are damaged";
   const bool waits =
       context_.workers.recovered() && !cluster_waits_.empty() && context_.now >= cluster_waits_since_ + kHeardOf;

@@ -197,4 +197,23 @@ Result<std::string> definition_for(Session::State& s, const CreateAs& create) {
   return out + constraint + ")";
 }
 
+Result<std::string> insert_for(Session::State& s, const CreateAs& create, const meta::Table& table) {
+  Statement query(s);
+  if (Failure f = query.prepare(create.query)) return f;
+  std::set<int> named;
+  std::string list, misplaced;
+  int place = 0;
+  for (const std::string& name : query.columns()) {
+    const int column = table.column(name);
+    if (column >= 0 && named.insert(column).second && column != place) misplaced = name;
+    list += (place++ == 0 ? " (" : ", ") + quoted(name);
+  }
+  const bool by_names = named.size() == query.columns().size() && !named.empty();
+  if (!by_names && !misplaced.empty()) {
+    return Failure{Error::bad_definition,
+                   "column '" + misplaced + "' has another place in the query; name all its columns as in the table"};
+  }
+  return "INSERT INTO main." + create.table + (by_names ? list + ") " : " ") + create.query;
+}
+
 }  // namespace ndb::sql

@@ -22,5 +22,7 @@ struct CreateAs {
 std::optional<CreateAs> parse_create_as(std::string_view statement);
 // The CREATE TABLE statement.
 Result<std::string> definition_for(Session::State& s, const CreateAs& create);
+// The INSERT that fills the new table. Result columns that have the names of its columns go to these.
+Result<std::string> insert_for(Session::State& s, const CreateAs& create, const meta::Table& table);
 
 }  // namespace ndb::sql

@@ -274,10 +274,12 @@ Failure Session::create_table_as(const CreateAs& create, Sink& sink) {
   if (!definition) return definition.failure();
   auto parsed = parse_create_table(*definition);
   if (!parsed) return parsed.failure();
+  const auto insert = insert_for(*state_, create, parsed->table);
+  if (!insert) return insert.failure();
   const auto made = schema_->create_table(parsed->table, create.if_not_exists);
   if (made && *made == 0) return {};  // it was there
   if (Failure f = wait_for(made)) return f;
-  Failure f = one("INSERT INTO main." + create.table + " " + create.query, sink);
+  Failure f = one(*insert, sink);
   if (!f) return f;
   if (Failure g = wait_for(schema_->drop_table(parsed->table.name, true))) {
     f.text = f.sentence() + "; table '" + parsed->table.name + "' exists, but is empty: " + g.sentence();

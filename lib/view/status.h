@@ -1,6 +1,7 @@
 // The state of a cluster as people and tools see it: read from the JSON of `ndb status`. A stock management server
 // tells less (cli/status.h).
 #pragma once
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <vector>
@@ -30,6 +31,9 @@ struct NodeStatus {
   std::string doing;
   std::string ended;              // the last message of its process, when that has ended; empty: not known
   std::vector<std::string> kept;  // "name=value": what it keeps until its next start (`fresh`)
+  bool keeps(const std::string& parameter) const {
+    return std::ranges::any_of(kept, [&](const std::string& k) { return k.starts_with(parameter + "="); });
+  }
   std::optional<std::uint64_t> longest_step_us;  // of the last minute or two
   std::string longest_step;                      // the same in words
   // Of the last second; nothing: not known.

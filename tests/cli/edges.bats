@@ -65,6 +65,7 @@ teardown() {
   [ "$(ndb-mgm metrics | sed -n 's/^ndb_durable_age_seconds \([0-9]*\).*/\1/p')" -lt 60 ]
   run ndb-mgm start 1
   [[ $status -ne 0 && $output == *'no leader'* && $output != *'no node 1'* ]]
+  has_generation
 }
 
 # Leaves job 1 paused in the middle of its copying.
@@ -106,4 +107,51 @@ half_a_job() {
   ndb-mgm restart 10 --wait
   run ndb-reorg report
   [[ $status -eq 1 && $output == *'has not seen the course of job 1'* ]]
+}
+
+@test "a value that the nodes keep is not reported as applied" {
+  ndb-config set DataMemory=40M --stored
+  for dry_run in --dry-run ''; do
+    run ndb-config set DataMemory=48M --stored $dry_run
+    [[ $status -eq 0 && $output == *'keep their values'* && $output != *'applied to running'* ]]
+  done
+  ndb-config --print-config-ini | sed 's/=48M/=56M/' >"$DIR/next.ini"
+  [ "$(ndb-config apply "$DIR/next.ini" --format=json | json 'j["changed"], j["plan"]["online"]')" = '(True, [])' ]
+  [[ $(ndb-config set DataMemory=64M) == *'applied to running nodes: DataMemory'* ]]
+}
+
+@test "CREATE TABLE .. AS fills columns by their names, or else by their places" {
+  defined='(id INT PRIMARY KEY, hi INT, lo INT) AS SELECT id'
+  ndb-sql -e "CREATE TABLE a $defined, 1 lo, 100 hi FROM t" -e "CREATE TABLE b $defined, 100, 1 FROM t" \
+    -e "CREATE TABLE c $defined, 1 lo FROM t"
+  run ndb-sql --format=csv -e 'SELECT a.hi, b.hi, c.hi, c.lo FROM a, b, c'
+  [ "${lines[1]}" = $'100,100,,1\r' ]
+  run ndb-sql -e "CREATE TABLE d $defined, 1 lo, 100 FROM t"
+  [[ $status -eq 1 && $output == *"'lo' has another place"* ]]
+}
+
+@test "prune reports the files of the archive that it removes" {
+  mkdir "$DIR/backups"
+  for id in 2 3 4; do
+    ndb-mgm backup archive start --to="$DIR/backups" --lag=1 3>&-
+    ndb-sql --durable -e "INSERT INTO t VALUES ($id)"
+    ndb-mgm backup archive stop --to="$DIR/backups"
+  done
+  ndb-mgm backup start --wait --to="$DIR/backups"
+  prune() { ndb-mgm backup prune --keep=1 --to="$DIR/backups" "$@"; }
+  [[ $(prune --dry-run) == 'would remove '*' of the archive' ]]
+  [ "$(prune --format=json | json 'j["changed"]')" = True ]
+  [[ $(prune) == 'nothing to do'* ]]
+}
+
+@test "an import names the data nodes that are down" {
+  ndb-mgm stop 1 2 --abort --force --wait
+  run ndb-import --table=t --timeout=2 <<<5
+  [[ $status -ne 0 && $output != *'start ndb-mgmd'* ]]
+}
+
+@test "the backup of a cluster without tables can be restored" {
+  ndb-sql -e 'DROP TABLE t'
+  ndb-mgm backup start --wait --to="$DIR/backups"
+  [[ $(ndb-restore "$DIR/backups") == 'restored 0 rows of 0 tables'* ]]
 }

@@ -187,6 +187,10 @@ last_block_is_damaged() {
   for node in "${@:2}"; do start_node "$node"; done
   run timeout 60 ndb-node --ndb-nodeid=1 --nodaemon
   [[ $status -eq 1 && $output == *'nothing was changed'* ]]
+  if [ $# -eq 1 ]; then
+    run timeout 60 ndb-node --ndb-nodeid=1 3>&-
+    [[ $status -eq 1 && $output == *'nothing was changed'* ]]
+  fi
   [ "$before" = "$(tree_state "$FS/w0")" ]
   flip "$file" "$at"
   start_node 1
@@ -199,3 +203,12 @@ last_block_is_damaged() {
 }
 
 @test "so does the only current copy" { last_block_is_damaged 1 2; }
+
+@test "a first start says why it cannot do without a node" {
+  start_mgmd 1 2
+  start_node 1 --nowait-nodes=2
+  says_why() { ndb-mgm status | grep -q 'node group 0 has 1 of 2 nodes'; }
+  until_true says_why
+  start_node 2
+  ndb-mgm wait --timeout=60
+}

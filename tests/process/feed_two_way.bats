@@ -115,6 +115,24 @@ END
   [[ $(m) == 'id,x,q 1,10,100 2,20,200' && $(m "$TARGET") == "$(m)" ]]
 }
 
+@test "a table that one cluster has renamed stops both directions until the other has, too" {
+  ndb-sql -e 'CREATE TABLE r (id INT PRIMARY KEY); INSERT INTO r VALUES (1)'
+  there
+  back
+  ndb-sql --durable -e 'ALTER TABLE r RENAME TO m; INSERT INTO m VALUES (2)'
+  in_target 'INSERT INTO r VALUES (3)'
+  run there
+  [[ $output == *"has renamed table 'r' to 'm'"* ]]
+  run back
+  [[ $output == *"'r' was dropped or renamed here"* ]]
+  in_target 'ALTER TABLE r RENAME TO m'
+  there
+  back
+  [[ $(m) == 'id 1 2 3' && $(m "$TARGET") == "$(m)" ]]
+  run ndb-sql -e 'SELECT * FROM r'
+  [[ $output == *'no such table'* ]]
+}
+
 @test "a table that both clusters have renamed is still followed, as is a new AUTO_INCREMENT" {
   ndb-sql -e 'CREATE TABLE r (id INT PRIMARY KEY, a INT, b INT); INSERT INTO r VALUES (1, 10, 20)'
   there
