@@ -122,8 +122,11 @@ struct Client final : AuthorityCommand {
   int act(Tool& tool, Authority& a) override {
     env::Identity& who = h.identity;
     if (role.empty()) return tool.usage("--role is required");
-    if (!is_name(who.name) || who.name.starts_with("node-"))
-      return tool.usage("a name has letters, digits and - _ . @, and does not begin with 'node-'");
+    if (!is_name(who.name) || who.name.starts_with("node-") || who.name.starts_with("NDB-Cluster-") ||
+        "/" + who.name == os::kRevokedFile)
+      return tool.usage(
+          "a name has letters, digits and - _ . @, does not begin with 'node-', and is not that of a file of the "
+          "authority");
     who.role = static_cast<env::Role>(std::ranges::find(env::kRoles, role) - env::kRoles);
     for (std::size_t right = 0; right < who.tables.size(); right++) {
       if (!std::ranges::all_of(who.tables[right], is_utf8)) return tool.usage("names of tables are UTF-8");

@@ -47,6 +47,7 @@ struct Settings : config::Settings {
   bool provisional = false;      // the server has no cluster that any data node has joined, and may have lost its files
   bool keeps_layout = false;     // place, redo log and workers are those of its files, not of the configuration
   std::vector<control::Peers::Server> servers{};  // to call besides those of the connect string
+  std::vector<control::Peers::Server> configured{};
   store::RedoLayout redo() const { return {redo_file_bytes, redo_files}; }
 };
 

@@ -310,6 +310,7 @@ Failure Process::begin(const cli::ConnectString& servers) {
   n.seed = os::random_seed();
   for (const auto& s : servers.servers) n.servers.push_back({0, s.host, s.port});
   n.servers.insert(n.servers.end(), settings.servers.begin(), settings.servers.end());
+  n.configured = settings.configured;
   n.address = settings.host;
   n.workers = settings.workers();
   n.nostart = options.nostart;

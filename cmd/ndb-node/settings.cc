@@ -34,7 +34,14 @@ Result<Settings> settings_for(NodeId id, const std::string& text, const std::str
     return Failure{Error::bad_node_state,
                    fmt::format("node {} is kept in reserve; take it out with 'ndb-mgm enable' first", id)};
   }
-  return Settings{config::settings_of(parsed.config, *n), 0, 0, {}};
+  Settings s{config::settings_of(parsed.config, *n), 0, 0, {}};
+  for (const config::Node& server : parsed.config.nodes) {
+    if (server.kind != config::Kind::ndb_mgmd) continue;
+    const auto value = [&](const char* name) { return config::effective(parsed.config, server, name); };
+    s.configured.push_back(
+        {server.id, value("HostName"), static_cast<std::uint16_t>(config::to_number(value("PortNumber")))});
+  }
+  return s;
 }
 
 // `directory`: that of ndb_<id>_fs.

@@ -115,11 +115,7 @@ Failure add_side(Change& change, Table* t) {
 
 Failure add_copies(Change& change, Table* t, std::vector<TableId>* added, const std::vector<GroupId>& drain) {
   const Catalog& c = change.c;
-  std::vector<GroupId> groups;
-  for (const auto& [id, group] : c.groups) {
-    if (t->fully_replicated && !being_drained(c, id) && std::ranges::count(drain, id) == 0) groups.push_back(id);
-  }
-  if (groups.size() == 1) groups.clear();  // the table itself has all rows there
+  std::vector<GroupId> groups = groups_for_copies(c, *t, drain);
   std::erase_if(t->copies, [&](TableId id) { return std::erase(groups, c.home({id, 0})) == 0; });
   for (const GroupId group : groups) {
     Table copy;

@@ -338,6 +338,15 @@ std::string describe(const Catalog& c) {
   return s;
 }
 
+std::vector<GroupId> groups_for_copies(const Catalog& c, const Table& t, const std::vector<GroupId>& drain) {
+  std::vector<GroupId> groups;
+  for (const auto& [id, group] : c.groups) {
+    if (t.fully_replicated && !being_drained(c, id) && std::ranges::count(drain, id) == 0) groups.push_back(id);
+  }
+  if (groups.size() == 1) groups.clear();  // the table itself has all rows there
+  return groups;
+}
+
 bool has_lost_group(const Catalog& c) {
   return std::ranges::any_of(
       c.groups, [&](const auto& g) { return c.primary(g.first, 0) == 0 && holds_rows_that_count(c, g.first); });

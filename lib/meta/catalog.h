@@ -154,8 +154,8 @@ struct Job {
   friend bool operator==(const Job&, const Job&) = default;
 };
 
-// A table that is about to be dropped or truncated. Its streams hold the decisions of the transactions that are anchored
-// in it, so it must outlast them: it anchors no new ones, and goes when the others are complete.
+// A table that is about to be dropped or truncated. Its streams hold the decisions of the transactions that it
+// anchors, so it must outlast them: it anchors no new ones, and goes when the others are complete.
 struct Seal {
   View view = 0;      // in which it began
   RequestId request;  // that asked for it; the outcome of this request is not final before the seal has ended
@@ -279,6 +279,8 @@ std::string lost_target_text(const Group& g);
 // Fragments that a new table gets on this group: by default, replicas for each worker that every member has.
 std::uint32_t fragments_on(const Catalog& c, const Group& g, Balance balance = {});
 bool being_drained(const Catalog& c, GroupId g);  // by a running or waiting reorganisation
+// Those that should each have a copy of this table.
+std::vector<GroupId> groups_for_copies(const Catalog& c, const Table& t, const std::vector<GroupId>& drain);
 // The distribution of a table that is created now. not_ready: no group, or one without an in-sync member.
 Result<Distribution> new_distribution(const Catalog& c, Balance balance = {}, GroupId only = kNoGroup);
 // The tables that a reorganisation moves, each with its hidden tables: `names`, or all when it is

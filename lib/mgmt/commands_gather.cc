@@ -58,7 +58,7 @@ void on_node_report(Context& context, env::LinkId link, Bytes body) {
       continue;
     }
     if (!w->gather->live.empty()) w->gather->differs |= !was_told(text, w->gather->live);
-    for (auto& [table, replicas] : w->gather->tables) read_replicas(text, table, node, &replicas);
+    read_replicas(text, node, &w->gather->tables);
   }
 }
 

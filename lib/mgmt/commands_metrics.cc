@@ -10,6 +10,7 @@ std::string metrics_page(const Context& context, Exposition exposition) {
   in.now = context.now;
   in.version = context.options.version;
   in.sessions = context.sessions.all().size();
+  in.old_catalog = context.core.has_old_catalog();
   if (job != nullptr) in.progress = progress_of(context, *job);
   return metrics_text(in, exposition);
 }

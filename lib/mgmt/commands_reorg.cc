@@ -10,7 +10,15 @@ namespace ndb::mgmt {
 
 namespace {
 
-constexpr std::size_t kCountedTables = 16;  // rows are counted for this many tables; for more they are estimated
+// Rows are counted for this many tables, or for as many as have this many fragments; for more they are estimated.
+constexpr std::size_t kCountedTables = 16, kCountedFragments = 1024;
+
+bool can_be_counted(const meta::Catalog& c, const std::vector<TableId>& tables) {
+  std::size_t fragments = 0;
+  return tables.size() <= kCountedTables || std::ranges::all_of(tables, [&](TableId id) {
+           return (fragments += c.table(id)->distribution.groups.size()) <= kCountedFragments;
+         });
+}
 
 Failure check_pace(const Request& r) {
   for (const char* name : {"rate", "max_p99_us"}) {
@@ -90,9 +98,56 @@ Plan estimate(const meta::Catalog& c, const meta::Table& first, const meta::Tabl
   return plan;
 }
 
-void add(const Plan& one, Plan* all) {
-  all->rows_moved += one.rows_moved;
-  all->moves.insert(all->moves.end(), one.moves.begin(), one.moves.end());
+// Tables that lie alike move alike, so they are planned as one.
+Plan count(const meta::Catalog& c, const std::vector<TableId>& moving, const std::vector<GroupId>& drain, Gather& g) {
+  std::vector<std::pair<const meta::Table*, Replicas>> kinds;
+  for (const TableId id : moving) {
+    const meta::Table& t = *c.table(id);
+    auto kind = std::ranges::find_if(kinds, [&](const auto& k) {
+      const meta::Distribution& d = k.first->distribution;
+      return k.first->balance == t.balance && d.groups == t.distribution.groups && d.map == t.distribution.map;
+    });
+    if (kind == kinds.end()) kind = kinds.insert(kind, {&t, {}});
+    for (const auto& [place, replica] : g.tables[id]) {
+      Replica& sum = kind->second[place];
+      sum = {replica.role, sum.rows + replica.rows, sum.bytes + replica.bytes};
+    }
+  }
+  Plan all;
+  for (const auto& [t, replicas] : kinds) {
+    const Plan one = plan_of(*t, planned(c, *t, drain), replicas);
+    all.rows_moved += one.rows_moved;
+    all.moves.insert(all.moves.end(), one.moves.begin(), one.moves.end());
+  }
+  return all;
+}
+
+// The node groups that get a copy of this table.
+std::vector<GroupId> lacking_copies(const meta::Catalog& c, const meta::Table& t, const std::vector<GroupId>& drain) {
+  std::vector<GroupId> groups = groups_for_copies(c, t, drain);
+  for (const TableId copy : t.copies) std::erase(groups, c.home({copy, 0}));
+  return groups;
+}
+
+// The first of the requested tables that get copies.
+std::vector<TableId> tables_to_copy(const meta::Catalog& c, const meta::StartReorg& x) {
+  std::vector<TableId> tables;
+  for (const auto& [id, outline] : c.tables.outlines()) {
+    if (!outline.fully_replicated || tables.size() == kCountedTables) continue;
+    const auto named = [&t = *c.table(id)](const std::string& name) { return same_name(t.name, name); };
+    if (!x.tables.empty() && std::ranges::none_of(x.tables, named)) continue;
+    if (!lacking_copies(c, *c.table(id), x.drain).empty()) tables.push_back(id);
+  }
+  return tables;
+}
+
+Plan with_copies(Plan plan, const meta::Catalog& c, const meta::StartReorg& x, Gather& g) {
+  for (const TableId id : tables_to_copy(c, x)) {
+    Plan::Move copy{.from_group = kNoGroup};
+    for (const auto& [place, replica] : g.tables[id]) copy.bytes += replica.role == "primary" ? replica.bytes : 0;
+    for (const GroupId group : lacking_copies(c, *c.table(id), x.drain)) plan.moves.emplace_back(copy).to_group = group;
+  }
+  return plan;
 }
 
 }  // namespace
@@ -132,13 +187,12 @@ void ndb_start_reorg(Context& context, Session& s, const Request& r) {
     context.complain(s, r, f);
     return;
   }
-  std::vector<TableId> counted;
-  if (r.number("dry_run") != 0) {
-    counted = {context.seen->table(x.tables[0])->id};
-  } else if (moving.size() <= kCountedTables) {
-    counted = std::move(moving);
+  if (r.number("dry_run") != 0) moving = {context.seen->table(x.tables[0])->id};
+  if (!can_be_counted(*context.seen, moving)) moving.clear();
+  for (const TableId id : tables_to_copy(*context.seen, x)) {
+    if (std::ranges::count(moving, id) == 0) moving.push_back(id);
   }
-  gather(context, s, r, std::move(counted));
+  gather(context, s, r, std::move(moving));
   context.sessions.waiting().back()->gather->reorg = std::move(x);
 }
 
@@ -153,24 +207,25 @@ void finish_start_reorg(Context& context, Session& s, Waiting& w) {
   }
   const std::vector<TableId>& moving = *planning;
   const auto reports = last_reports(context);
+  const bool counted = r.number("dry_run") != 0 || can_be_counted(*context.seen, moving);
   std::string bulk;
   Plan plan;
   if (r.number("dry_run") != 0) {
     const meta::Table& t = *context.seen->table(x.tables[0]);
     const meta::Table after = planned(*context.seen, t, x.drain);
     plan = plan_of(t, after, w.gather->tables[t.id]);
-    bulk = plan_json(t, after, plan, !after.distribution.next.empty());
-  } else if (moving.size() <= kCountedTables) {
-    for (const TableId id : moving) {
-      const meta::Table& t = *context.seen->table(id);
-      add(plan_of(t, planned(*context.seen, t, x.drain), w.gather->tables[id]), &plan);
-    }
+    bulk = plan_json(t, after, plan,
+                     !after.distribution.next.empty() || !lacking_copies(*context.seen, t, x.drain).empty());
+  } else if (counted) {
+    plan = count(*context.seen, moving, x.drain, *w.gather);
   } else {
     const meta::Table& first = *context.seen->table(moving[0]);
     plan = estimate(*context.seen, first, planned(*context.seen, first, x.drain), moving.size(), reports);
   }
   Failure f = plan.moves.empty() ? Failure{} : check_taken(*context.seen, x.drain, w.gather->heard);
-  if (!f) f = check_memory(plan, *context.seen, reports);
+  // The estimate holds for all tables together, not for a choice of them.
+  if (!f && (counted || x.tables.empty()))
+    f = check_memory(with_copies(plan, *context.seen, x, *w.gather), *context.seen, reports);
   if (f) {
     context.complain(s, r, f);
     return;

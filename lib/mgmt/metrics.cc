@@ -143,7 +143,7 @@ void cluster_metrics(MetricsPage& page, const MetricsInput& in) {
   page.begin(Metric::durable_age);
   page.add({}, seconds_text(in.now - in.monitor.durable_at()));
   page.begin(Metric::tables);
-  page.add({}, c.tables.size());
+  if (!in.old_catalog) page.add({}, c.tables.size());
   page.begin(Metric::group_members);
   for (const auto& [id, group] : c.groups) page.add({{"group", std::to_string(id)}}, group.members.size());
   page.begin(Metric::group_members_serving);
@@ -289,7 +289,7 @@ std::string metrics_text(const MetricsInput& in, Exposition exposition) {
   state_metrics(page, in, nodes);
   work_metrics(page, in, nodes);
   job_metrics(page, in);
-  backup_metrics(page, in.catalog);
+  if (!in.old_catalog) backup_metrics(page, in.catalog);
   page.begin(Metric::sessions);
   page.add({}, in.sessions);
   return page.take();

@@ -22,6 +22,7 @@ struct MetricsInput {
   Progress progress = {};         // of the running job
   std::string_view version = {};  // of the answering server
   std::size_t sessions = 0;
+  bool old_catalog = false;  // the server has not heard from a leader since its start
 };
 
 std::string metrics_text(const MetricsInput& in, Exposition exposition);

@@ -333,23 +333,24 @@ void read_fresh(std::string_view report, NodeId node, Fresh* fresh) {
   }
 }
 
-void read_replicas(std::string_view text, TableId table, NodeId node, Replicas* replicas) {
-  const std::string prefix = fmt::format("fragment.{}.", table);
+void read_replicas(std::string_view text, NodeId node, std::map<TableId, Replicas>* tables) {
   for (std::string_view line : split_words(text, "\n")) {
     const std::size_t equal = line.find('=');
-    std::int64_t fragment = 0;
-    if (!line.starts_with(prefix) || equal == std::string_view::npos) continue;
-    if (!parse_number(line.substr(prefix.size(), equal - prefix.size()), &fragment)) continue;
-    if (fragment < 0 || fragment > UINT16_MAX) continue;
-    Replica& r = (*replicas)[{static_cast<FragmentId>(fragment), node}];
+    const auto name = split_words(line.substr(0, equal), ".");
+    std::int64_t table = 0, fragment = 0;
+    if (equal == std::string_view::npos || name.size() != 3 || name[0] != "fragment") continue;
+    if (!parse_number(name[1], &table) || !parse_number(name[2], &fragment)) continue;
+    const auto wanted = tables->find(static_cast<TableId>(table));
+    if (wanted == tables->end() || fragment < 0 || fragment > UINT16_MAX) continue;
+    Replica& r = wanted->second[{static_cast<FragmentId>(fragment), node}];
     const std::vector<std::string_view> words = split_words(line.substr(equal + 1), " ");
     for (std::size_t i = 0; i < words.size(); ++i) {
       if (i == 0) r.role = words[i];
-      for (auto [name, number] : {std::pair<std::string_view, std::uint64_t*>{"rows=", &r.rows},
-                                  {"bytes=", &r.bytes},
-                                  {"checksum=", &r.checksum}}) {
-        if (!words[i].starts_with(name)) continue;
-        const std::string_view digits = words[i].substr(name.size());
+      for (auto [key, number] : {std::pair<std::string_view, std::uint64_t*>{"rows=", &r.rows},
+                                 {"bytes=", &r.bytes},
+                                 {"checksum=", &r.checksum}}) {
+        if (!words[i].starts_with(key)) continue;
+        const std::string_view digits = words[i].substr(key.size());
         std::from_chars(digits.data(), digits.data() + digits.size(), *number);
       }
     }

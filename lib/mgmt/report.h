@@ -61,9 +61,9 @@ struct Replica {
   std::uint64_t rows = 0, bytes = 0, checksum = 0;
 };
 using Replicas = std::map<std::pair<FragmentId, NodeId>, Replica>;
-// Adds the lines of one node's report about one table: "fragment.<table>.<fragment>=<role> rows=N bytes=N checksum=N
+// Adds the lines of one node's report about these tables: "fragment.<table>.<fragment>=<role> rows=N bytes=N checksum=N
 // ..". Other lines and other words are passed over.
-void read_replicas(std::string_view text, TableId table, NodeId node, Replicas* replicas);
+void read_replicas(std::string_view text, NodeId node, std::map<TableId, Replicas>* tables);
 
 std::string status_json(const meta::Catalog& catalog, const Seen& seen);
 // The list of tables, from id *next on, which begins as 0. True: it is complete.

@@ -121,6 +121,9 @@ void Node::join() {
     start_ = StartStage::waiting;
   }
   if (start_ == StartStage::waiting) {
+    // The connect string may lack the leader. By now, its servers have said who they are.
+    if (!options_.configured.empty() && member_.leader_raft_id() == 0 && progress_.age() >= kSecond)
+      peers_.follow_servers(std::exchange(options_.configured, {}));
     if (!start_wanted_ || context_.now < next_join_ || context_.catalog->generation == 0 || self == nullptr ||
         self->disabled)
       return;

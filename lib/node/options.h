@@ -17,8 +17,9 @@ struct NodeOptions {
   NodeId node = 0;
   std::uint64_t raft_id = 0;
   std::uint64_t seed = 0;
-  std::vector<control::Peers::Server> servers;  // management servers to begin with
-  std::string address;                          // where other processes reach our port
+  std::vector<control::Peers::Server> servers;     // management servers to begin with
+  std::vector<control::Peers::Server> configured;  // all of them; called if those lead to no leader
+  std::string address;                             // where other processes reach our port
   std::uint16_t port = 0;
   std::uint8_t workers = 1;
   std::uint64_t generation = 0;    // of the configuration that the process was started with; 0 = the catalog's

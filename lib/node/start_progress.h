@@ -11,6 +11,7 @@ class StartProgress {
   explicit StartProgress(const Context& context) : context_(context) {}
 
   void begin() { began_ = context_.now; }
+  Time age() const { return context_.now - began_; }
   // The leader's reason why the cluster cannot start yet; empty = none.
   void cluster_waits(std::string why, std::uint32_t left_s);
   // `wanted`: the node has the order to start; `damaged`: its files are.

@@ -66,6 +66,7 @@ teardown() {
   run ndb-mgm start 1
   [[ $status -ne 0 && $output == *'no leader'* && $output != *'no node 1'* ]]
   has_generation
+  [[ $(ndb-mgm metrics) != *$'\nndb_tables 0'* ]]
 }
 
 # Leaves job 1 paused in the middle of its copying.
@@ -154,4 +155,23 @@ half_a_job() {
   ndb-sql -e 'DROP TABLE t'
   ndb-mgm backup start --wait --to="$DIR/backups"
   [[ $(ndb-restore "$DIR/backups") == 'restored 0 rows of 0 tables'* ]]
+}
+
+@test "the rows of many small tables are counted, not estimated" {
+  seq 2 40000 | ndb-import --table=t --quiet
+  for i in $(seq 40); do echo "CREATE TABLE m$i (id INT PRIMARY KEY); INSERT INTO m$i VALUES (1), (2), (3), (4);"; done | ndb-sql
+  ndb-nodegroup create --nodes=3,4
+  # shellcheck disable=SC2046
+  ndb-reorg start $(seq -f --table=m%g 40) --drain=0 --wait
+  [ "$(ndb-reorg status --format=json | json '80 <= j["rows_to_move"] <= 160')" = True ]
+}
+
+@test "a plan knows of the copies of a fully replicated table, and of their memory" {
+  ndb-sql -e 'CREATE TABLE f (id INT PRIMARY KEY, v VARCHAR(2000)) FULLY_REPLICATED=1'
+  seq 18000 | sed "s/$/,$(printf %01000d 0)/" | ndb-import --table=f --quiet
+  ndb-nodegroup create --nodes=3,4
+  refused() { run ndb-reorg "$1" --table=f; [[ $status -eq 1 && $output == *'error 9032'* ]]; }
+  until_true refused plan
+  refused start
+  ndb-reorg start --table=f --drain=0 --dry-run
 }

@@ -81,3 +81,13 @@ three_servers() {
   kill -CONT "$(cat "$DIR/mgmd12.started")"
   until_true ndb-mgm check
 }
+
+@test "a data node finds the leader, whichever server its connect string names" {
+  three_servers
+  for port in "$PORT" "${ports[@]}"; do
+    ndb-mgm stop 1 --wait
+    until_true ended "$DIR/node1.started"
+    start_node 1 -c "127.0.0.1:$port"
+    ndb-mgm wait 1 --timeout=20
+  done
+}

@@ -64,10 +64,12 @@ TEST_CASE("no transaction commits in part when its first table goes and its coor
   run.world.start(run.cluster.add_client(logger, kClientLimit));
   REQUIRE(run.world.run_until([&] { return logger.acked.size() > 50; }, 10 * kSecond));
   const sim::ProcessId victim = run.cluster.data()[seed / 2 % 2];
-  const Time delay = seed % 3 == 0 ? static_cast<Time>(run.prng.below(200)) * kMillisecond : 0;
-  run.world.after(delay, [&] { run.world.kill(victim, true); });
-  REQUIRE(run.ask(destroy(seed % 2 == 1)).ok());
-  CHECK(run.cluster.newest()->table(old) == nullptr);
+  const auto gone = [&] { return run.cluster.newest()->table(old) == nullptr; };
+  run.cluster.op().order(destroy(seed % 2 == 1));
+  const Time delays[] = {0, static_cast<Time>(run.prng.below(200)) * kMillisecond, 10 * kSecond};
+  run.world.run_until(gone, delays[seed % 3]);
+  run.world.kill(victim, true);
+  REQUIRE(run.world.run_until(gone, 30 * kSecond));
   CHECK((run.cluster.newest()->table("u") != nullptr) == (seed % 2 == 1));
   run.world.run_for(5 * kSecond);
   run.world.start(victim);

@@ -32,12 +32,13 @@
       register: ndb_trusted
       failed_when: false
 
+    # With run_once, a host that cannot be reached would end the play.
     - name: Look for the revocations that the hosts know
       ansible.builtin.slurp:
         src: ~/ndb-tls/ndb-revoked
       delegate_to: "{{ item }}"
       loop: "{{ groups['ndb'] }}"
-      run_once: true
+      when: inventory_hostname == ansible_play_hosts | first
       register: ndb_lists
       failed_when: false
       ignore_unreachable: true
@@ -47,7 +48,7 @@
         src: ~/ndb-tls/NDB-Cluster-cert
       delegate_to: "{{ item }}"
       loop: "{{ groups['ndb'] | difference(ansible_play_hosts_all) }}"
-      run_once: true
+      when: inventory_hostname == ansible_play_hosts | first
       register: ndb_trusted_elsewhere
       failed_when: false
       ignore_unreachable: true
@@ -61,11 +62,14 @@
         operator: "{{ operator }}"
         renew_within: "{{ ndb_renew_within_days }}"
         trusted: >-
-          {{ (groups['ndb'] | map('extract', hostvars, 'ndb_trusted') | select('defined') | list + ndb_trusted_elsewhere.results)
+          {{ (groups['ndb'] | map('extract', hostvars, 'ndb_trusted') | select('defined') | list + elsewhere)
              | selectattr('content', 'defined') | map(attribute='content') | unique | map('b64decode') | list }}
         lists: >-
-          {{ ndb_lists.results | selectattr('content', 'defined') | map(attribute='content') | unique | map('b64decode') | list }}
+          {{ lists | selectattr('content', 'defined') | map(attribute='content') | unique | map('b64decode') | list }}
         revoked: "{{ ndb_revoked }}"
+      vars:
+        lists: "{{ groups['ndb'] | map('extract', hostvars, ['ndb_lists', 'results']) | select('defined') | flatten }}"
+        elsewhere: "{{ groups['ndb'] | map('extract', hostvars, ['ndb_trusted_elsewhere', 'results']) | select('defined') | flatten }}"
       delegate_to: "{{ ndb_ca_host }}"
       throttle: 1
       register: ndb_issued

@@ -3,7 +3,7 @@
     name: "{{ ndb_packages }}"
     state: "{{ ndb_package_state }}"
     update_cache: true
-    cache_valid_time: 3600
+    cache_valid_time: "{{ 0 if ndb_package_state == 'latest' else 3600 }}"
   register: ndb_installed
   when: not ndb_package_files
 
