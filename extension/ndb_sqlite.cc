@@ -55,13 +55,21 @@ bool is_utf16(sqlite3* db) {
   return sqlite3_exec(db, "PRAGMA encoding", differs, nullptr, nullptr) == SQLITE_ABORT;
 }
 
+// Fetches the catalog. True: another cluster has taken the place of this one.
+bool is_replaced(Extension& x) {
+  x.state.cluster->refresh();
+  if (!x.state.cluster->misses_a_node()) return false;
+  const auto now = cli::connect_cluster(x.tool->connectstring, kSecond, kFailover);
+  return now && (*now)->catalog()->cluster_id != x.state.cluster->catalog()->cluster_id;
+}
+
 void ndb_connect(sqlite3_context* context, int arguments, sqlite3_value** argument) {
   auto& x = *static_cast<Extension*>(sqlite3_user_data(context));
   if (sqlite3_get_autocommit(x.state.db) == 0)
     return fail(context, "ndb_connect() is not possible between BEGIN and COMMIT");
   if (is_utf16(x.state.db)) return fail(context, "ndb_connect() needs a database whose encoding is UTF-8");
   sql::notice_discarded_tables(x.state);
-  if (arguments > 0 || !x.state.cluster || x.state.cluster->inherited()) {
+  if (arguments > 0 || !x.state.cluster || x.state.cluster->inherited() || is_replaced(x)) {
     if (x.state.cursors > 0 || (x.state.transaction && !x.state.cluster->inherited()))
       return fail(context, "close the cursors on the cluster's tables before connecting again");
     auto tool = std::make_unique<cli::Tool>("ndb_sqlite");
@@ -75,8 +83,6 @@ void ndb_connect(sqlite3_context* context, int arguments, sqlite3_value** argume
     x.disconnect();
     x.tool = std::move(tool);
     x.state.cluster = std::move(*cluster);
-  } else {
-    x.state.cluster->refresh();
   }
   sql::follow_catalog(x.state);
   const std::string answer = fmt::format("{}: {} tables", x.state.cluster->catalog()->name, x.state.registered.size());

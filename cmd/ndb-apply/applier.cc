@@ -158,7 +158,8 @@ Failure Applier::define(const Line& line) {
   if (Failure f = resolves_conflicts_ ? notice_rename(name, id) : Failure{}) return f;
   const bool in_place = source_ids_.contains(name) && source_ids_[name] == id;
   if (resolves_conflicts_ && !in_place && (source_ids_.contains(name) || recorded(id)))
-    tool_.note(fmt::format("warning: the source has truncated, replaced or renamed table '{}'; do so here, too", name));
+    tool_.note(fmt::format(
+        "warning: the source has truncated, replaced or renamed table '{}'; unless you have, do so here, too", name));
   if (Failure f = in_place || resolves_conflicts_ ? Failure{} : make_room(name, id)) return f;
   if (was_dropped_here(name, id)) return known ? Failure{} : record_tables({{name, line.id}}, false);
   Target& target = targets_[name];

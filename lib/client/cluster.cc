@@ -76,6 +76,12 @@ void Cluster::refresh() {
   }
 }
 
+bool Cluster::misses_a_node() const {
+  bool misses = false;
+  core_->with([&](ClientMachine& m) { misses = m.misses_a_node(); });
+  return misses;
+}
+
 Result<Table> Cluster::table(std::string_view name) {
   if (catalog()->table(name) != nullptr) refresh();
   return known_table(name);

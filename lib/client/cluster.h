@@ -234,6 +234,7 @@ class Cluster : public std::enable_shared_from_this<Cluster> {
   std::shared_ptr<const meta::Catalog> catalog() const;
   // Asks a data node or a management server for a newer catalog, and waits for the answer, a second at most.
   void refresh();
+  bool misses_a_node() const;  // a data node that serves according to catalog() is out of reach
   // The table that has this name now. It calls refresh(), so keep the result.
   Result<Table> table(std::string_view name);
   // The one that has it in catalog(), which may be old; it calls refresh() only if there is none.

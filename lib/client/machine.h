@@ -80,6 +80,7 @@ class ClientMachine : public env::Machine, private CatalogFetcher::Owner {
   }
   // Why the last attempt to reach a node failed; empty = none did.
   const std::string& trouble() const { return context_.trouble; }
+  bool misses_a_node() const { return links_.any_lost(); }
 
   // --- transactions
   // kNoHandle: all slots are in use.

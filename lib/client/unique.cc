@@ -35,9 +35,20 @@ bool has(const Table& t, std::size_t index, Bytes image, Bytes index_key) {
 
 Result<bool> Transaction::read_unique(const Table& t, std::size_t index, Values values, std::string* image, Lock lock) {
   std::string row;
+  Writer key;
+  // The first operation names the anchor. An index may be dropped at any moment, so that has to be the table.
+  if (handle_ == kNoHandle && !over_) {
+    if (Error e = t.unique()[index].shape().encode_key(values, key); e != Error::ok) return refuse({e, {}});
+    const auto there = Cluster(core_).read(t.unique()[index], key.view(), &row);
+    if (!there) return refuse(there.failure());
+    if (!*there) return false;
+    key.clear();
+    if (Error e = key_in(t, index, row, &key); e != Error::ok) return Failure{e, {}};
+    if (Failure f = add(wire::Op::read, t, key.view())) return f;
+    key.clear();
+  }
   auto found = read(t.unique()[index], values, &row, lock);
   if (!found || !*found) return found;
-  Writer key;
   if (Error e = key_in(t, index, row, &key); e != Error::ok) return Failure{e, {}};
   return read_key(t, key.view(), image, lock);
 }

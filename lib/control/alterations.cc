@@ -5,6 +5,11 @@ namespace ndb::control {
 namespace {
 // The first may be under way. In the second the nodes report their epochs, and the third covers these.
 constexpr int kEpochsAwaited = 3;
+
+// The cluster can only start again at its durable epoch, in which every transaction is complete.
+bool has_stopped(const meta::Catalog& c) {
+  return has_lost_group(c) && std::ranges::all_of(c.groups, [&](const auto& g) { return c.primary(g.first, 0) == 0; });
+}
 }  // namespace
 
 void Alterations::step(Time now, Member& member, const Leader& leader) {
@@ -26,7 +31,7 @@ void Alterations::step(Time now, Member& member, const Leader& leader) {
   std::erase_if(seals_, [&](const auto& s) { return !c->seals.contains(s.first); });
   for (const auto& [table, seal] : c->seals) {
     Step& s = seals_[table];
-    if (has_lost_group(*c) || complete(s, seal.view, false, *c, leader))
+    if (has_stopped(*c) || complete(s, seal.view, false, *c, leader))
       propose(now, member, s, meta::EndSeal{table, seal.view});
   }
 }

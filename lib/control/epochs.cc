@@ -31,8 +31,6 @@ void EpochClock::on_report(const wire::EpochReport& r) {
   if (i != takers_.end() && i->second.incarnation == r.incarnation) i->second.answered = true;
 }
 
-// Whether a group holds more than copies and has no member in sync. Then the cluster will be restored from its disks,
-// at an epoch that all groups have.
 bool EpochClock::all_answered() const {
   return std::all_of(takers_.begin(), takers_.end(), [](const auto& t) { return t.second.answered; });
 }

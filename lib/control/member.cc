@@ -31,7 +31,8 @@ bool places_rows(const meta::Command& c) {
   const auto* alter = std::get_if<meta::AlterTable>(&c.body);
   if (alter != nullptr) return alter->change == meta::AlterTable::Change::truncate;
   return std::holds_alternative<meta::CreateGroups>(c.body) || std::holds_alternative<meta::CreateTable>(c.body) ||
-         std::holds_alternative<meta::StartReorg>(c.body) || std::holds_alternative<meta::ContinueReorg>(c.body);
+         std::holds_alternative<meta::StartReorg>(c.body) || std::holds_alternative<meta::ContinueReorg>(c.body) ||
+         std::holds_alternative<meta::EndSeal>(c.body);
 }
 }  // namespace
 

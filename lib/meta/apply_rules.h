@@ -87,7 +87,7 @@ CommandResult all_or_nothing(Change& change, Rule rule) {
 
 // ---- tables (apply_tables.cc)
 Result<const Table*> user_table(const Catalog& c, const std::string& name);
-// schema_busy while a job alters this table, or one that a foreign key connects it with.
+// schema_busy while this table is sealed, or a job alters it or one that a foreign key connects it with.
 Failure alteration_lock(const Catalog& c, const Table& t);
 std::string hidden_name(std::string_view owner, TableId id);  // of a table that has no purpose to be named after
 inline std::uint32_t next_revision(const Table& t) {

@@ -19,8 +19,7 @@ CommandResult run(Change& change, const SealTable& x) {
   Change trial{copy, change.index};
   if (CommandResult result = destroy(trial, x); !result.changed) return result;
   const Table& t = *change.c.table(x.name);
-  if (!change.c.seals.try_emplace(t.id, Seal{change.index, change.request, x.truncates}).second)
-    return refuse(Error::schema_busy, fmt::format("table \"{}\" is being dropped or truncated; wait for it", t.name));
+  change.c.seals[t.id] = {change.index, change.request, x.truncates};
   change.view();
   return done({t.id});
 }
@@ -32,12 +31,7 @@ CommandResult run(Change& change, const EndSeal& x) {
   const Seal seal = found->second;
   c.seals.erase(found);
   change.view();
-  const Table* t = c.table(x.table);
-  if (t == nullptr || t->owner != 0) {
-    remember(&c, seal.request, refuse(Error::version_moved, "the table has been rebuilt meanwhile; repeat this"));
-    return done();
-  }
-  const std::string name = t->name;
+  const std::string name = c.table(x.table)->name;
   const CommandResult outcome = destroy(change, {name, false, seal.truncates});
   remember(&c, seal.request, outcome);
   CommandResult result = done();

@@ -48,6 +48,8 @@ Result<const Table*> user_table(const Catalog& c, const std::string& name) {
 }
 
 Failure alteration_lock(const Catalog& c, const Table& t) {
+  if (c.seals.contains(t.id))
+    return {Error::schema_busy, fmt::format("table \"{}\" is being dropped or truncated; wait for it", t.name)};
   for (const auto& [id, job] : c.jobs) {
     const auto altered = [&name = job.table_name](const std::string& other) { return same_name(name, other); };
     if (!job.alters()) continue;

@@ -62,6 +62,7 @@ bool rest_holds(const Catalog& c) {
     const bool key = b.options.recipient.empty() || b.options.recipient.size() == limits::kRecipientBytes;
     if (id >= c.next_backup || !key) return false;
   }
+  if (std::ranges::any_of(c.seals, [&](const auto& s) { return c.table(s.first) == nullptr; })) return false;
   for (const auto& [id, j] : c.jobs) {
     if (id >= c.next_job) return false;
     if (j.alters() && c.table(j.table) == nullptr) return false;

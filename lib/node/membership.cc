@@ -21,12 +21,6 @@ bool is_lost(const meta::Catalog& c, GroupId id) {
   });
 }
 
-// Some group is lost, and with it more than the copies of an unfinished reorganisation.
-bool rows_are_lost(const meta::Catalog& c) {
-  return std::any_of(c.groups.begin(), c.groups.end(),
-                     [&](const auto& g) { return is_lost(c, g.first) && holds_rows_that_count(c, g.first); });
-}
-
 }  // namespace
 
 void Node::on_catalog(std::shared_ptr<const meta::Catalog> catalog) {
@@ -79,7 +73,7 @@ void Node::check_own_state() {
   const meta::Node* self = context_.self();
   const bool mine = self != nullptr && self->incarnation == context_.incarnation && self->state != NodeState::down;
   if (mine && self->state == NodeState::in_sync && self->group != kNoGroup && !options_.disks.empty() &&
-      rows_are_lost(*context_.catalog)) {
+      has_lost_group(*context_.catalog)) {
     // Some rows are in no node's memory any more: all nodes restart from their disks, at one epoch.
     NDB_PROBE("node.group_lost");
     return leave_now(env::Severity::critical, "a node group has lost all its members; restarting from disk");

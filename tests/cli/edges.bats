@@ -175,3 +175,38 @@ half_a_job() {
   refused start
   ndb-reorg start --table=f --drain=0 --dry-run
 }
+
+@test "ndb_connect() follows to a cluster that has replaced the old one" {
+  mkfifo "$DIR/replaced"
+  python3 - >"$DIR/python.log" 2>&1 3>&- <<'END' &
+import os, sqlite3
+db = sqlite3.connect(":memory:")
+db.enable_load_extension(True)
+db.load_extension(os.environ["NDB_BIN"] + "/ndb_sqlite")
+print(db.execute("SELECT ndb_connect()").fetchone(), flush=True)
+open(os.environ["DIR"] + "/replaced").read()
+db.execute("SELECT ndb_connect()")
+assert db.execute("SELECT id FROM t").fetchall() == [(2,)]
+END
+  echo $! >"$DIR/python.pid"
+  until_true grep -q '1 tables' "$DIR/python.log"
+  end_and_wait "$DIR"/node*.started
+  end_and_wait "$DIR/mgmd.started"
+  rm -r "$DIR"/ndb_*_{fs,mgm}
+  mgmd_again
+  for node in 1 2 3 4; do start_node $node; done
+  ndb-mgm wait --timeout=60
+  ndb-sql -e 'CREATE TABLE t (id INT PRIMARY KEY); INSERT INTO t VALUES (2)'
+  timeout 10 tee "$DIR/replaced" </dev/null
+  wait "$(cat "$DIR/python.pid")"
+}
+
+@test "a transaction that found its first row by a unique index does not depend on that index" {
+  ndb-sql -e 'CREATE TABLE r (id INT PRIMARY KEY, u INT, v INT); INSERT INTO r VALUES (1, 7, 0)'
+  for _ in $(seq 25); do ndb-sql -e 'CREATE UNIQUE INDEX ru ON r (u)' -e 'DROP INDEX ru'; done 3>&- &
+  changer=$!
+  while kill -0 $changer 2>/dev/null; do
+    yes 'UPDATE r SET v = v + 1 WHERE u = 7;' | head -n 500 | timeout 20 ndb-sql >/dev/null
+  done
+  wait $changer
+}

@@ -210,3 +210,19 @@ TEST_CASE("changes of columns are counted once a table has a revision") {
   CHECK(s.c.table("early")->revision == 0);
   CHECK(s.c.table("late")->revision == 1);
 }
+
+TEST_CASE("a sealed table does not change until it goes") {
+  Story s = small_cluster();
+  s.ok(RaiseLevel{kNewestLevel});
+  s.ok(s.create("t"));
+  const Table t = *s.c.table("t");
+  const bool truncates = GENERATE(false, true);
+  s.ok(SealTable{"t", false, truncates});
+  s.refused(Error::schema_busy, alter(Alter::rename_table, "", "kept"));
+  s.refused(Error::schema_busy, column("a", true));
+  s.refused(Error::schema_busy, RedefineTable{t});
+  s.refused(Error::schema_busy, SealTable{"t", true, false});
+  s.ok(EndSeal{t.id, s.c.seals.at(t.id).view});
+  CHECK(s.c.table(t.id) == nullptr);
+  CHECK((s.c.table("t") != nullptr) == truncates);
+}
