@@ -92,6 +92,7 @@ Failure Applier::start(const Line& line) {
   position_ = {std::string(line.cluster)};
   source_ids_.clear();
   source_columns_.clear();
+  local_ids_.clear();
   goal_ = cli::StatusTable::goal(*rows, position_.source);
   for (const cli::StatusRow& row : *rows) {
     if (row.source != line.cluster) continue;
@@ -99,6 +100,7 @@ Failure Applier::start(const Line& line) {
     if (row.table.empty() || row.number == 0) continue;
     source_ids_[row.table] = row.number;
     source_columns_[row.number] = row.durable;
+    local_ids_[row.number] = row.time_ms;
   }
   if (!resolves_conflicts_ && follows(line, own, *rows)) {
     return {Error::wrong_cluster,
@@ -210,8 +212,10 @@ Failure Applier::notice_rename(const std::string& name, std::uint64_t id) {
   const auto old = std::ranges::find_if(source_ids_, [&](const auto& t) { return t.second == id; });
   if (old == source_ids_.end() || old->first == name) return {};
   const bool has_new = cluster_.table(name).ok();
-  const bool has_old = cluster_.known_table(old->first).error() != Error::no_such_table;
-  if (has_old && !has_new) {  // a new table would lack the earlier rows
+  const auto here = cluster_.table(old->first);
+  const bool has_old = here.error() != Error::no_such_table;
+  const bool unchanged = here && here->id() == local_ids_[id] && here->name() == old->first;
+  if (has_old && (!has_new || unchanged)) {  // its rows would go to another table
     return {Error::illegal_change,
             fmt::format("the source has renamed table '{}' to '{}'; do so here, too, and start both directions again",
                         old->first, name)};
@@ -287,11 +291,13 @@ Failure Applier::record_tables(const Ids& ids, bool durable) {
   for (const auto& [name, id] : ids) {
     source_ids_[name] = id;
     if (id == 0) source_ids_.erase(name);
+    if (const meta::Table* here = cluster_.catalog()->table(name); here != nullptr && id != 0)
+      local_ids_[id] = here->id;
   }
   return cluster_.run(
       [&](client::Transaction& x) {
         for (const auto& [name, id] : ids) {
-          if (Failure f = status_.write(x, {position_.source, name, id, 0, source_columns_[id]})) return f;
+          if (Failure f = status_.write(x, {position_.source, name, id, local_ids_[id], source_columns_[id]})) return f;
         }
         return x.commit(durable);
       },

@@ -76,8 +76,9 @@ class Applier {
   cli::StatusTable status_;
   const bool resolves_conflicts_;
   std::optional<LocalWrites> local_;
-  cli::StatusRow position_, read_;                       // committed; complete in the input
-  std::map<std::string, std::uint64_t> source_ids_;      // of tables
+  cli::StatusRow position_, read_;                    // committed; complete in the input
+  std::map<std::string, std::uint64_t> source_ids_;   // of tables
+  std::map<std::uint64_t, std::uint64_t> local_ids_;  // that they had here when they were recorded, by id; 0 = unknown
   std::map<std::uint64_t, std::size_t> source_columns_;  // how many each of them had at most, by id; 0 = unknown
   Epoch goal_ = 0;                                       // of the last commit that an earlier run has split
   Time ahead_ = 0;                                       // the source's clock, if it has held up the last transaction

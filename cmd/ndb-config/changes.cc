@@ -189,7 +189,7 @@ int report_applied(Tool& tool, const ApplyOptions& options, const Comparison& c,
     j.object().member("format_version", 1).member("changed", changed).member("dry_run", options.dry_run);
     if (options.dry_run) j.member("would_change", !c.changes.empty());
     j.member("generation", generation).name("difference").raw(config::diff_json(c.changes));
-    j.name("plan").raw(plan_json(plan));
+    j.name("plan").raw(plan_json(plan)).member("nodes_keep_values", held);
     write_problems(j, c.problems);
     print_line(j.end_object().text());
     return kExitDone;

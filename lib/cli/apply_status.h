@@ -16,7 +16,7 @@ struct StatusRow {
   std::string source;         // the id of a cluster
   std::string table{};        // empty: the position
   std::uint64_t number = 0;   // the last epoch that is applied, or the id of the table
-  std::uint64_t time_ms = 0;  // when that epoch ended
+  std::uint64_t time_ms = 0;  // when that epoch ended; or the id that the table had here when it was recorded
   Epoch durable = 0;          // the newest epoch of the source, when that one was read; or the table's columns there
   Epoch local_epoch = 0;      // no change of the target up to this epoch can win a conflict any more
 };

@@ -31,24 +31,35 @@ bool has(const Table& t, std::size_t index, Bytes image, Bytes index_key) {
   return t.unique()[index].shape().encode_key(values, key) == Error::ok && key.view() == index_key;
 }
 
+// A key that the table could have. Different seeds spread over its fragments.
+std::string any_key(const meta::Table& t, std::uint64_t seed) {
+  Writer key;
+  for (const std::uint16_t k : t.primary_key) {
+    const meta::Column& c = t.columns[k];
+    const bool variable = c.type == meta::Type::varchar || c.type == meta::Type::varbinary;
+    const std::string filler(variable ? std::min(c.length, 1u) : store::stored_bytes(c), static_cast<char>(seed));
+    variable ? key.bytes16(filler) : key.raw(filler);
+  }
+  return std::string(key.view());
+}
+
 }  // namespace
 
 Result<bool> Transaction::read_unique(const Table& t, std::size_t index, Values values, std::string* image, Lock lock) {
-  std::string row;
+  const Table& hidden = t.unique()[index];
   Writer key;
+  if (Error e = hidden.shape().encode_key(values, key); e != Error::ok) return refuse({e, {}});
+  if (Failure f = execute()) return f;  // the index rows of what is collected follow its request
   // The first operation names the anchor. An index may be dropped at any moment, so that has to be the table.
-  if (handle_ == kNoHandle && !over_) {
-    if (Error e = t.unique()[index].shape().encode_key(values, key); e != Error::ok) return refuse({e, {}});
-    const auto there = Cluster(core_).read(t.unique()[index], key.view(), &row);
-    if (!there) return refuse(there.failure());
-    if (!*there) return false;
-    key.clear();
-    if (Error e = key_in(t, index, row, &key); e != Error::ok) return Failure{e, {}};
-    if (Failure f = add(wire::Op::read, t, key.view())) return f;
-    key.clear();
+  if (handle_ == kNoHandle) {
+    if (Failure f = add(wire::Op::read, t, any_key(t.definition(), hidden.shape().hash(key.view())))) return f;
   }
-  auto found = read(t.unique()[index], values, &row, lock);
-  if (!found || !*found) return found;
+  std::string row;
+  Failure f = add(lock == Lock::shared ? wire::Op::read_shared : wire::Op::read_exclusive, hidden, key.view());
+  if (!f) f = execute([&](Error e, Bytes found) { row = e == Error::ok ? found : Bytes(); });
+  if (f) return f;
+  if (row.empty()) return false;
+  key.clear();
   if (Error e = key_in(t, index, row, &key); e != Error::ok) return Failure{e, {}};
   return read_key(t, key.view(), image, lock);
 }

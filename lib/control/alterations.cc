@@ -1,14 +1,18 @@
 #include "control/alterations.h"
 
+#include "control/live.h"
+
 namespace ndb::control {
 
 namespace {
 // The first may be under way. In the second the nodes report their epochs, and the third covers these.
 constexpr int kEpochsAwaited = 3;
 
-// The cluster can only start again at its durable epoch, in which every transaction is complete.
+// The cluster can only start again at its durable epoch, in which every transaction is complete. Without disks, the
+// other groups stay, and dropping the tables of the lost one is the way to go on.
 bool has_stopped(const meta::Catalog& c) {
-  return has_lost_group(c) && std::ranges::all_of(c.groups, [&](const auto& g) { return c.primary(g.first, 0) == 0; });
+  const auto is_down = [&](const auto& g) { return c.primary(g.first, 0) == 0; };
+  return has_lost_group(c) && (std::ranges::all_of(c.groups, is_down) || LiveValues().settings(c).diskless);
 }
 }  // namespace
 

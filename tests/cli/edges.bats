@@ -209,4 +209,8 @@ END
     yes 'UPDATE r SET v = v + 1 WHERE u = 7;' | head -n 500 | timeout 20 ndb-sql >/dev/null
   done
   wait $changer
+  ndb-sql -e "CREATE TABLE k (a VARCHAR(9), b CHAR(2), c DECIMAL(30,2), d DATE, e VARBINARY(4), g BIT(9), u INT UNIQUE, v INT,
+    PRIMARY KEY (a, b, c, d, e, g)); INSERT INTO k VALUES ('a', 'b', 1, '2026-01-01', x'00', 1, 7, 0)"
+  for u in $(seq 300); do echo "UPDATE k SET v = v + 1 WHERE u = $u;"; done | ndb-sql
+  [ "$(ndb-sql --format=csv -e 'SELECT v FROM k')" = $'v\r\n1\r' ]
 }

@@ -74,7 +74,7 @@ refused() { # TEXT WORDS..
   refused 'the archive has a gap after epoch' ndb-restore "$TO" -b 1 --to-epoch=latest
   ndb-mgm backup start --wait # elsewhere: it does not replace the archive's base
   for _ in 1 2; do ndb-mgm backup start --wait --to="$DIR/monthly"; done
-  [ "$(ndb-mgm backup prune --keep=1 --to="$TO")" = 'removed backups 2, 1' ]
+  [ "$(ndb-mgm backup prune --keep=1 --to="$TO" | sed 's/[0-9]* files\? of/some of/')" = 'removed backups 2, 1 and some of the archive' ]
   [ ! -e "${segments[0]}" ]
   ndb-mgm backup archive status --to="$TO"
   ndb-mgm backup archive stop --to="$TO"

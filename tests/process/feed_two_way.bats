@@ -133,6 +133,21 @@ END
   [[ $output == *'no such table'* ]]
 }
 
+@test "a table that takes the name of another in one cluster brings no rows into that other one" {
+  ndb-sql -e 'CREATE TABLE m (id INT PRIMARY KEY); CREATE TABLE fresh (id INT PRIMARY KEY)' \
+    -e 'INSERT INTO m VALUES (1); INSERT INTO fresh VALUES (2)'
+  there
+  back
+  swap='DROP TABLE m; ALTER TABLE fresh RENAME TO m'
+  ndb-sql --durable -e "$swap; INSERT INTO m VALUES (3)"
+  run there
+  [[ $output == *"has renamed table 'fresh' to 'm'"* ]]
+  in_target "$swap"
+  there
+  back
+  [[ $(m) == 'id 2 3' && $(m "$TARGET") == "$(m)" ]]
+}
+
 @test "a table that both clusters have renamed is still followed, as is a new AUTO_INCREMENT" {
   ndb-sql -e 'CREATE TABLE r (id INT PRIMARY KEY, a INT, b INT); INSERT INTO r VALUES (1, 10, 20)'
   there

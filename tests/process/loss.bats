@@ -227,3 +227,14 @@ rows_of_t() { ndb-sql --format=tsv -e 'SELECT count(*) FROM t' | tail -n 1; }
   ndb-mgm rolling-restart --pending
   [[ -e $DIR/ndb_1_fs/w1/redo.0005 && $(rows_of_t) = 1000 ]]
 }
+
+@test "without disks, a lost group returns once its tables are dropped" {
+  REPLICAS=1 DEFAULTS=Diskless=1 start_mgmd 1 2
+  for id in 1 2; do start_node $id; done
+  await_sync
+  ndb-sql -e 'CREATE TABLE t (id INT PRIMARY KEY)'
+  kill_all node2
+  timeout 60 ndb-sql -e 'DROP TABLE t'
+  start_node 2
+  ndb-mgm wait --timeout=60
+}
