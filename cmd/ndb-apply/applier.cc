@@ -211,17 +211,20 @@ Failure Applier::follow(const Line& line, const meta::Table& source, bool known,
 Failure Applier::notice_rename(const std::string& name, std::uint64_t id) {
   const auto old = std::ranges::find_if(source_ids_, [&](const auto& t) { return t.second == id; });
   if (old == source_ids_.end() || old->first == name) return {};
-  const bool has_new = cluster_.table(name).ok();
-  const auto here = cluster_.table(old->first);
-  const bool has_old = here.error() != Error::no_such_table;
-  const bool unchanged = here && here->id() == local_ids_[id] && here->name() == old->first;
-  if (has_old && (!has_new || unchanged)) {  // its rows would go to another table
-    return {Error::illegal_change,
-            fmt::format("the source has renamed table '{}' to '{}'; do so here, too, and start both directions again",
-                        old->first, name)};
-  }
-  if (has_old || !has_new) return {};
-  return record_tables({{old->first, 0}, {name, id}}, true);
+  const std::string old_name = old->first;
+  const std::uint64_t displaced = source_ids_.contains(name) ? source_ids_[name] : 0;
+  const auto here = cluster_.table(name);
+  const bool has_old = cluster_.known_table(old_name).error() != Error::no_such_table;
+  if (here && here->id() == local_ids_[id] && here->name() == name)
+    return record_tables({{name, id}, {old_name, has_old ? displaced : 0}}, true, false);
+  if (!has_old) return here ? record_tables({{old_name, 0}, {name, id}}, true) : Failure{};
+  // A TRUNCATE gives a table another id. If both have had one, nothing tells them apart.
+  if (here && cluster_.catalog()->table(static_cast<TableId>(local_ids_[id])) == nullptr &&
+      here->id() != local_ids_[displaced])
+    return {};
+  return {Error::illegal_change,
+          fmt::format("the source has renamed table '{}' to '{}'; do so here, too, and start both directions again",
+                      old_name, name)};
 }
 
 // Creating such a table again would pass a part of its rows for all. So it stays away, and its changes are refused.
@@ -287,11 +290,11 @@ Failure Applier::rename(const std::string& from, const std::string& to) {
   return record_tables({{from, 0}, {to, source_ids_[from]}}, true);  // durable, like the new name itself
 }
 
-Failure Applier::record_tables(const Ids& ids, bool durable) {
+Failure Applier::record_tables(const Ids& ids, bool durable, bool paired) {
   for (const auto& [name, id] : ids) {
     source_ids_[name] = id;
     if (id == 0) source_ids_.erase(name);
-    if (const meta::Table* here = cluster_.catalog()->table(name); here != nullptr && id != 0)
+    if (const meta::Table* here = cluster_.catalog()->table(name); here != nullptr && id != 0 && paired)
       local_ids_[id] = here->id;
   }
   return cluster_.run(

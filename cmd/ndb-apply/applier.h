@@ -59,7 +59,8 @@ class Applier {
   Failure drop_replaced();
   Failure rename(const std::string& from, const std::string& to);
   using Ids = std::vector<std::pair<std::string, std::uint64_t>>;  // by name; 0 = no table has it
-  Failure record_tables(const Ids& ids, bool durable);
+  // `paired`: the tables that have these names here are their copies.
+  Failure record_tables(const Ids& ids, bool durable, bool paired = true);
   Failure check_position(client::Transaction& x) const;
   Failure check_clocks();
   Failure write_rows();

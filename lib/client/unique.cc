@@ -55,7 +55,7 @@ Result<bool> Transaction::read_unique(const Table& t, std::size_t index, Values 
     if (Failure f = add(wire::Op::read, t, any_key(t.definition(), hidden.shape().hash(key.view())))) return f;
   }
   std::string row;
-  Failure f = add(lock == Lock::shared ? wire::Op::read_shared : wire::Op::read_exclusive, hidden, key.view());
+  Failure f = add(lock == Lock::exclusive ? wire::Op::read_exclusive : wire::Op::read_shared, hidden, key.view());
   if (!f) f = execute([&](Error e, Bytes found) { row = e == Error::ok ? found : Bytes(); });
   if (f) return f;
   if (row.empty()) return false;

@@ -153,8 +153,7 @@ void Node::join() {
       if (!w.status.filled || w.status.version != context_.catalog->version) return;
     }
   } else if (!context_.catalog->started) {
-    const bool wishes = self->wished_group != kNoGroup || !self->no_group_wish;
-    if (wishes) return;  // the first start of the cluster will admit it
+    return;  // the first start of the cluster will admit it
   }
   meta::Command c;
   c.body = meta::NodeInSync{options_.node, context_.incarnation, group_view};

@@ -212,3 +212,11 @@ last_block_is_damaged() {
   start_node 2
   ndb-mgm wait --timeout=60
 }
+
+@test "a node without a group adds nothing to the metadata log while it awaits the first start" {
+  start_mgmd 1 2 3:free
+  start_node 3
+  is_waiting() { ndb-mgm status | grep -q 'waiting for node'; }
+  until_true is_waiting
+  [ "$(ndb-mgm show --format=json | json 'j["version"]')" -lt 15 ]
+}

@@ -138,6 +138,12 @@ END
     -e 'INSERT INTO m VALUES (1); INSERT INTO fresh VALUES (2)'
   there
   back
+  ndb-sql -e 'TRUNCATE TABLE fresh'
+  there
+  in_target 'TRUNCATE TABLE fresh'
+  back
+  ndb-sql --durable -e 'INSERT INTO fresh VALUES (2)'
+  there
   swap='DROP TABLE m; ALTER TABLE fresh RENAME TO m'
   ndb-sql --durable -e "$swap; INSERT INTO m VALUES (3)"
   run there
@@ -146,6 +152,22 @@ END
   there
   back
   [[ $(m) == 'id 2 3' && $(m "$TARGET") == "$(m)" ]]
+}
+
+@test "two tables may exchange their names again and again, first in one cluster" {
+  ndb-sql -e 'CREATE TABLE m (id INT PRIMARY KEY); CREATE TABLE o (id INT PRIMARY KEY); INSERT INTO m VALUES (0)'
+  there
+  back
+  exchange='ALTER TABLE m RENAME TO x; ALTER TABLE o RENAME TO m; ALTER TABLE x RENAME TO o'
+  for id in 1 2 3 4; do
+    ndb-sql --durable -e "$exchange; INSERT INTO m VALUES ($id)"
+    run there
+    [[ $output == *'has renamed table'* ]]
+    in_target "$exchange"
+    there
+    back
+  done
+  [[ $(m) == 'id 0 2 4' && $(m "$TARGET") == "$(m)" ]]
 }
 
 @test "a table that both clusters have renamed is still followed, as is a new AUTO_INCREMENT" {
