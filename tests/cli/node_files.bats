@@ -218,5 +218,7 @@ last_block_is_damaged() {
   start_node 3
   is_waiting() { ndb-mgm status | grep -q 'waiting for node'; }
   until_true is_waiting
+  run ndb-mgm wait 3 --timeout=1
+  [ "$status" -ne 0 ]
   [ "$(ndb-mgm show --format=json | json 'j["version"]')" -lt 15 ]
 }
