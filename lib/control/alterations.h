@@ -1,5 +1,5 @@
-// Beside the leader: ends those steps of alterations (docs/SCHEMA.md) that only wait, and seals (meta::Seal). Such a
-// step is complete when all data nodes know of it, and everything that was decided until then is visible and durable.
+// Beside the leader: ends seals (meta::Seal), and those steps of alterations (docs/SCHEMA.md) that only wait. Either
+// is complete when all data nodes know of it, and everything that was decided until then is visible and durable.
 #pragma once
 #include <map>
 

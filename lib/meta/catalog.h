@@ -266,7 +266,7 @@ bool holds_fragments(const Catalog& c, GroupId group);
 // The same, but new fragments of a reorganisation before its commit point do not count. They hold only copies, and the
 // job is rolled back when their group is lost.
 bool holds_rows_that_count(const Catalog& c, GroupId group);
-// A group that holds such rows has no member in sync. The cluster can only start again at its durable epoch.
+// A group that holds such rows has no member in sync. No epoch becomes durable then.
 bool has_lost_group(const Catalog& c);
 // Its group holds such rows, and no other member is in sync: the node's files may be the only ones that have them.
 bool may_hold_last_copy(const Catalog& c, NodeId node);
