@@ -1,6 +1,6 @@
 namespace: ndb
 name: cluster
-version: 1.0.0
+version: 1.0.1
 readme: README.md
 authors:
   - The ndb-tools maintainers

@@ -20,7 +20,7 @@ struct Report final : Command {
 
   // Of data nodes, and of the management server that answers.
   int report_steps(Tool& tool, const ClusterStatus& status) {
-    if (status.stock) return tool.fail({Error::bad_message, "a stock server does not know how long steps take"});
+    if (status.stock) return tool.fail({Error::not_supported, "a stock server does not know how long steps take"});
     std::vector<NodeId> wanted;
     if (!ids.empty() && !names_all(ids)) {
       auto named = named_nodes(status, ids);

@@ -12,6 +12,7 @@
 #include "cli/status.h"
 #include "meta/listed.h"
 #include "os/files.h"
+#include "sql/create_as.h"
 #include "sql/definition.h"
 #include "sql/tokens.h"
 #include "text/table.h"
@@ -30,8 +31,10 @@ constexpr const char* kHelp =
     "  .quit               leave\n";
 
 sql::Session* g_running = nullptr;  // whose statement an interrupt ends
+volatile std::sig_atomic_t g_interrupted = 0;
 
 void on_interrupt_signal(int) {
+  g_interrupted = 1;
   if (g_running != nullptr) g_running->interrupt();
 }
 
@@ -65,10 +68,7 @@ int Shell::statements(const std::string& sql, const std::string& place, std::siz
     if (sql::blank(statement) || left_out(statement)) continue;
     const bool within = session_->in_transaction() && !ends_transaction(statement);
     const Time start = os::monotonic_now();
-    g_running = session_.get();
-    Failure f = session_->execute(statement, *printer_);
-    g_running = nullptr;
-    if (f) {
+    if (Failure f = execute(statement)) {
       const auto lines = std::count(sql.begin(), sql.begin() + static_cast<std::ptrdiff_t>(begin), '\n');
       const std::string number = line == 0 ? "" : fmt::format(":{}", line + static_cast<std::size_t>(lines));
       const int status = failed(std::move(f), place.empty() ? "" : place + number + ": ", within);
@@ -82,6 +82,25 @@ int Shell::statements(const std::string& sql, const std::string& place, std::siz
     if (timer_) std::fprintf(stderr, "%.3f ms\n", static_cast<double>(os::monotonic_now() - start) / 1e6);
   }
   return 0;
+}
+
+// Ctrl-C ends a script at once, except that CREATE TABLE .. AS first drops its empty table. A second one does not wait.
+Failure Shell::execute(const std::string& statement) {
+  const bool defers = !terminal_ && sql::parse_create_as(statement);
+  struct sigaction once {
+  }, usual{};
+  once.sa_handler = on_interrupt_signal;
+  once.sa_flags = static_cast<int>(SA_RESETHAND | SA_RESTART);
+  g_running = session_.get();
+  if (defers) ::sigaction(SIGINT, &once, &usual);
+  Failure f = session_->execute(statement, *printer_);
+  g_running = nullptr;
+  if (defers) ::sigaction(SIGINT, &usual, nullptr);
+  if (defers && g_interrupted != 0) {
+    if (f && f.sentence() != "interrupted") tool_.note(f.sentence());
+    std::raise(SIGINT);
+  }
+  return f;
 }
 
 int Shell::failed(Failure f, const std::string& where, bool within) {

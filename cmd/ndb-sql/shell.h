@@ -26,6 +26,7 @@ class Shell {
  private:
   int run(std::istream& in, const std::string& place, bool lines);
   int statements(const std::string& sql, const std::string& place, std::size_t line);
+  Failure execute(const std::string& statement);
   int failed(Failure f, const std::string& where, bool within);  // a transaction
   bool left_out(const std::string& statement);
   bool dot_command(const std::string& line, const std::string& where, int* status);  // false: .quit

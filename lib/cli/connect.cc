@@ -15,7 +15,7 @@ namespace {
 constexpr Time kSilence = 3 * kSecond;  // then another management server is asked, when there is one
 
 std::string_view trimmed(std::string_view s) {
-  constexpr std::string_view what = " \t\r\"";
+  constexpr std::string_view what = " \t\r\"'";
   s.remove_prefix(std::min(s.find_first_not_of(what), s.size()));
   return s.substr(0, s.find_last_not_of(what) + 1);
 }
@@ -47,7 +47,7 @@ std::string from_toml(const std::string& text) {
     line = trimmed(line);
     if (!take_prefix(&line, "=")) continue;
     line = trimmed(line);
-    return std::string(line.substr(0, line.find('"')));
+    return std::string(line.substr(0, line.find_first_of("\"'")));
   }
   return {};
 }

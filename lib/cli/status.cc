@@ -106,13 +106,19 @@ Result<ClusterStatus> read_fresh_status(Tool& tool) { return read_status_with(to
 Failure explained(Tool& tool, Failure f, std::string_view advice) {
   if (f.error != Error::unreachable) return f;
   const auto status = read_status(tool);
-  const std::string missing = status ? status->missing_groups() : std::string();
-  return missing.empty() ? f : Failure{Error::not_ready, fmt::format("{}; {}", missing, advice)};
+  if (!status) return f;
+  if (const std::string missing = status->missing_groups(); !missing.empty())
+    return {Error::not_ready, fmt::format("{}; {}", missing, advice)};
+  return f.sentence() == error_info(f.error).sentence
+             ? Failure{Error::not_ready, "a data node cannot be reached; see 'ndb-mgm why'"}
+             : f;
 }
 
 Failure check_version(const ClusterStatus& s, std::uint64_t if_version) {
-  if (if_version == 0 || s.view <= if_version) return {};
-  return {Error::version_moved, fmt::format("the cluster changed at version {}, after version {}", s.view, if_version)};
+  const std::uint64_t changed = std::max(s.view, s.changed_version);
+  if (if_version == 0 || changed <= if_version) return {};
+  return {Error::version_moved,
+          fmt::format("the cluster changed at version {}, after version {}", changed, if_version)};
 }
 
 Failure drop_in_words(const Failure& f, const std::string& group) {

@@ -34,9 +34,8 @@ struct ClientOptions {
   bool replays = false;                                    // it restores or replicates: Intent::replay (write_plan.h)
   bool (*is_local)(const std::string& address) = nullptr;  // fully replicated tables are read from such a node's group
   // Fail earlier when the primary of a row cannot be reached for so long; for two fifths of it when all members of its
-  // node group are down.
+  // node group are down. Not while another member answers: a failover will come.
   Time node_patience = kNever;
-  Time patience(bool lost) const { return lost ? node_patience / 5 * 2 : node_patience; }
 };
 
 // Counted since the start.

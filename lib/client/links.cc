@@ -1,5 +1,7 @@
 #include "client/links.h"
 
+#include <algorithm>
+
 #include "base/text.h"
 #include "wire/messages.h"
 
@@ -56,6 +58,18 @@ Peer* Links::up(NodeId node, Time now, env::Outbox& out) {
   else if (now - p.since > limits::kClientPatience)
     context_.late = true;
   return nullptr;
+}
+
+Time Links::patience(const Route& r, Time now, env::Outbox& out) {
+  const Time usual = context_.options.node_patience;
+  if (usual == kNever) return kNever;
+  if (r.lost) return usual / 5 * 2;
+  const meta::Node* primary = context_.catalog->node(r.node);
+  const meta::Group* group = primary == nullptr ? nullptr : context_.catalog->group(primary->group);
+  const auto answers = [&](NodeId id) {
+    return id != r.node && context_.catalog->node(id)->state == meta::NodeState::in_sync && up(id, now, out) != nullptr;
+  };
+  return group != nullptr && std::ranges::any_of(group->members, answers) ? kNever : usual;
 }
 
 void Links::connect_peers(Time now, env::Outbox& out) {

@@ -37,6 +37,7 @@ class Links {
   // The peer, if its link is ready for requests. Otherwise null, and a link is opened.
   Peer* up(NodeId node, Time now, env::Outbox& out);
   Peer* up(const Route& r, Time now, env::Outbox& out);
+  Time patience(const Route& r, Time now, env::Outbox& out);  // with a route that is not up
   Peer* peer(NodeId node, std::uint8_t worker_link = 0);
   Peer* peer_of_link(env::LinkId link);
   // The next connected node after this one that is not silent. If there is none, all get another chance.

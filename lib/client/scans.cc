@@ -93,7 +93,8 @@ void Scans::flush_scan(Scan& s, ScanHandle h, Time now, env::Outbox& out) {
     left += c.cursor != store::kScanEnd ? 1 : 0;
   }
   if (left == 0 && s.heads.empty()) s.state = ScanState::finished;
-  bool blocked = false, lost = false;
+  bool blocked = false;
+  Time patience = kNever;
   for (std::size_t i = 0; i < s.cursors.size(); i++) {
     Cursor& c = s.cursors[i];
     if (busy >= s.options.parallel) break;
@@ -102,7 +103,7 @@ void Scans::flush_scan(Scan& s, ScanHandle h, Time now, env::Outbox& out) {
     if (route.node == 0) context_.refresh();
     const Peer* p = links_.up(route, now, out);
     blocked = blocked || p == nullptr;
-    lost = lost || route.lost;
+    if (p == nullptr) patience = std::min(patience, links_.patience(route, now, out));
     if (p == nullptr) continue;
     c.request = kScanBit | h << 23 | (++scan_requests_ & 0x7fffffu);
     c.node = route.node;
@@ -116,7 +117,7 @@ void Scans::flush_scan(Scan& s, ScanHandle h, Time now, env::Outbox& out) {
   }
   if (!blocked) s.unreached_since = 0;
   if (blocked && s.unreached_since == 0) s.unreached_since = now;
-  if (blocked && now - s.unreached_since >= context_.options.patience(lost)) return scan_failed(s, Error::unreachable);
+  if (blocked && now - s.unreached_since >= patience) return scan_failed(s, Error::unreachable);
   if (blocked) scan_pauses(s, now, s.error == Error::ok ? Error::node_failure : s.error);
 }
 

@@ -173,7 +173,7 @@ bool Transactions::try_send(Slot& s, Handle h, Time now, env::Outbox& out) {
       if (s.last_error == Error::ok) s.last_error = Error::unreachable;
       if (s.route.node == 0) context_.refresh();
       if (s.unreached_since == 0) s.unreached_since = now;
-      if (now - s.unreached_since < context_.options.patience(s.route.lost)) return false;
+      if (now - s.unreached_since < links_.patience(s.route, now, out)) return false;
       finish(s, h, Error::unreachable, wire::TxnState::aborted, false);
       return true;
     }
@@ -360,8 +360,10 @@ void Transactions::expire(Slot& s, Handle h) {
     return;
   }
   // It is over for its owner. But while the link lives, the node may hold it open, with its locks: release() aborts it.
+  const bool answered = s.inside;  // its node has answered the earlier reads of its plan, or earlier portions
   s.inside = s.inside || s.begun || (s.state == SlotState::sent && !s.commit_sent);
-  finish(s, h, s.last_error == Error::ok ? Error::unreachable : s.last_error, wire::TxnState::aborted, false);
+  if (s.last_error == Error::ok) s.last_error = answered ? Error::too_slow : Error::unreachable;
+  finish(s, h, s.last_error, wire::TxnState::aborted, false);
 }
 
 void Transactions::finish(Slot& s, Handle h, Error e, wire::TxnState state, bool answered) {

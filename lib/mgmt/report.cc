@@ -198,6 +198,7 @@ std::string status_json(const meta::Catalog& c, const Seen& seen) {
   const meta::Job* job = c.current_job();
   Json j;
   j.object().member("format_version", 1).member("version", c.version).member("view", c.view);
+  j.member("changed_version", c.changed_version);
   j.member("generation", c.generation).member("cluster", c.name).member("cluster_id", hex(c.cluster_id));
   j.member("started", c.started)
       .member("replicas", c.replicas)

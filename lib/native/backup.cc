@@ -124,6 +124,10 @@ bool parse_table(Bytes list, Table* t) {
     if (p.key == 19) t->index_of = p.bytes;
     if (p.key == 128) t->fragments = p.number;
   }
+  constexpr std::uint32_t kBinaryCollation = 63;
+  for (Column& c : t->columns) {  // ENUM and SET: a last byte of 32 is no padding
+    if (c.type == Type::character && c.collation() == kBinaryCollation) c.type = Type::binary;
+  }
   const std::size_t first = name.find('/'), last = name.rfind('/');
   if (first == std::string::npos || first == last) return false;
   t->database = name.substr(0, first);

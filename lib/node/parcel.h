@@ -49,7 +49,7 @@ struct Directive {
     no_new,       // if a is 1, no new transactions: the node is about to stop
     stored,       // an order to its disk has ended: tag a, status
     report_on,    // table a: its fragments are in the reports that follow
-    report,       // report your counters, and those fragments
+    report,       // report your counters, and those fragments; the reports before number a are answered
   } kind = Kind::messages;
   NodeId node = 0;
   env::LinkId link = 0;

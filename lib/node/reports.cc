@@ -26,7 +26,7 @@ std::vector<TableId> tables_named(std::string_view text) {
 void Reports::on_order(const wire::NodeOrder& o, env::LinkId link, WorkerId from) {
   for (TableId t : tables_named(o.text)) context_.workers.tell_all({.kind = Directive::Kind::report_on, .a = t});
   asked_.push_back({link, from, o.request, ++reports_asked_, o.text != "now"});
-  context_.workers.tell_all({.kind = Directive::Kind::report});
+  context_.workers.tell_all({.kind = Directive::Kind::report, .a = asked_.front().number});
 }
 
 void Reports::send_due() {

@@ -90,20 +90,13 @@ void WorkerPart::obey(const Directive& w) {
       worker_.on_disk(w.a, w.status);
       break;
     case Kind::report_on:
-      report_on(static_cast<TableId>(w.a));
+      reported_[static_cast<TableId>(w.a)] = reports_ + 1;
       break;
-    case Kind::report:
+    case Kind::report:  // workers answer at different times, and each answer serves all who still wait
       reports_++;
+      std::erase_if(reported_, [&](const auto& table) { return table.second < w.a; });
       break;
   }
-}
-
-// The last ones stay: workers answer at different times, and each answer serves all who asked.
-void WorkerPart::report_on(TableId id) {
-  constexpr std::size_t kReported = 64;
-  std::erase(reported_, id);
-  reported_.push_back(id);
-  if (reported_.size() > kReported) reported_.pop_front();
 }
 
 void WorkerPart::take(const wire::Message* m, std::size_t n, env::LinkId link, NodeId from) {
@@ -283,7 +276,7 @@ void WorkerPart::tell_job(FromWorker* r) {
 std::string WorkerPart::fragments_text() const {
   static const char* const roles[] = {"joining", "backup", "takeover", "primary"};
   std::string t;
-  for (const TableId id : reported_) {
+  for (const auto& [id, report] : reported_) {
     const meta::Table* table = catalog_ ? catalog_->table(id) : nullptr;
     const std::size_t fragments = table == nullptr ? 0 : table->distribution.groups.size();
     for (FragmentId f = 0; f < fragments; f++) {

@@ -3,7 +3,7 @@
 //
 // One step: begin, then directives and messages in order, then run.
 #pragma once
-#include <deque>
+#include <map>
 #include <memory>
 #include <string>
 
@@ -26,7 +26,6 @@ class WorkerPart final : public env::Part, private reorg::RowAccess, private reo
   void begin(Time now, Epoch epoch, env::Outbox& out);
   void set_epoch(Epoch epoch);
   void obey(const Directive& w);
-  void report_on(TableId id);
   // A few messages at once, so that their rows are fetched together.
   static constexpr std::size_t kRun = 16;
   void take(const wire::Message* m, std::size_t n, env::LinkId link, NodeId from);
@@ -131,7 +130,7 @@ class WorkerPart final : public env::Part, private reorg::RowAccess, private reo
   bool epoch_step_begun_ = false;
   Version settled_version_ = 0;
   std::uint64_t reports_ = 0, reports_told_ = 0;
-  std::deque<TableId> reported_;  // tables that were asked about lately
+  std::map<TableId, std::uint64_t> reported_;  // tables that were asked about, and for which report last
   Time next_details_ = 0;
   reorg::JobReport job_;
   wire::BackupProgress backup_;  // as told last

@@ -52,8 +52,11 @@ void RotatingLog::add(std::string_view text) {
   if (to_.console && ::write(STDERR_FILENO, line.data(), line.size()) < 0) return;
   if (!file_ && (to_.path.empty() || open_file())) return;
   if (bytes_ != 0 && bytes_ + line.size() > to_.bytes_max) rotate();
+  if (torn_ && bytes_ != 0) line.insert(0, "\n");
   const ssize_t n = ::write(file_.get(), line.data(), line.size());
-  if (n > 0) bytes_ += static_cast<std::uint64_t>(n);
+  if (n <= 0) return;
+  bytes_ += static_cast<std::uint64_t>(n);
+  torn_ = line[static_cast<std::size_t>(n) - 1] != '\n';
 }
 
 Result<std::unique_ptr<RotatingLog>> open_log_destination(const std::string& text, const std::string& directory) {

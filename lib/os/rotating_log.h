@@ -28,6 +28,7 @@ class RotatingLog {
   LogDestination to_;
   Fd file_;
   std::uint64_t bytes_ = 0;
+  bool torn_ = false;  // the file ends within a line
 };
 
 // Both together.

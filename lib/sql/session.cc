@@ -121,6 +121,7 @@ void Session::interrupt() {
 }
 
 Failure Session::execute(const std::string& sql, Sink& sink) {
+  state_->interrupted = false;
   for (std::size_t at = 0; at < sql.size();) {
     const std::size_t end = std::min(statement_end(sql, at), sql.size());
     const std::string statement = sql.substr(at, end - at);
@@ -132,7 +133,6 @@ Failure Session::execute(const std::string& sql, Sink& sink) {
 }
 
 Failure Session::one(const std::string& statement, Sink& sink) {
-  state_->interrupted = false;
   state_->changing = false;
   if (statement.find('\0') != std::string::npos) return {Error::bad_definition, "the statement contains a zero byte"};
   const auto w = words(statement, 3);
@@ -203,7 +203,7 @@ Failure Session::run(const std::string& statement, Sink& sink, bool* gave_rows) 
   s.returning = !prepared->columns().empty();
   if (s.changing) s.head = write_head(statement);
   int rc;
-  while ((rc = prepared->step()) == SQLITE_ROW) {
+  while ((rc = s.interrupted ? SQLITE_INTERRUPT : prepared->step()) == SQLITE_ROW) {
     const std::vector<Cell>& row = prepared->row();
     if (prepared->misread()) {
       s.failure = {Error::internal, "the exact types of this result were misjudged; name its columns with CAST"};

@@ -67,7 +67,7 @@ class Collector {
               ? ""
               : fmt::format("kill it if it hangs; 'systemctl start ndb-node@{0}' or 'ndb-node --ndb-nodeid={0}' "
                             "on {1} starts it",
-                            n.id, n.host));
+                            n.id, n.host.empty() ? "its host" : n.host));
     }
     if (n.state == "in_sync" && !n.group && !status_.stock) {
       add(Severity::info, n.id, who + " is in no node group and holds no rows",

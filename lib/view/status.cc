@@ -123,6 +123,7 @@ Result<ClusterStatus> parse_status(std::string_view json) {
   s.identity = o["cluster_id"].text;
   s.version = o["version"].number();
   s.view = o["view"].number();
+  s.changed_version = o["changed_version"].number();
   s.generation = o["generation"].number();
   s.job = o["job"].number();
   s.replicas = o["replicas"].number();

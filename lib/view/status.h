@@ -49,7 +49,7 @@ struct NodeStatus {
 struct ClusterStatus {
   bool stock = false;
   std::string name, identity, json;  // the server's own words; empty for a stock one
-  std::uint64_t version = 0, view = 0, generation = 0, job = 0, replicas = 0;
+  std::uint64_t version = 0, view = 0, changed_version = 0, generation = 0, job = 0, replicas = 0;
   bool started = false;
   std::vector<std::string> expiries;  // a sentence for each certificate that expires soon
   NodeId full_disk = 0;               // the management server that answered, if its disk is full

@@ -159,11 +159,11 @@ half_a_job() {
 
 @test "the rows of many small tables are counted, not estimated" {
   seq 2 40000 | ndb-import --table=t --quiet
-  for i in $(seq 40); do echo "CREATE TABLE m$i (id INT PRIMARY KEY); INSERT INTO m$i VALUES (1), (2), (3), (4);"; done | ndb-sql
+  for i in $(seq 150); do echo "CREATE TABLE m$i (id INT PRIMARY KEY); INSERT INTO m$i VALUES (1), (2), (3), (4);"; done | ndb-sql
   ndb-nodegroup create --nodes=3,4
   # shellcheck disable=SC2046
-  ndb-reorg start $(seq -f --table=m%g 40) --drain=0 --wait
-  [ "$(ndb-reorg status --format=json | json '80 <= j["rows_to_move"] <= 160')" = True ]
+  ndb-reorg start $(seq -f --table=m%g 150) --drain=0 --wait
+  [ "$(ndb-reorg status --format=json | json '550 <= j["rows_to_move"] <= 600')" = True ]
 }
 
 @test "a plan knows of the copies of a fully replicated table, and of their memory" {
@@ -213,4 +213,42 @@ END
     PRIMARY KEY (a, b, c, d, e, g)); INSERT INTO k VALUES ('a', 'b', 1, '2026-01-01', x'00', 1, 7, 0)"
   for u in $(seq 300); do echo "UPDATE k SET v = v + 1 WHERE u = $u;"; done | ndb-sql
   [ "$(ndb-sql --format=csv -e 'SELECT v FROM k')" = $'v\r\n1\r' ]
+}
+
+@test "ndb-sql waits for a failover that a long lease delays" {
+  ndb-config set HeartbeatIntervalDbDb=1000 --accept-warnings
+  ndb-sql -e 'INSERT INTO t SELECT column1 + 1 FROM (VALUES (1), (2), (3), (4), (5), (6), (7), (8), (9))'
+  ndb-mgm wait --timeout=60
+  freeze "$(cat "$DIR/node2.started")"
+  ndb-sql -e 'DELETE FROM t'
+  [ "$(ndb-sql --format=csv -e 'SELECT count(*) AS n FROM t')" = $'n\r\n0\r' ]
+}
+
+@test "Ctrl-C leaves no empty table of CREATE TABLE .. AS, and ends the script" {
+  python3 - <<'PYTHON'
+import signal, subprocess, time
+endless = "WITH RECURSIVE n(x) AS (SELECT 1 UNION ALL SELECT x + 1 FROM n) SELECT x FROM n WHERE x < 0"
+tables = lambda: subprocess.check_output(["ndb-sql", "--format=tsv", "-e", "SHOW TABLES"], text=True).split()
+sql = subprocess.Popen(["ndb-sql", "--keep-going", "-e", f"CREATE TABLE copy (x INT PRIMARY KEY) AS {endless}; DROP TABLE t"])
+try:
+    deadline = time.monotonic() + 30
+    while "copy" not in tables():
+        assert time.monotonic() < deadline
+    sql.send_signal(signal.SIGINT)
+    assert sql.wait(30) == 130
+finally:
+    sql.kill()
+assert "copy" not in tables() and "t" in tables(), tables()
+PYTHON
+}
+
+@test "orders to nodes notice a change of the configuration since their version" {
+  version=$(ndb-mgm show --format=json | json 'j["version"]')
+  ndb-config set NoOfFragmentLogFiles=5 --accept-warnings
+  for order in 'rolling-restart --pending' 'restart 2' 'stop 2' 'start 2' shutdown 'single-user enter 50'; do
+    # shellcheck disable=SC2086
+    run ndb-mgm $order --if-version="$version"
+    [ "$status" -eq 6 ]
+  done
+  ndb-mgm restart 2 --dry-run --if-version="$(ndb-mgm show --format=json | json 'j["version"]')"
 }

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # Native backups of MySQL NDB Cluster, with known content, come back in this cluster: two data nodes have written them, one
 # reads them. tests/fixtures/ndb-backups.tar.xz holds one that was changed while it was written, the same content
-# compressed, and an encrypted file.
+# compressed, and an encrypted one.
 
 source "$BATS_TEST_DIRNAME/cluster.bash"
 
@@ -61,6 +61,31 @@ compare() { python3 "$BATS_TEST_DIRNAME/restored.py" "$DIR/backups/changed/expec
   compare flex=flex2 strings=strings2
   ndb-restore --table=docs --rename=docs:docs2 "$DIR/backups/compressed"
   [ "$(ndb-sql --format=tsv -e 'SELECT * FROM docs2' | wc -L)" -gt 100000 ]
+}
+
+@test "an encrypted backup needs its passphrase" {
+  run ndb-restore --dry-run "$DIR/backups/encrypted"
+  [[ $status -ne 0 && $output == *encrypted* ]]
+  run ndb-restore --dry-run --password-file=<(echo wrong) "$DIR/backups/encrypted"
+  [[ $status -ne 0 && $output == *'password is wrong'* ]]
+  ndb-restore --password-file=<(echo shop-Secret_42) --table=strings --rename=strings:strings3 "$DIR/backups/encrypted"
+  compare strings=strings3
+}
+
+@test "a CHAR with the binary collation, which is how NDB stores ENUM and SET, keeps every byte" {
+  cp -r "$DIR/backups/changed" "$DIR/enums"
+  python3 - "$DIR"/enums/*/*/*.ctl <<'PYTHON'
+import re, struct, sys
+char = struct.pack(">III", 1013, 14, 1014)  # the type, and the key of the collation
+for path in sys.argv[1:]:
+    content = re.sub(re.escape(char) + b"..", char + struct.pack(">H", 63), open(path, "rb").read(), flags=re.S)
+    open(path, "wb").write(content)
+PYTHON
+  ndb-restore --table=strings --rename=strings:enums "$DIR/enums"
+  ndb-sql -e 'SHOW CREATE TABLE enums' >"$DIR/definition"
+  [ "$(grep -c ' char(' "$DIR/definition")" = 0 ]
+  column=$(grep -o '"[^"]*" binary(' "$DIR/definition" | head -n 1 | cut -d' ' -f1)
+  [ "$(ndb-sql --format=tsv -e "SELECT count(*) FROM enums WHERE hex($column) LIKE '%2020'" | tail -n 1)" -gt 0 ]
 }
 
 @test "no flipped bit of a compressed backup goes unnoticed" {

@@ -105,9 +105,11 @@ LINES
 
 @test "where the management servers are: option, environment, ndb.toml" {
   cd "$BATS_TEST_TMPDIR" || return 1
-  printf 'connectstring = "127.0.0.1:3"\n' >ndb.toml
-  run env -u NDB_CONNECTSTRING ndb-mgm show
-  [[ $output == *"127.0.0.1:3"* ]]
+  for value in '"127.0.0.1:3"' "'127.0.0.1:3'" "'127.0.0.1:3' # a comment"; do
+    echo "connectstring = $value" >ndb.toml
+    run env -u NDB_CONNECTSTRING ndb-mgm show
+    [[ $output == *"127.0.0.1:3"* && $output != *'is neither'* ]]
+  done
   NDB_CONNECTSTRING=127.0.0.1:2 run ndb-mgm show
   [[ $output == *"127.0.0.1:2"* ]]
   NDB_CONNECTSTRING=127.0.0.1:2 run ndb-mgm show -c 127.0.0.1:1

@@ -93,8 +93,10 @@ bool parse(int argc, char** argv, Arguments* a) {
 }
 
 void print_replay() {
-  std::printf("replay: ndb-sim --workload %s --first-seed %llu --seeds 1 --verbose\n", running_workload,
+  std::printf("replay: ndb-sim --workload %s --first-seed %llu --seeds 1 --verbose", running_workload,
               static_cast<unsigned long long>(running_seed));
+  if (data_nodes_wanted != 0) std::printf(" --nodes %u", data_nodes_wanted);
+  std::putchar('\n');
 }
 
 // A failed check or a crash: say which seed it was, then die of it.

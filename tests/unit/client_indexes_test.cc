@@ -387,6 +387,7 @@ TEST_CASE("the deadline between the messages: the owner hears of it, the node is
   const client::RequestResult* r = w.machine.take();
   REQUIRE(r != nullptr);
   CHECK(r->state == wire::TxnState::aborted);
+  CHECK(r->error == Error::too_slow);
   w.out.slot(w.link_of[said.node]).unsent = 0;
   w.machine.release(h);
   w.machine.flush(w.now, w.out);

@@ -1,6 +1,9 @@
 #include "os/rotating_log.h"
 
+#include <sys/resource.h>
+
 #include <catch2/catch.hpp>
+#include <csignal>
 
 #include "os_world.h"
 
@@ -64,4 +67,19 @@ TEST_CASE("a log goes on where the process before ended") {
 
 TEST_CASE("a directory that is not there is refused") {
   CHECK_FALSE(os::open_log_destination("FILE:filename=/nowhere/at/all/c.log", "/").ok());
+}
+
+TEST_CASE("the line after one that a full disk has cut off begins on its own") {
+  TemporaryDirectory dir;
+  auto log = os::open_log_destination("FILE:filename=c.log", dir.path);
+  REQUIRE(log.ok());
+  std::signal(SIGXFSZ, SIG_IGN);
+  rlimit old{};
+  REQUIRE(::getrlimit(RLIMIT_FSIZE, &old) == 0);
+  const rlimit small{6, old.rlim_max};
+  REQUIRE(::setrlimit(RLIMIT_FSIZE, &small) == 0);
+  for (const char* line : {"one", "two", "three"}) (*log)->add(line);
+  REQUIRE(::setrlimit(RLIMIT_FSIZE, &old) == 0);
+  for (const char* line : {"four", "five"}) (*log)->add(line);
+  CHECK(text_of(dir.path + "/c.log") == "one\ntw\nfour\nfive\n");
 }

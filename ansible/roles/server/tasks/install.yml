@@ -3,7 +3,6 @@
     name: "{{ ndb_packages }}"
     state: "{{ ndb_package_state }}"
     update_cache: true
-    cache_valid_time: "{{ 0 if ndb_package_state == 'latest' else 3600 }}"
   register: ndb_installed
   when: not ndb_package_files
 
