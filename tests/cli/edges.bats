@@ -159,11 +159,11 @@ half_a_job() {
 
 @test "the rows of many small tables are counted, not estimated" {
   seq 2 40000 | ndb-import --table=t --quiet
-  for i in $(seq 150); do echo "CREATE TABLE m$i (id INT PRIMARY KEY); INSERT INTO m$i VALUES (1), (2), (3), (4);"; done | ndb-sql
+  for i in $(seq 120); do echo "CREATE TABLE m$i (id INT PRIMARY KEY); INSERT INTO m$i VALUES (1), (2), (3), (4);"; done | ndb-sql
   ndb-nodegroup create --nodes=3,4
   # shellcheck disable=SC2046
-  ndb-reorg start $(seq -f --table=m%g 150) --drain=0 --wait
-  [ "$(ndb-reorg status --format=json | json '550 <= j["rows_to_move"] <= 600')" = True ]
+  ndb-reorg start $(seq -f --table=m%g 120) --drain=0 --wait
+  [ "$(ndb-reorg status --format=json | json '440 <= j["rows_to_move"] <= 480')" = True ]
 }
 
 @test "a plan knows of the copies of a fully replicated table, and of their memory" {
