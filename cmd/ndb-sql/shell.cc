@@ -86,7 +86,8 @@ int Shell::statements(const std::string& sql, const std::string& place, std::siz
 
 // Ctrl-C ends a script at once, except that CREATE TABLE .. AS first drops its empty table. A second one does not wait.
 Failure Shell::execute(const std::string& statement) {
-  const bool defers = !terminal_ && sql::parse_create_as(statement);
+  const bool defers =
+      !terminal_ && sql::words(statement, 1) == std::vector<std::string>{"CREATE"} && sql::parse_create_as(statement);
   struct sigaction once {
   }, usual{};
   once.sa_handler = on_interrupt_signal;

@@ -362,7 +362,8 @@ void Transactions::expire(Slot& s, Handle h) {
   // It is over for its owner. But while the link lives, the node may hold it open, with its locks: release() aborts it.
   const bool answered = s.inside;  // its node has answered the earlier reads of its plan, or earlier portions
   s.inside = s.inside || s.begun || (s.state == SlotState::sent && !s.commit_sent);
-  if (s.last_error == Error::ok) s.last_error = answered ? Error::too_slow : Error::unreachable;
+  if (s.last_error == Error::ok) s.last_error = Error::unreachable;
+  if (s.last_error == Error::unreachable && answered) s.last_error = Error::too_slow;
   finish(s, h, s.last_error, wire::TxnState::aborted, false);
 }
 

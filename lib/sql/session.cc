@@ -202,8 +202,9 @@ Failure Session::run(const std::string& statement, Sink& sink, bool* gave_rows) 
   s.changing = !s.reading_only;
   s.returning = !prepared->columns().empty();
   if (s.changing) s.head = write_head(statement);
-  int rc;
-  while ((rc = s.interrupted ? SQLITE_INTERRUPT : prepared->step()) == SQLITE_ROW) {
+  // SQLite forgets an interrupt that precedes the first step. It has to see later ones itself, in order to roll back.
+  int rc = s.interrupted ? SQLITE_INTERRUPT : prepared->step();
+  for (; rc == SQLITE_ROW; rc = prepared->step()) {
     const std::vector<Cell>& row = prepared->row();
     if (prepared->misread()) {
       s.failure = {Error::internal, "the exact types of this result were misjudged; name its columns with CAST"};

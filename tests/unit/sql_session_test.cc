@@ -313,3 +313,16 @@ TEST_CASE("statements are told apart") {
   CHECK(sql::words("Create /* no */ Table [a b](x)") ==
         std::vector<std::string>{"CREATE", "TABLE", "[a b]", "(", "X", ")"});
 }
+
+TEST_CASE("an interrupt among the rows of RETURNING commits nothing") {
+  struct Interrupts : sql::Sink {
+    sql::Session* session = nullptr;
+    void row(const std::vector<sql::Cell>&) override { session->interrupt(); }
+  } sink;
+  World w;
+  sink.session = w.session.get();
+  w.sql("CREATE TABLE r (id INT PRIMARY KEY)");
+  const std::string empty = w.sql("SELECT count(*) FROM r");
+  CHECK(w.session->execute("INSERT INTO r VALUES (1), (2), (3) RETURNING id", sink).error == Error::cancelled);
+  CHECK(w.sql("SELECT count(*) FROM r") == empty);
+}
