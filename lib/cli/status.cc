@@ -109,9 +109,7 @@ Failure explained(Tool& tool, Failure f, std::string_view advice) {
   if (!status) return f;
   if (const std::string missing = status->missing_groups(); !missing.empty())
     return {Error::not_ready, fmt::format("{}; {}", missing, advice)};
-  return f.sentence() == error_info(f.error).sentence
-             ? Failure{Error::not_ready, "a data node cannot be reached; see 'ndb-mgm why'"}
-             : f;
+  return {Error::not_ready, f.sentence() + "; a management server answers, so see 'ndb-mgm why'"};
 }
 
 Failure check_version(const ClusterStatus& s, std::uint64_t if_version) {

@@ -359,8 +359,9 @@ void Transactions::expire(Slot& s, Handle h) {
     finish(s, h, Error::outcome_unknown, wire::TxnState::unknown, false);
     return;
   }
+  // It has used up its time for the reads of its plan or for its portions, and not for one answer.
+  const bool answered = (s.inside || s.begun) && s.deadline - s.sent_at < context_.options.deadline / 2;
   // It is over for its owner. But while the link lives, the node may hold it open, with its locks: release() aborts it.
-  const bool answered = s.inside;  // its node has answered the earlier reads of its plan, or earlier portions
   s.inside = s.inside || s.begun || (s.state == SlotState::sent && !s.commit_sent);
   if (s.last_error == Error::ok) s.last_error = Error::unreachable;
   if (s.last_error == Error::unreachable && answered) s.last_error = Error::too_slow;

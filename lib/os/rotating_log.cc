@@ -32,6 +32,9 @@ Failure RotatingLog::open_file() {
   if (!file_) return os_failure("open the cluster log", to_.path, errno);
   struct stat about {};
   bytes_ = ::fstat(file_.get(), &about) == 0 ? static_cast<std::uint64_t>(about.st_size) : 0;
+  const Fd reader(bytes_ == 0 ? -1 : ::open(to_.path.c_str(), O_RDONLY | O_CLOEXEC));
+  char last = '\n';
+  torn_ = reader && ::pread(reader.get(), &last, 1, about.st_size - 1) == 1 && last != '\n';
   return {};
 }
 
@@ -52,7 +55,7 @@ void RotatingLog::add(std::string_view text) {
   if (to_.console && ::write(STDERR_FILENO, line.data(), line.size()) < 0) return;
   if (!file_ && (to_.path.empty() || open_file())) return;
   if (bytes_ != 0 && bytes_ + line.size() > to_.bytes_max) rotate();
-  if (torn_ && bytes_ != 0) line.insert(0, "\n");
+  if (torn_) line.insert(0, "\n");
   const ssize_t n = ::write(file_.get(), line.data(), line.size());
   if (n <= 0) return;
   bytes_ += static_cast<std::uint64_t>(n);

@@ -252,3 +252,10 @@ PYTHON
   done
   ndb-mgm restart 2 --dry-run --if-version="$(ndb-mgm show --format=json | json 'j["version"]')"
 }
+
+@test "nobody is told to start a management server that answers" {
+  freeze "$(cat "$DIR/node1.started")"
+  freeze "$(cat "$DIR/node2.started")"
+  run ndb-import --table=t --timeout=2 <<<2
+  [[ $status -eq 1 && $output == *'error 4009'* && $output != *'start ndb-mgmd'* ]]
+}

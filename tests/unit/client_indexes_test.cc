@@ -387,7 +387,7 @@ TEST_CASE("the deadline between the messages: the owner hears of it, the node is
   const client::RequestResult* r = w.machine.take();
   REQUIRE(r != nullptr);
   CHECK(r->state == wire::TxnState::aborted);
-  CHECK(r->error == Error::too_slow);
+  CHECK(r->error == Error::unreachable);
   w.out.slot(w.link_of[said.node]).unsent = 0;
   w.machine.release(h);
   w.machine.flush(w.now, w.out);
@@ -397,6 +397,21 @@ TEST_CASE("the deadline between the messages: the owner hears of it, the node is
   CHECK(+head_of(forget).number == +head_of(said).number);
   w.reply(forget, Error::ok, wire::TxnState::aborted);
   CHECK(w.machine.in_use() == 0);
+}
+
+TEST_CASE("a request whose earlier messages have used up its time is too slow; its node is not unreachable") {
+  auto options = with_catalog(catalog());
+  options.deadline = 150 * kMillisecond;
+  World w(options);
+  send(w, Op::remove, 7, {}, 0);
+  const auto read = w.expect(wire::Type::execute);
+  w.run(120 * kMillisecond);
+  w.reply(read, Error::ok, wire::TxnState::open, 10, row(7, 50));
+  w.expect(wire::Type::execute);
+  w.run(60 * kMillisecond);
+  const client::RequestResult* r = w.machine.take();
+  REQUIRE(r != nullptr);
+  CHECK(r->error == Error::too_slow);
 }
 
 TEST_CASE("the link lost while the second message waits for room: all is done again") {

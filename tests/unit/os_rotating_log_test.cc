@@ -80,6 +80,7 @@ TEST_CASE("the line after one that a full disk has cut off begins on its own") {
   REQUIRE(::setrlimit(RLIMIT_FSIZE, &small) == 0);
   for (const char* line : {"one", "two", "three"}) (*log)->add(line);
   REQUIRE(::setrlimit(RLIMIT_FSIZE, &old) == 0);
+  if (GENERATE(false, true)) log = os::open_log_destination("FILE:filename=c.log", dir.path);
   for (const char* line : {"four", "five"}) (*log)->add(line);
   CHECK(text_of(dir.path + "/c.log") == "one\ntw\nfour\nfive\n");
 }
