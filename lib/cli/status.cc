@@ -109,7 +109,10 @@ Failure explained(Tool& tool, Failure f, std::string_view advice) {
   if (!status) return f;
   if (const std::string missing = status->missing_groups(); !missing.empty())
     return {Error::not_ready, fmt::format("{}; {}", missing, advice)};
-  return {Error::not_ready, f.sentence() + "; a management server answers, so see 'ndb-mgm why'"};
+  std::string text = f.sentence();
+  if (const std::string_view general = error_info(f.error).sentence; text.starts_with(general))
+    text.replace(0, general.size(), "a data node does not answer");
+  return {Error::not_ready, text + "; see 'ndb-mgm why'"};
 }
 
 Failure check_version(const ClusterStatus& s, std::uint64_t if_version) {

@@ -69,7 +69,7 @@ Time Links::patience(const Route& r, Time now, env::Outbox& out) {
   const auto answers = [&](NodeId id) {
     return id != r.node && context_.catalog->node(id)->state == meta::NodeState::in_sync && up(id, now, out) != nullptr;
   };
-  return group != nullptr && std::ranges::any_of(group->members, answers) ? kNever : usual;
+  return group != nullptr && std::ranges::any_of(group->members, answers) ? context_.options.deadline : usual;
 }
 
 void Links::connect_peers(Time now, env::Outbox& out) {

@@ -109,7 +109,7 @@ PYTHON
   }
   local bad=$DIR/bad
   refused "*holds no backup*" "$DIR/backups/changed/expected"
-  refused "*holds the backups 2, 4: choose one with --backupid*" "$DIR/backups"
+  refused "*holds the backups 2, 4, 5: choose one with --backupid*" "$DIR/backups"
   refused "*the files of a data node are missing*" "$DIR/backups/changed/node1"
   cp -r "$DIR/backups/changed" "$bad"
   truncate -s -1000 "$bad/node1/BACKUP-2/BACKUP-2-0.1.Data"
