@@ -29,13 +29,15 @@ replace() {
 
 @test "two releases work together until the feature level is raised" {
   [ "$(old ndb-node --version)" != "$(ndb-node --version)" ]
+  raises=true # a release that differs only in its third number adds no feature level
+  [ "$(old ndb-node --version | cut -d. -f1,2)" != "$(ndb-node --version | cut -d. -f1,2)" ] || raises=false
   old start_cluster 1 2 3 4
   old load_rows 50000
   old start_traffic
 
   replace new mgmd 1 3
   run ndb-mgm upgrade
-  [[ $status -eq 1 && $output == *2* ]]
+  if $raises; then [[ $status -eq 1 && $output == *2* ]]; else [ "$status" -eq 0 ]; fi
   ndb-reorg start --all --drain=1 --wait
   ndb-reorg start --all --wait
   ndb-mgm backup start --wait
@@ -47,7 +49,7 @@ replace() {
     run ndb-changes --from=now
     [[ $status -eq 1 && $output == *"ndb-mgm upgrade"* ]]
   fi
-  [ "$(ndb-mgm upgrade --format=json | jq .changed)" = true ]
+  [ "$(ndb-mgm upgrade --format=json | jq .changed)" = $raises ]
   traffic_goes_on
   [ "$(ndb-changes --table=bank | grep -c '"update"')" -gt 0 ]
   prove
