@@ -1,6 +1,7 @@
 #include "shell.h"
 
 #include <algorithm>
+#include <atomic>
 #include <cerrno>
 #include <csignal>
 #include <cstdlib>
@@ -30,12 +31,18 @@ constexpr const char* kHelp =
     "  .timer on|off       show how long statements take\n"
     "  .quit               leave\n";
 
-sql::Session* g_running = nullptr;  // whose statement an interrupt ends
-volatile std::sig_atomic_t g_interrupted = 0;
+sql::Session* g_running = nullptr;   // whose statement an interrupt ends
+std::atomic<Time> g_deferred_at{0};  // when an interrupt came that has to wait
 
 void on_interrupt_signal(int) {
-  g_interrupted = 1;
   if (g_running != nullptr) g_running->interrupt();
+}
+
+// Signals within a second count as one: timeout(1) sends its own twice.
+void defer_interrupt(int signal) {
+  if (g_deferred_at == 0) g_deferred_at = os::monotonic_now();
+  if (os::monotonic_now() - g_deferred_at > kSecond) std::_Exit(cli::kExitInterrupted);
+  on_interrupt_signal(signal);
 }
 
 const char* g_prompt = "ndb> ";
@@ -84,20 +91,20 @@ int Shell::statements(const std::string& sql, const std::string& place, std::siz
   return 0;
 }
 
-// Ctrl-C ends a script at once, except that CREATE TABLE .. AS first drops its empty table. A second one does not wait.
+// Ctrl-C ends a script at once, except that CREATE TABLE .. AS first drops its empty table. A later one does not wait.
 Failure Shell::execute(const std::string& statement) {
   const bool defers =
       !terminal_ && sql::words(statement, 1) == std::vector<std::string>{"CREATE"} && sql::parse_create_as(statement);
-  struct sigaction once {
+  struct sigaction later {
   }, usual{};
-  once.sa_handler = on_interrupt_signal;
-  once.sa_flags = static_cast<int>(SA_RESETHAND | SA_RESTART);
+  later.sa_handler = defer_interrupt;
+  later.sa_flags = SA_RESTART;
   g_running = session_.get();
-  if (defers) ::sigaction(SIGINT, &once, &usual);
+  if (defers) ::sigaction(SIGINT, &later, &usual);
   Failure f = session_->execute(statement, *printer_);
   g_running = nullptr;
   if (defers) ::sigaction(SIGINT, &usual, nullptr);
-  if (defers && g_interrupted != 0) {
+  if (defers && g_deferred_at != 0) {
     if (f && f.sentence() != "interrupted") tool_.note(f.sentence());
     std::raise(SIGINT);
   }

@@ -234,7 +234,9 @@ try:
     deadline = time.monotonic() + 30
     while "copy" not in tables():
         assert time.monotonic() < deadline
-    sql.send_signal(signal.SIGINT)
+    for _ in range(2):  # as timeout(1) does
+        sql.send_signal(signal.SIGINT)
+        time.sleep(0.005)
     assert sql.wait(30) == 130
 finally:
     sql.kill()
