@@ -34,7 +34,7 @@ struct ClientOptions {
   bool replays = false;                                    // it restores or replicates: Intent::replay (write_plan.h)
   bool (*is_local)(const std::string& address) = nullptr;  // fully replicated tables are read from such a node's group
   // Fail earlier when the primary of a row cannot be reached for so long; for two fifths of it when all members of its
-  // node group are down. Not while another member answers: a failover will come.
+  // node group are down. Not while another member answers and might take over.
   Time node_patience = kNever;
 };
 
