@@ -73,9 +73,9 @@ EOF
   [[ "$status" -eq 1 && "$output" == *"SELECT ndb_connect("* ]]
 }
 
-@test "the program in the README" {
+@test "the program in docs/SQLITE.md" {
   ndb-sql -e 'CREATE TABLE words (id INT PRIMARY KEY, name VARCHAR(50))'
-  sed -n '/^## Use it from Python/,/^`SELECT/s/^    //p' "$BATS_TEST_DIRNAME/../../README.md" | sed 's/ t / words /' >"$DIR/example.py"
+  sed -n '/^## Example/,/^## /s/^    //p' "$BATS_TEST_DIRNAME/../../docs/SQLITE.md" | sed 's/ t / words /' >"$DIR/example.py"
   [ "$(LD_LIBRARY_PATH=$NDB_BIN /usr/bin/python3 "$DIR/example.py")" = '8 eight' ]
 }
 
