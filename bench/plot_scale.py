@@ -8,6 +8,7 @@ import math
 import os
 import re
 import sys
+import textwrap
 
 from plot import COLOURS, HEIGHT, LEFT, TOP, WIDTH, line, svg, text
 
@@ -21,8 +22,8 @@ OTHERS = {
                "a node restarts with them in {node_restart_seconds:.1f} s, all four in {cluster_restart_seconds:.1f} s"),
     "history": ("entries of the metadata log", "made in {entries_seconds:.0f} s", "a rolling restart takes {rolling_restart_seconds:.1f} s then",
                 "the restart of a killed node {node_restart_seconds:.1f} s, of the cluster {cluster_restart_seconds:.1f} s"),
-    "clients": ("connections that say nothing, and a fifth as many clients that read a row a second",
-                "99 % of the reads end within {clients_p99_ms:.1f} ms", "an operator's longest look takes {operator_alone_ms:.0f} ms without all of them",
+    "clients": ("idle connections, and a fifth as many clients that read a row a second",
+                "99 % of the reads end within {clients_p99_ms:.1f} ms", "an operator's slowest command takes {operator_alone_ms:.0f} ms without them",
                 "{operator_active_ms:.0f} ms beside the clients", "{operator_idle_ms:.0f} ms beside both"),
     "nodes": ("data nodes in groups of three, and three management servers", "in sync {start_seconds:.1f} s after their start",
               "at rest a data node uses {idle_node_percent:.2f} % of a processor and a management server {idle_server_percent:.2f} %",
@@ -98,14 +99,14 @@ def latencies(step, figures):
 
 def sentence(size, words, clauses, figures):
     said = [c.format(**figures) for c in clauses if set(re.findall(r"{(\w+)", c)) <= figures.keys()]
-    return f"* {size:,} {words}: {'; '.join(said)}."
+    return f"* {size:,} {words}:\n" + ";\n".join(textwrap.fill(c, 119, initial_indent="  ", subsequent_indent="  ") for c in said) + "."
 
 
 def tables(found):
     columns = [(f"{size:,} rows", figures) for size, figures in sorted(found.get("rows", {}).items())]
     columns += [(f"{size:,} wide rows, 2 GB", figures) for size, figures in found.get("wide", {}).items()]
-    lines = ["Seconds, and in brackets those of processors that the cluster's processes have used:", "", *steps_table(columns, seconds), "",
-             "Milliseconds within which 99 % of the clients' operations ended meanwhile · the longest time without any:", "",
+    lines = ["Elapsed seconds, and in brackets the processor seconds of the cluster's processes:", "", *steps_table(columns, seconds), "",
+             "The clients' p99 latency · their longest pause, in milliseconds:", "",
              *steps_table(columns, latencies), ""]
     for scenario, (words, *clauses) in OTHERS.items():
         lines += [sentence(size, words, clauses, figures) for size, figures in sorted(found.get(scenario, {}).items())]

@@ -10,7 +10,9 @@ teardown() {
 
 @test "the tutorial and the operations guide run, and each block ends with the output that is shown" {
   cd "$DIR" || return 1
-  awk '/^```sh$/ { print "{"; end = "} >output"; next }
+  awk '/^ *```/ { margin = index($0, "`") } # a block in a numbered step is indented
+       { $0 = substr($0, margin) }
+       /^```sh$/ { print "{"; end = "} >output"; next }
        /^```text$/ { print "ends_with <<\"SHOWN\""; end = "SHOWN"; next }
        /^```$/ { print end; end = "" }
        end' "$ROOT"/docs/{TUTORIAL,OPERATIONS}.md | sed "s/11186/$(free_port)/" >book.sh
@@ -30,20 +32,21 @@ teardown() {
   ndb-sql -e 'CREATE TABLE orders (id INT PRIMARY KEY); INSERT INTO orders VALUES (7)'
   command_in() { # PAGE PROGRAM: runs the line that begins with it, on this cluster
     local line
-    line=$(grep -m 1 -oP "^    ([$] |[* ]+root )?\K$2.*" "$ROOT/docs/$1.md")
+    line=$(grep -m 1 -oP "^ {4,}([$] |[* ]+root )?\K$2.*" "$ROOT/docs/$1.md")
     bash -e -o pipefail -c "$(sed "s/1186/$PORT/; s/ndb_49/ndb_10/; s|/var/lib/prometheus/node-exporter/||g" <<<"$line")"
   }
   [ "$(command_in PROTOCOL printf | head -n 3)" = "$(grep -A 3 '^    \$ printf' "$ROOT/docs/PROTOCOL.md" | sed '1d; s/^ *//')" ]
-  [ "$(command_in FORMATS sqlite3 | cut -d '|' -f 1 | paste -s)" = $'1\t2' ]
+  lists_nodes() { [ "$(command_in FORMATS sqlite3 | cut -d '|' -f 1 | paste -s)" = $'1\t2' ]; }
+  until_true lists_nodes # the readable copy of the catalog lags by up to a second
   command_in METRICS 'ndb-mgm metrics'
   grep -q '^ndb_' ndb.prom
-  command_in STOCK ndb-sql
+  command_in MIGRATION ndb-sql
   [ "$(paste -s orders.tsv)" = $'id\t7' ]
 }
 
 @test "the scripts that the book names have the options that it gives them" {
   cd "$ROOT" || return 1
-  grep -ohP '(?<![\w/])scripts/[a-z-]+( +--?[a-z-]+( [^-` ]+)?)+' README.md docs/[B-Z]*.md | sort -u >"$DIR/calls"
+  grep -ohP '(?<![\w/])scripts/[a-z-]+( +--?[a-z-]+( [^-` ]+)?)+' README.md docs/*.md | sort -u >"$DIR/calls"
   [ -s "$DIR/calls" ]
   while read -ra words; do
     for word in "${words[@]}"; do
@@ -53,12 +56,12 @@ teardown() {
   done <"$DIR/calls"
 }
 
-@test "the table of contents names every chapter, and every link has a target" {
+@test "the README's table names every page, and every link has a target" {
   cd "$ROOT" || return 1
   for page in docs/*.md; do
-    [ "$page" = docs/README.md ] || grep -F "(${page#docs/})" docs/README.md
+    grep '^|' README.md | grep -F "($page)"
   done
-  for page in ./*.md docs/*.md; do
+  for page in ./*.md docs/*.md docs/decisions/*.md ansible/README.md; do
     grep -oP '\]\(\K[^)#: ]+(?=[)#])' "$page" | (cd "$(dirname "$page")" && xargs -r ls -d >/dev/null)
   done
 }

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# How management servers come to a configuration and change it, with real servers: the scenarios of docs/TESTING.md.
+# How management servers come to a configuration and change it, with real servers.
 # Two servers, 10 and 11, without data nodes unless a test starts some.
 load cluster.bash
 

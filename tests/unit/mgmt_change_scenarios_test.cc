@@ -1,5 +1,5 @@
-// How a management server comes to a configuration and changes it: those of the scenarios of docs/TESTING.md that need
-// one server and what is said to it. The others run real servers (tests/cli/config_change.bats).
+// How a management server comes to a configuration and changes it: the scenarios that need only one server and the
+// requests sent to it. The others run real servers (tests/cli/config_change.bats).
 #include "config/stock_binary.h"
 #include "mgmt_server_world.h"
 
