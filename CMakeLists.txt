@@ -136,6 +136,16 @@ target_link_libraries(ndb_sql PUBLIC SQLite::SQLite3)
 include(GNUInstallDirs)
 add_custom_target(tools)  # the programs without the tests
 
+# What a tool needs besides lib/cli. Without SQL and servers it starts fast.
+set(ndb-apply_needs ndb_replay)
+set(ndb-changes_needs ndb_replay)
+set(ndb-import_needs ndb_load)
+set(ndb-mgmd_needs ndb_mgmt)
+set(ndb-node_needs ndb_node)
+set(ndb-restore_needs ndb_replay)
+set(ndb-sql_needs ndb_sql ndb_load edit)
+set(ndb-mgm_needs ndb_replay)
+
 file(GLOB tools RELATIVE ${CMAKE_SOURCE_DIR}/cmd CONFIGURE_DEPENDS cmd/*)
 foreach(tool IN LISTS tools)
   file(GLOB sources CONFIGURE_DEPENDS cmd/${tool}/*.cc)
@@ -143,13 +153,7 @@ foreach(tool IN LISTS tools)
     add_executable(${tool} ${sources})
     ndb_compile_quickly(${sources})
     target_include_directories(${tool} PRIVATE lib cmd)
-    if(tool MATCHES "^ndb-(mgm|cert|config|nodegroup|reorg|changes|apply)$")
-      target_link_libraries(${tool} PRIVATE ndb_cli)  # without SQL and servers they start fast
-    elseif(tool STREQUAL "ndb-restore")
-      target_link_libraries(${tool} PRIVATE ndb_cli ndb_native)
-    else()
-      target_link_libraries(${tool} PRIVATE ndb_cli ndb_sql ndb_node ndb_mgmt ndb_os edit)
-    endif()
+    target_link_libraries(${tool} PRIVATE ndb_cli ${${tool}_needs})
     ndb_compile_together(${tool})
     target_link_options(${tool} PRIVATE $<TARGET_OBJECTS:fast_strings>)
     add_dependencies(${tool} fast_strings)
@@ -163,9 +167,9 @@ ndb_optimise_lightly(ndb-cert ndb-config ndb-mgm ndb-mgmd ndb-nodegroup ndb-reor
 # ndb_sqlite.so, an extension for programs that use SQLite. It calls the SQLite of the program that loads it, so the
 # sources of lib/sql are compiled for it once more, with another header.
 file(GLOB sources CONFIGURE_DEPENDS lib/sql/*.cc)
-add_library(ndb_sqlite MODULE extension/ndb_sqlite.cc cmd/ndb-sql/management_schema.cc ${sources})
+add_library(ndb_sqlite MODULE extension/ndb_sqlite.cc ${sources})
 set_target_properties(ndb_sqlite PROPERTIES PREFIX "")
-target_include_directories(ndb_sqlite BEFORE PRIVATE extension/include lib cmd)
+target_include_directories(ndb_sqlite BEFORE PRIVATE extension/include lib)
 target_link_libraries(ndb_sqlite PRIVATE ndb_cli)
 target_link_options(ndb_sqlite PRIVATE -Wl,--as-needed -Wl,--exclude-libs,ALL -Wl,-z,defs)
 ndb_compile_together(ndb_sqlite)

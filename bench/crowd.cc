@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "base/check.h"
-#include "cli/connect.h"
+#include "admin/connect.h"
 #include "client/machine.h"
 #include "ndb-bench/histogram.h"
 #include "os/loop.h"
@@ -36,9 +36,9 @@ struct Counts {
 
 class Crowd : public env::Machine {
  public:
-  Crowd(const cli::ConnectString& servers, Work work) : work_(std::move(work)) {
+  Crowd(const admin::ConnectString& servers, Work work) : work_(std::move(work)) {
     for (std::uint64_t i = 0; i < work_.clients; i++) {
-      client::ClientOptions o = cli::client_options(servers);
+      client::ClientOptions o = admin::client_options(servers);
       o.slots = 64;
       clients_.push_back(std::make_unique<Client>(o));
     }
@@ -162,7 +162,7 @@ class Crowd : public env::Machine {
 };
 
 int run(char** words) {
-  auto servers = cli::parse_connectstring(words[1]);
+  auto servers = admin::parse_connectstring(words[1]);
   if (!servers) {
     std::fprintf(stderr, "ndb-crowd: %s\n", servers.failure().sentence().c_str());
     return 2;

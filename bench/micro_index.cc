@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "base/prng.h"
-#include "store/index.h"
+#include "engine/index.h"
 
 namespace {
 

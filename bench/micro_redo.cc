@@ -5,7 +5,7 @@
 #include <string>
 
 #include "base/text.h"
-#include "store/checkpoint.h"
+#include "engine/checkpoint.h"
 #include "store/redo.h"
 
 namespace {

@@ -9,7 +9,7 @@
 #include "base/prng.h"
 #include "base/text.h"
 #include "store/filter.h"
-#include "store/fragment.h"
+#include "engine/fragment.h"
 
 namespace {
 

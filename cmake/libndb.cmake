@@ -14,7 +14,7 @@ function(ndb_add_library target list)
   set(${list} ${found} PARENT_SCOPE)
 endfunction()
 set(libraries "")
-ndb_add_library(ndb_cli libraries)
+ndb_add_library(ndb_admin libraries)
 
 set(archive ${CMAKE_BINARY_DIR}/libndb.a)
 set(parts "")
@@ -60,7 +60,7 @@ Name: ndb
 Description: client library of a replicated in-memory database cluster
 Version: @PROJECT_VERSION@
 Cflags: -std=c++20 -I${prefix}/include/ndb
-Libs: -L${prefix}/lib -lndb -lraft -lsqlite3 -lxxhash -lfmt -lzstd -lssl -lcrypto -pthread
+Libs: -L${prefix}/lib -lndb -lsqlite3 -lxxhash -lfmt -lzstd -lssl -lcrypto -pthread
 ]])
 file(CONFIGURE OUTPUT ndb-config.cmake @ONLY CONTENT [[
 # find_package(ndb) defines the library ndb::ndb.
@@ -71,7 +71,7 @@ if(NOT TARGET ndb::ndb)
     IMPORTED_LOCATION ${prefix}/lib/libndb.a
     INTERFACE_INCLUDE_DIRECTORIES ${prefix}/include/ndb
     INTERFACE_COMPILE_FEATURES cxx_std_20
-    INTERFACE_LINK_LIBRARIES "raft;sqlite3;xxhash;fmt;zstd;ssl;crypto;-pthread")
+    INTERFACE_LINK_LIBRARIES "sqlite3;xxhash;fmt;zstd;ssl;crypto;-pthread")
 endif()
 ]])
 install(FILES ${archive} DESTINATION lib COMPONENT development EXCLUDE_FROM_ALL)

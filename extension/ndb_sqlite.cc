@@ -14,9 +14,9 @@
 #include <string>
 
 #include "base/text.h"
-#include "cli/connect.h"
+#include "admin/connect.h"
 #include "cli/tool.h"
-#include "ndb-sql/management_schema.h"
+#include "admin/management_schema.h"
 #include "sql/convert.h"
 #include "sql/state.h"
 
@@ -59,7 +59,7 @@ bool is_utf16(sqlite3* db) {
 bool is_replaced(Extension& x) {
   x.state.cluster->refresh();
   if (!x.state.cluster->misses_a_node()) return false;
-  const auto now = cli::connect_cluster(x.tool->connectstring, kSecond, kFailover);
+  const auto now = admin::connect_cluster(x.tool->connectstring, kSecond, kFailover);
   return now && (*now)->catalog()->cluster_id != x.state.cluster->catalog()->cluster_id;
 }
 
@@ -74,7 +74,7 @@ void ndb_connect(sqlite3_context* context, int arguments, sqlite3_value** argume
       return fail(context, "close the cursors on the cluster's tables before connecting again");
     auto tool = std::make_unique<cli::Tool>("ndb_sqlite");
     tool->connectstring = arguments > 0 ? text_of(argument[0]) : x.tool ? Bytes(x.tool->connectstring) : Bytes();
-    auto cluster = cli::connect_cluster(tool->connectstring, kConnectPatience, kFailover);
+    auto cluster = admin::connect_cluster(tool->connectstring, kConnectPatience, kFailover);
     if (!cluster) return fail(context, cluster.failure().sentence());
     if (Failure f = sql::forget_tables(x.state)) return fail(context, f.sentence());
     if (x.state.cluster &&
@@ -107,7 +107,7 @@ void ndb_sql(sqlite3_context* context, int, sqlite3_value** argument) {
   if (Failure f = x.state.check_process()) return fail(context, f.sentence());
   if (sqlite3_get_autocommit(x.state.db) == 0)
     return fail(context, "ndb_sql() is not possible between BEGIN and COMMIT");
-  if (!x.session) x.session = std::make_unique<sql::Session>(x.state.cluster, tool::management_schema(*x.tool));
+  if (!x.session) x.session = std::make_unique<sql::Session>(x.state.cluster, admin::management_schema(*x.tool));
   // For the program, its own statements and these are one session.
   x.session->set_durable(x.state.durable);
   x.session->undoable() = x.state.undoable;

@@ -54,8 +54,8 @@ foreach(folder IN LISTS unit_folders)
   target_link_libraries(unit_${folder} PRIVATE test_main ndb_${folder})
   ndb_optimise_lightly(unit_${folder})  # they run for a moment and are a third of what there is to compile
   target_compile_definitions(unit_${folder} PRIVATE $<$<CONFIG:Release>:CATCH_CONFIG_FAST_COMPILE>)
-  if(folder STREQUAL "os")
-    target_link_libraries(unit_os PRIVATE ndb_store ndb_control)  # stores are tested with what writes to them
+  if(folder STREQUAL "disk")
+    target_link_libraries(unit_disk PRIVATE ndb_engine ndb_control)  # stores are tested with what writes to them
   endif()
   if(folder MATCHES "^(config|mgmt)$")
     target_compile_definitions(unit_${folder} PRIVATE NDB_PROJECT_DIR="${CMAKE_SOURCE_DIR}")  # it reads examples and fixtures
@@ -90,7 +90,7 @@ if(NDB_FUZZ)
     add_executable(${n} ${s})
     target_compile_options(${n} PRIVATE -fsanitize=fuzzer)
     target_link_options(${n} PRIVATE -fsanitize=fuzzer)
-    target_link_libraries(${n} PRIVATE ndb_cli ndb_sql ndb_node ndb_mgmt ndb_native)
+    target_link_libraries(${n} PRIVATE ndb_cli ndb_load ndb_sql ndb_node ndb_mgmt ndb_native)
   endforeach()
 endif()
 

@@ -48,10 +48,10 @@ constexpr std::uint64_t kDurableCommits = 50;
 class Bench {
  public:
   Bench(const Options& o, OwnCluster* own) : o_(o), own_(own) {
-    auto c = cli::find_connectstring(own ? own->connectstring() : o.connectstring);
+    auto c = admin::find_connectstring(own ? own->connectstring() : o.connectstring);
     if (!c) fail(c.failure().sentence(), 5);
     servers_ = *c;
-    management_ = std::make_unique<cli::Management>(servers_);
+    management_ = std::make_unique<admin::Management>(servers_);
   }
 
   Run run() {
@@ -62,7 +62,7 @@ class Bench {
     if (Failure f = o_.existing ? Failure{} : create_table(*management_, o_.table))
       fail("cannot create table '" + o_.table + "': " + f.sentence());
     for (std::uint32_t i = 0; i < o_.threads; i++) {
-      auto options = cli::client_options(servers_);
+      auto options = admin::client_options(servers_);
       options.slots = std::max(o_.inflight, kOpenInflight);
       drivers_.push_back(std::make_unique<Driver>(options));
       const std::string why = drivers_.back()->connect(o_.table, 20 * kSecond);
@@ -250,8 +250,8 @@ class Bench {
 
   const Options& o_;
   OwnCluster* own_;
-  cli::ConnectString servers_;
-  std::unique_ptr<cli::Management> management_;
+  admin::ConnectString servers_;
+  std::unique_ptr<admin::Management> management_;
   std::vector<std::unique_ptr<Driver>> drivers_;
   std::uint32_t replicas_ = 2;
   std::int32_t generation_ = 0;

@@ -205,8 +205,8 @@ Result<std::unique_ptr<OwnCluster>> OwnCluster::start(const Options& o) {
                                  "--connectstring=" + c->connectstring_, "--worker-threads=" + o.worker_threads},
         c->directory_ + "/node" + id + ".log");
   }
-  auto servers = cli::parse_connectstring(c->connectstring_);
-  cli::Management m(*servers);
+  auto servers = admin::parse_connectstring(c->connectstring_);
+  admin::Management m(*servers);
   std::string why = "nobody answers";
   for (int i = 0; i < 600; i++) {
     auto s = cluster_status(m);
@@ -233,7 +233,7 @@ OwnCluster::~OwnCluster() {
   if (!keep_ && !directory_.empty()) run_program({"rm", "-rf", directory_});
 }
 
-Result<ClusterStatus> cluster_status(cli::Management& m) {
+Result<ClusterStatus> cluster_status(admin::Management& m) {
   auto r = m.request("ndb status");
   if (!r) return r.failure();
   auto j = nlohmann::json::parse(r->bulk, nullptr, false);
@@ -255,7 +255,7 @@ Result<ClusterStatus> cluster_status(cli::Management& m) {
   return s;
 }
 
-Failure create_table(cli::Management& m, const std::string& name) {
+Failure create_table(admin::Management& m, const std::string& name) {
   nlohmann::json j;
   j["name"] = name;
   j["if_not_exists"] = false;
@@ -267,13 +267,14 @@ Failure create_table(cli::Management& m, const std::string& name) {
   column("b");
   for (int i = 1; i <= 8; i++) column(fmt::format("c{}", i));
   j["primary_key"] = {"a", "b"};
-  auto r = m.request("ndb create table", {{"request", cli::Management::draw_request_id()}}, j.dump());
+  auto r = m.request("ndb create table", {{"request", admin::Management::draw_request_id()}}, j.dump());
   return r.failure();
 }
 
-Failure drop_table(cli::Management& m, const std::string& name) {
+Failure drop_table(admin::Management& m, const std::string& name) {
   return m
-      .request("ndb drop table", {{"name", name}, {"if_exists", "1"}, {"request", cli::Management::draw_request_id()}})
+      .request("ndb drop table",
+               {{"name", name}, {"if_exists", "1"}, {"request", admin::Management::draw_request_id()}})
       .failure();
 }
 

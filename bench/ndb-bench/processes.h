@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "base/errors.h"
-#include "cli/connect.h"
+#include "admin/connect.h"
 
 namespace bench {
 
@@ -64,9 +64,9 @@ struct ClusterStatus {
   std::uint64_t rows = 0;  // in primaries
   std::uint32_t replicas = 2;
 };
-ndb::Result<ClusterStatus> cluster_status(ndb::cli::Management& m);
-ndb::Failure create_table(ndb::cli::Management& m, const std::string& name);
-ndb::Failure drop_table(ndb::cli::Management& m, const std::string& name);
+ndb::Result<ClusterStatus> cluster_status(ndb::admin::Management& m);
+ndb::Failure create_table(ndb::admin::Management& m, const std::string& name);
+ndb::Failure drop_table(ndb::admin::Management& m, const std::string& name);
 
 // Rows like those of the other phases as CSV, handed to ndb-import: seconds of the whole process.
 ndb::Result<double> run_import(const std::string& connectstring, const std::string& table, std::uint64_t rows);

@@ -1,5 +1,5 @@
 // ndb-apply: applies the output of ndb-changes to another cluster.
-#include "applier.h"
+#include "replay/applier.h"
 #include "base/text.h"
 #include "cli/dispatch.h"
 #include "os/files.h"
@@ -10,13 +10,13 @@ namespace {
 
 constexpr std::size_t kRowsTogether = 2048;  // small epochs that have arrived already share a transaction
 
-std::string lag_seconds(const cli::StatusRow& p) {
+std::string lag_seconds(const replay::StatusRow& p) {
   const auto now_ms = static_cast<std::uint64_t>(os::unix_now_ns() / kMillisecond);
   return fmt::format("{:.3f}", p.time_ms == 0 ? 0.0 : static_cast<double>(now_ms - std::min(now_ms, p.time_ms)) / 1000);
 }
-Epoch lag_epochs(const cli::StatusRow& p) { return p.durable - std::min(p.durable, p.number); }
+Epoch lag_epochs(const replay::StatusRow& p) { return p.durable - std::min(p.durable, p.number); }
 
-text::Json& add_position(text::Json& j, const cli::StatusRow& p) {
+text::Json& add_position(text::Json& j, const replay::StatusRow& p) {
   return j.member("source", p.source)
       .member("epoch", p.number)
       .member("lag_epochs", lag_epochs(p))
@@ -25,7 +25,7 @@ text::Json& add_position(text::Json& j, const cli::StatusRow& p) {
 }
 
 void report(const cli::Tool& tool, const Applier& applier) {
-  const cli::StatusRow& p = applier.position();
+  const replay::StatusRow& p = applier.position();
   const Applier::Counts& n = applier.counts();
   text::Json j;
   add_position(j.object().member("format_version", 1).member("changed", n.rows > 0), p);
@@ -51,7 +51,7 @@ struct Apply final : cli::Command {
   }
 
   int run(cli::Tool& tool) override {
-    auto cluster = cli::connect_cluster(tool.connectstring, 3 * kSecond, kNever, true);
+    auto cluster = admin::connect_cluster(tool.connectstring, 3 * kSecond, kNever, true);
     if (!cluster) return tool.fail(cluster.failure());
     if (status || position) return show(tool, **cluster);
     tool.on_interrupt("repeating the command continues after the last epoch that was applied");
@@ -83,11 +83,12 @@ struct Apply final : cli::Command {
   }
 
   int show(const cli::Tool& tool, client::Cluster& cluster) const {
-    auto rows = cli::StatusTable(cluster).read();
+    auto rows = replay::StatusTable(cluster).read();
     if (!rows) return tool.fail(rows.failure());
     // After a reversal, the backup has brought along how far its cluster had followed this one.
     const std::string own = hex(cluster.catalog()->cluster_id);
-    std::erase_if(*rows, [&](const cli::StatusRow& r) { return !r.table.empty() || r.number == 0 || r.source == own; });
+    std::erase_if(*rows,
+                  [&](const replay::StatusRow& r) { return !r.table.empty() || r.number == 0 || r.source == own; });
     if (position) {
       if (rows->size() > 1) return tool.refuse("this cluster has several sources; --status shows their epochs");
       cli::print_line(rows->empty() ? "oldest" : std::to_string(rows->front().number));
@@ -96,7 +97,7 @@ struct Apply final : cli::Command {
     cli::Table table({"source", "epoch", "lag_seconds", "lag_epochs"});
     text::Json j;
     j.object().member("format_version", 1).member("changed", false).name("sources").array();
-    for (const cli::StatusRow& p : *rows) {
+    for (const replay::StatusRow& p : *rows) {
       table.row({p.source, std::to_string(p.number), lag_seconds(p), std::to_string(lag_epochs(p))});
       add_position(j.object(), p).end_object();
     }

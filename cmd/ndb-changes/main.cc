@@ -3,7 +3,7 @@
 #include <unistd.h>
 
 #include "base/text.h"
-#include "cli/apply_status.h"
+#include "replay/apply_status.h"
 #include "cli/dispatch.h"
 #include "client/feed_reader.h"
 #include "printer.h"
@@ -45,7 +45,7 @@ struct Changes final : cli::Command {
     options.after = number ? static_cast<Epoch>(epoch) : from == "now" ? options.kNow : options.kOldest;
     options.interval = static_cast<Time>(interval_ms) * kMillisecond;
     tool.on_interrupt("--from with the last epoch that was printed continues from there");
-    auto cluster = cli::connect_cluster(tool.connectstring);
+    auto cluster = admin::connect_cluster(tool.connectstring);
     if (!cluster) return tool.fail(cluster.failure());
     for (const std::string& name : options.tables) {
       const auto table = (*cluster)->table(name);
@@ -84,7 +84,7 @@ struct Changes final : cli::Command {
       if (!found) return found.failure();
       const feed::Batch& batch = **found;
       if (first) {
-        cli::StatusTable status(cluster);
+        replay::StatusTable status(cluster);
         if (!(restored = status.restores())) return restored.failure();
         const auto follows = status.sources();
         if (!follows) return follows.failure();

@@ -4,9 +4,9 @@
 #include <iterator>
 
 #include "base/text.h"
-#include "client/json_rows.h"
+#include "load/json_rows.h"
 #include "store/text.h"
-#include "client/tsv.h"
+#include "load/tsv.h"
 #include "store/long_value.h"
 #include "text/table.h"
 
@@ -35,7 +35,8 @@ void Printer::start(std::uint64_t cluster, Epoch after, const std::vector<std::s
   }
   const auto member = [](const std::string& name, const std::vector<std::string>& texts) {
     std::string json;
-    for (const std::string& text : texts) client::put_json(&(json += json.empty() ? ",\"" + name + "\":[" : ","), text);
+    for (const std::string& text : texts)
+      loading::put_json(&(json += json.empty() ? ",\"" + name + "\":[" : ","), text);
     return json.empty() ? json : json + "]";
   };
   out_ += json_ ? fmt::format(R"({{"operation":"start","epoch":{},"cluster":"{}","format_version":1{}}})", after,
@@ -62,7 +63,7 @@ void Printer::begin_line(const feed::Change& c) {
     text::quote_json(&out_, c.table->definition->name);
   } else {
     fmt::format_to(std::back_inserter(out_), "{}\t{}\t", operation, c.epoch);
-    client::put_tsv(&out_, c.table->definition->name);
+    loading::put_tsv(&out_, c.table->definition->name);
   }
 }
 
@@ -79,7 +80,7 @@ void Printer::schema_change(const feed::Change& c) {
     out_ += R"(,"definition":)" + definition(t);
     if (t.former) out_ += fmt::format(R"(,"former_id":{},"former":{})", t.former->id, definition(*t.former));
   } else {
-    for (const meta::Column& column : t.columns) client::put_tsv(&(out_ += '\t'), column.name);
+    for (const meta::Column& column : t.columns) loading::put_tsv(&(out_ += '\t'), column.name);
   }
 }
 
@@ -143,7 +144,7 @@ void Printer::put_value(const meta::Column& column, const store::Value& v, bool 
   }
   out_ += json_ ? ':' : '\t';
   if (v.is_null()) {
-    out_ += json_ ? "null" : client::kTsvNull;
+    out_ += json_ ? "null" : loading::kTsvNull;
   } else if (v.reference) {
     const store::LongValue value = *store::LongValue::of(v.bytes);
     fmt::format_to(std::back_inserter(out_), R"({{"long_value":"{} {} {}"}})", value.id, value.bytes, value.checksum);
@@ -152,7 +153,7 @@ void Printer::put_value(const meta::Column& column, const store::Value& v, bool 
   } else {
     text_.clear();
     is_binary(column.type) ? store::put_hex(v.bytes, &text_) : store::value_to_text(column, v, &text_);
-    json_ ? client::put_json(&out_, text_) : client::put_tsv(&out_, text_);
+    json_ ? loading::put_json(&out_, text_) : loading::put_tsv(&out_, text_);
   }
 }
 

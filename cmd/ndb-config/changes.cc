@@ -6,8 +6,8 @@
 #include <set>
 
 #include "base/text.h"
-#include "cli/json_value.h"
-#include "cli/status.h"
+#include "view/json_value.h"
+#include "admin/status.h"
 #include "os/files.h"
 #include "text/json.h"
 #include "config/image.h"
@@ -233,7 +233,7 @@ int apply_text(Tool& tool, const ApplyOptions& options, const StoredConfig& pres
                   {"who", who_am_i()},
                   {"source", source}};
   if (options.accept_warnings || options.dry_run) keys.emplace_back("accept_warnings", "1");
-  auto r = tool.change("ndb apply config", keys, ChangeOptions{.dry_run = options.dry_run}, text);
+  auto r = tool.change("ndb apply config", keys, admin::ChangeOptions{.dry_run = options.dry_run}, text);
   if (r) {
     const std::uint64_t generation =
         options.dry_run ? present.generation : std::strtoull(r->value("generation").c_str(), nullptr, 10);

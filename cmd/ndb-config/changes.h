@@ -3,7 +3,8 @@
 #include <string>
 #include <vector>
 
-#include "cli/config.h"
+#include "admin/config.h"
+#include "cli/tool.h"
 #include "config/diff.h"
 
 namespace ndb::cli {

@@ -1,7 +1,7 @@
-#include "cli/json_value.h"
+#include "view/json_value.h"
 #include "cli/tool.h"
 #include "commands.h"
-#include "cli/config.h"
+#include "admin/config.h"
 
 namespace ndb::cli {
 namespace {

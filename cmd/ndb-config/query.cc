@@ -1,7 +1,7 @@
 // Without a subcommand: the query of NDB's ndb_config, and --print-config-ini.
 #include "base/text.h"
 #include "changes.h"
-#include "cli/status.h"
+#include "admin/status.h"
 #include "commands.h"
 #include "config/query.h"
 #include "text/json.h"

@@ -33,7 +33,7 @@ struct Rollback final : Command {
                           {"expect_generation", std::to_string(present->generation)},
                           {"who", who_am_i()},
                           {"message", options.message}},
-                         ChangeOptions{.dry_run = options.dry_run});
+                         admin::ChangeOptions{.dry_run = options.dry_run});
     std::uint64_t now = present->generation;
     if (r) {
       if (!options.dry_run) now = std::strtoull(r->value("generation").c_str(), nullptr, 10);

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <set>
 
-#include "cli/status.h"
+#include "admin/status.h"
 #include "commands.h"
 #include "config/image.h"
 #include "text/json.h"

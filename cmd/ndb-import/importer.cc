@@ -80,11 +80,11 @@ Failure Importer::write_reject(const Origin& row, const std::string& why) {
   if (rejects_ == nullptr) rejects_ = std::fopen(o_.rejects_path.c_str(), "w");
   if (rejects_ == nullptr) return os::os_failure("write", o_.rejects_path, errno);
   std::string line;
-  client::put_csv(&line, *row.file);
+  loading::put_csv(&line, *row.file);
   line += fmt::format(",{},", row.line);
-  client::put_csv_quoted(&line, why);
+  loading::put_csv_quoted(&line, why);
   line += ",";
-  client::put_csv_quoted(&line, row.raw);
+  loading::put_csv_quoted(&line, row.raw);
   line += "\n";
   std::fwrite(line.data(), 1, line.size(), rejects_);
   return std::fflush(rejects_) == 0 ? Failure{} : os::os_failure("write", o_.rejects_path, errno);
@@ -108,7 +108,7 @@ Failure Importer::reject(const Origin& row, const std::string& why) {
 }
 
 // The start of the next row is unknown, so reading stops.
-Failure Importer::stop_at(const Input& input, const client::Record& r) {
+Failure Importer::stop_at(const Input& input, const loading::Record& r) {
   counts_.read++;
   counts_.rejected++;
   if (Failure f = write_reject({&input.name(), r.line, r.raw}, input.problem())) return f;
@@ -140,8 +140,8 @@ Failure Importer::hear(const Origin& row, LoadResult load_result, Error e) {
 }
 
 // The first record of a file that does not name columns in each of its rows.
-Failure Importer::take_first(const client::Record& r, const std::string& file) {
-  using Header = client::RowBuilder::Header;
+Failure Importer::take_first(const loading::Record& r, const std::string& file) {
+  using Header = loading::RowBuilder::Header;
   const Header header = o_.columns.empty() && !o_.header ? builder_.looks_like_header(r) : Header::no;
   if (header == Header::perhaps) {
     return {Error::bad_definition,
@@ -158,7 +158,7 @@ Failure Importer::take_first(const client::Record& r, const std::string& file) {
   return builder_.name_fields(names);
 }
 
-Failure Importer::take_record(const client::Record& r, const std::string& file) {
+Failure Importer::take_record(const loading::Record& r, const std::string& file) {
   counts_.read++;
   std::string why;
   const Bytes image = builder_.build(r, &why);
@@ -193,7 +193,7 @@ Failure Importer::import_file(int fd, const std::string& name) {
   Input input(fd, name, o_.input, [&] { return await_input(fd); });
   const std::uint64_t bytes_before = counts_.bytes;
   if (Failure f = builder_.name_fields(o_.columns)) return f;  // not those of the file before
-  client::Record record;
+  loading::Record record;
   for (bool first = true;; first = false) {
     const auto state = input.next(&record);
     if (!state) return state.failure();
@@ -227,7 +227,7 @@ Failure Importer::check_quotes(int fd, const std::string& name) {
   if (!*quotes) return {};
   const off_t start = ::lseek(fd, 0, SEEK_CUR);
   Input input(fd, name, o_.input, [] { return Failure{}; });
-  client::Record record;
+  loading::Record record;
   Failure failure;
   for (auto state = Input::State::record; !failure && state != Input::State::more;) {
     const auto next = input.next(&record);

@@ -8,22 +8,22 @@
 #include <string>
 #include <vector>
 
-#include "cli/loader.h"
-#include "client/row_builder.h"
+#include "load/loader.h"
+#include "load/row_builder.h"
 #include "input.h"
 
 namespace ndb::tool {
 
-using cli::Loader;
-using cli::LoadOptions;
-using cli::LoadResult;
-using cli::Origin;
+using loading::Loader;
+using loading::LoadOptions;
+using loading::LoadResult;
+using loading::Origin;
 
 struct ImportOptions {
   InputOptions input;
   bool header = false;
   std::vector<std::string> columns;  // of the fields, in order; empty: all, or those of the header
-  client::RowOptions rows;
+  loading::RowOptions rows;
   LoadOptions load;
   bool ignore_existing = false;  // a row that exists with other values is left
                                  // as it is, and is no reject
@@ -62,20 +62,20 @@ class Importer {
   std::function<void(const ImportCounts&)> progress;
 
  private:
-  Failure take_first(const client::Record& r, const std::string& file);
-  Failure take_record(const client::Record& r, const std::string& file);
+  Failure take_first(const loading::Record& r, const std::string& file);
+  Failure take_record(const loading::Record& r, const std::string& file);
   Failure hear(const Origin& row, LoadResult load_result, Error e);
   Failure reject(const Origin& row, const std::string& why);
   Failure report(const Origin& row, const std::string& why);
   Failure try_row(client::Values row) const;
   Failure write_reject(const Origin& row, const std::string& why);
-  Failure stop_at(const Input& input, const client::Record& r);
+  Failure stop_at(const Input& input, const loading::Record& r);
   Failure await_input(int fd);
   void show_progress();
 
   ImportOptions o_;
   Loader loader_;
-  client::RowBuilder builder_;
+  loading::RowBuilder builder_;
   ImportCounts counts_;
   std::FILE* rejects_ = nullptr;
   std::uint64_t reported_ = 0;

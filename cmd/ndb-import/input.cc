@@ -8,8 +8,8 @@
 
 #include "base/text.h"
 #include "base/utf8.h"
-#include "client/json_rows.h"
-#include "client/tsv.h"
+#include "load/json_rows.h"
+#include "load/tsv.h"
 #include "os/files.h"
 
 namespace ndb::tool {
@@ -60,9 +60,9 @@ bool Input::open_reader() {
     if (!json) return false;
     options_.format = *json ? InputFormat::json : InputFormat::csv;
   }
-  if (*options_.format == InputFormat::json) reader_ = std::make_unique<client::JsonReader>();
-  if (*options_.format == InputFormat::tsv) reader_ = std::make_unique<client::TsvReader>(options_.csv.comment);
-  if (*options_.format == InputFormat::csv) reader_ = std::make_unique<client::CsvReader>(options_.csv);
+  if (*options_.format == InputFormat::json) reader_ = std::make_unique<loading::JsonReader>();
+  if (*options_.format == InputFormat::tsv) reader_ = std::make_unique<loading::TsvReader>(options_.csv.comment);
+  if (*options_.format == InputFormat::csv) reader_ = std::make_unique<loading::CsvReader>(options_.csv);
   reader_->begin_behind(skipped_);
   return true;
 }
@@ -87,7 +87,7 @@ Failure Input::read() {
   return {};
 }
 
-Result<Input::State> Input::next(client::Record* r) {
+Result<Input::State> Input::next(loading::Record* r) {
   while (true) {
     if (reader_ || open_reader()) {
       std::size_t consumed = 0;

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "base/errors.h"
-#include "client/csv.h"
+#include "load/csv.h"
 
 namespace ndb::tool {
 
@@ -16,19 +16,19 @@ std::optional<InputFormat> find_input_format(const std::string& word);
 struct InputOptions {
   std::optional<InputFormat> format;  // else by the end of the file's name (.csv, .tsv, .json, .jsonl, .ndjson), else
                                       // JSON when the text begins like it, else CSV
-  client::CsvOptions csv;             // `comment` counts for TSV, too
+  loading::CsvOptions csv;            // `comment` counts for TSV, too
   std::uint64_t skip_lines = 0;
 };
 
 class Input {
  public:
-  using State = client::RecordReader::State;
+  using State = loading::RecordReader::State;
 
   // REQUIRES: `fd` stays open. `before_read` is called each time when the buffer is empty.
   Input(int fd, std::string name, const InputOptions& o, std::function<Failure()> before_read);
   const std::string& name() const { return name_; }
   // The next record, valid until the next call; State::more = the file has ended.
-  Result<State> next(client::Record* r);
+  Result<State> next(loading::Record* r);
   const std::string& problem() const { return reader_->problem(); }
   bool csv() const { return options_.format == InputFormat::csv; }
   // The last record has no line end, although all others have one: the file may be truncated.
@@ -46,7 +46,7 @@ class Input {
   std::string name_;
   InputOptions options_;
   std::function<Failure()> before_read_;
-  std::unique_ptr<client::RecordReader> reader_;  // as soon as the format is known
+  std::unique_ptr<loading::RecordReader> reader_;  // as soon as the format is known
   std::string buffer_;
   std::size_t begin_ = 0;  // what lies before it was given out
   std::uint64_t skipped_ = 0;

@@ -6,10 +6,10 @@
 #include <iostream>
 #include <sys/stat.h>
 
-#include "cli/connect.h"
+#include "admin/connect.h"
 #include "cli/output.h"
 #include "cli/progress.h"
-#include "cli/status.h"
+#include "admin/status.h"
 #include "cli/tool.h"
 #include "cli/security_options.h"
 #include "cli/version.h"
@@ -163,7 +163,7 @@ void declare(CLI::App& app, cli::Tool& tool, Arguments& w, tool::ImportOptions& 
 // Combines the options; returns an error sentence when they do not fit together.
 std::string interpret(const CLI::App& app, cli::Tool& tool, const Arguments& w, tool::ImportOptions& o) {
   if (w.table.empty()) return "--table is missing; see 'ndb-import --help'";
-  client::CsvOptions& csv = o.input.csv;
+  loading::CsvOptions& csv = o.input.csv;
   if (!character(w.delimiter, false, &csv.delimiter)) return "--delimiter takes one character";
   if (!character(w.quote, true, &csv.quote)) return "--quote takes one character, or nothing";
   if (!character(w.comment, true, &csv.comment)) return "--comment takes one character, or nothing";
@@ -222,9 +222,9 @@ int run(int argc, char** argv) {
   if (w.files.empty()) w.files.push_back("-");
   const auto bytes = count_bytes(w.files);
   if (!bytes) return tool.fail(bytes.failure());
-  auto servers = cli::find_connectstring(tool.connectstring);
+  auto servers = admin::find_connectstring(tool.connectstring);
   if (!servers) return tool.fail(servers.failure());
-  auto options = cli::client_options(*servers);
+  auto options = admin::client_options(*servers);
   options.slots = static_cast<std::uint32_t>(o.load.inflight);
   const bool dry_run = o.dry_run;
   tool::Importer importer(std::move(options), std::move(o));

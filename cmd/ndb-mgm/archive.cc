@@ -9,10 +9,10 @@
 #include "base/text.h"
 #include "client/feed_reader.h"
 #include "feed/archive.h"
-#include "os/backup_directory.h"
+#include "disk/backup_directory.h"
 #include "os/daemon.h"
 #include "text/json.h"
-#include "cli/archive_position.h"
+#include "replay/archive_position.h"
 
 namespace ndb::cli {
 namespace {
@@ -80,7 +80,7 @@ Failure of_another_cluster(const std::string& directory) {
 }
 
 // Whether a cluster answers that is not the one of the archive.
-bool cluster_replaced(const Tool& tool, const ArchivePosition& archived, Time patience = 10 * kSecond) {
+bool cluster_replaced(const Tool& tool, const replay::ArchivePosition& archived, Time patience = 10 * kSecond) {
   const auto cluster = connect_cluster(tool.connectstring, patience);
   return cluster && archived.head.cluster != 0 && (*cluster)->catalog()->cluster_id != archived.head.cluster;
 }
@@ -173,14 +173,14 @@ class Archiver {
   const Tool& tool_;
   const ArchiveOptions& options_;
   os::Daemon& daemon_;
-  ArchivePosition position_;
+  replay::ArchivePosition position_;
   feed::SegmentWriter segment_;
   bool unwritten_ = false;
   std::string listed_;  // the last segment that this process has added to the list
 };
 
 int report_archive(const Tool& tool, const ArchiveOptions& options, bool changed, const std::string& what) {
-  ArchivePosition p;
+  replay::ArchivePosition p;
   if (Failure f = p.read(in_archive(options.directory))) return tool.fail(f);
   const auto segments = segments_in(options.directory);  // `prune` removes the first ones
   if (std::int64_t after = 0;
@@ -269,7 +269,7 @@ int stop_archive(Tool& tool, const ArchiveOptions& options) {
 
 int show_archive(Tool& tool, const ArchiveOptions& options) {
   const bool running = os::lock_holder(pid_file(options)).has_value();
-  ArchivePosition p;
+  replay::ArchivePosition p;
   if (Failure f = p.read(in_archive(options.directory))) return tool.fail(f);
   const bool foreign = cluster_replaced(tool, p, 3 * kSecond);
   if (foreign) tool.note("warning: " + of_another_cluster(options.directory).sentence());
@@ -292,7 +292,7 @@ int show_archive(Tool& tool, const ArchiveOptions& options) {
 }
 
 Failure check_owner_of_archive(const Tool& tool, const std::string& directory) {
-  ArchivePosition p;
+  replay::ArchivePosition p;
   return !p.read(in_archive(directory)) && cluster_replaced(tool, p) ? of_another_cluster(directory) : Failure{};
 }
 

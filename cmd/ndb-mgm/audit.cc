@@ -1,6 +1,6 @@
 // Each management server records the changes that it was asked for; this merges their records.
 #include "base/text.h"
-#include "cli/json_value.h"
+#include "view/json_value.h"
 #include "cli/tool.h"
 #include "commands.h"
 #include "text/json.h"

@@ -7,18 +7,18 @@
 #include "archive.h"
 #include "backup_parts.h"
 #include "base/text.h"
-#include "cli/json_value.h"
+#include "view/json_value.h"
 #include "cli/passphrase.h"
 #include "cli/progress.h"
 #include "cli/tool.h"
 #include "commands.h"
 #include "nodes.h"
 #include "feed/seal.h"
-#include "os/backup_directory.h"
+#include "disk/backup_directory.h"
 #include "os/files.h"
 #include "text/json.h"
-#include "cli/stock_reports.h"
-#include "cli/config.h"
+#include "admin/stock_reports.h"
+#include "admin/config.h"
 
 namespace ndb::cli {
 namespace {

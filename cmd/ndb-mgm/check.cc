@@ -1,6 +1,9 @@
 // A health check for cron and for monitoring systems, with the exit statuses of monitoring plugins.
 #include "base/text.h"
-#include "cli/findings.h"
+#include "admin/job.h"
+#include "admin/status.h"
+#include "cli/tool.h"
+#include "view/findings.h"
 #include "commands.h"
 #include "text/json.h"
 
@@ -12,7 +15,7 @@ enum PluginStatus : int { kPluginOk = 0, kPluginWarning = 1, kPluginCritical = 2
 
 struct Check final : Command {
   bool quiet = false;
-  FindingLimits limits;
+  view::FindingLimits limits;
 
   void declare(Options& o) override {
     o.flag("-q,--quiet", &quiet, "print nothing when all is well: cron then sends no mail");
@@ -29,14 +32,16 @@ struct Check final : Command {
       if (!read) return unreachable(tool, read.failure());
       jobs = std::move(*read);
     }
-    const auto found = findings(*status, jobs, limits);
-    const Severity worst = found.empty() ? Severity::info : found[0].severity;
+    const auto found = view::findings(*status, jobs, limits);
+    const view::Severity worst = found.empty() ? view::Severity::info : found[0].severity;
     if (tool.json()) {
       print_line(json(found, worst));
-    } else if (worst != Severity::info || !quiet) {
+    } else if (worst != view::Severity::info || !quiet) {
       print_lines(*status, found, worst);
     }
-    return worst == Severity::critical ? kPluginCritical : worst == Severity::warning ? kPluginWarning : kPluginOk;
+    return worst == view::Severity::critical  ? kPluginCritical
+           : worst == view::Severity::warning ? kPluginWarning
+                                              : kPluginOk;
   }
 
  private:
@@ -46,11 +51,11 @@ struct Check final : Command {
     return kPluginCritical;
   }
 
-  static std::string json(const std::vector<Finding>& found, Severity worst) {
+  static std::string json(const std::vector<view::Finding>& found, view::Severity worst) {
     text::Json j;
     j.object().member("format_version", 1).member("changed", false);
-    j.member("status", worst == Severity::info ? "ok" : name_of(worst)).name("findings").array();
-    for (const Finding& f : found) {
+    j.member("status", worst == view::Severity::info ? "ok" : name_of(worst)).name("findings").array();
+    for (const view::Finding& f : found) {
       j.object().member("severity", name_of(f.severity)).member("node", f.node).member("sentence", f.sentence);
       j.member("advice", f.advice).end_object();
     }
@@ -58,7 +63,7 @@ struct Check final : Command {
   }
 
   // The first line is what a monitoring system shows; performance data follow a bar.
-  static void print_lines(const ClusterStatus& s, const std::vector<Finding>& found, Severity worst) {
+  static void print_lines(const ClusterStatus& s, const std::vector<view::Finding>& found, view::Severity worst) {
     std::size_t serving = 0, all = 0;
     std::string data;
     for (const NodeStatus& n : s.nodes) {
@@ -70,12 +75,12 @@ struct Check final : Command {
       }
     }
     const std::string nodes = fmt::format("{} of {} data nodes serve", serving, all);
-    std::string line = worst == Severity::info      ? "OK: " + nodes
-                       : worst == Severity::warning ? "WARNING: " + found[0].sentence
-                                                    : "CRITICAL: " + found[0].sentence;
+    std::string line = worst == view::Severity::info      ? "OK: " + nodes
+                       : worst == view::Severity::warning ? "WARNING: " + found[0].sentence
+                                                          : "CRITICAL: " + found[0].sentence;
     print_line(fmt::format("{} | data_nodes={};;;0;{}{}", line, serving, all, data));
-    for (const Finding& f : found) {
-      if (f.severity == Severity::info) continue;
+    for (const view::Finding& f : found) {
+      if (f.severity == view::Severity::info) continue;
       print_line(f.sentence + (f.advice.empty() ? "" : "; " + f.advice));
     }
   }

@@ -4,7 +4,7 @@
 #include <optional>
 #include <utility>
 
-#include "cli/json_value.h"
+#include "view/json_value.h"
 #include "commands.h"
 #include "nodes.h"
 #include "text/json.h"

@@ -2,9 +2,9 @@
 #include <array>
 
 #include "base/text.h"
-#include "cli/config.h"
-#include "cli/node_groups.h"
-#include "cli/status.h"
+#include "admin/config.h"
+#include "admin/node_groups.h"
+#include "admin/status.h"
 #include "cli/tool.h"
 #include "commands.h"
 #include "os/credentials.h"
@@ -12,7 +12,7 @@
 #include "nodes.h"
 #include "statement.h"
 #include "stock_layout.h"
-#include "cli/stock_reports.h"
+#include "admin/stock_reports.h"
 #include "text/json.h"
 
 namespace ndb::cli {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <vector>
 
-#include "cli/connect.h"
+#include "admin/connect.h"
 #include "os/files.h"
 
 namespace ndb::cli {

@@ -4,7 +4,8 @@
 #include <string>
 #include <vector>
 
-#include "cli/status.h"
+#include "admin/status.h"
+#include "cli/tool.h"
 
 namespace ndb::cli {
 

@@ -4,7 +4,7 @@
 #include <set>
 
 #include "base/text.h"
-#include "cli/config.h"
+#include "admin/config.h"
 #include "config/diff.h"
 
 namespace ndb::cli {

@@ -3,7 +3,8 @@
 #include <map>
 #include <string>
 
-#include "cli/status.h"
+#include "admin/status.h"
+#include "cli/tool.h"
 
 namespace ndb::cli {
 

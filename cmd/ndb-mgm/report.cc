@@ -3,7 +3,7 @@
 
 #include "commands.h"
 #include "nodes.h"
-#include "cli/stock_reports.h"
+#include "admin/stock_reports.h"
 #include "text/json.h"
 
 namespace ndb::cli {

@@ -1,7 +1,7 @@
 // Data nodes in reserve: in the configuration, and ignored until they are enabled.
 #include "commands.h"
 #include "nodes.h"
-#include "cli/config.h"
+#include "admin/config.h"
 #include "config/stock_patch.h"
 
 namespace ndb::cli {

@@ -13,7 +13,7 @@
 #include <algorithm>
 
 #include "base/text.h"
-#include "cli/config.h"
+#include "admin/config.h"
 #include "commands.h"
 #include "latency.h"
 #include "nodes.h"

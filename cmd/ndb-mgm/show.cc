@@ -2,7 +2,7 @@
 #include <map>
 
 #include "base/text.h"
-#include "cli/status.h"
+#include "admin/status.h"
 #include "commands.h"
 #include "pending.h"
 #include "text/json.h"

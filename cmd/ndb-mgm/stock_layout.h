@@ -2,7 +2,8 @@
 #pragma once
 #include <string>
 
-#include "cli/status.h"
+#include "admin/status.h"
+#include "cli/tool.h"
 
 namespace ndb::cli {
 

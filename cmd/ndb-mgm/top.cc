@@ -8,8 +8,9 @@
 #include <csignal>
 #include <cstdlib>
 
-#include "cli/job.h"
-#include "cli/status.h"
+#include "admin/job.h"
+#include "admin/status.h"
+#include "cli/tool.h"
 #include "commands.h"
 #include "os/files.h"
 #include "view/top.h"

@@ -1,7 +1,9 @@
 // What holds up the cluster, a node or a job, and what to do about it.
 #include <algorithm>
 
-#include "cli/findings.h"
+#include "admin/job.h"
+#include "admin/status.h"
+#include "view/findings.h"
 #include "commands.h"
 #include "text/json.h"
 #include "nodes.h"
@@ -29,15 +31,15 @@ struct Why final : Command {
       if (!read) return tool.fail(read.failure());
       jobs = std::move(*read);
     }
-    auto found = findings(*status, jobs);
+    auto found = view::findings(*status, jobs);
     if (!nodes.empty()) {
-      std::erase_if(found,
-                    [&](const Finding& f) { return std::find(nodes.begin(), nodes.end(), f.node) == nodes.end(); });
+      std::erase_if(
+          found, [&](const view::Finding& f) { return std::find(nodes.begin(), nodes.end(), f.node) == nodes.end(); });
     }
     if (tool.json()) {
       text::Json j;
       j.object().member("format_version", 1).member("changed", false).name("findings").array();
-      for (const Finding& f : found) {
+      for (const view::Finding& f : found) {
         j.object().member("severity", name_of(f.severity)).member("node", f.node).member("sentence", f.sentence);
         j.member("advice", f.advice).end_object();
       }
@@ -46,12 +48,12 @@ struct Why final : Command {
     }
     if (tool.format() == Format::tsv) {
       Table table({"severity", "node", "sentence", "advice"});
-      for (const Finding& f : found)
+      for (const view::Finding& f : found)
         table.row({std::string(name_of(f.severity)), f.node == 0 ? "" : std::to_string(f.node), f.sentence, f.advice});
       table.print(Format::tsv);
       return kExitDone;
     }
-    for (const Finding& f : found) print_line(f.sentence + (f.advice.empty() ? "" : "; " + f.advice));
+    for (const view::Finding& f : found) print_line(f.sentence + (f.advice.empty() ? "" : "; " + f.advice));
     if (found.empty()) print_line("nothing is held up");
     return kExitDone;
   }

@@ -27,8 +27,8 @@
 #include "os/own_directory.h"
 #include "os/resolver.h"
 #include "os/rotating_log.h"
-#include "os/sqlite_log_read.h"
-#include "os/sqlite_log_store.h"
+#include "disk/sqlite_log_read.h"
+#include "disk/sqlite_log_store.h"
 #include "os/step_watch.h"
 #include "plan.h"
 

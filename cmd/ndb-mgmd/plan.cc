@@ -15,8 +15,8 @@
 #include "os/own_directory.h"
 #include "os/resolver.h"
 #include "os/rotating_log.h"
-#include "os/sqlite_log_read.h"
-#include "os/sqlite_log_store.h"
+#include "disk/sqlite_log_read.h"
+#include "disk/sqlite_log_store.h"
 
 namespace ndb::mgmd {
 
@@ -75,7 +75,7 @@ std::vector<NodeId> stored_ids(const std::string& base) {
 }
 
 // The given id, else the one that has a log in the directory; 0 = not known without the file.
-NodeId known_node_id(const Options& o, const cli::ConnectString& servers, const std::string& base) {
+NodeId known_node_id(const Options& o, const admin::ConnectString& servers, const std::string& base) {
   if (o.node_id != 0) return static_cast<NodeId>(o.node_id);
   if (servers.node_id != 0) return servers.node_id;
   if (!o.config_cache) return 0;
@@ -116,9 +116,9 @@ std::optional<config::Config> stored_config(const std::string& log, NodeId id) {
 }
 
 // Fetches another management server's configuration; tries until one answers or reports a permanent error.
-config::Config fetched_config(const cli::ConnectString& servers) {
+config::Config fetched_config(const admin::ConnectString& servers) {
   for (int i = 1;; ++i) {
-    cli::Management m(servers);
+    admin::Management m(servers);
     auto reply = m.request("ndb get config", {}, {}, 2 * kSecond);
     if (reply.ok() && !reply->bulk.empty()) {
       config::ParseResult parsed = config::parse_any(reply->bulk);
@@ -225,7 +225,7 @@ Plan make_plan(const Options& o) {
   if (!o.metrics_address.empty()) p.web = parse_address(o.metrics_address);
   const bool named_servers = !o.connectstring.empty() || getenv("NDB_CONNECTSTRING") != nullptr;
   if (named_servers) {
-    auto servers = cli::find_connectstring(o.connectstring);
+    auto servers = admin::find_connectstring(o.connectstring);
     if (!servers.ok()) refuse(servers.failure());
     p.servers = *servers;
   }

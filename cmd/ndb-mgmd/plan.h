@@ -14,7 +14,7 @@
 #include <utility>
 #include <vector>
 
-#include "cli/connect.h"
+#include "admin/connect.h"
 #include "cli/security_options.h"
 #include "cli/server_command.h"
 #include "config/config.h"
@@ -65,7 +65,7 @@ struct Plan {
   std::optional<std::pair<std::string, std::uint16_t>> web;  // where pages and metrics are served
   std::string log_destination;
   std::vector<NodeId> nowait;
-  cli::ConnectString servers;
+  admin::ConnectString servers;
   config::Config config;
   std::string file_text;  // set when the file is to be proposed
   cli::ServerFacts facts;

@@ -3,13 +3,13 @@
 
 #include "base/text.h"
 #include "log/stored.h"
-#include "os/file_disk.h"
+#include "disk/file_disk.h"
 #include "os/files.h"
-#include "os/sqlite_log_read.h"
-#include "os/sqlite_log_store.h"
+#include "disk/sqlite_log_read.h"
+#include "disk/sqlite_log_store.h"
 #include "program.h"
-#include "store/checkpoint.h"
-#include "store/recover.h"
+#include "engine/checkpoint.h"
+#include "engine/recover.h"
 #include "cli/server_command.h"
 #include "os/file_key.h"
 

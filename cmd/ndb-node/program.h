@@ -5,7 +5,7 @@
 
 #include "base/errors.h"
 #include "base/ids.h"
-#include "cli/connect.h"
+#include "admin/connect.h"
 #include "cli/security_options.h"
 #include "config/settings.h"
 #include "control/peers.h"
@@ -52,9 +52,9 @@ struct Settings : config::Settings {
 };
 
 // Asks the management servers; retries for as long as the operator allowed.
-Result<Settings> fetch_settings(const cli::ConnectString& servers, NodeId id, const Options& o);
+Result<Settings> fetch_settings(const admin::ConnectString& servers, NodeId id, const Options& o);
 // For --force-quorum: from the node's own metadata file. Refuses while the cluster has a leader.
-Result<Settings> stored_settings(const cli::ConnectString& servers, NodeId id, const Options& o);
+Result<Settings> stored_settings(const admin::ConnectString& servers, NodeId id, const Options& o);
 
 // Prints one sentence in the requested format; returns the exit status.
 int complain(const Failure& failure, int status = 1);

@@ -17,17 +17,17 @@
 #include "cli/signals.h"
 #include "log/stored.h"
 #include "node/node.h"
-#include "os/backup_directory.h"
+#include "disk/backup_directory.h"
 #include "os/daemon.h"
 #include "os/fault.h"
-#include "os/file_disk.h"
+#include "disk/file_disk.h"
 #include "os/file_key.h"
 #include "os/files.h"
 #include "os/loop.h"
 #include "os/own_directory.h"
 #include "os/real_time.h"
-#include "os/sqlite_log_read.h"
-#include "os/sqlite_log_store.h"
+#include "disk/sqlite_log_read.h"
+#include "disk/sqlite_log_store.h"
 #include "os/step_watch.h"
 #include "os/io_thread.h"
 #include "program.h"
@@ -190,7 +190,7 @@ int answer_running(const Options& o, NodeId id, const cli::RunningServer& runnin
 }
 
 // A second process with this id would displace the first. The cluster soon forgets one that has just ended.
-std::string running_elsewhere(const cli::ConnectString& servers, NodeId id, const Options& o, Settings settings) {
+std::string running_elsewhere(const admin::ConnectString& servers, NodeId id, const Options& o, Settings settings) {
   constexpr Time kForgotten = 4 * kSecond;
   const Time until = os::monotonic_now() + kForgotten;
   while (!settings.running_at.empty() && os::monotonic_now() < until) {
@@ -229,7 +229,7 @@ struct Process {
 
   Failure listen();
   Failure open_files();
-  Failure begin(const cli::ConnectString& servers);
+  Failure begin(const admin::ConnectString& servers);
   void end();
 
   void stored(std::uint64_t tag, int status) {
@@ -300,7 +300,7 @@ Failure Process::open_files() {
   return store->open();
 }
 
-Failure Process::begin(const cli::ConnectString& servers) {
+Failure Process::begin(const admin::ConnectString& servers) {
   if (Failure f = listen()) return f;
   if (Failure f = open_files()) return f;
   if (Failure f = options.force_quorum ? log::force_quorum(*store) : Failure{}) return f;
@@ -382,7 +382,7 @@ std::string file_system_of(const std::string& data_dir, NodeId id) { return fmt:
 
 int run(const Options& o, int argc, char** argv) {
   os::tune_allocator();
-  auto servers = cli::find_connectstring(o.connectstring);
+  auto servers = admin::find_connectstring(o.connectstring);
   if (!servers.ok()) return complain(servers.failure(), 2);
   const NodeId id = o.node_id != 0 ? static_cast<NodeId>(o.node_id) : servers->node_id;
   if (id == 0) return complain("no node id: give --ndb-nodeid=N, or nodeid=N in the connect string", 2);

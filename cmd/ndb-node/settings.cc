@@ -10,8 +10,8 @@
 #include "log/stored.h"
 #include "os/daemon.h"
 #include "os/files.h"
-#include "os/sqlite_log_read.h"
-#include "os/sqlite_log_store.h"
+#include "disk/sqlite_log_read.h"
+#include "disk/sqlite_log_store.h"
 
 namespace ndb::node_program {
 
@@ -88,9 +88,9 @@ void keep_last_path(NodeId id, const std::string& path, std::uint64_t generation
 
 }  // namespace
 
-Result<Settings> fetch_settings(const cli::ConnectString& servers, NodeId id, const Options& o) {
+Result<Settings> fetch_settings(const admin::ConnectString& servers, NodeId id, const Options& o) {
   for (int attempt = 0;; attempt++) {
-    cli::Management m(servers);
+    admin::Management m(servers);
     auto reply = m.ask("ndb get config", {{"generation", "0"}, {"effective", "0"}, {"node", std::to_string(id)}});
     if (reply.ok() && !reply->bulk.empty()) {
       auto s = settings_for(id, reply->bulk, reply->value("disabled"));
@@ -123,7 +123,7 @@ Result<Settings> fetch_settings(const cli::ConnectString& servers, NodeId id, co
   }
 }
 
-Result<Settings> stored_settings(const cli::ConnectString& servers, NodeId id, const Options& o) {
+Result<Settings> stored_settings(const admin::ConnectString& servers, NodeId id, const Options& o) {
   const auto own = settings_in_files(o.data_dir, id);
   if (!own) return own;
   Options once = o;

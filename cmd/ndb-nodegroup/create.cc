@@ -2,10 +2,11 @@
 #include <algorithm>
 
 #include "base/text.h"
-#include "cli/node_groups.h"
+#include "admin/node_groups.h"
 #include "commands.h"
 #include "text/json.h"
-#include "cli/status.h"
+#include "admin/status.h"
+#include "cli/tool.h"
 #include "config/config.h"
 
 namespace ndb::cli {

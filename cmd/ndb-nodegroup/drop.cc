@@ -1,5 +1,6 @@
 #include "base/text.h"
-#include "cli/node_groups.h"
+#include "admin/node_groups.h"
+#include "cli/tool.h"
 #include "commands.h"
 #include "text/json.h"
 

@@ -1,4 +1,5 @@
-#include "cli/status.h"
+#include "admin/status.h"
+#include "cli/tool.h"
 #include "commands.h"
 #include "text/json.h"
 

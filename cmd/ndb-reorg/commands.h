@@ -4,8 +4,9 @@
 #include <string>
 #include <vector>
 
-#include "cli/job.h"
+#include "admin/job.h"
 #include "cli/options.h"
+#include "cli/tool.h"
 
 namespace ndb::cli {
 

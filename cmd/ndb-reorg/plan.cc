@@ -1,7 +1,7 @@
 #include <algorithm>
 
 #include "base/text.h"
-#include "cli/json_value.h"
+#include "view/json_value.h"
 #include "commands.h"
 #include "text/json.h"
 #include "stock.h"
@@ -103,7 +103,7 @@ struct PlanCommand final : Command {
 
 Result<Plan> make_plan_of(Tool& tool, const std::string& table, const std::string& drain, std::uint64_t if_version) {
   Tool::Keys keys{{"table", table}, {"drain", drain}};
-  auto r = tool.change("ndb start reorg", keys, ChangeOptions{.dry_run = true, .if_version = if_version});
+  auto r = tool.change("ndb start reorg", keys, admin::ChangeOptions{.dry_run = true, .if_version = if_version});
   if (!r) return r.failure();
   auto v = JsonValue::parse(r->bulk);
   if (!v) return v.failure();

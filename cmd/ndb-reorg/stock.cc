@@ -3,8 +3,8 @@
 #include <cstdio>
 
 #include "base/text.h"
-#include "cli/json_value.h"
-#include "cli/stock_reports.h"
+#include "view/json_value.h"
+#include "admin/stock_reports.h"
 #include "os/daemon.h"
 #include "text/json.h"
 

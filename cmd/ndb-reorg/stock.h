@@ -1,8 +1,8 @@
 // Reorganisations of a cluster of NDB itself. Its management server cannot start one, so a background process of this
-// tool runs the user's commands, one table at a time, and records its progress (cli/ledger.h).
+// tool runs the user's commands, one table at a time, and records its progress (admin/ledger.h).
 #pragma once
-#include "cli/config.h"
-#include "cli/ledger.h"
+#include "admin/config.h"
+#include "admin/ledger.h"
 #include "commands.h"
 
 namespace ndb::cli {

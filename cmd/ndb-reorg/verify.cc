@@ -6,7 +6,7 @@
 #include <map>
 
 #include "base/text.h"
-#include "cli/json_value.h"
+#include "view/json_value.h"
 #include "commands.h"
 #include "text/json.h"
 

@@ -6,10 +6,10 @@
 #include "cli/dispatch.h"
 #include "cli/progress.h"
 #include "cli/passphrase.h"
-#include "cluster_backup.h"
+#include "replay/cluster_backup.h"
 #include "os/files.h"
 #include "os/loop.h"
-#include "restorer.h"
+#include "replay/native_backup.h"
 #include "stock_options.h"
 #include "text/json.h"
 
@@ -71,6 +71,7 @@ struct Restore final : cli::Command {
 
   int run(cli::Tool& tool) override {
     Options o = options;
+    o.print_line = cli::print_line;
     if (directory.empty()) directory = stock.backup_path;
     if (directory.empty()) return tool.usage("name a backup: a directory, a file, or -; see 'ndb-restore --help'");
     if (directory == "-" && password_file == "-")

@@ -1,6 +1,7 @@
 // The options of NDB's own ndb_restore, so that existing scripts keep working.
 #pragma once
-#include "restoration.h"
+#include "replay/restoration.h"
+#include "cli/tool.h"
 
 namespace ndb::restore {
 

@@ -7,12 +7,12 @@
 #include <unistd.h>
 
 #include "base/text.h"
-#include "cli/connect.h"
+#include "admin/connect.h"
 #include "cli/signals.h"
 #include "cli/security_options.h"
 #include "cli/version.h"
 #include "cli/words.h"
-#include "management_schema.h"
+#include "admin/management_schema.h"
 #include "os/files.h"
 #include "shell.h"
 
@@ -74,9 +74,9 @@ int run(int argc, char** argv) {
   if (!terminal) cli::on_interrupt("ndb-sql", "committed changes stay, an open transaction is rolled back");
   constexpr Time kFailover = 2500 * kMillisecond;  // another member of a node group has taken over long before
   constexpr Time kLong = 24 * 3600 * kSecond;
-  auto cluster = cli::connect_cluster(tool.connectstring, 3 * kSecond, wait ? kLong : kFailover);
+  auto cluster = admin::connect_cluster(tool.connectstring, 3 * kSecond, wait ? kLong : kFailover);
   if (!cluster) return tool.fail(cluster.failure());
-  auto session = std::make_unique<sql::Session>(*cluster, tool::management_schema(tool));
+  auto session = std::make_unique<sql::Session>(*cluster, admin::management_schema(tool));
   session->set_durable(durable);
   session->set_dry_run(dry_run);
   tool::Shell shell(tool, std::move(session), format, keep_going);

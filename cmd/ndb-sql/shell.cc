@@ -10,7 +10,7 @@
 
 #include "base/text.h"
 #include "base/utf8.h"
-#include "cli/status.h"
+#include "admin/status.h"
 #include "meta/listed.h"
 #include "os/files.h"
 #include "sql/create_as.h"

@@ -4,10 +4,10 @@
 #include <vector>
 
 #include "base/text.h"
-#include "client/csv.h"
-#include "client/json_rows.h"
+#include "load/csv.h"
+#include "load/json_rows.h"
 #include "store/text.h"
-#include "client/tsv.h"
+#include "load/tsv.h"
 #include "text/json.h"
 
 namespace ndb::tool {
@@ -183,7 +183,7 @@ class JsonPrinter : public Printer {
       else if (number(c) && (c.kind == Cell::Kind::real || digits(c.bytes) <= kDoubleDigits))
         out += text_of(c);
       else
-        client::put_json(&out, text_of(c));
+        loading::put_json(&out, text_of(c));
     }
     put(out + "}");
   }
@@ -211,9 +211,9 @@ class JsonPrinter : public Printer {
 
 std::unique_ptr<Printer> make_printer(const std::string& format) {
   if (format == "table") return std::make_unique<TablePrinter>();
-  if (format == "csv") return std::make_unique<LinePrinter>(LinePrinter::Format{',', "", "\r\n", client::put_csv});
+  if (format == "csv") return std::make_unique<LinePrinter>(LinePrinter::Format{',', "", "\r\n", loading::put_csv});
   if (format == "tsv") {
-    return std::make_unique<LinePrinter>(LinePrinter::Format{'\t', client::kTsvNull, "\n", client::put_tsv});
+    return std::make_unique<LinePrinter>(LinePrinter::Format{'\t', loading::kTsvNull, "\n", loading::put_tsv});
   }
   if (format == "json") return std::make_unique<JsonPrinter>();
   return nullptr;

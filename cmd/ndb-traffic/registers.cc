@@ -1,6 +1,6 @@
 // `ndb-traffic registers`: several clients read, write and swap the same few rows, and every operation is remembered
 // with the times of its call and its return. At the end each row's history must be linearizable
-// (client/linearizable.h). Rows are changed for new ones every so often, which keeps histories short.
+// (base/linearizable.h). Rows are changed for new ones every so often, which keeps histories short.
 #include <algorithm>
 #include <atomic>
 #include <chrono>
@@ -10,10 +10,10 @@
 
 #include "base/prng.h"
 #include "base/text.h"
-#include "cli/connect.h"
+#include "admin/connect.h"
 #include "cli/output.h"
 #include "cli/tool.h"
-#include "client/linearizable.h"
+#include "base/linearizable.h"
 #include "commands.h"
 #include "os/files.h"
 #include "os/loop.h"
@@ -24,7 +24,6 @@ namespace ndb::traffic {
 
 namespace {
 
-using client::RegisterOp;
 using client::Transaction;
 using client::Value;
 using Access = RegisterOp::Kind;
@@ -51,7 +50,7 @@ struct Registers final : cli::Command {
   int run(cli::Tool& tool) override {
     if (threads == 0 || threads > 16) return tool.usage("--threads: a number from 1 to 16");
     if (rows == 0 || rate == 0) return tool.usage("--rows and --rate: at least 1");
-    auto cluster = cli::connect_cluster(tool.connectstring);
+    auto cluster = admin::connect_cluster(tool.connectstring);
     if (!cluster) return tool.fail(cluster.failure());
     cluster_ = *cluster;
     auto table = cluster_->table(table_name);
@@ -137,7 +136,7 @@ struct Registers final : cli::Command {
   int report(cli::Tool& tool) {
     std::string wrong;
     for (auto& [row, ops] : history_) {
-      wrong = client::not_linearizable(std::move(ops));
+      wrong = not_linearizable(std::move(ops));
       if (wrong.empty()) continue;
       wrong = fmt::format("row {} is not linearizable: {}", row, wrong);
       break;

@@ -2,7 +2,7 @@
 
 #include <cstdlib>
 
-#include "cli/json_value.h"
+#include "view/json_value.h"
 #include "cli/output.h"
 #include "commands.h"
 #include "text/json.h"

@@ -7,7 +7,7 @@
 
 #include "base/hash.h"
 #include "base/text.h"
-#include "cli/connect.h"
+#include "admin/connect.h"
 #include "cli/output.h"
 #include "cli/tool.h"
 #include "commands.h"
@@ -55,7 +55,7 @@ struct Run final : cli::Command {
   int run(cli::Tool& tool) override {
     if (threads == 0 || threads > 64) return tool.usage("--threads: a number from 1 to 64");
     if (!bank_name.empty() && accounts < 2) return tool.usage("--accounts: at least 2");
-    auto cluster = cli::connect_cluster(tool.connectstring);
+    auto cluster = admin::connect_cluster(tool.connectstring);
     if (!cluster) return tool.fail(cluster.failure());
     auto table = (*cluster)->table(table_name);
     if (!table) return tool.fail(table.failure());

@@ -5,7 +5,7 @@
 
 #include "base/hash.h"
 #include "base/text.h"
-#include "cli/connect.h"
+#include "admin/connect.h"
 #include "cli/output.h"
 #include "commands.h"
 #include "journal.h"
@@ -47,7 +47,7 @@ struct Verify final : cli::Command {
     if (!journal) return tool.fail(journal.failure());
     if (!journal->complete)
       return tool.refuse("'" + journal_path + "' has no end: the traffic was killed or still runs");
-    auto cluster = cli::connect_cluster(tool.connectstring);
+    auto cluster = admin::connect_cluster(tool.connectstring);
     if (!cluster) return tool.fail(cluster.failure());
     auto table = (*cluster)->table(table_name);
     if (!table) return tool.fail(table.failure());

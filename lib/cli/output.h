@@ -34,18 +34,10 @@ void print_line(std::string_view text);
 // The object with "changed" as its second member, when it does not say so itself.
 std::string with_changed(std::string_view json_object, bool changed);
 
+using view::join_ids;
 using view::show_bytes;
 using view::show_count;
 using view::show_seconds;
 std::string show_when(std::int64_t seconds);  // seconds since 1970 -> "2026-11-20 19:49:37", UTC
-template <class Id>
-std::string join_ids(const std::vector<Id>& ids, std::string_view separator = ",") {
-  std::string out;
-  for (Id id : ids) {
-    if (!out.empty()) out += separator;
-    out += std::to_string(id);
-  }
-  return out;
-}
 
 }  // namespace ndb::cli

@@ -1,6 +1,6 @@
 // The C++ API of applications: a connection to a cluster, tables, transactions, batches, scans. Blocking, thread-safe.
 //
-//   auto cluster = cli::connect_cluster("10.0.0.1:1186");       // cli/connect.h; or Cluster::connect with a Host
+//   auto cluster = cli::connect_cluster("10.0.0.1:1186");       // admin/connect.h; or Cluster::connect with a Host
 //   auto t = (*cluster)->table("accounts");
 //   (*cluster)->run([&](Transaction& x) -> Failure {                 // repeated when an error is temporary
 //     std::string row;

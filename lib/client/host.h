@@ -1,4 +1,4 @@
-// What drives a ClientMachine for the blocking API: os::Loop for real (cli/connect.h), anything else in tests.
+// What drives a ClientMachine for the blocking API: os::Loop for real (admin/connect.h), anything else in tests.
 #pragma once
 #include <functional>
 #include <memory>

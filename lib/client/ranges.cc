@@ -11,7 +11,7 @@
 
 #include "base/probe.h"
 #include "client/scans.h"
-#include "store/index.h"
+#include "store/scan_cursor.h"
 
 namespace ndb::client {
 

@@ -159,7 +159,7 @@ struct UniqueIndex {
   friend bool operator==(const UniqueIndex&, const UniqueIndex&) = default;
 };
 
-// An ordered index: every replica of a fragment keeps one over its rows (store/tree.h). It is made with its table, or
+// An ordered index: every replica of a fragment keeps one over its rows (engine/tree.h). It is made with its table, or
 // online: then the replicas build it in the background, and it is ready when all that count have done so
 // (IndexesReady).
 struct OrderedIndex {

@@ -9,7 +9,7 @@
 #include "control/peers.h"
 #include "feed/backup_files.h"
 #include "store/disk.h"
-#include "store/memory.h"
+#include "engine/memory.h"
 
 namespace ndb::node {
 

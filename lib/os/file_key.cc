@@ -11,9 +11,8 @@
 #include "base/check.h"
 #include "base/hash.h"
 #include "feed/seal.h"
-#include "os/file_disk.h"
 #include "os/files.h"
-#include "os/sqlite_log_store.h"
+#include "os/own_directory.h"
 
 namespace ndb::os {
 

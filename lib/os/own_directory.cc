@@ -56,4 +56,19 @@ Failure remove_contents(const OwnDirectory& d, const std::string& kept) {
   return sync_directory(d.path);
 }
 
+Result<std::vector<std::string>> worker_directories(const std::string& file_system_path) {
+  auto names = list_directory(file_system_path);
+  if (!names) return names.failure();
+  std::vector<std::pair<int, std::string>> found;
+  for (const std::string& name : *names) {
+    const bool digits =
+        name.size() > 1 && name.size() < 5 && name.find_first_not_of("0123456789", 1) == std::string::npos;
+    if (digits && name[0] == 'w') found.emplace_back(std::stoi(name.substr(1)), name);
+  }
+  std::sort(found.begin(), found.end());
+  std::vector<std::string> out;
+  for (auto& f : found) out.push_back(std::move(f.second));
+  return out;
+}
+
 }  // namespace ndb::os

@@ -1,10 +1,13 @@
 // A directory for one process only. The checks here change nothing, so a refused start leaves everything as it was.
 #pragma once
 #include <string>
+#include <vector>
 
 #include "base/errors.h"
 
 namespace ndb::os {
+
+inline constexpr const char* kMetaFileName = "ndb_meta.sqlite";
 
 struct OwnDirectory {
   std::string path;
@@ -21,5 +24,8 @@ Failure check_place(const std::string& what, const std::string& file);
 Failure check_contents(const OwnDirectory& d, const std::string& advice);
 // Removes our own files, except `kept`. Durable when it returns.
 Failure remove_contents(const OwnDirectory& d, const std::string& kept);
+
+// The directories of a node's workers, "w0", "w1" .., in ndb_<id>_fs; ascending by worker.
+Result<std::vector<std::string>> worker_directories(const std::string& file_system_path);
 
 }  // namespace ndb::os

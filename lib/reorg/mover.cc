@@ -4,7 +4,7 @@
 
 #include "base/work.h"
 #include "store/change.h"
-#include "store/fragment.h"
+#include "engine/fragment.h"
 
 namespace ndb::reorg {
 

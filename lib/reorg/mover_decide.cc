@@ -3,7 +3,7 @@
 
 #include "base/work.h"
 #include "reorg/mover.h"
-#include "store/fragment.h"
+#include "engine/fragment.h"
 
 namespace ndb::reorg {
 

@@ -2,7 +2,7 @@
 #pragma once
 #include <string>
 
-#include "store/fragment.h"
+#include "engine/fragment.h"
 
 namespace ndb::sim {
 

@@ -6,7 +6,7 @@
 
 #include "base/errors.h"
 #include "env/machine.h"
-#include "store/slab.h"
+#include "engine/slab.h"
 #include "txn/messages.h"
 #include "txn/replica.h"
 

@@ -1,4 +1,4 @@
-// Checkpoints of a worker (store/checkpoint.h), one at a time. They bound the redo log: when a checkpoint is on the
+// Checkpoints of a worker (engine/checkpoint.h), one at a time. They bound the redo log: when a checkpoint is on the
 // disk and its epochs are durable, older ones and the redo before it are freed.
 //
 // A joining node flushes no epoch, so nothing could be restored from a checkpoint that it writes while it fetches rows.
@@ -8,9 +8,9 @@
 #include <optional>
 #include <vector>
 
-#include "store/checkpoint.h"
+#include "engine/checkpoint.h"
 #include "store/disk.h"
-#include "store/recover.h"
+#include "engine/recover.h"
 #include "store/redo.h"
 #include "txn/context.h"
 #include "txn/redo_marks.h"

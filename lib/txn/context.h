@@ -10,7 +10,7 @@
 #include "base/work.h"
 #include "env/machine.h"
 #include "meta/catalog.h"
-#include "store/memory.h"
+#include "engine/memory.h"
 #include "wire/messages.h"
 
 namespace ndb::txn {

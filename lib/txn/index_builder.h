@@ -1,5 +1,5 @@
 // Gives the replicas of this worker the ordered indexes of their tables, and builds those of tables that have rows, a
-// piece at a time (store/ordered_indexes.h). Writers keep the finished part up to date meanwhile.
+// piece at a time (engine/ordered_indexes.h). Writers keep the finished part up to date meanwhile.
 //
 // Pace: while clients are served, 256 rows every 200 us; otherwise 1,024 rows a step, one step after the other. It
 // stops while DataMemory has no room for new rows. The node's heartbeats name the tables that are not finished, and the

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "store/disk.h"
-#include "store/recover.h"
+#include "engine/recover.h"
 #include "store/redo.h"
 #include "txn/checkpoints.h"
 #include "txn/context.h"

@@ -17,7 +17,7 @@
 #include <vector>
 
 #include "meta/catalog.h"
-#include "store/fragment.h"
+#include "engine/fragment.h"
 #include "txn/outcomes.h"
 #include "txn/record.h"
 #include "txn/state_rest.h"

@@ -7,8 +7,8 @@
 #include <memory>
 #include <vector>
 
-#include "store/memory.h"
-#include "store/slab.h"
+#include "engine/memory.h"
+#include "engine/slab.h"
 #include "txn/context.h"
 #include "txn/replica.h"
 

@@ -1,7 +1,7 @@
-// Restores replicas from the checkpoint and the redo log of this worker (store/recover.h). What belongs to replicas
+// Restores replicas from the checkpoint and the redo log of this worker (engine/recover.h). What belongs to replicas
 // that are no longer here is skipped.
 #pragma once
-#include "store/recover.h"
+#include "engine/recover.h"
 #include "txn/context.h"
 #include "txn/record_effects.h"
 #include "txn/replicas.h"

@@ -1,6 +1,6 @@
 // Scans: each request reads a bounded batch of rows of one fragment, in index order. No state is kept between two
-// batches: the request carries the cursor, which is valid at every replica (store/index.h). A batch contains a row only
-// if the request's view reads it from this fragment. Each batch is read in one step, so a scan delays no barrier of a
+// batches: the request carries the cursor, which is valid at every replica (store/scan_cursor.h). A batch has a row
+// only if the request's view reads it from this fragment. Each batch is read in one step, so a scan delays no barrier of a
 // reorganisation.
 //
 // A range is the same in the order of an ordered index: its cursor is the sort key of the last row

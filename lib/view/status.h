@@ -1,5 +1,5 @@
 // The state of a cluster as people and tools see it: read from the JSON of `ndb status`. A stock management server
-// tells less (cli/status.h).
+// tells less (admin/status.h).
 #pragma once
 #include <algorithm>
 #include <optional>

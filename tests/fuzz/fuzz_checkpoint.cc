@@ -2,7 +2,7 @@
 #include <cstdint>
 
 #include "base/hash.h"
-#include "store/checkpoint.h"
+#include "engine/checkpoint.h"
 
 using namespace ndb;
 using namespace ndb::store;

@@ -6,22 +6,22 @@
 #include <string>
 #include <vector>
 
-#include "client/csv.h"
-#include "client/json_rows.h"
-#include "client/tsv.h"
+#include "load/csv.h"
+#include "load/json_rows.h"
+#include "load/tsv.h"
 
 namespace {
 
 using namespace ndb;
-using client::RecordReader;
+using loading::RecordReader;
 
 std::unique_ptr<RecordReader> reader_of(unsigned kind) {
-  if (kind == 0) return std::make_unique<client::TsvReader>('#');
-  if (kind == 1) return std::make_unique<client::JsonReader>();
-  client::CsvOptions o;
+  if (kind == 0) return std::make_unique<loading::TsvReader>('#');
+  if (kind == 1) return std::make_unique<loading::JsonReader>();
+  loading::CsvOptions o;
   o.one_line = kind == 2;
   o.comment = '#';
-  return std::make_unique<client::CsvReader>(o);
+  return std::make_unique<loading::CsvReader>(o);
 }
 
 std::vector<std::string> read_all(unsigned kind, Bytes input, std::size_t piece) {
@@ -33,7 +33,7 @@ std::vector<std::string> read_all(unsigned kind, Bytes input, std::size_t piece)
     buffer += more;
     given += more.size();
     const bool last = given == input.size();
-    client::Record r;
+    loading::Record r;
     std::size_t consumed = 0;
     while (true) {
       const auto s = reader->next(buffer, last, &r, &consumed);

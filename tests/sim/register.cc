@@ -5,12 +5,11 @@
 #include <map>
 
 #include "cluster_run.h"
-#include "client/linearizable.h"
+#include "base/linearizable.h"
 
 namespace ndb::simtest {
 namespace {
 
-using client::RegisterOp;
 using Kind = RegisterOp::Kind;
 
 struct Registers {
@@ -192,7 +191,7 @@ Verdict run_register(std::uint64_t seed) {
     }
     for (const auto& [key, ops] : all.history) {
       if (run.world.failed()) break;
-      std::string s = client::not_linearizable(ops);
+      std::string s = not_linearizable(ops);
       if (!s.empty()) run.world.fail("row " + std::to_string(key) + " is not linearizable: " + s);
     }
     if (!run.world.failed()) run.cluster.check_rows("t");

@@ -1,11 +1,14 @@
 // What the tools print and how they read a cluster's state, without a cluster.
 #include <catch2/catch.hpp>
 
-#include "cli/findings.h"
-#include "cli/json_value.h"
+#include "admin/job.h"
+#include "admin/status.h"
+#include "view/findings.h"
+#include "view/json_value.h"
 #include "cli/node_list.h"
 #include "cli/progress.h"
-#include "cli/status.h"
+#include "admin/status.h"
+#include "cli/tool.h"
 #include "text/json.h"
 
 using namespace ndb;
@@ -127,8 +130,8 @@ TEST_CASE("findings name what is wrong, the worst first, and what to do about it
   job.phase = "copying";
   job.rows_to_move = 200;
   job.rows_moved = 90;
-  const auto text = [&](const Finding& f) { return std::string(name_of(f.severity)) + ": " + f.sentence; };
-  auto found = findings(*s, {job});
+  const auto text = [&](const view::Finding& f) { return std::string(name_of(f.severity)) + ": " + f.sentence; };
+  auto found = view::findings(*s, {job});
   REQUIRE(found.size() == 3);
   CHECK(text(found[0]) == "warning: node 4 is down, node group 1 has 1 of 2 copies of its rows");
   CHECK(text(found[1]) == "warning: node 5 waits for the order to start");
@@ -140,7 +143,7 @@ TEST_CASE("findings name what is wrong, the worst first, and what to do about it
   s->nodes[0].memory_used = 96;
   s->nodes[0].memory_total = 100;
   s->leader = 0;
-  found = findings(*s, {});
+  found = view::findings(*s, {});
   REQUIRE(found.size() == 6);
   CHECK(text(found[0]).starts_with("critical: node group 1 has no running member: "));
   CHECK(text(found[1]).starts_with("critical: "));

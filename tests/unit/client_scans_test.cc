@@ -3,7 +3,7 @@
 
 #include <numeric>
 
-#include "store/index.h"
+#include "store/scan_cursor.h"
 #include "unit/client_machine_world.h"
 
 using namespace ndb;

@@ -11,7 +11,7 @@
 #include "client/cluster.h"
 #include "meta/command.h"
 #include "store/filter.h"
-#include "store/index.h"
+#include "engine/index.h"
 
 namespace ndb::tests {
 

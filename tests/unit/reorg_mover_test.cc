@@ -3,7 +3,7 @@
 #include <map>
 
 #include "reorg/mover.h"
-#include "store/fragment.h"
+#include "engine/fragment.h"
 #include "unit/meta_story.h"
 
 using namespace ndb;

@@ -1,0 +1,17 @@
+// Changes of tables, by way of a management server.
+#pragma once
+#include "admin/client.h"
+#include "meta/command.h"
+
+namespace ndb::admin {
+
+// Each returns the version of the catalog in which the change is visible. Client::last_reply() has the rest.
+Result<Version> create_table(Client& tool, const meta::Table& table, bool if_not_exists);
+Result<Version> alter_table(Client& tool, const meta::AlterTable& change, const meta::Table& table);
+// `from`: the table as known here. The job of the reply, if there is one, runs on.
+Result<Client::Reply> redefine_table(Client& tool, const meta::Table& definition, const meta::Table& from,
+                                     bool dry_run = false);
+Result<Version> await_redefinition(Client& tool, const Client::Reply& started);  // fails if its job does
+Result<Version> drop_table(Client& tool, const std::string& name, bool if_exists);
+
+}  // namespace ndb::admin

@@ -1,0 +1,31 @@
+// What a front end needs to change definitions; admin/management_schema.h provides it.
+#pragma once
+#include <cstdint>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/errors.h"
+#include "meta/command.h"
+
+namespace ndb::client {
+
+// Executes statements that change the schema: the management server. Returns the catalog's version in which the change
+// is visible; 0 = nothing had to be done.
+class Schema {
+ public:
+  virtual ~Schema() = default;
+  virtual Result<Version> create_table(const meta::Table& t, bool if_not_exists) = 0;
+  virtual Result<Version> drop_table(const std::string& name, bool if_exists) = 0;
+  // `t`: the table that it is about, as known here.
+  virtual Result<Version> alter_table(const meta::AlterTable& change, const meta::Table& t) = 0;
+  virtual void waits(const Failure&) {}  // a change has to wait, for this reason
+  enum class Until : std::uint8_t { planned, started, ended };
+  struct Redefined {
+    Version version = 0;
+    std::vector<std::pair<std::string, std::string>> report{};  // its plan and its job, by names
+  };
+  virtual Result<Redefined> redefine_table(const meta::Table& definition, const meta::Table& t, Until until) = 0;
+};
+
+}  // namespace ndb::client

@@ -1,0 +1,224 @@
+#include "engine/fragment.h"
+
+#include <cstring>
+
+#include "base/check.h"
+#include "base/hash.h"
+#include "base/work.h"
+
+namespace ndb::store {
+
+namespace {
+// A row is copied and summed, and its memory may be touched for the first time, or given back.
+constexpr std::uint64_t row_work(std::size_t bytes) { return 1 + bytes / 256; }
+constexpr std::uint64_t kSegmentWork = 16;  // a scan reads a whole segment of the index, even if its rows are gone
+}  // namespace
+
+Fragment::Fragment(Slab& slab, Memory& memory, const RowShape& shape)
+    : slab_(slab), shape_(shape), index_(slab), ordered_(slab) {
+  NDB_CHECK(&slab.memory() == &memory);
+}
+
+Fragment::~Fragment() {
+  while (drop_some()) {
+  }
+}
+
+bool Fragment::drop_some() {
+  if (!ordered_.empty() && ordered_.drop_some()) return true;
+  found_.clear();
+  if (!index_.take_segment(found_)) {
+    rows_ = 0;
+    checksum_ = 0;
+    sums_.clear();
+    NDB_CHECK(row_bytes_ == 0);
+    return false;
+  }
+  for (const auto& e : found_) slab_.prefetch(e.ref);
+  for (const auto& e : found_) {
+    if (slab_.at(e.ref)->committed()) rows_--;
+    work::add(row_work(slab_.slot_bytes(e.ref)));
+    row_bytes_ -= slab_.slot_bytes(e.ref);
+    slab_.free(e.ref);
+  }
+  return true;
+}
+
+std::unique_ptr<Fragment> Fragment::take_all() {
+  auto all = std::make_unique<Fragment>(slab_, slab_.memory(), shape_);
+  index_.give(all->index_);
+  ordered_.give(all->ordered_);
+  std::swap(sums_, all->sums_);
+  std::swap(rows_, all->rows_);
+  std::swap(checksum_, all->checksum_);
+  std::swap(row_bytes_, all->row_bytes_);
+  return all;
+}
+
+// The committed rows of found_.
+void Fragment::append_committed(std::vector<RowRef>& out) const {
+  work::add(found_.size() + 1);
+  for (const auto& e : found_) slab_.prefetch(e.ref);
+  for (const auto& e : found_) {
+    if (slab_.at(e.ref)->committed()) out.push_back(e.ref);
+  }
+}
+
+std::uint64_t Fragment::scan(std::uint64_t cursor, std::vector<RowRef>& out, std::size_t rows_max, HashRange* covered) {
+  found_.clear();
+  const std::uint64_t next = index_.scan(cursor, found_, rows_max, covered);
+  if (found_.size() < kSegmentWork) work::add(kSegmentWork - found_.size());
+  append_committed(out);
+  return next;
+}
+
+void Fragment::range(const HashRange& hashes, std::vector<RowRef>& out) {
+  found_.clear();
+  index_.range(hashes, found_);
+  append_committed(out);
+}
+
+bool Fragment::build_some(std::size_t rows_max) {
+  const std::uint64_t at = ordered_.building();
+  if (at == kScanEnd) return false;
+  std::vector<RowRef> rows;
+  const std::uint64_t next = scan(at, rows, rows_max);
+  ordered_.build(rows, next, shape_);
+  return ordered_.building() != kScanEnd;
+}
+
+// The row has become visible.
+void Fragment::enter(RowRef ref, std::uint64_t hash) {
+  count(*slab_.at(ref), hash);
+  if (!ordered_.empty()) ordered_.enter(ref, hash);
+}
+
+// The row is about to be removed.
+void Fragment::leave(RowRef ref, std::uint64_t hash) {
+  uncount(*slab_.at(ref), hash);
+  if (!ordered_.empty()) ordered_.leave(ref, hash);
+}
+
+void Fragment::count(const Row& row, std::uint64_t hash) {
+  const std::uint64_t sum = block_hash(row.view());
+  rows_++;
+  checksum_ += sum;
+  sums_.add(meta::bucket_of(hash), sum);
+}
+
+void Fragment::uncount(const Row& row, std::uint64_t hash) {
+  const std::uint64_t sum = block_hash(row.view());
+  rows_--;
+  checksum_ -= sum;
+  sums_.subtract(meta::bucket_of(hash), sum);
+}
+
+RowRef Fragment::new_row(std::uint64_t hash, Bytes image, Sequence sequence, std::uint16_t flags) {
+  work::add(row_work(image.size()));
+  NDB_CHECK(image.size() <= limits::kRowBytesMax);
+  RowRef ref = slab_.allocate(sizeof(Row) + image.size());
+  if (ref == 0) return 0;
+  Row* r = slab_.at(ref);
+  *r = Row{sequence, 0, static_cast<std::uint16_t>(image.size()), flags};
+  std::memcpy(r->image(), image.data(), image.size());
+  if (!index_.insert(meta::index_hash(hash), ref)) [[unlikely]] {
+    slab_.free(ref);
+    return 0;
+  }
+  row_bytes_ += slab_.slot_bytes(ref);
+  return ref;
+}
+
+Error Fragment::put(Bytes key, std::uint64_t hash, Bytes image, Sequence sequence, RowRef* out) {
+  RowRef ref = find(key, hash);
+  if (ref == 0) {
+    ref = new_row(hash, image, sequence, 0);
+    if (ref == 0) return Error::memory_full;
+    enter(ref, hash);
+  } else {
+    if (Error e = update(&ref, hash, image, sequence); e != Error::ok) return e;
+    if (!slab_.at(ref)->committed()) commit_insert(ref, hash);
+  }
+  if (out) *out = ref;
+  return Error::ok;
+}
+
+Error Fragment::insert_uncommitted(Bytes key, std::uint64_t hash, Bytes image, Sequence sequence, RowRef* out) {
+  *out = find(key, hash);
+  if (*out != 0) return Error::row_exists;
+  *out = new_row(hash, image, sequence, kRowUncommitted);
+  return *out == 0 ? Error::memory_full : Error::ok;
+}
+
+void Fragment::commit_insert(RowRef ref) { commit_insert(ref, shape_.hash_of_image(image(ref))); }
+
+void Fragment::commit_insert(RowRef ref, std::uint64_t hash) {
+  Row* r = slab_.at(ref);
+  NDB_CHECK(!r->committed());
+  r->flags = static_cast<std::uint16_t>(r->flags & ~kRowUncommitted);
+  enter(ref, hash);
+}
+
+// A row stays where it is while it fills at least three quarters of its slot.
+bool Fragment::fits(RowRef ref, std::size_t image_bytes) const {
+  const std::size_t slot = slab_.slot_bytes(ref);
+  const std::size_t need = sizeof(Row) + image_bytes;
+  return need <= slot && (slot - need <= slot / 4 || Slab::rounded(need) == slot);
+}
+
+Error Fragment::update(RowRef* ref, std::uint64_t hash, Bytes new_image, Sequence sequence) {
+  work::add(row_work(new_image.size()));
+  NDB_CHECK(new_image.size() <= limits::kRowBytesMax);
+  Row* r = slab_.at(*ref);
+  RowRef moved = 0;
+  if (!fits(*ref, new_image.size())) [[unlikely]] {
+    moved = slab_.allocate(sizeof(Row) + new_image.size());
+    if (moved == 0 && grows(*ref, new_image.size())) return Error::memory_full;
+  }
+  const bool committed = r->committed();
+  OrderedIndexes::Set changing = 0;
+  if (committed) {
+    uncount(*r, hash);
+    if (!ordered_.empty()) changing = ordered_.change(*ref, new_image, hash);
+  }
+  if (moved != 0) [[unlikely]] {
+    Row* m = slab_.at(moved);
+    *m = *r;
+    NDB_CHECK(index_.replace(meta::index_hash(hash), *ref, moved));
+    row_bytes_ += slab_.slot_bytes(moved);
+    row_bytes_ -= slab_.slot_bytes(*ref);
+    // The image may be a view of the old row: it is copied before that is freed.
+    std::memcpy(m->image(), new_image.data(), new_image.size());
+    new_image = Bytes(m->image(), new_image.size());
+    if (committed && !ordered_.empty()) ordered_.move(*ref, moved, hash, changing);
+    slab_.free(*ref);
+    *ref = moved;
+    r = m;
+  }
+  r->sequence = sequence;
+  r->bytes = static_cast<std::uint16_t>(new_image.size());
+  std::memmove(r->image(), new_image.data(), new_image.size());
+  if (committed) count(*r, hash);
+  if (changing != 0) ordered_.enter(*ref, hash, changing);
+  return Error::ok;
+}
+
+bool Fragment::remove(Bytes key, std::uint64_t hash) {
+  RowRef ref = find(key, hash);
+  if (ref == 0) return false;
+  remove_ref(ref, hash);
+  return true;
+}
+
+void Fragment::remove_ref(RowRef ref) { remove_ref(ref, shape_.hash_of_image(image(ref))); }
+
+void Fragment::remove_ref(RowRef ref, std::uint64_t hash) {
+  const Row* r = slab_.at(ref);
+  work::add(row_work(r->bytes));
+  if (r->committed()) leave(ref, hash);
+  NDB_CHECK(index_.erase(meta::index_hash(hash), ref));
+  row_bytes_ -= slab_.slot_bytes(ref);
+  slab_.free(ref);
+}
+
+}  // namespace ndb::store

@@ -1,0 +1,142 @@
+// The rows of one replica of one fragment, in memory. One worker owns it and is the only one to touch it (I1).
+//
+// A row is inserted either by put() (committed at once: streams, copies, restarts) or by insert_uncommitted() and
+// later commit_insert() or remove_ref() (a transaction at the primary). Uncommitted rows are found by find(),
+// because a second insert has to see them, but are in no scan, count or checksum. Changes of committed rows are
+// made at commit only.
+//
+// `hash` is RowShape::hash(key) everywhere. Keys and images come from inside: REQUIRES valid_key(), valid_image(),
+// and that the key is the image's. A RowRef stays the same until its row is removed, or put() or update() say that
+// it moved.
+//
+// Costs, 40-byte image, warm: find 15 ns, insert 60 ns, update in place 30 ns; no allocation per operation. A batch
+// is best done in three passes over its operations: prefetch(), prefetch_row(), then the operation itself.
+#pragma once
+#include <algorithm>
+#include <cstdint>
+#include <memory>
+#include <vector>
+
+#include "base/errors.h"
+#include "store/bucket_sums.h"
+#include "engine/index.h"
+#include "engine/ordered_indexes.h"
+#include "store/row.h"
+#include "engine/slab.h"
+
+namespace ndb::store {
+
+class Fragment {
+ public:
+  // The slab lives on `memory`; all three must outlive the fragment.
+  Fragment(Slab& slab, Memory& memory, const RowShape& shape);
+  ~Fragment();  // drops all rows; for a large fragment call drop_some() before
+  Fragment(const Fragment&) = delete;
+  Fragment& operator=(const Fragment&) = delete;
+
+  const RowShape& shape() const noexcept { return shape_; }
+  Row* row(RowRef ref) const noexcept { return slab_.at(ref); }
+  Bytes image(RowRef ref) const noexcept { return slab_.at(ref)->view(); }
+
+  // ---- reading
+  void prefetch(std::uint64_t hash) const noexcept { index_.prefetch(meta::index_hash(hash)); }
+  void prefetch_sum(std::uint64_t hash) const { sums_.prefetch(meta::bucket_of(hash)); }  // before a commit
+  // Once the index line is cached: prefetches the row that probably matches.
+  void prefetch_row(std::uint64_t hash) const noexcept {
+    RowRef r = index_.candidate(meta::index_hash(hash));
+    if (r) slab_.prefetch(r);
+  }
+  // Committed or not; 0 = none.
+  RowRef find(Bytes key, std::uint64_t hash) const {
+    return index_.find(meta::index_hash(hash), [&](RowRef r) { return shape_.key_equals(slab_.at(r)->view(), key); });
+  }
+  RowRef find_committed(Bytes key, std::uint64_t hash) const {
+    RowRef r = find(key, hash);
+    return r && slab_.at(r)->committed() ? r : 0;
+  }
+  // Appends the committed rows of the next part of the fragment and returns the cursor for the next call, or kScanEnd;
+  // the first cursor is 0. With a bound, about that many rows at most (HashIndex::scan); a call may give none before
+  // the end. Rows that exist during the whole scan are seen exactly once, whatever else changes between the calls. 10
+  // ns a row. `covered`: the hashes (of the index) that the call has covered. Between two calls, or at the beginning
+  // (scan_begin), the caller may ask for smaller ranges of hashes.
+  std::uint64_t scan(std::uint64_t cursor, std::vector<RowRef>& out, std::size_t rows_max = SIZE_MAX,
+                     HashRange* covered = nullptr);
+  // The number of hash ranges that a scan visits, as a power of two.
+  unsigned range_bits() const noexcept { return index_.range_bits(); }
+  // The same for a scan whose rows fill another index (a checkpoint, a copy): half as large, so that no range alone
+  // fills a segment. Otherwise the first rows would make the directory as large as at the end, in one step.
+  unsigned fill_range_bits() const noexcept { return std::min(range_bits() + 1, HashIndex::kRangeBitsMax); }
+  // Appends the committed rows with these hashes.
+  void range(const HashRange& hashes, std::vector<RowRef>& out);
+
+  // ---- ordered indexes
+  const OrderedIndexes& ordered() const noexcept { return ordered_; }
+  // These are the table's indexes from now on. Those that are new have to be built, if there are rows.
+  void define_ordered(const OrderedIndexes::Orders& orders, std::vector<std::unique_ptr<Tree>>* dropped) {
+    ordered_.define(orders, index_.entries() != 0, dropped);
+  }
+  // Adds about so many rows to an index that is being built. False: all are complete.
+  bool build_some(std::size_t rows_max);
+  void fetch(const std::vector<RowRef>& rows) const {
+    for (const RowRef r : rows) slab_.prefetch(r);
+  }
+
+  // ---- changing. memory_full: nothing was changed.
+  // Inserts, or replaces and keeps the lock; the row is committed afterwards. `out`: where it is now.
+  Error put(Bytes key, std::uint64_t hash, Bytes image, Sequence sequence, RowRef* out = nullptr);
+  // row_exists: also when the existing row is not committed; `out` then names that row.
+  Error insert_uncommitted(Bytes key, std::uint64_t hash, Bytes image, Sequence sequence, RowRef* out);
+  void commit_insert(RowRef ref);
+  void commit_insert(RowRef ref, std::uint64_t hash);
+  // An image of this size needs a larger slot than the row has.
+  bool grows(RowRef ref, std::size_t image_bytes) const noexcept {
+    return sizeof(Row) + image_bytes > slab_.slot_bytes(ref);
+  }
+  // A new image for the row at *ref (committed or not: it stays so); keeps the lock. *ref changes when it had to
+  // move.
+  Error update(RowRef* ref, std::uint64_t hash, Bytes image, Sequence sequence);
+  // false = there is none.
+  bool remove(Bytes key, std::uint64_t hash);
+  void remove_ref(RowRef ref);
+  void remove_ref(RowRef ref, std::uint64_t hash);
+  // Frees about 400 rows; false = nothing was left. Once begun, only drop_some() and the destructor may follow until
+  // it says false.
+  bool drop_some();
+  // Moves all rows to a fragment of their own, where they can be dropped a little at a time. This one is then empty.
+  std::unique_ptr<Fragment> take_all();
+
+  // ---- counting
+  std::uint64_t rows() const noexcept { return rows_; }  // committed
+  std::uint64_t rows_uncommitted() const noexcept { return index_.entries() - rows_; }
+  std::uint64_t checksum() const noexcept { return checksum_; }  // sum over all buckets
+  BucketSum bucket_sum(std::uint16_t bucket) const { return sums_.get(bucket); }
+  // Memory: slots of rows, indexes, sums. A part of a page that no row uses is counted nowhere.
+  // How many average rows take so many bytes: from 1 to `most`.
+  std::size_t rows_in(std::size_t batch_bytes, std::size_t most) const noexcept {
+    return std::clamp<std::size_t>(batch_bytes / (bytes() / std::max<std::uint64_t>(1, rows_) + 1), 1, most);
+  }
+  std::uint64_t bytes() const noexcept { return row_bytes_ + index_.bytes() + sums_.bytes() + ordered_.bytes(); }
+
+ private:
+  void append_committed(std::vector<RowRef>& out) const;
+  RowRef new_row(std::uint64_t hash, Bytes image, Sequence sequence, std::uint16_t flags);
+  // Every change of a committed row passes through these, with the row as it is then: counts, checksums and ordered
+  // indexes are kept here. (Whole fragments are dropped and moved without them.)
+  void enter(RowRef ref, std::uint64_t hash);
+  void leave(RowRef ref, std::uint64_t hash);
+  void count(const Row& row, std::uint64_t hash);
+  void uncount(const Row& row, std::uint64_t hash);
+  bool fits(RowRef ref, std::size_t image_bytes) const;
+
+  Slab& slab_;
+  const RowShape& shape_;
+  HashIndex index_;
+  BucketSums sums_;
+  OrderedIndexes ordered_;
+  std::uint64_t rows_ = 0;
+  std::uint64_t checksum_ = 0;
+  std::uint64_t row_bytes_ = 0;
+  std::vector<HashIndex::Entry> found_;  // scan's; its memory is kept
+};
+
+}  // namespace ndb::store

@@ -1,0 +1,148 @@
+// Sends rows into one table as fast as one thread can. Rows are grouped by fragment; each full group is one
+// transaction, so most need one message and one stream record.
+//
+// The result equals inserting the rows one after the other: rows that share a primary key or a unique value take turns
+// (load/turns.h), so the first one wins despite concurrency and retries.
+//
+// A row that fails does not affect other rows; an error that is not about a row ends the import. Rows that met a
+// temporary error are sent again until there has been no progress for `patience`. A row that is refused because of an
+// existing row, or whose transaction was committed while the connection broke, is compared with the row that now has
+// its key. So an interrupted import continues when it is repeated.
+#pragma once
+#include <deque>
+#include <functional>
+#include <memory>
+#include <string>
+#include <unordered_map>
+#include <vector>
+
+#include "client/cluster.h"
+#include "load/turns.h"
+#include "os/loop.h"
+#include "store/row.h"
+
+namespace ndb::loading {
+
+struct LoadOptions {
+  bool replace = false;  // a row that exists is replaced
+  bool durable = false;
+  std::uint64_t batch_rows = 32;  // in a transaction
+  std::uint64_t inflight = 64;    // transactions
+  Time patience = 600 * kSecond;  // without any progress; 0 = for ever
+};
+
+// Where a row comes from, for messages.
+struct Origin {
+  const std::string* file = nullptr;  // REQUIRES: it outlives the loader
+  std::uint64_t line = 0;
+  Bytes raw;
+  bool numbered = false;  // set by the loader: its key is a new number, so it replaces no row
+};
+
+enum class LoadResult : std::uint8_t {
+  loaded,
+  there,     // the same row was in the table already
+  conflict,  // another row with its primary key is
+  refused,
+};
+
+class Loader {
+ public:
+  // What became of a row, and why when it was refused. A failure ends the import.
+  using Hear = std::function<Failure(const Origin& row, LoadResult load_result, Error error)>;
+  Loader(client::ClientOptions client, LoadOptions o, Hear hear);
+
+  Failure open_table(const std::string& name);
+  const std::shared_ptr<const meta::Table>& table() const { return table_; }
+  const store::RowShape& shape() const { return shape_; }
+
+  // Writes long values and draws numbers. A row that exists keeps equal long values, so that it compares as equal.
+  Failure encode(client::Values row, Writer& image);
+  const Failure& encoding_failure() const { return encoding_failure_; }  // of the cluster, not of the row
+  bool numbered() const { return numbered_; }                            // it has drawn AUTO_INCREMENT numbers
+  Failure add(Origin origin, Bytes image);
+  Failure flush();          // sends groups that are not full, too
+  Failure pump(bool wait);  // handles results and retries; `wait`: blocks until a result arrives
+  Failure finish();         // until the outcome of all rows is known; fails if a restart may have undone some
+  // After a failure: waits at most this long for the results of rows in flight.
+  void await_replies(Time at_most);
+  bool idle() const { return in_flight_ == 0 && again_.empty() && freed_.empty(); }
+  // Why there has been no progress for a second or more; ok: there has been some.
+  Failure obstacle() const;
+  std::function<void()> tick;  // called now and then while rows are in flight
+
+ private:
+  struct Row {
+    const std::string* file;
+    std::uint64_t line;
+    std::uint32_t key, image, raw, end;  // offsets in Group::bytes: key, image, raw text, end
+    std::uint64_t hash;
+    bool numbered;
+    Error compare = Error::ok;  // not ok: why the row in the table is read and compared with this one
+  };
+  struct Group {
+    std::vector<Row> rows;
+    std::string bytes;
+    std::vector<std::uint64_t> keys;  // of its only row, when the table has unique indexes
+    std::uint32_t attempts = 0;
+    Error obstacle = Error::ok;  // the temporary error that it met last
+    Time not_before = 0;         // to be sent again
+    void clear() {
+      rows.clear();
+      bytes.clear();
+      keys.clear();
+      attempts = 0;
+      obstacle = Error::ok;
+      not_before = 0;
+    }
+    Bytes key(const Row& r) const { return Bytes(bytes).substr(r.key, r.image - r.key); }
+    Bytes image(const Row& r) const { return Bytes(bytes).substr(r.image, r.raw - r.image); }
+    Bytes raw(const Row& r) const { return Bytes(bytes).substr(r.raw, r.end - r.raw); }
+  };
+  using GroupPtr = std::unique_ptr<Group>;
+
+  void gather_keys(std::uint64_t hash, Bytes image);
+  void append(Group& g, const Origin& origin, std::uint64_t hash, Bytes key, Bytes image);
+  Failure join(const Origin& origin, std::uint64_t hash, Bytes key, Bytes image);
+  Failure join_freed();
+  GroupPtr spare();
+  GroupPtr& group_for(std::uint64_t hash);
+  Failure send_new(GroupPtr g);
+  void send(GroupPtr g);
+  void send_again();
+  void step(bool wait);
+  Failure take_results(bool wait);
+  Failure judge(Group& g, const client::RequestResult& r, std::vector<Row>* again);
+  void split(const Group& g);
+  bool decide(Group& g, Row& row, Error* e, Bytes image, LoadResult* load_result);
+  Failure tell(const Group& g, const Row& row, LoadResult load_result, Error e);
+
+  LoadOptions o_;
+  Hear hear_;
+  client::ClientMachine machine_;
+  os::Loop loop_;
+  std::shared_ptr<const meta::Table> table_;
+  store::RowShape shape_;
+  std::optional<client::Rules> rules_;
+  const client::TableRules* indexed_ = nullptr;  // null: no unique indexes
+  std::shared_ptr<client::Cluster> cluster_;     // for the side table, if there is one
+  client::Table opened_;
+  Failure encoding_failure_;
+  bool numbered_ = false;
+  bool key_numbered_ = false;  // of the row that was encoded last
+  Turns turns_;
+  std::vector<std::uint64_t> keys_;  // of the row that is being added
+  std::vector<GroupPtr> open_;       // by fragment: being filled
+  std::vector<GroupPtr> flying_;     // by handle
+  std::vector<GroupPtr> spares_;
+  std::deque<GroupPtr> again_;                     // to be sent again
+  std::unordered_map<Turns::Row, GroupPtr> held_;  // rows that wait for their turn
+  Turns::Row next_held_ = 0;
+  std::vector<Turns::Row> freed_;  // of them: it has come
+  std::size_t in_flight_ = 0;
+  std::uint64_t added_ = 0;
+  std::optional<View> restart_;  // last_restart() at the first commit
+  Time progress_ = 0;            // when the outcome of a row was last learnt, or the first was sent
+};
+
+}  // namespace ndb::loading

@@ -1,0 +1,150 @@
+#include "load/row_builder.h"
+
+#include <algorithm>
+#include <sstream>
+
+#include "base/text.h"
+#include "store/text.h"
+#include "meta/listed.h"
+#include "store/long_value.h"
+
+namespace ndb::loading {
+
+namespace {
+
+// The beginning of a value, for a sentence, which is one line.
+std::string shown(Bytes value) {
+  std::string out;
+  for (char c : value.substr(0, 60)) {
+    const auto u = static_cast<unsigned char>(c);
+    if (u >= 0x20 && u != 0x7f)
+      out += c;
+    else
+      put_hex_digits({&c, 1}, &out.append("\\x"));
+  }
+  return out;
+}
+
+}  // namespace
+
+Failure RowBuilder::begin(std::shared_ptr<const meta::Table> table, RowOptions options) {
+  auto shape = store::RowShape::make(*table);
+  if (!shape) return shape.failure();
+  shape_ = std::move(*shape);
+  table_ = std::move(table);
+  options_ = std::move(options);
+  values_.resize(table_->columns.size());
+  scratch_.resize(table_->columns.size());
+  named_by_.clear();
+  return {};
+}
+
+int RowBuilder::find_column(Bytes name) const {
+  const auto& all = table_->columns;
+  const auto c = std::find_if(all.begin(), all.end(), [&](const auto& x) { return same_name(x.name, name); });
+  return c == all.end() ? -1 : static_cast<int>(c - all.begin());
+}
+
+Failure RowBuilder::name_fields(const std::vector<std::string>& names) {
+  const auto& columns = table_->columns;
+  named_by_.clear();
+  field_column_.clear();
+  std::vector<bool> named(columns.size());
+  for (std::size_t i = 0; i < (names.empty() ? columns.size() : names.size()); i++) {
+    const int c = names.empty() ? static_cast<int>(i) : find_column(names[i]);
+    if (c < 0) return {Error::no_such_column, "table '" + table_->name + "' has no column '" + names[i] + "'"};
+    const auto column = static_cast<std::uint16_t>(c);
+    if (named[column]) return {Error::bad_definition, "column '" + columns[column].name + "' is named twice"};
+    named[column] = true;
+    field_column_.push_back(column);
+  }
+  defaults_.assign(columns.size(), store::Value::null());
+  default_text_.assign(columns.size(), "");
+  for (std::size_t c = 0; c < columns.size(); c++) {
+    if (named[c]) continue;
+    if (columns[c].default_value) {
+      store::value_from_text(columns[c], *columns[c].default_value, &defaults_[c], &default_text_[c]);
+    } else if (columns[c].now_by_default && !options_.now.empty()) {
+      store::value_from_text(columns[c], store::time_for(columns[c], options_.now), &defaults_[c], &default_text_[c]);
+    } else if (!columns[c].nullable && !columns[c].auto_increment) {
+      return {Error::null_in_not_null, "column '" + columns[c].name + "' has no default and no field"};
+    }
+  }
+  return {};
+}
+
+RowBuilder::Header RowBuilder::looks_like_header(const Record& r) {
+  std::vector<bool> named(table_->columns.size());
+  for (const TextField& f : r.fields) {
+    const int c = f.kind == TextField::Kind::null ? -1 : find_column(f.text);
+    if (c < 0 || named[static_cast<std::size_t>(c)]) return Header::no;
+    named[static_cast<std::size_t>(c)] = true;
+  }
+  std::string why;
+  build(r, &why);
+  return why.empty() ? Header::perhaps : Header::yes;
+}
+
+// JSON names the columns in each row; most rows name the same ones.
+std::string RowBuilder::name_by_record(const Record& r) {
+  if (std::equal(r.names.begin(), r.names.end(), named_by_.begin(), named_by_.end())) return {};
+  std::vector<std::string> names(r.names.begin(), r.names.end());
+  if (const Failure f = name_fields(names)) return f.sentence();
+  named_by_ = std::move(names);
+  return {};
+}
+
+bool RowBuilder::set_value(std::uint16_t column, const TextField& f, std::string* why) {
+  const meta::Column& c = table_->columns[column];
+  const bool null_word = f.kind == TextField::Kind::bare && f.text == options_.null_text;
+  if (f.kind == TextField::Kind::null ||
+      (null_word &&
+       (c.nullable || !f.text.empty() || !(store::is_variable(c.type) || c.type == meta::Type::character)))) {
+    if (!c.nullable && !c.auto_increment) *why = "column '" + c.name + "' is not nullable";
+    values_[column] = store::Value::null();
+    return why->empty();
+  }
+  if (f.kind == TextField::Kind::reference) {
+    store::LongValue value;
+    if (!(std::istringstream(std::string(f.text)) >> value.id >> value.bytes >> value.checksum))
+      *why = "column '" + c.name + "': a malformed reference";
+    values_[column] = store::Value::of_reference(scratch_[column] = value.reference());
+    return why->empty();
+  }
+  const bool hex = f.kind == TextField::Kind::hex || (is_binary(c.type) && !options_.raw_binary && !f.text.empty());
+  if (!hex) {
+    Bytes text = f.text;
+    if (c.type == meta::Type::tinyint) text = same_name(text, "true") ? "1" : same_name(text, "false") ? "0" : text;
+    if (store::value_from_text(c, text, &values_[column], &scratch_[column]) == Error::ok) return true;
+    *why = "column '" + c.name + "': '" + shown(f.text) + "' is not a value of its type; " + store::what_it_takes(c);
+    return false;
+  }
+  scratch_[column].clear();
+  if (!store::bytes_from_hex(f.text, &scratch_[column])) {
+    *why = "column '" + c.name + "': '" + shown(f.text) + "' is not 0x and hexadecimal digits (see --binary)";
+    return false;
+  }
+  values_[column] = store::Value::of_bytes(scratch_[column]);
+  return true;
+}
+
+Bytes RowBuilder::build(const Record& r, std::string* why) {
+  why->clear();
+  if (!r.names.empty()) *why = name_by_record(r);
+  if (why->empty() && r.fields.size() != field_column_.size()) {
+    *why = fmt::format("{}{}{} expected", r.fields.size(), r.fields.size() == 1 ? " field, " : " fields, ",
+                       field_column_.size());
+  }
+  if (!why->empty()) return {};
+  values_ = defaults_;
+  for (std::size_t i = 0; i < r.fields.size(); i++) {
+    if (!set_value(field_column_[i], r.fields[i], why)) return {};
+  }
+  image_.clear();
+  Failure f = options_.encode ? options_.encode(values_, image_) : Failure{shape_.encode(values_, image_), {}};
+  if (!f) return image_.view();
+  *why = (options_.encode ? f : shape_.explain(values_, f.error)).sentence();
+  return {};
+}
+
+}  // namespace ndb::loading

@@ -1,0 +1,53 @@
+// Makes row images of a table from the records of a text file.
+#pragma once
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "load/records.h"
+#include "store/row.h"
+
+namespace ndb::loading {
+
+struct RowOptions {
+  std::string null_text{};  // a bare field that is this text is null; the empty one also the empty text, where null
+                            // is not allowed
+  bool raw_binary = false;  // fields of binary columns are the bytes themselves, not 0x and hexadecimal digits
+  std::function<Failure(std::span<const store::Value>, Writer&)> encode{};  // instead of RowShape::encode()
+  std::string now{};                                                        // "2026-11-20 12:00:00", for defaults
+};
+
+class RowBuilder {
+ public:
+  // bad_definition when the table cannot be read.
+  Failure begin(std::shared_ptr<const meta::Table> table, RowOptions options);
+  const meta::Table& table() const { return *table_; }
+  const store::RowShape& shape() const { return shape_; }
+
+  // The columns of the fields, in order; none: all of the table. Other columns get their default; it is an error when
+  // they have none.
+  Failure name_fields(const std::vector<std::string>& names);
+  // Whether the fields are names of columns, and the record cannot be a row.
+  enum class Header : std::uint8_t { no, perhaps, yes };
+  Header looks_like_header(const Record& r);
+  // The image, valid until the next call. When the record does not fit the table, *why says so in a sentence.
+  Bytes build(const Record& r, std::string* why);
+
+ private:
+  int find_column(Bytes name) const;  // -1 = none
+  std::string name_by_record(const Record& r);
+  bool set_value(std::uint16_t column, const TextField& f, std::string* why);
+
+  RowOptions options_;
+  std::shared_ptr<const meta::Table> table_;
+  store::RowShape shape_;
+  std::vector<std::uint16_t> field_column_;  // field -> column
+  std::vector<std::string> named_by_;        // the names in the last record that had any
+  std::vector<store::Value> defaults_;       // of columns that no field names
+  std::vector<std::string> default_text_, scratch_;
+  std::vector<store::Value> values_;
+  Writer image_;
+};
+
+}  // namespace ndb::loading

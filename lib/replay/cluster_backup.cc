@@ -1,0 +1,440 @@
+#include "replay/cluster_backup.h"
+
+#include <algorithm>
+#include <forward_list>
+
+#include "base/text.h"
+#include "store/text.h"
+#include "feed/batch.h"
+#include "replay/archive_position.h"
+#include "client/side_table.h"
+#include "os/files.h"
+
+namespace ndb::restore {
+
+Failure ClusterBackup::open(std::vector<FilePart> parts, std::uint64_t backup) {
+  Failure damage;  // of a header, so it may be of any backup
+  for (FilePart& part : parts) {
+    const auto name = feed::PartReader(part).identify();
+    if (name) files_.push_back(std::move(part));
+    if (!name) damage = name.failure();
+  }
+  if (damage && backup == 0) return {damage.error, damage.sentence() + "; --backupid can name another backup"};
+  const Result<std::uint64_t> chosen = backup == 0 && options_.until ? newest_before(*options_.until) : backup;
+  if (!chosen) return chosen.failure();
+  for (FilePart& part : files_) reader_.add(part);
+  if (Failure f = reader_.open(*chosen, options_.password))
+    return damage && f.error == Error::no_such_backup ? damage : f;
+  if (Failure f = reader_.check()) return f;  // before anything is made
+  if (Failure f = reader_.read_changes()) return f;
+  epoch_ = reader_.epoch();
+  if (Failure f = options_.until ? replay_archive(*options_.until) : Failure{}) return f;
+  std::vector<Candidate> tables;
+  for (const auto& [id, t] : reader_.tables()) {
+    if (t.owner == 0 && !t.name.empty()) tables.push_back({id, t.name, t.name});
+  }
+  rows_ = reader_.rows();
+  return choose(tables);
+}
+
+// Preferably of the archive's cluster, and of all tables. If there is none, the oldest one: replay_archive() then says
+// what can be restored.
+Result<std::uint64_t> ClusterBackup::newest_before(const feed::PointInTime& until) {
+  std::set<std::uint64_t, std::greater<>> ids;
+  for (FilePart& part : files_) {
+    if (const auto name = feed::PartReader(part).identify()) ids.insert(name->backup);
+  }
+  if (ids.empty()) return Failure{Error::no_such_backup, "there is no backup here"};
+  replay::ArchivePosition archive;
+  if (archive.read(options_.archive)) archive = {};
+  struct Choice {
+    bool same_cluster = false, whole = false;
+    std::uint64_t written_ms = 0, id = 0;
+    auto operator<=>(const Choice&) const = default;
+  };
+  Choice best{.id = *ids.rbegin()}, foreign;
+  std::map<std::uint64_t, Failure> unreadable;
+  for (const std::uint64_t id : ids) {
+    feed::BackupReader reader;
+    for (FilePart& part : files_) reader.add(part);
+    if (Failure f = reader.open(id, options_.password)) unreadable[id] = std::move(f);
+    if (unreadable.contains(id) || reader.epoch() > until.epoch || reader.written_ms() > until.time_ms) continue;
+    const Choice c{reader.about().cluster == archive.head.cluster, !reader.about().partial, reader.written_ms(), id};
+    best = std::max(best, c);
+    if (!c.same_cluster && c.written_ms > foreign.written_ms) foreign = c;
+  }
+  if (best.same_cluster && foreign.written_ms > std::max(best.written_ms, archive.head.time_ms)) {
+    return {Error::wrong_cluster,
+            fmt::format("backup {} is newer than the archive, and of another cluster; restore it without a point in "
+                        "time, or give --backupid={} for the cluster of the archive",
+                        foreign.id, best.id)};
+  }
+  if (best.written_ms != 0 && !best.whole && options_.include.empty()) {
+    if (!unreadable.empty()) return unreadable.rbegin()->second;
+    tool_.note(
+        fmt::format("warning: backup {} has only chosen tables, and none of all tables precedes that point", best.id));
+  }
+  for (const auto& [id, failure] : unreadable) {
+    if (id > best.id) tool_.note(fmt::format("warning: backup {} is left out: {}", id, failure.sentence()));
+  }
+  return best.id;
+}
+
+Failure ClusterBackup::replay_archive(const feed::PointInTime& until) {
+  replay::ArchivePosition written;  // first: the archiver writes it after the segments
+  if (written.read(options_.archive) || written.head.cluster != reader_.about().cluster) written = {};
+  const auto names = os::list_directory(options_.archive);
+  if (!names)
+    return {Error::feed_gap, "there is no archive in '" + options_.archive + "'; --archive names another directory"};
+  feed::ArchiveReplay replay(reader_.about().cluster, reader_.epoch(), until,
+                             [&](const feed::EntryHead& head, Bytes body) { return reader_.replay(head, body); });
+  for (const std::string& name : feed::split_segments(*names, reader_.epoch()).rest) {
+    if (!replay.wants_more()) break;
+    auto segment = FilePart::open(options_.archive + "/" + name);
+    if (Failure f = segment ? replay.read(*segment, options_.password) : segment.failure()) return f;
+  }
+  epoch_ = replay.epoch();
+  const auto when = [](std::uint64_t ms) { return os::utc_text(static_cast<Time>(ms) * kMillisecond).substr(0, 19); };
+  const std::string backup =
+      fmt::format("backup {} is of epoch {} ({} UTC)", id(), reader_.epoch(), when(reader_.written_ms()));
+  if (replay.too_early()) return {Error::feed_gap, "that point precedes the backup: " + backup};
+  const bool latest = until.epoch == UINT64_MAX && until.time_ms == UINT64_MAX;
+  const bool gap = replay.gap() || epoch_ < written.head.epoch;
+  if (replay.doubtful()) {
+    tool_.note(
+        "warning: tables were dropped or truncated while the archive was behind, and it cannot tell when; "
+        "those may be missing, or have earlier rows than at that point");
+  }
+  if (replay.reached() && replay.changes_follow() && until.time_ms != UINT64_MAX &&
+      until.time_ms > replay.time_ms() + 1000) {
+    tool_.note(
+        fmt::format("warning: the last point before that time is {} UTC; the archive knows no times between that "
+                    "and its next point, which has more changes",
+                    when(replay.time_ms())));
+  }
+  if (latest && !gap && epoch_ == reader_.epoch() && written.head.epoch < epoch_)
+    tool_.note("warning: the archive has nothing that follows the backup, so later changes are missing: " + backup);
+  constexpr Time kLongAgo = 3600 * kSecond;
+  if (latest && !gap && epoch_ > reader_.epoch() &&
+      static_cast<Time>(replay.time_ms()) * kMillisecond < os::unix_now_ns() - kLongAgo)
+    tool_.note(fmt::format("the archive ends at {} UTC", when(replay.time_ms())));
+  if (replay.reached() || (latest && !gap)) return {};
+  return {Error::feed_gap,
+          fmt::format("{}, and the archive {} after epoch {} ({} UTC){}", backup, gap ? "has a gap" : "ends", epoch_,
+                      when(std::max(replay.time_ms(), reader_.written_ms())),
+                      gap ? "" : "; a running archive is some seconds behind")};
+}
+
+Failure ClusterBackup::print_rows() {
+  for (const auto& [id, r] : restored_) {
+    const meta::Table& t = reader_.tables().at(id);
+    const store::RowShape shape = *store::RowShape::make(t), side = *store::RowShape::make(meta::side_table(t));
+    std::map<std::uint64_t, std::map<std::uint64_t, std::string>> parts;
+    const auto keep = [&](Bytes image) {
+      parts[side.get(image, 0).u][side.get(image, 1).u] = side.stored(image, 2);
+      return Failure{};
+    };
+    if (Failure f = reader_.tables().contains(t.side) ? reader_.each_row(t.side, keep) : Failure{}) return f;
+    std::vector<loading::TextField> fields(shape.columns());
+    const Failure f = reader_.each_row_once(id, [&, &table = r](Bytes image) {
+      std::vector<std::string> texts(fields.size());
+      for (std::uint16_t i = 0; i < fields.size(); i++) {
+        const store::Value v = shape.get(image, i);
+        if (v.reference) {
+          for (const auto& [number, part] : parts[store::LongValue::of(v.bytes)->id]) texts[i] += part;
+        } else if (!v.is_null()) {
+          store::value_to_text(t.columns[i], v, &texts[i]);
+        }
+        fields[i] = {texts[i], v.is_null() ? loading::TextField::Kind::null : loading::TextField::Kind::text};
+      }
+      return print_row(table, fields);
+    });
+    if (f) return f;
+  }
+  return {};
+}
+
+Failure ClusterBackup::run() {
+  if (options_.print) return print_rows();
+  std::map<std::uint32_t, meta::Table> definitions;
+  for (auto& [id, r] : restored_) {
+    (definitions[id] = reader_.tables().at(id)).name = r.name;
+    if (!options_.dry_run || !options_.data) continue;
+    const Failure f = reader_.each_row_once(id, [&, &table = r](Bytes image) -> Failure {
+      table.rows++;
+      table.bytes += image.size();
+      return {};
+    });
+    if (f) return f;
+    if (!reader_.tables().contains(definitions[id].side)) continue;
+    reader_.each_row(definitions[id].side,
+                     [&table = r](Bytes image) { return table.bytes += image.size(), Failure{}; });
+  }
+  if (Failure f = create_tables(definitions)) return f;
+  if (!options_.data || options_.dry_run) return {};
+  const auto cluster = admin::connect_cluster(tool_.connectstring);
+  if (!cluster) return cluster.failure();
+  const auto status = std::ranges::find(restored_, meta::kApplyStatus, [](const auto& r) { return r.second.name; });
+  const bool all_sources = status != restored_.end();
+  // The positions of another cluster count only once its rows have been verified.
+  const bool later =
+      all_sources && options_.restore_epoch && reader_.about().cluster != (*cluster)->catalog()->cluster_id;
+  const TableId positions = later ? restored_.extract(status).key() : 0;
+  for (auto& [id, r] : restored_) {
+    if (Failure f = write_table(id, r)) return f;
+  }
+  if (Failure f = verify()) return f;
+  if (Failure f = options_.restore_epoch ? record_position(positions) : Failure{}) return f;
+  if (!all_sources && !options_.restore_epoch) return {};
+  (*cluster)->refresh();
+  // Without --restore-epoch the rows are this cluster's own news, as when it undoes a mistake.
+  if (!options_.restore_epoch && reader_.about().cluster == (*cluster)->catalog()->cluster_id) return {};
+  std::vector<std::string> tables;
+  for (const auto& [id, r] : restored_) {
+    if (options_.restore_epoch) tables.push_back(r.name);
+  }
+  return replay::StatusTable(**cluster).note_restore(all_sources ? "" : hex(reader_.about().cluster), tables);
+}
+
+// This cluster is to follow the backup's cluster, so the other sources of that one are cleared. Its position of this
+// cluster shows ndb-apply that the two have changed their roles.
+Result<std::vector<replay::StatusRow>> ClusterBackup::inherited_positions(TableId table, const std::string& own) {
+  std::vector<replay::StatusRow> rows;
+  if (table == 0) return rows;
+  const auto shape = store::RowShape::make(reader_.tables().at(table));
+  const Failure f = reader_.each_row(table, [&](Bytes image) {
+    const replay::StatusRow row = replay::StatusTable::row_of(*shape, image);
+    if (row.table.empty() && row.source.size() == own.size())
+      rows.push_back(row.source == own ? row : replay::StatusRow{row.source});
+    return Failure{};
+  });
+  if (f) return f;
+  return rows;
+}
+
+// With the ids of the tables, ndb-apply notices those that the source has truncated or renamed since.
+Failure ClusterBackup::record_position(TableId positions) {
+  for (const auto& [id, r] : restored_) {
+    if (r.verified || same_name(r.name, meta::kApplyStatus)) continue;
+    return {Error::verify_failed,
+            fmt::format("table '{}' differs from the backup, so the epoch is not recorded; drop the table and repeat",
+                        r.name)};
+  }
+  const auto cluster = admin::connect_cluster(tool_.connectstring);
+  if (!cluster) return cluster.failure();
+  replay::StatusTable status(**cluster);
+  if (Failure f = status.create(tool_)) return f;
+  const auto earlier = status.read();
+  if (!earlier) return earlier.failure();
+  const auto inherited = inherited_positions(positions, hex((*cluster)->catalog()->cluster_id));
+  if (!inherited) return inherited.failure();
+  const std::string source = hex(reader_.about().cluster);
+  std::vector<std::string> chosen;
+  const bool all = !reader_.about().partial && options_.include.empty() && options_.exclude.empty() &&
+                   !options_.exclude_missing_tables;
+  for (const auto& [id, r] : restored_) {
+    if (!all) chosen.push_back(reader_.tables().at(id).name);
+  }
+  if (Failure f = status.choose(source, chosen, false)) return f;
+  return (*cluster)->run([&](client::Transaction& x) {
+    for (const replay::StatusRow& row : *inherited) {
+      if (Failure f = status.write(x, row)) return f;
+    }
+    for (const replay::StatusRow& row : *earlier) {  // a table may have had another name then
+      if (row.source != source || row.table.empty() || !restored_.contains(static_cast<TableId>(row.number))) continue;
+      if (Failure f = status.write(x, {source, row.table, 0})) return f;
+    }
+    for (const auto& [id, r] : restored_) {
+      if (Failure f = status.write(x, {source, r.name, id})) return f;
+    }
+    const Failure f = status.write(x, {source, "", epoch_, reader_.written_ms(), epoch_});
+    return f ? f : x.commit(true);
+  });
+}
+
+// Notes the long values of a row. False: another row holds one of them.
+bool ClusterBackup::hold(const meta::Table& table, const store::RowShape& shape, Bytes image, Holders* holders) {
+  store::KeyBuffer buffer;
+  const Bytes key = shape.key_of(image, buffer);
+  for (std::uint16_t c = 0; c < shape.columns(); c++) {
+    const store::Value v = is_long(table.columns[c].type) ? shape.get(image, c) : store::Value();
+    if (v.reference && holders->try_emplace(store::LongValue::of(v.bytes)->id, key).first->second != key) return false;
+  }
+  return true;
+}
+
+// Raises the table's AUTO_INCREMENT counter to that of the backup, and finds the rows that hold long values.
+// Returns its definition.
+Result<meta::Table> ClusterBackup::prepare_existing(const std::string& name, std::uint64_t counter, Holders* holders) {
+  const auto cluster = admin::connect_cluster(tool_.connectstring);
+  const auto table = cluster ? (*cluster)->table(name) : cluster.failure();
+  if (!table) return table.failure();
+  if (Failure f = client::SideTable(**cluster, *table).raise_counter(counter)) return f;
+  auto scan = (*cluster)->scan(*table);
+  for (Bytes image;;) {
+    const auto more = scan ? scan->next(&image) : scan.failure();
+    if (!more) return more.failure();
+    if (!*more) return table->definition();
+    hold(table->definition(), table->shape(), image, holders);
+  }
+}
+
+// Adds the long values that only those columns of a table refer to which are not long any more, or gone.
+Failure ClusterBackup::find_excluded(TableId id, const meta::Table& now, std::set<std::uint64_t>* values) {
+  const meta::Table& then = reader_.tables().at(id);
+  std::vector<std::uint16_t> excluded, kept;
+  for (std::uint16_t c = 0; c < then.columns.size(); c++) {
+    if (!is_long(then.columns[c].type)) continue;
+    const int place = now.column(then.columns[c].name);
+    (place >= 0 && is_long(now.columns[static_cast<std::size_t>(place)].type) ? kept : excluded).push_back(c);
+  }
+  if (excluded.empty()) return {};
+  const store::RowShape shape = *store::RowShape::make(then);
+  return reader_.each_row(id, [&](Bytes image) {
+    for (const std::uint16_t c : excluded) {
+      const store::Value v = shape.get(image, c);
+      const auto shares = [&](std::uint16_t other) { return shape.stored(image, other) == v.bytes; };
+      if (v.reference && std::ranges::none_of(kept, shares)) values->insert(store::LongValue::of(v.bytes)->id);
+    }
+    return Failure{};
+  });
+}
+
+namespace {
+
+// Rows that had just fitted before columns were added. They fit again when long values move into parts.
+struct Overflow {
+  std::vector<std::string> parts, rows;
+  std::vector<std::string> moved;  // the parts of the last convert()
+
+  void keep(Bytes converted) {
+    parts.insert(parts.end(), moved.begin(), moved.end());
+    rows.emplace_back(converted);
+  }
+
+  Failure convert(const store::RowConverter& converter, const meta::Table& then, Bytes image, Writer& converted) {
+    const store::RowShape& shape = converter.from();
+    std::vector<store::Value> values;
+    for (std::uint16_t c = 0; c < shape.columns(); c++) values.push_back(shape.get(image, c));
+    std::forward_list<std::string> references;
+    moved.clear();
+    for (std::uint16_t c = 0; c < shape.columns(); c++) {
+      if (!is_long(then.columns[c].type) || values[c].bytes.size() <= 4 * sizeof(store::LongValue)) continue;
+      // A repeated restore finds the same id, and so the same row.
+      store::LongValue value{std::max<std::uint64_t>(1, block_hash(image) + c)};
+      value.count(values[c].bytes);
+      add_parts(value, values[c].bytes, &moved);
+      values[c] = store::Value::of_reference(references.emplace_front(value.reference()));
+    }
+    Writer smaller;
+    if (const Error e = shape.encode(values, smaller); e != Error::ok) return shape.explain(values, e);
+    converted.clear();
+    return converter.convert(smaller.view(), converted);
+  }
+
+  static void add_parts(const store::LongValue& value, Bytes bytes, std::vector<std::string>* images) {
+    const store::RowShape side = *store::RowShape::make(meta::side_table({}));
+    for (std::uint64_t part = 1; part <= value.parts(); part++) {
+      const Bytes data = bytes.substr((part - 1) * limits::kValuePartBytes, limits::kValuePartBytes);
+      Writer image;
+      NDB_CHECK(
+          side.encode({{store::Value::of_uint(value.id), store::Value::of_uint(part), store::Value::of_bytes(data)}},
+                      image) == Error::ok);
+      images->emplace_back(image.view());
+    }
+  }
+};
+
+}  // namespace
+
+Failure ClusterBackup::write_rows(Restored& r, const std::vector<std::string>& images) {
+  Failure f = open_loader(r, true);
+  for (std::size_t i = 0; !f && i < images.size(); i++) f = load_row(r, images[i]);
+  const Failure end = close_loader();
+  return f ? f : end;
+}
+
+// CURRENT_TIMESTAMP as a constant, so that a repeated restore writes the same rows.
+static meta::Table with_time(meta::Table t, std::uint64_t time_ms) {
+  const std::string time = os::utc_text(static_cast<std::int64_t>(time_ms) * kMillisecond);
+  for (meta::Column& c : t.columns) {
+    if (c.now_by_default && !c.old_rows) c.default_value = store::time_for(c, time);  // else ADD COLUMN fixed a time
+    c.now_by_default = false;
+  }
+  return t;
+}
+
+Failure ClusterBackup::write_table(std::uint32_t id, Restored& r) {
+  const meta::Table& then = reader_.tables().at(id);
+  Holders holders;
+  // A table keeps its side table when it loses the last column that needs one.
+  const bool side = then.has_long_values() || std::ranges::any_of(then.columns, &meta::Column::auto_increment);
+  if (Failure f = side && reader_.tables().contains(then.side) ? write_side(id, r, &holders) : Failure{}) return f;
+  if (Failure f = open_loader(r, true)) return f;
+  const meta::Table& now = *loader_->table();
+  const bool same = then.columns == now.columns && then.primary_key == now.primary_key && then.added == now.added;
+  const store::RowConverter converter(then, with_time(now, reader_.written_ms()));
+  const bool has_side = now.has_long_values();
+  Overflow overflow;
+  Writer converted;
+  Failure f = reader_.each_row(id, [&](Bytes image) -> Failure {
+    r.rows++;
+    if (++done_ % 1024 == 0 && progress) progress(done_);
+    converted.clear();
+    Failure misfit = same ? Failure{} : converter.convert(image, converted);
+    const bool overflows = misfit.error == Error::row_too_large && has_side;
+    if (overflows) misfit = overflow.convert(converter, then, image, converted);
+    if (!same) image = converted.view();
+    if (!misfit && !holders.empty() && !hold(now, loader_->shape(), image, &holders))
+      misfit = {Error::row_exists,
+                "its key was changed since, and two rows cannot share a long value; restore the table with --rename"};
+    if (!misfit && overflows) return overflow.keep(image), Failure{};
+    if (!misfit) return load_row(r, image);
+    r.rejected++;
+    reject(fmt::format("table '{}', row {}: {}", r.name, r.rows, misfit.sentence()));
+    return {};
+  });
+  const Failure end = close_loader();
+  if (f || end || overflow.rows.empty()) return f ? f : end;
+  Restored parts;
+  parts.name = r.name + std::string(meta::kSideSuffix);
+  f = write_rows(parts, overflow.parts);
+  if (!f && parts.rejected != 0)
+    f = {Error::verify_failed, "table '" + r.name + "': its long values cannot be restored"};
+  return f ? f : write_rows(r, overflow.rows);
+}
+
+// Parts keep their ids, so references stay valid. Values that no row had taken are left out, unless a feed may bring
+// their rows.
+Failure ClusterBackup::write_side(TableId id, const Restored& owner, Holders* holders) {
+  const TableId side = reader_.tables().at(id).side;
+  const store::RowShape shape = *store::RowShape::make(meta::side_table({}));
+  std::set<std::uint64_t> left_out;
+  std::uint64_t counter = 0;
+  if (!owner.created) left_out.insert(0);  // its counter is only raised
+  Failure f = reader_.each_row(side, [&](Bytes image) {
+    const std::uint64_t value = shape.get(image, 0).u;
+    if (value == 0) counter = Reader(shape.stored(image, 2)).u64();
+    if (value != 0 && shape.get(image, 1).u == 0 && !options_.restore_epoch) left_out.insert(value);
+    return Failure{};
+  });
+  if (!f && !owner.created) {
+    const auto now = prepare_existing(owner.name, counter, holders);
+    if (!now || !now->has_long_values()) return now.failure();
+    f = find_excluded(id, *now, &left_out);
+  }
+  Restored parts;
+  parts.name = owner.name + std::string(meta::kSideSuffix);
+  const auto load = [&](Bytes image) {
+    if (left_out.contains(shape.get(image, 0).u)) return Failure{};
+    const Failure closed = loader_ ? Failure{} : open_loader(parts, true);
+    return closed ? closed : load_row(parts, image);
+  };
+  if (!f) f = reader_.each_row(side, load);
+  const Failure end = close_loader();
+  if (parts.rejected != 0)
+    return {Error::verify_failed, "table '" + owner.name + "': its long values cannot be restored"};
+  return f ? f : end;
+}
+
+}  // namespace ndb::restore

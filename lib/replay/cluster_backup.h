@@ -1,0 +1,39 @@
+// Restores backups that this cluster, or another one of this product, has made (lib/feed).
+#pragma once
+#include <string>
+#include <vector>
+
+#include "replay/apply_status.h"
+#include "feed/backup_reader.h"
+#include "replay/files.h"
+#include "replay/restoration.h"
+
+namespace ndb::restore {
+
+class ClusterBackup final : public Restoration {
+ public:
+  ClusterBackup(admin::Client& tool, Options options) : Restoration(tool, std::move(options)) {}
+  // `backup` 0: the only one or, for a point in time, the newest one before it.
+  Failure open(std::vector<FilePart> parts, std::uint64_t backup);
+  std::uint64_t id() const { return reader_.id(); }
+  Failure run() override;
+
+ private:
+  Result<std::uint64_t> newest_before(const feed::PointInTime& until);
+  Failure replay_archive(const feed::PointInTime& until);
+  Failure print_rows();
+  Result<std::vector<replay::StatusRow>> inherited_positions(TableId table, const std::string& own);
+  Failure record_position(TableId positions);  // the backup's ndb_apply_status, unless it has been restored; else 0
+  Failure write_table(std::uint32_t id, Restored& r);
+  using Holders = std::map<std::uint64_t, std::string>;  // id of a long value -> key of its row
+  static bool hold(const meta::Table& table, const store::RowShape& shape, Bytes image, Holders* holders);
+  Result<meta::Table> prepare_existing(const std::string& name, std::uint64_t counter, Holders* holders);
+  Failure find_excluded(TableId id, const meta::Table& now, std::set<std::uint64_t>* values);
+  Failure write_rows(Restored& r, const std::vector<std::string>& images);
+  Failure write_side(TableId id, const Restored& owner, Holders* holders);
+
+  std::vector<FilePart> files_;
+  feed::BackupReader reader_;
+};
+
+}  // namespace ndb::restore

@@ -1,0 +1,115 @@
+#include "replay/files.h"
+
+#include <fcntl.h>
+#include <sys/resource.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstdlib>
+
+#include "feed/tar.h"
+
+namespace ndb::restore {
+
+namespace {
+constexpr Bytes kMagic{"NDBPART1", 8};
+constexpr int kDepthMax = 8;
+
+Failure find_in(const std::string& directory, int depth, std::vector<FilePart>* parts) {
+  auto names = os::list_directory(directory);
+  if (!names) return names.failure();
+  for (const std::string& name : *names) {
+    const std::string path = directory + "/" + name;
+    if (os::is_directory(path)) {
+      if (depth < kDepthMax && name != "lost+found") {
+        if (Failure f = find_in(path, depth + 1, parts)) return f;
+      }
+    } else if (name.starts_with("part.") && !name.ends_with(".new")) {
+      auto part = FilePart::open(path);
+      if (!part) return part.failure();
+      auto begin = part->read(0, std::min<std::uint64_t>(part->size(), kMagic.size()));
+      if (begin && *begin == kMagic) parts->push_back(*part);
+    }
+  }
+  return {};
+}
+
+Failure find_in_tar(const std::string& path, std::vector<FilePart>* parts) {
+  auto tar = FilePart::open(path);
+  if (!tar) return tar.failure();
+  for (std::uint64_t at = 0; at + feed::kTarBlock <= tar->size();) {
+    const auto block = tar->read(at, feed::kTarBlock);
+    if (!block) return block.failure();
+    const auto member = feed::parse_tar_header(*block);
+    if (!member) break;
+    at += feed::kTarBlock;
+    if (member->size > tar->size() - at)
+      return {Error::bad_message, tar->name() + " is cut off within '" + member->name + "'"};
+    if (Bytes(member->name).substr(member->name.rfind('/') + 1).starts_with("part."))
+      parts->push_back(tar->slice(member->name, at, member->size));
+    at += member->size + feed::tar_padding(member->size);
+  }
+  if (!parts->empty()) return {};
+  return {Error::no_such_backup, tar->name() + " is neither a directory nor the output of 'ndb-mgm backup fetch'"};
+}
+
+Result<os::Fd> copy_standard_input() {
+  const char* chosen = std::getenv("TMPDIR");
+  std::string path = std::string(chosen != nullptr ? chosen : "/var/tmp") + "/ndb-restore.XXXXXX",
+              buffer(1u << 20, '\0');
+  os::Fd file(::mkostemp(path.data(), O_CLOEXEC));
+  if (!file || ::unlink(path.c_str()) != 0) return os::os_failure("create", path, errno);
+  while (const ssize_t n = TEMP_FAILURE_RETRY(::read(STDIN_FILENO, buffer.data(), buffer.size()))) {
+    if (n < 0) return os::os_failure("read", "standard input", errno);
+    if (Failure f = os::write_all(file.get(), {buffer.data(), static_cast<std::size_t>(n)}, path)) return f;
+  }
+  return file;
+}
+}  // namespace
+
+Result<FilePart> FilePart::open(const std::string& path) {
+  auto file = path == "-" ? copy_standard_input() : os::Fd(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  if (!file) return file.failure();
+  struct stat s {};
+  if (!*file || ::fstat(file->get(), &s) != 0) return os::os_failure("open", path, errno);
+  FilePart part;
+  part.file_ = std::make_shared<os::Fd>(std::move(*file));
+  return part.slice(path == "-" ? "standard input" : path, 0, static_cast<std::uint64_t>(s.st_size));
+}
+
+FilePart FilePart::slice(std::string name, std::uint64_t offset, std::uint64_t size) const {
+  FilePart part;
+  part.path_ = std::move(name);
+  part.file_ = file_;
+  part.begin_ = begin_ + offset;
+  part.size_ = size;
+  return part;
+}
+
+Result<Bytes> FilePart::read(std::uint64_t offset, std::size_t n) {
+  buffer_.resize(n);
+  for (std::size_t done = 0; done < n;) {
+    const ssize_t got =
+        ::pread(file_->get(), buffer_.data() + done, n - done, static_cast<off_t>(begin_ + offset + done));
+    if (got < 0 && errno == EINTR) continue;
+    if (got < 0) return os::os_failure("read", path_, errno);
+    if (got == 0) return Failure{Error::bad_message, name() + " was cut off while it was read"};
+    done += static_cast<std::size_t>(got);
+  }
+  return Bytes(buffer_);
+}
+
+Result<std::vector<FilePart>> find_parts(const std::string& path) {
+  // A month of backups has thousands of parts, and each stays open.
+  if (rlimit files{}; ::getrlimit(RLIMIT_NOFILE, &files) == 0) {
+    files.rlim_cur = files.rlim_max;
+    (void)::setrlimit(RLIMIT_NOFILE, &files);
+  }
+  std::vector<FilePart> parts;
+  if (Failure f = os::is_directory(path) ? find_in(path, 0, &parts) : find_in_tar(path, &parts)) return f;
+  return parts;
+}
+
+}  // namespace ndb::restore

@@ -1,0 +1,39 @@
+// Reads the JSON lines of ndb-changes from standard input.
+#pragma once
+#include <string>
+#include <vector>
+
+#include "base/errors.h"
+#include "base/ids.h"
+#include "load/json_rows.h"
+
+namespace ndb::apply {
+
+struct Line {  // its views are valid until the next line is read
+  Bytes operation, table, cluster;
+  Bytes key, row, definition, former;  // JSON objects
+  std::uint64_t epoch = 0, id = 0, former_id = 0, time_ms = 0, durable = 0, current = 0;
+  bool applied = false;
+  std::vector<std::string> tables;     // start: the chosen ones; none = all
+  std::vector<std::string> follows;    // start: the clusters whose changes the source has applied
+  std::vector<std::string> positions;  // start: up to which epochs
+};
+
+class Input {
+ public:
+  // False: the input has ended. A last line without its end is dropped: its writer died.
+  Result<bool> next(Line* line);
+  bool ready() const;  // more can be read without waiting
+  std::uint64_t line_number() const { return lines_; }
+
+ private:
+  bool parse(Bytes text, Line* line);
+  bool member(Bytes name, Line* line);
+
+  std::string buffer_;
+  std::size_t at_ = 0;
+  std::uint64_t lines_ = 0;
+  loading::JsonScanner scanner_;
+};
+
+}  // namespace ndb::apply

@@ -1,0 +1,357 @@
+#include "replay/native_backup.h"
+
+#include <algorithm>
+
+#include "base/text.h"
+#include "admin/connect.h"
+#include "client/side_table.h"
+#include "os/files.h"
+
+namespace ndb::restore {
+
+namespace {
+
+using native::ObjectKind;
+using native::StoredRow;
+using native::Type;
+
+constexpr std::string_view kPartNumber = "NDB$PART", kPartData = "NDB$DATA";
+constexpr std::string_view kCounters = "sys.SYSTAB_0";  // the id of a table, and its next AUTO_INCREMENT number
+
+std::string full_name(const native::Table& t) { return t.database + "." + t.name; }
+
+// Tables that NDB Cluster keeps for itself.
+bool internal(const native::Table& t) {
+  return t.kind != ObjectKind::user_table || t.holds_parts || t.database == "sys" || t.database == "mysql" ||
+         t.name.starts_with("NDB$");
+}
+
+// A text that becomes longer as UTF-8 gets the room for it.
+std::string set_type(const native::Column& from, meta::Column* to) {
+  const bool latin1 = native::charset_of(from) == native::Charset::latin1;
+  const std::uint32_t bytes = latin1 ? 3 * from.length : from.length;
+  auto text = [&](meta::Type type) {
+    if (native::charset_of(from) == native::Charset::none)
+      return fmt::format("its collation {} is not known", from.collation());
+    to->type = latin1 && type == meta::Type::character ? meta::Type::varchar : type;
+    to->length = type == meta::Type::text ? 0 : bytes;
+    return std::string();
+  };
+  auto plain = [&](meta::Type type, std::uint32_t length = 0) {
+    to->type = type;
+    to->length = length;
+    return std::string();
+  };
+  auto fraction = [&](meta::Type type) {
+    to->scale = static_cast<std::uint8_t>(from.digits());
+    return plain(type);
+  };
+  static constexpr std::pair<Type, meta::Type> kPlain[] = {{Type::tinyint, meta::Type::tinyint},
+                                                           {Type::utinyint, meta::Type::utinyint},
+                                                           {Type::smallint, meta::Type::smallint},
+                                                           {Type::usmallint, meta::Type::usmallint},
+                                                           {Type::mediumint, meta::Type::mediumint},
+                                                           {Type::umediumint, meta::Type::umediumint},
+                                                           {Type::integer, meta::Type::integer},
+                                                           {Type::uinteger, meta::Type::uinteger},
+                                                           {Type::bigint, meta::Type::bigint},
+                                                           {Type::ubigint, meta::Type::ubigint},
+                                                           {Type::float32, meta::Type::float32},
+                                                           {Type::float64, meta::Type::float64},
+                                                           {Type::date, meta::Type::date},
+                                                           {Type::year, meta::Type::year},
+                                                           {Type::blob, meta::Type::blob}};
+  for (const auto& [ndb, ours] : kPlain) {
+    if (from.type == ndb) return plain(ours);
+  }
+  switch (from.type) {
+    case Type::time:
+      return fraction(meta::Type::time);
+    case Type::datetime:
+      return fraction(meta::Type::datetime);
+    case Type::timestamp:
+      return fraction(meta::Type::timestamp);
+    case Type::bit:
+      return plain(meta::Type::bit, from.length);
+    case Type::binary:
+      return plain(meta::Type::binary, from.length);
+    case Type::varbinary:
+    case Type::long_varbinary:
+      return plain(meta::Type::varbinary, from.length);
+    case Type::text:
+      return text(meta::Type::text);
+    case Type::character:
+      return text(meta::Type::character);
+    case Type::varchar:
+    case Type::long_varchar:
+      return text(meta::Type::varchar);
+    case Type::decimal:
+    case Type::udecimal:
+      to->precision = static_cast<std::uint8_t>(from.digits());
+      to->scale = static_cast<std::uint8_t>(from.scale);
+      return plain(meta::Type::decimal);
+    default:
+      break;
+  }
+  return fmt::format("its type {} is not known", static_cast<std::uint32_t>(from.type));
+}
+
+void add_index(const native::Table& index, meta::Table* t) {
+  std::vector<std::uint16_t> columns;  // without NDB's own last one
+  for (const native::Column& c : index.columns) {
+    const auto own =
+        std::find_if(t->columns.begin(), t->columns.end(), [&](const auto& x) { return x.name == c.name; });
+    if (own != t->columns.end()) columns.push_back(static_cast<std::uint16_t>(own - t->columns.begin()));
+  }
+  if (index.kind == ObjectKind::unique_index) {
+    meta::UniqueIndex& u = t->unique.emplace_back();
+    u.name = index.name.substr(0, index.name.find('$'));  // "code$unique"
+    u.columns = std::move(columns);
+  } else if (index.kind == ObjectKind::ordered_index) {
+    meta::OrderedIndex& o = t->ordered.emplace_back();
+    o.name = index.name;
+    for (const std::uint16_t c : columns) o.parts.push_back({c});
+  }
+}
+
+bool has_date(Type t) { return t == Type::date || t == Type::datetime || t == Type::timestamp; }
+
+}  // namespace
+
+Restorer::Restorer(admin::Client& tool, native::Backup backup, Options options)
+    : Restoration(tool, std::move(options)), backup_(std::move(backup)) {}
+
+Failure Restorer::choose_tables() {
+  std::vector<Candidate> tables;
+  for (const auto& [id, t] : backup_.tables) {
+    if (!internal(t)) tables.push_back({id, t.name, full_name(t)});
+  }
+  return choose(tables);
+}
+
+Result<meta::Table> Restorer::definition(const native::Table& t, const std::string& name) const {
+  meta::Table out;
+  out.name = name;
+  const bool whole_key = std::none_of(t.columns.begin(), t.columns.end(), [](const auto& c) { return c.distributes; });
+  for (std::size_t i = 0; i < t.columns.size(); i++) {
+    const native::Column& c = t.columns[i];
+    meta::Column& column = out.columns.emplace_back();
+    column.name = c.name;
+    column.nullable = c.nullable;
+    if (const std::string why = set_type(c, &column); !why.empty())
+      return Failure{Error::bad_definition, "column '" + c.name + "' of table '" + full_name(t) + "': " + why};
+    column.auto_increment = c.auto_increment && meta::is_integer(column.type);
+    if (!c.default_value.empty() && !column.auto_increment) {
+      native::StoredValue v;
+      std::string text;
+      if (native::stored_of_log(c, c.default_value, &v) && v && native::text_of(c, *v, &text))
+        column.default_value = text;
+    }
+    if (c.key) out.primary_key.push_back(static_cast<std::uint16_t>(i));
+    if (c.key && (c.distributes || whole_key)) out.distribution_key.push_back(static_cast<std::uint16_t>(i));
+  }
+  if (out.distribution_key.size() == out.primary_key.size()) out.distribution_key.clear();
+  for (const auto& [id, index] : backup_.tables) {
+    if (index.index_of == t.database + "/def/" + t.name) add_index(index, &out);
+  }
+  // MySQL makes a unique and an ordered index of each UNIQUE key, with one name.
+  for (meta::OrderedIndex& o : out.ordered) {
+    if (std::any_of(out.unique.begin(), out.unique.end(), [&](const auto& u) { return same_name(u.name, o.name); }))
+      o.name += "_ordered";
+  }
+  return out;
+}
+
+Failure Restorer::define_tables() {
+  std::map<std::uint32_t, meta::Table> tables;
+  for (const auto& [id, r] : restored_) {
+    auto t = definition(backup_.tables.at(id), r.name);
+    if (!t) return t.failure();
+    tables[id] = std::move(*t);
+  }
+  return create_tables(tables, true);
+}
+
+Failure Restorer::take_part(const native::Table& parts, const StoredRow& row) {
+  std::string key;
+  std::uint32_t number = 0;
+  const std::string* data = nullptr;
+  for (std::size_t i = 0; i < parts.columns.size(); i++) {
+    const native::Column& c = parts.columns[i];
+    if (!row[i]) continue;
+    if (c.name == kPartNumber && row[i]->size() >= 4) number = load<std::uint32_t>(row[i]->data());
+    if (c.name == kPartData) data = &*row[i];
+    if (!c.key || c.name.starts_with("NDB$")) continue;
+    const auto n = static_cast<std::uint32_t>(row[i]->size());
+    key.append(reinterpret_cast<const char*>(&n), sizeof n);
+    key.append(*row[i]);
+  }
+  if (data != nullptr) parts_[parts.parts_of][{key, parts.parts_column}][number] = *data;
+  return {};
+}
+
+void Restorer::take_counter(const StoredRow& row) {
+  if (row.size() != 2 || !row[0] || !row[1] || row[0]->size() < 4 || row[1]->size() < 8) return;
+  counters_[load<std::uint32_t>(row[0]->data())] = load<std::uint64_t>(row[1]->data());
+}
+
+// The numbers of rows that were deleted are not used again.
+Failure Restorer::raise_counters() {
+  const auto cluster = admin::connect_cluster(tool_.connectstring);
+  for (const auto& [id, r] : restored_) {
+    const auto table = cluster ? (*cluster)->table(r.name) : cluster.failure();
+    if (!table) return table.failure();
+    if (Failure f = client::SideTable(**cluster, *table).raise_counter(counters_[id])) return f;
+  }
+  return {};
+}
+
+Failure Restorer::survey() {
+  for (const native::FileSet& files : backup_.files) {
+    if (Failure f = changes_.read(files.log, options_.password, backup_)) return f;
+  }
+  StoredRow row;
+  for (const native::FileSet& files : backup_.files) {
+    Failure failure = native::each_row(
+        backup_, files, options_.password, &fragments_, [&](const native::Table& t, Bytes bytes) -> Failure {
+          rows_ += restored_.count(t.id);
+          if (options_.dry_run && restored_.contains(t.id)) {
+            restored_[t.id].rows++;
+            restored_[t.id].bytes += bytes.size();
+          }
+          if (full_name(t) == kCounters && native::split_row(t, bytes, &row)) take_counter(row);
+          if (!t.holds_parts || restored_.count(t.parts_of) == 0) return {};
+          if (!native::split_row(t, bytes, &row)) return {Error::bad_row_image, {}};
+          native::Change* change = changes_.find(t, native::key_of(t, row));
+          return change != nullptr && !native::Changes::apply(*change, &row) ? Failure{} : take_part(t, row);
+        });
+    if (failure) return failure;
+  }
+  for (const auto& [id, t] : backup_.tables) {
+    if (!t.holds_parts || restored_.count(t.parts_of) == 0) continue;
+    if (Failure f = changes_.each_new(t, [&, &parts = t](const StoredRow& r) { return take_part(parts, r); })) return f;
+  }
+  return {};
+}
+
+std::string Restorer::long_value(const native::Table& t, const StoredRow& row, std::size_t column, std::string* out) {
+  native::LongValue v;
+  if (!native::split_long(*row[column], &v)) return "its head is damaged";
+  out->assign(v.first);
+  const auto table = parts_.find(t.id);
+  if (out->size() < v.bytes && table != parts_.end()) {
+    const auto parts = table->second.find({native::key_of(t, row), static_cast<std::uint32_t>(column)});
+    if (parts != table->second.end()) {
+      for (const auto& [number, part] : parts->second) out->append(part);
+    }
+  }
+  return out->size() == v.bytes ? std::string() : "a part of it is missing in the backup";
+}
+
+std::string Restorer::value_text(const native::Table& t, const StoredRow& row, std::size_t i, loading::TextField* f) {
+  const native::Column& c = t.columns[i];
+  std::string& text = texts_[i];
+  text.clear();
+  f->kind = loading::TextField::Kind::null;
+  if (!row[i]) return {};
+  std::string whole;
+  if (c.is_blob()) {
+    if (std::string why = long_value(t, row, i, &whole); !why.empty()) return "column '" + c.name + "': " + why;
+  }
+  if (!native::text_of(c, c.is_blob() ? Bytes(whole) : Bytes(*row[i]), &text))
+    return "column '" + c.name + "': its bytes are no value of its type";
+  if (has_date(c.type) && text.starts_with("0000-00-00") && !options_.zero_date.empty()) {
+    if (options_.zero_date == "null" && c.nullable) return {};
+    if (options_.zero_date != "null") text.replace(0, 10, options_.zero_date);
+  }
+  f->kind = loading::TextField::Kind::text;
+  f->text = text;
+  return {};
+}
+
+Failure Restorer::put(const native::Table& t, const StoredRow& row) {
+  if (open_ != t.id) {
+    if (Failure f = end_table()) return f;
+    if (Failure f = begin_table(t)) return f;
+  }
+  Restored& r = restored_[t.id];
+  r.rows++;
+  if (++done_ % 1024 == 0 && progress) progress(done_);
+  std::string why;
+  for (std::size_t i = 0; i < columns_.size() && why.empty(); i++)
+    why = value_text(t, row, columns_[i], &record_.fields[i]);
+  if (options_.print && why.empty()) return print_row(r, record_.fields);
+  Bytes image;
+  if (why.empty()) image = builder_.build(record_, &why);
+  if (why.empty()) return load_row(r, image);
+  if (loader_ && loader_->encoding_failure()) return loader_->encoding_failure();
+  r.rejected++;
+  reject(fmt::format("table '{}', row {}: {}", r.name, r.rows, why));
+  return {};
+}
+
+Failure Restorer::begin_table(const native::Table& t) {
+  Restored& r = restored_[t.id];
+  if (Failure f = options_.print ? Failure{} : open_loader(r)) return f;
+  std::vector<std::string> names;
+  columns_.clear();
+  for (std::size_t i = 0; i < t.columns.size(); i++) {
+    if (!options_.print && !has_column(*loader_->table(), t.columns[i].name)) continue;
+    columns_.push_back(i);
+    names.push_back(t.columns[i].name);
+  }
+  texts_.assign(t.columns.size(), {});
+  record_.fields.assign(names.size(), {});
+  open_ = t.id;
+  if (options_.print) return {};
+  if (Failure f = builder_.begin(
+          loader_->table(),
+          {{}, true, std::bind_front(&loading::Loader::encode, loader_.get()), os::utc_text(os::unix_now_ns())}))
+    return f;
+  const Failure f = builder_.name_fields(names);
+  return f ? Failure{f.error, "table '" + r.name + "': " + f.sentence()} : f;
+}
+
+Failure Restorer::end_table() {
+  open_ = 0;
+  return close_loader();
+}
+
+Failure Restorer::write_rows() {
+  StoredRow row;
+  for (const native::FileSet& files : backup_.files) {
+    Failure failure = native::each_row(
+        backup_, files, options_.password, &fragments_, [&](const native::Table& t, Bytes bytes) -> Failure {
+          if (restored_.count(t.id) == 0) return {};
+          if (!native::split_row(t, bytes, &row)) return {Error::bad_row_image, {}};
+          native::Change* change = changes_.find(t, native::key_of(t, row));
+          return change != nullptr && !native::Changes::apply(*change, &row) ? Failure{} : put(t, row);
+        });
+    if (failure) return failure;
+  }
+  for (const auto& [id, r] : restored_) {
+    const native::Table& t = backup_.tables.at(id);
+    if (Failure f = changes_.each_new(t, [&](const StoredRow& x) { return put(t, x); })) return f;
+  }
+  return end_table();
+}
+
+Failure Restorer::run() {
+  if (Failure f = choose_tables()) return f;
+  if (Failure f = survey()) return f;
+  for (const auto& [id, r] : restored_) {
+    const std::uint32_t all = backup_.tables.at(id).fragments;
+    if (fragments_[id].size() >= all || options_.one_node) continue;
+    return {Error::os_failed,
+            fmt::format("the files hold {} of the {} fragments of table '{}': the files of a data node are missing",
+                        fragments_[id].size(), all, r.from)};
+  }
+  if (options_.print) return write_rows();
+  if (Failure f = define_tables()) return f;
+  if (options_.dry_run || !options_.data) return {};
+  if (Failure f = raise_counters()) return f;
+  if (Failure f = write_rows()) return f;
+  return verify();
+}
+
+}  // namespace ndb::restore

@@ -1,0 +1,270 @@
+#include "replay/restoration.h"
+
+#include <algorithm>
+#include <numeric>
+
+#include "base/hash.h"
+#include "base/text.h"
+#include "view/numbers.h"
+#include "admin/schema.h"
+#include "client/side_table.h"
+
+namespace ndb::restore {
+
+bool has_column(const meta::Table& t, const std::string& name) { return t.column(name) >= 0; }
+
+Failure Restoration::print_row(const Restored& table, const std::vector<loading::TextField>& fields) const {
+  std::string line;
+  loading::put_tsv(&line, table.from);
+  for (const loading::TextField& f : fields) {
+    line += '\t';
+    f.kind == loading::TextField::Kind::null ? void(line += loading::kTsvNull) : loading::put_tsv(&line, f.text);
+  }
+  options_.print_line(line);
+  return {};
+}
+
+Failure Restoration::choose(const std::vector<Candidate>& tables) {
+  std::map<std::string, std::string> taken;  // name here -> name in the backup
+  std::set<std::string> found, databases;
+  for (const Candidate& t : tables) found.insert({t.name, t.full_name});
+  const auto means = [&](const std::string& given, const std::string& name) {
+    return given == name || (same_name(given, name) && !found.contains(given));  // NDB Cluster may have `t` and `T`
+  };
+  const auto known = [&](const std::string& given) {
+    return std::ranges::any_of(found, [&](const std::string& name) { return means(given, name); });
+  };
+  const auto named = [&](const std::set<std::string>& names, const Candidate& t) {
+    return std::ranges::any_of(names, [&](auto& n) { return means(n, t.name) || means(n, t.full_name); });
+  };
+  for (const Candidate& t : tables) {
+    const std::string database =
+        t.full_name == t.name ? "" : t.full_name.substr(0, t.full_name.size() - t.name.size() - 1);
+    databases.insert(database);
+    const bool all = options_.include.empty() && options_.include_databases.empty();
+    const bool by_database =
+        (all || options_.include_databases.contains(database)) && !options_.exclude_databases.contains(database);
+    if (!(by_database || named(options_.include, t)) || named(options_.exclude, t)) continue;
+    Restored r;
+    r.from = t.full_name;
+    r.name = options_.prefixes.contains(database) ? options_.prefixes.at(database) + "_" + t.name : t.name;
+    for (const std::string& name : {t.name, r.from}) {
+      for (const auto& [given, to] : options_.renamed) r.name = means(given, name) ? to : r.name;
+    }
+    const auto [other, fresh] = taken.emplace(lowered(r.name), r.from);
+    if (!fresh) {
+      return {Error::bad_definition, "tables '" + other->second + "' and '" + r.from + "' would both be called '" +
+                                         r.name + "': give one of them another name with --rename=" + r.from + ":NAME"};
+    }
+    restored_[t.id] = std::move(r);
+  }
+  for (const auto* names : {&options_.include, &options_.exclude}) {
+    for (const std::string& name : *names) {
+      if (!known(name)) return {Error::no_such_table, "the backup has no table '" + name + "'"};
+    }
+  }
+  for (const std::string& name : options_.exclude_databases) {
+    if (!databases.contains(name) && name != "mysql" && name != "sys")  // those are never restored
+      return {Error::no_such_table, "the backup has no database '" + name + "'"};
+  }
+  std::set<std::string> wanted = options_.include_databases;
+  for (const auto& [name, prefix] : options_.prefixes) wanted.insert(name);
+  for (const std::string& name : wanted) {
+    if (!databases.contains(name)) return {Error::no_such_table, "the backup has no database '" + name + "'"};
+  }
+  for (const auto& [name, to] : options_.renamed) {
+    if (!known(name)) return {Error::no_such_table, "the backup has no table '" + name + "' to rename"};
+  }
+  return restored_.empty() && !tables.empty() ? Failure{Error::no_such_table, "the backup has no such tables"}
+                                              : Failure{};
+}
+
+static bool may_round(const meta::Column& from, const meta::Column& to) {
+  using meta::Type;
+  if (to.type == Type::float32) return from.type != Type::float32;
+  if (to.type == Type::float64)
+    return from.type == Type::decimal || from.type == Type::bigint || from.type == Type::ubigint;
+  const bool timed = from.type == Type::datetime || from.type == Type::timestamp;
+  if (to.type == Type::date) return timed;
+  const bool fractions =
+      to.type == Type::decimal || to.type == Type::time || to.type == Type::datetime || to.type == Type::timestamp;
+  return fractions && (from.type == Type::float32 || from.type == Type::float64 || from.scale > to.scale);
+}
+
+Failure Restoration::check_columns(const meta::Table& then, const meta::Table& now) const {
+  for (const meta::Column& c : then.columns) {
+    if (const int i = now.column(c.name); i >= 0 && may_round(c, now.columns[static_cast<std::size_t>(i)])) {
+      tool_.note(fmt::format(
+          "warning: column '{}' of table '{}' keeps fewer digits than the backup's, so values may be rounded", c.name,
+          now.name));
+    }
+    if (has_column(now, c.name) || options_.exclude_missing_columns) continue;
+    return {Error::no_such_column,
+            fmt::format("table '{}' lacks the backup's column '{}'; --exclude-missing-columns leaves it out, and "
+                        "--rename restores into a new table",
+                        now.name, c.name)};
+  }
+  for (const meta::Column& c : now.columns) {
+    if (has_column(then, c.name) || c.nullable || c.default_value || c.now_by_default) continue;
+    return {Error::no_such_column,
+            fmt::format("table '{}': the backup has no column '{}', which cannot be null and has no default", now.name,
+                        c.name)};
+  }
+  return {};
+}
+
+Failure Restoration::check_memory(std::uint64_t bytes) {
+  const auto reply = tool_.ask("ndb status");
+  const auto status = reply ? admin::JsonValue::parse(reply->bulk) : reply.failure();
+  if (!status) return status.failure();
+  const std::uint64_t each = bytes / std::max<std::size_t>(1, (*status)["groups"].items.size());
+  for (const admin::JsonValue& node : (*status)["nodes"].items) {
+    const std::uint64_t total = node["memory_total"].number(),
+                        free = total - std::min(total, node["memory_used"].number());
+    if (node["group"].is_null() || total == 0 || each <= free) continue;
+    return {Error::memory_full, fmt::format("the rows need about {} on each data node, and node {} has {} free",
+                                            view::show_bytes(each), node["id"].text, view::show_bytes(free))};
+  }
+  return {};
+}
+
+Failure Restoration::create_tables(const std::map<std::uint32_t, meta::Table>& definitions, bool derived) {
+  constexpr std::uint64_t kRowOverhead = 32, kOrderedBytes = 12, kUniqueBytes = 56;
+  const auto cluster = admin::connect_cluster(tool_.connectstring);
+  if (!cluster) return cluster.failure();
+  const auto catalog = (*cluster)->catalog();
+  restart_ = client::last_restart(*catalog);
+  std::uint64_t bytes = 0;
+  std::deque<std::uint32_t> missing;
+  for (const auto& [id, t] : definitions) {
+    if (const meta::Table* now = catalog->table(t.name)) {
+      if (Failure f = check_columns(t, *now)) return f;
+    } else if (options_.exclude_missing_tables) {
+      restored_.erase(id);
+    } else if (!options_.schema) {
+      return {Error::no_such_table, "no such table: '" + t.name + "'; restore the schema first"};
+    } else if (Failure f = derived ? meta::check_definition(t) : Failure{}) {  // before the first one is made
+      return {f.error,
+              "table '" + restored_[id].from + "': " + f.sentence() + "; create a table that fits, and repeat"};
+    } else {
+      missing.push_back(id);
+      bytes += restored_[id].bytes +
+               restored_[id].rows * (kRowOverhead + t.ordered.size() * kOrderedBytes + t.unique.size() * kUniqueBytes);
+    }
+  }
+  return options_.dry_run ? check_memory(bytes) : create_missing(definitions, std::move(missing));
+}
+
+// Parents come first. A foreign key is left out if its parent is not restored.
+Failure Restoration::create_missing(const std::map<std::uint32_t, meta::Table>& definitions,
+                                    std::deque<std::uint32_t> missing) {
+  const auto is_missing = [&](std::uint32_t id) { return std::ranges::count(missing, id) > 0; };
+  for (std::size_t deferred = 0; !missing.empty();) {
+    const std::uint32_t id = missing.front();
+    missing.pop_front();
+    meta::Table t = definitions.at(id);
+    bool waits = false;
+    for (meta::ForeignKey key : std::exchange(t.foreign, {})) {
+      const auto parent = std::ranges::find(restored_, key.parent, [](const auto& r) { return r.second.from; });
+      if (parent == restored_.end()) {
+        tool_.note(fmt::format("warning: table '{}' loses its foreign key '{}': table '{}' is not restored", t.name,
+                               key.name, key.parent));
+        continue;
+      }
+      waits = waits || is_missing(parent->first);
+      key.parent = parent->second.name;
+      t.foreign.push_back(std::move(key));
+    }
+    if (waits && deferred++ <= missing.size()) {
+      missing.push_back(id);
+      continue;
+    }
+    deferred = 0;
+    const auto made = admin::create_table(tool_, t, true);
+    if (!made) return {made.error(), "table '" + t.name + "': " + made.failure().sentence()};
+    restored_[id].created = tool_.last_reply().value("changed") == "1";
+  }
+  return {};
+}
+
+Failure Restoration::load_row(Restored& r, Bytes image) {
+  r.checksums.push_back(block_hash(image));
+  return loader_->add({&place_, r.rows, {}}, image);
+}
+
+Failure Restoration::verify() {
+  const auto cluster = admin::connect_cluster(tool_.connectstring);
+  if (!cluster) return cluster.failure();
+  for (const auto& [id, r] : restored_) {  // the backup may have no counter for the column that is numbered here
+    const auto table = (*cluster)->known_table(r.name);
+    if (r.created || !table) continue;
+    const auto& columns = table->definition().columns;
+    const auto numbered = std::ranges::find_if(columns, &meta::Column::auto_increment);
+    if (numbered == columns.end()) continue;
+    const auto column = static_cast<std::uint16_t>(numbered - columns.begin());
+    if (Failure f = client::SideTable(**cluster, *table).recount(column)) return f;
+  }
+  if (Failure f = (*cluster)->wait_for_disks(options_.load.patience != 0 ? options_.load.patience : kNever / 2))
+    return f;
+  if (client::last_restart(*(*cluster)->catalog()) > restart_)
+    return {Error::outcome_unknown, "the cluster has restarted meanwhile, which may have undone some of the rows"};
+  for (auto& [id, r] : restored_) {
+    if (r.rejected != 0 || options_.one_node) continue;
+    const auto reply = tool_.ask("ndb describe table", {{"name", r.name}});
+    const auto table = reply ? admin::JsonValue::parse(reply->bulk) : reply.failure();
+    if (!table) return table.failure();
+    std::uint64_t rows = 0, checksum = 0;
+    for (const admin::JsonValue& fragment : (*table)["distribution"]["fragments"].items) {
+      for (const admin::JsonValue& replica : fragment["replicas"].items) {
+        if (replica["role"].text != "primary") continue;
+        rows += replica["rows"].number();
+        checksum += std::strtoull(replica["checksum"].text.c_str(), nullptr, 16);
+      }
+    }
+    std::vector<std::uint64_t> sent = std::move(r.checksums);
+    if (sent.size() != rows) {  // a row that was being moved is in the backup twice
+      std::sort(sent.begin(), sent.end());
+      sent.erase(std::unique(sent.begin(), sent.end()), sent.end());
+    }
+    r.verified = sent.size() == rows && std::accumulate(sent.begin(), sent.end(), std::uint64_t{0}) == checksum;
+    if (r.verified) continue;
+    const std::string text =
+        fmt::format("table '{}' differs from the backup: it has {} rows, the backup {}; others may have written to it",
+                    r.name, rows, sent.size());
+    if (r.created) return {Error::verify_failed, text};
+    tool_.note("warning: " + text);
+  }
+  return {};
+}
+
+Failure Restoration::open_loader(Restored& r, bool replays) {
+  auto servers = admin::find_connectstring(tool_.connectstring);
+  if (!servers) return servers.failure();
+  client::ClientOptions client = admin::client_options(*servers);
+  client.slots = static_cast<std::uint32_t>(options_.load.inflight);
+  client.replays = replays;
+  place_ = r.name;
+  loader_ = std::make_unique<loading::Loader>(
+      std::move(client), options_.load,
+      [this, &r](const loading::Origin&, loading::LoadResult load_result, Error e) -> Failure {
+        r.written += load_result == loading::LoadResult::loaded;
+        r.there += load_result == loading::LoadResult::there;
+        if (load_result == loading::LoadResult::loaded || load_result == loading::LoadResult::there) return {};
+        r.rejected++;
+        reject("table '" + r.name + "': " +
+               (load_result == loading::LoadResult::conflict
+                    ? "a row with this primary key exists already, with other values; see --replace"
+                    : std::string(error_info(e).sentence)));
+        return {};
+      });
+  return loader_->open_table(r.name);
+}
+
+Failure Restoration::close_loader() {
+  if (!loader_) return {};
+  const Failure f = loader_->finish();
+  loader_.reset();
+  return f;
+}
+
+}  // namespace ndb::restore

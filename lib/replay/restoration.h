@@ -1,0 +1,90 @@
+// What the restorers of native backups and of our own have in common.
+#pragma once
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "load/loader.h"
+#include "admin/client.h"
+#include "load/tsv.h"
+#include "feed/archive.h"
+
+namespace ndb::restore {
+
+struct Options {
+  std::string password;
+  std::set<std::string> include, exclude;      // "table" or "database.table"
+  std::map<std::string, std::string> renamed;  // the same -> table
+  std::set<std::string> include_databases, exclude_databases;
+  std::map<std::string, std::string> prefixes;  // database -> prefix of its tables' names
+  std::optional<feed::PointInTime> until;
+  std::string archive;    // its directory
+  bool one_node = false;  // only a share of the rows is restored
+  bool exclude_missing_columns = false, exclude_missing_tables = false;
+  bool restore_epoch = false;  // for ndb-apply
+  bool print = false;          // rows go to print_line, not to a cluster
+  std::function<void(std::string_view)> print_line;
+  std::string zero_date;  // in place of 0000-00-00: a date, or "null"
+  bool schema = true, data = true, dry_run = false;
+  loading::LoadOptions load;
+};
+
+struct Restored {  // a table
+  std::string from, name;
+  std::uint64_t rows = 0, written = 0, there = 0, rejected = 0;
+  std::uint64_t bytes = 0;  // of its rows; known in a dry run
+  bool created = false, verified = false;
+  std::vector<std::uint64_t> checksums;  // of each row that was sent
+};
+
+bool has_column(const meta::Table& t, const std::string& name);
+
+class Restoration {
+ public:
+  virtual ~Restoration() = default;
+  virtual Failure run() = 0;
+  const std::map<std::uint32_t, Restored>& tables() const { return restored_; }  // by their ids in the backup
+  std::uint64_t rows_in_backup() const { return rows_; }
+  Epoch epoch() const { return epoch_; }  // that is restored; 0 = unknown
+  std::function<void(std::uint64_t done)> progress;
+  std::function<void(const std::string& sentence)> reject;  // a row that was not restored, and why
+
+ protected:
+  Restoration(admin::Client& tool, Options options) : tool_(tool), options_(std::move(options)) {}
+
+  // Chooses tables by their names, with or without a database, and names them.
+  struct Candidate {
+    std::uint32_t id = 0;
+    std::string name, full_name;  // equal when there are no databases
+  };
+  Failure choose(const std::vector<Candidate>& tables);
+  // Checks that all of them fit into the cluster, then creates those that are missing.
+  // `derived`: from those of NDB, so they may exceed this cluster's limits.
+  Failure create_tables(const std::map<std::uint32_t, meta::Table>& definitions, bool derived = false);
+  // Begins to write rows into this table.
+  Failure open_loader(Restored& r, bool replays = false);  // client::ClientOptions::replays
+  Failure load_row(Restored& r, Bytes image);
+  Failure close_loader();
+  Failure print_row(const Restored& table, const std::vector<loading::TextField>& fields) const;  // --print-data
+  Failure verify();  // compares row counts and checksums of the tables with what was sent
+
+  admin::Client& tool_;
+  const Options options_;
+  std::map<std::uint32_t, Restored> restored_;
+  std::uint64_t rows_ = 0, done_ = 0;
+  Epoch epoch_ = 0;
+  std::unique_ptr<loading::Loader> loader_;
+  std::string place_;  // of the rows, for messages
+
+ private:
+  Failure check_columns(const meta::Table& then, const meta::Table& now) const;
+  Failure create_missing(const std::map<std::uint32_t, meta::Table>& definitions, std::deque<std::uint32_t> missing);
+  Failure check_memory(std::uint64_t bytes);
+
+  View restart_ = 0;  // client::last_restart() before the first row
+};
+
+}  // namespace ndb::restore
