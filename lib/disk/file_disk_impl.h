@@ -1,5 +1,5 @@
 // The inside of os::FileDisk, for file_disk.cc (opening, orders), file_disk_thread.cc (the thread that carries them
-// out), file_disk_read.cc and file_disk_spill.cc.
+// out) and file_disk_read.cc.
 #pragma once
 #include <atomic>
 #include <condition_variable>
