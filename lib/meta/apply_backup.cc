@@ -61,8 +61,6 @@ void fail(Backup* b, Error error, std::string detail) {
   b->detail = std::move(detail);
 }
 
-constexpr std::uint8_t kLevelWithKeptBackups = kLevelWithSpills;  // failed and removed ones are forgotten first
-
 void forget_old_backups(Catalog& c) {
   const auto newest = c.backup_jobs.empty() ? 0 : c.backup_jobs.rbegin()->first;
   for (auto i = c.backup_jobs.begin();

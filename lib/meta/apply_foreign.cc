@@ -6,8 +6,6 @@
 namespace ndb::meta::rules {
 namespace {
 
-constexpr std::uint8_t kLevelWithoutCircles = kLevelWithPieces;  // before it, two alterations could close one
-
 Failure bad_key(const Table& t, const ForeignKey& key, const std::string& why) {
   return {Error::bad_definition, fmt::format("foreign key \"{}\" of table \"{}\": {}", key.name, t.name, why)};
 }

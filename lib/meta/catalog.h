@@ -11,6 +11,7 @@
 #include "base/errors.h"
 #include "base/ids.h"
 #include "meta/backup.h"
+#include "meta/features.h"
 #include "meta/history.h"
 #include "meta/requests.h"
 #include "meta/shared_map.h"
@@ -162,19 +163,6 @@ struct Seal {
   bool truncates = false;
   friend bool operator==(const Seal&, const Seal&) = default;
 };
-
-// A cluster uses only what its feature level allows, so servers of the previous release can run in it until an operator
-// raises the level. Version 0.1 knows level 1, and 0.2 level 2.
-inline constexpr std::uint8_t kLevelWithFeed = 2;
-inline constexpr std::uint8_t kLevelWithRules = 2;  // constraints, long values, alterations
-// Drains include copies and tables of earlier jobs; alterations and single user mode exclude each other.
-inline constexpr std::uint8_t kLevelWithStrictJobs = 3;
-inline constexpr std::uint8_t kLevelWithSpills = 4;      // of the redo log; older programs cannot read them
-inline constexpr std::uint8_t kLevelWithPieces = 5;      // of large transactions (store/record.h)
-inline constexpr std::uint8_t kLevelWithStateRests = 6;  // in checkpoints and fills (txn/state_rest.h)
-inline constexpr std::uint8_t kLevelWithRevisions = 7;   // of tables
-inline constexpr std::uint8_t kLevelWithSeals = 8;
-inline constexpr std::uint8_t kNewestLevel = kLevelWithSeals;
 
 struct Catalog {
   Version version = 0;           // index of the last applied log entry

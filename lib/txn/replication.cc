@@ -9,8 +9,7 @@
 namespace ndb::txn {
 
 namespace {
-constexpr int kAhead = 8;                            // records whose rows are prefetched
-constexpr std::uint8_t kLevelWithComparedTails = 3;  // before it, backups drop what is sent again
+constexpr int kAhead = 8;  // records whose rows are prefetched
 
 // The hash of the first row that becomes visible with a record, at a replica that applies it from its bytes.
 bool first_visible(const Replica& r, const RecordHead& h, Bytes body, std::uint64_t* hash) {
@@ -180,7 +179,7 @@ void Replication::on_resume(const StreamAck& a, NodeId from) {
     return;
   }
   // After an interrupted takeover, even earlier numbers may stand for other records there. So it compares them all.
-  if (a.followed < r->group_view && context_.catalog->feature_level >= kLevelWithComparedTails)
+  if (a.followed < r->group_view && context_.catalog->feature_level >= meta::kLevelWithComparedTails)
     held = std::clamp(Sequence{a.committed}, r->committed, held);
   p->resumed_on = context_.link_number(from);
   p->acked = held;

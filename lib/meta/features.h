@@ -1,0 +1,36 @@
+// The feature levels. A cluster uses only what its level allows, so servers of the previous release can run in it until
+// an operator raises the level. docs/OPERATIONS.md says which release brought which level.
+#pragma once
+#include <cstdint>
+
+namespace ndb::meta {
+
+inline constexpr std::uint8_t kLevelWithFeed = 2;
+inline constexpr std::uint8_t kLevelWithRules = 2;  // constraints, long values, alterations
+
+// Drains include copies and tables of earlier jobs; alterations and single user mode exclude each other.
+inline constexpr std::uint8_t kLevelWithStrictJobs = 3;
+inline constexpr std::uint8_t kLevelWithComparedTails = 3;  // below it, backups drop what is sent again
+
+inline constexpr std::uint8_t kLevelWithSpills = 4;       // of the redo log; older programs cannot read them
+inline constexpr std::uint8_t kLevelWithKeptBackups = 4;  // failed and removed ones are forgotten first
+
+inline constexpr std::uint8_t kLevelWithPieces = 5;      // of large transactions (store/record.h)
+inline constexpr std::uint8_t kLevelWithoutCircles = 5;  // of foreign keys; below it, two alterations can close one
+
+inline constexpr std::uint8_t kLevelWithStateRests = 6;  // in checkpoints and fills (txn/state_rest.h)
+
+inline constexpr std::uint8_t kLevelWithRevisions = 7;  // of tables
+
+inline constexpr std::uint8_t kLevelWithSeals = 8;
+
+inline constexpr std::uint8_t kLevelWithDigests = 9;         // of what the entries of the metadata log did
+inline constexpr std::uint8_t kLevelWithStableScans = 9;     // a scan sees a fragment as of one moment
+inline constexpr std::uint8_t kLevelWithDiskTimeouts = 9;    // a node whose disk hangs leaves its group
+inline constexpr std::uint8_t kLevelWithSpareCopies = 9;     // a group that holds only copies may be lost
+inline constexpr std::uint8_t kLevelWithNumberingSteps = 9;  // AUTO_INCREMENT has an offset and an increment
+inline constexpr std::uint8_t kLevelWithWholeBackups = 9;    // a backup follows the tables that come and go
+
+inline constexpr std::uint8_t kNewestLevel = 9;
+
+}  // namespace ndb::meta
