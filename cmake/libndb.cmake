@@ -1,5 +1,5 @@
-# What a program needs to use the C++ API (lib/client/cluster.h, lib/cli/connect.h): one static library, the headers that
-# these two include, a CMake package and a pkg-config file. The target libndb builds the library; it is no part of `all`.
+# What a program needs to use the C++ API: one static library, lib/ndb.h and the headers that it includes, a CMake package
+# and a pkg-config file.
 function(ndb_add_library target list)
   if(target IN_LIST ${list})
     return()
@@ -28,7 +28,8 @@ foreach(library IN LISTS libraries)
 endforeach()
 file(GENERATE OUTPUT ${CMAKE_BINARY_DIR}/libndb.mri CONTENT "${script}SAVE\nEND\n")
 add_custom_command(OUTPUT ${archive} COMMAND sh -c "${CMAKE_AR} -M <${CMAKE_BINARY_DIR}/libndb.mri" DEPENDS ${parts} VERBATIM)
-add_custom_target(libndb DEPENDS ${archive})
+add_custom_target(libndb ALL DEPENDS ${archive})
+add_dependencies(tools libndb)
 
 # The headers that a header includes, and it.
 function(ndb_add_header header list)
@@ -44,22 +45,19 @@ function(ndb_add_header header list)
   set(${list} ${found} PARENT_SCOPE)
 endfunction()
 set(headers "")
-foreach(header cli/connect.h client/cluster.h client/feed_reader.h client/index_range.h client/side_table.h store/decimal.h
-               store/filter.h store/long_value.h store/text.h)
-  ndb_add_header(${header} headers)
-endforeach()
+ndb_add_header(ndb.h headers)
 
 include(GNUInstallDirs)
 foreach(header IN LISTS headers)
   get_filename_component(folder ${header} DIRECTORY)
-  install(FILES lib/${header} DESTINATION include/ndb/${folder} COMPONENT development EXCLUDE_FROM_ALL)
+  install(FILES lib/${header} DESTINATION include/ndb/${folder} COMPONENT development)
 endforeach()
 file(CONFIGURE OUTPUT ndb.pc @ONLY CONTENT [[
 prefix=${pcfiledir}/../..
 Name: ndb
 Description: client library of a replicated in-memory database cluster
 Version: @PROJECT_VERSION@
-Cflags: -std=c++20 -I${prefix}/include/ndb
+Cflags: -std=c++20 -I${prefix}/include -I${prefix}/include/ndb
 Libs: -L${prefix}/lib -lndb -lsqlite3 -lxxhash -lfmt -lzstd -lssl -lcrypto -pthread
 ]])
 file(CONFIGURE OUTPUT ndb-config.cmake @ONLY CONTENT [[
@@ -69,11 +67,11 @@ if(NOT TARGET ndb::ndb)
   add_library(ndb::ndb STATIC IMPORTED)
   set_target_properties(ndb::ndb PROPERTIES
     IMPORTED_LOCATION ${prefix}/lib/libndb.a
-    INTERFACE_INCLUDE_DIRECTORIES ${prefix}/include/ndb
+    INTERFACE_INCLUDE_DIRECTORIES "${prefix}/include;${prefix}/include/ndb"
     INTERFACE_COMPILE_FEATURES cxx_std_20
     INTERFACE_LINK_LIBRARIES "sqlite3;xxhash;fmt;zstd;ssl;crypto;-pthread")
 endif()
 ]])
-install(FILES ${archive} DESTINATION lib COMPONENT development EXCLUDE_FROM_ALL)
-install(FILES ${CMAKE_BINARY_DIR}/ndb.pc DESTINATION lib/pkgconfig COMPONENT development EXCLUDE_FROM_ALL)
-install(FILES ${CMAKE_BINARY_DIR}/ndb-config.cmake DESTINATION lib/cmake/ndb COMPONENT development EXCLUDE_FROM_ALL)
+install(FILES ${archive} DESTINATION lib COMPONENT development)
+install(FILES ${CMAKE_BINARY_DIR}/ndb.pc DESTINATION lib/pkgconfig COMPONENT development)
+install(FILES ${CMAKE_BINARY_DIR}/ndb-config.cmake DESTINATION lib/cmake/ndb COMPONENT development)

@@ -1,5 +1,5 @@
 // Scans: the fragments of a table are read a few at a time, one batch each. Nodes keep no state of a scan: each request
-// gives the cursor, a place in the order of hashes that every replica of a fragment has (store/scan_cursor.h). So a scan may
+// gives the cursor, a place in the order of hashes that all replicas share (store/scan_cursor.h). So a scan may
 // pause for as long as its reader likes, and when a node dies it continues at the new primary.
 //
 // When a reorganisation changes where rows are read, the scan continues at the new places. It leaves out rows whose
