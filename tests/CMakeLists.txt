@@ -63,23 +63,35 @@ foreach(folder IN LISTS unit_folders)
   add_test(NAME unit_${folder} COMMAND unit_${folder})
 endforeach()
 
+# What workloads, scenarios and counts of instructions have in common.
+set(shared_sources sim/cluster_run.cc sim/keeper.cc sim/verdict.cc)
+add_library(sim_runs STATIC ${shared_sources})
+target_include_directories(sim_runs PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
+target_link_libraries(sim_runs PUBLIC ndb_sim)
+ndb_compile_together(sim_runs)
+
 # tests/sim/*.cc: one program, `ndb-sim`, that runs workloads on seeds.
-file(GLOB sim_sources CONFIGURE_DEPENDS sim/*.cc)
-if(sim_sources)
-  add_executable(ndb-sim ${sim_sources})
-  target_include_directories(ndb-sim PRIVATE ${CMAKE_SOURCE_DIR}/lib)
-  target_link_libraries(ndb-sim PRIVATE ndb_sim)
-  ndb_compile_together(ndb-sim)
-endif()
+file(GLOB sim_sources RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} CONFIGURE_DEPENDS sim/*.cc)
+list(REMOVE_ITEM sim_sources ${shared_sources})
+add_executable(ndb-sim ${sim_sources})
+target_link_libraries(ndb-sim PRIVATE sim_runs)
+ndb_compile_together(ndb-sim)
 
 # tests/scenario/*.cc: stories in the simulated world.
 file(GLOB scenario_sources RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} CONFIGURE_DEPENDS scenario/*.cc)
-if(scenario_sources)
-  ndb_tests_together(sources scenarios ${scenario_sources})
-  add_executable(scenarios ${sources} sim/cluster_run.cc sim/keeper.cc sim/verdict.cc)
-  target_include_directories(scenarios PRIVATE ${CMAKE_SOURCE_DIR}/lib ${CMAKE_SOURCE_DIR}/tests ${CMAKE_CURRENT_SOURCE_DIR}/scenario)
-  target_link_libraries(scenarios PRIVATE test_main ndb_sim)
-  ndb_background_test(scenarios $<TARGET_FILE:scenarios>)
+ndb_tests_together(sources scenarios ${scenario_sources})
+add_executable(scenarios ${sources})
+target_include_directories(scenarios PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/scenario)
+target_link_libraries(scenarios PRIVATE test_main sim_runs)
+ndb_optimise_lightly(scenarios)
+ndb_background_test(scenarios $<TARGET_FILE:scenarios>)
+
+# tests/count: the instructions of operations by key. The recorded counts are those of one build.
+add_executable(ndb-count count/main.cc)
+target_link_libraries(ndb-count PRIVATE sim_runs)
+ndb_compile_together(ndb-count)
+if(CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION MATCHES "^12")
+  ndb_background_test(instructions ${CMAKE_SOURCE_DIR}/scripts/instructions --bin ${CMAKE_BINARY_DIR})
 endif()
 
 # tests/fuzz/fuzz_<what>.cc: one libFuzzer program each.
@@ -90,7 +102,7 @@ if(NDB_FUZZ)
     add_executable(${n} ${s})
     target_compile_options(${n} PRIVATE -fsanitize=fuzzer)
     target_link_options(${n} PRIVATE -fsanitize=fuzzer)
-    target_link_libraries(${n} PRIVATE ndb_cli ndb_load ndb_sql ndb_node ndb_mgmt ndb_native)
+    target_link_libraries(${n} PRIVATE ndb_cli ndb_replay ndb_sql ndb_node ndb_mgmt)
   endforeach()
 endif()
 
