@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 
 #include "base/check.h"
+#include "env/limits.h"
 
 namespace ndb::cert {
 
@@ -13,6 +14,8 @@ namespace {
 
 constexpr const char* kIssued = "/.issued";
 constexpr long kClockSlack_s = 3600;
+// The other messages of a handshake, and the headers of their records, take about 500 bytes.
+constexpr std::size_t kCertificateBytesMax = limits::kHandshakeBytesMax - 576;
 
 template <class Write>
 std::string pem(const Write& write) {
@@ -90,6 +93,19 @@ Certificate Authority::sign(const Holder& holder, EVP_PKEY* key, std::uint64_t d
   return made;
 }
 
+// Measures a certificate that is not kept. An authority that has not signed itself is sent along.
+Failure Authority::check_size(const Holder& holder) const {
+  const PrivateKey key(EVP_EC_gen("P-256"), EVP_PKEY_free);
+  auto bytes = static_cast<std::size_t>(i2d_X509(sign(holder, key.get(), 1).get(), nullptr));
+  if (X509_self_signed(certificate_.get(), 0) != 1)
+    bytes += static_cast<std::size_t>(i2d_X509(certificate_.get(), nullptr));
+  if (bytes <= kCertificateBytesMax) return {};
+  return {Error::illegal_change,
+          fmt::format("a certificate for '{}' takes {} bytes, and servers accept at most {}; name fewer {}",
+                      holder.identity.name, bytes, kCertificateBytesMax,
+                      holder.identity.role == env::Role::node ? "hosts" : "tables, or use patterns such as 'shop_*'")};
+}
+
 Result<bool> Authority::create(const std::string& cluster, std::uint64_t days) {
   const std::string stem = directory_ + kAuthorityFile;
   if (Failure f = make_directories(directory_)) return f;
@@ -161,6 +177,7 @@ Result<bool> Authority::grant(const Holder& wanted, std::uint64_t days) {
     if (h.hosts == wanted.hosts && h.identity.expires_s > unix_now_ns() / kSecond) return false;
     new_key = false;
   }
+  if (Failure f = check_size(wanted)) return f;
   const Failure f = issue(wanted, days, new_key);
   return f ? Result<bool>(f) : true;
 }
@@ -187,6 +204,7 @@ Result<bool> Authority::revoke(const std::string& name) {
   }
   if (!known) return {Error::tls_failed, "no certificate was issued to '" + name + "'"};
   if (changed) {
+    X509_CRL_sort(list);  // a search would do so later, and the signature covers the order
     X509_CRL_set1_lastUpdate(list, now.get());
     NDB_CHECK(X509_CRL_sign(list, key_.get(), EVP_sha256()) > 0);
   }

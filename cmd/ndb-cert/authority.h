@@ -25,6 +25,7 @@ class Authority {
   Result<bool> revoke(const std::string& name);
 
   Failure issue(const Holder& holder, std::uint64_t days, bool new_key);
+  Failure check_size(const Holder& holder) const;  // would its certificate fit into a handshake?
   std::vector<Holder> holders() const;
   env::Identity own() const { return os::identity_of(certificate_.get()); }
 

@@ -197,6 +197,7 @@ struct Renew final : AuthorityCommand {
       if (!within_days(h.identity, within)) continue;
       if (h.identity.expires_s >= a.own().expires_s && within_days(a.own(), kAuthorityWarningDays)) continue;
       if (Failure f = a.issue(h, days, false)) return tool.fail(f);
+      if (Failure f = a.check_size(h)) tool.note("warning: " + f.sentence());
       renewed.push_back(h.identity.name);
     }
     const int status =
