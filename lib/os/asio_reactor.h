@@ -47,7 +47,7 @@ class AskOnce final : public asio::detail::epoll_reactor {
 };
 
 struct Reactor::Impl {
-  using Clock = std::chrono::steady_clock;  // the clock of monotonic_now()
+  using Clock = std::chrono::steady_clock;  // for durations only: it lags monotonic_now() after a suspension
 
   void sleep(Time most);
   void wait_for_signal();

@@ -18,6 +18,7 @@
 
 #include "base/text.h"
 #include "os/resolver.h"
+#include "os/sandbox.h"
 
 namespace ndb::os {
 namespace {
@@ -49,7 +50,8 @@ void Fd::reset() noexcept {
 Failure os_failure(std::string_view what, std::string_view subject, int error) {
   std::string s = "cannot " + std::string(what);
   if (!subject.empty()) s += " '" + std::string(subject) + "'";
-  return {Error::os_failed, s + ": " + std::strerror(error)};
+  const std::string advice = sandbox_advice(std::string(subject), error);
+  return {Error::os_failed, s + ": " + std::strerror(error) + (advice.empty() ? "" : "; " + advice)};
 }
 
 Result<std::string> read_file(const std::string& path, std::size_t bytes_max) {
@@ -171,9 +173,14 @@ int reserve_space(int fd, std::uint64_t bytes) {
   if (::fstat(fd, &s) != 0) return errno;
   const std::uint64_t held = static_cast<std::uint64_t>(s.st_blocks) * 512;
   if (static_cast<std::uint64_t>(s.st_size) >= bytes && held >= bytes) return 0;
+  // Where the file system lacks fallocate, the C library writes one byte into each block, which O_DIRECT refuses.
+  const int flags = ::fcntl(fd, F_GETFL);
+  const bool direct = flags >= 0 && (flags & O_DIRECT) != 0;
+  if (direct) (void)::fcntl(fd, F_SETFL, flags & ~O_DIRECT);
   int e;
   do e = ::posix_fallocate(fd, 0, static_cast<off_t>(bytes));
   while (e == EINTR);
+  if (direct) (void)::fcntl(fd, F_SETFL, flags);
   return e;
 }
 
@@ -247,7 +254,7 @@ Failure check_unlocked(const std::string& path) {
   return e != EWOULDBLOCK ? os_failure("lock", path, e) : held(fd.get(), path);
 }
 
-Time monotonic_now() { return clock_ns(CLOCK_MONOTONIC); }
+Time monotonic_now() { return clock_ns(CLOCK_BOOTTIME); }
 std::int64_t unix_now_ns() { return clock_ns(CLOCK_REALTIME); }
 
 std::string utc_text(std::int64_t unix_ns) {

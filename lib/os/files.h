@@ -93,7 +93,8 @@ std::optional<LockHolder> lock_holder(const std::string& path);  // nothing: the
 // The same check without changing the disk: Error::in_use when a process holds it; fine if it does not exist.
 Failure check_unlocked(const std::string& path);
 
-Time monotonic_now();        // nanoseconds; what Loop::now() returns
+// Nanoseconds; what Loop::now() returns. It goes on while the host is suspended, so that leases run out meanwhile.
+Time monotonic_now();
 std::int64_t unix_now_ns();  // nanoseconds since 1970, UTC; for logs and file names, never for decisions
 std::string utc_text(std::int64_t unix_ns);  // "2026-11-20 19:49:37.123456"
 // The same in this computer's zone: "2026-11-20 20:49:37.123456 +0100", or "2026-11-20 20:49:37".

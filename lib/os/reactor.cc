@@ -24,7 +24,7 @@ void Reactor::Impl::sleep(Time most) {
   const Time at = monotonic_now() + most;
   if (at < timer_at) {  // else it ends the sleep earlier, which is cheaper than to set it anew
     timer_at = at;
-    timer.expires_at(Clock::time_point(std::chrono::nanoseconds(at)));
+    timer.expires_after(std::chrono::nanoseconds(most));
     timer.async_wait([this](const ErrorCode& error) {
       if (!error) timer_at = kNever;
     });

@@ -8,6 +8,7 @@
 //   names    a look-up of a host name takes five seconds, as if the first name server were down
 //   twice    a host name has two addresses: 127.0.0.2, then 127.0.0.1
 //   clock    the time of day (CLOCK_REALTIME) lies ten days back
+//   resumed  the host was suspended for an hour: CLOCK_BOOTTIME has gone on, and CLOCK_MONOTONIC has not
 #include <cerrno>
 #include <cstdio>
 #include <cstdlib>
@@ -86,6 +87,7 @@ ssize_t pwrite64(int fd, const void* bytes, std::size_t n, off_t offset) { retur
 int clock_gettime(clockid_t clock, struct timespec* t) noexcept {
   const int r = static_cast<int>(::syscall(SYS_clock_gettime, clock, t));
   if (r == 0 && clock == CLOCK_REALTIME && fault("clock", -1)) t->tv_sec -= 10 * 86400;
+  if (r == 0 && clock == CLOCK_BOOTTIME && fault("resumed", -1)) t->tv_sec += 3600;
   return r;
 }
 }
