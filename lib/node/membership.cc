@@ -57,14 +57,24 @@ void Node::on_catalog(std::shared_ptr<const meta::Catalog> catalog) {
 void Node::apply_config() {
   config_generation_ = context_.catalog->generation;
   const config::Settings settings = plane_.live().settings(*context_.catalog, options_.node);
-  const std::uint64_t memory = settings.data_memory / workers_.size();
-  if (options_.memory_bytes == 0 && (memory > memory_told_ || start_ != StartStage::joined)) {
-    memory_told_ = memory;
-    workers_.tell_all({.kind = Directive::Kind::memory, .a = memory});
-  }
+  apply_memory();
   workers_.tell_all({.kind = Directive::Kind::lock_wait, .a = static_cast<std::uint64_t>(settings.lock_wait)});
   workers_.tell_all({.kind = Directive::Kind::inactive, .a = static_cast<std::uint64_t>(settings.inactive)});
   workers_.tell_all({.kind = Directive::Kind::old_rows, .a = settings.before_images});
+}
+
+void Node::apply_memory() {
+  if (options_.memory_bytes != 0) return;
+  using Stage = MemoryBudget::Stage;
+  const Stage stage = start_ != StartStage::joined ? Stage::waiting : was_in_sync_ ? Stage::serving : Stage::loading;
+  const std::uint64_t configured = plane_.live().settings(*context_.catalog, options_.node).data_memory;
+  const std::string before = memory_budget_.warning();
+  const std::uint64_t host = options_.host_memory ? options_.host_memory() : 0;
+  const std::uint64_t each = memory_budget_.update(configured, host, stage) / workers_.size();
+  if (const std::string& warning = memory_budget_.warning(); !warning.empty() && warning != before)
+    log(env::Severity::warning, warning);
+  if (std::exchange(memory_told_, each) != each || stage == Stage::waiting)
+    workers_.tell_all({.kind = Directive::Kind::memory, .a = each});
 }
 
 // Declared dead, or removed from the configuration: the rows here belong to no replica any more.
@@ -89,6 +99,7 @@ void Node::check_own_state() {
   if (mine) {
     if (self->state == NodeState::in_sync && !was_in_sync_) {
       was_in_sync_ = true;
+      apply_memory();
       std::uint64_t fetched = 0;
       for (const WorkerProxy& w : workers_) fetched += w.status.fetched_rows;
       log(env::Severity::info, fmt::format("in sync, serving; {} rows were fetched from its node group", fetched));
@@ -242,6 +253,7 @@ void Node::heartbeat() {
     const std::uint64_t lease = leader_.heard(context_.now, h, member_);
     if (lease != 0) extend_lease(context_.now + static_cast<Time>(lease));
   }
+  if (in_sync() && h.doing.empty()) h.doing = memory_budget_.warning();
   Writer body;
   encode(body, h);
   plane_.tell_servers(wire::Type::heartbeat, body.view());

@@ -19,6 +19,7 @@
 #include "node/epoch_orders.h"
 #include "node/reports.h"
 #include "node/start_progress.h"
+#include "node/memory_budget.h"
 #include "node/peer_watch.h"
 
 namespace ndb::node {
@@ -68,6 +69,7 @@ class Node : public env::Machine, private control::Plane::Owner {
   void on_epoch_order(const wire::EpochOrder& o) override;
 
   void apply_config();
+  void apply_memory();
   void heartbeat();
   void extend_lease(Time until);
   void disk_progress();
@@ -106,6 +108,7 @@ class Node : public env::Machine, private control::Plane::Owner {
 
   std::shared_ptr<const meta::Catalog> expected_;  // by the stored log, until the first step
   std::uint64_t state_told_ = 0;
+  MemoryBudget memory_budget_;
   std::uint64_t memory_told_ = 0;
 
   Time next_heartbeat_ = 0;

@@ -1,6 +1,7 @@
 // What a data node is started with.
 #pragma once
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -26,6 +27,7 @@ struct NodeOptions {
   bool worker_links = false;       // several workers have threads: each takes clients on links of its own
   std::uint64_t memory_bytes = 0;  // 0 = DataMemory of the configuration
   store::Memory::Ahead memory_ahead;
+  std::function<std::uint64_t()> host_memory;    // the bytes that the process can get; empty, or 0: unknown
   std::uint64_t disk_cluster = 0;                // the cluster that these files belong to
   std::vector<store::Disk*> disks;               // one for each worker, or none: rows in memory only
   std::vector<feed::BackupFiles*> backup_files;  // the same, for backups
