@@ -26,7 +26,9 @@ struct Audit final : Command {
     std::multimap<std::uint64_t, std::string> lines;
     std::vector<Failure> failures;
     for (const client::Endpoint& server : servers->servers) {
-      const auto reply = Management({{server}, {}, 0, fmt::format("{}:{}", server.host, server.port)}).ask("ndb audit");
+      const auto reply =
+          Management({{server}, {}, 0, fmt::format("{}:{}", server.host, server.port), servers->bind_addresses})
+              .ask("ndb audit");
       if (!reply) failures.push_back(reply.failure());
       for (const std::string_view line : split_words(reply->bulk, "\n")) {
         if (const auto record = JsonValue::parse(line)) lines.emplace((*record)["when_s"].number(), line);

@@ -214,6 +214,7 @@ int serve(const Options& o, const Plan& p, os::Daemon& daemon) {
   loop_options.log_name = fmt::format("ndb-mgmd {}", p.node);
   loop_options.log_times = os::log_times_named(o.log_times);
   loop_options.answer_stranger = std::bind_front(mgmt::answer_stranger, p.node);
+  loop_options.bind_addresses = p.servers.bind_addresses;
   if (o.verbose) loop_options.log_from = env::Severity::debug;
   os::Loop loop(machine, loop_options);
   auto port = loop.listen(p.bind, p.port != 0 ? p.port : earlier_port(o.port_file), true);

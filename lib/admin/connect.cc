@@ -7,6 +7,7 @@
 #include "os/daemon.h"
 #include "os/files.h"
 #include "os/loop.h"
+#include "os/source_address.h"
 
 namespace ndb::admin {
 
@@ -52,6 +53,24 @@ std::string from_toml(const std::string& text) {
   return {};
 }
 
+std::string default_connectstring() {
+  if (const char* env = std::getenv("NDB_CONNECTSTRING"); env != nullptr && *env != '\0') return env;
+  const auto text = os::read_file("ndb.toml", std::size_t{1} << 20);
+  const std::string found = text ? from_toml(*text) : std::string();
+  return found.empty() ? "localhost:1186" : found;
+}
+
+// "host", "[IPv6]" or bare IPv6. NDB allows a port behind the first two; here the system chooses it.
+void add_bind_address(std::string_view text, ConnectString* c) {
+  if (take_prefix(&text, "["))
+    text = text.substr(0, text.find(']'));
+  else if (text.find(':') == text.rfind(':'))
+    text = text.substr(0, text.find(':'));
+  if (text.empty()) return;
+  c->bind_addresses.try_emplace("", text);
+  if (!c->servers.empty()) c->bind_addresses[c->servers.back().host] = text;
+}
+
 }  // namespace
 
 Result<ConnectString> parse_connectstring(std::string_view text) {
@@ -68,7 +87,10 @@ Result<ConnectString> parse_connectstring(std::string_view text) {
     const std::string_view whole = part;
     at = end + 1;
     if (part.empty()) continue;
-    if (take_prefix(&part, "bind-address=")) continue;
+    if (take_prefix(&part, "bind-address=")) {
+      add_bind_address(part, &c);
+      continue;
+    }
     std::uint32_t n = 0;
     if (take_prefix(&part, "nodeid=")) {
       if (!number(part, limits::kNodeIdMax, &n)) return bad(whole);
@@ -101,17 +123,13 @@ Result<ConnectString> parse_connectstring(std::string_view text) {
 }
 
 Result<ConnectString> find_connectstring(const std::string& option) {
-  if (!option.empty()) return parse_connectstring(option);
-  if (const char* env = std::getenv("NDB_CONNECTSTRING"); env != nullptr && *env != '\0')
-    return parse_connectstring(env);
-  if (os::exists("ndb.toml")) {
-    auto text = os::read_file("ndb.toml", std::size_t{1} << 20);
-    if (text) {
-      std::string s = from_toml(*text);
-      if (!s.empty()) return parse_connectstring(s);
-    }
+  auto c = parse_connectstring(option.empty() ? default_connectstring() : option);
+  if (!c) return c;
+  for (const auto& [host, name] : c->bind_addresses) {
+    if (Failure f = os::SourceAddresses::check(name))
+      return Failure{Error::unreachable, "connect string '" + c->text + "': bind-address: " + f.sentence()};
   }
-  return parse_connectstring("localhost:1186");
+  return c;
 }
 
 // The conversation as a machine: one request at a time, over the first address that answers.
@@ -133,6 +151,7 @@ struct Management::Impl : env::Machine {
 
   explicit Impl(ConnectString s) : servers(std::move(s)) {
     quiet.log_from = env::Severity::critical;
+    quiet.bind_addresses = servers.bind_addresses;
     loop = std::make_unique<os::Loop>(*this, quiet);
   }
 
@@ -281,6 +300,7 @@ client::ClientOptions client_options(const ConnectString& c) {
   o.is_local = os::is_local_host;
   o.management = c.servers;
   o.data_nodes = c.data_nodes;
+  o.bind_addresses = c.bind_addresses;
   return o;
 }
 
@@ -288,7 +308,7 @@ namespace {
 
 class LoopHost : public client::Host {
  public:
-  explicit LoopHost(env::Machine& machine) : loop_(std::make_unique<os::Loop>(machine, quiet())) {}
+  explicit LoopHost(env::Machine& machine) : loop_(std::make_unique<os::Loop>(machine, options_for(machine))) {}
   ~LoopHost() override {
     if (inherited()) (void)loop_.release();  // ending it would end the parent's sockets, and wait for its threads
   }
@@ -310,9 +330,11 @@ class LoopHost : public client::Host {
   bool inherited() const override { return forks_ != os::forks(); }
 
  private:
-  static os::LoopOptions quiet() {
+  static os::LoopOptions options_for(const env::Machine& machine) {
     os::LoopOptions o;
     o.log_from = env::Severity::critical;  // a tool says itself what went wrong
+    if (const auto* client = dynamic_cast<const client::ClientMachine*>(&machine))
+      o.bind_addresses = client->options().bind_addresses;
     return o;
   }
   std::unique_ptr<os::Loop> loop_;

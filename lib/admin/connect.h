@@ -4,7 +4,9 @@
 // Which management servers: the argument (--connectstring) when it is not empty, else NDB_CONNECTSTRING, else
 // `connectstring = "..."` in ./ndb.toml, else localhost:1186. A connect string is a list of host[:port] with commas or
 // semicolons between them; `host=`, `mgmd=`, nodeid=N and bind-address=H may stand in it as in NDB's own.
+// Connections leave from the first bind-address; one that follows a server counts for that server's host.
 #pragma once
+#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -24,10 +26,11 @@ struct ConnectString {
   std::vector<client::Endpoint> servers;
   std::vector<client::Endpoint> data_nodes;  // ndbd=host:port: clients ask them when no management server answers
   NodeId node_id = 0;
-  std::string text;  // as it was written, for messages
+  std::string text;                                     // as it was written, for messages
+  std::map<std::string, std::string> bind_addresses{};  // as in client::ClientOptions
 };
 Result<ConnectString> parse_connectstring(std::string_view text);
-Result<ConnectString> find_connectstring(const std::string& option);
+Result<ConnectString> find_connectstring(const std::string& option);  // refuses a bind-address of another computer
 
 // A conversation with a management server: the first of the list that answers. Every call blocks.
 class Management {

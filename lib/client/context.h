@@ -2,6 +2,7 @@
 // catalog.
 #pragma once
 #include <algorithm>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -36,6 +37,8 @@ struct ClientOptions {
   // Fail earlier when the primary of a row cannot be reached for so long; for two fifths of it when all members of its
   // node group are down. Not while another member answers and might take over.
   Time node_patience = kNever;
+  // For each host, the name or address of this one from which it is called; the key "" stands for all other hosts.
+  std::map<std::string, std::string> bind_addresses{};
 };
 
 // Counted since the start.

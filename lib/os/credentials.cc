@@ -3,6 +3,8 @@
 #include <openssl/ssl.h>
 #include <sys/stat.h>
 
+#include <utility>
+
 #include "os/certificate.h"
 #include "os/files.h"
 
@@ -46,7 +48,7 @@ std::shared_ptr<const Credentials::Loaded> Credentials::current() {
   for (const std::string& path : {stem_ + kCertificateSuffix, stem_ + kKeySuffix, directory_ + kRevokedFile,
                                   directory_ + kAuthorityFile + kCertificateSuffix}) {
     if (struct stat s{}; ::stat(path.c_str(), &s) == 0)
-      stamps += fmt::format("{} {} {},", s.st_ino, s.st_ctim.tv_sec, s.st_ctim.tv_nsec);
+      stamps += fmt::format("{} {} {} {},", s.st_ino, s.st_size, s.st_ctim.tv_sec, s.st_ctim.tv_nsec);
   }
   if (std::exchange(stamps_, stamps) == stamps && loaded_) return loaded_;
   auto next = loaded_ ? std::make_shared<Loaded>(*loaded_) : std::make_shared<Loaded>();
@@ -117,6 +119,7 @@ Failure Credentials::load(Loaded* into) const {
   if (Failure f = node_ != 0 ? check_successor(*into, c, own) : Failure{}) return f;
   into->context = context;
   into->own = own;
+  into->addresses = hosts_of(chain->front().get()).addresses;
   for (const RevocationList& list : kept) {
     const auto issued = [&](const Certificate& a) {
       return X509_CRL_verify(list.get(), X509_get0_pubkey(a.get())) == 1;

@@ -32,7 +32,8 @@ class Credentials {
     std::shared_ptr<ssl_ctx_st> context;  // null: nothing could ever be loaded
     std::vector<std::shared_ptr<X509_crl_st>> revoked;
     env::Identity own;
-    Failure trouble;  // with the newest files
+    std::vector<std::string> addresses;  // from which the certificate is valid; none: from all
+    Failure trouble;                     // with the newest files
   };
   std::shared_ptr<const Loaded> current();  // another object after each change of the files
 

@@ -155,6 +155,7 @@ void Loop::Impl::end_look_up(Dial& d) {
     d.addresses = last_found(d.wish.host, d.wish.port);
   }
   if (d.addresses.empty()) warn_sometimes("cannot find host '" + d.wish.host + "'");
+  sources.sort(d.wish.host, &d.addresses);
   try_next(d);
 }
 
@@ -169,9 +170,13 @@ void Loop::Impl::on_silence(Dial& d) {
 // again at once must not keep this round from ending).
 void Loop::Impl::try_next(Dial& d) {
   if (d.next < d.addresses.size()) {
-    d.socket = TcpSocket::connect(reactor, d.addresses[d.next++], [this, &d](int error) {
+    const SocketAddress& to = d.addresses[d.next++];
+    const auto from =
+        sources.choose(d.wish.host, to, credentials ? credentials->current()->addresses : std::vector<std::string>());
+    const auto done = [this, &d](int error) {
       if (!exited) on_dial(d, error);
-    });
+    };
+    d.socket = TcpSocket::connect(reactor, to, done, from);
     d.deadline = monotonic_now() + limits::kConnectTimeout / (d.next < d.addresses.size() ? 4 : 1);
     note_deadline(d.deadline);
     return;

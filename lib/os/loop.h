@@ -28,6 +28,7 @@
 #pragma once
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -53,7 +54,8 @@ struct LoopOptions {
   // Makes what lies between a link and its socket (os/channel.h). Empty: TLS if the process has credentials.
   std::function<std::unique_ptr<Channel>(TcpSocket socket, bool accepted)> make_channel;
   std::function<std::string(std::string_view command)> answer_stranger;  // os/tls_channel.h
-  std::string log_name;  // when set, every line carries it: "ndb-node 3"
+  std::string log_name;                               // when set, every line carries it: "ndb-node 3"
+  std::map<std::string, std::string> bind_addresses;  // of outgoing connections (os/source_address.h)
 };
 
 class Loop {

@@ -25,6 +25,7 @@
 #include "os/loop.h"
 #include "os/reactor.h"
 #include "os/resolver.h"
+#include "os/source_address.h"
 #include "os/step_watch.h"
 #include "os/tls_channel.h"
 #include "wire/frame.h"
@@ -213,6 +214,7 @@ struct Loop::Impl {
 
   PartThread* const upstream;
   const LoopOptions options;
+  const SourceAddresses sources{options.bind_addresses};
   std::vector<std::unique_ptr<PartThread>> parts;  // of the machine, from its start to its exit
   std::vector<env::Outbox> part_outboxes;          // of parts without threads
 

@@ -17,6 +17,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <span>
 #include <sys/uio.h>
 
@@ -73,8 +74,9 @@ class TcpSocket {
   TcpSocket& operator=(TcpSocket&& o) noexcept;
   ~TcpSocket() { close(); }
 
-  // `done` gets 0 or an errno, inside turn().
-  static TcpSocket connect(Reactor& reactor, const SocketAddress& to, std::function<void(int)> done);
+  // `done` gets 0 or an errno, inside turn(). Without `from`, the system chooses the source address.
+  static TcpSocket connect(Reactor& reactor, const SocketAddress& to, std::function<void(int)> done,
+                           const std::optional<SocketAddress>& from = {});
 
   // From now on calls back whenever there is input (the first time in any case), and for output when that was asked
   // for.

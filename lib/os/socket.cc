@@ -72,7 +72,8 @@ TcpSocket& TcpSocket::operator=(TcpSocket&& o) noexcept {
   return *this;
 }
 
-TcpSocket TcpSocket::connect(Reactor& reactor, const SocketAddress& to, std::function<void(int)> done) {
+TcpSocket TcpSocket::connect(Reactor& reactor, const SocketAddress& to, std::function<void(int)> done,
+                             const std::optional<SocketAddress>& from) {
   TcpSocket s;
   s.state_ = std::make_shared<State>(*reactor.impl_);
   const tcp::endpoint end = endpoint_of(to);
@@ -82,6 +83,11 @@ TcpSocket TcpSocket::connect(Reactor& reactor, const SocketAddress& to, std::fun
   ErrorCode error;
   s.state_->socket.open(end.protocol(), error);
   if (!error) s.state_->socket.non_blocking(true, error);
+  if (!error && from) {
+    const int on = 1;  // connect() chooses the port, which need only be free for this destination
+    ::setsockopt(s.fd(), IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, &on, sizeof on);
+    s.state_->socket.bind(endpoint_of(*from), error);
+  }
   if (error) {
     asio::post(reactor.impl_->context, [f = std::move(finish), error] { f(error); });
     return s;

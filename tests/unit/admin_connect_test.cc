@@ -50,3 +50,12 @@ TEST_CASE("request ids are 32 digits and different") {
   CHECK(a.find_first_not_of("0123456789abcdef") == std::string::npos);
   CHECK(a != b);
 }
+
+TEST_CASE("the first bind-address counts for all hosts, and one behind a server for that server") {
+  using Addresses = std::map<std::string, std::string>;
+  const auto of = [](std::string_view text) { return admin::parse_connectstring(text)->bind_addresses; };
+  CHECK(of("db1,bind-address=").empty());
+  CHECK(of("bind-address=a:7,db1") == Addresses{{"", "a"}});
+  CHECK(of("bind-address=::1") == Addresses{{"", "::1"}});
+  CHECK(of("db1,bind-address=a,db2,bind-address=[::2]:7") == Addresses{{"", "a"}, {"db1", "a"}, {"db2", "::2"}});
+}
