@@ -23,7 +23,7 @@ int do_as_told(int argc, char** argv) {
   app.add_option("--port-file", o.port_file, "write the listening port to this file");
   app.add_option("--connect-retries", o.connect_retries, "tries to reach a management server")->capture_default_str();
   app.add_option("--connect-retry-delay", o.connect_retry_delay_s, "seconds between tries")->capture_default_str();
-  app.add_flag("--initial", o.initial, "remove this node's files before the start");
+  app.add_flag("--initial", o.initial, "remove this node's files before the start; set another cluster's aside");
   app.add_flag("--force", o.force, "with --initial: even if they may be the last copy of their rows")
       ->needs("--initial");
   app.add_flag("--force-quorum", o.force_quorum,

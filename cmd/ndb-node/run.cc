@@ -6,6 +6,8 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
+#include <iostream>
 #include <memory>
 #include <string_view>
 #include <thread>
@@ -30,6 +32,9 @@
 #include "disk/sqlite_log_store.h"
 #include "os/step_watch.h"
 #include "os/io_thread.h"
+#include "os/memory_limit.h"
+#include "os/sandbox.h"
+#include "earlier_files.h"
 #include "program.h"
 #include "os/resolver.h"
 
@@ -37,73 +42,12 @@ namespace ndb::node_program {
 
 namespace {
 
-constexpr const char* kInitial =
-    ": start the node with --initial, which deletes its data here (for good, unless its node group has a copy), or ";
-
-constexpr const char* kLock = "lock";  // beside the files
-
-bool is_worker_directory(const std::string& name) {
-  return name.size() > 1 && name[0] == 'w' && name.find_first_not_of("0123456789", 1) == std::string::npos;
-}
-// Files that a data node makes in its ndb_<id>_fs.
-bool is_ours(const std::string& name) {
-  return name == kLock || name.starts_with(os::kMetaFileName) || is_worker_directory(name);
-}
-
 Failure check_directory(const std::string& base) {
   if (!os::is_directory(base)) {
-    return {Error::os_failed,
-            "data directory '" + base + "' does not exist; create it, or give another with --datadir"};
+    return {Error::os_failed, "data directory '" + base + "' does not exist; " +
+                                  os::sandbox_advice(base, ENOENT, "create it, or give another with --datadir")};
   }
   return os::check_access("data directory", base);
-}
-
-// Checks that the metadata log here belongs to this cluster and this node. Reads only.
-Failure check_stored(const std::string& path, NodeId id, const Settings& settings) {
-  if (!os::exists(path)) return {};
-  auto state = os::read_log_file(path);
-  if (!state.ok()) {
-    if (!os::is_damage(state.failure())) return state.failure();
-    return {Error::os_failed, state.failure().sentence() +
-                                  ": move it away with its -wal and -shm, but not its .key, and start the node again; "
-                                  "the rows stay, and the others send the metadata"};
-  }
-  const log::Stored stored = log::look_at(*state);
-  auto refused = [&](const std::string& why) {
-    return Failure{Error::wrong_cluster,
-                   "metadata file '" + path + "' " + why + kInitial + "give it its own directory"};
-  };
-  if (stored.cluster != 0 && settings.cluster != 0 && stored.cluster != settings.cluster) {
-    std::string why = fmt::format("belongs to another cluster ({}, this one is {})", stored.cluster, settings.cluster);
-    const auto& image = stored.generation.image;
-    if (image != nullptr && image->replicas != settings.replicas) {
-      why += fmt::format(" with NoOfReplicas={} (here {})", image->replicas, settings.replicas);
-    }
-    return refused(why +
-                   "; if this cluster has replaced that one by mistake, stop the management servers, move their "
-                   "files away and start them without --initial (see also --force-quorum in ndb-node(8)); if not");
-  }
-  if (stored.node != 0 && stored.node != id) {
-    return refused(fmt::format("belongs to node {}, not to node {}", stored.node, id));
-  }
-  return {};
-}
-
-// Checks that --initial does not delete the only copy of some rows.
-Failure check_dispensable(const std::string& path, NodeId id, const Settings& settings) {
-  if (!settings.last_copy || settings.diskless || !os::exists(os::parent_of(path) + "/w0")) return {};
-  if (const auto state = os::read_log_file(path)) {
-    const log::Stored stored = log::look_at(*state);
-    const meta::Node* self = stored.expected->node(id);
-    const bool without_rows = self == nullptr || !holds_fragments(*stored.expected, self->group);
-    if (stored.cluster != 0 && (stored.cluster != settings.cluster || without_rows)) return {};
-  }
-  return {
-      Error::would_lose_group,
-      fmt::format(
-          "no other member of its node group is in sync, so --initial may delete the last copy of the rows of node {}; "
-          "start it without --initial, or start another member first, or add --force",
-          id)};
 }
 
 // The arguments of the restarted process, without those that were meant for this start only.
@@ -218,6 +162,7 @@ struct Process {
   const Settings settings;
   const std::string dir;
   const cli::ServerFacts facts;
+  EarlierFiles earlier{dir, id, settings, options};
   Late machine;
   std::unique_ptr<os::Loop> loop;
   os::Fd lock;
@@ -227,7 +172,7 @@ struct Process {
   std::vector<std::unique_ptr<os::BackupDirectory>> backups;
   node::NodeOptions n;
 
-  Failure listen();
+  Failure listen(const admin::ConnectString& servers);
   Failure open_files();
   Failure begin(const admin::ConnectString& servers);
   void end();
@@ -237,7 +182,7 @@ struct Process {
   }
 };
 
-Failure Process::listen() {
+Failure Process::listen(const admin::ConnectString& servers) {
   os::LoopOptions o;
   o.log_name = fmt::format("ndb-node {}", id);
   o.log_times = os::log_times_named(options.log_times);
@@ -246,6 +191,7 @@ Failure Process::listen() {
   n.worker_links = o.part_threads;
   o.real_time = settings.real_time;
   o.log_thread = true;
+  o.bind_addresses = servers.bind_addresses;
   loop = std::make_unique<os::Loop>(machine, o);
   const bool everywhere = os::is_loopback_alias(settings.host) && !options.security.check_address({});
   const std::string host = options.bind_address.empty() && !everywhere ? settings.host : options.bind_address;
@@ -261,18 +207,10 @@ Failure Process::listen() {
 
 Failure Process::open_files() {
   const std::string path = dir + "/" + os::kMetaFileName;
-  if (!options.force) {
-    if (Failure f = (options.initial ? check_dispensable : check_stored)(path, id, settings)) return f;
-  }
-  if (Failure f = os::make_directories(dir)) return f;
-  auto held = os::lock_file(dir + "/" + kLock, cli::lines_of(facts));
+  auto held = earlier.prepare(cli::lines_of(facts));
+  if (!earlier.notice().empty()) std::cerr << "ndb-node: warning: " << earlier.notice() << "\n";
   if (!held.ok()) return held.failure();
   lock = std::move(*held);
-  if (!settings.diskless) {
-    if (Failure f = os::FileDisk::check_room(dir, settings.workers(), settings.redo(), options.initial)) return f;
-  }
-  const auto clear = [&] { return options.initial ? os::remove_contents({dir, is_ours}, kLock) : Failure{}; };
-  if (Failure f = os::FileKey::prepare(dir, settings.encrypted_files, clear)) return f;
   for (WorkerId w = 0; !settings.diskless && w < settings.workers(); w++) {
     os::FileDiskOptions d;
     d.directory = fmt::format("{}/w{}", dir, w);
@@ -301,7 +239,7 @@ Failure Process::open_files() {
 }
 
 Failure Process::begin(const admin::ConnectString& servers) {
-  if (Failure f = listen()) return f;
+  if (Failure f = listen(servers)) return f;
   if (Failure f = open_files()) return f;
   if (Failure f = options.force_quorum ? log::force_quorum(*store) : Failure{}) return f;
   n.raft_id = store->load().raft_id;
@@ -322,6 +260,7 @@ Failure Process::begin(const admin::ConnectString& servers) {
     // If the queue is full, the memory is populated when it is first used.
     (void)memory->submit([chunk] { store::Memory::populate(chunk); }, {});
   };
+  n.host_memory = [may_swap = !settings.lock_memory] { return os::memory_limit(may_swap); };
   machine.node = std::make_unique<node::Node>(*store, n);
   loop->stop_on_signals();
   if (options.port_file.empty()) return {};
@@ -344,6 +283,7 @@ int serve(Process& process, os::Daemon& daemon) {
   const Options& o = process.options;
   os::Loop& loop = *process.loop;
   daemon.detach();
+  if (daemon.awaited() && !process.earlier.notice().empty()) loop.log(env::Severity::warning, process.earlier.notice());
   if (o.no_wait) daemon.ready(fmt::format("node {} is starting", process.id));
   if (daemon.awaited()) process.machine.daemon = &daemon;
   loop.log(env::Severity::info, o.security.notice());
@@ -412,9 +352,7 @@ int run(const Options& o, int argc, char** argv) {
   }
   if (Failure f = os::check_owner(files, fmt::format("ndb-node@{}", id))) return complain(f);
   process.n.nowait = std::move(*nowait);
-  if (Failure f = os::check_contents({process.dir, is_ours}, "give the node a data directory of its own")) {
-    return complain(f);
-  }
+  if (Failure f = process.earlier.check_contents()) return complain(f);
 
   os::DaemonOptions daemon_options;
   daemon_options.pid_path = os::pid_path(base, id);

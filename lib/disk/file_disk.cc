@@ -68,13 +68,13 @@ std::string misfit(const RedoFileHeader& h, const DiskIdentity& want, const Redo
   const std::string initial =
       ": start the node with --initial, which deletes its data here (for good, unless its node group has a "
       "copy), or ";
+  const char* foreign = ": start the node with --initial, which sets these files aside, or give it its own directory";
   if (h.identity.cluster != want.cluster) {
-    return fmt::format("belongs to another cluster ({}, this one is {}){}give it its own directory", h.identity.cluster,
-                       want.cluster, initial);
+    return fmt::format("belongs to another cluster ({}, this one is {}){}", h.identity.cluster, want.cluster, foreign);
   }
   if (h.identity.node != want.node || h.identity.worker != want.worker) {
-    return fmt::format("belongs to node {} worker {}, not to node {} worker {}{}give it its own directory",
-                       h.identity.node, h.identity.worker, want.node, want.worker, initial);
+    return fmt::format("belongs to node {} worker {}, not to node {} worker {}{}", h.identity.node, h.identity.worker,
+                       want.node, want.worker, foreign);
   }
   auto changed = [&](const char* parameter, std::uint64_t then, std::uint64_t now) {
     return fmt::format("was made with {}={}, the configuration says {}{}set it back", parameter, then, now, initial);
@@ -253,9 +253,9 @@ Result<std::unique_ptr<FileDisk>> FileDisk::open_to_read(const std::string& dire
 }
 
 Failure FileDisk::check_room(const std::string& file_system_path, std::uint32_t workers, const RedoLayout& layout,
-                             bool initial) {
+                             bool initial, std::uint64_t gained) {
   const std::uint64_t needed = layout.file_bytes * layout.files * workers;
-  std::uint64_t held = 0;
+  std::uint64_t held = gained;
   if (auto directories = worker_directories(file_system_path)) {
     for (const std::string& d : *directories) held += space_of(file_system_path + "/" + d, !initial);
   }

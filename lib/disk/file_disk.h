@@ -37,9 +37,10 @@ class FileDisk : public store::Disk {
   static Result<std::unique_ptr<FileDisk>> open_to_read(const std::string& directory);
   const store::DiskIdentity& identity() const;  // opened to read, and no header was good: node 0
   // Does the disk of ndb_<id>_fs (it exists) have room for the redo log of all workers, beside the existing files or,
-  // with `initial`, in their place? If not, a sentence with the space that is needed and free.
+  // with `initial`, in their place? If not, a sentence with the space that is needed and free. `gained`: bytes
+  // that the caller is about to free.
   static Failure check_room(const std::string& file_system_path, std::uint32_t workers, const store::RedoLayout& layout,
-                            bool initial);
+                            bool initial, std::uint64_t gained = 0);
   // --initial: removes the redo files, spills and checkpoints of the directory, durably; fine if there is none.
   static Failure remove_files(const std::string& directory);
   ~FileDisk() override;  // carries out pending orders, then ends; delivers nothing afterwards
