@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <cstdlib>
 #include <filesystem>
 #include <iostream>
@@ -15,6 +16,7 @@
 #include "os/own_directory.h"
 #include "os/resolver.h"
 #include "os/rotating_log.h"
+#include "os/sandbox.h"
 #include "disk/sqlite_log_read.h"
 #include "disk/sqlite_log_store.h"
 
@@ -153,7 +155,8 @@ void check_arguments(const Options& o) {
     refuse("--configdir '" + o.config_dir + "' is not an absolute path");
   }
   if (!o.config_dir.empty() && !os::is_directory(o.config_dir)) {
-    refuse("configuration directory '" + o.config_dir + "' does not exist; create it first");
+    refuse("configuration directory '" + o.config_dir + "' does not exist; " +
+           os::sandbox_advice(o.config_dir, ENOENT, "create it first"));
   }
 }
 
@@ -189,7 +192,8 @@ void look_at_own_section(const Options& o, const std::string& base, Plan* p) {
   p->directory = config::effective(p->config, *n, "DataDir");
   if (p->directory.empty() || p->directory == ".") p->directory = base;
   if (!os::is_directory(p->directory))
-    refuse("DataDir '" + p->directory + "' of node " + id + " does not exist; create it first");
+    refuse("DataDir '" + p->directory + "' of node " + id + " does not exist; " +
+           os::sandbox_advice(p->directory, ENOENT, "create it first"));
 }
 
 // "10.0.0.1:9142", "[::1]:9142", ":9142" for all addresses
@@ -241,7 +245,9 @@ Plan make_plan(const Options& o) {
     if ((o.config_dir.empty() || !o.config_cache) && !data_dir.empty()) base = data_dir;
   }
   if (p.node == 0) refuse("no node id: give --ndb-nodeid=N, or nodeid=N in the connect string");
-  if (!os::is_directory(base)) refuse("directory '" + base + "' does not exist; create it, or give --configdir");
+  if (!os::is_directory(base))
+    refuse("directory '" + base + "' does not exist; " +
+           os::sandbox_advice(base, ENOENT, "create it, or give --configdir"));
   p.facts = facts_of(o, base);
   if (o.config_cache && !o.print_full_config) {
     p.running = cli::find_running(log_file(base, p.node) + os::kLockSuffix, p.facts);

@@ -6,6 +6,26 @@
     create: true
     mode: "0644"
 
+- name: Make directories for the settings of the units
+  ansible.builtin.file:
+    path: "/etc/systemd/system/{{ item }}.service.d"
+    state: directory
+    mode: "0755"
+  loop: [ndb-mgmd, ndb-node@]
+
+- name: Let the servers write in their directories
+  ansible.builtin.template:
+    src: directories.conf.j2
+    dest: "/etc/systemd/system/{{ item }}.service.d/directories.conf"
+    mode: "0644"
+  loop: [ndb-mgmd, ndb-node@]
+  register: ndb_unit_settings
+
+- name: Have systemd read them
+  ansible.builtin.systemd:
+    daemon_reload: true
+  when: ndb_unit_settings is changed
+
 - name: Look for the metadata of a management server
   ansible.builtin.stat:
     path: "{{ ndb_data_dir }}/ndb_{{ ndb_mgmd_id }}_mgm/ndb_meta.sqlite"
