@@ -1,0 +1,55 @@
+#!/usr/bin/env bats
+# What `cmake --install` leaves under a prefix, and the programs that are built against it.
+load cluster
+
+setup_file() {
+  export ROOT=$BATS_TEST_DIRNAME/../.. PREFIX=$BATS_FILE_TMPDIR/prefix
+  export PKG_CONFIG_PATH=$PREFIX/lib/pkgconfig
+  cmake --install "$BIN" --prefix "$PREFIX" >/dev/null
+}
+teardown() { [ -z "${DIR:-}" ] || stop_cluster; }
+
+# compile SOURCE OPTION..
+compile() {
+  # shellcheck disable=SC2046
+  g++ $(pkg-config --cflags ndb) "$@" $(pkg-config --libs ndb)
+}
+
+@test "a prefix gets the programs, the man pages, the headers and the library" {
+  for tool in "$ROOT"/cmd/*; do
+    "$PREFIX/bin/${tool##*/}" --version
+    ls "$PREFIX/share/man/man"[18]/"${tool##*/}".[18]
+  done
+  ls "$PREFIX"/include/ndb/ndb.h "$PREFIX"/lib/{libndb.a,ndb_sqlite.so,cmake/ndb/ndb-config.cmake}
+  [[ $(pkg-config --libs ndb) != *raft* ]]
+}
+
+@test "every header path of release 1.0.1 compiles" {
+  # errors.def is a table, which expects its macro.
+  sed 's/.*/#include "&"/; /\.def/s/.*/#define NDB_ERROR(...)\n&\n#undef NDB_ERROR/' \
+    "$ROOT/tests/fixtures/api/headers-1.0.1.txt" >"$BATS_TEST_TMPDIR/all.cc"
+  [ "$(grep -c include "$BATS_TEST_TMPDIR/all.cc")" -eq 56 ]
+  compile -fsyntax-only "$BATS_TEST_TMPDIR/all.cc"
+}
+
+@test "the programs of release 1.0.1's README and of the manual insert their row" {
+  REPLICAS=1 start_mgmd 1
+  start_node 1
+  ndb-mgm wait --timeout=60
+  cd "$DIR" || return 1
+  ndb-sql -e 'CREATE TABLE t (id INT PRIMARY KEY, name VARCHAR(50))'
+  sed -n '/^## Example/,/^## /s/^    //p' "$ROOT/docs/CPP.md" >manual.cpp
+  for source in "$ROOT/tests/fixtures/api/readme-1.0.1.cpp" manual.cpp; do
+    sed "s/\"localhost\"/\"$NDB_CONNECTSTRING\"/" "$source" >example.cc
+    compile example.cc -o example
+    run ./example
+    [ "$output" = inserted ]
+    [ "$(ndb-sql --format=csv -e 'SELECT * FROM t; DELETE FROM t' | tail -n 1 | tr -d '\r')" = 7,seven ]
+  done
+}
+
+@test "the code that reads command lines lends no unoptimised function to the rest of a program" {
+  mapfile -t objects < <(find "$BIN/CMakeFiles" -path '*_options.dir/*' -name '*.o')
+  [ "${#objects[@]}" -gt 0 ]
+  [ "$(nm --defined-only "${objects[@]}" | grep -c ' W ')" -eq 0 ]
+}
