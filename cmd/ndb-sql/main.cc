@@ -28,6 +28,15 @@ Failure open_script(const std::string& path, std::ifstream* script) {
   return *script ? Failure{} : os::os_failure("read", path, errno);
 }
 
+// In version 0.1, -f stood for --force. It still does where no file follows.
+std::vector<std::string> with_force(std::vector<std::string> words) {
+  for (std::size_t i = 0; i < words.size() && words[i] != "--"; i++) {
+    const bool file_follows = i + 1 < words.size() && (words[i + 1].size() < 2 || words[i + 1][0] != '-');
+    if (words[i] == "-f" && !file_follows) words[i] = "--force";
+  }
+  return words;
+}
+
 int run(int argc, char** argv) {
   cli::Tool tool("ndb-sql");
   CLI::App app{"SQL over the tables of a cluster", "ndb-sql"};
@@ -52,11 +61,12 @@ int run(int argc, char** argv) {
   app.add_flag("--durable", durable, "commits wait until they are on disk");
   app.add_option("-f,--file,FILE", file, "run the statements of this file; without it and without -e: standard input")
       ->type_name("FILE");
-  app.add_flag("--keep-going", keep_going, "continue after a failed statement; the exit status is that of the first");
+  app.add_flag("--keep-going,--force", keep_going,
+               "continue after a failed statement; the exit status is that of the first");
   app.add_flag("--wait", wait, "wait for data nodes that do not run, instead of failing after some seconds");
   app.add_flag("--version", version, "print the version and exit");
   try {
-    app.parse(ndb::cli::words_to_parse({argv + 1, argv + argc}));
+    app.parse(ndb::cli::words_to_parse(with_force({argv + 1, argv + argc})));
   } catch (const CLI::Success&) {
     std::cout << app.help();
     return 0;

@@ -46,6 +46,12 @@ count() { ndb-sql --format=csv -e 'SELECT count(*) FROM t' | tail -n 1 | tr -d '
   run ndb-sql --keep-going <"$DIR/script.sql"
   [ "$status" -eq 1 ]
   [ "$(count)" = 5 ]
+  for force in --force -f; do # as version 0.1 spelled it
+    run ndb-sql "$force" -e 'SELEC' -e "SELECT 'went on'"
+    [[ $status -eq 1 && $output == *'went on'* ]]
+    run ndb-sql "$force" <<<"SELEC; SELECT 'went on';"
+    [[ $status -eq 1 && $output == *'went on'* ]]
+  done
   run ndb-sql "$DIR/no.sql"
   [ "$status" -eq 1 ]
   [[ $output == *"no.sql': No such file"* ]]
