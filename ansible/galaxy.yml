@@ -1,6 +1,6 @@
 namespace: ndb
 name: cluster
-version: 1.0.1
+version: 1.1.0
 readme: README.md
 authors:
   - The ndb-tools maintainers
