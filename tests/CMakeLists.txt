@@ -57,7 +57,7 @@ foreach(folder IN LISTS unit_folders)
   if(folder STREQUAL "disk")
     target_link_libraries(unit_disk PRIVATE ndb_engine ndb_control)  # stores are tested with what writes to them
   endif()
-  if(folder MATCHES "^(config|mgmt)$")
+  if(folder MATCHES "^(config|log|mgmt)$")
     target_compile_definitions(unit_${folder} PRIVATE NDB_PROJECT_DIR="${CMAKE_SOURCE_DIR}")  # it reads examples and fixtures
   endif()
   add_test(NAME unit_${folder} COMMAND unit_${folder})

@@ -147,7 +147,7 @@ int dump_file(const std::string& path) {
   auto bytes = os::read_file(path, kFileBytesMax);
   if (!bytes.ok()) return complain(bytes.failure());
   if (bytes->starts_with("SQLite format 3")) {
-    auto state = os::read_log_file(path);
+    auto state = os::read_log_file_as_is(path);
     if (!state.ok()) return complain(state.failure());
     std::cout << os::dump_log(*state);
     return 0;

@@ -30,6 +30,8 @@ int do_as_told(int argc, char** argv) {
                "most voters are lost for good: continue from this node's metadata log")
       ->needs("--datadir")
       ->excludes("--initial");
+  app.add_flag("--force-older-epoch", o.force_older_epoch,
+               "give up durable commits that the metadata log no longer knows of");
   app.add_flag("-n,--nostart", o.nostart, "wait for 'ndb-mgm start'");
   app.add_option("--nowait-nodes", o.nowait_nodes, "nodes that a start of the cluster does not wait for: 1,3-5");
   app.add_option("--worker-threads", o.worker_threads,

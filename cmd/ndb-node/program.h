@@ -28,6 +28,7 @@ struct Options {
   bool initial = false;
   bool force = false;
   bool force_quorum = false;
+  bool force_older_epoch = false;
   bool nostart = false;
   bool no_wait = false;
   bool nodaemon = false;
@@ -45,6 +46,7 @@ struct Settings : config::Settings {
   bool last_copy = false;        // no running node is known to have its rows
   bool led = false;              // the metadata log has a leader
   bool provisional = false;      // the server has no cluster that any data node has joined, and may have lost its files
+  Version committed = 0;         // the management server has applied this entry of the metadata log
   bool keeps_layout = false;     // place, redo log and workers are those of its files, not of the configuration
   std::vector<control::Peers::Server> servers{};  // to call besides those of the connect string
   std::vector<control::Peers::Server> configured{};

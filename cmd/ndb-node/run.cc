@@ -255,6 +255,8 @@ Failure Process::begin(const admin::ConnectString& servers) {
   n.start_failure = settings.start_failure;
   n.disk_cluster = settings.cluster;
   n.generation = settings.generation;
+  n.committed = settings.committed;
+  n.accepts_older_epoch = options.force_older_epoch;
   memory = std::make_unique<os::IoThread>(*loop, "ndb-memory");
   n.memory_ahead = [this](char* chunk) {
     // If the queue is full, the memory is populated when it is first used.

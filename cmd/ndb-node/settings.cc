@@ -103,6 +103,7 @@ Result<Settings> fetch_settings(const admin::ConnectString& servers, NodeId id, 
       if (!s.ok()) return s;
       s->cluster = std::strtoull(reply->value("cluster_id").c_str(), nullptr, 10);
       s->generation = std::strtoull(reply->value("generation").c_str(), nullptr, 10);
+      s->committed = std::strtoull(reply->value("committed").c_str(), nullptr, 10);
       s->running_at = reply->value("running_at");
       s->last_copy = !reply->value("last_copy").empty();
       s->led = reply->value("no_leader").empty();

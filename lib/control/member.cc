@@ -4,8 +4,10 @@
 #include <utility>
 
 #include "base/fault.h"
+#include "base/hash.h"
 #include "env/limits.h"
 #include "base/work.h"
+#include "meta/entry.h"
 
 namespace ndb::control {
 
@@ -52,6 +54,7 @@ Member::~Member() = default;
 Failure Member::bootstrap() { return log_.bootstrap(); }
 
 Failure Member::start(Time now) {
+  if (disagreement_) return disagreement_;
   Failure f = log_.start(now);
   if (!f && loaded_) {
     catalog_ = std::move(loaded_);
@@ -66,6 +69,8 @@ Failure Member::start(Time now) {
 log::Stored Member::load() {
   log::Stored stored = log::look_at(log_.load());
   loaded_ = std::move(stored.snapshot);
+  disagreement_ = stored.disagreement;
+  stored_committed_ = stored.committed;
   return stored;
 }
 
@@ -195,16 +200,18 @@ void Member::apply_entries() {
     const log::Log::Applied e = std::move(log_.applied.front());
     log_.applied.pop_front();
     work::add(kEntryUnits + units_to_copy(*catalog_));
-    meta::Command command;
-    Reader r(e.data);
-    if (!decode(r, &command) || !r.done()) {
+    meta::Entry entry;
+    if (!decode_entry(e.data, &entry)) {
       failed = true;
       failure = "an entry of the metadata log is damaged, or of a newer version";
       return;
     }
+    meta::Command& command = entry.command;
     auto next = std::make_shared<meta::Catalog>(*catalog_);
-    meta::CommandResult outcome = apply(next.get(), e.index, command);
+    meta::CommandResult outcome = apply(next.get(), e.index, command, entry.rules);
     NDB_CHECK(next->version == e.index);
+    store_.put_digest({e.index, block_hash(e.data), digest_of(*catalog_, *next, outcome)});
+    if (log_.applied.empty()) stored_committed_ = 0;  // after a forced quorum, the log may be shorter than it was
     catalog_ = std::move(next);
     forwarded_.erase(command.request);
     if (!start_request_.none() && command.request == start_request_ && log_.leader() &&

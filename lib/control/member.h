@@ -12,6 +12,7 @@
 //
 // Costs: copy-on-write of the catalog's maps for each entry (tables and images are shared); metadata changes are rare.
 #pragma once
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -61,7 +62,8 @@ class Member {
   Member(const Member&) = delete;
   Member& operator=(const Member&) = delete;
 
-  // Reads and decodes the store, which takes longer than a step may. Call it when the machine is made.
+  // Reads and replays the store, which takes longer than a step may. Call it when the machine is made. If an entry does
+  // not do what it did when it was applied, start() fails and leaves the store as it is.
   log::Stored load();
   // Before start(), once, on the first voter of a new cluster: with an empty store only.
   Failure bootstrap();
@@ -79,6 +81,8 @@ class Member {
   log::Log& log() { return log_; }
   const log::Log& log() const { return log_; }
   std::uint64_t raft_id() const { return options_.raft_id; }
+  // The last entry that is known to be committed, also before there is a leader.
+  Version committed() const { return std::max(stored_committed_, catalog_->version); }
 
   // Leader of the log *and* everything committed before is in catalog(): true from the moment its own entry
   // LeaderStarts was applied until it stops being leader.
@@ -158,6 +162,8 @@ class Member {
   };
   std::unique_ptr<Restoring> restoring_;
   std::shared_ptr<const meta::Catalog> loaded_;  // the stored snapshot, from load() to start()
+  Failure disagreement_;                         // of load()
+  Version stored_committed_ = 0;                 // of load(), until a leader has told more
   std::uint64_t applied_units_ = 0;              // of work, since the last tick
   Time next_mirror_ = 0;
   Version mirrored_ = 0;  // version of the store's readable copy of the catalog

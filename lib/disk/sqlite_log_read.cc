@@ -7,7 +7,9 @@
 
 #include "base/hash.h"
 #include "base/text.h"
-#include "meta/command.h"
+#include "disk/sqlite_mirror.h"
+#include "log/stored.h"
+#include "meta/entry.h"
 #include "os/files.h"
 
 namespace ndb::os {
@@ -49,6 +51,22 @@ std::string dump_snapshot(const log::Snapshot& s) {
     out += fmt::format("  table {} '{}' fragments {}\n", id, t->name, t->distribution.groups.size());
   }
   return out;
+}
+
+bool has_digests(SqliteFile& file) {
+  return SqliteStatement(file, "SELECT 1 FROM sqlite_master WHERE name = 'digests'").row();
+}
+
+bool read_digests(SqliteFile& file, std::vector<log::Digest>* digests) {
+  if (!has_digests(file)) return true;
+  SqliteStatement s(file, "SELECT idx, entry, effect FROM digests ORDER BY idx");
+  while (s.row()) digests->push_back({s.number_at(0), s.number_at(1), s.number_at(2)});
+  return s.good();
+}
+
+Failure check_replay(SqliteFile& file, log::Store::State* s) {
+  if (Failure f = is_adopted(file) ? Failure{} : log::mark_earlier_entries(s, read_mirror(file)).failure()) return f;
+  return s->digests.empty() ? Failure{} : log::look_at(*s).disagreement;
 }
 
 }  // namespace
@@ -115,7 +133,7 @@ bool read_log(SqliteFile& file, log::Store::State* s, std::string* fault) {
     }
     s->entries.push_back(std::move(e));
   }
-  if (numbers.good() && snapshot.good() && entries.good()) return true;
+  if (numbers.good() && snapshot.good() && entries.good() && read_digests(file, &s->digests)) return true;
   *fault = file.error();
   return false;
 }
@@ -128,11 +146,14 @@ std::string check_log(SqliteFile& file, log::Store::State* s) {
   return read_log(file, s, &fault) ? std::string() : fault;
 }
 
+bool is_adopted(SqliteFile& file) { return has_digests(file) && !is_mirror_of_0_1(file); }
+
 bool is_damage(const Failure& f) {
-  return f.error != Error::in_use && f.error != Error::not_authorised && f.error != Error::not_ready;
+  return f.error != Error::version_moved && f.error != Error::in_use && f.error != Error::not_authorised &&
+         f.error != Error::not_ready;
 }
 
-Result<log::Store::State> read_log_file(const std::string& path) {
+static Result<log::Store::State> read_copy(const std::string& path, bool replay) {
   if (Failure f = check_unlocked(path + kLockSuffix)) return f;
   const auto bytes = read_file(path);
   const auto wal = exists(path + "-wal") ? read_file(path + "-wal") : std::string();
@@ -165,8 +186,12 @@ Result<log::Store::State> read_log_file(const std::string& path) {
   log::Store::State s;
   if (empty) return s;
   if (std::string wrong = check_log(file, &s); !wrong.empty()) return refused(wrong);
+  if (const Failure f = replay ? check_replay(file, &s) : Failure{}) return {f.error, refused(f.sentence()).text};
   return s;
 }
+
+Result<log::Store::State> read_log_file_as_is(const std::string& path) { return read_copy(path, false); }
+Result<log::Store::State> read_log_file(const std::string& path) { return read_copy(path, true); }
 
 std::string dump_log(const log::Store::State& s) {
   std::string out = fmt::format("metadata file, raft id {} term {} vote {}", s.raft_id, s.term, s.vote);
@@ -174,14 +199,15 @@ std::string dump_log(const log::Store::State& s) {
   if (s.snapshot.present()) out += dump_snapshot(s.snapshot);
   for (const log::Entry& e : s.entries) {
     out += fmt::format("entry {} term {} bytes {} ", e.index, e.term, e.data.size());
-    meta::Command c;
-    Reader r(e.data);
+    meta::Entry entry;
+    const meta::Command& c = entry.command;
     if (e.type != kCommand) {
       out += e.type == kBarrier ? "barrier" : "membership";
-    } else if (!meta::decode(r, &c)) {
+    } else if (!decode_entry(e.data, &entry)) {
       out += "damaged, it is not a command";
     } else {
       out += meta::name_of(c.body);
+      if (entry.rules != meta::Rules::by_level) out += ", by the rules of an earlier release";
       if (!c.request.none()) out += " request " + hex(c.request.high) + hex(c.request.low);
     }
     out += "\n";

@@ -20,6 +20,8 @@ constexpr std::uint64_t kWalBytes = std::uint64_t{5} << 20;  // SQLite begins it
 constexpr const char* kRoomSuffix = ".room";
 constexpr std::uint64_t kLittle = std::uint64_t{1} << 20;  // a disk with fewer free bytes is full for us
 constexpr std::uint64_t kReserveMax = std::uint64_t{1} << 30;
+constexpr const char* kCreateDigests =
+    "CREATE TABLE IF NOT EXISTS digests(idx INTEGER PRIMARY KEY, entry INTEGER NOT NULL, effect INTEGER NOT NULL)";
 constexpr Time kLookEvery = kSecond;
 constexpr Time kPatience = kSecond;
 constexpr Time kTryEvery = 100 * kMillisecond;
@@ -92,7 +94,7 @@ Failure SqliteLogStore::create() {
                 "CREATE TABLE snapshot(id INTEGER PRIMARY KEY CHECK(id = 1), idx INTEGER NOT NULL,"
                 " term INTEGER NOT NULL, membership_index INTEGER NOT NULL, membership BLOB NOT NULL,"
                 " data BLOB NOT NULL, crc INTEGER NOT NULL);") &&
-            create_mirror_tables(file_) &&
+            file_.run(kCreateDigests) && create_mirror_tables(file_) &&
             file_.run((fmt::format("PRAGMA application_id={}", kLogApplicationId)).c_str()) &&
             file_.run((fmt::format("PRAGMA user_version={}", kLogVersion)).c_str()) && file_.run("COMMIT");
   if (!ok) return refuse("it cannot be created: " + file_.error());
@@ -103,7 +105,21 @@ Failure SqliteLogStore::create() {
 Failure SqliteLogStore::check() {
   State s;
   if (std::string wrong = check_log(file_, &s); !wrong.empty()) return refuse(wrong);
-  return {};
+  if (is_adopted(file_)) return {};
+  const auto marked = log::mark_earlier_entries(&s, read_mirror(file_));
+  if (!marked) return refuse(marked.failure().sentence());
+  (void)remove_file(path_ + kRoomSuffix);  // the write-ahead log may need that space
+  if (in_transaction([&] { return adopt(*marked); }) || (no_room_ && marked->empty())) return {};
+  return refuse("it cannot be written: " + error_);
+}
+
+// From now on the digests tell what the entries did.
+bool SqliteLogStore::adopt(const std::vector<log::Entry>& marked) {
+  if (!file_.run(kCreateDigests) || !disown_mirror(file_)) return false;
+  SqliteStatement s(file_, "UPDATE log SET data = ?, crc = ? WHERE idx = ?");
+  return std::ranges::all_of(marked, [&](const log::Entry& e) {
+    return s.blob(file_.sealed(e.data)).number(log_checksum(e)).number(e.index).done();
+  });
 }
 
 // --- orders
@@ -151,8 +167,12 @@ void SqliteLogStore::put_snapshot(std::uint64_t tag, log::Snapshot snapshot, std
   order(tag, true, [this, s = std::move(snapshot), keep_from_index] { return write_snapshot(s, keep_from_index); });
 }
 
+void SqliteLogStore::put_digest(const log::Digest& digest) {
+  std::lock_guard lock(mutex_);
+  digests_.push_back(digest);
+}
+
 void SqliteLogStore::mirror_catalog(std::shared_ptr<const meta::Catalog> catalog) {
-  if (file_.key) return;
   std::lock_guard lock(mutex_);
   mirror_ = std::move(catalog);
   changed_.notify_all();
@@ -214,6 +234,9 @@ void SqliteLogStore::work() {
       lock.lock();
       if (mirror_ == catalog) mirror_ = nullptr;
     } else if (ending_) {
+      const bool unwritten = !digests_.empty() && !failed_;
+      lock.unlock();
+      if (unwritten) (void)in_transaction([&] { return write_digests(); });
       return;
     }
     changed_.notify_all();
@@ -250,9 +273,11 @@ bool SqliteLogStore::in_place() {
   return true;
 }
 
-// The copy for people matters little, but a failure of it would soon hit the log, too. It does not wait for room.
+// The log can do without digests and the copy for people, so they do not wait for room. Any other failure would soon
+// hit the log, too. An encrypted file has no copy.
 void SqliteLogStore::carry_out_mirror(std::shared_ptr<const meta::Catalog> catalog) {
-  if (in_transaction([&] { return write_mirror(file_, mirrored_.get(), *catalog); })) {
+  const auto write = [&] { return write_digests() && (file_.key || write_mirror(file_, mirrored_.get(), *catalog)); };
+  if (in_transaction(write)) {
     mirrored_ = std::move(catalog);
   } else if (!no_room_) {
     fail();
@@ -308,6 +333,18 @@ bool SqliteLogStore::wait_for_room(std::deque<Order>& batch) {
     if (carry_out(batch)) return true;
   }
   return false;
+}
+
+bool SqliteLogStore::write_digests() {
+  std::unique_lock lock(mutex_);
+  const std::vector<log::Digest> digests = std::exchange(digests_, {});
+  lock.unlock();
+  if (!file_.run(kCreateDigests)) return false;
+  SqliteStatement s(file_, "INSERT OR REPLACE INTO digests(idx, entry, effect) VALUES(?,?,?)");
+  for (const log::Digest& d : digests) {
+    if (!s.number(d.index).number(d.entry).number(d.effect).done()) return false;
+  }
+  return file_.run("DELETE FROM digests WHERE idx <= (SELECT idx FROM snapshot)");
 }
 
 bool SqliteLogStore::put_number(const char* key, std::uint64_t value) {

@@ -41,8 +41,8 @@ class SqliteLogStore : public log::Store {
 
   // Locks the store from now on; open() does it, too. in_use: another process holds the lock. `about`: see lock_file().
   Failure lock(std::string_view about = {});
-  // Creates the file or checks it: in_use, a file of somebody else, of a newer version, or damaged. Starts the
-  // thread.
+  // Creates the file or checks it: in_use, a file of somebody else, of a newer version, or damaged. Marks the
+  // entries of earlier releases (log/earlier_entries.h), and starts the thread.
   Failure open();
 
   State load() override;
@@ -54,6 +54,7 @@ class SqliteLogStore : public log::Store {
   void append(std::uint64_t tag, std::vector<log::Entry> entries) override;
   void truncate(std::uint64_t from_index) override;
   void put_snapshot(std::uint64_t tag, log::Snapshot snapshot, std::uint64_t keep_from_index) override;
+  void put_digest(const log::Digest& digest) override;
   void mirror_catalog(std::shared_ptr<const meta::Catalog> catalog) override;
   bool failed() const override { return failed_; }
   bool disk_full() const override { return disk_full_; }
@@ -71,6 +72,7 @@ class SqliteLogStore : public log::Store {
   Failure check_or_create();
   Failure create();
   Failure check();
+  bool adopt(const std::vector<log::Entry>& marked);
   Failure refuse(const std::string& why) const;
   void order(std::uint64_t tag, bool reported, std::function<bool()> work);
   void order_and_wait(std::function<bool()> work);
@@ -83,6 +85,7 @@ class SqliteLogStore : public log::Store {
   void look_at_disk();
   bool in_place();
   void carry_out_mirror(std::shared_ptr<const meta::Catalog> catalog);
+  bool write_digests();
   bool put_number(const char* key, std::uint64_t value);
   bool write_entries(const std::vector<log::Entry>& entries);
   bool write_snapshot(const log::Snapshot& s, std::uint64_t keep_from_index);
@@ -97,6 +100,7 @@ class SqliteLogStore : public log::Store {
   std::deque<Order> orders_;
   std::shared_ptr<const meta::Catalog> mirror_;    // the newest one that was not written yet
   std::shared_ptr<const meta::Catalog> mirrored_;  // of the thread: what it wrote last
+  std::vector<log::Digest> digests_;               // not written yet
   std::string failure_;
   std::uint64_t ordered_ = 0, done_ = 0;
   int impatient_ = 0;  // threads that wait for their orders

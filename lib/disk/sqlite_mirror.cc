@@ -38,12 +38,8 @@ bool write_nodes(SqliteFile& file, const meta::Catalog& c) {
   return true;
 }
 
-bool write_table(SqliteStatement& table, const meta::Table& t) {
-  std::string columns, key;
-  for (const auto& column : t.columns) {
-    columns += (columns.empty() ? "" : ", ") + column.name + " " + meta::name_of(column.type);
-  }
-  for (auto number : t.primary_key) key += (key.empty() ? "" : ", ") + t.columns[number].name;
+// The number of its fragments, and their node groups.
+std::pair<std::uint64_t, std::string> placement_of(const meta::Table& t) {
   std::set<GroupId> groups;
   std::uint64_t fragments = 0;
   for (GroupId g : t.distribution.groups) {
@@ -51,7 +47,17 @@ bool write_table(SqliteStatement& table, const meta::Table& t) {
     groups.insert(g);
     ++fragments;
   }
-  table.number(t.id).text(t.name).text(columns).text(key).number(fragments).text(listed(groups));
+  return {fragments, listed(groups)};
+}
+
+bool write_table(SqliteStatement& table, const meta::Table& t) {
+  std::string columns, key;
+  for (const auto& column : t.columns) {
+    columns += (columns.empty() ? "" : ", ") + column.name + " " + meta::name_of(column.type);
+  }
+  for (auto number : t.primary_key) key += (key.empty() ? "" : ", ") + t.columns[number].name;
+  const auto [fragments, groups] = placement_of(t);
+  table.number(t.id).text(t.name).text(columns).text(key).number(fragments).text(groups);
   return table.text(meta::name_of(t.distribution.phase)).done();
 }
 
@@ -99,7 +105,38 @@ bool write_jobs(SqliteFile& file, const meta::Catalog& c) {
   return true;
 }
 
+// Compares what every release has written alike.
+bool mirror_shows(SqliteFile& file, const meta::Catalog& c) {
+  SqliteStatement tables(file, "SELECT id, name, fragments, node_groups FROM tables ORDER BY id");
+  for (const auto& [id, t] : c.tables) {
+    if (!tables.row() || tables.number_at(0) != id || tables.blob_at(1) != t->name) return false;
+    if (placement_of(*t) != std::pair(tables.number_at(2), tables.blob_at(3))) return false;
+  }
+  SqliteStatement jobs(file, "SELECT id FROM jobs ORDER BY id");
+  for (const auto& [id, j] : c.jobs) {
+    if (!jobs.row() || jobs.number_at(0) != id) return false;
+  }
+  return !tables.row() && !jobs.row();
+}
+
+// Only version 0.1 created this column, and only it fills it.
+bool has_encoded_column(SqliteFile& file) { return SqliteStatement(file, "SELECT encoded FROM catalog").good(); }
+
 }  // namespace
+
+bool is_mirror_of_0_1(SqliteFile& file) {
+  return SqliteStatement(file, "SELECT 1 FROM catalog WHERE encoded IS NOT NULL").row();
+}
+
+bool disown_mirror(SqliteFile& file) {
+  return !has_encoded_column(file) || file.run("UPDATE catalog SET encoded = NULL");
+}
+
+log::Mirror read_mirror(SqliteFile& file) {
+  SqliteStatement head(file, "SELECT version FROM catalog");
+  return {has_encoded_column(file), is_mirror_of_0_1(file), head.row() ? head.number_at(0) : 0,
+          [&file](const meta::Catalog& c) { return mirror_shows(file, c); }};
+}
 
 bool create_mirror_tables(SqliteFile& file) {
   return file.run(

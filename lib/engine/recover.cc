@@ -115,6 +115,7 @@ Recovery::State Recovery::choose() {
 void Recovery::note_entry(const RedoEntry& e, std::uint64_t position) {
   if (e.kind == RedoKind::complete) {
     complete_ = std::max(complete_, e.epoch);
+    noted_durable_ = std::max(noted_durable_, e.sequence);
     if (e.record.size() < sizeof(EpochMark)) return;  // written by version 0.1
     const Version completed = ndb::load<EpochMark>(e.record.data()).version;
     for (const meta::Rollback& r : options_.rollbacks) {
@@ -165,6 +166,11 @@ Epoch Recovery::complete_upto(Epoch e) const {
 }
 
 Recovery::State Recovery::judge_scan() {
+  if (options_.keeps_durable && noted_durable_ > options_.upto) {
+    return fail({Error::version_moved,
+                 fmt::format("the redo log proves that epoch {} was durable, but the metadata log ends with epoch {}",
+                             noted_durable_, options_.upto)});
+  }
   report_.end = redo_->position();
   report_.cut_bytes = redo_->cut_bytes();
   report_.keep = from_;

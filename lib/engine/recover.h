@@ -52,6 +52,8 @@ struct RecoveryOptions {
   std::vector<meta::Rollback> rollbacks{};
   // Perhaps no other node has `upto`. An unreadable end before it may be damage, so it is refused rather than cut.
   bool last_copy = false;
+  // Fails with version_moved if the redo log has noted a durable epoch after `upto`: the metadata log has gone back.
+  bool keeps_durable = false;
 };
 
 class Recovery {
@@ -131,6 +133,7 @@ class Recovery {
   std::uint64_t full_at_ = 0;  // units of work at which this step ends
   RedoPlace from_;
   Epoch complete_ = 0;
+  Epoch noted_durable_ = 0;
   std::vector<Restart> restarts_;                   // ascending positions; made so that epochs ascend too
   std::vector<Gap> gaps_;                           // ascending
   std::map<FragmentRef, std::uint64_t> contained_;  // by fragment: entries before this position are in the checkpoint

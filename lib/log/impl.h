@@ -133,6 +133,7 @@ struct Log::Impl {
   Time last_tick = 0;
   Time excused = 0;  // of the silence since a leader, or as leader a majority, was last heard
   bool reluctant = false;
+  std::uint64_t known_committed = 0;
   std::uint32_t threshold;
   std::uint32_t trailing;
 

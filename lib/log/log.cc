@@ -120,6 +120,11 @@ void Log::lost(Time now, std::uint64_t raft_id) {
   if (due > patience) i.raft.election_timer_start = std::min(i.raft.election_timer_start, due - patience);
 }
 
+void Log::know_committed(std::uint64_t index) {
+  NDB_CHECK(!impl_->started);
+  impl_->known_committed = index;
+}
+
 void Log::set_reluctant(bool reluctant) { impl_->reluctant = reluctant; }
 
 bool Log::leader() const { return impl_->leading(); }

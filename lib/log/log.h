@@ -56,6 +56,11 @@ class Log {
   // kMetaElection. Members that still hear the leader refuse their votes, so a broken link alone does not depose it.
   void lost(Time now, std::uint64_t raft_id);
 
+  // Before start(): another member has applied the entry with this index. No member whose log ends earlier gets this
+  // one's vote, nor does it ask for votes with such a log. Raft ensures that by itself, unless a majority has forgotten
+  // entries: their files were put back from old copies.
+  void know_committed(std::uint64_t index);
+
   // A reluctant member begins elections later than the others, and so leads only when none of them can.
   void set_reluctant(bool reluctant);
 

@@ -40,7 +40,7 @@ void Log::Impl::receive(std::uint64_t from, codec::Message&& m) {
       }
       break;
     case RAFT_IO_REQUEST_VOTE:
-      if (m.id != from) return;
+      if (m.id != from || m.index < known_committed) return;
       out.request_vote.term = m.term;
       out.request_vote.candidate_id = m.id;
       out.request_vote.last_log_index = m.index;

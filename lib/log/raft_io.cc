@@ -121,6 +121,10 @@ int Log::Impl::load(raft_term* term, RaftId* vote, raft_snapshot** snapshot_out,
   }
   if (members.empty() && s.snapshot.present()) NDB_CHECK(codec::decode_membership(s.snapshot.membership, &members));
   if (lone_voter(members, id)) {  // it will elect itself at once
+    if (s.last_index() < known_committed) {
+      fail(Error::os_failed, "the metadata log cannot be used: it is an old copy, which lacks committed entries");
+      return RAFT_CORRUPT;
+    }
     store.set_term(++s.term);
     store.set_vote(s.vote = id);
     if (store.failed()) {
@@ -166,7 +170,8 @@ int Log::Impl::set_vote(RaftId voted) {
 }
 
 int Log::Impl::send(raft_io_send* request, const raft_message& message, raft_io_send_cb cb) {
-  if (message.server_id != 0 && message.server_id != id) {  // 0: an answer without a known leader is dropped
+  const bool unfit = message.type == RAFT_IO_REQUEST_VOTE && raft_last_index(&raft) < known_committed;
+  if (message.server_id != 0 && message.server_id != id && !unfit) {  // 0: an answer without a known leader is dropped
     raft_message m = message;
     if (m.type == RAFT_IO_APPEND_ENTRIES_RESULT) {
       raft_append_entries_result& r = m.append_entries_result;

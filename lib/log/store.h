@@ -73,6 +73,12 @@ struct Snapshot {
   Blob data;               // an encoded catalog
   bool present() const { return index != 0; }
 };
+// What an entry did when this member applied it. A replay has to do the same (stored.h).
+struct Digest {
+  std::uint64_t index = 0;
+  std::uint64_t entry = 0;   // block_hash() of its data
+  std::uint64_t effect = 0;  // meta::digest_of()
+};
 
 // Durable state of one member. The synchronous calls are durable when they return (an election waits for them, a row
 // never does); the others end with an event EventKind::stored that carries their tag, in the order of the calls.
@@ -83,7 +89,8 @@ class Store {
     NodeId node = 0;            // the management server whose store it is; 0 = not known
     std::uint64_t term = 0, vote = 0;
     Snapshot snapshot;
-    std::vector<Entry> entries;  // consecutive; the first follows the snapshot's trailing or has index 1
+    std::vector<Entry> entries;     // consecutive; the first follows the snapshot's trailing or has index 1
+    std::vector<Digest> digests{};  // ascending; those of the last second before a crash may be missing
     std::uint64_t last_index() const { return entries.empty() ? snapshot.index : entries.back().index; }
   };
   virtual ~Store() = default;
@@ -100,7 +107,9 @@ class Store {
   virtual bool failed() const { return false; }
   virtual std::string failure() const { return {}; }  // the reason as text
   virtual bool disk_full() const { return false; }    // it continues in the space that it has, or waits for more
-  // The catalog after an applied entry, for inspection with the sqlite3 shell; not needed for safety.
+  // Replaces that of the same index. Durable with the next mirror; may be dropped once a snapshot contains the entry.
+  virtual void put_digest(const Digest& digest) = 0;
+  // The catalog after an applied entry, for inspection with the sqlite3 shell.
   virtual void mirror_catalog(std::shared_ptr<const meta::Catalog> catalog) { (void)catalog; }
 };
 

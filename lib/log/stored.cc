@@ -1,28 +1,64 @@
 #include "log/stored.h"
 
-#include "meta/command.h"
+#include "base/hash.h"
+#include "base/text.h"
+#include "meta/entry.h"
 
 namespace ndb::log {
 
 namespace {
-// Sets both catalogs.
+
+constexpr std::uint16_t kCommandEntry = 1;
+
+// A digest counts only for the entry that it was made of: a forced quorum replaces even committed ones, and earlier
+// releases leave the digests alone.
+const Digest* stored_digest(const Store::State& state, const Entry& e) {
+  const auto d = std::ranges::lower_bound(state.digests, e.index, {}, &Digest::index);
+  return d != state.digests.end() && d->index == e.index && d->entry == block_hash(e.data) ? &*d : nullptr;
+}
+
+// Sets both catalogs, and compares with the digests.
 void replay(const Store::State& state, Stored* s) {
-  const auto c = std::make_shared<meta::Catalog>();
+  const std::optional<meta::Catalog> snapshot = catalog_of(state.snapshot);
+  const auto c = std::make_shared<meta::Catalog>(snapshot.value_or(meta::Catalog()));
   s->expected = c;
-  if (state.snapshot.present()) {
-    Reader r(state.snapshot.data);
-    meta::Catalog snapshot;
-    if (!decode(r, &snapshot) || !r.done()) return;
-    *c = snapshot;
-    s->snapshot = std::make_shared<const meta::Catalog>(std::move(snapshot));
-  }
+  if (!snapshot) return;
+  if (state.snapshot.present()) s->snapshot = std::make_shared<const meta::Catalog>(*snapshot);
+  s->committed = state.snapshot.index;
   for (const Entry& e : state.entries) {
-    meta::Command command;
-    Reader r(e.data);
-    if (e.index > c->version && !e.data.empty() && decode(r, &command)) apply(c.get(), e.index, command);
+    meta::Entry entry;
+    if (e.index <= c->version || !read_command(e, &entry)) continue;
+    const Digest* stored = s->disagreement ? nullptr : stored_digest(state, e);
+    if (stored == nullptr) {
+      apply(c.get(), e.index, entry.command, entry.rules);
+      continue;
+    }
+    const meta::Catalog before = *c;
+    const meta::CommandResult result = apply(c.get(), e.index, entry.command, entry.rules);
+    s->committed = e.index;
+    if (digest_of(before, *c, result) == stored->effect) continue;
+    s->disagreement = replay_disagrees(
+        fmt::format("entry {} ({}) does not do what it did before", e.index, name_of(entry.command.body)));
   }
 }
+
 }  // namespace
+
+std::optional<meta::Catalog> catalog_of(const Snapshot& snapshot) {
+  meta::Catalog c;
+  Reader r(snapshot.data);
+  if (snapshot.present() && (!decode(r, &c) || !r.done())) return {};
+  return c;
+}
+
+bool read_command(const Entry& e, meta::Entry* entry) { return e.type == kCommandEntry && decode_entry(e.data, entry); }
+
+Failure replay_disagrees(const std::string& how) {
+  return {Error::version_moved,
+          fmt::format("this program misreads the metadata log: {}; nothing was changed, start the release that "
+                      "has written it",
+                      how)};
+}
 
 Stored look_at(const Store::State& state) {
   Stored s;
@@ -37,10 +73,9 @@ Stored look_at(const Store::State& state) {
     if (n.type == meta::NodeType::data && n.raft_id != 0 && n.raft_id == state.raft_id) s.node = id;
   }
   for (const Entry& e : state.entries) {  // it may have joined with other files since
-    meta::Command command;
-    Reader r(e.data);
-    if (s.node != 0 || e.data.empty() || !decode(r, &command)) continue;
-    const auto* joins = std::get_if<meta::NodeJoins>(&command.body);
+    meta::Entry entry;
+    if (s.node != 0 || !read_command(e, &entry)) continue;
+    const auto* joins = std::get_if<meta::NodeJoins>(&entry.command.body);
     if (joins != nullptr && joins->raft_id == state.raft_id) s.node = joins->node;
   }
   return s;

@@ -1,4 +1,5 @@
 #include "base/text.h"
+#include "meta/apply_earlier.h"
 #include "meta/apply_rules.h"
 
 namespace ndb::meta {
@@ -23,6 +24,10 @@ std::string stale(const Catalog& c, Version expected) {
 }  // namespace
 
 CommandResult apply(Catalog* c, Version index, const Command& command) {
+  return apply(c, index, command, Rules::by_level);
+}
+
+CommandResult apply(Catalog* c, Version index, const Command& command, Rules which) {
   NDB_CHECK(index > c->version);
   if (const CommandResult* before = c->outcome_of(command.request)) {
     c->version = index;
@@ -33,7 +38,8 @@ CommandResult apply(Catalog* c, Version index, const Command& command) {
   if (auto text = stale(*c, command.expect_version); !text.empty()) {
     outcome = rules::refuse(Error::version_moved, std::move(text));
   } else {
-    outcome = std::visit([&](const auto& x) { return rules::run(change, x); }, command.body);
+    const std::optional<CommandResult> earlier = rules::run_earlier(change, which, command.body);
+    outcome = earlier ? *earlier : std::visit([&](const auto& x) { return rules::run(change, x); }, command.body);
     if (outcome.changed) rules::keep_backup_complete(change);
     if (outcome.changed) record_history(c, index);
   }

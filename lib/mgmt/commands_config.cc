@@ -318,6 +318,7 @@ void ndb_get_config(Context& context, Session& s, const Request& r) {
     add_last_path(context, static_cast<NodeId>(r.number("node")), g->number, &reply);
     if (context.member.leader_raft_id() == 0) reply.key("no_leader", 1);
     if (provisional(context)) reply.key("provisional", 1);
+    reply.key("committed", context.member.committed());
   }
   reply.key("cluster_id", context.seen->cluster_id != 0 ? context.seen->cluster_id : context.stored_cluster);
   context.answer(s, reply.done_text(r.number("effective") != 0

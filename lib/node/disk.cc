@@ -82,6 +82,11 @@ void Node::disk_progress() {
   if (options_.disks.empty()) return;
   for (std::size_t i = 0; i < workers_.size(); i++) {
     if (!workers_[i].status.disk_failed) continue;
+    if (!workers_.recovered() && !options_.disks[i]->failure()) {  // recovery has logged both epochs
+      return die(
+          "its files hold durable commits that the metadata log does not know of; nothing was changed: start the "
+          "servers with their newest metadata files, or give these commits up with --force-older-epoch");
+    }
     // A failed write or fsync is never repeated as if it had succeeded.
     die("its files cannot be used: " + options_.disks[i]->failure().sentence() + "; stopping");
     return;

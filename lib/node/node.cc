@@ -33,6 +33,7 @@ Node::Node(log::Store& store, NodeOptions options)
       memory_told_(options_.memory_each()),
       start_wanted_(!options_.nostart) {
   member_.log().set_reluctant(true);
+  member_.log().know_committed(options_.committed);
   expected_ = member_.load().expected;
 }
 

@@ -33,6 +33,8 @@ struct NodeOptions {
   std::vector<feed::BackupFiles*> backup_files;  // the same, for backups
   std::uint64_t last_backup = 0;                 // the highest id of a backup in the node's directory; 0 = none
   bool has_rows = false;                         // the disks hold something
+  bool accepts_older_epoch = false;              // than the last one that the disks know to be durable
+  Version committed = 0;                         // in the metadata log, as a management server has said
   std::vector<NodeId> nowait;                    // a start of the cluster does not wait for these
   bool nostart = false;                          // wait for a start order before asking for admission
   Time start_failure = kNever;                   // a start that takes this long is given up

@@ -16,6 +16,7 @@ Workers::Workers(const NodeOptions& options, control::Peers& peers) : options_(o
     o.lock_wait = defaults.lock_wait;
     o.inactive = defaults.inactive;
     o.tables_at_once = options.tables_at_once;
+    o.accepts_older_epoch = options.accepts_older_epoch;
     o.slice_rows = options.slice_rows;
     o.memory_ahead = options.memory_ahead;
     WorkerProxy& w = all_[n];

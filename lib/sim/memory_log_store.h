@@ -48,6 +48,11 @@ class MemoryLogStore : public log::Store {
   void put_snapshot(std::uint64_t tag, log::Snapshot snapshot, std::uint64_t keep_from_index) override {
     orders_.push_back({Kind::snapshot, tag, keep_from_index, {}, std::move(snapshot)});
   }
+  void put_digest(const log::Digest& digest) override {
+    std::erase_if(durable_.digests,
+                  [&](const log::Digest& d) { return d.index == digest.index || d.index <= durable_.snapshot.index; });
+    durable_.digests.insert(std::ranges::upper_bound(durable_.digests, digest.index, {}, &log::Digest::index), digest);
+  }
   bool failed() const override { return broken_; }
   void mirror_catalog(std::shared_ptr<const meta::Catalog> catalog) override { mirror_ = std::move(catalog); }
 

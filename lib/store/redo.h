@@ -103,8 +103,9 @@ class RedoWriter {
     add(RedoKind::record, ref, sequence, epoch, record);
   }
   void state(const FragmentRef& ref, Epoch epoch, Bytes bytes) { add(RedoKind::state, ref, 0, epoch, bytes); }
-  void complete(Epoch epoch, const EpochMark& mark = {}) {
-    add(RedoKind::complete, {}, 0, epoch, {reinterpret_cast<const char*>(&mark), sizeof mark});
+  // `durable`, in place of a sequence number: an epoch that the metadata log has called durable; 0 = not told.
+  void complete(Epoch epoch, const EpochMark& mark = {}, Epoch durable = 0) {
+    add(RedoKind::complete, {}, durable, epoch, {reinterpret_cast<const char*>(&mark), sizeof mark});
   }
   void created(const FragmentRef& ref, Epoch epoch) { add(RedoKind::created, ref, 0, epoch, {}); }
   void dropped(const FragmentRef& ref, Epoch epoch) { add(RedoKind::dropped, ref, 0, epoch, {}); }

@@ -23,6 +23,7 @@ struct WorkerOptions {
   Time inactive = kNever;  // how long a transaction may be idle
   store::Memory::Ahead memory_ahead;
   std::uint32_t tables_at_once = limits::kMetaTablesAtOnce;  // whose roles change in one step
+  bool accepts_older_epoch = false;                          // than the last one that its files know to be durable
   std::uint32_t slice_rows = limits::kSliceRowsMin;          // fewer, for tests: every slice ends after so many rows
 };
 
@@ -54,6 +55,7 @@ struct Context {
       : node(o.node),
         worker(o.worker),
         tables_at_once(o.tables_at_once),
+        accepts_older_epoch(o.accepts_older_epoch),
         slice_rows(o.slice_rows),
         lock_wait(o.lock_wait),
         inactive(o.inactive) {}
@@ -61,6 +63,7 @@ struct Context {
   const NodeId node;
   const WorkerId worker;
   const std::uint32_t tables_at_once;
+  const bool accepts_older_epoch;
   const std::uint32_t slice_rows;
   Time lock_wait;
   Time inactive;

@@ -94,7 +94,9 @@ void Persistence::flush_epoch(Epoch e, std::uint64_t time_ms) {
   // The node stops while a restart, once there is room on the disk, can still log what it needs to free the ring.
   if (checkpoints_->disk_full() && ring_room() < marks_.reserve / 8) failed_ = true;
   if (filled_ != 0) redo_->filled(std::exchange(filled_, 0));
-  redo_->complete(e, {context_.catalog->version, covers_after_, time_ms});
+  const meta::Catalog& c = *context_.catalog;
+  redo_->complete(e, {c.version, covers_after_, time_ms},
+                  c.feature_level >= meta::kLevelWithDigests ? c.durable_epoch : 0);
   end_step();
   const std::uint64_t tag = tags_.take();
   flushes_.push_back({tag, e, context_.now});
@@ -132,7 +134,7 @@ bool Persistence::recover_some(store::RecoverySink& sink) {
   work::Doing doing("recovering rows");
   if (recovered()) return true;
   if (unlogged_) return log_new_replicas();
-  if (damaged_ || context_.out_of_memory) return false;
+  if (damaged_ || failed_ || context_.out_of_memory) return false;
   if (!recovery_) begin_recovery(sink);
   if (!recovery_->ready()) {
     recover_at_ = context_.now + kDeviceWait;
@@ -144,9 +146,14 @@ bool Persistence::recover_some(store::RecoverySink& sink) {
   if (state == store::Recovery::State::failed) {
     context_.log(env::Severity::error, recovery_->failure().sentence());
     NDB_PROBE("txn.recovery_failed");
-    const bool memory = recovery_->failure().error == Error::memory_full;
-    (memory ? context_.out_of_memory : damaged_) =
-        true;  // the log names file and offset; a peer's rows, --initial or repair help
+    const Error error = recovery_->failure().error;
+    if (error == Error::memory_full) {
+      context_.out_of_memory = true;
+    } else if (error == Error::version_moved) {
+      failed_ = true;  // the node stops, and keeps its files: a peer that serves would have older rows
+    } else {
+      damaged_ = true;  // the log names file and offset; a peer's rows, --initial or repair help
+    }
     return false;
   }
   end_recovery();
@@ -157,6 +164,7 @@ void Persistence::begin_recovery(store::RecoverySink& sink) {
   store::RecoveryOptions o;
   o.upto = recovers_upto_ = context_.catalog->durable_epoch;
   o.exactly = false;
+  o.keeps_durable = !context_.accepts_older_epoch;
   o.last_copy = meta::may_hold_last_log(*context_.catalog, context_.node);
   o.rollbacks = context_.catalog->history.rollbacks;
   recovery_ = std::make_unique<store::Recovery>(*disk_, sink, o);

@@ -2,7 +2,7 @@
 // same, and an accepted command can be applied.
 #include <cstdint>
 
-#include "meta/command.h"
+#include "meta/entry.h"
 
 using namespace ndb;
 using namespace ndb::meta;
@@ -35,6 +35,14 @@ void read_back(Bytes bytes) {
   }
 }
 
+void apply_entry(Bytes bytes) {
+  Entry entry;
+  if (!decode_entry(bytes, &entry)) return;
+  Catalog c;
+  const CommandResult result = apply(&c, 1, entry.command, entry.rules);
+  (void)digest_of({}, c, result);
+}
+
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
@@ -43,6 +51,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   switch (data[0] % 3) {
     case 0:
       read_back<Command>(bytes);
+      apply_entry(bytes);
       break;
     case 1:
       read_back<Catalog>(bytes);

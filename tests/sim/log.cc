@@ -1,11 +1,15 @@
 // The workload `log`: members of the metadata log alone, which propose commands at random while processes die, links
 // break and the network falls apart. Law: I2, I4, one linear order; when calm comes, everybody gets to the same
-// version.
+// version. Replay: every start repeats what the stored entries did, and so does every store at the end. Some runs begin
+// with a log of version 0.1, which the other members get from the first.
 #include <map>
 #include <set>
 
 #include "control/member.h"
+#include "log/earlier_entries.h"
+#include "meta/entry.h"
 #include "random_command.h"
+#include "rare_command.h"
 #include "sim/log_disk.h"
 #include "sim/metadata_checks.h"
 #include "sim/nemesis.h"
@@ -33,7 +37,9 @@ class LogMachine : public env::Machine {
       : setting_(s),
         prng_(seed),
         empty_(store.load().raft_id == 0),
-        member_(store, {raft_id, seed, s.snapshot_threshold, s.snapshot_trailing}) {}
+        member_(store, {raft_id, seed, s.snapshot_threshold, s.snapshot_trailing}) {
+    member_.load();
+  }
 
   void step(Time now, const env::Event& e, env::Outbox& out) override {
     switch (e.kind) {
@@ -134,6 +140,11 @@ class LogMachine : public env::Machine {
     if (now < next_proposal_) return;
     next_proposal_ = now + static_cast<Time>(prng_.below(static_cast<std::uint64_t>(2 * setting_.pause_between)));
     meta::Command c = random_command(prng_, *member_.catalog());
+    if (member_.catalog()->generation != 0 && prng_.chance(0.4)) {
+      // The end of a seal changes the outcome of its request, which the checks take for a violation of I4.
+      meta::CommandBody rare = rare_command(prng_, *member_.catalog());
+      if (!std::holds_alternative<meta::SealTable>(rare)) c.body = std::move(rare);
+    }
     if (!unknown_.empty() && prng_.chance(0.5)) {  // a repeat of one whose outcome nobody knows
       c = *unknown_.begin();
       unknown_.erase(unknown_.begin());
@@ -181,6 +192,25 @@ class LogMachine : public env::Machine {
   Time next_proposal_ = 0;
 };
 
+// Fills an empty store as version 0.1 would have. Returns the catalog that it had then.
+meta::Catalog write_log_of_0_1(Prng& prng, log::Store& store, log::Store::State* written) {
+  NDB_CHECK(!log::Log(store, 1, 1).bootstrap());
+  const std::size_t newest_kind = meta::CommandBody(meta::AllowLease{}).index();
+  meta::Catalog catalog;
+  for (std::uint64_t index = 2; index < 400;) {
+    meta::Command c = random_command(prng, catalog);
+    if (catalog.generation != 0 && prng.chance(0.4)) c.body = rare_command(prng, catalog);
+    const auto* reorg = std::get_if<meta::StartReorg>(&c.body);
+    if (c.body.index() > newest_kind || (reorg != nullptr && reorg->tables.size() != 1)) continue;
+    c.request = {1, index};
+    apply(&catalog, index, c, meta::Rules::of_0_1);
+    Writer w;
+    encode(w, c);
+    written->entries.push_back({index++, 1, 1, std::string(w.view())});
+  }
+  return catalog;
+}
+
 struct Members {
   sim::World world;
   Setting setting;
@@ -200,6 +230,22 @@ struct Members {
     setting.pause_between = static_cast<Time>(prng.between(20, 400)) * kMillisecond;
     machines.resize(setting.members);
     for (std::uint32_t i = 0; i < setting.members; i++) add(i, prng);
+  }
+  void inherit_from_0_1(Prng& prng) {
+    log::Store::State state;
+    const meta::Catalog then = write_log_of_0_1(prng, disks[0]->store(), &state);
+    (void)mark_earlier_entries(&state, {.store_of_0_1 = true, .written_by_0_1 = true});
+    disks[0]->store().append_now(state.entries);
+    const auto now = look_at(state).expected;
+    if (digest_of({}, *now, {}) != digest_of({}, then, {})) world.fail("a log of version 0.1 is misread");
+    checks.replaced(0, *now);  // every member must pass through it
+  }
+  void check_replays() {
+    for (const auto& disk : disks) {
+      const log::Stored stored = look_at(disk->store().durable());
+      if (stored.disagreement) world.fail(stored.disagreement.sentence());
+      if (stored.committed == 0) world.fail("a store has neither a snapshot nor digests");
+    }
   }
   void add(std::uint32_t i, Prng& prng) {
     disks.push_back(std::make_unique<sim::LogDisk>(world, prng.next()));
@@ -266,6 +312,7 @@ Verdict run_log(std::uint64_t seed) {
   Prng prng(seed);
   Members m(seed, prng);
   set_current_world(&m.world);
+  if (prng.chance(0.3)) m.inherit_from_0_1(prng);
   std::vector<sim::ProcessId> all;
   for (sim::ProcessId p = 0; p < m.setting.members; p++) {
     all.push_back(p);
@@ -284,6 +331,7 @@ Verdict run_log(std::uint64_t seed) {
   if (!m.world.run_until([&] { return m.converged(); }, kConvergenceLimit)) {
     m.world.fail("the members do not agree within 20 s of calm: " + m.describe());
   }
+  m.check_replays();
   return verdict_of(m.world, std::to_string(m.setting.members) + " members, " + std::to_string(m.checks.entries()) +
                                  " entries, " + std::to_string(m.checks.changes()) + " changes, " +
                                  std::to_string(m.checks.answered()) + " answered; " + nemesis.profile());

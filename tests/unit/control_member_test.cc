@@ -29,12 +29,14 @@ struct World : test::LogWorld<Member> {
   std::uint32_t threshold = 0;
   std::uint64_t replacements = 0;
   std::uint64_t configs = 0;
+  Version known_committed = 0;  // what the members that start are told
 
   std::unique_ptr<Member> make(Node& n) override {
     applied_to[n.id] = 0;
     auto m = std::make_unique<Member>(n.store, control::MemberOptions{n.id, n.id * 1000 + n.starts, threshold, 3});
     m->want_members(wanted);
     m->load();
+    m->log().know_committed(known_committed);
     return m;
   }
   void see(const meta::Catalog& c) {
@@ -162,6 +164,54 @@ TEST_CASE("a member alone leads, applies its start and then what it is asked") {
   w.run(2 * kSecond);
   REQUIRE(w.nodes[1]->store.mirror() != nullptr);
   CHECK(w.nodes[1]->store.mirror()->version == w.at(1).catalog()->version);
+}
+
+TEST_CASE("a member does not start, and writes nothing, when an entry does something else than it did") {
+  World w(1);
+  w.add(1);
+  REQUIRE(!w.start(1, true));
+  REQUIRE(w.answered(w.propose(1, w.config(0))));
+  w.kill(1);
+  sim::MemoryLogStore& store = w.nodes[1]->store;
+  log::Digest digest = store.durable().digests.back();
+  const std::uint64_t term = store.durable().term;
+  digest.effect++;
+  store.put_digest(digest);
+  CHECK_THAT(w.start(1).text, Catch::Contains("(change configuration) does not do what it did before"));
+  CHECK(store.durable().term == term);
+  CHECK(store.pending() == 0);
+  digest.entry++;  // of an entry that has been replaced
+  store.put_digest(digest);
+  CHECK(!w.start(1));
+}
+
+TEST_CASE("members with old copies of their stores do not outvote one that stalls") {
+  World w(3);
+  w.boot(2);
+  w.run(100 * kMillisecond);
+  const sim::MemoryLogStore old[] = {w.nodes[2]->store, w.nodes[3]->store};
+  REQUIRE(w.answered(w.propose(1, w.config(0))));
+  for (const std::uint64_t id : {1u, 2u, 3u}) w.kill(id);
+  REQUIRE(!w.start(1));
+  w.known_committed = w.at(1).committed();
+  w.frozen.insert(1);
+  for (const std::uint64_t id : {2u, 3u}) {
+    w.nodes[id]->store = old[id - 2];
+    REQUIRE(!w.start(id));
+  }
+  CHECK(!w.run_until([&] { return w.leader() != 0; }, 10 * kSecond));
+  w.frozen.clear();
+  CHECK(w.run_until([&] { return w.at(2).catalog()->generation == 1; }, 10 * kSecond));
+}
+
+TEST_CASE("an old copy of the store of a lone voter is refused") {
+  World w(1);
+  w.add(1);
+  REQUIRE(!w.start(1, true));
+  REQUIRE(w.answered(w.propose(1, w.config(0))));
+  w.known_committed = w.at(1).committed() + 1;
+  w.kill(1);
+  CHECK_THAT(w.start(1).text, Catch::Contains("an old copy"));
 }
 
 TEST_CASE("a request that no member could read is refused instead of written to the log") {

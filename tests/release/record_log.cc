@@ -1,0 +1,70 @@
+// Records random metadata logs with the rules of one release, for tests/unit/log_recorded_test.cc. It is compiled with
+// that release's sources in $S, its random commands, and its libraries in $B:
+//
+//   g++ -std=c++20 -I$S/lib -I$S/tests -Itests tests/release/record_log.cc tests/sim/rare_command.cc
+//       $S/tests/sim/random_command.cc -L$B -lndb_meta -lndb_wire -lndb_base -lxxhash -lfmt -o record_log
+//   ./record_log | xz >tests/fixtures/releases/VERSION.logs.xz
+//
+// The output is a sequence of records:
+//
+//   'L'                                               a log begins
+//   'E' · bytes32 command · u8 accepted · u8 changed  its next entry; the first one has index 2
+//   'C' · bytes32 catalog                             after the entries so far
+#include <cstdio>
+#include <set>
+
+#include "sim/random_command.h"
+#include "sim/rare_command.h"
+
+namespace {
+
+using namespace ndb;
+
+constexpr std::uint64_t kLogs = 30, kEntries = 600, kEntriesPerCatalog = 50;
+
+template <class T>
+void put_record(Writer& out, char kind, const T& value) {
+  Writer w;
+  encode(w, value);
+  out.put(kind);
+  out.bytes32(w.view());
+}
+
+// A third of the logs stay at feature level 1.
+meta::Command draw(Prng& prng, const meta::Catalog& c, bool raises_level) {
+  meta::Command command = simtest::random_command(prng, c);
+  if (c.generation != 0 && prng.chance(0.4)) command.body = simtest::rare_command(prng, c);
+  if (!raises_level && std::string_view(name_of(command.body)) == "raise feature level")
+    command.body = meta::SetSingleUser{};
+  if (prng.chance(0.05)) command.request = {1, prng.between(1, 200)};  // some are repeated
+  return command;
+}
+
+void record_log(std::uint64_t seed, Writer& out, std::set<std::size_t>* accepted) {
+  Prng prng(seed);
+  meta::Catalog c;
+  out.put('L');
+  for (std::uint64_t n = 1; n <= kEntries; n++) {
+    const meta::Command command = draw(prng, c, seed % 3 != 0);
+    const auto result = apply(&c, n + 1, command);
+    put_record(out, 'E', command);
+    out.u8(result.error == Error::ok);
+    out.u8(result.changed);
+    if (result.changed) accepted->insert(command.body.index());
+    if (n % kEntriesPerCatalog == 0) put_record(out, 'C', c);
+  }
+}
+
+}  // namespace
+
+int main() {
+  Writer out;
+  std::set<std::size_t> accepted;
+  for (std::uint64_t seed = 1; seed <= kLogs; seed++) record_log(seed, out, &accepted);
+  for (std::size_t kind = 0; kind < std::variant_size_v<meta::CommandBody>; kind++) {
+    if (accepted.contains(kind)) continue;
+    std::fprintf(stderr, "record_log: command %zu never changed a catalog; draw it in rare_command.cc\n", kind);
+    return 1;
+  }
+  return std::fwrite(out.view().data(), 1, out.size(), stdout) == out.size() ? 0 : 1;
+}

@@ -1,0 +1,82 @@
+#include "rare_command.h"
+
+namespace ndb::simtest {
+namespace {
+
+meta::CommandBody about_restarts(Prng& prng, const meta::Catalog& c) {
+  if (prng.chance(0.1)) return meta::LeaderStarts{1};
+  meta::RestartCluster restart;
+  restart.epoch = c.durable_epoch;
+  bool runs = false;
+  for (const auto& [id, n] : c.nodes) {
+    if (n.state == meta::NodeState::joining) restart.nodes.push_back({id, n.incarnation});
+    runs = runs || (n.state == meta::NodeState::in_sync && n.group != kNoGroup);
+  }
+  if (!runs) return restart;
+  return meta::EpochDurable{c.durable_epoch + prng.below(3), c.view - prng.below(4) / 3};
+}
+
+// Brings a node closer to serving. Most other commands are refused while a node group has no member in sync.
+meta::CommandBody help_a_node(Prng& prng, const meta::Catalog& c) {
+  const auto id = static_cast<NodeId>(prng.between(1, 8));
+  const meta::Node* n = c.node(id);
+  if (n == nullptr || n->state == meta::NodeState::in_sync) return about_restarts(prng, c);
+  if (n->disabled) return meta::SetNodeEnabled{id, true};
+  if (n->state == meta::NodeState::down) return meta::NodeJoins{id, id, "n", 2000, 2, c.generation};
+  const meta::Group* g = c.group(n->group);
+  return meta::NodeInSync{id, n->incarnation, g != nullptr ? g->content_view() : 0};
+}
+
+#if __has_include("meta/history.h")  // since version 0.2
+std::string some_table(Prng& prng) { return "t" + std::to_string(prng.below(4)); }
+
+meta::CommandBody about_backups(Prng& prng, const meta::Catalog& c) {
+  const meta::Backup* b = c.running_backup();
+  if (b == nullptr && prng.chance(0.3)) return meta::RemoveBackup{c.next_backup - 1};
+  if (b == nullptr) {
+    meta::StartBackup x;
+    if (prng.chance(0.3)) x.tables = {some_table(prng)};
+    return x;
+  }
+  if (b->state == meta::BackupState::closing || prng.chance(0.1))
+    return meta::EndBackup{b->id, b->attempt, prng.chance(0.2) ? Error::os_failed : Error::ok, "tried"};
+  const bool recording = b->state == meta::BackupState::recording;
+  return meta::AdvanceBackup{b->id, b->attempt, recording ? meta::BackupState::copying : meta::BackupState::closing,
+                             c.durable_epoch + 1};
+}
+
+meta::CommandBody about_alterations(Prng& prng, const meta::Catalog& c) {
+  for (const auto& [id, j] : c.jobs) {
+    if (j.alters() && prng.chance(0.05)) return meta::AbortReorg{id, Error::cancelled, "tired"};
+    if (j.alters() && prng.chance(0.9)) return meta::AdvanceAlteration{id, j.view, 5};
+  }
+  const meta::Table* now = c.table(some_table(prng));
+  if (now == nullptr) return meta::AdvanceAlteration{};
+  meta::Table t = *now;
+  if (prng.chance(0.4)) t.columns.back().nullable = !t.columns.back().nullable;
+  if (prng.chance(0.3)) t.unique = {{"u", {1}, 0}};
+  t.foreign.clear();
+  if (prng.chance(0.2)) t.foreign = {{"f", t.primary_key, some_table(prng), {}}};
+  t.fully_replicated = prng.chance(0.3);
+  return meta::RedefineTable{std::move(t)};
+}
+
+meta::CommandBody about_seals(Prng& prng, const meta::Catalog& c) {
+  if (c.seals.empty()) return meta::SealTable{some_table(prng), prng.chance(0.3), prng.chance(0.5)};
+  return meta::EndSeal{c.seals.begin()->first, c.seals.begin()->second.view};
+}
+#endif
+
+}  // namespace
+
+meta::CommandBody rare_command(Prng& prng, const meta::Catalog& c) {
+#if __has_include("meta/history.h")
+  if (prng.chance(0.03)) return meta::RaiseLevel{static_cast<std::uint8_t>(prng.between(2, meta::kNewestLevel))};
+  if (prng.chance(0.15)) return about_backups(prng, c);
+  if (prng.chance(0.3)) return about_alterations(prng, c);
+  if (prng.chance(0.1)) return about_seals(prng, c);
+#endif
+  return prng.chance(0.6) ? help_a_node(prng, c) : about_restarts(prng, c);
+}
+
+}  // namespace ndb::simtest
