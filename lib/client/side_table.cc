@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "client/core.h"
+#include "meta/numbering.h"
 #include "store/filter.h"
 
 namespace ndb::client {
@@ -275,7 +276,8 @@ Result<std::uint64_t> SideTable::after_rows(std::uint16_t column) {
   }
 }
 
-// A client's blocks grow with the numbers that it has used or skipped, so it wastes at most an eighth.
+// A client's blocks grow with the numbers that it has used or skipped, so it wastes at most an eighth. A block is
+// a range of the counter, of which the client uses what the cluster's numbering allows.
 Failure SideTable::number(std::uint16_t column, Value* value) {
   const auto fits = [&](const Value& v) {
     Writer unused;
@@ -286,33 +288,40 @@ Failure SideTable::number(std::uint16_t column, Value* value) {
   const std::lock_guard lock(cluster_.core_->numbers_mutex);
   detail::Numbers& n = cluster_.core_->numbers[table_.side().id()];
   if (given && value->u < n.next) return {};
-  const std::uint64_t wanted = given ? value->u : n.next;
-  std::uint64_t skips = n.used == 0 ? 0 : wanted - n.next;
+  meta::Numbering numbering = given ? meta::Numbering{} : meta::numbering_of(*cluster_.catalog());
+  const std::uint64_t wanted = given ? value->u : numbering.first_from(n.next);
+  std::uint64_t skips = n.used == 0 || !given ? 0 : wanted - n.next;
   if (wanted >= n.end) {
+    if (!given) {  // a client that has been idle knows an old catalog
+      cluster_.refresh();
+      numbering = meta::numbering_of(*cluster_.catalog());
+    }
     std::uint64_t count = std::clamp<std::uint64_t>(n.used / 8, 1, kNumbersTogetherMax);
     // Without these, each row of a sparse import would wait for the disk.
     std::uint64_t gaps = given && count > 1 ? n.skipped / 8 : 0;
     while (gaps > 0 && !fits(Value::of_uint(wanted + 2 * gaps))) gaps /= 2;
     count += gaps;
     std::uint64_t counter = 0;
-    const auto first = reserve(column, given ? wanted : 0, count, &counter);
+    const std::uint64_t span = count * numbering.increment;
+    const auto first = reserve(column, given ? wanted : 0, span, count == 1, &counter);
     if (!first) return first.failure();
     if (counter != n.end)
       skips = n.skipped = 0;  // the gap may be what this client has wasted, and would feed on itself
     n.next = n.end = *first;
     if (given && wanted < *first) return {};
-    n.end += count;
+    n.end += span;
   }
-  if (!given) *value = Value::of_uint(n.next);
+  if (!given) *value = Value::of_uint(numbering.first_from(n.next));
   n.next = value->u + 1;
   n.used++;
   n.skipped += skips;
   return {};
 }
 
-// Takes `count` numbers from the counter, from `least` on, and returns the first. If the counter is beyond a `least`
-// other than 0, it is only returned. A new counter begins behind the rows that are there. *before: where it stood.
-Result<std::uint64_t> SideTable::reserve(std::uint16_t column, std::uint64_t least, std::uint64_t count,
+// Takes `span` numbers from the counter, from `least` on, and returns the first. If the counter is beyond a `least`
+// other than 0, it is only returned. A new counter begins behind the rows that are there. `single`: only one of the
+// numbers will be used. *before: where the counter stood.
+Result<std::uint64_t> SideTable::reserve(std::uint16_t column, std::uint64_t least, std::uint64_t span, bool single,
                                          std::uint64_t* before) {
   std::uint64_t first = 0;
   const Failure failure = run([&](Transaction& x) -> Failure {
@@ -324,15 +333,15 @@ Result<std::uint64_t> SideTable::reserve(std::uint16_t column, std::uint64_t lea
     if (!stored) return stored.failure();
     first = *stored;
     if (before != nullptr) *before = first;
-    if (*found && count != 0 && least != 0 && least < first) return {};
+    if (*found && span != 0 && least != 0 && least < first) return {};
     first = std::max(first, least);
     Writer next;
-    next.u64(first + count);
+    next.u64(first + span);
     Failure f = x.add(*found ? wire::Op::replace : wire::Op::insert, table_.side(), side_key(0, 0),
                       side_row(0, 0, next.view()));
     // Numbers outlive a loss of power in this client, so they must in the cluster. A single primary key cannot be
     // used twice anyway: the insert draws another.
-    if (!f) f = x.commit(count != 1 || table_.definition().primary_key != std::vector{column});
+    if (!f) f = x.commit(!single || table_.definition().primary_key != std::vector{column});
     // Another client has created the counter. Data nodes take every hidden table for a unique index.
     return f.error == Error::unique_violation ? Failure{Error::row_changed, {}} : f;
   });

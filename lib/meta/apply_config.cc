@@ -1,6 +1,7 @@
 // Configuration changes: what the log itself must guarantee. The proposer checks whether values are in range.
 #include "base/text.h"
 #include "meta/apply_rules.h"
+#include "meta/numbering.h"
 
 namespace ndb::meta::rules {
 namespace {
@@ -132,10 +133,12 @@ CommandResult run(Change& change, const ChangeConfig& x) {
   c.replicas = image.replicas;
   const std::shared_ptr<const StoredConfig> old = before == nullptr ? nullptr : c.generation_of(c.generation)->image;
   take_over(c, image, old.get());
+  const Numbering numbering = numbering_of(c);
   Generation g = x.generation;
   g.number = ++c.generation;
   c.generations.put(static_cast<std::uint32_t>(g.number), std::make_shared<const Generation>(std::move(g)));
   while (c.generations.size() > limits::kGenerationsKept) c.generations.erase((*c.generations.begin()).first);
+  if (c.feature_level >= kLevelWithNumberingSteps && numbering_of(c) != numbering) change.view();  // clients look
   change.changed();
   return done({c.generation});
 }

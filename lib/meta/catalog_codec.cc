@@ -6,6 +6,7 @@
 #include "base/hash.h"
 #include "meta/catalog_laws.h"
 #include "meta/codec.h"
+#include "meta/numbering.h"
 
 namespace ndb::meta {
 namespace {
@@ -364,7 +365,12 @@ bool encode_ahead(const Tables& tables, std::vector<Bytes>* blocks) {
 }
 
 static void encode_nodes_for_client(Writer& w, const Catalog& c) {
-  w.u8(codec::kFormatOfClients);
+  if (const Numbering numbering = numbering_of(c); numbering == Numbering{}) {
+    w.u8(codec::kFormatOfClients);
+  } else {
+    w.u8(codec::kFormatOfNumberingClients);
+    w.put(numbering);
+  }
   w.u64(c.version);
   w.u64(c.view);
   w.u64(c.cluster_id);
@@ -406,9 +412,11 @@ void encode_for_client(Writer& w, const Catalog& c, const Tables* before) {
 
 bool decode_for_client(Reader& r, Catalog* c) {
   Reader ahead = r;
-  if (ahead.u8() != codec::kFormatOfClients) return decode(r, c);
+  const std::uint8_t format = ahead.u8();
+  if (format != codec::kFormatOfClients && format != codec::kFormatOfNumberingClients) return decode(r, c);
   Catalog v;
   r.u8();
+  if (format == codec::kFormatOfNumberingClients) tell_numbering(&v, r.get<Numbering>());
   v.version = r.u64();
   v.view = r.u64();
   v.cluster_id = r.u64();

@@ -6,6 +6,7 @@
 #include "config/image.h"
 #include "config/settings.h"
 #include "config/stock_binary.h"
+#include "meta/numbering.h"
 #include "mgmt/commands.h"
 
 namespace ndb::mgmt {
@@ -179,6 +180,10 @@ std::vector<config::Problem> check_config_change(const Context& context, const c
   if (!context.options.has_certificate && requires_tls(next) && !requires_tls(present)) {
     problems.push_back({0, config::Severity::error,
                         "RequireTls and RequireCertificate need certificates; restart the cluster with them first"});
+  }
+  for (const char* name : {meta::kIncrementParameter, meta::kOffsetParameter}) {
+    if (const Failure f = level_needed(*context.seen, meta::kLevelWithNumberingSteps); f && next.system.contains(name))
+      problems.push_back({0, config::Severity::error, fmt::format("{}: {}", name, f.sentence())});
   }
   // Members close their links to a server that is removed, and the log may still need its vote.
   for (const auto& [id, n] : context.seen->nodes) {
