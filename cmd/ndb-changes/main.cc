@@ -83,6 +83,7 @@ struct Changes final : cli::Command {
       const auto found = next(tool, feed);
       if (!found) return found.failure();
       const feed::Batch& batch = **found;
+      printer.set_numbering(meta::numbering_of(*cluster.catalog()));
       if (first) {
         replay::StatusTable status(cluster);
         if (!(restored = status.restores())) return restored.failure();

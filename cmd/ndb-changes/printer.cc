@@ -25,6 +25,10 @@ void Printer::write() {
   out_.clear();
 }
 
+void Printer::set_numbering(meta::Numbering n) {
+  numbering_ = n == meta::Numbering{} ? "" : fmt::format(R"(,"increment":{},"offset":{})", n.increment, n.offset);
+}
+
 void Printer::start(std::uint64_t cluster, Epoch after, const std::vector<std::string>& tables,
                     const std::map<std::string, Epoch>& positions) {
   marked_ = after;
@@ -39,18 +43,18 @@ void Printer::start(std::uint64_t cluster, Epoch after, const std::vector<std::s
       loading::put_json(&(json += json.empty() ? ",\"" + name + "\":[" : ","), text);
     return json.empty() ? json : json + "]";
   };
-  out_ += json_ ? fmt::format(R"({{"operation":"start","epoch":{},"cluster":"{}","format_version":1{}}})", after,
-                              hex(cluster),
-                              member("tables", tables) + member("follows", follows) + member("positions", epochs))
+  out_ += json_ ? fmt::format(
+                      R"({{"operation":"start","epoch":{},"cluster":"{}","format_version":1{}}})", after, hex(cluster),
+                      member("tables", tables) + member("follows", follows) + member("positions", epochs) + numbering_)
                 : fmt::format("start\t{}\t{}", after, hex(cluster));
   out_ += '\n';
 }
 
 void Printer::end_of_epoch(Epoch epoch) {
   marked_ = epoch;
-  out_ +=
-      json_ ? fmt::format(R"({{"operation":"epoch","epoch":{},"time_ms":{},"durable":{}}})", epoch, time_ms_, durable_)
-            : fmt::format("epoch\t{}\t{}\t{}", epoch, time_ms_, durable_);
+  out_ += json_ ? fmt::format(R"({{"operation":"epoch","epoch":{},"time_ms":{},"durable":{}{}}})", epoch, time_ms_,
+                              durable_, numbering_)
+                : fmt::format("epoch\t{}\t{}\t{}", epoch, time_ms_, durable_);
   out_ += '\n';
   write();
   std::fflush(stdout);

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "feed/batch.h"
+#include "meta/numbering.h"
 
 namespace ndb::changes {
 
@@ -13,6 +14,7 @@ class Printer {
 
   void start(std::uint64_t cluster, Epoch after, const std::vector<std::string>& tables,
              const std::map<std::string, Epoch>& positions);
+  void set_numbering(meta::Numbering numbering);  // for the lines `start` and `epoch`
   void begin_batch(std::uint64_t time_ms, Epoch durable) { time_ms_ = time_ms, durable_ = durable; }
   Failure change(const feed::Change& c, bool current);  // current: the table still has the name of this definition
   void end_of_epoch(Epoch epoch);                       // flushes
@@ -28,6 +30,7 @@ class Printer {
   const bool json_, before_;
   std::map<std::string, TableId> newest_;  // by name
   std::string out_, text_;
+  std::string numbering_;  // as members of an object; empty: all numbers
   Epoch marked_ = 0, durable_ = 0;
   std::uint64_t time_ms_ = 0;  // of all rows of the batch, as for every other reader
 };

@@ -14,11 +14,6 @@ namespace ndb::cli {
 namespace {
 
 // The format in which parse_any() reads the text.
-bool is_toml(const std::string& text) {
-  return text.starts_with("[[") || text.starts_with("[default.") || text.find("\n[[") != std::string::npos ||
-         text.find("\n[default.") != std::string::npos;
-}
-
 struct Set final : Command {
   std::vector<std::string> assignments, nodes;
   std::string section;
@@ -71,8 +66,7 @@ struct Set final : Command {
     options.running = stored && !live ? ApplyOptions::Running::keep : ApplyOptions::Running::follow;
     std::string source = "set";
     for (const std::string& a : assignments) source += " " + a;
-    const int status = apply_text(tool, options, *present, next,
-                                  is_toml(present->text) ? config::print_toml(next) : config::print_ini(next), source);
+    const int status = apply_text(tool, options, *present, next, admin::next_text(*present, next), source);
     if (status == kExitDone && (live || !stored) && !options.dry_run && !present->stock()) release(tool, *ids);
     if (status == kExitDone || status == kExitUnknown) return status;
     let_go(tool, held);

@@ -133,6 +133,12 @@ Result<std::string> read_effective_config(Client& tool, std::uint64_t generation
   return r->bulk;
 }
 
+std::string next_text(const StoredConfig& present, const config::Config& next) {
+  const std::string lines = "\n" + present.text;
+  const bool toml = lines.find("\n[[") != std::string::npos || lines.find("\n[default.") != std::string::npos;
+  return toml ? config::print_toml(next) : config::print_ini(next);
+}
+
 Failure set_stock_config(Client& tool, const StoredConfig& present, const std::string& binary,
                          const std::string& source, const std::string& message) {
   const Ledger ledger(present.name);

@@ -28,6 +28,9 @@ Result<StoredConfig> read_config_of_node(Client& tool, const ClusterStatus& stat
 // Every value written out, as ini text; not from a stock server.
 Result<std::string> read_effective_config(Client& tool, std::uint64_t generation = 0);
 
+// `next` in the language in which the present configuration is written.
+std::string next_text(const StoredConfig& present, const config::Config& next);
+
 // Gives a stock server its next generation, unless `present` is not the present one any more. Both go to the ledger.
 Failure set_stock_config(Client& tool, const StoredConfig& present, const std::string& binary,
                          const std::string& source, const std::string& message);

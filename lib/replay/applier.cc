@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "admin/schema.h"
+#include "store/long_value.h"
 #include "text/table.h"
 
 namespace ndb::apply {
@@ -45,6 +46,9 @@ Failure Applier::take_line(const Line& line) {
   if (position_.source.empty())
     return {Error::bad_message, "the input does not begin with the first line of ndb-changes"};
   if (line.operation == "table") return define(line);
+  if (numbers_ && line.operation == "epoch") {
+    if (Failure f = numbers_->end_epoch(line)) return f;
+  }
   if (line.epoch == 0) return {Error::bad_message, "it has no epoch"};
   if (line.epoch <= read_.number || (line.applied && resolves_conflicts_)) return {};
   if (line.operation == "epoch") {
@@ -70,12 +74,20 @@ Failure Applier::take_line(const Line& line) {
       return {};
     if (target == targets_.end())
       return {Error::bad_message, fmt::format("no line has defined table '{}'", line.table)};
-    Row& row = rows_.emplace_back(Row{{}, &target->second});
-    if (local_) row.shown = line.key;
-    return target->second.convert(line, &row);
+    return take_row(line, target->second);
   } else if (line.operation != "drop") {
     return {Error::bad_message, fmt::format("the operation '{}' is not known", line.operation)};
   }
+  return {};
+}
+
+Failure Applier::take_row(const Line& line, Target& target) {
+  Row& row = rows_.emplace_back(Row{{}, &target});
+  if (Failure f = target.convert(line, &row); f || !resolves_conflicts_) return f;
+  const meta::Table& t = target.table().definition();
+  row.shown = line.key;
+  row.counter = t.purpose == meta::Purpose::side && row.key == store::side_key(0, 0) && !row.image.empty();
+  if (line.operation == "insert") numbers_->note_insert(t);
   return {};
 }
 
@@ -127,6 +139,7 @@ Failure Applier::start(const Line& line) {
   if (!resolves_conflicts_) return {};
   const auto restored = status_.restores();
   if (!restored) return restored.failure();
+  numbers_.emplace(tool_, cluster_, line);
   local_.emplace(cluster_, position_.local_epoch, *restored, own > line.cluster);
   return revise(tool_, cluster_, meta::kApplyStatus, 1);  // from now on, new tables get revisions
 }
@@ -164,12 +177,13 @@ Failure Applier::define(const Line& line) {
         "warning: the source has truncated, replaced or renamed table '{}'; unless you have, do so here, too", name));
   if (Failure f = in_place || resolves_conflicts_ ? Failure{} : make_room(name, id)) return f;
   if (was_dropped_here(name, id)) return known ? Failure{} : record_tables({{name, line.id}}, false);
+  if (Failure f = numbers_ ? numbers_->admit(parsed->table) : Failure{}) return f;
   Target& target = targets_[name];
   if (Failure f = follow(line, parsed->table, known, rebuilt, in_place)) return f;
   if (const client::Table& t = target.table(); t.definition().side != 0) {
-    if (resolves_conflicts_ && !targets_.contains(name + std::string(meta::kSideSuffix)))
-      tool_.note(
-          fmt::format("warning: table '{}' has AUTO_INCREMENT or long values; write to it in one cluster only", name));
+    if (resolves_conflicts_ && t.definition().has_long_values() &&
+        !targets_.contains(name + std::string(meta::kSideSuffix)))
+      tool_.note(fmt::format("warning: table '{}' has long values; write to it in one cluster only", name));
     if (Failure f = targets_[name + std::string(meta::kSideSuffix)].use(t.side())) return f;
   }
   const std::size_t columns = std::max(source_columns_[line.id], parsed->table.columns.size());
@@ -442,6 +456,9 @@ Failure Applier::transact(client::Transaction& x, std::span<const Write> writes,
 }
 
 Failure Applier::execute(client::Transaction& x, std::span<const Write> writes) {
+  for (const auto& [row, removes] : writes) {
+    if (Failure f = row->counter ? raise_counter(x, *row) : Failure{}) return f;
+  }
   std::vector<std::string> stored;  // empty: there is no such row
   for (const auto& [row, removes] : writes) {
     if (!removes || row->lost) continue;
@@ -453,7 +470,7 @@ Failure Applier::execute(client::Transaction& x, std::span<const Write> writes) 
   }
   std::size_t next = 0;
   for (const auto& [row, removes] : writes) {
-    if (row->lost) continue;
+    if (row->lost || row->counter) continue;
     if (removes) {
       const std::string& now = stored.at(next++);
       if (now.empty() || (!row->image.empty() && !stands_in_way(*row, now))) continue;
@@ -465,10 +482,22 @@ Failure Applier::execute(client::Transaction& x, std::span<const Write> writes) 
   return x.collected() > 0 ? x.execute() : Failure{};
 }
 
+Failure Applier::raise_counter(client::Transaction& x, const Row& row) {
+  const client::Table& side = row.target->table();
+  const auto next_number = [&](Bytes image) { return Reader(side.shape().stored(image, 2)).u64(); };
+  std::string stored;
+  const auto found = x.read_key(side, row.key, &stored, client::Lock::exclusive);
+  if (!found || (*found && next_number(stored) >= next_number(row.image))) return found.failure();
+  Failure f = x.add(*found ? wire::Op::replace : wire::Op::insert, side, row.key, row.image);
+  if (!f) f = x.execute();
+  // A client has created the counter meanwhile. Data nodes take every hidden table for a unique index.
+  return f.error == Error::unique_violation ? Failure{Error::row_changed, {}} : f;
+}
+
 bool Applier::judge(std::span<const Write> writes) {
   const std::uint64_t before = counts_.conflicts;
   for (const auto& [row, removes] : writes) {
-    if (row->lost || !local_->beats(row->target->table(), row->key, row->time_ms)) continue;
+    if (row->lost || row->counter || !local_->beats(row->target->table(), row->key, row->time_ms)) continue;
     row->lost = true;
     counts_.conflicts++;
     tool_.note(fmt::format("conflict: table '{}', key {}: the source's write loses to a later one here",

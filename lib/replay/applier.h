@@ -11,6 +11,7 @@
 #include <span>
 #include <vector>
 
+#include "replay/disjoint_numbers.h"
 #include "replay/input.h"
 #include "replay/local_writes.h"
 #include "replay/apply_status.h"
@@ -41,12 +42,14 @@ class Applier {
     std::string shown{};  // its key as JSON, for the log of conflicts
     std::uint64_t time_ms = 0;
     bool lost = false;
+    bool counter = false;  // of AUTO_INCREMENT, and both clusters raise it: the higher value wins
   };
   struct Write {
     Row* row;
     bool removes;
   };
   Failure take_line(const Line& line);
+  Failure take_row(const Line& line, Target& target);
   Failure start(const Line& line);
   Failure define(const Line& line);
   Failure follow(const Line& line, const meta::Table& source, bool known, bool rebuilt, bool in_place);
@@ -70,6 +73,7 @@ class Applier {
   bool stands_in_way(const Row& row, Bytes stored);
   Failure transact(client::Transaction& x, std::span<const Write> writes, const replay::StatusRow& then);
   Failure execute(client::Transaction& x, std::span<const Write> writes);
+  static Failure raise_counter(client::Transaction& x, const Row& row);
   bool judge(std::span<const Write> writes);  // true: more of them have lost
 
   admin::Client& tool_;
@@ -77,6 +81,7 @@ class Applier {
   replay::StatusTable status_;
   const bool resolves_conflicts_;
   std::optional<LocalWrites> local_;
+  std::optional<DisjointNumbers> numbers_;
   replay::StatusRow position_, read_;                 // committed; complete in the input
   std::map<std::string, std::uint64_t> source_ids_;   // of tables
   std::map<std::uint64_t, std::uint64_t> local_ids_;  // that they had here when they were recorded, by id; 0 = unknown

@@ -47,7 +47,8 @@ bool Input::parse(Bytes text, Line* line) {
     Bytes name;
     if (!scanner_.text(&name) || !scanner_.take(':') || !member(name, line)) return false;
   } while (scanner_.peek() == ',' && scanner_.take(','));
-  return scanner_.take('}') && scanner_.peek() == 0;
+  const auto in_range = [](std::uint64_t n) { return n > 0 && n <= UINT16_MAX; };
+  return scanner_.take('}') && scanner_.peek() == 0 && in_range(line->increment) && in_range(line->offset);
 }
 
 bool Input::member(Bytes name, Line* line) {
@@ -79,6 +80,8 @@ bool Input::member(Bytes name, Line* line) {
                           : name == "current"   ? &line->current
                           : name == "time_ms"   ? &line->time_ms
                           : name == "durable"   ? &line->durable
+                          : name == "increment" ? &line->increment
+                          : name == "offset"    ? &line->offset
                                                 : nullptr;
   std::int64_t n = 0;
   if (number == nullptr) return true;

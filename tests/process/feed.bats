@@ -111,9 +111,9 @@ load pipeline
   rows "$SOURCE" bank | grep -x $'1\t2'
 }
 
-@test "when both clusters write, AUTO_INCREMENT gets a warning, and a refused unique value its table" {
-  ndb-sql -e 'CREATE TABLE numbered (id INT PRIMARY KEY AUTO_INCREMENT, u INT UNIQUE); INSERT INTO numbered VALUES (1, 1)'
-  copy --conflicts=last-epoch-wins 2>&1 | grep "table 'numbered' has AUTO_INCREMENT"
+@test "when both clusters write, long values get a warning, and a refused unique value its table" {
+  ndb-sql -e 'CREATE TABLE numbered (id INT PRIMARY KEY, u INT UNIQUE); CREATE TABLE texts (id INT PRIMARY KEY, body TEXT)'
+  copy --conflicts=last-epoch-wins 2>&1 | grep "table 'texts' has long values"
   ndb-sql -c "$TARGET" -e 'INSERT INTO numbered VALUES (2, 7)'
   ndb-sql -e 'INSERT INTO numbered VALUES (3, 7)'
   run copy --conflicts=last-epoch-wins

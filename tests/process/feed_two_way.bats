@@ -294,6 +294,8 @@ END
   for _ in 2 3; do ndb-sql -e 'INSERT INTO m VALUES (NULL)'; done
   ndb-sql --durable -e 'DELETE FROM m WHERE id > 1'
   ndb-mgm backup fetch --to=- | ndb-restore -c "$TARGET" --restore-epoch -
+  ndb-config set AutoIncrementIncrement=2 AutoIncrementOffset=2
+  ndb-config -c "$TARGET" set AutoIncrementIncrement=2 AutoIncrementOffset=1
   there
   back
   ndb-sql -e 'INSERT INTO m VALUES (NULL)'
