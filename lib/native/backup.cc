@@ -112,6 +112,8 @@ bool parse_table(Bytes list, Table* t) {
   constexpr std::uint32_t kFirstOfColumn = 1000, kEndOfColumn = 1999, kEndOfTable = 999;
   Property p;
   std::string name;
+  std::uint32_t partitions = 0;
+  bool fully_replicated = false;
   while (next_property(&list, &p)) {
     if (p.key == kEndOfTable) break;
     if (p.key == kFirstOfColumn) t->columns.emplace_back();
@@ -123,7 +125,10 @@ bool parse_table(Bytes list, Table* t) {
     if (p.key == 2) t->id = p.number;
     if (p.key == 19) t->index_of = p.bytes;
     if (p.key == 128) t->fragments = p.number;
+    if (p.key == 159) fully_replicated = p.number != 0;
+    if (p.key == 160) partitions = p.number;
   }
+  if (fully_replicated && partitions != 0) t->fragments = partitions;  // each node group has a fragment for each
   constexpr std::uint32_t kBinaryCollation = 63;
   for (Column& c : t->columns) {  // ENUM and SET: a last byte of 32 is no padding
     if (c.type == Type::character && c.collation() == kBinaryCollation) c.type = Type::binary;

@@ -68,9 +68,9 @@ enum class ObjectKind : std::uint32_t {
 struct Table {
   std::uint32_t id = 0;
   ObjectKind kind = ObjectKind::user_table;
-  std::string database, name;  // of an index: its own name
-  std::string index_of;        // "database/def/table"; empty: it is none
-  std::uint32_t fragments = 0;
+  std::string database, name;   // of an index: its own name
+  std::string index_of;         // "database/def/table"; empty: it is none
+  std::uint32_t fragments = 0;  // that a backup holds: without the copies of a fully replicated table
   std::vector<Column> columns;
   // Parts of long values: (id of the table, number of the column).
   bool holds_parts = false;

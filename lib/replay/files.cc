@@ -17,6 +17,8 @@ namespace {
 constexpr Bytes kMagic{"NDBPART1", 8};
 constexpr int kDepthMax = 8;
 
+bool names_a_part(Bytes file) { return file.starts_with("part.") && !file.ends_with(".new"); }
+
 Failure find_in(const std::string& directory, int depth, std::vector<FilePart>* parts) {
   auto names = os::list_directory(directory);
   if (!names) return names.failure();
@@ -26,7 +28,7 @@ Failure find_in(const std::string& directory, int depth, std::vector<FilePart>* 
       if (depth < kDepthMax && name != "lost+found") {
         if (Failure f = find_in(path, depth + 1, parts)) return f;
       }
-    } else if (name.starts_with("part.") && !name.ends_with(".new")) {
+    } else if (names_a_part(name)) {
       auto part = FilePart::open(path);
       if (!part) return part.failure();
       auto begin = part->read(0, std::min<std::uint64_t>(part->size(), kMagic.size()));
@@ -39,17 +41,11 @@ Failure find_in(const std::string& directory, int depth, std::vector<FilePart>* 
 Failure find_in_tar(const std::string& path, std::vector<FilePart>* parts) {
   auto tar = FilePart::open(path);
   if (!tar) return tar.failure();
-  for (std::uint64_t at = 0; at + feed::kTarBlock <= tar->size();) {
-    const auto block = tar->read(at, feed::kTarBlock);
-    if (!block) return block.failure();
-    const auto member = feed::parse_tar_header(*block);
-    if (!member) break;
-    at += feed::kTarBlock;
-    if (member->size > tar->size() - at)
-      return {Error::bad_message, tar->name() + " is cut off within '" + member->name + "'"};
-    if (Bytes(member->name).substr(member->name.rfind('/') + 1).starts_with("part."))
-      parts->push_back(tar->slice(member->name, at, member->size));
-    at += member->size + feed::tar_padding(member->size);
+  const auto members = feed::list_tar(*tar);
+  if (!members) return members.failure();
+  for (const feed::TarMember& member : *members) {
+    if (names_a_part(Bytes(member.name).substr(member.name.rfind('/') + 1)))
+      parts->push_back(tar->slice(member.name, member.offset, member.size));
   }
   if (!parts->empty()) return {};
   return {Error::no_such_backup, tar->name() + " is neither a directory nor the output of 'ndb-mgm backup fetch'"};
