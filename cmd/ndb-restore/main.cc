@@ -57,6 +57,8 @@ struct Restore final : cli::Command {
            "FILE");
     o.text("--zero-dates", &zero_dates, "NDB's backups: write this date, or null, instead of 0000-00-00", "DATE");
     o.flag("--replace", &replace, "replace rows that already exist");
+    o.flag("--accept-violations", &options.accept_violations,
+           "succeed although rows violate foreign keys or CHECK constraints");
     o.flag("--restore-epoch", &options.restore_epoch, "record where ndb-apply has to continue");
     o.flag("--dry-run", &dry_run, "read and check everything, change nothing");
     o.flag("--quiet", &quiet, "no progress");
@@ -199,7 +201,8 @@ struct Restore final : cli::Command {
           .member("rows", rows)
           .member("written", written)
           .member("existing", there)
-          .member("rejected", rejected);
+          .member("rejected", rejected)
+          .member("violations", restorer.violations());
       j.name("seconds").raw(time).name("tables").raw(tables_json.end_array().text());
       if (failure) cli::add_error(j, failure);
       cli::print_line(j.end_object().text());

@@ -14,8 +14,8 @@ void StockOptions::declare(cli::Options& o) {
   o.list("--exclude-databases", &exclude_databases_, "leave these databases out", "DB,..");
   o.list("--rewrite-database", &rewritten_, "call the tables of database OLD NEW_TABLE; may be given again", "OLD,NEW");
   o.number("-p,--parallelism", &parallelism_, "transactions in flight (64)");
-  o.flag("--rebuild-indexes", &rebuild_indexes_, "has nothing to do: indexes are built while the rows arrive");
-  o.flag("--disable-indexes", &no_effect_, "has no effect, for the same reason");
+  o.flag("--rebuild-indexes", &rebuild_indexes_, "test the constraints; indexes are built while the rows arrive");
+  o.flag("--disable-indexes", &disable_indexes_, "the same as --accept-violations");
   o.flag("-A,--promote-attributes", &no_effect_, "has no effect: values are converted whenever they fit");
 }
 
@@ -39,6 +39,8 @@ Failure StockOptions::interpret(Options* o) const {
     o->schema = meta_;
     o->data = data_;
   }
+  o->check_only = rebuild_indexes_;
+  if (disable_indexes_ && !rebuild_indexes_) o->accept_violations = true;
   if (parallelism_ != 0) o->load.inflight = std::min<std::uint64_t>(parallelism_, limits::kClientWritesMax);
   return {};
 }

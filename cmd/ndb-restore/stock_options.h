@@ -13,7 +13,7 @@ class StockOptions {
 
  private:
   std::vector<std::string> include_tables_, exclude_tables_, include_databases_, exclude_databases_, rewritten_;
-  bool meta_ = false, data_ = false, rebuild_indexes_ = false, no_effect_ = false;
+  bool meta_ = false, data_ = false, rebuild_indexes_ = false, disable_indexes_ = false, no_effect_ = false;
   std::uint64_t parallelism_ = 0;
 };
 

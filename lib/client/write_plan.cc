@@ -124,6 +124,7 @@ Failure WritePlan::compute() {
   }
   for (const RowName& name : removes_) add(Op::remove, name);
   for (const auto& [name, image] : inserts_) add(Op::insert, name, image);
+  if (intent_ == Intent::unchecked) return follow_long_values();
   if (intent_ != Intent::write) return {};
   for (const auto& [name, r] : rows_) {
     if (Failure f = r.now.empty() ? Failure{} : r.rules->check(r.now)) return f;

@@ -19,7 +19,8 @@ namespace ndb::client {
 
 enum class Intent : std::uint8_t {
   write,
-  replay,  // of changes that have passed their constraints elsewhere, and bring cascades and parts along
+  replay,     // of changes that have passed their constraints elsewhere, and bring cascades and parts along
+  unchecked,  // the writer tests checks and foreign keys afterwards; nothing cascades
   // The request reads rows of a table that is being altered:
   fill,    // each gets its rows in the tables that are being filled
   verify,  // each must have them, and obey the new constraints

@@ -251,10 +251,15 @@ Failure BackupReader::each_row_once(TableId table, const TakeRow& take) {
   if (Failure f = each_row(table, [&](Bytes image) { return hashes.push_back(block_hash(image)), Failure{}; }))
     return f;
   std::ranges::sort(hashes);
+  std::vector<std::uint64_t> repeated;
+  for (std::size_t i = 1; i < hashes.size(); i++) {
+    if (hashes[i] == hashes[i - 1]) repeated.push_back(hashes[i]);
+  }
+  hashes = std::vector<std::uint64_t>();
   std::unordered_set<std::string> taken;  // keys of those rows whose hash repeats
   return each_row(table, [&, &shape = content_.at(table).shape](Bytes image) {
     store::KeyBuffer buffer;
-    const bool repeats = std::ranges::equal_range(hashes, block_hash(image)).size() > 1;
+    const bool repeats = !repeated.empty() && std::ranges::binary_search(repeated, block_hash(image));
     return repeats && !taken.emplace(shape.key_of(image, buffer)).second ? Failure{} : take(image);
   });
 }

@@ -67,7 +67,7 @@ Failure Loader::open_table(const std::string& name) {
   if (!table_->unique.empty()) indexed_ = &rules_.emplace(machine_.catalog()).of(table_->id);
   if (indexed_) o_.batch_rows = 1;  // a value that is taken fails its whole transaction
   // A row may refer to the one before it.
-  if (std::ranges::count(table_->children, table_->name) > 0 && !machine_.options().replays)
+  if (std::ranges::count(table_->children, table_->name) > 0 && !machine_.options().replays && !o_.unchecked)
     o_.batch_rows = o_.inflight = 1;
   if (table_->side == 0) return {};
   client::ClientOptions options = machine_.options();
@@ -199,8 +199,9 @@ Failure Loader::send_new(GroupPtr g) {
 
 // REQUIRES: fewer than `inflight` transactions are in flight.
 void Loader::send(GroupPtr g) {
+  const client::Intent intent = o_.unchecked ? client::Intent::unchecked : client::Intent::write;
   client::Handle h;
-  while ((h = machine_.open()) == client::kNoHandle) step(true);  // one is still being given back
+  while ((h = machine_.open(0, intent)) == client::kNoHandle) step(true);  // one is still being given back
   for (const Row& r : g->rows) {
     const wire::Op write = o_.replace && !r.numbered ? wire::Op::write : wire::Op::insert;
     const bool compare = r.compare != Error::ok;

@@ -171,7 +171,8 @@ Failure ClusterBackup::run() {
                      [&table = r](Bytes image) { return table.bytes += image.size(), Failure{}; });
   }
   if (Failure f = create_tables(definitions)) return f;
-  if (!options_.data || options_.dry_run) return {};
+  if (options_.dry_run) return {};
+  if (!options_.data) return options_.check_only ? check_constraints() : Failure{};
   const auto cluster = admin::connect_cluster(tool_.connectstring);
   if (!cluster) return cluster.failure();
   const auto status = std::ranges::find(restored_, meta::kApplyStatus, [](const auto& r) { return r.second.name; });
@@ -184,6 +185,7 @@ Failure ClusterBackup::run() {
     if (Failure f = write_table(id, r)) return f;
   }
   if (Failure f = verify()) return f;
+  if (Failure f = check_constraints()) return f;
   if (Failure f = options_.restore_epoch ? record_position(positions) : Failure{}) return f;
   if (!all_sources && !options_.restore_epoch) return {};
   (*cluster)->refresh();
@@ -377,7 +379,7 @@ Failure ClusterBackup::write_table(std::uint32_t id, Restored& r) {
   const bool has_side = now.has_long_values();
   Overflow overflow;
   Writer converted;
-  Failure f = reader_.each_row(id, [&](Bytes image) -> Failure {
+  Failure f = reader_.each_row_once(id, [&](Bytes image) -> Failure {
     r.rows++;
     if (++done_ % 1024 == 0 && progress) progress(done_);
     converted.clear();

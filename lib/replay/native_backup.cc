@@ -348,10 +348,12 @@ Failure Restorer::run() {
   }
   if (options_.print) return write_rows();
   if (Failure f = define_tables()) return f;
-  if (options_.dry_run || !options_.data) return {};
+  if (options_.dry_run) return {};
+  if (!options_.data) return options_.check_only ? check_constraints() : Failure{};
   if (Failure f = raise_counters()) return f;
   if (Failure f = write_rows()) return f;
-  return verify();
+  if (Failure f = verify()) return f;
+  return check_constraints();
 }
 
 }  // namespace ndb::restore

@@ -8,6 +8,7 @@
 #include "view/numbers.h"
 #include "admin/schema.h"
 #include "client/side_table.h"
+#include "replay/constraints.h"
 
 namespace ndb::restore {
 
@@ -222,7 +223,7 @@ Failure Restoration::verify() {
       }
     }
     std::vector<std::uint64_t> sent = std::move(r.checksums);
-    if (sent.size() != rows) {  // a row that was being moved is in the backup twice
+    if (sent.size() != rows) {  // the files of a data node may be there twice
       std::sort(sent.begin(), sent.end());
       sent.erase(std::unique(sent.begin(), sent.end()), sent.end());
     }
@@ -237,6 +238,31 @@ Failure Restoration::verify() {
   return {};
 }
 
+Failure Restoration::check_constraints() {
+  constexpr std::size_t kNamed = 10;
+  const auto cluster = admin::connect_cluster(tool_.connectstring);
+  if (!cluster) return cluster.failure();
+  std::vector<std::string> tables;
+  for (const auto& [id, r] : restored_) tables.push_back(r.name);
+  const auto found = find_violations(**cluster, tables, kNamed);
+  if (!found) {
+    return {found.error(),
+            "the rows are restored, but their constraints could not be tested: " + found.failure().sentence()};
+  }
+  violations_ = found->count;
+  if (violations_ == 0) return {};
+  for (const Failure& violation : found->first) tool_.note(violation.sentence());
+  const std::string summary = fmt::format("the tables have {} {} of foreign keys or CHECK constraints",
+                                          view::show_count(violations_), violations_ == 1 ? "violation" : "violations");
+  if (!options_.accept_violations) {
+    return {
+        found->first.front().error,
+        summary + "; the restored rows stay: correct them, restore their parents, or repeat with --accept-violations"};
+  }
+  tool_.note("warning: " + summary);
+  return {};
+}
+
 Failure Restoration::open_loader(Restored& r, bool replays) {
   auto servers = admin::find_connectstring(tool_.connectstring);
   if (!servers) return servers.failure();
@@ -244,8 +270,10 @@ Failure Restoration::open_loader(Restored& r, bool replays) {
   client.slots = static_cast<std::uint32_t>(options_.load.inflight);
   client.replays = replays;
   place_ = r.name;
+  loading::LoadOptions unchecked = options_.load;
+  unchecked.unchecked = true;
   loader_ = std::make_unique<loading::Loader>(
-      std::move(client), options_.load,
+      std::move(client), unchecked,
       [this, &r](const loading::Origin&, loading::LoadResult load_result, Error e) -> Failure {
         r.written += load_result == loading::LoadResult::loaded;
         r.there += load_result == loading::LoadResult::there;

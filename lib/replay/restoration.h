@@ -29,6 +29,8 @@ struct Options {
   std::function<void(std::string_view)> print_line;
   std::string zero_date;  // in place of 0000-00-00: a date, or "null"
   bool schema = true, data = true, dry_run = false;
+  bool accept_violations = false;  // of checks and foreign keys
+  bool check_only = false;         // they are looked for although no rows are restored
   loading::LoadOptions load;
 };
 
@@ -49,6 +51,7 @@ class Restoration {
   const std::map<std::uint32_t, Restored>& tables() const { return restored_; }  // by their ids in the backup
   std::uint64_t rows_in_backup() const { return rows_; }
   Epoch epoch() const { return epoch_; }  // that is restored; 0 = unknown
+  std::uint64_t violations() const { return violations_; }
   std::function<void(std::uint64_t done)> progress;
   std::function<void(const std::string& sentence)> reject;  // a row that was not restored, and why
 
@@ -70,6 +73,8 @@ class Restoration {
   Failure close_loader();
   Failure print_row(const Restored& table, const std::vector<loading::TextField>& fields) const;  // --print-data
   Failure verify();  // compares row counts and checksums of the tables with what was sent
+  // Rows arrive in any order, so the cluster does not test them. This does, and fails unless violations are accepted.
+  Failure check_constraints();
 
   admin::Client& tool_;
   const Options options_;
@@ -84,6 +89,7 @@ class Restoration {
   Failure create_missing(const std::map<std::uint32_t, meta::Table>& definitions, std::deque<std::uint32_t> missing);
   Failure check_memory(std::uint64_t bytes);
 
+  std::uint64_t violations_ = 0;
   View restart_ = 0;  // client::last_restart() before the first row
 };
 
