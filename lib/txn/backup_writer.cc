@@ -39,8 +39,10 @@ void BackupWriter::catalog_changed() {
     const meta::Node* self = context_.catalog->node(context_.node);
     if (w != b->writers.end() && self != nullptr && self->incarnation == w->second) begin(*b);
   }
-  if (b->state == meta::BackupState::copying && progress_.stage == BackupStage::recording)
+  if (b->state == meta::BackupState::copying && progress_.stage == BackupStage::recording) {
     progress_.stage = BackupStage::copying;
+    count_rows();
+  }
   since_ = b->since;
   epoch_ = b->epoch;
   if (recording_) next_piece_ = std::min(next_piece_, context_.now);
@@ -173,6 +175,21 @@ bool BackupWriter::take_changes() {
 
 // ---- rows
 
+// All writers count at one entry of the log, and a row that is in two fragments then counts where it is read.
+void BackupWriter::count_rows() {
+  counted_ = copied_ = 0;
+  for (Replica& r : replicas_) {
+    work::add(1);
+    const meta::Table* t = context_.catalog->table(r.ref.table);
+    if (t == nullptr || !recorder_.backed_up(r)) continue;
+    const meta::Distribution& d = t->distribution;
+    if (d.next.empty()) counted_ += r.rows.rows();
+    for (std::uint16_t bucket = 0; bucket < d.next.size(); bucket++) {
+      if (d.read_target(bucket, d.phase) == r.ref.fragment) counted_ += r.rows.bucket_sum(bucket).rows;
+    }
+  }
+}
+
 void BackupWriter::copy_rows() {
   const std::uint64_t until = progress_.bytes + rows_.size() + pace_.piece_bytes;
   while (progress_.bytes + rows_.size() < until && !context_.step_full()) {
@@ -180,6 +197,7 @@ void BackupWriter::copy_rows() {
       flush(BlockKind::rows, &rows_);
       progress_.stage = BackupStage::copied;
       progress_.epoch = context_.epoch;
+      progress_.rows = counted_;
       return;
     }
     Replica* r = replicas_.find(count_.ref());
@@ -227,7 +245,8 @@ void BackupWriter::copy_some(Replica& r) {
 void BackupWriter::end_fragment() {
   flush(BlockKind::rows, &rows_);
   counts_.put(count_);
-  progress_.rows += count_.rows;
+  copied_ += count_.rows;
+  progress_.rows = std::min(copied_, counted_);
   open_ = false;
 }
 
@@ -256,7 +275,7 @@ void BackupWriter::finish() {
   flush(BlockKind::changes, &changes_);
   flush(BlockKind::counts, &counts_);
   Writer w;
-  w.put(feed::PartEnd{since_, epoch_, defining_->version, progress_.rows, progress_.changes});
+  w.put(feed::PartEnd{since_, epoch_, defining_->version, copied_, progress_.changes});
   flush(BlockKind::end, &w);
   finishing_ = true;
   tag_++;

@@ -49,6 +49,7 @@ class BackupWriter {
   void remove_old_files();
   void write_head(const meta::Backup& b);
   bool take_changes();
+  void count_rows();
   void copy_rows();
   bool next_fragment();
   void copy_some(Replica& r);
@@ -73,6 +74,9 @@ class BackupWriter {
   Pace pace_{};
   std::uint64_t served_ = 0;  // operations of clients, at the last step
   Time clients_until_ = 0;
+
+  std::uint64_t counted_ = 0;  // rows when the copying began
+  std::uint64_t copied_ = 0;   // a row that moves may be copied twice
 
   // the fragment that is being copied
   FragmentRef next_;  // where to look for the next one
