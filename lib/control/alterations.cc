@@ -7,6 +7,7 @@ namespace ndb::control {
 namespace {
 // The first may be under way. In the second the nodes report their epochs, and the third covers these.
 constexpr int kEpochsAwaited = 3;
+constexpr Time kBackupAwaited = 5 * kSecond;  // its disk may hang
 
 // The cluster can only start again at its durable epoch, in which every transaction is complete. Without disks, the
 // other groups stay, and dropping the tables of the lost one is the way to go on.
@@ -35,7 +36,7 @@ void Alterations::step(Time now, Member& member, const Leader& leader) {
   std::erase_if(seals_, [&](const auto& s) { return !c->seals.contains(s.first); });
   for (const auto& [table, seal] : c->seals) {
     Step& s = seals_[table];
-    if (has_stopped(*c) || complete(s, seal.view, false, *c, leader))
+    if (has_stopped(*c) || (complete(s, seal.view, false, *c, leader) && !waits_for_backup(now, s, table, *c)))
       propose(now, member, s, meta::EndSeal{table, seal.view});
   }
 }
@@ -48,6 +49,14 @@ bool Alterations::complete(Step& s, View view, bool transactions, const meta::Ca
   if (std::exchange(s.durable, c.durable_epoch) != c.durable_epoch) s.epochs++;
   if (s.epochs < kEpochsAwaited) durable_wanted_ = c.durable_epoch + 1;
   return s.epochs >= kEpochsAwaited;
+}
+
+// A backup that is about to end would have to begin again if it lost a table now.
+bool Alterations::waits_for_backup(Time now, Step& s, TableId table, const meta::Catalog& c) {
+  const meta::Backup* b = c.running_backup();
+  if (b == nullptr || b->state != meta::BackupState::closing || !b->holds(table)) return false;
+  s.held_since = std::min(s.held_since, now);
+  return now - s.held_since < kBackupAwaited;
 }
 
 void Alterations::propose(Time now, Member& member, Step& s, meta::CommandBody next) {

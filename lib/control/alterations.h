@@ -19,9 +19,11 @@ class Alterations {
     Epoch durable = 0;  // when it was looked at last
     int epochs = 0;     // that became durable since all nodes know of it
     meta::RequestId asked{};
+    Time held_since = kNever;  // of a seal that waits for a backup
   };
   // Whether the step that began in this view is complete. `transactions`: those that are older have to end, too.
   bool complete(Step& s, View view, bool transactions, const meta::Catalog& c, const Leader& leader);
+  static bool waits_for_backup(Time now, Step& s, TableId table, const meta::Catalog& c);
   static void propose(Time now, Member& member, Step& s, meta::CommandBody next);
 
   std::map<std::uint64_t, Step> steps_;  // by job

@@ -114,6 +114,16 @@ void restart_backup(Change& change, TableId before, const Table& after) {
   begin_again(change, b);
 }
 
+// A backup has the tables that exist when it ends, with their rows of its epoch. All that was committed before the seal
+// is durable by now, so a backup of the durable epoch or a later one has it. A backup that has no epoch yet gets such a
+// one.
+void keep_copy_in_backup(Change& change, TableId dropped) {
+  Catalog& c = change.c;
+  const Backup* b = c.running_backup();
+  if (c.feature_level < kLevelWithWholeBackups || b == nullptr || !b->holds(dropped)) return;
+  if (b->state == BackupState::closing && b->epoch < c.durable_epoch) begin_again(change, c.backup_jobs.at(b->id));
+}
+
 CommandResult run(Change& change, const StartBackup& x) {
   Catalog& c = change.c;
   if (const Backup* b = c.running_backup()) {
@@ -162,6 +172,8 @@ CommandResult run(Change& change, const AdvanceBackup& x) {
   (*b)->state = x.state;
   (*b)->changed = change.index;
   (x.state == BackupState::copying ? (*b)->since : (*b)->epoch) = x.epoch;
+  if (x.state == BackupState::closing && change.c.feature_level >= kLevelWithWholeBackups)
+    (*b)->epoch = std::max(x.epoch, change.c.durable_epoch);  // keep_copy_in_backup()
   return done({x.backup});
 }
 

@@ -115,6 +115,8 @@ void repeat_alterations(Change& change);  // the cluster was restored from its d
 CommandResult follow_groups(Change& change, const StartReorg& x);
 // A running backup begins again: a table has another definition, and perhaps another id.
 void restart_backup(Change& change, TableId before, const Table& after);
+// The seal of this table has ended with its drop. A running backup begins again if it could lack a copy of its rows.
+void keep_copy_in_backup(Change& change, TableId dropped);
 
 CommandResult run(Change& change, const LeaderStarts& x);
 CommandResult run(Change& change, const ChangeConfig& x);

@@ -33,6 +33,7 @@ CommandResult run(Change& change, const EndSeal& x) {
   change.view();
   const std::string name = c.table(x.table)->name;
   const CommandResult outcome = destroy(change, {name, false, seal.truncates});
+  if (outcome.changed) keep_copy_in_backup(change, x.table);
   remember(&c, seal.request, outcome);
   CommandResult result = done();
   result.text = !outcome.changed ? fmt::format("table '{}' stays: {}", name, outcome.text)

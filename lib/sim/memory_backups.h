@@ -21,6 +21,7 @@ class MemoryBackups : public feed::BackupFiles {
   MemoryBackups(World& world, BackupParts& parts, NodeId node, WorkerId worker)
       : world_(world), parts_(parts), node_(node), worker_(worker) {}
   void attach(ProcessId p) { process_ = p; }
+  void stall(bool stalled) { stalled_ = stalled; }  // the disk takes nothing, so the writer waits
 
   void begin(const feed::PartName& name, const std::string&, const feed::SealOptions& options) override {
     drop();
@@ -32,7 +33,7 @@ class MemoryBackups : public feed::BackupFiles {
   void write(feed::BlockKind kind, Bytes plain) override {
     if (encoder_) bytes_ += encoder_->block(kind, when_ms(), plain);
   }
-  std::size_t backlog() const override { return 0; }
+  std::size_t backlog() const override { return stalled_ ? SIZE_MAX : 0; }
   std::uint64_t written() const override { return written_; }
   void finish(std::uint64_t tag) override {
     bytes_ += encoder_->end(when_ms());
@@ -73,6 +74,7 @@ class MemoryBackups : public feed::BackupFiles {
   std::uint64_t when_ms() const { return static_cast<std::uint64_t>(world_.now() / kMillisecond); }
   World& world_;
   BackupParts& parts_;
+  bool stalled_ = false;
   const NodeId node_;
   const WorkerId worker_;
   ProcessId process_ = 0;
