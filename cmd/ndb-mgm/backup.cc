@@ -166,9 +166,12 @@ struct BackupCommand final : Command {
     if (subject != "start" && subject != "stop" && subject != "status")
       return tool.usage("archive needs start, stop or status");
     if (directory.empty()) return tool.usage("archive needs --to=DIR, the directory of the backups");
-    if (lag_s == kAsStarted) lag_s = subject == "status" ? lag_of_archive(directory) : kDefaultLagSeconds;
+    if (lag_s == kAsStarted) {
+      const std::uint64_t started_with = subject == "status" ? replay::ArchiveFiles(directory).lag_seconds() : 0;
+      lag_s = started_with != 0 ? started_with : kDefaultLagSeconds;
+    }
     if (lag_s == 0 || lag_s > 3600) return tool.usage("--lag is between 1 and 3600");
-    ArchiveOptions o{directory, {}, static_cast<Time>(lag_s) * kSecond, nodaemon, change.dry_run};
+    ArchiveOptions o{{directory, {}, static_cast<Time>(lag_s) * kSecond}, nodaemon, change.dry_run};
     if (const int status = read_seal(tool, &o.seal, &o.passphrases)) return status;
     if (subject == "start" && !encrypt) {
       const auto read = read_config(tool);
@@ -418,10 +421,11 @@ struct BackupCommand final : Command {
     auto all = read(tool);  // the newest first
     if (!all) return tool.fail(all.failure());
     if (!directory.empty()) directory = std::filesystem::absolute(directory);
-    const bool archived = !directory.empty() && has_archive(directory);
+    const replay::ArchiveFiles archive_files(directory);
+    const bool archived = !directory.empty() && archive_files.exists();
     if (!directory.empty() && !os::is_directory(directory))
       tool.note(fmt::format("warning: this host has no directory '{}'", directory));
-    if (Failure f = archived ? check_owner_of_archive(tool, directory) : Failure{}) return tool.fail(f);
+    if (Failure f = archived ? replay::check_owner(tool, archive_files) : Failure{}) return tool.fail(f);
     std::uint64_t kept = 0;
     std::map<std::filesystem::path, std::map<decltype(BackupRow::tables), std::uint64_t>> by_place;
     const auto place = [](const std::string& d) { return (std::filesystem::path(d) / "").lexically_normal(); };
@@ -464,7 +468,7 @@ struct BackupCommand final : Command {
                       unlisted, directory));
       oldest = 0;
     }
-    const auto files = prune_archive(directory, oldest, change.dry_run);
+    const auto files = archive_files.prune(oldest, change.dry_run);
     if (!files) return tool.fail(files.failure());
     say_pruned(tool, gone, *files, kept);
     return unlisted == 0 ? kExitDone : kExitDegraded;

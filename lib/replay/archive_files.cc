@@ -1,0 +1,91 @@
+#include "replay/archive_files.h"
+
+#include <algorithm>
+
+#include "base/text.h"
+#include "disk/backup_directory.h"
+#include "feed/archive.h"
+#include "os/daemon.h"
+
+namespace ndb::replay {
+
+namespace {
+
+constexpr const char* kLagFile = "lag";
+constexpr const char* kGapFile = "gap";        // the id of the last backup before the last gap
+constexpr const char* kListFile = "segments";  // those that were written, one a line; their own epochs may be encrypted
+
+bool read_number(const std::string& path, std::int64_t* number) {
+  const auto text = os::read_file(path, 32);
+  return text && parse_number(*text, number);
+}
+
+}  // namespace
+
+std::string ArchiveFiles::directory() const { return backups_ + "/" + feed::kArchiveDirectory; }
+bool ArchiveFiles::exists() const { return os::exists(directory()); }
+bool ArchiveFiles::running() const { return os::lock_holder(pid_file()).has_value(); }
+
+Failure ArchiveFiles::prepare_start(Time lag) const {
+  if (Failure f = os::make_directories(directory())) return f;
+  if (Failure f = os::remove_file(stop_file())) return f;
+  return os::write_file_atomically(path(kLagFile), std::to_string(lag / kSecond));
+}
+
+std::uint64_t ArchiveFiles::lag_seconds() const {
+  std::int64_t seconds = 0;
+  return read_number(path(kLagFile), &seconds) && seconds > 0 ? static_cast<std::uint64_t>(seconds) : 0;
+}
+
+std::vector<std::string> ArchiveFiles::segments() const {
+  const auto names = os::list_directory(directory());
+  return names ? feed::split_segments(*names, 0).rest : std::vector<std::string>();
+}
+
+Failure ArchiveFiles::list_segment(const std::string& name) const {
+  return os::append_file(path(kListFile), name + "\n");
+}
+
+std::string ArchiveFiles::missing_segment() const {
+  const auto list = os::read_file(path(kListFile));
+  if (!list) return {};
+  const auto names = split_words(*list, "\n");
+  const auto present = segments();
+  std::string missing;
+  for (const std::string& name : feed::split_segments({names.begin(), names.end()}, 0).rest) {
+    if (present.empty() || (name > present.front() && !std::ranges::binary_search(present, name))) missing = name;
+  }
+  return missing;
+}
+
+bool ArchiveFiles::last_segment_is_locked(const std::string& passphrases) const {
+  const auto names = segments();
+  if (names.empty()) return false;
+  const auto bytes = os::read_file(path(names.back()), 2 * kSegmentBytesMax);
+  if (!bytes) return false;
+  feed::MemoryPart part(names.back(), *bytes);
+  return feed::PartReader(part).open(passphrases).error == Error::bad_definition;
+}
+
+Result<std::size_t> ArchiveFiles::prune(Epoch oldest_backup, bool dry_run) const {
+  if (backups_.empty() || !os::is_directory(directory())) return std::size_t{0};
+  const auto names = os::list_directory(directory());
+  if (!names) return names.failure();
+  const auto earlier = feed::split_segments(*names, oldest_backup).earlier;
+  for (const std::string& name : earlier) {
+    if (Failure f = dry_run ? Failure{} : os::remove_file(path(name))) return f;
+  }
+  return earlier.size();
+}
+
+Failure ArchiveFiles::note_gap() const {
+  return os::write_file_atomically(path(kGapFile), std::to_string(os::BackupDirectory::last_backup(backups_, true)));
+}
+
+bool ArchiveFiles::lacks_backup_since_gap() const {
+  std::int64_t last = 0;
+  return read_number(path(kGapFile), &last) &&
+         os::BackupDirectory::last_backup(backups_, true) <= static_cast<std::uint64_t>(last);
+}
+
+}  // namespace ndb::replay

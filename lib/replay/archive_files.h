@@ -1,0 +1,46 @@
+// The directory ARCHIVE beside the backups, and the files that the archiver keeps in it (docs/FORMATS.md, section 12).
+#pragma once
+#include <string>
+#include <vector>
+
+#include "base/errors.h"
+#include "base/ids.h"
+
+namespace ndb::replay {
+
+inline constexpr std::size_t kSegmentBytesMax = 64u << 20;  // of plain content, beyond which a segment is written
+
+class ArchiveFiles {
+ public:
+  explicit ArchiveFiles(std::string backups) : backups_(std::move(backups)) {}  // the directory of the backups
+
+  std::string directory() const;
+  std::string path(const std::string& name) const { return directory() + "/" + name; }
+  std::string pid_file() const { return path("archiver.pid"); }
+  std::string log_file() const { return path("archiver.log"); }
+  // It tells the archiver to stop, which writes into it why it could not archive everything. A file, not a signal: on a
+  // shared mount the process may belong to another host.
+  std::string stop_file() const { return path("stop"); }
+
+  bool exists() const;
+  bool running() const;
+  Failure prepare_start(Time lag) const;
+  std::uint64_t lag_seconds() const;  // that the last start was given; 0 = unknown
+
+  std::vector<std::string> segments() const;  // sorted
+  Failure list_segment(const std::string& name) const;
+  // The last segment that was listed and is gone; empty: none. Those before the first one may have been pruned.
+  std::string missing_segment() const;
+  // It is encrypted, and none of the passphrases opens it.
+  bool last_segment_is_locked(const std::string& passphrases) const;
+  // Removes the segments that end before this epoch, and returns their number.
+  Result<std::size_t> prune(Epoch oldest_backup, bool dry_run) const;
+
+  Failure note_gap() const;
+  bool lacks_backup_since_gap() const;
+
+ private:
+  const std::string backups_;
+};
+
+}  // namespace ndb::replay

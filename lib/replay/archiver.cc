@@ -1,0 +1,135 @@
+#include "replay/archiver.h"
+
+#include <algorithm>
+#include <thread>
+#include <utility>
+
+#include "admin/status.h"
+#include "client/feed_reader.h"
+
+namespace ndb::replay {
+
+namespace {
+
+constexpr std::size_t kSegmentBytes = 1u << 20;  // a smaller segment is rewritten with what follows it
+constexpr Time kPrompt = 2 * kSecond;            // within this, it knows well enough when a table was dropped
+constexpr Time kSilence = 10 * kSecond;          // then it looks whether its cluster still exists
+constexpr Time kArchivePatience = 30 * kSecond;  // with the cluster, while it starts and stops
+constexpr Time kLevelEvery = 60 * kSecond;
+
+Failure of_another_cluster(const ArchiveFiles& files) {
+  return {Error::wrong_cluster,
+          "'" + files.directory() + "' is the archive of another cluster; give this one another directory"};
+}
+
+bool cluster_replaced(const admin::Client& tool, std::uint64_t archived, Time patience) {
+  const auto cluster = admin::connect_cluster(tool.connectstring, patience);
+  return cluster && archived != 0 && (*cluster)->catalog()->cluster_id != archived;
+}
+
+}  // namespace
+
+Failure Archiver::run() {
+  if (Failure f = position_.read_whole(files_.directory(), options_.passphrases)) return f;
+  const auto cluster = admin::connect_cluster(tool_.connectstring);
+  if (!cluster) return cluster.failure();
+  const std::uint64_t id = (*cluster)->catalog()->cluster_id;
+  if (position_.head.cluster != 0 && position_.head.cluster != id) return of_another_cluster(files_);
+  if (Failure f = read_level()) return f;
+  while (true) {
+    position_.head.cluster = id;
+    Failure failure = follow(**cluster);
+    if (Failure f = flush()) return f;
+    if (failure.error != Error::feed_gap) return failure;
+    tool_.note("warning: the archive has a gap: " + failure.sentence());
+    if (Failure f = files_.note_gap()) return f;
+    position_ = {};
+    segment_ = {};
+  }
+}
+
+// While an archiver of the previous release may continue this archive, the position stays as that one reads it.
+Failure Archiver::read_level() {
+  if (position_seal_.recipient == options_.seal.recipient) return {};
+  level_read_ = os::monotonic_now();
+  const auto level = admin::read_feature_level(tool_);
+  if (level && *level >= meta::kLevelWithWholeBackups) position_seal_ = options_.seal;
+  return level.failure();
+}
+
+Failure Archiver::follow(client::Cluster& cluster) {
+  client::FeedOptions from{.interval = std::min(options_.lag / 4, 500 * kMillisecond), .patience = 0};
+  from.resumes = position_.head.epoch != 0;
+  if (from.resumes) from.after = position_.head.epoch;
+  for (const auto& [id, t] : position_.tables) from.known.push_back(t);
+  client::Feed feed = cluster.feed(from);
+  client::FeedReader& reader = feed.reader();
+  Time deadline = daemon_.awaited() ? cluster.now() + kArchivePatience : kNever, next_flush = 0;
+  Time heard = cluster.now();
+  for (bool stopping = false; !stopping || reader.head() == 0 || reader.position() < reader.head();) {
+    const bool told = interrupted_() || os::exists(files_.stop_file());
+    if (told && !std::exchange(stopping, true)) {  // it still archives what was committed by now
+      reader.find_head();
+      deadline = cluster.now() + kArchivePatience / 6;
+    }
+    if (cluster.now() > deadline) return {Error::not_ready, "the cluster delivers no changes: " + reader.trouble()};
+    const auto batch = feed.next(100 * kMillisecond);
+    if (!batch) return batch.failure();
+    const bool silent = *batch == nullptr && cluster.now() > heard + kSilence;
+    if (silent && cluster_replaced(tool_, position_.head.cluster, kSilence)) return of_another_cluster(files_);
+    if (silent || *batch != nullptr) heard = cluster.now();
+    if (*batch != nullptr) add(**batch);
+    if (!unwritten_ || (cluster.now() < next_flush && segment_.plain_bytes() < kSegmentBytesMax)) continue;
+    next_flush = cluster.now() + options_.lag / 2;
+    if (Failure f = flush()) return f;
+    if (!stopping) deadline = kNever;
+    if (!stopping && os::monotonic_now() > level_read_ + kLevelEvery) (void)read_level();  // or next time
+    if (!daemon_.awaited()) continue;
+    daemon_.detach();
+    daemon_.ready("");
+  }
+  return {};
+}
+
+void Archiver::add(const feed::Batch& batch) {
+  const Time behind = os::unix_now_ns() - static_cast<Time>(batch.time_ms) * kMillisecond;
+  segment_.add(batch, batch.drop_pending && behind > kPrompt);
+  for (const feed::Change& c : batch.changes) {
+    const meta::Table& t = *c.table->definition;
+    if (c.operation == feed::Operation::define) position_.tables[t.id] = t;
+    if (c.operation == feed::Operation::define && t.former) position_.tables.erase(t.former->id);
+    if (c.operation == feed::Operation::drop) position_.tables.erase(t.id);
+  }
+  if (position_.head.epoch == 0) position_.head.since = batch.after;
+  position_.head.epoch = batch.epoch;
+  position_.head.time_ms = batch.time_ms;
+  unwritten_ = true;
+}
+
+Failure Archiver::flush() {
+  if (!std::exchange(unwritten_, false)) return {};
+  const std::string name = feed::segment_file(segment_.after());
+  if (Failure f =
+          os::write_file_atomically(files_.path(name), segment_.encode(position_.head.cluster, options_.seal), 0640))
+    return f;
+  if (Failure f = std::exchange(listed_, name) != name ? files_.list_segment(name) : Failure{}) return f;
+  if (segment_.plain_bytes() >= kSegmentBytes) segment_ = {};
+  return position_.write(files_.directory(), position_seal_);
+}
+
+Failure check_owner(const admin::Client& tool, const ArchiveFiles& files, Time patience) {
+  ArchivePosition p;
+  const bool foreign = !p.read(files.directory()) && cluster_replaced(tool, p.head.cluster, patience);
+  return foreign ? of_another_cluster(files) : Failure{};
+}
+
+Result<bool> stop_archiver(const ArchiveFiles& files) {
+  if (Failure f = os::append_file(files.stop_file(), {})) return f;
+  for (const Time deadline = os::monotonic_now() + kArchivePatience; files.running();) {
+    if (os::monotonic_now() > deadline) return false;
+    std::this_thread::sleep_for(std::chrono::milliseconds(10));
+  }
+  return true;
+}
+
+}  // namespace ndb::replay

@@ -1,0 +1,58 @@
+// Writes the change feed of a cluster into its archive (docs/FEED.md), from where the last run has stopped.
+#pragma once
+#include <functional>
+#include <string>
+
+#include "admin/client.h"
+#include "feed/archive.h"
+#include "os/daemon.h"
+#include "replay/archive_files.h"
+#include "replay/archive_position.h"
+
+namespace ndb::replay {
+
+struct ArchiverOptions {
+  std::string directory;  // of the backups
+  feed::SealOptions seal;
+  Time lag = 0;
+  std::string passphrases{};  // one a line: that of `seal`, then earlier ones
+};
+
+class Archiver {
+ public:
+  // `interrupted`: asked now and then; true has the effect of the stop file.
+  Archiver(admin::Client& tool, const ArchiverOptions& options, os::Daemon& daemon, std::function<bool()> interrupted)
+      : tool_(tool),
+        options_(options),
+        daemon_(daemon),
+        interrupted_(std::move(interrupted)),
+        files_(options.directory) {}
+
+  // Until it is told to stop. The daemon is ready when the first segment is written.
+  Failure run();
+
+ private:
+  Failure follow(client::Cluster& cluster);
+  void add(const feed::Batch& batch);
+  Failure flush();
+  Failure read_level();
+
+  admin::Client& tool_;
+  const ArchiverOptions& options_;
+  os::Daemon& daemon_;
+  const std::function<bool()> interrupted_;
+  const ArchiveFiles files_;
+  ArchivePosition position_;
+  feed::SealOptions position_seal_;  // none until the feature level allows it
+  Time level_read_ = 0;
+  feed::SegmentWriter segment_;
+  bool unwritten_ = false;
+  std::string listed_;  // the last segment that this process has added to the list
+};
+
+// wrong_cluster: a cluster answers that is not the one of the archive.
+Failure check_owner(const admin::Client& tool, const ArchiveFiles& files, Time patience = 10 * kSecond);
+// Tells a running archiver to stop, and waits for that. False: it is still running.
+Result<bool> stop_archiver(const ArchiveFiles& files);
+
+}  // namespace ndb::replay
