@@ -37,7 +37,7 @@ tables_at_the_end() { ndb-restore --print-data --to-epoch=latest "$TO" | cut -f1
   mgmd_again --port-file=port
   until_true test -s port
   NDB_CONNECTSTRING=127.0.0.1:$(cat port) && export NDB_CONNECTSTRING
-  start_node 1
+  for files in ndb_?_fs; do start_node "${files//[^0-9]/}"; done
   ndb-mgm wait --timeout=60
   archive_once
   grep -q parent "$TO/ARCHIVE/position"
