@@ -28,8 +28,9 @@ VisiblePart visible_part(const std::string& path) {
            !std::filesystem::exists(std::filesystem::symlink_status(p.existing, unused)))
       p.existing = p.existing.parent_path();
     if (!std::filesystem::is_symlink(p.existing, unused)) break;
-    p.whole = p.existing.parent_path() / std::filesystem::read_symlink(p.existing, unused) /
-              p.whole.lexically_relative(p.existing);
+    const std::string rest = p.whole.string().substr(p.existing.string().size());
+    p.whole = p.existing.parent_path() / std::filesystem::read_symlink(p.existing, unused);
+    p.whole += rest;
   }
   return p;
 }
