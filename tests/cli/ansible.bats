@@ -32,3 +32,9 @@ teardown_file() { [ -z "${DIR:-}" ] || stop_cluster; }
 @test "modules change what they say, once" {
   DIR=$DIR ansible-playbook "$BATS_TEST_DIRNAME/ansible.yml"
 }
+
+@test "the units are opened for the directories that they would hide or make read-only" {
+  ansible localhost -m template -a "src=$BATS_TEST_DIRNAME/../../ansible/roles/server/templates/directories.conf.j2 dest=$DIR/unit.conf" \
+    -e '{"ndb_data_dir": "/home/db", "ndb_backup_dir": "/homes", "ndb_parameters": {"FileSystemPath": "/usr/local/db", "DataMemory": 5}}'
+  [ "$(tail -n +2 "$DIR/unit.conf")" = $'[Service]\nBindPaths="-/home/db"\nReadWritePaths="-/usr/local/db"' ]
+}

@@ -1,0 +1,32 @@
+#!/usr/bin/env bats
+# What ndb-cert writes can be used: certificates fit into a handshake, and revocation lists have a good signature.
+
+setup() {
+  load cluster
+  cd "$BATS_TEST_TMPDIR" || return 1
+  ndb-cert init
+}
+teardown() { [ -z "${DIR:-}" ] || stop_cluster; }
+
+@test "a certificate that no server would accept is refused, and the largest one that is issued works" {
+  local tables bytes most
+  mapfile -t tables < <(seq -f '--read=table_number_%07g' 450)
+  run ndb-cert client shop --role=reader "${tables[@]}"
+  echo "$output"
+  [[ $status -eq 1 && $output == *'name fewer tables'* && ! -e ndb-ca/shop ]]
+  read -r bytes most < <(sed 's/.* takes \([0-9]*\) bytes.* at most \([0-9]*\);.*/\1 \2/' <<<"$output")
+  # Each table takes 36 bytes, and signatures differ by a few.
+  ndb-cert client shop --role=reader "${tables[@]:(bytes - most + 4) / 36 + 1}"
+  ndb-cert node 10 --host=127.0.0.1
+  export NDB_TLS_SEARCH_PATH=$PWD/ndb-ca/shop
+  MGMD_OPTIONS=--ndb-tls-search-path=$PWD/ndb-ca start_mgmd 1 2
+}
+
+@test "each holder's copy of the revocation list has a good signature" {
+  ndb-cert client keeper --role=reader
+  for name in a b c d e f; do
+    ndb-cert client $name --role=reader
+    ndb-cert revoke $name
+    openssl crl -in ndb-ca/keeper/ndb-revoked -CAfile ndb-ca/NDB-Cluster-cert -noout 2>&1 | grep 'verify OK'
+  done
+}
