@@ -24,9 +24,9 @@ for s in held: s.bind(("127.0.0.1", 0)); print(s.getsockname()[1])' "$1"
 }
 free_port() { free_ports 1; }
 
-# until_true COMMAND..: again and again until it succeeds, for half a minute.
+# until_true COMMAND..: again and again until it succeeds, for half a minute, or $PATIENCE seconds.
 until_true() {
-  local end=$((SECONDS + 30))
+  local end=$((SECONDS + ${PATIENCE:-30}))
   while [ "$SECONDS" -lt "$end" ]; do
     "$@" && return 0
     sleep 0.05

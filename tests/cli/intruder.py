@@ -14,6 +14,7 @@ intruder.py sneak PORT DIR TABLE   uses up the refusals that are audited, drops 
 intruder.py ranges PORT DIR        asks for the events of 29 million nodes; prints the answer
 """
 import contextlib
+import functools
 import glob
 import itertools
 import random
@@ -29,6 +30,7 @@ import time
 from hello import frame, greeting, message
 
 
+@functools.cache
 def context(directory):
     c = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     c.check_hostname, c.verify_mode = False, ssl.CERT_NONE
@@ -114,7 +116,7 @@ def flood(kind, port, directory):
 def nag(port, directory):
     links = [connect(port, directory) for _ in range(300)]
     print("nagging", flush=True)
-    ready, end = links, time.monotonic() + 60
+    ready, end = links, time.monotonic() + 600
     while time.monotonic() < end:
         for s in ready:
             s.sendall(b"get version\n\n" if s.fileno() % 2 else b"ndb map\nplan: 1\n\n")

@@ -81,8 +81,9 @@ stop_mgmd() {
   until_true reloaded
   stop_mgmd
   run_mgmd --reload
-  sleep 0.3
-  ask 'ndb status' | grep -q '^generation: 2$'
+  until_true reloaded
+  sleep 0.3 # time for a third generation, which must not come
+  reloaded
 }
 
 @test "bad files, directories and options are refused with one sentence and nothing is created" {

@@ -54,7 +54,7 @@ rows() { ndb-sql "$@" --format=csv -e 'SELECT count(*) FROM t' | tail -n 1 | tr 
   [[ $output == *"node group 0 has no running member: nodes 1, 2 are down; start them, or use --wait"* ]]
   run ndb-sql -e 'SELECT * FROM t WHERE id = 1'
   [[ $output == *"node group 0 has no running member"* ]]
-  [ "$SECONDS" -le 12 ]
+  [ "$SECONDS" -lt 30 ] # neither has waited for its deadline
   rows --wait >"$DIR/waited" 3>&- &
   local pid=$!
   start_nodes

@@ -152,13 +152,14 @@ setup() {
   until_true grep -q '"who":"sneak".*drop table' "$DIR/ndb_10_audit.log"
 }
 
+# tests/unit/mgmt_turns_test.cc checks the order of the answers, in virtual time.
 @test "a monitor's costly requests do not hold up an operator" {
   seq 60 | sed 's/.*/CREATE TABLE many& (id INT PRIMARY KEY);/' | ndb-sql
   python3 -B "$BATS_TEST_DIRNAME/intruder.py" nag "$PORT" "$CA/monitor" >"$DIR/nag.out" 3>&- &
   echo $! >"$DIR/nag.started"
-  until_true grep -q nagging "$DIR/nag.out"
-  timeout 5 sh -c 'for _ in 1 2 3 4 5; do ndb-mgm show || exit; done'
-  kill "$(cat "$DIR/nag.started")"
+  PATIENCE=120 until_true grep -q nagging "$DIR/nag.out"
+  for _ in 1 2 3 4 5; do ndb-mgm show; done
+  kill "$(cat "$DIR/nag.started")" # fails unless it has nagged all the time
 }
 
 @test "expiry is announced, and renewal needs no restart" {

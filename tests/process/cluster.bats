@@ -24,17 +24,17 @@ teardown() { finish; }
   start_cluster 1 2
   load_rows 5000
   start_traffic
-  sleep 0.5
+  traffic_goes_on
   kill_all node1
-  sleep 1.5
+  traffic_goes_on
   run ndb-sql --format=csv -e "SELECT count(*) FROM t WHERE id <= 5000"
   [ "$status" -eq 0 ]
   [[ "${lines[1]}" =~ ^5000 ]]
   start_node 1
   ndb-mgm wait 1 --timeout=60
-  sleep 0.5
+  traffic_goes_on
   kill_all node2
-  sleep 1
+  traffic_goes_on
   start_node 2
   ndb-mgm wait 2 --timeout=60
   prove
@@ -44,9 +44,9 @@ teardown() { finish; }
   start_cluster 1 2
   start_traffic
   kill_all mgmd
-  sleep 0.3
+  traffic_goes_on
   mgmd_again
-  sleep 2
+  traffic_goes_on
   ndb-mgm wait 1 2 --timeout=60
   prove
 }

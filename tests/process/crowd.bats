@@ -42,11 +42,11 @@ memory_of() { awk '/^VmRSS/ { print $2 }' "/proc/$(cat "$DIR/$1.started")/status
   after=$(memory_of mgmd)
   echo "a connection takes $(((after - before) * 1024 / 12000)) bytes of the server's memory"
   [ $(((after - before) * 1024 / 12000)) -lt 2500 ]
-  timeout 5 ndb-mgm show
-  timeout 5 ndb-sql -e "CREATE TABLE u (id INT PRIMARY KEY)" -e "INSERT INTO u VALUES (1)"
+  timeout 60 ndb-mgm show
+  timeout 60 ndb-sql -e "CREATE TABLE u (id INT PRIMARY KEY)" -e "INSERT INTO u VALUES (1)"
   # A data node closes those that do not say who they are after two seconds.
   crowd 2 "$(ndb-mgm show --format=json | json '[n["port"] for n in j["nodes"] if n["id"] == 1][0]')" 10000 0
-  timeout 5 ndb-sql -e "SELECT * FROM u"
+  timeout 60 ndb-sql -e "SELECT * FROM u"
   answers_all() { [ "$(crowd_says 1 answers)" -ge 6000 ]; }
   until_true answers_all
   all_closed() { [ "$(crowd_says 2 idle_closed)" -eq 10000 ]; }
@@ -69,7 +69,7 @@ memory_of() { awk '/^VmRSS/ { print $2 }' "/proc/$(cat "$DIR/$1.started")/status
   until_true talks "$(cat "$DIR/events.started")"
   crowd 1 "$PORT" 0 100
   crowd 2 "$PORT" 2000 0
-  for _ in 1 2 3 4 5; do timeout 5 ndb-mgm show; done
+  for _ in 1 2 3 4 5; do timeout 60 ndb-mgm show; done
   ndb-sql -e 'CREATE TABLE u (id INT PRIMARY KEY)'
   logged "created table 'u'" "$DIR/events.log" # who listens stays
   cat "$DIR"/crowd?

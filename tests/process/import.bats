@@ -7,20 +7,21 @@ setup() {
 }
 teardown() { finish; }
 
-# import_until_done ROWS.csv TABLE: repeats the command, killed at random moments, until it has come to its end.
-import_until_done() {
-  local i ms status
-  KILLED=0
-  for i in $(seq 100); do
-    status=0
-    ms=$((20 + RANDOM % (20 * i)))
-    (timeout -s KILL "$((ms / 1000)).$(printf %03d $((ms % 1000)))" ndb-import --table="$2" --quiet "$1") >"$DIR/import.log" 2>&1 || status=$?
-    [ "$status" -ne 0 ] || return 0
-    [ "$status" -eq 137 ] || break
-    KILLED=$((KILLED + 1))
-  done
-  cat "$DIR/import.log"
-  return 1
+# import_and_kill ROWS.csv TABLE ID: kills the importer as soon as this row has arrived. It cannot have finished: its input
+# stays open.
+import_and_kill() {
+  local input
+  rm -f "$DIR/input"
+  mkfifo "$DIR/input"
+  ndb-import --table="$2" --quiet <"$DIR/input" >"$DIR/import.log" 2>&1 3>&- &
+  echo $! >"$DIR/import.started"
+  exec {input}>"$DIR/input"
+  head -n $(($3 + 20000)) "$1" >&"$input" 3>&- &
+  has_row() { [ "$(ndb-sql --format=tsv -e "SELECT count(*) FROM $1 WHERE id = $2" | tail -n 1)" = 1 ]; }
+  PATIENCE=120 until_true has_row "$2" "$3"
+  end_ours KILL "$DIR/import.started"
+  exec {input}>&-
+  ended_with import 137
 }
 
 same_rows() { cmp <(ndb-sql --format=csv -e "SELECT * FROM $2 ORDER BY id" | tail -n +2 | tr -d '\r') "$1"; }
@@ -30,16 +31,14 @@ counts() { ndb-import --quiet --format=json "$@" | json '[j[k] for k in ("change
   start_cluster 1 2
   ndb-sql -e 'CREATE TABLE plain (id INT PRIMARY KEY, n INT, word VARCHAR(20))' \
     -e 'CREATE TABLE one (id INT PRIMARY KEY, n INT UNIQUE, word VARCHAR(20) UNIQUE)'
-  local table killed=0
+  local table id
   for table in plain one; do
     seq 60000 | sed 's/.*/&,&,word&/' >"$DIR/$table.csv"
-    import_until_done "$DIR/$table.csv" $table
-    killed=$((killed + KILLED))
+    for id in 1 15000 30000; do import_and_kill "$DIR/$table.csv" $table $id; done
+    [ "$(counts --table=$table "$DIR/$table.csv" | cut -d, -f1,4-)" = '[True, 0, 0]' ]
     same_rows "$DIR/$table.csv" $table
     [ "$(counts --table=$table "$DIR/$table.csv")" = '[False, 0, 60000, 0, 0]' ]
   done
-  echo "killed $killed times"
-  [ "$killed" -ge 3 ]
   # A row that was changed since is no row that was imported.
   ndb-sql -e "UPDATE one SET word = 'mine' WHERE id = 7"
   run ndb-import --table=one --quiet "$DIR/one.csv"
@@ -52,18 +51,22 @@ counts() { ndb-import --quiet --format=json "$@" | json '[j[k] for k in ("change
 @test "kill -9 of data nodes under an import: no row is lost or doubled, and the first of several rows wins" {
   start_cluster 1 2
   ndb-sql -e 'CREATE TABLE first (id INT PRIMARY KEY, u INT UNIQUE, v INT UNIQUE, line INT)' -e 'CREATE TABLE plain (id INT PRIMARY KEY, line INT)'
-  python3 "$BATS_TEST_DIRNAME/../cli/import_order.py" "$DIR" 1 12 20000 >"$DIR/order.log" 2>&1 3>&- &
-  local pid=$! node=1 killed=0
-  echo "$pid" >"$DIR/order.started"
-  while ! gone "$pid"; do
-    kill_all "node$node"
-    killed=$((killed + 1))
-    start_node $node
-    ndb-mgm wait 1 2 --timeout=60
-    node=$((3 - node))
+  local pid node=1 killed=0 seed
+  for seed in 1 13 25; do # each round sees at least one kill
+    python3 "$BATS_TEST_DIRNAME/../cli/import_order.py" "$DIR" $seed 12 20000 >"$DIR/order.log" 2>&1 3>&- &
+    pid=$!
+    echo "$pid" >"$DIR/order.started"
+    while ! gone "$pid"; do
+      kill_all "node$node"
+      killed=$((killed + 1))
+      start_node $node
+      ndb-mgm wait 1 2 --timeout=60
+      node=$((3 - node))
+    done
+    cat "$DIR/order.log"
+    wait "$pid"
+    [ "$killed" -lt 3 ] || break
   done
-  cat "$DIR/order.log"
-  wait "$pid"
   echo "killed $killed nodes"
   [ "$killed" -ge 3 ]
 }
@@ -82,13 +85,12 @@ counts() { ndb-import --quiet --format=json "$@" | json '[j[k] for k in ("change
   echo "$pid" >"$DIR/import.started"
   # A line every ten seconds. After 30 s the client gives a transaction up, the import does not.
   waits() { [ "$(grep -c 'waiting, because the redo log is full' "$DIR/import.log")" -ge "$1" ]; }
-  until_true waits 1
+  PATIENCE=120 until_true waits 1
   run ndb-import --table=big --quiet --timeout=2 < <(echo 50000,x)
   echo "$output"
   [ "$status" -eq 1 ]
   [[ $output == *"error 410: the redo log is full; no progress for 2 s (--timeout)"* ]]
-  until_true waits 3
-  until_true waits 4
+  PATIENCE=120 until_true waits 4
   rm "$DIR/shim/hold"
   local status=0
   wait "$pid" || status=$?
