@@ -26,8 +26,9 @@ bool is_about_row(Error e) {
          e == Error::check_violation;
 }
 
-os::LoopOptions quiet() {
+os::LoopOptions quiet(const client::ClientOptions& client) {
   os::LoopOptions o;
+  o.bind_addresses = client.bind_addresses;
   o.log_from = env::Severity::critical;
   return o;
 }
@@ -35,7 +36,7 @@ os::LoopOptions quiet() {
 }  // namespace
 
 Loader::Loader(client::ClientOptions client, LoadOptions o, Hear hear)
-    : o_(o), hear_(std::move(hear)), machine_(std::move(client)), loop_(machine_, quiet()) {}
+    : o_(o), hear_(std::move(hear)), machine_(std::move(client)), loop_(machine_, quiet(machine_.options())) {}
 
 Failure Loader::open_table(const std::string& name) {
   const Time deadline = os::Loop::now() + 3 * kSecond;
