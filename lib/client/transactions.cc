@@ -17,6 +17,27 @@ bool changes_or_locks(wire::Op op) { return op != wire::Op::read; }
 // Errors after which the same request may succeed and nothing has happened. A cluster in single user mode stays so.
 bool worth_repeating(Error e) { return is_temporary(e) && e != Error::single_user; }
 
+// Whether the first write that found no row was to remove one of a unique index or of a copy. Clients that know that
+// such a table is dropped no longer keep it, while some nodes may still accept requests that rely on it. `results`
+// begin behind `done` operations.
+bool misses_derived_row(const meta::Catalog& c, Bytes operations, std::size_t done, Bytes results) {
+  Reader answers(results);
+  for (Reader r(operations); r.left() > 0 && answers.left() > 0;) {
+    const auto op = r.get<wire::Operation>();
+    r.raw(std::size_t{op.key_bytes} + op.payload_bytes);
+    if (done > 0) {
+      done--;
+      continue;
+    }
+    const auto result = answers.get<wire::OpResult>();
+    answers.raw(result.bytes);
+    if (op.kind < wire::Op::insert || result.error != Error::no_such_row) continue;
+    const meta::Table* t = c.table(TableId{op.table});
+    return t == nullptr || (t->owner != 0 && t->purpose != meta::Purpose::side);
+  }
+  return false;
+}
+
 }  // namespace
 
 Transactions::Transactions(Context& context, Links& links, Scans& scans)
@@ -209,13 +230,16 @@ bool Transactions::try_send(Slot& s, Handle h, Time now, env::Outbox& out) {
 
 void Transactions::on_execute_reply(Time now, Bytes body) {
   if (body.size() < sizeof(wire::ExecuteReply)) return;
-  const auto head = load<wire::ExecuteReply>(body.data());
+  auto head = load<wire::ExecuteReply>(body.data());
   context_.saw_view(head.view);
   Handle h;
   Slot* slot = slot_of_request(head.request, &h);
   if (slot == nullptr || slot->state != SlotState::sent) return;
   Slot& s = *slot;
   context_.counts.answered++;
+  if (head.error == Error::no_such_row && s.stage == Stage::writing && head.state == wire::TxnState::aborted &&
+      misses_derived_row(*context_.catalog, s.request.view().substr(kHead), s.portion.done(), body.substr(sizeof head)))
+    head.error = Error::stale_view;
   if (head.state == wire::TxnState::unknown) {
     s.last_error = Error::outcome_unknown;
     pause(s, now, SlotState::must_ask);
