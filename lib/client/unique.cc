@@ -1,6 +1,7 @@
 // Rows by the values of a unique index.
 #include <algorithm>
 
+#include "client/any_key.h"
 #include "client/cluster.h"
 
 namespace ndb::client {
@@ -31,7 +32,8 @@ bool has(const Table& t, std::size_t index, Bytes image, Bytes index_key) {
   return t.unique()[index].shape().encode_key(values, key) == Error::ok && key.view() == index_key;
 }
 
-// A key that the table could have. Different seeds spread over its fragments.
+}  // namespace
+
 std::string any_key(const meta::Table& t, std::uint64_t seed) {
   Writer key;
   for (const std::uint16_t k : t.primary_key) {
@@ -42,8 +44,6 @@ std::string any_key(const meta::Table& t, std::uint64_t seed) {
   }
   return std::string(key.view());
 }
-
-}  // namespace
 
 Result<bool> Transaction::read_unique(const Table& t, std::size_t index, Values values, std::string* image, Lock lock) {
   const Table& hidden = t.unique()[index];

@@ -93,6 +93,8 @@ void to_sqlite(const meta::Column& c, const Value& v, sqlite3_context* ctx) {
   }
 }
 
+bool is_text(const meta::Column& c) { return is_bytes(c.type) && !is_binary(c.type); }
+
 bool is_text_in_extension(const meta::Column& c) {
   return type_of(c).exact() && (c.type != Type::decimal || c.precision > std::numeric_limits<double>::digits10);
 }
@@ -154,6 +156,18 @@ bool filter_constant(const meta::Column& c, sqlite3_value* v, Value* out, std::s
   if (kind != SQLITE_FLOAT) return false;
   *out = Value::of_double(sqlite3_value_double(v));
   return std::isfinite(out->d);
+}
+
+bool append_stored(const meta::Column& c, const Value& v, std::string* stored) {
+  if (store::is_variable(c.type)) {
+    stored->append(v.bytes);
+    return true;
+  }
+  const std::size_t end = stored->size();
+  stored->resize(end + store::stored_bytes(c));
+  const bool fits = store::to_stored(c, v, stored->data() + end) == Error::ok;
+  if (!fits) stored->resize(end);
+  return fits;
 }
 
 }  // namespace ndb::sql

@@ -22,11 +22,14 @@ void to_sqlite(const meta::Column& c, const store::Value& v, sqlite3_context* ct
 // digit comes back. Other exact values are TEXT (BIGINT UNSIGNED is INTEGER, if it fits), in columns with this
 // collation, which compares them as what they mean.
 void to_sqlite_in_extension(const meta::Column& c, const store::Value& v, sqlite3_context* ctx);
+bool is_text(const meta::Column& c);  // char, varchar, text
 bool is_text_in_extension(const meta::Column& c);
 inline constexpr const char* kExactCollation = "ndb_exact";
 int compare_exact(void*, int a_bytes, const void* a, int b_bytes, const void* b);
 // A constant by which the store may filter a scan; false: SQLite's rules and the store's may differ for it, so SQLite
 // has to filter.
 bool filter_constant(const meta::Column& c, sqlite3_value* v, store::Value* out, std::string* scratch);
+// False: the column cannot hold the value. REQUIRES: not null.
+bool append_stored(const meta::Column& c, const store::Value& v, std::string* stored);
 
 }  // namespace ndb::sql

@@ -1,6 +1,6 @@
-// The virtual table. Its declaration has the table's columns, NOT NULL and primary key, so that PRAGMA table_info knows
-// them. SQLite identifies the rows that it changes by number (a key of several columns cannot serve); state.h has the
-// numbers.
+// The virtual table. Its declaration has the table's columns, NOT NULL and, if possible, its primary key, so that
+// PRAGMA table_info knows them. SQLite identifies the rows that it changes by number (a key of several columns cannot
+// serve); state.h has the numbers.
 #include <algorithm>
 #include <cstring>
 #include <new>
@@ -10,10 +10,12 @@
 #include "sql/definition.h"
 #include "sql/encode_row.h"
 #include "sql/exact.h"
+#include "sql/locking_reads.h"
 #include "sql/plan.h"
 #include "sql/rivals.h"
 #include "sql/row_source.h"
 #include "sql/state.h"
+#include "sql/text_conditions.h"
 #include "sql/tokens.h"
 #include "base/text.h"
 
@@ -27,6 +29,8 @@ constexpr std::size_t kBytesCollected = 1u << 20;
 struct Cursor : sqlite3_vtab_cursor {
   explicit Cursor(VirtualTable& t) : sqlite3_vtab_cursor{}, rows(*t.state, t.table, t.written) {}
   RowSource rows;
+  int plan = kScan;
+  std::optional<Passes> passes;  // if the plan has IN lists
 };
 
 int failed(VirtualTable& t, Failure f) {
@@ -52,6 +56,23 @@ int failed(VirtualTable& t, Failure f) {
   return constraint ? SQLITE_CONSTRAINT : is_temporary(f.error) ? SQLITE_LOCKED : SQLITE_ERROR;
 }
 
+// For any PRIMARY KEY but an INTEGER one, SQLite invents an index with an arbitrary root page, which PRAGMA
+// integrity_check then reports as corrupt. A session keeps that pragma away from these tables, but a program does not.
+std::string declaration_of(const meta::Table& t, bool embedded) {
+  std::string columns, key;
+  for (std::uint16_t i = 0; i < t.columns.size(); i++) {
+    const meta::Column& c = t.columns[i];
+    std::string type = declared_type(c);
+    if (embedded && is_text_in_extension(c))
+      type = "TEXT COLLATE " + std::string(kExactCollation);
+    else if (embedded && is_integer(c.type) && t.primary_key == std::vector{i})
+      type = "INTEGER PRIMARY KEY";
+    columns += (i == 0 ? "" : ", ") + quoted(c.name) + " " + type + (c.nullable ? "" : " NOT NULL");
+  }
+  for (const std::uint16_t c : t.primary_key) key += (key.empty() ? "" : ", ") + quoted(t.columns[c].name);
+  return "CREATE TABLE x(" + columns + (embedded ? ")" : ", PRIMARY KEY(" + key + "))");
+}
+
 int connect(sqlite3* db, void* aux, int, const char* const* argv, sqlite3_vtab** out, char** message) {
   auto* state = static_cast<Session::State*>(aux);
   const Failure forked = state->check_process();
@@ -62,18 +83,7 @@ int connect(sqlite3* db, void* aux, int, const char* const* argv, sqlite3_vtab**
     *message = sqlite3_mprintf("%s", t.failure().sentence().c_str());
     return SQLITE_ERROR;
   }
-  std::string declaration = "CREATE TABLE x(";
-  for (const auto& c : t->definition().columns) {
-    const bool as_text = state->embedded && is_text_in_extension(c);
-    declaration += quoted(c.name) + " " +
-                   (as_text ? "TEXT COLLATE " + std::string(kExactCollation) : declared_type(c)) +
-                   (c.nullable ? ", " : " NOT NULL, ");
-  }
-  for (const std::uint16_t c : t->definition().primary_key) {
-    declaration +=
-        (c == t->definition().primary_key[0] ? "PRIMARY KEY(" : ", ") + quoted(t->definition().columns[c].name);
-  }
-  declaration += "))";
+  const std::string declaration = declaration_of(t->definition(), state->embedded);
   if (int rc = sqlite3_declare_vtab(db, declaration.c_str()); rc != SQLITE_OK) return rc;
   sqlite3_vtab_config(db, SQLITE_VTAB_CONSTRAINT_SUPPORT, 1);
   auto* v = new VirtualTable{};
@@ -107,7 +117,7 @@ int close(sqlite3_vtab_cursor* c) {
 }
 
 // The row with these values of a key, the primary one or that of a unique index.
-Failure one_row(VirtualTable& t, RowSource& rows, int plan, sqlite3_value** argv) {
+Failure one_row(VirtualTable& t, RowSource& rows, int plan, const std::vector<Condition>& all) {
   const meta::Table& definition = t.table.definition();
   const std::size_t index = plan == kPoint ? 0 : static_cast<std::size_t>(plan - kUnique);
   const auto& columns = plan == kPoint ? definition.primary_key : definition.unique[index].columns;
@@ -117,9 +127,9 @@ Failure one_row(VirtualTable& t, RowSource& rows, int plan, sqlite3_value** argv
   Writer encoded;
   bool possible = true;
   for (std::size_t i = 0; i < key.size(); i++) {
-    if (sqlite3_value_type(argv[i]) == SQLITE_NULL)
+    if (sqlite3_value_type(all[i].value) == SQLITE_NULL)
       possible = false;
-    else if (from_sqlite(definition.columns[columns[i]], argv[i], &key[i], &scratch[i]) != Error::ok)
+    else if (from_sqlite(definition.columns[columns[i]], all[i].value, &key[i], &scratch[i]) != Error::ok)
       possible = false;
   }
   // A value that no key can have equals none.
@@ -136,32 +146,23 @@ Failure one_row(VirtualTable& t, RowSource& rows, int plan, sqlite3_value** argv
   return rows.by_unique(index, key);
 }
 
-int filter(sqlite3_vtab_cursor* cursor, int plan, const char* plan_text, int argc, sqlite3_value** argv) {
-  auto& c = *static_cast<Cursor*>(cursor);
+// Positions the cursor on the first row that may pass the conditions.
+Failure start(Cursor& c, const std::vector<Condition>& all) {
   VirtualTable& t = table_of(c.pVtab);
+  const int plan = c.plan;
   const bool changed = t.state->changed.count(t.table.id()) != 0;
-  if (t.state->embedded) t.state->watch_statements();
-  const auto all = conditions(plan_text, argc, argv);
-  if (std::any_of(all.begin(), all.end(),
-                  [](const Condition& x) { return needs_value(x) && sqlite3_value_type(x.value) == SQLITE_NULL; })) {
-    c.rows.nothing();  // null compares with nothing
-    return SQLITE_OK;
-  }
+  if (plan == kCount && !c.rows.locks() && !changed) return c.rows.count_only();
   Failure f;
-  if (plan == kCount && !c.rows.locks() && !changed) {
-    f = c.rows.count_only();
-    return f ? failed(t, f) : SQLITE_OK;
-  }
   const bool sorted = plan >= kRange && ((plan - kRange) & 2) != 0;
   if (!c.rows.locks() && !changed && !sorted && t.state->lone_statement) {
     TableCopy& copy = t.state->copies[t.table.id()];
-    if ((f = copy.ask(*t.state->cluster, t.table, plan == kScan))) return failed(t, f);
+    if ((f = copy.ask(*t.state->cluster, t.table, plan == kScan))) return f;
     std::string stored;
     const auto columns = copy.complete() ? equal_columns(t.table, all, &stored) : std::vector<std::uint16_t>();
     const bool by_key = (plan == kPoint || (plan >= kUnique && plan < kRange)) && names_one_row(t.table, all);
     if (copy.complete() && (!columns.empty() || !by_key)) {  // a key is faster than a walk
       c.rows.copied(copy, columns, std::move(stored), columns.empty() ? filter_of(t.table, all) : "");
-      return SQLITE_OK;
+      return {};
     }
   }
   if (plan >= kRange) {
@@ -170,9 +171,42 @@ int filter(sqlite3_vtab_cursor* cursor, int plan, const char* plan_text, int arg
     f = c.rows.scan(std::move(options), order, sorted);
     if (!f && sorted && loose > 0) f = c.rows.sort_behind(loose);
   } else if ((plan == kPoint || plan >= kUnique) && names_one_row(t.table, all))
-    f = one_row(t, c.rows, plan, argv);
+    f = one_row(t, c.rows, plan, all);
   else
     f = c.rows.scan({.filter = filter_of(t.table, all)});
+  return f;
+}
+
+// Goes on until the cursor is on a row of its present pass, or behind the last pass.
+Failure follow_passes(Cursor& c) {
+  while (c.rows.at_end() || !c.passes->includes(c.rows.image())) {
+    if (c.rows.at_end() && !c.passes->next()) break;
+    if (table_of(c.pVtab).state->interrupted) return {Error::cancelled, "interrupted"};
+    if (Failure f = c.rows.at_end() ? start(c, c.passes->conditions()) : c.rows.next()) return f;
+  }
+  return {};
+}
+
+int filter(sqlite3_vtab_cursor* cursor, int plan, const char* plan_text, int argc, sqlite3_value** argv) {
+  auto& c = *static_cast<Cursor*>(cursor);
+  VirtualTable& t = table_of(c.pVtab);
+  // Locks cannot keep a count from changing, so none are taken for it.
+  const Result<bool> holds = plan == kCount ? Result<bool>(false) : prepare_locking_read(t);
+  if (!holds) return failed(t, holds.failure());
+  if (t.state->embedded) t.state->watch_statements();
+  c.plan = plan;
+  c.passes.reset();
+  c.rows.hold_rows(*holds);
+  c.rows.nothing();
+  auto all = conditions(plan_text, argc, argv);
+  const auto is_list = [](const Condition& x) { return x.origin == Origin::list; };
+  const auto is_null = [&](const Condition& x) {
+    return needs_value(x) && !is_list(x) && sqlite3_value_type(x.value) == SQLITE_NULL;
+  };
+  if (std::ranges::any_of(all, is_null)) return SQLITE_OK;  // null compares with nothing
+  if (Failure f = ignore_doubtful(t, &all)) return failed(t, f);
+  if (std::ranges::any_of(all, is_list)) c.passes.emplace(t.table, all);
+  const Failure f = c.passes ? follow_passes(c) : start(c, all);
   return f ? failed(t, f) : SQLITE_OK;
 }
 
@@ -181,6 +215,7 @@ int next(sqlite3_vtab_cursor* cursor) {
   Session::State& s = *table_of(c.pVtab).state;
   if (s.embedded && c.rows.locks()) s.watch_statements();  // the writing one may have ended
   Failure f = c.rows.next();
+  if (!f && c.passes) f = follow_passes(c);
   return f ? failed(table_of(c.pVtab), f) : SQLITE_OK;
 }
 
@@ -247,6 +282,7 @@ Failure change(VirtualTable& t, wire::Op op, Bytes key, Bytes image) {
   if (Failure f = op == wire::Op::replace && t.outgrown ? update_known(t, key, image)
                                                         : s.transaction->add(op, t.table, key, image))
     return f;
+  s.changes++;
   s.collected++;
   s.collected_bytes += image.size();
   s.changed[t.table.id()].set(key, removes ? std::nullopt : OwnRows::Row(image));
@@ -353,10 +389,13 @@ Failure put(VirtualTable& t, const std::string* old_key, const std::string& key,
     return {Error::row_exists,
             "table '" + t.table.name() + "': " + std::string(error_info(Error::row_exists).sentence)};
   }
-  if (Failure f = conflict == SQLITE_REPLACE ? make_way(t, key, image) : Failure{}) return f;
+  // A row that a query of this transaction has not found could not be locked, and must not be overwritten.
+  const bool replaces =
+      conflict == SQLITE_REPLACE && (mine != nullptr || !t.state->absent.contains({t.table.id(), key}));
+  if (Failure f = replaces ? make_way(t, key, image) : Failure{}) return f;
   if (old_key != nullptr) t.replaced.insert(*old_key);  // UPDATE .. FROM may offer the row again
   if (Failure f = old_key != nullptr ? change(t, wire::Op::remove, *old_key, image) : Failure{}) return f;
-  const Failure f = change(t, conflict == SQLITE_REPLACE ? wire::Op::write : wire::Op::insert, key, image);
+  const Failure f = change(t, replaces ? wire::Op::write : wire::Op::insert, key, image);
   const bool cascades = old_key != nullptr && !newest(t, *t.state->cluster->catalog()).children.empty();
   return f || !cascades ? f : t.state->flush();  // the next row may have the same children
 }
@@ -401,7 +440,8 @@ int update(sqlite3_vtab* v, int argc, sqlite3_value** argv, sqlite3_int64* inser
 int begin(sqlite3_vtab* v) {
   if (Failure f = table_of(v).state->check_name(table_of(v).table)) return failed(table_of(v), f);
   table_of(v).state->begin();
-  table_of(v).written = true;
+  table_of(v).state->joined = table_of(v).written = true;
+  table_of(v).savepoints.assign(1, table_of(v).state->changes);
   table_of(v).as_read.clear();
   table_of(v).replaced.clear();
   return SQLITE_OK;
@@ -415,20 +455,37 @@ int sync(sqlite3_vtab* v) {
   if (!s.transaction) return SQLITE_OK;
   Failure f = s.check_process();
   if (!f) f = with_index(t, s.judge_numbers(s.transaction->commit(s.durable)));
-  if (!f && !s.durable) s.undoable[client::last_restart(*s.cluster->catalog())] = s.cluster->now();
+  if (!f && !s.durable && !s.changed.empty())
+    s.undoable[client::last_restart(*s.cluster->catalog())] = s.cluster->now();
   s.end();
   return f ? failed(t, f) : SQLITE_OK;
 }
 
 int commit(sqlite3_vtab* v) {
-  table_of(v).written = false;
+  table_of(v).state->joined = table_of(v).written = false;
   if (table_of(v).state->embedded) table_of(v).state->row_numbers.clear();
   return SQLITE_OK;
 }
 
 int rollback(sqlite3_vtab* v) {
-  table_of(v).written = false;
+  table_of(v).state->joined = table_of(v).written = false;
   table_of(v).state->end();
+  return SQLITE_OK;
+}
+
+// A statement that may fail halfway has a savepoint, too. A table that joins later hears of the last savepoint only.
+int savepoint(sqlite3_vtab* v, int number) {
+  VirtualTable& t = table_of(v);
+  t.savepoints.resize(static_cast<std::size_t>(number) + 1, t.state->changes);
+  t.savepoints.push_back(t.state->changes);
+  return SQLITE_OK;
+}
+
+// The transaction goes on if only local tables have changed since. Savepoint -1 has begun the transaction.
+int rollback_to(sqlite3_vtab* v, int number) {
+  VirtualTable& t = table_of(v);
+  const std::size_t i = number < 0 ? 0 : static_cast<std::size_t>(number) + 1;
+  if (i >= t.savepoints.size() || t.savepoints[i] != t.state->changes) t.state->give_up();
   return SQLITE_OK;
 }
 
@@ -459,9 +516,9 @@ const sqlite3_module kModule = {
     .xRollback = rollback,
     .xFindFunction = nullptr,
     .xRename = rename,
-    .xSavepoint = [](sqlite3_vtab*, int) { return SQLITE_OK; },
+    .xSavepoint = savepoint,
     .xRelease = nullptr,
-    .xRollbackTo = [](sqlite3_vtab* v, int) { return table_of(v).state->give_up(), SQLITE_OK; },
+    .xRollbackTo = rollback_to,
     .xShadowName = nullptr,
 };
 

@@ -44,50 +44,53 @@ bool own_collation(const VirtualTable& t, sqlite3_index_info* info, int constrai
   return collation == nullptr || std::strcmp(collation, own) == 0;
 }
 
-bool holds_text(const meta::Column& c) { return c.type == meta::Type::character || c.type == meta::Type::varchar; }
-
-// All columns of a key are compared for equality: they become the arguments, in key order.
-bool plan_key(const VirtualTable& t, const std::vector<std::uint16_t>& key, sqlite3_index_info* info) {
-  std::vector<int> constraint(key.size(), -1);
-  for (int i = 0; i < info->nConstraint; i++) {
-    const auto& c = info->aConstraint[i];
-    if (c.usable == 0 || c.op != SQLITE_INDEX_CONSTRAINT_EQ) continue;
-    for (std::size_t k = 0; k < key.size(); k++) {
-      if (c.iColumn == key[k] && constraint[k] < 0 && own_collation(t, info, i)) constraint[k] = i;
-    }
-  }
-  for (int i : constraint) {
-    if (i < 0) return false;
-  }
-  for (std::size_t k = 0; k < key.size(); k++) {
-    info->aConstraintUsage[constraint[k]].argvIndex = static_cast<int>(k) + 1;
-  }
-  // Not SQLITE_INDEX_SCAN_UNIQUE: a cursor may have to scan instead, and an UPDATE would then try its first row only.
-  info->estimatedRows = 1;
-  return true;
+Origin origin_of(const VirtualTable& t, sqlite3_index_info* info, int constraint) {
+  const auto& column = t.table.definition().columns[static_cast<std::size_t>(info->aConstraint[constraint].iColumn)];
+  if (!is_text(column) && !(t.state->embedded && is_text_in_extension(column))) return Origin::plain;
+  if (sqlite3_vtab_in(info, constraint, -1) != 0) return Origin::list;
+  sqlite3_value* literal = nullptr;
+  return sqlite3_vtab_rhs_value(info, constraint, &literal) == SQLITE_OK ? Origin::plain : Origin::computed;
 }
 
-std::string equal_plan(const std::vector<std::uint16_t>& columns) {
-  std::string plan;
-  for (const std::uint16_t c : columns) plan += fmt::format("={} ", c);
-  return plan;
+// If SQLite passes the values of an IN one by one, it tests the rows with the column's affinity and collation instead
+// of those of the IN. It can pass them at once only for its first constraints, and never for a row value.
+bool may_use(const VirtualTable& t, const Condition& c, int constraint) {
+  constexpr int kListsKnown = 32;
+  if (c.origin == Origin::list) return !is_long(t.table.definition().columns[c.column].type);
+  if (c.origin == Origin::plain || c.op != '=') return true;
+  t.state->may_split_row_value = true;
+  return constraint < kListsKnown && !t.state->avoids_row_values;
+}
+
+// The conditions that compare the columns of a key for equality, in key order. Nothing: one is missing.
+std::optional<Usable> on_key(const std::vector<std::uint16_t>& key, const Usable& usable) {
+  Usable chosen;
+  for (const std::uint16_t column : key) {
+    const auto found =
+        std::ranges::find_if(usable.conditions, [&](const Condition& c) { return c.op == '=' && c.column == column; });
+    if (found == usable.conditions.end()) return {};
+    chosen.conditions.push_back(*found);
+    chosen.numbers.push_back(usable.numbers[static_cast<std::size_t>(found - usable.conditions.begin())]);
+  }
+  return chosen;
 }
 
 // One row by its primary key, or by a unique index.
-bool plan_one_row(const VirtualTable& t, sqlite3_index_info* info) {
+bool plan_one_row(const VirtualTable& t, const Usable& usable, sqlite3_index_info* info) {
   const meta::Table& definition = t.table.definition();
   info->idxNum = kPoint;
   info->estimatedCost = 10;
-  std::string plan;
-  if (plan_key(t, definition.primary_key, info)) plan = equal_plan(definition.primary_key);
-  for (std::size_t i = 0; i < definition.unique.size() && plan.empty(); i++) {
-    if (!plan_key(t, definition.unique[i].columns, info)) continue;
+  std::optional<Usable> key = on_key(definition.primary_key, usable);
+  for (std::size_t i = 0; i < definition.unique.size() && !key; i++) {
+    key = on_key(definition.unique[i].columns, usable);
     info->estimatedCost = 20;
     info->idxNum = kUnique + static_cast<int>(i);
-    plan = equal_plan(definition.unique[i].columns);
   }
-  if (plan.empty()) return false;
-  info->idxStr = sqlite3_mprintf("%s", plan.c_str());
+  if (!key) return false;
+  key->pass_to_filter(info);
+  // Not SQLITE_INDEX_SCAN_UNIQUE: a cursor may have to scan instead, and an UPDATE would then try its first row only.
+  info->estimatedRows = 1;
+  info->idxStr = sqlite3_mprintf("%s", key->text().c_str());
   info->needToFreeIdxStr = 1;
   return true;
 }
@@ -96,12 +99,12 @@ bool plan_one_row(const VirtualTable& t, sqlite3_index_info* info) {
 
 int best_index(sqlite3_vtab* v, sqlite3_index_info* info) {
   const VirtualTable& t = table_of(v);
-  if (plan_one_row(t, info)) return SQLITE_OK;
+  if (!t.state->own_statement) t.state->comparisons.clear();  // this statement may get the address of an old one
   Usable usable = usable_conditions(t, info);
-  if (plan_range(t, usable, info)) return SQLITE_OK;
-  usable.forget_limit();
-  int arguments = 0;
-  for (const int i : usable.numbers) info->aConstraintUsage[i].argvIndex = ++arguments;  // SQLite looks at rows again
+  if (plan_one_row(t, usable, info) || plan_range(t, usable, info)) return SQLITE_OK;
+  usable.forget([](const Condition& c) { return c.op == 'n'; });  // only ranges use a limit
+  usable.pass_to_filter(info);
+  const std::size_t arguments = usable.numbers.size();
   info->idxNum = kScan;
   if (info->colUsed == 0 && info->nConstraint == 0) info->idxNum = kCount;
   if (!t.table.orders().empty()) {
@@ -119,17 +122,29 @@ int best_index(sqlite3_vtab* v, sqlite3_index_info* info) {
   return SQLITE_OK;
 }
 
-void Usable::forget_limit() {
+void Usable::forget(const std::function<bool(const Condition&)>& which) {
   for (std::size_t i = conditions.size(); i-- > 0;) {
-    if (conditions[i].op != 'n') continue;
+    if (!which(conditions[i])) continue;
     conditions.erase(conditions.begin() + static_cast<std::ptrdiff_t>(i));
     numbers.erase(numbers.begin() + static_cast<std::ptrdiff_t>(i));
   }
 }
 
+// None is omitted: SQLite looks at the rows again.
+void Usable::pass_to_filter(sqlite3_index_info* info) const {
+  for (std::size_t i = 0; i < numbers.size(); i++) {
+    info->aConstraintUsage[numbers[i]].argvIndex = static_cast<int>(i) + 1;
+    if (conditions[i].origin == Origin::list) sqlite3_vtab_in(info, numbers[i], 1);
+  }
+}
+
 std::string Usable::text() const {
   std::string plan;
-  for (const Condition& c : conditions) plan += fmt::format("{}{} ", c.op, c.column);
+  for (const Condition& c : conditions) {
+    plan += c.op + std::to_string(c.column);
+    if (c.origin != Origin::plain) plan += static_cast<char>(c.origin);
+    plan += c.orders ? "^ " : " ";
+  }
   return plan;
 }
 
@@ -139,9 +154,19 @@ Usable usable_conditions(const VirtualTable& t, sqlite3_index_info* info) {
     const auto& c = info->aConstraint[i];
     const char op = filter_operator(c.op);
     if (c.usable == 0 || op == 0 || c.iColumn < 0 || (op != 'n' && op != 'z' && !own_collation(t, info, i))) continue;
-    u.conditions.push_back({op, static_cast<std::uint16_t>(op == 'n' ? 0 : c.iColumn), nullptr});
+    Condition x{op, static_cast<std::uint16_t>(op == 'n' ? 0 : c.iColumn), nullptr};
+    if (needs_value(x)) x.origin = origin_of(t, info, i);
+    if (!may_use(t, x, i)) continue;
+    u.conditions.push_back(x);
     u.numbers.push_back(i);
   }
+  // Beside a single value for the column, a list is of no use. SQLite may also have replaced the column with that
+  // value, and its program then does not show how it compares the list.
+  u.forget([&](const Condition& list) {
+    return list.origin == Origin::list && std::ranges::any_of(u.conditions, [&](const Condition& c) {
+             return c.op == '=' && c.column == list.column && c.origin != Origin::list;
+           });
+  });
   return u;
 }
 
@@ -153,16 +178,19 @@ std::vector<Condition> conditions(const char* plan, int values, sqlite3_value** 
     const char op = *plan++;
     char* end = nullptr;
     all.push_back({op, static_cast<std::uint16_t>(std::strtoul(plan, &end, 10)), value[i]});
-    plan = end + 1;
+    if (*end != ' ' && *end != '^') all.back().origin = static_cast<Origin>(*end++);
+    all.back().orders = *end == '^';
+    plan = end + (all.back().orders ? 2 : 1);
   }
   return all;
 }
 
 bool names_one_row(const client::Table& table, const std::vector<Condition>& key) {
   return std::ranges::none_of(key, [&](const Condition& c) {
+    if (c.ignored) return true;
     const int kind = sqlite3_value_type(c.value);
     const meta::Column& column = table.definition().columns[c.column];
-    if (holds_text(column)) return kind == SQLITE_INTEGER || kind == SQLITE_FLOAT;
+    if (is_text(column)) return kind == SQLITE_INTEGER || kind == SQLITE_FLOAT;
     const bool doubtful = kind == SQLITE_FLOAT
                               ? std::fabs(sqlite3_value_double(c.value)) > kWholeDoubleMax
                               : kind == SQLITE_TEXT && (type_of(column).exact() || column.type == meta::Type::bigint);
@@ -176,7 +204,7 @@ std::string filter_of(const client::Table& table, const std::vector<Condition>& 
   store::FilterWriter w;
   int tests = 0;
   for (const Condition& c : all) {
-    if (c.op == 'n') continue;
+    if (c.op == 'n' || c.ignored) continue;
     if (!needs_value(c)) {
       w.is_null(c.column);
       if (++tests > 1) w.op_and();
@@ -206,23 +234,13 @@ std::vector<std::uint16_t> equal_columns(const client::Table& table, const std::
     const meta::Column& column = table.definition().columns[c.column];
     store::Value constant;
     std::string scratch;
-    if (c.op != '=' || (is_long(column.type) && table.definition().side != 0)) continue;
+    if (c.op != '=' || c.ignored || (is_long(column.type) && table.definition().side != 0)) continue;
     // As for a key: SQLite compares again, so a value that was rounded only finds a row too many.
     const bool like_a_key = type_of(column).exact() || is_binary(column.type);
     if (like_a_key ? from_sqlite(column, c.value, &constant, &scratch) != Error::ok
                    : !filter_constant(column, c.value, &constant, &scratch))
       continue;
-    const std::size_t end = stored->size();
-    if (store::is_variable(column.type)) {
-      stored->append(constant.bytes);
-    } else {
-      stored->resize(end + store::stored_bytes(column));
-      if (store::to_stored(column, constant, stored->data() + end) != Error::ok) {
-        stored->resize(end);
-        continue;
-      }
-    }
-    columns.push_back(c.column);
+    if (append_stored(column, constant, stored)) columns.push_back(c.column);
   }
   return columns;
 }

@@ -2,8 +2,8 @@
 // module.cc decodes it with the values.
 //
 // The text of a plan has, for each value, an operator (= < l > g; z is null, n the number of rows wanted),
-// a column and a blank: "=0 g3 ". For people, a range of an ordered index has its name and conditions in front:
-// "by_age (age>?) [>2 ]".
+// a column, its Origin unless that is plain, a ^ if it orders, and a blank: "=0 g3? ". For people, a range of an
+// ordered index has its name and conditions in front: "by_age (age>?) [>2 ]".
 #pragma once
 #include "client/index_range.h"
 #include "sql/state.h"
@@ -22,6 +22,7 @@ struct VirtualTable : sqlite3_vtab {
   // SQLite computes all new rows of an UPDATE before it writes the first, which may affect the others.
   std::map<std::string, std::string> as_read;  // by key, if the table's updates cascade to itself
   std::set<std::string> replaced;              // keys whose rows have moved, or that OR REPLACE has deleted
+  std::vector<std::uint64_t> savepoints;       // State::changes when it joined the transaction, then at each savepoint
 };
 inline VirtualTable& table_of(sqlite3_vtab* t) { return *static_cast<VirtualTable*>(t); }
 
@@ -31,10 +32,20 @@ inline constexpr int kScan = 0, kPoint = 1, kCount = 2, kUnique = 3, kRange = 10
 
 int best_index(sqlite3_vtab* v, sqlite3_index_info* info);
 
+// Where the value comes from, if SQLite compares the column as a text (text_conditions.h).
+enum class Origin : char {
+  plain = ' ',     // a literal; or the column is no text
+  computed = '?',  // a parameter, a column, a subquery
+  list = '*',      // IN, or a chain of OR: all values come at once
+};
+
 struct Condition {
   char op;
   std::uint16_t column;
   sqlite3_value* value;
+  Origin origin = Origin::plain;
+  bool orders = false;   // ORDER BY names the column, although it has to equal the value
+  bool ignored = false;  // it is left to SQLite, and its value must not be read
 };
 std::vector<Condition> conditions(const char* plan, int values, sqlite3_value** value);
 inline bool needs_value(const Condition& c) { return c.op != 'z' && c.op != 'n'; }
@@ -44,7 +55,8 @@ struct Usable {
   std::vector<Condition> conditions;
   std::vector<int> numbers;
   std::string text() const;
-  void forget_limit();  // only ranges use it
+  void forget(const std::function<bool(const Condition&)>& which);
+  void pass_to_filter(sqlite3_index_info* info) const;  // as its arguments, in this order
 };
 Usable usable_conditions(const VirtualTable& t, sqlite3_index_info* info);
 
@@ -56,11 +68,12 @@ struct IndexMatch {
 };
 IndexMatch match(const meta::OrderedIndex& index, const std::vector<Condition>& all);
 // Chooses an ordered index if it is the best way. REQUIRES: no condition names a single row.
-bool plan_range(const VirtualTable& t, const Usable& usable, sqlite3_index_info* info);
+bool plan_range(const VirtualTable& t, Usable usable, sqlite3_index_info* info);
 // What plan_range() chose, with the values.
 struct Range {
   client::ScanOptions options;
   // So many first columns of the index were expected to have one value each, but need not: '1' and '01' both equal 1.
+  // The rows have to be sorted without them.
   std::size_t loose = 0;
 };
 Range range_of(const VirtualTable& t, int plan, const std::vector<Condition>& all);

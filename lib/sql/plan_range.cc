@@ -46,7 +46,24 @@ struct Candidate {
   IndexMatch match;
   Direction way = Direction::none;  // of the order that SQLite wants
   double rows = 0, cost = 0;        // with sorting, if that remains
+  int orders = -1;                  // the condition that gets Condition::orders
 };
+
+// A column that has to equal one computed value may still have several: both '1' and '01' equal 1. If ORDER BY names
+// such a column, the index must give the right order from there on.
+void find_way(const meta::OrderedIndex& index, const Usable& usable, const sqlite3_index_info& info, Candidate* c) {
+  const std::span terms(info.aOrderBy, static_cast<std::size_t>(info.nOrderBy));
+  std::size_t fixed = c->match.equal.size();
+  for (std::size_t i = fixed; i-- > 0;) {
+    const Condition& x = usable.conditions[static_cast<std::size_t>(c->match.equal[i])];
+    if (x.origin == Origin::list) return;  // its passes come one after the other
+    if (x.origin == Origin::plain || std::ranges::none_of(terms, [&](const auto& o) { return o.iColumn == x.column; }))
+      continue;
+    fixed = i;
+  }
+  if (!terms.empty()) c->way = direction(index, fixed, info);
+  if (c->way != Direction::none && fixed < c->match.equal.size()) c->orders = c->match.equal[fixed];
+}
 
 Candidate estimate(const VirtualTable& t, std::size_t i, const client::TableSummary& known, const Usable& usable,
                    const sqlite3_index_info& info) {
@@ -59,7 +76,7 @@ Candidate estimate(const VirtualTable& t, std::size_t i, const client::TableSumm
   }
   if (c.match.low >= 0) c.rows /= 4;
   if (c.match.high >= 0) c.rows /= 4;
-  c.way = info.nOrderBy == 0 ? Direction::none : direction(index, c.match.equal.size(), info);
+  find_way(index, usable, info, &c);
   c.cost = kAsked + kIndexed * c.rows;
   if (info.nOrderBy > 0 && c.way == Direction::none) c.cost += cost_of_sorting(c.rows);
   return c;
@@ -116,7 +133,7 @@ IndexMatch match(const meta::OrderedIndex& index, const std::vector<Condition>& 
   return m;
 }
 
-bool plan_range(const VirtualTable& t, const Usable& usable, sqlite3_index_info* info) {
+bool plan_range(const VirtualTable& t, Usable usable, sqlite3_index_info* info) {
   const meta::Table& definition = t.table.definition();
   if (t.table.orders().empty() || (info->nOrderBy == 0 && usable.conditions.empty())) return false;
   const client::TableSummary& known = summary(*t.state, t.table);
@@ -138,9 +155,11 @@ bool plan_range(const VirtualTable& t, const Usable& usable, sqlite3_index_info*
   info->estimatedCost = kAsked + kIndexed * best.rows;
   info->idxNum =
       kRange + 4 * static_cast<int>(best.index) + (sorted ? 2 : 0) + (best.way == Direction::backward ? 1 : 0);
-  int arguments = 0;
-  for (const int i : usable.numbers) info->aConstraintUsage[i].argvIndex = ++arguments;
-  info->idxStr = sqlite3_mprintf("%s%s]", words_for(t, best, usable).c_str(), usable.text().c_str());
+  const std::string words = words_for(t, best, usable);
+  if (best.orders >= 0) usable.conditions[static_cast<std::size_t>(best.orders)].orders = true;
+  if (sorted) usable.forget([](const Condition& c) { return c.origin == Origin::list; });
+  usable.pass_to_filter(info);
+  info->idxStr = sqlite3_mprintf("%s%s]", words.c_str(), usable.text().c_str());
   info->needToFreeIdxStr = 1;
   return true;
 }
@@ -151,6 +170,7 @@ namespace {
 
 // A bound that leaves out no row for which SQLite finds the condition true. False: there is none.
 bool bound(const meta::Column& c, const Condition& x, std::string* scratch, client::IndexBound* b) {
+  if (x.ignored) return false;
   b->included = x.op != '<' && x.op != '>';
   const int kind = sqlite3_value_type(x.value);
   if (c.type == meta::Type::binary || c.type == meta::Type::varbinary) {
@@ -212,13 +232,15 @@ Range range_of(const VirtualTable& t, int plan, const std::vector<Condition>& al
   r.descending = (number & 1) != 0;
   std::vector<Condition> others;  // the nodes test them
   for (std::size_t i = 0; i < all.size(); i++) {
-    if (all[i].op == 'n')
+    if (all[i].op == 'n' && !all[i].ignored)
       r.wanted = static_cast<std::uint32_t>(std::clamp(sqlite3_value_int(all[i].value), 0, 1 << 20));
     if (!answered[i]) others.push_back(all[i]);
   }
   o.filter = filter_of(t.table, others);
   o.range = std::move(r);
-  return {std::move(o), equal.size() < m.equal.size() ? m.equal.size() : 0};
+  const auto orders = std::ranges::find_if(m.equal, [&](int at) { return all[static_cast<std::size_t>(at)].orders; });
+  const auto fixed = static_cast<std::size_t>(orders - m.equal.begin());
+  return {std::move(o), equal.size() < fixed ? fixed : 0};
 }
 
 }  // namespace ndb::sql

@@ -9,6 +9,7 @@ namespace {
 constexpr std::size_t kPieceBytes = 1u << 20;
 constexpr std::size_t kFirstInOrder = 1024;  // of rows in the order of an index; most owners want a few
 constexpr std::size_t kLockedRows = 256;     // locked in one step
+constexpr int kStartsMax = 8;                // of a scan whose first rows change their order before they are locked
 
 void put_row(std::string* out, Bytes image) {
   const auto n = static_cast<std::uint32_t>(image.size());
@@ -43,6 +44,9 @@ Failure RowSource::by_key(Bytes key) {
     state_.begin();
     if (Failure f = state_.flush()) return f;
     found = state_.transaction->read_key(table_, key, &one_, client::Lock::exclusive);
+    if (found && holds_ && !*found && state_.reading_only) state_.absent.emplace(table_.id(), key);
+    if (found && holds_ && *found && state_.absent.contains({table_.id(), std::string(key)}))
+      return {Error::row_changed, {}};
   }
   if (!found) return found.failure();
   image_ = one_;
@@ -133,14 +137,18 @@ Failure RowSource::scan(client::ScanOptions options, const store::SortOrder* ord
   nothing();
   order_ = sorted ? order : nullptr;
   options_ = std::move(options);
-  scan_over_ = false;
   if (locks()) {
     state_.begin();
     if (Failure f = state_.flush()) return f;
   }
-  set_own_aside(order);
-  if (Failure f = start_scan()) return f;
-  return next();
+  for (int starts = 1;; starts++) {
+    scan_over_ = false;
+    set_own_aside(order);
+    if (Failure f = start_scan()) return f;
+    Failure f = next();
+    if (f.error != Error::row_changed || starts == kStartsMax || !locks() || !state_.transaction->open()) return f;
+    nothing();
+  }
 }
 
 Failure RowSource::start_scan() {
@@ -233,11 +241,16 @@ Failure RowSource::lock_pending() {
     at += sizeof n + n;
   }
   if (pending_.empty()) return {};
+  Reader seen(pending_);
+  bool moved = false;
   Failure f = state_.transaction->execute([&](Error e, Bytes image) {
-    if (e == Error::ok) put_row(&locked, image);  // gone meanwhile: no row
+    const Bytes before = seen.bytes32();
+    if (e != Error::ok) return;  // gone meanwhile: no row
+    moved = moved || (order_ != nullptr && !order_->same(before, image));
+    put_row(&locked, image);
   });
   pending_ = std::move(locked);
-  return f;
+  return !f && moved ? Failure{Error::row_changed, {}} : f;
 }
 
 void RowSource::set_own_aside(const store::SortOrder* order) {

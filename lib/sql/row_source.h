@@ -10,6 +10,9 @@ class RowSource {
   // `written`: this transaction changes the table. Rows that such a statement reads are locked.
   RowSource(Session::State& s, const client::Table& t, const bool& written) : state_(s), table_(t), written_(written) {}
 
+  // From now on, rows are locked while the cluster's transaction is open, whatever the statement does.
+  void hold_rows(bool on) { holds_ = on; }
+
   // Each positions on the first row; then next() until at_end().
   void nothing();
   Failure by_key(Bytes key);
@@ -25,7 +28,9 @@ class RowSource {
   // filter.
   void copied(TableCopy& copy, std::vector<std::uint16_t> columns, std::string stored, const std::string& filter);
   Failure next();
-  bool locks() const { return written_ && !state_.reading_only; }
+  bool locks() const {
+    return (written_ && !state_.reading_only) || (holds_ && state_.transaction && state_.transaction->open());
+  }
   bool at_end() const { return at_end_; }
   Bytes image() const { return image_; }
 
@@ -33,7 +38,9 @@ class RowSource {
   void next_copied();
   Failure more();  // the next piece of the scan, into pending_
   Failure start_scan();
-  Failure lock_pending();  // replaces the rows that the scan saw by the rows as they are now, locked
+  // Replaces the rows that the scan saw by the rows as they are now, locked. row_changed: one has left its place in the
+  // order.
+  Failure lock_pending();
   void set_own_aside(const store::SortOrder* order);
   Result<bool> bring_up_to_date();
   void add_own_before(Bytes sort_key);  // nothing = all that are left
@@ -41,6 +48,7 @@ class RowSource {
   Session::State& state_;
   const client::Table& table_;
   const bool& written_;
+  bool holds_ = false;
   client::ScanOptions options_;
   // The rows that the transaction had changed when the scan began. They come from here, and all others from the data
   // nodes, so each comes once, whatever the program changes or commits while its cursor is open.

@@ -61,6 +61,14 @@ bool names_local_table(Session::State& s, const std::string& statement) {
   return s.is_temporary(unquoted(*name));
 }
 
+// Whether a PRAGMA checks the integrity of "main". SQLite takes the keys of its virtual tables for damaged indexes.
+bool checks_main(const std::string& statement) {
+  const auto w = words(statement, 4);
+  const std::size_t name = w.size() == 4 && w[2] == "." && same_name(unquoted(w[1]), "main") ? 3 : 1;
+  return name < w.size() &&
+         (same_name(unquoted(w[name]), "integrity_check") || same_name(unquoted(w[name]), "quick_check"));
+}
+
 const char* refusal(const std::vector<std::string>& w) {
   if (w.empty()) return nullptr;
   if (w[0] == "SAVEPOINT" || w[0] == "RELEASE") return "savepoints are not supported; use BEGIN, COMMIT, ROLLBACK";
@@ -150,6 +158,10 @@ Failure Session::one(const std::string& statement, Sink& sink) {
   if (w.size() > 2 && w[0] == "PRAGMA" && w[2] == "." && is_durable(words(statement, 4).back()))
     return {Error::bad_definition, "PRAGMA durable takes no database"};
   if (w.size() > 1 && w[0] == "PRAGMA" && is_durable(w[1])) return pragma_durable(statement, sink);
+  if (w.size() > 1 && w[0] == "PRAGMA" && checks_main(statement)) {
+    const bool quick = lowered(statement).find("quick_check") != std::string::npos;
+    return one(quick ? "PRAGMA temp.quick_check" : "PRAGMA temp.integrity_check", sink);
+  }
   state_->refresh_catalog();
   if (auto shown = show(*state_->cluster, statement, sink)) return *shown;
   if (const char* why = refusal(w)) return {Error::illegal_change, why};
@@ -172,7 +184,8 @@ Failure Session::one(const std::string& statement, Sink& sink) {
       state_->cluster->sleep(pause);
       continue;
     }
-    if (f && !alone && state_->changing && sqlite3_get_autocommit(state_->db) == 0) {
+    const bool ended = state_->transaction && !state_->transaction->open();  // by a query that did not get its locks
+    if (f && !alone && (state_->changing || ended) && sqlite3_get_autocommit(state_->db) == 0) {
       execute_own(*state_, "ROLLBACK");
       state_->end();
       f.text = f.sentence() + "; the transaction was rolled back";

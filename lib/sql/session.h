@@ -9,6 +9,7 @@
 //    kClientDeadline.
 //  * The first failing change between BEGIN and COMMIT rolls the whole transaction back, and the sentence says so.
 //  * Readers see committed rows (read committed). A statement that changes rows locks those that it reads.
+//    So does every statement of a write transaction (locking_reads.h).
 //
 // Refused: views and triggers (unless temporary), SAVEPOINT, ATTACH. Temporary tables live in this session, in memory.
 // One thread.

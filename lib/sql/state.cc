@@ -28,11 +28,11 @@ bool execute_own(Session::State& s, const std::string& sql) {
   return status == SQLITE_OK;
 }
 
-namespace {
 std::string qualified(const Session::State& s, const std::string& name) {
   return (s.embedded ? "temp." : "main.") + quoted(name);
 }
 
+namespace {
 void register_table(Session::State& s, const meta::Catalog& catalog, const meta::Table* t) {
   if (t == nullptr || t->owner != 0 || s.registered.count(t->name) != 0) return;
   // A program's own temporary table may have the name.
@@ -122,7 +122,17 @@ Failure forget_tables(Session::State& s) {
   }
   s.declared.clear();
   s.summaries.clear();  // another cluster may have other tables under these ids
+  s.lockable.clear();
   return {};
+}
+
+const Comparisons& Session::State::comparisons_of(sqlite3_stmt* statement) {
+  const bool was_own = std::exchange(own_statement, true);
+  const char* sql = sqlite3_sql(statement);
+  auto known = comparisons.find(statement);
+  if (known == comparisons.end()) known = comparisons.try_emplace(statement, db, sql == nullptr ? "" : sql).first;
+  own_statement = was_own;
+  return known->second;
 }
 
 std::string Session::State::time_now() const {

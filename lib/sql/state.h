@@ -7,6 +7,7 @@
 #include <unordered_map>
 
 #include "client/index_range.h"
+#include "sql/comparisons.h"
 #include "sql/own_rows.h"
 #include "sql/session.h"
 #include "sql/table_copy.h"
@@ -52,6 +53,10 @@ struct Session::State {
   bool returning = false;        // SQLite gives it the values of the statement, not those of the row
   // Set for SELECT count(*) FROM table: the rows that the nodes have counted, and SQLite therefore need not.
   std::optional<std::uint64_t> counted;
+  std::map<sqlite3_stmt*, Comparisons> comparisons;  // of statements that have run since one was last prepared
+  const Comparisons& comparisons_of(sqlite3_stmt* statement);
+  bool may_split_row_value = false;  // a plan was offered an equality that may be a part of a row-value IN on a text
+  bool avoids_row_values = false;    // plans leave those to SQLite
   bool durable = false;
   // When this session last committed without waiting for the disk, by client::last_restart() at that time.
   std::map<View, Time> undoable;
@@ -74,8 +79,14 @@ struct Session::State {
   Failure check_process() const;
   Failure check_name(const client::Table& table);  // no_such_table: it was renamed, or one of its columns
 
-  // The transaction of the cluster: from the first changing statement to COMMIT, ROLLBACK or the statement's end.
+  // The transaction of the cluster: from the first changing statement or locking read (locking_reads.h) to COMMIT,
+  // ROLLBACK or the statement's end.
   std::optional<client::Transaction> transaction;
+  bool joined = false;               // a table takes part in SQLite's transaction, and will hear of its end
+  std::uint64_t changes = 0;         // of rows, by all transactions so far
+  std::map<TableId, bool> lockable;  // whether this client has the right to lock a table's rows
+  // Keys under which a query of the transaction has found no row to lock. It relies on there being none.
+  std::set<std::pair<TableId, std::string>> absent;
   std::map<TableId, RowNumbers> row_numbers;                           // of the statement that runs
   std::map<TableId, TableCopy> copies;                                 // the same
   std::map<TableId, std::pair<client::TableSummary, Time>> summaries;  // and since when; for estimates
@@ -96,6 +107,7 @@ struct Session::State {
     collected = collected_bytes = 0;
     changed.clear();
     unread.clear();
+    absent.clear();
     numbered.clear();
     keys_given = false;
   }
@@ -131,7 +143,8 @@ void follow_catalog(Session::State& s);
 void follow_catalog(Session::State& s, std::string_view statement);
 // REQUIRES: embedded. PRAGMA temp_store discards the virtual tables; follow_catalog() then makes them again.
 void notice_discarded_tables(Session::State& s);
-Failure forget_tables(Session::State& s);                     // REQUIRES: embedded
-bool execute_own(Session::State& s, const std::string& sql);  // a statement that the user did not write
+Failure forget_tables(Session::State& s);                                  // REQUIRES: embedded
+std::string qualified(const Session::State& s, const std::string& table);  // the name of its virtual table
+bool execute_own(Session::State& s, const std::string& sql);               // a statement that the user did not write
 
 }  // namespace ndb::sql

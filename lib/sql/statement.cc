@@ -66,7 +66,11 @@ int Statement::compile(const std::string& sql) {
   state_.exact_reads.clear();
   state_.exact_write = state_.fires_trigger = false;
   state_.exact_in_trigger.clear();
-  return sqlite3_prepare_v2(state_.db, sql.c_str(), -1, &stmt_, nullptr);
+  state_.may_split_row_value = false;
+  const int status = sqlite3_prepare_v2(state_.db, sql.c_str(), -1, &stmt_, nullptr);
+  if (status != SQLITE_OK || !state_.may_split_row_value || state_.avoids_row_values) return status;
+  state_.avoids_row_values = state_.comparisons_of(stmt_).loses_rows();
+  return state_.avoids_row_values ? compile(sql) : status;
 }
 
 Statement::~Statement() {
@@ -74,6 +78,7 @@ Statement::~Statement() {
   state_.row_numbers.clear();
   state_.copies.clear();
   state_.counted.reset();
+  state_.avoids_row_values = false;
 }
 
 Failure Statement::prepare(const std::string& sql) {

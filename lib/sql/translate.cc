@@ -1,5 +1,7 @@
 #include "sql/translate.h"
 
+#include <utility>
+
 #include "meta/listed.h"
 #include "sql/definition.h"
 #include "sql/translator.h"

@@ -93,7 +93,7 @@ class FakeCluster {
   std::deque<Error> fail_next;  // the next executes are aborted with these; outcome_unknown: done, but nobody can tell
   std::uint8_t outcome = 0;     // what is told to who asks for one: 0 = nobody can tell, 1 = committed, 2 = aborted
   std::size_t executes = 0, operations = 0, scans = 0, one_shots = 0, ranges = 0, range_rows = 0;
-  std::function<void()> before_scan_batch;
+  std::function<void()> before_scan_batch, before_execute;
 
  private:
   struct Undo {
@@ -237,6 +237,7 @@ class FakeCluster {
   }
 
   void execute(Bytes body, Writer& w) {
+    if (before_execute) before_execute();
     executes++;
     auto head = load<wire::Execute>(body.data());
     if (head.flags & wire::kCommit) last_durable = (head.flags & wire::kDurable) != 0;
