@@ -26,7 +26,7 @@ inline constexpr std::uint8_t kLevelWithSeals = 8;
 
 inline constexpr std::uint8_t kLevelWithDigests = 9;         // of what the entries of the metadata log did
 inline constexpr std::uint8_t kLevelWithStableScans = 9;     // a scan sees a fragment as of one moment
-inline constexpr std::uint8_t kLevelWithDiskTimeouts = 9;    // a node whose disk hangs leaves its group
+inline constexpr std::uint8_t kLevelWithFencedCopies = 9;    // a reorganisation refuses rows that arrive too late
 inline constexpr std::uint8_t kLevelWithSpareCopies = 9;     // a group that holds only copies may be lost
 inline constexpr std::uint8_t kLevelWithNumberingSteps = 9;  // AUTO_INCREMENT has an offset and an increment
 inline constexpr std::uint8_t kLevelWithWholeBackups = 9;    // a backup follows the tables that come and go

@@ -10,18 +10,22 @@
 namespace ndb::reorg {
 
 #pragma pack(push, 1)
-// move_rows: old primary -> new primary. It is followed by, while copying, changes (txn/record.h) of rows that stay
-// share-locked at the sender until move_ack; while cleaning, outcomes of transactions (txn/outcomes.h). move_ack: every
-// replica of the new fragment holds them, or the error.
+// What follows a move_rows.
+enum MoveContent : std::uint8_t {
+  kMoveRows = 0,  // while copying: changes (txn/record.h) of rows that stay share-locked at the sender until move_ack
+  kMoveOutcomes = 1,     // while cleaning: outcomes of transactions (txn/outcomes.h)
+  kMoveViewAndRows = 2,  // the sender's view, then rows; from meta::kLevelWithFencedCopies on
+};
+// move_rows: old primary -> new primary. move_ack: every replica of the new fragment holds the content, or the error.
 struct MoveMessage {
   std::uint64_t job;
   std::uint64_t batch;  // the sender's number
   std::uint32_t table;
   std::uint16_t from;
   std::uint16_t to;
-  Error error;            // move_ack
-  std::uint8_t outcomes;  // 1 = outcomes
-  std::uint8_t busy;      // move_ack: Pace::busy() of the sender
+  Error error;           // move_ack
+  std::uint8_t content;  // MoveContent
+  std::uint8_t busy;     // move_ack: Pace::busy() of the sender
 };
 // sums_request and, followed by {u16 bucket, u64 rows, u64 sum} each, sums_reply: of the moving buckets in [lo, hi).
 // The reply repeats the number of the attempt.

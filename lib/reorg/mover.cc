@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/probe.h"
 #include "base/work.h"
 #include "store/change.h"
 #include "engine/fragment.h"
@@ -233,21 +234,37 @@ void Mover::finish(Task& t) {
 
 void Mover::send_batch(Task& t, std::uint32_t hold, std::uint64_t start, FragmentId to, std::uint32_t rows,
                        Bytes changes) {
+  const std::uint64_t number = next_batch_++;
+  if (!send(t, number, t.batches[number] = {to, 0, hold, start, rows}, changes)) fail_batch(t, number, now_ + kRetry);
+}
+
+// False: the new fragment has no primary, or it is out of reach.
+bool Mover::send(const Task& t, std::uint64_t number, Batch& b, Bytes changes) {
   NodeId node = 0;
   WorkerId worker = 0;
-  const bool found = find_primary({t.from.table, to}, &node, &worker) && node != 0 && sender_.reachable(node);
-  std::uint64_t number = next_batch_++;
-  t.batches[number] = {to, node, hold, start, rows};
-  if (!found) {  // the new fragment has no primary, or it is out of reach: retry
-    fail_batch(t, number, now_ + kRetry);
-    return;
-  }
+  if (!find_primary({t.from.table, b.to}, &node, &worker) || !sender_.reachable(node)) return false;
+  b.node = node;
+  const MoveContent content = phase_ == meta::Phase::cleaning                           ? kMoveOutcomes
+                              : catalog_->feature_level >= meta::kLevelWithFencedCopies ? kMoveViewAndRows
+                                                                                        : kMoveRows;
   Writer& w = sender_.to(node);
-  std::size_t at = wire::begin_message(w, wire::Type::move_rows, worker, worker_);
-  const std::uint8_t outcomes = phase_ == meta::Phase::cleaning ? 1 : 0;
-  w.put(MoveMessage{job_, number, t.from.table, t.from.fragment, to, Error::ok, outcomes, 0});
+  const std::size_t at = wire::begin_message(w, wire::Type::move_rows, worker, worker_);
+  w.put(MoveMessage{job_, number, t.from.table, t.from.fragment, b.to, Error::ok, content, 0});
+  if (content == kMoveViewAndRows) w.u64(catalog_->view);
   w.raw(changes);
   wire::end_message(w, at);
+  return true;
+}
+
+// Sends an empty batch for each one that is in doubt. False: that is not possible yet.
+bool Mover::settle_doubts(Task& t) {
+  for (auto& [number, b] : t.batches) {
+    if (b.node != 0 || send(t, number, b, {})) continue;
+    t.retry = now_ + kRetry;
+    wish(t.retry);
+    return false;
+  }
+  return true;
 }
 
 void Mover::fail_batch(Task& t, std::uint64_t number, Time retry) {
@@ -266,6 +283,7 @@ void Mover::fail_batch(Task& t, std::uint64_t number, Time retry) {
 }
 
 void Mover::pump_copy(Time now, Task& t) {
+  if (!settle_doubts(t)) return;
   const std::uint64_t begun = work::meter.units;
   while (t.target < t.targets.size() && t.batches.size() < kBatchesMax && t.waiting < kWaitingRowsMax) {
     if (work::meter.units - begun > kPumpUnits) return wish(now);
@@ -325,19 +343,34 @@ void Mover::on_row_locked(FragmentRef from, std::uint32_t hold, bool ok, Bytes i
 }
 
 // Rows are taken from the primary of their fragment only. Its predecessor's locks on them ended with its office, and
-// its batches may arrive late: a cut holds them back until others have changed the rows.
+// its batches may arrive late: a cut holds them back until others have changed the rows. Either side may
+// even have lost its office and regained it since.
+bool Mover::expects(const MoveMessage& w, NodeId from, View sent_in) const {
+  const meta::Phase wanted = w.content == kMoveOutcomes ? meta::Phase::cleaning : meta::Phase::copying;
+  if (w.job != job_ || phase_ != wanted || catalog_->primary({w.table, w.from}) != from) return false;
+  const auto unchanged = [&](FragmentId f) {
+    const meta::Group* group = catalog_->group(catalog_->home({w.table, f}));
+    return group != nullptr && group->view <= sent_in;
+  };
+  return unchanged(w.from) && unchanged(w.to);
+}
+
 void Mover::on_move_rows(const wire::Message& m, NodeId from) {
   if (m.body.size() < sizeof(MoveMessage)) return;
   auto w = load<MoveMessage>(m.body.data());
   Bytes changes = m.body.substr(sizeof w);
-  const meta::Phase wanted = w.outcomes != 0 ? meta::Phase::cleaning : meta::Phase::copying;
-  const bool expected = w.job == job_ && phase_ == wanted && catalog_->primary({w.table, w.from}) == from;
-  Error e = expected ? Error::ok : Error::not_ready;
+  View sent_in = UINT64_MAX;
+  if (w.content == kMoveViewAndRows) {
+    if (changes.size() < sizeof sent_in) return;
+    sent_in = load<View>(changes.data());
+    changes.remove_prefix(sizeof sent_in);
+  }
+  Error e = expects(w, from, sent_in) ? Error::ok : Error::not_ready;
   const std::uint64_t tag = next_tag_++;
   if (e == Error::ok) {
     incoming_[tag] = {from, m.from, w};
     const FragmentRef to{w.table, w.to};
-    e = w.outcomes != 0 ? rows_.put_outcomes(to, changes, tag) : rows_.put(to, changes, tag);
+    e = w.content == kMoveOutcomes ? rows_.put_outcomes(to, changes, tag) : rows_.put(to, changes, tag);
   }
   if (e == Error::ok) return;
   incoming_.erase(tag);
@@ -372,7 +405,7 @@ void Mover::on_move_ack(Time now, const wire::Message& m) {
   auto i = t->batches.find(w.batch);
   if (i == t->batches.end()) return;
   pace_.receiver_is(w.busy);
-  if (w.error == Error::ok) {
+  if (w.error == Error::ok && !i->second.in_doubt) {
     rows_.release(i->second.hold);
     t->rows += i->second.rows;
     t->batches.erase(i);
@@ -380,17 +413,28 @@ void Mover::on_move_ack(Time now, const wire::Message& m) {
     wish(now);
     return;
   }
-  if (!is_temporary(w.error)) t->error = w.error;
-  fail_batch(*t, w.batch, now + (w.error == Error::redo_full ? kRetryFull : kRetry));
+  if (w.error != Error::ok && !is_temporary(w.error)) t->error = w.error;
+  const Time retry = now + (w.error == Error::redo_full ? kRetryFull : kRetry);
+  if (i->second.in_doubt && w.error != Error::ok) {  // this node may not be the primary, so it proves nothing
+    i->second.node = 0;
+    wish(t->retry = retry);
+  } else {
+    fail_batch(*t, w.batch, retry);
+  }
   changed_ = true;
 }
 
-// Fails batches to a node whose link is gone. Whatever arrived of them precedes everything that is sent from now on.
+// Batches on a link that is gone may still arrive, but not after anything that is sent from now on.
 void Mover::node_down(NodeId node) {
   for (Task& t : tasks_) {
     std::vector<std::uint64_t> lost;
     for (auto& [number, b] : t.batches) {
-      if (b.node == node) lost.push_back(number);
+      if (b.node != node) continue;
+      if (phase_ != meta::Phase::copying) lost.push_back(number);
+      if (phase_ == meta::Phase::copying) NDB_PROBE("reorg.batch_in_doubt");
+      b.in_doubt = true;
+      b.node = 0;
+      wish(0);
     }
     for (std::uint64_t n : lost) fail_batch(t, n, 0);
     if (!t.asked.empty()) {

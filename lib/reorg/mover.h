@@ -5,6 +5,10 @@
 //   deciding   holds back writes to a few buckets at a time and compares count and checksum with the new primary's
 //   cleaning   sends outcomes of transactions to the new fragments, then removes the rows that have moved
 //
+// A batch must not take effect once its rows are unlocked: it could bring back a row that was removed since. So a batch
+// whose link breaks keeps its locks until the new primary has answered an empty one on another link. Locks that are
+// lost with their primary cannot be kept, so a receiver refuses batches from before a change of primaries.
+//
 // It reports to the leader. A fragment with a new primary starts over: every step may be repeated.
 //
 // Its speed follows the clients, and what an operator has asked for: pace.h.
@@ -53,10 +57,11 @@ class Mover {
  private:
   struct Batch {
     FragmentId to = 0;
-    NodeId node = 0;  // where it was sent
+    NodeId node = 0;  // where it was sent; 0 = it is in doubt, and the empty one is yet to be sent
     std::uint32_t hold = 0;
     std::uint64_t start = 0;  // cursor to go back to when it fails
     std::uint32_t rows = 0;
+    bool in_doubt = false;  // its link broke: it may still arrive
   };
   struct Task {  // one fragment whose primary is here, in one phase
     FragmentRef from;
@@ -97,6 +102,9 @@ class Mover {
   void finish(Task& t);
   void pump_copy(Time now, Task& t);
   void send_batch(Task& t, std::uint32_t hold, std::uint64_t start, FragmentId to, std::uint32_t rows, Bytes changes);
+  bool send(const Task& t, std::uint64_t number, Batch& b, Bytes changes);
+  bool settle_doubts(Task& t);
+  bool expects(const MoveMessage& w, NodeId from, View sent_in) const;
   bool send_outcomes(Task& t);
   void pump_verify(Time now, Task& t);
   std::uint16_t range_end(const Task& t) const;

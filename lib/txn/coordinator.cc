@@ -197,6 +197,13 @@ Operation double_write(const Coordination& c, const RequestedOperation& o, Opera
   return op;
 }
 
+// The view since which every node group has its present primaries.
+View view_of_primaries(const meta::Catalog& c) {
+  View view = 0;
+  for (const auto& [id, group] : c.groups) view = std::max(view, group.view);
+  return view;
+}
+
 bool has_double_writes(const Coordination& c) {
   for (const RequestedOperation& o : c.operations) {
     if (o.doubled) return true;
@@ -210,6 +217,7 @@ void Coordinator::send_round(std::uint32_t n, bool second) {
   Coordination& c = coordinations_[n];
   const bool whole = (c.flags & (wire::kBegin | wire::kCommit)) == (wire::kBegin | wire::kCommit);
   const bool doubled = has_double_writes(c);
+  const bool fenced = second && context_.catalog->feature_level >= meta::kLevelWithFencedCopies;
   const FragmentRef anchor = c.branches_used == 0 ? FragmentRef{} : c.branches[0].ref;
   c.outstanding = 0;
   for (std::uint32_t i = 0; i < c.branches_used; i++) {
@@ -224,7 +232,7 @@ void Coordinator::send_round(std::uint32_t n, bool second) {
     h.fragment = b.ref.fragment;
     h.slot = static_cast<std::uint16_t>(i);
     h.flags = static_cast<std::uint8_t>(((c.flags & wire::kKeepGoing) && !second ? kBranchKeepGoing : 0) |
-                                        (doubled && !second ? kBranchWantImages : 0) |
+                                        (doubled && !second ? kBranchWantImages : 0) | (fenced ? kBranchNeedsView : 0) |
                                         (whole && doubled == second && i != 0 ? kBranchPrepare : 0));
     h.operations = static_cast<std::uint16_t>(b.sent.size());
     h.anchor = {anchor.table, anchor.fragment, 0};
@@ -241,6 +249,7 @@ void Coordinator::send_round(std::uint32_t n, bool second) {
       w.raw(key);
       w.raw(payload);
     }
+    if (fenced) w.u64(view_of_primaries(*context_.catalog));
     wire::end_message(w, at);
     b.busy = true;
     c.outstanding++;

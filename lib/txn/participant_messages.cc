@@ -57,7 +57,9 @@ void Participant::on_execute(const wire::Message& m, NodeId from) {
   const TxnId txn{h.session, h.number};
   std::uint32_t id = h.branch;
   Error e = Error::ok;
-  if (id != 0) {
+  if ((h.flags & kBranchNeedsView) != 0 && load<View>(m.body.end() - sizeof(View)) > context_.catalog->view) {
+    e = Error::not_ready;  // the coordinator then aborts a branch that is open here
+  } else if (id != 0) {
     const bool here = branches_.used(id) && branches_[id].txn == txn && branches_[id].state == BranchState::idle;
     if (!here) e = Error::node_failure;
   } else {
@@ -76,8 +78,9 @@ void Participant::on_execute(const wire::Message& m, NodeId from) {
     }
   }
   if (e != Error::ok) {
-    context_.send(from, m.from, Type::branch_reply,
-                  BranchReply{h.coordinator, 0, h.session, h.number, h.slot, e, 0, 0, 0});
+    context_.send(
+        from, m.from, Type::branch_reply,
+        BranchReply{h.coordinator, e == Error::not_ready ? h.branch : 0, h.session, h.number, h.slot, e, 0, 0, 0});
     return;
   }
   branches_[id].flags = h.flags;

@@ -26,7 +26,8 @@ struct FakeRows : RowAccess {
     t.waiting = locked_rows;
     return t;
   }
-  void release(std::uint32_t) override {}
+  std::size_t released = 0;
+  void release(std::uint32_t) override { released++; }
   bool lock_again(FragmentRef, Bytes, std::uint64_t) override { return true; }
   std::vector<std::uint64_t> put_tags;
   Error put(FragmentRef, Bytes, std::uint64_t tag) override {
@@ -240,4 +241,38 @@ TEST_CASE("rows that a former primary sent arrive too late, and are refused") {
     REQUIRE(m.mover.on_message(m.now, rows, from));
     CHECK(m.rows.put_tags.size() == (from == 1 ? 1 : 0));
   }
+}
+
+TEST_CASE("rows are refused if their sender has lost its office and regained it since") {
+  Moving m;
+  m.s.ok(meta::RaiseLevel{meta::kLevelWithFencedCopies});
+  m.enter({meta::Phase::doubling, meta::Phase::copying});
+  const auto arrive = [&](View sent_in) {
+    Writer w;
+    w.put(MoveMessage{1, 1, 1, 0, 2, Error::ok, kMoveViewAndRows, 0});
+    w.u64(sent_in);
+    wire::Message rows;
+    rows.type = static_cast<std::uint16_t>(wire::Type::move_rows);
+    rows.body = w.view();
+    m.mover.on_message(m.now, rows, 1);
+    return m.rows.put_tags.size();
+  };
+  const View before = m.s.c.view;
+  m.s.ok(m.s.down(1));
+  m.s.come_up(1);
+  m.enter({});
+  CHECK(arrive(before) == 0);
+  CHECK(arrive(m.s.c.view) == 1);
+}
+
+TEST_CASE("rows that were sent on a broken link stay locked until their receiver has answered on another") {
+  Moving m;
+  m.enter({meta::Phase::doubling, meta::Phase::copying});
+  m.mover.pump(m.now);
+  m.links.out.clear();
+  m.mover.node_down(3);
+  m.mover.pump(m.now += kSecond);
+  CHECK(m.rows.released == 0);
+  m.answer();
+  CHECK(m.rows.released == kBatchesMax);
 }
