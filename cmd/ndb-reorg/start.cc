@@ -102,6 +102,7 @@ struct Start final : Command {
 
   void say(Tool& tool, const Job& job, bool changed) const {
     const std::string number = fmt::format("job {}", job.id);
+    if (job.id == 0 && changed) return print_line("dropped copies of fully replicated tables; no rows have to move");
     if (job.id == 0) {
       print_line(which.names.size() == 1 ? "nothing to do: table '" + which.names[0] + "' is spread as asked already"
                                          : "nothing to do: the tables are spread as asked already");

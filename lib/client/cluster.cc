@@ -113,8 +113,10 @@ Failure Cluster::wait_for(Version version, Time timeout) {
 }
 
 Result<bool> Cluster::read(const Table& t, Bytes key, std::string* image) {
-  if (t.near_copy_ && catalog()->table(t.near_copy_->id()) != nullptr) {
-    if (auto found = read(*t.near_copy_, key, image); found.error() != Error::no_such_table) return found;
+  const auto copy_serves = [&] { return catalog()->primary({t.near_copy_->id(), 0}) != 0; };
+  if (t.near_copy_ && copy_serves()) {
+    auto found = read(*t.near_copy_, key, image);
+    if (found.ok() || (found.error() != Error::no_such_table && copy_serves())) return found;
   }
   Transaction x = begin();
   if (Failure f = x.add(wire::Op::read, t, key)) return f;

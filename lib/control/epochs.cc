@@ -79,7 +79,9 @@ void EpochClock::step(Time now, Member& member, const Leader& leader, env::Outbo
   }
   if (c->started) tick(now, *c, out);
   if (!c->started || (!request_.none() && member.proposing(request_))) return;
-  if (has_lost_group(*c)) {
+  // Lost copies can come back from their disks only at the durable epoch, so it stays until they are dropped.
+  if (has_lost_group(*c) ||
+      std::ranges::any_of(c->groups, [&](const auto& g) { return has_lost_copies(*c, g.first); })) {
     running_ = false;
     return;
   }

@@ -42,6 +42,7 @@ void Plane::run() {
     index_watch_.step(now_, member_, leader_);
     backups_.step(now_, member_, leader_);
     alterations_.step(now_, member_, leader_);
+    lost_copies_.step(now_, member_, leader_, *out_);
     epochs_.want(std::max({driver_.durable_wanted(), backups_.durable_wanted(), alterations_.durable_wanted()}));
     epochs_.step(now_, member_, leader_, *out_);
     if (epochs_.present() > out_->epoch) {

@@ -27,6 +27,7 @@
 #include "control/index_watch.h"
 #include "control/leader.h"
 #include "control/live.h"
+#include "control/lost_copies.h"
 #include "control/member.h"
 #include "control/peers.h"
 #include "env/machine.h"
@@ -118,6 +119,7 @@ class Plane {
   Driver driver_;
   Backups backups_;
   Alterations alterations_;
+  LostCopies lost_copies_;
   IndexWatch index_watch_;
   EpochClock epochs_;
   CatalogFeed feed_;

@@ -1,18 +1,27 @@
 // Node groups. The commit point of their creation and removal is the entry itself.
+#include "base/probe.h"
 #include "base/text.h"
 #include "meta/apply_rules.h"
 
 namespace ndb::meta {
 
-bool holds_fragments(const Catalog& c, GroupId g) { return c.tables.on(g); }
+bool holds_fragments(const Catalog& c, GroupId g) { return c.tables.use(g).fragments != 0; }
 
-bool holds_rows_that_count(const Catalog& c, GroupId g) { return c.tables.on(g, true); }
+bool holds_rows_that_count(const Catalog& c, GroupId g) {
+  const Tables::Use use = c.tables.use(g);
+  return use.counting > (c.feature_level >= kLevelWithSpareCopies ? use.copies : 0);
+}
+
+bool has_lost_copies(const Catalog& c, GroupId g) {
+  return c.tables.use(g).copies != 0 && c.primary(g, 0) == 0 && !holds_rows_that_count(c, g);
+}
 
 const Group* lost_target(const Catalog& c) {
   const Job* job = c.running_job();
   if (job == nullptr || job->tables.empty() || past_commit_point(job->phase)) return nullptr;
   for (const auto& [id, g] : c.groups) {
-    if (rules::in_sync_members(c, id) == 0 && holds_fragments(c, id) && !holds_rows_that_count(c, id)) return &g;
+    const Tables::Use use = c.tables.use(id);
+    if (use.fragments > use.counting && rules::in_sync_members(c, id) == 0 && !holds_rows_that_count(c, id)) return &g;
   }
   return nullptr;
 }
@@ -104,6 +113,22 @@ Failure check_groups(const Catalog& c, const CreateGroups& x) {
   return {};
 }
 
+// Returns the name of its table. That may be in an alteration, which goes on without this copy.
+std::string drop_copy(Change& change, TableId copy) {
+  Table t = *change.c.table(change.c.table(copy)->owner);
+  std::erase(t.copies, copy);
+  std::erase(t.alteration.tables, copy);
+  if (t.alteration.target) {
+    Table target = *t.alteration.target;
+    std::erase(target.copies, copy);
+    t.alteration.target = Definition(std::move(target));
+  }
+  t.rules_view = change.index;
+  change.c.tables.erase(copy);
+  change.definition(t);
+  return t.name;
+}
+
 }  // namespace
 
 CommandResult run(Change& change, const CreateGroups& x) {
@@ -148,6 +173,25 @@ CommandResult run(Change& change, const DropGroup& x) {
   change.view();
   change.changed();
   return done({x.group});
+}
+
+CommandResult run(Change& change, const DropCopies& x) {
+  const Catalog& c = change.c;
+  if (auto f = level_needed(c, kLevelWithSpareCopies)) return refuse(std::move(f));
+  if (!has_lost_copies(c, x.group)) return nothing_to_do(fmt::format("node group {} has lost no copies", x.group));
+  if (has_lost_group(c))
+    return refuse(Error::not_ready, "the cluster restarts from its disks, perhaps with these copies");
+  NDB_PROBE("meta.copies_dropped");
+  std::vector<TableId> copies;
+  for (const auto& [id, t] : c.tables.outlines()) {
+    if (t.purpose == Purpose::copy && t.groups->front() == x.group && copies.size() < limits::kLotTables)
+      copies.push_back(id);
+  }
+  std::set<std::string> names;
+  for (const TableId id : copies) names.insert(drop_copy(change, id));
+  CommandResult result = done({x.group});
+  result.text = listed(names);
+  return result;
 }
 
 }  // namespace ndb::meta::rules

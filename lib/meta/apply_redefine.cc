@@ -7,6 +7,8 @@ namespace {
 
 void retire(Change& change, TableId id, TableId owner, Job* job) {
   const Table& old = *change.c.table(id);
+  // A copy anchors no transaction. As a retired table, it would count as rows of its group.
+  if (old.purpose == Purpose::copy && change.c.feature_level >= kLevelWithSpareCopies) return change.c.tables.erase(id);
   Table t;
   t.id = id;
   t.name = hidden_name(job->table_name, id);
@@ -286,6 +288,8 @@ CommandResult follow_groups(Change& change, const StartReorg& x) {
     if (!x.tables.empty() && std::ranges::none_of(x.tables, named)) continue;
     const bool strict = change.c.feature_level >= kLevelWithStrictJobs;
     CommandResult one = try_to_redefine(change, {t, 0, x.now_s, 0}, strict ? x.drain : std::vector<GroupId>());
+    // Tools wait for the job that is named, and for later ones.
+    if (!result.ids.empty() && change.c.feature_level >= kLevelWithSpareCopies) continue;
     if (!one.ids.empty() || (strict && one.changed && !result.changed)) result = std::move(one);
   }
   return result;

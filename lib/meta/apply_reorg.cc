@@ -65,9 +65,10 @@ void end(Job* j) {
 }
 
 // In all that planned_distribution() looks at. Most tables do, and a plan takes several passes over the buckets.
-bool lie_alike(const Table& a, const Table& b) {
+bool lie_alike(const Catalog& c, const Table& a, const Table& b) {
   const Distribution &x = a.distribution, &y = b.distribution;
-  return a.purpose == b.purpose && a.balance == b.balance && x.groups == y.groups && x.map == y.map && x.next == y.next;
+  return a.purpose == b.purpose && a.balance == b.balance && x.groups == y.groups && x.map == y.map &&
+         x.next == y.next && stays_with_other_rows(c, a) == stays_with_other_rows(c, b);
 }
 
 Result<Distribution> same_plan(const Table& t, const Table& planned) {
@@ -91,8 +92,8 @@ Result<std::vector<Table>> next_lot(const Catalog& c, View now, Job* j) {
       j->total--;
       continue;
     }
-    auto planned = previous != nullptr && lie_alike(*previous, *t) ? same_plan(*t, lot.back())
-                                                                   : planned_distribution(c, *t, j->drain);
+    auto planned = previous != nullptr && lie_alike(c, *previous, *t) ? same_plan(*t, lot.back())
+                                                                      : planned_distribution(c, *t, j->drain);
     if (!planned) return planned.failure();
     if (planned->next.empty()) {
       j->moved++;

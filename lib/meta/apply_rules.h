@@ -126,6 +126,7 @@ CommandResult run(Change& change, const NodeInSync& x);
 CommandResult run(Change& change, const NodeDown& x);
 CommandResult run(Change& change, const CreateGroups& x);
 CommandResult run(Change& change, const DropGroup& x);
+CommandResult run(Change& change, const DropCopies& x);
 CommandResult run(Change& change, const CreateTable& x);
 CommandResult run(Change& change, const DropTable& x);
 CommandResult run(Change& change, const StartReorg& x);

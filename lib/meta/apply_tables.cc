@@ -93,7 +93,7 @@ Result<TableId> add_table(Change& change, Table t, GroupId only) {
   if (const std::uint64_t most = tables_max(c); c.tables.size() >= most) {
     return {Error::too_many_tables, fmt::format("the cluster takes at most {} tables (MaxNoOfTables)", most)};
   }
-  auto distribution = new_distribution(c, t.balance, only);
+  auto distribution = new_distribution(c, t, only);
   if (!distribution) return distribution.failure();
   t.id = c.next_table;
   t.created = change.index;

@@ -154,6 +154,16 @@ Failure add_group(const Catalog& c, const Group& g, Balance balance, std::vector
 
 bool contains(const std::vector<GroupId>& v, GroupId g) { return std::find(v.begin(), v.end(), g) != v.end(); }
 
+// The groups that get fragments of this table.
+std::vector<GroupId> groups_for(const Catalog& c, const Table& t, std::vector<GroupId> allowed) {
+  if (!stays_with_other_rows(c, t)) return allowed;
+  std::vector<GroupId> with_rows = allowed;
+  std::erase_if(with_rows, [&](GroupId g) { return !holds_rows_that_count(c, g); });
+  if (!with_rows.empty()) return with_rows;
+  const auto serving = std::ranges::find_if(allowed, [&](GroupId g) { return c.primary(g, 0) != 0; });
+  return serving == allowed.end() ? allowed : std::vector{*serving};
+}
+
 }  // namespace
 
 bool being_drained(const Catalog& c, GroupId g) {
@@ -161,15 +171,24 @@ bool being_drained(const Catalog& c, GroupId g) {
                      [&](const auto& j) { return j.second.active() && contains(j.second.drain, g); });
 }
 
-Result<Distribution> new_distribution(const Catalog& c, Balance balance, GroupId only) {
+bool stays_with_other_rows(const Catalog& c, const Table& t) {
+  if (c.feature_level < kLevelWithSpareCopies || t.purpose == Purpose::copy) return false;
+  const Table* owner = t.owner == 0 ? &t : c.table(t.owner);
+  return owner != nullptr && owner->fully_replicated;
+}
+
+Result<Distribution> new_distribution(const Catalog& c, const Table& t, GroupId only) {
   Distribution d;
   if (c.groups.empty()) {
     return Failure{Error::not_ready, c.started ? "there is no node group; create one first"
                                                : "the cluster has not been started: there is no node group yet"};
   }
+  std::vector<GroupId> allowed;
   for (const auto& [id, g] : c.groups) {
-    if (being_drained(c, id) || (only != kNoGroup && id != only)) continue;
-    if (auto f = add_group(c, g, balance, &d.groups)) return f;
+    if (!being_drained(c, id) && (only == kNoGroup || id == only)) allowed.push_back(id);
+  }
+  for (const GroupId id : groups_for(c, t, std::move(allowed))) {
+    if (auto f = add_group(c, *c.group(id), t.balance, &d.groups)) return f;
   }
   if (d.groups.empty()) {
     return Failure{Error::not_ready, "tables are being moved off all node groups; wait for that, or cancel it"};
@@ -208,7 +227,11 @@ Result<std::vector<TableId>> tables_to_move(const Catalog& c, const std::vector<
     if (groups == nullptr || (groups != t.groups.get() && *groups != *t.groups))
       lies = lies_as_asked(c, *t.groups, drain);
     groups = t.groups.get();
-    if (t.moving || !lies || unsettled) tables.push_back(id);
+    const auto stays = [&] {
+      return (t.fully_replicated || t.purpose != Purpose::user) && stays_with_other_rows(c, *c.table(id)) &&
+             std::ranges::none_of(drain, [&](GroupId g) { return contains(*t.groups, g); });
+    };
+    if (t.moving || unsettled || (!lies && !stays())) tables.push_back(id);
   };
   auto add = [&](TableId id) { look_at(id, *c.tables.outlines().find(id)); };
   if (names.empty()) {
@@ -257,11 +280,16 @@ Result<Distribution> planned_distribution(const Catalog& c, const Table& t, cons
     if (!contains(drain, d.groups[f])) to.push_back(static_cast<FragmentId>(f));
   }
   const bool drains = to.size() < from.size();
+  if (!drains && stays_with_other_rows(c, t)) return d;
   while (!d.groups.empty() && d.groups.back() == kNoGroup) d.groups.pop_back();  // numbers of fragments that are gone
   const std::size_t old_n = d.groups.size();
+  std::vector<GroupId> allowed;
   for (const auto& [id, g] : c.groups) {
-    if (contains(t.distribution.groups, id) || contains(drain, id)) continue;
-    if (auto f = add_group(c, g, t.balance, &d.groups)) return f;
+    if (!contains(drain, id)) allowed.push_back(id);
+  }
+  for (const GroupId id : groups_for(c, t, std::move(allowed))) {
+    if (contains(t.distribution.groups, id)) continue;
+    if (auto f = add_group(c, *c.group(id), t.balance, &d.groups)) return f;
   }
   const bool grows = d.groups.size() > old_n;
   if (!drains && !grows) return t.distribution;
@@ -341,9 +369,16 @@ std::string describe(const Catalog& c) {
 std::vector<GroupId> groups_for_copies(const Catalog& c, const Table& t, const std::vector<GroupId>& drain) {
   std::vector<GroupId> groups;
   for (const auto& [id, group] : c.groups) {
+    if (c.feature_level >= kLevelWithSpareCopies && c.primary(id, 0) == 0 && !holds_fragments(c, id)) continue;  // lost
     if (t.fully_replicated && !being_drained(c, id) && std::ranges::count(drain, id) == 0) groups.push_back(id);
   }
   if (groups.size() == 1) groups.clear();  // the table itself has all rows there
+  return groups;
+}
+
+std::vector<GroupId> lacking_copies(const Catalog& c, const Table& t, const std::vector<GroupId>& drain) {
+  std::vector<GroupId> groups = groups_for_copies(c, t, drain);
+  for (const TableId copy : t.copies) std::erase(groups, c.home({copy, 0}));
   return groups;
 }
 

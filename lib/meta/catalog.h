@@ -252,8 +252,14 @@ std::string describe(const Catalog& c);
 // Whether any fragment of any table is on this group.
 bool holds_fragments(const Catalog& c, GroupId group);
 // The same, but new fragments of a reorganisation before its commit point do not count. They hold only copies, and the
-// job is rolled back when their group is lost.
+// job is rolled back when their group is lost. From kLevelWithSpareCopies on, neither do copies of fully replicated
+// tables, which are dropped then (DropCopies).
 bool holds_rows_that_count(const Catalog& c, GroupId group);
+// It has such copies, no rows that count, and no member in sync.
+bool has_lost_copies(const Catalog& c, GroupId group);
+// A fully replicated table, and what belongs to it apart from its copies. Its own fragments go only to groups that hold
+// rows that count, and move only in a drain: a group that has just its copy can then be lost.
+bool stays_with_other_rows(const Catalog& c, const Table& t);
 // A group that holds such rows has no member in sync. No epoch becomes durable then.
 bool has_lost_group(const Catalog& c);
 // Its group holds such rows, and no other member is in sync: the node's files may be the only ones that have them.
@@ -269,8 +275,10 @@ std::uint32_t fragments_on(const Catalog& c, const Group& g, Balance balance = {
 bool being_drained(const Catalog& c, GroupId g);  // by a running or waiting reorganisation
 // Those that should each have a copy of this table.
 std::vector<GroupId> groups_for_copies(const Catalog& c, const Table& t, const std::vector<GroupId>& drain);
+// Those of them that have none.
+std::vector<GroupId> lacking_copies(const Catalog& c, const Table& t, const std::vector<GroupId>& drain);
 // The distribution of a table that is created now. not_ready: no group, or one without an in-sync member.
-Result<Distribution> new_distribution(const Catalog& c, Balance balance = {}, GroupId only = kNoGroup);
+Result<Distribution> new_distribution(const Catalog& c, const Table& t, GroupId only = kNoGroup);
 // The tables that a reorganisation moves, each with its hidden tables: `names`, or all when it is
 // empty, without those that are already where requested. A moving table is among them: it may still be rolled back.
 // Cheap: checks groups, not buckets.

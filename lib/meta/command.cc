@@ -382,6 +382,9 @@ void take(Reader& r, EndSeal* x) {
   x->view = r.u64();
 }
 
+void put(Writer& w, const DropCopies& x) { w.u32(x.group); }
+void take(Reader& r, DropCopies* x) { x->group = r.u32(); }
+
 // The number on the wire is the position in CommandBody: new commands go to its end.
 template <std::size_t I = 0>
 void take_body(Reader& r, std::size_t kind, CommandBody* body) {
@@ -449,7 +452,8 @@ const char* name_of(const CommandBody& b) {
                                       "redefine table",
                                       "advance alteration",
                                       "seal table",
-                                      "end seal"};
+                                      "end seal",
+                                      "drop copies"};
   static_assert(std::size(names) == std::variant_size_v<CommandBody>);
   return names[b.index()];
 }

@@ -239,11 +239,18 @@ struct EndSeal {
   View view = 0;  // of the seal
 };
 
-using CommandBody = std::variant<LeaderStarts, ChangeConfig, NodeJoins, StartCluster, NodeInSync, NodeDown,
-                                 CreateGroups, DropGroup, CreateTable, DropTable, StartReorg, AdvanceReorg, AbortReorg,
-                                 SetSingleUser, SetNodeEnabled, EpochDurable, RestartCluster, AllowLease, ContinueReorg,
-                                 StartBackup, AdvanceBackup, EndBackup, RemoveBackup, ChangePace, AlterTable,
-                                 IndexesReady, RaiseLevel, RedefineTable, AdvanceAlteration, SealTable, EndSeal>;
+// The cluster goes on without the copies of fully replicated tables on this group (has_lost_copies()). One entry drops
+// limits::kLotTables of them, and its text names their tables. Refused while the cluster has to restart from its disks.
+struct DropCopies {
+  GroupId group = 0;
+};
+
+using CommandBody =
+    std::variant<LeaderStarts, ChangeConfig, NodeJoins, StartCluster, NodeInSync, NodeDown, CreateGroups, DropGroup,
+                 CreateTable, DropTable, StartReorg, AdvanceReorg, AbortReorg, SetSingleUser, SetNodeEnabled,
+                 EpochDurable, RestartCluster, AllowLease, ContinueReorg, StartBackup, AdvanceBackup, EndBackup,
+                 RemoveBackup, ChangePace, AlterTable, IndexesReady, RaiseLevel, RedefineTable, AdvanceAlteration,
+                 SealTable, EndSeal, DropCopies>;
 
 struct Command {
   RequestId request;

@@ -146,6 +146,7 @@ void Tables::count(const Table& t, bool more) {
     const std::int64_t one = more ? 1 : -1;
     use.fragments += one;
     use.counting += f < counting ? one : 0;
+    use.copies += t.purpose == Purpose::copy ? one : 0;
     if (use.fragments == 0) uses_.erase(groups[f]);
   }
 }
@@ -156,9 +157,9 @@ std::size_t Tables::differences(const Tables& other) const {
   return n;
 }
 
-bool Tables::on(GroupId group, bool counting) const {
-  const auto use = uses_.find(group);
-  return use != uses_.end() && (!counting || use->second.counting != 0);
+Tables::Use Tables::use(GroupId group) const {
+  const auto found = uses_.find(group);
+  return found == uses_.end() ? Use{} : found->second;
 }
 
 }  // namespace ndb::meta

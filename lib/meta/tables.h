@@ -43,9 +43,12 @@ class Tables {
   void put(Pointer t);
   void erase(TableId id);
 
-  // Whether any fragment is on this group; `counting`: only fragments that hold more than copies
-  // (holds_rows_that_count).
-  bool on(GroupId group, bool counting = false) const;
+  struct Use {  // of a node group, in fragments
+    std::int64_t fragments = 0;
+    std::int64_t counting = 0;  // without the new ones of a reorganisation before its commit point
+    std::int64_t copies = 0;    // of those, the ones of copies of fully replicated tables
+  };
+  Use use(GroupId group) const;
   // Those with ordered indexes that are being built.
   const std::set<TableId>& with_new_indexes() const { return with_new_indexes_; }
   std::size_t text_bytes() const { return text_bytes_; }  // of their columns and checks, about
@@ -56,9 +59,6 @@ class Tables {
 
  private:
   static constexpr std::uint64_t kTableUnits = 64;  // of work: making and storing a changed table
-  struct Use {                                      // fragments
-    std::int64_t fragments = 0, counting = 0;
-  };
   void count(const Table& t, bool more);
   void share_maps(Table* t);
   void forget_name(const Table& t);

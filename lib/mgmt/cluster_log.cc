@@ -97,6 +97,10 @@ Told tell(const meta::CreateGroups&, const meta::CommandResult& o, const meta::C
 Told tell(const meta::DropGroup& x, const meta::CommandResult&, const meta::Catalog&) {
   return {env::Severity::info, kSchema, 0, fmt::format("dropped node group {}", x.group)};
 }
+Told tell(const meta::DropCopies& x, const meta::CommandResult& o, const meta::Catalog&) {
+  return {env::Severity::warning, kSchema, 0,
+          fmt::format("node group {} is lost; the cluster goes on without its copies of {}", x.group, o.text)};
+}
 Told tell(const meta::CreateTable& x, const meta::CommandResult&, const meta::Catalog&) {
   return {env::Severity::info, kSchema, 0, "created table '" + x.table.name + "'"};
 }

@@ -105,7 +105,8 @@ Plan count(const meta::Catalog& c, const std::vector<TableId>& moving, const std
     const meta::Table& t = *c.table(id);
     auto kind = std::ranges::find_if(kinds, [&](const auto& k) {
       const meta::Distribution& d = k.first->distribution;
-      return k.first->balance == t.balance && d.groups == t.distribution.groups && d.map == t.distribution.map;
+      return k.first->balance == t.balance && d.groups == t.distribution.groups && d.map == t.distribution.map &&
+             stays_with_other_rows(c, *k.first) == stays_with_other_rows(c, t);
     });
     if (kind == kinds.end()) kind = kinds.insert(kind, {&t, {}});
     for (const auto& [place, replica] : g.tables[id]) {
@@ -120,13 +121,6 @@ Plan count(const meta::Catalog& c, const std::vector<TableId>& moving, const std
     all.moves.insert(all.moves.end(), one.moves.begin(), one.moves.end());
   }
   return all;
-}
-
-// The node groups that get a copy of this table.
-std::vector<GroupId> lacking_copies(const meta::Catalog& c, const meta::Table& t, const std::vector<GroupId>& drain) {
-  std::vector<GroupId> groups = groups_for_copies(c, t, drain);
-  for (const TableId copy : t.copies) std::erase(groups, c.home({copy, 0}));
-  return groups;
 }
 
 // The first of the requested tables that get copies.

@@ -192,6 +192,17 @@ void write_job(Json& j, const meta::Job& job, const Progress& progress) {
   j.end_object();
 }
 
+// For each group that lacks a copy of some fully replicated table, the name of one.
+std::map<GroupId, std::string> first_missing_copies(const meta::Catalog& c) {
+  std::map<GroupId, std::string> names;
+  if (c.groups.size() < 2 || c.current_job() != nullptr) return names;
+  for (const auto& [id, outline] : c.tables.outlines()) {
+    if (!outline.fully_replicated || c.table(id)->copies.size() == c.groups.size()) continue;
+    for (const GroupId group : lacking_copies(c, *c.table(id), {})) names.try_emplace(group, c.table(id)->name);
+  }
+  return names;
+}
+
 }  // namespace
 
 std::string status_json(const meta::Catalog& c, const Seen& seen) {
@@ -216,9 +227,12 @@ std::string status_json(const meta::Catalog& c, const Seen& seen) {
   j.name("nodes").array();
   for (const auto& [id, node] : c.nodes) write_node(j, node, seen);
   j.end_array().name("groups").array();
+  const std::map<GroupId, std::string> uncopied = first_missing_copies(c);
   for (const auto& [id, group] : c.groups) {
     j.object().member("id", id);
     write_list(j, "members", group.members);
+    if (!c.tables.empty() && !holds_rows_that_count(c, id)) j.member("spare", true);
+    if (const auto table = uncopied.find(id); table != uncopied.end()) j.member("lacks_copy_of", table->second);
     j.end_object();
   }
   return j.end_array().end_object().text();

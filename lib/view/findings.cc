@@ -42,6 +42,20 @@ class Collector {
     }
   }
 
+  void groups() {
+    if (const std::string missing = status_.missing_groups(true); status_.started && !missing.empty()) {
+      add(Severity::warning, 0, missing,
+          "all rows are elsewhere, but new tables need the group; start one of these nodes, or use 'ndb-nodegroup "
+          "drop'");
+    }
+    for (const ClusterStatus::Group& g : status_.groups) {
+      if (g.lacks_copy_of.empty()) continue;
+      add(Severity::info, 0,
+          fmt::format("node group {} has no copy of the fully replicated table '{}'", g.id, g.lacks_copy_of),
+          fmt::format("'ndb-reorg start --table={}' makes one", g.lacks_copy_of));
+    }
+  }
+
   void data_node(const NodeStatus& n) {
     const std::string who = fmt::format("node {}", n.id);
     if (n.disabled && n.group) {
@@ -151,6 +165,7 @@ std::string_view name_of(Severity severity) {
 std::vector<Finding> findings(const ClusterStatus& status, const std::vector<Job>& jobs, const FindingLimits& limits) {
   Collector c(status, limits);
   c.cluster();
+  c.groups();
   for (const NodeStatus& n : status.nodes) {
     if (n.data())
       c.data_node(n);

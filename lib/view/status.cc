@@ -70,7 +70,7 @@ bool ClusterStatus::group_survives(NodeId but, const std::vector<NodeId>& others
   });
 }
 
-std::string ClusterStatus::missing_groups() const {
+std::string ClusterStatus::missing_groups(bool spare) const {
   std::string text;
   for (const Group& g : groups) {
     bool runs = false;
@@ -81,7 +81,7 @@ std::string ClusterStatus::missing_groups() const {
       runs = runs || (connected && n->state == "in_sync");
       (connected ? starting : down).push_back(id);
     }
-    if (runs) continue;
+    if (runs || g.spare != spare) continue;
     text += fmt::format("{}{} has no running member: ", text.empty() ? "node group " : "; node group ", g.id);
     if (!down.empty()) text += node_list(down) + (down.size() == 1 ? " is down" : " are down");
     if (!down.empty() && !starting.empty()) text += ", ";
@@ -150,6 +150,8 @@ Result<ClusterStatus> parse_status(std::string_view json) {
   for (const JsonValue& g : o["groups"].items) {
     auto& group = s.groups.emplace_back();
     group.id = static_cast<GroupId>(g["id"].number());
+    group.spare = g["spare"].boolean();
+    group.lacks_copy_of = g["lacks_copy_of"].text;
     for (const JsonValue& m : g["members"].items) group.members.push_back(static_cast<NodeId>(m.number()));
   }
   return s;

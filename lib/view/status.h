@@ -60,6 +60,8 @@ struct ClusterStatus {
   struct Group {
     GroupId id = 0;
     std::vector<NodeId> members;
+    bool spare = false;           // other groups hold all rows: the cluster serves without it
+    std::string lacks_copy_of{};  // a fully replicated table
   };
   std::vector<Group> groups;
   struct Client {
@@ -75,8 +77,9 @@ struct ClusterStatus {
   std::string leaderless() const;                          // "no leader of the metadata log is known", and why
   // A member that serves besides `but` and `others`. True for nodes outside groups.
   bool group_survives(NodeId but, const std::vector<NodeId>& others = {}) const;
-  // "node group 0 has no running member: nodes 1, 2 are down"; empty when every group has one.
-  std::string missing_groups() const;
+  // "node group 0 has no running member: nodes 1, 2 are down"; empty when every group has one. It is about the
+  // spare groups, or about the others.
+  std::string missing_groups(bool spare = false) const;
   // Data nodes in the order in which they are restarted: first members of all groups, second members, .., those
   // without a group. Nodes in reserve are left out.
   std::vector<NodeId> restart_order() const;

@@ -67,6 +67,24 @@ meta::CommandBody about_seals(Prng& prng, const meta::Catalog& c) {
 }
 #endif
 
+#if __has_include("control/lost_copies.h")
+// Works towards a lost group that holds only copies.
+meta::CommandBody about_copies(Prng& prng, const meta::Catalog& c) {
+  for (const auto& [id, group] : c.groups) {
+    if (has_lost_copies(c, id)) return meta::DropCopies{id};
+    const meta::Node* n = c.node(c.primary(id, 0));
+    if (n != nullptr && c.tables.use(id).copies != 0 && !holds_rows_that_count(c, id))
+      return meta::NodeDown{n->id, n->incarnation, "tried"};
+  }
+  meta::CreateTable x;
+  x.table.name = some_table(prng);
+  x.table.columns = {{.name = "id", .nullable = false}};
+  x.table.primary_key = {0};
+  x.table.fully_replicated = true;
+  return x;
+}
+#endif
+
 }  // namespace
 
 meta::CommandBody rare_command(Prng& prng, const meta::Catalog& c) {
@@ -75,6 +93,9 @@ meta::CommandBody rare_command(Prng& prng, const meta::Catalog& c) {
   if (prng.chance(0.15)) return about_backups(prng, c);
   if (prng.chance(0.3)) return about_alterations(prng, c);
   if (prng.chance(0.1)) return about_seals(prng, c);
+#endif
+#if __has_include("control/lost_copies.h")
+  if (c.feature_level >= meta::kLevelWithSpareCopies && prng.chance(0.3)) return about_copies(prng, c);
 #endif
   return prng.chance(0.6) ? help_a_node(prng, c) : about_restarts(prng, c);
 }

@@ -75,7 +75,8 @@ std::vector<Command> one_of_each() {
                                            RedefineTable{side_table({}), 5, 6, 7},
                                            AdvanceAlteration{1, 2, 3},
                                            SealTable{"t", true, true},
-                                           EndSeal{4, 5}};
+                                           EndSeal{4, 5},
+                                           DropCopies{3}};
   std::vector<Command> all;
   for (const CommandBody& body : bodies) all.push_back({{11, 12}, 13, body});
   return all;
