@@ -56,7 +56,8 @@ struct Shutdown final : Command {
     if (s.stock || std::ranges::none_of(s.nodes, &NodeStatus::serves)) return {};
     if (s.leader == 0) return s.leaderless();
     for (const NodeStatus& n : s.nodes) {
-      if (n.serves() && n.doing == wire::kDiskHangs) return fmt::format("the disk of node {} does not answer", n.id);
+      if (n.serves() && wire::tells_of_hung_disk(n.doing))
+        return fmt::format("the disk of node {} does not answer", n.id);
     }
     return {};
   }

@@ -250,7 +250,8 @@ void Transactions::on_execute_reply(Time now, Bytes body) {
                       (head.error == Error::no_such_table || head.error == Error::bad_row_image);
   // Or this client does not know one, and has cut its portions for narrower rows.
   const bool ahead = head.error == Error::result_too_large && context_.catalog && head.view > context_.catalog->view;
-  const Error error = ahead || (behind && !repeatable(s)) ? Error::stale_view : judge_race(s, head.error);
+  const Error told = head.error == Error::redo_full && head.stalled != 0 ? Error::disk_stalled : head.error;
+  const Error error = ahead || (behind && !repeatable(s)) ? Error::stale_view : judge_race(s, told);
   if (s.portion.first()) s.reply.clear();
   s.reply.raw(body.substr(sizeof head));
   if (head.state == wire::TxnState::open && (s.stage == Stage::reading || !s.portion.last())) {

@@ -45,6 +45,7 @@ constexpr Field kFields[] = {
        s.inactive = no_limit ? kNever : ms_or_never(v);
      }},
     {"FeedBeforeImages", [](Settings& s, Text v) { s.before_images = v == "1"; }},
+    {"TimeBetweenGlobalCheckpointsTimeout", [](Settings& s, Text v) { s.disk_timeout = std::max(ms(v), kSecond); }},
     {"HeartbeatIntervalDbDb", [](Settings& s, Text v) { s.heartbeat_interval = ms(v); }},
     {"TimeBetweenEpochs", [](Settings& s, Text v) { s.between_epochs = ms(v); }},
     {"TimeBetweenGlobalCheckpoints", [](Settings& s, Text v) { s.between_durable_epochs = ms(v); }},

@@ -39,6 +39,7 @@ struct Settings {
   Time lock_wait = 0;
   Time inactive = kNever;
   bool before_images = false;
+  Time disk_timeout = kNever;
 
   // --- at once, and one value for the whole cluster: that of its first data node
   Time heartbeat_interval = 0;

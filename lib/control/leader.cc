@@ -5,6 +5,7 @@
 
 #include "base/probe.h"
 #include "base/text.h"
+#include "wire/trouble.h"
 
 namespace ndb::control {
 
@@ -28,8 +29,10 @@ std::uint64_t Leader::heard(Time now, wire::Heartbeat h, const Member& member) {
       w = Watch{};
       w.incarnation = h.incarnation;
     }
+    if (wire::tells_of_hung_disk(h.doing)) w.disk_late_at = now;
+    w.disk_lost = h.doing == wire::kDiskTimedOut && can_do_without(now, *catalog, *node);
     // No lease after a verdict: other members may have applied it already.
-    if (w.verdict.none() && !cut_off_.contains(h.node)) {
+    if (w.verdict.none() && !w.disk_lost && !cut_off_.contains(h.node)) {
       w.heard = true;
       w.heard_at = now;
       refused_.erase(h.node);
@@ -216,7 +219,8 @@ void Leader::watch_nodes(Time now, Member& member, const Peers& peers, env::Outb
       continue;
     }
     Time until = silent_from(w);
-    if (now >= until && node.state == meta::NodeState::joining && peers.link_of(id) != 0 && !awaited(*catalog, id)) {
+    if (now >= until && node.state == meta::NodeState::joining && !w.disk_lost && peers.link_of(id) != 0 &&
+        !awaited(*catalog, id)) {
       NDB_PROBE("meta.patient_with_a_joining_node");
       until = std::max(w.heard_at, w.seen) + limits::kJoiningPatience;
     }
@@ -226,9 +230,11 @@ void Leader::watch_nodes(Time now, Member& member, const Peers& peers, env::Outb
     if (now < until) {
       out.wake_at(until);
     } else if (!last_in_sync(*catalog, node)) {
-      declare(now, member, node,
-              cut_off_.contains(id) ? "it is cut off from other data nodes" : "no heartbeat within its lease", false,
-              out);
+      if (w.disk_lost) NDB_PROBE("control.disk_lost");
+      const char* reason = w.disk_lost             ? "its disk does not answer"
+                           : cut_off_.contains(id) ? "it is cut off from other data nodes"
+                                                   : "no heartbeat within its lease";
+      declare(now, member, node, reason, false, out);
     } else if (replaceable(now, *catalog, node, until, out)) {
       declare(now, member, node, "it stays silent, and another member has restored its rows", true, out);
     }
@@ -342,6 +348,8 @@ bool Leader::last_in_sync(const meta::Catalog& catalog, const meta::Node& node) 
   const meta::Group* group = catalog.group(node.group);
   if (group == nullptr || !holds_rows_that_count(catalog, node.group)) return false;
   auto last_sign = [&](const meta::Node& of) {
+    if (const auto w = watched_.find(of.id); w != watched_.end() && w->second.disk_lost)
+      return std::pair{w->second.heard_at, of.id};  // its later heartbeats do not count
     const Report* r = report(of.id);
     return std::pair{r != nullptr && r->last.incarnation == of.incarnation ? r->received : 0, of.id};
   };
@@ -352,6 +360,19 @@ bool Leader::last_in_sync(const meta::Catalog& catalog, const meta::Node& node) 
     return other != nullptr && other->state == meta::NodeState::in_sync && !condemned &&
            last_sign(*other) > last_sign(node);
   });
+}
+
+// Whether a node whose disk has timed out may be given up. Disks that hang together usually return together, so that of
+// its peer must have answered for a while. If the cluster has to restart from its disks, the node is only in the way.
+bool Leader::can_do_without(Time now, const meta::Catalog& catalog, const meta::Node& node) const {
+  constexpr Time kRecovered = kSecond;
+  if (node.state != meta::NodeState::in_sync || !holds_rows_that_count(catalog, node.group)) return true;
+  return has_lost_group(catalog) || std::ranges::any_of(catalog.group(node.group)->members, [&](NodeId id) {
+           const meta::Node& peer = *catalog.node(id);
+           if (id == node.id || peer.state != meta::NodeState::in_sync || !heard_lately(now, peer)) return false;
+           const Watch& w = watched_.at(id);
+           return now < w.lease_end && w.verdict.none() && !cut_off_.contains(id) && now - w.disk_late_at > kRecovered;
+         });
 }
 
 void Leader::declare(Time now, Member& member, const meta::Node& node, const char* reason, bool forced,

@@ -18,7 +18,8 @@
 //
 // A node whose port refuses connections is declared dead at once: its process is gone. A group's last member in sync
 // that is merely silent is awaited, until a peer has restored its rows from disk and StartPartialTimeout has passed.
-// Of two nodes that reach the leader but not each other, one gets no more leases, and so is declared dead.
+// Of two nodes that reach the leader but not each other, one gets no more leases, and so is declared dead. So is a node
+// whose disk has timed out (node/disk_watch.h), unless its group needs it and has no member with a better disk.
 //
 // Commands that place rows wait (Member::let_place) until this leader has heard every node in sync. Nodes may have died
 // while there was no leader, and rows placed on a group without live members would take the cluster down. They also
@@ -117,6 +118,8 @@ class Leader {
     Time heard_at = 0;        // last
     Time lease_end = 0;       // when its last lease from this leader has run out, with the margin
     Time alone_at = 0;        // last, without a peer that waits for it
+    Time disk_late_at = 0;    // when it last reported a disk that does not answer
+    bool disk_lost = false;   // it gets no lease for that reason
     meta::RequestId verdict;  // NodeDown, proposed
   };
   void begin(Time now);
@@ -139,6 +142,7 @@ class Leader {
   bool speaks(Time now, NodeId id) const;
   bool all_heard(Time now, const meta::Catalog& catalog) const;
   bool last_in_sync(const meta::Catalog& catalog, const meta::Node& node) const;
+  bool can_do_without(Time now, const meta::Catalog& catalog, const meta::Node& node) const;
   void declare(Time now, Member& member, const meta::Node& node, const char* reason, bool forced, env::Outbox& out);
   std::vector<Hearing> hearings(Time now, const meta::Catalog& catalog) const;
   void watch_cuts(Time now, const meta::Catalog& catalog);

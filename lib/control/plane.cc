@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/probe.h"
+
 namespace ndb::control {
 
 namespace {
@@ -33,7 +35,10 @@ void Plane::stored(const env::Event& event) {
 // Draining and acting alternate until nothing new comes of it: the leader may have waited for an applied entry, and its
 // own proposals may be applied at once.
 void Plane::run() {
-  if (started_ && now_ >= member_.wake()) member_.tick(now_);
+  if (started_ && now_ >= member_.wake()) {
+    member_.tick(now_);
+    watch_store();
+  }
   for (int round = 0; round < kRoundsMax; ++round) {
     drain();
     if (!started_ || member_.failed) return;
@@ -52,6 +57,17 @@ void Plane::run() {
     send_epoch_orders();
     if (idle()) return;
   }
+}
+
+// A leader commits nothing that it has not stored itself, so one whose disk hangs hands over.
+void Plane::watch_store() {
+  log::Log& log = member_.log();
+  store_stall_.look(now_, log.store_awaited());
+  if (store_stall_.lasted() < settings_.disk_timeout) return;
+  const std::uint64_t successor = log.successor();
+  if (successor == 0 || !log.transfer(now_, successor)) return;
+  NDB_PROBE("control.leader_disk_hangs");
+  out_->log(env::Severity::warning, "the disk of the metadata log does not answer: handing its leadership over");
 }
 
 void Plane::finish() {

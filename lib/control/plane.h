@@ -30,6 +30,7 @@
 #include "control/lost_copies.h"
 #include "control/member.h"
 #include "control/peers.h"
+#include "control/stall.h"
 #include "env/machine.h"
 #include "log/store.h"
 #include "reorg/messages.h"
@@ -89,6 +90,7 @@ class Plane {
     std::size_t all = 0, own = 0, others = 0;  // own, others: of those that this process has a link to
   };
   Votes votes() const;
+  Time store_stall() const { return store_stall_.lasted(); }  // for how long the log's disk has not answered
 
   Member& member() { return member_; }
   const Member& member() const { return member_; }
@@ -105,6 +107,7 @@ class Plane {
   void drain();
   void drain_changes();
   void configure();
+  void watch_store();
   void send_to_members();
   void send_epoch_orders();
   void relay(env::LinkId link, Bytes body);
@@ -123,6 +126,7 @@ class Plane {
   IndexWatch index_watch_;
   EpochClock epochs_;
   CatalogFeed feed_;
+  Stall store_stall_;
   LiveValues live_;
   config::Settings settings_;
   std::uint64_t settings_generation_ = 0;  // of the configuration that they are from

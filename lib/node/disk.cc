@@ -61,9 +61,18 @@ void Node::give_up_files() {
   }
 }
 
+// A node that was given up restarts when its disk answers again. Its process could not close the files before, and as
+// long as it runs, operators see why it is down.
+bool Node::awaits_disk() const {
+  const meta::Node* self = context_.self();
+  return stop_status_ == kExitRestart && disk_watch_.disk_timed_out() && self != nullptr &&
+         self->state == meta::NodeState::down;
+}
+
 // For people, while the node serves. Empty: no trouble.
 const char* Node::trouble() const {
-  if (workers_.any([](const Status& s) { return s.disk_hangs; })) return wire::kDiskHangs;
+  if (disk_watch_.disk_is_late()) return wire::kDiskHangs;
+  if (disk_watch_.refuses_writes()) return wire::kEpochTimedOut;
   if (workers_.any([](const Status& s) { return s.disk_full; })) {
     return "its disk is full: checkpoints wait for room, and so do writes when the redo log is full";
   }

@@ -10,6 +10,7 @@ class EpochOrders {
   explicit EpochOrders(const Context& context) : context_(context) {}
   bool is_news(const wire::EpochOrder& o) const;
   void begin(const wire::EpochOrder& o);
+  Epoch closing() const { return order_.epoch; }
   void pass_on();  // to the workers, once the node has reached the view of the order
   void report_if_done(Epoch present);
 

@@ -4,6 +4,7 @@
 #include "base/probe.h"
 #include "base/text.h"
 #include "node/node.h"
+#include "wire/trouble.h"
 
 namespace ndb::node {
 
@@ -61,6 +62,7 @@ void Node::apply_config() {
   workers_.tell_all({.kind = Directive::Kind::lock_wait, .a = static_cast<std::uint64_t>(settings.lock_wait)});
   workers_.tell_all({.kind = Directive::Kind::inactive, .a = static_cast<std::uint64_t>(settings.inactive)});
   workers_.tell_all({.kind = Directive::Kind::old_rows, .a = settings.before_images});
+  disk_watch_.set_timeout(settings.disk_timeout);
 }
 
 void Node::apply_memory() {
@@ -154,6 +156,8 @@ void Node::join() {
   }
   if (start_ != StartStage::joined || self == nullptr || self->incarnation != context_.incarnation) return;
   if (self->state != NodeState::joining || !sync_request_.none()) return;
+  // Beside a disk that does not answer, it would hold up the epochs at once.
+  if (disk_watch_.disk_is_late() || workers_.any([](const Status& s) { return s.flush_awaited != 0; })) return;
   View group_view = 0;
   if (self->group != kNoGroup) {
     const meta::Group* g = context_.catalog->group(self->group);
@@ -200,6 +204,7 @@ void Node::heartbeat() {
   Epoch wanted = 0;
   for (const WorkerProxy& w : workers_) wanted = std::max(wanted, w.status.durable_wanted);
   if (stop_ == Stop::draining) wanted = std::max(wanted, stop_epoch_);
+  if (disk_watch_.epoch_is_late()) wanted = std::max(wanted, context_.catalog->durable_epoch + 1);
   const bool waits = wanted > told_wanted_ && wanted > context_.catalog->durable_epoch;
   std::vector<TableId> indexing = workers_.indexing();
   const bool news = start_ == StartStage::joined &&
@@ -207,6 +212,7 @@ void Node::heartbeat() {
   told_wanted_ = wanted;
   if (context_.now < next_heartbeat_ && !news) return;
   next_heartbeat_ = limits::next_beat(context_.now);
+  disk_watch_.look(epoch_orders_.closing(), context_.now < serve_until_);
   told_version_ = shown;
   told_open_ = open;
   told_indexing_ = indexing;
@@ -247,6 +253,7 @@ void Node::heartbeat() {
   if (in_sync()) h.doing = trouble();
   if (in_sync() && h.doing.empty() && peer_watch_.missed() != 0)
     h.doing = fmt::format("it does not hear node {}; check the network between them", peer_watch_.missed());
+  if (disk_watch_.disk_timed_out()) h.doing = wire::kDiskTimedOut;
   if (member_.leading()) {
     progress_.cluster_waits(leader_.waiting().text, leader_.waiting().left_s(context_.now));
     cluster_in_vain_ = leader_.waiting().in_vain;

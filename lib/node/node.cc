@@ -114,7 +114,7 @@ void Node::step(Time now, const env::Event& event, env::Outbox& out) {
   }
   out.wake_at(next_heartbeat_);
   out.wake_at(workers_.wake());
-  if (stop_ != Stop::no) out.wake_at(now + kMillisecond);
+  if (stop_ != Stop::no && stop_ != Stop::gone) out.wake_at(now + kMillisecond);
   out.hold_input = workers_.behind();
 }
 
@@ -203,6 +203,7 @@ void Node::tell_state() {
   if (start_ == StartStage::joined) s |= kJoined;
   if (in_sync()) s |= kInSync;
   if (damaged_) s |= kDamaged;
+  if (disk_watch_.refuses_writes()) s |= kStalled;
   if (s == state_told_) return;
   state_told_ = s;
   workers_.tell_all({.kind = Directive::Kind::state, .a = s});

@@ -16,6 +16,7 @@
 #include "base/text.h"
 #include "control/plane.h"
 #include "env/machine.h"
+#include "node/disk_watch.h"
 #include "node/epoch_orders.h"
 #include "node/reports.h"
 #include "node/start_progress.h"
@@ -76,6 +77,7 @@ class Node : public env::Machine, private control::Plane::Owner {
   const char* trouble() const;
   bool serves(const meta::Node& peer);
   void give_up_files();
+  bool awaits_disk() const;
   void join();
   void check_own_state();
   void on_order(const wire::Message& m, env::LinkId link);
@@ -105,6 +107,7 @@ class Node : public env::Machine, private control::Plane::Owner {
   StartProgress progress_{context_};
   EpochOrders epoch_orders_{context_};
   PeerWatch peer_watch_{context_};
+  DiskWatch disk_watch_{context_};
 
   std::shared_ptr<const meta::Catalog> expected_;  // by the stored log, until the first step
   std::uint64_t state_told_ = 0;

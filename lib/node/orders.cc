@@ -142,7 +142,7 @@ void Node::continue_stop() {
     }
   }
   if (stop_ == Stop::leaving && context_.now > stop_deadline_) stop_ = Stop::gone;
-  if (stop_ != Stop::gone) return;
+  if (stop_ != Stop::gone || awaits_disk()) return;
   // If the log has not recorded this stop, it may have missed the end of the other members, too.
   const bool unrecorded = in_sync() && !context_.catalog->tables.empty();
   if ((stop_status_ & kExitRestartInitial) != 0 &&

@@ -66,6 +66,7 @@ enum State : std::uint64_t {
   kJoined = 1,   // admitted: the disk may be read
   kInSync = 2,   // checkpoints may be written
   kDamaged = 4,  // some worker's files are: no worker continues with its own
+  kStalled = 8,  // commits do not become durable: no new writes
 };
 
 // A consistent state: all values are of the same moment.
@@ -77,6 +78,7 @@ struct Status {
   Epoch filled_epoch = 0;
   Epoch restored = 0;
   std::uint64_t epoch_done = 0;
+  std::uint64_t flush_awaited = 0;  // the tag of the oldest one
   std::uint64_t fetched_rows = 0;
   std::uint32_t own_links = 0;                            // of clients
   std::vector<std::pair<NodeId, std::uint32_t>> awaited;  // joining nodes, as of txn::Worker
@@ -87,7 +89,6 @@ struct Status {
   bool damaged = false;
   bool disk_failed = false;
   bool disk_full = false;
-  bool disk_hangs = false;
   bool out_of_memory = false;
   friend bool operator==(const Status&, const Status&) = default;
 };

@@ -60,6 +60,7 @@ void WorkerPart::obey(const Directive& w) {
     }
     case Kind::state:
       state_ = w.a;
+      worker_.persistence().set_stalled((state_ & kStalled) != 0);
       break;
     case Kind::lease:
       worker_.serve_until(static_cast<Time>(w.a));
@@ -177,6 +178,7 @@ void WorkerPart::disk_progress() {
     if ((state_ & kDamaged) == 0) worker_.recover_some();
     return;
   }
+  if (joining_) worker_.persistence().probe_disk();
   const bool idle = epoch_number_ != epoch_done_ && epoch_step_ == wire::EpochStep::flush;
   worker_.persistence().checkpoint_step((state_ & kInSync) != 0 && !idle);
 }
@@ -232,7 +234,7 @@ void WorkerPart::tell_status(Status* s) const {
   s->quiet = worker_.quiet();
   s->damaged = worker_.persistence().files_damaged();
   s->disk_failed = worker_.persistence().disk_failed();
-  s->disk_hangs = worker_.persistence().disk_hangs();
+  s->flush_awaited = worker_.persistence().flush_awaited();
   s->disk_full = worker_.persistence().disk_full();
   s->out_of_memory = worker_.out_of_memory();
   s->own_links = own_links_;

@@ -36,6 +36,8 @@ std::string Cluster::config_text() const {
       "[ndbd default]\nNoOfReplicas={}\nDataMemory=16M\nTransactionDeadlockDetectionTimeout={}\n"
       "Diskless={:d}\nTimeBetweenGlobalCheckpoints={}\nFeedBeforeImages={:d}\n",
       settings_.replicas, settings_.lock_wait_ms, settings_.diskless, settings_.epoch_ms, settings_.before_images);
+  if (settings_.disk_timeout_ms != 0)
+    s += fmt::format("TimeBetweenGlobalCheckpointsTimeout={}\n", settings_.disk_timeout_ms);
   s += settings_.parameters;
   for (std::uint32_t i = 0; i < settings_.management; i++) {
     s += fmt::format("[ndb_mgmd]\nNodeId={}\nHostName={}\n", kFirstManagement + i, host("m", i + 1));
@@ -326,7 +328,14 @@ bool Cluster::may(Fault f, ProcessId p) const {
   return !lonely;
 }
 
-NemesisOptions Cluster::nemesis_options() const {
+void Cluster::hang_disks(ProcessId p, std::uint32_t disks) {
+  world_.remark(fmt::format("{}: the disks {:#x} hang", world_.name(p), disks));
+  for (WorkerId w = 0; processes_[p].rows && w < settings_.workers; w++)
+    processes_[p].rows->set_hung(w, (disks >> w & 1u) != 0);
+  processes_[p].disk->set_hung((disks & kLogDisk) != 0);
+}
+
+NemesisOptions Cluster::nemesis_options() {
   NemesisOptions o;
   o.victims = management_;
   o.victims.insert(o.victims.end(), data_.begin(), data_.end());
@@ -336,6 +345,7 @@ NemesisOptions Cluster::nemesis_options() const {
     bool lonely = false;
     return successors(p, &lonely);
   };
+  if (settings_.disk_timeout_ms != 0) o.hang_disks = [this](ProcessId p, std::uint32_t disks) { hang_disks(p, disks); };
   return o;
 }
 

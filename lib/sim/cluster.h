@@ -39,7 +39,9 @@ struct ClusterSettings {
   std::uint32_t slice_rows = limits::kSliceRowsMin;          // of a transaction in one step (txn/slice.h)
   std::uint32_t snapshot_entries = 0;                        // of the metadata log; 0 = as in the product
   bool full_disks = false;                                   // the disk of every fourth data node is full for a while
-  const char* parameters = "";                               // further lines of [ndbd default]
+  std::uint32_t disk_timeout_ms =
+      0;                        // TimeBetweenGlobalCheckpointsTimeout; 0 = the default, and the nemesis hangs no disk
+  const char* parameters = "";  // further lines of [ndbd default]
   static ClusterSettings draw(Prng& prng);
 };
 
@@ -76,12 +78,15 @@ class Cluster {
   bool may(Fault f, ProcessId p) const;
   // Serving processes that hold the rows of `p`; *lonely: there are none, and its rows count.
   std::vector<ProcessId> successors(ProcessId p, bool* lonely) const;
-  NemesisOptions nemesis_options() const;
+  NemesisOptions nemesis_options();
   // The same for checks that know about durability: with disks, groups and whole clusters may lose all their members.
   NemesisOptions ruthless_options();
   // Kills a data node and removes its files; its next start is an initial one. Only when another member of its group
   // surely has the rows on its disk: otherwise false, and nothing happens.
   bool lose_files(NodeId id);
+  // Lets these disks of a process hang, and the others answer. Bit w stands for that of worker w.
+  static constexpr std::uint32_t kLogDisk = 1u << 31, kAllDisks = UINT32_MAX;
+  void hang_disks(ProcessId p, std::uint32_t disks);
   bool log_survives_loss(NodeId id);
   std::uint64_t restarts() const { return restarts_; }      // of the whole cluster from its disks
   bool lost_files() const { return lost_files_; }           // of any data node

@@ -6,7 +6,7 @@ namespace ndb::sim {
 namespace {
 const char* const kNames[kFaults] = {"kill",      "power",  "pause",       "cut_pair", "cut_one_way",
                                      "isolate",   "halves", "break_links", "slow",     "spikes",
-                                     "slow_disk", "crowd",  "lose_files",  "starve"};
+                                     "slow_disk", "crowd",  "lose_files",  "starve",   "hung_disk"};
 constexpr Time kMeanLeast = 300 * kMillisecond;
 // A node that was silent for a while may have been declared dead before any process knows it; the news of a death takes
 // as long.
@@ -25,7 +25,8 @@ Nemesis::Nemesis(World& world, std::uint64_t seed, NemesisOptions options)
     Time mean = kMeanLeast << prng.below(5);
     mean = static_cast<Time>(static_cast<double>(mean) / options_.intensity);
     const bool possible = (f != static_cast<std::size_t>(Fault::crowd) || options_.crowd) &&
-                          (f != static_cast<std::size_t>(Fault::lose_files) || options_.lose_files);
+                          (f != static_cast<std::size_t>(Fault::lose_files) || options_.lose_files) &&
+                          (f != static_cast<std::size_t>(Fault::hung_disk) || options_.hang_disks);
     if (active && possible && (options_.allowed >> f & 1u) && !options_.victims.empty()) mean_[f] = mean;
   }
 }
@@ -127,6 +128,8 @@ void Nemesis::strike(Fault f) {
     case Fault::crowd:
       strike_crowd();
       return;
+    case Fault::hung_disk:
+      return strike_disks(p);
     case Fault::pause: {
       Time stop = lasts(kMillisecond, 3 * kSecond);
       if (!world_.running(p) || world_.paused(p) || is_protected(p) || !may(f, p)) return;
@@ -184,6 +187,17 @@ void Nemesis::start_after(ProcessId p, Time down) {
     if (world_.running(p)) return;
     options_.start ? options_.start(p) : world_.start(p);
   });
+}
+
+// The node may be given up, as if it had been paused.
+void Nemesis::strike_disks(ProcessId p) {
+  const Time duration = lasts(kSecond, 10 * kSecond);
+  const auto disks = static_cast<std::uint32_t>(prng_.chance(0.5) ? UINT32_MAX : prng_.next());
+  if (is_protected(p) || disturbed_[p] > world_.now()) return;
+  disturb(p, duration);
+  options_.hang_disks(p, disks);
+  later(duration, [this, p] { options_.hang_disks(p, 0); });
+  struck_++;
 }
 
 // All at once, or nearly: the last ones see the first ones fail. They come back in any order.
@@ -271,6 +285,7 @@ void Nemesis::calm() {
   world_.network().heal_all();
   for (ProcessId p : options_.victims) {
     world_.spec(p).store_most = world_.spec(p).store_least + 2 * kMillisecond;
+    if (options_.hang_disks) options_.hang_disks(p, 0);
     if (world_.paused(p)) world_.resume(p);
     if (!world_.running(p)) options_.start ? options_.start(p) : world_.start(p);
   }

@@ -26,8 +26,9 @@ enum class Fault : std::uint8_t {
   crowd,        // several processes lose power at the same moment
   lose_files,   // a process dies, and its files are gone
   starve,       // a process is run for moments only, with 50 ms to 2 s between them, for seconds
+  hung_disk,    // some or all disks of a process complete nothing for seconds
 };
-inline constexpr std::size_t kFaults = 14;
+inline constexpr std::size_t kFaults = 15;
 
 struct NemesisOptions {
   std::vector<ProcessId> victims;     // of everything
@@ -41,6 +42,8 @@ struct NemesisOptions {
   std::function<std::vector<ProcessId>(Prng&)> crowd;
   // Kills a process and removes its files, when its rows are safe elsewhere; false: nothing happened. null = never.
   std::function<bool(ProcessId)> lose_files;
+  // Lets these disks of a process hang, by bit; 0 = none. null = never.
+  std::function<void(ProcessId, std::uint32_t)> hang_disks;
   // Starts a killed process again; null = World::start.
   std::function<void(ProcessId)> start;
   std::uint32_t allowed = (1u << kFaults) - 1;  // faults that may be drawn, by bit
@@ -67,6 +70,7 @@ class Nemesis {
   bool may(Fault f, ProcessId p) const { return !options_.may || options_.may(f, p); }
   bool find_successor(ProcessId p);
   void strike_crowd();
+  void strike_disks(ProcessId p);
   bool strike_spikes();
   void starve(ProcessId p, Time until, Time longest);
   void start_after(ProcessId p, Time down);

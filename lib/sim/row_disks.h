@@ -47,6 +47,11 @@ class RowDisks {
   void stepped() {
     for (std::size_t w = 0; w < disks_.size(); w++) work(w);
   }
+  // While it hangs, a device completes nothing. That outlasts the process.
+  void set_hung(std::size_t worker, bool hung) {
+    disks_[worker]->hung = hung;
+    work(worker);
+  }
   void crashed(bool power) {
     round_++;
     for (auto& d : disks_) {
@@ -64,9 +69,10 @@ class RowDisks {
     explicit Device(store::RedoLayout layout) : disk(layout) {}
     MemoryDisk disk;
     bool busy = false;
+    bool hung = false;
   };
   void work(std::size_t w) {
-    if (disks_[w]->busy || disks_[w]->disk.pending() == 0) return;
+    if (disks_[w]->busy || disks_[w]->hung || disks_[w]->disk.pending() == 0) return;
     disks_[w]->busy = true;
     world_.after(world_.draw_store_delay(process_),
                  [this, w, start_number = world_.start_number(process_), round = round_] {

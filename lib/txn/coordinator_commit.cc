@@ -256,7 +256,7 @@ void Coordinator::reply(Coordination& c, TxnState state) {
     const bool failed = first == Error::ok && o.error != Error::ok;
     if (failed && operation_at(c, o, &key, &payload).kind >= wire::Op::insert) first = o.error;
   }
-  w.put(wire::ExecuteReply{c.request, first, state, 0, count, 0, context_.catalog->view});
+  w.put(wire::ExecuteReply{c.request, first, state, participant_.stalled(), count, 0, context_.catalog->view});
   for (std::uint16_t i = 0; i < count; i++) {
     const RequestedOperation& o = c.operations[i];
     const bool read = operation_at(c, o, &key, &payload).kind <= wire::Op::read_exclusive;

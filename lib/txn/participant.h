@@ -48,6 +48,7 @@ class Participant {
 
   // ---- the anchor's branch, which is next to its coordinator
   Error may_decide(std::uint32_t id, const TxnId& t) const;
+  bool stalled() const { return space_.stalled(); }
   bool may_log(const Replica& r) const { return space_.admit(r, 0) == Error::ok; }
   // True: its changes have to go ahead of the decision. After begin_pieces() it answers as if it had been prepared.
   bool needs_pieces(std::uint32_t id) const;

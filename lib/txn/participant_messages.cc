@@ -200,7 +200,7 @@ void Participant::answer_client(std::uint32_t id, Error e, TxnState state) {
     if (later) held_.clear();
     Writer& w = later ? held_ : context_.writer(branch.link);
     const std::size_t at = wire::begin_message(w, Type::execute_reply, branch.coordinator_worker, context_.worker);
-    w.put(wire::ExecuteReply{branch.request, e, state, 0, branch.results_count, 0, context_.catalog->view});
+    w.put(wire::ExecuteReply{branch.request, e, state, stalled(), branch.results_count, 0, context_.catalog->view});
     w.raw(branch.results.view());
     wire::end_message(w, at);
     if (later) clients_.reply_when_durable(branch.link, branch.epoch, w.view());

@@ -12,6 +12,7 @@ namespace ndb::txn {
 namespace {
 constexpr std::size_t kRecoveryPiece = 256u << 10;  // read and applied in one step: about 1 ms
 constexpr Time kDeviceWait = 500 * kMicrosecond;
+constexpr Time kProbeEvery = kSecond;
 }  // namespace
 
 void Persistence::attach_disk(store::Disk& disk, const store::DiskIdentity& identity, std::uint64_t life) {
@@ -32,6 +33,7 @@ void Persistence::on_disk(std::uint64_t tag, int status) {
   if (flush != flushes_.end()) {
     NDB_CHECK(!no_room);
     flushed_epoch_ = std::max(flushed_epoch_, flush->epoch);
+    flushed_at_ = context_.now;
     flushes_.erase(flush);
     return;
   }
@@ -98,9 +100,18 @@ void Persistence::flush_epoch(Epoch e, std::uint64_t time_ms) {
   redo_->complete(e, {c.version, covers_after_, time_ms},
                   c.feature_level >= meta::kLevelWithDigests ? c.durable_epoch : 0);
   end_step();
+  flush(e);
+}
+
+// `completed`: the epoch whose end it covers; 0 = none.
+void Persistence::flush(Epoch completed) {
   const std::uint64_t tag = tags_.take();
-  flushes_.push_back({tag, e, context_.now});
+  flushes_.push_back({tag, completed});
   disk_->flush(tag);
+}
+
+void Persistence::probe_disk() {
+  if (flushes_.empty() && context_.now - flushed_at_ >= kProbeEvery && disk_->durable() < disk_->position()) flush(0);
 }
 
 void Persistence::rows_arrive() {
@@ -207,7 +218,7 @@ bool Persistence::log_new_replicas() {
     if (r != nullptr && !r->logged) log_created(*r);
   }
   end_step();
-  if (!unlogged_) disk_->flush(tags_.take());  // entries that the restart voided must stay void
+  if (!unlogged_) flush(0);  // entries that the restart voided must stay void
   return !unlogged_;
 }
 

@@ -27,7 +27,12 @@ class Persistence {
   void on_disk(std::uint64_t tag, int status);  // a request has ended
   bool disk_failed() const { return failed_; }
   bool disk_full() const { return checkpoints_ && checkpoints_->disk_full(); }
-  bool disk_hangs() const { return !flushes_.empty() && context_.now - flushes_.front().since > 10 * kSecond; }
+  std::uint64_t flush_awaited() const { return flushes_.empty() ? 0 : flushes_.front().tag; }  // the oldest; 0 = none
+  // A joining node flushes no epochs. This flushes its redo now and then, so that a hung disk is noticed.
+  void probe_disk();
+  // Commits do not become durable, so no new writes are admitted (node/disk_watch.h).
+  void set_stalled(bool stalled) { stalled_ = stalled; }
+  bool stalled() const { return stalled_; }
 
   // ---- the redo log, which runs once recovery has finished
   bool logs() const { return redo_ != nullptr; }
@@ -88,13 +93,13 @@ class Persistence {
   void begin_recovery(store::RecoverySink& sink);
   void end_recovery();
   bool log_new_replicas();
+  void flush(Epoch completed);
   std::uint64_t oldest_in_ring() const { return std::max(redo_begin_, disk_->layout().oldest(disk_->position())); }
 
   enum class Fill : std::uint8_t { none, under_way, over };
   struct Flush {
     std::uint64_t tag;
     Epoch epoch;
-    Time since;
   };
 
   Context& context_;
@@ -111,6 +116,7 @@ class Persistence {
   std::unique_ptr<store::RedoWriter> redo_;
   std::unique_ptr<Checkpoints> checkpoints_;
   std::vector<Flush> flushes_;
+  Time flushed_at_ = 0;
   Epoch flushed_epoch_ = 0;
   Epoch restored_ = 0;
   Epoch filled_ = 0;
@@ -118,6 +124,7 @@ class Persistence {
   Fill fill_ = Fill::none;
   bool in_sync_ = false;
   std::uint64_t redo_begin_ = 0;  // at the start
+  bool stalled_ = false;
   bool failed_ = false;
   bool damaged_ = false;
 };

@@ -50,7 +50,7 @@ Error RedoSpace::admit_piece(const Replica& r, std::size_t bytes) const {
   std::uint64_t most = share();
   for (const RemoteReplica& p : r.remotes) most = std::min(most, shares_[place(p.node, p.worker)]);
   if (most == kAny) return bytes > limits::kRedoUnderWayMax ? Error::txn_too_large : Error::ok;
-  if (most == 0) return Error::redo_full;
+  if (most == 0 || stalled()) return Error::redo_full;
   const std::uint64_t log_bytes = bytes + kEndBytes;
   if (log_bytes > most) return Error::txn_too_large;
   return own_ + log_bytes > most || context_.open * kEndBytes > most ? Error::redo_full : Error::ok;

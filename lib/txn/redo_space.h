@@ -30,6 +30,7 @@ class RedoSpace {
   Error admit_piece(const Replica& r, std::size_t bytes) const;  // of changes that were admitted as a whole
   // For data that no writer waits for: it must not use reserved space.
   bool fits(std::uint64_t bytes) const;
+  bool stalled() const { return persistence_.stalled(); }  // nothing is admitted, whatever the room
   bool tight() const { return tight_; }
   // Log bytes in the streams of fragments whose primary is here: not on every replica yet.
   std::uint64_t unacknowledged() const { return own_; }

@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "meta/listed.h"
 #include "view/numbers.h"
+#include "wire/trouble.h"
 
 namespace ndb::view {
 
@@ -65,8 +66,12 @@ class Collector {
     }
     if (n.disabled) return;
     if (n.state == "in_sync") {
-      if (!n.doing.empty()) add(Severity::warning, n.id, who + ": " + n.doing);
+      trouble(n);
       memory(n);
+    } else if (n.connected && n.doing == wire::kDiskTimedOut) {
+      std::string sentence = who + " is down because its disk does not answer";
+      if (n.group) sentence += fmt::format(", node group {} has {}", *n.group, copies(*n.group));
+      add(Severity::warning, n.id, std::move(sentence), "check that disk; the node returns when it answers");
     } else if (n.state == "joining") {
       add(n.group ? Severity::warning : Severity::info, n.id, who + " is joining" + progress(n));
     } else if (n.state == "not_started") {
@@ -141,6 +146,15 @@ class Collector {
       serve += n.serves() ? 1 : 0;
     }
     return fmt::format("{} of {} copies of its rows", serve, members);
+  }
+
+  void trouble(const NodeStatus& n) {
+    if (n.doing.empty()) return;
+    const char* advice = n.doing == wire::kDiskTimedOut ? "check that disk"
+                         : n.doing == wire::kEpochTimedOut
+                             ? "check the disks of all servers, and the network between node groups"
+                             : "";
+    add(*advice != 0 ? Severity::critical : Severity::warning, n.id, fmt::format("node {}: {}", n.id, n.doing), advice);
   }
 
   void memory(const NodeStatus& n) {

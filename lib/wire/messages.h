@@ -285,7 +285,7 @@ struct ExecuteReply {
   std::uint32_t request;
   Error error;  // why it was aborted, or of the first failed operation
   TxnState state;
-  std::uint8_t reserved;
+  std::uint8_t stalled;   // 1: redo_full stands for disk_stalled, which older clients would not take as temporary
   std::uint16_t results;  // one for each operation of the request that was executed, in order
   std::uint16_t reserved2;
   std::uint64_t view;  // the node's: with stale_view or not_ready the client compares and refreshes

@@ -1,9 +1,14 @@
-// Values of Heartbeat::doing that tools recognise.
+// Values of Heartbeat::doing that tools and the leader recognise (node/disk_watch.h).
 #pragma once
+#include <string_view>
 
 namespace ndb::wire {
 
 inline constexpr const char* kDiskHangs =
     "its disk does not answer: no commit of the cluster becomes durable until it does, or the node is stopped";
+inline constexpr const char* kDiskTimedOut = "its disk does not answer in time: it takes no writes until it does";
+inline constexpr const char* kEpochTimedOut = "commits do not become durable: it takes no writes until they do";
+
+inline bool tells_of_hung_disk(std::string_view doing) { return doing == kDiskHangs || doing == kDiskTimedOut; }
 
 }  // namespace ndb::wire

@@ -377,15 +377,26 @@ freeze_both() { kill -STOP "$(cat "$DIR/node1.started")" "$(cat "$DIR/node2.star
   [[ "$(head -1 "$DIR/mgmd.log")" < "$(date -u -d '9 days ago' +%Y-%m-%d)" ]]
 }
 
-@test "check names a node whose disk hangs" {
-  start_with_shim
-  echo redo >"$DIR/shim/hold"
-  ndb-sql -e "INSERT INTO t VALUES (1, 1, 'waits')"
-  named() { ndb-mgm check | grep -q 'node 1: its disk does not answer'; }
-  until_true named
-  ndb-mgm shutdown --dry-run 2>&1 | grep 'disk of node 1 does not answer, so the last commits'
+@test "a node whose disk hangs leaves its group, and returns; the last member refuses writes instead" {
+  DEFAULTS=TimeBetweenGlobalCheckpointsTimeout=3000 start_with_shim
+  named() { ndb-mgm why | grep "$1"; }
+  echo /ndb_1_fs/ >"$DIR/shim/hold"
+  ndb-sql --durable -e 'INSERT INTO t VALUES (1, 1, NULL)'
+  until_true named 'node 1 is down because its disk does not answer'
+  logged 'node 1 is down: its disk does not answer' "$DIR/ndb_10_cluster.log"
   rm "$DIR/shim/hold"
-  until_true ndb-mgm check
+  ndb-mgm wait 1 --timeout=30
+  await_sync
+
+  ndb-mgm stop 2
+  echo redo >"$DIR/shim/hold"
+  until_true named 'node 1: its disk does not answer in time'
+  ndb-mgm shutdown --dry-run 2>&1 | grep 'disk of node 1 does not answer, so the last commits'
+  refused() { ! timeout 1 ndb-sql -e 'UPDATE t SET n = n + 1'; } # a client repeats it for 30 s
+  until_true refused
+  [ "$(count)" = 1 ]
+  rm "$DIR/shim/hold"
+  ndb-sql --durable -e 'INSERT INTO t VALUES (2, 1, NULL)'
 }
 
 @test "entries of the audit that find no room are written later, and leave no half line" {
