@@ -8,6 +8,11 @@ namespace ndb::control {
 
 namespace {
 constexpr Time kRepeat = 200 * kMillisecond;  // after an order without an answer
+
+// A lost group can come back from its disks only at the durable epoch. Copies hold it until they are dropped.
+bool must_wait(const meta::Catalog& c) {
+  return has_lost_group(c) || std::ranges::any_of(c.groups, [&](const auto& g) { return has_lost_copies(c, g.first); });
+}
 }  // namespace
 
 std::map<NodeId, EpochClock::Taker> EpochClock::takers_of(const meta::Catalog& c) {
@@ -79,9 +84,7 @@ void EpochClock::step(Time now, Member& member, const Leader& leader, env::Outbo
   }
   if (c->started) tick(now, *c, out);
   if (!c->started || (!request_.none() && member.proposing(request_))) return;
-  // Lost copies can come back from their disks only at the durable epoch, so it stays until they are dropped.
-  if (has_lost_group(*c) ||
-      std::ranges::any_of(c->groups, [&](const auto& g) { return has_lost_copies(*c, g.first); })) {
+  if (must_wait(*c)) {
     running_ = false;
     return;
   }

@@ -1,6 +1,6 @@
-// Beside the leader: gives up the copies of fully replicated tables on a node group that is lost and holds nothing else.
-// Writers of these tables, and durable epochs, wait until then. The other groups must first serve for limits::kTargetPatience: if the whole
-// cluster is going down, the copies stay, and come back from their disks.
+// Beside the leader: gives up the copies of fully replicated tables on a node group that is lost and holds nothing
+// else. Writers of these tables, and durable epochs, wait until then. The other groups must first serve for
+// limits::kTargetPatience: if the whole cluster is going down, the copies stay, and come back from their disks.
 #pragma once
 #include "control/leader.h"
 #include "control/member.h"

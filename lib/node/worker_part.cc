@@ -28,6 +28,11 @@ void WorkerPart::set_epoch(Epoch epoch) {
 
 // ---- in
 
+void WorkerPart::set_state(std::uint64_t state) {
+  state_ = state;
+  worker_.persistence().set_stalled((state & kStalled) != 0);
+}
+
 void WorkerPart::obey(const Directive& w) {
   using Kind = Directive::Kind;
   switch (w.kind) {
@@ -59,8 +64,7 @@ void WorkerPart::obey(const Directive& w) {
       break;
     }
     case Kind::state:
-      state_ = w.a;
-      worker_.persistence().set_stalled((state_ & kStalled) != 0);
+      set_state(w.a);
       break;
     case Kind::lease:
       worker_.serve_until(static_cast<Time>(w.a));

@@ -39,6 +39,7 @@ class WorkerPart final : public env::Part, private reorg::RowAccess, private reo
   Time wake() const;
 
  private:
+  void set_state(std::uint64_t state);
   void run_loopback();
   void disk_progress();
   // Of the last catalog that all replicas obey.

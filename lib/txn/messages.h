@@ -14,8 +14,8 @@ enum BranchFlags : std::uint8_t {
   kBranchKeepGoing = 1,
   kBranchPrepare = 2,     // no more operations follow: log "prepared" when these have succeeded
   kBranchWantImages = 4,  // results of writes carry the new image: it goes to a second fragment too
-  // Double writes: a view follows the operations. A participant that has not reached it may still accept copies of these
-  // rows from a former primary of their old fragment, so it refuses the writes. From meta::kLevelWithFencedCopies on.
+  // Double writes: a view follows the operations. A participant that has not reached it may still accept copies of
+  // these rows from a former primary, so it refuses the writes. From meta::kLevelWithFencedCopies on.
   kBranchNeedsView = 8,
 };
 struct BranchExecute {

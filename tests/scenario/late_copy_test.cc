@@ -8,8 +8,8 @@ using namespace ndb::simtest;
 
 namespace {
 
-// Carries out one operation on each of some rows, repeating it until it commits. Every transaction first reads a row of node 2,
-// which therefore coordinates it.
+// Carries out one operation on each of some rows, repeating it until it commits. Every transaction first reads a row
+// of node 2, which therefore coordinates it.
 class Sweeper : public sim::Actor {
  public:
   static constexpr std::uint64_t kRows = 40;

@@ -10,7 +10,7 @@ using namespace ndb::simtest;
 
 namespace {
 
-// Group 0 has the fully replicated table `t` and the ordinary table `u`. Group 1 is new. Both tables are written durably.
+// Group 0 has the fully replicated table `t` and the ordinary table `u`. Group 1 is new. Both are written durably.
 struct SpareGroup {
   ClusterRun run;
   Rows rows{run};
