@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/hash.h"
+#include "base/probe.h"
 #include "base/work.h"
 
 namespace ndb::store {
@@ -25,6 +26,7 @@ Fragment::~Fragment() {
 }
 
 bool Fragment::drop_some() {
+  end_readers();
   if (!ordered_.empty() && ordered_.drop_some()) return true;
   found_.clear();
   if (!index_.take_segment(found_)) {
@@ -45,6 +47,7 @@ bool Fragment::drop_some() {
 }
 
 std::unique_ptr<Fragment> Fragment::take_all() {
+  end_readers();
   auto all = std::make_unique<Fragment>(slab_, slab_.memory(), shape_);
   index_.give(all->index_);
   ordered_.give(all->ordered_);
@@ -87,14 +90,70 @@ bool Fragment::build_some(std::size_t rows_max) {
   return ordered_.building() != kScanEnd;
 }
 
+// ---- old versions
+
+OldVersions::Handle Fragment::add_reader(VersionPool& pool, OldVersions::Reader& reader,
+                                         const std::shared_ptr<const SortOrder>& order) {
+  if (kept_ == nullptr) kept_ = &pool.make(shape_);
+  return kept_->versions.join(reader, pool.next_ticket(), order);
+}
+
+void Fragment::remove_reader(OldVersions::Handle handle) {
+  KeptVersions& kept = *kept_;
+  kept.versions.leave(handle);
+  if (kept.versions.oldest() == nullptr) kept_ = nullptr;
+  kept.pool.reader_left(kept);
+}
+
+void Fragment::end_readers() {
+  while (kept_ != nullptr) kept_->versions.oldest()->reader->lose(OldVersions::Reader::Loss::no_fragment);
+}
+
+[[gnu::noinline]] void Fragment::keep_version(std::uint64_t hash, Bytes before, Bytes after, Sequence sequence) {
+  kept_->versions.replace(hash, before, after, sequence);
+  kept_->pool.keep_within_budget();
+}
+
+// ---- compaction
+
+bool Fragment::compact_some(const Compaction& compaction, CompactionPlace* place) {
+  if (place->hash > UINT32_MAX) return ordered_.compact_some(compaction, place);
+  place->hash = index_.compact(static_cast<std::uint32_t>(place->hash), compaction, found_);
+  for (std::size_t i = 0; i < found_.size(); i++) {
+    if (i > 0 && compaction.over() && found_[i].hash != found_[i - 1].hash) {
+      place->hash = found_[i].hash;
+      break;
+    }
+    relocate(found_[i]);
+  }
+  return true;
+}
+
+void Fragment::relocate(const HashIndex::Entry& entry) {
+  work::add(1);
+  const Row& row = *slab_.at(entry.ref);
+  const RowRef to = row.lock == 0 && row.committed() ? slab_.copy(entry.ref) : 0;
+  if (to == 0) return;
+  NDB_PROBE("store.compaction_moves_row");
+  NDB_CHECK(index_.replace(entry.hash, entry.ref, to));
+  if (!ordered_.empty()) ordered_.move(entry.ref, to, shape_.hash_of_image(row.view()), 0);
+  slab_.free(entry.ref);
+}
+
+// ---- changing
+
 // The row has become visible.
 void Fragment::enter(RowRef ref, std::uint64_t hash) {
+  if (kept_ != nullptr) [[unlikely]]
+    keep_version(hash, {}, image(ref), row(ref)->sequence);
   count(*slab_.at(ref), hash);
   if (!ordered_.empty()) ordered_.enter(ref, hash);
 }
 
 // The row is about to be removed.
 void Fragment::leave(RowRef ref, std::uint64_t hash) {
+  if (kept_ != nullptr) [[unlikely]]
+    keep_version(hash, image(ref), {}, 0);
   uncount(*slab_.at(ref), hash);
   if (!ordered_.empty()) ordered_.leave(ref, hash);
 }
@@ -178,6 +237,8 @@ Error Fragment::update(RowRef* ref, std::uint64_t hash, Bytes new_image, Sequenc
   const bool committed = r->committed();
   OrderedIndexes::Set changing = 0;
   if (committed) {
+    if (kept_ != nullptr) [[unlikely]]
+      keep_version(hash, r->view(), new_image, sequence);
     uncount(*r, hash);
     if (!ordered_.empty()) changing = ordered_.change(*ref, new_image, hash);
   }

@@ -7,7 +7,7 @@
 //
 // `hash` is RowShape::hash(key) everywhere. Keys and images come from inside: REQUIRES valid_key(), valid_image(),
 // and that the key is the image's. A RowRef stays the same until its row is removed, or put() or update() say that
-// it moved.
+// it moved, or, unless the row is locked, until compact_some().
 //
 // Costs, 40-byte image, warm: find 15 ns, insert 60 ns, update in place 30 ns; no allocation per operation. A batch
 // is best done in three passes over its operations: prefetch(), prefetch_row(), then the operation itself.
@@ -23,6 +23,7 @@
 #include "engine/ordered_indexes.h"
 #include "store/row.h"
 #include "engine/slab.h"
+#include "engine/version_pool.h"
 
 namespace ndb::store {
 
@@ -81,6 +82,17 @@ class Fragment {
     for (const RowRef r : rows) slab_.prefetch(r);
   }
 
+  // ---- old versions: while there are readers, changes keep what they replace (old_versions.h)
+  OldVersions::Handle add_reader(VersionPool& pool, OldVersions::Reader& reader,
+                                 const std::shared_ptr<const SortOrder>& order);
+  void remove_reader(OldVersions::Handle handle);
+  const OldVersions* old_versions() const noexcept { return kept_ == nullptr ? nullptr : &kept_->versions; }
+
+  // ---- compaction
+  // Moves some rows that are not locked, or some parts of indexes. False: the end of the fragment is reached.
+  bool compact_some(const Compaction& compaction, CompactionPlace* place);
+  bool has_sparse_index() const { return index_.sparse() || ordered_.sparse(); }
+
   // ---- changing. memory_full: nothing was changed.
   // Inserts, or replaces and keeps the lock; the row is committed afterwards. `out`: where it is now.
   Error put(Bytes key, std::uint64_t hash, Bytes image, Sequence sequence, RowRef* out = nullptr);
@@ -120,12 +132,15 @@ class Fragment {
  private:
   void append_committed(std::vector<RowRef>& out) const;
   RowRef new_row(std::uint64_t hash, Bytes image, Sequence sequence, std::uint16_t flags);
-  // Every change of a committed row passes through these, with the row as it is then: counts, checksums and ordered
-  // indexes are kept here. (Whole fragments are dropped and moved without them.)
+  // Every change of a committed row passes through these, with the row as it is then: counts, checksums, ordered
+  // indexes and old versions are kept here. (Whole fragments are dropped and moved without them.)
   void enter(RowRef ref, std::uint64_t hash);
   void leave(RowRef ref, std::uint64_t hash);
   void count(const Row& row, std::uint64_t hash);
   void uncount(const Row& row, std::uint64_t hash);
+  void keep_version(std::uint64_t hash, Bytes before, Bytes after, Sequence sequence);
+  void end_readers();
+  void relocate(const HashIndex::Entry& entry);
   bool fits(RowRef ref, std::size_t image_bytes) const;
 
   Slab& slab_;
@@ -133,6 +148,7 @@ class Fragment {
   HashIndex index_;
   BucketSums sums_;
   OrderedIndexes ordered_;
+  KeptVersions* kept_ = nullptr;  // null: no reader
   std::uint64_t rows_ = 0;
   std::uint64_t checksum_ = 0;
   std::uint64_t row_bytes_ = 0;

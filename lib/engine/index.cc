@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstring>
+#include <utility>
 
 #include "base/work.h"
 
@@ -309,6 +310,26 @@ void HashIndex::range(const HashRange& hashes, std::vector<Entry>& out) const {
     collect(*s, hashes, out);
     h = (h & ~(width - 1)) + width;
   }
+}
+
+std::uint64_t HashIndex::compact(std::uint32_t h, const Compaction& compaction, std::vector<Entry>& out) {
+  out.clear();
+  if (segments_ == 0) return std::uint64_t{1} << 32;
+  const std::uint64_t before_join = segments_;
+  try_join(h);
+  work::add(kSegmentUnits * (1 + before_join - segments_));
+  Segment* s = segment_of(h);
+  const std::uint64_t width = std::uint64_t{1} << (32 - s->line[0].depth), begin = h & ~(width - 1);
+  const RowRef slot = slab_.ref_of(s);
+  if (const RowRef to = compaction.moves(slot) ? slab_.copy(slot) : 0; to != 0) {
+    segments_++;
+    free_segment(std::exchange(s, reinterpret_cast<Segment*>(slab_.at(to))));
+    point(begin >> shift_, width >> shift_, s);
+  }
+  collect(*s, {h, begin + width}, out);
+  std::erase_if(out, [&](const Entry& e) { return !compaction.moves(e.ref); });
+  std::ranges::sort(out, {}, &Entry::hash);
+  return begin + width;
 }
 
 bool HashIndex::take_segment(std::vector<Entry>& out) {

@@ -27,6 +27,7 @@
 
 #include "base/check.h"
 #include "base/prefetch.h"
+#include "engine/compaction.h"
 #include "engine/slab.h"
 #include "store/scan_cursor.h"
 
@@ -114,6 +115,12 @@ class HashIndex {
   // Removes the first segment and appends its entries to `out`; false = the index was empty. To drop a fragment in
   // bounded steps: once begun, nothing may be inserted before it has returned false.
   bool take_segment(std::vector<Entry>& out);
+
+  // Joins the segment of this hash with sparse neighbours, and moves it if its page drains. `out` gets the entries from
+  // this hash on whose rows are to move, ascending by hash. Returns the hash at which the next segment begins.
+  std::uint64_t compact(std::uint32_t h, const Compaction& compaction, std::vector<Entry>& out);
+  // So sparse that compact() will join many segments.
+  bool sparse() const noexcept { return segments_ > 8 && entries_ < segments_ * (kJoinEntries / 3); }
 
   // All entries go to `other`, which has to be empty and on the same slab.
   void give(HashIndex& other);

@@ -95,6 +95,20 @@ void OrderedIndexes::build(const std::vector<RowRef>& rows, std::uint64_t next, 
   }
 }
 
+// ---- compaction
+
+bool OrderedIndexes::compact_some(const Compaction& compaction, CompactionPlace* place) {
+  if (place->tree < all_.size() && !all_[place->tree].tree->compact_some(compaction, &place->sort_key)) {
+    place->tree++;
+    place->sort_key.clear();
+  }
+  return place->tree < all_.size();
+}
+
+bool OrderedIndexes::sparse() const {
+  return std::any_of(all_.begin(), all_.end(), [](const Index& i) { return i.tree->sparse(); });
+}
+
 // ---- as a whole
 
 void OrderedIndexes::give(OrderedIndexes& other) {

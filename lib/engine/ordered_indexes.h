@@ -49,6 +49,10 @@ class OrderedIndexes {
   std::uint64_t building() const;
   void build(const std::vector<RowRef>& rows, std::uint64_t next, const RowShape& shape);  // the scan goes on at `next`
 
+  // ---- compaction, as Tree's
+  bool compact_some(const Compaction& compaction, CompactionPlace* place);
+  bool sparse() const;
+
   // All trees go to `other`, to be dropped: there are no rows left here.
   void give(OrderedIndexes& other);
   bool drop_some();  // as Tree's

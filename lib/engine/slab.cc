@@ -1,6 +1,9 @@
 #include "engine/slab.h"
 
 #include <algorithm>
+#include <cstring>
+
+#include "base/work.h"
 
 namespace ndb::store {
 
@@ -20,7 +23,9 @@ void Slab::free(RowRef ref) {
   save<std::uint16_t>(s + kMarkAt, kFreeMark);
   p.free_head = static_cast<std::uint16_t>(slot);
   free_slots_[c]++;
+  frees_++;
   if (--p.used == 0) {
+    if (p.draining) draining_slots_[c] -= p.capacity;
     free_slots_[c] -= p.capacity;
     unlink(c, page);
     stride_[page] = 0;
@@ -54,7 +59,11 @@ std::uint32_t Slab::pages_of(unsigned c) noexcept {
 
 std::uint32_t Slab::open_page(unsigned c) {
   NDB_CHECK(c >= 2 && c < kClasses);
-  std::uint32_t page = 0;
+  std::uint32_t page = draining_[c];
+  if (page != 0) {  // its slots are needed after all
+    set_draining(c, page, false);
+    return page;
+  }
   std::uint32_t pages = pages_of(c);
   if (!memory_.allocate(&page, pages)) {
     pages = 1;
@@ -69,7 +78,7 @@ std::uint32_t Slab::open_page(unsigned c) {
   stride_[page] = static_cast<std::uint16_t>(stride);
   info_[page] = PageInfo{};
   info_[page].capacity = static_cast<std::uint16_t>(pages * limits::kPageBytes / stride);
-  info_[page].pages = pages;
+  info_[page].pages = static_cast<std::uint16_t>(pages);
   free_slots_[c] += info_[page].capacity;
   info_[page].free_head = kNoSlot;
   link(c, page);
@@ -79,9 +88,9 @@ std::uint32_t Slab::open_page(unsigned c) {
 void Slab::link(unsigned c, std::uint32_t page) {
   PageInfo& p = info_[page];
   p.previous = 0;
-  p.next = partial_[c];
+  p.next = list_of(c, p);
   if (p.next) info_[p.next].previous = page;
-  partial_[c] = page;
+  list_of(c, p) = page;
 }
 
 void Slab::unlink(unsigned c, std::uint32_t page) {
@@ -90,10 +99,55 @@ void Slab::unlink(unsigned c, std::uint32_t page) {
   if (p.previous) {
     info_[p.previous].next = p.next;
   } else {
-    NDB_CHECK(partial_[c] == page);
-    partial_[c] = p.next;
+    NDB_CHECK(list_of(c, p) == page);
+    list_of(c, p) = p.next;
   }
   p.previous = p.next = 0;
+}
+
+// ---- compaction
+
+std::uint64_t Slab::reclaimable_bytes() const noexcept {
+  std::uint64_t pages = 0;
+  for (unsigned c = 0; c < kClasses; c++) {
+    if (free_slots_[c] == 0) continue;
+    const PageInfo& sample = info_[partial_[c] != 0 ? partial_[c] : draining_[c]];
+    pages += free_slots_[c] / sample.capacity * sample.pages;
+  }
+  return pages * limits::kPageBytes;
+}
+
+std::uint64_t Slab::draining_bytes() const noexcept {
+  std::uint64_t bytes = 0;
+  for (unsigned c = 0; c < kClasses; c++) {
+    if (draining_[c] == 0) continue;
+    const PageInfo& sample = info_[draining_[c]];
+    bytes += draining_slots_[c] / sample.capacity * sample.pages * limits::kPageBytes;
+  }
+  return bytes;
+}
+
+void Slab::drain(std::uint32_t page, unsigned quarters) {
+  const PageInfo& p = info_[page];
+  if (p.used == p.capacity || p.draining || 4u * p.used > quarters * p.capacity) return;
+  const unsigned c = class_of(stride_[page]);
+  if (free_slots_[c] >= draining_slots_[c] + p.capacity) set_draining(c, page, true);
+}
+
+void Slab::set_draining(unsigned c, std::uint32_t page, bool draining) {
+  PageInfo& p = info_[page];
+  unlink(c, page);
+  p.draining = draining;
+  link(c, page);
+  draining_slots_[c] = draining ? draining_slots_[c] + p.capacity : draining_slots_[c] - p.capacity;
+}
+
+RowRef Slab::copy(RowRef ref) {
+  const std::uint32_t bytes = slot_bytes(ref);
+  work::add(2 + bytes / 256);
+  const RowRef to = allocate(bytes);
+  if (to != 0) std::memcpy(at(to), at(ref), bytes);
+  return to;
 }
 
 }  // namespace ndb::store

@@ -10,7 +10,7 @@
 // a page exactly, which aligns them.
 //
 // Costs: allocate and free about 3 ns, no memory of its own per row. A page whose last slot is freed goes back to
-// Memory.
+// Memory. To get there, compaction *drains* sparse pages: they get no new slots while others of their class have room.
 #pragma once
 #include <algorithm>
 #include <array>
@@ -122,6 +122,18 @@ class Slab {
   // The bytes of the free slots that could take so many bytes. Their pages count as used.
   std::uint64_t reusable(std::size_t bytes) const noexcept { return free_slots_[class_of(bytes)] * rounded(bytes); }
 
+  // ---- compaction
+  // The bytes of the pages that would be free if the slots of each class were packed.
+  std::uint64_t reclaimable_bytes() const noexcept;
+  std::uint64_t draining_bytes() const noexcept;                                             // of the pages that drain
+  std::uint64_t frees() const noexcept { return frees_; }                                    // calls of free()
+  std::uint32_t pages() const noexcept { return static_cast<std::uint32_t>(info_.size()); }  // all are below this
+  // Drains the page if at most so many quarters of it are used, and the other pages of its class have room for that.
+  void drain(std::uint32_t page, unsigned quarters);
+  bool draining(RowRef ref) const noexcept { return info_[ref >> kSlotBits].draining; }
+  // A copy of the slot, to replace it; 0 = DataMemory is full.
+  RowRef copy(RowRef ref);
+
   Memory& memory() const noexcept { return memory_; }
 
  private:
@@ -130,8 +142,9 @@ class Slab {
     std::uint16_t capacity = 0;
     std::uint16_t free_head = 0;  // list through the first two bytes of the free slots
     std::uint16_t fresh = 0;      // slots from here on were never used
-    std::uint32_t pages = 1;      // in a row; the others have no entry of their own
-    std::uint32_t previous = 0;   // list of the pages of a class with a free slot
+    std::uint16_t pages = 1;      // in a row; the others have no entry of their own
+    bool draining = false;
+    std::uint32_t previous = 0;  // lists of the pages of a class with a free slot: those that drain, and the others
     std::uint32_t next = 0;
   };
   static constexpr unsigned kFineClasses = 129;  // 8 * class bytes
@@ -159,6 +172,8 @@ class Slab {
     return base_ + (std::uint64_t{page} << Memory::kPageShift) + std::uint64_t{slot} * stride_[page];
   }
   std::uint32_t open_page(unsigned c);
+  void set_draining(unsigned c, std::uint32_t page, bool draining);
+  std::uint32_t& list_of(unsigned c, const PageInfo& p) { return p.draining ? draining_[c] : partial_[c]; }
   void unlink(unsigned c, std::uint32_t page);
   void link(unsigned c, std::uint32_t page);
 
@@ -168,6 +183,9 @@ class Slab {
   GrowingTable<PageInfo> info_;
   std::array<std::uint32_t, kClasses> partial_{};  // head of each class's list; 0 = none
   std::array<std::uint64_t, kClasses> free_slots_{};
+  std::array<std::uint32_t, kClasses> draining_{};        // as partial_
+  std::array<std::uint64_t, kClasses> draining_slots_{};  // all slots of these pages, used or not
+  std::uint64_t frees_ = 0;
 };
 
 }  // namespace ndb::store

@@ -267,6 +267,44 @@ bool Tree::drop_some() {
   return root_ != 0;
 }
 
+// ---- compaction
+
+void Tree::compact_node(RowRef* to, const Compaction& compaction) {
+  work::add(1);
+  const Node* n = node(*to);
+  const unsigned fitting = std::min(enlarged(n->count), most(n->level));
+  const std::uint32_t bytes = Slab::rounded(sizeof(Node) + fitting * entry_bytes(n->level));
+  if (compaction.may_allocate && bytes < slab_.slot_bytes(*to)) {
+    resize(to, fitting);
+  } else if (compaction.moves(*to)) {
+    resize(to, n->room);
+  }
+}
+
+bool Tree::compact_some(const Compaction& compaction, std::string* key) {
+  if (root_ == 0) return false;
+  const Target t = target({*key, !key->empty()});
+  RowRef next = 0;  // the first row behind the leaves that this call covers
+  compact_node(&root_, compaction);
+  Node* n = node(root_);
+  while (n->level > 1) {
+    const unsigned at = std::max(count_before<Link>(n, t), 1u) - 1;
+    Link* link = entries<Link>(n) + at;
+    if (at + 1 < n->count) next = link[1].row;
+    compact_node(&link->child, compaction);
+    n = node(link->child);
+  }
+  if (n->level == 0) return false;
+  for (unsigned at = 0; compaction.may_allocate && at < n->count; at++) {
+    if (node(entries<Link>(n)[at].child)->count < most(0) / 4) join(n, at);
+  }
+  for (unsigned at = 0; at < n->count; at++) compact_node(&entries<Link>(n)[at].child, compaction);
+  if (next == 0) return false;
+  SortBuffer buffer;
+  *key = order_->sort_key(slab_.at(next)->view(), buffer);
+  return true;
+}
+
 // ---- reading
 
 // To the first entry that is not before the place; behind the last one of a leaf when that is in the next leaf.

@@ -15,8 +15,10 @@
 #pragma once
 #include <cstdint>
 #include <memory>
+#include <string>
 #include <vector>
 
+#include "engine/compaction.h"
 #include "engine/slab.h"
 #include "store/sort_order.h"
 
@@ -45,6 +47,12 @@ class Tree {
   // many. False: there are no more.
   bool range(const SortPlace& first, const SortPlace& last, bool descending, std::size_t most,
              std::vector<RowRef>& out) const;
+
+  // Compacts the nodes above the sort key (empty = the first ones) and the leaves beside it: joins sparse leaves, gives
+  // nodes slots that fit, and moves them out of pages that drain. Advances the key. False: these were the last ones.
+  bool compact_some(const Compaction& compaction, std::string* key);
+  // So sparse that compact_some() will free much.
+  bool sparse() const noexcept { return bytes_ > rows_ * sizeof(Entry) * 3 / 2 + limits::kPageBytes; }
 
   // Frees some nodes; false = none was left. Once begun, nothing else may follow until then.
   bool drop_some();
@@ -120,6 +128,7 @@ class Tree {
   bool split(Node* parent, unsigned at, const Target& t);
   void remove(std::vector<Step>& way);
   void join(Node* parent, unsigned at);
+  void compact_node(RowRef* to, const Compaction& compaction);
   void first_changed(const std::vector<Step>& way);
   std::vector<Step>& find(Bytes key, RowRef row);
   void seek(const Target& t, Walk* w) const;

@@ -1,5 +1,6 @@
 // Every bound of the system, in one file. Full means refuse with a temporary error, never grow.
 #pragma once
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 
@@ -73,6 +74,12 @@ inline constexpr std::size_t kReadBytesMax = std::size_t{1} << 20;
 inline constexpr std::size_t kPooledBytesMax = std::size_t{2} << 20;  // a larger buffer is not kept for reuse
 inline constexpr std::uint32_t kScanBatchRows = 1024;
 inline constexpr std::uint32_t kScanBatchBytes = 256u << 10;
+inline constexpr std::size_t kScanCursorsMax = 8192;    // open between two batches; then the longest idle one goes
+inline constexpr Time kScanCursorIdle = 300 * kSecond;  // then its node drops it
+// For old versions of rows, beside the worker's share of DataMemory.
+constexpr std::uint64_t old_versions_bytes(std::uint64_t share) {
+  return std::max(std::min(share / 8, std::uint64_t{16} << 20), share / 32);
+}
 // redo and checkpoints, per worker
 inline constexpr std::size_t kRedoBlockBytes = std::size_t{256} << 10;  // a block that reaches this is closed
 inline constexpr std::size_t kRedoBlockBytesMax = kFrameBytesMax + kRedoBlockBytes;  // with one huge record in it

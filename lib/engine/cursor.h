@@ -1,0 +1,101 @@
+// Cursors read the committed rows of a fragment, a part at a time: in the order of hashes, or of an ordered index.
+//
+//   HashCursor cursor(fragment, 0);
+//   cursor.next(100, rows);      // in this step
+//   cursor.hold(pool);           // only if there are more
+//   cursor.next(100, rows);      // in a later step: as they were at hold(), unless the state says otherwise
+//
+// Without hold() a cursor reads the rows as they are, and costs writers nothing. Images stay valid until the fragment
+// or its old versions change.
+#pragma once
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "engine/fragment.h"
+
+namespace ndb::store {
+
+class Cursor : private OldVersions::Reader {
+ public:
+  enum class State : std::uint8_t {
+    live,
+    held,
+    evicted,   // its old versions found no memory
+    orphaned,  // its fragment has been dropped
+  };
+  struct Found {
+    Bytes image;
+    bool old;  // the fragment no longer has it
+  };
+
+  virtual ~Cursor() { leave(); }
+  Cursor(const Cursor&) = delete;
+  Cursor& operator=(const Cursor&) = delete;
+
+  State state() const { return state_; }
+  bool reads(const Fragment& rows) const { return state_ == State::held && &rows_ == &rows; }
+  void hold(VersionPool& pool);  // REQUIRES: live
+
+ protected:
+  Cursor(Fragment& rows, std::shared_ptr<const SortOrder> order) : rows_(rows), order_(std::move(order)) {}
+  // Null: no row has changed since its moment.
+  const OldVersions* changes() const;
+  Moment moment() const { return handle_->moment; }
+
+  Fragment& rows_;
+  const std::shared_ptr<const SortOrder> order_;
+
+ private:
+  void lose(Loss loss) override;
+  void leave();
+
+  State state_ = State::live;
+  OldVersions::Handle handle_;
+};
+
+// What a call of next() returns, and the memory that it works in.
+struct CursorRows {
+  std::vector<Cursor::Found> found;
+  std::vector<RowRef> live;
+  std::vector<Bytes> old;
+};
+
+class HashCursor final : public Cursor {
+ public:
+  HashCursor(Fragment& rows, std::uint64_t position) : Cursor(rows, nullptr), position_(position) {}
+
+  std::uint64_t position() const { return position_; }  // store/scan_cursor.h
+  // About so many rows; possibly none before the end. REQUIRES: live or held, and not at the end.
+  void next(std::size_t rows_max, CursorRows& out);
+
+ private:
+  bool needs(Bytes image, std::uint64_t hash) const override;
+
+  std::uint64_t position_;
+};
+
+class RangeCursor final : public Cursor {
+ public:
+  RangeCursor(Fragment& rows, const Tree& tree, const SortPlace& first, const SortPlace& last, bool descending);
+
+  bool at_end() const { return at_end_; }
+  Bytes place() const { return descending_ ? last_ : first_; }  // the last sort key that it has covered
+  // Whether this is what it has left to read.
+  bool is_at(const Tree& tree, const SortPlace& first, const SortPlace& last, bool descending) const;
+  // As HashCursor's, in order. `tree`: the fragment's present one of that index.
+  void next(const Tree& tree, std::size_t rows_max, CursorRows& out);
+
+ private:
+  bool needs(Bytes image, std::uint64_t hash) const override;
+  SortPlace first() const { return {first_, behind_first_}; }
+  SortPlace last() const { return {last_, behind_last_}; }
+  Bytes merge(const OldVersions& versions, Bytes covered, std::size_t rows_max, CursorRows& out) const;
+
+  std::string first_, last_;
+  bool behind_first_, behind_last_;
+  const bool descending_;
+  bool at_end_ = false;
+};
+
+}  // namespace ndb::store
