@@ -179,9 +179,9 @@ class Batch {
   std::unique_ptr<State> state_;
 };
 
-// All rows of a table that pass a filter, in no order, and not as of one moment: each row that exists during the whole
-// scan is seen exactly once, even if rows move meanwhile. With ScanOptions::range, those of a part of an ordered index,
-// in its order; a row whose place in the index changes meanwhile may be seen twice, or not at all.
+// All rows of a table that pass a filter, in no order. With ScanOptions::range, those of a part of an ordered index, in
+// its order. Each fragment is read as of one moment, so a row that matches during the whole scan is seen exactly once.
+// client/scans.h says when a scan goes on at a later moment, and when it fails with a temporary error.
 class Scan {
  public:
   Scan() = default;  // REQUIRES: another one is moved here before it is used

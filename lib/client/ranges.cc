@@ -1,14 +1,18 @@
 // Ranges of ordered indexes: the rows of all fragments, merged in the order of the index.
 //
 // Every fragment gives its rows in order, a batch at a time. A row is given to the owner when every other fragment has
-// a later one, or none. So all that lies before the last row given has been given: when rows move to other fragments,
-// the range begins anew behind that row, at whatever fragments the rows are in then.
+// a later one, or none. So all that lies before the last row given has been given.
+//
+// When a cursor is lost, or rows move to other fragments, the range cannot simply go on behind that row: others may
+// have crossed it since, in either direction. So it is read again from its beginning, with new cursors. If the rows up
+// to that place have the same keys as those that were given, the rest completes them. Otherwise the range fails.
 //
 // The first batches are small, as most owners want a few rows; each one after them is twice as large.
 #include <algorithm>
 #include <cmath>
 #include <utility>
 
+#include "base/hash.h"
 #include "base/probe.h"
 #include "client/scans.h"
 #include "store/scan_cursor.h"
@@ -21,6 +25,8 @@ constexpr std::size_t kMergedAhead = 2;          // batches that wait for the ow
 constexpr std::uint32_t kFirstRows = 64;         // of all fragments, when the owner has not said how many it wants
 constexpr std::uint64_t kLongRange = 1024;       // rows; a shorter one does not read ahead of its owner
 constexpr std::size_t kMergedBytes = 64u << 10;  // in one batch, about
+
+constexpr unsigned kRestartsMax = 16;  // without getting further
 
 // The share of a fragment in so many rows, with what chance may add to it.
 std::uint32_t share_of(std::uint32_t rows, std::size_t fragments) {
@@ -50,13 +56,40 @@ void Scans::follow_range(Scan& s) {
     }
     return;
   }
-  if (before) NDB_PROBE("client.range_follows_rows");
+  if (before) {
+    if (std::ranges::all_of(s.cursors, [](const Cursor& c) { return c.cursor == store::kScanEnd; })) return;
+    NDB_PROBE("client.range_follows_rows");
+    s.interrupted = true;
+  }
+  restart_range(s);
+}
+
+void Scans::restart_range(Scan& s) {
+  for (Cursor& c : s.cursors) release(s, c);
   s.cursors.clear();
-  for (const FragmentId f : context_.routing->scanned(s.table)) s.cursors.emplace_back().fragment = f;
+  for (const FragmentId f : s.routing->scanned(s.table)) s.cursors.emplace_back().fragment = f;
   s.heads.clear();
   s.strands.assign(s.cursors.size(), {});
-  for (Strand& t : s.strands) t.place = s.merged;
   s.without_rows = s.strands.size();
+  if (s.merged.empty()) return;
+  s.reread.emplace();
+  if (++s.restarts > kRestartsMax) scan_failed(s, Error::scan_interrupted);
+}
+
+// Counts the first row of the strand. False: it is not for the owner.
+bool Scans::is_new(Scan& s, const Strand& t, Bytes image) {
+  if (s.reread && (s.options.range->descending ? t.head < s.merged : t.head > s.merged)) end_rereading(s);
+  store::KeyBuffer buffer;
+  KeySum& keys = s.reread ? *s.reread : s.given;
+  keys.rows++;
+  keys.sum += block_hash(s.ordering->shape.key_of(image, buffer));
+  return !s.reread && s.state == ScanState::running;
+}
+
+void Scans::end_rereading(Scan& s) {
+  if (*std::exchange(s.reread, std::nullopt) != s.given) return scan_failed(s, Error::scan_interrupted);
+  NDB_PROBE("client.range_goes_on");
+  s.restarts = 0;
 }
 
 bool Scans::wants_rows(const Scan& s, std::size_t strand) {
@@ -89,6 +122,8 @@ void Scans::ask_for_range(Scan& s, std::size_t strand, const Route& route, env::
   if (&first == &t.place || o.behind_first) flags |= wire::kRangeBehindFirst;
   if (&last != &t.place && o.behind_last) flags |= wire::kRangeBehindLast;
   r.flags = static_cast<std::uint8_t>(flags);
+  r.cursor_use = use_of(c);
+  r.scan_number = static_cast<std::uint8_t>(s.handle);
   Writer& w = out.link(c.link);
   const auto at = wire::begin_message(w, wire::Type::range, route.worker, 0);
   w.put(r);
@@ -109,10 +144,12 @@ void Scans::on_range_batch(Time now, Bytes body) {
   Strand& t = s.strands[strand];
   const Bytes place = body.substr(sizeof head, head.place_bytes);
   const Bytes rows = body.substr(std::min(body.size(), sizeof head + head.place_bytes));
-  if (place.empty())
+  if (place.empty()) {
     c->cursor = store::kScanEnd;
-  else
+    c->held = false;
+  } else {
     t.place = place;
+  }
   s.scanned += head.scanned;
   const bool had_none = t.empty();
   t.rows.erase(0, t.at);
@@ -159,18 +196,22 @@ void Scans::merge(Scan& s) {
       s.heads.pop_back();
       Strand& t = s.strands[strand];
       const std::size_t bytes = sizeof(std::uint32_t) + load<std::uint32_t>(t.rows.data() + t.at);
-      b.bytes.raw(Bytes(t.rows).substr(t.at, bytes));
-      b.rows++;
+      const Bytes row = Bytes(t.rows).substr(t.at, bytes);
       t.at += bytes;
-      s.merged.swap(t.head);
+      if (is_new(s, t, row.substr(sizeof(std::uint32_t)))) {
+        b.bytes.raw(row);
+        b.rows++;
+        s.merged.swap(t.head);
+      }
       if (!t.empty())
         next_head(s, strand);
       else if (s.cursors[strand].cursor != store::kScanEnd)
         s.without_rows++;
     }
     s.rows += b.rows;
-    s.batches.push_back(std::move(b));
+    b.rows > 0 ? s.batches.push_back(std::move(b)) : s.spare.push_back(std::move(b));
   }
+  if (s.reread && s.without_rows == 0 && s.heads.empty()) end_rereading(s);
 }
 
 }  // namespace ndb::client

@@ -1,6 +1,6 @@
-// Scans: the fragments of a table are read a few at a time, one batch each. Nodes keep no state of a scan: each request
-// gives the cursor, a place in the order of hashes that all replicas share (store/scan_cursor.h). So a scan may
-// pause for as long as its reader likes, and when a node dies it continues at the new primary.
+// Scans: the fragments of a table are read a few at a time, one batch each. Each request gives its position, a place in
+// the order of hashes that all replicas share (store/scan_cursor.h). So when the cursor at a node is lost, a new one
+// opens at the same position, at whichever node is the primary then.
 //
 // When a reorganisation changes where rows are read, the scan continues at the new places. It leaves out rows whose
 // hashes it had passed at their old places (`past`): so each row is still returned exactly once.
@@ -35,6 +35,7 @@ ScanHandle Scans::open(TableId table, ScanOptions options, std::uint64_t tag) {
   s = Scan{};
   s.spare = std::move(spare);
   s.used = true;
+  s.handle = h;
   s.table = table;
   s.options = std::move(options);
   if (s.options.parallel == 0) s.options.parallel = 1;
@@ -60,10 +61,57 @@ void Scans::drop(ScanHandle h) {
   scans_ready_.push_back(h);
 }
 
-void Scans::close(ScanHandle h) { scans_[h]->used = false; }
+void Scans::close(ScanHandle h) {
+  Scan& s = *scans_[h];
+  s.used = false;
+  for (Cursor& c : s.cursors) release(s, c);
+}
+
+// ---- cursors at the nodes
+
+std::uint8_t Scans::use_of(const Cursor& c) {
+  return c.begun ? wire::kContinueCursor : c.held ? wire::kOpenCursor : wire::kNoCursor;
+}
+
+// A cursor belongs to the link on which it was opened, even if a more direct one has come up since.
+bool Scans::can_continue(const Cursor& c, const Route& route) {
+  return c.held && c.node == route.node && c.worker == route.worker && links_.peer_of_link(c.link) != nullptr;
+}
+
+void Scans::release(const Scan& s, Cursor& c) {
+  if (std::exchange(c.held, false)) unwanted_.push_back({c.link, c.worker, s.handle, c.fragment});
+}
+
+void Scans::close_unwanted(env::Outbox& out) {
+  for (const Unwanted& u : unwanted_) {
+    if (links_.peer_of_link(u.link) == nullptr) continue;
+    wire::ScanRequest r{};  // of no table: a node that knows no cursors refuses it
+    r.fragment = u.fragment;
+    r.cursor = store::kScanEnd;
+    r.cursor_use = wire::kCloseCursor;
+    r.scan_number = static_cast<std::uint8_t>(u.scan);
+    Writer& w = out.link(u.link);
+    const auto at = wire::begin_message(w, wire::Type::scan, u.worker, 0);
+    w.put(r);
+    wire::end_message(w, at);
+  }
+  unwanted_.clear();
+}
+
+// The cursor that has given the last batch is lost.
+void Scans::interrupt(Scan& s, Cursor& c) {
+  NDB_PROBE("client.scan_interrupted");
+  s.interrupted = true;
+  release(s, c);
+  c.begun = false;
+  if (s.options.range) restart_range(s);
+  scans_ready_.push_back(s.handle);
+}
+
+// ---- requests
 
 // Sends every request that can be sent now. The others are retried until the deadline has passed without any answer.
-void Scans::flush_scan(Scan& s, ScanHandle h, Time now, env::Outbox& out) {
+void Scans::flush_scan(Scan& s, Time now, env::Outbox& out) {
   if (s.state != ScanState::running) return;
   if (now < s.next_try) {
     context_.next_tick = std::min(context_.next_tick, s.next_try);
@@ -87,6 +135,7 @@ void Scans::flush_scan(Scan& s, ScanHandle h, Time now, env::Outbox& out) {
     return scan_pauses(s, now, Error::not_ready);
   }
   if (s.options.range) merge(s);
+  if (s.state != ScanState::running) return;
   std::size_t busy = s.batches.size(), left = 0;  // batches that have arrived, and requests in flight
   for (const Cursor& c : s.cursors) {
     busy += c.request != 0 ? 1 : 0;
@@ -101,24 +150,32 @@ void Scans::flush_scan(Scan& s, ScanHandle h, Time now, env::Outbox& out) {
     if (c.request != 0 || c.cursor == store::kScanEnd || (s.options.range && !wants_rows(s, i))) continue;
     const Route route = context_.routing->fragment(s.table, c.fragment);
     if (route.node == 0) context_.refresh();
-    const Peer* p = links_.up(route, now, out);
+    const bool continues = can_continue(c, route);
+    if (c.begun && !continues) return interrupt(s, c);
+    const Peer* p = continues ? links_.peer_of_link(c.link) : links_.up(route, now, out);
     blocked = blocked || p == nullptr;
     if (p == nullptr) patience = std::min(patience, links_.patience(route, now, out));
     if (p == nullptr) continue;
-    c.request = kScanBit | h << 23 | (++scan_requests_ & 0x7fffffu);
-    c.node = route.node;
-    c.link = p->link;
-    c.sent_at = now;
-    if (s.options.range)
-      ask_for_range(s, i, route, out);
-    else
-      ask_for_batch(s, c, route, out);
+    if (!continues) release(s, c);
+    ask(s, i, route, p->link, now, out);
     busy++;
   }
   if (!blocked) s.unreached_since = 0;
   if (blocked && s.unreached_since == 0) s.unreached_since = now;
   if (blocked && now - s.unreached_since >= patience) return scan_failed(s, Error::unreachable);
   if (blocked) scan_pauses(s, now, s.error == Error::ok ? Error::node_failure : s.error);
+}
+
+void Scans::ask(Scan& s, std::size_t cursor, const Route& route, env::LinkId link, Time now, env::Outbox& out) {
+  close_unwanted(out);  // first: one of them may have the same name
+  Cursor& c = s.cursors[cursor];
+  c.request = kScanBit | s.handle << 23 | (++scan_requests_ & 0x7fffffu);
+  c.node = route.node;
+  c.worker = route.worker;
+  c.link = link;
+  c.sent_at = now;
+  c.held = s.options.stable || s.options.range;
+  s.options.range ? ask_for_range(s, cursor, route, out) : ask_for_batch(s, c, route, out);
 }
 
 void Scans::ask_for_batch(const Scan& s, const Cursor& c, const Route& route, env::Outbox& out) {
@@ -133,6 +190,8 @@ void Scans::ask_for_batch(const Scan& s, const Cursor& c, const Route& route, en
   r.cursor = c.cursor;
   r.filter_bytes = static_cast<std::uint32_t>(s.options.filter.size());
   r.flags = s.options.count_only ? wire::kScanCountOnly : s.options.summary ? wire::kScanSummary : s.options.flags;
+  r.cursor_use = use_of(c);
+  r.scan_number = static_cast<std::uint8_t>(s.handle);
   w.put(r);
   w.raw(s.options.filter);
   wire::end_message(w, at);
@@ -147,6 +206,7 @@ void Scans::follow_rows(Scan& s) {
     if (moved || c.node != context_.routing->fragment(s.table, c.fragment).node) c.request = 0;
   }
   if (before && !moved) return;
+  s.interrupted = s.interrupted || moved;
   const bool sums = s.options.count_only || s.options.summary;
   if (moved && sums) {  // it is unknown which rows were counted
     s.rows = 0;
@@ -167,11 +227,14 @@ void Scans::follow_rows(Scan& s) {
   for (const FragmentId f : context_.routing->scanned(s.table)) {
     Cursor c;
     c.fragment = f;
-    for (const Cursor& old : s.cursors) {
-      if (old.fragment == f && !grown[f]) c = old;
+    for (Cursor& old : s.cursors) {
+      if (old.fragment != f || grown[f]) continue;
+      c = old;
+      old.held = false;
     }
     cursors.push_back(c);
   }
+  for (Cursor& old : s.cursors) release(s, old);
   s.cursors = std::move(cursors);
 }
 
@@ -194,11 +257,15 @@ Scans::Cursor* Scans::answered(std::uint32_t request, Error error, View view, Ti
       std::find_if(s.cursors.begin(), s.cursors.end(), [&](const Cursor& x) { return x.request == request; });
   if (c == s.cursors.end() || s.state != ScanState::running) return nullptr;
   c->request = 0;
+  if (error == Error::scan_interrupted) {
+    interrupt(s, *c);
+    return nullptr;
+  }
   if (error != Error::ok) {
     // A table, an index or a column may be new to the node.
     const bool unknown =
         error == Error::no_such_table || error == Error::no_such_index || error == Error::no_such_column;
-    const bool again = unknown || (is_temporary(error) && error != Error::single_user);
+    const bool again = unknown || (is_temporary(error) && error != Error::single_user && error != Error::scan_too_old);
     if (again) context_.refresh();
     again ? scan_pauses(s, now, error) : scan_failed(s, error);
     return nullptr;
@@ -206,6 +273,7 @@ Scans::Cursor* Scans::answered(std::uint32_t request, Error error, View view, Ti
   s.error = Error::ok;
   s.deadline = s.next_try = 0;
   s.attempts = 0;
+  c->begun = c->held;
   return &*c;
 }
 
@@ -217,6 +285,7 @@ void Scans::on_scan_batch(Time now, Bytes body) {
   if (c == nullptr) return;
   Scan& s = *scans_[h];
   c->cursor = head.cursor;
+  if (c->cursor == store::kScanEnd) c->held = false;
   s.scanned += head.scanned;
   if (s.options.count_only) s.rows += head.rows;
   body.remove_prefix(sizeof head);
@@ -266,10 +335,13 @@ void Scans::scan_pauses(Scan& s, Time now, Error e) {
 
 // Repeats the requests of a link that is gone.
 void Scans::link_lost(Time now, env::LinkId link) {
+  std::erase_if(unwanted_, [&](const Unwanted& u) { return u.link == link; });
   for (const auto& s : scans_) {
-    if (!s->used || s->state != ScanState::running) continue;
+    if (!s->used) continue;
     for (Cursor& c : s->cursors) {
-      if (c.request == 0 || c.link != link) continue;
+      if (c.link != link) continue;
+      c.held = false;
+      if (c.request == 0 || s->state != ScanState::running) continue;
       c.request = 0;
       scan_pauses(*s, now, Error::node_failure);
     }
@@ -284,8 +356,9 @@ void Scans::flush(Time now, env::Outbox& out) {
   while (!scans_ready_.empty()) {
     ScanHandle h = scans_ready_.back();
     scans_ready_.pop_back();
-    if (scans_[h]->used) flush_scan(*scans_[h], h, now, out);
+    if (scans_[h]->used) flush_scan(*scans_[h], now, out);
   }
+  if (!unwanted_.empty()) close_unwanted(out);
 }
 
 void Scans::tick(Time now, bool paused, env::Outbox& out) {
@@ -299,7 +372,7 @@ void Scans::tick(Time now, bool paused, env::Outbox& out) {
       if (paused) c.sent_at = now;
       if (now - c.sent_at > context_.options.deadline) scan_failed(s, Error::unreachable);
     }
-    flush_scan(s, h, now, out);
+    flush_scan(s, now, out);
   }
 }
 

@@ -1,6 +1,11 @@
-// A client's scans of whole tables (scans.cc) and of ranges of ordered indexes (ranges.cc). A scan survives failures of
-// nodes, moves of rows, and pauses of its owner of any length. It fails when it could read nothing for a whole
-// deadline.
+// A client's scans of whole tables (scans.cc) and of ranges of ordered indexes (ranges.cc).
+//
+// A scan reads each fragment as of the moment at which its cursor opened there. It fails with scan_too_old when the
+// node has no more memory for the rows that have changed since, and when it could read nothing for a whole deadline.
+//
+// A failover, a broken link, a move of rows or a pause of limits::kScanCursorIdle *interrupts* a scan: it goes on at a
+// later moment. It still returns no row twice, and misses none that matches all the while. A range that cannot keep
+// this promise fails with scan_interrupted.
 #pragma once
 #include <deque>
 #include <map>
@@ -38,6 +43,8 @@ struct ScanOptions {
   std::uint16_t batch_rows = 0;  // 0 = the server's choice
   std::uint32_t parallel = limits::kClientScanParallel;
   std::uint8_t flags = 0;  // wire::kScanUncommitted, wire::kScanRetired
+  // False, without a range: each batch has a moment of its own. Such a scan holds nothing, and is never too old.
+  bool stable = true;
 };
 
 class Scans {
@@ -54,11 +61,12 @@ class Scans {
   // Rows counted (count_only), rows looked at so far.
   std::uint64_t rows(ScanHandle s) const { return scans_[s]->rows; }
   std::uint64_t scanned(ScanHandle s) const { return scans_[s]->scanned; }  // rows that nodes looked at
-  void close(ScanHandle s);                                                 // at any time
+  bool was_interrupted(ScanHandle s) const { return scans_[s]->interrupted; }
+  void close(ScanHandle s);  // at any time
 
   // ---- for the machine
   bool any_open() const;
-  bool wants_flush() const { return !scans_ready_.empty(); }
+  bool wants_flush() const { return !scans_ready_.empty() || !unwanted_.empty(); }
   void flush(Time now, env::Outbox& out);
   void tick(Time now, bool paused, env::Outbox& out);
   void on_scan_batch(Time now, Bytes body);
@@ -74,6 +82,19 @@ class Scans {
     NodeId node = 0;
     env::LinkId link = 0;
     Time sent_at = 0;  // or when the owner came back from a pause
+    WorkerId worker = 0;
+    bool held = false;   // the worker at that link may have a cursor for it
+    bool begun = false;  // a cursor has answered, and the next batch has to come from the same one
+  };
+  struct Unwanted {  // a cursor at a node that is to be closed
+    env::LinkId link;
+    WorkerId worker;
+    ScanHandle scan;
+    FragmentId fragment;
+  };
+  struct KeySum {  // stands for a set of rows
+    std::uint64_t rows = 0, sum = 0;
+    bool operator==(const KeySum&) const = default;
   };
   struct Batch {
     Writer bytes;
@@ -98,7 +119,8 @@ class Scans {
     bool empty() const { return at == rows.size(); }
   };
   struct Scan {
-    bool used = false;
+    bool used = false, interrupted = false;
+    ScanHandle handle = 0;
     ScanState state = ScanState::running;
     Error error = Error::ok;
     std::uint16_t attempts = 0;
@@ -117,12 +139,21 @@ class Scans {
     std::vector<std::size_t> heads;  // a heap of those with rows, the next row's first
     std::size_t without_rows = 0;    // strands that hold up the others: what they have next is not known
     std::string merged;              // sort key of the last row that was given to the owner; empty = none
+    KeySum given;                    // all such rows
+    std::optional<KeySum> reread;    // after an interruption: the rows up to `merged`, until all have come again
+    unsigned restarts = 0;           // since the last row was given
     std::deque<Batch> batches;
     std::vector<Batch> spare;
   };
 
   // --- scans.cc
-  void flush_scan(Scan& s, ScanHandle h, Time now, env::Outbox& out);
+  void flush_scan(Scan& s, Time now, env::Outbox& out);
+  void ask(Scan& s, std::size_t cursor, const Route& route, env::LinkId link, Time now, env::Outbox& out);
+  static std::uint8_t use_of(const Cursor& c);
+  bool can_continue(const Cursor& c, const Route& route);
+  void release(const Scan& s, Cursor& c);
+  void close_unwanted(env::Outbox& out);
+  void interrupt(Scan& s, Cursor& c);
   void ask_for_batch(const Scan& s, const Cursor& c, const Route& route, env::Outbox& out);
   void follow_rows(Scan& s);
   static bool given_before(const Scan& s, Bytes image);
@@ -133,6 +164,9 @@ class Scans {
   // --- ranges.cc
   std::shared_ptr<const Ordering> ordering(TableId table, std::uint64_t index);
   void follow_range(Scan& s);
+  void restart_range(Scan& s);
+  static bool is_new(Scan& s, const Strand& t, Bytes image);
+  static void end_rereading(Scan& s);
   static bool wants_rows(const Scan& s, std::size_t strand);
   void ask_for_range(Scan& s, std::size_t strand, const Route& route, env::Outbox& out);
   static void next_head(Scan& s, std::size_t strand);
@@ -143,6 +177,7 @@ class Scans {
   std::map<std::uint64_t, std::shared_ptr<const Ordering>> orderings_;
   std::vector<std::unique_ptr<Scan>> scans_;
   std::vector<ScanHandle> scans_ready_;
+  std::vector<Unwanted> unwanted_;
   std::uint32_t scan_requests_ = 0;
 };
 

@@ -65,7 +65,8 @@ bool RowPass::fetch() {
     rows_ = 0;
     return false;
   }
-  if (scan_ == client::kNoScan) scan_ = scans.open(scanned_->id, {.parallel = 2, .flags = wire::kScanRetired});
+  if (scan_ == client::kNoScan)  // a pass may take hours, and reads each row again under a lock
+    scan_ = scans.open(scanned_->id, {.parallel = 2, .flags = wire::kScanRetired, .stable = false});
   Bytes batch;
   for (std::uint32_t count = 0; keys_.empty() && scans.batch(scan_, &batch, &count); scans.drop(scan_)) {
     for (Reader r(batch); r.left() > 0;) take(r.bytes32());

@@ -24,6 +24,8 @@ void Replicas::set_memory(std::uint64_t bytes) {
   memory_total_ = bytes;
   memory_soft_ = soft_limit(bytes);
   memory_.set_budget(kOverdraft * bytes);
+  const bool small = context_.slice_rows < limits::kSliceRowsMin;  // in tests, few rows play many
+  versions_.set_budget(small ? 64u << 10 : limits::old_versions_bytes(bytes));
 }
 
 bool Replicas::room_in_slots(Bytes image) const {
@@ -32,7 +34,7 @@ bool Replicas::room_in_slots(Bytes image) const {
 }
 
 bool Replicas::overdrawn() {
-  while (memory_.used_bytes() > memory_total_) {
+  while (memory_.used_bytes() > memory_total_ + slab_.reclaimable_bytes()) {
     if (!free_some()) return true;
   }
   return false;

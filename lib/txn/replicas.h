@@ -78,6 +78,8 @@ class Replicas {
   // ---- memory
   void set_memory(std::uint64_t bytes);
   store::Memory& memory() { return memory_; }
+  store::Slab& slab() { return slab_; }
+  store::VersionPool& versions() { return versions_; }
   // New rows are refused when little is left; the rest is for changes that were accepted already.
   bool room_for_writes() const { return memory_.used_bytes() + promised_ < memory_soft_; }
   // The same for rows of this size, which may also fill the slots that deleted rows have left.
@@ -88,7 +90,8 @@ class Replicas {
   void promise(std::uint64_t bytes) { promised_ += bytes; }
   void release_promise(std::uint64_t bytes) { promised_ -= bytes; }
   // A node in sync must apply what other primaries have accepted. It rather exceeds DataMemory than dies with its
-  // group. A joining node may exceed it, too, until its outdated rows are gone.
+  // group. A joining node may exceed it, too, until its outdated rows are gone. What compaction will free does not
+  // count.
   bool overdrawn();
   std::uint64_t memory_used() const { return std::min(memory_.used_bytes(), memory_total_); }
   std::uint64_t memory_total() const { return memory_total_; }
@@ -104,6 +107,7 @@ class Replicas {
   std::uint64_t promised_ = 0;
   store::Memory memory_;
   store::Slab slab_;
+  store::VersionPool versions_;
   std::vector<std::unique_ptr<TableState>> tables_;  // by id
   std::size_t size_ = 0;                             // their replicas
   std::vector<std::unique_ptr<TableState>> dropped_tables_;

@@ -11,6 +11,11 @@ using wire::RangeRequest;
 using wire::ScanBatch;
 using wire::ScanRequest;
 
+namespace {
+bool keeps_cursor(std::uint8_t use) { return use == wire::kOpenCursor || use == wire::kContinueCursor; }
+bool ends_cursor(std::uint8_t use) { return use == wire::kOpenCursor || use == wire::kCloseCursor; }  // an earlier one
+}  // namespace
+
 Error Scans::admit(const FragmentRef& f, View view, const Clients::Client& client, bool retired) const {
   static_assert(right_for(wire::Type::scan) == right_for(wire::Type::range));
   if (!clients_.allows(client, right_for(wire::Type::scan), f.table)) return Error::no_read_right;
@@ -28,11 +33,27 @@ Error Scans::admit(const FragmentRef& f, View view, const Clients::Client& clien
   return Error::ok;
 }
 
-// Whether the table's present view reads this row from this fragment.
-bool Scans::reads_here(const Replica& r, Bytes image) const {
+// Whether the table's present view reads this row from this fragment. An old version may be of a row that a
+// reorganisation has taken away since.
+bool Scans::reads_here(const Replica& r, const store::Cursor::Found& row) {
   const meta::Distribution& d = r.table.table->distribution;
-  if (d.next.empty()) return true;
-  return d.read_target(meta::bucket_of(r.table.shape.hash_of_image(image)), d.phase) == r.ref.fragment;
+  if (d.next.empty() && !row.old) return true;
+  return d.read_target(meta::bucket_of(r.table.shape.hash_of_image(row.image)), d.phase) == r.ref.fragment;
+}
+
+// Takes the cursor that an earlier batch has left open.
+template <class Kind>
+Error Scans::resume(const ScanCursors::Name& name, const Replica& r, std::unique_ptr<Kind>* cursor) {
+  std::unique_ptr<store::Cursor> open = cursors_.take(name);
+  if (open != nullptr && open->state() == store::Cursor::State::evicted) return Error::scan_too_old;
+  if (dynamic_cast<Kind*>(open.get()) == nullptr || !open->reads(r.rows)) return Error::scan_interrupted;
+  cursor->reset(static_cast<Kind*>(open.release()));
+  return Error::ok;
+}
+
+void Scans::keep(const ScanCursors::Name& name, std::unique_ptr<store::Cursor> cursor) {
+  if (cursor->state() == store::Cursor::State::live) cursor->hold(replicas_.versions());
+  cursors_.put(name, std::move(cursor), context_.now);
 }
 
 void Scans::on_request(const wire::Message& m, env::LinkId link) {
@@ -40,6 +61,8 @@ void Scans::on_request(const wire::Message& m, env::LinkId link) {
   if (m.body.size() < sizeof(ScanRequest) || client == nullptr) return;
   work::Doing doing("scanning");
   const auto q = load<ScanRequest>(m.body.data());
+  if (ends_cursor(q.cursor_use)) cursors_.take({link, q.scan_number, q.fragment});
+  if (q.cursor_use == wire::kCloseCursor) return;
   Writer& w = context_.writer(link);
   const std::size_t at = wire::begin_message(w, wire::Type::scan_batch, m.from, context_.worker);
   const std::size_t head_at = w.size();
@@ -68,7 +91,7 @@ void Scans::on_request(const wire::Message& m, env::LinkId link) {
       }
       h.cursor = store::kScanEnd;
     } else if (filter) {
-      read(q, *filter, w, &h);
+      h.error = read(q, link, *filter, w, &h);
     }
   }
   w.patch(head_at, h);
@@ -76,8 +99,16 @@ void Scans::on_request(const wire::Message& m, env::LinkId link) {
   context_.counters.scan_time.add(context_.now - context_.arrival());
 }
 
-void Scans::read(const ScanRequest& q, const store::Filter& filter, Writer& w, ScanBatch* h) {
+Error Scans::read(const ScanRequest& q, env::LinkId link, const store::Filter& filter, Writer& w, ScanBatch* h) {
   Replica& r = *replicas_.find({q.table, q.fragment});
+  const ScanCursors::Name name{link, q.scan_number, q.fragment};
+  std::unique_ptr<store::HashCursor> cursor;
+  if (q.cursor_use != wire::kContinueCursor) {
+    cursor = std::make_unique<store::HashCursor>(r.rows, q.cursor);
+  } else if (const Error e = resume(name, r, &cursor); e != Error::ok) {
+    return e;
+  }
+  if (cursor->position() != q.cursor) return Error::scan_interrupted;
   const std::size_t from_bytes = w.size();
   const std::uint32_t rows_max = q.batch_rows != 0 ? q.batch_rows : limits::kScanBatchRows;
   const bool all_rows = q.cursor == 0 && q.filter_bytes == 0 && r.table.table->distribution.next.empty();
@@ -87,23 +118,21 @@ void Scans::read(const ScanRequest& q, const store::Filter& filter, Writer& w, S
   }
   while (h->cursor != store::kScanEnd && h->rows < rows_max && w.size() - from_bytes < limits::kScanBatchBytes &&
          (h->cursor == q.cursor || !context_.step_full())) {
-    found_.clear();
-    h->cursor =
-        r.rows.scan(h->cursor, found_, r.rows.rows_in(limits::kScanBatchBytes, std::min(rows_max - h->rows, 512u)));
-    h->scanned += static_cast<std::uint32_t>(found_.size());
-    work::add(filter.units() * found_.size());
-    for (store::RowRef ref : found_) {
-      const Bytes image = r.rows.image(ref);
-      work::add_bytes(image.size());
-      if (!reads_here(r, image) || !filter.matches(image)) continue;
+    cursor->next(r.rows.rows_in(limits::kScanBatchBytes, std::min(rows_max - h->rows, 512u)), part_);
+    h->cursor = cursor->position();
+    h->scanned += static_cast<std::uint32_t>(part_.found.size());
+    work::add(filter.units() * part_.found.size());
+    for (const store::Cursor::Found& row : part_.found) {
+      work::add_bytes(row.image.size());
+      if (!reads_here(r, row) || !filter.matches(row.image)) continue;
       h->rows++;
-      if ((q.flags & wire::kScanCountOnly) != 0) continue;
-      w.u32(static_cast<std::uint32_t>(image.size()));
-      w.raw(image);
+      if ((q.flags & wire::kScanCountOnly) == 0) w.bytes32(row.image);
     }
   }
+  if (h->cursor != store::kScanEnd && keeps_cursor(q.cursor_use)) keep(name, std::move(cursor));
   if (q.cursor == 0) context_.counters.scans++;
   context_.counters.scanned_rows += h->scanned;
+  return Error::ok;
 }
 
 // What wire::kScanSummary asks for, as one row.
@@ -128,7 +157,7 @@ void Scans::summarise(const Replica& r, Writer& w) {
 // ---- in the order of an index
 
 struct Scans::Range {
-  const Replica* replica = nullptr;
+  Replica* replica = nullptr;
   const store::Tree* tree = nullptr;
   store::Filter filter;
   store::SortPlace first, last;
@@ -137,6 +166,7 @@ struct Scans::Range {
 
 Error Scans::find_range(const RangeRequest& q, Bytes rest, Range* range) {
   if (rest.size() != std::size_t{q.filter_bytes} + q.first_bytes + q.last_bytes) return Error::bad_message;
+  if (std::max(q.first_bytes, q.last_bytes) > limits::kSortKeyBytesMax) return Error::bad_message;
   range->replica = replicas_.find({q.table, q.fragment});
   range->tree = range->replica->rows.ordered().find(q.index);
   if (range->tree == nullptr) {
@@ -163,6 +193,7 @@ void Scans::on_range(const wire::Message& m, env::LinkId link) {
   if (m.body.size() < sizeof(RangeRequest) || client == nullptr) return;
   work::Doing doing("reading an ordered index");
   const auto q = load<RangeRequest>(m.body.data());
+  if (ends_cursor(q.cursor_use)) cursors_.take({link, q.scan_number, q.fragment});
   Writer& w = context_.writer(link);
   const std::size_t at = wire::begin_message(w, wire::Type::range_batch, m.from, context_.worker);
   const std::size_t head_at = w.size();
@@ -172,48 +203,46 @@ void Scans::on_range(const wire::Message& m, env::LinkId link) {
   h.error = admit({q.table, q.fragment}, q.view, *client);
   if (context_.out->backlog(link) > limits::kFrameBytesFull) h.error = Error::too_many_open;
   if (h.error == Error::ok) h.error = find_range(q, m.body.substr(sizeof q), &range);
-  if (h.error == Error::ok) read(q, range, w, &h);
+  if (h.error == Error::ok) h.error = read(q, link, range, w, &h);
   w.patch(head_at, h);
   wire::end_message(w, at);
 }
 
 // The place where it ends comes before the rows, so the rows wait in rows_.
-void Scans::read(const RangeRequest& q, Range& range, Writer& w, RangeBatch* h) {
+Error Scans::read(const RangeRequest& q, env::LinkId link, const Range& range, Writer& w, RangeBatch* h) {
   constexpr std::uint32_t kRowsTogether = 256;  // prefetched
-  const store::Fragment& rows = range.replica->rows;
+  Replica& r = *range.replica;
+  const ScanCursors::Name name{link, q.scan_number, q.fragment};
+  std::unique_ptr<store::RangeCursor> cursor;
+  if (q.cursor_use != wire::kContinueCursor) {
+    cursor = std::make_unique<store::RangeCursor>(r.rows, *range.tree, range.first, range.last, range.descending);
+  } else if (const Error e = resume(name, r, &cursor); e != Error::ok) {
+    return e;
+  }
+  if (!cursor->is_at(*range.tree, range.first, range.last, range.descending)) return Error::scan_interrupted;
   const std::uint32_t rows_max = q.batch_rows != 0 ? q.batch_rows : limits::kScanBatchRows;
-  store::SortBuffer buffer;
   rows_.clear();
-  bool more = true;
-  while (more && h->rows < rows_max && rows_.size() < limits::kScanBatchBytes &&
-         (h->scanned == 0 || !context_.step_full())) {
-    found_.clear();
-    more =
-        range.tree->range(range.first, range.last, range.descending,
-                          rows.rows_in(limits::kScanBatchBytes, std::min(rows_max - h->rows, kRowsTogether)), found_) &&
-        !found_.empty();
-    rows.fetch(found_);
-    work::add((2 + range.filter.units()) * found_.size() + 1);
-    h->scanned += static_cast<std::uint32_t>(found_.size());
-    for (const store::RowRef ref : found_) {
-      const Bytes image = rows.image(ref);
-      work::add_bytes(image.size());
-      if (!reads_here(*range.replica, image) || !range.filter.matches(image)) continue;
-      rows_.bytes32(image);
+  do {
+    cursor->next(*range.tree, r.rows.rows_in(limits::kScanBatchBytes, std::min(rows_max - h->rows, kRowsTogether)),
+                 part_);
+    work::add(range.filter.units() * part_.found.size());
+    h->scanned += static_cast<std::uint32_t>(part_.found.size());
+    for (const store::Cursor::Found& row : part_.found) {
+      work::add_bytes(row.image.size());
+      if (!reads_here(r, row) || !range.filter.matches(row.image)) continue;
+      rows_.bytes32(row.image);
       h->rows++;
     }
-    if (!more) break;
-    const Bytes last = range.tree->order().sort_key(rows.image(found_.back()), buffer);
-    (range.descending ? range.last : range.first) = {last, !range.descending};
-  }
-  if (more) {
-    const Bytes place = range.descending ? range.last.key : range.first.key;
-    h->place_bytes = static_cast<std::uint16_t>(place.size());
-    w.raw(place);
+  } while (!cursor->at_end() && h->rows < rows_max && rows_.size() < limits::kScanBatchBytes && !context_.step_full());
+  if (!cursor->at_end()) {
+    h->place_bytes = static_cast<std::uint16_t>(cursor->place().size());
+    w.raw(cursor->place());
+    if (keeps_cursor(q.cursor_use)) keep(name, std::move(cursor));
   }
   w.raw(rows_.view());
   context_.counters.scans++;
   context_.counters.scanned_rows += h->scanned;
+  return Error::ok;
 }
 
 }  // namespace ndb::txn

@@ -1,12 +1,13 @@
-// Scans: each request reads a bounded batch of rows of one fragment, in index order. No state is kept between two
-// batches: the request carries the cursor, which is valid at every replica (store/scan_cursor.h). A batch has a row
-// only if the request's view reads it from this fragment. Each batch is read in one step, so a scan delays no barrier of a
-// reorganisation.
+// Scans: each request reads a bounded batch of rows of one fragment, in the order of hashes. A range is the same in the
+// order of an ordered index. A batch contains a row only if the request's view reads it from this fragment. Each batch
+// is read in one step, so a scan delays no barrier of a reorganisation.
 //
-// A range is the same in the order of an ordered index: its cursor is the sort key of the last row
-// (store/sort_order.h).
+// A request carries its position, which is valid at every replica: a place in the order of hashes (engine/index.h), or
+// the sort key of the last row (store/sort_order.h). If the client asks for a cursor and the first batch is not the
+// last, the cursor stays open, and later batches show the fragment as it was at the first one (engine/cursor.h).
+// scan_too_old: its old versions found no memory. scan_interrupted: there is no such cursor at that position.
 #pragma once
-#include <vector>
+#include <memory>
 
 #include "store/filter.h"
 #include "txn/clients.h"
@@ -14,12 +15,13 @@
 #include "txn/index_builder.h"
 #include "txn/participant.h"
 #include "txn/replicas.h"
+#include "txn/scan_cursors.h"
 
 namespace ndb::txn {
 
 class Scans {
  public:
-  Scans(Context& context, const Replicas& replicas, const Clients& clients, IndexBuilder& index_builder,
+  Scans(Context& context, Replicas& replicas, const Clients& clients, IndexBuilder& index_builder,
         const Participant& participant)
       : context_(context),
         replicas_(replicas),
@@ -29,23 +31,30 @@ class Scans {
 
   void on_request(const wire::Message& m, env::LinkId link);
   void on_range(const wire::Message& m, env::LinkId link);
+  void client_down(env::LinkId link) { cursors_.client_down(link); }
+  void expire() { cursors_.expire(context_.now); }
 
  private:
   struct Range;
   Error admit(const FragmentRef& f, View view, const Clients::Client& client, bool retired = false) const;
-  void read(const wire::ScanRequest& q, const store::Filter& filter, Writer& w, wire::ScanBatch* batch);
+  template <class Kind>
+  Error resume(const ScanCursors::Name& name, const Replica& r, std::unique_ptr<Kind>* cursor);
+  void keep(const ScanCursors::Name& name, std::unique_ptr<store::Cursor> cursor);
+  Error read(const wire::ScanRequest& q, env::LinkId link, const store::Filter& filter, Writer& w,
+             wire::ScanBatch* batch);
   static void summarise(const Replica& r, Writer& w);
-  bool reads_here(const Replica& r, Bytes image) const;
+  static bool reads_here(const Replica& r, const store::Cursor::Found& row);
   Error find_range(const wire::RangeRequest& q, Bytes rest, Range* range);
-  void read(const wire::RangeRequest& q, Range& range, Writer& w, wire::RangeBatch* batch);
+  Error read(const wire::RangeRequest& q, env::LinkId link, const Range& range, Writer& w, wire::RangeBatch* batch);
 
   Context& context_;
-  const Replicas& replicas_;
+  Replicas& replicas_;
   const Clients& clients_;
   IndexBuilder& index_builder_;
   const Participant& participant_;
-  std::vector<store::RowRef> found_;  // scratch
-  Writer rows_;                       // the same
+  ScanCursors cursors_;
+  store::CursorRows part_;  // scratch
+  Writer rows_;             // the same
 };
 
 }  // namespace ndb::txn

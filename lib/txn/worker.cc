@@ -15,6 +15,7 @@ Worker::Worker(const WorkerOptions& options)
     : context_(options),
       replicas_(context_, options),
       index_builder_(context_, replicas_),
+      compactor_(context_, replicas_),
       persistence_(context_, replicas_),
       space_(context_, persistence_),
       recorder_(context_),
@@ -144,12 +145,17 @@ void Worker::on_time() {
     fill_sender_.continue_fills();
     while (!context_.step_full() && replicas_.free_some()) {
     }
+    while (!context_.step_full() && replicas_.versions().free_one()) {
+    }
     while (!context_.step_full() && replicas_.memory().has_surplus()) replicas_.memory().give_back();
     if (context_.step_full()) context_.continue_soon();
   }
   index_builder_.step();
+  compactor_.step();
   if (context_.now < context_.next_round) return;
-  if (replicas_.memory().has_surplus()) context_.continue_soon();
+  compactor_.watch();
+  scans_.expire();
+  if (replicas_.memory().has_surplus() || replicas_.versions().has_garbage()) context_.continue_soon();
   const bool idle = !takeover_.joining() && context_.open == 0;
   context_.next_round = idle ? limits::next_beat(context_.now) : context_.now + kSlowRound;
   if (takeover_.joining() && context_.roles_settled) fill_receiver_.request();
@@ -160,7 +166,7 @@ void Worker::on_time() {
 
 Time Worker::wake() const {
   return std::min({context_.next_round, context_.continue_at, participant_.next_deadline(), replication_.wake(),
-                   persistence_.wake(), index_builder_.wake(), backup_.wake()});
+                   persistence_.wake(), index_builder_.wake(), compactor_.wake(), backup_.wake()});
 }
 
 // ---- changes around it
@@ -188,6 +194,7 @@ void Worker::client_down(env::LinkId link) {
   participant_.client_down(link);
   coordinator_.client_down(link);
   files_.client_down(link);
+  scans_.client_down(link);
 }
 
 void Worker::node_up(NodeId node, env::LinkId link) {

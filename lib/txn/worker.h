@@ -14,7 +14,7 @@
 //                                       └──▶ ChangeRecorder ──▶ BackupWriter    what is committed, for backups
 //   FileServer                                                          redo and backups, for clients
 //
-//   below all of them: Replicas (the rows), IndexBuilder, Context (time, catalog, links, work)
+//   below all of them: Replicas (the rows), IndexBuilder, Compactor, Context (time, catalog, links, work)
 //
 // A write at the primary: lock, check, append to the fragment's stream, send to all in-sync replicas; when all have
 // acknowledged, it is committed, visible to readers and answered (I5). Transactions on one fragment are one stream
@@ -29,6 +29,7 @@
 #include "txn/change_recorder.h"
 #include "txn/client_requests.h"
 #include "txn/clients.h"
+#include "txn/compactor.h"
 #include "txn/context.h"
 #include "txn/coordinator.h"
 #include "txn/file_server.h"
@@ -81,7 +82,7 @@ class Worker {
   void set_memory(std::uint64_t bytes) { replicas_.set_memory(bytes); }
   void set_stopping(bool on) { context_.stopping = on; }  // orderly shutdown: new transactions go elsewhere
   // Restores rows from the disk, a bounded piece per call; true when done.
-  bool recover_some() { return persistence_.recover_some(restorer_); }
+  bool recover_some() { return !compactor_.make_room() && persistence_.recover_some(restorer_); }
 
   // ---- queries of the node
   const meta::Catalog& catalog() const { return *context_.catalog; }
@@ -121,6 +122,7 @@ class Worker {
   Context context_;
   Replicas replicas_;
   IndexBuilder index_builder_;
+  Compactor compactor_;
   Persistence persistence_;
   RedoSpace space_;
   ChangeRecorder recorder_;

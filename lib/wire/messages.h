@@ -298,7 +298,14 @@ struct OpResult {
 };
 static_assert(sizeof(OpResult) == 8);
 
-// A node keeps no state of a scan: each request carries the cursor in a fragment (docs/PROTOCOL.md, section 9).
+// Each request of a scan carries its position in a fragment (docs/PROTOCOL.md, section 9). To read all batches as of
+// one moment, it also asks for a cursor at the node, which is named by link, scan number and fragment.
+enum CursorUse : std::uint8_t {
+  kNoCursor = 0,        // the rows as they are
+  kOpenCursor = 1,      // the same; unless this batch is the last, a cursor stays open
+  kContinueCursor = 2,  // the rows as they were then
+  kCloseCursor = 3,     // no rows and no answer; in a ScanRequest, also for a range
+};
 struct ScanRequest {
   std::uint32_t request;
   std::uint32_t table;
@@ -308,7 +315,9 @@ struct ScanRequest {
   std::uint64_t cursor;        // opaque; 0 at the beginning, then that of the last batch
   std::uint32_t filter_bytes;  // store/filter.h, after this
   std::uint8_t flags;          // kScanCountOnly
-  std::uint8_t reserved[3];
+  std::uint8_t cursor_use;     // CursorUse; nodes before 1.1.0 ignore it
+  std::uint8_t scan_number;
+  std::uint8_t reserved;
 };
 static_assert(sizeof(ScanRequest) == 36);
 inline constexpr std::uint8_t kScanCountOnly = 1;  // no images; the matches are only counted
@@ -328,8 +337,8 @@ struct ScanBatch {
 };
 static_assert(sizeof(ScanBatch) == 32);
 
-// The rows of a fragment between two places of an ordered index (store/sort_order.h). Here, too, nodes keep no state:
-// the answer says how far it went, and the next request begins there, at any replica.
+// The rows of a fragment between two places of an ordered index (store/sort_order.h). The answer says how far it
+// went, and the next request begins there.
 enum RangeFlags : std::uint8_t {
   kRangeDescending = 1,   // from the second place back to the first
   kRangeBehindFirst = 2,  // behind all rows that begin with the bytes of the first place, not before them
@@ -345,8 +354,10 @@ struct RangeRequest {
   std::uint32_t filter_bytes;  // after this, then the bytes of the two places
   std::uint16_t first_bytes;
   std::uint16_t last_bytes;
-  std::uint8_t flags;  // RangeFlags
-  std::uint8_t reserved[3];
+  std::uint8_t flags;       // RangeFlags
+  std::uint8_t cursor_use;  // as in ScanRequest
+  std::uint8_t scan_number;
+  std::uint8_t reserved;
 };
 static_assert(sizeof(RangeRequest) == 40);
 struct RangeBatch {

@@ -14,6 +14,7 @@ Verdict run_backup(std::uint64_t seed);
 Verdict run_second_cluster(std::uint64_t seed);
 Verdict run_unique(std::uint64_t seed);
 Verdict run_index(std::uint64_t seed);
+Verdict run_scan(std::uint64_t seed);
 Verdict run_alter(std::uint64_t seed);
 Verdict run_large(std::uint64_t seed);
 
@@ -31,6 +32,7 @@ const std::vector<Workload>& workloads() {
       {"second_cluster", "the change feed has every change once, whatever fails and moves (I10)", run_second_cluster},
       {"unique", "no two rows share a unique value, and every index row stands for a row", run_unique},
       {"index", "ordered indexes give every row once, in order, while they come and go (I9)", run_index},
+      {"scan", "a scan shows each fragment as of one moment, and never misses or repeats a row", run_scan},
       {"alter", "rows, hidden tables and constraints hold while a table is altered (I8, I9)", run_alter},
       {"large", "clusters of many nodes start, grow, fail and idle like small ones", run_large},
   };

@@ -1,5 +1,6 @@
 // Ranges of ordered indexes: places from values, and rows of several fragments in one order.
 #include <catch2/catch.hpp>
+#include <set>
 
 #include "base/prng.h"
 #include "client/index_range.h"
@@ -9,6 +10,26 @@ using namespace ndb;
 using namespace ndb::client;
 
 namespace {
+
+// Stands before a client, and turns the next batch of a range into an error.
+struct FailingRanges : env::Machine {
+  void step(Time now, const env::Event& event, env::Outbox& out) override {
+    std::string frame(event.data);
+    env::Event changed = event;
+    Bytes rest = changed.data = frame;
+    wire::Message m;
+    bool damaged = false;
+    while (event.kind == env::EventKind::frame && next != Error::ok && wire::next_message(rest, &m, &damaged)) {
+      if (m.type != static_cast<std::uint16_t>(wire::Type::range_batch)) continue;
+      auto head = load<wire::RangeBatch>(m.body.data());
+      head.error = std::exchange(next, Error::ok);
+      save(frame.data() + (m.body.data() - frame.data()), head);
+    }
+    client->step(now, changed, out);
+  }
+  env::Machine* client = nullptr;
+  Error next = Error::ok;
+};
 
 struct People : tests::FakeCluster {
   People() {
@@ -20,7 +41,10 @@ struct People : tests::FakeCluster {
     t.primary_key = {0};
     t.ordered = {{"by_age", {{1, false}, {2, false}}}, {"oldest", {{2, true}}}};
     add_table(t);
-    cluster = *Cluster::connect(options(), host());
+    cluster = *Cluster::connect(options(), [this](env::Machine& m) {
+      failing.client = &m;
+      return host()(failing);
+    });
     table = *cluster->table("p");
     Prng random(1);
     const char* const cities[] = {"Oslo", "Bergen", "Moss"};
@@ -69,6 +93,7 @@ struct People : tests::FakeCluster {
     return n;
   }
 
+  FailingRanges failing;
   std::shared_ptr<Cluster> cluster;
   client::Table table;
 };
@@ -149,6 +174,44 @@ TEST_CASE("an index that is gone, or not ready") {
   Bytes image;
   auto more = scan->next(&image);
   CHECK(more.error() == Error::no_such_index);
+}
+
+TEST_CASE("a range that has lost its cursors goes on, unless a row has crossed the place that it had reached") {
+  People p;
+  const bool descending = GENERATE(false, true);
+  const std::vector<People::Row> all = p.read(1, {}, {}, {}, descending);
+  ScanOptions o;
+  REQUIRE(set_range(*p.table.orders()[1], {}, {}, {}, &o.range.emplace()) == Error::ok);
+  o.range->descending = descending;
+  auto scan = p.cluster->scan(p.table, o);
+  std::multiset<std::int64_t> given;
+  const auto read = [&](std::size_t most) {
+    for (Bytes image; given.size() < most;) {
+      const auto more = scan->next(&image);
+      if (!more || !*more) return more.error();
+      given.insert(p.table.shape().get(image, 0).i);
+    }
+    return Error::ok;
+  };
+  const auto move_row = [&](std::size_t row, std::size_t to) {
+    Batch b = p.cluster->batch();
+    const Value age = all[to].age ? Value::of_int(*all[to].age) : Value::null();
+    b.write(p.table, {{Value::of_int(all[row].id), Value::null(), age}});
+    REQUIRE(b.finish().empty());
+  };
+  REQUIRE(read(20) == Error::ok);
+  Error expected = Error::scan_interrupted, loss = Error::scan_interrupted;
+  SECTION("a row moves in the rest") {
+    move_row(2500, 2900);
+    expected = Error::ok;
+  }
+  SECTION("a row would be missed") { move_row(2500, 0); }
+  SECTION("a row would be repeated") { move_row(0, 2500); }
+  SECTION("the node had no memory") { expected = loss = Error::scan_too_old; }
+  p.failing.next = loss;
+  CHECK(read(SIZE_MAX) == expected);
+  CHECK(std::ranges::adjacent_find(given) == given.end());
+  CHECK((expected == Error::ok ? given.size() == all.size() : scan->temporary()));
 }
 
 TEST_CASE("a summary estimates rows, and rows for a value") {
