@@ -19,7 +19,7 @@ option(NDB_TESTS "build the tests" ON)
 option(NDB_BENCH "build the benchmarks" ON)
 set(NDB_SANITIZE "" CACHE STRING "address;undefined, thread, or empty")
 option(NDB_UNITY "compile several sources at once: a third of the time for all of them, longer for one" ON)
-set(NDB_UNITY_FILES 8 CACHE STRING "how many sources are compiled at once")
+set(NDB_UNITY_FILES 40 CACHE STRING "how many sources are compiled at once")
 option(NDB_DEBUG_INFO "compile with full debug information" OFF)
 option(NDB_HARDEN "checked library calls, stack protection, PIE, read-only relocations" ON)
 option(NDB_FUZZ "build tests/fuzz with libFuzzer (clang)" OFF)
@@ -88,16 +88,25 @@ function(ndb_optimise_lightly)
   endforeach()
 endfunction()
 
+# Of several copies of an inline function or a template, the linker takes the first for the whole program. Those of code that is
+# not fully optimised are therefore private to it.
+function(ndb_keep_copies_private)
+  if(CMAKE_BUILD_TYPE STREQUAL "Release")
+    set_target_properties(${ARGN} PROPERTIES CXX_COMPILER_LAUNCHER ${PROJECT_SOURCE_DIR}/cmake/private-copies)
+    set_property(TARGET ${ARGN} APPEND PROPERTY COMPILE_OPTIONS $<$<CXX_COMPILER_ID:GNU>:-fno-gnu-unique>)
+  endif()
+endfunction()
+
 # Gives a target its sources. Those that read the command line are not optimised: that is done once, and the library for it takes
-# ten seconds to optimise in each file. Their copies of inline functions and templates are private to them.
+# ten seconds to optimise in each file.
 function(ndb_add_sources target)
   foreach(source IN LISTS ARGN)
     file(STRINGS ${source} found REGEX "#include <CLI/CLI.hpp>" LIMIT_COUNT 1)
-    if(found AND NOT NDB_SANITIZE)
+    if(found)
       add_library(${target}_options OBJECT ${source})
       target_include_directories(${target}_options PRIVATE lib cmd)
-      target_compile_options(${target}_options PRIVATE -O0 -U_FORTIFY_SOURCE $<$<CXX_COMPILER_ID:GNU>:-fno-gnu-unique>)
-      set_target_properties(${target}_options PROPERTIES CXX_COMPILER_LAUNCHER ${PROJECT_SOURCE_DIR}/cmake/private-copies)
+      target_compile_options(${target}_options PRIVATE -O0 -U_FORTIFY_SOURCE)
+      ndb_keep_copies_private(${target}_options)
       set(source $<TARGET_OBJECTS:${target}_options>)
     endif()
     target_sources(${target} PRIVATE ${source})
@@ -127,7 +136,9 @@ foreach(layer IN LISTS layers)
   string(REGEX MATCHALL "[a-z]+" words ${layer})
   ndb_library(${words})
 endforeach()
-ndb_optimise_lightly(ndb_view ndb_mgmt)
+set(without_rows ndb_config ndb_log ndb_mgmt ndb_view)
+ndb_optimise_lightly(${without_rows})
+ndb_keep_copies_private(${without_rows})
 target_link_libraries(ndb_base PUBLIC fmt xxhash)
 target_link_libraries(ndb_client PUBLIC SQLite::SQLite3)
 target_link_libraries(ndb_feed PUBLIC OpenSSL::Crypto zstd)
@@ -147,7 +158,7 @@ set(ndb-mgmd_needs ndb_mgmt)
 set(ndb-node_needs ndb_node)
 set(ndb-restore_needs ndb_replay)
 set(ndb-sql_needs ndb_sql ndb_load edit)
-set(ndb-mgm_needs ndb_replay)
+set(ndb-mgm_needs ndb_archive)
 
 file(GLOB tools RELATIVE ${CMAKE_SOURCE_DIR}/cmd CONFIGURE_DEPENDS cmd/*)
 foreach(tool IN LISTS tools)
@@ -164,6 +175,7 @@ foreach(tool IN LISTS tools)
 endforeach()
 
 ndb_optimise_lightly(ndb-cert ndb-config ndb-mgm ndb-mgmd ndb-nodegroup ndb-reorg)
+ndb_keep_copies_private(ndb-mgmd)  # the rows of a rebuild pass through its client
 
 # ndb_sqlite.so, an extension for programs that use SQLite. It calls the SQLite of the program that loads it, so the
 # sources of lib/sql are compiled for it once more, with another header.

@@ -19,7 +19,7 @@ function(ndb_tests_together result target)
       list(APPEND batch ${source})
     endif()
     list(LENGTH batch size)
-    if(size EQUAL 7 OR (source STREQUAL "end" AND size GREATER 0))
+    if(size EQUAL 14 OR (source STREQUAL "end" AND size GREATER 0))
       set(out ${CMAKE_CURRENT_BINARY_DIR}/together/${target}_${number}.cc)
       add_custom_command(OUTPUT ${out} COMMAND ${CMAKE_COMMAND} -DOUT=${out} "-DSOURCES=${batch}" -P ${CMAKE_CURRENT_SOURCE_DIR}/together.cmake
                          DEPENDS ${batch} ${CMAKE_CURRENT_SOURCE_DIR}/together.cmake VERBATIM)

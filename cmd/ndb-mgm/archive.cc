@@ -12,8 +12,8 @@ namespace {
 volatile std::sig_atomic_t archive_stops = 0;
 
 int report_archive(const Tool& tool, const ArchiveOptions& options, bool changed, const std::string& what) {
-  const replay::ArchiveFiles files(options.directory);
-  replay::ArchivePosition p;
+  const archive::ArchiveFiles files(options.directory);
+  archive::ArchivePosition p;
   if (Failure f = p.read(files.directory())) return tool.fail(f);
   const auto segments = files.segments();  // `prune` removes the first ones
   if (std::int64_t after = 0;
@@ -37,9 +37,9 @@ int report_archive(const Tool& tool, const ArchiveOptions& options, bool changed
 }  // namespace
 
 int start_archive(Tool& tool, const ArchiveOptions& options) {
-  const replay::ArchiveFiles files(options.directory);
+  const archive::ArchiveFiles files(options.directory);
   if (files.running()) {
-    if (Failure f = replay::check_owner(tool, files)) return tool.fail(f);
+    if (Failure f = archive::check_owner(tool, files)) return tool.fail(f);
     if (!options.seal.recipient.empty() && !files.segments().empty() && !files.last_segment_is_locked(""))
       tool.note("warning: the last file of the archive is not encrypted; if it runs without --encrypt, stop it first");
     return report_archive(tool, options, false, "nothing to do: the archive is running");
@@ -59,19 +59,19 @@ int start_archive(Tool& tool, const ArchiveOptions& options) {
                                         : tool.fail(daemon->caller_failure());
   }
   std::signal(SIGTERM, [](int) { archive_stops = 1; });
-  const Failure failure = replay::Archiver(tool, options, *daemon, [] { return archive_stops != 0; }).run();
+  const Failure failure = archive::Archiver(tool, options, *daemon, [] { return archive_stops != 0; }).run();
   if (!failure) return kExitDone;
   if (os::exists(files.stop_file())) (void)os::write_file_atomically(files.stop_file(), failure.sentence());
   return daemon->failed(exit_status(failure.error), failure) ? kExitRefused : tool.fail(failure);
 }
 
 int stop_archive(Tool& tool, const ArchiveOptions& options) {
-  const replay::ArchiveFiles files(options.directory);
+  const archive::ArchiveFiles files(options.directory);
   if (!files.exists()) tool.note(fmt::format("warning: '{}' has no archive", options.directory));
   if (!files.running()) return report_archive(tool, options, false, "nothing to do: the archive is stopped");
-  if (Failure f = replay::check_owner(tool, files)) return tool.fail(f);
+  if (Failure f = archive::check_owner(tool, files)) return tool.fail(f);
   if (options.dry_run) return report_archive(tool, options, false, "would stop the archive");
-  const auto stopped = replay::stop_archiver(files);
+  const auto stopped = archive::stop_archiver(files);
   if (!stopped) return tool.fail(stopped.failure());
   if (!*stopped) return tool.refuse("the archive is still stopping", kExitStillRunning);
   const int status = report_archive(tool, options, true, "the archive is stopped");
@@ -82,11 +82,11 @@ int stop_archive(Tool& tool, const ArchiveOptions& options) {
 }
 
 int show_archive(Tool& tool, const ArchiveOptions& options) {
-  const replay::ArchiveFiles files(options.directory);
+  const archive::ArchiveFiles files(options.directory);
   const bool running = files.running();
-  replay::ArchivePosition p;
+  archive::ArchivePosition p;
   if (Failure f = p.read(files.directory())) return tool.fail(f);
-  const Failure foreign = replay::check_owner(tool, files, 3 * kSecond);
+  const Failure foreign = archive::check_owner(tool, files, 3 * kSecond);
   if (foreign) tool.note("warning: " + foreign.sentence());
   const Time behind = os::unix_now_ns() - static_cast<Time>(p.head.time_ms) * kMillisecond;
   const bool stuck = p.head.epoch != 0 && behind > 6 * options.lag;

@@ -1,13 +1,13 @@
 // `ndb-mgm backup archive`: a background process on this host that writes the change feed into DIR/ARCHIVE.
 #pragma once
 #include "cli/tool.h"
-#include "replay/archiver.h"
+#include "archive/archiver.h"
 
 namespace ndb::cli {
 
 inline constexpr std::uint64_t kDefaultLagSeconds = 10;
 
-struct ArchiveOptions : replay::ArchiverOptions {
+struct ArchiveOptions : archive::ArchiverOptions {
   bool foreground = false, dry_run = false;
 };
 

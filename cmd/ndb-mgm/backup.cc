@@ -167,7 +167,7 @@ struct BackupCommand final : Command {
       return tool.usage("archive needs start, stop or status");
     if (directory.empty()) return tool.usage("archive needs --to=DIR, the directory of the backups");
     if (lag_s == kAsStarted) {
-      const std::uint64_t started_with = subject == "status" ? replay::ArchiveFiles(directory).lag_seconds() : 0;
+      const std::uint64_t started_with = subject == "status" ? archive::ArchiveFiles(directory).lag_seconds() : 0;
       lag_s = started_with != 0 ? started_with : kDefaultLagSeconds;
     }
     if (lag_s == 0 || lag_s > 3600) return tool.usage("--lag is between 1 and 3600");
@@ -421,11 +421,11 @@ struct BackupCommand final : Command {
     auto all = read(tool);  // the newest first
     if (!all) return tool.fail(all.failure());
     if (!directory.empty()) directory = std::filesystem::absolute(directory);
-    const replay::ArchiveFiles archive_files(directory);
+    const archive::ArchiveFiles archive_files(directory);
     const bool archived = !directory.empty() && archive_files.exists();
     if (!directory.empty() && !os::is_directory(directory))
       tool.note(fmt::format("warning: this host has no directory '{}'", directory));
-    if (Failure f = archived ? replay::check_owner(tool, archive_files) : Failure{}) return tool.fail(f);
+    if (Failure f = archived ? archive::check_owner(tool, archive_files) : Failure{}) return tool.fail(f);
     std::uint64_t kept = 0;
     std::map<std::filesystem::path, std::map<decltype(BackupRow::tables), std::uint64_t>> by_place;
     const auto place = [](const std::string& d) { return (std::filesystem::path(d) / "").lexically_normal(); };

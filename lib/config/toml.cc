@@ -167,7 +167,7 @@ std::string toml_string(std::string_view text) {
   return out + "\"";
 }
 
-void print_value(std::string& out, Kind kind, std::string_view name, std::string_view value) {
+void print_toml_value(std::string& out, Kind kind, std::string_view name, std::string_view value) {
   const Parameter* p = find_parameter(kind, name);
   if (p && p->internal()) return;  // of a decoded configuration
   const std::string text = p ? show_value(*p, value) : std::string(value);
@@ -177,10 +177,10 @@ void print_value(std::string& out, Kind kind, std::string_view name, std::string
   out += std::string(name) + " = " + (bare ? text : toml_string(text)) + "\n";
 }
 
-void print_values(std::string& out, Kind kind, const Values& values) {
-  if (auto host = values.find("HostName"); host != values.end()) print_value(out, kind, host->first, host->second);
+void print_toml_values(std::string& out, Kind kind, const Values& values) {
+  if (auto host = values.find("HostName"); host != values.end()) print_toml_value(out, kind, host->first, host->second);
   for (const auto& [name, value] : values) {
-    if (name != "HostName") print_value(out, kind, name, value);
+    if (name != "HostName") print_toml_value(out, kind, name, value);
   }
 }
 
@@ -205,26 +205,26 @@ std::string print_toml(const Config& c) {
   };
   if (!c.system.empty()) {
     header("[system]");
-    print_values(out, Kind::system, c.system);
+    print_toml_values(out, Kind::system, c.system);
   }
   for (const auto& [kind, values] : c.defaults) {
     header("[default." + std::string(kind_name(kind)) + "]");
-    print_values(out, kind, values);
+    print_toml_values(out, kind, values);
   }
   for (Kind kind : {Kind::ndb_mgmd, Kind::ndbd, Kind::api}) {
     for (const Node& n : c.nodes) {
       if (n.kind != kind) continue;
       header("[[" + std::string(kind_name(kind)) + "]]");
-      print_value(out, kind, "NodeId", std::to_string(n.id));
-      print_values(out, kind, n.written);
+      print_toml_value(out, kind, "NodeId", std::to_string(n.id));
+      print_toml_values(out, kind, n.written);
     }
   }
   for (const Link& l : c.links) {
     if (!says_something(l)) continue;
     header("[[" + std::string(kind_name(l.kind)) + "]]");
-    print_value(out, l.kind, "NodeId1", std::to_string(l.node1));
-    print_value(out, l.kind, "NodeId2", std::to_string(l.node2));
-    print_values(out, l.kind, l.written);
+    print_toml_value(out, l.kind, "NodeId1", std::to_string(l.node1));
+    print_toml_value(out, l.kind, "NodeId2", std::to_string(l.node2));
+    print_toml_values(out, l.kind, l.written);
   }
   return out;
 }

@@ -17,17 +17,17 @@ namespace {
 // A checkpoint that runs out of room fills the disk for a moment, for all users. So while there is no more room than it
 // found, the next one is given up before it begins; but as it may be smaller, one is tried now and then.
 constexpr Time kTryAnyway = 60 * kSecond;
-constexpr Time kLookEvery = kSecond;  // whether the files are still there, also when nothing is written
+constexpr Time kCheckFilesEvery = kSecond;  // whether the files are still there, also when nothing is written
 }  // namespace
 
 void FileDisk::Impl::work() {
   ahead.reset();  // here, because it may have to wait for the device
   std::unique_lock lock(mutex);
   while (true) {
-    changed.wait_for(lock, std::chrono::nanoseconds(kLookEvery), [&] {
+    changed.wait_for(lock, std::chrono::nanoseconds(kCheckFilesEvery), [&] {
       return ending || !flushes.empty() || !orders.empty() || fresh.size() >= limits::kRedoWriteBytes;
     });
-    if (monotonic_now() - looked >= kLookEvery) {
+    if (monotonic_now() - looked >= kCheckFilesEvery) {
       lock.unlock();
       look_at_files();
       lock.lock();

@@ -6,7 +6,7 @@
 #include "base/text.h"
 #include "store/text.h"
 #include "feed/batch.h"
-#include "replay/archive_position.h"
+#include "archive/archive_position.h"
 #include "client/side_table.h"
 #include "os/files.h"
 
@@ -45,7 +45,7 @@ Result<std::uint64_t> ClusterBackup::newest_before(const feed::PointInTime& unti
     if (const auto name = feed::PartReader(part).identify()) ids.insert(name->backup);
   }
   if (ids.empty()) return Failure{Error::no_such_backup, "there is no backup here"};
-  replay::ArchivePosition archive;
+  archive::ArchivePosition archive;
   if (archive.read(options_.archive)) archive = {};
   struct Choice {
     bool same_cluster = false, whole = false;
@@ -81,7 +81,7 @@ Result<std::uint64_t> ClusterBackup::newest_before(const feed::PointInTime& unti
 }
 
 Failure ClusterBackup::replay_archive(const feed::PointInTime& until) {
-  replay::ArchivePosition written;  // first: the archiver writes it after the segments
+  archive::ArchivePosition written;  // first: the archiver writes it after the segments
   if (written.read(options_.archive) || written.head.cluster != reader_.about().cluster) written = {};
   const auto names = os::list_directory(options_.archive);
   if (!names)

@@ -10,7 +10,6 @@
 namespace ndb::sql {
 
 using meta::Type;
-using store::Value;
 
 namespace {
 
@@ -30,14 +29,14 @@ bool is_bytes(Type t) {
 
 }  // namespace
 
-Error from_sqlite(const meta::Column& c, sqlite3_value* v, Value* out, std::string* scratch) {
+Error from_sqlite(const meta::Column& c, sqlite3_value* v, store::Value* out, std::string* scratch) {
   const int kind = sqlite3_value_type(v);
   if (kind == SQLITE_NULL) {
-    *out = Value::null();
+    *out = store::Value::null();
     return Error::ok;
   }
   if (is_bytes(c.type)) {
-    *out = Value::of_bytes(kind == SQLITE_BLOB ? blob_of(v) : text_of(v));
+    *out = store::Value::of_bytes(kind == SQLITE_BLOB ? blob_of(v) : text_of(v));
     return Error::ok;
   }
   const ValueType type = type_of(c);
@@ -49,7 +48,7 @@ Error from_sqlite(const meta::Column& c, sqlite3_value* v, Value* out, std::stri
     const Error e = store::value_from_text(c, text_of(v), out, scratch);
     if (e == Error::ok || kind == SQLITE_BLOB || type.exact()) return e;
     if (const auto n = type.kind == Kind::integer ? Number::parse(text_of(v)) : std::nullopt) {  // a DOUBLE would round
-      *out = Value::of_int(n->to_int64().value_or(0));
+      *out = store::Value::of_int(n->to_int64().value_or(0));
       return n->to_int64() ? Error::ok : e;
     }
     sqlite3_value* number = sqlite3_value_dup(v);  // '10.0', '1e1', ' 10'
@@ -60,31 +59,31 @@ Error from_sqlite(const meta::Column& c, sqlite3_value* v, Value* out, std::stri
   }
   if (type.exact() && !type.number()) return Error::value_out_of_range;
   if (kind == SQLITE_INTEGER) {
-    *out = Value::of_int(sqlite3_value_int64(v));
+    *out = store::Value::of_int(sqlite3_value_int64(v));
     return Error::ok;
   }
   const double d = sqlite3_value_double(v);
   if (c.type == Type::float32 || c.type == Type::float64) {
-    *out = Value::of_double(d);
+    *out = store::Value::of_double(d);
     return Error::ok;
   }
   if (d != std::floor(d) || std::fabs(d) > kWholeDoubleMax) return Error::value_out_of_range;  // 1.5 is no integer
-  *out = Value::of_int(static_cast<std::int64_t>(d));
+  *out = store::Value::of_int(static_cast<std::int64_t>(d));
   return Error::ok;
 }
 
-void to_sqlite(const meta::Column& c, const Value& v, sqlite3_context* ctx) {
+void to_sqlite(const meta::Column& c, const store::Value& v, sqlite3_context* ctx) {
   if (v.is_null()) return sqlite3_result_null(ctx);
   if (type_of(c).exact()) {
     const std::string n = exact_from_stored(c, v).encoded();
     return sqlite3_result_blob(ctx, n.data(), static_cast<int>(n.size()), SQLITE_TRANSIENT);
   }
   switch (v.kind) {
-    case Value::Kind::float64:
+    case store::Value::Kind::float64:
       return sqlite3_result_double(ctx, v.d);
-    case Value::Kind::uint64:
+    case store::Value::Kind::uint64:
       return sqlite3_result_int64(ctx, static_cast<std::int64_t>(v.u));
-    case Value::Kind::bytes:
+    case store::Value::Kind::bytes:
       if (is_binary(c.type))
         return sqlite3_result_blob(ctx, v.bytes.data(), static_cast<int>(v.bytes.size()), SQLITE_TRANSIENT);
       return sqlite3_result_text(ctx, v.bytes.data(), static_cast<int>(v.bytes.size()), SQLITE_TRANSIENT);
@@ -99,7 +98,7 @@ bool is_text_in_extension(const meta::Column& c) {
   return type_of(c).exact() && (c.type != Type::decimal || c.precision > std::numeric_limits<double>::digits10);
 }
 
-void to_sqlite_in_extension(const meta::Column& c, const Value& v, sqlite3_context* ctx) {
+void to_sqlite_in_extension(const meta::Column& c, const store::Value& v, sqlite3_context* ctx) {
   if (v.is_null() || !type_of(c).exact()) return to_sqlite(c, v, ctx);
   const auto whole = type_of(c).kind == Kind::whole ? exact_from_stored(c, v).to_int64() : std::nullopt;
   if (whole) return sqlite3_result_int64(ctx, *whole);
@@ -136,7 +135,7 @@ int compare_exact(void*, int a_bytes, const void* a, int b_bytes, const void* b)
   return x.compare(y);
 }
 
-bool filter_constant(const meta::Column& c, sqlite3_value* v, Value* out, std::string* scratch) {
+bool filter_constant(const meta::Column& c, sqlite3_value* v, store::Value* out, std::string* scratch) {
   const int kind = sqlite3_value_type(v);
   if (type_of(c).exact()) {  // in the column's own form, unless that has fewer digits
     const auto n = kind == SQLITE_BLOB ? Number::decoded(blob_of(v)) : std::nullopt;
@@ -144,21 +143,21 @@ bool filter_constant(const meta::Column& c, sqlite3_value* v, Value* out, std::s
   }
   if (is_bytes(c.type)) {
     if (is_binary(c.type) || kind != SQLITE_TEXT) return false;
-    *out = Value::of_bytes(text_of(v));
+    *out = store::Value::of_bytes(text_of(v));
     return out->bytes.empty() || out->bytes.back() != ' ';
   }
   if (c.type == Type::bit) return false;
   if (kind == SQLITE_INTEGER) {
-    *out = Value::of_int(sqlite3_value_int64(v));
+    *out = store::Value::of_int(sqlite3_value_int64(v));
     return (c.type != Type::float32 && c.type != Type::float64) ||
            std::fabs(static_cast<double>(out->i)) < kWholeDoubleMax;
   }
   if (kind != SQLITE_FLOAT) return false;
-  *out = Value::of_double(sqlite3_value_double(v));
+  *out = store::Value::of_double(sqlite3_value_double(v));
   return std::isfinite(out->d);
 }
 
-bool append_stored(const meta::Column& c, const Value& v, std::string* stored) {
+bool append_stored(const meta::Column& c, const store::Value& v, std::string* stored) {
   if (store::is_variable(c.type)) {
     stored->append(v.bytes);
     return true;

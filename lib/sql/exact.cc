@@ -5,8 +5,6 @@
 
 namespace ndb::sql {
 
-using store::Value;
-
 namespace {
 
 constexpr int kMicroDigits = 6;
@@ -92,7 +90,7 @@ std::optional<Number> exact_from_text(Kind kind, Bytes text) {
   if (kind == Kind::whole || kind == Kind::decimal) return Number::parse(text);
   // A date has the form of a time of day with nothing behind it; a Z is allowed.
   const meta::Column c = column_of(kind == Kind::time ? meta::Type::time : meta::Type::timestamp, kMicroDigits);
-  Value v;
+  store::Value v;
   std::string scratch;
   if (store::value_from_text(c, text, &v, &scratch) != Error::ok) return {};
   return Number::scaled(v.i, kMicroDigits);
@@ -106,28 +104,28 @@ std::string exact_to_text(ValueType type, const Number& n) {
   if (!us) return n.text(type.digits);
   std::string out;
   if (type.kind == Kind::date && *us % (kDaySeconds * 1'000'000) == 0) {
-    store::value_to_text(column_of(meta::Type::date, 0), Value::of_int(*us / (kDaySeconds * 1'000'000)), &out);
+    store::value_to_text(column_of(meta::Type::date, 0), store::Value::of_int(*us / (kDaySeconds * 1'000'000)), &out);
   } else {
     const meta::Type t = type.kind == Kind::time ? meta::Type::time : meta::Type::datetime;
-    store::value_to_text(column_of(t, digits), Value::of_int(*us), &out);
+    store::value_to_text(column_of(t, digits), store::Value::of_int(*us), &out);
   }
   return out;
 }
 
-Number exact_from_stored(const meta::Column& c, const Value& v) {
+Number exact_from_stored(const meta::Column& c, const store::Value& v) {
   if (c.type == meta::Type::decimal) {
     if (v.bytes.size() <= sizeof(std::int64_t) && c.scale <= 18) return Number::scaled(small_decimal(v.bytes), c.scale);
     return Number::parse(store::decimal_to_text(v.bytes, c.scale)).value_or(Number{});
   }
-  if (v.kind == Value::Kind::uint64) return Number::of_unsigned(v.u);
+  if (v.kind == store::Value::Kind::uint64) return Number::of_unsigned(v.u);
   return c.type == meta::Type::date ? Number(v.i * kDaySeconds) : Number::scaled(v.i, kMicroDigits);
 }
 
-Error exact_to_stored(const meta::Column& c, const Number& n, Value* v, std::string* scratch) {
+Error exact_to_stored(const meta::Column& c, const Number& n, store::Value* v, std::string* scratch) {
   if (c.type == meta::Type::decimal) return store::value_from_text(c, n.text(0), v, scratch);
   if (c.type == meta::Type::ubigint || c.type == meta::Type::bit) {
     const auto whole = n.to_uint64();
-    *v = Value::of_uint(whole.value_or(0));
+    *v = store::Value::of_uint(whole.value_or(0));
     return whole ? Error::ok : Error::value_out_of_range;
   }
   // A half goes up also before 1970, as it does in a text.
@@ -138,7 +136,7 @@ Error exact_to_stored(const meta::Column& c, const Number& n, Value* v, std::str
   *us -= shift * 1'000'000;
   constexpr std::int64_t kDay = kDaySeconds * 1'000'000;
   if (c.type == meta::Type::date && *us % kDay != 0) return Error::value_out_of_range;
-  *v = Value::of_int(c.type == meta::Type::date ? *us / kDay : *us);
+  *v = store::Value::of_int(c.type == meta::Type::date ? *us / kDay : *us);
   return Error::ok;
 }
 

@@ -48,8 +48,8 @@ compile() {
   done
 }
 
-@test "the code that reads command lines lends no unoptimised function to the rest of a program" {
-  mapfile -t objects < <(find "$BIN/CMakeFiles" -path '*_options.dir/*' -name '*.o')
+@test "code that is not fully optimised lends no function to the rest of a program" {
+  mapfile -t objects < <(find "$BIN/CMakeFiles" -regextype egrep -regex '.*(_options|ndb_(config|log|mgmt|view))\.dir/.*\.o')
   [ "${#objects[@]}" -gt 0 ]
   [ "$(nm --defined-only "${objects[@]}" | grep -c ' W ')" -eq 0 ]
 }

@@ -257,9 +257,9 @@ class Asker : public sim::Actor {
   bool busy_ = false;
 };
 
-using Found = std::map<std::uint64_t, std::string>;
+using FoundRows = std::map<std::uint64_t, std::string>;
 
-void check_known(const Values& all, const Found& found) {
+void check_known(const Values& all, const FoundRows& found) {
   ClusterRun& run = all.run;
   for (const auto& [id, values] : all.may_be) {
     const auto i = found.find(id);
@@ -272,7 +272,7 @@ void check_known(const Values& all, const Found& found) {
 }
 
 // The rows against the rows of their index. Says which values are held.
-std::set<std::uint64_t> check_index(Values& all, const Found& found) {
+std::set<std::uint64_t> check_index(Values& all, const FoundRows& found) {
   ClusterRun& run = all.run;
   TestTable hidden;  // its key is the value, its second column the row's id
   if (!hidden.find(*run.cluster.newest(), "t$value")) run.world.fail("the index is gone");
@@ -288,7 +288,7 @@ std::set<std::uint64_t> check_index(Values& all, const Found& found) {
     }
   }
   if (run.world.failed()) return held;
-  const Found index = run.scan_all(hidden);
+  const FoundRows index = run.scan_all(hidden);
   for (const auto& [value, image] : index) {
     const auto i = owner.find(value);
     if (i == owner.end() || i->second != hidden.value_of(image)) {
@@ -313,7 +313,7 @@ std::set<std::uint64_t> check_index(Values& all, const Found& found) {
 
 void check_all(Values& all) {
   ClusterRun& run = all.run;
-  Found found = run.scan_all();
+  FoundRows found = run.scan_all();
   if (run.world.failed()) return;
   if (!all.shared) check_known(all, found);
   Asker asker(all, check_index(all, found));

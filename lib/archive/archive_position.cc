@@ -1,10 +1,10 @@
-#include "replay/archive_position.h"
+#include "archive/archive_position.h"
 
 #include "base/hash.h"
 #include "feed/part.h"
 #include "os/files.h"
 
-namespace ndb::replay {
+namespace ndb::archive {
 
 namespace {
 
@@ -89,4 +89,4 @@ Failure ArchivePosition::read_whole(const std::string& archive, Bytes passphrase
   return {};
 }
 
-}  // namespace ndb::replay
+}  // namespace ndb::archive

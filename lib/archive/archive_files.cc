@@ -1,4 +1,4 @@
-#include "replay/archive_files.h"
+#include "archive/archive_files.h"
 
 #include <algorithm>
 
@@ -7,7 +7,7 @@
 #include "feed/archive.h"
 #include "os/daemon.h"
 
-namespace ndb::replay {
+namespace ndb::archive {
 
 namespace {
 
@@ -88,4 +88,4 @@ bool ArchiveFiles::lacks_backup_since_gap() const {
          os::BackupDirectory::last_backup(backups_, true) <= static_cast<std::uint64_t>(last);
 }
 
-}  // namespace ndb::replay
+}  // namespace ndb::archive

@@ -6,7 +6,7 @@
 #include "base/errors.h"
 #include "base/ids.h"
 
-namespace ndb::replay {
+namespace ndb::archive {
 
 inline constexpr std::size_t kSegmentBytesMax = 64u << 20;  // of plain content, beyond which a segment is written
 
@@ -43,4 +43,4 @@ class ArchiveFiles {
   const std::string backups_;
 };
 
-}  // namespace ndb::replay
+}  // namespace ndb::archive

@@ -6,10 +6,10 @@
 #include "admin/client.h"
 #include "feed/archive.h"
 #include "os/daemon.h"
-#include "replay/archive_files.h"
-#include "replay/archive_position.h"
+#include "archive/archive_files.h"
+#include "archive/archive_position.h"
 
-namespace ndb::replay {
+namespace ndb::archive {
 
 struct ArchiverOptions {
   std::string directory;  // of the backups
@@ -55,4 +55,4 @@ Failure check_owner(const admin::Client& tool, const ArchiveFiles& files, Time p
 // Tells a running archiver to stop, and waits for that. False: it is still running.
 Result<bool> stop_archiver(const ArchiveFiles& files);
 
-}  // namespace ndb::replay
+}  // namespace ndb::archive

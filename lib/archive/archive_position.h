@@ -10,7 +10,7 @@
 #include "feed/seal.h"
 #include "meta/table.h"
 
-namespace ndb::replay {
+namespace ndb::archive {
 
 struct ArchivePosition {
   struct Head {
@@ -26,4 +26,4 @@ struct ArchivePosition {
   Failure read_whole(const std::string& archive, Bytes passphrases);
 };
 
-}  // namespace ndb::replay
+}  // namespace ndb::archive

@@ -1,4 +1,4 @@
-#include "replay/archiver.h"
+#include "archive/archiver.h"
 
 #include <algorithm>
 #include <thread>
@@ -7,7 +7,7 @@
 #include "admin/status.h"
 #include "client/feed_reader.h"
 
-namespace ndb::replay {
+namespace ndb::archive {
 
 namespace {
 
@@ -132,4 +132,4 @@ Result<bool> stop_archiver(const ArchiveFiles& files) {
   return true;
 }
 
-}  // namespace ndb::replay
+}  // namespace ndb::archive
