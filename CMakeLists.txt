@@ -35,6 +35,8 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # g++ 12 reports these falsely inside the standard library when it inlines.
   add_compile_options(-Wno-error=restrict -Wno-error=stringop-overflow -Wno-error=array-bounds
                       -Wno-error=maybe-uninitialized -Wno-error=dangling-pointer -Wno-error=stringop-overread)
+  # With the default of 40 %, g++ stops inlining half way through a library that is compiled as one file.
+  add_compile_options(--param=inline-unit-growth=100)
   if(NDB_SANITIZE STREQUAL "thread")
     add_compile_options(-Wno-tsan)  # Asio has fences
   endif()
@@ -66,12 +68,14 @@ find_package(OpenSSL REQUIRED COMPONENTS Crypto SSL)
 # libraries (-fPIC), so that both can use the result.
 set(CMAKE_CXX_COMPILE_OPTIONS_PIE ${CMAKE_CXX_COMPILE_OPTIONS_PIC})
 file(CONFIGURE OUTPUT empty.cc CONTENT "")
-foreach(level full light)
+foreach(level full light none)
   add_library(headers_${level} OBJECT ${CMAKE_BINARY_DIR}/empty.cc)
   target_precompile_headers(headers_${level} PRIVATE <algorithm> <array> <charconv> <chrono> <cmath> <deque> <functional> <map> <memory>
                             <mutex> <optional> <set> <span> <string> <unordered_map> <variant> <vector> <fmt/format.h>)
 endforeach()
 target_compile_options(headers_light PRIVATE $<$<CONFIG:Release>:-Og>)
+target_compile_options(headers_none PRIVATE -O0 -U_FORTIFY_SOURCE)
+target_precompile_headers(headers_none PRIVATE <CLI/CLI.hpp>)
 
 # Sources that are compiled together may not use one name for two things, even if it is local to each.
 function(ndb_compile_together)
@@ -106,6 +110,7 @@ function(ndb_add_sources target)
       add_library(${target}_options OBJECT ${source})
       target_include_directories(${target}_options PRIVATE lib cmd)
       target_compile_options(${target}_options PRIVATE -O0 -U_FORTIFY_SOURCE)
+      target_precompile_headers(${target}_options REUSE_FROM headers_none)
       ndb_keep_copies_private(${target}_options)
       set(source $<TARGET_OBJECTS:${target}_options>)
     endif()
