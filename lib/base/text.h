@@ -1,6 +1,6 @@
 // Conversions of text that every folder needs, and fmt::format().
 #pragma once
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <cstdint>
 #include <string>

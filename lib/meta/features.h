@@ -24,8 +24,7 @@ inline constexpr std::uint8_t kLevelWithRevisions = 7;  // of tables
 
 inline constexpr std::uint8_t kLevelWithSeals = 8;
 
-inline constexpr std::uint8_t kLevelWithDigests = 9;         // of what the entries of the metadata log did
-inline constexpr std::uint8_t kLevelWithStableScans = 9;     // a scan sees a fragment as of one moment
+inline constexpr std::uint8_t kLevelWithDurableNotes = 9;    // the redo log notes the last durable epoch
 inline constexpr std::uint8_t kLevelWithFencedCopies = 9;    // a reorganisation refuses rows that arrive too late
 inline constexpr std::uint8_t kLevelWithSpareCopies = 9;     // a group that holds only copies may be lost
 inline constexpr std::uint8_t kLevelWithNumberingSteps = 9;  // AUTO_INCREMENT has an offset and an increment

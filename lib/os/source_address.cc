@@ -53,7 +53,8 @@ std::optional<SocketAddress> SourceAddresses::wanted_for(const std::string& host
 }
 
 void SourceAddresses::sort(const std::string& host, std::vector<SocketAddress>* addresses) const {
-  std::ranges::stable_partition(*addresses, [&](const SocketAddress& to) { return wanted_for(host, to).has_value(); });
+  std::stable_partition(addresses->begin(), addresses->end(),
+                        [&](const SocketAddress& to) { return wanted_for(host, to).has_value(); });
 }
 
 std::optional<SocketAddress> SourceAddresses::choose(const std::string& host, const SocketAddress& to,

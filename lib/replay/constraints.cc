@@ -137,8 +137,8 @@ class TableTest {
   void report(Bytes key, const Failure& why) {
     found_.count++;
     if (found_.first.size() >= named_) return;
-    found_.first.emplace_back(
-        why.error, fmt::format("table '{}', row {}: {}", rules_.table.name, rules_.key_text(key), why.sentence()));
+    found_.first.push_back(
+        {why.error, fmt::format("table '{}', row {}: {}", rules_.table.name, rules_.key_text(key), why.sentence())});
   }
 
   client::Cluster& cluster_;

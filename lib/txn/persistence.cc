@@ -98,7 +98,7 @@ void Persistence::flush_epoch(Epoch e, std::uint64_t time_ms) {
   if (filled_ != 0) redo_->filled(std::exchange(filled_, 0));
   const meta::Catalog& c = *context_.catalog;
   redo_->complete(e, {c.version, covers_after_, time_ms},
-                  c.feature_level >= meta::kLevelWithDigests ? c.durable_epoch : 0);
+                  c.feature_level >= meta::kLevelWithDurableNotes ? c.durable_epoch : 0);
   end_step();
   flush(e);
 }

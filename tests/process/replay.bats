@@ -19,8 +19,8 @@ shut_down() {
 }
 start_all() {
   mgmd_again
-  start_node 1 "$@"
-  start_node 2 "$@"
+  start_node 1
+  start_node 2
 }
 
 @test "servers stop before they touch a file when an entry does not do what it did" {

@@ -57,7 +57,7 @@ void record_log(std::uint64_t seed, Writer& out, std::set<std::size_t>* accepted
 
 }  // namespace
 
-int main() {
+int main() {  // NOLINT(bugprone-exception-escape): an exception may end it
   Writer out;
   std::set<std::size_t> accepted;
   for (std::uint64_t seed = 1; seed <= kLogs; seed++) record_log(seed, out, &accepted);

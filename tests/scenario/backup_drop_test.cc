@@ -36,7 +36,7 @@ class Copier : public sim::Actor {
 };
 
 void stall_backups(const sim::Cluster& cluster, bool stalled) {
-  for (NodeId id = 1; id <= cluster.data_nodes(); id++) {
+  for (NodeId id = 1; id <= static_cast<NodeId>(cluster.data_nodes()); id++) {
     const node::Node& n = *cluster.data_node(id);
     for (std::size_t w = 0; w < n.workers(); w++)
       dynamic_cast<sim::MemoryBackups&>(*n.worker(w).backup().files()).stall(stalled);

@@ -106,7 +106,7 @@ TEST_CASE("lost copies: they outlast a loss of the whole cluster, unless their g
     s.run.world.run_for(seed == 2 ? 0 : 20 * kMillisecond);
   }
   s.run.world.run_for(5 * kSecond);
-  for (NodeId id = 1; id <= (late ? 2 : 4); id++) s.run.world.start(s.node(id));
+  for (NodeId id = 1, last = late ? 2 : 4; id <= last; id++) s.run.world.start(s.node(id));
   CHECK(s.both_are_written_within(20 * kSecond));
   CHECK(s.run.cluster.restarts() == 1);
   for (const sim::ProcessId p : s.run.cluster.data()) s.run.world.start(p);
