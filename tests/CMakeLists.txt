@@ -31,7 +31,8 @@ function(ndb_tests_together result target)
   set(${result} ${sources} PARENT_SCOPE)
 endfunction()
 
-# A test that only computes. It gives way to clusters of processes, whose leases last 200 ms.
+# A test that only computes. It gives way to clusters of processes, whose leases last 200 ms, and takes one of ctest's slots.
+# Other tests take three: scripts/test has room for three of those and two of these on two processors.
 function(ndb_background_test name)
   add_test(NAME ${name} COMMAND nice -n 19 ${ARGN})
   set_tests_properties(${name} PROPERTIES TIMEOUT 900)
@@ -61,6 +62,7 @@ foreach(folder IN LISTS unit_folders)
     target_compile_definitions(unit_${folder} PRIVATE NDB_PROJECT_DIR="${CMAKE_SOURCE_DIR}")  # it reads examples and fixtures
   endif()
   add_test(NAME unit_${folder} COMMAND unit_${folder})
+  set_tests_properties(unit_${folder} PROPERTIES PROCESSORS 3)
 endforeach()
 
 # What workloads, scenarios and counts of instructions have in common.
@@ -111,11 +113,11 @@ add_library(ndb_shim MODULE process/shim.cc)
 set_target_properties(ndb_shim PROPERTIES PREFIX "" CXX_VISIBILITY_PRESET default POSITION_INDEPENDENT_CODE ON)
 
 # tests/cli and tests/process: shell tests (bats) with the real programs. Those under "# bats test_tags=long" run as
-# <name>_long. Three files run side by side: one of tests/process, one of tests/cli, and a test that only computes and gives way.
+# <name>_long. They mostly wait, so they start first.
 find_program(BATS bats)
-function(ndb_shell_test name file folder tags)
+function(ndb_shell_test name file tags)
   add_test(NAME ${name} COMMAND ${BATS} --timing --filter-tags ${tags} ${file})
-  set_tests_properties(${name} PROPERTIES ENVIRONMENT "NDB_BIN=${CMAKE_BINARY_DIR}" TIMEOUT 900 RESOURCE_LOCK ${folder} COST 1000)
+  set_tests_properties(${name} PROPERTIES ENVIRONMENT "NDB_BIN=${CMAKE_BINARY_DIR}" TIMEOUT 900 PROCESSORS 3 COST 1000)
 endfunction()
 if(BATS)
   file(GLOB bats_files CONFIGURE_DEPENDS cli/*.bats process/*.bats)
@@ -130,10 +132,10 @@ if(BATS)
     list(LENGTH all all)
     list(LENGTH long long)
     if(all GREATER long)
-      ndb_shell_test(${d}_${n} ${f} ${d} !long)
+      ndb_shell_test(${d}_${n} ${f} !long)
     endif()
     if(long GREATER 0)
-      ndb_shell_test(${d}_${n}_long ${f} ${d} long)
+      ndb_shell_test(${d}_${n}_long ${f} long)
     endif()
   endforeach()
 endif()
@@ -176,6 +178,6 @@ if(TARGET ndb-sim)
     string(REPLACE ":" ";" known ${known})
     list(GET known 0 workload)
     list(GET known 1 seed)
-    add_test(NAME sim_${workload}_${seed} COMMAND ndb-sim --workload ${workload} --first-seed ${seed} --seeds 1)
+    ndb_background_test(sim_${workload}_${seed} $<TARGET_FILE:ndb-sim> --workload ${workload} --first-seed ${seed} --seeds 1)
   endforeach()
 endif()

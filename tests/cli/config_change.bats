@@ -73,6 +73,7 @@ both_started() {
   at_generation 1 10 11
 }
 
+# bats test_tags=long
 @test "scenario 2: whatever the order and the options, the end is the same" {
   local first second options
   for first in 10 11; do

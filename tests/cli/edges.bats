@@ -55,6 +55,7 @@ teardown() {
   [[ $status -eq 1 && $output == *'no node group would be left'* ]]
 }
 
+# bats test_tags=long
 @test "a server that is alone after a shutdown does not pass for one of a new cluster" {
   ndb-mgm shutdown
   cd "$DIR"
@@ -145,6 +146,7 @@ half_a_job() {
   [[ $(prune) == 'nothing to do'* ]]
 }
 
+# bats test_tags=long
 @test "an import names the data nodes that are down" {
   ndb-mgm stop 1 2 --abort --force --wait
   run ndb-import --table=t --timeout=2 <<<5
@@ -201,6 +203,7 @@ END
   wait "$(cat "$DIR/python.pid")"
 }
 
+# bats test_tags=long
 @test "a transaction that found its first row by a unique index does not depend on that index" {
   ndb-sql -e 'CREATE TABLE r (id INT PRIMARY KEY, u INT, v INT); INSERT INTO r VALUES (1, 7, 0)'
   for _ in $(seq 25); do ndb-sql -e 'CREATE UNIQUE INDEX ru ON r (u)' -e 'DROP INDEX ru'; done 3>&- &
@@ -255,6 +258,7 @@ PYTHON
   ndb-mgm restart 2 --dry-run --if-version="$(ndb-mgm show --format=json | json 'j["version"]')"
 }
 
+# bats test_tags=long
 @test "nobody is told to start a management server that answers" {
   freeze "$(cat "$DIR/node1.started")"
   freeze "$(cat "$DIR/node2.started")"

@@ -11,6 +11,7 @@ setup_file() {
 }
 teardown_file() { stop_cluster; }
 
+# bats test_tags=long
 @test "random expressions, groups, joins, orders and updates of exact types agree with Python's decimal" {
   for seed in 1 2 3 4 5; do
     python3 "$BATS_TEST_DIRNAME/exact.py" "$seed" 1500

@@ -49,7 +49,7 @@ compile() {
 }
 
 @test "code that is not fully optimised lends no function to the rest of a program" {
-  mapfile -t objects < <(find "$BIN/CMakeFiles" -regextype egrep -regex '.*(_options|ndb_(config|log|mgmt|view))\.dir/.*\.o')
+  mapfile -t objects < <(find "$BIN/CMakeFiles" -regextype egrep -regex '.*(_options|ndb-mgmd|ndb_(config|log|mgmt|view))\.dir/.*\.o')
   [ "${#objects[@]}" -gt 0 ]
   [ "$(nm --defined-only "${objects[@]}" | grep -c ' W ')" -eq 0 ]
 }

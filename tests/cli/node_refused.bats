@@ -212,6 +212,7 @@ s = socket.socket(); s.bind(("127.0.0.1", int(sys.argv[1]))); s.listen(); print(
   end_processes node1
 }
 
+# bats test_tags=long
 @test "all data nodes come without their files, the management server with its own: it is said what to do" {
   start_mgmd 1 2
   start_node 1 --initial

@@ -10,6 +10,7 @@ teardown() {
   stop_cluster
 }
 
+# bats test_tags=long
 @test "StartFailureTimeout: a start that leads nowhere ends; one that waits for its order has not begun" {
   export DEFAULTS='StartFailureTimeout=5000' # a start that leads somewhere is over much sooner, also beside other tests
   start_mgmd 1 2

@@ -55,6 +55,7 @@ stop_server() {
   done
 }
 
+# bats test_tags=long
 @test "replicas are compared while others write: equal in one look is good, the same difference again and again is not" {
   run ndb-reorg verify --table=late --format=json
   echo "$output"

@@ -100,6 +100,7 @@ gone_daemon() { [ ! -e "$DIR/ndb_$1.pid" ]; }
   ndb-mgm wait 1 2 --timeout=60
 }
 
+# bats test_tags=long
 @test "without a leader, no tool takes the last catalog for the truth" {
   both_serve
   ndb-sql --durable -e 'CREATE TABLE t (id INT PRIMARY KEY); INSERT INTO t VALUES (1)'

@@ -64,6 +64,7 @@ assert rows("SELECT * FROM c") == []
 EOF
 }
 
+# bats test_tags=long
 @test "SQLite's shell; a cluster that is not there; a statement without one" {
   run sqlite3 :memory: ".load $NDB_BIN/ndb_sqlite" "SELECT ndb_connect('$NDB_CONNECTSTRING')" 'SELECT count(*) FROM t'
   [[ "$status" -eq 0 && "${lines[0]}" == *tables && "${lines[1]}" = 0 ]]

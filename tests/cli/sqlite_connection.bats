@@ -15,6 +15,7 @@ assert rows("SELECT * FROM kept") == [(1,)]
 EOF
 }
 
+# bats test_tags=long
 @test "a transaction keeps locking what it updates after a local file has refused its COMMIT" {
   cd "$BATS_TEST_TMPDIR" || return 1
   python <<'EOF'

@@ -2,21 +2,18 @@
 # ndb_sqlite.so in write transactions, and beside the program's own tables.
 load sqlite
 
-setup_file() {
-  load cluster
-  load ../process/live
-  DEFAULTS=TransactionDeadlockDetectionTimeout=200 start_cluster 1 2
-}
+export DEFAULTS=TransactionDeadlockDetectionTimeout=200
 
 @test "a write transaction locks the rows that it reads, in every way, until it ends" {
   python <<'EOF'
 rows("SELECT ndb_sql('CREATE TABLE l (id INT PRIMARY KEY, u INT UNIQUE, k INT, n INT, INDEX (k)); CREATE TABLE log (id INT PRIMARY KEY)')")
-rows("SELECT ndb_sql('INSERT INTO l VALUES (1, 1, 1, 1), (2, 2, 2, 2)')")
+rows("SELECT ndb_sql('INSERT INTO l VALUES (1, 1, 1, 1), (2, 2, 2, 2), (3, 3, 3, 3)')")
 other = connect()
 db.isolation_level = other.isolation_level = None
 db.execute("CREATE TABLE main.own (x)")
 def locked(row):
     other.execute("BEGIN")
+    other.execute("UPDATE l SET n = n WHERE id = 3")  # a client repeats the first request of a transaction for 30 s
     try:
         return other.execute("UPDATE l SET n = n WHERE id = ?", (row,)).rowcount != 1
     except sqlite3.OperationalError as e:

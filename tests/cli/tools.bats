@@ -50,6 +50,7 @@ verbs() { "$1" --help | sed -n '/^Subcommands:/,$s/^  \([a-z][a-z-]*\) .*/\1/p';
   done
 }
 
+# bats test_tags=long
 @test "with --format=json a failure is an object on standard output, with the same exit status, in every program" {
   local line plain
   printf 'frob\n' >"$BATS_TEST_TMPDIR/bad.ini"

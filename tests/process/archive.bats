@@ -333,6 +333,7 @@ END
   [[ $(ndb-restore "$TO" --to-epoch=latest --table=t --rename=t:sure 2>&1) != *warning* ]]
 }
 
+# bats test_tags=long
 @test "an archiver ends when another cluster has taken the place of its own; restores tell their backups apart" {
   ndb-mgm backup archive start --to="$TO" 3>&-
   ndb-mgm backup start 7 --wait --to="$DIR/earlier"

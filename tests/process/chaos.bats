@@ -11,6 +11,7 @@ CHAOS=$BATS_TEST_DIRNAME/../../scripts/chaos
   [ "$(jq -r '.kills + .pauses + .cuts + .restarts > 5 and .operations > 500 and .orders > 3' <<<"$json")" = true ]
 }
 
+# bats test_tags=long
 @test "nothing is spared, and what was answered as durable is there" {
   json=$("$CHAOS" --minutes 0.5 --seed 12 --power --bin "$NDB_BIN" | tail -n 1)
   echo "$json"

@@ -189,6 +189,7 @@ small_rings=$'FragmentLogFileSize=4M\nNoOfFragmentLogFiles=3'
   [ "$(count)" = 1000 ]
 }
 
+# bats test_tags=long
 @test "an fsync of the management server's metadata file that fails stops the server with a sentence, data nodes go on" {
   start_server_with_shim
   load_rows 1000
@@ -229,6 +230,7 @@ deleted() {
   [ "$(count)" = 1005 ]
 }
 
+# bats test_tags=long
 @test "what is to be durable is not acknowledged once the files are deleted" {
   REPLICAS=1 start_mgmd 1
   start_node 1 --initial
@@ -389,6 +391,7 @@ freeze_both() { kill -STOP "$(cat "$DIR/node1.started")" "$(cat "$DIR/node2.star
   await_sync
 
   ndb-mgm stop 2
+  until_true ended "$DIR/node2.started"
   echo redo >"$DIR/shim/hold"
   until_true named 'node 1: its disk does not answer in time'
   ndb-mgm shutdown --dry-run 2>&1 | grep 'disk of node 1 does not answer, so the last commits'

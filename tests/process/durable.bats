@@ -127,6 +127,7 @@ start_again() {
   [[ "${lines[1]}" =~ ^5000 ]]
 }
 
+# bats test_tags=long
 @test "a shutdown waits until a silent node is declared dead, and loses nothing" {
   DEFAULTS=HeartbeatIntervalDbDb=1500 start_cluster 1 2
   ndb-sql --durable -e 'INSERT INTO t VALUES (1, 1, NULL)'

@@ -20,6 +20,7 @@ both_follow() {
   round_trip 1
 }
 
+# bats test_tags=long
 @test "rows that the other cluster wrote before it heard of a change take that change, too" {
   while IFS='|' read -r change expected; do
     for c in "$SOURCE" "$TARGET"; do ndb-sql -c "$c" -e 'DROP TABLE IF EXISTS m' </dev/null; done
@@ -261,6 +262,7 @@ END
   [[ $status -ne 0 && $output == *'the source follows this cluster'* ]]
 }
 
+# bats test_tags=long
 @test "a new cluster follows the second one from its backup, not the first one, too" {
   ndb-sql -e 'CREATE TABLE m (id INT PRIMARY KEY); INSERT INTO m VALUES (1)'
   copy
@@ -302,6 +304,7 @@ END
   [ "$(m)" = 'id 1 4' ]
 }
 
+# bats test_tags=long
 @test "a restore that fails leaves the position as it was" {
   ndb-sql -e 'CREATE TABLE m (id INT PRIMARY KEY); INSERT INTO m VALUES (1), (2)'
   ndb-changes >"$BATS_TEST_TMPDIR/earlier"

@@ -71,8 +71,9 @@ counts() { ndb-import --quiet --format=json "$@" | json '[j[k] for k in ("change
   [ "$killed" -ge 3 ]
 }
 
+# bats test_tags=long
 @test "a full redo log: the import waits as long as it takes, and says why" {
-  DEFAULTS=$'FragmentLogFileSize=4M\nNoOfFragmentLogFiles=3' start_mgmd 1 2
+  DEFAULTS=$'FragmentLogFileSize=4M\nNoOfFragmentLogFiles=3\nTimeBetweenGlobalCheckpointsTimeout=600000' start_mgmd 1 2
   mkdir "$DIR/shim"
   LD_PRELOAD=$BIN/tests/ndb_shim.so NDB_SHIM=$DIR/shim start_node 1 --initial
   start_node 2 --initial

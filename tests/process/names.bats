@@ -11,6 +11,7 @@ teardown() { finish; }
 
 with_shim() { LD_PRELOAD=$BIN/tests/ndb_shim.so NDB_SHIM=$DIR/shim "$@"; }
 
+# bats test_tags=long
 @test "while the first name server is down, tools connect and a data node joins" {
   touch "$DIR/shim/names"
   with_shim ndb-config history --connectstring="localhost:$PORT"

@@ -8,6 +8,7 @@ setup() {
 }
 teardown() { finish; }
 
+# bats test_tags=long
 @test "a node stopped for 30 s restarts itself when it goes on, as a node restart, and never shows old rows" {
   start_cluster 1 2
   ndb-sql -e 'CREATE TABLE u (id INT PRIMARY KEY, n INT NOT NULL)' -e 'CREATE TABLE r (id BIGINT PRIMARY KEY, n BIGINT NOT NULL)'
@@ -80,6 +81,7 @@ teardown() { finish; }
   exec 7>&-
 }
 
+# bats test_tags=long
 @test "a scan of a cluster that has frozen fails" {
   start_cluster 1 2
   mkfifo "$DIR/input"
@@ -130,6 +132,7 @@ open_transaction() {
   [ "$status" -eq 1 ]
 }
 
+# bats test_tags=long
 @test "a reorganisation goes on when a node that gets rows hangs, and the node is shown as down" {
   start_cluster 1 2 3:free 4:free
   load_rows 20000
