@@ -5,7 +5,7 @@
 
 namespace ndb::meta {
 
-bool holds_fragments(const Catalog& c, GroupId g) { return c.tables.use(g).fragments != 0; }
+bool holds_fragments(const Catalog& c, GroupId g) { return c.tables.on(g); }
 
 bool holds_rows_that_count(const Catalog& c, GroupId g) {
   const Tables::Use use = c.tables.use(g);

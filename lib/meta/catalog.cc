@@ -177,6 +177,12 @@ bool stays_with_other_rows(const Catalog& c, const Table& t) {
   return owner != nullptr && owner->fully_replicated;
 }
 
+Result<Distribution> new_distribution(const Catalog& c, Balance balance, GroupId only) {
+  Table t;
+  t.balance = balance;
+  return new_distribution(c, t, only);
+}
+
 Result<Distribution> new_distribution(const Catalog& c, const Table& t, GroupId only) {
   Distribution d;
   if (c.groups.empty()) {

@@ -279,6 +279,8 @@ std::vector<GroupId> groups_for_copies(const Catalog& c, const Table& t, const s
 std::vector<GroupId> lacking_copies(const Catalog& c, const Table& t, const std::vector<GroupId>& drain);
 // The distribution of a table that is created now. not_ready: no group, or one without an in-sync member.
 Result<Distribution> new_distribution(const Catalog& c, const Table& t, GroupId only = kNoGroup);
+// The same for a table that is not fully replicated.
+Result<Distribution> new_distribution(const Catalog& c, Balance balance = {}, GroupId only = kNoGroup);
 // The tables that a reorganisation moves, each with its hidden tables: `names`, or all when it is
 // empty, without those that are already where requested. A moving table is among them: it may still be rolled back.
 // Cheap: checks groups, not buckets.

@@ -49,6 +49,9 @@ class Tables {
     std::int64_t copies = 0;    // of those, the ones of copies of fully replicated tables
   };
   Use use(GroupId group) const;
+  bool on(GroupId group, bool counting = false) const {
+    return (counting ? use(group).counting : use(group).fragments) != 0;
+  }
   // Those with ordered indexes that are being built.
   const std::set<TableId>& with_new_indexes() const { return with_new_indexes_; }
   std::size_t text_bytes() const { return text_bytes_; }  // of their columns and checks, about

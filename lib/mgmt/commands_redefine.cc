@@ -9,7 +9,7 @@ namespace ndb::mgmt {
 
 namespace {
 
-constexpr std::uint64_t kAlteredRowsPerSecond = 60'000;  // docs/PERFORMANCE.md
+constexpr std::uint64_t kAlteredRowsPerSecond = 60'000;  // for the estimates of plans
 constexpr std::uint64_t kIndexEntryBytes = 16;
 
 // Bytes of a row with its index entries, if variable columns are a quarter full.

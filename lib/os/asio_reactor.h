@@ -1,6 +1,6 @@
 // The inside of os::Reactor, for reactor.cc and socket.cc, and the two places where it reaches below Asio's public
 // interface. A round of the loop takes some 100 µs and serves two or three links; what Asio does by itself costs one
-// system call for each of these links and one more (decision 0002 has the measurements).
+// system call for each of these links and one more (decision 0002).
 //
 //  * InputWatch. async_wait() renews a socket's registration with epoll for every wait, although Asio registers sockets
 //    for good and edge-triggered. An operation that never completes is told of every edge and needs no renewal. Asio

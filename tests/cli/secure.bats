@@ -229,7 +229,6 @@ setup() {
   [ "$(grep confidential "$DIR/trace" | grep -vc 'write(1,')" = 0 ]
 }
 
-# bats test_tags=long
 @test "files have no value in clear text, and open with a changed password only" {
   seq 100000 | sed "s/\$/,confidential$(printf %0150d 0)/" | ndb-import --table=salaries --quiet
   ndb-sql --durable -e 'DELETE FROM salaries WHERE id < 1'
