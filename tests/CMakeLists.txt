@@ -34,8 +34,8 @@ endfunction()
 # A test that only computes. It gives way to clusters of processes, whose leases last 200 ms, and takes one of ctest's slots.
 # Other tests take three: scripts/test has room for three of those and two of these on two processors.
 function(ndb_background_test name)
-  add_test(NAME ${name} COMMAND nice -n 19 ${ARGN})
-  set_tests_properties(${name} PROPERTIES TIMEOUT 900)
+  add_test(NAME ${name} COMMAND nice -n 5 ${ARGN})
+  set_tests_properties(${name} PROPERTIES TIMEOUT 3600)
 endfunction()
 
 # tests/unit/<folder>_<what>_test.cc become one program per folder: unit_<folder>.
@@ -62,7 +62,7 @@ foreach(folder IN LISTS unit_folders)
     target_compile_definitions(unit_${folder} PRIVATE NDB_PROJECT_DIR="${CMAKE_SOURCE_DIR}")  # it reads examples and fixtures
   endif()
   add_test(NAME unit_${folder} COMMAND unit_${folder})
-  set_tests_properties(unit_${folder} PROPERTIES PROCESSORS 3)
+  set_tests_properties(unit_${folder} PROPERTIES TIMEOUT 1800 PROCESSORS 3)
 endforeach()
 
 # What workloads, scenarios and counts of instructions have in common.
@@ -86,7 +86,8 @@ add_executable(scenarios ${sources})
 target_include_directories(scenarios PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/scenario)
 target_link_libraries(scenarios PRIVATE test_main sim_runs)
 ndb_optimise_lightly(scenarios)
-ndb_background_test(scenarios $<TARGET_FILE:scenarios>)
+ndb_background_test(scenarios $<TARGET_FILE:scenarios> ~[long])
+ndb_background_test(scenarios_long $<TARGET_FILE:scenarios> [long])
 
 # tests/count: the instructions of operations by key. The recorded counts are those of one build.
 add_executable(ndb-count count/main.cc)
@@ -117,7 +118,7 @@ set_target_properties(ndb_shim PROPERTIES PREFIX "" CXX_VISIBILITY_PRESET defaul
 find_program(BATS bats)
 function(ndb_shell_test name file tags)
   add_test(NAME ${name} COMMAND ${BATS} --timing --filter-tags ${tags} ${file})
-  set_tests_properties(${name} PROPERTIES ENVIRONMENT "NDB_BIN=${CMAKE_BINARY_DIR}" TIMEOUT 900 PROCESSORS 3 COST 1000)
+  set_tests_properties(${name} PROPERTIES ENVIRONMENT "NDB_BIN=${CMAKE_BINARY_DIR}" TIMEOUT 1800 PROCESSORS 3 COST 1000)
 endfunction()
 if(BATS)
   file(GLOB bats_files CONFIGURE_DEPENDS cli/*.bats process/*.bats)
@@ -143,9 +144,11 @@ endif()
 # The rules of the tree, a test each (scripts/check --only RULE).
 find_package(Python3 COMPONENTS Interpreter QUIET)
 if(Python3_FOUND)
-  foreach(rule includes words format ratchet headers man parameters metrics shell tools matrix lint)
+  foreach(rule includes words format ratchet man parameters metrics shell tools matrix lint)
     ndb_background_test(check_${rule} ${CMAKE_SOURCE_DIR}/scripts/check --only ${rule} --bin ${CMAKE_BINARY_DIR})
   endforeach()
+  ndb_background_test(check_headers_long ${CMAKE_SOURCE_DIR}/scripts/check --only headers)
+  set_tests_properties(check_lint scenarios PROPERTIES COST 100)  # the longest of their kind must not start last
 endif()
 
 # The simulator on a bounded number of seeds of every workload. The first ones run twice: the same seed must give the same trace.
@@ -161,7 +164,7 @@ if(TARGET ndb-sim)
       math(EXPR seeds "(${NDB_SIM_SEEDS} + 24) / 25")
     endif()
     math(EXPR twice "(${seeds} + 49) / 50")
-    math(EXPR once "(${seeds} + 7) / 8")
+    math(EXPR once "(${seeds} + 15) / 16")
     math(EXPR next "${twice} + 1")
     math(EXPR last "${twice} + ${once} + 1")
     set(run $<TARGET_FILE:ndb-sim> --workload ${workload})

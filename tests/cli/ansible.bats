@@ -29,6 +29,7 @@ teardown_file() { [ -z "${DIR:-}" ] || stop_cluster; }
   [ "$(json 'j["ndb_group_0"]["hosts"]' <"$DIR/inventory")" = "['127.0.0.1']" ]
 }
 
+# bats test_tags=long
 @test "modules change what they say, once" {
   DIR=$DIR ansible-playbook "$BATS_TEST_DIRNAME/ansible.yml"
 }

@@ -124,6 +124,7 @@ refused() { # TEXT WORDS..
   ndb-restore "$DIR/full" --archive="$TO" --to-epoch=latest --dry-run --rename=t:again
 }
 
+# bats test_tags=long
 @test "a restore forgets rows that came and went after the backup, but not those that it had" {
   ndb-sql -e 'CREATE TABLE queue (id INT PRIMARY KEY); INSERT INTO queue VALUES (-1), (-2), (-3)'
   ndb-mgm backup archive start --to="$TO" 3>&-
@@ -300,6 +301,7 @@ END
   done
 }
 
+# bats test_tags=long
 @test "initial restarts wait for the archive; after a gap, its status asks for a backup" {
   ndb-mgm backup archive start --to="$TO" 3>&-
   ndb-mgm backup start --wait --to="$TO"

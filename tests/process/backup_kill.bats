@@ -52,4 +52,5 @@ survives() {
 
 @test "a data node" { survives node2; }
 @test "the leader" { survives mgmd; }
+# bats test_tags=long
 @test "the whole cluster: the backup fails and leaves no file, and the next one works" { survives mgmd node1 node2; }

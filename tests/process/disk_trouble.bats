@@ -214,6 +214,7 @@ deleted() {
   grep -E "CRITICAL.*'${2%/}[^']*' was deleted while it was in use" "$log"
 }
 
+# bats test_tags=long
 @test "files of a running node that are deleted stop it before it promises anything more" {
   start_pair
   load_rows 1000

@@ -79,6 +79,7 @@ load pipeline
   grep -F "conflict: table 't', key {\"id\":1}" "$DIR/there.log"
 }
 
+# bats test_tags=long
 @test "a gap, damaged input and the wrong cluster each get one sentence and apply nothing" {
   load_rows 10
   copy

@@ -68,6 +68,7 @@ refused_and_serving() {
   ndb-mgm rolling-restart --pending | grep 'nothing to do'
 }
 
+# bats test_tags=long
 @test "updates of indexed columns do not take a node beyond its memory" {
   ndb-sql -e 'CREATE TABLE i (id INT PRIMARY KEY, a INT, b INT, INDEX (a), INDEX (a, id), INDEX (a, b), INDEX (a, b, id), INDEX (b, a))'
   run ndb-import --table=i --quiet < <(seq 300000 | sed 's/.*/&,&,0/')

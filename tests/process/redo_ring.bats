@@ -62,6 +62,7 @@ check_rows() {
 # How far a node's redo log has been written since its first start; its process has ended.
 log_end() { ndb-node --check-files --datadir="$DIR" --ndb-nodeid="$1" | sed -n 's/.*redo log: good.* to \([0-9]*\), complete.*/\1/p'; }
 
+# bats test_tags=long
 @test "three laps of the smallest ring beside other clients, then kill -9 of everything: all that was answered as durable is there" {
   start_cluster 1 2
   ndb-sql -e 'CREATE TABLE big (id BIGINT PRIMARY KEY, word VARCHAR(500))'

@@ -41,6 +41,7 @@ incarnations() { ndb-mgm show --format=json | json '[n["incarnation"] for n in j
   ndb-mgm status
 }
 
+# bats test_tags=long
 @test "it stops at a latency that is not healthy, and says how to go on" {
   before=$(incarnations)
   run ndb-mgm rolling-restart --max-latency-us=1 --timeout=15 # for the restart and for a better latency
@@ -71,6 +72,7 @@ start_copy() {
   await_sync
 }
 
+# bats test_tags=long
 @test "a node that does not come back stops it, the others stay as they are, and it goes on when told" {
   node1_without_a_way_back
   before=$(incarnations)
@@ -84,6 +86,7 @@ start_copy() {
   [ "$(ndb-mgm show --format=json | json '[n["generation"] for n in j["nodes"] if n["type"] == "data"]')" = '[2, 2]' ]
 }
 
+# bats test_tags=long
 @test "with --on-failure=rollback the configuration goes back to the generation before" {
   node1_without_a_way_back
   run ndb-mgm rolling-restart --pending --timeout=8 --on-failure=rollback
@@ -112,6 +115,7 @@ start_copy() {
   [ "$(incarnations)" = "$(json '[n + 1 for n in j]' <<<"$before")" ]
 }
 
+# bats test_tags=long
 @test "a second rolling restart waits for the first, whose canary it would disturb" {
   ndb-mgm rolling-restart --canary >"$DIR/first.log" 2>&1 3>&- &
   first=$!
@@ -120,6 +124,7 @@ start_copy() {
   wait $first
 }
 
+# bats test_tags=long
 @test "pending restarts survive a truncation and an unrelated change, and end when theirs is taken back" {
   restart_beside() { # COMMAND..: it runs while the canary is watched
     before=$(incarnations)

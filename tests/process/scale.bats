@@ -10,6 +10,7 @@ setup() {
 }
 teardown() { finish; }
 
+# bats test_tags=long
 @test "five million rows survive kill -9 of a node, the way from four nodes to two, and back" {
   MEMORY=700M start_cluster 1 2 3 4
   seq "$ROWS" | sed 's/.*/&,7,/' | ndb-import --table=t --quiet
@@ -31,6 +32,7 @@ teardown() { finish; }
   ndb-reorg verify --all
 }
 
+# bats test_tags=long
 @test "scripts/scale measures each scenario, and ends with a line of JSON" {
   json=$("$BATS_TEST_DIRNAME/../../scripts/scale" --only rows=20000,tables=5,history=500,clients=200 --quick --json --bin "$NDB_BIN" | tail -n 1)
   echo "$json"

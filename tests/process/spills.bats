@@ -45,6 +45,7 @@ outgrow_and_restart() {
   ndb-mgm restart 1 --initial --wait --timeout=60
 }
 
+# bats test_tags=long
 @test "spills are encrypted like the redo log" {
   echo secret >"$BATS_TEST_TMPDIR/password"
   DEFAULTS=EncryptedFileSystem=1

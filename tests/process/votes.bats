@@ -73,6 +73,7 @@ three_servers() {
   until_true has_grown
 }
 
+# bats test_tags=long
 @test "a management server that hangs is reported, and returns when it goes on" {
   three_servers
   freeze "$(cat "$DIR/mgmd12.started")"

@@ -49,7 +49,7 @@ TEST_CASE("a member that reaches the leader but not its group is given up") {
   o.finish();
 }
 
-TEST_CASE("whichever data nodes lose each other, those that stay commit durably, and no group is lost") {
+TEST_CASE("whichever data nodes lose each other, those that stay commit durably, and no group is lost", "[long]") {
   const std::vector<std::pair<NodeId, NodeId>> pairs{{1, 2}, {1, 3}, {1, 4}, {2, 3}, {2, 4}, {3, 4}};
   const unsigned cuts = GENERATE(range(1u, 64u));
   Outage o(cuts, {.groups = 2}, true);
@@ -65,7 +65,7 @@ TEST_CASE("whichever data nodes lose each other, those that stay commit durably,
   o.finish();
 }
 
-TEST_CASE("random cuts are resolved with any number of groups, replicas and workers") {
+TEST_CASE("random cuts are resolved with any number of groups, replicas and workers", "[long]") {
   const std::uint32_t seed = GENERATE(range(0u, 18u));
   const std::uint32_t groups = 2 + seed % 2, replicas = 2 + seed % 3;
   Outage o(seed, {.replicas = replicas, .groups = groups, .workers = static_cast<std::uint8_t>(1 + seed / 6)}, true);
