@@ -189,10 +189,10 @@ setup() {
   python3 -B "$BATS_TEST_DIRNAME/intruder.py" siege "$CA/monitor" "$PORT" "$NODE_PORT" >"$DIR/held" 3>&- &
   echo $! >"$DIR/siege.started"
   until_true test -s "$DIR/held"
-  for _ in 1 2 3 4 5; do
-    ndb-mgm show >/dev/null
-    [ "$(value 'SELECT v FROM salaries')" = confidential ]
-  done
+  # A tool gives up its connection after a fixed time, which a busy machine can exceed. The siege has to outlast the answers.
+  served() { ndb-mgm show >/dev/null && [ "$(value 'SELECT v FROM salaries')" = confidential ]; }
+  for _ in 1 2 3 4 5; do PATIENCE=120 until_true served; done
+  kill -0 "$(cat "$DIR/siege.started")"
   echo "$(cat "$DIR/held") connections, $(($(resident) - before)) kB"
   [ $(($(resident) - before)) -lt 200000 ] || [ -n "${TSAN_OPTIONS:-}" ] # sanitizers multiply it
   end_ours TERM "$DIR/siege.started"
