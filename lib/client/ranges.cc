@@ -72,7 +72,7 @@ void Scans::restart_range(Scan& s) {
   s.strands.assign(s.cursors.size(), {});
   s.without_rows = s.strands.size();
   if (s.merged.empty()) return;
-  s.reread.emplace();
+  s.reread = KeySum{};
   if (++s.restarts > kRestartsMax) scan_failed(s, Error::scan_interrupted);
 }
 

@@ -48,7 +48,7 @@ Failure remove_contents(const OwnDirectory& d, const std::string& kept) {
   auto names = list_directory(d.path);
   if (!names) return names.failure();
   // The key goes last: without it, nobody could tell whose files a crash has left.
-  std::ranges::stable_partition(*names, [](const std::string& name) { return !name.ends_with(".key"); });
+  std::stable_partition(names->begin(), names->end(), [](const std::string& name) { return !name.ends_with(".key"); });
   for (const std::string& name : *names) {
     if (!d.is_ours(name) || name == kept) continue;
     std::error_code e;
