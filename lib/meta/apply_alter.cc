@@ -180,6 +180,8 @@ CommandResult alter(Change& change, Table t, const AlterTable& x) {
 CommandResult run(Change& change, const AlterTable& x) {
   const auto t = user_table(change.c, x.table);
   if (!t) return refuse(t.failure());
+  const bool details = has_details(x.column) || has_details(x.index);
+  if (auto f = level_needed(change.c, details ? kLevelWithDetails : 0)) return refuse(std::move(f));
   if (auto f = alteration_lock(change.c, **t)) return refuse(std::move(f));
   return all_or_nothing(change, [&](Change& trial) { return alter(trial, **t, x); });
 }

@@ -213,7 +213,8 @@ bool leaves_parts(const Table& t, const Job& job) {
 CommandResult try_to_redefine(Change& change, const RedefineTable& x, const std::vector<GroupId>& drain) {
   const auto t = user_table(change.c, x.table.name);
   if (!t) return refuse(t.failure());
-  if (auto f = level_needed(change.c, kLevelWithRules)) return refuse(std::move(f));
+  if (auto f = level_needed(change.c, has_details(x.table) ? kLevelWithDetails : kLevelWithRules))
+    return refuse(std::move(f));
   if (auto f = alteration_lock(change.c, **t)) return refuse(std::move(f));
   if (x.based_on != 0 && x.based_on != fingerprint(**t))
     return refuse(Error::version_moved, fmt::format("table \"{}\" was altered meanwhile", x.table.name));

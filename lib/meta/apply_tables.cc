@@ -158,6 +158,7 @@ CommandResult create_table(Change& change, Table t) {
 
 CommandResult run(Change& change, const CreateTable& x) {
   if (auto f = check_definition(x.table)) return refuse(std::move(f));
+  if (auto f = level_needed(change.c, has_details(x.table) ? kLevelWithDetails : 0)) return refuse(std::move(f));
   if (const Table* t = change.c.table(x.table.name)) {
     if (x.if_not_exists) return nothing_to_do(fmt::format("table \"{}\" exists already", t->name), {t->id});
     return refuse(Error::table_exists, fmt::format("table \"{}\" exists already", t->name));

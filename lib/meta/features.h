@@ -29,6 +29,12 @@ inline constexpr std::uint8_t kLevelWithFencedCopies = 9;    // a reorganisation
 inline constexpr std::uint8_t kLevelWithSpareCopies = 9;     // a group that holds only copies may be lost
 inline constexpr std::uint8_t kLevelWithNumberingSteps = 9;  // AUTO_INCREMENT has an offset and an increment
 inline constexpr std::uint8_t kLevelWithWholeBackups = 9;    // a backup follows the tables that come and go
+inline constexpr std::uint8_t kLevelWithDetails = 9;  // of definitions: collations, prefixes, comments (has_details())
+inline constexpr std::uint8_t kLevelWithDatabases = 9;
+inline constexpr std::uint8_t kLevelWithLongKeys = 9;  // and with floating-point numbers in unique ones
+inline constexpr std::uint8_t kLevelWithCycles = 9;    // of foreign keys
+inline constexpr std::uint8_t kLevelWithMarks = 9;     // in transactions
+inline constexpr std::uint8_t kLevelWithSnapshots = 9;
 
 inline constexpr std::uint8_t kNewestLevel = 9;
 

@@ -14,6 +14,7 @@
 #include "base/errors.h"
 #include "base/ids.h"
 #include "env/limits.h"
+#include "meta/collation.h"
 
 namespace ndb::meta {
 
@@ -49,6 +50,9 @@ inline bool is_binary(Type t) { return t == Type::binary || t == Type::varbinary
 inline bool is_long(Type t) { return t == Type::text || t == Type::blob; }
 inline bool is_integer(Type t) { return t <= Type::ubigint; }
 
+// A type of MySQL that is stored as one of the types above.
+enum class Domain : std::uint8_t { plain, enumeration, set, json };
+
 struct Column {
   std::string name;
   Type type = Type::integer;
@@ -61,11 +65,21 @@ struct Column {
   // Of a column that was added later: what older rows have in it, in stored form (store/value.h); nothing = null.
   std::optional<std::string> old_rows{};
   bool auto_increment = false;
+  Collation collation = Collation::none;
+  std::uint32_t characters = 0;  // char and varchar with a collation: the declared length
+  std::uint32_t size_limit = 0;  // text and blob: bytes; 0 = limits::kLongValueBytesMax
+  Domain domain = Domain::plain;
+  std::vector<std::string> members{};  // of an ENUM or a SET
+  bool now_on_update = false;          // ON UPDATE CURRENT_TIMESTAMP
+  bool hidden = false;                 // the key of a table that was defined without one
+  std::string comment{};
   friend bool operator==(const Column&, const Column&) = default;
 };
 
 inline bool same_type(const Column& a, const Column& b) {
-  return a.type == b.type && a.length == b.length && a.precision == b.precision && a.scale == b.scale;
+  return a.type == b.type && a.length == b.length && a.precision == b.precision && a.scale == b.scale &&
+         a.collation == b.collation && a.characters == b.characters && a.size_limit == b.size_limit &&
+         a.domain == b.domain && a.members == b.members;
 }
 
 enum class Phase : std::uint8_t {  // of a reorganisation (docs/REORG.md)
@@ -154,8 +168,9 @@ struct Distribution {
 // a row with a null in one of them has none. Clients maintain it (lib/client/write_plan.h).
 struct UniqueIndex {
   std::string name;
-  std::vector<std::uint16_t> columns;  // in key order
-  TableId table = 0;                   // the hidden one
+  std::vector<std::uint16_t> columns;     // in key order
+  TableId table = 0;                      // the hidden one
+  std::vector<std::uint16_t> prefixes{};  // for each column, as in OrderedIndex::Part; empty = all are 0
   friend bool operator==(const UniqueIndex&, const UniqueIndex&) = default;
 };
 
@@ -166,6 +181,7 @@ struct OrderedIndex {
   struct Part {
     std::uint16_t column = 0;
     bool descending = false;
+    std::uint16_t prefix = 0;  // only so many characters count, or bytes without a collation; 0 = all
     friend bool operator==(const Part&, const Part&) = default;
   };
   std::string name;
@@ -257,6 +273,10 @@ struct Table {
   // Counts new and renamed columns, and rebuilds; 0 = they are not counted. Two clusters that write to each other give
   // the same definition the same revision, so each can tell an echo of its own change from a new one.
   std::uint32_t revision = 0;
+  std::string database{};  // empty = the default database
+  std::string comment{};
+  std::uint64_t first_number = 0;         // AUTO_INCREMENT hands out none below it
+  Collation collation = Collation::none;  // for text columns that are added without one
 
   // Even an insert has consequences or conditions (client/write_plan.h).
   bool has_insert_rules() const {
@@ -324,12 +344,16 @@ Table side_table(const Table& t);
 std::optional<TableId> referenced_key(const Table& parent, const ForeignKey& key);
 // The ordered index with exactly the columns of the foreign key, or null.
 const OrderedIndex* supporting_index(const Table& t, const ForeignKey& key);
-bool uses_rules(const Table& t);                         // it needs kLevelWithRules
+bool uses_rules(const Table& t);  // it needs kLevelWithRules
+// Whether these have attributes that need kLevelWithDetails.
+bool has_details(const Column& c);
+bool has_details(const OrderedIndex& i);
+bool has_details(const Table& t);
 bool needs_rebuild(const Table& from, const Table& to);  // rows change their shape or their place
 std::uint64_t fingerprint(const Table& t);               // of what a user has defined
 
 // Format 1; 2 when the table has unique indexes or holds one; 3 when it has ordered indexes, added columns or defaults
-// that are the time; 4 when it has anything newer. A program that does not support them can read neither the table nor
+// that are the time; 4 when it has rules; 5 with a revision; 6 with details. A program that does not support them can read neither the table nor
 // its catalog.
 //
 // `before`: the table in front of this one in the same bytes, if any; a map that both share is written once.

@@ -99,10 +99,24 @@ constexpr std::uint8_t kFormatOfIndexes = 2;
 constexpr std::uint8_t kFormatOfChanges = 3;  // ordered indexes, added columns, defaults that are the time
 constexpr std::uint8_t kFormatOfRules = 4;    // constraints, more kinds of hidden tables, alterations
 constexpr std::uint8_t kFormatOfRevisions = 5;
+constexpr std::uint8_t kFormatOfDetails = 6;
+
+// A flag of a column or of a part of an index shares its byte with this bit, which says that details follow.
+constexpr std::uint8_t kDetailsFollow = 2;
+
+void encode_flags(Writer& w, bool flag, bool details) { w.u8((flag ? 1 : 0) | (details ? kDetailsFollow : 0)); }
+
+bool decode_flags(Reader& r, bool* flag) {
+  const std::uint8_t v = r.u8();
+  if (v > (1 | kDetailsFollow)) r.fail();
+  *flag = (v & 1) != 0;
+  return (v & kDetailsFollow) != 0;
+}
 
 bool has_more(const Column& c) { return c.now_by_default || c.old_rows; }
 
 std::uint8_t format_of(const Table& t) {
+  if (has_details(t)) return kFormatOfDetails;
   if (t.revision != 0) return kFormatOfRevisions;
   if (uses_rules(t)) return kFormatOfRules;
   if (!t.ordered.empty() || t.added != 0 || std::any_of(t.columns.begin(), t.columns.end(), has_more))
@@ -132,15 +146,50 @@ void decode_column(Reader& r, Column* c) {
   if (codec::flag(r)) c->default_value = codec::text(r, limits::kMetaTextBytesMax);
 }
 
+void encode_names(Writer& w, const std::vector<std::string>& names) {
+  codec::count(w, names.size());
+  for (const std::string& name : names) w.bytes32(name);
+}
+
+std::vector<std::string> decode_names(Reader& r) {
+  std::vector<std::string> names(codec::count(r, limits::kTablesMax, 4));
+  for (std::string& name : names) name = codec::text(r);
+  return names;
+}
+
+void encode_details(Writer& w, const Column& c) {
+  w.put(c.collation);
+  w.u32(c.characters);
+  w.u32(c.size_limit);
+  w.put(c.domain);
+  encode_names(w, c.members);
+  codec::flag(w, c.now_on_update);
+  codec::flag(w, c.hidden);
+  w.bytes32(c.comment);
+}
+
+void decode_details(Reader& r, Column* c) {
+  c->collation = codec::number(r, kLastCollation);
+  c->characters = r.u32();
+  c->size_limit = r.u32();
+  c->domain = codec::number(r, Domain::json);
+  c->members = decode_names(r);
+  c->now_on_update = codec::flag(r);
+  c->hidden = codec::flag(r);
+  c->comment = codec::text(r);
+  if (!has_details(*c)) r.fail();  // one form only
+}
+
 // What format 3 has behind all columns.
 void encode_more(Writer& w, const Column& c) {
-  codec::flag(w, c.now_by_default);
+  encode_flags(w, c.now_by_default, has_details(c));
+  if (has_details(c)) encode_details(w, c);
   codec::flag(w, c.old_rows.has_value());
   if (c.old_rows) w.bytes32(*c.old_rows);
 }
 
 void decode_more(Reader& r, Column* c) {
-  c->now_by_default = codec::flag(r);
+  if (decode_flags(r, &c->now_by_default)) decode_details(r, c);
   if (codec::flag(r)) c->old_rows = codec::text(r, limits::kMetaTextBytesMax);
 }
 
@@ -175,17 +224,6 @@ void decode_changes(Reader& r, Table* t) {
   }
 }
 
-void encode_names(Writer& w, const std::vector<std::string>& names) {
-  codec::count(w, names.size());
-  for (const std::string& name : names) w.bytes32(name);
-}
-
-std::vector<std::string> decode_names(Reader& r) {
-  std::vector<std::string> names(codec::count(r, limits::kTablesMax, 4));
-  for (std::string& name : names) name = codec::text(r);
-  return names;
-}
-
 void encode_rules(Writer& w, const Table& t) {
   w.put(t.purpose);
   w.u32(t.side);
@@ -217,6 +255,22 @@ void encode_rules(Writer& w, const Table& t) {
     codec::flag(w, d->get() != nullptr);
     if (*d) meta::encode(w, **d);
   }
+}
+
+void encode_details(Writer& w, const Table& t) {
+  w.bytes32(t.database);
+  w.bytes32(t.comment);
+  w.u64(t.first_number);
+  w.put(t.collation);
+  for (const UniqueIndex& i : t.unique) encode(w, i.prefixes);
+}
+
+void decode_details(Reader& r, Table* t) {
+  t->database = codec::text(r);
+  t->comment = codec::text(r);
+  t->first_number = r.u64();
+  t->collation = codec::number(r, kLastCollation);
+  for (UniqueIndex& i : t->unique) i.prefixes = decode_numbers(r);
 }
 
 bool decode_table(Reader& r, Table* t, const Table* before, std::uint32_t depth);
@@ -256,7 +310,7 @@ void decode_rules(Reader& r, Table* t, std::uint32_t depth) {
 bool decode_table(Reader& r, Table* t, const Table* before, std::uint32_t depth) {
   Table v;
   const std::uint8_t format = r.u8();
-  if (format < codec::kFormat || format > kFormatOfRevisions) r.fail();
+  if (format < codec::kFormat || format > kFormatOfDetails) r.fail();
   v.id = r.u32();
   v.name = codec::text(r, limits::kMetaTextBytesMax);
   v.columns.resize(codec::count(r, UINT16_MAX, 13));
@@ -272,6 +326,7 @@ bool decode_table(Reader& r, Table* t, const Table* before, std::uint32_t depth)
   if (format >= kFormatOfChanges) decode_changes(r, &v);
   if (format >= kFormatOfRules) decode_rules(r, &v, depth);
   if (format >= kFormatOfRevisions) v.revision = r.u32();
+  if (format >= kFormatOfDetails) decode_details(r, &v);
   if (!r.bad() && format != format_of(v)) r.fail();  // one form only
   if (r.bad()) return false;
   *t = std::move(v);
@@ -308,7 +363,8 @@ void encode(Writer& w, const OrderedIndex& i) {
   count(w, i.parts.size());
   for (const OrderedIndex::Part& p : i.parts) {
     w.u16(p.column);
-    flag(w, p.descending);
+    encode_flags(w, p.descending, p.prefix != 0);
+    if (p.prefix != 0) w.u16(p.prefix);
   }
   w.u64(i.id);
   flag(w, i.ready);
@@ -319,7 +375,9 @@ void decode(Reader& r, OrderedIndex* i) {
   i->parts.resize(count(r, limits::kKeyColumnsMax, 3));
   for (OrderedIndex::Part& p : i->parts) {
     p.column = r.u16();
-    p.descending = flag(r);
+    if (!decode_flags(r, &p.descending)) continue;
+    p.prefix = r.u16();
+    if (p.prefix == 0) r.fail();
   }
   i->id = r.u64();
   i->ready = flag(r);
@@ -353,6 +411,7 @@ void encode(Writer& w, const Table& t, const Table* before) {
   for (const Column& c : t.columns) encode_more(w, c);
   if (format >= kFormatOfRules) encode_rules(w, t);
   if (format >= kFormatOfRevisions) w.u32(t.revision);
+  if (format >= kFormatOfDetails) encode_details(w, t);
 }
 
 bool decode(Reader& r, Table* t, const Table* before) { return decode_table(r, t, before, 0); }

@@ -73,6 +73,22 @@ bool uses_rules(const Table& t) {
          std::ranges::any_of(t.columns, &Column::auto_increment);
 }
 
+bool has_details(const Column& c) {
+  return c.collation != Collation::none || c.characters != 0 || c.size_limit != 0 || c.domain != Domain::plain ||
+         !c.members.empty() || c.now_on_update || c.hidden || !c.comment.empty();
+}
+
+bool has_details(const OrderedIndex& i) {
+  return std::ranges::any_of(i.parts, [](const OrderedIndex::Part& p) { return p.prefix != 0; });
+}
+
+bool has_details(const Table& t) {
+  const auto detailed = [](const auto& x) { return has_details(x); };
+  return !t.database.empty() || !t.comment.empty() || t.first_number != 0 || t.collation != Collation::none ||
+         std::ranges::any_of(t.columns, detailed) || std::ranges::any_of(t.ordered, detailed) ||
+         std::ranges::any_of(t.unique, [](const UniqueIndex& i) { return !i.prefixes.empty(); });
+}
+
 bool needs_rebuild(const Table& from, const Table& to) {
   const auto same = [](const Column& a, const Column& b) {
     return a.name == b.name && same_type(a, b) && a.nullable == b.nullable;
