@@ -1,0 +1,141 @@
+#include <algorithm>
+
+#include "base/text.h"
+#include "meta/check_definition.h"
+#include "meta/listed.h"
+#include "meta/names.h"
+
+namespace ndb::meta {
+
+namespace definition {
+namespace {
+
+// Empty = fine.
+std::string wrong_column(const Column& c) {
+  switch (c.type) {
+    case Type::character:
+    case Type::binary:
+      if (c.length < 1 || c.length > 255) return "takes a length of 1 to 255 bytes";
+      break;
+    case Type::varchar:
+    case Type::varbinary:
+      if (c.length < 1 || c.length > limits::kRowBytesMax) {
+        return fmt::format("takes a length of 1 to {} bytes", limits::kRowBytesMax);
+      }
+      break;
+    case Type::bit:
+      if (c.length < 1 || c.length > 64) return "takes a length of 1 to 64 bits";
+      break;
+    case Type::decimal:
+      if (c.precision < 1 || c.precision > 65) return "takes a precision of 1 to 65 digits";
+      if (c.scale > 30 || c.scale > c.precision) return "takes a scale of at most 30 and of at most its precision";
+      break;
+    case Type::time:
+    case Type::datetime:
+    case Type::timestamp:
+      if (c.scale > 6) return "takes at most 6 fractional digits";
+      break;
+    default:
+      break;
+  }
+  if (c.default_value && c.default_value->size() > limits::kMetaTextBytesMax) return "has too long a default";
+  return {};
+}
+
+// Columns that were added later, and what older rows have in them.
+Failure check_added(const Table& t) {
+  if (t.added >= t.columns.size()) return bad("all columns of a table cannot have been added later");
+  const std::size_t first = t.columns.size() - t.added;
+  for (const std::uint16_t c : t.primary_key) {
+    if (c >= first)
+      return bad(fmt::format("column \"{}\" was added later and cannot be in the key", t.columns[c].name));
+  }
+  for (std::size_t i = 0; i < t.columns.size(); i++) {
+    const Column& c = t.columns[i];
+    if (c.old_rows && i < first) return bad(fmt::format("column \"{}\" is as old as the table", c.name));
+    if (i >= first && !c.nullable && !c.old_rows) {
+      return bad(fmt::format("column \"{}\" is not null: it needs a default, for the rows that are there", c.name));
+    }
+    const bool time =
+        c.type == Type::date || c.type == Type::time || c.type == Type::datetime || c.type == Type::timestamp;
+    if (c.now_by_default && (!time || c.default_value)) {
+      return bad(fmt::format("column \"{}\" of type {} cannot have the time as its default", c.name, name_of(c.type)));
+    }
+  }
+  return {};
+}
+
+Failure check_constraints(const Table& t) {
+  if (std::max(t.foreign.size(), t.checks.size()) > limits::kConstraintsMax)
+    return bad(fmt::format("a table takes at most {0} foreign keys and {0} checks", limits::kConstraintsMax));
+  std::vector<std::string> names;
+  const auto check = [&](const auto& c) -> Failure {
+    if (auto wrong = wrong_name(c.name); !wrong.empty()) return bad("the name of a constraint " + wrong);
+    if (std::ranges::any_of(names, [&](const std::string& n) { return same_name(n, c.name); }))
+      return bad(fmt::format("two constraints have the name \"{}\"", c.name));
+    names.push_back(c.name);
+    if (std::ranges::all_of(c.columns, [&](std::uint16_t n) { return n < t.columns.size(); })) return {};
+    return bad(fmt::format("constraint \"{}\" names a column that does not exist", c.name));
+  };
+  for (const Check& c : t.checks) {
+    if (auto f = check(c)) return f;
+    if (c.expression.size() > limits::kMetaTextBytesMax) return bad("check \"" + c.name + "\" is too long");
+  }
+  for (const ForeignKey& k : t.foreign) {
+    if (auto f = check(k)) return f;
+    for (const std::uint16_t n : k.columns) {
+      if (t.columns[n].nullable || (k.on_delete != Action::set_null && k.on_update != Action::set_null)) continue;
+      return bad(
+          fmt::format("foreign key \"{}\" sets column \"{}\" to null, which is NOT NULL", k.name, t.columns[n].name));
+    }
+  }
+  int counters = 0;
+  for (const Column& c : t.columns) {
+    if (c.auto_increment && (!is_integer(c.type) || c.default_value || ++counters > 1))
+      return bad(fmt::format("column \"{}\": AUTO_INCREMENT takes one integer column without a default", c.name));
+  }
+  return {};
+}
+
+}  // namespace
+
+Failure check_columns(const Table& t) {
+  if (t.columns.empty() || t.columns.size() > limits::kColumnsMax) {
+    return bad(
+        fmt::format("a table takes 1 to {} columns, \"{}\" has {}", limits::kColumnsMax, t.name, t.columns.size()));
+  }
+  std::vector<std::string> names;
+  std::uint64_t row_bytes = (t.columns.size() + 7) / 8;
+  for (const Column& c : t.columns) {
+    if (auto wrong = wrong_name(c.name); !wrong.empty()) {
+      return bad(fmt::format("the name of column {} {}", names.size() + 1, wrong));
+    }
+    if (auto wrong = wrong_column(c); !wrong.empty()) {
+      return bad(fmt::format("column \"{}\": {} {}", c.name, name_of(c.type), wrong));
+    }
+    names.push_back(lowered(c.name));
+    row_bytes += bytes_max(c);
+  }
+  std::sort(names.begin(), names.end());
+  if (auto twice = std::adjacent_find(names.begin(), names.end()); twice != names.end()) {
+    return bad(fmt::format("two columns have the name \"{}\"", *twice));
+  }
+  if (row_bytes > limits::kRowBytesMax) {
+    return bad(fmt::format("a row could take {} bytes, more than {}; use text or blob for long values", row_bytes,
+                           limits::kRowBytesMax));
+  }
+  return {};
+}
+
+}  // namespace definition
+
+Failure check_definition(const Table& t) {
+  using namespace definition;
+  if (auto wrong = wrong_name(t.name); !wrong.empty()) return bad("the name of the table " + wrong);
+  if (auto f = check_columns(t)) return f;
+  if (auto f = check_keys(t)) return f;
+  if (auto f = check_constraints(t)) return f;
+  return check_added(t);
+}
+
+}  // namespace ndb::meta
