@@ -12,10 +12,11 @@ namespace {
 
 // Empty = fine.
 std::string wrong_column(const Column& c) {
+  if (auto wrong = wrong_collation(c); !wrong.empty()) return wrong;
   switch (c.type) {
     case Type::character:
     case Type::binary:
-      if (c.length < 1 || c.length > 255) return "takes a length of 1 to 255 bytes";
+      if (c.length < 1 || declared_length(c) > 255) return "takes a length of 1 to 255 bytes";
       break;
     case Type::varchar:
     case Type::varbinary:
@@ -114,7 +115,7 @@ Failure check_columns(const Table& t) {
       return bad(fmt::format("column \"{}\": {} {}", c.name, name_of(c.type), wrong));
     }
     names.push_back(lowered(c.name));
-    row_bytes += bytes_max(c);
+    row_bytes += c.characters != 0 ? counted_bytes(c) + 2 : bytes_max(c);
   }
   std::sort(names.begin(), names.end());
   if (auto twice = std::adjacent_find(names.begin(), names.end()); twice != names.end()) {

@@ -229,6 +229,8 @@ Bytes RowShape::gather_key(Bytes image, KeyBuffer& buffer) const {
   return {buffer.bytes, static_cast<std::size_t>(p - buffer.bytes)};
 }
 
+Bytes RowShape::fold(Bytes key, std::string& scratch) const { return scratch.assign(key); }
+
 bool RowShape::key_equals_slow(Bytes image, Bytes key) const {
   const char* p = key.data();
   for (std::uint16_t c : key_) {

@@ -102,6 +102,15 @@ class RowShape {
     }
     return key_equals_slow(image, key);
   }
+  // Under a collation, 'Abc' and 'abc ' are one key. Two keys name the same row exactly if their identities are equal
+  // bytes, so every map or set of keys holds identities. An identity is no key: keep the key beside it.
+  Bytes identity(Bytes key, std::string& scratch) const { return key_is_collated_ ? fold(key, scratch) : key; }
+  std::string identity(Bytes key) const {
+    std::string scratch;
+    return std::string(identity(key, scratch));
+  }
+  bool same_key(Bytes a, Bytes b) const { return a == b || (key_is_collated_ && identity(a) == identity(b)); }
+  bool key_is_collated() const noexcept { return key_is_collated_; }
   // The part of the key that decides where the row is stored; the whole key unless the table says otherwise.
   Bytes distribution_key(Bytes key, KeyBuffer& buffer) const;
   // low half: of key_hash(distribution key), gives the bucket (meta::bucket_of); high half: of key_hash(key), for
@@ -156,6 +165,7 @@ class RowShape {
   void place_columns(const meta::Table& table);
   void place_distribution(const meta::Table& table);
   Bytes gather_key(Bytes image, KeyBuffer& buffer) const;
+  Bytes fold(Bytes key, std::string& scratch) const;
   bool key_equals_slow(Bytes image, Bytes key) const;
   std::uint32_t distribution_hash(Bytes key) const;
   std::uint16_t end_of(Bytes image, unsigned variable) const {
@@ -189,6 +199,7 @@ class RowShape {
   std::uint16_t added_ = 0;
   std::uint16_t distribution_bytes_ = 0;  // when it is the first bytes of the key
   bool key_in_place_ = false;
+  bool key_is_collated_ = false;
   bool distribution_is_key_ = true;
   bool distribution_is_prefix_ = false;
 };
