@@ -14,7 +14,7 @@ namespace ndb::feed {
 
 void BackupReader::add(PartSource& source) { sources_.push_back(&source); }
 
-Failure BackupReader::open(std::uint64_t backup, Bytes passphrase) {
+Failure BackupReader::open(std::uint64_t backup, Bytes passphrase, NodeId share) {
   for (PartSource* source : sources_) {
     Part& p = parts_.emplace_back();
     p.path = source->name();
@@ -33,7 +33,7 @@ Failure BackupReader::open(std::uint64_t backup, Bytes passphrase) {
   end_ = parts_.front().end;
   PartReader& first = *parts_.front().reader;
   if (const auto end = first.read(first.blocks().back(), &written_ms_); !end) return end.failure();
-  if (Failure f = check_complete()) return f;
+  if (Failure f = check_complete(share)) return f;
   for (Part& p : parts_) {
     std::map<TableId, meta::Table> tables;
     end_.version = std::min(+end_.version, +p.end.version);
@@ -126,7 +126,12 @@ Failure BackupReader::choose(std::uint64_t backup) {
   return {};
 }
 
-Failure BackupReader::check_complete() {
+Failure BackupReader::refuse_share() const {
+  return {Error::no_such_backup,
+          fmt::format("rows were moving during backup {}, so it needs the files of all data nodes at once", id())};
+}
+
+Failure BackupReader::check_complete(NodeId share) {
   std::set<std::pair<NodeId, WorkerId>> missing;
   for (const auto& [node, workers] : head_.writers) {
     for (WorkerId w = 0; w < workers; w++) missing.emplace(node, w);
@@ -139,6 +144,9 @@ Failure BackupReader::check_complete() {
               p.path + fmt::format(" ends with epoch {}, and others with {}", p.end.epoch, end_.epoch)};
   }
   if (missing.empty()) return {};
+  is_share_ =
+      head_.writers.contains(share) && std::ranges::count(missing, share, &std::pair<NodeId, WorkerId>::first) == 0;
+  if (is_share_) return {};
   std::set<std::string> names;
   for (const auto& [node, worker] : missing) names.insert(file_of({0, 0, node, worker}));
   return {Error::no_such_backup, fmt::format("backup {} is not complete: {}{} missing", id(), meta::listed(names),
@@ -185,7 +193,9 @@ Failure BackupReader::check() {
       if (place.kind != BlockKind::rows) continue;
       Reader r(*block);
       store::BucketSum& sum = found[FragmentRef{r.u32(), r.u16()}];
-      for (r.u16(); r.left() > 0; sum.rows++) sum.sum += block_hash(r.bytes32());
+      const bool moving = r.u16() != 0;
+      if (moving && is_share_) return refuse_share();
+      for (; r.left() > 0; sum.rows++) sum.sum += block_hash(r.bytes32());
     }
     if (found != p.counts) return {Error::verify_failed, p.path + " is damaged: its rows differ from its manifest"};
   }
@@ -204,6 +214,7 @@ Failure BackupReader::read_changes() {
       while (next_entry(rest, &h, &changes)) {
         const auto c = content_.find(h.table);
         if (c == content_.end() || h.epoch <= end_.since || h.epoch > end_.epoch) continue;
+        if (is_share_ && (h.kind == EntryKind::arrived || (h.flags & kMoving) != 0)) return refuse_share();
         if (h.kind == EntryKind::arrived) c->second.arrived += changes;
         if (h.kind != EntryKind::changes) continue;
         if (!c->second.changes->add(h, changes))

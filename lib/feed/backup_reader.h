@@ -27,7 +27,10 @@ class BackupReader {
   // The source must outlive the reader. Parts of other backups are ignored.
   void add(PartSource& source);
   // `backup` 0: the only one there is. Failures name the parts that are missing, damaged or of another attempt.
-  Failure open(std::uint64_t backup, Bytes passphrase);
+  // With `share`, the parts of that data node suffice. They hold its rows for good unless rows were moving, which
+  // check() and read_changes() then refuse.
+  Failure open(std::uint64_t backup, Bytes passphrase, NodeId share = 0);
+  bool is_share() const { return is_share_; }  // parts of other nodes are missing
 
   std::uint64_t id() const { return parts_.front().name.backup; }
   const PartHead& about() const { return head_; }
@@ -65,7 +68,8 @@ class BackupReader {
   Failure choose(std::uint64_t backup);
   Failure set_shape(const meta::Table& t);
   void tidy(TableId table);
-  Failure check_complete();
+  Failure check_complete(NodeId share);
+  Failure refuse_share() const;
   Failure read_definitions(Part& part, std::map<TableId, meta::Table>* tables);
   Failure read_counts(Part& part);
   Failure rows_of_block(const Part& part, const Content& c, Bytes block, const TakeRow& take);
@@ -78,6 +82,7 @@ class BackupReader {
   std::map<TableId, meta::Table> tables_;
   std::map<TableId, Content> content_;
   std::uint64_t rows_ = 0, written_ms_ = 0;
+  bool is_share_ = false;
 };
 
 }  // namespace ndb::feed

@@ -16,18 +16,20 @@ Failure ClusterBackup::open(std::vector<FilePart> parts, std::uint64_t backup) {
   Failure damage;  // of a header, so it may be of any backup
   for (FilePart& part : parts) {
     const auto name = feed::PartReader(part).identify();
-    if (name) files_.push_back(std::move(part));
+    const bool of_others = name && options_.print && options_.node != 0 && name->node != options_.node;
+    if (name && !of_others) files_.push_back(std::move(part));
     if (!name) damage = name.failure();
   }
   if (damage && backup == 0) return {damage.error, damage.sentence() + "; --backupid can name another backup"};
   const Result<std::uint64_t> chosen = backup == 0 && options_.until ? newest_before(*options_.until) : backup;
   if (!chosen) return chosen.failure();
   for (FilePart& part : files_) reader_.add(part);
-  if (Failure f = reader_.open(*chosen, options_.password))
+  if (Failure f = reader_.open(*chosen, options_.password, options_.until ? NodeId{0} : options_.node))
     return damage && f.error == Error::no_such_backup ? damage : f;
   if (Failure f = reader_.check()) return f;  // before anything is made
   if (Failure f = reader_.read_changes()) return f;
   epoch_ = reader_.epoch();
+  share_ = reader_.is_share();
   if (Failure f = options_.until ? replay_archive(*options_.until) : Failure{}) return f;
   std::vector<Candidate> tables;
   for (const auto& [id, t] : reader_.tables()) {

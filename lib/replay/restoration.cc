@@ -15,6 +15,7 @@ namespace ndb::restore {
 bool has_column(const meta::Table& t, const std::string& name) { return t.column(name) >= 0; }
 
 Failure Restoration::print_row(const Restored& table, const std::vector<loading::TextField>& fields) const {
+  if (options_.print_fields) return options_.print_fields(table, fields);
   std::string line;
   loading::put_tsv(&line, table.from);
   for (const loading::TextField& f : fields) {
@@ -59,6 +60,7 @@ Failure Restoration::choose(const std::vector<Candidate>& tables) {
     }
     restored_[t.id] = std::move(r);
   }
+  if (options_.lenient) return {};
   for (const auto* names : {&options_.include, &options_.exclude}) {
     for (const std::string& name : *names) {
       if (!known(name)) return {Error::no_such_table, "the backup has no table '" + name + "'"};
@@ -131,6 +133,7 @@ Failure Restoration::check_memory(std::uint64_t bytes) {
 
 Failure Restoration::create_tables(const std::map<std::uint32_t, meta::Table>& definitions, bool derived) {
   constexpr std::uint64_t kRowOverhead = 32, kOrderedBytes = 12, kUniqueBytes = 56;
+  if (Failure f = options_.inspect ? options_.inspect(definitions) : Failure{}; f || options_.inspect_only) return f;
   const auto cluster = admin::connect_cluster(tool_.connectstring);
   if (!cluster) return cluster.failure();
   const auto catalog = (*cluster)->catalog();
@@ -210,7 +213,7 @@ Failure Restoration::verify() {
   if (client::last_restart(*(*cluster)->catalog()) > restart_)
     return {Error::outcome_unknown, "the cluster has restarted meanwhile, which may have undone some of the rows"};
   for (auto& [id, r] : restored_) {
-    if (r.rejected != 0 || options_.one_node) continue;
+    if (r.rejected != 0 || share_) continue;
     const auto reply = tool_.ask("ndb describe table", {{"name", r.name}});
     const auto table = reply ? admin::JsonValue::parse(reply->bulk) : reply.failure();
     if (!table) return table.failure();
@@ -240,6 +243,7 @@ Failure Restoration::verify() {
 
 Failure Restoration::check_constraints() {
   constexpr std::size_t kNamed = 10;
+  if (share_ && !options_.check_only) return {};
   const auto cluster = admin::connect_cluster(tool_.connectstring);
   if (!cluster) return cluster.failure();
   std::vector<std::string> tables;

@@ -14,6 +14,8 @@
 
 namespace ndb::restore {
 
+struct Restored;
+
 struct Options {
   std::string password;
   std::set<std::string> include, exclude;      // "table" or "database.table"
@@ -23,11 +25,17 @@ struct Options {
   std::optional<feed::PointInTime> until;
   std::string archive;    // its directory
   bool one_node = false;  // only a share of the rows is restored
+  NodeId node = 0;        // of a backup of this product: the files may be those of this data node alone
+  bool lenient = false;   // the names that choose tables need not occur in the backup
   bool exclude_missing_columns = false, exclude_missing_tables = false;
   bool restore_epoch = false;  // for ndb-apply
   bool print = false;          // rows go to print_line, not to a cluster
   std::function<void(std::string_view)> print_line;
-  std::string zero_date;  // in place of 0000-00-00: a date, or "null"
+  std::function<Failure(const Restored&, const std::vector<loading::TextField>&)> print_fields;  // in its place
+  // Sees the chosen tables before any is created, by their ids in the backup.
+  std::function<Failure(const std::map<std::uint32_t, meta::Table>&)> inspect;
+  bool inspect_only = false;  // with dry_run: no cluster is needed
+  std::string zero_date;      // in place of 0000-00-00: a date, or "null"
   bool schema = true, data = true, dry_run = false;
   bool accept_violations = false;  // of checks and foreign keys
   bool check_only = false;         // they are looked for although no rows are restored
@@ -56,7 +64,8 @@ class Restoration {
   std::function<void(const std::string& sentence)> reject;  // a row that was not restored, and why
 
  protected:
-  Restoration(admin::Client& tool, Options options) : tool_(tool), options_(std::move(options)) {}
+  Restoration(admin::Client& tool, Options options)
+      : tool_(tool), options_(std::move(options)), share_(options_.one_node) {}
 
   // Chooses tables by their names, with or without a database, and names them.
   struct Candidate {
@@ -78,6 +87,7 @@ class Restoration {
 
   admin::Client& tool_;
   const Options options_;
+  bool share_;  // the rows of other data nodes come with other runs
   std::map<std::uint32_t, Restored> restored_;
   std::uint64_t rows_ = 0, done_ = 0;
   Epoch epoch_ = 0;
