@@ -24,6 +24,10 @@ class ManagementSchema : public client::Schema {
     if (Failure f = check_admitted()) return f;
     return admin::drop_table(tool_, name, if_exists);
   }
+  Result<Version> drop_parent(const std::string& name) override {
+    if (Failure f = check_admitted()) return f;
+    return admin::drop_parent(tool_, name);
+  }
   Result<Redefined> redefine_table(const meta::Table& definition, const meta::Table& t, Until until) override {
     if (Failure f = check_admitted()) return f;
     const auto reply = admin::redefine_table(tool_, definition, t, until == Until::planned);
@@ -36,6 +40,10 @@ class ManagementSchema : public client::Schema {
     if (until == Until::started) done.report.emplace_back("job", reply->value("job"));
     for (const char* name : {"method", "rows", "bytes", "seconds"}) done.report.emplace_back(name, (*plan)[name].text);
     return done;
+  }
+  Result<std::uint8_t> feature_level() override {
+    const auto level = read_feature_level(tool_);
+    return level ? Result<std::uint8_t>(static_cast<std::uint8_t>(*level)) : level.failure();
   }
   void waits(const Failure& why) override {
     const std::string reason = why.text.substr(0, why.text.find(';'));

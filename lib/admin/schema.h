@@ -13,5 +13,6 @@ Result<Client::Reply> redefine_table(Client& tool, const meta::Table& definition
                                      bool dry_run = false);
 Result<Version> await_redefinition(Client& tool, const Client::Reply& started);  // fails if its job does
 Result<Version> drop_table(Client& tool, const std::string& name, bool if_exists);
+Result<Version> drop_parent(Client& tool, const std::string& name);  // meta::DropTable::unchecked
 
 }  // namespace ndb::admin

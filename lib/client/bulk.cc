@@ -33,6 +33,7 @@ struct Batch::State {
   std::vector<Failed> failed;
   std::uint64_t committed = 0;
   Writer key, payload;
+  Intent intent = Intent::write;
 
   // REQUIRES: the machine may be touched.
   void take_answers() {
@@ -64,7 +65,7 @@ struct Batch::State {
         const One& o = waiting[sent];
         const auto same_row = [&](const Sent& s) { return s.row == o.row && s.table == o.table; };
         if (std::ranges::any_of(flying, same_row)) break;  // it could overtake that one
-        const Handle h = m.open();
+        const Handle h = m.open(0, intent);
         if (h == kNoHandle) break;
         Bytes all = bytes.view();
         m.add(h, o.op, o.table, o.hash, all.substr(o.key, o.payload - o.key), all.substr(o.payload, o.end - o.payload));
@@ -147,6 +148,11 @@ void Batch::remove(const Table& t, Values key, std::uint64_t number) {
     s.failed.push_back({number, e});
   else
     add(wire::Op::remove, t, s.key.view(), {}, number);
+}
+
+void Batch::check_foreign_keys(bool on) {
+  state_->drain(0);
+  state_->intent = on ? Intent::write : Intent::without_foreign_keys;
 }
 
 std::vector<Batch::Failed> Batch::finish() {

@@ -122,6 +122,8 @@ class Transaction {
   // no_such_row), and must not use this transaction.
   Failure execute(const std::function<void(Error, Bytes image)>& each = {});
   std::size_t collected() const;
+  // Off, for a load: the operations that are sent from now on test no foreign keys, and nothing cascades.
+  void check_foreign_keys(bool on);
 
   Failure commit(bool durable = false);  // durable: answered when its epoch is on disk everywhere
   // After commit() failed with outcome_unknown: asks again, by the transaction's id, until a deadline of the client.
@@ -143,6 +145,7 @@ class Transaction {
   std::shared_ptr<detail::Core> core_;
   Handle handle_ = kNoHandle;
   bool over_ = false;
+  Intent intent_ = Intent::write;
   Failure failure_;  // that has ended it
   TxnId id_;
   Writer key_, payload_;
@@ -163,6 +166,7 @@ class Batch {
   void update(const Table& t, Values key, Changes changes, std::uint64_t number = 0);
   void remove(const Table& t, Values key, std::uint64_t number = 0);
   void add(wire::Op op, const Table& t, Bytes key, Bytes payload, std::uint64_t number = 0);
+  void check_foreign_keys(bool on);  // as in Transaction, for the operations that are added from now on
   // Waits for all. The failed ones so far, in the order in which they became known.
   struct Failed {
     std::uint64_t number;

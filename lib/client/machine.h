@@ -85,6 +85,7 @@ class ClientMachine : public env::Machine, private CatalogFetcher::Owner {
   // --- transactions
   // kNoHandle: all slots are in use.
   Handle open(std::uint64_t tag = 0, Intent intent = Intent::write) { return transactions_.open(tag, intent); }
+  void set_intent(Handle h, Intent intent) { transactions_.set_intent(h, intent); }  // of its next requests
   // REQUIRES: the slot is not in flight. `hash` = key_hash of the distribution key (store/row.h makes both).
   void add(Handle h, wire::Op op, TableId table, std::uint64_t hash, Bytes key, Bytes payload = {},
            std::uint8_t flags = 0) {

@@ -7,6 +7,7 @@
 
 #include "base/errors.h"
 #include "meta/command.h"
+#include "meta/features.h"
 
 namespace ndb::client {
 
@@ -17,8 +18,11 @@ class Schema {
   virtual ~Schema() = default;
   virtual Result<Version> create_table(const meta::Table& t, bool if_not_exists) = 0;
   virtual Result<Version> drop_table(const std::string& name, bool if_exists) = 0;
+  // Drops a table although foreign keys refer to it (meta::DropTable::unchecked).
+  virtual Result<Version> drop_parent(const std::string& name) { return drop_table(name, false); }
   // `t`: the table that it is about, as known here.
   virtual Result<Version> alter_table(const meta::AlterTable& change, const meta::Table& t) = 0;
+  virtual Result<std::uint8_t> feature_level() { return meta::kNewestLevel; }
   virtual void waits(const Failure&) {}  // a change has to wait, for this reason
   enum class Until : std::uint8_t { planned, started, ended };
   struct Redefined {

@@ -21,6 +21,7 @@ std::vector<std::uint16_t> column_numbers(const meta::Table& t, const std::vecto
 std::vector<Reference> references_of(const meta::Catalog& c, const meta::Table& child) {
   std::vector<Reference> all;
   const auto add = [&](const meta::ForeignKey& key, bool pending) {
+    if (key.unchecked) return all.push_back({.key = &key, .child = child.id, .pending = pending});  // no row fits
     const meta::Table& parent = *c.table(key.parent);
     const TableId keyed = *referenced_key(parent, key);
     all.push_back({&key, child.id, parent.id, column_numbers(parent, key.parent_columns), keyed,

@@ -20,6 +20,7 @@ Transaction& Transaction::operator=(Transaction&& o) noexcept {
   handle_ = std::exchange(o.handle_, kNoHandle);
   over_ = std::exchange(o.over_, true);
   id_ = o.id_;
+  intent_ = o.intent_;
   key_ = std::move(o.key_);
   payload_ = std::move(o.payload_);
   cascaded_ = std::move(o.cascaded_);
@@ -70,7 +71,7 @@ Failure Transaction::add(wire::Op op, const Table& t, Bytes key, Bytes payload, 
   const std::uint64_t hash = t.shape().hash(key);
   Failure failure;
   core_->with([&](ClientMachine& m) {
-    if (handle_ == kNoHandle) handle_ = m.open();
+    if (handle_ == kNoHandle) handle_ = m.open(0, intent_);
     if (handle_ == kNoHandle) {
       failure = {Error::too_many_open, "too many transactions of this client are open"};
     } else if (m.operations(handle_) >= limits::kOperationsPerRequestMax) {
@@ -137,6 +138,11 @@ std::size_t Transaction::collected() const {
     core_->with([&](ClientMachine& m) { n = over_ ? 0 : m.operations(handle_); });
   }
   return n;
+}
+
+void Transaction::check_foreign_keys(bool on) {
+  intent_ = on ? Intent::write : Intent::without_foreign_keys;
+  if (handle_ != kNoHandle) core_->with([&](ClientMachine& m) { m.set_intent(handle_, intent_); });
 }
 
 Failure Transaction::execute(const std::function<void(Error, Bytes)>& each) {

@@ -57,6 +57,7 @@ class Transactions {
   // ---- for the owner of the machine
   Handle open(std::uint64_t tag, Intent intent);
   void add(Handle h, wire::Op op, TableId table, std::uint64_t hash, Bytes key, Bytes payload, std::uint8_t flags);
+  void set_intent(Handle h, Intent intent) { slots_[h]->intent = context_.options.replays ? Intent::replay : intent; }
   std::size_t operations(Handle h) const { return slots_[h]->operations; }
   Error last_error(Handle h) const { return slots_[h]->last_error; }
   void send(Handle h, std::uint8_t flags);

@@ -125,9 +125,10 @@ Failure WritePlan::compute() {
   for (const RowName& name : removes_) add(Op::remove, name);
   for (const auto& [name, image] : inserts_) add(Op::insert, name, image);
   if (intent_ == Intent::unchecked) return follow_long_values();
-  if (intent_ != Intent::write) return {};
+  if (intent_ != Intent::write && intent_ != Intent::without_foreign_keys) return {};
   for (const auto& [name, r] : rows_) {
     if (Failure f = r.now.empty() ? Failure{} : r.rules->check(r.now)) return f;
+    if (intent_ == Intent::without_foreign_keys) continue;
     for (const Reference& ref : r.rules->parents) {
       if (Failure f = check_parent(ref, *r.rules, r.before, r.now)) return f;
     }

@@ -19,8 +19,9 @@ namespace ndb::client {
 
 enum class Intent : std::uint8_t {
   write,
-  replay,     // of changes that have passed their constraints elsewhere, and bring cascades and parts along
-  unchecked,  // the writer tests checks and foreign keys afterwards; nothing cascades
+  replay,                // of changes that have passed their constraints elsewhere, and bring cascades and parts along
+  unchecked,             // the writer tests checks and foreign keys afterwards; nothing cascades
+  without_foreign_keys,  // they are not tested, and nothing cascades; checks apply
   // The request reads rows of a table that is being altered:
   fill,    // each gets its rows in the tables that are being filled
   verify,  // each must have them, and obey the new constraints

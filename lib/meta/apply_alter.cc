@@ -73,6 +73,7 @@ CommandResult store_with_hidden(Change& change, const Table& t) {
     change.definition(std::move(changed));
   }
   follow_rename(change, before, t);
+  if (auto f = adopt_children(change, t.name)) return refuse(std::move(f));
   return done({t.id});
 }
 
@@ -163,7 +164,8 @@ CommandResult alter(Change& change, Table t, const AlterTable& x) {
       if (x.revision <= std::exchange(t.revision, x.revision)) return nothing_to_do("its revision is no lower");
       return store_with_hidden(change, t);
     case Alter::truncate: {  // with another id, replicas, clients and transactions treat it as a new table
-      const CommandResult dropped = run(change, DropTable{t.name});
+      const CommandResult dropped = run(change, DropTable{t.name, false, x.unchecked});
+      t.first_number = 0;
       const CommandResult made = dropped.changed ? run(change, CreateTable{t}) : dropped;
       const Backup* b = change.c.running_backup();
       const bool misses_it = b != nullptr && (!b->tables.empty() || b->epoch != 0);

@@ -1,4 +1,5 @@
-// Foreign keys in the catalog. A child names its parent, and the parent lists its children.
+// Foreign keys in the catalog. A child names its parent, and the parent lists its children. From
+// kLevelWithCycles on, tables may refer to each other, and an unchecked key may wait for a parent that does not exist.
 #include <set>
 
 #include "meta/apply_rules.h"
@@ -13,6 +14,7 @@ Failure bad_key(const Table& t, const ForeignKey& key, const std::string& why) {
 // Equal values of the two columns are equal as store::Value.
 bool comparable(const Column& a, const Column& b) {
   if (is_integer(a.type) && is_integer(b.type)) return true;
+  if (a.collation != b.collation) return false;
   return same_type(a, b) ||
          (a.type == b.type && (a.type == Type::character || a.type == Type::varchar || a.type == Type::varbinary));
 }
@@ -28,7 +30,9 @@ Failure check_key(const Table& t, const ForeignKey& key, const Table& parent) {
     const Column &own = t.columns[key.columns[i]],
                  &other = parent.columns[static_cast<std::size_t>(parent.column(key.parent_columns[i]))];
     if (!comparable(own, other))
-      return bad_key(t, key, fmt::format("columns \"{}\" and \"{}\" have different types", own.name, other.name));
+      return bad_key(t, key,
+                     fmt::format("columns \"{}\" and \"{}\" have different {}", own.name, other.name,
+                                 own.type == other.type && own.collation != other.collation ? "collations" : "types"));
   }
   return {};
 }
@@ -37,7 +41,9 @@ Failure check_key(const Table& t, const ForeignKey& key, const Table& parent) {
 std::set<std::string> parents_of(const Table* t, bool committed = false) {
   if (t == nullptr) return {};
   std::set<std::string> all = parents_of(committed ? nullptr : t->alteration.target.get());
-  for (const ForeignKey& key : t->foreign) all.insert(key.parent);
+  for (const ForeignKey& key : t->foreign) {
+    if (!key.unchecked) all.insert(key.parent);
+  }
   return all;
 }
 
@@ -54,22 +60,40 @@ bool leads_to(const Catalog& c, const std::string& from, const std::string& to) 
   return false;
 }
 
+Failure attach(const Table& t, const Table& parent, ForeignKey* key) {
+  key->parent = parent.name;
+  key->unchecked = false;
+  if (key->parent_columns.empty() && parent.hidden_key() >= 0)
+    return bad_key(t, *key, fmt::format("table \"{}\" has no primary key", parent.name));
+  if (key->parent_columns.empty()) key->parent_columns = parent.names(parent.primary_key);
+  return check_key(t, *key, parent);
+}
+
+// MySQL's schemas often give a foreign key the name of an index that only begins with its columns, or is unique.
+std::string name_of_support(const Catalog& c, const Table& t, const ForeignKey& key) {
+  std::string name = key.name;
+  const auto named = [&](const auto& index) { return same_name(index.name, name); };
+  for (int n = 2; c.feature_level >= kLevelWithCycles; n++) {
+    if (std::ranges::none_of(t.ordered, named) && std::ranges::none_of(t.unique, named)) break;
+    name = fmt::format("{}_{}", key.name, n);
+  }
+  return name;
+}
+
 }  // namespace
 
 Failure resolve_foreign_keys(const Catalog& c, Table* t) {
   for (ForeignKey& key : t->foreign) {
     const auto found = same_name(key.parent, t->name) ? Result<const Table*>(t) : user_table(c, key.parent);
-    if (!found) return bad_key(*t, key, found.failure().text);
-    const Table& parent = **found;
-    key.parent = parent.name;
-    if (key.parent_columns.empty()) key.parent_columns = parent.names(parent.primary_key);
-    if (auto f = check_key(*t, key, parent)) return f;
-    if (&parent != t && leads_to(c, parent.name, t->name))
-      return bad_key(*t, key, fmt::format("it closes a circle through table \"{}\"", parent.name));
+    const bool waits = key.unchecked && found.error() == Error::no_such_table;
+    if (!found && !waits) return bad_key(*t, key, found.failure().text);
+    if (auto f = waits ? Failure{} : attach(*t, **found, &key)) return f;
+    if (c.feature_level < kLevelWithCycles && *found != t && leads_to(c, key.parent, t->name))
+      return bad_key(*t, key, fmt::format("it closes a circle through table \"{}\"", key.parent));
     if (supporting_index(*t, key) != nullptr) continue;
-    OrderedIndex& index = t->ordered.emplace_back();
-    index.name = key.name;
+    OrderedIndex index{name_of_support(c, *t, key), {}};
     for (const std::uint16_t column : key.columns) index.parts.push_back({column});
+    t->ordered.push_back(std::move(index));
   }
   const Table* now = c.table(t->name);
   for (std::size_t i = 0; now != nullptr && i < now->children.size(); i++) {
@@ -92,6 +116,34 @@ void link_parents(Change& change, const Table& before) {
     if (now.contains(name)) parent.children.push_back(before.name);
     parent.rules_view = change.index;
     change.definition(std::move(parent));
+  }
+}
+
+Failure adopt_children(Change& change, const std::string& name) {
+  const Catalog& c = change.c;
+  const auto waits = [&](const ForeignKey& key) { return key.unchecked && same_name(key.parent, name); };
+  for (const TableId id : std::set(c.tables.without_parents())) {
+    Table child = *c.table(id);
+    const Definition next = child.alteration.target;
+    if (std::ranges::none_of(child.foreign, waits) && !(next && std::ranges::any_of(next->foreign, waits))) continue;
+    if (next) return alteration_lock(c, child);
+    for (ForeignKey& key : child.foreign) {
+      if (auto f = waits(key) ? attach(child, *c.table(name), &key) : Failure{}) return f;
+    }
+    child.rules_view = change.index;
+    change.definition(child);
+    link_parents(change, child);
+  }
+  return {};
+}
+
+void leave_children(Change& change, const Table& dropped) {
+  for (const std::string& name : dropped.children) {
+    if (name == dropped.name) continue;
+    Table child = *change.c.table(name);
+    for (ForeignKey& key : child.foreign) key.unchecked = key.unchecked || key.parent == dropped.name;
+    child.rules_view = change.index;
+    change.definition(std::move(child));
   }
 }
 

@@ -123,8 +123,9 @@ Failure prepare_target(Change& change, Table* t, Table target, const std::vector
     for (std::size_t i = 0; i < t->columns.size(); i++) target.columns[i].old_rows = t->columns[i].old_rows;
   }
   for (UniqueIndex& u : target.unique) {
-    const auto same = std::ranges::find_if(
-        t->unique, [&](const UniqueIndex& x) { return x.name == u.name && x.columns == u.columns; });
+    const auto same = std::ranges::find_if(t->unique, [&](const UniqueIndex& x) {
+      return x.name == u.name && x.columns == u.columns && x.prefixes == u.prefixes;
+    });
     u.table = !rebuild && same != t->unique.end() ? same->table : add(hidden_table(target, u));
   }
   if (!failure) failure = add_copies(change, &target, &t->alteration.tables, drain);
@@ -135,15 +136,16 @@ Failure prepare_target(Change& change, Table* t, Table target, const std::vector
   return failure;
 }
 
-// New foreign keys are enforced on the old rows and keys.
-Failure check_new_keys(const Table& t, const Table& target, bool* any) {
-  for (const ForeignKey& key : target.foreign) {
+// New foreign keys are enforced on the old rows and keys, unless the request has asked for unchecked ones.
+Failure check_new_keys(const Table& t, const Table& target, const Table& requested, bool* any) {
+  for (std::size_t i = 0; i < target.foreign.size(); i++) {
+    const ForeignKey& key = target.foreign[i];
     const auto same = [&](const ForeignKey& k) {
       return k.parent == key.parent && k.parent_columns == key.parent_columns &&
              t.names(k.columns) == target.names(key.columns);
     };
     if (std::ranges::any_of(t.foreign, same)) continue;
-    *any = true;
+    *any = *any || !requested.foreign[i].unchecked;
     if (needs_rebuild(t, target) || (key.parent == t.name && !referenced_key(t, key)))
       return {Error::bad_definition, fmt::format("add foreign key \"{}\" in a statement of its own", key.name)};
   }
@@ -160,7 +162,7 @@ CommandResult redefine(Change& change, Table t, const RedefineTable& x, const st
   Failure f = alteration_lock(c, target);
   if (!f) f = check_definition(target);
   if (!f) f = resolve_foreign_keys(c, &target);
-  if (!f) f = check_new_keys(t, target, &validates);
+  if (!f) f = check_new_keys(t, target, x.table, &validates);
   if (!f) f = prepare_target(change, &t, target, drain);
   if (f) return refuse(std::move(f));
   if (target == as_defined(t) && t.alteration.target->copies == t.copies && t.side == c.table(t.id)->side)

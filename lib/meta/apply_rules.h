@@ -105,6 +105,10 @@ Failure add_copies(Change& change, Table* t, std::vector<TableId>* added, const 
 Failure resolve_foreign_keys(const Catalog& c, Table* t);
 // Updates Table::children of the parents that the table had before, or has now.
 void link_parents(Change& change, const Table& before);
+// The table with this name is new, or has just got it. The foreign keys that wait for such a parent refer to it now.
+Failure adopt_children(Change& change, const std::string& name);
+// The table has been dropped. The foreign keys that referred to it wait for another parent.
+void leave_children(Change& change, const Table& dropped);
 // A table or one of its columns has another name.
 void follow_rename(Change& change, const Table& before, const Table& after);
 

@@ -5,10 +5,11 @@ namespace ndb::meta::rules {
 
 namespace {
 CommandResult destroy(Change& change, const SealTable& x) {
-  if (!x.truncates) return run(change, DropTable{x.name, x.if_exists});
+  if (!x.truncates) return run(change, DropTable{x.name, x.if_exists, x.unchecked});
   AlterTable truncate;
   truncate.change = AlterTable::Change::truncate;
   truncate.table = x.name;
+  truncate.unchecked = x.unchecked;
   return run(change, truncate);
 }
 }  // namespace
@@ -19,7 +20,7 @@ CommandResult run(Change& change, const SealTable& x) {
   Change trial{copy, change.index};
   if (CommandResult result = destroy(trial, x); !result.changed) return result;
   const Table& t = *change.c.table(x.name);
-  change.c.seals[t.id] = {change.index, change.request, x.truncates};
+  change.c.seals[t.id] = {change.index, change.request, x.truncates, x.unchecked};
   change.view();
   return done({t.id});
 }
@@ -32,7 +33,7 @@ CommandResult run(Change& change, const EndSeal& x) {
   c.seals.erase(found);
   change.view();
   const std::string name = c.table(x.table)->name;
-  const CommandResult outcome = destroy(change, {name, false, seal.truncates});
+  const CommandResult outcome = destroy(change, {name, false, seal.truncates, seal.unchecked});
   if (outcome.changed) keep_copy_in_backup(change, x.table);
   remember(&c, seal.request, outcome);
   CommandResult result = done();

@@ -69,12 +69,15 @@ Table as_defined(const Table& t) {
   for (Column& column : d.columns) column.old_rows.reset();
   d.primary_key = t.primary_key;
   d.distribution_key = t.distribution_key;
-  for (const UniqueIndex& u : t.unique) d.unique.push_back({u.name, u.columns});
+  for (const UniqueIndex& u : t.unique) d.unique.push_back({u.name, u.columns, 0, u.prefixes});
   for (const OrderedIndex& i : t.ordered) d.ordered.push_back({i.name, i.parts});
   d.foreign = t.foreign;
   d.checks = t.checks;
   d.balance = t.balance;
   d.fully_replicated = t.fully_replicated;
+  d.comment = t.comment;
+  d.first_number = t.first_number;
+  d.collation = t.collation;
   return d;
 }
 
@@ -152,6 +155,7 @@ CommandResult create_table(Change& change, Table t) {
   if (auto f = add_copies(change, &t, &copies)) return refuse(std::move(f));
   if (t.has_rules() || t.side != 0) change.definition(t);
   link_parents(change, t);
+  if (auto f = adopt_children(change, t.name)) return refuse(std::move(f));
   return done({*id});
 }
 }  // namespace
@@ -175,9 +179,10 @@ CommandResult run(Change& change, const DropTable& x) {
   if (found.error() == Error::no_such_table && x.if_exists) return nothing_to_do(found.failure().text);
   if (!found) return refuse(found.failure());
   const Table t = **found;
+  if (auto f = level_needed(c, x.unchecked ? kLevelWithCycles : 0)) return refuse(std::move(f));
   if (auto f = alteration_lock(c, t)) return refuse(std::move(f));
   for (const std::string& child : t.children) {
-    if (child != t.name)
+    if (child != t.name && !x.unchecked)
       return refuse(Error::row_referenced,
                     fmt::format("table \"{}\" has a foreign key to table \"{}\"; drop that first", child, t.name));
   }
@@ -188,6 +193,7 @@ CommandResult run(Change& change, const DropTable& x) {
   }
   for (const TableId id : all) c.tables.erase(id);
   link_parents(change, t);
+  leave_children(change, t);
   change.view();
   change.changed();
   return done({t.id});

@@ -161,6 +161,7 @@ struct Seal {
   View view = 0;      // in which it began
   RequestId request;  // that asked for it; the outcome of this request is not final before the seal has ended
   bool truncates = false;
+  bool unchecked = false;  // SealTable::unchecked
   friend bool operator==(const Seal&, const Seal&) = default;
 };
 

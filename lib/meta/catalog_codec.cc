@@ -175,7 +175,7 @@ void encode_header(Writer& w, const Catalog& c) {
     w.u32(table);
     w.u64(seal.view);
     encode(w, seal.request);
-    flag(w, seal.truncates);
+    codec::flags(w, seal.truncates, seal.unchecked);
   }
 }
 
@@ -207,7 +207,8 @@ std::uint8_t decode_header(Reader& r, Catalog* c) {
   if (c->feature_level < kLevelWithSeals) return format;
   decode_map(r, limits::kTablesMax, 29, &c->seals, [](Reader& in, Seal* seal) {
     const TableId table = in.u32();
-    *seal = {in.u64(), codec::decode_request_id(in), flag(in)};
+    *seal = {in.u64(), codec::decode_request_id(in)};
+    codec::flags(in, &seal->truncates, &seal->unchecked);
     return table;
   });
   return format;

@@ -24,6 +24,14 @@ inline bool flag(Reader& r) {
   return v == 1;
 }
 inline void flag(Writer& w, bool v) { w.u8(v ? 1 : 0); }
+// Two flags in one byte, for a format that had only the first.
+inline void flags(Writer& w, bool first, bool second) { w.u8((first ? 1 : 0) | (second ? 2 : 0)); }
+inline void flags(Reader& r, bool* first, bool* second) {
+  const std::uint8_t v = r.u8();
+  if (v > 3) r.fail();
+  *first = (v & 1) != 0;
+  *second = (v & 2) != 0;
+}
 template <class E>
 E number(Reader& r, E last, E first = E{}) {  // an enum of one byte
   const std::uint8_t v = r.u8();

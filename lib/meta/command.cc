@@ -115,11 +115,11 @@ void take(Reader& r, CreateTable* x) {
 
 void put(Writer& w, const DropTable& x) {
   w.bytes32(x.name);
-  flag(w, x.if_exists);
+  codec::flags(w, x.if_exists, x.unchecked);
 }
 void take(Reader& r, DropTable* x) {
   x->name = text(r);
-  x->if_exists = flag(r);
+  codec::flags(r, &x->if_exists, &x->unchecked);
 }
 
 // A single table is written in the old format, which allowed only one. Several follow at the end, where an older
@@ -319,7 +319,7 @@ void put(Writer& w, const AlterTable& x) {
   w.bytes32(x.new_name);
   codec::encode(w, x.index);
   codec::encode(w, x.column);
-  flag(w, x.if_needed);
+  codec::flags(w, x.if_needed, x.unchecked);
   if (x.revision != 0) w.u32(x.revision);
 }
 void take(Reader& r, AlterTable* x) {
@@ -330,7 +330,7 @@ void take(Reader& r, AlterTable* x) {
   x->new_name = text(r);
   codec::decode(r, &x->index);
   codec::decode(r, &x->column);
-  x->if_needed = flag(r);
+  codec::flags(r, &x->if_needed, &x->unchecked);
   if (r.left() > 0 && (x->revision = r.u32()) == 0) r.fail();
 }
 
@@ -365,12 +365,12 @@ void take(Reader& r, AdvanceAlteration* x) { *x = r.get<AdvanceAlteration>(); }
 void put(Writer& w, const SealTable& x) {
   w.bytes32(x.name);
   flag(w, x.if_exists);
-  flag(w, x.truncates);
+  codec::flags(w, x.truncates, x.unchecked);
 }
 void take(Reader& r, SealTable* x) {
   x->name = text(r);
   x->if_exists = flag(r);
-  x->truncates = flag(r);
+  codec::flags(r, &x->truncates, &x->unchecked);
 }
 
 void put(Writer& w, const EndSeal& x) {

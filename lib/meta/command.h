@@ -84,6 +84,7 @@ struct CreateTable {
 struct DropTable {
   std::string name;
   bool if_exists = false;
+  bool unchecked = false;  // foreign keys that refer to it stay, without a parent (ForeignKey::unchecked)
 };
 // Spreads tables over all groups that exist, each with its unique indexes: one job, which runs at once or waits for
 // those before it. `drain` lists groups to be emptied of these tables. If there is nothing to do: ok, changed = false,
@@ -199,6 +200,7 @@ struct AlterTable {
   Column column;
   bool if_needed = false;      // IF EXISTS, IF NOT EXISTS: having nothing to do is no error
   std::uint32_t revision = 0;  // of the table afterwards, unless it has a higher one; 0 = count this change
+  bool unchecked = false;      // truncate: although foreign keys refer to it
 };
 // Every replica that counts has built the ordered indexes of this table that were created up to this version.
 struct IndexesReady {
@@ -231,6 +233,7 @@ struct SealTable {
   std::string name;
   bool if_exists = false;
   bool truncates = false;
+  bool unchecked = false;  // as in DropTable and AlterTable
 };
 // Every transaction that the table anchored is complete. Drops or truncates it, or finds that this is no longer
 // possible. Either becomes the outcome of the request that sealed it.

@@ -144,7 +144,8 @@ Table hidden_table(const Table& t, const UniqueIndex& index) {
   for (Column& c : hidden.columns) {
     c.nullable = false;
     c.default_value.reset();
-    c.now_by_default = c.auto_increment = false;
+    c.now_by_default = c.now_on_update = c.auto_increment = false;
+    c.comment.clear();
     c.old_rows.reset();
   }
   hidden.owner = t.id;

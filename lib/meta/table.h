@@ -50,8 +50,10 @@ inline bool is_binary(Type t) { return t == Type::binary || t == Type::varbinary
 inline bool is_long(Type t) { return t == Type::text || t == Type::blob; }
 inline bool is_integer(Type t) { return t <= Type::ubigint; }
 
-// A type of MySQL that is stored as one of the types above.
+// A type of MySQL that is stored as one of the types above: ENUM and SET as a varchar with the text of their members,
+// JSON as text (store/domain.h).
 enum class Domain : std::uint8_t { plain, enumeration, set, json };
+inline constexpr const char* kDomains[] = {"plain", "enum", "set", "json"};
 
 struct Column {
   std::string name;
@@ -205,6 +207,9 @@ struct ForeignKey {
   std::string parent;
   std::vector<std::string> parent_columns;  // its primary key or a unique index; empty in a request: the primary key
   Action on_delete = Action::no_action, on_update = Action::no_action;
+  // In a request: the parent need not exist, and the rows are not tested. In the catalog: the parent does not exist;
+  // the next table with its name takes its place.
+  bool unchecked = false;
   friend bool operator==(const ForeignKey&, const ForeignKey&) = default;
 };
 
@@ -284,6 +289,8 @@ struct Table {
   }
   bool has_rules() const { return has_insert_rules() || has_long_values() || !children.empty(); }
   bool has_long_values() const;
+  // The number of the column that is the key of a table that was defined without one; -1: there is none.
+  int hidden_key() const { return primary_key.size() == 1 && columns[primary_key[0]].hidden ? primary_key[0] : -1; }
   int column(std::string_view column_name) const;  // -1: there is none
   std::vector<std::string> names(const std::vector<std::uint16_t>& numbers) const;
   std::vector<TableId> hidden() const;  // without those of an alteration
@@ -299,7 +306,8 @@ struct Table {
 // Whether the two differ in their distributions at most.
 inline bool same_definition(const Table& a, const Table& b) {
   return a.id == b.id && a.name == b.name && a.columns == b.columns && a.unique == b.unique && a.ordered == b.ordered &&
-         a.foreign == b.foreign && a.checks == b.checks && a.side == b.side && a.revision == b.revision;
+         a.foreign == b.foreign && a.checks == b.checks && a.side == b.side && a.revision == b.revision &&
+         a.comment == b.comment && a.first_number == b.first_number && a.collation == b.collation;
 }
 
 inline std::uint16_t bucket_of(std::uint64_t hash) {
@@ -340,6 +348,10 @@ inline constexpr const char* kApplyStatus = "ndb_apply_status";
 inline constexpr std::string_view kDropped = "$dropped ";  // and a number: in former versions (ndb-changes(1))
 inline constexpr std::string_view kSideSuffix = "$side";
 Table side_table(const Table& t);
+// Gives a table without a primary key a hidden one: a last column with bytes that no other row has, in any cluster.
+inline constexpr const char* kHiddenKey = "$PK";
+inline constexpr std::uint32_t kHiddenKeyBytes = 16;
+void add_hidden_key(Table* t);
 // The table whose primary key the foreign key names: the parent, or one of its unique indexes. Nothing: neither.
 std::optional<TableId> referenced_key(const Table& parent, const ForeignKey& key);
 // The ordered index with exactly the columns of the foreign key, or null.
@@ -353,8 +365,8 @@ bool needs_rebuild(const Table& from, const Table& to);  // rows change their sh
 std::uint64_t fingerprint(const Table& t);               // of what a user has defined
 
 // Format 1; 2 when the table has unique indexes or holds one; 3 when it has ordered indexes, added columns or defaults
-// that are the time; 4 when it has rules; 5 with a revision; 6 with details. A program that does not support them can read neither the table nor
-// its catalog.
+// that are the time; 4 when it has rules; 5 with a revision; 6 with details. A program that does not support them can
+// read neither the table nor its catalog.
 //
 // `before`: the table in front of this one in the same bytes, if any; a map that both share is written once.
 void encode(Writer& w, const Table& t, const Table* before = nullptr);

@@ -263,6 +263,7 @@ void encode_details(Writer& w, const Table& t) {
   w.u64(t.first_number);
   w.put(t.collation);
   for (const UniqueIndex& i : t.unique) encode(w, i.prefixes);
+  for (const ForeignKey& k : t.foreign) codec::flag(w, k.unchecked);
 }
 
 void decode_details(Reader& r, Table* t) {
@@ -271,6 +272,7 @@ void decode_details(Reader& r, Table* t) {
   t->first_number = r.u64();
   t->collation = codec::number(r, kLastCollation);
   for (UniqueIndex& i : t->unique) i.prefixes = decode_numbers(r);
+  for (ForeignKey& k : t->foreign) k.unchecked = codec::flag(r);
 }
 
 bool decode_table(Reader& r, Table* t, const Table* before, std::uint32_t depth);

@@ -49,20 +49,26 @@ Table side_table(const Table& t) {
   return side;
 }
 
+void add_hidden_key(Table* t) {
+  t->primary_key = {static_cast<std::uint16_t>(t->columns.size())};
+  t->columns.push_back(
+      {.name = kHiddenKey, .type = Type::binary, .length = kHiddenKeyBytes, .nullable = false, .hidden = true});
+}
+
 std::optional<TableId> referenced_key(const Table& parent, const ForeignKey& key) {
   const auto named = [&](const auto& columns) {
     return std::ranges::equal(parent.names(columns), key.parent_columns, same_name);
   };
   if (named(parent.primary_key)) return parent.id;
   for (const UniqueIndex& u : parent.unique) {
-    if (named(u.columns)) return u.table;
+    if (u.prefixes.empty() && named(u.columns)) return u.table;
   }
   return {};
 }
 
 const OrderedIndex* supporting_index(const Table& t, const ForeignKey& key) {
   for (const OrderedIndex& i : t.ordered) {
-    if (std::ranges::equal(i.parts, key.columns, {}, &OrderedIndex::Part::column)) return &i;
+    if (std::ranges::equal(i.parts, key.columns, {}, &OrderedIndex::Part::column) && !has_details(i)) return &i;
   }
   return nullptr;
 }
@@ -86,6 +92,7 @@ bool has_details(const Table& t) {
   const auto detailed = [](const auto& x) { return has_details(x); };
   return !t.database.empty() || !t.comment.empty() || t.first_number != 0 || t.collation != Collation::none ||
          std::ranges::any_of(t.columns, detailed) || std::ranges::any_of(t.ordered, detailed) ||
+         std::ranges::any_of(t.foreign, &ForeignKey::unchecked) ||
          std::ranges::any_of(t.unique, [](const UniqueIndex& i) { return !i.prefixes.empty(); });
 }
 

@@ -22,10 +22,16 @@ std::size_t text_bytes_of(const Table& t) {
   std::size_t bytes = t.former ? text_bytes_of(*t.former) : 0;
   for (const Column& c : t.columns) {
     bytes += kColumnBytes + c.name.size() + (c.default_value ? c.default_value->size() : 0) +
-             (c.old_rows ? c.old_rows->size() : 0);
+             (c.old_rows ? c.old_rows->size() : 0) + c.comment.size();
+    for (const std::string& member : c.members) bytes += sizeof(std::uint32_t) + member.size();
   }
   for (const Check& c : t.checks) bytes += c.expression.size();
-  return bytes;
+  return bytes + t.comment.size();
+}
+
+bool lacks_a_parent(const Table& t) {
+  return std::ranges::any_of(t.foreign, &ForeignKey::unchecked) ||
+         (t.alteration.target && lacks_a_parent(*t.alteration.target));
 }
 
 // Groups of the fragments that hold more than copies of a reorganisation before its commit point.
@@ -138,6 +144,7 @@ void Tables::count(const Table& t, bool more) {
     else
       with_new_indexes_.erase(t.id);
   }
+  if (lacks_a_parent(t)) more ? void(without_parents_.insert(t.id)) : void(without_parents_.erase(t.id));
   const std::vector<GroupId>& groups = t.distribution.groups;
   const std::size_t counting = counting_fragments(t.distribution);
   for (std::size_t f = 0; f < groups.size(); f++) {

@@ -105,17 +105,23 @@ void ndb_alter_table(Context& context, Session& s, const Request& r) {
   if (x && (x->revision != 0 || x->change == meta::AlterTable::Change::revise)) {
     if (Failure f = level_needed(*context.seen, meta::kLevelWithRevisions)) x = f;
   }
+  if (x && (x->unchecked || has_details(x->column) || has_details(x->index))) {  // older servers cannot read it
+    if (Failure f = level_needed(*context.seen, meta::kLevelWithDetails)) x = f;
+  }
   if (!x) {
     context.complain(s, r, x.failure());
     return;
   }
   if (x->change == meta::AlterTable::Change::truncate && uses_seals(context))
-    return change(context, s, r, meta::SealTable{x->table, false, true});
+    return change(context, s, r, meta::SealTable{x->table, false, true, x->unchecked});
   change(context, s, r, std::move(*x));
 }
 void ndb_drop_table(Context& context, Session& s, const Request& r) {
-  const meta::DropTable drop{std::string(r.text("name")), r.number("if_exists") != 0};
-  if (uses_seals(context)) return change(context, s, r, meta::SealTable{drop.name, drop.if_exists});
+  const meta::DropTable drop{std::string(r.text("name")), r.number("if_exists") != 0, r.number("unchecked") != 0};
+  if (Failure f = level_needed(*context.seen, drop.unchecked ? meta::kLevelWithCycles : 0))
+    return context.complain(s, r, f);
+  if (uses_seals(context))
+    return change(context, s, r, meta::SealTable{drop.name, drop.if_exists, false, drop.unchecked});
   change(context, s, r, drop);
 }
 

@@ -67,6 +67,7 @@ Result<meta::CreateTable> definition_in(const Context& context, const Request& r
   if (!parsed) return parsed;
   const meta::Table& t = parsed->table;
   Failure f = uses_rules(t) ? level_needed(*context.seen, meta::kLevelWithRules) : Failure{};
+  if (!f && has_details(t)) f = level_needed(*context.seen, meta::kLevelWithDetails);  // older servers cannot read it
   if (!f) f = room_for_definitions(context);
   if (!f) f = check_definition(t);
   if (!f) f = store::RowShape::make(t).failure();

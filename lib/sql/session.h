@@ -41,7 +41,8 @@ class Sink {
   virtual ~Sink() = default;
   virtual void columns(const std::vector<std::string>&) {}  // once, before the first row, if the statement has rows
   virtual void row(const std::vector<Cell>&) {}
-  virtual void done() {}  // after the last row
+  virtual void done() {}                       // after the last row
+  virtual void warning(const std::string&) {}  // the statement has succeeded, but not quite as it was written
 };
 
 class Session {

@@ -96,7 +96,7 @@ constexpr CommandSpec kCommands[] = {
     {"ndb create table", NDB_BULK "," NDB_CHANGE, schema},
     {"ndb redefine table", NDB_BULK "," NDB_CHANGE ",based_on", schema},
     {"ndb alter table", NDB_BULK "," NDB_CHANGE ",name!", schema},
-    {"ndb drop table", NDB_CHANGE ",name!,#if_exists", schema},
+    {"ndb drop table", NDB_CHANGE ",name!,#if_exists,#unchecked", schema},
     {"ndb start reorg",
      "#Content-Length,Content-Type," NDB_CHANGE ",table,#all,#resume_on_failure,drain,#rate,#max_p99_us", operate},
     {"ndb set reorg", NDB_CHANGE ",#job,#rate,#max_p99_us,#paused", operate},

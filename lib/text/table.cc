@@ -74,6 +74,50 @@ bool find_type(std::string name, meta::Type* type) {
   return false;
 }
 
+template <class Enum, std::size_t N>
+bool get_word(const Value& o, const char* name, const char* const (&words)[N], Enum* v, Failure* why) {
+  std::string word = words[0];
+  if (!get(o, name, &word, why)) return false;
+  for (std::size_t i = 0; i < N; i++) {
+    *v = static_cast<Enum>(i);
+    if (same_name(word, words[i])) return true;
+  }
+  *why = bad(fmt::format("'{}' is none of {}", name, meta::listed(words)));
+  return false;
+}
+
+bool get_collation(const Value& o, meta::Collation* collation, Failure* why) {
+  std::string name;
+  if (!get(o, "collation", &name, why)) return false;
+  if (name.empty()) return true;
+  const auto found = meta::collation_named(name);
+  if (found) *collation = found->collation;
+  return !(*why = found.failure());
+}
+
+// Appends the items of a list, which are all of one kind.
+template <class T>
+bool get_list(const Value& o, const char* name, std::vector<T>* items, Failure* why) {
+  const auto list = o.find(name);
+  if (list == o.end() || list->is_null()) return true;
+  const auto fits = [](const Value& v) {
+    return std::is_integral_v<T> ? v.is_number_unsigned() && v.get<std::uint64_t>() <= UINT16_MAX : v.is_string();
+  };
+  if (!list->is_array() || !std::all_of(list->begin(), list->end(), fits)) {
+    *why = bad(fmt::format("'{}' is not a list of {}", name, std::is_integral_v<T> ? "lengths" : "strings"));
+    return false;
+  }
+  for (const Value& v : *list) items->push_back(v.get<T>());
+  return true;
+}
+
+bool parse_details(const Value& o, meta::Column* c, Failure* why) {
+  return get_collation(o, &c->collation, why) && get_number(o, "characters", &c->characters, why) &&
+         get_number(o, "size_limit", &c->size_limit, why) && get_word(o, "domain", meta::kDomains, &c->domain, why) &&
+         get_list(o, "members", &c->members, why) && get(o, "now_on_update", &c->now_on_update, why) &&
+         get(o, "hidden", &c->hidden, why) && get(o, "comment", &c->comment, why);
+}
+
 bool parse_column(const Value& o, meta::Column* c, Failure* why) {
   if (!o.is_object()) {
     *why = bad("a column is not an object");
@@ -83,7 +127,7 @@ bool parse_column(const Value& o, meta::Column* c, Failure* why) {
   if (!get(o, "name", &c->name, why) || !get(o, "type", &type, why) || !get_number(o, "length", &c->length, why) ||
       !get_number(o, "precision", &c->precision, why) || !get_number(o, "scale", &c->scale, why) ||
       !get(o, "nullable", &c->nullable, why) || !get(o, "now_by_default", &c->now_by_default, why) ||
-      !get(o, "auto_increment", &c->auto_increment, why)) {
+      !get(o, "auto_increment", &c->auto_increment, why) || !parse_details(o, c, why)) {
     why->text = "column '" + c->name + "': " + why->text;
     return false;
   }
@@ -130,7 +174,9 @@ bool parse_unique(const Value& o, meta::Table* t, Failure* why) {
       *why = bad("a unique index is not an object");
       return false;
     }
-    if (!get(v, "name", &u.name, why) || !parse_key(v, "columns", *t, &u.columns, why)) return false;
+    if (!get(v, "name", &u.name, why) || !parse_key(v, "columns", *t, &u.columns, why) ||
+        !get_list(v, "prefixes", &u.prefixes, why))
+      return false;
     if (u.name.empty()) u.name = meta::default_index_name(*t, u.columns);
   }
   return true;
@@ -148,7 +194,8 @@ bool parse_index(const Value& v, const meta::Table& t, meta::OrderedIndex* index
     meta::OrderedIndex::Part part;
     if (c.is_string())
       name = c.get<std::string>();
-    else if (!c.is_object() || !get(c, "name", &name, why) || !get(c, "descending", &part.descending, why))
+    else if (!c.is_object() || !get(c, "name", &name, why) || !get(c, "descending", &part.descending, why) ||
+             !get_number(c, "prefix", &part.prefix, why))
       return *why = bad("index '" + index->name + "': a column is neither a name nor an object with one"), false;
     std::size_t n = 0;
     while (n < t.columns.size() && t.columns[n].name != name) ++n;
@@ -176,18 +223,6 @@ bool parse_indexes(const Value& o, meta::Table* t, Failure* why) {
   return true;
 }
 
-template <class Enum, std::size_t N>
-bool get_word(const Value& o, const char* name, const char* const (&words)[N], Enum* v, Failure* why) {
-  std::string word = words[0];
-  if (!get(o, name, &word, why)) return false;
-  for (std::size_t i = 0; i < N; i++) {
-    *v = static_cast<Enum>(i);
-    if (same_name(word, words[i])) return true;
-  }
-  *why = bad(fmt::format("'{}' is none of {}", name, meta::listed(words)));
-  return false;
-}
-
 bool parse_constraints(const Value& o, meta::Table* t, Failure* why) {
   static const Value none = Value::array();
   const auto list = [](const Value& v, const char* name) -> const Value& { return v.contains(name) ? v[name] : none; };
@@ -195,7 +230,7 @@ bool parse_constraints(const Value& o, meta::Table* t, Failure* why) {
     meta::ForeignKey& k = t->foreign.emplace_back();
     if (!get(v, "name", &k.name, why) || !parse_key(v, "columns", *t, &k.columns, why) ||
         !get(v, "parent", &k.parent, why) || !get_word(v, "on_delete", meta::kActions, &k.on_delete, why) ||
-        !get_word(v, "on_update", meta::kActions, &k.on_update, why))
+        !get_word(v, "on_update", meta::kActions, &k.on_update, why) || !get(v, "unchecked", &k.unchecked, why))
       return false;
     for (const Value& c : list(v, "parent_columns"))
       k.parent_columns.push_back(c.is_string() ? c.get<std::string>() : "");
@@ -207,7 +242,8 @@ bool parse_constraints(const Value& o, meta::Table* t, Failure* why) {
       return false;
   }
   return get_word(o, "partition_balance", meta::kBalances, &t->balance, why) &&
-         get(o, "fully_replicated", &t->fully_replicated, why);
+         get(o, "fully_replicated", &t->fully_replicated, why) && get(o, "comment", &t->comment, why) &&
+         get_number(o, "first_number", &t->first_number, why) && get_collation(o, &t->collation, why);
 }
 
 Json& write_names(Json& json, const char* member, const std::vector<std::string>& names) {
@@ -219,13 +255,18 @@ Json& write_names(Json& json, const char* member, const std::vector<std::string>
 void write_constraints(Json& json, const meta::Table& t) {
   if (t.balance != meta::Balance{}) json.member("partition_balance", meta::kBalances[static_cast<int>(t.balance)]);
   if (t.fully_replicated) json.member("fully_replicated", true);
+  if (!t.comment.empty()) json.member("comment", t.comment);
+  if (t.first_number != 0) json.member("first_number", t.first_number);
+  if (t.collation != meta::Collation::none) json.member("collation", meta::name_of(t.collation));
   if (t.foreign.empty() && t.checks.empty()) return;
   json.name("foreign_keys").array();
   for (const meta::ForeignKey& k : t.foreign) {
     write_names(json.object().member("name", k.name), "columns", t.names(k.columns)).member("parent", k.parent);
     write_names(json, "parent_columns", k.parent_columns)
         .member("on_delete", meta::kActions[static_cast<int>(k.on_delete)]);
-    json.member("on_update", meta::kActions[static_cast<int>(k.on_update)]).end_object();
+    json.member("on_update", meta::kActions[static_cast<int>(k.on_update)]);
+    if (k.unchecked) json.member("unchecked", true);
+    json.end_object();
   }
   json.end_array().name("checks").array();
   for (const meta::Check& c : t.checks) {
@@ -238,9 +279,22 @@ void write_constraints(Json& json, const meta::Table& t) {
 void write_index(Json& json, const meta::OrderedIndex& index, const meta::Table& t) {
   json.object().member("name", index.name).name("columns").array();
   for (const meta::OrderedIndex::Part& p : index.parts) {
-    json.object().member("name", t.columns[p.column].name).member("descending", p.descending).end_object();
+    json.object().member("name", t.columns[p.column].name).member("descending", p.descending);
+    if (p.prefix != 0) json.member("prefix", p.prefix);
+    json.end_object();
   }
   json.end_array().member("ready", index.ready).end_object();
+}
+
+void write_details(Json& json, const meta::Column& c) {
+  if (c.collation != meta::Collation::none) json.member("collation", meta::name_of(c.collation));
+  if (c.characters != 0) json.member("characters", c.characters);
+  if (c.size_limit != 0) json.member("size_limit", c.size_limit);
+  if (c.domain != meta::Domain::plain) json.member("domain", meta::kDomains[static_cast<int>(c.domain)]);
+  if (!c.members.empty()) write_names(json, "members", c.members);
+  if (c.now_on_update) json.member("now_on_update", true);
+  if (c.hidden) json.member("hidden", true);
+  if (!c.comment.empty()) json.member("comment", c.comment);
 }
 
 void write_column(Json& json, const meta::Column& c) {
@@ -253,6 +307,7 @@ void write_column(Json& json, const meta::Column& c) {
   }
   if (c.now_by_default) json.member("now_by_default", true);
   if (c.auto_increment) json.member("auto_increment", true);
+  write_details(json, c);
   if (c.old_rows) json.member("old_rows", base64_encode(*c.old_rows));
   json.end_object();
 }
@@ -273,6 +328,7 @@ constexpr const char* kChanges[] = {
 std::string write_change(const meta::AlterTable& x, const meta::Table& t) {
   Json json;
   json.object().member("change", kChanges[static_cast<std::size_t>(x.change)]).member("if_needed", x.if_needed);
+  if (x.unchecked) json.member("unchecked", true);
   if (x.revision != 0) json.member("revision", x.revision);
   if (!x.name.empty()) json.member("name", x.name);
   if (!x.new_name.empty()) json.member("new_name", x.new_name);
@@ -289,7 +345,8 @@ Result<meta::AlterTable> parse_change(std::string_view text, const meta::Table& 
   Failure why;
   std::string change;
   if (!get(o, "change", &change, &why) || !get(o, "if_needed", &x.if_needed, &why) || !get(o, "name", &x.name, &why) ||
-      !get(o, "new_name", &x.new_name, &why) || !get_number(o, "revision", &x.revision, &why))
+      !get(o, "new_name", &x.new_name, &why) || !get_number(o, "revision", &x.revision, &why) ||
+      !get(o, "unchecked", &x.unchecked, &why))
     return why;
   std::size_t n = 1;
   while (n < std::size(kChanges) && change != kChanges[n]) n++;
@@ -355,7 +412,13 @@ void write_definition(Json& json, const meta::Table& t) {
   if (t.unique.empty()) return;
   json.name("unique").array();
   for (const meta::UniqueIndex& u : t.unique) {
-    write_names(json.object().member("name", u.name), "columns", t.names(u.columns)).end_object();
+    write_names(json.object().member("name", u.name), "columns", t.names(u.columns));
+    if (!u.prefixes.empty()) {
+      json.name("prefixes").array();
+      for (const std::uint16_t prefix : u.prefixes) json.value(prefix);
+      json.end_array();
+    }
+    json.end_object();
   }
   json.end_array();
 }

@@ -172,9 +172,9 @@ TEST_CASE("a truncated table is another one; one that moves has to wait") {
   s.ok(alter(Alter::truncate));
 }
 
-TEST_CASE("foreign keys that are added at the same time close no circle") {
+TEST_CASE("foreign keys that are added at the same time close no circle before level 9") {
   Story s = small_cluster();
-  s.ok(RaiseLevel{kNewestLevel});
+  s.ok(RaiseLevel{kLevelWithCycles - 1});
   const auto refers = [](Table t, std::string parent) {
     t.foreign = {{"f", t.primary_key, std::move(parent), {}}};
     return t;
