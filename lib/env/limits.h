@@ -30,10 +30,13 @@ inline constexpr std::uint32_t kBuckets =
     3840;  // per table: divisible by every count of fragments up to 6, by 8, 10, 12 ..
 inline constexpr std::uint32_t kFragmentsMax = 1536;
 inline constexpr std::uint32_t kRowBytesMax = 30000;
-inline constexpr std::uint32_t kKeyBytesMax = 1024;
-inline constexpr std::uint32_t kIndexBytesMax = 3072;  // of the columns of an ordered index
-// What orders a row in such an index (store/sort_order.h).
-inline constexpr std::uint32_t kSortKeyBytesMax = 2 * kIndexBytesMax + 3 * kKeyColumnsMax + 8 + kKeyBytesMax;
+inline constexpr std::uint32_t kIndexBytesMax = 3072;     // of the columns of any key or index, as MySQL counts them
+inline constexpr std::uint32_t kShortKeyBytesMax = 1024;  // of a stored key below meta::kLevelWithLongKeys
+// Of a stored key: a character of latin1 takes up to three bytes, and a column two for its length.
+inline constexpr std::uint32_t kKeyBytesMax = 3 * kIndexBytesMax + 2 * kKeyColumnsMax;
+// What orders a row in an index (store/sort_order.h): its columns and its key. A character of three bytes may have
+// eight weights of three bytes each.
+inline constexpr std::uint32_t kSortKeyBytesMax = 2 * (8 * kIndexBytesMax + 8 * kKeyColumnsMax) + 8;
 // filters of scans
 inline constexpr std::size_t kFilterBytesMax = std::size_t{16} << 10;
 inline constexpr std::uint32_t kFilterItemsMax = 256;

@@ -90,7 +90,7 @@ std::vector<Table> tables_of_rebuild(const Table& old, const Table& target) {
   };
   if (!std::ranges::equal(old.primary_key, target.primary_key, same)) {
     Table& guard = tables.emplace_back(hidden_table(target, {"", target.primary_key}));
-    guard.columns.push_back({.name = "$old key", .type = Type::varbinary, .length = limits::kKeyBytesMax});
+    guard.columns.push_back({.name = "$old key", .type = Type::varbinary, .length = limits::kShortKeyBytesMax});
     guard.purpose = Purpose::key_guard;
   }
   Table& next = tables.emplace_back(as_defined(target));

@@ -82,6 +82,10 @@ std::optional<FoundCollation> find_collation(Matches matches) {
 
 bool is_short_text(Type t) { return t == Type::character || t == Type::varchar; }
 
+std::uint32_t packed_digit_bytes(int digits) {
+  return static_cast<std::uint32_t>(digits / 9 * 4 + (digits % 9 + 1) / 2);
+}
+
 // A row has room for kRowBytesMax bytes, whatever its columns could take.
 std::uint32_t room_for(Collation c, std::uint64_t characters) {
   return static_cast<std::uint32_t>(
@@ -147,9 +151,31 @@ std::string wrong_collation(const Column& c) {
 }
 
 std::uint32_t counted_bytes(const Column& c, std::uint32_t prefix) {
-  const bool has_length = is_short_text(c.type) || c.type == Type::binary || c.type == Type::varbinary;
-  if (prefix == 0 && !has_length) return bytes_max(c);
-  return (prefix != 0 ? prefix : declared_length(c)) * bytes_per_character(charset_of(c.collation));
+  const std::uint32_t per_character = bytes_per_character(charset_of(c.collation)), fraction = (c.scale + 1u) / 2;
+  if (prefix != 0) return prefix * per_character;
+  switch (c.type) {
+    case Type::character:
+    case Type::varchar:
+    case Type::binary:
+    case Type::varbinary:
+      return declared_length(c) * per_character;
+    case Type::year:
+      return 1;
+    case Type::mediumint:
+    case Type::umediumint:
+    case Type::date:
+      return 3;
+    case Type::time:
+      return 3 + fraction;
+    case Type::timestamp:
+      return 4 + fraction;
+    case Type::datetime:
+      return 5 + fraction;
+    case Type::decimal:
+      return packed_digit_bytes(c.precision - c.scale) + packed_digit_bytes(c.scale);
+    default:
+      return bytes_max(c);
+  }
 }
 
 }  // namespace ndb::meta

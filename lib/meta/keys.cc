@@ -34,8 +34,8 @@ Failure check_primary_key(const Table& t) {
     }
     key_bytes += bytes_max(c);
   }
-  if (key_bytes > limits::kKeyBytesMax) {
-    return bad(fmt::format("a primary key could take {} bytes, more than {}", key_bytes, limits::kKeyBytesMax));
+  if (key_bytes > limits::kShortKeyBytesMax) {
+    return bad(fmt::format("a primary key could take {} bytes, more than {}", key_bytes, limits::kShortKeyBytesMax));
   }
   return {};
 }

@@ -76,9 +76,9 @@ Error stored_text(const meta::Column& column, Bytes* text) {
 
 Failure invalid_text(const meta::Column& column) {
   const Charset charset = charset_of(column.collation);
-  return {Error::invalid_text, fmt::format("column '{}': the text is not valid in character set {}; it takes UTF-8{}",
-                                           column.name, name_of(charset),
-                                           charset == Charset::utf8mb4 ? "" : " with characters of that set only")};
+  return {Error::invalid_text,
+          fmt::format("column '{}': the text is not valid in character set {}; it takes UTF-8{}", column.name,
+                      name_of(charset), charset == Charset::utf8mb4 ? "" : " with characters of that set only")};
 }
 
 Bytes prefix_of(const meta::Column& column, Bytes value, std::uint32_t length) {

@@ -27,7 +27,7 @@ class Collator {
   // Reads the weights at the first call, from any thread. REQUIRES: not Collation::none.
   static const Collator& of(meta::Collation collation);
 
-  int compare(Bytes a, Bytes b) const;        // negative, zero or positive
+  int compare(Bytes a, Bytes b) const;               // negative, zero or positive
   bool begins_with(Bytes text, Bytes prefix) const;  // LIKE 'prefix%': character by character, blanks included
 
   static constexpr std::size_t key_bytes_max(std::size_t text_bytes) { return 12 * text_bytes + 1; }

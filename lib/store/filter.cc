@@ -3,6 +3,7 @@
 #include <cstring>
 
 #include "base/check.h"
+#include "store/collator.h"
 
 namespace ndb::store {
 namespace {
@@ -144,6 +145,8 @@ bool Filter::passes_value(const Test& t, const char* p, Bytes image) const {
     case Kind::blank_bytes:
     case Kind::var_bytes:
       return passes_bytes(t, t.added != 0 ? image : bytes_of(t, image)) != t.inverted;
+    case Kind::collated:
+      return passes_collated(t, t.added != 0 ? image : bytes_of(t, image)) != t.inverted;
     case Kind::null:
     case Kind::never:
       return false;
@@ -154,7 +157,7 @@ bool Filter::passes_value(const Test& t, const char* p, Bytes image) const {
 }
 
 Bytes Filter::bytes_of(const Test& t, Bytes image) {
-  if (t.kind != Kind::var_bytes) return image.substr(t.slot, t.bytes);
+  if (t.kind < Kind::var_bytes) return image.substr(t.slot, t.bytes);
   const std::uint16_t start = t.bytes != 0 ? t.bytes : load<std::uint16_t>(image.data() + t.slot - 2);
   return image.substr(start, static_cast<std::size_t>(load<std::uint16_t>(image.data() + t.slot) - start));
 }
@@ -164,6 +167,11 @@ bool Filter::passes_bytes(const Test& t, Bytes value) const {
   const Bytes constant(texts_.data() + t.text, t.text_bytes);
   if (t.prefix) return value.starts_with(constant);
   return holds(t.op, value.compare(constant), 0);
+}
+
+bool Filter::passes_collated(const Test& t, Bytes value) const {
+  const Bytes constant(texts_.data() + t.text, t.text_bytes);
+  return t.prefix ? t.collator->begins_with(value, constant) : holds(t.op, t.collator->compare(value, constant), 0);
 }
 
 }  // namespace ndb::store

@@ -11,7 +11,8 @@
 //
 // An empty filter is true for every row. A comparison with a null is unknown, and NOT of unknown is unknown, as in
 // SQL; a row matches when the whole is true. Byte strings compare as unsigned bytes, char(n) without its blanks at
-// the end; decimals compare with integers and with constants in stored form.
+// the end; a column with a collation follows it (collator.h), also in LIKE. Decimals compare with integers and with
+// constants in stored form.
 //
 // parse() checks everything and compiles: NOT is pushed down to the comparisons (there unknown may be taken as
 // false), comparisons of integers become one range check whatever the constant was, AND and OR become jumps.
@@ -87,6 +88,7 @@ class Filter {
     fixed_bytes,  // bytes, by `op`
     blank_bytes,  // char(n)
     var_bytes,
+    collated,
     never,     // no value passes
     not_null,  // every value but null passes
   };
@@ -108,11 +110,13 @@ class Filter {
     std::uint16_t added = 0;  // a column of the row's tail (row.h), and what rows without it have
     bool old_null = true;
     std::uint32_t old = 0, old_bytes = 0;
+    const Collator* collator = nullptr;
   };
   bool passes(const Test& t, Bytes image) const;
   bool passes_added(const Test& t, Bytes image) const;
   bool passes_value(const Test& t, const char* p, Bytes image) const;
   bool passes_bytes(const Test& t, Bytes value) const;
+  bool passes_collated(const Test& t, Bytes value) const;
   static Bytes bytes_of(const Test& t, Bytes image);
 
   std::vector<Test> tests_;

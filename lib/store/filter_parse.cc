@@ -124,6 +124,8 @@ class FilterParser {
       t->bytes = s.bytes;
       t->kind = fixed_kind(s.column.type);
     }
+    t->collator = s.collator;
+    if (s.collator != nullptr) t->kind = Kind::collated;
     return Error::ok;
   }
 
@@ -189,7 +191,7 @@ class FilterParser {
     t->prefix = true;
     const Bytes text = r_.bytes32();
     if (r_.bad()) return Error::bad_message;
-    const bool bytes = t->kind == Kind::blank_bytes || t->kind == Kind::var_bytes || t->kind == Kind::fixed_bytes;
+    const bool bytes = t->kind >= Kind::fixed_bytes && t->kind <= Kind::collated;
     if (!bytes || s->column.type == Type::decimal) return Error::value_out_of_range;
     return keep(text, t);
   }
@@ -237,6 +239,7 @@ class FilterParser {
         [[fallthrough]];
       case Kind::blank_bytes:
       case Kind::var_bytes:
+      case Kind::collated:
         if (v.kind != Value::Kind::bytes) return Error::value_out_of_range;
         return keep(t->kind == Kind::blank_bytes ? without_blanks(v.bytes) : v.bytes, t);
       default:

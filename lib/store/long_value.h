@@ -6,6 +6,9 @@
 //   0      0      u64: the next number of AUTO_INCREMENT
 //
 // A reference is a mark of 16 bytes and three u64. A short value that looks like one is stored in parts, too.
+//
+// In a column with an index on a prefix, a second mark and the *head* of the value follow: as much of its beginning as
+// the indexes need. So a row alone says where it belongs in them.
 #pragma once
 #include <optional>
 #include <string>
@@ -17,8 +20,10 @@
 namespace ndb::store {
 
 inline constexpr Bytes kReferenceMark{"\xff\x00ndb\x9c\x51long\xe7\x0b\xc4\x86\xfe", 16};
+inline constexpr Bytes kHeadMark{"\xfd\x8ehead\xc1\x00", 8};
 
 struct LongValue {
+  static constexpr std::size_t kReferenceBytes = kReferenceMark.size() + 3 * sizeof(std::uint64_t);  // without a head
   std::uint64_t id = 0, bytes = 0, checksum = 0;
 
   std::uint64_t parts() const { return (bytes + limits::kValuePartBytes - 1) / limits::kValuePartBytes; }
@@ -31,11 +36,22 @@ struct LongValue {
     return std::string(kReferenceMark).append(reinterpret_cast<const char*>(this), sizeof *this);
   }
   static std::optional<LongValue> of(Bytes stored) {
-    if (stored.size() != kReferenceMark.size() + sizeof(LongValue) || !stored.starts_with(kReferenceMark)) return {};
+    if (stored.size() < kReferenceBytes || !stored.starts_with(kReferenceMark)) return {};
+    if (stored.size() > kReferenceBytes && !stored.substr(kReferenceBytes).starts_with(kHeadMark)) return {};
     const auto value = load<LongValue>(stored.data() + kReferenceMark.size());
     return value.bytes <= limits::kLongValueBytesMax ? std::optional(value) : std::nullopt;
   }
 };
+
+inline Bytes without_head(Bytes reference) { return reference.substr(0, LongValue::kReferenceBytes); }
+inline std::string with_head(Bytes reference, Bytes head) {
+  return std::string(without_head(reference)).append(kHeadMark).append(head);
+}
+// The beginning of a TEXT or BLOB value as far as its row holds it: all of it, or the head behind a reference.
+inline Bytes head_of(Bytes stored) {
+  constexpr std::size_t kBegin = LongValue::kReferenceBytes + kHeadMark.size();
+  return !LongValue::of(stored) ? stored : stored.size() < kBegin ? Bytes() : stored.substr(kBegin);
+}
 
 inline std::string side_key(std::uint64_t value, std::uint64_t part) {
   Writer key;

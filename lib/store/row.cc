@@ -4,6 +4,8 @@
 #include <string>
 
 #include "base/text.h"
+#include "store/charset.h"
+#include "store/collator.h"
 
 namespace ndb::store {
 namespace {
@@ -70,10 +72,12 @@ Error RowShape::check_columns(const meta::Table& table, std::string* why) {
   std::size_t image = (table.columns.size() + 7) / 8;
   for (const meta::Column& c : table.columns) {
     const std::uint32_t n = stored_bytes(c);
-    if (n == 0) return refuse(quoted(c) + " has an impossible type or length");
-    image += is_variable(c.type) ? 2 : n;
-    columns_.push_back({c, is_variable(c.type), false, ColumnShape::kNotNull, 0, static_cast<std::uint16_t>(n),
-                        needs_check(c.type), c.nullable});
+    if (n == 0 || !wrong_collation(c).empty()) return refuse(quoted(c) + " has an impossible type or length");
+    image += is_variable(c) ? 2 : n;
+    const Collator* collator = c.collation == meta::Collation::none ? nullptr : &Collator::of(c.collation);
+    has_collations_ = has_collations_ || collator != nullptr;
+    columns_.push_back({c, is_variable(c), false, ColumnShape::kNotNull, 0, static_cast<std::uint16_t>(n),
+                        collator != nullptr || needs_check(c.type), c.nullable, 0, collator});
   }
   if (image > limits::kRowBytesMax) return refuse("a row would not fit into 30000 bytes");
   std::size_t key = 0;
@@ -82,6 +86,7 @@ Error RowShape::check_columns(const meta::Table& table, std::string* why) {
     if (columns_[c].in_key) return refuse(quoted(columns_[c].column) + " is in the primary key twice");
     columns_[c].in_key = true;
     columns_[c].nullable = false;
+    key_is_collated_ = key_is_collated_ || columns_[c].collator != nullptr;
     key += columns_[c].bytes + (columns_[c].variable ? 2u : 0u);
   }
   if (key > limits::kKeyBytesMax) {
@@ -124,13 +129,13 @@ void RowShape::place_columns(const meta::Table& table) {
   std::uint16_t at = null_bytes_;
   const auto place = [&](std::uint16_t number) {
     ColumnShape& c = columns_[number];
+    if (c.checked) checked_.push_back(number);
     if (c.variable) {
       c.slot = static_cast<std::uint16_t>(variable_.size());
       variable_.push_back(number);
     } else {
       c.slot = at;
       at = static_cast<std::uint16_t>(at + c.bytes);
-      if (c.checked) checked_.push_back(number);
       if (c.null_bit != ColumnShape::kNotNull) nullable_fixed_.push_back(number);
     }
   };
@@ -159,6 +164,7 @@ void RowShape::place_distribution(const meta::Table& table) {
   std::size_t prefix = 0;
   while (prefix < key_.size() && distributes_[prefix]) prefix++;
   distribution_is_key_ = prefix == key_.size();
+  hash_is_plain_ = distribution_is_key_ && !key_is_collated_;
   distribution_is_prefix_ = true;
   for (std::size_t i = 0; i < key_.size(); i++) {
     if (i >= prefix && distributes_[i]) distribution_is_prefix_ = false;
@@ -194,7 +200,8 @@ bool RowShape::valid_image(Bytes image) const {
   }
   for (std::uint16_t c : checked_) {
     const ColumnShape& s = columns_[c];
-    if (!is_null(image, c) && !valid_stored(s.column, image.substr(s.slot, s.bytes))) return false;
+    if (is_null(image, c)) continue;
+    if (!valid_stored(s.column, s.variable ? stored(image, c) : image.substr(s.slot, s.bytes))) return false;
   }
   return true;
 }
@@ -229,17 +236,16 @@ Bytes RowShape::gather_key(Bytes image, KeyBuffer& buffer) const {
   return {buffer.bytes, static_cast<std::size_t>(p - buffer.bytes)};
 }
 
-Bytes RowShape::fold(Bytes key, std::string& scratch) const { return scratch.assign(key); }
-
 bool RowShape::key_equals_slow(Bytes image, Bytes key) const {
   const char* p = key.data();
   for (std::uint16_t c : key_) {
     const Bytes b = stored(image, c);
     if (columns_[c].variable) {
-      if (load<std::uint16_t>(p) != b.size()) return false;
+      if (load<std::uint16_t>(p) != b.size()) return key_is_collated_ && collated_key_equals(image, key);
       p += 2;
     }
-    if (!b.empty() && std::memcmp(p, b.data(), b.size()) != 0) return false;
+    if (!b.empty() && std::memcmp(p, b.data(), b.size()) != 0)
+      return key_is_collated_ && collated_key_equals(image, key);
     p += b.size();
   }
   return true;
@@ -262,9 +268,9 @@ Bytes RowShape::distribution_key(Bytes key, KeyBuffer& buffer) const {
   return {buffer.bytes, static_cast<std::size_t>(to - buffer.bytes)};
 }
 
-std::uint32_t RowShape::distribution_hash(Bytes key) const {
+std::uint64_t RowShape::distributed_hash(Bytes key) const {
   KeyBuffer buffer;
-  return static_cast<std::uint32_t>(key_hash(distribution_key(key, buffer)));
+  return joined_hash(key_hash(key), key_hash(distribution_key(key, buffer)));
 }
 
 // ---- columns
@@ -290,7 +296,7 @@ Value RowShape::get(Bytes image, std::uint16_t column) const {
 
 // ---- making
 
-Error RowShape::encode(std::span<const Value> values, Writer& image) const {
+Error RowShape::encode_stored(std::span<const Value> values, Writer& image) const {
   if (values.size() != columns_.size()) return Error::bad_row_image;
   std::size_t total = heap_;
   for (std::size_t i = 0; i < originals(); i++) {
@@ -337,6 +343,7 @@ Failure RowShape::explain(std::span<const Value> values, Error error) const {
   for (std::uint16_t c = 0; c < std::min(values.size(), columns_.size()); c++) {
     if (encode_patch(c, values[c], unused) != error) continue;
     if (error == Error::value_out_of_range) return out_of_range(columns_[c].column);
+    if (error == Error::invalid_text) return invalid_text(columns_[c].column);
     const std::string column = "column '" + columns_[c].column.name + "'";
     return {error, error == Error::null_in_not_null ? column + " is not nullable"
                                                     : fmt::format("{}: {}", column, error_info(error).sentence)};
@@ -354,10 +361,14 @@ Error RowShape::encode_key(std::span<const Value> values, Writer& key) const {
       e = Error::null_in_not_null;
     } else if (!s.variable) {
       e = to_stored(s.column, values[i], key.extend(s.bytes));
-    } else if (values[i].kind != Value::Kind::bytes || values[i].bytes.size() > s.bytes) {
+    } else if (values[i].kind != Value::Kind::bytes) {
       e = Error::value_out_of_range;
-    } else {
+    } else if (values[i].bytes.size() <= s.bytes) {
       key.bytes16(values[i].bytes);
+    } else if (const Bytes text = without_blanks(values[i].bytes); s.collator != nullptr && text.size() <= s.bytes) {
+      key.bytes16(text);
+    } else {
+      e = Error::value_out_of_range;
     }
   }
   if (e != Error::ok) key.truncate(start);
@@ -377,10 +388,11 @@ Error RowShape::encode_patch(std::uint16_t column, const Value& value, Writer& p
   } else if (!s.variable) {
     patch.u32(s.bytes);
     e = to_stored(s.column, value, patch.extend(s.bytes));
-  } else if (!fits_variable(s.column, value)) {
-    e = Error::value_out_of_range;
   } else {
-    patch.bytes32(value.bytes);
+    Value stored = value;
+    if (s.collator != nullptr && !value.reference) e = stored_text(s.column, &stored.bytes);
+    if (e == Error::ok && !fits_variable(s.column, stored)) e = Error::value_out_of_range;
+    if (e == Error::ok) patch.bytes32(stored.bytes);
   }
   if (e != Error::ok) patch.truncate(start);
   return e;

@@ -19,10 +19,13 @@
 // Key (on the wire, for locks, for the hash): the primary key's columns in key order; fixed: its bytes; variable:
 // u16 length, then its bytes. When all are fixed, the key is a piece of the image and is found without copying.
 //
+// Identity (for the hash and for equality): the key, with its collation key (collator.h) in place of each column that
+// has a collation.
+//
 // Patch (a partial update): any number of {u16 column, u8 is_null, u32 length, bytes in stored form}.
 //
 // Promises: once valid_image() or valid_key() has accepted the bytes, nothing here reads outside them; those two never
-// do. Only make() and a growing Writer allocate memory.
+// do. Without collations, only make() and a growing Writer allocate memory.
 #pragma once
 #include <optional>
 #include <span>
@@ -36,6 +39,8 @@
 #include "store/value.h"
 
 namespace ndb::store {
+
+class Collator;
 
 struct KeyBuffer {
   char bytes[limits::kKeyBytesMax];
@@ -51,6 +56,7 @@ struct ColumnShape {
   bool checked = false;        // not every stored form of its length is a value
   bool nullable = false;
   std::uint16_t added = 0;  // its number in the tail, from 1; 0 = an original column, which every row has
+  const Collator* collator = nullptr;
   static constexpr std::uint16_t kNotNull = 0xffff;
 };
 
@@ -109,17 +115,18 @@ class RowShape {
     std::string scratch;
     return std::string(identity(key, scratch));
   }
+  static std::size_t identity_bytes_max(Bytes key);
+  char* write_identity(Bytes key, char* to, bool distribution_only = false) const;  // returns its end
   bool same_key(Bytes a, Bytes b) const { return a == b || (key_is_collated_ && identity(a) == identity(b)); }
   bool key_is_collated() const noexcept { return key_is_collated_; }
   // The part of the key that decides where the row is stored; the whole key unless the table says otherwise.
   Bytes distribution_key(Bytes key, KeyBuffer& buffer) const;
   // low half: of key_hash(distribution key), gives the bucket (meta::bucket_of); high half: of key_hash(key), for
   // the fragment's index (meta::index_hash). So rows that share a distribution key share a bucket, not a place in
-  // the index.
+  // the index. Under a collation, both are taken of identities.
   std::uint64_t hash(Bytes key) const {
-    const std::uint64_t h = key_hash(key);
-    if (distribution_is_key_) return h;
-    return (h & ~std::uint64_t{0xffffffff}) | distribution_hash(key);
+    if (hash_is_plain_) return key_hash(key);
+    return key_is_collated_ ? collated_hash(key) : distributed_hash(key);
   }
   std::uint64_t hash_of_image(Bytes image) const {
     KeyBuffer buffer;
@@ -146,11 +153,13 @@ class RowShape {
   }
 
   // ---- encoding. All append to the Writer; an error leaves it unchanged.
-  // One value a column, in definition order. null_in_not_null, value_out_of_range, row_too_large.
-  Error encode(std::span<const Value> values, Writer& image) const;
+  // One value a column, in definition order. null_in_not_null, value_out_of_range, invalid_text, row_too_large.
+  Error encode(std::span<const Value> values, Writer& image) const {
+    return has_collations_ ? encode_texts(values, image) : encode_stored(values, image);
+  }
   // The error of encode() in words, with the column that caused it.
   Failure explain(std::span<const Value> values, Error error) const;
-  // One value a key column, in key order.
+  // One value a key column, in key order. A text need not be one that its column takes: it may equal such a one.
   Error encode_key(std::span<const Value> values, Writer& key) const;
   // One column of a patch.
   Error encode_patch(std::uint16_t column, const Value& value, Writer& patch) const;
@@ -165,9 +174,18 @@ class RowShape {
   void place_columns(const meta::Table& table);
   void place_distribution(const meta::Table& table);
   Bytes gather_key(Bytes image, KeyBuffer& buffer) const;
-  Bytes fold(Bytes key, std::string& scratch) const;
   bool key_equals_slow(Bytes image, Bytes key) const;
-  std::uint32_t distribution_hash(Bytes key) const;
+  static std::uint64_t joined_hash(std::uint64_t of_key, std::uint64_t of_distribution_key) {
+    return (of_key & ~std::uint64_t{0xffffffff}) | static_cast<std::uint32_t>(of_distribution_key);
+  }
+  std::uint64_t distributed_hash(Bytes key) const;
+  // --- row_collated.cc
+  Bytes fold(Bytes key, std::string& scratch) const;
+  std::uint64_t collated_hash(Bytes key) const;
+  bool collated_key_equals(Bytes image, Bytes key) const;
+  Error encode_texts(std::span<const Value> values, Writer& image) const;
+  // ---
+  Error encode_stored(std::span<const Value> values, Writer& image) const;  // texts are in their stored forms
   std::uint16_t end_of(Bytes image, unsigned variable) const {
     return load<std::uint16_t>(image.data() + ends_ + 2 * variable);
   }
@@ -186,7 +204,7 @@ class RowShape {
   std::vector<ColumnShape> columns_;     // in definition order
   std::vector<std::uint16_t> key_;       // column numbers in key order
   std::vector<std::uint16_t> variable_;  // column numbers in the order of their ends
-  std::vector<std::uint16_t> checked_;   // fixed columns whose stored form has impossible values
+  std::vector<std::uint16_t> checked_;   // original columns whose stored form has impossible values
   std::vector<std::uint16_t> nullable_fixed_;
   std::vector<bool> distributes_;  // by position in the key
   std::uint16_t null_bits_ = 0;
@@ -199,7 +217,9 @@ class RowShape {
   std::uint16_t added_ = 0;
   std::uint16_t distribution_bytes_ = 0;  // when it is the first bytes of the key
   bool key_in_place_ = false;
+  bool has_collations_ = false;
   bool key_is_collated_ = false;
+  bool hash_is_plain_ = true;  // of the key as it is
   bool distribution_is_key_ = true;
   bool distribution_is_prefix_ = false;
 };

@@ -2,6 +2,9 @@
 
 #include <cstring>
 
+#include "store/collator.h"
+#include "store/long_value.h"
+
 namespace ndb::store {
 
 namespace {
@@ -27,9 +30,20 @@ char* write_text(Bytes text, char* to) {
   return to;
 }
 
+// A collator cuts by weights, as it writes the key.
+Bytes cut_for_index(const meta::Column& c, Bytes value, std::size_t prefix) {
+  if (c.collation != meta::Collation::none) return value;
+  return (c.type == Type::character ? without_blanks(value) : value).substr(0, prefix);
+}
+
 }  // namespace
 
 SortOrder::SortOrder(const meta::OrderedIndex& index, const RowShape& shape) : shape_(shape), id_(index.id) {
+  std::size_t longest = sizeof(std::uint64_t);
+  for (std::uint16_t c = 0; c < shape.columns(); c++) {
+    const ColumnShape& s = shape.column(c);
+    if (s.in_key) longest += s.bytes + (s.variable ? 2u : 0u);
+  }
   for (const meta::OrderedIndex::Part& part : index.parts) {
     const ColumnShape& c = shape.column(part.column);
     Part p;
@@ -63,13 +77,25 @@ SortOrder::SortOrder(const meta::OrderedIndex& index, const RowShape& shape) : s
       case Type::text:
       case Type::blob:
         p.form = Form::text;
-        p.blanks = c.column.type == Type::character;
+        p.blanks = c.column.type == Type::character && part.prefix == 0;
         break;
       default:
         p.form = Form::unsigned_integer;
     }
+    p.prefix = part.prefix;
+    p.collator = c.collator;
+    if (p.collator != nullptr) p.form = Form::collated;
+    plain_ = plain_ && p.prefix == 0 && p.collator == nullptr;
+    longest += bytes_max(p, c.bytes);
     parts_.push_back(p);
   }
+  plain_ = plain_ && !shape.key_is_collated() && longest <= sizeof(SortBuffer::bytes);
+}
+
+std::size_t SortOrder::bytes_max(const Part& p, std::size_t stored_bytes) {
+  constexpr std::size_t kWeightBytesMax = 4;
+  if (p.prefix != 0) return kWeightBytesMax * p.prefix + 3;
+  return p.collator != nullptr ? Collator::key_bytes_max(stored_bytes) + 1 : 2 * stored_bytes + 3;
 }
 
 char* SortOrder::write(const Part& p, bool null, Bytes stored, char* to) {
@@ -96,13 +122,43 @@ char* SortOrder::write(const Part& p, bool null, Bytes stored, char* to) {
       case Form::text:
         to = write_text(p.blanks ? without_blanks(stored) : stored, to);
         break;
+      case Form::collated:
+        to = p.collator->write_key(stored, to, p.prefix == 0 ? SIZE_MAX : p.prefix);
+        break;
     }
   }
   for (char* c = begin; p.descending && c < to; c++) *c = static_cast<char>(~*c);
   return to;
 }
 
+// What write() takes for a column of a row.
+Bytes SortOrder::indexed(const Part& p, Bytes image) const {
+  const Bytes stored = shape_.stored(image, p.column);
+  if (p.prefix == 0) return stored;
+  const meta::Column& c = shape_.column(p.column).column;
+  return cut_for_index(c, is_long(c.type) ? head_of(stored) : stored, p.prefix);
+}
+
+// The first columns, and with a hash the rest of the sort key.
+Bytes SortOrder::any_key(Bytes image, std::size_t columns, const std::uint64_t* hash, SortBuffer& buffer) const {
+  KeyBuffer gathered;
+  const Bytes key = hash == nullptr ? Bytes() : shape_.key_of(image, gathered);
+  std::size_t room = sizeof *hash + RowShape::identity_bytes_max(key);
+  for (const Part& p : std::span(parts_).first(columns)) room += bytes_max(p, shape_.stored(image, p.column).size());
+  if (room > sizeof buffer.bytes) buffer.more = std::make_unique_for_overwrite<char[]>(room);
+  char* const begin = room > sizeof buffer.bytes ? buffer.more.get() : buffer.bytes;
+  char* to = begin;
+  for (const Part& p : std::span(parts_).first(columns))
+    to = write(p, p.nullable && shape_.is_null(image, p.column), indexed(p, image), to);
+  if (hash != nullptr) {
+    save(to, __builtin_bswap64(*hash));
+    to = shape_.write_identity(key, to + sizeof *hash);
+  }
+  return {begin, static_cast<std::size_t>(to - begin)};
+}
+
 Bytes SortOrder::beginning(Bytes image, std::size_t columns, SortBuffer& buffer) const {
+  if (!plain_) return any_key(image, columns, nullptr, buffer);
   char* to = buffer.bytes;
   for (std::size_t n = 0; n < columns; n++) {
     const Part& p = parts_[n];
@@ -113,6 +169,7 @@ Bytes SortOrder::beginning(Bytes image, std::size_t columns, SortBuffer& buffer)
 }
 
 Bytes SortOrder::sort_key(Bytes image, std::uint64_t hash, SortBuffer& buffer) const {
+  if (!plain_) return any_key(image, parts_.size(), &hash, buffer);
   char* to = buffer.bytes + beginning(image, parts_.size(), buffer).size();
   save(to, __builtin_bswap64(hash));
   to += sizeof hash;
@@ -129,18 +186,31 @@ Error SortOrder::append(std::size_t n, const Value& v, std::string* key) const {
   if (v.is_null() && !p.nullable) return Error::null_in_not_null;
   std::string fixed;
   Bytes stored = v.bytes;
+  const std::size_t longest = p.prefix != 0 ? SIZE_MAX : p.collator != nullptr ? limits::kSortKeyBytesMax : c.bytes;
   if (!v.is_null() && !c.variable) {
     fixed.resize(c.bytes);
     if (Error e = to_stored(c.column, v, fixed.data()); e != Error::ok) return e;
     stored = fixed;
-  } else if (!v.is_null() && (v.kind != Value::Kind::bytes || stored.size() > c.bytes)) {
+  } else if (!v.is_null() && (v.kind != Value::Kind::bytes || stored.size() > longest)) {
     return Error::value_out_of_range;
   }
+  if (p.prefix != 0) stored = cut_for_index(c.column, stored, p.prefix);
   const std::size_t before = key->size();
-  key->resize(before + 2 * stored.size() + 3);
-  const char* end = write(p, v.is_null(), stored, key->data() + before);
-  key->resize(static_cast<std::size_t>(end - key->data()));
-  return Error::ok;
+  key->resize(before + bytes_max(p, stored.size()));
+  const auto end = static_cast<std::size_t>(write(p, v.is_null(), stored, key->data() + before) - key->data());
+  key->resize(end <= limits::kSortKeyBytesMax ? end : before);
+  return end <= limits::kSortKeyBytesMax ? Error::ok : Error::value_out_of_range;
+}
+
+// Of two rows whose stored forms differ.
+bool SortOrder::same_otherwise(const Part& p, Bytes a, Bytes b) const {
+  if (p.prefix == 0) return p.collator != nullptr && p.collator->compare(indexed(p, a), indexed(p, b)) == 0;
+  const auto written = [&](Bytes image) {
+    std::string key(bytes_max(p, 0), '\0');
+    key.resize(static_cast<std::size_t>(write(p, false, indexed(p, image), key.data()) - key.data()));
+    return key;
+  };
+  return written(a) == written(b);
 }
 
 std::size_t SortOrder::equal_columns(Bytes a, Bytes b) const {
@@ -149,7 +219,8 @@ std::size_t SortOrder::equal_columns(Bytes a, Bytes b) const {
     const Part& p = parts_[n];
     const bool null = p.nullable && shape_.is_null(a, p.column);
     if (p.nullable && null != shape_.is_null(b, p.column)) break;
-    if (!null && shape_.stored(a, p.column) != shape_.stored(b, p.column)) break;
+    if (!null && shape_.stored(a, p.column) != shape_.stored(b, p.column) && (plain_ || !same_otherwise(p, a, b)))
+      break;
   }
   return n;
 }

@@ -6,15 +6,19 @@
 //     float, double                the same; of negative numbers all bits are turned over
 //     decimal, binary              the stored form (value.h)
 //     char, varchar, varbinary     the bytes, char without the blanks at its end; 00 as 00 ff; then 00 01
+//     .. with a collation          the collation key (collator.h)
+//     a prefix of n                the same of the first n bytes, or of the first n weights
 //     DESC                         every bit of all that is turned over
-//   then the hash of the row's primary key, 8 bytes, big-endian, and that key
+//   then the hash of the row's primary key, 8 bytes, big-endian, and the identity of that key (row.h)
 //
-// So nulls come first, or last with DESC, texts compare as bytes, and rows with equal values are in the order of their
-// hashes: no two rows have the same sort key, and equal values are spread evenly over the index.
+// So nulls come first, or last with DESC, and rows with equal values are in the order of their hashes: no two rows have
+// the same sort key, and equal values are spread evenly over the index. A prefix gives no order to the values that
+// share it, and a range over it holds all of them: its reader has to test the rows again.
 //
 // Nodes keep their indexes by it (tree.h), clients merge the rows of several fragments by it, and the place of a scan
 // is a sort key, which means the same at every replica. 20 ns for an integer column.
 #pragma once
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -23,7 +27,8 @@
 namespace ndb::store {
 
 struct SortBuffer {
-  char bytes[limits::kSortKeyBytesMax];
+  char bytes[2 * limits::kIndexBytesMax + 3 * limits::kKeyColumnsMax + 8 + limits::kShortKeyBytesMax];
+  std::unique_ptr<char[]> more;  // for a longer key
 };
 
 // A place in the order: before, or behind, all rows whose sort keys begin with `key`. {"", false} is the beginning,
@@ -47,6 +52,7 @@ class SortOrder {
   std::size_t columns() const noexcept { return parts_.size(); }
   bool descending(std::size_t n) const { return parts_[n].descending; }
   bool nullable(std::size_t n) const { return parts_[n].nullable; }
+  bool is_prefix(std::size_t n) const { return parts_[n].prefix != 0; }
 
   // `hash` = RowShape::hash of its key. The result is a view of the buffer.
   Bytes sort_key(Bytes image, std::uint64_t hash, SortBuffer& buffer) const;
@@ -54,7 +60,8 @@ class SortOrder {
   // As much of the sort key as its first columns take.
   Bytes beginning(Bytes image, std::size_t columns, SortBuffer& buffer) const;
   // Appends what sort keys have for this value in the n-th column of the index: the places of a range are made of such
-  // pieces. value_out_of_range, null_in_not_null: no row has it.
+  // pieces. value_out_of_range, null_in_not_null: no row has it. Under a collation and for a prefix, only a text that
+  // makes the place longer than limits::kSortKeyBytesMax is out of range.
   Error append(std::size_t n, const Value& v, std::string* key) const;
   // How many columns of the index, from the first on, have the same value in both rows.
   std::size_t equal_columns(Bytes a, Bytes b) const;
@@ -71,12 +78,14 @@ class SortOrder {
   }
 
  private:
-  enum class Form : std::uint8_t { unsigned_integer, signed_integer, real, fixed, text };
+  enum class Form : std::uint8_t { unsigned_integer, signed_integer, real, fixed, text, collated };
   struct Part {
     std::uint16_t column = 0;
     Form form = Form::fixed;
     std::uint8_t bytes = 0;  // of a number
     bool nullable = false, descending = false, blanks = false;
+    std::uint16_t prefix = 0;
+    const Collator* collator = nullptr;
   };
   std::uint64_t head(const char* key) const noexcept {
     const auto first = [](const char* p) { return __builtin_bswap64(load<std::uint64_t>(p)); };
@@ -84,10 +93,15 @@ class SortOrder {
     return std::uint64_t{static_cast<unsigned char>(*key) & 1u} << 63 | first(key + 1) >> 1;
   }
   static char* write(const Part& p, bool null, Bytes stored, char* to);
+  static std::size_t bytes_max(const Part& p, std::size_t stored_bytes);
+  Bytes indexed(const Part& p, Bytes image) const;
+  Bytes any_key(Bytes image, std::size_t columns, const std::uint64_t* hash, SortBuffer& buffer) const;
+  bool same_otherwise(const Part& p, Bytes a, Bytes b) const;
 
   const RowShape& shape_;
   std::uint64_t id_;
   std::vector<Part> parts_;
+  bool plain_ = true;  // no collation, no prefix, and every sort key fits into SortBuffer::bytes
 };
 
 }  // namespace ndb::store

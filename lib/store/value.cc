@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "env/limits.h"
+#include "store/charset.h"
 #include "store/decimal.h"
 #include "store/long_value.h"
 
@@ -182,6 +183,7 @@ std::string what_it_takes(const meta::Column& c) {
   }
   const IntegerForm f = integer_form(c);
   if (f.bytes != 0) return fmt::format("it takes an integer from {} to {}", f.min, f.max);
+  if (c.characters != 0) return fmt::format("it takes at most {} characters", c.characters);
   return is_long(c.type) ? "it takes a text or bytes" : fmt::format("it takes at most {} bytes", c.length);
 }
 
@@ -265,6 +267,10 @@ Value from_stored(const meta::Column& c, Bytes s) {
 }
 
 bool valid_stored(const meta::Column& c, Bytes s) {
+  if (c.collation != meta::Collation::none && !(is_long(c.type) && LongValue::of(s))) {
+    Bytes text = s;
+    return s.size() <= stored_bytes(c) && stored_text(c, &text) == Error::ok && text.size() == s.size();
+  }
   if (is_variable(c.type)) return s.size() <= stored_bytes(c);
   if (s.size() != stored_bytes(c)) return false;
   switch (c.type) {

@@ -7,6 +7,7 @@
 //   decimal(p, s)             bytes              see decimal.h; bytes compare as the numbers do
 //   char(n)                   bytes, without     n bytes, padded with blanks
 //                             the blanks at the end
+//   .. with a collation       the same           as it is; all text with a collation is valid (store/charset.h)
 //   binary(n)                 bytes              n bytes, padded with zeros
 //   varchar, varbinary,       bytes              as they are
 //   text, blob
@@ -76,9 +77,11 @@ inline constexpr std::int64_t kFirstDay = -719'528;  // 0000-01-01
 inline constexpr std::int64_t kZeroDatesPerYear = 32 + 12;
 inline constexpr std::int64_t kZeroDate = kFirstDay - 10'000 * kZeroDatesPerYear;
 
-// Whether a row can hold this value in a variable column. REQUIRES: not null.
+// Whether a row has room for this value in a variable column. REQUIRES: not null.
 bool fits_variable(const meta::Column& column, const Value& value);
 bool is_variable(meta::Type type);
+// Also a CHAR with a collation, whose characters have no fixed size.
+inline bool is_variable(const meta::Column& c) { return c.collation != meta::Collation::none || is_variable(c.type); }
 // Bytes of the stored form: of a fixed type exactly, of a variable one at most. 0 = not a possible column
 // (a char without length, a decimal of 66 digits).
 std::uint32_t stored_bytes(const meta::Column& column);

@@ -131,7 +131,7 @@ TEST_CASE("keys are checked") {
     CHECK(refused(t).starts_with(std::string("column \"id\" of type ") + name_of(type) + " cannot be in a key; use "));
   }
   t = good();
-  t.columns[1] = {"long", Type::varchar, limits::kKeyBytesMax - 8 - 2, 0, 0, false, {}};
+  t.columns[1] = {"long", Type::varchar, limits::kShortKeyBytesMax - 8 - 2, 0, 0, false, {}};
   CHECK_FALSE(check_definition(t));
   t.columns[1].length++;
   CHECK(refused(t) == "a primary key could take 1025 bytes, more than 1024");

@@ -1,0 +1,22 @@
+// What a row has in a unique index. `image` is one of `shape`, and `index` belongs to that table.
+#pragma once
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "client/cluster.h"
+
+namespace ndb::client {
+
+// Cuts values of the index's columns to their prefixes, if the index has any.
+void cut_to_prefixes(const store::RowShape& shape, const meta::UniqueIndex& index, std::span<store::Value> values);
+// The values of the index's columns, cut; views of the image. Nothing: one is null, so the index leaves the row out.
+std::optional<std::vector<store::Value>> unique_values(const store::RowShape& shape, const meta::UniqueIndex& index,
+                                                       Bytes image);
+inline std::optional<std::vector<store::Value>> unique_values(const Table& t, std::size_t index, Bytes image) {
+  return unique_values(t.shape(), t.definition().unique[index], image);
+}
+// The same as a key of the hidden table. Compare such keys with RowShape::same_key() of that table.
+std::optional<std::string> unique_key(const Table& t, std::size_t index, Bytes image);
+
+}  // namespace ndb::client
