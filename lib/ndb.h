@@ -1,6 +1,7 @@
 // The C++ API. docs/CPP.md introduces it; client/cluster.h describes tables, transactions and scans.
 #pragma once
 #include "admin/connect.h"
+#include "admin/schema.h"
 #include "cli/connect.h"
 #include "client/cluster.h"
 #include "client/feed_reader.h"

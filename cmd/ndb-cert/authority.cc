@@ -49,6 +49,7 @@ std::vector<std::string> attributes(const env::Identity& who) {
   for (std::size_t right = 0; right < who.tables.size(); right++) {
     for (const std::string& table : who.tables[right]) all.push_back(fmt::format("{}={}", env::kRights[right], table));
   }
+  if (who.qualified) all.emplace_back(env::kQualifiedNames);
   return all;
 }
 
@@ -166,10 +167,11 @@ Failure Authority::issue(const Holder& holder, std::uint64_t days, bool new_key)
   return f ? f : write_file_atomically(stem + kCertificateSuffix, pem_of(made) + pem_of(certificate_));
 }
 
-Result<bool> Authority::grant(const Holder& wanted, std::uint64_t days) {
+Result<bool> Authority::grant(Holder wanted, std::uint64_t days) {
   bool new_key = true;
   for (const Holder& h : holders()) {
     if (h.identity.name != wanted.identity.name || h.revoked) continue;
+    wanted.identity.qualified = h.identity.qualified;  // a repeated command does not give its names another meaning
     if (attributes(h.identity) != attributes(wanted.identity))
       return {Error::illegal_change, "'" + h.identity.name + "' has a certificate with other rights; revoke it first"};
     if (h.hosts != wanted.hosts && h.identity.role != env::Role::node)

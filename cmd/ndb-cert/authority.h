@@ -21,7 +21,7 @@ class Authority {
   // These return false if there was nothing to do.
   Result<bool> create(const std::string& cluster, std::uint64_t days);
   Failure open();
-  Result<bool> grant(const Holder& wanted, std::uint64_t days);
+  Result<bool> grant(Holder wanted, std::uint64_t days);
   Result<bool> revoke(const std::string& name);
 
   Failure issue(const Holder& holder, std::uint64_t days, bool new_key);

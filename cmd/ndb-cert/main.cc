@@ -113,7 +113,8 @@ struct Client final : AuthorityCommand {
   void declare(Options& o) override {
     o.text("name", &h.identity.name, "a person or a program", "NAME", true);
     o.choice("--role", &role, "what it may do", {"operator", "application", "reader", "monitor"});
-    o.list("--read", &h.identity.tables[0], "a table that it may read; may end with *, and be given again", "TABLE");
+    o.list("--read", &h.identity.tables[0],
+           "TABLE or DATABASE.TABLE that it may read; may end with *, and be given again", "TABLE");
     o.list("--write", &h.identity.tables[1], "the same for reading and writing", "TABLE");
     o.list("--schema", &h.identity.tables[2], "the same for creating, altering and dropping", "TABLE");
     o.list("--host", &hosts, "only from this host; may be given again", "HOST");
@@ -132,6 +133,7 @@ struct Client final : AuthorityCommand {
       if (!std::ranges::all_of(who.tables[right], is_utf8)) return tool.usage("names of tables are UTF-8");
       if (std::ranges::any_of(who.tables[right], [](const std::string& t) { return t.find(',') != t.npos; }))
         return tool.usage(fmt::format("give --{} once for each table", env::kRights[right]));
+      for (const std::string& name : who.tables[right]) who.qualified = who.qualified || name.find('.') != name.npos;
       if (!who.tables[right].empty() && !(who.restricted() && who.has(static_cast<env::Right>(right))))
         return tool.usage(fmt::format("--{} has no meaning for role {}", env::kRights[right], role));
     }
@@ -162,6 +164,7 @@ struct List final : AuthorityCommand {
       for (std::size_t right = 0; right < who.tables.size(); right++) {
         for (const std::string& name : who.tables[right]) rights += fmt::format("{}={} ", env::kRights[right], name);
       }
+      if (who.qualified) rights += fmt::format("{} ", env::kQualifiedNames);
       for (const std::string& address : hosts.addresses) rights += "host=" + address + " ";
       table.row({who.name, role, state, cli::show_when(who.expires_s), std::string(trim(rights))});
       j.object()
@@ -256,7 +259,10 @@ struct Rights final : cli::Command {
                  env::kRights[static_cast<int>(right)], scope});
     };
     for (const text::CommandSpec& c : text::commands())
-      row("command", c.name, c.right, c.right == env::Right::schema ? "on the table" : "");
+      row("command", c.name, c.right,
+          c.right != env::Right::schema  ? ""
+          : c.name.ends_with("database") ? "on the database"
+                                         : "on the table");
     for (const wire::ClientMessage& m : wire::kClientMessages) row("message", m.name, m.right, m.scope);
     table.print(tool.format());
     return cli::kExitDone;

@@ -45,6 +45,18 @@ class ManagementSchema : public client::Schema {
     const auto level = read_feature_level(tool_);
     return level ? Result<std::uint8_t>(static_cast<std::uint8_t>(*level)) : level.failure();
   }
+  Result<Version> create_database(const meta::CreateDatabase& x) override {
+    if (Failure f = check_admitted()) return f;
+    return admin::create_database(tool_, x);
+  }
+  Result<Version> alter_database(const meta::AlterDatabase& x) override {
+    if (Failure f = check_admitted()) return f;
+    return admin::alter_database(tool_, x);
+  }
+  Result<Version> drop_database(const meta::DropDatabase& x) override {
+    if (Failure f = check_admitted()) return f;
+    return admin::drop_database(tool_, x);
+  }
   void waits(const Failure& why) override {
     const std::string reason = why.text.substr(0, why.text.find(';'));
     if (std::exchange(told_, reason) != reason) tool_.note("waiting: " + reason);

@@ -21,6 +21,14 @@ Failure admit_details(Client& tool, bool any) {
   if (!level || *level >= meta::kLevelWithDetails) return level.failure();
   return meta::level_needed({}, meta::kLevelWithDetails);
 }
+
+Result<Version> change_database(Client& tool, const std::string& verb, const std::string& name, Client::Keys keys) {
+  if (auto wrong = meta::wrong_name(name); !wrong.empty())
+    return {Error::bad_definition, "the name of the database " + wrong};
+  if (Failure f = admit_details(tool, true)) return f;
+  keys.emplace_back("database", '"' + name + '"');  // the server takes one pair of quotes away
+  return version_in(tool.change("ndb " + verb + " database", std::move(keys), {}));
+}
 }  // namespace
 
 Result<Version> create_table(Client& tool, const meta::Table& table, bool if_not_exists) {
@@ -32,7 +40,9 @@ Result<Version> create_table(Client& tool, const meta::Table& table, bool if_not
 }
 
 Result<Version> alter_table(Client& tool, const meta::AlterTable& change, const meta::Table& table) {
-  if (Failure f = admit_details(tool, has_details(change.column) || has_details(change.index))) return f;
+  if (Failure f =
+          admit_details(tool, !change.database.empty() || has_details(change.column) || has_details(change.index)))
+    return f;
   return version_in(tool.change("ndb alter table", {{"name", table.name}}, {}, text::write_change(change, table)));
 }
 
@@ -40,7 +50,9 @@ Result<Client::Reply> redefine_table(Client& tool, const meta::Table& definition
                                      bool dry_run) {
   if (Failure f = admit_details(tool, has_details(definition))) return f;
   text::Json json;
-  text::write_definition(json.object().member("name", from.name), definition);
+  meta::Table named = definition;
+  take_name(&named, from);
+  text::write_definition(json.object().member("name", from.name), named);
   return tool.change("ndb redefine table", {{"based_on", hex(fingerprint(from))}}, {dry_run}, json.end_object().text());
 }
 
@@ -60,6 +72,21 @@ Result<Version> drop_table(Client& tool, const std::string& name, bool if_exists
 
 Result<Version> drop_parent(Client& tool, const std::string& name) {
   return version_in(tool.change("ndb drop table", {{"name", name}, {"unchecked", "1"}}, {}));
+}
+
+Result<Version> create_database(Client& tool, const meta::CreateDatabase& x) {
+  return change_database(
+      tool, "create", x.database.name,
+      {{"collation", name_of(x.database.collation)}, {"if_not_exists", x.if_not_exists ? "1" : "0"}});
+}
+
+Result<Version> alter_database(Client& tool, const meta::AlterDatabase& x) {
+  return change_database(tool, "alter", x.database.name, {{"collation", name_of(x.database.collation)}});
+}
+
+Result<Version> drop_database(Client& tool, const meta::DropDatabase& x) {
+  return change_database(tool, "drop", x.name,
+                         {{"if_exists", x.if_exists ? "1" : "0"}, {"unchecked", x.unchecked ? "1" : "0"}});
 }
 
 }  // namespace ndb::admin

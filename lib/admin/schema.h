@@ -1,7 +1,8 @@
-// Changes of tables, by way of a management server.
+// Changes of tables and databases, by way of a management server.
 #pragma once
 #include "admin/client.h"
 #include "meta/command.h"
+#include "meta/names.h"
 
 namespace ndb::admin {
 
@@ -14,5 +15,10 @@ Result<Client::Reply> redefine_table(Client& tool, const meta::Table& definition
 Result<Version> await_redefinition(Client& tool, const Client::Reply& started);  // fails if its job does
 Result<Version> drop_table(Client& tool, const std::string& name, bool if_exists);
 Result<Version> drop_parent(Client& tool, const std::string& name);  // meta::DropTable::unchecked
+
+// meta::place() puts a table into a database.
+Result<Version> create_database(Client& tool, const meta::CreateDatabase& x);
+Result<Version> alter_database(Client& tool, const meta::AlterDatabase& x);
+Result<Version> drop_database(Client& tool, const meta::DropDatabase& x);  // with its tables
 
 }  // namespace ndb::admin

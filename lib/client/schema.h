@@ -23,6 +23,9 @@ class Schema {
   // `t`: the table that it is about, as known here.
   virtual Result<Version> alter_table(const meta::AlterTable& change, const meta::Table& t) = 0;
   virtual Result<std::uint8_t> feature_level() { return meta::kNewestLevel; }
+  virtual Result<Version> create_database(const meta::CreateDatabase&) { return no_databases(); }
+  virtual Result<Version> alter_database(const meta::AlterDatabase&) { return no_databases(); }
+  virtual Result<Version> drop_database(const meta::DropDatabase&) { return no_databases(); }  // with its tables
   virtual void waits(const Failure&) {}  // a change has to wait, for this reason
   enum class Until : std::uint8_t { planned, started, ended };
   struct Redefined {
@@ -30,6 +33,9 @@ class Schema {
     std::vector<std::pair<std::string, std::string>> report{};  // its plan and its job, by names
   };
   virtual Result<Redefined> redefine_table(const meta::Table& definition, const meta::Table& t, Until until) = 0;
+
+ private:
+  static Failure no_databases() { return {Error::illegal_change, "this program cannot change databases"}; }
 };
 
 }  // namespace ndb::client

@@ -1,5 +1,7 @@
 #include "control/alterations.h"
 
+#include <set>
+
 #include "control/live.h"
 
 namespace ndb::control {
@@ -33,12 +35,14 @@ void Alterations::step(Time now, Member& member, const Leader& leader) {
     if (complete(s, job.view, job.phase <= meta::Phase::doubling, *c, leader))
       propose(now, member, s, meta::AdvanceAlteration{id, job.view});
   }
-  std::erase_if(seals_, [&](const auto& s) { return !c->seals.contains(s.first); });
+  std::set<View> views;
   for (const auto& [table, seal] : c->seals) {
-    Step& s = seals_[table];
+    if (!views.insert(seal.view).second) continue;
+    Step& s = seals_[seal.view];
     if (has_stopped(*c) || (complete(s, seal.view, false, *c, leader) && !waits_for_backup(now, s, table, *c)))
       propose(now, member, s, meta::EndSeal{table, seal.view});
   }
+  std::erase_if(seals_, [&](const auto& s) { return !views.contains(s.first); });
 }
 
 bool Alterations::complete(Step& s, View view, bool transactions, const meta::Catalog& c, const Leader& leader) {

@@ -27,7 +27,7 @@ class Alterations {
   static void propose(Time now, Member& member, Step& s, meta::CommandBody next);
 
   std::map<std::uint64_t, Step> steps_;  // by job
-  std::map<TableId, Step> seals_;
+  std::map<View, Step> seals_;           // the tables of a database that is dropped share their view
   Epoch durable_wanted_ = 0;
 };
 

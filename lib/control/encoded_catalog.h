@@ -1,9 +1,10 @@
 // A catalog as clients receive it. The bytes of all tables are megabytes, which no step copies: they stay in the blocks
 // that the catalog's versions share (meta/shared_map.h).
 #pragma once
+#include <optional>
 #include <vector>
 
-#include "meta/catalog.h"
+#include "meta/client_tables.h"
 
 namespace ndb::control {
 
@@ -20,8 +21,13 @@ class EncodedCatalog {
   std::size_t copy(std::size_t from, std::size_t n, Writer& w) const;
 
  private:
-  Writer head_;
-  meta::Tables tables_;  // that follow it
+  bool divide_some(std::vector<Bytes>* parts);
+
+  Writer head_, tail_;
+  meta::Tables tables_;  // between them
+  // The shared blocks mix recent tables with others, so a catalog with any has bytes of its own.
+  std::optional<meta::ClientTables> divided_;
+  TableId next_ = 0;
   std::vector<Bytes> parts_;
   std::size_t size_ = 0;
 };

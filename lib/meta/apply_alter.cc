@@ -23,7 +23,7 @@ CommandResult add_index(Change& change, Table t, const AlterTable& x) {
   index.id = OrderedIndex::make_id(change.index, 0);
   index.ready = false;
   t.ordered.push_back(std::move(index));
-  if (auto f = check_definition(t)) return refuse(std::move(f));
+  if (auto f = check_at_level(change.c, t)) return refuse(std::move(f));
   const TableId id = t.id;
   change.definition(std::move(t));
   return done({id});
@@ -53,7 +53,7 @@ CommandResult store_with_hidden(Change& change, const Table& t) {
   const Table before = *change.c.table(t.id);
   std::vector<Table> all{t};
   for (const Table* version = &t; version != nullptr; version = version->former.get()) {
-    if (auto f = check_definition(*version)) return refuse(std::move(f));
+    if (auto f = check_at_level(change.c, *version)) return refuse(std::move(f));
   }
   for (const UniqueIndex& u : t.unique) {
     Table& hidden = all.emplace_back(*change.c.table(u.table));
@@ -69,7 +69,7 @@ CommandResult store_with_hidden(Change& change, const Table& t) {
     const Table* other = change.c.table(changed.name);
     if (other != nullptr && other->id != changed.id)
       return refuse(Error::table_exists, fmt::format("table \"{}\" exists already", other->name));
-    if (auto f = check_definition(changed)) return refuse(std::move(f));
+    if (auto f = check_at_level(change.c, changed)) return refuse(std::move(f));
     change.definition(std::move(changed));
   }
   follow_rename(change, before, t);
@@ -147,6 +147,18 @@ CommandResult rename_column(Change& change, Table t, const AlterTable& x) {
   return store_with_hidden(change, t);
 }
 
+CommandResult rename_table(Change& change, Table t, const AlterTable& x) {
+  const Table& before = *change.c.table(t.id);
+  t.name = x.new_name;
+  t.database = x.database;
+  t.local_name.clear();
+  if (auto f = settle_database(change.c, &t)) return refuse(std::move(f));
+  if (same_place(t, before)) return nothing_to_do("the table has this name already");
+  if (auto f = check_at_level(change.c, t)) return refuse(std::move(f));
+  if (auto f = check_name_is_free(change.c, t)) return refuse(std::move(f));
+  return store_with_hidden(change, t);
+}
+
 CommandResult alter(Change& change, Table t, const AlterTable& x) {
   switch (x.change) {
     case Alter::add_index:
@@ -158,8 +170,7 @@ CommandResult alter(Change& change, Table t, const AlterTable& x) {
     case Alter::rename_column:
       return rename_column(change, t, x);
     case Alter::rename_table:
-      if (std::exchange(t.name, x.new_name) == x.new_name) return nothing_to_do("the table has this name already");
-      return store_with_hidden(change, t);
+      return rename_table(change, t, x);
     case Alter::revise:
       if (x.revision <= std::exchange(t.revision, x.revision)) return nothing_to_do("its revision is no lower");
       return store_with_hidden(change, t);

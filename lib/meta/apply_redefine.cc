@@ -155,12 +155,12 @@ Failure check_new_keys(const Table& t, const Table& target, const Table& request
 CommandResult redefine(Change& change, Table t, const RedefineTable& x, const std::vector<GroupId>& drain) {
   Catalog& c = change.c;
   Table target = as_defined(x.table);
-  target.name = t.name;
+  take_name(&target, t);
   bool validates =
       std::ranges::any_of(target.checks, [&](const Check& k) { return std::ranges::count(t.checks, k) == 0; });
   if (needs_rebuild(t, target)) target.revision = x.table.revision;
   Failure f = alteration_lock(c, target);
-  if (!f) f = check_definition(target);
+  if (!f) f = check_at_level(c, target);
   if (!f) f = resolve_foreign_keys(c, &target);
   if (!f) f = check_new_keys(t, target, x.table, &validates);
   if (!f) f = prepare_target(change, &t, target, drain);
@@ -287,7 +287,7 @@ CommandResult follow_groups(Change& change, const StartReorg& x) {
   for (const auto& [id, outline] : tables.outlines()) {
     if (!outline.fully_replicated) continue;
     const Table& t = *tables.at(id);
-    const auto named = [&](const std::string& other) { return same_name(t.name, other); };
+    const auto named = [&](const std::string& other) { return is_called(t, other); };
     if (!x.tables.empty() && std::ranges::none_of(x.tables, named)) continue;
     const bool strict = change.c.feature_level >= kLevelWithStrictJobs;
     CommandResult one = try_to_redefine(change, {t, 0, x.now_s, 0}, strict ? x.drain : std::vector<GroupId>());

@@ -7,6 +7,7 @@
 
 #include "meta/command.h"
 #include "meta/listed.h"
+#include "meta/names.h"
 
 namespace ndb::meta::rules {
 
@@ -93,12 +94,20 @@ std::string hidden_name(std::string_view owner, TableId id);  // of a table that
 inline std::uint32_t next_revision(const Table& t) {
   return t.revision + (t.revision != 0 && t.revision != UINT32_MAX);
 }
-Table as_defined(const Table& t);  // without what the cluster has assigned
+// check_definition(), with the limits of names that the cluster's feature level has.
+Failure check_at_level(const Catalog& c, const Table& t);
+void erase_table(Change& change, TableId id);  // with its hidden tables
+Table as_defined(const Table& t);              // without what the cluster has assigned
 // Stores a new, empty table: on all node groups, or `only` on one.
 Result<TableId> add_table(Change& change, Table t, GroupId only = kNoGroup);
 Failure add_side(Change& change, Table* t);  // if it needs one and has none
 // Completes t->copies; the ids of new ones are appended to *added.
 Failure add_copies(Change& change, Table* t, std::vector<TableId>* added, const std::vector<GroupId>& drain = {});
+
+// ---- databases (apply_databases.cc)
+Failure settle_database(const Catalog& c, Table* t);  // it must take new tables; spells its name as the catalog does
+Failure check_name_is_free(const Catalog& c, const Table& t);
+CommandResult continue_drop(Change& change, Database d, Seal seal);  // a seal of one of its tables has ended
 
 // ---- foreign keys (apply_foreign.cc)
 // Completes the foreign keys of a definition and adds their indexes. Checks them, and those that refer to it.
@@ -156,5 +165,8 @@ CommandResult run(Change& change, const RedefineTable& x);
 CommandResult run(Change& change, const AdvanceAlteration& x);
 CommandResult run(Change& change, const SealTable& x);
 CommandResult run(Change& change, const EndSeal& x);
+CommandResult run(Change& change, const CreateDatabase& x);
+CommandResult run(Change& change, const AlterDatabase& x);
+CommandResult run(Change& change, const DropDatabase& x);
 
 }  // namespace ndb::meta::rules

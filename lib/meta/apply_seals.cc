@@ -30,6 +30,8 @@ CommandResult run(Change& change, const EndSeal& x) {
   const auto found = c.seals.find(x.table);
   if (found == c.seals.end() || found->second.view != x.view) return nothing_to_do("this seal has ended");
   const Seal seal = found->second;
+  if (const Database* d = c.databases.find(c.table(x.table)->database); d != nullptr && d->dropping)
+    return continue_drop(change, *d, seal);
   c.seals.erase(found);
   change.view();
   const std::string name = c.table(x.table)->name;

@@ -62,9 +62,14 @@ Failure alteration_lock(const Catalog& c, const Table& t) {
   return {};
 }
 
+Failure check_at_level(const Catalog& c, const Table& t) {
+  std::string wrong = c.feature_level < kLevelWithDatabases ? too_long_before_databases(t) : "";
+  return wrong.empty() ? check_definition(t) : Failure{Error::bad_definition, std::move(wrong)};
+}
+
 Table as_defined(const Table& t) {
   Table d;
-  d.name = t.name;
+  take_name(&d, t);
   d.columns = t.columns;
   for (Column& column : d.columns) column.old_rows.reset();
   d.primary_key = t.primary_key;
@@ -90,8 +95,8 @@ std::string hidden_name(std::string_view owner, TableId id) {
 
 Result<TableId> add_table(Change& change, Table t, GroupId only) {
   Catalog& c = change.c;
-  if (t.name.empty()) t.name = hidden_name(c.table(t.owner)->name, c.next_table);
-  if (auto f = check_definition(t)) return f;
+  if (t.name.empty()) place(&t, "", hidden_name(c.table(t.owner)->name, c.next_table));
+  if (auto f = check_at_level(c, t)) return f;
   if (c.table(t.name) != nullptr) return {Error::table_exists, fmt::format("table \"{}\" exists already", t.name)};
   if (const std::uint64_t most = tables_max(c); c.tables.size() >= most) {
     return {Error::too_many_tables, fmt::format("the cluster takes at most {} tables (MaxNoOfTables)", most)};
@@ -161,16 +166,27 @@ CommandResult create_table(Change& change, Table t) {
 }  // namespace
 
 CommandResult run(Change& change, const CreateTable& x) {
-  if (auto f = check_definition(x.table)) return refuse(std::move(f));
+  if (auto f = check_at_level(change.c, x.table)) return refuse(std::move(f));
   if (auto f = level_needed(change.c, has_details(x.table) ? kLevelWithDetails : 0)) return refuse(std::move(f));
-  if (const Table* t = change.c.table(x.table.name)) {
-    if (x.if_not_exists) return nothing_to_do(fmt::format("table \"{}\" exists already", t->name), {t->id});
-    return refuse(Error::table_exists, fmt::format("table \"{}\" exists already", t->name));
-  }
   Table t = as_defined(x.table);
+  if (auto f = settle_database(change.c, &t)) return refuse(std::move(f));
+  const Table* same = change.c.table(full_name(t));
+  if (same != nullptr && x.if_not_exists && (t.database.empty() || t.database == same->database))
+    return nothing_to_do(fmt::format("table \"{}\" exists already", same->name), {same->id});
+  if (auto f = check_name_is_free(change.c, t)) return refuse(std::move(f));
   const Table* status = change.c.table(kApplyStatus);
   t.revision = std::max<std::uint32_t>(x.table.revision, status != nullptr && status->revision != 0);
   return all_or_nothing(change, [&](Change& trial) { return create_table(trial, t); });
+}
+
+void erase_table(Change& change, TableId id) {
+  const Table t = *change.c.table(id);
+  change.c.tables.erase(id);
+  for (const TableId hidden : t.hidden()) change.c.tables.erase(hidden);
+  link_parents(change, t);
+  leave_children(change, t);
+  change.view();
+  change.changed();
 }
 
 CommandResult run(Change& change, const DropTable& x) {
@@ -191,11 +207,7 @@ CommandResult run(Change& change, const DropTable& x) {
   for (const TableId id : all) {
     if (auto f = schema_lock(c, c.table(id))) return refuse(std::move(f));
   }
-  for (const TableId id : all) c.tables.erase(id);
-  link_parents(change, t);
-  leave_children(change, t);
-  change.view();
-  change.changed();
+  erase_table(change, t.id);
   return done({t.id});
 }
 

@@ -360,6 +360,8 @@ std::string describe(const Catalog& c) {
     s += n.disabled ? " disabled\n" : "\n";
   }
   for (const auto& [id, g] : c.groups) s += fmt::format("group {} nodes={} view={}\n", id, listed(g.members), g.view);
+  for (const Database& d : c.databases.all())
+    s += fmt::format("database \"{}\" collation={}{}\n", d.name, name_of(d.collation), d.dropping ? " dropping" : "");
   for (const auto& [id, t] : c.tables) s += describe(*t);
   for (const auto& [id, j] : c.jobs) {
     s += fmt::format("job {} reorganise \"{}\" {} phase={} tables={}/{} leader_number={} rows={}/{}", id, j.table_name,

@@ -11,6 +11,7 @@
 #include "base/errors.h"
 #include "base/ids.h"
 #include "meta/backup.h"
+#include "meta/databases.h"
 #include "meta/features.h"
 #include "meta/history.h"
 #include "meta/requests.h"
@@ -186,6 +187,7 @@ struct Catalog {
   std::map<NodeId, Node> nodes;
   std::map<GroupId, Group> groups;
   Tables tables;
+  Databases databases;
   History history;
   std::map<TableId, Seal> seals;                             // of users' tables
   std::map<std::uint64_t, Job> jobs;                         // the last 64
@@ -320,10 +322,11 @@ class CatalogDecoder {
   Catalog c_;
 };
 
-// What clients need: nodes, groups and tables. With `before`, the tables that the client has, only those that differ.
+// What clients need: nodes, groups, databases and tables. With `before`, the tables that the client has, only those
+// that differ.
 void encode_for_client(Writer& w, const Catalog& c, const Tables* before);
-// Without `before`, that is this head and the blocks of all tables.
-void encode_head_for_client(Writer& w, const Catalog& c);
+// That is this head, the ids of the tables that are gone if it is `partial`, and meta/client_tables.h.
+void encode_head_for_client(Writer& w, const Catalog& c, bool partial = false);
 // Encodes a few hundred more tables, and appends the blocks so far, which live as long as `tables`. True: that was all.
 bool encode_ahead(const Tables& tables, std::vector<Bytes>* blocks = nullptr);
 // *c: the client's previous catalog, replaced by the new one. Also reads an encoded catalog.

@@ -5,6 +5,7 @@
 
 #include "base/hash.h"
 #include "meta/catalog_laws.h"
+#include "meta/client_tables.h"
 #include "meta/codec.h"
 #include "meta/numbering.h"
 
@@ -79,6 +80,7 @@ void decode(Reader& r, Group* g) {
 // The oldest format that can say all of this: a node of the previous release reads the catalog until somebody uses what
 // that node does not know.
 std::uint8_t format_of(const Catalog& c) {
+  if (!c.databases.empty()) return codec::kFormatWithDatabases;
   if (c.feature_level > 1) return codec::kFormatWithLevel;
   const bool paces = std::any_of(c.jobs.begin(), c.jobs.end(), [](const auto& j) { return j.second.pace != Pace{}; });
   return paces || c.next_backup > 1 ? codec::kFormatWithBackups : codec::kFormatWithQueues;
@@ -116,11 +118,6 @@ void decode_map(Reader& r, std::size_t max, std::size_t bytes_each, std::map<Key
   }
 }
 
-// The table whose bucket map may be shared by reference: the one before, if SharedMap keeps the bytes of both together.
-const Table* in_front(const Table* last, TableId id) {
-  return last != nullptr && last->id / Tables::Map::kWidth == id / Tables::Map::kWidth ? last : nullptr;
-}
-
 std::string encode_block(const std::vector<Tables::Pointer>& tables) {
   Writer w;
   const Table* last = nullptr;
@@ -129,15 +126,6 @@ std::string encode_block(const std::vector<Tables::Pointer>& tables) {
     last = t.get();
   }
   return std::string(w.view());
-}
-
-// Reads the table that follows `last` in an encoded catalog.
-bool decode_next(Reader& r, const Table* last, Table* t) {
-  Reader ahead = r;
-  ahead.u8();  // format
-  const TableId id = ahead.u32();
-  if (!decode(r, t, in_front(last, id)) || (last != nullptr && id <= last->id)) return false;
-  return !t->distribution.map.empty() && !check_definition(*t);
 }
 
 // With the node groups.
@@ -177,12 +165,13 @@ void encode_header(Writer& w, const Catalog& c) {
     encode(w, seal.request);
     codec::flags(w, seal.truncates, seal.unchecked);
   }
+  if (format_of(c) >= codec::kFormatWithDatabases) meta::encode(w, c.databases);
 }
 
 // The format.
 std::uint8_t decode_header(Reader& r, Catalog* c) {
   const std::uint8_t format = r.u8();
-  if (format < codec::kFormat || format > codec::kFormatWithLevel || format == codec::kFormatOfClients) r.fail();
+  if (format < codec::kFormat || format > codec::kFormatWithDatabases || format == codec::kFormatOfClients) r.fail();
   c->version = r.u64();
   c->view = r.u64();
   c->cluster_id = r.u64();
@@ -211,6 +200,7 @@ std::uint8_t decode_header(Reader& r, Catalog* c) {
     codec::flags(in, &seal->truncates, &seal->unchecked);
     return table;
   });
+  if (format >= codec::kFormatWithDatabases) decode(r, &c->databases);
   return format;
 }
 
@@ -253,6 +243,18 @@ RequestId decode_request_id(Reader& r) {
   return id;
 }
 
+const Table* in_front(const Table* last, TableId id) {
+  return last != nullptr && last->id / Tables::Map::kWidth == id / Tables::Map::kWidth ? last : nullptr;
+}
+
+bool decode_next(Reader& r, const Table* last, Table* t) {
+  Reader ahead = r;
+  ahead.u8();  // format
+  const TableId id = ahead.u32();
+  if (!meta::decode(r, t, in_front(last, id)) || (last != nullptr && id <= last->id)) return false;
+  return !t->distribution.map.empty() && !check_definition(*t);
+}
+
 }  // namespace codec
 
 static std::string encode_generations(const std::vector<std::shared_ptr<const Generation>>& generations) {
@@ -286,7 +288,7 @@ void encode(Writer& w, const Catalog& c) {
 bool CatalogDecoder::read_tables(Reader& r, std::size_t most) {
   for (; left_ > 0 && most > 0; left_--, most--) {
     Table t;
-    if (!decode_next(r, ids_.empty() ? nullptr : c_.table(ids_.back()), &t)) return false;
+    if (!codec::decode_next(r, ids_.empty() ? nullptr : c_.table(ids_.back()), &t)) return false;
     ids_.push_back(t.id);
     if (const Table* known = c_.table(t.id); known == nullptr || *known != t) c_.tables.put(std::move(t));
   }
@@ -382,33 +384,22 @@ static void encode_nodes_for_client(Writer& w, const Catalog& c) {
   encode_nodes(w, c);
 }
 
-void encode_head_for_client(Writer& w, const Catalog& c) {
+void encode_head_for_client(Writer& w, const Catalog& c, bool partial) {
   encode_nodes_for_client(w, c);
-  flag(w, false);
-  count(w, c.tables.size());
+  flag(w, partial);
 }
 
 void encode_for_client(Writer& w, const Catalog& c, const Tables* before) {
-  if (before == nullptr) {
-    encode_head_for_client(w, c);
-    c.tables.map().each_block(encode_block, [&](const std::string& bytes) { w.raw(bytes); });
-    return;
-  }
-  encode_nodes_for_client(w, c);
-  flag(w, true);
+  const RecentTables recent(c.tables);
+  const bool partial = before != nullptr && recent.agrees_with(RecentTables(*before));
+  encode_head_for_client(w, c, partial);
+  ClientTables changed(c, recent);
   std::vector<TableId> gone;
-  std::vector<const Table*> changed;
-  before->map().differences(c.tables.map(), [&](TableId id, const auto*, const auto* now) {
-    now == nullptr ? gone.push_back(id) : changed.push_back(now->get());
+  (partial ? before->map() : Tables::Map()).differences(c.tables.map(), [&](TableId id, const auto*, const auto* now) {
+    now == nullptr ? gone.push_back(id) : changed.add(**now);
   });
-  count(w, gone.size());
-  for (const TableId id : gone) w.u32(id);
-  count(w, changed.size());
-  const Table* last = nullptr;
-  for (const Table* t : changed) {
-    encode(w, *t, in_front(last, t->id));
-    last = t;
-  }
+  if (partial) codec::encode_tables(w, gone);
+  for (const Bytes part : changed.parts()) w.raw(part);
 }
 
 bool decode_for_client(Reader& r, Catalog* c) {
@@ -432,12 +423,7 @@ bool decode_for_client(Reader& r, Catalog* c) {
     for (std::uint32_t n = count(r, limits::kTablesMax, 4); n > 0 && !r.bad(); n--) v.tables.erase(r.u32());
   }
   std::vector<Table> tables;
-  for (std::uint32_t n = count(r, limits::kTablesMax, 40); n > 0; n--) {
-    Table t;
-    if (!decode_next(r, tables.empty() ? nullptr : &tables.back(), &t)) return false;
-    tables.push_back(std::move(t));
-  }
-  if (r.bad() || !nodes_hold(v)) return false;
+  if (!decode_client_tables(r, &tables, &v.databases) || !nodes_hold(v)) return false;
   std::vector<TableId> changed;
   for (const Table& t : tables) changed.push_back(t.id);
   if (partial) {

@@ -39,6 +39,7 @@ bool table_holds(const Catalog& c, const Table& t) {
   for (const GroupId g : t.distribution.groups) {
     if (g != kNoGroup && c.group(g) == nullptr) return false;
   }
+  if (!t.database.empty() && c.databases.find(t.database) == nullptr) return false;
   return t.id != 0 && t.id < c.next_table && indexes_hold(c, t);
 }
 

@@ -132,7 +132,7 @@ Failure check_columns(const Table& t) {
 
 Failure check_definition(const Table& t) {
   using namespace definition;
-  if (auto wrong = wrong_name(t.name); !wrong.empty()) return bad("the name of the table " + wrong);
+  if (auto wrong = wrong_table_name(t); !wrong.empty()) return bad("the name of the table " + wrong);
   if (auto f = check_columns(t)) return f;
   if (auto f = check_keys(t)) return f;
   if (auto f = check_constraints(t)) return f;

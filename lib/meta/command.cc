@@ -320,7 +320,8 @@ void put(Writer& w, const AlterTable& x) {
   codec::encode(w, x.index);
   codec::encode(w, x.column);
   codec::flags(w, x.if_needed, x.unchecked);
-  if (x.revision != 0) w.u32(x.revision);
+  if (x.revision != 0 || !x.database.empty()) w.u32(x.revision);
+  if (!x.database.empty()) w.bytes32(x.database);
 }
 void take(Reader& r, AlterTable* x) {
   using Change = AlterTable::Change;
@@ -331,7 +332,9 @@ void take(Reader& r, AlterTable* x) {
   codec::decode(r, &x->index);
   codec::decode(r, &x->column);
   codec::flags(r, &x->if_needed, &x->unchecked);
-  if (r.left() > 0 && (x->revision = r.u32()) == 0) r.fail();
+  if (r.left() == 0) return;
+  x->revision = r.u32();
+  if (r.left() > 0 ? (x->database = text(r)).empty() : x->revision == 0) r.fail();  // one form only
 }
 
 void put(Writer& w, const RaiseLevel& x) { w.u8(x.level); }
@@ -384,6 +387,27 @@ void take(Reader& r, EndSeal* x) {
 
 void put(Writer& w, const DropCopies& x) { w.u32(x.group); }
 void take(Reader& r, DropCopies* x) { x->group = r.u32(); }
+
+void put(Writer& w, const CreateDatabase& x) {
+  encode(w, x.database);
+  flag(w, x.if_not_exists);
+}
+void take(Reader& r, CreateDatabase* x) {
+  decode(r, &x->database);
+  x->if_not_exists = flag(r);
+}
+
+void put(Writer& w, const AlterDatabase& x) { encode(w, x.database); }
+void take(Reader& r, AlterDatabase* x) { decode(r, &x->database); }
+
+void put(Writer& w, const DropDatabase& x) {
+  w.bytes32(x.name);
+  codec::flags(w, x.if_exists, x.unchecked);
+}
+void take(Reader& r, DropDatabase* x) {
+  x->name = text(r);
+  codec::flags(r, &x->if_exists, &x->unchecked);
+}
 
 // The number on the wire is the position in CommandBody: new commands go to its end.
 template <std::size_t I = 0>
@@ -453,7 +477,10 @@ const char* name_of(const CommandBody& b) {
                                       "advance alteration",
                                       "seal table",
                                       "end seal",
-                                      "drop copies"};
+                                      "drop copies",
+                                      "create database",
+                                      "alter database",
+                                      "drop database"};
   static_assert(std::size(names) == std::variant_size_v<CommandBody>);
   return names[b.index()];
 }

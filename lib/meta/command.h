@@ -190,7 +190,7 @@ struct AlterTable {
     drop_index,     // `name`
     add_column,     // `column`, behind the others
     rename_column,  // `name` to `new_name`
-    rename_table,   // to `new_name`
+    rename_table,   // to `new_name`, which is that of a table of `database`
     truncate,       // the table gets another id, and its rows go with the old one
     revise,         // only its revision changes
   } change = Change::add_index;
@@ -201,6 +201,7 @@ struct AlterTable {
   bool if_needed = false;      // IF EXISTS, IF NOT EXISTS: having nothing to do is no error
   std::uint32_t revision = 0;  // of the table afterwards, unless it has a higher one; 0 = count this change
   bool unchecked = false;      // truncate: although foreign keys refer to it
+  std::string database{};
 };
 // Every replica that counts has built the ordered indexes of this table that were created up to this version.
 struct IndexesReady {
@@ -248,12 +249,28 @@ struct DropCopies {
   GroupId group = 0;
 };
 
+struct CreateDatabase {
+  Database database;
+  bool if_not_exists = false;
+};
+// Gives it another collation. Its tables keep theirs.
+struct AlterDatabase {
+  Database database;
+};
+// Seals all its tables; the database goes when the last seal ends, and that is the outcome of the request. Refused if a
+// table of another database has a foreign key to one of them.
+struct DropDatabase {
+  std::string name;
+  bool if_exists = false;
+  bool unchecked = false;  // as in DropTable
+};
+
 using CommandBody =
     std::variant<LeaderStarts, ChangeConfig, NodeJoins, StartCluster, NodeInSync, NodeDown, CreateGroups, DropGroup,
                  CreateTable, DropTable, StartReorg, AdvanceReorg, AbortReorg, SetSingleUser, SetNodeEnabled,
                  EpochDurable, RestartCluster, AllowLease, ContinueReorg, StartBackup, AdvanceBackup, EndBackup,
                  RemoveBackup, ChangePace, AlterTable, IndexesReady, RaiseLevel, RedefineTable, AdvanceAlteration,
-                 SealTable, EndSeal, DropCopies>;
+                 SealTable, EndSeal, DropCopies, CreateDatabase, AlterDatabase, DropDatabase>;
 
 struct Command {
   RequestId request;

@@ -74,7 +74,7 @@ Failure check_unique(const Table& t) {
     }
     Failure f;
     const Table hidden = hidden_table(t, i);
-    if (auto wrong = wrong_name(hidden.name); !wrong.empty()) f = bad("the name of its table " + wrong);
+    if (auto wrong = wrong_hidden_name(t, hidden.name); !wrong.empty()) f = bad("the name of its table " + wrong);
     if (!f) f = check_columns(hidden);
     if (!f) f = check_primary_key(hidden);
     if (f) return bad(fmt::format("unique index \"{}\": {}", i.name, f.text));

@@ -282,6 +282,9 @@ struct Table {
   std::string comment{};
   std::uint64_t first_number = 0;         // AUTO_INCREMENT hands out none below it
   Collation collation = Collation::none;  // for text columns that are added without one
+  // Its name within its database, if `name` is not "database.table": ndb-restore keeps the names that it gave to the
+  // tables of native backups when there were no databases (meta/names.h).
+  std::string local_name{};
 
   // Even an insert has consequences or conditions (client/write_plan.h).
   bool has_insert_rules() const {
@@ -307,7 +310,8 @@ struct Table {
 inline bool same_definition(const Table& a, const Table& b) {
   return a.id == b.id && a.name == b.name && a.columns == b.columns && a.unique == b.unique && a.ordered == b.ordered &&
          a.foreign == b.foreign && a.checks == b.checks && a.side == b.side && a.revision == b.revision &&
-         a.comment == b.comment && a.first_number == b.first_number && a.collation == b.collation;
+         a.database == b.database && a.local_name == b.local_name && a.comment == b.comment &&
+         a.first_number == b.first_number && a.collation == b.collation;
 }
 
 inline std::uint16_t bucket_of(std::uint64_t hash) {

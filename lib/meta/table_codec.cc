@@ -259,6 +259,7 @@ void encode_rules(Writer& w, const Table& t) {
 
 void encode_details(Writer& w, const Table& t) {
   w.bytes32(t.database);
+  w.bytes32(t.local_name);
   w.bytes32(t.comment);
   w.u64(t.first_number);
   w.put(t.collation);
@@ -268,6 +269,7 @@ void encode_details(Writer& w, const Table& t) {
 
 void decode_details(Reader& r, Table* t) {
   t->database = codec::text(r);
+  t->local_name = codec::text(r);
   t->comment = codec::text(r);
   t->first_number = r.u64();
   t->collation = codec::number(r, kLastCollation);

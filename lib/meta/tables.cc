@@ -4,6 +4,8 @@
 
 #include "base/hash.h"
 #include "meta/listed.h"
+#include "meta/names.h"
+#include "meta/recent.h"
 #include "base/work.h"
 
 namespace ndb::meta {
@@ -15,6 +17,13 @@ constexpr std::size_t kMapsKept = 16;  // different bucket maps of the last tabl
 // Some bits of a hash: a few names share each number when there are limits::kTablesMax tables.
 std::uint32_t place_of(std::string_view name) {
   return static_cast<std::uint32_t>(block_hash(lowered(std::string(name)))) & 0x7fff;
+}
+
+// Of its one or two names.
+std::vector<std::uint32_t> places_of(const Table& t) {
+  std::vector<std::uint32_t> places{place_of(t.name)};
+  if (!t.local_name.empty() && place_of(full_name(t)) != places[0]) places.push_back(place_of(full_name(t)));
+  return places;
 }
 
 std::size_t text_bytes_of(const Table& t) {
@@ -46,7 +55,7 @@ const Table* Tables::find(std::string_view name) const {
   if (ids == nullptr) return nullptr;
   for (const TableId id : *ids) {
     const Table* t = find(id);
-    if (same_name(t->name, name)) return t;
+    if (is_called(*t, name)) return t;
   }
   return nullptr;
 }
@@ -61,8 +70,8 @@ Tables::Tables(std::vector<Table> ascending) {
   for (Table& t : ascending) {
     share_maps(&t);
     count(t, true);
-    places.emplace_back(place_of(t.name), t.id);
-    outlines.emplace_back(t.id, outline_of(t));
+    for (const std::uint32_t place : places_of(t)) places.emplace_back(place, t.id);
+    recent_ += outlines.emplace_back(t.id, outline_of(t)).second.recent;
     by_id.emplace_back(t.id, std::make_shared<const Table>(std::move(t)));
   }
   std::sort(places.begin(), places.end());
@@ -79,7 +88,16 @@ Tables::Tables(std::vector<Table> ascending) {
 Tables::Outline Tables::outline_of(const Table& t) {
   const Distribution& d = t.distribution;
   if (!last_groups_ || *last_groups_ != d.groups) last_groups_ = std::make_shared<const std::vector<GroupId>>(d.groups);
-  return {last_groups_, t.purpose, d.phase != Phase::none, t.fully_replicated};
+  const bool related = !t.foreign.empty() || !t.children.empty() || t.alteration.target;
+  return {last_groups_, t.purpose, d.phase != Phase::none, t.fully_replicated, is_recent(t), related};
+}
+
+void Tables::set_outline(TableId id, const Table* t) {
+  if (const Outline* before = outlines_.find(id)) recent_ -= before->recent;
+  if (t == nullptr) return void(outlines_.erase(id));
+  Outline outline = outline_of(*t);
+  recent_ += outline.recent;
+  outlines_.put(id, std::move(outline));
 }
 
 void Tables::share_maps(Table* t) {
@@ -105,15 +123,16 @@ void Tables::put(Pointer t) {
   const Table* before = find(id);
   if (before != nullptr) count(*before, false);
   count(*t, true);
-  if (before == nullptr || before->name != t->name) {
+  if (before == nullptr || !same_place(*before, *t)) {
     if (before != nullptr) forget_name(*before);
-    const std::uint32_t place = place_of(t->name);
-    const std::vector<TableId>* others = by_name_.find(place);
-    std::vector<TableId> ids = others == nullptr ? std::vector<TableId>{} : *others;
-    ids.push_back(id);
-    by_name_.put(place, std::move(ids));
+    for (const std::uint32_t place : places_of(*t)) {
+      const std::vector<TableId>* others = by_name_.find(place);
+      std::vector<TableId> ids = others == nullptr ? std::vector<TableId>{} : *others;
+      ids.push_back(id);
+      by_name_.put(place, std::move(ids));
+    }
   }
-  outlines_.put(id, outline_of(*t));
+  set_outline(id, t.get());
   by_id_.put(id, std::move(t));
 }
 
@@ -122,18 +141,19 @@ void Tables::erase(TableId id) {
   if (t == nullptr) return;
   count(*t, false);
   forget_name(*t);
-  outlines_.erase(id);
+  set_outline(id, nullptr);
   by_id_.erase(id);
 }
 
 void Tables::forget_name(const Table& t) {
-  const std::uint32_t place = place_of(t.name);
-  std::vector<TableId> ids = *by_name_.find(place);
-  std::erase(ids, t.id);
-  if (ids.empty())
-    by_name_.erase(place);
-  else
-    by_name_.put(place, std::move(ids));
+  for (const std::uint32_t place : places_of(t)) {
+    std::vector<TableId> ids = *by_name_.find(place);
+    std::erase(ids, t.id);
+    if (ids.empty())
+      by_name_.erase(place);
+    else
+      by_name_.put(place, std::move(ids));
+  }
 }
 
 void Tables::count(const Table& t, bool more) {

@@ -23,6 +23,7 @@ class Tables {
     std::shared_ptr<const std::vector<GroupId>> groups;  // of its fragments; neighbours share equal ones
     Purpose purpose;
     bool moving, fully_replicated;
+    bool recent, related;  // meta/recent.h; foreign keys lead to it or from it
   };
 
   Tables() = default;
@@ -38,7 +39,7 @@ class Tables {
     const Pointer* p = by_id_.find(id);
     return p == nullptr ? nullptr : p->get();
   }
-  const Table* find(std::string_view name) const;  // ASCII case-insensitive, as SQL
+  const Table* find(std::string_view name) const;  // by is_called() of meta/names.h
   void put(Table t);                               // under its id; shares equal bucket maps with the tables here
   void put(Pointer t);
   void erase(TableId id);
@@ -56,6 +57,7 @@ class Tables {
   const std::set<TableId>& with_new_indexes() const { return with_new_indexes_; }
   // Those with a foreign key whose parent does not exist, also in the target of an alteration.
   const std::set<TableId>& without_parents() const { return without_parents_; }
+  bool any_recent() const { return recent_ != 0; }
   std::size_t text_bytes() const { return text_bytes_; }  // of their columns and checks, about
   // The number of tables that the two do not share.
   std::size_t differences(const Tables& other) const;
@@ -67,6 +69,7 @@ class Tables {
   void count(const Table& t, bool more);
   void share_maps(Table* t);
   void forget_name(const Table& t);
+  void set_outline(TableId id, const Table* t);  // null: the table is gone
   Outline outline_of(const Table& t);
 
   Map by_id_;
@@ -75,7 +78,7 @@ class Tables {
   std::shared_ptr<const std::vector<GroupId>> last_groups_;  // of the outline that was made last
   std::map<GroupId, Use> uses_;
   std::set<TableId> with_new_indexes_, without_parents_;
-  std::size_t text_bytes_ = 0;
+  std::size_t text_bytes_ = 0, recent_ = 0;
   std::vector<BucketMap> maps_;  // of the last tables, each once
 };
 

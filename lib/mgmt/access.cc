@@ -1,5 +1,6 @@
 #include "mgmt/access.h"
 
+#include "meta/rights.h"
 #include "mgmt/commands.h"
 #include "text/table.h"
 #include "view/findings.h"
@@ -12,18 +13,32 @@ constexpr int kRefusalsAudited = 60;            // of one certificate, in a minu
 }  // namespace
 
 // Also those that a change gives a name to, or constrains with a new foreign key.
-std::vector<std::string> Access::tables_of(const Request& r) const {
+std::vector<meta::Table> Access::tables_of(const Request& r) const {
+  const meta::Catalog& c = *context_.seen;
+  std::vector<meta::Table> tables;
+  const auto add = [&](std::string_view name) {
+    const meta::Table* t = c.table(name);
+    t != nullptr ? take_name(&tables.emplace_back(), *t) : place_by_name(c.databases, name, &tables.emplace_back());
+  };
   if (r.has("name")) {
+    add(r.text("name"));
     const auto change = text::parse_change(r.bulk, {});
-    const bool renames = change && change->change == meta::AlterTable::Change::rename_table;
-    return renames ? std::vector{std::string(r.text("name")), change->new_name}
-                   : std::vector{std::string(r.text("name"))};
+    if (!change || change->change != meta::AlterTable::Change::rename_table) return tables;
+    tables.emplace_back().name = change->new_name;
+    tables.back().database = change->database;
+    return tables;
   }
   const auto parsed = text::parse_table(r.bulk);
-  const meta::Table* now = context_.seen->table(parsed->table.name);
-  std::vector<std::string> tables{parsed->table.name};
-  for (const meta::ForeignKey& key : parsed->table.foreign) {
-    if (now == nullptr || std::ranges::count(now->foreign, key) == 0) tables.push_back(key.parent);
+  const meta::Table& t = parsed->table;
+  const meta::Table* now = c.table(t.name);
+  if (now != nullptr) {
+    add(t.name);
+  } else {
+    place(&tables.emplace_back(), t.database, own_name(t));
+    if (!t.local_name.empty()) tables.emplace_back().name = t.name;
+  }
+  for (const meta::ForeignKey& key : t.foreign) {
+    if (now == nullptr || std::ranges::count(now->foreign, key) == 0) add(key.parent);
   }
   return tables;
 }
@@ -37,9 +52,15 @@ Failure Access::begin(Session& s, Request& r) {
   if (s.identity && !s.identity->has(right)) return forbidden({});
   if (right != env::Right::schema && right != env::Right::operate) return {};
   std::string details;
-  for (const std::string& table : right == env::Right::schema ? tables_of(r) : std::vector<std::string>()) {
-    if (s.identity && !s.identity->has(right, table)) return forbidden(" on table '" + table + "'");
-    details += " table=" + table;
+  if (right == env::Right::schema && r.has("database")) {
+    const std::string database(r.text("database"));
+    if (s.identity && !s.identity->has(right, database, "")) return forbidden(" on database '" + database + "'");
+    details = " database=" + database;
+  } else if (right == env::Right::schema) {
+    for (const meta::Table& t : tables_of(r)) {
+      if (s.identity && !has_right(*s.identity, right, t)) return forbidden(" on table '" + t.name + "'");
+      details += " table=" + t.name;
+    }
   }
   if (r.number("dry_run") != 0 || r.command->name == "ndb audit" || r.command->name == "get nodeid") return {};
   for (const auto& [key, value] : r.values) {

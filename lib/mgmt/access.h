@@ -2,6 +2,7 @@
 #pragma once
 #include <map>
 
+#include "meta/table.h"
 #include "mgmt/session.h"
 
 namespace ndb::mgmt {
@@ -24,7 +25,7 @@ class Access {
   const std::map<std::string, std::int64_t>& certificates() const { return expires_; }  // the one seen last, by name
 
  private:
-  std::vector<std::string> tables_of(const Request& request) const;
+  std::vector<meta::Table> tables_of(const Request& request) const;  // with nothing but their names
   bool audits_refusal(const std::string& name);
 
   const Context& context_;

@@ -149,6 +149,16 @@ Told tell(const meta::AdvanceAlteration& x, const meta::CommandResult&, const me
 Told tell(const meta::EndSeal&, const meta::CommandResult& o, const meta::Catalog&) {
   return {env::Severity::info, kSchema, 0, o.text};
 }
+Told tell(const meta::CreateDatabase& x, const meta::CommandResult&, const meta::Catalog&) {
+  return {env::Severity::info, kSchema, 0, "created database '" + x.database.name + "'"};
+}
+Told tell(const meta::AlterDatabase& x, const meta::CommandResult&, const meta::Catalog&) {
+  return {env::Severity::info, kSchema, 0,
+          fmt::format("database '{}': has collation {}", x.database.name, name_of(x.database.collation))};
+}
+Told tell(const meta::DropDatabase&, const meta::CommandResult& o, const meta::Catalog&) {
+  return {env::Severity::info, kSchema, 0, o.text};
+}
 Told tell(const meta::IndexesReady& x, const meta::CommandResult&, const meta::Catalog& c) {
   const meta::Table* t = c.table(x.table);
   return {env::Severity::info, kSchema, 0, t == nullptr ? "" : "table '" + t->name + "': its indexes are complete"};

@@ -105,7 +105,8 @@ void ndb_alter_table(Context& context, Session& s, const Request& r) {
   if (x && (x->revision != 0 || x->change == meta::AlterTable::Change::revise)) {
     if (Failure f = level_needed(*context.seen, meta::kLevelWithRevisions)) x = f;
   }
-  if (x && (x->unchecked || has_details(x->column) || has_details(x->index))) {  // older servers cannot read it
+  if (x && (x->unchecked || !x->database.empty() || has_details(x->column) ||
+            has_details(x->index))) {  // older servers cannot read it
     if (Failure f = level_needed(*context.seen, meta::kLevelWithDetails)) x = f;
   }
   if (!x) {
@@ -202,7 +203,8 @@ void finish_waiting(Context& context, Waiting& w, const meta::CommandResult& out
     return;
   }
   // The outcome may be that of sealing a table, which a later entry replaces.
-  if (outcome.changed && (command == "ndb drop table" || command == "ndb alter table")) {
+  if (outcome.changed &&
+      (command == "ndb drop table" || command == "ndb alter table" || command == "ndb drop database")) {
     w.kind = Waiting::Kind::seal;
     return finish_seal(context, w);
   }

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "meta/names.h"
 #include "mgmt/commands.h"
 #include "view/page.h"
 
@@ -35,7 +36,7 @@ std::string map_json(const meta::Catalog& c, std::string_view table, bool planne
   j.end_array().name("tables").array();
   std::size_t shown = 0, left_out = 0;
   for (const auto& [id, t] : c.tables) {
-    if (!table.empty() ? !same_name(t->name, table) : t->owner != 0) continue;
+    if (!table.empty() ? !is_called(*t, table) : t->owner != 0) continue;
     if (shown == kMappedTables) {
       left_out = c.tables.size() - shown;
       break;

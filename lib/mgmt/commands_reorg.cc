@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "meta/names.h"
 #include "mgmt/commands.h"
 #include "mgmt/report.h"
 #include "text/table.h"
@@ -128,7 +129,7 @@ std::vector<TableId> tables_to_copy(const meta::Catalog& c, const meta::StartReo
   std::vector<TableId> tables;
   for (const auto& [id, outline] : c.tables.outlines()) {
     if (!outline.fully_replicated || tables.size() == kCountedTables) continue;
-    const auto named = [&t = *c.table(id)](const std::string& name) { return same_name(t.name, name); };
+    const auto named = [&t = *c.table(id)](const std::string& name) { return is_called(t, name); };
     if (!x.tables.empty() && std::ranges::none_of(x.tables, named)) continue;
     if (!lacking_copies(c, *c.table(id), x.drain).empty()) tables.push_back(id);
   }

@@ -331,6 +331,7 @@ std::string write_change(const meta::AlterTable& x, const meta::Table& t) {
   if (x.unchecked) json.member("unchecked", true);
   if (x.revision != 0) json.member("revision", x.revision);
   if (!x.name.empty()) json.member("name", x.name);
+  if (!x.database.empty()) json.member("database", x.database);
   if (!x.new_name.empty()) json.member("new_name", x.new_name);
   if (!x.index.parts.empty()) write_index(json.name("index"), x.index, t);
   if (!x.column.name.empty()) write_column(json.name("column"), x.column);
@@ -346,7 +347,7 @@ Result<meta::AlterTable> parse_change(std::string_view text, const meta::Table& 
   std::string change;
   if (!get(o, "change", &change, &why) || !get(o, "if_needed", &x.if_needed, &why) || !get(o, "name", &x.name, &why) ||
       !get(o, "new_name", &x.new_name, &why) || !get_number(o, "revision", &x.revision, &why) ||
-      !get(o, "unchecked", &x.unchecked, &why))
+      !get(o, "unchecked", &x.unchecked, &why) || !get(o, "database", &x.database, &why))
     return why;
   std::size_t n = 1;
   while (n < std::size(kChanges) && change != kChanges[n]) n++;
@@ -367,6 +368,7 @@ Result<meta::CreateTable> parse_table(std::string_view json, bool with_old_rows)
   meta::Table& t = create.table;
   Failure why;
   if (!get(o, "name", &t.name, &why) || !get(o, "if_not_exists", &create.if_not_exists, &why)) return why;
+  if (!get(o, "database", &t.database, &why) || !get(o, "local_name", &t.local_name, &why)) return why;
   if (!get_number(o, "revision", &t.revision, &why)) return why;
   auto columns = o.find("columns");
   if (columns == o.end() || !columns->is_array()) return bad("'columns' is not a list");
@@ -398,6 +400,8 @@ Result<std::vector<std::string>> parse_names(std::string_view json) {
 }
 
 void write_definition(Json& json, const meta::Table& t) {
+  if (!t.database.empty()) json.member("database", t.database);
+  if (!t.local_name.empty()) json.member("local_name", t.local_name);
   json.name("columns").array();
   for (const meta::Column& c : t.columns) write_column(json, c);
   write_names(json.end_array(), "primary_key", t.names(t.primary_key));

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "meta/rights.h"
+
 namespace ndb::txn {
 
 void Clients::up(env::LinkId link, std::uint64_t session, NodeId api_node,
@@ -20,7 +22,7 @@ bool Clients::allows(const Client& client, env::Right right, TableId table) cons
   if (table == 0) return client.restricted->has(right, "");
   const meta::Table* t = context_.catalog->table(table);
   if (t != nullptr && t->owner != 0) t = context_.catalog->table(t->owner);
-  return t == nullptr || client.restricted->has(right, t->name);  // a missing table has its own error
+  return t == nullptr || has_right(*client.restricted, right, *t);  // a missing table has its own error
 }
 
 bool Clients::may_share_lock(const Client& client, TableId table) const {
@@ -28,7 +30,7 @@ bool Clients::may_share_lock(const Client& client, TableId table) const {
   const meta::Table* t = context_.catalog->table(table);
   if (t != nullptr && t->owner != 0) t = context_.catalog->table(t->owner);
   return t != nullptr && std::ranges::any_of(t->children, [&](const std::string& child) {
-           return client.restricted->has(env::Right::write, child);
+           return has_right(*client.restricted, env::Right::write, *context_.catalog->table(child));
          });
 }
 

@@ -1,5 +1,9 @@
 #include "rare_command.h"
 
+#if __has_include("meta/databases.h")
+#include "meta/names.h"
+#endif
+
 namespace ndb::simtest {
 namespace {
 
@@ -85,6 +89,31 @@ meta::CommandBody about_copies(Prng& prng, const meta::Catalog& c) {
 }
 #endif
 
+#if __has_include("meta/databases.h")
+meta::CommandBody about_databases(Prng& prng, const meta::Catalog& c) {
+  const std::string name = "d" + std::to_string(prng.below(2));
+  if (!c.seals.empty() && prng.chance(0.5)) return about_seals(prng, c);
+  if (c.databases.find(name) == nullptr || prng.chance(0.05)) return meta::CreateDatabase{{name}, prng.chance(0.3)};
+  if (prng.chance(0.1)) return meta::AlterDatabase{{name, static_cast<meta::Collation>(prng.below(4))}};
+  if (prng.chance(0.2)) return meta::DropDatabase{name, prng.chance(0.3), prng.chance(0.2)};
+  const auto anywhere = [&] { return meta::full_name(prng.chance(0.3) ? "" : "d0", some_table(prng)); };
+  if (prng.chance(0.3)) {
+    meta::AlterTable x;
+    x.change = meta::AlterTable::Change::rename_table;
+    x.table = anywhere();
+    x.database = prng.chance(0.3) ? "" : name;
+    x.new_name = meta::full_name(x.database, some_table(prng));
+    return x;
+  }
+  meta::CreateTable x;
+  place(&x.table, name, some_table(prng));
+  x.table.columns = {{.name = "id", .nullable = false}};
+  x.table.primary_key = {0};
+  if (prng.chance(0.5)) x.table.foreign = {{"f", {0}, anywhere(), {}}};
+  return x;
+}
+#endif
+
 }  // namespace
 
 meta::CommandBody rare_command(Prng& prng, const meta::Catalog& c) {
@@ -93,6 +122,9 @@ meta::CommandBody rare_command(Prng& prng, const meta::Catalog& c) {
   if (prng.chance(0.15)) return about_backups(prng, c);
   if (prng.chance(0.3)) return about_alterations(prng, c);
   if (prng.chance(0.1)) return about_seals(prng, c);
+#endif
+#if __has_include("meta/databases.h")
+  if (prng.chance(c.feature_level >= meta::kLevelWithDatabases ? 0.25 : 0.005)) return about_databases(prng, c);
 #endif
 #if __has_include("control/lost_copies.h")
   if (c.feature_level >= meta::kLevelWithSpareCopies && prng.chance(0.3)) return about_copies(prng, c);

@@ -76,7 +76,10 @@ std::vector<Command> one_of_each() {
                                            AdvanceAlteration{1, 2, 3},
                                            SealTable{"t", true, true},
                                            EndSeal{4, 5},
-                                           DropCopies{3}};
+                                           DropCopies{3},
+                                           CreateDatabase{{"shop", Collation::utf8mb4_bin}, true},
+                                           AlterDatabase{{"shop", Collation::latin1_bin}},
+                                           DropDatabase{"shop", true, true}};
   std::vector<Command> all;
   for (const CommandBody& body : bodies) all.push_back({{11, 12}, 13, body});
   return all;

@@ -4,6 +4,7 @@
 #include <map>
 
 #include "base/prng.h"
+#include "meta/names.h"
 #include "unit/meta_story.h"
 
 using namespace ndb;
@@ -105,6 +106,24 @@ class Chaos {
     if (c.seals.empty() || random_.chance(0.3)) return SealTable{table(), random_.chance(0.2), random_.chance(0.5)};
     return EndSeal{c.seals.begin()->first, c.seals.begin()->second.view + random_.chance(0.3)};
   }
+  CommandBody databases(const Catalog& c) {
+    const std::string name = random_.chance(0.7) ? "d" : "e";
+    if (!c.seals.empty() && random_.chance(0.5)) return EndSeal{c.seals.begin()->first, c.seals.begin()->second.view};
+    if (random_.chance(0.25)) return CreateDatabase{{name}, random_.chance(0.2)};
+    if (random_.chance(0.15)) return AlterDatabase{{name, static_cast<Collation>(random_.below(3))}};
+    if (random_.chance(0.25)) return DropDatabase{name, random_.chance(0.2), random_.chance(0.2)};
+    if (random_.chance(0.3)) {
+      AlterTable x;
+      x.change = AlterTable::Change::rename_table;
+      x.table = table();
+      x.new_name = full_name(x.database = name, table());
+      return x;
+    }
+    CreateTable x{table_named(table())};
+    place(&x.table, name, table());
+    if (random_.chance(0.5)) x.table.foreign = {{"f", {0}, full_name(random_.chance(0.5) ? "d" : "", table()), {}}};
+    return x;
+  }
   CommandBody redefine(const Catalog& c) {
     for (const auto& [id, j] : c.jobs) {
       if (j.alters() && random_.chance(0.05)) return AbortReorg{id, Error::cancelled, ""};
@@ -203,6 +222,7 @@ class Chaos {
     if (random_.chance(0.003)) return RaiseLevel{kNewestLevel};
     if (const Job* j = c.next_job_to_run(); j != nullptr && random_.chance(j->tables.empty() ? 0.3 : 0.02))
       return ContinueReorg{j->id + (random_.chance(0.25) ? 1 : 0)};
+    if (random_.chance(c.feature_level >= kLevelWithDatabases ? 0.15 : 0.01)) return databases(c);
     if (random_.chance(0.1)) return redefine(c);
     if (dice == 3) return DropCopies{static_cast<GroupId>(random_.below(3))};
     if (dice < 6) return config(c);

@@ -1,0 +1,61 @@
+#include "meta/client_tables.h"
+
+#include <algorithm>
+
+#include "meta/catalog_codec.h"
+#include "meta/codec.h"
+
+namespace ndb::meta {
+
+namespace {
+
+bool append_client_tables(Reader& r, std::vector<Table>* tables) {
+  const std::size_t before = tables->size();
+  for (std::uint32_t n = codec::count(r, limits::kTablesMax - before, 40); n > 0; n--) {
+    Table t;
+    if (!codec::decode_next(r, tables->size() == before ? nullptr : &tables->back(), &t)) return false;
+    tables->push_back(std::move(t));
+  }
+  return !r.bad();
+}
+
+}  // namespace
+
+ClientTables::ClientTables(const Catalog& c, RecentTables recent)
+    : recent_(std::move(recent)), any_database_(!c.databases.empty()) {
+  encode(databases_, c.databases);
+}
+
+void ClientTables::add(const Table& t) {
+  List& list = recent_.contains(t.id) ? second_ : first_;
+  encode(list.tables, t, codec::in_front(list.last, t.id));
+  list.last = &t;
+  list.size++;
+}
+
+std::vector<Bytes> ClientTables::parts() {
+  for (List* list : {&first_, &second_}) {
+    list->count.clear();
+    codec::count(list->count, list->size);
+  }
+  if (second_.size == 0 && !any_database_) return {first_.count.view(), first_.tables.view()};
+  return {first_.count.view(), first_.tables.view(), databases_.view(), second_.count.view(), second_.tables.view()};
+}
+
+void encode_databases_for_client(Writer& w, const Catalog& c) {
+  if (c.databases.empty()) return;
+  encode(w, c.databases);
+  codec::count(w, 0);
+}
+
+bool decode_client_tables(Reader& r, std::vector<Table>* ascending, Databases* databases) {
+  if (!append_client_tables(r, ascending)) return false;
+  if (r.left() == 0) return true;
+  const auto first_list = static_cast<std::ptrdiff_t>(ascending->size());
+  decode(r, databases);
+  if (!append_client_tables(r, ascending)) return false;
+  std::ranges::inplace_merge(*ascending, ascending->begin() + first_list, {}, &Table::id);
+  return std::ranges::adjacent_find(*ascending, {}, &Table::id) == ascending->end();
+}
+
+}  // namespace ndb::meta

@@ -1,0 +1,38 @@
+// The tables and databases in a client's catalog (docs/FORMATS.md).
+//
+//   u32 count, tables that are not recent ·  databases · u32 count, recent tables (meta/recent.h)
+//
+// Clients of release 1.0.1 stop reading after the first list. The rest is left out while it is empty.
+#pragma once
+#include <vector>
+
+#include "meta/catalog.h"
+#include "meta/recent.h"
+
+namespace ndb::meta {
+
+class ClientTables {
+ public:
+  ClientTables(const Catalog& c, RecentTables recent);
+  void add(const Table& t);  // ascending by id. The table must outlive the next call
+  // Of the tables that were added. They live as long as this object does, and until its next change.
+  std::vector<Bytes> parts();
+
+ private:
+  struct List {
+    Writer count, tables;
+    std::uint32_t size = 0;
+    const Table* last = nullptr;
+  };
+  RecentTables recent_;
+  List first_, second_;
+  Writer databases_;
+  bool any_database_;
+};
+
+// What follows the list of all tables if none of them is recent.
+void encode_databases_for_client(Writer& w, const Catalog& c);
+// Reads both lists. False: malformed.
+bool decode_client_tables(Reader& r, std::vector<Table>* ascending, Databases* databases);
+
+}  // namespace ndb::meta

@@ -1,0 +1,73 @@
+#include "meta/recent.h"
+
+#include <algorithm>
+
+#include "meta/names.h"
+
+namespace ndb::meta {
+
+namespace {
+
+std::vector<std::string> parents_and_children(const Table& t) {
+  std::vector<std::string> names = t.alteration.target ? parents_and_children(*t.alteration.target) : t.children;
+  if (t.alteration.target) names.insert(names.end(), t.children.begin(), t.children.end());
+  for (const ForeignKey& key : t.foreign) names.push_back(key.parent);
+  return names;
+}
+
+}  // namespace
+
+bool is_recent(const Table& t) {
+  const bool long_side = t.side != 0 && t.name.size() + kSideSuffix.size() > limits::kNameBytesMax;
+  return has_details(t) || long_side || !too_long_before_databases(t).empty() ||
+         (t.alteration.target && is_recent(*t.alteration.target)) || (t.former && is_recent(*t.former));
+}
+
+RecentTables::RecentTables(Tables tables) : tables_(std::move(tables)) {
+  if (!any()) return;
+  std::set<TableId> seen;
+  for (const auto& [id, outline] : tables_.outlines()) {
+    if (outline.related && !outline.recent && seen.insert(id).second) look_around(id, &seen);
+  }
+}
+
+// Walks along the foreign keys up to the first recent tables.
+void RecentTables::look_around(TableId first, std::set<TableId>* seen) {
+  std::vector<TableId> reached{first};
+  bool recent = false;
+  for (std::size_t i = 0; i < reached.size(); i++) {
+    for (const std::string& name : parents_and_children(*tables_.find(reached[i]))) {
+      const Table* other = tables_.find(name);
+      if (other == nullptr) continue;
+      if (tables_.outlines().find(other->id)->recent)
+        recent = true;
+      else if (seen->insert(other->id).second)
+        reached.push_back(other->id);
+    }
+  }
+  if (recent) connected_.insert(reached.begin(), reached.end());
+}
+
+bool RecentTables::contains_itself(TableId id) const {
+  const Tables::Outline* t = tables_.outlines().find(id);
+  return t != nullptr && (t->recent || connected_.contains(id));
+}
+
+bool RecentTables::contains(TableId id) const {
+  const Table* t = any() ? tables_.find(id) : nullptr;
+  return t != nullptr && (contains_itself(id) || contains_itself(t->owner));
+}
+
+bool RecentTables::agrees_with(const RecentTables& other) const {
+  const auto differs = [&](TableId id) {
+    return tables_.find(id) != nullptr && other.tables_.find(id) != nullptr && contains(id) != other.contains(id);
+  };
+  bool any_differs = std::ranges::any_of(connected_, differs) || std::ranges::any_of(other.connected_, differs);
+  if (any() || other.any()) {
+    tables_.map().differences(other.tables_.map(),
+                              [&](TableId id, const auto*, const auto*) { any_differs = any_differs || differs(id); });
+  }
+  return !any_differs;
+}
+
+}  // namespace ndb::meta

@@ -1,0 +1,36 @@
+// Requests about databases.
+#include "mgmt/commands.h"
+
+namespace ndb::mgmt {
+
+namespace {
+
+// Servers of an earlier release cannot decode the commands, so none may reach the log below their level.
+Result<meta::Database> database_in(const Context& context, const Request& r) {
+  if (Failure f = level_needed(*context.seen, meta::kLevelWithDatabases)) return f;
+  const auto found = meta::collation_named(r.has("collation") ? r.text("collation") : "binary");
+  if (!found) return found.failure();
+  return meta::Database{std::string(r.text("database")), found->collation};
+}
+
+}  // namespace
+
+void ndb_create_database(Context& context, Session& s, const Request& r) {
+  const auto d = database_in(context, r);
+  if (!d) return context.complain(s, r, d.failure());
+  change(context, s, r, meta::CreateDatabase{*d, r.number("if_not_exists") != 0});
+}
+
+void ndb_alter_database(Context& context, Session& s, const Request& r) {
+  const auto d = database_in(context, r);
+  if (!d) return context.complain(s, r, d.failure());
+  change(context, s, r, meta::AlterDatabase{*d});
+}
+
+void ndb_drop_database(Context& context, Session& s, const Request& r) {
+  const auto d = database_in(context, r);
+  if (!d) return context.complain(s, r, d.failure());
+  change(context, s, r, meta::DropDatabase{d->name, r.number("if_exists") != 0, r.number("unchecked") != 0});
+}
+
+}  // namespace ndb::mgmt
