@@ -45,6 +45,9 @@ using Values = std::span<const Value>;
 using Changes = std::span<const std::pair<std::uint16_t, Value>>;  // column, its new value
 
 enum class Lock : std::uint8_t { none, shared, exclusive };
+// What a locking read does about a row that another transaction has locked. `refuse` is NOWAIT: the read fails with
+// row_locked, and the transaction goes on. `skip` is SKIP LOCKED: the read does not see the row.
+enum class Wait : std::uint8_t { wait, refuse, skip };
 
 // A table as it was defined when it was looked up. Cheap to copy. After TRUNCATE or a rebuild (docs/SCHEMA.md) its
 // operations fail with no_such_table: look it up again. It stays the same table when that is renamed. Rows that it

@@ -6,18 +6,13 @@
 
 namespace ndb::sql {
 
-const meta::Table& newest(const VirtualTable& t, const meta::Catalog& catalog) {
-  const meta::Table* now = catalog.table(t.table.id());
-  return now != nullptr ? *now : t.table.definition();
-}
-
 bool is_named(const VirtualTable& t) { return same_name(t.state->head.table, t.table.name()); }
 
 Failure encode_row(VirtualTable& t, const std::string* old_key, sqlite3_value** columns, Writer* image) {
   const bool insert = old_key == nullptr;
   const auto& named = t.state->head.columns;
   const auto catalog = t.state->cluster->catalog();
-  const auto& definition = newest(t, *catalog).columns;
+  const auto& definition = handler::newest(t.table, *catalog).columns;
   std::vector<store::Value> values(t.table.definition().columns.size());
   std::vector<std::string> scratch(values.size());
   t.numbered = -1;
@@ -48,7 +43,7 @@ Failure encode_row(VirtualTable& t, const std::string* old_key, sqlite3_value** 
       return {Error::illegal_change, "RETURNING cannot show the value that column '" + definition[i].name +
                                          "' gets; use last_insert_rowid() or SELECT"};
   }
-  return t.state->transaction->encode(t.table, values, insert, *image);
+  return t.state->transaction.client().encode(t.table, values, insert, *image);
 }
 
 }  // namespace ndb::sql

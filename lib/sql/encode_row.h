@@ -4,9 +4,6 @@
 
 namespace ndb::sql {
 
-// A table's names are those that SQLite knows. Its defaults and its children are those of this definition.
-const meta::Table& newest(const VirtualTable& t, const meta::Catalog& catalog);
-
 // Whether the statement that runs names this table as its target. Otherwise a trigger or a nested statement writes.
 bool is_named(const VirtualTable& t);
 

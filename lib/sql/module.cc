@@ -6,14 +6,14 @@
 #include <new>
 
 #include "client/side_table.h"
+#include "handler/rivals.h"
+#include "handler/row_source.h"
 #include "sql/convert.h"
 #include "sql/definition.h"
 #include "sql/encode_row.h"
 #include "sql/exact.h"
 #include "sql/locking_reads.h"
 #include "sql/plan.h"
-#include "sql/rivals.h"
-#include "sql/row_source.h"
 #include "sql/state.h"
 #include "sql/text_conditions.h"
 #include "sql/tokens.h"
@@ -23,15 +23,20 @@ namespace ndb::sql {
 
 namespace {
 
-constexpr std::size_t kOperationsCollected = 500;  // outside BEGIN: sent together
-constexpr std::size_t kBytesCollected = 1u << 20;
-
 struct Cursor : sqlite3_vtab_cursor {
-  explicit Cursor(VirtualTable& t) : sqlite3_vtab_cursor{}, rows(*t.state, t.table, t.written) {}
-  RowSource rows;
+  explicit Cursor(VirtualTable& t) : sqlite3_vtab_cursor{}, rows(t.state->transaction, t.table) {}
+  handler::RowSource rows;
+  bool holds = false;  // it locks its rows while the cluster's transaction is open, whatever the statement does
   int plan = kScan;
   std::optional<Passes> passes;  // if the plan has IN lists
 };
+
+// A statement that writes locks the rows that it reads in the transaction's tables.
+handler::Locking locking_of(const Cursor& c) {
+  const VirtualTable& t = table_of(c.pVtab);
+  const bool locks = (t.written && !t.state->reading_only) || (c.holds && t.state->transaction.open());
+  return {.lock = locks ? client::Lock::exclusive : client::Lock::none, .batch = handler::kLockedTogether};
+}
 
 int failed(VirtualTable& t, Failure f) {
   // Another transaction has written the rival since OR IGNORE or OR REPLACE looked for one.
@@ -89,6 +94,7 @@ int connect(sqlite3* db, void* aux, int, const char* const* argv, sqlite3_vtab**
   auto* v = new VirtualTable{};
   v->state = state;
   v->table = state->declared[argv[2]] = *t;
+  v->writer.emplace(state->transaction, *t);
   *out = v;
   return SQLITE_OK;
 }
@@ -116,8 +122,19 @@ int close(sqlite3_vtab_cursor* c) {
   return SQLITE_OK;
 }
 
+// A write transaction cannot lock a row that its query does not find, but it must not find the row later.
+Failure row_by_key(Cursor& c, Bytes key) {
+  VirtualTable& t = table_of(c.pVtab);
+  handler::Transaction& x = t.state->transaction;
+  if (Failure f = c.rows.by_key(key); f || !c.holds || !c.rows.locks() || x.own(t.table.id(), key) != nullptr) return f;
+  if (c.rows.at_end() && t.state->reading_only) x.rely_on_absence(t.table, key);
+  return {!c.rows.at_end() && x.relies_on_absence(t.table, key) ? Error::row_changed : Error::ok, {}};
+}
+
 // The row with these values of a key, the primary one or that of a unique index.
-Failure one_row(VirtualTable& t, RowSource& rows, int plan, const std::vector<Condition>& all) {
+Failure one_row(Cursor& c, const std::vector<Condition>& all) {
+  const VirtualTable& t = table_of(c.pVtab);
+  const int plan = c.plan;
   const meta::Table& definition = t.table.definition();
   const std::size_t index = plan == kPoint ? 0 : static_cast<std::size_t>(plan - kUnique);
   const auto& columns = plan == kPoint ? definition.primary_key : definition.unique[index].columns;
@@ -134,28 +151,26 @@ Failure one_row(VirtualTable& t, RowSource& rows, int plan, const std::vector<Co
   }
   // A value that no key can have equals none.
   if (!possible || shape.encode_key(key, encoded) != Error::ok) {
-    rows.nothing();
+    c.rows.nothing();
     return {};
   }
-  if (plan == kPoint) return rows.by_key(encoded.view());
-  if (Failure f = rows.locks() ? t.state->flush() : Failure{}) return f;  // its cascades may change the row
-  if (const auto own = t.state->changed.find(t.table.id()); own != t.state->changed.end()) {
-    const auto keys = own->second.with(t.table, index, std::string(encoded.view()));
-    if (!keys.empty()) return rows.by_key(*keys.begin());
-  }
-  return rows.by_unique(index, key);
+  return plan == kPoint ? row_by_key(c, encoded.view()) : c.rows.by_unique(index, key);
 }
 
 // Positions the cursor on the first row that may pass the conditions.
 Failure start(Cursor& c, const std::vector<Condition>& all) {
   VirtualTable& t = table_of(c.pVtab);
   const int plan = c.plan;
-  const bool changed = t.state->changed.count(t.table.id()) != 0;
-  if (plan == kCount && !c.rows.locks() && !changed) return c.rows.count_only();
+  const bool changed = t.state->transaction.changed(t.table.id()) != nullptr;
   Failure f;
+  if (plan == kCount && !c.rows.locks() && !changed) {
+    f = c.rows.count_only();
+    if (!f && t.state->counted) t.state->counted = c.rows.take_count();
+    return f;
+  }
   const bool sorted = plan >= kRange && ((plan - kRange) & 2) != 0;
   if (!c.rows.locks() && !changed && !sorted && t.state->lone_statement) {
-    TableCopy& copy = t.state->copies[t.table.id()];
+    handler::TableCopy& copy = t.state->copies[t.table.id()];
     if ((f = copy.ask(*t.state->cluster, t.table, plan == kScan))) return f;
     std::string stored;
     const auto columns = copy.complete() ? equal_columns(t.table, all, &stored) : std::vector<std::uint16_t>();
@@ -166,12 +181,11 @@ Failure start(Cursor& c, const std::vector<Condition>& all) {
     }
   }
   if (plan >= kRange) {
-    const store::SortOrder* order = t.table.orders()[static_cast<std::size_t>(plan - kRange) / 4].get();
     auto [options, loose] = range_of(t, plan, all);
-    f = c.rows.scan(std::move(options), order, sorted);
+    f = c.rows.scan(std::move(options), sorted);
     if (!f && sorted && loose > 0) f = c.rows.sort_behind(loose);
   } else if ((plan == kPoint || plan >= kUnique) && names_one_row(t.table, all))
-    f = one_row(t, c.rows, plan, all);
+    f = one_row(c, all);
   else
     f = c.rows.scan({.filter = filter_of(t.table, all)});
   return f;
@@ -196,7 +210,8 @@ int filter(sqlite3_vtab_cursor* cursor, int plan, const char* plan_text, int arg
   if (t.state->embedded) t.state->watch_statements();
   c.plan = plan;
   c.passes.reset();
-  c.rows.hold_rows(*holds);
+  c.holds = *holds;
+  c.rows.set_locking(locking_of(c));
   c.rows.nothing();
   auto all = conditions(plan_text, argc, argv);
   const auto is_list = [](const Condition& x) { return x.origin == Origin::list; };
@@ -213,7 +228,10 @@ int filter(sqlite3_vtab_cursor* cursor, int plan, const char* plan_text, int arg
 int next(sqlite3_vtab_cursor* cursor) {
   auto& c = *static_cast<Cursor*>(cursor);
   Session::State& s = *table_of(c.pVtab).state;
-  if (s.embedded && c.rows.locks()) s.watch_statements();  // the writing one may have ended
+  if (c.rows.locks()) {
+    if (s.embedded) s.watch_statements();  // the writing one may have ended
+    c.rows.set_locking(locking_of(c));
+  }
   Failure f = c.rows.next();
   if (!f && c.passes) f = follow_passes(c);
   return f ? failed(table_of(c.pVtab), f) : SQLITE_OK;
@@ -241,209 +259,75 @@ int column(sqlite3_vtab_cursor* cursor, sqlite3_context* ctx, int i) {
   return SQLITE_OK;
 }
 
-// Whether an update of one row changes others of the same table.
-bool follows_itself(const meta::Table& t) {
-  return std::ranges::any_of(t.foreign, [&](const meta::ForeignKey& k) {
-    return k.on_update > meta::Action::restrict && same_name(k.parent, t.name);
-  });
-}
-
 int rowid(sqlite3_vtab_cursor* cursor, sqlite3_int64* number) {
   auto& c = *static_cast<Cursor*>(cursor);
   VirtualTable& t = table_of(c.pVtab);
   if (Failure f = c.rows.need_image()) return failed(t, f);
   if (c.rows.image().empty()) return SQLITE_ERROR;
-  t.outgrown = t.outgrown || t.table.shape().is_newer(c.rows.image());
-  store::KeyBuffer buffer;
-  const std::string key(t.table.shape().key_of(c.rows.image(), buffer));
   *number = t.state->row_numbers[t.table.id()].of(t.table, c.rows.image());
-  t.replaced.erase(key);
-  if (t.written && follows_itself(t.table.definition())) t.as_read[key] = c.rows.image();
+  if (t.written) t.writer->will_change(c.rows.image());
   return SQLITE_OK;
 }
 
-// Changes the columns that are known here, and leaves the newer ones as they are.
-Failure update_known(VirtualTable& t, Bytes key, Bytes image) {
-  const store::RowShape& shape = t.table.shape();
-  Writer patch;
-  for (std::uint16_t c = 0; c < shape.columns(); c++) {
-    if (!shape.column(c).in_key) shape.encode_patch(c, shape.get(image, c), patch);
-  }
-  return t.state->transaction->add(wire::Op::update, t.table, key, patch.view());
-}
-
-// Adds one operation to the transaction and remembers its effect. A remove with an image moves the row to that one's
-// key, and the write of that image follows.
-Failure change(VirtualTable& t, wire::Op op, Bytes key, Bytes image) {
-  Session::State& s = *t.state;
-  const bool removes = op == wire::Op::remove;
-  if (const auto* mine = s.own(t.table.id(), key); removes && mine != nullptr && !*mine) return {};  // by a cascade
-  if (removes && !image.empty() && t.outgrown) return {Error::no_such_table, {}};
-  if (Failure f = op == wire::Op::replace && t.outgrown ? update_known(t, key, image)
-                                                        : s.transaction->add(op, t.table, key, image))
-    return f;
-  s.changes++;
-  s.collected++;
-  s.collected_bytes += image.size();
-  s.changed[t.table.id()].set(key, removes ? std::nullopt : OwnRows::Row(image));
+handler::WriteOptions write_options(const VirtualTable& t) {
+  const Session::State& s = *t.state;
+  using enum handler::OnConflict;
   // Only a statement that is a transaction of its own sends its writes together. Others must get their own failures,
-  // and see the cascades of those before.
+  // and see the cascades of those before. OR FAIL keeps the rows before the one that fails.
   const bool collects = sqlite3_get_autocommit(s.db) != 0 && !s.commits_later && is_named(t) &&
-                        s.collected < kOperationsCollected && s.collected_bytes < kBytesCollected;
-  return collects || (removes && !image.empty()) ? Failure{} : s.flush();
+                        !(sqlite3_vtab_on_conflict(s.db) == SQLITE_FAIL && s.transaction.has_marks());
+  return {t.ignores ? ignore : t.resolves ? replace : fail, collects, t.numbered};
 }
 
-// The image of the table's row with this key; empty if there is none.
-Result<std::string> row_with_key(VirtualTable& t, Bytes key) {
-  if (const auto* mine = t.state->own(t.table.id(), key)) return mine->value_or("");
-  RowSource row(*t.state, t.table, t.written);
-  if (Failure f = row.by_key(key)) return f;
-  return std::string(row.at_end() ? Bytes() : row.image());
-}
-
-bool same_value(const store::RowShape& shape, Bytes a, Bytes b, std::uint16_t column) {
-  return shape.is_null(a, column) == shape.is_null(b, column) && shape.stored(a, column) == shape.stored(b, column);
-}
-
-// OR REPLACE deletes the row that has the key. Unless a foreign key acts differently, overwriting it is the same.
-Failure make_way(VirtualTable& t, const std::string& key, Bytes image) {
-  t.replaced.insert(key);
-  const auto catalog = t.state->cluster->catalog();
-  bool acts_on_delete = false;
-  std::vector<std::uint16_t> followed;  // columns whose changes cascade
-  for (const std::string& name : newest(t, *catalog).children) {
-    const meta::Table* child = catalog->table(name);
-    if (child == nullptr) continue;
-    for (const meta::ForeignKey& k : child->foreign) {
-      if (!same_name(k.parent, t.table.name())) continue;
-      acts_on_delete = acts_on_delete || k.on_delete != meta::Action::no_action;
-      for (const std::string& column : k.parent_columns) {
-        const int c = t.table.column(column);
-        if (c >= 0 && k.on_update > meta::Action::restrict) followed.push_back(static_cast<std::uint16_t>(c));
-      }
-    }
-  }
-  if (!acts_on_delete && followed.empty()) return {};
-  const auto old = row_with_key(t, key);
-  if (!old || old->empty()) return old ? Failure{} : old.failure();
-  const auto stays = [&](std::uint16_t c) { return same_value(t.table.shape(), *old, image, c); };
-  if (!acts_on_delete && std::ranges::all_of(followed, stays)) return {};
-  const Failure f = change(t, wire::Op::remove, key, {});
-  return f ? f : t.state->flush();
-}
-
-// Columns that the statement leaves alone keep what the cascades of its earlier rows have written.
-Failure keep_cascades(VirtualTable& t, const std::string& key, Writer* image) {
-  const auto read = t.as_read.extract(key);
-  if (Failure f = read && t.state->collected > 0 ? t.state->flush() : Failure{}; f || !read) return f;
-  const auto* now = t.state->own(t.table.id(), key);
-  if (now == nullptr) return {};
-  if (!*now)
-    return {Error::illegal_change,
-            "the statement has moved or deleted a row that it has yet to update; update one row at a time"};
-  const store::RowShape& shape = t.table.shape();
-  const Writer wanted = std::exchange(*image, {});
-  std::vector<store::Value> values;
-  for (std::uint16_t c = 0; c < shape.columns(); c++) {
-    const bool same = same_value(shape, wanted.view(), read.mapped(), c);
-    values.push_back(shape.get(same ? Bytes(**now) : wanted.view(), c));
-  }
-  return {shape.encode(values, *image), {}};
-}
-
-// Writes a row: a new one (`old_key` is null), or in place of the one with that key. OR IGNORE skips a row that
-// conflicts with others, OR REPLACE removes the others.
-Failure put(VirtualTable& t, const std::string* old_key, const std::string& key, Bytes image) {
-  const int conflict = sqlite3_vtab_on_conflict(t.state->db);
-  if (conflict == SQLITE_IGNORE && t.state->returning)
+// Inserts a row, or updates the one with `old_key`. False: OR IGNORE skips it.
+Result<bool> put(VirtualTable& t, const std::string* old_key, sqlite3_value** argv, sqlite3_int64* inserted) {
+  const bool sets_rowid = old_key != nullptr ? sqlite3_value_int64(argv[1]) != sqlite3_value_int64(argv[0])
+                                             : sqlite3_value_type(argv[1]) != SQLITE_NULL;
+  if (sets_rowid) return {Error::illegal_change, "a rowid cannot be set; name the column of the primary key"};
+  Writer image;
+  if (Failure f = encode_row(t, old_key, argv + 2, &image)) return f;
+  if (t.ignores && t.state->returning)
     return {Error::illegal_change, "RETURNING would also show the rows that OR IGNORE skips; use changes() or SELECT"};
-  const bool in_place = old_key != nullptr && *old_key == key;
-  const bool new_number = std::ranges::count(t.table.definition().primary_key, t.numbered) != 0;
-  if (conflict == SQLITE_REPLACE || conflict == SQLITE_IGNORE) {
-    if (old_key != nullptr) {
-      const auto* mine = t.state->own(t.table.id(), *old_key);
-      if (mine != nullptr && !mine->has_value()) return {};  // removed for a row of the same statement
-    }
-    std::set<std::string> rivals;
-    if (Failure f = find_rivals(t, key, image, &rivals)) return f;
-    if (old_key != nullptr) rivals.erase(*old_key);
-    bool taken = !rivals.empty();
-    if (conflict == SQLITE_IGNORE && !taken && !in_place && !new_number) {
-      const auto there = row_with_key(t, key);
-      if (!there) return there.failure();
-      taken = !there->empty();
-    }
-    if ((t.skipped = conflict == SQLITE_IGNORE && taken)) return {};
-    for (const std::string& other : rivals) {
-      if (Failure f = change(t, wire::Op::remove, other, {})) return f;
-    }
+  if (old_key != nullptr) return t.writer->update(*old_key, image.view(), write_options(t));
+  *inserted = RowNumbers().of(t.table, image.view());
+  for (std::uint16_t c = 0; c < t.table.shape().columns(); c++) {
+    if (t.table.definition().columns[c].auto_increment) *inserted = t.table.shape().get(image.view(), c).i;
   }
-  if (in_place) return change(t, wire::Op::replace, key, image);
-  if (new_number) {
-    t.state->numbered.try_emplace(t.table.id(), t.table);
-    return change(t, wire::Op::insert, key, image);
-  }
-  t.state->keys_given = true;
-  const auto* mine = t.state->own(t.table.id(), key);
-  if (conflict != SQLITE_REPLACE && mine != nullptr && mine->has_value()) {
-    return {Error::row_exists,
-            "table '" + t.table.name() + "': " + std::string(error_info(Error::row_exists).sentence)};
-  }
-  // A row that a query of this transaction has not found could not be locked, and must not be overwritten.
-  const bool replaces =
-      conflict == SQLITE_REPLACE && (mine != nullptr || !t.state->absent.contains({t.table.id(), key}));
-  if (Failure f = replaces ? make_way(t, key, image) : Failure{}) return f;
-  if (old_key != nullptr) t.replaced.insert(*old_key);  // UPDATE .. FROM may offer the row again
-  if (Failure f = old_key != nullptr ? change(t, wire::Op::remove, *old_key, image) : Failure{}) return f;
-  const Failure f = change(t, replaces ? wire::Op::write : wire::Op::insert, key, image);
-  const bool cascades = old_key != nullptr && !newest(t, *t.state->cluster->catalog()).children.empty();
-  return f || !cascades ? f : t.state->flush();  // the next row may have the same children
+  return t.writer->insert(image.view(), write_options(t));
 }
 
 // argv[0]: the number of the old row, or null for an INSERT; argv[1]: that of the new one; then the columns.
 int update(sqlite3_vtab* v, int argc, sqlite3_value** argv, sqlite3_int64* inserted) {
   VirtualTable& t = table_of(v);
-  t.state->begin();
-  t.ignores = sqlite3_vtab_on_conflict(t.state->db) == SQLITE_IGNORE;
-  t.resolves = t.ignores || sqlite3_vtab_on_conflict(t.state->db) == SQLITE_REPLACE;
-  Failure f;
-  if (t.state->embedded) t.state->watch_statements();
+  Session::State& s = *t.state;
+  s.transaction.begin();
+  t.just_joined = false;
+  t.ignores = sqlite3_vtab_on_conflict(s.db) == SQLITE_IGNORE;
+  t.resolves = t.ignores || sqlite3_vtab_on_conflict(s.db) == SQLITE_REPLACE;
+  if (s.embedded) s.watch_statements();
   std::string old_key;
   const bool had = sqlite3_value_type(argv[0]) != SQLITE_NULL;
-  if (had) old_key = t.state->row_numbers[t.table.id()].key(sqlite3_value_int64(argv[0]));
+  if (had) old_key = s.row_numbers[t.table.id()].key(sqlite3_value_int64(argv[0]));
+  Result<bool> done = true;
   if (argc == 1) {
-    f = change(t, wire::Op::remove, old_key, {});
-    return f ? failed(t, f) : SQLITE_OK;
+    if (Failure f = t.writer->remove(old_key, write_options(t))) done = f;
+  } else if (!had || !t.writer->was_replaced(old_key)) {
+    done = put(t, had ? &old_key : nullptr, argv, inserted);
   }
-  if (had && t.replaced.contains(old_key)) return SQLITE_OK;
-  Writer image;
-  const bool sets_rowid =
-      had ? sqlite3_value_int64(argv[1]) != sqlite3_value_int64(argv[0]) : sqlite3_value_type(argv[1]) != SQLITE_NULL;
-  f = sets_rowid ? Failure{Error::illegal_change, "a rowid cannot be set; name the column of the primary key"}
-                 : encode_row(t, had ? &old_key : nullptr, argv + 2, &image);
-  if (!f && had) f = keep_cascades(t, old_key, &image);
-  if (!f) {
-    store::KeyBuffer buffer;
-    const std::string key(t.table.shape().key_of(image.view(), buffer));
-    f = put(t, had ? &old_key : nullptr, key, image.view());
-    if (!had) *inserted = RowNumbers().of(t.table, image.view());
-    for (std::uint16_t c = 0; c < t.table.shape().columns(); c++) {
-      if (t.table.definition().columns[c].auto_increment) *inserted = t.table.shape().get(image.view(), c).i;
-    }
-  }
-  if (!f) return std::exchange(t.skipped, false) ? SQLITE_CONSTRAINT : SQLITE_OK;
-  const int status = failed(t, with_index(t, std::move(f)));
-  t.state->give_up();
-  return status;
+  if (done) return *done ? SQLITE_OK : SQLITE_CONSTRAINT;  // SQLite does not count a row that it ignores
+  const bool repeat = is_temporary(done.error()) || done.error() == Error::no_such_table;  // the whole transaction
+  if (repeat || (s.embedded && !s.transaction.has_marks())) s.transaction.give_up();
+  return failed(t, done.failure());
 }
 
 int begin(sqlite3_vtab* v) {
-  if (Failure f = table_of(v).state->check_name(table_of(v).table)) return failed(table_of(v), f);
-  table_of(v).state->begin();
-  table_of(v).state->joined = table_of(v).written = true;
-  table_of(v).savepoints.assign(1, table_of(v).state->changes);
-  table_of(v).as_read.clear();
-  table_of(v).replaced.clear();
+  VirtualTable& t = table_of(v);
+  Session::State& s = *t.state;
+  if (Failure f = s.check_name(t.table)) return failed(t, f);
+  s.transaction.begin();
+  if (!s.joined) s.savepoints.assign(1, sqlite3_get_autocommit(s.db) != 0 ? 0 : s.transaction.mark());
+  s.joined = t.written = t.just_joined = true;
+  t.writer->forget_reads();
   return SQLITE_OK;
 }
 
@@ -452,10 +336,10 @@ int begin(sqlite3_vtab* v) {
 int sync(sqlite3_vtab* v) {
   VirtualTable& t = table_of(v);
   Session::State& s = *t.state;
-  if (!s.transaction) return SQLITE_OK;
+  if (!s.transaction.active()) return SQLITE_OK;
   Failure f = s.check_process();
-  if (!f) f = with_index(t, s.judge_numbers(s.transaction->commit(s.durable)));
-  if (!f && !s.durable && !s.changed.empty())
+  if (!f) f = handler::with_index(s.transaction, t.table, s.transaction.commit(s.durable));
+  if (!f && !s.durable && s.transaction.has_changes())
     s.undoable[client::last_restart(*s.cluster->catalog())] = s.cluster->now();
   s.end();
   return f ? failed(t, f) : SQLITE_OK;
@@ -473,19 +357,33 @@ int rollback(sqlite3_vtab* v) {
   return SQLITE_OK;
 }
 
-// A statement that may fail halfway has a savepoint, too. A table that joins later hears of the last savepoint only.
-int savepoint(sqlite3_vtab* v, int number) {
-  VirtualTable& t = table_of(v);
-  t.savepoints.resize(static_cast<std::size_t>(number) + 1, t.state->changes);
-  t.savepoints.push_back(t.state->changes);
+// The place in State::savepoints. Savepoint -1 has begun the transaction.
+std::size_t place_of(int savepoint) { return savepoint < 0 ? 0 : static_cast<std::size_t>(savepoint) + 1; }
+
+int release(sqlite3_vtab* v, int number) {
+  Session::State& s = *table_of(v).state;
+  const std::size_t place = place_of(number);
+  if (place == 0 || place >= s.savepoints.size()) return SQLITE_OK;
+  s.transaction.release(s.savepoints[place]);
+  s.savepoints.resize(place);
   return SQLITE_OK;
 }
 
-// The transaction goes on if only local tables have changed since. Savepoint -1 has begun the transaction.
+// SQLite tells each table of the transaction about each savepoint, also about that of a statement which may fail
+// halfway. A table that joins later hears of the last one, which exists already.
+int savepoint(sqlite3_vtab* v, int number) {
+  Session::State& s = *table_of(v).state;
+  const std::size_t place = place_of(number);
+  if (!std::exchange(table_of(v).just_joined, false)) release(v, number);
+  while (s.savepoints.size() <= place) s.savepoints.push_back(s.transaction.mark());
+  return SQLITE_OK;
+}
+
 int rollback_to(sqlite3_vtab* v, int number) {
-  VirtualTable& t = table_of(v);
-  const std::size_t i = number < 0 ? 0 : static_cast<std::size_t>(number) + 1;
-  if (i >= t.savepoints.size() || t.savepoints[i] != t.state->changes) t.state->give_up();
+  Session::State& s = *table_of(v).state;
+  const std::size_t place = place_of(number);
+  s.transaction.roll_back(place < s.savepoints.size() ? s.savepoints[place] : 0);
+  if (place < s.savepoints.size()) s.savepoints.resize(place + 1);
   return SQLITE_OK;
 }
 
@@ -517,7 +415,7 @@ const sqlite3_module kModule = {
     .xFindFunction = nullptr,
     .xRename = rename,
     .xSavepoint = savepoint,
-    .xRelease = nullptr,
+    .xRelease = release,
     .xRollbackTo = rollback_to,
     .xShadowName = nullptr,
 };

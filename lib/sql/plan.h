@@ -6,6 +6,7 @@
 // ordered index has its name and conditions in front: "by_age (age>?) [>2 ]".
 #pragma once
 #include "client/index_range.h"
+#include "handler/table.h"
 #include "sql/state.h"
 
 namespace ndb::sql {
@@ -13,16 +14,12 @@ namespace ndb::sql {
 struct VirtualTable : sqlite3_vtab {
   Session::State* state = nullptr;
   client::Table table;
-  bool written = false;   // by the transaction that is open
-  bool ignores = false;   // its last change was OR IGNORE
-  bool resolves = false;  // or OR REPLACE
-  bool skipped = false;   // and was left out, so SQLite must not count it
-  int numbered = -1;      // the column in which its last row got an AUTO_INCREMENT number
-  bool outgrown = false;  // rows have columns that were added since `table` was looked up
-  // SQLite computes all new rows of an UPDATE before it writes the first, which may affect the others.
-  std::map<std::string, std::string> as_read;  // by key, if the table's updates cascade to itself
-  std::set<std::string> replaced;              // keys whose rows have moved, or that OR REPLACE has deleted
-  std::vector<std::uint64_t> savepoints;       // State::changes when it joined the transaction, then at each savepoint
+  std::optional<handler::Table> writer;
+  bool written = false;      // by the transaction that is open
+  bool just_joined = false;  // that transaction, and has heard of no savepoint since
+  bool ignores = false;      // its last change was OR IGNORE
+  bool resolves = false;     // or OR REPLACE
+  int numbered = -1;         // the column in which its last row got an AUTO_INCREMENT number
 };
 inline VirtualTable& table_of(sqlite3_vtab* t) { return *static_cast<VirtualTable*>(t); }
 

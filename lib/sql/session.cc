@@ -83,7 +83,7 @@ const char* refusal(const std::vector<std::string>& w) {
 
 Session::Session(std::shared_ptr<client::Cluster> cluster, std::unique_ptr<Schema> schema)
     : state_(std::make_unique<State>()), schema_(std::move(schema)) {
-  state_->cluster = std::move(cluster);
+  state_->connect(std::move(cluster));
   state_->refreshed = state_->cluster->now();
   sqlite3_open(":memory:", &state_->db);
   sqlite3_create_module_v2(state_->db, "ndb", &kModule, state_.get(), nullptr);
@@ -184,7 +184,7 @@ Failure Session::one(const std::string& statement, Sink& sink) {
       state_->cluster->sleep(pause);
       continue;
     }
-    const bool ended = state_->transaction && !state_->transaction->open();  // by a query that did not get its locks
+    const bool ended = state_->transaction.failed();  // by a query that did not get its locks
     if (f && !alone && (state_->changing || ended) && sqlite3_get_autocommit(state_->db) == 0) {
       execute_own(*state_, "ROLLBACK");
       state_->end();

@@ -1,7 +1,5 @@
 #include "sql/state.h"
 
-#include "client/side_table.h"
-
 #include "base/hash.h"
 #include "meta/listed.h"
 #include "sql/definition.h"
@@ -122,7 +120,6 @@ Failure forget_tables(Session::State& s) {
   }
   s.declared.clear();
   s.summaries.clear();  // another cluster may have other tables under these ids
-  s.lockable.clear();
   return {};
 }
 
@@ -171,14 +168,6 @@ Failure Session::State::check_name(const client::Table& table) {
   return now->name == table.name() && same_columns ? Failure{} : Failure{Error::no_such_table, {}};
 }
 
-Failure Session::State::judge_numbers(Failure f) {
-  const bool only_numbers = !std::exchange(keys_given, false);
-  const auto tables = std::exchange(numbered, {});
-  if (f.error != Error::row_exists || tables.empty()) return f;
-  for (const auto& [id, table] : tables) client::SideTable(*cluster, table).give_up_numbers();
-  return only_numbers ? Failure{Error::row_changed, {}} : f;
-}
-
 void Session::State::watch_statements() {
   int running = 0;
   const char* writing = nullptr;
@@ -194,7 +183,7 @@ void Session::State::watch_statements() {
   }
   if (cursors == 0) copies.clear();
   if (cursors == 0 && writing == nullptr) {  // a statement begins, and no other one runs
-    if (!transaction) row_numbers.clear();
+    if (!transaction.active()) row_numbers.clear();
     lone_statement = true;
   }
   lone_statement = lone_statement && running <= 1;

@@ -7,10 +7,10 @@
 #include <unordered_map>
 
 #include "client/index_range.h"
+#include "handler/table_copy.h"
+#include "handler/transaction.h"
 #include "sql/comparisons.h"
-#include "sql/own_rows.h"
 #include "sql/session.h"
-#include "sql/table_copy.h"
 #include "sql/tokens.h"
 
 namespace ndb::sql {
@@ -81,57 +81,25 @@ struct Session::State {
 
   // The transaction of the cluster: from the first changing statement or locking read (locking_reads.h) to COMMIT,
   // ROLLBACK or the statement's end.
-  std::optional<client::Transaction> transaction;
-  bool joined = false;               // a table takes part in SQLite's transaction, and will hear of its end
-  std::uint64_t changes = 0;         // of rows, by all transactions so far
-  std::map<TableId, bool> lockable;  // whether this client has the right to lock a table's rows
-  // Keys under which a query of the transaction has found no row to lock. It relies on there being none.
-  std::set<std::pair<TableId, std::string>> absent;
+  handler::Transaction transaction;
+  bool joined = false;  // a table takes part in SQLite's transaction, and will hear of its end
+  // The start of SQLite's transaction, then each of its savepoints; also those of statements. 0: there is no mark.
+  std::vector<handler::Transaction::Mark> savepoints;
   std::map<TableId, RowNumbers> row_numbers;                           // of the statement that runs
-  std::map<TableId, TableCopy> copies;                                 // the same
+  std::map<TableId, handler::TableCopy> copies;                        // the same
   std::map<TableId, std::pair<client::TableSummary, Time>> summaries;  // and since when; for estimates
-  std::size_t collected = 0;                                           // operations in it that were not sent yet
-  std::size_t collected_bytes = 0;
-  std::map<TableId, client::Table> numbered;  // in which some of them insert a row with a new number as its key
-  bool keys_given = false;                    // some insert a row with another key
-  std::map<TableId, OwnRows> changed;
   // Rows that an UPDATE is about to change, if it leaves long values of theirs unread.
   std::map<std::pair<TableId, std::string>, std::string> unread;
   Failure failure;  // of the present statement: more precise than SQLite's number
 
-  void begin() {
-    if (!transaction) transaction.emplace(cluster->begin());
+  void connect(std::shared_ptr<client::Cluster> to) {
+    cluster = std::move(to);
+    transaction.attach(*cluster);
+    transaction.interrupted = [this] { return interrupted; };
   }
   void end() {
-    transaction.reset();
-    collected = collected_bytes = 0;
-    changed.clear();
+    transaction.end();
     unread.clear();
-    absent.clear();
-    numbered.clear();
-    keys_given = false;
-  }
-  // Of the collected operations. If another client has chosen one of their new numbers, that is a temporary error.
-  Failure judge_numbers(Failure f);
-  // The cluster cannot undo a part of a transaction, so a program's COMMIT has to fail. A session rolls back itself.
-  void give_up() {
-    if (!embedded || !transaction) return;
-    transaction->abort();
-    changed.clear();
-  }
-  Failure flush() {
-    if (collected == 0 || !transaction) return {};
-    collected = collected_bytes = 0;
-    Failure f = judge_numbers(transaction->execute());
-    for (client::DerivedRow& row : transaction->take_cascaded()) {
-      changed[row.name.table].set(row.name.key, row.image.empty() ? OwnRows::Row() : std::move(row.image));
-    }
-    return f;
-  }
-  // This transaction's change of a row: nullptr = none.
-  const OwnRows::Row* own(TableId t, Bytes key) const {
-    const auto i = changed.find(t);
-    return i == changed.end() ? nullptr : i->second.find(key);
   }
 };
 

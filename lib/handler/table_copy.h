@@ -1,6 +1,6 @@
 // A copy of a table that a statement reads repeatedly, as the inner loop of a join or a correlated subquery does.
 //
-// SQLite asks for one row at a time, and an answer from a data node takes as long as reading some hundred rows in a
+// SQL asks for one row at a time, and an answer from a data node takes as long as reading some hundred rows in a
 // scan. So while a statement looks rows up, the table is read in the background: a stretch for each lookup, never more
 // in all than the lookups themselves cost. When the copy is complete, the rest of the statement is answered from
 // memory, also for columns without an index. A table that is larger than kBytesMax is not copied.
@@ -11,7 +11,7 @@
 
 #include "client/cluster.h"
 
-namespace ndb::sql {
+namespace ndb::handler {
 
 class TableCopy {
  public:
@@ -46,4 +46,4 @@ class TableCopy {
   std::map<std::vector<std::uint16_t>, Index> indexes_;
 };
 
-}  // namespace ndb::sql
+}  // namespace ndb::handler

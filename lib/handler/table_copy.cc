@@ -1,10 +1,10 @@
-#include "sql/table_copy.h"
+#include "handler/table_copy.h"
 
 #include <bit>
 
 #include "base/hash.h"
 
-namespace ndb::sql {
+namespace ndb::handler {
 
 namespace {
 constexpr std::uint64_t kRowsPerLookup = 200;  // read in a scan in the time of one answer
@@ -79,4 +79,4 @@ std::uint32_t TableCopy::find(const std::vector<std::uint16_t>& columns, Bytes s
   return from == kNone ? i.first[key_hash(stored) & (i.first.size() - 1)] : i.next[from];
 }
 
-}  // namespace ndb::sql
+}  // namespace ndb::handler

@@ -10,7 +10,7 @@
 
 #include "client/cluster.h"
 
-namespace ndb::sql {
+namespace ndb::handler {
 
 // The key of a row in a unique index of its table; nothing if one of the values is null.
 std::optional<std::string> unique_key(const client::Table& table, std::size_t index, Bytes image);
@@ -22,7 +22,7 @@ class OwnRows {
     Row row;
     std::size_t number = 0;  // so many other rows were changed before its first change
   };
-  using Rows = std::map<std::string, Entry, std::less<>>;
+  using Rows = std::map<std::string, Entry, std::less<>>;  // by store::RowShape::identity
 
   // The keys of the rows that had been changed at some moment. It outlives the transaction.
   class Keys {
@@ -30,14 +30,19 @@ class OwnRows {
     Keys() = default;
     explicit Keys(std::shared_ptr<const Rows> rows) : rows_(std::move(rows)), count_(rows_->size()) {}
     bool empty() const { return count_ == 0; }
-    bool contains(Bytes key) const;
+    bool contains(const store::RowShape& shape, Bytes key) const;
 
    private:
     std::shared_ptr<const Rows> rows_;
     std::size_t count_ = 0;
   };
 
-  void set(Bytes key, Row row);
+  explicit OwnRows(client::Table table) : table_(std::move(table)) {}
+
+  void set(Bytes key, Row row, bool undoable);
+  void undo();  // the last set() that was undoable. REQUIRES: there is one, and none of the other kind has followed
+  void forget_undo() { undo_.clear(); }
+
   const Row* find(Bytes key) const;  // null: not changed
   const Rows& all() const { return *rows_; }
   Keys keys() const { return Keys(rows_); }
@@ -45,23 +50,29 @@ class OwnRows {
   std::vector<std::pair<std::string, std::string>> between(const store::SortOrder& order, store::SortPlace first,
                                                            store::SortPlace last);
   // The primary keys of those that have this key in a unique index. Several only while a violation is undetected.
-  std::set<std::string> with(const client::Table& table, std::size_t index, const std::string& key);
+  std::set<std::string> with(const client::Table& table, std::size_t index, Bytes key);
 
  private:
   struct Index {
     std::size_t seen = 0;                                            // so much of history_
     std::unordered_map<std::string, std::set<std::string>> had_key;  // at some time
   };
-
   struct Ordered {
     std::size_t seen = 0;                                   // so much of history_
-    std::set<std::pair<std::string, std::string>> had_key;  // sort key at some time, and primary key
+    std::set<std::pair<std::string, std::string>> had_key;  // sort key at some time, and the row's identity
   };
+  struct Undo {
+    std::size_t change = 0;     // in history_
+    std::optional<Row> before;  // nothing: the row had not been changed
+  };
+  const std::string* image_of(const std::string& identity) const;  // null: not changed, or removed
 
+  client::Table table_;
   std::shared_ptr<Rows> rows_ = std::make_shared<Rows>();
-  std::map<std::uint64_t, Ordered> ordered_;  // by their ids
-  std::vector<Rows::const_iterator> history_;
+  std::vector<std::string> history_;  // the identity of the row, for each set() and undo()
+  std::vector<Undo> undo_;
+  std::map<std::uint64_t, Ordered> ordered_;             // by their ids
   std::map<std::vector<std::uint16_t>, Index> indexes_;  // by their columns; each follows history_ when it is asked
 };
 
-}  // namespace ndb::sql
+}  // namespace ndb::handler

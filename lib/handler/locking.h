@@ -1,0 +1,16 @@
+// How a read locks the rows that it returns. Locks stay until the transaction ends.
+#pragma once
+#include "client/cluster.h"
+
+namespace ndb::handler {
+
+struct Locking {
+  client::Lock lock = client::Lock::none;
+  client::Wait wait = client::Wait::wait;
+  // A scan locks so many rows in one round trip. With 1, it locks only the rows that its owner asks for.
+  std::uint32_t batch = 1;
+};
+
+inline constexpr std::uint32_t kLockedTogether = 256;  // a good batch for an owner that reads all rows
+
+}  // namespace ndb::handler

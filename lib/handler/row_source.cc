@@ -1,0 +1,328 @@
+#include "handler/row_source.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace ndb::handler {
+
+namespace {
+constexpr std::size_t kPieceBytes = 1u << 20;
+constexpr std::size_t kFirstInOrder = 1024;  // of rows in the order of an index; most owners want a few
+constexpr std::size_t kRowsUninterrupted = 64;
+constexpr int kStartsMax = 8;  // of a scan whose first rows change their order before they are locked
+}  // namespace
+
+void RowSource::Queue::push(Bytes image) {
+  const auto n = static_cast<std::uint32_t>(image.size());
+  rows_.append(reinterpret_cast<const char*>(&n), sizeof n);
+  rows_.append(image);
+}
+
+Bytes RowSource::Queue::pop() {
+  const auto n = load<std::uint32_t>(rows_.data() + at_);
+  at_ += sizeof n + n;
+  return Bytes(rows_).substr(at_ - n, n);
+}
+
+void RowSource::Queue::clear() {
+  rows_.clear();
+  at_ = 0;
+}
+
+void RowSource::nothing() {
+  at_end_ = true;
+  scan_over_ = true;
+  counting_ = false;
+  copy_ = nullptr;
+  scanned_.clear();
+  ready_.clear();
+}
+
+// ---- one row
+
+Failure RowSource::found(const Result<bool>& found) {
+  image_ = one_;
+  at_end_ = !found || !*found;
+  return found.failure();
+}
+
+Failure RowSource::by_key(Bytes key) {
+  nothing();
+  if (const auto* mine = x_.own(table_.id(), key)) {
+    one_ = mine->value_or("");
+    return found(mine->has_value());
+  }
+  if (!locks()) return found(x_.cluster().read(table_, key, &one_));
+  x_.begin();
+  if (Failure f = x_.flush()) return f;
+  return found(x_.client().read_key(table_, key, &one_, locking_.lock));
+}
+
+Failure RowSource::by_unique(std::size_t index, client::Values values) {
+  nothing();
+  if (Failure f = locks() ? x_.flush() : Failure{}) return f;  // its cascades may change the row
+  if (OwnRows* own = x_.changed(table_.id())) {
+    Writer key;
+    if (const Error e = table_.unique()[index].shape().encode_key(values, key); e != Error::ok) return {e, {}};
+    if (const auto keys = own->with(table_, index, key.view()); !keys.empty()) return by_key(*keys.begin());
+  }
+  return by_unique_unchanged(index, values);
+}
+
+Failure RowSource::by_unique_unchanged(std::size_t index, client::Values values) {
+  nothing();
+  if (locks()) {
+    x_.begin();
+    if (Failure f = x_.flush()) return f;
+  }
+  const Failure f = found(locks() ? x_.client().read_unique(table_, index, values, &one_, locking_.lock)
+                                  : x_.cluster().read_unique(table_, index, values, &one_));
+  store::KeyBuffer buffer;
+  at_end_ = at_end_ || x_.own(table_.id(), table_.shape().key_of(image_, buffer)) != nullptr;
+  return f;
+}
+
+// ---- counts
+
+Failure RowSource::count_only() {
+  nothing();
+  counting_ = true;
+  passed_ = 0;
+  auto n = x_.cluster().count(table_);
+  if (!n) return n.failure();
+  counted_ = *n;
+  at_end_ = counted_ == 0;
+  image_ = {};
+  return {};
+}
+
+std::uint64_t RowSource::take_count() {
+  at_end_ = true;
+  return std::exchange(counted_, 0);
+}
+
+Failure RowSource::need_image() {
+  if (!counting_) return {};
+  Failure f = scan({});
+  for (; !f && !at_end_ && passed_ > 0; passed_--) f = next();
+  return !f && at_end_ ? Failure{Error::row_changed, {}} : f;
+}
+
+// ---- rows in memory
+
+void RowSource::copied(TableCopy& copy, std::vector<std::uint16_t> columns, std::string stored,
+                       const std::string& filter) {
+  nothing();
+  copy_ = &copy;
+  copied_row_ = TableCopy::kNone;
+  equal_columns_ = std::move(columns);
+  equal_ = std::move(stored);
+  if (equal_columns_.empty()) filter_ = *store::Filter::parse(filter, table_.shape());
+  next_copied();
+}
+
+void RowSource::next_copied() {
+  at_end_ = true;
+  if (!equal_columns_.empty()) {
+    copied_row_ = copy_->find(equal_columns_, equal_, copied_row_);
+    if (copied_row_ == TableCopy::kNone) return;
+    image_ = copy_->image(copied_row_);
+    at_end_ = false;
+    return;
+  }
+  while (++copied_row_ < copy_->rows()) {  // kNone + 1 is 0
+    image_ = copy_->image(copied_row_);
+    at_end_ = !filter_->matches(image_);
+    if (!at_end_) return;
+  }
+}
+
+Failure RowSource::given(std::vector<std::string> images, client::ScanOptions options, bool sorted) {
+  if (Failure f = set_options(std::move(options), sorted)) return f;
+  own_keys_ = {};
+  SortedRows rows;
+  store::SortBuffer buffer;
+  for (std::string& image : images) {
+    std::string place(sorted_ ? order_->sort_key(image, buffer) : Bytes());
+    rows.emplace_back(std::move(place), std::move(image));
+  }
+  return hand_out(std::move(rows));
+}
+
+Failure RowSource::sort_behind(std::size_t columns) {
+  SortedRows rows;
+  store::SortBuffer buffer;
+  while (!at_end_) {
+    const std::size_t skipped = order_->beginning(image_, columns, buffer).size();
+    rows.emplace_back(order_->sort_key(image_, buffer).substr(skipped), image_);
+    if (Failure f = next()) return f;
+  }
+  return hand_out(std::move(rows));
+}
+
+Failure RowSource::hand_out(SortedRows rows) {
+  if (sorted_) std::sort(rows.begin(), rows.end());
+  if (sorted_ && options_.range->descending) std::reverse(rows.begin(), rows.end());
+  nothing();
+  for (const auto& row : rows) ready_.push(row.second);
+  return next();
+}
+
+// ---- scans
+
+Failure RowSource::set_options(client::ScanOptions options, bool sorted) {
+  nothing();
+  options_ = std::move(options);
+  filter_.reset();
+  order_ = nullptr;
+  sorted_ = sorted && options_.range;
+  if (!options_.range) return {};
+  for (const auto& order : table_.orders()) {
+    if (order->id() == options_.range->index) order_ = order.get();
+  }
+  return {order_ == nullptr ? Error::no_such_index : Error::ok, {}};
+}
+
+Failure RowSource::scan(client::ScanOptions options, bool sorted) {
+  if (Failure f = set_options(std::move(options), sorted)) return f;
+  if (locks()) {
+    x_.begin();
+    if (Failure f = x_.flush()) return f;
+  }
+  for (int starts = 1;; starts++) {
+    if (Failure f = start_scan()) return f;
+    Failure f = next();
+    if (f.error != Error::row_changed || starts == kStartsMax || !locks() || !x_.open()) return f;
+    nothing();
+  }
+}
+
+Failure RowSource::start_scan() {
+  piece_ = 0;
+  auto s = x_.cluster().scan(table_, options_);
+  if (!s) return s.failure();
+  scan_.emplace(std::move(*s));
+  scan_over_ = false;
+  set_own_aside();
+  return {};
+}
+
+Failure RowSource::next() {
+  if (copy_ != nullptr) {
+    next_copied();
+    return {};
+  }
+  if (counting_) {
+    passed_++;
+    at_end_ = --counted_ == 0;
+    return {};
+  }
+  while (true) {
+    if (!ready_.empty() || (!scanned_.empty() && !locks())) {
+      image_ = (ready_.empty() ? scanned_ : ready_).pop();
+      const Result<bool> exists = bring_up_to_date();
+      if (exists && !*exists) continue;
+      at_end_ = !exists;
+      return exists.failure();
+    }
+    at_end_ = true;
+    if (scanned_.empty() && scan_over_) return {};
+    if (Failure f = scanned_.empty() ? more() : lock_some()) return f;
+  }
+}
+
+// The transaction may have changed the row since it was scanned, or have undone its change. False: the row is gone.
+Result<bool> RowSource::bring_up_to_date() {
+  if (own_keys_.empty() && !x_.has_changes()) return true;
+  store::KeyBuffer buffer;
+  const Bytes key = table_.shape().key_of(image_, buffer);
+  const auto* mine = x_.own(table_.id(), key);
+  if (mine == nullptr && !own_keys_.contains(table_.shape(), key)) return true;
+  const Result<bool> exists = mine != nullptr ? mine->has_value() : x_.cluster().read(table_, key, &one_);
+  if (mine != nullptr && *exists) one_ = **mine;
+  image_ = one_;
+  return exists;
+}
+
+Failure RowSource::more() {
+  scanned_.clear();
+  piece_ = !options_.range ? kPieceBytes : std::clamp(2 * piece_, kFirstInOrder, kPieceBytes);
+  Bytes image;
+  store::KeyBuffer buffer;
+  for (std::size_t rows = 0; scanned_.bytes() < piece_ && (!locks() || rows < kLockedTogether || scanned_.empty());
+       rows++) {
+    if (rows % kRowsUninterrupted == 0 && x_.interrupted()) return {Error::cancelled, "interrupted"};
+    auto more = scan_->next(&image);
+    if (!more) return more.failure();
+    if (!*more) {
+      scan_over_ = true;
+      scan_.reset();
+      add_own_before({});
+      break;
+    }
+    if (!own_keys_.empty() && own_keys_.contains(table_.shape(), table_.shape().key_of(image, buffer))) continue;
+    if (sorted_ && !own_.empty()) {
+      store::SortBuffer sort_buffer;
+      add_own_before(order_->sort_key(image, sort_buffer));
+    }
+    scanned_.push(image);
+  }
+  return {};
+}
+
+// Moves the next rows that the scan saw to ready_, locked and as they are now.
+Failure RowSource::lock_some() {
+  if (x_.interrupted()) return {Error::cancelled, "interrupted"};
+  std::vector<Bytes> seen;
+  while (!scanned_.empty() && seen.size() < std::clamp(locking_.batch, 1u, kLockedTogether))
+    seen.push_back(scanned_.pop());
+  ready_.clear();
+  bool moved = false;
+  const Failure f = x_.lock(table_, seen, locking_, [&](std::size_t i, Bytes image) {
+    if (image != seen[i] && !matches(image)) return;
+    const bool displaced = sorted_ && !order_->same(seen[i], image);
+    moved = moved || displaced;
+    if (!displaced) ready_.push(image);
+  });
+  if (!f && (!moved || locking_.wait == client::Wait::skip)) return {};
+  ready_.clear();
+  return f ? f : Failure{Error::row_changed, {}};
+}
+
+// Whether the data nodes would return this row.
+bool RowSource::matches(Bytes image) {
+  if (!filter_) filter_ = *store::Filter::parse(options_.filter, table_.shape());
+  if (!filter_->matches(image)) return false;
+  if (!options_.range) return true;
+  const client::RangeOptions& r = *options_.range;
+  store::SortBuffer buffer;
+  const Bytes place = order_->sort_key(image, buffer);
+  return !store::SortPlace{r.first, r.behind_first}.follows(place) &&
+         store::SortPlace{r.last, r.behind_last}.follows(place);
+}
+
+void RowSource::set_own_aside() {
+  own_.clear();
+  own_keys_ = {};
+  OwnRows* changed = x_.changed(table_.id());
+  if (changed == nullptr) return;
+  own_keys_ = changed->keys();
+  if (const auto& r = options_.range) {
+    own_ = changed->between(*order_, {r->first, r->behind_first}, {r->last, r->behind_last});
+    std::erase_if(own_, [&](const auto& row) { return !matches(row.second); });
+  } else {
+    for (const auto& [key, entry] : changed->all()) {
+      if (entry.row && matches(*entry.row)) own_.emplace_back(Bytes(), *entry.row);
+    }
+  }
+  if (!sorted_ || !options_.range->descending) std::reverse(own_.begin(), own_.end());
+}
+
+void RowSource::add_own_before(Bytes sort_key) {
+  while (!own_.empty() && (sort_key.empty() || (Bytes(own_.back().first) < sort_key) != options_.range->descending)) {
+    scanned_.push(own_.back().second);
+    own_.pop_back();
+  }
+}
+
+}  // namespace ndb::handler

@@ -1,0 +1,103 @@
+// The rows that one cursor of an SQL engine walks over: one row by a key, a count without columns, or a scan. All see
+// the transaction's own writes.
+//
+// A locking scan first reads rows without locks, and then locks them and looks at them again. So it returns a row as it
+// is now, and only if that still matches. A row that has stopped matching in between stays locked.
+#pragma once
+#include "handler/locking.h"
+#include "handler/table_copy.h"
+#include "handler/transaction.h"
+#include "store/filter.h"
+
+namespace ndb::handler {
+
+class RowSource {
+ public:
+  // Both have to outlive it.
+  RowSource(Transaction& x, const client::Table& table, Locking locking = {})
+      : x_(x), table_(table), locking_(locking) {}
+
+  void set_locking(Locking locking) { locking_ = locking; }  // for the rows that it has not returned or locked yet
+  bool locks() const { return locking_.lock != client::Lock::none; }
+
+  // Each positions on the first row; then next() until at_end().
+  void nothing();
+  Failure by_key(Bytes key);
+  Failure by_unique(std::size_t index, client::Values values);  // none of them null
+  // The same among the rows that the transaction has not changed.
+  Failure by_unique_unchanged(std::size_t index, client::Values values);
+  // `sorted`: the owner relies on the order of the range, so the transaction's own rows take their places in it. Such a
+  // scan fails with row_changed if a row has moved within the range when it is locked, and others were returned.
+  Failure scan(client::ScanOptions options, bool sorted = false);
+  // After such a scan: puts all its rows in the order of the index without its first columns.
+  Failure sort_behind(std::size_t columns);
+  // The rows that the data nodes count, without images. REQUIRES: no locks, and no own writes in the table.
+  Failure count_only();
+  std::uint64_t take_count();  // instead of walking over them
+  Failure need_image();        // a count becomes a scan, at the same position
+  // From memory: the rows with these stored forms in these columns, or, without any columns, those that pass the
+  // filter.
+  void copied(TableCopy& copy, std::vector<std::uint16_t> columns, std::string stored, const std::string& filter);
+  // These rows, which are locked already. With `sorted`, in the order of the range.
+  Failure given(std::vector<std::string> images, client::ScanOptions options = {}, bool sorted = false);
+
+  Failure next();
+  bool at_end() const { return at_end_; }
+  Bytes image() const { return image_; }
+
+ private:
+  class Queue {
+   public:
+    bool empty() const { return at_ == rows_.size(); }
+    std::size_t bytes() const { return rows_.size(); }
+    void push(Bytes image);
+    Bytes pop();  // valid until the next push() or clear()
+    void clear();
+
+   private:
+    std::string rows_;  // u32 bytes, image
+    std::size_t at_ = 0;
+  };
+  using SortedRows = std::vector<std::pair<std::string, std::string>>;  // sort key and image
+
+  Failure found(const Result<bool>& found);
+  Failure set_options(client::ScanOptions options, bool sorted);
+  Failure start_scan();
+  Failure hand_out(SortedRows rows);
+  void next_copied();
+  Failure more();  // the next piece of the scan, into scanned_
+  Failure lock_some();
+  bool matches(Bytes image);
+  void set_own_aside();
+  Result<bool> bring_up_to_date();
+  void add_own_before(Bytes sort_key);  // nothing = all that are left
+
+  Transaction& x_;
+  const client::Table& table_;
+  Locking locking_;
+  client::ScanOptions options_;
+  const store::SortOrder* order_ = nullptr;  // of the range
+  bool sorted_ = false;
+  std::optional<store::Filter> filter_;  // of options_, once it is needed; or for the copy
+  // The rows that the transaction had changed when the scan began. They come from here, and all others from the data
+  // nodes, so each comes once, whatever the program changes or commits while its cursor is open.
+  OwnRows::Keys own_keys_;
+  SortedRows own_;  // the next one last
+  std::optional<client::Scan> scan_;
+  Queue scanned_;
+  Queue ready_;            // these come first, and need no lock any more
+  std::size_t piece_ = 0;  // so many bytes of rows at once
+  bool scan_over_ = true;
+  std::uint64_t counted_ = 0;  // rows of a count that were not returned yet
+  std::uint64_t passed_ = 0;   // and those before the present one
+  bool counting_ = false;
+  TableCopy* copy_ = nullptr;
+  std::uint32_t copied_row_ = 0;
+  std::vector<std::uint16_t> equal_columns_;
+  std::string equal_;
+  bool at_end_ = true;
+  std::string one_;
+  Bytes image_;
+};
+
+}  // namespace ndb::handler

@@ -1,0 +1,198 @@
+#include "handler/transaction.h"
+
+#include <algorithm>
+
+#include "client/any_key.h"
+#include "client/side_table.h"
+
+namespace ndb::handler {
+
+namespace {
+constexpr std::size_t kOperationsCollected = 500;
+constexpr std::size_t kBytesCollected = 1u << 20;
+}  // namespace
+
+void Transaction::attach(client::Cluster& cluster) {
+  cluster_ = &cluster;
+  lockable_.clear();
+}
+
+void Transaction::begin() {
+  if (active()) return;
+  owned_ = std::make_unique<client::Transaction>(cluster_->begin());
+  client_ = owned_.get();
+}
+
+Failure Transaction::commit(bool durable) { return active() ? judge_numbers(client_->commit(durable)) : Failure{}; }
+
+void Transaction::give_up() {
+  if (!active()) return;
+  client_->abort();
+  changed_.clear();
+  undoable_.clear();
+  marks_.clear();
+}
+
+void Transaction::end() {
+  owned_.reset();
+  client_ = nullptr;
+  changed_.clear();
+  undoable_.clear();
+  marks_.clear();
+  collected_ = collected_bytes_ = 0;
+  numbered_.clear();
+  keys_given_ = false;
+  absent_.clear();
+}
+
+// ---- marks
+
+bool Transaction::has_marks() const { return false; }
+
+Transaction::Mark Transaction::mark() {
+  begin();
+  marks_.push_back({++last_mark_, undoable_.size()});
+  return last_mark_;
+}
+
+void Transaction::roll_back(Mark mark) {
+  const auto at = std::ranges::lower_bound(marks_, mark, {}, &Position::mark);
+  if (at == marks_.end() || at->mark != mark || at->changes != undoable_.size()) return give_up();
+  marks_.erase(at + 1, marks_.end());
+}
+
+void Transaction::release(Mark mark) {
+  while (!marks_.empty() && marks_.back().mark >= mark) marks_.pop_back();
+  if (!marks_.empty()) return;
+  undoable_.clear();
+  for (auto& [id, rows] : changed_) rows.forget_undo();
+}
+
+void Transaction::undo_to(std::size_t changes) {
+  for (; undoable_.size() > changes; undoable_.pop_back()) {
+    const auto rows = changed_.find(undoable_.back());
+    rows->second.undo();
+    if (rows->second.all().empty()) changed_.erase(rows);
+  }
+}
+
+// ---- writes
+
+Failure Transaction::add(wire::Op op, const client::Table& table, Bytes key, Bytes image) {
+  begin();
+  if (Failure f = client_->add(op, table, key, image)) return f;
+  note(table, key, op == wire::Op::remove ? std::nullopt : OwnRows::Row(image));
+  return {};
+}
+
+Failure Transaction::add_patch(const client::Table& table, Bytes key, Bytes patch, Bytes image) {
+  begin();
+  if (Failure f = client_->add(wire::Op::update, table, key, patch)) return f;
+  note(table, key, OwnRows::Row(image));
+  return {};
+}
+
+void Transaction::note(const client::Table& table, Bytes key, OwnRows::Row row) {
+  collected_++;
+  collected_bytes_ += row ? row->size() : 0;
+  remember(table, key, std::move(row));
+}
+
+void Transaction::will_insert(const client::Table& table, bool new_number) {
+  if (new_number) numbered_.try_emplace(table.id(), table);
+  keys_given_ = keys_given_ || !new_number;
+}
+
+bool Transaction::should_flush() const {
+  return collected_ >= kOperationsCollected || collected_bytes_ >= kBytesCollected;
+}
+
+Failure Transaction::flush() {
+  if (collected_ == 0) return {};
+  collected_ = collected_bytes_ = 0;
+  Failure f = judge_numbers(client_->execute());
+  client::Table table;
+  for (client::DerivedRow& row : client_->take_cascaded()) {
+    if (!table || table.id() != row.name.table) {
+      const auto catalog = cluster_->catalog();
+      const meta::Table* definition = catalog->table(row.name.table);
+      const auto found = cluster_->known_table(definition == nullptr ? "" : definition->name);
+      if (!found || found->id() != row.name.table) continue;  // it is gone, so the transaction cannot commit
+      table = *found;
+    }
+    remember(table, row.name.key, row.image.empty() ? OwnRows::Row() : std::move(row.image));
+  }
+  return f;
+}
+
+Failure Transaction::judge_numbers(Failure f) {
+  const bool only_numbers = !std::exchange(keys_given_, false);
+  const auto tables = std::exchange(numbered_, {});
+  if (f.error != Error::row_exists || tables.empty()) return f;
+  for (const auto& [id, table] : tables) client::SideTable(*cluster_, table).give_up_numbers();
+  return only_numbers ? Failure{Error::row_changed, {}} : f;
+}
+
+// ---- own writes
+
+OwnRows* Transaction::changed(TableId table) {
+  const auto i = changed_.find(table);
+  return i == changed_.end() ? nullptr : &i->second;
+}
+
+const OwnRows::Row* Transaction::own(TableId table, Bytes key) const {
+  const auto i = changed_.find(table);
+  return i == changed_.end() ? nullptr : i->second.find(key);
+}
+
+void Transaction::remember(const client::Table& table, Bytes key, OwnRows::Row row) {
+  changed_.try_emplace(table.id(), table).first->second.set(key, std::move(row), !marks_.empty());
+  if (!marks_.empty()) undoable_.push_back(table.id());
+}
+
+// ---- locks
+
+// A refused lock may end the transaction, so another one tries it first.
+Result<bool> Transaction::may_lock(const client::Table& table) {
+  if (changed_.contains(table.id())) return true;
+  if (const auto known = lockable_.find(table.id()); known != lockable_.end()) return known->second;
+  const Failure f = cluster_->run([&](client::Transaction& x) {
+    const Failure added =
+        x.add(wire::Op::read_exclusive, table, client::any_key(table.definition(), 0xa5), {}, wire::kNoWait);
+    return added ? added : x.execute();
+  });
+  if (f && f.error != Error::no_write_right) return f;
+  return lockable_[table.id()] = !f;
+}
+
+Failure Transaction::lock(const client::Table& table, std::span<const Bytes> seen, Locking locking,
+                          const std::function<void(std::size_t, Bytes)>& each) {
+  begin();
+  if (Failure f = flush()) return f;
+  if (Failure f = client_->execute()) return f;  // what the owner of a followed transaction has collected
+  const wire::Op op = locking.lock == client::Lock::shared ? wire::Op::read_shared : wire::Op::read_exclusive;
+  const std::uint8_t flags = locking.wait == client::Wait::wait ? 0 : wire::kNoWait;
+  store::KeyBuffer buffer;
+  for (const Bytes image : seen) {
+    if (Failure f = client_->add(op, table, table.shape().key_of(image, buffer), {}, flags)) return f;
+  }
+  std::size_t next = 0;
+  bool busy = false;
+  Failure f = client_->execute([&](Error e, Bytes image) {
+    busy = busy || e == Error::lock_timeout;
+    if (e == Error::ok) each(next, image);
+    next++;
+  });
+  if (!f && busy && locking.wait == client::Wait::refuse) f = {Error::row_locked, {}};
+  return f;
+}
+
+void Transaction::rely_on_absence(const client::Table& table, Bytes key) {
+  absent_.emplace(table.id(), table.shape().identity(key));
+}
+
+bool Transaction::relies_on_absence(const client::Table& table, Bytes key) const {
+  return !absent_.empty() && absent_.contains({table.id(), table.shape().identity(key)});
+}
+
+}  // namespace ndb::handler

@@ -1,0 +1,105 @@
+// A transaction as an SQL engine sees it. To client::Transaction it adds a memory of its own writes, so that all reads
+// see them (row_source.h), and marks that cover this memory, too.
+//
+// An engine keeps one for each connection, and uses it for one transaction after the other:
+//
+//   const auto statement = x.mark();
+//   Result<bool> done = table.insert(image, {});       // table.h
+//   if (!done) x.roll_back(statement);
+//   x.release(statement);
+//   if (x.failed()) ...                                // the whole transaction is lost: tell the user, then end()
+//   x.commit(false);
+//
+// A temporary error ends the whole transaction. So does every failure, and every roll_back() that has something to
+// undo, in a cluster below meta::kLevelWithMarks.
+#pragma once
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+
+#include "client/cluster.h"
+#include "handler/locking.h"
+#include "handler/own_rows.h"
+
+namespace ndb::handler {
+
+class Transaction {
+ public:
+  // REQUIRES: no transaction is active; the cluster outlives every use.
+  void attach(client::Cluster& cluster);
+  client::Cluster& cluster() const { return *cluster_; }
+  std::function<bool()> interrupted = [] { return false; };  // long reads ask now and then
+
+  // ---- begin and end
+  void begin();  // unless it is active
+  // Stands for a transaction of the C++ API, which stays its owner's. It knows only the writes that remember() reports.
+  void follow(client::Transaction& x) { client_ = &x; }
+  bool active() const { return client_ != nullptr; }
+  bool open() const { return active() && client_->open(); }
+  bool failed() const { return active() && !client_->open(); }  // all is rolled back, and commit() fails
+  client::Transaction& client() { return *client_; }            // REQUIRES: active()
+  Failure commit(bool durable);                                 // end() has to follow
+  void give_up();                                               // rolls back, but stays active: it has failed()
+  void end();                                                   // rolls back what is not committed
+
+  // ---- marks; none costs a message
+  using Mark = std::uint64_t;
+  bool has_marks() const;  // false: the cluster cannot undo a part of a transaction
+  Mark mark();             // begins the transaction
+  // Undoes the writes that have followed the mark, and forgets later marks. Locks stay.
+  void roll_back(Mark mark);
+  void release(Mark mark);  // forgets it and later marks
+
+  // ---- writes (table.h)
+  // Collects an operation. A remove with an image moves the row to that one's key, and the write of that image follows.
+  Failure add(wire::Op op, const client::Table& table, Bytes key, Bytes image);
+  Failure add_patch(const client::Table& table, Bytes key, Bytes patch, Bytes image);  // `image`: as it will be read
+  // The next operation inserts a row. If the client has just given it a number as its key, and another one has chosen
+  // the same, that is a temporary error.
+  void will_insert(const client::Table& table, bool new_number);
+  bool has_collected() const { return collected_ > 0; }
+  bool should_flush() const;  // so much is collected
+  Failure flush();
+
+  // ---- own writes
+  bool has_changes() const { return !changed_.empty(); }
+  OwnRows* changed(TableId table);                          // null: none
+  const OwnRows::Row* own(TableId table, Bytes key) const;  // null: the row is not changed
+  void remember(const client::Table& table, Bytes key, OwnRows::Row row);
+  void forget_changes() { changed_.clear(); }
+
+  // ---- locks
+  Result<bool> may_lock(const client::Table& table);  // whether this client has the right to lock rows exclusively
+  // Locks rows that were read without locks, in one round trip. `each` gets the place and the present image of those
+  // that still exist and are not skipped, in order.
+  Failure lock(const client::Table& table, std::span<const Bytes> seen, Locking locking,
+               const std::function<void(std::size_t, Bytes image)>& each);
+  // A missing row cannot be locked. The transaction relies on there being none, and must not overwrite one.
+  void rely_on_absence(const client::Table& table, Bytes key);
+  bool relies_on_absence(const client::Table& table, Bytes key) const;
+
+ private:
+  struct Position {
+    Mark mark = 0;
+    std::size_t changes = 0;  // in undoable_
+  };
+  Failure judge_numbers(Failure f);
+  void note(const client::Table& table, Bytes key, OwnRows::Row row);
+  void undo_to(std::size_t changes);
+
+  client::Cluster* cluster_ = nullptr;
+  std::unique_ptr<client::Transaction> owned_;
+  client::Transaction* client_ = nullptr;
+  std::map<TableId, OwnRows> changed_;
+  std::vector<TableId> undoable_;  // the table of each change since the first mark
+  std::vector<Position> marks_;
+  Mark last_mark_ = 0;
+  std::size_t collected_ = 0, collected_bytes_ = 0;  // of operations that were not sent yet
+  std::map<TableId, client::Table> numbered_;        // in which some of them insert a row with a new number as its key
+  bool keys_given_ = false;                          // some insert a row with another key
+  std::set<std::pair<TableId, std::string>> absent_;
+  std::map<TableId, bool> lockable_;
+};
+
+}  // namespace ndb::handler
