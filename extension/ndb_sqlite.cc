@@ -18,6 +18,7 @@
 #include "cli/tool.h"
 #include "admin/management_schema.h"
 #include "sql/convert.h"
+#include "sql/functions.h"
 #include "sql/state.h"
 
 const sqlite3_api_routines* sqlite3_api = nullptr;
@@ -169,6 +170,7 @@ extern "C" __attribute__((visibility("default"))) int sqlite3_extension_init(sql
   if (rc == SQLITE_OK)
     rc = sqlite3_create_function_v2(db, "ndb_connect", 1, flags, x, ndb_connect, nullptr, nullptr, nullptr);
   if (rc == SQLITE_OK) rc = sqlite3_create_function_v2(db, "ndb_sql", 1, flags, x, ndb_sql, nullptr, nullptr, nullptr);
+  sql::add_collations(db);
   // The collation is the last to go when the connection is closed, behind the virtual tables.
   if (rc == SQLITE_OK)
     rc = sqlite3_create_collation_v2(db, sql::kExactCollation, SQLITE_UTF8, x, sql::compare_exact, end);

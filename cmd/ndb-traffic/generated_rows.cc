@@ -39,7 +39,7 @@ Value RowMaker::value(const meta::Column& c, std::uint64_t mixed, std::string* t
     case Type::blob: {
       static constexpr char kLetters[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
       const bool fixed = c.type == Type::character || c.type == Type::binary;
-      const std::size_t most = c.length == 0 ? 12 : c.length;
+      const std::size_t most = c.length == 0 ? 12 : declared_length(c);
       const std::size_t n = fixed ? most : std::min<std::size_t>(most, 1 + mixed % 12);
       text->clear();
       for (std::size_t i = 0; i < n; i++) *text += kLetters[(mixed >> (5 * (i % 12))) & 31];

@@ -106,7 +106,8 @@ void Batch::add(wire::Op op, const Table& t, Bytes key, Bytes payload, std::uint
     s.failed.push_back({number, Error::bad_row_image});
     return;
   }
-  State::One o{op, t.id(), t.shape().hash(key), block_hash(key), s.bytes.size(), 0, 0, number};
+  const std::uint64_t hash = t.shape().hash(key);
+  State::One o{op, t.id(), hash, t.shape().key_is_collated() ? hash : block_hash(key), s.bytes.size(), 0, 0, number};
   s.bytes.raw(key);
   o.payload = s.bytes.size();
   s.bytes.raw(payload);

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "store/collator.h"
 #include "store/text.h"
 
 namespace ndb::client {
@@ -30,11 +31,22 @@ const char* affinity(meta::Type t) {
   return is_binary(t) ? "BLOB" : "TEXT";
 }
 
-const char* collation(meta::Type t) {
+const char* collation(const meta::Column& c) {
   using meta::Type;
+  const Type t = c.type;
   return t == Type::time                                                  ? "duration"
          : t == Type::date || t == Type::datetime || t == Type::timestamp ? "moment"
-                                                                          : "binary";
+                                                                          : name_of(c.collation);
+}
+
+// Only beside a column that has one, which keeps the table from clients that know no collations.
+void add_collations(sqlite3* db, const meta::Table& t) {
+  if (std::ranges::all_of(t.columns, [](const meta::Column& c) { return c.collation == meta::Collation::none; }))
+    return;
+  for (int n = 1; n <= static_cast<int>(meta::kLastCollation); n++) {
+    const auto c = static_cast<meta::Collation>(n);
+    sqlite3_create_collation(db, name_of(c), SQLITE_UTF8, store::context_of(c), store::compare_texts);
+  }
 }
 
 template <meta::Type type>
@@ -132,13 +144,14 @@ Checks::Checks(const meta::Table& t, bool for_server) : table_(t) {
   }
   sqlite3_create_collation(db_, "duration", SQLITE_UTF8, nullptr, compare_times<meta::Type::time>);
   sqlite3_create_collation(db_, "moment", SQLITE_UTF8, nullptr, compare_times<meta::Type::datetime>);
+  add_collations(db_, t);
   Seen seen;
   sqlite3_set_authorizer(db_, refuse_endless, &seen);
   for (const meta::Check& check : t.checks) {
     std::string sql = " FROM (SELECT 0";
     for (const std::uint16_t c : check.columns) {
       char* column = sqlite3_mprintf(", CAST(? AS %s) COLLATE %s AS \"%w\"", affinity(t.columns[c].type),
-                                     collation(t.columns[c].type), t.columns[c].name.c_str());
+                                     collation(t.columns[c]), t.columns[c].name.c_str());
       sql += column;
       sqlite3_free(column);
     }

@@ -22,14 +22,14 @@ Error set_range(const store::SortOrder& order, Values equal, const std::optional
   const std::optional<IndexBound>& end = descending ? low : high;
   if (begin) {
     if (Error e = order.append(next, begin->value, &range->first); e != Error::ok) return e;
-    range->behind_first = !begin->included;
+    range->behind_first = !begin->included && !order.is_prefix(next);
   } else if (!descending && order.nullable(next)) {
     order.append(next, Value::null(), &range->first);
     range->behind_first = true;
   }
   if (end) {
     if (Error e = order.append(next, end->value, &range->last); e != Error::ok) return e;
-    range->behind_last = end->included;
+    range->behind_last = end->included || order.is_prefix(next);
   } else if (descending && order.nullable(next)) {
     order.append(next, Value::null(), &range->last);
     range->behind_last = false;

@@ -20,6 +20,7 @@ struct IndexBound {
 
 // Rows whose first columns in the index have the values `equal` (nulls, too) and whose next one is not below `low` and
 // not above `high`. A row with a null there is between no bounds. value_out_of_range: a value that no row can have.
+// Of a prefix, the range holds all rows that begin like these values; ScanOptions::filter can leave the others out.
 Error set_range(const store::SortOrder& order, Values equal, const std::optional<IndexBound>& low,
                 const std::optional<IndexBound>& high, RangeOptions* range);
 

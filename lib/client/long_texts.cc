@@ -23,7 +23,8 @@ Result<bool> LongTexts::add_heads(const meta::Table& table, const store::RowShap
       return {Error::bad_row_image, fmt::format("column '{}' refers to a long value that has no parts", column.name)};
     auto reference = store::headed(column, v.bytes, *beginning, length);
     if (!reference) return reference.failure();
-    while (values.size() < shape.columns()) values.push_back(shape.get(*image, static_cast<std::uint16_t>(values.size())));
+    while (values.size() < shape.columns())
+      values.push_back(shape.get(*image, static_cast<std::uint16_t>(values.size())));
     values[c] = store::Value::of_reference(references.emplace_front(std::move(*reference)));
   }
   if (values.empty()) return true;

@@ -14,8 +14,8 @@ namespace ndb::client {
 class LongTexts {
  public:
   // The data of the parts `first` to `last` of a value. Nothing: they have to be read first.
-  using Fetch =
-      std::function<std::optional<std::string>(TableId side, std::uint64_t id, std::uint64_t first, std::uint64_t last)>;
+  using Fetch = std::function<std::optional<std::string>(TableId side, std::uint64_t id, std::uint64_t first,
+                                                         std::uint64_t last)>;
   explicit LongTexts(Fetch fetch) : fetch_(std::move(fetch)) {}
 
   // Each returns false while it waits for parts. The image belongs to `table`, and has its shape.

@@ -82,7 +82,9 @@ bool Scans::is_new(Scan& s, const Strand& t, Bytes image) {
   store::KeyBuffer buffer;
   KeySum& keys = s.reread ? *s.reread : s.given;
   keys.rows++;
-  keys.sum += block_hash(s.ordering->shape.key_of(image, buffer));
+  const store::RowShape& shape = s.ordering->shape;
+  const Bytes key = shape.key_of(image, buffer);
+  keys.sum += shape.key_is_collated() ? shape.hash(key) : block_hash(key);
   return !s.reread && s.state == ScanState::running;
 }
 

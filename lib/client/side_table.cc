@@ -4,8 +4,11 @@
 
 #include "base/text.h"
 #include "client/core.h"
+#include "meta/keys.h"
 #include "meta/numbering.h"
+#include "store/charset.h"
 #include "store/filter.h"
+#include "store/value_head.h"
 
 namespace ndb::client {
 
@@ -26,7 +29,7 @@ bool refers_to(const Value& v, Bytes bytes) {
   if (!v.reference) return false;
   LongValue value{LongValue::of(v.bytes)->id};
   value.count(bytes);
-  return value.reference() == v.bytes;
+  return value.reference() == store::without_head(v.bytes);
 }
 
 }  // namespace
@@ -179,9 +182,23 @@ Failure SideTable::read(const Value& v, const std::function<void(Bytes)>& take) 
     seen.count(parts);
     take(parts);
   }
-  return seen.reference() == v.bytes
+  return seen.reference() == store::without_head(v.bytes)
              ? Failure{}
              : Failure{Error::verify_failed, "the parts of a long value do not match its checksum"};
+}
+
+// RowShape checks the texts that stay in their row.
+Failure SideTable::check_text(const meta::Column& column, const Value& v) {
+  if (column.collation == meta::Collation::none || !is_long(column.type)) return {};
+  const meta::Charset charset = charset_of(column.collation);
+  if (!v.reference) return store::valid_text(charset, v.bytes) ? Failure{} : store::invalid_text(column);
+  const auto value = LongValue::of(v.bytes);
+  std::string claim;
+  const Result<bool> is_new = value ? cluster_.read(table_.side(), side_key(value->id, 0), &claim) : false;
+  if (!is_new || !*is_new) return is_new.failure();  // a row has taken it already
+  store::TextCheck check(charset);
+  if (Failure f = read(v, [&](Bytes piece) { check.take(piece); })) return f;
+  return check.valid() ? Failure{} : store::invalid_text(column);
 }
 
 Failure SideTable::encode(Values row, bool numbers, Writer& image, std::vector<std::uint64_t>* written, Bytes same) {
@@ -197,10 +214,13 @@ Failure SideTable::encode(Values row, bool numbers, Writer& image, std::vector<s
   std::vector<Value> values(row.begin(), row.end());
   std::forward_list<std::string> references;
   const auto move_out = [&](std::uint16_t c) -> Failure {
+    if (Failure f = check_text(columns[c], values[c])) return f;
     const bool kept = !same.empty() && refers_to(shape.get(same, c), values[c].bytes);
     auto reference = kept ? std::string(shape.stored(same, c)) : write(values[c].bytes);
     if (!reference) return reference.failure();
     if (!kept && written != nullptr) written->push_back(LongValue::of(*reference)->id);
+    reference = store::headed(columns[c], *reference, values[c].bytes, head_length(table_.definition(), c));
+    if (!reference) return reference.failure();
     values[c] = Value::of_reference(references.emplace_front(std::move(*reference)));
     return {};
   };
@@ -208,9 +228,11 @@ Failure SideTable::encode(Values row, bool numbers, Writer& image, std::vector<s
   for (std::uint16_t c = 0; c < columns.size(); c++) {
     if (Failure f = columns[c].auto_increment && (numbers || !values[c].is_null()) ? number(c, &values[c]) : Failure{})
       return f;
+    if (Failure f = values[c].reference ? check_text(columns[c], values[c]) : Failure{}) return f;
     if (!is_long(columns[c].type) || values[c].kind != Value::Kind::bytes || values[c].reference) continue;
     if (Failure f = store::fits_variable(columns[c], values[c]) ? Failure{} : move_out(c)) return f;
-    if (values[c].bytes.size() > 2 * sizeof(LongValue)) movable.emplace(values[c].bytes.size(), c);
+    if (!values[c].reference && values[c].bytes.size() > 2 * sizeof(LongValue))
+      movable.emplace(values[c].bytes.size(), c);
   }
   Error e = shape.encode(values, image);
   for (auto next = movable.begin(); e == Error::row_too_large && next != movable.end(); ++next) {
@@ -227,12 +249,15 @@ Failure SideTable::encode_patch(Changes changes, Writer& patch, std::vector<std:
     if (store::too_precise(definition, value)) return store::out_of_range(definition);
     const bool moves = table_.definition().side != 0 && is_long(definition.type) && !value.reference &&
                        (value.bytes.size() > kPatchValueBytes || LongValue::of(value.bytes));
+    if (Failure f = moves || value.reference ? check_text(definition, value) : Failure{}) return f;
     const auto reference = moves ? write(value.bytes) : std::string();
     if (!reference) return reference.failure();
     if (moves && written != nullptr) written->push_back(LongValue::of(*reference)->id);
     if (Error e = table_.shape().encode_patch(column, moves ? Value::of_reference(*reference) : value, patch);
         e != Error::ok)
-      return e == Error::value_out_of_range ? store::out_of_range(definition) : Failure{e, {}};
+      return e == Error::value_out_of_range ? store::out_of_range(definition)
+             : e == Error::invalid_text     ? store::invalid_text(definition)
+                                            : Failure{e, {}};
   }
   return {};
 }

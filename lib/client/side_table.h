@@ -46,6 +46,7 @@ class SideTable {
   std::uint64_t new_id(std::uint64_t* now_ms);
   Failure append(store::LongValue* value, Bytes claim, Bytes parts, bool last);
   void sweep(std::uint64_t now_ms);
+  Failure check_text(const meta::Column& column, const Value& value);
   Failure number(std::uint16_t column, Value* value);
   Result<std::uint64_t> reserve(std::uint16_t column, std::uint64_t least, std::uint64_t span, bool single = false,
                                 std::uint64_t* before = nullptr);

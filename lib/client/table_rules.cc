@@ -2,14 +2,15 @@
 
 #include <algorithm>
 
+#include "client/unique_key.h"
+
 namespace ndb::client {
 
 namespace {
 
 RowName row_name(TableId table, const store::RowShape& shape, Bytes image) {
   store::KeyBuffer buffer;
-  const Bytes key = shape.key_of(image, buffer);
-  return {table, std::string(key), shape.hash(key)};
+  return RowName::of(table, shape, shape.key_of(image, buffer));
 }
 
 std::vector<std::uint16_t> column_numbers(const meta::Table& t, const std::vector<std::string>& names) {
@@ -47,7 +48,7 @@ std::optional<RowName> Reference::target(const store::RowShape& shape, Bytes ima
   }
   Writer encoded;
   if (keyed_shape.encode_key(values, encoded) != Error::ok) return RowName{};
-  return RowName{keyed, std::string(encoded.view()), keyed_shape.hash(encoded.view())};
+  return RowName::of(keyed, keyed_shape, encoded.view());
 }
 
 TableRules::TableRules(const meta::Catalog& c, const meta::Table& t)
@@ -68,7 +69,19 @@ TableRules::TableRules(const meta::Catalog& c, const meta::Table& t)
 }
 
 TableRules::Derived TableRules::derived(const meta::Table& source, const meta::Table& hidden) {
+  const auto index = std::ranges::find(source.unique, hidden.id, &meta::UniqueIndex::table);
+  if (index != source.unique.end() && !index->prefixes.empty())
+    return {hidden, {source, hidden}, index->columns, &*index};
   return {hidden, {source, hidden}, column_numbers(source, hidden.names(hidden.primary_key))};
+}
+
+// The row of a unique index on prefixes: those, and then the columns of the primary key that it lacks.
+Error TableRules::write_prefixes(const Derived& d, Bytes image, Writer& row) {
+  const store::RowShape& from = d.converter.from();
+  std::vector<store::Value> values = *unique_values(from, *d.with_prefixes, image);
+  for (auto c = static_cast<std::uint16_t>(values.size()); c < d.table.columns.size(); c++)
+    values.push_back(from.get(image, d.converter.source(c)));
+  return d.converter.to().encode(values, row);
 }
 
 RowName TableRules::name_of(Bytes image) const { return row_name(table.id, shape, image); }
@@ -97,8 +110,11 @@ std::vector<DerivedRow> TableRules::rows_in(const std::vector<Derived>& tables, 
       continue;
     const bool guard = d.table.purpose == meta::Purpose::key_guard;
     Writer part;
-    if (guard || d.table.purpose == meta::Purpose::unique_index)
+    if (d.with_prefixes != nullptr) {
+      if (write_prefixes(d, image, part) != Error::ok) continue;  // a head that the plan has yet to replace
+    } else if (guard || d.table.purpose == meta::Purpose::unique_index) {
       d.converter.convert(image, part, guard ? &key : nullptr);
+    }
     const Bytes row = part.empty() ? image : part.view();
     rows.push_back({row_name(d.table.id, d.converter.to(), row), std::string(row)});
   }
@@ -107,13 +123,21 @@ std::vector<DerivedRow> TableRules::rows_in(const std::vector<Derived>& tables, 
 
 std::vector<DerivedRow> TableRules::derive(Bytes image) const { return rows_in(ready_, image, {}); }
 
-Result<std::vector<DerivedRow>> TableRules::derive_next(Bytes image, bool checked) const {
+Result<std::vector<DerivedRow>> TableRules::derive_next(Bytes image, bool checked, LongTexts& texts) const {
   if (image.empty() || !next_checks_) return std::vector<DerivedRow>();
   store::KeyBuffer buffer;
   const Bytes key = shape.key_of(image, buffer);
   Writer converted;
   if (Failure f = to_next_ ? to_next_->convert(image, converted) : Failure{}) return f;
-  if (to_next_) image = converted.view();
+  std::string next(converted.view());
+  if (to_next_ && table.has_long_values()) {
+    const meta::Table& target = *table.alteration.target;
+    Result<bool> ready = texts.check(table, target, to_next_->to(), next);
+    if (ready && *ready) ready = texts.add_heads(target, to_next_->to(), &next);
+    if (!ready) return ready.failure();
+    if (!*ready) return std::vector<DerivedRow>();
+  }
+  if (to_next_) image = next;
   if (Failure f = checked ? next_checks_->test(to_next_ ? to_next_->to() : shape, image) : Failure{}) return f;
   return rows_in(filling_, image, key);
 }

@@ -5,9 +5,11 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "client/checks.h"
+#include "client/long_texts.h"
 #include "meta/catalog.h"
 #include "store/row_converter.h"
 
@@ -17,7 +19,15 @@ struct RowName {
   TableId table = 0;
   std::string key;
   std::uint64_t hash = 0;
-  friend auto operator<=>(const RowName&, const RowName&) = default;
+  std::string identity{};  // of a key with a collation; else empty
+
+  static RowName of(TableId table, const store::RowShape& shape, Bytes key) {
+    return {table, std::string(key), shape.hash(key), shape.key_is_collated() ? shape.identity(key) : std::string()};
+  }
+  // All spellings of a key name the same row.
+  auto compared() const { return std::tie(table, identity.empty() ? key : identity, hash); }
+  friend auto operator<=>(const RowName& a, const RowName& b) { return a.compared() <=> b.compared(); }
+  friend bool operator==(const RowName& a, const RowName& b) { return a.compared() == b.compared(); }
 };
 
 struct DerivedRow {
@@ -53,7 +63,8 @@ class TableRules {
   Failure check(Bytes image) const { return checks_.test(shape, image); }
   std::vector<DerivedRow> derive(Bytes image) const;  // of unique indexes and copies
   // Those in the tables that the alteration fills. `checked`: fails unless the row obeys the next definition's checks.
-  Result<std::vector<DerivedRow>> derive_next(Bytes image, bool checked) const;
+  // There are none while `texts` waits for parts.
+  Result<std::vector<DerivedRow>> derive_next(Bytes image, bool checked, LongTexts& texts) const;
   std::string key_text(Bytes key) const { return store::key_text(table, shape, key); }
   std::string origin_text(TableId derived, Bytes image) const;  // the key of the row that this one is derived from
 
@@ -62,7 +73,9 @@ class TableRules {
     const meta::Table& table;
     store::RowConverter converter;
     std::vector<std::uint16_t> key;  // columns of the source
+    const meta::UniqueIndex* with_prefixes = nullptr;
   };
+  static Error write_prefixes(const Derived& d, Bytes image, Writer& row);
   static Derived derived(const meta::Table& source, const meta::Table& hidden);
   static std::vector<DerivedRow> rows_in(const std::vector<Derived>& tables, Bytes image, Bytes old_key);
 

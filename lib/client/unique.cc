@@ -3,6 +3,7 @@
 
 #include "client/any_key.h"
 #include "client/cluster.h"
+#include "client/unique_key.h"
 
 namespace ndb::client {
 
@@ -11,25 +12,21 @@ namespace {
 // The primary key that an index row names.
 Error key_in(const Table& t, std::size_t index, Bytes row, Writer* key) {
   const auto& columns = t.definition().unique[index].columns;
+  const auto& prefixes = t.definition().unique[index].prefixes;
   auto others = static_cast<std::uint16_t>(columns.size());  // columns of the hidden table behind the indexed ones
   std::vector<Value> values;
   for (const std::uint16_t c : t.definition().primary_key) {
-    const auto i = std::find(columns.begin(), columns.end(), c);
-    const auto at = i == columns.end() ? others++ : static_cast<std::uint16_t>(i - columns.begin());
-    values.push_back(t.unique()[index].shape().get(row, at));
+    const auto i = static_cast<std::uint16_t>(std::find(columns.begin(), columns.end(), c) - columns.begin());
+    const bool whole = i < columns.size() && (prefixes.empty() || prefixes[i] == 0);
+    values.push_back(t.unique()[index].shape().get(row, whole ? i : others++));
   }
   return t.shape().encode_key(values, *key);
 }
 
 // Whether the row has these values, which are the key of its index row.
 bool has(const Table& t, std::size_t index, Bytes image, Bytes index_key) {
-  std::vector<Value> values;
-  for (const std::uint16_t c : t.definition().unique[index].columns) {
-    if (t.shape().is_null(image, c)) return false;
-    values.push_back(t.shape().get(image, c));
-  }
-  Writer key;
-  return t.unique()[index].shape().encode_key(values, key) == Error::ok && key.view() == index_key;
+  const auto key = unique_key(t, index, image);
+  return key && t.unique()[index].shape().same_key(*key, index_key);
 }
 
 }  // namespace
@@ -38,7 +35,7 @@ std::string any_key(const meta::Table& t, std::uint64_t seed) {
   Writer key;
   for (const std::uint16_t k : t.primary_key) {
     const meta::Column& c = t.columns[k];
-    const bool variable = c.type == meta::Type::varchar || c.type == meta::Type::varbinary;
+    const bool variable = store::is_variable(c);
     const std::string filler(variable ? std::min(c.length, 1u) : store::stored_bytes(c), static_cast<char>(seed));
     variable ? key.bytes16(filler) : key.raw(filler);
   }
@@ -48,7 +45,7 @@ std::string any_key(const meta::Table& t, std::uint64_t seed) {
 Result<bool> Transaction::read_unique(const Table& t, std::size_t index, Values values, std::string* image, Lock lock) {
   const Table& hidden = t.unique()[index];
   Writer key;
-  if (Error e = hidden.shape().encode_key(values, key); e != Error::ok) return refuse({e, {}});
+  if (Error e = encode_unique_key(t, index, values, key); e != Error::ok) return refuse({e, {}});
   if (Failure f = execute()) return f;  // the index rows of what is collected follow its request
   // The first operation names the anchor. An index may be dropped at any moment, so that has to be the table.
   if (handle_ == kNoHandle) {
@@ -67,7 +64,7 @@ Result<bool> Transaction::read_unique(const Table& t, std::size_t index, Values 
 Result<bool> Cluster::read_unique(const Table& t, std::size_t index, Values values, std::string* image) {
   const Table& hidden = t.unique()[index];
   Writer index_key, key;
-  if (Error e = hidden.shape().encode_key(values, index_key); e != Error::ok) return Failure{e, {}};
+  if (Error e = encode_unique_key(t, index, values, index_key); e != Error::ok) return Failure{e, {}};
   std::string row;
   auto found = read(hidden, index_key.view(), &row);
   if (!found || !*found) return found;

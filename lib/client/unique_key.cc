@@ -5,6 +5,8 @@
 
 namespace ndb::client {
 
+namespace {
+
 void cut_to_prefixes(const store::RowShape& shape, const meta::UniqueIndex& index, std::span<store::Value> values) {
   for (std::size_t i = 0; i < std::min(index.prefixes.size(), values.size()); i++) {
     store::Value& v = values[i];
@@ -12,6 +14,17 @@ void cut_to_prefixes(const store::RowShape& shape, const meta::UniqueIndex& inde
     const Bytes head = v.reference ? store::head_of(v.bytes) : v.bytes;
     v = store::Value::of_bytes(store::prefix_of(shape.column(index.columns[i]).column, head, index.prefixes[i]));
   }
+}
+
+}  // namespace
+
+Error encode_unique_key(const Table& t, std::size_t index, Values values, Writer& key) {
+  const meta::UniqueIndex& definition = t.definition().unique[index];
+  const store::RowShape& hidden = t.unique()[index].shape();
+  if (definition.prefixes.empty()) return hidden.encode_key(values, key);
+  std::vector<store::Value> cut(values.begin(), values.end());
+  cut_to_prefixes(t.shape(), definition, cut);
+  return hidden.encode_key(cut, key);
 }
 
 std::optional<std::vector<store::Value>> unique_values(const store::RowShape& shape, const meta::UniqueIndex& index,

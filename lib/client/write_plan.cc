@@ -11,13 +11,23 @@ using wire::Op;
 
 namespace {
 constexpr std::size_t kReadsTogether = 1024;
+constexpr std::size_t kPartsWantedMax = 256;  // about; the others follow when these have been looked at
+
+bool has_collated_key(const meta::Table& t) {
+  return std::ranges::any_of(t.primary_key,
+                             [&](std::uint16_t c) { return t.columns[c].collation != meta::Collation::none; });
+}
 }  // namespace
 
 WritePlan::WritePlan(std::shared_ptr<Rules> rules, Intent intent, Bytes operations)
     : rules_(std::move(rules)), intent_(intent), operations_(operations) {
   for (Reader r(operations_); r.left() > 0;) {
     const auto head = r.get<wire::Operation>();
-    requested_.push_back({head, r.raw(head.key_bytes), r.raw(head.payload_bytes)});
+    Requested& op = requested_.emplace_back(Requested{head, r.raw(head.key_bytes), r.raw(head.payload_bytes)});
+    const meta::Table* t = rules_->catalog().table(+head.table);
+    if (t == nullptr || !has_collated_key(*t)) continue;
+    if (const store::RowShape& shape = rules_->of(t->id).shape; shape.valid_key(op.key))
+      op.identity = shape.identity(op.key);
   }
 }
 
@@ -115,12 +125,17 @@ Failure WritePlan::compute() {
     }
     if (Failure f = intent_ == Intent::write ? cascade() : Failure{}; f || !wanted_.empty() || !open_searches_.empty())
       return f;
-    for (const auto& [name, r] : rows_) {
-      if (Failure f = derive(r)) return f;
+    bool lacks_heads = false;
+    for (auto& [name, r] : rows_) {
+      const Result<bool> ready =
+          r.rules->table.side == 0 ? true : texts_.add_heads(r.rules->table, r.rules->shape, &r.now);
+      if (Failure f = ready && *ready ? derive(r) : ready.failure()) return f;
+      lacks_heads = lacks_heads || !*ready;
       if (r.now == r.requested) continue;
       add(r.now.empty() ? Op::remove : r.requested.empty() ? Op::insert : Op::replace, name, r.now);
       findings_.cascaded.push_back({name, r.now});
     }
+    if (lacks_heads) return {};
   }
   for (const RowName& name : removes_) add(Op::remove, name);
   for (const auto& [name, image] : inserts_) add(Op::insert, name, image);
@@ -188,10 +203,10 @@ Failure WritePlan::derive(const Row& r) {
   differ(r.rules->derive(r.before), r.rules->derive(r.now));
   const meta::Phase phase = r.rules->table.alteration.phase;
   if (phase == meta::Phase::none) return {};
-  auto before = r.rules->derive_next(r.before, false);
+  auto before = r.rules->derive_next(r.before, false, texts_);
   const Read* first = before->empty() ? nullptr : read(before->front().name, Op::read_exclusive);
   if (first == nullptr || first->image != before->front().image) before->clear();
-  auto now = r.rules->derive_next(phase >= meta::Phase::doubling ? Bytes(r.now) : Bytes(), true);
+  auto now = r.rules->derive_next(phase >= meta::Phase::doubling ? Bytes(r.now) : Bytes(), true, texts_);
   if (!now)
     return {now.error(),
             "the table is being altered, and the row does not fit its next definition: " + now.failure().sentence()};
@@ -215,7 +230,7 @@ Failure WritePlan::follow_long_values() {
       for (const std::string* image : {&r.before, &r.now}) {
         const store::Value v =
             image->empty() || !is_long(t.columns[c].type) ? store::Value() : r.rules->shape.get(*image, c);
-        if (v.reference) uses[{t.side, v.bytes}] += image == &r.now ? 1 : -1;
+        if (v.reference) uses[{t.side, store::without_head(v.bytes)}] += image == &r.now ? 1 : -1;
       }
     }
   }
@@ -230,12 +245,36 @@ Failure WritePlan::follow_long_values() {
   return {};
 }
 
+// For texts_. A replay may bring parts in the same request as their row.
+std::optional<std::string> WritePlan::parts(TableId side, std::uint64_t id, std::uint64_t first, std::uint64_t last) {
+  constexpr std::uint16_t kData = 2;
+  if (wanted_.size() >= kPartsWantedMax) return {};
+  const store::RowShape& shape = rules_->of(side).shape;
+  std::vector<RowName> names;
+  std::string data;
+  bool complete = true;
+  for (std::uint64_t part = first; part <= last; part++) {
+    const RowName& name = names.emplace_back(RowName::of(side, shape, store::side_key(id, part)));
+    const auto brought = std::ranges::find_if(requested_, [&](const Requested& op) {
+      return op.head.table == side && op.key == name.key && op.head.kind != Op::remove && shape.valid_image(op.payload);
+    });
+    const Read* found = brought == requested_.end() ? read(name, Op::read_shared) : nullptr;
+    const Bytes image = brought != requested_.end() ? brought->payload : found != nullptr ? found->image : Bytes();
+    complete = complete && (brought != requested_.end() || found != nullptr);
+    if (!image.empty()) data += shape.stored(image, kData);
+  }
+  if (!complete) return {};
+  for (const RowName& name : std::span(names).subspan(first == 1))
+    reads_.erase(name);  // only the first is needed again
+  return data;
+}
+
 Failure WritePlan::inspect(const RowName& name, Bytes image) {
   const TableRules& t = rules_->of(name.table);
   for (const Reference& ref : t.parents) {
     if (Failure f = ref.pending && intent_ == Intent::verify ? check_parent(ref, t, {}, image) : Failure{}) return f;
   }
-  auto rows = t.derive_next(image, true);
+  auto rows = t.derive_next(image, true, texts_);
   if (!rows) return rows.failure();
   std::size_t missing = 0;
   for (const DerivedRow& derived : *rows) {

@@ -40,6 +40,8 @@ class WritePlan {
   // `operations`: as in a request. A remove may carry the image that its row gets under another key.
   // REQUIRES: the catalog has all tables that are written.
   WritePlan(std::shared_ptr<Rules> rules, Intent intent, Bytes operations);
+  WritePlan(const WritePlan&) = delete;
+  WritePlan& operator=(const WritePlan&) = delete;
 
   enum class Need : std::uint8_t { nothing, rows, search };
   Need advance();  // nothing: the plan is complete, or refused
@@ -67,7 +69,8 @@ class WritePlan {
   struct Requested {
     wire::Operation head;
     Bytes key, payload;
-    RowName name() const { return {head.table, std::string(key), head.hash}; }
+    std::string identity{};
+    RowName name() const { return {head.table, std::string(key), head.hash, identity}; }
   };
   struct Read {
     wire::Op lock = wire::Op::read;
@@ -93,6 +96,7 @@ class WritePlan {
   Failure derive(const Row& r);
   void differ(std::vector<DerivedRow> before, std::vector<DerivedRow> now);
   Failure follow_long_values();
+  std::optional<std::string> parts(TableId side, std::uint64_t id, std::uint64_t first, std::uint64_t last);
   Failure inspect(const RowName& name, Bytes image);
   void add(wire::Op op, const RowName& name, Bytes payload = {}, std::uint8_t flags = wire::kPlanned);
   // --- write_plan_foreign.cc
@@ -108,6 +112,7 @@ class WritePlan {
   std::map<RowName, Read> reads_;
   std::map<std::pair<TableId, std::string>, Search> searches_;  // by table and filter
   std::deque<Search*> open_searches_;
+  LongTexts texts_{std::bind_front(&WritePlan::parts, this)};
   // Of the last advance():
   std::vector<RowName> wanted_;
   std::map<RowName, Row> rows_;

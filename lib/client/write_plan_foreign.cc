@@ -95,7 +95,9 @@ const WritePlan::Search* WritePlan::search(const Reference& ref, const Row& pare
   store::FilterWriter filter;
   for (std::size_t i = 0; i < ref.parent_columns.size(); i++) {
     values.push_back(parent.rules->shape.get(parent.before, ref.parent_columns[i]));
-    if (Writer unused; child.shape.encode_patch(ref.key->columns[i], values[i], unused) != Error::ok) return nullptr;
+    const bool collated = child.shape.column(ref.key->columns[i]).collator != nullptr;  // a shorter text may be equal
+    if (Writer unused; !collated && child.shape.encode_patch(ref.key->columns[i], values[i], unused) != Error::ok)
+      return nullptr;
     filter.compare(ref.key->columns[i], store::Compare::eq, values[i]);
     if (i > 0) filter.op_and();
   }

@@ -15,7 +15,7 @@ bool MergedChanges::add(const EntryHead& head, Bytes changes) {
   while (store::next_change(changes, &c)) {
     const bool put = c.head.kind == store::ChangeKind::put;
     if (put ? !shape_.valid_image(c.image) : !shape_.valid_key(c.key)) return false;
-    Row& row = rows_[std::string(put ? shape_.key_of(c.image, buffer) : c.key)];
+    Row& row = rows_[shape_.identity(put ? shape_.key_of(c.image, buffer) : c.key)];
     if (head.epoch < row.epoch) continue;
     if (head.epoch > row.epoch) row.records.clear();
     row.epoch = head.epoch;
@@ -29,7 +29,7 @@ bool MergedChanges::add(const EntryHead& head, Bytes changes) {
 }
 
 void MergedChanges::keep(Bytes key) {
-  if (const auto i = rows_.find(std::string(key)); i != rows_.end()) i->second.kept = true;
+  if (const auto i = rows_.find(shape_.identity(key)); i != rows_.end()) i->second.kept = true;
 }
 
 void MergedChanges::forget_removed() {
@@ -37,7 +37,7 @@ void MergedChanges::forget_removed() {
 }
 
 const std::string* MergedChanges::find(Bytes key) const {
-  const auto i = rows_.find(std::string(key));
+  const auto i = rows_.find(shape_.identity(key));
   return i == rows_.end() ? nullptr : &i->second.last().image;
 }
 

@@ -53,7 +53,7 @@ class MergedChanges {
     const Record& last() const;
   };
   const store::RowShape& shape_;
-  std::unordered_map<std::string, Row> rows_;  // by key
+  std::unordered_map<std::string, Row> rows_;  // by the identity of the key
 };
 
 }  // namespace ndb::feed

@@ -1,17 +1,8 @@
 #include "handler/own_rows.h"
 
-namespace ndb::handler {
+#include "client/unique_key.h"
 
-std::optional<std::string> unique_key(const client::Table& table, std::size_t index, Bytes image) {
-  std::vector<store::Value> values;
-  for (const std::uint16_t c : table.definition().unique[index].columns) {
-    if (table.shape().is_null(image, c)) return {};
-    values.push_back(table.shape().get(image, c));
-  }
-  Writer key;
-  if (table.unique()[index].shape().encode_key(values, key) != Error::ok) return {};
-  return std::string(key.view());
-}
+namespace ndb::handler {
 
 void OwnRows::set(Bytes key, Row row, bool undoable) {
   history_.push_back(table_.shape().identity(key));
@@ -80,7 +71,7 @@ std::set<std::string> OwnRows::with(const client::Table& table, std::size_t inde
     const auto its = image == nullptr ? std::nullopt : unique_key(table, index, *image);
     return its ? std::optional(shape.identity(*its)) : std::nullopt;
   };
-  Index& known = indexes_[table.definition().unique[index].columns];
+  Index& known = indexes_[table.unique()[index].id()];
   for (; known.seen < history_.size(); known.seen++) {
     if (const auto value = value_of(history_[known.seen])) known.had_key[*value].insert(history_[known.seen]);
   }

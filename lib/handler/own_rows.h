@@ -12,9 +12,6 @@
 
 namespace ndb::handler {
 
-// The key of a row in a unique index of its table; nothing if one of the values is null.
-std::optional<std::string> unique_key(const client::Table& table, std::size_t index, Bytes image);
-
 class OwnRows {
  public:
   using Row = std::optional<std::string>;  // the image, or nothing for a removed row
@@ -71,8 +68,8 @@ class OwnRows {
   std::shared_ptr<Rows> rows_ = std::make_shared<Rows>();
   std::vector<std::string> history_;  // the identity of the row, for each set() and undo()
   std::vector<Undo> undo_;
-  std::map<std::uint64_t, Ordered> ordered_;             // by their ids
-  std::map<std::vector<std::uint16_t>, Index> indexes_;  // by their columns; each follows history_ when it is asked
+  std::map<std::uint64_t, Ordered> ordered_;  // by their ids
+  std::map<TableId, Index> indexes_;          // by their hidden tables; each follows history_ when it is asked
 };
 
 }  // namespace ndb::handler

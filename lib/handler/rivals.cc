@@ -1,5 +1,6 @@
 #include "handler/rivals.h"
 
+#include "client/unique_key.h"
 #include "handler/row_source.h"
 
 namespace ndb::handler {
@@ -7,18 +8,14 @@ namespace ndb::handler {
 Failure find_rivals(Transaction& x, const client::Table& table, std::size_t index, Bytes image, client::Lock lock,
                     std::set<std::string>* rivals) {
   const store::RowShape& shape = table.shape();
-  const auto& columns = table.definition().unique[index].columns;
-  std::vector<store::Value> values;
-  for (const std::uint16_t c : columns) {
-    if (!shape.is_null(image, c)) values.push_back(shape.get(image, c));
-  }
-  if (values.size() < columns.size()) return {};
+  const auto values = unique_values(table, index, image);
+  if (!values) return {};
   std::set<std::string> found;
   OwnRows* own = x.changed(table.id());
   if (const auto wanted = unique_key(table, index, image); wanted && own != nullptr)
     found = own->with(table, index, *wanted);
   RowSource there(x, table, {lock});
-  if (Failure f = there.by_unique_unchanged(index, values)) return f;
+  if (Failure f = there.by_unique_unchanged(index, *values)) return f;
   store::KeyBuffer buffer;
   if (!there.at_end()) found.emplace(shape.key_of(there.image(), buffer));
   const Bytes key = shape.key_of(image, buffer);

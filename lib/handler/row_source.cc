@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "client/unique_key.h"
+
 namespace ndb::handler {
 
 namespace {
@@ -63,7 +65,7 @@ Failure RowSource::by_unique(std::size_t index, client::Values values) {
   if (Failure f = locks() ? x_.flush() : Failure{}) return f;  // its cascades may change the row
   if (OwnRows* own = x_.changed(table_.id())) {
     Writer key;
-    if (const Error e = table_.unique()[index].shape().encode_key(values, key); e != Error::ok) return {e, {}};
+    if (const Error e = encode_unique_key(table_, index, values, key); e != Error::ok) return {e, {}};
     if (const auto keys = own->with(table_, index, key.view()); !keys.empty()) return by_key(*keys.begin());
   }
   return by_unique_unchanged(index, values);

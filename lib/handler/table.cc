@@ -94,6 +94,7 @@ Result<bool> Table::put(std::optional<Bytes> old_key, Bytes image, const WriteOp
   }
   Failure f;
   if (old_key && table_.shape().same_key(*old_key, key)) {
+    if (outgrown_ && *old_key != key) return Error::no_such_table;  // a patch cannot spell the key anew
     f = change(wire::Op::replace, key, image, options);
   } else if (has_new_number(table_.definition(), options)) {
     x_.will_insert(table_, true);

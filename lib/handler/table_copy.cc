@@ -3,6 +3,7 @@
 #include <bit>
 
 #include "base/hash.h"
+#include "store/collator.h"
 
 namespace ndb::handler {
 
@@ -64,7 +65,7 @@ TableCopy::Index& TableCopy::index(const std::vector<std::uint16_t>& columns) {
     bool null = false;
     for (const std::uint16_t c : columns) {
       null = null || table_.shape().is_null(image, c);
-      key += table_.shape().stored(image, c);
+      store::append_comparable(table_.shape().column(c).column, table_.shape().stored(image, c), &key);
     }
     if (null) continue;  // equal to nothing
     std::uint32_t& first = index.first[key_hash(key) & (index.first.size() - 1)];

@@ -23,7 +23,7 @@ bool is_about_row(Error e) {
   return e == Error::row_exists || e == Error::unique_violation || e == Error::null_in_not_null ||
          e == Error::value_out_of_range || e == Error::row_too_large || e == Error::bad_row_image ||
          e == Error::txn_too_large || e == Error::no_parent_row || e == Error::row_referenced ||
-         e == Error::check_violation;
+         e == Error::check_violation || e == Error::invalid_text;
 }
 
 os::LoopOptions quiet(const client::ClientOptions& client) {

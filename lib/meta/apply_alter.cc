@@ -24,6 +24,8 @@ CommandResult add_index(Change& change, Table t, const AlterTable& x) {
   index.ready = false;
   t.ordered.push_back(std::move(index));
   if (auto f = check_at_level(change.c, t)) return refuse(std::move(f));
+  if (needs_rebuild(*change.c.table(t.id), t))
+    return refuse(Error::illegal_change, "an index on a prefix of TEXT or BLOB needs a rebuild: redefine the table");
   const TableId id = t.id;
   change.definition(std::move(t));
   return done({id});

@@ -102,7 +102,7 @@ Failure resolve_foreign_keys(const Catalog& c, Table* t) {
       if (auto f = &child != now && key.parent == t->name ? check_key(child, key, *t) : Failure{}) return f;
     }
   }
-  return check_definition(*t);
+  return check_at_level(c, *t);
 }
 
 void link_parents(Change& change, const Table& before) {

@@ -1,6 +1,7 @@
 // Another definition for a table: at once if no row is concerned, else as a job. docs/SCHEMA.md explains its phases.
 #include "base/probe.h"
 #include "meta/apply_rules.h"
+#include "meta/keys.h"
 
 namespace ndb::meta::rules {
 namespace {
@@ -90,7 +91,8 @@ std::vector<Table> tables_of_rebuild(const Table& old, const Table& target) {
   };
   if (!std::ranges::equal(old.primary_key, target.primary_key, same)) {
     Table& guard = tables.emplace_back(hidden_table(target, {"", target.primary_key}));
-    guard.columns.push_back({.name = "$old key", .type = Type::varbinary, .length = limits::kShortKeyBytesMax});
+    const std::uint32_t bytes = std::max(limits::kShortKeyBytesMax, key_bytes_max(old));
+    guard.columns.push_back({.name = "$old key", .type = Type::varbinary, .length = bytes});
     guard.purpose = Purpose::key_guard;
   }
   Table& next = tables.emplace_back(as_defined(target));

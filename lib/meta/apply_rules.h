@@ -94,7 +94,7 @@ std::string hidden_name(std::string_view owner, TableId id);  // of a table that
 inline std::uint32_t next_revision(const Table& t) {
   return t.revision + (t.revision != 0 && t.revision != UINT32_MAX);
 }
-// check_definition(), with the limits of names that the cluster's feature level has.
+// check_definition(), with the limits of names and keys that the cluster's feature level has.
 Failure check_at_level(const Catalog& c, const Table& t);
 void erase_table(Change& change, TableId id);  // with its hidden tables
 Table as_defined(const Table& t);              // without what the cluster has assigned

@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "meta/apply_rules.h"
+#include "meta/keys.h"
 
 namespace ndb::meta::rules {
 
@@ -64,7 +65,9 @@ Failure alteration_lock(const Catalog& c, const Table& t) {
 
 Failure check_at_level(const Catalog& c, const Table& t) {
   std::string wrong = c.feature_level < kLevelWithDatabases ? too_long_before_databases(t) : "";
-  return wrong.empty() ? check_definition(t) : Failure{Error::bad_definition, std::move(wrong)};
+  if (!wrong.empty()) return {Error::bad_definition, std::move(wrong)};
+  if (auto f = check_definition(t)) return f;
+  return level_needed(c, has_long_keys(t) ? kLevelWithLongKeys : 0);
 }
 
 Table as_defined(const Table& t) {

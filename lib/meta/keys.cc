@@ -3,6 +3,7 @@
 
 #include "base/text.h"
 #include "meta/check_definition.h"
+#include "meta/keys.h"
 #include "meta/listed.h"
 #include "meta/names.h"
 
@@ -10,6 +11,25 @@ namespace ndb::meta {
 
 namespace definition {
 namespace {
+
+// Empty = fine.
+std::string wrong_prefix(const Column& c, std::uint32_t prefix) {
+  if (prefix == 0) {
+    if (!is_long(c.type)) return {};
+    return fmt::format(
+        "column \"{0}\" of type {1} cannot be in an index without the length of a prefix, as in {0}(100)", c.name,
+        name_of(c.type));
+  }
+  if (c.type != Type::character && c.type != Type::varchar && c.type != Type::text && !is_binary(c.type))
+    return fmt::format("column \"{}\" of type {} has no prefix", c.name, name_of(c.type));
+  if (!is_long(c.type) && prefix > declared_length(c))
+    return fmt::format("the prefix of column \"{}\" is longer than the column", c.name);
+  return {};
+}
+
+std::string too_long(std::uint64_t bytes) {
+  return fmt::format("its columns could take {} bytes, more than {}", bytes, limits::kIndexBytesMax);
+}
 
 Failure check_primary_key(const Table& t) {
   if (t.primary_key.empty()) return bad(fmt::format("table \"{}\" needs a primary key", t.name));
@@ -26,16 +46,14 @@ Failure check_primary_key(const Table& t) {
       return bad(fmt::format("column \"{}\" is in the primary key twice", c.name));
     }
     if (c.nullable) return bad(fmt::format("column \"{}\" is in the primary key and must be not null", c.name));
-    if (c.type == Type::float32 || c.type == Type::float64 || c.type == Type::text || c.type == Type::blob) {
+    if (is_long(c.type)) {
       return bad(fmt::format("column \"{}\" of type {} cannot be in a key; use {}", c.name, name_of(c.type),
-                             c.type == Type::text   ? "VARCHAR(n)"
-                             : c.type == Type::blob ? "VARBINARY(n)"
-                                                    : "DECIMAL"));
+                             c.type == Type::text ? "VARCHAR(n)" : "VARBINARY(n)"));
     }
-    key_bytes += bytes_max(c);
+    key_bytes += counted_bytes(c);
   }
-  if (key_bytes > limits::kShortKeyBytesMax) {
-    return bad(fmt::format("a primary key could take {} bytes, more than {}", key_bytes, limits::kShortKeyBytesMax));
+  if (key_bytes > limits::kIndexBytesMax) {
+    return bad(fmt::format("a primary key could take {} bytes, more than {}", key_bytes, limits::kIndexBytesMax));
   }
   return {};
 }
@@ -52,6 +70,21 @@ Failure check_distribution_key(const Table& t) {
     seen.push_back(number);
   }
   return {};
+}
+
+// Empty = fine.
+std::string wrong_unique_columns(const Table& t, const UniqueIndex& index) {
+  if (!index.prefixes.empty() && index.prefixes.size() != index.columns.size()) return "its prefixes lack columns";
+  std::uint64_t bytes = 0;
+  for (std::size_t i = 0; i < index.columns.size(); i++) {
+    const Column& c = t.columns[index.columns[i]];
+    const std::uint32_t prefix = index.prefixes.empty() ? 0 : index.prefixes[i];
+    if (auto wrong = wrong_prefix(c, prefix); !wrong.empty()) return wrong;
+    if (prefix != 0 && std::ranges::count(index.columns, index.columns[i]) > 1)
+      return fmt::format("column \"{}\" is in it twice", c.name);
+    bytes += counted_bytes(c, prefix);
+  }
+  return bytes > limits::kIndexBytesMax ? too_long(bytes) : "";
 }
 
 // A unique index is valid when its hidden table is.
@@ -72,6 +105,8 @@ Failure check_unique(const Table& t) {
     for (const std::uint16_t c : i.columns) {
       if (c >= t.columns.size()) return bad("a unique index names a column that does not exist");
     }
+    if (auto wrong = wrong_unique_columns(t, i); !wrong.empty())
+      return bad(fmt::format("unique index \"{}\": {}", i.name, wrong));
     Failure f;
     const Table hidden = hidden_table(t, i);
     if (auto wrong = wrong_hidden_name(t, hidden.name); !wrong.empty()) f = bad("the name of its table " + wrong);
@@ -106,14 +141,10 @@ Failure check_ordered(const Table& t) {
       const Column& c = t.columns[p.column];
       if (seen[p.column]) return wrong(fmt::format("column \"{}\" is in it twice", c.name));
       seen[p.column] = true;
-      if (c.type == Type::text || c.type == Type::blob) {
-        return wrong(fmt::format("column \"{}\" of type {} cannot be in an index", c.name, name_of(c.type)));
-      }
-      bytes += bytes_max(c);
+      if (auto why = wrong_prefix(c, p.prefix); !why.empty()) return wrong(std::move(why));
+      bytes += counted_bytes(c, p.prefix);
     }
-    if (bytes > limits::kIndexBytesMax) {
-      return wrong(fmt::format("its columns could take {} bytes, more than {}", bytes, limits::kIndexBytesMax));
-    }
+    if (bytes > limits::kIndexBytesMax) return wrong(too_long(bytes));
   }
   return {};
 }
@@ -129,17 +160,58 @@ Failure check_keys(const Table& t) {
 
 }  // namespace definition
 
+namespace {
+
+// The column of a hidden table that holds a prefix. Its name leaves room for the whole column, if the key has that.
+Column prefix_column(const Column& whole, std::size_t place, std::uint32_t prefix) {
+  Column c{.name = fmt::format("$prefix {}", place), .type = whole.type, .length = prefix};
+  if (is_long(c.type)) c.type = c.type == Type::text ? Type::varchar : Type::varbinary;
+  set_collation(&c, whole.collation, prefix);
+  return c;
+}
+
+std::uint32_t stored_bytes_of(const Table& t, const std::vector<std::uint16_t>& columns) {
+  std::uint32_t bytes = 0;
+  for (const std::uint16_t n : columns) {
+    const Column& c = t.columns[n];
+    bytes += c.characters != 0 ? c.length + 2 : bytes_max(c);
+  }
+  return bytes;
+}
+
+}  // namespace
+
+std::uint32_t key_bytes_max(const Table& t) { return stored_bytes_of(t, t.primary_key); }
+
+bool has_long_keys(const Table& t) {
+  const auto is_real = [&](std::uint16_t c) {
+    return t.columns[c].type == Type::float32 || t.columns[c].type == Type::float64;
+  };
+  const auto long_key = [&](const std::vector<std::uint16_t>& columns) {
+    return stored_bytes_of(t, columns) > limits::kShortKeyBytesMax || std::ranges::any_of(columns, is_real);
+  };
+  const auto long_index = [&](const OrderedIndex& i) {
+    std::vector<std::uint16_t> columns;
+    for (const OrderedIndex::Part& p : i.parts) columns.push_back(p.column);
+    return stored_bytes_of(t, columns) > limits::kIndexBytesMax;
+  };
+  return long_key(t.primary_key) || std::ranges::any_of(t.unique, long_key, &UniqueIndex::columns) ||
+         std::ranges::any_of(t.ordered, long_index);
+}
+
 Table hidden_table(const Table& t, const UniqueIndex& index) {
   Table hidden;
   hidden.name = fmt::format("{}${}", t.name, index.name);
-  for (const std::uint16_t c : index.columns) {
-    hidden.primary_key.push_back(static_cast<std::uint16_t>(hidden.columns.size()));
-    hidden.columns.push_back(t.columns[c]);
+  std::vector<std::uint16_t> whole;
+  for (std::size_t i = 0; i < index.columns.size(); i++) {
+    const Column& c = t.columns[index.columns[i]];
+    const std::uint32_t prefix = index.prefixes.empty() ? 0 : index.prefixes[i];
+    hidden.primary_key.push_back(static_cast<std::uint16_t>(i));
+    hidden.columns.push_back(prefix == 0 ? c : prefix_column(c, i, prefix));
+    if (prefix == 0) whole.push_back(index.columns[i]);
   }
   for (const std::uint16_t c : t.primary_key) {
-    if (std::find(index.columns.begin(), index.columns.end(), c) == index.columns.end()) {
-      hidden.columns.push_back(t.columns[c]);
-    }
+    if (std::ranges::count(whole, c) == 0) hidden.columns.push_back(t.columns[c]);
   }
   for (Column& c : hidden.columns) {
     c.nullable = false;

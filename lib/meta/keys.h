@@ -5,6 +5,7 @@
 namespace ndb::meta {
 
 // A key or an index is too long for a cluster below kLevelWithLongKeys, or a unique one has a floating-point column.
+// REQUIRES: their columns exist.
 bool has_long_keys(const Table& t);
 // Most bytes of a stored primary key. REQUIRES: its columns exist.
 std::uint32_t key_bytes_max(const Table& t);

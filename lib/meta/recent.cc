@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "meta/keys.h"
 #include "meta/names.h"
 
 namespace ndb::meta {
@@ -19,7 +20,7 @@ std::vector<std::string> parents_and_children(const Table& t) {
 
 bool is_recent(const Table& t) {
   const bool long_side = t.side != 0 && t.name.size() + kSideSuffix.size() > limits::kNameBytesMax;
-  return has_details(t) || long_side || !too_long_before_databases(t).empty() ||
+  return has_details(t) || has_long_keys(t) || long_side || !too_long_before_databases(t).empty() ||
          (t.alteration.target && is_recent(*t.alteration.target)) || (t.former && is_recent(*t.former));
 }
 

@@ -3,6 +3,7 @@
 
 #include "base/hash.h"
 #include "base/text.h"
+#include "meta/keys.h"
 #include "meta/table.h"
 
 namespace ndb::meta {
@@ -96,7 +97,26 @@ bool has_details(const Table& t) {
          std::ranges::any_of(t.unique, [](const UniqueIndex& i) { return !i.prefixes.empty(); });
 }
 
+std::uint32_t head_length(const Table& t, std::size_t column) {
+  if (!is_long(t.columns[column].type)) return 0;
+  std::uint16_t longest = 0;
+  for (const OrderedIndex& index : t.ordered) {
+    for (const OrderedIndex::Part& p : index.parts) {
+      if (p.column == column) longest = std::max(longest, p.prefix);
+    }
+  }
+  for (const UniqueIndex& index : t.unique) {
+    for (std::size_t i = 0; i < std::min(index.columns.size(), index.prefixes.size()); i++) {
+      if (index.columns[i] == column) longest = std::max(longest, index.prefixes[i]);
+    }
+  }
+  return longest;
+}
+
 bool needs_rebuild(const Table& from, const Table& to) {
+  for (std::size_t c = 0; c < std::min(from.columns.size(), to.columns.size()); c++) {
+    if (head_length(to, c) > head_length(from, c)) return true;
+  }
   const auto same = [](const Column& a, const Column& b) {
     return a.name == b.name && same_type(a, b) && a.nullable == b.nullable;
   };

@@ -16,7 +16,7 @@ constexpr std::uint64_t kIndexEntryBytes = 16;
 std::uint64_t typical_row(const meta::Table& t) {
   std::uint64_t bytes = 32 + kIndexEntryBytes * t.ordered.size();
   for (const meta::Column& c : t.columns)
-    bytes += store::is_variable(c.type) ? 2 + std::min(c.length / 4, 32u) : bytes_max(c);
+    bytes += store::is_variable(c) ? 2 + std::min(c.length / 4, 32u) : bytes_max(c);
   return bytes;
 }
 

@@ -327,16 +327,19 @@ Failure Applier::record_tables(const Ids& ids, bool durable, bool paired) {
 std::vector<Applier::Write> Applier::plan() {
   rules_.emplace(cluster_.catalog());
   wanted_.clear();
-  std::map<const Target*, std::unordered_set<Bytes>> seen;
+  std::map<const Target*, std::unordered_set<std::string>> seen;
   std::vector<Write> removals, writes;
   for (std::size_t i = complete_; i-- > 0;) {
     Row& row = rows_[i];
-    if (!seen[row.target].insert(row.key).second) continue;
+    if (!seen[row.target].insert(row.target->table().shape().identity(row.key)).second) continue;
     if (row.image.empty() || !row.target->table().unique().empty()) removals.push_back({&row, true});
     if (row.image.empty()) continue;
     writes.push_back({&row, false});
     for (client::DerivedRow& value : unique_values(row, row.image)) wanted_.emplace(std::move(value.name), &row);
   }
+  // Parts come before their rows, which may need them for an index.
+  std::ranges::stable_partition(
+      writes, [](const Write& w) { return w.row->target->table().definition().purpose == meta::Purpose::side; });
   removals.insert(removals.end(), writes.begin(), writes.end());
   return removals;
 }
@@ -347,9 +350,17 @@ std::vector<client::DerivedRow> Applier::unique_values(const Row& row, Bytes ima
   return rules_->of(t.id()).derive(image);
 }
 
+// A feed leaves out the heads of long values, so their prefixes are not known until the rows are written.
+static bool has_unknown_prefixes(const meta::Table& t) {
+  return std::ranges::any_of(t.unique, [&](const meta::UniqueIndex& index) {
+    return std::ranges::any_of(index.columns, [&](std::uint16_t c) { return is_long(t.columns[c].type); });
+  });
+}
+
 // Whether another row takes a unique value of the stored one. Only then may a row that stays be missing for a while.
 bool Applier::stands_in_way(const Row& row, Bytes stored) {
   if (row.target->table().shape().is_newer(stored)) return true;
+  if (has_unknown_prefixes(row.target->table().definition())) return true;
   return std::ranges::any_of(unique_values(row, stored), [&](const client::DerivedRow& value) {
     const auto taker = wanted_.find(value.name);
     return taker != wanted_.end() && taker->second != &row;

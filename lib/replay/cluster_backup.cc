@@ -259,7 +259,7 @@ Failure ClusterBackup::record_position(TableId positions) {
 // Notes the long values of a row. False: another row holds one of them.
 bool ClusterBackup::hold(const meta::Table& table, const store::RowShape& shape, Bytes image, Holders* holders) {
   store::KeyBuffer buffer;
-  const Bytes key = shape.key_of(image, buffer);
+  const std::string key = shape.identity(shape.key_of(image, buffer));
   for (std::uint16_t c = 0; c < shape.columns(); c++) {
     const store::Value v = is_long(table.columns[c].type) ? shape.get(image, c) : store::Value();
     if (v.reference && holders->try_emplace(store::LongValue::of(v.bytes)->id, key).first->second != key) return false;
@@ -297,7 +297,9 @@ Failure ClusterBackup::find_excluded(TableId id, const meta::Table& now, std::se
   return reader_.each_row(id, [&](Bytes image) {
     for (const std::uint16_t c : excluded) {
       const store::Value v = shape.get(image, c);
-      const auto shares = [&](std::uint16_t other) { return shape.stored(image, other) == v.bytes; };
+      const auto shares = [&](std::uint16_t other) {
+        return shape.stored(image, other).starts_with(store::without_head(v.bytes));
+      };
       if (v.reference && std::ranges::none_of(kept, shares)) values->insert(store::LongValue::of(v.bytes)->id);
     }
     return Failure{};
@@ -323,7 +325,8 @@ struct Overflow {
     std::forward_list<std::string> references;
     moved.clear();
     for (std::uint16_t c = 0; c < shape.columns(); c++) {
-      if (!is_long(then.columns[c].type) || values[c].bytes.size() <= 4 * sizeof(store::LongValue)) continue;
+      if (!is_long(then.columns[c].type) || values[c].reference) continue;
+      if (values[c].bytes.size() <= 4 * sizeof(store::LongValue)) continue;
       // A repeated restore finds the same id, and so the same row.
       store::LongValue value{std::max<std::uint64_t>(1, block_hash(image) + c)};
       value.count(values[c].bytes);

@@ -55,7 +55,8 @@ std::optional<meta::AlterTable> next_change(const client::Table& table, const me
   const auto place = [&](std::uint16_t c) { return static_cast<std::uint16_t>(table.column(source.columns[c].name)); };
   for (const meta::UniqueIndex& index : here.unique) {  // first: an ordered index may take its name
     const auto is_it = [&](const meta::UniqueIndex& other) {
-      return same_name(other.name, index.name) && std::ranges::equal(index.columns, other.columns, {}, {}, place);
+      return same_name(other.name, index.name) && other.prefixes == index.prefixes &&
+             std::ranges::equal(index.columns, other.columns, {}, {}, place);
     };
     if (lenient || std::ranges::any_of(source.unique, is_it)) continue;
     alter.change = Change::drop_index;
@@ -261,6 +262,13 @@ Failure Target::open(admin::Client& tool, client::Cluster& cluster, meta::Table 
     if (meta::Table next = table_.definition(); renames && drop_checks_of(tool, change->name, &next)) {
       if (Failure f = redefine(tool, cluster, next, table_.definition())) return f;
       continue;
+    }
+    if (meta::Table next = table_.definition(); change->change == meta::AlterTable::Change::add_index) {
+      next.ordered.push_back(change->index);
+      if (needs_rebuild(table_.definition(), next)) {
+        if (Failure f = redefine(tool, cluster, next, table_.definition())) return f;
+        continue;
+      }
     }
     if (lenient && change->change != meta::AlterTable::Change::add_index)
       tool.note(fmt::format("warning: table '{}' gets column '{}', as in the source", source.name, change->new_name));

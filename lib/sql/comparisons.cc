@@ -4,7 +4,6 @@
 #include <set>
 #include <vector>
 
-#include "sql/convert.h"
 #include "sql/scratch.h"
 #include "sql/tokens.h"
 
@@ -90,7 +89,7 @@ class ProgramReader {
     const auto column = columns_.find(operand);
     if (column == columns_.end()) return nullptr;
     Compared& c = (*found_)[column->second];
-    (collation == "BINARY" ? c.binary : collation == kExactCollation ? c.exact : c.otherwise) = true;
+    c.collations.insert(collation);
     return &c;
   }
 
@@ -133,8 +132,9 @@ std::string explanation_of(std::string_view statement) {
 }  // namespace
 
 Compared& Compared::operator|=(const Compared& other) {
-  for (bool Compared::*flag : {&Compared::binary, &Compared::exact, &Compared::otherwise, &Compared::numeric,
-                               &Compared::in_row_value, &Compared::row_value_collated, &Compared::row_value_numeric})
+  collations.insert(other.collations.begin(), other.collations.end());
+  for (bool Compared::*flag :
+       {&Compared::numeric, &Compared::in_row_value, &Compared::row_value_collated, &Compared::row_value_numeric})
     this->*flag = this->*flag || other.*flag;
   return *this;
 }

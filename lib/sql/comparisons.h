@@ -5,6 +5,7 @@
 // costs as much as preparing the statement again.
 #pragma once
 #include <map>
+#include <set>
 #include <sqlite3.h>
 #include <string>
 #include <utility>
@@ -13,8 +14,8 @@ namespace ndb::sql {
 
 // What any comparison of one column does. All false: none was found.
 struct Compared {
-  bool binary = false, exact = false, otherwise = false;  // its collation: BINARY, kExactCollation, another one
-  bool numeric = false;                                   // it takes a text for the number that it spells
+  std::set<std::string> collations;
+  bool numeric = false;  // it takes a text for the number that it spells
   // A text column gets the values of a row-value IN one by one. SQLite then tests its rows with the column's own
   // affinity and collation, in place of those of the IN.
   bool in_row_value = false;

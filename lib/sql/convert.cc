@@ -4,6 +4,7 @@
 #include <cmath>
 #include <limits>
 
+#include "store/collator.h"
 #include "store/text.h"
 #include "sql/exact.h"
 
@@ -144,7 +145,7 @@ bool filter_constant(const meta::Column& c, sqlite3_value* v, store::Value* out,
   if (is_bytes(c.type)) {
     if (is_binary(c.type) || kind != SQLITE_TEXT) return false;
     *out = store::Value::of_bytes(text_of(v));
-    return out->bytes.empty() || out->bytes.back() != ' ';
+    return c.collation != meta::Collation::none || out->bytes.empty() || out->bytes.back() != ' ';
   }
   if (c.type == Type::bit) return false;
   if (kind == SQLITE_INTEGER) {
@@ -158,8 +159,8 @@ bool filter_constant(const meta::Column& c, sqlite3_value* v, store::Value* out,
 }
 
 bool append_stored(const meta::Column& c, const store::Value& v, std::string* stored) {
-  if (store::is_variable(c.type)) {
-    stored->append(v.bytes);
+  if (store::is_variable(c)) {
+    store::append_comparable(c, v.bytes, stored);
     return true;
   }
   const std::size_t end = stored->size();

@@ -29,7 +29,7 @@ int compare_exact(void*, int a_bytes, const void* a, int b_bytes, const void* b)
 // A constant by which the store may filter a scan; false: SQLite's rules and the store's may differ for it, so SQLite
 // has to filter.
 bool filter_constant(const meta::Column& c, sqlite3_value* v, store::Value* out, std::string* scratch);
-// False: the column cannot hold the value. REQUIRES: not null.
+// Under a collation, appends the collation key. False: the column cannot hold the value. REQUIRES: not null.
 bool append_stored(const meta::Column& c, const store::Value& v, std::string* stored);
 
 }  // namespace ndb::sql

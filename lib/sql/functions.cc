@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "sql/exact.h"
+#include "store/collator.h"
 
 namespace ndb::sql {
 
@@ -194,7 +195,24 @@ void sec_to_time(sqlite3_context* ctx, int, sqlite3_value** argv) {
 
 }  // namespace
 
+void add_collations(sqlite3* db) {
+  for (int n = 1; n <= static_cast<int>(meta::kLastCollation); n++) {
+    const auto c = static_cast<meta::Collation>(n);
+    std::string name = name_of(c);
+    sqlite3_create_collation(db, name.c_str(), SQLITE_UTF8, store::context_of(c), store::compare_texts);
+    if (charset_of(c) != meta::Charset::utf8mb3) continue;
+    name.replace(0, name.find('_'), "utf8");
+    sqlite3_create_collation(db, name.c_str(), SQLITE_UTF8, store::context_of(c), store::compare_texts);
+  }
+  // The Bloom filters of these versions hash the length of a text, so a join misses equal texts of other lengths.
+  constexpr int kFirstWithFilters = 3'038'000, kFirstCorrect = 3'042'000;
+  constexpr unsigned kBloomFilter = 0x80000;
+  if (const int version = sqlite3_libversion_number(); version >= kFirstWithFilters && version < kFirstCorrect)
+    sqlite3_test_control(SQLITE_TESTCTRL_OPTIMIZATIONS, db, kBloomFilter);
+}
+
 void add_functions(sqlite3* db) {
+  add_collations(db);
   constexpr int kFlags = SQLITE_UTF8 | SQLITE_DETERMINISTIC | SQLITE_INNOCUOUS;
   const struct {
     const char* name;

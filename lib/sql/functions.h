@@ -18,6 +18,8 @@
 
 namespace ndb::sql {
 
-void add_functions(sqlite3* db);
+void add_functions(sqlite3* db);  // and the collations
+// The collations of the cluster, under MySQL's names (meta/collation.h).
+void add_collations(sqlite3* db);
 
 }  // namespace ndb::sql

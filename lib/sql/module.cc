@@ -18,6 +18,7 @@
 #include "sql/text_conditions.h"
 #include "sql/tokens.h"
 #include "base/text.h"
+#include "client/unique_key.h"
 
 namespace ndb::sql {
 
@@ -72,6 +73,7 @@ std::string declaration_of(const meta::Table& t, bool embedded) {
       type = "TEXT COLLATE " + std::string(kExactCollation);
     else if (embedded && is_integer(c.type) && t.primary_key == std::vector{i})
       type = "INTEGER PRIMARY KEY";
+    if (c.collation != meta::Collation::none) type += " COLLATE " + std::string(name_of(c.collation));
     columns += (i == 0 ? "" : ", ") + quoted(c.name) + " " + type + (c.nullable ? "" : " NOT NULL");
   }
   for (const std::uint16_t c : t.primary_key) key += (key.empty() ? "" : ", ") + quoted(t.columns[c].name);
@@ -138,7 +140,6 @@ Failure one_row(Cursor& c, const std::vector<Condition>& all) {
   const meta::Table& definition = t.table.definition();
   const std::size_t index = plan == kPoint ? 0 : static_cast<std::size_t>(plan - kUnique);
   const auto& columns = plan == kPoint ? definition.primary_key : definition.unique[index].columns;
-  const store::RowShape& shape = plan == kPoint ? t.table.shape() : t.table.unique()[index].shape();
   std::vector<store::Value> key(columns.size());
   std::vector<std::string> scratch(key.size());
   Writer encoded;
@@ -150,7 +151,10 @@ Failure one_row(Cursor& c, const std::vector<Condition>& all) {
       possible = false;
   }
   // A value that no key can have equals none.
-  if (!possible || shape.encode_key(key, encoded) != Error::ok) {
+  const auto encode = [&] {
+    return plan == kPoint ? t.table.shape().encode_key(key, encoded) : encode_unique_key(t.table, index, key, encoded);
+  };
+  if (!possible || encode() != Error::ok) {
     c.rows.nothing();
     return {};
   }

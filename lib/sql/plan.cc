@@ -3,10 +3,12 @@
 #include <algorithm>
 #include <cmath>
 #include <cstring>
+#include <utility>
 
 #include "base/text.h"
 #include "sql/convert.h"
 #include "sql/exact.h"
+#include "store/collator.h"
 #include "store/filter.h"
 
 namespace ndb::sql {
@@ -38,8 +40,7 @@ char filter_operator(unsigned char op) {
 
 // The store compares as the column does. SQLite may use the other operand's collation, or BINARY for GLOB.
 bool own_collation(const VirtualTable& t, sqlite3_index_info* info, int constraint) {
-  const auto& column = t.table.definition().columns[static_cast<std::size_t>(info->aConstraint[constraint].iColumn)];
-  const char* own = t.state->embedded && is_text_in_extension(column) ? kExactCollation : "BINARY";
+  const char* own = collation_in_sqlite(t, static_cast<std::size_t>(info->aConstraint[constraint].iColumn));
   const char* collation = sqlite3_vtab_collation(info, constraint);
   return collation == nullptr || std::strcmp(collation, own) == 0;
 }
@@ -75,6 +76,15 @@ std::optional<Usable> on_key(const std::vector<std::uint16_t>& key, const Usable
   return chosen;
 }
 
+// Where one character may stand for two, equal texts can have different prefixes.
+bool finds_equal_values(const client::Table& t, const meta::UniqueIndex& index) {
+  for (std::size_t i = 0; i < index.prefixes.size(); i++) {
+    const store::Collator* collator = t.shape().column(index.columns[i]).collator;
+    if (index.prefixes[i] != 0 && collator != nullptr && !collator->one_weight_each()) return false;
+  }
+  return true;
+}
+
 // One row by its primary key, or by a unique index.
 bool plan_one_row(const VirtualTable& t, const Usable& usable, sqlite3_index_info* info) {
   const meta::Table& definition = t.table.definition();
@@ -82,6 +92,7 @@ bool plan_one_row(const VirtualTable& t, const Usable& usable, sqlite3_index_inf
   info->estimatedCost = 10;
   std::optional<Usable> key = on_key(definition.primary_key, usable);
   for (std::size_t i = 0; i < definition.unique.size() && !key; i++) {
+    if (!finds_equal_values(t.table, definition.unique[i])) continue;
     key = on_key(definition.unique[i].columns, usable);
     info->estimatedCost = 20;
     info->idxNum = kUnique + static_cast<int>(i);
@@ -96,6 +107,12 @@ bool plan_one_row(const VirtualTable& t, const Usable& usable, sqlite3_index_inf
 }
 
 }  // namespace
+
+const char* collation_in_sqlite(const VirtualTable& t, std::size_t column) {
+  const meta::Column& c = t.table.definition().columns[column];
+  if (c.collation != meta::Collation::none) return name_of(c.collation);
+  return t.state->embedded && is_text_in_extension(c) ? kExactCollation : "BINARY";
+}
 
 int best_index(sqlite3_vtab* v, sqlite3_index_info* info) {
   const VirtualTable& t = table_of(v);
@@ -190,6 +207,8 @@ bool names_one_row(const client::Table& table, const std::vector<Condition>& key
     if (c.ignored) return true;
     const int kind = sqlite3_value_type(c.value);
     const meta::Column& column = table.definition().columns[c.column];
+    if (column.characters != 0 && kind == SQLITE_TEXT)
+      return std::cmp_greater(sqlite3_value_bytes(c.value), column.length);
     if (is_text(column)) return kind == SQLITE_INTEGER || kind == SQLITE_FLOAT;
     const bool doubtful = kind == SQLITE_FLOAT
                               ? std::fabs(sqlite3_value_double(c.value)) > kWholeDoubleMax

@@ -29,6 +29,8 @@ inline constexpr int kScan = 0, kPoint = 1, kCount = 2, kUnique = 3, kRange = 10
 
 int best_index(sqlite3_vtab* v, sqlite3_index_info* info);
 
+const char* collation_in_sqlite(const VirtualTable& t, std::size_t column);  // as the virtual table declares it
+
 // Where the value comes from, if SQLite compares the column as a text (text_conditions.h).
 enum class Origin : char {
   plain = ' ',     // a literal; or the column is no text
@@ -78,7 +80,7 @@ Range range_of(const VirtualTable& t, int plan, const std::vector<Condition>& al
 const client::TableSummary& summary(Session::State& s, const client::Table& t);
 
 // False: a text column is compared with a number, which both '1' and '01' may equal; or a value that its column would
-// not take may still equal one of its values, such as 1e18, or a date with 00:00:00.
+// not take may still equal one of its values, such as 1e18, or a date with 00:00:00, or a text that is longer.
 bool names_one_row(const client::Table& table, const std::vector<Condition>& key);
 // The conditions that the store can test (store/filter.h).
 std::string filter_of(const client::Table& table, const std::vector<Condition>& all);

@@ -31,7 +31,7 @@ Direction direction(const meta::OrderedIndex& index, std::size_t equal, const sq
     const auto same = [&](const meta::OrderedIndex::Part& p) { return term.iColumn == p.column; };
     const auto fixed_end = index.parts.begin() + static_cast<std::ptrdiff_t>(equal);
     if (std::any_of(index.parts.begin(), fixed_end, same)) continue;
-    if (next == index.parts.size() || !same(index.parts[next])) return Direction::none;
+    if (next == index.parts.size() || !same(index.parts[next]) || index.parts[next].prefix != 0) return Direction::none;
     const Direction needed =
         (term.desc != 0) == index.parts[next].descending ? Direction::forward : Direction::backward;
     if (way != Direction::none && way != needed) return Direction::none;
@@ -173,7 +173,7 @@ bool bound(const meta::Column& c, const Condition& x, std::string* scratch, clie
   if (x.ignored) return false;
   b->included = x.op != '<' && x.op != '>';
   const int kind = sqlite3_value_type(x.value);
-  if (c.type == meta::Type::binary || c.type == meta::Type::varbinary) {
+  if (is_binary(c.type)) {
     if (kind != SQLITE_BLOB) return false;
     b->value = store::Value::of_bytes({static_cast<const char*>(sqlite3_value_blob(x.value)),
                                        static_cast<std::size_t>(sqlite3_value_bytes(x.value))});

@@ -4,6 +4,7 @@
 #include <unordered_set>
 
 #include "sql/convert.h"
+#include "store/collator.h"
 
 namespace ndb::sql {
 
@@ -39,9 +40,10 @@ Failure ignore_doubtful(const VirtualTable& t, std::vector<Condition>* all) {
     const meta::Column& column = t.table.definition().columns[c.column];
     const bool text = is_text(column);
     const Compared how = compared(t, c.column);
-    c.ignored = how.otherwise || (text ? how.exact : how.binary);
+    const std::string_view own = collation_in_sqlite(t, c.column);
+    c.ignored = !std::ranges::all_of(how.collations, [&](const std::string& name) { return name == own; });
     if (c.origin == Origin::list) {
-      c.ignored = c.ignored || !(how.binary || how.exact);  // the collation is unknown
+      c.ignored = c.ignored || how.collations.empty();  // the collation is unknown
       continue;
     }
     if (c.op == '=' && how.in_row_value && (how.row_value_collated || (text && is_number(c.value)))) {
@@ -104,7 +106,13 @@ bool Passes::next() {
 
 bool Passes::includes(Bytes image) const {
   return std::ranges::all_of(lists_, [&](const List& l) {
-    return table_.shape().stored(image, conditions_[l.condition].column) == l.values[l.at].first;
+    const std::uint16_t c = conditions_[l.condition].column;
+    const Bytes stored = table_.shape().stored(image, c);
+    const store::Collator* collator = table_.shape().column(c).collator;
+    if (collator == nullptr) return stored == l.values[l.at].first;
+    std::string key;
+    collator->append_key(stored, &key);
+    return key == l.values[l.at].first;
   });
 }
 

@@ -1,5 +1,6 @@
-// Conditions on columns that SQLite compares as texts. The data nodes compare bytes, while SQLite may apply a
-// collation, or take '01' for 1. A condition may choose rows only if it leaves out none that SQLite would accept.
+// Conditions on columns that SQLite compares as texts. The data nodes compare as the column does, while SQLite may
+// apply another collation, or take '01' for 1. A condition may choose rows only if it leaves out none that SQLite would
+// accept.
 #pragma once
 #include <memory>
 #include <string>
@@ -27,7 +28,7 @@ class Passes {
   using Copy = std::unique_ptr<sqlite3_value, void (*)(sqlite3_value*)>;
   struct List {
     std::size_t condition = 0;
-    std::vector<std::pair<std::string, sqlite3_value*>> values{};  // with their stored forms, which all differ
+    std::vector<std::pair<std::string, sqlite3_value*>> values{};  // as append_stored() has them; all differ
     std::size_t at = 0;
   };
   sqlite3_value* keep(sqlite3_value* value);

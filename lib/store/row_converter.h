@@ -10,6 +10,8 @@ class RowConverter {
   RowConverter(const meta::Table& from, const meta::Table& to);  // REQUIRES: valid definitions
   const RowShape& from() const { return from_; }
   const RowShape& to() const { return to_; }
+  // The column of `from` that one of `to` comes from. REQUIRES: there is one.
+  std::uint16_t source(std::uint16_t column) const { return static_cast<std::uint16_t>(sources_[column]); }
   // Appends the image. A failure names the column. `last`, if given, is the value of the last column.
   Failure convert(Bytes image, Writer& out, const Value* last = nullptr) const;
 

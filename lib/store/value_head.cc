@@ -1,6 +1,7 @@
 #include "store/value_head.h"
 
 #include "base/text.h"
+#include "store/charset.h"
 #include "store/collator.h"
 #include "store/long_value.h"
 
@@ -20,17 +21,22 @@ std::size_t head_bytes(const meta::Column& column, Bytes text, std::uint32_t len
 
 bool lacks_head(const meta::Column& column, Bytes reference, std::uint32_t length) {
   const Bytes head = head_of(reference);
-  return length != 0 && head.size() < LongValue::of(reference)->bytes &&
-         head_bytes(column, head, length) == Bytes::npos;
+  if (length == 0) return false;
+  if (!valid_text(charset_of(column.collation), head)) return true;  // it was cut for another character set
+  return head.size() < LongValue::of(reference)->bytes && head_bytes(column, head, length) == Bytes::npos;
 }
 
 Result<std::string> headed(const meta::Column& column, Bytes reference, Bytes beginning, std::uint32_t length) {
   if (length == 0) return std::string(reference);
   const Bytes head = beginning.substr(0, head_bytes(column, beginning, length));
-  if (head.size() <= kHeadBytesMax) return with_head(reference, head);
-  return {Error::row_too_large,
-          fmt::format("column '{}' is indexed, and the text begins with too many characters that its collation ignores",
-                      column.name)};
+  if (head.size() > kHeadBytesMax) {
+    return {
+        Error::row_too_large,
+        fmt::format("column '{}' is indexed, and the text begins with too many characters that its collation ignores",
+                    column.name)};
+  }
+  if (!valid_text(charset_of(column.collation), head)) return invalid_text(column);
+  return with_head(reference, head);
 }
 
 }  // namespace ndb::store

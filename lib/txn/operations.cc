@@ -74,6 +74,14 @@ Progress fail_existing(Branch& branch) {
   return fail(branch, branch.replica->table.table->owner != 0 ? Error::unique_violation : Error::row_exists);
 }
 
+// Readers of the feed get the key of a removed row as the row spells it, not as the request does.
+[[gnu::noinline]] Bytes spelled_key(const Replica& r, store::RowRef row, Writer& room) {
+  store::KeyBuffer buffer;
+  room.clear();
+  room.raw(r.table.shape.key_of(r.rows.image(row), buffer));
+  return room.view();
+}
+
 // The image that the branch will commit for a row that it holds; empty when it removes the row.
 Bytes pending_image(const Branch& branch, const Touched& t) {
   if (t.removed) return {};
@@ -255,6 +263,7 @@ Progress Operations::change(std::uint32_t id, const Operation& op, Bytes key, By
   NDB_CHECK(t.inserted || branch.replica->rows.row(ref)->committed());
   if (t.removed && !creates) return may_miss ? succeed(branch) : fail(branch, Error::no_such_row);
   if (removes) {
+    if (branch.replica->table.shape.key_is_collated()) key = spelled_key(*branch.replica, ref, updated_);
     record_change(branch, t, op, ChangeKind::remove, key, before_image(context_, branch, t));
     return succeed(branch);
   }

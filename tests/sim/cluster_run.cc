@@ -1,9 +1,10 @@
 #include "cluster_run.h"
 
-#include <array>
 #include <optional>
 
+#include "base/text.h"
 #include "scanner.h"
+#include "text/table.h"
 
 namespace ndb::simtest {
 
@@ -18,6 +19,31 @@ std::string TestTable::definition(const std::string& name, bool unique) {
          (unique ? ", \"unique\":[{\"columns\":[\"value\"]}]}" : "}");
 }
 
+std::string TestTable::definition_with_names(const std::string& name, bool unique, Prng& prng) {
+  meta::Table t = text::parse_table(definition(name, unique))->table;
+  const auto collation =
+      static_cast<meta::Collation>(prng.between(1, static_cast<std::uint64_t>(meta::kLastCollation)));
+  const std::uint32_t longest = (limits::kIndexBytesMax - 8) / bytes_per_character(charset_of(collation));
+  t.columns.push_back({.name = "name", .type = meta::Type::varchar, .nullable = false});
+  set_collation(&t.columns.back(), collation, prng.chance(0.3) ? longest : 20);
+  t.primary_key.push_back(kName);
+  if (prng.chance(0.3)) t.distribution_key = {kName};
+  if (unique) t.unique.push_back({"name", {kName}, 0, {12}});
+  text::Json j;
+  text::write_definition(j.object().member("name", t.name), t);
+  return j.end_object().text();
+}
+
+std::string TestTable::name(std::uint64_t id) const {
+  const meta::Column& c = shape_.column(kName).column;
+  const bool any_case = std::string_view(name_of(c.collation)).ends_with("_ci");
+  const bool any_accent = any_case && charset_of(c.collation) >= meta::Charset::utf8mb3;
+  std::string name = any_accent && spelling_.chance(0.3) ? "\u00c9" : any_case && spelling_.chance(0.5) ? "E" : "e";
+  name += fmt::format("{:<11}", id);
+  if (id % 16 == 0) name.append(c.characters - 14, any_case && spelling_.chance(0.5) ? 'X' : 'x');
+  return name.append(spelling_.below(3), ' ');
+}
+
 bool TestTable::find(const meta::Catalog& c, const std::string& name) {
   const meta::Table* t = c.table(name);
   if (!t) return false;
@@ -30,7 +56,9 @@ bool TestTable::find(const meta::Catalog& c, const std::string& name) {
 
 std::string TestTable::key(std::uint64_t id) const {
   Writer w;
-  std::array v = {store::Value::of_uint(id)};
+  const std::string spelled = has_names() ? name(id) : "";
+  std::vector v = {store::Value::of_uint(id)};
+  if (has_names()) v.push_back(store::Value::of_bytes(spelled));
   NDB_CHECK(shape_.encode_key(v, w) == Error::ok);
   return std::string(w.view());
 }
@@ -38,8 +66,10 @@ std::string TestTable::key(std::uint64_t id) const {
 std::string TestTable::image(std::uint64_t id, std::uint64_t value, Bytes data) const {
   Writer w;
   const bool null = value == 0 && shape_.column(1).column.nullable;
-  std::array v = {store::Value::of_uint(id), null ? store::Value::null() : store::Value::of_uint(value),
-                  store::Value::of_bytes(data)};
+  const std::string spelled = has_names() ? name(id) : "";
+  std::vector v = {store::Value::of_uint(id), null ? store::Value::null() : store::Value::of_uint(value),
+                   store::Value::of_bytes(data)};
+  if (has_names()) v.push_back(store::Value::of_bytes(spelled));
   NDB_CHECK(shape_.encode(v, w) == Error::ok);
   return std::string(w.view());
 }
@@ -133,7 +163,10 @@ text::Answer ClusterRun::ask(std::string command, std::vector<std::pair<std::str
 }
 
 bool ClusterRun::create_table(const std::string& name, bool unique) {
-  const text::Answer r = ask("ndb create table", {}, TestTable::definition(name, unique));
+  Prng names(world.seed() ^ 0x6e616d6573u);
+  const text::Answer r = ask("ndb create table", {},
+                             draws_names && names.chance(0.3) ? TestTable::definition_with_names(name, unique, names)
+                                                              : TestTable::definition(name, unique));
   if (world.failed()) return false;
   if (!r.ok()) world.fail("create table: " + r.value("result"));
   if (!table.find(*cluster.newest(), name)) world.fail("the table is not in the catalog");

@@ -16,13 +16,17 @@ inline constexpr Time kRecoveryLimit = 60 * kSecond;  // after calm
 inline constexpr Time kClientLimit = 8 * kSecond;     // deadline of a transaction
 
 // A table (id ubigint primary key, value ubigint, data varbinary(8000)), all not null; or with a unique index on the
-// value, which may be null there: 0.
+// value, which may be null there: 0. Some seeds add a column `name` with a collation to the key. Each use of a row then
+// spells its name in another way, and some names are as long as a key can be.
 class TestTable {
  public:
   // Waits until the catalog has it; fails the world when it has not after some seconds.
   static std::string definition(const std::string& name, bool unique = false);
+  static std::string definition_with_names(const std::string& name, bool unique, Prng& prng);
   bool find(const meta::Catalog& c, const std::string& name);
   TableId id() const { return id_; }
+  bool has_names() const { return shape_.columns() > kName && shape_.column(kName).in_key; }
+  std::string name(std::uint64_t id) const;  // REQUIRES: has_names()
   std::string key(std::uint64_t id) const;
   std::uint64_t hash(Bytes key) const { return shape_.hash(key); }
   std::string image(std::uint64_t id, std::uint64_t value, Bytes data = {}) const;
@@ -34,8 +38,10 @@ class TestTable {
   void add(client::ClientMachine& m, client::Handle h, wire::Op op, std::uint64_t id) const;
   void put(client::ClientMachine& m, client::Handle h, wire::Op op, std::uint64_t id, std::uint64_t value,
            Bytes data = {}) const;
+  static constexpr std::uint16_t kName = 3;
 
  private:
+  mutable Prng spelling_{1};
   TableId id_ = 0;
   store::RowShape shape_;
 };

@@ -56,6 +56,10 @@ class Range {
  private:
   std::string place(const meta::OrderedIndex& index, Prng& prng, std::uint64_t values) const {
     std::string key;
+    if (shape_.column(index.parts[0].column).collator != nullptr) {
+      order_.append(0, store::Value::of_bytes("E" + std::to_string(prng.below(400))), &key);
+      return key;
+    }
     const store::Value number = store::Value::of_uint(prng.below(index.parts[0].column < 3 ? values : 25));
     order_.append(0, order_.nullable(0) && prng.chance(0.1) ? store::Value::null() : number, &key);
     return key;
@@ -163,6 +167,8 @@ class SlowReader : public RangeReader {
       std::vector<store::Value> values{store::Value::of_uint(id),
                                        store::Value::of_uint(1 + prng_.below(all_.next_value + 10)),
                                        store::Value::of_bytes("steady")};
+      const std::string name = run_.table.has_names() ? run_.table.name(id) : "";
+      if (run_.table.has_names()) values.push_back(store::Value::of_bytes(name));
       while (values.size() < shape->columns()) values.push_back(store::Value::of_uint(prng_.below(20)));
       Writer w;
       NDB_CHECK(shape->encode(values, w) == Error::ok);

@@ -145,6 +145,7 @@ bool run_one(const Workload& w, std::uint64_t seed, const Arguments& a, std::uin
 int main(int argc, char** argv) {
   Arguments a;
   if (!parse(argc, argv, &a)) return usage();
+  draws_names = true;
   // Worlds come and go: what one gives back the next one takes, without the kernel.
   mallopt(M_MMAP_THRESHOLD, 1 << 30);
   mallopt(M_TRIM_THRESHOLD, 1 << 30);

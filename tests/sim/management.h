@@ -100,6 +100,8 @@ class Management {
     static const char* const columns[] = {"value", "value", "value", "id", "c0", "c1", "c2"};
     const std::size_t first = prng_.below(std::size(columns)), second = prng_.below(std::size(columns));
     std::string parts;
+    if (run_.table.has_names() && prng_.chance(0.5))
+      parts = "{\"name\":\"name\", \"prefix\":" + std::to_string(prng_.below(5)) + "}";
     for (const char* column : {columns[first], columns[second]}) {
       if (!parts.empty() && (column == columns[first] || prng_.chance(0.5))) continue;
       parts += (parts.empty() ? "" : ", ") + std::string("{\"name\":\"") + column +

@@ -89,6 +89,22 @@ meta::CommandBody about_copies(Prng& prng, const meta::Catalog& c) {
 }
 #endif
 
+#if __has_include("meta/keys.h")
+// Keys that only the newest level takes.
+meta::CommandBody about_keys(Prng& prng) {
+  meta::CreateTable x;
+  x.table.name = some_table(prng);
+  x.table.columns = {{.name = "id", .type = meta::Type::varchar, .length = 2000, .nullable = false},
+                     {.name = "real", .type = meta::Type::float64},
+                     {.name = "text", .type = meta::Type::text}};
+  if (prng.chance(0.5)) set_collation(x.table.columns.data(), static_cast<meta::Collation>(prng.below(10)), 700);
+  x.table.primary_key = {0};
+  if (prng.chance(0.5)) x.table.unique = {{"u", {1}}};
+  if (prng.chance(0.3)) x.table.unique.push_back({"p", {2, 0}, 0, {10, 10}});
+  return x;
+}
+#endif
+
 #if __has_include("meta/databases.h")
 meta::CommandBody about_databases(Prng& prng, const meta::Catalog& c) {
   const std::string name = "d" + std::to_string(prng.below(2));
@@ -125,6 +141,9 @@ meta::CommandBody rare_command(Prng& prng, const meta::Catalog& c) {
 #endif
 #if __has_include("meta/databases.h")
   if (prng.chance(c.feature_level >= meta::kLevelWithDatabases ? 0.25 : 0.005)) return about_databases(prng, c);
+#endif
+#if __has_include("meta/keys.h")
+  if (prng.chance(0.02)) return about_keys(prng);
 #endif
 #if __has_include("control/lost_copies.h")
   if (c.feature_level >= meta::kLevelWithSpareCopies && prng.chance(0.3)) return about_copies(prng, c);

@@ -91,10 +91,10 @@ TEST_CASE("what cannot be an ordered index") {
   long_values.table.columns[1].type = Type::text;
   long_values.table.ordered = {{"i", {{1, false}}}};
   CHECK(s.refused(Error::bad_definition, long_values) ==
-        "index \"i\": column \"v\" of type text cannot be in an index");
+        "index \"i\": column \"v\" of type text cannot be in an index without the length of a prefix, as in v(100)");
   long_values.table.columns[1] = {"v", Type::varchar, 3100, 0, 0, true, {}};
   CHECK(s.refused(Error::bad_definition, long_values) ==
-        "index \"i\": its columns could take 3102 bytes, more than 3072");
+        "index \"i\": its columns could take 3100 bytes, more than 3072");
   for (int i = 0; i < 32; i++) s.ok(add_index("i" + std::to_string(i), {{0, false}}));
   CHECK(s.refused(Error::bad_definition, add_index("j", {{0, false}})) == "a table takes at most 32 ordered indexes");
 }

@@ -125,16 +125,16 @@ TEST_CASE("keys are checked") {
   CHECK(refused(t) == "the primary key names a column that does not exist");
   t.primary_key = {2};
   CHECK(refused(t) == "column \"note\" is in the primary key and must be not null");
-  for (const Type type : {Type::float32, Type::float64, Type::text, Type::blob}) {
+  for (const Type type : {Type::text, Type::blob}) {
     t = good();
     t.columns[0].type = type;
     CHECK(refused(t).starts_with(std::string("column \"id\" of type ") + name_of(type) + " cannot be in a key; use "));
   }
   t = good();
-  t.columns[1] = {"long", Type::varchar, limits::kShortKeyBytesMax - 8 - 2, 0, 0, false, {}};
+  t.columns[1] = {"long", Type::varchar, limits::kIndexBytesMax - 8, 0, 0, false, {}};
   CHECK_FALSE(check_definition(t));
   t.columns[1].length++;
-  CHECK(refused(t) == "a primary key could take 1025 bytes, more than 1024");
+  CHECK(refused(t) == "a primary key could take 3073 bytes, more than 3072");
 
   t = good();
   for (std::uint16_t i = 0; i < 31; i++) {
