@@ -24,10 +24,11 @@ struct Changes final : cli::Command {
   std::string from = "oldest";
   std::uint64_t interval_ms = 200, timeout_s = 60;
   bool follow = false, before = false;
+  std::set<std::string> homes;  // the databases of options.tables
 
   std::vector<std::string> formats() const override { return {"json", "tsv"}; }
   void declare(cli::Options& o) override {
-    o.list("-t,--table", &options.tables, "only this table; may be given again", "NAME");
+    o.list("-t,--table", &options.tables, "only this table, TABLE or DATABASE.TABLE; may be given again", "NAME");
     o.text("--from", &from, "begin after this epoch, now, or with the oldest change that is left (default)",
            "EPOCH|now|oldest");
     o.flag("-f,--follow", &follow, "keep printing new changes");
@@ -52,6 +53,7 @@ struct Changes final : cli::Command {
       if (!table) return tool.fail(table.failure());
       if (table->definition().owner != 0 || same_name(name, meta::kApplyStatus))
         return tool.refuse("table '" + name + "' is an internal one, and cannot be chosen");
+      homes.insert(table->definition().database);
     }
     const Failure failure = print(tool, **cluster);
     return failure ? tool.fail(failure) : cli::kExitDone;
@@ -74,6 +76,15 @@ struct Changes final : cli::Command {
     return version != nullptr;
   }
 
+  // With --table, only the databases of those tables.
+  meta::Databases chosen(const meta::Databases& all) const {
+    meta::Databases some;
+    for (const std::string& name : homes) {
+      if (const meta::Database* d = all.find(name)) some.put(*d);
+    }
+    return options.tables.empty() ? all : some;
+  }
+
   Failure print(const cli::Tool& tool, client::Cluster& cluster) const {
     client::Feed feed = cluster.feed(options);
     Printer printer(tool.format_word != "tsv", before);
@@ -92,6 +103,7 @@ struct Changes final : cli::Command {
         printer.start(cluster.catalog()->cluster_id, batch.after, options.tables, *follows);
       }
       printer.begin_batch(batch.time_ms, feed.reader().durable());
+      if (batch.databases && first) printer.databases(chosen(*batch.databases), batch.after + 1);
       for (feed::Change c : batch.changes) {
         if (const auto until = restored->find(c.table->definition->id); until != restored->end())
           c.applied = c.applied || c.epoch <= until->second;
@@ -99,8 +111,9 @@ struct Changes final : cli::Command {
             c.operation == feed::Operation::define && has_its_name(*cluster.catalog(), *c.table->definition);
         if (Failure f = printer.change(c, current)) return f;
       }
+      if (batch.databases && !first) printer.databases(chosen(*batch.databases), batch.epoch);
       last = !follow && batch.epoch >= feed.reader().head();
-      if (batch.changes.empty() && !first && !last && cluster.now() - marked < kSecond) continue;
+      if (batch.changes.empty() && !batch.databases && !first && !last && cluster.now() - marked < kSecond) continue;
       marked = cluster.now();
       printer.end_of_epoch(batch.epoch);
     }

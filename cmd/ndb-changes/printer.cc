@@ -60,6 +60,29 @@ void Printer::end_of_epoch(Epoch epoch) {
   std::fflush(stdout);
 }
 
+void Printer::databases(const meta::Databases& now, Epoch epoch) {
+  for (const meta::Database& d : databases_.all()) {
+    if (now.find(d.name) == nullptr) database_line("drop_database", d, epoch);
+  }
+  for (const meta::Database& d : now.all()) {
+    const meta::Database* before = databases_.find(d.name);
+    if (before == nullptr || before->collation != d.collation) database_line("database", d, epoch);
+  }
+  databases_ = now;
+}
+
+void Printer::database_line(const char* operation, const meta::Database& d, Epoch epoch) {
+  if (json_) {
+    out_ += fmt::format(R"({{"operation":"{}","epoch":{},"database":)", operation, epoch);
+    text::quote_json(&out_, d.name);
+    out_ += fmt::format(R"(,"collation":"{}"}})", name_of(d.collation));
+  } else {
+    loading::put_tsv(&(out_ += fmt::format("{}\t{}\t", operation, epoch)), d.name);
+    out_ += fmt::format("\t{}", name_of(d.collation));
+  }
+  out_ += '\n';
+}
+
 void Printer::begin_line(const feed::Change& c) {
   const char* operation = kOperations[static_cast<int>(c.operation)];
   if (json_) {

@@ -16,11 +16,13 @@ class Printer {
              const std::map<std::string, Epoch>& positions);
   void set_numbering(meta::Numbering numbering);  // for the lines `start` and `epoch`
   void begin_batch(std::uint64_t time_ms, Epoch durable) { time_ms_ = time_ms, durable_ = durable; }
-  Failure change(const feed::Change& c, bool current);  // current: the table still has the name of this definition
-  void end_of_epoch(Epoch epoch);                       // flushes
+  void databases(const meta::Databases& now, Epoch epoch);  // those that differ from the last ones
+  Failure change(const feed::Change& c, bool current);      // current: the table still has the name of this definition
+  void end_of_epoch(Epoch epoch);                           // flushes
 
  private:
   void schema_change(const feed::Change& c);
+  void database_line(const char* operation, const meta::Database& d, Epoch epoch);
   void begin_line(const feed::Change& c);
   void put_key(const feed::Change& c);
   void put_row(const char* name, const feed::Table& t, Bytes image);
@@ -29,6 +31,7 @@ class Printer {
 
   const bool json_, before_;
   std::map<std::string, TableId> newest_;  // by name
+  meta::Databases databases_;
   std::string out_, text_;
   std::string numbering_;  // as members of an object; empty: all numbers
   Epoch marked_ = 0, durable_ = 0;

@@ -27,7 +27,10 @@ Result<std::vector<std::string>> TableOptions::tables(Tool& tool) const {
   for (const TableName& t : *known) {
     if (all) out.push_back(t.name);
   }
-  for (const std::string& name : names) {  // a table takes its unique indexes along
+  for (std::string name : names) {  // a table takes its unique indexes along
+    for (const TableName& t : *known) {
+      if (!t.full_name.empty() && same_name(t.full_name, name)) name = t.name;
+    }
     out.push_back(name);
     for (const TableName& t : *known) {
       if (same_name(t.index_of, name)) out.push_back(t.name);

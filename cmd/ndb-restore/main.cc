@@ -180,7 +180,7 @@ struct Restore final : cli::Command {
     std::uint64_t rows = 0, written = 0, there = 0, rejected = 0;
     text::Json tables_json;
     tables_json.array();
-    bool created = false;
+    bool created = restorer.created_databases();
     for (const auto& [table, r] : restorer.tables()) {
       rows += r.rows;
       written += r.written;

@@ -12,7 +12,7 @@ void StockOptions::declare(cli::Options& o) {
   o.list("--exclude-tables", &exclude_tables_, "leave these tables out", "DB.TABLE,..");
   o.list("--include-databases", &include_databases_, "restore these databases only", "DB,..");
   o.list("--exclude-databases", &exclude_databases_, "leave these databases out", "DB,..");
-  o.list("--rewrite-database", &rewritten_, "call the tables of database OLD NEW_TABLE; may be given again", "OLD,NEW");
+  o.list("--rewrite-database", &rewritten_, "restore database OLD as NEW; may be given again", "OLD,NEW");
   o.number("-p,--parallelism", &parallelism_, "transactions in flight (64)");
   o.flag("--rebuild-indexes", &rebuild_indexes_, "test the constraints; indexes are built while the rows arrive");
   o.flag("--disable-indexes", &disable_indexes_, "the same as --accept-violations");

@@ -73,6 +73,7 @@ Result<std::vector<TableName>> read_tables(Client& tool) {
   for (const JsonValue& t : (*v)["tables"].items) {
     tables.push_back(
         {t["name"].text, t["phase"].text, t["columns"].number(), t["fragments"].number(), t["index_of"].text});
+    if (!t["local_name"].is_null()) tables.back().full_name = t["database"].text + "." + t["local_name"].text;
   }
   return tables;
 }

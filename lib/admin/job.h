@@ -23,7 +23,8 @@ Result<Job> wait_for_job(Client& tool, std::uint64_t id, Time timeout);
 struct TableName {
   std::string name, phase;
   std::uint64_t columns = 0, fragments = 0;
-  std::string index_of;  // hidden: holds a unique index of that table
+  std::string index_of;     // hidden: holds a unique index of that table
+  std::string full_name{};  // only if it is not `name` (meta/names.h)
 };
 Result<std::vector<TableName>> read_tables(Client& tool);
 

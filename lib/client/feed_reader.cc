@@ -32,7 +32,9 @@ const feed::Batch* FeedReader::step(Time now, ClientMachine& m) {
   if (failure_ || !m.catalog()) return nullptr;
   poll_state(now, m);
   if (!begun_ || failure_ || m.catalog()->view < state_.view) return nullptr;
-  builder_.follow(m.catalog()->tables, std::max(m.epoch(), +state_.epoch));
+  const Epoch seen = std::max(m.epoch(), +state_.epoch);
+  builder_.follow(m.catalog()->databases, seen);
+  builder_.follow(m.catalog()->tables, seen);
   Epoch gap = std::max(history_.begin, seeks_oldest() ? builder_.forgotten_until() : 0);
   update_sources(m);
   for (auto& [id, s] : sources_) {

@@ -44,6 +44,11 @@ void SegmentWriter::add(const Batch& batch, bool doubtful) {
     }
     put(head, body.view());
   }
+  if (batch.databases) {
+    body.clear();
+    meta::encode(body, *batch.databases);
+    put({.kind = EntryKind::databases, .epoch = batch.epoch}, body.view());
+  }
   for (const TableId id : batch.vanished) put({.kind = EntryKind::dropped, .table = id, .epoch = batch.epoch}, {});
   epoch_ = batch.epoch;
   time_ms_ = batch.time_ms;

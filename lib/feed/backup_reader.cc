@@ -62,6 +62,7 @@ Failure BackupReader::set_shape(const meta::Table& t) {
 }
 
 Failure BackupReader::replay(const EntryHead& head, Bytes body) {
+  if (head.kind == EntryKind::databases) return read_databases(body);
   const TableId id = head.table;
   if (head.kind == EntryKind::dropped) {
     tables_.erase(id);
@@ -155,9 +156,13 @@ Failure BackupReader::check_complete(NodeId share) {
 
 Failure BackupReader::read_definitions(Part& part, std::map<TableId, meta::Table>* tables) {
   for (const BlockPlace& place : part.reader->blocks()) {
-    if (place.kind != BlockKind::tables) continue;
+    if (place.kind != BlockKind::tables && place.kind != BlockKind::databases) continue;
     auto block = part.reader->read(place);
     if (!block) return block.failure();
+    if (place.kind == BlockKind::databases) {
+      if (Failure f = read_databases(*block)) return {f.error, part.path + " is damaged: " + f.text};
+      continue;
+    }
     for (Reader r(*block); r.left() > 0;) {
       meta::Table t;
       if (!meta::decode(r, &t) || meta::check_definition(t))
@@ -166,6 +171,12 @@ Failure BackupReader::read_definitions(Part& part, std::map<TableId, meta::Table
     }
   }
   return {};
+}
+
+Failure BackupReader::read_databases(Bytes encoded) {
+  Reader r(encoded);
+  decode(r, &databases_);
+  return r.done() ? Failure{} : Failure{Error::bad_message, "the list of databases"};
 }
 
 Failure BackupReader::read_counts(Part& part) {

@@ -17,6 +17,7 @@
 #include "feed/manifest.h"
 #include "feed/merged_changes.h"
 #include "feed/part.h"
+#include "meta/databases.h"
 #include "meta/table.h"
 #include "store/bucket_sums.h"
 
@@ -37,7 +38,8 @@ class BackupReader {
   Epoch epoch() const { return end_.epoch; }
   std::uint64_t written_ms() const { return written_ms_; }  // since 1970, soon after the end of that epoch
   const std::map<TableId, meta::Table>& tables() const { return tables_; }  // also hidden ones, of unique indexes
-  std::uint64_t rows() const { return rows_; }                              // that were copied, of these tables
+  const meta::Databases& databases() const { return databases_; }
+  std::uint64_t rows() const { return rows_; }  // that were copied, of these tables
 
   Failure check();  // reads all parts and compares their rows with the counts and checksums of the manifest
   Failure read_changes();
@@ -71,6 +73,7 @@ class BackupReader {
   Failure check_complete(NodeId share);
   Failure refuse_share() const;
   Failure read_definitions(Part& part, std::map<TableId, meta::Table>* tables);
+  Failure read_databases(Bytes encoded);
   Failure read_counts(Part& part);
   Failure rows_of_block(const Part& part, const Content& c, Bytes block, const TakeRow& take);
   Failure offer(const Part& part, const Content& c, Bytes image, const TakeRow& take);
@@ -80,6 +83,7 @@ class BackupReader {
   PartHead head_;
   PartEnd end_;
   std::map<TableId, meta::Table> tables_;
+  meta::Databases databases_;
   std::map<TableId, Content> content_;
   std::uint64_t rows_ = 0, written_ms_ = 0;
   bool is_share_ = false;

@@ -6,6 +6,7 @@
 
 #include "base/probe.h"
 #include "base/text.h"
+#include "meta/names.h"
 
 namespace ndb::feed {
 
@@ -66,6 +67,7 @@ static meta::Tables::Pointer with_defaults_of(const meta::Tables::Pointer& earli
 
 BatchBuilder::BatchBuilder(std::vector<std::string> names, const std::vector<meta::Table>& known, bool resumes)
     : names_(std::move(names)), first_(known.empty() && !resumes) {
+  if (first_) databases_.emplace();
   for (const meta::Table& t : known) {
     const auto pointer = std::make_shared<const meta::Table>(t);
     last_.put(t.id, pointer);
@@ -102,6 +104,10 @@ bool BatchBuilder::remember(const meta::Tables::Pointer& t) {
 void BatchBuilder::follow(const meta::Tables& tables, Epoch seen) {
   seen_ = seen;
   if (std::exchange(first_, false)) seen = 0;
+  for (std::size_t i = 0; i < names_.size(); i++) {  // a table with a local name has two
+    const meta::Table* t = tables.find(names_[i]);
+    if (t != nullptr && !t->local_name.empty() && std::ranges::count(names_, t->name) == 0) names_.push_back(t->name);
+  }
   last_.differences(tables.map(), [&](TableId id, const auto* before, const auto* now) {
     const bool left_out = before != nullptr && (*before)->owner == 0 && !tables_.contains(id);
     if (now == nullptr ? !tables_.contains(id) : !remember(*now)) return;
@@ -111,6 +117,11 @@ void BatchBuilder::follow(const meta::Tables& tables, Epoch seen) {
                                          (*before)->name, (*now)->name)};
   });
   last_ = tables.map();
+}
+
+// Precedes the call for the tables of the same catalog.
+void BatchBuilder::follow(const meta::Databases& databases, Epoch seen) {
+  if (std::exchange(databases_, databases) != databases) database_changes_.emplace_back(first_ ? 0 : seen, databases);
 }
 
 // The table is in the newest catalog, or a later version of it is.
@@ -182,10 +193,10 @@ Failure BatchBuilder::recall_former(Batch* batch) {
       if (t->since == batch->after) break;
       const auto known = tables_[t->former->id].table;
       const bool outdated = !known || known->definition->columns.size() < t->former->columns.size();
-      const std::string& name = tables_.at(id).table->definition->name;  // another table may have its old one by now
-      if (outdated || known->definition->name != name) {
+      const meta::Table& now = *tables_.at(id).table->definition;  // another table may have its old name by now
+      if (outdated || !same_place(*known->definition, now)) {
         const auto former = std::make_shared<meta::Table>(outdated ? *t->former : *known->definition);
-        former->name = name;
+        take_name(former.get(), now);
         remember(former);
       }
       Followed& recalled = tables_.at(t->former->id);
@@ -220,10 +231,17 @@ void BatchBuilder::schema_changes(Epoch upto, Batch* batch) {
   }
 }
 
+void BatchBuilder::deliver_databases(Batch* batch) {
+  batch->databases.reset();
+  for (; !database_changes_.empty() && database_changes_.front().first <= batch->epoch; database_changes_.pop_front())
+    batch->databases = database_changes_.front().second;
+}
+
 Failure BatchBuilder::build(Bytes entries, Batch* batch) {
   batch->changes.clear();
   retired_.clear();
   if (Failure f = gap_ ? gap_ : recall_former(batch)) return f;
+  deliver_databases(batch);
   rebuilds_before(batch->after + 1, batch);
   schema_changes(batch->after, batch);
   std::vector<Logged> all;

@@ -3,11 +3,13 @@
 #include <deque>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
 #include "feed/changes.h"
+#include "meta/databases.h"
 #include "meta/tables.h"
 #include "store/row.h"
 
@@ -52,6 +54,8 @@ struct Batch {
   std::vector<TableId> vanished{};  // tables with changes that came and went unseen; they are gone by `epoch`
   // Ascending by epoch; the changes of one row in the order in which they were made. Valid until the next batch.
   std::vector<Change> changes;
+  // All databases at the end of this batch, if they have changed. A table may be defined before its database is listed.
+  std::optional<meta::Databases> databases{};
 };
 
 // Turns the entries of all redo logs into batches, and follows the definitions of tables.
@@ -63,6 +67,7 @@ class BatchBuilder {
 
   // The tables as they were in this epoch, at the latest.
   void follow(const meta::Tables& tables, Epoch seen);
+  void follow(const meta::Databases& databases, Epoch seen);
   // No batch can begin before this epoch has ended: the catalog has forgotten how tables looked until then.
   Epoch forgotten_until() const;
   // Fills in the batch's changes; they point into `entries`.
@@ -87,6 +92,7 @@ class BatchBuilder {
   bool survives(TableId id) const;
   void announce(Followed& f, Epoch epoch, Batch* batch);
   void schema_changes(Epoch upto, Batch* batch);
+  void deliver_databases(Batch* batch);
   void repeat_recalled(Followed& f, Epoch epoch, Batch* batch);
   Failure recall_former(Batch* batch);
   void rebuilds_before(Epoch epoch, Batch* batch);
@@ -94,6 +100,8 @@ class BatchBuilder {
   std::vector<std::string> names_;
   meta::Tables::Map last_;
   bool first_ = false;
+  std::optional<meta::Databases> databases_;  // the last ones seen; nothing: an earlier reader may have seen others
+  std::deque<std::pair<Epoch, meta::Databases>> database_changes_;
   Failure gap_;
   Epoch seen_ = 0;          // of last_
   Epoch unseen_until_ = 0;  // the logs had changes of a table that came and went before this epoch

@@ -10,11 +10,12 @@
 namespace ndb::feed {
 
 enum class EntryKind : std::uint8_t {
-  changes = 1,   // of one transaction in one fragment, decided in `epoch`
-  arrived = 2,   // rows that a reorganisation brought to this fragment, as they were in `epoch`
-  complete = 3,  // every change of `epoch` and of earlier ones precedes this entry; `number`: its time in ms
-  defined = 4,   // the definition of a table that is new or has changed (meta::encode)
-  dropped = 5,   // the table is gone
+  changes = 1,    // of one transaction in one fragment, decided in `epoch`
+  arrived = 2,    // rows that a reorganisation brought to this fragment, as they were in `epoch`
+  complete = 3,   // every change of `epoch` and of earlier ones precedes this entry; `number`: its time in ms
+  defined = 4,    // the definition of a table that is new or has changed (meta::encode)
+  dropped = 5,    // the table is gone
+  databases = 6,  // all databases as they are from now on (meta::encode)
 };
 inline constexpr std::uint8_t kMoving = 1;    // rows of the table are moving: other fragments may have the same changes
 inline constexpr std::uint8_t kBackedUp = 2;  // the running backup takes this fragment from this worker

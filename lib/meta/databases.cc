@@ -99,6 +99,7 @@ std::string written_name(const Catalog& c, const std::string& table, std::string
   if (t == nullptr) return in_double_quotes(table);
   const std::string own = in_double_quotes(own_name(*t));
   if (same_name(t->database, current)) return own;
+  if (current.empty() && !t->local_name.empty()) return in_double_quotes(t->name);
   return in_double_quotes(t->database.empty() ? kDefaultDatabase : t->database) + "." + own;
 }
 

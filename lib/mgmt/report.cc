@@ -247,6 +247,7 @@ bool write_some_tables(Json& j, const meta::Catalog& c, TableId* next) {
     if (t == nullptr) continue;
     j.object().member("id", t->id).member("name", t->name).member("columns", t->columns.size());
     if (!t->database.empty()) j.member("database", t->database);
+    if (!t->local_name.empty()) j.member("local_name", t->local_name);
     std::size_t& count = fragments[t->distribution.map.begin()];
     if (count == 0) count = fragments_in(t->distribution.map);
     j.member("fragments", count);

@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "admin/schema.h"
+#include "replay/followed_databases.h"
 #include "store/long_value.h"
 #include "text/table.h"
 
@@ -46,6 +47,7 @@ Failure Applier::take_line(const Line& line) {
   if (position_.source.empty())
     return {Error::bad_message, "the input does not begin with the first line of ndb-changes"};
   if (line.operation == "table") return define(line);
+  if (line.operation == "database") return define_database(line);
   if (numbers_ && line.operation == "epoch") {
     if (Failure f = numbers_->end_epoch(line)) return f;
   }
@@ -75,7 +77,7 @@ Failure Applier::take_line(const Line& line) {
     if (target == targets_.end())
       return {Error::bad_message, fmt::format("no line has defined table '{}'", line.table)};
     return take_row(line, target->second);
-  } else if (line.operation != "drop") {
+  } else if (line.operation != "drop" && line.operation != "drop_database") {
     return {Error::bad_message, fmt::format("the operation '{}' is not known", line.operation)};
   }
   return {};
@@ -146,6 +148,14 @@ Failure Applier::start(const Line& line) {
 
 // ---- tables
 
+// A recording may repeat an old collation, and a cluster that follows this one echoes it.
+Failure Applier::define_database(const Line& line) {
+  const auto found = meta::collation_named(line.collation);
+  if (!found) return found.failure();
+  return follow_database(tool_, cluster_, {std::string(line.database), found->collation},
+                         !resolves_conflicts_ && line.epoch > position_.number);
+}
+
 Failure Applier::define(const Line& line) {
   auto parsed = text::parse_table(line.definition, true);
   if (!parsed) return parsed.failure();
@@ -175,9 +185,10 @@ Failure Applier::define(const Line& line) {
   if (resolves_conflicts_ && !in_place && (source_ids_.contains(name) || recorded(id)))
     tool_.note(fmt::format(
         "warning: the source has truncated, replaced or renamed table '{}'; unless you have, do so here, too", name));
-  if (Failure f = in_place || resolves_conflicts_ ? Failure{} : make_room(name, id)) return f;
+  if (Failure f = in_place || resolves_conflicts_ ? Failure{} : make_room(parsed->table, id)) return f;
   if (was_dropped_here(name, id)) return known ? Failure{} : record_tables({{name, line.id}}, false);
   if (Failure f = numbers_ ? numbers_->admit(parsed->table) : Failure{}) return f;
+  if (Failure f = follow_place(tool_, cluster_, parsed->table, in_place)) return f;
   Target& target = targets_[name];
   if (Failure f = follow(line, parsed->table, known, rebuilt, in_place)) return f;
   if (const client::Table& t = target.table(); t.definition().side != 0) {
@@ -253,7 +264,8 @@ bool Applier::was_dropped_here(const std::string& name, std::uint64_t id) {
 }
 
 // In the source another table has this name now: a truncated, a new or a renamed one.
-Failure Applier::make_room(const std::string& name, std::uint64_t id) {
+Failure Applier::make_room(const meta::Table& source, std::uint64_t id) {
+  const std::string& name = source.name;
   const auto other_case = std::ranges::find_if(
       source_ids_, [&](const auto& t) { return t.first != name && same_name(t.first, name) && t.second != id; });
   if (Failure f = other_case != source_ids_.end() ? set_aside(std::string(other_case->first)) : Failure{}) return f;
@@ -264,7 +276,7 @@ Failure Applier::make_room(const std::string& name, std::uint64_t id) {
     if (Failure f = taken ? rename(name, fmt::format("ndb_renamed_{}", source_ids_[name])) : Failure{}) return f;
     const std::string old_name = former->first;
     if (Failure f = status_.follow_rename(position_.source, old_name, name)) return f;
-    return rename(old_name, name);
+    return rename(old_name, name, source.local_name.empty() ? source.database : "");
   }
   return taken ? set_aside(name) : Failure{};
 }
@@ -288,11 +300,13 @@ Failure Applier::drop_replaced() {
   return {};
 }
 
-Failure Applier::rename(const std::string& from, const std::string& to) {
+Failure Applier::rename(const std::string& from, const std::string& to, const std::string& database) {
+  if (Failure f = database.empty() ? Failure{} : follow_database(tool_, cluster_, {database}, false)) return f;
   meta::AlterTable alter;
   alter.change = meta::AlterTable::Change::rename_table;
   alter.table = from;
   alter.new_name = to;
+  alter.database = database;
   if (const auto table = cluster_.table(from)) {
     const auto version = admin::alter_table(tool_, alter, table->definition());
     if (Failure f = version ? cluster_.wait_for(*version) : version.failure()) return f;

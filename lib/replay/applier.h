@@ -52,15 +52,16 @@ class Applier {
   Failure take_row(const Line& line, Target& target);
   Failure start(const Line& line);
   Failure define(const Line& line);
+  Failure define_database(const Line& line);
   Failure follow(const Line& line, const meta::Table& source, bool known, bool rebuilt, bool in_place);
   Failure notice_rename(const std::string& name, std::uint64_t id);
   bool was_dropped_here(const std::string& name, std::uint64_t id);
-  Failure make_room(const std::string& name, std::uint64_t id);
+  Failure make_room(const meta::Table& source, std::uint64_t id);
   static constexpr const char* kReplaced = "ndb_replaced_";
   static constexpr const char* kRetired = "ndb_retired_";
   Failure set_aside(const std::string& name);
   Failure drop_replaced();
-  Failure rename(const std::string& from, const std::string& to);
+  Failure rename(const std::string& from, const std::string& to, const std::string& database = {});
   using Ids = std::vector<std::pair<std::string, std::uint64_t>>;  // by name; 0 = no table has it
   // `paired`: the tables that have these names here are their copies.
   Failure record_tables(const Ids& ids, bool durable, bool paired = true);

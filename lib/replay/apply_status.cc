@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <set>
 
+#include "base/hash.h"
 #include "base/text.h"
+#include "base/utf8.h"
 #include "admin/schema.h"
 #include "client/feed_reader.h"
 
@@ -16,6 +18,40 @@ constexpr const char* kChosen = "/only";  // behind the source, in the rows that
 constexpr const char* kRestored = "/restored";
 constexpr const char* kSplit = "/split";
 constexpr const char* kRebuild = "/rebuild";
+constexpr std::string_view kLongName = "$long name ";
+
+// A name that its column cannot hold stands there as a number. Its pieces are in the rows that have this text as their
+// source, each behind a letter for its place.
+std::string stored_name(const std::string& name) {
+  return name.size() <= limits::kNameBytesMax ? name : std::string(kLongName) + hex(block_hash(name));
+}
+
+std::vector<std::string> pieces_of(std::string_view name) {
+  std::vector<std::string> pieces;
+  while (!name.empty()) {
+    std::string& piece = pieces.emplace_back(1, static_cast<char>('a' + pieces.size()));
+    while (!name.empty() && piece.size() + 4 <= limits::kNameBytesMax) {
+      const std::size_t bytes = std::max<std::size_t>(1, code_point_bytes(name));
+      piece += name.substr(0, bytes);
+      name.remove_prefix(bytes);
+    }
+  }
+  return pieces;
+}
+
+std::vector<StatusRow> with_long_names(std::vector<StatusRow> rows) {
+  std::map<std::string, std::set<std::string>> pieces;
+  std::erase_if(rows, [&](const StatusRow& r) {
+    return r.source.starts_with(kLongName) && !r.table.empty() && pieces[r.source].insert(r.table).second;
+  });
+  for (StatusRow& row : rows) {
+    const auto name = pieces.find(row.table);
+    if (name == pieces.end()) continue;
+    row.table.clear();
+    for (const std::string& piece : name->second) row.table += piece.substr(1);
+  }
+  return rows;
+}
 
 meta::Table status_definition() {
   meta::Table t;
@@ -50,7 +86,7 @@ Result<std::vector<StatusRow>> StatusTable::read() {
   for (Bytes image;;) {
     const auto more = scan->next(&image);
     if (!more) return more.failure();
-    if (!*more) return rows;
+    if (!*more) return with_long_names(std::move(rows));
     rows.push_back(row_of(table_.shape(), image));
   }
 }
@@ -84,7 +120,7 @@ Failure StatusTable::choose(const std::string& source, const std::vector<std::st
   return before == now ? Failure{} : cluster_.run([&](client::Transaction& x) {
     Failure f;
     for (const std::string& name : before)
-      f = f ? f : x.remove(table_, {{Value::of_bytes(only), Value::of_bytes(name)}});
+      f = f ? f : x.remove(table_, {{Value::of_bytes(only), Value::of_bytes(stored_name(name))}});
     for (const std::string& name : now) f = f ? f : write(x, {only, name});
     return f ? f : x.commit(true);
   });
@@ -137,7 +173,7 @@ Result<std::map<TableId, Epoch>> StatusTable::restores() {
 }
 
 Failure StatusTable::follow_rename(const std::string& source, const std::string& from, const std::string& to) {
-  const std::string only = source + kChosen, name = lowered(from);
+  const std::string only = source + kChosen, name = stored_name(lowered(from));
   return cluster_.run([&](client::Transaction& x) {
     std::string image;
     const auto chosen =
@@ -170,7 +206,11 @@ Result<TableId> StatusTable::begin_rebuild(const std::string& source, const std:
 }
 
 Failure StatusTable::write(client::Transaction& x, const StatusRow& row) const {
-  return x.write(table_, {{Value::of_bytes(row.source), Value::of_bytes(row.table), Value::of_uint(row.number),
+  const std::string name = stored_name(row.table);
+  for (const std::string& piece : name == row.table ? std::vector<std::string>() : pieces_of(row.table)) {
+    if (Failure f = write(x, {name, piece})) return f;
+  }
+  return x.write(table_, {{Value::of_bytes(row.source), Value::of_bytes(name), Value::of_uint(row.number),
                            Value::of_uint(row.time_ms), Value::of_uint(row.durable), Value::of_uint(row.local_epoch)}});
 }
 

@@ -8,6 +8,7 @@
 #include "feed/batch.h"
 #include "archive/archive_position.h"
 #include "client/side_table.h"
+#include "meta/names.h"
 #include "os/files.h"
 
 namespace ndb::restore {
@@ -33,10 +34,10 @@ Failure ClusterBackup::open(std::vector<FilePart> parts, std::uint64_t backup) {
   if (Failure f = options_.until ? replay_archive(*options_.until) : Failure{}) return f;
   std::vector<Candidate> tables;
   for (const auto& [id, t] : reader_.tables()) {
-    if (t.owner == 0 && !t.name.empty()) tables.push_back({id, t.name, t.name});
+    if (t.owner == 0 && !t.name.empty()) tables.push_back({id, t.name, full_name(t), &t});
   }
   rows_ = reader_.rows();
-  return choose(tables);
+  return choose(tables, reader_.databases(), reader_.about().partial);
 }
 
 // Preferably of the archive's cluster, and of all tables. If there is none, the oldest one: replay_archive() then says
@@ -235,6 +236,7 @@ Failure ClusterBackup::record_position(TableId positions) {
   const std::string source = hex(reader_.about().cluster);
   std::vector<std::string> chosen;
   const bool all = !reader_.about().partial && options_.include.empty() && options_.exclude.empty() &&
+                   options_.include_databases.empty() && options_.exclude_databases.empty() &&
                    !options_.exclude_missing_tables;
   for (const auto& [id, r] : restored_) {
     if (!all) chosen.push_back(reader_.tables().at(id).name);

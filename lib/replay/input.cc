@@ -54,6 +54,8 @@ bool Input::parse(Bytes text, Line* line) {
 bool Input::member(Bytes name, Line* line) {
   if (name == "operation") return scanner_.text(&line->operation);
   if (name == "table") return scanner_.text(&line->table);
+  if (name == "database") return scanner_.text(&line->database);
+  if (name == "collation") return scanner_.text(&line->collation);
   if (name == "cluster") return scanner_.text(&line->cluster);
   if ((name == "tables" || name == "follows" || name == "positions") && scanner_.take('[')) {
     std::vector<std::string>& texts = name == "tables"    ? line->tables

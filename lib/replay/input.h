@@ -15,6 +15,7 @@ struct Line {  // its views are valid until the next line is read
   std::uint64_t epoch = 0, id = 0, former_id = 0, time_ms = 0, durable = 0, current = 0;
   std::uint64_t increment = 1, offset = 1;  // start, epoch: the source's numbering
   bool applied = false;
+  Bytes database{}, collation{};
   std::vector<std::string> tables;     // start: the chosen ones; none = all
   std::vector<std::string> follows;    // start: the clusters whose changes the source has applied
   std::vector<std::string> positions;  // start: up to which epochs

@@ -26,62 +26,6 @@ Failure Restoration::print_row(const Restored& table, const std::vector<loading:
   return {};
 }
 
-Failure Restoration::choose(const std::vector<Candidate>& tables) {
-  std::map<std::string, std::string> taken;  // name here -> name in the backup
-  std::set<std::string> found, databases;
-  for (const Candidate& t : tables) found.insert({t.name, t.full_name});
-  const auto means = [&](const std::string& given, const std::string& name) {
-    return given == name || (same_name(given, name) && !found.contains(given));  // NDB Cluster may have `t` and `T`
-  };
-  const auto known = [&](const std::string& given) {
-    return std::ranges::any_of(found, [&](const std::string& name) { return means(given, name); });
-  };
-  const auto named = [&](const std::set<std::string>& names, const Candidate& t) {
-    return std::ranges::any_of(names, [&](auto& n) { return means(n, t.name) || means(n, t.full_name); });
-  };
-  for (const Candidate& t : tables) {
-    const std::string database =
-        t.full_name == t.name ? "" : t.full_name.substr(0, t.full_name.size() - t.name.size() - 1);
-    databases.insert(database);
-    const bool all = options_.include.empty() && options_.include_databases.empty();
-    const bool by_database =
-        (all || options_.include_databases.contains(database)) && !options_.exclude_databases.contains(database);
-    if (!(by_database || named(options_.include, t)) || named(options_.exclude, t)) continue;
-    Restored r;
-    r.from = t.full_name;
-    r.name = options_.prefixes.contains(database) ? options_.prefixes.at(database) + "_" + t.name : t.name;
-    for (const std::string& name : {t.name, r.from}) {
-      for (const auto& [given, to] : options_.renamed) r.name = means(given, name) ? to : r.name;
-    }
-    const auto [other, fresh] = taken.emplace(lowered(r.name), r.from);
-    if (!fresh) {
-      return {Error::bad_definition, "tables '" + other->second + "' and '" + r.from + "' would both be called '" +
-                                         r.name + "': give one of them another name with --rename=" + r.from + ":NAME"};
-    }
-    restored_[t.id] = std::move(r);
-  }
-  if (options_.lenient) return {};
-  for (const auto* names : {&options_.include, &options_.exclude}) {
-    for (const std::string& name : *names) {
-      if (!known(name)) return {Error::no_such_table, "the backup has no table '" + name + "'"};
-    }
-  }
-  for (const std::string& name : options_.exclude_databases) {
-    if (!databases.contains(name) && name != "mysql" && name != "sys")  // those are never restored
-      return {Error::no_such_table, "the backup has no database '" + name + "'"};
-  }
-  std::set<std::string> wanted = options_.include_databases;
-  for (const auto& [name, prefix] : options_.prefixes) wanted.insert(name);
-  for (const std::string& name : wanted) {
-    if (!databases.contains(name)) return {Error::no_such_table, "the backup has no database '" + name + "'"};
-  }
-  for (const auto& [name, to] : options_.renamed) {
-    if (!known(name)) return {Error::no_such_table, "the backup has no table '" + name + "' to rename"};
-  }
-  return restored_.empty() && !tables.empty() ? Failure{Error::no_such_table, "the backup has no such tables"}
-                                              : Failure{};
-}
-
 static bool may_round(const meta::Column& from, const meta::Column& to) {
   using meta::Type;
   if (to.type == Type::float32) return from.type != Type::float32;
@@ -131,15 +75,17 @@ Failure Restoration::check_memory(std::uint64_t bytes) {
   return {};
 }
 
-Failure Restoration::create_tables(const std::map<std::uint32_t, meta::Table>& definitions, bool derived) {
+Failure Restoration::create_tables(std::map<std::uint32_t, meta::Table> definitions, bool derived) {
   constexpr std::uint64_t kRowOverhead = 32, kOrderedBytes = 12, kUniqueBytes = 56;
   if (Failure f = options_.inspect ? options_.inspect(definitions) : Failure{}; f || options_.inspect_only) return f;
   const auto cluster = admin::connect_cluster(tool_.connectstring);
   if (!cluster) return cluster.failure();
   const auto catalog = (*cluster)->catalog();
   restart_ = client::last_restart(*catalog);
+  if (Failure f = name_tables(*catalog, &definitions)) return f;
   std::uint64_t bytes = 0;
   std::deque<std::uint32_t> missing;
+  std::set<std::string> databases;
   for (const auto& [id, t] : definitions) {
     if (const meta::Table* now = catalog->table(t.name)) {
       if (Failure f = check_columns(t, *now)) return f;
@@ -152,11 +98,14 @@ Failure Restoration::create_tables(const std::map<std::uint32_t, meta::Table>& d
               "table '" + restored_[id].from + "': " + f.sentence() + "; create a table that fits, and repeat"};
     } else {
       missing.push_back(id);
+      databases.insert(t.database);
       bytes += restored_[id].bytes +
                restored_[id].rows * (kRowOverhead + t.ordered.size() * kOrderedBytes + t.unique.size() * kUniqueBytes);
     }
   }
-  return options_.dry_run ? check_memory(bytes) : create_missing(definitions, std::move(missing));
+  if (options_.dry_run) return check_memory(bytes);
+  if (Failure f = create_databases(*catalog, std::move(databases))) return f;
+  return create_missing(definitions, std::move(missing));
 }
 
 // Parents come first. A foreign key is left out if its parent is not restored.

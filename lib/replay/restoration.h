@@ -11,6 +11,7 @@
 #include "admin/client.h"
 #include "load/tsv.h"
 #include "feed/archive.h"
+#include "replay/table_names.h"
 
 namespace ndb::restore {
 
@@ -21,7 +22,7 @@ struct Options {
   std::set<std::string> include, exclude;      // "table" or "database.table"
   std::map<std::string, std::string> renamed;  // the same -> table
   std::set<std::string> include_databases, exclude_databases;
-  std::map<std::string, std::string> prefixes;  // database -> prefix of its tables' names
+  std::map<std::string, std::string> prefixes;  // database -> its new name (replay/table_names.h)
   std::optional<feed::PointInTime> until;
   std::string archive;    // its directory
   bool one_node = false;  // only a share of the rows is restored
@@ -59,6 +60,7 @@ class Restoration {
   const std::map<std::uint32_t, Restored>& tables() const { return restored_; }  // by their ids in the backup
   std::uint64_t rows_in_backup() const { return rows_; }
   Epoch epoch() const { return epoch_; }  // that is restored; 0 = unknown
+  bool created_databases() const { return created_databases_; }
   std::uint64_t violations() const { return violations_; }
   std::function<void(std::uint64_t done)> progress;
   std::function<void(const std::string& sentence)> reject;  // a row that was not restored, and why
@@ -70,12 +72,16 @@ class Restoration {
   // Chooses tables by their names, with or without a database, and names them.
   struct Candidate {
     std::uint32_t id = 0;
-    std::string name, full_name;  // equal when there are no databases
+    std::string name, full_name;          // of a native backup: without its database, and with it
+    const meta::Table* stored = nullptr;  // in a backup of this product; `name` is its name
+    std::string database() const;
+    Destination destination(const std::string* new_database, const std::string* new_name) const;
   };
-  Failure choose(const std::vector<Candidate>& tables);
+  // `partial`: the backup is of chosen tables, so its databases matter only as their homes.
+  Failure choose(const std::vector<Candidate>& tables, const meta::Databases& databases = {}, bool partial = false);
   // Checks that all of them fit into the cluster, then creates those that are missing.
   // `derived`: from those of NDB, so they may exceed this cluster's limits.
-  Failure create_tables(const std::map<std::uint32_t, meta::Table>& definitions, bool derived = false);
+  Failure create_tables(std::map<std::uint32_t, meta::Table> definitions, bool derived = false);
   // Begins to write rows into this table.
   Failure open_loader(Restored& r, bool replays = false);  // client::ClientOptions::replays
   Failure load_row(Restored& r, Bytes image);
@@ -98,7 +104,14 @@ class Restoration {
   Failure check_columns(const meta::Table& then, const meta::Table& now) const;
   Failure create_missing(const std::map<std::uint32_t, meta::Table>& definitions, std::deque<std::uint32_t> missing);
   Failure check_memory(std::uint64_t bytes);
+  Failure drop_databases_if_unknown();
+  Failure name_tables(const meta::Catalog& catalog, std::map<std::uint32_t, meta::Table>* definitions);
+  Failure create_databases(const meta::Catalog& catalog, std::set<std::string> names);  // and the whole ones
 
+  std::map<std::uint32_t, Destination> destinations_;
+  meta::Databases databases_;              // of the backup, under their new names
+  std::set<std::string> whole_databases_;  // those of them that are restored even if they are empty
+  bool created_databases_ = false;
   std::uint64_t violations_ = 0;
   View restart_ = 0;  // client::last_restart() before the first row
 };

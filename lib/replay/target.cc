@@ -143,7 +143,8 @@ void warn_of_other_names(admin::Client& tool, const meta::Table& here, const met
 
 Failure rebuild(admin::Client& tool, client::Cluster& cluster, meta::Table former, meta::Table source, TableId before,
                 Mode mode) {
-  const auto here = when_unchanging(cluster, former.name = source.name);
+  take_name(&former, source);
+  const auto here = when_unchanging(cluster, source.name);
   if (!here) return here.error() == Error::no_such_table ? Failure{} : here.failure();
   // No earlier run has rebuilt it. Nor has an operator, as far as its key and its columns tell.
   bool news = here->id() == before && here->definition().primary_key == former.primary_key;

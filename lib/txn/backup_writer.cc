@@ -275,6 +275,8 @@ void BackupWriter::finish() {
   flush(BlockKind::changes, &changes_);
   flush(BlockKind::counts, &counts_);
   Writer w;
+  if (!defining_->databases.empty()) encode(w, defining_->databases);
+  flush(BlockKind::databases, &w);
   w.put(feed::PartEnd{since_, epoch_, defining_->version, copied_, progress_.changes});
   flush(BlockKind::end, &w);
   finishing_ = true;
