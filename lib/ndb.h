@@ -7,6 +7,7 @@
 #include "client/feed_reader.h"
 #include "client/index_range.h"
 #include "client/side_table.h"
+#include "client/snapshot.h"
 #include "store/decimal.h"
 #include "store/filter.h"
 #include "store/long_value.h"

@@ -156,10 +156,12 @@ Result<Scan> Cluster::scan(const Table& t, ScanOptions options) {
 }
 
 Result<std::uint64_t> Cluster::count(const Table& t, std::string filter) {
-  ScanOptions o;
-  o.filter = std::move(filter);
-  o.count_only = true;
-  auto s = scan(t, std::move(o));
+  return count_rows(t, {.filter = std::move(filter)});
+}
+
+Result<std::uint64_t> Cluster::count_rows(const Table& t, ScanOptions options) {
+  options.count_only = true;
+  auto s = scan(t, std::move(options));
   if (!s) return s.failure();
   Bytes nothing;
   auto more = s->next(&nothing);

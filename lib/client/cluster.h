@@ -38,6 +38,7 @@ struct Batch;
 namespace ndb::client {
 
 class FeedReader;
+class Snapshot;
 struct FeedOptions;
 
 using store::Value;
@@ -264,6 +265,8 @@ class Cluster : public std::enable_shared_from_this<Cluster> {
   // Runs f and commits; starts again when that failed with a temporary error, until `deadline` has passed. A failure
   // that has ended the transaction is returned even if f does not return it.
   Failure run(const std::function<Failure(Transaction&)>& f, Time deadline = limits::kClientDeadline);
+  // Begins a read-only transaction that sees one moment of the whole cluster (client/snapshot.h).
+  Result<Snapshot> snapshot();
   Batch batch();
   Result<Scan> scan(const Table& t, ScanOptions options = {});
   Result<std::uint64_t> count(const Table& t, std::string filter = {});  // repeated while errors are temporary
@@ -278,9 +281,11 @@ class Cluster : public std::enable_shared_from_this<Cluster> {
  private:
   friend class Batch;
   friend class SideTable;
+  friend class Snapshot;
   friend class Transaction;
   explicit Cluster(std::shared_ptr<detail::Core> core) : core_(std::move(core)) {}
   Failure open_table(const meta::Catalog& c, TableId id, Table* t) const;
+  Result<std::uint64_t> count_rows(const Table& t, ScanOptions options);
   TableId nearest_copy(const meta::Catalog& c, const meta::Table& t) const;
   std::shared_ptr<detail::Core> core_;
 };

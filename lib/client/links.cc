@@ -147,6 +147,7 @@ void Links::on_hello(Time now, Peer& p, Bytes body, env::Outbox& out) {
   p.state = Peer::State::up;
   p.lost = false;
   p.view = hello.view;
+  p.feature_level = hello.feature_level();
   if (p.worker_link == 0) {
     p.worker_links = hello.worker_links;
     while (p.workers.size() < p.worker_links) {

@@ -35,9 +35,18 @@ void ClientMachine::flush(Time now, env::Outbox& out) {
     scans_.flush(now, out);
   } while (transactions_.continue_searches());
   calls_.flush(now, out);
+  if (snapshots_.busy()) flush_snapshots(now, out);
   fetcher_.flush(now, out);
   links_.connect_peers(now, out);
   if (anything_open() || fetcher_.busy() || transactions_.wants_tick()) out.wake_at(context_.next_tick);
+}
+
+// The frames of a snapshot's second calls end its epoch.
+void ClientMachine::flush_snapshots(Time now, env::Outbox& out) {
+  snapshots_.flush(now, out);
+  epoch_ = std::max(epoch_, snapshots_.least_epoch());
+  out.epoch = std::max(out.epoch, epoch_);
+  if (calls_.wants_flush()) calls_.flush(now, out);
 }
 
 void ClientMachine::catalog_changed(Time now, env::Outbox& out) {

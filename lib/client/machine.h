@@ -38,7 +38,7 @@
 //
 // This class only assembles the ones that do the work, and delivers events to them:
 //
-//   Transactions, Scans, Calls, CatalogFetcher ──▶ Links ──▶ Context (options, catalog, ticks)
+//   Transactions, Scans, Snapshots, Calls, CatalogFetcher ──▶ Links ──▶ Context (options, catalog, ticks)
 //
 // REQUIRES: calls are made between steps, in the thread that steps. Handles are used until release(), once.
 #pragma once
@@ -50,6 +50,7 @@
 #include "client/context.h"
 #include "client/links.h"
 #include "client/scans.h"
+#include "client/snapshots.h"
 #include "client/transactions.h"
 #include "env/machine.h"
 
@@ -68,7 +69,8 @@ class ClientMachine : public env::Machine, private CatalogFetcher::Owner {
   void flush(Time now, env::Outbox& out);
   // Something waits for flush(): the owner should step.
   bool wants_flush() const {
-    return transactions_.wants_flush() || scans_.wants_flush() || calls_.wants_flush() || context_.refresh_now;
+    return transactions_.wants_flush() || scans_.wants_flush() || calls_.wants_flush() || snapshots_.wants_flush() ||
+           context_.refresh_now;
   }
 
   // --- the catalog
@@ -107,6 +109,7 @@ class ClientMachine : public env::Machine, private CatalogFetcher::Owner {
   std::uint32_t in_use() const { return transactions_.in_use(); }
 
   Scans& scans() { return scans_; }
+  Snapshots& snapshots() { return snapshots_; }
   Calls& calls() { return calls_; }
 
   const ClientCounts& counts() const { return context_.counts; }
@@ -120,7 +123,10 @@ class ClientMachine : public env::Machine, private CatalogFetcher::Owner {
   void on_event(Time now, const env::Event& e, env::Outbox& out);
   void on_frame(Time now, const env::Event& e, env::Outbox& out);
   void on_message(Time now, Peer& p, const wire::Message& m, env::Outbox& out);
-  bool anything_open() const override { return transactions_.in_use() > 0 || scans_.any_open() || calls_.any_open(); }
+  void flush_snapshots(Time now, env::Outbox& out);
+  bool anything_open() const override {
+    return transactions_.in_use() > 0 || scans_.any_open() || calls_.any_open() || snapshots_.busy();
+  }
   void catalog_changed(Time now, env::Outbox& out) override;
 
   Context context_;
@@ -129,6 +135,7 @@ class ClientMachine : public env::Machine, private CatalogFetcher::Owner {
   Scans scans_{context_, links_};
   Transactions transactions_{context_, links_, scans_};
   Calls calls_{context_, links_};
+  Snapshots snapshots_{context_, links_, calls_};
   Epoch epoch_ = 0;
   Time unix_offset_ = 0;  // as of the last step
 };

@@ -124,7 +124,7 @@ void Scans::ask_for_range(Scan& s, std::size_t strand, const Route& route, env::
   if (&first == &t.place || o.behind_first) flags |= wire::kRangeBehindFirst;
   if (&last != &t.place && o.behind_last) flags |= wire::kRangeBehindLast;
   r.flags = static_cast<std::uint8_t>(flags);
-  r.cursor_use = use_of(c);
+  r.cursor_use = use_of(s, c);
   r.scan_number = static_cast<std::uint8_t>(s.handle);
   Writer& w = out.link(c.link);
   const auto at = wire::begin_message(w, wire::Type::range, route.worker, 0);
@@ -132,6 +132,7 @@ void Scans::ask_for_range(Scan& s, std::size_t strand, const Route& route, env::
   w.raw(s.options.filter);
   w.raw(first);
   w.raw(last);
+  if (s.options.snapshot != 0) w.u64(s.options.snapshot);
   wire::end_message(w, at);
 }
 

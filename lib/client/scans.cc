@@ -69,8 +69,14 @@ void Scans::close(ScanHandle h) {
 
 // ---- cursors at the nodes
 
-std::uint8_t Scans::use_of(const Cursor& c) {
+std::uint8_t Scans::use_of(const Scan& s, const Cursor& c) {
+  if (s.options.snapshot != 0) return wire::kInSnapshot;
   return c.begun ? wire::kContinueCursor : c.held ? wire::kOpenCursor : wire::kNoCursor;
+}
+
+// A snapshot belongs to the node's own link.
+const Peer* Scans::peer_for(const Scan& s, const Route& route, Time now, env::Outbox& out) {
+  return s.options.snapshot != 0 ? links_.up(route.node, now, out) : links_.up(route, now, out);
 }
 
 // A cursor belongs to the link on which it was opened, even if a more direct one has come up since.
@@ -118,6 +124,7 @@ void Scans::flush_scan(Scan& s, Time now, env::Outbox& out) {
     return;
   }
   if (!context_.catalog || !context_.routing->knows(s.table)) {
+    if (s.options.snapshot != 0) return scan_failed(s, Error::no_such_table);
     if (s.unknown_since == 0) s.unknown_since = context_.counts.catalog_answers + 1;
     if (context_.catalog && context_.counts.catalog_answers - s.unknown_since + 1 >= kCatalogsAsked)
       return scan_failed(s, Error::no_such_table);
@@ -152,7 +159,7 @@ void Scans::flush_scan(Scan& s, Time now, env::Outbox& out) {
     if (route.node == 0) context_.refresh();
     const bool continues = can_continue(c, route);
     if (c.begun && !continues) return interrupt(s, c);
-    const Peer* p = continues ? links_.peer_of_link(c.link) : links_.up(route, now, out);
+    const Peer* p = continues ? links_.peer_of_link(c.link) : peer_for(s, route, now, out);
     blocked = blocked || p == nullptr;
     if (p == nullptr) patience = std::min(patience, links_.patience(route, now, out));
     if (p == nullptr) continue;
@@ -174,7 +181,7 @@ void Scans::ask(Scan& s, std::size_t cursor, const Route& route, env::LinkId lin
   c.worker = route.worker;
   c.link = link;
   c.sent_at = now;
-  c.held = s.options.stable || s.options.range;
+  c.held = s.options.snapshot == 0 && (s.options.stable || s.options.range);
   s.options.range ? ask_for_range(s, cursor, route, out) : ask_for_batch(s, c, route, out);
 }
 
@@ -190,10 +197,11 @@ void Scans::ask_for_batch(const Scan& s, const Cursor& c, const Route& route, en
   r.cursor = c.cursor;
   r.filter_bytes = static_cast<std::uint32_t>(s.options.filter.size());
   r.flags = s.options.count_only ? wire::kScanCountOnly : s.options.summary ? wire::kScanSummary : s.options.flags;
-  r.cursor_use = use_of(c);
+  r.cursor_use = use_of(s, c);
   r.scan_number = static_cast<std::uint8_t>(s.handle);
   w.put(r);
   w.raw(s.options.filter);
+  if (s.options.snapshot != 0) w.u64(s.options.snapshot);
   wire::end_message(w, at);
 }
 
@@ -265,7 +273,10 @@ Scans::Cursor* Scans::answered(std::uint32_t request, Error error, View view, Ti
     // A table, an index or a column may be new to the node.
     const bool unknown =
         error == Error::no_such_table || error == Error::no_such_index || error == Error::no_such_column;
-    const bool again = unknown || (is_temporary(error) && error != Error::single_user && error != Error::scan_too_old);
+    const bool lasts = error == Error::single_user || error == Error::scan_too_old ||
+                       error == Error::snapshot_too_old || error == Error::snapshot_interrupted ||
+                       error == Error::snapshot_table_changed;
+    const bool again = unknown || (is_temporary(error) && !lasts);
     if (again) context_.refresh();
     again ? scan_pauses(s, now, error) : scan_failed(s, error);
     return nullptr;
@@ -320,8 +331,9 @@ void Scans::keep_batch(Scan& s, Bytes rows, std::uint32_t count) {
 }
 
 void Scans::scan_failed(Scan& s, Error e) {
+  const bool gone = e == Error::no_such_table || e == Error::no_such_index;
   s.state = ScanState::failed;
-  s.error = e;
+  s.error = gone && s.options.snapshot != 0 ? Error::snapshot_table_changed : e;
 }
 
 void Scans::scan_pauses(Scan& s, Time now, Error e) {

@@ -6,6 +6,8 @@
 // A failover, a broken link, a move of rows or a pause of limits::kScanCursorIdle *interrupts* a scan: it goes on at a
 // later moment. It still returns no row twice, and misses none that matches all the while. A range that cannot keep
 // this promise fails with scan_interrupted.
+//
+// A scan of a snapshot (snapshots.h) has no cursors at the nodes, and fails where another one would be interrupted.
 #pragma once
 #include <deque>
 #include <map>
@@ -45,6 +47,7 @@ struct ScanOptions {
   std::uint8_t flags = 0;  // wire::kScanUncommitted, wire::kScanRetired
   // False, without a range: each batch has a moment of its own. Such a scan holds nothing, and is never too old.
   bool stable = true;
+  std::uint64_t snapshot = 0;  // set by Snapshot::scan(): the rows of all fragments are those of one moment
 };
 
 class Scans {
@@ -149,7 +152,8 @@ class Scans {
   // --- scans.cc
   void flush_scan(Scan& s, Time now, env::Outbox& out);
   void ask(Scan& s, std::size_t cursor, const Route& route, env::LinkId link, Time now, env::Outbox& out);
-  static std::uint8_t use_of(const Cursor& c);
+  static std::uint8_t use_of(const Scan& s, const Cursor& c);
+  const Peer* peer_for(const Scan& s, const Route& route, Time now, env::Outbox& out);
   bool can_continue(const Cursor& c, const Route& route);
   void release(const Scan& s, Cursor& c);
   void close_unwanted(env::Outbox& out);

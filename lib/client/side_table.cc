@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "client/core.h"
 #include "meta/keys.h"
+#include "client/snapshot.h"
 #include "meta/numbering.h"
 #include "store/charset.h"
 #include "store/filter.h"
@@ -159,26 +160,41 @@ Result<std::string> SideTable::write(Bytes value) {
 }
 
 Failure SideTable::read(const Value& v, const std::function<void(Bytes)>& take) {
+  return read_parts(v, take, [&](const std::vector<std::string>& keys) -> Result<std::vector<std::string>> {
+    std::vector<std::string> images;
+    const Failure failure = run([&](Transaction& x) {
+      images.clear();
+      for (const std::string& key : keys) {
+        if (Failure f = x.add(wire::Op::read, table_.side(), key)) return f;
+      }
+      return x.execute([&](Error, Bytes image) { images.emplace_back(image); });
+    });
+    if (failure) return failure;
+    return images;
+  });
+}
+
+Failure SideTable::read(const Value& v, const std::function<void(Bytes)>& take, Snapshot& snapshot) {
+  return read_parts(v, take, [&](const auto& keys) { return snapshot.read_keys(table_.side(), keys); });
+}
+
+Failure SideTable::read_parts(const Value& v, const std::function<void(Bytes)>& take, const FetchParts& fetch) {
   if (!v.reference || table_.definition().side == 0) return take(v.bytes), Failure{};
   const LongValue value = *LongValue::of(v.bytes);
   LongValue seen{value.id};
   std::string parts;
   while (seen.bytes < value.bytes) {
-    bool gone = false;
-    const Failure failure = run([&](Transaction& x) {
-      parts.clear();
-      gone = false;
-      for (std::uint64_t part = seen.parts() + 1; part <= std::min(value.parts(), seen.parts() + kPartsTogether);
-           part++) {
-        if (Failure f = x.add(wire::Op::read, table_.side(), side_key(value.id, part))) return f;
-      }
-      return x.execute([&](Error, Bytes image) {
-        gone = gone || image.empty();
-        if (!gone) parts += table_.side().shape().stored(image, kDataColumn);
-      });
-    });
-    if (failure) return failure;
-    if (gone || parts.empty()) return {Error::row_changed, {}};
+    std::vector<std::string> keys;
+    for (std::uint64_t part = seen.parts() + 1; part <= std::min(value.parts(), seen.parts() + kPartsTogether); part++)
+      keys.push_back(side_key(value.id, part));
+    const auto images = fetch(keys);
+    if (!images) return images.failure();
+    parts.clear();
+    for (const std::string& image : *images) {
+      if (image.empty()) return {Error::row_changed, {}};
+      parts += table_.side().shape().stored(image, kDataColumn);
+    }
+    if (parts.empty()) return {Error::row_changed, {}};
     seen.count(parts);
     take(parts);
   }

@@ -25,6 +25,7 @@ class SideTable {
   Result<std::string> write(Bytes value);
   // Any TEXT or BLOB value, in pieces. row_changed: another transaction has replaced it meanwhile.
   Failure read(const Value& value, const std::function<void(Bytes piece)>& take);
+  Failure read(const Value& value, const std::function<void(Bytes piece)>& take, Snapshot& snapshot);
   Failure discard(std::uint64_t id);  // unless a row has taken the value
 
   // RowShape::encode(), but values move out of the row, the longest first, until it fits. *written gets their ids.
@@ -40,6 +41,9 @@ class SideTable {
   Failure recount(std::uint16_t column);      // raises it beyond the rows, for a column that becomes AUTO_INCREMENT
 
  private:
+  // Gives the image of each part with these keys, empty if there is none.
+  using FetchParts = std::function<Result<std::vector<std::string>>(const std::vector<std::string>& keys)>;
+  Failure read_parts(const Value& v, const std::function<void(Bytes)>& take, const FetchParts& fetch);
   Result<std::uint64_t> after_rows(std::uint16_t column);
   std::string side_row(std::uint64_t value, std::uint64_t part, Bytes data) const;
   Failure run(const std::function<Failure(Transaction&)>& work);

@@ -4,6 +4,7 @@
 #include "client/any_key.h"
 #include "client/cluster.h"
 #include "client/unique_key.h"
+#include "client/snapshot.h"
 
 namespace ndb::client {
 
@@ -59,6 +60,17 @@ Result<bool> Transaction::read_unique(const Table& t, std::size_t index, Values 
   key.clear();
   if (Error e = key_in(t, index, row, &key); e != Error::ok) return Failure{e, {}};
   return read_key(t, key.view(), image, lock);
+}
+
+Result<bool> Snapshot::read_unique(const Table& t, std::size_t index, Values values, std::string* image) {
+  Writer key;
+  if (Error e = encode_unique_key(t, index, values, key); e != Error::ok) return Failure{e, {}};
+  std::string row;
+  auto found = read_key(t.unique()[index], key.view(), &row);
+  if (!found || !*found) return found;
+  key.clear();
+  if (Error e = key_in(t, index, row, &key); e != Error::ok) return Failure{e, {}};
+  return read_key(t, key.view(), image);
 }
 
 Result<bool> Cluster::read_unique(const Table& t, std::size_t index, Values values, std::string* image) {

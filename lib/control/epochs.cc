@@ -114,7 +114,7 @@ void EpochClock::step(Time now, Member& member, const Leader& leader, env::Outbo
       return;
     }
     next_ = now + between_durable_;
-    begin(now, *c, std::max({c->durable_epoch + 1, highest_, present_, wanted}));
+    begin(now, *c, std::max({c->durable_epoch + 1, highest_, observed_, present_, wanted}));
   }
   if (running_ && all_answered()) {
     switch (step_) {

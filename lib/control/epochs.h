@@ -38,6 +38,8 @@ class EpochClock {
   void on_report(const wire::EpochReport& r);
   // Until the next step: a client or checkpoint waits for this epoch, so it is closed at once.
   void want(Epoch e) { wanted_ = std::max(wanted_, e); }
+  // A data node is in this epoch. Snapshots end epochs, so the nodes may be far ahead of the clock.
+  void observe(Epoch e) { observed_ = std::max(observed_, e); }
   // Orders to be sent are left in `orders`. Requests its next call with wake_at().
   void step(Time now, Member& member, const Leader& leader, env::Outbox& out);
   std::vector<Order> orders;                          // drained by the owner
@@ -73,6 +75,7 @@ class EpochClock {
   Epoch again_ = 0;            // the round has to restart with this epoch
   wire::EpochStep step_ = wire::EpochStep::enter;
   Epoch wanted_ = 0;
+  Epoch observed_ = 0;
   Epoch present_ = 0;
   Time next_epoch_ = 0;
   meta::RequestId request_;

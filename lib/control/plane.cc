@@ -32,6 +32,10 @@ void Plane::stored(const env::Event& event) {
   if (started_) member_.stored(now_, event.tag, event.status);
 }
 
+void Plane::saw_epoch(env::LinkId link, Epoch epoch) {
+  if (peers_.known(link) && peers_.kind_of(link) == wire::PeerKind::data) epochs_.observe(epoch);
+}
+
 // Draining and acting alternate until nothing new comes of it: the leader may have waited for an applied entry, and its
 // own proposals may be applied at once.
 void Plane::run() {
@@ -49,6 +53,7 @@ void Plane::run() {
     alterations_.step(now_, member_, leader_);
     lost_copies_.step(now_, member_, leader_, *out_);
     epochs_.want(std::max({driver_.durable_wanted(), backups_.durable_wanted(), alterations_.durable_wanted()}));
+    epochs_.observe(out_->epoch);
     epochs_.step(now_, member_, leader_, *out_);
     if (epochs_.present() > out_->epoch) {
       out_->epoch = epochs_.present();

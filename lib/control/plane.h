@@ -70,6 +70,7 @@ class Plane {
   void stored(const env::Event& event);  // a completion of the log's store
   // False: the message is for the owner. Those of links that have not said Hello are dropped.
   bool on_message(env::LinkId link, const wire::Message& message);
+  void saw_epoch(env::LinkId link, Epoch epoch);  // of a frame
   void run();
   void finish();
 

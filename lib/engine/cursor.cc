@@ -8,6 +8,7 @@ namespace ndb::store {
 void Cursor::hold(VersionPool& pool) {
   NDB_CHECK(state_ == State::live);
   handle_ = rows_.add_reader(pool, *this, order_);
+  point_ = {handle_->moment};
   state_ = State::held;
 }
 
@@ -22,8 +23,8 @@ void Cursor::lose(Loss loss) {
 
 const OldVersions* Cursor::changes() const {
   NDB_CHECK(state_ == State::live || state_ == State::held);
-  const OldVersions* versions = state_ == State::held ? rows_.old_versions() : nullptr;
-  return versions != nullptr && versions->now() != moment() ? versions : nullptr;
+  const OldVersions* versions = state_ == State::held || point_.epoch != 0 ? rows_.old_versions() : nullptr;
+  return versions != nullptr && versions->any_after(point_) ? versions : nullptr;
 }
 
 // ---- in the order of hashes
@@ -43,13 +44,13 @@ void HashCursor::next(std::size_t rows_max, CursorRows& out) {
   }
   NDB_PROBE("store.scan_reads_old_versions");
   out.old.clear();
-  const std::uint64_t to = versions->range(hashes, moment(), rows_max, out.old);
+  const std::uint64_t to = versions->range(hashes, point(), rows_max, out.old);
   if (to < hashes.to) position_ = from + (to - hashes.from);
   for (const Bytes image : out.old) out.found.push_back({image, true});
   for (const RowRef ref : out.live) {
     const Row& row = *rows_.row(ref);
     if (to < hashes.to && meta::index_hash(rows_.shape().hash_of_image(row.view())) >= to) continue;
-    if (!versions->has_changed(row, moment())) out.found.push_back({row.view(), false});
+    if (!versions->has_changed(row, point())) out.found.push_back({row.view(), false});
   }
 }
 
@@ -101,13 +102,13 @@ Bytes RangeCursor::merge(const OldVersions& versions, Bytes covered, std::size_t
   SortPlace from = first(), to = last();
   if (!covered.empty()) (descending_ ? from : to) = {covered, !descending_};
   out.old.clear();
-  const Bytes cut = versions.range(*order_, from, to, descending_, moment(), rows_max, out.old);
+  const Bytes cut = versions.range(*order_, from, to, descending_, point(), rows_max, out.old);
   const auto precedes = [&](Bytes a, Bytes b) { return descending_ ? b < a : a < b; };
   SortBuffer live_buffer, old_buffer;
   auto old = out.old.begin();
   for (const RowRef ref : out.live) {
     const Row& row = *rows_.row(ref);
-    if (versions.has_changed(row, moment())) continue;
+    if (versions.has_changed(row, point())) continue;
     if (old != out.old.end() || !cut.empty()) {
       work::add(1);
       const Bytes key = order_->sort_key(row.view(), live_buffer);

@@ -5,8 +5,8 @@
 //   cursor.hold(pool);           // only if there are more
 //   cursor.next(100, rows);      // in a later step: as they were at hold(), unless the state says otherwise
 //
-// Without hold() a cursor reads the rows as they are, and costs writers nothing. Images stay valid until the fragment
-// or its old versions change.
+// Without hold() a cursor reads the rows as they are, and costs writers nothing. A cursor of a snapshot is not
+// held either: the snapshot keeps its versions. Images stay valid until the fragment or its old versions change.
 #pragma once
 #include <memory>
 #include <string>
@@ -36,12 +36,15 @@ class Cursor : private OldVersions::Reader {
   State state() const { return state_; }
   bool reads(const Fragment& rows) const { return state_ == State::held && &rows_ == &rows; }
   void hold(VersionPool& pool);  // REQUIRES: live
+  // It reads an open snapshot of this epoch; 0 = the rows as they are. REQUIRES: live
+  void read_as_of(Epoch epoch) { point_.epoch = epoch; }
+  bool sees_present() const { return changes() == nullptr; }
 
  protected:
   Cursor(Fragment& rows, std::shared_ptr<const SortOrder> order) : rows_(rows), order_(std::move(order)) {}
-  // Null: no row has changed since its moment.
+  // Null: no row has changed since its read point.
   const OldVersions* changes() const;
-  Moment moment() const { return handle_->moment; }
+  const ReadPoint& point() const { return point_; }
 
   Fragment& rows_;
   const std::shared_ptr<const SortOrder> order_;
@@ -52,6 +55,7 @@ class Cursor : private OldVersions::Reader {
 
   State state_ = State::live;
   OldVersions::Handle handle_;
+  ReadPoint point_;
 };
 
 // What a call of next() returns, and the memory that it works in.

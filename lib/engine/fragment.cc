@@ -94,23 +94,41 @@ bool Fragment::build_some(std::size_t rows_max) {
 
 OldVersions::Handle Fragment::add_reader(VersionPool& pool, OldVersions::Reader& reader,
                                          const std::shared_ptr<const SortOrder>& order) {
-  if (kept_ == nullptr) kept_ = &pool.make(shape_);
+  if (kept_ == nullptr) pool.make(shape_, &kept_);
   return kept_->versions.join(reader, pool.next_ticket(), order);
 }
 
 void Fragment::remove_reader(OldVersions::Handle handle) {
-  KeptVersions& kept = *kept_;
-  kept.versions.leave(handle);
-  if (kept.versions.oldest() == nullptr) kept_ = nullptr;
-  kept.pool.reader_left(kept);
+  kept_->versions.leave(handle);
+  kept_->pool.review(*kept_);
+}
+
+void Fragment::serve_snapshots(VersionPool& pool, Epoch epoch) {
+  if (kept_ == nullptr) pool.make(shape_, &kept_);
+  kept_->versions.serve_snapshots(epoch);
+}
+
+Bytes Fragment::image_as_of(Bytes key, std::uint64_t hash, Epoch epoch) const {
+  if (const std::string* old = kept_ == nullptr ? nullptr : kept_->versions.find(key, hash, {.epoch = epoch}))
+    return *old;
+  const RowRef ref = find_committed(key, hash);
+  return ref == 0 ? Bytes{} : image(ref);
 }
 
 void Fragment::end_readers() {
+  if (kept_ == nullptr) return;
+  kept_->versions.forget_snapshots();
+  kept_->pool.review(*kept_);
   while (kept_ != nullptr) kept_->versions.oldest()->reader->lose(OldVersions::Reader::Loss::no_fragment);
 }
 
-[[gnu::noinline]] void Fragment::keep_version(std::uint64_t hash, Bytes before, Bytes after, Sequence sequence) {
-  kept_->versions.replace(hash, before, after, sequence);
+[[gnu::noinline]] void Fragment::keep_version(std::uint64_t hash, const Row* before, Bytes after, Sequence sequence) {
+  OldVersions::Replacement change{hash, {}, after, 0, sequence};
+  if (before != nullptr) {
+    change.before = before->view();
+    change.before_sequence = before->sequence;
+  }
+  kept_->versions.replace(change, highest_sequence_, ordered_);
   kept_->pool.keep_within_budget();
 }
 
@@ -145,7 +163,7 @@ void Fragment::relocate(const HashIndex::Entry& entry) {
 // The row has become visible.
 void Fragment::enter(RowRef ref, std::uint64_t hash) {
   if (kept_ != nullptr) [[unlikely]]
-    keep_version(hash, {}, image(ref), row(ref)->sequence);
+    keep_version(hash, nullptr, image(ref), row(ref)->sequence);
   count(*slab_.at(ref), hash);
   if (!ordered_.empty()) ordered_.enter(ref, hash);
 }
@@ -153,13 +171,14 @@ void Fragment::enter(RowRef ref, std::uint64_t hash) {
 // The row is about to be removed.
 void Fragment::leave(RowRef ref, std::uint64_t hash) {
   if (kept_ != nullptr) [[unlikely]]
-    keep_version(hash, image(ref), {}, 0);
+    keep_version(hash, row(ref), {}, 0);
   uncount(*slab_.at(ref), hash);
   if (!ordered_.empty()) ordered_.leave(ref, hash);
 }
 
 void Fragment::count(const Row& row, std::uint64_t hash) {
   const std::uint64_t sum = block_hash(row.view());
+  highest_sequence_ = std::max(highest_sequence_, row.sequence);
   rows_++;
   checksum_ += sum;
   sums_.add(meta::bucket_of(hash), sum);
@@ -238,7 +257,7 @@ Error Fragment::update(RowRef* ref, std::uint64_t hash, Bytes new_image, Sequenc
   OrderedIndexes::Set changing = 0;
   if (committed) {
     if (kept_ != nullptr) [[unlikely]]
-      keep_version(hash, r->view(), new_image, sequence);
+      keep_version(hash, r, new_image, sequence);
     uncount(*r, hash);
     if (!ordered_.empty()) changing = ordered_.change(*ref, new_image, hash);
   }

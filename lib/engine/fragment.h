@@ -86,6 +86,10 @@ class Fragment {
   OldVersions::Handle add_reader(VersionPool& pool, OldVersions::Reader& reader,
                                  const std::shared_ptr<const SortOrder>& order);
   void remove_reader(OldVersions::Handle handle);
+  // While a snapshot is open, this has to precede the changes of each transaction.
+  void serve_snapshots(VersionPool& pool, Epoch epoch);
+  // The row that a snapshot of this epoch sees; empty = none.
+  Bytes image_as_of(Bytes key, std::uint64_t hash, Epoch epoch) const;
   const OldVersions* old_versions() const noexcept { return kept_ == nullptr ? nullptr : &kept_->versions; }
 
   // ---- compaction
@@ -138,7 +142,7 @@ class Fragment {
   void leave(RowRef ref, std::uint64_t hash);
   void count(const Row& row, std::uint64_t hash);
   void uncount(const Row& row, std::uint64_t hash);
-  void keep_version(std::uint64_t hash, Bytes before, Bytes after, Sequence sequence);
+  void keep_version(std::uint64_t hash, const Row* before, Bytes after, Sequence sequence);
   void end_readers();
   void relocate(const HashIndex::Entry& entry);
   bool fits(RowRef ref, std::size_t image_bytes) const;
@@ -148,7 +152,8 @@ class Fragment {
   HashIndex index_;
   BucketSums sums_;
   OrderedIndexes ordered_;
-  KeptVersions* kept_ = nullptr;  // null: no reader
+  KeptVersions* kept_ = nullptr;   // null: no reader
+  Sequence highest_sequence_ = 0;  // that any row has had
   std::uint64_t rows_ = 0;
   std::uint64_t checksum_ = 0;
   std::uint64_t row_bytes_ = 0;

@@ -1,6 +1,7 @@
 #include "engine/old_versions.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/work.h"
 
@@ -8,29 +9,16 @@ namespace ndb::store {
 
 namespace {
 constexpr std::uint64_t kVersionUnits = 4;      // of work, to add, find or free an entry
-constexpr std::size_t kVersionOverhead = 64;    // bytes
-constexpr std::size_t kEntryOverhead = 104;     // the same
+constexpr std::size_t kVersionOverhead = 80;    // bytes
+constexpr std::size_t kEntryOverhead = 112;     // the same
 constexpr std::size_t kReadersConsidered = 32;  // with more, a version is kept without asking the rest
 
-// Ordered by hash.
-std::string hashed_key(std::uint32_t hash, Bytes key) {
+std::string hash_prefix(std::uint32_t hash) {
   std::string s(sizeof hash, '\0');
   save(s.data(), __builtin_bswap32(hash));
-  return s.append(key);
+  return s;
 }
 std::uint32_t hash_in(const std::string& hashed) { return __builtin_bswap32(load<std::uint32_t>(hashed.data())); }
-
-// The first entry that is not before the place.
-template <class Entries>
-auto entry_at(const Entries& entries, const SortPlace& place) {
-  std::string key(place.key);
-  if (place.behind) {  // the smallest key behind all that begin with it
-    while (!key.empty() && key.back() == '\xff') key.pop_back();
-    if (key.empty()) return entries.end();
-    key.back() = static_cast<char>(key.back() + 1);
-  }
-  return entries.lower_bound({std::move(key), 0});
-}
 
 // Counts the keys that a call looks at, and the bytes that it finds.
 class Quota {
@@ -50,14 +38,45 @@ class Quota {
 };
 }  // namespace
 
+// ---- entries
+
+bool OldVersions::EntryOrder::operator()(const Entry& a, const Entry& b) const {
+  const int order = a.key.compare(b.key);
+  return order != 0 ? order < 0 : a.number < b.number;
+}
+
+bool OldVersions::EntryOrder::operator()(const Entry& a, const Place& b) const {
+  const int order = a.key.compare(b.key);
+  return order != 0 ? order < 0 : a.number < b.point.moment || a.epoch <= b.point.epoch;
+}
+
+// Ordered by hash.
+std::string OldVersions::hashed_key(std::uint64_t hash, Bytes key) const {
+  std::string scratch;
+  return hash_prefix(meta::index_hash(hash)).append(shape_.identity(key, scratch));
+}
+
+// The first entry that is not before the place.
+OldVersions::Entries::const_iterator OldVersions::entry_at(const Entries& entries, const SortPlace& place) {
+  std::string key(place.key);
+  if (place.behind) {  // the smallest key behind all that begin with it
+    while (!key.empty() && key.back() == '\xff') key.pop_back();
+    if (key.empty()) return entries.end();
+    key.back() = static_cast<char>(key.back() + 1);
+  }
+  return entries.lower_bound(Place{key, {}});
+}
+
+OldVersions::Index& OldVersions::index_of(const std::shared_ptr<const SortOrder>& order) {
+  const auto index = std::ranges::find(ordered_, order, &Index::order);
+  return index != ordered_.end() ? *index : ordered_.emplace_back(Index{order});
+}
+
 // ---- readers
 
 OldVersions::Handle OldVersions::join(Reader& reader, std::uint64_t ticket,
                                       const std::shared_ptr<const SortOrder>& order) {
-  if (order != nullptr) {
-    const auto index = std::ranges::find(ordered_, order, &Index::order);
-    (index != ordered_.end() ? *index : ordered_.emplace_back(Index{order})).readers++;
-  }
+  if (order != nullptr) index_of(order).readers++;
   return readers_.insert(readers_.end(), {&reader, now(), ticket, order.get()});
 }
 
@@ -68,95 +87,115 @@ void OldVersions::leave(Handle handle) {
 
 // ---- writers
 
-// The earliest moment that sees the row as the fragment has it.
-Moment OldVersions::unchanged_since(const std::string& key) const {
-  auto latest = by_hash_.entries.lower_bound({key, now()});
-  return latest != by_hash_.entries.begin() && (--latest)->first == key ? latest->second + 1 : 0;
+// The earliest moment, and the earliest epoch, that see the row as the fragment has it.
+ReadPoint OldVersions::unchanged_since(const std::string& key) const {
+  auto latest = by_hash_.entries.lower_bound(Place{key, {now()}});
+  if (latest == by_hash_.entries.begin() || (--latest)->key != key) return {};
+  return {latest->number + 1, latest->epoch};
 }
 
-void OldVersions::replace(std::uint64_t hash, Bytes before, Bytes after, Sequence sequence) {
-  work::add(kVersionUnits);
+// False without a look-up for a row that was last written after all snapshots: they have their versions of it.
+bool OldVersions::may_concern_snapshots(const Replacement& change, Sequence highest) {
+  if (!serves_snapshots_ || snapshots_.empty()) return false;
+  if (generation_ != snapshots_.generation() || epoch_ <= snapshots_.highest()) {
+    generation_ = snapshots_.generation();
+    after_snapshots_ = std::max(highest, change.sequence) + 1;
+  }
+  return change.before.empty() || change.before_sequence < after_snapshots_;
+}
+
+void OldVersions::replace(const Replacement& change, Sequence highest, const OrderedIndexes& indexes) {
+  const auto& [hash, before, after, before_sequence, sequence] = change;
   if (!after.empty()) lowest_sequence_ = std::min(lowest_sequence_, sequence);
+  const bool concerns_snapshots = may_concern_snapshots(change, highest);
+  if (!concerns_snapshots && readers_.empty()) return;
+  work::add(kVersionUnits);
   KeyBuffer key_buffer;
-  std::string key = hashed_key(meta::index_hash(hash), shape_.key_of(before.empty() ? after : before, key_buffer));
-  const Moment since = unchanged_since(key);
-  bool shows = false, hides = false;  // a reader needs the old image; one must not return the new image
+  std::string key = hashed_key(hash, shape_.key_of(before.empty() ? after : before, key_buffer));
+  const ReadPoint since = unchanged_since(key);
+  const Epoch epoch = std::max(epoch_, since.epoch);
+  const bool for_snapshot = concerns_snapshots && snapshots_.any_in(since.epoch, epoch);
+  bool shows = for_snapshot, hides = false;  // a reader needs the old image; one must not return the new image
   std::size_t asked = 0;
-  for (auto r = readers_.rbegin(); r != readers_.rend() && r->moment >= since && !shows; ++r) {
+  for (auto r = readers_.rbegin(); r != readers_.rend() && r->moment >= since.moment && !shows; ++r) {
     work::add(1);
     shows = ++asked > kReadersConsidered || (!before.empty() && r->reader->needs(before, hash));
     hides = hides || (!shows && !after.empty() && r->reader->needs(after, hash));
   }
   if (!shows && !hides) return;
   const Bytes image = shows ? before : Bytes{};
-  add_entry(by_hash_, std::move(key));
+  add_entry(by_hash_, std::move(key), epoch);
+  if (for_snapshot && !image.empty()) indexes.each_order([&](const auto& order) { index_of(order).wanted = true; });
   SortBuffer buffer;
   for (Index& index : ordered_) {
-    if (index.readers != 0 && !image.empty()) add_entry(index, std::string(index.order->sort_key(image, hash, buffer)));
+    if ((std::exchange(index.wanted, false) || index.readers != 0) && !image.empty())
+      add_entry(index, std::string(index.order->sort_key(image, hash, buffer)), epoch);
   }
   work::add_bytes(image.size());
   used_bytes_ += kVersionOverhead + image.size();
-  versions_.push_back({since, std::string(image)});
+  highest_epoch_ = std::max(highest_epoch_, epoch);
+  versions_.push_back({since, epoch, std::string(image)});
 }
 
-void OldVersions::add_entry(Index& index, std::string key) {
+void OldVersions::add_entry(Index& index, std::string key, Epoch epoch) {
   work::add(kVersionUnits);
   used_bytes_ += kEntryOverhead + key.size();
-  index.by_age.push_back(index.entries.emplace(std::move(key), now()).first);
+  index.by_age.push_back(index.entries.insert({std::move(key), now(), epoch}).first);
 }
 
 // ---- reading
 
-const OldVersions::Version* OldVersions::seen_at(const Index& index, const std::string& key, Moment moment) const {
-  const auto entry = index.entries.lower_bound({key, moment});
-  if (entry == index.entries.end() || entry->first != key) return nullptr;
-  const Version& v = version(entry->second);
-  return v.since <= moment ? &v : nullptr;
+const OldVersions::Version* OldVersions::seen_at(const Index& index, const std::string& key,
+                                                 const ReadPoint& point) const {
+  const auto entry = index.entries.lower_bound(Place{key, point});
+  if (entry == index.entries.end() || entry->key != key) return nullptr;
+  const Version& v = version(entry->number);
+  return v.since.moment <= point.moment || v.since.epoch <= point.epoch ? &v : nullptr;
 }
 
-const std::string* OldVersions::find(Bytes key, std::uint64_t hash, Moment moment) const {
+const std::string* OldVersions::find(Bytes key, std::uint64_t hash, const ReadPoint& point) const {
   work::add(kVersionUnits);
-  const Version* v = seen_at(by_hash_, hashed_key(meta::index_hash(hash), key), moment);
+  const Version* v = seen_at(by_hash_, hashed_key(hash, key), point);
   return v == nullptr ? nullptr : &v->image;
 }
 
-bool OldVersions::has_changed(const Row& row, Moment moment) const {
-  if (moment == now() || row.sequence < lowest_sequence_) return false;
+bool OldVersions::has_changed(const Row& row, const ReadPoint& point) const {
+  if (!any_after(point) || row.sequence < lowest_sequence_) return false;
   KeyBuffer buffer;
   const Bytes key = shape_.key_of(row.view(), buffer);
-  return find(key, shape_.hash(key), moment) != nullptr;
+  return find(key, shape_.hash(key), point) != nullptr;
 }
 
-std::uint64_t OldVersions::range(const HashRange& hashes, Moment moment, std::size_t rows_max,
+std::uint64_t OldVersions::range(const HashRange& hashes, const ReadPoint& point, std::size_t rows_max,
                                  std::vector<Bytes>& out) const {
   const Entries& entries = by_hash_.entries;
   Quota quota(rows_max);
   std::uint32_t last = 0;
-  auto at = entries.lower_bound({hashed_key(static_cast<std::uint32_t>(hashes.from), {}), 0});
-  for (; at != entries.end() && hash_in(at->first) < hashes.to; at = entries.lower_bound({at->first, now()})) {
-    if (quota.used_up() && hash_in(at->first) != last) return hash_in(at->first);
-    last = hash_in(at->first);
-    const Version* v = seen_at(by_hash_, at->first, moment);
+  auto at = entries.lower_bound(Place{hash_prefix(static_cast<std::uint32_t>(hashes.from)), {}});
+  for (; at != entries.end() && hash_in(at->key) < hashes.to; at = entries.lower_bound(Place{at->key, {now()}})) {
+    if (quota.used_up() && hash_in(at->key) != last) return hash_in(at->key);
+    last = hash_in(at->key);
+    const Version* v = seen_at(by_hash_, at->key, point);
     quota.take(v == nullptr ? nullptr : &v->image, out);
   }
   return hashes.to;
 }
 
 Bytes OldVersions::range(const SortOrder& order, const SortPlace& first, const SortPlace& last, bool descending,
-                         Moment moment, std::size_t rows_max, std::vector<Bytes>& out) const {
+                         const ReadPoint& point, std::size_t rows_max, std::vector<Bytes>& out) const {
   const auto index = std::ranges::find_if(ordered_, [&](const Index& i) { return i.order.get() == &order; });
-  NDB_CHECK(index != ordered_.end());
+  if (index == ordered_.end()) return {};  // only inserts were kept for a snapshot
   const Entries& entries = index->entries;
   Quota quota(rows_max);
   Bytes covered;
   for (auto at = entry_at(entries, descending ? last : first); at != (descending ? entries.begin() : entries.end());) {
-    const std::string& key = (descending ? std::prev(at) : at)->first;
+    const std::string& key = (descending ? std::prev(at) : at)->key;
     if (first.follows(key) || !last.follows(key)) break;
     if (quota.used_up()) return covered;
-    const Version* v = seen_at(*index, key, moment);
+    const Version* v = seen_at(*index, key, point);
     quota.take(v == nullptr ? nullptr : &v->image, out);
     covered = key;
-    at = entries.lower_bound({key, descending ? 0 : now()});
+    at = entries.lower_bound(Place{key, {descending ? 0 : now()}});
   }
   return {};
 }
@@ -165,15 +204,15 @@ Bytes OldVersions::range(const SortOrder& order, const SortPlace& first, const S
 
 // The entry of the first version, if the index has one.
 void OldVersions::free_entry(Index& index) {
-  if (index.by_age.empty() || index.by_age.front()->second != first_) return;
+  if (index.by_age.empty() || index.by_age.front()->number != first_) return;
   work::add(kVersionUnits);
-  used_bytes_ -= kEntryOverhead + index.by_age.front()->first.size();
+  used_bytes_ -= kEntryOverhead + index.by_age.front()->key.size();
   index.entries.erase(index.by_age.front());
   index.by_age.pop_front();
 }
 
 bool OldVersions::free_one() {
-  if (first_ == (readers_.empty() ? now() : readers_.front().moment)) return false;
+  if (empty() || held_by_reader() || held_by_snapshot()) return false;
   free_entry(by_hash_);
   for (Index& index : ordered_) free_entry(index);
   ordered_.remove_if([](const Index& index) { return index.readers == 0 && index.entries.empty(); });

@@ -8,11 +8,16 @@
 //   moment 0    sees a=1, and no b
 //   moment 2    sees a=2, b=7
 //
+// A snapshot reads as of an epoch instead, because commits of different epochs reach a fragment in any order. Each
+// version has the epoch of the change that replaced it, and a snapshot sees the first one of a later epoch than its
+// own. The changes of one row have ascending epochs, since each writer gets the row's lock from the one before it.
+//
 // A change is kept only if a reader needs it: a row leaves at most one version for each reader, and none for a scan
 // that has passed it. Versions are indexed by the hashes of their keys, and in each order that a reader follows.
 //
 // Costs: a fragment without readers has no such object. With readers, a version takes about 0.5 us and 150 bytes
-// besides its image, and as much again for each order. VersionPool bounds the memory. One thread.
+// besides its image, and as much again for each order; a snapshot needs all orders of the table. Further changes of a
+// row cost a snapshot a few comparisons. VersionPool bounds the memory. One thread.
 #pragma once
 #include <cstdint>
 #include <deque>
@@ -23,11 +28,20 @@
 #include <vector>
 
 #include "engine/index.h"
+#include "engine/open_snapshots.h"
+#include "engine/ordered_indexes.h"
 #include "store/sort_order.h"
 
 namespace ndb::store {
 
 using Moment = std::uint64_t;
+
+// What a reader sees: no change from this moment on whose epoch is later than this one. A cursor sets only the moment,
+// a snapshot only the epoch.
+struct ReadPoint {
+  Moment moment = 0;
+  Epoch epoch = 0;
+};
 
 class OldVersions {
  public:
@@ -50,8 +64,15 @@ class OldVersions {
   };
   using Handle = std::list<Registration>::const_iterator;
 
-  // The shape has to outlive the readers. `used_bytes` is shared with other fragments.
-  OldVersions(const RowShape& shape, std::uint64_t& used_bytes) : shape_(shape), used_bytes_(used_bytes) {}
+  struct Replacement {
+    std::uint64_t hash = 0;
+    Bytes before, after;  // `before` is empty for an insert, `after` for a removal
+    Sequence before_sequence = 0, sequence = 0;
+  };
+
+  // The shape has to outlive the readers. The other two are shared with other fragments.
+  OldVersions(const RowShape& shape, const OpenSnapshots& snapshots, std::uint64_t& used_bytes)
+      : shape_(shape), snapshots_(snapshots), used_bytes_(used_bytes) {}
   OldVersions(const OldVersions&) = delete;
   OldVersions& operator=(const OldVersions&) = delete;
 
@@ -61,45 +82,78 @@ class OldVersions {
   const Registration* oldest() const { return readers_.empty() ? nullptr : &readers_.front(); }
 
   // ---- writers
-  // A committed row is about to change. `before` is empty for an insert, `after` for a removal.
-  void replace(std::uint64_t hash, Bytes before, Bytes after, Sequence sequence);
+  // The next changes belong to this epoch, and are kept for the snapshots that need them.
+  void serve_snapshots(Epoch epoch) {
+    serves_snapshots_ = true;
+    epoch_ = std::max<Epoch>(epoch, 1);
+  }
+  void forget_snapshots() { serves_snapshots_ = false; }
+  bool serves_snapshots() const { return serves_snapshots_; }
+  // A committed row is about to change. No row of the fragment has a higher sequence number than `highest`.
+  void replace(const Replacement& change, Sequence highest, const OrderedIndexes& indexes);
 
-  // ---- reading as of a moment
+  // ---- reading
   Moment now() const { return first_ + versions_.size(); }
+  bool any_after(const ReadPoint& point) const { return now() != point.moment && highest_epoch_ > point.epoch; }
   // What the row was; empty = it did not exist. Null: it has not changed since.
-  const std::string* find(Bytes key, std::uint64_t hash, Moment moment) const;
+  const std::string* find(Bytes key, std::uint64_t hash, const ReadPoint& point) const;
   // Whether this row of the fragment was different, or absent.
-  bool has_changed(const Row& row, Moment moment) const;
+  bool has_changed(const Row& row, const ReadPoint& point) const;
   // Appends the replaced images with these hashes, about one batch. Returns the hash before which all are covered.
-  std::uint64_t range(const HashRange& hashes, Moment moment, std::size_t rows_max, std::vector<Bytes>& out) const;
+  std::uint64_t range(const HashRange& hashes, const ReadPoint& point, std::size_t rows_max,
+                      std::vector<Bytes>& out) const;
   // The same between two places, in order. Returns the last sort key covered; empty = all are.
-  Bytes range(const SortOrder& order, const SortPlace& first, const SortPlace& last, bool descending, Moment moment,
-              std::size_t rows_max, std::vector<Bytes>& out) const;
+  Bytes range(const SortOrder& order, const SortPlace& first, const SortPlace& last, bool descending,
+              const ReadPoint& point, std::size_t rows_max, std::vector<Bytes>& out) const;
 
   // ---- memory
   bool empty() const { return versions_.empty(); }
-  bool free_one();  // false: readers may need all that are left
+  // Who may need the first version. REQUIRES: !empty().
+  bool held_by_reader() const { return !readers_.empty() && readers_.front().moment == first_; }
+  bool held_by_snapshot() const { return serves_snapshots_ && versions_.front().epoch > snapshots_.lowest(); }
+  bool free_one();  // false: there is none, or the first one is held
 
  private:
   struct Version {
-    Moment since;  // earlier moments see an earlier version
+    ReadPoint since;  // earlier moments and epochs see an earlier version
+    Epoch epoch;
     std::string image;
   };
-  using Entries = std::set<std::pair<std::string, Moment>>;  // key, number of the version
+  struct Entry {
+    std::string key;
+    Moment number;  // of the version
+    Epoch epoch;    // the same
+  };
+  struct Place {  // at the first version of the key that a reader may see
+    Bytes key;
+    ReadPoint point;
+  };
+  struct EntryOrder {
+    using is_transparent = void;
+    bool operator()(const Entry& a, const Entry& b) const;
+    bool operator()(const Entry& a, const Place& b) const;
+  };
+  using Entries = std::set<Entry, EntryOrder>;
   struct Index {
     std::shared_ptr<const SortOrder> order;  // null: by hash
     std::size_t readers = 0;
+    bool wanted = false;  // by a snapshot, for the version that is being added
     Entries entries{};
     std::deque<Entries::const_iterator> by_age{};
   };
 
   const Version& version(Moment number) const { return versions_[number - first_]; }
-  Moment unchanged_since(const std::string& key) const;
-  const Version* seen_at(const Index& index, const std::string& key, Moment moment) const;
-  void add_entry(Index& index, std::string key);
+  std::string hashed_key(std::uint64_t hash, Bytes key) const;
+  Index& index_of(const std::shared_ptr<const SortOrder>& order);
+  bool may_concern_snapshots(const Replacement& change, Sequence highest);
+  ReadPoint unchanged_since(const std::string& key) const;
+  const Version* seen_at(const Index& index, const std::string& key, const ReadPoint& point) const;
+  static Entries::const_iterator entry_at(const Entries& entries, const SortPlace& place);
+  void add_entry(Index& index, std::string key, Epoch epoch);
   void free_entry(Index& index);
 
   const RowShape& shape_;
+  const OpenSnapshots& snapshots_;
   std::uint64_t& used_bytes_;
   std::list<Registration> readers_;  // the oldest first
   std::deque<Version> versions_;
@@ -107,6 +161,12 @@ class OldVersions {
   Sequence lowest_sequence_ = UINT64_MAX;  // of all changes; a row with a lower one has not changed
   Index by_hash_;
   std::list<Index> ordered_;
+  bool serves_snapshots_ = false;
+  Epoch epoch_ = 1;          // of the changes that come now
+  Epoch highest_epoch_ = 0;  // of all versions
+  // A row with this sequence number or a higher one was written after the epochs of all snapshots of this generation.
+  Sequence after_snapshots_ = UINT64_MAX;
+  std::uint64_t generation_ = 0;
 };
 
 }  // namespace ndb::store

@@ -36,6 +36,11 @@ class OrderedIndexes {
     }
   }
 
+  template <class F>
+  void each_order(F f) const {
+    for (const Index& i : all_) f(i.tree->shared_order());
+  }
+
   // ---- committed rows; `hash`: of their keys
   void enter(RowRef row, std::uint64_t hash, Set where = ~Set{0});
   void leave(RowRef row, std::uint64_t hash);

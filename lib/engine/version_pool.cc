@@ -1,54 +1,87 @@
 #include "engine/version_pool.h"
 
+#include <utility>
+
 #include "base/probe.h"
 #include "base/work.h"
 
 namespace ndb::store {
 
-KeptVersions& VersionPool::make(const RowShape& shape) {
-  KeptVersions& kept = all_.emplace_back(*this, shape, used_bytes_);
+void VersionPool::make(const RowShape& shape, KeptVersions** holder) {
+  KeptVersions& kept = all_.emplace_back(*this, shape, snapshots_, used_bytes_);
   kept.self = std::prev(all_.end());
-  return kept;
+  kept.holder = holder;
+  *holder = &kept;
 }
 
-void VersionPool::reader_left(KeptVersions& kept) {
+void VersionPool::review(KeptVersions& kept) {
+  if (snapshots_.empty()) kept.versions.forget_snapshots();
+  if (kept.holder != nullptr && kept.versions.oldest() == nullptr && !kept.versions.serves_snapshots())
+    *std::exchange(kept.holder, nullptr) = nullptr;
   if (kept.listed) return;
   if (!kept.versions.empty()) {
     kept.listed = true;
     garbage_.push_back(&kept);
-  } else if (kept.versions.oldest() == nullptr) {
+  } else if (kept.holder == nullptr) {
     all_.erase(kept.self);
   }
 }
 
+OpenSnapshots::Handle VersionPool::fix_snapshot(OpenSnapshots::Handle handle, Epoch epoch) {
+  const Epoch lowest = snapshots_.lowest();
+  handle = snapshots_.fix(handle, epoch);
+  if (snapshots_.lowest() != lowest) to_review_ = all_.size();
+  return handle;
+}
+
+void VersionPool::remove_snapshot(OpenSnapshots::Handle handle) {
+  const Epoch lowest = snapshots_.lowest();
+  snapshots_.leave(handle);
+  if (snapshots_.lowest() != lowest) to_review_ = all_.size();
+}
+
 bool VersionPool::free_one() {
-  if (garbage_.empty()) return false;
+  if (garbage_.empty()) {
+    to_review_ = std::min(to_review_, all_.size());
+    if (to_review_ == 0) return false;
+    to_review_--;
+    work::add(1);
+    all_.splice(all_.end(), all_, all_.begin());
+    review(all_.back());
+    return true;
+  }
   KeptVersions& kept = *garbage_.front();
   if (kept.versions.free_one()) return true;
   work::add(1);
   garbage_.pop_front();
   kept.listed = false;
-  if (kept.versions.oldest() == nullptr) all_.erase(kept.self);
+  if (kept.holder == nullptr) all_.erase(kept.self);
   return true;
 }
 
-const OldVersions::Registration* VersionPool::oldest_holder() const {
+// REQUIRES: there are versions, and none is garbage.
+void VersionPool::evict_oldest() {
   work::add(all_.size() / 8);
-  const OldVersions::Registration* oldest = nullptr;
+  const OldVersions::Registration* cursor = nullptr;
+  bool snapshot_holds = false;
   for (const KeptVersions& kept : all_) {
-    const OldVersions::Registration* r = kept.versions.empty() ? nullptr : kept.versions.oldest();
-    if (r != nullptr && (oldest == nullptr || r->ticket < oldest->ticket)) oldest = r;
+    if (kept.versions.empty()) continue;
+    snapshot_holds = snapshot_holds || kept.versions.held_by_snapshot();
+    const OldVersions::Registration* r = kept.versions.held_by_reader() ? kept.versions.oldest() : nullptr;
+    if (r != nullptr && (cursor == nullptr || r->ticket < cursor->ticket)) cursor = r;
   }
-  return oldest;
+  if (snapshot_holds && (cursor == nullptr || snapshots_.oldest().ticket < cursor->ticket)) {
+    NDB_PROBE("store.snapshot_loses_versions");
+    return snapshots_.oldest().holder->evict();
+  }
+  NDB_PROBE("store.reader_loses_versions");
+  NDB_CHECK(cursor != nullptr);
+  cursor->reader->lose(OldVersions::Reader::Loss::no_memory);
 }
 
 void VersionPool::keep_within_budget() {
   while (used_bytes_ > budget_bytes_) {
-    if (free_one()) continue;
-    NDB_PROBE("store.reader_loses_versions");
-    const OldVersions::Registration* oldest = oldest_holder();
-    NDB_CHECK(oldest != nullptr);
-    oldest->reader->lose(OldVersions::Reader::Loss::no_memory);
+    if (!free_one()) evict_oldest();
   }
 }
 

@@ -79,6 +79,9 @@ inline constexpr std::uint32_t kScanBatchRows = 1024;
 inline constexpr std::uint32_t kScanBatchBytes = 256u << 10;
 inline constexpr std::size_t kScanCursorsMax = 8192;    // open between two batches; then the longest idle one goes
 inline constexpr Time kScanCursorIdle = 300 * kSecond;  // then its node drops it
+inline constexpr std::size_t kSnapshotsMax = 1024;      // open at once; more are refused
+inline constexpr int kClientSnapshotsMax = 256;         // the same of one client
+inline constexpr Time kSnapshotOpening = 5 * kSecond;   // between the two calls that open one
 // For old versions of rows, beside the worker's share of DataMemory.
 constexpr std::uint64_t old_versions_bytes(std::uint64_t share) {
   return std::max(std::min(share / 8, std::uint64_t{16} << 20), share / 32);

@@ -46,6 +46,7 @@ void Server::step(Time now, const env::Event& event, env::Outbox& out) {
   now_ = now;
   out_ = &out;
   plane_.begin(now, out);
+  if (event.kind == env::EventKind::frame) plane_.saw_epoch(event.link, event.epoch);
   if (!passes_.on_event(now, event, out)) on_event(event);
   if (!plane_.started() && must_bootstrap_) try_first_start();
   leader_.keep_votes(orders_.system_stop != 0 || orders_.leave_behind_nodes != kNever);

@@ -57,6 +57,9 @@ void ClientRequests::on_execute(const wire::Message& m, env::LinkId link) {
   if ((head.flags & wire::kBegin) != 0) {
     if (const Error e = admit(*client, link); e != Error::ok) return refuse(e);
   }
+  if (const View view = view_of(head.flags, operations); view > context_.catalog->view) [[unlikely]] {
+    if (!client->restricted || client->restricted->has(env::Right::write)) context_.writer_is_ahead(view);
+  }
   const bool whole = (head.flags & (wire::kBegin | wire::kCommit)) == (wire::kBegin | wire::kCommit);
   if (!whole) return coordinator_.on_request(head, operations, link, client->session);
   if (head.operations == 0) {

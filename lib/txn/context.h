@@ -88,6 +88,14 @@ struct Context {
   // neither the catalog nor an epoch.
   bool roles_settled = true;
   bool in_sync(NodeId n) const;
+  // A writer obeys the rules of this view, which the node has not reached. One that it never reaches is forgotten.
+  void writer_is_ahead(View view) {
+    rules_ahead = writers_are_ahead() ? std::max(rules_ahead, view) : view;
+    rules_ahead_until = now + limits::kClientDeadline;
+  }
+  bool writers_are_ahead() const { return rules_ahead > catalog->view && now < rules_ahead_until; }
+  View rules_ahead = 0;
+  Time rules_ahead_until = 0;
   struct Home {  // the primary of a fragment
     bool exists = false;
     NodeId node = 0;  // 0 = there is none

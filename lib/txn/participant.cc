@@ -415,6 +415,7 @@ bool Participant::resolve(Replica& r, const TxnId& t, bool commit, Epoch epoch) 
     return false;
   }
   branches_[id].state = BranchState::finishing;
+  replicas_.before_changes(r, epoch);
   return show(id, sequence, Slice(context_));
 }
 

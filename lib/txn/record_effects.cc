@@ -32,6 +32,7 @@ void keep_decision(Replica& r, const RecordHead& head, Bytes body) {
 bool RecordEffects::show(Replica& r, Sequence sequence, const RecordHead& head, Bytes body, const Pending& pending,
                          Slice slice) {
   NDB_CHECK(head.pieced == 0 || r.pieces.complete(head, body));
+  replicas_.before_changes(r, head.epoch);
   if (pending.branch != 0)
     return head.kind == RecordKind::prepare || participant_.show(pending.branch, sequence, slice);
   const Bytes changes = r.changes_shown_by(head, body);

@@ -111,6 +111,7 @@ struct Replica {
   TableState& table;
   store::Fragment rows;
   GroupId group = 0;
+  View made = 0;        // the view in which this worker made the replica
   View born = 0;        // the view in which the running reorganisation made this fragment; 0 = it is older
   View group_view = 0;  // the view whose roles these are: the last change of the group, or `born` when later
   Role role = Role::backup;

@@ -73,6 +73,7 @@ void Replicas::remove_table(TableId id) { dropped_tables_.push_back(std::move(ta
 
 Replica& Replicas::add(TableState& t, FragmentId fragment) {
   t.replicas[fragment] = std::make_unique<Replica>(FragmentRef{t.table->id, fragment}, t, slab_, memory_);
+  t.replicas[fragment]->made = context_.catalog->view;
   size_++;
   define_ordered(*t.replicas[fragment]);
   return *t.replicas[fragment];

@@ -67,6 +67,11 @@ class Replicas {
   void define_ordered(Replica& r);
 
   // ---- rows
+  // Changes of this epoch are about to show. Open snapshots keep the rows that they replace.
+  void before_changes(Replica& r, Epoch epoch) {
+    if (!versions_.snapshots().empty() && r.is_primary()) [[unlikely]]
+      r.rows.serve_snapshots(versions_, epoch);
+  }
   // Stores a row from a record, a fill or a file. That must not fail while removed rows still use memory.
   Error put(Replica& r, Bytes key, std::uint64_t hash, Bytes image, Sequence sequence);
   void remove_rows(Replica& r);

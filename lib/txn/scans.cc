@@ -33,6 +33,17 @@ Error Scans::admit(const FragmentRef& f, View view, const Clients::Client& clien
   return Error::ok;
 }
 
+// Takes the snapshot's number from the end of the request. Its errors are final, so they precede those of admit().
+Error Scans::admit_snapshot(const FragmentRef& f, std::uint64_t index, env::LinkId link, Bytes* rest,
+                            Epoch* epoch) const {
+  if (!clients_.allows(*clients_.find(link), right_for(wire::Type::scan), f.table)) return Error::no_read_right;
+  if (rest->size() < sizeof(std::uint64_t)) return Error::bad_message;
+  rest->remove_suffix(sizeof(std::uint64_t));
+  const Result<Epoch> found = snapshots_.epoch_for({link, load<std::uint64_t>(rest->end())}, f, index);
+  *epoch = *found;
+  return found.error();
+}
+
 // Whether the table's present view reads this row from this fragment. An old version may be of a row that a
 // reorganisation has taken away since.
 bool Scans::reads_here(const Replica& r, const store::Cursor::Found& row) {
@@ -68,8 +79,12 @@ void Scans::on_request(const wire::Message& m, env::LinkId link) {
   const std::size_t head_at = w.size();
   ScanBatch h{q.request, Error::ok, 0, 0, 0, q.cursor, context_.catalog->view};
   w.put(h);
-  const Bytes encoded_filter = m.body.substr(sizeof q);
-  h.error = admit({q.table, q.fragment}, q.view, *client, (q.flags & wire::kScanRetired) != 0);
+  Bytes encoded_filter = m.body.substr(sizeof q);
+  Epoch as_of = 0;
+  if (q.cursor_use == wire::kInSnapshot)
+    h.error = admit_snapshot({q.table, q.fragment}, 0, link, &encoded_filter, &as_of);
+  if (h.error == Error::ok)
+    h.error = admit({q.table, q.fragment}, q.view, *client, (q.flags & wire::kScanRetired) != 0);
   if (context_.out->backlog(link) > limits::kFrameBytesFull) h.error = Error::too_many_open;
   if (h.error == Error::ok && (encoded_filter.size() != q.filter_bytes || !store::is_cursor(q.cursor)))
     h.error = Error::bad_message;
@@ -91,7 +106,7 @@ void Scans::on_request(const wire::Message& m, env::LinkId link) {
       }
       h.cursor = store::kScanEnd;
     } else if (filter) {
-      h.error = read(q, link, *filter, w, &h);
+      h.error = read(q, link, as_of, *filter, w, &h);
     }
   }
   w.patch(head_at, h);
@@ -99,19 +114,22 @@ void Scans::on_request(const wire::Message& m, env::LinkId link) {
   context_.counters.scan_time.add(context_.now - context_.arrival());
 }
 
-Error Scans::read(const ScanRequest& q, env::LinkId link, const store::Filter& filter, Writer& w, ScanBatch* h) {
+Error Scans::read(const ScanRequest& q, env::LinkId link, Epoch as_of, const store::Filter& filter, Writer& w,
+                  ScanBatch* h) {
   Replica& r = *replicas_.find({q.table, q.fragment});
   const ScanCursors::Name name{link, q.scan_number, q.fragment};
   std::unique_ptr<store::HashCursor> cursor;
   if (q.cursor_use != wire::kContinueCursor) {
     cursor = std::make_unique<store::HashCursor>(r.rows, q.cursor);
+    cursor->read_as_of(as_of);
   } else if (const Error e = resume(name, r, &cursor); e != Error::ok) {
     return e;
   }
   if (cursor->position() != q.cursor) return Error::scan_interrupted;
   const std::size_t from_bytes = w.size();
   const std::uint32_t rows_max = q.batch_rows != 0 ? q.batch_rows : limits::kScanBatchRows;
-  const bool all_rows = q.cursor == 0 && q.filter_bytes == 0 && r.table.table->distribution.next.empty();
+  const bool all_rows =
+      q.cursor == 0 && q.filter_bytes == 0 && cursor->sees_present() && r.table.table->distribution.next.empty();
   if ((q.flags & wire::kScanCountOnly) != 0 && all_rows && r.rows.rows() <= UINT32_MAX) {
     h->rows = static_cast<std::uint32_t>(r.rows.rows());
     h->cursor = store::kScanEnd;
@@ -162,6 +180,7 @@ struct Scans::Range {
   store::Filter filter;
   store::SortPlace first, last;
   bool descending = false;
+  Epoch as_of = 0;  // of its snapshot; 0 = it has none
 };
 
 Error Scans::find_range(const RangeRequest& q, Bytes rest, Range* range) {
@@ -200,9 +219,12 @@ void Scans::on_range(const wire::Message& m, env::LinkId link) {
   RangeBatch h{q.request, Error::ok, 0, 0, 0, context_.catalog->view};
   w.put(h);
   Range range;
-  h.error = admit({q.table, q.fragment}, q.view, *client);
+  Bytes rest = m.body.substr(sizeof q);
+  if (q.cursor_use == wire::kInSnapshot)
+    h.error = admit_snapshot({q.table, q.fragment}, q.index, link, &rest, &range.as_of);
+  if (h.error == Error::ok) h.error = admit({q.table, q.fragment}, q.view, *client);
   if (context_.out->backlog(link) > limits::kFrameBytesFull) h.error = Error::too_many_open;
-  if (h.error == Error::ok) h.error = find_range(q, m.body.substr(sizeof q), &range);
+  if (h.error == Error::ok) h.error = find_range(q, rest, &range);
   if (h.error == Error::ok) h.error = read(q, link, range, w, &h);
   w.patch(head_at, h);
   wire::end_message(w, at);
@@ -216,6 +238,7 @@ Error Scans::read(const RangeRequest& q, env::LinkId link, const Range& range, W
   std::unique_ptr<store::RangeCursor> cursor;
   if (q.cursor_use != wire::kContinueCursor) {
     cursor = std::make_unique<store::RangeCursor>(r.rows, *range.tree, range.first, range.last, range.descending);
+    cursor->read_as_of(range.as_of);
   } else if (const Error e = resume(name, r, &cursor); e != Error::ok) {
     return e;
   }

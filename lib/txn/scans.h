@@ -6,6 +6,7 @@
 // the sort key of the last row (store/sort_order.h). If the client asks for a cursor and the first batch is not the
 // last, the cursor stays open, and later batches show the fragment as it was at the first one (engine/cursor.h).
 // scan_too_old: its old versions found no memory. scan_interrupted: there is no such cursor at that position.
+// A request may name a snapshot instead (snapshots.h), and then needs no cursor between its batches.
 #pragma once
 #include <memory>
 
@@ -16,18 +17,20 @@
 #include "txn/participant.h"
 #include "txn/replicas.h"
 #include "txn/scan_cursors.h"
+#include "txn/snapshots.h"
 
 namespace ndb::txn {
 
 class Scans {
  public:
   Scans(Context& context, Replicas& replicas, const Clients& clients, IndexBuilder& index_builder,
-        const Participant& participant)
+        const Participant& participant, const Snapshots& snapshots)
       : context_(context),
         replicas_(replicas),
         clients_(clients),
         index_builder_(index_builder),
-        participant_(participant) {}
+        participant_(participant),
+        snapshots_(snapshots) {}
 
   void on_request(const wire::Message& m, env::LinkId link);
   void on_range(const wire::Message& m, env::LinkId link);
@@ -37,10 +40,11 @@ class Scans {
  private:
   struct Range;
   Error admit(const FragmentRef& f, View view, const Clients::Client& client, bool retired = false) const;
+  Error admit_snapshot(const FragmentRef& f, std::uint64_t index, env::LinkId link, Bytes* rest, Epoch* epoch) const;
   template <class Kind>
   Error resume(const ScanCursors::Name& name, const Replica& r, std::unique_ptr<Kind>* cursor);
   void keep(const ScanCursors::Name& name, std::unique_ptr<store::Cursor> cursor);
-  Error read(const wire::ScanRequest& q, env::LinkId link, const store::Filter& filter, Writer& w,
+  Error read(const wire::ScanRequest& q, env::LinkId link, Epoch as_of, const store::Filter& filter, Writer& w,
              wire::ScanBatch* batch);
   static void summarise(const Replica& r, Writer& w);
   static bool reads_here(const Replica& r, const store::Cursor::Found& row);
@@ -52,6 +56,7 @@ class Scans {
   const Clients& clients_;
   IndexBuilder& index_builder_;
   const Participant& participant_;
+  const Snapshots& snapshots_;
   ScanCursors cursors_;
   store::CursorRows part_;  // scratch
   Writer rows_;             // the same

@@ -31,7 +31,8 @@ Worker::Worker(const WorkerOptions& options)
       effects_(context_, replicas_, participant_, coordinator_, moves_, fill_receiver_, takeover_),
       restorer_(context_, replicas_, effects_),
       requests_(context_, replicas_, clients_, participant_, coordinator_),
-      scans_(context_, replicas_, clients_, index_builder_, participant_),
+      snapshots_(context_, replicas_, clients_, coordinator_),
+      scans_(context_, replicas_, clients_, index_builder_, participant_, snapshots_),
       backup_(context_, replicas_, recorder_),
       files_(context_, clients_, persistence_, backup_) {
   replication_.set_listener(&effects_);
@@ -50,6 +51,7 @@ void Worker::end() {
   replication_.flush();
   participant_.run_ready();
   replication_.flush();
+  snapshots_.end_step();
   persistence_.end_step();
   if (persistence_.fetching() && has_all_rows()) persistence_.all_rows_arrived();
   const RedoSpace::Change change = space_.watch();
@@ -95,6 +97,7 @@ void Worker::on_message(const wire::Message& m, env::LinkId link, NodeId from) {
   if (type == Type::range) return scans_.on_range(m, link);
   if (type == Type::outcome) return requests_.on_outcome(m, link);
   if (type >= Type::feed_state && type <= Type::backup_read) return files_.on_call(m, link);
+  if (type == Type::snapshot) return snapshots_.on_call(m, link);
   if (from == 0) return;  // the rest is sent by data nodes only
   switch (type) {
     case Type::stream:
@@ -155,6 +158,7 @@ void Worker::on_time() {
   if (context_.now < context_.next_round) return;
   compactor_.watch();
   scans_.expire();
+  snapshots_.expire();
   if (replicas_.memory().has_surplus() || replicas_.versions().has_garbage()) context_.continue_soon();
   const bool idle = !takeover_.joining() && context_.open == 0;
   context_.next_round = idle ? limits::next_beat(context_.now) : context_.now + kSlowRound;
@@ -177,6 +181,7 @@ void Worker::set_catalog(std::shared_ptr<const meta::Catalog> catalog) {
   persistence_.catalog_changed();
   backup_.catalog_changed();
   if (context_.catalog->view == before->view) return;
+  snapshots_.view_changed();
   fill_sender_.view_changed();
   takeover_.view_changed(*before);
   follow_view();
@@ -195,6 +200,7 @@ void Worker::client_down(env::LinkId link) {
   coordinator_.client_down(link);
   files_.client_down(link);
   scans_.client_down(link);
+  snapshots_.client_down(link);
 }
 
 void Worker::node_up(NodeId node, env::LinkId link) {

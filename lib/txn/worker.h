@@ -12,6 +12,7 @@
 //                        RecordEffects ◀┘     └── Takeover, FillSender, FillReceiver      roles, joining replicas
 //
 //                                       └──▶ ChangeRecorder ──▶ BackupWriter    what is committed, for backups
+//   Snapshots                                                           one moment of the cluster, for clients
 //   FileServer                                                          redo and backups, for clients
 //
 //   below all of them: Replicas (the rows), IndexBuilder, Compactor, Context (time, catalog, links, work)
@@ -45,6 +46,7 @@
 #include "txn/row_moves.h"
 #include "txn/row_restorer.h"
 #include "txn/scans.h"
+#include "txn/snapshots.h"
 #include "txn/takeover.h"
 
 namespace ndb::txn {
@@ -137,6 +139,7 @@ class Worker {
   RecordEffects effects_;
   RowRestorer restorer_;
   ClientRequests requests_;
+  Snapshots snapshots_;
   Scans scans_;
   BackupWriter backup_;
   FileServer files_;

@@ -51,6 +51,7 @@ enum class Type : std::uint16_t {
   redo_read = 39,    // u64 position, u32 bytes at most, u8 feature level: RedoExtent, bytes of the redo log
   backup_read = 40,  // u64 offset, u32 bytes at most, u64 backup, u8 worker: u64 size of its part, bytes of it
   call_reply = 41,   // u32 request, u16 error, then the result or a sentence
+  snapshot = 42,     // wire/snapshot.h
   // --- coordinator <-> participant
   branch_execute = 50,
   branch_reply,
@@ -95,6 +96,7 @@ inline constexpr ClientMessage kClientMessages[] = {
     {Type::feed_state, "feed_state", env::Right::read, "on all tables"},
     {Type::redo_read, "redo_read", env::Right::read, "on all tables"},
     {Type::backup_read, "backup_read", env::Right::read, "on all tables"},
+    {Type::snapshot, "snapshot", env::Right::read, "on each table that it reads"},
 };
 constexpr env::Right right_for(Type type) {
   const auto found = std::ranges::find(kClientMessages, type, &ClientMessage::type);
@@ -305,6 +307,7 @@ enum CursorUse : std::uint8_t {
   kOpenCursor = 1,      // the same; unless this batch is the last, a cursor stays open
   kContinueCursor = 2,  // the rows as they were then
   kCloseCursor = 3,     // no rows and no answer; in a ScanRequest, also for a range
+  kInSnapshot = 4,      // the rows of a snapshot, whose number ends the request, a u64; no cursor stays open
 };
 struct ScanRequest {
   std::uint32_t request;

@@ -1,0 +1,60 @@
+// A read-only transaction that sees one moment of the whole cluster, in all tables.
+//
+//   auto snapshot = cluster->snapshot();
+//   auto scan = snapshot->scan(accounts);     // the sum is right, whatever money moves meanwhile
+//
+// It contains every transaction that was acknowledged before snapshot() was called, and each other one whole or not at
+// all. It takes no locks, and no writer waits for it. Data nodes keep the old version of each row that changes while it
+// is open, so close it when it has served.
+//
+// A call never answers from another moment. When the moment is gone, it fails with a temporary error, and the work has
+// to begin again in a new snapshot:
+//
+//   snapshot_too_old         the old versions have outgrown their memory
+//   snapshot_interrupted     a data node has left or joined, or a link has broken
+//   snapshot_table_changed   the table or index is newer, or was dropped, truncated, rebuilt or reorganised
+//
+// One thread at a time may use a Snapshot. It has to outlive its scans.
+#pragma once
+#include <functional>
+#include <memory>
+#include <span>
+#include <string>
+
+#include "client/cluster.h"
+
+namespace ndb::client {
+
+class Snapshot {
+ public:
+  Snapshot() = default;  // a closed one
+  Snapshot(Snapshot&& other) noexcept { *this = std::move(other); }
+  Snapshot& operator=(Snapshot&& other) noexcept;
+  ~Snapshot() { close(); }
+
+  // One row: true and its image, or false: there was no such row.
+  Result<bool> read(const Table& t, Values key, std::string* image);
+  Result<bool> read_key(const Table& t, Bytes key, std::string* image);  // `key`: encoded
+  // By the values of a unique index, in its order; none of them null.
+  Result<bool> read_unique(const Table& t, std::size_t index, Values values, std::string* image);
+  // Many rows, from all nodes at once: an image for each encoded key, empty if there was no such row.
+  Result<std::vector<std::string>> read_keys(const Table& t, std::span<const std::string> keys);
+  Result<Scan> scan(const Table& t, ScanOptions options = {});
+  Result<std::uint64_t> count(const Table& t, std::string filter = {});
+  // A TEXT or BLOB value of one of its rows, in pieces (side_table.h).
+  Failure read_value(const Table& t, const Value& value, const std::function<void(Bytes piece)>& take);
+
+  // It holds the transactions up to this epoch: a feed that begins after it delivers exactly the others.
+  Epoch epoch() const { return epoch_; }
+  bool open() const { return core_ != nullptr; }
+  void close();  // later calls fail with txn_aborted
+
+ private:
+  friend class Cluster;
+  std::shared_ptr<detail::Core> core_;
+  SnapshotId id_ = 0;
+  std::uint64_t number_ = 0;
+  Epoch epoch_ = 0;
+};
+
+}  // namespace ndb::client

@@ -1,0 +1,195 @@
+#include "client/snapshots.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/probe.h"
+#include "base/text.h"
+
+namespace ndb::client {
+
+namespace {
+constexpr std::size_t kSnapshotKeyBytes = 16u << 10;  // in one call, about
+}  // namespace
+
+CallId Snapshots::call(const Member& m, const wire::SnapshotCall& head, Bytes rest) {
+  Writer body;
+  body.put(head);
+  body.raw(rest);
+  return calls_.start({m.node, m.worker, wire::Type::snapshot, std::string(body.view()), context_.options.deadline});
+}
+
+bool Snapshots::pause(Retries& retries, Time now) {
+  if (retries.deadline == 0) retries.deadline = deadline_after(now, context_.options.deadline);
+  context_.counts.retries++;
+  retries.next_try = context_.back_off(now, retries.attempts++);
+  return now < retries.deadline;
+}
+
+void Snapshots::flush(Time now, env::Outbox& out) {
+  fresh_ = busy_ = false;
+  for (auto& [id, s] : all_) {
+    if (s.stage >= Stage::open) continue;
+    if (s.retries.deadline == 0) s.retries.deadline = deadline_after(now, context_.options.deadline);
+    if (Failure f = advance(s, now, out)) attempt_failed(s, std::move(f), now);
+    busy_ = busy_ || s.stage < Stage::open;
+  }
+  for (auto& [id, r] : reads_) {
+    for (Part& p : r.parts) {
+      if (!r.failure) r.failure = advance(r, p, now);
+    }
+    for (const Part& p : r.parts) {
+      if (r.failure) calls_.cancel(p.member.call);
+    }
+    std::erase_if(r.parts, [&read = r](const Part& p) { return read.failure || p.done == p.keys.size(); });
+    busy_ = busy_ || !r.parts.empty();
+  }
+  std::erase_if(ending_, [&](CallId id) { return calls_.answered(id) && (calls_.cancel(id), true); });
+  busy_ = busy_ || !ending_.empty();
+}
+
+// ---- opening and closing
+
+SnapshotId Snapshots::open() {
+  all_[++last_];
+  fresh_ = busy_ = true;
+  return last_;
+}
+
+void Snapshots::close(SnapshotId id) {
+  release(all_.at(id));
+  all_.erase(id);
+  fresh_ = busy_ = true;
+}
+
+// A worker whose link is gone has released the snapshot already.
+void Snapshots::release(Snapshot& s) {
+  for (const Member& m : std::exchange(s.members, {})) {
+    calls_.cancel(m.call);
+    const Peer* p = links_.peer(m.node);
+    if (p != nullptr && p->state == Peer::State::up && !p->closing)
+      ending_.push_back(call(m, {wire::SnapshotStep::end, s.number, 0}));
+  }
+}
+
+void Snapshots::attempt_failed(Snapshot& s, Failure f, Time now) {
+  release(s);
+  context_.refresh();
+  if (f.error != Error::unreachable || s.reached_at == 0) s.reached_at = now;
+  const bool again = is_temporary(f.error) && f.error != Error::single_user && f.error != Error::too_many_open &&
+                     now - s.reached_at < context_.options.node_patience;
+  s.stage = again && pause(s.retries, now) ? Stage::pausing : Stage::failed;
+  if (s.stage == Stage::failed) s.failure = std::move(f);
+}
+
+// It waits for all links, because only its hello tells that a node would not understand the call.
+Failure Snapshots::begin(Snapshot& s, Time now, env::Outbox& out) {
+  if (!context_.catalog) return {Error::unreachable, context_.trouble};
+  std::vector<Member> members;
+  Failure missing;
+  for (const auto& [id, node] : context_.catalog->nodes) {
+    if (node.type != meta::NodeType::data || node.state != meta::NodeState::in_sync || node.group == kNoGroup) continue;
+    const Peer* p = links_.up(id, now, out);
+    if (p != nullptr && p->feature_level < meta::kLevelWithSnapshots) return {Error::no_snapshots, {}};
+    if (p == nullptr)
+      missing = {Error::unreachable, fmt::format("a snapshot needs node {}, which does not answer", id)};
+    for (WorkerId worker = 0; worker < std::max<WorkerId>(node.workers, 1); worker++) members.push_back({id, worker});
+  }
+  if (missing) return missing;
+  if (members.empty()) return {Error::not_ready, {}};
+  s.stage = Stage::beginning;
+  s.number = ++last_;
+  s.epoch = 0;
+  s.routing = context_.routing;
+  s.members = std::move(members);
+  for (Member& m : s.members) m.call = call(m, {wire::SnapshotStep::begin, s.number, context_.catalog->view});
+  return {};
+}
+
+Failure Snapshots::advance(Snapshot& s, Time now, env::Outbox& out) {
+  if (s.stage == Stage::pausing) {
+    if (now >= s.retries.next_try) return begin(s, now, out);
+    context_.next_tick = std::min(context_.next_tick, s.retries.next_try);
+    return {};
+  }
+  bool complete = true;
+  for (Member& m : s.members) {
+    if (m.call == 0) continue;
+    if (!calls_.answered(m.call)) {
+      complete = false;
+      continue;
+    }
+    const Result<std::string> answer = calls_.take(std::exchange(m.call, 0));
+    if (!answer) {
+      NDB_PROBE("client.snapshot_begins_again");
+      return answer.failure();
+    }
+    if (s.stage == Stage::beginning) s.epoch = std::max(s.epoch, Reader(*answer).u64());
+  }
+  if (!complete) return {};
+  s.stage = s.stage == Stage::beginning ? Stage::fixing : Stage::open;
+  if (s.stage == Stage::open) return {};
+  least_epoch_ = std::max(least_epoch_, s.epoch + 1);
+  for (Member& m : s.members) m.call = call(m, {wire::SnapshotStep::fix, s.number, s.epoch});
+  return {};
+}
+
+// ---- reading by key
+
+// Only the primaries of the snapshot's own view have its versions.
+ReadId Snapshots::read(SnapshotId id, TableId table, std::vector<Key> keys) {
+  const Snapshot& s = all_.at(id);
+  Read& r = reads_[++last_];
+  r.number = s.number;
+  r.table = table;
+  r.keys = std::move(keys);
+  r.images.resize(r.keys.size());
+  if (!s.routing->knows(table)) r.failure = {Error::snapshot_table_changed, {}};
+  for (std::size_t i = 0; i < r.keys.size() && !r.failure; i++) {
+    const Route route = s.routing->row(table, r.keys[i].hash);
+    const auto part = std::ranges::find_if(
+        r.parts, [&](const Part& p) { return p.member.node == route.node && p.member.worker == route.worker; });
+    (part != r.parts.end() ? *part : r.parts.emplace_back(Part{{route.node, route.worker}})).keys.push_back(i);
+  }
+  fresh_ = busy_ = true;
+  return last_;
+}
+
+Result<Snapshots::Images> Snapshots::take(ReadId id) {
+  Read r = std::move(reads_.extract(id).mapped());
+  if (r.failure) return std::move(r.failure);
+  return std::move(r.images);
+}
+
+void Snapshots::ask(const Read& r, Part& p) {
+  Writer keys;
+  for (std::size_t i = p.done; i < p.keys.size() && keys.size() < kSnapshotKeyBytes; i++)
+    keys.bytes16(r.keys[p.keys[i]].bytes);
+  p.member.call = call(p.member, {wire::SnapshotStep::read, r.number, r.table}, keys.view());
+}
+
+Failure Snapshots::advance(Read& r, Part& p, Time now) {
+  if (p.member.call != 0) {
+    if (!calls_.answered(p.member.call)) return {};
+    const Result<std::string> answer = calls_.take(std::exchange(p.member.call, 0));
+    if (answer.error() == Error::node_failure) return {Error::snapshot_interrupted, {}};
+    if (!answer) {
+      const bool busy = answer.error() == Error::not_ready || answer.error() == Error::too_many_open;
+      return busy && pause(p.retries, now) ? Failure{} : answer.failure();
+    }
+    Reader images(*answer);
+    do {
+      r.images[p.keys[p.done++]] = images.bytes32();
+    } while (images.left() > 0 && !images.bad() && p.done < p.keys.size());
+    if (!images.done()) return {Error::bad_message, {}};
+    p.retries = {};
+  }
+  if (now < p.retries.next_try) {
+    context_.next_tick = std::min(context_.next_tick, p.retries.next_try);
+  } else if (p.done < p.keys.size()) {
+    ask(r, p);
+  }
+  return {};
+}
+
+}  // namespace ndb::client

@@ -1,0 +1,68 @@
+// The epochs of the snapshots that are open at a worker. A snapshot of epoch e sees the changes of epochs up to e, so
+// it needs what the first later change of a row replaces. While a snapshot is *opening*, only a lower bound of its
+// epoch is known.
+#pragma once
+#include <algorithm>
+#include <cstdint>
+#include <map>
+
+#include "base/ids.h"
+
+namespace ndb::store {
+
+class OpenSnapshots {
+ public:
+  class Holder {
+   public:
+    virtual void evict() = 0;  // its versions are being discarded, and it has to leave
+
+   protected:
+    ~Holder() = default;
+  };
+  struct Registration {
+    Holder* holder;
+    std::uint64_t ticket;  // from the same sequence as those of cursors
+    bool fixed;
+  };
+  using Handle = std::multimap<Epoch, Registration>::iterator;
+
+  Handle join(Holder& holder, std::uint64_t ticket, Epoch least) {
+    generation_++;
+    size_++;
+    return opening_.emplace(least, Registration{&holder, ticket, false});
+  }
+  // REQUIRES: it is opening, and the epoch is not below its bound.
+  Handle fix(Handle handle, Epoch epoch) {
+    const Registration fixed{handle->second.holder, handle->second.ticket, true};
+    opening_.erase(handle);
+    return fixed_.emplace(epoch, fixed);
+  }
+  void leave(Handle handle) {
+    size_--;
+    (handle->second.fixed ? fixed_ : opening_).erase(handle);
+  }
+
+  std::size_t size() const { return size_; }
+  bool empty() const { return size_ == 0; }
+  std::uint64_t generation() const { return generation_; }  // changes when one joins
+
+  // Whether a snapshot may have an epoch in [from, to).
+  bool any_in(Epoch from, Epoch to) const {
+    const auto next = fixed_.lower_bound(from);
+    return (next != fixed_.end() && next->first < to) || std::max(from, first_of(opening_)) < to;
+  }
+  // Bounds of all their epochs. REQUIRES for highest() and oldest(): !empty().
+  Epoch lowest() const { return std::min(first_of(fixed_), first_of(opening_)); }
+  Epoch highest() const { return opening_.empty() ? fixed_.rbegin()->first : UINT64_MAX; }
+  const Registration& oldest() const { return (first_of(fixed_) == lowest() ? fixed_ : opening_).begin()->second; }
+
+ private:
+  using ByEpoch = std::multimap<Epoch, Registration>;
+  static Epoch first_of(const ByEpoch& all) { return all.empty() ? UINT64_MAX : all.begin()->first; }
+
+  ByEpoch opening_, fixed_;
+  std::size_t size_ = 0;
+  std::uint64_t generation_ = 0;
+};
+
+}  // namespace ndb::store
