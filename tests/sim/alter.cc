@@ -5,6 +5,7 @@
 //   * a table with a foreign key has no orphan, and one with a check no row that violates it
 #include "client/table_rules.h"
 #include "management.h"
+#include "snapshot_reader.h"
 #include "sql/alter.h"
 #include "sql/definition.h"
 #include "text/table.h"
@@ -216,6 +217,7 @@ Verdict run_alter(std::uint64_t seed) {
         kClientLimit));
   }
   Management management(run, Management::Kind::drain, {"t", "p"});
+  SnapshotReader snapshots(run, {});
   bool busy = false;
   management.begin();
   alter(run, &busy);
@@ -225,6 +227,7 @@ Verdict run_alter(std::uint64_t seed) {
     return !busy && !management.busy() && !run.cluster.newest()->current_job() &&
            std::ranges::none_of(users, &User::busy);
   });
+  snapshots.finish();
   if (run.world.failed()) return run.verdict("");
   const auto c = run.cluster.newest();
   Dump dump;
@@ -233,7 +236,7 @@ Verdict run_alter(std::uint64_t seed) {
   if (!run.world.run_until([&] { return dump.done; }, kRecoveryLimit))
     run.world.fail("a scan does not end in the quiet");
   if (const std::string law = broken_law(model, dump, *c); !law.empty()) run.world.fail(law);
-  return run.verdict(fmt::format("{} acknowledged, {} jobs", model.acked, c->next_job - 1));
+  return run.verdict(fmt::format("{} acknowledged, {} jobs; {}", model.acked, c->next_job - 1, snapshots.note()));
 }
 
 }  // namespace ndb::simtest

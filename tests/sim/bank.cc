@@ -1,6 +1,7 @@
 // The workload `bank`: transfers between accounts, two rows a transaction, mostly in different fragments. Law: the sum
-// is constant, whenever it is read under locks, and at the end.
+// is constant, whenever it is read under locks or in a snapshot, and at the end.
 #include "cluster_run.h"
+#include "snapshot_reader.h"
 
 namespace ndb::simtest {
 namespace {
@@ -12,6 +13,12 @@ struct Bank {
   std::uint64_t accounts;
   std::uint64_t transfers = 0, aborted = 0, unknown = 0, sums = 0;
   std::uint64_t total() const { return accounts * kStartBalance; }
+  std::string audit(const SnapshotReader::Rows& rows) const {
+    std::uint64_t sum = 0;
+    for (const std::string& image : rows) sum += run.table.value_of(image);
+    if (rows.size() == accounts && sum == total()) return {};
+    return std::to_string(rows.size()) + " accounts hold " + std::to_string(sum) + ", not " + std::to_string(total());
+  }
 };
 
 class Teller : public sim::Actor {
@@ -163,6 +170,7 @@ Verdict run_bank(std::uint64_t seed) {
   Bank bank{run, run.prng.between(2, 40)};
   Opener opener(bank);
   std::vector<std::unique_ptr<Teller>> tellers;
+  std::deque<SnapshotReader> auditors;
   if (run.begin()) {
     sim::ProcessId p = run.cluster.add_client(opener, kClientLimit);
     run.world.start(p);
@@ -172,8 +180,11 @@ Verdict run_bank(std::uint64_t seed) {
       tellers.push_back(std::make_unique<Teller>(bank, run.prng.next(), run.prng.between(1, 4)));
       run.world.start(run.cluster.add_client(*tellers.back(), kClientLimit));
     }
+    for (std::uint64_t i = 0; i <= seed % 3; i++)
+      auditors.emplace_back(run, SnapshotReader::Law{.broken = [&](const auto& rows) { return bank.audit(rows); }}, i);
     run.faults(draw_length(run.prng));
     run.calm([&] { return std::all_of(tellers.begin(), tellers.end(), [](auto& t) { return t->is_idle(); }); });
+    for (SnapshotReader& auditor : auditors) auditor.finish();
     std::uint64_t total = 0;
     auto rows = run.scan_all();
     for (const auto& [id, image] : rows) total += run.table.value_of(image);
@@ -183,7 +194,8 @@ Verdict run_bank(std::uint64_t seed) {
     if (!run.world.failed() && run.cluster.check_rows("t") != bank.accounts) run.world.fail("accounts come or go");
   }
   return run.verdict(std::to_string(bank.transfers) + " transfers, " + std::to_string(bank.aborted) + " aborted, " +
-                     std::to_string(bank.unknown) + " unknown, " + std::to_string(bank.sums) + " sums");
+                     std::to_string(bank.unknown) + " unknown, " + std::to_string(bank.sums) + " sums; " +
+                     (auditors.empty() ? "" : auditors[0].note()));
 }
 
 }  // namespace ndb::simtest

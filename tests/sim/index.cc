@@ -6,6 +6,7 @@
 
 #include "keeper.h"
 #include "management.h"
+#include "snapshot_reader.h"
 
 namespace ndb::simtest {
 namespace {
@@ -261,6 +262,7 @@ Verdict run_index(std::uint64_t seed) {
     const std::vector<meta::OrderedIndex>& indexes = run.cluster.newest()->table("t")->ordered;
     return std::all_of(indexes.begin(), indexes.end(), [](const meta::OrderedIndex& i) { return i.ready; });
   };
+  std::unique_ptr<SnapshotReader> snapshots;
   if (run.begin()) {
     const std::uint64_t n = run.prng.between(1, 4), ids = run.prng.between(5, 600);
     const Time pause = static_cast<Time>(run.prng.between(2, 40)) * kMillisecond;
@@ -272,6 +274,7 @@ Verdict run_index(std::uint64_t seed) {
     }
     run.world.start(run.cluster.add_client(reader, kClientLimit));
     run.world.run_for(static_cast<Time>(run.prng.below(1000)) * kMillisecond);
+    snapshots = std::make_unique<SnapshotReader>(run, SnapshotReader::Law{});
     management.begin();
     run.faults(draw_length(run.prng), rows.durable ? run.cluster.ruthless_options() : run.cluster.nemesis_options());
     management.end();
@@ -279,6 +282,7 @@ Verdict run_index(std::uint64_t seed) {
       return !management.busy() && reader.is_idle() && !run.cluster.newest()->next_job_to_run() && all_ready() &&
              std::all_of(keepers.begin(), keepers.end(), [](auto& k) { return k->is_idle(); });
     });
+    snapshots->finish();
     check_rows(run, rows);
     check_ranges(run, rows);
   }

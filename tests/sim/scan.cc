@@ -3,12 +3,14 @@
 // some seeds, and change their width now and then, so that old versions run out of memory and pages are compacted.
 //
 // Law: a scan gives no row twice, a range gives its rows in order, and what it gives of each fragment is what the
-// fragment held at one moment of the scan. If the scan was interrupted, that holds for each row by itself.
+// fragment held at one moment of the scan. If the scan was interrupted, that holds for each row by itself. A
+// snapshot equals the whole table at one instant of its opening. In half of the seeds the values are unique.
 #include <algorithm>
 #include <map>
 #include <set>
 
 #include "management.h"
+#include "snapshot_reader.h"
 #include "store/filter.h"
 
 namespace ndb::simtest {
@@ -28,6 +30,45 @@ struct WriteHistory {
   std::size_t done = 0;
   Images rows;                       // after those that are done
   std::set<std::uint64_t> doubtful;  // rows with a write whose outcome is unknown
+  std::uint64_t breaks = 0;          // writes by a new process, which may come before the last one in a snapshot
+};
+
+// The law of snapshots.
+class HistoryInstant {
+ public:
+  HistoryInstant(const TestTable& table, const WriteHistory& history) : table_(table), history_(history) {}
+  SnapshotReader::Law law() {
+    return {[this] { opening(); }, [this] { last_write_ = history_.writes.size(); },
+            [this](const SnapshotReader::Rows& rows) { return broken(rows); }};
+  }
+
+ private:
+  void opening() {
+    before_ = history_.rows;
+    first_write_ = history_.done;
+    breaks_ = history_.breaks;
+  }
+  std::string broken(const SnapshotReader::Rows& rows) const {
+    Images seen, model = before_;
+    for (const std::string& image : rows) {
+      if (!seen.emplace(table_.id_of(image), image).second) return "a row comes twice";
+    }
+    const auto unknown = [&](const auto& row) { return row.second.empty() || history_.doubtful.contains(row.first); };
+    std::erase_if(seen, unknown);
+    for (std::size_t i = first_write_;; i++) {
+      std::erase_if(model, unknown);
+      if (model == seen || breaks_ != history_.breaks) return {};
+      if (i >= std::min(last_write_, history_.writes.size()))
+        return "the table is as it was at no instant of the opening";
+      model[history_.writes[i].id] = history_.writes[i].image;
+    }
+  }
+
+  const TestTable& table_;
+  const WriteHistory& history_;
+  Images before_;
+  std::size_t first_write_ = 0, last_write_ = 0;
+  std::uint64_t breaks_ = 0;
 };
 
 // Writes one row at a time.
@@ -53,11 +94,12 @@ class ValueMover : public sim::Actor {
       run_.table.add(m, h, wire::Op::remove, id);
       history_.writes.push_back({id, {}});
     } else {
-      const std::uint64_t value = prng_.below(kScanValues);
+      const std::uint64_t value = prng_.between(1, kScanValues - 1);
       const std::string data = std::to_string(history_.done) + std::string(width_, '.');
       run_.table.put(m, h, wire::Op::write, id, value, data);
       history_.writes.push_back({id, run_.table.image(id, value, data)});
     }
+    if (m.epoch() < epoch_) history_.breaks++;
     m.send(h, wire::kCommit);
     return kNever;
   }
@@ -66,6 +108,7 @@ class ValueMover : public sim::Actor {
     if (r.state == wire::TxnState::committed) {
       history_.rows[history_.writes.back().id] = history_.writes.back().image;
       history_.done++;
+      epoch_ = m.epoch();
     } else if (r.state == wire::TxnState::aborted) {
       history_.writes.pop_back();
     }
@@ -86,6 +129,7 @@ class ValueMover : public sim::Actor {
   Prng prng_;
   const std::uint64_t ids_, widest_;
   std::uint64_t width_ = 0;
+  Epoch epoch_ = 0;  // of the last answer
   Time next_ = 0;
 };
 
@@ -298,7 +342,9 @@ Verdict run_scan(std::uint64_t seed) {
   ScanCounts counts;
   ValueMover mover(run, history);
   std::vector<std::unique_ptr<ScanJudge>> judges;
-  if (run.begin()) {
+  HistoryInstant instant(run.table, history);
+  std::unique_ptr<SnapshotReader> snapshots;
+  if (run.begin(seed % 2 == 0)) {
     const char* const index = R"({"change":"add index", "index":{"name":"by_value", "columns":[{"name":"value"}]}})";
     if (!run.ask("ndb alter table", {{"name", "t"}}, index).ok()) run.world.fail("the index is refused");
     run.world.start(run.cluster.add_client(mover, kClientLimit));
@@ -306,6 +352,7 @@ Verdict run_scan(std::uint64_t seed) {
       judges.push_back(std::make_unique<ScanJudge>(run, history, counts));
       run.world.start(run.cluster.add_client(*judges.back(), kClientLimit));
     }
+    snapshots = std::make_unique<SnapshotReader>(run, instant.law());
     run.world.run_for(2 * kSecond);
     if (run.prng.chance(0.6)) management.begin();
     run.faults(draw_length(run.prng));
@@ -314,10 +361,12 @@ Verdict run_scan(std::uint64_t seed) {
       return !management.busy() && mover.is_idle() && !run.cluster.newest()->next_job_to_run() &&
              std::ranges::all_of(judges, [](const auto& j) { return j->is_idle(); });
     });
+    snapshots->finish();
     compare_with_history(run, history);
   }
   return run.verdict(std::to_string(history.done) + " writes; scans: " + std::to_string(counts.whole) + " whole, " +
-                     std::to_string(counts.interrupted) + " interrupted, " + std::to_string(counts.failed) + " failed");
+                     std::to_string(counts.interrupted) + " interrupted, " + std::to_string(counts.failed) +
+                     " failed; " + (snapshots ? snapshots->note() : ""));
 }
 
 }  // namespace ndb::simtest

@@ -8,6 +8,7 @@
 #include <set>
 
 #include "management.h"
+#include "snapshot_reader.h"
 
 namespace ndb::simtest {
 namespace {
@@ -335,6 +336,7 @@ Verdict run_unique(std::uint64_t seed) {
   Values all(run);
   Management management(run, Management::Kind::drain, {"t", "t$value"});
   std::vector<std::unique_ptr<Chooser>> choosers;
+  std::unique_ptr<SnapshotReader> snapshots;
   if (run.begin(true)) {
     const std::uint64_t n = run.prng.between(1, 4);
     const std::uint64_t ids = run.prng.between(2, 30);
@@ -349,6 +351,7 @@ Verdict run_unique(std::uint64_t seed) {
       choosers.push_back(std::make_unique<Chooser>(all, run.prng.next(), first, ids, run.prng.between(1, 4), pause));
       run.world.start(run.cluster.add_client(*choosers.back(), kClientLimit));
     }
+    snapshots = std::make_unique<SnapshotReader>(run, SnapshotReader::Law{});
     management.begin();
     run.faults(draw_length(run.prng) / 3, ruthless ? run.cluster.ruthless_options() : run.cluster.nemesis_options());
     management.end();
@@ -356,6 +359,7 @@ Verdict run_unique(std::uint64_t seed) {
       return !management.busy() && !run.cluster.newest()->next_job_to_run() &&
              std::all_of(choosers.begin(), choosers.end(), [](auto& c) { return c->is_idle(); });
     });
+    snapshots->finish();
     if (!run.world.failed()) check_all(all);
   }
   return run.verdict(std::to_string(all.acked) + " acknowledged, " + std::to_string(all.refused) + " refused, " +
