@@ -141,7 +141,7 @@ foreach(layer IN LISTS layers)
   string(REGEX MATCHALL "[a-z]+" words ${layer})
   ndb_library(${words})
 endforeach()
-set(without_rows ndb_config ndb_log ndb_mgmt ndb_view)
+set(without_rows ndb_config ndb_log ndb_mgmt ndb_sandbox ndb_view)
 ndb_optimise_lightly(${without_rows})
 ndb_keep_copies_private(${without_rows})
 target_link_libraries(ndb_base PUBLIC fmt xxhash)
@@ -162,6 +162,7 @@ set(ndb-import_needs ndb_load)
 set(ndb-mgmd_needs ndb_mgmt)
 set(ndb-node_needs ndb_node)
 set(ndb-restore_needs ndb_replay)
+set(ndb-sandbox_needs ndb_sandbox)
 set(ndb-sql_needs ndb_sql ndb_load edit)
 set(ndb-mgm_needs ndb_archive)
 
@@ -179,7 +180,7 @@ foreach(tool IN LISTS tools)
   endif()
 endforeach()
 
-ndb_optimise_lightly(ndb-cert ndb-config ndb-mgm ndb-mgmd ndb-nodegroup ndb-reorg)
+ndb_optimise_lightly(ndb-cert ndb-config ndb-mgm ndb-mgmd ndb-nodegroup ndb-reorg ndb-sandbox)
 ndb_keep_copies_private(ndb-mgmd)  # the rows of a rebuild pass through its client
 
 # ndb_sqlite.so, an extension for programs that use SQLite. It calls the SQLite of the program that loads it, so the

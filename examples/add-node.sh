@@ -73,14 +73,8 @@ if $stock; then
 fi
 
 step "1. Start a management server and two data nodes."
-mkdir -p mgmd node1 node2 node3 node4
-sed 's/^PortNumber=.*/PortNumber=0/' "$here/config.ini" >config.ini  # 0: a free port, written to the port file
-run ndb-mgmd --config-file=config.ini --bind-address=127.0.0.1 --port-file=mgmd/port
-NDB_CONNECTSTRING=127.0.0.1:$(cat mgmd/port)
-export NDB_CONNECTSTRING
-run ndb-node --ndb-nodeid=1 --initial
-run ndb-node --ndb-nodeid=2 --initial
-run ndb-mgm wait 1 2 --timeout=60
+run ndb-sandbox start --dir=cluster --format=json
+eval "$(ndb-sandbox env --dir=cluster)"
 run ndb-mgm show
 
 step "2. Create the tables and load rows."
@@ -121,7 +115,7 @@ step "4. Add nodes 3 and 4 to the configuration, in no node group."
 mark config
 ndb-config --print-config-ini >new.ini
 for id in 3 4; do
-  printf '\n[ndbd]\nNodeId=%s\nHostName=localhost\nDataDir=node%s\nNodeGroup=65536\n' "$id" "$id" >>new.ini
+  printf '\n[ndbd]\nNodeId=%s\nHostName=localhost\nNodeGroup=65536\n' "$id" >>new.ini
 done
 run ndb-config diff new.ini || [ $? -le 1 ]
 run ndb-config apply new.ini --message="two more data nodes"
@@ -136,9 +130,7 @@ echo "the rolling restart took $rolling_restart_seconds s"
 
 step "6. Start nodes 3 and 4."
 mark new-nodes
-run ndb-node --ndb-nodeid=3 --initial
-run ndb-node --ndb-nodeid=4 --initial
-run ndb-mgm wait 3 4 --timeout=60
+run ndb-sandbox start --format=json   # it starts the nodes that do not run
 
 step "7. Make a node group of them. A table created now uses both groups."
 mark group

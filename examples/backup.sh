@@ -21,8 +21,7 @@ run ndb-sql -e "DELETE FROM orders WHERE state = 'paid'"
 run ndb-mgm backup archive stop --to="$dir/backups"
 
 step "3. The whole cluster is lost, with its disks."
-kill_servers old
-rm -rf old
+run ndb-sandbox destroy --dir=old
 
 step "4. Two new data nodes get the rows of $good UTC."
 NDB_CONNECTSTRING=$(start_cluster new 2 2)

@@ -1,7 +1,7 @@
 #!/bin/bash
-# A test program that needs no control over processes but its own: four data nodes in the configuration from the first
-# start, two of them kept in reserve (Disabled). The cluster starts with two; then the others are enabled, started, made a
-# node group, and the table is spread over them. No process that runs is restarted.
+# A test program that needs no control over processes but its own: four data nodes in the configuration, two of them
+# kept in reserve (Disabled). The cluster serves with two; then the others are enabled, started, made a node group, and
+# the table is spread over them. No process that runs is restarted.
 #
 #   examples/test-cluster.sh [--rows N] [--keep]
 #
@@ -37,9 +37,7 @@ clean_up() {
     exit "$status"
   fi
   if [ "$status" -ne 0 ]; then tail -n 20 ./*/ndb_*_out.log >&2 2>/dev/null || true; fi
-  for pid_file in ./*/ndb_*.pid; do
-    [ -s "$pid_file" ] && kill -9 "$(cat "$pid_file")" 2>/dev/null
-  done
+  ndb-sandbox destroy --dir=cluster >/dev/null
   cd / && rm -rf "$dir"
   exit "$status"
 }
@@ -53,22 +51,15 @@ count() { ndb-sql --format=csv -e "SELECT count(*) FROM t" | tail -n 1 | tr -d '
 incarnations() { ndb-mgm show --format=json | jq -c '[.nodes[] | select(.id <= 2) | .incarnation]'; }
 
 step "1. Four data nodes in the configuration, two of them in reserve."
-mkdir -p mgmd node1 node2 node3 node4
+run ndb-sandbox start --dir=cluster --format=json
+eval "$(ndb-sandbox env --dir=cluster)"
 {
-  printf '[ndbd default]\nNoOfReplicas=2\nDataMemory=64M\n\n'
-  printf '[ndb_mgmd]\nNodeId=49\nHostName=localhost\nPortNumber=0\nDataDir=mgmd\n'
-  for id in 1 2; do printf '\n[ndbd]\nNodeId=%s\nHostName=localhost\nDataDir=node%s\n' "$id" "$id"; done
-  for id in 3 4; do printf '\n[ndbd]\nNodeId=%s\nHostName=localhost\nDataDir=node%s\nDisabled=1\n' "$id" "$id"; done
-  printf '\n[mysqld]\n[mysqld]\n[mysqld]\n'
+  ndb-config --print-config-ini
+  printf '\n[ndbd]\nNodeId=%s\nHostName=localhost\nDisabled=1\n' 3 4
 } >config.ini
-run ndb-mgmd --config-file=config.ini --bind-address=127.0.0.1 --port-file=mgmd/port
-NDB_CONNECTSTRING=127.0.0.1:$(cat mgmd/port)
-export NDB_CONNECTSTRING
+run ndb-config apply config.ini
 
-step "2. The cluster starts without them."
-run ndb-node --ndb-nodeid=1 --initial
-run ndb-node --ndb-nodeid=2 --initial
-run ndb-mgm wait --timeout=60
+step "2. The cluster serves without them."
 run ndb-mgm show
 if ndb-node --ndb-nodeid=3 --initial 2>refused; then fail "node 3 was let in although it is in reserve"; fi
 cat refused
@@ -79,9 +70,7 @@ before=$(incarnations)
 step "3. Take them out of reserve, and start them."
 run ndb-mgm enable 3
 run ndb-mgm enable 4
-run ndb-node --ndb-nodeid=3 --initial
-run ndb-node --ndb-nodeid=4 --initial
-run ndb-mgm wait 3 4 --timeout=60
+run ndb-sandbox start --format=json   # it starts the nodes that do not run
 
 step "4. Make them a node group, and spread the table over both."
 run ndb-nodegroup create --nodes=3,4

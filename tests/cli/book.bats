@@ -4,7 +4,7 @@ load cluster
 
 setup() { DIR=$(mktemp -d) ROOT=$BATS_TEST_DIRNAME/../..; }
 teardown() {
-  end_ours KILL "$DIR"/*.started "$DIR"/*.pid "$DIR"/backups/ARCHIVE/*.pid
+  end_ours KILL "$DIR"/*.started "$DIR"/*.pid "$DIR"/cluster/*.pid "$DIR"/backups/ARCHIVE/*.pid
   rm -rf "$DIR"
 }
 
@@ -15,7 +15,7 @@ teardown() {
        /^```sh$/ { print "{"; end = "} >output"; next }
        /^```text$/ { print "ends_with <<\"SHOWN\""; end = "SHOWN"; next }
        /^```$/ { print end; end = "" }
-       end' "$ROOT"/docs/{TUTORIAL,OPERATIONS}.md | sed "s/11186/$(free_port)/" >book.sh
+       end' "$ROOT"/docs/{TUTORIAL,OPERATIONS}.md >book.sh
   ends_with() { cat >shown && tail -n "$(wc -l <shown)" output | tr -d '\r' | diff shown -; }
   export DIR && export -f ends_with
   grep -q shutdown book.sh

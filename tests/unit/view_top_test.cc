@@ -71,8 +71,8 @@ TEST_CASE("a small terminal shows what fits, and nodes with problems before othe
   std::vector<NodeStatus> nodes;
   for (NodeId id = 1; id <= 60; id++) nodes.push_back(data_node(id, id == 57 ? "down" : "in_sync"));
   const TopView v = of_nodes(std::move(nodes));
-  for (const std::size_t height : {5, 12, 24}) {
-    for (const std::size_t width : {20, 80}) {
+  for (const std::size_t height : {5u, 12u, 24u}) {
+    for (const std::size_t width : {20u, 80u}) {
       const std::vector<std::string> lines = top_lines(v, width, height, false);
       INFO(width << " x " << height);
       CHECK(lines.size() <= height);

@@ -1,0 +1,59 @@
+#include <algorithm>
+#include <cstdlib>
+#include <cstring>
+
+#include "commands.h"
+
+namespace ndb::cli {
+namespace {
+constexpr const char* kDirectoryVariable = "NDB_SANDBOX";
+}
+
+void SandboxCommand::declare_directory(Options& o) {
+  o.text("--dir", &options_.directory, "the sandbox's directory; else NDB_SANDBOX, ./ndb-sandbox.data", "DIR");
+}
+
+void SandboxCommand::declare_password(Options& o) {
+  o.text("--filesystem-password-file", &options_.password_file, "file with the password of encrypted files", "FILE");
+}
+
+void declare_shape(Options& o, sandbox::Shape* shape) {
+  o.number("--nodes", &shape->nodes, "data nodes (2)");
+  o.number("--replicas", &shape->replicas, "data nodes in each node group (2)");
+  o.list("--set", &shape->settings, "a parameter of the configuration; may be repeated", "NAME=VALUE");
+}
+
+sandbox::Interruption& SandboxCommand::interruption() {
+  return interruption_ ? *interruption_ : interruption_.emplace();
+}
+
+int SandboxCommand::run(Tool& tool) {
+  if (!tool.connectstring.empty()) return tool.usage("a sandbox has its own cluster; name it with --dir, not with -c");
+  if (options_.directory.empty()) {
+    const char* named = std::getenv(kDirectoryVariable);
+    options_.directory = named != nullptr && *named != '\0' ? named : "ndb-sandbox.data";
+  }
+  options_.note = [&tool](std::string_view sentence) { tool.note(sentence); };
+  sandbox::Sandbox box(options_, interruption());
+  return act(tool, box);
+}
+
+int SandboxCommand::fail(const Tool& tool, const Failure& failure) {
+  if (const int signal = interruption().signal(); signal != 0) return tool.refuse(failure.text, 128 + signal);
+  if (failure.error == Error::bad_definition) return tool.usage(failure.text);
+  return tool.refuse(failure.text, exit_status(failure.error));
+}
+
+std::vector<std::pair<std::string, std::string>> variables_of(const sandbox::Sandbox& box, const std::string& address) {
+  return {{"NDB_CONNECTSTRING", address}, {kDirectoryVariable, box.directory().path()}};
+}
+
+std::string shell_word(const std::string& text) {
+  const auto plain = [](unsigned char c) { return std::isalnum(c) != 0 || std::strchr("/._-:+@,", c) != nullptr; };
+  if (!text.empty() && std::ranges::all_of(text, plain)) return text;
+  std::string quoted = "'";
+  for (const char c : text) quoted += c == '\'' ? std::string("'\\''") : std::string(1, c);
+  return quoted + "'";
+}
+
+}  // namespace ndb::cli

@@ -1,0 +1,108 @@
+#include "sandbox/child.h"
+
+#include <fcntl.h>
+#include <spawn.h>
+#include <sys/mman.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <csignal>
+#include <filesystem>
+
+#include "base/text.h"
+
+namespace ndb::sandbox {
+namespace {
+
+// 0, or errno. The child gets back the signals that this process holds or ignores.
+int spawn(std::vector<std::string> words, const posix_spawn_file_actions_t* actions, short flags, pid_t* process) {
+  std::vector<char*> argv;
+  argv.reserve(words.size() + 1);
+  for (std::string& word : words) argv.push_back(word.data());
+  argv.push_back(nullptr);
+  sigset_t none, ignored;
+  ::sigemptyset(&none);
+  ::sigemptyset(&ignored);
+  ::sigaddset(&ignored, SIGPIPE);
+  posix_spawnattr_t attributes;
+  ::posix_spawnattr_init(&attributes);
+  ::posix_spawnattr_setsigmask(&attributes, &none);
+  ::posix_spawnattr_setsigdefault(&attributes, &ignored);
+  ::posix_spawnattr_setflags(&attributes, static_cast<short>(flags | POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF));
+  const int error = ::posix_spawnp(process, argv[0], actions, &attributes, argv.data(), environ);
+  ::posix_spawnattr_destroy(&attributes);
+  return error;
+}
+
+std::string find_tool(const std::string& name) {
+  std::error_code unknown;
+  const std::string beside = std::filesystem::read_symlink("/proc/self/exe", unknown).replace_filename(name);
+  return !unknown && ::access(beside.c_str(), X_OK) == 0 ? beside : name;
+}
+
+std::string content_of(const os::Fd& file) {
+  std::string text(static_cast<std::size_t>(std::max<off_t>(::lseek(file.get(), 0, SEEK_END), 0)), '\0');
+  text.resize(static_cast<std::size_t>(std::max<ssize_t>(::pread(file.get(), text.data(), text.size(), 0), 0)));
+  return text;
+}
+
+}  // namespace
+
+Result<Child> Child::tool(std::vector<std::string> words, const std::string& directory) {
+  Child child;
+  child.name_ = words.front();
+  child.output_ = os::Fd(::memfd_create("output", MFD_CLOEXEC));
+  child.errors_ = os::Fd(::memfd_create("errors", MFD_CLOEXEC));
+  if (!child.output_ || !child.errors_) return os::os_failure("run", child.name_, errno);
+  words.front() = find_tool(child.name_);
+  posix_spawn_file_actions_t actions;
+  ::posix_spawn_file_actions_init(&actions);
+  ::posix_spawn_file_actions_addopen(&actions, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
+  ::posix_spawn_file_actions_adddup2(&actions, child.output_.get(), STDOUT_FILENO);
+  ::posix_spawn_file_actions_adddup2(&actions, child.errors_.get(), STDERR_FILENO);
+  ::posix_spawn_file_actions_addclosefrom_np(&actions, STDERR_FILENO + 1);
+  ::posix_spawn_file_actions_addchdir_np(&actions, directory.c_str());
+  const int error = spawn(std::move(words), &actions, POSIX_SPAWN_SETSID, &child.process_);
+  ::posix_spawn_file_actions_destroy(&actions);
+  if (error != 0) return os::os_failure("run", child.name_, error);
+  return child;
+}
+
+Result<Child> Child::command(std::vector<std::string> words, int* error) {
+  Child child;
+  child.name_ = words.front();
+  *error = spawn(std::move(words), nullptr, 0, &child.process_);
+  if (*error != 0) return os::os_failure("run", child.name_, *error);
+  return child;
+}
+
+std::optional<int> Child::status() {
+  int raw = 0;
+  if (!status_ && ::waitpid(process_, &raw, WNOHANG) == process_)
+    status_ = WIFSIGNALED(raw) ? 128 + WTERMSIG(raw) : WEXITSTATUS(raw);
+  return status_;
+}
+
+void Child::signal(int number) {
+  if (!status()) ::kill(process_, number);
+}
+
+std::string Child::output() const { return content_of(output_); }
+
+Failure Child::failure() {
+  if (status() == 0) return {};
+  const std::string errors = content_of(errors_);
+  const std::vector<std::string_view> lines = split_words(errors, "\n");
+  if (lines.empty()) return {Error::os_failed, fmt::format("{} ended with status {}", name_, status().value_or(0))};
+  const auto cause = std::ranges::find_if(lines, [](std::string_view l) { return l.find(": error") != l.npos; });
+  return {Error::os_failed, std::string(cause == lines.end() ? lines.back() : *cause)};
+}
+
+bool has_ended(pid_t process) {
+  const auto status = os::read_file(fmt::format("/proc/{}/status", process));
+  if (!status) return true;
+  // A zombie's other threads may still hold its files.
+  return status->find("\nState:\tZ") != std::string::npos && status->find("\nThreads:\t1\n") != std::string::npos;
+}
+
+}  // namespace ndb::sandbox
