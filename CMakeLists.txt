@@ -195,6 +195,8 @@ ndb_compile_together(ndb_sqlite)
 add_dependencies(tools ndb_sqlite)
 install(TARGETS ndb_sqlite LIBRARY DESTINATION lib)
 
+include(cmake/mariadb.cmake)
+
 if(NDB_TESTS)
   enable_testing()
   add_subdirectory(tests)

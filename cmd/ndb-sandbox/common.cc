@@ -17,10 +17,11 @@ void SandboxCommand::declare_password(Options& o) {
   o.text("--filesystem-password-file", &options_.password_file, "file with the password of encrypted files", "FILE");
 }
 
-void declare_shape(Options& o, sandbox::Shape* shape) {
+void declare_shape(Options& o, sandbox::Shape* shape, std::uint64_t* sql_servers) {
   o.number("--nodes", &shape->nodes, "data nodes (2)");
   o.number("--replicas", &shape->replicas, "data nodes in each node group (2)");
   o.list("--set", &shape->settings, "a parameter of the configuration; may be repeated", "NAME=VALUE");
+  o.number("--sql-servers", sql_servers, "MariaDB servers in front of the cluster (0)");
 }
 
 sandbox::Interruption& SandboxCommand::interruption() {
@@ -45,7 +46,21 @@ int SandboxCommand::fail(const Tool& tool, const Failure& failure) {
 }
 
 std::vector<std::pair<std::string, std::string>> variables_of(const sandbox::Sandbox& box, const std::string& address) {
-  return {{"NDB_CONNECTSTRING", address}, {kDirectoryVariable, box.directory().path()}};
+  std::vector<std::pair<std::string, std::string>> variables{{"NDB_CONNECTSTRING", address},
+                                                             {kDirectoryVariable, box.directory().path()}};
+  const sandbox::SqlServers& sql = box.sql_servers();
+  if (sql.count() == 0) return variables;
+  std::string sockets, ports;
+  for (unsigned server = 1; server <= sql.count(); server++) {
+    sockets += (server == 1 ? "" : " ") + sql.socket(server);
+    ports += (server == 1 ? "" : " ") + sql.port(server);
+  }
+  // Debian's own option file names a socket, which outweighs the variable; the one in MYSQL_HOME is read after it.
+  variables.insert(variables.end(), {{"MYSQL_UNIX_PORT", sql.socket(1)},
+                                     {"MYSQL_HOME", sql.folder()},
+                                     {"NDB_SQL_SOCKETS", sockets},
+                                     {"NDB_SQL_PORTS", ports}});
+  return variables;
 }
 
 std::string shell_word(const std::string& text) {

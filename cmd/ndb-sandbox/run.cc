@@ -18,7 +18,7 @@ class Run final : public SandboxCommand {
  public:
   void declare(Options& o) override {
     o.text("--dir", &options_.directory, "an empty or new directory; else a temporary one", "DIR");
-    declare_shape(o, &shape_);
+    declare_shape(o, &shape_, &sql_servers_);
     declare_password(o);
     o.list("command", &command_, "the program and its arguments, after --", "COMMAND");
   }
@@ -45,7 +45,7 @@ class Run final : public SandboxCommand {
                                      box.directory().path()));
     }
     const sandbox::Janitor janitor(box.directory().path());
-    if (const Failure f = box.start(shape_).failure()) return fail(tool, f);
+    if (const Failure f = box.start(shape_, sql_servers_).failure()) return fail(tool, f);
     const int status = run_command(tool, box);
     if (const Failure f = box.destroy().failure()) tool.note(f.text);
     return status;
@@ -67,6 +67,7 @@ class Run final : public SandboxCommand {
   }
 
   sandbox::Shape shape_;
+  std::uint64_t sql_servers_ = 0;
   std::vector<std::string> command_;
 };
 

@@ -17,15 +17,16 @@ std::string json_of(const sandbox::Sandbox& box, const std::string& address, con
 
 struct Start final : SandboxCommand {
   sandbox::Shape shape;
+  std::uint64_t sql_servers = 0;
 
   void declare(Options& o) override {
     declare_directory(o);
-    declare_shape(o, &shape);
+    declare_shape(o, &shape, &sql_servers);
     declare_password(o);
   }
 
   int act(Tool& tool, sandbox::Sandbox& box) override {
-    const auto started = box.start(shape);
+    const auto started = box.start(shape, sql_servers);
     if (!started) return fail(tool, started.failure());
     const auto address = box.connectstring();
     if (!address) return fail(tool, address.failure());
@@ -40,26 +41,27 @@ struct Start final : SandboxCommand {
     print(fmt::format(R"text(try next:
   eval "$(ndb-sandbox env --dir={})"
   ndb-mgm show
-  ndb-sql -e 'CREATE TABLE t (id INT PRIMARY KEY, name VARCHAR(50))'
+  {} -e 'CREATE TABLE t (id INT PRIMARY KEY, name VARCHAR(50))'
   ndb-sandbox add
   ndb-sandbox stop
 )text",
-                      shell_word(box.directory().path())));
+                      shell_word(box.directory().path()), box.sql_servers().count() == 0 ? "ndb-sql" : "mariadb main"));
     return kExitDone;
   }
 };
 
 struct Add final : SandboxCommand {
-  std::uint64_t nodes = sandbox::Shape::kNotGiven;
+  std::uint64_t nodes = sandbox::Shape::kNotGiven, sql_servers = 0;
 
   void declare(Options& o) override {
     declare_directory(o);
     o.number("--nodes", &nodes, "new data nodes (as many as a node group has)");
+    o.number("--sql-servers", &sql_servers, "new MariaDB servers; then no data node is added unasked");
     declare_password(o);
   }
 
   int act(Tool& tool, sandbox::Sandbox& box) override {
-    const auto added = box.add(nodes);
+    const auto added = box.add(nodes, sql_servers);
     if (!added) return fail(tool, added.failure());
     const auto address = box.connectstring();
     if (!address) return fail(tool, address.failure());
@@ -68,6 +70,9 @@ struct Add final : SandboxCommand {
       return kExitDone;
     }
     const std::vector<NodeId>& ids = added->data_nodes;
+    if (sql_servers != 0)
+      print_line(fmt::format("{} SQL servers run; 'ndb-sandbox env' names them", box.sql_servers().count()));
+    if (ids.empty()) return kExitDone;
     print_line(fmt::format("started {}, in no node group yet", node_list(ids)));
     std::string groups;
     for (std::size_t i = 0; i < ids.size() - ids.size() % added->replicas; i++)

@@ -6,6 +6,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <csignal>
 #include <filesystem>
 
@@ -35,9 +36,8 @@ int spawn(std::vector<std::string> words, const posix_spawn_file_actions_t* acti
 }
 
 std::string find_tool(const std::string& name) {
-  std::error_code unknown;
-  const std::string beside = std::filesystem::read_symlink("/proc/self/exe", unknown).replace_filename(name);
-  return !unknown && ::access(beside.c_str(), X_OK) == 0 ? beside : name;
+  const std::string beside = beside_this_program(name);
+  return !name.starts_with('/') && ::access(beside.c_str(), X_OK) == 0 ? beside : name;
 }
 
 std::string content_of(const os::Fd& file) {
@@ -48,7 +48,29 @@ std::string content_of(const os::Fd& file) {
 
 }  // namespace
 
+std::string beside_this_program(const std::string& name) {
+  std::error_code unknown;
+  const std::filesystem::path program = std::filesystem::read_symlink("/proc/self/exe", unknown);
+  return os::parent_of(unknown ? "/usr/bin/ndb-sandbox" : program.string()) + "/" + name;
+}
+
 Result<Child> Child::tool(std::vector<std::string> words, const std::string& directory) {
+  return detached(std::move(words), directory, os::Fd());
+}
+
+Result<Child> Child::server(std::vector<std::string> words, const std::string& directory, const std::string& pid_file) {
+  const auto lock = os::lock_file(pid_file);
+  if (!lock) return lock.failure();
+  auto child = detached(std::move(words), directory, *lock);
+  if (!child) return child;
+  const std::string line = fmt::format("{}\n", child->process_);
+  if (::ftruncate(lock->get(), 0) == 0 && ::pwrite(lock->get(), line.data(), line.size(), 0) > 0) return child;
+  const Failure failure = os::os_failure("write", pid_file, errno);
+  child->signal(SIGKILL);
+  return failure;
+}
+
+Result<Child> Child::detached(std::vector<std::string> words, const std::string& directory, const os::Fd& kept) {
   Child child;
   child.name_ = words.front();
   child.output_ = os::Fd(::memfd_create("output", MFD_CLOEXEC));
@@ -60,7 +82,8 @@ Result<Child> Child::tool(std::vector<std::string> words, const std::string& dir
   ::posix_spawn_file_actions_addopen(&actions, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
   ::posix_spawn_file_actions_adddup2(&actions, child.output_.get(), STDOUT_FILENO);
   ::posix_spawn_file_actions_adddup2(&actions, child.errors_.get(), STDERR_FILENO);
-  ::posix_spawn_file_actions_addclosefrom_np(&actions, STDERR_FILENO + 1);
+  if (kept) ::posix_spawn_file_actions_adddup2(&actions, kept.get(), STDERR_FILENO + 1);
+  ::posix_spawn_file_actions_addclosefrom_np(&actions, STDERR_FILENO + (kept ? 2 : 1));
   ::posix_spawn_file_actions_addchdir_np(&actions, directory.c_str());
   const int error = spawn(std::move(words), &actions, POSIX_SPAWN_SETSID, &child.process_);
   ::posix_spawn_file_actions_destroy(&actions);
@@ -87,6 +110,10 @@ void Child::signal(int number) {
   if (!status()) ::kill(process_, number);
 }
 
+void Child::signal_group(int number) {
+  if (!status()) ::kill(-process_, number);
+}
+
 std::string Child::output() const { return content_of(output_); }
 
 Failure Child::failure() {
@@ -96,6 +123,13 @@ Failure Child::failure() {
   if (lines.empty()) return {Error::os_failed, fmt::format("{} ended with status {}", name_, status().value_or(0))};
   const auto cause = std::ranges::find_if(lines, [](std::string_view l) { return l.find(": error") != l.npos; });
   return {Error::os_failed, std::string(cause == lines.end() ? lines.back() : *cause)};
+}
+
+std::optional<pid_t> holder_of(const std::string& pid_file) {
+  const auto holder = os::lock_holder(pid_file);
+  std::int64_t process = 0;
+  if (!holder || !parse_number(holder->process, &process) || process <= 1) return std::nullopt;
+  return static_cast<pid_t>(process);
 }
 
 bool has_ended(pid_t process) {

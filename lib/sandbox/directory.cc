@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "env/limits.h"
 #include "os/daemon.h"
+#include "sandbox/sql_servers.h"
 
 namespace ndb::sandbox {
 namespace {
@@ -27,7 +28,7 @@ NodeId server_of(std::string_view name) {
 
 bool belongs_to_sandbox(std::string_view name) {
   return server_of(name) != 0 || name == Directory::kConfiguration || name == Directory::kProposal ||
-         name == Directory::kPort || name == "BACKUP";
+         name == Directory::kPort || name == SqlServers::kFolder || name == "BACKUP";
 }
 
 }  // namespace
@@ -102,10 +103,7 @@ std::map<NodeId, pid_t> Directory::servers() const {
   if (!names) return running;
   for (const std::string& name : *names) {
     if (server_of(name) == 0 || !name.ends_with(".pid")) continue;
-    const auto holder = os::lock_holder(file(name));  // the number in a file that nobody holds may be another program's
-    std::int64_t process = 0;
-    if (holder && parse_number(holder->process, &process) && process > 1)
-      running[server_of(name)] = static_cast<pid_t>(process);
+    if (const auto process = holder_of(file(name))) running[server_of(name)] = *process;
   }
   return running;
 }

@@ -35,7 +35,10 @@ void make_search_path_absolute() {
 }  // namespace
 
 Sandbox::Sandbox(Options options, Interruption& interruption)
-    : options_(std::move(options)), interruption_(interruption), directory_(options_.directory) {
+    : options_(std::move(options)),
+      interruption_(interruption),
+      directory_(options_.directory),
+      sql_(directory_.path()) {
   options_.password_file = absolute(options_.password_file);
   make_search_path_absolute();
   ::unsetenv("NDB_CONNECTSTRING");  // the management server would join that cluster
@@ -198,7 +201,8 @@ Failure Sandbox::start_servers(Started* started) {
   return await_data_nodes(started->data_nodes);
 }
 
-Result<Sandbox::Started> Sandbox::start(const Shape& given) {
+Result<Sandbox::Started> Sandbox::start(const Shape& given, std::uint64_t sql_servers) {
+  if (Failure f = check_sql_servers(sql_servers)) return f;
   const Result<Shape> completed = given.completed();
   if (!completed && !directory_.holds_sandbox()) return completed.failure();
   if (Failure f = os::make_directories(directory_.path())) return f;
@@ -208,7 +212,8 @@ Result<Sandbox::Started> Sandbox::start(const Shape& given) {
   made_ = !directory_.holds_sandbox();
   if (made_ && !completed) return completed.failure();
   if (Failure f = made_ ? directory_.make(*completed) : directory_.check(given)) return f;
-  const Failure failure = start_servers(&started);
+  Failure failure = start_servers(&started);
+  if (!failure) failure = start_sql_servers(static_cast<unsigned>(sql_servers), &started);
   if (!failure) return started;
   kill_launched();
   if (made_) (void)directory_.remove();  // it holds no row, and a corrected command can begin afresh
@@ -226,7 +231,7 @@ Failure Sandbox::configure(const std::vector<NodeId>& nodes) {
   return refusal ? refusal : os::write_file_atomically(directory_.file(Directory::kConfiguration), *text);
 }
 
-Result<Sandbox::Started> Sandbox::add(std::uint64_t nodes) {
+Result<Sandbox::Started> Sandbox::add(std::uint64_t nodes, std::uint64_t sql_servers) {
   if (Failure f = connectstring().failure()) return f;
   const Result<os::Fd> held = lock();
   if (!held) return held.failure();
@@ -234,6 +239,12 @@ Result<Sandbox::Started> Sandbox::add(std::uint64_t nodes) {
   if (!cluster) return cluster.failure();
   Started added;
   added.replicas = cluster->replicas;
+  if (sql_servers != 0) {
+    const std::uint64_t all = sql_.count() + std::min<std::uint64_t>(sql_servers, UINT32_MAX);
+    if (Failure f = check_sql_servers(all)) return f;
+    if (Failure f = start_sql_servers(static_cast<unsigned>(all), &added)) return f;
+    if (nodes == Shape::kNotGiven) return added;
+  }
   if (nodes == Shape::kNotGiven) nodes = cluster->replicas;
   for (NodeId id = 1; id <= kDataNodesMax && added.data_nodes.size() < nodes; id++) {
     if (cluster->node(id) == nullptr) added.data_nodes.push_back(id);
@@ -269,8 +280,9 @@ Result<bool> Sandbox::stop() {
   if (!directory_.holds_sandbox()) return connectstring().failure();
   const Result<os::Fd> held = lock();
   if (!held) return held.failure();
-  if (directory_.servers().empty()) return false;
-  const Failure failure = shut_down();
+  if (directory_.servers().empty() && sql_.running().empty()) return false;
+  Failure failure = stop_sql_servers();
+  if (!failure && !directory_.servers().empty()) failure = shut_down();
   if (!failure) return true;
   kill([](NodeId) { return true; });
   return Failure{failure.error, failure.text + "; the servers were killed, which can lose the last two seconds"};
@@ -280,6 +292,7 @@ Result<bool> Sandbox::destroy() {
   if (!directory_.holds_sandbox()) return false;
   const Result<os::Fd> held = lock();
   if (!held && !(made_ && interruption_.signal() != 0)) return held.failure();  // Ctrl-C leaves no temporary one
+  kill_sql_servers([](unsigned) { return true; });
   kill([](NodeId) { return true; });
   if (Failure f = directory_.remove()) return f;
   return true;
@@ -288,8 +301,13 @@ Result<bool> Sandbox::destroy() {
 void Sandbox::kill(const std::function<bool(NodeId)>& chosen) {
   std::vector<pid_t> processes;
   for (const auto& [id, process] : directory_.servers()) {
-    if (chosen(id) && ::kill(process, SIGKILL) == 0) processes.push_back(process);
+    if (chosen(id)) processes.push_back(process);
   }
+  kill_all(processes);
+}
+
+void Sandbox::kill_all(const std::vector<pid_t>& processes) {
+  for (const pid_t process : processes) ::kill(process, SIGKILL);
   const Time end = os::monotonic_now() + kPatience;
   while (!std::ranges::all_of(processes, has_ended) && os::monotonic_now() < end) interruption_.await(kMillisecond);
 }

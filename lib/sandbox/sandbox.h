@@ -10,6 +10,7 @@
 #include "sandbox/child.h"
 #include "sandbox/directory.h"
 #include "sandbox/interruption.h"
+#include "sandbox/sql_servers.h"
 #include "view/status.h"
 
 namespace ndb::sandbox {
@@ -23,16 +24,17 @@ class Sandbox {
   };
   Sandbox(Options options, Interruption& interruption);
   const Directory& directory() const { return directory_; }
+  const SqlServers& sql_servers() const { return sql_; }
 
   struct Started {
     bool changed = false;
     std::vector<NodeId> data_nodes;
     std::uint64_t replicas = 0;
   };
-  // Makes the sandbox if there is none, and starts those of its servers that do not run.
-  Result<Started> start(const Shape& given);
-  // Configures and starts more data nodes, in no node group; Shape::kNotGiven: enough for one.
-  Result<Started> add(std::uint64_t nodes);
+  // Makes the sandbox if there is none, and starts those of its servers that do not run. It then has at least so many SQL servers.
+  Result<Started> start(const Shape& given, std::uint64_t sql_servers);
+  // Configures and starts more data nodes, in no node group; Shape::kNotGiven: enough for one, or none beside new SQL servers.
+  Result<Started> add(std::uint64_t nodes, std::uint64_t sql_servers);
   // Both: whether there was something to do.
   Result<bool> stop();
   Result<bool> destroy();
@@ -53,11 +55,19 @@ class Sandbox {
   Failure configure(const std::vector<NodeId>& nodes);
   Failure shut_down();
   void kill(const std::function<bool(NodeId)>& chosen);
+  void kill_all(const std::vector<pid_t>& processes);
   void kill_launched();
+
+  static Failure check_sql_servers(std::uint64_t wanted);
+  Failure install_sql_servers(unsigned wanted);
+  Failure start_sql_servers(unsigned wanted, Started* started);
+  Failure stop_sql_servers();
+  void kill_sql_servers(const std::function<bool(unsigned)>& chosen);
 
   Options options_;
   Interruption& interruption_;
   Directory directory_;
+  SqlServers sql_;
   bool made_ = false;          // by this object
   std::set<NodeId> launched_;  // likewise
 };
