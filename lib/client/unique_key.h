@@ -10,7 +10,8 @@ namespace ndb::client {
 
 // The key in the hidden table for values of the index's columns, which need not be cut to their prefixes.
 Error encode_unique_key(const Table& t, std::size_t index, Values values, Writer& key);
-// The values of the index's columns, cut to their prefixes; views of the image. Nothing: one is null, so the index leaves the row out.
+// The values of the index's columns, cut to their prefixes; views of the image. Nothing: one is null, so the index
+// leaves the row out.
 std::optional<std::vector<store::Value>> unique_values(const store::RowShape& shape, const meta::UniqueIndex& index,
                                                        Bytes image);
 inline std::optional<std::vector<store::Value>> unique_values(const Table& t, std::size_t index, Bytes image) {

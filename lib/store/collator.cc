@@ -63,6 +63,14 @@ bool follows_unicode(Collation c) {
          c == Collation::utf8mb3_unicode_520_ci || c == Collation::utf8mb4_unicode_520_ci;
 }
 
+// Unicode's tables do not list the character: its weights follow from its code point, or are those of all supplementary
+// characters in version 4.0. In MariaDB's LIKE it matches only itself.
+bool is_unlisted(char32_t c, const Weights& w) {
+  constexpr std::uint32_t kFirstImplicit = 0xfb40, kSupplementary = 0xfffd;
+  if (w.count == 1) return w.at[0] == kSupplementary;
+  return w.count == 2 && w.at[0] >= kFirstImplicit && w.at[0] % 64 == c >> 15 && w.at[1] == (c % 0x8000 | 0x8000);
+}
+
 std::atomic<const Collator*> loaded_collators[kCollations];  // they live as long as the process
 
 }  // namespace
@@ -165,9 +173,7 @@ bool Collator::begins_with(Bytes text, Bytes prefix) const {
     find(a, &x);
     find(b, &y);
     if (!std::equal(x.at, x.at + x.count, y.at, y.at + y.count)) return false;
-    // Unicode 4.0 gives all supplementary characters one weight, but MariaDB's LIKE tells them apart.
-    constexpr std::uint32_t kReplacement = 0xfffd;
-    if (!one_weight_each_ && x.count == 1 && x.at[0] == kReplacement) return false;
+    if (!one_weight_each_ && (is_unlisted(a, x) || is_unlisted(b, y))) return false;
   }
   return true;
 }

@@ -16,9 +16,7 @@ Table keyed_by_text(Collation collation, std::uint32_t characters) {
 }
 
 test::Story cluster_at(std::uint8_t level) {
-  test::Story s;
-  s.configure(test::image_of(1, {1}));
-  s.come_up(1);
+  test::Story s = test::small_cluster(2);
   s.c.feature_level = level;
   return s;
 }
