@@ -96,8 +96,9 @@ class ValueMover : public sim::Actor {
     } else {
       const std::uint64_t value = prng_.between(1, kScanValues - 1);
       const std::string data = std::to_string(history_.done) + std::string(width_, '.');
-      run_.table.put(m, h, wire::Op::write, id, value, data);
       history_.writes.push_back({id, run_.table.image(id, value, data)});
+      const std::string key = run_.table.key(id);
+      m.add(h, wire::Op::write, run_.table.id(), run_.table.hash(key), key, history_.writes.back().image);
     }
     if (m.epoch() < epoch_) history_.breaks++;
     m.send(h, wire::kCommit);
