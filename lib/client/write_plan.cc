@@ -13,6 +13,15 @@ namespace {
 constexpr std::size_t kReadsTogether = 1024;
 constexpr std::size_t kPartsWantedMax = 256;  // about; the others follow when these have been looked at
 
+// A job keeps only the beginning of its failure, which a long key must leave to the reason.
+std::string shortened(std::string key) {
+  constexpr std::size_t kShownBytes = 200;
+  if (key.size() <= kShownBytes) return key;
+  std::size_t end = kShownBytes;
+  while (end > 0 && (key[end] & 0xc0) == 0x80) end--;
+  return key.erase(end) + "..)";
+}
+
 bool has_collated_key(const meta::Table& t) {
   return std::ranges::any_of(t.primary_key,
                              [&](std::uint16_t c) { return t.columns[c].collation != meta::Collation::none; });
@@ -116,7 +125,8 @@ Failure WritePlan::compute() {
       const Read* found = read(name, Op::read_shared);
       if (found != nullptr && found->busy) findings_.locked.push_back(name.key);
       if (Failure f = found == nullptr ? Failure{} : inspect(name, found->image))
-        findings_.misfits.push_back({f.error, fmt::format("row {}: {}", t.key_text(name.key), f.sentence())});
+        findings_.misfits.push_back(
+            {f.error, fmt::format("row {}: {}", shortened(t.key_text(name.key)), f.sentence())});
     }
   } else {
     if (Failure f = load_requested(); f || !wanted_.empty()) return f;
@@ -287,7 +297,7 @@ Failure WritePlan::inspect(const RowName& name, Bytes image) {
     if (other.empty() || other == derived.image) continue;
     const std::string origin = t.origin_text(derived.name.table, other);
     if (origin == t.key_text(name.key)) return {Error::verify_failed, "its copy differs"};
-    return {Error::unique_violation, fmt::format("row {} has the same value", origin)};
+    return {Error::unique_violation, fmt::format("row {} has the same value", shortened(origin))};
   }
   if (missing == 0) return {};
   if (intent_ == Intent::verify || missing < rows->size()) return {Error::verify_failed, "its copy is missing"};

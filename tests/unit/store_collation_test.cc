@@ -148,9 +148,10 @@ TEST_CASE("the hashes of collated keys are frozen") {
     const Keyed t(collation);
     hashes += hex(t.shape.hash(t.key("Plain key 7")) ^ t.shape.hash(t.key("a \tß € 中😀\ufdfa "))) + " ";
   }
-  CHECK(hashes == "01848ca675d7eb08 3109041c1281055c 459af0aebc05e234 e83d92ea885de04b 0775f3c659b8191a "
-"6a02166e5a3f8d76 ce411482c6723e08 feb43c53b7dd8aba 2701b8fa19790e3e b96f6198e50ac546 "
-"48f0a66ebe9eb202 a330eb045b2d87ef 71d4459ee683d348 d99e6dc0838ce10a ");
+  CHECK(hashes ==
+        "01848ca675d7eb08 3109041c1281055c 459af0aebc05e234 e83d92ea885de04b 0775f3c659b8191a "
+        "6a02166e5a3f8d76 ce411482c6723e08 feb43c53b7dd8aba 2701b8fa19790e3e b96f6198e50ac546 "
+        "48f0a66ebe9eb202 a330eb045b2d87ef 71d4459ee683d348 d99e6dc0838ce10a ");
 }
 
 TEST_CASE("a column takes so many characters of its character set") {
