@@ -2,6 +2,7 @@
 #include "base/text.h"
 #include "changes.h"
 #include "admin/status.h"
+#include "cli/ndb_names.h"
 #include "commands.h"
 #include "config/query.h"
 #include "text/json.h"
@@ -38,13 +39,16 @@ struct QueryCommand final : Command {
 
   int run(Tool& tool) override {
     const bool anything = ini || toml || all || configinfo || diff_default || !fields.empty();
-    if (!anything) return tool.usage("a subcommand or a query is required; see 'ndb-config --help'");
+    // Scripts call ndb_config without a query to check a file.
+    if (!anything && ndb_name() == nullptr)
+      return tool.usage("a subcommand or a query is required; see 'ndb-config --help'");
     if (int{nodes} + int{connections} + int{system} > 1) {
       return tool.usage("only one of --nodes, --connections and --system can be asked for");
     }
     if (configinfo) return make_params()->run(tool);
     config::Config config;
     if (int status = load(tool, &config); status != kExitDone) return status;
+    if (!anything) return kExitDone;
     if (ini || toml || diff_default) {
       const std::string text = ini    ? config::print_ini(config)
                                : toml ? config::print_toml(config)

@@ -12,6 +12,7 @@
 #include "admin/status.h"
 #include "cli/tool.h"
 #include "cli/security_options.h"
+#include "cli/ndb_names.h"
 #include "cli/version.h"
 #include "cli/words.h"
 #include "importer.h"
@@ -206,6 +207,7 @@ int run(int argc, char** argv) {
   tool::ImportOptions o;
   Arguments w;
   declare(app, tool, w, o);
+  if (const auto status = cli::adapt_arguments(app, &argc, &argv)) return *status;
   try {
     app.parse(ndb::cli::words_to_parse({argv + 1, argv + argc}));
   } catch (const CLI::Success&) {

@@ -1,16 +1,21 @@
 // ndb-mgm -e STATEMENT: what NDB's own management client understands.
+#include <unistd.h>
+
 #include <array>
 
 #include "base/text.h"
 #include "admin/config.h"
 #include "admin/node_groups.h"
 #include "admin/status.h"
+#include "cli/ndb_names.h"
+#include "cli/progress.h"
 #include "cli/tool.h"
 #include "commands.h"
 #include "os/credentials.h"
 #include "config/parameters.h"
 #include "nodes.h"
-#include "statement.h"
+#include "os/files.h"
+#include "session.h"
 #include "stock_layout.h"
 #include "admin/stock_reports.h"
 #include "text/json.h"
@@ -36,7 +41,8 @@ constexpr const char* kHelp =
     "<id>|ALL DUMP <code>...\n"
     "START BACKUP [<number>], ABORT BACKUP <number>\n"
     "TLS INFO\n"
-    "PURGE STALE SESSIONS\n";
+    "PURGE STALE SESSIONS\n"
+    "CONNECT [<connect string>], PROMPT [<text>], SLEEP <seconds>, QUIT\n";
 
 struct Execute final : Command {
   std::string statement;
@@ -47,50 +53,105 @@ struct Execute final : Command {
   }
 
   int run(Tool& tool) override {
+    if (ndb_arguments().flag("test-tls")) return test_tls(tool);
+    if (!ndb_arguments().has("execute")) return run_session(tool);
+    if (ndb_name() != nullptr)
+      return greet_like_ndb(tool) == kExitDone ? answer_like_ndb(tool, statement) : kExitUnreachable;
     if (statement.empty()) return tool.usage("a subcommand or -e STATEMENT is required; see 'ndb-mgm --help'");
-    auto s = read_statement(statement);
-    if (!s) return tool.usage(s.failure().text);
-    switch (s->kind) {
+    const auto s = read_statement(statement);
+    return s ? carry_out(tool, *s) : tool.usage(s.failure().text);
+  }
+
+  static int carry_out(Tool& tool, const Statement& s) {
+    switch (s.kind) {
       case Statement::Kind::nothing:
         return kExitDone;
       case Statement::Kind::help:
         print(kHelp);
         return kExitDone;
       case Statement::Kind::words:
-        return dispatch(tool, s->words);
+        return s.words[0] == "stop" || s.words[0] == "restart" ? order(tool, s.words) : dispatch(tool, s.words);
+      case Statement::Kind::sleep:
+        ::sleep(static_cast<unsigned>(std::strtoul(s.words[0].c_str(), nullptr, 10)));
+        return kExitDone;
       case Statement::Kind::show:
         return show(tool);
       case Statement::Kind::status:
-        return status(tool, s->words);
+        return status(tool, s.words);
       case Statement::Kind::memory:
-        return memory(tool, s->words);
+        return memory(tool, s.words);
       case Statement::Kind::backup_status:
-        return backup_status(tool, s->words);
+        return backup_status(tool, s.words);
       case Statement::Kind::backup:
-        return start_backup(tool, s->words);
+        return start_backup(tool, s.words);
       case Statement::Kind::dump:
-        return dump(tool, s->words);
+        return dump(tool, s.words);
       case Statement::Kind::tls_info:
         return tls_info(tool);
       case Statement::Kind::refused:
-        return tool.refuse(s->words[0]);
+        return tool.refuse(s.words[0]);
       case Statement::Kind::create_group:
-        return create_group(tool, s->words);
+        return create_group(tool, s.words);
       case Statement::Kind::drop_group:
-        return drop_group(tool, s->words);
+        return drop_group(tool, s.words);
       case Statement::Kind::log_info:
         return log_info(tool);
       case Statement::Kind::log_filter:
-        return log_filter(tool, s->words);
+        return log_filter(tool, s.words);
       case Statement::Kind::log_level:
-        return log_level(tool, s->words);
+        return log_level(tool, s.words);
       case Statement::Kind::request:
-        return request(tool, s->words);
+        return request(tool, s.words);
     }
     return kExitUsage;
   }
 
  private:
+  static int test_tls(Tool& tool) {
+    if (const auto r = tool.ask("check connection"); !r) return tool.fail(r.failure());
+    return os::Credentials::of_process() ? say(tool, "Connected to management server (using TLS)", false)
+                                         : tool.refuse("the connection is in clear text; see ndb-cert(1)");
+  }
+
+  // NDB's own server answers when the order is carried out; ours answers at once.
+  static int order(Tool& tool, std::vector<std::string> words) {
+    const auto before = read_status(tool);
+    if (!before) return tool.fail(before.failure());
+    if (before->stock) return dispatch(tool, words);
+    std::vector<std::string> named(words.begin() + 1, words.end());
+    std::erase_if(named, [](const std::string& word) { return word.starts_with('-'); });
+    auto nodes = named_nodes(*before, named);
+    if (!nodes) return dispatch(tool, words);
+    const bool stop = words[0] == "stop";
+    const bool servers = std::erase_if(*nodes, [&](NodeId id) { return !before->node(id)->data(); }) != 0;
+    const bool waits = stop || servers || std::ranges::count(words, "--nostart") != 0;
+    if (waits) words.emplace_back("--wait");
+    const int status = dispatch(tool, words);
+    return status != kExitDone || servers || (waits && !stop) ? status : await_processes(tool, *before, *nodes, stop);
+  }
+
+  // Waits until the nodes' processes have ended, and after a restart until the new ones have called.
+  static int await_processes(Tool& tool, const ClusterStatus& before, const std::vector<NodeId>& nodes, bool stop) {
+    const Time deadline = os::monotonic_now() + kStockRestartTimeout;
+    Progress progress("waiting", "nodes");
+    for (;; ::usleep(50'000)) {
+      const auto now = read_status(tool, kPatience);
+      if (!now) return tool.fail(now.failure());
+      std::vector<NodeId> late;
+      for (const NodeId id : nodes) {
+        const NodeStatus* n = now->node(id);
+        if (n == nullptr || (stop && !n->connected)) continue;
+        if (!n->connected && !n->ended.empty()) return tool.refuse(fmt::format("node {} has ended: {}", id, n->ended));
+        const bool is_new = n->incarnation != before.node(id)->incarnation || n->state != "in_sync";
+        if (stop || !n->connected || n->stopping || !is_new) late.push_back(id);
+      }
+      if (late.empty()) return kExitDone;
+      const std::string what = node_list(late) + (stop ? " not ended yet" : " not back yet");
+      if (os::monotonic_now() >= deadline) return tool.refuse(what + "; see 'ndb-mgm why'", kExitStillRunning);
+      progress.update(nodes.size() - late.size(), nodes.size(), what + ",");
+    }
+  }
+
   static int say(const Tool& tool, const std::string& text, bool changed = true) {
     if (!tool.json()) {
       print_line(text);
@@ -176,11 +237,12 @@ struct Execute final : Command {
   }
 
   static int start_backup(Tool& tool, const std::vector<std::string>& words) {
-    Tool::Keys keys{{"completed", "2"}};
-    if (!words.empty()) keys.emplace_back("backupid", words[0]);
+    Tool::Keys keys{{"completed", words[0]}};
+    if (words.size() > 1) keys.emplace_back("backupid", words[1]);
     constexpr Time kBackupTimeout = 48 * 3600 * kSecond;
     auto r = tool.order("start backup", keys, kBackupTimeout);
-    return r ? say(tool, "Backup " + r->value("id") + " completed") : tool.fail(r.failure());
+    return r ? say(tool, "Backup " + r->value("id") + (words[0] == "2" ? " completed" : " started"))
+             : tool.fail(r.failure());
   }
 
   static int dump(Tool& tool, const std::vector<std::string>& words) {
@@ -310,6 +372,8 @@ struct Execute final : Command {
 };
 
 }  // namespace
+
+int run_statement(Tool& tool, const Statement& statement) { return Execute::carry_out(tool, statement); }
 
 std::unique_ptr<Command> make_execute() { return make_command<Execute>(); }
 }  // namespace ndb::cli

@@ -136,9 +136,10 @@ Result<Statement> backup(const Words& w) {
     if (w.size() != 3 || !is_number(w[2])) return bad(w.back());
     return Statement{Kind::request, {"abort backup", "id=" + w[2]}};
   }
-  Statement s{Kind::backup, {}};
+  Statement s{Kind::backup, {"2"}};
   if (w.size() > 2 && is_number(w[2])) s.words.push_back(w[2]);
-  for (const std::string& word : std::span(w).subspan(2 + s.words.size())) {
+  for (const std::string& word : std::span(w).subspan(1 + s.words.size())) {
+    if (is(word, "NOWAIT") || is(word, "STARTED")) s.words[0] = "1";
     if (is(word, "ENCRYPT"))
       return Statement{Kind::refused, {"this statement does not encrypt; use 'ndb-mgm backup start --encrypt'"}};
     if (is(word, "SNAPSHOTSTART"))
@@ -183,6 +184,7 @@ Result<Statement> read_statement(std::string_view text) {
   if (is(first, "EXIT") && followed_by({"SINGLE", "USER", "MODE"}))
     return Statement{Kind::words, {"single-user", "exit"}};
   if (is(first, "EXIT") && w.size() > 1) return bad(w[1]);
+  if (is(first, "SLEEP") && w.size() == 2 && is_number(w[1])) return Statement{Kind::sleep, {w[1]}};
   if (is(first, "PURGE")) return Statement{Kind::request, {"purge stale sessions"}};
   if (is(first, "HELP") || first == "?") return Statement{Kind::help, {}};
   for (const char* idle : {"QUIT", "EXIT", "BYE", "CONNECT", "PROMPT"}) {

@@ -17,7 +17,7 @@ struct Statement {
     status,         // words: nodes, or all
     memory,         // words: nodes, or all
     backup_status,  // words: nodes, or all
-    backup,         // words: the number, when one is given
+    backup,         // words: what to wait for (1 its start, 2 its end), then the number if one is given
     tls_info,
     refused,       // words: a sentence that says what to do instead
     create_group,  // nodes in words
@@ -27,6 +27,7 @@ struct Statement {
     log_level,     // words: command of the protocol, nodes (0: all) with blanks, then category=level ..
     dump,          // words: the codes with blanks, then nodes, or all
     request,       // words: a command of the protocol, then key=value ..
+    sleep,         // words: the seconds
     help,
   } kind = Kind::nothing;
   std::vector<std::string> words;

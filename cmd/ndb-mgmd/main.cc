@@ -12,6 +12,7 @@
 #include "base/text.h"
 #include "cli/exit.h"
 #include "cli/signals.h"
+#include "cli/ndb_names.h"
 #include "cli/version.h"
 #include "cli/words.h"
 #include "config/image.h"
@@ -377,6 +378,7 @@ int do_as_told(int argc, char** argv) {
   app.name("ndb-mgmd");
   app.set_version_flag("-V,--version", "ndb-mgmd " + std::string(cli::kToolVersion));
   declare(app, o);
+  if (const auto status = cli::adapt_arguments(app, &argc, &argv)) return *status;
   try {
     app.parse(ndb::cli::words_to_parse({argv + 1, argv + argc}));
   } catch (const CLI::ExtrasError&) {

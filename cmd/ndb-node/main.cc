@@ -2,6 +2,7 @@
 #include <CLI/CLI.hpp>
 
 #include "cli/exit.h"
+#include "cli/ndb_names.h"
 #include "cli/version.h"
 #include "cli/words.h"
 #include "program.h"
@@ -48,6 +49,7 @@ int do_as_told(int argc, char** argv) {
   auto* check = app.add_flag("--check-files", o.check_files, "check the files of a stopped node, and report");
   app.add_option("--dump", o.dump, "print the contents of a node's file: redo, checkpoint, metadata, lock")
       ->excludes(check);
+  if (const auto status = cli::adapt_arguments(app, &argc, &argv)) return *status;
   try {
     app.parse(ndb::cli::words_to_parse({argv + 1, argv + argc}));
   } catch (const CLI::ParseError& e) {

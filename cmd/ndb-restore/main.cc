@@ -4,12 +4,14 @@
 
 #include "base/text.h"
 #include "cli/dispatch.h"
+#include "cli/ndb_names.h"
 #include "cli/progress.h"
 #include "cli/passphrase.h"
 #include "replay/cluster_backup.h"
 #include "os/files.h"
 #include "os/loop.h"
 #include "replay/native_backup.h"
+#include "ndb_output.h"
 #include "stock_options.h"
 #include "text/json.h"
 
@@ -48,7 +50,7 @@ struct Restore final : cli::Command {
     o.text("--to-time", &to_time, "the same up to a time: 'YYYY-MM-DD HH:MM:SS' (UTC), or @SECONDS since 1970", "TIME");
     o.text("--archive", &options.archive, "the archive, if it is not the directory ARCHIVE in or next to PATH", "DIR");
     o.number("-b,--backupid", &id, "which backup, if the directory holds several");
-    o.number("-n,--nodeid", &node, "restore only what this data node has written");
+    o.number("-n,--nodeid", &node, "the files of this data node suffice; restore what they hold");
     o.list("--table", &tables, "restore this table only, TABLE or DATABASE.TABLE; may be given again", "NAME");
     o.list("--exclude-table", &excluded, "leave this table out; may be given again", "NAME");
     o.list("--rename", &renamed, "give a table another name; may be given again", "NAME:NEW");
@@ -75,6 +77,7 @@ struct Restore final : cli::Command {
     Options o = options;
     o.print_line = cli::print_line;
     if (directory.empty()) directory = stock.backup_path;
+    if (directory.empty() && id != 0) directory = ".";
     if (directory.empty()) return tool.usage("name a backup: a directory, a file, or -; see 'ndb-restore --help'");
     if (directory == "-" && password_file == "-")
       return tool.usage("the backup and its passphrase cannot both be on standard input");
@@ -82,6 +85,57 @@ struct Restore final : cli::Command {
     auto password = cli::read_passphrase(password_file, true);
     if (!password) return tool.fail(password.failure());
     o.password = std::move(*password);
+    const compat::Arguments& a = cli::ndb_arguments();
+    const bool like_ndb = cli::ndb_name() != nullptr;
+    if (like_ndb) cli::print_line(fmt::format("Backup Id = {}\nNodeid = {}", id, node));
+    if (like_ndb && a.number("verbose", 1) > 0) cli::print_line("backup path = " + directory);
+    if (const std::int64_t slice = a.number("slice-id", 0); slice != 0) {
+      if (slice < 0 || slice >= a.number("num-slices", 1)) return tool.usage("--slice-id must be below --num-slices");
+      return tool.note("nothing to do: slice 0 restores the rows of all slices"), cli::kExitDone;
+    }
+    // Without -m or -r, ndb_restore only reads the backup.
+    const bool shows = (options.print && wants_ndb_rows()) || a.flag("print") || a.flag("print-meta");
+    const bool restores = stock.names_work() || o.restore_epoch || o.until || !only.empty() || (!like_ndb && !shows);
+    if (shows || !restores) {
+      if (directory == "-") return tool.usage("these options read the backup twice, so it must be in a file");
+      if (const int status = show(tool, o); status != cli::kExitDone || !restores) return status;
+      o.print = false;
+    }
+    // ndb_restore -r overwrites rows, so scripts rely on -m to fail in a cluster that has the tables.
+    o.tables_are_new = like_ndb && o.schema;
+    return restore(tool, std::move(o));
+  }
+
+ private:
+  // Prints definitions and rows in NDB's layout. The layout of a value depends on its column, which a first pass finds.
+  int show(cli::Tool& tool, Options o) const {
+    const compat::Arguments& a = cli::ndb_arguments();
+    Definitions definitions;
+    Options first = o;
+    first.print = first.data = first.check_only = false;
+    first.dry_run = true;
+    first.inspect = [&](const Definitions& all) { definitions = all; };
+    std::uint64_t number = id;
+    const auto inspected = open(tool, std::move(first), &number);
+    if (Failure f = inspected ? (*inspected)->run() : inspected.failure()) return tool.fail(f);
+    for (const auto& [table_id, table] : (*inspected)->tables()) {
+      if (!a.flag("print") && !a.flag("print-meta")) break;
+      const meta::Table& t = definitions.at(table_id);
+      cli::print("-- " + internal_name(table) + " --\n" + compat::properties_layout(t) + compat::attributes_layout(t) +
+                 compat::indexes_layout(t));
+    }
+    if (!o.print && !a.flag("print")) return cli::kExitDone;
+    RowPrinter printer;
+    if (Failure f = printer.open((*inspected)->tables(), definitions)) return tool.fail(f);
+    o.print = true;
+    o.print_fields = std::bind_front(&RowPrinter::print, &printer);
+    const int status = restore(tool, std::move(o));
+    const Failure unwritten = printer.finish();
+    return unwritten ? tool.fail(unwritten) : status;
+  }
+
+  int restore(cli::Tool& tool, Options o) const {
+    const bool prints = o.print;
     std::uint64_t number = id;
     auto found = open(tool, std::move(o), &number);
     if (!found) return tool.fail(found.failure());
@@ -96,11 +150,10 @@ struct Restore final : cli::Command {
     const Time start = os::Loop::now();
     const Failure failure = restorer.run();
     progress.finish();
-    if (options.print && !failure) return rejected == 0 ? cli::kExitDone : cli::kExitRefused;
+    if (prints && !failure) return rejected == 0 ? cli::kExitDone : cli::kExitRefused;
     return report(tool, restorer, number, static_cast<double>(os::Loop::now() - start) / 1e9, failure);
   }
 
- private:
   Failure interpret(Options* o) const {
     o->include = {tables.begin(), tables.end()};
     o->exclude = {excluded.begin(), excluded.end()};
@@ -119,6 +172,7 @@ struct Restore final : cli::Command {
     o->load.replace = replace;
     o->load.patience = static_cast<Time>(std::min<std::uint64_t>(timeout_s, 1u << 30)) * kSecond;
     o->one_node = node != 0;
+    if (node <= limits::kNodeIdMax && !o->restore_epoch) o->node = static_cast<NodeId>(node);
     if (Failure f = interpret_point(o)) return f;
     if (Failure f = stock.interpret(o)) return f;
     if (o->restore_epoch && !o->data)
@@ -156,10 +210,8 @@ struct Restore final : cli::Command {
     auto parts = find_parts(directory);
     if (!parts) return parts.failure();
     if (!parts->empty()) {
-      if (node != 0 || !zero_dates.empty()) {
-        return Failure{Error::bad_definition,
-                       fmt::format("{} is for native backups of NDB Cluster", node != 0 ? "--nodeid" : "--zero-dates")};
-      }
+      if (!zero_dates.empty())
+        return Failure{Error::bad_definition, "--zero-dates is for native backups of NDB Cluster"};
       auto backup = std::make_unique<ClusterBackup>(tool, std::move(o));
       if (Failure f = backup->open(std::move(*parts), id)) return f;
       *number = backup->id();
@@ -207,6 +259,15 @@ struct Restore final : cli::Command {
       if (failure) cli::add_error(j, failure);
       cli::print_line(j.end_object().text());
       return status;
+    }
+    if (cli::ndb_name() != nullptr) {
+      if (status != cli::kExitDone) cli::print_line(fmt::format("Failed to restore BACKUP-{}", number));
+      if (status != cli::kExitDone) return failure ? tool.fail(failure) : status;
+      for (const auto& [table, r] : restorer.tables()) {
+        if (r.created) print_info("Successfully restored table `" + internal_name(r) + "`");
+      }
+      print_info(fmt::format("Restored {} tuples and 0 log entries", written + there));
+      return print_info("Data and log restore successful"), status;
     }
     if (failure) return tool.fail(failure);
     std::string line = dry_run ? fmt::format("backup {} can be restored: {} rows in ", number, cli::show_count(rows))

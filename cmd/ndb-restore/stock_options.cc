@@ -1,6 +1,7 @@
 #include "stock_options.h"
 
 #include "base/text.h"
+#include "cli/ndb_names.h"
 
 namespace ndb::restore {
 
@@ -39,6 +40,10 @@ Failure StockOptions::interpret(Options* o) const {
     o->schema = meta_;
     o->data = data_;
   }
+  o->lenient = cli::ndb_name() != nullptr;
+  o->exclude_intermediate = cli::ndb_arguments().flag("exclude-intermediate-sql-tables", cli::ndb_name() != nullptr);
+  if (cli::ndb_name() != nullptr && data_) o->load.replace = true;
+  if (cli::ndb_name() != nullptr && o->restore_epoch && !names_work()) o->schema = false;
   o->check_only = rebuild_indexes_;
   if (disable_indexes_ && !rebuild_indexes_) o->accept_violations = true;
   if (parallelism_ != 0) o->load.inflight = std::min<std::uint64_t>(parallelism_, limits::kClientWritesMax);

@@ -9,6 +9,7 @@ class StockOptions {
  public:
   void declare(cli::Options& o);
   Failure interpret(Options* o) const;
+  bool names_work() const { return meta_ || data_ || rebuild_indexes_; }
   std::string backup_path;
 
  private:

@@ -10,6 +10,7 @@
 #include "admin/connect.h"
 #include "cli/signals.h"
 #include "cli/security_options.h"
+#include "cli/ndb_names.h"
 #include "cli/version.h"
 #include "cli/words.h"
 #include "admin/management_schema.h"
@@ -65,6 +66,7 @@ int run(int argc, char** argv) {
                "continue after a failed statement; the exit status is that of the first");
   app.add_flag("--wait", wait, "wait for data nodes that do not run, instead of failing after some seconds");
   app.add_flag("--version", version, "print the version and exit");
+  if (const auto status = cli::adapt_arguments(app, &argc, &argv)) return *status;
   try {
     app.parse(ndb::cli::words_to_parse(with_force({argv + 1, argv + argc})));
   } catch (const CLI::Success&) {

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "cli/ndb_names.h"
 #include "cli/security_options.h"
 #include "cli/version.h"
 #include "cli/words.h"
@@ -62,7 +63,9 @@ void declare_common(CLI::App& app, Tool& tool, std::vector<std::string> formats)
   app.set_help_flag("-h,--help", "print this help and exit");
 }
 
-int parse_and_run(CLI::App& app, Tool& tool, std::span<const Subcommand> table, std::vector<std::string> words) {
+// `argv`: of the process, which take the place of `words`; or null.
+int parse_and_run(CLI::App& app, Tool& tool, std::span<const Subcommand> table, std::vector<std::string> words,
+                  int argc = 0, char** argv = nullptr) {
   declare_common(app, tool, table.front().make()->formats());
   bool version = false;
   app.add_flag("--version", version, "print the version and exit");
@@ -78,6 +81,10 @@ int parse_and_run(CLI::App& app, Tool& tool, std::span<const Subcommand> table, 
     commands.emplace_back(sub, std::move(command));
   }
   app.require_subcommand(0, 1);
+  if (argv != nullptr) {
+    if (const auto status = adapt_arguments(app, &argc, &argv)) return *status;
+    words.assign(argv + 1, argv + argc);
+  }
   CLI::App* wanted = &app;
   try {
     app.parse(words_to_parse(words));
@@ -106,7 +113,7 @@ int parse_and_run(CLI::App& app, Tool& tool, std::span<const Subcommand> table, 
   for (auto& [sub, command] : commands) {
     if (sub != wanted) continue;
     tool.on_interrupt("earlier requests continue");
-    return command->run(tool);
+    return argv != nullptr ? ndb_status(command->run(tool)) : command->run(tool);
   }
   return kExitUsage;
 }
@@ -121,8 +128,10 @@ int dispatch_words(Tool& tool, const char* name, const char* summary, std::span<
 
 int tool_main(const char* name, const char* summary, std::span<const Subcommand> table, int argc, char** argv) {
   begin_output(argc, argv);
-  Tool tool(name);
-  return end_output(name, dispatch_words(tool, name, summary, table, {argv + 1, argv + argc}));
+  const compat::ProgramName* link = compat::find_program(argv[0]);
+  Tool tool(link != nullptr ? std::string(link->name) : name);
+  CLI::App app{summary, name};
+  return end_output(tool.name(), parse_and_run(app, tool, table, {}, argc, argv));
 }
 
 }  // namespace ndb::cli

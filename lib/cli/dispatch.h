@@ -2,7 +2,7 @@
 // for operators' tools: it takes seconds to compile.
 //
 // Every subcommand has -c/--connectstring, --format and --help besides its own options; usage errors are one
-// sentence on stderr and status 2.
+// sentence on stderr and status 2. Each also takes the options of NDB's programs (cli/ndb_names.h).
 #pragma once
 #include <span>
 #include <string>

@@ -3,6 +3,7 @@
 #include <cstdio>
 
 #include "base/text.h"
+#include "cli/capture.h"
 #include "cli/output.h"
 #include "os/standard_streams.h"
 #include "text/json.h"
@@ -100,7 +101,7 @@ std::string error_line(std::string_view tool, const Failure& failure) {
 
 int report_failure(std::string_view tool, const Failure& failure) {
   const int status = exit_status(failure.error);
-  if (g_json) return report_refusal(tool, whole_sentence(failure), status, failure.error);
+  if (g_json || Capture::active != nullptr) return report_refusal(tool, whole_sentence(failure), status, failure.error);
   std::fflush(stdout);
   std::fprintf(stderr, "%s\n", error_line(tool, failure).c_str());
   return status;
@@ -111,10 +112,14 @@ int report_failure(std::string_view tool, const Failure& failure, int status) {
 }
 
 int report_refusal(std::string_view tool, std::string_view sentence, int status, Error number) {
-  if (g_json)
+  if (Capture::active != nullptr) {
+    Capture::active->error = number;
+    Capture::active->sentence = sentence;
+  } else if (g_json) {
     print_line(error_json(number, sentence, status));
-  else
+  } else {
     print_note(tool, sentence);
+  }
   return status;
 }
 

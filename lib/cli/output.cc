@@ -4,6 +4,7 @@
 #include <cstdio>
 
 #include "base/check.h"
+#include "cli/capture.h"
 #include "os/files.h"
 
 namespace ndb::cli {
@@ -67,10 +68,15 @@ std::string Table::text(Format format) const {
 
 void Table::print(Format format) const { cli::print(text(format)); }
 
-void print(std::string_view text) { std::fwrite(text.data(), 1, text.size(), stdout); }
+void print(std::string_view text) {
+  if (Capture::active != nullptr)
+    Capture::active->printed += text;
+  else
+    std::fwrite(text.data(), 1, text.size(), stdout);
+}
 void print_line(std::string_view text) {
   print(text);
-  std::fputc('\n', stdout);
+  print("\n");
   std::fflush(stdout);
 }
 

@@ -4,7 +4,10 @@
 #include <filesystem>
 #include <stdio_ext.h>
 
+#include "admin/connect.h"
+#include "base/text.h"
 #include "cli/exit.h"
+#include "cli/ndb_names.h"
 #include "cli/output.h"
 #include "os/files.h"
 #include "text/json.h"
@@ -27,6 +30,16 @@ std::optional<std::string> value_of(const std::string& text, const std::string& 
 std::string one_line(std::string value) {
   for (char& c : value) c = c == '\n' ? ' ' : c;
   return value;
+}
+
+// The lines with which NDB's servers go into the background.
+std::string ndb_greeting(NodeId node) {
+  if (ndb_name()->program == compat::kMgmd)
+    return fmt::format("MySQL Cluster Management Server {}", compat::kImitatedRelease);
+  const auto servers = admin::find_connectstring(ndb_arguments().text("connectstring"));
+  return fmt::format(
+      "{0} [ndbd] INFO     -- Angel connected to '{1}'\n{0} [ndbd] INFO     -- Angel allocated nodeid: {2}", ndb_time(),
+      servers ? servers->text : "", node);
 }
 
 }  // namespace
@@ -55,7 +68,8 @@ void print_server(bool changed, NodeId node, const std::string& process, const s
   text::Json j;
   j.object().member("format_version", 1).member("changed", changed).member("node", node).name("process").raw(process);
   j.member("text", sentence);
-  print_line(failures_are_json() ? j.end_object().text() : sentence);
+  const bool like_ndb = ndb_name() != nullptr && changed;
+  print_line(failures_are_json() ? j.end_object().text() : like_ndb ? ndb_greeting(node) : sentence);
   if (failures_are_json()) return;
   ::__fpurge(stdout);  // the server runs, whether or not there is anywhere to say so
   std::clearerr(stdout);

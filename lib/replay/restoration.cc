@@ -77,7 +77,7 @@ Failure Restoration::check_memory(std::uint64_t bytes) {
 
 Failure Restoration::create_tables(std::map<std::uint32_t, meta::Table> definitions, bool derived) {
   constexpr std::uint64_t kRowOverhead = 32, kOrderedBytes = 12, kUniqueBytes = 56;
-  if (Failure f = options_.inspect ? options_.inspect(definitions) : Failure{}; f || options_.inspect_only) return f;
+  if (options_.inspect) return options_.inspect(definitions), Failure{};
   const auto cluster = admin::connect_cluster(tool_.connectstring);
   if (!cluster) return cluster.failure();
   const auto catalog = (*cluster)->catalog();
@@ -88,6 +88,8 @@ Failure Restoration::create_tables(std::map<std::uint32_t, meta::Table> definiti
   std::set<std::string> databases;
   for (const auto& [id, t] : definitions) {
     if (const meta::Table* now = catalog->table(t.name)) {
+      if (options_.tables_are_new)
+        return {Error::table_exists, "table '" + t.name + "' already exists; drop it, or leave out --restore-meta"};
       if (Failure f = check_columns(t, *now)) return f;
     } else if (options_.exclude_missing_tables) {
       restored_.erase(id);

@@ -24,19 +24,20 @@ struct Options {
   std::set<std::string> include_databases, exclude_databases;
   std::map<std::string, std::string> prefixes;  // database -> its new name (replay/table_names.h)
   std::optional<feed::PointInTime> until;
-  std::string archive;    // its directory
-  bool one_node = false;  // only a share of the rows is restored
-  NodeId node = 0;        // of a backup of this product: the files may be those of this data node alone
-  bool lenient = false;   // the names that choose tables need not occur in the backup
+  std::string archive;                // its directory
+  bool one_node = false;              // only a share of the rows is restored
+  NodeId node = 0;                    // of a backup of this product: the files may be those of this data node alone
+  bool lenient = false;               // the names that choose tables need not occur in the backup
+  bool exclude_intermediate = false;  // tables "#sql..", which an ALTER TABLE of MySQL has left behind
   bool exclude_missing_columns = false, exclude_missing_tables = false;
   bool restore_epoch = false;  // for ndb-apply
   bool print = false;          // rows go to print_line, not to a cluster
   std::function<void(std::string_view)> print_line;
   std::function<Failure(const Restored&, const std::vector<loading::TextField>&)> print_fields;  // in its place
-  // Sees the chosen tables before any is created, by their ids in the backup.
-  std::function<Failure(const std::map<std::uint32_t, meta::Table>&)> inspect;
-  bool inspect_only = false;  // with dry_run: no cluster is needed
-  std::string zero_date;      // in place of 0000-00-00: a date, or "null"
+  // With dry_run: gets the chosen tables, by their ids in the backup, and no cluster is asked.
+  std::function<void(const std::map<std::uint32_t, meta::Table>&)> inspect;
+  bool tables_are_new = false;  // one that exists is a failure
+  std::string zero_date;        // in place of 0000-00-00: a date, or "null"
   bool schema = true, data = true, dry_run = false;
   bool accept_violations = false;  // of checks and foreign keys
   bool check_only = false;         // they are looked for although no rows are restored

@@ -101,6 +101,7 @@ Failure Restoration::choose(const std::vector<Candidate>& tables, const meta::Da
     };
     if (!(takes_whole(options_, database_names, t.database()) || named(options_.include)) || named(options_.exclude))
       continue;
+    if (options_.exclude_intermediate && t.name.starts_with("#sql")) continue;
     const std::string* new_name = table_names.replacement(options_.renamed, t.full_name);
     if (new_name == nullptr) new_name = table_names.replacement(options_.renamed, t.name);
     const Destination& to = destinations_[t.id] =

@@ -17,9 +17,10 @@ compile() {
 
 @test "a prefix gets the programs, the man pages, the headers and the library" {
   for tool in "$ROOT"/cmd/*; do
-    "$PREFIX/bin/${tool##*/}" --version
+    PATH=$PREFIX/bin:$PREFIX/bin/ndb-compat "${tool##*/}" --version
     ls "$PREFIX/share/man/man"[18]/"${tool##*/}".[18]
   done
+  for name in "$BIN"/ndb-compat/*; do "$PREFIX/bin/ndb-compat/${name##*/}" --version; done
   ls "$PREFIX"/include/ndb/ndb.h "$PREFIX"/lib/{libndb.a,ndb_sqlite.so,cmake/ndb/ndb-config.cmake}
   [[ $(pkg-config --libs ndb) != *raft* ]]
 }

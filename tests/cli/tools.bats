@@ -27,7 +27,7 @@ verbs() { "$1" --help | sed -n '/^Subcommands:/,$s/^  \([a-z][a-z-]*\) .*/\1/p';
     'ndb-reorg start --all --table=t' 'ndb-reorg show --format=yaml' 'ndb-node --frob' 'ndb-node stray' 'ndb-node --ndb-nodeid=x' \
     'ndb-import --frob' 'ndb-sql --frob' 'ndb-mgmd --frob' 'ndb-mgmd --ndb-nodeid=x'; do
     # shellcheck disable=SC2086  # words of a line
-    out=$($line 2>"$BATS_TEST_TMPDIR/err") && status=0 || status=$?
+    out=$($line 2>"$BATS_TEST_TMPDIR/err" </dev/null) && status=0 || status=$?
     echo "$line: $status $(cat "$BATS_TEST_TMPDIR/err")"
     [ "$status" -eq 2 ]
     [ -z "$out" ]
