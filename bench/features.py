@@ -1,4 +1,6 @@
-"""The figures of scripts/bench --only backup, index, tls or others, as one line of JSON: features.py PROGRAMS ROWS WHICH
+"""The figures of scripts/bench --only backup, index, tls, snapshots or others, as one line of JSON.
+
+    features.py PROGRAMS ROWS WHICH
 
 Clusters have two data nodes. Ratios compare the medians of alternating runs.
 """
@@ -18,6 +20,7 @@ from cluster import Cluster, Failed, Process, free_ports, run  # noqa: E402
 PROGRAMS, ROWS = sys.argv[1], int(sys.argv[2])
 TURNS = 3
 HOT_ROWS = 10_000
+SNAPSHOT_ROWS = 50_000  # all of them change under the snapshot, and their old versions have to fit its memory
 
 
 @contextlib.contextmanager
@@ -176,6 +179,39 @@ def tls():
     with cluster() as plain, cluster(secure=True) as secure:
         return {"reads_ratio": with_by_without("read"), "writes_ratio": with_by_without("update"),
                 "first_answer_ms": 1000 * statistics.median(timed(lambda: secure.tool("ndb-mgm", "show")) for _ in range(9))}
+
+
+def snapshots():
+    changing, keyed = min(ROWS, SNAPSHOT_ROWS), min(ROWS, 200_000)
+    keys = {"collated": "VARCHAR(20) COLLATE utf8mb4_general_ci", "plain": "VARBINARY(20)"}
+
+    def by(*measures):
+        turns = [[measure()["ops_per_second"] for measure in measures] for _ in range(TURNS)]
+        return statistics.median(t[0] for t in turns) / statistics.median(t[1] for t in turns)
+
+    def writes(*options):
+        return bench(c, "--table=hot", f"--rows={changing}", "--phases=insert,update", "--seconds=10", *options)
+
+    def reads(table):
+        return bench(c, "--existing", f"--table={table}", f"--rows={keyed}", "--phases=read", "--seconds=2")
+
+    def on_hot(*options):
+        return bench(c, "--existing", "--table=hot", f"--rows={changing}", *options)
+
+    def open_ms():
+        """Beside updates of single rows and of rows in two fragments, each from two clients at full speed."""
+        with repeating(lambda: on_hot("--threads=2", "--phases=update", "--seconds=3")), \
+                repeating(lambda: on_hot("--threads=2", "--inflight=8", "--phases=multi", f"--operations={4 * changing}")):
+            time.sleep(1)
+            return on_hot("--threads=1", "--phases=snapshot", "--operations=200")["p50_ms"]
+
+    with cluster() as c:
+        for table, key in keys.items():
+            c.tool("ndb-sql", "-e", f"CREATE TABLE {table} (k {key} PRIMARY KEY, v INT NOT NULL)")
+            bench(c, "--existing", f"--table={table}", f"--rows={keyed}", "--phases=insert")
+        return {"writes_with_snapshot_ratio": by(lambda: writes("--hold-snapshot"), writes),
+                "snapshot_open_ms": open_ms(),
+                "collated_key_ratio": by(lambda: reads("collated"), lambda: reads("plain"))}
 
 
 @contextlib.contextmanager

@@ -51,7 +51,9 @@ std::string Driver::connect(const std::string& name, Time timeout) {
         auto shape = store::RowShape::make(*t);
         if (!shape) return shape.failure().sentence();
         table_.shape = *shape;
-        if (table_.shape.image_bytes_min() != kRowBytes) return "the table's rows are not those of the benchmark";
+        table_.text_key = t->columns.size() == 2 && store::is_variable(t->columns[0]);
+        if (!table_.text_key && table_.shape.image_bytes_min() != kRowBytes)
+          return "the table's rows are not those of the benchmark";
         return {};
       }
     }
@@ -70,7 +72,30 @@ void Driver::make_image(std::uint64_t row, std::int32_t generation, char* image)
   for (int c = 0; c < 8; c++) save<std::int32_t>(image + 8 + 4 * c, column_value(row, c, generation));
 }
 
+// Such a table is only filled and read.
+void Driver::add_with_text_key(client::Handle h, Kind kind, std::uint64_t row) {
+  char text[] = "Customer-00000000000";
+  char* digit = std::end(text) - 1;
+  for (std::uint64_t rest = row; rest != 0; rest /= 10) *--digit = static_cast<char>('0' + rest % 10);
+  const store::Value values[] = {store::Value::of_bytes({text, sizeof text - 1}),
+                                 store::Value::of_int(column_value(row, 0, 0))};
+  key_.clear();
+  image_.clear();
+  NDB_CHECK(table_.shape.encode_key({values, 1}, key_) == Error::ok);
+  NDB_CHECK(kind != Kind::insert || table_.shape.encode(values, image_) == Error::ok);
+  client_.add(h, kind == Kind::insert ? wire::Op::insert : wire::Op::read, table_.id, table_.shape.hash(key_.view()),
+              key_.view(), image_.view());
+}
+
+bool Driver::is_row(Bytes image, std::uint64_t row, std::int32_t generation) const {
+  if (table_.text_key) return table_.shape.get(image, 1).i == column_value(row, 0, 0);
+  char expected[kRowBytes];
+  make_image(row, generation, expected);
+  return image == Bytes(expected, kRowBytes);
+}
+
 void Driver::add_operation(client::Handle h, Kind kind, std::uint64_t row) {
+  if (table_.text_key) return add_with_text_key(h, kind, row);
   char image[kRowBytes];
   make_image(row, work_.new_generation, image);
   const Bytes key(image, 8);
@@ -125,6 +150,7 @@ Time Driver::due() const {
 }
 
 void Driver::fill(Time now) {
+  if (work_.lasts != 0 && now - started_ >= work_.lasts) end_ = next_;
   if (work_.rate > 0) {
     if (now < next_tick_) return;  // an answer is no reason to send a frame with what is due since the last one
     next_tick_ = now + kTick;
@@ -140,9 +166,8 @@ void Driver::check_rows(const client::RequestResult& r, std::uint64_t transactio
   Error e;
   Bytes image;
   for (std::uint32_t i = 0; rows.next(&e, &image); i++) {
-    char expected[kRowBytes];
-    make_image(row_of(transaction * work_.per_transaction + i), work_.generation, expected);
-    if (e != Error::ok || image != Bytes(expected, kRowBytes)) report_.wrong++;
+    if (e != Error::ok || !is_row(image, row_of(transaction * work_.per_transaction + i), work_.generation))
+      report_.wrong++;
   }
   if (r.results != work_.per_transaction) report_.wrong++;
 }
@@ -230,6 +255,55 @@ void Driver::run_ranges(const Work& work) {
   report_.wrong = report_.rows_scanned != work.operations * kRows;
 }
 
+Result<client::SnapshotId> Driver::open_snapshot() {
+  const client::SnapshotId snapshot = client_.snapshots().open();
+  loop_.step(env::Event{});
+  while (client_.snapshots().opening(snapshot)) loop_.run_once(100 * kMillisecond);
+  const Failure failure = client_.snapshots().failure(snapshot);
+  if (!failure) return snapshot;
+  client_.snapshots().close(snapshot);
+  return failure;
+}
+
+std::string Driver::check_snapshot(client::SnapshotId snapshot, const Work& work) {
+  client::Scans& scans = client_.scans();
+  const client::ScanHandle s = scans.open(table_.id, {.snapshot = client_.snapshots().number(snapshot)});
+  std::uint64_t right = 0;
+  do {
+    loop_.step(env::Event{});
+    loop_.run_once(kMillisecond);
+    Bytes rows;
+    for (std::uint32_t count; scans.batch(s, &rows, &count); scans.drop(s)) {
+      for (Reader in(rows); in.left() > 0;) {
+        const Bytes image = in.bytes32();
+        right += is_row(image, load<std::uint32_t>(image.data()), work.generation);
+      }
+    }
+  } while (scans.state(s) == client::ScanState::running);
+  const std::string problem = scans.state(s) == client::ScanState::failed    ? Failure{scans.error(s), {}}.sentence()
+                              : right != work.rows || right != scans.rows(s) ? "the snapshot has wrong rows"
+                                                                             : "";
+  scans.close(s);
+  client_.snapshots().close(snapshot);
+  loop_.step(env::Event{});
+  return problem;
+}
+
+// With a pause before each, so that it meets the load of others and not the end of the one before.
+void Driver::run_snapshots(const Work& work) {
+  constexpr Time kPause = 5 * kMillisecond;
+  for (; report_.operations < work.operations; report_.operations++) {
+    for (const Time until = os::Loop::now() + kPause; os::Loop::now() < until;) loop_.run_once(kPause);
+    const Time start = os::Loop::now();
+    const auto snapshot = open_snapshot();
+    report_.latency.add(os::Loop::now() - start);
+    report_.transactions++;
+    if (snapshot) client_.snapshots().close(*snapshot);
+    if (!snapshot && report_.errors++ == 0) report_.first_error = snapshot.failure().sentence();
+    loop_.step(env::Event{});
+  }
+}
+
 void Driver::warm_up() {
   Work w;
   w.kind = Kind::mix;
@@ -245,8 +319,8 @@ Report Driver::run(const Work& work) {
   report_ = Report{};
   stride_ = kStride % work.rows;
   while (stride_ == 0 || std::gcd(stride_, work.rows) != 1) stride_++;
-  if (work.kind == Kind::scan || work.kind == Kind::range) {
-    work.kind == Kind::scan ? run_scans(work) : run_ranges(work);
+  if (work.kind >= Kind::scan) {
+    work.kind == Kind::scan ? run_scans(work) : work.kind == Kind::range ? run_ranges(work) : run_snapshots(work);
     return std::move(report_);
   }
   next_ = work.first;

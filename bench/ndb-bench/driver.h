@@ -13,12 +13,24 @@
 
 namespace bench {
 
-enum class Kind : std::uint8_t { insert, read, update, remove, mix, multi, scan, range };  // what a transaction does
+enum class Kind : std::uint8_t {
+  insert,
+  read,
+  update,
+  remove,
+  mix,
+  multi,
+  scan,
+  range,
+  snapshot
+};  // what a transaction does
 
 // The table: key (a, b), eight columns c1 .. c8, all 4-byte integers, none nullable: 40 bytes of data a row.
+// Or a key of 20 characters and one integer.
 struct TableInfo {
   ndb::TableId id = 0;
   ndb::store::RowShape shape;
+  bool text_key = false;
 };
 
 struct Work {
@@ -26,6 +38,7 @@ struct Work {
   std::uint64_t rows = 0;        // of the table: keys 0 .. rows - 1
   std::uint64_t first = 0;       // this driver's share of transactions: first, first + 1 ..
   std::uint64_t operations = 0;  // in all
+  ndb::Time lasts = 0;           // it ends after so long, if operations are left; 0 = no limit
   std::uint32_t per_transaction = 1;
   std::uint32_t inflight = 64;
   std::uint32_t read_percent = 95;  // mix
@@ -53,6 +66,9 @@ class Driver : public ndb::env::Machine {
   const TableInfo& table() const { return table_; }
   void warm_up();  // a link to every node before the clock runs
   Report run(const Work& work);
+  ndb::Result<ndb::client::SnapshotId> open_snapshot();
+  // Closes it. Empty, or why it does not have the rows as they were before this work.
+  std::string check_snapshot(ndb::client::SnapshotId snapshot, const Work& work);
   const ndb::client::ClientCounts& counts() const { return client_.counts(); }
 
   void step(ndb::Time now, const ndb::env::Event& event, ndb::env::Outbox& out) override;
@@ -63,12 +79,15 @@ class Driver : public ndb::env::Machine {
   void drain(ndb::Time now);
   void submit(ndb::Time start);
   void add_operation(ndb::client::Handle h, Kind kind, std::uint64_t row);
+  void add_with_text_key(ndb::client::Handle h, Kind kind, std::uint64_t row);
+  bool is_row(ndb::Bytes image, std::uint64_t row, std::int32_t generation) const;
   void check_rows(const ndb::client::RequestResult& r, std::uint64_t transaction);
   void make_image(std::uint64_t row, std::int32_t generation, char* image) const;
   std::uint64_t row_of(std::uint64_t n) const { return n * stride_ % work_.rows; }
   ndb::FragmentId fragment_of(std::uint64_t row) const;
   void run_ranges(const Work& work);
   void run_scans(const Work& work);
+  void run_snapshots(const Work& work);
 
   ndb::client::ClientMachine client_;
   ndb::os::LoopOptions quiet_;
@@ -88,6 +107,7 @@ class Driver : public ndb::env::Machine {
     bool reads;
   };
   std::vector<Flight> flights_;  // by handle
+  ndb::Writer key_, image_;      // scratch
   bool active_ = false;
 };
 

@@ -123,13 +123,13 @@ class Bench {
 
   Work work_of(const std::string& name) {
     static const std::map<std::string, Kind> kinds{
-        {"insert", Kind::insert}, {"read", Kind::read},     {"update", Kind::update}, {"delete", Kind::remove},
-        {"mix", Kind::mix},       {"multi", Kind::multi},   {"scan", Kind::scan},     {"range", Kind::range},
-        {"half", Kind::read},     {"durable", Kind::update}};
+        {"insert", Kind::insert}, {"read", Kind::read},      {"update", Kind::update},    {"delete", Kind::remove},
+        {"mix", Kind::mix},       {"multi", Kind::multi},    {"scan", Kind::scan},        {"range", Kind::range},
+        {"half", Kind::read},     {"durable", Kind::update}, {"snapshot", Kind::snapshot}};
     auto k = kinds.find(name);
     if (k == kinds.end()) {
       fail("unknown phase '" + name +
-               "'; there are insert, read, update, delete, mix, multi, scan, range, half, durable, import",
+               "'; there are insert, read, update, delete, mix, multi, scan, range, half, durable, import, snapshot",
            2);
     }
     Work w;
@@ -138,6 +138,10 @@ class Bench {
     w.operations = o_.operations != 0 && w.kind != Kind::insert && w.kind != Kind::remove ? o_.operations : o_.rows;
     w.per_transaction = w.kind == Kind::multi ? std::max(2u, o_.per_transaction) : o_.per_transaction;
     if (w.kind == Kind::scan) w.operations = o_.threads * 4;
+    if (o_.seconds != 0 && (w.kind == Kind::read || w.kind == Kind::update)) {
+      w.lasts = static_cast<Time>(o_.seconds) * kSecond;
+      w.operations = std::uint64_t{1} << 33;
+    }
     w.inflight = o_.inflight;
     w.read_percent = o_.read_percent;
     w.rate = o_.rate / o_.threads;
@@ -176,13 +180,16 @@ class Bench {
     PhaseFigures f;
     f.name = name;
     const Work whole = work_of(name);
+    const auto snapshot = o_.hold_snapshot && name == "update" ? drivers_[0]->open_snapshot() : client::SnapshotId{0};
+    if (!snapshot) fail(snapshot.failure().sentence());
     const auto cpu_before = cpu();
     const auto threads_before = this->threads();
     std::vector<std::thread> threads;
     std::vector<Report> reports(drivers_.size());
     const Time start = os::Loop::now();
     const std::uint64_t transactions = whole.operations / whole.per_transaction;
-    const std::size_t share = whole.durable ? 1 : drivers_.size();  // low load: one after the other
+    const std::size_t share =
+        whole.durable || whole.kind == Kind::snapshot ? 1 : drivers_.size();  // low load: one after the other
     for (std::size_t i = 0; i < share; i++) {
       Work w = whole;
       w.first = transactions * i / share;
@@ -209,6 +216,8 @@ class Bench {
       f.cpu.emplace_back(cpu_after[i].first, (cpu_after[i].second - cpu_before[i].second) * 1e6 /
                                                  static_cast<double>(std::max<std::uint64_t>(f.report.operations, 1)));
     }
+    if (const std::string why = *snapshot == 0 ? "" : drivers_[0]->check_snapshot(*snapshot, whole); !why.empty())
+      fail(why);
     failed_ = failed_ || f.report.errors != 0 || f.report.wrong != 0;
     return f;
   }

@@ -26,22 +26,27 @@ void usage(FILE* to) {
       "  --threads=T         clients, a thread each (4)\n"
       "  --inflight=P        transactions in flight of each client (64); at a fixed rate up to 4096\n"
       "  --ops-per-txn=K     operations in a transaction (1)\n"
-      "  --phases=LIST       of insert, read, update, delete, mix, multi, scan, range, half, durable, import\n"
+      "  --phases=LIST       of insert, read, update, delete, mix, multi, scan, range, half, durable, import, "
+      "snapshot\n"
       "                      (insert,read,update,read,delete). multi: transactions over two fragments or more; scan: "
       "counts\n"
       "                      with a filter; half: reads at half the rate of the phases 'read' before it; durable: "
       "updates one\n"
       "                      after the other, each on disk before the next; import: ndb-import into a table of its "
-      "own\n"
+      "own;\n"
+      "                      snapshot: opens and closes snapshots, one after the other\n"
       "  --mix=R/W           add a phase of R % reads and W % updates before the last one\n"
       "  --operations=N      in each phase but insert and delete (as many as rows)\n"
+      "  --seconds=S         phases of reads and updates by key last so long instead\n"
+      "  --hold-snapshot     a snapshot is open during each phase 'update', and is read and checked afterwards\n"
       "  --rate=R            transactions a second in all, by the clock (as fast as possible)\n"
       "  --nodes=N --workers=W --memory=MB   of the cluster that --start starts (2, 1, enough)\n"
       "  --worker-threads=WHEN   of its data nodes: yes, no, auto (auto); see ndb-node(8)\n"
       "  --by-thread         what each thread of its data nodes has used in each phase\n"
       "  --pids=LIST         other processes whose processor time is shown\n"
       "  --table=NAME        dropped, created and dropped (ndb_bench)\n"
-      "  --existing          use the table as it is\n"
+      "  --existing          use the table as it is; for inserts and reads, it may have two columns instead: a key\n"
+      "                      of 20 characters, and an INT\n"
       "  --keep-table        do not drop it at the end\n"
       "  --vs-redis          three times in turn with redis-server and redis-benchmark; prints the ratios\n"
       "  --histogram         the latency buckets of each phase\n"
@@ -97,6 +102,8 @@ std::vector<Known> known(Options& o) {
       text("phases", o.phases),
       {"mix", true, [&o](const char* t) { read_mix(o, t); }},
       count("operations", o.operations, 1, 1u << 30),
+      count("seconds", o.seconds, 1, 3600),
+      flag("hold-snapshot", o.hold_snapshot),
       count("rate", o.rate, 1, 1u << 30),
       count("nodes", o.nodes, 2, 16),
       count("workers", o.workers, 1, limits::kWorkersMax),

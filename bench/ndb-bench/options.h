@@ -13,10 +13,10 @@ constexpr std::uint32_t kOpenInflight = 4096;  // of a client, at a fixed rate
 struct Options {
   std::string connectstring;
   bool start = false, json = false, vs_redis = false, keep = false, histogram = false, keep_table = false,
-       existing = false, diskless = false, mix = false, by_thread = false;
+       existing = false, diskless = false, mix = false, by_thread = false, hold_snapshot = false;
   std::uint64_t rows = 1024000;
   std::uint32_t threads = 4, inflight = 64, per_transaction = 1, read_percent = 95, nodes = 2, workers = 1;
-  std::uint64_t operations = 0, memory_mb = 0;
+  std::uint64_t operations = 0, memory_mb = 0, seconds = 0;
   double rate = 0;
   std::string phases = "insert,read,update,read,delete", table = "ndb_bench", worker_threads = "auto";
   std::string parameters;  // lines for [ndbd default]
