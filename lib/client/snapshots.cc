@@ -78,6 +78,7 @@ void Snapshots::attempt_failed(Snapshot& s, Failure f, Time now) {
   if (f.error != Error::unreachable || s.reached_at == 0) s.reached_at = now;
   const bool again = is_temporary(f.error) && f.error != Error::single_user && f.error != Error::too_many_open &&
                      now - s.reached_at < context_.options.node_patience;
+  if (f.error == Error::too_many_open) f.text = "too many snapshots are open";
   s.stage = again && pause(s.retries, now) ? Stage::pausing : Stage::failed;
   if (s.stage == Stage::failed) s.failure = std::move(f);
 }

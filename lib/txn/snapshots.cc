@@ -1,6 +1,7 @@
 #include "txn/snapshots.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/probe.h"
 #include "base/work.h"
@@ -39,16 +40,16 @@ View group_view(const meta::Catalog& c, NodeId node) {
 }
 }  // namespace
 
-Snapshots::Held::Held(store::VersionPool& pool, const Context& context)
+Snapshots::Held::Held(store::VersionPool& pool, const Context& context, const Clients::Client& client)
     : begun_at(context.now),
+      owner(client.restricted),
       pool_(pool),
       catalog_(context.catalog),
       handle_(pool.add_snapshot(*this, std::max<Epoch>(context.epoch, 1))) {}
 
-void Snapshots::Held::lose(Error why) {
-  if (lost_ != Error::ok) return;
+void Snapshots::Held::evict() {
+  if (evicted()) return;
   work::add(1);
-  lost_ = why;
   catalog_.reset();
   pool_.remove_snapshot(handle_);
 }
@@ -76,7 +77,7 @@ void Snapshots::on_call(const wire::Message& m, env::LinkId link) {
   if (single != 0 && client->api_node != single) return reply(link, request, Error::single_user);
   result_.clear();
   Error e = Error::bad_message;
-  if (call.step == wire::SnapshotStep::begin) e = begin(name, call.argument);
+  if (call.step == wire::SnapshotStep::begin) e = begin(name, *client, call.argument);
   if (call.step == wire::SnapshotStep::read) e = read(name, table, in);
   if (call.step == wire::SnapshotStep::fix) e = fix(name, call.argument);
   if (call.step == wire::SnapshotStep::fix && e == Error::ok) {
@@ -98,7 +99,7 @@ void Snapshots::reply(env::LinkId link, std::uint32_t request, Error error, Byte
 Error Snapshots::state_of(const Name& name, State wanted) const {
   const auto found = all_.find(name);
   if (found == all_.end()) return Error::snapshot_interrupted;
-  if (found->second.lost() != Error::ok) return found->second.lost();
+  if (found->second.evicted()) return Error::snapshot_too_old;
   return found->second.state == wanted ? Error::ok : Error::bad_message;
 }
 
@@ -116,13 +117,23 @@ Error Snapshots::may_open(View view) const {
   return context_.writers_are_ahead() ? Error::not_ready : Error::ok;
 }
 
-Error Snapshots::begin(const Name& name, View view) {
+// One restricted certificate gets half of the places, however many links it opens.
+bool Snapshots::has_room(env::LinkId link, const Clients::Client& client) const {
+  work::add(1 + all_.size() / 16);
+  std::size_t of_link = 0, of_certificate = 0;
+  for (const auto& [name, held] : all_) {
+    of_link += name.link == link;
+    of_certificate += client.restricted && held.owner && held.owner->name == client.restricted->name;
+  }
+  return std::cmp_less(of_link, limits::kClientSnapshotsMax) && of_certificate < limits::kSnapshotsMax / 2 &&
+         replicas_.versions().snapshots().size() < limits::kSnapshotsMax;
+}
+
+Error Snapshots::begin(const Name& name, const Clients::Client& client, View view) {
   if (const Error e = may_open(view); e != Error::ok) return e;
-  const auto of_link = std::distance(all_.lower_bound({name.link}), all_.upper_bound({name.link, UINT64_MAX}));
-  work::add(1 + static_cast<std::uint64_t>(of_link) / 8);
-  if (of_link >= limits::kClientSnapshotsMax || replicas_.versions().snapshots().size() >= limits::kSnapshotsMax)
-    return Error::too_many_open;
-  const auto [held, fresh] = all_.try_emplace(name, replicas_.versions(), context_);
+  if (context_.step_overfull()) return Error::not_ready;
+  if (!has_room(name.link, client)) return Error::too_many_open;
+  const auto [held, fresh] = all_.try_emplace(name, replicas_.versions(), context_, client);
   if (!fresh) return Error::bad_message;
   result_.u64(held->second.epoch());
   return Error::ok;
@@ -219,11 +230,10 @@ Error Snapshots::read(const Name& name, TableId table, Reader& keys) {
 
 void Snapshots::view_changed() {
   const View view = group_view(*context_.catalog, context_.node);
-  for (auto& [name, snapshot] : all_) {
-    if (snapshot.lost() != Error::ok || group_view(snapshot.catalog(), context_.node) == view) continue;
-    NDB_PROBE("txn.snapshot_outlives_group");
-    snapshot.lose(Error::snapshot_interrupted);
-  }
+  const std::size_t ended = std::erase_if(all_, [&](const auto& held) {
+    return !held.second.evicted() && group_view(held.second.catalog(), context_.node) != view;
+  });
+  if (ended != 0) NDB_PROBE("txn.snapshot_outlives_group");
 }
 
 void Snapshots::client_down(env::LinkId link) {
@@ -232,10 +242,9 @@ void Snapshots::client_down(env::LinkId link) {
 }
 
 void Snapshots::expire() {
-  for (auto& [name, snapshot] : all_) {
-    if (snapshot.state == State::begun && context_.now - snapshot.begun_at > limits::kSnapshotOpening)
-      snapshot.lose(Error::snapshot_interrupted);
-  }
+  std::erase_if(all_, [&](const auto& held) {
+    return held.second.state == State::begun && context_.now - held.second.begun_at > limits::kSnapshotOpening;
+  });
 }
 
 }  // namespace ndb::txn

@@ -50,38 +50,38 @@ class Snapshots {
 
  private:
   enum class State : std::uint8_t { begun, settling, open };
-  // What a worker knows of one snapshot. One that is lost stays, to tell its client why.
+  // What a worker knows of one snapshot. One that has lost its versions stays, to tell its client why.
   class Held final : private store::OpenSnapshots::Holder {
    public:
-    Held(store::VersionPool& pool, const Context& context);
-    ~Held() { lose(Error::snapshot_interrupted); }
+    Held(store::VersionPool& pool, const Context& context, const Clients::Client& client);
+    ~Held() { evict(); }
     Held(const Held&) = delete;
     Held& operator=(const Held&) = delete;
 
-    Error lost() const { return lost_; }
-    void lose(Error why);
-    // REQUIRES for these: it is not lost.
+    bool evicted() const { return catalog_ == nullptr; }
+    // REQUIRES for these: it is not evicted.
     Epoch epoch() const { return handle_->first; }
     void fix(Epoch epoch) { handle_ = pool_.fix_snapshot(handle_, epoch); }
     const meta::Catalog& catalog() const { return *catalog_; }  // in which it began
 
     State state = State::begun;
     const Time begun_at;
+    const std::shared_ptr<const env::Identity> owner;  // null: its certificate is not restricted
 
    private:
-    void evict() override { lose(Error::snapshot_too_old); }
+    void evict() override;
 
     store::VersionPool& pool_;
     std::shared_ptr<const meta::Catalog> catalog_;
     store::OpenSnapshots::Handle handle_;
-    Error lost_ = Error::ok;
   };
   struct Settling {
     Name name;
     std::uint32_t request = 0;
   };
 
-  Error begin(const Name& name, View view);
+  Error begin(const Name& name, const Clients::Client& client, View view);
+  bool has_room(env::LinkId link, const Clients::Client& client) const;
   Error fix(const Name& name, Epoch epoch);
   Error read(const Name& name, TableId table, Reader& keys);
   Error may_open(View view) const;
