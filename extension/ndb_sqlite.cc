@@ -37,6 +37,7 @@ struct Extension {
 
   void disconnect() {
     session.reset();
+    state.transaction.check_foreign_keys(true);                             // a setting of the session
     if (state.cluster && state.cluster->inherited()) (void)tool.release();  // its socket is the parent's
   }
 };
@@ -101,6 +102,7 @@ struct FirstValue : sql::Sink {
     cell = cells[0];
     bytes = std::string(cell.bytes);
   }
+  void warning(const std::string& text) override { sqlite3_log(SQLITE_WARNING, "%s", text.c_str()); }
 };
 
 void ndb_sql(sqlite3_context* context, int, sqlite3_value** argument) {
@@ -116,6 +118,7 @@ void ndb_sql(sqlite3_context* context, int, sqlite3_value** argument) {
   const Failure f = x.session->execute(std::string(text_of(argument[0])), first);
   x.state.durable = x.session->durable();
   x.state.undoable = x.session->undoable();
+  x.state.transaction.check_foreign_keys(x.session->foreign_key_checks());
   if (x.session->in_transaction()) {
     FirstValue nothing;
     x.session->execute("ROLLBACK", nothing);

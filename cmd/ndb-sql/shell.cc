@@ -103,6 +103,7 @@ Failure Shell::execute(const std::string& statement) {
   if (defers) ::sigaction(SIGINT, &later, &usual);
   Failure f = session_->execute(statement, *printer_);
   g_running = nullptr;
+  for (const std::string& warning : std::exchange(printer_->warnings, {})) tool_.note("warning: " + warning);
   if (defers) ::sigaction(SIGINT, &usual, nullptr);
   if (defers && g_deferred_at != 0) {
     if (f && f.sentence() != "interrupted") tool_.note(f.sentence());

@@ -13,6 +13,9 @@ class Printer : public sql::Sink {
   // After each statement, whether it returned rows or not.
   virtual void statement_done(std::int64_t changes) = 0;
   virtual void statement_failed() {}
+  void warning(const std::string& text) override { warnings.push_back(text); }
+
+  std::vector<std::string> warnings;  // that nobody has printed yet
 };
 
 // "table", "csv", "tsv" or "json"; null: another word.

@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "client/core.h"
+#include "store/domain.h"
 
 namespace ndb::client {
 
@@ -52,6 +53,9 @@ Failure Cluster::open_table(const meta::Catalog& c, TableId id, Table* t) const 
   auto shape = store::RowShape::make(*t->definition_);
   if (!shape) return shape.failure();
   t->shape_ = std::make_shared<store::RowShape>(std::move(*shape));
+  t->has_filled_columns_ = std::ranges::any_of(t->definition_->columns, [](const meta::Column& column) {
+    return column.hidden || column.now_on_update || store::is_restricted(column);
+  });
   for (const meta::OrderedIndex& i : t->definition_->ordered) {
     t->orders_.push_back(std::make_shared<store::SortOrder>(i, *t->shape_));
   }

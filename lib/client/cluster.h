@@ -67,6 +67,7 @@ class Table {
   const std::vector<Table>& unique() const { return unique_; }
   // How its ordered indexes order rows, in the order of definition().ordered (index_range.h).
   const std::vector<std::shared_ptr<const store::SortOrder>>& orders() const { return orders_; }
+  bool has_filled_columns() const { return has_filled_columns_; }  // filled_columns.h
   explicit operator bool() const { return definition_ != nullptr; }
 
  private:
@@ -76,6 +77,7 @@ class Table {
   std::vector<Table> unique_;
   std::shared_ptr<Table> side_, near_copy_;
   std::vector<std::shared_ptr<const store::SortOrder>> orders_;
+  bool has_filled_columns_ = false;
 };
 
 namespace detail {
@@ -97,11 +99,12 @@ class Transaction {
   Transaction& operator=(Transaction&&) noexcept;
   ~Transaction();
 
-  // One value for each column, in definition order.
+  // One value for each column, in definition order. A table without a primary key has a hidden one, which a new row
+  // leaves out; the images of its rows have it in column definition().hidden_key().
   Failure insert(const Table& t, Values row) { return change(wire::Op::insert, t, row); }
   Failure write(const Table& t, Values row) { return change(wire::Op::write, t, row); }  // insert or replace
   Failure replace(const Table& t, Values row) { return change(wire::Op::replace, t, row); }
-  // One value for each column of the primary key, in key order.
+  // One value for each column of the primary key, in key order. ON UPDATE columns that `changes` lacks get the time.
   Failure update(const Table& t, Values key, Changes changes);
   Failure remove(const Table& t, Values key);
   // The same with encoded keys and images (store/row.h). A read that is added in this way does not see the index rows
@@ -280,6 +283,7 @@ class Cluster : public std::enable_shared_from_this<Cluster> {
 
  private:
   friend class Batch;
+  friend class FilledColumns;
   friend class SideTable;
   friend class Snapshot;
   friend class Transaction;

@@ -82,8 +82,8 @@ class Core {
 
   std::size_t batched = 0;  // slots that batches hold; as machine()
 
-  // For side tables, by their ids. The first two: as machine().
-  std::uint64_t long_values = 0;
+  // For side tables, by their ids. The first three: as machine().
+  std::uint64_t long_values = 0, last_hidden_key = 0;
   std::map<TableId, std::uint64_t> next_sweep_ms;
   std::mutex numbers_mutex;
   std::map<TableId, Numbers> numbers;

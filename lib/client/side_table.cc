@@ -4,10 +4,12 @@
 
 #include "base/text.h"
 #include "client/core.h"
+#include "client/filled_columns.h"
 #include "meta/keys.h"
 #include "client/snapshot.h"
 #include "meta/numbering.h"
 #include "store/charset.h"
+#include "store/domain.h"
 #include "store/filter.h"
 #include "store/value_head.h"
 
@@ -31,6 +33,11 @@ bool refers_to(const Value& v, Bytes bytes) {
   LongValue value{LongValue::of(v.bytes)->id};
   value.count(bytes);
   return value.reference() == store::without_head(v.bytes);
+}
+
+std::uint64_t first_number(const meta::Catalog& c, const Table& table) {
+  const meta::Table* now = c.table(table.id());
+  return (now != nullptr ? *now : table.definition()).first_number;
 }
 
 }  // namespace
@@ -205,19 +212,32 @@ Failure SideTable::read_parts(const Value& v, const std::function<void(Bytes)>& 
 
 // RowShape checks the texts that stay in their row.
 Failure SideTable::check_text(const meta::Column& column, const Value& v) {
-  if (column.collation == meta::Collation::none || !is_long(column.type)) return {};
+  const bool json = column.domain == meta::Domain::json && v.reference;
+  if ((column.collation == meta::Collation::none && !json) || !is_long(column.type)) return {};
   const meta::Charset charset = charset_of(column.collation);
   if (!v.reference) return store::valid_text(charset, v.bytes) ? Failure{} : store::invalid_text(column);
   const auto value = LongValue::of(v.bytes);
   std::string claim;
   const Result<bool> is_new = value ? cluster_.read(table_.side(), side_key(value->id, 0), &claim) : false;
   if (!is_new || !*is_new) return is_new.failure();  // a row has taken it already
+  if (std::string whole; json) {
+    const Failure f = read(v, [&](Bytes piece) { whole += piece; });
+    return f || store::is_json(whole) ? f : store::out_of_range(column);
+  }
   store::TextCheck check(charset);
   if (Failure f = read(v, [&](Bytes piece) { check.take(piece); })) return f;
   return check.valid() ? Failure{} : store::invalid_text(column);
 }
 
 Failure SideTable::encode(Values row, bool numbers, Writer& image, std::vector<std::uint64_t>* written, Bytes same) {
+  if (!table_.has_filled_columns()) return encode_complete(row, numbers, image, written, same);
+  FilledColumns filled(cluster_, table_);
+  const Result<Values> complete = filled.complete(row, numbers);
+  return complete ? encode_complete(*complete, numbers, image, written, same) : complete.failure();
+}
+
+Failure SideTable::encode_complete(Values row, bool numbers, Writer& image, std::vector<std::uint64_t>* written,
+                                   Bytes same) {
   const store::RowShape& shape = table_.shape();
   const auto& columns = table_.definition().columns;
   for (std::size_t c = 0; c < std::min(row.size(), columns.size()); c++) {
@@ -259,6 +279,13 @@ Failure SideTable::encode(Values row, bool numbers, Writer& image, std::vector<s
 }
 
 Failure SideTable::encode_patch(Changes changes, Writer& patch, std::vector<std::uint64_t>* written) {
+  if (!table_.has_filled_columns()) return encode_complete(changes, patch, written);
+  FilledColumns filled(cluster_, table_);
+  const Result<Changes> complete = filled.complete(changes);
+  return complete ? encode_complete(*complete, patch, written) : complete.failure();
+}
+
+Failure SideTable::encode_complete(Changes changes, Writer& patch, std::vector<std::uint64_t>* written) {
   for (const auto& [column, value] : changes) {
     if (column >= table_.shape().columns()) return {Error::no_such_column, {}};
     const meta::Column& definition = table_.definition().columns[column];
@@ -329,7 +356,9 @@ Failure SideTable::number(std::uint16_t column, Value* value) {
   const std::lock_guard lock(cluster_.core_->numbers_mutex);
   detail::Numbers& n = cluster_.core_->numbers[table_.side().id()];
   if (given && value->u < n.next) return {};
-  meta::Numbering numbering = given ? meta::Numbering{} : meta::numbering_of(*cluster_.catalog());
+  const auto catalog = given ? nullptr : cluster_.catalog();
+  meta::Numbering numbering = given ? meta::Numbering{} : meta::numbering_of(*catalog);
+  if (!given && n.next < first_number(*catalog, table_)) n.next = n.end;  // ALTER TABLE has raised it
   const std::uint64_t wanted = given ? value->u : numbering.first_from(n.next);
   std::uint64_t skips = n.used == 0 || !given ? 0 : wanted - n.next;
   if (wanted >= n.end) {
@@ -372,7 +401,7 @@ Result<std::uint64_t> SideTable::reserve(std::uint16_t column, std::uint64_t lea
                                          : !*found ? after_rows(column)
                                                    : Reader(table_.side().shape().stored(counter, kDataColumn)).u64();
     if (!stored) return stored.failure();
-    first = *stored;
+    first = std::max(*stored, first_number(*cluster_.catalog(), table_));
     if (before != nullptr) *before = first;
     if (*found && span != 0 && least != 0 && least < first) return {};
     first = std::max(first, least);

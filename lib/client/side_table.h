@@ -44,6 +44,8 @@ class SideTable {
   // Gives the image of each part with these keys, empty if there is none.
   using FetchParts = std::function<Result<std::vector<std::string>>(const std::vector<std::string>& keys)>;
   Failure read_parts(const Value& v, const std::function<void(Bytes)>& take, const FetchParts& fetch);
+  Failure encode_complete(Values row, bool numbers, Writer& image, std::vector<std::uint64_t>* written, Bytes same);
+  Failure encode_complete(Changes changes, Writer& patch, std::vector<std::uint64_t>* written);
   Result<std::uint64_t> after_rows(std::uint16_t column);
   std::string side_row(std::uint64_t value, std::uint64_t part, Bytes data) const;
   Failure run(const std::function<Failure(Transaction&)>& work);

@@ -30,6 +30,7 @@ Failure WritePlan::cascade() {
     return ref.target(child.rules->shape, child.before, ref.key->columns) == target &&
            ref.target(child.rules->shape, child.successor(), ref.key->columns) == target;
   };
+  std::set<std::tuple<const Reference*, RowName, bool>> followed;  // each action once, so that a cycle of keys ends
   std::vector<RowName> changed;
   for (const auto& [name, r] : rows_) {
     if (!r.rules->children.empty()) changed.push_back(name);
@@ -43,6 +44,7 @@ Failure WritePlan::cascade() {
       if (children == nullptr) continue;
       for (const RowName& child : children->found) {
         if (!load(child) || !refers(ref, rows_.at(child), *target)) continue;
+        if (!followed.emplace(&ref, child, parent.successor().empty()).second) continue;
         referring.emplace_back(&ref, child, *target);
         if (Failure f = act(ref, parent, child, &changed)) return f;
       }

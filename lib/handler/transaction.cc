@@ -21,6 +21,12 @@ void Transaction::begin() {
   if (active()) return;
   owned_ = std::make_unique<client::Transaction>(cluster_->begin());
   client_ = owned_.get();
+  client_->check_foreign_keys(checks_foreign_keys_);
+}
+
+void Transaction::check_foreign_keys(bool on) {
+  checks_foreign_keys_ = on;
+  if (active()) client_->check_foreign_keys(on);
 }
 
 Failure Transaction::commit(bool durable) { return active() ? judge_numbers(client_->commit(durable)) : Failure{}; }

@@ -43,6 +43,10 @@ class Transaction {
   void give_up();                                               // rolls back, but stays active: it has failed()
   void end();                                                   // rolls back what is not committed
 
+  // Off, for a load: writes test no foreign keys, and nothing cascades. It outlasts the transaction.
+  void check_foreign_keys(bool on);
+  bool checks_foreign_keys() const { return checks_foreign_keys_; }
+
   // ---- marks; none costs a message
   using Mark = std::uint64_t;
   bool has_marks() const;  // false: the cluster cannot undo a part of a transaction
@@ -95,6 +99,7 @@ class Transaction {
   std::vector<TableId> undoable_;  // the table of each change since the first mark
   std::vector<Position> marks_;
   Mark last_mark_ = 0;
+  bool checks_foreign_keys_ = true;
   std::size_t collected_ = 0, collected_bytes_ = 0;  // of operations that were not sent yet
   std::map<TableId, client::Table> numbered_;        // in which some of them insert a row with a new number as its key
   bool keys_given_ = false;                          // some insert a row with another key

@@ -43,6 +43,57 @@ std::string wrong_column(const Column& c) {
   return {};
 }
 
+std::string wrong_members(const Column& c) {
+  const bool set = c.domain == Domain::set;
+  const std::size_t most = set ? kSetMembersMax : kEnumMembersMax;
+  if (c.type != Type::varchar) return "is stored as varchar";
+  if (c.members.empty() || c.members.size() > most) return fmt::format("takes 1 to {} members", most);
+  std::size_t longest = 0;
+  for (const std::string& member : c.members) {
+    if (member.size() > kCommentBytesMax || member.ends_with(' '))
+      return "has a member that is too long or ends with a blank";
+    if (set && (member.empty() || member.find(',') != std::string::npos))
+      return "takes no member that is empty or has a comma";
+    longest = set ? longest + (longest != 0) + member.size() : std::max(longest, member.size());
+  }
+  return declared_length(c) == std::max<std::size_t>(longest, 1) ? "" : "has another length than its longest value";
+}
+
+// Empty = fine.
+std::string wrong_details(const Column& c) {
+  constexpr std::uint32_t kSizes[] = {0, UINT8_MAX, UINT16_MAX, (1u << 24) - 1};
+  const bool listed = c.domain == Domain::enumeration || c.domain == Domain::set;
+  if (const std::string wrong = listed ? wrong_members(c) : ""; !wrong.empty())
+    return fmt::format("{} {}", kDomains[static_cast<int>(c.domain)], wrong);
+  if (!listed && !c.members.empty()) return "only ENUM and SET have members";
+  if (c.domain == Domain::json && (c.type != Type::text || c.collation != Collation::none || c.size_limit != 0))
+    return "json is stored as text without a collation or a size";
+  if (std::ranges::count(kSizes, c.size_limit) == 0 || (c.size_limit != 0 && !is_long(c.type)))
+    return "only TEXT and BLOB have a size limit: 255, 65535 or 16777215";
+  if (c.now_on_update && c.type != Type::datetime && c.type != Type::timestamp)
+    return "ON UPDATE CURRENT_TIMESTAMP needs a DATETIME or TIMESTAMP";
+  return c.comment.size() > kCommentBytesMax ? fmt::format("a comment takes at most {} bytes", kCommentBytesMax) : "";
+}
+
+// A hidden key is generated, or numbered as in NDB. The hidden tables of a table repeat it in other roles.
+Failure check_details(const Table& t) {
+  if (t.comment.size() > kCommentBytesMax)
+    return bad(fmt::format("a comment takes at most {} bytes", kCommentBytesMax));
+  if (t.first_number > INT64_MAX) return bad("the first AUTO_INCREMENT number must be below 2^63");
+  for (std::uint16_t i = 0; i < t.columns.size(); i++) {
+    const Column& c = t.columns[i];
+    std::string wrong = wrong_details(c);
+    const bool generated = c.type == Type::binary && c.length == kHiddenKeyBytes;
+    const bool numbered = c.type == Type::ubigint && c.auto_increment;
+    if (c.hidden && t.owner == 0 && (t.hidden_key() != i || t.columns.size() == 1 || !(generated || numbered)))
+      wrong = "only the key of a table that was defined without one is hidden";
+    if (c.now_on_update && std::ranges::count(t.primary_key, i) != 0)
+      wrong = "a column of the primary key cannot change ON UPDATE";
+    if (!wrong.empty()) return bad(fmt::format("column \"{}\": {}", c.name, wrong));
+  }
+  return {};
+}
+
 // Columns that were added later, and what older rows have in them.
 Failure check_added(const Table& t) {
   if (t.added >= t.columns.size()) return bad("all columns of a table cannot have been added later");
@@ -136,6 +187,7 @@ Failure check_definition(const Table& t) {
   if (auto f = check_columns(t)) return f;
   if (auto f = check_keys(t)) return f;
   if (auto f = check_constraints(t)) return f;
+  if (auto f = check_details(t)) return f;
   return check_added(t);
 }
 

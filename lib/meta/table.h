@@ -54,6 +54,7 @@ inline bool is_integer(Type t) { return t <= Type::ubigint; }
 // JSON as text (store/domain.h).
 enum class Domain : std::uint8_t { plain, enumeration, set, json };
 inline constexpr const char* kDomains[] = {"plain", "enum", "set", "json"};
+inline constexpr std::size_t kEnumMembersMax = 4096, kSetMembersMax = 64, kCommentBytesMax = 8192;
 
 struct Column {
   std::string name;

@@ -3,7 +3,9 @@
 #include <algorithm>
 
 #include "sql/clauses.h"
-#include "sql/definition.h"
+#include "sql/column_definition.h"
+#include "sql/table_options.h"
+#include "store/charset.h"
 #include "store/text.h"
 
 namespace ndb::sql {
@@ -26,9 +28,10 @@ Failure set_old_rows(meta::Column& c, const std::string& now) {
   store::Value value;
   std::string scratch;
   const std::string text = c.now_by_default ? store::time_for(c, now) : *c.default_value;
-  std::string stored(store::is_variable(c.type) ? 0 : store::stored_bytes(c), 0);
+  std::string stored(store::is_variable(c) ? 0 : store::stored_bytes(c), 0);
   Error e = store::value_from_text(c, text, &value, &scratch);
-  if (e == Error::ok && store::is_variable(c.type))
+  if (e == Error::ok && c.collation != meta::Collation::none) e = store::stored_text(c, &value.bytes);
+  if (e == Error::ok && store::is_variable(c))
     stored = value.bytes;
   else if (e == Error::ok)
     e = store::to_stored(c, value, stored.data());
@@ -37,34 +40,16 @@ Failure set_old_rows(meta::Column& c, const std::string& now) {
   return {};
 }
 
-Failure drop_column(std::uint16_t column, meta::Table* t) {
-  std::string user;
-  const auto renumber = [&](std::uint16_t& c, const std::string& what) {
-    if (c == column) user = what;
-    if (c > column) c--;
-  };
-  const auto renumber_all = [&](std::vector<std::uint16_t>& columns, const std::string& what) {
-    for (std::uint16_t& c : columns) renumber(c, what);
-  };
-  for (auto& i : t->ordered) {
-    for (auto& part : i.parts) renumber(part.column, "index '" + i.name + "'");
-  }
-  for (auto& u : t->unique) renumber_all(u.columns, "index '" + u.name + "'");
-  for (auto& k : t->foreign) renumber_all(k.columns, "foreign key '" + k.name + "'");
-  for (auto& k : t->checks) renumber_all(k.columns, "check '" + k.name + "'");
-  for (auto* key : {&t->primary_key, &t->distribution_key}) renumber_all(*key, "the primary key");
-  if (!user.empty()) return cannot(fmt::format("{} uses column '{}'; drop it first", user, t->columns[column].name));
-  t->columns.erase(t->columns.begin() + column);
-  return {};
-}
-
 class AlterParser {
  public:
-  AlterParser(const meta::Catalog& catalog, const std::string& now) : catalog_(catalog), now_(now) {}
+  AlterParser(const meta::Catalog& catalog, const std::string& now, DefinitionContext context)
+      : catalog_(catalog), now_(now), context_(std::move(context)) {}
   Result<Alter> parse(TokenReader w) {
     a_.explain = w.take("EXPLAIN");
     Failure f = statement(w);
     if (!f && a_.table && !a_.change) f = meta::check_definition(t_);
+    if (!f && a_.table) f = check_algorithm();
+    a_.warnings = std::move(context_.warnings);
     return f ? Result<Alter>(f) : a_;
   }
 
@@ -77,10 +62,14 @@ class AlterParser {
   Failure rename(TokenReader& w);
   Failure add(TokenReader& w);
   Failure drop(TokenReader& w);
-  Failure define_column(const std::string& definition, bool is_new);
+  Failure add_columns(TokenReader& w);
+  Failure remove_position(std::string* definition) const;
+  Failure define_column(std::string definition, bool is_new);
+  Failure convert(TokenReader& w);
+  Failure check_algorithm() const;
   Failure alter_column(TokenReader& w);
   Result<std::uint16_t> column(const std::string& name) const {
-    if (t_.column(name) >= 0) return static_cast<std::uint16_t>(t_.column(name));
+    if (t_.column(name) >= 0 && t_.column(name) != t_.hidden_key()) return static_cast<std::uint16_t>(t_.column(name));
     return {Error::no_such_column, fmt::format("table '{}' has no column '{}'", t_.name, name)};
   }
   meta::AlterTable& command(meta::AlterTable::Change change) {
@@ -94,6 +83,7 @@ class AlterParser {
 
   const meta::Catalog& catalog_;
   const std::string& now_;
+  DefinitionContext context_;
   Alter a_;
   meta::Table& t_ = a_.definition;
   std::vector<std::string> constraints_;  // that the clauses have added
@@ -114,20 +104,23 @@ Failure AlterParser::statement(TokenReader& w) {
   if (w.take("CREATE")) return create_index(w);
   if (w.take({"DROP", "INDEX"})) return remove_index(w);
   const bool truncates = w.take("TRUNCATE"), renames = w.take("RENAME");
-  w.take("ALTER");
+  if (w.take("ALTER")) w.take("ONLINE");
   if (!w.take("TABLE") && !truncates) return cannot("only tables can be altered");
   if (Failure f = open(w.name())) return f;
   a_.nowait = w.take("NOWAIT");
-  if (truncates) return command(meta::AlterTable::Change::truncate), end(w);
+  if (truncates) {
+    const bool referred = std::ranges::any_of(t_.children, [&](const std::string& child) { return child != t_.name; });
+    command(meta::AlterTable::Change::truncate).unchecked = referred && !context_.foreign_key_checks;
+    return end(w);
+  }
   if (renames) return rename(w);
-  std::vector<std::string> clauses = w.list();
-  std::erase_if(clauses, [](const std::string& text) {
+  std::vector<std::string> clauses;
+  for (std::string& text : w.list()) {
     TokenReader c(text);
-    if (!c.take("ALGORITHM") && !c.take("LOCK")) return false;
-    c.take("=");
-    c.item();
-    return c.at_end();
-  });
+    const auto how = take_algorithm_or_lock(c, context_);
+    if (!how) return how.failure();
+    if (!*how || !c.at_end()) clauses.push_back(std::move(text));
+  }
   alone_ = clauses.size() == 1;
   for (const std::string& text : clauses) {
     if (Failure f = clause(TokenReader(text))) return f;
@@ -137,18 +130,19 @@ Failure AlterParser::statement(TokenReader& w) {
     TokenReader c(text);
     const bool unique = c.take("UNIQUE");
     if (!c.take("INDEX")) c.take("KEY");
-    if (Failure f = unique && c.is("(") ? add_constraint(text, &t_) : Failure{}) return f;
+    if (Failure f = unique && c.is("(") ? add_constraint(text, context_, &t_) : Failure{}) return f;
   }
-  return {};
+  return complete_keys(context_, &t_);
 }
 
 Failure AlterParser::create_index(TokenReader& w) {
-  const bool unique = w.take("UNIQUE"), is_index = w.take("INDEX"), if_needed = w.take({"IF", "NOT", "EXISTS"});
-  const std::string name = w.name();
+  const std::string kind = w.is("INDEX") ? "" : w.item();
+  const bool is_index = w.take("INDEX"), if_needed = w.take({"IF", "NOT", "EXISTS"});
+  const std::string name = w.name(), structure = w.take("USING") ? " USING " + w.item() : "";
   if (!is_index || !w.take("ON")) return cannot("write CREATE INDEX name ON table (columns)");
   if (Failure f = open(w.name())) return f;
   if (if_needed && has_index(t_, name)) return a_.table = nullptr, Failure{};
-  return clause(TokenReader((unique ? "ADD UNIQUE " : "ADD INDEX ") + quoted(name) + w.rest()));
+  return clause(TokenReader("ADD " + kind + " INDEX " + quoted(name) + structure + " " + w.rest()));
 }
 
 // SQLite's statement names no table: the only one that has such an index.
@@ -160,7 +154,10 @@ Failure AlterParser::remove_index(TokenReader& w) {
     if (t->owner == 0 && has_index(*t, name)) tables.push_back(t->name);
   }
   if (w.take("ON")) tables = {w.name()};
-  if (!w.at_end()) return cannot("write DROP INDEX name, or DROP INDEX name ON table");
+  while (!w.at_end()) {
+    const auto how = take_algorithm_or_lock(w, context_);
+    if (!how || !*how) return how ? cannot("write DROP INDEX name, or DROP INDEX name ON table") : how.failure();
+  }
   if (tables.size() > 1)
     return cannot(fmt::format("tables '{0}' and '{1}' have an index '{2}': write DROP INDEX {2} ON one of them",
                               tables[0], tables[1], name));
@@ -177,8 +174,11 @@ Failure AlterParser::clause(TokenReader w) {
   if (w.take("ADD")) return add(w);
   if (w.take("DROP")) return drop(w);
   if (w.take("ALTER")) return alter_column(w);
+  if (w.take({"CONVERT", "TO"})) return convert(w);
+  if (w.take({"DISABLE", "KEYS"}) || w.take({"ENABLE", "KEYS"}) || w.take("FORCE"))
+    return context_.warn("DISABLE KEYS, ENABLE KEYS and FORCE have no effect"), end(w);
   const bool names_twice = w.take("CHANGE");
-  if (!names_twice && !w.take("MODIFY")) return set_options(w, &t_);
+  if (!names_twice && !w.take("MODIFY")) return set_options(w, context_, &t_);
   w.take("COLUMN");
   if (const std::string old = names_twice ? w.name() : ""; names_twice && !same_name(old, TokenReader(w).name()))
     return cannot("write RENAME COLUMN for another name, and MODIFY COLUMN for another type");
@@ -189,20 +189,38 @@ Failure AlterParser::rename(TokenReader& w) {
   if (w.take("TO") || w.take("AS")) return command(rename_table).new_name = w.name(), end(w);
   w.take("COLUMN");
   command(rename_column).name = w.name();
+  if (t_.hidden_key() >= 0 && t_.column(a_.change->name) == t_.hidden_key()) return column(a_.change->name).failure();
   if (!w.take("TO")) return cannot("write ALTER TABLE name RENAME COLUMN name TO name");
   a_.change->new_name = w.name();
   return end(w);
 }
 
 Failure AlterParser::add(TokenReader& w) {
-  if (w.take("COLUMN") || !is_constraint(w)) return define_column(w.rest(), true);
-  if (Failure f = add_constraint(constraints_.emplace_back(w.rest()), &t_)) return f;
-  if (alone_ && t_.ordered.size() > a_.table->ordered.size()) command(add_index).index = t_.ordered.back();
+  if (w.take("COLUMN") || !is_constraint(w)) return add_columns(w);
+  if (Failure f = add_constraint(constraints_.emplace_back(w.rest()), context_, &t_)) return f;
+  const meta::Table& old = *a_.table;
+  if (alone_ && t_.ordered.size() > old.ordered.size() && t_.unique.size() == old.unique.size() &&
+      !needs_rebuild(old, t_))
+    command(add_index).index = t_.ordered.back();
   return {};
+}
+
+// One column, or several in parentheses.
+Failure AlterParser::add_columns(TokenReader& w) {
+  if (w.take({"IF", "NOT", "EXISTS"}) && t_.column(TokenReader(w).name()) >= 0) return {};
+  if (!w.is("(")) return define_column(w.rest(), true);
+  const std::string group = inside(w.item());
+  const std::vector<std::string> definitions = TokenReader(group).list();
+  alone_ = alone_ && definitions.size() == 1;
+  for (const std::string& definition : definitions) {
+    if (Failure f = define_column(definition, true)) return f;
+  }
+  return end(w);
 }
 
 Failure AlterParser::drop(TokenReader& w) {
   if (w.take({"PRIMARY", "KEY"})) {
+    if (t_.primary_key.empty() || t_.hidden_key() >= 0) return cannot("table '" + t_.name + "' has no primary key");
     t_.primary_key.clear();
     t_.distribution_key.clear();
   } else if (const bool unique = w.take("UNIQUE"); w.take("INDEX") || w.take("KEY") || unique) {
@@ -217,43 +235,61 @@ Failure AlterParser::drop(TokenReader& w) {
       return cannot("no such constraint: " + name);
   } else {
     w.take("COLUMN");
+    const bool if_exists = w.take({"IF", "EXISTS"});
     const auto number = column(w.name());
+    if (!number && if_exists) return end(w);
+    if (t_.columns.size() == (t_.hidden_key() >= 0 ? 2 : 1)) return cannot("a table needs a column; write DROP TABLE");
     if (Failure f = number ? drop_column(*number, &t_) : number.failure()) return f;
   }
   return end(w);
 }
 
-Result<meta::Column> parse_column(const std::string& definition, Clauses* clauses) {
-  *clauses = split_clauses("CREATE TABLE t (\"ndb key\" INT PRIMARY KEY, " + definition + "\n)");
-  const auto parsed = parse_create_table(clauses->statement);
-  if (!parsed) return parsed.failure();
-  if (parsed->table.columns.size() != 2) return cannot("'" + definition + "' defines no column");
-  return parsed->table.columns[1];
+// Takes FIRST or AFTER name off the end. Either may only name the place that the column gets anyway.
+Failure AlterParser::remove_position(std::string* definition) const {
+  const std::vector<Token> all = tokens(*definition);
+  const std::size_t n = all.size();
+  const bool after = n > 3 && same_name(all[n - 2].text, "AFTER");
+  if (!after && (n < 3 || !same_name(all[n - 1].text, "FIRST") || same_name(all[n - 2].text, "REFERENCES"))) return {};
+  const int own = t_.column(unquoted(std::string(all[0].text)));
+  int before = (own >= 0 ? own : static_cast<int>(t_.columns.size())) - 1;
+  if (before >= 0 && before == t_.hidden_key()) before--;
+  const auto named = after ? column(unquoted(std::string(all[n - 1].text))) : std::uint16_t{0};
+  if (!named) return named.failure();
+  if ((after ? *named : -1) != before)
+    return cannot("FIRST and AFTER cannot move a column; a new one goes behind the others");
+  definition->resize(static_cast<std::size_t>(all[after ? n - 2 : n - 1].text.data() - definition->data()));
+  return {};
 }
 
-Failure AlterParser::define_column(const std::string& definition, bool is_new) {
-  Clauses clauses;
-  auto c = parse_column(definition, &clauses);
-  if (!c) return c.failure();
+Failure AlterParser::define_column(std::string definition, bool is_new) {
+  if (Failure f = remove_position(&definition)) return f;
+  auto defined = parse_column(definition, t_, context_);
+  if (!defined) return defined.failure();
+  meta::Column& c = defined->column;
   if (!is_new) {
-    const auto number = column(c->name);
+    const auto number = column(c.name);
     if (!number) return number.failure();
-    c->name = t_.columns[*number].name;
-    c->nullable = c->nullable && std::ranges::count(t_.primary_key, *number) == 0;
-    const bool retyped = t_.columns[*number].type != c->type;
-    t_.columns[*number] = *c;
+    c.name = t_.columns[*number].name;
+    c.nullable = c.nullable && std::ranges::count(t_.primary_key, *number) == 0;
+    const bool retyped = t_.columns[*number].type != c.type;
+    t_.columns[*number] = c;
     if (Failure f = retyped ? review_checks(t_, *number) : Failure{}) return f;
-  } else if (!clauses.counters.empty()) {
+  } else if (c.auto_increment) {
     return cannot("add the column, fill it, and then MODIFY it to be AUTO_INCREMENT");
-  } else if (alone_ && clauses.constraints.empty()) {
-    return set_old_rows(command(add_column).column = *c, now_);
-  } else if (a_.table->column(c->name) >= 0 || c->now_by_default) {
-    return cannot("add column '" + c->name + "' in a statement of its own");
+  } else if (alone_ && defined->constraints.empty()) {
+    meta::Table with = t_;  // the type is checked before the default is encoded
+    with.columns.push_back(c);
+    if (Failure f = t_.column(c.name) < 0 ? meta::check_definition(with) : Failure{}) return f;
+    return set_old_rows(command(add_column).column = c, now_);
+  } else if (a_.table->column(c.name) >= 0 || c.now_by_default) {
+    return cannot("add column '" + c.name + "' in a statement of its own");
   } else {
-    t_.columns.push_back(*c);
+    t_.columns.push_back(c);
   }
-  constraints_.insert(constraints_.end(), clauses.constraints.begin(), clauses.constraints.end());
-  return add_clauses(clauses, &t_);
+  for (const std::string& clause : defined->constraints) {
+    if (Failure f = add_constraint(constraints_.emplace_back(clause), context_, &t_)) return f;
+  }
+  return {};
 }
 
 Failure AlterParser::alter_column(TokenReader& w) {
@@ -265,11 +301,40 @@ Failure AlterParser::alter_column(TokenReader& w) {
   if (sets != drops && w.take({"NOT", "NULL"})) return c.nullable = drops, end(w);
   if (sets == drops || !w.take("DEFAULT"))
     return cannot("ALTER COLUMN can SET or DROP a DEFAULT or NOT NULL; for a type, write MODIFY COLUMN");
-  Clauses unused;
-  auto with = parse_column(quoted(c.name) + declared_type(c) + (sets ? " DEFAULT " : " ") + w.rest(), &unused);
-  c.default_value = with->default_value;
-  c.now_by_default = with->now_by_default;
-  return with ? set_old_rows(*with, now_) : with.failure();
+  TokenReader nothing("NULL");
+  if (Failure f = read_default(sets ? w : nothing, &c)) return f;
+  if (Failure f = settle_column(&c)) return f;
+  if (Failure f = end(w)) return f;
+  meta::Column encoded = c;
+  return set_old_rows(encoded, now_);
+}
+
+// CONVERT TO CHARACTER SET. A column keeps its length, which then counts characters.
+Failure AlterParser::convert(TokenReader& w) {
+  if (!w.is("CHARACTER") && !w.is("CHARSET")) return cannot("write CONVERT TO CHARACTER SET name [COLLATE name]");
+  if (Failure f = set_options(w, context_, &t_)) return f;
+  for (meta::Column& c : t_.columns) {
+    convert_column(t_.collation, context_.binary, &c);
+    if (Failure f = settle_column(&c)) return f;
+  }
+  return {};
+}
+
+// INSTANT promises that no row is read, NOCOPY that none is rewritten.
+Failure AlterParser::check_algorithm() const {
+  if (context_.algorithm == Algorithm::any) return {};
+  const meta::Table& old = *a_.table;
+  const auto has_new = [](const auto& now, const auto& before) {
+    return std::ranges::any_of(now, [&](const auto& x) { return std::ranges::count(before, x) == 0; });
+  };
+  const bool rebuilds = needs_rebuild(old, t_);
+  const bool reads = has_new(t_.unique, old.unique) || has_new(t_.ordered, old.ordered) ||
+                     has_new(t_.checks, old.checks) || has_new(t_.foreign, old.foreign) ||
+                     (t_.fully_replicated && !old.fully_replicated);
+  if (!rebuilds && (!reads || context_.algorithm == Algorithm::nocopy)) return {};
+  return {Error::illegal_change,
+          fmt::format("ALGORITHM={} is not possible, because the change {} all rows; ALGORITHM=INPLACE does so online",
+                      context_.algorithm == Algorithm::instant ? "INSTANT" : "NOCOPY", rebuilds ? "copies" : "reads")};
 }
 
 }  // namespace
@@ -278,11 +343,14 @@ bool alters_table(const std::vector<std::string>& w) {
   if (w.empty()) return false;
   if (w[0] == "EXPLAIN") return alters_table({w.begin() + 1, w.end()});
   if (w[0] == "ALTER" || w[0] == "TRUNCATE" || w[0] == "RENAME") return true;
-  return w.size() > 1 && (w[0] == "CREATE" || w[0] == "DROP") && (w[1] == "INDEX" || w[1] == "UNIQUE");
+  return w.size() > 1 && (w[0] == "CREATE" || w[0] == "DROP") &&
+         (w[1] == "INDEX" || w[1] == "UNIQUE" || w[1] == "FULLTEXT" || w[1] == "SPATIAL");
 }
 
-Result<Alter> parse_alter(const std::string& statement, const meta::Catalog& catalog, const std::string& now) {
-  return AlterParser(catalog, now).parse(TokenReader(statement));
+Result<Alter> parse_alter(const std::string& statement, const meta::Catalog& catalog, const std::string& now,
+                          DefinitionContext context) {
+  if (Failure f = check_syntax(statement)) return f;
+  return AlterParser(catalog, now, std::move(context)).parse(TokenReader(statement));
 }
 
 }  // namespace ndb::sql

@@ -7,6 +7,7 @@
 #include "base/errors.h"
 #include "meta/catalog.h"
 #include "meta/command.h"
+#include "sql/definition_context.h"
 
 namespace ndb::sql {
 
@@ -19,8 +20,10 @@ struct Alter {
   std::optional<meta::AlterTable> change;  // ... unless there is a command for just this change
   bool explain = false;                    // only the plan is wanted
   bool nowait = false;                     // neither for other jobs, nor for the end of its own
+  std::vector<std::string> warnings{};
 };
 // `now`: the time, as SQLite prints it, for new columns that have it as their default.
-Result<Alter> parse_alter(const std::string& statement, const meta::Catalog& catalog, const std::string& now);
+Result<Alter> parse_alter(const std::string& statement, const meta::Catalog& catalog, const std::string& now,
+                          DefinitionContext context = {});
 
 }  // namespace ndb::sql

@@ -1,21 +1,20 @@
 #include "sql/clauses.h"
 
 #include <algorithm>
+#include <span>
 
 #include "base/utf8.h"
 #include "meta/listed.h"
-#include "sql/definition.h"
+#include "sql/column_type.h"
 #include "sql/exact.h"
 #include "sql/scratch.h"
+#include "sql/table_options.h"
 
 namespace ndb::sql {
 
 namespace {
 
-Failure wrong(std::string why) { return {Error::bad_definition, std::move(why)}; }
-
-bool is_group(const std::string& item) { return item.starts_with('(') && item.ends_with(')'); }
-std::string inside(const std::string& group) { return is_group(group) ? group.substr(1, group.size() - 2) : ""; }
+using Parts = std::vector<meta::OrderedIndex::Part>;
 
 // Without types, and without its closing parenthesis.
 std::string bare_table(const meta::Table& t) {
@@ -24,11 +23,51 @@ std::string bare_table(const meta::Table& t) {
   return "CREATE TABLE t (" + columns;
 }
 
-Failure read_columns(const std::string& list, const meta::Table& t, std::vector<std::uint16_t>* columns) {
-  const auto index = parse_index("", list, t);
+Failure unsupported(const TokenReader& w) {
+  return w.at_end() ? Failure{} : bad_definition("'" + w.rest() + "' is not supported by this cluster");
+}
+
+// "a", "a(10) DESC"
+Result<meta::OrderedIndex::Part> read_part(const std::string& text, const meta::Table& t) {
+  const Failure expression = bad_definition("an index takes columns, not expressions");
+  TokenReader w(text);
+  if (w.peek().kind > Token::Kind::string) return expression;
+  const std::string name = unquoted(w.item());
+  std::int64_t prefix = 0;
+  if (w.is("(") && !parse_number(TokenReader(inside(w.item())).rest(), &prefix)) return expression;
+  if (w.take("COLLATE") && !w.take("BINARY"))
+    return bad_definition("COLLATE " + w.name() + " is not supported by this cluster");
+  const bool descending = !w.take("ASC") && w.take("DESC");
+  if (!w.at_end()) return expression;
+  const int number = t.column(name);
+  if (number < 0 || number == t.hidden_key()) return bad_definition("no such column: " + name);
+  if (prefix < 0 || prefix > UINT16_MAX) return bad_definition("column '" + name + "' has no such prefix");
+  const meta::Column& c = t.columns[static_cast<std::size_t>(number)];
+  if (prefix == declared_length(c)) prefix = 0;
+  return meta::OrderedIndex::Part{static_cast<std::uint16_t>(number), descending, static_cast<std::uint16_t>(prefix)};
+}
+
+Result<Parts> read_parts(const std::string& group, const meta::Table& t) {
+  const std::string list = inside(group);
+  if (list.empty()) return bad_definition("syntax error: a list of columns is missing");
+  Parts parts;
+  for (const std::string& text : TokenReader(list).list()) {
+    const auto part = read_part(text, t);
+    if (!part) return part.failure();
+    parts.push_back(*part);
+  }
+  return parts;
+}
+
+Failure read_columns(const std::string& group, const meta::Table& t, std::vector<std::uint16_t>* columns) {
+  const auto parts = read_parts(group, t);
+  if (!parts) return parts.failure();
   columns->clear();
-  for (const auto& part : index->parts) columns->push_back(part.column);
-  return index.failure();
+  for (const auto& part : *parts) {
+    if (part.prefix != 0) return bad_definition("only an index takes a prefix of a column");
+    columns->push_back(part.column);
+  }
+  return {};
 }
 
 // "orders_fk_2"
@@ -74,7 +113,7 @@ bool is_operand(const std::vector<Token>& all, std::size_t at) {
 Failure add_check(meta::Check check, meta::Table* t) {
   // An index takes only expressions that always give the same result.
   if (Failure f = Scratch().run(bare_table(*t) + "); CREATE INDEX i ON t (NOT (" + check.expression + "\n))"))
-    return wrong("CHECK: " + f.text);
+    return bad_definition("CHECK: " + f.text);
   bool decimal = false, calculates = false, after_value = false;
   const std::vector<Token> all = tokens(check.expression);
   for (std::size_t at = 0; at < all.size(); at++) {
@@ -83,23 +122,49 @@ Failure add_check(meta::Check check, meta::Table* t) {
     if (c >= 0 && std::ranges::count(check.columns, c) == 0) check.columns.push_back(static_cast<std::uint16_t>(c));
     decimal = decimal || (c >= 0 && t->columns[static_cast<std::size_t>(c)].type == meta::Type::decimal);
     if (c >= 0 && type_of(t->columns[static_cast<std::size_t>(c)]).kind >= Kind::time && is_operand(all, at))
-      return wrong("a CHECK can compare dates and times; to calculate with them, write unixepoch(column)");
+      return bad_definition("a CHECK can compare dates and times; to calculate with them, write unixepoch(column)");
     calculates = calculates || (after_value && is_arithmetic(token));
     after_value = c >= 0 || token.kind == Token::Kind::number || token.text == ")";
   }
-  if (decimal && calculates) return wrong("a CHECK can compare DECIMAL values, but would round them in a calculation");
+  if (decimal && calculates)
+    return bad_definition("a CHECK can compare DECIMAL values, but would round them in a calculation");
   t->checks.push_back(std::move(check));
   return {};
 }
 
-Failure add_foreign_key(std::string name, TokenReader& w, meta::Table* t) {
+// MySQL prints the strings of an expression as _utf8mb4'text'.
+std::string without_introducers(const std::string& expression) {
+  std::string out;
+  const char* rest = expression.data();
+  const std::vector<Token> all = tokens(expression);
+  for (std::size_t i = 0; i + 1 < all.size(); i++) {
+    const std::string_view word = all[i].text;
+    if (!word.starts_with('_') || all[i + 1].kind != Token::Kind::string || !meta::charset_named(word.substr(1)))
+      continue;
+    out.append(rest, word.data());
+    rest = word.data() + word.size();
+  }
+  return out.append(rest, expression.data() + expression.size());
+}
+
+Failure read_check(const std::string& name, TokenReader& w, DefinitionContext& context, meta::Table* t) {
+  const std::string expression = without_introducers(inside(w.item()));
+  if (w.take({"NOT", "ENFORCED"})) return context.warn("a CHECK that is NOT ENFORCED is left out"), unsupported(w);
+  w.take("ENFORCED");
+  const Failure f = add_check({name.empty() ? free_name(*t, "chk") : name, expression, {}}, t);
+  return f ? f : unsupported(w);
+}
+
+Failure add_foreign_key(std::string name, TokenReader& w, const DefinitionContext& context, meta::Table* t) {
   meta::ForeignKey key;
   key.name = std::move(name);
+  key.unchecked = !context.foreign_key_checks;
   if (Failure f = read_columns(w.item(), *t, &key.columns)) return f;
-  if (!w.take("REFERENCES")) return wrong("write FOREIGN KEY (columns) REFERENCES table (columns)");
+  if (!w.take("REFERENCES")) return bad_definition("write FOREIGN KEY (columns) REFERENCES table (columns)");
   key.parent = w.name();
   for (const std::string& c : w.is("(") ? TokenReader(inside(w.item())).list() : std::vector<std::string>())
     key.parent_columns.push_back(unquoted(c));
+  w.take({"MATCH", "SIMPLE"});
   for (bool deletes; (deletes = w.take({"ON", "DELETE"})) || w.take({"ON", "UPDATE"});) {
     using enum meta::Action;
     const meta::Action action = w.take("CASCADE")         ? cascade
@@ -107,158 +172,184 @@ Failure add_foreign_key(std::string name, TokenReader& w, meta::Table* t) {
                                 : w.take("RESTRICT")      ? restrict
                                                           : no_action;
     if (action == no_action && !w.take({"NO", "ACTION"}))
-      return wrong("the actions of a foreign key are " + meta::listed(meta::kActions));
+      return bad_definition("the actions of a foreign key are " + meta::listed(meta::kActions));
     (deletes ? key.on_delete : key.on_update) = action;
   }
   t->foreign.push_back(std::move(key));
-  return {};
+  return unsupported(w);
 }
 
-// Returns what is left of the column's definition.
-std::string split_column(TokenReader w, Clauses* clauses) {
-  const std::string column = w.item();
-  std::string left = column;
-  while (!w.at_end()) {
-    std::string clause = w.take("CONSTRAINT") ? "CONSTRAINT " + w.item() : "";
-    if (w.take("AUTO_INCREMENT") || w.take("AUTOINCREMENT")) {
-      clauses->counters.push_back(unquoted(column));
-    } else if (w.take("UNIQUE")) {
-      w.take("KEY");
-      clauses->constraints.push_back(clause + " UNIQUE (" + column + ")");
-    } else if (w.take("CHECK")) {
-      clauses->constraints.push_back(clause + " CHECK " + w.item());
-    } else if (w.take("REFERENCES")) {
-      clause += " FOREIGN KEY (" + column + ") REFERENCES " + w.item();
-      if (w.is("(")) clause += w.item();
-      while (w.take("ON")) {
-        clause += " ON " + w.item();
-        for (int words = w.is("SET") || w.is("NO") ? 2 : 1; words > 0; words--) clause += " " + w.item();
-      }
-      clauses->constraints.push_back(clause);
-    } else if (w.is("(")) {
-      const std::string size = w.item();
-      left += (w.take("UNSIGNED") ? " UNSIGNED" : "") + size;  // SQLite takes no word behind INT(11)
-    } else {
-      left += " " + w.item();
+enum class Structure : std::uint8_t { any, hash, btree };
+
+// What may stand before and behind the columns of an index.
+Failure read_index_options(TokenReader& w, DefinitionContext& context, Structure* structure) {
+  while (true) {
+    const auto taken = take_algorithm_or_lock(w, context);
+    if (!taken) return taken.failure();
+    if (w.take("USING")) {
+      if (!w.is("HASH") && !w.is("BTREE")) return bad_definition("an index is USING HASH or BTREE, not " + w.item());
+      *structure = same_name(w.item(), "HASH") ? Structure::hash : Structure::btree;
+    } else if (w.is("COMMENT") || w.is("KEY_BLOCK_SIZE")) {
+      context.warn(w.item() + " of an index is not kept");
+      w.take("=");
+      w.item();
+    } else if (w.take("INVISIBLE")) {
+      context.warn("INVISIBLE has no effect: queries may use the index");
+    } else if (!*taken && !w.take("VISIBLE")) {
+      return {};
     }
   }
-  return left;
+}
+
+struct IndexClause {
+  meta::OrderedIndex index;  // perhaps without a name
+  Structure structure = Structure::any;
+};
+
+// "[name] [USING ..] (columns) [options]"
+Result<IndexClause> read_index(std::string name, TokenReader& w, DefinitionContext& context, const meta::Table& t) {
+  IndexClause clause;
+  clause.index.name = w.is("(") || w.is("USING") ? std::move(name) : w.name();
+  if (Failure f = read_index_options(w, context, &clause.structure)) return f;
+  auto parts = read_parts(w.item(), t);
+  if (!parts) return parts.failure();
+  clause.index.parts = std::move(*parts);
+  if (Failure f = read_index_options(w, context, &clause.structure)) return f;
+  if (w.is("WHERE")) return bad_definition("an index of some rows only (WHERE) is not supported");
+  return clause;
+}
+
+meta::UniqueIndex as_unique(const meta::OrderedIndex& index) {
+  meta::UniqueIndex u{index.name, {}};
+  for (const auto& part : index.parts) {
+    u.columns.push_back(part.column);
+    if (has_details(index)) u.prefixes.push_back(part.prefix);
+  }
+  return u;
+}
+
+// A key is a hash index. USING BTREE gives it an ordered index as well, as in NDB.
+void add_order(IndexClause clause, const std::string& name, meta::Table* t) {
+  if (clause.structure != Structure::btree) return;
+  if (std::ranges::count(t->ordered, clause.index.parts, &meta::OrderedIndex::parts) > 0) return;
+  clause.index.name = name;
+  clause.index.name = free_index_name(*t, clause.index, false);
+  t->ordered.push_back(std::move(clause.index));
+}
+
+void append_index(IndexClause clause, bool unique, DefinitionContext& context, meta::Table* t) {
+  meta::OrderedIndex& index = clause.index;
+  const bool named = !index.name.empty();
+  if (!named) index.name = meta::default_index_name(*t, index.parts);
+  if (!named) index.name = free_index_name(*t, index, unique);
+  if (!unique) {
+    if (clause.structure == Structure::hash)
+      context.warn("index '" + index.name + "' is an ordered one, because only unique indexes are hashed");
+    return t->ordered.push_back(std::move(index));
+  }
+  if (meta::UniqueIndex u = as_unique(index); named || !is_implied(*t, u, t->unique.size()))
+    t->unique.push_back(std::move(u));
+  add_order(clause, index.name + "_ordered", t);
+}
+
+Failure add_primary_key(TokenReader& w, DefinitionContext& context, meta::Table* t) {
+  if (const int hidden = t->hidden_key(); hidden >= 0) {
+    t->primary_key.clear();
+    if (Failure f = drop_column(static_cast<std::uint16_t>(hidden), t)) return f;
+  }
+  if (!t->primary_key.empty())
+    return bad_definition("the table has a primary key; write DROP PRIMARY KEY, ADD PRIMARY KEY (columns)");
+  auto clause = read_index("", w, context, *t);
+  if (!clause) return clause.failure();
+  for (const auto& part : clause->index.parts) t->columns[part.column].nullable = false;
+  if (has_details(clause->index)) {
+    context.warn("a primary key takes no prefix, so this one becomes the unique index 'PRIMARY'");
+    clause->index.name = "PRIMARY";
+    append_index(*clause, true, context, t);
+  } else {
+    t->primary_key = as_unique(clause->index).columns;
+    add_order(*clause, "PRIMARY", t);
+  }
+  // SQLite needs no comma here.
+  return !w.at_end() && is_constraint(w) && !is_primary_key(w.rest()) ? add_constraint(w.rest(), context, t)
+                                                                      : unsupported(w);
+}
+
+// The name behind CONSTRAINT, which MySQL lets one leave out.
+std::string take_constraint_name(TokenReader& w) {
+  const bool named = w.take("CONSTRAINT") && !w.is("PRIMARY") && !w.is("UNIQUE") && !w.is("FOREIGN") && !w.is("CHECK");
+  return named ? w.name() : "";
 }
 
 }  // namespace
 
-Result<meta::OrderedIndex> parse_index(const std::string& name, const std::string& columns, const meta::Table& t) {
-  Scratch db;
-  if (Failure f = db.run(bare_table(t) + ")")) return f;
-  if (Failure f = db.run("CREATE INDEX i ON t " + columns)) return f;
-  meta::OrderedIndex index;
-  Failure refused;
-  db.query("PRAGMA index_list(t)", [&](sqlite3_stmt* s) {
-    if (sqlite3_column_int(s, 4) != 0) refused = wrong("an index of some rows only (WHERE) is not supported");
-  });
-  db.query("PRAGMA index_xinfo(i)", [&](sqlite3_stmt* s) {
-    if (sqlite3_column_int(s, 5) == 0) return;
-    const int column = sqlite3_column_int(s, 1);
-    if (column < 0) refused = wrong("an index takes columns, not expressions");
-    if (text(s, 4) != "BINARY") refused = wrong("COLLATE " + text(s, 4) + " is not supported by this cluster");
-    index.parts.push_back({static_cast<std::uint16_t>(column), sqlite3_column_int(s, 3) != 0});
-  });
-  if (refused) return refused;
-  index.name = name.empty() ? meta::default_index_name(t, index.parts) : name;
-  return index;
+Failure check_syntax(const std::string& statement) {
+  if (statement.size() > kDefinitionBytesMax) return bad_definition("a definition takes at most 1 MiB");
+  int depth = 0;
+  for (const Token& token : tokens(statement)) {
+    const char first = token.text.front();
+    const bool open = token.kind == Token::Kind::string || (token.kind == Token::Kind::name && first != '[');
+    if (open && std::ranges::count(token.text, first) % 2 != 0) return bad_definition("syntax error: a quote is open");
+    depth += (token.text == "(") - (token.text == ")");
+    if (depth < 0) break;
+  }
+  return depth == 0 ? Failure{} : bad_definition("syntax error: the parentheses do not match");
 }
 
 bool is_constraint(TokenReader w) {
-  if (!w.take("KEY"))
+  if (!w.take("KEY") && !w.take("FULLTEXT") && !w.take("SPATIAL"))
     return w.is("CONSTRAINT") || w.is("PRIMARY") || w.is("UNIQUE") || w.is("CHECK") || w.is("FOREIGN") || w.is("INDEX");
+  if (w.is("KEY") || w.is("INDEX") || w.is("USING")) return true;
   if (!w.is("(")) w.item();  // "key VARCHAR(9)" is a column
-  return inside(w.item()).find_first_not_of("0123456789, ") != std::string::npos;
+  return w.is("USING") || inside(w.item()).find_first_not_of("0123456789, ") != std::string::npos;
 }
 
-Failure add_constraint(const std::string& clause, meta::Table* t) {
+bool is_primary_key(const std::string& clause) {
   TokenReader w(clause);
-  std::string name = w.take("CONSTRAINT") ? w.name() : "";
-  Failure f;
-  if (w.take("CHECK")) {
-    f = add_check({name.empty() ? free_name(*t, "chk") : name, inside(w.item()), {}}, t);
-  } else if (w.take({"FOREIGN", "KEY"})) {
+  take_constraint_name(w);
+  return w.is("PRIMARY");
+}
+
+bool is_implied(const meta::Table& t, const meta::UniqueIndex& index, std::size_t earlier) {
+  const auto same = [&](const meta::UniqueIndex& u) {
+    return u.columns == index.columns && u.prefixes == index.prefixes;
+  };
+  return same({"", t.primary_key}) || std::ranges::any_of(std::span(t.unique).first(earlier), same);
+}
+
+Failure add_constraint(const std::string& clause, DefinitionContext& context, meta::Table* t) {
+  constexpr std::size_t kMost = limits::kUniqueIndexesMax + limits::kOrderedIndexesMax + 2 * limits::kConstraintsMax;
+  if (t->unique.size() + t->ordered.size() + t->foreign.size() + t->checks.size() > kMost)
+    return bad_definition("the table has too many indexes and constraints");
+  TokenReader w(clause);
+  const std::string name = take_constraint_name(w);
+  if (w.take("CHECK")) return read_check(name, w, context, t);
+  if (w.take({"PRIMARY", "KEY"})) return add_primary_key(w, context, t);
+  if (w.take({"FOREIGN", "KEY"})) {
     const std::string index = w.is("(") ? free_name(*t, "fk") : w.name();
-    f = add_foreign_key(name.empty() ? index : name, w, t);
-  } else if (w.take({"PRIMARY", "KEY"})) {
-    if (!t->primary_key.empty())
-      return wrong("the table has a primary key; write DROP PRIMARY KEY, ADD PRIMARY KEY (columns)");
-    f = read_columns(w.item(), *t, &t->primary_key);
-    for (const std::uint16_t c : t->primary_key) t->columns[c].nullable = false;
-  } else {
-    const bool unique = w.take("UNIQUE");
-    if (!w.take("INDEX") && !w.take("KEY") && !unique) return wrong("'" + clause + "' is no constraint");
-    if (!w.is("(")) name = w.name();
-    auto index = parse_index(name, w.rest(), *t);
-    if (!index) return index.failure();
-    if (name.empty()) index->name = free_index_name(*t, *index, unique);
-    if (!unique) return t->ordered.push_back(*index), Failure{};
-    meta::UniqueIndex u{index->name, {}};
-    for (const auto& part : index->parts) u.columns.push_back(part.column);
-    const bool implied =
-        u.columns == t->primary_key || std::ranges::count(t->unique, u.columns, &meta::UniqueIndex::columns) > 0;
-    if (!implied || !name.empty()) t->unique.push_back(std::move(u));
-    return {};
+    return add_foreign_key(name.empty() ? index : name, w, context, t);
   }
-  return f || w.at_end() ? f : wrong("'" + w.rest() + "' is not supported by this cluster");
+  for (const char* kind : {"FULLTEXT", "SPATIAL"}) {
+    if (w.is(kind)) return bad_definition(fmt::format("{} indexes are not supported by this cluster", kind));
+  }
+  const bool unique = w.take("UNIQUE");
+  if (!w.take("INDEX") && !w.take("KEY") && !unique) return bad_definition("'" + clause + "' is no constraint");
+  const auto index = read_index(name, w, context, *t);
+  if (!index) return index.failure();
+  append_index(*index, unique, context, t);
+  return unsupported(w);
 }
 
-Failure set_options(TokenReader& w, meta::Table* t) {
-  while (!w.at_end()) {
-    if (w.take({"PARTITION", "BY", "KEY"})) {
-      const std::string columns = w.item();
-      t->distribution_key.clear();
-      if (Failure f = columns == "()" ? Failure{} : read_columns(columns, *t, &t->distribution_key)) return f;
-    } else if (w.take({"PARTITION_BALANCE", "="})) {
-      const auto word = std::ranges::find_if(meta::kBalances, [&](const char* b) { return w.take(b); });
-      if (word == std::end(meta::kBalances))
-        return wrong("PARTITION_BALANCE is one of " + meta::listed(meta::kBalances));
-      t->balance = static_cast<meta::Balance>(word - meta::kBalances);
-    } else if (w.take({"FULLY_REPLICATED", "="})) {
-      t->fully_replicated = w.take("1");
-      if (!t->fully_replicated && !w.take("0")) return wrong("FULLY_REPLICATED is 0 or 1");
-    } else if (w.take("COMMENT")) {  // 'NDB_TABLE=FULLY_REPLICATED=1', as MySQL has it
-      w.take("=");
-      const std::string comment = w.name();
-      TokenReader inner(comment);
-      if (Failure f = inner.take({"NDB_TABLE", "="}) ? set_options(inner, t) : Failure{}) return f;
-    } else if (w.take({"ENGINE", "="}) || w.take({"ALGORITHM", "="}) || w.take({"LOCK", "="})) {
-      w.item();
-    } else if (!w.take(",") && !w.take({"WITHOUT", "ROWID"})) {
-      return wrong("'" + w.rest() + "' has no meaning here; see ndb-sql(1)");
-    }
-  }
+Failure complete_keys(DefinitionContext& context, meta::Table* t) {
+  if (t->primary_key.empty()) add_hidden_key(t);
+  if (!context.partition_key) return {};
+  t->distribution_key.clear();
+  if (*context.partition_key != "" && TokenReader(*context.partition_key).peek(1).text == ")") return {};
+  if (Failure f = read_columns(*context.partition_key, *t, &t->distribution_key)) return f;
+  if (t->hidden_key() < 0) return {};
+  t->distribution_key.clear();
+  context.warn("PARTITION BY KEY has no effect on a table without a primary key");
   return {};
-}
-
-Clauses split_clauses(const std::string& create_table) {
-  Clauses clauses;
-  TokenReader w(create_table);
-  while (!w.at_end() && !w.is("(")) clauses.statement += w.item() + " ";
-  const std::string body = inside(w.item());
-  if (body.empty()) return {create_table, {}, {}, {}};  // SQLite says what is wrong
-  std::string columns, key;
-  for (const std::string& element : TokenReader(body).list()) {
-    TokenReader e(element);
-    if (!is_constraint(e)) {
-      columns += (columns.empty() ? "" : ", ") + split_column(e, &clauses);
-      continue;
-    }
-    if (e.take("CONSTRAINT")) e.item();
-    if (!e.take({"PRIMARY", "KEY"})) {
-      clauses.constraints.push_back(element);
-      continue;
-    }
-    key += ", PRIMARY KEY " + e.item();
-    if (!e.at_end()) is_constraint(e) ? clauses.constraints.push_back(e.rest()) : void(key += " " + e.rest());
-  }
-  clauses.statement += "(" + columns + key + ")";
-  clauses.options = w.rest();
-  return clauses;
 }
 
 Failure review_checks(const meta::Table& t, std::uint16_t column) {
@@ -269,16 +360,26 @@ Failure review_checks(const meta::Table& t, std::uint16_t column) {
   return {};
 }
 
-Failure add_clauses(const Clauses& clauses, meta::Table* t) {
-  for (meta::Column& c : t->columns)
-    c.auto_increment = c.auto_increment || std::ranges::any_of(clauses.counters, [&](const std::string& name) {
-                         return same_name(name, c.name);
-                       });
-  for (const std::string& clause : clauses.constraints) {
-    if (Failure f = add_constraint(clause, t)) return f;
+Failure drop_column(std::uint16_t column, meta::Table* t) {
+  std::string user;
+  const auto renumber = [&](std::uint16_t& c, const std::string& what) {
+    if (c == column) user = what;
+    if (c > column) c--;
+  };
+  const auto renumber_all = [&](std::vector<std::uint16_t>& columns, const std::string& what) {
+    for (std::uint16_t& c : columns) renumber(c, what);
+  };
+  for (auto& i : t->ordered) {
+    for (auto& part : i.parts) renumber(part.column, "index '" + i.name + "'");
   }
-  TokenReader options(clauses.options);
-  return set_options(options, t);
+  for (auto& u : t->unique) renumber_all(u.columns, "index '" + u.name + "'");
+  for (auto& k : t->foreign) renumber_all(k.columns, "foreign key '" + k.name + "'");
+  for (auto& k : t->checks) renumber_all(k.columns, "check '" + k.name + "'");
+  for (auto* key : {&t->primary_key, &t->distribution_key}) renumber_all(*key, "the primary key");
+  if (!user.empty())
+    return bad_definition(fmt::format("{} uses column '{}'; drop it first", user, t->columns[column].name));
+  t->columns.erase(t->columns.begin() + column);
+  return {};
 }
 
 }  // namespace ndb::sql

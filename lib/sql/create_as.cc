@@ -95,6 +95,16 @@ class Measure {
   bool long_real_ = false;  // a DOUBLE that its text rounds
 };
 
+// SQLite knows only how a column of the cluster is stored.
+void keep_details(const meta::Catalog& catalog, Column* column) {
+  const meta::Table* t = catalog.table(column->table);
+  if (t == nullptr || t->column(column->origin) < 0) return;
+  const meta::Column& origin = t->columns[static_cast<std::size_t>(t->column(column->origin))];
+  const bool is_largest = is_long(origin.type) && origin.size_limit == 0 && origin.domain == meta::Domain::plain;
+  if (has_details(origin) || is_largest) column->type = full_type({}, origin);
+  if (is_largest && !has_details(origin)) column->type.insert(0, "long");  // also in a table with a character set
+}
+
 // SQLite declares the types of one branch of a UNION, a temporary table holds any value whatever its declared type,
 // and a calculation may give more digits than its type has.
 Failure choose_types(Session::State& s, Statement& query, bool united, std::vector<Column>& columns) {
@@ -104,7 +114,10 @@ Failure choose_types(Session::State& s, Statement& query, bool united, std::vect
     const ValueType type = query.type(i);
     const bool declared = !columns[i].type.empty() && !parse_type(columns[i].type, &c);
     const bool alike = declared && (type.exact() ? type == type_of(c) : !type_of(c).exact());
-    if (alike && !s.is_temporary(columns[i].table) && !united) continue;
+    if (alike && !s.is_temporary(columns[i].table) && !united) {
+      keep_details(*s.cluster->catalog(), &columns[i]);
+      continue;
+    }
     measured.try_emplace(i, type, alike ? std::optional(c) : std::nullopt);
   }
   int step = SQLITE_DONE;
@@ -126,6 +139,7 @@ std::vector<std::size_t> key_of(const meta::Catalog& catalog, const std::vector<
   for (const Column& of : columns) {
     const meta::Table* t = of.table.empty() ? nullptr : catalog.table(of.table);
     if (t == nullptr) continue;
+    if (t->hidden_key() >= 0) return {};
     std::vector<std::size_t> key;
     for (const std::uint16_t k : t->primary_key) {
       for (std::size_t i = 0; i < columns.size(); i++) {
@@ -163,6 +177,9 @@ std::optional<CreateAs> parse_create_as(std::string_view statement) {
     if (depth > 0) return {};
     create.definitions.assign(begin, all[at - 1].text.data());
   }
+  const std::size_t options = at;
+  while (at < all.size() && !is(at, "AS")) at++;
+  if (at < all.size()) create.options.assign(all[options].text.data(), all[at].text.data());
   if (!is(at, "AS") || at + 1 >= all.size()) return {};
   create.query = statement.substr(static_cast<std::size_t>(all[at + 1].text.data() - statement.data()));
   return create;
@@ -173,7 +190,7 @@ Result<std::string> definition_for(Session::State& s, const CreateAs& create) {
   const auto first = words(create.definitions, 1);
   const bool constraints =
       !first.empty() && (first[0] == "PRIMARY" || first[0] == "UNIQUE" || first[0] == "CONSTRAINT");
-  if (!first.empty() && !constraints) return out + create.definitions + ")";
+  if (!first.empty() && !constraints) return out + create.definitions + ") " + create.options;
   Statement query(s);
   if (Failure f = query.prepare(create.query)) return f;
   if (!query.read_only() || query.columns().empty())
@@ -186,15 +203,16 @@ Result<std::string> definition_for(Session::State& s, const CreateAs& create) {
     for (const std::size_t k : key_of(*s.cluster->catalog(), columns)) {
       constraint += (constraint.empty() ? "PRIMARY KEY (" : ", ") + quoted(columns[k].name);
     }
-    constraint += ")";
+    if (!constraint.empty()) constraint += ")";
   }
   for (const Token& t : tokens(constraint)) {  // a key has a length
     for (Column& c : columns) {
-      if (c.type == "TEXT" && same_name(c.name, unquoted(std::string(t.text)))) c.type = "VARCHAR(255)";
+      const bool is_text = c.type == "TEXT" || c.type == "longtext";
+      if (is_text && same_name(c.name, unquoted(std::string(t.text)))) c.type = "VARCHAR(255)";
     }
   }
-  for (const Column& c : columns) out += quoted(c.name) + " " + c.type + ", ";
-  return out + constraint + ")";
+  for (const Column& c : columns) out += (&c == &columns.front() ? "" : ", ") + quoted(c.name) + " " + c.type;
+  return out + (constraint.empty() ? "" : ", ") + constraint + ") " + create.options;
 }
 
 Result<std::string> insert_for(Session::State& s, const CreateAs& create, const meta::Table& table) {

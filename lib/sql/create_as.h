@@ -1,9 +1,9 @@
-// CREATE TABLE name [(definitions)] AS SELECT ..
+// CREATE TABLE name [(definitions)] [options] AS SELECT ..
 //
 // Without definitions the columns are those of the query: a column of a table keeps its type, DECIMAL(65,s), TIME,
 // DATETIME stay exact, others have the type of their first values. The definitions may name all columns, or only
 // constraints: (PRIMARY KEY (a, b)). Without them the primary key is that of a table whose whole key is in the query's
-// result, else the first column.
+// result, else the first column. If a column comes from a table without a primary key, the new table has none either.
 #pragma once
 #include <optional>
 
@@ -15,6 +15,7 @@ struct CreateAs {
   std::string table;        // as written, in quotes if it needs them
   std::string definitions;  // between the parentheses
   std::string query;
+  std::string options{};
   bool if_not_exists = false;
   bool local = false;  // it names another schema than the cluster's
 };

@@ -1,12 +1,28 @@
 #include "sql/encode_row.h"
 
 #include "base/text.h"
+#include "client/filled_columns.h"
 #include "sql/convert.h"
 #include "store/text.h"
 
 namespace ndb::sql {
 
 bool is_named(const VirtualTable& t) { return same_name(t.state->head.table, t.table.name()); }
+
+bool has_stamps(const client::Table& table) {
+  return table.has_filled_columns() && std::ranges::any_of(table.definition().columns, &meta::Column::now_on_update);
+}
+
+// ON UPDATE CURRENT_TIMESTAMP. The assignments of a trigger are not known.
+static Failure stamp_update(VirtualTable& t, const std::string& old_key, Writer* image) {
+  Session::State& s = *t.state;
+  const auto old = s.unread.find({t.table.id(), old_key});
+  if (old == s.unread.end()) return {};
+  const auto assigned = [&](std::uint16_t c) {
+    return is_named(t) && s.head.assigned.contains(lowered(t.table.definition().columns[c].name));
+  };
+  return client::FilledColumns(*s.cluster, t.table).stamp(old->second, assigned, image);
+}
 
 Failure encode_row(VirtualTable& t, const std::string* old_key, sqlite3_value** columns, Writer* image) {
   const bool insert = old_key == nullptr;
@@ -39,11 +55,13 @@ Failure encode_row(VirtualTable& t, const std::string* old_key, sqlite3_value** 
     }
     const bool assigned = insert && values[i].is_null() != (sqlite3_value_type(columns[i]) == SQLITE_NULL);
     if (insert && values[i].is_null() && definition[i].auto_increment) t.numbered = static_cast<int>(i);
-    if (t.state->returning && is_named(t) && (assigned || t.numbered >= 0))
+    const bool numbered = t.numbered == static_cast<int>(i) && !definition[i].hidden;
+    if (t.state->returning && is_named(t) && (assigned || numbered))
       return {Error::illegal_change, "RETURNING cannot show the value that column '" + definition[i].name +
                                          "' gets; use last_insert_rowid() or SELECT"};
   }
-  return t.state->transaction.client().encode(t.table, values, insert, *image);
+  const Failure f = t.state->transaction.client().encode(t.table, values, insert, *image);
+  return f || insert || !has_stamps(t.table) ? f : stamp_update(t, *old_key, image);
 }
 
 }  // namespace ndb::sql

@@ -5,6 +5,7 @@
 namespace ndb::sql {
 
 // Whether the statement that runs names this table as its target. Otherwise a trigger or a nested statement writes.
+bool has_stamps(const client::Table& table);  // columns with ON UPDATE: State::unread must get the old rows
 bool is_named(const VirtualTable& t);
 
 // `old_key`: null for a new row, which gets the defaults of the columns that its statement does not name.

@@ -69,7 +69,9 @@ std::string declaration_of(const meta::Table& t, bool embedded) {
   for (std::uint16_t i = 0; i < t.columns.size(); i++) {
     const meta::Column& c = t.columns[i];
     std::string type = declared_type(c);
-    if (embedded && is_text_in_extension(c))
+    if (c.hidden)
+      type = c.auto_increment ? "BIGINT HIDDEN" : "BLOB HIDDEN";
+    else if (embedded && is_text_in_extension(c))
       type = "TEXT COLLATE " + std::string(kExactCollation);
     else if (embedded && is_integer(c.type) && t.primary_key == std::vector{i})
       type = "INTEGER PRIMARY KEY";
@@ -77,7 +79,7 @@ std::string declaration_of(const meta::Table& t, bool embedded) {
     columns += (i == 0 ? "" : ", ") + quoted(c.name) + " " + type + (c.nullable ? "" : " NOT NULL");
   }
   for (const std::uint16_t c : t.primary_key) key += (key.empty() ? "" : ", ") + quoted(t.columns[c].name);
-  return "CREATE TABLE x(" + columns + (embedded ? ")" : ", PRIMARY KEY(" + key + "))");
+  return "CREATE TABLE x(" + columns + (embedded || t.hidden_key() >= 0 ? ")" : ", PRIMARY KEY(" + key + "))");
 }
 
 int connect(sqlite3* db, void* aux, int, const char* const* argv, sqlite3_vtab** out, char** message) {
@@ -270,6 +272,8 @@ int rowid(sqlite3_vtab_cursor* cursor, sqlite3_int64* number) {
   if (c.rows.image().empty()) return SQLITE_ERROR;
   *number = t.state->row_numbers[t.table.id()].of(t.table, c.rows.image());
   if (t.written) t.writer->will_change(c.rows.image());
+  if (store::KeyBuffer buffer; t.written && has_stamps(t.table))
+    t.state->unread[{t.table.id(), std::string(t.table.shape().key_of(c.rows.image(), buffer))}] = c.rows.image();
   return SQLITE_OK;
 }
 

@@ -79,6 +79,20 @@ const char* refusal(const std::vector<std::string>& w) {
   return nullptr;
 }
 
+// Passes everything on, and keeps the warnings for SHOW WARNINGS.
+class WarningKeeper final : public Sink {
+ public:
+  WarningKeeper(Sink& next, std::vector<std::string>* kept) : next_(next), kept_(*kept) {}
+  void columns(const std::vector<std::string>& names) override { next_.columns(names); }
+  void row(const std::vector<Cell>& cells) override { next_.row(cells); }
+  void done() override { next_.done(); }
+  void warning(const std::string& text) override { next_.warning(kept_.emplace_back(text)); }
+
+ private:
+  Sink& next_;
+  std::vector<std::string>& kept_;
+};
+
 }  // namespace
 
 Session::Session(std::shared_ptr<client::Cluster> cluster, std::unique_ptr<Schema> schema)
@@ -135,9 +149,26 @@ Failure Session::execute(const std::string& sql, Sink& sink) {
     const std::string statement = sql.substr(at, end - at);
     at = end;
     if (blank(statement)) continue;
-    if (Failure f = one(statement, sink)) return f;
+    if (Failure f = this->statement(statement, sink)) return f;
   }
   return {};
+}
+
+bool Session::foreign_key_checks() const { return state_->transaction.checks_foreign_keys(); }
+
+// What MySQL's scripts have around the statements that one() takes.
+Failure Session::statement(const std::string& text, Sink& sink) {
+  const std::string plain = without_mysql_comments(text);
+  const auto first = words(text, 2);
+  state_->changing = false;
+  if (first == std::vector<std::string>{"SHOW", "WARNINGS"}) return show_warnings(warnings_, sink), Failure{};
+  warnings_.clear();
+  WarningKeeper keeper(sink, &warnings_);
+  bool checks = foreign_key_checks();
+  const auto set = settings_.run(plain, first.empty() || first[0] == ";", &checks, keeper);
+  if (!set) return one(plain, keeper);
+  state_->transaction.check_foreign_keys(checks);
+  return *set;
 }
 
 Failure Session::one(const std::string& statement, Sink& sink) {
@@ -150,7 +181,7 @@ Failure Session::one(const std::string& statement, Sink& sink) {
   if (dry_run_) return {Error::illegal_change, "--dry-run takes only ALTER TABLE and CREATE INDEX"};
   if (w.size() > 1 && w[0] == "CREATE" && w[1] == "TABLE") {
     const auto as = parse_create_as(statement);
-    return as ? create_table_as(*as, sink) : create_table(statement);
+    return as ? create_table_as(*as, sink) : create_table(statement, sink);
   }
   if (w.size() > 1 && w[0] == "DROP" && w[1] == "TABLE" && !names_local_table(*state_, statement))
     return drop_table(statement);
@@ -272,12 +303,34 @@ Failure Session::pragma_durable(const std::string& statement, Sink& sink) {
   return {};
 }
 
-Failure Session::create_table(const std::string& statement) {
+DefinitionContext Session::definition_context(const meta::Catalog& catalog) const {
+  return {.catalog = &catalog, .foreign_key_checks = foreign_key_checks()};
+}
+
+// `column`: of a command that adds one; may be null.
+Failure Session::fit_to_level(meta::Table* table, meta::Column* column) {
+  if (!has_details(*table) && (column == nullptr || !has_details(*column))) return {};
+  const auto level = schema_->feature_level();
+  if (!level || *level >= meta::kLevelWithDetails) return level.failure();
+  drop_optional_details(table);
+  if (column != nullptr) drop_optional_details(column);
+  return {};
+}
+
+Result<Version> Session::create(CreateTable create, Sink& sink) {
+  if (Failure f = fit_to_level(&create.table, nullptr)) return f;
+  const auto made = schema_->create_table(create.table, create.if_not_exists);
+  for (std::size_t i = 0; made && *made != 0 && i < create.warnings.size(); i++)
+    sink.warning("table '" + create.table.name + "': " + create.warnings[i]);
+  return made;
+}
+
+Failure Session::create_table(const std::string& statement, Sink& sink) {
   if (in_transaction()) return {Error::schema_busy, "tables cannot be created between BEGIN and COMMIT"};
   if (!is_utf8(statement)) return {Error::bad_definition, "the definition is not UTF-8: names and defaults must be"};
-  auto create = parse_create_table(statement);
-  if (!create) return create.failure();
-  return in_turn([&] { return wait_for(schema_->create_table(create->table, create->if_not_exists)); });
+  state_->refresh_catalog();
+  const auto parsed = parse_create_table(statement, definition_context(*state_->cluster->catalog()));
+  return parsed ? in_turn([&] { return wait_for(create(*parsed, sink)); }) : parsed.failure();
 }
 
 Failure Session::create_table_as(const CreateAs& create, Sink& sink) {
@@ -286,11 +339,11 @@ Failure Session::create_table_as(const CreateAs& create, Sink& sink) {
   follow_catalog(*state_, create.query);
   auto definition = definition_for(*state_, create);
   if (!definition) return definition.failure();
-  auto parsed = parse_create_table(*definition);
+  auto parsed = parse_create_table(*definition, definition_context(*state_->cluster->catalog()));
   if (!parsed) return parsed.failure();
   const auto insert = insert_for(*state_, create, parsed->table);
   if (!insert) return insert.failure();
-  const auto made = schema_->create_table(parsed->table, create.if_not_exists);
+  const auto made = this->create({parsed->table, create.if_not_exists, parsed->warnings}, sink);
   if (made && *made == 0) return {};  // it was there
   if (Failure f = wait_for(made)) return f;
   Failure f = one(*insert, sink);
@@ -318,8 +371,12 @@ Failure Session::alter_table(const std::string& statement, Sink& sink) {
   Failure failure;
   in_turn([&] {
     state_->cluster->refresh();
-    const auto alter = parse_alter(statement, *state_->cluster->catalog(), state_->time_now());
-    failure = alter && alter->table ? carry_out(*alter, sink) : alter.failure();
+    const auto catalog = state_->cluster->catalog();
+    auto alter = parse_alter(statement, *catalog, state_->time_now(), definition_context(*catalog));
+    failure =
+        alter ? fit_to_level(&alter->definition, alter->change ? &alter->change->column : nullptr) : alter.failure();
+    if (!failure && alter->table) failure = carry_out(*alter, sink);
+    for (std::size_t i = 0; !failure && i < alter->warnings.size(); i++) sink.warning(alter->warnings[i]);
     return alter->nowait && failure.error == Error::schema_busy ? Failure{} : failure;
   });
   return failure;
@@ -402,8 +459,22 @@ Failure Session::drop_table(const std::string& statement) {
   if (in_transaction()) return {Error::schema_busy, "tables cannot be dropped between BEGIN and COMMIT"};
   auto drop = parse_drop_table(statement);
   if (!drop) return drop.failure();
-  if (Failure f = state_->cluster->table(drop->name) ? secure_commits() : Failure{}) return f;
-  return in_turn([&] { return wait_for(schema_->drop_table(drop->name, drop->if_exists)); });
+  if (drop->names.size() > 1 && std::ranges::any_of(drop->names, [&](auto& n) { return state_->is_temporary(n); }))
+    return {Error::illegal_change, "drop a temporary table in a statement of its own"};
+  state_->cluster->refresh();
+  const auto catalog = state_->cluster->catalog();
+  const auto steps = plan_drops(*drop, *catalog, foreign_key_checks());
+  if (!steps) return steps.failure();
+  const bool any = std::ranges::any_of(drop->names, [&](const auto& name) { return catalog->table(name) != nullptr; });
+  if (Failure f = any ? secure_commits() : Failure{}) return f;
+  for (const meta::DropTable& step : *steps) {
+    const auto change = [&] {
+      return wait_for(step.unchecked ? schema_->drop_parent(step.name)
+                                     : schema_->drop_table(step.name, step.if_exists));
+    };
+    if (Failure f = in_turn(change)) return f;
+  }
+  return {};
 }
 
 }  // namespace ndb::sql

@@ -23,6 +23,8 @@
 #include "client/cluster.h"
 #include "client/schema.h"
 #include "meta/command.h"
+#include "sql/definition_context.h"
+#include "sql/settings.h"
 
 namespace ndb::sql {
 
@@ -63,6 +65,7 @@ class Session {
   void interrupt();                  // thread- and signal-safe: the statement that runs fails soon
   std::vector<std::shared_ptr<const meta::Table>> tables() const;  // as the client knows them now
   void set_durable(bool on);                                       // commits wait until their epoch is on disk
+  bool foreign_key_checks() const;                                 // SET foreign_key_checks
   void set_dry_run(bool on) { dry_run_ = on; }  // changes of tables give their plans; nothing else runs
 
   struct State;
@@ -72,7 +75,11 @@ class Session {
   Failure run(const std::string& statement, Sink& sink, bool* gave_rows);
   Failure secure_commits();
   Failure pragma_durable(const std::string& statement, Sink& sink);
-  Failure create_table(const std::string& statement);
+  Failure statement(const std::string& text, Sink& sink);
+  DefinitionContext definition_context(const meta::Catalog& catalog) const;
+  Failure fit_to_level(meta::Table* table, meta::Column* column);
+  Result<Version> create(struct CreateTable create, Sink& sink);
+  Failure create_table(const std::string& statement, Sink& sink);
   Failure drop_table(const std::string& statement);
   Failure alter_table(const std::string& statement, Sink& sink);
   Failure carry_out(const struct Alter& alter, Sink& sink);
@@ -83,6 +90,8 @@ class Session {
   std::unique_ptr<State> state_;
   std::unique_ptr<Schema> schema_;
   bool dry_run_ = false;
+  Settings settings_;
+  std::vector<std::string> warnings_;  // of the last statement
 };
 
 }  // namespace ndb::sql

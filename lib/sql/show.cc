@@ -47,27 +47,26 @@ void describe(const meta::Table& t, Sink& sink) {
   std::vector<Texts> rows;
   for (std::uint16_t i = 0; i < t.columns.size(); i++) {
     const meta::Column& c = t.columns[i];
-    rows.push_back({c.name, declared_type(c), c.nullable ? "YES" : "NO", key_of(t, i),
+    if (c.hidden) continue;
+    rows.push_back({c.name, full_type(t, c), c.nullable ? "YES" : "NO", key_of(t, i),
                     c.now_by_default ? std::optional<std::string>("CURRENT_TIMESTAMP") : c.default_value});
   }
   give(sink, {"Field", "Type", "Null", "Key", "Default"}, rows);
 }
 
 void show_indexes(const meta::Table& t, Sink& sink) {
-  std::vector<Texts> rows{{"PRIMARY", "unique", "", "ready"}};
-  for (const std::uint16_t c : t.primary_key) *rows[0][2] += (rows[0][2]->empty() ? "" : ", ") + t.columns[c].name;
-  for (const meta::UniqueIndex& u : t.unique) {
+  std::vector<Texts> rows;
+  const auto add = [&](const meta::OrderedIndex& index, const char* kind, bool ready) {
     std::string columns;
-    for (const std::uint16_t c : u.columns) columns += (columns.empty() ? "" : ", ") + t.columns[c].name;
-    rows.push_back({u.name, "unique", columns, "ready"});
-  }
-  for (const meta::OrderedIndex& i : t.ordered) {
-    std::string columns;
-    for (const auto& p : i.parts) {
-      columns += (columns.empty() ? "" : ", ") + t.columns[p.column].name + (p.descending ? " DESC" : "");
+    for (const auto& p : index.parts) {
+      columns += (columns.empty() ? "" : ", ") + t.columns[p.column].name;
+      columns += (p.prefix == 0 ? "" : fmt::format("({})", p.prefix)) + (p.descending ? " DESC" : "");
     }
-    rows.push_back({i.name, "ordered", columns, i.ready ? "ready" : "being built"});
-  }
+    rows.push_back({index.name, kind, columns, ready ? "ready" : "being built"});
+  };
+  if (t.hidden_key() < 0) add(parts_of({"PRIMARY", t.primary_key}), "unique", true);
+  for (const meta::UniqueIndex& u : t.unique) add(parts_of(u), "unique", true);
+  for (const meta::OrderedIndex& i : t.ordered) add(i, "ordered", i.ready);
   give(sink, {"Index", "Kind", "Columns", "State"}, rows);
 }
 
@@ -127,7 +126,14 @@ void show_row(const std::vector<std::pair<std::string, std::string>>& named, Sin
   give(sink, names, {values});
 }
 
-std::optional<Failure> show(client::Cluster& cluster, const std::string& statement, Sink& sink) {
+void show_warnings(const std::vector<std::string>& warnings, Sink& sink) {
+  std::vector<Texts> rows;
+  for (const std::string& warning : warnings) rows.push_back({warning});
+  give(sink, {"Warning"}, rows);
+}
+
+std::optional<Failure> show(client::Cluster& cluster, const std::string& statement, Sink& sink,
+                            std::string_view current) {
   auto w = words(statement);
   std::erase(w, ";");
   if (w.size() > 3 && w[0] == "PRAGMA") return pragma_index(cluster, statement, sink);
@@ -155,7 +161,8 @@ std::optional<Failure> show(client::Cluster& cluster, const std::string& stateme
   auto t = cluster.table(unquoted(std::string(all.back().text)));
   if (!t) return t.failure();
   if (create)
-    give(sink, {"Table", "Create Table"}, {{t->name(), create_statement(t->definition())}});
+    give(sink, {"Table", "Create Table"},
+         {{t->name(), create_statement(t->definition(), cluster.catalog().get(), current)}});
   else if (indexes)
     show_indexes(t->definition(), sink);
   else

@@ -4,6 +4,11 @@
 
 namespace ndb::sql {
 
+// What an item in parentheses holds; of any other item, nothing.
+inline std::string inside(const std::string& item) {
+  return item.size() > 1 && item.front() == '(' && item.back() == ')' ? item.substr(1, item.size() - 2) : "";
+}
+
 // Walks over the tokens of a statement, which must outlive the reader.
 class TokenReader {
  public:
@@ -12,6 +17,11 @@ class TokenReader {
   }
   bool at_end() const { return at_ >= all_.size(); }
   bool is(std::string_view word) const { return !at_end() && same_name(all_[at_].text, word); }
+  // The next token, or one behind it; an empty sign behind the last.
+  Token peek(std::size_t ahead = 0) const {
+    return at_ + ahead < all_.size() ? all_[at_ + ahead] : Token{Token::Kind::sign, {}};
+  }
+  bool is_string() const { return peek().kind == Token::Kind::string || peek().text.starts_with('"'); }
   bool take(std::string_view word) {
     if (!is(word)) return false;
     at_++;

@@ -11,13 +11,18 @@ bool is_word(char c) {
          static_cast<unsigned char>(c) >= 0x80;
 }
 
+// Within a line, "#name" is a parameter for SQLite.
+bool begins_hash_comment(std::string_view s, std::size_t at) {
+  return s[at] == '#' && (at == 0 || s[at - 1] == '\n' || at + 1 == s.size() || !is_word(s[at + 1]));
+}
+
 // Skips a comment or white space at `at`; false: there is none.
 bool skip_nothing(std::string_view s, std::size_t* at) {
   if (s[*at] == ' ' || s[*at] == '\t' || s[*at] == '\n' || s[*at] == '\r' || s[*at] == '\f') {
     ++*at;
     return true;
   }
-  if (s.substr(*at, 2) == "--") {
+  if (s.substr(*at, 2) == "--" || begins_hash_comment(s, *at)) {
     const std::size_t end = s.find('\n', *at);
     *at = end == std::string_view::npos ? s.size() : end + 1;
     return true;
@@ -72,6 +77,55 @@ std::size_t sign_end(std::string_view s, std::size_t at) {
     if (s.substr(at, sign.size()) == sign) return at + sign.size();
   }
   return at + 1;
+}
+
+// What MariaDB executes of this comment. It passes over those for MySQL 5.7 and later.
+std::optional<std::string_view> executed_part(std::string_view comment) {
+  constexpr std::int64_t kFirstSkipped = 50700, kFirstOfMariaDb = 100000, kLastOfMariaDb = 101199;
+  const std::size_t mark = comment.starts_with("/*!") ? 3 : comment.starts_with("/*M!") ? 4 : 0;
+  if (mark == 0 || !comment.substr(mark).ends_with("*/")) return {};
+  const std::size_t text = comment.find_first_not_of("0123456789", mark);
+  std::int64_t version = 0;
+  if (text > mark && !parse_number(comment.substr(mark, text - mark), &version)) return {};
+  if (version > kLastOfMariaDb || (mark == 3 && version >= kFirstSkipped && version < kFirstOfMariaDb)) return {};
+  return comment.substr(text, comment.size() - 2 - text);
+}
+
+std::string rewrite_comments(std::string_view s, bool opens) {
+  std::string out;
+  for (std::size_t at = 0; at < s.size();) {
+    const std::size_t begin = at;
+    const bool quote = s[at] == '\'' || s[at] == '"' || s[at] == '`' || s[at] == '[';
+    const bool nothing = !quote && skip_nothing(s, &at);
+    if (!nothing) at = quote ? quoted_end(s, at) : at + 1;
+    const std::string_view piece = s.substr(begin, at - begin);
+    if (const auto executed = opens && nothing ? executed_part(piece) : std::nullopt)
+      out.append(" ").append(*executed).append(" ");
+    else
+      out += nothing && piece[0] == '#' ? "\n" : piece;
+  }
+  return out;
+}
+
+bool has_mysql_comments(std::string_view s) {
+  return s.find('#') != s.npos || s.find("/*!") != s.npos || s.find("/*M!") != s.npos;
+}
+
+// `at`: behind the table's name.
+std::set<std::string> assigned_columns(const std::vector<std::string>& w, std::size_t at) {
+  std::set<std::string> names;
+  while (at < w.size() && w[at] != "SET") at++;
+  bool target = true;
+  for (int depth = 0; ++at < w.size();) {
+    depth += (w[at] == "(") - (w[at] == ")");
+    const bool from = w[at] == "FROM" && w[at - 1] != "DISTINCT";
+    if (depth == 0 && (from || w[at] == "WHERE" || w[at] == "RETURNING")) break;
+    if (depth == 0 && (w[at] == "," || w[at] == "="))
+      target = w[at] == ",";
+    else if (target)
+      names.insert(lowered(unquoted(w[at])));
+  }
+  return names;
 }
 
 }  // namespace
@@ -135,7 +189,8 @@ std::size_t statement_end(const std::string& sql, std::size_t from) {
       at = quoted_end(sql, at);
     } else if (c == ';') {
       at++;
-      if (sqlite3_complete(sql.substr(from, at - from).c_str()) != 0) return at;
+      if (sqlite3_complete(without_mysql_comments(std::string_view(sql).substr(from, at - from)).c_str()) != 0)
+        return at;
     } else {
       at++;
     }
@@ -171,6 +226,7 @@ WriteHead write_head(std::string_view sql) {
   std::size_t at = 0;
   while (at < w.size() && !names_table(at)) at++;
   if (at + 2 >= w.size() || (at != 0 && w[0] != "INSERT" && w[0] != "REPLACE" && w[0] != "WITH")) return {};
+  const bool updates = w[at] == "UPDATE";
   at += w[at] == "DELETE" ? 1 : w[at + 1] == "OR" ? 2 : 0;  // DELETE FROM, UPDATE OR IGNORE
   if (at + 1 >= w.size()) return {};
   const bool qualified = at + 3 < w.size() && w[at + 2] == ".";
@@ -178,6 +234,7 @@ WriteHead write_head(std::string_view sql) {
   if (qualified) head.schema = lowered(unquoted(w[at + 1]));
   at += qualified ? 3 : 1;
   head.table = lowered(unquoted(w[at++]));
+  if (updates) head.assigned = assigned_columns(w, at);
   if (at < w.size() && w[at] == "AS") at += 2;
   if (at >= w.size() || (w[at] != "(" && w[at] != "DEFAULT")) return head;
   head.columns.emplace();
@@ -195,7 +252,16 @@ bool blank(std::string_view s) {
     else if (!skip_nothing(s, &at))
       return false;
   }
-  return true;
+  return !has_mysql_comments(s) || words(rewrite_comments(s, true), 1) != std::vector<std::string>{"SET"};
+}
+
+std::string without_mysql_comments(std::string_view s) {
+  if (!has_mysql_comments(s)) return std::string(s);
+  const std::string opened = rewrite_comments(s, true);
+  const auto w = words(opened, 2);
+  const bool defines = w.size() == 2 && (w[0] == "CREATE" || w[0] == "ALTER" || w[0] == "DROP") &&
+                       (w[1] == "TABLE" || w[1] == "DATABASE" || w[1] == "SCHEMA");
+  return defines || (!w.empty() && w[0] == "SET") ? opened : rewrite_comments(s, false);
 }
 
 }  // namespace ndb::sql

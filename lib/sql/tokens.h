@@ -28,10 +28,14 @@ std::size_t statement_begin(std::string_view sql);  // behind white space and co
 struct WriteHead {
   std::string schema, table;
   std::optional<std::set<std::string>> columns;  // nothing = all; DEFAULT VALUES names an empty list
+  std::set<std::string> assigned{};              // by an UPDATE
 };
 WriteHead write_head(std::string_view sql);
 std::string unquoted(const std::string& word);
-// Only white space, comments and semicolons.
+// Only white space, comments and semicolons. A SET in a comment that MySQL executes counts as a statement.
 bool blank(std::string_view sql);
+// The statement without the comments that only MySQL knows. "# .." goes. "/*!40101 .. */" is opened in a SET and in
+// the definitions of tables and databases, if MariaDB 10.11 would execute it.
+std::string without_mysql_comments(std::string_view sql);
 
 }  // namespace ndb::sql

@@ -8,6 +8,18 @@
 
 namespace ndb::store {
 
+namespace {
+// The hidden key of a row whose table loses its primary key. Every writer, and a second cluster, finds the same one.
+std::string hidden_key_from(const RowShape& shape, Bytes image) {
+  KeyBuffer buffer;
+  std::string key(shape.key_of(image, buffer));
+  Writer hidden;
+  hidden.u64(block_hash(key));
+  hidden.u64(block_hash(key.insert(0, "hidden")));
+  return std::string(hidden.view());
+}
+}  // namespace
+
 RowConverter::RowConverter(const meta::Table& from, const meta::Table& to)
     : from_(*RowShape::make(from)), to_(*RowShape::make(to)) {
   for (const meta::Column& c : to.columns) sources_.push_back(from.column(c.name));
@@ -26,6 +38,9 @@ Failure RowConverter::convert(Bytes image, Writer& out, const Value* last) const
       if (values[i].reference && !is_long(to.type))
         return {Error::value_out_of_range,
                 fmt::format("column '{}': a value that is stored in parts needs TEXT or BLOB", to.name)};
+      if (values[i].reference && to.domain == meta::Domain::json && from.domain != to.domain)
+        return {Error::value_out_of_range,
+                fmt::format("column '{}': a value that is stored in parts cannot become JSON", to.name)};
       if (values[i].is_null() || values[i].reference || same_type(from, to) ||
           (is_integer(from.type) && is_integer(to.type)))
         continue;
@@ -39,6 +54,8 @@ Failure RowConverter::convert(Bytes image, Writer& out, const Value* last) const
                                : to.type == meta::Type::date ? text.find(' ')
                                                              : Bytes::npos;
       if (text.find_first_not_of("0.: ", rest) == Bytes::npos) text = text.substr(0, rest);
+    } else if (to.hidden) {
+      text = texts.emplace_front(hidden_key_from(from_, image));
     } else if (to.default_value && to_.column(i).added == 0) {
       text = *to.default_value;
     } else {

@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "store/decimal.h"
+#include "store/domain.h"
 
 namespace ndb::store {
 
@@ -233,6 +234,7 @@ Error value_from_text(const meta::Column& c, Bytes text, Value* v, std::string* 
     case Type::varbinary:
     case Type::text:
     case Type::blob:
+      if (is_restricted(c)) return to_domain(c, text, v, scratch) ? Error::ok : Error::value_out_of_range;
       *v = Value::of_bytes(text);
       return Error::ok;
     default:

@@ -8,6 +8,7 @@
 #include "env/limits.h"
 #include "store/charset.h"
 #include "store/decimal.h"
+#include "store/domain.h"
 #include "store/long_value.h"
 
 namespace ndb::store {
@@ -147,7 +148,7 @@ Error decimal_to_stored(const meta::Column& c, const Value& v, char* out) {
 }  // namespace
 
 bool fits_variable(const meta::Column& c, const Value& v) {
-  if (v.kind != Value::Kind::bytes) return false;
+  if (v.kind != Value::Kind::bytes || (is_restricted(c) && !in_domain(c, v))) return false;
   if (!is_long(c.type)) return v.bytes.size() <= c.length && !v.reference;
   return v.bytes.size() <= limits::kRowBytesMax && v.reference == LongValue::of(v.bytes).has_value();
 }
@@ -160,6 +161,7 @@ bool too_precise(const meta::Column& c, const Value& v) {
 }
 
 std::string what_it_takes(const meta::Column& c) {
+  if (is_restricted(c)) return what_domain_takes(c);
   const std::string seconds = c.scale == 0 ? "SS" : "SS." + std::string(c.scale, 'f');
   switch (c.type) {
     case Type::float32:

@@ -37,7 +37,7 @@ TEST_CASE("definitions become tables") {
 
 TEST_CASE("definitions that cannot be kept are refused with the reason") {
   auto why = [](const char* s) { return sql::parse_create_table(s).failure().sentence(); };
-  CHECK(why("create table t(a int)").find("PRIMARY KEY") != std::string::npos);
+  CHECK(why("create table t(a int primary key, primary key (a))").find("PRIMARY KEY") != std::string::npos);
   CHECK(why("create table t(a int primary key, b int check (c > 0))").find("CHECK") != std::string::npos);
   CHECK(why("create table t(a int primary key check (a > (select 1)))").find("CHECK") != std::string::npos);
   CHECK(why("create table t(a geometry primary key)").find("geometry") != std::string::npos);

@@ -37,7 +37,7 @@ TEST_CASE("UNIQUE becomes an index that is named after its columns") {
   REQUIRE(again);
   CHECK(again->table.unique == unique);
 
-  CHECK_FALSE(sql::parse_create_table("CREATE TABLE p (id INT PRIMARY KEY, d DOUBLE UNIQUE)"));
+  CHECK_FALSE(sql::parse_create_table("CREATE TABLE p (id INT PRIMARY KEY, d TEXT UNIQUE)"));
   CHECK_FALSE(sql::parse_create_table("CREATE TABLE p (id INT PRIMARY KEY, n INT UNIQUE ON CONFLICT REPLACE)"));
 }
 

@@ -1,0 +1,81 @@
+#include "client/filled_columns.h"
+
+#include <algorithm>
+
+#include "client/core.h"
+#include "store/domain.h"
+
+namespace ndb::client {
+
+Result<Values> FilledColumns::complete(Values row, bool is_new) {
+  const auto& columns = table_.definition().columns;
+  const int hidden = table_.definition().hidden_key();
+  values_.assign(row.begin(), row.end());
+  if (hidden >= 0 && row.size() + 1 == columns.size()) values_.insert(values_.begin() + hidden, Value::null());
+  if (values_.size() != columns.size()) return Error::bad_row_image;
+  for (std::uint16_t c = 0; c < columns.size(); c++) {
+    if (c == hidden && is_new && values_[c].is_null() && !columns[c].auto_increment) values_[c] = new_key();
+    if (Failure f = conform(c, &values_[c])) return f;
+  }
+  return Values(values_);
+}
+
+Result<Changes> FilledColumns::complete(Changes changes) {
+  const auto& columns = table_.definition().columns;
+  changes_.assign(changes.begin(), changes.end());
+  for (auto& [column, value] : changes_) {
+    if (Failure f = column < columns.size() ? conform(column, &value) : Failure{}) return f;
+  }
+  for (std::uint16_t c = 0; c < columns.size() && !changes.empty(); c++) {
+    const auto names_it = [&](const auto& change) { return change.first == c; };
+    if (columns[c].now_on_update && std::ranges::none_of(changes, names_it))
+      changes_.emplace_back(c, time_for(columns[c]));
+  }
+  return Changes(changes_);
+}
+
+Failure FilledColumns::stamp(Bytes old_image, const std::function<bool(std::uint16_t)>& assigned, Writer* image) {
+  const store::RowShape& shape = table_.shape();
+  bool changes = false;
+  Writer patch, stamped;
+  for (std::uint16_t c = 0; c < shape.columns(); c++) {
+    const bool same = shape.is_null(old_image, c) == shape.is_null(image->view(), c) &&
+                      shape.stored(old_image, c) == shape.stored(image->view(), c);
+    changes = changes || !same;
+    const meta::Column& column = shape.column(c).column;
+    if (same && column.now_on_update && !assigned(c)) shape.encode_patch(c, time_for(column), patch);
+  }
+  if (!changes || patch.empty()) return {};
+  if (const Error e = shape.apply_update(image->view(), patch.view(), stamped); e != Error::ok) return {e, {}};
+  *image = std::move(stamped);
+  return {};
+}
+
+Failure FilledColumns::conform(std::uint16_t column, Value* value) {
+  const meta::Column& c = table_.definition().columns[column];
+  if (!store::is_restricted(c) || value->kind != Value::Kind::bytes || value->reference) return {};
+  return store::to_domain(c, value->bytes, value, &texts_.emplace_front()) ? Failure{} : store::out_of_range(c);
+}
+
+// The client's random session, and a number that grows with the time, in case two clients draw the same session.
+Value FilledColumns::new_key() {
+  constexpr unsigned kCountBits = 20;
+  detail::Core& core = *cluster_.core_;
+  Writer key;
+  core.with([&](ClientMachine& m) {
+    core.last_hidden_key = std::max(core.last_hidden_key + 1, m.unix_ms(core.now()) << kCountBits);
+    key.u64(m.options().session);
+    key.u64(core.last_hidden_key);
+  });
+  return Value::of_bytes(texts_.emplace_front(key.view()));
+}
+
+Value FilledColumns::time_for(const meta::Column& c) {
+  detail::Core& core = *cluster_.core_;
+  if (now_ms_ == 0) core.with([&](ClientMachine& m) { now_ms_ = m.unix_ms(core.now()); });
+  std::uint64_t step_ms = 1;
+  for (unsigned digits = c.scale; digits < 3; digits++) step_ms *= 10;
+  return Value::of_int(static_cast<std::int64_t>(now_ms_ / step_ms * step_ms * 1000));
+}
+
+}  // namespace ndb::client

@@ -1,0 +1,89 @@
+#include "sql/settings.h"
+
+#include <algorithm>
+
+#include "sql/session.h"
+
+namespace ndb::sql {
+
+namespace {
+
+constexpr const char* kSettingsWithoutEffect[] = {"character_set_client",
+                                                  "character_set_connection",
+                                                  "character_set_results",
+                                                  "collation_connection",
+                                                  "default_storage_engine",
+                                                  "sql_log_bin",
+                                                  "sql_mode",
+                                                  "sql_notes",
+                                                  "storage_engine",
+                                                  "time_zone",
+                                                  "unique_checks"};
+
+// The name of a system variable, in lower case, or "@name".
+std::string take_variable(TokenReader& w) {
+  if (!w.take({"@", "@"}) && w.take("@")) return "@" + lowered(w.name());
+  if (w.take("SESSION") || w.take("LOCAL")) w.take(".");
+  return lowered(unquoted(w.item()));
+}
+
+}  // namespace
+
+std::optional<Failure> Settings::run(const std::string& statement, bool commented, bool* checks, Sink& sink) {
+  const auto first = words(statement, 1);
+  if (first.empty() || (first[0] != "SET" && first[0] != "LOCK" && first[0] != "UNLOCK")) return {};
+  TokenReader w(statement);
+  if (w.take({"UNLOCK", "TABLES"})) return Failure{};
+  if (w.take({"LOCK", "TABLES"})) {
+    if (!std::exchange(told_of_locks_, true))
+      sink.warning("LOCK TABLES locks nothing; and if this is a dump, note that a backslash escapes nothing here");
+    return Failure{};
+  }
+  if (!w.take("SET")) return {};
+  bool next = *checks;
+  for (const std::string& assignment : w.list()) {
+    if (Failure f = assign(TokenReader(assignment), commented, &next, sink)) return f;
+  }
+  *checks = next;
+  return Failure{};
+}
+
+Failure Settings::assign(TokenReader w, bool commented, bool* checks, Sink& sink) {
+  if (w.take("NAMES") || w.take({"CHARACTER", "SET"})) {
+    if (!lowered(w.name()).starts_with("utf8")) sink.warning("SET NAMES has no effect: statements are always UTF-8");
+    return {};
+  }
+  const std::string name = take_variable(w);
+  const bool assigns = w.take("=") || w.take({":", "="});
+  if (assigns && name.starts_with('@')) {
+    variables_[name] = value_of(w, *checks);
+  } else if (assigns && name == "foreign_key_checks") {
+    const auto on = value_of(w, *checks);
+    if (!on) return {Error::bad_definition, "foreign_key_checks is 0 or 1, not '" + w.rest() + "'"};
+    *checks = *on;
+  } else if (!commented) {
+    if (!assigns || std::ranges::count(kSettingsWithoutEffect, name) == 0)
+      return {Error::bad_definition, "'" + name + "' cannot be set; the only setting is foreign_key_checks"};
+    sink.warning("SET " + name + " has no effect");
+  }
+  return {};
+}
+
+std::optional<bool> Settings::value_of(TokenReader w, bool checks) const {
+  if (w.take("IFNULL")) {  // of a saved value, which is never null
+    const std::string arguments = inside(w.item());
+    TokenReader first(arguments);
+    return first.is("@") ? value_of(first, checks) : std::nullopt;
+  }
+  if (w.is("@")) {
+    const std::string name = take_variable(w);
+    if (name == "foreign_key_checks") return checks;
+    return variables_.contains(name) ? variables_.at(name) : std::nullopt;
+  }
+  const std::string word = lowered(unquoted(w.rest()));
+  if (word == "1" || word == "on" || word == "true" || word == "default") return true;
+  if (word == "0" || word == "off" || word == "false") return false;
+  return {};
+}
+
+}  // namespace ndb::sql

@@ -1,0 +1,29 @@
+// The statements that surround the tables and rows of a MySQL dump: SET, and LOCK TABLES.
+//
+// Only foreign_key_checks has an effect. Variables of the user (@name) can save and restore it.
+#pragma once
+#include <map>
+#include <optional>
+#include <string>
+
+#include "base/errors.h"
+#include "sql/token_reader.h"
+
+namespace ndb::sql {
+
+class Sink;
+
+class Settings {
+ public:
+  // Nothing: another kind of statement. `commented`: it stood in /*! .. */, so unknown settings are passed over.
+  std::optional<Failure> run(const std::string& statement, bool commented, bool* foreign_key_checks, Sink& sink);
+
+ private:
+  Failure assign(TokenReader w, bool commented, bool* foreign_key_checks, Sink& sink);
+  std::optional<bool> value_of(TokenReader w, bool foreign_key_checks) const;
+
+  std::map<std::string, std::optional<bool>> variables_;  // nothing: it holds something else
+  bool told_of_locks_ = false;
+};
+
+}  // namespace ndb::sql

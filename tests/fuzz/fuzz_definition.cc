@@ -1,0 +1,33 @@
+// CREATE TABLE, ALTER TABLE and JSON from any text. What is accepted must print as a statement that means the same.
+#include "base/utf8.h"
+#include "sql/alter.h"
+#include "sql/definition.h"
+#include "store/domain.h"
+
+using namespace ndb;
+
+namespace {
+meta::Catalog one_table() {
+  meta::Table t = sql::parse_create_table("CREATE TABLE t (a INT, s VARCHAR(9) UNIQUE, e SET('x'), KEY (a))")->table;
+  t.id = 1;
+  meta::Catalog catalog;
+  catalog.tables.put(std::move(t));
+  return catalog;
+}
+}  // namespace
+
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  static const meta::Catalog catalog = one_table();
+  const std::string input(reinterpret_cast<const char*>(data), size);
+  store::is_json(input);
+  if (input.find('\0') != std::string::npos || !is_utf8(input)) return 0;  // a session refuses these first
+  const std::string text = sql::without_mysql_comments(input);
+  (void)sql::parse_alter("ALTER TABLE t " + text, catalog, "2026-01-01 00:00:00.000");
+  (void)sql::parse_drop_table("DROP TABLE " + text);
+  const auto parsed = sql::parse_create_table("CREATE TABLE t (" + text);
+  if (!parsed) return 0;
+  const auto again = sql::parse_create_table(sql::create_statement(parsed->table));
+  NDB_CHECK(again.ok());
+  NDB_CHECK(again->table == parsed->table);
+  return 0;
+}
