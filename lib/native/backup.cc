@@ -76,6 +76,9 @@ void set_property(const Property& p, Column* c) {
     case 1006:
       c->key = yes;
       break;
+    case 1007:
+      c->on_disk = p.number == 1;
+      break;
     case 1008:
       c->nullable = yes;
       break;
@@ -113,7 +116,6 @@ bool parse_table(Bytes list, Table* t) {
   Property p;
   std::string name;
   std::uint32_t partitions = 0;
-  bool fully_replicated = false;
   while (next_property(&list, &p)) {
     if (p.key == kEndOfTable) break;
     if (p.key == kFirstOfColumn) t->columns.emplace_back();
@@ -125,13 +127,17 @@ bool parse_table(Bytes list, Table* t) {
     if (p.key == 2) t->id = p.number;
     if (p.key == 19) t->index_of = p.bytes;
     if (p.key == 128) t->fragments = p.number;
-    if (p.key == 159) fully_replicated = p.number != 0;
+    if (p.key == 4) t->logged = p.number != 0;
+    if ((p.key == 27 || p.key == 30) && !p.bytes.empty()) t->has_server_definition = true;
+    if (p.key == 127) t->balance = ~p.number;
+    if (p.key == 159) t->fully_replicated = p.number != 0;
     if (p.key == 160) partitions = p.number;
   }
-  if (fully_replicated && partitions != 0) t->fragments = partitions;  // each node group has a fragment for each
+  if (t->fully_replicated && partitions != 0) t->fragments = partitions;  // each node group has a fragment for each
   constexpr std::uint32_t kBinaryCollation = 63;
   for (Column& c : t->columns) {  // ENUM and SET: a last byte of 32 is no padding
-    if (c.type == Type::character && c.collation() == kBinaryCollation) c.type = Type::binary;
+    c.has_members = c.type == Type::character && c.collation() == kBinaryCollation;
+    if (c.has_members) c.type = Type::binary;
   }
   const std::size_t first = name.find('/'), last = name.rfind('/');
   if (first == std::string::npos || first == last) return false;
@@ -146,6 +152,25 @@ bool parse_table(Bytes list, Table* t) {
     if (!t->holds_parts) return false;
   }
   return t->id != 0 && !t->columns.empty();
+}
+
+ForeignKey parse_foreign_key(Bytes list) {
+  const auto numbers = [](Bytes bytes) {
+    std::vector<std::uint32_t> all;
+    for (Reader r(bytes); r.left() >= sizeof(std::uint32_t);) all.push_back(r.u32());
+    return all;
+  };
+  ForeignKey key;
+  for (Property p; next_property(&list, &p);) {
+    if (p.key == 1) key.name = p.bytes.substr(p.bytes.rfind('/') + 1);  // "<parent>/<child>/<name>"
+    if (p.key == 4) key.parent = p.number;
+    if (p.key == 6) key.child = p.number;
+    if (p.key == 12) key.on_update = p.number;
+    if (p.key == 13) key.on_delete = p.number;
+    if (p.key == 19) key.parent_columns = numbers(p.bytes);
+    if (p.key == 21) key.columns = numbers(p.bytes);
+  }
+  return key;
 }
 
 Failure read_control(BackupFile& file, Backup* b) {
@@ -170,6 +195,7 @@ Failure read_control(BackupFile& file, Backup* b) {
     if (kind != kDefinition || body->size() < 4) continue;
     Table t;
     t.kind = static_cast<ObjectKind>(big_endian(body->data()));
+    if (t.kind == ObjectKind::foreign_key) b->foreign_keys.push_back(parse_foreign_key(body->substr(4)));
     const bool wanted = t.kind == ObjectKind::system_table || t.kind == ObjectKind::user_table ||
                         t.kind == ObjectKind::unique_index || t.kind == ObjectKind::ordered_index;
     if (!wanted) continue;

@@ -51,6 +51,8 @@ struct Column {
   std::uint32_t length = 0;
   std::uint32_t length_bytes = 0;  // in front of each value: 0, 1 or 2
   bool key = false, distributes = false, nullable = false, auto_increment = false;
+  bool on_disk = false;
+  bool has_members = false;   // an ENUM or a SET, whose type is binary here
   std::string default_value;  // as a row holds it; empty = none
   std::uint32_t collation() const { return precision >> 16; }
   std::uint32_t digits() const { return precision & 0xffff; }
@@ -71,10 +73,21 @@ struct Table {
   std::string database, name;   // of an index: its own name
   std::string index_of;         // "database/def/table"; empty: it is none
   std::uint32_t fragments = 0;  // that a backup holds: without the copies of a fully replicated table
+  bool fully_replicated = false, logged = true;
+  std::uint32_t balance =
+      1;  // 0: a given number of partitions; 1 to 4: FOR_RP_BY_LDM .. FOR_RA_BY_NODE; more: multiples
+  bool has_server_definition = false;  // MySQL's own, which is not read
   std::vector<Column> columns;
   // Parts of long values: (id of the table, number of the column).
   bool holds_parts = false;
   std::uint32_t parts_of = 0, parts_column = 0;
+};
+
+struct ForeignKey {
+  std::string name;
+  std::uint32_t parent = 0, child = 0;  // ids of tables
+  std::vector<std::uint32_t> columns, parent_columns;
+  std::uint32_t on_update = 0, on_delete = 0;  // NO ACTION, RESTRICT, CASCADE, SET NULL, SET DEFAULT
 };
 
 struct FileSet {  // what one node, or one of its threads, has written
@@ -86,6 +99,7 @@ struct Backup {
   std::uint32_t id = 0;
   std::uint32_t start_gcp = 0, stop_gcp = 0;
   std::map<std::uint32_t, Table> tables;  // by id; with their parts and indexes
+  std::vector<ForeignKey> foreign_keys;
   std::vector<FileSet> files;
 };
 

@@ -269,15 +269,19 @@ bool split_long(Bytes stored, LongValue* v) {
   return true;
 }
 
-Charset charset_of(const Column& c) {
+std::string_view charset_name(const Column& c) {
   const std::uint32_t n = c.collation();
   for (const std::uint32_t latin1 : {5u, 8u, 15u, 31u, 47u, 48u, 49u, 94u}) {
-    if (n == latin1) return Charset::latin1;
+    if (n == latin1) return "latin1";
   }
-  const bool utf8mb3 = n == 33 || n == 76 || n == 83 || in(n, 192, 215) || n == 223;
-  const bool utf8mb4 = n == 45 || n == 46 || in(n, 224, 247) || in(n, 255, 323);
-  const bool bytes = n == 0 || n == 11 || n == 63 || n == 65;  // ascii, binary
-  return utf8mb3 || utf8mb4 || bytes ? Charset::utf8 : Charset::none;
+  if (n == 33 || n == 76 || n == 83 || in(n, 192, 215) || n == 223) return "utf8mb3";
+  if (n == 45 || n == 46 || in(n, 224, 247) || in(n, 255, 323)) return "utf8mb4";
+  return n == 11 || n == 65 ? "ascii" : n == 0 || n == 63 ? "binary" : "";
+}
+
+Charset charset_of(const Column& c) {
+  const std::string_view name = charset_name(c);
+  return name.empty() ? Charset::none : name == "latin1" ? Charset::latin1 : Charset::utf8;
 }
 
 bool text_of(const Column& c, Bytes stored, std::string* out) {

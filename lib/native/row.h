@@ -28,6 +28,7 @@ bool split_long(Bytes stored, LongValue* v);
 // How the text of a column is encoded. `none`: not a text, or its collation is not known.
 enum class Charset : std::uint8_t { none, utf8, latin1 };
 Charset charset_of(const Column& c);
+std::string_view charset_name(const Column& c);  // as MySQL calls it; empty if it is not known
 // Appends the value as client::value_from_text reads it; texts become UTF-8. False: no value of the type.
 bool text_of(const Column& c, Bytes stored, std::string* out);
 

@@ -293,6 +293,7 @@ Failure Applier::drop_replaced() {
   for (auto t = source_ids_.lower_bound(kReplaced); t != source_ids_.end() && t->first.starts_with(kReplaced);) {
     const std::string name = t++->first;
     if (Failure f = commit()) return f;
+    if (Failure f = release_children(tool_, cluster_, name)) return f;
     const auto version = admin::drop_table(tool_, name, true);
     if (Failure f = version ? record_tables({{name, 0}}, true) : version.failure()) return f;
     targets_.erase(name);

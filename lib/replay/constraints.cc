@@ -34,7 +34,7 @@ class TableTest {
     if (!table) return table.failure();
     table_ = *table;
     for (const client::Reference& r : rules_.parents) {
-      if (r.pending || !(own || parents.contains(r.parent))) continue;
+      if (r.pending || r.key->unchecked || !(own || parents.contains(r.parent))) continue;
       const auto keyed = open(r.key->parent, r.keyed);
       if (!keyed) return keyed.failure();
       lookups_.push_back({&r, *keyed, {}});

@@ -4,7 +4,9 @@
 
 #include "base/text.h"
 #include "admin/connect.h"
+#include "admin/status.h"
 #include "client/side_table.h"
+#include "meta/features.h"
 #include "os/files.h"
 
 namespace ndb::restore {
@@ -18,100 +20,10 @@ using native::Type;
 constexpr std::string_view kPartNumber = "NDB$PART", kPartData = "NDB$DATA";
 constexpr std::string_view kCounters = "sys.SYSTAB_0";  // the id of a table, and its next AUTO_INCREMENT number
 
-std::string full_name(const native::Table& t) { return t.database + "." + t.name; }
-
 // Tables that NDB Cluster keeps for itself.
 bool internal(const native::Table& t) {
   return t.kind != ObjectKind::user_table || t.holds_parts || t.database == "sys" || t.database == "mysql" ||
          t.name.starts_with("NDB$");
-}
-
-// A text that becomes longer as UTF-8 gets the room for it.
-std::string set_type(const native::Column& from, meta::Column* to) {
-  const bool latin1 = native::charset_of(from) == native::Charset::latin1;
-  const std::uint32_t bytes = latin1 ? 3 * from.length : from.length;
-  auto text = [&](meta::Type type) {
-    if (native::charset_of(from) == native::Charset::none)
-      return fmt::format("its collation {} is not known", from.collation());
-    to->type = latin1 && type == meta::Type::character ? meta::Type::varchar : type;
-    to->length = type == meta::Type::text ? 0 : bytes;
-    return std::string();
-  };
-  auto plain = [&](meta::Type type, std::uint32_t length = 0) {
-    to->type = type;
-    to->length = length;
-    return std::string();
-  };
-  auto fraction = [&](meta::Type type) {
-    to->scale = static_cast<std::uint8_t>(from.digits());
-    return plain(type);
-  };
-  static constexpr std::pair<Type, meta::Type> kPlain[] = {{Type::tinyint, meta::Type::tinyint},
-                                                           {Type::utinyint, meta::Type::utinyint},
-                                                           {Type::smallint, meta::Type::smallint},
-                                                           {Type::usmallint, meta::Type::usmallint},
-                                                           {Type::mediumint, meta::Type::mediumint},
-                                                           {Type::umediumint, meta::Type::umediumint},
-                                                           {Type::integer, meta::Type::integer},
-                                                           {Type::uinteger, meta::Type::uinteger},
-                                                           {Type::bigint, meta::Type::bigint},
-                                                           {Type::ubigint, meta::Type::ubigint},
-                                                           {Type::float32, meta::Type::float32},
-                                                           {Type::float64, meta::Type::float64},
-                                                           {Type::date, meta::Type::date},
-                                                           {Type::year, meta::Type::year},
-                                                           {Type::blob, meta::Type::blob}};
-  for (const auto& [ndb, ours] : kPlain) {
-    if (from.type == ndb) return plain(ours);
-  }
-  switch (from.type) {
-    case Type::time:
-      return fraction(meta::Type::time);
-    case Type::datetime:
-      return fraction(meta::Type::datetime);
-    case Type::timestamp:
-      return fraction(meta::Type::timestamp);
-    case Type::bit:
-      return plain(meta::Type::bit, from.length);
-    case Type::binary:
-      return plain(meta::Type::binary, from.length);
-    case Type::varbinary:
-    case Type::long_varbinary:
-      return plain(meta::Type::varbinary, from.length);
-    case Type::text:
-      return text(meta::Type::text);
-    case Type::character:
-      return text(meta::Type::character);
-    case Type::varchar:
-    case Type::long_varchar:
-      return text(meta::Type::varchar);
-    case Type::decimal:
-    case Type::udecimal:
-      to->precision = static_cast<std::uint8_t>(from.digits());
-      to->scale = static_cast<std::uint8_t>(from.scale);
-      return plain(meta::Type::decimal);
-    default:
-      break;
-  }
-  return fmt::format("its type {} is not known", static_cast<std::uint32_t>(from.type));
-}
-
-void add_index(const native::Table& index, meta::Table* t) {
-  std::vector<std::uint16_t> columns;  // without NDB's own last one
-  for (const native::Column& c : index.columns) {
-    const auto own =
-        std::find_if(t->columns.begin(), t->columns.end(), [&](const auto& x) { return x.name == c.name; });
-    if (own != t->columns.end()) columns.push_back(static_cast<std::uint16_t>(own - t->columns.begin()));
-  }
-  if (index.kind == ObjectKind::unique_index) {
-    meta::UniqueIndex& u = t->unique.emplace_back();
-    u.name = index.name.substr(0, index.name.find('$'));  // "code$unique"
-    u.columns = std::move(columns);
-  } else if (index.kind == ObjectKind::ordered_index) {
-    meta::OrderedIndex& o = t->ordered.emplace_back();
-    o.name = index.name;
-    for (const std::uint16_t c : columns) o.parts.push_back({c});
-  }
 }
 
 bool has_date(Type t) { return t == Type::date || t == Type::datetime || t == Type::timestamp; }
@@ -129,47 +41,23 @@ Failure Restorer::choose_tables() {
   return choose(tables);
 }
 
-Result<meta::Table> Restorer::definition(const native::Table& t, const std::string& name) const {
-  meta::Table out;
-  out.name = name;
-  const bool whole_key = std::none_of(t.columns.begin(), t.columns.end(), [](const auto& c) { return c.distributes; });
-  for (std::size_t i = 0; i < t.columns.size(); i++) {
-    const native::Column& c = t.columns[i];
-    meta::Column& column = out.columns.emplace_back();
-    column.name = c.name;
-    column.nullable = c.nullable;
-    if (const std::string why = set_type(c, &column); !why.empty())
-      return Failure{Error::bad_definition, "column '" + c.name + "' of table '" + full_name(t) + "': " + why};
-    column.auto_increment = c.auto_increment && meta::is_integer(column.type);
-    if (!c.default_value.empty() && !column.auto_increment) {
-      native::StoredValue v;
-      std::string text;
-      if (native::stored_of_log(c, c.default_value, &v) && v && native::text_of(c, *v, &text))
-        column.default_value = text;
-    }
-    if (c.key) out.primary_key.push_back(static_cast<std::uint16_t>(i));
-    if (c.key && (c.distributes || whole_key)) out.distribution_key.push_back(static_cast<std::uint16_t>(i));
-  }
-  if (out.distribution_key.size() == out.primary_key.size()) out.distribution_key.clear();
-  for (const auto& [id, index] : backup_.tables) {
-    if (index.index_of == t.database + "/def/" + t.name) add_index(index, &out);
-  }
-  // MySQL makes a unique and an ordered index of each UNIQUE key, with one name.
-  for (meta::OrderedIndex& o : out.ordered) {
-    if (std::any_of(out.unique.begin(), out.unique.end(), [&](const auto& u) { return same_name(u.name, o.name); }))
-      o.name += "_ordered";
-  }
-  return out;
-}
-
 Failure Restorer::define_tables() {
+  const auto level = options_.inspect_only ? std::uint64_t{meta::kNewestLevel} : admin::read_feature_level(tool_);
+  if (!level) return level.failure();
   std::map<std::uint32_t, meta::Table> tables;
   for (const auto& [id, r] : restored_) {
-    auto t = definition(backup_.tables.at(id), r.name);
+    auto t = definitions_.define(backup_.tables.at(id), *level >= meta::kLevelWithDetails);
     if (!t) return t.failure();
+    t->name = r.name;
     tables[id] = std::move(*t);
   }
-  return create_tables(tables, true);
+  Failure failure = create_tables(tables, true);
+  std::set<std::uint32_t> created;
+  for (const auto& [id, r] : restored_) {
+    if (r.created) created.insert(id);
+  }
+  for (const std::string& warning : definitions_.warnings(created)) tool_.note("warning: " + warning);
+  return failure;
 }
 
 Failure Restorer::take_part(const native::Table& parts, const StoredRow& row) {
@@ -210,10 +98,16 @@ Failure Restorer::survey() {
   for (const native::FileSet& files : backup_.files) {
     if (Failure f = changes_.read(files.log, options_.password, backup_)) return f;
   }
+  std::set<std::uint32_t> measured;
+  for (const auto& [id, r] : restored_) {
+    if (options_.schema && !options_.print && NativeDefinitions::depends_on_rows(backup_.tables.at(id)))
+      measured.insert(id);
+  }
   StoredRow row;
   for (const native::FileSet& files : backup_.files) {
     Failure failure = native::each_row(
         backup_, files, options_.password, &fragments_, [&](const native::Table& t, Bytes bytes) -> Failure {
+          if (measured.contains(t.id) && native::split_row(t, bytes, &row)) definitions_.see(t, row);
           rows_ += restored_.count(t.id);
           if (options_.dry_run && restored_.contains(t.id)) {
             restored_[t.id].rows++;

@@ -12,6 +12,7 @@
 #include "load/row_builder.h"
 #include "native/changes.h"
 #include "native/data.h"
+#include "replay/native_definitions.h"
 #include "replay/restoration.h"
 
 namespace ndb::restore {
@@ -26,7 +27,6 @@ class Restorer final : public Restoration {
   using Parts = std::map<std::pair<std::string, std::uint32_t>, std::map<std::uint32_t, std::string>>;
 
   Failure choose_tables();
-  Result<meta::Table> definition(const native::Table& t, const std::string& name) const;
   Failure define_tables();
   Failure survey();
   Failure take_part(const native::Table& parts, const native::StoredRow& row);
@@ -41,6 +41,7 @@ class Restorer final : public Restoration {
   std::string long_value(const native::Table& t, const native::StoredRow& row, std::size_t column, std::string* out);
 
   native::Backup backup_;
+  NativeDefinitions definitions_{backup_};
   native::Changes changes_;
   native::Fragments fragments_;                      // that were found
   std::map<std::uint32_t, Parts> parts_;             // by table

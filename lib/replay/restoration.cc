@@ -107,37 +107,53 @@ Failure Restoration::create_tables(std::map<std::uint32_t, meta::Table> definiti
   }
   if (options_.dry_run) return check_memory(bytes);
   if (Failure f = create_databases(*catalog, std::move(databases))) return f;
-  return create_missing(definitions, std::move(missing));
+  return create_missing(definitions, std::move(missing), derived);
 }
 
-// Parents come first. A foreign key is left out if its parent is not restored.
+// NDB accepts some foreign keys that this cluster refuses. A table of its backup is created without those.
+Failure Restoration::create_table(meta::Table t, bool derived, Restored* r) {
+  while (true) {
+    const auto made = admin::create_table(tool_, t, true);
+    if (made) return r->created = tool_.last_reply().value("changed") == "1", Failure{};
+    const std::string why = made.failure().sentence();
+    const auto key = std::ranges::find_if(t.foreign, [&](const meta::ForeignKey& k) {
+      return made.error() == Error::illegal_change ? k.unchecked : why.starts_with("foreign key \"" + k.name + '"');
+    });
+    if (!derived || key == t.foreign.end()) return {made.error(), "table '" + t.name + "': " + why};
+    tool_.note(fmt::format("warning: table '{}' loses its foreign key '{}': {}", t.name, key->name, why));
+    t.foreign.erase(key);
+  }
+}
+
+// Parents come first, and one table of a cycle waits for its parents. A foreign key is left out if its parent is not
+// restored, unless it had none in the backup either.
 Failure Restoration::create_missing(const std::map<std::uint32_t, meta::Table>& definitions,
-                                    std::deque<std::uint32_t> missing) {
-  const auto is_missing = [&](std::uint32_t id) { return std::ranges::count(missing, id) > 0; };
+                                    std::deque<std::uint32_t> missing, bool derived) {
   for (std::size_t deferred = 0; !missing.empty();) {
     const std::uint32_t id = missing.front();
     missing.pop_front();
     meta::Table t = definitions.at(id);
     bool waits = false;
+    std::vector<meta::ForeignKey> lost;
     for (meta::ForeignKey key : std::exchange(t.foreign, {})) {
       const auto parent = std::ranges::find(restored_, key.parent, [](const auto& r) { return r.second.from; });
-      if (parent == restored_.end()) {
-        tool_.note(fmt::format("warning: table '{}' loses its foreign key '{}': table '{}' is not restored", t.name,
-                               key.name, key.parent));
-        continue;
+      if (parent != restored_.end()) {
+        key.unchecked = std::ranges::count(missing, parent->first) > 0;
+        waits = waits || key.unchecked;
+        key.parent = parent->second.name;
       }
-      waits = waits || is_missing(parent->first);
-      key.parent = parent->second.name;
-      t.foreign.push_back(std::move(key));
+      (parent != restored_.end() || key.unchecked ? t.foreign : lost).push_back(std::move(key));
     }
     if (waits && deferred++ <= missing.size()) {
       missing.push_back(id);
       continue;
     }
     deferred = 0;
-    const auto made = admin::create_table(tool_, t, true);
-    if (!made) return {made.error(), "table '" + t.name + "': " + made.failure().sentence()};
-    restored_[id].created = tool_.last_reply().value("changed") == "1";
+    for (const meta::ForeignKey& key : lost) {
+      tool_.note(fmt::format("warning: table '{}' loses its foreign key '{}': table '{}' is not restored", t.name,
+                             key.name, key.parent));
+    }
+    if (Failure f = create_table(std::move(t), derived, &restored_[id])) return f;
   }
   return {};
 }

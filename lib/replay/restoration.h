@@ -103,7 +103,9 @@ class Restoration {
 
  private:
   Failure check_columns(const meta::Table& then, const meta::Table& now) const;
-  Failure create_missing(const std::map<std::uint32_t, meta::Table>& definitions, std::deque<std::uint32_t> missing);
+  Failure create_missing(const std::map<std::uint32_t, meta::Table>& definitions, std::deque<std::uint32_t> missing,
+                         bool derived);
+  Failure create_table(meta::Table t, bool derived, Restored* r);
   Failure check_memory(std::uint64_t bytes);
   Failure drop_databases_if_unknown();
   Failure name_tables(const meta::Catalog& catalog, std::map<std::uint32_t, meta::Table>* definitions);

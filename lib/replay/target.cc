@@ -83,6 +83,21 @@ Failure redefine(admin::Client& tool, client::Cluster& cluster, const meta::Tabl
   return version ? cluster.wait_for(*version) : version.failure();
 }
 
+// Takes over the attributes that change without a rebuild, and leave the rows as they are. False: all are the same.
+bool take_details(const meta::Table& source, meta::Table* t) {
+  const meta::Table before = *t;
+  t->comment = source.comment;
+  t->first_number = source.first_number;
+  t->collation = source.collation;
+  for (meta::Column& c : t->columns) {
+    const int number = source.column(c.name);
+    if (number < 0 || source.columns[static_cast<std::size_t>(number)].type != c.type) continue;
+    c.comment = source.columns[static_cast<std::size_t>(number)].comment;
+    c.now_on_update = source.columns[static_cast<std::size_t>(number)].now_on_update;
+  }
+  return !same_definition(before, *t);
+}
+
 // The source could rename a column only after it had dropped the checks that use it. False: none does so here.
 bool drop_checks_of(admin::Client& tool, const std::string& column, meta::Table* t) {
   return 0 != std::erase_if(t->checks, [&](const meta::Check& check) {
@@ -198,6 +213,23 @@ Failure rebuild(admin::Client& tool, client::Cluster& cluster, meta::Table forme
   return f;
 }
 
+Failure release_children(admin::Client& tool, client::Cluster& cluster, const std::string& name) {
+  const auto parent = cluster.table(name);
+  for (const std::string& child : parent ? parent->definition().children : std::vector<std::string>()) {
+    if (child == parent->name()) continue;
+    const auto table = when_unchanging(cluster, child);
+    if (!table) return table.failure();
+    meta::Table next = table->definition();
+    std::erase_if(next.foreign, [&](const meta::ForeignKey& key) {
+      if (key.parent != parent->name()) return false;
+      tool.note(fmt::format("warning: table '{}' loses '{}', whose parent the source has replaced", child, key.name));
+      return true;
+    });
+    if (Failure f = redefine(tool, cluster, next, table->definition())) return f;
+  }
+  return {};
+}
+
 Failure revise(admin::Client& tool, client::Cluster& cluster, const std::string& table, std::uint32_t revision) {
   meta::AlterTable alter;
   alter.change = meta::AlterTable::Change::revise;
@@ -281,12 +313,20 @@ Failure Target::open(admin::Client& tool, client::Cluster& cluster, meta::Table 
   if (mode == Mode::two_way && !columns_have_moved(table_.definition(), source)) {
     if (Failure f = revise(tool, cluster, source.name, source.revision)) return f;
   }
-  const auto numbered = std::ranges::find_if(source.columns, &meta::Column::auto_increment);
-  if (numbered == source.columns.end() || table_.definition().side != 0) return use(table_);
+  return follow_attributes(tool, cluster, source, mode);
+}
+
+Failure Target::follow_attributes(admin::Client& tool, client::Cluster& cluster, const meta::Table& source, Mode mode) {
   meta::Table next = table_.definition();
-  meta::Column& column = next.columns[static_cast<std::size_t>(table_.column(numbered->name))];
-  column.auto_increment = true;
-  column.default_value.reset();
+  const auto numbered = std::ranges::find_if(source.columns, &meta::Column::auto_increment);
+  const bool lacks_numbers = numbered != source.columns.end() && next.side == 0;
+  if (lacks_numbers) {
+    meta::Column& column = next.columns[static_cast<std::size_t>(table_.column(numbered->name))];
+    column.auto_increment = true;
+    column.default_value.reset();
+  }
+  const bool differs = mode == Mode::strict && take_details(source, &next);
+  if (!lacks_numbers && !differs) return use(table_);
   if (Failure f = redefine(tool, cluster, next, table_.definition())) return f;
   const auto table = cluster.table(source.name);
   return table ? use(*table) : table.failure();

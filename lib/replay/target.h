@@ -32,6 +32,8 @@ class Target {
   Failure bring_up_to_date(VersionedRow* row) { return upgrades_.apply(table_.definition(), row); }
 
  private:
+  Failure follow_attributes(admin::Client& tool, client::Cluster& cluster, const meta::Table& source, Mode mode);
+
   client::Table table_;
   loading::RowBuilder rows_, keys_;
   loading::JsonReader reader_{false};
@@ -43,6 +45,9 @@ class Target {
 // `before`: its id here when that was first tried; 0 = unknown.
 Failure rebuild(admin::Client& tool, client::Cluster& cluster, meta::Table former, meta::Table source, TableId before,
                 Mode mode);
+
+// Before a table is dropped: other tables lose their foreign keys to it, with a warning.
+Failure release_children(admin::Client& tool, client::Cluster& cluster, const std::string& name);
 
 // Raises the revision of a table to this one, and to 1 at least. Before feature level 7, it does nothing.
 Failure revise(admin::Client& tool, client::Cluster& cluster, const std::string& table, std::uint32_t revision);

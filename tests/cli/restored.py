@@ -8,8 +8,10 @@ import subprocess
 import sys
 
 
-def rows_of(table):
-    out = subprocess.run(["ndb-sql", "--format=json", "-e", f'SELECT * FROM "{table}"'], check=True, capture_output=True, text=True).stdout
+def rows_of(table, hidden_key):
+    columns = '*, "$PK"' if hidden_key else "*"
+    out = subprocess.run(["ndb-sql", "--format=json", "-e", f'SELECT {columns} FROM "{table}"'],
+                         check=True, capture_output=True, text=True).stdout
     found = json.loads(out)
     return found if isinstance(found, list) else found["rows"]
 
@@ -34,7 +36,8 @@ def main():
         with open(f"{expected_dir}/{table}.jsonl", encoding="utf-8") as f:
             expected = [json.loads(line) for line in f]
         wanted = sorted(json.dumps({k: plain(k, v) for k, v in r.items()}, sort_keys=True) for r in expected)
-        found = sorted(json.dumps({k: plain(k, v) for k, v in r.items()}, sort_keys=True) for r in rows_of(name or table))
+        rows = rows_of(name or table, any("$PK" in r for r in expected))
+        found = sorted(json.dumps({k: plain(k, v) for k, v in r.items()}, sort_keys=True) for r in rows)
         if wanted != found:
             lost, extra = set(wanted) - set(found), set(found) - set(wanted)
             print(f"{table}: {len(wanted)} rows expected, {len(found)} found")

@@ -1,0 +1,259 @@
+#include "replay/native_definitions.h"
+
+#include <algorithm>
+
+#include "base/text.h"
+#include "store/charset.h"
+#include "store/value.h"
+
+namespace ndb::restore {
+
+namespace {
+
+using native::ObjectKind;
+using native::Type;
+
+// Without a collation. A text that becomes longer as UTF-8 gets the room for it.
+std::string set_type(const native::Column& from, meta::Column* to) {
+  const bool latin1 = native::charset_of(from) == native::Charset::latin1;
+  const std::uint32_t bytes = latin1 ? 3 * from.length : from.length;
+  auto text = [&](meta::Type type) {
+    if (native::charset_of(from) == native::Charset::none)
+      return fmt::format("its collation {} is not known", from.collation());
+    to->type = latin1 && type == meta::Type::character ? meta::Type::varchar : type;
+    to->length = type == meta::Type::text ? 0 : bytes;
+    return std::string();
+  };
+  auto plain = [&](meta::Type type, std::uint32_t length = 0) {
+    to->type = type;
+    to->length = length;
+    return std::string();
+  };
+  auto fraction = [&](meta::Type type) {
+    to->scale = static_cast<std::uint8_t>(from.digits());
+    return plain(type);
+  };
+  static constexpr std::pair<Type, meta::Type> kPlain[] = {{Type::tinyint, meta::Type::tinyint},
+                                                           {Type::utinyint, meta::Type::utinyint},
+                                                           {Type::smallint, meta::Type::smallint},
+                                                           {Type::usmallint, meta::Type::usmallint},
+                                                           {Type::mediumint, meta::Type::mediumint},
+                                                           {Type::umediumint, meta::Type::umediumint},
+                                                           {Type::integer, meta::Type::integer},
+                                                           {Type::uinteger, meta::Type::uinteger},
+                                                           {Type::bigint, meta::Type::bigint},
+                                                           {Type::ubigint, meta::Type::ubigint},
+                                                           {Type::float32, meta::Type::float32},
+                                                           {Type::float64, meta::Type::float64},
+                                                           {Type::date, meta::Type::date},
+                                                           {Type::year, meta::Type::year},
+                                                           {Type::blob, meta::Type::blob}};
+  for (const auto& [ndb, ours] : kPlain) {
+    if (from.type == ndb) return plain(ours);
+  }
+  switch (from.type) {
+    case Type::time:
+      return fraction(meta::Type::time);
+    case Type::datetime:
+      return fraction(meta::Type::datetime);
+    case Type::timestamp:
+      return fraction(meta::Type::timestamp);
+    case Type::bit:
+      return plain(meta::Type::bit, from.length);
+    case Type::binary:
+      return plain(meta::Type::binary, from.length);
+    case Type::varbinary:
+    case Type::long_varbinary:
+      return plain(meta::Type::varbinary, from.length);
+    case Type::text:
+      return text(meta::Type::text);
+    case Type::character:
+      return text(meta::Type::character);
+    case Type::varchar:
+    case Type::long_varchar:
+      return text(meta::Type::varchar);
+    case Type::decimal:
+    case Type::udecimal:
+      to->precision = static_cast<std::uint8_t>(from.digits());
+      to->scale = static_cast<std::uint8_t>(from.scale);
+      return plain(meta::Type::decimal);
+    default:
+      break;
+  }
+  return fmt::format("its type {} is not known", static_cast<std::uint32_t>(from.type));
+}
+
+void add_index(const native::Table& index, meta::Table* t) {
+  std::vector<std::uint16_t> columns;  // without NDB's own last one
+  for (const native::Column& c : index.columns) {
+    const auto own =
+        std::find_if(t->columns.begin(), t->columns.end(), [&](const auto& x) { return x.name == c.name; });
+    if (own != t->columns.end()) columns.push_back(static_cast<std::uint16_t>(own - t->columns.begin()));
+  }
+  if (index.kind == ObjectKind::unique_index) {
+    meta::UniqueIndex& u = t->unique.emplace_back();
+    u.name = index.name.substr(0, index.name.find('$'));  // "code$unique"
+    u.columns = std::move(columns);
+  } else if (index.kind == ObjectKind::ordered_index) {
+    meta::OrderedIndex& o = t->ordered.emplace_back();
+    o.name = index.name;
+    for (const std::uint16_t c : columns) o.parts.push_back({c});
+  }
+}
+
+bool is_short_text(const native::Column& c) {
+  return c.type == Type::character || c.type == Type::varchar || c.type == Type::long_varchar;
+}
+
+meta::Charset charset_here(const native::Column& c) {
+  const auto charset = meta::charset_named(native::charset_name(c));
+  return charset ? *charset : meta::Charset::binary;
+}
+
+bool may_be_malformed(const native::Column& c) {
+  const meta::Charset charset = charset_here(c);
+  return is_short_text(c) && charset != meta::Charset::binary && charset != meta::Charset::latin1;
+}
+
+}  // namespace
+
+bool NativeDefinitions::depends_on_rows(const native::Table& t) {
+  return std::ranges::any_of(t.columns, may_be_malformed);
+}
+
+void NativeDefinitions::see(const native::Table& t, const native::StoredRow& row) {
+  std::vector<Texts>& all = texts_[t.id];
+  all.resize(t.columns.size());
+  for (std::size_t i = 0; i < all.size(); i++) {
+    if (!row[i] || !may_be_malformed(t.columns[i])) continue;
+    const Bytes text = t.columns[i].type == Type::character ? store::without_blanks(*row[i]) : Bytes(*row[i]);
+    const auto characters = std::ranges::count_if(text, [](char b) { return (b & 0xc0) != 0x80; });
+    all[i].characters = std::max(all[i].characters, static_cast<std::uint32_t>(characters));
+    all[i].valid = all[i].valid && store::valid_text(charset_here(t.columns[i]), text);
+  }
+}
+
+// A _bin collation takes no two keys for equal that the backup's has told apart, except for blanks at their ends.
+void NativeDefinitions::set_collation_of(const native::Table& t, std::size_t number, meta::Column* to) {
+  const native::Column& c = t.columns[number];
+  const meta::Charset charset = charset_here(c);
+  const Texts seen = texts_.contains(t.id) ? texts_.at(t.id)[number] : Texts{};
+  if (charset == meta::Charset::binary) return;
+  if (!seen.valid)
+    return lose(
+        t, fmt::format("column '{}' holds bytes that are no {}, so it has no collation", c.name, name_of(charset)));
+  const auto found = meta::collation_numbered(c.collation());
+  const meta::Collation collation = found ? found->collation : bin_collation(charset);
+  if (!found) lose(t, fmt::format("collation number {} is replaced by {}", c.collation(), name_of(collation)));
+  if (found && !found->warning.empty()) lose(t, found->warning);
+  const std::uint32_t declared = std::max(1u, c.length / bytes_per_character(charset));
+  const std::uint32_t characters = std::max(declared, seen.characters);
+  if (characters > declared)
+    lose(t, fmt::format("column '{}' grows from {} to {} characters, which a row has", c.name, declared, characters));
+  if (c.type == Type::character) to->type = characters <= UINT8_MAX ? meta::Type::character : meta::Type::varchar;
+  set_collation(to, collation, characters);
+}
+
+Result<meta::Column> NativeDefinitions::define_column(const native::Table& t, std::size_t number, bool details) {
+  constexpr std::uint32_t kJsonPartBytes = 8100;  // MySQL gives no other BLOB such parts
+  const native::Column& c = t.columns[number];
+  meta::Column column{.name = c.name, .nullable = c.nullable};
+  if (const std::string why = set_type(c, &column); !why.empty())
+    return Failure{Error::bad_definition, "column '" + c.name + "' of table '" + full_name(t) + "': " + why};
+  const bool collated = (is_short_text(c) || c.type == Type::text) && charset_here(c) != meta::Charset::binary;
+  const bool hidden = c.name == meta::kHiddenKey && c.key && c.type == Type::ubigint && t.columns.size() > 1 &&
+                      std::ranges::count_if(t.columns, &native::Column::key) == 1;
+  if (details && collated) set_collation_of(t, number, &column);
+  if (!details && (collated || hidden))
+    lose(t, "until 'ndb-mgm upgrade', new tables compare text byte by byte, and have no hidden keys");
+  column.hidden = details && hidden;
+  column.auto_increment = (c.auto_increment && meta::is_integer(column.type)) || column.hidden;
+  if (c.auto_increment && !column.auto_increment) lose(t, "column '" + c.name + "' loses AUTO_INCREMENT");
+  if (c.on_disk) lose(t, "columns that were stored on disk are kept in memory");
+  if (c.has_members) lose(t, "ENUM and SET columns become BINARY, and hold the numbers of their members");
+  if (c.type == Type::blob && c.scale == kJsonPartBytes) lose(t, "JSON columns become BLOB, in MySQL's binary form");
+  if (c.type == Type::udecimal) lose(t, "DECIMAL columns lose UNSIGNED");
+  if (c.default_value.empty() || column.auto_increment) return column;
+  native::StoredValue v;
+  if (std::string text; native::stored_of_log(c, c.default_value, &v) && v && native::text_of(c, *v, &text))
+    column.default_value = text;
+  else
+    lose(t, "column '" + c.name + "' loses its default");
+  return column;
+}
+
+void NativeDefinitions::set_placement(const native::Table& t, meta::Table* to) {
+  for (std::size_t i = 0; i < t.columns.size(); i++) {
+    if (t.columns[i].key) to->primary_key.push_back(static_cast<std::uint16_t>(i));
+    if (t.columns[i].key && t.columns[i].distributes) to->distribution_key.push_back(static_cast<std::uint16_t>(i));
+  }
+  if (to->distribution_key.size() == to->primary_key.size()) to->distribution_key.clear();
+  to->fully_replicated = t.fully_replicated;
+  if (t.balance >= 1 && t.balance <= std::size(meta::kBalances))
+    to->balance = static_cast<meta::Balance>(t.balance - 1);
+  else
+    lose(t, "the number of partitions is the cluster's default");
+  if (!t.logged) lose(t, "tables with NOLOGGING are written to disk");
+}
+
+void NativeDefinitions::add_foreign_keys(const native::Table& t, meta::Table* to) {
+  for (const native::ForeignKey& from : backup_.foreign_keys) {
+    if (from.child != t.id) continue;
+    const auto parent = backup_.tables.find(from.parent);
+    const auto within = [](const std::vector<std::uint32_t>& numbers, const native::Table& of) {
+      return !numbers.empty() && std::ranges::max(numbers) < of.columns.size();
+    };
+    if (parent == backup_.tables.end() || !within(from.parent_columns, parent->second) || !within(from.columns, t)) {
+      lose(t, "foreign key '" + from.name + "' is left out, because the backup lacks what it names");
+      continue;
+    }
+    const auto action = [&](std::uint32_t number) {
+      if (number < std::size(meta::kActions)) return static_cast<meta::Action>(number);
+      lose(t, "foreign key '" + from.name + "' has NO ACTION instead of SET DEFAULT");
+      return meta::Action::no_action;
+    };
+    meta::ForeignKey key{from.name, {}, full_name(parent->second), {}, action(from.on_delete), action(from.on_update)};
+    for (const std::uint32_t c : from.columns) key.columns.push_back(static_cast<std::uint16_t>(c));
+    for (const std::uint32_t c : from.parent_columns) key.parent_columns.push_back(parent->second.columns[c].name);
+    to->foreign.push_back(std::move(key));
+  }
+}
+
+Result<meta::Table> NativeDefinitions::define(const native::Table& t, bool details) {
+  meta::Table out;
+  for (std::size_t i = 0; i < t.columns.size(); i++) {
+    auto column = define_column(t, i, details);
+    if (!column) return column.failure();
+    out.columns.push_back(std::move(*column));
+  }
+  set_placement(t, &out);
+  for (const auto& [id, index] : backup_.tables) {
+    if (index.index_of == t.database + "/def/" + t.name) add_index(index, &out);
+  }
+  // MySQL makes a unique and an ordered index of each UNIQUE key, with one name.
+  for (meta::OrderedIndex& o : out.ordered) {
+    if (std::ranges::any_of(out.unique, [&](const auto& u) { return same_name(u.name, o.name); })) o.name += "_ordered";
+  }
+  add_foreign_keys(t, &out);
+  if (t.has_server_definition)
+    lose(t,
+         "what only the MySQL server knew is lost: comments, checks, CURRENT_TIMESTAMP and the sizes of TEXT and BLOB");
+  return out;
+}
+
+std::vector<std::string> NativeDefinitions::warnings(const std::set<std::uint32_t>& tables) const {
+  constexpr std::size_t kNamed = 3;
+  std::vector<std::string> all;
+  for (const auto& [what, ids] : losses_) {
+    std::string names;
+    std::size_t n = 0;
+    for (const std::uint32_t id : ids) {
+      if (tables.contains(id) && n++ < kNamed) names += (n == 1 ? "'" : ", '") + full_name(backup_.tables.at(id)) + "'";
+    }
+    if (n > kNamed) names += fmt::format(" and {} more", n - kNamed);
+    if (n > 0) all.push_back(fmt::format("table{} {}: {}", n == 1 ? "" : "s", names, what));
+  }
+  return all;
+}
+
+}  // namespace ndb::restore

@@ -1,0 +1,46 @@
+// Turns the tables of a native backup into definitions of this cluster, and notes what it cannot keep.
+#pragma once
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "meta/table.h"
+#include "native/row.h"
+
+namespace ndb::restore {
+
+inline std::string full_name(const native::Table& t) { return t.database + "." + t.name; }
+
+class NativeDefinitions {
+ public:
+  explicit NativeDefinitions(const native::Backup& backup) : backup_(backup) {}  // it must outlive this
+
+  // Programs that use NDB's own API can store more characters in a column than MySQL would, and bytes that are no
+  // text. Their columns must still take them, so the rows of such a table are looked at first.
+  static bool depends_on_rows(const native::Table& t);
+  void see(const native::Table& t, const native::StoredRow& row);
+
+  // Foreign keys name their parents by full_name(). Without `details`, for a cluster below meta::kLevelWithDetails,
+  // texts have no collation and a hidden key is an ordinary column.
+  Result<meta::Table> define(const native::Table& t, bool details);
+  // One sentence for each kind of loss that these tables have had, by their ids.
+  std::vector<std::string> warnings(const std::set<std::uint32_t>& tables) const;
+
+ private:
+  struct Texts {  // of one column
+    std::uint32_t characters = 0;
+    bool valid = true;
+  };
+  Result<meta::Column> define_column(const native::Table& t, std::size_t number, bool details);
+  void set_collation_of(const native::Table& t, std::size_t number, meta::Column* to);
+  void set_placement(const native::Table& t, meta::Table* to);
+  void add_foreign_keys(const native::Table& t, meta::Table* to);
+  void lose(const native::Table& t, const std::string& what) { losses_[what].insert(t.id); }
+
+  const native::Backup& backup_;
+  std::map<std::uint32_t, std::vector<Texts>> texts_;  // by table and column
+  std::map<std::string, std::set<std::uint32_t>> losses_;
+};
+
+}  // namespace ndb::restore
