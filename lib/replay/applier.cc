@@ -353,8 +353,9 @@ std::vector<Applier::Write> Applier::plan() {
     for (client::DerivedRow& value : unique_values(row, row.image)) wanted_.emplace(std::move(value.name), &row);
   }
   // Parts come before their rows, which may need them for an index.
-  std::ranges::stable_partition(
-      writes, [](const Write& w) { return w.row->target->table().definition().purpose == meta::Purpose::side; });
+  std::stable_partition(writes.begin(), writes.end(), [](const Write& w) {
+    return w.row->target->table().definition().purpose == meta::Purpose::side;
+  });
   removals.insert(removals.end(), writes.begin(), writes.end());
   return removals;
 }

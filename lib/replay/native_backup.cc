@@ -42,7 +42,7 @@ Failure Restorer::choose_tables() {
 }
 
 Failure Restorer::define_tables() {
-  const auto level = options_.inspect_only ? std::uint64_t{meta::kNewestLevel} : admin::read_feature_level(tool_);
+  const auto level = options_.inspect ? std::uint64_t{meta::kNewestLevel} : admin::read_feature_level(tool_);
   if (!level) return level.failure();
   std::map<std::uint32_t, meta::Table> tables;
   for (const auto& [id, r] : restored_) {

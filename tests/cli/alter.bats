@@ -85,7 +85,7 @@ numbers() { # TABLE ROWS
   sql 'UPDATE clerk SET born = NULL WHERE id = 2; ALTER TABLE clerk ADD FOREIGN KEY (born) REFERENCES city (code)'
   refused 'DELETE FROM city WHERE id = 2' "row (1) of table 'clerk'"
   refused 'DROP TABLE city' 'has a foreign key'
-  refused 'ALTER TABLE city ADD FOREIGN KEY (id) REFERENCES clerk' circle
+  refused 'ALTER TABLE city ADD FOREIGN KEY (id) REFERENCES shop' 'as many columns'
   sql 'ALTER TABLE city MODIFY id BIGINT; ALTER TABLE city RENAME TO town; UPDATE town SET id = 7 WHERE id = 1'
   gives 'SELECT city FROM clerk ORDER BY id' '7 2'
   gives 'BEGIN; INSERT INTO shop VALUES (7, 9); DELETE FROM town WHERE id = 7; SELECT * FROM shop; COMMIT' 2,1

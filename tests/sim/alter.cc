@@ -1,5 +1,5 @@
 // The workload `alter`: clients read and write rows of their own, which refer to parents that come and go, while the
-// table gets other types, keys, indexes and constraints, is moved, and nodes die. Laws:
+// table gets other types, keys (also a hidden one), indexes and constraints, is moved, and nodes die. Laws:
 //   * every read, and the end, finds a row as it was acknowledged (I8)
 //   * hidden tables have exactly the rows that follow from their table (I9), and no job finds a wrong copy
 //   * a table with a foreign key has no orphan, and one with a check no row that violates it
@@ -23,12 +23,33 @@ struct Model {
   std::map<std::int64_t, std::set<std::int64_t>> may_be{};  // row -> its value; rows in doubt are not used again
   std::int64_t newest_parent = 0;
   std::uint64_t acked = 0;
+  std::map<TableId, meta::Definition> keyed{};  // for each version of "t": the last one so far with a primary key
 };
 
-void add(client::ClientMachine& m, client::Handle h, wire::Op op, const char* table, std::vector<Value> values) {
+meta::Definition last_keyed(Model& model, const meta::Table& t) {
+  if (!model.keyed.contains(t.id)) {
+    NDB_CHECK(t.hidden_key() < 0 || t.former);
+    model.keyed[t.id] = t.hidden_key() < 0 ? meta::Definition(t) : last_keyed(model, *t.former);
+  }
+  return model.keyed[t.id];
+}
+
+// The hidden key that a row got, or would have got, when its table lost its primary key.
+std::string hidden_key_of(Model& model, const meta::Table& t, std::vector<Value> values) {
+  const store::RowConverter converter(*last_keyed(model, t), t);
+  values.resize(converter.from().columns());
+  Writer image, converted;
+  NDB_CHECK(converter.from().encode(values, image) == Error::ok && !converter.convert(image.view(), converted));
+  return std::string(converter.to().stored(converted.view(), t.primary_key[0]));
+}
+
+void add(Model& model, client::ClientMachine& m, client::Handle h, wire::Op op, const char* table,
+         std::vector<Value> values) {
   const meta::Table& t = *m.catalog()->table(table);
   const store::RowShape shape = *store::RowShape::make(t);
+  const std::string hidden = t.hidden_key() < 0 ? "" : hidden_key_of(model, t, values);
   values.resize(t.columns.size());
+  if (!hidden.empty()) values[t.primary_key[0]] = Value::of_bytes(hidden);
   Writer image;
   NDB_CHECK(shape.encode(values, image) == Error::ok);
   store::KeyBuffer buffer;
@@ -56,12 +77,12 @@ class User : public sim::Actor {
     table_ = m.catalog()->tables.at(m.catalog()->table("t")->id);
     const bool refers = !table_->foreign.empty() || table_->alteration.target || prng_.chance(0.02);
     if (rows_ != 0) {
-      add(m, h, op_, "t",
+      add(model_, m, h, op_, "t",
           {Value::of_int(row_), Value::of_int(value_), Value::of_int(row_ % 3), refers ? parent : Value()});
     } else if (op_ == wire::Op::write) {
-      add(m, h, op_, "p", {Value::of_int(++model_.newest_parent)});
+      add(model_, m, h, op_, "p", {Value::of_int(++model_.newest_parent)});
     } else {
-      add(m, h, op_ = wire::Op::remove, "p", {parent});
+      add(model_, m, h, op_ = wire::Op::remove, "p", {parent});
     }
     m.send(h, model_.durable ? wire::kCommit | wire::kDurable : wire::kCommit);
     busy = true;
@@ -123,6 +144,9 @@ void alter(ClusterRun& run, bool* busy) {
                                              "t DROP CONSTRAINT u",
                                              "t DROP PRIMARY KEY, ADD PRIMARY KEY (k, id)",
                                              "t DROP PRIMARY KEY, ADD PRIMARY KEY (id)",
+                                             "t DROP PRIMARY KEY",
+                                             "t DROP PRIMARY KEY, MODIFY value BIGINT",
+                                             "t ADD PRIMARY KEY (id)",
                                              "t ADD x INT, ADD y TEXT",
                                              "t DROP x, DROP y",
                                              "t ADD CONSTRAINT f FOREIGN KEY (parent) REFERENCES p ON DELETE SET NULL",

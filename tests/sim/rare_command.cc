@@ -130,9 +130,27 @@ meta::CommandBody about_databases(Prng& prng, const meta::Catalog& c) {
 }
 #endif
 
+#if __has_include("store/domain.h")
+// Foreign keys that wait for their parents, lose them, and form cycles.
+meta::CommandBody about_unchecked_keys(Prng& prng) {
+  if (prng.chance(0.2)) return meta::DropTable{some_table(prng), false, true};
+  if (prng.chance(0.2)) return meta::SealTable{some_table(prng), false, prng.chance(0.5), true};
+  meta::Table t;
+  t.name = some_table(prng);
+  t.columns = {{.name = "id", .nullable = false}, {.name = "other"}};
+  t.primary_key = {0};
+  if (prng.chance(0.2)) add_hidden_key(&t);
+  t.foreign = {{.name = "f", .columns = {1}, .parent = some_table(prng), .parent_columns = {}, .unchecked = true}};
+  return prng.chance(0.3) ? meta::CommandBody(meta::RedefineTable{t}) : meta::CreateTable{t};
+}
+#endif
+
 }  // namespace
 
 meta::CommandBody rare_command(Prng& prng, const meta::Catalog& c) {
+#if __has_include("store/domain.h")
+  if (prng.chance(c.feature_level >= meta::kLevelWithCycles ? 0.15 : 0.005)) return about_unchecked_keys(prng);
+#endif
 #if __has_include("meta/history.h")
   if (prng.chance(0.03)) return meta::RaiseLevel{static_cast<std::uint8_t>(prng.between(2, meta::kNewestLevel))};
   if (prng.chance(0.15)) return about_backups(prng, c);
