@@ -18,23 +18,9 @@ constexpr int kInputPauseMs = 20;            // without input; then smaller tran
 constexpr Time kReplyPatience = 5 * kSecond;
 constexpr const char* kConflict = "a row with this primary key exists already, with other values";
 
-// Two of its words or more, and half of all, name columns, and no field is a number. Taking such a first record for a
-// row could send all values to the wrong columns.
-bool resembles_header(Bytes record, const meta::Table& t) {
-  std::string text(record);
-  std::ranges::replace_if(
-      text, [](unsigned char c) { return c < 0x80 && std::isalnum(c) == 0 && c != '_'; }, ' ');
-  const auto words = split_words(text, " ");
-  const auto is_number = [](std::string_view word) { return word.find_first_not_of("0123456789") == word.npos; };
-  const auto named = std::ranges::count_if(words, [&](std::string_view word) { return t.column(word) >= 0; });
-  const auto fields = split_words(record, ",;:|\t\r\n\"");
-  return named >= 2 && 2 * named >= std::ssize(words) && std::ranges::none_of(fields, is_number);
-}
-
-Failure damaged_header(const std::string& file, const std::string& why) {
-  return {Error::bad_message,
-          fmt::format("the header of '{}' is damaged: {}; correct it or --delimiter, or give --columns if it is a row",
-                      file, why)};
+void say(const std::string& file, std::uint64_t line, const std::string& sentence) {
+  const std::string place = line == 0 ? file : fmt::format("{}:{}", file, line);
+  std::fprintf(stderr, "ndb-import: %s: %s\n", place.c_str(), sentence.c_str());
 }
 
 }  // namespace
@@ -52,50 +38,25 @@ Importer::~Importer() {
 
 Failure Importer::open_table(const std::string& name) {
   if (Failure f = loader_.open_table(name)) return f;
-  o_.rows.now = os::utc_text(os::unix_now_ns());
-  if (loader_.table()->side != 0) {
-    o_.rows.encode = [this](client::Values row, Writer& image) {
-      return o_.dry_run ? try_row(row) : loader_.encode(row, image);
-    };
-  }
-  if (Failure f = builder_.begin(loader_.table(), o_.rows)) return f;
-  return builder_.name_fields(o_.columns);
-}
-
-// Whether the row would fit, once it has its number and its long values are in parts.
-Failure Importer::try_row(client::Values row) const {
-  std::vector<store::Value> values(row.begin(), row.end());
-  for (std::size_t c = 0; c < values.size(); c++) {
-    const meta::Column& column = loader_.table()->columns[c];
-    if (is_long(column.type)) values[c].bytes = {};
-    if (column.auto_increment && values[c].is_null()) values[c] = store::Value::of_int(1);
-  }
-  Writer image;
-  const Error e = loader_.shape().encode(values, image);
-  return e == Error::ok ? Failure{} : loader_.shape().explain(values, e);
+  row_options_.now = os::utc_text(os::unix_now_ns());
+  row_options_.dry_run = o_.dry_run;
+  if (loader_.table()->side != 0 || loader_.table()->hidden_key() >= 0)
+    row_options_.encode = [this](client::Values row, Writer& image) { return loader_.encode(row, image); };
+  return loading::check_columns(loader_.table(), o_.files.fields, row_options_);
 }
 
 Failure Importer::write_reject(const Origin& row, const std::string& why) {
   if (o_.rejects_path.empty()) return {};
   if (rejects_ == nullptr) rejects_ = std::fopen(o_.rejects_path.c_str(), "w");
   if (rejects_ == nullptr) return os::os_failure("write", o_.rejects_path, errno);
-  std::string line;
-  loading::put_csv(&line, *row.file);
-  line += fmt::format(",{},", row.line);
-  loading::put_csv_quoted(&line, why);
-  line += ",";
-  loading::put_csv_quoted(&line, row.raw);
-  line += "\n";
+  const std::string line = loading::reject_line(*row.file, row.line, why, row.raw);
   std::fwrite(line.data(), 1, line.size(), rejects_);
   return std::fflush(rejects_) == 0 ? Failure{} : os::os_failure("write", o_.rejects_path, errno);
 }
 
 // On standard error, too, unless it is one of many.
 Failure Importer::report(const Origin& row, const std::string& why) {
-  if (++reported_ <= kReasonsShown && o_.max_rejects != UINT64_MAX) {
-    std::fprintf(stderr, "ndb-import: %s:%llu: %s\n", row.file->c_str(), static_cast<unsigned long long>(row.line),
-                 why.c_str());
-  }
+  if (++reported_ <= kReasonsShown && o_.max_rejects != UINT64_MAX) say(*row.file, row.line, why);
   return write_reject(row, why);
 }
 
@@ -115,7 +76,8 @@ Failure Importer::stop_at(const Input& input, const loading::Record& r) {
   std::string sentence =
       fmt::format("'{}', line {}: {}, so the start of the next row is unknown; correct it and repeat the command",
                   input.name(), r.line, input.problem());
-  if (input.csv()) sentence += ", or use --one-line and --max-rejects when no value holds a line end";
+  if (input.layout().format == loading::InputFormat::csv && r.fields.size() < loading::kFieldsMax)
+    sentence += ", or use --one-line and --max-rejects when no value holds a line end";
   return {Error::bad_message, sentence};
 }
 
@@ -139,31 +101,19 @@ Failure Importer::hear(const Origin& row, LoadResult load_result, Error e) {
   return reject(row, std::string(error_info(e).sentence));
 }
 
-// The first record of a file that does not name columns in each of its rows.
-Failure Importer::take_first(const loading::Record& r, const std::string& file) {
-  using Header = loading::RowBuilder::Header;
-  const Header header = o_.columns.empty() && !o_.header ? builder_.looks_like_header(r) : Header::no;
-  if (header == Header::perhaps) {
-    return {Error::bad_definition,
-            "'" + file +
-                "' begins with column names, which could also be a row: give --header, or --columns when it is a row"};
+Failure Importer::take_record(loading::FileRows& rows, loading::Record* r, const std::string& file) {
+  using Made = loading::FileRows::Made;
+  if (rows.at_start()) {
+    const auto header = rows.take_header(*r);
+    if (!header || *header) return header.failure();
   }
-  if (!o_.header && header == Header::no) {
-    const bool faulty = o_.columns.empty() && resembles_header(r.raw, builder_.table());
-    return faulty ? damaged_header(file, "not all of its fields name columns") : take_record(r, file);
-  }
-  if (!o_.columns.empty()) return {};  // --columns says more than the file
-  std::vector<std::string> names;
-  for (const auto& f : r.fields) names.emplace_back(f.text);
-  return builder_.name_fields(names);
-}
-
-Failure Importer::take_record(const loading::Record& r, const std::string& file) {
-  counts_.read++;
   std::string why;
-  const Bytes image = builder_.build(r, &why);
-  const Origin row{&file, r.line, r.raw};
-  if (!why.empty()) return loader_.encoding_failure() ? loader_.encoding_failure() : reject(row, why);
+  Bytes image;
+  const Made made = rows.build(r, &image, &why);
+  if (made == Made::nothing) return {};
+  counts_.read++;
+  const Origin row{&file, r->line, r->raw};
+  if (made == Made::reject) return loader_.encoding_failure() ? loader_.encoding_failure() : reject(row, why);
   if (!o_.dry_run) return loader_.add(row, image);
   counts_.imported++;
   return {};
@@ -187,51 +137,55 @@ void Importer::show_progress() {
   progress(counts_);
 }
 
-Failure Importer::import_file(int fd, const std::string& name) {
-  file_names_.push_back(name);
-  const std::string& file = file_names_.back();
-  Input input(fd, name, o_.input, [&] { return await_input(fd); });
-  const std::uint64_t bytes_before = counts_.bytes;
-  if (Failure f = builder_.name_fields(o_.columns)) return f;  // not those of the file before
+Failure Importer::read_rows(Input& input, const std::string& file) {
+  loading::FileRows rows(input, o_.files,
+                         [&](std::uint64_t line, const std::string& doubt) { say(file, line, doubt); });
+  if (Failure f = rows.begin(loader_.table(), row_options_)) return f;
+  const ImportCounts before = counts_;
   loading::Record record;
-  for (bool first = true;; first = false) {
+  while (o_.max_rows == 0 || counts_.read - before.read < o_.max_rows) {
     const auto state = input.next(&record);
     if (!state) return state.failure();
-    counts_.bytes = bytes_before + input.bytes();
-    Failure f;
+    counts_.bytes = before.bytes + input.bytes();
     if (*state == Input::State::record) {
-      f = first && record.names.empty() ? take_first(record, file) : take_record(record, file);
+      if (Failure f = take_record(rows, &record, file)) return f;
     } else if (*state == Input::State::damaged) {
-      const bool may_be_header = first && o_.columns.empty() && !record.raw.starts_with('{');
-      if (may_be_header && (o_.header || resembles_header(record.raw, builder_.table())))
-        return damaged_header(file, input.problem());
+      if (Failure f = rows.at_start() ? rows.take_damaged_start(record) : Failure{}) return f;
       counts_.read++;
-      f = reject({&file, record.line, record.raw}, input.problem());
+      if (Failure f = reject({&file, record.line, record.raw}, input.problem())) return f;
     } else if (*state == Input::State::broken) {
-      f = stop_at(input, record);
+      return stop_at(input, record);
     } else {
+      if (input.perhaps_cut()) say(file, 0, "no line end follows the last row; is the file complete?");
       break;
     }
-    if (f) return f;
-  }
-  if (input.perhaps_cut()) {
-    std::fprintf(stderr, "ndb-import: %s: no line end follows the last row; is the file complete?\n", file.c_str());
   }
   return {};
 }
 
+Failure Importer::import_file(int fd, const std::string& name) {
+  const std::string& file = file_names_.emplace_back(name);
+  Input input(fd, name, o_.files, [&] { return await_input(fd); });
+  Failure f = input.open(*loader_.table());
+  if (!f) f = read_rows(input, file);
+  if (const std::string assumed = input.assumed().text(); !assumed.empty()) say(file, 0, "assumed " + assumed);
+  return f;
+}
+
 Failure Importer::check_quotes(int fd, const std::string& name) {
-  if (o_.input.csv.quote == 0 || o_.input.csv.one_line) return {};
-  const auto quotes = holds_character(fd, name, o_.input.csv.quote);
+  const char quote = o_.files.quote.value_or('"');
+  if (quote == 0 || o_.files.one_line || o_.max_rows != 0) return {};
+  const auto quotes = loading::may_hold_quote(fd, name, quote);
   if (!quotes) return quotes.failure();
   if (!*quotes) return {};
   const off_t start = ::lseek(fd, 0, SEEK_CUR);
-  Input input(fd, name, o_.input, [] { return Failure{}; });
+  Input input(fd, name, o_.files);
+  Failure failure = input.open(*loader_.table());
+  const bool quoting = input.layout().format != loading::InputFormat::json && input.layout().syntax.quote != 0;
   loading::Record record;
-  Failure failure;
-  for (auto state = Input::State::record; !failure && state != Input::State::more;) {
+  for (auto state = Input::State::record; !failure && quoting && state != Input::State::more;) {
     const auto next = input.next(&record);
-    state = next && input.csv() ? *next : Input::State::more;
+    state = next ? *next : Input::State::more;
     if (!next) failure = next.failure();
     if (state == Input::State::broken) failure = stop_at(input, record);
   }

@@ -8,26 +8,24 @@
 #include <string>
 #include <vector>
 
+#include "load/file_rows.h"
 #include "load/loader.h"
-#include "load/row_builder.h"
-#include "input.h"
 
 namespace ndb::tool {
 
+using loading::Input;
 using loading::Loader;
 using loading::LoadOptions;
 using loading::LoadResult;
 using loading::Origin;
 
 struct ImportOptions {
-  InputOptions input;
-  bool header = false;
-  std::vector<std::string> columns;  // of the fields, in order; empty: all, or those of the header
-  loading::RowOptions rows;
+  loading::FileOptions files;
   LoadOptions load;
   bool ignore_existing = false;  // a row that exists with other values is left
                                  // as it is, and is no reject
   bool dry_run = false;          // everything but the sending
+  std::uint64_t max_rows = 0;    // of each file; 0 = all
   std::uint64_t max_rejects = 0;
   std::string rejects_path;  // empty: reasons go to stderr only
 };
@@ -62,12 +60,11 @@ class Importer {
   std::function<void(const ImportCounts&)> progress;
 
  private:
-  Failure take_first(const loading::Record& r, const std::string& file);
-  Failure take_record(const loading::Record& r, const std::string& file);
+  Failure read_rows(Input& input, const std::string& file);
+  Failure take_record(loading::FileRows& rows, loading::Record* r, const std::string& file);
   Failure hear(const Origin& row, LoadResult load_result, Error e);
   Failure reject(const Origin& row, const std::string& why);
   Failure report(const Origin& row, const std::string& why);
-  Failure try_row(client::Values row) const;
   Failure write_reject(const Origin& row, const std::string& why);
   Failure stop_at(const Input& input, const loading::Record& r);
   Failure await_input(int fd);
@@ -75,7 +72,7 @@ class Importer {
 
   ImportOptions o_;
   Loader loader_;
-  loading::RowBuilder builder_;
+  loading::RowOptions row_options_;
   ImportCounts counts_;
   std::FILE* rejects_ = nullptr;
   std::uint64_t reported_ = 0;

@@ -15,6 +15,7 @@
 #include "cli/ndb_names.h"
 #include "cli/version.h"
 #include "cli/words.h"
+#include "file_arguments.h"
 #include "importer.h"
 #include "os/files.h"
 #include "text/json.h"
@@ -32,30 +33,6 @@ std::string fixed(double seconds) {
   char text[32];
   std::snprintf(text, sizeof text, "%.3f", seconds);
   return text;
-}
-
-// One character, or \t.
-bool character(const std::string& text, bool may_be_none, char* c) {
-  if (text == "\\t")
-    *c = '\t';
-  else if (text.size() == 1)
-    *c = text[0];
-  else if (text.empty() && may_be_none)
-    *c = 0;
-  else
-    return false;
-  return *c != '\n' && *c != '\r';
-}
-
-std::vector<std::string> split(const std::string& list) {
-  std::vector<std::string> all;
-  std::istringstream in(list);
-  for (std::string word; std::getline(in, word, ',');) {
-    while (!word.empty() && word.front() == ' ') word.erase(0, 1);
-    while (!word.empty() && word.back() == ' ') word.pop_back();
-    all.push_back(word);
-  }
-  return all;
 }
 
 int report(const cli::Tool& tool, const tool::Importer& importer, double seconds, bool dry_run,
@@ -112,10 +89,65 @@ Failure import_files(tool::Importer& importer, const std::vector<std::string>& f
 
 struct Arguments {  // options as they were given
   std::vector<std::string> files;
-  std::string table, columns, input_format, delimiter = ",", quote = "\"", comment, binary = "hex";
+  std::string table;
+  tool::FileArguments file;
   std::uint64_t timeout_s = 600;
   bool quiet = false, version = false;
 };
+
+void declare_syntax(CLI::App& app, tool::FileArguments& w, loading::FileOptions& o) {
+  const auto text = [&](const char* names, std::optional<std::string>& value, const char* type, const char* help) {
+    app.add_option_function<std::string>(
+           names, [&value](const std::string& given) { value = given; }, help)
+        ->type_name(type)
+        ->multi_option_policy(CLI::MultiOptionPolicy::TakeLast);
+  };
+  app.add_option("--input-format", w.input_format, "csv, tsv or json; default: by the file's name or content")
+      ->type_name("WORD")
+      ->check(CLI::IsMember({"csv", "tsv", "json"}));
+  app.add_option("--dialect", w.dialect, "the program that wrote the file; default: detected")
+      ->type_name("WORD")
+      ->check(CLI::IsMember(
+          std::vector<std::string>(std::begin(loading::kDialectNames), std::end(loading::kDialectNames))));
+  app.add_option("--encoding", o.encoding, "such as windows-1252, or binary (UTF-8, or by the byte order mark)")
+      ->type_name("NAME");
+  text("--delimiter", w.delimiter, "CHAR", "CSV field separator; \\t = tab (detected)");
+  text("--quote", w.quote, "CHAR", "CSV quote character; empty = none");
+  text("--null", w.null, "TEXT", "unquoted text that means null (CSV: the empty field)");
+  text("--fields-terminated-by", w.fields_terminated_by, "TEXT", "as in MySQL's LOAD DATA (\\t)");
+  text("--fields-enclosed-by,--fields-optionally-enclosed-by", w.fields_enclosed_by, "CHAR", "as in LOAD DATA (none)");
+  text("--fields-escaped-by", w.fields_escaped_by, "CHAR", "as in LOAD DATA (a backslash)");
+  text("--lines-terminated-by", w.lines_terminated_by, "TEXT", "as in LOAD DATA (\\n)");
+  app.add_flag("--one-line", o.one_line, "CSV values contain no line ends: each line is a row");
+  app.add_option("--comment", w.comment, "lines that begin with it are skipped (none)")->type_name("CHAR");
+  app.add_option("--skip,--ignore-lines", o.skip_lines, "lines to skip at the start of each file")->type_name("N");
+  app.add_flag("--from-rejects", o.rejects, "the files were written by --rejects: import their rows");
+}
+
+void declare_values(CLI::App& app, tool::FileArguments& w, loading::FileOptions& o) {
+  app.add_flag("--header", o.fields.header, "the first record of each file names the columns");
+  app.add_option("--columns", w.columns, "columns of the fields, in order; - = none; default: all")->type_name("LIST");
+  app.add_option("--ignore-columns,--skip-columns", w.ignored, "fields to leave out, by name or number")
+      ->type_name("LIST")
+      ->allow_extra_args(false);
+  app.add_option("--rename", w.renamed, "the column of a field, by its name or number; may be repeated")
+      ->type_name("FIELD=COLUMN")
+      ->allow_extra_args(false);
+  app.add_flag("--missing-ai-column", o.fields.without_auto_increment,
+               "rows have no field for the AUTO_INCREMENT column");
+  app.add_option("--binary", w.binary, "values of binary columns: hex (0x00ff) or raw (their bytes)")
+      ->type_name("WORD")
+      ->check(CLI::IsMember({"hex", "raw"}));
+  app.add_option("--decimal", w.decimal, "the decimal sign: point or comma (detected)")
+      ->type_name("WORD")
+      ->check(CLI::IsMember({"point", "comma"}));
+  app.add_flag_callback(
+      "--decimal-comma", [&w] { w.decimal = "comma"; }, "the same as --decimal=comma");
+  app.add_option("--date-order", w.date_order, "of dates like 01/02/2026: dmy or mdy (detected)")
+      ->type_name("WORD")
+      ->check(CLI::IsMember({"dmy", "mdy"}));
+  app.add_option("--time-zone", w.time_zone, "of times without an offset, and of DATETIME columns")->type_name("ZONE");
+}
 
 void declare(CLI::App& app, cli::Tool& tool, Arguments& w, tool::ImportOptions& o) {
   app.set_help_flag("-h,--help", "print this help and exit");
@@ -124,20 +156,10 @@ void declare(CLI::App& app, cli::Tool& tool, Arguments& w, tool::ImportOptions& 
                  "management servers: host[:port][,host[:port]...]")
       ->type_name("STRING");
   app.add_option("-t,--table", w.table, "the table")->type_name("NAME");
-  app.add_option("--input-format", w.input_format, "csv, tsv or json; default: by the file's name or content")
-      ->type_name("WORD")
-      ->check(CLI::IsMember({"csv", "tsv", "json"}));
-  app.add_option("--columns", w.columns, "columns of the fields, in order; default: all")->type_name("LIST");
-  app.add_flag("--header", o.header, "the first record of each file names the columns");
-  app.add_option("--delimiter", w.delimiter, "CSV field separator; \\t = tab")->type_name("CHAR");
-  app.add_option("--quote", w.quote, "CSV quote character; empty = none")->type_name("CHAR");
-  app.add_flag("--one-line", o.input.csv.one_line, "CSV values contain no line ends: each line is a row");
-  app.add_option("--comment", w.comment, "lines that begin with it are skipped (none)")->type_name("CHAR");
-  app.add_option("--null", o.rows.null_text, "unquoted CSV text that means null (the empty field)")->type_name("TEXT");
-  app.add_option("--binary", w.binary, "values of binary columns: hex (0x00ff) or raw (their bytes)")
-      ->type_name("WORD")
-      ->check(CLI::IsMember({"hex", "raw"}));
-  app.add_option("--skip", o.input.skip_lines, "lines to skip at the start of each file")->type_name("N");
+  declare_syntax(app, w.file, o.files);
+  declare_values(app, w.file, o.files);
+  app.add_option("--max-rows", o.max_rows, "read at most this many rows of each file (all)")->type_name("N");
+  app.add_flag("--no-foreign-key-checks", o.load.without_foreign_keys, "do not look for the parents of rows");
   app.add_flag("--replace", o.load.replace, "replace rows that already exist");
   app.add_flag("--ignore-existing", o.ignore_existing, "keep existing rows that have other values");
   app.add_option("--rejects", o.rejects_path, "write rejected rows here: file, line, reason, row")->type_name("FILE");
@@ -162,24 +184,16 @@ void declare(CLI::App& app, cli::Tool& tool, Arguments& w, tool::ImportOptions& 
 }
 
 // Combines the options; returns an error sentence when they do not fit together.
-std::string interpret(const CLI::App& app, cli::Tool& tool, const Arguments& w, tool::ImportOptions& o) {
+std::string interpret(cli::Tool& tool, Arguments& w, tool::ImportOptions& o) {
   if (w.table.empty()) return "--table is missing; see 'ndb-import --help'";
-  loading::CsvOptions& csv = o.input.csv;
-  if (!character(w.delimiter, false, &csv.delimiter)) return "--delimiter takes one character";
-  if (!character(w.quote, true, &csv.quote)) return "--quote takes one character, or nothing";
-  if (!character(w.comment, true, &csv.comment)) return "--comment takes one character, or nothing";
   if (o.load.replace && o.ignore_existing) return "--replace and --ignore-existing exclude each other";
-  std::string format = w.input_format;
+  std::string& format = w.file.input_format;
   if (tool.format_word == "csv" || tool.format_word == "tsv") {
     if (!format.empty() && format != tool.format_word) return "--format and --input-format name different formats";
     format = std::exchange(tool.format_word, "table");
   }
-  const bool csv_only = app.count("--delimiter") + app.count("--quote") > 0;
-  if (csv_only && !format.empty() && format != "csv") return "--delimiter and --quote are for CSV, not " + format;
-  o.input.format = csv_only ? tool::InputFormat::csv : tool::find_input_format(format);
+  if (std::string wrong = tool::interpret_file_arguments(w.file, &o.files); !wrong.empty()) return wrong;
   o.load.patience = static_cast<Time>(std::min<std::uint64_t>(w.timeout_s, 1u << 30)) * kSecond;
-  o.rows.raw_binary = w.binary == "raw";
-  o.columns = split(w.columns);
   for (const std::string& name : w.files.empty() ? std::vector<std::string>{"-"} : w.files) {
     std::error_code unused;
     if (std::filesystem::is_regular_file(o.rejects_path, unused) &&
@@ -220,7 +234,7 @@ int run(int argc, char** argv) {
     std::printf("ndb-import %s\n", std::string(cli::kToolVersion).c_str());
     return 0;
   }
-  if (const std::string wrong = interpret(app, tool, w, o); !wrong.empty()) return tool.usage(wrong);
+  if (const std::string wrong = interpret(tool, w, o); !wrong.empty()) return tool.usage(wrong);
   if (w.files.empty()) w.files.push_back("-");
   const auto bytes = count_bytes(w.files);
   if (!bytes) return tool.fail(bytes.failure());

@@ -2,7 +2,7 @@
 #include <CLI/CLI.hpp>
 
 #include <cerrno>
-#include <fstream>
+#include <fcntl.h>
 #include <iostream>
 #include <unistd.h>
 
@@ -22,11 +22,11 @@ namespace {
 using namespace ndb;
 
 // The script exists and is not a directory.
-Failure open_script(const std::string& path, std::ifstream* script) {
-  errno = 0;
-  script->open(path);
+Result<int> open_script(const std::string& path) {
   if (os::is_directory(path)) return os::os_failure("read", path, EISDIR);
-  return *script ? Failure{} : os::os_failure("read", path, errno);
+  const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
+  if (fd < 0) return os::os_failure("read", path, errno);
+  return fd;
 }
 
 // In version 0.1, -f stood for --force. It still does where no file follows.
@@ -43,7 +43,7 @@ int run(int argc, char** argv) {
   CLI::App app{"SQL over the tables of a cluster", "ndb-sql"};
   cli::declare_search_path(app);
   std::vector<std::string> statements;
-  std::string file, format = "table";
+  std::string file, encoding, format = "table";
   bool keep_going = false, durable = false, wait = false, dry_run = false, version = false;
   app.set_help_flag("-h,--help", "print this help and exit");
   app.get_formatter()->column_width(36);
@@ -62,6 +62,7 @@ int run(int argc, char** argv) {
   app.add_flag("--durable", durable, "commits wait until they are on disk");
   app.add_option("-f,--file,FILE", file, "run the statements of this file; without it and without -e: standard input")
       ->type_name("FILE");
+  app.add_option("--encoding", encoding, "of the script, such as windows-1252, or binary (UTF-8)")->type_name("NAME");
   app.add_flag("--keep-going,--force", keep_going,
                "continue after a failed statement; the exit status is that of the first");
   app.add_flag("--wait", wait, "wait for data nodes that do not run, instead of failing after some seconds");
@@ -80,8 +81,9 @@ int run(int argc, char** argv) {
     return 0;
   }
   if (!file.empty() && !statements.empty()) return tool.usage("-e and a file exclude each other");
-  std::ifstream script;
-  if (Failure f = file.empty() ? Failure{} : open_script(file, &script)) return tool.fail(f);
+  if (!loading::TextDecoder::knows(encoding)) return tool.usage("--encoding: '" + encoding + "' is unknown");
+  const Result<int> input = file.empty() ? STDIN_FILENO : open_script(file);
+  if (!input) return tool.fail(input.failure());
   const bool terminal = statements.empty() && file.empty() && ::isatty(0) != 0;
   if (!terminal) cli::on_interrupt("ndb-sql", "committed changes stay, an open transaction is rolled back");
   constexpr Time kFailover = 2500 * kMillisecond;  // another member of a node group has taken over long before
@@ -100,9 +102,8 @@ int run(int argc, char** argv) {
       status = shell.run_text(statements[i], statements.size() > 1 ? fmt::format("-e {}", i + 1) : "");
     }
   } else {
-    status = shell.run_stream(file.empty() ? std::cin : script, file.empty() ? "<stdin>" : file);
-    if (std::ferror(stdin) != 0) return tool.refuse("cannot read standard input");
-    if (script.bad()) return tool.refuse("cannot read '" + file + "' to its end");
+    loading::Script script(*input, file.empty() ? "<stdin>" : file, encoding);
+    status = shell.run_script(script, file.empty() ? "<stdin>" : file);
   }
   shell.end_transaction();
   return status;

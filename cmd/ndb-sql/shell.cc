@@ -180,15 +180,33 @@ bool Shell::dot_command(const std::string& line, const std::string& where, int* 
 
 int Shell::run_text(const std::string& text, const std::string& where) {
   std::istringstream in(text);
-  return run(in, where, false);
+  if (text.starts_with(kByteOrderMark)) in.ignore(std::ssize(kByteOrderMark));
+  if (!is_utf8(text))
+    tool_.note("the text of -e is not UTF-8, and is stored byte for byte; check the encoding of your terminal");
+  const auto next = [&](std::string* line, std::size_t, bool*) {
+    return Result<bool>(!std::getline(in, *line).fail());
+  };
+  return run(next, where, false);
 }
-int Shell::run_stream(std::istream& in, const std::string& file) { return run(in, file, true); }
 
-int Shell::run(std::istream& in, const std::string& place, bool lines) {
+int Shell::run_script(loading::Script& script, const std::string& file) {
+  const auto next = [&](std::string* line, std::size_t held, bool* may_end) {
+    auto got = script.next(line, held);
+    *may_end = !script.in_quotes();
+    return got;
+  };
+  return run(next, file, true);
+}
+
+int Shell::run(const NextLine& next, const std::string& place, bool lines) {
   std::string waiting;
   std::size_t read = 0, first = 1;  // lines: of all, of `waiting`
-  for (std::string line; std::getline(in, line);) {
-    if (++read == 1 && line.starts_with(kByteOrderMark)) line.erase(0, kByteOrderMark.size());
+  for (std::string line;;) {
+    bool may_end = true;
+    const auto got = next(&line, waiting.size(), &may_end);
+    if (!got) return tool_.fail(got.failure());
+    if (!*got) break;
+    read++;
     if (waiting.empty()) first = read;
     if (!line.empty() && line[0] == '.' && sql::blank(waiting) && sql::Session::complete(waiting)) {
       int status = 0;
@@ -201,13 +219,12 @@ int Shell::run(std::istream& in, const std::string& place, bool lines) {
     waiting += line;
     waiting += '\n';
     // Looked at only where a statement may end, so that a long one costs no more than its length.
-    if (line.find(';') == std::string::npos || !sql::Session::complete(waiting)) continue;
+    if (!may_end || line.find(';') == std::string::npos || !sql::Session::complete(waiting)) continue;
     const int status = statements(waiting, place, lines ? first : 0);
     if (status != 0 && !keep_going_) return status;
     waiting.clear();
   }
-  const bool whole = !in.bad() && std::ferror(stdin) == 0;  // the caller says so if not
-  if (whole && !sql::blank(waiting)) {
+  if (!sql::blank(waiting)) {
     const int status = statements(waiting, place, lines ? first : 0);
     if (status != 0 && !keep_going_) return status;
   }

@@ -1,10 +1,11 @@
 // The conversation of ndb-sql: statements and dot commands from -e, a file, standard input or a terminal.
 #pragma once
-#include <istream>
+#include <functional>
 #include <memory>
 #include <string>
 
 #include "cli/tool.h"
+#include "load/script.h"
 #include "sinks.h"
 #include "sql/session.h"
 
@@ -19,12 +20,14 @@ class Shell {
   // the file and the line. It ends the script; with `keep_going`, nothing of the transaction that it happened in is
   // kept, and what follows up to COMMIT or ROLLBACK is left out.
   int run_text(const std::string& text, const std::string& where);
-  int run_stream(std::istream& in, const std::string& file);
+  int run_script(loading::Script& script, const std::string& file);
   int run_terminal();      // line editing and history through libedit
   void end_transaction();  // one that the script has left open is rolled back
 
  private:
-  int run(std::istream& in, const std::string& place, bool lines);
+  // As loading::Script::next(). *may_end: a statement may end with this line.
+  using NextLine = std::function<Result<bool>(std::string* line, std::size_t held, bool* may_end)>;
+  int run(const NextLine& next, const std::string& place, bool lines);
   int statements(const std::string& sql, const std::string& place, std::size_t line);
   Failure execute(const std::string& statement);
   int failed(Failure f, const std::string& where, bool within);  // a transaction

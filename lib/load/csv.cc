@@ -3,9 +3,12 @@
 #include <algorithm>
 #include <cstring>
 
+#include "base/text.h"
 #include "base/utf8.h"
 
 namespace ndb::loading {
+
+constexpr const char* kStrayQuote = "a quote appears in a field without quotes";
 
 CsvReader::CsvReader(CsvOptions options) : options_(options) {
   for (const char c : {options.delimiter, '\n', options.quote}) {
@@ -77,12 +80,16 @@ CsvReader::Found CsvReader::bare_field(Bytes input, bool last, std::size_t* at, 
   const std::size_t start = *at, n = input.size();
   std::size_t end = start;
   while (end < n && !ends_bare_[static_cast<unsigned char>(input[end])]) end++;
+  if (end < n && input[end] == options_.quote && options_.stray_quotes) {
+    stray_quote_ = true;
+    while (end < n && input[end] != options_.delimiter && input[end] != '\n') end++;
+  }
   *at = end;
   if (end == n && !last) return Found::more;
   f->text = input.substr(start, end - start);
   f->kind = TextField::Kind::bare;
   if (end < n && input[end] == options_.quote) {
-    problem_ = "a quote appears in a field without quotes";
+    problem_ = kStrayQuote;
     return Found::misplaced;
   }
   if ((end == n || input[end] == '\n') && f->text.ends_with('\r')) f->text.remove_suffix(1);
@@ -93,6 +100,7 @@ CsvReader::State CsvReader::read_record(Bytes input, bool last, Record* r, std::
   r->fields.clear();
   r->line = line_ + 1;
   unescaped_.clear();
+  stray_quote_ = false;
   bool quotes = false;
   std::size_t at = 0;
   while (true) {
@@ -103,17 +111,35 @@ CsvReader::State CsvReader::read_record(Bytes input, bool last, Record* r, std::
     const Found found = quoted ? quoted_field(input, last, &at, &f) : bare_field(input, last, &at, &f);
     if (found == Found::more) return State::more;
     if (found == Found::misplaced) return misplaced(input, last, at, r, consumed);
-    r->fields.push_back(f);
+    if (!add_field(r, f)) {
+      r->raw = input.substr(0, at);
+      return State::broken;
+    }
     if (at == input.size() || input[at] != options_.delimiter) break;
     at++;
   }
   if (at == input.size() && !last) return State::more;
+  options_.quoted_fields |= quotes;
+  if (stray_quote_ && !stray_quotes_are_text(*r)) {
+    problem_ = kStrayQuote;
+    return misplaced(input, last, at, r, consumed);
+  }
   if (at < input.size() && input[at] == '\r') at++;  // behind a closing quote
   r->raw = input.substr(0, at);
   if (r->raw.ends_with('\r')) r->raw.remove_suffix(1);
   *consumed = std::min(at + 1, input.size());
   line_ += quotes ? static_cast<std::uint64_t>(std::count(r->raw.begin(), r->raw.end(), '\n')) + 1 : 1;
   return State::record;
+}
+
+bool CsvReader::stray_quotes_are_text(const Record& r) const {
+  const std::string doubled(2, options_.quote);
+  return (options_.width == 0 || r.fields.size() == options_.width) &&
+         std::ranges::none_of(r.fields, [&](const TextField& f) {
+           if (f.kind != TextField::Kind::bare) return false;
+           return f.text.find(doubled) != Bytes::npos || (options_.quoted_fields && f.text.ends_with(options_.quote)) ||
+                  (f.text.starts_with(' ') && trim(f.text).starts_with(options_.quote));
+         });
 }
 
 // The record up to the end of the line on which reading stopped.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "base/saved_text.h"
 #include "base/text.h"
 #include "base/utf8.h"
 #include "store/text.h"
@@ -19,13 +20,6 @@ struct Escape {
 };
 constexpr Escape kEscapes[] = {{'"', '"'},  {'\\', '\\'}, {'n', '\n'}, {'t', '\t'},
                                {'r', '\r'}, {'b', '\b'},  {'f', '\f'}, {'/', '/'}};
-
-void put_code_point(std::uint32_t c, std::string* out) {
-  const int more = c < 0x80 ? 0 : c < 0x800 ? 1 : c < 0x10000 ? 2 : 3;
-  static constexpr unsigned kFirst[] = {0, 0xc0, 0xe0, 0xf0};
-  *out += static_cast<char>(kFirst[more] | c >> (6 * more));
-  for (int i = more - 1; i >= 0; i--) *out += static_cast<char>(0x80 | (c >> (6 * i) & 0x3f));
-}
 
 bool is_number(Bytes t) {
   const Bytes digits = t.substr(t.starts_with('-') ? 1 : 0, 1);
@@ -107,12 +101,12 @@ bool JsonScanner::escape() {
       return fail("half of a surrogate pair is no character");
     at_ += 6;
     if (u < 0xd800 || u > 0xdfff) {
-      put_code_point(u, &unescaped_);
+      append_code_point(u, &unescaped_);
       return true;
     }
     if (u >= 0xdc00 && &u == unit) return fail("half of a surrogate pair is no character");
   }
-  put_code_point(0x10000 + ((unit[0] - 0xd800) << 10) + (unit[1] - 0xdc00), &unescaped_);
+  append_code_point(0x10000 + ((unit[0] - 0xd800) << 10) + (unit[1] - 0xdc00), &unescaped_);
   return true;
 }
 
@@ -228,8 +222,8 @@ bool JsonReader::row(Record* r) {
     TextField f;
     if ((!r->names.empty() && !scan_.take(',')) || !scan_.text(&name) || !scan_.take(':') || !value(name, &f))
       return false;
+    if (!add_field(r, f)) return scan_.fail(problem_.c_str());
     r->names.push_back(name);
-    r->fields.push_back(f);
   }
   scan_.take('}');
   r->raw = scan_.since(start);

@@ -68,7 +68,8 @@ Failure Loader::open_table(const std::string& name) {
   if (!table_->unique.empty()) indexed_ = &rules_.emplace(machine_.catalog()).of(table_->id);
   if (indexed_) o_.batch_rows = 1;  // a value that is taken fails its whole transaction
   // A row may refer to the one before it.
-  if (std::ranges::count(table_->children, table_->name) > 0 && !machine_.options().replays && !o_.unchecked)
+  if (std::ranges::count(table_->children, table_->name) > 0 && !machine_.options().replays && !o_.unchecked &&
+      !o_.without_foreign_keys)
     o_.batch_rows = o_.inflight = 1;
   if (table_->side == 0) return {};
   client::ClientOptions options = machine_.options();
@@ -200,7 +201,9 @@ Failure Loader::send_new(GroupPtr g) {
 
 // REQUIRES: fewer than `inflight` transactions are in flight.
 void Loader::send(GroupPtr g) {
-  const client::Intent intent = o_.unchecked ? client::Intent::unchecked : client::Intent::write;
+  const client::Intent intent = o_.unchecked              ? client::Intent::unchecked
+                                : o_.without_foreign_keys ? client::Intent::without_foreign_keys
+                                                          : client::Intent::write;
   client::Handle h;
   while ((h = machine_.open(0, intent)) == client::kNoHandle) step(true);  // one is still being given back
   for (const Row& r : g->rows) {

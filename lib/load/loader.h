@@ -26,7 +26,8 @@ namespace ndb::loading {
 struct LoadOptions {
   bool replace = false;  // a row that exists is replaced
   bool durable = false;
-  bool unchecked = false;         // client::Intent::unchecked
+  bool unchecked = false;  // client::Intent::unchecked
+  bool without_foreign_keys = false;
   std::uint64_t batch_rows = 32;  // in a transaction
   std::uint64_t inflight = 64;    // transactions
   Time patience = 600 * kSecond;  // without any progress; 0 = for ever

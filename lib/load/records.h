@@ -27,6 +27,11 @@ struct Record {
   std::uint64_t line = 0;    // the number of its first line, from 1
 };
 
+inline constexpr std::size_t kFieldsMax = 16384;  // in a record: as many as a spreadsheet has columns
+
+// The beginning of a value, for a sentence, which is one line.
+std::string shown(Bytes value);
+
 class RecordReader {
  public:
   virtual ~RecordReader() = default;
@@ -43,8 +48,18 @@ class RecordReader {
   const std::string& problem() const { return problem_; }
   std::uint64_t line() const { return line_; }               // lines read so far
   void begin_behind(std::uint64_t lines) { line_ = lines; }  // before the first record: what was skipped
+  bool took_stray_quote() const { return stray_quote_; }     // the last record has a quote inside an unquoted field
 
  protected:
+  // False: there are too many, and problem() says so.
+  bool add_field(Record* r, const TextField& f) {
+    if (r->fields.size() == r->fields.capacity() && !make_room(r)) return false;
+    r->fields.push_back(f);
+    return true;
+  }
+  bool make_room(Record* r);
+
+  bool stray_quote_ = false;
   std::string problem_;
   std::uint64_t line_ = 0;
 };

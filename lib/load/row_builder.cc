@@ -10,23 +10,6 @@
 
 namespace ndb::loading {
 
-namespace {
-
-// The beginning of a value, for a sentence, which is one line.
-std::string shown(Bytes value) {
-  std::string out;
-  for (char c : value.substr(0, 60)) {
-    const auto u = static_cast<unsigned char>(c);
-    if (u >= 0x20 && u != 0x7f)
-      out += c;
-    else
-      put_hex_digits({&c, 1}, &out.append("\\x"));
-  }
-  return out;
-}
-
-}  // namespace
-
 Failure RowBuilder::begin(std::shared_ptr<const meta::Table> table, RowOptions options) {
   auto shape = store::RowShape::make(*table);
   if (!shape) return shape.failure();
@@ -51,6 +34,7 @@ Failure RowBuilder::name_fields(const std::vector<std::string>& names) {
   field_column_.clear();
   std::vector<bool> named(columns.size());
   for (std::size_t i = 0; i < (names.empty() ? columns.size() : names.size()); i++) {
+    if (names.empty() && columns[i].hidden) continue;
     const int c = names.empty() ? static_cast<int>(i) : find_column(names[i]);
     if (c < 0) return {Error::no_such_column, "table '" + table_->name + "' has no column '" + names[i] + "'"};
     const auto column = static_cast<std::uint16_t>(c);
@@ -66,7 +50,7 @@ Failure RowBuilder::name_fields(const std::vector<std::string>& names) {
       store::value_from_text(columns[c], *columns[c].default_value, &defaults_[c], &default_text_[c]);
     } else if (columns[c].now_by_default && !options_.now.empty()) {
       store::value_from_text(columns[c], store::time_for(columns[c], options_.now), &defaults_[c], &default_text_[c]);
-    } else if (!columns[c].nullable && !columns[c].auto_increment) {
+    } else if (!columns[c].nullable && !columns[c].auto_increment && !columns[c].hidden) {
       return {Error::null_in_not_null, "column '" + columns[c].name + "' has no default and no field"};
     }
   }
@@ -80,9 +64,24 @@ RowBuilder::Header RowBuilder::looks_like_header(const Record& r) {
     if (c < 0 || named[static_cast<std::size_t>(c)]) return Header::no;
     named[static_cast<std::size_t>(c)] = true;
   }
+  return fits(r) ? Header::perhaps : Header::yes;
+}
+
+bool RowBuilder::fits(const Record& r) {
   std::string why;
-  build(r, &why);
-  return why.empty() ? Header::perhaps : Header::yes;
+  return set_values(r, &why) && !try_values();
+}
+
+Failure RowBuilder::try_values() {
+  for (std::size_t c = 0; c < values_.size(); c++) {
+    const meta::Column& column = table_->columns[c];
+    if (is_long(column.type) && table_->side != 0) values_[c].bytes = {};
+    if (column.auto_increment && values_[c].is_null()) values_[c] = store::Value::of_int(1);
+    if (column.hidden) values_[c] = store::Value::of_bytes({});
+  }
+  image_.clear();
+  const Error e = shape_.encode(values_, image_);
+  return e == Error::ok ? Failure{} : shape_.explain(values_, e);
 }
 
 // JSON names the columns in each row; most rows name the same ones.
@@ -128,17 +127,26 @@ bool RowBuilder::set_value(std::uint16_t column, const TextField& f, std::string
   return true;
 }
 
-Bytes RowBuilder::build(const Record& r, std::string* why) {
+bool RowBuilder::set_values(const Record& r, std::string* why) {
   why->clear();
   if (!r.names.empty()) *why = name_by_record(r);
   if (why->empty() && r.fields.size() != field_column_.size()) {
     *why = fmt::format("{}{}{} expected", r.fields.size(), r.fields.size() == 1 ? " field, " : " fields, ",
                        field_column_.size());
   }
-  if (!why->empty()) return {};
+  if (!why->empty()) return false;
   values_ = defaults_;
   for (std::size_t i = 0; i < r.fields.size(); i++) {
-    if (!set_value(field_column_[i], r.fields[i], why)) return {};
+    if (!set_value(field_column_[i], r.fields[i], why)) return false;
+  }
+  return true;
+}
+
+Bytes RowBuilder::build(const Record& r, std::string* why) {
+  if (!set_values(r, why)) return {};
+  if (options_.dry_run) {
+    if (const Failure f = try_values()) *why = f.sentence();
+    return {};
   }
   image_.clear();
   Failure f = options_.encode ? options_.encode(values_, image_) : Failure{shape_.encode(values_, image_), {}};

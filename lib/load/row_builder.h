@@ -16,6 +16,7 @@ struct RowOptions {
   bool raw_binary = false;  // fields of binary columns are the bytes themselves, not 0x and hexadecimal digits
   std::function<Failure(std::span<const store::Value>, Writer&)> encode{};  // instead of RowShape::encode()
   std::string now{};                                                        // "2026-11-20 12:00:00", for defaults
+  bool dry_run = false;                                                     // rows are checked, and have no image
 };
 
 class RowBuilder {
@@ -31,12 +32,15 @@ class RowBuilder {
   // Whether the fields are names of columns, and the record cannot be a row.
   enum class Header : std::uint8_t { no, perhaps, yes };
   Header looks_like_header(const Record& r);
+  bool fits(const Record& r);  // it could be a row; RowOptions::encode is not asked
   // The image, valid until the next call. When the record does not fit the table, *why says so in a sentence.
   Bytes build(const Record& r, std::string* why);
 
  private:
   int find_column(Bytes name) const;  // -1 = none
   std::string name_by_record(const Record& r);
+  Failure try_values();  // whether the row would fit, once it has its numbers and its long values are in parts
+  bool set_values(const Record& r, std::string* why);
   bool set_value(std::uint16_t column, const TextField& f, std::string* why);
 
   RowOptions options_;

@@ -15,6 +15,15 @@ constexpr std::size_t kWritten = 5;  // the first ones; the others are read only
 
 }  // namespace
 
+std::optional<char> escaped_character(char letter) {
+  const auto* e = std::ranges::find(kTsvEscapes, letter, &TsvEscape::letter);
+  return e == std::end(kTsvEscapes) ? std::nullopt : std::optional(e->character);
+}
+
+std::string unknown_escape(char letter) {
+  return "unknown escape sequence: a backslash and '" + shown({&letter, 1}) + "'";
+}
+
 RecordReader::State TsvReader::unescape(TextField* f) {
   const std::size_t begin = unescaped_.size();
   for (std::size_t i = 0; i < f->text.size(); i++) {
@@ -24,14 +33,12 @@ RecordReader::State TsvReader::unescape(TextField* f) {
         problem_ = "a backslash ends a field";
         return State::broken;
       }
-      const char letter = f->text[i];
-      const auto* e =
-          std::find_if(std::begin(kTsvEscapes), std::end(kTsvEscapes), [&](TsvEscape x) { return x.letter == letter; });
-      if (e == std::end(kTsvEscapes)) {
-        problem_ = "unknown escape sequence: a backslash and '" + std::string(1, letter) + "'";
+      const auto meant = escaped_character(f->text[i]);
+      if (!meant) {
+        problem_ = unknown_escape(f->text[i]);
         return State::damaged;
       }
-      c = e->character;
+      c = *meant;
     }
     unescaped_ += c;
   }
@@ -65,7 +72,7 @@ RecordReader::State TsvReader::next(Bytes input, bool last, Record* r, std::size
     } else if (f.text.find('\\') != Bytes::npos) {
       if (const State s = unescape(&f); s != State::record) return s;
     }
-    r->fields.push_back(f);
+    if (!add_field(r, f)) return State::broken;
   }
   return State::record;
 }

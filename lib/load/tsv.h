@@ -4,6 +4,8 @@
 // only. A backslash at the end of a field may be the work of a program that puts it before tabs and line ends
 // themselves: then the next line is no record, and reading ends there (State::broken).
 #pragma once
+#include <optional>
+
 #include "load/records.h"
 
 namespace ndb::loading {
@@ -18,6 +20,9 @@ class TsvReader final : public RecordReader {
   char comment_;
   std::string unescaped_;
 };
+
+std::optional<char> escaped_character(char letter);  // what a backslash and this letter stand for
+std::string unknown_escape(char letter);             // the sentence for any other letter
 
 // Appends a field that reads back as this text and never as null.
 void put_tsv(std::string* out, Bytes text);

@@ -51,7 +51,7 @@ rows() { ndb-sql --format=tsv -e 'SELECT * FROM t ORDER BY id' | tail -n +2; }
   ndb-sql -e 'CREATE TABLE words (k VARCHAR(9) PRIMARY KEY, a VARCHAR(9), b VARCHAR(9))'
   run ndb-import --table=words --quiet < <(printf 'key,b,a\nx,b,a\n')
   [[ $status -eq 1 && $output == *'the header of'* ]]
-  for header in 'id:"b"x:a' 'id: b: a' 'id:b:a:' 'di:b:a' 'id:b:a 2'; do
+  for header in 'id:"b"x:a' 'id:b:a:b' 'id:b:a:' 'di:b:a' 'id:b:a 2'; do
     run ndb-import --table=t --quiet --one-line --delimiter=: --max-rejects=9 < <(printf '%s\n1:b:a\n' "$header")
     [[ $status -eq 1 && $output == *'the header of'* ]]
   done

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "load/csv.h"
+#include "load/delimited.h"
 #include "load/json_rows.h"
 #include "load/tsv.h"
 
@@ -18,7 +19,16 @@ using loading::RecordReader;
 std::unique_ptr<RecordReader> reader_of(unsigned kind) {
   if (kind == 0) return std::make_unique<loading::TsvReader>('#');
   if (kind == 1) return std::make_unique<loading::JsonReader>();
+  using Escapes = loading::DelimitedOptions::Escapes;
+  if (kind == 5)
+    return std::make_unique<loading::DelimitedReader>(loading::DelimitedOptions{"||", "<>", '"', '\\', Escapes::mysql});
+  if (kind == 6)
+    return std::make_unique<loading::DelimitedReader>(loading::DelimitedOptions{"\t", "", 0, '\\', Escapes::postgres});
+  if (kind == 7)
+    return std::make_unique<loading::DelimitedReader>(
+        loading::DelimitedOptions{",", "", '"', 0, Escapes::strict, '#', true});
   loading::CsvOptions o;
+  o.stray_quotes = kind == 4;
   o.one_line = kind == 2;
   o.comment = '#';
   return std::make_unique<loading::CsvReader>(o);
@@ -55,7 +65,7 @@ std::vector<std::string> read_all(unsigned kind, Bytes input, std::size_t piece)
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   if (size == 0) return 0;
   const Bytes input(reinterpret_cast<const char*>(data) + 1, size - 1);
-  const unsigned kind = data[0] % 4;
-  if (read_all(kind, input, size) != read_all(kind, input, 1 + data[0] / 4 % 7)) std::abort();
+  const unsigned kind = data[0] % 8;
+  if (read_all(kind, input, size) != read_all(kind, input, 1 + data[0] / 8 % 7)) std::abort();
   return 0;
 }
