@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "view/json_value.h"
+#include "admin/settings.h"
 #include "admin/stock_reports.h"
 #include "os/daemon.h"
 #include "text/json.h"
@@ -38,8 +39,8 @@ void StockReorg::declare(Options& o) {
 }
 
 Failure StockReorg::find_commands() {
-  auto settings = config::toml_strings(*os::read_file("ndb.toml"));
-  if (!settings) return {Error::bad_definition, "'ndb.toml' is not TOML"};
+  auto settings = admin::read_settings();
+  if (!settings) return settings.failure();
   for (const auto& [key, command] :
        {std::pair{"reorganize-with", &reorganize_}, {"optimize-with", &optimize_}, {"list-with", &list_}}) {
     if (command->empty()) *command = (*settings)[key];

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdlib>
 
+#include "admin/settings.h"
 #include "base/text.h"
 #include "os/daemon.h"
 #include "os/files.h"
@@ -37,27 +38,12 @@ bool number(std::string_view s, std::uint32_t most, std::uint32_t* out) {
   return *out <= most;
 }
 
-// connectstring = "..." of a toml file: the one key that every tool needs, without a parser for the rest.
-std::string from_toml(const std::string& text) {
-  for (std::size_t at = 0; at < text.size();) {
-    std::size_t end = text.find('\n', at);
-    if (end == std::string::npos) end = text.size();
-    std::string_view line = trimmed(std::string_view(text).substr(at, end - at));
-    at = end + 1;
-    if (!take_prefix(&line, "connectstring")) continue;
-    line = trimmed(line);
-    if (!take_prefix(&line, "=")) continue;
-    line = trimmed(line);
-    return std::string(line.substr(0, line.find_first_of("\"'")));
-  }
-  return {};
-}
-
-std::string default_connectstring() {
-  if (const char* env = std::getenv("NDB_CONNECTSTRING"); env != nullptr && *env != '\0') return env;
-  const auto text = os::read_file("ndb.toml", std::size_t{1} << 20);
-  const std::string found = text ? from_toml(*text) : std::string();
-  return found.empty() ? "localhost:1186" : found;
+Result<std::string> default_connectstring() {
+  if (const char* env = std::getenv("NDB_CONNECTSTRING"); env != nullptr && *env != '\0') return std::string(env);
+  const auto settings = read_settings();
+  if (!settings) return settings.failure();
+  const auto found = settings->find("connectstring");
+  return found == settings->end() ? std::string("localhost:1186") : found->second;
 }
 
 // "host", "[IPv6]" or bare IPv6. NDB allows a port behind the first two; here the system chooses it.
@@ -123,7 +109,9 @@ Result<ConnectString> parse_connectstring(std::string_view text) {
 }
 
 Result<ConnectString> find_connectstring(const std::string& option) {
-  auto c = parse_connectstring(option.empty() ? default_connectstring() : option);
+  const Result<std::string> text = option.empty() ? default_connectstring() : option;
+  if (!text) return text.failure();
+  auto c = parse_connectstring(*text);
   if (!c) return c;
   for (const auto& [host, name] : c->bind_addresses) {
     if (Failure f = os::SourceAddresses::check(name))

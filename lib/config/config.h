@@ -23,6 +23,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/errors.h"
 #include "base/ids.h"
 #include "config/parameters.h"
 
@@ -81,7 +82,13 @@ ParseResult parse_ini(std::string_view text);
 ParseResult parse_toml(std::string_view text);
 // TOML when a line starts with "[[" or "[default.", else ini.
 ParseResult parse_any(std::string_view text);
-std::optional<Values> toml_strings(std::string_view text);  // at the top level of any TOML text
+struct TomlSetting {
+  int line = 0;
+  std::string key;
+  std::optional<std::string> value;  // nothing: it is no string
+};
+// The keys of any TOML text, at the top level and in its tables.
+Result<std::vector<TomlSetting>> toml_settings(std::string_view text);
 std::string print_ini(const Config&);
 std::string print_toml(const Config&);
 

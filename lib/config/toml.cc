@@ -186,13 +186,24 @@ void print_toml_values(std::string& out, Kind kind, const Values& values) {
 
 }  // namespace
 
-std::optional<Values> toml_strings(std::string_view text) try {
-  Values strings;
-  for (const auto& [key, value] : toml::table(toml::parse(text)))
-    strings.emplace(key.str(), value.value_or(std::string()));
-  return strings;
+Result<std::vector<TomlSetting>> toml_settings(std::string_view text) try {
+  std::vector<TomlSetting> settings;
+  const auto add = [&](const toml::key& key, const toml::node& value) {
+    settings.push_back({line_of(key), std::string(key.str()), value.value_exact<std::string>()});
+  };
+  for (const auto& [key, value] : toml::table(toml::parse(text))) {
+    const toml::table* table = value.as_table();
+    if (table == nullptr || table->is_inline()) {
+      add(key, value);
+    } else {
+      for (const auto& [inner_key, inner_value] : *table) add(inner_key, inner_value);
+    }
+  }
+  return settings;
+} catch (const toml::parse_error& e) {
+  return Failure{Error::bad_definition, fmt::format("line {} is not TOML: {}", e.source().begin.line, e.description())};
 } catch (const std::exception&) {
-  return std::nullopt;
+  return Failure{Error::bad_definition, "it is not TOML"};
 }
 
 ParseResult parse_toml(std::string_view text) { return TomlReader().read(text); }
