@@ -48,7 +48,7 @@ FileRows::FileRows(Input& input, const FileOptions& options, Warn warn)
 Failure FileRows::begin(std::shared_ptr<const meta::Table> table, RowOptions options) {
   const bool json = layout_.format == InputFormat::json;
   options.raw_binary = raw_binary_ = options_.raw_binary.value_or(is_mysql(options_.dialect));
-  options.null_text = options_.null.value_or("");
+  options.null_text = layout_.null ? options_.null.value_or("") : "";
   if (Failure f = builder_.begin(std::move(table), std::move(options))) return f;
   at_start_ = !json;
   const FieldOptions& fields = options_.fields;

@@ -248,6 +248,10 @@ Layout Detector::detect(Assumptions* assumed) {
                      (!(t.layout.syntax.separator == "\t" && t.layout.format == InputFormat::tsv) &&
                       (t.layout.format != usual.format || t.layout.syntax.separator != usual.syntax.separator));
   settle_values(&t, assumed);
+  if (t.layout.syntax.escape == '\\' && t.layout.null == "\\N") {  // the reader knows it, and tells it from \\N
+    t.layout.null.reset();
+    t.layout.escaped_nulls = true;
+  }
   if (announced) t.layout.title_lines++;
   return t.layout;
 }

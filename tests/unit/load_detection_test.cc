@@ -184,6 +184,7 @@ TEST_CASE("named dialects") {
   using meta::Type;
   const auto types = {Type::integer, Type::varchar, Type::varbinary, Type::bit};
   CHECK(outcome_of("1\t\\f\r\t0x\t\x01\\0\n", "f", {.dialect = Dialect::mysql}, types).rows == "1|f\r|0x|256 ");
+  CHECK(outcome_of("1\t\\\\N\t\\N\n", "f.tsv", {.null = "\\N"}).rows == "1|\\N|- ");
   CHECK(outcome_of("a\tb\n1\tNULL\n", "f", {.dialect = Dialect::mysql_batch}, types).rows == "1|-|-|- ");
   CHECK(outcome_of("1\t\\101\\x42\t\\\\x43\t101\n\\.\n", "f", {.dialect = Dialect::postgres}, types).rows ==
         "1|AB|C|5 ");
