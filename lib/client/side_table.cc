@@ -314,6 +314,35 @@ bool SideTable::numbers_key(Values row) const {
          });
 }
 
+std::uint16_t SideTable::numbered_column() const {
+  const std::vector<meta::Column>& columns = table_.definition().columns;
+  return static_cast<std::uint16_t>(std::ranges::find_if(columns, &meta::Column::auto_increment) - columns.begin());
+}
+
+Result<std::uint64_t> SideTable::next_number() {
+  Value value;
+  if (Failure f = number(numbered_column(), &value)) return f;
+  return value.u;
+}
+
+Failure SideTable::note_number(const Value& given) {
+  Value value = given;
+  return number(numbered_column(), &value);
+}
+
+Result<std::uint64_t> SideTable::peek_number() {
+  {
+    const std::lock_guard lock(cluster_.core_->numbers_mutex);
+    if (const detail::Numbers& n = cluster_.core_->numbers[table_.side().id()]; n.next < n.end) return n.next;
+  }
+  std::string counter;
+  const Result<bool> found = cluster_.read(table_.side(), side_key(0, 0), &counter);
+  const Result<std::uint64_t> next = !found    ? found.failure()
+                                     : !*found ? after_rows(numbered_column())
+                                               : Reader(table_.side().shape().stored(counter, kDataColumn)).u64();
+  return next ? std::max(*next, table_.definition().first_number) : next;
+}
+
 void SideTable::give_up_numbers() {
   const std::lock_guard lock(cluster_.core_->numbers_mutex);
   detail::Numbers& n = cluster_.core_->numbers[table_.side().id()];

@@ -36,6 +36,10 @@ class SideTable {
   // Whether encode() will give this row a new key. Another client may have chosen the same one itself, so such a row
   // must be inserted, and never written over another.
   bool numbers_key(Values row) const;
+  // For a front end that numbers rows itself. All three REQUIRE an AUTO_INCREMENT column.
+  Result<std::uint64_t> next_number();
+  Result<std::uint64_t> peek_number();        // the one that next_number() would return, unless another client is first
+  Failure note_number(const Value& given);    // that a row has: this client hands out none up to it
   void give_up_numbers();                     // those of this client's block
   Failure raise_counter(std::uint64_t next);  // of the AUTO_INCREMENT column, if there is one
   Failure recount(std::uint16_t column);      // raises it beyond the rows, for a column that becomes AUTO_INCREMENT
@@ -53,6 +57,7 @@ class SideTable {
   Failure append(store::LongValue* value, Bytes claim, Bytes parts, bool last);
   void sweep(std::uint64_t now_ms);
   Failure check_text(const meta::Column& column, const Value& value);
+  std::uint16_t numbered_column() const;
   Failure number(std::uint16_t column, Value* value);
   Result<std::uint64_t> reserve(std::uint16_t column, std::uint64_t least, std::uint64_t span, bool single = false,
                                 std::uint64_t* before = nullptr);

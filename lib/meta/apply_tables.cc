@@ -84,6 +84,8 @@ Table as_defined(const Table& t) {
   d.balance = t.balance;
   d.fully_replicated = t.fully_replicated;
   d.comment = t.comment;
+  d.server_image = t.server_image;
+  d.server_rule = t.server_rule;
   d.first_number = t.first_number;
   d.collation = t.collation;
   return d;

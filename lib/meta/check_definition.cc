@@ -79,6 +79,8 @@ std::string wrong_details(const Column& c) {
 Failure check_details(const Table& t) {
   if (t.comment.size() > kCommentBytesMax)
     return bad(fmt::format("a comment takes at most {} bytes", kCommentBytesMax));
+  if (std::max(t.server_image.size(), t.server_rule.size()) > limits::kMetaTextBytesMax)
+    return bad("the SQL server's definition is too long");
   if (t.first_number > INT64_MAX) return bad("the first AUTO_INCREMENT number must be below 2^63");
   for (std::uint16_t i = 0; i < t.columns.size(); i++) {
     const Column& c = t.columns[i];

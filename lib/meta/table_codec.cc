@@ -261,6 +261,8 @@ void encode_details(Writer& w, const Table& t) {
   w.bytes32(t.database);
   w.bytes32(t.local_name);
   w.bytes32(t.comment);
+  w.bytes32(t.server_image);
+  w.bytes32(t.server_rule);
   w.u64(t.first_number);
   w.put(t.collation);
   for (const UniqueIndex& i : t.unique) encode(w, i.prefixes);
@@ -271,6 +273,8 @@ void decode_details(Reader& r, Table* t) {
   t->database = codec::text(r);
   t->local_name = codec::text(r);
   t->comment = codec::text(r);
+  t->server_image = codec::text(r);
+  t->server_rule = codec::text(r);
   t->first_number = r.u64();
   t->collation = codec::number(r, kLastCollation);
   for (UniqueIndex& i : t->unique) i.prefixes = decode_numbers(r);

@@ -91,9 +91,9 @@ bool has_details(const OrderedIndex& i) {
 
 bool has_details(const Table& t) {
   const auto detailed = [](const auto& x) { return has_details(x); };
-  return !t.database.empty() || !t.comment.empty() || t.first_number != 0 || t.collation != Collation::none ||
-         std::ranges::any_of(t.columns, detailed) || std::ranges::any_of(t.ordered, detailed) ||
-         std::ranges::any_of(t.foreign, &ForeignKey::unchecked) ||
+  return !t.server_image.empty() || !t.server_rule.empty() || !t.database.empty() || !t.comment.empty() ||
+         t.first_number != 0 || t.collation != Collation::none || std::ranges::any_of(t.columns, detailed) ||
+         std::ranges::any_of(t.ordered, detailed) || std::ranges::any_of(t.foreign, &ForeignKey::unchecked) ||
          std::ranges::any_of(t.unique, [](const UniqueIndex& i) { return !i.prefixes.empty(); });
 }
 

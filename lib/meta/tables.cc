@@ -35,7 +35,7 @@ std::size_t text_bytes_of(const Table& t) {
     for (const std::string& member : c.members) bytes += sizeof(std::uint32_t) + member.size();
   }
   for (const Check& c : t.checks) bytes += c.expression.size();
-  return bytes + t.comment.size();
+  return bytes + t.comment.size() + t.server_image.size() + t.server_rule.size();
 }
 
 bool lacks_a_parent(const Table& t) {

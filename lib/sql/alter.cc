@@ -23,23 +23,6 @@ bool has_index(const meta::Table& t, const std::string& name) {
   return std::ranges::any_of(t.ordered, called(name)) || std::ranges::any_of(t.unique, called(name));
 }
 
-Failure set_old_rows(meta::Column& c, const std::string& now) {
-  if (!c.default_value && !c.now_by_default) return {};
-  store::Value value;
-  std::string scratch;
-  const std::string text = c.now_by_default ? store::time_for(c, now) : *c.default_value;
-  std::string stored(store::is_variable(c) ? 0 : store::stored_bytes(c), 0);
-  Error e = store::value_from_text(c, text, &value, &scratch);
-  if (e == Error::ok && c.collation != meta::Collation::none) e = store::stored_text(c, &value.bytes);
-  if (e == Error::ok && store::is_variable(c))
-    stored = value.bytes;
-  else if (e == Error::ok)
-    e = store::to_stored(c, value, stored.data());
-  if (e != Error::ok) return cannot("column '" + c.name + "': its default '" + text + "' is not a value of its type");
-  c.old_rows = std::move(stored);
-  return {};
-}
-
 class AlterParser {
  public:
   AlterParser(const meta::Catalog& catalog, const std::string& now, DefinitionContext context)
@@ -338,6 +321,23 @@ Failure AlterParser::check_algorithm() const {
 }
 
 }  // namespace
+
+Failure set_old_rows(meta::Column& c, const std::string& now) {
+  if (!c.default_value && !c.now_by_default) return {};
+  store::Value value;
+  std::string scratch;
+  const std::string text = c.now_by_default ? store::time_for(c, now) : *c.default_value;
+  std::string stored(store::is_variable(c) ? 0 : store::stored_bytes(c), 0);
+  Error e = store::value_from_text(c, text, &value, &scratch);
+  if (e == Error::ok && c.collation != meta::Collation::none) e = store::stored_text(c, &value.bytes);
+  if (e == Error::ok && store::is_variable(c))
+    stored = value.bytes;
+  else if (e == Error::ok)
+    e = store::to_stored(c, value, stored.data());
+  if (e != Error::ok) return cannot("column '" + c.name + "': its default '" + text + "' is not a value of its type");
+  c.old_rows = std::move(stored);
+  return {};
+}
 
 bool alters_table(const std::vector<std::string>& w) {
   if (w.empty()) return false;

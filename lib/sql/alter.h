@@ -26,4 +26,7 @@ struct Alter {
 Result<Alter> parse_alter(const std::string& statement, const meta::Catalog& catalog, const std::string& now,
                           DefinitionContext context = {});
 
+// Gives a column that is added the value that the rows have in it: its default. `now`: as for store::time_for().
+Failure set_old_rows(meta::Column& c, const std::string& now);
+
 }  // namespace ndb::sql

@@ -241,6 +241,12 @@ bool parse_constraints(const Value& o, meta::Table* t, Failure* why) {
         !parse_key(v, "columns", *t, &c.columns, why))
       return false;
   }
+  std::string image;
+  if (!get(o, "server_image", &image, why) || !get(o, "server_rule", &t->server_rule, why)) return false;
+  if (!base64_decode(image, &t->server_image)) {
+    *why = bad("'server_image' is not base64");
+    return false;
+  }
   return get_word(o, "partition_balance", meta::kBalances, &t->balance, why) &&
          get(o, "fully_replicated", &t->fully_replicated, why) && get(o, "comment", &t->comment, why) &&
          get_number(o, "first_number", &t->first_number, why) && get_collation(o, &t->collation, why);
@@ -256,6 +262,8 @@ void write_constraints(Json& json, const meta::Table& t) {
   if (t.balance != meta::Balance{}) json.member("partition_balance", meta::kBalances[static_cast<int>(t.balance)]);
   if (t.fully_replicated) json.member("fully_replicated", true);
   if (!t.comment.empty()) json.member("comment", t.comment);
+  if (!t.server_image.empty()) json.member("server_image", base64_encode(t.server_image));
+  if (!t.server_rule.empty()) json.member("server_rule", t.server_rule);
   if (t.first_number != 0) json.member("first_number", t.first_number);
   if (t.collation != meta::Collation::none) json.member("collation", meta::name_of(t.collation));
   if (t.foreign.empty() && t.checks.empty()) return;
