@@ -15,6 +15,7 @@ function(ndb_add_library target list)
 endfunction()
 set(libraries "")
 ndb_add_library(ndb_admin libraries)
+ndb_add_library(ndb_handler libraries)
 
 set(archive ${CMAKE_BINARY_DIR}/libndb.a)
 set(parts "")

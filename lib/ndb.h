@@ -8,6 +8,7 @@
 #include "client/index_range.h"
 #include "client/side_table.h"
 #include "client/snapshot.h"
+#include "handler/scan.h"
 #include "store/decimal.h"
 #include "store/filter.h"
 #include "store/long_value.h"

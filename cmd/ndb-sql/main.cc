@@ -21,6 +21,9 @@ namespace {
 
 using namespace ndb;
 
+constexpr Time kFailover = 2500 * kMillisecond;  // another member of a node group has taken over long before
+constexpr Time kLong = 24 * 3600 * kSecond;
+
 // The script exists and is not a directory.
 Result<int> open_script(const std::string& path) {
   if (os::is_directory(path)) return os::os_failure("read", path, EISDIR);
@@ -65,6 +68,7 @@ int run(int argc, char** argv) {
   app.add_option("--encoding", encoding, "of the script, such as windows-1252, or binary (UTF-8)")->type_name("NAME");
   app.add_flag("--keep-going,--force", keep_going,
                "continue after a failed statement; the exit status is that of the first");
+  app.add_flag("--keep-transaction", keep_going, "the same, also within a transaction: undo only that statement");
   app.add_flag("--wait", wait, "wait for data nodes that do not run, instead of failing after some seconds");
   app.add_flag("--version", version, "print the version and exit");
   if (const auto status = cli::adapt_arguments(app, &argc, &argv)) return *status;
@@ -86,14 +90,13 @@ int run(int argc, char** argv) {
   if (!input) return tool.fail(input.failure());
   const bool terminal = statements.empty() && file.empty() && ::isatty(0) != 0;
   if (!terminal) cli::on_interrupt("ndb-sql", "committed changes stay, an open transaction is rolled back");
-  constexpr Time kFailover = 2500 * kMillisecond;  // another member of a node group has taken over long before
-  constexpr Time kLong = 24 * 3600 * kSecond;
   auto cluster = admin::connect_cluster(tool.connectstring, 3 * kSecond, wait ? kLong : kFailover);
   if (!cluster) return tool.fail(cluster.failure());
   auto session = std::make_unique<sql::Session>(*cluster, admin::management_schema(tool));
   session->set_durable(durable);
   session->set_dry_run(dry_run);
   tool::Shell shell(tool, std::move(session), format, keep_going);
+  if (app.count("--keep-transaction") > 0) shell.keep_transaction();
   int status = 0;
   if (terminal) {
     status = shell.run_terminal();

@@ -48,17 +48,6 @@ void defer_interrupt(int signal) {
 const char* g_prompt = "ndb> ";
 char* prompt(EditLine*) { return const_cast<char*>(g_prompt); }
 
-bool begins_transaction(const std::string& statement) {
-  const auto first = sql::words(statement, 1);
-  return !first.empty() && (first[0] == "BEGIN" || first[0] == "START");
-}
-
-bool ends_transaction(const std::string& statement) {
-  const auto first = sql::words(statement, 3);
-  if (first.empty() || std::ranges::count(first, "TO") != 0) return false;  // ROLLBACK TO a savepoint
-  return first[0] == "COMMIT" || first[0] == "END" || first[0] == "ROLLBACK";
-}
-
 }  // namespace
 
 Shell::Shell(cli::Tool& tool, std::unique_ptr<sql::Session> session, std::string format, bool keep_going)
@@ -72,14 +61,16 @@ int Shell::statements(const std::string& sql, const std::string& place, std::siz
     const std::string statement = sql.substr(at, end - at);
     const std::size_t begin = at + sql::statement_begin(statement);
     at = end;
-    if (sql::blank(statement) || left_out(statement)) continue;
-    const bool within = session_->in_transaction() && !ends_transaction(statement);
+    if (sql::blank(statement)) continue;
+    const bool ends = bounds_.ends(statement, broken_ || session_->in_transaction());
+    if (left_out(ends)) continue;
+    const bool within = session_->in_transaction() && !ends;
     const Time start = os::monotonic_now();
     if (Failure f = execute(statement)) {
       const auto lines = std::count(sql.begin(), sql.begin() + static_cast<std::ptrdiff_t>(begin), '\n');
       const std::string number = line == 0 ? "" : fmt::format(":{}", line + static_cast<std::size_t>(lines));
       const int status = failed(std::move(f), place.empty() ? "" : place + number + ": ", within);
-      if (!session_->in_transaction() && begins_transaction(statement) && !terminal_) broken_ = true;
+      if (!session_->in_transaction() && TransactionBounds::begins(statement) && !terminal_) broken_ = true;
       if (!keep_going_) return status;
       if (!terminal_ || broken_) continue;
       if (!sql::blank(sql.substr(at))) tool_.note("the rest of the line was not run");
@@ -120,7 +111,7 @@ int Shell::failed(Failure f, const std::string& where, bool within) {
   if (f.error == Error::cancelled && f.text.starts_with("interrupted")) {  // not a job that was cancelled
     tool_.note(f.text.starts_with("interrupted; ") ? f.text : "interrupted; this statement changed nothing");
   } else {
-    if (within && !terminal_ && session_->in_transaction()) {  // it was never understood; so is the rest
+    if (within && !terminal_ && !keeps_transaction_ && session_->in_transaction()) {  // the rest may rely on it
       sql::Sink nobody;
       session_->execute("ROLLBACK", nobody);
       f.text = f.sentence() + "; the transaction was rolled back";
@@ -134,9 +125,9 @@ int Shell::failed(Failure f, const std::string& where, bool within) {
 }
 
 // After a failure, the rest of its transaction must not be committed statement by statement.
-bool Shell::left_out(const std::string& statement) {
+bool Shell::left_out(bool ends) {
   if (!broken_) return false;
-  broken_ = !ends_transaction(statement);
+  broken_ = !ends;
   if (broken_ && terminal_) tool_.note("not run: the transaction was rolled back; end it with COMMIT or ROLLBACK");
   return true;
 }

@@ -8,6 +8,7 @@
 #include "load/script.h"
 #include "sinks.h"
 #include "sql/session.h"
+#include "transaction_bounds.h"
 
 namespace ndb::tool {
 
@@ -15,6 +16,8 @@ class Shell {
  public:
   Shell(cli::Tool& tool, std::unique_ptr<sql::Session> session, std::string format, bool keep_going);
   ~Shell();
+  // With `keep_going`: a failed statement of a script undoes only itself, as at a terminal.
+  void keep_transaction() { keeps_transaction_ = true; }
 
   // Each returns the exit status: of the first failure, or 0. A failure in a script names where it happened: "-e 2", or
   // the file and the line. It ends the script; with `keep_going`, nothing of the transaction that it happened in is
@@ -30,8 +33,8 @@ class Shell {
   int run(const NextLine& next, const std::string& place, bool lines);
   int statements(const std::string& sql, const std::string& place, std::size_t line);
   Failure execute(const std::string& statement);
-  int failed(Failure f, const std::string& where, bool within);  // a transaction
-  bool left_out(const std::string& statement);
+  int failed(Failure f, const std::string& where, bool within);                      // a transaction
+  bool left_out(bool ends);                                                          // the statement ends a transaction
   bool dot_command(const std::string& line, const std::string& where, int* status);  // false: .quit
   cli::Tool& tool_;
   std::unique_ptr<sql::Session> session_;
@@ -40,6 +43,8 @@ class Shell {
   bool timer_ = false;
   bool terminal_ = false;
   bool broken_ = false;  // the transaction failed; its end has not been read yet
+  bool keeps_transaction_ = false;
+  TransactionBounds bounds_;
   int status_ = 0;
 };
 

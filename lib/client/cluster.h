@@ -50,6 +50,11 @@ enum class Lock : std::uint8_t { none, shared, exclusive };
 // row_locked, and the transaction goes on. `skip` is SKIP LOCKED: the read does not see the row.
 enum class Wait : std::uint8_t { wait, refuse, skip };
 
+// A position in a transaction, to which it can roll back: a savepoint.
+struct Mark {
+  std::uint64_t number = 0;
+};
+
 // A table as it was defined when it was looked up. Cheap to copy. After TRUNCATE or a rebuild (docs/SCHEMA.md) its
 // operations fail with no_such_table: look it up again. It stays the same table when that is renamed. Rows that it
 // writes have the defaults in columns that were added since.
@@ -93,6 +98,12 @@ struct Answer;
 //
 // The first failure ends the transaction: everything is rolled back, later calls fail with txn_aborted. Values and
 // images are copied. A Transaction that is destroyed while it is open is rolled back.
+//
+// While it has a mark, a failure undoes only the call that returns it, with the operations that this call has sent, and
+// the transaction stays open(). Three kinds of failure still end it: a temporary one, such as lock_timeout; one of
+// commit(); and one of an operation that was collected before the last mark.
+//
+// handler/scan.h has scans that see a transaction's own writes and lock rows.
 class Transaction {
  public:
   Transaction(Transaction&&) noexcept;
@@ -110,14 +121,19 @@ class Transaction {
   // The same with encoded keys and images (store/row.h). A read that is added in this way does not see the index rows
   // and cascades of the operations that are collected with it.
   Failure add(wire::Op op, const Table& t, Bytes key, Bytes payload = {}, std::uint8_t flags = 0);
+  // Upserts. True: the row was inserted. False: another one has its primary key or one of its unique values. They
+  // execute() what was collected, and are sent at once. insert_or_update() locks that other row and changes it, as
+  // given or as `changes_of` says for its image; last_row() is that image then.
+  using ChangesOf = std::function<std::vector<std::pair<std::uint16_t, Value>>(Bytes image)>;
+  Result<bool> insert_or_ignore(const Table& t, Values row);
+  Result<bool> insert_or_update(const Table& t, Values row, Changes changes);
+  Result<bool> insert_or_update(const Table& t, Values row, const ChangesOf& changes_of);
   // Gives a row another primary key. Foreign keys treat that as an update.
   Failure move(const Table& t, Bytes old_key, Bytes image);
   // An image for this transaction, with long values and, for a new row, its number (side_table.h).
   Failure encode(const Table& t, Values row, bool is_new, Writer& image);
   Bytes last_row() const { return payload_.view(); }  // of insert() or write(): it has the AUTO_INCREMENT number
-  std::vector<DerivedRow> take_cascaded() {
-    return std::exchange(cascaded_, {});
-  }  // rows that foreign keys have changed
+  std::vector<DerivedRow> take_cascaded();            // rows that foreign keys have changed
 
   // Reads one row at once: true and its image (t.shape().get(image, column)), or false: no such row.
   Result<bool> read(const Table& t, Values key, std::string* image, Lock lock = Lock::none);
@@ -125,12 +141,26 @@ class Transaction {
   // By the values of a unique index, in its order; none of them null. The index row is locked, too.
   // REQUIRES: a lock is asked for.
   Result<bool> read_unique(const Table& t, std::size_t index, Values values, std::string* image, Lock lock);
+  // The same three, with NOWAIT or SKIP LOCKED.
+  Result<bool> read(const Table& t, Values key, std::string* image, Lock lock, Wait wait);
+  Result<bool> read_key(const Table& t, Bytes key, std::string* image, Lock lock, Wait wait);
+  Result<bool> read_unique(const Table& t, std::size_t index, Values values, std::string* image, Lock lock, Wait wait);
   // Sends the collected operations. `each` gets the result of every operation in order (a read that finds nothing:
   // no_such_row), and must not use this transaction.
   Failure execute(const std::function<void(Error, Bytes image)>& each = {});
   std::size_t collected() const;
   // Off, for a load: the operations that are sent from now on test no foreign keys, and nothing cascades.
   void check_foreign_keys(bool on);
+
+  // Marks; none of these calls sends a message. no_marks: the cluster is below feature level 9.
+  Result<Mark> mark();
+  // Undoes all writes since the mark, and forgets later marks. The mark itself and all locks stay.
+  Failure roll_back(Mark mark);
+  Failure release(Mark mark);  // forgets it and later marks, and keeps the writes
+  // The rows that the executed operations and their cascades have written: u32 table, u16 bytes and key, each. It only
+  // grows, until rollbacks() changes.
+  Bytes written() const { return written_.view(); }
+  std::uint64_t rollbacks() const { return rollbacks_; }
 
   Failure commit(bool durable = false);  // durable: answered when its epoch is on disk everywhere
   // After commit() failed with outcome_unknown: asks again, by the transaction's id, until a deadline of the client.
@@ -144,7 +174,18 @@ class Transaction {
   friend class Cluster;
   explicit Transaction(std::shared_ptr<detail::Core> core);
   Failure change(wire::Op op, const Table& t, Values row);
-  Failure refuse(Failure f);  // ends it with a failure that no node knows of
+  Failure refuse(Failure f);  // a failure that no node knows of; ends it unless it has a mark
+  Failure end_with(Failure f);
+  struct Position {  // of a mark
+    std::uint64_t number;
+    std::uint32_t requests;
+    std::size_t collected, written, cascaded;
+  };
+  std::vector<Position>::iterator find(Mark mark);
+  Failure send_marked(const std::function<void(Error, Bytes)>& each);
+  void note_written(TableId table, Bytes key);
+  Result<bool> try_insert(const Table& t, Bytes image);
+  Result<bool> read_index_row(const Table& t, std::size_t index, Bytes key, wire::Op op, Writer* row_key);
   Failure send(std::uint8_t flags, const std::function<void(Error, Bytes)>& each);
   template <class Ask>
   detail::Answer answer_to(const Ask& ask);  // ask(machine), then its result
@@ -157,6 +198,10 @@ class Transaction {
   TxnId id_;
   Writer key_, payload_;
   std::vector<DerivedRow> cascaded_;
+  std::vector<Position> marks_;
+  std::uint64_t last_mark_ = 0, rollbacks_ = 0;
+  std::uint32_t requests_ = 0;  // that were sent
+  Writer written_;
   std::vector<std::pair<Table, std::vector<std::uint64_t>>> long_values_;  // written for its rows
 };
 

@@ -18,6 +18,7 @@ struct Answer {
   bool ready = false;
   Error error = Error::ok;
   wire::TxnState state = wire::TxnState::open;
+  bool undone = false;
   TxnId id;
   std::uint16_t results = 0;
   Bytes bytes;                         // in the machine, until the next send() or release()
@@ -153,6 +154,7 @@ class Core {
       a.ready = true;
       a.error = r->error;
       a.state = r->state;
+      a.undone = r->undone;
       a.id = r->id;
       a.results = r->results;
       a.bytes = r->bytes;

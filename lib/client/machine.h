@@ -97,7 +97,14 @@ class ClientMachine : public env::Machine, private CatalogFetcher::Owner {
   // Why the last attempt of the request in flight failed; ok: it is the first attempt.
   Error last_error(Handle h) const { return transactions_.last_error(h); }
   // flags: kCommit, kAbort, kKeepGoing, kDurable. A request without operations only commits or aborts.
+  // kWithSteps: the request can be undone, and fails alone if it can (wire/steps.h; RequestResult::undone).
   void send(Handle h, std::uint8_t flags) { transactions_.send(h, flags); }
+  // The operations that were added since the last send(), as in a request; and the removal of all but the first ones.
+  Bytes collected(Handle h) const { return transactions_.collected(h); }
+  std::string take_back(Handle h, std::size_t kept) { return transactions_.take_back(h, kept); }
+  std::uint32_t requests(Handle h) const { return transactions_.requests(h); }  // calls of send() so far
+  // The next request begins by undoing what followed the first `kept` of them. REQUIRES: it had kWithSteps.
+  void roll_back(Handle h, std::uint32_t kept) { transactions_.roll_back(h, kept); }
   // The next transaction with a result, each request once; nullptr = none now.
   const RequestResult* take() { return transactions_.take(); }
   // After a result with TxnState::unknown: asks for the outcome by the same id, until a deadline of its own. The result

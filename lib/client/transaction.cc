@@ -24,6 +24,11 @@ Transaction& Transaction::operator=(Transaction&& o) noexcept {
   key_ = std::move(o.key_);
   payload_ = std::move(o.payload_);
   cascaded_ = std::move(o.cascaded_);
+  marks_ = std::move(o.marks_);
+  last_mark_ = o.last_mark_;
+  rollbacks_ = o.rollbacks_;
+  requests_ = o.requests_;
+  written_ = std::move(o.written_);
   long_values_ = std::exchange(o.long_values_, {});
   failure_ = std::move(o.failure_);
   return *this;
@@ -42,7 +47,9 @@ void Transaction::abort() {
   }
 }
 
-Failure Transaction::refuse(Failure f) {
+Failure Transaction::refuse(Failure f) { return marks_.empty() || is_temporary(f.error) ? end_with(std::move(f)) : f; }
+
+Failure Transaction::end_with(Failure f) {
   if (over_) return f;
   abort();
   return failure_ = std::move(f);
@@ -59,7 +66,10 @@ Failure Transaction::encode(const Table& t, Values row, bool is_new, Writer& ima
 Failure Transaction::move(const Table& t, Bytes old_key, Bytes image) {
   store::KeyBuffer buffer;
   if (Failure f = add(wire::Op::remove, t, old_key, image)) return f;
-  if (Failure f = add(wire::Op::insert, t, t.shape().key_of(image, buffer), image)) return f;
+  if (Failure f = add(wire::Op::insert, t, t.shape().key_of(image, buffer), image)) {
+    if (open()) core_->with([&](ClientMachine& m) { m.take_back(handle_, m.operations(handle_) - 1); });
+    return f;
+  }
   // Within one request, children would not notice a second change of the row.
   return t.definition().children.empty() ? Failure{} : execute();
 }
@@ -109,12 +119,20 @@ Failure Transaction::remove(const Table& t, Values key) {
 }
 
 Result<bool> Transaction::read(const Table& t, Values key, std::string* image, Lock lock) {
-  Writer k;
-  if (Error e = t.shape().encode_key(key, k); e != Error::ok) return refuse({e, {}});
-  return read_key(t, k.view(), image, lock);
+  return read(t, key, image, lock, Wait::wait);
 }
 
 Result<bool> Transaction::read_key(const Table& t, Bytes key, std::string* image, Lock lock) {
+  return read_key(t, key, image, lock, Wait::wait);
+}
+
+Result<bool> Transaction::read(const Table& t, Values key, std::string* image, Lock lock, Wait wait) {
+  Writer k;
+  if (Error e = t.shape().encode_key(key, k); e != Error::ok) return refuse({e, {}});
+  return read_key(t, k.view(), image, lock, wait);
+}
+
+Result<bool> Transaction::read_key(const Table& t, Bytes key, std::string* image, Lock lock, Wait wait) {
   const wire::Op op = lock == Lock::none     ? wire::Op::read
                       : lock == Lock::shared ? wire::Op::read_shared
                                              : wire::Op::read_exclusive;
@@ -122,14 +140,15 @@ Result<bool> Transaction::read_key(const Table& t, Bytes key, std::string* image
   if (collected() != 0 && follows_other_rows(*Cluster(core_).catalog(), t.id())) {
     if (Failure f = execute()) return f;
   }
-  if (Failure f = add(op, t, key)) return f;
-  bool found = false;
+  if (Failure f = add(op, t, key, {}, wait == Wait::wait ? 0 : wire::kNoWait)) return f;
+  Error last = Error::ok;
   Failure failed = execute([&](Error e, Bytes row) {
-    found = e == Error::ok;
-    if (found) image->assign(row);
+    last = e;
+    if (e == Error::ok) image->assign(row);
   });
   if (failed) return failed;
-  return found;
+  if (last == Error::lock_timeout && wait == Wait::refuse) return Error::row_locked;
+  return last == Error::ok;
 }
 
 std::size_t Transaction::collected() const {
@@ -148,7 +167,7 @@ void Transaction::check_foreign_keys(bool on) {
 Failure Transaction::execute(const std::function<void(Error, Bytes)>& each) {
   if (over_) return {Error::txn_aborted, {}};
   if (collected() == 0) return {};
-  return send(0, each);
+  return marks_.empty() ? send(0, each) : send_marked(each);
 }
 
 Failure Transaction::commit(bool durable) {
@@ -184,7 +203,17 @@ Result<bool> Transaction::outcome() {
 }
 
 Failure Transaction::send(std::uint8_t flags, const std::function<void(Error, Bytes)>& each) {
-  const detail::Answer a = answer_to([&](ClientMachine& m) { m.send(handle_, flags); });
+  const std::size_t written_before = written_.size();
+  const detail::Answer a = answer_to([&](ClientMachine& m) {
+    for (Reader r((flags & wire::kCommit) != 0 ? Bytes() : m.collected(handle_)); r.left() > 0;) {
+      const auto op = r.get<wire::Operation>();
+      const Bytes key = r.raw(op.key_bytes);
+      r.raw(op.payload_bytes);
+      if (op.kind >= wire::Op::insert) note_written(op.table, key);
+    }
+    m.send(handle_, flags);
+  });
+  requests_++;
   if (a.id.number != 0) id_ = a.id;
   if (each && a.results > 0) {
     RequestResult r;
@@ -195,14 +224,20 @@ Failure Transaction::send(std::uint8_t flags, const std::function<void(Error, By
     Bytes image;
     while (rows.next(&e, &image)) each(e, image);
   }
-  if (a.findings != nullptr)
+  if (a.findings != nullptr && !a.undone) {
+    for (const DerivedRow& row : a.findings->cascaded) note_written(row.name.table, row.name.key);
     cascaded_.insert(cascaded_.end(), a.findings->cascaded.begin(), a.findings->cascaded.end());
-  if (a.state == wire::TxnState::open) return {};  // reads that found nothing are no failure of the transaction
+  }
+  if (a.state == wire::TxnState::open && !a.undone) return {};  // reads that found nothing are no failure
   // With a commit an error is that of a read that found nothing.
   const Failure failure{a.state == wire::TxnState::committed ? Error::ok
                         : a.error == Error::ok               ? Error::txn_aborted
                                                              : a.error,
                         a.findings != nullptr && a.findings->refusal.error == a.error ? a.findings->refusal.text : ""};
+  if (a.undone) {
+    written_.truncate(written_before);
+    return failure;
+  }
   over_ = true;
   failure_ = failure;
   if (a.state != wire::TxnState::unknown) abort();  // gives the slot back; outcome() may need it

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "wire/steps.h"
 
 namespace ndb::client {
 
@@ -61,6 +62,7 @@ Handle Transactions::open(std::uint64_t tag, Intent intent) {
   s.needs_plan = s.inside = s.only_asks = false;
   s.stage = Stage::plain;
   s.races = 0;
+  s.step = s.undo_from = 0;
   s.verdict = Error::ok;
   s.durable_when = 0;
   s.judged = s.rules_view = 0;
@@ -105,6 +107,7 @@ void Transactions::send(Handle h, std::uint8_t flags) {
   NDB_CHECK(s.state == SlotState::building);
   s.flags = static_cast<std::uint8_t>(flags & ~wire::kBegin);
   if (!s.begun) s.flags |= wire::kBegin;
+  s.step++;
   s.plan.reset();
   s.verdict = Error::ok;
   s.races = 0;
@@ -165,6 +168,28 @@ void Transactions::drop_number(Slot& s) {
 
 constexpr std::size_t kRequestBytesMax = limits::kFrameBytesMax - 1024;  // a larger frame would close the link
 
+inline void Transactions::write_request(Slot& s, Handle h, Writer& w) {
+  const Bytes operations =
+      s.portion.cut(s.request.view().substr(kHead), s.operations, *context_.routing, context_.options.portion_bytes);
+  s.uses++;
+  const std::uint8_t flags = flags_of(s);
+  wire::Execute head{request_of(s, h), flags, 0, s.portion.operations(), s.number};
+  const std::size_t steps = (flags & wire::kWithSteps) != 0 ? sizeof(wire::Steps) : 0;
+  const auto n = static_cast<std::uint32_t>(kHead + operations.size() + steps + (s.rules_view != 0 ? sizeof(View) : 0));
+  char* p = w.extend(wire::kMessageHeaderBytes + n);
+  save<std::uint32_t>(p, n);
+  save<std::uint16_t>(p + 4, static_cast<std::uint16_t>(wire::Type::execute));
+  p[6] = static_cast<char>(s.route.worker);
+  p[7] = 0;
+  p += wire::kMessageHeaderBytes;
+  save(p, head);
+  std::ranges::copy(operations, p + kHead);
+  p += kHead + operations.size();
+  if (steps != 0) save(p, wire::Steps{s.undoable() ? s.step : 0, s.undo_from});
+  if (s.rules_view != 0) save(p + steps, s.rules_view);
+  if ((flags & wire::kCommit) != 0) s.commit_sent = true;
+}
+
 // Encodes the slot's request into its node's link. False: it cannot be sent now (the slot pauses), or it was finished.
 bool Transactions::try_send(Slot& s, Handle h, Time now, env::Outbox& out) {
   if ((s.begun || s.inside) && s.link == 0) {  // the link of an open transaction has died, and the transaction with it
@@ -204,23 +229,7 @@ bool Transactions::try_send(Slot& s, Handle h, Time now, env::Outbox& out) {
     if (s.number == 0 && !draw_number(s)) return false;
   }
   if (out.backlog(s.link) > limits::kFrameBytesFull) return false;
-  const Bytes operations =
-      s.portion.cut(s.request.view().substr(kHead), s.operations, *context_.routing, context_.options.portion_bytes);
-  s.uses++;
-  const std::uint8_t flags = flags_of(s);
-  wire::Execute head{request_of(s, h), flags, 0, s.portion.operations(), s.number};
-  Writer& w = out.link(s.link);
-  const auto n = static_cast<std::uint32_t>(kHead + operations.size() + (s.rules_view != 0 ? sizeof(View) : 0));
-  char* p = w.extend(wire::kMessageHeaderBytes + n);
-  save<std::uint32_t>(p, n);
-  save<std::uint16_t>(p + 4, static_cast<std::uint16_t>(wire::Type::execute));
-  p[6] = static_cast<char>(s.route.worker);
-  p[7] = 0;
-  p += wire::kMessageHeaderBytes;
-  save(p, head);
-  std::ranges::copy(operations, p + kHead);
-  if (s.rules_view != 0) save(p + kHead + operations.size(), s.rules_view);
-  if ((flags & wire::kCommit) != 0) s.commit_sent = true;
+  write_request(s, h, out.link(s.link));
   s.state = SlotState::sent;
   s.sent_at = s.executed_at = now;
   s.attempts++;
@@ -237,9 +246,13 @@ void Transactions::on_execute_reply(Time now, Bytes body) {
   if (slot == nullptr || slot->state != SlotState::sent) return;
   Slot& s = *slot;
   context_.counts.answered++;
-  if (head.error == Error::no_such_row && s.stage == Stage::writing && head.state == wire::TxnState::aborted &&
+  const bool undone = head.state == wire::TxnState::undone;
+  if (head.error == Error::no_such_row && s.stage == Stage::writing &&
+      (head.state == wire::TxnState::aborted || undone) &&
       misses_derived_row(*context_.catalog, s.request.view().substr(kHead), s.portion.done(), body.substr(sizeof head)))
     head.error = Error::stale_view;
+  if (undone) return on_undone(s, h, head.error);
+  if (head.state == wire::TxnState::open && head.results == s.portion.operations()) s.undo_from = 0;
   if (head.state == wire::TxnState::unknown) {
     s.last_error = Error::outcome_unknown;
     pause(s, now, SlotState::must_ask);
@@ -271,6 +284,11 @@ void Transactions::on_execute_reply(Time now, Bytes body) {
       drop_number(s);  // that transaction is over for good: the repeat is another one
       request_failed(s, h, now, error);
       return;
+    }
+    if (repeatable(s) && s.undoable()) {  // nothing else is lost: the next request begins another transaction
+      drop_number(s);
+      s.inside = false;
+      if (fail_alone(s, h, error)) return;
     }
     s.finished = true;
   }
@@ -330,6 +348,8 @@ void Transactions::expire(Slot& s, Handle h) {
 }
 
 void Transactions::finish(Slot& s, Handle h, Error e, wire::TxnState state, bool answered) {
+  s.result.undone = state == wire::TxnState::undone;
+  if (s.result.undone) state = wire::TxnState::open;
   s.result.error = state == wire::TxnState::aborted && s.verdict != Error::ok ? s.verdict : e;
   if (s.number != 0) s.result.id = {context_.options.session, s.number};
   if (answered || state != wire::TxnState::aborted) s.inside = false;  // else its node may still have it: release()

@@ -20,6 +20,7 @@ struct RequestResult {
   Handle handle = kNoHandle;
   Error error = Error::ok;  // why it was aborted, or of the first operation that failed
   wire::TxnState state = wire::TxnState::open;
+  bool undone = false;    // the request has failed with `error` and changed nothing; the transaction is open
   bool answered = false;  // `bytes` holds `results` OpResults
   std::uint16_t results = 0;
   Bytes bytes;                         // valid until the next send() on this handle, or release()
@@ -61,6 +62,10 @@ class Transactions {
   std::size_t operations(Handle h) const { return slots_[h]->operations; }
   Error last_error(Handle h) const { return slots_[h]->last_error; }
   void send(Handle h, std::uint8_t flags);
+  Bytes collected(Handle h) const { return slots_[h]->request.view().substr(kHead); }
+  std::string take_back(Handle h, std::size_t kept);
+  std::uint32_t requests(Handle h) const { return slots_[h]->step; }
+  void roll_back(Handle h, std::uint32_t kept);
   const RequestResult* take();
   void ask_again(Handle h);
   void release(Handle h);
@@ -129,7 +134,8 @@ class Transactions {
     TableId table = 0;  // of the first operation
     std::uint64_t hash = 0;
     std::uint64_t number = 0;
-    Epoch durable_when = 0;  // committed; durable when this epoch is
+    std::uint32_t step = 0, undo_from = 0;  // wire::Steps
+    Epoch durable_when = 0;                 // committed; durable when this epoch is
     Time deadline = 0, sent_at = 0, next_try = 0, unreached_since = 0;
     Time executed_at = 0;  // when its last request was sent
     Writer request;        // Execute and its operations, kept for repeats
@@ -137,6 +143,7 @@ class Transactions {
     Writer reply;
     RequestResult result;
 
+    bool undoable() const { return (flags & (wire::kWithSteps | wire::kCommit | wire::kAbort)) == wire::kWithSteps; }
     void clear_request() {
       request.truncate(kHead);
       operations = 0;
@@ -145,6 +152,7 @@ class Transactions {
   };
 
   bool try_send(Slot& s, Handle h, Time now, env::Outbox& out);  // false: no route or no link now
+  void write_request(Slot& s, Handle h, Writer& w);
   void ask_outcome(Slot& s, Handle h, Time now, env::Outbox& out);
   void request_lost(Slot& s, Handle h, Time now);
   void request_failed(Slot& s, Handle h, Time now, Error e);
@@ -167,6 +175,9 @@ class Transactions {
   void start_over(Slot& s);
   std::uint8_t flags_of(const Slot& s) const;
   Error judge_race(Slot& s, Error e) const;
+  // --- transactions_steps.cc
+  bool fail_alone(Slot& s, Handle h, Error e);
+  void on_undone(Slot& s, Handle h, Error e);
 
   Context& context_;
   Links& links_;

@@ -22,6 +22,7 @@ std::uint8_t Transactions::flags_of(const Slot& s) const {
   if (s.stage == Stage::reading) flags &= ~unsigned{wire::kCommit | wire::kDurable | wire::kKeepGoing};
   if (!s.portion.last()) flags &= ~unsigned{wire::kCommit | wire::kDurable};
   if (s.stage == Stage::writing) flags &= ~unsigned{wire::kKeepGoing};
+  if (s.undo_from != 0) flags |= wire::kWithSteps;
   if (s.stage == Stage::ending) flags = wire::kAbort;
   if (s.inside) flags &= ~unsigned{wire::kBegin};
   if (s.intent >= Intent::fill) flags |= wire::kBrief;
@@ -117,8 +118,9 @@ void Transactions::search(Slot& s, Handle h) {
   error == Error::ok ? follow_plan(s, h) : end_with(s, h, error);
 }
 
-// The transaction cannot succeed: it is aborted at the node, then the owner gets the error.
+// The request cannot succeed. Unless it fails alone, the transaction is aborted at the node before the owner hears.
 void Transactions::end_with(Slot& s, Handle h, Error verdict) {
+  if (fail_alone(s, h, verdict)) return;
   s.verdict = verdict;
   if (!s.begun && !s.inside) {
     finish(s, h, verdict, wire::TxnState::aborted, false);

@@ -43,23 +43,45 @@ std::string any_key(const meta::Table& t, std::uint64_t seed) {
   return std::string(key.view());
 }
 
-Result<bool> Transaction::read_unique(const Table& t, std::size_t index, Values values, std::string* image, Lock lock) {
+// False: the index has no such row. Otherwise *row_key is the primary key that it names.
+Result<bool> Transaction::read_index_row(const Table& t, std::size_t index, Bytes key, wire::Op op, Writer* row_key) {
   const Table& hidden = t.unique()[index];
-  Writer key;
-  if (Error e = encode_unique_key(t, index, values, key); e != Error::ok) return refuse({e, {}});
   if (Failure f = execute()) return f;  // the index rows of what is collected follow its request
   // The first operation names the anchor. An index may be dropped at any moment, so that has to be the table.
-  if (handle_ == kNoHandle) {
-    if (Failure f = add(wire::Op::read, t, any_key(t.definition(), hidden.shape().hash(key.view())))) return f;
+  if (id_.number == 0) {
+    if (Failure f = add(wire::Op::read, t, any_key(t.definition(), hidden.shape().hash(key)))) return f;
   }
   std::string row;
-  Failure f = add(lock == Lock::exclusive ? wire::Op::read_exclusive : wire::Op::read_shared, hidden, key.view());
+  Failure f = add(op, hidden, key);
   if (!f) f = execute([&](Error e, Bytes found) { row = e == Error::ok ? found : Bytes(); });
   if (f) return f;
   if (row.empty()) return false;
-  key.clear();
-  if (Error e = key_in(t, index, row, &key); e != Error::ok) return Failure{e, {}};
-  return read_key(t, key.view(), image, lock);
+  if (Error e = key_in(t, index, row, row_key); e != Error::ok) return Failure{e, {}};
+  return true;
+}
+
+Result<bool> Transaction::read_unique(const Table& t, std::size_t index, Values values, std::string* image, Lock lock) {
+  Writer index_key, key;
+  if (Error e = encode_unique_key(t, index, values, index_key); e != Error::ok) return refuse({e, {}});
+  const wire::Op op = lock == Lock::exclusive ? wire::Op::read_exclusive : wire::Op::read_shared;
+  const Result<bool> found = read_index_row(t, index, index_key.view(), op, &key);
+  return found && *found ? read_key(t, key.view(), image, lock) : found;
+}
+
+// It leaves the index row alone: that lock would hold up the owner of a row that is skipped.
+Result<bool> Transaction::read_unique(const Table& t, std::size_t index, Values values, std::string* image, Lock lock,
+                                      Wait wait) {
+  constexpr int kLooksMax = 3;
+  if (wait == Wait::wait) return read_unique(t, index, values, image, lock);
+  Writer index_key;
+  if (Error e = encode_unique_key(t, index, values, index_key); e != Error::ok) return refuse({e, {}});
+  for (int looks = 0; looks < kLooksMax; looks++) {
+    Writer key;
+    Result<bool> found = read_index_row(t, index, index_key.view(), wire::Op::read, &key);
+    if (found && *found) found = read_key(t, key.view(), image, lock, wait);
+    if (!found || !*found || has(t, index, *image, index_key.view())) return found;
+  }
+  return wait == Wait::skip ? Result<bool>(false) : Error::row_locked;  // others keep passing the value on
 }
 
 Result<bool> Snapshot::read_unique(const Table& t, std::size_t index, Values values, std::string* image) {

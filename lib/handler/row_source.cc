@@ -57,7 +57,7 @@ Failure RowSource::by_key(Bytes key) {
   if (!locks()) return found(x_.cluster().read(table_, key, &one_));
   x_.begin();
   if (Failure f = x_.flush()) return f;
-  return found(x_.client().read_key(table_, key, &one_, locking_.lock));
+  return found(x_.client().read_key(table_, key, &one_, locking_.lock, locking_.wait));
 }
 
 Failure RowSource::by_unique(std::size_t index, client::Values values) {
@@ -77,7 +77,7 @@ Failure RowSource::by_unique_unchanged(std::size_t index, client::Values values)
     x_.begin();
     if (Failure f = x_.flush()) return f;
   }
-  const Failure f = found(locks() ? x_.client().read_unique(table_, index, values, &one_, locking_.lock)
+  const Failure f = found(locks() ? x_.client().read_unique(table_, index, values, &one_, locking_.lock, locking_.wait)
                                   : x_.cluster().read_unique(table_, index, values, &one_));
   store::KeyBuffer buffer;
   at_end_ = at_end_ || x_.own(table_.id(), table_.shape().key_of(image_, buffer)) != nullptr;
@@ -139,14 +139,13 @@ void RowSource::next_copied() {
   }
 }
 
-Failure RowSource::given(std::vector<std::string> images, client::ScanOptions options, bool sorted) {
+Failure RowSource::given(const std::vector<std::string>& images, client::ScanOptions options, bool sorted) {
   if (Failure f = set_options(std::move(options), sorted)) return f;
   own_keys_ = {};
   SortedRows rows;
   store::SortBuffer buffer;
-  for (std::string& image : images) {
-    std::string place(sorted_ ? order_->sort_key(image, buffer) : Bytes());
-    rows.emplace_back(std::move(place), std::move(image));
+  for (const std::string& image : images) {
+    if (matches(image)) rows.emplace_back(sorted_ ? order_->sort_key(image, buffer) : Bytes(), image);
   }
   return hand_out(std::move(rows));
 }
@@ -276,16 +275,19 @@ Failure RowSource::more() {
 Failure RowSource::lock_some() {
   if (x_.interrupted()) return {Error::cancelled, "interrupted"};
   std::vector<Bytes> seen;
+  std::vector<std::string> keys;
+  store::KeyBuffer buffer;
   while (!scanned_.empty() && seen.size() < std::clamp(locking_.batch, 1u, kLockedTogether))
-    seen.push_back(scanned_.pop());
+    keys.emplace_back(table_.shape().key_of(seen.emplace_back(scanned_.pop()), buffer));
   ready_.clear();
   bool moved = false;
-  const Failure f = x_.lock(table_, seen, locking_, [&](std::size_t i, Bytes image) {
-    if (image != seen[i] && !matches(image)) return;
-    const bool displaced = sorted_ && !order_->same(seen[i], image);
-    moved = moved || displaced;
-    if (!displaced) ready_.push(image);
-  });
+  const Failure f =
+      x_.lock(table_, std::vector<Bytes>(keys.begin(), keys.end()), locking_, [&](std::size_t i, Bytes image) {
+        if (image != seen[i] && !matches(image)) return;
+        const bool displaced = sorted_ && !order_->same(seen[i], image);
+        moved = moved || displaced;
+        if (!displaced) ready_.push(image);
+      });
   if (!f && (!moved || locking_.wait == client::Wait::skip)) return {};
   ready_.clear();
   return f ? f : Failure{Error::row_changed, {}};

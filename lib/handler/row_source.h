@@ -38,8 +38,8 @@ class RowSource {
   // From memory: the rows with these stored forms in these columns, or, without any columns, those that pass the
   // filter.
   void copied(TableCopy& copy, std::vector<std::uint16_t> columns, std::string stored, const std::string& filter);
-  // These rows, which are locked already. With `sorted`, in the order of the range.
-  Failure given(std::vector<std::string> images, client::ScanOptions options = {}, bool sorted = false);
+  // As a scan of a table that has only these rows, which are locked already.
+  Failure given(const std::vector<std::string>& images, client::ScanOptions options, bool sorted = false);
 
   Failure next();
   bool at_end() const { return at_end_; }

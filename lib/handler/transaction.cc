@@ -4,6 +4,7 @@
 
 #include "client/any_key.h"
 #include "client/side_table.h"
+#include "meta/features.h"
 
 namespace ndb::handler {
 
@@ -19,6 +20,7 @@ void Transaction::attach(client::Cluster& cluster) {
 
 void Transaction::begin() {
   if (active()) return;
+  has_marks_.reset();
   owned_ = std::make_unique<client::Transaction>(cluster_->begin());
   client_ = owned_.get();
   client_->check_foreign_keys(checks_foreign_keys_);
@@ -29,7 +31,12 @@ void Transaction::check_foreign_keys(bool on) {
   if (active()) client_->check_foreign_keys(on);
 }
 
-Failure Transaction::commit(bool durable) { return active() ? judge_numbers(client_->commit(durable)) : Failure{}; }
+Failure Transaction::commit(bool durable) {
+  Failure f = active() ? judge_numbers(client_->commit(durable)) : Failure{};
+  if (f.error == Error::txn_aborted && !has_marks())
+    f.text = f.sentence() + " or by ROLLBACK TO; " + std::string(error_info(Error::no_marks).sentence);
+  return f;
+}
 
 void Transaction::give_up() {
   if (!active()) return;
@@ -53,22 +60,33 @@ void Transaction::end() {
 
 // ---- marks
 
-bool Transaction::has_marks() const { return false; }
+// The level may rise during a transaction, whose first marks the cluster then does not have.
+bool Transaction::has_marks() const {
+  if (!active() || !has_marks_) has_marks_ = cluster_->catalog()->feature_level >= meta::kLevelWithMarks;
+  return *has_marks_;
+}
 
 Transaction::Mark Transaction::mark() {
   begin();
-  marks_.push_back({++last_mark_, undoable_.size()});
+  const client::Mark in_cluster = has_marks() ? *client_->mark() : client::Mark{};
+  marks_.push_back({++last_mark_, undoable_.size(), collected_, in_cluster});
   return last_mark_;
 }
 
 void Transaction::roll_back(Mark mark) {
   const auto at = std::ranges::lower_bound(marks_, mark, {}, &Position::mark);
-  if (at == marks_.end() || at->mark != mark || at->changes != undoable_.size()) return give_up();
+  if (at == marks_.end() || at->mark != mark || at->collected > 0) return give_up();
+  if (has_marks() ? !!client_->roll_back(at->in_cluster) : at->changes != undoable_.size()) return give_up();
+  undo_to(at->changes);
+  collected_ = collected_bytes_ = 0;
   marks_.erase(at + 1, marks_.end());
 }
 
 void Transaction::release(Mark mark) {
-  while (!marks_.empty() && marks_.back().mark >= mark) marks_.pop_back();
+  const auto at = std::ranges::lower_bound(marks_, mark, {}, &Position::mark);
+  if (at == marks_.end()) return;
+  if (has_marks()) client_->release(at->in_cluster);
+  marks_.erase(at, marks_.end());
   if (!marks_.empty()) return;
   undoable_.clear();
   for (auto& [id, rows] : changed_) rows.forget_undo();
@@ -171,16 +189,15 @@ Result<bool> Transaction::may_lock(const client::Table& table) {
   return lockable_[table.id()] = !f;
 }
 
-Failure Transaction::lock(const client::Table& table, std::span<const Bytes> seen, Locking locking,
+Failure Transaction::lock(const client::Table& table, std::span<const Bytes> keys, Locking locking,
                           const std::function<void(std::size_t, Bytes)>& each) {
   begin();
   if (Failure f = flush()) return f;
   if (Failure f = client_->execute()) return f;  // what the owner of a followed transaction has collected
   const wire::Op op = locking.lock == client::Lock::shared ? wire::Op::read_shared : wire::Op::read_exclusive;
   const std::uint8_t flags = locking.wait == client::Wait::wait ? 0 : wire::kNoWait;
-  store::KeyBuffer buffer;
-  for (const Bytes image : seen) {
-    if (Failure f = client_->add(op, table, table.shape().key_of(image, buffer), {}, flags)) return f;
+  for (const Bytes key : keys) {
+    if (Failure f = client_->add(op, table, key, {}, flags)) return f;
   }
   std::size_t next = 0;
   bool busy = false;

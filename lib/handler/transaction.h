@@ -51,7 +51,8 @@ class Transaction {
   using Mark = std::uint64_t;
   bool has_marks() const;  // false: the cluster cannot undo a part of a transaction
   Mark mark();             // begins the transaction
-  // Undoes the writes that have followed the mark, and forgets later marks. Locks stay.
+  // Undoes the writes that have followed the mark, and forgets later marks. Locks stay. If writes were waiting
+  // for flush() at the mark, it rolls back the whole transaction.
   void roll_back(Mark mark);
   void release(Mark mark);  // forgets it and later marks
 
@@ -75,9 +76,9 @@ class Transaction {
 
   // ---- locks
   Result<bool> may_lock(const client::Table& table);  // whether this client has the right to lock rows exclusively
-  // Locks rows that were read without locks, in one round trip. `each` gets the place and the present image of those
+  // Locks rows in one round trip. `each` gets the place and the present image of those
   // that still exist and are not skipped, in order.
-  Failure lock(const client::Table& table, std::span<const Bytes> seen, Locking locking,
+  Failure lock(const client::Table& table, std::span<const Bytes> keys, Locking locking,
                const std::function<void(std::size_t, Bytes image)>& each);
   // A missing row cannot be locked. The transaction relies on there being none, and must not overwrite one.
   void rely_on_absence(const client::Table& table, Bytes key);
@@ -87,6 +88,8 @@ class Transaction {
   struct Position {
     Mark mark = 0;
     std::size_t changes = 0;  // in undoable_
+    std::size_t collected = 0;
+    client::Mark in_cluster;  // unless it has no marks
   };
   Failure judge_numbers(Failure f);
   void note(const client::Table& table, Bytes key, OwnRows::Row row);
@@ -100,6 +103,7 @@ class Transaction {
   std::vector<Position> marks_;
   Mark last_mark_ = 0;
   bool checks_foreign_keys_ = true;
+  mutable std::optional<bool> has_marks_;            // of the active transaction
   std::size_t collected_ = 0, collected_bytes_ = 0;  // of operations that were not sent yet
   std::map<TableId, client::Table> numbered_;        // in which some of them insert a row with a new number as its key
   bool keys_given_ = false;                          // some insert a row with another key

@@ -423,7 +423,7 @@ bool decode_for_client(Reader& r, Catalog* c) {
     for (std::uint32_t n = count(r, limits::kTablesMax, 4); n > 0 && !r.bad(); n--) v.tables.erase(r.u32());
   }
   std::vector<Table> tables;
-  if (!decode_client_tables(r, &tables, &v.databases) || !nodes_hold(v)) return false;
+  if (!decode_client_tables(r, &tables, &v) || !nodes_hold(v)) return false;
   std::vector<TableId> changed;
   for (const Table& t : tables) changed.push_back(t.id);
   if (partial) {

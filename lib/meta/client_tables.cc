@@ -4,6 +4,7 @@
 
 #include "meta/catalog_codec.h"
 #include "meta/codec.h"
+#include "meta/features.h"
 
 namespace ndb::meta {
 
@@ -24,6 +25,7 @@ bool append_client_tables(Reader& r, std::vector<Table>* tables) {
 ClientTables::ClientTables(const Catalog& c, RecentTables recent)
     : recent_(std::move(recent)), any_database_(!c.databases.empty()) {
   encode(databases_, c.databases);
+  if (c.feature_level >= kLevelWithMarks) level_.u8(c.feature_level);
 }
 
 void ClientTables::add(const Table& t) {
@@ -38,22 +40,25 @@ std::vector<Bytes> ClientTables::parts() {
     list->count.clear();
     codec::count(list->count, list->size);
   }
-  if (second_.size == 0 && !any_database_) return {first_.count.view(), first_.tables.view()};
-  return {first_.count.view(), first_.tables.view(), databases_.view(), second_.count.view(), second_.tables.view()};
+  if (second_.size == 0 && !any_database_ && level_.empty()) return {first_.count.view(), first_.tables.view()};
+  return {first_.count.view(),  first_.tables.view(),  databases_.view(),
+          second_.count.view(), second_.tables.view(), level_.view()};
 }
 
 void encode_databases_for_client(Writer& w, const Catalog& c) {
-  if (c.databases.empty()) return;
+  if (c.databases.empty() && c.feature_level < kLevelWithMarks) return;
   encode(w, c.databases);
   codec::count(w, 0);
+  if (c.feature_level >= kLevelWithMarks) w.u8(c.feature_level);
 }
 
-bool decode_client_tables(Reader& r, std::vector<Table>* ascending, Databases* databases) {
+bool decode_client_tables(Reader& r, std::vector<Table>* ascending, Catalog* rest) {
   if (!append_client_tables(r, ascending)) return false;
   if (r.left() == 0) return true;
   const auto first_list = static_cast<std::ptrdiff_t>(ascending->size());
-  decode(r, databases);
+  decode(r, &rest->databases);
   if (!append_client_tables(r, ascending)) return false;
+  if (r.left() > 0) rest->feature_level = r.u8();
   std::ranges::inplace_merge(*ascending, ascending->begin() + first_list, {}, &Table::id);
   return std::ranges::adjacent_find(*ascending, {}, &Table::id) == ascending->end();
 }

@@ -1,8 +1,9 @@
 // The tables and databases in a client's catalog (docs/FORMATS.md).
 //
-//   u32 count, tables that are not recent ·  databases · u32 count, recent tables (meta/recent.h)
+//   u32 count, tables that are not recent ·  databases · u32 count, recent tables (meta/recent.h) · u8 level
 //
-// Clients of release 1.0.1 stop reading after the first list. The rest is left out while it is empty.
+// Clients of release 1.0.1 stop reading after the first list. The rest is left out while it is empty; the feature
+// level is left out below kLevelWithMarks, the first one that clients need to know of.
 #pragma once
 #include <vector>
 
@@ -26,13 +27,13 @@ class ClientTables {
   };
   RecentTables recent_;
   List first_, second_;
-  Writer databases_;
+  Writer databases_, level_;
   bool any_database_;
 };
 
 // What follows the list of all tables if none of them is recent.
 void encode_databases_for_client(Writer& w, const Catalog& c);
-// Reads both lists. False: malformed.
-bool decode_client_tables(Reader& r, std::vector<Table>* ascending, Databases* databases);
+// Reads both lists, and the databases and the level into `rest`. False: malformed.
+bool decode_client_tables(Reader& r, std::vector<Table>* ascending, Catalog* rest);
 
 }  // namespace ndb::meta

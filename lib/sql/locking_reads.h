@@ -12,4 +12,9 @@ namespace ndb::sql {
 // SQLite will report the end of its own. A table that this client may only read is never locked.
 Result<bool> prepare_locking_read(VirtualTable& t);
 
+// A statement with a locking clause (locking_query.h) locks what the clause says, and starts no write transaction. Its
+// locks last until COMMIT or ROLLBACK; outside BEGIN, until its last cursor is closed.
+Failure prepare_locking_query(VirtualTable& t);
+void end_locking_query(Session::State& s);
+
 }  // namespace ndb::sql

@@ -12,6 +12,7 @@
 #include "sql/definition.h"
 #include "sql/encode_row.h"
 #include "sql/exact.h"
+#include "sql/locking_query.h"
 #include "sql/locking_reads.h"
 #include "sql/plan.h"
 #include "sql/state.h"
@@ -28,12 +29,14 @@ struct Cursor : sqlite3_vtab_cursor {
   explicit Cursor(VirtualTable& t) : sqlite3_vtab_cursor{}, rows(t.state->transaction, t.table) {}
   handler::RowSource rows;
   bool holds = false;  // it locks its rows while the cluster's transaction is open, whatever the statement does
+  std::shared_ptr<LockingQuery> query;  // if the statement has a locking clause
   int plan = kScan;
   std::optional<Passes> passes;  // if the plan has IN lists
 };
 
 // A statement that writes locks the rows that it reads in the transaction's tables.
 handler::Locking locking_of(const Cursor& c) {
+  if (c.query) return c.query->locking();
   const VirtualTable& t = table_of(c.pVtab);
   const bool locks = (t.written && !t.state->reading_only) || (c.holds && t.state->transaction.open());
   return {.lock = locks ? client::Lock::exclusive : client::Lock::none, .batch = handler::kLockedTogether};
@@ -115,14 +118,21 @@ int open(sqlite3_vtab* v, sqlite3_vtab_cursor** out) {
   if (Failure f = table_of(v).state->check_name(table_of(v).table)) return failed(table_of(v), f);
   Session::State& s = *table_of(v).state;
   if (s.embedded) s.watch_statements();
+  auto query = LockingQuery::of_running_statement(s);
+  if (!query) return failed(table_of(v), query.failure());
   s.cursors++;
-  *out = new Cursor(table_of(v));
+  auto* cursor = new Cursor(table_of(v));
+  cursor->query = std::move(*query);
+  *out = cursor;
   return SQLITE_OK;
 }
 
 int close(sqlite3_vtab_cursor* c) {
-  table_of(c->pVtab).state->cursors--;
+  Session::State& s = *table_of(c->pVtab).state;
+  s.cursors--;
+  const bool had_clause = static_cast<Cursor*>(c)->query != nullptr;
   delete static_cast<Cursor*>(c);
+  if (had_clause) end_locking_query(s);
   return SQLITE_OK;
 }
 
@@ -167,7 +177,9 @@ Failure one_row(Cursor& c, const std::vector<Condition>& all) {
 Failure start(Cursor& c, const std::vector<Condition>& all) {
   VirtualTable& t = table_of(c.pVtab);
   const int plan = c.plan;
-  const bool changed = t.state->transaction.changed(t.table.id()) != nullptr;
+  const auto* chosen = c.query ? c.query->chosen(t) : nullptr;
+  if (chosen != nullptr && plan < kRange) return c.rows.given(*chosen, {.filter = filter_of(t.table, all)});
+  const bool changed = c.query || t.state->transaction.changed(t.table.id()) != nullptr;  // so no shortcut is taken
   Failure f;
   if (plan == kCount && !c.rows.locks() && !changed) {
     f = c.rows.count_only();
@@ -188,7 +200,7 @@ Failure start(Cursor& c, const std::vector<Condition>& all) {
   }
   if (plan >= kRange) {
     auto [options, loose] = range_of(t, plan, all);
-    f = c.rows.scan(std::move(options), sorted);
+    f = chosen != nullptr ? c.rows.given(*chosen, std::move(options), sorted) : c.rows.scan(std::move(options), sorted);
     if (!f && sorted && loose > 0) f = c.rows.sort_behind(loose);
   } else if ((plan == kPoint || plan >= kUnique) && names_one_row(t.table, all))
     f = one_row(c, all);
@@ -210,8 +222,12 @@ Failure follow_passes(Cursor& c) {
 int filter(sqlite3_vtab_cursor* cursor, int plan, const char* plan_text, int argc, sqlite3_value** argv) {
   auto& c = *static_cast<Cursor*>(cursor);
   VirtualTable& t = table_of(c.pVtab);
+  if (!t.state->reading_only && !t.state->own_statement) t.state->only_locks = false;
+  if (Failure f = c.query ? prepare_locking_query(t) : Failure{}) return failed(t, f);
+  if (Failure f = c.query ? c.query->prepare(t, {argv, static_cast<std::size_t>(argc)}) : Failure{})
+    return failed(t, f);
   // Locks cannot keep a count from changing, so none are taken for it.
-  const Result<bool> holds = plan == kCount ? Result<bool>(false) : prepare_locking_read(t);
+  const Result<bool> holds = plan == kCount || c.query ? Result<bool>(false) : prepare_locking_read(t);
   if (!holds) return failed(t, holds.failure());
   if (t.state->embedded) t.state->watch_statements();
   c.plan = plan;
@@ -270,6 +286,10 @@ int rowid(sqlite3_vtab_cursor* cursor, sqlite3_int64* number) {
   VirtualTable& t = table_of(c.pVtab);
   if (Failure f = c.rows.need_image()) return failed(t, f);
   if (c.rows.image().empty()) return SQLITE_ERROR;
+  if (c.query && c.query->looks_for_candidates(t)) {
+    *number = c.query->number_of_candidate(t.table, c.rows.image());
+    return SQLITE_OK;
+  }
   *number = t.state->row_numbers[t.table.id()].of(t.table, c.rows.image());
   if (t.written) t.writer->will_change(c.rows.image());
   if (store::KeyBuffer buffer; t.written && has_stamps(t.table))
@@ -309,7 +329,7 @@ int update(sqlite3_vtab* v, int argc, sqlite3_value** argv, sqlite3_int64* inser
   VirtualTable& t = table_of(v);
   Session::State& s = *t.state;
   s.transaction.begin();
-  t.just_joined = false;
+  t.just_joined = s.only_locks = false;
   t.ignores = sqlite3_vtab_on_conflict(s.db) == SQLITE_IGNORE;
   t.resolves = t.ignores || sqlite3_vtab_on_conflict(s.db) == SQLITE_REPLACE;
   if (s.embedded) s.watch_statements();
@@ -382,6 +402,7 @@ int release(sqlite3_vtab* v, int number) {
 int savepoint(sqlite3_vtab* v, int number) {
   Session::State& s = *table_of(v).state;
   const std::size_t place = place_of(number);
+  if (Failure f = s.check_process()) return failed(table_of(v), f);
   if (!std::exchange(table_of(v).just_joined, false)) release(v, number);
   while (s.savepoints.size() <= place) s.savepoints.push_back(s.transaction.mark());
   return SQLITE_OK;
@@ -390,6 +411,7 @@ int savepoint(sqlite3_vtab* v, int number) {
 int rollback_to(sqlite3_vtab* v, int number) {
   Session::State& s = *table_of(v).state;
   const std::size_t place = place_of(number);
+  if (s.check_process()) return SQLITE_OK;  // COMMIT fails
   s.transaction.roll_back(place < s.savepoints.size() ? s.savepoints[place] : 0);
   if (place < s.savepoints.size()) s.savepoints.resize(place + 1);
   return SQLITE_OK;

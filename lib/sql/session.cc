@@ -6,6 +6,7 @@
 #include "sql/create_as.h"
 #include "sql/definition.h"
 #include "sql/functions.h"
+#include "sql/locking_clause.h"
 #include "sql/show.h"
 #include "sql/state.h"
 #include "sql/statement.h"
@@ -41,7 +42,6 @@ int authorize(void* state, int action, const char* table, const char* column, co
     case SQLITE_CREATE_VTABLE:
     case SQLITE_DROP_VTABLE:
     case SQLITE_ALTER_TABLE:
-    case SQLITE_SAVEPOINT:
     case SQLITE_ATTACH:
     case SQLITE_DETACH:
       return SQLITE_DENY;
@@ -69,9 +69,13 @@ bool checks_main(const std::string& statement) {
          (same_name(unquoted(w[name]), "integrity_check") || same_name(unquoted(w[name]), "quick_check"));
 }
 
+bool uses_savepoint(const std::vector<std::string>& w) {
+  return !w.empty() &&
+         (w[0] == "SAVEPOINT" || w[0] == "RELEASE" || (w[0] == "ROLLBACK" && std::ranges::count(w, "TO") != 0));
+}
+
 const char* refusal(const std::vector<std::string>& w) {
   if (w.empty()) return nullptr;
-  if (w[0] == "SAVEPOINT" || w[0] == "RELEASE") return "savepoints are not supported; use BEGIN, COMMIT, ROLLBACK";
   if (w[0] == "ATTACH" || w[0] == "DETACH") return "other databases cannot be attached";
   if (w[0] == "CREATE" && w.size() > 1 && w[1] != "TEMP" && w[1] != "TEMPORARY") {
     return "only tables can be created in the cluster (temporary views and triggers live in this session)";
@@ -195,6 +199,7 @@ Failure Session::one(const std::string& statement, Sink& sink) {
   }
   state_->refresh_catalog();
   if (auto shown = show(*state_->cluster, statement, sink)) return *shown;
+  if (uses_savepoint(w) && !state_->transaction.has_marks()) return {Error::no_marks, {}};
   if (const char* why = refusal(w)) return {Error::illegal_change, why};
   if (w.size() > 2 && w[0] == "CREATE" && w[2] == "TABLE") {
     if (Failure f = check_temporary_table(statement)) return f;
@@ -215,8 +220,12 @@ Failure Session::one(const std::string& statement, Sink& sink) {
       state_->cluster->sleep(pause);
       continue;
     }
-    const bool ended = state_->transaction.failed();  // by a query that did not get its locks
-    if (f && !alone && (state_->changing || ended) && sqlite3_get_autocommit(state_->db) == 0) {
+    // SQLite has undone the statement, if the cluster can do that and the rest of the transaction is worth keeping.
+    const auto fails_alone = [&] {
+      return !temporary && f.error != Error::internal && state_->transaction.has_marks();
+    };
+    const bool lost = state_->transaction.failed() || (uses_savepoint(w) && state_->failure);  // RELEASE may commit
+    if (f && !alone && in_transaction() && (lost || (state_->changing && !fails_alone()))) {
       execute_own(*state_, "ROLLBACK");
       state_->end();
       f.text = f.sentence() + "; the transaction was rolled back";
@@ -229,11 +238,13 @@ std::map<View, Time>& Session::undoable() { return state_->undoable; }
 
 bool Session::durable() const { return state_->durable; }
 
-Failure Session::run(const std::string& statement, Sink& sink, bool* gave_rows) {
+Failure Session::run(std::string statement, Sink& sink, bool* gave_rows) {
   State& s = *state_;
   follow_catalog(s, statement);
   s.failure = {};
   s.changing = false;
+  const auto clause = take_locking_clause(&statement);
+  if (!clause) return clause.failure();
   std::optional<Statement> prepared(std::in_place, s);
   Failure f = prepared->prepare(statement);
   constexpr std::string_view kNoTable = "no such table: ";
@@ -242,6 +253,7 @@ Failure Session::run(const std::string& statement, Sink& sink, bool* gave_rows) 
     f = prepared.emplace(s).prepare(statement);
   }
   if (f) return f;
+  s.locking_clause = *clause;
   s.reading_only = prepared->read_only();
   s.changing = !s.reading_only;
   s.returning = !prepared->columns().empty();
@@ -262,6 +274,7 @@ Failure Session::run(const std::string& statement, Sink& sink, bool* gave_rows) 
   if (rc == SQLITE_DONE && !*gave_rows && !prepared->columns().empty()) sink.columns(prepared->columns());
   const std::string why = rc == SQLITE_DONE ? "" : sqlite3_errmsg(s.db);
   prepared.reset();
+  s.locking_clause.reset();
   s.reading_only = true;
   if (rc == SQLITE_DONE) {
     sink.done();
@@ -269,6 +282,7 @@ Failure Session::run(const std::string& statement, Sink& sink, bool* gave_rows) 
   }
   if (s.interrupted && s.failure.error != Error::outcome_unknown) return {Error::cancelled, "interrupted"};
   if (s.failure) return s.failure;
+  if (why.starts_with("no such savepoint")) return {Error::no_such_mark, why};
   return {rc == SQLITE_CONSTRAINT ? Error::row_exists : Error::bad_definition, why};
 }
 

@@ -7,11 +7,12 @@
 // Promises
 //  * A statement outside BEGIN that fails with a temporary error before its first row is repeated, until
 //    kClientDeadline.
-//  * The first failing change between BEGIN and COMMIT rolls the whole transaction back, and the sentence says so.
+//  * A failing statement between BEGIN and COMMIT undoes only itself. A temporary error of a change or of a lock rolls
+//    the whole transaction back, and the sentence says so. So does any failing change below meta::kLevelWithMarks.
 //  * Readers see committed rows (read committed). A statement that changes rows locks those that it reads.
-//    So does every statement of a write transaction (locking_reads.h).
+//    So does every statement of a write transaction (locking_reads.h), and one with a locking clause.
 //
-// Refused: views and triggers (unless temporary), SAVEPOINT, ATTACH. Temporary tables live in this session, in memory.
+// Refused: views and triggers (unless temporary), ATTACH. Temporary tables live in this session, in memory.
 // One thread.
 #pragma once
 #include <functional>
@@ -72,7 +73,7 @@ class Session {
 
  private:
   Failure one(const std::string& statement, Sink& sink);
-  Failure run(const std::string& statement, Sink& sink, bool* gave_rows);
+  Failure run(std::string statement, Sink& sink, bool* gave_rows);
   Failure secure_commits();
   Failure pragma_durable(const std::string& statement, Sink& sink);
   Failure statement(const std::string& text, Sink& sink);

@@ -70,7 +70,8 @@ void update_registered(Session::State& s, const meta::Catalog& catalog) {
 
 // No table can be registered within a transaction, and lists of tables must be complete.
 bool needs_all_tables(std::string_view name) {
-  for (const char* known : {"begin", "sqlite_master", "sqlite_schema", "table_list", "pragma_table_list"}) {
+  for (const char* known :
+       {"begin", "savepoint", "sqlite_master", "sqlite_schema", "table_list", "pragma_table_list"}) {
     if (same_name(name, known)) return true;
   }
   return false;

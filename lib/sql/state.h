@@ -15,6 +15,8 @@
 
 namespace ndb::sql {
 
+class LockingQuery;
+
 // The numbers by which SQLite tells rows apart, and which programs see as rowid: the primary key if it is one integer,
 // otherwise its hash. A number leads back to its key within one statement.
 class RowNumbers {
@@ -82,7 +84,11 @@ struct Session::State {
   // The transaction of the cluster: from the first changing statement or locking read (locking_reads.h) to COMMIT,
   // ROLLBACK or the statement's end.
   handler::Transaction transaction;
-  bool joined = false;  // a table takes part in SQLite's transaction, and will hear of its end
+  bool joined = false;       // a table takes part in SQLite's transaction, and will hear of its end
+  bool only_locks = false;   // it has done so for a locking clause, and no statement has set out to write since
+  bool locks_alone = false;  // the transaction is that of queries with locking clauses outside BEGIN
+  std::optional<handler::Locking> locking_clause;            // of the statement that a session runs
+  std::vector<std::weak_ptr<LockingQuery>> locking_queries;  // whose cursors are open
   // The start of SQLite's transaction, then each of its savepoints; also those of statements. 0: there is no mark.
   std::vector<handler::Transaction::Mark> savepoints;
   std::map<TableId, RowNumbers> row_numbers;                           // of the statement that runs
@@ -100,6 +106,7 @@ struct Session::State {
   void end() {
     transaction.end();
     unread.clear();
+    only_locks = locks_alone = false;
   }
 };
 

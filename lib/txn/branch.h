@@ -9,6 +9,7 @@
 #include "engine/slab.h"
 #include "txn/messages.h"
 #include "txn/replica.h"
+#include "wire/steps.h"
 
 namespace ndb::txn {
 
@@ -34,6 +35,14 @@ struct Touched {
   bool inserted = false;  // the stored row is this branch's own uncommitted insert
   bool removed = false;
   static constexpr std::uint32_t kNone = UINT32_MAX;
+};
+
+// How to undo one change of a row (wire/steps.h).
+struct Undo {
+  std::uint32_t step = 0;
+  std::uint32_t touched = 0;  // the row's place in Branch::touched
+  std::uint32_t change = 0;   // as Touched had them before
+  bool removed = false;
 };
 
 enum class BranchState : std::uint8_t {
@@ -84,6 +93,8 @@ struct Branch {
   Writer changes;            // Change, key, image each; dead ones have kind none
   std::uint32_t dead = 0;
   std::uint32_t live = 0;
+  wire::Steps steps;                  // of the request under way
+  std::vector<Undo> undo;             // of the last changes, in their order
   std::size_t staged_upto = 0;        // in `changes`
   std::uint32_t staged_bytes = 0;     // without the dead ones
   std::uint64_t promised = 0;         // Replicas::promise
@@ -120,6 +131,8 @@ struct Branch {
     wait_lock = wait_next = 0;
     wait_ticket = 0;
     dead = live = 0;
+    steps = {};
+    if (undo.capacity() != 0) undo = std::vector<Undo>();
     staged_upto = staged_bytes = 0;
     results_count = 0;
     first_error = Error::ok;

@@ -51,6 +51,8 @@ void ClientRequests::on_execute(const wire::Message& m, env::LinkId link) {
   const Bytes operations = m.body.substr(sizeof head);
   auto refuse = [&](Error e) { clients_.refuse(link, m.from, head.request, e); };
   if (const Error e = client->restricted ? authorise(*client, head, operations) : Error::ok; e != Error::ok) {
+    const bool alone = (head.flags & (wire::kWithSteps | wire::kBegin | wire::kCommit)) == wire::kWithSteps;
+    if (alone && wire::fails_alone(e)) return clients_.refuse(link, m.from, head.request, e, TxnState::undone);
     coordinator_.abandon({client->session, head.number}, link);
     return refuse(e);
   }

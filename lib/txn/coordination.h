@@ -31,6 +31,7 @@ struct RemoteBranch {
   bool prepared = false;
   bool awaited = false;  // the client's reply waits until its changes are visible
   bool done = false;
+  std::uint32_t last_write = 0;     // no later step has changed rows there
   std::vector<std::uint16_t> sent;  // operations of the request under way, in the order sent
 };
 
@@ -65,6 +66,10 @@ struct Coordination {
   Epoch epoch = 0;            // of the decision
   std::uint8_t round = 0;     // 1 = first targets, 2 = second targets
   Error error = Error::ok;
+  wire::Steps steps;               // of the request under way; between requests, undo_from is the step that has failed
+  std::uint32_t last_step = 0;     // that any request had
+  std::uint32_t settled_step = 0;  // it cannot be undone any more
+  bool doomed = false;             // `error` ends the transaction, although the request has a step
 
   bool decided() const { return state == CoordinationState::deciding || state == CoordinationState::committing; }
   void reset() {
@@ -79,6 +84,9 @@ struct Coordination {
     epoch = 0;
     error = Error::ok;
     resent = 0;
+    steps = {};
+    last_step = settled_step = 0;
+    doomed = false;
   }
 };
 

@@ -86,6 +86,7 @@ void Coordinator::on_request(const wire::Execute& head, Bytes operations, env::L
   c.body.raw(operations);
   if ((head.flags & wire::kAbort) != 0) return abort(n, Error::ok, true);
   Error e = read_operations(c, head.operations);
+  if (e == Error::ok && ((head.flags & wire::kWithSteps) != 0 || c.last_step != 0)) e = read_steps(c);
   if (e == Error::ok) e = plan_first_round(c);
   if (e == Error::ok && begins && c.branches_used > 0) {
     const Replica* anchor = replicas_.find(c.branches[0].ref);
@@ -119,6 +120,26 @@ Error Coordinator::read_operations(Coordination& c, std::uint16_t count) const {
   return Error::ok;
 }
 
+// The branches rely on this: steps never decrease, and none is undone after a later request without a step.
+Error Coordinator::read_steps(Coordination& c) const {
+  wire::Steps asked;
+  if ((c.flags & wire::kWithSteps) != 0) {
+    if (context_.catalog->feature_level < meta::kLevelWithMarks) return Error::not_ready;
+    const std::size_t tail = sizeof asked + ((c.flags & wire::kWithView) != 0 ? sizeof(View) : 0);
+    if (c.body.size() < tail) return Error::bad_message;
+    asked = load<wire::Steps>(c.body.view().end() - tail);
+  }
+  if ((c.flags & wire::kCommit) != 0) asked.step = 0;
+  if (asked.step != 0 && (asked.step < c.last_step || asked.step <= c.settled_step)) return Error::bad_message;
+  if (asked.undo_from != 0 && asked.undo_from <= c.settled_step) return Error::bad_message;
+  c.steps = {asked.step, wire::earlier_step(c.steps.undo_from, asked.undo_from)};
+  (asked.step == 0 ? c.settled_step : c.last_step) = std::max(c.last_step, asked.step);
+  for (std::uint32_t i = 0; c.steps.undo_from != 0 && i < c.branches_used; i++) {
+    if (!context_.can_reach(c.branches[i].node)) return Error::node_failure;
+  }
+  return Error::ok;
+}
+
 // The transaction's branch in this fragment, by its place in Coordination::branches; a new one at the first call.
 std::uint16_t Coordinator::branch_for(Coordination& c, FragmentRef ref) const {
   for (std::uint32_t i = 0; i < c.branches_used; i++) {
@@ -127,7 +148,7 @@ std::uint16_t Coordinator::branch_for(Coordination& c, FragmentRef ref) const {
   if (c.branches_used == c.branches.size()) c.branches.emplace_back();
   RemoteBranch& b = c.branches[c.branches_used++];
   b.ref = ref;
-  b.branch = 0;
+  b.branch = b.last_write = 0;
   b.busy = b.wrote = b.locked = b.prepared = b.awaited = b.done = false;
   b.sent.clear();
   const Context::Home home = context_.home(ref);
@@ -186,10 +207,7 @@ namespace {
 
 // An operation of the second round: the result of the first.
 Operation double_write(const Coordination& c, const RequestedOperation& o, Operation op, Bytes* payload) {
-  if (op.kind < Op::insert) {  // only its lock
-    op.flags &= static_cast<std::uint8_t>(~wire::kNoWait);
-    return op;
-  }
+  if (op.kind < Op::insert) return op;  // only its lock
   const bool gone = op.kind == Op::remove;
   *payload = gone ? Bytes{} : c.results.view().substr(o.result_at, o.result_bytes);
   op.kind = static_cast<Op>(gone ? kDoubleRemove : kDoublePut);
@@ -219,10 +237,16 @@ void Coordinator::send_round(std::uint32_t n, bool second) {
   const bool doubled = has_double_writes(c);
   const bool fenced = second && context_.catalog->feature_level >= meta::kLevelWithFencedCopies;
   const FragmentRef anchor = c.branches_used == 0 ? FragmentRef{} : c.branches[0].ref;
+  const wire::Steps steps{c.steps.step, std::exchange(c.steps.undo_from, 0)};
+  const bool with_steps = steps.step != 0 || steps.undo_from != 0;
   c.outstanding = 0;
   for (std::uint32_t i = 0; i < c.branches_used; i++) {
     RemoteBranch& b = c.branches[i];
-    if (b.sent.empty()) continue;
+    if (steps.undo_from != 0 && b.last_write >= steps.undo_from) {
+      b.last_write = steps.undo_from - 1;
+    } else if (b.sent.empty()) {
+      continue;
+    }
     BranchExecute h{};
     h.coordinator = n;
     h.branch = b.branch;
@@ -234,16 +258,19 @@ void Coordinator::send_round(std::uint32_t n, bool second) {
     h.flags = static_cast<std::uint8_t>(((c.flags & wire::kKeepGoing) && !second ? kBranchKeepGoing : 0) |
                                         (doubled && !second ? kBranchWantImages : 0) | (fenced ? kBranchNeedsView : 0) |
                                         (whole && doubled == second && i != 0 ? kBranchPrepare : 0));
+    if (with_steps) h.flags |= kBranchWithSteps;
     h.operations = static_cast<std::uint16_t>(b.sent.size());
     h.anchor = {anchor.table, anchor.fragment, 0};
     h.view = c.view;
     Writer& w = context_.writer_to(b.node);
     const std::size_t at = wire::begin_message(w, Type::branch_execute, b.worker, context_.worker);
     w.put(h);
+    if (with_steps) w.put(steps);
     for (const std::uint16_t k : b.sent) {
       Bytes key, payload;
       Operation op = operation_at(c, c.operations[k], &key, &payload);
       b.locked = b.locked || op.kind != Op::read;
+      if (op.kind >= Op::insert) b.last_write = steps.step;
       if (second) op = double_write(c, c.operations[k], op, &payload);
       w.put(op);
       w.raw(key);
@@ -271,15 +298,24 @@ void Coordinator::on_reply(const wire::Message& m) {
   b.awaited = b.awaited || (r.wrote & kBranchReadSoon) != 0;
   b.prepared = r.prepared != 0;
   c.outstanding--;
-  if (r.error != Error::ok && c.error != Error::row_exists) c.error = r.error;  // that one explains others
+  if (r.error != Error::ok && !c.doomed) {
+    c.doomed = c.steps.step != 0 && (r.branch == 0 || !wire::fails_alone(r.error));
+    if (c.doomed || c.error != Error::row_exists) c.error = r.error;  // that one explains others
+  }
   if (c.results.size() + m.body.size() > limits::kResultBytesMax)
     return abort(r.coordinator, Error::result_too_large, true);
   Reader in(m.body.substr(sizeof r));
-  for (std::uint16_t i = 0; c.round == 1 && i < r.results && i < b.sent.size(); i++) {
+  for (std::uint16_t i = 0; i < r.results && i < b.sent.size(); i++) {
     const auto result = in.get<wire::OpResult>();
     const Bytes image = in.raw(result.bytes);
     if (in.bad()) break;
     RequestedOperation& o = c.operations[b.sent[i]];
+    if (c.round != 1) {
+      if (result.error != Error::lock_timeout) continue;
+      o.error = result.error;  // wire::kNoWait, in the row's second place
+      o.result_bytes = 0;
+      continue;
+    }
     o.executed = true;
     o.error = result.error;
     o.result_at = static_cast<std::uint32_t>(c.results.size());
@@ -292,8 +328,9 @@ void Coordinator::on_reply(const wire::Message& m) {
 
 void Coordinator::round_done(std::uint32_t n) {
   Coordination& c = coordinations_[n];
-  if (c.error != Error::ok) return abort(n, c.error, true);
-  if (c.round == 1) {
+  const bool failed = c.error != Error::ok;
+  if (failed && (c.steps.step == 0 || c.doomed)) return abort(n, c.error, true);
+  if (c.round == 1 && !failed) {
     c.round = 2;
     if (!plan_second_round(c)) return abort(n, Error::not_ready, true);
     if (has_double_writes(c)) return send_round(n, true);
@@ -301,7 +338,9 @@ void Coordinator::round_done(std::uint32_t n) {
   if ((c.flags & wire::kCommit) != 0) return begin_commit(n);
   c.state = CoordinationState::open;
   c.since = context_.now;
-  reply(c, TxnState::open);
+  reply(c, failed ? TxnState::undone : TxnState::open);
+  if (failed) c.steps.undo_from = c.steps.step;
+  c.error = Error::ok;
   c.operations.clear();
   clear_buffers({&c.body, &c.results}, kIdleBytesMax);
 }

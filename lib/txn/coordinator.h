@@ -73,6 +73,7 @@ class Coordinator {
   std::uint32_t find_or_adopted(const TxnId& t) const;
   std::uint32_t open(const TxnId& t, env::LinkId link);
   Error read_operations(Coordination& c, std::uint16_t count) const;
+  Error read_steps(Coordination& c) const;
   Error plan_first_round(Coordination& c);
   bool plan_second_round(Coordination& c);
   std::uint16_t branch_for(Coordination& c, FragmentRef ref) const;

@@ -99,6 +99,14 @@ LockTable::Grant LockTable::acquire(std::uint32_t id, store::RowRef row_ref, Loc
   return Grant::wait;
 }
 
+bool LockTable::would_wait(std::uint32_t id, std::uint32_t lock, LockMode mode) const {
+  if (lock == 0) return false;
+  const Lock& l = locks_[lock];
+  if (l.owner != 0) return l.owner != id;
+  const bool shares = find_shared(id, lock) != SIZE_MAX;
+  return mode == LockMode::shared ? !shares && l.wait_head != 0 : !shares || l.shared > 1;
+}
+
 void LockTable::release(std::uint32_t id, Touched& t, bool row_goes) {
   const std::uint32_t n = t.lock;
   t.lock = 0;

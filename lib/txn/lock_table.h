@@ -36,6 +36,7 @@ class LockTable {
   bool contended(std::uint32_t lock) const {
     return lock != 0 && (locks_[lock].owner != 0 || locks_[lock].wait_head != 0);
   }
+  bool would_wait(std::uint32_t id, std::uint32_t lock, LockMode mode) const;  // in acquire()
   void row_moved(std::uint32_t lock, store::RowRef row) { locks_[lock].row = row; }
 
   // ---- waiting

@@ -17,6 +17,7 @@ enum BranchFlags : std::uint8_t {
   // Double writes: a view follows the operations. A participant that has not reached it may still accept copies of
   // these rows from a former primary, so it refuses the writes. From meta::kLevelWithFencedCopies on.
   kBranchNeedsView = 8,
+  kBranchWithSteps = 16,  // wire::Steps precede the operations
 };
 struct BranchExecute {
   std::uint32_t coordinator;  // the coordinator's number for the transaction
@@ -38,7 +39,8 @@ struct BranchReply {
   std::uint64_t session;  // transaction numbers are unique per session only; coordinator numbers are reused
   std::uint64_t number;
   std::uint16_t slot;
-  Error error;            // of the first failed operation; the branch is gone then (unless kBranchKeepGoing)
+  Error error;            // of the first failed operation; the branch is gone then (unless kBranchKeepGoing),
+                          // or it stays for a step that fails alone: then `branch` is not 0
   std::uint16_t results;  // wire::OpResult, bytes each
   std::uint8_t prepared;
   std::uint8_t wrote;  // kBranch...

@@ -98,6 +98,12 @@ Bytes before_image(const Context& context, const Branch& branch, const Touched& 
 
 // Replaces the branch's earlier change of the row.
 void record_change(Branch& branch, Touched& t, const Operation& op, ChangeKind kind, Bytes key, Bytes image) {
+  if (branch.steps.step != 0) {
+    const auto touched = static_cast<std::uint32_t>(&t - branch.touched.data());
+    constexpr std::size_t kCopiedMax = 16384;  // beyond that it hardly moves again; unused pages cost nothing
+    if (branch.undo.size() == kCopiedMax) branch.undo.reserve(2 * limits::kRowLocksMax);
+    branch.undo.push_back({branch.steps.step, touched, t.change, t.removed});
+  }
   if (t.change != Touched::kNone) {
     auto c = load<Change>(branch.changes.data() + t.change);
     c.kind = ChangeKind::none;
@@ -118,6 +124,23 @@ void record_change(Branch& branch, Touched& t, const Operation& op, ChangeKind k
       Change{kind, flags, static_cast<std::uint16_t>(key.size()), static_cast<std::uint32_t>(image.size()), t.hash});
   branch.changes.raw(key);
   branch.changes.raw(image);
+  branch.live++;
+}
+
+// Undoes the branch's last change. A row that the branch has inserted keeps its place, because it has the lock.
+void undo_change(Branch& branch, const Undo& u) {
+  Touched& t = branch.touched[u.touched];
+  if (t.change != Touched::kNone) {
+    branch.changes.truncate(t.change);
+    branch.live--;
+  }
+  t.change = u.change;
+  t.removed = u.change == Touched::kNone ? t.inserted : u.removed;
+  if (u.change == Touched::kNone) return;
+  auto c = load<Change>(branch.changes.data() + u.change);
+  c.kind = u.removed ? ChangeKind::remove : ChangeKind::put;
+  branch.changes.patch(u.change, c);
+  branch.dead--;
   branch.live++;
 }
 
@@ -182,12 +205,12 @@ Progress Operations::read(std::uint32_t id, const Operation& op, Bytes key) {
     if (locks_.owner(row->lock) == id) return found(branch, pending_image(branch, locks_.owned(row->lock)));
     return found(branch, row->committed() ? row->view() : Bytes{});
   }
-  if ((op.flags & wire::kNoWait) != 0 && locks_.contended(row->lock) && locks_.owner(row->lock) != id) {
+  const LockMode mode = op.kind == Op::read_shared ? LockMode::shared : LockMode::exclusive;
+  if ((op.flags & wire::kNoWait) != 0 && locks_.would_wait(id, row->lock, mode)) {
     add_result(branch, Error::lock_timeout, {});
     return Progress::done;
   }
   std::size_t i = 0;
-  const LockMode mode = op.kind == Op::read_shared ? LockMode::shared : LockMode::exclusive;
   if (const Progress p = lock(id, ref, mode, &i); p != Progress::done) return p;
   branch.touched[i].hash = op.hash;
   return found(branch, pending_image(branch, branch.touched[i]));
@@ -261,6 +284,8 @@ Progress Operations::change(std::uint32_t id, const Operation& op, Bytes key, By
   Touched& t = branch.touched[i];
   t.hash = op.hash;
   NDB_CHECK(t.inserted || branch.replica->rows.row(ref)->committed());
+  if (kind == kDoubleRemove && t.inserted && copy_is_on_its_way(*branch.replica, op.hash))
+    return fail(branch, Error::not_ready);
   if (t.removed && !creates) return may_miss ? succeed(branch) : fail(branch, Error::no_such_row);
   if (removes) {
     if (branch.replica->table.shape.key_is_collated()) key = spelled_key(*branch.replica, ref, updated_);
@@ -271,6 +296,17 @@ Progress Operations::change(std::uint32_t id, const Operation& op, Bytes key, By
   updated_.clear();
   const Error e = branch.replica->table.shape.apply_update(pending_image(branch, t), payload, updated_);
   return e == Error::ok ? put_image(branch, t, op, updated_.view()) : fail(branch, e);
+}
+
+bool Operations::roll_back(std::uint32_t id, Slice& slice) {
+  Branch& branch = branches_[id];
+  for (; !branch.undo.empty() && branch.undo.back().step >= branch.steps.undo_from; branch.undo.pop_back()) {
+    if (slice.over()) return false;
+    NDB_PROBE("txn.change_undone");
+    undo_change(branch, branch.undo.back());
+  }
+  branch.steps.undo_from = 0;
+  return true;
 }
 
 // ---- the end of a branch
@@ -339,6 +375,7 @@ bool Operations::put_under_writer(Replica& r, const ChangeView& c, Bytes key, Se
   locks_.row_moved(lock, t.row);
   if (t.inserted) r.rows.commit_insert(t.row, c.head.hash);
   t.inserted = false;
+  if (t.change == Touched::kNone) t.removed = false;  // its own insert is undone, so it has nothing to remove
   return true;
 }
 

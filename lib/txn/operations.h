@@ -25,6 +25,9 @@ class Operations {
   // The result, or the error, is appended to the branch's results.
   Progress execute(std::uint32_t id, const wire::Operation& op, Bytes key, Bytes payload);
 
+  // Undoes the changes that Branch::steps asks for, and keeps the locks. False: the slice is over; call it again.
+  bool roll_back(std::uint32_t id, Slice& slice);
+
   // Makes the branch's changes visible and releases its locks. False: the slice is over; call it again.
   bool apply(std::uint32_t id, Sequence sequence, Slice slice);
   // Releases its locks and removes its uncommitted rows. False: the same.

@@ -104,7 +104,7 @@ void Participant::fail(std::uint32_t id, Error e) {
   } else if (branches_[id].state == BranchState::staging) {
     tell_coordinator(id, Type::branch_prepared, e);
   } else {
-    reply(id, e);
+    reply(id, e, false);
   }
   end(id);
 }
@@ -196,6 +196,7 @@ void Participant::run(std::uint32_t id) {
   Branch& branch = branches_[id];
   branch.since = context_.now;
   Slice slice(context_);
+  if (branch.steps.undo_from != 0 && !operations_.roll_back(id, slice)) return sliced_.push_back(id);
   for (std::uint32_t done = 0; branch.operations_left > 0; done++) {
     if (slice.over() || swamped(branch)) {
       NDB_PROBE("txn.operations_go_on_later");
@@ -219,8 +220,8 @@ void Participant::run(std::uint32_t id) {
       return;
     }
     if (progress == Progress::failed && (branch.flags & kBranchKeepGoing) == 0) {
-      fail(id, context_.serving() ? branch.first_error : Error::node_failure);  // it tells of the row (I6)
-      return;
+      const Error e = context_.serving() ? branch.first_error : Error::node_failure;  // it tells of the row (I6)
+      return branch.steps.step != 0 && wire::fails_alone(e) ? await_request(id, e) : fail(id, e);
     }
     branch.input_at += sizeof op + op.key_bytes + op.payload_bytes;
     branch.operations_left--;
@@ -249,14 +250,18 @@ void Participant::requests_done(std::uint32_t id) {
   // Without a lease, what it has read may be stale.
   if (!context_.serving() && !branch.moves_rows()) return fail(id, Error::node_failure);
   if (branch.direct) return answer_client(id, branch.first_error, TxnState::committed);
+  if (!branch.moves_rows()) return await_request(id, Error::ok);
   branch.state = BranchState::idle;
-  if (branch.moves_rows()) {
-    tell_row_locked(id, true);
-  } else {
-    reply(id, Error::ok);
-    clear_buffers({&branch.input, &branch.results}, kIdleBytesMax);
-    branch.results_count = 0;
-  }
+  tell_row_locked(id, true);
+}
+
+// Answers the coordinator. After an error, the coordinator has the step undone or aborts the branch.
+void Participant::await_request(std::uint32_t id, Error e) {
+  Branch& branch = branches_[id];
+  branch.state = BranchState::idle;
+  reply(id, e, true);
+  clear_buffers({&branch.input, &branch.results}, kIdleBytesMax);
+  branch.results_count = 0;
 }
 
 void Participant::run_ready() {
@@ -353,7 +358,7 @@ void Participant::prepare_committed(std::uint32_t id) {
     NDB_PROBE("txn.abort_when_prepared");
     unwanted_.push_back(id);  // not here: the stream must not grow while it is being read
   } else if ((branch.flags & kBranchPrepare) != 0) {
-    reply(id, Error::ok);
+    reply(id, Error::ok, true);
   } else {
     tell_coordinator(id, Type::branch_prepared);
   }

@@ -105,6 +105,7 @@ class Participant {
   bool swamped(const Branch& branch);
   void run(std::uint32_t id);
   void requests_done(std::uint32_t id);
+  void await_request(std::uint32_t id, Error e);
   void append(std::uint32_t id, RecordKind kind);
   Bytes changes_of_record(std::uint32_t id);
   Error admit_record(std::uint32_t id) const;
@@ -119,7 +120,7 @@ class Participant {
   void end(std::uint32_t id, Slice slice);
   bool undo_some(std::uint32_t id, Slice slice);
   void answer_client(std::uint32_t id, Error e, wire::TxnState state);
-  void reply(std::uint32_t id, Error e);
+  void reply(std::uint32_t id, Error e, bool stays);
   void tell_coordinator(std::uint32_t id, wire::Type type, Error e = Error::ok);
   void tell_row_locked(std::uint32_t id, bool ok);
 

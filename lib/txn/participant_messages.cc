@@ -84,7 +84,9 @@ void Participant::on_execute(const wire::Message& m, NodeId from) {
     return;
   }
   branches_[id].flags = h.flags;
-  branches_[id].request_operations(m.body.substr(sizeof h), h.operations);
+  Reader rest(m.body.substr(sizeof h));
+  branches_[id].steps = (h.flags & kBranchWithSteps) != 0 ? rest.get<wire::Steps>() : wire::Steps{};
+  branches_[id].request_operations(rest.raw(rest.left()), h.operations);
   run(id);
 }
 
@@ -168,7 +170,7 @@ bool Participant::swamped(const Branch& branch) {
   return true;
 }
 
-void Participant::reply(std::uint32_t id, Error e) {
+void Participant::reply(std::uint32_t id, Error e, bool stays) {
   const Branch& branch = branches_[id];
   if (branch.coordinator_node == 0 || !context_.can_reach(branch.coordinator_node)) return;
   Writer& w = context_.writer_to(branch.coordinator_node);
@@ -176,7 +178,7 @@ void Participant::reply(std::uint32_t id, Error e) {
   // By this node's view: the comparison asks this node, too.
   const bool compared = branch.replica->table.table->distribution.phase >= meta::Phase::deciding;
   w.put(
-      BranchReply{branch.coordinator, e == Error::ok ? id : 0, branch.txn.session, branch.txn.number, branch.slot, e,
+      BranchReply{branch.coordinator, stays ? id : 0, branch.txn.session, branch.txn.number, branch.slot, e,
                   branch.results_count, static_cast<std::uint8_t>((branch.flags & kBranchPrepare) != 0 ? 1 : 0),
                   static_cast<std::uint8_t>((branch.live > 0 ? kBranchWrote : 0) | (compared ? kBranchReadSoon : 0))});
   w.raw(branch.results.view());

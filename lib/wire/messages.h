@@ -242,10 +242,11 @@ enum ExecuteFlags : std::uint8_t {
   kBegin = 1,
   kCommit = 2,
   kAbort = 4,
-  kKeepGoing = 8,  // a failing operation fails alone; without it the first failing write aborts the transaction
-  kDurable = 16,   // answer when the commit's epoch is durable
-  kWithView = 32,  // the operations are followed by u64: the view whose rules they obey (meta::Table::rules_view)
-  kBrief = 64,     // the next request follows at once, unless the client hangs: the transaction may not idle for long
+  kKeepGoing = 8,    // a failing operation fails alone; without it the first failing write aborts the transaction
+  kDurable = 16,     // answer when the commit's epoch is durable
+  kWithView = 32,    // the operations are followed by u64: the view whose rules they obey (meta::Table::rules_view)
+  kBrief = 64,       // the next request follows at once, unless the client hangs: the transaction may not idle for long
+  kWithSteps = 128,  // wire/steps.h
 };
 struct Execute {
   std::uint32_t request;  // echoed in the reply; chosen by the client
@@ -282,7 +283,13 @@ struct Operation {
 };
 static_assert(sizeof(Operation) == 20);
 
-enum class TxnState : std::uint8_t { open = 0, committed = 1, aborted = 2, unknown = 3 };
+enum class TxnState : std::uint8_t {
+  open = 0,
+  committed = 1,
+  aborted = 2,
+  unknown = 3,
+  undone = 4
+};  // undone: steps.h
 struct ExecuteReply {
   std::uint32_t request;
   Error error;  // why it was aborted, or of the first failed operation

@@ -123,7 +123,7 @@ count() { ndb-sql --format=csv -e 'SELECT count(*) FROM t' | tail -n 1 | tr -d '
 @test "nothing runs inside a comment of several lines, or behind ROLLBACK TO in a failed transaction" {
   ndb-sql -e 'CREATE TABLE cm (id INT PRIMARY KEY, x FLOAT(53)); INSERT INTO cm VALUES (1, 16777217)'
   printf '%s\n' '/* old' 'DELETE FROM cm;' 'DELETE FROM cm;' .quit '*/' 'INSERT INTO cm VALUES (2, 0);' | ndb-sql
-  run ndb-sql --keep-going -e 'BEGIN; SAVEPOINT s; ROLLBACK TO s; DELETE FROM cm; COMMIT'
+  run ndb-sql --keep-going -e 'BEGIN; SAVEPOINT s; SELEC; ROLLBACK TO s; DELETE FROM cm; COMMIT'
   [ "$status" -eq 1 ]
   [ "$(ndb-sql --format=csv -e 'SELECT count(*), max(x) = 16777217 FROM cm' | tail -n 1 | tr -d '\r')" = 2,1 ]
 }

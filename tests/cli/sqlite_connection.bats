@@ -143,7 +143,8 @@ db.executescript("SELECT 1;;\nINSERT INTO down (id) VALUES (1)")
 rows("WITH n AS (SELECT :update) INSERT INTO down (id) SELECT * FROM n", 2)
 assert sorted(rows("SELECT * FROM down")) == [(1, 5), (2, 5)]
 db.create_function("inner_write", 0, lambda: refused(db, "INSERT INTO down VALUES (2, NULL)", "NULL and its default") or 3)
-refused(db, "INSERT INTO down (id) VALUES (inner_write())", "aborted")
+rows("INSERT INTO down (id) VALUES (inner_write())")
+assert sorted(rows("SELECT * FROM down")) == [(1, 5), (2, 5), (3, 5)]
 EOF
 }
 

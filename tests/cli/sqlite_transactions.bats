@@ -77,12 +77,13 @@ assert rows(everything) == [(1,), (1,), (4,)]
 for script in ["BEGIN; INSERT INTO p VALUES (2); SAVEPOINT a; INSERT INTO p VALUES (3); SAVEPOINT b; DELETE FROM q WHERE 0",
                "BEGIN; SAVEPOINT a; SAVEPOINT b; INSERT INTO p VALUES (2); RELEASE b; SAVEPOINT c",
                "SAVEPOINT a; INSERT INTO p VALUES (2); SAVEPOINT b"]:
-    run(script + "; ROLLBACK TO a")
-    refused(db, "COMMIT", "aborted")
+    run(script + "; ROLLBACK TO a; COMMIT")
+    assert rows("SELECT * FROM p ORDER BY id") == [(1,), (2,)][:1 + script.startswith("BEGIN; INSERT")], script
+    run("DELETE FROM p WHERE id = 2")
 db.execute("CREATE TEMP TRIGGER copy AFTER INSERT ON main.seen BEGIN INSERT INTO p VALUES (new.id); END")
 db.execute("BEGIN")
 refused(db, "INSERT INTO seen VALUES (5), (4)", "UNIQUE")
-refused(db, "COMMIT", "aborted")
+db.execute("COMMIT")
 assert rows(everything) == [(1,), (1,), (4,)]
 EOF
 }

@@ -4,6 +4,7 @@
 //   * hidden tables have exactly the rows that follow from their table (I9), and no job finds a wrong copy
 //   * a table with a foreign key has no orphan, and one with a check no row that violates it
 #include "client/table_rules.h"
+#include "detours.h"
 #include "management.h"
 #include "snapshot_reader.h"
 #include "sql/alter.h"
@@ -84,12 +85,15 @@ class User : public sim::Actor {
     } else {
       add(model_, m, h, op_ = wire::Op::remove, "p", {parent});
     }
-    m.send(h, model_.durable ? wire::kCommit | wire::kDurable : wire::kCommit);
+    detours_.send(m, h, model_.durable ? wire::kCommit | wire::kDurable : wire::kCommit);
     busy = true;
     return kNever;
   }
 
-  void answered(Time, const client::RequestResult& r, client::ClientMachine& m) override {
+  void answered(Time, const client::RequestResult& answer, client::ClientMachine& m) override {
+    const client::RequestResult* own = detours_.answered(answer, m);
+    if (own == nullptr) return;
+    const client::RequestResult& r = *own;
     Error e = r.error;
     Bytes image;
     if (r.state == wire::TxnState::unknown) lost();
@@ -108,6 +112,7 @@ class User : public sim::Actor {
   }
 
   void lost() override {
+    detours_.lost();
     if (std::exchange(busy, false) && op_ != wire::Op::read && rows_ != 0) may_be().insert({value_, kAbsent - 1});
   }
 
@@ -126,6 +131,7 @@ class User : public sim::Actor {
   wire::Op op_ = wire::Op::read;
   meta::Tables::Pointer table_;
   Time next_ = 0;
+  Detours detours_{model_.run.world};
 };
 
 std::string json_of(const meta::Table& t) {

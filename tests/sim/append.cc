@@ -4,6 +4,7 @@
 #include <map>
 
 #include "cluster_run.h"
+#include "detours.h"
 #include "sim/append_check.h"
 
 namespace ndb::simtest {
@@ -44,7 +45,10 @@ class Appender : public sim::Actor {
     return again;
   }
 
-  void answered(Time now, const client::RequestResult& r, client::ClientMachine& m) override {
+  void answered(Time now, const client::RequestResult& answer, client::ClientMachine& m) override {
+    const client::RequestResult* own = detours_.answered(answer, m);
+    if (own == nullptr) return;
+    const client::RequestResult& r = *own;
     Task& l = tasks_[r.tag];
     if (l.state == State::reading) {
       bool good = read_lists(l, r);
@@ -62,6 +66,7 @@ class Appender : public sim::Actor {
     l.next = now + static_cast<Time>(prng_.below(static_cast<std::uint64_t>(2 * pause_)));
   }
   void lost() override {
+    detours_.lost();
     for (Task& l : tasks_) {
       if (l.state == State::writing) record(l, ListTxn::Outcome::unknown);
       l = Task();
@@ -126,7 +131,7 @@ class Appender : public sim::Actor {
       all_.run.table.put(m, l.handle, wire::Op::replace, r.key, next.size(), encode(next));
     }
     l.state = State::writing;
-    m.send(l.handle, prng_.chance(0.05) ? wire::kAbort : wire::kCommit);
+    detours_.send(m, l.handle, prng_.chance(0.05) ? wire::kAbort : wire::kCommit);
   }
   void record(Task& l, ListTxn::Outcome o) {
     l.txn.outcome = o;
@@ -143,6 +148,7 @@ class Appender : public sim::Actor {
   Prng prng_;
   std::string name_;
   std::vector<Task> tasks_;
+  Detours detours_{all_.run.world};
   Time pause_;
 };
 

@@ -2,6 +2,7 @@
 // is constant, whenever it is read under locks or in a snapshot, and at the end.
 #include "cluster_run.h"
 #include "snapshot_reader.h"
+#include "detours.h"
 
 namespace ndb::simtest {
 namespace {
@@ -37,7 +38,10 @@ class Teller : public sim::Actor {
     return again;
   }
 
-  void answered(Time now, const client::RequestResult& r, client::ClientMachine& m) override {
+  void answered(Time now, const client::RequestResult& answer, client::ClientMachine& m) override {
+    const client::RequestResult* own = detours_.answered(answer, m);
+    if (own == nullptr) return;
+    const client::RequestResult& r = *own;
     Task& l = tasks_[r.tag];
     NDB_CHECK(l.handle == r.handle);
     if (l.state == State::locking && r.state == wire::TxnState::open) return move(l, r, m);
@@ -52,6 +56,7 @@ class Teller : public sim::Actor {
   }
 
   void lost() override {
+    detours_.lost();
     for (Task& l : tasks_) l = Task();
   }
   bool is_idle() const {
@@ -110,7 +115,7 @@ class Teller : public sim::Actor {
     l.state = State::committing;
     t.put(m, l.handle, wire::Op::replace, l.from, balance[0] - amount);
     t.put(m, l.handle, wire::Op::write, l.to, balance[1] + amount);
-    m.send(l.handle, prng_.chance(0.05) ? wire::kAbort : wire::kCommit);
+    detours_.send(m, l.handle, prng_.chance(0.05) ? wire::kAbort : wire::kCommit);
   }
   void sum(const client::RequestResult& r) {
     client::ResultReader reader(r);
@@ -132,6 +137,7 @@ class Teller : public sim::Actor {
   Bank& bank_;
   Prng prng_;
   std::vector<Task> tasks_;
+  Detours detours_{bank_.run.world};
 };
 
 // Opens the accounts, once.

@@ -255,6 +255,7 @@ void check_ranges(ClusterRun& run, const Rows& rows) {
 Verdict run_index(std::uint64_t seed) {
   ClusterRun run(seed, growing_cluster(seed));
   Rows rows(run);
+  rows.detours = true;
   Management management(run, Management::Kind::index);
   std::vector<std::unique_ptr<Keeper>> keepers;
   SlowReader reader(rows, seed);

@@ -16,7 +16,10 @@ Time Keeper::act(Time now, client::ClientMachine& m) {
   return again;
 }
 
-void Keeper::answered(Time now, const client::RequestResult& r, client::ClientMachine& m) {
+void Keeper::answered(Time now, const client::RequestResult& answer, client::ClientMachine& m) {
+  const client::RequestResult* own = detours_.answered(answer, m);
+  if (own == nullptr) return;
+  const client::RequestResult& r = *own;
   Task& l = tasks_[r.tag];
   if (r.state == wire::TxnState::committed) {
     all_.acked++;
@@ -44,6 +47,7 @@ void Keeper::answered(Time now, const client::RequestResult& r, client::ClientMa
 }
 
 void Keeper::lost() {
+  detours_.lost();
   for (Task& l : tasks_) {
     if (l.busy) give_up(l);
     l = Task();
@@ -109,7 +113,7 @@ void Keeper::begin(std::size_t i, client::ClientMachine& m) {
     for (const Change& c : l.changes) noted.writes.emplace_back(c.id, c.value);
   }
   const std::uint8_t flags = l.reads ? wire::kKeepGoing : all_.durable ? wire::kDurable : 0;
-  m.send(h, static_cast<std::uint8_t>(wire::kCommit | flags));
+  detours_.send(m, h, static_cast<std::uint8_t>(wire::kCommit | flags));
 }
 
 Keeper::Change Keeper::draw(std::uint64_t id) {

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "cluster_run.h"
+#include "detours.h"
 
 namespace ndb::simtest {
 
@@ -30,6 +31,7 @@ struct Rows {
     std::vector<std::pair<std::uint64_t, std::uint64_t>> writes;  // id, value
   };
   bool noting = false;
+  bool detours = false;  // keepers that are made from now on may take some
   std::vector<Note> notes;
   bool durable = false;  // every change waits for its durable epoch: then the law holds across the loss of everything
 };
@@ -74,6 +76,7 @@ class Keeper : public sim::Actor {
   std::uint64_t first_, ids_;
   std::vector<Task> tasks_;
   Time pause_;
+  Detours detours_{all_.run.world, all_.detours};
 };
 
 // At the end, in the quiet: compares table `t`, where it lies and what a scan finds, with what may be. Fails the world.

@@ -36,6 +36,7 @@ Verdict run_rows(std::uint64_t seed, Management::Kind kind, Copy copy = Copy::no
   settings.before_images = copy != Copy::none && seed % 3 == 0;
   ClusterRun run(seed, settings);
   Rows rows(run);
+  rows.detours = true;
   if (crowded) rows.data_bytes = 1200;
   rows.noting = copy != Copy::none;
   Management management(run, kind);

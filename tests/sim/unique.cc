@@ -7,6 +7,7 @@
 #include <map>
 #include <set>
 
+#include "detours.h"
 #include "management.h"
 #include "snapshot_reader.h"
 
@@ -43,7 +44,10 @@ class Chooser : public sim::Actor {
     }
     return again;
   }
-  void answered(Time now, const client::RequestResult& r, client::ClientMachine& m) override {
+  void answered(Time now, const client::RequestResult& answer, client::ClientMachine& m) override {
+    const client::RequestResult* own = detours_.answered(answer, m);
+    if (own == nullptr) return;
+    const client::RequestResult& r = *own;
     Task& l = tasks_[r.tag];
     if (r.state == wire::TxnState::open) return second_step(l, r.handle, m);
     if (r.state == wire::TxnState::committed) {
@@ -65,6 +69,7 @@ class Chooser : public sim::Actor {
     l.next = now + static_cast<Time>(prng_.below(static_cast<std::uint64_t>(2 * pause_)));
   }
   void lost() override {
+    detours_.lost();
     for (Task& l : tasks_) {
       if (!l.busy) continue;
       give_up(l);
@@ -130,7 +135,7 @@ class Chooser : public sim::Actor {
     l.since = all_.now();
     l.more = prng_.chance(0.2);
     l.gives_up = l.more && prng_.chance(0.2);
-    m.send(h, l.more ? std::uint8_t{0} : commit());
+    detours_.send(m, h, l.more ? std::uint8_t{0} : commit());
   }
   void second_step(Task& l, client::Handle h, client::ClientMachine& m) {
     if (l.gives_up) {
@@ -138,7 +143,7 @@ class Chooser : public sim::Actor {
       return;
     }
     add_some(l, h, m);
-    m.send(h, commit());
+    detours_.send(m, h, commit());
   }
   std::uint8_t commit() const { return static_cast<std::uint8_t>(wire::kCommit | (all_.durable ? wire::kDurable : 0)); }
 
@@ -217,6 +222,7 @@ class Chooser : public sim::Actor {
   std::uint64_t first_, ids_;
   std::vector<Task> tasks_;
   Time pause_;
+  Detours detours_{all_.run.world};
 };
 
 // In the quiet: asks for every value, each with a row of its own.

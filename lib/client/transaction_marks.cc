@@ -1,0 +1,83 @@
+// The marks of a Transaction. A mark is a number of requests that were sent, and of operations that were collected.
+#include <algorithm>
+
+#include "client/cluster.h"
+#include "client/core.h"
+#include "meta/features.h"
+
+namespace ndb::client {
+
+Result<Mark> Transaction::mark() {
+  if (over_) return Error::txn_aborted;
+  const auto possible = [&] {
+    return last_mark_ > 0 || Cluster(core_).catalog()->feature_level >= meta::kLevelWithMarks;
+  };
+  if (!possible()) Cluster(core_).refresh();  // the level may have risen
+  if (!possible()) return Error::no_marks;
+  marks_.push_back({++last_mark_, requests_, collected(), written_.size(), cascaded_.size()});
+  return Mark{last_mark_};
+}
+
+std::vector<Transaction::Position>::iterator Transaction::find(Mark mark) {
+  const auto at = std::ranges::lower_bound(marks_, mark.number, {}, &Position::number);
+  return at != marks_.end() && at->number == mark.number ? at : marks_.end();
+}
+
+Failure Transaction::roll_back(Mark mark) {
+  if (over_) return {Error::txn_aborted, {}};
+  const auto at = find(mark);
+  if (at == marks_.end()) return {Error::no_such_mark, {}};
+  if (handle_ != kNoHandle) {
+    core_->with([&](ClientMachine& m) {
+      m.take_back(handle_, at->collected);
+      m.roll_back(handle_, at->requests);
+    });
+  }
+  if (at->written < written_.size()) rollbacks_++;
+  written_.truncate(at->written);
+  cascaded_.resize(at->cascaded);
+  marks_.erase(at + 1, marks_.end());
+  return {};
+}
+
+Failure Transaction::release(Mark mark) {
+  if (over_) return {Error::txn_aborted, {}};
+  const auto at = find(mark);
+  if (at == marks_.end()) return {Error::no_such_mark, {}};
+  marks_.erase(at, marks_.end());
+  return {};
+}
+
+std::vector<DerivedRow> Transaction::take_cascaded() {
+  for (auto at = marks_.rbegin(); at != marks_.rend() && at->cascaded != 0; ++at) at->cascaded = 0;
+  return std::exchange(cascaded_, {});
+}
+
+// A request is undone as a whole, so what was collected before a mark goes in a request of its own. If that fails, no
+// roll_back() could restore the state that the owner has marked.
+Failure Transaction::send_marked(const std::function<void(Error, Bytes)>& each) {
+  while (marks_.back().collected > 0) {
+    const auto first = std::ranges::find_if(marks_, [](const Position& p) { return p.collected > 0; });
+    const std::size_t before = first->collected;
+    std::string rest;
+    core_->with([&](ClientMachine& m) { rest = m.take_back(handle_, before); });
+    if (Failure f = send(first == marks_.begin() ? 0 : wire::kWithSteps, each)) return end_with(std::move(f));
+    for (Position& p : std::span(first, marks_.end()))
+      p = {p.number, requests_, p.collected - before, written_.size(), cascaded_.size()};
+    core_->with([&](ClientMachine& m) {
+      for (Reader r(rest); r.left() > 0;) {
+        const auto op = r.get<wire::Operation>();
+        const Bytes key = r.raw(op.key_bytes);
+        m.add(handle_, op.kind, op.table, op.hash, key, r.raw(op.payload_bytes), op.flags);
+      }
+    });
+  }
+  return collected() == 0 ? Failure{} : send(wire::kWithSteps, each);
+}
+
+void Transaction::note_written(TableId table, Bytes key) {
+  written_.u32(table);
+  written_.bytes16(key);
+}
+
+}  // namespace ndb::client

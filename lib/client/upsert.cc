@@ -1,0 +1,82 @@
+// Inserts that give way to a row with the same primary key, or with the same value in a unique index.
+#include "client/cluster.h"
+#include "client/unique_key.h"
+#include "meta/features.h"
+
+namespace ndb::client {
+
+namespace {
+
+constexpr int kUpsertRacesMax = 8;
+
+bool undoes_inserts(const Cluster& cluster) { return cluster.catalog()->feature_level >= meta::kLevelWithMarks; }
+
+bool meets_a_row(Error e) { return e == Error::row_exists || e == Error::unique_violation; }
+
+// Locks the row that keeps `image` from being inserted: by its key, else by the first unique index that has one.
+Result<bool> lock_rival(Transaction& x, const Table& t, Bytes image, Lock lock, std::string* rival) {
+  store::KeyBuffer buffer;
+  Result<bool> found = x.read_key(t, t.shape().key_of(image, buffer), rival, lock);
+  for (std::size_t i = 0; found && !*found && i < t.unique().size(); i++) {
+    if (const auto values = unique_values(t, i, image)) found = x.read_unique(t, i, *values, rival, lock);
+  }
+  return found;
+}
+
+}  // namespace
+
+// False: it has met another row, and changed nothing.
+Result<bool> Transaction::try_insert(const Table& t, Bytes image) {
+  const Result<Mark> before = undoes_inserts(Cluster(core_)) ? mark() : Error::no_marks;
+  store::KeyBuffer buffer;
+  Failure f = add(wire::Op::insert, t, t.shape().key_of(image, buffer), image);
+  if (!f) f = execute();
+  if (before) release(*before);
+  if (!f) return true;
+  if (!meets_a_row(f.error)) return refuse(std::move(f));
+  if (open()) return false;
+  return failure_ = {Error::row_changed, {}};  // without marks, the whole transaction has to be repeated
+}
+
+Result<bool> Transaction::insert_or_ignore(const Table& t, Values row) {
+  if (Failure f = execute()) return f;
+  payload_.clear();
+  if (Failure f = encode(t, row, true, payload_)) return refuse(std::move(f));
+  if (!undoes_inserts(Cluster(core_))) {
+    std::string rival;
+    const Result<bool> found = lock_rival(*this, t, payload_.view(), Lock::shared, &rival);
+    if (!found || *found) return found ? Result<bool>(false) : found;
+  }
+  return try_insert(t, payload_.view());
+}
+
+Result<bool> Transaction::insert_or_update(const Table& t, Values row, Changes changes) {
+  return insert_or_update(t, row, [&](Bytes) { return std::vector(changes.begin(), changes.end()); });
+}
+
+// It looks first: a failed insert may keep a lock in one index, while another upsert holds the row and waits for it.
+Result<bool> Transaction::insert_or_update(const Table& t, Values row, const ChangesOf& changes_of) {
+  if (Failure f = execute()) return f;
+  payload_.clear();
+  if (Failure f = encode(t, row, true, payload_)) return refuse(std::move(f));
+  for (int races = 0; races < kUpsertRacesMax; races++) {
+    std::string rival;
+    const Result<bool> found = lock_rival(*this, t, payload_.view(), Lock::exclusive, &rival);
+    if (!found) return found;
+    if (!*found) {
+      if (Result<bool> inserted = try_insert(t, payload_.view()); !inserted || *inserted) return inserted;
+      continue;
+    }
+    std::vector<Value> key;
+    for (const std::uint16_t c : t.definition().primary_key) key.push_back(t.shape().get(rival, c));
+    const auto changes = changes_of(rival);
+    Failure f = changes.empty() ? Failure{} : update(t, key, changes);
+    if (!f) f = execute();
+    payload_.clear();
+    payload_.raw(rival);
+    return f ? Result<bool>(f) : false;
+  }
+  return refuse({Error::row_changed, {}});
+}
+
+}  // namespace ndb::client
