@@ -16,6 +16,7 @@
 #include "feed/seal.h"
 #include "disk/backup_directory.h"
 #include "os/files.h"
+#include "os/waiting.h"
 #include "text/json.h"
 #include "admin/stock_reports.h"
 #include "admin/config.h"
@@ -301,6 +302,7 @@ struct BackupCommand final : Command {
     tool.on_interrupt(who + " continues; 'ndb-mgm backup status' shows it");
     const Time deadline = timeout_s == 0 ? kNever : os::monotonic_now() + static_cast<Time>(timeout_s) * kSecond;
     Progress progress(who, "rows", tool.json());
+    const os::Waiting waiting("for " + who + " to end");
     std::uint64_t version = 0;
     while (true) {
       auto all = read(tool, nullptr, kServerPatience);

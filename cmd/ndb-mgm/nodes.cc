@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "cli/progress.h"
 #include "os/files.h"
+#include "os/waiting.h"
 #include "text/json.h"
 
 namespace ndb::cli {
@@ -200,6 +201,7 @@ std::string nothing_to_do(const ClusterStatus& s, const std::vector<NodeId>& nod
 
 Result<Restarted> await_restart(Tool& tool, const NodeStatus& before, bool stock, bool nostart, Time deadline) {
   Progress progress(fmt::format("node {}", before.id), "rows");
+  const os::Waiting waiting(fmt::format("for node {} to restart", before.id));
   std::uint64_t version = 0;
   std::uint64_t applied = 0;  // what the node must have applied; set when it is first seen in sync again
   while (true) {
@@ -246,6 +248,7 @@ std::string state_of_word(const std::string& word) {
 }
 
 bool await_no_server(Tool& tool, const ClusterStatus& status, Time deadline) {
+  const os::Waiting waiting("for the management servers to end");
   for (std::uint64_t version = status.version; tool.ask("ndb check connection").ok();) {
     if (os::monotonic_now() >= deadline) return false;
     version = tool.wait_for_change(version, kLookEvery);
@@ -256,6 +259,7 @@ bool await_no_server(Tool& tool, const ClusterStatus& status, Time deadline) {
 Result<bool> await_state(Tool& tool, const std::vector<NodeId>& nodes, const std::string& state, Time deadline,
                          ClusterStatus* last, Time patience) {
   Progress progress("waiting", "nodes");
+  os::Waiting waiting("for the nodes");
   while (true) {
     auto s = read_status(tool, patience);
     if (!s) return s.failure();
@@ -276,6 +280,7 @@ Result<bool> await_state(Tool& tool, const std::vector<NodeId>& nodes, const std
     }
     if (missing.empty()) return true;
     if (os::monotonic_now() >= deadline) return false;
+    waiting.now_for("for " + node_list(missing) + " to be " + state);
     progress.update(nodes.size() - missing.size(), nodes.size(), node_list(missing) + " not " + state + " yet,");
     tool.wait_for_change(last->version, kLookEvery);
   }

@@ -18,6 +18,7 @@
 #include "latency.h"
 #include "nodes.h"
 #include "os/files.h"
+#include "os/waiting.h"
 #include "pending.h"
 #include "text/json.h"
 
@@ -233,6 +234,7 @@ class RollingRestart final : public Command {
   int restart_one(Tool& tool, const Step& step, Failure* trouble) {
     const Time deadline = timeout_s_ == 0 ? kNever : os::monotonic_now() + static_cast<Time>(timeout_s_) * kSecond;
     const std::string who = fmt::format("node {}", step.node);
+    const Time began = os::monotonic_now();
     ClusterStatus s;
     while (true) {  // until a peer can take over
       auto now = read_status(tool, kPatience);
@@ -244,12 +246,14 @@ class RollingRestart final : public Command {
         *trouble = {Error::internal, "no other member of the node group of " + who + " is in sync"};
         return kExitStillRunning;
       }
+      const os::Waiting waiting("for another member of the node group of " + who, os::monotonic_now() - began);
       tool.wait_for_change(s.version, 100 * kMillisecond);
     }
     const OrderTo order{.kind = OrderKind::restart, .nodes = {step.node}, .initial = step.initial};
     const Time vote_is_back = std::min(deadline, os::monotonic_now() + 30 * kSecond);  // that of the node before
     while (auto f = give_order(tool, s, order)) {
       if (f.error != Error::several_nodes || os::monotonic_now() >= vote_is_back) return refused(f, trouble);
+      const os::Waiting waiting("until " + who + " may stop: " + f.sentence(), os::monotonic_now() - began);
       s.version = tool.wait_for_change(s.version, 100 * kMillisecond);
     }
     auto r = await_restart(tool, *s.node(step.node), s.stock, false, deadline);
@@ -286,6 +290,7 @@ class RollingRestart final : public Command {
   // The changes from before an initial restart are only in the redo logs of the other members, which go next.
   static void await_feeds(Tool& tool) {
     const Time in_sync = os::monotonic_now();
+    const os::Waiting waiting("for the change feeds to catch up");
     for (std::uint64_t version = 0; os::monotonic_now() - in_sync < feed_lag(tool) + 2 * limits::kStatisticsEvery;) {
       if (os::monotonic_now() - in_sync > kPatience)
         return tool.note("warning: a change feed is far behind, and may get a gap");
@@ -313,6 +318,7 @@ class RollingRestart final : public Command {
   int await_latency(Time node_began, Failure* trouble) {
     if (!probe_) return kExitDone;
     const Time deadline = timeout_s_ == 0 ? kNever : node_began + static_cast<Time>(timeout_s_) * kSecond;
+    const os::Waiting waiting("for commits to be as fast as before");
     while (true) {
       const auto now = probe_->median();
       if (!probe_->measures() || (now && *now <= latency_max_)) return kExitDone;
@@ -323,8 +329,7 @@ class RollingRestart final : public Command {
                         : "no commit succeeds"};
         return kExitDegraded;
       }
-      timespec pause{0, 100'000'000};
-      ::nanosleep(&pause, nullptr);
+      os::Waiting::sleep(100 * kMillisecond);
     }
   }
 
@@ -343,6 +348,7 @@ class RollingRestart final : public Command {
     auto before = read_status(tool, kPatience);
     if (!before) return refused(before.failure(), trouble);
     const Time until = os::monotonic_now() + kCanaryTime;
+    const os::Waiting waiting("to see whether the first restarted node stays up");
     while (os::monotonic_now() < until) {
       auto now = read_status(tool, kPatience);
       if (!now) return refused(now.failure(), trouble);
@@ -353,8 +359,7 @@ class RollingRestart final : public Command {
         *trouble = {Error::internal, fmt::format("node {} failed while the first restarted node was watched", n.id)};
         return kExitDegraded;
       }
-      timespec pause{0, 250'000'000};
-      ::nanosleep(&pause, nullptr);
+      os::Waiting::sleep(250 * kMillisecond);
     }
     return kExitDone;
   }

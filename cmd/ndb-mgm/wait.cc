@@ -1,9 +1,8 @@
-#include <unistd.h>
-
 #include "base/text.h"
 #include "commands.h"
 #include "nodes.h"
 #include "os/files.h"
+#include "os/waiting.h"
 
 namespace ndb::cli {
 namespace {
@@ -26,8 +25,10 @@ struct Wait final : Command {
     if (!status) return tool.fail(status.failure());
     // A restarted server knows no nodes until the metadata log has a leader.
     const Time deadline = deadline_after(timeout_s, os::monotonic_now());
-    while (!status->stock && status->generation == 0 && os::monotonic_now() < deadline) {
-      ::usleep(50'000);
+    for (os::Waiting waiting("for a leader of the metadata log");
+         !status->stock && status->generation == 0 && os::monotonic_now() < deadline;) {
+      waiting.now_for("for the cluster: " + status->leaderless());
+      os::Waiting::sleep(50 * kMillisecond);
       status = read_status(tool, 10 * kSecond);
       if (!status) return tool.fail(status.failure());
     }

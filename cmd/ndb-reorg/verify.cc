@@ -1,13 +1,12 @@
 // Compares what the replicas of each fragment report: rows, and an order-independent checksum over them. Under traffic,
 // replicas may briefly differ by a few rows. So a fragment is good when one look finds its replicas equal, and bad when
 // several looks find the same difference: a missing row stays missing while others are written.
-#include <time.h>
-
 #include <map>
 
 #include "base/text.h"
 #include "view/json_value.h"
 #include "commands.h"
+#include "os/waiting.h"
 #include "text/json.h"
 
 namespace ndb::cli {
@@ -15,7 +14,7 @@ namespace {
 
 constexpr int kLooks = 5;      // with the same difference, or with replicas that do not answer
 constexpr int kLooksMax = 50;  // with differences that change
-constexpr timespec kBetweenLooks{0, 200'000'000};
+constexpr Time kBetweenLooks = 200 * kMillisecond;
 
 struct Replica {
   std::string fragment, node, role, checksum;
@@ -121,6 +120,7 @@ struct Verify final : Command {
   static Result<Verdict> look(Tool& tool, const std::string& table) {
     Verdict v;
     Fragments fragments;
+    const os::Waiting waiting("for the replicas of table " + table + " to agree");
     for (int i = 1; i <= kLooksMax; ++i) {
       auto r = tool.ask("ndb describe table", {{"name", table}});
       if (!r) return r.failure();
@@ -128,7 +128,7 @@ struct Verify final : Command {
       if (!o) return o.failure();
       v = judge(table, *o, i, &fragments);
       if (v.changing.empty() && (v.silent == 0 || i >= kLooks)) break;
-      ::nanosleep(&kBetweenLooks, nullptr);
+      os::Waiting::sleep(kBetweenLooks);
     }
     return v;
   }

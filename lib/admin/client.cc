@@ -1,12 +1,10 @@
 #include "admin/client.h"
 
-#include <time.h>
-#include <unistd.h>
-
 #include <algorithm>
 #include <cstdio>
 
 #include "os/files.h"
+#include "os/waiting.h"
 
 namespace ndb::admin {
 
@@ -14,11 +12,6 @@ namespace {
 
 constexpr Time kRepeatPause = 200 * kMillisecond;
 constexpr std::size_t kValueBytes = 400;  // of one line of a request; the rest goes into further lines
-
-void sleep_for(Time t) {
-  timespec ts{t / kSecond, t % kSecond};
-  ::nanosleep(&ts, nullptr);
-}
 
 // No answer, or none that says whether anything happened.
 bool silent(const Failure& f) { return f.error == Error::unreachable || f.error == Error::timed_out; }
@@ -62,6 +55,7 @@ Result<Client::Reply> Client::request(const std::string& command, const Keys& ke
 
 Result<Client::Reply> Client::ask(const std::string& command, const Keys& keys, Time patience) {
   const Time deadline = os::monotonic_now() + patience;
+  os::Waiting waiting("for a management server");
   while (true) {
     auto f = connect();
     auto r = f ? Result<Reply>(f) : management_->ask(command, framed(keys));
@@ -70,7 +64,8 @@ Result<Client::Reply> Client::ask(const std::string& command, const Keys& keys, 
       // A question has no outcome to be unsure about.
       return Failure{Error::unreachable, r.failure().text};
     }
-    sleep_for(kRepeatPause);
+    waiting.now_for("for a management server: " + r.failure().sentence());
+    os::Waiting::sleep(kRepeatPause);
   }
 }
 
@@ -82,7 +77,9 @@ Result<Client::Reply> Client::change(const std::string& command, Keys keys, cons
   if (options.if_version != 0) keys.emplace_back("expect_version", std::to_string(options.if_version));
   if (options.dry_run) keys.emplace_back("dry_run", "1");
   const Time deadline = os::monotonic_now() + kChangePatience;
-  for (bool told = false;; told = true) {
+  const os::Waiting waiting("for the outcome of '" + command +
+                            "'; 'ndb-mgm why' says whether the cluster has a majority");
+  while (true) {
     auto r = request(command, keys, bulk);
     if (r || !silent(r.failure())) return r;
     if (os::monotonic_now() >= deadline) {
@@ -90,9 +87,7 @@ Result<Client::Reply> Client::change(const std::string& command, Keys keys, cons
       return Failure{Error::timed_out,
                      "no answer to '" + command + "'; the outcome is unknown, running the same command again is safe"};
     }
-    if (!told && r.error() == Error::timed_out && ::isatty(STDERR_FILENO))
-      note("no answer yet, still trying; 'ndb-mgm why' says whether the cluster has a majority");
-    sleep_for(kRepeatPause);
+    os::Waiting::sleep(kRepeatPause);
   }
 }
 
@@ -113,7 +108,7 @@ std::uint64_t Client::wait_for_change(std::uint64_t version, Time at_most) {
   auto r = request("ndb wait", keys, {});
   if (r) return std::strtoull(r->value("version").c_str(), nullptr, 10);
   const Time left = at_most - (os::monotonic_now() - began);
-  if (left > 0) sleep_for(left);
+  os::Waiting::sleep(left);
   return version;
 }
 

@@ -9,6 +9,7 @@
 #include "os/files.h"
 #include "os/loop.h"
 #include "os/source_address.h"
+#include "os/waiting.h"
 
 namespace ndb::admin {
 
@@ -242,6 +243,7 @@ Result<text::Answer> Management::exchange(const std::string& command, const Keys
   m.tls_trouble.clear();
   m.state = m.link != 0 ? Impl::State::asking : Impl::State::connecting;
   const Time deadline = os::Loop::now() + timeout;
+  const os::Waiting waiting("for the management server at '" + m.servers.text + "' to answer '" + command + "'");
   m.loop->step(env::Event{});
   while (m.state == Impl::State::connecting || m.state == Impl::State::asking) {
     const Time left = deadline - os::Loop::now();
@@ -253,7 +255,8 @@ Result<text::Answer> Management::exchange(const std::string& command, const Keys
       if (sent) return Failure{Error::timed_out, "the management server did not answer '" + command + "' in time"};
       break;
     }
-    m.loop->run_once(left);
+    m.loop->run_once(std::min(left, os::Waiting::kLookEvery));
+    os::Waiting::look();
   }
   if (m.state == Impl::State::failed) {
     if (!m.tls_trouble.empty())
@@ -315,6 +318,11 @@ class LoopHost : public client::Host {
       loop_->step(env::Event{});
     });
   }
+  void still_waits(Time unanswered) override {
+    if (unanswered < os::Waiting::kSilenceMax) return os::Waiting::look();
+    const os::Waiting waiting("for the data nodes to answer; 'ndb-mgm why' says whether they serve", unanswered);
+    os::Waiting::look();
+  }
   bool inherited() const override { return forks_ != os::forks(); }
 
  private:
@@ -373,6 +381,7 @@ Result<std::shared_ptr<client::Cluster>> connect_cluster(const std::string& conn
   options.replays = replays;
   if (node_patience != kNever) options.deadline = std::max(options.deadline, node_patience);
   for (client::Endpoint& e : remembered_nodes()) options.data_nodes.push_back(std::move(e));
+  const os::Waiting waiting("for the cluster at '" + servers->text + "'");
   auto c = client::Cluster::connect(std::move(options), loop_host(), timeout);
   if (!c)
     return Failure{c.error(), "cannot connect to the cluster at '" + servers->text + "': " + c.failure().sentence()};

@@ -101,6 +101,8 @@ Result<ClusterStatus> read_status_with(Client& tool, const Client::Keys& keys, T
   ClusterStatus s = parse_stock_status(stock->values);
   if (std::ranges::none_of(s.nodes, [](const NodeStatus& n) { return n.data() && n.state != "in_sync"; })) return s;
   const auto present = read_config(tool);
+  // NDB's server, just started, lists its nodes before it gives out its configuration.
+  if (!present && present.failure().text.find("not yet confirmed") != std::string::npos) return s;
   if (!present) return present.failure();
   infer_stock_groups(&s, present->config);
   return s;

@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "cli/capture.h"
 #include "cli/output.h"
+#include "cli/wait_notes.h"
 #include "os/standard_streams.h"
 #include "text/json.h"
 
@@ -81,6 +82,7 @@ void add_error(text::Json& object, const Failure& failure) {
 
 void begin_output(int argc, char** argv) {
   os::hold_standard_streams();
+  begin_wait_notes(argc, argv);
   for (int i = 1; i < argc; ++i) {
     const std::string_view word = argv[i];
     const std::string_view next = i + 1 < argc ? argv[i + 1] : "";

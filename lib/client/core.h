@@ -125,15 +125,18 @@ class Core {
     Waiter me{[](void* what) { return (*static_cast<F*>(what))(); }, &f};
     me.next = waiters_;
     waiters_ = &me;
-    while (!me.done) {
+    constexpr Time kLongWait = kSecond / 4;
+    for (Time began = kNever; !me.done;) {
       const Time now = host_->now();
+      began = std::min(began, now);
+      if (deadline != kNever || now - began >= kLongWait) host_->still_waits(deadline == kNever ? now - began : 0);
       if (now >= deadline) break;
       if (pumping_) {
         const auto most = std::chrono::nanoseconds(std::min(deadline - now, kSecond));
         me.changed.wait_for(lock, most, [&] { return me.done || !pumping_; });
         continue;
       }
-      pump(lock, deadline - now);
+      pump(lock, std::min(deadline - now, kLongWait));
     }
     leave(&me);
     if (!pumping_) wake_a_driver();

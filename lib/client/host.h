@@ -19,6 +19,9 @@ class Host {
   virtual void kick() = 0;
   // Runs f and then kick() inside the present pump(), or in the next one. Thread-safe; wakes a waiting pump().
   virtual void post(std::function<void()> f) = 0;
+  // Between two pump()s of one wait, so that a tool can say what it waits for. `unanswered`: the age of the request
+  // that is awaited; 0 for a wait with a deadline, such as a pause.
+  virtual void still_waits(Time /*unanswered*/) {}
   // Whether another process made it, and this one has only the copy that fork() gave it.
   virtual bool inherited() const { return false; }
 };

@@ -6,12 +6,14 @@
 #include <cstdlib>
 #include <cstring>
 #include <fcntl.h>
+#include <poll.h>
 #include <pthread.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/text.h"
 #include "os/file_key.h"
+#include "os/waiting.h"
 
 namespace ndb::os {
 namespace {
@@ -53,6 +55,8 @@ void Daemon::hear(int fd, int child) {
   std::string word;
   char buffer[512];
   while (true) {
+    pollfd result{fd, POLLIN, 0};
+    while (::poll(&result, 1, Waiting::kLookEvery / kMillisecond) == 0) Waiting::look();
     ssize_t n = ::read(fd, buffer, sizeof buffer);
     if (n < 0 && errno == EINTR) continue;
     if (n <= 0) break;
@@ -135,6 +139,7 @@ Result<Daemon> daemonise(const DaemonOptions& options) {
       writing.reset();
       d.caller_ = true;
       d.server_ = child;
+      const Waiting waiting(options.awaited);
       d.hear(reading.get(), child);
       return d;
     }

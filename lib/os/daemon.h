@@ -20,9 +20,10 @@
 namespace ndb::os {
 
 struct DaemonOptions {
-  std::string pid_path;     // pid_path(directory, id)
-  std::string out_path;     // out_path(directory, id); stdout and stderr are appended to it
-  bool foreground = false;  // no fork, no redirection; the pid file is still written and held
+  std::string pid_path;                             // pid_path(directory, id)
+  std::string out_path;                             // out_path(directory, id); stdout and stderr are appended to it
+  bool foreground = false;                          // no fork, no redirection; the pid file is still written and held
+  std::string awaited = "for the server to start";  // by the caller (os/waiting.h)
 };
 
 std::string pid_path(const std::string& directory, NodeId id);  // <directory>/ndb_<id>.pid

@@ -4,7 +4,7 @@
 source "$BATS_TEST_DIRNAME/../cli/cluster.bash"
 
 setup_file() {
-  [ -x "${NDB_STOCK:-}/ndbd" ] || skip "set NDB_STOCK to a folder that holds ndb_mgmd and ndbd"
+  [ -x "${NDB_STOCK:-}/ndbd" ] || skip "set NDB_STOCK to a folder that holds ndb_mgmd, ndbd, ndb_mgm and ndb_config"
   DIR=$(mktemp -d)
   PORT=$(free_port)
   export DIR PORT XDG_STATE_HOME=$DIR NDB_CONNECTSTRING=127.0.0.1:$PORT
@@ -95,7 +95,7 @@ teardown_file() {
   ndb-config apply "$DIR/other.ini"
   [ "$("$NDB_STOCK/ndb_config" -q DataMemory --nodeid=1)" = 94371840 ]
   [ "$(ndb-mgm rolling-restart --pending --dry-run | grep -c DataMemory)" = 4 ]
-  ndb-config rollback 1
+  ndb-config rollback 1 --accept-warnings # it lowers DataMemory
   everything | diff "$DIR/before" -
   ndb-mgm rolling-restart --pending --dry-run | grep 'nothing to do'
 }
@@ -103,8 +103,9 @@ teardown_file() {
 @test "an encrypted backup can be read" {
   echo secret | ndb-mgm backup start --wait --encrypt --password-file=-
   ndb-mgm backup status
-  run ndb-restore --print-data --password-file=<(echo secret) "$DIR/BACKUP"
-  [[ $output == *"has no such tables"* ]] # add-node.sh --stock reads one that has rows
+  ndb-restore --print-data --password-file=<(echo secret) "$DIR/BACKUP" # add-node.sh --stock reads one that has rows
+  run ndb-restore --print-data --password-file=<(echo wrong) "$DIR/BACKUP"
+  [[ $status -ne 0 && $output == *"cannot be decrypted"* ]]
 }
 
 @test "stop and shutdown" {
