@@ -11,6 +11,7 @@
 #include "os/files.h"
 #include "text/json.h"
 #include "config/image.h"
+#include "config/plain_text.h"
 #include "config/stock_patch.h"
 
 namespace ndb::cli {
@@ -108,6 +109,8 @@ Result<FileConfig> read_config_file(Tool& tool, const std::string& path, bool fo
   if (!text) return text.failure();
   FileConfig f;
   f.source = path == "-" ? "standard input" : path;
+  text = config::plain_text(*text);
+  if (!text) return Failure{text.error(), f.source + ": " + text.failure().sentence()};
   f.text = std::move(*text);
   config::ParseResult parsed = config::parse_any(f.text);
   f.ok = parsed.ok();

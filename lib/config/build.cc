@@ -3,6 +3,7 @@
 #include <set>
 
 #include "base/text.h"
+#include "config/foreign.h"
 #include "config/raw.h"
 #include "env/limits.h"
 
@@ -41,16 +42,23 @@ class Builder {
     std::sort(config_.nodes.begin(), config_.nodes.end(), [](const Node& a, const Node& b) { return a.id < b.id; });
     std::sort(config_.links.begin(), config_.links.end(),
               [](const Link& a, const Link& b) { return std::pair(a.node1, a.node2) < std::pair(b.node1, b.node2); });
-    assign_groups(config_);
-    check_config(config_, origin_, problems_);
+    foreign_ |= assign_groups(config_);
+    foreign_ |= check_config(config_, origin_, problems_);
     sort_problems(problems_);
-    return {std::move(config_), std::move(problems_)};
+    return {std::move(config_), std::move(problems_), foreign_};
   }
 
  private:
   void error(int line, std::string text) { add_error(problems_, line, std::move(text)); }
   void warning(int line, std::string text) {
     if (problems_.size() < limits::kConfigProblemsMax) add_warning(problems_, line, std::move(text));
+  }
+
+  bool ignores(int line, const std::string& why) {
+    if (why.empty()) return false;
+    if (warned_foreign_.insert(why).second) warning(line, why);
+    foreign_ = true;
+    return true;
   }
 
   void read_computer(const RawSection& s) {
@@ -80,6 +88,7 @@ class Builder {
       if (raw.is_default) error(raw.line, "[computer] has no default section");
       return;
     }
+    if (ignores(raw.line, why_section_ignored(raw.name))) return;
     const auto kind = find_kind(raw.name);
     if (!kind) {
       error(raw.line, "unknown section " + quoted("[" + raw.name + "]") +
@@ -125,6 +134,7 @@ class Builder {
   }
 
   void read_value(Section& s, const RawValue& v) {
+    if (ignores(v.line, why_ignored(s.kind, s.is_default, v.name, v.value))) return;
     const Parameter* p = find_parameter(s.kind, v.name);
     if (!p) {
       unknown(s, v);
@@ -309,8 +319,34 @@ class Builder {
   std::map<NodeId, Kind> kinds_;
   std::set<Kind> defaults_seen_;
   std::set<std::pair<Kind, std::string>> warned_unused_;
+  std::set<std::string> warned_foreign_;
   bool system_seen_ = false;
+  bool foreign_ = false;
 };
+
+// Explicit groups are kept. Data nodes without a NodeGroup fill, in the order of their ids, the lowest group with room.
+// Returns whether every group is full.
+bool fill_groups(Config& c, bool with_inactive) {
+  std::map<GroupId, std::uint32_t> members;
+  for (Node& n : c.nodes) {
+    n.group = kNoGroup;
+    if (n.kind != Kind::ndbd) continue;
+    const std::string wish = written_value(c, n, "NodeGroup");
+    if (wish.empty()) continue;
+    n.group = static_cast<GroupId>(to_number(wish));
+    members[n.group]++;
+  }
+  const std::uint32_t size = replicas(c);
+  GroupId next = 0;
+  for (Node& n : c.nodes) {
+    const bool stays_outside = in_reserve(c, n) && !(with_inactive && is_inactive(c, n));
+    if (n.kind != Kind::ndbd || stays_outside || !written_value(c, n, "NodeGroup").empty()) continue;
+    while (members[next] >= size) next++;
+    n.group = next;
+    members[next]++;
+  }
+  return std::ranges::all_of(members, [&](const auto& g) { return g.first == kNoGroup || g.second == size; });
+}
 
 }  // namespace
 
@@ -338,26 +374,12 @@ void orient(Link& l, Kind kind1, Kind kind2) {
   }
 }
 
-// Explicit groups are kept. Data nodes without a NodeGroup fill, in the order of their ids, the lowest group with room;
-// nodes in reserve stay outside.
-void assign_groups(Config& c) {
-  std::map<GroupId, std::uint32_t> members;
-  for (Node& n : c.nodes) {
-    n.group = kNoGroup;
-    if (n.kind != Kind::ndbd) continue;
-    const std::string wish = written_value(c, n, "NodeGroup");
-    if (wish.empty()) continue;
-    n.group = static_cast<GroupId>(to_number(wish));
-    members[n.group]++;
-  }
-  const std::uint32_t size = replicas(c);
-  GroupId next = 0;
-  for (Node& n : c.nodes) {
-    if (n.kind != Kind::ndbd || in_reserve(c, n) || !written_value(c, n, "NodeGroup").empty()) continue;
-    while (members[next] >= size) next++;
-    n.group = next;
-    members[next]++;
-  }
+// Nodes in reserve stay outside, unless only the count of RonDB, which includes inactive nodes, gives whole groups.
+bool assign_groups(Config& c) {
+  if (fill_groups(c, false)) return false;
+  if (fill_groups(c, true)) return true;
+  fill_groups(c, false);
+  return false;
 }
 
 void sort_problems(std::vector<Problem>& problems) {

@@ -34,7 +34,7 @@ class Checker {
  public:
   Checker(const Config& c, const Origin& o, std::vector<Problem>& p) : c_(c), origin_(o), problems_(p) {}
 
-  void check() {
+  bool check() {
     counts();
     bool replicas_agree = true;
     for (const Node& n : c_.nodes) {
@@ -51,11 +51,11 @@ class Checker {
     diskless_mix();
     one_value_for_all();
     heartbeat_order();
-    host_mix();
-    addresses();
+    const bool placeholders = hosts_need_placeholders();
     redundancy();
     arbitrators();
     links();
+    return placeholders;
   }
 
  private:
@@ -174,7 +174,7 @@ class Checker {
       error(line, fmt::format("{}: NodeGroup {} is neither below {} nor 65536 (no group yet)", named(n), wish,
                               limits::kGroupsMax));
     }
-    if (wish.empty() && in_reserve(c_, n)) {
+    if (wish.empty() && n.group == kNoGroup && in_reserve(c_, n)) {
       warning(line, named(n) +
                         " is in reserve and has no NodeGroup; write NodeGroup=65536 so that it can "
                         "be enabled");
@@ -220,13 +220,25 @@ class Checker {
     if (zero && other) error(default_line(Kind::ndbd), "HeartbeatOrder is 0 on some data nodes and not on others");
   }
 
+  // The host of an inactive node is often a placeholder, so mistakes count only among the others.
+  bool hosts_need_placeholders() {
+    const std::size_t before = problems_.size();
+    host_mix(true);
+    addresses(true);
+    if (problems_.size() == before) return false;
+    problems_.resize(before);
+    host_mix(false);
+    addresses(false);
+    return true;
+  }
+
   // Other computers cannot reach a node whose host is localhost.
-  void host_mix() {
+  void host_mix(bool with_inactive) {
     const Node* local = nullptr;
     const Node* remote = nullptr;
     for (const Node& n : c_.nodes) {
       const std::string h = host(n);
-      if (h.empty()) continue;
+      if (h.empty() || (!with_inactive && is_inactive(c_, n))) continue;
       (loopback_host(h) ? local : remote) = &n;
     }
     if (!local || !remote) return;
@@ -235,11 +247,11 @@ class Checker {
                                        "; localhost cannot be mixed with other hosts");
   }
 
-  void addresses() {
+  void addresses(bool with_inactive) {
     std::map<std::pair<std::string, std::string>, NodeId> taken;
     for (const Node& n : c_.nodes) {
       const bool mgmd = n.kind == Kind::ndb_mgmd;
-      if (!mgmd && n.kind != Kind::ndbd) continue;
+      if ((!mgmd && n.kind != Kind::ndbd) || (!with_inactive && is_inactive(c_, n))) continue;
       const std::string port = effective(c_, n, mgmd ? "PortNumber" : "ServerPort");
       if (port.empty() || port == "0") continue;
       const auto [it, fresh] = taken.emplace(std::pair(host(n), port), n.id);
@@ -320,6 +332,8 @@ class Checker {
 
 }  // namespace
 
-void check_config(const Config& c, const Origin& o, std::vector<Problem>& problems) { Checker(c, o, problems).check(); }
+bool check_config(const Config& c, const Origin& o, std::vector<Problem>& problems) {
+  return Checker(c, o, problems).check();
+}
 
 }  // namespace ndb::config

@@ -75,6 +75,7 @@ std::string problem_line(const Problem&);  // "line 12: error: .."
 struct ParseResult {
   Config config;
   std::vector<Problem> problems;  // by line
+  bool foreign = false;           // written for RonDB or an earlier NDB in a way that release 1.0 refuses
   bool ok() const noexcept { return !has_errors(problems); }
 };
 
@@ -115,8 +116,11 @@ std::uint64_t effective_number(const Config&, const Node&, std::string_view name
 
 // How many workers a ThreadConfig asks for, "ldm={count=2}"; none when it does not state a number.
 std::optional<std::uint64_t> ldm_threads(std::string_view thread_config);
-std::vector<Link> all_links(const Config&);     // written and implied, by (node1, node2)
-bool in_reserve(const Config&, const Node&);    // Disabled, or not NodeActive
+std::vector<Link> all_links(const Config&);    // written and implied, by (node1, node2)
+bool in_reserve(const Config&, const Node&);   // Disabled, or not NodeActive
+bool is_inactive(const Config&, const Node&);  // not NodeActive; a management server, too
+// Only inactive nodes have this host. It need not exist until they are activated.
+bool is_placeholder_host(const Config&, std::string_view host);
 std::uint32_t replicas(const Config&);          // NoOfReplicas; the default without data nodes
 std::vector<std::string> hosts(const Config&);  // all host names, sorted, each once, without empty ones
 bool loopback_host(std::string_view) noexcept;  // localhost, 127.x, ::1

@@ -192,6 +192,18 @@ bool in_reserve(const Config& c, const Node& n) {
   return n.kind != Kind::ndb_mgmd && (effective(c, n, "Disabled") == "1" || effective(c, n, "NodeActive") == "0");
 }
 
+bool is_inactive(const Config& c, const Node& n) { return effective(c, n, "NodeActive") == "0"; }
+
+bool is_placeholder_host(const Config& c, std::string_view host) {
+  bool named = false;
+  for (const Node& n : c.nodes) {
+    if (effective(c, n, "HostName") != host) continue;
+    if (!is_inactive(c, n)) return false;
+    named = true;
+  }
+  return named;
+}
+
 std::uint32_t replicas(const Config& c) {
   for (const Node& n : c.nodes) {
     if (n.kind == Kind::ndbd) {

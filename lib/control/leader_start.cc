@@ -13,6 +13,11 @@ constexpr Time kStartRetry = kSecond;  // after a start that the log refused
 
 bool takes_part(const meta::Node& n) { return n.type == meta::NodeType::data && !n.disabled; }
 
+std::size_t active_members(const meta::Catalog& catalog, const meta::Group& group) {
+  return static_cast<std::size_t>(
+      std::ranges::count_if(group.members, [&](NodeId id) { return takes_part(*catalog.node(id)); }));
+}
+
 Time sum(Time a, Time b) { return a == kNever || b == kNever ? kNever : a + b; }
 
 std::string nodes_text(const std::vector<NodeId>& nodes) {
@@ -41,7 +46,8 @@ std::set<NodeId> Leader::not_waited_for(const meta::Catalog& catalog) const {
 }
 
 // A group's last member in sync is silent. Its host may be gone for good, so it counts as any absent node does in a
-// restart, provided that a peer's files hold the durable epoch.
+// restart, provided that a peer's files hold the durable epoch. `silent_since` kNever: it has returned without its files,
+// so waiting is in vain.
 bool Leader::replaceable(Time now, const meta::Catalog& catalog, const meta::Node& node, Time silent_since,
                          env::Outbox& out) {
   const bool restored = std::ranges::any_of(catalog.group(node.group)->members, [&](NodeId id) {
@@ -49,7 +55,8 @@ bool Leader::replaceable(Time now, const meta::Catalog& catalog, const meta::Nod
     return h != nullptr && h->restored == catalog.durable_epoch + 1 && speaks(now, id);
   });
   if (!restored) return false;
-  const Time until = not_waited_for(catalog).contains(node.id) ? now : sum(silent_since, partial_wait_);
+  const Time until =
+      silent_since == kNever || not_waited_for(catalog).contains(node.id) ? now : sum(silent_since, partial_wait_);
   wait_until(now, fmt::format("for node {} (StartPartialTimeout)", node.id), until, out);
   return now >= until;
 }
@@ -125,7 +132,7 @@ void Leader::restart_cluster(Time now, Member& member, env::Outbox& out) {
   if (restart_since_ == kNever) restart_since_ = now;
   bool some_group_complete = false;
   for (const auto& [id, g] : catalog->groups) {
-    some_group_complete |= ready[id] == g.members.size();
+    some_group_complete |= ready[id] != 0 && ready[id] == active_members(*catalog, g);
     if (!holds_rows_that_count(*catalog, id) || ready[id] != 0) continue;
     const bool can_come = std::any_of(g.members.begin(), g.members.end(), [&](NodeId n) {
       return std::find(absent.begin(), absent.end(), n) != absent.end() || skip.count(n) != 0;

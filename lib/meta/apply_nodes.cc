@@ -236,6 +236,15 @@ Failure check_starters(const Catalog& c, const std::vector<NodeId>& nodes) {
   return {};
 }
 
+// A node in reserve takes the place in its group that it wishes for, and stays down until it is enabled and started.
+std::vector<NodeId> with_inactive(const Catalog& c, std::vector<NodeId> nodes) {
+  if (c.feature_level < kLevelWithInactiveNodes) return nodes;
+  for (const auto& [id, n] : c.nodes) {
+    if (n.type == NodeType::data && n.disabled && n.wished_group != kNoGroup) nodes.push_back(id);
+  }
+  return nodes;
+}
+
 // Explicit wishes first; then the others, in the order of their ids, fill the lowest groups that
 // have room.
 Failure assign(const Catalog& c, std::vector<NodeId> nodes, Members* groups) {
@@ -275,7 +284,10 @@ CommandResult run(Change& change, const StartCluster& x) {
   if (c.started) return refuse(Error::bad_node_state, "the cluster has had its first start already");
   if (auto f = check_starters(c, x.nodes)) return refuse(std::move(f));
   Members groups;
-  if (auto f = assign(c, x.nodes, &groups)) return refuse(std::move(f));
+  if (auto f = assign(c, with_inactive(c, x.nodes), &groups)) return refuse(std::move(f));
+  std::erase_if(groups, [&](const auto& g) {
+    return std::ranges::all_of(g.second, [&](NodeId id) { return c.node(id)->disabled; });
+  });
   if (groups.empty()) {
     return refuse(Error::wrong_number_of_nodes, "there is no data node to form a node group");
   }

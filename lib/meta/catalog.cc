@@ -130,6 +130,9 @@ std::uint32_t fragments_on(const Catalog& c, const Group& g, Balance balance) {
   std::uint32_t workers = limits::kWorkersMax;
   for (const NodeId id : g.members) {
     const Node* n = c.node(id);
+    // A member that has been in reserve since the first start has not told its workers yet.
+    const bool never_joined = n != nullptr && n->incarnation == 0 && n->state == NodeState::down;
+    if (never_joined && c.started && c.feature_level >= kLevelWithInactiveNodes) continue;
     workers = std::min(workers, n == nullptr ? 1u : std::max(1u, std::uint32_t{n->workers}));
   }
   if (balance == Balance::rp_by_node || balance == Balance::ra_by_node) workers = 1;

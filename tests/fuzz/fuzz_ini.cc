@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "config/diff.h"
+#include "config/plain_text.h"
 #include "config/stock_binary.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
@@ -13,6 +14,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (size > 64u << 10) return 0;
   const std::string_view text(reinterpret_cast<const char*>(data), size);
   parse_any(text);
+  if (const auto plain = plain_text(text)) parse_any(*plain);
   for (const ParseResult& r : {parse_ini(text), parse_toml(text)}) {
     if (!r.ok()) continue;
     const ParseResult ini = parse_ini(print_ini(r.config)), toml = parse_toml(print_toml(r.config));
