@@ -31,6 +31,7 @@
 #include "disk/sqlite_log_read.h"
 #include "disk/sqlite_log_store.h"
 #include "os/step_watch.h"
+#include "earlier_log.h"
 #include "plan.h"
 
 namespace {
@@ -132,7 +133,8 @@ mgmt::ServerOptions server_options(const Options& o, const Plan& p, std::uint64_
   s.alone = !o.config_cache && !p.file_text.empty();
   s.join = o.join;
   s.has_certificate = os::Credentials::of_process() != nullptr;
-  s.gives_way = !o.initial && !o.join && o.config_cache && !o.config_file.empty();
+  s.gives_way = !o.join;
+  s.initial = o.initial || !o.config_cache;
   s.default_logic = o.default_logic;
   s.node_id_checks = o.node_id_checks;
   if (!o.log_name.empty()) s.log_name = o.log_name;
@@ -146,14 +148,12 @@ mgmt::ServerOptions server_options(const Options& o, const Plan& p, std::uint64_
 bool restarts(int status) { return status == mgmt::kExitRestart || status == mgmt::kExitJoin; }
 
 // The arguments of the restarted process, without those that were meant for this start only.
-std::vector<char*> next_arguments(char** argv, int status) {
+std::vector<char*> next_arguments(char** argv) {
   std::vector<char*> next;
   for (char** a = argv; *a != nullptr; ++a) {
     const std::string_view word(*a, std::strcspn(*a, "="));  // flags take values, too
     if (word != "--initial" && word != "--reload" && word != "--join") next.push_back(*a);
   }
-  static char initial[] = "--initial", join[] = "--join";
-  if (status == mgmt::kExitJoin) next.insert(next.end(), {initial, join});
   next.push_back(nullptr);
   return next;
 }
@@ -181,13 +181,15 @@ std::uint16_t earlier_port(const std::string& port_file) {
   return static_cast<std::uint16_t>(port);
 }
 
+EarlierLog::Fate fate_of_log(const Options& o, const std::optional<mgmt::Rejoining>& rejoining) {
+  using Fate = EarlierLog::Fate;
+  if (rejoining) return rejoining->with_set_aside ? Fate::put_back : Fate::discard;
+  return o.initial ? Fate::forget : Fate::keep;
+}
+
 // Requires: the store is locked, so that no other process uses the files that are deleted.
-Failure open_store(const std::string& directory, bool initial, NodeId node, os::SqliteLogStore* store) {
-  const auto clear = [&] {
-    return initial ? os::remove_contents({directory, is_of_store}, os::kMetaFileName + std::string(os::kLockSuffix))
-                   : Failure{};
-  };
-  if (Failure f = os::FileKey::prepare(directory, os::FileKey::has_password(), clear)) return f;
+Failure open_store(const EarlierLog& earlier, EarlierLog::Fate fate, NodeId node, os::SqliteLogStore* store) {
+  if (Failure f = earlier.prepare(fate)) return f;
   if (Failure f = store->open()) return f;
   if (store->load().node == 0) store->set_node(node);
   return {};
@@ -201,14 +203,19 @@ Result<std::unique_ptr<os::RotatingLog>> open_cluster_log(const Plan& p, os::Loo
   return os::open_log_destination("CONSOLE", p.directory);
 }
 
-// Options of NDB's server that this one accepts and ignores.
+// Options that this start accepts and ignores.
 void warn_unused(const Options& o, os::Loop& loop) {
+  if (!o.config_file.empty() && !o.connectstring.empty()) {
+    loop.log(env::Severity::warning, "the servers of the connect string are ignored beside a configuration file");
+  }
+  if (o.reload && o.config_file.empty()) loop.log(env::Severity::warning, "--reload without a file changes nothing");
   if (o.interactive) {
     loop.log(env::Severity::warning, "--interactive: no client runs inside this server; operate it with 'ndb-mgm'");
   }
 }
 
-int serve(const Options& o, const Plan& p, os::Daemon& daemon) {
+// Runs one server. `rejoining`: what the previous one has left, and what this one leaves if it ends with kExitJoin.
+int serve(const Options& o, Plan& p, os::Daemon& daemon, std::optional<mgmt::Rejoining>& rejoining) {
   auto fail = [&](const Failure& f) { return daemon.failed(1, f) ? 1 : complain(f); };
   Late machine;
   os::LoopOptions loop_options;
@@ -221,9 +228,11 @@ int serve(const Options& o, const Plan& p, os::Daemon& daemon) {
   auto port = loop.listen(p.bind, p.port != 0 ? p.port : earlier_port(o.port_file), true);
   if (!port.ok() && p.port == 0) port = loop.listen(p.bind, 0, true);
   if (!port.ok()) return fail(port.failure());
+  p.port = *port;
   Result<std::uint16_t> web = std::uint16_t{0};
   if (p.web) web = loop.listen(p.web->first, p.web->second, true, mgmt::kWebTag);
   if (!web.ok()) return fail(web.failure());
+  if (p.web) p.web->second = *web;
   StoreDirectory directory(p.store);
   if (Failure f = directory.make()) return fail(f);
   os::SqliteLogStore store(directory.path() + "/" + os::kMetaFileName,
@@ -233,11 +242,15 @@ int serve(const Options& o, const Plan& p, os::Daemon& daemon) {
   auto log_file = open_cluster_log(p, loop);
   if (!log_file.ok()) return fail(log_file.failure());
   cluster_log.file = std::move(*log_file);
-  if (Failure f = open_store(directory.path(), o.initial, p.node, &store)) return fail(f);
+  const EarlierLog earlier(directory.path());
+  if (Failure f = open_store(earlier, fate_of_log(o, rejoining), p.node, &store)) return fail(f);
   std::uint64_t raft_id = store.load().raft_id;
   while (raft_id == 0) raft_id = os::random_seed() >> 1;
   Files files;
   mgmt::ServerOptions options = server_options(o, p, raft_id, *port);
+  options.rejoining = &rejoining;
+  if (rejoining) options.follow(*rejoining);
+  if (!rejoining) options.cluster_set_aside = earlier.cluster_set_aside(store);
   Names names(loop);
   AuditFile audit(fmt::format("{}/ndb_{}_audit.log", p.directory, p.node));
   options.audit_log = &audit;
@@ -255,12 +268,8 @@ int serve(const Options& o, const Plan& p, os::Daemon& daemon) {
   if (daemon.awaited()) machine.daemon = &daemon;
   loop.log(env::Severity::info, fmt::format("management server {} listens on port {}", p.node, *port));
   if (p.web) loop.log(env::Severity::info, fmt::format("pages and metrics on port {}", *web));
-  if (!o.config_file.empty() && !o.connectstring.empty()) {
-    loop.log(env::Severity::warning, "the servers of the connect string are ignored beside a configuration file");
-  }
   loop.log(env::Severity::info, o.security.notice());
   warn_unused(o, loop);
-  if (o.reload && o.config_file.empty()) loop.log(env::Severity::warning, "--reload without a file changes nothing");
   int status = loop.run();
   if (loop.give_back_signals() && restarts(status)) status = 0;
   if (!restarts(status)) cli::report_end(daemon, loop.complaint(), status);
@@ -320,12 +329,15 @@ int run(Options o, char** argv) {
   if (!daemon_options.foreground) {
     cli::on_interrupt("ndb-mgmd", fmt::format("management server {} is still starting", p.node));
   }
+  daemon_options.awaited = fmt::format("for management server {} to serve; see '{}'", p.node, daemon_options.out_path);
   auto daemon = os::daemonise(daemon_options);
   if (!daemon.ok()) refuse(daemon.failure());
   if (daemon->is_caller()) return cli::report_start("ndb-mgmd", *daemon, p.node);
-  const int status = serve(o, p, *daemon);
-  if (!restarts(status)) return status;
-  std::vector<char*> next = next_arguments(argv, status);
+  std::optional<mgmt::Rejoining> rejoining;
+  int status = mgmt::kExitJoin;
+  while (status == mgmt::kExitJoin) status = serve(o, p, *daemon, rejoining);
+  if (status != mgmt::kExitRestart) return status;
+  std::vector<char*> next = next_arguments(argv);
   // The file has said where the log is, and may have changed since.
   std::string id = fmt::format("--ndb-nodeid={}", p.node),
               directory = "--configdir=" + cli::real_path(p.store.substr(0, p.store.rfind('/') + 1));
@@ -339,7 +351,7 @@ void declare(CLI::App& app, Options& o) {
   app.add_flag("--skip-config-file", o.skip_config_file, "ignore -f, for scripts that always give it");
   app.add_option("--configdir,--config-dir", o.config_dir, "directory of this server's metadata log; default: DataDir");
   app.add_flag("--config-cache,!--skip-config-cache", o.config_cache,
-               "keep the metadata log (default), or keep nothing (for tests)");
+               "keep the metadata log (default), or get it from the data nodes at each start");
   app.add_option("-c,--connectstring,--ndb-connectstring", o.connectstring,
                  "other management servers, host[:port][,..]; may carry nodeid=N");
   app.add_option("--ndb-nodeid", o.node_id, "this server's node id")->check(CLI::Range(1, 255));
@@ -352,7 +364,8 @@ void declare(CLI::App& app, Options& o) {
       ->type_name("HOST:PORT");
   app.add_option("--nowait-nodes,--no-wait-nodes", o.nowait_nodes,
                  "management servers that the first start does not wait for: 1,3-5");
-  app.add_flag("--initial", o.initial, "delete what this server has stored");
+  app.add_flag("--initial", o.initial,
+               "forget the stored configuration and read the file; data nodes with their files keep their rows");
   app.add_flag("--join", o.join, "without stored files: create no cluster, wait for its members to call");
   app.add_flag("--reload", o.reload, "propose the file when it differs from the present configuration");
   app.add_flag("!--skip-default-logic", o.default_logic, "derive no values that the first start's file leaves out");

@@ -6,17 +6,18 @@
 #include <cerrno>
 #include <cstdlib>
 #include <filesystem>
-#include <iostream>
 
 #include "base/text.h"
 #include "cli/node_list.h"
 #include "config/image.h"
+#include "config/plain_text.h"
 #include "log/stored.h"
 #include "os/files.h"
 #include "os/own_directory.h"
 #include "os/resolver.h"
 #include "os/rotating_log.h"
 #include "os/sandbox.h"
+#include "os/waiting.h"
 #include "disk/sqlite_log_read.h"
 #include "disk/sqlite_log_store.h"
 
@@ -26,8 +27,6 @@ void refuse(Failure failure) { throw Refused{std::move(failure)}; }
 void refuse(std::string sentence) { refuse(Failure{Error::ok, std::move(sentence)}); }
 
 namespace {
-
-constexpr int kTriesEachRound = 30;  // a second apart; then a message says that the server is still trying
 
 std::string store_directory(const std::string& base, NodeId id) { return fmt::format("{}/ndb_{}_mgm", base, id); }
 
@@ -41,6 +40,8 @@ struct File {
 File read_config(const std::string& path) {
   Result<std::string> read = os::read_file(path, limits::kConfigTextBytesMax);
   if (!read) refuse(read.failure());
+  read = config::plain_text(*read);
+  if (!read) refuse("configuration file '" + path + "' is not valid: " + read.failure().sentence());
   config::ParseResult parsed = config::parse_any(*read);
   if (!parsed.ok()) {
     std::size_t errors = 0;
@@ -119,7 +120,8 @@ std::optional<config::Config> stored_config(const std::string& log, NodeId id) {
 
 // Fetches another management server's configuration; tries until one answers or reports a permanent error.
 config::Config fetched_config(const admin::ConnectString& servers) {
-  for (int i = 1;; ++i) {
+  const std::string what = "for a configuration from '" + servers.text + "'";
+  for (os::Waiting waiting(what);; os::Waiting::sleep(kSecond)) {
     admin::Management m(servers);
     auto reply = m.request("ndb get config", {}, {}, 2 * kSecond);
     if (reply.ok() && !reply->bulk.empty()) {
@@ -132,11 +134,7 @@ config::Config fetched_config(const admin::ConnectString& servers) {
     if (!may_change) {
       refuse("no management server of '" + servers.text + "' gave a configuration: " + reply.failure().sentence());
     }
-    if (i % kTriesEachRound == 1) {
-      std::cerr << "ndb-mgmd: waiting for a configuration from '" << servers.text << "': " << reply.failure().sentence()
-                << std::endl;
-    }
-    usleep(1000000);
+    waiting.now_for(what + ": " + reply.failure().sentence());
   }
 }
 
@@ -167,7 +165,7 @@ void check_hosts(const config::Config& config) {
     if (allowed != defaults->second.end() && allowed->second == "1") return;
   }
   for (const std::string& host : config::hosts(config)) {
-    if (os::look_up(host, 1)) continue;
+    if (config::is_placeholder_host(config, host) || os::look_up(host, 1)) continue;
     refuse("host name '" + host +
            "' of the configuration cannot be resolved; correct it, or set "
            "AllowUnresolvedHostnames=1 in [tcp default]");

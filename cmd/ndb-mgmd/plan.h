@@ -5,8 +5,8 @@
 //   stored here, --reload      the file is proposed when it differs; it must be good
 //   nothing stored, a file     generation 1, together with the other management servers
 //   nothing stored, no file    another management server of the connect string is asked, until it answers
-//   --initial                  as with nothing stored; what is stored is deleted once the file and port are known to be
-//   good
+//   --initial                  as with nothing stored; what is stored is set aside (earlier_log.h) once the file and
+//                              the port are known to be good
 //   --skip-config-cache        as with nothing stored, and nothing is kept
 #pragma once
 #include <optional>

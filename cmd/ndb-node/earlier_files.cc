@@ -88,6 +88,8 @@ Failure EarlierFiles::check_stored() const {
     if (image != nullptr && image->replicas != settings_.replicas) {
       why += fmt::format(" with NoOfReplicas={} (here {})", image->replicas, settings_.replicas);
     }
+    if (settings_.provisional)
+      why += "; to keep its rows, correct the configuration file and restart the management servers with --initial";
     return refused(why +
                    "; if this cluster has replaced that one by mistake, stop the management servers, move their "
                    "files away and start them without --initial (see also --force-quorum in ndb-node(8)); if not");
@@ -175,12 +177,14 @@ Result<os::Fd> EarlierFiles::prepare(const std::string& about) {
   if (Failure f = os::make_directories(directory_)) return f;
   auto lock = os::lock_file(lock_path, about);
   if (!lock) return lock;
-  const auto keep = plan_room(options_.initial && owner == Owner::another, own_set);
+  // A node that follows its servers back into its earlier cluster cannot know whether its peers have all its rows.
+  const bool removes_set = own_set && (forced_by_operator_ || !options_.force);
+  const auto keep = plan_room(options_.initial && owner == Owner::another, removes_set);
   if (!keep) return keep.failure();
   const auto clear = [&] {
     if (!options_.initial) return Failure{};
     if (*keep) return set_aside();
-    if (Failure f = own_set ? set_.remove() : Failure{}) return f;
+    if (Failure f = removes_set ? set_.remove() : Failure{}) return f;
     return os::remove_contents({directory_, is_ours}, kLock);
   };
   if (Failure f = os::FileKey::prepare(directory_, settings_.encrypted_files, clear)) return f;

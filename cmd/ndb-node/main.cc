@@ -17,12 +17,15 @@ int do_as_told(int argc, char** argv) {
   app.set_version_flag("-V,--version", "ndb-node " + std::string(cli::kToolVersion));
   app.add_option("-c,--connectstring,--ndb-connectstring", o.connectstring,
                  "management servers, host[:port][,..]; else NDB_CONNECTSTRING, ndb.toml, localhost:1186");
-  app.add_option("--ndb-nodeid", o.node_id, "this node's id in the configuration")->check(CLI::Range(1, 144));
+  app.add_option("--ndb-nodeid", o.node_id,
+                 "this node's id; default: a free one of this host, from the management server")
+      ->check(CLI::Range(1, 144));
   app.add_option("--datadir", o.data_dir,
                  "directory of ndb_<id>_fs, the pid file and the log; default: FileSystemPath and DataDir");
   app.add_option("--bind-address", o.bind_address, "address to listen on; default: HostName");
   app.add_option("--port-file", o.port_file, "write the listening port to this file");
-  app.add_option("--connect-retries", o.connect_retries, "tries to reach a management server")->capture_default_str();
+  app.add_option("--connect-retries", o.connect_retries, "tries to reach a management server; -1 = no limit")
+      ->capture_default_str();
   app.add_option("--connect-retry-delay", o.connect_retry_delay_s, "seconds between tries")->capture_default_str();
   app.add_flag("--initial", o.initial, "remove this node's files before the start; set another cluster's aside");
   app.add_flag("--force", o.force, "with --initial: even if they may be the last copy of their rows")

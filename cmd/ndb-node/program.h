@@ -45,7 +45,7 @@ struct Settings : config::Settings {
   std::string running_at;        // where a process with this node's id runs, according to the management server
   bool last_copy = false;        // no running node is known to have its rows
   bool led = false;              // the metadata log has a leader
-  bool provisional = false;      // the server has no cluster that any data node has joined, and may have lost its files
+  bool provisional = false;      // the server's cluster has not started yet, and may give way to this node's
   Version committed = 0;         // the management server has applied this entry of the metadata log
   bool keeps_layout = false;     // place, redo log and workers are those of its files, not of the configuration
   std::vector<control::Peers::Server> servers{};  // to call besides those of the connect string

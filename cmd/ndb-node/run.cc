@@ -34,7 +34,9 @@
 #include "os/io_thread.h"
 #include "os/memory_limit.h"
 #include "os/sandbox.h"
+#include "os/waiting.h"
 #include "earlier_files.h"
+#include "node_id.h"
 #include "program.h"
 #include "os/resolver.h"
 
@@ -137,8 +139,9 @@ int answer_running(const Options& o, NodeId id, const cli::RunningServer& runnin
 std::string running_elsewhere(const admin::ConnectString& servers, NodeId id, const Options& o, Settings settings) {
   constexpr Time kForgotten = 4 * kSecond;
   const Time until = os::monotonic_now() + kForgotten;
+  const os::Waiting waiting(fmt::format("for the process at {} that runs as node {} to end", settings.running_at, id));
   while (!settings.running_at.empty() && os::monotonic_now() < until) {
-    ::usleep(50'000);
+    os::Waiting::sleep(50 * kMillisecond);
     auto now = fetch_settings(servers, id, o);
     if (!now.ok()) return {};
     settings = std::move(*now);
@@ -313,25 +316,9 @@ int serve(Process& process, os::Daemon& daemon) {
   return status;
 }
 
-}  // namespace
-
-int complain(const Failure& failure, int status) {
-  return cli::report_refusal("ndb-node", failure.sentence(), status, failure.error);
-}
-int complain(const std::string& sentence, int status) { return complain(Failure{Error::ok, sentence}, status); }
-
-std::string file_system_of(const std::string& data_dir, NodeId id) { return fmt::format("{}/ndb_{}_fs", data_dir, id); }
-
-int run(const Options& o, int argc, char** argv) {
-  os::tune_allocator();
-  auto servers = admin::find_connectstring(o.connectstring);
-  if (!servers.ok()) return complain(servers.failure(), 2);
-  const NodeId id = o.node_id != 0 ? static_cast<NodeId>(o.node_id) : servers->node_id;
-  if (id == 0) return complain("no node id: give --ndb-nodeid=N, or nodeid=N in the connect string", 2);
-  auto nowait = cli::parse_node_list(o.nowait_nodes);
-  if (!nowait.ok()) return complain("--nowait-nodes: " + nowait.failure().sentence(), 2);
-  if (Failure f = o.security.use_certificate(id, false, false)) return complain(f);
-  auto settings = (o.force_quorum ? stored_settings : fetch_settings)(*servers, id, o);
+int run_as(NodeId id, const admin::ConnectString& servers, std::vector<NodeId> nowait, const Options& o, int argc,
+           char** argv) {
+  auto settings = (o.force_quorum ? stored_settings : fetch_settings)(servers, id, o);
   if (!settings.ok()) return complain(settings.failure(), error_info(settings.error()).exit_status);
   const std::string base = o.data_dir.empty() ? settings->data_dir : o.data_dir;
   const std::string files = o.data_dir.empty() ? settings->file_system_path : o.data_dir;
@@ -347,13 +334,13 @@ int run(const Options& o, int argc, char** argv) {
   if (auto running = cli::find_running(process.dir + "/" + kLock, process.facts)) {
     return answer_running(o, id, *running);
   }
-  if (const std::string where = running_elsewhere(*servers, id, o, *settings); !where.empty()) {
+  if (const std::string where = running_elsewhere(servers, id, o, *settings); !where.empty()) {
     return complain(
         {Error::in_use,
          fmt::format("node {} is already running at {} with another data directory; stop it first", id, where)});
   }
   if (Failure f = os::check_owner(files, fmt::format("ndb-node@{}", id))) return complain(f);
-  process.n.nowait = std::move(*nowait);
+  process.n.nowait = std::move(nowait);
   if (Failure f = process.earlier.check_contents()) return complain(f);
 
   os::DaemonOptions daemon_options;
@@ -363,17 +350,47 @@ int run(const Options& o, int argc, char** argv) {
   if (!daemon_options.foreground) {
     cli::on_interrupt("ndb-node", fmt::format("node {} is still starting; 'ndb-mgm wait {}' waits for it", id, id));
   }
+  daemon_options.awaited = fmt::format("for node {} to serve; 'ndb-mgm status' shows how far it is", id);
   auto daemon = os::daemonise(daemon_options);
   if (!daemon.ok()) return complain(daemon.failure());
   if (daemon->is_caller()) return cli::report_start("ndb-node", *daemon, id);
-  if (Failure f = process.begin(*servers)) {
+  if (Failure f = process.begin(servers)) {
     process.end();
     return daemon->failed(1, f) ? 1 : complain(f);
   }
   const int status = serve(process, *daemon);
   if ((status & (node::kExitRestart | node::kExitRestartInitial)) == 0) return status;
   std::vector<char*> next = next_arguments(argc, argv, status);
+  std::string same_id = fmt::format("--ndb-nodeid={}", id);
+  if (o.node_id == 0 && servers.node_id == 0) next.insert(next.begin() + 1, same_id.data());
   return complain(os::exec_again(next.data(), *daemon));
+}
+
+}  // namespace
+
+int complain(const Failure& failure, int status) {
+  return cli::report_refusal("ndb-node", failure.sentence(), status, failure.error);
+}
+int complain(const std::string& sentence, int status) { return complain(Failure{Error::ok, sentence}, status); }
+
+std::string file_system_of(const std::string& data_dir, NodeId id) { return fmt::format("{}/ndb_{}_fs", data_dir, id); }
+
+int run(const Options& o, int argc, char** argv) {
+  os::tune_allocator();
+  auto servers = admin::find_connectstring(o.connectstring);
+  if (!servers.ok()) return complain(servers.failure(), 2);
+  NodeId id = o.node_id != 0 ? static_cast<NodeId>(o.node_id) : servers->node_id;
+  if (id == 0 && o.force_quorum) return complain("--force-quorum needs --ndb-nodeid", 2);
+  auto nowait = cli::parse_node_list(o.nowait_nodes);
+  if (!nowait.ok()) return complain("--nowait-nodes: " + nowait.failure().sentence(), 2);
+  if (Failure f = o.security.use_certificate(id, false, false)) return complain(f);
+  if (id == 0) {
+    const auto given = obtain_node_id(*servers, o);
+    if (!given) return complain(given.failure(), error_info(given.error()).exit_status);
+    id = *given;
+    if (Failure f = o.security.use_certificate(id, false, false)) return complain(f);
+  }
+  return run_as(id, *servers, std::move(*nowait), o, argc, argv);
 }
 
 }  // namespace ndb::node_program

@@ -1,11 +1,11 @@
 // The node's settings, from the configuration that a management server has.
-#include <unistd.h>
-
 #include <cstdlib>
+#include <utility>
 
 #include "base/text.h"
 #include "config/config.h"
 #include "config/image.h"
+#include "patience.h"
 #include "program.h"
 #include "log/stored.h"
 #include "os/daemon.h"
@@ -36,7 +36,7 @@ Result<Settings> settings_for(NodeId id, const std::string& text, const std::str
   }
   Settings s{config::settings_of(parsed.config, *n), 0, 0, {}};
   for (const config::Node& server : parsed.config.nodes) {
-    if (server.kind != config::Kind::ndb_mgmd) continue;
+    if (server.kind != config::Kind::ndb_mgmd || config::is_inactive(parsed.config, server)) continue;
     const auto value = [&](const char* name) { return config::effective(parsed.config, server, name); };
     s.configured.push_back(
         {server.id, value("HostName"), static_cast<std::uint16_t>(config::to_number(value("PortNumber")))});
@@ -63,7 +63,14 @@ Result<Settings> settings_in_files(const std::string& directory, NodeId id) {
 // the server joins that cluster when the node calls it.
 void prefer_own_cluster(NodeId id, const Options& o, Settings* settings) {
   const auto own = settings_in_files(o.data_dir.empty() ? settings->file_system_path : o.data_dir, id);
-  if (own && own->cluster != settings->cluster && own->replicas == settings->replicas) *settings = *own;
+  if (!own || own->cluster == settings->cluster || own->replicas != settings->replicas) return;
+  const Settings served = std::exchange(*settings, *own);
+  // The cluster may have moved with its files, and the server's file says where it is now.
+  settings->host = served.host;
+  settings->port = served.port;
+  settings->data_dir = served.data_dir;
+  settings->file_system_path = served.file_system_path;
+  settings->backup_dir = served.backup_dir;
 }
 
 // How far the metadata in this directory reaches; 0 = it has none of this cluster. Files that are in use count as the
@@ -89,7 +96,8 @@ void keep_last_path(NodeId id, const std::string& path, std::uint64_t generation
 }  // namespace
 
 Result<Settings> fetch_settings(const admin::ConnectString& servers, NodeId id, const Options& o) {
-  for (int attempt = 0;; attempt++) {
+  Patience patience(servers, o);
+  while (true) {
     admin::Management m(servers);
     auto reply = m.ask("ndb get config", {{"generation", "0"}, {"effective", "0"}, {"node", std::to_string(id)}});
     if (reply.ok() && !reply->bulk.empty()) {
@@ -116,11 +124,7 @@ Result<Settings> fetch_settings(const admin::ConnectString& servers, NodeId id, 
     const Failure why =
         reply.ok() ? Failure{Error::not_ready, "the configuration is not confirmed yet"} : reply.failure();
     if (!is_temporary(why.error) && why.error != Error::no_such_generation) return why;
-    // Nobody would start it once more. But the reason for --initial, that a peer has its rows, may not last.
-    if (attempt >= o.connect_retries && (o.initial || !os::is_started_again())) return why;
-    if (attempt == o.connect_retries) fmt::print(stderr, "ndb-node: {}; it goes on asking\n", why.sentence());
-    usleep(std::max<useconds_t>(static_cast<useconds_t>(o.connect_retry_delay_s) * (attempt < 10 ? 20000 : 1000000),
-                                10000));
+    if (!patience.pause(why)) return why;
   }
 }
 

@@ -9,6 +9,15 @@
 
 namespace ndb::control {
 
+namespace {
+
+bool returned_empty(const meta::Node& node, const Peers& peers) {
+  const env::LinkId link = peers.link_of(node.id);
+  return link != 0 && peers.raft_of(link) != node.raft_id;
+}
+
+}  // namespace
+
 void Leader::begin(Time now) {
   since_ = now;
   watched_.clear();
@@ -235,7 +244,7 @@ void Leader::watch_nodes(Time now, Member& member, const Peers& peers, env::Outb
                            : cut_off_.contains(id) ? "it is cut off from other data nodes"
                                                    : "no heartbeat within its lease";
       declare(now, member, node, reason, false, out);
-    } else if (replaceable(now, *catalog, node, until, out)) {
+    } else if (replaceable(now, *catalog, node, returned_empty(node, peers) ? kNever : until, out)) {
       declare(now, member, node, "it stays silent, and another member has restored its rows", true, out);
     }
   }

@@ -12,7 +12,7 @@
 namespace ndb::control {
 
 namespace {
-// The first byte of messages between members.
+// The first byte of messages between members; roll_call.cc has a third.
 constexpr char kRaftMessage = 0;
 constexpr char kForwardedCommand = 1;
 constexpr std::uint64_t kEntryUnits = 32, kApplyUnits = 2048;  // of work: of any entry, and of all in a step

@@ -45,10 +45,19 @@ void Peers::update(std::shared_ptr<const meta::Catalog> catalog) {
   next_ = 0;
 }
 
+const meta::Catalog* Peers::newest_catalog() const {
+  return stored_ && (!catalog_ || stored_->version > catalog_->version) ? stored_.get() : catalog_.get();
+}
+
+bool Peers::before_first_start() const {
+  const meta::Catalog* c = newest_catalog();
+  return c != nullptr && c->cluster_id != 0 && !c->started;
+}
+
 std::vector<Peers::Server> Peers::servers_of(const meta::StoredConfig& config) {
   std::vector<Server> servers;
   for (const meta::ConfigNode& n : config.nodes) {
-    if (n.type != meta::NodeType::mgm) continue;
+    if (n.type != meta::NodeType::mgm || config::value_of(n, "NodeActive") == "0") continue;
     servers.push_back({n.id, n.host, static_cast<std::uint16_t>(config::to_number(config::value_of(n, "PortNumber")))});
   }
   return servers;

@@ -75,7 +75,7 @@ class Peers {
       down,          // its link is gone
       port_refused,  // no link, and its port refuses connections: that process is dead
       turned_away,   // it refused this process: error and text say why (retries continue)
-      stranger,      // a data node of another cluster was refused; text: the name of that cluster
+      stranger,  // a server of another cluster, which has had its first start, was refused; text: that cluster's name
     } kind = Kind::up;
     NodeId node = 0;  // 0: an API client without a node id, or a server whose id is not known yet
     wire::PeerKind peer = wire::PeerKind::data;
@@ -84,6 +84,7 @@ class Peers {
     std::uint32_t incarnation = 0;  // of its Hello; port_refused: the catalog's at that time
     std::uint64_t session = 0;
     std::uint8_t worker_links = 0;  // of its Hello: 1 + the worker that this link of a client is for
+    std::uint64_t cluster = 0;      // stranger: its cluster
     Error error = Error::ok;
     std::string text;
   };
@@ -104,6 +105,8 @@ class Peers {
   void update(std::shared_ptr<const meta::Catalog> catalog);
   // The catalog after all stored entries. Until a leader is elected, update() knows only the last snapshot.
   void expect(std::shared_ptr<const meta::Catalog> stored) { stored_ = std::move(stored); }
+  const meta::Catalog* newest_catalog() const;  // of these two; may be null
+  bool before_first_start() const;              // it knows its cluster, and of no start of it
   // Also links to those servers of the configuration that the list lacks, and no longer to those that it has lost.
   void follow_servers(const std::vector<Server>& configured);
 

@@ -79,8 +79,13 @@ void Peers::received_hello(Time now, env::LinkId id, Link& link, Bytes body, env
   if (!why && hello.kind == wire::PeerKind::api && clients_ >= out.links_max - out.links_max / kKeptForNodes) {
     why = {Error::too_many_open, fmt::format("{} clients are connected", clients_)};
   }
-  if (why.error == Error::wrong_cluster && hello.kind == wire::PeerKind::data)
-    changes.push_back({.kind = Change::Kind::stranger, .node = hello.node, .text = hello.cluster_name});
+  if (why.error == Error::wrong_cluster && hello.kind != wire::PeerKind::api && hello.of_started_cluster()) {
+    changes.push_back({.kind = Change::Kind::stranger,
+                       .node = hello.node,
+                       .peer = hello.kind,
+                       .cluster = hello.cluster_id,
+                       .text = hello.cluster_name});
+  }
   if (why) {
     refuse(id, link, why, out);
     return;
@@ -258,7 +263,7 @@ void Peers::say_hello(env::LinkId id, env::Outbox& out, std::uint8_t worker_link
   h.incarnation = self_.incarnation;
   h.port = self_.port;
   h.workers = self_.workers;
-  h.session = meta::kNewestLevel;
+  h.session = meta::kNewestLevel + (before_first_start() ? wire::Hello::kUnstarted : 0);
   h.view = catalog_ ? catalog_->view : 0;
   h.worker_links = worker_links;
   Writer& w = out.link(id);

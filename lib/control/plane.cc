@@ -42,6 +42,7 @@ void Plane::run() {
   if (started_ && now_ >= member_.wake()) {
     member_.tick(now_);
     watch_store();
+    roll_call_.step(now_, member_, peers_, *out_);
   }
   for (int round = 0; round < kRoundsMax; ++round) {
     drain();
@@ -158,7 +159,7 @@ bool Plane::on_message(env::LinkId link, const wire::Message& m) {
   const bool from_node = peers_.kind_of(link) == wire::PeerKind::data;
   switch (static_cast<wire::Type>(m.type)) {
     case wire::Type::member:
-      if (started_ && peers_.raft_of(link) != 0) member_.receive(now_, peers_.raft_of(link), m.body);
+      if (started_ && peers_.raft_of(link) != 0) receive(peers_.raft_of(link), m.body);
       return true;
     case wire::Type::relay:
       relay(link, m.body);
@@ -187,6 +188,11 @@ bool Plane::on_message(env::LinkId link, const wire::Message& m) {
   }
 }
 
+void Plane::receive(std::uint64_t from_raft_id, Bytes message) {
+  if (RollCall::is_answer(message)) return roll_call_.on_answer(now_, from_raft_id, message);
+  member_.receive(now_, from_raft_id, message);
+}
+
 // Between data nodes that have no link to each other: a management server passes it on.
 void Plane::relay(env::LinkId link, Bytes body) {
   Reader r(body);
@@ -199,7 +205,7 @@ void Plane::relay(env::LinkId link, Bytes body) {
         from == wire::PeerKind::data && next != 0 && peers_.kind_of(next) == wire::PeerKind::data;
     if (between_nodes) send(next, wire::Type::relay, body);
   } else if (started_ && to == member_.raft_id() && sender != 0 && from == wire::PeerKind::mgm) {
-    member_.receive(now_, sender, body.substr(16));
+    receive(sender, body.substr(16));
   }
 }
 

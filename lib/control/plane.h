@@ -30,6 +30,7 @@
 #include "control/lost_copies.h"
 #include "control/member.h"
 #include "control/peers.h"
+#include "control/roll_call.h"
 #include "control/stall.h"
 #include "env/machine.h"
 #include "log/store.h"
@@ -111,6 +112,7 @@ class Plane {
   void watch_store();
   void send_to_members();
   void send_epoch_orders();
+  void receive(std::uint64_t from_raft_id, Bytes message);
   void relay(env::LinkId link, Bytes body);
   bool idle() const {
     return member_.sends.empty() && member_.applied.empty() && member_.finished.empty() && peers_.changes.empty();
@@ -124,6 +126,7 @@ class Plane {
   Backups backups_;
   Alterations alterations_;
   LostCopies lost_copies_;
+  RollCall roll_call_;
   IndexWatch index_watch_;
   EpochClock epochs_;
   CatalogFeed feed_;

@@ -9,6 +9,26 @@
 
 namespace ndb::log {
 
+namespace {
+
+// The entry after `last_index` that leaves one member all votes.
+Entry lone_voter_entry(std::uint64_t last_index, std::uint64_t term, std::uint64_t voter,
+                       const std::vector<std::uint64_t>& standbys) {
+  constexpr std::uint64_t kTermsAhead = 1'000'000;  // of any member that has survived
+  raft_configuration c;
+  raft_configuration_init(&c);
+  NDB_CHECK(raft_configuration_add(&c, voter, codec::address_of(voter).c_str(), RAFT_VOTER) == 0);
+  for (const std::uint64_t id : standbys) {
+    if (id == voter || c.n >= limits::kMetaMembersMax) continue;
+    NDB_CHECK(raft_configuration_add(&c, id, codec::address_of(id).c_str(), RAFT_STANDBY) == 0);
+  }
+  Entry entry{last_index + 1, term + kTermsAhead, RAFT_CHANGE, codec::encode_membership(c)};
+  raft_configuration_close(&c);
+  return entry;
+}
+
+}  // namespace
+
 // --- Log: the interface
 
 Log::Log(Store& store, std::uint64_t raft_id, std::uint64_t seed)
@@ -36,16 +56,30 @@ Failure Log::bootstrap() {
 }
 
 Failure force_quorum(Store& store) {
-  constexpr std::uint64_t kTermsAhead = 1'000'000;  // of any member that has survived
   const Store::State s = store.load();
-  raft_configuration c;
-  raft_configuration_init(&c);
-  NDB_CHECK(raft_configuration_add(&c, s.raft_id, codec::address_of(s.raft_id).c_str(), RAFT_VOTER) == 0);
-  const Entry alone{s.last_index() + 1, s.term + kTermsAhead, RAFT_CHANGE, codec::encode_membership(c)};
-  raft_configuration_close(&c);
+  const Entry alone = lone_voter_entry(s.last_index(), s.term, s.raft_id, {});
   store.set_term(alone.term);
   if (!store.failed()) store.append_now({alone});
   return store.failed() ? Failure{Error::os_failed, "cannot write the metadata log: " + store.failure()} : Failure{};
+}
+
+// libraft takes the entry as it would from a leader. It elects this member when that leader stays silent.
+bool Log::vote_alone(Time now, std::uint64_t term, const std::vector<std::uint64_t>& standbys) {
+  constexpr std::uint64_t kNoMember = UINT64_MAX;
+  Impl& i = *impl_;
+  i.at(now);
+  if (!i.running() || i.leading() || store_awaited() != 0) return false;
+  if (last_index() == 0 || last_index() < i.known_committed) return false;
+  codec::Message m;
+  m.type = RAFT_IO_APPEND_ENTRIES;
+  m.index = last_index();
+  m.index_term = last_term();
+  m.commit = commit_index();
+  m.entries = {lone_voter_entry(m.index, std::max(term, this->term()), i.id, standbys)};
+  m.term = m.entries.front().term;
+  i.receive(kNoMember, std::move(m));
+  i.run_until_idle();
+  return true;
 }
 
 const Store::State& Log::load() { return impl_->loaded.emplace(impl_->store.load()); }
@@ -142,6 +176,7 @@ std::uint64_t Log::term() const { return impl_->raft.current_term; }
 std::uint64_t Log::last_applied() const { return impl_->raft.last_applied; }
 std::uint64_t Log::commit_index() const { return impl_->raft.commit_index; }
 std::uint64_t Log::last_index() const { return raft_last_index(&impl_->raft); }
+std::uint64_t Log::last_term() const { return impl_->term_of(last_index()); }
 const Failure& Log::failure() const { return impl_->failure; }
 
 bool Log::propose(Time now, std::string data) {

@@ -71,6 +71,7 @@ class Log {
   std::uint64_t last_applied() const;
   std::uint64_t commit_index() const;
   std::uint64_t last_index() const;     // of all entries here, committed or not
+  std::uint64_t last_term() const;      // of that entry
   std::uint64_t store_awaited() const;  // the tag of the oldest order that the store has not completed; 0 = none
   // The store failed, or a peer's log contradicts what is committed here: this member has stopped working and its
   // process has to stop. Returns the reason.
@@ -84,6 +85,9 @@ class Log {
   bool assign(Time now, std::uint64_t raft_id, Role role);
   bool remove(Time now, std::uint64_t raft_id);
   bool transfer(Time now, std::uint64_t raft_id);  // hand leadership over
+  // force_quorum() for a running member without a leader: it becomes the only voter, in a term far beyond `term`, and
+  // `standbys` receive its log. False: busy, or its log lacks an entry that is known to be committed.
+  bool vote_alone(Time now, std::uint64_t term, const std::vector<std::uint64_t>& standbys);
   // On the leader: a voter that has stored every entry, if a majority has without this member; 0 = none.
   std::uint64_t successor() const;
 

@@ -78,7 +78,9 @@ const meta::Node* node_of(const Context&, const Request&, std::string_view key);
 // --- Configurations
 // For every way of changing the configuration.
 std::vector<config::Problem> check_config_change(const Context&, const config::Config& present,
-                                                 const config::Config& next);
+                                                 const config::Config& next, bool foreign);
+// Until a leader is elected, the server sees only its last snapshot; the entries behind it are stored, though.
+const meta::Catalog& newest_catalog(const Context& context);
 void get_config(Context&, Session&, const Request&);
 void set_config(Context&, Session&, const Request&);
 void reload_config(Context&, Session&, const Request&);
@@ -99,7 +101,7 @@ void ndb_audit(Context&, Session&, const Request&);
 void ndb_alter_table(Context&, Session&, const Request&);
 void ndb_redefine_table(Context&, Session&, const Request&);
 void finish_redefine(Context&, Session&, Waiting& w);
-// The server has no cluster that a data node has joined, and would give way to another (ServerOptions::gives_way).
+// The server's cluster has not had its first start, and would give way to another (ServerOptions::gives_way).
 bool provisional(const Context& context);
 Failure room_for_definitions(const Context& context);
 Result<meta::CreateTable> definition_in(const Context&, const Request&);

@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "config/diff.h"
 #include "config/image.h"
+#include "config/plain_text.h"
 #include "config/settings.h"
 #include "config/stock_binary.h"
 #include "meta/numbering.h"
@@ -78,12 +79,6 @@ std::string running_at(const Context& context, std::int64_t node) {
   return std::string(without_port(context.peers.address_of(link)));
 }
 
-// Until a leader is elected, the server sees only its last snapshot; the entries behind it are stored, though.
-const meta::Catalog& newest_catalog(const Context& context) {
-  const bool stored = context.stored_catalog && context.stored_catalog->version > context.seen->version;
-  return stored ? *context.stored_catalog : *context.seen;
-}
-
 // Where a node had its files when it ran last, if the configuration has changed since.
 void add_last_path(const Context& context, NodeId id, std::uint64_t generation, Reply* reply) {
   const meta::Catalog& c = newest_catalog(context);
@@ -139,7 +134,7 @@ void apply_config(Context& context, Session& s, const Request& r, NewConfig next
   std::vector<config::Problem> of_change;  // only their warnings have to be accepted
   if (parsed.ok()) {
     changes = config::diff(present, parsed.config);
-    if (!changes.empty()) of_change = check_config_change(context, present, parsed.config);
+    if (!changes.empty()) of_change = check_config_change(context, present, parsed.config, parsed.foreign);
   }
   std::vector<config::Problem> problems = parsed.problems;
   problems.insert(problems.end(), of_change.begin(), of_change.end());
@@ -167,9 +162,18 @@ void apply_config(Context& context, Session& s, const Request& r, NewConfig next
 
 }  // namespace
 
+const meta::Catalog& newest_catalog(const Context& context) {
+  const bool stored = context.stored_catalog && context.stored_catalog->version > context.seen->version;
+  return stored ? *context.stored_catalog : *context.seen;
+}
+
 std::vector<config::Problem> check_config_change(const Context& context, const config::Config& present,
-                                                 const config::Config& next) {
+                                                 const config::Config& next, bool foreign) {
   std::vector<config::Problem> problems = config::check_change(present, next, removable_nodes(context));
+  if (const Failure f = level_needed(*context.seen, meta::kLevelWithInactiveNodes); f && foreign) {
+    problems.push_back(
+        {0, config::Severity::error, "what only RonDB or earlier releases of NDB know: " + f.sentence()});
+  }
   // The servers would refuse to start, and a stopped cluster could not take it back.
   const auto requires_tls = [](const config::Config& c) {
     return std::ranges::any_of(c.nodes, [&](const config::Node& n) {
@@ -277,6 +281,8 @@ void reload_config(Context& context, Session& s, const Request& r) {
   Result<std::string> text = context.files.read(name);
   if (!text) return refuse(text.failure().sentence());
   NewConfig next;
+  text = config::plain_text(*text);
+  if (!text) return refuse("'" + name + "': " + text.failure().sentence());
   next.text = std::move(*text);
   next.source = name;
   next.who = s.address;
@@ -285,10 +291,8 @@ void reload_config(Context& context, Session& s, const Request& r) {
 }
 
 bool provisional(const Context& context) {
-  const auto joined = [](const auto& n) { return n.second.type == meta::NodeType::data && n.second.incarnation != 0; };
   const meta::Catalog& c = *context.seen;
-  return context.options.gives_way && c.generation != 0 && context.core.caught_up() && !c.started &&
-         std::ranges::none_of(c.nodes, joined);
+  return context.options.gives_way && c.generation != 0 && context.core.caught_up() && !c.started;
 }
 
 void ndb_get_config(Context& context, Session& s, const Request& r) {
@@ -306,6 +310,16 @@ void ndb_get_config(Context& context, Session& s, const Request& r) {
                                                                         number, context.seen->generation);
     context.complain(s, r, {Error::no_such_generation, why});
     return;
+  }
+  if (const auto node = static_cast<NodeId>(r.number("node")); node != 0 && context.core.file_is_pending() &&
+                                                               context.file->find(node) != nullptr &&
+                                                               newest_catalog(context).node(node) == nullptr) {
+    return context.complain(
+        s, r,
+        {Error::not_ready,
+         fmt::format(
+             "the configuration that adds node {} waits for a leader of the metadata log; start the other data nodes",
+             node)});
   }
   Reply reply(reply_header(r));
   reply.ok().key("generation", g->number).key("when_s", g->when_s).key("who", g->who).key("source", g->source);

@@ -3,6 +3,7 @@
 // An assigned id stays reserved for its caller until its node connects, the caller's `timeout` is over, the caller's
 // session ends, or an operator purges stale sessions: whichever comes first.
 #include <algorithm>
+#include <map>
 
 #include "base/text.h"
 #include "config/image.h"
@@ -33,14 +34,35 @@ bool node_taken(const Context& context, NodeId id, const Session& asker) {
   return r != nullptr && r->session != asker.number;
 }
 
-// For callers that ask for a certain id.
-bool dedicated(const Context& context, NodeId id) {
-  const meta::StoredConfig* image = context.seen->config();
-  if (image == nullptr) return false;
-  for (const meta::ConfigNode& n : image->nodes) {
-    if (n.id == id) return config::value_of(n, "Dedicated") == "1";
+struct Slot {
+  meta::NodeType type = meta::NodeType::api;
+  std::string host;
+  bool disabled = false;
+  bool dedicated = false;  // for callers that ask for this id
+};
+using Slots = std::map<NodeId, Slot>;
+
+// The log may need the votes of data nodes, so these get their ids before it has a leader: by the stored entries, or by
+// the file of a server that waits to be admitted. Empty: no configuration is known.
+Slots slots_for(const Context& context, std::int64_t type) {
+  const bool data = type == static_cast<std::int64_t>(meta::NodeType::data);
+  const meta::Catalog& catalog = data ? newest_catalog(context) : *context.seen;
+  Slots slots;
+  if (const meta::StoredConfig* image = catalog.config()) {
+    for (const auto& [id, n] : catalog.nodes) slots[id] = {n.type, n.host, n.disabled};
+    for (const meta::ConfigNode& n : image->nodes) slots[n.id].dedicated = config::value_of(n, "Dedicated") == "1";
+  } else if (data && context.options.join && context.file) {
+    const config::Config& file = *context.file;
+    for (const config::Node& n : file.nodes) {
+      slots[n.id] = {config::node_type(n.kind), config::effective(file, n, "HostName"), config::in_reserve(file, n),
+                     config::effective(file, n, "Dedicated") == "1"};
+    }
   }
-  return false;
+  return slots;
+}
+
+bool has_slots(const Context& context, const Request& r) {
+  return context.seen->generation != 0 || !slots_for(context, r.number("nodetype")).empty();
 }
 
 // Does the caller run on the configured host? A host matches by all addresses of its name, this computer by all of its
@@ -63,21 +85,21 @@ bool hosts_known(const Context& context, const Session& s, const Request& r) {
   const std::int64_t type = r.number("nodetype");
   const std::int64_t wanted = r.number("nodeid");
   bool known = true;
-  for (const auto& [id, n] : context.seen->nodes) {
+  for (const auto& [id, n] : slots_for(context, type)) {
     if (!known_type(type) || n.type != static_cast<meta::NodeType>(type)) continue;
-    if (wanted == 0 ? n.disabled || dedicated(context, id) : wanted != id) continue;
+    if (wanted == 0 ? n.disabled || n.dedicated : wanted != id) continue;
     known &= home(context, n.host, without_port(s.address)) != Home::unknown;
   }
   return known;
 }
 
 Failure allocate_node(Context& context, Session& s, meta::NodeType type, NodeId wanted, NodeId* given) {
-  const auto now_is = context.catalog();
+  const Slots slots = slots_for(context, static_cast<std::int64_t>(type));
   const std::string kind = meta::name_of(type);
   const std::string_view caller = without_port(s.address);
-  if (now_is->generation == 0) return {Error::no_free_node_id, context.core.not_confirmed()};
+  if (slots.empty()) return {Error::no_free_node_id, context.core.not_confirmed()};
   if (wanted != 0) {
-    const meta::Node* n = now_is->node(wanted);
+    const Slot* n = slots.contains(wanted) ? &slots.at(wanted) : nullptr;
     const std::string id = std::to_string(wanted);
     if (n == nullptr) return {Error::wrong_node_id, "no node with id " + id + " in the configuration"};
     if (n->type != type) {
@@ -98,8 +120,8 @@ Failure allocate_node(Context& context, Session& s, meta::NodeType type, NodeId 
     return {};
   }
   for (bool exact : {true, false}) {  // nodes with the caller's host before nodes that any host may use
-    for (const auto& [id, n] : now_is->nodes) {
-      if (n.type != type || n.disabled || n.host.empty() == exact || dedicated(context, id)) continue;
+    for (const auto& [id, n] : slots) {
+      if (n.type != type || n.disabled || n.host.empty() == exact || n.dedicated) continue;
       if (home(context, n.host, caller) != Home::yes || node_taken(context, id, s)) continue;
       *given = id;
       return {};
@@ -155,7 +177,7 @@ std::string_view without_port(std::string_view address) {
 }
 
 void get_nodeid(Context& context, Session& s, const Request& r) {
-  if (context.seen->generation == 0 && patience_s(r) != 0) {
+  if (!has_slots(context, r) && patience_s(r) != 0) {
     context.wait(s, r, context.now + patience_s(r) * kSecond).kind = Waiting::Kind::node_id;
     return;
   }
@@ -164,7 +186,7 @@ void get_nodeid(Context& context, Session& s, const Request& r) {
 
 void finish_node_id(Context& context, Waiting& w, bool over) {
   Session* s = context.sessions.find(w.link, w.session);
-  if (s == nullptr || (context.seen->generation == 0 && !over)) return;
+  if (s == nullptr || (!has_slots(context, w.request) && !over)) return;
   w.done = true;
   look_for_hosts(context, *s, w.request);
 }

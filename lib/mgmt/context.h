@@ -28,6 +28,7 @@ class ServerCore {
   virtual bool caught_up() const = 0;             // with the metadata log
   virtual std::string not_confirmed() const = 0;  // why there is no configuration yet, and which servers are awaited
   virtual std::string no_quorum() const = 0;      // why the log can have no leader; empty: enough voters are reachable
+  virtual bool file_is_pending() const = 0;       // the configuration file is yet to be proposed
   virtual bool leaving() const = 0;
   // Ends this server. `alone`: the other servers stay, and must be able to continue without this one.
   virtual void leave(int status, bool alone) = 0;

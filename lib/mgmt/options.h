@@ -43,6 +43,14 @@ class HostNames {
   virtual std::optional<std::vector<std::string>> addresses(const std::string& host) = 0;
 };
 
+// How a server that has ended with kExitJoin enters the cluster of its data nodes.
+struct Rejoining {
+  std::uint64_t cluster = 0;
+  bool with_set_aside = false;  // it continues with the log that was set aside; else as a new member, with an empty one
+  bool had_served = false;      // an empty cluster, so whoever started it has been told of success
+  std::string config_text;      // to propose
+};
+
 struct ServerOptions {
   NodeId node = 0;
   std::uint64_t raft_id = 0;  // of the store, or a fresh random one
@@ -55,9 +63,13 @@ struct ServerOptions {
   bool reload = false;                          // propose the file when it differs from the present generation
   std::vector<NodeId> nowait;                   // management servers that the first start does not wait for
   std::vector<control::Peers::Server> connect;  // of the connect string
-  bool alone = false;      // begin with the file at once, and never look for other management servers
-  bool join = false;       // never begin a cluster, and accept the configuration of the one that calls
-  bool gives_way = false;  // a cluster that no data node has joined is given up for the one of a data node that calls
+  bool alone = false;         // begin with the file at once, and never look for other management servers
+  bool join = false;          // never begin a cluster, and accept the configuration of the one that calls
+  bool gives_way = false;     // a cluster that has not started is given up for the one of a data node that calls
+  bool initial = false;       // propose the file to a started cluster, even if other servers have its configuration
+  bool insists = true;        // end if the file is refused; else only log that
+  std::uint64_t cluster = 0;  // with `join`: the only cluster to join; 0 = any
+  std::uint64_t cluster_set_aside = 0;  // of the log that --initial has set aside; 0 = none
   bool has_certificate = false;
   bool default_logic = true;          // the first generation gets what its file leaves open: the cluster's name
   bool node_id_checks = true;         // a node id is given only to callers from its configured host
@@ -65,11 +77,19 @@ struct ServerOptions {
   HostNames* host_names = nullptr;    // none: names are compared as they are written
   EventLog* event_log = nullptr;      // none: the process's own log
   AuditLog* audit_log = nullptr;
+  std::optional<Rejoining>* rejoining = nullptr;  // set when the server ends with kExitJoin
   std::uint32_t snapshot_entries = 0;  // of the metadata log, for tests (control::MemberOptions); 0 = as many as usual
+
+  void follow(const Rejoining& r) {
+    cluster = r.cluster;
+    config_text = r.config_text;
+    join = reload = true;
+    alone = gives_way = false;
+    insists = !r.had_served;
+  }
 };
 
 inline constexpr int kExitRestart = 2;  // exit status of the machine: this server was told to restart itself
-inline constexpr int kExitJoin =
-    3;  // .. it has given up its cluster: it starts again without its files, and with `join`
+inline constexpr int kExitJoin = 3;     // .. it gives up its log: it starts again as its Rejoining says
 
 }  // namespace ndb::mgmt

@@ -48,7 +48,7 @@ void Server::step(Time now, const env::Event& event, env::Outbox& out) {
   plane_.begin(now, out);
   if (event.kind == env::EventKind::frame) plane_.saw_epoch(event.link, event.epoch);
   if (!passes_.on_event(now, event, out)) on_event(event);
-  if (!plane_.started() && must_bootstrap_) try_first_start();
+  if (!plane_.started() && must_bootstrap_ && leave_status_ < 0) try_first_start();
   leader_.keep_votes(orders_.system_stop != 0 || orders_.leave_behind_nodes != kNever);
   plane_.run();
   act();
@@ -127,7 +127,7 @@ void Server::act() {
   web_.step();
   access_.step();
   log_.ping();
-  if (member_.failed && leave_status_ < 0) {
+  if (member_.failed && leave_status_ < 0 && !replaces_failed_log()) {
     die(context_, "the metadata log failed: " + member_.failure);
     leave_status_ = 1;
     leave_at_ = now_;
@@ -243,6 +243,7 @@ void Server::on_peer_change(const control::Peers::Change& c) {
   using What = control::Peers::Change::Kind;
   if (c.kind == What::turned_away) on_turned_away(c);
   if (c.kind == What::stranger) on_stranger(c);
+  if (c.kind == What::up && c.peer != wire::PeerKind::api && peers_.known(c.link)) on_hello(*peers_.hello_of(c.link));
   if (c.kind == What::down) forget_orders(context_, c.node);
   if (c.kind == What::up) node_ids_.release(c.node);  // it is used
   if (c.kind == What::up) orders_.ended.erase(c.node);
@@ -269,7 +270,7 @@ void Server::on_result(const control::Member::Finished& result) {
     file_request_ = {};
     file_checked_ = result.outcome.error != Error::generation_moved && result.outcome.error != Error::timed_out;
     if (result.outcome.error != Error::ok && file_checked_) {
-      fail("the configuration file was refused: " + result.outcome.text);
+      refuse_file("the configuration file was refused: " + result.outcome.text);
     }
     return;
   }

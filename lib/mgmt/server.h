@@ -7,6 +7,8 @@
 //    begins only when no process that has said Hello, data nodes included, knows of a cluster. The others wait to be
 //    admitted; one that has all lower ids in `nowait` begins when these are silent. A server that lost its files is
 //    admitted again.
+//  * Until its first start, a cluster gives way to the started one of a data node that calls: the server ends with
+//    kExitJoin, returns as a member of that cluster, and proposes its file there.
 //  * When two servers have each begun a cluster, the one with the higher node id ends, unless its cluster is in use.
 //  * Every text request is answered once, in order; a change is answered when it is applied in this server's catalog.
 //    A session never waits for another one. A restarted server answers questions about the catalog when it has caught
@@ -73,11 +75,12 @@ class Server final : public env::Machine, private ServerCore, private control::P
   bool may_begin() const;
   void try_first_start();
   void start_member(bool bootstrap);
+  bool applies_file() const;
+  bool file_is_pending() const override;
   void propose_file();
+  void refuse_file(const std::string& why);
   void check_file_against_catalog();
   void fail(std::string text);  // logs and exits with status 1
-  void on_stranger(const control::Peers::Change& c);
-  void on_turned_away(const control::Peers::Change& change);
   std::string not_confirmed() const override;
   void check_current();
   bool is_current() const override;
@@ -86,6 +89,13 @@ class Server final : public env::Machine, private ServerCore, private control::P
   bool cluster_known() const;
   bool known_to_others() const;  // a server or a data node that has said Hello knows of a cluster
   std::vector<control::Peers::Server> servers() const;
+
+  // --- server_rejoin.cc: peers that know of another cluster
+  void on_hello(const wire::Hello& hello);
+  void on_stranger(const control::Peers::Change& c);
+  void on_turned_away(const control::Peers::Change& change);
+  bool replaces_failed_log();
+  void rejoin(std::uint64_t cluster, const std::string& why);
 
   ServerOptions options_;
   log::Store& store_;
@@ -102,7 +112,8 @@ class Server final : public env::Machine, private ServerCore, private control::P
   Time first_start_from_ = 0;    // until then, `nowait` servers and data nodes of an existing cluster can say Hello
   bool was_empty_ = false;       // nothing was stored here at the start
   bool file_checked_ = false;
-  Version told_until_ = 0;  // an earlier run of this server has reported entries up to here as events
+  Time rival_since_ = kNever;  // a server with a lower id and another cluster has refused this one since then
+  Version told_until_ = 0;     // an earlier run of this server has reported entries up to here as events
   bool is_current_ = false;
   bool has_caught_up_ = false;
   Time current_at_latest_ = 0;          // questions about the catalog wait so long for it
@@ -110,6 +121,7 @@ class Server final : public env::Machine, private ServerCore, private control::P
   std::string told_no_quorum_;          // into our log
   Time led_since_ = kNever;             // a leader of the log has been known since then
   std::optional<config::Config> file_;  // the configuration file, parsed
+  bool file_is_foreign_ = false;        // config::ParseResult::foreign
   meta::RequestId file_request_;
   std::shared_ptr<const meta::Catalog> seen_;  // the last one that on_catalog() told
   Time now_ = 0;

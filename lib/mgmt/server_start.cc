@@ -19,10 +19,11 @@ constexpr Time kFirstReports = 1 * kSecond;       // and waits this long for the
 
 bool contains(const std::vector<NodeId>& ids, NodeId id) { return std::find(ids.begin(), ids.end(), id) != ids.end(); }
 
-std::vector<NodeId> management_nodes(const config::Config& c) {
+// Those that a first start waits for, and `self`.
+std::vector<NodeId> management_nodes(const config::Config& c, NodeId self) {
   std::vector<NodeId> ids;
   for (const config::Node& n : c.nodes) {
-    if (n.kind == config::Kind::ndb_mgmd) ids.push_back(n.id);
+    if (n.kind == config::Kind::ndb_mgmd && (n.id == self || !config::is_inactive(c, n))) ids.push_back(n.id);
   }
   return ids;
 }
@@ -56,13 +57,14 @@ void Server::begin() {
       return;
     }
     file_ = std::move(parsed.config);
+    file_is_foreign_ = parsed.foreign;
   }
-  peers_.set_cluster(stored_cluster_);
+  peers_.set_cluster(stored_cluster_ != 0 ? stored_cluster_ : options_.cluster);
   peers_.update(member_.catalog(), servers());
   must_bootstrap_ = false;
   if (was_empty_ && file_) {
     must_bootstrap_ = may_begin();
-    first_start_from_ = now_ + (options_.alone ? 0 : options_.nowait.empty() ? kNodesGrace : kNowaitGrace);
+    first_start_from_ = now_ + (options_.alone || options_.nowait.empty() ? kNodesGrace : kNowaitGrace);
     const std::string waiting = not_confirmed();
     if (must_bootstrap_ && waiting.find("; ") != std::string::npos) out_->log(env::Severity::info, waiting);
   }
@@ -73,7 +75,7 @@ void Server::begin() {
 bool Server::may_begin() const {
   if (options_.join) return false;
   if (options_.alone) return true;
-  for (NodeId id : management_nodes(*file_)) {
+  for (NodeId id : management_nodes(*file_, options_.node)) {
     if (id == options_.node) return true;
     if (!contains(options_.nowait, id)) return false;
   }
@@ -85,7 +87,7 @@ bool Server::may_begin() const {
 void Server::try_first_start() {
   bool missing = false;
   bool taken_in = !options_.alone && known_to_others();
-  for (NodeId id : management_nodes(*file_)) {
+  for (NodeId id : management_nodes(*file_, options_.node)) {
     if (id == options_.node || options_.alone) continue;
     const bool there = peers_.hello_of(peers_.link_of(id)) != nullptr;
     taken_in |= there && id < options_.node;
@@ -106,7 +108,9 @@ bool Server::known_to_others() const {
   for (wire::PeerKind kind : {wire::PeerKind::mgm, wire::PeerKind::data}) {
     for (env::LinkId link : peers_.links(kind)) {
       const wire::Hello* hello = peers_.hello_of(link);
-      if (hello != nullptr && hello->cluster_id != 0) return true;
+      // A data node whose cluster has never started follows the servers into a new one.
+      if (hello != nullptr && (kind == wire::PeerKind::mgm ? hello->cluster_id != 0 : hello->of_started_cluster()))
+        return true;
     }
   }
   return false;
@@ -159,7 +163,7 @@ std::string Server::not_confirmed() const {
   std::string text = "the cluster has no committed configuration yet";
   std::string missing;
   if (file_) {
-    for (NodeId id : management_nodes(*file_)) {
+    for (NodeId id : management_nodes(*file_, options_.node)) {
       const bool there = id == options_.node || peers_.link_of(id) != 0 || contains(options_.nowait, id);
       if (!there) missing += fmt::format("{}{}", missing.empty() ? "" : ", ", id);
     }
@@ -187,44 +191,34 @@ std::string Server::standing() const {
   return who + " is waiting for a leader of the metadata log" + (missing.empty() ? "" : ": " + missing);
 }
 
-void Server::on_turned_away(const control::Peers::Change& c) {
-  // A server that was removed would answer from its old catalog for ever. A peer that is behind may not know it yet.
-  const std::uint64_t known = std::max(stored_config_.number, seen_->generation);
-  if (c.error == Error::no_such_node && known != 0 && control::Peers::generation_of(c) > known)
-    return fail("this management server was removed from the cluster: " + c.text + "; disable its service");
-  // A server with a lower node id has begun another cluster. This one gives way if its cluster serves no node yet.
-  if (c.peer != wire::PeerKind::mgm || c.error != Error::wrong_cluster || c.node == 0 || c.node > options_.node) return;
-  if (options_.alone || seen_->started) return;
-  for (const log::MemberInfo& m : member_.log().members()) {
-    if (m.raft_id != options_.raft_id && peers_.link_of_raft(m.raft_id) != 0) return;
-  }
-  fail(
-      fmt::format("management server {} has begun another cluster: {}; of two such servers the one with the higher "
-                  "node id ends; start it with --initial to let it join",
-                  c.node, c.text));
-}
-
-// This server has lost its files and begun a cluster before the data nodes of its own could call.
-void Server::on_stranger(const control::Peers::Change& c) {
-  const meta::Node* node = seen_->node(c.node);
-  if (leave_status_ >= 0 || !provisional(context_) || node == nullptr || node->type != meta::NodeType::data) return;
-  if (seen_->name != c.text && !seen_->name.starts_with(config::kDefaultNamePrefix)) return;
-  out_->log(env::Severity::warning,
-            fmt::format("node {} belongs to cluster '{}'; giving up the empty one here to join it", c.node, c.text));
-  leave_status_ = kExitJoin;
-  leave_at_ = now_;
-}
-
 void Server::start_member(bool bootstrap) {
   if (Failure f = plane_.start(bootstrap)) fail("cannot open the metadata log: " + f.sentence());
 }
 
-// Generation 1 of a new cluster, and with --reload a later one.
+// A server without a log is asked to read its file, unless it is only being added to others that have a configuration.
+bool Server::applies_file() const {
+  if (options_.reload) return true;
+  if (!was_empty_ || options_.join || !catalog()->started) return false;
+  return options_.initial || std::ranges::none_of(peers_.links(wire::PeerKind::mgm), [&](env::LinkId link) {
+           return peers_.hello_of(link)->cluster_id != 0;
+         });
+}
+
+bool Server::file_is_pending() const { return file_ && options_.reload && (!file_checked_ || !file_request_.none()); }
+
+// The cluster may need this server. It ends only if that tells whoever has started it.
+void Server::refuse_file(const std::string& why) {
+  if (options_.insists) return fail(why);
+  const std::string text = fmt::format("{}; generation {} stays in force", why, catalog()->generation);
+  out_->log(env::Severity::error, text);
+  log_.add(env::Severity::error, kStartup, options_.node, text);
+}
+
+// Generation 1 of a new cluster, or a later one.
 void Server::propose_file() {
   if (!file_ || !file_request_.none() || leave_status_ >= 0) return;
   const auto now_is = catalog();
-  if (now_is->generation == 0 ? !member_.leading() : !options_.reload || file_checked_ || !knows_newest_config())
-    return;
+  if (now_is->generation == 0 ? !member_.leading() : file_checked_ || !applies_file() || !knows_newest_config()) return;
   meta::ChangeConfig change;
   change.expect_generation = now_is->generation;
   change.cluster_id = now_is->generation == 0 ? (prng_.next() | 1) : 0;
@@ -237,10 +231,10 @@ void Server::propose_file() {
     config::ParseResult present = config::from_image(*now_is->config());
     const std::vector<config::Change> changes = config::diff(present.config, *file_);
     if (changes.empty()) return;
-    for (const config::Problem& problem : check_config_change(context_, present.config, *file_)) {
+    for (const config::Problem& problem : check_config_change(context_, present.config, *file_, file_is_foreign_)) {
       if (problem.severity != config::Severity::error) continue;
-      fail(fmt::format("the configuration file '{}' is not an allowed change of generation {}: {}",
-                       options_.config_source, now_is->generation, problem.text));
+      refuse_file(fmt::format("the configuration file '{}' is not an allowed change of generation {}: {}",
+                              options_.config_source, now_is->generation, problem.text));
       return;
     }
   }
@@ -285,7 +279,7 @@ std::vector<control::Peers::Server> Server::servers() const {
   }
   if (!file_) return options_.connect;
   for (const config::Node& n : file_->nodes) {
-    if (n.kind != config::Kind::ndb_mgmd || n.id == options_.node) continue;
+    if (n.kind != config::Kind::ndb_mgmd || n.id == options_.node || config::is_inactive(*file_, n)) continue;
     found.push_back({n.id, config::effective(*file_, n, "HostName"),
                      static_cast<std::uint16_t>(config::effective_number(*file_, n, "PortNumber"))});
   }

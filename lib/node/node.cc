@@ -19,6 +19,14 @@ control::Peers::Self self_of(const NodeOptions& o) {
   s.workers = o.workers;
   return s;
 }
+
+// Its files may restore the rows of the group, and the leader then admits this node without any.
+bool has_joining_peer(const meta::Catalog& c, NodeId self) {
+  const meta::Group* group = c.node(self) != nullptr ? c.group(c.node(self)->group) : nullptr;
+  return group != nullptr && std::ranges::any_of(group->members, [&](NodeId id) {
+           return id != self && c.node(id)->state == meta::NodeState::joining;
+         });
+}
 }  // namespace
 
 Node::Node(log::Store& store, NodeOptions options)
@@ -214,6 +222,7 @@ void Node::tell_state() {
 void Node::on_peer_change(const control::Peers::Change& c) {
   using Kind = control::Peers::Change::Kind;
   if (c.kind == Kind::turned_away) log(env::Severity::warning, "turned away: " + c.text);
+  if (c.kind == Kind::turned_away && c.error == Error::wrong_cluster && c.peer == wire::PeerKind::mgm) follow_servers();
   if (c.peer == wire::PeerKind::data && c.node != 0) {
     if (c.kind == Kind::up) workers_.tell_all({.kind = Directive::Kind::node_up, .node = c.node, .link = c.link});
     if (c.kind == Kind::down) workers_.tell_all({.kind = Directive::Kind::node_down, .node = c.node});
@@ -225,6 +234,15 @@ void Node::on_peer_change(const control::Peers::Change& c) {
   if (c.kind != Kind::up) return;
   workers_.peer_up(c.link);
   if (c.peer != wire::PeerKind::api) next_heartbeat_ = context_.now;
+}
+
+// The management servers have given up a cluster that has never started. This node has no rows of it, and starts anew.
+void Node::follow_servers() {
+  if (stop_ != Stop::no || options_.has_rows || !peers_.before_first_start()) return;
+  if (member_.leader_raft_id() != 0 || !peers_.links(wire::PeerKind::mgm).empty()) return;
+  NDB_PROBE("node.follows_servers");
+  leave_now(env::Severity::warning, "its cluster was given up before its first start; joining that of the servers");
+  stop_status_ = kExitRestartInitial | (start_wanted_ ? 0 : kExitThenWait);
 }
 
 void Node::on_epoch_order(const wire::EpochOrder& o) {
@@ -240,6 +258,7 @@ void Node::on_result(const control::Member::Finished& f) {
     start_ = StartStage::waiting;
     next_join_ = context_.now + 500 * kMillisecond;
     const bool again =
+        (result.error == Error::would_lose_group && has_joining_peer(*context_.catalog, options_.node)) ||
         is_temporary(result.error) || result.error == Error::timed_out || result.error == Error::bad_node_state;
     if (again)
       log(env::Severity::warning, "not admitted: " + Failure{result.error, result.text}.sentence());

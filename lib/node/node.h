@@ -80,6 +80,7 @@ class Node : public env::Machine, private control::Plane::Owner {
   bool awaits_disk() const;
   void join();
   void check_own_state();
+  void follow_servers();
   void on_order(const wire::Message& m, env::LinkId link);
   void begin_stop(int status, bool forced);
   void cancel_stop(const std::string& why);

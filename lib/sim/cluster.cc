@@ -77,6 +77,11 @@ void Cluster::add_management(std::uint32_t i) {
     o.config_source = "config.ini";
     o.who = "sim@sim";
     o.snapshot_entries = settings_.snapshot_entries;
+    o.gives_way = processes_[p].forgotten != 0;
+    o.initial = o.gives_way;
+    if (processes_[p].set_aside) o.cluster_set_aside = processes_[p].forgotten;
+    o.rejoining = processes_[p].rejoining.get();
+    if (*o.rejoining) o.follow(**o.rejoining);
     return std::make_unique<mgmt::Server>(processes_[p].disk->store(), files_, std::move(o));
   };
   s.lost = [this, p](bool) { processes_[p].disk->crashed(); };
@@ -242,6 +247,7 @@ void Cluster::stepped(ProcessId p) {
   processes_[p].disk->stepped();
   if (processes_[p].rows) processes_[p].rows->stepped();
   auto c = member_of(p)->catalog();
+  if (processes_[p].forgotten != 0 && c->cluster_id != processes_[p].forgotten) return;  // another log, of no rows
   if (c.get() == processes_[p].seen) return;
   if (c->version != 0) checks_.replaced(p, *c);
   look_for_restarts(*c);
@@ -277,7 +283,11 @@ void Cluster::lost(ProcessId p, bool power) {
 
 void Cluster::exited(ProcessId p, int status) {
   lost(p, false);
-  if (status == node::kExitRestart || status == node::kExitRestartInitial) {
+  if (p < management_.size() && status == mgmt::kExitJoin) {
+    processes_[p].rejoining->value().with_set_aside ? processes_[p].disk->put_back() : processes_[p].disk->wipe();
+    processes_[p].set_aside = false;
+    world_.after(kMillisecond, [this, p] { world_.start(p); });
+  } else if (status == node::kExitRestart || status == node::kExitRestartInitial) {
     if (status == node::kExitRestartInitial) {
       processes_[p].disk->wipe();
       if (processes_[p].rows) processes_[p].rows->wipe();
@@ -416,6 +426,16 @@ bool Cluster::lose_files(NodeId id) {
   lost_files_ = true;
   processes_[p].incomplete = kDurableRounds;
   return true;
+}
+
+void Cluster::make_server_forget(std::uint32_t i, Forgets how, const char* parameters) {
+  const ProcessId p = management_[i];
+  processes_[p].forgotten = log::look_at(processes_[p].disk->store().durable()).cluster;
+  world_.kill(p, false);
+  settings_.parameters = parameters;
+  processes_[p].rejoining->reset();
+  processes_[p].set_aside = how == Forgets::by_initial;
+  processes_[p].set_aside ? processes_[p].disk->set_aside() : processes_[p].disk->wipe();
 }
 
 bool Cluster::await_health(Time limit) {

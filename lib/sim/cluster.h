@@ -6,6 +6,7 @@
 #pragma once
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -84,6 +85,10 @@ class Cluster {
   // Kills a data node and removes its files; its next start is an initial one. Only when another member of its group
   // surely has the rows on its disk: otherwise false, and nothing happens.
   bool lose_files(NodeId id);
+  // Kills a management server. Its next start reads a file with these further lines of [ndbd default], and lacks the
+  // metadata log: --initial has set it aside, or it is lost.
+  enum class Forgets : std::uint8_t { by_initial, by_loss };
+  void make_server_forget(std::uint32_t i, Forgets how, const char* parameters);
   // Lets these disks of a process hang, and the others answer. Bit w stands for that of worker w.
   static constexpr std::uint32_t kLogDisk = 1u << 31, kAllDisks = UINT32_MAX;
   void hang_disks(ProcessId p, std::uint32_t disks);
@@ -121,6 +126,10 @@ class Cluster {
     const meta::Catalog* seen = nullptr;
     std::shared_ptr<const meta::Catalog> keep;  // so that `seen` is not used for another one
     std::string last_words;
+    std::uint64_t forgotten = 0;  // the cluster that a management server has forgotten and not rejoined
+    bool set_aside = false;       // it has that cluster's log
+    // For its next start; the server keeps the address.
+    std::unique_ptr<std::optional<mgmt::Rejoining>> rejoining = std::make_unique<std::optional<mgmt::Rejoining>>();
   };
   void add_management(std::uint32_t i);
   void add_data(NodeId id);

@@ -47,6 +47,14 @@ class LogDisk {
     crashed();
     store_ = std::make_unique<MemoryLogStore>();
   }
+  void set_aside() {  // as `ndb-mgmd --initial` does
+    crashed();
+    set_aside_ = std::exchange(store_, std::make_unique<MemoryLogStore>());
+  }
+  void put_back() {  // REQUIRES: set_aside()
+    crashed();
+    store_ = std::move(set_aside_);
+  }
 
  private:
   std::pair<std::uint64_t, std::uint64_t> promise() const { return {store_->durable().term, store_->durable().vote}; }
@@ -58,6 +66,7 @@ class LogDisk {
   World& world_;
   Prng prng_;
   std::unique_ptr<MemoryLogStore> store_ = std::make_unique<MemoryLogStore>();
+  std::unique_ptr<MemoryLogStore> set_aside_;
   ProcessId process_ = 0;
   bool busy_ = false;
   bool hung_ = false, blocks_ = false;

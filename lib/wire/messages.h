@@ -121,7 +121,10 @@ struct Hello {
   // From an API client: 1 + the only worker that this link is for; 0 = for all. From a data node to a client: the
   // number of workers that take links of their own. Omitted from the encoding when it is 0.
   std::uint8_t worker_links = 0;
-  std::uint64_t feature_level() const { return session == 0 ? 1 : session; }  // of a server
+  // Added to the `session` of a server whose cluster has not had its first start.
+  static constexpr std::uint64_t kUnstarted = std::uint64_t{1} << 32;
+  std::uint64_t feature_level() const { return session == 0 ? 1 : session % kUnstarted; }  // of a server
+  bool of_started_cluster() const { return cluster_id != 0 && (session & kUnstarted) == 0; }
 };
 void encode(Writer& w, const Hello& h);
 bool decode(Reader& r, Hello* h);

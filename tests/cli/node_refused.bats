@@ -63,9 +63,15 @@ refused() {
   done
 }
 
-@test "no management server, no node id, an unknown one, one of another kind" {
+@test "no management server, no free node id, an unknown one, one of another kind" {
   start_mgmd 1 2
-  refused 2 "ndb-node: no node id: give --ndb-nodeid=N, or nodeid=N in the connect string" -c "$NDB_CONNECTSTRING"
+  exec 6<>"/dev/tcp/127.0.0.1/$PORT"
+  for id in 1 2; do
+    printf 'get nodeid\nversion: 525320\nnodetype: 0\nnodeid: %s\nuser: u\npassword: p\npublic key: k\ntimeout: 300\n\n' $id >&6
+  done
+  timeout 20 sed '/^nodeid: 2/q' <&6
+  refused 1 "ndb-node: no free node id found for a data node from host '127.0.0.1'; *" --connect-retries=0
+  exec 6>&-
   refused 1 "ndb-node: node id 77 is not a data node of the configuration" --ndb-nodeid=77
   refused 1 "ndb-node: node id 10 is not a data node of the configuration" --ndb-nodeid=10
   refused 5 "ndb-node: *127.0.0.1:1*" --ndb-nodeid=1 -c 127.0.0.1:1 --connect-retries=0
