@@ -11,7 +11,8 @@
 namespace ndb::changes {
 namespace {
 
-constexpr Time kSilence = 5 * kSecond;  // without a batch; then it says what it waits for
+constexpr Time kSilence = 2 * kSecond;  // without a batch; then it says what it waits for
+constexpr Time kIdle = 5 * kSecond;     // the same with --follow and no known trouble: epochs are seconds apart
 
 // While the cluster is down nothing is written, so no failing write would end a pipeline whose reader has exited.
 bool reader_is_gone() {
@@ -60,13 +61,16 @@ struct Changes final : cli::Command {
   }
 
   Result<const feed::Batch*> next(const cli::Tool& tool, client::Feed& feed) const {
+    bool told = false;
     for (Time waited = kSecond;; waited += kSecond) {
       const auto batch = feed.next(kSecond);
       if (!batch || *batch != nullptr) return batch;
       const std::string why = feed.reader().trouble().empty() ? "no epoch becomes durable" : feed.reader().trouble();
       if (!follow && static_cast<std::uint64_t>(waited / kSecond) >= timeout_s) return {Error::not_ready, why};
       if (reader_is_gone()) return {Error::os_failed, "nobody reads the output any more"};
-      if (waited == kSilence) tool.note("waiting: " + why);
+      if (told || waited < (follow && feed.reader().trouble().empty() ? kIdle : kSilence)) continue;
+      tool.note("waiting: " + why);
+      told = true;
     }
   }
 

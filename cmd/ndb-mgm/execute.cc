@@ -12,6 +12,7 @@
 #include "cli/tool.h"
 #include "commands.h"
 #include "os/credentials.h"
+#include "os/waiting.h"
 #include "config/parameters.h"
 #include "nodes.h"
 #include "os/files.h"
@@ -134,7 +135,8 @@ struct Execute final : Command {
   static int await_processes(Tool& tool, const ClusterStatus& before, const std::vector<NodeId>& nodes, bool stop) {
     const Time deadline = os::monotonic_now() + kStockRestartTimeout;
     Progress progress("waiting", "nodes");
-    for (;; ::usleep(50'000)) {
+    const os::Waiting waiting("for " + node_list(nodes) + (stop ? " to end" : " to restart"));
+    for (;; os::Waiting::sleep(50 * kMillisecond)) {
       const auto now = read_status(tool, kPatience);
       if (!now) return tool.fail(now.failure());
       std::vector<NodeId> late;

@@ -7,6 +7,7 @@
 #include "admin/connect.h"
 #include "client/side_table.h"
 #include "os/files.h"
+#include "os/waiting.h"
 
 namespace ndb::loading {
 
@@ -297,6 +298,10 @@ Failure Loader::take_results(bool wait) {
     again_.push_back(std::move(g));
   }
   if (tick) tick();
+  if (const Time stalled = wait && !idle() ? os::Loop::now() - progress_ : 0; stalled >= os::Waiting::kSilenceMax) {
+    const os::Waiting waiting("for the cluster to take rows: " + obstacle().sentence(), stalled);
+    os::Waiting::look();
+  }
   if (o_.patience == 0 || idle() || os::Loop::now() - progress_ <= o_.patience) return {};
   const Failure why = obstacle();
   return {why.error, fmt::format("{}; no progress for {} s (--timeout)", why.text, o_.patience / kSecond)};

@@ -64,7 +64,11 @@ Result<std::string> read_file(const std::string& path, std::size_t bytes_max) {
     if (n < 0 && errno == EINTR) continue;
     if (n < 0) return os_failure("read", path, errno);
     if (n == 0) return content;
-    if (content.size() + static_cast<std::size_t>(n) > bytes_max) return os_failure("read", path, EFBIG);
+    if (content.size() + static_cast<std::size_t>(n) > bytes_max) {
+      Failure f = os_failure("read", path, EFBIG);
+      f.text += "; the limit is " + std::to_string(bytes_max) + " bytes";
+      return f;
+    }
     content.append(buffer, static_cast<std::size_t>(n));
   }
 }

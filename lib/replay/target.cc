@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "admin/schema.h"
+#include "os/waiting.h"
 
 namespace ndb::apply {
 
@@ -118,6 +119,7 @@ bool columns_have_moved(const meta::Table& here, const meta::Table& source) {
 // An earlier run may have begun an alteration.
 Result<client::Table> when_unchanging(client::Cluster& cluster, const std::string& name) {
   constexpr Time kLookAgain = 200 * kMillisecond;
+  const os::Waiting waiting("for the alteration of table " + name + " to end");
   auto table = cluster.table(name);
   for (; table && table->definition().alteration.target; table = cluster.table(name)) cluster.sleep(kLookAgain);
   return table;

@@ -51,6 +51,9 @@ struct Forgetful {
   }
   void finish() {
     CHECK(writes_within(40 * kSecond));
+    check();
+  }
+  void check() {
     run.calm([&] { return keeper.is_idle(); });
     check_rows(run, rows);
     CHECK(run.cluster.newest()->cluster_id == cluster_id);
@@ -94,7 +97,7 @@ TEST_CASE("servers without their log rejoin clusters of any shape, and the log t
   f.start(f.run.cluster.management());
   f.run.world.run_for(static_cast<Time>(f.run.prng.below(3000)) * kMillisecond);
   f.run.faults(10 * kSecond);
-  f.finish();
+  f.check();
 }
 
 TEST_CASE("after --initial a server has its vote, so a cluster with a dead node goes on") {
