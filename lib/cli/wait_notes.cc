@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <cstdio>
+#include <cstdlib>
 #include <string>
 
 #include "os/waiting.h"
@@ -34,7 +35,8 @@ void print_wait_note(std::string_view sentence) {
 }  // namespace
 
 void begin_wait_notes(int argc, char** argv) {
-  if (argc < 1) return;
+  const char* wanted = std::getenv("NDB_WAIT_NOTES");
+  if (argc < 1 || (wanted != nullptr && std::string_view(wanted) == "0")) return;
   std::string_view format = "table";
   for (int i = 1; i < argc; ++i) {
     const std::string_view word = argv[i];

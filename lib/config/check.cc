@@ -220,7 +220,7 @@ class Checker {
     if (zero && other) error(default_line(Kind::ndbd), "HeartbeatOrder is 0 on some data nodes and not on others");
   }
 
-  // The host of an inactive node is often a placeholder, so mistakes count only among the others.
+  // The host of an inactive node is often made up, so mistakes count only among the others.
   bool hosts_need_placeholders() {
     const std::size_t before = problems_.size();
     host_mix(true);

@@ -46,8 +46,8 @@ std::set<NodeId> Leader::not_waited_for(const meta::Catalog& catalog) const {
 }
 
 // A group's last member in sync is silent. Its host may be gone for good, so it counts as any absent node does in a
-// restart, provided that a peer's files hold the durable epoch. `silent_since` kNever: it has returned without its files,
-// so waiting is in vain.
+// restart, provided that a peer's files hold the durable epoch. `silent_since` kNever: it has returned without its
+// files, so waiting is in vain.
 bool Leader::replaceable(Time now, const meta::Catalog& catalog, const meta::Node& node, Time silent_since,
                          env::Outbox& out) {
   const bool restored = std::ranges::any_of(catalog.group(node.group)->members, [&](NodeId id) {

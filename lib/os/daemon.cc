@@ -139,7 +139,8 @@ Result<Daemon> daemonise(const DaemonOptions& options) {
       writing.reset();
       d.caller_ = true;
       d.server_ = child;
-      const Waiting waiting(options.awaited);
+      // A server that has to wait for others says so itself, two seconds after its own start.
+      const Waiting waiting(options.awaited, -kSecond);
       d.hear(reading.get(), child);
       return d;
     }

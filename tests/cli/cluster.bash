@@ -2,6 +2,7 @@
 # system and live under a fresh directory; they are ended by their own ids.
 BIN=${NDB_BIN:?set NDB_BIN to the folder of the programs}
 PATH=$BIN:/usr/bin:$PATH  # Debian's python3: the wrapper of a version manager takes ten times as long to start
+export NDB_WAIT_NOTES=0   # what a tool prints must not depend on the speed of the machine
 
 # A configuration with a management server 10, data nodes $1.. and two API nodes; $REPLICAS (2), $MEMORY (32M) and lines in
 # $DEFAULTS go to [ndbd default], lines in $EXTRA to the end.

@@ -130,7 +130,7 @@ both_started() {
 }
 
 @test "scenario 6: a server without a file takes the configuration from its peer, also when that comes later" {
-  start 11 -c "127.0.0.1:$P10"
+  NDB_WAIT_NOTES=1 start 11 -c "127.0.0.1:$P10"
   until_true grep -q 'waiting for a configuration' "$DIR/11.log"
   start 10 -f "$DIR/two.ini" --nowait-nodes=11
   at_generation 1 10 11

@@ -70,7 +70,7 @@ refused() {
     printf 'get nodeid\nversion: 525320\nnodetype: 0\nnodeid: %s\nuser: u\npassword: p\npublic key: k\ntimeout: 300\n\n' $id >&6
   done
   timeout 20 sed '/^nodeid: 2/q' <&6
-  refused 1 "ndb-node: no free node id found for a data node from host '127.0.0.1'; *" --connect-retries=0
+  refused 1 "ndb-node: no free node id found for a data node from host '127.0.0.1'; *" --connect-retries=0 -c "$NDB_CONNECTSTRING"
   exec 6>&-
   refused 1 "ndb-node: node id 77 is not a data node of the configuration" --ndb-nodeid=77
   refused 1 "ndb-node: node id 10 is not a data node of the configuration" --ndb-nodeid=10

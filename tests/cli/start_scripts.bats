@@ -34,7 +34,7 @@ memory_is() { ndb-config show 2>/dev/null | grep -q "^DataMemory=$1"; }
 
 @test "a tool says what it waits for, on standard error alone" {
   status=0
-  ndb-mgm wait --timeout=3 --format=json >"$DIR/out" 2>"$DIR/err" || status=$?
+  NDB_WAIT_NOTES=1 ndb-mgm wait --timeout=3 --format=json >"$DIR/out" 2>"$DIR/err" || status=$?
   [ "$status" -eq 7 ]
   grep -q '^ndb-mgm: waiting for ' "$DIR/err"
   json 'j["error"]["retry"]' <"$DIR/out"
