@@ -55,8 +55,8 @@ int answer_order(const std::vector<std::string>& words, const Outcome& o, const 
   std::erase_if(nodes, [](const std::string& word) { return word.starts_with('-'); });
   if (names_all(nodes)) {
     print_line(verb == "start"  ? "NDB Cluster is being started."
-               : verb == "stop" ? "NDB Cluster has shutdown."
-                                : "All DB nodes are being restarted.");
+               : verb == "stop" ? "Executing STOP on all nodes.\nNDB Cluster has shutdown."
+                                : "Executing RESTART on all nodes.\nAll DB nodes are being restarted.");
     return kExitDone;
   }
   for (const std::string& node : nodes) {
@@ -76,6 +76,8 @@ int answer_statement(Tool& tool, const Statement& s) {
   const ClusterStatus before = status ? *status : ClusterStatus();
   const Outcome o = captured([&] { return run_statement(tool, s); });
   if (order) return answer_order(s.words, o, before);
+  if (o.failure.error == Error::no_such_node && s.kind == Statement::Kind::status)
+    return print_line(s.words[0] + ": Node not found"), o.status;
   if (o.status != kExitDone && !o.failure.text.empty()) return print_failure(o);
   if (verb == "shutdown") {
     const auto ended = std::ranges::count_if(before.nodes, [](auto& n) { return n.connected && n.type != "api"; });
@@ -86,6 +88,10 @@ int answer_statement(Tool& tool, const Statement& s) {
   } else if (verb == "single-user") {
     print_line(
         "Exiting single user mode in progress.\nUse ALL STATUS or SHOW to see when single user mode has been exited.");
+  } else if (s.kind == Statement::Kind::request && s.words[0] == "purge stale sessions") {
+    print_line("No sessions purged");
+  } else if (s.kind == Statement::Kind::request) {
+    print_line("Abort of backup " + s.words[1].substr(s.words[1].find('=') + 1) + " ordered");
   } else {
     print(o.printed);
   }

@@ -1,5 +1,6 @@
 // stop and restart: an order to nodes, and waiting for what follows from it.
 #include "base/text.h"
+#include "cli/ndb_names.h"
 #include "commands.h"
 #include "nodes.h"
 #include "os/files.h"
@@ -74,7 +75,7 @@ class NodeOrder : public Command {
                              : wait_  ? done_ + " " + node_list(*told)
                                       : node_list(*told) + under_way;
     print_order(tool, text, order_.nodes, changed, false);
-    if (changed && !wait_) advise(tool);
+    if (changed && !wait_ && ndb_name() == nullptr) advise(tool);
     return kExitDone;
   }
 

@@ -92,6 +92,11 @@ std::string value_layout(const meta::Column& column, std::optional<Bytes> text, 
       return fmt::format("{:f}", std::strtof(value.c_str(), nullptr));
     case Type::float64:
       return fmt::format("{:f}", std::strtod(value.c_str(), nullptr));
+    case Type::decimal: {  // NDB's backups give all digits
+      const std::size_t first = value.starts_with('-') ? 1 : 0, point = std::min(value.find('.'), value.size());
+      return point <= first ? value
+                            : value.erase(first, std::min(value.find_first_not_of('0', first), point - 1) - first);
+    }
     case Type::datetime:
       std::ranges::replace(value, ' ', '/');
       return value;
