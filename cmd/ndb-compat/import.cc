@@ -27,6 +27,7 @@ std::string importer_path() {
 Result<JsonValue> run_importer(std::vector<std::string> words) {
   words.insert(words.begin(), {importer_path(), "--format=json"});
   std::vector<char*> argv;
+  argv.reserve(words.size() + 1);
   for (std::string& word : words) argv.push_back(word.data());
   argv.push_back(nullptr);
   int ends[2];

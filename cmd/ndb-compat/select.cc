@@ -62,8 +62,8 @@ class Selection {
 
   Failure print_row(Bytes image) {
     std::string line;
-    for (std::uint16_t c = 0; c < columns_.size(); c++) {
-      const store::Value value = table_.shape().get(image, c);
+    for (std::size_t c = 0; c < columns_.size(); c++) {
+      const store::Value value = table_.shape().get(image, static_cast<std::uint16_t>(c));
       std::string text;
       if (value.reference) {
         if (Failure f = client::SideTable(cluster_, table_).read(value, [&](Bytes piece) { text += piece; })) return f;

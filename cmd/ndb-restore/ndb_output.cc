@@ -69,8 +69,9 @@ Failure RowPrinter::print(const Restored& table, const std::vector<loading::Text
     const meta::Column& column = output.columns.at(i);
     const bool null = fields[i].kind == loading::TextField::Kind::null;
     const std::string quote = null ? "" : column.type <= meta::Type::decimal ? quote_ : string_quote_;
-    unwritten_ +=
-        quote + compat::value_layout(column, null ? std::nullopt : std::optional(fields[i].text), style_) + quote;
+    unwritten_.append(quote)
+        .append(compat::value_layout(column, null ? std::nullopt : std::optional(fields[i].text), style_))
+        .append(quote);
     unwritten_ += i + 1 < fields.size() ? separator_ : line_end_;
   }
   return {};

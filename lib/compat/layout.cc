@@ -64,7 +64,7 @@ std::string type_layout(const meta::Column& c) {
   }
 }
 
-std::string attribute_layout(const meta::Table& t, std::uint16_t number) {
+std::string attribute_layout(const meta::Table& t, std::size_t number) {
   const meta::Column& c = t.columns[number];
   const bool key = std::ranges::count(t.primary_key, number) != 0;
   std::string line = fmt::format("{} {} {}", c.name, type_layout(c),
@@ -151,7 +151,7 @@ std::string properties_layout(const meta::Table& t) {
 
 std::string attributes_layout(const meta::Table& table) {
   std::string text = "-- Attributes --\n";
-  for (std::uint16_t c = 0; c < table.columns.size(); c++) text += attribute_layout(table, c);
+  for (std::size_t c = 0; c < table.columns.size(); c++) text += attribute_layout(table, c);
   return text;
 }
 

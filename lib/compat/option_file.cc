@@ -105,7 +105,8 @@ Failure OptionFiles::include(std::string_view directive, const std::string& wher
   const auto names = source_.list(path);
   if (!names) return refuse(names.failure().sentence());
   for (const std::string& name : *names) {
-    if (Failure f = name.ends_with(".cnf") ? read_file(path + "/" + name, false, depth) : Failure{}) return f;
+    if (Failure f = name.ends_with(".cnf") ? read_file(fmt::format("{}/{}", path, name), false, depth) : Failure{})
+      return f;
   }
   return {};
 }
