@@ -62,7 +62,7 @@ bool import_one(std::size_t number, const std::string& database, const std::stri
   a.set("table", table_in(database, table));
   a.set("rejects", rejects);
   a.set("dialect", "mysql");
-  if (!a.has("fields-terminated-by") && !a.has("csvopt")) a.set("fields-terminated-by", "\\t");
+  if (!a.has("fields-terminated-by")) a.set("fields-terminated-by", "\\t");
   if (a.number("max-rows", 0) == 0) a.remove("max-rows");
   if (a.number("monitor", 2) == 0) a.set("quiet");
   if (a.text("output-type") == "null") a.set("dry-run");

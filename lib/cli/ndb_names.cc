@@ -102,8 +102,27 @@ void settle_backup_operands(Arguments* a) {
   if (!tables.empty()) a->set("include-tables", tables);
 }
 
+// The letters of --csvopt override the options that they stand for.
+Failure settle_import(Arguments* a) {
+  if (ndb_name() == nullptr && a->flag("continue") && a->operands().size() > 1)
+    return {Error::bad_definition,
+            "option '--continue' is not supported: use ndb_import, or one command for each file"};
+  for (const char letter : a->text("csvopt")) {
+    if (std::string_view("dcqnr").find(letter) == std::string_view::npos)
+      return {Error::bad_definition, "--csvopt takes the letters d, c, q, n and r"};
+    if (letter == 'd' || letter == 'q') a->remove("fields-enclosed-by");
+    if (letter == 'd') a->remove("fields-optionally-enclosed-by");
+    if (letter == 'd') a->remove("fields-escaped-by");
+    if (letter == 'q') a->set("fields-optionally-enclosed-by", "\"");
+    if (letter == 'd' || letter == 'c') a->set("fields-terminated-by", letter == 'c' ? "," : "\\t");
+    if (letter != 'c' && letter != 'q') a->set("lines-terminated-by", letter == 'r' ? "\\r\\n" : "\\n");
+  }
+  return {};
+}
+
 Failure settle_client(const ToolSyntax& syntax, compat::Program program, Arguments* a) {
   if (Failure f = program == compat::kMgm || program == compat::kWaiter ? settle_host(syntax, a) : Failure{}) return f;
+  if (Failure f = program == compat::kImport ? settle_import(a) : Failure{}) return f;
   if (program == compat::kRestore && ndb_name() != nullptr) settle_backup_operands(a);
   if (const auto path = a->value("ndb-tls-search-path")) ::setenv(os::kSearchPathVariable, path->c_str(), 1);
   const std::string tls = a->text("ndb-mgm-tls", "relaxed");
