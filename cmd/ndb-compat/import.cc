@@ -55,8 +55,8 @@ void report_line(const std::string& line) { std::fprintf(stderr, "%s\n", line.c_
 // True: it has succeeded.
 bool import_one(std::size_t number, const std::string& database, const std::string& file) {
   compat::Arguments a = ndb_arguments();
-  const std::string base = file.substr(file.rfind('/') + 1), stem = base.substr(0, base.find('.'));
-  const std::string table = a.text("table", stem), directory = a.text("state-dir", ".");
+  const std::string base = file.substr(file.rfind('/') + 1), stem = base.substr(0, base.rfind('.'));
+  const std::string table = a.text("table", stem.substr(0, stem.find('.'))), directory = a.text("state-dir", ".");
   const std::string rejects = (directory == "." ? "" : directory + "/") + stem + ".rej";
   a.remove_operands();
   a.set("table", table_in(database, table));
