@@ -26,7 +26,7 @@ Result<Version> change_database(Client& tool, const std::string& verb, const std
   if (auto wrong = meta::wrong_name(name); !wrong.empty())
     return {Error::bad_definition, "the name of the database " + wrong};
   if (Failure f = admit_details(tool, true)) return f;
-  keys.emplace_back("database", '"' + name + '"');  // the server takes one pair of quotes away
+  keys.emplace_back("database", name);
   return version_in(tool.change("ndb " + verb + " database", std::move(keys), {}));
 }
 }  // namespace
