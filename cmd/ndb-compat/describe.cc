@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "compat/layout.h"
 #include "meta/names.h"
+#include "os/waiting.h"
 #include "programs.h"
 #include "store/long_value.h"
 
@@ -111,9 +112,9 @@ void list_table(const meta::Table& t, bool only_indexes) {
 int run_desc(Tool& tool, client::Cluster& cluster) {
   for (const std::string& name : ndb_arguments().operands()) {
     Failure f = describe_object(tool, cluster, name);
+    const os::Waiting waiting("for '" + name + "' to exist");
     for (std::int64_t i = 0; f.error == Error::no_such_table && i < ndb_arguments().number("retries", 0); i++) {
-      if (i == 2) tool.note("waiting for '" + name + "' to exist");
-      cluster.sleep(kSecond);
+      os::Waiting::sleep(kSecond);
       f = describe_object(tool, cluster, name);
     }
     if (f && f.error != Error::no_such_table) return tool.fail(f);

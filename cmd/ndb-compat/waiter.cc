@@ -1,6 +1,4 @@
 // ndb_waiter: waits until the data nodes are in one state.
-#include <unistd.h>
-
 #include <algorithm>
 #include <map>
 
@@ -8,6 +6,7 @@
 #include "admin/status.h"
 #include "cli/node_list.h"
 #include "os/files.h"
+#include "os/waiting.h"
 #include "programs.h"
 
 namespace ndb::cli {
@@ -36,15 +35,14 @@ class Waiter {
     const Time timeout = std::clamp<std::int64_t>(arguments_.number("timeout", 120), 0, INT32_MAX) * kSecond;
     const Time began = os::monotonic_now();
     Time deadline = timeout == 0 ? kNever : began + timeout;
-    bool told = false;
-    for (int extensions = 0;; ::usleep(100'000)) {
+    os::Waiting waiting("for the data nodes");
+    for (int extensions = 0;; os::Waiting::sleep(100 * kMillisecond)) {
       const Failure failure = look();
       if (failure && !answered_) return no_server(failure);
       const std::vector<NodeId> late = late_nodes();
       if (!failure && !states_.empty() && late.empty()) return report(kExitDone);
       const Time now = os::monotonic_now();
-      if (now - began >= 2 * kSecond && verbose_ > 0 && !std::exchange(told, true))
-        tool_.note(fmt::format("waiting for {} to be {}", late.empty() ? "data nodes" : node_list(late), wanted_));
+      if (!late.empty()) waiting.now_for(fmt::format("for {} to be {}", node_list(late), wanted_));
       if (now < deadline) continue;
       if (failure) return no_server(failure);
       const bool starting = std::ranges::all_of(late, [&](NodeId id) { return states_[id] == "STARTING"; });

@@ -16,6 +16,7 @@
 #include "cli/version.h"
 #include "os/credentials.h"
 #include "os/files.h"
+#include "os/waiting.h"
 
 namespace ndb::cli {
 namespace {
@@ -149,7 +150,7 @@ bool needs_server(compat::Program program, const Arguments& a) {
 }
 
 // If none answers, the tool's own first request says so.
-void await_server(std::string_view name, const Arguments& a) {
+void await_server(const Arguments& a) {
   constexpr std::int64_t kYear_s = 31'536'000;
   const std::int64_t tries = std::min(a.number("connect-retries", ndb_name() != nullptr ? 12 : 1), kYear_s);
   const std::int64_t delay_s = std::clamp<std::int64_t>(a.number("connect-retry-delay", 5), 0, kYear_s);
@@ -158,11 +159,10 @@ void await_server(std::string_view name, const Arguments& a) {
   const Time began = os::monotonic_now();
   const Time deadline = tries < 0 ? kNever : began + std::min((tries - 1) * delay_s, kYear_s) * kSecond;
   admin::Management management(*servers);
-  for (bool told = false; os::monotonic_now() < deadline; ::usleep(200'000)) {
+  const os::Waiting waiting("for a management server at '" + servers->text + "'");
+  for (; os::monotonic_now() < deadline; os::Waiting::sleep(200 * kMillisecond)) {
     const Error error = management.ask("check connection", {}, 2 * kSecond).error();
     if (error != Error::unreachable && error != Error::timed_out) return;
-    if (os::monotonic_now() - began < 2 * kSecond || std::exchange(told, true)) continue;
-    print_note(name, "waiting for a management server at '" + servers->text + "'");
   }
 }
 
@@ -230,7 +230,7 @@ std::optional<int> translate_arguments(const ToolSyntax& syntax, int* argc, char
   const bool server = program.program == compat::kNdbd || program.program == compat::kMgmd;
   if (Failure f = server ? settle_server(program.program, &a) : settle_client(syntax, program.program, &a))
     return refuse_arguments(name, f);
-  if (!server && !a.flag("help") && !a.flag("version") && needs_server(program.program, a)) await_server(name, a);
+  if (!server && !a.flag("help") && !a.flag("version") && needs_server(program.program, a)) await_server(a);
 
   self.words = a.words();
   self.argv = {(*argv)[0]};
