@@ -3,6 +3,7 @@
 #include "base/text.h"
 #include "client/filled_columns.h"
 #include "sql/convert.h"
+#include "sql/number_as_bytes.h"
 #include "store/text.h"
 
 namespace ndb::sql {
@@ -33,6 +34,7 @@ Failure encode_row(VirtualTable& t, const std::string* old_key, sqlite3_value** 
   std::vector<std::string> scratch(values.size());
   t.numbered = -1;
   for (std::size_t i = 0; i < values.size(); i++) {
+    if (Failure f = refuse_number_as_bytes(definition[i], columns[i])) return f;
     if (Error e = from_sqlite(definition[i], columns[i], &values[i], &scratch[i]); e != Error::ok) {
       if (e == Error::value_out_of_range) return store::out_of_range(definition[i]);
       return {e, "column '" + definition[i].name + "': " + std::string(error_info(e).sentence)};
