@@ -53,11 +53,12 @@ reads() {
 
 all_bytes() { printf '%02X' {0..255}; }
 # reads_bytes FILE [OPTION..]: every byte value, a BIT, a text that looks like null, and an instant.
+# MariaDB does not escape the bytes of a BIT, so this one holds no tab and no line feed.
 reads_bytes() {
   ndb-sql -e 'DELETE FROM bytes'
   ndb-import -t bytes "$@"
   [ "$(ndb-sql --format=tsv -e 'SELECT hex(v), bits, hex(word), at FROM bytes' | tail -n +2 | tr '\t' ' ')" = \
-    "$(all_bytes) 2569 5C4E 2026-07-01 10:00:00" ]
+    "$(all_bytes) 2817 5C4E 2026-07-01 10:00:00" ]
 }
 
 # bats test_tags=long
@@ -78,7 +79,7 @@ reads_bytes() {
   reads e.tsv
   reads e.tsv --dialect=mysql-batch
   maria -e "CREATE TABLE bytes (id INT, v VARBINARY(300), bits BIT(12), word VARCHAR(9), at TIMESTAMP NULL);
-    INSERT INTO bytes VALUES (1, x'$(all_bytes)', 2569, x'5c4e', '2026-07-01 12:00:00');
+    INSERT INTO bytes VALUES (1, x'$(all_bytes)', 2817, x'5c4e', '2026-07-01 12:00:00');
     SELECT * FROM bytes INTO OUTFILE '$PWD/f.txt'"
   maria --column-names --binary-as-hex -e 'SELECT * FROM bytes' >g.tsv
   reads_bytes f.txt --dialect=mysql --time-zone=+02:00
@@ -116,7 +117,7 @@ pg() { PGCLIENTENCODING=UTF8 PGTZ=Asia/Kathmandu as_postgres psql -X -q -v ON_ER
   for file in a.txt b.tsv c.csv d.csv e.csv; do reads $file; done
   reads a.txt --dialect=postgres
   reads d.csv --dialect=postgres-csv
-  query="SELECT 1, '\\x$(all_bytes)'::bytea, 2569::bit(12), '\\N', '2026-07-01 10:00:00Z'::timestamptz"
+  query="SELECT 1, '\\x$(all_bytes)'::bytea, 2817::bit(12), '\\N', '2026-07-01 10:00:00Z'::timestamptz"
   pg -c "COPY ($query) TO STDOUT" >f.txt
   pg -c "COPY ($query) TO STDOUT (FORMAT csv)" >g.csv
   reads_bytes f.txt --dialect=postgres
