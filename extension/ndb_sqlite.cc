@@ -4,6 +4,7 @@
 //                                      argument: also those that were created since.
 //   SELECT ndb_sql('CREATE TABLE ..'); runs statements as ndb-sql does, in a transaction of their own, and returns the
 //                                      first value of the result, else the number of changed rows
+//   SELECT ndb_snapshot();             the transaction, which it begins if need be, reads one moment of the cluster
 //
 // The tables are virtual ones in the schema `temp`, so a database file never refers to them. BEGIN, COMMIT and ROLLBACK
 // are those of the program. Values of types that SQLite lacks (wide DECIMALs, dates, times, BIGINT UNSIGNED beyond
@@ -19,6 +20,7 @@
 #include "admin/management_schema.h"
 #include "sql/convert.h"
 #include "sql/functions.h"
+#include "sql/snapshots.h"
 #include "sql/state.h"
 
 const sqlite3_api_routines* sqlite3_api = nullptr;
@@ -143,6 +145,13 @@ void ndb_sql(sqlite3_context* context, int, sqlite3_value** argument) {
   }
 }
 
+void ndb_snapshot(sqlite3_context* context, int, sqlite3_value**) {
+  const Result<Epoch> epoch = sql::begin_snapshot(static_cast<Extension*>(sqlite3_user_data(context))->state);
+  if (epoch) return sqlite3_result_int64(context, static_cast<sqlite3_int64>(*epoch));
+  fail(context, epoch.failure().sentence());
+  if (is_temporary(epoch.error())) sqlite3_result_error_code(context, SQLITE_LOCKED);
+}
+
 void end(void* extension) {
   auto* x = static_cast<Extension*>(extension);
   x->state.end();
@@ -174,6 +183,8 @@ extern "C" __attribute__((visibility("default"))) int sqlite3_extension_init(sql
     rc = sqlite3_create_function_v2(db, "ndb_connect", 1, flags, x, ndb_connect, nullptr, nullptr, nullptr);
   if (rc == SQLITE_OK) rc = sqlite3_create_function_v2(db, "ndb_sql", 1, flags, x, ndb_sql, nullptr, nullptr, nullptr);
   sql::add_collations(db);
+  if (rc == SQLITE_OK)
+    rc = sqlite3_create_function_v2(db, "ndb_snapshot", 0, flags, x, ndb_snapshot, nullptr, nullptr, nullptr);
   // The collation is the last to go when the connection is closed, behind the virtual tables.
   if (rc == SQLITE_OK)
     rc = sqlite3_create_collation_v2(db, sql::kExactCollation, SQLITE_UTF8, x, sql::compare_exact, end);

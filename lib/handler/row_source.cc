@@ -32,6 +32,7 @@ void RowSource::Queue::clear() {
 }
 
 void RowSource::nothing() {
+  committed_ = x_.committed();
   at_end_ = true;
   scan_over_ = true;
   counting_ = false;
@@ -54,7 +55,7 @@ Failure RowSource::by_key(Bytes key) {
     one_ = mine->value_or("");
     return found(mine->has_value());
   }
-  if (!locks()) return found(x_.cluster().read(table_, key, &one_));
+  if (!locks()) return found(committed_.read(table_, key, &one_));
   x_.begin();
   if (Failure f = x_.flush()) return f;
   return found(x_.client().read_key(table_, key, &one_, locking_.lock, locking_.wait));
@@ -78,7 +79,7 @@ Failure RowSource::by_unique_unchanged(std::size_t index, client::Values values)
     if (Failure f = x_.flush()) return f;
   }
   const Failure f = found(locks() ? x_.client().read_unique(table_, index, values, &one_, locking_.lock, locking_.wait)
-                                  : x_.cluster().read_unique(table_, index, values, &one_));
+                                  : committed_.read_unique(table_, index, values, &one_));
   store::KeyBuffer buffer;
   at_end_ = at_end_ || x_.own(table_.id(), table_.shape().key_of(image_, buffer)) != nullptr;
   return f;
@@ -90,7 +91,7 @@ Failure RowSource::count_only() {
   nothing();
   counting_ = true;
   passed_ = 0;
-  auto n = x_.cluster().count(table_);
+  auto n = committed_.count(table_);
   if (!n) return n.failure();
   counted_ = *n;
   at_end_ = counted_ == 0;
@@ -200,7 +201,7 @@ Failure RowSource::scan(client::ScanOptions options, bool sorted) {
 
 Failure RowSource::start_scan() {
   piece_ = 0;
-  auto s = x_.cluster().scan(table_, options_);
+  auto s = committed_.scan(table_, options_);
   if (!s) return s.failure();
   scan_.emplace(std::move(*s));
   scan_over_ = false;
@@ -239,7 +240,7 @@ Result<bool> RowSource::bring_up_to_date() {
   const Bytes key = table_.shape().key_of(image_, buffer);
   const auto* mine = x_.own(table_.id(), key);
   if (mine == nullptr && !own_keys_.contains(table_.shape(), key)) return true;
-  const Result<bool> exists = mine != nullptr ? mine->has_value() : x_.cluster().read(table_, key, &one_);
+  const Result<bool> exists = mine != nullptr ? mine->has_value() : committed_.read(table_, key, &one_);
   if (mine != nullptr && *exists) one_ = **mine;
   image_ = one_;
   return exists;

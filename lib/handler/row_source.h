@@ -44,6 +44,10 @@ class RowSource {
   Failure next();
   bool at_end() const { return at_end_; }
   Bytes image() const { return image_; }
+  // A TEXT or BLOB value of that row, in pieces.
+  Failure read_value(const store::Value& value, const std::function<void(Bytes)>& take) const {
+    return committed_.read_value(table_, value, take);
+  }
 
  private:
   class Queue {
@@ -75,6 +79,7 @@ class RowSource {
   Transaction& x_;
   const client::Table& table_;
   Locking locking_;
+  CommittedRows committed_;  // as of the last positioning
   client::ScanOptions options_;
   const store::SortOrder* order_ = nullptr;  // of the range
   bool sorted_ = false;

@@ -13,7 +13,7 @@ constexpr std::uint64_t kLookupsToBegin = 32;
 constexpr int kScansToBegin = 3;  // then the whole table: the next scan would cost as much
 }  // namespace
 
-Failure TableCopy::ask(client::Cluster& cluster, const client::Table& table, bool scan) {
+Failure TableCopy::ask(const CommittedRows& rows, const client::Table& table, bool scan) {
   if (state_ == State::complete || state_ == State::too_large) return {};
   if (scan)
     credit_ = ++scans_ < kScansToBegin ? 0 : UINT64_MAX;
@@ -21,7 +21,8 @@ Failure TableCopy::ask(client::Cluster& cluster, const client::Table& table, boo
     credit_ += kRowsPerLookup;
   if (state_ == State::waiting) {
     if (credit_ < kLookupsToBegin * kRowsPerLookup) return {};
-    auto s = cluster.scan(table);
+    rows_ = rows;
+    auto s = rows_.scan(table);
     if (!s) return s.failure();
     scan_.emplace(std::move(*s));
     table_ = table;
@@ -33,6 +34,7 @@ Failure TableCopy::ask(client::Cluster& cluster, const client::Table& table, boo
     if (!more) return more.failure();
     if (!*more) {
       scan_.reset();
+      rows_ = {};
       state_ = State::complete;
       return {};
     }

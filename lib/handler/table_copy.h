@@ -9,7 +9,7 @@
 #include <optional>
 #include <vector>
 
-#include "client/cluster.h"
+#include "handler/committed_rows.h"
 
 namespace ndb::handler {
 
@@ -19,7 +19,7 @@ class TableCopy {
 
   // Called for each lookup that a data node would answer: one row by its key, or a scan. May read a stretch of the
   // table.
-  Failure ask(client::Cluster& cluster, const client::Table& table, bool scan);
+  Failure ask(const CommittedRows& rows, const client::Table& table, bool scan);
   bool complete() const { return state_ == State::complete; }
 
   // Candidate rows for these stored forms (there may be false matches): for the first, `from` is kNone. REQUIRES:
@@ -40,6 +40,7 @@ class TableCopy {
   std::uint64_t credit_ = 0;  // rows that may be read
   int scans_ = 0;
   client::Table table_;
+  CommittedRows rows_;
   std::optional<client::Scan> scan_;
   std::string images_;
   std::vector<std::size_t> offsets_;

@@ -103,6 +103,7 @@ void Transaction::undo_to(std::size_t changes) {
 // ---- writes
 
 Failure Transaction::add(wire::Op op, const client::Table& table, Bytes key, Bytes image) {
+  if (has_snapshot()) return {Error::read_only_snapshot, {}};
   begin();
   if (Failure f = client_->add(op, table, key, image)) return f;
   note(table, key, op == wire::Op::remove ? std::nullopt : OwnRows::Row(image));
@@ -110,6 +111,7 @@ Failure Transaction::add(wire::Op op, const client::Table& table, Bytes key, Byt
 }
 
 Failure Transaction::add_patch(const client::Table& table, Bytes key, Bytes patch, Bytes image) {
+  if (has_snapshot()) return {Error::read_only_snapshot, {}};
   begin();
   if (Failure f = client_->add(wire::Op::update, table, key, patch)) return f;
   note(table, key, OwnRows::Row(image));
@@ -132,6 +134,7 @@ bool Transaction::should_flush() const {
 }
 
 Failure Transaction::flush() {
+  if (has_snapshot()) return {Error::read_only_snapshot, {}};  // every lock follows a flush
   if (collected_ == 0) return {};
   collected_ = collected_bytes_ = 0;
   Failure f = judge_numbers(client_->execute());
@@ -155,6 +158,15 @@ Failure Transaction::judge_numbers(Failure f) {
   if (f.error != Error::row_exists || tables.empty()) return f;
   for (const auto& [id, table] : tables) client::SideTable(*cluster_, table).give_up_numbers();
   return only_numbers ? Failure{Error::row_changed, {}} : f;
+}
+
+// ---- snapshots
+
+Result<Epoch> Transaction::begin_snapshot() {
+  auto snapshot = cluster_->snapshot();
+  if (!snapshot) return snapshot.failure();
+  snapshot_ = std::make_shared<client::Snapshot>(std::move(*snapshot));
+  return snapshot_->epoch();
 }
 
 // ---- own writes

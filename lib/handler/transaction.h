@@ -19,6 +19,7 @@
 #include <set>
 
 #include "client/cluster.h"
+#include "handler/committed_rows.h"
 #include "handler/locking.h"
 #include "handler/own_rows.h"
 
@@ -67,6 +68,14 @@ class Transaction {
   bool should_flush() const;  // so much is collected
   Failure flush();
 
+  // ---- snapshots
+  // Until end_snapshot(), reads see one moment of the cluster, and writes and locks fail with read_only_snapshot. It is
+  // independent of begin() and end(). Returns its epoch. REQUIRES: no own writes.
+  Result<Epoch> begin_snapshot();
+  void end_snapshot() { snapshot_.reset(); }
+  bool has_snapshot() const { return snapshot_ != nullptr; }
+  CommittedRows committed() const { return {*cluster_, snapshot_}; }
+
   // ---- own writes
   bool has_changes() const { return !changed_.empty(); }
   OwnRows* changed(TableId table);                          // null: none
@@ -109,6 +118,7 @@ class Transaction {
   bool keys_given_ = false;                          // some insert a row with another key
   std::set<std::pair<TableId, std::string>> absent_;
   std::map<TableId, bool> lockable_;
+  std::shared_ptr<client::Snapshot> snapshot_;
 };
 
 }  // namespace ndb::handler

@@ -27,6 +27,7 @@ Failure join_transaction(VirtualTable& t) {
 
 Result<bool> prepare_locking_read(VirtualTable& t) {
   Session::State& s = *t.state;
+  if (s.transaction.has_snapshot()) return false;
   // After a failure, COMMIT fails whatever the program has read.
   if (!in_write_transaction(s) || s.transaction.failed()) return false;
   if (Result<bool> may = s.transaction.may_lock(t.table); !may || !*may) return may;

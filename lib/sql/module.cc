@@ -5,7 +5,6 @@
 #include <cstring>
 #include <new>
 
-#include "client/side_table.h"
 #include "handler/rivals.h"
 #include "handler/row_source.h"
 #include "sql/convert.h"
@@ -189,7 +188,7 @@ Failure start(Cursor& c, const std::vector<Condition>& all) {
   const bool sorted = plan >= kRange && ((plan - kRange) & 2) != 0;
   if (!c.rows.locks() && !changed && !sorted && t.state->lone_statement) {
     handler::TableCopy& copy = t.state->copies[t.table.id()];
-    if ((f = copy.ask(*t.state->cluster, t.table, plan == kScan))) return f;
+    if ((f = copy.ask(t.state->transaction.committed(), t.table, plan == kScan))) return f;
     std::string stored;
     const auto columns = copy.complete() ? equal_columns(t.table, all, &stored) : std::vector<std::uint16_t>();
     const bool by_key = (plan == kPoint || (plan >= kUnique && plan < kRange)) && names_one_row(t.table, all);
@@ -273,8 +272,7 @@ int column(sqlite3_vtab_cursor* cursor, sqlite3_context* ctx, int i) {
     return SQLITE_OK;
   }
   if (value.reference) {
-    if (Failure f = client::SideTable(*t.state->cluster, t.table).read(value, [&](Bytes piece) { whole += piece; }))
-      return failed(t, f);
+    if (Failure f = c.rows.read_value(value, [&](Bytes piece) { whole += piece; })) return failed(t, f);
     value = store::Value::of_bytes(whole);
   }
   (t.state->embedded ? to_sqlite_in_extension : to_sqlite)(t.table.definition().columns[n], value, ctx);
@@ -328,6 +326,7 @@ Result<bool> put(VirtualTable& t, const std::string* old_key, sqlite3_value** ar
 int update(sqlite3_vtab* v, int argc, sqlite3_value** argv, sqlite3_int64* inserted) {
   VirtualTable& t = table_of(v);
   Session::State& s = *t.state;
+  if (s.transaction.has_snapshot()) return failed(t, {Error::read_only_snapshot, {}});
   s.transaction.begin();
   t.just_joined = s.only_locks = false;
   t.ignores = sqlite3_vtab_on_conflict(s.db) == SQLITE_IGNORE;
@@ -352,9 +351,11 @@ int begin(sqlite3_vtab* v) {
   VirtualTable& t = table_of(v);
   Session::State& s = *t.state;
   if (Failure f = s.check_name(t.table)) return failed(t, f);
+  if (s.transaction.has_snapshot() && !s.own_statement) return failed(t, {Error::read_only_snapshot, {}});
   s.transaction.begin();
   if (!s.joined) s.savepoints.assign(1, sqlite3_get_autocommit(s.db) != 0 ? 0 : s.transaction.mark());
-  s.joined = t.written = t.just_joined = true;
+  s.joined = t.just_joined = true;
+  t.written = !s.transaction.has_snapshot();
   t.writer->forget_reads();
   return SQLITE_OK;
 }
@@ -374,12 +375,14 @@ int sync(sqlite3_vtab* v) {
 }
 
 int commit(sqlite3_vtab* v) {
+  table_of(v).state->transaction.end_snapshot();
   table_of(v).state->joined = table_of(v).written = false;
   if (table_of(v).state->embedded) table_of(v).state->row_numbers.clear();
   return SQLITE_OK;
 }
 
 int rollback(sqlite3_vtab* v) {
+  table_of(v).state->transaction.end_snapshot();
   table_of(v).state->joined = table_of(v).written = false;
   table_of(v).state->end();
   return SQLITE_OK;

@@ -8,6 +8,7 @@
 #include "sql/functions.h"
 #include "sql/locking_clause.h"
 #include "sql/show.h"
+#include "sql/snapshots.h"
 #include "sql/state.h"
 #include "sql/statement.h"
 #include "sql/tokens.h"
@@ -153,7 +154,9 @@ Failure Session::execute(const std::string& sql, Sink& sink) {
     const std::string statement = sql.substr(at, end - at);
     at = end;
     if (blank(statement)) continue;
-    if (Failure f = this->statement(statement, sink)) return f;
+    Failure f = this->statement(statement, sink);
+    if (!in_transaction()) state_->transaction.end_snapshot();
+    if (f) return f;
   }
   return {};
 }
@@ -189,6 +192,7 @@ Failure Session::one(const std::string& statement, Sink& sink) {
   }
   if (w.size() > 1 && w[0] == "DROP" && w[1] == "TABLE" && !names_local_table(*state_, statement))
     return drop_table(statement);
+  if (!w.empty() && w[0] == "START") return start_transaction(statement, sink);
   const auto is_durable = [](const std::string& word) { return same_name(unquoted(word), "durable"); };
   if (w.size() > 2 && w[0] == "PRAGMA" && w[2] == "." && is_durable(words(statement, 4).back()))
     return {Error::bad_definition, "PRAGMA durable takes no database"};
@@ -284,6 +288,15 @@ Failure Session::run(std::string statement, Sink& sink, bool* gave_rows) {
   if (s.failure) return s.failure;
   if (why.starts_with("no such savepoint")) return {Error::no_such_mark, why};
   return {rc == SQLITE_CONSTRAINT ? Error::row_exists : Error::bad_definition, why};
+}
+
+Failure Session::start_transaction(const std::string& statement, Sink& sink) {
+  const Result<bool> snapshot = parse_start_transaction(statement);
+  if (!snapshot) return snapshot.failure();
+  if (!*snapshot || in_transaction()) return one("BEGIN", sink);  // which refuses a second transaction
+  const Result<Epoch> begun = begin_snapshot(*state_);
+  if (begun) sink.done();
+  return begun.failure();
 }
 
 Failure Session::wait_for(Result<Version> done) {

@@ -1,0 +1,39 @@
+// Reads without locks: the rows as they are committed now, or those of a snapshot. Cheap to copy. A copy keeps its
+// snapshot open, so a scan that outlives its transaction still ends at the moment at which it began.
+#pragma once
+#include <memory>
+
+#include "client/side_table.h"
+#include "client/snapshot.h"
+
+namespace ndb::handler {
+
+class CommittedRows {
+ public:
+  CommittedRows() = default;  // REQUIRES: another one is assigned before it is used
+  CommittedRows(client::Cluster& cluster, std::shared_ptr<client::Snapshot> snapshot)
+      : cluster_(&cluster), snapshot_(std::move(snapshot)) {}
+
+  Result<bool> read(const client::Table& t, Bytes key, std::string* image) const {
+    return snapshot_ ? snapshot_->read_key(t, key, image) : cluster_->read(t, key, image);
+  }
+  Result<bool> read_unique(const client::Table& t, std::size_t index, client::Values values, std::string* image) const {
+    return snapshot_ ? snapshot_->read_unique(t, index, values, image) : cluster_->read_unique(t, index, values, image);
+  }
+  Result<std::uint64_t> count(const client::Table& t) const {
+    return snapshot_ ? snapshot_->count(t) : cluster_->count(t);
+  }
+  Result<client::Scan> scan(const client::Table& t, const client::ScanOptions& options = {}) const {
+    return snapshot_ ? snapshot_->scan(t, options) : cluster_->scan(t, options);
+  }
+  // A TEXT or BLOB value of one of these rows, in pieces.
+  Failure read_value(const client::Table& t, const store::Value& value, const std::function<void(Bytes)>& take) const {
+    return snapshot_ ? snapshot_->read_value(t, value, take) : client::SideTable(*cluster_, t).read(value, take);
+  }
+
+ private:
+  client::Cluster* cluster_ = nullptr;
+  std::shared_ptr<client::Snapshot> snapshot_;
+};
+
+}  // namespace ndb::handler
