@@ -38,6 +38,7 @@ Importer::~Importer() {
 
 Failure Importer::open_table(const std::string& name) {
   if (Failure f = loader_.open_table(name)) return f;
+  if (Failure f = server_rule_failure(*loader_.table())) return f;
   row_options_.now = os::utc_text(os::unix_now_ns());
   row_options_.dry_run = o_.dry_run;
   if (loader_.table()->side != 0 || loader_.table()->hidden_key() >= 0)

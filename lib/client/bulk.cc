@@ -102,8 +102,8 @@ Batch::~Batch() {
 
 void Batch::add(wire::Op op, const Table& t, Bytes key, Bytes payload, std::uint64_t number) {
   State& s = *state_;
-  if (!t.shape().valid_key(key)) {
-    s.failed.push_back({number, Error::bad_row_image});
+  if (t.refuses(op) || !t.shape().valid_key(key)) {
+    s.failed.push_back({number, t.refuses(op) ? Error::server_rule : Error::bad_row_image});
     return;
   }
   const std::uint64_t hash = t.shape().hash(key);

@@ -46,6 +46,21 @@ TableId Cluster::nearest_copy(const meta::Catalog& c, const meta::Table& t) cons
   return near[options.seed % near.size()];
 }
 
+Result<std::vector<std::string>> Cluster::read_keys(const Table& t, std::span<const std::string> keys) {
+  std::vector<std::string> images;
+  const Failure failure = run([&](Transaction& x) {
+    images.clear();
+    for (const std::string& key : keys) {
+      if (Failure f = x.add(wire::Op::read, t, key)) return f;
+    }
+    return keys.empty() ? Failure{} : x.send(wire::kCommit, [&](Error, Bytes image) { images.emplace_back(image); });
+  });
+  if (failure) return failure.error == Error::outcome_unknown ? Failure{Error::node_failure, {}} : failure;
+  return images;
+}
+
+void Cluster::keep_server_rules() { core_->keeps_server_rules = true; }
+
 Failure Cluster::open_table(const meta::Catalog& c, TableId id, Table* t) const {
   const auto* found = c.tables.pointer(id);
   if (found == nullptr) return {Error::no_such_table, {}};
@@ -56,6 +71,8 @@ Failure Cluster::open_table(const meta::Catalog& c, TableId id, Table* t) const 
   t->has_filled_columns_ = std::ranges::any_of(t->definition_->columns, [](const meta::Column& column) {
     return column.hidden || column.now_on_update || store::is_restricted(column);
   });
+  if (!t->definition_->server_rule.empty() && !core_->keeps_server_rules)
+    core_->with([&](ClientMachine& m) { t->guarded_ = !m.options().replays; });
   for (const meta::OrderedIndex& i : t->definition_->ordered) {
     t->orders_.push_back(std::make_shared<store::SortOrder>(i, *t->shape_));
   }

@@ -73,6 +73,8 @@ class Table {
   // How its ordered indexes order rows, in the order of definition().ordered (index_range.h).
   const std::vector<std::shared_ptr<const store::SortOrder>>& orders() const { return orders_; }
   bool has_filled_columns() const { return has_filled_columns_; }  // filled_columns.h
+  // Whether this client must not do that, because only an SQL server knows all rules of the table.
+  bool refuses(wire::Op op) const { return guarded_ && op >= wire::Op::insert && op != wire::Op::remove; }
   explicit operator bool() const { return definition_ != nullptr; }
 
  private:
@@ -83,6 +85,7 @@ class Table {
   std::shared_ptr<Table> side_, near_copy_;
   std::vector<std::shared_ptr<const store::SortOrder>> orders_;
   bool has_filled_columns_ = false;
+  bool guarded_ = false;
 };
 
 namespace detail {
@@ -309,6 +312,8 @@ class Cluster : public std::enable_shared_from_this<Cluster> {
   // The same by the values of a unique index: one read of the index, one of the row; when the row is changed between
   // the two, again under locks.
   Result<bool> read_unique(const Table& t, std::size_t index, Values values, std::string* image);
+  // Many rows in one round trip: an image for each encoded key, empty if there is no such row.
+  Result<std::vector<std::string>> read_keys(const Table& t, std::span<const std::string> keys);
   Transaction begin();
   // Runs f and commits; starts again when that failed with a temporary error, until `deadline` has passed. A failure
   // that has ended the transaction is returned even if f does not return it.
@@ -321,6 +326,7 @@ class Cluster : public std::enable_shared_from_this<Cluster> {
   Feed feed(const FeedOptions& options);  // by default, of the changes that are committed after it returns
   Result<std::string> call(Call call);    // asks one data node (client/calls.h)
   ClientCounts counts() const;
+  void keep_server_rules();  // this client is an SQL server: it may write to tables with a meta::Table::server_rule
   // In a child of fork(): the connection is its parent's. The child may only destroy it; using it ends the child.
   bool inherited() const;
   Time now() const;    // the host's clock

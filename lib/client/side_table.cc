@@ -167,18 +167,7 @@ Result<std::string> SideTable::write(Bytes value) {
 }
 
 Failure SideTable::read(const Value& v, const std::function<void(Bytes)>& take) {
-  return read_parts(v, take, [&](const std::vector<std::string>& keys) -> Result<std::vector<std::string>> {
-    std::vector<std::string> images;
-    const Failure failure = run([&](Transaction& x) {
-      images.clear();
-      for (const std::string& key : keys) {
-        if (Failure f = x.add(wire::Op::read, table_.side(), key)) return f;
-      }
-      return x.execute([&](Error, Bytes image) { images.emplace_back(image); });
-    });
-    if (failure) return failure;
-    return images;
-  });
+  return read_parts(v, take, [&](const auto& keys) { return cluster_.read_keys(table_.side(), keys); });
 }
 
 Failure SideTable::read(const Value& v, const std::function<void(Bytes)>& take, Snapshot& snapshot) {

@@ -76,6 +76,7 @@ Failure Transaction::move(const Table& t, Bytes old_key, Bytes image) {
 
 Failure Transaction::add(wire::Op op, const Table& t, Bytes key, Bytes payload, std::uint8_t flags) {
   if (over_) return {Error::txn_aborted, {}};
+  if (t.refuses(op)) return refuse(meta::server_rule_failure(t.definition()));
   if (!t.shape().valid_key(key))
     return refuse({Error::bad_row_image, "a key that does not fit table '" + t.name() + "'"});
   const std::uint64_t hash = t.shape().hash(key);

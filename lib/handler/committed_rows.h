@@ -20,6 +20,10 @@ class CommittedRows {
   Result<bool> read_unique(const client::Table& t, std::size_t index, client::Values values, std::string* image) const {
     return snapshot_ ? snapshot_->read_unique(t, index, values, image) : cluster_->read_unique(t, index, values, image);
   }
+  // An image for each key, empty if there is no such row; in one round trip. They must fit limits::kReadBytesMax.
+  Result<std::vector<std::string>> read_keys(const client::Table& t, std::span<const std::string> keys) const {
+    return snapshot_ ? snapshot_->read_keys(t, keys) : cluster_->read_keys(t, keys);
+  }
   Result<std::uint64_t> count(const client::Table& t) const {
     return snapshot_ ? snapshot_->count(t) : cluster_->count(t);
   }

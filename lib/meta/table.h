@@ -368,6 +368,8 @@ bool uses_rules(const Table& t);  // it needs kLevelWithRules
 bool has_details(const Column& c);
 bool has_details(const OrderedIndex& i);
 bool has_details(const Table& t);
+// Why a program other than an SQL server cannot write to this table or alter it. Nothing, if it can.
+Failure server_rule_failure(const Table& t);
 bool needs_rebuild(const Table& from, const Table& to);  // rows change their shape or their place
 std::uint64_t fingerprint(const Table& t);               // of what a user has defined
 

@@ -113,6 +113,11 @@ std::uint32_t head_length(const Table& t, std::size_t column) {
   return longest;
 }
 
+Failure server_rule_failure(const Table& t) {
+  if (t.server_rule.empty()) return {};
+  return {Error::server_rule, "only MariaDB can change table \"" + t.name + "\", because of " + t.server_rule};
+}
+
 bool needs_rebuild(const Table& from, const Table& to) {
   for (std::size_t c = 0; c < std::min(from.columns.size(), to.columns.size()); c++) {
     if (head_length(to, c) > head_length(from, c)) return true;

@@ -350,7 +350,13 @@ bool alters_table(const std::vector<std::string>& w) {
 Result<Alter> parse_alter(const std::string& statement, const meta::Catalog& catalog, const std::string& now,
                           DefinitionContext context) {
   if (Failure f = check_syntax(statement)) return f;
-  return AlterParser(catalog, now, std::move(context)).parse(TokenReader(statement));
+  Result<Alter> alter = AlterParser(catalog, now, std::move(context)).parse(TokenReader(statement));
+  if (!alter || !alter->table) return alter;
+  using enum meta::AlterTable::Change;
+  const bool keeps_definition =
+      alter->change && (alter->change->change == truncate || alter->change->change == rename_table);
+  if (Failure f = keeps_definition ? Failure{} : server_rule_failure(*alter->table)) return f;
+  return alter;
 }
 
 }  // namespace ndb::sql
