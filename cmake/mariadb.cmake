@@ -10,12 +10,14 @@ file(REAL_PATH ${NDB_MARIADB} server)  # names the version, so another one is co
 add_library(ha_ndb MODULE ${engine_sources})
 set_target_properties(ha_ndb PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTORY mariadb CXX_VISIBILITY_PRESET default
                       UNITY_BUILD ${NDB_UNITY} UNITY_BUILD_BATCH_SIZE ${NDB_UNITY_FILES})
+target_precompile_headers(ha_ndb PRIVATE mariadb/mariadb_headers.h)
 target_compile_definitions(ha_ndb PRIVATE MYSQL_DYNAMIC_PLUGIN DBUG_OFF NDEBUG)
 target_include_directories(ha_ndb SYSTEM PRIVATE ${server}/dev/usr/include/mariadb/server ${server}/source/sql
                            ${server}/source/include ${server}/source/wsrep-lib/include ${server}/source/wsrep-lib/wsrep-API
                            ${server}/source/wsrep-lib/wsrep-API/v26)
 file(GLOB services ${server}/dev/usr/lib/*/libmysqlservices.a)
-target_link_libraries(ha_ndb PRIVATE ndb_handler ndb_admin ${services})
+target_link_libraries(ha_ndb PRIVATE ndb_sql ndb_admin ZLIB::ZLIB ${services})
+target_link_options(ha_ndb PRIVATE -Wl,--exclude-libs,ALL)
 
 configure_file(mariadb/ndb.cnf mariadb/ndb.cnf COPYONLY)
 file(CREATE_LINK ${server}/root ${CMAKE_BINARY_DIR}/mariadb/root SYMBOLIC)

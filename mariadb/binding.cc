@@ -1,0 +1,154 @@
+#include "binding.h"
+
+#include "client/side_table.h"
+
+namespace ndb::mariadb {
+namespace {
+
+Failure has_no_such_value(const Field& field, const char* who) {
+  return {Error::value_out_of_range, fmt::format("{} cannot hold the value of column '{}'", who, field.field_name.str)};
+}
+
+bool is_in_ordered_index(const meta::Table& t, std::uint16_t column) {
+  return std::ranges::any_of(t.ordered, [&](const meta::OrderedIndex& i) {
+    return std::ranges::any_of(i.parts, [&](const meta::OrderedIndex::Part& p) { return p.column == column; });
+  });
+}
+
+}  // namespace
+
+Result<std::unique_ptr<Binding>> Binding::make(TABLE& table, std::shared_ptr<const KnownTable> known) {
+  std::unique_ptr<Binding> binding(new Binding(table, std::move(known)));
+  if (!binding->bind_fields() || !binding->bind_keys()) return Failure{Error::no_such_table, {}};
+  return binding;
+}
+
+bool Binding::bind_fields() {
+  const meta::Table& t = table().definition();
+  by_field_.assign(form_.s->fields, -1);
+  for (Field** f = form_.field; *f != nullptr; f++) {
+    if (!(*f)->stored_in_db()) continue;
+    const int found = t.column(view_of((*f)->field_name));
+    if (found < 0 || !form_of(**f)) return false;
+    const auto column = static_cast<std::uint16_t>(found);
+    by_field_[(*f)->field_index] = static_cast<int>(fields_.size());
+    fields_.push_back({*f, FieldCodec(**f, t.columns[column]), column, (*f)->offset(form_.record[0]),
+                       is_in_ordered_index(t, column)});
+  }
+  values_.resize(t.columns.size());
+  encoded_.resize(fields_.size());
+  key_parts_.resize(MAX_REF_PARTS);
+  for (Decoded& d : decoded_) d.scratch.resize(fields_.size());
+  return fields_.size() + (t.hidden_key() >= 0 ? 1 : 0) == t.columns.size();
+}
+
+bool Binding::bind_keys() {
+  const meta::Table& t = table().definition();
+  for (uint k = 0; k < form_.s->keys; k++) {
+    const KEY& key = form_.key_info[k];
+    const std::string_view name = view_of(key.name);
+    BoundKey& bound = keys_.emplace_back();
+    bound.primary = name == "PRIMARY";
+    for (std::size_t i = 0; i < t.unique.size(); i++) {
+      if (same_name(t.unique[i].name, name)) bound.unique = static_cast<int>(i);
+    }
+    const bool is_unique = bound.primary || bound.unique >= 0;
+    for (std::size_t i = 0; i < t.ordered.size(); i++) {
+      if (t.ordered[i].ready && same_name(t.ordered[i].name, is_unique ? order_name(name) : name))
+        bound.order = table().orders()[i].get();
+    }
+    if (bound.order == nullptr && !(is_unique && key.algorithm == HA_KEY_ALG_HASH)) return false;
+  }
+  return true;
+}
+
+const Binding::BoundField* Binding::bound(const Field& field) const {
+  const int place = by_field_[field.field_index];
+  return place < 0 ? nullptr : &fields_[static_cast<std::size_t>(place)];
+}
+
+uint Binding::key_of_unique(std::size_t index) const {
+  const auto found = std::ranges::find(keys_, static_cast<int>(index), &BoundKey::unique);
+  return found == keys_.end() ? MAX_KEY : static_cast<uint>(found - keys_.begin());
+}
+
+const store::SortOrder* Binding::primary_order() const {
+  return form_.s->primary_key == MAX_KEY ? nullptr : keys_[form_.s->primary_key].order;
+}
+
+std::size_t Binding::key_bytes_max() const {
+  std::size_t bytes = 0;
+  for (const std::uint16_t c : table().definition().primary_key) bytes += table().shape().column(c).bytes + 2u;
+  return bytes;
+}
+
+Failure Binding::decode(Bytes image, const Decoding& to, handler::Transaction& x) {
+  Decoded& kept = decoded_[to.record == form_.record[0] ? 0 : 1];
+  if (form_.s->blob_fields != 0) image = kept.image.assign(image);
+  std::memcpy(to.record, form_.s->default_values, form_.s->null_bytes);
+  const store::RowShape& shape = table().shape();
+  for (std::size_t i = 0; i < fields_.size(); i++) {
+    const BoundField& f = fields_[i];
+    const bool is_read = bitmap_is_set(form_.read_set, f.field->field_index) ||
+                         (to.key != MAX_KEY && (f.field->flags & PART_KEY_FLAG) != 0);
+    if (!is_read && !to.whole) continue;
+    store::Value value = shape.get(image, f.column);
+    if (f.field->null_ptr != nullptr) {
+      uchar& flags = to.record[f.field->null_offset()];
+      flags = static_cast<uchar>(value.is_null() ? flags | f.field->null_bit : flags & ~f.field->null_bit);
+    }
+    if (value.is_null()) {
+      std::memcpy(to.record + f.offset, form_.s->default_values + f.offset, f.field->pack_length());
+      continue;
+    }
+    if (value.reference) {
+      std::string& whole = kept.scratch[i];
+      whole.clear();
+      const bool needed = is_read || bitmap_is_set(form_.write_set, f.field->field_index);
+      const auto take = [&](Bytes piece) { whole += piece; };
+      if (Failure failure = needed ? x.committed().read_value(table(), value, take) : Failure{}) return failure;
+      value = store::Value::of_bytes(whole);
+    }
+    if (!f.codec.write(value, to.record + f.offset, &kept.scratch[i])) return has_no_such_value(*f.field, "MariaDB");
+  }
+  return {};
+}
+
+Failure Binding::encode(const uchar* record, Bytes old_image, handler::Transaction& x, Writer& image) {
+  const store::RowShape& shape = table().shape();
+  if (const int hidden = table().definition().hidden_key(); hidden >= 0) {
+    const auto column = static_cast<std::uint16_t>(hidden);
+    values_[column] = old_image.empty() ? store::Value::null() : shape.get(old_image, column);
+  }
+  for (std::size_t i = 0; i < fields_.size(); i++) {
+    const BoundField& f = fields_[i];
+    store::Value& value = values_[f.column];
+    if (!old_image.empty() && is_long(f.codec.column().type) && !bitmap_is_set(form_.write_set, f.field->field_index)) {
+      value = shape.get(old_image, f.column);
+    } else if (f.field->is_null_in_record(record)) {
+      value = store::Value::null();
+    } else if (!f.codec.read(record + f.offset, &value, &encoded_[i])) {
+      return has_no_such_value(*f.field, "ENGINE=NDB");
+    } else if (f.ordered && !f.codec.has_own_order() && !f.codec.orders_alike(value)) {
+      return unsupported(
+          fmt::format("a date with a zero month or day in the indexed column '{}'", f.field->field_name.str));
+    }
+  }
+  image.clear();
+  x.begin();
+  return x.client().encode(table(), values_, old_image.empty(), image);
+}
+
+bool Binding::values_of(uint key, const uchar* tuple, std::vector<store::Value>* values) {
+  const KEY& info = form_.key_info[key];
+  values->resize(info.user_defined_key_parts);
+  for (uint p = 0; p < info.user_defined_key_parts; p++) {
+    const KEY_PART_INFO& part = info.key_part[p];
+    const uchar* at = tuple + (part.null_bit != 0 ? 1 : 0);
+    if (!bound(*part.field)->codec.read_key(part, at, &(*values)[p], &key_parts_[p])) return false;
+    tuple += part.store_length;
+  }
+  return true;
+}
+
+}  // namespace ndb::mariadb

@@ -1,0 +1,71 @@
+// An open table of MariaDB, tied to one definition in the cluster: which field is which column, which key which index.
+#pragma once
+#include "server.h"
+
+#include "dictionary.h"
+#include "field_codec.h"
+#include "handler/transaction.h"
+
+namespace ndb::mariadb {
+
+// In the cluster, a primary or unique key finds rows only by all its columns. An ordered index beside it gives the rest.
+inline constexpr std::string_view kOrderSuffix = "$order";
+inline std::string order_name(std::string_view key) { return std::string(key) + std::string(kOrderSuffix); }
+
+class Binding {
+ public:
+  struct BoundField {
+    Field* field;
+    FieldCodec codec;
+    std::uint16_t column;
+    std::size_t offset;  // in a record
+    bool ordered;        // in an index of that kind
+  };
+  struct BoundKey {
+    const store::SortOrder* order = nullptr;
+    int unique = -1;  // its place among the table's unique indexes
+    bool primary = false;
+  };
+
+  // no_such_table: the two do not describe the same table.
+  static Result<std::unique_ptr<Binding>> make(TABLE& table, std::shared_ptr<const KnownTable> known);
+
+  const KnownTable& known() const { return *known_; }
+  const client::Table& table() const { return known_->table; }
+  const BoundField* bound(const Field& field) const;  // null: it is not stored
+  const BoundKey& key(uint number) const { return keys_[number]; }
+  uint key_of_unique(std::size_t index) const;
+  const store::SortOrder* primary_order() const;  // or null
+  std::size_t key_bytes_max() const;
+
+  struct Decoding {
+    uchar* record;
+    bool whole = false;  // else only the fields that the statement reads
+    uint key = MAX_KEY;  // ... and those of this key
+  };
+  // BLOBs of the record point into the image, and into memory that lasts until the same record is decoded again.
+  Failure decode(Bytes image, const Decoding& to, handler::Transaction& x);
+  // `old_image`: of an update. It supplies the hidden key, and long values that the statement leaves alone.
+  Failure encode(const uchar* record, Bytes old_image, handler::Transaction& x, Writer& image);
+  // A value for each part of a whole key; they last until the next call. False: no row can have them.
+  bool values_of(uint key, const uchar* tuple, std::vector<store::Value>* values);
+
+ private:
+  Binding(TABLE& table, std::shared_ptr<const KnownTable> known) : form_(table), known_(std::move(known)) {}
+  bool bind_fields();
+  bool bind_keys();
+
+  TABLE& form_;
+  std::shared_ptr<const KnownTable> known_;
+  std::vector<BoundField> fields_;
+  std::vector<int> by_field_;  // places in fields_
+  std::vector<BoundKey> keys_;
+  std::vector<store::Value> values_;
+  std::vector<std::string> encoded_, key_parts_;
+  struct Decoded {
+    std::string image;
+    std::vector<std::string> scratch;
+  } decoded_[2];  // for record[0], and for the others
+};
+
+}  // namespace ndb::mariadb

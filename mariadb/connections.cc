@@ -1,0 +1,110 @@
+#include "connections.h"
+
+#include "admin/connect.h"
+#include "dictionary.h"
+#include "meta/features.h"
+#include "os/credentials.h"
+#include "os/files.h"
+#include "settings.h"
+
+namespace ndb::mariadb {
+namespace {
+constexpr Time kConnectTimeout = 2 * kSecond;
+constexpr Time kNodePatience = 10 * kSecond;  // of an operation whose data nodes are all down
+constexpr Time kRetryPause = 250 * kMillisecond;
+}  // namespace
+
+Connections& connections() {
+  static Connections instance;
+  return instance;
+}
+
+void Connections::start() {
+  if (const std::string path = settings::tls_search_path(); !path.empty())
+    ::setenv(os::kSearchPathVariable, path.c_str(), 1);
+  stopping_ = false;
+  thread_ = std::thread([this] { run(); });
+  std::unique_lock lock(mutex_);
+  changed_.wait_for(lock, std::chrono::nanoseconds(settings::wait_connected()), [&] { return in_contact(); });
+}
+
+void Connections::stop() {
+  {
+    const std::lock_guard lock(mutex_);
+    stopping_ = true;
+  }
+  changed_.notify_all();
+  if (thread_.joinable()) thread_.join();
+  dictionary().forget();
+  const std::lock_guard lock(mutex_);
+  pool_.clear();
+}
+
+Result<std::shared_ptr<client::Cluster>> Connections::get(std::uint64_t session) const {
+  const std::lock_guard lock(mutex_);
+  if (pool_.empty()) return Failure{Error::unreachable, trouble_};
+  return pool_[session % pool_.size()];
+}
+
+Connections::Pool Connections::all() const {
+  const std::lock_guard lock(mutex_);
+  return pool_;
+}
+
+std::string Connections::trouble() const {
+  const std::lock_guard lock(mutex_);
+  return trouble_;
+}
+
+bool Connections::pause(Time time) {
+  std::unique_lock lock(mutex_);
+  return !changed_.wait_for(lock, std::chrono::nanoseconds(time), [&] { return stopping_; });
+}
+
+void Connections::note_contact(const std::string& trouble) {
+  const std::lock_guard lock(mutex_);
+  if (trouble == trouble_) return;
+  if (trouble.empty()) {
+    sql_print_information("NDB: connected to the cluster at %s", settings::connectstring().c_str());
+  } else {
+    sql_print_warning("NDB: %s; the server keeps trying", trouble.c_str());
+  }
+  trouble_ = trouble;
+  in_contact_ = trouble.empty();
+  changed_.notify_all();
+}
+
+// The present connections find their own way back to their cluster, so new ones replace them only for another cluster.
+void Connections::connect() {
+  const Pool old = all();
+  Pool pool;
+  while (pool.size() < settings::connections()) {
+    auto cluster = admin::connect_cluster(settings::connectstring(), kConnectTimeout, kNodePatience);
+    if (!cluster) return note_contact(cluster.failure().sentence());
+    const auto catalog = (*cluster)->catalog();
+    if (!old.empty() && catalog->cluster_id == old.front()->catalog()->cluster_id) return;
+    if (catalog->feature_level < meta::kLevelWithMarks)
+      return note_contact("the cluster's feature level is too low for SQL servers: run 'ndb-mgm upgrade'");
+    (*cluster)->keep_server_rules();
+    pool.push_back(std::move(*cluster));
+  }
+  dictionary().forget();
+  const std::lock_guard lock(mutex_);
+  pool_ = std::move(pool);
+  size_ = pool_.size();
+  generation_++;
+}
+
+void Connections::run() {
+  my_thread_init();
+  const Time beat = std::clamp(settings::definition_lease() / 3, 20 * kMillisecond, kRetryPause);
+  do {
+    if (!in_contact()) connect();
+    if (all().empty()) continue;
+    const bool answered = dictionary().refresh(os::monotonic_now());
+    if (answered || in_contact()) note_contact(answered ? "" : "the cluster does not answer");
+  } while (pause(in_contact() ? beat : kRetryPause));
+  my_thread_end();
+}
+
+}  // namespace ndb::mariadb

@@ -1,0 +1,13 @@
+// MariaDB knows a database by its folder. Each database of the cluster gets one, and loses it when it is dropped.
+#pragma once
+#include "server.h"
+
+#include "meta/catalog.h"
+
+namespace ndb::mariadb {
+
+// A folder that holds tables or views of this server's own stays. The file `ndb_databases` in the data directory lists
+// the cluster's databases, so that a server finds out which were dropped while it was down.
+void match_database_folders(const meta::Catalog& catalog);
+
+}  // namespace ndb::mariadb

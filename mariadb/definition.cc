@@ -1,0 +1,309 @@
+#include "definition.h"
+
+#include "binding.h"
+#include "meta/names.h"
+#include "sql/table_options.h"
+#include "store/long_value.h"
+#include "store/text.h"
+
+namespace ndb::mariadb {
+namespace {
+
+using meta::Type;
+
+Type integer_type(const Field& field) {
+  const uint bytes = field.pack_length();
+  const Type type = bytes == 1   ? Type::tinyint
+                    : bytes == 2 ? Type::smallint
+                    : bytes == 3 ? Type::mediumint
+                    : bytes == 4 ? Type::integer
+                                 : Type::bigint;
+  return static_cast<Type>(static_cast<int>(type) + (field.is_unsigned() ? 1 : 0));
+}
+
+// Text under a collation that the cluster lacks is only stored there; MariaDB compares it.
+meta::Collation stored_collation(const Field& field) {
+  return field.has_charset() ? collation_of(field.charset()).value_or(meta::Collation::utf8mb4_bin)
+                             : meta::Collation::none;
+}
+
+void make_long(meta::Column* c, std::uint64_t bytes) {
+  c->type = c->collation == meta::Collation::none ? Type::blob : Type::text;
+  c->length = c->characters = 0;
+  // The limit counts the bytes of UTF-8, so it holds only for a character set that has the same.
+  const bool same_bytes = c->collation == meta::Collation::none || charset_of(c->collation) != meta::Charset::latin1;
+  c->size_limit = same_bytes && bytes < UINT32_MAX ? static_cast<std::uint32_t>(bytes) : 0;
+}
+
+Failure set_members(const Field& field, meta::Column* c) {
+  const TYPELIB& members = *field.get_typelib();
+  std::size_t longest = 0;
+  for (uint i = 0; i < members.count; i++) {
+    Bytes text(members.type_names[i], members.type_lengths[i]);
+    std::string scratch;
+    if (!to_utf8(field.charset(), &text, &scratch)) return unsupported("members that are not text");
+    c->members.emplace_back(text);
+    longest = c->domain == meta::Domain::set ? longest + (longest != 0 ? 1 : 0) + text.size()
+                                             : std::max(longest, text.size());
+  }
+  c->type = Type::varchar;
+  set_collation(c, stored_collation(field), static_cast<std::uint32_t>(std::max<std::size_t>(longest, 1)));
+  return {};
+}
+
+void set_string_type(const Field& field, Form form, meta::Column* c) {
+  const meta::Collation collation = stored_collation(field);
+  if (form == Form::blob) {
+    c->collation = collation;
+    make_long(c, (std::uint64_t{1} << 8 * static_cast<const Field_blob&>(field).pack_length_no_ptr()) - 1);
+    if (field.has_charset() && !collation_of(field.charset())) c->size_limit = 0;
+  } else if (collation == meta::Collation::none) {
+    const uint bytes = form == Form::raw ? field.pack_length() : field.field_length;
+    c->type = form == Form::raw && bytes != 0 ? Type::binary : Type::varbinary;
+    c->length = std::max(bytes, 1u);
+  } else {
+    c->type = form == Form::padded ? Type::character : Type::varchar;
+    set_collation(c, collation, std::max(field.char_length(), 1u));
+  }
+}
+
+Failure set_type(const Field& field, meta::Column* c) {
+  const std::optional<Form> form = form_of(field);
+  if (!form) return unsupported(fmt::format("the type of column '{}'", c->name));
+  const auto with_scale = [&](Type type) {
+    c->type = type;
+    c->scale = static_cast<std::uint8_t>(field.decimals());
+  };
+  switch (*form) {
+    case Form::integer:
+      c->type = integer_type(field);
+      break;
+    case Form::float32:
+      c->type = Type::float32;
+      break;
+    case Form::float64:
+      c->type = Type::float64;
+      break;
+    case Form::year:
+      c->type = Type::year;
+      break;
+    case Form::date:
+      c->type = Type::date;
+      break;
+    case Form::time:
+      with_scale(Type::time);
+      break;
+    case Form::datetime:
+      with_scale(Type::datetime);
+      break;
+    case Form::timestamp:
+      with_scale(Type::timestamp);
+      break;
+    case Form::decimal:
+      with_scale(Type::decimal);
+      c->precision = static_cast<std::uint8_t>(static_cast<const Field_new_decimal&>(field).precision);
+      break;
+    case Form::bit:
+      c->type = Type::bit;
+      c->length = field.field_length;
+      break;
+    case Form::enumeration:
+    case Form::set:
+      c->domain = *form == Form::set ? meta::Domain::set : meta::Domain::enumeration;
+      return set_members(field, c);
+    default:
+      set_string_type(field, *form, c);
+  }
+  return {};
+}
+
+bool is_json(const Field& field) {
+  return (field.flags & BLOB_FLAG) != 0 && (field.flags & PART_KEY_FLAG) == 0 &&
+         field.charset() == &my_charset_utf8mb4_bin && Type_handler_json_common::has_json_valid_constraint(&field);
+}
+
+Result<meta::Column> column_of(Field& field) {
+  meta::Column c{.name = std::string(view_of(field.field_name)), .nullable = field.real_maybe_null()};
+  if (Failure f = set_type(field, &c)) return f;
+  if (is_json(field)) {
+    c.domain = meta::Domain::json;
+    c.collation = meta::Collation::none;
+    c.size_limit = 0;
+  }
+  c.comment = view_of(field.comment);
+  c.auto_increment = field.unireg_check == Field::NEXT_NUMBER;
+  c.now_by_default = field.has_default_now_unireg_check();
+  c.now_on_update = field.has_update_default_function();
+  const bool constant = field.default_value == nullptr
+                            ? (field.flags & NO_DEFAULT_VALUE_FLAG) == 0
+                            : field.default_value->expr->const_item() && field.default_value->flags == 0;
+  if (constant && !c.auto_increment && !c.now_by_default && field.vcol_info == nullptr) {
+    if (const auto value = value_for_old_rows(field, c)) c.default_value = *value;
+  }
+  return c;
+}
+
+// A row has room for less than MariaDB's. The widest columns that are in no key are stored like TEXT.
+void fit_row(const TABLE& form, meta::Table* t) {
+  const auto bytes = [&] {
+    std::uint64_t sum = t->columns.size() + sizeof(store::LongValue) * t->columns.size();
+    for (const meta::Column& c : t->columns) sum += bytes_max(c);
+    return sum;
+  };
+  while (bytes() > limits::kRowBytesMax) {
+    meta::Column* widest = nullptr;
+    for (Field** f = form.field; *f != nullptr; f++) {
+      const int number = t->column(view_of((*f)->field_name));
+      if (number < 0 || ((*f)->flags & PART_KEY_FLAG) != 0 || form_of(**f) != Form::varying) continue;
+      meta::Column& c = t->columns[static_cast<std::size_t>(number)];
+      if (!is_long(c.type) && (widest == nullptr || c.length > widest->length)) widest = &c;
+    }
+    if (widest == nullptr) return;
+    make_long(widest, UINT32_MAX);
+    t->server_rule = fmt::format("the length of column \"{}\"", widest->name);
+  }
+}
+
+Result<std::vector<meta::OrderedIndex::Part>> parts_of(const TABLE& form, const KEY& key, const meta::Table& t) {
+  std::vector<meta::OrderedIndex::Part> parts;
+  for (uint p = 0; p < key.user_defined_key_parts; p++) {
+    const KEY_PART_INFO& part = key.key_part[p];
+    const Field& field = *form.field[part.fieldnr - 1];
+    const int column = t.column(view_of(field.field_name));
+    if (column < 0) return unsupported("indexes on virtual columns");
+    if (field.has_charset() && !collation_of(field.charset()) && field.get_typelib() == nullptr) {
+      return unsupported(fmt::format("the collation {} in an index (column '{}')", field.charset()->coll_name.str,
+                                     field.field_name.str));
+    }
+    const bool cut = (field.flags & BLOB_FLAG) != 0 || part.length < field.key_length();
+    const uint prefix = cut ? part.length / (field.has_charset() ? field.charset()->mbmaxlen : 1) : 0;
+    parts.push_back({static_cast<std::uint16_t>(column), (part.key_part_flag & HA_REVERSE_SORT) != 0,
+                     static_cast<std::uint16_t>(prefix)});
+  }
+  return parts;
+}
+
+Failure add_key(const TABLE& form, const KEY& key, meta::Table* t) {
+  const std::string name(view_of(key.name));
+  if (key.algorithm == HA_KEY_ALG_LONG_HASH)  // each server would check it alone
+    return unsupported(fmt::format("the unique key '{}': it has more than {} bytes", name, MAX_KEY_LENGTH));
+  if (key.without_overlaps) return unsupported("WITHOUT OVERLAPS");
+  const auto parts = parts_of(form, key, *t);
+  if (!parts) return parts.failure();
+  if ((key.flags & HA_NOSAME) == 0) {
+    t->ordered.push_back({name, *parts});
+    return {};
+  }
+  meta::UniqueIndex unique{name, {}};
+  for (const meta::OrderedIndex::Part& p : *parts) {
+    unique.columns.push_back(p.column);
+    unique.prefixes.push_back(p.prefix);
+  }
+  if (std::ranges::count(unique.prefixes, 0) == std::ssize(unique.prefixes)) unique.prefixes.clear();
+  if (key.algorithm != HA_KEY_ALG_HASH) t->ordered.push_back({order_name(name), *parts});
+  if (name != "PRIMARY") {
+    t->unique.push_back(std::move(unique));
+  } else if (unique.prefixes.empty()) {
+    t->primary_key = unique.columns;
+  } else {
+    return unsupported("a prefix in a primary key; make it a unique key");
+  }
+  return {};
+}
+
+Failure set_distribution(partition_info& partitions, meta::Table* t) {
+  if (partitions.part_type != HASH_PARTITION || !partitions.list_of_part_fields || partitions.is_sub_partitioned())
+    return unsupported("partitioning other than BY KEY");
+  for (const char& name : items_of(partitions.part_field_list)) {
+    const int column = t->column(&name);
+    if (std::ranges::count(t->primary_key, column) == 0) return unsupported("PARTITION BY KEY outside the primary key");
+    t->distribution_key.push_back(static_cast<std::uint16_t>(column));
+  }
+  return {};
+}
+
+// What only MariaDB can compute or test. Other front ends then do not write to the table.
+void note_server_rules(const TABLE& form, meta::Table* t) {
+  if (form.s->table_check_constraints > form.s->field_check_constraints || form.s->period.name)
+    t->server_rule = "a CHECK constraint";
+  for (Field** f = form.field; *f != nullptr; f++) {
+    const char* name = (*f)->field_name.str;
+    if ((*f)->check_constraint != nullptr && !is_json(**f))
+      t->server_rule = fmt::format("the CHECK of column \"{}\"", name);
+    if ((*f)->vcol_info != nullptr && (*f)->stored_in_db())
+      t->server_rule = fmt::format("the generated column \"{}\"", name);
+    if ((*f)->has_charset() && !collation_of((*f)->charset()) &&
+        !view_of((*f)->charset()->cs_name).starts_with("utf8mb4"))
+      t->server_rule = fmt::format("the character set of column \"{}\"", name);
+  }
+}
+
+Failure apply_comment(THD* thd, meta::Table* t) {
+  sql::DefinitionContext context;
+  const Failure failure = sql::set_comment_options(context, t);
+  for (const std::string& warning : context.warnings)
+    push_warning(thd, Sql_condition::WARN_LEVEL_WARN, ER_ILLEGAL_HA_CREATE_OPTION, warning.c_str());
+  return failure;
+}
+
+}  // namespace
+
+std::optional<meta::Collation> collation_of(const CHARSET_INFO* collation) {
+  const auto found = meta::collation_named(view_of(collation->coll_name));
+  return found && found->warning.empty() ? std::optional(found->collation) : std::nullopt;
+}
+
+Result<std::optional<std::string>> value_for_old_rows(Field& field, const meta::Column& column) {
+  TABLE& form = *field.table;
+  const uchar* record = form.s->default_values;
+  if (field.default_value != nullptr) {
+    if ((field.default_value->flags & (VCOL_FIELD_REF | VCOL_NON_DETERMINISTIC | VCOL_NEXTVAL)) != 0)
+      return unsupported(fmt::format("adding column '{}' with a default that differs from row to row", column.name));
+    record = form.record[0];
+    if (field.default_value->expr->save_in_field(&field, false) < 0) return Failure{Error::value_out_of_range, {}};
+  }
+  if (field.is_null_in_record(record)) return std::optional<std::string>();
+  store::Value value;
+  std::string scratch, text;
+  if (!FieldCodec(field, column).read(record + field.offset(form.record[0]), &value, &scratch))
+    return unsupported(fmt::format("the default of column '{}'", column.name));
+  store::value_to_text(column, value, &text);
+  return std::optional(text);
+}
+
+void add_supporting_indexes(meta::Table* t) {
+  for (const meta::ForeignKey& key : t->foreign) {
+    if (supporting_index(*t, key) != nullptr) continue;
+    meta::OrderedIndex index{order_name(key.name + "$"), {}};
+    for (const std::uint16_t column : key.columns) index.parts.push_back({column});
+    t->ordered.push_back(std::move(index));
+  }
+}
+
+Result<meta::Table> definition_of(THD* thd, TABLE& form, const TableName& name, partition_info* partitions) {
+  if (form.s->versioned != VERS_UNDEFINED) return unsupported("system versioning");
+  meta::Table t;
+  place(&t, name.cluster_database(), name.table);
+  t.comment = view_of(form.s->comment);
+  t.collation = collation_of(form.s->table_charset).value_or(meta::Collation::none);
+  for (uint k = 0; k < form.s->keys; k++) {
+    if (form.key_info[k].algorithm == HA_KEY_ALG_LONG_HASH) return add_key(form, form.key_info[k], &t);
+  }
+  for (Field** f = form.field; *f != nullptr; f++) {
+    if (!(*f)->stored_in_db()) continue;
+    auto column = column_of(**f);
+    if (!column) return column.failure();
+    t.columns.push_back(std::move(*column));
+  }
+  fit_row(form, &t);
+  for (uint k = 0; k < form.s->keys; k++) {
+    if (Failure f = add_key(form, form.key_info[k], &t)) return f;
+  }
+  if (Failure f = partitions != nullptr ? set_distribution(*partitions, &t) : Failure{}) return f;
+  if (t.primary_key.empty()) add_hidden_key(&t);
+  note_server_rules(form, &t);
+  if (Failure f = apply_comment(thd, &t)) return f;
+  return t;
+}
+
+}  // namespace ndb::mariadb

@@ -1,0 +1,141 @@
+#include "dictionary.h"
+
+#include "connections.h"
+#include "database_folders.h"
+#include "meta/names.h"
+#include "os/files.h"
+#include "server_image.h"
+#include "settings.h"
+
+namespace ndb::mariadb {
+namespace {
+
+std::string decoded_name(std::string_view in_path) {
+  char name[FN_REFLEN + 1];
+  filename_to_tablename(std::string(in_path).c_str(), name, sizeof name, true);
+  return name;
+}
+
+bool same_in_mariadb(std::string_view a, std::string_view b) {
+  return lower_case_table_names != 0 ? same_name(a, b) : a == b;
+}
+
+}  // namespace
+
+TableName TableName::of_path(const char* path) {
+  const std::vector<std::string_view> parts = split_words(path, "/");
+  if (parts.size() < 2) return {};
+  return {decoded_name(parts[parts.size() - 2]), decoded_name(parts.back())};
+}
+
+TableName TableName::of(const meta::Table& t) {
+  TableName name{t.database.empty() ? std::string(meta::kDefaultDatabase) : t.database, std::string(own_name(t))};
+  return lower_case_table_names == 1 ? TableName{lowered(name.database), lowered(name.table)} : name;
+}
+
+std::string TableName::cluster_database() const { return database == meta::kDefaultDatabase ? "" : database; }
+std::string TableName::in_cluster() const { return meta::full_name(cluster_database(), table); }
+
+const meta::Table* find_table(const meta::Catalog& catalog, const TableName& name) {
+  const meta::Table* t = catalog.table(name.in_cluster());
+  if (t == nullptr || t->purpose != meta::Purpose::user) return nullptr;
+  const TableName found = TableName::of(*t);
+  return same_in_mariadb(found.database, name.database) && same_in_mariadb(found.table, name.table) ? t : nullptr;
+}
+
+Dictionary& dictionary() {
+  static Dictionary instance;
+  return instance;
+}
+
+void Dictionary::renew(THD* thd) {
+  if (!connections().in_contact()) return;
+  const Time session_age = static_cast<Time>(microsecond_interval_timer() - thd->thr_create_utime) * kMicrosecond;
+  const Time since = os::monotonic_now() - std::min(session_age, settings::definition_lease());
+  if (asked_at_ < since) refresh(since);
+}
+
+bool Dictionary::refresh(Time since) {
+  const std::lock_guard lock(refreshing_);
+  if (asked_at_ >= since) return answered_;
+  const auto cluster = connections().get();
+  if (!cluster) return false;
+  const Time now = os::monotonic_now();
+  const std::uint64_t answers = (*cluster)->counts().catalog_answers;
+  (*cluster)->refresh();
+  answered_ = (*cluster)->counts().catalog_answers != answers;
+  adopt((*cluster)->catalog());
+  asked_at_ = answered_ ? now : os::monotonic_now();  // those who wait behind this thread do not ask in vain again
+  return answered_;
+}
+
+bool Dictionary::refresh_if_in_contact(Time since) { return connections().in_contact() && refresh(since); }
+
+Failure Dictionary::await(Version version) {
+  const auto cluster = connections().get();
+  if (!cluster) return cluster.failure();
+  if (Failure f = (*cluster)->wait_for(version)) return f;
+  (*cluster)->wait_for_nodes();
+  const std::lock_guard lock(refreshing_);
+  adopt((*cluster)->catalog());
+  return {};
+}
+
+void Dictionary::adopt(const std::shared_ptr<const meta::Catalog>& catalog) {
+  const auto old = this->catalog();
+  if (old && (*old == catalog || (*old)->version > catalog->version)) return;
+  const bool databases = !old || !((*old)->databases == catalog->databases);
+  if (databases) match_database_folders(*catalog);
+  const std::lock_guard lock(mutex_);
+  catalog_ = catalog;
+  if (!databases && (*old)->tables.differences(catalog->tables) == 0) return;
+  std::erase_if(known_, [&](const auto& entry) { return catalog->table(entry.first) == nullptr; });
+  version_ = catalog->version;
+  generation_++;
+}
+
+void Dictionary::forget() {
+  const std::lock_guard refreshing(refreshing_);
+  const std::lock_guard lock(mutex_);
+  catalog_.reset();
+  known_.clear();
+  asked_at_ = 0;
+  version_ = 0;
+  generation_++;
+}
+
+Result<std::shared_ptr<const meta::Catalog>> Dictionary::catalog() const {
+  {
+    const std::lock_guard lock(mutex_);
+    if (catalog_ != nullptr) return catalog_;
+  }
+  return Failure{Error::unreachable, connections().trouble()};
+}
+
+Result<std::shared_ptr<const KnownTable>> Dictionary::find(const TableName& name) {
+  const auto now = catalog();
+  if (!now) return now.failure();
+  const meta::Table* t = find_table(**now, name);
+  if (t == nullptr) return Failure{Error::no_such_table, {}};
+  auto known = std::make_shared<KnownTable>();
+  {
+    const std::lock_guard lock(mutex_);
+    if (const auto found = known_.find(t->id); found != known_.end()) {
+      if (&found->second->table.definition() == t) return found->second;
+      known->statistics = found->second->statistics;
+    }
+  }
+  const auto cluster = connections().get();
+  const auto table = cluster ? (*cluster)->known_table(t->name) : cluster.failure();
+  if (!table) return table.failure();
+  known->table = *table;
+  ServerImage image = current_image(table->definition());
+  known->frm = std::move(image.frm);
+  known->version = std::move(image.version);
+  known->engine = image.short_name ? ndb_hton : ndbcluster_hton;
+  if (known->statistics == nullptr) known->statistics = std::make_shared<Statistics>();
+  const std::lock_guard lock(mutex_);
+  return known_[table->id()] = std::move(known);
+}
+
+}  // namespace ndb::mariadb

@@ -1,0 +1,67 @@
+// What the server knows of the cluster's tables.
+//
+// A statement uses definitions that are at most ndb_definition_lease old, and newer than its session. A statement that
+// changes one waits that long before it returns. So whatever starts afterwards, on any server, sees the change.
+#pragma once
+#include "server.h"
+
+#include <atomic>
+#include <map>
+#include <mutex>
+
+#include "client/cluster.h"
+#include "statistics.h"
+
+namespace ndb::mariadb {
+
+// A table's name in MariaDB. The cluster's default database is "main".
+struct TableName {
+  std::string database, table;
+  static TableName of_path(const char* path);  // "./database/table", as handlers get it
+  static TableName of(const meta::Table& t);
+  std::string cluster_database() const;  // as in meta::Table::database
+  std::string in_cluster() const;        // as in meta::Table::name
+};
+
+// Null: there is none. The cluster ignores the case of letters, and MariaDB usually does not.
+const meta::Table* find_table(const meta::Catalog& catalog, const TableName& name);
+
+// One definition of a table; it never changes.
+struct KnownTable {
+  client::Table table;
+  std::string frm;      // MariaDB's own definition, if the catalog has one that is current
+  std::string version;  // as TABLE_SHARE::tabledef_version
+  handlerton* engine = nullptr;
+  std::shared_ptr<Statistics> statistics;
+};
+
+class Dictionary {
+ public:
+  void renew(THD* thd);  // if the lease has ended
+  // Asks the cluster, unless an answer is from `since` or later. False: it does not answer.
+  bool refresh(Time since);
+  bool refresh_if_in_contact(Time since);
+  Failure await(Version version);  // after a change by this server: until it and the data nodes know that
+  void forget();
+
+  Result<std::shared_ptr<const meta::Catalog>> catalog() const;
+  Result<std::shared_ptr<const KnownTable>> find(const TableName& name);
+  std::uint64_t generation() const { return generation_; }  // changes with any table or database
+  Version version() const { return version_; }              // of the catalog, at the last of these changes
+
+ private:
+  void adopt(const std::shared_ptr<const meta::Catalog>& catalog);
+
+  std::mutex refreshing_;
+  std::atomic<Time> asked_at_{0};
+  std::atomic<bool> answered_{false};
+  mutable std::mutex mutex_;
+  std::shared_ptr<const meta::Catalog> catalog_;
+  std::map<TableId, std::shared_ptr<const KnownTable>> known_;
+  std::atomic<std::uint64_t> generation_{1};
+  std::atomic<Version> version_{0};
+};
+
+Dictionary& dictionary();
+
+}  // namespace ndb::mariadb

@@ -1,0 +1,140 @@
+#include "discovery.h"
+
+#include "create_statement.h"
+#include "dictionary.h"
+#include "errors.h"
+#include "meta/databases.h"
+#include "os/files.h"
+
+namespace ndb::mariadb {
+namespace {
+
+// The lease does not cover tables that other front ends have just created.
+Result<std::shared_ptr<const KnownTable>> look_up(THD* thd, const TableName& name) {
+  const Time now = os::monotonic_now();
+  dictionary().renew(thd);
+  auto known = dictionary().find(name);
+  if (known.error() == Error::no_such_table && dictionary().refresh_if_in_contact(now)) known = dictionary().find(name);
+  return known;
+}
+
+int define_by_statement(THD* thd, TABLE_SHARE* share, const KnownTable& known) {
+  share->tabledef_version = {
+      static_cast<const uchar*>(memdup_root(&share->mem_root, known.version.data(), MY_UUID_SIZE)), MY_UUID_SIZE};
+  // The session's settings must not change what the statement means.
+  const system_variables saved = thd->variables;
+  thd->variables.time_zone = my_tz_OFFSET0;
+  thd->variables.option_bits |= OPTION_EXPLICIT_DEF_TIMESTAMP;
+  thd->variables.collation_connection = &my_charset_utf8mb4_general_ci;
+  const std::string statement = create_statement(known.table.definition());
+  const int status = share->init_from_sql_statement_string(thd, false, statement.data(), statement.size());
+  thd->variables.time_zone = saved.time_zone;
+  thd->variables.option_bits = saved.option_bits;
+  thd->variables.collation_connection = saved.collation_connection;
+  thd->update_charset();
+  return status;
+}
+
+// Between two steps of an ALTER TABLE on another server, no image is current.
+Result<std::shared_ptr<const KnownTable>> await_image(THD* thd, const TableName& name) {
+  const auto lacks_rules = [](const KnownTable& k) {
+    return k.frm.empty() && !k.table.definition().server_rule.empty();
+  };
+  auto known = look_up(thd, name);
+  for (const Time end = os::monotonic_now() + 5 * kSecond; known && lacks_rules(**known); known = look_up(thd, name)) {
+    if (os::monotonic_now() > end || thd->killed != NOT_KILLED)
+      return Failure{Error::illegal_change,
+                     "an alteration of the table is incomplete, and MariaDB's rules for it are unknown"};
+    my_sleep(20'000);
+  }
+  return known;
+}
+
+struct OpenShare {
+  std::string database, table, version;
+};
+
+my_bool collect_share(void* element, void* shares) {
+  auto* cached = static_cast<TDC_element*>(element);
+  mysql_mutex_lock(&cached->LOCK_table_share);
+  if (const TABLE_SHARE* s = cached->share;
+      s != nullptr && !cached->flushed && s->error == OPEN_FRM_OK && !s->is_view && is_ours(s->db_type())) {
+    static_cast<std::vector<OpenShare>*>(shares)->push_back(
+        {s->db.str, s->table_name.str, std::string(view_of(s->tabledef_version.str, s->tabledef_version.length))});
+  }
+  mysql_mutex_unlock(&cached->LOCK_table_share);
+  return FALSE;
+}
+
+void forget_share(THD* thd, const OpenShare& open) {
+  const LEX_CSTRING database{open.database.c_str(), open.database.size()}, name{open.table.c_str(), open.table.size()};
+  TABLE_LIST list;
+  list.init_one_table(&database, &name, nullptr, TL_READ);
+  Dummy_error_handler quiet;
+  thd->push_internal_handler(&quiet);
+  if (TABLE_SHARE* share = tdc_acquire_share(thd, &list, GTS_TABLE)) {
+    share->tdc->flush_unused(true);
+    tdc_release_share(share);
+  }
+  thd->pop_internal_handler();
+}
+
+}  // namespace
+
+int discover_table(handlerton* engine, THD* thd, TABLE_SHARE* share) {
+  const auto known = await_image(thd, {share->db.str, share->table_name.str});
+  const bool exists = known.error() != Error::no_such_table;
+  if (!known && exists) return report(thd, known.failure());
+  if (exists && (*known)->engine != engine) return HA_ERR_NO_SUCH_TABLE;
+  remove_own_frm(share->normalized_path.str);
+  if (!exists) return HA_ERR_NO_SUCH_TABLE;
+  const std::string& frm = (*known)->frm;
+  if (frm.empty()) return define_by_statement(thd, share, **known);
+  return share->init_from_binary_frm_image(thd, false, reinterpret_cast<const uchar*>(frm.data()), frm.size());
+}
+
+int discover_table_names(handlerton* engine, LEX_CSTRING* database, MY_DIR*, handlerton::discovered_list* result) {
+  if (engine != ndbcluster_hton) return 0;
+  dictionary().renew(current_thd);
+  const auto catalog = dictionary().catalog();
+  if (!catalog) return 0;
+  const TableName place{std::string(view_of(*database)), {}};
+  for (const meta::Table* t : tables_in(**catalog, place.cluster_database())) {
+    const TableName name = TableName::of(*t);
+    if (name.database == place.database && result->add_table(name.table.c_str(), name.table.size())) return 1;
+  }
+  return 0;
+}
+
+int discover_table_existence(handlerton* engine, const char* database, const char* table) {
+  const auto known = look_up(current_thd, {database, table});
+  return known && (*known)->engine == engine ? 1 : 0;
+}
+
+void remove_own_frm(const char* path) {
+  const std::string file = std::string(path) + reg_ext;
+  if (!os::exists(file)) return;
+  char name[NAME_CHAR_LEN + 1];
+  LEX_CSTRING engine{name, 0};
+  if (dd_frm_type(current_thd, const_cast<char*>(file.c_str()), &engine, nullptr, nullptr) == TABLE_TYPE_NORMAL &&
+      (same_name(view_of(engine), "ndbcluster") || same_name(view_of(engine), "ndb")))
+    (void)os::remove_file(file);
+}
+
+void forget_old_definitions(THD* thd) {
+  static std::mutex mutex;
+  static std::atomic<std::uint64_t> checked{0};
+  if (checked == dictionary().generation()) return;
+  const std::lock_guard lock(mutex);
+  const std::uint64_t generation = dictionary().generation();
+  if (checked == generation) return;
+  std::vector<OpenShare> shares;
+  tdc_iterate(thd, collect_share, &shares, true);
+  for (const OpenShare& share : shares) {
+    const auto known = dictionary().find({share.database, share.table});
+    if (known ? (*known)->version != share.version : known.error() == Error::no_such_table) forget_share(thd, share);
+  }
+  checked = generation;
+}
+
+}  // namespace ndb::mariadb

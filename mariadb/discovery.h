@@ -1,0 +1,16 @@
+// How MariaDB learns of the cluster's tables. It keeps no file of them.
+#pragma once
+#include "server.h"
+
+namespace ndb::mariadb {
+
+int discover_table(handlerton* engine, THD* thd, TABLE_SHARE* share);
+int discover_table_names(handlerton* engine, LEX_CSTRING* database, MY_DIR*, handlerton::discovered_list* result);
+int discover_table_existence(handlerton* engine, const char* database, const char* table);
+
+// MariaDB writes an .frm file in ALTER TABLE, which would hide later changes by other servers.
+void remove_own_frm(const char* path);
+// Makes MariaDB forget the definitions that have changed in the cluster.
+void forget_old_definitions(THD* thd);
+
+}  // namespace ndb::mariadb

@@ -1,0 +1,14 @@
+// The cluster's failures as errors of MariaDB.
+#pragma once
+#include "server.h"
+
+namespace ndb::mariadb {
+
+// The status of a handler whose error is in the session's diagnostics already.
+inline constexpr int kReported = 30'000;
+
+// Gives the session the error, unless it has one. Only an error after which nothing was committed is 1205 or 1213.
+// Returns kReported.
+int report(THD* thd, const Failure& failure);
+
+}  // namespace ndb::mariadb

@@ -1,0 +1,332 @@
+#include "field_codec.h"
+
+#include "store/calendar.h"
+#include "store/decimal.h"
+
+namespace ndb::mariadb {
+namespace {
+
+using store::kDayUs;
+using store::kSecondUs;
+using store::Value;
+
+std::uint64_t little_endian(const uchar* at, uint bytes) {
+  std::uint64_t number = 0;
+  std::memcpy(&number, at, bytes);
+  return number;
+}
+
+bool needs_conversion(const CHARSET_INFO* charset, Bytes text) {
+  if (charset == &my_charset_bin || view_of(charset->cs_name).starts_with("utf8")) return false;
+  if (!my_charset_is_ascii_based(charset)) return true;
+  char all = 0;
+  for (const char c : text) all = static_cast<char>(all | c);
+  return (all & 0x80) != 0;
+}
+
+bool convert(const CHARSET_INFO* from, const CHARSET_INFO* to, Bytes* text, std::string* scratch) {
+  std::string converted(text->size() / from->mbminlen * to->mbmaxlen + to->mbmaxlen, '\0');
+  uint errors = 0;
+  converted.resize(my_convert(converted.data(), static_cast<uint32>(converted.size()), to, text->data(),
+                              static_cast<uint32>(text->size()), from, &errors));
+  *text = *scratch = std::move(converted);
+  return errors == 0;
+}
+
+std::int64_t microseconds_of_day(const MYSQL_TIME& t) {
+  return ((t.hour * std::int64_t{60} + t.minute) * 60 + t.second) * kSecondUs +
+         static_cast<std::int64_t>(t.second_part);
+}
+
+void set_time_of_day(std::int64_t microseconds, MYSQL_TIME* t) {
+  const auto seconds = static_cast<uint>(microseconds / kSecondUs);
+  t->second_part = static_cast<ulong>(microseconds % kSecondUs);
+  t->hour = seconds / 3600;
+  t->minute = seconds / 60 % 60;
+  t->second = seconds % 60;
+}
+
+std::int64_t day_of(std::int64_t microseconds) { return microseconds / kDayUs - (microseconds % kDayUs < 0 ? 1 : 0); }
+
+}  // namespace
+
+bool to_utf8(const CHARSET_INFO* charset, Bytes* text, std::string* scratch) {
+  return !needs_conversion(charset, *text) || convert(charset, &my_charset_utf8mb4_bin, text, scratch);
+}
+
+std::optional<Form> form_of(const Field& field) {
+  if (field.compression_method() != nullptr) return std::nullopt;
+  switch (field.real_type()) {
+    case MYSQL_TYPE_TINY:
+    case MYSQL_TYPE_SHORT:
+    case MYSQL_TYPE_INT24:
+    case MYSQL_TYPE_LONG:
+    case MYSQL_TYPE_LONGLONG:
+      return Form::integer;
+    case MYSQL_TYPE_FLOAT:
+      return Form::float32;
+    case MYSQL_TYPE_DOUBLE:
+      return Form::float64;
+    case MYSQL_TYPE_NEWDECIMAL:
+      return Form::decimal;
+    case MYSQL_TYPE_YEAR:
+      return Form::year;
+    case MYSQL_TYPE_BIT:
+      return Form::bit;
+    case MYSQL_TYPE_NEWDATE:
+      return Form::date;
+    case MYSQL_TYPE_TIME2:
+      return Form::time;
+    case MYSQL_TYPE_DATETIME2:
+      return Form::datetime;
+    case MYSQL_TYPE_TIMESTAMP2:
+      return Form::timestamp;
+    case MYSQL_TYPE_STRING:
+      return field.has_charset() ? Form::padded : Form::raw;
+    case MYSQL_TYPE_VARCHAR:
+      return Form::varying;
+    case MYSQL_TYPE_ENUM:
+      return Form::enumeration;
+    case MYSQL_TYPE_SET:
+      return Form::set;
+    default:
+      return (field.flags & BLOB_FLAG) != 0 ? std::optional(Form::blob) : std::nullopt;
+  }
+}
+
+FieldCodec::FieldCodec(const Field& field, const meta::Column& column)
+    : column_(&column),
+      charset_(field.has_charset() ? field.charset() : &my_charset_bin),
+      form_(form_of(field).value_or(Form::raw)),
+      unsigned_(field.is_unsigned()),
+      bytes_(field.pack_length()),
+      decimals_(field.decimals()) {
+  if (form_ == Form::varying) length_bytes_ = static_cast<const Field_varstring&>(field).length_bytes;
+  if (form_ == Form::blob) length_bytes_ = static_cast<const Field_blob&>(field).pack_length_no_ptr();
+}
+
+// ---- from MariaDB
+
+bool FieldCodec::read(const uchar* at, Value* value, std::string* scratch) const {
+  switch (form_) {
+    case Form::padded:
+      return read_text(view_of(at, charset_->lengthsp(reinterpret_cast<const char*>(at), bytes_)), value, scratch);
+    case Form::raw:
+      return read_text(view_of(at, bytes_), value, scratch);
+    case Form::varying:
+      return read_text(view_of(at + length_bytes_, little_endian(at, length_bytes_)), value, scratch);
+    case Form::blob: {
+      const uchar* data = nullptr;
+      std::memcpy(&data, at + length_bytes_, sizeof data);
+      return read_text(view_of(data, little_endian(at, length_bytes_)), value, scratch);
+    }
+    case Form::enumeration:
+    case Form::set:
+      return read_members(at, value, scratch);
+    case Form::date:
+    case Form::time:
+    case Form::datetime:
+    case Form::timestamp:
+      return read_time(at, value);
+    default:
+      return read_number(at, value, scratch);
+  }
+}
+
+bool FieldCodec::read_key(const KEY_PART_INFO& part, const uchar* at, Value* value, std::string* scratch) const {
+  if (length_bytes_ != 0) return read_text(view_of(at + HA_KEY_BLOB_LENGTH, uint2korr(at)), value, scratch);
+  FieldCodec prefix = *this;
+  prefix.bytes_ = std::min<uint>(bytes_, part.length);
+  return prefix.read(at, value, scratch);
+}
+
+bool FieldCodec::read_text(Bytes text, Value* value, std::string* scratch) const {
+  const bool valid = to_utf8(charset_, &text, scratch);
+  *value = Value::of_bytes(text);
+  return valid;
+}
+
+bool FieldCodec::read_number(const uchar* at, Value* value, std::string* scratch) const {
+  switch (form_) {
+    case Form::integer: {
+      const std::uint64_t bits = little_endian(at, bytes_);
+      const uint spare = 64 - 8 * bytes_;
+      *value = unsigned_ ? Value::of_uint(bits) : Value::of_int(static_cast<std::int64_t>(bits << spare) >> spare);
+      return true;
+    }
+    case Form::float32:
+      *value = Value::of_double(load<float>(reinterpret_cast<const char*>(at)));
+      return true;
+    case Form::float64:
+      *value = Value::of_double(load<double>(reinterpret_cast<const char*>(at)));
+      return true;
+    case Form::year:
+      *value = Value::of_uint(*at == 0 ? 0 : 1900u + *at);
+      return true;
+    case Form::bit:
+      *value = Value::of_uint(0);
+      for (uint i = 0; i < bytes_; i++) value->u = value->u << 8 | at[i];
+      return true;
+    default: {
+      StringBuffer<DECIMAL_MAX_STR_LENGTH + 1> text;
+      my_decimal(at, column_->precision, column_->scale).to_string(&text);
+      scratch->clear();
+      const Error e =
+          store::decimal_from_text({text.ptr(), text.length()}, column_->precision, column_->scale, scratch);
+      *value = Value::of_bytes(*scratch);
+      return e == Error::ok;
+    }
+  }
+}
+
+bool FieldCodec::read_time(const uchar* at, Value* value) const {
+  MYSQL_TIME t{};
+  if (form_ == Form::timestamp) {
+    timeval since{};
+    my_timestamp_from_binary(&since, at, decimals_);
+    *value = Value::of_int(since.tv_sec * kSecondUs + since.tv_usec);
+    return true;
+  }
+  if (form_ == Form::time) {
+    TIME_from_longlong_time_packed(&t, my_time_packed_from_binary(at, decimals_));
+    *value = Value::of_int(t.neg ? -microseconds_of_day(t) : microseconds_of_day(t));
+    return true;
+  }
+  if (form_ == Form::date) {
+    const auto packed = static_cast<uint>(little_endian(at, 3));
+    t.year = packed >> 9;
+    t.month = packed >> 5 & 15;
+    t.day = packed & 31;
+  } else {
+    TIME_from_longlong_datetime_packed(&t, my_datetime_packed_from_binary(at, decimals_));
+  }
+  const std::optional<std::int64_t> day = store::day_number({t.year, t.month, t.day});
+  if (day) *value = Value::of_int(form_ == Form::date ? *day : *day * kDayUs + microseconds_of_day(t));
+  return day.has_value();
+}
+
+bool FieldCodec::read_members(const uchar* at, Value* value, std::string* scratch) const {
+  const std::uint64_t number = little_endian(at, bytes_);
+  const std::vector<std::string>& members = column_->members;
+  if (form_ == Form::enumeration) {
+    if (number == 0 || number > members.size()) return false;
+    *value = Value::of_bytes(members[number - 1]);
+    return true;
+  }
+  scratch->clear();
+  for (std::size_t i = 0; i < members.size(); i++) {
+    if ((number >> i & 1) != 0) scratch->append(scratch->empty() ? "" : ",").append(members[i]);
+  }
+  *value = Value::of_bytes(*scratch);
+  return true;
+}
+
+bool FieldCodec::orders_alike(const Value& value) const {
+  if (form_ != Form::date && form_ != Form::datetime) return !has_own_order();
+  const std::int64_t day = form_ == Form::date ? value.i : day_of(value.i);
+  return day >= store::kFirstDay || day == store::kZeroDate;
+}
+
+// ---- to MariaDB
+
+bool FieldCodec::write(const Value& value, uchar* at, std::string* scratch) const {
+  switch (form_) {
+    case Form::integer:
+      std::memcpy(at, &value.u, bytes_);
+      return true;
+    case Form::float32: {
+      const auto number = static_cast<float>(value.d);
+      std::memcpy(at, &number, sizeof number);
+      return true;
+    }
+    case Form::float64:
+      std::memcpy(at, &value.d, sizeof value.d);
+      return true;
+    case Form::decimal:
+      return write_decimal(value.bytes, at);
+    case Form::year:
+      *at = static_cast<uchar>(value.u == 0 ? 0 : value.u - 1900);
+      return true;
+    case Form::bit:
+      for (uint i = 0; i < bytes_; i++) at[i] = static_cast<uchar>(value.u >> 8 * (bytes_ - 1 - i));
+      return true;
+    case Form::date:
+    case Form::time:
+    case Form::datetime:
+    case Form::timestamp:
+      return write_time(value.i, at);
+    case Form::enumeration:
+    case Form::set:
+      return write_members(value.bytes, at);
+    default:
+      return write_text(value.bytes, at, scratch);
+  }
+}
+
+bool FieldCodec::write_text(Bytes text, uchar* at, std::string* scratch) const {
+  if (needs_conversion(charset_, text) && !convert(&my_charset_utf8mb4_bin, charset_, &text, scratch)) return false;
+  const std::uint64_t size = text.size();
+  if (form_ == Form::blob) {
+    if (size >> 8 * length_bytes_ != 0) return false;
+    const char* data = text.empty() ? "" : text.data();
+    std::memcpy(at, &size, length_bytes_);
+    std::memcpy(at + length_bytes_, &data, sizeof data);
+    return true;
+  }
+  if (size > bytes_ - length_bytes_) return false;
+  std::memcpy(at, &size, length_bytes_);
+  char* data = reinterpret_cast<char*>(at) + length_bytes_;
+  text.copy(data, size);
+  if (form_ != Form::varying) charset_->fill(data + size, bytes_ - size, charset_->pad_char);
+  return true;
+}
+
+bool FieldCodec::write_decimal(Bytes stored, uchar* at) const {
+  const std::string text = store::decimal_to_text(stored, column_->scale);
+  my_decimal number;
+  char* end = nullptr;
+  str2my_decimal(0, text.data(), text.size(), &my_charset_latin1, &number, const_cast<const char**>(&end));
+  return number.to_binary(at, column_->precision, column_->scale, 0) == E_DEC_OK;
+}
+
+bool FieldCodec::write_time(std::int64_t value, uchar* at) const {
+  MYSQL_TIME t{};
+  if (form_ == Form::timestamp) {
+    const timeval since{value / kSecondUs, value % kSecondUs};
+    my_timestamp_to_binary(&since, at, decimals_);
+    return since.tv_sec <= TIMESTAMP_MAX_VALUE;
+  }
+  if (form_ == Form::time) {
+    t.neg = value < 0 ? 1 : 0;
+    set_time_of_day(std::abs(value), &t);
+    my_time_packed_to_binary(TIME_to_longlong_time_packed(&t), at, decimals_);
+    return true;
+  }
+  const std::int64_t day = form_ == Form::date ? value : day_of(value);
+  const store::Date date = store::date_of(day);
+  t.year = static_cast<uint>(date.year);
+  t.month = date.month;
+  t.day = date.day;
+  if (form_ == Form::date) {
+    const uint packed = t.year << 9 | t.month << 5 | t.day;
+    std::memcpy(at, &packed, 3);
+  } else {
+    set_time_of_day(value - day * kDayUs, &t);
+    my_datetime_packed_to_binary(TIME_to_longlong_datetime_packed(&t), at, decimals_);
+  }
+  return true;
+}
+
+bool FieldCodec::write_members(Bytes text, uchar* at) const {
+  const std::vector<std::string>& members = column_->members;
+  std::uint64_t number = 0;
+  for (const Bytes member : form_ == Form::set ? split_words(text, ",") : std::vector{text}) {
+    const auto place = static_cast<std::size_t>(std::find(members.begin(), members.end(), member) - members.begin());
+    if (place == members.size()) return false;
+    number |= form_ == Form::set ? std::uint64_t{1} << place : place + 1;
+  }
+  std::memcpy(at, &number, bytes_);
+  return true;
+}
+
+}  // namespace ndb::mariadb

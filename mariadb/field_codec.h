@@ -1,0 +1,70 @@
+// One column's values, between MariaDB's record and store::Value.
+#pragma once
+#include "server.h"
+
+#include "meta/table.h"
+#include "store/value.h"
+
+namespace ndb::mariadb {
+
+// How MariaDB holds a value.
+enum class Form : std::uint8_t {
+  integer,
+  float32,
+  float64,
+  decimal,
+  year,
+  bit,
+  date,
+  time,
+  datetime,
+  timestamp,
+  padded,  // CHAR
+  raw,     // BINARY, and the types of plugins, such as UUID
+  varying,
+  blob,
+  enumeration,
+  set,
+};
+std::optional<Form> form_of(const Field& field);  // nothing: the engine does not support the type
+
+// MariaDB's text in the cluster's encoding, UTF-8. False: it has a character that is not valid.
+bool to_utf8(const CHARSET_INFO* charset, Bytes* text, std::string* scratch);
+
+class FieldCodec {
+ public:
+  // Both must outlive it. REQUIRES: form_of(field).
+  FieldCodec(const Field& field, const meta::Column& column);
+
+  Form form() const { return form_; }
+  const meta::Column& column() const { return *column_; }
+
+  // The value at `at`, which is not NULL. It may view the record or `scratch`. False: the cluster has no such value.
+  bool read(const uchar* at, store::Value* value, std::string* scratch) const;
+  bool read_key(const KEY_PART_INFO& part, const uchar* at, store::Value* value, std::string* scratch) const;
+  // A BLOB in the record points into the value or `scratch`. False: MariaDB has no such value.
+  bool write(const store::Value& value, uchar* at, std::string* scratch) const;
+  // False: MariaDB and the cluster put this value at different places among the others.
+  bool orders_alike(const store::Value& value) const;
+  bool has_own_order() const { return form_ == Form::enumeration || form_ == Form::set; }
+
+ private:
+  bool read_text(Bytes text, store::Value* value, std::string* scratch) const;
+  bool read_number(const uchar* at, store::Value* value, std::string* scratch) const;
+  bool read_time(const uchar* at, store::Value* value) const;
+  bool read_members(const uchar* at, store::Value* value, std::string* scratch) const;
+  bool write_text(Bytes text, uchar* at, std::string* scratch) const;
+  bool write_decimal(Bytes stored, uchar* at) const;
+  bool write_time(std::int64_t value, uchar* at) const;
+  bool write_members(Bytes text, uchar* at) const;
+
+  const meta::Column* column_;
+  const CHARSET_INFO* charset_;
+  Form form_;
+  bool unsigned_;
+  uint bytes_;             // in the record
+  uint length_bytes_ = 0;  // in front of a VARCHAR or a BLOB
+  uint decimals_;
+};
+
+}  // namespace ndb::mariadb

@@ -1,0 +1,144 @@
+// CREATE, DROP, RENAME, TRUNCATE and ALTER TABLE.
+#include "alteration.h"
+#include "connections.h"
+#include "definition.h"
+#include "discovery.h"
+#include "errors.h"
+#include "foreign_keys.h"
+#include "ha_ndb.h"
+#include "meta/names.h"
+#include "server_image.h"
+#include "statement_hooks.h"
+
+namespace ndb::mariadb {
+namespace {
+
+bool checks_foreign_keys(const THD* thd) { return (thd->variables.option_bits & OPTION_NO_FOREIGN_KEY_CHECKS) == 0; }
+
+// A definition has no row to blame, so the cluster's conflicts of a job become errors of their own.
+int report_change(THD* thd, const Failure& failure) {
+  if (!is_temporary(failure.error) || failure.error == Error::unreachable) return report(thd, failure);
+  return report(thd, {Error::timed_out, failure.sentence()});
+}
+
+struct PlannedAlteration final : inplace_alter_handler_ctx {
+  PlannedAlteration(THD* thd, const meta::Table& old) : alteration(thd, old) {}
+  Alteration alteration;
+};
+
+// Whether the statement tests or computes something that the table's rows have not passed yet.
+bool adds_check(const TABLE& before, const TABLE& after, const Alter_inplace_info& info) {
+  if ((info.alter_info->flags & ALTER_ADD_CHECK_CONSTRAINT) != 0) return true;
+  for (const Create_field& field : items_of(info.alter_info->create_list)) {
+    if (field.check_constraint == nullptr || field.field == nullptr) continue;
+    const Virtual_column_info* old = before.field[field.field->field_index]->check_constraint;
+    if (old == nullptr && after.s->field_check_constraints > 0) return true;
+  }
+  return false;
+}
+
+}  // namespace
+
+bool ha_ndb::has_rows() const {
+  const auto cluster = connections().get();
+  const auto count = cluster ? (*cluster)->count(cluster_table()) : cluster.failure();
+  return !count || *count != 0;
+}
+
+int ha_ndb::create(const char* path, TABLE* form, HA_CREATE_INFO* info) {
+  THD* thd = ha_thd();
+  const TABLE_LIST* source = thd->lex->query_tables;
+  const bool alters = thd->lex->sql_command != SQLCOM_CREATE_TABLE && source != nullptr && source->table != nullptr;
+  if (alters && is_ours(source->table->s->db_type()))  // it would lose what other servers write meanwhile
+    return report(thd, unsupported("an ALTER TABLE that copies the table"));
+  auto t = definition_of(thd, *form, TableName::of_path(path), form->part_info);
+  Failure failure = t.failure();
+  if (!failure && info->alter_info != nullptr) failure = add_foreign_keys(thd, *info->alter_info, &*t);
+  if (failure) return report(thd, failure);
+  add_supporting_indexes(&*t);
+  if (form->found_next_number_field != nullptr && info->auto_increment_value > 1)
+    t->first_number = info->auto_increment_value;
+  auto image = stored_image(*t, form->s, nullptr);
+  if (!image) return report(thd, image.failure());
+  t->server_image = std::move(*image);
+  failure = SchemaClient(thd).create(*t);
+  return failure ? report_change(thd, failure) : 0;
+}
+
+int drop_table(handlerton* engine, const char* path) {
+  THD* thd = current_thd;
+  const auto known = dictionary().find(TableName::of_path(path));
+  const auto catalog = dictionary().catalog();
+  if (!known || !catalog || (*known)->engine != engine) return ENOENT;
+  const meta::Table& t = (*known)->table.definition();
+  const auto goes_too = [&](const std::string& name) {
+    const meta::Table* child = (*catalog)->table(name);
+    return child == nullptr || child->database == t.database;
+  };
+  const bool with_database = thd->lex->sql_command == SQLCOM_DROP_DB && std::ranges::all_of(t.children, goes_too);
+  const Failure failure =
+      SchemaClient(thd).drop(t, !t.children.empty() && (with_database || !checks_foreign_keys(thd)));
+  if (failure.error == Error::no_such_table) return ENOENT;
+  if (failure.error == Error::row_referenced) return HA_ERR_ROW_IS_REFERENCED;
+  return failure ? report_change(thd, failure) : 0;
+}
+
+int ha_ndb::delete_table(const char* path) { return mariadb::drop_table(ht, path); }
+
+int ha_ndb::rename_table(const char* from, const char* to) {
+  const auto known = dictionary().find(TableName::of_path(from));
+  if (!known) return known.error() == Error::no_such_table ? HA_ERR_NO_SUCH_TABLE : report(ha_thd(), known.failure());
+  const TableName name = TableName::of_path(to);
+  meta::AlterTable change;
+  change.change = meta::AlterTable::Change::rename_table;
+  change.table = (*known)->table.name();
+  change.new_name = name.in_cluster();
+  change.database = name.cluster_database();
+  const Failure failure = SchemaClient(ha_thd()).alter(change, (*known)->table.definition());
+  if (failure) return report_change(ha_thd(), failure);
+  after_statement(ha_thd(), [path = std::string(to)] { remove_own_frm(path.c_str()); });
+  return 0;
+}
+
+int ha_ndb::truncate() {
+  meta::AlterTable change;
+  change.change = meta::AlterTable::Change::truncate;
+  change.table = definition().name;
+  change.unchecked = !definition().children.empty() && !checks_foreign_keys(ha_thd());
+  Failure failure = SchemaClient(ha_thd()).alter(change, definition());
+  if (!failure) failure = bind();
+  return failure ? report_change(ha_thd(), failure) : 0;
+}
+
+enum_alter_inplace_result ha_ndb::check_if_supported_inplace_alter(TABLE* altered, Alter_inplace_info* info) {
+  THD* thd = ha_thd();
+  auto* planned = new (thd->mem_root) PlannedAlteration(thd, definition());
+  info->handler_ctx = planned;
+  Failure failure = planned->alteration.plan(*altered, *info);
+  if (!failure && adds_check(*table, *altered, *info) && has_rows())
+    failure = unsupported("adding a CHECK constraint to a table that has rows; add it with ndb-sql");
+  if (failure) {
+    report(thd, failure);
+    return HA_ALTER_ERROR;
+  }
+  if (planned->alteration.is_instant()) return HA_ALTER_INPLACE_INSTANT;
+  return planned->alteration.rebuilds() ? HA_ALTER_INPLACE_COPY_NO_LOCK : HA_ALTER_INPLACE_NOCOPY_NO_LOCK;
+}
+
+bool ha_ndb::inplace_alter_table(TABLE*, Alter_inplace_info* info) {
+  THD* thd = ha_thd();
+  thd_progress_init(thd, 1);
+  const Failure failure = static_cast<PlannedAlteration*>(info->handler_ctx)->alteration.carry_out();
+  thd_progress_end(thd);
+  if (failure) report_change(thd, failure);
+  return static_cast<bool>(failure);
+}
+
+bool ha_ndb::commit_inplace_alter_table(TABLE*, Alter_inplace_info* info, bool commit) {
+  if (commit)
+    after_statement(ha_thd(), [path = std::string(table_share->normalized_path.str)] { remove_own_frm(path.c_str()); });
+  info->group_commit_ctx = nullptr;
+  return false;
+}
+
+}  // namespace ndb::mariadb

@@ -1,0 +1,92 @@
+// What the handler tells the optimiser and SHOW TABLE STATUS.
+#include "client/side_table.h"
+#include "connections.h"
+#include "ha_ndb.h"
+
+namespace ndb::mariadb {
+namespace {
+
+// In MariaDB's unit, the read of a page. A round trip costs as much as some dozens of rows in a scan.
+constexpr double kRoundTripCost = 1, kRowCost = 0.05;
+
+// How many rows have the same values in the first `parts` parts of a key.
+double rows_per_value(const client::TableSummary& summary, const KEY& info, const Binding::BoundKey& key, uint parts) {
+  if (parts == 0) return summary.rows;
+  if (parts == info.user_defined_key_parts && (key.primary || key.unique >= 0)) return 1;
+  const auto known = key.order == nullptr ? summary.rows_per_value.end() : summary.rows_per_value.find(key.order->id());
+  return known == summary.rows_per_value.end() || known->second.size() < parts ? summary.rows
+                                                                               : known->second[parts - 1];
+}
+
+}  // namespace
+
+int ha_ndb::info(uint flags) {
+  if ((flags & HA_STATUS_ERRKEY) != 0) errkey = duplicate_key_;
+  if ((flags & (HA_STATUS_VARIABLE | HA_STATUS_CONST)) != 0) {
+    const bool for_people = (flags & HA_STATUS_TIME) != 0;
+    auto summary = binding_->known().statistics->get(cluster_table(), for_people);
+    stats.records = std::max<ha_rows>(static_cast<ha_rows>(summary->rows), for_people ? 0 : 2);
+    const store::RowShape& shape = cluster_table().shape();
+    stats.mean_rec_length =
+        std::min<ulong>(table->s->reclength, (shape.image_bytes_min() + shape.image_bytes_max()) / 2);
+    stats.data_file_length = stats.records * stats.mean_rec_length;
+    stats.block_size = static_cast<uint>(limits::kPageBytes);
+    for (uint k = 0; summary != summary_ && k < table->s->keys; k++) {
+      KEY& key = table->key_info[k];
+      for (uint p = 0; p < key.user_defined_key_parts; p++)
+        key.rec_per_key[p] = static_cast<ulong>(std::max(1.0, rows_per_value(*summary, key, binding_->key(k), p + 1)));
+    }
+    summary_ = std::move(summary);
+  }
+  if ((flags & HA_STATUS_AUTO) != 0 && table->found_next_number_field != nullptr) {
+    const auto cluster = connections().get();
+    const auto next = cluster ? client::SideTable(**cluster, cluster_table()).peek_number() : cluster.failure();
+    stats.auto_increment_value = next ? *next : 0;
+  }
+  return 0;
+}
+
+// The parts that both bounds share select their average of rows. Of those, a range of integers takes as many values as
+// it spans, and another range a fixed share.
+ha_rows ha_ndb::records_in_range(uint key, const key_range* first, const key_range* last, page_range*) {
+  const KEY& info = table->key_info[key];
+  uint equal = 0, at = 0;
+  const auto has = [&](const key_range* bound) { return bound != nullptr && bound->length > at; };
+  for (; has(first) && has(last); at += info.key_part[equal++].store_length) {
+    if (std::memcmp(first->key + at, last->key + at, info.key_part[equal].store_length) != 0) break;
+  }
+  double rows = rows_per_value(*summary_, info, binding_->key(key), equal);
+  if (has(first) || has(last)) {
+    const KEY_PART_INFO& part = info.key_part[equal];
+    const FieldCodec& codec = binding_->bound(*part.field)->codec;
+    const uint skip = part.null_bit != 0 ? 1 : 0;
+    const bool closed = has(first) && has(last) && (skip == 0 || (first->key[at] == 0 && last->key[at] == 0));
+    store::Value low, high;
+    if (closed && codec.form() == Form::integer && codec.read(first->key + at + skip, &low, nullptr) &&
+        codec.read(last->key + at + skip, &high, nullptr)) {
+      const double span = static_cast<double>(std::min(high.u - low.u, low.u - high.u)) + 1;
+      rows = std::min(rows / 2, span * rows_per_value(*summary_, info, binding_->key(key), equal + 1));
+    } else {
+      rows /= closed ? 10 : 3;
+    }
+  }
+  return std::max<ha_rows>(static_cast<ha_rows>(rows), 1);  // 0 would be taken for a fact
+}
+
+// A scan is the last resort even for a small table: it asks every fragment, and locks more rows.
+double ha_ndb::scan_time() { return 4 * kRoundTripCost + static_cast<double>(stats.records) * kRowCost; }
+
+double ha_ndb::read_time(uint key, uint ranges, ha_rows rows) {
+  const double trips = reads_in_batches(key) && ranges >= rows ? 1 : ranges;
+  return trips * kRoundTripCost + static_cast<double>(rows) * kRowCost;
+}
+
+int ha_ndb::analyze(THD*, HA_CHECK_OPT*) { return info(HA_STATUS_VARIABLE | HA_STATUS_TIME); }
+
+void ha_ndb::update_create_info(HA_CREATE_INFO* create) {
+  if ((create->used_fields & HA_CREATE_USED_AUTO) != 0) return;
+  info(HA_STATUS_AUTO);
+  create->auto_increment_value = stats.auto_increment_value;
+}
+
+}  // namespace ndb::mariadb

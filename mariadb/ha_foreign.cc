@@ -1,0 +1,180 @@
+#include "foreign_keys.h"
+#include "ha_ndb.h"
+#include "meta/names.h"
+
+namespace ndb::mariadb {
+namespace {
+
+std::string name_list(const std::vector<std::string>& names) {
+  std::string list;
+  for (const std::string& name : names) list += (list.empty() ? "(" : ", ") + quoted_name(name);
+  return list + ")";
+}
+
+// A parent need not exist, if the checks were off.
+TableName parent_of(const meta::Catalog& catalog, const meta::ForeignKey& key) {
+  if (const meta::Table* parent = catalog.table(key.parent)) return TableName::of(*parent);
+  const meta::Database* database = catalog.databases.in_front_of(key.parent);
+  if (database == nullptr) return {std::string(meta::kDefaultDatabase), key.parent};
+  return {database->name, key.parent.substr(database->name.size() + 1)};
+}
+
+std::string constraint_text(const meta::Catalog& catalog, const meta::Table& child, const meta::ForeignKey& key) {
+  const TableName parent = parent_of(catalog, key);
+  std::string text = fmt::format(
+      "CONSTRAINT {} FOREIGN KEY {} REFERENCES {}{} {}", quoted_name(key.name), name_list(child.names(key.columns)),
+      parent.database == TableName::of(child).database ? "" : quoted_name(parent.database) + ".",
+      quoted_name(parent.table), name_list(key.parent_columns));
+  for (const auto& [event, action] :
+       {std::pair(" ON DELETE ", key.on_delete), std::pair(" ON UPDATE ", key.on_update)}) {
+    if (action != meta::Action::restrict) text += event + std::string(meta::kActions[static_cast<int>(action)]);
+  }
+  return text;
+}
+
+constexpr enum_fk_option kOptions[] = {FK_OPTION_NO_ACTION, FK_OPTION_RESTRICT, FK_OPTION_CASCADE, FK_OPTION_SET_NULL};
+
+std::optional<meta::Action> action_of(enum_fk_option option) {
+  const auto* found =
+      std::find(std::begin(kOptions), std::end(kOptions), option == FK_OPTION_UNDEF ? FK_OPTION_RESTRICT : option);
+  if (found == std::end(kOptions)) return std::nullopt;
+  return static_cast<meta::Action>(found - kOptions);
+}
+
+std::string unused_constraint_name(const meta::Table& t) {
+  for (unsigned n = 1;; n++) {
+    std::string name = fmt::format("{}_ibfk_{}", own_name(t), n);
+    if (std::ranges::none_of(t.foreign, [&](const meta::ForeignKey& k) { return same_name(k.name, name); }))
+      return name;
+  }
+}
+
+FOREIGN_KEY_INFO* describe(THD* thd, const meta::Catalog& catalog, const meta::Table& child,
+                           const meta::ForeignKey& key) {
+  const auto text = [&](const std::string& s) { return thd->make_clex_string(s.data(), s.size()); };
+  auto* info = new (thd->alloc(sizeof(FOREIGN_KEY_INFO))) FOREIGN_KEY_INFO();
+  const TableName own = TableName::of(child), parent = parent_of(catalog, key);
+  info->foreign_id = text(key.name);
+  info->foreign_db = text(own.database);
+  info->foreign_table = text(own.table);
+  info->referenced_db = text(parent.database);
+  info->referenced_table = text(parent.table);
+  info->delete_method = kOptions[static_cast<int>(key.on_delete)];
+  info->update_method = kOptions[static_cast<int>(key.on_update)];
+  info->referenced_key_name = text("PRIMARY");
+  const meta::Table* referred = catalog.table(key.parent);
+  const auto parts = static_cast<uint>(key.columns.size());
+  for (uint i = 0; i < parts; i++) {
+    const meta::Column& column = child.columns[key.columns[i]];
+    info->foreign_fields.push_back(text(column.name), thd->mem_root);
+    if (column.nullable) info->set_nullable(thd, false, i, parts);
+    if (i >= key.parent_columns.size()) continue;
+    info->referenced_fields.push_back(text(key.parent_columns[i]), thd->mem_root);
+    const int other = referred == nullptr ? -1 : referred->column(key.parent_columns[i]);
+    if (other >= 0 && referred->columns[static_cast<std::size_t>(other)].nullable)
+      info->set_nullable(thd, true, i, parts);
+  }
+  for (std::size_t i = 0; referred != nullptr && i < referred->unique.size(); i++) {
+    if (referenced_key(*referred, key) == referred->unique[i].table)
+      info->referenced_key_name = text(referred->unique[i].name);
+  }
+  return info;
+}
+
+// Calls `each` with the foreign keys that refer to the table.
+template <class Each>
+void for_references(const meta::Catalog& catalog, const meta::Table& parent, const Each& each) {
+  for (const std::string& name : parent.children) {
+    const meta::Table* child = catalog.table(name);
+    for (std::size_t i = 0; child != nullptr && i < child->foreign.size(); i++) {
+      if (same_name(child->foreign[i].parent, parent.name)) each(*child, child->foreign[i]);
+    }
+  }
+}
+
+}  // namespace
+
+std::string quoted_name(std::string_view name) {
+  std::string text = "`";
+  for (const char c : name) text.append(c == '`' ? 2 : 1, c);
+  return text + "`";
+}
+
+Failure add_foreign_keys(THD* thd, const Alter_info& statement, meta::Table* t) {
+  for (const Key& key : items_of(statement.key_list)) {
+    if (key.type != Key::FOREIGN_KEY || key.old) continue;
+    const auto& given = static_cast<const Foreign_key&>(key);
+    const auto on_delete = action_of(given.delete_opt), on_update = action_of(given.update_opt);
+    if (!on_delete || !on_update) return unsupported("foreign keys with SET DEFAULT");
+    const TableName parent{
+        given.ref_db.str != nullptr ? std::string(view_of(given.ref_db)) : TableName::of(*t).database,
+        std::string(view_of(given.ref_table))};
+    meta::ForeignKey made;
+    made.name =
+        given.constraint_name.length != 0 ? std::string(view_of(given.constraint_name)) : unused_constraint_name(*t);
+    made.parent = parent.in_cluster();
+    made.on_delete = *on_delete;
+    made.on_update = *on_update;
+    made.unchecked = (thd->variables.option_bits & OPTION_NO_FOREIGN_KEY_CHECKS) != 0;
+    for (const Key_part_spec& part : items_of(given.columns)) {
+      const int column = t->column(view_of(part.field_name));
+      if (column < 0) return unsupported("foreign keys on virtual columns");
+      made.columns.push_back(static_cast<std::uint16_t>(column));
+    }
+    for (const Key_part_spec& part : items_of(given.ref_columns))
+      made.parent_columns.emplace_back(view_of(part.field_name));
+    t->foreign.push_back(std::move(made));
+  }
+  return {};
+}
+
+std::string violated_constraint(THD*, const meta::Table& t, const Failure& failure) {
+  const auto catalog = dictionary().catalog();
+  if (!catalog) return failure.sentence();
+  std::vector<std::string> named, all;
+  const auto consider = [&](const meta::Table& child, const meta::ForeignKey& key) {
+    const TableName name = TableName::of(child);
+    all.push_back(quoted_name(name.database) + "." + quoted_name(name.table) + ", " +
+                  constraint_text(**catalog, child, key));
+    if (failure.text.find(key.name) != std::string::npos) named.push_back(all.back());
+  };
+  if (failure.error == Error::row_referenced) {
+    for_references(**catalog, t, consider);
+  } else {
+    for (const meta::ForeignKey& key : t.foreign) consider(t, key);
+  }
+  return named.size() == 1 ? named.front() : all.size() == 1 ? all.front() : failure.sentence();
+}
+
+char* ha_ndb::get_foreign_key_create_info() {
+  const auto catalog = dictionary().catalog();
+  std::vector<std::string> constraints;
+  for (std::size_t i = 0; catalog && i < definition().foreign.size(); i++)
+    constraints.push_back(constraint_text(**catalog, definition(), definition().foreign[i]));
+  std::sort(constraints.begin(), constraints.end());
+  std::string text;
+  for (const std::string& constraint : constraints) text += ",\n  " + constraint;
+  return my_strdup(PSI_NOT_INSTRUMENTED, text.c_str(), MYF(0));
+}
+
+int ha_ndb::get_foreign_key_list(THD* thd, List<FOREIGN_KEY_INFO>* list) {
+  const auto catalog = dictionary().catalog();
+  for (std::size_t i = 0; catalog && i < definition().foreign.size(); i++)
+    list->push_back(describe(thd, **catalog, definition(), definition().foreign[i]), thd->mem_root);
+  return 0;
+}
+
+int ha_ndb::get_parent_foreign_key_list(THD* thd, List<FOREIGN_KEY_INFO>* list) {
+  const auto catalog = dictionary().catalog();
+  if (!catalog) return 0;
+  for_references(**catalog, definition(), [&](const meta::Table& child, const meta::ForeignKey& key) {
+    list->push_back(describe(thd, **catalog, child, key), thd->mem_root);
+  });
+  return 0;
+}
+
+bool ha_ndb::referenced_by_foreign_key() const noexcept {
+  return binding_ != nullptr && !definition().children.empty();
+}
+
+}  // namespace ndb::mariadb

@@ -1,0 +1,148 @@
+// MariaDB's handler: one open table of one session. Its functions are in files by subject.
+#pragma once
+#include "server.h"
+
+#include <deque>
+
+#include "cursor.h"
+
+namespace ndb::mariadb {
+
+class ha_ndb final : public ::handler, private Participant {
+ public:
+  ha_ndb(handlerton* engine, TABLE_SHARE* share) : ::handler(engine, share) {}
+
+  // ---- ha_open.cc: what it can do, opening, statements
+  Table_flags table_flags() const override;
+  ulong index_flags(uint key, uint part, bool all_parts) const override;
+  const char* index_type(uint key) override;
+  uint max_supported_keys() const override { return limits::kOrderedIndexesMax; }
+  uint max_supported_key_length() const override { return MAX_KEY_LENGTH; }
+  uint max_supported_key_part_length() const override { return MAX_KEY_LENGTH; }
+  uint8 table_cache_type() override { return HA_CACHE_TBL_NOCACHE; }  // other servers write, too
+  bool can_switch_engines() override;
+  int open(const char* path, int mode, uint flags) override;
+  int close() override;
+  int discover_check_version() override;
+  uint lock_count() const override { return 0; }
+  THR_LOCK_DATA** store_lock(THD* thd, THR_LOCK_DATA** to, thr_lock_type type) override;
+  int external_lock(THD* thd, int type) override;
+  int start_stmt(THD* thd, thr_lock_type type) override;
+  int extra(ha_extra_function operation) override;
+  int reset() override;
+  void print_error(int error, myf flags) override;
+  bool get_error_message(int error, String* text) override;
+
+  // ---- ha_read.cc
+  int rnd_init(bool scan) override;
+  int rnd_next(uchar* record) override;
+  int rnd_end() override { return index_end(); }
+  void position(const uchar* record) override;
+  int rnd_pos(uchar* record, uchar* position) override;
+  int index_init(uint key, bool sorted) override;
+  int index_end() override;
+  int index_read_map(uchar* record, const uchar* key, key_part_map parts, ha_rkey_function how) override;
+  int index_read_last_map(uchar* record, const uchar* key, key_part_map parts) override;
+  int index_first(uchar* record) override { return read_range(record, {}, {}, false); }
+  int index_last(uchar* record) override { return read_range(record, {}, {}, true); }
+  int index_next(uchar* record) override { return step(record, false); }
+  int index_prev(uchar* record) override { return step(record, true); }
+  int index_next_same(uchar* record, const uchar* key, uint length) override;
+  int read_range_first(const key_range* first, const key_range* last, bool equal, bool sorted) override;
+  int read_range_next() override { return deliver(cursor_->next(), table->record[0]); }
+  ha_rows records() override;
+  const COND* cond_push(const COND* condition) override;
+  void cond_pop() override { filter_.clear(); }
+
+  // ---- ha_batch.cc: many rows by their primary keys in one round trip
+  ha_rows multi_range_read_info_const(uint key, RANGE_SEQ_IF* ranges, void* parameter, uint count, uint* buffer_size,
+                                      uint* flags, Cost_estimate* cost) override;
+  ha_rows multi_range_read_info(uint key, uint ranges, uint rows, uint parts, uint* buffer_size, uint* flags,
+                                Cost_estimate* cost) override;
+  int multi_range_read_init(RANGE_SEQ_IF* ranges, void* parameter, uint count, uint mode, HANDLER_BUFFER*) override;
+  int multi_range_read_next(range_id_t* range) override;
+  int multi_range_read_explain_info(uint mode, char* text, size_t size) override;
+
+  // ---- ha_write.cc
+  int write_row(const uchar* record) override;
+  int update_row(const uchar* before, const uchar* after) override;
+  int delete_row(const uchar* record) override;
+  void start_bulk_insert(ha_rows rows, uint flags) override;
+  int end_bulk_insert() override;
+  void get_auto_increment(ulonglong offset, ulonglong increment, ulonglong wanted, ulonglong* first,
+                          ulonglong* reserved) override;
+
+  // ---- ha_estimates.cc
+  int info(uint flags) override;
+  ha_rows records_in_range(uint key, const key_range* first, const key_range* last, page_range*) override;
+  double scan_time() override;
+  double read_time(uint key, uint ranges, ha_rows rows) override;
+  int analyze(THD* thd, HA_CHECK_OPT*) override;
+  void update_create_info(HA_CREATE_INFO* info) override;
+
+  // ---- ha_define.cc
+  int create(const char* path, TABLE* form, HA_CREATE_INFO* info) override;
+  int delete_table(const char* path) override;
+  int rename_table(const char* from, const char* to) override;
+  int truncate() override;
+  enum_alter_inplace_result check_if_supported_inplace_alter(TABLE* altered, Alter_inplace_info* info) override;
+  bool inplace_alter_table(TABLE* altered, Alter_inplace_info* info) override;
+  bool commit_inplace_alter_table(TABLE* altered, Alter_inplace_info* info, bool commit) override;
+
+  // ---- ha_foreign.cc
+  char* get_foreign_key_create_info() override;
+  void free_foreign_key_create_info(char* text) override { my_free(text); }
+  int get_foreign_key_list(THD* thd, List<FOREIGN_KEY_INFO>* list) override;
+  int get_parent_foreign_key_list(THD* thd, List<FOREIGN_KEY_INFO>* list) override;
+  bool referenced_by_foreign_key() const noexcept override;
+
+ private:
+  const client::Table& cluster_table() const override { return binding_->table(); }
+  ndb::handler::Table& writes() override;
+  void blame(const Step& step, const Failure& failure) override;
+  const meta::Table& definition() const { return binding_->table().definition(); }
+
+  bool has_rows() const;
+  Failure bind();
+  void leave_statement();
+  int fail(const Failure& failure);
+
+  enum class Extent : std::uint8_t { whole, unknown };  // of the rows of a cursor that the statement will take
+  Cursor::Options cursor_options(Extent extent) const;
+  Cursor& cursor();
+  int read_range(uchar* record, KeyBound first, KeyBound last, bool backwards);
+  int step(uchar* record, bool backwards);
+  int deliver(Failure failure, uchar* record);
+  int take(Bytes image, uchar* record);
+
+  bool reads_in_batches(uint key) const;
+  Failure fetch_batch();
+
+  int write(Step step, bool collects);
+  int status_of(const Step& step, const Failure& failure);
+  Result<uint> key_in_the_way(const Step& step, client::Lock lock);
+  bool may_collect_insert() const;
+  Failure note_number(const uchar* record);
+
+  std::unique_ptr<Binding> binding_;
+  std::uint64_t generation_ = 0;  // of the dictionary, when the binding was last checked
+  std::shared_ptr<const client::TableSummary> summary_;
+
+  // Of the statement
+  Session* session_ = nullptr;
+  thr_lock_type lock_type_ = TL_READ;
+  std::optional<Cursor> cursor_;
+  std::optional<ndb::handler::Table> writes_;
+  std::string current_;  // the image of the row that was read last
+  std::string filter_;
+  bool scan_begins_ = false, handles_duplicates_ = false, in_bulk_ = false, in_batches_ = false, keys_left_ = false;
+  std::deque<std::pair<range_id_t, std::string>> batch_;
+  std::size_t loaded_rows_ = 0, loaded_bytes_ = 0;  // of a load, since its last commit
+  Writer image_;
+  uint duplicate_key_ = MAX_KEY;
+  std::string error_text_;
+};
+
+int drop_table(handlerton* engine, const char* path);
+
+}  // namespace ndb::mariadb

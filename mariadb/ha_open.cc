@@ -1,0 +1,135 @@
+// What the handler can do, how it opens a table, and how statements begin and end.
+#include "errors.h"
+#include "ha_ndb.h"
+
+namespace ndb::mariadb {
+
+::handler::Table_flags ha_ndb::table_flags() const {
+  return HA_REC_NOT_IN_SEQ | HA_NULL_IN_KEY | HA_CAN_INDEX_BLOBS | HA_PARTIAL_COLUMN_READ | HA_HAS_RECORDS |
+         HA_BINLOG_ROW_CAPABLE | HA_CAN_TABLE_CONDITION_PUSHDOWN | HA_CAN_DIRECT_UPDATE_AND_DELETE | HA_CAN_HASH_KEYS |
+         HA_CAN_GEOMETRY | HA_CAN_VIRTUAL_COLUMNS | HA_CAN_SKIP_LOCKED | HA_CAN_SQL_HANDLER | HA_AUTO_PART_KEY |
+         HA_NO_COPY_ON_ALTER;
+}
+
+ulong ha_ndb::index_flags(uint key, uint part, bool) const {
+  constexpr ulong kRanges = HA_READ_NEXT | HA_READ_PREV | HA_READ_RANGE | HA_KEY_SCAN_NOT_ROR;
+  if (table_share == nullptr || table_share->key_info == nullptr) return kRanges | HA_READ_ORDER;
+  const KEY& info = table_share->key_info[key];
+  if (info.algorithm == HA_KEY_ALG_HASH && (info.flags & HA_NOSAME) != 0)
+    return HA_ONLY_WHOLE_INDEX | HA_KEY_SCAN_NOT_ROR;
+  for (uint p = 0; p <= part && p < info.user_defined_key_parts; p++) {
+    const enum_field_types type = table_share->field[info.key_part[p].fieldnr - 1]->real_type();
+    if (type == MYSQL_TYPE_ENUM || type == MYSQL_TYPE_SET) return kRanges;  // the cluster orders them by their texts
+  }
+  return kRanges | HA_READ_ORDER;
+}
+
+const char* ha_ndb::index_type(uint key) {
+  return (index_flags(key, 0, false) & HA_READ_RANGE) != 0 ? "BTREE" : "HASH";
+}
+
+// A copy would lock only this server, and lose what the others write meanwhile.
+bool ha_ndb::can_switch_engines() {
+  report(ha_thd(), unsupported("ALTER TABLE to another engine; copy the rows with CREATE TABLE .. SELECT"));
+  return false;
+}
+
+// ---- opening
+
+Failure ha_ndb::bind() {
+  const std::uint64_t generation = dictionary().generation();
+  const auto known = dictionary().find(TableName::of_path(table_share->normalized_path.str));
+  if (!known) return known.failure();
+  if ((*known)->version != view_of(table_share->tabledef_version.str, table_share->tabledef_version.length))
+    return {Error::version_moved, {}};
+  if (binding_ == nullptr || &binding_->known() != known->get()) {
+    auto binding = Binding::make(*table, *known);
+    if (!binding) return {Error::bad_definition, "MariaDB's definition of the table does not fit the cluster's"};
+    leave_statement();
+    binding_ = std::move(*binding);
+  }
+  generation_ = generation;
+  return {};
+}
+
+int ha_ndb::open(const char*, int, uint) {
+  dictionary().renew(ha_thd());
+  const Failure failure = bind();
+  if (failure.error == Error::version_moved || failure.error == Error::no_such_table) return HA_ERR_TABLE_DEF_CHANGED;
+  if (failure) return report(ha_thd(), failure);
+  ref_length = static_cast<uint>(sizeof(std::uint16_t) + binding_->key_bytes_max());
+  info(HA_STATUS_CONST | HA_STATUS_VARIABLE);
+  return 0;
+}
+
+int ha_ndb::close() {
+  leave_statement();
+  binding_.reset();
+  return 0;
+}
+
+int ha_ndb::discover_check_version() {
+  dictionary().renew(current_thd);
+  return generation_ != dictionary().generation() && bind() ? 1 : 0;
+}
+
+// ---- statements
+
+THR_LOCK_DATA** ha_ndb::store_lock(THD*, THR_LOCK_DATA** to, thr_lock_type type) {
+  if (type != TL_IGNORE && type != TL_UNLOCK) lock_type_ = type;
+  return to;
+}
+
+int ha_ndb::external_lock(THD* thd, int type) {
+  if (type != F_UNLCK) return start_stmt(thd, lock_type_);
+  cursor_.reset();
+  return 0;
+}
+
+int ha_ndb::start_stmt(THD* thd, thr_lock_type type) {
+  lock_type_ = type;
+  // Under LOCK TABLES, MariaDB does not open the table again.
+  if (thd->locked_tables_mode == LTM_LOCK_TABLES && discover_check_version() != 0)
+    return report(thd, {Error::illegal_change, "another server has changed the locked table; run UNLOCK TABLES"});
+  Session& session = Session::of(thd);
+  if (session_ != &session) leave_statement();
+  session_ = &session;
+  const Failure failure = session.join(ht);
+  return failure ? report(thd, failure) : 0;
+}
+
+void ha_ndb::leave_statement() {
+  cursor_.reset();
+  if (session_ != nullptr && session_ == Session::existing(current_thd)) session_->leave(*this);
+  writes_.reset();
+  batch_.clear();
+}
+
+int ha_ndb::reset() {
+  leave_statement();
+  if (get_lock_type() == F_UNLCK) session_ = nullptr;
+  filter_.clear();
+  handles_duplicates_ = in_bulk_ = false;
+  return 0;
+}
+
+int ha_ndb::extra(ha_extra_function operation) {
+  if (operation == HA_EXTRA_IGNORE_DUP_KEY) handles_duplicates_ = true;
+  if (operation == HA_EXTRA_NO_IGNORE_DUP_KEY) handles_duplicates_ = false;
+  return 0;
+}
+
+// ---- errors
+
+int ha_ndb::fail(const Failure& failure) { return Session::of(ha_thd()).fail(failure); }
+
+void ha_ndb::print_error(int error, myf flags) {
+  if (error != kReported || !ha_thd()->is_error()) ::handler::print_error(error, flags);
+}
+
+bool ha_ndb::get_error_message(int, String* text) {
+  text->append(error_text_.data(), error_text_.size());
+  return false;
+}
+
+}  // namespace ndb::mariadb

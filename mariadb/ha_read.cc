@@ -1,0 +1,193 @@
+// How the handler reads rows.
+#include "ha_ndb.h"
+#include "pushdown.h"
+#include "settings.h"
+
+namespace ndb::mariadb {
+namespace {
+
+ndb::handler::Locking locking_of(THD* thd, thr_lock_type type, bool in_transaction) {
+  ndb::handler::Locking locking;
+  const bool skips = type == TL_READ_SKIP_LOCKED || type == TL_WRITE_SKIP_LOCKED;
+  if (type >= TL_FIRST_WRITE) {
+    locking.lock = client::Lock::exclusive;
+  } else if (type == TL_READ_WITH_SHARED_LOCKS || skips || (thd->tx_isolation == ISO_SERIALIZABLE && in_transaction)) {
+    locking.lock = client::Lock::shared;
+  }
+  // MariaDB says NOWAIT by setting this variable for the statement.
+  locking.wait = skips                                   ? client::Wait::skip
+                 : thd->variables.lock_wait_timeout == 0 ? client::Wait::refuse
+                                                         : client::Wait::wait;
+  return locking;
+}
+
+// The rows that the statement's LIMIT takes; 0 = it has none.
+ha_rows limit_of(const TABLE& table) {
+  const SELECT_LEX* select = table.pos_in_table_list == nullptr ? nullptr : table.pos_in_table_list->select_lex;
+  if (select == nullptr || select->limit_params.select_limit == nullptr) return 0;
+  Item* limit = select->limit_params.select_limit;
+  return limit->basic_const_item() ? std::max<ha_rows>(limit->val_uint(), 1) : 1;
+}
+
+}  // namespace
+
+Cursor::Options ha_ndb::cursor_options(Extent extent) const {
+  Cursor::Options options{locking_of(ha_thd(), lock_type_, session_->in_transaction()), filter_};
+  if (session_->transaction().has_snapshot() && lock_type_ < TL_FIRST_WRITE && lock_type_ != TL_READ_WITH_SHARED_LOCKS)
+    options.locking = {};
+  const ha_rows limit = limit_of(*table);
+  options.locking.batch = extent == Extent::whole && limit == 0 ? ndb::handler::kLockedTogether : 1;
+  options.wanted = static_cast<std::uint32_t>(std::min<ha_rows>(limit, limits::kScanBatchRows));
+  return options;
+}
+
+Cursor& ha_ndb::cursor() {
+  if (session_ == nullptr) session_ = &Session::of(ha_thd());
+  return cursor_ ? *cursor_ : cursor_.emplace(*table, *binding_, *session_, static_cast<Participant&>(*this));
+}
+
+int ha_ndb::take(Bytes image, uchar* record) {
+  current_ = image;
+  const bool changes = lock_type_ >= TL_FIRST_WRITE;
+  if (changes) writes().will_change(current_);
+  const Failure failure = binding_->decode(current_, {record, changes, active_index}, session_->transaction());
+  return failure ? fail(failure) : 0;
+}
+
+int ha_ndb::deliver(Failure failure, uchar* record) {
+  for (; !failure && !cursor_->at_end(); failure = cursor_->next()) {
+    if (!cursor_->needs_test()) return take(cursor_->image(), record);
+    if (const int error = take(cursor_->image(), table->record[0])) return error;
+    if (cursor_->in_range()) return record == table->record[0] ? 0 : take(cursor_->image(), record);
+  }
+  return failure ? fail(failure) : HA_ERR_END_OF_FILE;
+}
+
+// ---- the whole table
+
+int ha_ndb::rnd_init(bool) {
+  scan_begins_ = true;
+  return 0;
+}
+
+int ha_ndb::rnd_next(uchar* record) {
+  Cursor& rows = cursor();
+  return deliver(std::exchange(scan_begins_, false) ? rows.scan(cursor_options(Extent::whole)) : rows.next(), record);
+}
+
+void ha_ndb::position(const uchar*) {
+  store::KeyBuffer buffer;
+  const Bytes key = current_.empty() ? Bytes() : cluster_table().shape().key_of(current_, buffer);
+  std::memset(ref, 0, ref_length);
+  int2store(ref, static_cast<uint16>(key.size()));
+  key.copy(reinterpret_cast<char*>(ref) + sizeof(std::uint16_t), key.size());
+}
+
+// Another transaction may have deleted a row that was not locked.
+int ha_ndb::rnd_pos(uchar* record, uchar* position) {
+  const Bytes key = view_of(position + sizeof(std::uint16_t), uint2korr(position));
+  if (key.empty()) return HA_ERR_KEY_NOT_FOUND;
+  Cursor single(*table, *binding_, *session_, *this);  // a scan may be under way
+  if (const Failure failure = single.by_primary_key(key, cursor_options(Extent::whole))) return fail(failure);
+  return single.at_end() ? HA_ERR_KEY_NOT_FOUND : take(single.image(), record);
+}
+
+ha_rows ha_ndb::records() {
+  if (session_ == nullptr) return HA_POS_ERROR;
+  ndb::handler::Transaction& x = session_->transaction();
+  if (x.changed(cluster_table().id()) != nullptr || cursor_options(Extent::whole).locking.lock != client::Lock::none)
+    return HA_POS_ERROR;  // MariaDB then reads the rows
+  counters.scans++;
+  const Result<std::uint64_t> count = x.committed().count(cluster_table());
+  return count ? *count : HA_POS_ERROR;
+}
+
+const COND* ha_ndb::cond_push(const COND* condition) {
+  if (!settings::pushes_conditions(ha_thd())) return condition;
+  PushedCondition pushed = filter_for(const_cast<COND*>(condition), *table, *binding_);
+  filter_ = std::move(pushed.filter);
+  if (!filter_.empty()) counters.pushed_conditions++;
+  return pushed.whole ? nullptr : condition;
+}
+
+// ---- indexes
+
+int ha_ndb::index_init(uint key, bool) {
+  active_index = key;
+  return 0;
+}
+
+int ha_ndb::index_end() {
+  active_index = MAX_KEY;
+  cursor_.reset();
+  batch_.clear();
+  return 0;
+}
+
+int ha_ndb::read_range(uchar* record, KeyBound first, KeyBound last, bool backwards) {
+  Cursor& rows = cursor();
+  const bool ends = !(backwards ? first : last).key.empty();
+  const Cursor::Options options = cursor_options(ends ? Extent::whole : Extent::unknown);
+  return deliver(rows.range(active_index, std::move(first), std::move(last), backwards, options), record);
+}
+
+int ha_ndb::index_read_map(uchar* record, const uchar* key, key_part_map parts, ha_rkey_function how) {
+  const std::string tuple(view_of(key, calculate_key_len(table, active_index, key, parts)));
+  int status = HA_ERR_WRONG_COMMAND;
+  switch (how) {
+    case HA_READ_KEY_EXACT:
+    case HA_READ_PREFIX:
+      status = read_range(record, {tuple, false}, {tuple, true}, false);
+      break;
+    case HA_READ_PREFIX_LAST:
+      status = read_range(record, {tuple, false}, {tuple, true}, true);
+      break;
+    case HA_READ_KEY_OR_NEXT:
+      status = read_range(record, {tuple, false}, {}, false);
+      break;
+    case HA_READ_AFTER_KEY:
+      status = read_range(record, {tuple, true}, {}, false);
+      break;
+    case HA_READ_BEFORE_KEY:
+      status = read_range(record, {}, {tuple, false}, true);
+      break;
+    case HA_READ_KEY_OR_PREV:
+    case HA_READ_PREFIX_LAST_OR_PREV:
+      status = read_range(record, {}, {tuple, true}, true);
+      break;
+    default:
+      break;
+  }
+  return status == HA_ERR_END_OF_FILE ? HA_ERR_KEY_NOT_FOUND : status;
+}
+
+int ha_ndb::index_read_last_map(uchar* record, const uchar* key, key_part_map parts) {
+  return index_read_map(record, key, parts, HA_READ_PREFIX_LAST);
+}
+
+// MariaDB may turn round, or walk on beyond the key that it has asked for.
+int ha_ndb::step(uchar* record, bool backwards) {
+  Cursor& rows = cursor();
+  if (rows.backwards() == backwards) {
+    const int status = deliver(rows.next(), record);
+    if (status != HA_ERR_END_OF_FILE || !rows.bounded()) return status;
+  }
+  if (current_.empty()) return HA_ERR_END_OF_FILE;
+  return deliver(rows.go_on(active_index, current_, backwards, cursor_options(Extent::unknown)), record);
+}
+
+int ha_ndb::index_next_same(uchar* record, const uchar* key, uint length) {
+  if (!cursor().bounded() || cursor_->backwards()) return ::handler::index_next_same(record, key, length);
+  return deliver(cursor_->next(), record);
+}
+
+int ha_ndb::read_range_first(const key_range* first, const key_range* last, bool, bool) {
+  const auto bound = [](const key_range* r) {
+    return r == nullptr ? KeyBound{} : KeyBound{std::string(view_of(r->key, r->length)), r->flag == HA_READ_AFTER_KEY};
+  };
+  Cursor& rows = cursor();
+  return deliver(rows.range(active_index, bound(first), bound(last), false, cursor_options(Extent::whole)),
+                 table->record[0]);
+}
+
+}  // namespace ndb::mariadb

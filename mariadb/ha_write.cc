@@ -1,0 +1,192 @@
+// How the handler writes rows, and what it says when they collide.
+#include "client/side_table.h"
+#include "connections.h"
+#include "errors.h"
+#include "foreign_keys.h"
+#include "ha_ndb.h"
+#include "handler/rivals.h"
+
+namespace ndb::mariadb {
+namespace {
+
+constexpr int kRacesMax = 16;  // for one row whose rivals keep vanishing
+constexpr std::size_t kPartRows = 50'000, kPartBytes = std::size_t{6} << 20;
+
+bool is_duplicate(Error e) { return e == Error::row_exists || e == Error::unique_violation; }
+
+// Such a statement may write more than one transaction can, and commits in parts.
+bool is_load(THD* thd) {
+  const enum_sql_command command = thd->lex->sql_command;
+  return command == SQLCOM_CREATE_TABLE || command == SQLCOM_ALTER_TABLE ||
+         (command == SQLCOM_LOAD && !thd->in_multi_stmt_transaction_mode());
+}
+
+// A change of a locked row cannot fail, unless a rule of the table objects.
+bool has_objections(const meta::Table& t) { return t.has_insert_rules() || !t.children.empty(); }
+
+}  // namespace
+
+ndb::handler::Table& ha_ndb::writes() {
+  return writes_ ? *writes_ : writes_.emplace(session_->transaction(), cluster_table());
+}
+
+// ---- failures
+
+// The first key in which another row has the same values, as InnoDB would name it. MAX_KEY: there is none any more.
+Result<uint> ha_ndb::key_in_the_way(const Step& step, client::Lock lock) {
+  ndb::handler::Transaction& x = session_->transaction();
+  const store::RowShape& shape = cluster_table().shape();
+  const auto is_other = [&](Bytes key) { return step.key.empty() || !shape.same_key(step.key, key); };
+  store::KeyBuffer buffer;
+  for (uint k = 0; k < table->s->keys; k++) {
+    const Binding::BoundKey& key = binding_->key(k);
+    if (key.primary && is_other(shape.key_of(step.image, buffer))) {
+      ndb::handler::RowSource row(x, cluster_table(), {lock});
+      if (Failure f = row.by_key(shape.key_of(step.image, buffer))) return f;
+      if (!row.at_end()) return k;
+    } else if (key.unique >= 0) {
+      std::set<std::string> rivals;
+      if (Failure f = find_rivals(x, cluster_table(), static_cast<std::size_t>(key.unique), step.image, lock, &rivals))
+        return f;
+      if (std::ranges::any_of(rivals, is_other)) return k;
+    }
+  }
+  return MAX_KEY;
+}
+
+// MariaDB's own statuses let IGNORE, REPLACE and ON DUPLICATE KEY UPDATE go on.
+int ha_ndb::status_of(const Step& step, const Failure& failure) {
+  if (failure.error == Error::no_parent_row || failure.error == Error::row_referenced) {
+    error_text_ = violated_constraint(ha_thd(), definition(), failure);
+    return failure.error == Error::no_parent_row ? HA_ERR_NO_REFERENCED_ROW : HA_ERR_ROW_IS_REFERENCED;
+  }
+  if (!is_duplicate(failure.error)) return fail(failure);
+  const bool locks = handles_duplicates_ && ha_thd()->lex->duplicates != DUP_ERROR && session_->transaction().open();
+  Result<uint> key = table->s->primary_key;
+  if (locks || !definition().unique.empty()) {
+    const Failure f = session_->attempt([&] {
+      key = key_in_the_way(step, locks ? client::Lock::exclusive : client::Lock::none);
+      return key.failure();
+    });
+    if (f) return fail(f);
+  }
+  duplicate_key_ = *key;
+  return HA_ERR_FOUND_DUPP_KEY;
+}
+
+void ha_ndb::blame(const Step& step, const Failure& failure) {
+  ndb::handler::Transaction& x = session_->transaction();
+  if (!x.open()) x.end();  // its own writes are gone
+  if (step.kind != Step::Kind::remove) (void)binding_->decode(step.image, {table->record[0], true}, x);
+  const int status = status_of(step, failure);
+  if (status == HA_ERR_FOUND_DUPP_KEY && duplicate_key_ != MAX_KEY) {
+    print_keydup_error(table, &table->key_info[duplicate_key_], MYF(0));
+  } else {
+    print_error(status, MYF(0));
+  }
+}
+
+int ha_ndb::write(Step step, bool collects) {
+  if (session_->transaction().has_snapshot()) return fail({Error::read_only_snapshot, {}});
+  if (collects) {
+    const Failure failure = session_->write(std::move(step), true);
+    return failure ? fail(failure) : 0;
+  }
+  for (int races = 0;; races++) {
+    const Failure failure = session_->write(step, false);
+    if (!failure) return 0;
+    if (ha_thd()->is_error() || !session_->transaction().open()) return fail(failure);
+    const int status = status_of(step, failure);
+    if (status != HA_ERR_FOUND_DUPP_KEY || duplicate_key_ != MAX_KEY) return status;
+    if (races == kRacesMax) return fail(failure);
+  }
+}
+
+// ---- rows
+
+// The only row of an autocommitted INSERT travels with the commit, unless somebody learns its fate earlier.
+bool ha_ndb::may_collect_insert() const {
+  THD* thd = ha_thd();
+  const auto own = [&](const meta::ForeignKey& k) { return same_name(k.parent, definition().name); };
+  if (handles_duplicates_ || table->triggers != nullptr || thd->in_sub_stmt != 0 || thd->lex->has_returning() ||
+      std::ranges::any_of(definition().foreign, own))
+    return false;
+  const TABLE_LIST* tables = thd->lex->query_tables;
+  return in_bulk_ || (thd->lex->sql_command == SQLCOM_INSERT && !session_->in_transaction() && thd->spcont == nullptr &&
+                      tables != nullptr && tables->next_global == nullptr && !mysql_bin_log.is_open());
+}
+
+int ha_ndb::write_row(const uchar* record) {
+  if (table->next_number_field != nullptr && record == table->record[0]) {
+    if (const int error = update_auto_increment()) return error;
+  }
+  if (session_->transaction().has_snapshot()) return fail({Error::read_only_snapshot, {}});
+  Failure failure = note_number(record);
+  if (!failure) failure = binding_->encode(record, {}, session_->transaction(), image_);
+  if (failure) return fail(failure);
+  loaded_bytes_ += image_.view().size();
+  if (const int error = write({Step::Kind::insert, this, {}, std::string(image_.view())}, may_collect_insert()))
+    return error;
+  binding_->known().statistics->count_change();
+  if ((++loaded_rows_ < kPartRows && loaded_bytes_ < kPartBytes) || !in_bulk_ || !is_load(ha_thd())) return 0;
+  loaded_rows_ = loaded_bytes_ = 0;
+  failure = session_->commit_part();
+  return failure ? fail(failure) : 0;
+}
+
+int ha_ndb::update_row(const uchar*, const uchar* after) {
+  const store::RowShape& shape = cluster_table().shape();
+  Failure failure = note_number(after);
+  if (!failure) failure = binding_->encode(after, current_, session_->transaction(), image_);
+  if (failure) return fail(failure);
+  if (image_.view() == current_) return HA_ERR_RECORD_IS_THE_SAME;
+  store::KeyBuffer old_key, new_key;
+  const Bytes key = shape.key_of(current_, old_key);
+  const bool collects = !has_objections(definition()) && key == shape.key_of(image_.view(), new_key);
+  return write({Step::Kind::update, this, std::string(key), std::string(image_.view())}, collects);
+}
+
+int ha_ndb::delete_row(const uchar*) {
+  store::KeyBuffer buffer;
+  binding_->known().statistics->count_change();
+  return write({Step::Kind::remove, this, std::string(cluster_table().shape().key_of(current_, buffer)), {}},
+               definition().children.empty());
+}
+
+void ha_ndb::start_bulk_insert(ha_rows, uint) {
+  in_bulk_ = true;
+  loaded_rows_ = loaded_bytes_ = 0;
+}
+
+int ha_ndb::end_bulk_insert() {
+  if (!std::exchange(in_bulk_, false) || session_ == nullptr || ha_thd()->is_error()) return 0;
+  const Failure failure = session_->flush();
+  return failure ? my_errno = fail(failure) : 0;
+}
+
+// ---- AUTO_INCREMENT: all sessions draw from the first connection's block
+
+void ha_ndb::get_auto_increment(ulonglong offset, ulonglong increment, ulonglong, ulonglong* first,
+                                ulonglong* reserved) {
+  const auto cluster = connections().get();
+  Result<std::uint64_t> number = cluster.failure();
+  while (cluster) {
+    number = client::SideTable(**cluster, cluster_table()).next_number();
+    if (!number || offset > increment || *number % increment == offset % increment) break;
+  }
+  if (!number) fail(number.failure());
+  *first = number ? *number : ULONGLONG_MAX;
+  *reserved = 1;
+}
+
+Failure ha_ndb::note_number(const uchar* record) {
+  const Field* field = table->found_next_number_field;
+  if (field == nullptr || connections().has_one() || field->is_null_in_record(record)) return {};
+  const Binding::BoundField& bound = *binding_->bound(*field);
+  store::Value number;
+  bound.codec.read(record + bound.offset, &number, nullptr);
+  const auto cluster = connections().get();
+  return cluster ? client::SideTable(**cluster, cluster_table()).note_number(number) : cluster.failure();
+}
+
+}  // namespace ndb::mariadb

@@ -1,0 +1,104 @@
+// The plugins of ha_ndb.so, and the calls that MariaDB makes to the engine as a whole.
+#include "connections.h"
+#include "discovery.h"
+#include "errors.h"
+#include "ha_ndb.h"
+#include "schema_client.h"
+#include "settings.h"
+#include "statement_hooks.h"
+#include "status.h"
+
+namespace ndb::mariadb {
+namespace {
+
+using Mark = ndb::handler::Transaction::Mark;
+
+void drop_database(handlerton* engine, char* path) {
+  if (engine != ndbcluster_hton) return;
+  const std::string name = TableName::of_path((std::string(path) + "/table").c_str()).database;
+  if (const Failure failure = SchemaClient(current_thd).drop_database(name))
+    push_warning(current_thd, Sql_condition::WARN_LEVEL_WARN, ER_GET_ERRMSG, ("NDB: " + failure.sentence()).c_str());
+}
+
+void set_transaction_calls(handlerton* engine) {
+  engine->prepare = [](handlerton*, THD* thd, bool) { return Session::of(thd).prepare(); };
+  engine->commit = [](handlerton*, THD* thd, bool all) { return Session::of(thd).commit(all); };
+  engine->rollback = [](handlerton*, THD* thd, bool all) { return Session::of(thd).roll_back(all); };
+  // A savepoint is not released: MariaDB may release one and keep later ones.
+  engine->savepoint_offset = sizeof(Mark);
+  engine->savepoint_set = [](handlerton*, THD* thd, void* place) {
+    Mark mark = 0;
+    const int status = Session::of(thd).set_savepoint(&mark);
+    std::memcpy(place, &mark, sizeof mark);
+    return status;
+  };
+  engine->savepoint_rollback = [](handlerton*, THD* thd, void* place) {
+    return Session::of(thd).roll_back_to(load<Mark>(static_cast<const char*>(place)));
+  };
+  engine->savepoint_rollback_can_release_mdl = [](handlerton*, THD* thd) {
+    return !Session::of(thd).transaction().has_changes();
+  };
+}
+
+void set_calls(handlerton* engine) {
+  engine->create = [](handlerton* h, TABLE_SHARE* share, MEM_ROOT* root) -> ::handler* {
+    return new (root) ha_ndb(h, share);
+  };
+  set_transaction_calls(engine);
+  engine->drop_table = drop_table;
+  engine->drop_database = drop_database;
+  engine->discover_table = discover_table;
+  engine->discover_table_names = discover_table_names;
+  engine->discover_table_existence = discover_table_existence;
+  engine->show_status = show_status;
+  engine->partition_flags = []() -> uint { return HA_CAN_PARTITION | HA_CAN_PARTITION_UNIQUE; };
+  engine->alter_table_flags = [](alter_table_operations) -> alter_table_operations { return 0; };
+  engine->flags = HTON_TEMPORARY_NOT_SUPPORTED | HTON_SUPPORTS_FOREIGN_KEYS;
+}
+
+int start_ndbcluster(void* handle) {
+  ndbcluster_hton = static_cast<handlerton*>(handle);
+  set_calls(ndbcluster_hton);
+  ndbcluster_hton->close_connection = [](handlerton*, THD* thd) { return Session::close(thd), 0; };
+  ndbcluster_hton->start_consistent_snapshot = [](handlerton* engine, THD* thd) {
+    return Session::of(thd).begin_snapshot(engine), 0;
+  };
+  return 0;
+}
+
+// This plugin has the variables ndb_*, so it is the one that connects.
+int start_ndb(void* handle) {
+  ndb_hton = static_cast<handlerton*>(handle);
+  set_calls(ndb_hton);
+  connections().start();
+  return 0;
+}
+
+int stop_ndb(void*) {
+  connections().stop();
+  return 0;
+}
+
+st_mysql_storage_engine storage_engine = {MYSQL_HANDLERTON_INTERFACE_VERSION};
+
+constexpr st_maria_plugin plugin(int type, void* interface, const char* name, const char* description,
+                                 int (*start)(void*) = nullptr, int (*stop)(void*) = nullptr,
+                                 st_mysql_show_var* status = nullptr, st_mysql_sys_var** variables = nullptr) {
+  return {type,   interface, name,  "The ndb-tools authors",      description, PLUGIN_LICENSE_GPL, start, stop, 0x0101,
+          status, variables, "1.1", MariaDB_PLUGIN_MATURITY_GAMMA};
+}
+
+}  // namespace
+}  // namespace ndb::mariadb
+
+using namespace ndb::mariadb;  // NOLINT
+
+// clang-format off
+maria_declare_plugin(ndb)
+  plugin(MYSQL_STORAGE_ENGINE_PLUGIN, &storage_engine, "ndbcluster", "Tables in a replicated in-memory cluster",
+         start_ndbcluster),
+  plugin(MYSQL_STORAGE_ENGINE_PLUGIN, &storage_engine, "ndb", "The same as ndbcluster", start_ndb, stop_ndb,
+         status_variables, settings::variables),
+  plugin(MYSQL_AUDIT_PLUGIN, &synchroniser, "ndb_sync", "Shares databases and definitions with the cluster's other servers")
+maria_declare_plugin_end;
+// clang-format on

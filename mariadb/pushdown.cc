@@ -1,0 +1,174 @@
+#include "pushdown.h"
+
+#include "store/decimal.h"
+#include "store/filter.h"
+
+namespace ndb::mariadb {
+namespace {
+
+using store::Compare;
+
+// Each function returns the items of a filter in postfix order, or nothing.
+class FilterBuilder {
+ public:
+  using Items = std::optional<std::string>;
+  FilterBuilder(const TABLE& form, const Binding& binding) : form_(form), binding_(binding) {}
+  bool whole() const { return whole_; }
+
+  Items of(Item* item, unsigned depth) {
+    Items items;
+    if (item->type() == Item::COND_ITEM && depth < limits::kFilterDepthMax / 2) {
+      items = of_list(*static_cast<Item_cond*>(item), depth);
+    } else if (item->type() == Item::FUNC_ITEM) {
+      items = of_function(*static_cast<Item_func*>(item));
+    }
+    whole_ = whole_ && items.has_value();
+    return items;
+  }
+
+ private:
+  static Items joined(const Items& a, const Items& b, store::FilterItem by) {
+    if (a && b) return *a + *b + static_cast<char>(by);
+    return by == store::kAnd ? (a ? a : b) : std::nullopt;
+  }
+
+  Items of_list(Item_cond& list, unsigned depth) {
+    const bool any = list.functype() == Item_func::COND_OR_FUNC;
+    if (!any && list.functype() != Item_func::COND_AND_FUNC) return std::nullopt;
+    Items all;
+    bool first = true;
+    for (Item& item : items_of(*list.argument_list())) {
+      const Items next = of(&item, depth + 1);
+      all = std::exchange(first, false) ? next : joined(all, next, any ? store::kOr : store::kAnd);
+    }
+    return all;
+  }
+
+  const Binding::BoundField* field_of(Item* item) const {
+    item = item->real_item();
+    if (item->type() != Item::FIELD_ITEM) return nullptr;
+    const Field* field = static_cast<Item_field*>(item)->field;
+    return field->table == &form_ ? binding_.bound(*field) : nullptr;
+  }
+
+  Items of_function(Item_func& f) {
+    Item** args = f.arguments();
+    switch (f.functype()) {
+      case Item_func::EQ_FUNC:
+        return either_way(f, Compare::eq, Compare::eq);
+      case Item_func::NE_FUNC:
+        return either_way(f, Compare::ne, Compare::ne);
+      case Item_func::LT_FUNC:
+        return either_way(f, Compare::lt, Compare::gt);
+      case Item_func::LE_FUNC:
+        return either_way(f, Compare::le, Compare::ge);
+      case Item_func::GT_FUNC:
+        return either_way(f, Compare::gt, Compare::lt);
+      case Item_func::GE_FUNC:
+        return either_way(f, Compare::ge, Compare::le);
+      case Item_func::ISNULL_FUNC:
+      case Item_func::ISNOTNULL_FUNC:
+        return null_test(args[0], f.functype() == Item_func::ISNOTNULL_FUNC);
+      case Item_func::BETWEEN:
+      case Item_func::IN_FUNC:
+        return of_values(static_cast<Item_func_opt_neg&>(f));
+      default:
+        return std::nullopt;
+    }
+  }
+
+  // For MariaDB, a date that is NOT NULL and zero IS NULL.
+  Items null_test(Item* item, bool negated) const {
+    const Binding::BoundField* field = field_of(item);
+    if (field == nullptr || !field->codec.column().nullable) return std::nullopt;
+    store::FilterWriter w;
+    w.is_null(field->column);
+    return std::string((negated ? w.op_not() : w).view());
+  }
+
+  Items either_way(Item_func& f, Compare op, Compare mirrored) const {
+    Item** args = f.arguments();
+    const CHARSET_INFO* collation = static_cast<Item_bool_func2&>(f).compare_collation();
+    return field_of(args[0]) != nullptr ? comparison(args[0], op, args[1], collation)
+                                        : comparison(args[1], mirrored, args[0], collation);
+  }
+
+  // One operand of another type would change how MariaDB compares them all.
+  Items of_values(Item_func_opt_neg& f) const {
+    constexpr uint kValuesMax = 64;
+    Item** args = f.arguments();
+    if (f.negated || f.argument_count() > kValuesMax) return std::nullopt;
+    const bool between = f.functype() == Item_func::BETWEEN;
+    Items all;
+    for (uint i = 1; i < f.argument_count(); i++) {
+      const Compare op = !between ? Compare::eq : i == 1 ? Compare::ge : Compare::le;
+      const Items next = comparison(args[0], op, args[i], f.compare_collation());
+      if (!next) return std::nullopt;
+      all = i == 1 ? next : joined(all, next, between ? store::kAnd : store::kOr);
+    }
+    return all;
+  }
+
+  Items comparison(Item* column, Compare op, Item* constant, const CHARSET_INFO* collation) const {
+    const Binding::BoundField* field = field_of(column);
+    if (field == nullptr || !constant->basic_const_item() || constant->is_null()) return std::nullopt;
+    store::Value value;
+    std::string scratch;
+    if (!value_for(*field, constant, collation, &value, &scratch)) return std::nullopt;
+    store::FilterWriter w;
+    w.compare(field->column, op, value);
+    if (!store::Filter::parse(w.view(), binding_.table().shape())) return std::nullopt;
+    return std::string(w.view());
+  }
+
+  static bool value_for(const Binding::BoundField& field, Item* constant, const CHARSET_INFO* collation,
+                        store::Value* value, std::string* scratch) {
+    const meta::Column& column = field.codec.column();
+    const Form form = field.codec.form();
+    const Item_result type = constant->cmp_type();
+    if (type == INT_RESULT && (form == Form::integer || form == Form::decimal)) {
+      const longlong number = constant->val_int();
+      *value = constant->unsigned_flag ? store::Value::of_uint(static_cast<ulonglong>(number))
+                                       : store::Value::of_int(number);
+      return true;
+    }
+    StringBuffer<128> buffer;
+    if (type == DECIMAL_RESULT && form == Form::decimal && constant->decimals <= column.scale) {
+      const String* text = constant->val_str(&buffer);
+      const Error e = store::decimal_from_text({text->ptr(), text->length()}, column.precision, column.scale, scratch);
+      *value = store::Value::of_bytes(*scratch);
+      return e == Error::ok;
+    }
+    const bool is_text = (form == Form::varying || form == Form::padded) && !is_long(column.type);
+    if (type != STRING_RESULT || !is_text || collation != field.field->charset()) return false;
+    const bool same_order = column.collation == meta::Collation::none
+                                ? collation == &my_charset_bin
+                                : view_of(collation->coll_name) == name_of(column.collation);
+    const String* text = constant->val_str(&buffer);
+    if (!same_order || text == nullptr ||
+        constant->type_handler()->type_collection() != type_handler_varchar.type_collection())
+      return false;
+    if (collation != &my_charset_bin &&
+        Well_formed_prefix(text->charset(), text->ptr(), text->length()).length() != text->length())
+      return false;
+    Bytes bytes(text->ptr(), text->length());
+    if (collation != &my_charset_bin && !to_utf8(text->charset(), &bytes, scratch)) return false;
+    *value = store::Value::of_bytes(*scratch = std::string(bytes));
+    return true;
+  }
+
+  const TABLE& form_;
+  const Binding& binding_;
+  bool whole_ = true;
+};
+
+}  // namespace
+
+PushedCondition filter_for(Item* condition, const TABLE& form, const Binding& binding) {
+  FilterBuilder builder(form, binding);
+  const FilterBuilder::Items items = builder.of(condition, 0);
+  if (!items || !store::Filter::parse(*items, binding.table().shape())) return {};
+  return {*items, builder.whole()};
+}
+
+}  // namespace ndb::mariadb

@@ -1,0 +1,32 @@
+// Changes of definitions, by way of a management server. Each call returns when the dictionary has its result.
+#pragma once
+#include "server.h"
+
+#include "admin/client.h"
+#include "client/schema.h"
+#include "dictionary.h"
+
+namespace ndb::mariadb {
+
+class SchemaClient final : public admin::Client {
+ public:
+  explicit SchemaClient(THD* thd);
+
+  Failure create(const meta::Table& t);  // and its database, if the cluster lacks that
+  Failure drop(const meta::Table& t, bool unchecked);
+  Failure alter(const meta::AlterTable& change, const meta::Table& t);
+  Failure redefine(const meta::Table& definition, const meta::Table& t);  // with its job, and its new indexes
+  Failure publish_database(const std::string& name);                      // as this server has it
+  Failure drop_database(const std::string& name);
+
+  JobWatcher job_watcher() const override;  // shows progress in SHOW PROCESSLIST
+
+ private:
+  Failure in_turn(const std::function<Result<Version>()>& change);
+  Failure await_indexes(const std::string& table);
+
+  THD* thd_;
+  std::unique_ptr<client::Schema> schema_;
+};
+
+}  // namespace ndb::mariadb

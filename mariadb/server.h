@@ -1,0 +1,38 @@
+// What all sources of the engine share. Each includes this header first.
+//
+// Inside the namespace ndb, `handler` names lib/handler; MariaDB's class is `::handler`.
+#pragma once
+#include "mariadb_headers.h"
+
+#include <functional>
+#include <string_view>
+#include <vector>
+
+#include "base/errors.h"
+#include "base/text.h"
+
+namespace ndb::mariadb {
+
+inline std::string_view view_of(const LEX_CSTRING& s) { return {s.str == nullptr ? "" : s.str, s.length}; }
+inline std::string_view view_of(const uchar* bytes, std::size_t n) { return {reinterpret_cast<const char*>(bytes), n}; }
+
+// MariaDB's lists do not suit a range-based for loop in C++20.
+template <class T>
+std::vector<std::reference_wrapper<T>> items_of(const List<T>& list) {
+  std::vector<std::reference_wrapper<T>> items;
+  List_iterator_fast<T> iterator(const_cast<List<T>&>(list));
+  while (T* item = iterator++) items.emplace_back(*item);
+  return items;
+}
+
+// The engine has two names, and MariaDB takes them for two engines. Both share one state.
+inline handlerton* ndbcluster_hton = nullptr;
+inline handlerton* ndb_hton = nullptr;
+inline bool is_ours(const handlerton* engine) {
+  return engine != nullptr && (engine == ndbcluster_hton || engine == ndb_hton);
+}
+
+// Of what the engine does not support; the client gets error 1235.
+inline Failure unsupported(std::string what) { return {Error::not_supported, "ENGINE=NDB does not support " + what}; }
+
+}  // namespace ndb::mariadb

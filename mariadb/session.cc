@@ -1,0 +1,312 @@
+#include "session.h"
+
+#include "connections.h"
+#include "dictionary.h"
+#include "errors.h"
+#include "handler/row_source.h"
+#include "os/files.h"
+#include "settings.h"
+#include "store/long_value.h"
+
+namespace ndb::mariadb {
+namespace {
+
+constexpr std::size_t kStepsRepeatedMax = 4096;
+constexpr Time kRepeatPause =
+    20 * kMillisecond;  // at most; two sessions that have blocked each other draw different ones
+
+bool is_write(const Step& step) { return step.kind <= Step::Kind::remove; }
+
+bool is_fault_of_a_row(Error e) {
+  return e == Error::row_exists || e == Error::unique_violation || e == Error::no_parent_row ||
+         e == Error::row_referenced || e == Error::check_violation;
+}
+
+}  // namespace
+
+Session::Session(THD* thd) : thd_(thd) {
+  x_.interrupted = [thd] { return thd->killed >= KILL_BAD_DATA; };
+}
+
+Session* Session::existing(THD* thd) { return static_cast<Session*>(thd_get_ha_data(thd, ndbcluster_hton)); }
+
+Session& Session::of(THD* thd) {
+  if (existing(thd) == nullptr) thd_set_ha_data(thd, ndbcluster_hton, new Session(thd));
+  return *existing(thd);
+}
+
+void Session::close(THD* thd) {
+  delete existing(thd);
+  thd_set_ha_data(thd, ndbcluster_hton, nullptr);
+}
+
+bool Session::in_transaction() const { return thd_->in_multi_stmt_transaction_mode(); }
+
+Failure Session::connect() {
+  const std::uint64_t generation = connections().generation();
+  if (cluster_ == nullptr || (generation != pool_generation_ && !x_.active())) {
+    auto cluster = connections().get(thd_->thread_id);
+    if (!cluster) return cluster.failure();
+    x_.attach(**cluster);
+    cluster_ = std::move(*cluster);
+    pool_generation_ = generation;
+    known_version_ = 0;
+  }
+  const Version version = dictionary().version();  // the tables come from another connection
+  if (Failure f = version > known_version_ ? cluster_->wait_for(version) : Failure{}) return f;
+  known_version_ = version;
+  return {};
+}
+
+Failure Session::join(handlerton* engine) {
+  if (thd_->transaction->xid_state.is_explicit_XA()) return unsupported("XA transactions");
+  if (!in_statement_) {
+    if (Failure f = snapshot_failure_ ? snapshot_failure_ : connect()) return f;
+    repeatable_ = !x_.active() && !x_.has_snapshot();
+    in_statement_ = true;
+  }
+  trans_register_ha(thd_, false, engine, 0);
+  if (in_transaction()) trans_register_ha(thd_, true, engine, 0);
+  return {};
+}
+
+void Session::leave(Participant& table) {
+  const auto uses = [&](const Step& step) { return step.table == &table; };
+  if (std::ranges::none_of(steps_, uses)) return;
+  if (const Failure f = flush()) fail(f);
+  repeatable_ = false;
+  steps_.clear();
+  sent_ = 0;
+}
+
+// Every engine gets this call, so a failure must wait for a statement that uses a table of this one.
+void Session::begin_snapshot(handlerton* engine) {
+  trans_register_ha(thd_, true, engine, 0);
+  if (x_.active()) return;
+  snapshot_failure_ = connections().in_contact() ? connect() : Failure{Error::unreachable, connections().trouble()};
+  if (!snapshot_failure_) snapshot_failure_ = x_.begin_snapshot().failure();
+}
+
+// ---- writes
+
+void Session::mark_statement() {
+  if (statement_ == 0 && in_transaction()) statement_ = x_.mark();
+}
+
+Failure Session::apply(const Step& step, bool collects) {
+  x_.begin();
+  x_.client().check_foreign_keys((thd_->variables.option_bits & OPTION_NO_FOREIGN_KEY_CHECKS) == 0);
+  mark_statement();
+  if (collects && batch_ == 0) batch_ = x_.mark();
+  const handler::WriteOptions options{.collects = collects};
+  handler::Table& table = step.table->writes();
+  if (step.kind == Step::Kind::remove) return table.remove(step.key, options);
+  return (step.kind == Step::Kind::insert ? table.insert(step.image, options)
+                                          : table.update(step.key, step.image, options))
+      .failure();
+}
+
+Failure Session::write(Step step, bool collects) {
+  if (Failure f = collects ? Failure{} : flush()) return f;
+  if (step.table->cluster_table().definition().has_long_values() &&
+      step.image.find(store::kReferenceMark) != std::string::npos)
+    repeatable_ = false;  // a transaction that fails gives up its long values
+  Failure failure = apply(step, collects);
+  while (failure && restore(failure)) failure = apply(step, collects);
+  if (failure && !collects) return settle(failure);
+  steps_.push_back(std::move(step));
+  return settle(failure);
+}
+
+Failure Session::flush() {
+  if (batch_ == 0) return {};
+  Failure failure = x_.flush();
+  while (failure && restore(failure)) failure = x_.flush();
+  return settle(failure);
+}
+
+Failure Session::settle(Failure failure) {
+  if (failure && batch_ != 0 && is_fault_of_a_row(failure.error)) return find_culprit(failure);
+  if (failure || x_.has_collected()) return failure;
+  if (batch_ != 0) x_.release(std::exchange(batch_, 0));
+  repeatable_ = repeatable_ && steps_.size() < kStepsRepeatedMax;
+  if (!repeatable_) steps_.clear();
+  sent_ = steps_.size();
+  return {};
+}
+
+Failure Session::find_culprit(const Failure& failure) {
+  std::vector<Step> batch(steps_.begin() + static_cast<std::ptrdiff_t>(sent_), steps_.end());
+  std::erase_if(batch, [](const Step& step) { return !is_write(step); });
+  repeatable_ = false;
+  steps_.clear();
+  sent_ = 0;
+  const handler::Transaction::Mark mark = std::exchange(batch_, 0);
+  if (x_.open()) x_.roll_back(mark);
+  for (const Step& step : batch) {
+    const Failure own = x_.open() ? apply(step, false) : batch.size() == 1 ? failure : Failure{};
+    if (!own) continue;
+    step.table->blame(step, own);
+    return own;
+  }
+  return failure;
+}
+
+Failure Session::commit_part() {
+  if (Failure f = flush()) return f;
+  if (Failure f = commit_transaction()) return f;
+  parts_++;
+  x_.end();
+  steps_.clear();
+  sent_ = statement_ = batch_ = 0;
+  repeatable_ = true;
+  return {};
+}
+
+// ---- temporary errors
+
+void Session::note_lock(Participant& table, client::Lock lock, Bytes image) {
+  repeatable_ = repeatable_ && steps_.size() < kStepsRepeatedMax;
+  if (!repeatable_) return;
+  const Step::Kind kind = lock == client::Lock::shared ? Step::Kind::lock_shared : Step::Kind::lock_exclusive;
+  steps_.push_back({kind, &table, {}, std::string(image)});
+}
+
+Failure Session::attempt(const std::function<Failure()>& read) {
+  Failure failure = read();
+  while (failure && restore(failure)) failure = read();
+  return settle(failure);
+}
+
+Failure Session::replay() {
+  x_.end();
+  statement_ = batch_ = 0;
+  sent_ = 0;
+  for (const Step& step : steps_) {
+    if (is_write(step)) {
+      if (Failure f = apply(step, false)) return f;
+      continue;
+    }
+    const client::Table& table = step.table->cluster_table();
+    handler::RowSource row(x_, table,
+                           {step.kind == Step::Kind::lock_shared ? client::Lock::shared : client::Lock::exclusive});
+    store::KeyBuffer buffer;
+    if (Failure f = row.by_key(table.shape().key_of(step.image, buffer))) return f;
+    if (row.at_end() || row.image() != step.image) return {Error::verify_failed, {}};
+  }
+  sent_ = steps_.size();
+  return {};
+}
+
+// True: the transaction is as it was before the call that has failed.
+bool Session::restore(const Failure& failure) {
+  for (Failure f = failure; repeatable_ && is_temporary(f.error) && f.error != Error::unreachable;) {
+    const Time now = os::monotonic_now();
+    if (first_failure_ == 0) first_failure_ = now;
+    if (now - first_failure_ >= settings::lock_wait_timeout(thd_) || x_.interrupted()) break;
+    x_.give_up();  // others may wait for its locks
+    cluster_->sleep(static_cast<Time>(my_rnd(&thd_->rand) * kRepeatPause));
+    counters.repeated_statements++;
+    f = replay();
+    if (!f) return true;
+    if (!is_temporary(f.error)) x_.give_up();
+  }
+  return false;
+}
+
+int Session::fail(const Failure& failure) {
+  const bool lost = x_.failed();
+  if (lost) thd_->mark_transaction_to_rollback(true);
+  const bool waited = first_failure_ != 0 && failure.error == Error::lock_timeout;
+  const bool redefined = failure.error == Error::no_such_table || failure.error == Error::no_such_index;
+  if (redefined) dictionary().refresh(os::monotonic_now());
+  const int status = report(thd_, x_.interrupted() && is_temporary(failure.error) ? Failure{Error::cancelled, {}}
+                                  : waited    ? Failure{Error::row_locked, failure.sentence()}
+                                  : redefined ? Failure{Error::stale_view, "the table was changed during the statement"}
+                                              : failure);
+  if (parts_ != 0) {
+    push_warning(thd_, Sql_condition::WARN_LEVEL_WARN, ER_WARNING_NOT_COMPLETE_ROLLBACK,
+                 "NDB commits a large load in parts: the rows of the earlier parts stay");
+  }
+  return status;
+}
+
+// ---- ends
+
+void Session::end_statement() {
+  if (statement_ != 0 && x_.open()) x_.release(statement_);
+  statement_ = batch_ = 0;
+  steps_.clear();
+  sent_ = parts_ = 0;
+  first_failure_ = 0;
+  in_statement_ = repeatable_ = false;
+}
+
+void Session::end_transaction() {
+  x_.end();
+  x_.end_snapshot();
+  snapshot_failure_ = {};
+  end_statement();
+}
+
+int Session::prepare() {
+  const Failure failure = x_.failed() ? Failure{Error::txn_aborted, {}} : flush();
+  return failure ? fail(failure) : 0;
+}
+
+Failure Session::commit_transaction() {
+  // A commit that fails cannot say which of several inserts was at fault.
+  const auto batch = std::span(steps_).subspan(sent_);
+  const bool inserts = std::ranges::any_of(batch, [](const Step& s) { return s.kind == Step::Kind::insert; });
+  if (Failure f = inserts && batch.size() > 1 ? flush() : Failure{}) return f;
+  Failure failure = x_.commit(settings::durable(thd_));
+  while (failure && restore(failure)) failure = x_.commit(settings::durable(thd_));
+  return failure && batch_ != 0 && is_fault_of_a_row(failure.error) ? find_culprit(failure) : failure;
+}
+
+int Session::commit(bool all) {
+  const bool ends = all || !in_transaction();
+  const Failure failure = ends ? commit_transaction() : flush();
+  if (failure) {
+    fail(failure);
+    roll_back(all);
+    return HA_ERR_GENERIC;
+  }
+  if (ends) {
+    end_transaction();
+  } else {
+    end_statement();
+  }
+  return 0;
+}
+
+int Session::roll_back(bool all) {
+  if (all || !in_transaction()) {
+    end_transaction();
+    return 0;
+  }
+  if (statement_ != 0 && x_.open()) x_.roll_back(statement_);
+  if (x_.failed()) thd_->mark_transaction_to_rollback(true);
+  end_statement();
+  return 0;
+}
+
+int Session::set_savepoint(handler::Transaction::Mark* mark) {
+  *mark = 0;
+  if (cluster_ == nullptr || x_.has_snapshot()) return 0;
+  if (const Failure f = flush()) return fail(f);
+  if (in_statement_) mark_statement();  // a trigger or a function sets it
+  repeatable_ = false;
+  *mark = x_.mark();
+  return 0;
+}
+
+int Session::roll_back_to(handler::Transaction::Mark mark) {
+  if (mark == 0) return 0;
+  x_.roll_back(mark);
+  steps_.clear();
+  sent_ = batch_ = 0;
+  return x_.failed() ? fail({Error::txn_aborted, {}}) : 0;
+}
+
+}  // namespace ndb::mariadb

@@ -1,0 +1,96 @@
+// What the engine keeps for one client of the server: its transaction, and the writes of its statement.
+//
+// Writes that are sent together fail together. The session then sends them again one by one, so that the error names
+// the row.
+//
+// A temporary error, such as the loss of a data node, ends the transaction. If the statement is its first, the session
+// begins another one, locks the same rows, makes sure that they are unchanged, and writes the same. The client notices
+// nothing.
+#pragma once
+#include "server.h"
+
+#include <functional>
+
+#include "handler/table.h"
+
+namespace ndb::mariadb {
+
+struct Step;
+
+// A table that the statement has open.
+class Participant {
+ public:
+  virtual const client::Table& cluster_table() const = 0;
+  virtual handler::Table& writes() = 0;
+  virtual void blame(const Step& step, const Failure& failure) = 0;  // reports the error of this write
+
+ protected:
+  ~Participant() = default;
+};
+
+struct Step {
+  enum class Kind : std::uint8_t { insert, update, remove, lock_shared, lock_exclusive };
+  Kind kind;
+  Participant* table;
+  std::string key;    // of the row as it was
+  std::string image;  // as it is written, or was locked
+};
+
+class Session {
+ public:
+  static Session& of(THD* thd);
+  static Session* existing(THD* thd);
+  static void close(THD* thd);
+
+  handler::Transaction& transaction() { return x_; }
+  bool in_transaction() const;  // one of several statements
+
+  Failure join(handlerton* engine);  // a statement uses a table
+  void leave(Participant& table);    // ... no longer
+  void begin_snapshot(handlerton* engine);
+
+  // `collects`: it may be sent later, and its failure is then reported through Participant::blame().
+  Failure write(Step step, bool collects);
+  Failure flush();
+  void note_lock(Participant& table, client::Lock lock, Bytes image);
+  // Runs a read, and runs it again after a temporary error if the transaction can be restored.
+  Failure attempt(const std::function<Failure()>& read);
+  Failure settle(Failure failure);   // after any other call that may have sent collected writes
+  Failure commit_part();             // of a load that exceeds what one transaction may write
+  int fail(const Failure& failure);  // reports it, and tells the server if the transaction is lost
+
+  // The calls of a handlerton; `all`: for the transaction, else for the statement.
+  int prepare();
+  int commit(bool all);
+  int roll_back(bool all);
+  int set_savepoint(handler::Transaction::Mark* mark);
+  int roll_back_to(handler::Transaction::Mark mark);
+
+ private:
+  explicit Session(THD* thd);
+  Failure connect();
+  void mark_statement();
+  Failure apply(const Step& step, bool collects);
+  Failure find_culprit(const Failure& failure);
+  bool restore(const Failure& failure);
+  Failure replay();
+  Failure commit_transaction();
+  void end_statement();
+  void end_transaction();
+
+  THD* thd_;
+  std::shared_ptr<client::Cluster> cluster_;
+  std::uint64_t pool_generation_ = 0;
+  Version known_version_ = 0;
+  handler::Transaction x_;
+  Failure snapshot_failure_;  // the next statement gets it
+  bool in_statement_ = false;
+  handler::Transaction::Mark statement_ = 0, batch_ = 0;  // 0 = none
+  std::vector<Step> steps_;  // all of the statement while it is repeatable, else those of the batch
+  std::size_t sent_ = 0;     // the steps before the batch
+  bool repeatable_ = false;
+  Time first_failure_ = 0;
+  std::uint64_t parts_ = 0;  // that the statement has committed
+};
+
+}  // namespace ndb::mariadb

@@ -1,0 +1,60 @@
+#include "settings.h"
+
+#include <thread>
+
+namespace ndb::mariadb::settings {
+namespace {
+
+char* connectstring_value = nullptr;
+char* search_path_value = nullptr;
+uint connections_value = 0, wait_connected_value = 0, lease_value = 0;
+constexpr int kAtStart = PLUGIN_VAR_READONLY | PLUGIN_VAR_RQCMDARG;
+
+// NOLINTBEGIN: MariaDB's macros
+MYSQL_SYSVAR_STR(connectstring, connectstring_value, kAtStart, "The cluster's management servers: host[:port][,..]",
+                 nullptr, nullptr, "localhost:1186");
+MYSQL_SYSVAR_STR(tls_search_path, search_path_value, kAtStart, "The directory of this server's client certificate",
+                 nullptr, nullptr, "");
+MYSQL_SYSVAR_UINT(connections, connections_value, kAtStart,
+                  "Connections to the cluster, which the sessions share; 0 = by processors and max_connections",
+                  nullptr, nullptr, 0, 0, 64, 0);
+MYSQL_SYSVAR_UINT(wait_connected, wait_connected_value, kAtStart,
+                  "Seconds that the server's start waits for the cluster before it goes on without it", nullptr,
+                  nullptr, 5, 0, 3600, 0);
+MYSQL_SYSVAR_UINT(definition_lease, lease_value, kAtStart,
+                  "Milliseconds for which the server trusts its definitions of tables, and for which a change of one "
+                  "waits for the other servers; the same on all servers",
+                  nullptr, nullptr, 60, 0, 10000, 0);
+MYSQL_THDVAR_BOOL(durable, PLUGIN_VAR_OPCMDARG, "A commit returns only when it is on the disks of the data nodes",
+                  nullptr, nullptr, FALSE);
+MYSQL_THDVAR_UINT(lock_wait_timeout, PLUGIN_VAR_RQCMDARG,
+                  "Seconds for which the first statement of a transaction is repeated after a temporary error", nullptr,
+                  nullptr, 50, 0, 86400, 0);
+MYSQL_THDVAR_BOOL(condition_pushdown, PLUGIN_VAR_OPCMDARG, "Data nodes evaluate the conditions that they can", nullptr,
+                  nullptr, TRUE);
+// NOLINTEND
+
+}  // namespace
+
+st_mysql_sys_var* variables[] = {
+    MYSQL_SYSVAR(connectstring),     MYSQL_SYSVAR(tls_search_path),    MYSQL_SYSVAR(connections),
+    MYSQL_SYSVAR(wait_connected),    MYSQL_SYSVAR(definition_lease),   MYSQL_SYSVAR(durable),
+    MYSQL_SYSVAR(lock_wait_timeout), MYSQL_SYSVAR(condition_pushdown), nullptr};
+
+std::string connectstring() { return connectstring_value == nullptr ? "" : connectstring_value; }
+std::string tls_search_path() { return search_path_value == nullptr ? "" : search_path_value; }
+
+// One connection keeps about eight processors busy, and has room for the transactions and scans of 256 sessions.
+unsigned connections() {
+  if (connections_value != 0) return connections_value;
+  const auto by_sessions = static_cast<unsigned>((max_connections + 255) / 256);
+  return std::clamp(std::max(std::thread::hardware_concurrency() / 8, by_sessions), 1u, 64u);
+}
+
+Time wait_connected() { return wait_connected_value * kSecond; }
+Time definition_lease() { return lease_value * kMillisecond; }
+bool durable(THD* thd) { return THDVAR(thd, durable) != 0; }
+Time lock_wait_timeout(THD* thd) { return THDVAR(thd, lock_wait_timeout) * kSecond; }
+bool pushes_conditions(THD* thd) { return THDVAR(thd, condition_pushdown) != 0; }
+
+}  // namespace ndb::mariadb::settings

@@ -1,0 +1,20 @@
+// The system variables ndb_*.
+#pragma once
+#include "server.h"
+
+#include "base/ids.h"
+
+namespace ndb::mariadb::settings {
+
+extern st_mysql_sys_var* variables[];
+
+std::string connectstring();
+std::string tls_search_path();  // empty = the default of ndb(7)
+unsigned connections();
+Time wait_connected();
+Time definition_lease();
+bool durable(THD* thd);
+Time lock_wait_timeout(THD* thd);
+bool pushes_conditions(THD* thd);
+
+}  // namespace ndb::mariadb::settings

@@ -1,0 +1,86 @@
+#include "statement_hooks.h"
+
+#include "discovery.h"
+#include "os/files.h"
+#include "schema_client.h"
+#include "settings.h"
+
+namespace ndb::mariadb {
+namespace {
+
+// MariaDB destroys a statement's items between its execution and its answer.
+class Epilogue final : public Item_null {
+ public:
+  Epilogue(THD* thd, std::function<void()> work) : Item_null(thd), work_(std::move(work)) {}
+  void cleanup() override {
+    if (work_) std::exchange(work_, {})();
+  }
+
+ private:
+  std::function<void()> work_;
+};
+
+thread_local Time leases_end = 0;
+
+void wait_for_leases() {
+  const Time left = leases_end - os::monotonic_now();
+  if (left > 0) my_sleep(static_cast<ulong>(left / kMicrosecond));
+}
+
+// CREATE or ALTER, and then DATABASE or SCHEMA. It may say yes in vain.
+bool may_define_database(std::string_view query) {
+  constexpr std::size_t kLongest = 2048;
+  const std::size_t first = query.find_first_not_of(" \t\r\n");
+  if (first == query.npos || query.size() > kLongest ||
+      std::string_view("ca/-#").find(lower(query[first])) == query.npos)
+    return false;
+  const std::string text = lowered(std::string(query));
+  return text.find("database") != text.npos || text.find("schema") != text.npos;
+}
+
+void publish_database(THD* thd) {
+  const enum_sql_command command = thd->lex->sql_command;
+  if ((command != SQLCOM_CREATE_DB && command != SQLCOM_ALTER_DB) || thd->is_error() || thd->lex->name.str == nullptr)
+    return;
+  const std::string name(view_of(thd->lex->name));
+  const Failure failure = SchemaClient(thd).publish_database(lower_case_table_names == 1 ? lowered(name) : name);
+  if (failure) {
+    sql_print_warning("NDB: the cluster learns of database '%s' only with its first table: %s", name.c_str(),
+                      failure.sentence().c_str());
+  }
+  wait_for_leases();
+}
+
+bool begins_statement(std::string_view command) {
+  return command == "Query" || command == "Execute" || command == "Prepare" || command == "Init DB" ||
+         command == "Field List";
+}
+
+void on_event(THD* thd, unsigned int, const void* data) {
+  const auto& event = *static_cast<const mysql_event_general*>(data);
+  // A statement of several in one query, or of a stored program, has passed the first test unseen.
+  if (event.event_subclass == MYSQL_AUDIT_GENERAL_STATUS && event.general_error_code == 0 &&
+      thd->get_command() == COM_QUERY)
+    return publish_database(thd);
+  if (event.event_subclass != MYSQL_AUDIT_GENERAL_LOG || thd->spcont != nullptr ||
+      !begins_statement({event.general_command, event.general_command_length}))
+    return;
+  dictionary().renew(thd);
+  forget_old_definitions(thd);
+  if (thd->get_command() == COM_QUERY && may_define_database({event.general_query, event.general_query_length}))
+    after_statement(thd, [thd] { publish_database(thd); });
+}
+
+}  // namespace
+
+void after_statement(THD* thd, std::function<void()> work) { new (thd->mem_root) Epilogue(thd, std::move(work)); }
+
+void outlast_leases(THD* thd) {
+  leases_end = os::monotonic_now() + settings::definition_lease();
+  if (thd->lex->sql_command != SQLCOM_CREATE_DB && thd->lex->sql_command != SQLCOM_ALTER_DB)
+    after_statement(thd, wait_for_leases);
+}
+
+st_mysql_audit synchroniser = {MYSQL_AUDIT_INTERFACE_VERSION, nullptr, on_event, {MYSQL_AUDIT_GENERAL_CLASSMASK}};
+
+}  // namespace ndb::mariadb

@@ -1,0 +1,18 @@
+// Work before and after a statement, for which a storage engine gets no call.
+#pragma once
+#include "server.h"
+
+#include <functional>
+
+namespace ndb::mariadb {
+
+// Runs it when the statement has ended, and before the client hears of that.
+void after_statement(THD* thd, std::function<void()> work);
+// The statement has changed a definition, and returns only when no server trusts the old one.
+void outlast_leases(THD* thd);
+
+// An audit plugin. Before each statement it brings the server's definitions up to date, and it tells the cluster of
+// CREATE DATABASE and ALTER DATABASE.
+extern st_mysql_audit synchroniser;
+
+}  // namespace ndb::mariadb

@@ -1,0 +1,27 @@
+#include "statistics.h"
+
+#include "connections.h"
+#include "os/files.h"
+
+namespace ndb::mariadb {
+
+std::shared_ptr<const client::TableSummary> Statistics::get(const client::Table& table, bool fresh) {
+  constexpr Time kTrusted = 10 * kSecond;
+  constexpr double kFewChanges = 50;
+  const Time now = os::monotonic_now();
+  {
+    const std::lock_guard lock(mutex_);
+    const bool changed = static_cast<double>(changes_) > std::max(kFewChanges, summary_->rows / 4);
+    const bool due = fresh || changed || asked_at_ == 0 || now - asked_at_ > kTrusted;
+    if (!due || !connections().in_contact()) return summary_;
+    asked_at_ = now;  // others go on with the old figures meanwhile
+    changes_ = 0;
+  }
+  const auto cluster = connections().get();
+  auto summary = cluster ? client::summary_of(**cluster, table) : cluster.failure();
+  const std::lock_guard lock(mutex_);
+  if (summary) summary_ = std::make_shared<client::TableSummary>(std::move(*summary));
+  return summary_;
+}
+
+}  // namespace ndb::mariadb

@@ -1,0 +1,58 @@
+#include "status.h"
+
+#include "connections.h"
+#include "settings.h"
+#include "statistics.h"
+
+namespace ndb::mariadb {
+namespace {
+
+std::vector<std::pair<const char*, std::uint64_t>> status_figures() {
+  const Connections::Pool pool = connections().all();
+  client::ClientCounts sum;
+  for (const auto& cluster : pool) {
+    const client::ClientCounts counts = cluster->counts();
+    sum.sent += counts.sent;
+    sum.retries += counts.retries;
+    sum.catalog_answers += counts.catalog_answers;
+    sum.links_lost += counts.links_lost;
+  }
+  return {{"batched_reads", counters.batched_reads},
+          {"catalog_checks", sum.catalog_answers},
+          {"connected", connections().in_contact() ? 1 : 0},
+          {"connections", pool.size()},
+          {"links_lost", sum.links_lost},
+          {"pushed_conditions", counters.pushed_conditions},
+          {"repeated_requests", sum.retries},
+          {"repeated_statements", counters.repeated_statements},
+          {"round_trips", sum.sent + counters.scans},
+          {"scans", counters.scans}};
+}
+
+int show_figures(THD* thd, st_mysql_show_var* variable, void*, system_status_var*, enum_var_type) {
+  const auto figures = status_figures();
+  auto* list = static_cast<st_mysql_show_var*>(thd->calloc((figures.size() + 1) * sizeof(st_mysql_show_var)));
+  for (std::size_t i = 0; list != nullptr && i < figures.size(); i++)
+    list[i] = {figures[i].first, thd->memdup(&figures[i].second, sizeof(std::uint64_t)), SHOW_ULONGLONG};
+  *variable = {variable->name, list, list == nullptr ? SHOW_UNDEF : SHOW_ARRAY};
+  return 0;
+}
+
+}  // namespace
+
+st_mysql_show_var status_variables[] = {{"Ndb", reinterpret_cast<void*>(show_figures), SHOW_FUNC},
+                                        {nullptr, nullptr, SHOW_UNDEF}};
+
+bool show_status(handlerton*, THD* thd, stat_print_fn* print, ha_stat_type type) {
+  if (type != HA_ENGINE_STATUS) return false;
+  const auto row = [&](std::string_view name, const std::string& text) {
+    return print(thd, STRING_WITH_LEN("ndbcluster"), name.data(), name.size(), text.data(), text.size());
+  };
+  const std::string trouble = connections().trouble();
+  bool failed =
+      row("connection", fmt::format("{}: {}", settings::connectstring(), trouble.empty() ? "connected" : trouble));
+  for (const auto& [name, value] : status_figures()) failed = failed || row(name, std::to_string(value));
+  return failed;
+}
+
+}  // namespace ndb::mariadb

@@ -1,0 +1,60 @@
+# shellcheck shell=bash
+# A sandbox with MariaDB servers, for the tests of the storage engine. Load `cluster` first.
+
+# start_sql [OPTION..]: for setup_file. The options go to 'ndb-sandbox start'.
+start_sql() {
+  DIR=$(mktemp -d)
+  export DIR
+  ndb-sandbox start --dir="$DIR/box" --set=DataMemory=128M --sql-servers=2 "$@" >&2
+  eval "$(ndb-sandbox env --dir="$DIR/box")"
+}
+stop_sql() {
+  ndb-sandbox destroy --dir="$DIR/box"
+  rm -rf "$DIR"
+}
+
+# socket_of SERVER
+socket_of() { cut -d ' ' -f "$1" <<<"$NDB_SQL_SOCKETS"; }
+
+# on SERVER STATEMENTS [OPTION..]: in the database $DB, with rows as lines of tab-separated fields.
+on() {
+  mariadb --no-defaults --socket="$(socket_of "$1")" --default-character-set=utf8mb4 --batch --skip-column-names \
+    ${DB:+--database="$DB"} "${@:3}" -e "$2"
+}
+
+# new_database: one for this test alone, in $DB.
+new_database() {
+  DB='' on 1 "CREATE DATABASE d$BATS_TEST_NUMBER"
+  DB=d$BATS_TEST_NUMBER
+}
+
+# gives SERVER STATEMENTS EXPECTED: fields are separated by blanks, and rows by semicolons.
+gives() {
+  local got
+  got=$(on "$1" "$2" | tr '\t' ' ' | paste -sd ';')
+  [ "$got" = "$3" ] || { printf 'statement: %s\nexpected:  %s\ngot:       %s\n' "$2" "$3" "$got" && false; }
+}
+
+# fails SERVER STATEMENTS NUMBER [TEXT]
+fails() {
+  local got
+  if got=$(on "$1" "$2" 2>&1); then echo "did not fail: $2" && return 1; fi
+  [[ $got == *"ERROR $3 "*"${4:-}"* ]] || { printf 'expected: %s %s\ngot:      %s\n' "$3" "${4:-}" "$got" && false; }
+}
+
+# open_session SERVER: a client that stays connected. `say STATEMENTS` prints its answer as `gives` expects it.
+open_session() {
+  coproc SESSION {
+    exec mariadb --no-defaults --socket="$(socket_of "$1")" --batch --skip-column-names --skip-print-query-on-error \
+      --unbuffered --force --skip-reconnect "$DB" 2>&1 3>&-
+  }
+  exec {TO_SESSION}>&"${SESSION[1]}" {FROM_SESSION}<&"${SESSION[0]}"
+  echo "$SESSION_PID" >"$DIR/session.started"
+}
+say() {
+  local line answer=()
+  printf '%s;\nSELECT "end of answer";\n' "$1" >&"$TO_SESSION"
+  while IFS= read -r -t 120 -u "$FROM_SESSION" line && [ "$line" != "end of answer" ]; do answer+=("${line//$'\t'/ }"); done
+  (IFS=';' && echo "${answer[*]}")
+}
+close_session() { end_ours KILL "$DIR/session.started"; }
