@@ -421,10 +421,11 @@ Result<std::uint64_t> SideTable::reserve(std::uint16_t column, std::uint64_t lea
     if (!stored) return stored.failure();
     first = std::max(*stored, first_number(*cluster_.catalog(), table_));
     if (before != nullptr) *before = first;
-    if (*found && span != 0 && least != 0 && least < first) return {};
+    const bool passed = least != 0 && least < first;
+    if (*found && span != 0 && passed) return {};
     first = std::max(first, least);
     Writer next;
-    next.u64(first + span);
+    next.u64(passed ? first : first + span);
     Failure f = x.add(*found ? wire::Op::replace : wire::Op::insert, table_.side(), side_key(0, 0),
                       side_row(0, 0, next.view()));
     // Numbers outlive a loss of power in this client, so they must in the cluster. A single primary key cannot be

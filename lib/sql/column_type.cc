@@ -112,6 +112,13 @@ std::uint32_t size_for(std::uint64_t bytes) {
   return 0;
 }
 
+// A VARCHAR or VARBINARY that MySQL takes, but this cluster does not.
+bool is_wider_than_a_row(const meta::Column& c) {
+  if ((c.type != Type::varchar && c.type != Type::varbinary) || c.domain != meta::Domain::plain) return false;
+  const std::uint64_t bytes = std::uint64_t{declared_length(c)} * bytes_per_character(charset_of(c.collation));
+  return bytes > limits::kRowBytesMax && bytes <= kSmallBytes;
+}
+
 bool has_small_text(const meta::Table& t, const meta::Column& c) {
   return t.collation != Collation::none || c.collation != Collation::none;
 }
@@ -212,10 +219,16 @@ Failure TypeReader::read_arguments(const std::string& name, const std::string& g
   return {};  // a display width, as in int(11), has no meaning here
 }
 
-Failure TypeReader::finish(const meta::Table& t, const DefinitionContext& context, meta::Column* c) const {
+Failure TypeReader::finish(const meta::Table& t, DefinitionContext& context, meta::Column* c) const {
   const auto collation = charset_.choose(t.collation);
   if (!collation) return wrong_type(*c, collation.failure().text);
   convert_column(*collation, charset_.given() ? charset_.binary() : context.binary, c);
+  if (has_small_text(t, *c) && is_wider_than_a_row(*c)) {
+    c->type = c->type == Type::varchar ? Type::text : Type::blob;
+    c->length = c->characters = 0;
+    c->size_limit = kSmallBytes;
+    context.warn(fmt::format("column '{}' is longer than a row, so it becomes {}", c->name, defined_type(t, *c)));
+  }
   if (!long_length_) return {};
   const std::uint64_t bytes = *long_length_ * bytes_per_character(charset_of(c->collation));
   if (has_small_text(t, *c) || bytes == kSmallBytes) c->size_limit = size_for(bytes == 0 ? kSmallBytes : bytes);

@@ -30,7 +30,7 @@ class TypeReader {
   Failure read(TokenReader& w, DefinitionContext& context, meta::Column* c);
   CharsetClauses& charset() { return charset_; }
   bool serial() const { return serial_; }
-  Failure finish(const meta::Table& t, const DefinitionContext& context, meta::Column* c) const;
+  Failure finish(const meta::Table& t, DefinitionContext& context, meta::Column* c) const;
 
  private:
   Failure read_arguments(const std::string& name, const std::string& group, meta::Column* c);

@@ -55,7 +55,7 @@ EOF
   gives 'SET foreign_key_checks=0; TRUNCATE clerk; INSERT INTO clerk (shop) VALUES (5); SELECT * FROM clerk' 1,5
   refused 'INSERT INTO shop VALUES (1, 2)' "table 'clerk' has no such row"
   echo .schema | ndb-sql >"$DIR/schema.sql"
-  ndb-sql -e 'DROP TABLE shop, clerk'
+  ndb-sql -e 'DROP TABLE shop, clerk, t, bank'
   ndb-sql -f "$DIR/schema.sql"
   diff <(echo .schema | ndb-sql | sort) <(sort "$DIR/schema.sql")
 }

@@ -6,7 +6,7 @@ definition() { ndb-sql -c "$1" --format=tsv -e "SHOW CREATE TABLE $2"; }
 alike() { diff <(definition "$SOURCE" "$1") <(definition "$TARGET" "$1") && equal "$1"; }
 
 @test "feeds and backups carry a table with every kind of definition, and a cycle" {
-  ndb-sql -e "CREATE TABLE t (n INT AUTO_INCREMENT COMMENT 'counts', name VARCHAR(9) COLLATE latin1_bin, raw CHAR(2) CHARSET NONE,
+  ndb-sql -e "DROP TABLE t, bank; CREATE TABLE t (n INT AUTO_INCREMENT COMMENT 'counts', name VARCHAR(9) COLLATE latin1_bin, raw CHAR(2) CHARSET NONE,
       size ENUM('s','l') DEFAULT 'l', tags SET('x','y'), doc JSON, note TINYTEXT, body TEXT, bytes MEDIUMBLOB, ratio DOUBLE,
       at TIMESTAMP(3) ON UPDATE CURRENT_TIMESTAMP, UNIQUE (name(3), ratio) USING HASH, KEY (body(5) DESC), UNIQUE (n) USING BTREE)
       AUTO_INCREMENT=70 CHARSET=utf8mb4 COMMENT='NDB_TABLE=FULLY_REPLICATED=1';

@@ -150,6 +150,7 @@ TEST_CASE("MySQL's types and attributes are understood") {
       {"set('a','b ') COLLATE latin1_swedish_ci DEFAULT 'B,a'",
        "set('a','b') CHARACTER SET latin1 COLLATE latin1_swedish_ci DEFAULT 'a,b'"},
       {"longtext", "text"},
+      {"varchar(64000) COLLATE latin1_bin", "text CHARACTER SET latin1 COLLATE latin1_bin"},
       {"long varbinary", "mediumblob"},
       {"json /*!50606 STORAGE DISK COLUMN_FORMAT DYNAMIC */ /*!80023 INVISIBLE */ # why not\n", "json"},
       {"varchar(9), PRIMARY KEY (c(3))", "varchar(9) NOT NULL, UNIQUE \"PRIMARY\" (\"c\"(3))"},
