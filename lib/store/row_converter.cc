@@ -12,7 +12,7 @@ namespace {
 // The hidden key of a row whose table loses its primary key. Every writer, and a second cluster, finds the same one.
 std::string hidden_key_from(const RowShape& shape, Bytes image) {
   KeyBuffer buffer;
-  std::string key(shape.key_of(image, buffer));
+  std::string key = shape.identity(shape.key_of(image, buffer));
   Writer hidden;
   hidden.u64(block_hash(key));
   hidden.u64(block_hash(key.insert(0, "hidden")));

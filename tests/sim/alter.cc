@@ -78,8 +78,10 @@ class User : public sim::Actor {
     table_ = m.catalog()->tables.at(m.catalog()->table("t")->id);
     const bool refers = !table_->foreign.empty() || table_->alteration.target || prng_.chance(0.02);
     if (rows_ != 0) {
+      const std::string name = fmt::format("{}{:<{}}", prng_.chance(0.5) ? 'R' : 'r', row_, 1 + draw(12));
       add(model_, m, h, op_, "t",
-          {Value::of_int(row_), Value::of_int(value_), Value::of_int(row_ % 3), refers ? parent : Value()});
+          {Value::of_int(row_), Value::of_int(value_), Value::of_int(row_ % 3), refers ? parent : Value(),
+           Value::of_bytes(name)});
     } else if (op_ == wire::Op::write) {
       add(model_, m, h, op_, "p", {Value::of_int(++model_.newest_parent)});
     } else {
@@ -153,6 +155,10 @@ void alter(ClusterRun& run, bool* busy) {
                                              "t DROP PRIMARY KEY",
                                              "t DROP PRIMARY KEY, MODIFY value BIGINT",
                                              "t ADD PRIMARY KEY (id)",
+                                             "t DROP PRIMARY KEY, ADD PRIMARY KEY (name)",
+                                             "t MODIFY name CHAR(20) CHARSET latin1 NOT NULL",
+                                             "t MODIFY name VARCHAR(768) COLLATE utf8mb4_unicode_ci NOT NULL",
+                                             "t ADD UNIQUE w (name(8))",
                                              "t ADD x INT, ADD y TEXT",
                                              "t DROP x, DROP y",
                                              "t ADD CONSTRAINT f FOREIGN KEY (parent) REFERENCES p ON DELETE SET NULL",
@@ -235,8 +241,9 @@ Verdict run_alter(std::uint64_t seed) {
   Model model{run, run.prng.chance(0.5) ? 1'000'000u : 300u, !run.cluster.settings().diskless && run.prng.chance(0.4)};
   if (!run.cluster.start(kStartLimit)) return run.verdict("");
   const std::string key = run.prng.chance(0.5) ? "CONSTRAINT f REFERENCES p ON DELETE SET NULL" : "";
-  for (const std::string& t : {std::string("p (id INT PRIMARY KEY)"),
-                               "t (id INT PRIMARY KEY, value INT, k INT NOT NULL, parent INT " + key + ")"}) {
+  for (const std::string& t :
+       {std::string("p (id INT PRIMARY KEY)"), "t (id INT PRIMARY KEY, value INT, k INT NOT NULL, parent INT " + key +
+                                                   ", name VARCHAR(20) CHARSET utf8mb4 NOT NULL)"}) {
     if (!run.ask("ndb create table", {}, json_of(sql::parse_create_table("CREATE TABLE " + t)->table)).ok())
       run.world.fail("cannot create " + t);
   }
