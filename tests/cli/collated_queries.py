@@ -10,7 +10,7 @@ QUERIES = [
     "SELECT id FROM {t} WHERE {c} = ?1 COLLATE BINARY",
     "SELECT id FROM {t} WHERE {c} COLLATE utf8mb4_unicode_ci = ?1",
     "SELECT id FROM {t} WHERE {c} > ?1 AND {c} <= ?2",
-    "SELECT id FROM {t} WHERE {c} IN (?1, ?2, upper(?1))",
+    "SELECT id FROM {t} WHERE {c} IN (?1, ?2, upper(?1) || 'a')",
     "SELECT id FROM {t} WHERE {c} COLLATE NOCASE IN (?1, ?2)",
     "SELECT id FROM {t} WHERE {c} LIKE 'a%' AND {c} >= ?1",
 ]

@@ -4,20 +4,20 @@ load pipeline
 
 @test "a second cluster and a backup take all spellings of a key for one row" {
   long="replace(hex(zeroblob(20000)), '00', 'é')"
-  ndb-sql -e "CREATE TABLE t (k VARCHAR(9) PRIMARY KEY, body TEXT, UNIQUE start (body(2))) CHARSET utf8mb4;
-    INSERT INTO t VALUES ('abc', 'a' || $long), ('gone', NULL), ('back', 'b' || $long)"
+  ndb-sql -e "CREATE TABLE w (k VARCHAR(9) PRIMARY KEY, body TEXT, UNIQUE start (body(2))) CHARSET utf8mb4;
+    INSERT INTO w VALUES ('abc', 'a' || $long), ('gone', NULL), ('back', 'b' || $long)"
   copy
-  ndb-sql -e "BEGIN; UPDATE t SET k = 'ABC' WHERE k = 'abc'; DELETE FROM t WHERE k IN ('GONE', 'back');
-    INSERT INTO t VALUES ('Bäck', 'B' || $long); COMMIT; UPDATE t SET k = 'Abc ' WHERE k = 'abc'"
+  ndb-sql -e "BEGIN; UPDATE w SET k = 'ABC' WHERE k = 'abc'; DELETE FROM w WHERE k IN ('GONE', 'back');
+    INSERT INTO w VALUES ('Bäck', 'B' || $long); COMMIT; UPDATE w SET k = 'Abc ' WHERE k = 'abc'"
   copy
-  equal t
-  ndb-sql -e 'CREATE INDEX longer ON t (body(9))'
+  equal w
+  ndb-sql -e 'CREATE INDEX longer ON w (body(9))'
   copy
-  equal t
+  equal w
   ndb-mgm backup start --wait --to="$BATS_TEST_TMPDIR"
-  ndb-restore -c "$TARGET" --rename=t:u "$BATS_TEST_TMPDIR"
-  diff <(rows "$SOURCE" t) <(rows "$TARGET" u)
-  for table in t u; do
+  ndb-restore -c "$TARGET" --table=w --rename=w:u "$BATS_TEST_TMPDIR"
+  diff <(rows "$SOURCE" w) <(rows "$TARGET" u)
+  for table in w u; do
     run ndb-sql -c "$TARGET" -e "INSERT INTO $table VALUES ('new', 'AE')"
     [[ $status -eq 1 && $output == *'error 893'* ]]
   done
