@@ -37,9 +37,9 @@ Result<bool> LongTexts::add_heads(const meta::Table& table, const store::RowShap
 Result<bool> LongTexts::check(const meta::Table& former, const meta::Table& table, const store::RowShape& shape,
                               Bytes image) {
   constexpr std::uint64_t kPartsInAStep = 32;
-  for (std::uint16_t c = 0; c < shape.columns(); c++) {
+  for (std::size_t c = 0; c < shape.columns(); c++) {
     const meta::Column& column = table.columns[c];
-    const store::Value v = is_long(column.type) ? shape.get(image, c) : store::Value();
+    const store::Value v = is_long(column.type) ? shape.get(image, static_cast<std::uint16_t>(c)) : store::Value();
     if (!v.reference) continue;
     const meta::Charset charset = charset_of(column.collation);
     const meta::Column& before = former.columns[static_cast<std::size_t>(former.column(column.name))];

@@ -142,6 +142,11 @@ Result<std::vector<DerivedRow>> TableRules::derive_next(Bytes image, bool checke
   return rows_in(filling_, image, key);
 }
 
+Result<std::vector<DerivedRow>> TableRules::derive_next(Bytes image, bool checked) const {
+  LongTexts none([](TableId, std::uint64_t, std::uint64_t, std::uint64_t) { return std::nullopt; });
+  return derive_next(image, checked, none);
+}
+
 std::string TableRules::origin_text(TableId id, Bytes image) const {
   const Derived& d = *std::ranges::find(filling_, id, [](const Derived& x) { return x.table.id; });
   const store::RowShape& its = d.converter.to();

@@ -65,6 +65,7 @@ class TableRules {
   // Those in the tables that the alteration fills. `checked`: fails unless the row obeys the next definition's checks.
   // There are none while `texts` waits for parts.
   Result<std::vector<DerivedRow>> derive_next(Bytes image, bool checked, LongTexts& texts) const;
+  Result<std::vector<DerivedRow>> derive_next(Bytes image, bool checked) const;  // reads no parts
   std::string key_text(Bytes key) const { return store::key_text(table, shape, key); }
   std::string origin_text(TableId derived, Bytes image) const;  // the key of the row that this one is derived from
 
