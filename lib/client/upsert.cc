@@ -61,7 +61,7 @@ Result<bool> Transaction::insert_or_update(const Table& t, Values row, const Cha
   if (Failure f = encode(t, row, true, payload_)) return refuse(std::move(f));
   for (int races = 0; races < kUpsertRacesMax; races++) {
     std::string rival;
-    const Result<bool> found = lock_rival(*this, t, payload_.view(), Lock::exclusive, &rival);
+    Result<bool> found = lock_rival(*this, t, payload_.view(), Lock::exclusive, &rival);
     if (!found) return found;
     if (!*found) {
       if (Result<bool> inserted = try_insert(t, payload_.view()); !inserted || *inserted) return inserted;

@@ -156,7 +156,7 @@ Failure Table::change(wire::Op op, Bytes key, Bytes image, const WriteOptions& o
 Failure Table::update_known(Bytes key, Bytes image) {
   const store::RowShape& shape = table_.shape();
   Writer patch;
-  for (std::uint16_t c = 0; c < shape.columns(); c++) {
+  for (std::uint16_t c = 0; c < static_cast<std::uint16_t>(shape.columns()); c++) {
     if (!shape.column(c).in_key) shape.encode_patch(c, shape.get(image, c), patch);
   }
   return x_.add_patch(table_, key, patch.view(), image);
@@ -209,7 +209,7 @@ Result<std::string> Table::keep_cascades(Bytes key, Bytes image) {
     return {Error::illegal_change,
             "the statement has moved or deleted a row that it has yet to update; update one row at a time"};
   std::vector<store::Value> values;
-  for (std::uint16_t c = 0; c < shape.columns(); c++)
+  for (std::uint16_t c = 0; c < static_cast<std::uint16_t>(shape.columns()); c++)
     values.push_back(shape.get(same_value(shape, image, read.mapped(), c) ? Bytes(**now) : image, c));
   Writer merged;
   if (const Error e = shape.encode(values, merged); e != Error::ok) return e;
