@@ -1,7 +1,7 @@
 #include "sql/snapshots.h"
 
 #include <algorithm>
-#include <set>
+#include <span>
 
 #include "sql/tokens.h"
 
@@ -44,9 +44,12 @@ Result<Epoch> begin_snapshot(Session::State& s) {
   if (s.transaction.has_snapshot()) return {Error::illegal_change, "this transaction has a snapshot already"};
   if (s.joined || s.transaction.active())
     return {Error::illegal_change, "a snapshot cannot begin in a transaction that has changed or locked rows"};
+  if (!s.embedded) {  // first: registering a table commits, and that would end the snapshot
+    s.refresh_catalog();
+    follow_catalog(s);
+  }
   const Result<Epoch> epoch = s.transaction.begin_snapshot();
   if (!epoch) return epoch;
-  if (!s.embedded) follow_catalog(s);
   const bool begins = sqlite3_get_autocommit(s.db) != 0;
   Failure f;
   if (begins && !execute_own(s, "BEGIN")) f = {Error::illegal_change, sqlite3_errmsg(s.db)};

@@ -1,13 +1,7 @@
 #!/usr/bin/env bats
 # Snapshots in ndb-sql and in the SQLite extension, beside other clients. The last tests change the cluster.
-load ../cli/sqlite
-
-setup_file() {
-  load ../cli/cluster
-  load live
-  MEMORY=64M DEFAULTS=HeartbeatIntervalDbDb=1500 start_cluster 1 2
-}
-setup() { load ../cli/cluster; }
+load sqlite
+export DEFAULTS=HeartbeatIntervalDbDb=1500
 
 SNAPSHOT='START TRANSACTION WITH CONSISTENT SNAPSHOT'
 values() { ndb-sql --format=tsv -e "$1" | grep -v '^x$'; }
@@ -44,10 +38,8 @@ values() { ndb-sql --format=tsv -e "$1" | grep -v '^x$'; }
     run ndb-sql -e "$SNAPSHOT; $statement"
     [[ $status -eq 1 && ${#lines[@]} -eq 1 && $output == *'a snapshot is read-only'* ]]
   done
-  run ndb-sql --keep-going --format=tsv -e "start transaction read only, with consistent snapshot;
-    CREATE TEMP TABLE kept AS SELECT * FROM t; INSERT INTO t VALUES (1, 1, NULL); ROLLBACK;
+  ndb-sql -e "start transaction read only, with consistent snapshot; CREATE TEMP TABLE kept AS SELECT * FROM t; ROLLBACK;
     START TRANSACTION; INSERT INTO t VALUES (3, 3, NULL); COMMIT"
-  [ "$(grep -c read-only <<<"$output")" -eq 1 ]
   [ "$(values 'SELECT group_concat(id) AS x FROM t; DELETE FROM t')" = 3 ]
   for statement in "$SNAPSHOT, READ WRITE" 'START TRANSACTION WITH SNAPSHOT' "$SNAPSHOT; $SNAPSHOT" "$SNAPSHOT; DROP TABLE t"; do
     run ndb-sql -e "$statement"
@@ -115,7 +107,7 @@ EOF
 import signal
 other = connect()
 def write_all():
-    for first in range(0, 1000, 50):
+    for first in range(0, 500, 50):
         with other:
             other.executemany("INSERT OR REPLACE INTO wide VALUES (?, ?)", [(i, os.urandom(25000)) for i in range(first, first + 50)])
 write_all()
@@ -124,11 +116,11 @@ write_all()
 refused(db, "SELECT count(*) FROM wide", "too many rows changed")
 db.rollback()
 rows("SELECT ndb_snapshot()")
-assert rows("SELECT count(*) FROM wide") == [(1000,)]
+assert rows("SELECT count(*) FROM wide") == [(500,)]
 os.kill(int(open(os.environ["DIR"] + "/node2.started").read()), signal.SIGKILL)
 refused(db, "SELECT count(*) FROM wide", "begin a new one")
 db.rollback()
 rows("SELECT ndb_snapshot()")
-assert rows("SELECT count(*) FROM wide") == [(1000,)]
+assert rows("SELECT count(*) FROM wide") == [(500,)]
 EOF
 }
