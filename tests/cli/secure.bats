@@ -99,6 +99,8 @@ setup() {
   for query in 'SELECT * FROM salaries'{,' WHERE id = 0'," WHERE v > 'a' ORDER BY v LIMIT 1"} 'SELECT count(*) FROM salaries'; do
     as reader ndb-sql -e "$query"
     for who in application monitor; do refused "'read'" as $who ndb-sql -e "$query"; done
+    as reader ndb-sql -e "START TRANSACTION READ ONLY; $query; COMMIT"
+    for who in application monitor; do refused "'read'" as $who ndb-sql -e "START TRANSACTION READ ONLY; $query"; done
   done
   for who in application reader; do
     refused "'write'" as $who ndb-sql -e 'INSERT INTO prices VALUES (1)'

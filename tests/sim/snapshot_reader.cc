@@ -39,8 +39,8 @@ Time SnapshotReader::act(Time now, client::ClientMachine& m) {
   if (now < next_ && !has_opened) return next_;
   advance(m);
   // Some snapshots are read at once, to meet the commits that were under way when they began.
-  if (has_opened && snapshot_ != 0 && prng_.chance(0.5)) advance(m);
-  const std::uint64_t pause_ms = snapshot_ == 0 ? 200 : prng_.chance(0.02) && !run_.quiet ? 1500 : 12;
+  if (has_opened && snapshot_ != 0 && (brief_ || prng_.chance(0.5))) advance(m);
+  const std::uint64_t pause_ms = snapshot_ == 0 && !brief_ ? 200 : prng_.chance(0.02) && !run_.quiet ? 1500 : 12;
   return next_ = now + static_cast<Time>(1 + prng_.below(pause_ms)) * kMillisecond;
 }
 
@@ -81,6 +81,8 @@ void SnapshotReader::plan(const client::ClientMachine& m) {
   catalog_ = m.catalog();
   const meta::Table& t = rules_.emplace(*catalog_, *catalog_->table("t")).table;
   readings_.push_back({"a scan", t.id, client::ScanOptions{}});
+  brief_ = law_.broken && !finishing_ && prng_.chance(0.8);
+  if (brief_) return;
   readings_.push_back({"reading by key", t.id});
   client::ScanOptions filtered{.count_only = prng_.chance(0.5)};
   const std::uint64_t below = prng_.chance(0.3) ? UINT64_MAX : prng_.below(prng_.chance(0.5) ? 1000 : 100);

@@ -66,6 +66,7 @@ class SnapshotReader : public sim::Actor {
   std::map<TableId, Rows> expected_;
   std::map<TableId, std::set<client::RowName>> keys_;  // that any snapshot has shown
   std::uint64_t whole_ = 0, failed_ = 0;
+  bool brief_ = false;  // only one scan, and the next snapshot soon: most mistakes are made at the opening
   bool finishing_ = false, finished_ = false;
 };
 
