@@ -6,9 +6,10 @@
 //                                      first value of the result, else the number of changed rows
 //   SELECT ndb_snapshot();             the transaction, which it begins if need be, reads one moment of the cluster
 //
-// The tables are virtual ones in the schema `temp`, so a database file never refers to them. BEGIN, COMMIT and ROLLBACK
-// are those of the program. Values of types that SQLite lacks (wide DECIMALs, dates, times, BIGINT UNSIGNED beyond
-// 2^63) are texts that compare and sort as what they mean.
+// The tables are virtual ones in the schema `temp`, so a database file never refers to them; sql/attached.h adds
+// database.table and the effect of USE. BEGIN, COMMIT and ROLLBACK are those of the program. Values of types that
+// SQLite lacks (wide DECIMALs, dates, times, BIGINT UNSIGNED beyond 2^63) are texts that compare and sort as what they
+// mean.
 #include <sqlite3.h>
 
 #include <memory>
@@ -18,7 +19,9 @@
 #include "admin/connect.h"
 #include "cli/tool.h"
 #include "admin/management_schema.h"
+#include "sql/attached.h"
 #include "sql/convert.h"
+#include "sql/databases.h"
 #include "sql/functions.h"
 #include "sql/snapshots.h"
 #include "sql/state.h"
@@ -34,6 +37,7 @@ constexpr Time kFailover = 2500 * kMillisecond;  // another member of a node gro
 
 struct Extension {
   sql::Session::State state;
+  sql::AttachedDatabases databases;
   std::unique_ptr<cli::Tool> tool;        // to the management servers of state.cluster
   std::unique_ptr<sql::Session> session;  // of ndb_sql()
 
@@ -80,6 +84,7 @@ void ndb_connect(sqlite3_context* context, int arguments, sqlite3_value** argume
     tool->connectstring = arguments > 0 ? text_of(argument[0]) : x.tool ? Bytes(x.tool->connectstring) : Bytes();
     auto cluster = admin::connect_cluster(tool->connectstring, kConnectPatience, kFailover);
     if (!cluster) return fail(context, cluster.failure().sentence());
+    if (Failure f = x.databases.forget(x.state)) return fail(context, f.sentence());
     if (Failure f = sql::forget_tables(x.state)) return fail(context, f.sentence());
     if (x.state.cluster &&
         (x.state.cluster->inherited() || x.state.cluster->catalog()->cluster_id != (*cluster)->catalog()->cluster_id))
@@ -88,8 +93,9 @@ void ndb_connect(sqlite3_context* context, int arguments, sqlite3_value** argume
     x.tool = std::move(tool);
     x.state.connect(std::move(*cluster));
   }
-  sql::follow_catalog(x.state);
-  const std::string answer = fmt::format("{}: {} tables", x.state.cluster->catalog()->name, x.state.registered.size());
+  x.databases.follow(x.state);
+  const std::string answer = fmt::format("{}: {} tables", x.state.cluster->catalog()->name,
+                                         x.state.registered.size() + x.state.shadowed.size());
   sqlite3_result_text(context, answer.c_str(), static_cast<int>(answer.size()), SQLITE_TRANSIENT);
 }
 
@@ -114,10 +120,12 @@ void ndb_sql(sqlite3_context* context, int, sqlite3_value** argument) {
     return fail(context, "ndb_sql() is not possible between BEGIN and COMMIT");
   if (!x.session) x.session = std::make_unique<sql::Session>(x.state.cluster, admin::management_schema(*x.tool));
   // For the program, its own statements and these are one session.
+  x.session->set_database(x.state.database);
   x.session->set_durable(x.state.durable);
   x.session->undoable() = x.state.undoable;
   FirstValue first;
   const Failure f = x.session->execute(std::string(text_of(argument[0])), first);
+  x.state.database = x.session->database();
   x.state.durable = x.session->durable();
   x.state.undoable = x.session->undoable();
   x.state.transaction.check_foreign_keys(x.session->foreign_key_checks());
@@ -127,7 +135,7 @@ void ndb_sql(sqlite3_context* context, int, sqlite3_value** argument) {
     if (!f) return fail(context, "the statements leave a transaction open; it was rolled back");
   }
   sql::notice_discarded_tables(x.state);
-  sql::follow_catalog(x.state);
+  x.databases.follow(x.state);
   if (f) return fail(context, f.sentence());
   using Kind = sql::Cell::Kind;
   if (!first.any) return sqlite3_result_int64(context, x.session->changes());
@@ -183,6 +191,7 @@ extern "C" __attribute__((visibility("default"))) int sqlite3_extension_init(sql
     rc = sqlite3_create_function_v2(db, "ndb_connect", 1, flags, x, ndb_connect, nullptr, nullptr, nullptr);
   if (rc == SQLITE_OK) rc = sqlite3_create_function_v2(db, "ndb_sql", 1, flags, x, ndb_sql, nullptr, nullptr, nullptr);
   sql::add_collations(db);
+  sql::add_database_functions(x->state);
   if (rc == SQLITE_OK)
     rc = sqlite3_create_function_v2(db, "ndb_snapshot", 0, flags, x, ndb_snapshot, nullptr, nullptr, nullptr);
   // The collation is the last to go when the connection is closed, behind the virtual tables.

@@ -41,18 +41,27 @@ std::vector<std::string> with_force(std::vector<std::string> words) {
   return words;
 }
 
+// Those of the options -e.
+int run_texts(tool::Shell& shell, const std::vector<std::string>& texts, bool keep_going) {
+  int status = 0;
+  for (std::size_t i = 0; i < texts.size() && (status == 0 || keep_going); i++)
+    status = shell.run_text(texts[i], texts.size() > 1 ? fmt::format("-e {}", i + 1) : "");
+  return status;
+}
+
 int run(int argc, char** argv) {
   cli::Tool tool("ndb-sql");
   CLI::App app{"SQL over the tables of a cluster", "ndb-sql"};
   cli::declare_search_path(app);
   std::vector<std::string> statements;
-  std::string file, encoding, format = "table";
+  std::string file, database, encoding, format = "table";
   bool keep_going = false, durable = false, wait = false, dry_run = false, version = false;
   app.set_help_flag("-h,--help", "print this help and exit");
   app.get_formatter()->column_width(36);
   app.add_option("-c,--connectstring,--ndb-connectstring", tool.connectstring,
                  "management servers: host[:port][,host[:port]...]")
       ->type_name("STRING");
+  app.add_option("-D,--database", database, "the current database, as after USE")->type_name("NAME");
   app.add_option("-e,--execute", statements, "run these statements and exit; may be repeated")
       ->type_name("SQL")
       ->expected(1)
@@ -93,6 +102,7 @@ int run(int argc, char** argv) {
   auto cluster = admin::connect_cluster(tool.connectstring, 3 * kSecond, wait ? kLong : kFailover);
   if (!cluster) return tool.fail(cluster.failure());
   auto session = std::make_unique<sql::Session>(*cluster, admin::management_schema(tool));
+  if (Failure f = database.empty() ? Failure{} : session->use(database)) return tool.fail(f);
   session->set_durable(durable);
   session->set_dry_run(dry_run);
   tool::Shell shell(tool, std::move(session), format, keep_going);
@@ -101,9 +111,7 @@ int run(int argc, char** argv) {
   if (terminal) {
     status = shell.run_terminal();
   } else if (!statements.empty()) {
-    for (std::size_t i = 0; i < statements.size() && (status == 0 || keep_going); i++) {
-      status = shell.run_text(statements[i], statements.size() > 1 ? fmt::format("-e {}", i + 1) : "");
-    }
+    status = run_texts(shell, statements, keep_going);
   } else {
     loading::Script script(*input, file.empty() ? "<stdin>" : file, encoding);
     status = shell.run_script(script, file.empty() ? "<stdin>" : file);

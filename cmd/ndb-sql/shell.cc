@@ -14,6 +14,8 @@
 #include "meta/listed.h"
 #include "os/files.h"
 #include "sql/create_as.h"
+#include "meta/names.h"
+#include "sql/databases.h"
 #include "sql/definition.h"
 #include "sql/tokens.h"
 #include "text/table.h"
@@ -47,6 +49,23 @@ void defer_interrupt(int signal) {
 
 const char* g_prompt = "ndb> ";
 char* prompt(EditLine*) { return const_cast<char*>(g_prompt); }
+
+// Of one table, or of all databases and tables. False: there is no such table.
+bool print_schema(const sql::Session& session, const std::string& name) {
+  const auto catalog = session.catalog();
+  const auto print = [&](const meta::Table& t) {
+    std::printf("%s;\n", sql::create_statement(t, catalog.get(), session.database()).c_str());
+  };
+  if (name.empty()) {
+    for (const meta::Database& d : catalog->databases.all()) std::printf("%s;\n", sql::create_statement(d).c_str());
+    for (const auto& t : session.tables()) print(*t);
+    return true;
+  }
+  const meta::Table* t = catalog->table(meta::full_name(session.database(), name));
+  if (t == nullptr) t = catalog->table(name);
+  if (t != nullptr && t->owner == 0) print(*t);
+  return t != nullptr && t->owner == 0;
+}
 
 }  // namespace
 
@@ -148,14 +167,11 @@ bool Shell::dot_command(const std::string& line, const std::string& where, int* 
   if (verb == ".quit" || verb == ".exit") return false;
   if (verb == ".help") {
     std::fputs(kHelp, stdout);
-  } else if (verb == ".tables" || verb == ".schema") {
-    bool found = argument.empty() || verb == ".tables";
-    for (const auto& t : session_->tables()) {
-      if (verb == ".schema" && !argument.empty() && !same_name(t->name, argument)) continue;
-      found = true;
-      std::printf("%s\n", verb == ".tables" ? t->name.c_str() : (sql::create_statement(*t) + ";").c_str());
-    }
-    if (!found) *status = tool_.fail({Error::no_such_table, where + "no such table: '" + argument + "'"});
+  } else if (verb == ".tables") {
+    for (const auto& t : session_->tables()) std::printf("%s\n", t->name.c_str());
+  } else if (verb == ".schema") {
+    if (!print_schema(*session_, argument))
+      *status = tool_.fail({Error::no_such_table, where + "no such table: '" + argument + "'"});
   } else if (verb == ".format" && make_printer(argument)) {
     printer_ = make_printer(argument);
   } else if (verb == ".durable" && (argument == "on" || argument == "off")) {

@@ -97,7 +97,7 @@ void place_by_name(const Databases& databases, std::string_view name, Table* t) 
 std::string written_name(const Catalog& c, const std::string& table, std::string_view current) {
   const Table* t = c.table(table);
   if (t == nullptr) return in_double_quotes(table);
-  const std::string own = in_double_quotes(own_name(*t));
+  std::string own = in_double_quotes(own_name(*t));
   if (same_name(t->database, current)) return own;
   if (current.empty() && !t->local_name.empty()) return in_double_quotes(t->name);
   return in_double_quotes(t->database.empty() ? kDefaultDatabase : t->database) + "." + own;

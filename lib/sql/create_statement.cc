@@ -88,6 +88,8 @@ std::string full_type(const meta::Table& t, const meta::Column& c) {
 }
 
 std::string create_statement(const meta::Table& t, const meta::Catalog* catalog, std::string_view current) {
+  // A table that is written by its short name counts as one of the default database.
+  const std::string near = current.empty() && !t.local_name.empty() ? "" : t.database;
   const auto written = [&](const std::string& name, std::string_view seen_from) {
     return catalog == nullptr ? quoted(name) : meta::written_name(*catalog, name, seen_from);
   };
@@ -98,7 +100,7 @@ std::string create_statement(const meta::Table& t, const meta::Catalog* catalog,
   std::string out = "CREATE TABLE " + written(t.name, current) + " (" + columns + indexes_text(t);
   for (const meta::ForeignKey& k : t.foreign) {
     out += fmt::format(", CONSTRAINT {} FOREIGN KEY {} REFERENCES {} {} ON DELETE {} ON UPDATE {}", quoted(k.name),
-                       name_list(t.names(k.columns)), written(k.parent, t.database), name_list(k.parent_columns),
+                       name_list(t.names(k.columns)), written(k.parent, near), name_list(k.parent_columns),
                        meta::kActions[static_cast<int>(k.on_delete)], meta::kActions[static_cast<int>(k.on_update)]);
   }
   for (const meta::Check& c : t.checks) {

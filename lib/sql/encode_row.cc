@@ -8,7 +8,10 @@
 
 namespace ndb::sql {
 
-bool is_named(const VirtualTable& t) { return same_name(t.state->head.table, t.table.name()); }
+bool is_named(const VirtualTable& t) {
+  const WriteHead& head = t.state->head;
+  return same_name(head.table, t.name) && (head.schema.empty() || same_name(head.schema, t.schema));
+}
 
 bool has_stamps(const client::Table& table) {
   return table.has_filled_columns() && std::ranges::any_of(table.definition().columns, &meta::Column::now_on_update);

@@ -84,12 +84,14 @@ std::string declaration_of(const meta::Table& t, bool embedded) {
   return "CREATE TABLE x(" + columns + (embedded || t.hidden_key() >= 0 ? ")" : ", PRIMARY KEY(" + key + "))");
 }
 
-int connect(sqlite3* db, void* aux, int, const char* const* argv, sqlite3_vtab** out, char** message) {
+int connect(sqlite3* db, void* aux, int argc, const char* const* argv, sqlite3_vtab** out, char** message) {
   auto* state = static_cast<Session::State*>(aux);
   const Failure forked = state->check_process();
-  auto t = forked ? forked : state->cluster->known_table(argv[2]);
+  const bool alias = argc > 3;  // of the table that its argument names
+  const std::string key = alias ? alias_key(argv[1], argv[2]) : argv[2];
+  auto t = forked ? forked : state->cluster->known_table(alias ? unquoted(argv[3]) : key);
   // SQLite connects to a table before it drops it, if it has read its schema again since.
-  if (!t && state->own_statement && state->declared.contains(argv[2])) t = state->declared.at(argv[2]);
+  if (!t && state->own_statement && state->declared.contains(key)) t = state->declared.at(key);
   if (!t) {
     *message = sqlite3_mprintf("%s", t.failure().sentence().c_str());
     return SQLITE_ERROR;
@@ -99,7 +101,9 @@ int connect(sqlite3* db, void* aux, int, const char* const* argv, sqlite3_vtab**
   sqlite3_vtab_config(db, SQLITE_VTAB_CONSTRAINT_SUPPORT, 1);
   auto* v = new VirtualTable{};
   v->state = state;
-  v->table = state->declared[argv[2]] = *t;
+  v->schema = argv[1];
+  v->name = argv[2];
+  v->table = state->declared[key] = *t;
   v->writer.emplace(state->transaction, *t);
   *out = v;
   return SQLITE_OK;

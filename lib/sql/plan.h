@@ -13,6 +13,7 @@ namespace ndb::sql {
 
 struct VirtualTable : sqlite3_vtab {
   Session::State* state = nullptr;
+  std::string schema, name;  // as SQLite knows it
   client::Table table;
   std::optional<handler::Table> writer;
   bool written = false;      // by the transaction that is open

@@ -4,6 +4,7 @@
 #include "base/utf8.h"
 #include "sql/alter.h"
 #include "sql/create_as.h"
+#include "sql/databases.h"
 #include "sql/definition.h"
 #include "sql/functions.h"
 #include "sql/locking_clause.h"
@@ -107,6 +108,7 @@ Session::Session(std::shared_ptr<client::Cluster> cluster, std::unique_ptr<Schem
   sqlite3_open(":memory:", &state_->db);
   sqlite3_create_module_v2(state_->db, "ndb", &kModule, state_.get(), nullptr);
   add_functions(state_->db);
+  add_database_functions(*state_);
   sqlite3_set_authorizer(state_->db, authorize, state_.get());
 }
 
@@ -173,7 +175,7 @@ Failure Session::statement(const std::string& text, Sink& sink) {
   WarningKeeper keeper(sink, &warnings_);
   bool checks = foreign_key_checks();
   const auto set = settings_.run(plain, first.empty() || first[0] == ";", &checks, keeper);
-  if (!set) return one(plain, keeper);
+  if (!set) return in_database(plain, keeper);
   state_->transaction.check_foreign_keys(checks);
   return *set;
 }
@@ -202,7 +204,7 @@ Failure Session::one(const std::string& statement, Sink& sink) {
     return one(quick ? "PRAGMA temp.quick_check" : "PRAGMA temp.integrity_check", sink);
   }
   state_->refresh_catalog();
-  if (auto shown = show(*state_->cluster, statement, sink)) return *shown;
+  if (auto shown = show(*state_->cluster, statement, sink, state_->database)) return *shown;
   if (uses_savepoint(w) && !state_->transaction.has_marks()) return {Error::no_marks, {}};
   if (const char* why = refusal(w)) return {Error::illegal_change, why};
   if (w.size() > 2 && w[0] == "CREATE" && w[2] == "TABLE") {
@@ -270,12 +272,13 @@ Failure Session::run(std::string statement, Sink& sink, bool* gave_rows) {
       s.failure = {Error::internal, "the exact types of this result were misjudged; name its columns with CAST"};
       break;
     }
-    if (!*gave_rows) sink.columns(prepared->columns());
+    if (!*gave_rows) sink.columns(s.resolved.as_written(prepared->columns()));
     *gave_rows = true;
     sink.row(row);
   }
   // A result without rows still has column names.
-  if (rc == SQLITE_DONE && !*gave_rows && !prepared->columns().empty()) sink.columns(prepared->columns());
+  if (rc == SQLITE_DONE && !*gave_rows && !prepared->columns().empty())
+    sink.columns(s.resolved.as_written(prepared->columns()));
   const std::string why = rc == SQLITE_DONE ? "" : sqlite3_errmsg(s.db);
   prepared.reset();
   s.locking_clause.reset();
@@ -331,7 +334,7 @@ Failure Session::pragma_durable(const std::string& statement, Sink& sink) {
 }
 
 DefinitionContext Session::definition_context(const meta::Catalog& catalog) const {
-  return {.catalog = &catalog, .foreign_key_checks = foreign_key_checks()};
+  return {.catalog = &catalog, .home = state_->resolved.home, .foreign_key_checks = foreign_key_checks()};
 }
 
 // `column`: of a command that adds one; may be null.
@@ -402,6 +405,8 @@ Failure Session::alter_table(const std::string& statement, Sink& sink) {
     auto alter = parse_alter(statement, *catalog, state_->time_now(), definition_context(*catalog));
     failure =
         alter ? fit_to_level(&alter->definition, alter->change ? &alter->change->column : nullptr) : alter.failure();
+    if (!failure && alter->change && alter->change->change == meta::AlterTable::Change::rename_table)
+      alter->change->database = state_->resolved.home.name;
     if (!failure && alter->table) failure = carry_out(*alter, sink);
     for (std::size_t i = 0; !failure && i < alter->warnings.size(); i++) sink.warning(alter->warnings[i]);
     return alter->nowait && failure.error == Error::schema_busy ? Failure{} : failure;

@@ -67,11 +67,17 @@ class Session {
   std::vector<std::shared_ptr<const meta::Table>> tables() const;  // as the client knows them now
   void set_durable(bool on);                                       // commits wait until their epoch is on disk
   bool foreign_key_checks() const;                                 // SET foreign_key_checks
+  Failure use(const std::string& database);                        // as USE
+  const std::string& database() const;                             // the current one; empty = the default database
+  void set_database(std::string database);                         // one that database() of a session has given
+  std::shared_ptr<const meta::Catalog> catalog() const;
   void set_dry_run(bool on) { dry_run_ = on; }  // changes of tables give their plans; nothing else runs
 
   struct State;
 
  private:
+  Failure in_database(const std::string& statement, Sink& sink);  // session_databases.cc; one() takes resolved names
+  Failure about_databases(const struct DatabaseStatement& x, Sink& sink);
   Failure one(const std::string& statement, Sink& sink);
   Failure run(std::string statement, Sink& sink, bool* gave_rows);
   Failure secure_commits();

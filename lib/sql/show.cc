@@ -138,15 +138,6 @@ std::optional<Failure> show(client::Cluster& cluster, const std::string& stateme
   std::erase(w, ";");
   if (w.size() > 3 && w[0] == "PRAGMA") return pragma_index(cluster, statement, sink);
   if (w.empty() || (w[0] != "SHOW" && w[0] != "DESCRIBE" && w[0] != "DESC")) return {};
-  if (w.size() == 2 && w[0] == "SHOW" && w[1] == "TABLES") {
-    std::vector<Texts> rows;
-    for (const auto& [id, t] : cluster.catalog()->tables) {
-      if (t->owner == 0) rows.push_back({t->name});
-    }
-    std::sort(rows.begin(), rows.end());
-    give(sink, {"Table"}, rows);
-    return Failure{};
-  }
   const bool create = w.size() == 4 && w[0] == "SHOW" && w[1] == "CREATE" && w[2] == "TABLE";
   const bool from = w.size() == 4 && w[0] == "SHOW" && w[2] == "FROM";
   const bool columns = from && w[1] == "COLUMNS", indexes = from && (w[1] == "INDEX" || w[1] == "INDEXES");

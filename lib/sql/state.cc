@@ -32,7 +32,7 @@ std::string qualified(const Session::State& s, const std::string& name) {
 
 namespace {
 void register_table(Session::State& s, const meta::Catalog& catalog, const meta::Table* t) {
-  if (t == nullptr || t->owner != 0 || s.registered.count(t->name) != 0) return;
+  if (t == nullptr || t->owner != 0 || s.registered.count(t->name) != 0 || s.shadowed.contains(t->name)) return;
   // A program's own temporary table may have the name.
   if (!execute_own(s, "CREATE VIRTUAL TABLE " + qualified(s, t->name) + " USING ndb")) {
     s.synced = 0;
@@ -192,7 +192,6 @@ void Session::State::watch_statements() {
   if (writing == nullptr || writing == head_text) return;
   head_text = writing;
   head = write_head(head_text);
-  if (!head.schema.empty() && head.schema != "temp") head = {};  // a local table; its trigger writes here
 }
 
 }  // namespace ndb::sql

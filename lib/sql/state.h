@@ -10,6 +10,7 @@
 #include "handler/table_copy.h"
 #include "handler/transaction.h"
 #include "sql/comparisons.h"
+#include "sql/resolve.h"
 #include "sql/session.h"
 #include "sql/tokens.h"
 
@@ -40,9 +41,12 @@ struct Session::State {
   Version synced = 0;                             // the catalog that they were made from
   meta::Tables::Map followed;                     // the tables with which `registered` was compared last
   std::set<std::string> outdated;                 // registered ones that an open cursor has kept from being replaced
-  bool own_statement = false;                     // the authorizer lets our own statements pass
-  bool reading_only = true;                       // the statement that runs changes nothing
-  bool changing = false;                          // the statement that runs was understood and changes something
+  std::set<std::string> shadowed;  // not to be registered: tables of the current database have their names (attached.h)
+  std::string database;            // the current one; empty = the default database
+  ResolvedStatement resolved;      // the statement that runs, unless embedded
+  bool own_statement = false;      // the authorizer lets our own statements pass
+  bool reading_only = true;        // the statement that runs changes nothing
+  bool changing = false;           // the statement that runs was understood and changes something
   // What SQLite reports about the statement that it prepares, as far as translate.h needs it: "table.column", lower
   // case.
   std::map<std::string, std::set<std::string>> exact;  // the exact columns of each table that has any
@@ -120,6 +124,8 @@ void follow_catalog(Session::State& s, std::string_view statement);
 void notice_discarded_tables(Session::State& s);
 Failure forget_tables(Session::State& s);                                  // REQUIRES: embedded
 std::string qualified(const Session::State& s, const std::string& table);  // the name of its virtual table
-bool execute_own(Session::State& s, const std::string& sql);               // a statement that the user did not write
+// Where State::declared has a second virtual table of a table (attached.h).
+inline std::string alias_key(const std::string& schema, const std::string& name) { return schema + '\n' + name; }
+bool execute_own(Session::State& s, const std::string& sql);  // a statement that the user did not write
 
 }  // namespace ndb::sql

@@ -241,11 +241,15 @@ Verdict run_alter(std::uint64_t seed) {
   Model model{run, run.prng.chance(0.5) ? 1'000'000u : 300u, !run.cluster.settings().diskless && run.prng.chance(0.4)};
   if (!run.cluster.start(kStartLimit)) return run.verdict("");
   const std::string key = run.prng.chance(0.5) ? "CONSTRAINT f REFERENCES p ON DELETE SET NULL" : "";
+  // In every other run the two tables are in a database each, and keep their short names.
+  const bool databases = seed % 2 == 1;
   for (const std::string& t :
        {std::string("p (id INT PRIMARY KEY)"), "t (id INT PRIMARY KEY, value INT, k INT NOT NULL, parent INT " + key +
                                                    ", name VARCHAR(20) CHARSET utf8mb4 NOT NULL)"}) {
-    if (!run.ask("ndb create table", {}, json_of(sql::parse_create_table("CREATE TABLE " + t)->table)).ok())
-      run.world.fail("cannot create " + t);
+    meta::Table table = sql::parse_create_table("CREATE TABLE " + t)->table;
+    if (databases) table.database = "of_" + (table.local_name = table.name);
+    if (databases) run.ask("ndb create database", {{"database", table.database}});
+    if (!run.ask("ndb create table", {}, json_of(table)).ok()) run.world.fail("cannot create " + t);
   }
   std::deque<User> users;
   for (std::int64_t i = 0; i < 4; i++) {
@@ -267,6 +271,8 @@ Verdict run_alter(std::uint64_t seed) {
   snapshots.finish();
   if (run.world.failed()) return run.verdict("");
   const auto c = run.cluster.newest();
+  if (databases && (c->table("of_t.t") != c->table("t") || c->table("of_p.p") != c->table("p")))
+    run.world.fail("a table has left its database");
   Dump dump;
   dump.version = c->view;
   run.world.start(run.cluster.add_client(dump, kClientLimit));

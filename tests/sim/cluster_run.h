@@ -78,4 +78,9 @@ struct ClusterRun {
 // Draws the length of phase one.
 Time draw_length(Prng& prng);
 
+// The definition, as JSON, of a table whose name begins with that of this database.
+inline std::string in_database(const std::string& database, const std::string& definition) {
+  return "{\"database\":\"" + database + "\", " + definition.substr(1);
+}
+
 }  // namespace ndb::simtest

@@ -80,6 +80,12 @@ class Management {
   const std::string& table() { return tables_[tables_.size() == 1 ? 0 : prng_.below(tables_.size())]; }
   sim::Order draw_schema() {
     std::string name = "u" + std::to_string(prng_.below(4));
+    if (prng_.chance(0.5)) {
+      if (run_.cluster.newest()->databases.empty()) return order("ndb create database", {{"database", "d"}});
+      if (prng_.chance(0.25)) return order("ndb drop database", {{"database", "d"}});
+      if (prng_.chance(0.15)) return order("ndb drop table", {{"name", "d." + name}});
+      return order("ndb create table", {}, in_database("d", TestTable::definition("d." + name)));
+    }
     if (prng_.chance(0.6)) return order("ndb create table", {}, TestTable::definition(name));
     return order("ndb drop table", {{"name", name}});
   }
