@@ -55,6 +55,7 @@ class Importer {
                          // is complete
   const ImportCounts& counts() const { return counts_; }
   bool may_number() const { return std::ranges::any_of(loader_.table()->columns, &meta::Column::auto_increment); }
+  bool has_hidden_key() const { return loader_.table()->hidden_key() >= 0; }
   bool numbered() const { return loader_.numbered(); }
   Failure obstacle() const { return loader_.obstacle(); }  // why there is no progress; ok: there is
   std::function<void(const ImportCounts&)> progress;

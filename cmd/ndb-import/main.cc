@@ -25,6 +25,8 @@ namespace {
 using namespace ndb;
 
 const char* how_to_continue(const tool::Importer& importer) {
+  if (importer.has_hidden_key())
+    return "the table has no primary key, so repeating the command would import them twice";
   return importer.numbered() ? "they got AUTO_INCREMENT numbers, so repeating the command would import them twice"
                              : "repeat the command to continue";
 }
@@ -245,8 +247,9 @@ int run(int argc, char** argv) {
   const bool dry_run = o.dry_run;
   tool::Importer importer(std::move(options), std::move(o));
   if (Failure f = importer.open_table(w.table)) return tool.fail(cli::explained(tool, f));
-  tool.on_interrupt(std::string("the rows that were imported stay; repeat the command to continue") +
-                    (importer.may_number() ? ", unless they got AUTO_INCREMENT numbers" : ""));
+  tool.on_interrupt(
+      std::string("the rows that were imported stay; ") + how_to_continue(importer) +
+      (importer.may_number() && !importer.has_hidden_key() ? ", unless they got AUTO_INCREMENT numbers" : ""));
   cli::Progress progress(w.table, "rows", w.quiet);
   importer.progress = [&](const tool::ImportCounts& n) {
     // The whole is guessed from the bytes that were read so far.

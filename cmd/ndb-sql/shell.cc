@@ -6,6 +6,7 @@
 #include <csignal>
 #include <cstdlib>
 #include <histedit.h>
+#include <set>
 #include <sstream>
 
 #include "base/text.h"
@@ -32,6 +33,15 @@ constexpr const char* kHelp =
     "  .durable on|off     commits wait until they are on disk\n"
     "  .timer on|off       show how long statements take\n"
     "  .quit               leave\n";
+
+// Whether a foreign key names a table that comes later, or never.
+bool refer_ahead(const std::vector<std::shared_ptr<const meta::Table>>& tables) {
+  std::set<std::string> known;
+  return std::ranges::any_of(tables, [&](const auto& t) {
+    known.insert(t->name);
+    return std::ranges::any_of(t->foreign, [&](const meta::ForeignKey& key) { return !known.contains(key.parent); });
+  });
+}
 
 sql::Session* g_running = nullptr;   // whose statement an interrupt ends
 std::atomic<Time> g_deferred_at{0};  // when an interrupt came that has to wait
@@ -164,6 +174,8 @@ bool Shell::dot_command(const std::string& line, const std::string& where, int* 
   argument.resize(argument.find_last_not_of(" \t\r") + 1);
   argument = sql::unquoted(argument);
   *status = 0;
+  const bool unchecked = verb == ".schema" && argument.empty() && refer_ahead(session_->tables());
+  if (unchecked) std::puts("SET foreign_key_checks=0;");
   if (verb == ".quit" || verb == ".exit") return false;
   if (verb == ".help") {
     std::fputs(kHelp, stdout);
@@ -181,6 +193,7 @@ bool Shell::dot_command(const std::string& line, const std::string& where, int* 
   } else {
     *status = tool_.usage(where + "'" + line + "' is not a command; .help lists them");
   }
+  if (unchecked) std::puts("SET foreign_key_checks=1;");
   std::fflush(stdout);
   return true;
 }

@@ -13,9 +13,9 @@ Result<Values> FilledColumns::complete(Values row, bool is_new) {
   values_.assign(row.begin(), row.end());
   if (hidden >= 0 && row.size() + 1 == columns.size()) values_.insert(values_.begin() + hidden, Value::null());
   if (values_.size() != columns.size()) return Error::bad_row_image;
-  for (std::uint16_t c = 0; c < columns.size(); c++) {
-    if (c == hidden && is_new && values_[c].is_null() && !columns[c].auto_increment) values_[c] = new_key();
-    if (Failure f = conform(c, &values_[c])) return f;
+  for (std::size_t c = 0; c < columns.size(); c++) {
+    if (columns[c].hidden && is_new && values_[c].is_null() && !columns[c].auto_increment) values_[c] = new_key();
+    if (Failure f = conform(columns[c], &values_[c])) return f;
   }
   return Values(values_);
 }
@@ -24,12 +24,12 @@ Result<Changes> FilledColumns::complete(Changes changes) {
   const auto& columns = table_.definition().columns;
   changes_.assign(changes.begin(), changes.end());
   for (auto& [column, value] : changes_) {
-    if (Failure f = column < columns.size() ? conform(column, &value) : Failure{}) return f;
+    if (Failure f = column < columns.size() ? conform(columns[column], &value) : Failure{}) return f;
   }
-  for (std::uint16_t c = 0; c < columns.size() && !changes.empty(); c++) {
+  for (std::size_t c = 0; c < columns.size() && !changes.empty(); c++) {
     const auto names_it = [&](const auto& change) { return change.first == c; };
     if (columns[c].now_on_update && std::ranges::none_of(changes, names_it))
-      changes_.emplace_back(c, time_for(columns[c]));
+      changes_.emplace_back(static_cast<std::uint16_t>(c), time_for(columns[c]));
   }
   return Changes(changes_);
 }
@@ -38,7 +38,8 @@ Failure FilledColumns::stamp(Bytes old_image, const std::function<bool(std::uint
   const store::RowShape& shape = table_.shape();
   bool changes = false;
   Writer patch, stamped;
-  for (std::uint16_t c = 0; c < shape.columns(); c++) {
+  const auto count = static_cast<std::uint16_t>(shape.columns());
+  for (std::uint16_t c = 0; c < count; c++) {
     const bool same = shape.is_null(old_image, c) == shape.is_null(image->view(), c) &&
                       shape.stored(old_image, c) == shape.stored(image->view(), c);
     changes = changes || !same;
@@ -51,8 +52,7 @@ Failure FilledColumns::stamp(Bytes old_image, const std::function<bool(std::uint
   return {};
 }
 
-Failure FilledColumns::conform(std::uint16_t column, Value* value) {
-  const meta::Column& c = table_.definition().columns[column];
+Failure FilledColumns::conform(const meta::Column& c, Value* value) {
   if (!store::is_restricted(c) || value->kind != Value::Kind::bytes || value->reference) return {};
   return store::to_domain(c, value->bytes, value, &texts_.emplace_front()) ? Failure{} : store::out_of_range(c);
 }

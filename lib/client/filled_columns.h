@@ -21,7 +21,7 @@ class FilledColumns {
   Failure stamp(Bytes old_image, const std::function<bool(std::uint16_t column)>& assigned, Writer* image);
 
  private:
-  Failure conform(std::uint16_t column, Value* value);
+  Failure conform(const meta::Column& c, Value* value);
   Value new_key();
   Value time_for(const meta::Column& c);
 

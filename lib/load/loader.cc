@@ -72,7 +72,7 @@ Failure Loader::open_table(const std::string& name) {
   if (std::ranges::count(table_->children, table_->name) > 0 && !machine_.options().replays && !o_.unchecked &&
       !o_.without_foreign_keys)
     o_.batch_rows = o_.inflight = 1;
-  if (table_->side == 0) return {};
+  if (table_->side == 0 && table_->hidden_key() < 0) return {};
   client::ClientOptions options = machine_.options();
   options.session = os::random_seed() | 1;
   options.catalog = machine_.catalog();
@@ -94,7 +94,8 @@ Failure Loader::encode(client::Values row, Writer& image) {
     for (const std::uint16_t c : table_->primary_key) values.push_back(row[c]);
     if (shape_.encode_key(values, key) != Error::ok) key.clear();
   }
-  for (std::size_t c = 0; c < row.size(); c++) numbered_ |= table_->columns[c].auto_increment && row[c].is_null();
+  for (std::size_t c = 0; c < row.size(); c++)
+    numbered_ |= (table_->columns[c].auto_increment || table_->columns[c].hidden) && row[c].is_null();
   key_numbered_ = client::SideTable(*cluster_, opened_).numbers_key(row);
   for (const Time began = os::Loop::now();; image.clear()) {
     Failure f = key.empty() ? Failure{} : cluster_->read(opened_, key.view(), &there).failure();

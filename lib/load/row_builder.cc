@@ -75,9 +75,9 @@ bool RowBuilder::fits(const Record& r) {
 Failure RowBuilder::try_values() {
   for (std::size_t c = 0; c < values_.size(); c++) {
     const meta::Column& column = table_->columns[c];
-    if (is_long(column.type) && table_->side != 0) values_[c].bytes = {};
+    if (is_long(column.type) && table_->side != 0) values_[c].bytes = column.domain == meta::Domain::json ? "0" : "";
     if (column.auto_increment && values_[c].is_null()) values_[c] = store::Value::of_int(1);
-    if (column.hidden) values_[c] = store::Value::of_bytes({});
+    if (column.hidden && values_[c].is_null()) values_[c] = store::Value::of_bytes({});
   }
   image_.clear();
   const Error e = shape_.encode(values_, image_);

@@ -76,7 +76,7 @@ Failure Script::check(Bytes line) {
         return refusal(
             fmt::format("{}; if it is written for SQLite, put the table's name in double quotes", kDumpAdvice));
       if (c == close_) close_ = 0;
-    } else if (c == '-' && next == '-') {
+    } else if ((c == '-' && next == '-') || (c == '#' && (at == 0 || next == ' ' || next == '#'))) {
       break;
     } else if (c == '/' && next == '*') {
       close_ = line[++at];

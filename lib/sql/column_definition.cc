@@ -34,7 +34,8 @@ Failure set_bits_default(std::string digits, int base, meta::Column* c) {
     std::uint64_t n = 0;
     const auto [end, error] = std::from_chars(at, at + step, n, base);
     if (error != std::errc{} || end != at + step) return wrong_column(*c, "its default is not a value of its type");
-    value = is_string ? value + static_cast<char>(n) : std::to_string(n);
+    if (is_string) value += static_cast<char>(n);
+    if (!is_string) value = std::to_string(n);
   }
   if (!is_utf8(value)) return wrong_column(*c, "its default is not UTF-8, which that of a binary column must be, too");
   c->default_value = std::move(value);

@@ -194,7 +194,7 @@ Failure TypeReader::read_arguments(const std::string& name, const std::string& g
   for (const std::string& item : group.empty() ? std::vector<std::string>() : TokenReader(list).list()) {
     std::int64_t n = 0;
     if (!parse_number(item, &n) || n < 0 || n > UINT32_MAX || arguments.size() == 2)
-      return wrong_type(*c, "'" + name + group + "' is not a type of this cluster");
+      return wrong_type(*c, fmt::format("'{}{}' is not a type of this cluster", name, group));
     arguments.push_back(static_cast<std::uint32_t>(n));
   }
   const std::size_t n = arguments.size();
@@ -252,7 +252,7 @@ Failure parse_type(const std::string& declared, meta::Column* c) {
 }
 
 std::string declared_type(const meta::Column& c) {
-  const std::string name = meta::name_of(c.type);
+  std::string name = meta::name_of(c.type);
   switch (c.type) {
     case Type::decimal:
       return fmt::format("decimal({},{})", c.precision, c.scale);
@@ -277,7 +277,7 @@ std::string defined_type(const meta::Table& t, const meta::Column& c) {
     for (const std::string& member : c.members) out += (&member == &c.members.front() ? "(" : ",") + literal(member);
     return c.members.empty() ? out : out + ")";
   }
-  const std::string name = declared_type(c);
+  std::string name = declared_type(c);
   if (!is_long(c.type)) return name;
   if (c.size_limit == kTinyBytes) return "tiny" + name;
   if (c.size_limit == kMediumBytes) return "medium" + name;

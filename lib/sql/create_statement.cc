@@ -80,7 +80,7 @@ std::string index_columns(const meta::Table& t, const meta::OrderedIndex& index)
 }
 
 std::string full_type(const meta::Table& t, const meta::Column& c) {
-  const std::string type = defined_type(t, c);
+  std::string type = defined_type(t, c);
   const bool is_text = c.type == meta::Type::character || c.type == meta::Type::varchar || c.type == meta::Type::text;
   if (!is_text || c.domain == meta::Domain::json || c.collation == t.collation) return type;
   if (c.collation == meta::Collation::none) return type + " CHARACTER SET NONE";

@@ -31,15 +31,9 @@ std::string take_variable(TokenReader& w) {
 
 std::optional<Failure> Settings::run(const std::string& statement, bool commented, bool* checks, Sink& sink) {
   const auto first = words(statement, 1);
-  if (first.empty() || (first[0] != "SET" && first[0] != "LOCK" && first[0] != "UNLOCK")) return {};
+  if (first.empty() || first[0] != "SET") return {};
   TokenReader w(statement);
-  if (w.take({"UNLOCK", "TABLES"})) return Failure{};
-  if (w.take({"LOCK", "TABLES"})) {
-    if (!std::exchange(told_of_locks_, true))
-      sink.warning("LOCK TABLES locks nothing; and if this is a dump, note that a backslash escapes nothing here");
-    return Failure{};
-  }
-  if (!w.take("SET")) return {};
+  w.take("SET");
   bool next = *checks;
   for (const std::string& assignment : w.list()) {
     if (Failure f = assign(TokenReader(assignment), commented, &next, sink)) return f;

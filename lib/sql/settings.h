@@ -1,4 +1,4 @@
-// The statements that surround the tables and rows of a MySQL dump: SET, and LOCK TABLES.
+// SET, as it surrounds the tables and rows in scripts for MySQL.
 //
 // Only foreign_key_checks has an effect. Variables of the user (@name) can save and restore it.
 #pragma once
@@ -23,7 +23,6 @@ class Settings {
   std::optional<bool> value_of(TokenReader w, bool foreign_key_checks) const;
 
   std::map<std::string, std::optional<bool>> variables_;  // nothing: it holds something else
-  bool told_of_locks_ = false;
 };
 
 }  // namespace ndb::sql

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# Tables as MySQL's applications and dumps define them.
+# Tables as MySQL's applications define them.
 load sqlite
 
 gives() { diff <(ndb-sql --format=csv -e "$1" | tr -d '\r' | tail -n +2 | paste -sd ' ') <(echo "$2"); }
@@ -9,11 +9,10 @@ refused() { # STATEMENT WORDS
   [[ $status -eq 1 && $output == *"$2"* ]]
 }
 
-write_dump() {
-  cat >"$DIR/dump.sql" <<'EOF'
-/*M!999999\- enable the sandbox mode */
-/*!40101 SET NAMES utf8mb4 */;
-/*!40014 SET @OLD_FOREIGN_KEY_CHECKS=@@FOREIGN_KEY_CHECKS, FOREIGN_KEY_CHECKS=0 */;
+write_script() {
+  cat >"$DIR/shops.sql" <<'EOF'
+SET NAMES utf8mb4;
+SET @OLD_FOREIGN_KEY_CHECKS=@@FOREIGN_KEY_CHECKS, FOREIGN_KEY_CHECKS=0;
 DROP TABLE IF EXISTS `clerk`;
 CREATE TABLE `clerk` (
   `id` int(11) NOT NULL AUTO_INCREMENT,
@@ -22,7 +21,6 @@ CREATE TABLE `clerk` (
   CONSTRAINT `works` FOREIGN KEY (`shop`) REFERENCES `shop` (`id`) ON DELETE CASCADE ON UPDATE CASCADE,
   CONSTRAINT `positive` CHECK (`id` > 0)
 ) ENGINE=ndbcluster AUTO_INCREMENT=40 DEFAULT CHARSET=latin1 /*!50100 MAX_ROWS=9 */;
-/*!40000 ALTER TABLE `clerk` DISABLE KEYS */;
 INSERT INTO `clerk` VALUES (1,1),(2,2),(3,1);
 DROP TABLE IF EXISTS `shop`;
 CREATE TABLE `shop` (
@@ -35,10 +33,10 @@ INSERT INTO `shop` VALUES (1,1),(2,3);
 EOF
 }
 
-@test "a dump of tables that refer to each other loads, and loads again" {
-  write_dump
-  ndb-sql -f "$DIR/dump.sql"
-  run ndb-sql -f "$DIR/dump.sql"
+@test "a script of tables that refer to each other loads, and loads again" {
+  write_script
+  ndb-sql -f "$DIR/shops.sql"
+  run ndb-sql -f "$DIR/shops.sql"
   [[ $status -eq 0 && $output == *"warning: table 'clerk': MAX_ROWS has no effect"* ]]
   refused 'INSERT INTO clerk VALUES (9, 9)' "table 'shop' has no such row"
   refused 'SET foreign_key_checks=0; INSERT INTO clerk VALUES (-1, 9)' positive
@@ -83,6 +81,16 @@ EOF
   refused "ALTER TABLE heap MODIFY s ENUM('a','b')" "column 's'"
   ndb-sql -e "ALTER TABLE heap DROP PRIMARY KEY, MODIFY s ENUM('a','b') CHARSET ascii; ALTER TABLE heap COMMENT 'mine'"
   gives "INSERT INTO heap VALUES (2, 'A'); SELECT * FROM heap ORDER BY n, s" '1,b 2, 2,a'
+}
+
+@test "ndb-import asks for no hidden key, and checks members and JSON" {
+  ndb-sql -e "CREATE TABLE seen (size ENUM('s','l'), doc JSON) CHARSET ascii"
+  printf 'size,doc\nS,[1]\nS,[1]\n' >"$DIR/seen.csv"
+  ndb-import --dry-run "$DIR/seen.csv"
+  ndb-import "$DIR/seen.csv"
+  run ndb-import --table=seen --max-rejects=5 <<<$'l,2\nm,3\nl,[4'
+  [[ $output == *"one of 's', 'l'"* && $output == *'valid JSON'* ]]
+  gives 'SELECT * FROM seen ORDER BY size' 'l,2 s,[1] s,[1]'
 }
 
 @test "the SQLite extension obeys the same definitions" {
