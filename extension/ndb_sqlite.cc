@@ -18,11 +18,13 @@
 #include "base/text.h"
 #include "admin/connect.h"
 #include "cli/tool.h"
+#include "admin/info_source.h"
 #include "admin/management_schema.h"
 #include "sql/attached.h"
 #include "sql/convert.h"
 #include "sql/databases.h"
 #include "sql/functions.h"
+#include "sql/info_tables.h"
 #include "sql/snapshots.h"
 #include "sql/state.h"
 
@@ -43,6 +45,7 @@ struct Extension {
 
   void disconnect() {
     session.reset();
+    state.management.reset();
     state.transaction.check_foreign_keys(true);                             // a setting of the session
     if (state.cluster && state.cluster->inherited()) (void)tool.release();  // its socket is the parent's
   }
@@ -91,8 +94,10 @@ void ndb_connect(sqlite3_context* context, int arguments, sqlite3_value** argume
       x.state.undoable.clear();
     x.disconnect();
     x.tool = std::move(tool);
+    x.state.management = admin::info_source(*x.tool);
     x.state.connect(std::move(*cluster));
   }
+  sql::attach_info_tables(x.state);
   x.databases.follow(x.state);
   const std::string answer = fmt::format("{}: {} tables", x.state.cluster->catalog()->name,
                                          x.state.registered.size() + x.state.shadowed.size());
@@ -120,6 +125,7 @@ void ndb_sql(sqlite3_context* context, int, sqlite3_value** argument) {
     return fail(context, "ndb_sql() is not possible between BEGIN and COMMIT");
   if (!x.session) x.session = std::make_unique<sql::Session>(x.state.cluster, admin::management_schema(*x.tool));
   // For the program, its own statements and these are one session.
+  x.session->set_management(x.state.management);
   x.session->set_database(x.state.database);
   x.session->set_durable(x.state.durable);
   x.session->undoable() = x.state.undoable;
@@ -192,6 +198,7 @@ extern "C" __attribute__((visibility("default"))) int sqlite3_extension_init(sql
   if (rc == SQLITE_OK) rc = sqlite3_create_function_v2(db, "ndb_sql", 1, flags, x, ndb_sql, nullptr, nullptr, nullptr);
   sql::add_collations(db);
   sql::add_database_functions(x->state);
+  sql::add_info_tables(x->state);
   if (rc == SQLITE_OK)
     rc = sqlite3_create_function_v2(db, "ndb_snapshot", 0, flags, x, ndb_snapshot, nullptr, nullptr, nullptr);
   // The collation is the last to go when the connection is closed, behind the virtual tables.

@@ -9,6 +9,7 @@
 #include "os/resolver.h"
 #include "text/commands.h"
 #include "text/json.h"
+#include "wire/inspection.h"
 
 namespace ndb::cert {
 namespace {
@@ -264,6 +265,7 @@ struct Rights final : cli::Command {
           : c.name.ends_with("database") ? "on the database"
                                          : "on the table");
     for (const wire::ClientMessage& m : wire::kClientMessages) row("message", m.name, m.right, m.scope);
+    row("message", wire::kInspect.name, wire::kInspect.right, wire::kInspect.scope);
     table.print(tool.format());
     return cli::kExitDone;
   }

@@ -13,6 +13,7 @@
 #include <thread>
 
 #include "base/text.h"
+#include "cli/version.h"
 #include "cli/exit.h"
 #include "cli/node_list.h"
 #include "cli/server_command.h"
@@ -248,6 +249,8 @@ Failure Process::begin(const admin::ConnectString& servers) {
   n.raft_id = store->load().raft_id;
   while (n.raft_id == 0) n.raft_id = os::random_seed() >> 1;
   n.node = id;
+  n.process.id = static_cast<std::uint32_t>(::getpid());
+  cli::kToolVersion.copy(n.process.version, sizeof n.process.version);
   n.seed = os::random_seed();
   for (const auto& s : servers.servers) n.servers.push_back({0, s.host, s.port});
   n.servers.insert(n.servers.end(), settings.servers.begin(), settings.servers.end());

@@ -13,6 +13,7 @@
 #include "cli/ndb_names.h"
 #include "cli/version.h"
 #include "cli/words.h"
+#include "admin/info_source.h"
 #include "admin/management_schema.h"
 #include "os/files.h"
 #include "shell.h"
@@ -39,6 +40,12 @@ std::vector<std::string> with_force(std::vector<std::string> words) {
     if (words[i] == "-f" && !file_follows) words[i] = "--force";
   }
   return words;
+}
+
+std::unique_ptr<sql::Session> open_session(std::shared_ptr<client::Cluster> cluster, cli::Tool& tool) {
+  auto session = std::make_unique<sql::Session>(std::move(cluster), admin::management_schema(tool));
+  session->set_management(admin::info_source(tool));
+  return session;
 }
 
 // Those of the options -e.
@@ -101,7 +108,7 @@ int run(int argc, char** argv) {
   if (!terminal) cli::on_interrupt("ndb-sql", "committed changes stay, an open transaction is rolled back");
   auto cluster = admin::connect_cluster(tool.connectstring, 3 * kSecond, wait ? kLong : kFailover);
   if (!cluster) return tool.fail(cluster.failure());
-  auto session = std::make_unique<sql::Session>(*cluster, admin::management_schema(tool));
+  auto session = open_session(*cluster, tool);
   if (Failure f = database.empty() ? Failure{} : session->use(database)) return tool.fail(f);
   session->set_durable(durable);
   session->set_dry_run(dry_run);

@@ -5,6 +5,7 @@
 #include "os/waiting.h"
 #include "admin/ledger.h"
 #include "admin/config.h"
+#include "admin/reorganise.h"
 
 namespace ndb::admin {
 
@@ -54,13 +55,17 @@ Result<std::vector<Job>> read_jobs(Client& tool) {
 }
 
 Result<Job> wait_for_job(Client& tool, std::uint64_t id, Time timeout) {
+  return wait_for_job(tool, id, timeout, [] { return false; });
+}
+
+Result<Job> wait_for_job(Client& tool, std::uint64_t id, Time timeout, const std::function<bool()>& interrupted) {
   const Time deadline = timeout == 0 ? kNever : os::monotonic_now() + timeout;
   const Client::JobWatcher watch = tool.job_watcher();
   os::Waiting waiting("for a job");
   std::uint64_t version = 0;
   while (true) {
     auto job = read_job(tool, id, kJobPatience);
-    if (!job || !job->running() || os::monotonic_now() >= deadline) return job;
+    if (!job || !job->running() || os::monotonic_now() >= deadline || interrupted()) return job;
     waiting.now_for(fmt::format("for job {} ({}) to end", job->id, job->what()));
     if (watch) watch(*job);
     version = tool.wait_for_change(version, kLookEvery);

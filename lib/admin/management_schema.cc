@@ -1,6 +1,7 @@
 #include "admin/management_schema.h"
 
 #include "view/json_value.h"
+#include "admin/reorganise.h"
 #include "admin/schema.h"
 #include "admin/status.h"
 
@@ -56,6 +57,10 @@ class ManagementSchema : public client::Schema {
   Result<Version> drop_database(const meta::DropDatabase& x) override {
     if (Failure f = check_admitted()) return f;
     return admin::drop_database(tool_, x);
+  }
+  Result<Version> reorganise_table(const std::string& name, const std::function<bool()>& interrupted) override {
+    if (Failure f = check_admitted()) return f;
+    return admin::reorganise_table(tool_, name, interrupted);
   }
   void waits(const Failure& why) override {
     const std::string reason = why.text.substr(0, why.text.find(';'));

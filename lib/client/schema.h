@@ -1,6 +1,7 @@
 // What a front end needs to change definitions; admin/management_schema.h provides it.
 #pragma once
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -26,6 +27,10 @@ class Schema {
   virtual Result<Version> create_database(const meta::CreateDatabase&) { return no_databases(); }
   virtual Result<Version> alter_database(const meta::AlterDatabase&) { return no_databases(); }
   virtual Result<Version> drop_database(const meta::DropDatabase&) { return no_databases(); }  // with its tables
+  // Spreads a table over all node groups, and waits for the end of that job or for an interruption.
+  virtual Result<Version> reorganise_table(const std::string& /*name*/, const std::function<bool()>& /*interrupted*/) {
+    return {Error::illegal_change, "this program cannot reorganise tables"};
+  }
   virtual void waits(const Failure&) {}  // a change has to wait, for this reason
   enum class Until : std::uint8_t { planned, started, ended };
   struct Redefined {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/probe.h"
+#include "wire/inspection.h"
 
 namespace ndb::control {
 
@@ -154,7 +155,8 @@ bool Plane::on_message(env::LinkId link, const wire::Message& m) {
     return true;
   }
   if (!peers_.known(link)) return true;
-  if (peers_.kind_of(link) == wire::PeerKind::api && right_for(static_cast<wire::Type>(m.type)) == env::Right::join)
+  if (const auto type = static_cast<wire::Type>(m.type);
+      peers_.kind_of(link) == wire::PeerKind::api && right_for(type) == env::Right::join && type != wire::kInspect.type)
     return true;
   const bool from_node = peers_.kind_of(link) == wire::PeerKind::data;
   switch (static_cast<wire::Type>(m.type)) {

@@ -131,6 +131,7 @@ class Fragment {
   std::size_t rows_in(std::size_t batch_bytes, std::size_t most) const noexcept {
     return std::clamp<std::size_t>(batch_bytes / (bytes() / std::max<std::uint64_t>(1, rows_) + 1), 1, most);
   }
+  std::uint64_t row_bytes() const noexcept { return row_bytes_; }
   std::uint64_t bytes() const noexcept { return row_bytes_ + index_.bytes() + sums_.bytes() + ordered_.bytes(); }
 
  private:

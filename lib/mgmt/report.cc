@@ -123,6 +123,7 @@ void write_node(Json& j, const meta::Node& n, const Seen& seen) {
   const wire::Heartbeat newer = now != nullptr ? renewed(*report->second, *now) : wire::Heartbeat();
   write_heartbeat(j, now != nullptr ? &newer : reported ? report->second : nullptr, waiting);
   if (now != nullptr) write_list(j, "kept", now->kept);
+  if (now != nullptr && !now->live.empty()) write_list(j, "live", now->live);
   const auto ended = seen.ended.find(n.id);
   j.member("ended", ended != seen.ended.end() ? ended->second : "");
   if (auto longest = seen.longest_steps.find(n.id); longest != seen.longest_steps.end())
@@ -335,6 +336,7 @@ void read_fresh(std::string_view report, NodeId node, Fresh* fresh) {
                                  {"memory_total", &n.memory_total}}) {
       if (name == which) std::from_chars(value.data(), value.data() + value.size(), *number);
     }
+    if (name.starts_with("live.") && !value.starts_with('?')) n.live.emplace_back(line.substr(5));
     if (name.starts_with("kept.")) n.kept.emplace_back(line.substr(5));
     if (!name.starts_with("client.")) continue;
     std::uint64_t session = 0;

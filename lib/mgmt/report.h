@@ -20,6 +20,7 @@ struct Fresh {
     std::uint64_t rows = 0, memory_used = 0, memory_total = 0;
     std::uint64_t clients = 0;      // with those that it does not list
     std::vector<std::string> kept;  // "name=value": former values of the configuration, until its next start
+    std::vector<std::string> live;  // "name=value": set by `ndb set live`
   };
   struct Client {
     NodeId node = 0;  // 0: it has no node id

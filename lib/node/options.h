@@ -11,6 +11,7 @@
 #include "feed/backup_files.h"
 #include "store/disk.h"
 #include "engine/memory.h"
+#include "wire/inspection.h"
 
 namespace ndb::node {
 
@@ -41,6 +42,7 @@ struct NodeOptions {
   std::uint32_t snapshot_entries = 0;  // of the metadata log, for tests (control::MemberOptions); 0 = as many as usual
   std::uint32_t tables_at_once = limits::kMetaTablesAtOnce;  // for tests, too (txn::WorkerOptions)
   std::uint32_t slice_rows = limits::kSliceRowsMin;          // the same
+  wire::Process process;                                     // for ndbinfo
 
   std::uint64_t memory_each() const {  // of a worker, until the configuration is known
     return (memory_bytes != 0 ? memory_bytes : config::Settings().data_memory) / workers;

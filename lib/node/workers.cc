@@ -19,6 +19,7 @@ Workers::Workers(const NodeOptions& options, control::Peers& peers) : options_(o
     o.accepts_older_epoch = options.accepts_older_epoch;
     o.slice_rows = options.slice_rows;
     o.memory_ahead = options.memory_ahead;
+    o.process = options.process;
     WorkerProxy& w = all_[n];
     w.part = std::make_unique<WorkerPart>(o);
     if (n < options.disks.size()) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "info/tables.h"
 #include "meta/names.h"
 #include "sql/definition.h"
 #include "sql/resolve.h"
@@ -75,8 +76,12 @@ std::vector<std::string> names_to_show(const DatabaseStatement& x, const meta::C
   std::vector<std::string> names;
   if (x.verb == Verb::show_databases) {
     names.emplace_back(meta::kDefaultDatabase);
+    names.emplace_back(meta::kInfoDatabase);
     for (const meta::Database& d : c.databases.all()) names.push_back(d.name);
     return names;
+  }
+  if (database == meta::kInfoDatabase) {
+    for (const info::Table& t : info::tables()) names.emplace_back(t.name);
   }
   for (const auto& [id, t] : c.tables) {
     if (t->owner == 0 && t->database == database) names.emplace_back(own_name(*t));
@@ -145,7 +150,7 @@ Failure show_databases(const DatabaseStatement& x, const meta::Catalog& catalog,
   for (const std::string& name : names_to_show(x, catalog, d->name)) {
     if (x.like && sqlite3_strlike(x.like->c_str(), name.c_str(), '\\') != 0) continue;
     rows.push_back({name});
-    if (x.full) rows.back().emplace_back("BASE TABLE");
+    if (x.full) rows.back().emplace_back(d->name == meta::kInfoDatabase ? "VIEW" : "BASE TABLE");
   }
   std::ranges::sort(rows);
   give_text_rows(sink, columns, rows);

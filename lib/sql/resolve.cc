@@ -37,6 +37,7 @@ class NameResolver {
     std::string text;
   };
 
+  bool is_pragma() const { return same_name(tokens_.front().text, "PRAGMA"); }
   bool is_local(const TableReference& r) const;
   Failure resolve_table(const TableReference& r);
   Result<std::string> name_in(const meta::Database& database, const TableReference& r);
@@ -108,6 +109,8 @@ Failure NameResolver::resolve_table(const TableReference& r) {
     return {};
   }
   if (!database) return database.failure();
+  if (database->name == meta::kInfoDatabase && r.use != Use::source && !found_.describes && !is_pragma())
+    return {Error::illegal_change, "the database ndbinfo can only be queried"};
   if (r.use == Use::new_name) resolved_.home = *database;
   const auto name = name_in(*database, r);
   if (!name) return name.failure();

@@ -7,7 +7,9 @@
 #include "sql/databases.h"
 #include "sql/definition.h"
 #include "sql/functions.h"
+#include "sql/info_tables.h"
 #include "sql/locking_clause.h"
+#include "sql/maintenance.h"
 #include "sql/show.h"
 #include "sql/snapshots.h"
 #include "sql/state.h"
@@ -109,6 +111,7 @@ Session::Session(std::shared_ptr<client::Cluster> cluster, std::unique_ptr<Schem
   sqlite3_create_module_v2(state_->db, "ndb", &kModule, state_.get(), nullptr);
   add_functions(state_->db);
   add_database_functions(*state_);
+  add_info_tables(*state_);
   sqlite3_set_authorizer(state_->db, authorize, state_.get());
 }
 
@@ -142,6 +145,7 @@ std::vector<std::shared_ptr<const meta::Table>> Session::tables() const {
   for (const auto& [id, t] : catalog->tables) add(t.get());
   return all;
 }
+void Session::set_management(std::shared_ptr<info::Management> source) { state_->management = std::move(source); }
 void Session::set_durable(bool on) { state_->durable = on; }
 
 void Session::interrupt() {
@@ -184,6 +188,8 @@ Failure Session::one(const std::string& statement, Sink& sink) {
   state_->changing = false;
   if (statement.find('\0') != std::string::npos) return {Error::bad_definition, "the statement contains a zero byte"};
   const auto w = words(statement, 3);
+  if (const auto maintenance = parse_maintenance(statement, w.empty() ? "" : w[0]); !maintenance || *maintenance)
+    return maintenance ? maintain(**maintenance, sink) : maintenance.failure();
   if (alters_table(w) && names_local_table(*state_, statement))
     return {Error::illegal_change, "only tables of the cluster can be altered or truncated"};
   if (alters_table(w)) return alter_table(statement, sink);
@@ -248,6 +254,7 @@ Failure Session::run(std::string statement, Sink& sink, bool* gave_rows) {
   State& s = *state_;
   follow_catalog(s, statement);
   s.failure = {};
+  s.warnings.clear();
   s.changing = false;
   const auto clause = take_locking_clause(&statement);
   if (!clause) return clause.failure();
@@ -285,6 +292,7 @@ Failure Session::run(std::string statement, Sink& sink, bool* gave_rows) {
   s.reading_only = true;
   if (rc == SQLITE_DONE) {
     sink.done();
+    for (const std::string& warning : s.warnings) sink.warning(warning);
     return {};
   }
   if (s.interrupted && s.failure.error != Error::outcome_unknown) return {Error::cancelled, "interrupted"};

@@ -27,6 +27,10 @@
 #include "sql/definition_context.h"
 #include "sql/settings.h"
 
+namespace ndb::info {
+class Management;
+}
+
 namespace ndb::sql {
 
 using client::Schema;
@@ -71,6 +75,7 @@ class Session {
   const std::string& database() const;                             // the current one; empty = the default database
   void set_database(std::string database);                         // one that database() of a session has given
   std::shared_ptr<const meta::Catalog> catalog() const;
+  void set_management(std::shared_ptr<info::Management> source);  // which ndbinfo needs
   void set_dry_run(bool on) { dry_run_ = on; }  // changes of tables give their plans; nothing else runs
 
   struct State;
@@ -90,6 +95,7 @@ class Session {
   Failure create_table(const std::string& statement, Sink& sink);
   Failure drop_table(const std::string& statement);
   Failure alter_table(const std::string& statement, Sink& sink);
+  Failure maintain(const struct Maintenance& m, Sink& sink);  // maintenance.cc
   Failure carry_out(const struct Alter& alter, Sink& sink);
   Failure in_turn(const std::function<Failure()>& change);
   Failure wait_for_index(const std::string& table, const std::string& index);

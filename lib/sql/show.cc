@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "sql/definition.h"
+#include "sql/info_tables.h"
 #include "sql/tokens.h"
 
 namespace ndb::sql {
@@ -64,7 +65,7 @@ void show_indexes(const meta::Table& t, Sink& sink) {
     }
     rows.push_back({index.name, kind, columns, ready ? "ready" : "being built"});
   };
-  if (t.hidden_key() < 0) add(parts_of({"PRIMARY", t.primary_key}), "unique", true);
+  if (t.hidden_key() < 0 && !t.primary_key.empty()) add(parts_of({"PRIMARY", t.primary_key}), "unique", true);
   for (const meta::UniqueIndex& u : t.unique) add(parts_of(u), "unique", true);
   for (const meta::OrderedIndex& i : t.ordered) add(i, "ordered", i.ready);
   give(sink, {"Index", "Kind", "Columns", "State"}, rows);
@@ -149,7 +150,12 @@ std::optional<Failure> show(client::Cluster& cluster, const std::string& stateme
   }
   auto all = tokens(statement);  // names as they were written
   while (all.back().text == ";") all.pop_back();
-  auto t = cluster.table(unquoted(std::string(all.back().text)));
+  const std::string name = unquoted(std::string(all.back().text));
+  auto t = cluster.table(name);
+  if (const info::Table* built_in = t ? nullptr : info_table(name)) {
+    if (create) return Failure{Error::illegal_change, "no statement creates " + name + "; DESCRIBE lists its columns"};
+    return (indexes ? show_indexes : describe)(definition_of(*built_in), sink), Failure{};
+  }
   if (!t) return t.failure();
   if (create)
     give(sink, {"Table", "Create Table"},

@@ -100,7 +100,9 @@ struct Session::State {
   std::map<TableId, std::pair<client::TableSummary, Time>> summaries;  // and since when; for estimates
   // Rows that an UPDATE is about to change, if it leaves long values of theirs unread.
   std::map<std::pair<TableId, std::string>, std::string> unread;
-  Failure failure;  // of the present statement: more precise than SQLite's number
+  std::shared_ptr<info::Management> management;  // for ndbinfo; may be null
+  std::set<std::string> warnings;                // of its tables, in the present statement
+  Failure failure;                               // of the present statement: more precise than SQLite's number
 
   void connect(std::shared_ptr<client::Cluster> to) {
     cluster = std::move(to);

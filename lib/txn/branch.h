@@ -86,6 +86,7 @@ struct Branch {
   std::uint32_t wait_lock = 0;
   std::uint32_t wait_next = 0;
   std::uint64_t wait_ticket = 0;  // 0 = not waiting
+  Time parked = 0;
   LockMode wait_mode = LockMode::exclusive;
   // locked rows and requested changes
   std::vector<Touched> touched;

@@ -47,6 +47,12 @@ bool Compactor::make_room() {
   return true;
 }
 
+std::uint64_t Compactor::request_pass() {
+  requested_ = ended_ + (phase_ == Phase::idle ? 1 : 2);
+  if (phase_ == Phase::idle) begin(true);
+  return requested_;
+}
+
 void Compactor::begin(bool drains) {
   drains_ = drains;
   phase_ = drains ? Phase::choosing : Phase::sweeping;
@@ -75,6 +81,7 @@ void Compactor::advance() {
   next_step_ = kNever;
   next_survey_ = context_.now + kSurveyEvery;
   left_bytes_ = slab_.draining_bytes();
+  if (++ended_ < requested_) begin(true);
 }
 
 // From the highest page down, so that whole chunks of memory become empty.

@@ -10,7 +10,7 @@
 // notices. Each replica compacts on its own; nothing is logged.
 //
 // A pass begins when a sixteenth of the used memory could be freed, or much less when memory is nearly full, or when
-// an index is sparse. A step takes about 0.1 ms.
+// an index is sparse, or on request. A step takes about 0.1 ms.
 #pragma once
 #include <optional>
 #include <utility>
@@ -30,6 +30,10 @@ class Compactor {
   Time wake() const { return next_step_; }
   // A replay of the redo log is faster than any background. True: it has to wait, and this step was used instead.
   bool make_room();
+  // OPTIMIZE TABLE: a whole pass, however little it gains, as soon as the present one has ended. Returns its ticket.
+  std::uint64_t request_pass();
+  // Also true for the ticket of an earlier process.
+  bool has_passed(std::uint64_t ticket) const { return ended_ >= std::min(ticket, requested_); }
 
  private:
   enum class Phase : std::uint8_t { idle, choosing, sweeping };
@@ -45,6 +49,7 @@ class Compactor {
   Replicas& replicas_;
   store::Slab& slab_;
   Phase phase_ = Phase::idle;
+  std::uint64_t ended_ = 0, requested_ = 0;  // numbers of passes
   Time next_step_ = kNever;
   Time next_survey_ = 0;
   std::pair<std::uint64_t, std::uint64_t> watched_;  // frees and used bytes, at the last watch()

@@ -11,6 +11,7 @@
 #include "env/machine.h"
 #include "meta/catalog.h"
 #include "engine/memory.h"
+#include "wire/inspection.h"
 #include "wire/messages.h"
 
 namespace ndb::txn {
@@ -25,6 +26,7 @@ struct WorkerOptions {
   std::uint32_t tables_at_once = limits::kMetaTablesAtOnce;  // whose roles change in one step
   bool accepts_older_epoch = false;                          // than the last one that its files know to be durable
   std::uint32_t slice_rows = limits::kSliceRowsMin;          // fewer, for tests: every slice ends after so many rows
+  wire::Process process{};
 };
 
 struct WorkerCounters {

@@ -66,6 +66,7 @@ LockTable::Grant LockTable::acquire(std::uint32_t id, store::RowRef row_ref, Loc
     l = Lock{};
     l.replica = branch.replica;
     l.row = row_ref;
+    l.granted = context_.now;
     row->lock = n;
     if (mode == LockMode::exclusive) {
       *touched = touch(branch, row_ref, n, mode);
@@ -135,6 +136,7 @@ void LockTable::grant_waiters(std::uint32_t n) {
   while (l.wait_head != 0 && l.owner == 0) {
     const std::uint32_t id = l.wait_head;
     Branch& branch = branches_[id];
+    if (l.shared == 0) l.granted = context_.now;
     if (branch.wait_mode == LockMode::shared) {
       share(id, n);
     } else if (l.shared == 0) {
@@ -184,6 +186,7 @@ void LockTable::park(std::uint32_t id) {
   NDB_CHECK(branch.wait_ticket == 0);
   branch.wait_lock = 0;
   branch.wait_next = 0;
+  branch.parked = context_.now;
   branch.wait_ticket = next_ticket_++;
   waits_.push_back({context_.now + context_.lock_wait, id, branch.wait_ticket});
 }

@@ -8,11 +8,13 @@
 // TransactionDeadlockDetectionTimeout bounds the wait and so resolves deadlocks.
 #pragma once
 #include <deque>
+#include <functional>
 #include <map>
 
 #include "txn/branch.h"
 #include "txn/context.h"
 #include "txn/pool.h"
+#include "wire/inspection.h"
 
 namespace ndb::txn {
 
@@ -50,6 +52,11 @@ class LockTable {
     return !ready_.empty() ? context_.now : waits_.empty() ? kNever : waits_.front().deadline;
   }
 
+  // ---- for people (lock_listing.cc)
+  // The requests on visible tables: first those that wait, with what they wait for. False: wire::kLocksListedMax has
+  // cut the list short.
+  bool list(const std::function<bool(TableId)>& visible, std::vector<wire::RowLock>* all) const;
+
  private:
   struct Lock {
     Replica* replica = nullptr;
@@ -59,6 +66,7 @@ class LockTable {
     std::uint32_t sharer = 0;                    // one of the shared holders, or 0; the others are in further_sharers_
     std::uint32_t shared = 0;                    // number of shared holders
     std::uint32_t wait_head = 0, wait_tail = 0;  // branches, in order
+    Time granted = 0;                            // to its owner, or to the first of its sharers
   };
   struct Wait {
     Time deadline;
@@ -66,6 +74,10 @@ class LockTable {
     std::uint64_t ticket;
   };
 
+  using Holder = std::pair<std::uint32_t, std::size_t>;  // a branch, and a place in its Branch::touched
+
+  Holder first_holder(std::uint32_t lock, std::uint32_t but) const;
+  wire::RowLock describe(Holder holder) const;
   static std::size_t touch(Branch& branch, store::RowRef row, std::uint32_t lock, LockMode mode);
   std::size_t share(std::uint32_t id, std::uint32_t lock);
   void unshare(std::uint32_t id, std::uint32_t lock);

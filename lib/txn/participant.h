@@ -80,6 +80,7 @@ class Participant {
   void ask_anchors();
   void ask_anchor(const TxnId& t, const Anchor& anchor, FragmentRef ref, std::uint32_t id = 0);
   bool knows(const TxnId& t) const;
+  const LockTable& locks() const { return locks_; }
   std::vector<Bytes> uncommitted_images(const Replica& r) const;  // valid until the next operation
 
   // ---- rows that a reorganisation moves (RowMoves)

@@ -34,7 +34,8 @@ Worker::Worker(const WorkerOptions& options)
       snapshots_(context_, replicas_, clients_, coordinator_),
       scans_(context_, replicas_, clients_, index_builder_, participant_, snapshots_),
       backup_(context_, replicas_, recorder_),
-      files_(context_, clients_, persistence_, backup_) {
+      files_(context_, clients_, persistence_, backup_),
+      inspector_(context_, options.process, replicas_, clients_, participant_.locks(), persistence_, compactor_) {
   replication_.set_listener(&effects_);
 }
 
@@ -98,6 +99,7 @@ void Worker::on_message(const wire::Message& m, env::LinkId link, NodeId from) {
   if (type == Type::outcome) return requests_.on_outcome(m, link);
   if (type >= Type::feed_state && type <= Type::backup_read) return files_.on_call(m, link);
   if (type == Type::snapshot) return snapshots_.on_call(m, link);
+  if (type == wire::kInspect.type) return inspector_.on_call(m, link);
   if (from == 0) return;  // the rest is sent by data nodes only
   switch (type) {
     case Type::stream:
@@ -157,6 +159,7 @@ void Worker::on_time() {
   compactor_.step();
   if (context_.now < context_.next_round) return;
   compactor_.watch();
+  inspector_.on_time();
   scans_.expire();
   snapshots_.expire();
   if (replicas_.memory().has_surplus() || replicas_.versions().has_garbage()) context_.continue_soon();

@@ -14,6 +14,7 @@
 //                                       └──▶ ChangeRecorder ──▶ BackupWriter    what is committed, for backups
 //   Snapshots                                                           one moment of the cluster, for clients
 //   FileServer                                                          redo and backups, for clients
+//   Inspector                                                           figures and locks, for ndbinfo
 //
 //   below all of them: Replicas (the rows), IndexBuilder, Compactor, Context (time, catalog, links, work)
 //
@@ -37,6 +38,7 @@
 #include "txn/fill_receiver.h"
 #include "txn/fill_sender.h"
 #include "txn/index_builder.h"
+#include "txn/inspector.h"
 #include "txn/participant.h"
 #include "txn/persistence.h"
 #include "txn/record_effects.h"
@@ -143,6 +145,7 @@ class Worker {
   Scans scans_;
   BackupWriter backup_;
   FileServer files_;
+  Inspector inspector_;
 };
 
 }  // namespace ndb::txn

@@ -60,7 +60,7 @@ teardown_file() {
   ndb-sql -e 'CREATE DATABASE gone; USE gone; CREATE TABLE a (id INT PRIMARY KEY, b INT, note TEXT);
     CREATE TABLE b (id INT PRIMARY KEY REFERENCES a); ALTER TABLE a ADD FOREIGN KEY (b) REFERENCES b (id)'
   refused 'no such database: gone' ndb-sql -D gone -e 'DROP DATABASE gone; DROP DATABASE IF EXISTS gone; DROP TABLE orders'
-  [ "$(rows 'SHOW DATABASES')" = 'crm empty main shop' ]
+  [ "$(rows 'SHOW DATABASES')" = 'crm empty main ndbinfo shop' ]
   [ "$(echo .tables | ndb-sql | sort | paste -sd' ')" = 'crm.people orders shop.orders' ]
 }
 
@@ -124,7 +124,7 @@ PYTHON
   ndb-mgm backup archive stop --to="$DIR/to"
   ndb-sql -e 'DROP DATABASE later'
   ndb-restore "$DIR/to" --to-epoch=latest --exclude-databases=shop,crm,main
-  [ "$(rows 'SHOW DATABASES')" = 'crm later main shop' ]
+  [ "$(rows 'SHOW DATABASES')" = 'crm later main ndbinfo shop' ]
   ndb-restore "$DIR/to" --include-databases=empty,shop,crm --rewrite-database=shop,shop2 --rewrite-database=crm,crm2
   [[ $(rows 'SHOW CREATE DATABASE empty') == *latin1_bin ]]
   [[ $(rows -D shop2 'SHOW CREATE TABLE orders') == *'REFERENCES "crm2"."people"'* ]]

@@ -26,8 +26,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   }
   for (Bytes rest(reinterpret_cast<const char*>(data), size); rest.size() >= 2;) {
     const auto choice = static_cast<std::uint8_t>(rest[0]);
+    const std::size_t kind = choice % (std::size(wire::kClientMessages) + 1);
     const wire::Message m{
-        .type = static_cast<std::uint16_t>(wire::kClientMessages[choice % std::size(wire::kClientMessages)].type),
+        .type = static_cast<std::uint16_t>((kind == 0 ? wire::kInspect : wire::kClientMessages[kind - 1]).type),
         .body = rest.substr(2, static_cast<std::uint8_t>(rest[1]))};
     world->step(choice < 128 ? 1 : 2, [&](txn::Worker& w) { w.on_message(m, txn_test::kClientLink, 0); });
     world->pump();

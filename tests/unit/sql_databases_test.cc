@@ -35,7 +35,7 @@ TEST_CASE("a name without a database means the current one, and no other") {
   CHECK(w.sql("USE main; SELECT * FROM only") == "ERROR no such table: only");
   CHECK(w.sql("USE nowhere") == "ERROR no such database: nowhere");
   CHECK(w.sql("CREATE TABLE nowhere.t (id INT PRIMARY KEY)") == "ERROR no such database: nowhere");
-  CHECK(w.sql("DROP TABLE IF EXISTS nowhere.t; SHOW DATABASES") == "crm\nmain\nshop\n");
+  CHECK(w.sql("DROP TABLE IF EXISTS nowhere.t; SHOW DATABASES") == "crm\nmain\nndbinfo\nshop\n");
   CHECK(w.sql("SHOW FULL TABLES FROM shop LIKE 'o%'") == "only|BASE TABLE\n");
 }
 

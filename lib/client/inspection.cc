@@ -1,0 +1,127 @@
+#include "client/inspection.h"
+
+#include "base/text.h"
+
+namespace ndb::client {
+
+namespace {
+
+constexpr Time kInspectionPatience = 3 * kSecond;
+
+using WorkerAddress = std::pair<NodeId, WorkerId>;
+
+Result<std::vector<WorkerAddress>> serving_workers(Cluster& cluster, std::string_view subject) {
+  cluster.refresh();
+  const auto catalog = cluster.catalog();
+  if (catalog->feature_level < wire::kLevelWithInspection) {
+    return {Error::illegal_change,
+            fmt::format("{} needs feature level {}; 'ndb-mgm upgrade' raises it", subject, wire::kLevelWithInspection)};
+  }
+  std::vector<WorkerAddress> workers;
+  for (const auto& [id, node] : catalog->nodes) {
+    if (node.type != meta::NodeType::data || node.state != meta::NodeState::in_sync) continue;
+    for (WorkerId worker = 0; worker < node.workers; worker++) workers.emplace_back(id, worker);
+  }
+  if (workers.empty()) return {Error::unreachable, "no data node serves"};
+  return workers;
+}
+
+Result<std::string> ask_worker(Cluster& cluster, WorkerAddress at, const wire::InspectionCall& call) {
+  const std::string body(reinterpret_cast<const char*>(&call), sizeof call);
+  const Time deadline = cluster.now() + kInspectionPatience;
+  for (;; cluster.sleep(limits::kClientBackOffMax)) {
+    auto answer = cluster.call({at.first, at.second, wire::kInspect.type, body, kInspectionPatience});
+    // The node's catalog may lag behind this client's.
+    const bool again = answer.error() == Error::too_many_open || answer.error() == Error::no_such_table;
+    if (!again || cluster.now() >= deadline) return answer;
+  }
+}
+
+bool means_silence(Error e) { return e == Error::node_failure || e == Error::not_ready; }
+
+// `read` takes the items of one answer, and returns whether to ask again with the call that it has changed.
+template <class T, class Read>
+Result<Inspected<T>> inspect_workers(Cluster& cluster, wire::Inspection what, Read read) {
+  const auto workers = serving_workers(cluster, "this table of ndbinfo");
+  if (!workers) return workers.failure();
+  Inspected<T> all;
+  for (const WorkerAddress& at : *workers) {
+    wire::InspectionCall call{what};
+    for (bool more = !all.silent.contains(at.first); more;) {
+      const auto answer = ask_worker(cluster, at, call);
+      if (!answer && !means_silence(answer.error())) return answer.failure();
+      if (!answer) {
+        all.silent.insert(at.first);
+        break;
+      }
+      Reader r(*answer);
+      more = read(r, at, &all, &call);
+      if (r.bad()) return {Error::bad_message, fmt::format("the answer of node {} is damaged", at.first)};
+    }
+  }
+  if (std::ranges::all_of(*workers, [&](const WorkerAddress& at) { return all.silent.contains(at.first); }))
+    return {Error::unreachable, "no data node answers"};
+  std::erase_if(all.items, [&](const auto& item) { return all.silent.contains(item.node); });
+  return all;
+}
+
+}  // namespace
+
+Result<Inspected<wire::WorkerFigures>> inspect_figures(Cluster& cluster) {
+  const auto read = [](Reader& r, WorkerAddress at, auto* all, wire::InspectionCall*) {
+    all->items.push_back({at.first, at.second, r.get<wire::WorkerFigures>()});
+    return false;
+  };
+  return inspect_workers<wire::WorkerFigures>(cluster, wire::Inspection::figures, read);
+}
+
+Result<Inspected<wire::ReplicaMemory>> inspect_memory(Cluster& cluster) {
+  const auto read = [](Reader& r, WorkerAddress at, auto* all, wire::InspectionCall* next) {
+    const bool more = r.u8() != 0 && r.left() != 0;
+    while (r.left() != 0) {
+      const auto replica = r.get<wire::ReplicaMemory>();
+      all->items.push_back({at.first, at.second, replica});
+      next->table = replica.table;
+      next->argument = replica.fragment + std::uint64_t{1};
+    }
+    return more;
+  };
+  return inspect_workers<wire::ReplicaMemory>(cluster, wire::Inspection::memory, read);
+}
+
+Result<Inspected<wire::RowLock>> inspect_locks(Cluster& cluster) {
+  const auto read = [](Reader& r, WorkerAddress at, auto* all, wire::InspectionCall*) {
+    if (r.u8() != 0) all->incomplete.insert(at.first);
+    while (r.left() != 0) all->items.push_back({at.first, at.second, r.get<wire::RowLock>()});
+    return false;
+  };
+  return inspect_workers<wire::RowLock>(cluster, wire::Inspection::locks, read);
+}
+
+// A node that fails meanwhile is passed over: it packs its rows when it restores them.
+Failure compact_memory(Cluster& cluster, std::span<const TableId> tables, const std::function<bool()>& interrupted) {
+  constexpr Time kLookAgain = 10 * kMillisecond;
+  const auto workers = serving_workers(cluster, "OPTIMIZE TABLE");
+  if (!workers) return workers.failure();
+  std::map<WorkerAddress, std::uint64_t> tickets;
+  for (const WorkerAddress& at : *workers) {
+    for (const TableId table : tables) {  // one pass serves all requests that have waited for it
+      const auto answer = ask_worker(cluster, at, {wire::Inspection::compact, table});
+      if (!answer && !means_silence(answer.error())) return answer.failure();
+      if (!answer) break;
+      tickets[at] = Reader(*answer).u64();
+    }
+  }
+  if (tickets.empty()) return {Error::unreachable, "no data node answers"};
+  for (const auto& [at, ticket] : tickets) {
+    for (;; cluster.sleep(kLookAgain)) {
+      const auto answer = ask_worker(cluster, at, {wire::Inspection::compacted, 0, ticket});
+      if (!answer && !means_silence(answer.error())) return answer.failure();
+      if (!answer || Reader(*answer).u8() != 0) break;
+      if (interrupted()) return {Error::cancelled, "interrupted; the data nodes finish compacting by themselves"};
+    }
+  }
+  return {};
+}
+
+}  // namespace ndb::client

@@ -1,0 +1,34 @@
+// Questions to all workers of the data nodes that serve (wire/inspection.h).
+#pragma once
+#include <functional>
+#include <set>
+#include <vector>
+
+#include "client/cluster.h"
+#include "wire/inspection.h"
+
+namespace ndb::client {
+
+template <class T>
+struct Inspected {
+  struct Item {
+    NodeId node;
+    WorkerId worker;
+    T value;
+  };
+  std::vector<Item> items;
+  std::set<NodeId> silent;      // serve according to the catalog, but have not answered
+  std::set<NodeId> incomplete;  // have more than they list
+};
+
+// Each fails if the cluster's feature level is too low, or if no node answers.
+Result<Inspected<wire::WorkerFigures>> inspect_figures(Cluster& cluster);
+Result<Inspected<wire::ReplicaMemory>> inspect_memory(Cluster& cluster);
+Result<Inspected<wire::RowLock>> inspect_locks(Cluster& cluster);  // on the tables that this client may read
+
+// Packs the rows and indexes of all tables into as few pages as possible, since tables share pages, and waits for the
+// end. It needs the right to write each of `tables`. Locked rows stay where they are. An interruption ends only the
+// wait.
+Failure compact_memory(Cluster& cluster, std::span<const TableId> tables, const std::function<bool()>& interrupted);
+
+}  // namespace ndb::client

@@ -1,0 +1,137 @@
+// The tables about tables: their fragments, memory, locks and jobs.
+#include "info/rows.h"
+#include "meta/names.h"
+
+namespace ndb::info {
+
+namespace {
+
+constexpr int kUserTable = 2, kUniqueHashIndex = 3, kOnline = 4;  // NDB's numbers
+
+std::shared_ptr<const meta::Catalog> present_catalog(const Sources& sources) {
+  sources.cluster.refresh();
+  return sources.cluster.catalog();
+}
+
+// As NDB writes it: "shop/def/orders", and "sys/def/12/code$unique" for a unique index of table 12.
+std::string qualified_name(const meta::Catalog& catalog, const meta::Table& t) {
+  const meta::Table* owner = catalog.table(t.owner);
+  for (std::size_t i = 0; owner != nullptr && i < owner->unique.size(); i++) {
+    if (owner->unique[i].table == t.id) return fmt::format("sys/def/{}/{}$unique", owner->id, owner->unique[i].name);
+  }
+  const std::string& database = (owner != nullptr ? *owner : t).database;
+  std::string_view name = own_name(t);
+  if (t.database.empty() && !database.empty() && name.starts_with(database + "."))
+    name.remove_prefix(database.size() + 1);
+  return fmt::format("{}/def/{}", database.empty() ? meta::kDefaultDatabase : database, name);
+}
+
+void add_fragment(const meta::Catalog& c, TableId table, FragmentId f, const meta::Group& group, Contents* out) {
+  const NodeId primary = c.primary(group.id, f);
+  std::vector<NodeId> backups = c.backups(group.id, f);
+  const std::size_t members = group.members.size(), alive = backups.size() + (primary != 0 ? 1 : 0);
+  backups.resize(3);
+  const auto log_part = primary == 0 ? std::nullopt : std::optional(c.worker(*c.node(primary), f));
+  add_row(out, kNull, table, f, f, 0, log_part, members, primary, group.members[f % members], backups[0], backups[1],
+          backups[2], alive, members - alive, kNull);
+}
+
+const char* operation_word(wire::Op op) {
+  if (op == wire::Op::insert) return "INSERT";
+  if (op == wire::Op::remove) return "DELETE";
+  return op > wire::Op::insert ? "UPDATE" : "READ";
+}
+
+}  // namespace
+
+Failure fill_dict_obj_info(const Sources& sources, Contents* out) {
+  const auto catalog = present_catalog(sources);
+  for (const auto& [id, t] : catalog->tables) {
+    add_row(out, t->purpose == meta::Purpose::unique_index ? kUniqueHashIndex : kUserTable, id, if_any(t->revision),
+            kOnline, t->owner == 0 ? 0 : kUserTable, t->owner, qualified_name(*catalog, *t));
+  }
+  return {};
+}
+
+Failure fill_table_fragments(const Sources& sources, Contents* out) {
+  const auto catalog = present_catalog(sources);
+  for (const auto& [id, t] : catalog->tables) {
+    for (FragmentId f = 0; f < t->distribution.groups.size(); f++) {
+      const meta::Group* group = catalog->group(t->distribution.groups[f]);
+      if (group != nullptr && !group->members.empty()) add_fragment(*catalog, id, f, *group, out);
+    }
+  }
+  return {};
+}
+
+Failure fill_table_distribution_status(const Sources& sources, Contents* out) {
+  const auto catalog = present_catalog(sources);
+  const auto fragments_of = [](const meta::Table* t) {
+    return t == nullptr ? 0 : std::ranges::count_if(t->distribution.groups, [](GroupId g) { return g != kNoGroup; });
+  };
+  for (const auto& [id, t] : catalog->tables) {
+    const auto partitions = fragments_of(t.get());
+    auto fragments = partitions;
+    for (const TableId copy : t->copies) fragments += fragments_of(catalog->table(copy));
+    const bool moves = t->distribution.phase != meta::Phase::none;
+    const char* state = t->purpose == meta::Purpose::retired        ? "DROPPING"
+                        : t->purpose == meta::Purpose::next_version ? "CREATING"
+                                                                    : "ACTIVE";
+    add_row(out, kNull, id, moves || t->alteration.target != 0 ? "ALTER_TABLE" : "IDLE", kNull, kNull, state, "NORMAL",
+            partitions, fragments, kNull, kNull, moves);
+  }
+  return {};
+}
+
+// A row is one element, whatever its size. Tables share their pages, so no free slot belongs to a fragment.
+Failure fill_memory_per_fragment(const Sources& sources, Contents* out) {
+  const auto memory = client::inspect_memory(sources.cluster);
+  const auto catalog = sources.cluster.catalog();
+  for (const auto& item : memory->items) {
+    const wire::ReplicaMemory& m = item.value;
+    const auto add = [&](const std::string& name, const meta::Table* parent, const char* type, TableId id) {
+      add_row(out, name, if_any(parent == nullptr ? "" : qualified_name(*catalog, *parent)), type, if_any(id),
+              item.node, item.worker, m.fragment, m.bytes, 0, kNull, m.rows, 0, 0, 0, 0, m.hash_index_bytes);
+    };
+    const meta::Table* t = catalog->table(m.table);
+    if (t == nullptr) continue;  // it is newer than the question, or gone
+    if (!m.is_index) {
+      add(qualified_name(*catalog, *t), catalog->table(t->owner),
+          t->purpose == meta::Purpose::unique_index ? "Unique hash index" : "User table", t->id);
+    } else if (const meta::OrderedIndex* index = t->ordered_index(m.index)) {
+      add(fmt::format("sys/def/{}/{}", t->id, index->name), t->owner != 0 ? catalog->table(t->owner) : t,
+          "Ordered index", 0);
+    }
+  }
+  warn_of_gaps(*memory, out);
+  return memory.failure();
+}
+
+Failure fill_cluster_locks(const Sources& sources, Contents* out) {
+  using enum wire::RowLock::Flags;
+  const auto locks = client::inspect_locks(sources.cluster);
+  for (const auto& [node, worker, l] : locks->items) {
+    add_row(out, node, worker, l.table, l.fragment, l.row, if_any(l.transaction),
+            (l.flags & kExclusive) != 0 ? "X" : "S", (l.flags & kWaits) != 0 ? "W" : "H",
+            (l.flags & kFirstHolder) != 0 ? "*" : "", operation_word(l.operation), l.duration_ms, l.number,
+            if_any(l.waits_for));
+  }
+  warn_of_gaps(*locks, out);
+  for (const NodeId node : locks->incomplete) {
+    out->warnings.push_back(
+        fmt::format("node {} has more locks than the {} that a worker lists", node, wire::kLocksListedMax));
+  }
+  return locks.failure();
+}
+
+Failure fill_jobs(const Sources& sources, Contents* out) {
+  const auto jobs = sources.management.jobs();
+  for (const view::Job& j : *jobs) {
+    add_row(out, j.id, j.kind, j.state, if_any(j.phase == "none" ? "" : j.phase), j.table, j.tables, j.tables_moved,
+            j.percent, j.rows_to_move, j.rows_moved, if_any(j.rows_per_s), if_any(j.seconds_left), j.paused,
+            if_any(j.started_s), if_any(j.error), if_any(j.detail));
+  }
+  return jobs.failure();
+}
+
+}  // namespace ndb::info

@@ -1,0 +1,67 @@
+// The call kInspect (docs/PROTOCOL.md, "Inspection"): what a worker tells for ndbinfo, and OPTIMIZE TABLE. The request
+// is u32 request, then InspectionCall. Nodes before kLevelWithInspection drop it.
+#pragma once
+#include "wire/messages.h"
+
+namespace ndb::wire {
+
+inline constexpr std::uint8_t kLevelWithInspection = 9;
+inline constexpr ClientMessage kInspect{Type{43}, "inspect", env::Right::observe,
+                                        "read on a table to list its locks; write to compact"};
+
+enum class Inspection : std::uint8_t {
+  figures = 1,  // WorkerFigures
+  memory,       // u8: 1 = more follow, then ReplicaMemory from the replica (`table`, `argument`) on
+  locks,        // u8: 1 = some are left out, then RowLock
+  compact,      // u64: the ticket of a pass that begins after this call. The client must be able to write `table`
+  compacted,    // u8: 1 = the pass with the ticket `argument` has ended
+};
+
+inline constexpr std::size_t kLocksListedMax = 4096;    // by one worker
+inline constexpr std::size_t kReplicasListedMax = 512;  // in one answer
+
+#pragma pack(push, 1)
+struct InspectionCall {
+  Inspection what = Inspection::figures;
+  TableId table = 0;
+  std::uint64_t argument = 0;
+};
+
+struct Process {
+  std::uint32_t id = 0;
+  char version[16] = {};  // padded with zeros
+};
+
+// The counters run from the start of the process. New members go to the end.
+struct WorkerFigures {
+  Process process;
+  std::uint64_t uptime_s = 0;
+  std::uint64_t redo_bytes = 0, redo_used_bytes = 0;  // of the ring; 0 = it has none
+  std::uint64_t reads = 0, writes = 0, commits = 0, aborts = 0, lock_waits = 0;
+  std::uint64_t scans = 0, scanned_rows = 0, copied_rows = 0, moved_rows = 0;
+};
+
+// The rows of a replica, or one of its ordered indexes.
+struct ReplicaMemory {
+  TableId table = 0;
+  FragmentId fragment = 0;
+  bool is_index = false;
+  std::uint64_t index = 0;  // meta::OrderedIndex::id
+  std::uint64_t rows = 0, bytes = 0, hash_index_bytes = 0;
+};
+
+// A transaction's hold on a row, or its wait for one.
+struct RowLock {
+  enum Flags : std::uint8_t { kExclusive = 1, kWaits = 2, kFirstHolder = 4 };
+  TableId table = 0;
+  FragmentId fragment = 0;
+  std::uint8_t flags = 0;
+  Op operation = Op::read;
+  std::uint32_t row = 0;
+  std::uint64_t transaction = 0;  // a hash of its id, which is a secret of its client; 0 = a reorganisation
+  std::uint64_t duration_ms = 0;
+  std::uint64_t number = 0, waits_for = 0;  // unique at this worker; 0 = none
+};
+#pragma pack(pop)
+
+}  // namespace ndb::wire
