@@ -1,5 +1,6 @@
-// CREATE, DROP, RENAME, TRUNCATE and ALTER TABLE.
+// CREATE, DROP, RENAME, TRUNCATE, OPTIMIZE and ALTER TABLE.
 #include "alteration.h"
+#include "client/inspection.h"
 #include "connections.h"
 #include "definition.h"
 #include "discovery.h"
@@ -25,6 +26,11 @@ struct PlannedAlteration final : inplace_alter_handler_ctx {
   PlannedAlteration(THD* thd, const meta::Table& old) : alteration(thd, old) {}
   Alteration alteration;
 };
+
+// FORCE by itself is the plain spelling of REORGANIZE PARTITION.
+bool reorganises(const Alter_inplace_info& info) {
+  return info.alter_info->flags == ALTER_RECREATE && info.alter_info->partition_flags == 0;
+}
 
 // Whether the statement tests or computes something that the table's rows have not passed yet.
 bool adds_check(const TABLE& before, const TABLE& after, const Alter_inplace_info& info) {
@@ -110,7 +116,17 @@ int ha_ndb::truncate() {
   return failure ? report_change(ha_thd(), failure) : 0;
 }
 
+int ha_ndb::optimize(THD* thd, HA_CHECK_OPT*) {
+  const auto cluster = connections().get();
+  const auto killed = [&] { return thd->killed != NOT_KILLED; };
+  const Failure failure =
+      cluster ? client::compact_memory(**cluster, {&definition().id, 1}, killed) : cluster.failure();
+  if (failure) report_change(thd, failure);
+  return failure ? HA_ADMIN_FAILED : HA_ADMIN_OK;
+}
+
 enum_alter_inplace_result ha_ndb::check_if_supported_inplace_alter(TABLE* altered, Alter_inplace_info* info) {
+  if (reorganises(*info)) return HA_ALTER_INPLACE_COPY_NO_LOCK;
   THD* thd = ha_thd();
   auto* planned = new (thd->mem_root) PlannedAlteration(thd, definition());
   info->handler_ctx = planned;
@@ -128,7 +144,9 @@ enum_alter_inplace_result ha_ndb::check_if_supported_inplace_alter(TABLE* altere
 bool ha_ndb::inplace_alter_table(TABLE*, Alter_inplace_info* info) {
   THD* thd = ha_thd();
   thd_progress_init(thd, 1);
-  const Failure failure = static_cast<PlannedAlteration*>(info->handler_ctx)->alteration.carry_out();
+  const Failure failure = reorganises(*info)
+                              ? SchemaClient(thd).reorganise(definition())
+                              : static_cast<PlannedAlteration*>(info->handler_ctx)->alteration.carry_out();
   thd_progress_end(thd);
   if (failure) report_change(thd, failure);
   return static_cast<bool>(failure);

@@ -85,6 +85,7 @@ class ha_ndb final : public ::handler, private Participant {
   int delete_table(const char* path) override;
   int rename_table(const char* from, const char* to) override;
   int truncate() override;
+  int optimize(THD* thd, HA_CHECK_OPT*) override;
   enum_alter_inplace_result check_if_supported_inplace_alter(TABLE* altered, Alter_inplace_info* info) override;
   bool inplace_alter_table(TABLE* altered, Alter_inplace_info* info) override;
   bool commit_inplace_alter_table(TABLE* altered, Alter_inplace_info* info, bool commit) override;

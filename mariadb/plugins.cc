@@ -3,6 +3,8 @@
 #include "discovery.h"
 #include "errors.h"
 #include "ha_ndb.h"
+#include "info_engine.h"
+#include "rewriter.h"
 #include "schema_client.h"
 #include "settings.h"
 #include "statement_hooks.h"
@@ -99,6 +101,9 @@ maria_declare_plugin(ndb)
          start_ndbcluster),
   plugin(MYSQL_STORAGE_ENGINE_PLUGIN, &storage_engine, "ndb", "The same as ndbcluster", start_ndb, stop_ndb,
          status_variables, settings::variables),
+  plugin(MYSQL_STORAGE_ENGINE_PLUGIN, &storage_engine, "ndbinfo", "The state of the cluster, as read-only tables",
+         start_info_engine),
+  plugin(MYSQL_AUDIT_PLUGIN, &rewriter, "ndb_rewriter", "Gives statements of NDB their plain spelling"),
   plugin(MYSQL_AUDIT_PLUGIN, &synchroniser, "ndb_sync", "Shares databases and definitions with the cluster's other servers")
 maria_declare_plugin_end;
 // clang-format on

@@ -61,6 +61,10 @@ Failure SchemaClient::redefine(const meta::Table& definition, const meta::Table&
   return failure ? failure : await_indexes(t.name);
 }
 
+Failure SchemaClient::reorganise(const meta::Table& t) {
+  return in_turn([&] { return schema_->reorganise_table(t.name, [&] { return thd_->killed != NOT_KILLED; }); });
+}
+
 Failure SchemaClient::await_indexes(const std::string& table) {
   for (;; my_sleep(2'000)) {
     const auto catalog = dictionary().catalog();

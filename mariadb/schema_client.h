@@ -16,7 +16,8 @@ class SchemaClient final : public admin::Client {
   Failure drop(const meta::Table& t, bool unchecked);
   Failure alter(const meta::AlterTable& change, const meta::Table& t);
   Failure redefine(const meta::Table& definition, const meta::Table& t);  // with its job, and its new indexes
-  Failure publish_database(const std::string& name);                      // as this server has it
+  Failure reorganise(const meta::Table& t);
+  Failure publish_database(const std::string& name);  // as this server has it
   Failure drop_database(const std::string& name);
 
   JobWatcher job_watcher() const override;  // shows progress in SHOW PROCESSLIST

@@ -1,0 +1,27 @@
+// Gives the statements of NDB that MariaDB takes badly their plain spelling:
+//
+//   ALTER [ONLINE] TABLE t [ALGORITHM=.., LOCK=..,] REORGANIZE PARTITION   ->   the same with FORCE
+//   ENGINE [=] NDB, in CREATE TABLE and ALTER TABLE                        ->   ENGINE [=] NDBCLUSTER
+//
+// Literals, quoted names and comments stay as they are, also the comments that MariaDB executes. Where the tokens of a
+// query are in doubt, the rest of it stays, too. A query with a semicolon keeps its length, because MariaDB has noted
+// its end before a plugin sees it. The engine's name is then left alone.
+#pragma once
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace ndb::compat {
+
+inline constexpr std::size_t kRewrittenBytesMax = std::size_t{1} << 20;  // a longer query stays as it is
+
+// What a session's settings mean for its tokens.
+struct Lexis {
+  bool backslash_escapes = true;  // not NO_BACKSLASH_ESCAPES
+  bool ansi_quotes = false;
+  bool ascii_in_characters = false;  // as in sjis or gbk: the second byte of a character may be \ or `
+};
+
+std::optional<std::string> rewrite_query(std::string_view query, const Lexis& lexis);  // nothing: it stays
+
+}  // namespace ndb::compat

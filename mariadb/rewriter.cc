@@ -1,0 +1,34 @@
+#include "rewriter.h"
+
+#include <sql_parse.h>
+
+#include "compat/rewriter.h"
+
+namespace ndb::mariadb {
+namespace {
+
+void rewrite_event(THD* thd, unsigned int, const void* data) {
+  const auto& event = *static_cast<const mysql_event_general*>(data);
+  if (event.event_subclass != MYSQL_AUDIT_GENERAL_LOG || thd == nullptr || thd->get_command() != COM_QUERY) return;
+  // Stored programs and EXECUTE log statements that are parsed already.
+  if (thd->spcont != nullptr || event.general_query != thd->query() ||
+      std::string_view(event.general_command, event.general_command_length) != "Query")
+    return;
+  const auto plain =
+      compat::rewrite_query({thd->query(), thd->query_length()},
+                            {.backslash_escapes = (thd->variables.sql_mode & MODE_NO_BACKSLASH_ESCAPES) == 0,
+                             .ansi_quotes = (thd->variables.sql_mode & MODE_ANSI_QUOTES) != 0,
+                             .ascii_in_characters = thd->charset()->escape_with_backslash_is_dangerous != 0});
+  if (!plain) return;
+  if (plain->size() == thd->query_length()) {
+    plain->copy(thd->query(), plain->size());
+  } else {
+    alloc_query(thd, plain->data(), static_cast<uint>(plain->size()));
+  }
+}
+
+}  // namespace
+
+st_mysql_audit rewriter = {MYSQL_AUDIT_INTERFACE_VERSION, nullptr, rewrite_event, {MYSQL_AUDIT_GENERAL_CLASSMASK}};
+
+}  // namespace ndb::mariadb
