@@ -248,7 +248,7 @@ TEST_CASE("DESCRIBE and SHOW, as users of MySQL know them") {
   CHECK(w.sql("SHOW TABLES") == "s\nt\n");
   CHECK(w.sql("show create table s") == "s|CREATE TABLE \"s\" (\"a\" int NOT NULL, PRIMARY KEY (\"a\"))\n");
   CHECK(w.sql("describe Nowhere") == "ERROR no such table: 'Nowhere'");
-  CHECK(w.sql("show databases").find("SHOW TABLES") != std::string::npos);
+  CHECK(w.sql("show engines").find("SHOW TABLES") != std::string::npos);
 }
 
 TEST_CASE("CREATE TABLE AS SELECT takes types and key from the query, or leaves nothing") {
