@@ -102,7 +102,7 @@ says() {
   [ "$status" -eq 5 ]
   says 0 1 ndb-config --defaults_file=.my.cnf --id=1 -q nodeid --loose-frob
   says 255 "ERROR: Unable to connect with connect string: nodeid=0,$nobody" ndb_mgm -e SHOW -c "$nobody" -t 1
-  run ndb_waiter -c "$nobody" --connect-retries=2 --connect-retry-delay=3
+  NDB_WAIT_NOTES=1 run ndb_waiter -c "$nobody" --connect-retries=2 --connect-retry-delay=3
   [[ $status -eq 3 && $output == *"waiting for a management server"*"Connection to nodeid=0,$nobody failed" ]]
   printf '[ndb_mgm.b]\nbackup-password=x\n' >extra.cnf
   says 0 "ndb_mgm would have been started with the following arguments:\n--backup-password=***** --ndb_connectstring=127.0.0.1:$PORT " \
