@@ -17,9 +17,9 @@ target_include_directories(ha_ndb SYSTEM PRIVATE ${server}/dev/usr/include/maria
                            ${server}/source/wsrep-lib/wsrep-API/v26)
 file(GLOB services ${server}/dev/usr/lib/*/libmysqlservices.a)
 target_link_libraries(ha_ndb PRIVATE ndb_sql ndb_admin ndb_compat ZLIB::ZLIB ${services})
-target_link_options(ha_ndb PRIVATE -Wl,--exclude-libs,ALL)
+target_link_options(ha_ndb PRIVATE -Wl,--version-script=${CMAKE_SOURCE_DIR}/mariadb/exports.map)
 
 configure_file(mariadb/ndb.cnf mariadb/ndb.cnf COPYONLY)
-file(CREATE_LINK ${server}/root ${CMAKE_BINARY_DIR}/mariadb/root SYMBOLIC)
+file(CREATE_LINK ${server}/root ${CMAKE_BINARY_DIR}/mariadb/server SYMBOLIC)
 install(TARGETS ha_ndb LIBRARY DESTINATION lib/mysql/plugin OPTIONAL)
 install(FILES mariadb/ndb.cnf DESTINATION share/ndb-tools)

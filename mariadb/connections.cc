@@ -85,7 +85,7 @@ void Connections::connect() {
     if (!old.empty() && catalog->cluster_id == old.front()->catalog()->cluster_id) return;
     if (catalog->feature_level < meta::kLevelWithMarks)
       return note_contact("the cluster's feature level is too low for SQL servers: run 'ndb-mgm upgrade'");
-    (*cluster)->keep_server_rules();
+    (*cluster)->act_for_sql_server();
     pool.push_back(std::move(*cluster));
   }
   dictionary().forget();

@@ -1,5 +1,6 @@
 #include "database_folders.h"
 
+#include <mutex>
 #include <set>
 
 #include "meta/names.h"
@@ -7,6 +8,9 @@
 
 namespace ndb::mariadb {
 namespace {
+
+std::mutex spared_mutex;
+std::set<std::string> spared_folders;
 
 std::string folder_name(const std::string& database) {
   char name[FN_REFLEN + 1];
@@ -28,6 +32,8 @@ void make_folder(const std::string& folder, meta::Collation collation) {
 }
 
 void remove_folder(const std::string& folder) {
+  const std::lock_guard lock(spared_mutex);
+  if (spared_folders.contains(folder)) return;
   const std::string path = in_data_directory(folder);
   const auto files = os::list_directory(path);
   if (!files || files->size() > 1 || (files->size() == 1 && files->front() != MY_DB_OPT_FILE)) return;
@@ -36,6 +42,16 @@ void remove_folder(const std::string& folder) {
 }
 
 }  // namespace
+
+SparedFolder::SparedFolder(const std::string& database) : folder_(folder_name(database)) {
+  const std::lock_guard lock(spared_mutex);
+  spared_folders.insert(folder_);
+}
+
+SparedFolder::~SparedFolder() {
+  const std::lock_guard lock(spared_mutex);
+  spared_folders.erase(folder_);
+}
 
 void match_database_folders(const meta::Catalog& catalog) {
   const std::string list_path = in_data_directory("ndb_databases");
@@ -47,8 +63,8 @@ void match_database_folders(const meta::Catalog& catalog) {
     const std::string folder = *present.insert(folder_name(database)).first;
     const std::string line = fmt::format("{} {}", folder, name_of(collation));
     list += line + "\n";
-    // A folder that is missing although nothing has changed is being dropped by this server.
-    if (std::find(known.begin(), known.end(), line) == known.end()) make_folder(folder, collation);
+    const bool is_new = std::find(known.begin(), known.end(), line) == known.end();
+    if (is_new || !os::exists(in_data_directory(folder))) make_folder(folder, collation);
   };
   keep(std::string(meta::kDefaultDatabase), meta::Collation::none);
   for (const meta::Database& d : catalog.databases.all()) keep(d.name, d.collation);

@@ -10,4 +10,16 @@ namespace ndb::mariadb {
 // the cluster's databases, so that a server finds out which were dropped while it was down.
 void match_database_folders(const meta::Catalog& catalog);
 
+// While it exists, the folder stays: MariaDB is dropping the database here, and removes the folder itself.
+class SparedFolder {
+ public:
+  explicit SparedFolder(const std::string& database);
+  ~SparedFolder();
+  SparedFolder(const SparedFolder&) = delete;
+  SparedFolder& operator=(const SparedFolder&) = delete;
+
+ private:
+  std::string folder_;
+};
+
 }  // namespace ndb::mariadb

@@ -9,7 +9,7 @@ namespace ndb::mariadb {
 // Adds those of a CREATE TABLE or ALTER TABLE statement.
 Failure add_foreign_keys(THD* thd, const Alter_info& statement, meta::Table* t);
 // The constraint that a failure of the cluster names, in the words of SHOW CREATE TABLE.
-std::string violated_constraint(THD* thd, const meta::Table& t, const Failure& failure);
+std::string violated_constraint(const meta::Table& t, const Failure& failure);
 std::string quoted_name(std::string_view name);
 
 }  // namespace ndb::mariadb

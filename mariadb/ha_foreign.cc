@@ -128,7 +128,7 @@ Failure add_foreign_keys(THD* thd, const Alter_info& statement, meta::Table* t) 
   return {};
 }
 
-std::string violated_constraint(THD*, const meta::Table& t, const Failure& failure) {
+std::string violated_constraint(const meta::Table& t, const Failure& failure) {
   const auto catalog = dictionary().catalog();
   if (!catalog) return failure.sentence();
   std::vector<std::string> named, all;

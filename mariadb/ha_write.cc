@@ -56,14 +56,12 @@ Result<uint> ha_ndb::key_in_the_way(const Step& step, client::Lock lock) {
 
 // MariaDB's own statuses let IGNORE, REPLACE and ON DUPLICATE KEY UPDATE go on.
 int ha_ndb::status_of(const Step& step, const Failure& failure) {
-  if (failure.error == Error::no_parent_row || failure.error == Error::row_referenced) {
-    error_text_ = violated_constraint(ha_thd(), definition(), failure);
-    return failure.error == Error::no_parent_row ? HA_ERR_NO_REFERENCED_ROW : HA_ERR_ROW_IS_REFERENCED;
-  }
-  if (!is_duplicate(failure.error)) return fail(failure);
+  const bool orphan = failure.error == Error::no_parent_row;
+  if (!is_duplicate(failure.error) && !orphan && failure.error != Error::row_referenced) return fail(failure);
   const bool locks = handles_duplicates_ && ha_thd()->lex->duplicates != DUP_ERROR && session_->transaction().open();
-  Result<uint> key = table->s->primary_key;
-  if (locks || !definition().unique.empty()) {
+  Result<uint> key = is_duplicate(failure.error) ? table->s->primary_key : MAX_KEY;
+  // A row without a parent may be a duplicate, too, and that counts first.
+  if (orphan || (is_duplicate(failure.error) && (locks || !definition().unique.empty()))) {
     const Failure f = session_->attempt([&] {
       key = key_in_the_way(step, locks ? client::Lock::exclusive : client::Lock::none);
       return key.failure();
@@ -71,7 +69,9 @@ int ha_ndb::status_of(const Step& step, const Failure& failure) {
     if (f) return fail(f);
   }
   duplicate_key_ = *key;
-  return HA_ERR_FOUND_DUPP_KEY;
+  if (is_duplicate(failure.error) || *key != MAX_KEY) return HA_ERR_FOUND_DUPP_KEY;
+  error_text_ = violated_constraint(definition(), failure);
+  return orphan ? HA_ERR_NO_REFERENCED_ROW : HA_ERR_ROW_IS_REFERENCED;
 }
 
 void ha_ndb::blame(const Step& step, const Failure& failure) {

@@ -2,6 +2,7 @@
 
 #include "admin/management_schema.h"
 #include "connections.h"
+#include "database_folders.h"
 #include "definition.h"
 #include "meta/names.h"
 #include "os/files.h"
@@ -101,6 +102,7 @@ Failure SchemaClient::drop_database(const std::string& name) {
   const auto catalog = dictionary().catalog();
   const meta::Database* known = catalog ? (*catalog)->databases.find(name) : nullptr;
   if (known == nullptr || (known->name != name && lower_case_table_names == 0)) return {};
+  const SparedFolder spared(name);
   return in_turn([&] { return schema_->drop_database({name, true}); });
 }
 

@@ -54,7 +54,10 @@ unsigned connections() {
 Time wait_connected() { return wait_connected_value * kSecond; }
 Time definition_lease() { return lease_value * kMillisecond; }
 bool durable(THD* thd) { return THDVAR(thd, durable) != 0; }
-Time lock_wait_timeout(THD* thd) { return THDVAR(thd, lock_wait_timeout) * kSecond; }
+Time lock_wait_timeout(THD* thd) {
+  // FOR UPDATE WAIT n sets the second for the statement.
+  return static_cast<Time>(std::min<ulong>(THDVAR(thd, lock_wait_timeout), thd->variables.lock_wait_timeout)) * kSecond;
+}
 bool pushes_conditions(THD* thd) { return THDVAR(thd, condition_pushdown) != 0; }
 
 }  // namespace ndb::mariadb::settings

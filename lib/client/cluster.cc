@@ -59,7 +59,9 @@ Result<std::vector<std::string>> Cluster::read_keys(const Table& t, std::span<co
   return images;
 }
 
-void Cluster::keep_server_rules() { core_->keeps_server_rules = true; }
+void Cluster::act_for_sql_server() {
+  core_->with([](ClientMachine& m) { m.act_for_sql_server(); });
+}
 
 Failure Cluster::open_table(const meta::Catalog& c, TableId id, Table* t) const {
   const auto* found = c.tables.pointer(id);
@@ -71,8 +73,8 @@ Failure Cluster::open_table(const meta::Catalog& c, TableId id, Table* t) const 
   t->has_filled_columns_ = std::ranges::any_of(t->definition_->columns, [](const meta::Column& column) {
     return column.hidden || column.now_on_update || store::is_restricted(column);
   });
-  if (!t->definition_->server_rule.empty() && !core_->keeps_server_rules)
-    core_->with([&](ClientMachine& m) { t->guarded_ = !m.options().replays; });
+  if (!t->definition_->server_rule.empty())
+    core_->with([&](ClientMachine& m) { t->guarded_ = !m.options().replays && !m.acts_for_sql_server(); });
   for (const meta::OrderedIndex& i : t->definition_->ordered) {
     t->orders_.push_back(std::make_shared<store::SortOrder>(i, *t->shape_));
   }

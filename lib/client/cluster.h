@@ -326,7 +326,9 @@ class Cluster : public std::enable_shared_from_this<Cluster> {
   Feed feed(const FeedOptions& options);  // by default, of the changes that are committed after it returns
   Result<std::string> call(Call call);    // asks one data node (client/calls.h)
   ClientCounts counts() const;
-  void keep_server_rules();  // this client is an SQL server: it may write to tables with a meta::Table::server_rule
+  // For the engine of an SQL server. The client may then write to tables with a meta::Table::server_rule, and leaves it
+  // to its owner to repeat a transaction after lock_timeout, since each session has its own patience.
+  void act_for_sql_server();
   // In a child of fork(): the connection is its parent's. The child may only destroy it; using it ends the child.
   bool inherited() const;
   Time now() const;    // the host's clock

@@ -76,6 +76,7 @@ struct Context {
 
   // ---- retries
   Time next_tick = 0;
+  bool for_sql_server = false;  // Cluster::act_for_sql_server()
   bool retry_now = false;  // the next tick repeats all requests that pause
   void retry_all(Time now) {
     retry_now = true;

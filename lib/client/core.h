@@ -5,7 +5,6 @@
 #pragma once
 #include <algorithm>
 #include <chrono>
-#include <atomic>
 #include <condition_variable>
 #include <mutex>
 #include <vector>
@@ -87,7 +86,6 @@ class Core {
   // For side tables, by their ids. The first three: as machine().
   std::uint64_t long_values = 0, last_hidden_key = 0;
   std::map<TableId, std::uint64_t> next_sweep_ms;
-  std::atomic<bool> keeps_server_rules{false};
   std::mutex numbers_mutex;
   std::map<TableId, Numbers> numbers;
 

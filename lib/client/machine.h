@@ -124,6 +124,8 @@ class ClientMachine : public env::Machine, private CatalogFetcher::Owner {
   // or a later one.
   Epoch epoch() const { return epoch_; }
   const ClientOptions& options() const { return context_.options; }
+  void act_for_sql_server() { context_.for_sql_server = true; }
+  bool acts_for_sql_server() const { return context_.for_sql_server; }
   std::uint64_t unix_ms(Time now) const { return static_cast<std::uint64_t>((now + unix_offset_) / kMillisecond); }
 
  private:

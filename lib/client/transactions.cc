@@ -306,6 +306,7 @@ void Transactions::request_failed(Slot& s, Handle h, Time now, Error e) {
   start_over(s);
   // A wait for a lock that the deadline cuts short would leave the outcome unknown.
   if (now + (e == Error::lock_timeout ? 2 * (now - s.sent_at) : 0) >= s.deadline) return expire(s, h);
+  if (e == Error::lock_timeout && context_.for_sql_server) return expire(s, h);
   context_.counts.retries++;
   pause(s, now, SlotState::pausing);
 }

@@ -25,7 +25,7 @@ struct Installation {
 Result<Installation> find_installation() {
   const std::string built = beside_this_program("mariadb"), installed = os::parent_of(os::parent_of(built));
   for (const Installation& i :
-       {Installation{built + "/root/usr", built, built + "/ndb.cnf"},
+       {Installation{built + "/server/usr", built, built + "/ndb.cnf"},
         Installation{"/usr", installed + "/lib/mysql/plugin", installed + "/share/ndb-tools/ndb.cnf"}}) {
     if (os::exists(i.prefix + "/sbin/mariadbd") && os::exists(i.plugins + "/ha_ndb.so")) return i;
   }

@@ -1,11 +1,11 @@
 # shellcheck shell=bash
 # A sandbox with MariaDB servers, for the tests of the storage engine. Load `cluster` first.
 
-# start_sql [OPTION..]: for setup_file. The options go to 'ndb-sandbox start'.
+# start_sql [OPTION..]: for setup_file. The options go to 'ndb-sandbox start'; without any, it has two SQL servers.
 start_sql() {
   DIR=$(mktemp -d)
   export DIR
-  ndb-sandbox start --dir="$DIR/box" --set=DataMemory=128M --sql-servers=2 "$@" >&2
+  ndb-sandbox start --dir="$DIR/box" --set=DataMemory=128M "${@:---sql-servers=2}" >&2
   eval "$(ndb-sandbox env --dir="$DIR/box")"
 }
 stop_sql() {
@@ -50,6 +50,7 @@ open_session() {
   }
   exec {TO_SESSION}>&"${SESSION[1]}" {FROM_SESSION}<&"${SESSION[0]}"
   echo "$SESSION_PID" >"$DIR/session.started"
+  disown "$SESSION_PID"
 }
 say() {
   local line answer=()

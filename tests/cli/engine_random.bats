@@ -1,0 +1,33 @@
+#!/usr/bin/env bats
+# Random statements give the same results with ENGINE=NDB as with InnoDB in the same server.
+load cluster
+load engine
+
+setup_file() { start_sql --sql-servers=1; }
+teardown_file() { stop_sql; }
+
+# answers ENGINE: each statement of the script with its rows, or the number of its error.
+answers() {
+  on 1 "DROP DATABASE IF EXISTS $1; CREATE DATABASE $1"
+  mariadb --no-defaults --socket="$(socket_of 1)" --default-character-set=utf8mb4 --batch --skip-column-names --verbose \
+    --force --unbuffered --init-command="SET default_storage_engine = $1" "$1" <"$DIR/script.sql" 2>&1 |
+    sed -E '/^-*$/d; s/^(ERROR [0-9]+) .*/\1/'
+}
+
+# same_answers FIRST-SEED LAST-SEED STATEMENTS
+same_answers() {
+  for seed in $(seq "$1" "$2"); do
+    python3 "$BATS_TEST_DIRNAME/random_sql.py" "$seed" "$3" >"$DIR/script.sql"
+    answers innodb >"$DIR/innodb"
+    answers ndbcluster >"$DIR/ndbcluster"
+    [ "$(wc -l <"$DIR/innodb")" -gt "$3" ]
+    diff -a -U 4 "$DIR/innodb" "$DIR/ndbcluster" >"$DIR/difference" && continue
+    echo "seed $seed" && head -n 3 "$DIR/script.sql" && head -n 25 "$DIR/difference"
+    return 1
+  done
+}
+
+@test "4,000 statements" { same_answers 1 5 800; }
+
+# bats test_tags=long
+@test "200,000 statements" { same_answers 101 300 1000; }

@@ -1,0 +1,154 @@
+#!/usr/bin/env python3
+"""random_sql.py SEED COUNT: prints a script of random statements for the MariaDB client.
+
+The script names no engine, and its output does not depend on the order in which a plan finds rows. So it must give
+the same output with NDB and with InnoDB as the default engine.
+"""
+import random
+import sys
+
+WORDS = ["", "a", "A", "a ", "ab", "aB", "äb", "abc", "b", "é", "E", "z\\t", "zz", "ß", "ss"]
+MEMBERS = ["red", "green", "blue"]
+
+
+class Column:
+    def __init__(self, name, kind, type_):
+        self.name, self.kind, self.type = name, kind, type_
+
+    def value(self, r, null=0.1):
+        if r.random() < null:
+            return "NULL"
+        return {
+            "int": lambda: str(r.randint(-3, 25)),
+            "unsigned": lambda: str(r.choice([0, 1, 2, 7, 200, 255])),
+            "decimal": lambda: f"{r.randint(-300, 300) / 100:.2f}",
+            "double": lambda: str(r.randint(-8, 8) / 4),
+            "text": lambda: f"'{r.choice(WORDS)}'",
+            "date": lambda: f"'20{r.randint(10, 12)}-0{r.randint(1, 2)}-0{r.randint(1, 3)}'",
+            "datetime": lambda: f"'{r.choice([1969, 2011])}-01-0{r.randint(1, 2)} 0{r.randint(0, 2)}:00:00.{r.randint(0, 1)}'",
+            "time": lambda: f"'{r.choice(['', '-'])}{r.randint(1, 30)}:00:00'",
+            "enum": lambda: f"'{r.choice(MEMBERS)}'",
+        }[self.kind]()
+
+    def key_part(self, r):
+        prefix = "(2)" if "TEXT" in self.type or (self.kind == "text" and r.random() < 0.2) else ""
+        return self.name + prefix + (" DESC" if r.random() < 0.2 else "")
+
+
+TYPES = [("int", "INT"), ("int", "BIGINT"), ("int", "MEDIUMINT"), ("unsigned", "TINYINT UNSIGNED"),
+         ("decimal", "DECIMAL(5,2)"), ("double", "DOUBLE"), ("text", "VARCHAR(6)"), ("text", "CHAR(4) CHARSET latin1"),
+         ("text", "VARCHAR(6) COLLATE utf8mb4_bin"), ("text", "VARCHAR(6) COLLATE utf8mb4_unicode_520_ci"),
+         ("text", "VARBINARY(8)"), ("text", "TEXT"), ("date", "DATE"), ("datetime", "DATETIME(1)"), ("time", "TIME"),
+         ("enum", "ENUM('red','green','blue')")]
+
+
+class Table:
+    """`id` is unique, so ORDER BY id is a total order. It is the primary key, or a part of it."""
+
+    def __init__(self, r, name, parent):
+        self.name, self.parent, self.indexes = name, parent, 0
+        self.id = Column("id", "int", "INT NOT NULL")
+        self.others = [Column(f"c{n}", *r.choice(TYPES)) for n in range(r.randint(2, 4))]
+        self.keys = ["PRIMARY KEY (id)"]
+        self.has_unique = r.random() < 0.5
+        if self.has_unique:
+            self.keys.append(f"UNIQUE KEY u ({self.parts(r)})")
+        self.keys += [self.index(r) for _ in range(r.randint(0, 2))]
+        if parent:
+            self.others.append(Column("p", "int", "INT"))
+            action = r.choice(["CASCADE", "SET NULL", "RESTRICT"])
+            self.keys.append(f"FOREIGN KEY (p) REFERENCES {parent.name} (id) ON DELETE {action} ON UPDATE {action}")
+
+    @property
+    def columns(self):
+        return [self.id] + self.others
+
+    def parts(self, r):
+        return ", ".join(c.key_part(r) for c in r.sample(self.others, r.randint(1, 2)))
+
+    def index(self, r):
+        self.indexes += 1
+        return f"KEY k{self.indexes} ({self.parts(r)})"
+
+    def create(self):
+        return f"CREATE TABLE {self.name} ({', '.join([f'{c.name} {c.type}' for c in self.columns] + self.keys)})"
+
+    def row(self, r):
+        return "(" + ", ".join(c.value(r, 0 if c is self.id else 0.3 if c.name == "p" else 0.1) for c in self.columns) + ")"
+
+    def condition(self, r, depth=0):
+        if depth < 2 and r.random() < 0.35:
+            return f"({self.condition(r, depth + 1)} {r.choice(['AND', 'AND', 'OR'])} {self.condition(r, depth + 1)})"
+        c = r.choice(self.columns)
+        name = f"{self.name}.{c.name}"
+        return r.choice([
+            lambda: f"{name} {r.choice(['=', '=', '<', '<=', '>', '>=', '<>', '<=>'])} {c.value(r, 0.03)}",
+            lambda: f"{name} BETWEEN {c.value(r, 0)} AND {c.value(r, 0)}",
+            lambda: f"{name} {r.choice(['', '', 'NOT '])}IN ({', '.join(c.value(r, 0) for _ in range(r.randint(1, 4)))})",
+            lambda: f"{name} IS {r.choice(['', 'NOT '])}NULL",
+            lambda: f"{name} LIKE 'a%'" if c.kind == "text" and "520" not in c.type else f"{name} = {c.value(r, 0)}",
+        ])()
+
+
+def query(r, t, other):
+    c, where, down = r.choice(t.columns), t.condition(r), r.choice(["", " DESC"])
+    number = r.choice([c for c in t.columns if c.kind != "text"])
+    lock = r.choice(["", "", "", " FOR UPDATE", " LOCK IN SHARE MODE"])
+    joined = r.choice([c for c in other.columns if c.kind == "int"])
+    return r.choice([
+        f"SELECT * FROM {t.name} WHERE {where} ORDER BY id{down}{lock}",
+        f"SELECT * FROM {t.name} WHERE {where} ORDER BY {c.name}{down}, id LIMIT {r.randint(1, 5)}{lock}",
+        f"SELECT {number.name} FROM {t.name} ORDER BY {number.name}{down} LIMIT 3",
+        f"SELECT count(*), min({number.name}), max({number.name}) FROM {t.name}" + r.choice(["", f" WHERE {where}"]),
+        f"SELECT count(*) FROM {t.name}",
+        f"SELECT min(id), count(*) FROM {t.name} GROUP BY {c.name} ORDER BY 1",
+        f"SELECT {t.name}.id, o.id FROM {t.name} {r.choice(['', 'LEFT '])}JOIN {other.name} o ON o.{joined.name} = {t.name}.id"
+        f" WHERE {where} ORDER BY 1, 2",
+        f"SELECT id FROM {t.name} WHERE id IN (SELECT {joined.name} FROM {other.name} o) OR {where} ORDER BY id",
+    ])
+
+
+def change(r, t):
+    c, where = r.choice(t.others), t.condition(r)
+    rows = ", ".join(t.row(r) for _ in range(r.choice([1, 1, 2, 5])))
+    order = f"ORDER BY id{r.choice(['', ' DESC'])}{r.choice(['', '', ' LIMIT 2'])}"
+    return r.choice([
+        f"INSERT INTO {t.name} VALUES {rows}",
+        f"INSERT IGNORE INTO {t.name} VALUES {rows}",
+        f"INSERT IGNORE INTO {t.name} VALUES {rows}",
+        f"REPLACE INTO {t.name} VALUES {rows}",
+        f"INSERT INTO {t.name} VALUES {rows} ON DUPLICATE KEY UPDATE {c.name} = {c.value(r)}",
+        f"UPDATE {r.choice(['', 'IGNORE '])}{t.name} SET {c.name} = {c.value(r)} WHERE {where} {order}",
+        f"UPDATE {t.name} SET id = id {r.choice('+-')} {r.randint(1, 3)} WHERE {where} {order}",
+        f"DELETE FROM {t.name} WHERE {where} AND id % 3 = {r.randint(0, 2)} {order}",
+    ]) + r.choice(["", "; SELECT count(*), sum(id) FROM " + t.name])
+
+
+def alteration(r, t):
+    if r.random() < 0.5:
+        return f"ALTER TABLE {t.name} ADD {t.index(r)}"
+    c = Column(f"c{len(t.others) + 10}", *r.choice(TYPES))
+    t.others.append(c)
+    return f"ALTER TABLE {t.name} ADD {c.name} {c.type} DEFAULT {c.value(r)}"
+
+
+def script(seed, count):
+    r = random.Random(seed)
+    first = Table(r, "t0", None)
+    tables = [first, Table(r, "t1", first), Table(r, "t2", None)]
+    yield from (t.create() for t in tables)
+    for _ in range(count):
+        t, draw = r.choice(tables), r.random()
+        if draw < 0.003:
+            yield alteration(r, t)
+        elif draw < 0.1:
+            yield r.choice(["BEGIN", "BEGIN", "COMMIT", "ROLLBACK", "SAVEPOINT a", "SAVEPOINT b", "ROLLBACK TO a", "ROLLBACK TO b"])
+        else:
+            yield change(r, t) if draw < 0.55 else query(r, t, r.choice(tables))
+    yield "COMMIT"
+    yield from (f"SELECT * FROM {t.name} ORDER BY id" for t in tables)
+
+
+if __name__ == "__main__":
+    for statement in script(int(sys.argv[1]), int(sys.argv[2])):
+        print(statement + ";")
