@@ -104,6 +104,6 @@ maria_declare_plugin(ndb)
   plugin(MYSQL_STORAGE_ENGINE_PLUGIN, &storage_engine, "ndbinfo", "The state of the cluster, as read-only tables",
          start_info_engine),
   plugin(MYSQL_AUDIT_PLUGIN, &rewriter, "ndb_rewriter", "Gives statements of NDB their plain spelling"),
-  plugin(MYSQL_AUDIT_PLUGIN, &synchroniser, "ndb_sync", "Shares databases and definitions with the cluster's other servers")
+  plugin(MYSQL_AUDIT_PLUGIN, &synchroniser, "ndb_sync", "Shares definitions with the other servers")
 maria_declare_plugin_end;
 // clang-format on

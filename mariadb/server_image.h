@@ -1,8 +1,8 @@
 // MariaDB's own definition of a table, its .frm image, as the catalog keeps it (meta::Table::server_image).
 //
-// An image has what the catalog cannot say, such as display widths and expressions. It is stored with a signature of the
-// definition that it belongs to, so another front end that alters the table makes it obsolete without knowing of it.
-// During ALTER TABLE a table has two images: that of its new definition, and that of its old one.
+// An image has what the catalog cannot say, such as display widths and expressions. It is stored with a signature of
+// the definition that it belongs to, so another front end that alters the table makes it obsolete without knowing of
+// it. During ALTER TABLE a table has two images: that of its new definition, and that of its old one.
 //
 //   each: u8 1 if the engine's name is NDB, 16 bytes signature, 16 bytes version, u32 size, u32 and bytes: zlib
 #pragma once

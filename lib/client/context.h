@@ -77,7 +77,7 @@ struct Context {
   // ---- retries
   Time next_tick = 0;
   bool for_sql_server = false;  // Cluster::act_for_sql_server()
-  bool retry_now = false;  // the next tick repeats all requests that pause
+  bool retry_now = false;       // the next tick repeats all requests that pause
   void retry_all(Time now) {
     retry_now = true;
     next_tick = std::min(next_tick, now);

@@ -31,9 +31,11 @@ class Sandbox {
     std::vector<NodeId> data_nodes;
     std::uint64_t replicas = 0;
   };
-  // Makes the sandbox if there is none, and starts those of its servers that do not run. It then has at least so many SQL servers.
+  // Makes the sandbox if there is none, and starts those of its servers that do not run. It then has at least so many
+  // SQL servers.
   Result<Started> start(const Shape& given, std::uint64_t sql_servers);
-  // Configures and starts more data nodes, in no node group; Shape::kNotGiven: enough for one, or none beside new SQL servers.
+  // Configures and starts more data nodes, in no node group; Shape::kNotGiven: enough for one, or none beside new SQL
+  // servers.
   Result<Started> add(std::uint64_t nodes, std::uint64_t sql_servers);
   // Both: whether there was something to do.
   Result<bool> stop();

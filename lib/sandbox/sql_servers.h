@@ -1,5 +1,6 @@
-// The MariaDB servers of a sandbox, numbered from 1. Their files are in its folder `sql`, which only its owner can enter:
-// whoever reaches a server's socket is its root. On the TCP port, only accounts that somebody has created can log in.
+// The MariaDB servers of a sandbox, numbered from 1. Their files are in its folder `sql`, which only its owner can
+// enter: whoever reaches a server's socket is its root. On the TCP port, only accounts that somebody has created can
+// log in.
 #pragma once
 #include <map>
 #include <string>
