@@ -7,6 +7,7 @@
 #include <cstdlib>
 #include <histedit.h>
 #include <set>
+#include <optional>
 #include <sstream>
 
 #include "base/text.h"
@@ -14,6 +15,7 @@
 #include "admin/status.h"
 #include "meta/listed.h"
 #include "os/files.h"
+#include "os/waiting.h"
 #include "sql/create_as.h"
 #include "meta/names.h"
 #include "sql/databases.h"
@@ -55,6 +57,23 @@ void defer_interrupt(int signal) {
   if (g_deferred_at == 0) g_deferred_at = os::monotonic_now();
   if (os::monotonic_now() - g_deferred_at > kSecond) std::_Exit(cli::kExitInterrupted);
   on_interrupt_signal(signal);
+}
+
+// A statement that is merely slow waits for nothing, so the wait begins to count only when the session repeats it.
+Failure execute_aloud(sql::Session& session, const std::string& statement, Printer& printer) {
+  const Time began = os::monotonic_now();
+  std::optional<os::Waiting> waiting;
+  printer.on_repeat = [&](const Failure& why) {
+    const std::string what = why.error == Error::lock_timeout ? "for a lock that another transaction holds"
+                                                              : "for the cluster: " + why.sentence();
+    if (waiting)
+      waiting->now_for(what);
+    else
+      waiting.emplace(what, os::monotonic_now() - began);
+  };
+  Failure f = session.execute(statement, printer);
+  printer.on_repeat = nullptr;
+  return f;
 }
 
 const char* g_prompt = "ndb> ";
@@ -121,7 +140,7 @@ Failure Shell::execute(const std::string& statement) {
   later.sa_flags = SA_RESTART;
   g_running = session_.get();
   if (defers) ::sigaction(SIGINT, &later, &usual);
-  Failure f = session_->execute(statement, *printer_);
+  Failure f = execute_aloud(*session_, statement, *printer_);
   g_running = nullptr;
   for (const std::string& warning : std::exchange(printer_->warnings, {})) tool_.note("warning: " + warning);
   if (defers) ::sigaction(SIGINT, &usual, nullptr);

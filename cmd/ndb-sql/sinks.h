@@ -1,6 +1,7 @@
 // How results of SQL statements are printed: a table for people; CSV, TSV and JSON for programs. What these three hold,
 // ndb-import reads back as the same values (docs/FORMATS.md, section 10).
 #pragma once
+#include <functional>
 #include <memory>
 #include <string>
 
@@ -14,7 +15,11 @@ class Printer : public sql::Sink {
   virtual void statement_done(std::int64_t changes) = 0;
   virtual void statement_failed() {}
   void warning(const std::string& text) override { warnings.push_back(text); }
+  void repeats(const Failure& why) override {
+    if (on_repeat) on_repeat(why);
+  }
 
+  std::function<void(const Failure&)> on_repeat;
   std::vector<std::string> warnings;  // that nobody has printed yet
 };
 

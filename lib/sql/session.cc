@@ -95,6 +95,7 @@ class WarningKeeper final : public Sink {
   void row(const std::vector<Cell>& cells) override { next_.row(cells); }
   void done() override { next_.done(); }
   void warning(const std::string& text) override { next_.warning(kept_.emplace_back(text)); }
+  void repeats(const Failure& why) override { next_.repeats(why); }
 
  private:
   Sink& next_;
@@ -229,6 +230,7 @@ Failure Session::one(const std::string& statement, Sink& sink) {
     const bool again = f && alone && !gave_rows && temporary && f.error != Error::single_user &&
                        f.error != Error::unreachable && state_->cluster->now() < deadline && !state_->interrupted;
     if (again) {
+      sink.repeats(f);
       state_->cluster->sleep(pause);
       continue;
     }

@@ -50,6 +50,7 @@ class Sink {
   virtual void row(const std::vector<Cell>&) {}
   virtual void done() {}                       // after the last row
   virtual void warning(const std::string&) {}  // the statement has succeeded, but not quite as it was written
+  virtual void repeats(const Failure&) {}      // it has failed for a temporary reason, and runs again
 };
 
 class Session {
