@@ -6,6 +6,7 @@
 #include "commands.h"
 #include "pending.h"
 #include "text/json.h"
+#include "view/figures.h"
 
 namespace ndb::cli {
 
@@ -35,8 +36,8 @@ static std::string stock_json(const ClusterStatus& s) {
 namespace {
 
 std::string memory_of(const NodeStatus& n) {
-  if (!n.memory_used || !n.memory_total || *n.memory_total == 0) return "";
-  return fmt::format("{}% of {}", *n.memory_used * 100 / *n.memory_total, show_bytes(*n.memory_total));
+  const std::optional<std::uint64_t> percent = view::memory_percent(n);
+  return percent ? fmt::format("{}% of {}", *percent, show_bytes(n.memory_total.value_or(0))) : "";
 }
 
 struct Show final : Command {

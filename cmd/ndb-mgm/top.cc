@@ -13,6 +13,7 @@
 #include "cli/tool.h"
 #include "commands.h"
 #include "os/files.h"
+#include "view/figures.h"
 #include "view/top.h"
 
 namespace ndb::cli {
@@ -32,6 +33,13 @@ void ended_by_signal(int) {
 }
 void resized(int) {}  // it interrupts the waiting
 
+// Columns and lines; those of the classic terminal if standard output is something else.
+std::pair<std::size_t, std::size_t> screen_size() {
+  winsize size{};
+  ::ioctl(STDOUT_FILENO, TIOCGWINSZ, &size);
+  return {size.ws_col != 0 ? size.ws_col : 80, size.ws_row != 0 ? size.ws_row : 24};
+}
+
 // The terminal's alternate screen without a cursor; keys come at once and are not shown.
 class Screen {
  public:
@@ -50,9 +58,7 @@ class Screen {
   Screen& operator=(const Screen&) = delete;
 
   void show(const view::TopView& view) const {
-    winsize size{};
-    ::ioctl(STDOUT_FILENO, TIOCGWINSZ, &size);
-    const std::size_t width = size.ws_col != 0 ? size.ws_col : 80, height = size.ws_row != 0 ? size.ws_row : 24;
+    const auto [width, height] = screen_size();
     std::string out = "\x1b[H";
     const auto lines = view::top_lines(view, width, height, ::getenv("NO_COLOR") == nullptr);
     for (std::size_t i = 0; i < lines.size(); i++) out += (i == 0 ? "" : "\r\n") + lines[i] + "\x1b[K";
@@ -86,7 +92,7 @@ struct Top final : Command {
       return kExitDone;
     }
     if (once || ::isatty(STDOUT_FILENO) == 0 || ::isatty(STDIN_FILENO) == 0) {
-      for (const std::string& line : view::top_lines(view, 0, 0, false)) print_line(line);
+      for (const std::string& line : view::top_lines(view, screen_size().first, 0, false)) print_line(line);
       return kExitDone;
     }
     const Screen screen;
@@ -123,13 +129,9 @@ struct Top final : Command {
       view->jobs = std::move(*jobs);
     }
     view->status = std::move(*status);
-    std::uint64_t reads = 0, writes = 0;
-    for (const NodeStatus& n : view->status.nodes) {
-      reads += n.reads_per_s.value_or(0);
-      writes += n.writes_per_s.value_or(0);
-    }
-    remember(&view->reads, reads);
-    remember(&view->writes, writes);
+    const view::ClusterTotals totals = view::cluster_totals(view->status);
+    remember(&view->reads, totals.reads_per_s);
+    remember(&view->writes, totals.writes_per_s);
     return {};
   }
   static void remember(std::vector<std::uint64_t>* values, std::uint64_t v) {

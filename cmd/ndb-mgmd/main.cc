@@ -123,6 +123,7 @@ mgmt::ServerOptions server_options(const Options& o, const Plan& p, std::uint64_
   s.raft_id = raft_id;
   s.seed = os::random_seed();
   s.port = port;
+  s.has_pages = p.web.has_value();
   s.config_text = p.file_text;
   s.config_source = o.config_file;
   const char* user = getenv("USER");

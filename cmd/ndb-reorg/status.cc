@@ -1,14 +1,15 @@
 #include "base/text.h"
 #include "commands.h"
 #include "text/json.h"
+#include "view/figures.h"
 
 namespace ndb::cli {
 namespace {
 
 void add_row(Table* table, const Job& j) {
   table->row({std::to_string(j.id), j.table, std::to_string(j.tables), std::to_string(j.tables_moved), j.state,
-              j.paused ? j.phase + " (paused)" : j.phase, fmt::format("{}%", j.percent), show_count(j.rows_moved),
-              show_count(j.rows_to_move), show_when(j.started_s), j.detail});
+              j.paused ? j.phase + " (paused)" : j.phase, fmt::format("{}%", view::percent_done(j)),
+              show_count(j.rows_moved), show_count(j.rows_to_move), show_when(j.started_s), j.detail});
 }
 
 struct Status final : Command {

@@ -54,12 +54,17 @@ void Progress::update(std::uint64_t done, std::uint64_t total, const std::string
     if (terminal_) next_ = 0;
   }
   if (now < next_) return;
-  next_ = now + (terminal_ ? kTerminalEvery : kLogEvery);
   const double phase_s = static_cast<double>(now - phase_started_) / static_cast<double>(kSecond);
   const double rate = phase_s > 0.05 && done > phase_from_ ? static_cast<double>(done - phase_from_) / phase_s : 0;
-  const std::string s =
-      line(what_, unit_, done, total, doing, static_cast<double>(now - started_) / static_cast<double>(kSecond), rate);
-  std::fprintf(stderr, terminal_ ? "\r%s\x1b[K" : "%s\n", s.c_str());
+  show(
+      line(what_, unit_, done, total, doing, static_cast<double>(now - started_) / static_cast<double>(kSecond), rate));
+}
+
+void Progress::show(const std::string& line) {
+  const Time now = os::monotonic_now();
+  if (quiet_ || now < next_) return;
+  next_ = now + (terminal_ ? kTerminalEvery : kLogEvery);
+  std::fprintf(stderr, terminal_ ? "\r%s\x1b[K" : "%s\n", line.c_str());
   std::fflush(stderr);
   shown_ = true;
 }

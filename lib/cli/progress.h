@@ -18,6 +18,8 @@ class Progress {
 
   // total 0 = not known: no percent, no time left. `doing`: the phase.
   void update(std::uint64_t done, std::uint64_t total, const std::string& doing);
+  // The same for work that has its own figures: the whole line.
+  void show(const std::string& line);
   void finish();
 
   // What a line says after `elapsed` seconds. Pure, for tests.

@@ -4,6 +4,7 @@
 #include <memory>
 
 #include "cli/progress.h"
+#include "view/figures.h"
 #include "cli/signals.h"
 
 namespace ndb::cli {
@@ -18,13 +19,8 @@ void Tool::on_interrupt(const std::string& what_goes_on) const { cli::on_interru
 
 Tool::JobWatcher Tool::job_watcher() const {
   return [progress = std::shared_ptr<Progress>()](const view::Job& job) mutable {
-    const bool many = job.tables > 1 || job.kind == "stock";
-    if (!progress) progress = std::make_shared<Progress>(job.what(), many ? "tables" : "rows");
-    const std::string phase = job.state == "waiting" ? "waiting for another job" : job.phase;
-    if (many)
-      progress->update(job.tables_moved, job.tables, phase);
-    else
-      progress->update(job.rows_moved, job.phase == "copying" ? job.rows_to_move : 0, phase);
+    if (!progress) progress = std::make_shared<Progress>(job.what(), "rows");
+    progress->show(view::job_progress_line(job));
   };
 }
 

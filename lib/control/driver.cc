@@ -135,19 +135,15 @@ Driver::Progress Driver::progress(const meta::Catalog& c) const {
   if (job == nullptr) return p;
   p.job = job->id;
   p.phase = job->phase;
-  if (job->tables.empty()) return p;
+  if (job->tables.empty() || p.phase != Phase::copying) return p;
   const View view = c.table(job->tables.front())->distribution.view;
-  std::uint32_t fragments = 0, percent = 0;
   for (const auto& [node, r] : reports_) {
     if (r.job != p.job || r.view != view) continue;
     for (const reorg::FragmentReport& f : r.fragments) {
-      fragments++;
-      percent += f.percent;
-      if (p.phase == Phase::copying) p.rows_copied += f.rows;
+      if (c.primary(f.fragment) != node) continue;  // the new primary copies the same rows again
+      p.rows_copied += f.rows;
     }
   }
-  if (p.phase != Phase::copying) p.rows_copied = rows_copied_;
-  p.percent = fragments == 0 ? 0 : percent / fragments;
   return p;
 }
 

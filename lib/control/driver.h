@@ -45,12 +45,11 @@ class Driver {
   // The epoch that has to become durable before the job continues; 0 = none.
   Epoch durable_wanted() const { return durable_wanted_; }
 
-  // Progress for display: rows moved in this phase, percent of the phase over all fragments.
+  // Progress for display: the rows that the present lot has copied, while it copies.
   struct Progress {
     std::uint64_t job = 0;
     meta::Phase phase = meta::Phase::none;
     std::uint64_t rows_copied = 0;
-    std::uint32_t percent = 0;
   };
   Progress progress(const meta::Catalog& c) const;
 

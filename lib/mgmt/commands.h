@@ -133,6 +133,7 @@ void finish_start_reorg(Context&, Session&, Waiting& w);
 void add_job(const Context&, std::uint64_t id, Reply* reply);
 
 // --- What nodes report when asked
+bool order_report(Context&, NodeId node, std::uint32_t request, const std::string& order);  // false: it has no link
 // Asks nodes for their reports; finish_gather() continues when all have answered, or in two seconds.
 Waiting& ask_nodes(Context&, Session&, const Request&, const std::vector<NodeId>& nodes,
                    const std::string& order = "tables");
@@ -182,6 +183,7 @@ void abort_backup(Context&, Session&, const Request&);
 void ndb_start_backup(Context&, Session&, const Request&);
 void ndb_abort_backup(Context&, Session&, const Request&);
 void ndb_remove_backup(Context&, Session&, const Request&);
+std::string backups_json(const Context&, std::size_t most);  // newest first
 void ndb_list_backups(Context&, Session&, const Request&);
 bool waits_for_backup(const Request& r);
 void finish_backup(Context&, Waiting& w);

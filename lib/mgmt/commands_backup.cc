@@ -83,12 +83,16 @@ void ndb_remove_backup(Context& context, Session& s, const Request& r) {
   change(context, s, r, meta::RemoveBackup{static_cast<std::uint64_t>(std::max<std::int64_t>(r.number("backup"), 0))});
 }
 
-void ndb_list_backups(Context& context, Session& s, const Request& r) {
+std::string backups_json(const Context& context, std::size_t most) {
   Json j;
   j.object().member("format_version", 1).name("backups").array();
   const auto& all = context.seen->backup_jobs;
-  for (auto i = all.rbegin(); i != all.rend(); ++i) write_backup(j, context, i->second);
-  context.answer(s, Reply(reply_header(r)).ok().done_json(j.end_array().end_object().text()));
+  for (auto i = all.rbegin(); i != all.rend() && most > 0; ++i, --most) write_backup(j, context, i->second);
+  return j.end_array().end_object().text();
+}
+
+void ndb_list_backups(Context& context, Session& s, const Request& r) {
+  context.answer(s, Reply(reply_header(r)).ok().done_json(backups_json(context, SIZE_MAX)));
 }
 
 // --- NDB's

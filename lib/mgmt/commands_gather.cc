@@ -15,6 +15,15 @@ constexpr Time kGatherTime = 2 * kSecond;
 
 }  // namespace
 
+bool order_report(Context& context, NodeId node, std::uint32_t request, const std::string& order) {
+  const env::LinkId link = context.peers.link_of(node);
+  if (link == 0) return false;
+  Writer body;
+  wire::encode(body, wire::NodeOrder{wire::OrderKind::report, request, order});
+  context.send(link, wire::Type::node_order, body.view());
+  return true;
+}
+
 // `order`: "tables", with the ids of those whose fragments are asked for, or "now".
 Waiting& ask_nodes(Context& context, Session& s, const Request& r, const std::vector<NodeId>& nodes,
                    const std::string& order) {
@@ -23,11 +32,8 @@ Waiting& ask_nodes(Context& context, Session& s, const Request& r, const std::ve
   w.gather = std::make_unique<Gather>();
   w.gather->request = context.orders.next_request++;
   for (NodeId node : nodes) {
-    const env::LinkId link = context.peers.link_of(node);
-    if (link == 0 || !w.gather->missing.insert(node).second) continue;
-    Writer body;
-    wire::encode(body, wire::NodeOrder{wire::OrderKind::report, w.gather->request, order});
-    context.send(link, wire::Type::node_order, body.view());
+    if (!w.gather->missing.contains(node) && order_report(context, node, w.gather->request, order))
+      w.gather->missing.insert(node);
   }
   return w;
 }
@@ -48,6 +54,7 @@ void on_node_report(Context& context, env::LinkId link, Bytes body) {
   const std::uint32_t request = r.u32();
   const std::string text = r.text();
   if (!r.done()) return;
+  context.sizes.on_report(context.peers.node_of(link), request, text);
   for (auto& w : context.sessions.waiting()) {
     if (w->done || !w->gather || w->gather->request != request) continue;
     const NodeId node = context.peers.node_of(link);

@@ -4,7 +4,7 @@
 #include "base/text.h"
 #include "meta/names.h"
 #include "mgmt/commands.h"
-#include "view/page.h"
+#include "view/status_page.h"
 
 namespace ndb::mgmt {
 
@@ -38,8 +38,8 @@ std::string map_json(const meta::Catalog& c, std::string_view table, bool planne
   for (const auto& [id, t] : c.tables) {
     if (!table.empty() ? !is_called(*t, table) : t->owner != 0) continue;
     if (shown == kMappedTables) {
-      left_out = c.tables.size() - shown;
-      break;
+      left_out++;
+      continue;
     }
     shown++;
     const meta::Distribution& now = t->distribution;
@@ -60,6 +60,18 @@ std::string map_json(const meta::Catalog& c, std::string_view table, bool planne
 void write_sample(Json& j, const Monitor::Sample& s, Time since) {
   j.array().value((s.at - since) / kMillisecond).value(s.reads_per_s).value(s.writes_per_s).value(s.read_p99_us);
   j.value(s.transaction_p99_us).value(s.rows_moved).value(static_cast<int>(s.phase)).end_array();
+}
+
+std::vector<view::StatusPage::Event> recent_events(const ClusterLog& log) {
+  std::vector<view::StatusPage::Event> events;
+  for (auto e = log.events().rbegin(); e != log.events().rend() && events.size() < view::StatusPage::kEvents; ++e) {
+    if (e->severity == env::Severity::debug) continue;
+    const view::Severity severity = e->severity == env::Severity::info      ? view::Severity::info
+                                    : e->severity == env::Severity::warning ? view::Severity::warning
+                                                                            : view::Severity::critical;
+    events.push_back({e->when_s, severity, e->node, e->text});
+  }
+  return events;
 }
 
 }  // namespace
@@ -114,8 +126,13 @@ void ndb_job_record(Context& context, Session& s, const Request& r) {
 
 std::string status_page(const Context& context) {
   const meta::Catalog& c = *context.seen;
-  const meta::Job* job = c.running_job();
+  const meta::Job* job = c.current_job();
   view::StatusPage p;
+  p.now_s = context.now_s();
+  p.tables = context.sizes.of_tables(c);
+  p.events = recent_events(context.log);
+  if (auto backups = view::JsonValue::parse(backups_json(context, view::StatusPage::kBackups)))
+    p.backups = std::move(*backups);
   if (auto status = view::parse_status(status_json(c, what_is_seen(context)))) p.status = std::move(*status);
   if (auto jobs = view::parse_jobs(jobs_json(c, job != nullptr ? progress_of(context, *job) : Progress{})))
     p.jobs = std::move(*jobs);

@@ -201,7 +201,7 @@ Seen what_is_seen(const Context& context) {
       seen.silence[id] = context.now - report->received;
       const Monitor::Node* told = context.monitor.node(id);
       const bool present = told != nullptr && told->total.incarnation == report->last.incarnation;
-      if (present && told->lately.seconds != 0) seen.loads[id] = told->load();
+      if (present && told->lately.seconds != 0) seen.loads[id] = told->load(context.now);
       seen.longest_steps[id] = {report->last.longest_step_us, report->last.longest_step};
     }
   }
@@ -294,8 +294,7 @@ Progress progress_of(const Context& context, const meta::Job& job) {
   if (job.kind == meta::JobKind::alter) {
     const RowPass* pass = context.passes.find(job.id);
     if (pass == nullptr) return {};
-    return {job.rows_moved == 0, pass->rows(),
-            static_cast<std::uint32_t>(std::min<std::uint64_t>(99, pass->rows() * 100 / (job.rows_to_move + 1)))};
+    return {job.rows_moved == 0, pass->rows()};
   }
   return context.monitor.progress(job, context.plane.driver(), *context.seen);
 }

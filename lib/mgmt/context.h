@@ -17,6 +17,7 @@
 #include "mgmt/orders.h"
 #include "mgmt/row_passes.h"
 #include "mgmt/sessions.h"
+#include "mgmt/table_sizes.h"
 
 namespace ndb::mgmt {
 
@@ -65,6 +66,7 @@ struct Context {
   const Monitor& monitor;
   const RowPasses& passes;
   Access& access;
+  TableSizes& sizes;
 
   std::shared_ptr<const meta::Catalog> catalog() const { return member.catalog(); }
   std::int64_t now_s() const { return (now + out->unix_offset) / kSecond; }

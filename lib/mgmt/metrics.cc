@@ -251,16 +251,15 @@ void job_metrics(MetricsPage& page, const MetricsInput& in) {
   page.add({{"state", "waiting"}}, in_state(meta::JobState::waiting));
   const meta::Job* job = in.catalog.running_job();
   const std::string id = job == nullptr ? "" : std::to_string(job->id);
-  const std::uint64_t moved = job == nullptr ? 0 : job->rows_moved + in.progress.rows_moved;
+  const JobFigures figures = job == nullptr ? JobFigures{} : figures_of(*job, in.progress);
   page.begin(Metric::job_progress);
-  if (job != nullptr && job->rows_to_move != 0) {
+  if (job != nullptr) {
     char ratio[16];
-    std::snprintf(ratio, sizeof ratio, "%.3f",
-                  std::min(1.0, static_cast<double>(moved) / static_cast<double>(job->rows_to_move)));
+    std::snprintf(ratio, sizeof ratio, "%.3f", figures.share);
     page.add({{"job_id", id}}, std::string_view(ratio));
   }
   page.begin(Metric::job_rows_moved);
-  if (job != nullptr) page.add({{"job_id", id}}, moved);
+  if (job != nullptr) page.add({{"job_id", id}}, figures.rows_moved);
   page.begin(Metric::job_paused);
   if (job != nullptr) page.add({{"job_id", id}}, job->pace.paused ? 1 : 0);
 }

@@ -2,20 +2,33 @@
 
 #include <algorithm>
 #include <cmath>
+#include <utility>
 
 namespace ndb::mgmt {
 
 namespace {
 
+// 0 means that there were no requests. A read that is answered in the step in which it arrives has taken no measurable
+// time, and still counts.
 std::uint32_t p99_us(const Histogram& h) {
-  return static_cast<std::uint32_t>(std::min<Time>(h.enough_for(0.99) / kMicrosecond, UINT32_MAX));
+  if (h.total() == 0) return 0;
+  return static_cast<std::uint32_t>(std::clamp<Time>(h.enough_for(0.99) / kMicrosecond, 1, UINT32_MAX));
 }
 
 }  // namespace
 
-Seen::Load Monitor::Node::load() const {
-  return {lately.per_second(lately.reads), lately.per_second(lately.writes), p99_us(lately.read_time),
-          p99_us(lately.transaction_time)};
+void Monitor::Latest::set(Time now, std::uint32_t p99_us) {
+  if (p99_us == 0) return;
+  p99_us_ = p99_us;
+  at_ = now;
+}
+
+std::uint32_t Monitor::Latest::p99_us(Time now) const { return now - at_ <= 5 * kSecond ? p99_us_ : 0; }
+
+Seen::Load Monitor::Node::load(Time now) const {
+  const std::uint32_t plain = plain_reads.p99_us(now);
+  return {lately.per_second(lately.reads), lately.per_second(lately.writes),
+          plain != 0 ? plain : other_reads.p99_us(now), transactions.p99_us(now)};
 }
 
 void Monitor::on_statistics(Time now, NodeId id, Bytes body) {
@@ -34,6 +47,13 @@ void Monitor::on_statistics(Time now, NodeId id, Bytes body) {
   n.lately.scanned = s.scanned - before.scanned;
   n.lately.read_time = s.read_time.since(before.read_time);
   n.lately.transaction_time = s.transaction_time.since(before.transaction_time);
+  const std::uint32_t coordinated = p99_us(n.lately.transaction_time);
+  n.plain_reads.set(now, p99_us(n.lately.read_time));
+  n.transactions.set(now, coordinated);
+  n.other_reads.set(now, p99_us(s.scan_time.since(before.scan_time)));
+  // Only the node that coordinates a transaction times its requests.
+  const std::uint32_t of_cluster = samples_.empty() ? 0 : samples_.back().transaction_p99_us;
+  if (n.lately.reads != 0) n.other_reads.set(now, coordinated != 0 ? coordinated : of_cluster);
 }
 
 void Monitor::step(Time now, std::int64_t now_s, const meta::Catalog& catalog, const control::Driver& driver,
@@ -48,12 +68,23 @@ void Monitor::step(Time now, std::int64_t now_s, const meta::Catalog& catalog, c
     if (catalog.durable_epoch != durable_) durable_at_ = now;
     durable_ = catalog.durable_epoch;
   }
+  follow_lot(catalog, driver);
   if (now >= next_) {
     const Time every = running_ != 0 ? limits::kStatisticsOfJobs : limits::kStatisticsEvery;
     next_ = now - now % every + every;
-    sample(now, catalog, driver);
+    sample(now, catalog);
   }
   out.wake_at(next_);
+}
+
+// The catalog counts the rows of a lot at its end. A server may see several phases in one step, so it tells lots apart
+// by the tables before them.
+void Monitor::follow_lot(const meta::Catalog& catalog, const control::Driver& driver) {
+  const meta::Job* job = catalog.running_job();
+  if (job == nullptr) return;
+  const std::pair lot(job->id, job->moved);
+  if (std::exchange(lot_, lot) != lot || job->phase < meta::Phase::copying) lot_rows_ = 0;
+  if (job->phase == meta::Phase::copying) lot_rows_ = std::max(lot_rows_, driver.progress(catalog).rows_copied);
 }
 
 // Notices the beginning and end of jobs and phases.
@@ -76,7 +107,6 @@ void Monitor::follow_job(Time now, std::int64_t now_s, const meta::Catalog& cata
     record.before = usual(now);
     while (jobs_.size() > limits::kJobRecordsKept) jobs_.erase(jobs_.begin());
   }
-  if (phase <= meta::Phase::prepare) lot_rows_ = 0;
   running_ = id;
   phase_ = phase;
   phase_since_ = now;
@@ -102,7 +132,7 @@ Monitor::Sample Monitor::usual(Time now) const {
   return s;
 }
 
-void Monitor::sample(Time now, const meta::Catalog& catalog, const control::Driver& driver) {
+void Monitor::sample(Time now, const meta::Catalog& catalog) {
   std::erase_if(nodes_, [&](const auto& n) { return catalog.node(n.first) == nullptr; });
   Histogram reads, transactions;
   Sample s;
@@ -117,7 +147,6 @@ void Monitor::sample(Time now, const meta::Catalog& catalog, const control::Driv
   s.read_p99_us = p99_us(reads);
   s.transaction_p99_us = p99_us(transactions);
   if (const meta::Job* job = catalog.running_job()) {
-    if (job->phase == meta::Phase::copying) lot_rows_ = std::max(lot_rows_, driver.progress(catalog).rows_copied);
     s.phase = job->phase;
     s.rows_moved = job->rows_moved + lot_rows_;
     add(&jobs_[job->id], s);
@@ -154,8 +183,7 @@ Progress Monitor::progress(const meta::Job& job, const control::Driver& driver, 
   const control::Driver::Progress live = driver.progress(catalog);
   if (job.state != meta::JobState::running || live.job != job.id) return p;
   p.known = true;
-  p.rows_moved = std::max(lot_rows_, live.rows_copied);
-  p.percent = live.percent;
+  p.rows_moved = std::max(lot_ == std::pair(job.id, job.moved) ? lot_rows_ : 0, live.rows_copied);
   const JobRecord* record = this->job(job.id);
   if (record == nullptr || record->samples.empty()) return p;
   // Over the last five seconds, or from the beginning.

@@ -25,11 +25,23 @@ class Monitor {
       return seconds == 0 ? 0 : static_cast<std::uint64_t>(static_cast<double>(n) / seconds + 0.5);
     }
   };
+  // The 99th percentile of the last period that had any requests. Light traffic leaves some periods without.
+  class Latest {
+   public:
+    void set(Time now, std::uint32_t p99_us);
+    std::uint32_t p99_us(Time now) const;  // 0: there were none for some seconds
+
+   private:
+    std::uint32_t p99_us_ = 0;
+    Time at_ = 0;
+  };
   struct Node {
     Time received = 0;
     wire::Statistics total;  // since its start
     Lately lately;
-    Seen::Load load() const;
+    Latest plain_reads, transactions;
+    Latest other_reads;  // the requests in which it read otherwise: those of transactions, or of scans
+    Seen::Load load(Time now) const;
   };
   // The whole cluster at a moment.
   struct Sample {
@@ -69,9 +81,10 @@ class Monitor {
   Progress progress(const meta::Job& job, const control::Driver& driver, const meta::Catalog& catalog) const;
 
  private:
+  void follow_lot(const meta::Catalog& catalog, const control::Driver& driver);
   void follow_job(Time now, std::int64_t now_s, const meta::Catalog& catalog);
   Sample usual(Time now) const;
-  void sample(Time now, const meta::Catalog& catalog, const control::Driver& driver);
+  void sample(Time now, const meta::Catalog& catalog);
   void add(JobRecord* record, const Sample& sample);
 
   std::map<NodeId, Node> nodes_;
@@ -80,8 +93,9 @@ class Monitor {
   std::uint64_t running_ = 0;                // the job; 0 = none
   meta::Phase phase_ = meta::Phase::none;
   Time phase_since_ = 0;
-  std::uint64_t lot_rows_ = 0;  // copied in the present lot
-  Version version_ = 0;         // of the catalog at the last step
+  std::pair<std::uint64_t, std::uint32_t> lot_;  // its job, and the tables that were moved before it
+  std::uint64_t lot_rows_ = 0;                   // copied in the present lot
+  Version version_ = 0;                          // of the catalog at the last step
   Epoch durable_ = 0;
   Time durable_at_ = 0;
   Time next_ = 0;

@@ -71,6 +71,7 @@ struct ServerOptions {
   std::uint64_t cluster = 0;  // with `join`: the only cluster to join; 0 = any
   std::uint64_t cluster_set_aside = 0;  // of the log that --initial has set aside; 0 = none
   bool has_certificate = false;
+  bool has_pages = false;             // it serves the status page, and so keeps the sizes of tables
   bool default_logic = true;          // the first generation gets what its file leaves open: the cluster's name
   bool node_id_checks = true;         // a node id is given only to callers from its configured host
   std::string log_name = "MgmtSrvr";  // in the lines of the cluster log

@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "text/json.h"
 #include "text/table.h"
+#include "view/figures.h"
 
 namespace ndb::mgmt {
 
@@ -171,10 +172,7 @@ Json& number_or_null(Json& j, const char* name, bool known, std::uint64_t v) {
 }
 
 void write_job(Json& j, const meta::Job& job, const Progress& progress) {
-  const std::uint64_t moved = job.rows_moved + (progress.known ? progress.rows_moved : 0);
-  const bool by_rows = progress.known && job.rows_to_move != 0;
-  std::uint64_t percent = by_rows ? std::min<std::uint64_t>(99, 100 * moved / job.rows_to_move) : progress.percent;
-  if (job.state != meta::JobState::running) percent = job.state == meta::JobState::done ? 100 : 0;
+  const auto [moved, share] = figures_of(job, progress);
   j.object()
       .member("format_version", 1)
       .member("id", job.id)
@@ -182,7 +180,7 @@ void write_job(Json& j, const meta::Job& job, const Progress& progress) {
   j.member("state", job_state_word(job)).member("table", job.table_name).member("tables", job.total);
   j.member("tables_moved", job.moved).member("tables_moving", job.tables.size());
   j.member("tables_waiting", job.queue.size());
-  j.member("phase", meta::name_of(job.phase)).member("percent", percent);
+  j.member("phase", meta::name_of(job.phase)).member("percent", view::share_as_percent(share));
   j.member("resume_on_failure", job.resume_on_failure)
       .member("started_s", job.started_s)
       .member("rows_to_move", job.rows_to_move);
@@ -311,6 +309,12 @@ std::string history_json(const meta::Catalog& c, std::size_t limit) {
   return j.end_array().end_object().text();
 }
 
+JobFigures figures_of(const meta::Job& job, const Progress& progress) {
+  const std::uint64_t moved = job.rows_moved + (progress.known ? progress.rows_moved : 0);
+  if (job.state != meta::JobState::running) return {moved, job.state == meta::JobState::done ? 1.0 : 0.0};
+  return {moved, view::job_share(moved, job.rows_to_move, job.moved, job.total)};
+}
+
 std::string jobs_json(const meta::Catalog& c, const Progress& progress) {
   Json j;
   j.object().member("format_version", 1).name("jobs").array();
@@ -364,9 +368,10 @@ void read_replicas(std::string_view text, NodeId node, std::map<TableId, Replica
     Replica& r = wanted->second[{static_cast<FragmentId>(fragment), node}];
     const std::vector<std::string_view> words = split_words(line.substr(equal + 1), " ");
     for (std::size_t i = 0; i < words.size(); ++i) {
-      if (i == 0) r.role = words[i];
+      if (i == 0) r = {.role = std::string(words[i])};
       for (auto [key, number] : {std::pair<std::string_view, std::uint64_t*>{"rows=", &r.rows},
                                  {"bytes=", &r.bytes},
+                                 {"surplus=", &r.surplus},
                                  {"checksum=", &r.checksum}}) {
         if (!words[i].starts_with(key)) continue;
         const std::string_view digits = words[i].substr(key.size());

@@ -60,6 +60,7 @@ struct Seen {
 struct Replica {
   std::string role;  // primary, backup, takeover, joining
   std::uint64_t rows = 0, bytes = 0, checksum = 0;
+  std::uint64_t surplus = 0;  // of `rows`, those that clients read in another fragment while the table moves
 };
 using Replicas = std::map<std::pair<FragmentId, NodeId>, Replica>;
 // Adds the lines of one node's report about these tables: "fragment.<table>.<fragment>=<role> rows=N bytes=N checksum=N
@@ -76,9 +77,14 @@ std::string history_json(const meta::Catalog& catalog, std::size_t limit);
 struct Progress {
   bool known = false;
   std::uint64_t rows_moved = 0;
-  std::uint32_t percent = 0;                       // of the phase
   std::uint64_t rows_per_s = 0, seconds_left = 0;  // 0 = not known
 };
+// What the JSON of a job and the metrics say about it.
+struct JobFigures {
+  std::uint64_t rows_moved = 0;
+  double share = 0;  // of its work, from 0 to 1
+};
+JobFigures figures_of(const meta::Job& job, const Progress& progress);
 std::string job_json(const meta::Job& job, const Progress& progress = {});
 std::string jobs_json(const meta::Catalog& catalog, const Progress& progress);  // of the running one
 

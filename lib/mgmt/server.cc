@@ -36,7 +36,7 @@ Server::Server(log::Store& store, ConfigFiles& files, ServerOptions options)
       context_{now_,    out_,      seen_, options_,        files_,         plane_,          member_,
                peers_,  leader_,   file_, stored_catalog_, stored_config_, stored_cluster_, current_at_latest_,
                *this,   sessions_, log_,  node_ids_,       orders_,        ports_,          monitor_,
-               passes_, access_} {
+               passes_, access_,   sizes_} {
   load();
 }
 
@@ -124,6 +124,7 @@ void Server::act() {
   const std::uint64_t p99_us = monitor_.samples().empty() ? 0 : monitor_.samples().back().transaction_p99_us;
   if (plane_.started() && !member_.failed) passes_.step(now_, member_, runs_passes(), p99_us, *out_);
   sessions_.check_waiting();
+  if (options_.has_pages) sizes_.step(context_);
   web_.step();
   access_.step();
   log_.ping();

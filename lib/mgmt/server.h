@@ -138,6 +138,7 @@ class Server final : public env::Machine, private ServerCore, private control::P
   Time leave_at_ = kNever;
   Monitor monitor_;
   RowPasses passes_{options_.seed ^ 0x7061};
+  TableSizes sizes_;
   Context context_;
   Sessions sessions_{context_};
   Web web_{context_};

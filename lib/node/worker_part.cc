@@ -4,6 +4,7 @@
 #include <tuple>
 
 #include "base/text.h"
+#include "txn/owned_rows.h"
 
 namespace ndb::node {
 
@@ -288,9 +289,11 @@ std::string WorkerPart::fragments_text() const {
     for (FragmentId f = 0; f < fragments; f++) {
       const txn::Replica* r = worker_.replica({id, f});
       if (r == nullptr) continue;
-      t += fmt::format("fragment.{}.{}={} rows={} checksum={} appended={} committed={} bytes={}\n", id, f,
+      t += fmt::format("fragment.{}.{}={} rows={} checksum={} appended={} committed={} bytes={}", id, f,
                        roles[static_cast<int>(r->role)], r->rows.rows(), r->rows.checksum(), r->appended, r->committed,
                        r->rows.bytes());
+      const std::uint64_t surplus = r->rows.rows() - txn::owned_rows(*r, table->distribution);
+      t += surplus == 0 ? "\n" : fmt::format(" surplus={}\n", surplus);
     }
   }
   return t;

@@ -7,6 +7,7 @@
 #include "base/probe.h"
 #include "base/work.h"
 #include "txn/checkpoints.h"
+#include "txn/owned_rows.h"
 
 namespace ndb::txn {
 
@@ -182,11 +183,7 @@ void BackupWriter::count_rows() {
     work::add(1);
     const meta::Table* t = context_.catalog->table(r.ref.table);
     if (t == nullptr || !recorder_.backed_up(r)) continue;
-    const meta::Distribution& d = t->distribution;
-    if (d.next.empty()) counted_ += r.rows.rows();
-    for (std::uint16_t bucket = 0; bucket < d.next.size(); bucket++) {
-      if (d.read_target(bucket, d.phase) == r.ref.fragment) counted_ += r.rows.bucket_sum(bucket).rows;
-    }
+    counted_ += owned_rows(r, t->distribution);
   }
 }
 

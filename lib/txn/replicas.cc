@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "txn/owned_rows.h"
+
 namespace ndb::txn {
 
 namespace {
@@ -135,7 +137,7 @@ bool Replicas::free_some() {
 }
 
 std::uint64_t Replicas::primary_rows() {
-  constexpr std::size_t kTables = 128;
+  constexpr std::size_t kTables = 128, kMovingWeight = 16;
   for (std::size_t n = 0; n < kTables; n++) {
     if (rows_at_ >= tables_.size()) {
       rows_known_ = std::exchange(rows_sum_, 0);
@@ -145,7 +147,9 @@ std::uint64_t Replicas::primary_rows() {
     const auto& t = tables_[rows_at_++];
     for (std::size_t f = 0; t && f < t->replicas.size(); f++) {
       const Replica* r = t->replicas[f].get();
-      rows_sum_ += r != nullptr && r->role == Role::primary ? r->rows.rows() : 0;
+      if (r == nullptr || r->role != Role::primary) continue;
+      rows_sum_ += owned_rows(*r, t->table->distribution);
+      if (!t->table->distribution.next.empty() && r->rows.rows() != 0) n += kMovingWeight;
     }
   }
   return rows_known_;

@@ -10,7 +10,7 @@ namespace ndb::view {
 
 namespace {
 
-constexpr double kLeft = 64, kPlot = 700, kRight = 136, kHeight = 104, kTitle = 42, kAxis = 28;
+constexpr double kPlot = 700, kLeftMargin = 52, kHeight = 104, kTitle = 48, kAxis = 28;
 
 std::string unit_text(Chart::Unit unit, double v) {
   if (unit == Chart::Unit::microseconds) return show_us(static_cast<std::uint64_t>(std::llround(v)));
@@ -68,10 +68,10 @@ class Scale {
 
 void draw(Svg& svg, const Chart& c, const std::vector<double>& x, double top) {
   const Scale scale(c, top);
-  svg.text(kLeft, top - 10, c.title, "ink strong");
+  svg.text(-kLeftMargin, top - 14, c.title, "ink strong");
   for (const double v : scale.ticks()) {
-    svg.line(kLeft, scale.y(v), kLeft + kPlot, scale.y(v));
-    svg.text(kLeft - 8, scale.y(v) + 4, unit_text(c.unit, v), "soft right");
+    svg.line(0, scale.y(v), kPlot, scale.y(v));
+    svg.text(-8, scale.y(v) + 4, unit_text(c.unit, v), "soft right");
   }
   std::vector<double> ends;
   for (std::size_t i = 0; i < c.series.size(); i++) {
@@ -84,7 +84,7 @@ void draw(Svg& svg, const Chart& c, const std::vector<double>& x, double top) {
     double end = values.empty() ? top + kHeight : scale.y(values.back());
     if (!ends.empty() && std::abs(end - ends.back()) < 15) end = ends.back() + (end >= ends.back() ? 15 : -15);
     ends.push_back(end);
-    svg.text(kLeft + kPlot + 8, end + 4, c.series[i].name, colour);
+    svg.text(kPlot + 8, end + 4, c.series[i].name, colour);
   }
 }
 
@@ -92,19 +92,19 @@ void draw(Svg& svg, const Chart& c, const std::vector<double>& x, double top) {
 
 std::string charts_svg(const std::vector<double>& times_s, const std::vector<Chart>& charts,
                        const std::vector<Band>& bands, bool ago) {
-  Svg svg;
+  Svg svg(kPlot);
   const double begin = times_s.empty() ? 0 : times_s.front();
   const double span = times_s.empty() ? 1 : std::max(times_s.back() - begin, 0.001);
-  const auto x_of = [&](double t) { return kLeft + kPlot * std::clamp((t - begin) / span, 0.0, 1.0); };
+  const auto x_of = [&](double t) { return kPlot * std::clamp((t - begin) / span, 0.0, 1.0); };
   std::vector<double> x;
   for (const double t : times_s) x.push_back(x_of(t));
-  const double first = bands.empty() ? 26 : 52;
+  const double first = bands.empty() ? 30 : 56;
   const double bottom = first + (kHeight + kTitle) * static_cast<double>(charts.size()) - kTitle;
   for (std::size_t i = 0; i < bands.size(); i++) {
     const double from = x_of(bands[i].begin_s), to = x_of(bands[i].end_s);
     if (i % 2 == 0) svg.rectangle(from, first - 8, std::max(to - from, 1.0), bottom - first + 8, "band", bands[i].name);
     if (to - from > 7.0 * static_cast<double>(bands[i].name.size()))
-      svg.text((from + to) / 2, 12, bands[i].name, "soft middle");
+      svg.text((from + to) / 2, 12, bands[i].name, "soft middle band-name");
   }
   double top = first;
   for (const Chart& c : charts) {
@@ -112,12 +112,12 @@ std::string charts_svg(const std::vector<double>& times_s, const std::vector<Cha
     top += kHeight + kTitle;
   }
   constexpr double kSteps[] = {0.1, 0.2, 0.5, 1, 2, 5, 10, 20, 30, 60, 120, 300, 600, 1200, 1800, 3600};
-  double step = 3600 * std::ceil(span / 8 / 3600);
+  double step = 3600 * std::ceil(span / 4 / 3600);
   for (const double s : kSteps) {
-    if (s < step && s >= span / 8) step = s;
+    if (s < step && s >= span / 4) step = s;
   }
   for (double t = 0; t <= span * 1.0001; t += step) {
-    const double at = ago ? kLeft + kPlot - kPlot * t / span : x_of(begin + t);
+    const double at = ago ? kPlot - kPlot * t / span : x_of(begin + t);
     const std::string words = t == 0       ? (ago ? "now" : "0")
                               : step >= 60 ? short_number(t / 60) + " min"
                                            : short_number(t) + " s";
@@ -125,7 +125,7 @@ std::string charts_svg(const std::vector<double>& times_s, const std::vector<Cha
   }
   std::string what;
   for (const Chart& c : charts) what += (what.empty() ? "" : "; ") + c.title;
-  return svg.done(kLeft + kPlot + kRight, bottom + kAxis, what + ", over time", false);
+  return svg.done(kPlot, bottom + kAxis, what + ", over time", false);
 }
 
 }  // namespace ndb::view

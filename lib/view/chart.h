@@ -22,6 +22,7 @@ struct Band {
   double begin_s = 0, end_s = 0;
 };
 
+// For Html::charts(), which leaves room for the labels on both sides.
 // `times_s`: of each value, ascending. `ago`: the axis counts back from its end.
 std::string charts_svg(const std::vector<double>& times_s, const std::vector<Chart>& charts,
                        const std::vector<Band>& bands = {}, bool ago = false);

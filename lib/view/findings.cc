@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "meta/listed.h"
+#include "view/figures.h"
 #include "view/numbers.h"
 #include "wire/trouble.h"
 
@@ -131,8 +132,7 @@ class Collector {
   // "copying, 61 %, 12 s left"
   static std::string progress(const Job& j) {
     std::string s = j.phase == "none" ? "between two tables" : j.phase;
-    if (j.phase == "copying" && j.rows_to_move != 0)
-      s += fmt::format(", {} %", std::min<std::uint64_t>(100, j.rows_moved * 100 / j.rows_to_move));
+    if (j.phase == "copying" || percent_done(j) != 0) s += fmt::format(", {} %", percent_done(j));
     if (j.seconds_left != 0 && !j.paused) s += fmt::format(", {} s left", j.seconds_left);
     return s;
   }
@@ -158,11 +158,12 @@ class Collector {
   }
 
   void memory(const NodeStatus& n) {
-    if (!n.memory_used || !n.memory_total || *n.memory_total == 0) return;
-    const std::uint64_t percent = *n.memory_used * 100 / *n.memory_total;
+    const std::optional<std::uint64_t> known = memory_percent(n);
+    if (!known) return;
+    const std::uint64_t percent = *known;
     if (percent < std::min(limits_.memory_warning, limits_.memory_critical)) return;
     add(percent < limits_.memory_critical ? Severity::warning : Severity::critical, n.id,
-        fmt::format("node {} uses {} % of its DataMemory ({})", n.id, percent, show_bytes(*n.memory_total)),
+        fmt::format("node {} uses {} % of its DataMemory ({})", n.id, percent, show_bytes(n.memory_total.value_or(0))),
         "raise DataMemory, or add a node group and spread the tables");
   }
 

@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "view/json_value.h"
+#include "view/letters.h"
 #include "view/svg.h"
 
 namespace ndb::view {
@@ -33,13 +34,13 @@ std::uint64_t sum(const std::map<GroupId, std::uint64_t>& all) {
   return n;
 }
 
-// "ips, bank and 3 more"
-std::string names_of(const ClusterMap::Row& row, std::size_t letters) {
+// "ips, bank and 3 more". The first name is always there, and the last words come on top of `width`.
+std::string names_of(const ClusterMap::Row& row, std::size_t width, bool shorten) {
   std::string s;
   std::size_t shown = 0;
   for (const std::string& name : row.tables) {
-    if (shown != 0 && s.size() + name.size() + 2 > letters) break;
-    s += (s.empty() ? "" : ", ") + name;
+    if (shown != 0 && letters(s) + letters(name) + 2 > width) break;
+    s += (s.empty() ? "" : ", ") + shortened(name, shorten ? width : 0);
     shown++;
   }
   if (shown < row.tables.size()) s += fmt::format(" and {} more", row.tables.size() - shown);
@@ -79,7 +80,7 @@ std::string map_text(const ClusterMap& m) {
   for (const auto& g : m.groups) cells[0].push_back(fmt::format("GROUP {} ({})", g.id, node_list(g.members)));
   for (const ClusterMap::Row& row : m.rows) {
     std::vector<std::string>& line = cells.emplace_back();
-    line.push_back(names_of(row, 40));
+    line.push_back(names_of(row, 40, false));
     const std::uint64_t all = sum(row.now);
     for (const auto& g : m.groups) {
       const std::string now = percent(share_of(row.now, g.id), all), after = percent(share_of(row.after, g.id), all);
@@ -102,24 +103,27 @@ std::string map_text(const ClusterMap& m) {
 }
 
 std::string map_svg(const ClusterMap& m, bool alone) {
-  constexpr double kNames = 180, kColumn = 188, kTrack = 88, kHead = 48, kRow = 30;
+  // Names have a line of their own above their bars. Two node groups fit the screen of a phone.
+  constexpr double kColumn = 176, kTrack = 84, kHead = 48, kNames = 18, kRow = 30, kLetter = 8, kMore = 100;
   const double margin = alone ? 16 : 0;
   const bool moves = m.moves();
   Svg svg;
-  const double right = margin + kNames + kColumn * static_cast<double>(m.groups.size());
+  const double right = margin + kColumn * static_cast<double>(std::max<std::size_t>(m.groups.size(), 2));
+  const auto name_letters = static_cast<std::size_t>((right - margin - kMore) / kLetter);
   for (std::size_t i = 0; i < m.groups.size(); i++) {
-    const double x = margin + kNames + kColumn * static_cast<double>(i);
+    const double x = margin + kColumn * static_cast<double>(i);
     svg.text(x, margin + 10, fmt::format("node group {}", m.groups[i].id), "ink strong");
     svg.text(x, margin + 26, node_list(m.groups[i].members));
   }
   double y = margin + kHead - 12;
   for (const ClusterMap::Row& row : m.rows) {
     svg.line(margin, y, right, y);
-    svg.text(margin, y + 19, names_of(row, 22), "ink");
+    svg.text(margin, y + 19, names_of(row, name_letters, true), "ink");
+    y += kNames;
     const auto all = static_cast<double>(std::max<std::uint64_t>(sum(row.now), 1));
     for (std::size_t i = 0; i < m.groups.size(); i++) {
       const GroupId g = m.groups[i].id;
-      const double x = margin + kNames + kColumn * static_cast<double>(i);
+      const double x = margin + kColumn * static_cast<double>(i);
       const std::uint64_t now = share_of(row.now, g), after = share_of(row.after, g);
       svg.rectangle(x, y + 9, kTrack, 11, "band");
       const double now_width = kTrack * static_cast<double>(now) / all,
@@ -139,7 +143,7 @@ std::string map_svg(const ClusterMap& m, bool alone) {
     svg.rectangle(margin + 54, y + 18, 12, 5, "accent").text(margin + 72, y + 24, "after the reorganisation");
     y += 32;
   }
-  return svg.done(right, y + margin, "Share of each table's rows in each node group", alone);
+  return svg.done(right + margin, y + margin + 4, "Share of each table's rows in each node group", alone);
 }
 
 }  // namespace ndb::view

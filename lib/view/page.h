@@ -1,5 +1,4 @@
-// Pages for browsers: the state of a cluster, and the course of one reorganisation. Each is one file that needs no
-// other, in the style of the pictures (svg.h).
+// The course of one reorganisation, in sentences and as a page for browsers.
 #pragma once
 #include <string>
 #include <vector>
@@ -16,14 +15,6 @@ struct LoadSample {
   std::uint64_t rows_moved = 0;  // of a job, so far
   std::string phase;
 };
-
-struct StatusPage {
-  ClusterStatus status;
-  std::vector<Job> jobs;
-  ClusterMap map;
-  std::vector<LoadSample> samples;
-};
-std::string status_page(const StatusPage& page);
 
 struct JobRecord {
   Job job;

@@ -51,6 +51,10 @@ NodeStatus read_node(const JsonValue& v) {
   if (n.data() && n.disabled) n.state = "disabled";
   if (n.data() && n.state == "down" && n.connected)
     n.state = v["phase"].is_null() || n.phase != 0 ? "joining" : "not_started";
+  if (n.data() && !n.connected) {  // its last report says nothing about the present
+    n.rows = n.memory_used = n.memory_total = std::nullopt;
+    n.reads_per_s = n.writes_per_s = n.read_p99_us = n.transaction_p99_us = std::nullopt;
+  }
   return n;
 }
 

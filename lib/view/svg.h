@@ -13,6 +13,11 @@ std::string_view picture_style();
 
 class Svg {
  public:
+  Svg() = default;
+  // A drawing that takes the width of its place on a page, while its letters keep their size: x from 0 to `width` is
+  // stretched. What lies outside that range keeps its distance from the edge, so the page must leave room there.
+  explicit Svg(double width) : stretched_(width) {}
+
   // Coordinates are pixels from the upper left.
   Svg& text(double x, double y, std::string_view words, std::string_view classes = "soft");
   Svg& rectangle(double x, double y, double width, double height, std::string_view classes,
@@ -23,7 +28,10 @@ class Svg {
   std::string done(double width, double height, std::string_view what, bool alone) const;
 
  private:
-  std::string out_;
+  std::string across(double x) const;
+
+  double stretched_ = 0;
+  std::string out_, curves_;
 };
 
 std::string short_number(double n);  // "12.5", without zeros at the end

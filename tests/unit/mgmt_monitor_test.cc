@@ -108,3 +108,55 @@ TEST_CASE("a job's record: its phases, its rows, and no more samples than allowe
   CHECK(record.spent[static_cast<int>(Phase::copying)] >= 300 * kSecond);
   CHECK_FALSE(w.monitor.progress(w.s.c.jobs.at(1), w.driver, w.s.c).known);
 }
+
+TEST_CASE("reads that take no measurable time have a 99th percentile, which outlasts a pause") {
+  Watching w;
+  w.report(0, 0);
+  w.now += kSecond;
+  w.report(100, 0);
+  w.run(kSecond);
+  CHECK(w.monitor.samples().back().read_p99_us == 1);
+  w.report(0, 0);
+  CHECK(w.monitor.node(1)->load(w.now).read_p99_us == 1);
+  w.run(10 * kSecond);
+  w.report(0, 0);
+  CHECK(w.monitor.node(1)->load(w.now).read_p99_us == 0);
+}
+
+TEST_CASE("a node that reads only in transactions gives the time of their requests") {
+  Watching w;
+  w.report(0, 0);
+  w.now += kSecond;
+  w.node.reads += 10;
+  w.node.transaction_time.add(100 * kMicrosecond);
+  w.report(0, 0);
+  const Seen::Load load = w.monitor.node(1)->load(w.now);
+  CHECK((load.read_p99_us >= 64 && load.read_p99_us == load.transaction_p99_us));
+}
+
+TEST_CASE("a job counts the rows of a lot once, whichever phases the server sees") {
+  Watching w;
+  w.s.ok(w.s.create("t"));
+  for (std::uint32_t i = 0; i < limits::kLotTables; i++) w.s.ok(w.s.create("u" + std::to_string(i)));
+  w.s.ok(meta::CreateGroups{{{3, 4}}});
+  meta::StartReorg start;
+  start.rows_to_move = 1000;
+  w.s.ok(start);
+  const auto moved = [&] {
+    w.run(50 * kMillisecond);
+    const meta::Job& job = w.s.c.jobs.at(1);
+    return figures_of(job, w.monitor.progress(job, w.driver, w.s.c)).rows_moved;
+  };
+  for (const Phase phase : {Phase::doubling, Phase::copying}) w.s.ok(meta::AdvanceReorg{1, phase, 0});
+  w.copied(300);
+  CHECK(moved() == 300);
+  w.copied(400);
+  CHECK(moved() == 400);
+  w.s.ok(meta::AdvanceReorg{1, Phase::deciding, 0});
+  CHECK(moved() == 400);
+  for (const Phase phase : {Phase::switched, Phase::settling, Phase::cleaning}) w.s.ok(meta::AdvanceReorg{1, phase, 0});
+  w.s.ok(meta::AdvanceReorg{1, Phase::none, 400});
+  w.s.ok(meta::ContinueReorg{1});
+  w.s.ok(meta::AdvanceReorg{1, Phase::doubling, 0});
+  CHECK(moved() == 400);
+}
