@@ -48,7 +48,7 @@ Result<Epoch> begin_snapshot(Session::State& s) {
     s.refresh_catalog();
     follow_catalog(s);
   }
-  const Result<Epoch> epoch = s.transaction.begin_snapshot();
+  Result<Epoch> epoch = s.transaction.begin_snapshot();
   if (!epoch) return epoch;
   const bool begins = sqlite3_get_autocommit(s.db) != 0;
   Failure f;
