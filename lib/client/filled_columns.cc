@@ -54,18 +54,23 @@ Failure FilledColumns::stamp(Bytes old_image, const std::function<bool(std::uint
 
 Failure FilledColumns::conform(const meta::Column& c, Value* value) {
   if (!store::is_restricted(c) || value->kind != Value::Kind::bytes || value->reference) return {};
+  bool from_server = false;
+  if (c.domain == meta::Domain::enumeration && value->bytes.empty())
+    cluster_.core_->with([&](ClientMachine& m) { from_server = m.acts_for_sql_server(); });
+  if (from_server) return {};
   return store::to_domain(c, value->bytes, value, &texts_.emplace_front()) ? Failure{} : store::out_of_range(c);
 }
 
-// The client's random session, and a number that grows with the time, in case two clients draw the same session.
+// A number that grows with the time, big-endian so that rows sort as they were inserted, and the client's random
+// session.
 Value FilledColumns::new_key() {
   constexpr unsigned kCountBits = 20;
   detail::Core& core = *cluster_.core_;
   Writer key;
   core.with([&](ClientMachine& m) {
     core.last_hidden_key = std::max(core.last_hidden_key + 1, m.unix_ms(core.now()) << kCountBits);
+    key.u64(__builtin_bswap64(core.last_hidden_key));
     key.u64(m.options().session);
-    key.u64(core.last_hidden_key);
   });
   return Value::of_bytes(texts_.emplace_front(key.view()));
 }

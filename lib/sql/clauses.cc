@@ -255,6 +255,7 @@ void append_index(IndexClause clause, bool unique, DefinitionContext& context, m
 Failure add_primary_key(TokenReader& w, DefinitionContext& context, meta::Table* t) {
   if (const int hidden = t->hidden_key(); hidden >= 0) {
     t->primary_key.clear();
+    std::erase_if(t->ordered, [&](const meta::OrderedIndex& i) { return i.parts.front().column == hidden; });
     if (Failure f = drop_column(static_cast<std::uint16_t>(hidden), t)) return f;
   }
   if (!t->primary_key.empty())

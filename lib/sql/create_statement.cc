@@ -37,7 +37,9 @@ std::string indexes_text(const meta::Table& t) {
     const bool unnamed = u.name == default_index_name(t, u.columns) && !is_implied(t, u, i);
     out += ", UNIQUE " + (unnamed ? "" : quoted(u.name) + " ") + index_columns(t, parts_of(u));
   }
-  for (const meta::OrderedIndex& i : t.ordered) out += ", INDEX " + quoted(i.name) + " " + index_columns(t, i);
+  for (const meta::OrderedIndex& i : t.ordered) {
+    if (!t.columns[i.parts.front().column].hidden) out += ", INDEX " + quoted(i.name) + " " + index_columns(t, i);
+  }
   return out;
 }
 

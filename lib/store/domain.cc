@@ -55,7 +55,8 @@ bool in_domain(const meta::Column& c, const Value& v) {
   std::string ordered;
   switch (c.domain) {
     case Domain::enumeration:
-      return std::ranges::find(c.members, v.bytes) != c.members.end();
+      // The empty text is MariaDB's value for an invalid one. to_domain() never yields it.
+      return v.bytes.empty() || std::ranges::find(c.members, v.bytes) != c.members.end();
     case Domain::set:
       return order_members(c, v.bytes, &ordered) && ordered == v.bytes;
     case Domain::json:
