@@ -86,8 +86,8 @@ EOF
 @test "ndb-import asks for no hidden key, and checks members and JSON" {
   ndb-sql -e "CREATE TABLE seen (size ENUM('s','l'), doc JSON) CHARSET ascii"
   printf 'size,doc\nS,[1]\nS,[1]\n' >"$DIR/seen.csv"
-  ndb-import --dry-run "$DIR/seen.csv"
-  ndb-import "$DIR/seen.csv"
+  ndb-import --table=seen --dry-run "$DIR/seen.csv"
+  ndb-import --table=seen "$DIR/seen.csv"
   run ndb-import --table=seen --max-rejects=5 <<<$'l,2\nm,3\nl,[4'
   [[ $output == *"one of 's', 'l'"* && $output == *'valid JSON'* ]]
   gives 'SELECT * FROM seen ORDER BY size' 'l,2 s,[1] s,[1]'

@@ -159,7 +159,7 @@ count() { ndb-sql --format=csv -e 'SELECT count(*) FROM t' | tail -n 1 | tr -d '
 702|syntax|SELEC
 723|"nosuch"|DROP TABLE "nosuch"
 721|"t"|CREATE TABLE t (id INT PRIMARY KEY)
-702|PRIMARY KEY|CREATE TABLE nokey (id INT)
+702|PRIMARY KEY|CREATE TABLE twice (id INT PRIMARY KEY, n INT PRIMARY KEY)
 702|"a"|CREATE TABLE wide (id INT PRIMARY KEY, a VARBINARY(40000))
 CASES
   [ "$(count)" = "$before" ]
