@@ -135,7 +135,7 @@ def table(kind, name, number, columns, owner=""):
         b += text(1000, name) + words(1003, unit, 1005, length + prefix, 1006, key, 1008, 0, 1013, type,
                                       1014, charset << 16, 1016, length, 1019, prefix, 1999, 0)
     return words(5, len(b) // 4 + 4) + b + words(999, 0)
-columns = [("id", 7, 1, 1, 0, 0, 5), ("url", 23, 0, 400, 8, 2, 3)]  # 400 bytes of latin1 may take 1,200 in UTF-8
+columns = [("id", 7, 1, 1, 0, 0, 5), ("url", 23, 0, 4000, 8, 2, 3)]  # too long for a unique index
 row = struct.pack("<III", 0xfff3 << 16 | 4, 3, 1) + b"\2\0ab"
 files = {"1.1.ctl": head(1) + table(2, "db/def/pages", 10, columns) +
                     table(3, "sys/def/10/url$unique", 11, columns[1:], "db/def/pages") + words(6, 4, 1, 2),

@@ -27,7 +27,7 @@ count() { ndb-sql --format=csv -e 'SELECT count(*) FROM t' | tail -n 1 | tr -d '
 
 @test "JSON is JSON, whatever bytes a text holds, and a line a statement, whatever failed" {
   printf "INSERT INTO t VALUES (5, 1, '\xe9\x7f\n', 0);\nSELECT word FROM t WHERE id = 5;\nDELETE FROM t WHERE id = 5;\n" |
-    ndb-sql --format=json >"$DIR/out"
+    ndb-sql --encoding=binary --format=json >"$DIR/out"
   [ "$(sed -n 2p "$DIR/out" | json 'j["rows"][0]["word"]')" = "{'bytes': '0xe97f0a'}" ]
   # The second row cannot be computed.
   run ndb-sql --format=json --keep-going <<<"SELECT 1 UNION ALL SELECT abs(-9223372036854775808); SELECT 2 AS x;"
@@ -224,7 +224,7 @@ CASES
 
 @test "after a failure, neither the rest of a typed line nor a transaction that never began is run" {
   ndb-sql -e 'CREATE TABLE kept (id INT PRIMARY KEY); INSERT INTO kept VALUES (1)'
-  run ndb-sql --keep-going -e 'START TRANSACTION; DELETE FROM kept; ROLLBACK'
+  run ndb-sql --keep-going -e 'START TRANSACTION AT ONCE; DELETE FROM kept; ROLLBACK'
   [ "$status" -eq 1 ]
   printf '%s\n' 'INSERT INTO nowhere SELECT * FROM kept; DELETE FROM kept;' .quit |
     HOME=$BATS_TEST_TMPDIR timeout 30 script -qc ndb-sql /dev/null | grep 'rest of the line'
