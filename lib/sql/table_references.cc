@@ -217,6 +217,7 @@ bool ReferenceFinder::keyword() {
   if (is({"WITH"}) || (level.in_with && is({","}))) {
     at_++;
     take({"RECURSIVE"});
+    level.in_from = level.wants_table = false;  // in FROM (WITH ..), a query follows, and no table
     level.in_with = is_name(at_) && is({"AS", "("}, at_ + 1);
     if (level.in_with) found_.scopes[level.base].common.push_back(name_at(at_++));
     if (level.in_with) level.scope = level.base;
