@@ -143,8 +143,7 @@ int start_info_engine(void* handle) {
     const TableName name = TableName::of_path(path);
     return base_table(name.database, name.table) != nullptr ? HA_ERR_TABLE_READONLY : ENOENT;
   };
-  engine->flags =
-      HTON_TEMPORARY_NOT_SUPPORTED | HTON_ALTER_NOT_SUPPORTED | HTON_NO_PARTITION | HTON_NOT_USER_SELECTABLE;
+  engine->flags = HTON_TEMPORARY_NOT_SUPPORTED | HTON_ALTER_NOT_SUPPORTED | HTON_NO_PARTITION;
   if (const Failure f = write_views()) sql_print_warning("NDB: cannot write ndbinfo: %s", f.sentence().c_str());
   return 0;
 }

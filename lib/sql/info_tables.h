@@ -7,7 +7,7 @@
 namespace ndb::sql {
 
 void add_info_tables(Session::State& s);
-// REQUIRES: embedded, outside of a transaction. Attaches them as the schema ndbinfo, too, unless the program has one.
+// REQUIRES: embedded, outside of a transaction. Attaches them as the schema ndbinfo, too, unless a file has that name.
 void attach_info_tables(Session::State& s);
 
 const info::Table* info_table(std::string_view full_name);  // "ndbinfo.nodes"; null: it is none of them

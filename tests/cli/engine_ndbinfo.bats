@@ -3,7 +3,7 @@
 load cluster
 load engine
 
-setup_file() { start_sql --nodes=1 --replicas=1; }
+setup_file() { start_sql --sql-servers=2 --nodes=1 --replicas=1; }
 teardown_file() { stop_sql; }
 setup() { new_database; }
 
@@ -23,7 +23,7 @@ as_one_query() { on "$1" "$2" --delimiter='$$' --comments "${@:3}"; }
   fails 1 'INSERT INTO ndbinfo.nodes (node_id) VALUES (9)' 1471
   fails 1 "DELETE FROM ndbinfo.ndb\$nodes" 1036
   fails 1 "DROP TABLE ndbinfo.ndb\$nodes" 1036
-  fails 1 'CREATE TABLE t (a INT) ENGINE=ndbinfo' 1478
+  fails 1 'CREATE TABLE t (a INT) ENGINE=ndbinfo' 1005
 }
 
 @test "a session sees its locks, and a dump of ndbinfo loads again" {

@@ -150,6 +150,7 @@ PYTHON
 assert rows("SELECT node_id FROM ndbinfo.nodes") == rows('SELECT node_id FROM "ndbinfo.nodes"') == [(1,), (2,)]
 assert rows("SELECT ndb_sql('SELECT count(*) FROM ndbinfo.memoryusage')") == [(2,)]
 assert rows("SELECT ndb_sql('ALTER ONLINE TABLE rates REORGANIZE PARTITION; OPTIMIZE TABLE rates')") == [("rates",)]
+rows("DROP TABLE IF EXISTS nodes")
 rows("SELECT ndb_connect('%s')" % os.environ["NDB_CONNECTSTRING"])
 rows("SELECT ndb_sql('USE ndbinfo')")
 assert rows("SELECT count(*) FROM nodes") == [(2,)]
