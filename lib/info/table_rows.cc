@@ -56,9 +56,10 @@ Failure fill_dict_obj_info(const Sources& sources, Contents* out) {
 Failure fill_table_fragments(const Sources& sources, Contents* out) {
   const auto catalog = present_catalog(sources);
   for (const auto& [id, t] : catalog->tables) {
-    for (FragmentId f = 0; f < t->distribution.groups.size(); f++) {
+    for (std::size_t f = 0; f < t->distribution.groups.size(); f++) {
       const meta::Group* group = catalog->group(t->distribution.groups[f]);
-      if (group != nullptr && !group->members.empty()) add_fragment(*catalog, id, f, *group, out);
+      if (group != nullptr && !group->members.empty())
+        add_fragment(*catalog, id, static_cast<FragmentId>(f), *group, out);
     }
   }
   return {};
