@@ -93,7 +93,6 @@ void add_info_tables(Session::State& s) {
 
 void attach_info_tables(Session::State& s) {
   const std::string schema(meta::kInfoDatabase);
-  if (sqlite3_db_filename(s.db, schema.c_str()) == nullptr) execute_own(s, "ATTACH ':memory:' AS " + schema);
   if (const char* file = sqlite3_db_filename(s.db, schema.c_str()); file == nullptr || *file != '\0') return;
   for (const info::Table& t : info::tables())
     execute_own(s, fmt::format(R"(CREATE VIRTUAL TABLE IF NOT EXISTS {0}.{1} USING "{0}.{1}")", schema, t.name));

@@ -7,7 +7,8 @@
 namespace ndb::sql {
 
 void add_info_tables(Session::State& s);
-// REQUIRES: embedded, outside of a transaction. Attaches them as the schema ndbinfo, too, unless a file has that name.
+// REQUIRES: embedded, outside of a transaction. Puts them into the schema ndbinfo, if the program has attached one in
+// memory. Unasked, they would answer to names such as `jobs` that the program uses for tables of its own.
 void attach_info_tables(Session::State& s);
 
 const info::Table* info_table(std::string_view full_name);  // "ndbinfo.nodes"; null: it is none of them

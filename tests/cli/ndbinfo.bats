@@ -23,10 +23,11 @@ with_extension() {
   {
     cat <<'PYTHON'
 import os, sqlite3, subprocess, threading, time
-def connect():
+def connect(attached=True):
     db = sqlite3.connect(":memory:", isolation_level=None, check_same_thread=False)
     db.enable_load_extension(True)
     db.load_extension(os.environ["NDB_BIN"] + "/ndb_sqlite")
+    if attached: db.execute("ATTACH ':memory:' AS ndbinfo")
     db.execute("SELECT ndb_connect()")
     return db
 db = connect()
@@ -116,7 +117,9 @@ teardown_file() { stop_cluster; }
 
 @test "cluster_locks shows who waits for whom, to those who may read the table" {
   with_extension <<'PYTHON'
-holder, waiter = connect(), connect()
+holder, waiter = connect(), connect(attached=False)
+assert waiter.execute("PRAGMA table_info(jobs)").fetchall() == []
+assert waiter.execute('SELECT count(*) FROM "ndbinfo.nodes"').fetchone()[0] > 0
 assert rows("SELECT * FROM ndbinfo.cluster_locks") == []
 holder.executescript("BEGIN; DELETE FROM wide WHERE id = 7; INSERT INTO rates VALUES (3, 3); SELECT * FROM rates")
 holder.execute("UPDATE wide SET filler = 'x' WHERE id BETWEEN 100 AND 10000")
