@@ -1,0 +1,157 @@
+#!/usr/bin/env bats
+# Other people's drivers and applications on ENGINE=NDB. They come from Debian's packages, and mysql2 from npm.
+load cluster
+load engine
+
+setup_file() {
+  start_sql
+  on 1 "CREATE USER app@'127.0.0.1' IDENTIFIED BY 'secret'; GRANT ALL ON *.* TO app@'127.0.0.1'"
+  export SQL_PORT=${NDB_SQL_PORTS%% *}
+}
+teardown_file() { stop_sql; }
+setup() {
+  new_database
+  export DB
+  cd "$BATS_TEST_TMPDIR" || return 1
+}
+teardown() { end_ours KILL "$BATS_TEST_TMPDIR/php.pid"; }
+
+needs() { (cd "$BATS_TEST_DIRNAME/../.." && . scripts/lib.sh && install_missing "$*"); }
+# unpack PACKAGE..: into the current directory, because installing them would start their services.
+unpack() {
+  apt-get -qq -o "APT::Sandbox::User=$(id -un)" download "$@"
+  for file in ./*.deb; do dpkg-deb -x "$file" .; done
+}
+# has_ndb_tables N: the second server sees them, and the first has no others.
+has_ndb_tables() {
+  for server in 1 2; do
+    gives $server "SELECT count(*), sum(engine LIKE 'ndb%') FROM information_schema.tables WHERE table_schema = '$DB'" "$1 $1"
+  done
+}
+
+# bats test_tags=long
+@test "FreeRADIUS's schema for NDB loads unchanged" {
+  unpack freeradius-config
+  on 1 'source etc/freeradius/3.0/mods-config/sql/main/ndb/schema.sql' --abort-source-on-error
+  has_ndb_tables 7
+  on 1 "INSERT INTO radcheck (username, attribute, value) VALUES ('ada', 'Cleartext-Password', 'x')"
+  gives 2 "SELECT op, value FROM radcheck WHERE username = 'ADA'" '== x'
+}
+
+# bats test_tags=long
+@test "Java's driver runs a transaction with a batch and a savepoint" {
+  needs default-jdk-headless libmariadb-java
+  on 1 'CREATE TABLE t (id INT PRIMARY KEY, word VARCHAR(9))'
+  cat >Main.java <<'END'
+import java.sql.*;
+class Main {
+  public static void main(String[] url) throws SQLException {
+    Connection c = DriverManager.getConnection(url[0], "app", "secret");
+    c.setAutoCommit(false);
+    PreparedStatement insert = c.prepareStatement("INSERT INTO t VALUES (?, ?)");
+    for (int id = 1; id <= 3; id++) { insert.setInt(1, id); insert.setString(2, "w" + id); insert.addBatch(); }
+    insert.executeBatch();
+    Savepoint full = c.setSavepoint();
+    c.createStatement().executeUpdate("DELETE FROM t");
+    c.rollback(full);
+    try { insert.executeUpdate(); } catch (SQLIntegrityConstraintViolationException e) { System.out.println(e.getErrorCode()); }
+    c.commit();
+  }
+}
+END
+  [ "$(java -cp /usr/share/java/mariadb-java-client.jar Main.java \
+    "jdbc:mariadb://127.0.0.1:$SQL_PORT/$DB?useServerPrepStmts=true")" = 1062 ]
+  gives 2 'SELECT * FROM t ORDER BY id' '1 w1;2 w2;3 w3'
+}
+
+# bats test_tags=long
+@test "mysql2 for Node.js commits one transaction and rolls back another" {
+  command -v npm >/dev/null || needs npm
+  npm install --prefix . --cache npm-cache --silent --ignore-scripts --no-audit --no-fund mysql2@3
+  on 1 'CREATE TABLE t (id SERIAL, note JSON)'
+  node - <<'END'
+const {DB: database, SQL_PORT: port} = process.env;
+require('mysql2/promise').createConnection({host: '127.0.0.1', port, user: 'app', password: 'secret', database}).then(async c => {
+  for (const end of ['commit', 'rollback']) {
+    await c.beginTransaction();
+    const [{insertId}] = await c.execute('INSERT INTO t () VALUES ()');
+    await c.execute('UPDATE t SET note = ? WHERE id = ?', [JSON.stringify({end}), insertId]);
+    await c[end]();
+  }
+  await c.end();
+});
+END
+  gives 2 'SELECT note FROM t' '{"end":"commit"}'
+}
+
+# bats test_tags=long
+@test "Django's migrations run forwards and backwards, and its atomic blocks nest" {
+  needs python3-django python3-mysqldb
+  cat >settings.py <<END
+SECRET_KEY = "test"
+INSTALLED_APPS = ["django.contrib." + app for app in "auth contenttypes sessions sites flatpages redirects".split()]
+DATABASES = {"default": {"ENGINE": "django.db.backends.mysql", "HOST": "127.0.0.1", "PORT": $SQL_PORT, "NAME": "$DB",
+                         "USER": "app", "PASSWORD": "secret"}}
+END
+  django() { python3 -m django "$@" --settings=settings --pythonpath=.; }
+  django migrate
+  has_ndb_tables 13
+  django shell -c '
+from django.contrib.auth.models import Group, User
+from django.db import IntegrityError, transaction
+with transaction.atomic():
+    ada = User.objects.create(username="ada")
+    try:
+        with transaction.atomic():
+            ada.groups.add(Group.objects.create(name="undone"))
+            User.objects.create(username="ADA")
+    except IntegrityError:
+        ada.groups.add(Group.objects.create(name="kept"))'
+  gives 2 'SELECT username, name FROM auth_user u JOIN auth_user_groups ON user_id = u.id JOIN auth_group g ON group_id = g.id' \
+    'ada kept'
+  django migrate auth zero
+  has_ndb_tables 7
+}
+
+# bats test_tags=long
+@test "WordPress installs, publishes a post, and serves it while the cluster grows and loses a node" {
+  needs curl php-cli php-mysql
+  unpack wordpress wordpress-theme-twentytwentythree
+  cd usr/share/wordpress || return 1
+  site=127.0.0.1:$(free_ports 1)
+  rm wp-config.php
+  cat >wp-config.php <<END
+<?php
+const DB_NAME = '$DB', DB_USER = 'app', DB_PASSWORD = 'secret', DB_HOST = '127.0.0.1:$SQL_PORT', DB_CHARSET = 'utf8mb4';
+const WP_HOME = 'http://$site', WP_SITEURL = WP_HOME, WP_HTTP_BLOCK_EXTERNAL = true, DISABLE_WP_CRON = true;
+\$table_prefix = 'wp_';
+require_once ABSPATH . 'wp-settings.php';
+END
+  php -S "$site" >>"$BATS_TEST_TMPDIR/php.log" 2>&1 3>&- &
+  echo $! >"$BATS_TEST_TMPDIR/php.pid"
+  wordpress() { php -d sendmail_path=/bin/true -r "$1" 2>>"$BATS_TEST_TMPDIR/php.log"; }
+  wordpress 'const WP_INSTALLING = true; require "wp-load.php"; require "wp-admin/includes/upgrade.php";
+             wp_install("Blog", "ada", "ada@example.invalid", false);'
+  has_ndb_tables 12
+  publish() {
+    wordpress "require 'wp-load.php';
+               echo wp_insert_post(['post_title' => 'News', 'post_content' => '$1', 'post_status' => 'publish']);"
+  }
+  shows() { [[ $(curl -fsSL --noproxy '*' --max-time 120 "http://$site/?p=$1") == *"$2"* ]]; }
+  post=$(publish 'Two nodes 🌱')
+  shows "$post" 'Two nodes 🌱'
+
+  (
+    until [ -e stop ]; do shows "$post" 'Two nodes 🌱' || exit 1; done
+  ) 3>&- &
+  reader=$!
+  ndb-sandbox add --nodes=2 3>&-
+  ndb-nodegroup create --nodes=3,4
+  ndb-reorg start --all --wait
+  end_ours KILL "$DIR/box/ndb_1.pid"
+  shows "$(publish 'Three nodes')" 'Three nodes'
+  touch stop
+  wait "$reader"
+  run grep 'WordPress database error' "$BATS_TEST_TMPDIR/php.log"
+  [ "$status" -eq 1 ]
+}
