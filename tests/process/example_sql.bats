@@ -1,0 +1,20 @@
+#!/usr/bin/env bats
+# examples/add-node-sql.sh: NDB's add-node procedure through the mariadb client.
+
+EXAMPLE=$BATS_TEST_DIRNAME/../../examples/add-node-sql.sh
+
+# bats test_tags=long
+@test "NDB's statements spread the tables under sysbench, and every increment counts once" {
+  (cd "$BATS_TEST_DIRNAME/../.." && . scripts/lib.sh && install_missing sysbench)
+  json=$("$EXAMPLE" --rows 2000 --json 3>&-)
+  echo "$json"
+  jq -e '.rows == 2000 and .transactions > 0 and .increments > 0 and .increments_found == .increments' <<<"$json"
+  jq -e '.rows_on_new_nodes > 800 and .rows_on_new_nodes < 1200' <<<"$json"
+}
+
+@test "a wrong option is a usage error" {
+  run "$EXAMPLE" --rows many
+  [ "$status" -eq 2 ]
+  run "$EXAMPLE" --nonsense
+  [ "$status" -eq 2 ]
+}
