@@ -102,16 +102,13 @@ Failure Alteration::make_first_step(TABLE& altered) {
   return {};
 }
 
-Failure Alteration::plan(TABLE& altered, const Alter_inplace_info& info) {
-  // The rows of other servers would not be tested, or computed anew.
-  constexpr alter_table_operations kRefused = ALTER_STORED_GCOL_EXPR | ALTER_ADD_PERIOD | ALTER_ADD_SYSTEM_VERSIONING;
-  if ((info.handler_flags & kRefused) != 0) return unsupported("this change of a generated column or a period");
-  if (info.ignore) return unsupported("ALTER IGNORE TABLE");
+Failure Alteration::plan(TABLE& altered, const Alter_info& statement, const HA_CREATE_INFO& options) {
   auto target = definition_of(thd_, altered, TableName::of(old_), altered.part_info);
   if (!target) return target.failure();
   target_ = std::move(*target);
   take_name(&target_, old_);
-  if (altered.part_info == nullptr && target_.names(target_.primary_key) == old_.names(old_.primary_key)) {
+  if (altered.part_info == nullptr && statement.partition_flags == 0 &&
+      target_.names(target_.primary_key) == old_.names(old_.primary_key)) {
     for (const std::string& name : old_.names(old_.distribution_key))
       target_.distribution_key.push_back(static_cast<std::uint16_t>(target_.column(name)));
   }
@@ -120,10 +117,10 @@ Failure Alteration::plan(TABLE& altered, const Alter_inplace_info& info) {
     target_.fully_replicated = old_.fully_replicated;
   }
   target_.first_number = old_.first_number;
-  if ((info.create_info->used_fields & HA_CREATE_USED_AUTO) != 0) next_number_ = info.create_info->auto_increment_value;
-  find_origins(*info.alter_info);
+  if ((options.used_fields & HA_CREATE_USED_AUTO) != 0) next_number_ = options.auto_increment_value;
+  find_origins(statement);
   keep_hidden_key();
-  if (Failure f = keep_constraints(*info.alter_info)) return f;
+  if (Failure f = keep_constraints(statement)) return f;
   add_supporting_indexes(&target_);
   if (Failure f = make_first_step(altered)) return f;
   auto image = stored_image(target_, altered.s, &old_);

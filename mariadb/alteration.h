@@ -15,8 +15,8 @@ class Alteration {
  public:
   Alteration(THD* thd, const meta::Table& old) : thd_(thd), old_(old) {}
 
-  Failure plan(TABLE& altered, const Alter_inplace_info& info);  // changes nothing
-  bool is_instant() const;                                       // no row is read
+  Failure plan(TABLE& altered, const Alter_info& statement, const HA_CREATE_INFO& options);  // changes nothing
+  bool is_instant() const;                                                                   // no row is read
   bool rebuilds() const;
   Failure carry_out();
 

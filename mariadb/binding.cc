@@ -73,7 +73,12 @@ uint Binding::key_of_unique(std::size_t index) const {
 }
 
 const store::SortOrder* Binding::primary_order() const {
-  return form_.s->primary_key == MAX_KEY ? nullptr : keys_[form_.s->primary_key].order;
+  if (form_.s->primary_key != MAX_KEY) return keys_[form_.s->primary_key].order;
+  const std::vector<meta::OrderedIndex>& indexes = table().definition().ordered;
+  for (std::size_t i = 0; i < indexes.size(); i++) {
+    if (indexes[i].ready && indexes[i].name == kInsertionOrder) return table().orders()[i].get();
+  }
+  return nullptr;
 }
 
 std::size_t Binding::key_bytes_max() const {

@@ -123,8 +123,7 @@ Failure Cursor::range(uint key, KeyBound first, KeyBound last, bool backwards, c
   return start(std::move(scan), options);
 }
 
-Failure Cursor::go_on(uint key, Bytes from_image, bool backwards, const Options& options) {
-  const store::SortOrder* order = binding_.key(key).order;
+Failure Cursor::go_on(const store::SortOrder* order, Bytes from_image, bool backwards, const Options& options) {
   backwards_ = backwards;
   bounded_ = loose_ = false;
   rows_.nothing();

@@ -33,7 +33,8 @@ class Cursor {
   Failure by_primary_key(Bytes key, const Options& options);
   Failure scan(const Options& options);
   Failure range(uint key, KeyBound first, KeyBound last, bool backwards, const Options& options);
-  Failure go_on(uint key, Bytes from_image, bool backwards, const Options& options);  // to the index's end
+  // To the index's end. Without an order, there is no further row.
+  Failure go_on(const store::SortOrder* order, Bytes from_image, bool backwards, const Options& options);
 
   Failure next();
   bool at_end() const { return rows_.at_end(); }

@@ -2,6 +2,7 @@
 
 #include "binding.h"
 #include "meta/names.h"
+#include "partitions.h"
 #include "sql/table_options.h"
 #include "store/long_value.h"
 #include "store/text.h"
@@ -211,17 +212,6 @@ Failure add_key(const TABLE& form, const KEY& key, meta::Table* t) {
   return {};
 }
 
-Failure set_distribution(partition_info& partitions, meta::Table* t) {
-  if (partitions.part_type != HASH_PARTITION || !partitions.list_of_part_fields || partitions.is_sub_partitioned())
-    return unsupported("partitioning other than BY KEY");
-  for (const char& name : items_of(partitions.part_field_list)) {
-    const int column = t->column(&name);
-    if (std::ranges::count(t->primary_key, column) == 0) return unsupported("PARTITION BY KEY outside the primary key");
-    t->distribution_key.push_back(static_cast<std::uint16_t>(column));
-  }
-  return {};
-}
-
 // What only MariaDB can compute or test. Other front ends then do not write to the table.
 void note_server_rules(const TABLE& form, meta::Table* t) {
   if (form.s->table_check_constraints > form.s->field_check_constraints || form.s->period.name)
@@ -272,6 +262,8 @@ Result<std::optional<std::string>> value_for_old_rows(Field& field, const meta::
 }
 
 void add_supporting_indexes(meta::Table* t) {
+  if (t->hidden_key() >= 0 && t->ordered.size() < limits::kOrderedIndexesMax)
+    t->ordered.push_back({std::string(kInsertionOrder), {{t->primary_key.front()}}});
   for (const meta::ForeignKey& key : t->foreign) {
     if (supporting_index(*t, key) != nullptr) continue;
     meta::OrderedIndex index{order_name(key.name + "$"), {}};
@@ -299,7 +291,7 @@ Result<meta::Table> definition_of(THD* thd, TABLE& form, const TableName& name, 
   for (uint k = 0; k < form.s->keys; k++) {
     if (Failure f = add_key(form, form.key_info[k], &t)) return f;
   }
-  if (Failure f = partitions != nullptr ? set_distribution(*partitions, &t) : Failure{}) return f;
+  if (partitions != nullptr) apply_partitions(*partitions, &t);
   if (t.primary_key.empty()) add_hidden_key(&t);
   note_server_rules(form, &t);
   if (Failure f = apply_comment(thd, &t)) return f;

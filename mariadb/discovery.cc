@@ -5,6 +5,7 @@
 #include "errors.h"
 #include "meta/databases.h"
 #include "os/files.h"
+#include "statement_hooks.h"
 
 namespace ndb::mariadb {
 namespace {
@@ -18,7 +19,7 @@ Result<std::shared_ptr<const KnownTable>> look_up(THD* thd, const TableName& nam
   return known;
 }
 
-int define_by_statement(THD* thd, TABLE_SHARE* share, const KnownTable& known) {
+int define_by_statement(THD* thd, TABLE_SHARE* share, const KnownTable& known, bool writes_file) {
   share->tabledef_version = {
       static_cast<const uchar*>(memdup_root(&share->mem_root, known.version.data(), MY_UUID_SIZE)), MY_UUID_SIZE};
   // The session's settings must not change what the statement means.
@@ -27,7 +28,7 @@ int define_by_statement(THD* thd, TABLE_SHARE* share, const KnownTable& known) {
   thd->variables.option_bits |= OPTION_EXPLICIT_DEF_TIMESTAMP;
   thd->variables.collation_connection = &my_charset_utf8mb4_general_ci;
   const std::string statement = create_statement(known.table.definition());
-  const int status = share->init_from_sql_statement_string(thd, false, statement.data(), statement.size());
+  const int status = share->init_from_sql_statement_string(thd, writes_file, statement.data(), statement.size());
   thd->variables.time_zone = saved.time_zone;
   thd->variables.option_bits = saved.option_bits;
   thd->variables.collation_connection = saved.collation_connection;
@@ -89,7 +90,7 @@ int discover_table(handlerton* engine, THD* thd, TABLE_SHARE* share) {
   remove_own_frm(share->normalized_path.str);
   if (!exists) return HA_ERR_NO_SUCH_TABLE;
   const std::string& frm = (*known)->frm;
-  if (frm.empty()) return define_by_statement(thd, share, **known);
+  if (frm.empty()) return define_by_statement(thd, share, **known, false);
   return share->init_from_binary_frm_image(thd, false, reinterpret_cast<const uchar*>(frm.data()), frm.size());
 }
 
@@ -119,6 +120,27 @@ void remove_own_frm(const char* path) {
   if (dd_frm_type(current_thd, const_cast<char*>(file.c_str()), &engine, nullptr, nullptr) == TABLE_TYPE_NORMAL &&
       (same_name(view_of(engine), "ndbcluster") || same_name(view_of(engine), "ndb")))
     (void)os::remove_file(file);
+}
+
+void remove_frm_afterwards(THD* thd, const char* path) {
+  after_statement(thd, [thd, path = std::string(path)] {
+    for (const TABLE* t = thd->locked_tables_mode == LTM_NONE ? nullptr : thd->open_tables; t != nullptr; t = t->next) {
+      if (view_of(t->s->normalized_path) == path) return;
+    }
+    remove_own_frm(path.c_str());
+  });
+}
+
+bool write_own_frm(THD* thd, const TABLE_SHARE& open, const KnownTable& known) {
+  if (os::exists(std::string(open.normalized_path.str) + reg_ext)) return true;
+  TABLE_SHARE share;
+  init_tmp_table_share(thd, &share, open.db.str, 0, open.table_name.str, open.normalized_path.str);
+  share.db_plugin = ha_lock_engine(nullptr, open.db_type());
+  const bool failed = known.frm.empty()
+                          ? define_by_statement(thd, &share, known, true) != 0
+                          : share.write_frm_image(reinterpret_cast<const uchar*>(known.frm.data()), known.frm.size());
+  free_table_share(&share);
+  return !failed;
 }
 
 void forget_old_definitions(THD* thd) {

@@ -2,6 +2,8 @@
 #pragma once
 #include "server.h"
 
+#include "dictionary.h"
+
 namespace ndb::mariadb {
 
 int discover_table(handlerton* engine, THD* thd, TABLE_SHARE* share);
@@ -10,6 +12,9 @@ int discover_table_existence(handlerton* engine, const char* database, const cha
 
 // MariaDB writes an .frm file in ALTER TABLE, which would hide later changes by other servers.
 void remove_own_frm(const char* path);
+void remove_frm_afterwards(THD* thd, const char* path);  // when the statement ends, unless the table is locked then
+// A table has such a file while LOCK TABLES holds it. Without one, MariaDB's DROP TABLE would wait for its own session.
+bool write_own_frm(THD* thd, const TABLE_SHARE& open, const KnownTable& known);
 // Makes MariaDB forget the definitions that have changed in the cluster.
 void forget_old_definitions(THD* thd);
 

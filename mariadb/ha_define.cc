@@ -8,8 +8,8 @@
 #include "foreign_keys.h"
 #include "ha_ndb.h"
 #include "meta/names.h"
+#include "partitions.h"
 #include "server_image.h"
-#include "statement_hooks.h"
 
 namespace ndb::mariadb {
 namespace {
@@ -43,6 +43,14 @@ bool adds_check(const TABLE& before, const TABLE& after, const Alter_inplace_inf
   return false;
 }
 
+Failure check_supported(const Alter_inplace_info& info) {
+  // The rows of other servers would not be tested, or computed anew.
+  constexpr alter_table_operations kRefused = ALTER_STORED_GCOL_EXPR | ALTER_ADD_PERIOD | ALTER_ADD_SYSTEM_VERSIONING;
+  if ((info.handler_flags & kRefused) != 0) return unsupported("this change of a generated column or a period");
+  if (info.ignore) return unsupported("ALTER IGNORE TABLE");
+  return {};
+}
+
 }  // namespace
 
 bool ha_ndb::has_rows() const {
@@ -51,12 +59,33 @@ bool ha_ndb::has_rows() const {
   return !count || *count != 0;
 }
 
+// In place of a copy, which would lose what other servers write meanwhile.
+Failure ha_ndb::repartition(TABLE& altered, const HA_CREATE_INFO& options) {
+  THD* thd = ha_thd();
+  const Alter_info& statement = thd->lex->alter_info;
+  constexpr ulong kMovesRows = ALTER_PARTITION_DROP | ALTER_PARTITION_CONVERT_IN | ALTER_PARTITION_CONVERT_OUT;
+  if (statement.partition_flags == 0 || statement.flags != 0 || options.alter_info == nullptr)
+    return unsupported("an ALTER TABLE that copies the table");
+  if ((statement.partition_flags & kMovesRows) != 0) return unsupported("dropping or converting a partition");
+  if (!keeps_all_rows(statement, altered.part_info) && has_rows())
+    return unsupported("new bounds of partitions for a table that has rows");
+  Alteration alteration(thd, definition());
+  if (Failure f = alteration.plan(altered, *options.alter_info, options)) return f;
+  thd_progress_init(thd, 1);
+  const Failure failure = alteration.carry_out();
+  thd_progress_end(thd);
+  if (!failure) note_repartitioned(thd);
+  return failure;
+}
+
 int ha_ndb::create(const char* path, TABLE* form, HA_CREATE_INFO* info) {
   THD* thd = ha_thd();
   const TABLE_LIST* source = thd->lex->query_tables;
   const bool alters = thd->lex->sql_command != SQLCOM_CREATE_TABLE && source != nullptr && source->table != nullptr;
-  if (alters && is_ours(source->table->s->db_type()))  // it would lose what other servers write meanwhile
-    return report(thd, unsupported("an ALTER TABLE that copies the table"));
+  if (alters && is_ours(source->table->s->db_type())) {
+    const Failure failure = static_cast<ha_ndb*>(source->table->file)->repartition(*form, *info);
+    return failure ? report_change(thd, failure) : 0;
+  }
   auto t = definition_of(thd, *form, TableName::of_path(path), form->part_info);
   Failure failure = t.failure();
   if (!failure && info->alter_info != nullptr) failure = add_foreign_keys(thd, *info->alter_info, &*t);
@@ -73,6 +102,7 @@ int ha_ndb::create(const char* path, TABLE* form, HA_CREATE_INFO* info) {
 
 int drop_table(handlerton* engine, const char* path) {
   THD* thd = current_thd;
+  if (is_repartitioned(thd)) return 0;
   const auto known = dictionary().find(TableName::of_path(path));
   const auto catalog = dictionary().catalog();
   if (!known || !catalog || (*known)->engine != engine) return ENOENT;
@@ -92,6 +122,8 @@ int drop_table(handlerton* engine, const char* path) {
 int ha_ndb::delete_table(const char* path) { return mariadb::drop_table(ht, path); }
 
 int ha_ndb::rename_table(const char* from, const char* to) {
+  remove_frm_afterwards(ha_thd(), to);
+  if (is_repartitioned(ha_thd())) return 0;
   const auto known = dictionary().find(TableName::of_path(from));
   if (!known) return known.error() == Error::no_such_table ? HA_ERR_NO_SUCH_TABLE : report(ha_thd(), known.failure());
   const TableName name = TableName::of_path(to);
@@ -101,9 +133,7 @@ int ha_ndb::rename_table(const char* from, const char* to) {
   change.new_name = name.in_cluster();
   change.database = name.cluster_database();
   const Failure failure = SchemaClient(ha_thd()).alter(change, (*known)->table.definition());
-  if (failure) return report_change(ha_thd(), failure);
-  after_statement(ha_thd(), [path = std::string(to)] { remove_own_frm(path.c_str()); });
-  return 0;
+  return failure ? report_change(ha_thd(), failure) : 0;
 }
 
 int ha_ndb::truncate() {
@@ -130,7 +160,8 @@ enum_alter_inplace_result ha_ndb::check_if_supported_inplace_alter(TABLE* altere
   THD* thd = ha_thd();
   auto* planned = new (thd->mem_root) PlannedAlteration(thd, definition());
   info->handler_ctx = planned;
-  Failure failure = planned->alteration.plan(*altered, *info);
+  Failure failure = check_supported(*info);
+  if (!failure) failure = planned->alteration.plan(*altered, *info->alter_info, *info->create_info);
   if (!failure && adds_check(*table, *altered, *info) && has_rows())
     failure = unsupported("adding a CHECK constraint to a table that has rows; add it with ndb-sql");
   if (failure) {
@@ -153,8 +184,7 @@ bool ha_ndb::inplace_alter_table(TABLE*, Alter_inplace_info* info) {
 }
 
 bool ha_ndb::commit_inplace_alter_table(TABLE*, Alter_inplace_info* info, bool commit) {
-  if (commit)
-    after_statement(ha_thd(), [path = std::string(table_share->normalized_path.str)] { remove_own_frm(path.c_str()); });
+  if (commit) remove_frm_afterwards(ha_thd(), table_share->normalized_path.str);
   info->group_commit_ctx = nullptr;
   return false;
 }

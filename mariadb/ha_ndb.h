@@ -31,6 +31,7 @@ class ha_ndb final : public ::handler, private Participant {
   int extra(ha_extra_function operation) override;
   int reset() override;
   void print_error(int error, myf flags) override;
+  bool is_fatal_error(int error, uint flags) override;
   bool get_error_message(int error, String* text) override;
 
   // ---- ha_read.cc
@@ -51,6 +52,7 @@ class ha_ndb final : public ::handler, private Participant {
   int read_range_first(const key_range* first, const key_range* last, bool equal, bool sorted) override;
   int read_range_next() override { return deliver(cursor_->next(), table->record[0]); }
   ha_rows records() override;
+  int check(THD* thd, HA_CHECK_OPT*) override;
   const COND* cond_push(const COND* condition) override;
   void cond_pop() override { filter_.clear(); }
 
@@ -104,6 +106,7 @@ class ha_ndb final : public ::handler, private Participant {
   const meta::Table& definition() const { return binding_->table().definition(); }
 
   bool has_rows() const;
+  Failure repartition(TABLE& altered, const HA_CREATE_INFO& options);
   Failure bind();
   void leave_statement();
   int fail(const Failure& failure);
@@ -113,6 +116,7 @@ class ha_ndb final : public ::handler, private Participant {
   Cursor& cursor();
   int read_range(uchar* record, KeyBound first, KeyBound last, bool backwards);
   int step(uchar* record, bool backwards);
+  int resume(uchar* record, const store::SortOrder* order, bool backwards);
   int deliver(Failure failure, uchar* record);
   int take(Bytes image, uchar* record);
 
@@ -125,6 +129,8 @@ class ha_ndb final : public ::handler, private Participant {
   bool may_collect_insert() const;
   Failure note_number(const uchar* record);
 
+  bool stands_in_ = false;  // for the second table of a change of partitions (partitions.h)
+  bool has_frm_ = false;    // for LOCK TABLES (discovery.h)
   std::unique_ptr<Binding> binding_;
   std::uint64_t generation_ = 0;  // of the dictionary, when the binding was last checked
   std::shared_ptr<const client::TableSummary> summary_;

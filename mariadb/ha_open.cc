@@ -1,6 +1,8 @@
 // What the handler can do, how it opens a table, and how statements begin and end.
+#include "discovery.h"
 #include "errors.h"
 #include "ha_ndb.h"
+#include "partitions.h"
 
 namespace ndb::mariadb {
 
@@ -8,7 +10,7 @@ namespace ndb::mariadb {
   return HA_REC_NOT_IN_SEQ | HA_NULL_IN_KEY | HA_CAN_INDEX_BLOBS | HA_PARTIAL_COLUMN_READ | HA_HAS_RECORDS |
          HA_BINLOG_ROW_CAPABLE | HA_CAN_TABLE_CONDITION_PUSHDOWN | HA_CAN_DIRECT_UPDATE_AND_DELETE | HA_CAN_HASH_KEYS |
          HA_CAN_GEOMETRY | HA_CAN_VIRTUAL_COLUMNS | HA_CAN_SKIP_LOCKED | HA_CAN_SQL_HANDLER | HA_AUTO_PART_KEY |
-         HA_NO_COPY_ON_ALTER;
+         (stands_in_ ? HA_NO_COPY_ON_ALTER : 0);
 }
 
 ulong ha_ndb::index_flags(uint key, uint part, bool) const {
@@ -30,6 +32,8 @@ const char* ha_ndb::index_type(uint key) {
 
 // A copy would lock only this server, and lose what the others write meanwhile.
 bool ha_ndb::can_switch_engines() {
+  const HA_CREATE_INFO& options = ha_thd()->lex->create_info;  // PARTITION BY asks, too
+  if ((options.used_fields & HA_CREATE_USED_ENGINE) == 0 || options.db_type == ht) return true;
   report(ha_thd(), unsupported("ALTER TABLE to another engine; copy the rows with CREATE TABLE .. SELECT"));
   return false;
 }
@@ -53,6 +57,8 @@ Failure ha_ndb::bind() {
 }
 
 int ha_ndb::open(const char*, int, uint) {
+  stands_in_ = table_share->tmp_table != NO_TMP_TABLE && is_repartitioned(ha_thd());
+  if (stands_in_) return 0;
   dictionary().renew(ha_thd());
   const Failure failure = bind();
   if (failure.error == Error::version_moved || failure.error == Error::no_such_table) return HA_ERR_TABLE_DEF_CHANGED;
@@ -81,9 +87,17 @@ THR_LOCK_DATA** ha_ndb::store_lock(THD*, THR_LOCK_DATA** to, thr_lock_type type)
 }
 
 int ha_ndb::external_lock(THD* thd, int type) {
-  if (type != F_UNLCK) return start_stmt(thd, lock_type_);
-  cursor_.reset();
-  return 0;
+  if (type == F_UNLCK) {
+    cursor_.reset();
+    if (std::exchange(has_frm_, false)) remove_own_frm(table_share->normalized_path.str);
+    return 0;
+  }
+  if (const int error = start_stmt(thd, lock_type_)) return error;
+  if (type != F_WRLCK || table_share->tmp_table != NO_TMP_TABLE ||
+      (thd->lex->sql_command != SQLCOM_LOCK_TABLES && thd->locked_tables_mode != LTM_LOCK_TABLES))
+    return 0;
+  has_frm_ = write_own_frm(thd, *table_share, binding_->known());
+  return has_frm_ ? 0 : report(thd, {Error::os_failed, "the server cannot write the table's definition"});
 }
 
 int ha_ndb::start_stmt(THD* thd, thr_lock_type type) {
@@ -91,6 +105,8 @@ int ha_ndb::start_stmt(THD* thd, thr_lock_type type) {
   // Under LOCK TABLES, MariaDB does not open the table again.
   if (thd->locked_tables_mode == LTM_LOCK_TABLES && discover_check_version() != 0)
     return report(thd, {Error::illegal_change, "another server has changed the locked table; run UNLOCK TABLES"});
+  if (table->pos_in_table_list != nullptr && table->pos_in_table_list->partition_names != nullptr)
+    return report(thd, unsupported("the selection of partitions"));
   Session& session = Session::of(thd);
   if (session_ != &session) leave_statement();
   session_ = &session;
@@ -124,7 +140,12 @@ int ha_ndb::extra(ha_extra_function operation) {
 int ha_ndb::fail(const Failure& failure) { return Session::of(ha_thd()).fail(failure); }
 
 void ha_ndb::print_error(int error, myf flags) {
+  if (error == HA_ERR_NO_PARTITION_FOUND) return table->part_info->print_no_partition_found(table, flags);
   if (error != kReported || !ha_thd()->is_error()) ::handler::print_error(error, flags);
+}
+
+bool ha_ndb::is_fatal_error(int error, uint flags) {
+  return error != HA_ERR_NO_PARTITION_FOUND && ::handler::is_fatal_error(error, flags);
 }
 
 bool ha_ndb::get_error_message(int, String* text) {

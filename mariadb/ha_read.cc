@@ -71,6 +71,7 @@ int ha_ndb::rnd_init(bool) {
 }
 
 int ha_ndb::rnd_next(uchar* record) {
+  if (!scan_begins_ && !cursor_) return resume(record, binding_->primary_order(), false);
   Cursor& rows = cursor();
   return deliver(std::exchange(scan_begins_, false) ? rows.scan(cursor_options(Extent::whole)) : rows.next(), record);
 }
@@ -100,6 +101,15 @@ ha_rows ha_ndb::records() {
   counters.scans++;
   const Result<std::uint64_t> count = x.committed().count(cluster_table());
   return count ? *count : HA_POS_ERROR;
+}
+
+// Whether MariaDB can read every value; other front ends may have stored some that it cannot hold.
+int ha_ndb::check(THD*, HA_CHECK_OPT*) {
+  table->use_all_columns();
+  int status = rnd_init(true);
+  while (status == 0) status = rnd_next(table->record[0]);
+  rnd_end();
+  return status == HA_ERR_END_OF_FILE ? HA_ADMIN_OK : HA_ADMIN_FAILED;
 }
 
 const COND* ha_ndb::cond_push(const COND* condition) {
@@ -167,17 +177,23 @@ int ha_ndb::index_read_last_map(uchar* record, const uchar* key, key_part_map pa
 
 // MariaDB may turn round, or walk on beyond the key that it has asked for.
 int ha_ndb::step(uchar* record, bool backwards) {
-  Cursor& rows = cursor();
-  if (rows.backwards() == backwards) {
-    const int status = deliver(rows.next(), record);
-    if (status != HA_ERR_END_OF_FILE || !rows.bounded()) return status;
+  if (cursor_ && cursor_->backwards() == backwards) {
+    const int status = deliver(cursor_->next(), record);
+    if (status != HA_ERR_END_OF_FILE || !cursor_->bounded()) return status;
   }
+  return resume(record, binding_->key(active_index).order, backwards);
+}
+
+// From the last row. A cursor ends with its statement, but HANDLER .. READ NEXT goes on.
+int ha_ndb::resume(uchar* record, const store::SortOrder* order, bool backwards) {
   if (current_.empty()) return HA_ERR_END_OF_FILE;
-  return deliver(rows.go_on(active_index, current_, backwards, cursor_options(Extent::unknown)), record);
+  if (order == nullptr && table->open_by_handler) return fail(unsupported("HANDLER .. NEXT without an ordered index"));
+  Cursor& rows = cursor();
+  return deliver(rows.go_on(order, current_, backwards, cursor_options(Extent::unknown)), record);
 }
 
 int ha_ndb::index_next_same(uchar* record, const uchar* key, uint length) {
-  if (!cursor().bounded() || cursor_->backwards()) return ::handler::index_next_same(record, key, length);
+  if (!cursor_ || !cursor_->bounded() || cursor_->backwards()) return ::handler::index_next_same(record, key, length);
   return deliver(cursor_->next(), record);
 }
 

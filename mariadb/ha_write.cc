@@ -5,6 +5,7 @@
 #include "foreign_keys.h"
 #include "ha_ndb.h"
 #include "handler/rivals.h"
+#include "partitions.h"
 
 namespace ndb::mariadb {
 namespace {
@@ -121,6 +122,7 @@ int ha_ndb::write_row(const uchar* record) {
     if (const int error = update_auto_increment()) return error;
   }
   if (session_->transaction().has_snapshot()) return fail({Error::read_only_snapshot, {}});
+  if (const int error = check_partition(*table)) return error;
   Failure failure = note_number(record);
   if (!failure) failure = binding_->encode(record, {}, session_->transaction(), image_);
   if (failure) return fail(failure);
@@ -136,6 +138,7 @@ int ha_ndb::write_row(const uchar* record) {
 
 int ha_ndb::update_row(const uchar*, const uchar* after) {
   const store::RowShape& shape = cluster_table().shape();
+  if (const int error = check_partition(*table)) return error;
   Failure failure = note_number(after);
   if (!failure) failure = binding_->encode(after, current_, session_->transaction(), image_);
   if (failure) return fail(failure);

@@ -54,7 +54,9 @@ void set_calls(handlerton* engine) {
   engine->discover_table_existence = discover_table_existence;
   engine->show_status = show_status;
   engine->partition_flags = []() -> uint { return HA_CAN_PARTITION | HA_CAN_PARTITION_UNIQUE; };
-  engine->alter_table_flags = [](alter_table_operations) -> alter_table_operations { return 0; };
+  engine->alter_table_flags = [](alter_table_operations) -> alter_table_operations {
+    return HA_PARTITION_FUNCTION_SUPPORTED;
+  };
   engine->flags = HTON_TEMPORARY_NOT_SUPPORTED | HTON_SUPPORTS_FOREIGN_KEYS;
 }
 

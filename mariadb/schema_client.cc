@@ -15,8 +15,15 @@ SchemaClient::SchemaClient(THD* thd) : thd_(thd), schema_(admin::management_sche
   connectstring = settings::connectstring();
 }
 
+// KILL cancels the job. One that has passed its commit point refuses, and the statement then succeeds.
 SchemaClient::JobWatcher SchemaClient::job_watcher() const {
-  return [thd = thd_](const view::Job& job) { thd_progress_report(thd, job.percent, 100); };
+  return [thd = thd_](const view::Job& job) {
+    thd_progress_report(thd, job.percent, 100);
+    if (thd->killed == NOT_KILLED) return;
+    admin::Client other;
+    other.connectstring = settings::connectstring();
+    (void)other.change("ndb cancel reorg", {{"job", std::to_string(job.id)}}, {});
+  };
 }
 
 // Another job may hold the table, as another statement may hold its metadata lock.
@@ -63,7 +70,7 @@ Failure SchemaClient::redefine(const meta::Table& definition, const meta::Table&
 }
 
 Failure SchemaClient::reorganise(const meta::Table& t) {
-  return in_turn([&] { return schema_->reorganise_table(t.name, [&] { return thd_->killed != NOT_KILLED; }); });
+  return in_turn([&] { return schema_->reorganise_table(t.name, [&] { return thd_->killed >= KILL_SERVER; }); });
 }
 
 Failure SchemaClient::await_indexes(const std::string& table) {

@@ -219,7 +219,9 @@ int Session::fail(const Failure& failure) {
   if (lost) thd_->mark_transaction_to_rollback(true);
   const bool waited = first_failure_ != 0 && failure.error == Error::lock_timeout;
   const bool redefined = failure.error == Error::no_such_table || failure.error == Error::no_such_index;
-  if (redefined) dictionary().refresh(os::monotonic_now());
+  // The client's next try must not meet the same old definition.
+  if (redefined || (is_temporary(failure.error) && failure.error != Error::lock_timeout))
+    dictionary().refresh_if_in_contact(os::monotonic_now());
   const int status = report(thd_, x_.interrupted() && is_temporary(failure.error) ? Failure{Error::cancelled, {}}
                                   : waited    ? Failure{Error::row_locked, failure.sentence()}
                                   : redefined ? Failure{Error::stale_view, "the table was changed during the statement"}

@@ -130,7 +130,8 @@ teardown() { close_session; }
   fails 1 "ALTER TABLE t ALGORITHM=COPY, ADD n INT" 1235 copies
   fails 1 "ALTER TABLE t ENGINE=InnoDB" 1235 "another engine"
   fails 1 "CREATE TABLE u (a CHAR(3) COLLATE latin2_czech_cs PRIMARY KEY)" 1235 latin2_czech_cs
-  fails 1 "CREATE TABLE u (a INT PRIMARY KEY) PARTITION BY HASH (a)" 1235 "BY KEY"
+  fails 1 "CREATE TABLE u (a INT) PARTITION BY HASH (a); SELECT * FROM u PARTITION (p0)" 1235 "selection of partitions"
+  on 1 "DROP TABLE u"
   gives 2 "SHOW TABLES" t
 }
 
@@ -152,4 +153,5 @@ teardown() { close_session; }
   ndb-sandbox add --sql-servers=1
   eval "$(ndb-sandbox env)"
   gives 3 "SELECT * FROM t; SELECT default_collation_name FROM information_schema.schemata WHERE schema_name = 'é mpty'" "1;latin1_bin"
+  [[ $(on 3 "SHOW CREATE TABLE t") == *"PARTITION BY KEY"* ]]
 }

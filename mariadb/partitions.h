@@ -1,0 +1,20 @@
+// PARTITION BY. The cluster places rows by a hash of the primary key, or of the part of it that BY KEY names. Other
+// partitions are not stored apart: they only say which rows the table takes.
+#pragma once
+#include "server.h"
+
+#include "meta/table.h"
+
+namespace ndb::mariadb {
+
+void apply_partitions(partition_info& partitions, meta::Table* t);  // REQUIRES: its keys are defined
+int check_partition(TABLE& table);                                  // of record[0]; a handler's status
+// Whether the table's rows, whatever they are, fit its partitions after this ALTER TABLE.
+bool keeps_all_rows(const Alter_info& statement, const partition_info* after);
+
+// MariaDB changes partitions by a copy: it creates a second table, and swaps the two. The engine alters the table
+// online when it is to create the second one, and takes the later steps of that statement as done.
+void note_repartitioned(const THD* thd);
+bool is_repartitioned(const THD* thd);
+
+}  // namespace ndb::mariadb
