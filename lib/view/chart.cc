@@ -77,11 +77,14 @@ void draw(Svg& svg, const Chart& c, const std::vector<double>& x, double top) {
   for (std::size_t i = 0; i < c.series.size(); i++) {
     const std::vector<double>& values = c.series[i].values;
     std::string points;
-    for (std::size_t k = 0; k < values.size() && k < x.size(); k++)
-      points += (k == 0 ? "" : " ") + short_number(x[k]) + "," + short_number(scale.y(values[k]));
+    double end = top + kHeight;
+    for (std::size_t k = 0; k < values.size() && k < x.size(); k++) {
+      if (c.unit == Chart::Unit::microseconds && values[k] == 0) continue;  // no requests, rather than fast ones
+      end = scale.y(values[k]);
+      points += (points.empty() ? "" : " ") + short_number(x[k]) + "," + short_number(end);
+    }
     const char* const colour = i == 0 ? "accent" : "second";
     svg.curve(points, colour);
-    double end = values.empty() ? top + kHeight : scale.y(values.back());
     if (!ends.empty() && std::abs(end - ends.back()) < 15) end = ends.back() + (end >= ends.back() ? 15 : -15);
     ends.push_back(end);
     svg.text(kPlot + 8, end + 4, c.series[i].name, colour);

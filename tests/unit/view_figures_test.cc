@@ -1,6 +1,7 @@
 // The figures that all views share, and how the views fit their room.
 #include <catch2/catch.hpp>
 
+#include "view/chart.h"
 #include "view/figures.h"
 #include "view/letters.h"
 #include "view/status_page.h"
@@ -113,4 +114,9 @@ TEST_CASE("the bars of the map lie below the names, however long those are") {
   const auto y_from = [&](std::size_t at) { return std::stod(svg.substr(svg.find(" y=\"", at) + 4)); };
   CHECK(y_from(svg.rfind("<text", svg.find("WWW"))) + 4 <= y_from(svg.find("<rect")));
   CHECK_THAT(svg, Contains("W… and 1 more"));
+}
+
+TEST_CASE("a moment without requests is no point on a curve of latencies") {
+  const Chart chart{"waits", Chart::Unit::microseconds, {{"reads", {100, 0, 100}}}};
+  CHECK_THAT(charts_svg({0, 1, 2}, {chart}), Contains(R"(points="0,134 700,134")"));
 }
