@@ -320,7 +320,9 @@ class LoopHost : public client::Host {
   }
   void still_waits(Time unanswered) override {
     if (unanswered < os::Waiting::kSilenceMax) return os::Waiting::look();
-    const os::Waiting waiting("for the data nodes to answer; 'ndb-mgm why' says whether they serve", unanswered);
+    // The client cannot tell them apart: a request that waits for a lock is not answered either.
+    const os::Waiting waiting("for a lock, or for the data nodes to answer; 'ndb-mgm why' says whether they serve",
+                              unanswered);
     os::Waiting::look();
   }
   bool inherited() const override { return forks_ != os::forks(); }

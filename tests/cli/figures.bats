@@ -66,13 +66,18 @@ job() { ndb-reorg status --format=json | jq ".$1"; }
   echo "BEGIN; UPDATE t SET n = -1 WHERE id = 1; SELECT 'locked' FROM t WHERE id = 1 FOR UPDATE;" >&"$holder"
   echo ".timer off" >&"$holder" # a command flushes the output
   until_true grep -q locked "$DIR/holder.out"
-  NDB_WAIT_NOTES=1 ndb-sql -e 'UPDATE t SET n = n - 1 WHERE id = 1' 2>"$DIR/waiter.err" 3>&- {holder}>&- &
-  local waiter=$!
-  until_true grep -qx 'ndb-sql: waiting for a lock that another transaction holds' "$DIR/waiter.err"
+  # The client repeats the first request of a statement; after a later one, the session repeats the statement.
+  NDB_WAIT_NOTES=1 ndb-sql -e 'UPDATE t SET n = n - 1 WHERE id = 1' 2>"$DIR/first.err" 3>&- {holder}>&- &
+  local first=$!
+  NDB_WAIT_NOTES=1 ndb-sql -e "UPDATE t SET n = n - 1 WHERE id = (SELECT n - 1 FROM t WHERE id = 2)" 2>"$DIR/second.err" 3>&- {holder}>&- &
+  local second=$!
+  until_true grep -q '^ndb-sql: waiting for a lock, or for the data nodes' "$DIR/first.err"
+  until_true grep -qx 'ndb-sql: waiting for a lock that another transaction holds' "$DIR/second.err"
   echo 'COMMIT;' >&"$holder"
   exec {holder}>&-
-  wait "$waiter"
-  [[ $(ndb-sql --format=csv -e 'SELECT n FROM t WHERE id = 1') == *-2* ]]
+  wait "$first"
+  wait "$second"
+  [[ $(ndb-sql --format=csv -e 'SELECT n FROM t WHERE id = 1') == *-3* ]]
 }
 
 @test "the page lists servers, backups and events, and keeps the size of a table when a node is down" {
