@@ -38,3 +38,11 @@
       ndb.cluster.node:
         connectstring: "{{ ndb_connectstring }}"
       run_once: true
+
+- name: Deploy the SQL servers, one after the other
+  hosts: "{{ 'sql_servers' if 'sql_servers' in groups else '!all' }}"
+  become: true
+  gather_facts: false
+  serial: 1
+  roles:
+    - ndb.cluster.sql_server

@@ -1,5 +1,5 @@
 # Installs the newest packages and restarts the servers that run an old program, one after the other, while the cluster
-# serves: first the management servers, then the data nodes.
+# serves: first the management servers, then the data nodes, then the SQL servers.
 - name: Upgrade the packages
   hosts: ndb
   become: true
@@ -80,3 +80,12 @@
       when: ndb_raise_feature_level | bool and not (ansible_check_mode and ndb_restarted is changed)
       run_once: true
       delegate_to: "{{ ndb_admin_host }}"
+
+- name: Upgrade the SQL servers, one after the other
+  hosts: "{{ 'sql_servers' if 'sql_servers' in groups else '!all' }}"
+  become: true
+  gather_facts: false
+  serial: 1
+  roles:
+    - role: ndb.cluster.sql_server
+      ndb_package_state: latest

@@ -17,7 +17,7 @@ teardown_file() { [ -z "${DIR:-}" ] || stop_cluster; }
 
 @test "playbooks have no errors, and everything is documented" {
   cd "$DIR/collections/ansible_collections/ndb/cluster" || return 1
-  ansible-playbook -i examples/hosts.yml --syntax-check playbooks/*-*.yml playbooks/{backup,deploy,upgrade}.yml
+  ansible-playbook -i examples/hosts.yml --syntax-check playbooks/*-*.yml playbooks/{backup,certificates,deploy,upgrade}.yml
   for module in plugins/modules/*.py; do modules+=("ndb.cluster.$(basename "$module" .py)"); done
   ansible-doc --json "${modules[@]}" | json '[1 / len(m["doc"]["options"]) for m in j.values()]'
 }
@@ -38,4 +38,15 @@ teardown_file() { [ -z "${DIR:-}" ] || stop_cluster; }
   ansible localhost -m template -a "src=$BATS_TEST_DIRNAME/../../ansible/roles/server/templates/directories.conf.j2 dest=$DIR/unit.conf" \
     -e '{"ndb_data_dir": "/home/db", "ndb_backup_dir": "/homes", "ndb_parameters": {"FileSystemPath": "/usr/local/db", "DataMemory": 5}}'
   [ "$(tail -n +2 "$DIR/unit.conf")" = $'[Service]\nBindPaths="-/home/db"\nReadWritePaths="-/usr/local/db"' ]
+}
+
+# bats test_tags=long
+@test "an SQL server gets a certificate for its tables, once, and no operator's" {
+  ndb-cert init --dir="$DIR/ca"
+  issue() { ansible localhost -m ndb.cluster.certificates -a "dir=$DIR/ca client='{{ c }}'" -e "{c: {name: mariadb@h4, $1}}"; }
+  [[ $(issue "tables: ['shop.*']") == *CHANGED*mariadb@h4/* ]]
+  [[ $(issue "tables: ['shop.*']") == *SUCCESS* ]]
+  run ndb-cert list --dir="$DIR/ca"
+  [[ $output == *mariadb@h4*application*'shop.*'* && $output != *operator* ]]
+  [[ $(issue 'role: operator') == *FAILED*'other rights; revoke it first'* ]]
 }

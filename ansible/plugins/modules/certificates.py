@@ -7,8 +7,15 @@ extends_documentation_fragment: [ndb.cluster.tools]
 options:
   dir: {description: The directory of the authority., type: path, required: true}
   nodes: {description: The ids of the host's servers., type: list, elements: int, default: []}
-  host: {description: Its name or address., type: str, required: true}
-  operator: {description: The name of the certificate for its tools., type: str, required: true}
+  host: {description: Its name or address; needed with I(nodes)., type: str}
+  operator: {description: The name of the certificate for its tools., type: str}
+  client:
+    description: The certificate of a program on it, such as an SQL server.
+    type: dict
+    suboptions:
+      name: {description: Its name., type: str, required: true}
+      role: {description: Its role., type: str, choices: [application, operator], default: application}
+      tables: {description: "What an application may read, write and define.", type: list, elements: str, default: ["*"]}
   renew_within: {description: Renew those that expire within so many days., type: int, default: 30}
   trusted: {description: "The hosts' NDB-Cluster-cert files; each must know the authority.", type: list, elements: str, default: []}
   lists: {description: "The hosts' ndb-revoked files; the authority must know their revocations.", type: list, elements: str, default: []}
@@ -27,6 +34,10 @@ import shutil
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.ndb.cluster.plugins.module_utils.tools import DONE, OPTIONS, Tools
+
+CLIENT = {"name": {"type": "str", "required": True},
+          "role": {"type": "str", "choices": ["application", "operator"], "default": "application"},
+          "tables": {"type": "list", "elements": "str", "default": ["*"]}}
 
 
 def certificates_in(text):
@@ -60,15 +71,27 @@ def own_list(directory):
         return file.read()
 
 
+def clients(p):
+    """The options of ndb-cert for each client."""
+    found = {p["operator"]: ["--role=operator"]} if p["operator"] else {}
+    if p["client"]:
+        tables = p["client"]["tables"] if p["client"]["role"] == "application" else []
+        found[p["client"]["name"]] = ["--role=" + p["client"]["role"],
+                                      *("--%s=%s" % (right, table) for right in ("write", "schema") for table in tables)]
+    return found
+
+
 def main():
     module = AnsibleModule({**OPTIONS, "dir": {"type": "path", "required": True},
                             "nodes": {"type": "list", "elements": "int", "default": []},
-                            "host": {"type": "str", "required": True}, "operator": {"type": "str", "required": True},
+                            "host": {"type": "str"}, "operator": {"type": "str"}, "client": {"type": "dict", "options": CLIENT},
                             "renew_within": {"type": "int", "default": 30},
                             "trusted": {"type": "list", "elements": "str", "default": []},
                             "lists": {"type": "list", "elements": "str", "default": []},
                             "revoked": {"type": "list", "elements": "str", "default": []}}, supports_check_mode=True)
     p, tools = module.params, Tools(module)
+    if p["nodes"] and not p["host"]:
+        module.fail_json(msg="the certificates of nodes need their host")
     own = os.path.join(p["dir"], "NDB-Cluster-cert")
     if os.path.exists(own):
         with open(own, encoding="ascii") as file:
@@ -87,8 +110,9 @@ def main():
     directory = os.path.join(module.tmpdir, "ca") if module.check_mode else p["dir"]
     if module.check_mode and os.path.isdir(p["dir"]):
         shutil.copytree(p["dir"], directory)
-    holders = [p["operator"]] + ["node-%d" % n for n in p["nodes"]]
-    commands = [["init"], ["client", p["operator"], "--role=operator"], *(["node", n, "--host", p["host"]] for n in p["nodes"]),
+    holders = list(clients(p)) + ["node-%d" % n for n in p["nodes"]]
+    commands = [["init"], *(["client", name, *options] for name, options in clients(p).items()),
+                *(["node", n, "--host", p["host"]] for n in p["nodes"]),
                 ["renew", *holders, "--within", p["renew_within"]], *(["revoke", name] for name in p["revoked"])]
     changes = [tools.run("ndb-cert", *words, "--dir", directory)["changed"] for words in commands]
     files = [h + "/" + name for h in holders if os.path.isdir(os.path.join(p["dir"], h))

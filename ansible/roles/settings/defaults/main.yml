@@ -23,6 +23,13 @@ ndb_ca_dir: /etc/ndb/ca
 ndb_renew_within_days: 30
 ndb_revoked: []  # names of holders
 
+# The hosts of the group sql_servers run MariaDB with the storage engine.
+ndb_sql_package_file: ""  # mariadb-plugin-ndb on the control machine, if no repository has it
+ndb_sql_options: {}  # of the server, such as {default_storage_engine: NDBCLUSTER, default_tmp_storage_engine: InnoDB}
+ndb_sql_role: application  # of its certificate; REORGANIZE PARTITION needs operator
+ndb_sql_tables: ["*"]  # which an application may read, write and define, such as shop.*
+ndb_sql_tls_dir: /etc/mysql/ndb-tls
+
 # How long a data node may take to restart, in seconds.
 ndb_restart_timeout: 1800
 

@@ -1,0 +1,3 @@
+- ansible.builtin.import_tasks: install.yml
+- ansible.builtin.import_tasks: certificates.yml
+- ansible.builtin.import_tasks: start.yml
