@@ -43,6 +43,21 @@ bool adds_check(const TABLE& before, const TABLE& after, const Alter_inplace_inf
   return false;
 }
 
+// The cluster knows no UNSIGNED fractions and no FLOAT(M,D), so it would leave the rows as they are.
+bool narrows_number(const TABLE& after, const Alter_inplace_info& info) {
+  Field** next = after.field;
+  for (const Create_field& given : items_of(info.alter_info->create_list)) {
+    const Field* old = given.field;
+    const Field* field = *next++;
+    const bool real = field->cmp_type() == REAL_RESULT;
+    if (old == nullptr || (!real && field->cmp_type() != DECIMAL_RESULT)) continue;
+    if (field->is_unsigned() && !old->is_unsigned()) return true;
+    if (!real || field->decimals() >= FLOATING_POINT_DECIMALS) continue;
+    if (old->decimals() != field->decimals() || old->field_length > field->field_length) return true;
+  }
+  return false;
+}
+
 Failure check_supported(const Alter_inplace_info& info) {
   // The rows of other servers would not be tested, or computed anew.
   constexpr alter_table_operations kRefused = ALTER_STORED_GCOL_EXPR | ALTER_ADD_PERIOD | ALTER_ADD_SYSTEM_VERSIONING;
@@ -86,6 +101,8 @@ int ha_ndb::create(const char* path, TABLE* form, HA_CREATE_INFO* info) {
     const Failure failure = static_cast<ha_ndb*>(source->table->file)->repartition(*form, *info);
     return failure ? report_change(thd, failure) : 0;
   }
+  if (!alters && (info->data_file_name != nullptr || info->index_file_name != nullptr))
+    return report(thd, unsupported("DATA DIRECTORY and INDEX DIRECTORY"));
   auto t = definition_of(thd, *form, TableName::of_path(path), form->part_info);
   Failure failure = t.failure();
   if (!failure && info->alter_info != nullptr) failure = add_foreign_keys(thd, *info->alter_info, &*t);
@@ -164,6 +181,8 @@ enum_alter_inplace_result ha_ndb::check_if_supported_inplace_alter(TABLE* altere
   if (!failure) failure = planned->alteration.plan(*altered, *info->alter_info, *info->create_info);
   if (!failure && adds_check(*table, *altered, *info) && has_rows())
     failure = unsupported("adding a CHECK constraint to a table that has rows; add it with ndb-sql");
+  if (!failure && narrows_number(*altered, *info) && has_rows())
+    failure = unsupported("making a fraction UNSIGNED, or a narrower FLOAT(M,D), in a table that has rows");
   if (failure) {
     report(thd, failure);
     return HA_ALTER_ERROR;

@@ -106,6 +106,7 @@ teardown() { close_session; }
   fails 1 "ALTER TABLE t ADD c INT, ADD UNIQUE (a)" 1062
   fails 1 "ALTER TABLE t CHANGE b c VARCHAR(2)" 1264
   fails 1 "ALTER TABLE t ADD CHECK (a > 1)" 1235
+  fails 1 "ALTER TABLE t MODIFY a DECIMAL UNSIGNED" 1235 UNSIGNED
   [ "$(on 2 "SHOW CREATE TABLE t")" = "$before" ]
 }
 
@@ -125,6 +126,7 @@ teardown() { close_session; }
   on 1 "CREATE TABLE t (id INT PRIMARY KEY, body TEXT)"
   fails 1 "ALTER TABLE t ADD FULLTEXT (body)" 1214 FULLTEXT
   fails 1 "CREATE TABLE u (p POINT NOT NULL, SPATIAL KEY (p))" 1464 SPATIAL
+  fails 1 "CREATE TABLE u (a INT) DATA DIRECTORY='$DIR'" 1235 "DATA DIRECTORY"
   fails 1 "XA START 'x'; INSERT INTO t VALUES (1, '')" 1235 XA
   fails 1 "ALTER TABLE t ADD UNIQUE (body)" 1235 "unique key"
   fails 1 "ALTER TABLE t ALGORITHM=COPY, ADD n INT" 1235 copies
