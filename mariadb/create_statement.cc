@@ -125,7 +125,8 @@ std::string create_statement(const meta::Table& t) {
   const TypeWriter types(t);
   std::string items;
   const auto add = [&](const std::string& item) { items += (items.empty() ? "" : ", ") + item; };
-  for (std::uint16_t n = 0; n < t.columns.size(); n++) {
+  const auto count = static_cast<std::uint16_t>(t.columns.size());
+  for (std::uint16_t n = 0; n < count; n++) {
     const meta::Column& c = t.columns[n];
     if (c.hidden) continue;
     add(fmt::format("{} {} {}NULL{}{}{} COMMENT {}", quoted_name(c.name), types.type_of(c, n), c.nullable ? "" : "NOT ",

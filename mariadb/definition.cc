@@ -230,7 +230,7 @@ void note_server_rules(const TABLE& form, meta::Table* t) {
 
 Failure apply_comment(THD* thd, meta::Table* t) {
   sql::DefinitionContext context;
-  const Failure failure = sql::set_comment_options(context, t);
+  Failure failure = sql::set_comment_options(context, t);
   for (const std::string& warning : context.warnings)
     push_warning(thd, Sql_condition::WARN_LEVEL_WARN, ER_ILLEGAL_HA_CREATE_OPTION, warning.c_str());
   return failure;

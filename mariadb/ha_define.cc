@@ -87,7 +87,7 @@ Failure ha_ndb::repartition(TABLE& altered, const HA_CREATE_INFO& options) {
   Alteration alteration(thd, definition());
   if (Failure f = alteration.plan(altered, *options.alter_info, options)) return f;
   thd_progress_init(thd, 1);
-  const Failure failure = alteration.carry_out();
+  Failure failure = alteration.carry_out();
   thd_progress_end(thd);
   if (!failure) note_repartitioned(thd);
   return failure;

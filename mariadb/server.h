@@ -33,6 +33,8 @@ inline bool is_ours(const handlerton* engine) {
 }
 
 // Of what the engine does not support; the client gets error 1235.
-inline Failure unsupported(std::string what) { return {Error::not_supported, "ENGINE=NDB does not support " + what}; }
+inline Failure unsupported(const std::string& what) {
+  return {Error::not_supported, "ENGINE=NDB does not support " + what};
+}
 
 }  // namespace ndb::mariadb

@@ -77,7 +77,7 @@ ServerImage current_image(const meta::Table& t) {
 }
 
 Result<std::string> stored_image(const meta::Table& definition, TABLE_SHARE* share, const meta::Table* before) {
-  const auto frm = frm_of(share);
+  auto frm = frm_of(share);
   if (!frm) return frm;
   uLongf size = ::compressBound(frm->size());
   std::string packed(size, '\0');

@@ -144,7 +144,7 @@ Failure Session::find_culprit(const Failure& failure) {
   const handler::Transaction::Mark mark = std::exchange(batch_, 0);
   if (x_.open()) x_.roll_back(mark);
   for (const Step& step : batch) {
-    const Failure own = x_.open() ? apply(step, false) : batch.size() == 1 ? failure : Failure{};
+    Failure own = x_.open() ? apply(step, false) : batch.size() == 1 ? failure : Failure{};
     if (!own) continue;
     step.table->blame(step, own);
     return own;
