@@ -251,6 +251,7 @@ int serve(const Options& o, Plan& p, os::Daemon& daemon, std::optional<mgmt::Rej
   mgmt::ServerOptions options = server_options(o, p, raft_id, *port);
   options.rejoining = &rejoining;
   if (rejoining) options.follow(*rejoining);
+  if (rejoining) options.reload = o.reload || options.initial;  // else its file may be outdated
   if (!rejoining) options.cluster_set_aside = earlier.cluster_set_aside(store);
   Names names(loop);
   AuditFile audit(fmt::format("{}/ndb_{}_audit.log", p.directory, p.node));

@@ -195,13 +195,9 @@ void Server::start_member(bool bootstrap) {
   if (Failure f = plane_.start(bootstrap)) fail("cannot open the metadata log: " + f.sentence());
 }
 
-// A server without a log is asked to read its file, unless it is only being added to others that have a configuration.
+// A server that has merely lost its files may have an outdated one, which would undo later changes.
 bool Server::applies_file() const {
-  if (options_.reload) return true;
-  if (!was_empty_ || options_.join || !catalog()->started) return false;
-  return options_.initial || std::ranges::none_of(peers_.links(wire::PeerKind::mgm), [&](env::LinkId link) {
-           return peers_.hello_of(link)->cluster_id != 0;
-         });
+  return options_.reload || (options_.initial && was_empty_ && !options_.join && catalog()->started);
 }
 
 bool Server::file_is_pending() const { return file_ && options_.reload && (!file_checked_ || !file_request_.none()); }
