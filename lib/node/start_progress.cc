@@ -82,7 +82,8 @@ std::string StartProgress::standing(bool wanted, bool damaged) const {
   if (damaged) return who + " is waiting for a node of its group that has its rows: its own files are damaged";
   const bool waits =
       context_.workers.recovered() && !cluster_waits_.empty() && context_.now >= cluster_waits_since_ + kHeardOf;
-  return waits ? who + " is waiting " + cluster_waits_ : std::string();
+  const bool for_itself = cluster_waits_.starts_with("for " + who + " (");  // the leader has yet to hear of it
+  return waits && !for_itself ? who + " is waiting " + cluster_waits_ : std::string();
 }
 
 }  // namespace ndb::node

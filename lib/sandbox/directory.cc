@@ -26,6 +26,18 @@ NodeId server_of(std::string_view name) {
                                                                                            : 0;
 }
 
+// A server that restarts itself keeps its process, but holds its pid file again only when it has its configuration.
+std::optional<pid_t> restarting_server(const std::string& pid_file, const std::string& directory) {
+  const std::string text = *os::read_file(pid_file, kMarkerBytesMax);
+  std::int64_t process = 0;
+  if (!parse_number(text.substr(0, text.find('\n')), &process) || process <= 1) return std::nullopt;
+  std::error_code gone;
+  const bool is_here = std::filesystem::read_symlink(fmt::format("/proc/{}/cwd", process), gone) == directory;
+  const std::string program = std::filesystem::read_symlink(fmt::format("/proc/{}/exe", process), gone).filename();
+  if (!is_here || !(program.starts_with("ndb-node") || program.starts_with("ndb-mgmd"))) return std::nullopt;
+  return static_cast<pid_t>(process);
+}
+
 bool belongs_to_sandbox(std::string_view name) {
   return server_of(name) != 0 || name == Directory::kConfiguration || name == Directory::kProposal ||
          name == Directory::kPort || name == SqlServers::kFolder || name == "BACKUP";
@@ -103,7 +115,9 @@ std::map<NodeId, pid_t> Directory::servers() const {
   if (!names) return running;
   for (const std::string& name : *names) {
     if (server_of(name) == 0 || !name.ends_with(".pid")) continue;
-    if (const auto process = holder_of(file(name))) running[server_of(name)] = *process;
+    std::optional<pid_t> process = holder_of(file(name));
+    if (!process) process = restarting_server(file(name), path_);
+    if (process) running[server_of(name)] = *process;
   }
   return running;
 }

@@ -74,6 +74,14 @@ count() { ndb-sql --format=csv -e 'SELECT count(*) FROM t' | tail -n 1 | tr -d '
   [ "$(count)" = 1 ]
 }
 
+@test "destroy ends a server that does not hold its pid file, as during a restart" {
+  ndb-sandbox start --dir=box --nodes=1
+  cp box/ndb_1.pid unlocked
+  mv unlocked box/ndb_1.pid
+  ndb-sandbox destroy --dir=box
+  nothing_left
+}
+
 @test "the name of the directory stays text, and other files are never removed" {
   name="it's a #box \$(touch hit)"
   ndb-sandbox start --dir="$name" --nodes=1
