@@ -180,7 +180,7 @@ EOF
 @test "definitions that would not mean what they say are refused" {
   python <<'EOF'
 for column, words in [("t INT AS (id * 2)", "GENERATED"), ("t DATETIME DEFAULT CURRENT_DATE", "CURRENT_TIMESTAMP"),
-                      ("t TIME CHECK ((t) - 1 > 0)", "unixepoch"), ("t TEXT UNIQUE", "VARCHAR")]:
+                      ("t TIME CHECK ((t) - 1 > 0)", "unixepoch"), ("t TEXT UNIQUE", "t(100)")]:
     refused(db, f"SELECT ndb_sql('CREATE TABLE no (id INT PRIMARY KEY, {column})')", words)
 rows("SELECT ndb_sql('CREATE TABLE yes (id INT PRIMARY KEY, t DATE CHECK (unixepoch(t) - id > 0), UNIQUE u (t)); ALTER TABLE yes DROP UNIQUE u')")
 EOF
