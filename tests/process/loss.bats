@@ -107,6 +107,8 @@ rows_of_t() { ndb-sql --format=tsv -e 'SELECT count(*) FROM t' | tail -n 1; }
   echo $! >"$DIR/second.started"
   linked() { [ "$(grep -c 'node [12] connected' "$1")" -ge 2 ]; }
   until_true linked "$DIR/second/ndb_11_cluster.log"
+  has_joined() { [ "$(ndb-mgm -c "127.0.0.1:$second" show --format=json | jq .generation)" = 2 ]; }
+  until_true has_joined # else its file is outdated before it has compared it
   moved=$(free_port)
   sed -i "s/=$PORT\$/=$moved/" "$DIR/config.ini"
   ndb-config apply "$DIR/config.ini" --accept-warnings
