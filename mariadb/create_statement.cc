@@ -18,11 +18,12 @@ class TypeWriter {
  public:
   explicit TypeWriter(const meta::Table& t) {
     std::uint64_t row_bytes = 0;
-    for (const meta::Column& c : t.columns) row_bytes += c.collation == meta::Collation::none ? 4 * c.length : c.length;
+    for (const meta::Column& c : t.columns)
+      row_bytes += c.collation == meta::Collation::none ? std::uint64_t{4} * c.length : c.length;
     wide_ = row_bytes > 60'000;
     const auto note = [&](const std::vector<std::uint16_t>& columns) {
       std::uint64_t bytes = 0;
-      for (const std::uint16_t c : columns) bytes += 4 * bytes_max(t.columns[c]);
+      for (const std::uint16_t c : columns) bytes += std::uint64_t{4} * bytes_max(t.columns[c]);
       if (bytes > MAX_KEY_LENGTH) binary_.insert(binary_.end(), columns.begin(), columns.end());
     };
     note(t.primary_key);

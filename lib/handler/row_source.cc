@@ -78,8 +78,8 @@ Failure RowSource::by_unique_unchanged(std::size_t index, client::Values values)
     x_.begin();
     if (Failure f = x_.flush()) return f;
   }
-  const Failure f = found(locks() ? x_.client().read_unique(table_, index, values, &one_, locking_.lock, locking_.wait)
-                                  : committed_.read_unique(table_, index, values, &one_));
+  Failure f = found(locks() ? x_.client().read_unique(table_, index, values, &one_, locking_.lock, locking_.wait)
+                            : committed_.read_unique(table_, index, values, &one_));
   store::KeyBuffer buffer;
   at_end_ = at_end_ || x_.own(table_.id(), table_.shape().key_of(image_, buffer)) != nullptr;
   return f;
@@ -240,7 +240,7 @@ Result<bool> RowSource::bring_up_to_date() {
   const Bytes key = table_.shape().key_of(image_, buffer);
   const auto* mine = x_.own(table_.id(), key);
   if (mine == nullptr && !own_keys_.contains(table_.shape(), key)) return true;
-  const Result<bool> exists = mine != nullptr ? mine->has_value() : committed_.read(table_, key, &one_);
+  Result<bool> exists = mine != nullptr ? mine->has_value() : committed_.read(table_, key, &one_);
   if (mine != nullptr && *exists) one_ = **mine;
   image_ = one_;
   return exists;

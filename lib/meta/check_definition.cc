@@ -82,12 +82,13 @@ Failure check_details(const Table& t) {
   if (std::max(t.server_image.size(), t.server_rule.size()) > limits::kMetaTextBytesMax)
     return bad("the SQL server's definition is too long");
   if (t.first_number > INT64_MAX) return bad("the first AUTO_INCREMENT number must be below 2^63");
-  for (std::uint16_t i = 0; i < t.columns.size(); i++) {
+  for (std::size_t i = 0; i < t.columns.size(); i++) {
     const Column& c = t.columns[i];
     std::string wrong = wrong_details(c);
     const bool generated = c.type == Type::binary && c.length == kHiddenKeyBytes;
     const bool numbered = c.type == Type::ubigint && c.auto_increment;
-    if (c.hidden && t.owner == 0 && (t.hidden_key() != i || t.columns.size() == 1 || !(generated || numbered)))
+    if (c.hidden && t.owner == 0 &&
+        (t.hidden_key() != static_cast<int>(i) || t.columns.size() == 1 || !(generated || numbered)))
       wrong = "only the key of a table that was defined without one is hidden";
     if (c.now_on_update && std::ranges::count(t.primary_key, i) != 0)
       wrong = "a column of the primary key cannot change ON UPDATE";

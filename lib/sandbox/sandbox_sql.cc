@@ -49,7 +49,7 @@ Failure Sandbox::start_sql_servers(unsigned wanted, Started* started) {
 Failure Sandbox::stop_sql_servers() {
   const std::map<unsigned, pid_t> running = sql_.running();
   for (const auto& [server, process] : running) ::kill(process, SIGTERM);
-  const Failure failure = await("the SQL servers to end", [&] {
+  Failure failure = await("the SQL servers to end", [&] {
     return std::ranges::all_of(running, [](const auto& server) { return has_ended(server.second); });
   });
   kill_sql_servers([](unsigned) { return true; });

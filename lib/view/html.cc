@@ -69,7 +69,7 @@ Html& Html::table(const std::vector<std::string_view>& names, const std::vector<
 
 void Html::cell(std::string_view name, std::string words, std::string_view of_class) {
   constexpr std::size_t kLongBytes = 20;  // a longer text may break within a word, so that it never widens the page
-  std::ranges::replace(words, '\n', ' ');
+  std::replace(words.begin(), words.end(), '\n', ' ');
   std::string classes(of_class);
   const auto also = [&](std::string_view more) { classes.append(classes.empty() ? "" : " ").append(more); };
   if (name.starts_with('#')) also("n");

@@ -142,7 +142,8 @@ def script(seed, count):
         if draw < 0.003:
             yield alteration(r, t)
         elif draw < 0.1:
-            yield r.choice(["BEGIN", "BEGIN", "COMMIT", "ROLLBACK", "SAVEPOINT a", "SAVEPOINT b", "ROLLBACK TO a", "ROLLBACK TO b"])
+            yield r.choice(["BEGIN", "BEGIN", "COMMIT", "ROLLBACK",
+                            "SAVEPOINT a", "SAVEPOINT b", "ROLLBACK TO a", "ROLLBACK TO b"])
         else:
             yield change(r, t) if draw < 0.55 else query(r, t, r.choice(tables))
     yield "COMMIT"

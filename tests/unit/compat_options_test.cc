@@ -59,7 +59,7 @@ TEST_CASE("every option of every program is taken or refused by name, in each sp
       std::string underscored(o.name);
       std::ranges::replace(underscored, '-', '_');
       const std::string value = o.takes == Takes::nothing ? "" : "7", assigned = value.empty() ? "" : "=7";
-      Words spellings{fmt::format("--{}{}", o.name, assigned), "--loose_" + underscored + assigned};
+      Words spellings{fmt::format("--{}{}", o.name, assigned), fmt::format("--loose_{}{}", underscored, assigned)};
       if (o.letter != 0) spellings.push_back(fmt::format("-{}{}", o.letter, value));
       for (const std::string& word : spellings) {
         const auto a = Arguments::read({program.program, true}, Words{word});

@@ -15,7 +15,7 @@ struct ThreeTables : tests::SqlWorld {
     for (const std::string name : {"main", "shop", "crm"}) {
       REQUIRE(sql("CREATE TABLE " + name + ".t (id INT PRIMARY KEY, v VARCHAR(9), price DECIMAL(30,2) DEFAULT 0.5)") ==
               "");
-      REQUIRE(sql("INSERT INTO " + name + ".t (id, v) VALUES (1, '" + name + "')") == "");
+      REQUIRE(sql(fmt::format("INSERT INTO {0}.t (id, v) VALUES (1, '{0}')", name)) == "");
     }
   }
   std::string resolved(const std::string& statement, const char* current = "shop") const {
