@@ -55,6 +55,7 @@ enum class Effect : std::uint8_t {
   refused,  // unless it is off or has the value `target`; `note` says what to use instead
 };
 
+// NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): the members are in the order of the table's columns
 struct Option {
   unsigned programs;
   std::string_view name;  // with hyphens

@@ -82,27 +82,27 @@ class RowSource {
   CommittedRows committed_;  // as of the last positioning
   client::ScanOptions options_;
   const store::SortOrder* order_ = nullptr;  // of the range
-  bool sorted_ = false;
-  std::optional<store::Filter> filter_;  // of options_, once it is needed; or for the copy
+  std::optional<store::Filter> filter_;      // of options_, once it is needed; or for the copy
   // The rows that the transaction had changed when the scan began. They come from here, and all others from the data
   // nodes, so each comes once, whatever the program changes or commits while its cursor is open.
   OwnRows::Keys own_keys_;
   SortedRows own_;  // the next one last
   std::optional<client::Scan> scan_;
   Queue scanned_;
-  Queue ready_;            // these come first, and need no lock any more
-  std::size_t piece_ = 0;  // so many bytes of rows at once
-  bool scan_over_ = true;
+  Queue ready_;                // these come first, and need no lock any more
+  std::size_t piece_ = 0;      // so many bytes of rows at once
   std::uint64_t counted_ = 0;  // rows of a count that were not returned yet
   std::uint64_t passed_ = 0;   // and those before the present one
-  bool counting_ = false;
   TableCopy* copy_ = nullptr;
   std::uint32_t copied_row_ = 0;
   std::vector<std::uint16_t> equal_columns_;
   std::string equal_;
-  bool at_end_ = true;
   std::string one_;
   Bytes image_;
+  bool sorted_ = false;
+  bool scan_over_ = true;
+  bool counting_ = false;
+  bool at_end_ = true;
 };
 
 }  // namespace ndb::handler
