@@ -37,8 +37,9 @@ Failure SchemaClient::in_turn(const std::function<Result<Version>()>& change) {
     my_sleep(50'000);
   }
   if (!done) return done.failure();
-  outlast_leases(thd_);
-  return dictionary().await(*done);
+  const Failure unknown = dictionary().await(*done);
+  outlast_leases(thd_);  // until now, a data node may have given another server the old catalog
+  return unknown;
 }
 
 Failure SchemaClient::create(const meta::Table& t) {
