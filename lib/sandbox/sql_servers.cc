@@ -137,6 +137,7 @@ default_storage_engine = NDBCLUSTER
 default_tmp_storage_engine = InnoDB
 character_set_server = utf8mb4
 innodb_log_file_size = 16M
+ndb_wait_connected = 30
 )",
                         installation->options));
 }

@@ -2,10 +2,12 @@
 # A sandbox with MariaDB servers, for the tests of the storage engine. Load `cluster` first.
 
 # start_sql [OPTION..]: for setup_file. The options go to 'ndb-sandbox start'; without any, it has two SQL servers.
+# Its leases are long, so that a busy machine expels no data node. The cluster still notices a killed one at once.
 start_sql() {
   DIR=$(mktemp -d)
   export DIR
-  ndb-sandbox start --dir="$DIR/box" --set=DataMemory=128M "${@:---sql-servers=2}" >&2
+  ndb-sandbox start --dir="$DIR/box" --set=DataMemory=128M --set=HeartbeatIntervalDbDb=1500 \
+    "${@:---sql-servers=2}" >&2
   eval "$(ndb-sandbox env --dir="$DIR/box")"
 }
 stop_sql() {

@@ -24,6 +24,7 @@ kill_server() {
 # traffic NAME SERVER COMMAND..: sends what the command prints, again and again until stop_traffic. A line is one query.
 traffic() {
   local files=$DIR/$DB.$1
+  touch "$files.out"
   (while [ ! -e "$DIR/$DB.enough" ]; do
     "${@:3}" | mariadb --no-defaults --socket="$(socket_of "$2")" --batch --skip-column-names --force --unbuffered \
       --skip-print-query-on-error --delimiter=// "$DB" || true
@@ -87,6 +88,7 @@ close_bank() {
 
 @test "transfers go on when a data node is killed" {
   open_bank
+  until_voters 3
   kill_server ndb_1
   traffic_goes_on
   start_again
@@ -122,7 +124,7 @@ kill_query() {
   open_session 2
   say "BEGIN; UPDATE t SET n = 1 WHERE id = 1" # the job cannot end before this does
   fails 1 "ALTER TABLE t MODIFY n BIGINT" 1317 3>&- &
-  has_job() { ndb-reorg status --format=json | grep -q "$DB"; }
+  has_job() { ndb-reorg status --format=json | grep -qF "$DB.t"; }
   until_true has_job
   kill_query "ALTER%"
   wait $!

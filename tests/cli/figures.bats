@@ -6,7 +6,7 @@ setup_file() {
   load ../process/live
   WEB=$(free_port)
   export WEB MGMD_OPTIONS="--metrics-address=127.0.0.1:$WEB"
-  start_cluster 1 2 3:free 4:free
+  DEFAULTS=HeartbeatIntervalDbDb=1500 start_cluster 1 2 3:free 4:free
   load_rows 3000
   ndb-nodegroup create --nodes=3,4
 }
@@ -28,7 +28,7 @@ print(re.sub("<[^>]*>", "|", u.urlopen(sys.argv[1], timeout=10).read().decode())
 job() { ndb-reorg status --format=json | jq ".$1"; }
 
 @test "all views show the same share of a job with several tables, and count each row once" {
-  ndb-reorg start --all --rate=300
+  ndb-reorg start --all --rate=60
   has_begun() { [ "$(job percent)" -ge 10 ]; }
   until_true has_begun
   ndb-reorg pause

@@ -9,7 +9,7 @@ setup_file() {
   export DIR PORT HOME=$DIR PATH=$BIN/ndb-compat:$PATH ROOT=$BATS_TEST_DIRNAME/../..
   unset NDB_CONNECTSTRING MYSQL_HOME MYSQL_GROUP_SUFFIX
   cd "$DIR" || return 1
-  write_config 1 2 >config.ini
+  DEFAULTS=HeartbeatIntervalDbDb=1500 write_config 1 2 >config.ini
   printf '[mysqld]\nndbcluster\n!include %s/cluster.cnf\n' "$DIR" >.my.cnf
   printf '[mysql_cluster]\nndb_connectstring = 127.0.0.1:%s\n' "$PORT" >cluster.cnf
   ndb_mgmd -f config.ini --config_dir=. --initial >mgmd.said 3>&-
@@ -122,6 +122,7 @@ says() {
 }
 
 @test "STOP returns when the node has ended, so the next line can start it" {
+  NDB_CONNECTSTRING=127.0.0.1:$PORT until_voters 3
   says 0 'Node 2 has shutdown.' ndb_mgm -e '2 STOP'
   says 0 'Node 2: not connected' ndb_mgm -e '2 STATUS'
   says 1 'Node 1: STARTED\nNode 2: NO_CONTACT (waited for STARTED)' ndb_waiter --timeout=1

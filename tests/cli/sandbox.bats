@@ -55,16 +55,18 @@ count() { ndb-sql --format=csv -e 'SELECT count(*) FROM t' | tail -n 1 | tr -d '
 }
 
 @test "start replaces the servers that have died, and stop needs no living management server" {
-  ndb-sandbox start --dir=box
+  ndb-sandbox start --dir=box --set=HeartbeatIntervalDbDb=1500
   eval "$(ndb-sandbox env --dir=box)"
   ndb-sql -e 'CREATE TABLE t (id INT PRIMARY KEY)'
   first=$(cat box/ndb_1.pid)
+  until_voters 3
   kill -9 "$(cat box/ndb_2.pid)"
   ndb-mgm wait 2 --state=down
   ndb-sandbox start
   [ "$(cat box/ndb_1.pid)" = "$first" ]
   [ "$(ndb-mgm show --format=json | jq '[.nodes[] | select(.state == "in_sync")] | length')" = 2 ]
   ndb-sql -e 'INSERT INTO t VALUES (1)'
+  until_voters 3
   kill -9 "$(cat box/ndb_49.pid)"
   until_true flock -n box/ndb_49.pid true
   ndb-sandbox stop

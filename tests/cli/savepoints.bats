@@ -73,7 +73,7 @@ other.execute("DELETE FROM jobs WHERE id = 4")
 refused(other, "SELECT * FROM jobs WHERE id = 2 /*+ FOR SHARE NOWAIT */", "NOWAIT")
 refused(other, "SELECT * FROM jobs /*+ FOR UPDATE SKIP */", "locking clause")
 other.commit(), db.rollback()
-assert unlocked() == [1, 2, 3, 5, 6]
+soon(lambda: unlocked() == [1, 2, 3, 5, 6])
 EOF
 }
 

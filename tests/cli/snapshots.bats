@@ -1,7 +1,6 @@
 #!/usr/bin/env bats
 # Snapshots in ndb-sql and in the SQLite extension, beside other clients. The last tests change the cluster.
 load sqlite
-export DEFAULTS=HeartbeatIntervalDbDb=1500
 
 SNAPSHOT='START TRANSACTION WITH CONSISTENT SNAPSHOT'
 values() { ndb-sql --format=tsv -e "$1" | grep -v '^x$'; }

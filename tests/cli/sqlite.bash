@@ -3,7 +3,7 @@
 setup_file() {
   load cluster
   load ../process/live
-  start_cluster 1 2
+  DEFAULTS=$'HeartbeatIntervalDbDb=1500\n'${DEFAULTS:-} start_cluster 1 2 # an expelled node would end transactions
 }
 teardown_file() {
   load cluster
@@ -14,7 +14,7 @@ setup() { load cluster; }
 # python: the program on standard input, with `db` connected to the cluster
 python() {
   { cat <<'EOF'
-import os, sqlite3, sys
+import os, sqlite3, sys, time
 from decimal import Decimal
 def connect():
     db = sqlite3.connect(":memory:")
@@ -29,6 +29,11 @@ def refused(db, sql, words):
         assert words in str(e), e
     else:
         raise AssertionError(sql + " was accepted")
+def soon(condition):  # a rollback returns before its locks have ended
+    end = time.monotonic() + 30
+    while not condition():
+        assert time.monotonic() < end
+        time.sleep(0.02)
 db = connect()
 def rows(sql, *values, of=db):
     return of.execute(sql, values).fetchall()

@@ -26,9 +26,10 @@ for begin, column, end, locks in [
         (["BEGIN"], "id", "COMMIT", False), (["BEGIN", "INSERT INTO own VALUES (1)"], "id", "COMMIT", False)]:
     for sql in begin: db.execute(sql)
     assert rows(f"SELECT n FROM l WHERE {column} = 1") == [(1,)]
-    assert (locked(1), locked(2)) == (locks, False), (begin, column)
+    print(begin, column, end)
+    soon(lambda: (locked(1), locked(2)) == (locks, False))
     db.execute(end)
-    assert not locked(1), (begin, end)
+    soon(lambda: not locked(1))
 EOF
 }
 

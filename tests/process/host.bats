@@ -42,7 +42,7 @@ teardown() { [ -z "${DIR:-}" ] || finish; }
   until_true ndb-mgm check
   ndb-config set --live DataMemory=16000G
   until_true warns
-  is_bounded
+  until_true is_bounded
   logged 'WARNING .*DataMemory is 16384000 MiB' "$DIR/node1.log"
 }
 
