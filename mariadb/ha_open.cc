@@ -140,8 +140,11 @@ int ha_ndb::extra(ha_extra_function operation) {
 int ha_ndb::fail(const Failure& failure) { return Session::of(ha_thd()).fail(failure); }
 
 void ha_ndb::print_error(int error, myf flags) {
+  // MariaDB now discovers the table again. If that ends in a deadlock, this error would hide the rollback.
+  THD* thd = ha_thd();
+  if (error == HA_ERR_TABLE_DEF_CHANGED && thd->in_active_multi_stmt_transaction() && !thd->locked_tables_mode) return;
   if (error == HA_ERR_NO_PARTITION_FOUND) return table->part_info->print_no_partition_found(table, flags);
-  if (error != kReported || !ha_thd()->is_error()) ::handler::print_error(error, flags);
+  if (error != kReported || !thd->is_error()) ::handler::print_error(error, flags);
 }
 
 bool ha_ndb::is_fatal_error(int error, uint flags) {
