@@ -2,6 +2,7 @@
 #include "base/probe.h"
 #include "meta/apply_rules.h"
 #include "meta/keys.h"
+#include "meta/rebuild.h"
 
 namespace ndb::meta::rules {
 namespace {
@@ -105,8 +106,7 @@ std::vector<Table> tables_of_rebuild(const Table& old, const Table& target) {
 }
 
 // Creates the hidden tables that the target needs and the table lacks, and fills in t->alteration.
-Failure prepare_target(Change& change, Table* t, Table target, const std::vector<GroupId>& drain) {
-  const bool rebuild = needs_rebuild(*t, target);
+Failure prepare_target(Change& change, Table* t, Table target, bool rebuild, const std::vector<GroupId>& drain) {
   Failure failure;
   const auto add = [&](Table hidden) {
     hidden.name.clear();
@@ -139,7 +139,7 @@ Failure prepare_target(Change& change, Table* t, Table target, const std::vector
 }
 
 // New foreign keys are enforced on the old rows and keys, unless the request has asked for unchecked ones.
-Failure check_new_keys(const Table& t, const Table& target, const Table& requested, bool* any) {
+Failure check_new_keys(const Table& t, const Table& target, const Table& requested, bool rebuild, bool* any) {
   for (std::size_t i = 0; i < target.foreign.size(); i++) {
     const ForeignKey& key = target.foreign[i];
     const auto same = [&](const ForeignKey& k) {
@@ -148,7 +148,7 @@ Failure check_new_keys(const Table& t, const Table& target, const Table& request
     };
     if (std::ranges::any_of(t.foreign, same)) continue;
     *any = *any || !requested.foreign[i].unchecked;
-    if (needs_rebuild(t, target) || (key.parent == t.name && !referenced_key(t, key)))
+    if (rebuild || (key.parent == t.name && !referenced_key(t, key)))
       return {Error::bad_definition, fmt::format("add foreign key \"{}\" in a statement of its own", key.name)};
   }
   return {};
@@ -160,14 +160,16 @@ CommandResult redefine(Change& change, Table t, const RedefineTable& x, const st
   take_name(&target, t);
   bool validates =
       std::ranges::any_of(target.checks, [&](const Check& k) { return std::ranges::count(t.checks, k) == 0; });
-  if (needs_rebuild(t, target)) target.revision = x.table.revision;
+  const bool asked = x.table.revision == kNextRevision && c.feature_level >= kLevelWithDetails;
+  const bool rebuild = asked || needs_rebuild(t, target);
+  if (rebuild && !asked) target.revision = x.table.revision;
   Failure f = alteration_lock(c, target);
   if (!f) f = check_at_level(c, target);
   if (!f) f = resolve_foreign_keys(c, &target);
-  if (!f) f = check_new_keys(t, target, x.table, &validates);
-  if (!f) f = prepare_target(change, &t, target, drain);
+  if (!f) f = check_new_keys(t, target, x.table, rebuild, &validates);
+  if (!f) f = prepare_target(change, &t, target, rebuild, drain);
   if (f) return refuse(std::move(f));
-  if (target == as_defined(t) && t.alteration.target->copies == t.copies && t.side == c.table(t.id)->side)
+  if (!rebuild && target == as_defined(t) && t.alteration.target->copies == t.copies && t.side == c.table(t.id)->side)
     return nothing_to_do("the table is defined like that already");
   Job job;
   job.table_name = t.name;
