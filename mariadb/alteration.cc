@@ -5,6 +5,7 @@
 #include "definition.h"
 #include "foreign_keys.h"
 #include "meta/names.h"
+#include "meta/rebuild.h"
 #include "server_image.h"
 #include "sql/alter.h"
 
@@ -72,6 +73,7 @@ Failure Alteration::keep_constraints(const Alter_info& statement) {
     check.columns = *columns;
     target_.checks.push_back(std::move(check));
   }
+  kept_keys_ = target_.foreign.size();
   return add_foreign_keys(thd_, statement, &target_);
 }
 
@@ -102,6 +104,15 @@ Failure Alteration::make_first_step(TABLE& altered) {
   return {};
 }
 
+// The cluster tests a new foreign key only against the columns and keys that the table has already.
+void Alteration::postpone_new_keys() {
+  const auto added = std::span(target_.foreign).subspan(kept_keys_);
+  const auto is_own = [&](const meta::ForeignKey& key) { return same_name(key.parent, old_.name); };
+  if (!is_reversible() || (!needs_rebuild(old_, first_) && std::ranges::none_of(added, is_own))) return;
+  postponed_keys_.assign(added.begin(), added.end());
+  first_.foreign.resize(kept_keys_);
+}
+
 Failure Alteration::plan(TABLE& altered, const Alter_info& statement, const HA_CREATE_INFO& options) {
   auto target = definition_of(thd_, altered, TableName::of(old_), altered.part_info);
   if (!target) return target.failure();
@@ -123,6 +134,7 @@ Failure Alteration::plan(TABLE& altered, const Alter_info& statement, const HA_C
   if (Failure f = keep_constraints(statement)) return f;
   add_supporting_indexes(&target_);
   if (Failure f = make_first_step(altered)) return f;
+  postpone_new_keys();
   auto image = stored_image(target_, altered.s, &old_);
   if (!image) return image.failure();
   first_.server_image = target_.server_image = std::move(*image);
@@ -150,7 +162,19 @@ bool Alteration::is_instant() const {
     return std::ranges::any_of(old_.ordered,
                                [&](const meta::OrderedIndex& o) { return o.name == i.name && o.parts == i.parts; });
   };
-  return only_appends() && std::ranges::all_of(first_.ordered, exists);
+  return only_appends() && postponed_keys_.empty() && std::ranges::all_of(first_.ordered, exists);
+}
+
+bool Alteration::is_reversible() const {
+  const auto is_text = [](const meta::Column& c) {
+    return c.type == meta::Type::character || c.type == meta::Type::varchar || c.type == meta::Type::text;
+  };
+  return std::ranges::all_of(old_.columns, [&](const meta::Column& was) {
+    const auto origin = origins_.find(was.name);
+    if (origin == origins_.end() || origin->second != was.name) return false;
+    const meta::Column& is = target_.columns[static_cast<std::size_t>(target_.column(was.name))];
+    return same_type(was, is) || (is_integer(was.type) && is_integer(is.type)) || (is_text(was) && is_text(is));
+  });
 }
 
 Result<meta::Table> Alteration::present() const {
@@ -211,23 +235,54 @@ Failure Alteration::set_counter() {
   return next_number_ != 0 ? side.raise_counter(next_number_) : Failure{};
 }
 
-Failure Alteration::carry_out() {
-  SchemaClient schema(thd_);
-  const bool appends = only_appends() && first_.columns.size() > old_.columns.size();
-  if (Failure f = appends ? append_columns(schema) : Failure{}) return f;
-  Result<meta::Table> now = appends ? present() : old_;
-  if (Failure f = now ? schema.redefine(first_, *now) : now.failure()) return f;
-  if (Failure f = rename_columns(schema)) return f;
-  now = present();
+Failure Alteration::finish(SchemaClient& schema) {
+  const auto now = present();
   if (!now) return now.failure();
   const auto same = [](meta::Column a, const meta::Column& b) {
     a.old_rows.reset();
     return a == b;
   };
+  if (postponed_keys_.empty() && std::ranges::equal(now->columns, target_.columns, same)) return {};
   target_.foreign = now->foreign;
-  if (Failure f = std::ranges::equal(now->columns, target_.columns, same) ? Failure{} : schema.redefine(target_, *now))
-    return f;
-  return set_counter();
+  target_.foreign.insert(target_.foreign.end(), postponed_keys_.begin(), postponed_keys_.end());
+  return schema.redefine(target_, *now);
+}
+
+Failure Alteration::carry_out() {
+  SchemaClient schema(thd_);
+  const bool appends = only_appends() && first_.columns.size() > old_.columns.size();
+  if (Failure f = appends ? append_columns(schema) : Failure{}) return f;
+  const Result<meta::Table> now = appends ? present() : old_;
+  if (Failure f = now ? schema.redefine(first_, *now) : now.failure()) return f;
+  if (Failure f = rename_columns(schema)) return f;
+  const Failure failure = finish(schema);
+  if (failure && !postponed_keys_.empty()) undo();
+  return failure ? failure : set_counter();
+}
+
+// Before a rename, servers may write without MariaDB's own definition, so an earlier rebuild does not do.
+Failure Alteration::lock_out_old_writers() {
+  const auto now = present();
+  if (!now) return now.failure();
+  if (now->id != old_.id &&
+      std::ranges::equal(first_.columns, target_.columns, {}, &meta::Column::name, &meta::Column::name))
+    return {};
+  meta::Table next = *now;
+  next.revision = meta::kNextRevision;
+  return SchemaClient(thd_).redefine(next, *now);
+}
+
+// KILL must not cancel this job, too.
+void Alteration::undo() {
+  thd_->reset_kill_query();
+  const auto now = present();
+  const bool unchanged = now && now->server_image == target_.server_image;
+  const Failure failure = unchanged ? SchemaClient(thd_).redefine(old_, *now)
+                          : now     ? Failure{Error::version_moved, "another server has altered it meanwhile"}
+                                    : now.failure();
+  if (!failure) return;
+  push_warning(thd_, Sql_condition::WARN_LEVEL_WARN, ER_WARNING_NOT_COMPLETE_ROLLBACK,
+               ("NDB could not give the table its old definition again: " + failure.sentence()).c_str());
 }
 
 }  // namespace ndb::mariadb

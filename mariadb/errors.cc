@@ -10,7 +10,6 @@ int report(THD* thd, const Failure& failure) {
     my_error(code, MYF(0));
     push_warning(thd, Sql_condition::WARN_LEVEL_NOTE, ER_GET_ERRMSG, ("NDB: " + sentence).c_str());
   };
-  const int number = static_cast<int>(failure.error);
   switch (failure.error) {
     case Error::not_supported:
       say(ER_NOT_SUPPORTED_YET);
@@ -60,17 +59,22 @@ int report(THD* thd, const Failure& failure) {
       break;
     case Error::unreachable:
     case Error::timed_out:
-      my_error(ER_GET_ERRMSG, MYF(0), number, sentence.c_str(), "NDB");
+      my_error(ER_GET_ERRMSG, MYF(0), static_cast<int>(failure.error), sentence.c_str(), "NDB");
       break;
     default:
       if (is_temporary(failure.error) || failure.error == Error::txn_aborted) {
         thd->mark_transaction_to_rollback(true);  // as a client expects after this error
         say_with_reason(ER_LOCK_DEADLOCK);
       } else {
-        my_error(ER_GET_ERRMSG, MYF(0), number, sentence.c_str(), "NDB");
+        my_error(ER_GET_ERRMSG, MYF(0), static_cast<int>(failure.error), sentence.c_str(), "NDB");
       }
   }
   return kReported;
+}
+
+int report_change(THD* thd, const Failure& failure) {
+  if (!is_temporary(failure.error) || failure.error == Error::unreachable) return report(thd, failure);
+  return report(thd, {Error::timed_out, failure.sentence()});
 }
 
 }  // namespace ndb::mariadb

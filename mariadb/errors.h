@@ -10,5 +10,7 @@ inline constexpr int kReported = 30'000;
 // Gives the session the error, unless it has one. Only an error after which nothing was committed is 1205 or 1213.
 // Returns kReported.
 int report(THD* thd, const Failure& failure);
+// The same for a change of a definition. It has no row to blame, so the conflicts of its job are errors of their own.
+int report_change(THD* thd, const Failure& failure);
 
 }  // namespace ndb::mariadb

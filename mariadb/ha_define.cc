@@ -8,6 +8,7 @@
 #include "foreign_keys.h"
 #include "ha_ndb.h"
 #include "meta/names.h"
+#include "new_rules.h"
 #include "partitions.h"
 #include "server_image.h"
 
@@ -16,15 +17,11 @@ namespace {
 
 bool checks_foreign_keys(const THD* thd) { return (thd->variables.option_bits & OPTION_NO_FOREIGN_KEY_CHECKS) == 0; }
 
-// A definition has no row to blame, so the cluster's conflicts of a job become errors of their own.
-int report_change(THD* thd, const Failure& failure) {
-  if (!is_temporary(failure.error) || failure.error == Error::unreachable) return report(thd, failure);
-  return report(thd, {Error::timed_out, failure.sentence()});
-}
-
 struct PlannedAlteration final : inplace_alter_handler_ctx {
-  PlannedAlteration(THD* thd, const meta::Table& old) : alteration(thd, old) {}
+  PlannedAlteration(TABLE& table, const meta::Table& old, TABLE& altered, const Alter_info& statement)
+      : alteration(table.in_use, old), rules(table, TableName::of(old), altered, statement) {}
   Alteration alteration;
+  NewRules rules;
 };
 
 // FORCE by itself is the plain spelling of REORGANIZE PARTITION.
@@ -32,37 +29,25 @@ bool reorganises(const Alter_inplace_info& info) {
   return info.alter_info->flags == ALTER_RECREATE && info.alter_info->partition_flags == 0;
 }
 
-// Whether the statement tests or computes something that the table's rows have not passed yet.
-bool adds_check(const TABLE& before, const TABLE& after, const Alter_inplace_info& info) {
-  if ((info.alter_info->flags & ALTER_ADD_CHECK_CONSTRAINT) != 0) return true;
-  for (const Create_field& field : items_of(info.alter_info->create_list)) {
-    if (field.check_constraint == nullptr || field.field == nullptr) continue;
-    const Virtual_column_info* old = before.field[field.field->field_index]->check_constraint;
-    if (old == nullptr && after.s->field_check_constraints > 0) return true;
-  }
-  return false;
-}
-
-// The cluster knows no UNSIGNED fractions and no FLOAT(M,D), so it would leave the rows as they are.
-bool narrows_number(const TABLE& after, const Alter_inplace_info& info) {
-  Field** next = after.field;
-  for (const Create_field& given : items_of(info.alter_info->create_list)) {
-    const Field* old = given.field;
-    const Field* field = *next++;
-    const bool real = field->cmp_type() == REAL_RESULT;
-    if (old == nullptr || (!real && field->cmp_type() != DECIMAL_RESULT)) continue;
-    if (field->is_unsigned() && !old->is_unsigned()) return true;
-    if (!real || field->decimals() >= FLOATING_POINT_DECIMALS) continue;
-    if (old->decimals() != field->decimals() || old->field_length > field->field_length) return true;
-  }
-  return false;
-}
-
 Failure check_supported(const Alter_inplace_info& info) {
   // The rows of other servers would not be tested, or computed anew.
   constexpr alter_table_operations kRefused = ALTER_STORED_GCOL_EXPR | ALTER_ADD_PERIOD | ALTER_ADD_SYSTEM_VERSIONING;
   if ((info.handler_flags & kRefused) != 0) return unsupported("this change of a generated column or a period");
   if (info.ignore) return unsupported("ALTER IGNORE TABLE");
+  return {};
+}
+
+// MariaDB would copy the table for a change of its partitions or of its order.
+Failure check_instead_of_copy(const TABLE& altered, const Alter_info& statement, bool ignores) {
+  constexpr alter_table_operations kBeside = ALTER_ORDER | ALTER_ADD_INDEX | ALTER_DROP_INDEX;
+  const bool orders = (statement.flags & ALTER_ORDER) != 0;
+  if ((statement.partition_flags == 0 && !orders) || (statement.flags & ~kBeside) != 0)
+    return unsupported("an ALTER TABLE that copies the table");
+  if (ignores) return unsupported("ALTER IGNORE TABLE");
+  if ((statement.partition_flags & (ALTER_PARTITION_CONVERT_IN | ALTER_PARTITION_CONVERT_OUT)) != 0)
+    return unsupported("converting a partition");
+  // Its rows would need new keys, and another server's UPDATE could miss one that moves.
+  if (orders && altered.s->primary_key == MAX_KEY) return unsupported("ORDER BY for a table without a primary key");
   return {};
 }
 
@@ -75,19 +60,24 @@ bool ha_ndb::has_rows() const {
 }
 
 // In place of a copy, which would lose what other servers write meanwhile.
-Failure ha_ndb::repartition(TABLE& altered, const HA_CREATE_INFO& options) {
+Failure ha_ndb::alter_without_copy(TABLE& altered, const HA_CREATE_INFO& options) {
   THD* thd = ha_thd();
   const Alter_info& statement = thd->lex->alter_info;
-  constexpr ulong kMovesRows = ALTER_PARTITION_DROP | ALTER_PARTITION_CONVERT_IN | ALTER_PARTITION_CONVERT_OUT;
-  if (statement.partition_flags == 0 || statement.flags != 0 || options.alter_info == nullptr)
-    return unsupported("an ALTER TABLE that copies the table");
-  if ((statement.partition_flags & kMovesRows) != 0) return unsupported("dropping or converting a partition");
-  if (!keeps_all_rows(statement, altered.part_info) && has_rows())
-    return unsupported("new bounds of partitions for a table that has rows");
-  Alteration alteration(thd, definition());
-  if (Failure f = alteration.plan(altered, *options.alter_info, options)) return f;
+  if (options.alter_info == nullptr) return unsupported("an ALTER TABLE that copies the table");
+  if (Failure f = check_instead_of_copy(altered, statement, thd->lex->ignore)) return f;
+  PlannedAlteration planned(*table, definition(), altered, *options.alter_info);
+  if (Failure f = planned.alteration.plan(altered, *options.alter_info, options)) return f;
+  if ((statement.flags & ALTER_ORDER) != 0) {
+    push_warning_printf(thd, Sql_condition::WARN_LEVEL_WARN, ER_UNKNOWN_ERROR,
+                        "ORDER BY ignored as the rows of table '%s' come in the order of its primary key",
+                        table_share->table_name.str);
+  }
+  if ((statement.partition_flags & ALTER_PARTITION_DROP) != 0) {
+    const auto dropped = named_partitions(statement, *table);
+    if (Failure f = dropped ? remove_rows_of(*dropped) : Failure{Error::bad_definition, {}}) return f;
+  }
   thd_progress_init(thd, 1);
-  Failure failure = alteration.carry_out();
+  Failure failure = planned.rules.carry_out(planned.alteration);
   thd_progress_end(thd);
   if (!failure) note_repartitioned(thd);
   return failure;
@@ -98,7 +88,7 @@ int ha_ndb::create(const char* path, TABLE* form, HA_CREATE_INFO* info) {
   const TABLE_LIST* source = thd->lex->query_tables;
   const bool alters = thd->lex->sql_command != SQLCOM_CREATE_TABLE && source != nullptr && source->table != nullptr;
   if (alters && is_ours(source->table->s->db_type())) {
-    const Failure failure = static_cast<ha_ndb*>(source->table->file)->repartition(*form, *info);
+    const Failure failure = static_cast<ha_ndb*>(source->table->file)->alter_without_copy(*form, *info);
     return failure ? report_change(thd, failure) : 0;
   }
   if (!alters && (info->data_file_name != nullptr || info->index_file_name != nullptr))
@@ -175,18 +165,17 @@ int ha_ndb::optimize(THD* thd, HA_CHECK_OPT*) {
 enum_alter_inplace_result ha_ndb::check_if_supported_inplace_alter(TABLE* altered, Alter_inplace_info* info) {
   if (reorganises(*info)) return HA_ALTER_INPLACE_COPY_NO_LOCK;
   THD* thd = ha_thd();
-  auto* planned = new (thd->mem_root) PlannedAlteration(thd, definition());
+  auto* planned = new (thd->mem_root) PlannedAlteration(*table, definition(), *altered, *info->alter_info);
   info->handler_ctx = planned;
   Failure failure = check_supported(*info);
   if (!failure) failure = planned->alteration.plan(*altered, *info->alter_info, *info->create_info);
-  if (!failure && adds_check(*table, *altered, *info) && has_rows())
-    failure = unsupported("adding a CHECK constraint to a table that has rows; add it with ndb-sql");
-  if (!failure && narrows_number(*altered, *info) && has_rows())
-    failure = unsupported("making a fraction UNSIGNED, or a narrower FLOAT(M,D), in a table that has rows");
+  if (!failure && planned->rules.excludes_rows() && !planned->alteration.is_reversible() && has_rows())
+    failure = unsupported("a new CHECK beside a change that drops, renames or rounds a column; add it by itself");
   if (failure) {
     report(thd, failure);
     return HA_ALTER_ERROR;
   }
+  if (planned->rules.needs_rebuild()) return HA_ALTER_INPLACE_COPY_NO_LOCK;
   if (planned->alteration.is_instant()) return HA_ALTER_INPLACE_INSTANT;
   return planned->alteration.rebuilds() ? HA_ALTER_INPLACE_COPY_NO_LOCK : HA_ALTER_INPLACE_NOCOPY_NO_LOCK;
 }
@@ -194,9 +183,9 @@ enum_alter_inplace_result ha_ndb::check_if_supported_inplace_alter(TABLE* altere
 bool ha_ndb::inplace_alter_table(TABLE*, Alter_inplace_info* info) {
   THD* thd = ha_thd();
   thd_progress_init(thd, 1);
-  const Failure failure = reorganises(*info)
-                              ? SchemaClient(thd).reorganise(definition())
-                              : static_cast<PlannedAlteration*>(info->handler_ctx)->alteration.carry_out();
+  auto* planned = static_cast<PlannedAlteration*>(info->handler_ctx);
+  const Failure failure =
+      reorganises(*info) ? SchemaClient(thd).reorganise(definition()) : planned->rules.carry_out(planned->alteration);
   thd_progress_end(thd);
   if (failure) report_change(thd, failure);
   return static_cast<bool>(failure);

@@ -8,7 +8,7 @@
 
 namespace ndb::mariadb {
 
-class ha_ndb final : public ::handler, private Participant {
+class ha_ndb : public ::handler, private Participant {
  public:
   ha_ndb(handlerton* engine, TABLE_SHARE* share) : ::handler(engine, share) {}
 
@@ -92,6 +92,10 @@ class ha_ndb final : public ::handler, private Participant {
   bool inplace_alter_table(TABLE* altered, Alter_inplace_info* info) override;
   bool commit_inplace_alter_table(TABLE* altered, Alter_inplace_info* info, bool commit) override;
 
+  // ---- ha_partitions.cc
+  bool check_if_updates_are_ignored(const char* statement) const override;
+  int repair(THD* thd, HA_CHECK_OPT*) override;
+
   // ---- ha_foreign.cc
   char* get_foreign_key_create_info() override;
   void free_foreign_key_create_info(char* text) override { my_free(text); }
@@ -106,7 +110,10 @@ class ha_ndb final : public ::handler, private Participant {
   const meta::Table& definition() const { return binding_->table().definition(); }
 
   bool has_rows() const;
-  Failure repartition(TABLE& altered, const HA_CREATE_INFO& options);
+  Failure alter_without_copy(TABLE& altered, const HA_CREATE_INFO& options);
+  Failure remove_rows_of(const std::vector<bool>& partitions);
+  bool truncate_partitions(const Alter_info& statement);
+  bool rebuild_partitions(const Alter_info& statement);
   Failure bind();
   void leave_statement();
   int fail(const Failure& failure);

@@ -9,6 +9,15 @@ bool takes_any_row(const partition_info& partitions) {
   return partitions.part_type == HASH_PARTITION || (partitions.defined_max_value && !partitions.column_list);
 }
 
+bool has_name(const partition_element& partition, const char* name) {
+  return my_strcasecmp(system_charset_info, name, partition.partition_name) == 0;
+}
+
+bool is_named_in(const Alter_info& statement, const partition_element& partition) {
+  return std::ranges::any_of(items_of(statement.partition_names),
+                             [&](const char& name) { return has_name(partition, &name); });
+}
+
 }  // namespace
 
 void apply_partitions(partition_info& partitions, meta::Table* t) {
@@ -30,8 +39,33 @@ int check_partition(TABLE& table) {
   return partitions->get_partition_id(partitions, &number, &partitions->err_value);
 }
 
-bool keeps_all_rows(const Alter_info& statement, const partition_info* after) {
+std::optional<std::size_t> partition_of(TABLE& table) {
+  uint32 number = 0;
+  if (table.part_info->get_partition_id(table.part_info, &number, &table.part_info->err_value) != 0)
+    return std::nullopt;
+  return number;
+}
+
+std::optional<std::vector<bool>> named_partitions(const Alter_info& statement, const TABLE& table) {
+  const bool all = (statement.partition_flags & ALTER_PARTITION_ALL) != 0;
+  std::vector<bool> named;
+  const auto partitions = items_of(table.part_info->partitions);
+  for (const char& name : items_of(statement.partition_names)) {
+    if (std::ranges::any_of(partitions, [&](const partition_element& p) { return has_name(p, &name); })) continue;
+    const bool truncates = (statement.partition_flags & ALTER_PARTITION_TRUNCATE) != 0;
+    my_error(truncates ? ER_UNKNOWN_PARTITION : ER_PARTITION_DOES_NOT_EXIST, MYF(0), &name, table.s->table_name.str);
+    return std::nullopt;
+  }
+  for (const partition_element& p : partitions)
+    named.insert(named.end(), std::max(p.subpartitions.elements, 1u), all || is_named_in(statement, p));
+  return named;
+}
+
+bool keeps_all_rows(const Alter_info& statement, const partition_info* before, const partition_info* after) {
   if (after == nullptr || takes_any_row(*after)) return true;
+  // The next range takes the values of a dropped one.
+  if (statement.partition_flags == ALTER_PARTITION_DROP && after->part_type == RANGE_PARTITION)
+    return !is_named_in(statement, items_of(before->partitions).back());
   // MariaDB lets a reorganisation of ranges only extend them.
   const ulong harmless = ALTER_PARTITION_ADD | (after->part_type == RANGE_PARTITION ? ALTER_PARTITION_REORGANIZE : 0);
   return (statement.partition_flags & ~harmless) == 0;

@@ -9,8 +9,11 @@ namespace ndb::mariadb {
 
 void apply_partitions(partition_info& partitions, meta::Table* t);  // REQUIRES: its keys are defined
 int check_partition(TABLE& table);                                  // of record[0]; a handler's status
-// Whether the table's rows, whatever they are, fit its partitions after this ALTER TABLE.
-bool keeps_all_rows(const Alter_info& statement, const partition_info* after);
+std::optional<std::size_t> partition_of(TABLE& table);              // the same; subpartitions are numbered one by one
+// For each of these numbers, whether the statement names it. Nothing: the session has the error of an unknown name.
+std::optional<std::vector<bool>> named_partitions(const Alter_info& statement, const TABLE& table);
+// Whether the partitions after this ALTER TABLE take every row that those before it take.
+bool keeps_all_rows(const Alter_info& statement, const partition_info* before, const partition_info* after);
 
 // MariaDB changes partitions by a copy: it creates a second table, and swaps the two. The engine alters the table
 // online when it is to create the second one, and takes the later steps of that statement as done.

@@ -67,6 +67,7 @@ Failure SchemaClient::redefine(const meta::Table& definition, const meta::Table&
     const auto done = schema_->redefine_table(definition, t, client::Schema::Until::ended);
     return done ? Result<Version>(done->version) : done.failure();
   });
+  if (failure) dictionary().refresh_if_in_contact(os::monotonic_now());  // even a job that is undone changes the table
   return failure ? failure : await_indexes(t.name);
 }
 

@@ -105,8 +105,8 @@ teardown() { close_session; }
   before=$(on 1 "SHOW CREATE TABLE t")
   fails 1 "ALTER TABLE t ADD c INT, ADD UNIQUE (a)" 1062
   fails 1 "ALTER TABLE t CHANGE b c VARCHAR(2)" 1264
-  fails 1 "ALTER TABLE t ADD CHECK (a > 1)" 1235
-  fails 1 "ALTER TABLE t MODIFY a DECIMAL UNSIGNED" 1235 UNSIGNED
+  fails 1 "ALTER TABLE t ADD CHECK (a > 1)" 4025
+  fails 1 "ALTER TABLE t MODIFY a FLOAT(2,2) UNSIGNED" 1264
   [ "$(on 2 "SHOW CREATE TABLE t")" = "$before" ]
 }
 

@@ -1,0 +1,62 @@
+// Statements about partitions. The cluster does not store them apart, so they work on the rows that belong to them.
+#include "discovery.h"
+#include "errors.h"
+#include "ha_ndb.h"
+#include "partitions.h"
+#include "row_conversion.h"
+#include "statement_hooks.h"
+#include "table_rows.h"
+
+namespace ndb::mariadb {
+
+Failure ha_ndb::remove_rows_of(const std::vector<bool>& partitions) {
+  if (!definition().children.empty()) return unsupported("emptying partitions of a table that foreign keys refer to");
+  const Strictness quiet(ha_thd(), Strictness::silent);
+  return TableRows(*table, TableName::of(definition())).change([&] {
+    compute_generated_columns(*table);
+    const std::optional<std::size_t> partition = partition_of(*table);
+    return partition && partitions[*partition] ? TableRows::Verdict::remove : TableRows::Verdict::keep;
+  });
+}
+
+// MariaDB would refuse TRUNCATE and REBUILD PARTITION, which it knows only for partitions that are tables of their own.
+// It asks this first, and takes the statement as done if the answer is yes. After an error, it gives up anyway.
+bool ha_ndb::check_if_updates_are_ignored(const char*) const {
+  THD* thd = ha_thd();
+  const Alter_info& statement = thd->lex->alter_info;
+  if (thd->lex->sql_command != SQLCOM_ALTER_TABLE || table->part_info == nullptr) return false;
+  auto& self = const_cast<ha_ndb&>(*this);
+  if ((statement.partition_flags & ALTER_PARTITION_TRUNCATE) != 0) return self.truncate_partitions(statement);
+  return (statement.partition_flags & ALTER_PARTITION_REBUILD) != 0 && self.rebuild_partitions(statement);
+}
+
+bool ha_ndb::truncate_partitions(const Alter_info& statement) {
+  THD* thd = ha_thd();
+  const auto named = named_partitions(statement, *table);
+  if (!named) return false;
+  if (std::ranges::count(*named, false) == 0) {
+    if (truncate() != 0) return false;
+  } else if (const Failure failure = remove_rows_of(*named)) {
+    report_change(thd, failure);
+    return false;
+  }
+  return thd->slave_thread || write_bin_log(thd, true, thd->query(), thd->query_length()) == 0;
+}
+
+// It compacts the whole table.
+bool ha_ndb::rebuild_partitions(const Alter_info& statement) {
+  THD* thd = ha_thd();
+  if (!named_partitions(statement, *table) || optimize(thd, nullptr) != HA_ADMIN_OK) return false;
+  if (has_frm_) after_statement(thd, [this, thd] { write_own_frm(thd, *table_share, binding_->known()); });
+  return true;
+}
+
+// No files can be damaged, so a table that can be read is in order. InnoDB, too, repairs only partitioned tables.
+int ha_ndb::repair(THD* thd, HA_CHECK_OPT*) {
+  if (table->part_info == nullptr) return HA_ADMIN_NOT_IMPLEMENTED;
+  const Failure failure = TableRows(*table, TableName::of(definition())).read([](std::uint64_t) { return true; });
+  if (failure) report_change(thd, failure);
+  return failure ? HA_ADMIN_FAILED : HA_ADMIN_OK;
+}
+
+}  // namespace ndb::mariadb

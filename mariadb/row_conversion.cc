@@ -1,0 +1,29 @@
+#include "row_conversion.h"
+
+namespace ndb::mariadb {
+
+RowConversion::RowConversion(TABLE& altered, const Alter_info& statement) : altered_(altered) {
+  altered.use_all_columns();
+  restore_record(&altered, s->default_values);
+  Field** next = altered.field;
+  for (const Create_field& given : items_of(statement.create_list)) {
+    Field* field = *next++;
+    if (field->vcol_info != nullptr) continue;
+    if (given.field != nullptr) {
+      copies_.emplace_back().set(field, given.field, false);
+    } else if (field->default_value != nullptr) {
+      field->set_default();
+    }
+  }
+}
+
+void RowConversion::convert() {
+  for (Copy_field& copy : copies_) copy.do_copy(&copy);
+  compute_generated_columns(altered_);
+}
+
+void compute_generated_columns(TABLE& form) {
+  if (form.vfield != nullptr) form.update_virtual_fields(form.file, VCOL_UPDATE_FOR_WRITE);
+}
+
+}  // namespace ndb::mariadb
