@@ -1,5 +1,7 @@
 #include "errors.h"
 
+#include "repetition.h"
+
 namespace ndb::mariadb {
 
 int report(THD* thd, const Failure& failure) {
@@ -64,6 +66,7 @@ int report(THD* thd, const Failure& failure) {
     default:
       if (is_temporary(failure.error) || failure.error == Error::txn_aborted) {
         thd->mark_transaction_to_rollback(true);  // as a client expects after this error
+        repeat_statement_if_safe(thd);
         say_with_reason(ER_LOCK_DEADLOCK);
       } else {
         my_error(ER_GET_ERRMSG, MYF(0), static_cast<int>(failure.error), sentence.c_str(), "NDB");

@@ -1,0 +1,126 @@
+#include "repetition.h"
+
+#include <sql_parse.h>
+#include <sql_prepare.h>
+
+#include "settings.h"
+#include "statistics.h"
+
+namespace ndb::mariadb {
+namespace {
+
+constexpr ulong kPauseMicroseconds =
+    20'000;  // at most; two statements that have blocked each other draw different ones
+
+// Such as GET_LOCK(). It may say yes in vain.
+bool calls_with_effects(LEX& lex) {
+  if (lex.is_stmt_unsafe(LEX::BINLOG_STMT_UNSAFE_UDF)) return true;
+  if (!lex.is_stmt_unsafe(LEX::BINLOG_STMT_UNSAFE_SYSTEM_FUNCTION)) return false;
+  for (SELECT_LEX* select = lex.all_selects_list; select != nullptr; select = select->next_select_in_list()) {
+    if ((select->uncacheable & UNCACHEABLE_SIDEEFFECT) != 0) return true;
+  }
+  return false;
+}
+
+bool only_uses_rows(LEX& lex) {
+  constexpr enum_sql_command kCommands[] = {SQLCOM_SELECT,       SQLCOM_INSERT,         SQLCOM_INSERT_SELECT,
+                                            SQLCOM_REPLACE,      SQLCOM_REPLACE_SELECT, SQLCOM_UPDATE,
+                                            SQLCOM_UPDATE_MULTI, SQLCOM_DELETE,         SQLCOM_DELETE_MULTI};
+  if (std::ranges::count(kCommands, lex.sql_command) == 0 || lex.uses_stored_routines() || calls_with_effects(lex) ||
+      (lex.sql_command == SQLCOM_SELECT && lex.result != nullptr && lex.result->result_interceptor() != nullptr) ||
+      !lex.set_var_list.is_empty() || !lex.old_var_list.is_empty())  // INTO, @v := and SET STATEMENT
+    return false;
+  for (const TABLE_LIST* t = lex.query_tables; t != nullptr; t = t->next_global) {
+    if (t->table == nullptr || t->derived != nullptr || t->lock_type < TL_FIRST_WRITE) continue;
+    if (!is_ours(t->table->s->db_type()) || t->table->s->tmp_table != NO_TMP_TABLE || t->table->triggers != nullptr)
+      return false;
+  }
+  return true;
+}
+
+bool is_safe_to_repeat(THD* thd) {
+  const Time age = static_cast<Time>(microsecond_interval_timer() - thd->start_utime) * kMicrosecond;
+  const bool logged = thd->get_stmt_da()->is_set() && mysql_bin_log.is_open();  // the log is written before the commit
+  return age < settings::lock_wait_timeout(thd) && thd->killed == NOT_KILLED && !logged &&
+         (thd->get_command() == COM_QUERY || thd->get_command() == COM_STMT_EXECUTE) && thd->net.vio != nullptr &&
+         !thd->slave_thread && thd->spcont == nullptr && thd->in_sub_stmt == 0 &&
+         !thd->in_multi_stmt_transaction_mode() && thd->locked_tables_mode == LTM_NONE &&
+         !thd->arg_of_last_insert_id_function && only_uses_rows(*thd->lex);
+}
+
+// The description of a result, and its first rows, wait in the connection's buffer. False: the client has some.
+bool take_back_result(THD* thd) {
+  constexpr std::size_t kSequenceNumber = 3;  // its place in a packet
+  if (thd->status_var.bytes_sent != thd->bytes_sent_old) return false;
+  NET& net = thd->net;
+  if (net.write_pos != net.buff) net.pkt_nr = net.buff[kSequenceNumber];
+  net.write_pos = net.buff;
+  if (thd->cur_stmt != nullptr) thd->cur_stmt->column_info_state.reset();
+  return true;
+}
+
+// As the last of a statement's items, it is destroyed when nothing else of the execution is left.
+class Repeater final : public Item_null {
+ public:
+  static void request(THD* thd, Reprepare_observer* observer) {
+    if (std::exchange(requested_, true) || running_) return;
+    Item* others = std::exchange(thd->free_list, nullptr);
+    Item** end = &others;
+    while (*end != nullptr) end = &(*end)->next;
+    alignas(Repeater) static thread_local std::byte place[sizeof(Repeater)];
+    *end = ::new (place) Repeater(thd, observer);  // thd->mem_root may be a short-lived one just now
+    thd->free_list = others;
+  }
+
+  void cleanup() override {
+    running_ = true;
+    while (std::exchange(requested_, false)) {
+      const bool repeats = thd_->is_error() && thd_->get_stmt_da()->sql_errno() == ER_LOCK_DEADLOCK &&
+                           !thd_->is_fatal_error && thd_->killed == NOT_KILLED && take_back_result(thd_);
+      if (repeats) {
+        counters.repeated_statements++;
+        my_sleep(static_cast<ulong>(my_rnd(&thd_->rand) * kPauseMicroseconds));
+      }
+      if (repeats && observer_ == nullptr) parse_again();
+      if (!repeats && observer_ != nullptr) observer_->reset_reprepare_observer();
+    }
+    running_ = false;
+  }
+
+ private:
+  Repeater(THD* thd, Reprepare_observer* observer) : Item_null(thd), thd_(thd), observer_(observer) {}
+
+  // It copies the text, since the query cache writes behind its end, where the next statement may be.
+  void parse_again() {
+    const uint more_results = thd_->server_status & SERVER_MORE_RESULTS_EXISTS;
+    Parser_state parser;
+    if (alloc_query(thd_, thd_->query(), thd_->query_length()) ||
+        parser.init(thd_, thd_->query(), thd_->query_length()))
+      return;
+    delete_explain_query(thd_->lex);
+    thd_->get_stmt_da()->clear_warning_info(thd_->query_id);
+    if (thd_->m_digest != nullptr) thd_->m_digest->reset(thd_->m_token_array, max_digest_length);
+    mysql_parse(thd_, thd_->query(), thd_->query_length(), &parser);
+    thd_->server_status |= more_results;
+  }
+
+  static inline thread_local bool requested_ = false, running_ = false;
+  THD* thd_;
+  Reprepare_observer* observer_;  // null: the statement is not a prepared one
+};
+
+}  // namespace
+
+void repeat_statement_if_safe(THD* thd) {
+  const bool prepared = !thd->stmt_arena->is_conventional();
+  // While the statement's own arena is active, new items outlast the execution.
+  if (prepared && (thd->m_reprepare_observer == nullptr || thd->mem_root == thd->stmt_arena->mem_root)) return;
+  if (!is_safe_to_repeat(thd)) return;
+  thd->first_successful_insert_id_in_cur_stmt = 0;  // LAST_INSERT_ID() stays as it was
+  Repeater::request(thd, prepared ? thd->m_reprepare_observer : nullptr);
+  if (!prepared) return;
+  thd->m_reprepare_observer->report_error(thd);
+  thd->clear_error();  // if MariaDB has tried often enough, the client gets the engine's error
+}
+
+}  // namespace ndb::mariadb
