@@ -3,6 +3,7 @@
 #include "admin/info_source.h"
 #include "connections.h"
 #include "errors.h"
+#include "guard.h"
 #include "info/tables.h"
 #include "meta/names.h"
 #include "os/files.h"
@@ -53,7 +54,7 @@ class ha_ndbinfo final : public ::handler {
   }
   int rnd_init(bool) override {
     next_ = 0;
-    return rows_ ? 0 : fetch(ha_thd());
+    return rows_ ? 0 : guarded([&] { return fetch(ha_thd()); }, kReported);
   }
   int rnd_next(uchar* record) override { return deliver(next_++, record); }
   void position(const uchar*) override { save(ref, next_ - 1); }
@@ -144,7 +145,10 @@ int start_info_engine(void* handle) {
     return base_table(name.database, name.table) != nullptr ? HA_ERR_TABLE_READONLY : ENOENT;
   };
   engine->flags = HTON_TEMPORARY_NOT_SUPPORTED | HTON_ALTER_NOT_SUPPORTED | HTON_NO_PARTITION;
-  if (const Failure f = write_views()) sql_print_warning("NDB: cannot write ndbinfo: %s", f.sentence().c_str());
+  guard_info_engine(engine);
+  contain([] {
+    if (const Failure f = write_views()) sql_print_warning("NDB: cannot write ndbinfo: %s", f.sentence().c_str());
+  });
   return 0;
 }
 

@@ -2,6 +2,7 @@
 #include "connections.h"
 #include "discovery.h"
 #include "errors.h"
+#include "guarded_handler.h"
 #include "ha_ndb.h"
 #include "info_engine.h"
 #include "rewriter.h"
@@ -44,7 +45,7 @@ void set_transaction_calls(handlerton* engine) {
 
 void set_calls(handlerton* engine) {
   engine->create = [](handlerton* h, TABLE_SHARE* share, MEM_ROOT* root) -> ::handler* {
-    return new (root) ha_ndb(h, share);
+    return new (root) GuardedHandler(h, share);
   };
   set_transaction_calls(engine);
   engine->drop_table = drop_table;
@@ -67,6 +68,7 @@ int start_ndbcluster(void* handle) {
   ndbcluster_hton->start_consistent_snapshot = [](handlerton* engine, THD* thd) {
     return Session::of(thd).begin_snapshot(engine), 0;
   };
+  guard_engine(ndbcluster_hton);
   return 0;
 }
 
@@ -74,12 +76,12 @@ int start_ndbcluster(void* handle) {
 int start_ndb(void* handle) {
   ndb_hton = static_cast<handlerton*>(handle);
   set_calls(ndb_hton);
-  connections().start();
-  return 0;
+  guard_engine(ndb_hton);
+  return contain([] { connections().start(); }) ? 0 : 1;
 }
 
 int stop_ndb(void*) {
-  connections().stop();
+  contain([] { connections().stop(); });
   return 0;
 }
 
@@ -105,7 +107,9 @@ maria_declare_plugin(ndb)
          status_variables, settings::variables),
   plugin(MYSQL_STORAGE_ENGINE_PLUGIN, &storage_engine, "ndbinfo", "The state of the cluster, as read-only tables",
          start_info_engine),
-  plugin(MYSQL_AUDIT_PLUGIN, &rewriter, "ndb_rewriter", "Gives statements of NDB their plain spelling"),
-  plugin(MYSQL_AUDIT_PLUGIN, &synchroniser, "ndb_sync", "Shares definitions with the other servers")
+  plugin(MYSQL_AUDIT_PLUGIN, &rewriter, "ndb_rewriter", "Gives statements of NDB their plain spelling",
+         guard_audit_plugin<rewriter>),
+  plugin(MYSQL_AUDIT_PLUGIN, &synchroniser, "ndb_sync", "Shares definitions with the other servers",
+         guard_audit_plugin<synchroniser>)
 maria_declare_plugin_end;
 // clang-format on

@@ -1,6 +1,7 @@
 #include "status.h"
 
 #include "connections.h"
+#include "guard.h"
 #include "settings.h"
 #include "statistics.h"
 
@@ -30,7 +31,8 @@ std::vector<std::pair<const char*, std::uint64_t>> status_figures() {
 }
 
 int show_figures(THD* thd, st_mysql_show_var* variable, void*, system_status_var*, enum_var_type) {
-  const auto figures = status_figures();
+  decltype(status_figures()) figures;
+  contain([&] { figures = status_figures(); });
   auto* list = static_cast<st_mysql_show_var*>(thd->calloc((figures.size() + 1) * sizeof(st_mysql_show_var)));
   for (std::size_t i = 0; list != nullptr && i < figures.size(); i++)
     list[i] = {figures[i].first, thd->memdup(&figures[i].second, sizeof(std::uint64_t)), SHOW_ULONGLONG};

@@ -1,0 +1,202 @@
+// The handler behind the guard (guard.h). Every call that can allocate memory or reach the cluster is listed here;
+// tests/cli/engine_faults.bats names those that are missing.
+#pragma once
+#include "server.h"
+
+#include "errors.h"
+#include "guard.h"
+#include "ha_ndb.h"
+
+namespace ndb::mariadb {
+
+class GuardedHandler final : public ha_ndb {
+ public:
+  using ha_ndb::ha_ndb;
+
+  int open(const char* path, int mode, uint flags) override {
+    return guarded([&] { return ha_ndb::open(path, mode, flags); }, kReported);
+  }
+  int close() override {
+    return guarded([&] { return ha_ndb::close(); }, kReported);
+  }
+  int discover_check_version() override {
+    return guarded([&] { return ha_ndb::discover_check_version(); }, 1);
+  }
+  bool can_switch_engines() override {
+    return guarded([&] { return ha_ndb::can_switch_engines(); }, false);
+  }
+  int external_lock(THD* thd, int type) override {
+    return guarded([&] { return ha_ndb::external_lock(thd, type); }, kReported);
+  }
+  int start_stmt(THD* thd, thr_lock_type type) override {
+    return guarded([&] { return ha_ndb::start_stmt(thd, type); }, kReported);
+  }
+  int extra(ha_extra_function operation) override {
+    return guarded([&] { return ha_ndb::extra(operation); }, kReported);
+  }
+  int reset() override {
+    return guarded([&] { return ha_ndb::reset(); }, kReported);
+  }
+  void print_error(int error, myf flags) override {
+    return guarded([&] { return ha_ndb::print_error(error, flags); });
+  }
+
+  int rnd_init(bool scan) override {
+    return guarded([&] { return ha_ndb::rnd_init(scan); }, kReported);
+  }
+  int rnd_next(uchar* record) override {
+    return guarded([&] { return ha_ndb::rnd_next(record); }, kReported);
+  }
+  int rnd_end() override {
+    return guarded([&] { return ha_ndb::rnd_end(); }, kReported);
+  }
+  void position(const uchar* record) override {
+    return guarded([&] { return ha_ndb::position(record); });
+  }
+  int rnd_pos(uchar* record, uchar* place) override {
+    return guarded([&] { return ha_ndb::rnd_pos(record, place); }, kReported);
+  }
+  int index_init(uint key, bool sorted) override {
+    return guarded([&] { return ha_ndb::index_init(key, sorted); }, kReported);
+  }
+  int index_end() override {
+    return guarded([&] { return ha_ndb::index_end(); }, kReported);
+  }
+  int index_read_map(uchar* record, const uchar* key, key_part_map parts, ha_rkey_function how) override {
+    return guarded([&] { return ha_ndb::index_read_map(record, key, parts, how); }, kReported);
+  }
+  int index_read_idx_map(uchar* record, uint index, const uchar* key, key_part_map parts,
+                         ha_rkey_function how) override {
+    return guarded([&] { return ha_ndb::index_read_idx_map(record, index, key, parts, how); }, kReported);
+  }
+  int index_read_last_map(uchar* record, const uchar* key, key_part_map parts) override {
+    return guarded([&] { return ha_ndb::index_read_last_map(record, key, parts); }, kReported);
+  }
+  int index_first(uchar* record) override {
+    return guarded([&] { return ha_ndb::index_first(record); }, kReported);
+  }
+  int index_last(uchar* record) override {
+    return guarded([&] { return ha_ndb::index_last(record); }, kReported);
+  }
+  int index_next(uchar* record) override {
+    return guarded([&] { return ha_ndb::index_next(record); }, kReported);
+  }
+  int index_prev(uchar* record) override {
+    return guarded([&] { return ha_ndb::index_prev(record); }, kReported);
+  }
+  int index_next_same(uchar* record, const uchar* key, uint length) override {
+    return guarded([&] { return ha_ndb::index_next_same(record, key, length); }, kReported);
+  }
+  int read_range_first(const key_range* first, const key_range* last, bool equal, bool sorted) override {
+    return guarded([&] { return ha_ndb::read_range_first(first, last, equal, sorted); }, kReported);
+  }
+  int read_range_next() override {
+    return guarded([&] { return ha_ndb::read_range_next(); }, kReported);
+  }
+  ha_rows records() override {
+    return guarded([&] { return ha_ndb::records(); }, HA_POS_ERROR);
+  }
+  const COND* cond_push(const COND* condition) override {
+    return guarded([&] { return ha_ndb::cond_push(condition); }, condition);
+  }
+  ha_rows multi_range_read_info_const(uint key, RANGE_SEQ_IF* ranges, void* parameter, uint count, uint* size,
+                                      uint* flags, Cost_estimate* cost) override {
+    return guarded(
+        [&] { return ha_ndb::multi_range_read_info_const(key, ranges, parameter, count, size, flags, cost); },
+        HA_POS_ERROR);
+  }
+  ha_rows multi_range_read_info(uint key, uint ranges, uint rows, uint parts, uint* size, uint* flags,
+                                Cost_estimate* cost) override {
+    return guarded([&] { return ha_ndb::multi_range_read_info(key, ranges, rows, parts, size, flags, cost); },
+                   HA_POS_ERROR);
+  }
+  int multi_range_read_init(RANGE_SEQ_IF* ranges, void* parameter, uint count, uint mode,
+                            HANDLER_BUFFER* buffer) override {
+    return guarded([&] { return ha_ndb::multi_range_read_init(ranges, parameter, count, mode, buffer); }, kReported);
+  }
+  int multi_range_read_next(range_id_t* range) override {
+    return guarded([&] { return ha_ndb::multi_range_read_next(range); }, kReported);
+  }
+  int multi_range_read_explain_info(uint mode, char* text, size_t size) override {
+    return guarded([&] { return ha_ndb::multi_range_read_explain_info(mode, text, size); }, 0);
+  }
+
+  int write_row(const uchar* record) override {
+    return guarded([&] { return ha_ndb::write_row(record); }, kReported);
+  }
+  int update_row(const uchar* before, const uchar* after) override {
+    return guarded([&] { return ha_ndb::update_row(before, after); }, kReported);
+  }
+  int delete_row(const uchar* record) override {
+    return guarded([&] { return ha_ndb::delete_row(record); }, kReported);
+  }
+  void start_bulk_insert(ha_rows rows, uint flags) override {
+    return guarded([&] { return ha_ndb::start_bulk_insert(rows, flags); });
+  }
+  int end_bulk_insert() override {
+    return guarded([&] { return ha_ndb::end_bulk_insert(); }, kReported);
+  }
+
+  int info(uint flags) override {
+    return guarded([&] { return ha_ndb::info(flags); }, kReported);
+  }
+  ha_rows records_in_range(uint key, const key_range* first, const key_range* last, page_range* pages) override {
+    return guarded([&] { return ha_ndb::records_in_range(key, first, last, pages); }, HA_POS_ERROR);
+  }
+  void update_create_info(HA_CREATE_INFO* options) override {
+    return guarded([&] { return ha_ndb::update_create_info(options); });
+  }
+  int check(THD* thd, HA_CHECK_OPT* options) override {
+    return guarded([&] { return ha_ndb::check(thd, options); }, HA_ADMIN_FAILED);
+  }
+  int analyze(THD* thd, HA_CHECK_OPT* options) override {
+    return guarded([&] { return ha_ndb::analyze(thd, options); }, HA_ADMIN_FAILED);
+  }
+  int optimize(THD* thd, HA_CHECK_OPT* options) override {
+    return guarded([&] { return ha_ndb::optimize(thd, options); }, HA_ADMIN_FAILED);
+  }
+  int repair(THD* thd, HA_CHECK_OPT* options) override {
+    return guarded([&] { return ha_ndb::repair(thd, options); }, HA_ADMIN_FAILED);
+  }
+
+  int create(const char* path, TABLE* form, HA_CREATE_INFO* options) override {
+    return guarded([&] { return ha_ndb::create(path, form, options); }, kReported);
+  }
+  int delete_table(const char* path) override {
+    return guarded([&] { return ha_ndb::delete_table(path); }, kReported);
+  }
+  int rename_table(const char* from, const char* to) override {
+    return guarded([&] { return ha_ndb::rename_table(from, to); }, kReported);
+  }
+  int truncate() override {
+    return guarded([&] { return ha_ndb::truncate(); }, kReported);
+  }
+  bool check_if_updates_are_ignored(const char* statement) const override {
+    return guarded([&] { return ha_ndb::check_if_updates_are_ignored(statement); }, false);
+  }
+  enum_alter_inplace_result check_if_supported_inplace_alter(TABLE* altered, Alter_inplace_info* change) override {
+    return guarded([&] { return ha_ndb::check_if_supported_inplace_alter(altered, change); }, HA_ALTER_ERROR);
+  }
+  bool inplace_alter_table(TABLE* altered, Alter_inplace_info* change) override {
+    return guarded([&] { return ha_ndb::inplace_alter_table(altered, change); }, true);
+  }
+  bool commit_inplace_alter_table(TABLE* altered, Alter_inplace_info* change, bool commit) override {
+    return guarded([&] { return ha_ndb::commit_inplace_alter_table(altered, change, commit); }, true);
+  }
+  char* get_foreign_key_create_info() override {
+    return guarded([&] { return ha_ndb::get_foreign_key_create_info(); }, nullptr);
+  }
+  int get_foreign_key_list(THD* thd, List<FOREIGN_KEY_INFO>* list) override {
+    return guarded([&] { return ha_ndb::get_foreign_key_list(thd, list); }, kReported);
+  }
+  int get_parent_foreign_key_list(THD* thd, List<FOREIGN_KEY_INFO>* list) override {
+    return guarded([&] { return ha_ndb::get_parent_foreign_key_list(thd, list); }, kReported);
+  }
+  void get_auto_increment(ulonglong offset, ulonglong increment, ulonglong wanted, ulonglong* first,
+                          ulonglong* reserved) override {
+    *first = ULONGLONG_MAX;  // says that it has failed
+    guarded([&] { ha_ndb::get_auto_increment(offset, increment, wanted, first, reserved); });
+  }
+};
+
+}  // namespace ndb::mariadb
