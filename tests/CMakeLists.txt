@@ -97,6 +97,11 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU" 
   ndb_background_test(instructions ${CMAKE_SOURCE_DIR}/scripts/instructions --bin ${CMAKE_BINARY_DIR})
 endif()
 
+# tests/history: the simulator's check of list-append, for the histories of real clients.
+add_executable(ndb-history history/main.cc)
+target_link_libraries(ndb-history PRIVATE ndb_sim)
+ndb_optimise_lightly(ndb-history)
+
 # tests/fuzz/fuzz_<what>.cc: one libFuzzer program each.
 if(NDB_FUZZ)
   file(GLOB fuzz_sources CONFIGURE_DEPENDS fuzz/fuzz_*.cc)

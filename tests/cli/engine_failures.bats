@@ -2,68 +2,14 @@
 # ENGINE=NDB when servers end, statements are killed, and the cluster changes under traffic.
 load cluster
 load engine
+load engine_traffic
 
 setup_file() { start_sql; }
 teardown_file() { stop_sql; }
 setup() { new_database; }
 teardown() {
   close_session
-  touch "$DIR/$DB.enough"
-}
-
-start_again() { ndb-sandbox start --dir="$DIR/box" 3>&-; }
-kill_server() {
-  local pid
-  pid=$(cat "$DIR/box/$1.pid")
-  end_ours KILL "$DIR/box/$1.pid"
-  until_true gone "$pid"
-}
-
-# ---- traffic
-
-# traffic NAME SERVER COMMAND..: sends what the command prints, again and again until stop_traffic. A line is one query.
-traffic() {
-  local files=$DIR/$DB.$1
-  touch "$files.out"
-  (while [ ! -e "$DIR/$DB.enough" ]; do
-    "${@:3}" | mariadb --no-defaults --socket="$(socket_of "$2")" --batch --skip-column-names --force --unbuffered \
-      --skip-print-query-on-error --delimiter=// "$DB" || true
-  done) >"$files.out" 2>"$files.err" 3>&- &
-  TRAFFIC+=($!)
-}
-transfers() {
-  for _ in {1..20}; do
-    echo "ROLLBACK; BEGIN; UPDATE account SET balance = balance - 7 WHERE id = $((RANDOM % 100 + 1));" \
-      "UPDATE account SET balance = balance + 7 WHERE id = $((RANDOM % 100 + 101)); COMMIT; SELECT 'done'//"
-  done
-}
-increments() { for _ in {1..20}; do echo "UPDATE account SET visits = visits + 1 WHERE id = 201; SELECT 'done'//"; done; }
-
-open_bank() {
-  on 1 "CREATE TABLE account (id INT PRIMARY KEY, balance INT, visits INT DEFAULT 0);
-        INSERT INTO account (id, balance) SELECT seq, 100 FROM seq_1_to_201"
-  TRAFFIC=()
-  traffic transfers1 1 transfers
-  traffic transfers2 2 transfers
-  traffic increments 2 increments
-  traffic_goes_on
-}
-traffic_goes_on() {
-  local file
-  has_more() { [ "$(wc -l <"$1")" -gt "$2" ]; }
-  for file in "$DIR/$DB".*.out; do until_true has_more "$file" $(($(wc -l <"$file") + 3)); done
-}
-# close_bank [ERROR]: transactions have seen only retryable errors, and single statements only this one. Each has
-# happened once or not at all.
-close_bank() {
-  traffic_goes_on
-  touch "$DIR/$DB.enough"
-  wait "${TRAFFIC[@]}"
-  if grep -hvE '^ERROR (1213|1205) ' "$DIR/$DB".transfers?.err || grep -v "^ERROR ${1:-none} " "$DIR/$DB.increments.err"; then
-    return 1
-  fi
-  gives 1 "SELECT sum(balance), sum(visits), sum(balance * (id BETWEEN 101 AND 200)) FROM account" \
-    "20100 $(wc -l <"$DIR/$DB.increments.out") $((10000 + 7 * $(cat "$DIR/$DB".transfers?.out | wc -l)))"
+  stop_traffic
 }
 
 @test "transfers go on while another server alters their table" {
