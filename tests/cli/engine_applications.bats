@@ -113,45 +113,59 @@ with transaction.atomic():
   has_ndb_tables 7
 }
 
+# django_tests AT-LEAST SUITE..: runs so many of Django's own tests, and prints the names of those that fail.
+django_tests() {
+  needs python3-django python3-mysqldb
+  cat >settings.py <<END
+SECRET_KEY = "test"
+DEFAULT_AUTO_FIELD = "django.db.models.AutoField"
+DATABASES = {alias: {"ENGINE": "django.db.backends.mysql", "HOST": "127.0.0.1", "PORT": $SQL_PORT, "NAME": alias + "_$DB",
+                     "USER": "app", "PASSWORD": "secret", "TEST": {"CHARSET": "utf8mb4"}} for alias in ("default", "other")}
+END
+  local source
+  source=$("$BATS_TEST_DIRNAME/../../scripts/mariadb" source python-django)
+  PYTHONPATH=.:$source python3 "$source/tests/runtests.py" --settings=settings --parallel=1 --noinput "${@:2}" >log 2>&1 || true
+  cat log >&2
+  [ "$(sed -n 's/^Ran \([0-9]*\) tests.*/\1/p' log)" -ge "$1" ]
+  sed -nE 's/^(FAIL|ERROR): ([^ ]*).*/\2/p' log
+}
+
 # bats test_tags=long
-@test "WordPress installs, publishes a post, and serves it while the cluster grows and loses a node" {
-  needs curl php-cli php-mysql
-  unpack wordpress wordpress-theme-twentytwentythree
-  cd usr/share/wordpress || return 1
+@test "Django's own tests of transactions pass" {
+  django_tests 137 transactions transaction_hooks select_for_update >failed
+  # That test expects a deadlock to end the transaction that began to wait last. The cluster ends the first one.
+  diff /dev/null <(grep -vx test_implicit_savepoint_rollback failed)
+}
+
+# bats test_tags=long
+@test "Django's own tests of migrations pass" {
+  django_tests 567 migrations >failed
+  diff /dev/null failed
+}
+
+# bats test_tags=long
+@test "in a browser, WordPress installs, publishes a post, and serves it while the cluster grows and loses a node" {
+  needs chromium chromium-driver python3-selenium php-cli php-mysql
+  unpack wordpress wordpress-theme-twentytwentythree libjs-underscore
   site=127.0.0.1:$(free_ports 1)
-  rm wp-config.php
-  cat >wp-config.php <<END
+  rm usr/share/wordpress/wp-config.php
+  cat >usr/share/wordpress/wp-config.php <<END
 <?php
 const DB_NAME = '$DB', DB_USER = 'app', DB_PASSWORD = 'secret', DB_HOST = '127.0.0.1:$SQL_PORT', DB_CHARSET = 'utf8mb4';
 const WP_HOME = 'http://$site', WP_SITEURL = WP_HOME, WP_HTTP_BLOCK_EXTERNAL = true, DISABLE_WP_CRON = true;
 \$table_prefix = 'wp_';
 require_once ABSPATH . 'wp-settings.php';
 END
-  php -S "$site" >>"$BATS_TEST_TMPDIR/php.log" 2>&1 3>&- &
-  echo $! >"$BATS_TEST_TMPDIR/php.pid"
-  wordpress() { php -d sendmail_path=/bin/true -r "$1" 2>>"$BATS_TEST_TMPDIR/php.log"; }
-  wordpress 'const WP_INSTALLING = true; require "wp-load.php"; require "wp-admin/includes/upgrade.php";
-             wp_install("Blog", "ada", "ada@example.invalid", false);'
+  php -d sendmail_path=/bin/true -d max_execution_time=0 -S "$site" -t usr/share/wordpress >>php.log 2>&1 3>&- &
+  echo $! >php.pid
+  disown
+  until_true grep -q started php.log
+  export -f until_true until_voters json
+  python3 "$BATS_TEST_DIRNAME/wordpress.py" "http://$site" \
+    'ndb-sandbox add --nodes=2 && ndb-nodegroup create --nodes=3,4 && ndb-reorg start --all --wait' \
+    "until_voters 5 && kill -9 $(cat "$DIR/box/ndb_1.pid") && ndb-mgm wait 1 --state=down" 3>&-
   has_ndb_tables 12
-  publish() {
-    wordpress "require 'wp-load.php';
-               echo wp_insert_post(['post_title' => 'News', 'post_content' => '$1', 'post_status' => 'publish']);"
-  }
-  shows() { [[ $(curl -fsSL --noproxy '*' --max-time 120 "http://$site/?p=$1") == *"$2"* ]]; }
-  post=$(publish 'Two nodes 🌱')
-  shows "$post" 'Two nodes 🌱'
-
-  (
-    until [ -e stop ]; do shows "$post" 'Two nodes 🌱' || exit 1; done
-  ) 3>&- &
-  reader=$!
-  ndb-sandbox add --nodes=2 3>&-
-  ndb-nodegroup create --nodes=3,4
-  ndb-reorg start --all --wait
-  end_ours KILL "$DIR/box/ndb_1.pid"
-  shows "$(publish 'Three nodes')" 'Three nodes'
-  touch stop
-  wait "$reader"
-  run grep 'WordPress database error' "$BATS_TEST_TMPDIR/php.log"
+  gives 2 "SELECT count(DISTINCT node_id) FROM ndbinfo.memory_per_fragment WHERE fq_name = '$DB/def/wp_options' AND fixed_elem_count" 3
+  run grep 'WordPress database error' php.log
   [ "$status" -eq 1 ]
 }

@@ -93,13 +93,15 @@ class Table:
 def query(r, t, other):
     c, where, down = r.choice(t.columns), t.condition(r), r.choice(["", " DESC"])
     number = r.choice([c for c in t.columns if c.kind != "text"])
+    # MariaDB takes an ENUM's extremes by number if it reads them from an index, and otherwise by text.
+    extreme = number.name + (" + 0" if number.kind == "enum" else "")
     lock = r.choice(["", "", "", " FOR UPDATE", " LOCK IN SHARE MODE"])
     joined = r.choice([c for c in other.columns if c.kind == "int"])
     return r.choice([
         f"SELECT * FROM {t.name} WHERE {where} ORDER BY id{down}{lock}",
         f"SELECT * FROM {t.name} WHERE {where} ORDER BY {c.name}{down}, id LIMIT {r.randint(1, 5)}{lock}",
         f"SELECT {number.name} FROM {t.name} ORDER BY {number.name}{down} LIMIT 3",
-        f"SELECT count(*), min({number.name}), max({number.name}) FROM {t.name}" + r.choice(["", f" WHERE {where}"]),
+        f"SELECT count(*), min({extreme}), max({extreme}) FROM {t.name}" + r.choice(["", f" WHERE {where}"]),
         f"SELECT count(*) FROM {t.name}",
         f"SELECT min(id), count(*) FROM {t.name} GROUP BY {c.name} ORDER BY 1",
         f"SELECT {t.name}.id, o.id FROM {t.name} {r.choice(['', 'LEFT '])}JOIN {other.name} o ON o.{joined.name} = {t.name}.id"
