@@ -4,7 +4,7 @@
 #include <cstdlib>
 
 namespace ndb {
-void check_failed(const char* file, int line, const char* condition) noexcept {
+void check_failed(const char* file, int line, const char* condition) {
   std::fprintf(stderr, "%s:%d: check failed: %s\n", file, line, condition);
   std::fflush(stderr);
   std::abort();

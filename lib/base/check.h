@@ -1,9 +1,9 @@
 // Checks that stay on in production. A check states what the code guarantees. Input never trips one: it gets an Error.
-// A failed check prints its place and condition to stderr and aborts.
+// A failed check prints its place and condition to stderr and aborts. In a server of others, it throws (check.cc).
 #pragma once
 
 namespace ndb {
-[[noreturn]] void check_failed(const char* file, int line, const char* condition) noexcept;
+[[noreturn]] void check_failed(const char* file, int line, const char* condition);
 }  // namespace ndb
 
 #define NDB_CHECK(condition)                               \

@@ -97,7 +97,7 @@ struct Batch::State {
 Batch::Batch(std::shared_ptr<detail::Core> core) : state_(std::make_unique<State>()) { state_->core = std::move(core); }
 Batch::Batch(Batch&&) noexcept = default;
 Batch::~Batch() {
-  if (state_) state_->drain(0);
+  if (state_) detail::unless_broken([&] { state_->drain(0); });
 }
 
 void Batch::add(wire::Op op, const Table& t, Bytes key, Bytes payload, std::uint64_t number) {
@@ -174,7 +174,7 @@ Scan& Scan::operator=(Scan&& o) noexcept {
 }
 Scan::~Scan() {
   if (core_ && scan_ != kNoScan) {
-    core_->with([&](ClientMachine& m) { m.scans().close(scan_); });
+    detail::unless_broken([&] { core_->with([&](ClientMachine& m) { m.scans().close(scan_); }); });
   }
 }
 
@@ -190,20 +190,22 @@ Result<bool> Scan::next(Bytes* image) {
     ScanState state = ScanState::running;
     Error error = Error::ok;
     bool got = false;
-    core_->wait(kNever, [&] {
-      if (got) return true;
-      ClientMachine& m = core_->machine();
-      Bytes rows;
-      std::uint32_t count = 0;
-      state = m.scans().state(scan_);
-      error = m.scans().error(scan_);
-      got = m.scans().batch(scan_, &rows, &count);
-      if (got) {  // at once: another thread may step the machine, which then discards batches
-        rows_.assign(rows);
-        m.scans().drop(scan_);
-      }
-      return got || state == ScanState::finished || state == ScanState::failed;
-    });
+    const bool arrived =
+        core_->exchange([](ClientMachine&) {}, true,
+                        [&] {
+                          ClientMachine& m = core_->machine();
+                          Bytes rows;
+                          std::uint32_t count = 0;
+                          state = m.scans().state(scan_);
+                          error = m.scans().error(scan_);
+                          got = m.scans().batch(scan_, &rows, &count);
+                          if (got) {  // at once: another thread may step the machine, which then discards batches
+                            rows_.assign(rows);
+                            m.scans().drop(scan_);
+                          }
+                          return got || state == ScanState::finished || state == ScanState::failed;
+                        });
+    if (!arrived) return Failure{Error::cancelled, "interrupted"};
     if (!got) {
       if (state == ScanState::finished) return false;
       temporary_ = is_temporary(error);

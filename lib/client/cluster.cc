@@ -63,6 +63,10 @@ void Cluster::act_for_sql_server() {
   core_->with([](ClientMachine& m) { m.act_for_sql_server(); });
 }
 
+void Cluster::interrupt_when(bool (*interrupted)()) {
+  core_->with([&](ClientMachine&) { core_->interrupted = interrupted; });
+}
+
 Failure Cluster::open_table(const meta::Catalog& c, TableId id, Table* t) const {
   const auto* found = c.tables.pointer(id);
   if (found == nullptr) return {Error::no_such_table, {}};

@@ -191,11 +191,12 @@ class Transaction {
   Result<bool> read_index_row(const Table& t, std::size_t index, Bytes key, wire::Op op, Writer* row_key);
   Failure send(std::uint8_t flags, const std::function<void(Error, Bytes)>& each);
   template <class Ask>
-  detail::Answer answer_to(const Ask& ask);  // ask(machine), then its result
+  detail::Answer answer_to(const Ask& ask, bool may_stop);  // ask(machine), then its result
 
   std::shared_ptr<detail::Core> core_;
   Handle handle_ = kNoHandle;
   bool over_ = false;
+  bool writes_ = false;
   Intent intent_ = Intent::write;
   Failure failure_;  // that has ended it
   TxnId id_;
@@ -329,6 +330,9 @@ class Cluster : public std::enable_shared_from_this<Cluster> {
   // For the engine of an SQL server. The client may then write to tables with a meta::Table::server_rule, and leaves it
   // to its owner to repeat a transaction after lock_timeout, since each session has its own patience.
   void act_for_sql_server();
+  // A thread that has waited a quarter of a second for rows or locks calls this now and then. If it returns true, the
+  // call fails with `cancelled`, and its transaction is rolled back. A commit of writes is always awaited.
+  void interrupt_when(bool (*interrupted)());
   // In a child of fork(): the connection is its parent's. The child may only destroy it; using it ends the child.
   bool inherited() const;
   Time now() const;    // the host's clock

@@ -1,14 +1,20 @@
 // The inside of the blocking API: one machine, one host, and a lock. Included by cluster.cc and its neighbours only.
 //
-// The first waiting thread drives: it pumps the host for all; the others sleep until it has a result for them or stops
-// pumping. While a thread pumps, only it uses the machine, and others reach it through Host::post().
+// The lock guards the machine. The first waiting thread drives: it pumps the host for all, and holds the lock only
+// during a step. The others put their requests into the machine and sleep until it has a result for them, or leaves.
+// So a round trip costs a thread one sleep, and the requests of many threads leave in one frame.
+//
+// An exception leaves the machine in an unknown state, and so breaks the connection for good. Its links are closed,
+// which frees its locks, and every call throws, in all threads.
 #pragma once
 #include <algorithm>
-#include <chrono>
-#include <condition_variable>
+#include <atomic>
 #include <mutex>
+#include <set>
+#include <string>
 #include <vector>
 
+#include "client/alarms.h"
 #include "client/cluster.h"
 
 namespace ndb::client::detail {
@@ -30,9 +36,19 @@ struct Numbers {  // of AUTO_INCREMENT: [next, end) belong to this client
   std::uint64_t skipped = 0;  // between given numbers, since another client last moved the counter
 };
 
+// For what a destructor does with a connection, which may be broken.
+template <class F>
+void unless_broken(F f) {
+  try {
+    f();
+  } catch (const std::exception&) {  // the next call of its owner throws
+  }
+}
+
 class Core {
  public:
-  Core(ClientOptions options, const MakeHost& make_host) : machine_(std::move(options)), host_(make_host(machine_)) {}
+  Core(ClientOptions options, const MakeHost& make_host)
+      : machine_(std::move(options), *this), host_(make_host(machine_)) {}
 
   Time now() { return host_->now(); }
   bool inherited() const { return host_->inherited(); }
@@ -40,38 +56,24 @@ class Core {
   // Runs f(machine) while no other thread uses the machine, then sends what f queued.
   template <class F>
   void with(F f) {
-    std::unique_lock lock(mutex_);
-    if (!pumping_) {
-      f(machine_);
-      if (!machine_.wants_flush()) return;
-      host_->kick();
-      collect();
-      wake_the_answered();
-      return;
-    }
-    bool done = false;
-    host_->post([&] {
-      std::lock_guard inner(mutex_);
-      f(machine_);
-      done = true;
-    });
-    wait_locked(lock, kNever, [&] { return done; });
+    Lock lock(mutex_);
+    guard(lock, [&] { f(machine()); });
+    if (machine_.wants_flush()) send(lock);
   }
 
-  // Waits until f() is true, evaluated when the machine is not being stepped; false: the time is over.
+  // Waits until f() is true, evaluated while no other thread uses the machine; false: the time is over.
   template <class F>
   bool wait(Time deadline, F f) {
-    std::unique_lock lock(mutex_);
-    return wait_locked(lock, deadline, f);
+    return ask_and_wait([](ClientMachine&) {}, f, deadline, false);
   }
 
-  // Takes what has arrived, without waiting.
-  void poll() {
-    std::unique_lock lock(mutex_);
-    if (pumping_) return;
-    pump(lock, 0);
-    wake_a_driver();
+  // As with(ask) and a wait() without a deadline. False: it `may_stop`, and interrupted() has said so.
+  template <class Ask, class F>
+  bool exchange(Ask ask, bool may_stop, F f) {
+    return ask_and_wait(ask, f, kNever, may_stop);
   }
+
+  void poll();  // takes what has arrived, without waiting
 
   // REQUIRES: inside with() or in a wait()'s condition.
   ClientMachine& machine() { return machine_; }
@@ -81,7 +83,8 @@ class Core {
     return answers_[h];
   }
 
-  std::size_t batched = 0;  // slots that batches hold; as machine()
+  std::size_t batched = 0;          // slots that batches hold; as machine()
+  bool (*interrupted)() = nullptr;  // the same; Cluster::interrupt_when()
 
   // For side tables, by their ids. The first three: as machine().
   std::uint64_t long_values = 0, last_hidden_key = 0;
@@ -90,85 +93,71 @@ class Core {
   std::map<TableId, Numbers> numbers;
 
  private:
-  // A thread that sleeps while another one pumps; the pumping one checks whether its result has arrived.
-  struct Waiter {
-    bool (*check)(void*);
+  using Lock = std::unique_lock<std::mutex>;
+  struct Condition {
+    bool (*holds)(void*);
     void* what;
-    bool done = false;
-    Waiter* next = nullptr;
-    std::condition_variable changed{};  // one each, so that an answer wakes only its own thread
   };
-  void wake_the_answered() {
-    for (Waiter* w = waiters_; w != nullptr; w = w->next) {
-      if (w->done || !w->check(w->what)) continue;
-      w->done = true;
-      w->changed.notify_one();
-    }
-  }
-  // The chosen thread may be leaving already: then it wakes the next one.
-  void wake_a_driver() {
-    for (Waiter* w = waiters_; w != nullptr; w = w->next) {
-      if (w->done) continue;
-      w->changed.notify_one();
-      return;
-    }
-  }
-  void leave(Waiter* me) {
-    Waiter** p = &waiters_;
-    while (*p != me) p = &(*p)->next;
-    *p = me->next;
-  }
+  struct Waiter;
+  class SharedMachine final : public ClientMachine {
+   public:
+    SharedMachine(ClientOptions options, Core& core) : ClientMachine(std::move(options)), core_(core) {}
+    void step(Time now, const env::Event& event, env::Outbox& out) override;
+
+   private:
+    Core& core_;
+    std::set<env::LinkId> open_;
+  };
 
   template <class F>
-  bool wait_locked(std::unique_lock<std::mutex>& lock, Time deadline, F f) {
-    if (!pumping_ && f()) return true;
-    Waiter me{[](void* what) { return (*static_cast<F*>(what))(); }, &f};
-    me.next = waiters_;
-    waiters_ = &me;
-    constexpr Time kLongWait = kSecond / 4;
-    for (Time began = kNever; !me.done;) {
-      const Time now = host_->now();
-      began = std::min(began, now);
-      if (deadline != kNever || now - began >= kLongWait) host_->still_waits(deadline == kNever ? now - began : 0);
-      if (now >= deadline) break;
-      if (pumping_) {
-        const auto most = std::chrono::nanoseconds(std::min(deadline - now, kSecond));
-        me.changed.wait_for(lock, most, [&] { return me.done || !pumping_; });
-        continue;
+  void guard(Lock& lock, F f) {
+    if (trouble_.empty()) [[likely]] {
+      try {
+        return f();
+      } catch (const std::exception& e) {
+        break_down(e);
       }
-      pump(lock, std::min(deadline - now, kLongWait));
     }
-    leave(&me);
-    if (!pumping_) wake_a_driver();
-    return me.done;
+    give_up(lock);
   }
-  void pump(std::unique_lock<std::mutex>& lock, Time most) {
-    pumping_ = true;
-    lock.unlock();
-    host_->pump(most);
-    lock.lock();
-    pumping_ = false;
-    collect();
-    wake_the_answered();
+  template <class Ask, class F>
+  bool ask_and_wait(const Ask& ask, F& f, Time deadline, bool may_stop) {
+    Lock lock(mutex_);
+    bool holds = false;
+    guard(lock, [&] {
+      ask(machine());
+      take_results();  // some requests end at once
+      holds = f();
+    });
+    return holds || await(lock, {[](void* what) { return (*static_cast<F*>(what))(); }, &f}, deadline, may_stop);
   }
-  void collect() {
-    while (const RequestResult* r = machine_.take()) {
-      Answer& a = answer(r->handle);
-      a.ready = true;
-      a.error = r->error;
-      a.state = r->state;
-      a.undone = r->undone;
-      a.id = r->id;
-      a.results = r->results;
-      a.bytes = r->bytes;
-      a.findings = r->findings;
-    }
-  }
+  void break_down(const std::exception& e);
+  [[noreturn]] void give_up(Lock& lock);
+
+  void send(Lock& lock);
+  void wake_driver(Lock& lock);
+  bool await(Lock& lock, Condition condition, Time deadline, bool may_stop);
+  void pump(Lock& lock, Time most);
+  void leave(Lock& lock);
+  void gather() const;
+  void take_results();
+  bool collect();
+  unsigned find_answered();
+  void remove(const Waiter& waiter);
+  void call(Waiter& waiter, std::uint8_t reason);
+  void call_the_patient(Time now);
 
   std::mutex mutex_;
-  bool pumping_ = false;
+  std::string trouble_;      // what has broken the connection
+  bool pumping_ = false;     // a thread uses the host without the lock
+  bool will_flush_ = false;  // ... and will step the machine before it sleeps
   Waiter* waiters_ = nullptr;
-  ClientMachine machine_;
+  Alarms alarms_;
+  Alarms::Number last_alarm_ = 0;
+  Alarms::Set called_;                 // they ring when the lock is free
+  Time next_look_ = 0;                 // of the threads that wait without a deadline
+  std::atomic<unsigned> expected_{0};  // threads that have got an answer of late, and have not asked again
+  SharedMachine machine_;
   std::unique_ptr<Host> host_;
   std::vector<Answer> answers_;
 };

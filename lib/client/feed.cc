@@ -8,7 +8,7 @@ Feed Cluster::feed(const FeedOptions& options) {
   Feed feed;
   feed.core_ = core_;
   feed.reader_.reset(new FeedReader(options), [core = core_](FeedReader* reader) {
-    core->with([&](ClientMachine& m) { reader->close(m); });
+    detail::unless_broken([&] { core->with([&](ClientMachine& m) { reader->close(m); }); });
     delete reader;
   });
   const Time deadline = deadline_after(now(), options.patience);

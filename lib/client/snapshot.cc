@@ -37,7 +37,8 @@ Snapshot& Snapshot::operator=(Snapshot&& other) noexcept {
 }
 
 void Snapshot::close() {
-  if (core_ != nullptr && !core_->inherited()) core_->with([&](ClientMachine& m) { m.snapshots().close(id_); });
+  if (core_ != nullptr && !core_->inherited())
+    detail::unless_broken([&] { core_->with([&](ClientMachine& m) { m.snapshots().close(id_); }); });
   core_.reset();
 }
 

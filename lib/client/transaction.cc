@@ -19,6 +19,7 @@ Transaction& Transaction::operator=(Transaction&& o) noexcept {
   core_ = std::move(o.core_);
   handle_ = std::exchange(o.handle_, kNoHandle);
   over_ = std::exchange(o.over_, true);
+  writes_ = o.writes_;
   id_ = o.id_;
   intent_ = o.intent_;
   key_ = std::move(o.key_);
@@ -37,14 +38,16 @@ Transaction::~Transaction() { abort(); }
 
 void Transaction::abort() {
   over_ = true;
-  if (handle_ != kNoHandle) core_->with([&](ClientMachine& m) { m.release(handle_); });
-  handle_ = kNoHandle;
-  for (const auto& [table, ids] : std::exchange(long_values_, {})) {
-    Cluster cluster(core_);
-    for (const std::uint64_t id : ids) {
-      if (SideTable(cluster, table).discard(id)) return;  // a later writer removes them
+  detail::unless_broken([&] {
+    const Handle handle = std::exchange(handle_, kNoHandle);
+    if (handle != kNoHandle) core_->with([&](ClientMachine& m) { m.release(handle); });
+    for (const auto& [table, ids] : std::exchange(long_values_, {})) {
+      Cluster cluster(core_);
+      for (const std::uint64_t id : ids) {
+        if (SideTable(cluster, table).discard(id)) return;  // a later writer removes them
+      }
     }
-  }
+  });
 }
 
 Failure Transaction::refuse(Failure f) { return marks_.empty() || is_temporary(f.error) ? end_with(std::move(f)) : f; }
@@ -80,6 +83,7 @@ Failure Transaction::add(wire::Op op, const Table& t, Bytes key, Bytes payload, 
   if (!t.shape().valid_key(key))
     return refuse({Error::bad_row_image, "a key that does not fit table '" + t.name() + "'"});
   const std::uint64_t hash = t.shape().hash(key);
+  writes_ = writes_ || op >= wire::Op::insert;
   Failure failure;
   core_->with([&](ClientMachine& m) {
     if (handle_ == kNoHandle) handle_ = m.open(0, intent_);
@@ -180,23 +184,22 @@ Failure Transaction::commit(bool durable) {
   return send(static_cast<std::uint8_t>(wire::kCommit | (durable ? wire::kDurable : 0)), {});
 }
 
+// Not ready: the wait was interrupted.
 template <class Ask>
-detail::Answer Transaction::answer_to(const Ask& ask) {
-  core_->with([&](ClientMachine& m) {
-    core_->answer(handle_).ready = false;
-    ask(m);
-  });
+detail::Answer Transaction::answer_to(const Ask& ask, bool may_stop) {
   detail::Answer a;
-  core_->wait(kNever, [&] {
-    a = core_->answer(handle_);
-    return a.ready;
-  });
+  core_->exchange(
+      [&](ClientMachine& m) {
+        core_->answer(handle_).ready = false;
+        ask(m);
+      },
+      may_stop, [&] { return (a = core_->answer(handle_)).ready; });
   return a;
 }
 
 Result<bool> Transaction::outcome() {
   if (handle_ == kNoHandle || !over_) return Failure{Error::txn_aborted, "no transaction with an unknown outcome"};
-  const detail::Answer a = answer_to([&](ClientMachine& m) { m.ask_again(handle_); });
+  const detail::Answer a = answer_to([&](ClientMachine& m) { m.ask_again(handle_); }, false);
   if (a.state == wire::TxnState::unknown) return Failure{Error::outcome_unknown, {}};
   abort();  // gives the slot back
   failure_ = {a.state == wire::TxnState::committed ? Error::ok : Error::node_failure, {}};
@@ -205,7 +208,7 @@ Result<bool> Transaction::outcome() {
 
 Failure Transaction::send(std::uint8_t flags, const std::function<void(Error, Bytes)>& each) {
   const std::size_t written_before = written_.size();
-  const detail::Answer a = answer_to([&](ClientMachine& m) {
+  const auto ask = [&](ClientMachine& m) {
     for (Reader r((flags & wire::kCommit) != 0 ? Bytes() : m.collected(handle_)); r.left() > 0;) {
       const auto op = r.get<wire::Operation>();
       const Bytes key = r.raw(op.key_bytes);
@@ -213,7 +216,9 @@ Failure Transaction::send(std::uint8_t flags, const std::function<void(Error, By
       if (op.kind >= wire::Op::insert) note_written(op.table, key);
     }
     m.send(handle_, flags);
-  });
+  };
+  const detail::Answer a = answer_to(ask, !writes_ || (flags & wire::kCommit) == 0);
+  if (!a.ready) return end_with({Error::cancelled, "interrupted"});
   requests_++;
   if (a.id.number != 0) id_ = a.id;
   if (each && a.results > 0) {
