@@ -16,6 +16,7 @@
 #include "base/probe.h"
 #include "client/scans.h"
 #include "store/scan_cursor.h"
+#include "wire/columns.h"
 
 namespace ndb::client {
 
@@ -123,6 +124,7 @@ void Scans::ask_for_range(Scan& s, std::size_t strand, const Route& route, env::
   unsigned flags = o.descending ? wire::kRangeDescending : 0;
   if (&first == &t.place || o.behind_first) flags |= wire::kRangeBehindFirst;
   if (&last != &t.place && o.behind_last) flags |= wire::kRangeBehindLast;
+  if (s.projection) flags |= wire::kWithColumns;
   r.flags = static_cast<std::uint8_t>(flags);
   r.cursor_use = use_of(s, c);
   r.scan_number = static_cast<std::uint8_t>(s.handle);
@@ -132,6 +134,7 @@ void Scans::ask_for_range(Scan& s, std::size_t strand, const Route& route, env::
   w.raw(s.options.filter);
   w.raw(first);
   w.raw(last);
+  if (s.projection) wire::put_columns(w, s.column_bits);
   if (s.options.snapshot != 0) w.u64(s.options.snapshot);
   wire::end_message(w, at);
 }
@@ -146,7 +149,8 @@ void Scans::on_range_batch(Time now, Bytes body) {
   const auto strand = static_cast<std::size_t>(c - s.cursors.data());
   Strand& t = s.strands[strand];
   const Bytes place = body.substr(sizeof head, head.place_bytes);
-  const Bytes rows = body.substr(std::min(body.size(), sizeof head + head.place_bytes));
+  Bytes rows = body.substr(std::min(body.size(), sizeof head + head.place_bytes));
+  if (!unpack(s, &rows)) return;
   if (place.empty()) {
     c->cursor = store::kScanEnd;
     c->held = false;

@@ -14,7 +14,9 @@
 #include "base/check.h"
 #include "base/probe.h"
 #include "client/scans.h"
+#include "meta/features.h"
 #include "store/scan_cursor.h"
+#include "wire/columns.h"
 
 namespace ndb::client {
 
@@ -58,7 +60,7 @@ void Scans::drop(ScanHandle h) {
   NDB_CHECK(!s.batches.empty());
   s.spare.push_back(std::move(s.batches.front()));
   s.batches.pop_front();
-  scans_ready_.push_back(h);
+  if (s.state == ScanState::running) scans_ready_.push_back(h);
 }
 
 void Scans::close(ScanHandle h) {
@@ -141,6 +143,7 @@ void Scans::flush_scan(Scan& s, Time now, env::Outbox& out) {
     context_.refresh();
     return scan_pauses(s, now, Error::not_ready);
   }
+  if (!s.options.columns.empty()) choose_columns(s);
   if (s.options.range) merge(s);
   if (s.state != ScanState::running) return;
   std::size_t busy = s.batches.size(), left = 0;  // batches that have arrived, and requests in flight
@@ -197,12 +200,45 @@ void Scans::ask_for_batch(const Scan& s, const Cursor& c, const Route& route, en
   r.cursor = c.cursor;
   r.filter_bytes = static_cast<std::uint32_t>(s.options.filter.size());
   r.flags = s.options.count_only ? wire::kScanCountOnly : s.options.summary ? wire::kScanSummary : s.options.flags;
+  if (s.projection) r.flags |= wire::kWithColumns;
   r.cursor_use = use_of(s, c);
   r.scan_number = static_cast<std::uint8_t>(s.handle);
   w.put(r);
   w.raw(s.options.filter);
+  if (s.projection) wire::put_columns(w, s.column_bits);
   if (s.options.snapshot != 0) w.u64(s.options.snapshot);
   wire::end_message(w, at);
+}
+
+// Once, before the first request.
+void Scans::choose_columns(Scan& s) {
+  std::vector<std::uint16_t> columns = std::exchange(s.options.columns, {});
+  const bool has_rows = !s.options.count_only && !s.options.summary && s.options.flags != wire::kScanUncommitted;
+  if (!has_rows || context_.catalog->feature_level < meta::kLevelWithProjections) return;
+  const meta::Table& t = *context_.catalog->table(s.table);
+  if (s.options.range) {
+    for (const auto& part : t.ordered_index(s.options.range->index)->parts) columns.push_back(part.column);
+  }
+  s.column_bits = store::Projection::bits_of(columns);
+  if (s.options.range) {
+    s.projection.emplace(s.ordering->shape, s.column_bits);
+  } else if (const auto shape = store::RowShape::make(t)) {
+    s.projection.emplace(*shape, s.column_bits);
+  }
+  if (s.projection && s.projection->keeps_all()) s.projection.reset();
+}
+
+// Makes images of the rows of an answer; they last until the next call. False: the scan has failed.
+bool Scans::unpack(Scan& s, Bytes* rows) {
+  if (!s.projection || s.projection->packs_images()) return true;
+  unpacked_.clear();
+  for (Reader r(*rows); r.left() > 0;) {
+    if (const Bytes row = r.bytes32(); !r.bad() && s.projection->unpack(row, unpacked_)) continue;
+    scan_failed(s, Error::bad_message);
+    return false;
+  }
+  *rows = unpacked_.view();
+  return true;
 }
 
 // The catalog has changed since the last step of the scan.
@@ -300,7 +336,7 @@ void Scans::on_scan_batch(Time now, Bytes body) {
   s.scanned += head.scanned;
   if (s.options.count_only) s.rows += head.rows;
   body.remove_prefix(sizeof head);
-  if (!s.options.count_only && head.rows > 0) keep_batch(s, body, head.rows);
+  if (!s.options.count_only && head.rows > 0 && unpack(s, &body)) keep_batch(s, body, head.rows);
   scans_ready_.push_back(h);
 }
 

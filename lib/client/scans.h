@@ -18,6 +18,7 @@
 
 #include "client/context.h"
 #include "client/links.h"
+#include "store/projection.h"
 #include "store/sort_order.h"
 #include "wire/messages.h"
 
@@ -48,6 +49,9 @@ struct ScanOptions {
   // False, without a range: each batch has a moment of its own. Such a scan holds nothing, and is never too old.
   bool stable = true;
   std::uint64_t snapshot = 0;  // set by Snapshot::scan(): the rows of all fragments are those of one moment
+  // The columns that the owner reads; none = all. Data nodes may leave out the others, whose values then mean nothing.
+  // Those of the primary key and of the range's index always come.
+  std::vector<std::uint16_t> columns{};
 };
 
 class Scans {
@@ -138,6 +142,8 @@ class Scans {
     std::vector<Past> past;
     std::shared_ptr<const store::RowShape> shape;  // when there is a past
     std::shared_ptr<const Ordering> ordering;      // of a range: null = its index cannot be used now
+    std::string column_bits;                       // of its requests, if it has a
+    std::optional<store::Projection> projection;
     std::vector<Strand> strands;
     std::vector<std::size_t> heads;  // a heap of those with rows, the next row's first
     std::size_t without_rows = 0;    // strands that hold up the others: what they have next is not known
@@ -159,6 +165,8 @@ class Scans {
   void close_unwanted(env::Outbox& out);
   void interrupt(Scan& s, Cursor& c);
   void ask_for_batch(const Scan& s, const Cursor& c, const Route& route, env::Outbox& out);
+  void choose_columns(Scan& s);
+  bool unpack(Scan& s, Bytes* rows);
   void follow_rows(Scan& s);
   static bool given_before(const Scan& s, Bytes image);
   Cursor* answered(std::uint32_t request, Error error, View view, Time now, ScanHandle* scan);
@@ -183,6 +191,7 @@ class Scans {
   std::vector<ScanHandle> scans_ready_;
   std::vector<Unwanted> unwanted_;
   std::uint32_t scan_requests_ = 0;
+  Writer unpacked_;  // scratch
 };
 
 }  // namespace ndb::client

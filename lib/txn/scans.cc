@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "base/work.h"
+#include "store/projection.h"
+#include "wire/columns.h"
 
 namespace ndb::txn {
 
@@ -15,6 +17,30 @@ namespace {
 bool keeps_cursor(std::uint8_t use) { return use == wire::kOpenCursor || use == wire::kContinueCursor; }
 bool ends_cursor(std::uint8_t use) { return use == wire::kOpenCursor || use == wire::kCloseCursor; }  // an earlier one
 }  // namespace
+
+// The rows and the columns that a request asks for.
+struct Scans::Selection {
+  store::Filter filter;
+  std::optional<store::Projection> projection;
+
+  // `rest`: the request behind its head, without the number of a snapshot. Leaves the `places` bytes of a range in it.
+  template <class Request>
+  Error parse(const Request& q, std::size_t places, const store::RowShape& shape, Bytes* rest) {
+    if ((q.flags & wire::kWithColumns) != 0) {
+      Bytes bits;
+      if (!wire::take_columns(rest, &bits)) return Error::bad_message;
+      projection.emplace(shape, bits);
+    }
+    if (rest->size() != q.filter_bytes + places) return Error::bad_message;
+    auto parsed = store::Filter::parse(rest->substr(0, q.filter_bytes), shape);
+    work::add(q.filter_bytes / 16);
+    if (!parsed) return parsed.error();
+    filter = std::move(*parsed);
+    rest->remove_prefix(q.filter_bytes);
+    return Error::ok;
+  }
+  void put(Bytes image, Writer& w) const { projection ? projection->pack(image, w) : w.bytes32(image); }
+};
 
 Error Scans::admit(const FragmentRef& f, View view, const Clients::Client& client, bool retired) const {
   static_assert(right_for(wire::Type::scan) == right_for(wire::Type::range));
@@ -79,34 +105,32 @@ void Scans::on_request(const wire::Message& m, env::LinkId link) {
   const std::size_t head_at = w.size();
   ScanBatch h{q.request, Error::ok, 0, 0, 0, q.cursor, context_.catalog->view};
   w.put(h);
-  Bytes encoded_filter = m.body.substr(sizeof q);
+  Bytes rest = m.body.substr(sizeof q);
   Epoch as_of = 0;
-  if (q.cursor_use == wire::kInSnapshot)
-    h.error = admit_snapshot({q.table, q.fragment}, 0, link, &encoded_filter, &as_of);
+  if (q.cursor_use == wire::kInSnapshot) h.error = admit_snapshot({q.table, q.fragment}, 0, link, &rest, &as_of);
   if (h.error == Error::ok)
     h.error = admit({q.table, q.fragment}, q.view, *client, (q.flags & wire::kScanRetired) != 0);
   if (context_.out->backlog(link) > limits::kFrameBytesFull) h.error = Error::too_many_open;
-  if (h.error == Error::ok && (encoded_filter.size() != q.filter_bytes || !store::is_cursor(q.cursor)))
-    h.error = Error::bad_message;
+  if (h.error == Error::ok && !store::is_cursor(q.cursor)) h.error = Error::bad_message;
   if (h.error == Error::ok) {
     const Replica& r = *replicas_.find({q.table, q.fragment});
-    auto filter = store::Filter::parse(encoded_filter, r.table.shape);
-    work::add(encoded_filter.size() / 16);
-    h.error = filter.error();
-    if (filter && (q.flags & wire::kScanSummary) != 0) {
+    Selection selection;
+    h.error = selection.parse(q, 0, r.table.shape, &rest);
+    const bool valid = h.error == Error::ok;
+    if (valid && (q.flags & wire::kScanSummary) != 0) {
       summarise(r, w);
       h.rows = 1;
       h.cursor = store::kScanEnd;
-    } else if (filter && (q.flags & wire::kScanUncommitted) != 0) {
+    } else if (valid && (q.flags & wire::kScanUncommitted) != 0) {
       for (const Bytes image : participant_.uncommitted_images(r)) {
-        work::add(filter->units());
-        if (!filter->matches(image)) continue;
-        w.bytes32(image);
+        work::add(selection.filter.units());
+        if (!selection.filter.matches(image)) continue;
+        selection.put(image, w);
         h.rows++;
       }
       h.cursor = store::kScanEnd;
-    } else if (filter) {
-      h.error = read(q, link, as_of, *filter, w, &h);
+    } else if (valid) {
+      h.error = read(q, link, as_of, selection, w, &h);
     }
   }
   w.patch(head_at, h);
@@ -114,8 +138,9 @@ void Scans::on_request(const wire::Message& m, env::LinkId link) {
   context_.counters.scan_time.add(context_.now - context_.arrival());
 }
 
-Error Scans::read(const ScanRequest& q, env::LinkId link, Epoch as_of, const store::Filter& filter, Writer& w,
+Error Scans::read(const ScanRequest& q, env::LinkId link, Epoch as_of, const Selection& selection, Writer& w,
                   ScanBatch* h) {
+  const store::Filter& filter = selection.filter;
   Replica& r = *replicas_.find({q.table, q.fragment});
   const ScanCursors::Name name{link, q.scan_number, q.fragment};
   std::unique_ptr<store::HashCursor> cursor;
@@ -144,7 +169,7 @@ Error Scans::read(const ScanRequest& q, env::LinkId link, Epoch as_of, const sto
       work::add_bytes(row.image.size());
       if (!reads_here(r, row) || !filter.matches(row.image)) continue;
       h->rows++;
-      if ((q.flags & wire::kScanCountOnly) == 0) w.bytes32(row.image);
+      if ((q.flags & wire::kScanCountOnly) == 0) selection.put(row.image, w);
     }
   }
   if (h->cursor != store::kScanEnd && keeps_cursor(q.cursor_use)) keep(name, std::move(cursor));
@@ -177,16 +202,17 @@ void Scans::summarise(const Replica& r, Writer& w) {
 struct Scans::Range {
   Replica* replica = nullptr;
   const store::Tree* tree = nullptr;
-  store::Filter filter;
+  Selection selection;
   store::SortPlace first, last;
   bool descending = false;
   Epoch as_of = 0;  // of its snapshot; 0 = it has none
 };
 
 Error Scans::find_range(const RangeRequest& q, Bytes rest, Range* range) {
-  if (rest.size() != std::size_t{q.filter_bytes} + q.first_bytes + q.last_bytes) return Error::bad_message;
   if (std::max(q.first_bytes, q.last_bytes) > limits::kSortKeyBytesMax) return Error::bad_message;
   range->replica = replicas_.find({q.table, q.fragment});
+  const std::size_t places = std::size_t{q.first_bytes} + q.last_bytes;
+  if (const Error e = range->selection.parse(q, places, range->replica->table.shape, &rest); e != Error::ok) return e;
   range->tree = range->replica->rows.ordered().find(q.index);
   if (range->tree == nullptr) {
     // Its client may be ahead, or behind; else it is built as soon as possible.
@@ -197,12 +223,8 @@ Error Scans::find_range(const RangeRequest& q, Bytes rest, Range* range) {
     index_builder_.wanted(range->replica->ref);
     return Error::not_ready;
   }
-  auto filter = store::Filter::parse(rest.substr(0, q.filter_bytes), range->replica->table.shape);
-  work::add(q.filter_bytes / 16);
-  if (!filter) return filter.error();
-  range->filter = std::move(*filter);
-  range->first = {rest.substr(q.filter_bytes, q.first_bytes), (q.flags & wire::kRangeBehindFirst) != 0};
-  range->last = {rest.substr(q.filter_bytes + q.first_bytes), (q.flags & wire::kRangeBehindLast) != 0};
+  range->first = {rest.substr(0, q.first_bytes), (q.flags & wire::kRangeBehindFirst) != 0};
+  range->last = {rest.substr(q.first_bytes), (q.flags & wire::kRangeBehindLast) != 0};
   range->descending = (q.flags & wire::kRangeDescending) != 0;
   return Error::ok;
 }
@@ -248,12 +270,12 @@ Error Scans::read(const RangeRequest& q, env::LinkId link, const Range& range, W
   do {
     cursor->next(*range.tree, r.rows.rows_in(limits::kScanBatchBytes, std::min(rows_max - h->rows, kRowsTogether)),
                  part_);
-    work::add(range.filter.units() * part_.found.size());
+    work::add(range.selection.filter.units() * part_.found.size());
     h->scanned += static_cast<std::uint32_t>(part_.found.size());
     for (const store::Cursor::Found& row : part_.found) {
       work::add_bytes(row.image.size());
-      if (!reads_here(r, row) || !range.filter.matches(row.image)) continue;
-      rows_.bytes32(row.image);
+      if (!reads_here(r, row) || !range.selection.filter.matches(row.image)) continue;
+      range.selection.put(row.image, rows_);
       h->rows++;
     }
   } while (!cursor->at_end() && h->rows < rows_max && rows_.size() < limits::kScanBatchBytes && !context_.step_full());

@@ -38,13 +38,14 @@ class Scans {
   void expire() { cursors_.expire(context_.now); }
 
  private:
+  struct Selection;
   struct Range;
   Error admit(const FragmentRef& f, View view, const Clients::Client& client, bool retired = false) const;
   Error admit_snapshot(const FragmentRef& f, std::uint64_t index, env::LinkId link, Bytes* rest, Epoch* epoch) const;
   template <class Kind>
   Error resume(const ScanCursors::Name& name, const Replica& r, std::unique_ptr<Kind>* cursor);
   void keep(const ScanCursors::Name& name, std::unique_ptr<store::Cursor> cursor);
-  Error read(const wire::ScanRequest& q, env::LinkId link, Epoch as_of, const store::Filter& filter, Writer& w,
+  Error read(const wire::ScanRequest& q, env::LinkId link, Epoch as_of, const Selection& selection, Writer& w,
              wire::ScanBatch* batch);
   static void summarise(const Replica& r, Writer& w);
   static bool reads_here(const Replica& r, const store::Cursor::Found& row);

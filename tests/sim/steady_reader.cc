@@ -57,6 +57,7 @@ void SteadyReader::read(client::ClientMachine& m) {
     client::ScanOptions o;
     o.batch_rows = static_cast<std::uint16_t>(1 + prng_.below(40));
     o.parallel = static_cast<std::uint32_t>(1 + prng_.below(4));
+    if (scans_ % 2 == 0) o.columns = {0};
     scan_ = m.scans().open(all_.run.table.id(), o);
     if (scan_ == client::kNoScan) return;
   }
