@@ -5,6 +5,10 @@
 namespace ndb::mariadb {
 namespace {
 
+constexpr uint kFieldsInWord = 8 * sizeof(my_bitmap_map);
+
+bool is_key_field(const Field& field, uint key) { return key != MAX_KEY && (field.flags & PART_KEY_FLAG) != 0; }
+
 Failure has_no_such_value(const Field& field, const char* who) {
   return {Error::value_out_of_range, fmt::format("{} cannot hold the value of column '{}'", who, field.field_name.str)};
 }
@@ -87,6 +91,33 @@ std::size_t Binding::key_bytes_max() const {
   return bytes;
 }
 
+Binding::Fields Binding::read_fields(uint key) const {
+  Fields fields(form_.read_set->bitmap, form_.read_set->bitmap + no_words_in_map(form_.read_set));
+  for (const BoundField& f : fields_) {
+    const uint i = f.field->field_index;
+    if (is_key_field(*f.field, key)) fields[i / kFieldsInWord] |= my_bitmap_map{1} << i % kFieldsInWord;
+  }
+  return fields;
+}
+
+bool Binding::covers(const Fields& fields) const {
+  for (std::size_t i = 0; i < fields.size(); i++) {
+    if ((form_.read_set->bitmap[i] & ~fields[i]) != 0) return false;
+  }
+  return true;
+}
+
+std::vector<std::uint16_t> Binding::columns_of(const Fields& fields) const {
+  std::vector<std::uint16_t> columns;
+  for (const BoundField& f : fields_) {
+    const uint i = f.field->field_index;
+    if ((fields[i / kFieldsInWord] >> i % kFieldsInWord & 1) != 0) columns.push_back(f.column);
+  }
+  if (columns.size() == fields_.size()) return {};
+  columns.push_back(table().definition().primary_key.front());
+  return columns;
+}
+
 Failure Binding::decode(Bytes image, const Decoding& to, handler::Transaction& x) {
   Decoded& kept = decoded_[to.record == form_.record[0] ? 0 : 1];
   if (form_.s->blob_fields != 0) image = kept.image.assign(image);
@@ -94,8 +125,7 @@ Failure Binding::decode(Bytes image, const Decoding& to, handler::Transaction& x
   const store::RowShape& shape = table().shape();
   for (std::size_t i = 0; i < fields_.size(); i++) {
     const BoundField& f = fields_[i];
-    const bool is_read = bitmap_is_set(form_.read_set, f.field->field_index) ||
-                         (to.key != MAX_KEY && (f.field->flags & PART_KEY_FLAG) != 0);
+    const bool is_read = bitmap_is_set(form_.read_set, f.field->field_index) || is_key_field(*f.field, to.key);
     if (!is_read && !to.whole) continue;
     store::Value value = shape.get(image, f.column);
     if (f.field->null_ptr != nullptr) {

@@ -40,6 +40,12 @@ class Binding {
   const store::SortOrder* primary_order() const;  // or null
   std::size_t key_bytes_max() const;
 
+  // Sets of fields, as the words of MariaDB's bitmaps.
+  using Fields = std::vector<my_bitmap_map>;
+  Fields read_fields(uint key) const;                                 // those that decode() fills
+  bool covers(const Fields& fields) const;                            // all that the statement reads now
+  std::vector<std::uint16_t> columns_of(const Fields& fields) const;  // none: all
+
   struct Decoding {
     uchar* record;
     bool whole = false;  // else only the fields that the statement reads

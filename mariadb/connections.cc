@@ -86,6 +86,7 @@ void Connections::connect() {
     if (catalog->feature_level < meta::kLevelWithMarks)
       return note_contact("the cluster's feature level is too low for SQL servers: run 'ndb-mgm upgrade'");
     (*cluster)->act_for_sql_server();
+    (*cluster)->interrupt_when([] { return current_thd != nullptr && current_thd->killed >= KILL_BAD_DATA; });
     pool.push_back(std::move(*cluster));
   }
   dictionary().forget();

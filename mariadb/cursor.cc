@@ -13,6 +13,7 @@ bool Cursor::is_point(const TABLE& form, const Binding& binding, uint key, Bytes
 }
 
 Failure Cursor::arrive(Failure failure) {
+  completed_ = false;
   if (!failure && !at_end() && rows_.locks()) session_.note_lock(owner_, locking_.lock, image());
   return failure;
 }
@@ -21,11 +22,13 @@ Failure Cursor::by_primary_key(Bytes key, const Options& options) {
   rows_.set_locking(locking_ = options.locking);
   bounded_ = true;
   loose_ = backwards_ = false;
+  fetched_.clear();
   return arrive(session_.attempt([&] { return rows_.by_key(key); }));
 }
 
 Failure Cursor::point(uint key, Bytes tuple) {
   rows_.nothing();
+  fetched_.clear();
   if (!binding_.values_of(key, reinterpret_cast<const uchar*>(tuple.data()), &values_)) return {};
   const Binding::BoundKey& bound = binding_.key(key);
   encoded_.clear();
@@ -44,6 +47,9 @@ Failure Cursor::start(client::ScanOptions scan, const Options& options) {
     scan.range->descending = backwards_;
     scan.range->wanted = options.wanted;
   }
+  fetched_ = binding_.read_fields(options.key);
+  scan.columns = binding_.columns_of(fetched_);
+  if (rows_.locks() || scan.columns.empty()) fetched_.clear();  // the read that locks a row brings all of it
   counters.scans++;
   return arrive(session_.attempt([&] { return rows_.scan(scan, true); }));
 }
@@ -143,6 +149,15 @@ Failure Cursor::next() {
   if (at_end()) return {};
   const Failure failure = rows_.next();
   return arrive(rows_.locks() ? session_.settle(failure) : failure);
+}
+
+Failure Cursor::complete_row() {
+  store::KeyBuffer buffer;
+  handler::RowSource row(session_.transaction(), binding_.table());
+  const Failure failure = row.by_key(binding_.table().shape().key_of(rows_.image(), buffer));
+  whole_ = row.at_end() ? Bytes() : row.image();
+  completed_ = true;
+  return failure;
 }
 
 bool Cursor::in_range() const {

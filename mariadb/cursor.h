@@ -20,6 +20,7 @@ class Cursor {
     handler::Locking locking;
     std::string filter;        // of scans
     std::uint32_t wanted = 0;  // about so many rows; 0 = unknown
+    uint key = MAX_KEY;        // its fields are read, beside those of the statement
   };
   // All must outlive it.
   Cursor(TABLE& form, Binding& binding, Session& session, Participant& owner)
@@ -38,7 +39,10 @@ class Cursor {
 
   Failure next();
   bool at_end() const { return rows_.at_end(); }
-  Bytes image() const { return rows_.image(); }
+  Bytes image() const { return completed_ ? Bytes(whole_) : rows_.image(); }
+  // A scan without locks fetches only the fields that the statement reads. Now and then MariaDB wants more later on.
+  bool lacks_fields() const { return !fetched_.empty() && !binding_.covers(fetched_); }
+  Failure complete_row();  // reads it again; image() is empty if it is gone
   bool backwards() const { return backwards_; }
   bool bounded() const { return bounded_; }  // it ends before the index does
   // The cluster may return more than a range holds. The row must be in record[0].
@@ -63,7 +67,9 @@ class Cursor {
   handler::Locking locking_;
   uint key_ = MAX_KEY;
   KeyBound first_, last_;
-  bool backwards_ = false, bounded_ = false, loose_ = false;
+  bool backwards_ = false, bounded_ = false, loose_ = false, completed_ = false;
+  Binding::Fields fetched_;  // none: all
+  std::string whole_;
   std::vector<store::Value> values_;
   Writer encoded_;
 };

@@ -10,6 +10,8 @@
 namespace ndb::mariadb {
 namespace {
 
+constexpr Time kCatalogPatience = 5 * kSecond;  // then the server counts as out of contact
+
 std::string decoded_name(std::string_view in_path) {
   char name[FN_REFLEN + 1];
   filename_to_tablename(std::string(in_path).c_str(), name, sizeof name, true);
@@ -62,8 +64,10 @@ bool Dictionary::refresh(Time since) {
   if (!cluster) return false;
   const Time now = os::monotonic_now();
   const std::uint64_t answers = (*cluster)->counts().catalog_answers;
-  (*cluster)->refresh();
-  answered_ = (*cluster)->counts().catalog_answers != answers;
+  do {
+    (*cluster)->refresh();
+    answered_ = (*cluster)->counts().catalog_answers >= answers + 2;  // the first may be to an earlier question
+  } while (!answered_ && connections().in_contact() && os::monotonic_now() - now < kCatalogPatience);
   adopt((*cluster)->catalog());
   asked_at_ = answered_ ? now : os::monotonic_now();  // those who wait behind this thread do not ask in vain again
   return answered_;

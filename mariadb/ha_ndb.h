@@ -5,6 +5,7 @@
 #include <deque>
 
 #include "cursor.h"
+#include "load_parts.h"
 
 namespace ndb::mariadb {
 
@@ -69,10 +70,12 @@ class ha_ndb : public ::handler, private Participant {
   int write_row(const uchar* record) override;
   int update_row(const uchar* before, const uchar* after) override;
   int delete_row(const uchar* record) override;
-  void start_bulk_insert(ha_rows rows, uint flags) override;
-  int end_bulk_insert() override;
   void get_auto_increment(ulonglong offset, ulonglong increment, ulonglong wanted, ulonglong* first,
                           ulonglong* reserved) override;
+
+  // ---- ha_load.cc
+  void start_bulk_insert(ha_rows rows, uint flags) override;
+  int end_bulk_insert() override;
 
   // ---- ha_estimates.cc
   int info(uint flags) override;
@@ -106,7 +109,7 @@ class ha_ndb : public ::handler, private Participant {
  private:
   const client::Table& cluster_table() const override { return binding_->table(); }
   ndb::handler::Table& writes() override;
-  void blame(const Step& step, const Failure& failure) override;
+  bool blame(const Step& step, const Failure& failure) override;
   const meta::Table& definition() const { return binding_->table().definition(); }
 
   bool has_rows() const;
@@ -134,7 +137,12 @@ class ha_ndb : public ::handler, private Participant {
   int status_of(const Step& step, const Failure& failure);
   Result<uint> key_in_the_way(const Step& step, client::Lock lock);
   bool may_collect_insert() const;
+  bool refills_own_gap(Bytes image) const;
   Failure note_number(const uchar* record);
+
+  bool skips_rows_later() const;
+  int insert_row(Bytes image);
+  int send_part();
 
   bool stands_in_ = false;  // for the second table of a change of partitions (partitions.h)
   bool has_frm_ = false;    // for LOCK TABLES (discovery.h)
@@ -152,6 +160,8 @@ class ha_ndb : public ::handler, private Participant {
   bool scan_begins_ = false, handles_duplicates_ = false, in_bulk_ = false, in_batches_ = false, keys_left_ = false;
   std::deque<std::pair<range_id_t, std::string>> batch_;
   std::size_t loaded_rows_ = 0, loaded_bytes_ = 0;  // of a load, since its last commit
+  std::uint64_t skipped_rows_ = 0;                  // ... that MariaDB does not know of
+  std::optional<LoadParts> parts_;
   Writer image_;
   uint duplicate_key_ = MAX_KEY;
   std::string error_text_;

@@ -6,6 +6,8 @@
 namespace ndb::mariadb {
 namespace {
 
+constexpr std::uint32_t kFirstRowsOfAll = 256;  // of a range that the statement will probably read to its end
+
 ndb::handler::Locking locking_of(THD* thd, thr_lock_type type, bool in_transaction) {
   ndb::handler::Locking locking;
   const bool skips = type == TL_READ_SKIP_LOCKED || type == TL_WRITE_SKIP_LOCKED;
@@ -38,6 +40,8 @@ Cursor::Options ha_ndb::cursor_options(Extent extent) const {
   const ha_rows limit = limit_of(*table);
   options.locking.batch = extent == Extent::whole && limit == 0 ? ndb::handler::kLockedTogether : 1;
   options.wanted = static_cast<std::uint32_t>(std::min<ha_rows>(limit, limits::kScanBatchRows));
+  if (limit == 0 && extent == Extent::whole) options.wanted = kFirstRowsOfAll;
+  options.key = active_index;
   return options;
 }
 
@@ -56,6 +60,11 @@ int ha_ndb::take(Bytes image, uchar* record) {
 
 int ha_ndb::deliver(Failure failure, uchar* record) {
   for (; !failure && !cursor_->at_end(); failure = cursor_->next()) {
+    if (cursor_->lacks_fields()) [[unlikely]] {
+      failure = cursor_->complete_row();
+      if (failure) break;
+      if (cursor_->image().empty()) continue;
+    }
     if (!cursor_->needs_test()) return take(cursor_->image(), record);
     if (const int error = take(cursor_->image(), table->record[0])) return error;
     if (cursor_->in_range()) return record == table->record[0] ? 0 : take(cursor_->image(), record);

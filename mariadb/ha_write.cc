@@ -11,16 +11,8 @@ namespace ndb::mariadb {
 namespace {
 
 constexpr int kRacesMax = 16;  // for one row whose rivals keep vanishing
-constexpr std::size_t kPartRows = 50'000, kPartBytes = std::size_t{6} << 20;
 
 bool is_duplicate(Error e) { return e == Error::row_exists || e == Error::unique_violation; }
-
-// Such a statement may write more than one transaction can, and commits in parts.
-bool is_load(THD* thd) {
-  const enum_sql_command command = thd->lex->sql_command;
-  return command == SQLCOM_CREATE_TABLE || command == SQLCOM_ALTER_TABLE ||
-         (command == SQLCOM_LOAD && !thd->in_multi_stmt_transaction_mode());
-}
 
 // A change of a locked row cannot fail, unless a rule of the table objects.
 bool has_objections(const meta::Table& t) { return t.has_insert_rules() || !t.children.empty(); }
@@ -75,16 +67,20 @@ int ha_ndb::status_of(const Step& step, const Failure& failure) {
   return orphan ? HA_ERR_NO_REFERENCED_ROW : HA_ERR_ROW_IS_REFERENCED;
 }
 
-void ha_ndb::blame(const Step& step, const Failure& failure) {
+bool ha_ndb::blame(const Step& step, const Failure& failure) {
   ndb::handler::Transaction& x = session_->transaction();
   if (!x.open()) x.end();  // its own writes are gone
   if (step.kind != Step::Kind::remove) (void)binding_->decode(step.image, {table->record[0], true}, x);
   const int status = status_of(step, failure);
+  const bool skips = step.may_be_skipped && x.open() && !ha_thd()->is_error();
+  const myf flags = skips ? ME_WARNING : 0;
   if (status == HA_ERR_FOUND_DUPP_KEY && duplicate_key_ != MAX_KEY) {
-    print_keydup_error(table, &table->key_info[duplicate_key_], MYF(0));
+    print_keydup_error(table, &table->key_info[duplicate_key_], flags);
   } else {
-    print_error(status, MYF(0));
+    print_error(status, flags);
   }
+  skipped_rows_ += skips ? 1 : 0;
+  return skips;
 }
 
 int ha_ndb::write(Step step, bool collects) {
@@ -109,12 +105,20 @@ int ha_ndb::write(Step step, bool collects) {
 bool ha_ndb::may_collect_insert() const {
   THD* thd = ha_thd();
   const auto own = [&](const meta::ForeignKey& k) { return same_name(k.parent, definition().name); };
-  if (handles_duplicates_ || table->triggers != nullptr || thd->in_sub_stmt != 0 || thd->lex->has_returning() ||
-      std::ranges::any_of(definition().foreign, own))
+  if ((handles_duplicates_ && !skips_rows_later()) || table->triggers != nullptr || thd->in_sub_stmt != 0 ||
+      thd->lex->has_returning() || std::ranges::any_of(definition().foreign, own))
     return false;
   const TABLE_LIST* tables = thd->lex->query_tables;
   return in_bulk_ || (thd->lex->sql_command == SQLCOM_INSERT && !session_->in_transaction() && thd->spcont == nullptr &&
                       tables != nullptr && tables->next_global == nullptr && !mysql_bin_log.is_open());
+}
+
+// The transaction has deleted the row with this key, and still has its lock.
+bool ha_ndb::refills_own_gap(Bytes image) const {
+  if (definition().has_rules() || !session_->in_transaction()) return false;
+  store::KeyBuffer buffer;
+  const auto* own = session_->transaction().own(cluster_table().id(), cluster_table().shape().key_of(image, buffer));
+  return own != nullptr && !own->has_value();
 }
 
 int ha_ndb::write_row(const uchar* record) {
@@ -126,14 +130,8 @@ int ha_ndb::write_row(const uchar* record) {
   Failure failure = note_number(record);
   if (!failure) failure = binding_->encode(record, {}, session_->transaction(), image_);
   if (failure) return fail(failure);
-  loaded_bytes_ += image_.view().size();
-  if (const int error = write({Step::Kind::insert, this, {}, std::string(image_.view())}, may_collect_insert()))
-    return error;
   binding_->known().statistics->count_change();
-  if ((++loaded_rows_ < kPartRows && loaded_bytes_ < kPartBytes) || !in_bulk_ || !is_load(ha_thd())) return 0;
-  loaded_rows_ = loaded_bytes_ = 0;
-  failure = session_->commit_part();
-  return failure ? fail(failure) : 0;
+  return insert_row(image_.view());
 }
 
 int ha_ndb::update_row(const uchar*, const uchar* after) {
@@ -146,25 +144,16 @@ int ha_ndb::update_row(const uchar*, const uchar* after) {
   store::KeyBuffer old_key, new_key;
   const Bytes key = shape.key_of(current_, old_key);
   const bool collects = !has_objections(definition()) && key == shape.key_of(image_.view(), new_key);
-  return write({Step::Kind::update, this, std::string(key), std::string(image_.view())}, collects);
+  const bool sure = collects && !definition().has_rules();
+  return write({Step::Kind::update, this, std::string(key), std::string(image_.view()), sure}, collects);
 }
 
 int ha_ndb::delete_row(const uchar*) {
   store::KeyBuffer buffer;
   binding_->known().statistics->count_change();
-  return write({Step::Kind::remove, this, std::string(cluster_table().shape().key_of(current_, buffer)), {}},
+  const Bytes key = cluster_table().shape().key_of(current_, buffer);
+  return write({Step::Kind::remove, this, std::string(key), {}, !definition().has_rules()},
                definition().children.empty());
-}
-
-void ha_ndb::start_bulk_insert(ha_rows, uint) {
-  in_bulk_ = true;
-  loaded_rows_ = loaded_bytes_ = 0;
-}
-
-int ha_ndb::end_bulk_insert() {
-  if (!std::exchange(in_bulk_, false) || session_ == nullptr || ha_thd()->is_error()) return 0;
-  const Failure failure = session_->flush();
-  return failure ? my_errno = fail(failure) : 0;
 }
 
 // ---- AUTO_INCREMENT: all sessions draw from the first connection's block

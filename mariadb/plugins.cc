@@ -65,6 +65,7 @@ int start_ndbcluster(void* handle) {
   ndbcluster_hton = static_cast<handlerton*>(handle);
   set_calls(ndbcluster_hton);
   ndbcluster_hton->close_connection = [](handlerton*, THD* thd) { return Session::close(thd), 0; };
+  ndbcluster_hton->signal_ddl_recovery_done = [](handlerton*) { return hear_of_logins(), 0; };
   ndbcluster_hton->start_consistent_snapshot = [](handlerton* engine, THD* thd) {
     return Session::of(thd).begin_snapshot(engine), 0;
   };

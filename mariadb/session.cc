@@ -126,13 +126,20 @@ Failure Session::flush() {
 }
 
 Failure Session::settle(Failure failure) {
-  if (failure && batch_ != 0 && is_fault_of_a_row(failure.error)) return find_culprit(failure);
-  if (failure || x_.has_collected()) return failure;
+  if (failure) return explain(failure);
+  if (x_.has_collected()) return {};
   if (batch_ != 0) x_.release(std::exchange(batch_, 0));
   repeatable_ = repeatable_ && steps_.size() < kStepsRepeatedMax;
   if (!repeatable_) steps_.clear();
   sent_ = steps_.size();
   return {};
+}
+
+// A deferred write can meet a rule that is newer than its statement. That is not the fault of the present one.
+Failure Session::explain(const Failure& failure) {
+  if (!is_fault_of_a_row(failure.error)) return failure;
+  if (x_.failed() && x_.has_deferred()) return {Error::stale_view, failure.sentence()};
+  return batch_ != 0 ? find_culprit(failure) : failure;
 }
 
 Failure Session::find_culprit(const Failure& failure) {
@@ -146,10 +153,9 @@ Failure Session::find_culprit(const Failure& failure) {
   for (const Step& step : batch) {
     Failure own = x_.open() ? apply(step, false) : batch.size() == 1 ? failure : Failure{};
     if (!own) continue;
-    step.table->blame(step, own);
-    return own;
+    if (!is_fault_of_a_row(own.error) || !step.table->blame(step, own)) return own;
   }
-  return failure;
+  return x_.open() && std::ranges::all_of(batch, &Step::may_be_skipped) && !batch.empty() ? Failure{} : failure;
 }
 
 Failure Session::commit_part() {
@@ -252,7 +258,8 @@ void Session::end_transaction() {
 }
 
 int Session::prepare() {
-  const Failure failure = x_.failed() ? Failure{Error::txn_aborted, {}} : flush();
+  Failure failure = x_.failed() ? Failure{Error::txn_aborted, {}} : flush();
+  if (!failure) failure = explain(x_.flush_deferred());
   return failure ? fail(failure) : 0;
 }
 
@@ -263,12 +270,18 @@ Failure Session::commit_transaction() {
   if (Failure f = inserts && batch.size() > 1 ? flush() : Failure{}) return f;
   Failure failure = x_.commit(settings::durable(thd_));
   while (failure && restore(failure)) failure = x_.commit(settings::durable(thd_));
-  return failure && batch_ != 0 && is_fault_of_a_row(failure.error) ? find_culprit(failure) : failure;
+  return explain(failure);
+}
+
+Failure Session::commit_statement() {
+  const auto may_wait = [](const Step& step) { return step.sure || !is_write(step); };
+  const bool waits = batch_ != 0 && std::ranges::all_of(std::span(steps_).subspan(sent_), may_wait);
+  return waits && x_.defer(statement_) ? Failure{} : flush();
 }
 
 int Session::commit(bool all) {
   const bool ends = all || !in_transaction();
-  const Failure failure = ends ? commit_transaction() : flush();
+  const Failure failure = ends ? commit_transaction() : commit_statement();
   if (failure) {
     fail(failure);
     roll_back(all);

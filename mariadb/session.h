@@ -3,6 +3,8 @@
 // Writes that are sent together fail together. The session then sends them again one by one, so that the error names
 // the row.
 //
+// Sure writes that end a statement of a transaction wait for its next request (handler::Transaction::defer).
+//
 // A temporary error, such as the loss of a data node, ends the transaction. If the statement is its first, the session
 // begins another one, locks the same rows, makes sure that they are unchanged, and writes the same. The client notices
 // nothing.
@@ -22,7 +24,8 @@ class Participant {
  public:
   virtual const client::Table& cluster_table() const = 0;
   virtual handler::Table& writes() = 0;
-  virtual void blame(const Step& step, const Failure& failure) = 0;  // reports the error of this write
+  // Reports the error of this write. True: as a warning, and the statement goes on without the row.
+  virtual bool blame(const Step& step, const Failure& failure) = 0;
 
  protected:
   ~Participant() = default;
@@ -32,8 +35,10 @@ struct Step {
   enum class Kind : std::uint8_t { insert, update, remove, lock_shared, lock_exclusive };
   Kind kind;
   Participant* table;
-  std::string key;    // of the row as it was
-  std::string image;  // as it is written, or was locked
+  std::string key;              // of the row as it was
+  std::string image;            // as it is written, or was locked
+  bool sure = false;            // a write that no row can refuse, and that changes no other
+  bool may_be_skipped = false;  // if a row refuses it
 };
 
 class Session {
@@ -75,6 +80,8 @@ class Session {
   bool restore(const Failure& failure);
   Failure replay();
   Failure commit_transaction();
+  Failure commit_statement();
+  Failure explain(const Failure& failure);
   void end_statement();
   void end_transaction();
 

@@ -62,9 +62,12 @@ void on_event(THD* thd, unsigned int, const void* data) {
   if (event.event_subclass == MYSQL_AUDIT_GENERAL_STATUS && event.general_error_code == 0 &&
       thd->get_command() == COM_QUERY)
     return publish_database(thd);
-  if (event.event_subclass != MYSQL_AUDIT_GENERAL_LOG || thd->spcont != nullptr ||
-      !begins_statement({event.general_command, event.general_command_length}))
-    return;
+  if (event.event_subclass != MYSQL_AUDIT_GENERAL_LOG || thd->spcont != nullptr) return;
+  const std::string_view command(event.general_command, event.general_command_length);
+  if (command == "Connect" || command == "Change user") return dictionary().renew(thd);
+  if (!begins_statement(command)) return;
+  if (!opt_log && (thd->variables.option_bits & OPTION_LOG_OFF) == 0 && !logger.log_command(thd, COM_CONNECT))
+    hear_of_logins();  // SIGHUP has undone it
   dictionary().renew(thd);
   forget_old_definitions(thd);
   if (thd->get_command() == COM_QUERY && may_define_database({event.general_query, event.general_query_length}))
@@ -72,6 +75,13 @@ void on_event(THD* thd, unsigned int, const void* data) {
 }
 
 }  // namespace
+
+// MariaDB announces a login only if the general log has a destination, whether or not the log is on.
+void hear_of_logins() {
+  logger.lock_exclusive();
+  if (!opt_log) logger.init_general_log(LOG_FILE);
+  logger.unlock();
+}
 
 void after_statement(THD* thd, std::function<void()> work) { new (thd->mem_root) Epilogue(thd, std::move(work)); }
 

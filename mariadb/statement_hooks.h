@@ -11,7 +11,10 @@ void after_statement(THD* thd, std::function<void()> work);
 // The statement has changed a definition, and returns only when no server trusts the old one.
 void outlast_leases(THD* thd);
 
-// An audit plugin. Before each statement it brings the server's definitions up to date, and it tells the cluster of
+// A client may log in to a database that another server has just created. Call it once the server's logs are set up.
+void hear_of_logins();
+
+// An audit plugin. Before each login and each statement it brings the server's definitions up to date, and it tells the cluster of
 // CREATE DATABASE and ALTER DATABASE.
 extern st_mysql_audit synchroniser;
 

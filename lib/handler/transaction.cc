@@ -10,6 +10,7 @@ namespace ndb::handler {
 
 namespace {
 constexpr std::size_t kOperationsCollected = 500;
+constexpr std::size_t kOperationsDeferred = 16;
 constexpr std::size_t kBytesCollected = 1u << 20;
 }  // namespace
 
@@ -54,7 +55,7 @@ void Transaction::end() {
   marks_.clear();
   collected_ = collected_bytes_ = 0;
   numbered_.clear();
-  keys_given_ = false;
+  keys_given_ = has_deferred_ = false;
   absent_.clear();
 }
 
@@ -151,6 +152,16 @@ Failure Transaction::flush() {
   }
   return f;
 }
+
+bool Transaction::defer(Mark first) {
+  if (marks_.empty() || marks_.front().mark != first || !has_marks() || client_->collected() > kOperationsDeferred)
+    return false;
+  collected_ = collected_bytes_ = 0;
+  keys_given_ = false;
+  return has_deferred_ = true;
+}
+
+Failure Transaction::flush_deferred() { return has_deferred_ && open() ? client_->execute() : Failure{}; }
 
 Failure Transaction::judge_numbers(Failure f) {
   const bool only_numbers = !std::exchange(keys_given_, false);

@@ -67,6 +67,12 @@ class Transaction {
   bool has_collected() const { return collected_ > 0; }
   bool should_flush() const;  // so much is collected
   Failure flush();
+  // Instead of flush(), for writes that no row can refuse and that cascade nothing: they travel with the next request,
+  // and take no round trip. If they fail all the same, for lack of memory, the whole transaction fails. `first`: the
+  // mark of their statement. False: they cannot wait, because there are earlier marks, or too many of them.
+  bool defer(Mark first);
+  bool has_deferred() const { return has_deferred_; }  // at any time of this transaction
+  Failure flush_deferred();
 
   // ---- snapshots
   // Until end_snapshot(), reads see one moment of the cluster, and writes and locks fail with read_only_snapshot. It is
@@ -115,7 +121,8 @@ class Transaction {
   mutable std::optional<bool> has_marks_;            // of the active transaction
   std::size_t collected_ = 0, collected_bytes_ = 0;  // of operations that were not sent yet
   std::map<TableId, client::Table> numbered_;        // in which some of them insert a row with a new number as its key
-  bool keys_given_ = false;                          // some insert a row with another key
+  bool has_deferred_ = false;
+  bool keys_given_ = false;  // some insert a row with another key
   std::set<std::pair<TableId, std::string>> absent_;
   std::map<TableId, bool> lockable_;
   std::shared_ptr<client::Snapshot> snapshot_;

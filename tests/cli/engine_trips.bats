@@ -1,0 +1,77 @@
+#!/usr/bin/env bats
+# What the engine leaves out or sends later to save round trips, and that no answer changes by it.
+load cluster
+load engine
+
+setup_file() { start_sql; }
+teardown_file() { stop_sql; }
+setup() { new_database; }
+teardown() { close_session; }
+
+# trips STATEMENTS: the least of three tries, since a refresh of the statistics may fall into one.
+trips() {
+  local counter="SELECT variable_value FROM information_schema.global_status WHERE variable_name = 'Ndb_round_trips'"
+  for _ in 1 2 3; do on 1 "SET @before = ($counter); $1; SELECT ($counter) - @before" | tail -n 1; done | sort -n | head -n 1
+}
+
+@test "a login finds the database that another program has just created" {
+  for i in 1 2 3 4 5 6 7 8; do
+    ndb-sql -e "CREATE DATABASE new$i"
+    DB=new$i gives 2 'SELECT database()' "new$i"
+  done
+}
+
+@test "the writes of a transaction travel with its next request" {
+  on 1 'CREATE TABLE t (id INT PRIMARY KEY, n INT, KEY (n)); INSERT INTO t VALUES (1, 0), (2, 0), (3, 0)'
+  [ "$(trips 'BEGIN; UPDATE t SET n = n + 1 WHERE id = 1; UPDATE t SET n = n + 2 WHERE id = 2; DELETE FROM t WHERE id = 3;
+              INSERT INTO t VALUES (3, 7); COMMIT')" = 4 ]
+  gives 2 'SELECT n FROM t ORDER BY id' '3;6;7'
+}
+
+@test "writes that wait survive a failed statement and a rollback to a later savepoint" {
+  on 1 'CREATE TABLE t (id INT PRIMARY KEY, n TINYINT); INSERT INTO t VALUES (1, 0), (2, 0), (3, 100), (4, 0)'
+  open_session 1
+  say 'BEGIN; UPDATE t SET n = 1 WHERE id = 1'
+  [[ $(say 'INSERT INTO t VALUES (9, 9), (2, 9)') == *'ERROR 1062'* ]]
+  say 'DELETE FROM t WHERE id = 4'
+  [[ $(say 'INSERT INTO t VALUES (4, 5), (4, 6)') == *'ERROR 1062'* ]]
+  say 'UPDATE t SET n = 2 WHERE id = 2'
+  [[ $(say 'UPDATE t SET n = n + 100') == *'ERROR 1264'* ]]
+  say 'UPDATE t SET n = 3 WHERE id = 3; SAVEPOINT s; UPDATE t SET n = 50 WHERE id = 3; DELETE FROM t WHERE id = 1; ROLLBACK TO s'
+  [ "$(say 'SELECT id, n FROM t; COMMIT')" = '1 1;2 2;3 3' ]
+  gives 2 'SELECT id, n FROM t' '1 1;2 2;3 3'
+}
+
+@test "statements that read some columns get the right ones" {
+  on 1 "CREATE TABLE t (id INT PRIMARY KEY, day DATE, pad BINARY(30), k INT, word VARCHAR(9), body TEXT, twice INT AS (2 * k), KEY (k));
+        INSERT INTO t (id, day, pad, k, word, body) SELECT seq, '2001-02-03' + INTERVAL seq DAY, seq, 50 - seq, concat('w', seq),
+               repeat(seq, 3000) FROM seq_1_to_40; CREATE TABLE i ENGINE=InnoDB SELECT * FROM t"
+  for query in 'SELECT word FROM @ ORDER BY day DESC LIMIT 3' 'SELECT twice, md5(body) FROM @ WHERE k < 14 ORDER BY word' \
+    'SELECT k % 3, max(day), min(hex(pad)) FROM @ GROUP BY 1' 'SELECT a.word, b.day FROM @ a JOIN @ b ON a.k = b.id ORDER BY 1' \
+    'SELECT DISTINCT left(word, 2), sum(k) OVER (ORDER BY day) FROM @ ORDER BY 2' 'SELECT 1 FROM @ LIMIT 2'; do
+    [ "$(on 2 "${query//@/t}")" = "$(on 1 "${query//@/i}")" ]
+  done
+}
+
+# write_rows FILE: more than the first part of a load.
+write_rows() { seq 60000 | awk '{ print $1 "\t" $1 % 7 }' >"$1"; }
+
+@test "a large load names its duplicate, and keeps only rows before it" {
+  write_rows "$BATS_TEST_TMPDIR/rows"
+  on 1 'CREATE TABLE t (id INT PRIMARY KEY, n INT); INSERT INTO t VALUES (55001, -1)'
+  fails 1 "LOAD DATA INFILE '$BATS_TEST_TMPDIR/rows' INTO TABLE t" 1062 "'55001'"
+  gives 2 'SELECT count(*) = max(id), max(id) BETWEEN 50000 AND 55000 FROM t WHERE n >= 0' '1 1'
+}
+
+@test "LOAD DATA LOCAL sends batches, and counts the duplicates that it skips" {
+  write_rows "$BATS_TEST_TMPDIR/rows"
+  printf '59999\t-2\n' >>"$BATS_TEST_TMPDIR/rows"
+  on 1 'CREATE TABLE t (id INT PRIMARY KEY, n INT); INSERT INTO t VALUES (7, -1), (55001, -1)'
+  trips_so_far() { on 1 "SHOW GLOBAL STATUS LIKE 'Ndb_round_trips'" | cut -f 2; }
+  before=$(trips_so_far)
+  run on 1 "LOAD DATA LOCAL INFILE '$BATS_TEST_TMPDIR/rows' INTO TABLE t" --local-infile -vv --show-warnings
+  [[ $output == *'59998 rows affected, 3 warnings'*'Records: 60001  Deleted: 0  Skipped: 3  Warnings: 3'* ]]
+  [[ $output == *"Duplicate entry '7'"*"Duplicate entry '55001'"*"Duplicate entry '59999'"* ]]
+  (($(trips_so_far) - before < 6000))
+  gives 2 'SELECT count(*), sum(n < 0) FROM t' '60000 2'
+}
