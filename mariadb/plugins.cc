@@ -10,6 +10,7 @@
 #include "settings.h"
 #include "statement_hooks.h"
 #include "status.h"
+#include "temporary_table.h"
 
 namespace ndb::mariadb {
 namespace {
@@ -45,10 +46,13 @@ void set_transaction_calls(handlerton* engine) {
 
 void set_calls(handlerton* engine) {
   engine->create = [](handlerton* h, TABLE_SHARE* share, MEM_ROOT* root) -> ::handler* {
+    if (is_temporary_table(share)) return new_temporary_handler(h, share, root);
     return new (root) GuardedHandler(h, share);
   };
   set_transaction_calls(engine);
-  engine->drop_table = drop_table;
+  engine->drop_table = [](handlerton* h, const char* path) {
+    return is_temporary_path(path) ? drop_temporary_table(path) : drop_table(h, path);
+  };
   engine->drop_database = drop_database;
   engine->discover_table = discover_table;
   engine->discover_table_names = discover_table_names;
@@ -58,7 +62,7 @@ void set_calls(handlerton* engine) {
   engine->alter_table_flags = [](alter_table_operations) -> alter_table_operations {
     return HA_PARTITION_FUNCTION_SUPPORTED;
   };
-  engine->flags = HTON_TEMPORARY_NOT_SUPPORTED | HTON_SUPPORTS_FOREIGN_KEYS;
+  engine->flags = HTON_SUPPORTS_FOREIGN_KEYS;
 }
 
 int start_ndbcluster(void* handle) {
