@@ -31,6 +31,7 @@ ha_rows ha_ndb::multi_range_read_info_const(uint key, RANGE_SEQ_IF* ranges, void
                                             uint* buffer_size, uint* flags, Cost_estimate* cost) {
   bool points = reads_in_batches(key) && (*flags & HA_MRR_USE_DEFAULT_IMPL) == 0;
   const ha_rows rows = ::handler::multi_range_read_info_const(key, ranges, parameter, count, buffer_size, flags, cost);
+  cost->idx_io_count = 0;  // an index has no blocks to read
   KEY_MULTI_RANGE range;
   uint seen = 0;
   for (range_seq_t at = ranges->init(parameter, count, *flags); points && !ranges->next(at, &range); seen++)

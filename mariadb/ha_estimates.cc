@@ -8,6 +8,11 @@ namespace {
 
 // In MariaDB's unit, the read of a page. A round trip costs as much as some dozens of rows in a scan.
 constexpr double kRoundTripCost = 1, kRowCost = 0.05;
+constexpr double kKeyByteCost = 1e-6;  // of a row; it only makes MariaDB prefer the shorter of two indexes
+
+// A loose index scan would start a scan of all fragments for each group. With room for only one key in a block, MariaDB
+// finds its cost infinite.
+constexpr uint kBlockBytes = 1;
 
 // How many rows have the same values in the first `parts` parts of a key.
 double rows_per_value(const client::TableSummary& summary, const KEY& info, const Binding::BoundKey& key, uint parts) {
@@ -20,6 +25,17 @@ double rows_per_value(const client::TableSummary& summary, const KEY& info, cons
 
 }  // namespace
 
+// MariaDB asks for the statistics before it plans a statement.
+void ha_ndb::restrict_plans() {
+  // A scan of the table locks many rows at once, and in the same order for all statements.
+  if (session_ != nullptr && cursor_options(Extent::whole).locking.lock != client::Lock::none)
+    table->covering_keys.clear_all();
+  // Stored statistics of an empty table can still lead to a loose index scan, which takes the order for granted.
+  for (uint k = 0; k < table->s->keys; k++) {
+    if ((index_flags(k, MAX_REF_PARTS, true) & HA_READ_ORDER) == 0) table->keys_in_use_for_group_by.clear_bit(k);
+  }
+}
+
 int ha_ndb::info(uint flags) {
   if ((flags & HA_STATUS_ERRKEY) != 0) errkey = duplicate_key_;
   if ((flags & (HA_STATUS_VARIABLE | HA_STATUS_CONST)) != 0) {
@@ -30,7 +46,8 @@ int ha_ndb::info(uint flags) {
     stats.mean_rec_length =
         std::min<ulong>(table->s->reclength, (shape.image_bytes_min() + shape.image_bytes_max()) / 2);
     stats.data_file_length = stats.records * stats.mean_rec_length;
-    stats.block_size = static_cast<uint>(limits::kPageBytes);
+    stats.block_size = kBlockBytes;
+    if (!for_people) restrict_plans();
     for (uint k = 0; summary != summary_ && k < table->s->keys; k++) {
       KEY& key = table->key_info[k];
       for (uint p = 0; p < key.user_defined_key_parts; p++)
@@ -79,6 +96,12 @@ double ha_ndb::scan_time() { return 4 * kRoundTripCost + static_cast<double>(sta
 double ha_ndb::read_time(uint key, uint ranges, ha_rows rows) {
   const double trips = reads_in_batches(key) && ranges >= rows ? 1 : ranges;
   return trips * kRoundTripCost + static_cast<double>(rows) * kRowCost;
+}
+
+// Without ranges, MariaDB asks what the index adds to read_time().
+double ha_ndb::keyread_time(uint key, uint ranges, ha_rows rows) {
+  const double bytes = static_cast<double>(rows) * table->key_info[key].key_length;
+  return bytes * kKeyByteCost + (ranges == 0 ? 0 : ranges * kRoundTripCost + static_cast<double>(rows) * kRowCost);
 }
 
 int ha_ndb::analyze(THD*, HA_CHECK_OPT*) { return info(HA_STATUS_VARIABLE | HA_STATUS_TIME); }

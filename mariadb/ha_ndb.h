@@ -82,6 +82,8 @@ class ha_ndb : public ::handler, private Participant {
   ha_rows records_in_range(uint key, const key_range* first, const key_range* last, page_range*) override;
   double scan_time() override;
   double read_time(uint key, uint ranges, ha_rows rows) override;
+  double keyread_time(uint key, uint ranges, ha_rows rows) override;
+  double key_scan_time(uint) override { return scan_time(); }
   int analyze(THD* thd, HA_CHECK_OPT*) override;
   void update_create_info(HA_CREATE_INFO* info) override;
 
@@ -129,6 +131,8 @@ class ha_ndb : public ::handler, private Participant {
   int resume(uchar* record, const store::SortOrder* order, bool backwards);
   int deliver(Failure failure, uchar* record);
   int take(Bytes image, uchar* record);
+
+  void restrict_plans();
 
   bool reads_in_batches(uint key) const;
   Failure fetch_batch();

@@ -13,8 +13,9 @@ namespace ndb::mariadb {
          (stands_in_ ? HA_NO_COPY_ON_ALTER : 0);
 }
 
+// An ordered index leads straight to the rows in memory, so MariaDB may scan it instead of the table, and skip a sort.
 ulong ha_ndb::index_flags(uint key, uint part, bool) const {
-  constexpr ulong kRanges = HA_READ_NEXT | HA_READ_PREV | HA_READ_RANGE | HA_KEY_SCAN_NOT_ROR;
+  constexpr ulong kRanges = HA_READ_NEXT | HA_READ_PREV | HA_READ_RANGE | HA_KEYREAD_ONLY | HA_KEY_SCAN_NOT_ROR;
   if (table_share == nullptr || table_share->key_info == nullptr) return kRanges | HA_READ_ORDER;
   const KEY& info = table_share->key_info[key];
   if (info.algorithm == HA_KEY_ALG_HASH && (info.flags & HA_NOSAME) != 0)

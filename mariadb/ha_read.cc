@@ -102,8 +102,9 @@ int ha_ndb::rnd_pos(uchar* record, uchar* position) {
   return single.at_end() ? HA_ERR_KEY_NOT_FOUND : take(single.image(), record);
 }
 
+// For count(*). Once it plans a join, MariaDB asks again only to compare indexes, which is not worth a scan.
 ha_rows ha_ndb::records() {
-  if (session_ == nullptr) return HA_POS_ERROR;
+  if (session_ == nullptr || table->reginfo.join_tab != nullptr) return HA_POS_ERROR;
   ndb::handler::Transaction& x = session_->transaction();
   if (x.changed(cluster_table().id()) != nullptr || cursor_options(Extent::whole).locking.lock != client::Lock::none)
     return HA_POS_ERROR;  // MariaDB then reads the rows
