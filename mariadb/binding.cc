@@ -1,6 +1,8 @@
 #include "binding.h"
 
+#include "client/filled_columns.h"
 #include "client/side_table.h"
+#include "connections.h"
 
 namespace ndb::mariadb {
 namespace {
@@ -52,7 +54,7 @@ bool Binding::bind_keys() {
     const KEY& key = form_.key_info[k];
     const std::string_view name = view_of(key.name);
     BoundKey& bound = keys_.emplace_back();
-    bound.primary = name == "PRIMARY";
+    bound.primary = name == "PRIMARY" && t.hidden_key() < 0;
     for (std::size_t i = 0; i < t.unique.size(); i++) {
       if (same_name(t.unique[i].name, name)) bound.unique = static_cast<int>(i);
     }
@@ -171,7 +173,15 @@ Failure Binding::encode(const uchar* record, Bytes old_image, handler::Transacti
   }
   image.clear();
   x.begin();
-  return x.client().encode(table(), values_, old_image.empty(), image);
+  const Field* numbered = form_.found_next_number_field;
+  if (!old_image.empty() || numbered == nullptr || !numbered->is_null_in_record(record))
+    return x.client().encode(table(), values_, old_image.empty(), image);
+  // An AUTO_INCREMENT column that is declared NULL keeps it. As a new row, the library would draw a second number.
+  const auto cluster = connections().get();
+  if (!cluster) return cluster.failure();
+  client::FilledColumns filled(**cluster, table());
+  const auto row = table().has_filled_columns() ? filled.complete(values_, true) : client::Values(values_);
+  return row ? x.client().encode(table(), *row, false, image) : row.failure();
 }
 
 bool Binding::values_of(uint key, const uchar* tuple, std::vector<store::Value>* values) {

@@ -135,7 +135,10 @@ std::string create_statement(const meta::Table& t) {
                     c.auto_increment && is_in_a_key(t, n) ? " AUTO_INCREMENT" : "", string_literal(c.comment)));
   }
   if (t.hidden_key() < 0) add("PRIMARY KEY " + unique_parts(t, {"PRIMARY", t.primary_key}));
-  for (const meta::UniqueIndex& u : t.unique) add("UNIQUE KEY " + quoted_name(u.name) + " " + unique_parts(t, u));
+  for (const meta::UniqueIndex& u : t.unique) {
+    const bool primary = u.name == "PRIMARY" && t.hidden_key() >= 0;
+    add((primary ? "PRIMARY KEY " : "UNIQUE KEY " + quoted_name(u.name) + " ") + unique_parts(t, u));
+  }
   for (const meta::OrderedIndex& i : t.ordered) {
     if (i.ready && !i.name.ends_with(kOrderSuffix)) add("KEY " + quoted_name(i.name) + " " + part_list(t, i.parts));
   }

@@ -12,6 +12,8 @@ namespace {
 
 using meta::Type;
 
+constexpr std::size_t kMembersTextMax = limits::kRowBytesMax / 4;  // it fits a VARCHAR in any character set
+
 Type integer_type(const Field& field) {
   const uint bytes = field.pack_length();
   const Type type = bytes == 1   ? Type::tinyint
@@ -36,19 +38,34 @@ void make_long(meta::Column* c, std::uint64_t bytes) {
   c->size_limit = same_bytes && bytes < UINT32_MAX ? static_cast<std::uint32_t>(bytes) : 0;
 }
 
+// Whether the cluster can list these members, and test values against them.
+bool can_list(const meta::Column& c, std::size_t longest) {
+  const bool set = c.domain == meta::Domain::set;
+  const auto is_plain = [&](const std::string& member) {
+    return member.size() <= meta::kCommentBytesMax && !member.ends_with(' ') && !(set && member.empty());
+  };
+  return c.members.size() <= meta::kEnumMembersMax && longest <= kMembersTextMax &&
+         std::ranges::all_of(c.members, is_plain);
+}
+
+// An ENUM or SET is stored as its text. If the cluster cannot list the members, it takes the column for plain text.
 Failure set_members(const Field& field, meta::Column* c) {
-  const TYPELIB& members = *field.get_typelib();
+  std::optional<std::vector<std::string>> members = members_of(field);
+  if (!members) return unsupported("members that are not text");
+  c->members = std::move(*members);
   std::size_t longest = 0;
-  for (uint i = 0; i < members.count; i++) {
-    Bytes text(members.type_names[i], members.type_lengths[i]);
-    std::string scratch;
-    if (!to_utf8(field.charset(), &text, &scratch)) return unsupported("members that are not text");
-    c->members.emplace_back(text);
-    longest = c->domain == meta::Domain::set ? longest + (longest != 0 ? 1 : 0) + text.size()
-                                             : std::max(longest, text.size());
+  for (const std::string& member : c->members) {
+    longest = c->domain == meta::Domain::set ? longest + (longest != 0 ? 1 : 0) + member.size()
+                                             : std::max(longest, member.size());
   }
   c->type = Type::varchar;
+  if (!can_list(*c, longest)) {
+    longest += c->members.size();  // for the commas behind empty members
+    c->members.clear();
+    c->domain = {};
+  }
   set_collation(c, stored_collation(field), static_cast<std::uint32_t>(std::max<std::size_t>(longest, 1)));
+  if (c->members.empty() && longest > kMembersTextMax) make_long(c, UINT32_MAX);
   return {};
 }
 
@@ -116,6 +133,11 @@ Failure set_type(const Field& field, meta::Column* c) {
       set_string_type(field, *form, c);
   }
   return {};
+}
+
+bool has_unlisted_members(const Field& field) {
+  meta::Column c;
+  return field.get_typelib() != nullptr && !set_type(field, &c) && c.members.empty();
 }
 
 bool is_json(const Field& field) {
@@ -202,12 +224,10 @@ Failure add_key(const TABLE& form, const KEY& key, meta::Table* t) {
   }
   if (std::ranges::count(unique.prefixes, 0) == std::ssize(unique.prefixes)) unique.prefixes.clear();
   if (key.algorithm != HA_KEY_ALG_HASH) t->ordered.push_back({order_name(name), *parts});
-  if (name != "PRIMARY") {
-    t->unique.push_back(std::move(unique));
-  } else if (unique.prefixes.empty()) {
+  if (name == "PRIMARY" && unique.prefixes.empty()) {
     t->primary_key = unique.columns;
   } else {
-    return unsupported("a prefix in a primary key; make it a unique key");
+    t->unique.push_back(std::move(unique));  // also a primary key with a prefix; the table then has a hidden key
   }
   return {};
 }
@@ -222,6 +242,7 @@ void note_server_rules(const TABLE& form, meta::Table* t) {
       t->server_rule = fmt::format("the CHECK of column \"{}\"", name);
     if ((*f)->vcol_info != nullptr && (*f)->stored_in_db())
       t->server_rule = fmt::format("the generated column \"{}\"", name);
+    if (has_unlisted_members(**f)) t->server_rule = fmt::format("the members of column \"{}\"", name);
     if ((*f)->has_charset() && !collation_of((*f)->charset()) &&
         !view_of((*f)->charset()->cs_name).starts_with("utf8mb4"))
       t->server_rule = fmt::format("the character set of column \"{}\"", name);
@@ -241,6 +262,23 @@ Failure apply_comment(THD* thd, meta::Table* t) {
 std::optional<meta::Collation> collation_of(const CHARSET_INFO* collation) {
   const auto found = meta::collation_named(view_of(collation->coll_name));
   return found && found->warning.empty() ? std::optional(found->collation) : std::nullopt;
+}
+
+bool narrows_unlisted_members(const TABLE& altered, const Alter_info& statement) {
+  const auto sorted_members = [](const Field& field) {
+    std::vector<std::string> members = members_of(field).value_or(std::vector<std::string>());
+    std::sort(members.begin(), members.end());
+    return members;
+  };
+  Field** next = altered.field;
+  for (const Create_field& given : items_of(statement.create_list)) {
+    const Field& field = **next++;
+    if (given.field == nullptr || !field.stored_in_db() || !has_unlisted_members(field)) continue;
+    if (given.field->real_type() != field.real_type() ||
+        !std::ranges::includes(sorted_members(field), sorted_members(*given.field)))
+      return true;
+  }
+  return false;
 }
 
 Result<std::optional<std::string>> value_for_old_rows(Field& field, const meta::Column& column) {

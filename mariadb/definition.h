@@ -12,6 +12,8 @@ Result<meta::Table> definition_of(THD* thd, TABLE& form, const TableName& name, 
 Result<std::optional<std::string>> value_for_old_rows(Field& field, const meta::Column& column);
 // Gives each foreign key its index, so that the catalog adds none that the image does not know.
 void add_supporting_indexes(meta::Table* t);
+// Whether a row may not fit an ENUM or SET that the cluster takes for plain text, and so does not test.
+bool narrows_unlisted_members(const TABLE& altered, const Alter_info& statement);
 // Nothing: the cluster does not have it.
 std::optional<meta::Collation> collation_of(const CHARSET_INFO* collation);
 

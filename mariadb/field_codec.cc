@@ -54,6 +54,18 @@ bool to_utf8(const CHARSET_INFO* charset, Bytes* text, std::string* scratch) {
   return !needs_conversion(charset, *text) || convert(charset, &my_charset_utf8mb4_bin, text, scratch);
 }
 
+std::optional<std::vector<std::string>> members_of(const Field& field) {
+  const TYPELIB& names = *field.get_typelib();
+  std::vector<std::string> members;
+  for (uint i = 0; i < names.count; i++) {
+    Bytes text(names.type_names[i], names.type_lengths[i]);
+    std::string scratch;
+    if (!to_utf8(field.charset(), &text, &scratch)) return std::nullopt;
+    members.emplace_back(text);
+  }
+  return members;
+}
+
 std::optional<Form> form_of(const Field& field) {
   if (field.compression_method() != nullptr) return std::nullopt;
   switch (field.real_type()) {
@@ -103,6 +115,8 @@ FieldCodec::FieldCodec(const Field& field, const meta::Column& column)
       decimals_(field.decimals()) {
   if (form_ == Form::varying) length_bytes_ = static_cast<const Field_varstring&>(field).length_bytes;
   if (form_ == Form::blob) length_bytes_ = static_cast<const Field_blob&>(field).pack_length_no_ptr();
+  if (has_own_order() && column.members.empty())
+    unlisted_ = std::make_shared<std::vector<std::string>>(members_of(field).value_or(column.members));
 }
 
 // ---- from MariaDB
@@ -207,7 +221,7 @@ bool FieldCodec::read_time(const uchar* at, Value* value) const {
 
 bool FieldCodec::read_members(const uchar* at, Value* value, std::string* scratch) const {
   const std::uint64_t number = little_endian(at, bytes_);
-  const std::vector<std::string>& members = column_->members;
+  const std::vector<std::string>& members = this->members();
   if (form_ == Form::enumeration) {
     if (number > members.size()) return false;
     *value = Value::of_bytes(number == 0 ? Bytes("") : members[number - 1]);
@@ -215,8 +229,9 @@ bool FieldCodec::read_members(const uchar* at, Value* value, std::string* scratc
   }
   scratch->clear();
   for (std::size_t i = 0; i < members.size(); i++) {
-    if ((number >> i & 1) != 0) scratch->append(scratch->empty() ? "" : ",").append(members[i]);
+    if ((number >> i & 1) != 0) scratch->append(members[i]).push_back(',');
   }
+  if (scratch->size() > 1) scratch->pop_back();  // a lone comma tells the empty member from the empty set
   *value = Value::of_bytes(*scratch);
   return true;
 }
@@ -318,13 +333,18 @@ bool FieldCodec::write_time(std::int64_t value, uchar* at) const {
 }
 
 bool FieldCodec::write_members(Bytes text, uchar* at) const {
-  const std::vector<std::string>& members = column_->members;
+  const std::vector<std::string>& members = this->members();
   std::uint64_t number = 0;
   for (const Bytes member : form_ == Form::set ? split_words(text, ",") : std::vector{text}) {
     const auto place = static_cast<std::size_t>(std::find(members.begin(), members.end(), member) - members.begin());
     if (place == members.size() && member.empty()) continue;  // MariaDB's value for an invalid one
     if (place == members.size()) return false;
     number |= form_ == Form::set ? std::uint64_t{1} << place : place + 1;
+  }
+  if (form_ == Form::set && unlisted_ != nullptr &&
+      (text.starts_with(',') || text.ends_with(',') || text.find(",,") != Bytes::npos)) {
+    const auto empty = std::ranges::find(members, "");
+    if (empty != members.end()) number |= std::uint64_t{1} << (empty - members.begin());
   }
   std::memcpy(at, &number, bytes_);
   return true;

@@ -30,6 +30,8 @@ std::optional<Form> form_of(const Field& field);  // nothing: the engine does no
 
 // MariaDB's text in the cluster's encoding, UTF-8. False: it has a character that is not valid.
 bool to_utf8(const CHARSET_INFO* charset, Bytes* text, std::string* scratch);
+// Of an ENUM or SET, in UTF-8. Nothing: one of them is not valid text.
+std::optional<std::vector<std::string>> members_of(const Field& field);
 
 class FieldCodec {
  public:
@@ -57,8 +59,10 @@ class FieldCodec {
   bool write_decimal(Bytes stored, uchar* at) const;
   bool write_time(std::int64_t value, uchar* at) const;
   bool write_members(Bytes text, uchar* at) const;
+  const std::vector<std::string>& members() const { return unlisted_ != nullptr ? *unlisted_ : column_->members; }
 
   const meta::Column* column_;
+  std::shared_ptr<const std::vector<std::string>> unlisted_;  // the members, if the column does not list them
   const CHARSET_INFO* charset_;
   Form form_;
   bool unsigned_;

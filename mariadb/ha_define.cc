@@ -171,6 +171,8 @@ enum_alter_inplace_result ha_ndb::check_if_supported_inplace_alter(TABLE* altere
   if (!failure) failure = planned->alteration.plan(*altered, *info->alter_info, *info->create_info);
   if (!failure && planned->rules.excludes_rows() && !planned->alteration.is_reversible() && has_rows())
     failure = unsupported("a new CHECK beside a change that drops, renames or rounds a column; add it by itself");
+  if (!failure && narrows_unlisted_members(*altered, *info->alter_info) && has_rows())
+    failure = unsupported("other changes than new members for this ENUM or SET, in a table that has rows");
   if (failure) {
     report(thd, failure);
     return HA_ALTER_ERROR;
