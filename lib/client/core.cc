@@ -37,22 +37,33 @@ void Core::SharedMachine::step(Time now, const env::Event& event, env::Outbox& o
 // ---- exceptions
 
 void Core::break_down(const std::exception& e) {
-  trouble_ = std::string("the connection to the cluster is broken: ") + e.what();
+  if (trouble_.empty()) trouble_ = std::string("the connection to the cluster is broken: ") + e.what();
+}
+
+// Runs it with or without the lock, as it is.
+template <class F>
+void Core::use_host(Lock& lock, F f) {
+  try {
+    f();
+  } catch (const std::exception& e) {
+    const Lock meanwhile = lock.owns_lock() ? Lock() : Lock(mutex_);
+    break_down(e);
+  }
 }
 
 void Core::give_up(Lock& lock) {
-  const std::runtime_error error(trouble_);
+  const std::string trouble = trouble_;
   for (Waiter* w = waiters_; w != nullptr; w = w->next) call(*w, kAwake);
   alarms_.ring(std::exchange(called_, {}));
-  pumping_ ? wake_driver(lock) : host_->kick();  // a step closes the links
-  throw std::runtime_error(error);
+  pumping_ ? wake_driver(lock) : use_host(lock, [&] { host_->kick(); });  // a step closes the links
+  throw std::runtime_error(trouble);
 }
 
 // ---- sending
 
 void Core::send(Lock& lock) {
   if (pumping_) return wake_driver(lock);
-  host_->kick();
+  use_host(lock, [&] { host_->kick(); });
   collect();
   leave(lock);
 }
@@ -61,7 +72,7 @@ void Core::send(Lock& lock) {
 void Core::wake_driver(Lock& lock) {
   if (std::exchange(will_flush_, true)) return;
   lock.unlock();
-  host_->post([this] { gather(); });
+  use_host(lock, [&] { host_->post([this] { gather(); }); });
 }
 
 // A frame costs far more than a request in it. On busy processors, the threads that wait for one get their turn first,
@@ -120,13 +131,13 @@ void Core::pump(Lock& lock, Time most) {
   alarms_.ring(called);
   if (flushes) {
     gather();
-    host_->kick();
+    use_host(lock, [&] { host_->kick(); });
     lock.lock();
     pumping_ = !collect();
     if (!pumping_) return;
     lock.unlock();
   }
-  host_->pump(most);
+  use_host(lock, [&] { host_->pump(most); });
   lock.lock();
   pumping_ = false;
   collect();
@@ -142,7 +153,7 @@ void Core::poll() {
 // Releases the lock. If nobody drives, a waiting thread takes over, and sends what is left.
 void Core::leave(Lock& lock) {
   if (!pumping_ && waiters_ == nullptr && machine_.wants_flush()) {
-    host_->kick();
+    use_host(lock, [&] { host_->kick(); });
     collect();
   }
   if (!pumping_ && waiters_ != nullptr) call(*waiters_, kAwake);

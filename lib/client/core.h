@@ -131,6 +131,8 @@ class Core {
     });
     return holds || await(lock, {[](void* what) { return (*static_cast<F*>(what))(); }, &f}, deadline, may_stop);
   }
+  template <class F>
+  void use_host(Lock& lock, F f);
   void break_down(const std::exception& e);
   [[noreturn]] void give_up(Lock& lock);
 
