@@ -10,6 +10,15 @@
 #include "statement_hooks.h"
 
 namespace ndb::mariadb {
+namespace {
+
+// A server that starts after a crash completes or undoes its last statement, by the names of its tables. Other servers
+// may have gone on with these names since, so it may touch only the interim tables of its ALTER TABLE.
+bool is_spared_by_recovery(const THD* thd, const meta::Table& t) {
+  return mysqld_server_started == 0 && !thd->bootstrap && !own_name(t).starts_with(tmp_file_prefix);
+}
+
+}  // namespace
 
 SchemaClient::SchemaClient(THD* thd) : thd_(thd), schema_(admin::management_schema(*this)) {
   connectstring = settings::connectstring();
@@ -51,10 +60,12 @@ Failure SchemaClient::create(const meta::Table& t) {
 }
 
 Failure SchemaClient::drop(const meta::Table& t, bool unchecked) {
+  if (is_spared_by_recovery(thd_, t)) return {Error::no_such_table, {}};
   return in_turn([&] { return unchecked ? schema_->drop_parent(t.name) : schema_->drop_table(t.name, false); });
 }
 
 Failure SchemaClient::alter(const meta::AlterTable& change, const meta::Table& t) {
+  if (is_spared_by_recovery(thd_, t)) return {};
   const auto catalog = dictionary().catalog();
   if (!catalog) return catalog.failure();
   const bool lacks = !change.database.empty() && (*catalog)->databases.find(change.database) == nullptr;

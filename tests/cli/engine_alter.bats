@@ -156,18 +156,21 @@ END
   fails 1 "ALTER TABLE u ORDER BY n" 1235 "without a primary key"
 }
 
+# ---- statements that are held up in the middle
+
 # across_a_rebuild STATEMENTS [OPTION..]: they have opened table t on server 2 when server 1 rebuilds it, and read it
 # only afterwards. A row of table gate, which is InnoDB's, holds them up until then.
 across_a_rebuild() {
-  local waiting="SELECT count(*) FROM information_schema.global_status
-                 WHERE variable_name = 'innodb_row_lock_current_waits' AND variable_value = 1"
-  [ "$(say "BEGIN; SELECT id FROM gate FOR UPDATE")" = 1 ]
-  begin 2 "$@"
-  until_true gives 2 "$waiting" 1
+  begin_at_gate "$@"
   WIDTH=$((WIDTH + 1))
   on 1 "ALTER TABLE t MODIFY name VARCHAR($WIDTH)"
   [ "$(say COMMIT)" = "" ]
   outcome
+}
+begin_at_gate() {
+  [ "$(say "BEGIN; SELECT id FROM gate FOR UPDATE")" = 1 ]
+  begin 2 "$@"
+  until_true gives 2 "SHOW GLOBAL STATUS LIKE 'Innodb_row_lock_current_waits'" "Innodb_row_lock_current_waits 1"
 }
 GATE="(SELECT id FROM gate WHERE id = 1 LOCK IN SHARE MODE)"
 open_gate() {
@@ -198,4 +201,15 @@ open_gate() {
   across_a_rebuild "SELECT seq FROM seq_1_to_20000 UNION ALL SELECT $GATE UNION ALL SELECT n FROM t"
   [[ $OUTCOME == *"ERROR 1213 "* ]]
   gives 1 "SELECT n FROM t" 0
+}
+
+@test "a server that was killed in CREATE TABLE does not drop another server's table of that name when it starts" {
+  open_gate
+  begin_at_gate "CREATE TABLE u SELECT seq FROM seq_1_to_2 WHERE seq = (SELECT id FROM gate WHERE id = seq LOCK IN SHARE MODE)"
+  pid=$(cat "$DIR/box/sql/2.pid")
+  end_ours KILL "$DIR/box/sql/2.pid"
+  until_true gone "$pid"
+  on 1 "DROP TABLE u; CREATE TABLE u (n INT); INSERT INTO u VALUES (7)"
+  ndb-sandbox start --dir="$DIR/box" 3>&-
+  gives 2 "SELECT * FROM u" 7
 }
