@@ -2,6 +2,7 @@
 
 #include "admin/connect.h"
 #include "dictionary.h"
+#include "guard.h"
 #include "meta/features.h"
 #include "os/credentials.h"
 #include "os/files.h"
@@ -9,9 +10,27 @@
 
 namespace ndb::mariadb {
 namespace {
+
 constexpr Time kConnectTimeout = 2 * kSecond;
 constexpr Time kNodePatience = 10 * kSecond;  // of an operation whose data nodes are all down
 constexpr Time kRetryPause = 250 * kMillisecond;
+
+Result<std::shared_ptr<client::Cluster>> open_connection() {
+  auto cluster = admin::connect_cluster(settings::connectstring(), kConnectTimeout, kNodePatience);
+  if (!cluster) return cluster;
+  (*cluster)->act_for_sql_server();
+  (*cluster)->interrupt_when([] { return current_thd != nullptr && current_thd->killed >= KILL_BAD_DATA; });
+  return cluster;
+}
+
+bool is_broken(const client::Cluster& cluster) {
+  try {
+    return cluster.catalog() == nullptr;
+  } catch (const std::exception&) {  // the session that has met the fault has logged it
+    return true;
+  }
+}
+
 }  // namespace
 
 Connections& connections() {
@@ -38,6 +57,7 @@ void Connections::stop() {
   dictionary().forget();
   const std::lock_guard lock(mutex_);
   pool_.clear();
+  size_ = 0;
 }
 
 Result<std::shared_ptr<client::Cluster>> Connections::get(std::uint64_t session) const {
@@ -76,34 +96,56 @@ void Connections::note_contact(const std::string& trouble) {
 
 // The present connections find their own way back to their cluster, so new ones replace them only for another cluster.
 void Connections::connect() {
-  const Pool old = all();
   Pool pool;
   while (pool.size() < settings::connections()) {
-    auto cluster = admin::connect_cluster(settings::connectstring(), kConnectTimeout, kNodePatience);
+    auto cluster = open_connection();
     if (!cluster) return note_contact(cluster.failure().sentence());
     const auto catalog = (*cluster)->catalog();
-    if (!old.empty() && catalog->cluster_id == old.front()->catalog()->cluster_id) return;
+    if (size_ != 0 && catalog->cluster_id == cluster_id_) return;
     if (catalog->feature_level < meta::kLevelWithMarks)
       return note_contact("the cluster's feature level is too low for SQL servers: run 'ndb-mgm upgrade'");
-    (*cluster)->act_for_sql_server();
-    (*cluster)->interrupt_when([] { return current_thd != nullptr && current_thd->killed >= KILL_BAD_DATA; });
     pool.push_back(std::move(*cluster));
   }
+  const auto cluster_id = pool.front()->catalog()->cluster_id;
   dictionary().forget();
   const std::lock_guard lock(mutex_);
+  cluster_id_ = cluster_id;
   pool_ = std::move(pool);
   size_ = pool_.size();
   generation_++;
+}
+
+// False: one is still broken. Sessions take the new one with their next transaction.
+bool Connections::replace_broken() {
+  const Pool pool = all();
+  for (std::size_t i = 0; i < pool.size(); i++) {
+    if (!is_broken(*pool[i])) continue;
+    auto cluster = open_connection();
+    Failure failure = cluster.failure();
+    if (!failure && (*cluster)->catalog()->cluster_id != cluster_id_)
+      failure = {Error::unreachable, "another cluster has taken the place of the first"};
+    if (!failure) failure = (*cluster)->wait_for(dictionary().version(), kConnectTimeout);
+    if (failure) return note_contact(failure.sentence()), false;
+    sql_print_warning("NDB: the server has replaced a broken connection to the cluster");
+    const std::lock_guard lock(mutex_);
+    pool_[i] = std::move(*cluster);
+    generation_++;
+  }
+  return true;
+}
+
+void Connections::keep_contact() {
+  if (!in_contact()) connect();
+  if (size_ == 0 || !replace_broken()) return;
+  const bool answered = dictionary().refresh(os::monotonic_now());
+  if (answered || in_contact()) note_contact(answered ? "" : "the cluster does not answer");
 }
 
 void Connections::run() {
   my_thread_init();
   const Time beat = std::clamp(settings::definition_lease() / 3, 20 * kMillisecond, kRetryPause);
   do {
-    if (!in_contact()) connect();
-    if (all().empty()) continue;
-    const bool answered = dictionary().refresh(os::monotonic_now());
-    if (answered || in_contact()) note_contact(answered ? "" : "the cluster does not answer");
+    contain([this] { keep_contact(); });
   } while (pause(in_contact() ? beat : kRetryPause));
   my_thread_end();
 }

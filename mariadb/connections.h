@@ -1,5 +1,5 @@
 // The server's connections to the cluster. A thread makes them, makes them again if another cluster takes the place of
-// the first, and keeps the dictionary current.
+// the first or an exception has broken one (guard.h), and keeps the dictionary current.
 #pragma once
 #include "server.h"
 
@@ -32,7 +32,9 @@ class Connections {
 
  private:
   void run();
+  void keep_contact();
   void connect();
+  bool replace_broken();
   void note_contact(const std::string& trouble);
   bool pause(Time time);  // false: the server stops
 
@@ -41,6 +43,7 @@ class Connections {
   Pool pool_;
   std::string trouble_ = "the server has not connected yet";
   bool stopping_ = false;
+  decltype(meta::Catalog::cluster_id) cluster_id_{};  // of the pool; only the thread uses it
   std::atomic<bool> in_contact_{false};
   std::atomic<std::uint64_t> generation_{0};
   std::atomic<std::size_t> size_{0};

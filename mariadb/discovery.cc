@@ -3,6 +3,7 @@
 #include "create_statement.h"
 #include "dictionary.h"
 #include "errors.h"
+#include "guard.h"
 #include "meta/databases.h"
 #include "os/files.h"
 #include "statement_hooks.h"
@@ -22,12 +23,12 @@ Result<std::shared_ptr<const KnownTable>> look_up(THD* thd, const TableName& nam
 int define_by_statement(THD* thd, TABLE_SHARE* share, const KnownTable& known, bool writes_file) {
   share->tabledef_version = {
       static_cast<const uchar*>(memdup_root(&share->mem_root, known.version.data(), MY_UUID_SIZE)), MY_UUID_SIZE};
+  const std::string statement = create_statement(known.table.definition());
   // The session's settings must not change what the statement means.
   const system_variables saved = thd->variables;
   thd->variables.time_zone = my_tz_OFFSET0;
   thd->variables.option_bits |= OPTION_EXPLICIT_DEF_TIMESTAMP;
   thd->variables.collation_connection = &my_charset_utf8mb4_general_ci;
-  const std::string statement = create_statement(known.table.definition());
   const int status = share->init_from_sql_statement_string(thd, writes_file, statement.data(), statement.size());
   thd->variables.time_zone = saved.time_zone;
   thd->variables.option_bits = saved.option_bits;
@@ -55,16 +56,20 @@ struct OpenShare {
   std::string database, table, version;
 };
 
+// True: it has failed. No exception may pass through MariaDB's loop.
 my_bool collect_share(void* element, void* shares) {
   auto* cached = static_cast<TDC_element*>(element);
+  bool failed = false;
   mysql_mutex_lock(&cached->LOCK_table_share);
   if (const TABLE_SHARE* s = cached->share;
       s != nullptr && !cached->flushed && s->error == OPEN_FRM_OK && !s->is_view && is_ours(s->db_type())) {
-    static_cast<std::vector<OpenShare>*>(shares)->push_back(
-        {s->db.str, s->table_name.str, std::string(view_of(s->tabledef_version.str, s->tabledef_version.length))});
+    failed = !contain([&] {
+      static_cast<std::vector<OpenShare>*>(shares)->push_back(
+          {s->db.str, s->table_name.str, std::string(view_of(s->tabledef_version.str, s->tabledef_version.length))});
+    });
   }
   mysql_mutex_unlock(&cached->LOCK_table_share);
-  return FALSE;
+  return failed ? TRUE : FALSE;
 }
 
 void forget_share(THD* thd, const OpenShare& open) {
@@ -151,7 +156,7 @@ void forget_old_definitions(THD* thd) {
   const std::uint64_t generation = dictionary().generation();
   if (checked == generation) return;
   std::vector<OpenShare> shares;
-  tdc_iterate(thd, collect_share, &shares, true);
+  if (tdc_iterate(thd, collect_share, &shares, true) != 0) return;
   for (const OpenShare& share : shares) {
     const auto known = dictionary().find({share.database, share.table});
     if (known ? (*known)->version != share.version : known.error() == Error::no_such_table) forget_share(thd, share);

@@ -60,11 +60,15 @@ void fail_statement(const std::exception& fault) noexcept {
   log_fault(fault);
   THD* thd = current_thd;
   if (thd == nullptr) return;
-  thd->mark_transaction_to_rollback(true);
-  if (thd->is_error()) return;
+  for (TABLE* t = thd->open_tables; t != nullptr; t = t->next) {
+    if (is_ours(t->s->db_type())) t->mark_table_for_reopen();  // the state of its handler is unknown
+  }
+  if (Session* session = Session::existing(thd)) session->transaction().give_up();
   std::array<char, MYSQL_ERRMSG_SIZE> text{};
   my_snprintf(text.data(), text.size(), "internal error: %s", fault.what());
-  my_error(ER_GET_ERRMSG, MYF(0), static_cast<int>(Error::internal), text.data(), "NDB");
+  my_error(ER_GET_ERRMSG, MYF(ME_FATAL), static_cast<int>(Error::internal), text.data(), "NDB");
+  // Where MariaDB hides the error, the transaction must not end unseen. Its next statement fails instead.
+  if (thd->is_error()) thd->mark_transaction_to_rollback(true);
 }
 
 void guard_engine(handlerton* engine) {

@@ -1,6 +1,7 @@
 #include "statement_hooks.h"
 
 #include "discovery.h"
+#include "guard.h"
 #include "os/files.h"
 #include "schema_client.h"
 #include "settings.h"
@@ -13,7 +14,7 @@ class Epilogue final : public Item_null {
  public:
   Epilogue(THD* thd, std::function<void()> work) : Item_null(thd), work_(std::move(work)) {}
   void cleanup() override {
-    if (work_) std::exchange(work_, {})();
+    if (work_) contain(std::exchange(work_, {}));
   }
 
  private:
