@@ -16,6 +16,9 @@
 namespace ndb::sandbox {
 namespace {
 
+// In the data directory. A server that starts removes all temporary tables from its directory, also those of others.
+constexpr const char* kOwnTemporaryFiles = "--tmpdir=.";
+
 struct Installation {
   std::string prefix;  // of the server's bin, sbin and share
   std::string plugins, options;
@@ -148,10 +151,11 @@ Result<Child> SqlServers::install() const {
   if (Failure f = make_private_directory(folder_)) return f;
   std::error_code ignored;
   std::filesystem::remove_all(folder_ + "/new", ignored);
-  return Child::tool({installation->prefix + "/bin/mariadb-install-db", "--no-defaults", "--datadir=./new",
-                      "--basedir=" + installation->prefix, "--auth-root-authentication-method=normal", "--skip-test-db",
-                      "--skip-name-resolve", "--force", "--innodb-log-file-size=16M", "--debug-no-sync"},
-                     folder_);
+  return Child::tool(
+      {installation->prefix + "/bin/mariadb-install-db", "--no-defaults", "--datadir=./new",
+       "--basedir=" + installation->prefix, "--auth-root-authentication-method=normal", "--skip-test-db",
+       "--skip-name-resolve", "--force", "--innodb-log-file-size=16M", "--debug-no-sync", kOwnTemporaryFiles},
+      folder_);
 }
 
 Failure SqlServers::adopt(unsigned last) const {
@@ -179,8 +183,9 @@ Result<Child> SqlServers::start(unsigned server, const std::string& connectstrin
       {installation->prefix + "/sbin/mariadbd", "--defaults-file=" + folder_ + "/servers.cnf", "--user=" + user_name(),
        "--basedir=" + installation->prefix, "--plugin-dir=" + installation->plugins, "--datadir=" + file(server, ""),
        "--log-error=" + file(server, ".log"), "--socket=" + socket(server), "--bind-address=127.0.0.1",
-       fmt::format("--port={}", tcp), "--skip-name-resolve", "--init-file=" + folder_ + "/accounts.sql",
-       fmt::format("--server-id={}", server), "--ndb-connectstring=" + connectstring},
+       fmt::format("--port={}", tcp), "--skip-name-resolve", kOwnTemporaryFiles,
+       "--init-file=" + folder_ + "/accounts.sql", fmt::format("--server-id={}", server),
+       "--ndb-connectstring=" + connectstring},
       folder_, file(server, ".pid"));
 }
 

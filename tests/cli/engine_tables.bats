@@ -3,8 +3,16 @@
 load cluster
 load engine
 
-setup_file() { start_sql; }
-teardown_file() { stop_sql; }
+setup_file() {
+  TMPDIR=$(mktemp -d)
+  export TMPDIR
+  touch "$TMPDIR/#sql-temptable-1-1-0.MAI"
+  start_sql
+}
+teardown_file() {
+  stop_sql
+  rm -rf "$TMPDIR"
+}
 setup() { new_database; }
 teardown() { close_session; }
 
@@ -51,6 +59,10 @@ plan_of() { on 1 "EXPLAIN $1" | cut -f 6,10 | tr '\t' ' '; }
             DROP TEMPORARY TABLE v")" = "4 5;8 5;9 5;1" ]
   gives 1 "CREATE TEMPORARY TABLE t ENGINE=NDB SELECT 42 AS id; SELECT * FROM t; DROP TABLE t; SELECT MAX(id) FROM t" "42;9"
   fails 1 "CREATE TEMPORARY TABLE x (a INT, b INT AUTO_INCREMENT, PRIMARY KEY (a, b)) ENGINE=NDB" 1235 AUTO_INCREMENT
+}
+
+@test "a sandbox's servers leave the temporary tables of other servers alone" {
+  [ -e "$TMPDIR/#sql-temptable-1-1-0.MAI" ]
 }
 
 @test "a primary key may have a prefix" {
