@@ -17,7 +17,7 @@ teardown() {
   on 1 "ALTER TABLE account ADD note VARCHAR(9) DEFAULT 'new', ADD KEY (balance)"
   traffic_goes_on
   on 1 "ALTER TABLE account MODIFY balance BIGINT, DROP note"
-  close_bank 1213 # a statement that began under the old definition cannot be repeated under the new one
+  close_bank
 }
 
 @test "a dump beside writers is consistent, and loads again" {

@@ -13,11 +13,9 @@ teardown_file() { stop_sql; }
 setup() { new_database; }
 teardown() { stop_traffic; }
 
-# rebuild SERVER: both tables, with other types each time.
-rebuild() {
-  local numbers=(BIGINT INT) texts=(TEXT 'VARCHAR(4000)') turn=$((REBUILDS++ % 2))
-  on "$1" "ALTER TABLE lists MODIFY elements ${texts[turn]} NOT NULL; ALTER TABLE account MODIFY balance ${numbers[turn]}"
-}
+# widen SERVER, narrow SERVER: each rebuilds both tables.
+widen() { on "$1" "ALTER TABLE lists MODIFY elements TEXT NOT NULL; ALTER TABLE account MODIFY balance BIGINT"; }
+narrow() { on "$1" "ALTER TABLE lists MODIFY elements VARCHAR(4000) NOT NULL; ALTER TABLE account MODIFY balance INT"; }
 
 # move_slowly [OPTION..]: returns in the middle of a reorganisation.
 move_slowly() {
@@ -43,12 +41,12 @@ crash() {
 @test "no violation while servers are killed, rows move and tables are rebuilt; the check finds a lost element" {
   open_bank
   open_lists
-  rebuild 1
+  widen 1
   move_slowly --drain=1
   crash 1 2
   finish_move
   on 2 "ALTER TABLE lists ALGORITHM=INPLACE, REORGANIZE PARTITION; ALTER TABLE lists ADD note INT, ADD KEY (note)"
-  close_bank "1213|$SERVER_LOST"
+  close_bank "$SERVER_LOST"
   check_lists
 
   run "$BIN/tests/ndb-history" < <(sed -E '/^final/s/( [0-9]+) [0-9]+$/\1/' "$DIR/$DB.history")
@@ -66,12 +64,13 @@ crash() {
     crash $((RANDOM % 4 + 1)) "$server"
     finish_move
 
-    rebuild "$other" 3>&- &
+    widen "$other" 3>&- &
     sleep "0.$((RANDOM % 4))$((RANDOM % 10))" # any moment is right
     kill_server "sql/$other"
     wait $! || true
     start_again
-    rebuild "$server"
+    ndb-reorg wait # the job outlives its server
+    narrow "$server"
 
     on "$other" "ALTER TABLE lists ALGORITHM=INPLACE, REORGANIZE PARTITION; ALTER TABLE account FORCE" 3>&- &
     reorganisation=$!
@@ -81,7 +80,7 @@ crash() {
     start_again
     wait "$reorganisation"
   done
-  close_bank "1213|$SERVER_LOST"
+  close_bank "$SERVER_LOST"
   check_lists
   ndb-reorg verify --all
 }

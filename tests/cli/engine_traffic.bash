@@ -42,7 +42,13 @@ open_bank() {
 traffic_goes_on() {
   local file
   has_more() { [ "$(wc -l <"$1")" -gt "$2" ]; }
-  for file in "$DIR/$DB".*.out; do until_true has_more "$file" $(($(wc -l <"$file") + 3)); done
+  for file in "$DIR/$DB".*.out; do
+    PATIENCE=120 until_true has_more "$file" $(($(wc -l <"$file") + 3)) && continue
+    echo "$file does not grow"
+    tail -n 5 "$DIR/$DB".*.err "$DIR"/box/sql/?.log
+    ndb-mgm why
+    return 1
+  done
 }
 # close_bank [ERRORS]: transactions have seen only retryable errors, and single statements only these (a pattern). Each
 # has happened once or not at all. If the pattern has $SERVER_LOST, a client may also have lost its server, and then
