@@ -172,6 +172,16 @@ struct Resolver::State {
   std::deque<Question> questions;
   bool ending = false;
 
+  // Nobody could catch this thread's exception. The question then runs into its deadline.
+  template <class F>
+  static void unless_out_of_memory(F f) {
+    try {
+      f();
+    } catch (const std::bad_alloc&) {
+      return;
+    }
+  }
+
   static void work(const std::shared_ptr<State>& s) {
     std::unique_lock lock(s->mutex);
     while (!s->questions.empty()) {
@@ -180,12 +190,14 @@ struct Resolver::State {
       std::vector<SocketAddress> found;
       if (monotonic_now() < q.deadline) {
         lock.unlock();
-        auto r = look_up(q.host, q.port);
-        if (r) found = std::move(*r);
+        unless_out_of_memory([&] {
+          if (auto r = look_up(q.host, q.port)) found = std::move(*r);
+        });
         lock.lock();
         if (s->ending) return;
       }
-      q.answer(std::move(found));  // under the lock, so that it never runs after the destructor
+      // Under the lock, so that it never runs after the destructor.
+      unless_out_of_memory([&] { q.answer(std::move(found)); });
     }
     s->threads--;
   }
