@@ -3,6 +3,9 @@
 #if __has_include("meta/databases.h")
 #include "meta/names.h"
 #endif
+#if __has_include("meta/rebuild.h")
+#include "meta/rebuild.h"
+#endif
 
 namespace ndb::simtest {
 namespace {
@@ -62,6 +65,9 @@ meta::CommandBody about_alterations(Prng& prng, const meta::Catalog& c) {
   t.foreign.clear();
   if (prng.chance(0.2)) t.foreign = {{"f", t.primary_key, some_table(prng), {}}};
   t.fully_replicated = prng.chance(0.3);
+#if __has_include("meta/rebuild.h")
+  if (c.feature_level >= meta::kLevelWithDetails && prng.chance(0.2)) t.revision = meta::kNextRevision;
+#endif
   return meta::RedefineTable{std::move(t)};
 }
 
