@@ -116,7 +116,9 @@ endif()
 
 # For LD_PRELOAD in tests/process: a system whose disk and clock fail.
 add_library(ndb_shim MODULE process/shim.cc)
-set_target_properties(ndb_shim PROPERTIES PREFIX "" CXX_VISIBILITY_PRESET default POSITION_INDEPENDENT_CODE ON)
+add_library(ndb_no_memory MODULE process/no_memory.cc)  # and whose memory runs out, for the storage engine
+set_target_properties(ndb_shim ndb_no_memory PROPERTIES PREFIX "" CXX_VISIBILITY_PRESET default
+                      POSITION_INDEPENDENT_CODE ON)
 
 # tests/cli and tests/process: shell tests (bats) with the real programs. Those under "# bats test_tags=long" run as
 # <name>_long. They mostly wait, so they start first.
