@@ -128,7 +128,7 @@ Failure NewRules::test_afterwards(bool reversible) {
   const bool refuses_numbers = !narrowed_.empty() && thd->is_strict_mode();
   if (!refuses_numbers && (drops_partitions_ || !excludes_rows())) return {};
   const Strictness strictness(thd, refuses_numbers ? Strictness::as_sql_mode : Strictness::silent);
-  const Failure failure = TableRows(altered_, name_).read([&](std::uint64_t number) {
+  Failure failure = TableRows(altered_, name_).read([&](std::uint64_t number) {
     thd->get_stmt_da()->reset_current_row_for_warning(static_cast<int>(number));
     compute_generated_columns(altered_);
     return test_record();
