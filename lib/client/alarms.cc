@@ -16,10 +16,11 @@ void Alarms::sleep(Number n, const std::atomic<std::uint8_t>& reason, Time most)
     const Time end = until.tv_nsec + most;
     until = {until.tv_sec + end / kSecond, end % kSecond};
   }
+  const timespec* limit = most == kNever ? nullptr : &until;
   std::atomic<std::uint32_t>& word = rings_[n / kInWord];
   for (std::uint32_t seen = word; reason == 0; seen = word) {
-    const long status =
-        ::syscall(SYS_futex, &word, FUTEX_WAIT_BITSET_PRIVATE, seen, most == kNever ? nullptr : &until, nullptr, std::uint32_t{1} << n % kInWord);
+    const std::uint32_t bit = std::uint32_t{1} << n % kInWord;
+    const long status = ::syscall(SYS_futex, &word, FUTEX_WAIT_BITSET_PRIVATE, seen, limit, nullptr, bit);
     if (status != 0 && errno != EAGAIN) return;
   }
 }

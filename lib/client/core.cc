@@ -1,14 +1,12 @@
 #include "client/core.h"
 
 #include <stdexcept>
-#include <thread>
 #include <utility>
 
 namespace ndb::client::detail {
 
 namespace {
 constexpr Time kLongWait = kSecond / 4;
-constexpr unsigned kWorthGathering = 2;  // threads
 
 enum Reason : std::uint8_t { kAsleep, kAwake, kDone };
 }  // namespace
@@ -72,13 +70,7 @@ void Core::send(Lock& lock) {
 void Core::wake_driver(Lock& lock) {
   if (std::exchange(will_flush_, true)) return;
   lock.unlock();
-  use_host(lock, [&] { host_->post([this] { gather(); }); });
-}
-
-// A frame costs far more than a request in it. On busy processors, the threads that wait for one get their turn first,
-// and bring their requests. On idle ones, this returns at once.
-void Core::gather() const {
-  if (expected_.load(std::memory_order_relaxed) >= kWorthGathering) std::this_thread::yield();
+  use_host(lock, [&] { host_->post([] {}); });
 }
 
 // ---- waiting
@@ -87,8 +79,6 @@ void Core::gather() const {
 bool Core::await(Lock& lock, Condition condition, Time deadline, bool may_stop) {
   Waiter me{condition, ++last_alarm_, waiters_};
   waiters_ = &me;
-  if (const unsigned n = expected_.load(std::memory_order_relaxed); n > 0)
-    expected_.store(n - 1, std::memory_order_relaxed);
   for (Time began = kNever; me.reason != kDone;) {
     const Time now = host_->now();
     began = std::min(began, now);
@@ -130,7 +120,6 @@ void Core::pump(Lock& lock, Time most) {
   lock.unlock();
   alarms_.ring(called);
   if (flushes) {
-    gather();
     use_host(lock, [&] { host_->kick(); });
     lock.lock();
     pumping_ = !collect();
@@ -181,16 +170,16 @@ void Core::take_results() {
 // True: the wait of some thread is over.
 bool Core::collect() {
   try {
-    if (trouble_.empty()) return find_answered() > 0;
+    if (trouble_.empty()) return find_answered();
   } catch (const std::exception& e) {
     break_down(e);
   }
   return true;
 }
 
-unsigned Core::find_answered() {
+bool Core::find_answered() {
   take_results();
-  unsigned answered = 0;
+  bool answered = false;
   for (Waiter** at = &waiters_; *at != nullptr;) {
     Waiter& w = **at;
     if (!w.condition.holds(w.condition.what)) {
@@ -198,11 +187,9 @@ unsigned Core::find_answered() {
       continue;
     }
     *at = w.next;
-    answered++;
+    answered = true;
     call(w, kDone);
   }
-  if (answered > 0)
-    expected_.store(expected_.load(std::memory_order_relaxed) / 2 + answered, std::memory_order_relaxed);
   return answered;
 }
 

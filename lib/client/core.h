@@ -141,10 +141,9 @@ class Core {
   bool await(Lock& lock, Condition condition, Time deadline, bool may_stop);
   void pump(Lock& lock, Time most);
   void leave(Lock& lock);
-  void gather() const;
   void take_results();
   bool collect();
-  unsigned find_answered();
+  bool find_answered();
   void remove(const Waiter& waiter);
   void call(Waiter& waiter, std::uint8_t reason);
   void call_the_patient(Time now);
@@ -156,9 +155,8 @@ class Core {
   Waiter* waiters_ = nullptr;
   Alarms alarms_;
   Alarms::Number last_alarm_ = 0;
-  Alarms::Set called_;                 // they ring when the lock is free
-  Time next_look_ = 0;                 // of the threads that wait without a deadline
-  std::atomic<unsigned> expected_{0};  // threads that have got an answer of late, and have not asked again
+  Alarms::Set called_;  // they ring when the lock is free
+  Time next_look_ = 0;  // of the threads that wait without a deadline
   SharedMachine machine_;
   std::unique_ptr<Host> host_;
   std::vector<Answer> answers_;
