@@ -127,6 +127,12 @@ class GuardedHandler final : public ha_ndb {
   int update_row(const uchar* before, const uchar* after) override {
     return guarded([&] { return ha_ndb::update_row(before, after); }, kReported);
   }
+  int direct_update_rows_init(List<Item>* fields) override {
+    return guarded([&] { return ha_ndb::direct_update_rows_init(fields); }, kReported);
+  }
+  int direct_update_rows(ha_rows* changed, ha_rows* found) override {
+    return guarded([&] { return ha_ndb::direct_update_rows(changed, found); }, kReported);
+  }
   int delete_row(const uchar* record) override {
     return guarded([&] { return ha_ndb::delete_row(record); }, kReported);
   }

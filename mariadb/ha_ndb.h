@@ -5,6 +5,7 @@
 #include <deque>
 
 #include "cursor.h"
+#include "direct_update.h"
 #include "load_parts.h"
 
 namespace ndb::mariadb {
@@ -70,6 +71,8 @@ class ha_ndb : public ::handler, private Participant {
   int write_row(const uchar* record) override;
   int update_row(const uchar* before, const uchar* after) override;
   int delete_row(const uchar* record) override;
+  int direct_update_rows_init(List<Item>* fields) override;
+  int direct_update_rows(ha_rows* changed, ha_rows* found) override;
   void get_auto_increment(ulonglong offset, ulonglong increment, ulonglong wanted, ulonglong* first,
                           ulonglong* reserved) override;
 
@@ -166,6 +169,7 @@ class ha_ndb : public ::handler, private Participant {
   std::size_t loaded_rows_ = 0, loaded_bytes_ = 0;  // of a load, since its last commit
   std::uint64_t skipped_rows_ = 0;                  // ... that MariaDB does not know of
   std::optional<LoadParts> parts_;
+  std::optional<DirectUpdate> direct_;
   Writer image_;
   uint duplicate_key_ = MAX_KEY;
   std::string error_text_;

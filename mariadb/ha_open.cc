@@ -117,6 +117,7 @@ int ha_ndb::start_stmt(THD* thd, thr_lock_type type) {
 
 void ha_ndb::leave_statement() {
   parts_.reset();
+  direct_.reset();
   cursor_.reset();
   if (session_ != nullptr && session_ == Session::existing(current_thd)) session_->leave(*this);
   writes_.reset();

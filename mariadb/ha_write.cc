@@ -6,6 +6,7 @@
 #include "ha_ndb.h"
 #include "handler/rivals.h"
 #include "partitions.h"
+#include "settings.h"
 
 namespace ndb::mariadb {
 namespace {
@@ -146,6 +147,26 @@ int ha_ndb::update_row(const uchar*, const uchar* after) {
   const bool collects = !has_objections(definition()) && key == shape.key_of(image_.view(), new_key);
   const bool sure = collects && !definition().has_rules();
   return write({Step::Kind::update, this, std::string(key), std::string(image_.view()), sure}, collects);
+}
+
+int ha_ndb::direct_update_rows_init(List<Item>* fields) {
+  const ndb::handler::Transaction& x = session_->transaction();
+  const bool is_possible =
+      !x.active() && !x.has_snapshot() &&
+      direct_.emplace(*table, *binding_).prepare(const_cast<COND*>(pushed_cond), *fields, ha_thd()->lex->value_list);
+  return is_possible ? 0 : HA_ERR_WRONG_COMMAND;
+}
+
+int ha_ndb::direct_update_rows(ha_rows* changed, ha_rows* found) {
+  Result<DirectUpdate::Counts> counts = DirectUpdate::Counts{};
+  const Failure failure = session_->attempt([&] {
+    counts = direct_->run(session_->transaction(), settings::durable(ha_thd()));
+    return counts.failure();
+  });
+  if (failure) return fail(failure);
+  *changed = counts->changed;
+  *found = counts->found;
+  return 0;
 }
 
 int ha_ndb::delete_row(const uchar*) {

@@ -166,6 +166,8 @@ class Transaction {
   std::uint64_t rollbacks() const { return rollbacks_; }
 
   Failure commit(bool durable = false);  // durable: answered when its epoch is on disk everywhere
+  // The same, with the results of the collected operations as in execute(). There are none if the answer was lost.
+  Failure commit(bool durable, const std::function<void(Error, Bytes image)>& each);
   // After commit() failed with outcome_unknown: asks again, by the transaction's id, until a deadline of the client.
   // True: it was committed. False: it was not, and never will be. outcome_unknown: no node can tell yet.
   Result<bool> outcome();

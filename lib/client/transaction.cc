@@ -175,13 +175,15 @@ Failure Transaction::execute(const std::function<void(Error, Bytes)>& each) {
   return marks_.empty() ? send(0, each) : send_marked(each);
 }
 
-Failure Transaction::commit(bool durable) {
+Failure Transaction::commit(bool durable) { return commit(durable, {}); }
+
+Failure Transaction::commit(bool durable, const std::function<void(Error, Bytes)>& each) {
   if (over_) return {Error::txn_aborted, {}};
   if (handle_ == kNoHandle) {
     over_ = true;
     return {};
   }
-  return send(static_cast<std::uint8_t>(wire::kCommit | (durable ? wire::kDurable : 0)), {});
+  return send(static_cast<std::uint8_t>(wire::kCommit | (durable ? wire::kDurable : 0)), each);
 }
 
 // Not ready: the wait was interrupted.

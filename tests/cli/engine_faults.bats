@@ -64,12 +64,8 @@ sweep_all() {
   gives 2 "$transfer; SELECT count(*), sum(n) FROM t" "10 100"
 }
 
-@test "whichever allocation fails, the server goes on, and transactions stay whole" {
-  sweep_all 2
-}
-
 # bats test_tags=long
-@test "the same for nearly every allocation, and for changes of definitions" {
+@test "whichever allocation fails, the server goes on, and transactions stay whole" {
   sweep_all 40
   sweep 6 "CREATE OR REPLACE TABLE u (id SERIAL, n INT); INSERT INTO u (n) VALUES (1); ALTER TABLE u ADD CHECK (n > 0)"
   sweep 6 "START TRANSACTION WITH CONSISTENT SNAPSHOT; SELECT * FROM t; COMMIT; SHOW TABLE STATUS; SHOW STATUS LIKE 'Ndb%';

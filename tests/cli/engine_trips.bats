@@ -28,6 +28,23 @@ trips() {
   gives 2 'SELECT n FROM t ORDER BY id' '3;6;7'
 }
 
+@test "an update by key with constants takes one round trip, and answers as InnoDB does" {
+  columns="(a INT, b VARCHAR(5), n TINYINT NOT NULL, word VARCHAR(3), day DATE, cost DECIMAL(5,2), KEY (day), PRIMARY KEY (a, b))"
+  on 1 "CREATE TABLE t $columns; CREATE TABLE i $columns ENGINE=InnoDB; INSERT INTO t (a, b, n) VALUES (1, 'x', 0), (2, '5', 0), (2, '05', 0);
+        INSERT INTO i SELECT * FROM t"
+  [ "$(trips "UPDATE t SET n = 0 WHERE a = 1 AND b = 'x'")" = 1 ]
+  answer() { on 1 "$1; SELECT * FROM $2" -vv --show-warnings 2>&1 | grep -v '^UPDATE\|^SELECT\|^PREPARE' | sed "s/\`$2\`//"; }
+  for change in "n = 1" "n = 1" "word = 'abc', word = 'ab'" "word = 'AB'" "word = NULL" "word = NULL" "word = 'abcd'" "word = 'abc  '" \
+    "n = NULL" "n = 300" "n = DEFAULT" "cost = 1.005" "cost = 1.01" "day = '2001-02-30'" "day = '2001-02-03', n = '7'"; do
+    for condition in "b = 'X ' AND a = 1" "a = 7 AND b = 'x'" "a = 2 AND b = 5" "a = 1.4 AND b = 'x'" "a = 1 AND b = BINARY 'X'"; do
+      diff <(answer "UPDATE t SET $change WHERE $condition" t) <(answer "UPDATE i SET $change WHERE $condition" i)
+    done
+  done
+  prepared="PREPARE p FROM 'UPDATE @ SET n = ?, word = ? WHERE a = ? AND b = ?'; EXECUTE p USING 3, NULL, 2, '5'; EXECUTE p USING 3, NULL, 2, '5';
+            EXECUTE p USING 4, IGNORE, 1, 'x'; EXECUTE p USING 5, DEFAULT, NULL, 'x'"
+  diff <(answer "${prepared/@/t}" t) <(answer "${prepared/@/i}" i)
+}
+
 @test "writes that wait survive a failed statement and a rollback to a later savepoint" {
   on 1 'CREATE TABLE t (id INT PRIMARY KEY, n TINYINT); INSERT INTO t VALUES (1, 0), (2, 0), (3, 100), (4, 0)'
   open_session 1
