@@ -1,5 +1,5 @@
-// An autocommitted UPDATE that gives constants to the row with one primary key. It needs no old values, so the lock, the
-// change and the commit are one request.
+// An autocommitted UPDATE that gives constants to the row with one primary key. It needs no old values, so the lock,
+// the change and the commit are one request.
 #pragma once
 #include "server.h"
 
