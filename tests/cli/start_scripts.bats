@@ -88,6 +88,8 @@ memory_is() { ndb-config show 2>/dev/null | grep -q "^DataMemory=$1"; }
 }
 
 @test "after --initial, one node with its files is enough to keep the rows" {
+  # node 2 has just joined, and its files count from the next durable epoch on
+  ndb-sql --durable -e 'INSERT INTO t VALUES (1); DELETE FROM t WHERE id = 1'
   kill_ids 1 2 10
   server --initial
   node --initial --ndb-nodeid=1
