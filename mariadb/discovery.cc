@@ -1,5 +1,7 @@
 #include "discovery.h"
 
+#include <set>
+
 #include "create_statement.h"
 #include "dictionary.h"
 #include "errors.h"
@@ -51,6 +53,9 @@ Result<std::shared_ptr<const KnownTable>> await_image(THD* thd, const TableName&
   }
   return known;
 }
+
+std::mutex altered_mutex;
+std::multiset<std::string, std::less<>> altered_paths;
 
 struct OpenShare {
   std::string database, table, version;
@@ -146,6 +151,22 @@ bool write_own_frm(THD* thd, const TABLE_SHARE& open, const KnownTable& known) {
                           : share.write_frm_image(reinterpret_cast<const uchar*>(known.frm.data()), known.frm.size());
   free_table_share(&share);
   return !failed;
+}
+
+LocalAlteration::LocalAlteration(const TABLE_SHARE& share) : path_(view_of(share.normalized_path)) {
+  const std::lock_guard lock(altered_mutex);
+  altered_paths.insert(path_);
+}
+
+LocalAlteration::~LocalAlteration() {
+  const std::lock_guard lock(altered_mutex);
+  altered_paths.erase(altered_paths.find(path_));
+}
+
+// Outside a transaction, MariaDB gives up the session's locks first.
+bool LocalAlteration::forbids_discovery(THD* thd, const TABLE_SHARE& share) {
+  const std::lock_guard lock(altered_mutex);
+  return thd->in_active_multi_stmt_transaction() && altered_paths.contains(view_of(share.normalized_path));
 }
 
 void forget_old_definitions(THD* thd) {

@@ -18,4 +18,19 @@ bool write_own_frm(THD* thd, const TABLE_SHARE& open, const KnownTable& known);
 // Makes MariaDB forget the definitions that have changed in the cluster.
 void forget_old_definitions(THD* thd);
 
+// An ALTER TABLE of this server, while it runs. To discover a table again, MariaDB waits for an exclusive lock on its
+// name. A transaction that did so now would deadlock with the ALTER TABLE, which might lose after its job was done.
+class LocalAlteration {
+ public:
+  explicit LocalAlteration(const TABLE_SHARE& share);
+  ~LocalAlteration();
+  LocalAlteration(const LocalAlteration&) = delete;
+  LocalAlteration& operator=(const LocalAlteration&) = delete;
+
+  static bool forbids_discovery(THD* thd, const TABLE_SHARE& share);  // the transaction has to fail instead
+
+ private:
+  std::string path_;
+};
+
 }  // namespace ndb::mariadb

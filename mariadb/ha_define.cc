@@ -19,9 +19,10 @@ bool checks_foreign_keys(const THD* thd) { return (thd->variables.option_bits & 
 
 struct PlannedAlteration final : inplace_alter_handler_ctx {
   PlannedAlteration(TABLE& table, const meta::Table& old, TABLE& altered, const Alter_info& statement)
-      : alteration(table.in_use, old), rules(table, TableName::of(old), altered, statement) {}
+      : alteration(table.in_use, old), rules(table, TableName::of(old), altered, statement), running(*table.s) {}
   Alteration alteration;
   NewRules rules;
+  LocalAlteration running;
 };
 
 // FORCE by itself is the plain spelling of REORGANIZE PARTITION.

@@ -153,6 +153,7 @@ class ha_ndb : public ::handler, private Participant {
 
   bool stands_in_ = false;  // for the second table of a change of partitions (partitions.h)
   bool has_frm_ = false;    // for LOCK TABLES (discovery.h)
+  bool outdated_ = false;   // and cannot be discovered again now (discovery.h)
   std::unique_ptr<Binding> binding_;
   std::uint64_t generation_ = 0;  // of the dictionary, when the binding was last checked
   std::shared_ptr<const client::TableSummary> summary_;

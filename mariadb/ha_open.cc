@@ -62,7 +62,9 @@ int ha_ndb::open(const char*, int, uint) {
   if (stands_in_) return 0;
   dictionary().renew(ha_thd());
   const Failure failure = bind();
-  if (failure.error == Error::version_moved || failure.error == Error::no_such_table) return HA_ERR_TABLE_DEF_CHANGED;
+  if (failure.error == Error::version_moved || failure.error == Error::no_such_table)
+    return LocalAlteration::forbids_discovery(ha_thd(), *table_share) ? fail({Error::no_such_table, {}})
+                                                                      : HA_ERR_TABLE_DEF_CHANGED;
   if (failure) return report(ha_thd(), failure);
   ref_length = static_cast<uint>(sizeof(std::uint16_t) + binding_->key_bytes_max());
   info(HA_STATUS_CONST | HA_STATUS_VARIABLE);
@@ -77,7 +79,9 @@ int ha_ndb::close() {
 
 int ha_ndb::discover_check_version() {
   dictionary().renew(current_thd);
-  return generation_ != dictionary().generation() && bind() ? 1 : 0;
+  const bool is_old = generation_ != dictionary().generation() && bind();
+  outdated_ = is_old && LocalAlteration::forbids_discovery(current_thd, *table_share);
+  return is_old && !outdated_ ? 1 : 0;
 }
 
 // ---- statements
@@ -106,6 +110,7 @@ int ha_ndb::start_stmt(THD* thd, thr_lock_type type) {
   // Under LOCK TABLES, MariaDB does not open the table again.
   if (thd->locked_tables_mode == LTM_LOCK_TABLES && discover_check_version() != 0)
     return report(thd, {Error::illegal_change, "another server has changed the locked table; run UNLOCK TABLES"});
+  if (outdated_) return fail({Error::no_such_table, {}});
   if (table->pos_in_table_list != nullptr && table->pos_in_table_list->partition_names != nullptr)
     return report(thd, unsupported("the selection of partitions"));
   Session& session = Session::of(thd);

@@ -20,6 +20,15 @@ teardown() {
   close_bank
 }
 
+@test "an ALTER TABLE does not lose a deadlock to the transactions of its own server" {
+  open_bank
+  for i in 3 4 5; do traffic "transfers$i" 1 transfers; done
+  for i in {1..10}; do
+    on 1 "ALTER TABLE account ADD note$i INT, ADD KEY k (balance); ALTER TABLE account DROP KEY k"
+  done
+  close_bank
+}
+
 @test "a dump beside writers is consistent, and loads again" {
   on 1 "CREATE TABLE p (id INT AUTO_INCREMENT PRIMARY KEY, body TEXT); INSERT INTO p (body) VALUES (repeat('é', 9000));
         CREATE TABLE c (p INT, FOREIGN KEY (p) REFERENCES p (id)); INSERT INTO c VALUES (1)"
