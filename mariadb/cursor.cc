@@ -154,7 +154,7 @@ Failure Cursor::next() {
 Failure Cursor::complete_row() {
   store::KeyBuffer buffer;
   handler::RowSource row(session_.transaction(), binding_.table());
-  const Failure failure = row.by_key(binding_.table().shape().key_of(rows_.image(), buffer));
+  Failure failure = row.by_key(binding_.table().shape().key_of(rows_.image(), buffer));
   whole_ = row.at_end() ? Bytes() : row.image();
   completed_ = true;
   return failure;

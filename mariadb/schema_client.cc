@@ -46,7 +46,7 @@ Failure SchemaClient::in_turn(const std::function<Result<Version>()>& change) {
     my_sleep(50'000);
   }
   if (!done) return done.failure();
-  const Failure unknown = dictionary().await(*done);
+  Failure unknown = dictionary().await(*done);
   outlast_leases(thd_);  // until now, a data node may have given another server the old catalog
   return unknown;
 }

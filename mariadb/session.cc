@@ -125,7 +125,7 @@ Failure Session::flush() {
   return settle(failure);
 }
 
-Failure Session::settle(Failure failure) {
+Failure Session::settle(const Failure& failure) {
   if (failure) return explain(failure);
   if (x_.has_collected()) return {};
   if (batch_ != 0) x_.release(std::exchange(batch_, 0));

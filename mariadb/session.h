@@ -60,9 +60,9 @@ class Session {
   void note_lock(Participant& table, client::Lock lock, Bytes image);
   // Runs a read, and runs it again after a temporary error if the transaction can be restored.
   Failure attempt(const std::function<Failure()>& read);
-  Failure settle(Failure failure);   // after any other call that may have sent collected writes
-  Failure commit_part();             // of a load that exceeds what one transaction may write
-  int fail(const Failure& failure);  // reports it, and tells the server if the transaction is lost
+  Failure settle(const Failure& failure);  // after any other call that may have sent collected writes
+  Failure commit_part();                   // of a load that exceeds what one transaction may write
+  int fail(const Failure& failure);        // reports it, and tells the server if the transaction is lost
 
   // The calls of a handlerton; `all`: for the transaction, else for the statement.
   int prepare();

@@ -17,7 +17,7 @@ std::string Projection::bits_of(std::span<const std::uint16_t> columns) {
 Projection::Projection(const RowShape& shape, Bytes bits)
     : kept_(shape.variables(), true), ends_(shape.ends_offset()), heap_(shape.heap_offset()) {
   constexpr int kWorthCutting = 8;  // bytes
-  for (std::uint16_t c = 0; c < shape.columns(); c++) {
+  for (std::uint16_t c = 0; c < static_cast<std::uint16_t>(shape.columns()); c++) {
     const ColumnShape& column = shape.column(c);
     if (column.in_key || column.added != 0 || (c / 8u < bits.size() && (bits[c / 8u] >> c % 8 & 1) != 0)) continue;
     if (column.variable) {

@@ -83,6 +83,7 @@ TEST_CASE_METHOD(Silence, "an exception closes the links, and reaches the thread
   client::detail::Core core(fake.options(), [&](env::Machine& m) { return std::make_unique<SilentHost>(m, closed); });
   core.with([&](client::ClientMachine& m) { m.scans().open(table.id(), {}); });
   std::vector<std::future<bool>> waits;
+  waits.reserve(3);
   for (int i = 0; i < 3; i++)
     waits.push_back(std::async(std::launch::async, [&] { return core.wait(kNever, [] { return false; }); }));
   CHECK_THROWS(core.with([](client::ClientMachine&) { throw std::length_error("too long"); }));
@@ -102,6 +103,7 @@ TEST_CASE("threads that wait for different things all get them, whoever drives")
   const client::Table table = *cluster->known_table("t");
   constexpr int kThreads = 300, kRows = 5;  // more than there are alarms
   std::vector<std::future<int>> written;
+  written.reserve(kThreads);
   for (int n = 0; n < kThreads; n++) {
     written.push_back(std::async(std::launch::async, [&, n] {
       int rows = 0;
@@ -114,7 +116,7 @@ TEST_CASE("threads that wait for different things all get them, whoever drives")
     }));
   }
   for (auto& rows : written) CHECK(rows.get() == kRows);
-  CHECK(fake.rows[table.id()].size() == kThreads * kRows);
+  CHECK(fake.rows[table.id()].size() == std::size_t{kThreads} * kRows);
 }
 
 }  // namespace client_threads

@@ -42,7 +42,7 @@ TEST_CASE("a packed row keeps its key and the wanted columns, and sheds the text
     const meta::Table t = draw_table(prng);
     const store::RowShape shape = *store::RowShape::make(t);
     std::vector<std::uint16_t> wanted;
-    for (std::uint16_t c = 0; c < t.columns.size(); c++) {
+    for (std::uint16_t c = 0; c < static_cast<std::uint16_t>(t.columns.size()); c++) {
       if (prng.chance(0.3)) wanted.push_back(c);
     }
     const store::Projection projection(shape, store::Projection::bits_of(wanted));
@@ -55,7 +55,7 @@ TEST_CASE("a packed row keeps its key and the wanted columns, and sheds the text
     REQUIRE(shape.valid_image(row));
     CHECK((sent == row) == projection.packs_images());
     wanted.push_back(t.primary_key[0]);
-    for (std::uint16_t c = 0; c < t.columns.size(); c++) {
+    for (std::uint16_t c = 0; c < static_cast<std::uint16_t>(t.columns.size()); c++) {
       if (std::ranges::count(wanted, c) != 0) {
         CHECK(shape.is_null(row, c) == shape.is_null(image, c));
         CHECK(shape.stored(row, c) == shape.stored(image, c));
