@@ -14,6 +14,7 @@
 #include <functional>
 
 #include "handler/table.h"
+#include "held_answer.h"
 
 namespace ndb::mariadb {
 
@@ -48,6 +49,7 @@ class Session {
   static void close(THD* thd);
 
   handler::Transaction& transaction() { return x_; }
+  std::optional<HeldAnswer>& held_answer() { return held_answer_; }
   bool in_transaction() const;  // one of several statements
 
   Failure join(handlerton* engine);  // a statement uses a table
@@ -86,6 +88,7 @@ class Session {
   void end_transaction();
 
   THD* thd_;
+  std::optional<HeldAnswer> held_answer_;
   std::shared_ptr<client::Cluster> cluster_;
   std::uint64_t pool_generation_ = 0;
   Version known_version_ = 0;

@@ -4,6 +4,7 @@
 #include "guard.h"
 #include "os/files.h"
 #include "schema_client.h"
+#include "session.h"
 #include "settings.h"
 
 namespace ndb::mariadb {
@@ -28,13 +29,12 @@ void wait_for_leases() {
   if (left > 0) my_sleep(static_cast<ulong>(left / kMicrosecond));
 }
 
-// CREATE or ALTER, and then DATABASE or SCHEMA. It may say yes in vain.
+// CREATE or ALTER, and then DATABASE or SCHEMA, in one of its statements. It may say yes in vain.
 bool may_define_database(std::string_view query) {
-  constexpr std::size_t kLongest = 2048;
+  constexpr std::size_t kLongest = 65536;
   const std::size_t first = query.find_first_not_of(" \t\r\n");
-  if (first == query.npos || query.size() > kLongest ||
-      std::string_view("ca/-#").find(lower(query[first])) == query.npos)
-    return false;
+  if (first == query.npos || query.size() > kLongest) return false;
+  if (std::string_view("ca/-#").find(lower(query[first])) == query.npos && query.find(';') == query.npos) return false;
   const std::string text = lowered(std::string(query));
   return text.find("database") != text.npos || text.find("schema") != text.npos;
 }
@@ -71,8 +71,15 @@ void on_event(THD* thd, unsigned int, const void* data) {
     hear_of_logins();  // SIGHUP has undone it
   dictionary().renew(thd);
   forget_old_definitions(thd);
-  if (thd->get_command() == COM_QUERY && may_define_database({event.general_query, event.general_query_length}))
-    after_statement(thd, [thd] { publish_database(thd); });
+  if (command == "Execute") {
+    const enum_sql_command prepared = thd->lex->sql_command;
+    if (prepared == SQLCOM_CREATE_DB || prepared == SQLCOM_ALTER_DB)
+      after_statement(thd, [thd] { publish_database(thd); });
+  } else if (thd->get_command() == COM_QUERY &&
+             may_define_database({event.general_query, event.general_query_length})) {
+    std::optional<HeldAnswer>& held = Session::of(thd).held_answer();  // it stays, since it costs next to nothing
+    if (!held) held.emplace(thd, publish_database);
+  }
 }
 
 }  // namespace

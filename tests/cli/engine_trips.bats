@@ -21,6 +21,27 @@ trips() {
   done
 }
 
+@test "the cluster knows a database when CREATE DATABASE returns" {
+  # While the management server stands still, none of these can have returned.
+  local server clients=()
+  server=$(cat "$DIR"/box/ndb_49.pid)
+  kill -STOP "$server"
+  on 1 'CREATE DATABASE plain' 3>&- &
+  clients+=($!)
+  on 1 "PREPARE p FROM 'CREATE DATABASE prepared'; EXECUTE p" 3>&- &
+  clients+=($!)
+  on 1 'DO 1; CREATE SCHEMA later' --delimiter=// 3>&- &
+  clients+=($!)
+  has_folders() { [ -d "$DIR/box/sql/1/plain" ] && [ -d "$DIR/box/sql/1/prepared" ] && [ -d "$DIR/box/sql/1/later" ]; }
+  until_true has_folders || true
+  sleep 0.2 # a slow machine only makes the test miss an early answer
+  running=$(ps -o pid= -p "${clients[*]}" | wc -l)
+  kill -CONT "$server"
+  wait "${clients[@]}"
+  [ "$running" = 3 ]
+  for name in plain prepared later; do DB=$name gives 2 'SELECT database()' "$name"; done
+}
+
 @test "the writes of a transaction travel with its next request" {
   on 1 'CREATE TABLE t (id INT PRIMARY KEY, n INT, KEY (n)); INSERT INTO t VALUES (1, 0), (2, 0), (3, 0)'
   [ "$(trips 'BEGIN; UPDATE t SET n = n + 1 WHERE id = 1; UPDATE t SET n = n + 2 WHERE id = 2; DELETE FROM t WHERE id = 3;

@@ -1,0 +1,30 @@
+// Work between a statement's success and its OK packet, for a statement that never calls the engine.
+#pragma once
+#include "server.h"
+
+#include "guard.h"
+
+namespace ndb::mariadb {
+
+// It takes the place of the session's own text protocol, and differs from it in nothing else.
+class HeldAnswer final : public Protocol_text {
+ public:
+  HeldAnswer(THD* session, void (*work)(THD*)) : Protocol_text(session), work_(work) {
+    if (thd->protocol == &thd->protocol_text) thd->protocol = this;
+  }
+  ~HeldAnswer() override {
+    if (thd->protocol == this) thd->protocol = &thd->protocol_text;
+  }
+  HeldAnswer(const HeldAnswer&) = delete;
+  HeldAnswer& operator=(const HeldAnswer&) = delete;
+
+ private:
+  bool send_ok(uint status, uint warnings, ulonglong rows, ulonglong insert_id, const char* message) override {
+    contain([this] { work_(thd); });
+    return Protocol_text::send_ok(status, warnings, rows, insert_id, message);
+  }
+
+  void (*work_)(THD*);
+};
+
+}  // namespace ndb::mariadb
