@@ -35,7 +35,7 @@ trips() {
   has_folders() { [ -d "$DIR/box/sql/1/plain" ] && [ -d "$DIR/box/sql/1/prepared" ] && [ -d "$DIR/box/sql/1/later" ]; }
   until_true has_folders || true
   sleep 0.2 # a slow machine only makes the test miss an early answer
-  running=$(ps -o pid= -p "${clients[*]}" | wc -l)
+  running=$(for client in "${clients[@]}"; do kill -0 "$client" && echo || true; done | wc -l)
   kill -CONT "$server"
   wait "${clients[@]}"
   [ "$running" = 3 ]
