@@ -33,3 +33,15 @@ build() {
   cmake --build --preset "$preset" --parallel "$(nproc)" -- ${1:+"$@"} >&2
   say "built in $((SECONDS - begin)) s"
 }
+
+# build_revision REVISION TARGET..: builds an earlier commit under build/previous, once, and prints the folder of its programs.
+build_revision() {
+  local tree
+  tree=build/previous/$(git rev-parse --short=8 "$1") || return
+  if [ ! -e "$tree/built-${*:2}" ]; then
+    mkdir -p "$tree"
+    git archive "$1" | tar -x -C "$tree" || return
+    (cd "$tree" && build release "${@:2}" && touch "built-${*:2}") || return
+  fi
+  echo "$PWD/$tree/build/release"
+}
