@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "config/raw.h"
 #include "env/limits.h"
+#include "meta/tablespaces.h"
 
 namespace ndb::config {
 namespace {
@@ -49,6 +50,7 @@ class Checker {
     }
     for (const Node& n : c_.nodes) any_node(n);
     diskless_mix();
+    initial_disk_objects();
     one_value_for_all();
     heartbeat_order();
     const bool placeholders = hosts_need_placeholders();
@@ -94,6 +96,17 @@ class Checker {
               named(n) + ": ThreadConfig has no threads of type '" + type +
                   "'; there are main, ldm, query, tc, recv, send, rep, io, watchdog, idxbld, recover");
       }
+    }
+  }
+
+  // Only a warning: release 1.0.1 took any text, and its configurations stay valid.
+  void initial_disk_objects() {
+    const auto first = std::ranges::find(c_.nodes, Kind::ndbd, &Node::kind);
+    for (const auto& [parameter, parse] : {std::pair{"InitialLogfileGroup", &meta::initial_logfile_group},
+                                           std::pair{"InitialTablespace", &meta::initial_tablespace}}) {
+      const std::string value = first == c_.nodes.end() ? "" : written_value(c_, *first, parameter);
+      if (const auto changes = parse(value); !changes && !value.empty())
+        warning(default_line(Kind::ndbd), fmt::format("{} is ignored: {}", parameter, changes.failure().text));
     }
   }
 

@@ -56,6 +56,7 @@ inline void add_error(std::vector<Problem>& problems, int line, std::string text
 inline void add_warning(std::vector<Problem>& problems, int line, std::string text) {
   problems.push_back({line, Severity::warning, std::move(text)});
 }
-inline std::string quoted(std::string_view s) { return "'" + std::string(s) + "'"; }
+// An object, so that argument-dependent lookup cannot prefer std::quoted.
+inline constexpr auto quoted = [](std::string_view s) { return "'" + std::string(s) + "'"; };
 
 }  // namespace ndb::config

@@ -24,6 +24,10 @@ constexpr Field kFields[] = {
     {"DataDir", [](Settings& s, Text v) { s.data_dir = v; }},
     {"FileSystemPath", [](Settings& s, Text v) { s.file_system_path = v; }},
     {"BackupDataDir", [](Settings& s, Text v) { s.backup_dir = v; }},
+    {"FileSystemPathDD", [](Settings& s, Text v) { s.disk_data_path = v; }},
+    {"FileSystemPathDataFiles", [](Settings& s, Text v) { s.data_files_path = v; }},
+    {"DiskPageBufferMemory", [](Settings& s, Text v) { s.disk_cache_bytes = to_number(v); }},
+    {"DiskIOThreadPool", [](Settings& s, Text v) { s.disk_threads = number(v); }},
     {"NoOfReplicas", [](Settings& s, Text v) { s.replicas = number(v); }},
     {"ThreadConfig", [](Settings& s, Text v) { s.thread_config = v; }},
     {"MaxNoOfExecutionThreads", [](Settings& s, Text v) { s.execution_threads = to_number(v); }},
@@ -85,6 +89,7 @@ Settings settings_of(const Config& config, const Node& node) {
   for (const auto& [parameter, value] : effective_values(config, node)) s.set(parameter, value);
   if (s.file_system_path.empty()) s.file_system_path = s.data_dir;
   if (s.backup_dir.empty()) s.backup_dir = s.file_system_path;
+  if (s.data_files_path.empty()) s.data_files_path = s.disk_data_path.empty() ? s.file_system_path : s.disk_data_path;
   return s;
 }
 

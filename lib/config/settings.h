@@ -23,6 +23,10 @@ struct Settings {
   std::string host;
   std::uint16_t port = 0;  // 0 = the system chooses one
   std::string data_dir, file_system_path, backup_dir;
+  std::string disk_data_path;   // FileSystemPathDD
+  std::string data_files_path;  // settings_of() falls back to disk_data_path, then to file_system_path
+  std::uint64_t disk_cache_bytes = 0;
+  std::uint32_t disk_threads = 0;
   std::uint32_t replicas = 0;
   std::string thread_config;  // see workers()
   std::uint64_t execution_threads = 0;

@@ -30,6 +30,7 @@ void Alterations::step(Time now, Member& member, const Leader& leader) {
     if (!job.alters()) steps_.erase(id);
     if (!job.alters() || job.rows_pending || (job.pace.paused && !past_commit_point(job.phase))) continue;
     if (std::ranges::any_of(job.retired, [&](TableId t) { return c->job_of(t) != nullptr; })) continue;
+    if (awaits_columns(*c->table(job.table))) continue;
     Step& s = steps_[id];
     // Later, the nodes abort the transactions that matter, so those on other tables need not end.
     if (complete(s, job.view, job.phase <= meta::Phase::doubling, *c, leader))

@@ -51,6 +51,7 @@ void Plane::run() {
     leader_.step(now_, member_, peers_, *out_);
     driver_.step(now_, member_, leader_, *out_);
     index_watch_.step(now_, member_, leader_);
+    storage_watch_.step(now_, member_, leader_);
     backups_.step(now_, member_, leader_);
     alterations_.step(now_, member_, leader_);
     lost_copies_.step(now_, member_, leader_, *out_);

@@ -31,6 +31,7 @@
 #include "control/member.h"
 #include "control/peers.h"
 #include "control/roll_call.h"
+#include "control/storage_watch.h"
 #include "control/stall.h"
 #include "env/machine.h"
 #include "log/store.h"
@@ -128,6 +129,7 @@ class Plane {
   LostCopies lost_copies_;
   RollCall roll_call_;
   IndexWatch index_watch_;
+  StorageWatch storage_watch_;
   EpochClock epochs_;
   CatalogFeed feed_;
   Stall store_stall_;

@@ -38,8 +38,10 @@ CommandResult apply(Catalog* c, Version index, const Command& command, Rules whi
   if (auto text = stale(*c, command.expect_version); !text.empty()) {
     outcome = rules::refuse(Error::version_moved, std::move(text));
   } else {
+    const Tables::Map tables = c->tables.map();
     const std::optional<CommandResult> earlier = rules::run_earlier(change, which, command.body);
     outcome = earlier ? *earlier : std::visit([&](const auto& x) { return rules::run(change, x); }, command.body);
+    if (outcome.changed && !std::holds_alternative<StorageSettled>(command.body)) rules::place_columns(change, tables);
     if (outcome.changed) rules::keep_backup_complete(change);
     if (outcome.changed) record_history(c, index);
   }

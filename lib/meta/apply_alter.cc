@@ -26,6 +26,8 @@ CommandResult add_index(Change& change, Table t, const AlterTable& x) {
   if (auto f = check_at_level(change.c, t)) return refuse(std::move(f));
   if (needs_rebuild(*change.c.table(t.id), t))
     return refuse(Error::illegal_change, "an index on a prefix of TEXT or BLOB needs a rebuild: redefine the table");
+  if (indexes_disk_column(t, t))
+    return refuse(Error::illegal_change, "an index on a disk column has to move it to memory: redefine the table");
   const TableId id = t.id;
   change.definition(std::move(t));
   return done({id});
@@ -124,6 +126,7 @@ CommandResult add_column(Change& change, Table t, const AlterTable& x) {
                   fmt::format("table \"{}\" has a column \"{}\" already", t.name, x.column.name));
   t.columns.push_back(x.column);
   t.added++;
+  if (auto f = check_tablespace_of(change.c, t)) return refuse(std::move(f));
   t.revision = revision_after(t, x);
   rename_in_former(change.c, &t, "", x.column.name);
   const TableId side = t.side;

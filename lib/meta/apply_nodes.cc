@@ -310,6 +310,7 @@ CommandResult run(Change& change, const StartCluster& x) {
     ids.push_back(g);
   }
   c.started = true;
+  create_initial_disk_objects(change);
   change.view();
   change.changed();
   return done(std::move(ids));

@@ -166,6 +166,7 @@ CommandResult redefine(Change& change, Table t, const RedefineTable& x, const st
   Failure f = alteration_lock(c, target);
   if (!f) f = check_at_level(c, target);
   if (!f) f = resolve_foreign_keys(c, &target);
+  if (!f) f = check_tablespace_of(c, target);
   if (!f) f = check_new_keys(t, target, x.table, rebuild, &validates);
   if (!f) f = prepare_target(change, &t, target, rebuild, drain);
   if (f) return refuse(std::move(f));
@@ -173,7 +174,7 @@ CommandResult redefine(Change& change, Table t, const RedefineTable& x, const st
     return nothing_to_do("the table is defined like that already");
   Job job;
   job.table_name = t.name;
-  if (!validates && t.alteration.tables.empty()) {
+  if (!validates && t.alteration.tables.empty() && !indexes_disk_column(t, target)) {
     commit(change, t, &job);
     f = drop_retired(change, &job);
     return f ? refuse(std::move(f)) : done();
@@ -238,6 +239,7 @@ CommandResult run(Change& change, const AdvanceAlteration& x) {
   Job& job = found->second;
   const Table t = *change.c.table(job.table);
   if (job.phase == Phase::prepare) {
+    if (awaits_columns(t)) return refuse(Error::not_ready, "a column is still on its way to memory");
     enter(change, job, Phase::doubling, false);
   } else if (job.phase == Phase::doubling) {
     enter(change, job, t.alteration.tables.empty() ? Phase::deciding : Phase::copying, true);

@@ -109,6 +109,15 @@ Failure settle_database(const Catalog& c, Table* t);  // it must take new tables
 Failure check_name_is_free(const Catalog& c, const Table& t);
 CommandResult continue_drop(Change& change, Database d, Seal seal);  // a seal of one of its tables has ended
 
+// ---- tablespaces (apply_tablespaces.cc)
+void create_initial_disk_objects(Change& change);  // those of the configuration, at the first start
+TablespaceId default_tablespace(Change& change);   // creates it, or its first file, if need be
+
+// ---- columns on disk (apply_storage.cc)
+Failure check_tablespace_of(const Catalog& c, const Table& t);  // it must exist, and take rows
+// Derives Table::disk for the tables that differ from `before`, and for their hidden tables. Called after every change.
+void place_columns(Change& change, const Tables::Map& before);
+
 // ---- foreign keys (apply_foreign.cc)
 // Completes the foreign keys of a definition and adds their indexes. Checks them, and those that refer to it.
 Failure resolve_foreign_keys(const Catalog& c, Table* t);
@@ -168,5 +177,9 @@ CommandResult run(Change& change, const EndSeal& x);
 CommandResult run(Change& change, const CreateDatabase& x);
 CommandResult run(Change& change, const AlterDatabase& x);
 CommandResult run(Change& change, const DropDatabase& x);
+CommandResult run(Change& change, const ChangeDiskObjects& x);
+CommandResult run(Change& change, const StorageSettled& x);
+CommandResult run(Change& change, const DataFileDrained& x);
+CommandResult run(Change& change, const GrowTablespace& x);
 
 }  // namespace ndb::meta::rules

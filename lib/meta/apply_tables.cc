@@ -88,6 +88,8 @@ Table as_defined(const Table& t) {
   d.server_rule = t.server_rule;
   d.first_number = t.first_number;
   d.collation = t.collation;
+  d.on_disk = t.on_disk;
+  d.tablespace = t.tablespace;
   return d;
 }
 
@@ -179,6 +181,7 @@ CommandResult run(Change& change, const CreateTable& x) {
   if (same != nullptr && x.if_not_exists && (t.database.empty() || t.database == same->database))
     return nothing_to_do(fmt::format("table \"{}\" exists already", same->name), {same->id});
   if (auto f = check_name_is_free(change.c, t)) return refuse(std::move(f));
+  if (auto f = check_tablespace_of(change.c, t)) return refuse(std::move(f));
   const Table* status = change.c.table(kApplyStatus);
   t.revision = std::max<std::uint32_t>(x.table.revision, status != nullptr && status->revision != 0);
   return all_or_nothing(change, [&](Change& trial) { return create_table(trial, t); });

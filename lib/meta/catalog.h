@@ -17,6 +17,7 @@
 #include "meta/requests.h"
 #include "meta/shared_map.h"
 #include "meta/tables.h"
+#include "meta/tablespaces.h"
 
 namespace ndb::meta {
 
@@ -188,6 +189,7 @@ struct Catalog {
   std::map<GroupId, Group> groups;
   Tables tables;
   Databases databases;
+  DiskObjects disk;
   History history;
   std::map<TableId, Seal> seals;                             // of users' tables
   std::map<std::uint64_t, Job> jobs;                         // the last 64
@@ -322,7 +324,7 @@ class CatalogDecoder {
   Catalog c_;
 };
 
-// What clients need: nodes, groups, databases and tables. With `before`, the tables that the client has, only those
+// What clients need: nodes, groups, databases, tablespaces and tables. With `before`, the tables that the client has, only those
 // that differ.
 void encode_for_client(Writer& w, const Catalog& c, const Tables* before);
 // That is this head, the ids of the tables that are gone if it is `partial`, and meta/client_tables.h.

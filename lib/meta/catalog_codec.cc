@@ -80,6 +80,7 @@ void decode(Reader& r, Group* g) {
 // The oldest format that can say all of this: a node of the previous release reads the catalog until somebody uses what
 // that node does not know.
 std::uint8_t format_of(const Catalog& c) {
+  if (!c.disk.unused()) return codec::kFormatWithTablespaces;
   if (!c.databases.empty()) return codec::kFormatWithDatabases;
   if (c.feature_level > 1) return codec::kFormatWithLevel;
   const bool paces = std::any_of(c.jobs.begin(), c.jobs.end(), [](const auto& j) { return j.second.pace != Pace{}; });
@@ -166,12 +167,13 @@ void encode_header(Writer& w, const Catalog& c) {
     codec::flags(w, seal.truncates, seal.unchecked);
   }
   if (format_of(c) >= codec::kFormatWithDatabases) meta::encode(w, c.databases);
+  if (format_of(c) >= codec::kFormatWithTablespaces) meta::encode(w, c.disk);
 }
 
 // The format.
 std::uint8_t decode_header(Reader& r, Catalog* c) {
   const std::uint8_t format = r.u8();
-  if (format < codec::kFormat || format > codec::kFormatWithDatabases || format == codec::kFormatOfClients) r.fail();
+  if (format < codec::kFormat || format > codec::kFormatWithTablespaces || format == codec::kFormatOfClients) r.fail();
   c->version = r.u64();
   c->view = r.u64();
   c->cluster_id = r.u64();
@@ -201,6 +203,7 @@ std::uint8_t decode_header(Reader& r, Catalog* c) {
     return table;
   });
   if (format >= codec::kFormatWithDatabases) decode(r, &c->databases);
+  if (format >= codec::kFormatWithTablespaces) decode(r, &c->disk);
   return format;
 }
 

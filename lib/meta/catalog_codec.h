@@ -11,6 +11,7 @@ inline constexpr std::uint8_t kFormatOfClients = 4;    // nodes, groups and tabl
 inline constexpr std::uint8_t kFormatWithBackups = 5;  // and with the paces of jobs
 inline constexpr std::uint8_t kFormatWithLevel = 6;    // and with the history
 inline constexpr std::uint8_t kFormatWithDatabases = 7;
+inline constexpr std::uint8_t kFormatWithTablespaces = 8;
 
 // That of clients, with a numbering in front (meta/numbering.h). A program that would ignore it cannot read this.
 inline constexpr std::uint8_t kFormatOfNumberingClients = 0x80 | kFormatOfClients;

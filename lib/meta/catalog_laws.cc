@@ -17,6 +17,17 @@ bool group_holds(const Catalog& c, const Group& g) {
   return true;
 }
 
+bool placement_holds(const Catalog& c, const Table& t) {
+  const DiskPlacement& d = t.disk;
+  if ((d.tablespace == 0) != d.columns.empty() || (d.tablespace != 0 && c.disk.space(d.tablespace) == nullptr))
+    return false;
+  const auto movable = [&](std::uint16_t n) {
+    return n < t.columns.size() && std::ranges::count(t.primary_key, n) == 0;
+  };
+  return std::ranges::all_of(d.columns, movable) && std::ranges::all_of(d.leaving, movable) &&
+         !indexes_disk_column(t, t);
+}
+
 // Indexes and their tables refer to each other.
 bool indexes_hold(const Catalog& c, const Table& t) {
   for (const UniqueIndex& i : t.unique) {
@@ -40,7 +51,7 @@ bool table_holds(const Catalog& c, const Table& t) {
     if (g != kNoGroup && c.group(g) == nullptr) return false;
   }
   if (!t.database.empty() && c.databases.find(t.database) == nullptr) return false;
-  return t.id != 0 && t.id < c.next_table && indexes_hold(c, t);
+  return t.id != 0 && t.id < c.next_table && indexes_hold(c, t) && placement_holds(c, t);
 }
 
 bool nodes_hold(const Catalog& c) {

@@ -26,6 +26,7 @@ ClientTables::ClientTables(const Catalog& c, RecentTables recent)
     : recent_(std::move(recent)), any_database_(!c.databases.empty()) {
   encode(databases_, c.databases);
   if (c.feature_level >= kLevelWithMarks) level_.u8(c.feature_level);
+  if (!c.disk.unused()) encode(level_, c.disk);
 }
 
 void ClientTables::add(const Table& t) {
@@ -50,6 +51,7 @@ void encode_databases_for_client(Writer& w, const Catalog& c) {
   encode(w, c.databases);
   codec::count(w, 0);
   if (c.feature_level >= kLevelWithMarks) w.u8(c.feature_level);
+  if (!c.disk.unused()) encode(w, c.disk);
 }
 
 bool decode_client_tables(Reader& r, std::vector<Table>* ascending, Catalog* rest) {
@@ -59,6 +61,8 @@ bool decode_client_tables(Reader& r, std::vector<Table>* ascending, Catalog* res
   decode(r, &rest->databases);
   if (!append_client_tables(r, ascending)) return false;
   if (r.left() > 0) rest->feature_level = r.u8();
+  if (r.left() > 0) decode(r, &rest->disk);
+  if (r.bad()) return false;
   std::ranges::inplace_merge(*ascending, ascending->begin() + first_list, {}, &Table::id);
   return std::ranges::adjacent_find(*ascending, {}, &Table::id) == ascending->end();
 }

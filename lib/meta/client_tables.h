@@ -1,6 +1,7 @@
 // The tables and databases in a client's catalog (docs/FORMATS.md).
 //
-//   u32 count, tables that are not recent ·  databases · u32 count, recent tables (meta/recent.h) · u8 level
+//   u32 count, tables that are not recent ·  databases · u32 count, recent tables (meta/recent.h) · u8 level ·
+//   tablespaces
 //
 // Clients of release 1.0.1 stop reading after the first list. The rest is left out while it is empty; the feature
 // level is left out below kLevelWithMarks, the first one that clients need to know of.
@@ -33,7 +34,7 @@ class ClientTables {
 
 // What follows the list of all tables if none of them is recent.
 void encode_databases_for_client(Writer& w, const Catalog& c);
-// Reads both lists, and the databases and the level into `rest`. False: malformed.
+// Reads both lists, and the databases, the level and the tablespaces into `rest`. False: malformed.
 bool decode_client_tables(Reader& r, std::vector<Table>* ascending, Catalog* rest);
 
 }  // namespace ndb::meta

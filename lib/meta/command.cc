@@ -409,6 +409,25 @@ void take(Reader& r, DropDatabase* x) {
   codec::flags(r, &x->if_exists, &x->unchecked);
 }
 
+void put(Writer& w, const ChangeDiskObjects& x) { encode(w, x); }
+void take(Reader& r, ChangeDiskObjects* x) { decode(r, x); }
+
+void put(Writer& w, const StorageSettled& x) {
+  w.u32(x.table);
+  w.u64(x.pass);
+}
+void take(Reader& r, StorageSettled* x) { *x = {r.u32(), r.u64()}; }
+
+void put(Writer& w, const DataFileDrained& x) { w.u32(x.file); }
+void take(Reader& r, DataFileDrained* x) { x->file = r.u32(); }
+
+void put(Writer& w, const GrowTablespace& x) {
+  w.u32(x.tablespace);
+  w.u64(x.from_bytes);
+  w.u64(x.by_bytes);
+}
+void take(Reader& r, GrowTablespace* x) { *x = {r.u32(), r.u64(), r.u64()}; }
+
 // The number on the wire is the position in CommandBody: new commands go to its end.
 template <std::size_t I = 0>
 void take_body(Reader& r, std::size_t kind, CommandBody* body) {
@@ -480,7 +499,11 @@ const char* name_of(const CommandBody& b) {
                                       "drop copies",
                                       "create database",
                                       "alter database",
-                                      "drop database"};
+                                      "drop database",
+                                      "change disk objects",
+                                      "storage settled",
+                                      "data file drained",
+                                      "grow tablespace"};
   static_assert(std::size(names) == std::variant_size_v<CommandBody>);
   return names[b.index()];
 }

@@ -265,12 +265,28 @@ struct DropDatabase {
   bool unchecked = false;  // as in DropTable
 };
 
+// Every data node that is up has completed this pass over the rows of a table (DiskPlacement::pass).
+struct StorageSettled {
+  TableId table = 0;
+  Version pass = 0;
+};
+// No data node that is up needs this closed file any more.
+struct DataFileDrained {
+  DataFileId file = 0;
+};
+// A tablespace that grows by itself gets another file. Has nothing to do unless its open files have `from_bytes`.
+struct GrowTablespace {
+  TablespaceId tablespace = 0;
+  std::uint64_t from_bytes = 0, by_bytes = 0;
+};
+
 using CommandBody =
     std::variant<LeaderStarts, ChangeConfig, NodeJoins, StartCluster, NodeInSync, NodeDown, CreateGroups, DropGroup,
                  CreateTable, DropTable, StartReorg, AdvanceReorg, AbortReorg, SetSingleUser, SetNodeEnabled,
                  EpochDurable, RestartCluster, AllowLease, ContinueReorg, StartBackup, AdvanceBackup, EndBackup,
                  RemoveBackup, ChangePace, AlterTable, IndexesReady, RaiseLevel, RedefineTable, AdvanceAlteration,
-                 SealTable, EndSeal, DropCopies, CreateDatabase, AlterDatabase, DropDatabase>;
+                 SealTable, EndSeal, DropCopies, CreateDatabase, AlterDatabase, DropDatabase, ChangeDiskObjects,
+                 StorageSettled, DataFileDrained, GrowTablespace>;
 
 struct Command {
   RequestId request;

@@ -218,6 +218,7 @@ Table hidden_table(const Table& t, const UniqueIndex& index) {
     c.default_value.reset();
     c.now_by_default = c.now_on_update = c.auto_increment = false;
     c.comment.clear();
+    c.storage = Storage::as_table;
     c.old_rows.reset();
   }
   hidden.owner = t.id;

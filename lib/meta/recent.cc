@@ -27,8 +27,12 @@ bool is_recent(const Table& t) {
 RecentTables::RecentTables(Tables tables) : tables_(std::move(tables)) {
   if (!any()) return;
   std::set<TableId> seen;
+  for (const auto& [id, outline] : tables_.outlines()) {  // a hidden table may be the last one to leave the disk
+    if (!outline.recent || outline.purpose == Purpose::user || outline.purpose == Purpose::retired) continue;
+    if (const TableId owner = tables_.find(id)->owner; !contains_itself(owner)) connected_.insert(owner);
+  }
   for (const auto& [id, outline] : tables_.outlines()) {
-    if (outline.related && !outline.recent && seen.insert(id).second) look_around(id, &seen);
+    if (outline.related && !contains_itself(id) && seen.insert(id).second) look_around(id, &seen);
   }
 }
 
@@ -40,7 +44,7 @@ void RecentTables::look_around(TableId first, std::set<TableId>* seen) {
     for (const std::string& name : parents_and_children(*tables_.find(reached[i]))) {
       const Table* other = tables_.find(name);
       if (other == nullptr) continue;
-      if (tables_.outlines().find(other->id)->recent)
+      if (contains_itself(other->id))
         recent = true;
       else if (seen->insert(other->id).second)
         reached.push_back(other->id);

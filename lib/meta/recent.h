@@ -24,7 +24,7 @@ class RecentTables {
   void look_around(TableId first, std::set<TableId>* seen);
 
   Tables tables_;
-  std::set<TableId> connected_;  // recent only through foreign keys
+  std::set<TableId> connected_;  // recent only through foreign keys, or through their hidden tables
 };
 
 }  // namespace ndb::meta

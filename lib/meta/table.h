@@ -56,6 +56,9 @@ enum class Domain : std::uint8_t { plain, enumeration, set, json };
 inline constexpr const char* kDomains[] = {"plain", "enum", "set", "json"};
 inline constexpr std::size_t kEnumMembersMax = 4096, kSetMembersMax = 64, kCommentBytesMax = 8192;
 
+// Where a definition wants a column. Keys and indexed columns stay in memory whatever it says (meta/tablespaces.h).
+enum class Storage : std::uint8_t { as_table, memory, disk };
+
 struct Column {
   std::string name;
   Type type = Type::integer;
@@ -76,6 +79,7 @@ struct Column {
   bool now_on_update = false;          // ON UPDATE CURRENT_TIMESTAMP
   bool hidden = false;                 // the key of a table that was defined without one
   std::string comment{};
+  Storage storage = Storage::as_table;
   friend bool operator==(const Column&, const Column&) = default;
 };
 
@@ -236,6 +240,22 @@ enum class Purpose : std::uint8_t {
   retired,       // about to be dropped
 };
 
+using TablespaceId = std::uint32_t;
+
+// Which columns data nodes keep in data files. apply() derives it from the definition, also for hidden tables.
+//
+// A change starts a pass, in which each node rewrites its own rows. Until all have done so (StorageSettled), rows may
+// still be stored as before. No key and no ordered index covers a column in `columns` or `leaving`.
+struct DiskPlacement {
+  TablespaceId tablespace = 0;               // 0 = no column is on disk
+  std::vector<std::uint16_t> columns;        // ascending
+  Version pass = 0;                          // of the last change; 0 = its pass is complete
+  std::vector<std::uint16_t> leaving;        // columns on their way to memory, ascending
+  std::vector<TablespaceId> leaving_spaces;  // other tablespaces that may still hold rows, ascending
+  bool any() const { return tablespace != 0 || pass != 0; }
+  friend bool operator==(const DiskPlacement&, const DiskPlacement&) = default;
+};
+
 struct Table;
 // A table's definition inside another table or a command; it has no distribution. May be empty.
 struct Definition : std::shared_ptr<const Table> {
@@ -288,6 +308,9 @@ struct Table {
   // Its name within its database, if `name` is not "database.table": ndb-restore keeps the names that it gave to the
   // tables of native backups when there were no databases (meta/names.h).
   std::string local_name{};
+  bool on_disk = false;      // STORAGE DISK: for the columns that say nothing else
+  std::string tablespace{};  // for its disk columns; empty = the default one
+  DiskPlacement disk{};
 
   // Even an insert has consequences or conditions (client/write_plan.h).
   bool has_insert_rules() const {
@@ -314,7 +337,8 @@ inline bool same_definition(const Table& a, const Table& b) {
   return a.id == b.id && a.name == b.name && a.columns == b.columns && a.unique == b.unique && a.ordered == b.ordered &&
          a.foreign == b.foreign && a.checks == b.checks && a.side == b.side && a.revision == b.revision &&
          a.database == b.database && a.local_name == b.local_name && a.comment == b.comment &&
-         a.first_number == b.first_number && a.collation == b.collation;
+         a.first_number == b.first_number && a.collation == b.collation && a.on_disk == b.on_disk &&
+         a.tablespace == b.tablespace;
 }
 
 inline std::uint16_t bucket_of(std::uint64_t hash) {

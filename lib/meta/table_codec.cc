@@ -166,6 +166,7 @@ void encode_details(Writer& w, const Column& c) {
   codec::flag(w, c.now_on_update);
   codec::flag(w, c.hidden);
   w.bytes32(c.comment);
+  w.put(c.storage);
 }
 
 void decode_details(Reader& r, Column* c) {
@@ -177,6 +178,7 @@ void decode_details(Reader& r, Column* c) {
   c->now_on_update = codec::flag(r);
   c->hidden = codec::flag(r);
   c->comment = codec::text(r);
+  c->storage = codec::number(r, Storage::disk);
   if (!has_details(*c)) r.fail();  // one form only
 }
 
@@ -257,6 +259,26 @@ void encode_rules(Writer& w, const Table& t) {
   }
 }
 
+void encode_storage(Writer& w, const Table& t) {
+  codec::flags(w, t.on_disk, t.disk.any());
+  w.bytes32(t.tablespace);
+  if (!t.disk.any()) return;
+  w.u32(t.disk.tablespace);
+  encode(w, t.disk.columns);
+  w.u64(t.disk.pass);
+  encode(w, t.disk.leaving);
+  codec::encode_tables(w, t.disk.leaving_spaces);
+}
+
+void decode_storage(Reader& r, Table* t) {
+  bool placed = false;
+  codec::flags(r, &t->on_disk, &placed);
+  t->tablespace = codec::text(r);
+  if (!placed) return;
+  t->disk = {r.u32(), decode_numbers(r), r.u64(), decode_numbers(r), codec::decode_tables(r, kTablespacesMax + 1)};
+  if (!t->disk.any()) r.fail();  // one form only
+}
+
 void encode_details(Writer& w, const Table& t) {
   w.bytes32(t.database);
   w.bytes32(t.local_name);
@@ -267,6 +289,7 @@ void encode_details(Writer& w, const Table& t) {
   w.put(t.collation);
   for (const UniqueIndex& i : t.unique) encode(w, i.prefixes);
   for (const ForeignKey& k : t.foreign) codec::flag(w, k.unchecked);
+  encode_storage(w, t);
 }
 
 void decode_details(Reader& r, Table* t) {
@@ -279,6 +302,7 @@ void decode_details(Reader& r, Table* t) {
   t->collation = codec::number(r, kLastCollation);
   for (UniqueIndex& i : t->unique) i.prefixes = decode_numbers(r);
   for (ForeignKey& k : t->foreign) k.unchecked = codec::flag(r);
+  decode_storage(r, t);
 }
 
 bool decode_table(Reader& r, Table* t, const Table* before, std::uint32_t depth);

@@ -11,6 +11,7 @@ namespace ndb::meta {
 Definition::Definition(Table t) {
   t.distribution = {};
   t.alteration = {};
+  t.disk = {};
   shared_ptr::operator=(std::make_shared<const Table>(std::move(t)));
 }
 
@@ -82,7 +83,7 @@ bool uses_rules(const Table& t) {
 
 bool has_details(const Column& c) {
   return c.collation != Collation::none || c.characters != 0 || c.size_limit != 0 || c.domain != Domain::plain ||
-         !c.members.empty() || c.now_on_update || c.hidden || !c.comment.empty();
+         !c.members.empty() || c.now_on_update || c.hidden || !c.comment.empty() || c.storage != Storage::as_table;
 }
 
 bool has_details(const OrderedIndex& i) {
@@ -91,6 +92,7 @@ bool has_details(const OrderedIndex& i) {
 
 bool has_details(const Table& t) {
   const auto detailed = [](const auto& x) { return has_details(x); };
+  if (t.on_disk || !t.tablespace.empty() || t.disk.any()) return true;
   return !t.server_image.empty() || !t.server_rule.empty() || !t.database.empty() || !t.comment.empty() ||
          t.first_number != 0 || t.collation != Collation::none || std::ranges::any_of(t.columns, detailed) ||
          std::ranges::any_of(t.ordered, detailed) || std::ranges::any_of(t.foreign, &ForeignKey::unchecked) ||

@@ -164,6 +164,7 @@ void Tables::count(const Table& t, bool more) {
     else
       with_new_indexes_.erase(t.id);
   }
+  if (t.disk.pass != 0) more ? void(with_storage_passes_.insert(t.id)) : void(with_storage_passes_.erase(t.id));
   if (lacks_a_parent(t)) more ? void(without_parents_.insert(t.id)) : void(without_parents_.erase(t.id));
   const std::vector<GroupId>& groups = t.distribution.groups;
   const std::size_t counting = counting_fragments(t.distribution);

@@ -57,6 +57,8 @@ class Tables {
   const std::set<TableId>& with_new_indexes() const { return with_new_indexes_; }
   // Those with a foreign key whose parent does not exist, also in the target of an alteration.
   const std::set<TableId>& without_parents() const { return without_parents_; }
+  // Those whose rows are moving between memory and disk.
+  const std::set<TableId>& with_storage_passes() const { return with_storage_passes_; }
   bool any_recent() const { return recent_ != 0; }
   std::size_t text_bytes() const { return text_bytes_; }  // of their columns and checks, about
   // The number of tables that the two do not share.
@@ -77,7 +79,7 @@ class Tables {
   SharedMap<Outline> outlines_;
   std::shared_ptr<const std::vector<GroupId>> last_groups_;  // of the outline that was made last
   std::map<GroupId, Use> uses_;
-  std::set<TableId> with_new_indexes_, without_parents_;
+  std::set<TableId> with_new_indexes_, without_parents_, with_storage_passes_;
   std::size_t text_bytes_ = 0, recent_ = 0;
   std::vector<BucketMap> maps_;  // of the last tables, each once
 };

@@ -159,6 +159,21 @@ Told tell(const meta::AlterDatabase& x, const meta::CommandResult&, const meta::
 Told tell(const meta::DropDatabase&, const meta::CommandResult& o, const meta::Catalog&) {
   return {env::Severity::info, kSchema, 0, o.text};
 }
+Told tell(const meta::ChangeDiskObjects& x, const meta::CommandResult&, const meta::Catalog&) {
+  return {env::Severity::info, kSchema, 0, statement_of(x)};
+}
+Told tell(const meta::StorageSettled& x, const meta::CommandResult&, const meta::Catalog& c) {
+  return {env::Severity::info, kSchema, 0, "table '" + c.table(x.table)->name + "': its columns have moved"};
+}
+Told tell(const meta::DataFileDrained&, const meta::CommandResult& o, const meta::Catalog&) {
+  return {env::Severity::info, kSchema, 0, o.text};
+}
+Told tell(const meta::GrowTablespace& x, const meta::CommandResult&, const meta::Catalog& c) {
+  const meta::Tablespace& space = *c.disk.space(x.tablespace);
+  return {space.can_grow() ? env::Severity::info : env::Severity::warning, kSchema, 0,
+          fmt::format("tablespace '{}' has grown to {}{}", space.name, meta::written_size(space.open_bytes()),
+                      space.can_grow() ? "" : ", its MAX_SIZE")};
+}
 Told tell(const meta::IndexesReady& x, const meta::CommandResult&, const meta::Catalog& c) {
   const meta::Table* t = c.table(x.table);
   return {env::Severity::info, kSchema, 0, t == nullptr ? "" : "table '" + t->name + "': its indexes are complete"};

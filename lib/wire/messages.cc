@@ -89,7 +89,7 @@ void encode(Writer& w, const Heartbeat& h) {
   w.u32(h.longest_step_us);
   w.bytes32(h.longest_step);
   encode_nodes(w, h.nowait);
-  const bool indexing = !h.indexing.empty();
+  const bool indexing = h.disk.version != 0 || !h.indexing.empty();
   const bool backup = indexing || h.backup.stage != BackupStage::none;
   const bool clients = backup || !h.clients.empty();
   if (clients || !h.awaited.empty()) encode_nodes(w, h.awaited);
@@ -98,6 +98,7 @@ void encode(Writer& w, const Heartbeat& h) {
   if (!indexing) return;
   w.u16(static_cast<std::uint16_t>(h.indexing.size()));
   for (TableId t : h.indexing) w.u32(t);
+  if (h.disk.version != 0) encode(w, h.disk);
 }
 bool decode(Reader& r, Heartbeat* h) {
   h->node = r.u16();
@@ -128,6 +129,8 @@ bool decode(Reader& r, Heartbeat* h) {
   const std::uint16_t indexing = r.bad() || r.done() ? std::uint16_t{0} : r.u16();
   if (indexing > Heartbeat::kIndexingTold) return false;
   for (std::uint16_t i = 0; i < indexing && !r.bad(); i++) h->indexing.push_back(r.u32());
+  h->disk = {};
+  if (!r.bad() && !r.done() && !decode(r, &h->disk)) return false;
   return !r.bad() && h->node != 0 && h->node <= limits::kNodeIdMax;
 }
 

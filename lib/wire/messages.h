@@ -11,6 +11,7 @@
 #include "base/ids.h"
 #include "wire/frame.h"
 #include "env/identity.h"
+#include "wire/disk_report.h"
 
 namespace ndb::wire {
 
@@ -175,6 +176,7 @@ struct Heartbeat {
   // well
   std::vector<TableId> indexing;
   static constexpr std::size_t kIndexingTold = 32;
+  DiskReport disk;  // omitted while its version is 0
 };
 void encode(Writer& w, const Heartbeat& h);
 bool decode(Reader& r, Heartbeat* h);

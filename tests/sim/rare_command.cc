@@ -151,6 +151,45 @@ meta::CommandBody about_unchecked_keys(Prng& prng) {
 }
 #endif
 
+#if __has_include("meta/tablespaces.h")
+// A table whose columns move between memory, tablespaces and indexes.
+meta::CommandBody about_disk_columns(Prng& prng, const meta::Catalog& c, const std::string& space) {
+  meta::Table t;
+  t.name = some_table(prng);
+  t.columns = {{.name = "id", .nullable = false}, {.name = "other"}, {.name = "text", .type = meta::Type::text}};
+  t.primary_key = {0};
+  const meta::Table* now = c.table(t.name);
+  if (now != nullptr) t = *now;
+  t.on_disk = prng.chance(0.6);
+  t.tablespace = prng.chance(0.5) ? "" : space;
+  t.columns.back().storage = static_cast<meta::Storage>(prng.below(3));
+  if (prng.chance(0.3)) t.ordered = {{"by_other", {{1}}}};
+  if (prng.chance(0.3)) t.ordered.clear();
+  return now != nullptr ? meta::CommandBody(meta::RedefineTable{t}) : meta::CreateTable{t};
+}
+
+meta::CommandBody about_disk_data(Prng& prng, const meta::Catalog& c) {
+  if (const auto& passes = c.tables.with_storage_passes(); !passes.empty() && prng.chance(0.4))
+    return meta::StorageSettled{*passes.begin(), c.table(*passes.begin())->disk.pass};
+  for (const meta::Tablespace& s : c.disk.spaces()) {
+    if (prng.chance(0.05)) return meta::GrowTablespace{s.id, s.open_bytes(), prng.below(1 << 30)};
+    for (const meta::DataFile& f : s.files) {
+      if (prng.chance(f.closed != 0 ? 0.3 : 0.01)) return meta::DataFileDrained{f.id};
+    }
+  }
+  meta::ChangeDiskObjects x;
+  x.name = prng.chance(0.2) ? std::string(meta::kDefaultTablespace) : "s" + std::to_string(prng.below(2));
+  if (prng.chance(0.4)) return about_disk_columns(prng, c, x.name);
+  x.change = static_cast<meta::ChangeDiskObjects::Change>(prng.between(1, prng.chance(0.5) ? 3 : 8));
+  x.file = "f" + std::to_string(prng.below(5));
+  x.bytes = prng.below(1 << 24);
+  if (prng.chance(0.2)) x.logfile_group = "s0";
+  if (prng.chance(0.3)) x.grow_bytes = x.max_bytes = prng.below(1 << 26);
+  x.if_needed = prng.chance(0.2);
+  return x;
+}
+#endif
+
 }  // namespace
 
 meta::CommandBody rare_command(Prng& prng, const meta::Catalog& c) {
@@ -165,6 +204,9 @@ meta::CommandBody rare_command(Prng& prng, const meta::Catalog& c) {
 #endif
 #if __has_include("meta/databases.h")
   if (prng.chance(c.feature_level >= meta::kLevelWithDatabases ? 0.25 : 0.005)) return about_databases(prng, c);
+#endif
+#if __has_include("meta/tablespaces.h")
+  if (prng.chance(c.feature_level >= meta::kLevelWithDiskData ? 0.3 : 0.005)) return about_disk_data(prng, c);
 #endif
 #if __has_include("meta/keys.h")
   if (prng.chance(0.02)) return about_keys(prng);

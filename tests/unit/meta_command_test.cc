@@ -79,7 +79,11 @@ std::vector<Command> one_of_each() {
                                            DropCopies{3},
                                            CreateDatabase{{"shop", Collation::utf8mb4_bin}, true},
                                            AlterDatabase{{"shop", Collation::latin1_bin}},
-                                           DropDatabase{"shop", true, true}};
+                                           DropDatabase{"shop", true, true},
+                                           ChangeDiskObjects{.name = "a", .file = "b", .bytes = 1, .if_needed = true},
+                                           StorageSettled{7, 8},
+                                           DataFileDrained{9},
+                                           GrowTablespace{1, 2, 3}};
   std::vector<Command> all;
   for (const CommandBody& body : bodies) all.push_back({{11, 12}, 13, body});
   return all;

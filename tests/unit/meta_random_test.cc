@@ -124,6 +124,26 @@ class Chaos {
     if (random_.chance(0.5)) x.table.foreign = {{"f", {0}, full_name(random_.chance(0.5) ? "d" : "", table()), {}}};
     return x;
   }
+  CommandBody disk_data(const Catalog& c) {
+    if (const auto& passes = c.tables.with_storage_passes(); !passes.empty() && random_.chance(0.4))
+      return StorageSettled{*passes.begin(), c.table(*passes.begin())->disk.pass + random_.chance(0.2)};
+    for (const Tablespace& s : c.disk.spaces()) {
+      if (random_.chance(0.05)) return GrowTablespace{s.id, s.open_bytes(), random_.below(1 << 30)};
+      for (const DataFile& f : s.files) {
+        if (random_.chance(f.closed != 0 ? 0.5 : 0.01)) return DataFileDrained{f.id};
+      }
+    }
+    if (const Table* old = c.table(table()); old != nullptr && random_.chance(0.6)) {
+      Table t = *old;
+      t.on_disk = random_.chance(0.7);
+      t.tablespace = random_.chance(0.5) ? "" : "s";
+      if (random_.chance(0.3)) t.ordered.clear();
+      if (random_.chance(0.3)) t.ordered = {{"by_v", {{1}}}};
+      return RedefineTable{t};
+    }
+    const auto change = static_cast<ChangeDiskObjects::Change>(random_.between(1, random_.chance(0.6) ? 3 : 8));
+    return ChangeDiskObjects{change, random_.chance(0.8) ? "s" : "ndb_default", "f" + std::to_string(random_.below(4))};
+  }
   CommandBody redefine(const Catalog& c) {
     for (const auto& [id, j] : c.jobs) {
       if (j.alters() && random_.chance(0.05)) return AbortReorg{id, Error::cancelled, ""};
@@ -223,6 +243,7 @@ class Chaos {
     if (const Job* j = c.next_job_to_run(); j != nullptr && random_.chance(j->tables.empty() ? 0.3 : 0.02))
       return ContinueReorg{j->id + (random_.chance(0.25) ? 1 : 0)};
     if (random_.chance(c.feature_level >= kLevelWithDatabases ? 0.15 : 0.01)) return databases(c);
+    if (random_.chance(c.feature_level >= kLevelWithDiskData ? 0.25 : 0.005)) return disk_data(c);
     if (random_.chance(0.1)) return redefine(c);
     if (dice == 3) return DropCopies{static_cast<GroupId>(random_.below(3))};
     if (dice < 6) return config(c);
