@@ -41,6 +41,10 @@ inline constexpr std::uint32_t kSortKeyBytesMax = 2 * (8 * kIndexBytesMax + 8 * 
 inline constexpr std::size_t kFilterBytesMax = std::size_t{16} << 10;
 inline constexpr std::uint32_t kFilterItemsMax = 256;
 inline constexpr std::uint32_t kFilterDepthMax = 32;
+inline constexpr std::size_t kGroupColumnsMax = 16;                  // of a scan that aggregates
+inline constexpr std::size_t kAggregatesMax = 64;                    // the same
+inline constexpr std::size_t kGroupsBytes = std::size_t{256} << 20;  // of its groups in a client, by default
+inline constexpr std::uint32_t kClientAggregateParallel = 64;        // fragments that it reads at the same time
 // the metadata log
 inline constexpr std::uint32_t kMetaSnapshotEntries = 1024;  // this many entries after a snapshot follows the next
 inline constexpr std::uint32_t kMetaTrailingEntries = 256;   // kept before a snapshot for members that lag a little

@@ -31,6 +31,7 @@ inline constexpr std::uint8_t kLevelWithNumberingSteps = 9;  // AUTO_INCREMENT h
 inline constexpr std::uint8_t kLevelWithWholeBackups = 9;    // a backup follows the tables that come and go
 inline constexpr std::uint8_t kLevelWithDetails = 9;  // of definitions: collations, prefixes, comments (has_details())
 inline constexpr std::uint8_t kLevelWithDatabases = 9;
+inline constexpr std::uint8_t kLevelWithAggregates = 9;
 inline constexpr std::uint8_t kLevelWithLongKeys = 9;  // and with floating-point numbers in unique ones
 inline constexpr std::uint8_t kLevelWithCycles = 9;    // of foreign keys
 inline constexpr std::uint8_t kLevelWithMarks = 9;     // in transactions

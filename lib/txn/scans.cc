@@ -3,7 +3,9 @@
 #include <algorithm>
 
 #include "base/work.h"
+#include "store/groups.h"
 #include "store/projection.h"
+#include "wire/aggregation.h"
 #include "wire/columns.h"
 
 namespace ndb::txn {
@@ -18,10 +20,13 @@ bool keeps_cursor(std::uint8_t use) { return use == wire::kOpenCursor || use == 
 bool ends_cursor(std::uint8_t use) { return use == wire::kOpenCursor || use == wire::kCloseCursor; }  // an earlier one
 }  // namespace
 
-// The rows and the columns that a request asks for.
+// The rows that a request asks for, and their columns or their aggregates.
 struct Scans::Selection {
   store::Filter filter;
   std::optional<store::Projection> projection;
+  mutable std::optional<store::Groups> groups;  // of the rows so far
+  bool counts_only = false;
+  mutable std::vector<Bytes> passed;  // scratch
 
   // `rest`: the request behind its head, without the number of a snapshot. Leaves the `places` bytes of a range in it.
   template <class Request>
@@ -30,6 +35,12 @@ struct Scans::Selection {
       Bytes bits;
       if (!wire::take_columns(rest, &bits)) return Error::bad_message;
       projection.emplace(shape, bits);
+    } else if ((q.flags & wire::kWithAggregates) != 0) {
+      Bytes encoded;
+      if (!wire::take_aggregation(rest, &encoded)) return Error::bad_message;
+      auto aggregation = store::Aggregation::parse(encoded, shape);
+      if (!aggregation) return aggregation.error();
+      groups.emplace(shape, std::move(*aggregation));
     }
     if (rest->size() != q.filter_bytes + places) return Error::bad_message;
     auto parsed = store::Filter::parse(rest->substr(0, q.filter_bytes), shape);
@@ -40,6 +51,36 @@ struct Scans::Selection {
     return Error::ok;
   }
   void put(Bytes image, Writer& w) const { projection ? projection->pack(image, w) : w.bytes32(image); }
+
+  // Groups are small, so only the work of a step ends a batch of them.
+  std::uint32_t rows_max(std::uint16_t asked) const {
+    return asked != 0 ? asked : groups ? UINT32_MAX : limits::kScanBatchRows;
+  }
+  // Of the rows that a cursor reads at once.
+  std::size_t part_bytes() const { return limits::kScanBatchBytes / (1 + (groups ? groups->copies() : 0)); }
+  bool is_full(std::size_t written) const { return (groups ? groups->bytes() : written) >= limits::kScanBatchBytes; }
+
+  // Writes or aggregates the rows that pass, and returns their number.
+  std::uint32_t take(const Replica& r, const std::vector<store::Cursor::Found>& found, Writer& w) const {
+    const bool moving = !r.table.table->distribution.next.empty();
+    std::uint64_t units = filter.units() * found.size();
+    std::uint32_t rows = 0;
+    passed.resize(std::max(passed.size(), found.size()));
+    for (const store::Cursor::Found& row : found) {
+      units += row.image.size() / 256;
+      if ((moving || row.old) && !reads_here(r, row)) continue;
+      passed[rows] = row.image;
+      rows += filter.matches(row.image) ? 1u : 0u;
+    }
+    work::add(units);
+    const std::span<const Bytes> images(passed.data(), rows);
+    if (groups) {
+      groups->add(images);
+    } else if (!counts_only) {
+      for (const Bytes image : images) put(image, w);
+    }
+    return rows;
+  }
 };
 
 Error Scans::admit(const FragmentRef& f, View view, const Clients::Client& client, bool retired) const {
@@ -116,6 +157,7 @@ void Scans::on_request(const wire::Message& m, env::LinkId link) {
     const Replica& r = *replicas_.find({q.table, q.fragment});
     Selection selection;
     h.error = selection.parse(q, 0, r.table.shape, &rest);
+    selection.counts_only = (q.flags & wire::kScanCountOnly) != 0;
     const bool valid = h.error == Error::ok;
     if (valid && (q.flags & wire::kScanSummary) != 0) {
       summarise(r, w);
@@ -140,7 +182,6 @@ void Scans::on_request(const wire::Message& m, env::LinkId link) {
 
 Error Scans::read(const ScanRequest& q, env::LinkId link, Epoch as_of, const Selection& selection, Writer& w,
                   ScanBatch* h) {
-  const store::Filter& filter = selection.filter;
   Replica& r = *replicas_.find({q.table, q.fragment});
   const ScanCursors::Name name{link, q.scan_number, q.fragment};
   std::unique_ptr<store::HashCursor> cursor;
@@ -152,26 +193,21 @@ Error Scans::read(const ScanRequest& q, env::LinkId link, Epoch as_of, const Sel
   }
   if (cursor->position() != q.cursor) return Error::scan_interrupted;
   const std::size_t from_bytes = w.size();
-  const std::uint32_t rows_max = q.batch_rows != 0 ? q.batch_rows : limits::kScanBatchRows;
+  const std::uint32_t rows_max = selection.rows_max(q.batch_rows);
   const bool all_rows =
       q.cursor == 0 && q.filter_bytes == 0 && cursor->sees_present() && r.table.table->distribution.next.empty();
-  if ((q.flags & wire::kScanCountOnly) != 0 && all_rows && r.rows.rows() <= UINT32_MAX) {
+  if (selection.counts_only && all_rows && r.rows.rows() <= UINT32_MAX) {
     h->rows = static_cast<std::uint32_t>(r.rows.rows());
     h->cursor = store::kScanEnd;
   }
-  while (h->cursor != store::kScanEnd && h->rows < rows_max && w.size() - from_bytes < limits::kScanBatchBytes &&
+  while (h->cursor != store::kScanEnd && h->rows < rows_max && !selection.is_full(w.size() - from_bytes) &&
          (h->cursor == q.cursor || !context_.step_full())) {
-    cursor->next(r.rows.rows_in(limits::kScanBatchBytes, std::min(rows_max - h->rows, 512u)), part_);
+    cursor->next(r.rows.rows_in(selection.part_bytes(), std::min(rows_max - h->rows, 512u)), part_);
     h->cursor = cursor->position();
     h->scanned += static_cast<std::uint32_t>(part_.found.size());
-    work::add(filter.units() * part_.found.size());
-    for (const store::Cursor::Found& row : part_.found) {
-      work::add_bytes(row.image.size());
-      if (!reads_here(r, row) || !filter.matches(row.image)) continue;
-      h->rows++;
-      if ((q.flags & wire::kScanCountOnly) == 0) selection.put(row.image, w);
-    }
+    h->rows += selection.take(r, part_.found, w);
   }
+  if (selection.groups) selection.groups->write(w);
   if (h->cursor != store::kScanEnd && keeps_cursor(q.cursor_use)) keep(name, std::move(cursor));
   if (q.cursor == 0) context_.counters.scans++;
   context_.counters.scanned_rows += h->scanned;
@@ -265,20 +301,16 @@ Error Scans::read(const RangeRequest& q, env::LinkId link, const Range& range, W
     return e;
   }
   if (!cursor->is_at(*range.tree, range.first, range.last, range.descending)) return Error::scan_interrupted;
-  const std::uint32_t rows_max = q.batch_rows != 0 ? q.batch_rows : limits::kScanBatchRows;
+  const Selection& selection = range.selection;
+  const std::uint32_t rows_max = selection.rows_max(q.batch_rows);
   rows_.clear();
   do {
-    cursor->next(*range.tree, r.rows.rows_in(limits::kScanBatchBytes, std::min(rows_max - h->rows, kRowsTogether)),
+    cursor->next(*range.tree, r.rows.rows_in(selection.part_bytes(), std::min(rows_max - h->rows, kRowsTogether)),
                  part_);
-    work::add(range.selection.filter.units() * part_.found.size());
     h->scanned += static_cast<std::uint32_t>(part_.found.size());
-    for (const store::Cursor::Found& row : part_.found) {
-      work::add_bytes(row.image.size());
-      if (!reads_here(r, row) || !range.selection.filter.matches(row.image)) continue;
-      range.selection.put(row.image, rows_);
-      h->rows++;
-    }
-  } while (!cursor->at_end() && h->rows < rows_max && rows_.size() < limits::kScanBatchBytes && !context_.step_full());
+    h->rows += selection.take(r, part_.found, rows_);
+  } while (!cursor->at_end() && h->rows < rows_max && !selection.is_full(rows_.size()) && !context_.step_full());
+  if (selection.groups) selection.groups->write(rows_);
   if (!cursor->at_end()) {
     h->place_bytes = static_cast<std::uint16_t>(cursor->place().size());
     w.raw(cursor->place());
