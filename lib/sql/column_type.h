@@ -52,5 +52,9 @@ std::string defined_type(const meta::Table& t, const meta::Column& c);
 
 std::string quoted(std::string_view name);   // "name", quotes inside doubled
 std::string literal(std::string_view text);  // 'text', the same
+// For a std::string, argument-dependent look-up would prefer std::quoted wherever <iomanip> is included.
+inline std::string quoted(const std::string& name) { return quoted(std::string_view(name)); }
+inline std::string quoted(std::string& name) { return quoted(std::string_view(name)); }
+inline std::string quoted(const char* name) { return quoted(std::string_view(name)); }
 
 }  // namespace ndb::sql
