@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "base/work.h"
 #include "store/collator.h"
 #include "store/text.h"
 
@@ -206,7 +207,9 @@ Failure Checks::test(const store::RowShape& shape, Bytes image) const {
       sqlite3_bind_text(s, ++number, v.is_null() ? nullptr : text.data(), static_cast<int>(text.size()),
                         SQLITE_TRANSIENT);
     }
+    const std::uint64_t compared = comparisons_;
     const bool evaluated = sqlite3_step(s) == SQLITE_ROW;
+    work::add_bytes(comparisons_ - compared);
     if (evaluated && sqlite3_column_int(s, 0) == 0) continue;
     return {Error::check_violation, fmt::format("check '{}' of table '{}' fails: {}", check.name, table_.name,
                                                 evaluated ? check.expression.c_str() : sqlite3_errmsg(db_))};

@@ -11,7 +11,7 @@ namespace ndb::client {
 
 class Checks {
  public:
-  // Whether they are cheap enough for a management server, which evaluates them when it alters a table.
+  // Whether they are cheap enough for the servers, which evaluate them when they alter a table.
   static Failure admit(const meta::Table& t);
 
   explicit Checks(const meta::Table& t) : Checks(t, false) {}  // REQUIRES: the table outlives this
@@ -20,7 +20,7 @@ class Checks {
   Checks& operator=(const Checks&) = delete;
 
   const Failure& malformed() const { return malformed_; }
-  std::size_t rows_in_a_step() const;  // that a management server may test, however costly they turn out
+  std::size_t rows_in_a_step() const;  // that a server may test, however costly they turn out
   Failure test(const store::RowShape& shape, Bytes image) const;  // check_violation names the check
 
  private:

@@ -39,6 +39,20 @@ std::vector<Reference> references_of(const meta::Catalog& c, const meta::Table& 
 
 }  // namespace
 
+void Derivation::add(wire::Op op, TableId table, std::uint64_t hash, Bytes key, Bytes image) {
+  inserts.put(wire::Operation{op, flags, static_cast<std::uint16_t>(key.size()),
+                              static_cast<std::uint32_t>(image.size()), table, hash});
+  inserts.raw(key);
+  inserts.raw(image);
+  count++;
+}
+
+void Derivation::insert(TableId table, const store::RowShape& shape, Bytes image) {
+  store::KeyBuffer buffer;
+  const Bytes key = shape.key_of(image, buffer);
+  add(wire::Op::insert, table, shape.hash(key), key, image);
+}
+
 std::optional<RowName> Reference::target(const store::RowShape& shape, Bytes image,
                                          const std::vector<std::uint16_t>& columns) const {
   if (image.empty()) return {};
@@ -101,45 +115,73 @@ bool TableRules::touches(Bytes patch) const {
   return false;
 }
 
-std::vector<DerivedRow> TableRules::rows_in(const std::vector<Derived>& tables, Bytes image, Bytes old_key) {
-  std::vector<DerivedRow> rows;
+template <class Take>
+void TableRules::each_row(const std::vector<Derived>& tables, Bytes image, Bytes old_key, Writer& part, Take take) {
   const store::Value key = store::Value::of_bytes(old_key);
   for (const Derived& d : tables) {
     if (image.empty() ||
         std::ranges::any_of(d.key, [&](std::uint16_t c) { return d.converter.from().is_null(image, c); }))
       continue;
     const bool guard = d.table.purpose == meta::Purpose::key_guard;
-    Writer part;
+    part.clear();
     if (d.with_prefixes != nullptr) {
       if (write_prefixes(d, image, part) != Error::ok) continue;  // a head that the plan has yet to replace
     } else if (guard || d.table.purpose == meta::Purpose::unique_index) {
       d.converter.convert(image, part, guard ? &key : nullptr);
     }
-    const Bytes row = part.empty() ? image : part.view();
-    rows.push_back({row_name(d.table.id, d.converter.to(), row), std::string(row)});
+    take(d.table.id, d.converter.to(), part.empty() ? image : part.view());
   }
+}
+
+std::vector<DerivedRow> TableRules::rows_in(const std::vector<Derived>& tables, Bytes image, Bytes old_key) {
+  std::vector<DerivedRow> rows;
+  Writer part;
+  each_row(tables, image, old_key, part, [&](TableId id, const store::RowShape& its, Bytes row) {
+    rows.push_back({row_name(id, its, row), std::string(row)});
+  });
   return rows;
 }
 
 std::vector<DerivedRow> TableRules::derive(Bytes image) const { return rows_in(ready_, image, {}); }
 
-Result<std::vector<DerivedRow>> TableRules::derive_next(Bytes image, bool checked, LongTexts& texts) const {
-  if (image.empty() || !next_checks_) return std::vector<DerivedRow>();
-  store::KeyBuffer buffer;
-  const Bytes key = shape.key_of(image, buffer);
-  Writer converted;
-  if (Failure f = to_next_ ? to_next_->convert(image, converted) : Failure{}) return f;
-  std::string next(converted.view());
+void TableRules::derive(Bytes image, Derivation& to) const {
+  each_row(ready_, image, {}, to.part, std::bind_front(&Derivation::insert, &to));
+}
+
+// The row in the next definition: the image itself, or a view of `room`. Empty while `texts` waits for parts.
+Result<Bytes> TableRules::next_image(Bytes image, bool checked, LongTexts& texts, Writer& room) const {
+  room.clear();
+  if (Failure f = to_next_ ? to_next_->convert(image, room) : Failure{}) return f;
   if (to_next_ && table.has_long_values()) {
     const meta::Table& target = *table.alteration.target;
+    std::string next(room.view());
     Result<bool> ready = texts.check(table, target, to_next_->to(), next);
     if (ready && *ready) ready = texts.add_heads(target, to_next_->to(), &next);
     if (!ready) return ready.failure();
-    if (!*ready) return std::vector<DerivedRow>();
+    if (!*ready) return Bytes();
+    room.clear();
+    room.raw(next);
   }
-  if (to_next_) image = next;
+  if (to_next_) image = room.view();
   if (Failure f = checked ? next_checks_->test(to_next_ ? to_next_->to() : shape, image) : Failure{}) return f;
-  return rows_in(filling_, image, key);
+  return image;
+}
+
+Result<std::vector<DerivedRow>> TableRules::derive_next(Bytes image, bool checked, LongTexts& texts) const {
+  if (image.empty() || !next_checks_) return std::vector<DerivedRow>();
+  Writer room;
+  const Result<Bytes> next = next_image(image, checked, texts, room);
+  if (!next) return next.failure();
+  store::KeyBuffer buffer;
+  return rows_in(filling_, *next, shape.key_of(image, buffer));
+}
+
+bool TableRules::derive_next(Bytes image, LongTexts& texts, Derivation& to) const {
+  const Result<Bytes> next = next_image(image, true, texts, to.converted);
+  if (!next || next->empty()) return false;
+  store::KeyBuffer buffer;
+  each_row(filling_, *next, shape.key_of(image, buffer), to.part, std::bind_front(&Derivation::insert, &to));
+  return true;
 }
 
 Result<std::vector<DerivedRow>> TableRules::derive_next(Bytes image, bool checked) const {

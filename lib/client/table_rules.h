@@ -12,6 +12,7 @@
 #include "client/long_texts.h"
 #include "meta/catalog.h"
 #include "store/row_converter.h"
+#include "wire/messages.h"
 
 namespace ndb::client {
 
@@ -34,6 +35,17 @@ struct DerivedRow {
   RowName name;
   std::string image;
   friend bool operator==(const DerivedRow&, const DerivedRow&) = default;
+};
+
+// The derived rows of many rows, as the operations that insert them. Only its growing buffers allocate memory.
+struct Derivation {
+  Writer inserts;
+  std::size_t count = 0;
+  std::uint8_t flags = wire::kPlanned;  // of each operation
+  Writer converted, part;               // scratch
+
+  void add(wire::Op op, TableId table, std::uint64_t hash, Bytes key, Bytes image);
+  void insert(TableId table, const store::RowShape& shape, Bytes image);
 };
 
 // A foreign key.
@@ -66,6 +78,9 @@ class TableRules {
   // There are none while `texts` waits for parts.
   Result<std::vector<DerivedRow>> derive_next(Bytes image, bool checked, LongTexts& texts) const;
   Result<std::vector<DerivedRow>> derive_next(Bytes image, bool checked) const;  // reads no parts
+  // The same two for many rows. False: the row does not fit, or `texts` waits; nothing was added.
+  void derive(Bytes image, Derivation& to) const;
+  bool derive_next(Bytes image, LongTexts& texts, Derivation& to) const;
   std::string key_text(Bytes key) const { return store::key_text(table, shape, key); }
   std::string origin_text(TableId derived, Bytes image) const;  // the key of the row that this one is derived from
 
@@ -78,6 +93,9 @@ class TableRules {
   };
   static Error write_prefixes(const Derived& d, Bytes image, Writer& row);
   static Derived derived(const meta::Table& source, const meta::Table& hidden);
+  template <class Take>
+  static void each_row(const std::vector<Derived>& tables, Bytes image, Bytes old_key, Writer& part, Take take);
+  Result<Bytes> next_image(Bytes image, bool checked, LongTexts& texts, Writer& room) const;
   static std::vector<DerivedRow> rows_in(const std::vector<Derived>& tables, Bytes image, Bytes old_key);
 
   std::vector<Derived> ready_, filling_;

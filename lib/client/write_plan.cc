@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/probe.h"
 #include "base/text.h"
 #include "store/long_value.h"
 
@@ -48,7 +49,7 @@ WritePlan::Need WritePlan::advance() {
     request_.clear();
     request_operations_ = 0;
     findings_ = {};
-    findings_.refusal = compute();
+    findings_.refusal = only_inserts() ? plan_inserts() : compute();
     if (request_operations_ > UINT16_MAX)
       findings_.refusal = {Error::txn_too_large,
                            "the write would change more than 65535 rows; change fewer at a time, referring rows first"};
@@ -117,6 +118,42 @@ bool WritePlan::load(const RowName& name) {
   return r.known;
 }
 
+// Whether the request inserts rows into one table, and they depend on no other row.
+bool WritePlan::only_inserts() const {
+  if (requested_.size() < 2 || requested_[0].head.kind != Op::insert) return false;
+  const TableRules& t = rules_->of(requested_[0].head.table);
+  if (!t.table.has_rules() || t.table.alteration.target || (intent_ == Intent::write && !t.parents.empty()))
+    return false;
+  const bool long_values = t.table.has_long_values();
+  return std::ranges::all_of(requested_, [&](const Requested& op) {
+    return op.head.kind == Op::insert && op.head.table == t.table.id &&
+           !(long_values && op.payload.find(store::kReferenceMark) != Bytes::npos);
+  });
+}
+
+// The common case of imports, at a tenth of the cost of compute(). The data nodes find keys that occur twice.
+Failure WritePlan::plan_inserts() {
+  const TableRules& t = *row(requested_[0].name()).rules;
+  const bool checks = intent_ == Intent::write || intent_ == Intent::without_foreign_keys;
+  NDB_PROBE("client.plain_inserts");
+  Derivation derived;
+  request_.raw(operations_);
+  std::size_t at = 0;
+  for (Requested op : requested_) {
+    if (!t.shape.valid_key(op.key) || !t.shape.valid_image(op.payload) || !t.shape.key_equals(op.payload, op.key))
+      return {Error::bad_row_image, {}};
+    if (Failure f = checks ? t.check(op.payload) : Failure{}) return f;
+    op.head.flags |= wire::kPlanned;
+    request_.patch(at, op.head);
+    at += sizeof op.head + op.key.size() + op.payload.size();
+    t.derive(op.payload, derived);
+  }
+  request_.raw(derived.inserts.view());
+  request_operations_ = requested_.size() + derived.count;
+  view_ = std::max(view_, t.table.rules_view);
+  return {};
+}
+
 Failure WritePlan::compute() {
   if (intent_ >= Intent::fill) {
     for (const Requested& op : requested_) {
@@ -148,7 +185,9 @@ Failure WritePlan::compute() {
     if (lacks_heads) return {};
   }
   for (const RowName& name : removes_) add(Op::remove, name);
-  for (const auto& [name, image] : inserts_) add(Op::insert, name, image);
+  const bool hurries = intent_ == Intent::fill && requested_.size() > 1;
+  for (const auto& [name, image] : inserts_)
+    add(Op::insert, name, image, hurries ? wire::kPlanned | wire::kNoWait : wire::kPlanned);
   if (intent_ == Intent::unchecked) return follow_long_values();
   if (intent_ != Intent::write && intent_ != Intent::without_foreign_keys) return {};
   for (const auto& [name, r] : rows_) {

@@ -88,6 +88,8 @@ class WritePlan {
 
   // --- write_plan.cc
   Failure compute();
+  bool only_inserts() const;
+  Failure plan_inserts();
   const Read* read(const RowName& name, wire::Op lock);  // null: it is needed
   Row& row(const RowName& name);
   bool load(const RowName& name);

@@ -67,7 +67,8 @@ Failure Loader::open_table(const std::string& name) {
   if (!shape) return shape.failure();
   shape_ = std::move(*shape);
   if (!table_->unique.empty()) indexed_ = &rules_.emplace(machine_.catalog()).of(table_->id);
-  if (indexed_) o_.batch_rows = 1;  // a value that is taken fails its whole transaction
+  // A row may take over the unique value that the one before it gives up.
+  if (indexed_ && o_.replace && o_.inflight == 1) o_.batch_rows = 1;
   // A row may refer to the one before it.
   if (std::ranges::count(table_->children, table_->name) > 0 && !machine_.options().replays && !o_.unchecked &&
       !o_.without_foreign_keys)
@@ -111,8 +112,12 @@ Failure Loader::encode(client::Values row, Writer& image) {
 void Loader::gather_keys(std::uint64_t hash, Bytes image) {
   keys_.assign(1, hash);
   if (indexed_ == nullptr) return;
-  for (const client::DerivedRow& row : indexed_->derive(image)) {
-    const std::uint64_t key = row.name.hash + row.name.table;
+  derived_.inserts.clear();
+  indexed_->derive(image, derived_);
+  for (Reader r(derived_.inserts.view()); r.left() > 0;) {
+    const auto row = r.get<wire::Operation>();
+    r.raw(std::size_t{row.key_bytes} + row.payload_bytes);
+    const std::uint64_t key = row.hash + row.table;
     const std::size_t place = Turns::place_of(key);
     const bool shared = std::any_of(keys_.begin(), keys_.end(), [&](auto k) { return Turns::place_of(k) == place; });
     if (!shared) keys_.push_back(key);
@@ -136,23 +141,25 @@ Loader::GroupPtr& Loader::group_for(std::uint64_t hash) {
   return open_[f];
 }
 
-void Loader::append(Group& g, const Origin& origin, std::uint64_t hash, Bytes key, Bytes image) {
+void Loader::append(Group& g, const Origin& origin, Keys keys, Bytes key, Bytes image) {
   auto at = [&] { return static_cast<std::uint32_t>(g.bytes.size()); };
-  Row row{origin.file, origin.line, at(), 0, 0, 0, hash, origin.numbered};
+  Row row{origin.file, origin.line, at(), 0, 0, 0, 0, 0, origin.numbered};
   g.bytes.append(key);
   row.image = at();
   g.bytes.append(image);
   row.raw = at();
   g.bytes.append(origin.raw);
   row.end = at();
+  row.keys = static_cast<std::uint32_t>(g.keys.size());
+  row.key_count = static_cast<std::uint32_t>(keys.size());
+  g.keys.insert(g.keys.end(), keys.begin(), keys.end());
   g.rows.push_back(row);
 }
 
-// REQUIRES: it is the row's turn; keys_ are its keys when there are unique indexes.
-Failure Loader::join(const Origin& origin, std::uint64_t hash, Bytes key, Bytes image) {
-  GroupPtr& g = group_for(hash);
-  append(*g, origin, hash, key, image);
-  if (indexed_) g->keys = keys_;
+// REQUIRES: it is the row's turn.
+Failure Loader::join(const Origin& origin, Keys keys, Bytes key, Bytes image) {
+  GroupPtr& g = group_for(keys[0]);
+  append(*g, origin, keys, key, image);
   constexpr std::size_t kBytesPerRow = 2048;  // wider rows make fewer: many megabytes in flight would stall the nodes
   return g->rows.size() < o_.batch_rows && g->bytes.size() < o_.batch_rows * kBytesPerRow ? Failure{}
                                                                                           : send_new(std::move(g));
@@ -165,8 +172,7 @@ Failure Loader::join_freed() {
     GroupPtr g = std::move(held->second);
     held_.erase(held);
     const Row& r = g->rows[0];
-    keys_ = g->keys;
-    if (Failure f = join({r.file, r.line, g->raw(r), r.numbered}, r.hash, g->key(r), g->image(r))) return f;
+    if (Failure f = join({r.file, r.line, g->raw(r), r.numbered}, g->keys_of(r), g->key(r), g->image(r))) return f;
     spares_.push_back(std::move(g));
   }
   return {};
@@ -178,12 +184,10 @@ Failure Loader::add(Origin origin, Bytes image) {
   if (Failure f = freed_.empty() ? Failure{} : join_freed()) return f;
   store::KeyBuffer buffer;
   const Bytes key = shape_.key_of(image, buffer);
-  const std::uint64_t hash = shape_.hash(key);
-  gather_keys(hash, image);
-  if (turns_.enter(next_held_, keys_)) return join(origin, hash, key, image);
+  gather_keys(shape_.hash(key), image);
+  if (turns_.enter(next_held_, keys_)) return join(origin, keys_, key, image);
   GroupPtr alone = spare();
-  append(*alone, origin, hash, key, image);
-  alone->keys = keys_;
+  append(*alone, origin, keys_, key, image);
   held_[next_held_++] = std::move(alone);
   while (held_.size() >= (o_.inflight == 1 ? 1 : kHeldMax)) {  // one at a time: in the order of the input
     if (Failure f = flush()) return f;                         // they may wait for rows that have not been sent
@@ -211,7 +215,8 @@ void Loader::send(GroupPtr g) {
   for (const Row& r : g->rows) {
     const wire::Op write = o_.replace && !r.numbered ? wire::Op::write : wire::Op::insert;
     const bool compare = r.compare != Error::ok;
-    machine_.add(h, compare ? wire::Op::read : write, table_->id, r.hash, g->key(r), compare ? Bytes() : g->image(r));
+    machine_.add(h, compare ? wire::Op::read : write, table_->id, g->keys_of(r)[0], g->key(r),
+                 compare ? Bytes() : g->image(r));
   }
   machine_.send(h, static_cast<std::uint8_t>(wire::kCommit | wire::kKeepGoing | (o_.durable ? wire::kDurable : 0)));
   if (h >= flying_.size()) flying_.resize(h + std::size_t{1});
@@ -327,7 +332,7 @@ Failure Loader::obstacle() const {
 void Loader::split(const Group& g) {
   for (const Row& r : g.rows) {
     Group& alone = *again_.emplace_back(spare());
-    append(alone, {r.file, r.line, g.raw(r), r.numbered}, r.hash, g.key(r), g.image(r));
+    append(alone, {r.file, r.line, g.raw(r), r.numbered}, g.keys_of(r), g.key(r), g.image(r));
     alone.rows[0].compare = r.compare;
   }
 }
@@ -397,7 +402,7 @@ bool Loader::decide(Group& g, Row& row, Error* e, Bytes image, LoadResult* load_
 // The next rows with one of its keys may go.
 Failure Loader::tell(const Group& g, const Row& row, LoadResult load_result, Error e) {
   const bool taken = !o_.replace && !indexed_ && load_result != LoadResult::refused;
-  turns_.leave(indexed_ ? std::span<const std::uint64_t>(g.keys) : std::span(&row.hash, 1), taken, &freed_);
+  turns_.leave(g.keys_of(row), taken, &freed_);
   for (std::uint16_t c = 0; cluster_ && load_result != LoadResult::loaded && c < shape_.columns(); c++) {
     const store::Value v = shape_.get(g.image(row), c);
     if (v.reference) client::SideTable(*cluster_, opened_).discard(store::LongValue::of(v.bytes)->id);

@@ -4,7 +4,8 @@
 // The result equals inserting the rows one after the other: rows that share a primary key or a unique value take turns
 // (load/turns.h), so the first one wins despite concurrency and retries.
 //
-// A row that fails does not affect other rows; an error that is not about a row ends the import. Rows that met a
+// A row that breaks a rule, such as a unique index, fails its whole group, whose rows are then sent one by one. So a
+// row that fails does not affect other rows; an error that is not about a row ends the import. Rows that met a
 // temporary error are sent again until there has been no progress for `patience`. A row that is refused because of an
 // existing row, or whose transaction was committed while the connection broke, is compared with the row that now has
 // its key. So an interrupted import continues when it is repeated.
@@ -74,18 +75,19 @@ class Loader {
   std::function<void()> tick;  // called now and then while rows are in flight
 
  private:
+  using Keys = std::span<const std::uint64_t>;  // for which a row takes turns; the first is the hash of its primary key
   struct Row {
     const std::string* file;
     std::uint64_t line;
     std::uint32_t key, image, raw, end;  // offsets in Group::bytes: key, image, raw text, end
-    std::uint64_t hash;
+    std::uint32_t keys, key_count;       // in Group::keys
     bool numbered;
     Error compare = Error::ok;  // not ok: why the row in the table is read and compared with this one
   };
   struct Group {
     std::vector<Row> rows;
     std::string bytes;
-    std::vector<std::uint64_t> keys;  // of its only row, when the table has unique indexes
+    std::vector<std::uint64_t> keys;
     std::uint32_t attempts = 0;
     Error obstacle = Error::ok;  // the temporary error that it met last
     Time not_before = 0;         // to be sent again
@@ -97,6 +99,7 @@ class Loader {
       obstacle = Error::ok;
       not_before = 0;
     }
+    Keys keys_of(const Row& r) const { return Keys(keys).subspan(r.keys, r.key_count); }
     Bytes key(const Row& r) const { return Bytes(bytes).substr(r.key, r.image - r.key); }
     Bytes image(const Row& r) const { return Bytes(bytes).substr(r.image, r.raw - r.image); }
     Bytes raw(const Row& r) const { return Bytes(bytes).substr(r.raw, r.end - r.raw); }
@@ -104,8 +107,8 @@ class Loader {
   using GroupPtr = std::unique_ptr<Group>;
 
   void gather_keys(std::uint64_t hash, Bytes image);
-  void append(Group& g, const Origin& origin, std::uint64_t hash, Bytes key, Bytes image);
-  Failure join(const Origin& origin, std::uint64_t hash, Bytes key, Bytes image);
+  void append(Group& g, const Origin& origin, Keys keys, Bytes key, Bytes image);
+  Failure join(const Origin& origin, Keys keys, Bytes key, Bytes image);
   Failure join_freed();
   GroupPtr spare();
   GroupPtr& group_for(std::uint64_t hash);
@@ -133,7 +136,8 @@ class Loader {
   bool numbered_ = false;
   bool key_numbered_ = false;  // of the row that was encoded last
   Turns turns_;
-  std::vector<std::uint64_t> keys_;  // of the row that is being added
+  std::vector<std::uint64_t> keys_;  // gather_keys()
+  client::Derivation derived_;       // the same
   std::vector<GroupPtr> open_;       // by fragment: being filled
   std::vector<GroupPtr> flying_;     // by handle
   std::vector<GroupPtr> spares_;

@@ -292,9 +292,8 @@ void ndb_describe_table(Context& context, Session& s, const Request& r) {
 
 Progress progress_of(const Context& context, const meta::Job& job) {
   if (job.kind == meta::JobKind::alter) {
-    const RowPass* pass = context.passes.find(job.id);
-    if (pass == nullptr) return {};
-    return {job.rows_moved == 0, pass->rows()};
+    const auto rows = context.passes.rows(job);
+    return rows ? Progress{job.rows_moved == 0, *rows} : Progress{};
   }
   return context.monitor.progress(job, context.plane.driver(), *context.seen);
 }

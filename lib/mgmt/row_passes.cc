@@ -6,7 +6,18 @@ namespace {
 constexpr std::uint64_t kPassTag = std::uint64_t{0x5250} << 48;
 }  // namespace
 
-const RowPass* RowPasses::find(std::uint64_t job) const { return passes_.contains(job) ? &passes_.at(job) : nullptr; }
+void RowPasses::on_report(Bytes body) {
+  Reader r(body);
+  wire::PassReport report;
+  if (!decode(r, &report)) return;
+  if (const auto tally = tallies_.find(report.job); tally != tallies_.end()) tally->second.take(std::move(report));
+}
+
+std::optional<std::uint64_t> RowPasses::rows(const meta::Job& job) const {
+  if (passes_.contains(job.id)) return passes_.at(job.id).pass().result().rows;
+  if (job.rows_pending && tallies_.contains(job.id)) return tallies_.at(job.id).rows(job);
+  return {};
+}
 
 bool RowPasses::on_event(Time now, const env::Event& event, env::Outbox& out) {
   env::Event e = event;
@@ -41,10 +52,18 @@ void RowPasses::step_client(Time now, const env::Event& event, env::Outbox& out)
 
 void RowPasses::follow_jobs(const std::shared_ptr<const meta::Catalog>& c, bool in_charge, env::Outbox& out) {
   std::erase_if(passes_, [&](const auto& p) {
-    return !in_charge || !c->jobs.contains(p.first) || c->jobs.at(p.first).view != p.second.view();
+    const auto job = c->jobs.find(p.first);
+    return !in_charge || job == c->jobs.end() || job->second.view != p.second.view() ||
+           client::nodes_make_pass(*c, job->second);
   });
+  std::erase_if(tallies_, [&](const auto& t) { return !c->jobs.contains(t.first) || !c->jobs.at(t.first).alters(); });
   for (const auto& [id, job] : c->jobs) {
-    if (!in_charge || !job.alters() || !job.rows_pending || passes_.contains(id)) continue;
+    if (!job.alters()) continue;
+    if (client::nodes_make_pass(*c, job)) {
+      tallies_.try_emplace(id);
+      continue;
+    }
+    if (!in_charge || !job.rows_pending || passes_.contains(id)) continue;
     if (!client_) {
       client::ClientOptions options;
       options.session = options.seed = prng_.next() | 1;
@@ -67,12 +86,22 @@ void RowPasses::step(Time now, control::Member& member, bool in_charge, std::uin
   follow_jobs(c, in_charge, out);
   for (auto& [id, pass] : passes_) {
     out.wake_at(pass.step(now, c->jobs.at(id).pace, p99_us));
-    if (!pass.ended() || (!asked_.none() && member.proposing(asked_))) continue;
-    meta::Command command{{}, 0, meta::AdvanceAlteration{id, pass.view(), pass.rows()}};
-    if (const Failure f = pass.failure()) command = {{}, c->version, meta::AbortReorg{id, f.error, f.text}};
-    asked_ = member.propose(now, std::move(command));
+    if (pass.pass().ended()) conclude(now, member, c->jobs.at(id), pass.pass().result());
+  }
+  for (auto& [id, tally] : tallies_) {
+    const meta::Job& job = c->jobs.at(id);
+    if (!job.rows_pending || !client::nodes_make_pass(*c, job)) continue;
+    if (const PassTally::Sum& sum = tally.sum(*c, job); in_charge && sum.ended) conclude(now, member, job, sum.result);
   }
   if (client_) step_client(now, {}, out);
+}
+
+void RowPasses::conclude(Time now, control::Member& member, const meta::Job& job, const wire::PassResult& result) {
+  if (!asked_.none() && member.proposing(asked_)) return;
+  meta::Command command{{}, 0, meta::AdvanceAlteration{job.id, job.view, result.rows}};
+  if (const Failure f = result.failure())
+    command = {{}, member.catalog()->version, meta::AbortReorg{job.id, f.error, f.text}};
+  asked_ = member.propose(now, std::move(command));
 }
 
 }  // namespace ndb::mgmt

@@ -223,6 +223,9 @@ void Server::on_message(env::LinkId link, const wire::Message& m) {
       if (ours && peers_.kind_of(link) == wire::PeerKind::data)
         monitor_.on_statistics(now_, peers_.node_of(link), m.body);
       break;
+    case wire::Type::pass_report:
+      if (ours && peers_.kind_of(link) == wire::PeerKind::data) passes_.on_report(m.body);
+      break;
     case wire::Type::certificate:
       if (ours)
         access_.saw_certificate(fmt::format("node-{}", peers_.node_of(link)), Reader(m.body).get<std::int64_t>());

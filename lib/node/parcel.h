@@ -134,6 +134,7 @@ struct FromWorker : env::Parcel {
   wire::BackupProgress backup;
   bool has_job = false;
   reorg::JobReport job;
+  Writer passes;              // messages for the management servers
   std::uint64_t reports = 0;  // report directives heard
   std::string fragments;      // to the latest of them
   std::vector<std::unique_ptr<ToWorker>> empties;

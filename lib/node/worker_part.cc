@@ -60,6 +60,7 @@ void WorkerPart::obey(const Directive& w) {
       catalog_ = w.catalog;
       worker_.set_catalog(w.catalog);
       mover_.set_catalog(now_, w.catalog);
+      passes_.set_catalog(w.catalog);
       const meta::Node* self = w.catalog->node(options_.node);
       joining_ = self != nullptr && self->state == meta::NodeState::joining;
       break;
@@ -143,6 +144,7 @@ void WorkerPart::run() {
       !std::exchange(epoch_step_begun_, true))
     worker_.replication().mark_epoch();
   if (!deferred_) mover_.pump(now_);
+  if (!deferred_) passes_.pump(now_);
   worker_.end();
   run_loopback();
   if (!worker_.roles_settled()) return;
@@ -160,6 +162,10 @@ void WorkerPart::run_loopback() {
     std::size_t n = 0;
     bool damaged = false;
     while (wire::next_message(payload, &run[n], &damaged)) {
+      if (run[n].type == static_cast<std::uint16_t>(wire::Type::execute_reply)) {
+        passes_.on_reply(now_, run[n].body);
+        continue;
+      }
       if (run[n].to != options_.worker) {
         const char* begin = run[n].body.data() - wire::kMessageHeaderBytes;
         others_.raw(Bytes(begin, wire::kMessageHeaderBytes + run[n].body.size()));
@@ -216,7 +222,8 @@ Time WorkerPart::wake() const {
                         !worker_.persistence().files_damaged() && !worker_.persistence().disk_failed() &&
                         !worker_.out_of_memory() && (state_ & (kJoined | kDamaged)) == kJoined;
   if (!worker_.roles_settled()) return now_ + txn::Context::kPause;
-  return recovers ? std::max(now_, worker_.persistence().recover_at()) : std::min(worker_.wake(), mover_.wake());
+  return recovers ? std::max(now_, worker_.persistence().recover_at())
+                  : std::min({worker_.wake(), mover_.wake(), passes_.wake()});
 }
 
 // ---- out
@@ -302,6 +309,7 @@ std::string WorkerPart::fragments_text() const {
 void WorkerPart::tell(FromWorker* r, bool details) {
   tell_status(&r->status);
   tell_job(r);
+  passes_.tell(r->passes);
   const bool asked = reports_ != reports_told_;
   r->has_details = asked || (details && now_ >= next_details_);
   if (r->has_details) {

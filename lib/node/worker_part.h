@@ -7,6 +7,7 @@
 #include <memory>
 #include <string>
 
+#include "node/fragment_passes.h"
 #include "node/parcel.h"
 #include "reorg/mover.h"
 #include "txn/worker.h"
@@ -99,11 +100,7 @@ class WorkerPart final : public env::Part, private reorg::RowAccess, private reo
   bool visible(FragmentRef f, Sequence upto) const override { return worker_.moves().visible(f, upto); }
   Epoch epoch() const override { return epoch_; }
   std::uint64_t served() const override { return worker_.counters().reads + worker_.counters().writes; }
-  Histogram service_times() const override {
-    Histogram all = worker_.counters().read_time;
-    all += worker_.counters().transaction_time;
-    return all;
-  }
+  Histogram service_times() const override { return worker_.counters().service_times(); }
   // reorg::Mover::Sender
   bool reachable(NodeId n) const override { return n == options_.node || links_[n] != 0; }
   Writer& to(NodeId n) override { return n == options_.node ? self_ : out_->link(links_[n]); }
@@ -111,6 +108,7 @@ class WorkerPart final : public env::Part, private reorg::RowAccess, private reo
   txn::WorkerOptions options_;
   txn::Worker worker_;
   reorg::Mover mover_;
+  FragmentPasses passes_{options_, worker_};
   std::shared_ptr<const meta::Catalog> catalog_;
   env::LinkId links_[256] = {};  // to data nodes
 

@@ -165,7 +165,7 @@ std::unique_ptr<env::Parcel> WorkerPart::parcel() {
   tell(&r, r.answers != 0 || joining_ || !worker_.persistence().recovered());
   r.epoch = epoch_;
   if (r.answers == 0 && r.pieces.empty() && others_.empty() && r.logs.empty() && !r.has_job && !r.has_backup &&
-      !r.has_details && r.status == told_) {
+      r.passes.empty() && !r.has_details && r.status == told_) {
     return nullptr;
   }
   std::swap(r.others, others_);

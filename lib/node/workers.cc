@@ -208,6 +208,10 @@ void Workers::accept(WorkerProxy& w, FromWorker& r) {
     std::swap(w.job, r.job);
     w.job_news = true;
   }
+  if (!r.passes.empty() && out_ != nullptr) {
+    for (const env::LinkId link : peers_.links(wire::PeerKind::mgm)) out_->link(link).raw(r.passes.view());
+    r.passes.clear();
+  }
   if (r.has_backup) {
     news_.backup |= r.backup.stage != w.backup.stage || r.backup.attempt != w.backup.attempt;
     std::swap(w.backup, r.backup);

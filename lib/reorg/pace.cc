@@ -11,9 +11,9 @@ void Pace::set(const meta::Pace& wanted, std::uint32_t movers) {
   movers_ = std::max(movers, 1u);
 }
 
-void Pace::look(Time now, const RowAccess& rows, bool working) {
+void Pace::look(Time now, const ClientLoad& load, bool working) {
   now_ = now;
-  if (const std::uint64_t served = rows.served(); served != served_) {
+  if (const std::uint64_t served = load.served(); served != served_) {
     served_ = served;
     traffic_at_ = now;
   }
@@ -22,7 +22,7 @@ void Pace::look(Time now, const RowAccess& rows, bool working) {
     return;
   }
   if (judged_at_ != 0 && now - judged_at_ < kJudgeEvery) return;
-  const Histogram all = rows.service_times();
+  const Histogram all = load.service_times();
   if (judged_at_ == 0) {  // what clients waited for before the job does not count
     judged_ = all;
     judged_at_ = now;

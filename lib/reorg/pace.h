@@ -28,7 +28,7 @@ class Pace {
   const meta::Pace& wanted() const { return wanted_; }
 
   // At the beginning of each pump(): notices clients. `working`: a job moves rows from here or to here.
-  void look(Time now, const RowAccess& rows, bool working);
+  void look(Time now, const ClientLoad& load, bool working);
   bool beside_clients() const { return now_ - traffic_at_ < kTrafficFresh; }
 
   // How many rows the next step may examine.

@@ -18,9 +18,17 @@ struct Taken {
   bool again = false;         // nothing was taken: try the same cursor later
 };
 
-class RowAccess {
+// What clients ask of a worker. Background work adapts its pace to it.
+class ClientLoad {
  public:
-  virtual ~RowAccess() = default;
+  virtual ~ClientLoad() = default;
+  virtual std::uint64_t served() const = 0;  // grows while clients are active
+  // What requests of clients have taken here so far, those of scans excepted.
+  virtual Histogram service_times() const = 0;
+};
+
+class RowAccess : public ClientLoad {
+ public:
   virtual bool is_primary(FragmentRef f) const = 0;
   // Share-locks committed rows of the next range of `from` whose bucket goes to `to`; appends their change bytes.
   // Examines about `rows_max` rows.
@@ -49,9 +57,6 @@ class RowAccess {
   // The epoch of this node: everything written so far by it, and by the nodes that it has heard from, belongs to this
   // epoch or an earlier one.
   virtual Epoch epoch() const = 0;
-  virtual std::uint64_t served() const = 0;  // operations of clients so far
-  // What requests of clients have taken here so far, those of scans excepted.
-  virtual Histogram service_times() const = 0;
 };
 
 }  // namespace ndb::reorg

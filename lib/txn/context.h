@@ -16,6 +16,9 @@
 
 namespace ndb::txn {
 
+// Stands for the link of the transactions that a worker runs for itself. Their replies go to Context::self.
+inline constexpr env::LinkId kOwnLink = UINT32_MAX;
+
 struct WorkerOptions {
   NodeId node = 0;
   WorkerId worker = 0;
@@ -35,6 +38,10 @@ struct WorkerCounters {
   // How long requests of clients took here, from their arrival to the step that answers them: plain reads; requests of
   // transactions that lock, write or involve other nodes; batches of scans. Without the wait for a durable epoch.
   Histogram read_time, transaction_time, scan_time;
+  Histogram service_times() const {  // without scans
+    Histogram all = read_time;
+    return all += transaction_time;
+  }
 };
 
 // The views in which the open transactions began. The barriers of a reorganisation wait for the oldest one.
@@ -112,7 +119,10 @@ struct Context {
   std::uint32_t links_lost[256] = {};
   std::uint32_t link_number(NodeId n) const { return links_lost[n] + 1; }  // of the present link, or the next
   bool can_reach(NodeId n) const { return n == node || links[n] != 0; }
-  Writer& writer(env::LinkId link) { return link == env::kSelf ? *self : out->link(link); }
+  Writer& writer(env::LinkId link) {
+    static_assert(env::kSelf == 0 && static_cast<std::int32_t>(kOwnLink) < 0);
+    return static_cast<std::int32_t>(link) <= 0 ? *self : out->link(link);
+  }
   // REQUIRES: can_reach(n).
   Writer& writer_to(NodeId n) { return n == node ? *self : out->link(links[n]); }
   // Sends a message of fixed layout; one to a node that cannot be reached is dropped.

@@ -64,7 +64,7 @@ void Coordinator::on_request(const wire::Execute& head, Bytes operations, env::L
   if (n == 0 && !begins) return refuse(Error::no_such_txn, TxnState::aborted);
   if (n != 0 && begins) return refuse(Error::not_ready, TxnState::open);  // the first request is being worked on
   if (n == 0) {
-    const env::Identity* who = clients_.find(link)->restricted.get();
+    const env::Identity* who = link == kOwnLink ? nullptr : clients_.find(link)->restricted.get();
     const bool reader = who != nullptr && !who->has(env::Right::write);
     if (!reader || open_by_reader_[who->name] < kOpenOfReaderMax) n = open(txn, link);
     if (n == 0) return refuse(Error::too_many_open, TxnState::aborted);

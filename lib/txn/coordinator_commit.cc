@@ -241,7 +241,7 @@ bool Coordinator::decided_upto(Epoch e) {
 
 void Coordinator::reply(Coordination& c, TxnState state) {
   if (c.link == 0) return;
-  context_.counters.transaction_time.add(context_.now - c.arrived);
+  if (c.link != kOwnLink) context_.counters.transaction_time.add(context_.now - c.arrived);
   const bool later =
       state == TxnState::committed && ((c.flags & wire::kDurable) != 0 || context_.stopping) && c.epoch != 0;
   if (later) held_.clear();

@@ -8,8 +8,9 @@
 namespace ndb::txn {
 
 namespace {
-constexpr std::size_t kRowsBeside = 256, kRowsAlone = 1024;  // in one step, with and without clients
+constexpr std::size_t kRowsBeside = 64, kRowsAlone = 1024;  // in one step, with and without clients
 constexpr Time kPauseBeside = 200 * kMicrosecond;
+constexpr Time kClientsRemembered = 100 * kMillisecond;  // their requests are often further apart than two pieces
 constexpr Time kPauseWithoutMemory = kSecond;
 constexpr Time kTellNoMemory = 60 * kSecond;
 }  // namespace
@@ -61,7 +62,8 @@ void IndexBuilder::step() {
     return;
   }
   const std::uint64_t served = context_.counters.reads + context_.counters.writes + context_.counters.scans;
-  const bool beside = std::exchange(served_, served) != served;
+  if (std::exchange(served_, served) != served) beside_until_ = context_.now + kClientsRemembered;
+  const bool beside = context_.now < beside_until_;
   Replica* r = replicas_.find(building_.back());
   if (r == nullptr || !r->rows.build_some(beside ? kRowsBeside : kRowsAlone)) {
     building_.pop_back();

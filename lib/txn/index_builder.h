@@ -1,7 +1,7 @@
 // Gives the replicas of this worker the ordered indexes of their tables, and builds those of tables that have rows, a
 // piece at a time (engine/ordered_indexes.h). Writers keep the finished part up to date meanwhile.
 //
-// Pace: while clients are served, 256 rows every 200 us; otherwise 1,024 rows a step, one step after the other. It
+// Pace: while clients are served, 64 rows every 200 us; otherwise 1,024 rows a step, one step after the other. It
 // stops while DataMemory has no room for new rows. The node's heartbeats name the tables that are not finished, and the
 // leader declares an index ready when no node names its table (control/index_watch.h).
 #pragma once
@@ -31,6 +31,7 @@ class IndexBuilder {
   std::vector<TableId> unfinished_;
   Time next_piece_ = kNever;
   std::uint64_t served_ = 0;  // operations of clients, at the last piece
+  Time beside_until_ = 0;     // clients count as active
   Time told_full_ = 0;
 };
 

@@ -250,6 +250,7 @@ Progress Operations::insert(std::uint32_t id, const Operation& op, Bytes key, By
       Touched& t = locks_.owned(held);
       return t.removed ? put_image(branch, t, op, image) : fail_existing(branch);
     }
+    if ((op.flags & wire::kNoWait) != 0) return fail(branch, Error::lock_timeout);
     if (const Progress p = lock(id, ref, LockMode::exclusive, &i); p != Progress::done) return p;
     return fail_existing(branch);  // others only share the lock: the row exists
   }

@@ -92,6 +92,7 @@ class Worker {
   const meta::Catalog& catalog() const { return *context_.catalog; }
   const WorkerCounters& counters() const { return context_.counters; }
   Replica* replica(FragmentRef ref) const { return replicas_.find(ref); }
+  bool admits() const { return context_.serving() && !context_.stopping && roles_settled(); }  // new transactions
   bool quiet() const { return context_.open == 0; }  // nothing open: safe to stop
   // The view of the oldest open transaction; the catalog's view when none is older.
   View oldest_open() const { return context_.views.oldest(context_.catalog->view); }

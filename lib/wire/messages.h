@@ -79,6 +79,8 @@ enum class Type : std::uint16_t {
   sums_reply,
   job_order,
   job_report,
+  // --- alterations
+  pass_report = 100,  // data node -> management servers: PassReport (wire/pass_report.h)
 };
 
 // All that a client may send after its hello, and the right that it needs. Other messages from clients are dropped.
@@ -274,7 +276,7 @@ enum class Op : std::uint8_t {
 };
 enum OperationFlags : std::uint8_t {
   kPlanned = 1,   // this transaction also does what follows from the write (client/write_plan.h)
-  kNoWait = 2,    // a locking read of a row that others have locked gives lock_timeout at once, and does not fail
+  kNoWait = 2,    // a row that others have locked gives lock_timeout at once; an insert then fails, a read does not
   kIfExists = 4,  // removing a row that is not there is no error
 };
 struct Operation {

@@ -2,6 +2,7 @@
 #include "text/http.h"
 #include "wire/frame.h"
 #include "wire/messages.h"
+#include "wire/pass_report.h"
 #include "wire/statistics.h"
 
 namespace {
@@ -40,7 +41,8 @@ constexpr void (*kParsers[])(Bytes) = {frame,
                                        body<EpochOrder>,
                                        body<EpochReport>,
                                        body<NodeOrder>,
-                                       body<Statistics>};
+                                       body<Statistics>,
+                                       body<PassReport>};
 
 }  // namespace
 

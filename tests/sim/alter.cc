@@ -3,13 +3,13 @@
 //   * every read, and the end, finds a row as it was acknowledged (I8)
 //   * hidden tables have exactly the rows that follow from their table (I9), and no job finds a wrong copy
 //   * a table with a foreign key has no orphan, and one with a check no row that violates it
+#include "alteration.h"
 #include "client/table_rules.h"
 #include "detours.h"
 #include "management.h"
 #include "snapshot_reader.h"
 #include "sql/alter.h"
 #include "sql/definition.h"
-#include "text/table.h"
 
 namespace ndb::simtest {
 namespace altering {
@@ -136,10 +136,10 @@ class User : public sim::Actor {
   Detours detours_{model_.run.world};
 };
 
-std::string json_of(const meta::Table& t) {
-  text::Json j;
-  text::write_definition(j.object().member("name", t.name), t);
-  return j.end_object().text();
+// A slow pass meets more faults and writers.
+sim::Order draw_pace(Prng& prng) {
+  const std::string rate = std::to_string(prng.chance(0.3) ? 0 : prng.between(300, 3000));
+  return {"ndb set reorg", {{"job", "0"}, {"rate", rate}}, {}, true, {}, {}};
 }
 
 // Gives an order now and then, until it is quiet.
@@ -175,8 +175,9 @@ void alter(ClusterRun& run, bool* busy) {
   const auto parsed = sql::parse_alter(statement, *run.cluster.newest(), "");
   if (!parsed || std::exchange(*busy, true)) return;
   run.world.remark(statement);
-  sim::Order order{"ndb redefine table", {}, json_of(parsed->definition), true, {}, {}};
+  sim::Order order{"ndb redefine table", {}, definition_json(parsed->definition), true, {}, {}};
   if (run.prng.chance(0.05)) order = {"ndb cancel reorg", {{"job", "0"}}, {}, true, {}, {}};
+  if (run.prng.chance(0.1)) order = draw_pace(run.prng);
   order.done = [busy](const text::Answer&) { *busy = false; };
   run.cluster.op().order(std::move(order));
 }
@@ -249,7 +250,7 @@ Verdict run_alter(std::uint64_t seed) {
     meta::Table table = sql::parse_create_table("CREATE TABLE " + t)->table;
     if (databases) table.database = "of_" + (table.local_name = table.name);
     if (databases) run.ask("ndb create database", {{"database", table.database}});
-    if (!run.ask("ndb create table", {}, json_of(table)).ok()) run.world.fail("cannot create " + t);
+    if (!run.ask("ndb create table", {}, definition_json(table)).ok()) run.world.fail("cannot create " + t);
   }
   std::deque<User> users;
   for (std::int64_t i = 0; i < 4; i++) {

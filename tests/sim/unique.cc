@@ -1,5 +1,5 @@
 // The workload `unique`: clients put, change and remove rows whose values collide, in a table with a unique index on
-// the value, while nodes die and the table and its index are spread over node groups. Laws:
+// the value, while nodes die and the table and its index are spread over node groups. In half of the runs, a second index comes and goes. Laws:
 //   * no two rows share a value; every index row points at a row with that value; every row with a value has one
 //   * a value that nobody can have had is not refused; a client that alone writes its rows finds them as it was told
 //   * in the end every free value can be had, and no other
@@ -7,6 +7,7 @@
 #include <map>
 #include <set>
 
+#include "alteration.h"
 #include "detours.h"
 #include "management.h"
 #include "snapshot_reader.h"
@@ -312,6 +313,9 @@ std::set<std::uint64_t> check_index(Values& all, const FoundRows& found) {
   if (!run.world.failed() && run.cluster.check_rows("t$value") != index.size()) {
     run.world.fail("the nodes hold another number of index rows than a scan finds");
   }
+  const std::string passing = std::string("t$") + PassingIndex::kName;
+  if (!run.world.failed() && run.cluster.newest()->table(passing) && run.cluster.check_rows(passing) != index.size())
+    run.world.fail("the index that was built last has another number of rows than the first");
   if (!run.world.failed() && run.cluster.check_rows("t") != found.size()) {
     run.world.fail("the nodes hold another number of rows than a scan finds");
   }
@@ -343,6 +347,7 @@ Verdict run_unique(std::uint64_t seed) {
   Management management(run, Management::Kind::drain, {"t", "t$value"});
   std::vector<std::unique_ptr<Chooser>> choosers;
   std::unique_ptr<SnapshotReader> snapshots;
+  PassingIndex passing(run);
   if (run.begin(true)) {
     const std::uint64_t n = run.prng.between(1, 4);
     const std::uint64_t ids = run.prng.between(2, 30);
@@ -359,10 +364,12 @@ Verdict run_unique(std::uint64_t seed) {
     }
     snapshots = std::make_unique<SnapshotReader>(run, SnapshotReader::Law{});
     management.begin();
+    if (run.prng.chance(0.5)) passing.next();
     run.faults(draw_length(run.prng) / 3, ruthless ? run.cluster.ruthless_options() : run.cluster.nemesis_options());
     management.end();
     run.calm([&] {
-      return !management.busy() && !run.cluster.newest()->next_job_to_run() &&
+      return !management.busy() && !passing.busy() && !run.cluster.newest()->next_job_to_run() &&
+             !run.cluster.newest()->current_job() &&
              std::all_of(choosers.begin(), choosers.end(), [](auto& c) { return c->is_idle(); });
     });
     snapshots->finish();

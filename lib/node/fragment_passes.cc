@@ -1,0 +1,154 @@
+#include "node/fragment_passes.h"
+
+#include <algorithm>
+#include <set>
+
+#include "base/probe.h"
+#include "base/work.h"
+
+namespace ndb::node {
+
+namespace {
+constexpr std::size_t kPassRowsAlone = 512, kPassRowsBeside = 128;    // in a batch, without and with clients
+constexpr std::size_t kPassBatchesAlone = 4, kPassBatchesBeside = 1;  // of a job, in flight
+constexpr Time kPassRetry = 5 * kMillisecond;
+constexpr Time kPassReportEvery = 100 * kMillisecond;
+}  // namespace
+
+void FragmentPasses::set_catalog(const std::shared_ptr<const meta::Catalog>& catalog) {
+  const auto wanted = [&](const meta::Job& job) {
+    return job.alters() && job.rows_pending && client::nodes_make_pass(*catalog, job);
+  };
+  std::erase_if(jobs_, [&](const auto& j) {
+    const auto job = catalog->jobs.find(j.first);
+    const bool stays = job != catalog->jobs.end() && wanted(job->second) && job->second.view == j.second.view &&
+                       (catalog->view == rules_->catalog().view ||
+                        client::Placement(*catalog->table(j.second.table)).id() == j.second.placement.id());
+    if (!stays) transactions_.abandon(j.first);
+    return !stays;
+  });
+  for (const auto& [id, job] : catalog->jobs) {
+    if (!wanted(job)) continue;
+    if (!rules_ || rules_->catalog().view != catalog->view) {
+      rules_ = std::make_shared<client::Rules>(catalog);
+      transactions_.set_catalog(catalog);
+    }
+    follow(*catalog, job);
+  }
+  wake_ = jobs_.empty() ? kNever : 0;
+  if (!jobs_.empty()) return;
+  rules_.reset();
+  transactions_.set_catalog(nullptr);
+}
+
+// Gives the job a task for each fragment whose primary is here, and its share of the rate.
+void FragmentPasses::follow(const meta::Catalog& c, const meta::Job& wanted) {
+  if (!jobs_.contains(wanted.id))
+    jobs_.emplace(wanted.id, Job{wanted.table, wanted.view, client::Placement(*c.table(wanted.table))});
+  Job& job = jobs_.at(wanted.id);
+  std::set<std::pair<NodeId, WorkerId>> workers;
+  for (const FragmentId f : job.placement.fragments()) {
+    const NodeId primary = c.primary({job.table, f});
+    const meta::Node* n = c.node(primary);
+    if (n != nullptr) workers.emplace(primary, c.worker(*n, f));
+    if (n == nullptr || primary != options_.node || c.worker(*n, f) != options_.worker) {
+      job.tasks.erase(f);
+    } else if (!job.tasks.contains(f)) {
+      job.tasks[f] = std::make_shared<Task>(Task{{rules_, wanted}});
+    }
+  }
+  job.pace.set(wanted.pace, static_cast<std::uint32_t>(workers.size()));
+}
+
+std::uint64_t FragmentPasses::served() const {
+  const txn::WorkerCounters& c = worker_.counters();
+  return c.read_time.total() + c.transaction_time.total() + c.scans;
+}
+
+void FragmentPasses::pump_jobs(Time now) {
+  now_ = now;
+  for (auto& [id, job] : jobs_) job.pace.look(now, *this, true);
+  if (now < wake_) return;
+  const work::Doing doing("altering a table");
+  wake_ = kNever;
+  auto next = jobs_.upper_bound(last_job_);
+  for (std::size_t n = jobs_.size(); n > 0; n--, ++next) {
+    if (next == jobs_.end()) next = jobs_.begin();
+    if (!pump_job(next->first, next->second)) continue;
+    last_job_ = next->first;
+    wake_ = now;
+    break;
+  }
+  if (now >= next_report_) report();
+  wake_ = std::min(wake_, next_report_);
+}
+
+// False: it has nothing to do before an answer, a catalog or wake_.
+bool FragmentPasses::pump_job(std::uint64_t id, Job& job) {
+  if (job.under_way >= (job.pace.beside_clients() ? kPassBatchesBeside : kPassBatchesAlone)) return false;
+  const auto next = std::ranges::find_if(
+      job.tasks, [](const auto& t) { return t.second->pass.wants_rows() || t.second->pass.has_keys(); });
+  if (next == job.tasks.end()) return false;
+  const std::shared_ptr<Task>& task = next->second;
+  const txn::Replica* r = worker_.replica({job.table, next->first});
+  if (!worker_.admits() || r == nullptr || r->role != txn::Role::primary) job.retry = now_ + kPassRetry;
+  if (const Time due = std::max(job.retry, job.pace.due()); now_ < due) {
+    wake_ = std::min(wake_, due);
+    return false;
+  }
+  const bool simulated = options_.slice_rows < limits::kSliceRowsMin;  // small tables play large ones
+  const std::size_t rows = simulated ? job.pace.rows(4 * options_.slice_rows + 1, options_.slice_rows + 1)
+                                     : job.pace.rows(kPassRowsAlone, kPassRowsBeside);
+  if (task->pass.wants_rows()) scan(job, next->first, *task, task->pass.batch_rows(rows));
+  auto batch = task->pass.begin(rules_, rows);
+  if (task->pass.ended()) next_report_ = 0;
+  if (!batch) return true;
+  NDB_PROBE("node.pass_batch");
+  job.pace.began();
+  job.pace.moved(static_cast<std::uint32_t>(batch->keys().size()));
+  job.under_way++;
+  transactions_.start(id, std::move(batch), [this, &job, task](const client::PassBatch& ended, Error error) {
+    job.under_way--;
+    if (task->pass.end(ended, error)) job.retry = now_ + kPassRetry;
+    if (task->pass.ended()) next_report_ = 0;
+    wake_ = now_;
+  });
+  return true;
+}
+
+// A fragment may hold rows that a reorganisation has copied here, or has yet to remove.
+void FragmentPasses::scan(const Job& job, FragmentId fragment, Task& task, std::size_t rows) {
+  constexpr int kRangesMax = 16;
+  store::Fragment& all = worker_.replica({job.table, fragment})->rows;
+  if (task.cursor == 0) task.cursor = store::scan_begin(all.fill_range_bits());
+  found_.clear();
+  for (int n = 0; n < kRangesMax && found_.size() < rows && task.cursor != store::kScanEnd; n++)
+    task.cursor = all.scan(task.cursor, found_, rows - found_.size());
+  for (const store::RowRef ref : found_) {
+    const Bytes image = all.image(ref);
+    if (job.placement.fragment_of(all.shape().hash_of_image(image)) == fragment) task.pass.add(image);
+  }
+  if (task.cursor == store::kScanEnd) task.pass.end_scan();
+}
+
+void FragmentPasses::on_reply(Time now, Bytes body) {
+  now_ = now;
+  const work::Doing doing("altering a table");
+  transactions_.on_reply(body);
+}
+
+// Reports are repeated, because a server may miss them or take charge later.
+void FragmentPasses::report() {
+  next_report_ = now_ + kPassReportEvery;
+  reports_.clear();
+  for (const auto& [id, job] : jobs_) {
+    for (const auto& [fragment, task] : job.tasks) {
+      const std::size_t at = wire::begin_message(reports_, wire::Type::pass_report, kControl, kControl);
+      encode(reports_,
+             wire::PassReport{id, job.view, job.placement.id(), fragment, task->pass.ended(), task->pass.result()});
+      wire::end_message(reports_, at);
+    }
+  }
+}
+
+}  // namespace ndb::node
