@@ -34,6 +34,7 @@
 //  * Writes of a table with rules, such as unique indexes, bring their consequences (write_plan.h): a request may
 //    become more messages, reads under locks and then the writes; its results are those of the owner's operations. A
 //    request that has such writes fails as a whole: kKeepGoing does not count for it.
+//  * While a node is busy, a client with many transactions gathers its one-shots for up to 2 ms (gatherer.h).
 //  * At most kClientWritesMax writing transactions are in flight or open at a time; more wait.
 //
 // This class only assembles the ones that do the work, and delivers events to them:

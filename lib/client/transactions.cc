@@ -166,6 +166,7 @@ void Transactions::drop_number(Slot& s) {
   s.number = 0;
 }
 
+constexpr std::uint8_t kGathered = wire::kBegin | wire::kCommit | wire::kDurable;
 constexpr std::size_t kRequestBytesMax = limits::kFrameBytesMax - 1024;  // a larger frame would close the link
 
 inline void Transactions::write_request(Slot& s, Handle h, Writer& w) {
@@ -188,6 +189,34 @@ inline void Transactions::write_request(Slot& s, Handle h, Writer& w) {
   if (steps != 0) save(p, wire::Steps{s.undoable() ? s.step : 0, s.undo_from});
   if (s.rules_view != 0) save(p + steps, s.rules_view);
   if ((flags & wire::kCommit) != 0) s.commit_sent = true;
+}
+
+// Requests leave in their order. Only short one-shot transactions may wait for others: they hold no locks yet.
+inline void Transactions::transmit(Slot& s, Handle h, Time now, env::Outbox& out) {
+  constexpr std::size_t kShortBytes = 1024;
+  if (s.link >= gatherers_.size()) gatherers_.resize(s.link + 1);
+  Gatherer& gatherer = gatherers_[s.link];
+  const bool gathers = in_use_ >= Gatherer::kDeepPipeline && s.request.size() <= kShortBytes && !s.inside &&
+                       s.stage == Stage::plain && (s.flags & kGathered) == (wire::kBegin | wire::kCommit);
+  if (!gathers && !gatherer.empty()) gatherer.release(now, out.link(s.link));
+  write_request(s, h, gathers ? gatherer.buffer() : out.link(s.link));
+  if (!gathers) return;
+  if (gatherer.empty()) gathering_.push_back(s.link);
+  gatherer.added(request_of(s, h), s.writes);
+}
+
+void Transactions::release_gathered(Time now, env::Outbox& out) {
+  std::erase_if(gathering_, [&](env::LinkId link) {
+    Gatherer& gatherer = gatherers_[link];
+    if (gatherer.empty()) return true;
+    const bool frame_leaves = !out.slot(link).bytes.empty();
+    if (const Time due = gatherer.due(in_use_); now < due && !frame_leaves) {
+      out.wake_at(due);
+      return false;
+    }
+    gatherer.release(now, out.link(link));
+    return true;
+  });
 }
 
 // Encodes the slot's request into its node's link. False: it cannot be sent now (the slot pauses), or it was finished.
@@ -229,7 +258,7 @@ bool Transactions::try_send(Slot& s, Handle h, Time now, env::Outbox& out) {
     if (s.number == 0 && !draw_number(s)) return false;
   }
   if (out.backlog(s.link) > limits::kFrameBytesFull) return false;
-  write_request(s, h, out.link(s.link));
+  transmit(s, h, now, out);
   s.state = SlotState::sent;
   s.sent_at = s.executed_at = now;
   s.attempts++;
@@ -246,6 +275,7 @@ void Transactions::on_execute_reply(Time now, Bytes body) {
   if (slot == nullptr || slot->state != SlotState::sent) return;
   Slot& s = *slot;
   context_.counts.answered++;
+  gatherers_[s.link].answered(now, head.request);
   const bool undone = head.state == wire::TxnState::undone;
   if (head.error == Error::no_such_row && s.stage == Stage::writing &&
       (head.state == wire::TxnState::aborted || undone) &&
@@ -439,6 +469,7 @@ void Transactions::flush(Time now, env::Outbox& out) {
     }
   }
   ready_now_.clear();
+  release_gathered(now, out);
 }
 
 void Transactions::tick(Time now, bool paused, env::Outbox& out) {
@@ -467,6 +498,7 @@ void Transactions::tick(Time now, bool paused, env::Outbox& out) {
 }
 
 void Transactions::link_lost(Time now, env::LinkId link, NodeId node) {
+  if (link < gatherers_.size()) gatherers_[link] = Gatherer();
   for (Handle h = 0; h < slots_.size(); h++) {
     if (!slots_[h]) continue;
     Slot& s = *slots_[h];

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "client/context.h"
+#include "client/gatherer.h"
 #include "client/write_plan.h"
 #include "client/links.h"
 #include "client/portion.h"
@@ -153,6 +154,8 @@ class Transactions {
 
   bool try_send(Slot& s, Handle h, Time now, env::Outbox& out);  // false: no route or no link now
   void write_request(Slot& s, Handle h, Writer& w);
+  void transmit(Slot& s, Handle h, Time now, env::Outbox& out);
+  void release_gathered(Time now, env::Outbox& out);
   void ask_outcome(Slot& s, Handle h, Time now, env::Outbox& out);
   void request_lost(Slot& s, Handle h, Time now);
   void request_failed(Slot& s, Handle h, Time now, Error e);
@@ -182,7 +185,9 @@ class Transactions {
   Context& context_;
   Links& links_;
   Scans& scans_;
-  std::shared_ptr<Rules> rules_;  // of the catalog, once they are needed
+  std::shared_ptr<Rules> rules_;        // of the catalog, once they are needed
+  std::vector<Gatherer> gatherers_;     // by link
+  std::vector<env::LinkId> gathering_;  // those that may hold requests
   std::vector<Handle> searching_;
   std::vector<std::unique_ptr<Slot>> slots_;
   std::vector<Handle> free_;
