@@ -11,6 +11,8 @@ constexpr std::uint64_t kCompactionUnits = 1024;  // of work, in one step
 constexpr std::uint64_t kCompactionUnitsSmall = 64;
 constexpr Time kCompactionPause = 400 * kMicrosecond;  // between steps, unless memory is short
 constexpr Time kSurveyEvery = 2 * kSecond;             // for sparse indexes, and for rows that were locked
+constexpr Time kDeletionsAwaited = 10 * kSecond;
+constexpr Time kDeletionsPause = 200 * kMillisecond;  // after which they count as ended
 constexpr std::uint64_t kGainBytesMin = 4 * limits::kPageBytes;
 constexpr std::uint32_t kPagesTogether = 64;
 }  // namespace
@@ -24,8 +26,22 @@ bool Compactor::gains(std::uint64_t bytes) {
   return reclaimable - left_bytes_ >= std::max(bytes, kGainBytesMin);
 }
 
+// While a table is being emptied, a pass would move rows that are about to go.
+bool Compactor::awaits_deletions() {
+  const std::uint64_t reclaimable = slab_.reclaimable_bytes();
+  const std::uint64_t fast = std::max(slab_.memory().used_bytes() / 1024, limits::kPageBytes);
+  const bool paused = context_.now - deleted_at_ > kDeletionsPause;
+  if (reclaimable >= std::exchange(reclaimable_, reclaimable) + fast) {
+    deleted_at_ = context_.now;
+    deleting_since_ = std::min(deleting_since_, context_.now);
+  } else if (paused) {
+    deleting_since_ = kNever;
+  }
+  return deleting_since_ != kNever && context_.now - deleting_since_ < kDeletionsAwaited && !memory_is_short();
+}
+
 void Compactor::watch() {
-  if (phase_ != Phase::idle) return;
+  if (phase_ != Phase::idle || awaits_deletions()) return;
   const bool survey = context_.now >= next_survey_;
   const std::pair seen{slab_.frees(), slab_.memory().used_bytes()};
   const bool unfinished = left_bytes_ != 0 || slab_.frees() != surveyed_frees_;

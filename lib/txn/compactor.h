@@ -10,7 +10,8 @@
 // notices. Each replica compacts on its own; nothing is logged.
 //
 // A pass begins when a sixteenth of the used memory could be freed, or much less when memory is nearly full, or when
-// an index is sparse, or on request. A step takes about 0.1 ms.
+// an index is sparse, or on request. While memory is plentiful, it waits up to 10 s for a wave of deletions to end. A
+// step takes about 0.1 ms.
 #pragma once
 #include <optional>
 #include <utility>
@@ -38,6 +39,7 @@ class Compactor {
  private:
   enum class Phase : std::uint8_t { idle, choosing, sweeping };
 
+  bool awaits_deletions();
   bool gains(std::uint64_t bytes);
   bool memory_is_short() const;
   void begin(bool drains);
@@ -54,9 +56,11 @@ class Compactor {
   Time next_survey_ = 0;
   std::pair<std::uint64_t, std::uint64_t> watched_;  // frees and used bytes, at the last watch()
   std::uint64_t surveyed_frees_ = 0;                 // Slab::frees() that the last pass has seen, or made itself
-  std::uint64_t left_bytes_ = 0;                     // that it could not free
-  bool drains_ = false;                              // else the pass is for sparse indexes only
-  unsigned quarters_ = 0;                            // choosing: pages that are filled up to so many
+  std::uint64_t reclaimable_ = 0;                    // bytes, at the last watch()
+  Time deleting_since_ = kNever, deleted_at_ = 0;
+  std::uint64_t left_bytes_ = 0;  // that it could not free
+  bool drains_ = false;           // else the pass is for sparse indexes only
+  unsigned quarters_ = 0;         // choosing: pages that are filled up to so many
   std::uint32_t page_ = 0;
   FragmentRef next_replica_;  // sweeping
   std::optional<FragmentRef> replica_;

@@ -35,3 +35,32 @@ TEST_CASE("primary and backup free the pages of deleted rows, also those that a 
   for (std::int32_t a = 10; a < kRows; a += 970) CHECK(w.read(a) == -a);
   check_equal(w, {1, 2});
 }
+
+TEST_CASE("compaction waits for the end of a wave of deletions") {
+  constexpr std::int32_t kRows = 40000, kRounds = 10;
+  World w({1, 2});
+  w.make_table();
+  const auto every_tenth = [&](wire::Op op, std::int32_t first) {
+    std::vector<World::Ask> asks;
+    for (std::int32_t a = first; a < kRows; a += kRounds) asks.push_back({op, a, a});
+    const std::uint32_t request = w.send(asks, wire::kBegin | wire::kCommit);
+    for (int i = 0; i < 100 && !w.replies.contains(request); i++) w.pass_time(10 * kMillisecond);
+    REQUIRE(w.replies.at(request).head.error == Error::ok);
+  };
+  const auto used = [&] { return w.worker(1).replicas().memory_used(); };
+  // In the order of the keys, so that each round of deletions takes rows from all pages.
+  for (std::int32_t first = 0; first < kRows; first += kRows / kRounds) {
+    std::vector<World::Ask> asks;
+    for (std::int32_t a = first; a < first + kRows / kRounds; a++) asks.push_back({wire::Op::insert, a, a});
+    w.send(asks, wire::kBegin | wire::kCommit);
+    w.pass_time(100 * kMillisecond);
+  }
+  const std::uint64_t full = used();
+  for (std::int32_t round = 1; round < kRounds; round++) {
+    every_tenth(wire::Op::remove, round);
+    w.pass_time(100 * kMillisecond);
+  }
+  CHECK(used() > full / 2);
+  w.pass_time(5 * kSecond);
+  CHECK(used() < full / 4);
+}
