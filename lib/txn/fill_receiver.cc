@@ -225,13 +225,14 @@ bool FillReceiver::take_range(Replica& r, Reader& in) {
       return !r.refilled[meta::bucket_of(r.table.shape.hash_of_image(r.rows.image(ref)))];
     });
   }
-  std::sort(here_.begin(), here_.end());
-  came_.assign(here_.size(), false);
+  came_.clear();
   for (std::uint32_t i = 0; i < rows; i++) {
     if (!take_row(r, in)) return false;
   }
-  for (std::size_t i = 0; i < here_.size(); i++) {
-    if (!came_[i]) drop_row(r, here_[i]);
+  if (came_.size() == here_.size()) return true;
+  std::ranges::sort(came_);
+  for (const store::RowRef ref : here_) {
+    if (!std::ranges::binary_search(came_, ref)) drop_row(r, ref);
   }
   return true;
 }
@@ -247,8 +248,7 @@ bool FillReceiver::take_row(Replica& r, Reader& in) {
   const std::uint64_t hash = shape.hash(key);
   const store::RowRef ref = here_.empty() ? 0 : r.rows.find(key, hash);
   if (ref != 0) {
-    const auto place = std::lower_bound(here_.begin(), here_.end(), ref);
-    if (place != here_.end() && *place == ref) came_[static_cast<std::size_t>(place - here_.begin())] = true;
+    came_.push_back(ref);
     if (r.rows.row(ref)->sequence == sequence && r.rows.image(ref) == image) return true;
   }
   if (replicas_.put(r, key, hash, image, sequence) != Error::ok) context_.out_of_memory = true;

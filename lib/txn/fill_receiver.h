@@ -63,8 +63,8 @@ class FillReceiver {
   std::set<FragmentRef> begun_;      // have asked in their present view, and are not filled
   FragmentRef unasked_;              // no replica before this one has to ask
   mutable FragmentRef unfilled_;     // no replica before this one is to be filled
-  std::vector<store::RowRef> here_;  // scratch: our rows of the range, sorted
-  std::vector<bool> came_;           // scratch: which of them the primary has, too
+  std::vector<store::RowRef> here_;  // scratch: our rows of the range
+  std::vector<store::RowRef> came_;  // of those, the rows that the primary has, too
   Writer changes_;                   // scratch: for the redo log, after space for a RecordHead
 };
 
