@@ -1,5 +1,6 @@
 #include "base/hash.h"
 
+#define XXH_INLINE_ALL  // most inputs are so short that the call into the library costs as much as the hash
 #include <xxhash.h>
 
 #include <array>

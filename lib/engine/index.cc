@@ -1,5 +1,7 @@
 #include "engine/index.h"
 
+#include "base/bits.h"
+
 #include <algorithm>
 #include <cstring>
 #include <utility>
@@ -156,7 +158,7 @@ void HashIndex::halve_directory() {
 
 unsigned HashIndex::count(const Segment& s) noexcept {
   unsigned n = 0;
-  for (const Line& b : s.line) n += static_cast<unsigned>(std::popcount(b.used));
+  for (const Line& b : s.line) n += count_bits(b.used);
   return n;
 }
 
@@ -201,9 +203,10 @@ bool HashIndex::erase(std::uint32_t h, RowRef ref) {
         pull_back(s, home_no);
       }
       // Checking whether the segment can be joined costs a walk over it, so only one line in eight does that when it
-      // becomes empty.
-      if (b.used == 0 && home_no % 8 == 0) [[unlikely]]
-        try_join(h);
+      // becomes empty, and only if its neighbours are sparse too.
+      if (b.used == 0 && home_no % 8 == 0) [[unlikely]] {
+        if (count_bits(s.line[home_no + 1].used) + count_bits(s.line[home_no + 2].used) <= kEntries / 2) try_join(h);
+      }
       if (entries_ == 0) [[unlikely]] {
         std::vector<Entry> none;
         while (take_segment(none)) {

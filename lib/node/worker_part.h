@@ -28,7 +28,7 @@ class WorkerPart final : public env::Part, private reorg::RowAccess, private reo
   void set_epoch(Epoch epoch);
   void obey(const Directive& w);
   // A few messages at once, so that their rows are fetched together.
-  static constexpr std::size_t kRun = 16;
+  static constexpr std::size_t kRun = 64;
   void take(const wire::Message* m, std::size_t n, env::LinkId link, NodeId from);
   void run();
   // The state after the step, and what else is new. Details only when they are requested, or due and wanted.

@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <memory>
 
+#include "base/bits.h"
 #include "base/check.h"
 #include "base/prefetch.h"
 #include "env/limits.h"
@@ -62,7 +63,7 @@ class BucketSums {
   static unsigned index(const Chunk& c, std::uint16_t bucket) {
     if (c.present == ~std::uint64_t{0}) return bucket % 64;
     const std::uint64_t below = (std::uint64_t{1} << (bucket % 64)) - 1;
-    return static_cast<unsigned>(std::popcount(c.present & below));
+    return count_bits(c.present & below);
   }
   BucketSum& at(std::uint16_t bucket) {
     NDB_CHECK(bucket < limits::kBuckets);

@@ -17,8 +17,10 @@ inline constexpr std::size_t kIdleBytesMax = std::size_t{32} << 10;  // of a buf
 
 // Those that have grown beyond `most` also give up their memory.
 inline void clear_buffers(std::initializer_list<Writer*> buffers, std::size_t most) {
+#pragma GCC unroll 3
   for (Writer* w : buffers) {
-    if (w->capacity() > most) *w = Writer();
+    if (w->capacity() > most) [[unlikely]]
+      *w = Writer();
     w->clear();
   }
 }
@@ -107,6 +109,7 @@ struct Branch {
   Error first_error = Error::ok;
 
   bool moves_rows() const { return !direct && coordinator_node == 0; }
+  bool holds_nothing() const { return touched.empty() && wait_ticket == 0 && promised == 0 && promised_splits == 0; }
   bool commit_under_way() const {
     return state == BranchState::logging || state == BranchState::prepared || state == BranchState::finishing;
   }

@@ -31,7 +31,6 @@ std::uint32_t Participant::open(Replica& r, const TxnId& t) {
   context_.open++;
   r.branches++;
   Branch& branch = branches_[id];
-  branch.reset();
   branch.txn = t;
   branch.replica = &r;
   return id;
@@ -60,8 +59,8 @@ void Participant::end(std::uint32_t id, Slice slice) {
 
 // True: the branch is gone.
 bool Participant::undo_some(std::uint32_t id, Slice slice) {
-  if (!operations_.undo(id, slice)) return false;
   Branch& branch = branches_[id];
+  if (!branch.holds_nothing() && !operations_.undo(id, slice)) return false;
   branch.replica->undoing--;
   branch.replica->branches--;
   branch.reset();

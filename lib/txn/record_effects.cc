@@ -50,8 +50,9 @@ bool RecordEffects::apply_changes(Replica& r, Bytes changes, Sequence sequence, 
   Bytes rest = changes.substr(std::exchange(r.shown_bytes, 0));
   Bytes ahead = rest;
   ChangeView a;
+  next_change(ahead, &a);  // Replication has prefetched the first one
   const auto fetch_next = [&] {
-    if (!next_change(ahead, &a)) return false;
+    if (ahead.empty() || !next_change(ahead, &a)) return false;
     r.rows.prefetch(a.head.hash);
     r.rows.prefetch_sum(a.head.hash);
     return true;

@@ -1,6 +1,7 @@
 #include "txn/replication.h"
 
 #include <algorithm>
+#include <array>
 #include <set>
 
 #include "base/probe.h"
@@ -9,7 +10,7 @@
 namespace ndb::txn {
 
 namespace {
-constexpr int kAhead = 8;  // records whose rows are prefetched
+constexpr std::size_t kAhead = 16;  // records whose rows are prefetched together
 
 // The hash of the first row that becomes visible with a record, at a replica that applies it from its bytes.
 bool first_visible(const Replica& r, const RecordHead& h, Bytes body, std::uint64_t* hash) {
@@ -19,15 +20,18 @@ bool first_visible(const Replica& r, const RecordHead& h, Bytes body, std::uint6
   return true;
 }
 
-// Prefetches the row of the record at this position of the stream buffer. Returns the position after the record.
-std::uint64_t fetch_row_of(const Replica& r, std::uint64_t at) {
-  Bytes rest = r.buffer.view(at);
+// Prefetches what the next few records will change. A primary's branches have found their rows already.
+void prefetch_changes(const Replica& r, Sequence upto) {
+  std::array<std::uint64_t, kAhead> hashes;
+  std::size_t n = 0;
+  Bytes rest = r.buffer.view(r.buffer.begin()), body;
   RecordHead h;
-  Bytes body;
-  if (!next_record(rest, &h, &body)) return at;
-  std::uint64_t hash = 0;
-  if (first_visible(r, h, body, &hash)) r.rows.prefetch_row(hash);
-  return at + h.bytes;
+  for (auto left = std::min<Sequence>(upto - r.committed, kAhead); left > 0 && next_record(rest, &h, &body); left--) {
+    if (!first_visible(r, h, body, &hashes[n])) continue;
+    if (!r.is_primary()) r.rows.prefetch(hashes[n]);
+    r.rows.prefetch_sum(hashes[n++]);
+  }
+  for (std::size_t i = 0; i < n && !r.is_primary(); i++) r.rows.prefetch_row(hashes[i]);
 }
 
 // The position in the stream buffer after this record, which is committed or later.
@@ -196,11 +200,8 @@ void Replication::commit_to(Replica& r, Sequence upto) {
   constexpr std::uint64_t kBytesAtLeast = 8u << 10;
   const std::uint64_t from = r.buffer.begin();
   NDB_CHECK(upto <= r.appended);
-  const bool from_bytes = !r.is_primary();  // a primary's branches hold their rows; a backup prefetches them
-  std::uint64_t ahead = r.buffer.begin();
-  for (int i = 0; from_bytes && i < kAhead; i++) ahead = fetch_row_of(r, ahead);
-  while (r.committed < upto && (r.buffer.begin() < from + kBytesAtLeast || !context_.step_full())) {
-    if (from_bytes) ahead = fetch_row_of(r, ahead);
+  for (std::size_t n = 0; r.committed < upto && (r.buffer.begin() < from + kBytesAtLeast || !context_.step_full());) {
+    if (n++ % kAhead == 0) prefetch_changes(r, upto);
     if (!commit_next(r, Slice(context_))) break;
   }
   if (r.committed < upto) {

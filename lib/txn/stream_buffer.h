@@ -25,7 +25,7 @@ class StreamBuffer {
     if (start_ == buffer_.size()) {
       buffer_.clear();
       start_ = 0;
-    } else if (start_ > (std::size_t{1} << 20) && start_ > buffer_.size() / 2) {
+    } else if (start_ > kCachedBytes && start_ > 2 * size()) {
       std::size_t n = buffer_.size() - start_;
       std::memmove(buffer_.data(), buffer_.data() + start_, n);
       buffer_.truncate(n);
@@ -44,6 +44,9 @@ class StreamBuffer {
   }
 
  private:
+  // A busy stream is never empty. It begins again at the front this early, so that it stays in the processor's cache.
+  static constexpr std::size_t kCachedBytes = 16u << 10;
+
   Writer buffer_;
   std::size_t start_ = 0;
   std::uint64_t base_ = 0;
