@@ -427,6 +427,10 @@ std::uint64_t Peers::raft_of(env::LinkId id) const {
   return h != nullptr ? h->raft_id : 0;
 }
 bool Peers::known(env::LinkId id) const { return hello_of(id) != nullptr; }
+bool Peers::awaits_hello(env::LinkId id) const {
+  const Link* link = find(id);
+  return link != nullptr && !link->ours && link->stage == Stage::waiting;
+}
 wire::PeerKind Peers::kind_of(env::LinkId id) const {
   const wire::Hello* h = hello_of(id);
   NDB_CHECK(h != nullptr);

@@ -91,6 +91,9 @@ class Peers {
   // The peer's configuration, if it has refused this process as no_such_node; else 0.
   static std::uint64_t generation_of(const Change& refusal);
 
+  // Whether a certificate (null: there are none) allows its holder to act as this server.
+  static Failure check_server(const env::Identity* who, NodeId node);
+
   explicit Peers(Self self);
 
   const Self& self() const { return self_; }
@@ -125,6 +128,7 @@ class Peers {
   NodeId node_of(env::LinkId link) const;  // 0 also for API clients without an id
   std::uint64_t raft_of(env::LinkId link) const;
   bool known(env::LinkId link) const;                         // has said Hello
+  bool awaits_hello(env::LinkId link) const;                  // was accepted, and has said nothing
   wire::PeerKind kind_of(env::LinkId link) const;             // requires known(link)
   std::uint64_t session_of(env::LinkId link) const;           // API clients: TxnId::session; 0 else
   const std::string& address_of(env::LinkId link) const;      // the peer's address text; empty = unknown link

@@ -22,14 +22,14 @@ const char* kind_word(wire::PeerKind k) {
   return "a process";
 }
 
-Failure check_identity(const wire::Hello& hello, const env::Identity* who) {
-  if (who == nullptr || hello.kind == wire::PeerKind::api) return {};
-  if (!who->has(env::Right::join)) return {Error::not_authorised, who->lacks(env::Right::join)};
-  if (who->node == 0 || who->node == hello.node) return {};
-  return {Error::not_authorised, fmt::format("certificate '{}' is not one for node {}", who->name, hello.node)};
-}
-
 }  // namespace
+
+Failure Peers::check_server(const env::Identity* who, NodeId node) {
+  if (who == nullptr) return {};
+  if (!who->has(env::Right::join)) return {Error::not_authorised, who->lacks(env::Right::join)};
+  if (who->node == 0 || who->node == node) return {};
+  return {Error::not_authorised, fmt::format("certificate '{}' is not one for node {}", who->name, node)};
+}
 
 bool Peers::on_message(Time now, env::LinkId id, const wire::Message& message, env::Outbox& out) {
   Link* link = find(id);
@@ -73,7 +73,7 @@ void Peers::received_hello(Time now, env::LinkId id, Link& link, Bytes body, env
     return;
   }
   if (hello.kind == wire::PeerKind::api) hello.raft_id = 0;  // its end must not look like that of a member
-  Failure why = check_identity(hello, out.identity(id).get());
+  Failure why = hello.kind == wire::PeerKind::api ? Failure{} : check_server(out.identity(id).get(), hello.node);
   if (!why) why = check(hello);
   if (!why) why = check_fresh(now, hello, link);
   if (!why && hello.kind == wire::PeerKind::api && clients_ >= out.links_max - out.links_max / kKeptForNodes) {

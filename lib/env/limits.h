@@ -64,6 +64,13 @@ inline constexpr std::size_t kPartBytesFull = 2 * kReceiveBytes;  // waiting for
 // Links of a process, if it may open so many files. When all are in use, idle ones are closed for new ones
 // (EventKind::crowded).
 inline constexpr std::uint32_t kLinksMax = 16384;
+inline constexpr std::uint32_t kWorkerLinksOneIn = 16;  // of these may join workers of two data nodes (node/route.h)
+// On such a link, the receiver confirms messages after so many bytes or so much time. The sender gives the link up when
+// it has waited in vain.
+inline constexpr std::size_t kWorkerLinkConfirmBytes = std::size_t{32} << 10;
+inline constexpr Time kWorkerLinkLook = 100 * kMillisecond;
+inline constexpr Time kWorkerLinkPatience = kSecond;
+static_assert(kWorkerLinkPatience >= 4 * kWorkerLinkLook);
 inline constexpr std::size_t kUnsentBytesMax = std::size_t{256} << 20;    // a peer with more unread data is cut off
 inline constexpr std::size_t kBufferedBytesMax = std::size_t{256} << 20;  // on all links of a restricted certificate
 inline constexpr std::size_t kAcceptsPerRound = 64;

@@ -24,6 +24,8 @@ inline constexpr std::uint8_t kLevelWithRevisions = 7;  // of tables
 
 inline constexpr std::uint8_t kLevelWithSeals = 8;
 
+inline constexpr std::uint8_t kLevelWithWorkerLinks = 9;  // between data nodes
+
 inline constexpr std::uint8_t kLevelWithDurableNotes = 9;    // the redo log notes the last durable epoch
 inline constexpr std::uint8_t kLevelWithFencedCopies = 9;    // a reorganisation refuses rows that arrive too late
 inline constexpr std::uint8_t kLevelWithSpareCopies = 9;     // a group that holds only copies may be lost

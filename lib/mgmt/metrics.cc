@@ -227,6 +227,8 @@ void work_metrics(MetricsPage& page, const MetricsInput& in, const std::vector<D
     page.add({{"node", id}, {"kind", "scan"}}, s.scan_time);
   });
   number(Metric::node_replication_records, &Statistics::stream_records);
+  number(Metric::node_worker_links, &Statistics::worker_links);
+  number(Metric::node_relayed_messages, &Statistics::relayed_messages);
   number(Metric::node_replication_pending, &Statistics::unacknowledged_bytes);
   each(Metric::node_feed_lag, [&](const std::string& id, const Statistics& s) {
     page.add({{"node", id}}, seconds_text(static_cast<Time>(s.feed_lag_ms) * kMillisecond));

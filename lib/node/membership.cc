@@ -27,6 +27,7 @@ bool is_lost(const meta::Catalog& c, GroupId id) {
 void Node::on_catalog(std::shared_ptr<const meta::Catalog> catalog) {
   if (catalog != context_.catalog) peers_.update(catalog);  // else it is the stored snapshot, and Peers knows more
   context_.catalog = std::move(catalog);
+  worker_links_.catalog_changed();
   if (epoch_ <= context_.catalog->durable_epoch) {  // a decision in a durable epoch would be lost with it, undetected
     raise_epoch(context_.catalog->durable_epoch + 1);
   }

@@ -98,7 +98,7 @@ void Node::step(Time now, const env::Event& event, env::Outbox& out) {
       begin_stop(kExitStop, true);
       break;
     default:
-      peers_.on_event(now, event, out);
+      if (!peers_.on_event(now, event, out)) worker_links_.on_event(event);
       break;
   }
   plane_.run();
@@ -115,6 +115,7 @@ void Node::step(Time now, const env::Event& event, env::Outbox& out) {
   continue_stop();
   heartbeat();
   reports_.send_due();
+  worker_links_.tick();
   plane_.finish();
   if (workers_.any([](const Status& s) { return s.out_of_memory; })) {
     die("DataMemory is too small for the rows of this node; raise it (a stopped cluster needs its nodes for that: "
@@ -162,7 +163,7 @@ void Node::dispatch(Bytes payload, env::LinkId link, NodeId from) {
 }
 
 void Node::on_control(const wire::Message& m, env::LinkId link) {
-  if (plane_.on_message(link, m)) return;
+  if (worker_links_.on_message(link, m) || plane_.on_message(link, m)) return;
   switch (static_cast<wire::Type>(m.type)) {
     case wire::Type::heartbeat_ok: {
       Reader r(m.body);
@@ -178,6 +179,10 @@ void Node::on_control(const wire::Message& m, env::LinkId link) {
     }
     case wire::Type::alive:
       return peer_watch_.heard(sender(link));
+    case wire::Type::worker_link_state:
+      if (const NodeId from = sender(link); from != 0 && !workers_.alone() && m.to < workers_.size())
+        workers_.pass_on(m, link, from);
+      return;
     case wire::Type::node_order:
       on_order(m, link);
       return;
@@ -227,6 +232,7 @@ void Node::on_peer_change(const control::Peers::Change& c) {
     if (c.kind == Kind::up) workers_.tell_all({.kind = Directive::Kind::node_up, .node = c.node, .link = c.link});
     if (c.kind == Kind::down) workers_.tell_all({.kind = Directive::Kind::node_down, .node = c.node});
   }
+  worker_links_.on_peer_change(c);
   if (c.peer == wire::PeerKind::api) {
     workers_.client_changed(c);
     reports_.clients_changed();

@@ -22,6 +22,7 @@
 #include "node/start_progress.h"
 #include "node/memory_budget.h"
 #include "node/peer_watch.h"
+#include "node/worker_links.h"
 
 namespace ndb::node {
 
@@ -47,6 +48,8 @@ class Node : public env::Machine, private control::Plane::Owner {
   const control::Driver& driver() const { return plane_.driver(); }
   std::size_t workers() const { return workers_.size(); }
   const txn::Worker& worker(std::size_t i) const { return workers_[i].part->worker(); }
+  std::size_t worker_links() const { return workers_.peer_links(); }  // to workers of other data nodes
+  std::uint64_t relayed_messages() const { return workers_.relayed(); }
   bool in_sync() const { return context_.in_sync(); }
   bool stopping() const { return stop_ != Stop::no; }
   // That it serves, or which nodes it waits for when it cannot continue alone. Empty: its start is under way.
@@ -109,6 +112,7 @@ class Node : public env::Machine, private control::Plane::Owner {
   EpochOrders epoch_orders_{context_};
   PeerWatch peer_watch_{context_};
   DiskWatch disk_watch_{context_};
+  WorkerLinks worker_links_{context_};
 
   std::shared_ptr<const meta::Catalog> expected_;  // by the stored log, until the first step
   std::uint64_t state_told_ = 0;

@@ -16,6 +16,9 @@
 // with that parcel. So the worker sees the link's messages in order, and nothing of the number's earlier holders after
 // them. A later epoch in these messages moves the worker to that epoch by itself; its parcels tell the node before
 // anything else.
+//
+// Links to workers of other data nodes (route.h) come last in their parcel, and only while their node is up. So a
+// worker gets them between the directives `node_up` and `node_down` of the connection that they belong to.
 #pragma once
 #include <memory>
 #include <set>
@@ -25,6 +28,7 @@
 
 #include "env/machine.h"
 #include "meta/catalog.h"
+#include "node/route.h"
 #include "reorg/messages.h"
 #include "txn/worker.h"
 
@@ -81,10 +85,11 @@ struct Status {
   std::uint64_t flush_awaited = 0;  // the tag of the oldest one
   std::uint64_t fetched_rows = 0;
   std::uint32_t own_links = 0;                            // of clients
+  std::uint32_t peer_links = 0;                           // in use, to workers of other nodes
   std::vector<std::pair<NodeId, std::uint32_t>> awaited;  // joining nodes, as of txn::Worker
   std::vector<TableId> indexing;                          // tables with unfinished ordered indexes
   bool filled = false;
-  bool quiet = false;
+  bool quiet = false;  // it takes nothing new, and nothing is open
   bool recovered = false;
   bool damaged = false;
   bool disk_failed = false;
@@ -112,6 +117,7 @@ struct ToWorker : env::Parcel {
   std::uint64_t mark = 0;
   Epoch epoch = 0;
   std::vector<Directive> directives;
+  std::vector<WorkerLink> peer_links;  // they are among env::Parcel::links
   Writer bytes;
   std::vector<std::unique_ptr<FromWorker>> empties;  // buffers that go round
 };
@@ -128,6 +134,8 @@ struct FromWorker : env::Parcel {
   Writer bytes;
   Writer others;  // messages to other workers of this node
   std::vector<std::pair<env::Severity, std::string>> logs;
+  std::vector<WorkerLink> ended_links;  // these two as in Route::Context
+  std::vector<NodeId> confused;
   bool has_details = false;
   Details details;
   bool has_backup = false;

@@ -74,6 +74,7 @@ void Reports::send_statistics() {
   s.node_links = peers_.links(wire::PeerKind::data).size();
   s.client_links = peers_.links(wire::PeerKind::api).size();
   s.management_links = servers.size();
+  s.relayed_messages = context_.workers.relayed();
   for (const WorkerProxy& w : context_.workers) {
     const txn::WorkerCounters& c = w.details.counters;
     s.reads += c.reads;
@@ -88,6 +89,7 @@ void Reports::send_statistics() {
     s.fetched_rows += c.fetched_rows;
     s.moved_rows += c.moved_rows;
     s.client_links += w.status.own_links;
+    s.worker_links += w.status.peer_links;
     s.read_time += c.read_time;
     s.transaction_time += c.transaction_time;
     s.scan_time += c.scan_time;

@@ -34,6 +34,16 @@ void WorkerPart::set_state(std::uint64_t state) {
   worker_.persistence().set_stalled((state & kStalled) != 0);
 }
 
+void WorkerPart::set_catalog(const std::shared_ptr<const meta::Catalog>& catalog) {
+  settled_version_ = version();
+  catalog_ = catalog;
+  worker_.set_catalog(catalog);
+  mover_.set_catalog(now_, catalog);
+  passes_.set_catalog(catalog);
+  const meta::Node* self = catalog->node(options_.node);
+  joining_ = self != nullptr && self->state == meta::NodeState::joining;
+}
+
 void WorkerPart::obey(const Directive& w) {
   using Kind = Directive::Kind;
   switch (w.kind) {
@@ -55,16 +65,9 @@ void WorkerPart::obey(const Directive& w) {
       worker_.node_down(w.node);
       mover_.node_down(w.node);
       break;
-    case Kind::catalog: {
-      settled_version_ = version();
-      catalog_ = w.catalog;
-      worker_.set_catalog(w.catalog);
-      mover_.set_catalog(now_, w.catalog);
-      passes_.set_catalog(w.catalog);
-      const meta::Node* self = w.catalog->node(options_.node);
-      joining_ = self != nullptr && self->state == meta::NodeState::joining;
+    case Kind::catalog:
+      set_catalog(w.catalog);
       break;
-    }
     case Kind::state:
       set_state(w.a);
       break;
@@ -91,7 +94,8 @@ void WorkerPart::obey(const Directive& w) {
       epoch_step_begun_ = false;
       break;
     case Kind::no_new:
-      worker_.set_stopping(w.a != 0);
+      stopping_ = w.a != 0;
+      worker_.set_stopping(stopping_);
       break;
     case Kind::stored:
       worker_.on_disk(w.a, w.status);
@@ -120,19 +124,6 @@ void WorkerPart::take(const wire::Message* m, std::size_t n, env::LinkId link, N
       worker_.on_message(m[i], link, from);
     }
   }
-}
-
-void WorkerPart::take_all(Bytes payload, env::LinkId link, NodeId from) {
-  wire::Message run[kRun];
-  std::size_t n = 0;
-  bool damaged = false;
-  while (wire::next_message(payload, &run[n], &damaged)) {
-    if (++n < kRun) continue;
-    take(run, n, link, from);
-    n = 0;
-  }
-  NDB_CHECK(!damaged);  // the node has looked at each
-  take(run, n, link, from);
 }
 
 // ---- the end of a step
@@ -245,13 +236,14 @@ void WorkerPart::tell_status(Status* s) const {
     s->durable_wanted = std::max(s->durable_wanted, lacked);
     s->filled = false;
   }
-  s->quiet = worker_.quiet();
+  s->quiet = stopping_ && worker_.quiet();  // otherwise each write would change the status and wake the node
   s->damaged = worker_.persistence().files_damaged();
   s->disk_failed = worker_.persistence().disk_failed();
   s->flush_awaited = worker_.persistence().flush_awaited();
   s->disk_full = worker_.persistence().disk_full();
   s->out_of_memory = worker_.out_of_memory();
   s->own_links = own_links_;
+  s->peer_links = routes_.direct();
   s->awaited = worker_.awaited();
   s->indexing = worker_.indexing();
 }

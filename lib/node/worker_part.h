@@ -1,5 +1,6 @@
 // A worker with its mover: everything of a node that touches rows. The only worker of a node is stepped by the node, in
-// its thread; several are parts (env/machine.h), spoken to by parcels (parcel.h) and by clients on links of their own.
+// its thread; several are parts (env/machine.h), spoken to by parcels (parcel.h), and on links of their own by
+// clients and by the workers of other data nodes (routes.h).
 //
 // One step: begin, then directives and messages in order, then run.
 #pragma once
@@ -9,6 +10,7 @@
 
 #include "node/fragment_passes.h"
 #include "node/parcel.h"
+#include "node/routes.h"
 #include "reorg/mover.h"
 #include "txn/worker.h"
 
@@ -41,12 +43,12 @@ class WorkerPart final : public env::Part, private reorg::RowAccess, private reo
 
  private:
   void set_state(std::uint64_t state);
+  void set_catalog(const std::shared_ptr<const meta::Catalog>& catalog);
   void run_loopback();
   void disk_progress();
   // Of the last catalog that all replicas obey.
   Version version() const { return worker_.roles_settled() ? worker_.catalog().version : settled_version_; }
   void epoch_progress();
-  void take_all(Bytes payload, env::LinkId link, NodeId from);
   void tell_status(Status* s) const;
   void tell_details(Details* d);
   void tell_backup(FromWorker* r);
@@ -55,8 +57,9 @@ class WorkerPart final : public env::Part, private reorg::RowAccess, private reo
   // worker_part_parcels.cc
   bool owns(env::LinkId link) const { return link < own_.size() && own_[link].here; }
   void hear(ToWorker& directives);
-  void client_came(const Directive& w);
-  void client_left(env::LinkId link);
+  void take_over(env::LinkId link, bool client, NodeId api_node);
+  void link_ended(env::LinkId link);
+  bool take_all(Bytes payload, env::LinkId link, NodeId from);
   void take_foreign(Bytes payload, env::LinkId link);
   void check_clients();
   FromWorker& next();
@@ -121,7 +124,8 @@ class WorkerPart final : public env::Part, private reorg::RowAccess, private reo
   Writer others_;  // of these, to other nodes
 
   std::uint64_t state_ = 0;  // the node's view of itself
-  bool joining_ = false;     // it fills replicas
+  bool stopping_ = false;
+  bool joining_ = false;  // it fills replicas
   wire::EpochStep epoch_step_ = wire::EpochStep::enter;
   Epoch epoch_closing_ = 0;
   std::uint64_t epoch_time_ms_ = 0;
@@ -137,10 +141,12 @@ class WorkerPart final : public env::Part, private reorg::RowAccess, private reo
   // as a part
   struct Own {
     bool here = false;
+    bool client = false;  // else a worker of another node
     NodeId api_node = 0;
   };
-  std::vector<Own> own_;  // by link: those whose sockets are ours
-  std::uint32_t own_links_ = 0;
+  std::vector<Own> own_;         // by link: those whose sockets are ours
+  std::uint32_t own_links_ = 0;  // of clients
+  Routes routes_{options_.node, options_.worker};
   std::size_t collected_ = 0;  // of the outbox's touched links: these are our own
   std::uint64_t heard_ = 0;
   Status told_;

@@ -1,4 +1,4 @@
-// A worker that is a part: directives of the node in, parcels out, and clients on links of its own.
+// A worker that is a part: directives of the node in, parcels out, and clients and other workers on links of its own.
 #include <algorithm>
 
 #include "base/probe.h"
@@ -13,6 +13,8 @@ void WorkerPart::step(Time now, const env::Event& event, env::Outbox& out) {
   if (event.kind == EventKind::parcel) directives.reset(static_cast<ToWorker*>(event.parcel->release()));
   Epoch epoch = epoch_;
   if (directives != nullptr) epoch = std::max(epoch, directives->epoch);
+  const NodeId peer = event.kind == EventKind::frame ? routes_.node_of(event.link) : NodeId{0};
+  if (peer != 0) epoch = std::max(epoch, event.epoch);  // however far: epochs order its decisions before ours
   if (event.kind == EventKind::frame && event.epoch > epoch && event.epoch - epoch < limits::kEpochLeapMax) {
     NDB_PROBE("worker.epoch_from_client");
     epoch = event.epoch;
@@ -20,6 +22,7 @@ void WorkerPart::step(Time now, const env::Event& event, env::Outbox& out) {
   out.epoch = epoch;
   collected_ = std::min(collected_, out.touched().size());  // output of earlier steps may have left
   begin(now, epoch, out);
+  routes_.begin(now, out);
   if (directives != nullptr) {
     hear(*directives);
     FromWorker& r = next();
@@ -29,13 +32,17 @@ void WorkerPart::step(Time now, const env::Event& event, env::Outbox& out) {
     directives->directives.clear();
     directives->bytes.clear();
     directives->links.clear();
+    directives->peer_links.clear();
     r.empties.push_back(std::move(directives));
   }
-  if (event.kind == EventKind::frame && owns(event.link)) take_foreign(event.data, event.link);
-  if (event.kind == EventKind::link_down) client_left(event.link);
+  if (peer != 0 && !take_all(event.data, event.link, peer)) routes_.close(event.link);
+  if (event.kind == EventKind::frame && owns(event.link) && own_[event.link].client)
+    take_foreign(event.data, event.link);
+  if (event.kind == EventKind::link_down) link_ended(event.link);
   run();
+  routes_.sort(collected_);
   collect();
-  out.wake_at(wake());
+  out.wake_at(std::min(wake(), routes_.wake()));
 }
 
 // ---- in
@@ -44,20 +51,43 @@ void WorkerPart::hear(ToWorker& directives) {
   heard_ = directives.mark;
   for (const Directive& w : directives.directives) {
     if (w.kind == Directive::Kind::messages) {
-      if (!owns(w.link)) out_->slot(w.link).unsent = w.backlog;
-      take_all(directives.bytes.view().substr(w.a, w.b - w.a), w.link, w.node);
+      if (!owns(w.link)) routes_.set_backlog(w.link, w.backlog);
+      const bool whole = take_all(directives.bytes.view().substr(w.a, w.b - w.a), w.link, w.node);
+      NDB_CHECK(whole);  // the node has looked at each
       continue;
     }
     // Output for a link that has closed, written before the worker knew it: it must not reach the number's next holder.
     if (w.kind == Directive::Kind::client_down) {
       forget_output(w.link);
-      client_left(w.link);  // it closed before it was ours
+      link_ended(w.link);  // it closed before it was ours
     }
     if (w.kind == Directive::Kind::node_down && links_[w.node] != 0) forget_output(links_[w.node]);
-    if (w.kind == Directive::Kind::client_here) client_came(w);
+    if (w.kind == Directive::Kind::node_down) routes_.node_down(w.node);
+    if (w.kind == Directive::Kind::node_up) routes_.node_up(w.node, w.link);
+    if (w.kind == Directive::Kind::client_here) take_over(w.link, true, w.node);
     obey(w);
     if (w.kind == Directive::Kind::catalog) check_clients();
   }
+  for (const WorkerLink& link : directives.peer_links) {
+    take_over(link.link, false, 0);
+    routes_.adopt(link);
+  }
+}
+
+// Messages that the node has passed on, or that a worker of the node `from` has sent. False: the rest is damaged.
+bool WorkerPart::take_all(Bytes payload, env::LinkId link, NodeId from) {
+  const env::LinkId answers = from != 0 && link != env::kSelf ? links_[from] : link;
+  wire::Message run[kRun];
+  std::size_t n = 0;
+  bool damaged = false;
+  while (wire::next_message(payload, &run[n], &damaged)) {
+    if (from != 0 && !routes_.admits(run[n], link, from)) continue;
+    if (++n < kRun) continue;
+    take(run, n, answers, from);
+    n = 0;
+  }
+  take(run, n, answers, from);
+  return !damaged;
 }
 
 // Messages of a client, which the node has not checked.
@@ -83,16 +113,19 @@ void WorkerPart::take_foreign(Bytes payload, env::LinkId link) {
   out_->close(link);
 }
 
-void WorkerPart::client_came(const Directive& w) {
-  if (w.link >= own_.size()) own_.resize(w.link + 1);
-  NDB_CHECK(!own_[w.link].here);
-  own_[w.link] = {true, w.node};
-  own_links_++;
+void WorkerPart::take_over(env::LinkId link, bool client, NodeId api_node) {
+  if (link >= own_.size()) own_.resize(link + 1);
+  NDB_CHECK(!own_[link].here);
+  own_[link] = {true, client, api_node};
+  own_links_ += client ? 1 : 0;
 }
 
-void WorkerPart::client_left(env::LinkId link) {
+void WorkerPart::link_ended(env::LinkId link) {
   if (!owns(link)) return;
-  own_[link] = {};
+  // Its number may return as one of the node's before this round ends, and collect() must then see it.
+  out_->slot(link).bytes.clear();
+  collected_ = 0;
+  if (!std::exchange(own_[link], {}).client) return routes_.link_down(link);
   own_links_--;
   worker_.client_down(link);
 }
@@ -165,10 +198,11 @@ std::unique_ptr<env::Parcel> WorkerPart::parcel() {
   tell(&r, r.answers != 0 || joining_ || !worker_.persistence().recovered());
   r.epoch = epoch_;
   if (r.answers == 0 && r.pieces.empty() && others_.empty() && r.logs.empty() && !r.has_job && !r.has_backup &&
-      r.passes.empty() && !r.has_details && r.status == told_) {
+      r.passes.empty() && !r.has_details && r.status == told_ && !routes_.has_news()) {
     return nullptr;
   }
   std::swap(r.others, others_);
+  routes_.take_news(&r.ended_links, &r.confused);
   told_ = r.status;
   return std::move(next_);
 }

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/text.h"
+
 namespace ndb::node {
 
 Workers::Workers(const NodeOptions& options, control::Peers& peers) : options_(options), peers_(peers) {
@@ -94,6 +96,7 @@ bool Workers::heard(std::uint64_t mark) const {
 
 // Its bytes are appended to those before it.
 void Workers::pass_on(const wire::Message& m, env::LinkId link, NodeId from) {
+  relayed_ += from != 0 && link != env::kSelf ? 1 : 0;
   ToWorker& next = next_for(all_[m.to]);
   const std::size_t at = next.bytes.size();
   next.bytes.raw(Bytes(m.body.data() - wire::kMessageHeaderBytes, wire::kMessageHeaderBytes + m.body.size()));
@@ -151,13 +154,18 @@ void Workers::client_changed(const control::Peers::Change& c) {
 std::unique_ptr<env::Parcel> Workers::parcel_for(std::size_t part) {
   WorkerProxy& w = all_[part];
   if (w.under_way == kUnderWayMax) return nullptr;
-  if ((!w.next || w.next->directives.empty()) && w.told_epoch == epoch_) return nullptr;
+  const auto its = [&](const WorkerLink& link) { return link.ours == part; };
+  const bool links = std::ranges::any_of(arriving_, its);
+  if ((!w.next || w.next->directives.empty()) && w.told_epoch == epoch_ && !links) return nullptr;
   ToWorker& next = next_for(w);
   next.mark = mark_;
   next.epoch = w.told_epoch = epoch_;
   next.empties.swap(w.empties);
   std::erase_if(next.links, [&](env::LinkId link) { return !peers_.known(link); });  // closed in this same step
   for (env::LinkId link : next.links) peers_.forget(link);
+  std::ranges::copy_if(arriving_, std::back_inserter(next.peer_links), its);
+  std::erase_if(arriving_, its);
+  for (const WorkerLink& link : next.peer_links) next.links.push_back(link.link);
   w.under_way++;
   return std::move(w.next);
 }
@@ -165,6 +173,28 @@ std::unique_ptr<env::Parcel> Workers::parcel_for(std::size_t part) {
 bool Workers::behind() const {
   return std::any_of(begin(), end(),
                      [](const WorkerProxy& w) { return w.next && w.next->bytes.size() > limits::kPartBytesFull; });
+}
+
+// ---- their links to other workers
+
+void Workers::link_ended(env::LinkId link) {
+  const auto found = std::ranges::find(arriving_, link, &WorkerLink::link);
+  if (found == arriving_.end()) return;
+  ended_links_.push_back(*found);
+  arriving_.erase(found);
+}
+
+void Workers::close_links_to(NodeId node) {
+  for (const WorkerLink& link : arriving_) {
+    if (link.node == node) out_->close(link.link);
+  }
+  std::erase_if(arriving_, [&](const WorkerLink& link) { return link.node == node; });
+}
+
+std::size_t Workers::peer_links() const {
+  std::size_t n = arriving_.size();
+  for (const WorkerProxy& w : all_) n += w.status.peer_links;
+  return n;
 }
 
 // ---- from the workers
@@ -179,6 +209,13 @@ Epoch Workers::on_parcel(const env::Event& event) {
   const Epoch epoch = r->epoch;  // raised by its clients; its output carries that epoch
   send_pieces(*r);
   for (auto& [severity, text] : r->logs) out_->log(severity, std::move(text));
+  ended_links_.insert(ended_links_.end(), r->ended_links.begin(), r->ended_links.end());
+  for (const NodeId node : r->confused) {
+    if (peers_.link_of(node) == 0) continue;
+    out_->log(env::Severity::warning,
+              fmt::format("node {}: messages of node {} are out of sequence, link closed", options_.node, node));
+    out_->close(peers_.link_of(node));
+  }
   Bytes rest = r->others.view();
   wire::Message m;
   bool damaged = false;

@@ -68,6 +68,14 @@ class Workers {
   std::unique_ptr<env::Parcel> parcel_for(std::size_t part);
   bool behind() const;  // too much input waits for a part
 
+  // --- their links to the workers of other data nodes (worker_links.h)
+  void give_link(const WorkerLink& link) { arriving_.push_back(link); }  // with the worker's next parcel
+  void link_ended(env::LinkId link);                                     // perhaps one that waits for that parcel
+  void close_links_to(NodeId node);                                      // those that wait
+  std::vector<WorkerLink> take_ended_links() { return std::exchange(ended_links_, {}); }
+  std::size_t peer_links() const;                     // in use, or waiting
+  std::uint64_t relayed() const { return relayed_; }  // messages from other data nodes that pass_on() has got
+
   // --- from them
   Epoch on_parcel(const env::Event& event);  // the epoch that its worker is in
   // Their reports on the running job as one. False: one has not seen the present phase yet, and will report later.
@@ -109,6 +117,8 @@ class Workers {
   std::vector<std::uint64_t> link_since_;  // by link: the mark of its peer's Hello
   std::set<env::LinkId> congested_;        // a worker believes so until it is told otherwise
   News news_;
+  std::vector<WorkerLink> arriving_, ended_links_;
+  std::uint64_t relayed_ = 0;
 };
 
 }  // namespace ndb::node

@@ -29,6 +29,10 @@ Cluster::Cluster(World& world, std::uint64_t seed, ClusterSettings settings)
   };
   operator_process_ = world_.add(std::move(s));
   processes_.emplace_back();
+  // Nodes recover from this with a new link, so no workload would notice it.
+  world_.on_log = [this](ProcessId, env::Severity, const std::string& text) {
+    if (text.find("are out of sequence") != std::string::npos) world_.fail(text);
+  };
 }
 
 std::string Cluster::config_text() const {
@@ -105,8 +109,8 @@ void Cluster::add_data(NodeId id) {
       o.servers.push_back({0, host("m", i + 1), kManagementPort});
     o.address = host("n", id);
     o.port = kDataPort;
-    o.workers = settings_.workers;
-    o.worker_links = settings_.worker_links;
+    o.workers = settings_.workers_of(id);
+    o.worker_links = settings_.worker_links_of(id);
     o.generation = newest()->generation;  // which its program would have read
     o.tables_at_once = settings_.tables_at_once;
     o.slice_rows = settings_.slice_rows;
@@ -126,14 +130,14 @@ void Cluster::add_data(NodeId id) {
   processes_.emplace_back();
   processes_[p].disk = std::make_unique<LogDisk>(world_, prng_.next());
   processes_[p].disk->attach(p);
-  for (WorkerId w = 0; w < settings_.workers; w++) {
+  for (WorkerId w = 0; w < settings_.workers_of(id); w++) {
     processes_[p].backups.push_back(std::make_unique<MemoryBackups>(world_, backup_parts_, id, w));
     processes_[p].backups.back()->attach(p);
   }
   if (settings_.diskless) return;
   const store::RedoLayout layout{store::RedoLayout::kHeaderBytes + (std::uint64_t{settings_.redo_file_kib} << 10),
                                  settings_.redo_files};
-  processes_[p].rows = std::make_unique<RowDisks>(world_, prng_.next(), settings_.workers, layout);
+  processes_[p].rows = std::make_unique<RowDisks>(world_, prng_.next(), settings_.workers_of(id), layout);
   if (settings_.full_disks) processes_[p].rows->may_fill_up();
   processes_[p].rows->attach(p);
 }
@@ -340,13 +344,14 @@ bool Cluster::may(Fault f, ProcessId p) const {
 
 void Cluster::hang_disks(ProcessId p, std::uint32_t disks) {
   world_.remark(fmt::format("{}: the disks {:#x} hang", world_.name(p), disks));
-  for (WorkerId w = 0; processes_[p].rows && w < settings_.workers; w++)
+  for (WorkerId w = 0; processes_[p].rows && w < processes_[p].backups.size(); w++)
     processes_[p].rows->set_hung(w, (disks >> w & 1u) != 0);
   processes_[p].disk->set_hung((disks & kLogDisk) != 0);
 }
 
 NemesisOptions Cluster::nemesis_options() {
   NemesisOptions o;
+  o.worker_links = settings_.worker_links && settings_.workers > 1;
   o.victims = management_;
   o.victims.insert(o.victims.end(), data_.begin(), data_.end());
   o.bystanders = clients_;

@@ -29,7 +29,8 @@ struct ClusterSettings {
   std::uint32_t groups = 1;  // node groups of the first start
   std::uint32_t spares = 0;  // data nodes with NodeGroup=65536
   std::uint8_t workers = 1;
-  bool worker_links = false;  // several workers: each takes clients on links of its own
+  bool worker_links = false;  // several workers: each has links of its own, to clients and to other workers
+  bool uneven = false;  // every second node has two workers instead of more, and those of every third share a thread
   std::uint32_t lock_wait_ms = 300;
   bool diskless = false;  // rows in memory only: a group lives as long as one of its members
   bool before_images = false;
@@ -43,6 +44,8 @@ struct ClusterSettings {
   std::uint32_t disk_timeout_ms =
       0;                        // TimeBetweenGlobalCheckpointsTimeout; 0 = the default, and the nemesis hangs no disk
   const char* parameters = "";  // further lines of [ndbd default]
+  std::uint8_t workers_of(NodeId id) const { return uneven && id % 2 == 0 && workers > 2 ? std::uint8_t{2} : workers; }
+  bool worker_links_of(NodeId id) const { return worker_links && !(uneven && id % 3 == 0); }
   static ClusterSettings draw(Prng& prng);
 };
 

@@ -24,6 +24,7 @@ ClusterSettings ClusterSettings::draw(Prng& prng) {
   if (s.workers == 4 && s.epoch_ms % 2 == 0) s.workers = 3;
   if (s.management == 3 && s.epoch_ms % 5 == 0) s.management = 2;
   if (s.epoch_ms % 7 < 3) s.disk_timeout_ms = 1000 + s.lock_wait_ms;
+  s.uneven = s.workers > 1 && s.epoch_ms % 11 < 3;
   s.full_disks = true;
   return s;
 }

@@ -4,9 +4,9 @@
 
 namespace ndb::sim {
 namespace {
-const char* const kNames[kFaults] = {"kill",      "power",  "pause",       "cut_pair", "cut_one_way",
-                                     "isolate",   "halves", "break_links", "slow",     "spikes",
-                                     "slow_disk", "crowd",  "lose_files",  "starve",   "hung_disk"};
+const char* const kNames[kFaults] = {"kill",       "power",       "pause",     "cut_pair", "cut_one_way", "isolate",
+                                     "halves",     "break_links", "slow",      "spikes",   "slow_disk",   "crowd",
+                                     "lose_files", "starve",      "hung_disk", "one_link"};
 constexpr Time kMeanLeast = 300 * kMillisecond;
 // A node that was silent for a while may have been declared dead before any process knows it; the news of a death takes
 // as long.
@@ -21,8 +21,9 @@ Nemesis::Nemesis(World& world, std::uint64_t seed, NemesisOptions options)
   Prng later_faults(seed ^ 0x737461727665u);  // separate draws, so that a seed keeps its earlier faults
   for (std::size_t f = 0; f < kFaults; f++) {
     Prng& prng = f < static_cast<std::size_t>(Fault::starve) ? prng_ : later_faults;
-    bool active = prng.chance(share);
-    Time mean = kMeanLeast << prng.below(5);
+    const bool one_link = f == static_cast<std::size_t>(Fault::one_link);  // mild, so it comes more often
+    const bool active = prng.chance(one_link ? 2 * share : share) && (!one_link || options_.worker_links);
+    Time mean = (one_link ? kMeanLeast / 8 : kMeanLeast) << prng.below(5);
     mean = static_cast<Time>(static_cast<double>(mean) / options_.intensity);
     const bool possible = (f != static_cast<std::size_t>(Fault::crowd) || options_.crowd) &&
                           (f != static_cast<std::size_t>(Fault::lose_files) || options_.lose_files) &&
@@ -130,6 +131,8 @@ void Nemesis::strike(Fault f) {
       return;
     case Fault::hung_disk:
       return strike_disks(p);
+    case Fault::one_link:
+      return strike_link(p);
     case Fault::pause: {
       Time stop = lasts(kMillisecond, 3 * kSecond);
       if (!world_.running(p) || world_.paused(p) || is_protected(p) || !may(f, p)) return;
@@ -262,6 +265,24 @@ void Nemesis::strike_network(Fault f) {
   }
   struck_++;
   cut_for(duration, std::move(pairs));
+}
+
+// The loss of a workers' link costs no node its place, so it may also hit those that are protected.
+void Nemesis::strike_link(ProcessId a) {
+  const ProcessId b = pick(options_.victims);
+  const bool of_nodes = prng_.chance(0.05);
+  if (a == b || (of_nodes && (is_protected(a) || is_protected(b)))) return;
+  const auto ends = of_nodes ? Network::Between::machines : Network::Between::parts;
+  const Time hangs = prng_.chance(0.5) ? lasts(kMillisecond, 5 * kSecond) : 0;
+  Network& network = world_.network();
+  if (!(hangs != 0 ? network.hang_link(a, b, ends, hangs, prng_.chance(0.5)) : network.break_link(a, b, ends))) return;
+  if (of_nodes) {
+    disturb(a, hangs);
+    disturb(b, hangs);
+  }
+  world_.remark(fmt::format("{} between {} and {} {}", of_nodes ? "the link" : "a workers' link", world_.name(a),
+                            world_.name(b), hangs != 0 ? "hangs for " + time_text(hangs) + " s" : "breaks"));
+  struck_++;
 }
 
 void Nemesis::cut_for(Time duration, std::vector<std::pair<ProcessId, ProcessId>> pairs) {

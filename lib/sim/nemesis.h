@@ -27,8 +27,9 @@ enum class Fault : std::uint8_t {
   lose_files,   // a process dies, and its files are gone
   starve,       // a process is run for moments only, with 50 ms to 2 s between them, for seconds
   hung_disk,    // some or all disks of a process complete nothing for seconds
+  one_link,     // a single connection breaks or hangs: one between two workers, or the one between their nodes
 };
-inline constexpr std::size_t kFaults = 15;
+inline constexpr std::size_t kFaults = 16;
 
 struct NemesisOptions {
   std::vector<ProcessId> victims;     // of everything
@@ -46,6 +47,7 @@ struct NemesisOptions {
   std::function<void(ProcessId, std::uint32_t)> hang_disks;
   // Starts a killed process again; null = World::start.
   std::function<void(ProcessId)> start;
+  bool worker_links = false;                    // workers have links to each other
   std::uint32_t allowed = (1u << kFaults) - 1;  // faults that may be drawn, by bit
   double intensity = 1.0;                       // how often, as a factor
 };
@@ -64,6 +66,7 @@ class Nemesis {
   void plan(std::size_t fault);
   void strike(Fault f);
   void strike_network(Fault f);
+  void strike_link(ProcessId a);
   ProcessId pick(const std::vector<ProcessId>& from) { return from[prng_.below(from.size())]; }
   ProcessId pick_any();
   Time lasts(Time least, Time most);

@@ -10,7 +10,8 @@
 namespace ndb::sim {
 namespace {
 constexpr std::size_t kKernelBuffer = std::size_t{256} << 10;
-constexpr Time kLinger = 1 * kMillisecond;  // most until a machine's own close() is answered with link_down
+constexpr Time kLinger = 1 * kMillisecond;     // most until a machine's own close() is answered with link_down
+constexpr Time kHangLook = 50 * kMillisecond;  // whether heal_all() has ended the hang of a connection
 }  // namespace
 
 Network::Network(World& world, std::uint64_t seed) : world_(world), prng_(seed) {}
@@ -87,6 +88,10 @@ void Network::pipe_due(std::uint32_t connection, std::uint32_t life, unsigned di
     return;
   }
   if (p.items.front().at > world_.now()) return schedule(connection, direction);
+  if (p.hangs_until > world_.now()) {
+    p.items.front().at = std::min(p.hangs_until, world_.now() + kHangLook);
+    return schedule(connection, direction);
+  }
   if (is_cut(from.process, to.process)) {
     p.stalled = true;
     await_acknowledgement(connection, direction);

@@ -16,6 +16,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -51,6 +52,10 @@ class Network {
   bool is_cut(ProcessId from, ProcessId to) const;
   // Breaks the connections between two processes, all or a random choice; tails are lost.
   std::size_t break_links(ProcessId a, ProcessId b, double chance);
+  // Faults of a single connection between two processes, chosen at random. False: they have no such connection.
+  enum class Between : std::uint8_t { machines, parts };  // who reads it, at both ends
+  bool break_link(ProcessId a, ProcessId b, Between ends);
+  bool hang_link(ProcessId from, ProcessId to, Between ends, Time duration, bool both_ways);  // and loses nothing
   void slow(ProcessId p, Time extra) { slow_[p] = extra; }  // everything to and from p takes this much longer
   std::size_t links() const;
 
@@ -79,7 +84,8 @@ class Network {
   };
   struct Pipe {  // from end d to end 1-d of its connection
     std::deque<Item> items;
-    Time last = 0;             // when the newest item arrives: the next one not before
+    Time last = 0;  // when the newest item arrives: the next one not before
+    Time hangs_until = 0;
     bool scheduled = false;    // the world's queue holds an event for the first item
     bool stalled = false;      // the first item waits for a cut to heal
     bool unacked = false;      // items arrive, but the sender cannot know
@@ -117,6 +123,8 @@ class Network {
   };
   Connection* find(ProcessId p, env::LinkId link, unsigned* end);
   Connection* get(std::uint32_t connection, std::uint32_t life);
+  std::optional<std::uint32_t> pick_link(ProcessId a, ProcessId b, Between ends);
+  void break_connection(std::uint32_t connection);
   Time draw_delay(ProcessId from, ProcessId to);
   void push(std::uint32_t connection, unsigned direction, Item::Kind kind, std::string data, Epoch epoch = 0);
   void schedule(std::uint32_t connection, unsigned direction);

@@ -133,6 +133,7 @@ void Network::heal_all() {
   }
   for (std::uint32_t i = 0; i < connections_.size(); i++) {
     for (unsigned e = 0; e < 2; e++) {
+      connections_[i].pipe[e].hangs_until = 0;
       if (connections_[i].used && connections_[i].end[e].half_open) reset_by_peer(i, e, kSecond);
     }
   }
@@ -146,13 +147,49 @@ std::size_t Network::break_links(ProcessId a, ProcessId b, double chance) {
     ProcessId x = c.end[0].process, y = c.end[1].process;
     if (!((x == a && y == b) || (x == b && y == a)) || !prng_.chance(chance)) continue;
     broken++;
-    for (unsigned d = 0; d < 2; d++) {
-      truncate_tail(c.pipe[d]);
-      push(i, d, Item::Kind::down, {});
-      c.end[d].lost = true;
-    }
+    break_connection(i);
   }
   return broken;
+}
+
+void Network::break_connection(std::uint32_t connection) {
+  Connection& c = connections_[connection];
+  for (unsigned d = 0; d < 2; d++) {
+    truncate_tail(c.pipe[d]);
+    push(connection, d, Item::Kind::down, {});
+    c.end[d].lost = true;
+  }
+}
+
+std::optional<std::uint32_t> Network::pick_link(ProcessId a, ProcessId b, Between ends) {
+  const auto fits = [&](const End& e, ProcessId p) {
+    return e.process == p && e.link != 0 && !e.gone && !e.lost &&
+           world_.link_of_part(p, e.link) == (ends == Between::parts);
+  };
+  std::vector<std::uint32_t> found;
+  for (std::uint32_t i = 0; i < connections_.size(); i++) {
+    const End* e = connections_[i].end;
+    if (connections_[i].used && ((fits(e[0], a) && fits(e[1], b)) || (fits(e[0], b) && fits(e[1], a))))
+      found.push_back(i);
+  }
+  if (found.empty()) return std::nullopt;
+  return found[prng_.below(found.size())];
+}
+
+bool Network::break_link(ProcessId a, ProcessId b, Between ends) {
+  const auto connection = pick_link(a, b, ends);
+  if (connection) break_connection(*connection);
+  return connection.has_value();
+}
+
+bool Network::hang_link(ProcessId from, ProcessId to, Between ends, Time duration, bool both_ways) {
+  const auto connection = pick_link(from, to, ends);
+  if (!connection) return false;
+  Connection& c = connections_[*connection];
+  for (unsigned d = 0; d < 2; d++) {
+    if (both_ways || c.end[d].process == from) c.pipe[d].hangs_until = world_.now() + duration;
+  }
+  return true;
 }
 
 // --- death and return

@@ -35,6 +35,10 @@ enum class Type : std::uint16_t {
   statistics = 20,   // data node -> management servers: Statistics (wire/statistics.h)
   certificate = 21,  // data node -> management servers: i64, when its certificate expires
   alive = 22,        // between data nodes, every second; empty
+  // --- links between the workers of two data nodes: wire/worker_links.h
+  worker_link_offer = 23,
+  worker_link_hello = 24,
+  worker_link_state = 25,
   // --- client <-> worker
   execute = 30,        // Execute, ops
   execute_reply = 31,  // ExecuteReply, results

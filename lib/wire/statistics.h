@@ -35,7 +35,9 @@ struct Statistics {
   Histogram read_time;
   Histogram transaction_time;
   Histogram scan_time;
-  std::uint64_t feed_lag_ms = 0;  // now
+  std::uint64_t feed_lag_ms = 0;       // now
+  std::uint64_t worker_links = 0;      // now: in use, to workers of other data nodes
+  std::uint64_t relayed_messages = 0;  // from other data nodes, which the node's thread has passed to a worker
   friend bool operator==(const Statistics&, const Statistics&) = default;
 };
 static_assert(sizeof(Statistics) % sizeof(std::uint64_t) == 0);
