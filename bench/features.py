@@ -1,4 +1,4 @@
-"""The figures of scripts/bench --only backup, index, tls, snapshots or others, as one line of JSON.
+"""The figures of scripts/bench --only backup, index, tls, snapshots, replicas or others, as one line of JSON.
 
     features.py PROGRAMS ROWS WHICH
 
@@ -212,6 +212,27 @@ def snapshots():
         return {"writes_with_snapshot_ratio": by(lambda: writes("--hold-snapshot"), writes),
                 "snapshot_open_ms": open_ms(),
                 "collated_key_ratio": by(lambda: reads("collated"), lambda: reads("plain"))}
+
+
+def replicas():
+    """Node 2 fetches the same rows in both ways. Before it is added, it is a running node without files."""
+    def restart():
+        c.tool("ndb-mgm", "restart", "2", "--initial", "--wait")
+
+    def change(verb):
+        c.tool("ndb-nodegroup", verb, "0", "--node=2", "--wait")
+
+    with cluster() as c:
+        bench(c, f"--rows={ROWS}", "--phases=insert")
+        turns = []
+        for _ in range(TURNS):
+            removing = timed(lambda: change("remove"))
+            restart()
+            adding = timed(lambda: change("add"))
+            c.tool("ndb-reorg", "verify", "--all")
+            turns.append((removing, adding, timed(restart)))
+        removing, adding, restarting = map(statistics.median, zip(*turns))
+    return {"add_replica_seconds": adding, "remove_replica_seconds": removing, "add_replica_vs_initial_restart": adding / restarting}
 
 
 @contextlib.contextmanager

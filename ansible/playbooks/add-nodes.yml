@@ -1,6 +1,6 @@
-# Grows a running cluster by the data nodes that the inventory has and the cluster does not: configures and starts them, makes
-# node groups of them across their hosts, and spreads all tables. It also replaces a lost host: give the ids of its
-# nodes to another host in the inventory.
+# Grows a running cluster by the data nodes that the inventory has and the cluster does not: configures and starts them, adds
+# them to the node groups that have fewer than ndb_replicas members, makes node groups of the others across their hosts, and
+# spreads all tables. It also replaces a lost host: give the ids of its nodes to another host in the inventory.
 - name: Grow the cluster
   hosts: ndb
   become: true
@@ -25,6 +25,14 @@
             connectstring: "{{ ndb_connectstring }}"
             ids: "{{ ndb_data_nodes | map(attribute='NodeId') | list }}"
 
+        - name: Add the replicas that node groups lack
+          ndb.cluster.replicas:
+            connectstring: "{{ ndb_connectstring }}"
+            count: "{{ ndb_replicas }}"
+            data_nodes: "{{ ndb_data_nodes }}"
+            leaving: "{{ ndb_remove_ids }}"
+          register: ndb_members
+
         - name: Read the node groups
           ndb.cluster.cluster_info:
             connectstring: "{{ ndb_connectstring }}"
@@ -33,13 +41,13 @@
         - name: Create node groups
           ndb.cluster.nodegroup:
             connectstring: "{{ ndb_connectstring }}"
-            nodes: "{{ free | slice(ndb_now.cluster.replicas) | map(attribute=item) | list }}"
+            nodes: "{{ free | slice(ndb_replicas | int) | map(attribute=item) | list }}"
           register: ndb_created
           loop: "{{ range(count | int) | list }}"
           vars:
-            members: "{{ ndb_now.groups | map(attribute='members') | flatten }}"
+            members: "{{ ndb_now.groups | map(attribute='members') | flatten + ndb_members.added + ndb_remove_ids }}"
             free: "{{ ndb_data_nodes | rejectattr('NodeId', 'in', members) | map(attribute='NodeId') | list }}"  # host by host
-            count: "{{ (free | length) // ndb_now.cluster.replicas }}"
+            count: "{{ (free | length) // (ndb_replicas | int) }}"
 
         - name: Spread all tables over the node groups
           ndb.cluster.reorg:

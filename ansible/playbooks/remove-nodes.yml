@@ -1,5 +1,7 @@
-# Shrinks a running cluster: moves the rows away from the node groups of the given nodes, drops these groups, stops the nodes
-# and takes them out of the configuration. Then remove them from the inventory, else add-nodes adds them again.
+# Shrinks a running cluster: takes the given nodes out of their node groups, stops them, and takes them out of the
+# configuration. If they make up a whole group, it first moves the rows away and drops the group. Without ndb_remove, it
+# takes the members that groups have beyond ndb_replicas. Then remove the nodes from the inventory, else add-nodes adds
+# them again.
 #
 #   ansible-playbook -i hosts.yml ndb.cluster.remove_nodes -e '{"ndb_remove": [3, 4]}'
 - name: Shrink the cluster
@@ -34,12 +36,18 @@
             fail_msg: ndb_remove names a management server; this playbook removes data nodes.
             quiet: true
 
-        - name: Refuse to take a part of a node group
-          ansible.builtin.assert:
-            that: ndb_now.groups | map(attribute='members') | flatten | intersect(ndb_remove_ids) | sort
-              == ndb_leaving | map(attribute='members') | flatten | sort
-            fail_msg: Node groups leave as a whole; 'ndb-nodegroup list' shows their members.
-            quiet: true
+        - name: Remove replicas from the node groups that stay
+          ndb.cluster.replicas:
+            connectstring: "{{ ndb_connectstring }}"
+            count: "{{ ndb_replicas }}"
+            data_nodes: "{{ ndb_data_nodes }}"
+            leaving: "{{ ndb_remove_ids }}"
+            remove: true
+          register: ndb_members
+
+        - name: Collect the nodes that go
+          ansible.builtin.set_fact:
+            ndb_going: "{{ ndb_remove_ids | union(ndb_members.removed) }}"
 
         - name: Move the rows to the other node groups
           ndb.cluster.reorg:
@@ -59,21 +67,21 @@
         - name: Stop the nodes
           ndb.cluster.node:
             connectstring: "{{ ndb_connectstring }}"
-            ids: "{{ ndb_remove_ids }}"
+            ids: "{{ ndb_going }}"
             state: down
-          when: ndb_remove_ids | length > 0
+          when: ndb_going | length > 0
 
     - name: Do not start them again
       ansible.builtin.systemd:
         name: "ndb-node@{{ item }}"
         enabled: false
         state: stopped
-      loop: "{{ ndb_data_ids | intersect(ndb_remove_ids) }}"
+      loop: "{{ ndb_data_ids | intersect(ndb_going) }}"
 
     - name: Take them out of the configuration
       ndb.cluster.config:
         connectstring: "{{ ndb_connectstring }}"
-        remove_nodes: "{{ ndb_remove_ids }}"
+        remove_nodes: "{{ ndb_going }}"
         message: removed from the inventory
       run_once: true
       delegate_to: "{{ ndb_admin_host }}"

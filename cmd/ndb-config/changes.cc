@@ -13,6 +13,7 @@
 #include "config/image.h"
 #include "config/plain_text.h"
 #include "config/stock_patch.h"
+#include "view/replicas.h"
 
 namespace ndb::cli {
 
@@ -87,6 +88,39 @@ std::set<NodeId> removable_nodes(Tool& tool, const std::vector<config::Change>& 
   return ids;
 }
 
+// What brings the node groups to a changed NoOfReplicas.
+std::vector<std::string> steps_to_replicas(Tool& tool, const config::Config& from, const config::Config& to) {
+  if (config::replicas(from) == config::replicas(to)) return {};
+  auto status = read_status(tool);
+  if (!status) return {};
+  status->replicas = config::replicas(to);
+  std::erase_if(status->nodes, [&](const NodeStatus& n) { return to.find(n.id) == nullptr; });
+  std::map<NodeId, GroupId> wishes;
+  for (const config::Node& n : to.nodes) {
+    if (n.kind != config::Kind::ndbd) continue;
+    if (n.written.contains("NodeGroup")) wishes[n.id] = n.group;
+    if (status->node(n.id) != nullptr) continue;
+    NodeStatus& added = status->nodes.emplace_back();
+    added.id = n.id;
+    added.type = "data";
+    added.host = config::effective(to, n, "HostName");
+    added.disabled = config::in_reserve(to, n);
+  }
+  return view::replica_steps(*status, wishes);
+}
+
+std::string steps_text(const Comparison& c) {
+  std::string text = c.replica_steps.empty() ? "" : "these steps give every node group NoOfReplicas members:\n";
+  for (const std::string& step : c.replica_steps) text += "  " + step + "\n";
+  return text;
+}
+
+void write_steps(text::Json& j, const Comparison& c) {
+  j.name("replica_steps").array();
+  for (const std::string& step : c.replica_steps) j.value(step);
+  j.end_array();
+}
+
 }  // namespace
 
 void print_problems(const Tool& tool, const std::string& source, const std::vector<config::Problem>& problems) {
@@ -113,6 +147,10 @@ Result<FileConfig> read_config_file(Tool& tool, const std::string& path, bool fo
   if (!text) return Failure{text.error(), f.source + ": " + text.failure().sentence()};
   f.text = std::move(*text);
   config::ParseResult parsed = config::parse_any(f.text);
+  if (for_cluster && std::ranges::any_of(parsed.problems, &config::Problem::of_group_size)) {
+    if (const auto present = read_config(tool); present && config::changes_replicas(present->config, parsed.config))
+      config::forgive_group_sizes(parsed.problems);
+  }
   f.ok = parsed.ok();
   f.config = std::move(parsed.config);
   f.problems = std::move(parsed.problems);
@@ -138,6 +176,7 @@ Comparison compare(Tool& tool, const StoredConfig& from, const config::Config& t
       change.restart = config::Restart::node;  // it applies nothing online
   }
   c.plan = config::restart_plan(c.changes, to, stock);
+  if (!stock) c.replica_steps = steps_to_replicas(tool, named, to);
   for (const config::RestartStep& step : c.plan.steps) {
     if (!stock && to.find(step.nodes[0])->kind == config::Kind::ndb_mgmd) c.servers.push_back(step.nodes[0]);
   }
@@ -150,6 +189,7 @@ void print_comparison(const Tool& tool, const Comparison& c, const std::string& 
     j.object().member("format_version", 1).member("changed", false).member("differs", !c.changes.empty());
     j.member("from", from).member("to", to);
     j.name("difference").raw(config::diff_json(c.changes)).name("plan").raw(plan_json(c.plan));
+    write_steps(j, c);
     write_problems(j, c.problems);
     print_line(j.end_object().text());
     return;
@@ -158,7 +198,7 @@ void print_comparison(const Tool& tool, const Comparison& c, const std::string& 
     print_line("no difference between " + from + " and " + to);
     return;
   }
-  print(config::diff_text(c.changes) + "\n" + config::plan_text(c.plan));
+  print(config::diff_text(c.changes) + "\n" + config::plan_text(c.plan) + steps_text(c));
 }
 
 void ApplyOptions::declare(Options& o) {
@@ -193,6 +233,7 @@ int report_applied(Tool& tool, const ApplyOptions& options, const Comparison& c,
     if (options.dry_run) j.member("would_change", !c.changes.empty());
     j.member("generation", generation).name("difference").raw(config::diff_json(c.changes));
     j.name("plan").raw(plan_json(plan)).member("nodes_keep_values", held);
+    write_steps(j, c);
     write_problems(j, c.problems);
     print_line(j.end_object().text());
     return kExitDone;
@@ -208,6 +249,7 @@ int report_applied(Tool& tool, const ApplyOptions& options, const Comparison& c,
     print_line(fmt::format("configuration generation {} is in force; next steps:", generation));
   }
   if (!held || !plan.online.empty() || !plan.steps.empty()) print(config::plan_text(plan));
+  print(steps_text(c));
   if (held) print_line("running nodes keep their values until 'ndb-mgm rolling-restart --pending'");
   if (options.dry_run) return kExitDone;
   if (!c.servers.empty())

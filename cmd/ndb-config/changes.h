@@ -26,7 +26,8 @@ struct Comparison {
   std::vector<config::Change> changes;
   std::vector<config::Problem> problems;  // of the change, not of either text
   config::RestartPlan plan;
-  std::vector<NodeId> servers;  // of the plan: they do not tell which generation they run with
+  std::vector<NodeId> servers;             // of the plan: they do not tell which generation they run with
+  std::vector<std::string> replica_steps;  // that reach a changed NoOfReplicas
 };
 // Compares the cluster's name only when `to` states one. When data nodes are removed, asks the cluster for their
 // states.

@@ -2,7 +2,10 @@
 #include "commands.h"
 #include "nodes.h"
 #include "admin/config.h"
+#include "admin/members.h"
+#include "cli/progress.h"
 #include "config/stock_patch.h"
+#include "os/files.h"
 
 namespace ndb::cli {
 namespace {
@@ -18,6 +21,15 @@ class Reserve : public Command {
 
   int run(Tool& tool) override {
     const std::string id = std::to_string(node_);
+    if (!enable_) {
+      const auto held = give_up_replica(tool);
+      if (!held) return tool.fail(held.failure());
+      if (*held && change_.dry_run) {
+        print_order(tool, "would remove the replica of node " + id + ", stop the node and disable it",
+                    {static_cast<NodeId>(node_)}, false, true);
+        return kExitDone;
+      }
+    }
     auto r = tool.change(enable_ ? "ndb enable node" : "ndb disable node", {{"node", id}}, change_);
     const auto result = r                                    ? r->value("changed") == "1"
                         : Tool::unknown_command(r.failure()) ? in_rondb(tool)
@@ -35,6 +47,30 @@ class Reserve : public Command {
   }
 
  private:
+  // A node that has a reserved place in a group leaves the group and stops; disabling it reserves the place again.
+  // False: it is another node, or has not taken its place.
+  Result<bool> give_up_replica(Tool& tool) {
+    const auto before = read_status(tool);
+    if (!before) return before.failure();
+    const NodeStatus* node = node_ <= limits::kNodeIdMax ? before->node(static_cast<NodeId>(node_)) : nullptr;
+    if (node == nullptr || !node->reserved_in || node->disabled) return false;
+    const MemberChange removal{.group = *node->reserved_in, .node = node->id};
+    tool.on_interrupt("the replica may be half removed; repeat the command");
+    if (Failure f = change_member(tool, removal, change_).failure()) return f;
+    if (change_.dry_run) return true;
+    change_.if_version = 0;
+    Progress progress("", "", tool.json());
+    auto status = await_member_change(tool, removal, kNever, [&](const std::string& line) { progress.show(line); });
+    progress.finish();
+    if (!status) return status.failure();
+    // It holds no rows now, and may still count as starting.
+    const OrderTo stop{.kind = OrderKind::stop, .nodes = {node->id}, .abort = true};
+    if (Failure f = order_the_rest(tool, &*status, stop).failure()) return f;
+    if (Failure f = await_state(tool, stop.nodes, "down", os::monotonic_now() + kPatience, &*status).failure())
+      return f;
+    return true;
+  }
+
   // First the stored configuration, then the running nodes; a repetition completes the second step.
   Result<bool> in_rondb(Tool& tool) const {
     const auto present = read_config(tool);

@@ -7,6 +7,7 @@
 #include "pending.h"
 #include "text/json.h"
 #include "view/figures.h"
+#include "view/replicas.h"
 
 namespace ndb::cli {
 
@@ -57,6 +58,9 @@ struct Show final : Command {
       std::string state = n.state;
       if (n.state == "joining" && n.percent != 0) state += fmt::format(" {}%", n.percent);
       if (n.id == s.leader) state += ", leader";
+      if (const auto* g = n.group ? s.group(*n.group) : nullptr;
+          g != nullptr && std::ranges::count(g->leaving, n.id) != 0)
+        state += ", leaving";
       if (n.id == s.single_user && n.type == "api") state += ", single user";
       const std::string group = !n.data() ? "" : n.group ? std::to_string(*n.group) : "none";
       const bool due = !pending || pending->count(n.id) != 0;
@@ -107,6 +111,9 @@ struct Show final : Command {
     if (s.single_user != 0) text += fmt::format(", single user mode for node {}", s.single_user);
     if (s.job != 0) text += fmt::format(", job {} is running", s.job);
     if (s.leader == 0) text += "; " + s.leaderless() + ": nothing can be changed";
+    for (const ClusterStatus::Group& g : s.groups) {
+      if (const std::string differs = view::replica_difference(s, g); !differs.empty()) text += "\n" + differs;
+    }
     for (const std::string& expiry : s.expiries) text += "\n" + expiry;
     print_line(text + "\n");
   }

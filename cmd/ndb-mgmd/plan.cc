@@ -37,12 +37,13 @@ struct File {
   std::string text;
 };
 
-File read_config(const std::string& path) {
+// `running`: as config::parse_running() reads it.
+File read_config(const std::string& path, bool running = false) {
   Result<std::string> read = os::read_file(path, limits::kConfigTextBytesMax);
   if (!read) refuse(read.failure());
   read = config::plain_text(*read);
   if (!read) refuse("configuration file '" + path + "' is not valid: " + read.failure().sentence());
-  config::ParseResult parsed = config::parse_any(*read);
+  config::ParseResult parsed = running ? config::parse_running(*read) : config::parse_any(*read);
   if (!parsed.ok()) {
     std::size_t errors = 0;
     std::string first;
@@ -125,7 +126,7 @@ config::Config fetched_config(const admin::ConnectString& servers) {
     admin::Management m(servers);
     auto reply = m.request("ndb get config", {}, {}, 2 * kSecond);
     if (reply.ok() && !reply->bulk.empty()) {
-      config::ParseResult parsed = config::parse_any(reply->bulk);
+      config::ParseResult parsed = config::parse_running(reply->bulk);
       if (parsed.ok()) return std::move(parsed.config);
       refuse("the configuration of '" + servers.text + "' cannot be read; is it a newer version?");
     }
@@ -236,7 +237,7 @@ Plan make_plan(const Options& o) {
   auto stored = [&] { return o.config_cache && !o.initial && p.node != 0 && os::exists(log_file(base, p.node)); };
   std::optional<File> file;
   if (!o.config_file.empty() && (o.reload || !stored())) {
-    file = read_config(o.config_file);
+    file = read_config(o.config_file, true);
     if (p.node == 0) p.node = node_id_of_file(file->config);
     const config::Node* n = file->config.find(p.node);
     const std::string data_dir = n != nullptr ? config::effective(file->config, *n, "DataDir") : "";
@@ -253,6 +254,8 @@ Plan make_plan(const Options& o) {
   }
   std::optional<config::Config> config;
   if (stored()) config = stored_config(log_file(base, p.node), p.node);
+  // A new cluster needs whole node groups.
+  if (file && !config && !named_servers && !config::has_whole_groups(file->config)) file = read_config(o.config_file);
   if (o.reload && file) config.reset();
   if (!config && !file && !o.config_file.empty()) file = read_config(o.config_file);  // what is stored is empty
   if (!config && file) {

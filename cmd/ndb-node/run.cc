@@ -269,6 +269,14 @@ Failure Process::begin(const admin::ConnectString& servers) {
     (void)memory->submit([chunk] { store::Memory::populate(chunk); }, {});
   };
   n.host_memory = [may_swap = !settings.lock_memory] { return os::memory_limit(may_swap); };
+  const auto free_in = [](const std::string& path) {
+    return [path] {
+      const auto bytes = os::free_bytes(path);
+      return bytes ? *bytes : UINT64_MAX;
+    };
+  };
+  if (!settings.diskless) n.free_disk = free_in(dir);
+  if (settings.data_files_path != settings.file_system_path) n.free_data_disk = free_in(settings.data_files_path);
   machine.node = std::make_unique<node::Node>(*store, n);
   loop->stop_on_signals();
   if (options.port_file.empty()) return {};

@@ -24,7 +24,7 @@ bool kept_in_reserve(const config::Config& config, const config::Node& n, const 
 }
 
 Result<Settings> settings_for(NodeId id, const std::string& text, const std::string& disabled) {
-  config::ParseResult parsed = config::parse_any(text);
+  config::ParseResult parsed = config::parse_running(text);
   if (!parsed.ok()) return Failure{Error::internal, "the management server's configuration cannot be read"};
   const config::Node* n = parsed.config.find(id);
   if (n == nullptr || n->kind != config::Kind::ndbd) {

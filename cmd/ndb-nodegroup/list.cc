@@ -2,6 +2,7 @@
 #include "cli/tool.h"
 #include "commands.h"
 #include "text/json.h"
+#include "view/replicas.h"
 
 namespace ndb::cli {
 namespace {
@@ -28,6 +29,9 @@ struct List final : Command {
     }
     if (!free.empty()) table.row({"-", join_ids(free), std::to_string(serving(s, free)), "no group"});
     table.print(tool.format());
+    for (const auto& g : s.groups) {
+      if (const std::string differs = view::replica_difference(s, g); !differs.empty()) tool.note(differs);
+    }
     return kExitDone;
   }
 

@@ -105,7 +105,7 @@ Result<StoredConfig> read_config(Client& tool, std::uint64_t generation) {
   s.source = r->value("source");
   s.message = r->value("message");
   s.name = r->value("name");
-  config::ParseResult parsed = config::parse_any(s.text);
+  config::ParseResult parsed = config::parse_running(s.text);
   if (!parsed.ok()) {
     for (const config::Problem& p : parsed.problems) {
       if (p.severity == config::Severity::error) {

@@ -124,6 +124,7 @@ void Links::greet(Writer& w, std::uint8_t worker_link) const {
   hello.kind = wire::PeerKind::api;
   hello.node = context_.options.node;
   hello.session = context_.options.session;
+  hello.incarnation = meta::kNewestLevel;
   hello.worker_links = worker_link;
   if (context_.catalog) {
     hello.cluster_id = context_.catalog->cluster_id;

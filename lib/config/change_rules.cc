@@ -196,6 +196,7 @@ class Judge {
     for (const Rule& r : kRules) {
       if (r.kind != c.section || r.name != c.parameter) continue;
       if (r.name == "ServerPort" && resting(id)) continue;
+      if (r.name == "NoOfReplicas" && !to_.stock) continue;
       if (follows(c, id)) continue;
       sentences_.say(r.severity, filled(r.text, c), id);
     }

@@ -210,9 +210,10 @@ class Checker {
       if (group >= limits::kGroupsMax && written_value(c_, *nodes.back(), "NodeGroup").empty()) {
         error(line, fmt::format("more than {} node groups", limits::kGroupsMax));
       }
-      if (nodes.size() != size) {
+      if (const std::size_t before = problems_.size(); nodes.size() != size) {
         error(line, fmt::format("node group {} has {}{}, NoOfReplicas is {}", group, nodes.size(),
                                 nodes.size() == 1 ? " member" : " members", size));
+        if (problems_.size() > before) problems_.back().of_group_size = true;
       } else if (std::all_of(nodes.begin(), nodes.end(), [&](const Node* n) { return in_reserve(c_, *n); })) {
         error(line, fmt::format("all members of node group {} are in reserve", group));
       }

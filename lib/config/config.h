@@ -66,7 +66,8 @@ enum class Severity : std::uint8_t { warning, error };
 struct Problem {
   int line = 0;  // 0 = the whole
   Severity severity = Severity::error;
-  std::string text;  // one sentence, lower case, subject quoted
+  std::string text;            // one sentence, lower case, subject quoted
+  bool of_group_size = false;  // a node group differs from NoOfReplicas, which only a first start cannot accept
   friend bool operator==(const Problem&, const Problem&) = default;
 };
 bool has_errors(const std::vector<Problem>&) noexcept;
@@ -83,6 +84,12 @@ ParseResult parse_ini(std::string_view text);
 ParseResult parse_toml(std::string_view text);
 // TOML when a line starts with "[[" or "[default.", else ini.
 ParseResult parse_any(std::string_view text);
+// The same for a cluster that has started. Its node groups are in its catalog, so the text need not give whole ones.
+ParseResult parse_running(std::string_view text);
+bool has_whole_groups(const Config&);
+// Whether this change may leave node groups that differ from NoOfReplicas. Other changes that do so are mistakes.
+bool changes_replicas(const Config& from, const Config& to);
+void forgive_group_sizes(std::vector<Problem>& problems);
 struct TomlSetting {
   int line = 0;
   std::string key;

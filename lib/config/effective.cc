@@ -286,6 +286,7 @@ std::vector<Problem> set_parameter(Config& config, Kind kind, const std::vector<
     change(n->written);
   }
   problems = finish(next);
+  if (changes_replicas(config, next)) forgive_group_sizes(problems);
   if (!p->used()) {
     add_warning(problems, 0, "parameter " + quoted(p->name) + " is accepted but not used here");
   }

@@ -65,7 +65,7 @@ meta::StoredConfig to_image(const Config& config, std::string text, std::string_
 }
 
 ParseResult from_image(const meta::StoredConfig& image) {
-  ParseResult r = parse_any(image.text);
+  ParseResult r = parse_running(image.text);
   if (!image.name.empty()) r.config.system["Name"] = image.name;
   return r;
 }

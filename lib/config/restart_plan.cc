@@ -35,6 +35,7 @@ void need(Needs& needs, const Config& to, const Change& c, Restart how, const st
 // Where NDB requires more than this product.
 Restart stock_restart(const Change& c) {
   if (c.section == Kind::ndbd) {
+    if (c.parameter == "NoOfReplicas") return Restart::initial_system;
     if (c.parameter == "HostName" || c.parameter == "ServerPort") return Restart::system;
     if (c.parameter == "ThreadConfig" || c.parameter == "MaxNoOfExecutionThreads") return Restart::initial_system;
   }

@@ -145,9 +145,9 @@ void Leader::want_members(Time now, Member& member, const Peers& peers) {
   std::map<std::uint64_t, WantedMember> wanted;
   const auto catalog = member.catalog();
   const meta::Node* self = catalog->node(peers.self().node);
-  wanted[member.raft_id()] = {
-      member.raft_id(), true, true, peers.self().kind == wire::PeerKind::mgm,
-      self != nullptr && self->type == meta::NodeType::data && self->state != meta::NodeState::in_sync};
+  wanted[member.raft_id()] = {member.raft_id(), true, true, peers.self().kind == wire::PeerKind::mgm,
+                              self != nullptr && self->type == meta::NodeType::data &&
+                                  (self->state != meta::NodeState::in_sync || self->removed)};
   for (const env::LinkId link : peers.links(wire::PeerKind::mgm)) {
     const std::uint64_t raft = peers.raft_of(link);
     // One that leaves stays a standby, and so learns that its vote is gone.
@@ -176,9 +176,10 @@ void Leader::want_members(Time now, Member& member, const Peers& peers) {
           linked ? up || !votes(node.raft_id) || speaks(now, id) : up && link == 0 && heard_lately(now, node);
       // A joining node gets no vote, but keeps one that it has: a restart of all nodes from their disks may need it.
       const bool joining = node.state == meta::NodeState::joining;
-      const bool wants_vote = up && (!joining || votes(node.raft_id));
-      WantedMember& w =
-          wanted.try_emplace(node.raft_id, WantedMember{node.raft_id, wants_vote, alive, false, joining}).first->second;
+      const bool wants_vote = up && !node.removed && (!joining || votes(node.raft_id));
+      const WantedMember wish{node.raft_id, wants_vote, alive, false, joining || node.removed};
+      WantedMember& w = wanted.try_emplace(node.raft_id, wish).first->second;
+      w.retires = node.removed;
       if (const meta::Group* group = catalog->group(node.group))
         w.place = std::ranges::find(group->members, id) - group->members.begin();
       present[id] = node.raft_id;

@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "control/leader.h"
 #include "meta/listed.h"
+#include "meta/members.h"
 
 namespace ndb::control {
 
@@ -13,9 +14,13 @@ constexpr Time kStartRetry = kSecond;  // after a start that the log refused
 
 bool takes_part(const meta::Node& n) { return n.type == meta::NodeType::data && !n.disabled; }
 
+bool may_restore(const meta::Catalog& catalog, const meta::Node& n) {
+  return takes_part(n) && n.group != kNoGroup && !is_newcomer(catalog, n);
+}
+
 std::size_t active_members(const meta::Catalog& catalog, const meta::Group& group) {
   return static_cast<std::size_t>(
-      std::ranges::count_if(group.members, [&](NodeId id) { return takes_part(*catalog.node(id)); }));
+      std::ranges::count_if(group.members, [&](NodeId id) { return may_restore(catalog, *catalog.node(id)); }));
 }
 
 Time sum(Time a, Time b) { return a == kNever || b == kNever ? kNever : a + b; }
@@ -52,7 +57,8 @@ bool Leader::replaceable(Time now, const meta::Catalog& catalog, const meta::Nod
                          env::Outbox& out) {
   const bool restored = std::ranges::any_of(catalog.group(node.group)->members, [&](NodeId id) {
     const wire::Heartbeat* h = joining_report(*catalog.node(id));
-    return h != nullptr && h->restored == catalog.durable_epoch + 1 && speaks(now, id);
+    return h != nullptr && h->restored == catalog.durable_epoch + 1 && speaks(now, id) &&
+           !is_newcomer(catalog, *catalog.node(id));
   });
   if (!restored) return false;
   const Time until =
@@ -111,7 +117,7 @@ void Leader::restart_cluster(Time now, Member& member, env::Outbox& out) {
   bool anybody = false;
   std::map<GroupId, std::uint32_t> ready;
   for (const auto& [id, node] : catalog->nodes) {
-    if (!takes_part(node) || node.group == kNoGroup) continue;
+    if (!may_restore(*catalog, node)) continue;
     if (node.state == meta::NodeState::in_sync) {
       restart_since_ = kNever;
       return;

@@ -112,7 +112,13 @@ MembershipStep voter_leaves(const Situation& v) {
   for (const log::MemberInfo& m : v.members) {
     if (m.role != log::Role::voter || m.raft_id == v.leader || !v.can_spare(m.raft_id)) continue;
     if (v.wish(m.raft_id)->wants_vote) continue;
-    if (helps || v.management(m.raft_id)) return {Kind::assign, m.raft_id, log::Role::standby};
+    if (helps || v.management(m.raft_id) || v.wish(m.raft_id)->retires)
+      return {Kind::assign, m.raft_id, log::Role::standby};
+  }
+  if (v.voters() != 2 || !v.management(v.leader) || v.others_move()) return {};
+  if (std::ranges::none_of(v.wanted, &WantedMember::retires)) return {};
+  for (const log::MemberInfo& m : v.members) {
+    if (m.role == log::Role::voter && !v.management(m.raft_id)) return {Kind::assign, m.raft_id, log::Role::standby};
   }
   return {};
 }

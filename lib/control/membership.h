@@ -8,6 +8,9 @@
 // second voter only when a third is available: with two voters neither may be lost, and a first start that lost its
 // first data node with its files could not be repeated.
 //
+// A node that was removed from its group always gives up its vote. If that leaves a management server and one data
+// node, the server votes alone, as it does in a cluster that began with one data node.
+//
 // A dead voter is demoted to spare where that keeps the quorum among live members: one of an even number of voters, one
 // of several dead ones, or one that another member can replace. A single dead voter of an odd number keeps its vote.
 // Without it the rest would need as many live voters as before, and after a power loss of all, any two of three could
@@ -31,6 +34,7 @@ struct WantedMember {
   bool joining = false;                // a data node that is not in sync: leads only while no other member can
   bool missed = false;                 // its link has just broken: it keeps its role, but no step may count on its vote
   std::optional<std::size_t> place{};  // of a data node among the members of its node group
+  bool retires = false;  // a data node that was removed from its group: its machine is about to be switched off
   friend bool operator==(const WantedMember&, const WantedMember&) = default;
 };
 

@@ -55,7 +55,9 @@ void Plane::run() {
     backups_.step(now_, member_, leader_);
     alterations_.step(now_, member_, leader_);
     lost_copies_.step(now_, member_, leader_, *out_);
-    epochs_.want(std::max({driver_.durable_wanted(), backups_.durable_wanted(), alterations_.durable_wanted()}));
+    member_changes_.step(now_, member_, leader_, *out_);
+    epochs_.want(std::max({driver_.durable_wanted(), backups_.durable_wanted(), alterations_.durable_wanted(),
+                           member_changes_.durable_wanted()}));
     epochs_.observe(out_->epoch);
     epochs_.step(now_, member_, leader_, *out_);
     if (epochs_.present() > out_->epoch) {

@@ -29,6 +29,7 @@
 #include "control/live.h"
 #include "control/lost_copies.h"
 #include "control/member.h"
+#include "control/member_changes.h"
 #include "control/peers.h"
 #include "control/roll_call.h"
 #include "control/storage_watch.h"
@@ -127,6 +128,7 @@ class Plane {
   Backups backups_;
   Alterations alterations_;
   LostCopies lost_copies_;
+  MemberChanges member_changes_;
   RollCall roll_call_;
   IndexWatch index_watch_;
   StorageWatch storage_watch_;

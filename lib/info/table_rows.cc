@@ -27,13 +27,13 @@ std::string qualified_name(const meta::Catalog& catalog, const meta::Table& t) {
 }
 
 void add_fragment(const meta::Catalog& c, TableId table, FragmentId f, const meta::Group& group, Contents* out) {
-  const NodeId primary = c.primary(group.id, f);
-  std::vector<NodeId> backups = c.backups(group.id, f);
+  const NodeId primary = c.primary(group.id, {table, f});
+  std::vector<NodeId> backups = c.backups(group.id, {table, f});
   const std::size_t members = group.members.size(), alive = backups.size() + (primary != 0 ? 1 : 0);
   backups.resize(3);
   const auto log_part = primary == 0 ? std::nullopt : std::optional(c.worker(*c.node(primary), f));
-  add_row(out, kNull, table, f, f, 0, log_part, members, primary, group.members[f % members], backups[0], backups[1],
-          backups[2], alive, members - alive, kNull);
+  add_row(out, kNull, table, f, f, 0, log_part, members, primary, c.preferred_primary(group, {table, f}), backups[0],
+          backups[1], backups[2], alive, members - alive, kNull);
 }
 
 const char* operation_word(wire::Op op) {

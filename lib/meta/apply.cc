@@ -106,6 +106,7 @@ CommandResult run(Change& change, const RaiseLevel& x) {
   if (x.level <= c.feature_level) return nothing_to_do(fmt::format("the feature level is {} already", c.feature_level));
   if (c.feature_level < kLevelWithFeed) c.history.begin = c.durable_epoch;
   c.feature_level = x.level;
+  if (x.level == kLevelWithMemberChanges) replace_backup_writer(change, 0);  // backup_writer() depends on the level
   CommandResult result = done();
   result.text = fmt::format("feature level {}", x.level);
   return result;
@@ -153,6 +154,7 @@ CommandResult run(Change& change, const SetNodeEnabled& x) {
                   fmt::format("node {} is the single user; leave single user mode first", x.node));
   }
   n.disabled = !x.enabled;
+  take_reserved_place(change, n);
   return done();
 }
 

@@ -2,6 +2,7 @@
 #include "base/probe.h"
 #include "base/text.h"
 #include "meta/apply_rules.h"
+#include "meta/members.h"
 
 namespace ndb::meta {
 
@@ -33,12 +34,14 @@ const Backup* Catalog::running_backup() const {
 namespace rules {
 namespace {
 
-// All data nodes in sync, when every group that holds fragments has one of them; none otherwise.
+// All data nodes in sync, when every group that holds fragments has one of them; none otherwise. A member
+// that is leaving would take its part along, so it writes only if no other member can.
 std::map<NodeId, std::uint32_t> writers_now(const Catalog& c) {
   std::map<NodeId, std::uint32_t> writers;
   for (const auto& [id, g] : c.groups) {
     if (in_sync_members(c, id) == 0 && holds_fragments(c, id)) return {};
-    for (const NodeId n : g.members) {
+    const std::vector<NodeId> staying = staying_members(c, g);
+    for (const NodeId n : staying.empty() ? g.members : staying) {
       if (c.nodes.at(n).state == NodeState::in_sync) writers[n] = c.nodes.at(n).incarnation;
     }
   }
@@ -102,6 +105,11 @@ void begin_again(Change& change, Backup& b) {
 void keep_backup_complete(Change& change) {
   const Backup* b = change.c.running_backup();
   if (b != nullptr && !complete(change.c, *b)) begin_again(change, change.c.backup_jobs.at(b->id));
+}
+
+void replace_backup_writer(Change& change, NodeId writer) {
+  const Backup* b = change.c.running_backup();
+  if (b != nullptr && (writer == 0 || b->writers.contains(writer))) begin_again(change, change.c.backup_jobs.at(b->id));
 }
 
 void restart_backup(Change& change, TableId before, const Table& after) {

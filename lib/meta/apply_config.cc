@@ -41,6 +41,12 @@ Failure check_gone(const Catalog& c, const Node& n) {
     return illegal(
         fmt::format("node {} is missing in the new configuration but is {}; stop it first", n.id, name_of(n.state)));
   }
+  if (n.group != kNoGroup && c.feature_level >= kLevelWithMemberChanges && c.group(n.group)->members.size() > 1) {
+    return illegal(fmt::format(
+        "node {0} is missing in the new configuration but belongs to node group {1}; use 'ndb-nodegroup remove {1} "
+        "--node={0}' first, or drop the group",
+        n.id, n.group));
+  }
   if (n.group != kNoGroup) {
     return illegal(
         fmt::format("node {} is missing in the new configuration but belongs to node group {}{}", n.id, n.group,
@@ -59,7 +65,7 @@ Failure check_against(const Catalog& c, const StoredConfig& image) {
     return illegal(fmt::format(
         "the name of the cluster may not change: it is \"{}\", the new configuration says \"{}\"", c.name, image.name));
   }
-  if (c.started && image.replicas != c.replicas) {
+  if (c.started && image.replicas != c.replicas && c.feature_level < kLevelWithMemberChanges) {
     return illegal(
         fmt::format("NoOfReplicas may not change once the cluster has started: it is {}, the new configuration says {}",
                     c.replicas, image.replicas));
@@ -130,7 +136,7 @@ CommandResult run(Change& change, const ChangeConfig& x) {
     c.feature_level = x.feature_level;
     c.name = image.name;
   }
-  c.replicas = image.replicas;
+  if (!c.started) c.replicas = image.replicas;
   const std::shared_ptr<const StoredConfig> old = before == nullptr ? nullptr : c.generation_of(c.generation)->image;
   take_over(c, image, old.get());
   const Numbering numbering = numbering_of(c);

@@ -2,6 +2,7 @@
 #include "base/probe.h"
 #include "base/text.h"
 #include "meta/apply_rules.h"
+#include "meta/members.h"
 
 namespace ndb::meta {
 
@@ -96,11 +97,12 @@ Failure check_groups(const Catalog& c, const CreateGroups& x) {
     }
   }
   if (x.groups.empty()) return {Error::wrong_number_of_nodes, "no nodes are given for a new node group"};
+  const std::uint32_t replicas = wanted_replicas(c);
   for (const auto& nodes : x.groups) {
-    if (nodes.size() != c.replicas) {
+    if (nodes.size() != replicas) {
       return {Error::wrong_number_of_nodes,
-              fmt::format("a node group takes {}{} (NoOfReplicas), {}{}{}{}", c.replicas,
-                          c.replicas == 1 ? " node" : " nodes", nodes.size(),
+              fmt::format("a node group takes {}{} (NoOfReplicas), {}{}{}{}", replicas,
+                          replicas == 1 ? " node" : " nodes", nodes.size(),
                           nodes.size() == 1 ? " is given" : " are given", nodes.empty() ? "" : ": ", listed(nodes))};
     }
   }
@@ -141,7 +143,10 @@ CommandResult run(Change& change, const CreateGroups& x) {
     while (c.groups.contains(id)) id++;
     Group g{id, nodes, change.index};
     std::sort(g.members.begin(), g.members.end());
-    for (const NodeId member : g.members) c.nodes[member].group = id;
+    for (const NodeId member : g.members) {
+      c.nodes[member].group = id;
+      c.nodes[member].removed = false;
+    }
     g.since = c.durable_epoch;
     c.groups[id] = std::move(g);
     ids.push_back(id);

@@ -2,6 +2,7 @@
 #include "base/probe.h"
 #include "base/text.h"
 #include "meta/apply_rules.h"
+#include "meta/members.h"
 
 namespace ndb::meta::rules {
 
@@ -117,6 +118,7 @@ CommandResult run(Change& change, const NodeInSync& x) {
       return refuse(std::move(f));
     }
   }
+  if (is_newcomer(c, n)) c.groups.at(n.group).passages.erase(n.id);
   n.state = NodeState::in_sync;
   change.view();
   change.group(n.group);
@@ -187,6 +189,9 @@ CommandResult run(Change& change, const RestartCluster& x) {
     if (n.incarnation != m.incarnation) return refuse(wrong_incarnation(n, m.incarnation));
     if (n.state != NodeState::joining) {
       return refuse(Error::bad_node_state, fmt::format("node {} is not joining", m.node));
+    }
+    if (is_newcomer(c, n)) {
+      return refuse(Error::bad_node_state, fmt::format("node {} has not been in sync in its node group", m.node));
     }
     back[n.group]++;
   }
@@ -307,6 +312,9 @@ CommandResult run(Change& change, const StartCluster& x) {
   for (const auto& [g, members] : groups) {
     for (const NodeId id : members) c.nodes[id].group = g;
     c.groups[g] = Group{g, members, change.index, 0, c.durable_epoch};
+    for (const NodeId id : members) {
+      if (c.node(id)->disabled) c.groups[g].passages[id] = Passage::reserved;
+    }
     ids.push_back(g);
   }
   c.started = true;

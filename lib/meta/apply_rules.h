@@ -73,6 +73,11 @@ using meta::holds_fragments;
 // Number of members of the group that are in sync, without `but`.
 std::uint32_t in_sync_members(const Catalog& c, GroupId g, NodeId but = 0);
 
+// A node that is down and in no group takes the place that the configuration reserves for it, if there is one.
+void take_reserved_place(Change& change, Node& n);
+// A running backup begins again if this node writes a part of it; 0 = any node.
+void replace_backup_writer(Change& change, NodeId writer);
+
 void forget_old_jobs(Catalog& c);
 void remember(Catalog* c, const RequestId& id, CommandResult outcome);  // replaces an earlier one
 
@@ -149,6 +154,7 @@ CommandResult run(Change& change, const NodeDown& x);
 CommandResult run(Change& change, const CreateGroups& x);
 CommandResult run(Change& change, const DropGroup& x);
 CommandResult run(Change& change, const DropCopies& x);
+CommandResult run(Change& change, const ChangeMembers& x);
 CommandResult run(Change& change, const CreateTable& x);
 CommandResult run(Change& change, const DropTable& x);
 CommandResult run(Change& change, const StartReorg& x);

@@ -1,10 +1,13 @@
 #include "meta/catalog.h"
 
 #include <algorithm>
+#include <array>
+#include <numeric>
 #include <set>
 
 #include "base/text.h"
 #include "meta/listed.h"
+#include "meta/members.h"
 
 namespace ndb::meta {
 
@@ -79,16 +82,42 @@ const Job* Catalog::job_of(TableId id) const {
 
 namespace {
 
-// Calls take(id) for the in-sync members in the rotation that starts at fragment mod replicas, until it returns false.
+// The members of a group that has changed, in the order in which they become the primary of this fragment.
+//
+// Tables keep their fragments, whose number need not suit the group's size. So each table begins with another member.
+// So does each lap of the fragments over the workers (Catalog::worker), or some workers would have no primary.
+std::size_t changed_rotation(const Catalog& c, const Group& g, FragmentRef f, std::array<NodeId, kMembersMax>* order) {
+  std::size_t n = 0;
+  for (const NodeId id : g.members) {
+    if (g.passage(id) == Passage::none) (*order)[n++] = id;
+  }
+  std::size_t first = f.fragment;
+  if (const Node* node = n > 1 && n != c.replicas ? c.node(order->front()) : nullptr) {
+    const std::size_t lap = std::size_t{c.replicas} * std::max<std::size_t>(node->workers, 1);
+    first = f.table + f.fragment % lap + f.fragment / lap * c.replicas;
+  }
+  if (n > 1) std::rotate(order->data(), order->data() + first % n, order->data() + n);
+  for (const auto& [id, passage] : g.passages) (*order)[n++] = id;
+  return n;
+}
+
+// Calls take(id) for the members in sync, the primary first, until it returns false.
 template <class Take>
-void rotate(const Catalog& c, GroupId group_id, FragmentId fragment, Take take) {
+void rotate(const Catalog& c, GroupId group_id, FragmentRef f, Take take) {
   const Group* g = c.group(group_id);
-  if (g == nullptr || g->members.empty()) return;
-  const std::size_t n = g->members.size();
-  for (std::size_t i = 0; i < n; i++) {
-    const NodeId id = g->members[(fragment % n + i) % n];
-    const Node* node = c.node(id);
-    if (node != nullptr && node->state == NodeState::in_sync && !take(id)) return;
+  if (g == nullptr) return;
+  std::array<NodeId, kMembersMax> changed;
+  const NodeId* order = g->members.data();
+  std::size_t n = g->members.size(), at = 0;
+  if (n == c.replicas && g->passages.empty()) [[likely]] {
+    at = f.fragment % n;
+  } else {
+    n = changed_rotation(c, *g, f, &changed);
+    order = changed.data();
+  }
+  for (std::size_t left = n; left > 0; left--, at = at + 1 == n ? 0 : at + 1) {
+    const Node* node = c.node(order[at]);
+    if (node != nullptr && node->state == NodeState::in_sync && !take(order[at])) return;
   }
 }
 
@@ -105,7 +134,7 @@ bool Catalog::sealed(TableId id) const {
   return t != nullptr && seals.contains(t->id);
 }
 
-NodeId Catalog::primary(GroupId group_id, FragmentId fragment) const {
+NodeId Catalog::primary(GroupId group_id, FragmentRef fragment) const {
   NodeId first = 0;
   rotate(*this, group_id, fragment, [&](NodeId id) {
     first = id;
@@ -114,7 +143,13 @@ NodeId Catalog::primary(GroupId group_id, FragmentId fragment) const {
   return first;
 }
 
-std::vector<NodeId> Catalog::backups(GroupId group_id, FragmentId fragment) const {
+NodeId Catalog::preferred_primary(const Group& g, FragmentRef fragment) const {
+  std::array<NodeId, kMembersMax> order{};
+  changed_rotation(*this, g, fragment, &order);
+  return order.front();
+}
+
+std::vector<NodeId> Catalog::backups(GroupId group_id, FragmentRef fragment) const {
   std::vector<NodeId> all;
   rotate(*this, group_id, fragment, [&](NodeId id) {
     all.push_back(id);
@@ -136,7 +171,9 @@ std::uint32_t fragments_on(const Catalog& c, const Group& g, Balance balance) {
     workers = std::min(workers, n == nullptr ? 1u : std::max(1u, std::uint32_t{n->workers}));
   }
   if (balance == Balance::rp_by_node || balance == Balance::ra_by_node) workers = 1;
-  return balance == Balance::rp_by_ldm || balance == Balance::rp_by_node ? c.replicas * workers : workers;
+  // Workers take Catalog::replicas fragments in a row, and the members are to have equally many primaries.
+  const std::uint32_t each = std::lcm(c.replicas, wanted_replicas(c));
+  return balance == Balance::rp_by_ldm || balance == Balance::rp_by_node ? each * workers : workers;
 }
 
 namespace {

@@ -44,16 +44,32 @@ struct Node {
   std::uint16_t port = 0;
   std::uint8_t workers = 1;
   std::uint64_t generation = 0;  // of the configuration that it runs with
+  bool removed = false;          // it was taken out of a node group, and has been in none since; clients are not told
   friend bool operator==(const Node&, const Node&) = default;
+};
+
+inline constexpr std::size_t kMembersMax = limits::kReplicasMax + 1;  // the last one serves to move a replica
+
+// A member on its way into its group, or out of it (meta/members.h).
+enum class Passage : std::uint8_t {
+  none = 0,
+  entering,  // it has not been in sync since it was added
+  reserved,  // the same, in a place that the configuration keeps for it: it may stay down
+  leaving,   // it is a primary only if no other member is in sync
 };
 
 struct Group {
   GroupId id = 0;
-  std::vector<NodeId> members;  // NoOfReplicas of them, ascending
+  std::vector<NodeId> members;  // ascending; NoOfReplicas is the goal for their number
   View view = 0;                // of the last log entry that changed members' states: the view of the group's streams
   View restarted = 0;           // of the last RestartCluster: streams restart after it
   Epoch since = 0;              // durable epoch at its creation or first fragment: all its rows are later
   View grown = 0;               // of the last log entry that made a fragment in it
+  std::map<NodeId, Passage> passages{};  // of members; without `none`
+  Passage passage(NodeId node) const {
+    const auto i = passages.find(node);
+    return i == passages.end() ? Passage::none : i->second;
+  }
   // A joining member must hold all rows as of this view.
   View content_view() const { return grown > view ? grown : view; }
   friend bool operator==(const Group&, const Group&) = default;
@@ -172,8 +188,8 @@ struct Catalog {
   View view = 0;                 // of the last entry that changed topology or a distribution
   std::uint64_t cluster_id = 0;  // drawn at the first start; in every hello
   std::string name;
-  bool started = false;  // the first start of the cluster has happened (node groups exist)
-  std::uint32_t replicas = 2;
+  bool started = false;             // the first start of the cluster has happened (node groups exist)
+  std::uint32_t replicas = 2;       // NoOfReplicas at the first start: worker() depends on it. See wanted_replicas()
   Epoch durable_epoch = 0;          // everything that was decided up to here is on the disks of all nodes in sync
   std::uint64_t generation = 0;     // of the configuration; 0 = none committed yet
   Version changed_version = 0;      // of the last entry that changed tables, groups, jobs or the generation (I3)
@@ -235,11 +251,18 @@ struct Catalog {
     const Table* t = table(f.table);
     return t == nullptr || f.fragment >= t->distribution.groups.size() ? kNoGroup : t->distribution.groups[f.fragment];
   }
-  // First in-sync member of the fragment's group in the rotation that starts at fragment mod replicas; 0 = none.
-  NodeId primary(GroupId group_id, FragmentId fragment) const;
-  NodeId primary(FragmentRef f) const { return primary(home(f), f.fragment); }
+  // First in-sync member of the fragment's group in the rotation that starts at fragment mod replicas; 0 = none. In a
+  // group of another size, the start depends on the table, too.
+  NodeId primary(GroupId group_id, FragmentRef fragment) const;
+  NodeId primary(FragmentRef f) const { return primary(home(f), f); }
+  NodeId preferred_primary(const Group& g, FragmentRef fragment) const;  // when all members are in sync
   // All in-sync members but the primary, in rotation order.
-  std::vector<NodeId> backups(GroupId group_id, FragmentId fragment) const;
+  std::vector<NodeId> backups(GroupId group_id, FragmentRef fragment) const;
+  // The same for no table in particular: they tell whether a group serves, but not where a row is.
+  NodeId primary(GroupId group_id, FragmentId fragment) const { return primary(group_id, FragmentRef{0, fragment}); }
+  std::vector<NodeId> backups(GroupId group_id, FragmentId fragment) const {
+    return backups(group_id, FragmentRef{0, fragment});
+  }
   // The worker that owns this fragment's replica on that node.
   WorkerId worker(const Node& n, FragmentId fragment) const {
     return static_cast<WorkerId>((fragment / replicas) % (n.workers ? n.workers : 1));

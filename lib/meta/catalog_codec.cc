@@ -23,12 +23,12 @@ GroupId decode_group_id(Reader& r) {
   return g;
 }
 
-void encode(Writer& w, const Node& n) {
+void encode(Writer& w, const Node& n, bool for_client) {
   w.u16(n.id);
   w.u8(static_cast<std::uint8_t>(n.type));
   w.bytes32(n.host);
   flag(w, n.disabled);
-  flag(w, n.no_group_wish);
+  codec::flags(w, n.no_group_wish, n.removed && !for_client);
   w.u32(n.wished_group);
   w.u32(n.group);
   w.u8(static_cast<std::uint8_t>(n.state));
@@ -45,7 +45,7 @@ void decode(Reader& r, Node* n) {
   n->type = number(r, NodeType::mgm);
   n->host = text(r);
   n->disabled = flag(r);
-  n->no_group_wish = flag(r);
+  codec::flags(r, &n->no_group_wish, &n->removed);
   n->wished_group = decode_group_id(r);
   n->group = decode_group_id(r);
   n->state = number(r, NodeState::in_sync);
@@ -60,7 +60,11 @@ void decode(Reader& r, Node* n) {
 void encode(Writer& w, const Group& g) {
   w.u32(g.id);
   count(w, g.members.size());
-  for (const NodeId id : g.members) w.u16(id);
+  static_assert(limits::kDataNodeIdMax <= UINT8_MAX);
+  for (const NodeId id : g.members) {  // older programs read both bytes as the id, and refuse a passage
+    w.u8(static_cast<std::uint8_t>(id));
+    w.put(g.passage(id));
+  }
   w.u64(g.view);
   w.u64(g.restarted);
   w.u64(g.grown);
@@ -69,8 +73,11 @@ void encode(Writer& w, const Group& g) {
 
 void decode(Reader& r, Group* g) {
   g->id = r.u32();
-  g->members.resize(count(r, limits::kReplicasMax, sizeof(NodeId)));
-  for (NodeId& id : g->members) id = r.u16();
+  g->members.resize(count(r, kMembersMax, sizeof(NodeId)));
+  for (NodeId& id : g->members) {
+    id = r.u8();
+    if (const Passage passage = number(r, Passage::leaving); passage != Passage::none) g->passages[id] = passage;
+  }
   g->view = r.u64();
   g->restarted = r.u64();
   g->grown = r.u64();
@@ -130,9 +137,9 @@ std::string encode_block(const std::vector<Tables::Pointer>& tables) {
 }
 
 // With the node groups.
-void encode_nodes(Writer& w, const Catalog& c) {
+void encode_nodes(Writer& w, const Catalog& c, bool for_client) {
   count(w, c.nodes.size());
-  for (const auto& [id, n] : c.nodes) encode(w, n);
+  for (const auto& [id, n] : c.nodes) encode(w, n, for_client);
   count(w, c.groups.size());
   for (const auto& [id, g] : c.groups) encode(w, g);
 }
@@ -268,7 +275,7 @@ static std::string encode_generations(const std::vector<std::shared_ptr<const Ge
 
 void encode(Writer& w, const Catalog& c) {
   encode_header(w, c);
-  encode_nodes(w, c);
+  encode_nodes(w, c, false);
   count(w, c.tables.size());
   c.tables.map().each_block(encode_block, [&](const std::string& bytes) { w.raw(bytes); });
   count(w, c.jobs.size());
@@ -384,7 +391,7 @@ static void encode_nodes_for_client(Writer& w, const Catalog& c) {
   flag(w, c.started);
   w.u32(c.replicas);
   w.u32(c.next_table);
-  encode_nodes(w, c);
+  encode_nodes(w, c, true);
 }
 
 void encode_head_for_client(Writer& w, const Catalog& c, bool partial) {

@@ -7,7 +7,7 @@ namespace ndb::meta {
 namespace {
 
 bool group_holds(const Catalog& c, const Group& g) {
-  if (g.id >= limits::kGroupsMax || g.members.size() != c.replicas) return false;
+  if (g.id >= limits::kGroupsMax || g.passages.size() >= g.members.size()) return false;
   NodeId last = 0;
   for (const NodeId id : g.members) {
     const Node* n = c.node(id);

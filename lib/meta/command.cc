@@ -428,6 +428,16 @@ void put(Writer& w, const GrowTablespace& x) {
 }
 void take(Reader& r, GrowTablespace* x) { *x = {r.u32(), r.u64(), r.u64()}; }
 
+void put(Writer& w, const ChangeMembers& x) {
+  w.put(x.step);
+  w.u32(x.group);
+  w.u16(x.node);
+  w.u64(x.view);
+}
+void take(Reader& r, ChangeMembers* x) {
+  *x = {codec::number(r, ChangeMembers::Step::undo, ChangeMembers::Step::add), r.u32(), r.u16(), r.u64()};
+}
+
 // The number on the wire is the position in CommandBody: new commands go to its end.
 template <std::size_t I = 0>
 void take_body(Reader& r, std::size_t kind, CommandBody* body) {
@@ -503,7 +513,8 @@ const char* name_of(const CommandBody& b) {
                                       "change disk objects",
                                       "storage settled",
                                       "data file drained",
-                                      "grow tablespace"};
+                                      "grow tablespace",
+                                      "change members"};
   static_assert(std::size(names) == std::variant_size_v<CommandBody>);
   return names[b.index()];
 }

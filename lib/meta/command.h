@@ -280,13 +280,22 @@ struct GrowTablespace {
   std::uint64_t from_bytes = 0, by_bytes = 0;
 };
 
+// Adds a member to a group or removes one (meta/members.h). Adding a leaving member, or removing an entering one, undoes
+// the earlier change. A removal is refused (would_lose_group) unless another member is in sync and stays.
+struct ChangeMembers {
+  enum class Step : std::uint8_t { add = 1, remove, finish, undo } step = Step::add;
+  GroupId group = 0;
+  NodeId node = 0;
+  View view = 0;  // finish and undo, which the leader proposes: refused (version_moved) unless the group has this view
+};
+
 using CommandBody =
     std::variant<LeaderStarts, ChangeConfig, NodeJoins, StartCluster, NodeInSync, NodeDown, CreateGroups, DropGroup,
                  CreateTable, DropTable, StartReorg, AdvanceReorg, AbortReorg, SetSingleUser, SetNodeEnabled,
                  EpochDurable, RestartCluster, AllowLease, ContinueReorg, StartBackup, AdvanceBackup, EndBackup,
                  RemoveBackup, ChangePace, AlterTable, IndexesReady, RaiseLevel, RedefineTable, AdvanceAlteration,
                  SealTable, EndSeal, DropCopies, CreateDatabase, AlterDatabase, DropDatabase, ChangeDiskObjects,
-                 StorageSettled, DataFileDrained, GrowTablespace>;
+                 StorageSettled, DataFileDrained, GrowTablespace, ChangeMembers>;
 
 struct Command {
   RequestId request;

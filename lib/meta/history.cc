@@ -4,6 +4,7 @@
 
 #include "meta/catalog.h"
 #include "meta/codec.h"
+#include "meta/members.h"
 
 namespace ndb::meta {
 
@@ -12,19 +13,33 @@ bool History::undone(Epoch epoch, Version completed) const {
                      [&](const Rollback& r) { return r.version > completed && r.epoch < epoch; });
 }
 
+namespace {
+// The members whose logs may have the group's changes. A newcomer's log may still hold those of another group.
+std::vector<NodeId> logging_members(const Catalog& c, const Group& g) {
+  std::vector<NodeId> members = g.members;
+  std::erase_if(members, [&](NodeId id) { return is_newcomer(c, *c.node(id)); });
+  return members;
+}
+
+bool goes_on(const Catalog& c, const Tenure& t) {
+  const Group* g = c.group(t.group);
+  return g != nullptr && holds_rows_that_count(c, t.group) && t.members == logging_members(c, *g);
+}
+}  // namespace
+
 void record_history(Catalog* c, Version index) {
   if (c->feature_level < kLevelWithFeed) return;
   History& h = c->history;
   std::set<GroupId> open;
   for (Tenure& t : h.tenures) {
-    if (t.until == Tenure::kOpen && !holds_rows_that_count(*c, t.group)) t.until = c->durable_epoch;
+    if (t.until == Tenure::kOpen && !goes_on(*c, t)) t.until = c->durable_epoch;
     if (t.until == Tenure::kOpen) open.insert(t.group);
   }
   std::erase_if(h.tenures, [](const Tenure& t) { return t.since == t.until; });
   bool restarted = false;
   for (const auto& [id, g] : c->groups) {
     if (!open.contains(id) && holds_rows_that_count(*c, id))
-      h.tenures.push_back({index, id, g.members, c->durable_epoch});
+      h.tenures.push_back({index, id, logging_members(*c, g), c->durable_epoch});
     restarted = restarted || g.restarted == index;
   }
   if (restarted) h.rollbacks.push_back({index, c->durable_epoch});
@@ -64,7 +79,7 @@ bool decode(Reader& r, History* h) {
     t.group = r.u32();
     t.since = r.u64();
     t.until = r.u64();
-    t.members.resize(codec::count(r, limits::kReplicasMax, sizeof(NodeId)));
+    t.members.resize(codec::count(r, kMembersMax, sizeof(NodeId)));
     for (NodeId& n : t.members) n = r.u16();
     if (t.members.empty()) r.fail();
   }

@@ -10,7 +10,7 @@ namespace ndb::meta {
 
 struct Catalog;
 
-// A node group held rows in the epochs (since, until].
+// A node group held rows in the epochs (since, until], with these members.
 struct Tenure {
   static constexpr Epoch kOpen = UINT64_MAX;
   Version began = 0;  // with the group, this identifies it

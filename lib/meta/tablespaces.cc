@@ -1,6 +1,7 @@
 #include "meta/tablespaces.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/text.h"
 #include "meta/codec.h"

@@ -97,6 +97,19 @@ Told tell(const meta::CreateGroups&, const meta::CommandResult& o, const meta::C
 Told tell(const meta::DropGroup& x, const meta::CommandResult&, const meta::Catalog&) {
   return {env::Severity::info, kSchema, 0, fmt::format("dropped node group {}", x.group)};
 }
+Told tell(const meta::ChangeMembers& x, const meta::CommandResult&, const meta::Catalog& c) {
+  const bool undone = x.step == meta::ChangeMembers::Step::undo;
+  const meta::Passage passage = c.group(x.group)->passage(x.node);
+  const char* does = c.node(x.node)->group != x.group    ? "has left"
+                     : passage == meta::Passage::none    ? "stays in"
+                     : passage == meta::Passage::leaving ? "is leaving"
+                                                         : "is joining";
+  const char* why = !undone                            ? ""
+                    : c.node(x.node)->group == x.group ? ", which has no other member in sync"
+                                                       : ": it stayed down before it had all rows";
+  return {undone ? env::Severity::warning : env::Severity::info, kSchema, x.node,
+          fmt::format("node {} {} node group {}{}", x.node, does, x.group, why)};
+}
 Told tell(const meta::DropCopies& x, const meta::CommandResult& o, const meta::Catalog&) {
   return {env::Severity::warning, kSchema, 0,
           fmt::format("node group {} is lost; the cluster goes on without its copies of {}", x.group, o.text)};

@@ -82,6 +82,8 @@ const Handlers kHandlers = {
     {"ndb rollback config", ndb_rollback_config},
     {"ndb create nodegroup", ndb_create_nodegroup},
     {"ndb drop nodegroup", ndb_drop_nodegroup},
+    {"ndb add member", ndb_change_member},
+    {"ndb remove member", ndb_change_member},
     {"ndb create table", ndb_create_table},
     {"ndb audit", ndb_audit},
     {"ndb alter table", ndb_alter_table},

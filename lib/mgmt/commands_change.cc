@@ -39,6 +39,8 @@ std::vector<std::vector<NodeId>> parse_groups(std::string_view text, std::string
 bool uses_seals(const Context& context) { return context.seen->feature_level >= meta::kLevelWithSeals; }
 
 void set_enabled(Context& context, Session& s, const Request& r, bool enabled) {
+  if (const Failure f = enabled ? check_reserved_node(context, as_node(r.number("node"))) : Failure{})
+    return context.complain(s, r, f);
   change(context, s, r, meta::SetNodeEnabled{as_node(r.number("node")), enabled});
 }
 

@@ -110,6 +110,16 @@ std::set<NodeId> removable_nodes(const Context& context) {
   return ids;
 }
 
+Failure check_replicas(const meta::Catalog& c, const config::Config& present, const config::Config& next) {
+  const bool whole = config::has_whole_groups(next);
+  if (!whole && (!c.started || !config::changes_replicas(present, next)))
+    return {Error::illegal_change,
+            fmt::format("each node group needs {} members (NoOfReplicas)", config::replicas(next))};
+  if (!c.started || (whole && config::replicas(present) == config::replicas(next))) return {};
+  const Failure f = level_needed(c, meta::kLevelWithMemberChanges);
+  return f ? Failure{f.error, "a change of the number of replicas: " + f.sentence()} : f;
+}
+
 // What all ways of changing the configuration share. NDB's requests get only the result, ours the report.
 void apply_config(Context& context, Session& s, const Request& r, NewConfig next) {
   const bool ours = r.command->name.starts_with("ndb ");
@@ -130,6 +140,7 @@ void apply_config(Context& context, Session& s, const Request& r, NewConfig next
   }
   config::ParseResult parsed = config::parse_any(next.text);
   const config::Config present = config::from_image(*image).config;
+  if (config::changes_replicas(present, parsed.config)) config::forgive_group_sizes(parsed.problems);
   std::vector<config::Change> changes;
   std::vector<config::Problem> of_change;  // only their warnings have to be accepted
   if (parsed.ok()) {
@@ -174,6 +185,8 @@ std::vector<config::Problem> check_config_change(const Context& context, const c
     problems.push_back(
         {0, config::Severity::error, "what only RonDB or earlier releases of NDB know: " + f.sentence()});
   }
+  if (const Failure f = check_replicas(*context.seen, present, next))
+    problems.push_back({0, config::Severity::error, f.sentence()});
   // The servers would refuse to start, and a stopped cluster could not take it back.
   const auto requires_tls = [](const config::Config& c) {
     return std::ranges::any_of(c.nodes, [&](const config::Node& n) {

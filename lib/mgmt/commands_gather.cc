@@ -73,6 +73,7 @@ void finish_gather(Context& context, Waiting& w) {
   w.done = true;
   Session* s = context.sessions.find(w.link, w.session);
   if (s == nullptr) return;
+  if (w.request.command->name.ends_with(" member")) return finish_change_member(context, *s, w);
   if (w.gather->status) {
     answer_status(context, *s, w.request, &w.gather->fresh);
     return;

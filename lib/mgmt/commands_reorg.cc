@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "meta/members.h"
 #include "meta/names.h"
 #include "mgmt/commands.h"
 #include "mgmt/report.h"
@@ -92,7 +93,7 @@ Plan estimate(const meta::Catalog& c, const meta::Table& first, const meta::Tabl
   Plan plan = plan_of(first, after, {});
   for (Plan::Move& m : plan.moves) {
     m.rows = rows * moving / tables * m.buckets / limits::kBuckets;
-    m.bytes = bytes / c.replicas * moving / tables * m.buckets / limits::kBuckets;
+    m.bytes = bytes / wanted_replicas(c) * moving / tables * m.buckets / limits::kBuckets;
     plan.rows_moved += m.rows;
     plan.bytes_moved += m.bytes;
   }

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "base/text.h"
+#include "meta/members.h"
 #include "text/json.h"
 #include "text/table.h"
 #include "view/figures.h"
@@ -101,7 +102,31 @@ void write_clients(Json& j, const Fresh& fresh) {
   j.end_array().member("clients_left_out", all - fresh.clients.size());
 }
 
-void write_node(Json& j, const meta::Node& n, const Seen& seen) {
+// What an operator must know before a node goes.
+void write_departure(Json& j, const meta::Catalog& c, const meta::Node& n) {
+  if (const meta::Group* g = reserved_in(c, n.id)) j.member("reserved_in", g->id);
+  if (n.removed) j.member("removed", true);
+  if (!n.removed && !is_leaving(c, n)) return;
+  std::vector<std::uint64_t> backups;
+  for (const auto& [id, b] : c.backup_jobs) {
+    if (b.state == meta::BackupState::done && b.options.directory.empty() && b.writers.contains(n.id))
+      backups.push_back(id);
+  }
+  write_list(j, "backups", backups);
+}
+
+void write_passages(Json& j, const meta::Group& g) {
+  for (const auto& [name, passage] :
+       {std::pair{"entering", meta::Passage::entering}, std::pair{"leaving", meta::Passage::leaving}}) {
+    std::vector<NodeId> nodes;
+    for (const auto& [id, has] : g.passages) {
+      if (has == passage) nodes.push_back(id);
+    }
+    if (!nodes.empty()) write_list(j, name, nodes);
+  }
+}
+
+void write_node(Json& j, const meta::Catalog& c, const meta::Node& n, const Seen& seen) {
   const bool data = n.type == meta::NodeType::data;
   auto connected = seen.connected.find(n.id);
   auto address = seen.addresses.find(n.id);
@@ -113,6 +138,7 @@ void write_node(Json& j, const meta::Node& n, const Seen& seen) {
   j.member("vote", seen.voters.count(n.id) != 0);
   group_member(j, n.group);
   j.member("disabled", n.disabled).member("no_group_wish", n.no_group_wish);
+  if (data) write_departure(j, c, n);
   j.member("address", address != seen.addresses.end() ? address->second : n.address).member("port", n.port);
   j.member("incarnation", n.incarnation).member("generation", n.generation).member("workers", n.workers);
   const bool waiting = seen.waiting.count(n.id) != 0;
@@ -211,7 +237,7 @@ std::string status_json(const meta::Catalog& c, const Seen& seen) {
   j.member("changed_version", c.changed_version);
   j.member("generation", c.generation).member("cluster", c.name).member("cluster_id", hex(c.cluster_id));
   j.member("started", c.started)
-      .member("replicas", c.replicas)
+      .member("replicas", wanted_replicas(c))
       .member("leader", seen.leader)
       .member("no_quorum", seen.no_quorum);
   j.member("node", seen.answering).member("single_user", c.single_user).member("feature_level", c.feature_level);
@@ -224,12 +250,13 @@ std::string status_json(const meta::Catalog& c, const Seen& seen) {
   j.end_array();
   if (seen.fresh != nullptr) write_clients(j, *seen.fresh);
   j.name("nodes").array();
-  for (const auto& [id, node] : c.nodes) write_node(j, node, seen);
+  for (const auto& [id, node] : c.nodes) write_node(j, c, node, seen);
   j.end_array().name("groups").array();
   const std::map<GroupId, std::string> uncopied = first_missing_copies(c);
   for (const auto& [id, group] : c.groups) {
     j.object().member("id", id);
     write_list(j, "members", group.members);
+    write_passages(j, group);
     if (!c.tables.empty() && !holds_rows_that_count(c, id)) j.member("spare", true);
     if (const auto table = uncopied.find(id); table != uncopied.end()) j.member("lacks_copy_of", table->second);
     j.end_object();
@@ -273,13 +300,13 @@ std::string table_json(const meta::Catalog& c, const meta::Table& t, const Repli
   for (std::size_t i = 0; i < d.groups.size(); ++i) {
     const auto f = static_cast<FragmentId>(i);
     const GroupId g = d.groups[i];
-    const NodeId primary = g == kNoGroup ? NodeId{0} : c.primary(g, f);
+    const NodeId primary = g == kNoGroup ? NodeId{0} : c.primary(g, {t.id, f});
     const meta::Node* node = c.node(primary);
     const auto& next = d.next.empty() ? d.map : d.next;
     const Replica* at_primary = find_replica(replicas, f, primary);
     j.object().member("fragment", f);
     group_member(j, g).member("primary", primary);
-    write_list(j, "backups", g == kNoGroup ? std::vector<NodeId>{} : c.backups(g, f));
+    write_list(j, "backups", g == kNoGroup ? std::vector<NodeId>{} : c.backups(g, {t.id, f}));
     j.member("members", c.group(g) == nullptr ? 0 : c.group(g)->members.size());
     j.member("worker", node != nullptr ? c.worker(*node, f) : WorkerId{0});
     j.member("buckets", std::count(d.map.begin(), d.map.end(), f));
@@ -336,6 +363,9 @@ void read_fresh(std::string_view report, NodeId node, Fresh* fresh) {
     const std::string_view name = line.substr(0, equal), value = line.substr(equal + 1);
     for (auto [which, number] : {std::pair<std::string_view, std::uint64_t*>{"rows", &n.rows},
                                  {"clients", &n.clients},
+                                 {"old_clients", &n.old_clients},
+                                 {"disk_free", &n.disk_free},
+                                 {"data_disk_free", &n.data_disk_free},
                                  {"memory_used", &n.memory_used},
                                  {"memory_total", &n.memory_total}}) {
       if (name == which) std::from_chars(value.data(), value.data() + value.size(), *number);

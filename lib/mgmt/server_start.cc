@@ -51,7 +51,7 @@ void Server::load() {
 void Server::begin() {
   current_at_latest_ = now_ + kCatchUp;
   if (!options_.config_text.empty()) {
-    config::ParseResult parsed = config::parse_any(options_.config_text);
+    config::ParseResult parsed = config::parse_running(options_.config_text);
     if (!parsed.ok()) {
       fail("the configuration file is not valid");  // main has looked at it before, with all its problems
       return;
@@ -73,7 +73,7 @@ void Server::begin() {
 
 // The server with the lowest id makes the first start, or one whose lower ids are all optional.
 bool Server::may_begin() const {
-  if (options_.join) return false;
+  if (options_.join || !config::has_whole_groups(*file_)) return false;
   if (options_.alone) return true;
   for (NodeId id : management_nodes(*file_, options_.node)) {
     if (id == options_.node) return true;

@@ -3,6 +3,7 @@
 
 #include "base/probe.h"
 #include "base/text.h"
+#include "meta/members.h"
 #include "node/node.h"
 #include "wire/trouble.h"
 
@@ -20,6 +21,16 @@ bool is_lost(const meta::Catalog& c, GroupId id) {
     const meta::Node* x = c.node(n);
     return x != nullptr && x->state == NodeState::in_sync;
   });
+}
+
+wire::Handover handover_of(const Workers& workers) {
+  wire::Handover h;
+  for (const WorkerProxy& w : workers) {
+    h.owes_checkpoint = h.owes_checkpoint || w.status.owes_checkpoint;
+    h.feed_lag_ms =
+        static_cast<std::uint32_t>(std::clamp<std::uint64_t>(w.details.feed_lag_ms, h.feed_lag_ms, UINT32_MAX));
+  }
+  return h;
 }
 
 }  // namespace
@@ -168,8 +179,8 @@ void Node::join() {
     for (const WorkerProxy& w : workers_) {
       if (!w.status.filled || w.status.version != context_.catalog->version) return;
     }
-  } else if (!context_.catalog->started) {
-    return;  // the first start of the cluster will admit it
+  } else if (!context_.catalog->started || !workers_.recovered()) {
+    return;  // the first start of the cluster will admit it; a group must not take it while it reads old files
   }
   meta::Command c;
   c.body = meta::NodeInSync{options_.node, context_.incarnation, group_view};
@@ -240,6 +251,7 @@ void Node::heartbeat() {
   }
   h.clients = reports_.api_nodes();
   h.backup = workers_.backup_progress();
+  if (has_leaving_member(*context_.catalog)) h.handover = handover_of(workers_);
   work::StepTime longest = context_.out->longest_step;
   for (const WorkerProxy& w : workers_) {
     if (w.details.longest_step.took > longest.took) longest = w.details.longest_step;

@@ -94,6 +94,7 @@ struct Status {
   bool damaged = false;
   bool disk_failed = false;
   bool disk_full = false;
+  bool owes_checkpoint = false;
   bool out_of_memory = false;
   friend bool operator==(const Status&, const Status&) = default;
 };

@@ -241,6 +241,7 @@ void WorkerPart::tell_status(Status* s) const {
   s->disk_failed = worker_.persistence().disk_failed();
   s->flush_awaited = worker_.persistence().flush_awaited();
   s->disk_full = worker_.persistence().disk_full();
+  s->owes_checkpoint = worker_.persistence().owes_checkpoint();
   s->out_of_memory = worker_.out_of_memory();
   s->own_links = own_links_;
   s->peer_links = routes_.direct();

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "meta/members.h"
 #include "sim/index_checks.h"
 
 namespace ndb::sim {
@@ -201,7 +202,7 @@ bool Cluster::healthy() const {
     if (!own || own->catalog()->version != c->version) return false;
   }
   for (NodeId id = 1; id <= data_nodes(); id++) {
-    if (!serves(id, *c)) return false;
+    if (!serves(id, *c) || is_leaving(*c, *c->node(id))) return false;
   }
   return true;
 }
@@ -329,8 +330,8 @@ std::vector<ProcessId> Cluster::successors(ProcessId p, bool* lonely) const {
     *lonely = !c->started || (settings_.diskless && settings_.replicas == 1);  // it may become a group while it dies
     return found;
   }
-  for (NodeId other : g->members) {
-    if (other != id && serves(other) && !world_.paused(data_[other - 1u])) found.push_back(data_[other - 1u]);
+  for (NodeId other : staying_members(*c, *g, id)) {
+    if (serves(other) && !world_.paused(data_[other - 1u])) found.push_back(data_[other - 1u]);
   }
   *lonely = found.empty() && n->state == meta::NodeState::in_sync;
   return found;
@@ -419,8 +420,8 @@ bool Cluster::lose_files(NodeId id) {
     if (other != id && processes_[data_[other - 1u]].incomplete != 0) return false;
   }
   bool safe = false;
-  for (NodeId other : g->members)
-    safe = safe || (other != id && serves(other) && processes_[data_[other - 1u]].durable_rounds >= kDurableRounds);
+  for (NodeId other : staying_members(*c, *g, id))
+    safe = safe || (serves(other) && processes_[data_[other - 1u]].durable_rounds >= kDurableRounds);
   const ProcessId p = data_[id - 1u];
   safe = safe && c->version >= checks_.newest();  // else the other member may not know that it was declared dead
   if (!safe || !log_survives_loss(id)) return false;

@@ -10,7 +10,10 @@ namespace {
 std::string broken_nodes(const meta::Catalog& c) {
   for (const auto& [id, g] : c.groups) {
     if (g.id != id) return fmt::format("group {} is called {}", id, g.id);
-    if (g.members.size() != c.replicas) return fmt::format("group {} has {} members", id, g.members.size());
+    const bool fixed = c.feature_level < meta::kLevelWithMemberChanges;
+    if (fixed ? g.members.size() != c.replicas
+              : g.members.size() > meta::kMembersMax || g.passages.size() >= g.members.size())
+      return fmt::format("group {} has {} members", id, g.members.size());
     if (!std::is_sorted(g.members.begin(), g.members.end()))
       return fmt::format("members of group {} are not sorted", id);
     for (NodeId n : g.members) {

@@ -93,6 +93,8 @@ constexpr CommandSpec kCommands[] = {
     {"ndb rollback config", NDB_CHANGE ",#generation!,#expect_generation,message,who", operate},
     {"ndb create nodegroup", NDB_CHANGE ",nodes!", operate},
     {"ndb drop nodegroup", NDB_CHANGE ",#group!", operate},
+    {"ndb add member", NDB_CHANGE ",#group!,#node!,#force", operate},
+    {"ndb remove member", NDB_CHANGE ",#group!,#node!,#force", operate},
     {"ndb create table", NDB_BULK "," NDB_CHANGE, schema},
     {"ndb redefine table", NDB_BULK "," NDB_CHANGE ",based_on", schema},
     {"ndb alter table", NDB_BULK "," NDB_CHANGE ",name!", schema},

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "meta/members.h"
+
 namespace ndb::txn {
 
 bool ChangeRecorder::backed_up(Replica& r) const {
@@ -9,7 +11,8 @@ bool ChangeRecorder::backed_up(Replica& r) const {
   const meta::Backup* b = context_.catalog->running_backup();
   const meta::Group* g = context_.catalog->group(r.group);
   r.backup_number = backup_number_;
-  r.backed_up = b != nullptr && g != nullptr && b->holds(r.ref.table) && b->writer(*g, r.ref.fragment) == context_.node;
+  r.backed_up = b != nullptr && g != nullptr && b->holds(r.ref.table) &&
+                backup_writer(*context_.catalog, *b, *g, r.ref) == context_.node;
   return r.backed_up;
 }
 

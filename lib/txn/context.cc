@@ -30,7 +30,7 @@ bool Context::in_sync(NodeId id) const {
 Context::Home Context::home(FragmentRef ref) const {
   const meta::Table* t = catalog->table(ref.table);
   if (t == nullptr || ref.fragment >= t->distribution.groups.size()) return {};
-  Home h{true, catalog->primary(t->distribution.groups[ref.fragment], ref.fragment), 0};
+  Home h{true, catalog->primary(t->distribution.groups[ref.fragment], ref), 0};
   if (const meta::Node* n = catalog->node(h.node)) h.worker = catalog->worker(*n, ref.fragment);
   return h;
 }

@@ -142,7 +142,7 @@ void Takeover::become_primary(Replica& r) {
     r.mark = std::min(r.mark, r.appended);
   }
   if (r.role == Role::takeover || !r.decided.empty()) coordinator_.watch_decisions(r);
-  replication_.lead(r, context_.catalog->backups(r.group, r.ref.fragment));
+  replication_.lead(r, context_.catalog->backups(r.group, r.ref));
 }
 
 void Takeover::become_backup(Replica& r) {

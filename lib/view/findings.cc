@@ -6,6 +6,7 @@
 #include "meta/listed.h"
 #include "view/figures.h"
 #include "view/numbers.h"
+#include "view/replicas.h"
 #include "wire/trouble.h"
 
 namespace ndb::view {
@@ -51,6 +52,7 @@ class Collector {
           "drop'");
     }
     for (const ClusterStatus::Group& g : status_.groups) {
+      members(g);
       if (g.lacks_copy_of.empty()) continue;
       add(Severity::info, 0,
           fmt::format("node group {} has no copy of the fully replicated table '{}'", g.id, g.lacks_copy_of),
@@ -89,7 +91,9 @@ class Collector {
                             "on {1} starts it",
                             n.id, n.host.empty() ? "its host" : n.host));
     }
-    if (n.state == "in_sync" && !n.group && !status_.stock) {
+    if (n.state == "in_sync" && n.removed) {
+      add(Severity::info, n.id, departure_sentence(n));
+    } else if (n.state == "in_sync" && !n.group && !status_.stock) {
       add(Severity::info, n.id, who + " is in no node group and holds no rows",
           "'ndb-nodegroup create' takes it into use");
     }
@@ -120,6 +124,15 @@ class Collector {
   std::vector<Finding> found;
 
  private:
+  void members(const ClusterStatus::Group& g) {
+    if (std::string differs = replica_difference(status_, g); !differs.empty())
+      add(Severity::warning, 0, std::move(differs), replica_advice(status_, g.id));
+    for (const NodeId id : g.leaving) {
+      add(Severity::info, id, fmt::format("node {} is leaving node group {}", id, g.id),
+          "it goes when the other members have all rows on their disks, and the change feeds have read its log");
+    }
+  }
+
   // ": fetching rows from node 4, 61 %, 12 s left"
   static std::string progress(const NodeStatus& n) {
     std::string s;

@@ -23,6 +23,10 @@ NodeStatus read_node(const JsonValue& v) {
   n.address = v["address"].text;
   n.connected = v["connected"].boolean();
   n.disabled = v["disabled"].boolean();
+  n.vote = v["vote"].boolean();
+  n.removed = v["removed"].boolean();
+  if (auto g = optional_number(v["reserved_in"])) n.reserved_in = static_cast<GroupId>(*g);
+  for (const JsonValue& backup : v["backups"].items) n.backups.push_back(backup.number());
   n.stopping = v["stopping"].boolean();
   n.restarting = v["restarting"].boolean();
   if (auto g = optional_number(v["group"])) n.group = static_cast<GroupId>(*g);
@@ -63,6 +67,11 @@ NodeStatus read_node(const JsonValue& v) {
 const NodeStatus* ClusterStatus::node(NodeId id) const {
   auto i = std::find_if(nodes.begin(), nodes.end(), [&](const NodeStatus& n) { return n.id == id; });
   return i == nodes.end() ? nullptr : &*i;
+}
+
+const ClusterStatus::Group* ClusterStatus::group(GroupId id) const {
+  const auto i = std::ranges::find(groups, id, &Group::id);
+  return i == groups.end() ? nullptr : &*i;
 }
 
 bool ClusterStatus::group_survives(NodeId but, const std::vector<NodeId>& others) const {
@@ -157,6 +166,8 @@ Result<ClusterStatus> parse_status(std::string_view json) {
     group.spare = g["spare"].boolean();
     group.lacks_copy_of = g["lacks_copy_of"].text;
     for (const JsonValue& m : g["members"].items) group.members.push_back(static_cast<NodeId>(m.number()));
+    for (const JsonValue& m : g["entering"].items) group.entering.push_back(static_cast<NodeId>(m.number()));
+    for (const JsonValue& m : g["leaving"].items) group.leaving.push_back(static_cast<NodeId>(m.number()));
   }
   return s;
 }

@@ -22,8 +22,12 @@ struct NodeStatus {
   std::string state;
   std::optional<GroupId> group;
   bool connected = false, disabled = false;
-  bool stopping = false;    // told to stop or to restart, and still there
-  bool restarting = false;  // of these: told to restart; a stock server does not tell
+  bool vote = false;                   // in the metadata log
+  bool removed = false;                // it was taken out of its node group, and has been in none since
+  std::optional<GroupId> reserved_in;  // the configuration keeps a place for it in this group
+  std::vector<std::uint64_t> backups;  // leaving or removed: those of which it holds a part
+  bool stopping = false;               // told to stop or to restart, and still there
+  bool restarting = false;             // of these: told to restart; a stock server does not tell
   std::uint64_t incarnation = 0, generation = 0, version = 0, port = 0, workers = 0;
   std::optional<std::uint64_t> memory_used, memory_total, rows;
   std::uint64_t phase = 0, percent = 0;
@@ -60,8 +64,9 @@ struct ClusterStatus {
   struct Group {
     GroupId id = 0;
     std::vector<NodeId> members;
-    bool spare = false;           // other groups hold all rows: the cluster serves without it
-    std::string lacks_copy_of{};  // a fully replicated table
+    bool spare = false;                         // other groups hold all rows: the cluster serves without it
+    std::string lacks_copy_of{};                // a fully replicated table
+    std::vector<NodeId> entering{}, leaving{};  // of the members
   };
   std::vector<Group> groups;
   struct Client {
@@ -73,6 +78,7 @@ struct ClusterStatus {
   std::uint64_t clients_left_out = 0;
 
   const NodeStatus* node(NodeId id) const;
+  const Group* group(GroupId id) const;
   bool has_jobs() const { return !stock && leader != 0; }  // they can be listed, and are not stale
   std::string leaderless() const;                          // "no leader of the metadata log is known", and why
   // A member that serves besides `but` and `others`. True for nodes outside groups.

@@ -89,7 +89,7 @@ void encode(Writer& w, const Heartbeat& h) {
   w.u32(h.longest_step_us);
   w.bytes32(h.longest_step);
   encode_nodes(w, h.nowait);
-  const bool indexing = h.disk.version != 0 || !h.indexing.empty();
+  const bool indexing = h.handover || h.disk.version != 0 || !h.indexing.empty();
   const bool backup = indexing || h.backup.stage != BackupStage::none;
   const bool clients = backup || !h.clients.empty();
   if (clients || !h.awaited.empty()) encode_nodes(w, h.awaited);
@@ -99,6 +99,10 @@ void encode(Writer& w, const Heartbeat& h) {
   w.u16(static_cast<std::uint16_t>(h.indexing.size()));
   for (TableId t : h.indexing) w.u32(t);
   if (h.disk.version != 0) encode(w, h.disk);
+  if (!h.handover) return;
+  if (h.disk.version == 0) w.u64(0);  // in the place of the report
+  w.u8(h.handover->owes_checkpoint ? 1 : 0);
+  w.u32(h.handover->feed_lag_ms);
 }
 bool decode(Reader& r, Heartbeat* h) {
   h->node = r.u16();
@@ -130,7 +134,11 @@ bool decode(Reader& r, Heartbeat* h) {
   if (indexing > Heartbeat::kIndexingTold) return false;
   for (std::uint16_t i = 0; i < indexing && !r.bad(); i++) h->indexing.push_back(r.u32());
   h->disk = {};
-  if (!r.bad() && !r.done() && !decode(r, &h->disk)) return false;
+  h->handover.reset();
+  const bool no_report = !r.bad() && !r.done() && Reader(r).u64() == 0;
+  if (no_report) r.u64();
+  if (!no_report && !r.bad() && !r.done() && !decode(r, &h->disk)) return false;
+  if (no_report || (!r.bad() && !r.done())) h->handover = Handover{r.u8() != 0, r.u32()};
   return !r.bad() && h->node != 0 && h->node <= limits::kNodeIdMax;
 }
 

@@ -3,6 +3,7 @@
 // exchanges.
 #pragma once
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -120,9 +121,9 @@ struct Hello {
   PeerKind kind = PeerKind::api;
   NodeId node = 0;  // 0 = an API client without an id
   std::uint64_t raft_id = 0;
-  std::uint32_t incarnation = 0;
-  std::uint64_t session = 0;  // API clients: their TxnId::session; servers: the highest feature level they know
-  std::uint16_t port = 0;     // where it listens for frame links; 0 = it does not
+  std::uint32_t incarnation = 0;  // API clients: the highest feature level they know; 0 = 8 or lower
+  std::uint64_t session = 0;      // API clients: their TxnId::session; servers: the highest feature level they know
+  std::uint16_t port = 0;         // where it listens for frame links; 0 = it does not
   std::uint8_t workers = 0;
   std::uint64_t view = 0;  // of the sender's catalog
   // From an API client: 1 + the only worker that this link is for; 0 = for all. From a data node to a client: the
@@ -156,6 +157,12 @@ struct BackupProgress {
   friend bool operator==(const BackupProgress&, const BackupProgress&) = default;
 };
 
+// What the leader must know of a node before it releases a leaving member (control/member_changes.h).
+struct Handover {
+  bool owes_checkpoint = false;   // its files cannot restore its rows yet
+  std::uint32_t feed_lag_ms = 0;  // of the slowest change feed that reports to it; 0 = none
+};
+
 struct Heartbeat {
   NodeId node = 0;
   std::uint32_t incarnation = 0;
@@ -182,7 +189,8 @@ struct Heartbeat {
   // well
   std::vector<TableId> indexing;
   static constexpr std::size_t kIndexingTold = 32;
-  DiskReport disk;  // omitted while its version is 0
+  DiskReport disk;                   // omitted while its version is 0
+  std::optional<Handover> handover;  // only while some member is leaving its group
 };
 void encode(Writer& w, const Heartbeat& h);
 bool decode(Reader& r, Heartbeat* h);

@@ -77,6 +77,25 @@
           - files_wish is changed and written is changed and written_again is not changed
           - lookup('file', lookup('env', 'DIR') ~ '/key') == 'k'
 
+    - ndb.cluster.replicas: {count: 2, data_nodes: &both [{NodeId: 1, HostName: a}, {NodeId: 2, HostName: b}], leaving: [2], remove: true}
+      register: too_few
+      failed_when: too_few is not failed or 'would have 1 of 2 replicas' not in too_few.msg
+    - ndb.cluster.replicas: &fewer {count: 1, data_nodes: *both, remove: true}
+      check_mode: true
+      register: fewer_wish
+    - ndb.cluster.replicas: *fewer
+      register: fewer
+    - ndb.cluster.replicas: *fewer
+      register: fewer_again
+    - ndb.cluster.replicas: &more {count: 2, data_nodes: *both}
+      register: more
+    - ndb.cluster.replicas: *more
+      register: more_again
+    - ansible.builtin.assert:
+        that:
+          - fewer_wish is changed and fewer is changed and fewer.removed == [2] and fewer_again is not changed
+          - more is changed and more.added == [2] and more_again is not changed
+
     - ndb.cluster.nodegroup: {group: 7, state: absent}
       register: dropped
     - ndb.cluster.reorg:

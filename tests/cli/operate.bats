@@ -165,7 +165,7 @@ CASES
   run ndb-config set DataMemory=16M
   [ "$status" -eq 1 ]
   [[ $output == *"lowered"*"error 9024"*"--accept-warnings"* ]]
-  run ndb-config set NoOfReplicas=1 --accept-warnings
+  run ndb-config set NoOfReplicas=5 --accept-warnings
   [ "$status" -eq 1 ]
   run ndb-config set DataMemory=1x
   [ "$status" -eq 1 ]

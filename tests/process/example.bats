@@ -33,3 +33,7 @@ EXAMPLE=$BATS_TEST_DIRNAME/../../examples/add-node.sh
 @test "a lost cluster returns to a chosen second, on fewer nodes" { "$BATS_TEST_DIRNAME/../../examples/backup.sh"; }
 
 @test "a second cluster follows the first one" { "$BATS_TEST_DIRNAME/../../examples/second-cluster.sh"; }
+
+@test "one node becomes 1 x 2, 2 x 2, 2 x 3 and one node again, under traffic" {
+  "$BATS_TEST_DIRNAME/../../examples/replicas.sh" 5000
+}

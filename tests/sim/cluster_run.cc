@@ -97,7 +97,8 @@ sim::ClusterSettings drawn(std::uint64_t seed) {
   return sim::ClusterSettings::draw(prng);
 }
 
-sim::ClusterSettings sized(sim::ClusterSettings s) {
+sim::ClusterSettings sized(sim::ClusterSettings s, std::uint64_t seed) {
+  if (ReplicaChanger::drawn_for(seed)) s.spares++;
   if (data_nodes_wanted >= s.spares + s.replicas) s.groups = (data_nodes_wanted - s.spares) / s.replicas;
   return s;
 }
@@ -140,7 +141,7 @@ Time Scanner::act(Time now, client::ClientMachine& m) {
 ClusterRun::ClusterRun(std::uint64_t seed) : ClusterRun(seed, drawn(seed)) {}
 
 ClusterRun::ClusterRun(std::uint64_t seed, const sim::ClusterSettings& settings)
-    : world(seed), prng(seed), cluster(world, seed, sized(settings)) {
+    : world(seed), prng(seed), cluster(world, seed, sized(settings, seed)) {
   set_current_world(&world);
 }
 
@@ -177,6 +178,7 @@ void ClusterRun::faults(Time lasts, const sim::NemesisOptions& options) {
   if (world.failed()) return;
   nemesis = std::make_unique<sim::Nemesis>(world, world.seed(), options);
   nemesis->begin();
+  if (ReplicaChanger::drawn_for(world.seed())) changer.begin();
   world.run_for(lasts);
 }
 
@@ -198,9 +200,10 @@ void ClusterRun::change_leases(std::uint64_t seed) {
 
 void ClusterRun::calm(const std::function<bool()>& idle) {
   if (nemesis) nemesis->calm();
+  changer.end();
   if (world.failed()) return;
   quiet = true;
-  if (!world.run_until(idle, kRecoveryLimit))
+  if (!world.run_until([&] { return !changer.busy() && idle(); }, kRecoveryLimit))
     world.fail("something still waits for an answer after a minute of calm: " + cluster.describe());
   if (world.failed()) return;
   cluster.await_health(kRecoveryLimit);
@@ -222,7 +225,8 @@ Verdict ClusterRun::verdict(const std::string& note) {
   const sim::ClusterSettings& s = cluster.settings();
   const std::string shape = std::to_string(s.replicas) + " replicas, " + std::to_string(s.workers) + " workers, " +
                             std::to_string(s.management) + " servers, " + (s.diskless ? "diskless" : "disks");
-  Verdict v = verdict_of(world, shape + ", " + std::to_string(s.groups) + " groups; " + note + "; " +
+  Verdict v = verdict_of(world, shape + ", " + std::to_string(s.groups) + " groups, " +
+                                    std::to_string(changer.changes()) + " changes of replicas; " + note + "; " +
                                     (nemesis ? nemesis->profile() : std::string("no faults")));
   v.shape = shape;
   return v;

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "replica_changer.h"
 #include "sim/cluster.h"
 #include "store/row.h"
 #include "workload.h"
@@ -52,7 +53,8 @@ struct ClusterRun {
   sim::Cluster cluster;
   TestTable table;
   std::unique_ptr<sim::Nemesis> nemesis;
-  bool quiet = false;  // actors begin nothing any more
+  ReplicaChanger changer{world, cluster};  // works during the faults, if the seed draws it
+  bool quiet = false;                      // actors begin nothing any more
 
   explicit ClusterRun(std::uint64_t seed);  // draws settings
   ClusterRun(std::uint64_t seed, const sim::ClusterSettings& settings);

@@ -66,7 +66,7 @@ struct Large {
   void grow() {
     const sim::ClusterSettings& s = run.cluster.settings();
     std::string nodes;
-    for (std::uint32_t i = 0; i < s.spares; i++)
+    for (std::uint32_t i = 0; i < s.replicas; i++)
       nodes += (i != 0 ? " " : "") + std::to_string(s.groups * s.replicas + i + 1);
     order("ndb create nodegroup", {{"nodes", nodes}});
     order("ndb start reorg", {{"table", "t"}});
@@ -93,6 +93,10 @@ Verdict run_large(std::uint64_t seed) {
     large.lose_a_node();
     run.cluster.await_health(kRecoveryLimit);
     large.grow();
+    if (ReplicaChanger::drawn_for(seed)) {
+      run.changer.begin();
+      run.world.run_for(kSecond);
+    }
     run.calm([&] { return keeper.is_idle(); });
     check_rows(run, large.rows);
   }

@@ -146,6 +146,7 @@ int main(int argc, char** argv) {
   Arguments a;
   if (!parse(argc, argv, &a)) return usage();
   draws_names = true;
+  draws_replica_changes = true;
   // Worlds come and go: what one gives back the next one takes, without the kernel.
   mallopt(M_MMAP_THRESHOLD, 1 << 30);
   mallopt(M_TRIM_THRESHOLD, 1 << 30);

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "cluster_run.h"
+#include "meta/members.h"
 
 namespace ndb::simtest {
 
@@ -62,11 +63,11 @@ class Management {
     std::uint32_t n = 0;
     for (const auto& [id, node] : c->nodes) {
       bool takes = node.type == meta::NodeType::data && node.group == kNoGroup &&
-                   node.state == meta::NodeState::in_sync && n < c->replicas;
+                   node.state == meta::NodeState::in_sync && n < wanted_replicas(*c);
       if (!takes) continue;
       free += (n++ ? " " : "") + std::to_string(id);
     }
-    if (n == c->replicas && prng_.chance(0.7)) return order("ndb create nodegroup", {{"nodes", free}});
+    if (n == wanted_replicas(*c) && prng_.chance(0.7)) return order("ndb create nodegroup", {{"nodes", free}});
     if (c->running_job() && prng_.chance(0.15)) return order("ndb cancel reorg", {{"job", "0"}});
     GroupId last = c->groups.empty() ? 0 : c->groups.rbegin()->first;
     if (kind_ == Kind::drain && c->groups.size() > 1 && prng_.chance(0.5)) {

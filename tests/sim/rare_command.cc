@@ -190,9 +190,23 @@ meta::CommandBody about_disk_data(Prng& prng, const meta::Catalog& c) {
 }
 #endif
 
+#if __has_include("meta/members.h")
+meta::CommandBody about_members(Prng& prng, const meta::Catalog& c) {
+  using Step = meta::ChangeMembers::Step;
+  const auto id = static_cast<NodeId>(prng.between(1, 8));
+  const meta::Group* g = c.node(id) == nullptr ? nullptr : c.group(c.node(id)->group);
+  if (g == nullptr) return meta::ChangeMembers{Step::add, static_cast<GroupId>(prng.below(3)), id};
+  const Step step = g->passage(id) == meta::Passage::none ? Step::remove : static_cast<Step>(prng.between(1, 4));
+  return meta::ChangeMembers{step, g->id, id, g->view - prng.below(8) / 7};
+}
+#endif
+
 }  // namespace
 
 meta::CommandBody rare_command(Prng& prng, const meta::Catalog& c) {
+#if __has_include("meta/members.h")
+  if (prng.chance(c.feature_level >= meta::kLevelWithMemberChanges ? 0.1 : 0.005)) return about_members(prng, c);
+#endif
 #if __has_include("store/domain.h")
   if (prng.chance(c.feature_level >= meta::kLevelWithCycles ? 0.15 : 0.005)) return about_unchecked_keys(prng);
 #endif

@@ -112,7 +112,11 @@ TEST_CASE("what cannot be changed") {
         "error: the name of a cluster cannot change ('hall' to 'house'); start a new cluster under "
         "the new name and restore a "
         "backup into it\n");
-  CHECK(judged(base, with_default("NoOfReplicas=4\n")) ==
+  Config four = with_default("NoOfReplicas=4\n");
+  CHECK(judged(base, four).empty());
+  Config of_ndb = base;
+  four.stock = of_ndb.stock = true;
+  CHECK(judged(of_ndb, four) ==
         "error: NoOfReplicas cannot change from '2' to '4' in an existing cluster (nodes 1, 2, 3, "
         "4); take a backup, start "
         "a new cluster with the new number, and restore\n");
@@ -222,6 +226,8 @@ TEST_CASE("the plan restarts no two members of a group in a row") {
         "4. restart node 4 with --initial (NoOfFragmentLogFiles, StartFailureTimeout)\n");
   CHECK(plan(base, with("HostName=m1\n", "HostName=m1\nPortNumber=5\n")) == "1. restart node 49 (PortNumber)\n");
   CHECK(plan(base, with_default("NoOfReplicas=4\n")) ==
+        "applied to running nodes: NoOfReplicas\nno node needs to restart\n");
+  CHECK(plan(base, with_default("NoOfReplicas=4\n"), true) ==
         "1. take a backup, start a new cluster, restore (NoOfReplicas)\n");
   const Config more = with("[api]", "[ndbd]\nNodeId=5\nHostName=e\nNodeGroup=65536\n[api]");
   CHECK(plan(base, more) == "no node needs to restart\n");

@@ -83,7 +83,8 @@ std::vector<Command> one_of_each() {
                                            ChangeDiskObjects{.name = "a", .file = "b", .bytes = 1, .if_needed = true},
                                            StorageSettled{7, 8},
                                            DataFileDrained{9},
-                                           GrowTablespace{1, 2, 3}};
+                                           GrowTablespace{1, 2, 3},
+                                           ChangeMembers{ChangeMembers::Step::finish, 1, 2, 3}};
   std::vector<Command> all;
   for (const CommandBody& body : bodies) all.push_back({{11, 12}, 13, body});
   return all;

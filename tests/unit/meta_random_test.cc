@@ -124,6 +124,12 @@ class Chaos {
     if (random_.chance(0.5)) x.table.foreign = {{"f", {0}, full_name(random_.chance(0.5) ? "d" : "", table()), {}}};
     return x;
   }
+  CommandBody members(const Catalog& c) {
+    const Node* n = c.node(node());
+    const Group* g = n == nullptr ? nullptr : c.group(n->group);
+    if (g == nullptr) return ChangeMembers{ChangeMembers::Step::add, static_cast<GroupId>(random_.below(3)), node()};
+    return ChangeMembers{static_cast<ChangeMembers::Step>(random_.between(1, 4)), g->id, n->id, g->view};
+  }
   CommandBody disk_data(const Catalog& c) {
     if (const auto& passes = c.tables.with_storage_passes(); !passes.empty() && random_.chance(0.4))
       return StorageSettled{*passes.begin(), c.table(*passes.begin())->disk.pass + random_.chance(0.2)};
@@ -240,6 +246,7 @@ class Chaos {
     if (random_.chance(c.running_backup() == nullptr ? 0.06 : 0.4)) return backup(c);
     if (random_.chance(0.02)) return RaiseLevel{static_cast<std::uint8_t>(random_.between(1, kNewestLevel + 1))};
     if (random_.chance(0.003)) return RaiseLevel{kNewestLevel};
+    if (random_.chance(c.feature_level >= kLevelWithMemberChanges ? 0.08 : 0.002)) return members(c);
     if (const Job* j = c.next_job_to_run(); j != nullptr && random_.chance(j->tables.empty() ? 0.3 : 0.02))
       return ContinueReorg{j->id + (random_.chance(0.25) ? 1 : 0)};
     if (random_.chance(c.feature_level >= kLevelWithDatabases ? 0.15 : 0.01)) return databases(c);

@@ -95,6 +95,8 @@ const Command kCommands[] = {
     {"ndb rollback config", "generation", "", "expect_version,dry_run,expect_generation", "request,message,who"},
     {"ndb create nodegroup", "", "nodes", "expect_version,dry_run", "request"},
     {"ndb drop nodegroup", "group", "", "expect_version,dry_run", "request"},
+    {"ndb add member", "group,node", "", "expect_version,dry_run,force", "request"},
+    {"ndb remove member", "group,node", "", "expect_version,dry_run,force", "request"},
     {"ndb create table", "Content-Length", "", "expect_version,dry_run",
      "Content-Type,Content-Transfer-Encoding,request"},
     {"ndb drop table", "", "name", "expect_version,dry_run,if_exists", "request"},

@@ -11,7 +11,7 @@ ndb_package_files: []
 ndb_package_state: present
 
 # The configuration. The playbook change-config changes the parameters of a running cluster to these.
-ndb_replicas: 2
+ndb_replicas: 2  # add-nodes and remove-nodes follow a change
 ndb_parameters: {}
 ndb_clients: 10  # how many programs can use the tables at the same time
 ndb_data_dir: /var/lib/ndb
@@ -45,7 +45,7 @@ ndb_backup_max_age: 3600
 # ndb_backup_dir: /mnt/backups
 # ndb_backup_passphrase: "{{ vault_ndb_backup_passphrase }}"
 
-# The nodes that remove-nodes removes.
+# The nodes that remove-nodes and replace-nodes remove.
 ndb_remove: []
 
 # Derived from the inventory; set the first one if the servers have other ports than 1186.

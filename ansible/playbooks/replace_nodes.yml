@@ -1,0 +1,1 @@
+replace-nodes.yml

@@ -1,0 +1,156 @@
+// Adds and removes members of node groups, once the data nodes have reported that nothing stands in the way.
+#include <algorithm>
+#include <utility>
+
+#include "base/text.h"
+#include "meta/members.h"
+#include "mgmt/commands.h"
+#include "mgmt/report.h"
+#include "view/numbers.h"
+
+namespace ndb::mgmt {
+
+namespace {
+
+meta::ChangeMembers member_change_in(const Request& r) {
+  const auto within = [&](const char* key, std::int64_t most) {  // the rules refuse the highest number
+    const std::int64_t n = r.number(key);
+    return n < 0 || n > most ? most : n;
+  };
+  return {r.command->name == "ndb add member" ? meta::ChangeMembers::Step::add : meta::ChangeMembers::Step::remove,
+          static_cast<GroupId>(within("group", kNoGroup)), static_cast<NodeId>(within("node", UINT16_MAX))};
+}
+
+// What a group's rows take at the member that packs them best.
+struct GroupRows {
+  std::uint64_t bytes = UINT64_MAX;
+  std::uint64_t workers = 1;
+
+  void note(const meta::Node& member, std::uint64_t used) {
+    if (member.state != meta::NodeState::in_sync || used >= bytes) return;
+    *this = {used, std::max<std::uint64_t>(member.workers, 1)};
+  }
+  bool known() const { return bytes != UINT64_MAX; }
+};
+
+// Each worker has an equal share of DataMemory, and the fragments that exist fill no more workers than they do now.
+Failure check_memory_for(const GroupRows& rows, GroupId group, NodeId node, std::uint64_t memory,
+                         std::uint64_t workers) {
+  const std::uint64_t usable = workers > rows.workers ? memory / workers * rows.workers : memory;
+  if (!rows.known() || rows.bytes <= usable) return {};
+  std::string text = fmt::format("the rows of node group {} need {}, but node {} has {} of DataMemory", group,
+                                 view::show_bytes(rows.bytes), node, view::show_bytes(memory));
+  if (usable != memory) {
+    text += fmt::format(", of which they can use {} because it has {} workers instead of {}", view::show_bytes(usable),
+                        workers, rows.workers);
+  }
+  return {Error::not_enough_memory, text + "; raise its DataMemory"};
+}
+
+std::uint64_t data_files_to_create(const Context& context, NodeId node) {
+  const control::Leader::Report* report = context.leader.report(node);
+  const auto is_there = [&](const meta::DataFile& file) {
+    return report != nullptr && std::ranges::any_of(report->last.disk.files, [&](const wire::DiskReport::File& f) {
+             return f.id == file.id && f.state == wire::DiskReport::FileState::ready;
+           });
+  };
+  std::uint64_t bytes = 0;
+  for (const meta::Tablespace& space : context.seen->disk.spaces()) {
+    for (const meta::DataFile& file : space.files) bytes += file.closed != 0 || is_there(file) ? 0 : file.bytes;
+  }
+  return bytes;
+}
+
+// A new checkpoint is complete before the last one is removed. The redo log has had its room since the node started.
+Failure check_disk_for(const Context& context, const GroupRows& rows, const meta::ChangeMembers& x,
+                       const Fresh::Node& own) {
+  const std::uint64_t checkpoints = holds_fragments(*context.seen, x.group) ? 2 * rows.bytes : 0;
+  std::uint64_t data_files = data_files_to_create(context, x.node);
+  if (data_files > own.data_disk_free) {
+    return {Error::not_enough_disk_space,
+            fmt::format("the data files that node {} lacks need {}, but their disk has {} free", x.node,
+                        view::show_bytes(data_files), view::show_bytes(own.data_disk_free))};
+  }
+  if (own.data_disk_free != UINT64_MAX) data_files = 0;
+  if (checkpoints + data_files <= own.disk_free) return {};
+  const config::Settings settings = control::LiveValues().settings(*context.seen, x.node);
+  return {Error::not_enough_disk_space,
+          fmt::format("node group {} needs {} for two checkpoints{}, but the disk of node {} has {} free beside its "
+                      "redo log of {}; make room on it",
+                      x.group, view::show_bytes(checkpoints),
+                      data_files == 0 ? "" : " and " + view::show_bytes(data_files) + " for data files", x.node,
+                      view::show_bytes(own.disk_free),
+                      view::show_bytes(settings.redo_file_bytes * settings.redo_files * settings.workers()))};
+}
+
+Failure check_room_of(const Context& context, const meta::ChangeMembers& x, const Fresh& fresh) {
+  const meta::Catalog& c = *context.seen;
+  const auto own = fresh.nodes.find(x.node);
+  if (own == fresh.nodes.end()) return {Error::no_contact, fmt::format("node {} does not answer", x.node)};
+  GroupRows rows;
+  for (const NodeId id : c.group(x.group)->members) {
+    if (const auto report = fresh.nodes.find(id); report != fresh.nodes.end())
+      rows.note(*c.node(id), report->second.memory_used);
+  }
+  if (!rows.known()) return {Error::no_contact, fmt::format("no member of node group {} answers", x.group)};
+  if (Failure f = check_memory_for(rows, x.group, x.node, own->second.memory_total, c.node(x.node)->workers)) return f;
+  return check_disk_for(context, rows, x, own->second);
+}
+
+// By the catalog, a member serves for a while after it has failed.
+Failure check_others_answer(const meta::Catalog& c, const meta::ChangeMembers& x, const Fresh& fresh) {
+  const auto answers = [&](NodeId id) { return fresh.nodes.contains(id); };
+  if (is_newcomer(c, *c.node(x.node)) || std::ranges::any_of(staying_members(c, *c.group(x.group), x.node), answers))
+    return {};
+  return {Error::would_lose_group, fmt::format("no other member of node group {} that is in sync answers", x.group)};
+}
+
+Failure check_old_clients(const meta::Catalog& c, const Fresh& fresh) {
+  const auto old = std::ranges::find_if(fresh.nodes, [](const auto& n) { return n.second.old_clients != 0; });
+  if (old == fresh.nodes.end() || !suits_old_clients(c)) return {};
+  return {Error::illegal_change,
+          fmt::format("node {} has clients of release 1.0, which stop working unless every node group has {} member{}; "
+                      "upgrade them first, or use --force",
+                      old->first, c.replicas, c.replicas == 1 ? "" : "s")};
+}
+
+}  // namespace
+
+void ndb_change_member(Context& context, Session& s, const Request& r) {
+  if (answer_again(context, s, r)) return;
+  if (const Failure f = level_needed(*context.seen, meta::kLevelWithMemberChanges)) return context.complain(s, r, f);
+  ask_nodes(context, s, r, all_nodes(context, meta::NodeType::data), "now").gather->status = true;
+}
+
+void finish_change_member(Context& context, Session& s, Waiting& w) {
+  const Request r = w.request;
+  const meta::ChangeMembers x = member_change_in(r);
+  const meta::Catalog& c = *context.seen;
+  s.busy = false;
+  if (answer_again(context, s, r)) return;
+  if (meta::dry_run(c, {{}, 0, x}).changed) {
+    const Fresh& fresh = w.gather->fresh;
+    const bool forced = r.number("force") != 0;
+    Failure f = forced ? Failure{} : check_old_clients(c, fresh);
+    if (!f && x.step == meta::ChangeMembers::Step::remove) f = check_others_answer(c, x, fresh);
+    if (!f && !forced && c.node(x.node)->group == kNoGroup) f = check_room_of(context, x, fresh);
+    if (f) return context.complain(s, r, f);
+  }
+  change(context, s, r, x);
+}
+
+// The node does not run yet, so only its configuration tells.
+Failure check_reserved_node(const Context& context, NodeId node) {
+  const meta::Catalog& c = *context.seen;
+  const meta::Group* g = reserved_in(c, node);
+  if (g == nullptr || !c.node(node)->disabled) return {};
+  GroupRows rows;
+  for (const NodeId id : g->members) {
+    if (const control::Leader::Report* report = context.leader.report(id))
+      rows.note(*c.node(id), report->last.memory_used);
+  }
+  const config::Settings settings = control::LiveValues().settings(c, node);
+  return check_memory_for(rows, g->id, node, settings.data_memory, settings.workers());
+}
+
+}  // namespace ndb::mgmt
