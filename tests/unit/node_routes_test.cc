@@ -1,6 +1,8 @@
 // The routes of two workers on different nodes, with the two links between them played by the test.
 #include <catch2/catch.hpp>
 #include <deque>
+#include <functional>
+#include <set>
 
 #include "base/prng.h"
 #include "node/routes.h"
