@@ -160,7 +160,7 @@ void Routes::look() {
       NDB_PROBE("route.link_hangs");
       context_.out->log(env::Severity::warning,
                         fmt::format("node {}: worker {} of node {} does not answer worker {}; using the link between "
-                                    "the nodes for now",
+                                    "the nodes instead",
                                     node_, own.theirs, own.node, worker_));
       route->give_up();
     }
