@@ -81,7 +81,7 @@ void ndb_connect(sqlite3_context* context, int arguments, sqlite3_value** argume
   if (is_utf16(x.state.db)) return fail(context, "ndb_connect() needs a database whose encoding is UTF-8");
   sql::notice_discarded_tables(x.state);
   if (arguments > 0 || !x.state.cluster || x.state.cluster->inherited() || is_replaced(x)) {
-    if (x.state.cursors > 0 || (x.state.transaction.active() && !x.state.cluster->inherited()))
+    if (!x.state.cursors.empty() || (x.state.transaction.active() && !x.state.cluster->inherited()))
       return fail(context, "close the cursors on the cluster's tables before connecting again");
     auto tool = std::make_unique<cli::Tool>("ndb_sqlite");
     tool->connectstring = arguments > 0 ? text_of(argument[0]) : x.tool ? Bytes(x.tool->connectstring) : Bytes();

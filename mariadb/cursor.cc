@@ -76,6 +76,14 @@ bool Cursor::append_part(uint key, uint part, Bytes* tuple, std::string* place, 
   return binding_.key(key).order->append(part, value, place) == Error::ok;
 }
 
+bool Cursor::place_of(uint key, Bytes tuple, std::string* place) {
+  bool ordered = false;
+  for (uint part = 0; !tuple.empty(); part++) {
+    if (!append_part(key, part, &tuple, place, &ordered)) return false;
+  }
+  return true;
+}
+
 // A bound ends before the first part that the cluster cannot place. The range is then wider than MariaDB's.
 void Cursor::set_places(uint key, client::RangeOptions* range) {
   struct End {

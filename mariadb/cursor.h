@@ -51,6 +51,8 @@ class Cursor {
 
   // Whether the tuple names one row: all parts of a primary or unique key, and no NULL.
   static bool is_point(const TABLE& form, const Binding& binding, uint key, Bytes tuple);
+  // What the sort keys of its rows begin with. False: the cluster cannot place one of its parts.
+  bool place_of(uint key, Bytes tuple, std::string* place);
 
  private:
   Failure point(uint key, Bytes tuple);

@@ -58,7 +58,7 @@ class ha_ndb : public ::handler, private Participant {
   const COND* cond_push(const COND* condition) override;
   void cond_pop() override { filter_.clear(); }
 
-  // ---- ha_batch.cc: many rows by their primary keys in one round trip
+  // ---- ha_batch.cc: the rows of many keys in one round trip
   ha_rows multi_range_read_info_const(uint key, RANGE_SEQ_IF* ranges, void* parameter, uint count, uint* buffer_size,
                                       uint* flags, Cost_estimate* cost) override;
   ha_rows multi_range_read_info(uint key, uint ranges, uint rows, uint parts, uint* buffer_size, uint* flags,
@@ -137,8 +137,20 @@ class ha_ndb : public ::handler, private Participant {
 
   void restrict_plans();
 
+  struct Batched {  // a row, or a range that the cursor has to read
+    range_id_t id;
+    std::string image;
+    KeyBound first{}, last{};
+    bool is_value() const { return !first.key.empty() && !first.behind && last.behind && first.key == last.key; }
+    const uchar* tuple() const { return reinterpret_cast<const uchar*>(first.key.data()); }
+  };
   bool reads_in_batches(uint key) const;
+  bool looks_up(uint key) const;
   Failure fetch_batch();
+  bool is_point(const Batched& range) const;
+  Failure read_batch(const std::vector<Batched>& ranges, ndb::handler::Locking locking);
+  Failure look_up_batch(std::vector<Batched>& ranges);
+  int take_batched(Batched next);
 
   int write(Step step, bool collects);
   int status_of(const Step& step, const Failure& failure);
@@ -166,7 +178,9 @@ class ha_ndb : public ::handler, private Participant {
   std::string current_;  // the image of the row that was read last
   std::string filter_;
   bool scan_begins_ = false, handles_duplicates_ = false, in_bulk_ = false, in_batches_ = false, keys_left_ = false;
-  std::deque<std::pair<range_id_t, std::string>> batch_;
+  std::deque<Batched> batch_;
+  Binding::Fields batch_fields_;                    // that its rows have; none = all
+  std::optional<range_id_t> open_range_;            // that the cursor is reading
   std::size_t loaded_rows_ = 0, loaded_bytes_ = 0;  // of a load, since its last commit
   std::uint64_t skipped_rows_ = 0;                  // ... that MariaDB does not know of
   std::optional<LoadParts> parts_;

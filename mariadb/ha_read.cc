@@ -141,6 +141,7 @@ int ha_ndb::index_end() {
   active_index = MAX_KEY;
   cursor_.reset();
   batch_.clear();
+  open_range_.reset();
   return 0;
 }
 

@@ -343,6 +343,7 @@ class Cluster : public std::enable_shared_from_this<Cluster> {
  private:
   friend class Batch;
   friend class FilledColumns;
+  friend class Lookups;
   friend class SideTable;
   friend class Snapshot;
   friend class Transaction;

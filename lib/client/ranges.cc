@@ -7,6 +7,8 @@
 // have crossed it since, in either direction. So it is read again from its beginning, with new cursors. If the rows up
 // to that place have the same keys as those that were given, the rest completes them. Otherwise the range fails.
 //
+// A range whose rows all have one distribution key asks only the fragment that holds them.
+//
 // The first batches are small, as most owners want a few rows; each one after them is twice as large.
 #include <algorithm>
 #include <cmath>
@@ -68,7 +70,12 @@ void Scans::follow_range(Scan& s) {
 void Scans::restart_range(Scan& s) {
   for (Cursor& c : s.cursors) release(s, c);
   s.cursors.clear();
-  for (const FragmentId f : s.routing->scanned(s.table)) s.cursors.emplace_back().fragment = f;
+  const RangeOptions& o = *s.options.range;
+  if (const auto hash = s.ordering ? s.ordering->order.home(o.first, o.last) : std::nullopt) {
+    s.cursors.emplace_back().fragment = s.routing->read_places(s.table)[meta::bucket_of(*hash)];
+  } else {
+    for (const FragmentId f : s.routing->scanned(s.table)) s.cursors.emplace_back().fragment = f;
+  }
   s.heads.clear();
   s.strands.assign(s.cursors.size(), {});
   s.without_rows = s.strands.size();

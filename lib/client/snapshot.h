@@ -51,6 +51,7 @@ class Snapshot {
 
  private:
   friend class Cluster;
+  friend class Lookups;
   std::shared_ptr<detail::Core> core_;
   SnapshotId id_ = 0;
   std::uint64_t number_ = 0;

@@ -10,20 +10,6 @@ namespace ndb::client {
 
 namespace {
 
-// The primary key that an index row names.
-Error key_in(const Table& t, std::size_t index, Bytes row, Writer* key) {
-  const auto& columns = t.definition().unique[index].columns;
-  const auto& prefixes = t.definition().unique[index].prefixes;
-  auto others = static_cast<std::uint16_t>(columns.size());  // columns of the hidden table behind the indexed ones
-  std::vector<Value> values;
-  for (const std::uint16_t c : t.definition().primary_key) {
-    const auto i = static_cast<std::uint16_t>(std::find(columns.begin(), columns.end(), c) - columns.begin());
-    const bool whole = i < columns.size() && (prefixes.empty() || prefixes[i] == 0);
-    values.push_back(t.unique()[index].shape().get(row, whole ? i : others++));
-  }
-  return t.shape().encode_key(values, *key);
-}
-
 // Whether the row has these values, which are the key of its index row.
 bool has(const Table& t, std::size_t index, Bytes image, Bytes index_key) {
   const auto key = unique_key(t, index, image);

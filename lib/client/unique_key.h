@@ -19,5 +19,7 @@ inline std::optional<std::vector<store::Value>> unique_values(const Table& t, st
 }
 // The same as a key of the hidden table. Compare such keys with RowShape::same_key() of that table.
 std::optional<std::string> unique_key(const Table& t, std::size_t index, Bytes image);
+// Appends the primary key that a row of the hidden table names.
+Error key_in(const Table& t, std::size_t index, Bytes row, Writer* key);
 
 }  // namespace ndb::client

@@ -3,6 +3,7 @@
 #pragma once
 #include <memory>
 
+#include "client/lookups.h"
 #include "client/side_table.h"
 #include "client/snapshot.h"
 
@@ -23,6 +24,10 @@ class CommittedRows {
   // An image for each key, empty if there is no such row; in one round trip. They must fit limits::kReadBytesMax.
   Result<std::vector<std::string>> read_keys(const client::Table& t, std::span<const std::string> keys) const {
     return snapshot_ ? snapshot_->read_keys(t, keys) : cluster_->read_keys(t, keys);
+  }
+  Result<std::vector<client::Lookups::Rows>> look_up(const client::Lookups& lookups,
+                                                     std::span<const std::string> keys) const {
+    return lookups.find(keys, snapshot_.get());
   }
   Result<std::uint64_t> count(const client::Table& t) const {
     return snapshot_ ? snapshot_->count(t) : cluster_->count(t);

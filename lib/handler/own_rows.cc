@@ -5,44 +5,45 @@
 namespace ndb::handler {
 
 void OwnRows::set(Bytes key, Row row, bool undoable) {
-  history_.push_back(table_.shape().identity(key));
-  const auto [entry, first] = rows_->try_emplace(history_.back(), Entry{{}, rows_->size()});
+  std::string scratch;
+  const std::uint32_t number = rows_->identities.add(table_.shape().identity(key, scratch));
+  const bool first = number == rows_->images.size();
+  if (first) rows_->images.emplace_back();
+  history_.push_back(number);
   if (undoable) {
-    undo_.push_back({history_.size() - 1, {}});
-    if (!first) undo_.back().before.emplace(std::move(entry->second.row));
+    undo_.push_back({number, {}});
+    if (!first) undo_.back().before.emplace(std::move(rows_->images[number]));
   }
-  entry->second.row = std::move(row);
+  rows_->images[number] = std::move(row);
 }
 
 void OwnRows::undo() {
   Undo last = std::move(undo_.back());
   undo_.pop_back();
-  std::string identity = history_[last.change];
   if (last.before) {
-    rows_->at(identity).row = std::move(*last.before);
-    history_.push_back(std::move(identity));
+    rows_->images[last.number] = std::move(*last.before);
+    history_.push_back(last.number);
     return;
   }
   if (rows_.use_count() > 1) rows_ = std::make_shared<Rows>(*rows_);  // the Keys of open scans keep the row
-  rows_->erase(identity);
+  rows_->identities.remove_last();
+  rows_->images.pop_back();
 }
 
 bool OwnRows::Keys::contains(const store::RowShape& shape, Bytes key) const {
-  if (empty()) return false;
   std::string scratch;
-  const auto i = rows_->find(shape.identity(key, scratch));
-  return i != rows_->end() && i->second.number < count_;
+  return !empty() && rows_->identities.find(shape.identity(key, scratch)) < count_;
 }
 
 const OwnRows::Row* OwnRows::find(Bytes key) const {
   std::string scratch;
-  const auto i = rows_->find(table_.shape().identity(key, scratch));
-  return i == rows_->end() ? nullptr : &i->second.row;
+  const std::uint32_t number = rows_->identities.find(table_.shape().identity(key, scratch));
+  return number == KeyNumbers::kNone ? nullptr : &rows_->images[number];
 }
 
 const std::string* OwnRows::image_of(const std::string& identity) const {
-  const auto i = rows_->find(identity);
-  return i == rows_->end() || !i->second.row ? nullptr : &*i->second.row;
+  const std::uint32_t number = rows_->identities.find(identity);
+  return number == KeyNumbers::kNone || !rows_->images[number] ? nullptr : &*rows_->images[number];
 }
 
 std::vector<std::pair<std::string, std::string>> OwnRows::between(const store::SortOrder& order, store::SortPlace first,
@@ -50,7 +51,8 @@ std::vector<std::pair<std::string, std::string>> OwnRows::between(const store::S
   store::SortBuffer buffer;
   Ordered& known = ordered_[order.id()];
   for (; known.seen < history_.size(); known.seen++) {
-    const std::string& identity = history_[known.seen];
+    if (history_[known.seen] >= all().size()) continue;
+    const std::string identity(rows_->identities.key(history_[known.seen]));
     if (const std::string* image = image_of(identity)) known.had_key.emplace(order.sort_key(*image, buffer), identity);
   }
   std::vector<std::pair<std::string, std::string>> found;
@@ -73,7 +75,9 @@ std::set<std::string> OwnRows::with(const client::Table& table, std::size_t inde
   };
   Index& known = indexes_[table.unique()[index].id()];
   for (; known.seen < history_.size(); known.seen++) {
-    if (const auto value = value_of(history_[known.seen])) known.had_key[*value].insert(history_[known.seen]);
+    if (history_[known.seen] >= all().size()) continue;
+    const std::string identity(rows_->identities.key(history_[known.seen]));
+    if (const auto value = value_of(identity)) known.had_key[*value].insert(identity);
   }
   const auto found = known.had_key.find(shape.identity(key));
   if (found == known.had_key.end()) return {};

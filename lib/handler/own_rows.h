@@ -1,5 +1,6 @@
 // What the open transaction has changed in one table. Its statements read these rows in place of the cluster's.
 #pragma once
+#include <deque>
 #include <map>
 #include <memory>
 #include <optional>
@@ -9,23 +10,23 @@
 #include <vector>
 
 #include "client/cluster.h"
+#include "handler/key_numbers.h"
 
 namespace ndb::handler {
 
 class OwnRows {
  public:
   using Row = std::optional<std::string>;  // the image, or nothing for a removed row
-  struct Entry {
-    Row row;
-    std::size_t number = 0;  // so many other rows were changed before its first change
+  struct Rows {                            // in the order of their first changes
+    KeyNumbers identities;                 // store::RowShape::identity
+    std::deque<Row> images;
   };
-  using Rows = std::map<std::string, Entry, std::less<>>;  // by store::RowShape::identity
 
   // The keys of the rows that had been changed at some moment. It outlives the transaction.
   class Keys {
    public:
     Keys() = default;
-    explicit Keys(std::shared_ptr<const Rows> rows) : rows_(std::move(rows)), count_(rows_->size()) {}
+    explicit Keys(std::shared_ptr<const Rows> rows) : rows_(std::move(rows)), count_(rows_->images.size()) {}
     bool empty() const { return count_ == 0; }
     bool contains(const store::RowShape& shape, Bytes key) const;
 
@@ -41,7 +42,7 @@ class OwnRows {
   void forget_undo() { undo_.clear(); }
 
   const Row* find(Bytes key) const;  // null: not changed
-  const Rows& all() const { return *rows_; }
+  const std::deque<Row>& all() const { return rows_->images; }
   Keys keys() const { return Keys(rows_); }
   // The sort keys and images of the rows between two places of an ordered index, in its order.
   std::vector<std::pair<std::string, std::string>> between(const store::SortOrder& order, store::SortPlace first,
@@ -59,14 +60,14 @@ class OwnRows {
     std::set<std::pair<std::string, std::string>> had_key;  // sort key at some time, and the row's identity
   };
   struct Undo {
-    std::size_t change = 0;     // in history_
+    std::uint32_t number = 0;
     std::optional<Row> before;  // nothing: the row had not been changed
   };
   const std::string* image_of(const std::string& identity) const;  // null: not changed, or removed
 
   client::Table table_;
   std::shared_ptr<Rows> rows_ = std::make_shared<Rows>();
-  std::vector<std::string> history_;  // the identity of the row, for each set() and undo()
+  std::vector<std::uint32_t> history_;  // the number of the row, for each set() and undo(); it may be gone since
   std::vector<Undo> undo_;
   std::map<std::uint64_t, Ordered> ordered_;  // by their ids
   std::map<TableId, Index> indexes_;          // by their hidden tables; each follows history_ when it is asked

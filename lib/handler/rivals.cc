@@ -39,7 +39,7 @@ Failure with_index(Transaction& x, const client::Table& table, Failure f, Bytes 
   if (const OwnRows* own = x.changed(table.id())) {
     int tried = 0;
     for (auto i = own->all().begin(); !index && i != own->all().end() && tried < kRowsTried; ++i, tried++) {
-      if (i->second.row) index = violated_index(x, table, *i->second.row);
+      if (*i) index = violated_index(x, table, **i);
     }
   }
   if (index)

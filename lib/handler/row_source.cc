@@ -124,20 +124,39 @@ void RowSource::copied(TableCopy& copy, std::vector<std::uint16_t> columns, std:
   next_copied();
 }
 
+std::uint32_t RowSource::following_copied(std::uint32_t row) const {
+  if (!equal_columns_.empty()) return copy_->find(equal_columns_, equal_, row);
+  while (++row < copy_->rows()) {  // kNone + 1 is 0
+    if (filter_->matches(copy_->image(row))) return row;
+  }
+  return TableCopy::kNone;
+}
+
 void RowSource::next_copied() {
-  at_end_ = true;
-  if (!equal_columns_.empty()) {
-    copied_row_ = copy_->find(equal_columns_, equal_, copied_row_);
-    if (copied_row_ == TableCopy::kNone) return;
-    image_ = copy_->image(copied_row_);
-    at_end_ = false;
-    return;
+  copied_row_ = following_copied(copied_row_);
+  at_end_ = copied_row_ == TableCopy::kNone;
+  if (!at_end_) image_ = copy_->image(copied_row_);
+}
+
+Failure RowSource::looked_up(Bytes rows) {
+  nothing();
+  own_keys_ = {};
+  ready_.assign(rows);
+  return next();
+}
+
+bool RowSource::preview(const std::function<bool(Bytes)>& each) const {
+  if (copy_ != nullptr && !at_end_) {
+    for (std::uint32_t row = following_copied(copied_row_); row != TableCopy::kNone; row = following_copied(row)) {
+      if (!each(copy_->image(row))) return false;
+    }
   }
-  while (++copied_row_ < copy_->rows()) {  // kNone + 1 is 0
-    image_ = copy_->image(copied_row_);
-    at_end_ = !filter_->matches(image_);
-    if (!at_end_) return;
+  for (const Queue* queue : {&ready_, &scanned_}) {
+    for (Reader r(queue->rest()); r.left() > 0;) {
+      if (!each(r.bytes32())) return false;
+    }
   }
+  return true;
 }
 
 Failure RowSource::given(const std::vector<std::string>& images, client::ScanOptions options, bool sorted) {
@@ -200,7 +219,7 @@ Failure RowSource::scan(client::ScanOptions options, bool sorted) {
 }
 
 Failure RowSource::start_scan() {
-  piece_ = 0;
+  piece_ = locked_ = 0;
   auto s = committed_.scan(table_, options_);
   if (!s) return s.failure();
   scan_.emplace(std::move(*s));
@@ -211,7 +230,7 @@ Failure RowSource::start_scan() {
 
 Failure RowSource::next() {
   if (copy_ != nullptr) {
-    next_copied();
+    if (!at_end_) next_copied();
     return {};
   }
   if (counting_) {
@@ -251,7 +270,7 @@ Failure RowSource::more() {
   piece_ = !options_.range ? kPieceBytes : std::clamp(2 * piece_, kFirstInOrder, kPieceBytes);
   Bytes image;
   store::KeyBuffer buffer;
-  for (std::size_t rows = 0; scanned_.bytes() < piece_ && (!locks() || rows < kLockedTogether || scanned_.empty());
+  for (std::size_t rows = 0; scanned_.bytes() < piece_ && (!locks() || rows < lock_batch() || scanned_.empty());
        rows++) {
     if (rows % kRowsUninterrupted == 0 && x_.interrupted()) return {Error::cancelled, "interrupted"};
     auto more = scan_->next(&image);
@@ -272,14 +291,22 @@ Failure RowSource::more() {
   return {};
 }
 
+// An owner that has taken many rows will take many more.
+std::size_t RowSource::lock_batch() const {
+  constexpr std::size_t kLockedTogetherMax = 4096;
+  return std::clamp<std::size_t>(locked_ / 4, kLockedTogether, kLockedTogetherMax);
+}
+
 // Moves the next rows that the scan saw to ready_, locked and as they are now.
 Failure RowSource::lock_some() {
   if (x_.interrupted()) return {Error::cancelled, "interrupted"};
   std::vector<Bytes> seen;
   std::vector<std::string> keys;
   store::KeyBuffer buffer;
-  while (!scanned_.empty() && seen.size() < std::clamp(locking_.batch, 1u, kLockedTogether))
+  const std::size_t most = locking_.batch < kLockedTogether ? std::max(locking_.batch, 1u) : lock_batch();
+  while (!scanned_.empty() && seen.size() < most)
     keys.emplace_back(table_.shape().key_of(seen.emplace_back(scanned_.pop()), buffer));
+  if (most >= kLockedTogether) locked_ += seen.size();
   ready_.clear();
   bool moved = false;
   const Failure f =
@@ -316,9 +343,11 @@ void RowSource::set_own_aside() {
     own_ = changed->between(*order_, {r->first, r->behind_first}, {r->last, r->behind_last});
     std::erase_if(own_, [&](const auto& row) { return !matches(row.second); });
   } else {
-    for (const auto& [key, entry] : changed->all()) {
-      if (entry.row && matches(*entry.row)) own_.emplace_back(Bytes(), *entry.row);
+    store::KeyBuffer buffer;
+    for (const OwnRows::Row& row : changed->all()) {
+      if (row && matches(*row)) own_.emplace_back(table_.shape().identity(table_.shape().key_of(*row, buffer)), *row);
     }
+    std::sort(own_.begin(), own_.end());
   }
   if (!sorted_ || !options_.range->descending) std::reverse(own_.begin(), own_.end());
 }

@@ -38,12 +38,15 @@ class RowSource {
   // From memory: the rows with these stored forms in these columns, or, without any columns, those that pass the
   // filter.
   void copied(TableCopy& copy, std::vector<std::uint16_t> columns, std::string stored, const std::string& filter);
+  Failure looked_up(Bytes rows);  // each u32 bytes and image; if it locks, they are locked already
   // As a scan of a table that has only these rows, which are locked already.
   Failure given(const std::vector<std::string>& images, client::ScanOptions options, bool sorted = false);
 
   Failure next();
   bool at_end() const { return at_end_; }
   Bytes image() const { return image_; }
+  // The next rows that it has in memory, until `each` returns false, which it then returns. Some may not come.
+  bool preview(const std::function<bool(Bytes)>& each) const;
   // A TEXT or BLOB value of that row, in pieces.
   Failure read_value(const store::Value& value, const std::function<void(Bytes)>& take) const {
     return committed_.read_value(table_, value, take);
@@ -54,6 +57,8 @@ class RowSource {
    public:
     bool empty() const { return at_ == rows_.size(); }
     std::size_t bytes() const { return rows_.size(); }
+    Bytes rest() const { return Bytes(rows_).substr(at_); }
+    void assign(Bytes rows) { rows_.assign(rows), at_ = 0; }
     void push(Bytes image);
     Bytes pop();  // valid until the next push() or clear()
     void clear();
@@ -68,8 +73,10 @@ class RowSource {
   Failure set_options(client::ScanOptions options, bool sorted);
   Failure start_scan();
   Failure hand_out(SortedRows rows);
+  std::uint32_t following_copied(std::uint32_t row) const;
   void next_copied();
   Failure more();  // the next piece of the scan, into scanned_
+  std::size_t lock_batch() const;
   Failure lock_some();
   bool matches(Bytes image);
   void set_own_aside();
@@ -91,6 +98,7 @@ class RowSource {
   Queue scanned_;
   Queue ready_;                // these come first, and need no lock any more
   std::size_t piece_ = 0;      // so many bytes of rows at once
+  std::size_t locked_ = 0;     // rows of the scan, in full batches
   std::uint64_t counted_ = 0;  // rows of a count that were not returned yet
   std::uint64_t passed_ = 0;   // and those before the present one
   TableCopy* copy_ = nullptr;

@@ -1,6 +1,7 @@
 #include "handler/table_copy.h"
 
 #include <bit>
+#include <utility>
 
 #include "base/hash.h"
 #include "store/collator.h"
@@ -8,7 +9,6 @@
 namespace ndb::handler {
 
 namespace {
-constexpr std::uint64_t kRowsPerLookup = 200;  // read in a scan in the time of one answer
 constexpr std::uint64_t kLookupsToBegin = 32;
 constexpr int kScansToBegin = 3;  // then the whole table: the next scan would cost as much
 }  // namespace
@@ -19,17 +19,22 @@ Failure TableCopy::ask(const CommittedRows& rows, const client::Table& table, bo
     credit_ = ++scans_ < kScansToBegin ? 0 : UINT64_MAX;
   else
     credit_ += kRowsPerLookup;
+  if (state_ == State::waiting && credit_ < kLookupsToBegin * kRowsPerLookup) return {};
+  return read(rows, table, std::exchange(credit_, 0));
+}
+
+Failure TableCopy::read(const CommittedRows& rows, const client::Table& table, std::uint64_t most) {
+  if (state_ == State::complete || state_ == State::too_large) return {};
   if (state_ == State::waiting) {
-    if (credit_ < kLookupsToBegin * kRowsPerLookup) return {};
     rows_ = rows;
-    auto s = rows_.scan(table);
+    auto s = rows_.scan(table, {.columns = columns_});
     if (!s) return s.failure();
     scan_.emplace(std::move(*s));
     table_ = table;
     state_ = State::reading;
   }
   Bytes row;
-  for (; credit_ > 0; credit_--) {
+  for (; most > 0; most--) {
     auto more = scan_->next(&row);
     if (!more) return more.failure();
     if (!*more) {

@@ -16,10 +16,15 @@ namespace ndb::handler {
 class TableCopy {
  public:
   static constexpr std::size_t kBytesMax = std::size_t{256} << 20;
+  // So many rows of a scan take as long as one look-up, and as one key in a batch of look-ups.
+  static constexpr std::size_t kRowsPerLookup = 200, kRowsPerKey = 4;
+
+  void set_columns(std::vector<std::uint16_t> columns) { columns_ = std::move(columns); }  // as in ScanOptions
 
   // Called for each lookup that a data node would answer: one row by its key, or a scan. May read a stretch of the
   // table.
   Failure ask(const CommittedRows& rows, const client::Table& table, bool scan);
+  Failure read(const CommittedRows& rows, const client::Table& table, std::uint64_t most);  // so many more rows
   bool complete() const { return state_ == State::complete; }
 
   // Candidate rows for these stored forms (there may be false matches): for the first, `from` is kNone. REQUIRES:
@@ -37,8 +42,9 @@ class TableCopy {
   Index& index(const std::vector<std::uint16_t>& columns);
 
   State state_ = State::waiting;
-  std::uint64_t credit_ = 0;  // rows that may be read
+  std::uint64_t credit_ = 0;  // rows that may be read, but are too few to begin
   int scans_ = 0;
+  std::vector<std::uint16_t> columns_;
   client::Table table_;
   CommittedRows rows_;
   std::optional<client::Scan> scan_;

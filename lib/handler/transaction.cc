@@ -9,7 +9,7 @@
 namespace ndb::handler {
 
 namespace {
-constexpr std::size_t kOperationsCollected = 500;
+constexpr std::size_t kOperationsCollected = 500, kOperationsCollectedMax = 4096;
 constexpr std::size_t kOperationsDeferred = 16;
 constexpr std::size_t kBytesCollected = 1u << 20;
 }  // namespace
@@ -53,7 +53,7 @@ void Transaction::end() {
   changed_.clear();
   undoable_.clear();
   marks_.clear();
-  collected_ = collected_bytes_ = 0;
+  collected_ = collected_bytes_ = flushed_ = 0;
   numbered_.clear();
   keys_given_ = has_deferred_ = false;
   absent_.clear();
@@ -131,12 +131,14 @@ void Transaction::will_insert(const client::Table& table, bool new_number) {
 }
 
 bool Transaction::should_flush() const {
-  return collected_ >= kOperationsCollected || collected_bytes_ >= kBytesCollected;
+  return collected_ >= std::clamp(flushed_ / 4, kOperationsCollected, kOperationsCollectedMax) ||
+         collected_bytes_ >= kBytesCollected;
 }
 
 Failure Transaction::flush() {
   if (has_snapshot()) return {Error::read_only_snapshot, {}};  // every lock follows a flush
   if (collected_ == 0) return {};
+  flushed_ += collected_;
   collected_ = collected_bytes_ = 0;
   Failure f = judge_numbers(client_->execute());
   client::Table table;

@@ -120,6 +120,7 @@ class Transaction {
   bool checks_foreign_keys_ = true;
   mutable std::optional<bool> has_marks_;            // of the active transaction
   std::size_t collected_ = 0, collected_bytes_ = 0;  // of operations that were not sent yet
+  std::size_t flushed_ = 0;                          // operations
   std::map<TableId, client::Table> numbered_;        // in which some of them insert a row with a new number as its key
   bool has_deferred_ = false;
   bool keys_given_ = false;  // some insert a row with another key

@@ -28,12 +28,19 @@ bool is_bytes(Type t) {
          t == Type::blob;
 }
 
+// The commonest types, whose values are SQLite's integers as they are.
+bool is_plain_integer(Type t) { return is_integer(t) && t != Type::ubigint; }
+
 }  // namespace
 
 Error from_sqlite(const meta::Column& c, sqlite3_value* v, store::Value* out, std::string* scratch) {
   const int kind = sqlite3_value_type(v);
   if (kind == SQLITE_NULL) {
     *out = store::Value::null();
+    return Error::ok;
+  }
+  if (kind == SQLITE_INTEGER && is_plain_integer(c.type)) {
+    *out = store::Value::of_int(sqlite3_value_int64(v));
     return Error::ok;
   }
   if (is_bytes(c.type)) {
@@ -75,7 +82,8 @@ Error from_sqlite(const meta::Column& c, sqlite3_value* v, store::Value* out, st
 
 void to_sqlite(const meta::Column& c, const store::Value& v, sqlite3_context* ctx) {
   if (v.is_null()) return sqlite3_result_null(ctx);
-  if (type_of(c).exact()) {
+  if (is_plain_integer(c.type)) return sqlite3_result_int64(ctx, v.i);
+  if (!is_bytes(c.type) && type_of(c).exact()) {
     const std::string n = exact_from_stored(c, v).encoded();
     return sqlite3_result_blob(ctx, n.data(), static_cast<int>(n.size()), SQLITE_TRANSIENT);
   }
@@ -100,7 +108,7 @@ bool is_text_in_extension(const meta::Column& c) {
 }
 
 void to_sqlite_in_extension(const meta::Column& c, const store::Value& v, sqlite3_context* ctx) {
-  if (v.is_null() || !type_of(c).exact()) return to_sqlite(c, v, ctx);
+  if (v.is_null() || is_plain_integer(c.type) || !type_of(c).exact()) return to_sqlite(c, v, ctx);
   const auto whole = type_of(c).kind == Kind::whole ? exact_from_stored(c, v).to_int64() : std::nullopt;
   if (whole) return sqlite3_result_int64(ctx, *whole);
   std::string text;

@@ -33,8 +33,11 @@ Failure encode_row(VirtualTable& t, const std::string* old_key, sqlite3_value** 
   const auto& named = t.state->head.columns;
   const auto catalog = t.state->cluster->catalog();
   const auto& definition = handler::newest(t.table, *catalog).columns;
-  std::vector<store::Value> values(t.table.definition().columns.size());
-  std::vector<std::string> scratch(values.size());
+  std::vector<store::Value>& values = t.encoded.values;
+  std::vector<std::string>& scratch = t.encoded.scratch;
+  values.resize(t.table.definition().columns.size());
+  scratch.resize(values.size());
+  for (std::string& s : scratch) s.clear();
   t.numbered = -1;
   for (std::size_t i = 0; i < values.size(); i++) {
     if (Failure f = refuse_number_as_bytes(definition[i], columns[i])) return f;

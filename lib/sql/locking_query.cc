@@ -161,7 +161,7 @@ Result<bool> LockingQuery::lock_candidates(VirtualTable& t, const std::string& s
   int status = query ? SQLITE_ROW : SQLITE_ERROR;
   for (std::uint64_t locked = 0; status == SQLITE_ROW && locked < wanted;) {
     std::vector<std::int64_t> batch;
-    std::vector<Bytes> keys;
+    std::vector<std::string> keys;
     while (batch.size() < std::min<std::uint64_t>(wanted - locked, handler::kLockedTogether) &&
            (status = sqlite3_step(query.get())) == SQLITE_ROW) {
       batch.push_back(sqlite3_column_int64(query.get(), sqlite3_column_count(query.get()) - 1));
@@ -170,7 +170,8 @@ Result<bool> LockingQuery::lock_candidates(VirtualTable& t, const std::string& s
       keys.emplace_back(numbers_.key(batch.back()));
     }
     if (status != SQLITE_ROW && status != SQLITE_DONE) break;
-    const Failure f = s.transaction.lock(t.table, keys, locking_, [&](std::size_t i, Bytes image) {
+    const std::vector<Bytes> views(keys.begin(), keys.end());
+    const Failure f = s.transaction.lock(t.table, views, locking_, [&](std::size_t i, Bytes image) {
       locked++;
       const bool own = s.transaction.own(t.table.id(), keys[i]) != nullptr;
       changed = changed || (!own && block_hash(image) != hashes_[batch[i]]);

@@ -6,8 +6,8 @@
 #include <new>
 
 #include "handler/rivals.h"
-#include "handler/row_source.h"
 #include "sql/convert.h"
+#include "sql/cursor.h"
 #include "sql/definition.h"
 #include "sql/encode_row.h"
 #include "sql/exact.h"
@@ -23,15 +23,6 @@
 namespace ndb::sql {
 
 namespace {
-
-struct Cursor : sqlite3_vtab_cursor {
-  explicit Cursor(VirtualTable& t) : sqlite3_vtab_cursor{}, rows(t.state->transaction, t.table) {}
-  handler::RowSource rows;
-  bool holds = false;  // it locks its rows while the cluster's transaction is open, whatever the statement does
-  std::shared_ptr<LockingQuery> query;  // if the statement has a locking clause
-  int plan = kScan;
-  std::optional<Passes> passes;  // if the plan has IN lists
-};
 
 // A statement that writes locks the rows that it reads in the transaction's tables.
 handler::Locking locking_of(const Cursor& c) {
@@ -123,8 +114,8 @@ int open(sqlite3_vtab* v, sqlite3_vtab_cursor** out) {
   if (s.embedded) s.watch_statements();
   auto query = LockingQuery::of_running_statement(s);
   if (!query) return failed(table_of(v), query.failure());
-  s.cursors++;
   auto* cursor = new Cursor(table_of(v));
+  s.cursors.add(cursor);
   cursor->query = std::move(*query);
   *out = cursor;
   return SQLITE_OK;
@@ -132,7 +123,7 @@ int open(sqlite3_vtab* v, sqlite3_vtab_cursor** out) {
 
 int close(sqlite3_vtab_cursor* c) {
   Session::State& s = *table_of(c->pVtab).state;
-  s.cursors--;
+  s.cursors.remove(static_cast<Cursor*>(c));
   const bool had_clause = static_cast<Cursor*>(c)->query != nullptr;
   delete static_cast<Cursor*>(c);
   if (had_clause) end_locking_query(s);
@@ -140,10 +131,13 @@ int close(sqlite3_vtab_cursor* c) {
 }
 
 // A write transaction cannot lock a row that its query does not find, but it must not find the row later.
-Failure row_by_key(Cursor& c, Bytes key) {
+Failure row_by_key(Cursor& c, const std::vector<Condition>& all, Bytes key) {
   VirtualTable& t = table_of(c.pVtab);
   handler::Transaction& x = t.state->transaction;
-  if (Failure f = c.rows.by_key(key); f || !c.holds || !c.rows.locks() || x.own(t.table.id(), key) != nullptr) return f;
+  const bool writes = c.rows.locks() && !c.query && !t.state->reading_only && t.state->lone_statement;
+  const Result<bool> locked = writes ? c.lock_ahead.start(c, all, key) : false;
+  Failure f = !locked || *locked ? locked.failure() : c.rows.by_key(key);
+  if (f || !c.holds || !c.rows.locks() || x.own(t.table.id(), key) != nullptr) return f;
   if (c.rows.at_end() && t.state->reading_only) x.rely_on_absence(t.table, key);
   return {!c.rows.at_end() && x.relies_on_absence(t.table, key) ? Error::row_changed : Error::ok, {}};
 }
@@ -173,13 +167,20 @@ Failure one_row(Cursor& c, const std::vector<Condition>& all) {
     c.rows.nothing();
     return {};
   }
-  return plan == kPoint ? row_by_key(c, encoded.view()) : c.rows.by_unique(index, key);
+  return plan == kPoint ? row_by_key(c, all, encoded.view()) : c.rows.by_unique(index, key);
+}
+
+// For the scans of a cursor; none = all. The read that locks a row brings all of it.
+std::vector<std::uint16_t> scanned_columns(const Cursor& c) {
+  if (c.query || (c.table.written && !c.rows.locks())) return {};  // rowid() keeps their images
+  return columns_in(c.table.table, c.rows.locks() && finds_rows_to_update(c.plan_text) ? 0 : used_columns(c.plan_text));
 }
 
 // Positions the cursor on the first row that may pass the conditions.
 Failure start(Cursor& c, const std::vector<Condition>& all) {
   VirtualTable& t = table_of(c.pVtab);
   const int plan = c.plan;
+  c.look_ahead.forget();
   const auto* chosen = c.query ? c.query->chosen(t) : nullptr;
   if (chosen != nullptr && plan < kRange) return c.rows.given(*chosen, {.filter = filter_of(t.table, all)});
   const bool changed = c.query || t.state->transaction.changed(t.table.id()) != nullptr;  // so no shortcut is taken
@@ -190,25 +191,18 @@ Failure start(Cursor& c, const std::vector<Condition>& all) {
     return f;
   }
   const bool sorted = plan >= kRange && ((plan - kRange) & 2) != 0;
-  if (!c.rows.locks() && !changed && !sorted && t.state->lone_statement) {
-    handler::TableCopy& copy = t.state->copies[t.table.id()];
-    if ((f = copy.ask(t.state->transaction.committed(), t.table, plan == kScan))) return f;
-    std::string stored;
-    const auto columns = copy.complete() ? equal_columns(t.table, all, &stored) : std::vector<std::uint16_t>();
-    const bool by_key = (plan == kPoint || (plan >= kUnique && plan < kRange)) && names_one_row(t.table, all);
-    if (copy.complete() && (!columns.empty() || !by_key)) {  // a key is faster than a walk
-      c.rows.copied(copy, columns, std::move(stored), columns.empty() ? filter_of(t.table, all) : "");
-      return {};
-    }
+  if (!c.rows.locks() && !changed && t.state->lone_statement) {
+    if (const Result<bool> started = c.look_ahead.start(all, sorted); !started || *started) return started.failure();
   }
   if (plan >= kRange) {
     auto [options, loose] = range_of(t, plan, all);
+    options.columns = scanned_columns(c);
     f = chosen != nullptr ? c.rows.given(*chosen, std::move(options), sorted) : c.rows.scan(std::move(options), sorted);
     if (!f && sorted && loose > 0) f = c.rows.sort_behind(loose);
   } else if ((plan == kPoint || plan >= kUnique) && names_one_row(t.table, all))
     f = one_row(c, all);
   else
-    f = c.rows.scan({.filter = filter_of(t.table, all)});
+    f = c.rows.scan({.filter = filter_of(t.table, all), .columns = scanned_columns(c)});
   return f;
 }
 
@@ -234,13 +228,16 @@ int filter(sqlite3_vtab_cursor* cursor, int plan, const char* plan_text, int arg
   if (!holds) return failed(t, holds.failure());
   if (t.state->embedded) t.state->watch_statements();
   c.plan = plan;
+  c.plan_text = plan_text;
+  c.started = t.state->cursors.next_start();
+  c.look_ahead.forget();
+  c.lock_ahead.forget();
   c.passes.reset();
   c.holds = *holds;
   c.rows.set_locking(locking_of(c));
   c.rows.nothing();
   auto all = conditions(plan_text, argc, argv);
-  const auto is_list = [](const Condition& x) { return x.origin == Origin::list; };
-  const auto is_null = [&](const Condition& x) {
+  const auto is_null = [](const Condition& x) {
     return needs_value(x) && !is_list(x) && sqlite3_value_type(x.value) == SQLITE_NULL;
   };
   if (std::ranges::any_of(all, is_null)) return SQLITE_OK;  // null compares with nothing
@@ -268,6 +265,7 @@ int column(sqlite3_vtab_cursor* cursor, sqlite3_context* ctx, int i) {
   auto& c = *static_cast<Cursor*>(cursor);
   VirtualTable& t = table_of(c.pVtab);
   const auto n = static_cast<std::uint16_t>(i);
+  t.state->cursors.note_read(&c, n);
   store::Value value = c.rows.image().empty() ? store::Value() : t.table.shape().get(c.rows.image(), n);
   std::string whole;
   if (value.reference && sqlite3_vtab_nochange(ctx) != 0) {
@@ -294,6 +292,7 @@ int rowid(sqlite3_vtab_cursor* cursor, sqlite3_int64* number) {
   }
   *number = t.state->row_numbers[t.table.id()].of(t.table, c.rows.image());
   if (t.written) t.writer->will_change(c.rows.image());
+  if (t.written && !t.state->reading_only) t.rows_to_change++;
   if (store::KeyBuffer buffer; t.written && has_stamps(t.table))
     t.state->unread[{t.table.id(), std::string(t.table.shape().key_of(c.rows.image(), buffer))}] = c.rows.image();
   return SQLITE_OK;
@@ -309,21 +308,44 @@ handler::WriteOptions write_options(const VirtualTable& t) {
   return {t.ignores ? ignore : t.resolves ? replace : fail, collects, t.numbered};
 }
 
+// Within a transaction, SQLite has found all rows of an UPDATE or a DELETE before it changes the first. If no rule can
+// refuse these changes, they are sent together, at the latest with that of the last row.
+bool waits_for_next_row(const VirtualTable& t) {
+  const Session::State& s = *t.state;
+  return t.rows_to_change > 0 && sqlite3_vtab_on_conflict(s.db) == SQLITE_ABORT && is_named(t) &&
+         s.transaction.has_marks() && !handler::newest(t.table, *s.cluster->catalog()).has_rules();
+}
+
+// `in_place`: it updates or removes a row that the statement has locked, and no other one.
+template <class Write>
+Result<bool> write_row(VirtualTable& t, bool in_place, Write write) {
+  handler::Transaction& x = t.state->transaction;
+  handler::WriteOptions options = write_options(t);
+  if (options.collects) return write(options);
+  options.collects = in_place && waits_for_next_row(t);
+  if (Failure f = options.collects ? Failure{} : x.flush()) return f;
+  return write(options);
+}
+
 // Inserts a row, or updates the one with `old_key`. False: OR IGNORE skips it.
 Result<bool> put(VirtualTable& t, const std::string* old_key, sqlite3_value** argv, sqlite3_int64* inserted) {
   const bool sets_rowid = old_key != nullptr ? sqlite3_value_int64(argv[1]) != sqlite3_value_int64(argv[0])
                                              : sqlite3_value_type(argv[1]) != SQLITE_NULL;
   if (sets_rowid) return {Error::illegal_change, "a rowid cannot be set; name the column of the primary key"};
-  Writer image;
+  Writer& image = t.encoded.image;
+  image.clear();
   if (Failure f = encode_row(t, old_key, argv + 2, &image)) return f;
   if (t.ignores && t.state->returning)
     return {Error::illegal_change, "RETURNING would also show the rows that OR IGNORE skips; use changes() or SELECT"};
-  if (old_key != nullptr) return t.writer->update(*old_key, image.view(), write_options(t));
+  if (store::KeyBuffer buffer; old_key != nullptr) {
+    return write_row(t, t.table.shape().key_of(image.view(), buffer) == *old_key,
+                     [&](const auto& options) { return t.writer->update(*old_key, image.view(), options); });
+  }
   *inserted = RowNumbers().of(t.table, image.view());
   for (std::uint16_t c = 0; c < t.table.shape().columns(); c++) {
     if (t.table.definition().columns[c].auto_increment) *inserted = t.table.shape().get(image.view(), c).i;
   }
-  return t.writer->insert(image.view(), write_options(t));
+  return write_row(t, false, [&](const auto& options) { return t.writer->insert(image.view(), options); });
 }
 
 // argv[0]: the number of the old row, or null for an INSERT; argv[1]: that of the new one; then the columns.
@@ -338,10 +360,15 @@ int update(sqlite3_vtab* v, int argc, sqlite3_value** argv, sqlite3_int64* inser
   if (s.embedded) s.watch_statements();
   std::string old_key;
   const bool had = sqlite3_value_type(argv[0]) != SQLITE_NULL;
+  if (argc == 1 || !had) s.statistics[t.table.id()].count_change();
   if (had) old_key = s.row_numbers[t.table.id()].key(sqlite3_value_int64(argv[0]));
+  if (had && t.rows_to_change > 0) t.rows_to_change--;
   Result<bool> done = true;
   if (argc == 1) {
-    if (Failure f = t.writer->remove(old_key, write_options(t))) done = f;
+    done = write_row(t, true, [&](const auto& options) {
+      const Failure f = t.writer->remove(old_key, options);
+      return f ? Result<bool>(f) : true;
+    });
   } else if (!had || !t.writer->was_replaced(old_key)) {
     done = put(t, had ? &old_key : nullptr, argv, inserted);
   }
@@ -361,6 +388,7 @@ int begin(sqlite3_vtab* v) {
   s.joined = t.just_joined = true;
   t.written = !s.transaction.has_snapshot();
   t.writer->forget_reads();
+  t.rows_to_change = 0;
   return SQLITE_OK;
 }
 
@@ -398,6 +426,9 @@ std::size_t place_of(int savepoint) { return savepoint < 0 ? 0 : static_cast<std
 int release(sqlite3_vtab* v, int number) {
   Session::State& s = *table_of(v).state;
   const std::size_t place = place_of(number);
+  // A statement may have changed fewer rows than it had found. SQLite rolls the transaction back if this fails.
+  const bool waiting = s.transaction.has_collected() && sqlite3_get_autocommit(s.db) == 0;
+  if (Failure f = waiting ? s.transaction.flush() : Failure{}) return failed(table_of(v), f);
   if (place == 0 || place >= s.savepoints.size()) return SQLITE_OK;
   s.transaction.release(s.savepoints[place]);
   s.savepoints.resize(place);
@@ -410,7 +441,8 @@ int savepoint(sqlite3_vtab* v, int number) {
   Session::State& s = *table_of(v).state;
   const std::size_t place = place_of(number);
   if (Failure f = s.check_process()) return failed(table_of(v), f);
-  if (!std::exchange(table_of(v).just_joined, false)) release(v, number);
+  table_of(v).rows_to_change = 0;
+  if (const int rc = std::exchange(table_of(v).just_joined, false) ? SQLITE_OK : release(v, number)) return rc;
   while (s.savepoints.size() <= place) s.savepoints.push_back(s.transaction.mark());
   return SQLITE_OK;
 }

@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "sql/convert.h"
 #include "sql/exact.h"
+#include "sql/plan_estimates.h"
 #include "store/collator.h"
 #include "store/filter.h"
 
@@ -98,10 +99,11 @@ bool plan_one_row(const VirtualTable& t, const Usable& usable, sqlite3_index_inf
     info->idxNum = kUnique + static_cast<int>(i);
   }
   if (!key) return false;
+  for (std::size_t i = 0; i < key->conditions.size(); i++) key->take_numbers(t, info, i);
   key->pass_to_filter(info);
   // Not SQLITE_INDEX_SCAN_UNIQUE: a cursor may have to scan instead, and an UPDATE would then try its first row only.
   info->estimatedRows = 1;
-  info->idxStr = sqlite3_mprintf("%s", key->text().c_str());
+  info->idxStr = sqlite3_mprintf("%s%s", key->text().c_str(), columns_text(t, *info).c_str());
   info->needToFreeIdxStr = 1;
   return true;
 }
@@ -118,25 +120,59 @@ int best_index(sqlite3_vtab* v, sqlite3_index_info* info) {
   const VirtualTable& t = table_of(v);
   if (!t.state->own_statement) t.state->comparisons.clear();  // this statement may get the address of an old one
   Usable usable = usable_conditions(t, info);
-  if (plan_one_row(t, usable, info) || plan_range(t, usable, info)) return SQLITE_OK;
+  if (plan_one_row(t, usable, info)) return SQLITE_OK;
+  const Estimates estimates(t, info, usable);
+  if (plan_range(t, usable, estimates, info)) return SQLITE_OK;
+  constexpr double kRowsAssumed = 100;  // at least: the table may have grown since it was counted
+  const double rows = std::max(estimates.table().rows, kRowsAssumed);
+  info->idxNum = info->colUsed == 0 && info->nConstraint == 0 ? kCount : kScan;
+  info->estimatedRows = static_cast<sqlite3_int64>(rows * estimates.share_beside({})) + 1;
+  info->estimatedCost = info->idxNum == kCount ? 1000 : 10 * rows + 10;
   usable.forget([](const Condition& c) { return c.op == 'n'; });  // only ranges use a limit
   usable.pass_to_filter(info);
-  const std::size_t arguments = usable.numbers.size();
-  info->idxNum = kScan;
-  if (info->colUsed == 0 && info->nConstraint == 0) info->idxNum = kCount;
-  if (!t.table.orders().empty()) {
-    const double rows = summary(*t.state, t.table).rows;
-    info->estimatedRows = static_cast<sqlite3_int64>(arguments > 0 ? rows / 10 : rows) + 1;
-    info->estimatedCost = info->idxNum == kCount ? 1000 : 10 * rows + 10;
-  } else {
-    info->estimatedRows = arguments > 0 ? 100000 : 1000000;
-    info->estimatedCost = info->idxNum == kCount ? 1000 : 10.0 * static_cast<double>(info->estimatedRows);
-  }
-  if (arguments > 0) {
-    info->idxStr = sqlite3_mprintf("%s", usable.text().c_str());
-    info->needToFreeIdxStr = 1;
-  }
+  info->idxStr = sqlite3_mprintf("%s%s", usable.text().c_str(), columns_text(t, *info).c_str());
+  info->needToFreeIdxStr = 1;
   return SQLITE_OK;
+}
+
+// SQLite sets all bits for the table that an UPDATE changes, also those of columns that it does not have.
+std::string columns_text(const VirtualTable& t, const sqlite3_index_info& info) {
+  const std::size_t columns = t.table.definition().columns.size();
+  if (info.colUsed == kAllColumns) return columns < 64 ? "!" : "";
+  const std::uint64_t all = columns < 64 ? (std::uint64_t{1} << columns) - 1 : kAllColumns;
+  return (info.colUsed & all) == all ? "" : fmt::format("#{:x}", info.colUsed);
+}
+
+// Null: the text does not have this sign.
+static const char* sign_in_plan(const char* plan, char sign) {
+  if (plan == nullptr) return nullptr;
+  const char* const behind_words = std::strrchr(plan, '[');
+  return std::strchr(behind_words != nullptr ? behind_words : plan, sign);
+}
+
+std::uint64_t used_columns(const char* plan) {
+  const char* const bits = sign_in_plan(plan, '#');
+  return bits == nullptr ? kAllColumns : std::strtoull(bits + 1, nullptr, 16);
+}
+
+bool finds_rows_to_update(const char* plan) { return sign_in_plan(plan, '!') != nullptr; }
+
+std::vector<std::uint16_t> columns_in(const client::Table& table, std::uint64_t used) {
+  if (used == kAllColumns) return {};
+  std::vector<std::uint16_t> columns = table.definition().primary_key;
+  for (std::size_t c = 0; c < table.definition().columns.size(); c++) {
+    if ((used >> std::min<std::size_t>(c, 63) & 1) != 0) columns.push_back(static_cast<std::uint16_t>(c));
+  }
+  return columns;
+}
+
+bool Usable::take_numbers(const VirtualTable& t, sqlite3_index_info* info, std::size_t at) {
+  Condition& c = conditions[at];
+  const meta::Column& column = t.table.definition().columns[c.column];
+  const bool has_one_form = type_of(column).exact() ? !t.state->embedded : is_integer(column.type);
+  if (c.origin != Origin::plain || !has_one_form || sqlite3_vtab_in(info, numbers[at], -1) == 0) return false;
+  c.origin = Origin::numbers;
+  return true;
 }
 
 void Usable::forget(const std::function<bool(const Condition&)>& which) {
@@ -151,7 +187,7 @@ void Usable::forget(const std::function<bool(const Condition&)>& which) {
 void Usable::pass_to_filter(sqlite3_index_info* info) const {
   for (std::size_t i = 0; i < numbers.size(); i++) {
     info->aConstraintUsage[numbers[i]].argvIndex = static_cast<int>(i) + 1;
-    if (conditions[i].origin == Origin::list) sqlite3_vtab_in(info, numbers[i], 1);
+    if (is_list(conditions[i])) sqlite3_vtab_in(info, numbers[i], 1);
   }
 }
 

@@ -2,8 +2,9 @@
 // module.cc decodes it with the values.
 //
 // The text of a plan has, for each value, an operator (= < l > g; z is null, n the number of rows wanted),
-// a column, its Origin unless that is plain, a ^ if it orders, and a blank: "=0 g3? ". For people, a range of an
-// ordered index has its name and conditions in front: "by_age (age>?) [>2 ]".
+// a column, its Origin unless that is plain, a ^ if it orders, and a blank: "=0 g3? ". Unless the statement reads all
+// columns, # and a bit for each that it reads follow, in hexadecimal; for the rows of an UPDATE, a !. For people, a
+// range of an ordered index has its name and conditions in front: "by_age (age>?) [>2 #5]".
 #pragma once
 #include "client/index_range.h"
 #include "handler/table.h"
@@ -16,11 +17,17 @@ struct VirtualTable : sqlite3_vtab {
   std::string schema, name;  // as SQLite knows it
   client::Table table;
   std::optional<handler::Table> writer;
-  bool written = false;      // by the transaction that is open
-  bool just_joined = false;  // that transaction, and has heard of no savepoint since
-  bool ignores = false;      // its last change was OR IGNORE
-  bool resolves = false;     // or OR REPLACE
-  int numbered = -1;         // the column in which its last row got an AUTO_INCREMENT number
+  bool written = false;            // by the transaction that is open
+  bool just_joined = false;        // that transaction, and has heard of no savepoint since
+  bool ignores = false;            // its last change was OR IGNORE
+  bool resolves = false;           // or OR REPLACE
+  int numbered = -1;               // the column in which its last row got an AUTO_INCREMENT number
+  std::size_t rows_to_change = 0;  // that the statement has found, and not written yet; it may change fewer
+  struct {                         // the row that is being written; its memory serves the next one
+    std::vector<store::Value> values;
+    std::vector<std::string> scratch;
+    Writer image;
+  } encoded;
 };
 inline VirtualTable& table_of(sqlite3_vtab* t) { return *static_cast<VirtualTable*>(t); }
 
@@ -37,6 +44,7 @@ enum class Origin : char {
   plain = ' ',     // a literal; or the column is no text
   computed = '?',  // a parameter, a column, a subquery
   list = '*',      // IN, or a chain of OR: all values come at once
+  numbers = '+',   // the same for a column that is no text, if the plan looks its values up
 };
 
 struct Condition {
@@ -49,6 +57,14 @@ struct Condition {
 };
 std::vector<Condition> conditions(const char* plan, int values, sqlite3_value** value);
 inline bool needs_value(const Condition& c) { return c.op != 'z' && c.op != 'n'; }
+inline bool is_list(const Condition& c) { return c.origin == Origin::list || c.origin == Origin::numbers; }
+
+// The columns that a statement reads: a bit for each, and the last bit for all further ones.
+inline constexpr std::uint64_t kAllColumns = UINT64_MAX;
+std::string columns_text(const VirtualTable& t, const sqlite3_index_info& info);
+std::uint64_t used_columns(const char* plan);
+bool finds_rows_to_update(const char* plan);
+std::vector<std::uint16_t> columns_in(const client::Table& table, std::uint64_t used);  // for ScanOptions
 
 // The usable conditions of a query, each with its number there.
 struct Usable {
@@ -56,6 +72,8 @@ struct Usable {
   std::vector<int> numbers;
   std::string text() const;
   void forget(const std::function<bool(const Condition&)>& which);
+  // Has SQLite pass all values of this condition at once, if it is a list of numbers or times. False: it is none.
+  bool take_numbers(const VirtualTable& t, sqlite3_index_info* info, std::size_t at);
   void pass_to_filter(sqlite3_index_info* info) const;  // as its arguments, in this order
 };
 Usable usable_conditions(const VirtualTable& t, sqlite3_index_info* info);
@@ -68,7 +86,8 @@ struct IndexMatch {
 };
 IndexMatch match(const meta::OrderedIndex& index, const std::vector<Condition>& all);
 // Chooses an ordered index if it is the best way. REQUIRES: no condition names a single row.
-bool plan_range(const VirtualTable& t, Usable usable, sqlite3_index_info* info);
+class Estimates;
+bool plan_range(const VirtualTable& t, Usable usable, const Estimates& estimates, sqlite3_index_info* info);
 // What plan_range() chose, with the values.
 struct Range {
   client::ScanOptions options;
@@ -77,8 +96,18 @@ struct Range {
   std::size_t loose = 0;
 };
 Range range_of(const VirtualTable& t, int plan, const std::vector<Condition>& all);
-// Estimates, as of the last seconds.
-const client::TableSummary& summary(Session::State& s, const client::Table& t);
+
+// The values that a plan looks for in the columns of a key, or in the first ones of an ordered index.
+struct Lookup {
+  client::Access::Way way = client::Access::primary;
+  std::size_t index = 0;
+  std::vector<int> conditions;  // for each value, its position in the list
+  std::vector<std::uint16_t> columns;
+  std::vector<store::Value> values;
+  std::vector<std::string> bytes;  // of the values
+};
+// False: the plan has no such values, or the rows that SQLite wants may have others.
+bool lookup_of(const VirtualTable& t, int plan, const std::vector<Condition>& all, Lookup* lookup);
 
 // False: a text column is compared with a number, which both '1' and '01' may equal; or a value that its column would
 // not take may still equal one of its values, such as 1e18, or a date with 00:00:00, or a text that is longer.

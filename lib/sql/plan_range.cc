@@ -1,22 +1,21 @@
 // Ordered indexes in queries: which one, at what cost, and between which places.
 //
 // Costs are in tenths of what reading a row in a scan costs, as everywhere in the module. A row by way of an index
-// costs half as much more, and asking the nodes as much as two rows. How many rows a condition leaves is estimated from
-// the table's summary. SQLite looks at all conditions again, so a place may include too much, but never too little.
+// costs half as much more, and asking the nodes as much as two rows. plan_estimates.h says how many rows a condition
+// leaves. SQLite looks at all conditions again, so a place may include too much, but never too little.
 #include <algorithm>
 #include <cmath>
+#include <numeric>
 
 #include "sql/convert.h"
 #include "sql/exact.h"
-#include "sql/plan.h"
+#include "sql/plan_estimates.h"
 
 namespace ndb::sql {
 
 namespace {
 
-constexpr double kRowsUnknown = 1e6, kPerValueUnknown = 10;
 constexpr double kScanned = 10, kIndexed = 15, kAsked = 20;
-constexpr Time kSummaryLasts = 10 * kSecond;
 
 double cost_of_sorting(double rows) { return 3 * rows * std::log2(rows + 2); }
 
@@ -65,17 +64,11 @@ void find_way(const meta::OrderedIndex& index, const Usable& usable, const sqlit
   if (c->way != Direction::none && fixed < c->match.equal.size()) c->orders = c->match.equal[fixed];
 }
 
-Candidate estimate(const VirtualTable& t, std::size_t i, const client::TableSummary& known, const Usable& usable,
+Candidate estimate(const VirtualTable& t, std::size_t i, const Estimates& estimates, const Usable& usable,
                    const sqlite3_index_info& info) {
   const meta::OrderedIndex& index = t.table.definition().ordered[i];
   Candidate c{i, match(index, usable.conditions)};
-  c.rows = known.rows;
-  if (const std::size_t n = c.match.equal.size(); n > 0) {
-    const auto per_value = known.rows_per_value.find(index.id);
-    c.rows = per_value == known.rows_per_value.end() ? kPerValueUnknown : per_value->second[n - 1];
-  }
-  if (c.match.low >= 0) c.rows /= 4;
-  if (c.match.high >= 0) c.rows /= 4;
+  c.rows = estimates.rows_in(index, c.match);
   find_way(index, usable, info, &c);
   c.cost = kAsked + kIndexed * c.rows;
   if (info.nOrderBy > 0 && c.way == Direction::none) c.cost += cost_of_sorting(c.rows);
@@ -100,19 +93,6 @@ std::string words_for(const VirtualTable& t, const Candidate& c, const Usable& u
 
 }  // namespace
 
-const client::TableSummary& summary(Session::State& s, const client::Table& t) {
-  auto& [known, since] = s.summaries[t.id()];
-  const Time now = s.cluster->now();
-  if ((since != 0 && now - since < kSummaryLasts) || s.check_process()) return known;
-  since = now;
-  auto fresh = client::summary_of(*s.cluster, t);
-  if (fresh)
-    known = std::move(*fresh);
-  else if (known.rows == 0)
-    known.rows = kRowsUnknown;
-  return known;
-}
-
 IndexMatch match(const meta::OrderedIndex& index, const std::vector<Condition>& all) {
   IndexMatch m;
   const auto find = [&](std::uint16_t column, std::string_view operators) {
@@ -133,33 +113,36 @@ IndexMatch match(const meta::OrderedIndex& index, const std::vector<Condition>& 
   return m;
 }
 
-bool plan_range(const VirtualTable& t, Usable usable, sqlite3_index_info* info) {
+bool plan_range(const VirtualTable& t, Usable usable, const Estimates& estimates, sqlite3_index_info* info) {
   const meta::Table& definition = t.table.definition();
   if (t.table.orders().empty() || (info->nOrderBy == 0 && usable.conditions.empty())) return false;
-  const client::TableSummary& known = summary(*t.state, t.table);
+  const client::TableSummary& known = estimates.table();
   Candidate best;
   best.cost = kScanned * known.rows + kAsked + (info->nOrderBy > 0 ? cost_of_sorting(known.rows) : 0);
   bool any = false;
   for (std::size_t i = 0; i < definition.ordered.size(); i++) {
     if (!definition.ordered[i].ready) continue;
-    Candidate c = estimate(t, i, known, usable, *info);
+    Candidate c = estimate(t, i, estimates, usable, *info);
     const bool helps = !c.match.equal.empty() || c.match.low >= 0 || c.match.high >= 0 || c.way != Direction::none;
     if (!helps || c.cost >= best.cost) continue;
     best = std::move(c);
     any = true;
   }
   if (!any) return false;
+  for (const int at : best.match.equal) {
+    if (usable.take_numbers(t, info, static_cast<std::size_t>(at))) best.way = Direction::none;  // pass after pass
+  }
   const bool sorted = best.way != Direction::none;
   info->orderByConsumed = sorted ? 1 : 0;
-  info->estimatedRows = static_cast<sqlite3_int64>(best.rows) + 1;
+  info->estimatedRows = static_cast<sqlite3_int64>(best.rows * estimates.share_beside(best.match)) + 1;
   info->estimatedCost = kAsked + kIndexed * best.rows;
   info->idxNum =
       kRange + 4 * static_cast<int>(best.index) + (sorted ? 2 : 0) + (best.way == Direction::backward ? 1 : 0);
   const std::string words = words_for(t, best, usable);
-  if (best.orders >= 0) usable.conditions[static_cast<std::size_t>(best.orders)].orders = true;
+  if (sorted && best.orders >= 0) usable.conditions[static_cast<std::size_t>(best.orders)].orders = true;
   if (sorted) usable.forget([](const Condition& c) { return c.origin == Origin::list; });
   usable.pass_to_filter(info);
-  info->idxStr = sqlite3_mprintf("%s%s]", words.c_str(), usable.text().c_str());
+  info->idxStr = sqlite3_mprintf("%s%s%s]", words.c_str(), usable.text().c_str(), columns_text(t, *info).c_str());
   info->needToFreeIdxStr = 1;
   return true;
 }
@@ -199,6 +182,38 @@ bool bound(const meta::Column& c, const Condition& x, std::string* scratch, clie
 }
 
 }  // namespace
+
+bool lookup_of(const VirtualTable& t, int plan, const std::vector<Condition>& all, Lookup* lookup) {
+  const meta::Table& definition = t.table.definition();
+  if (plan >= kRange) {
+    lookup->way = client::Access::ordered;
+    lookup->index = static_cast<std::size_t>(plan - kRange) / 4;
+    lookup->conditions = match(definition.ordered[lookup->index], all).equal;
+  } else if ((plan == kPoint || plan >= kUnique) && names_one_row(t.table, all)) {
+    lookup->way = plan == kPoint ? client::Access::primary : client::Access::unique;
+    lookup->index = plan == kPoint ? 0 : static_cast<std::size_t>(plan - kUnique);
+    lookup->conditions.resize(all.size());
+    std::iota(lookup->conditions.begin(), lookup->conditions.end(), 0);
+  } else {
+    return false;
+  }
+  const std::size_t parts = lookup->conditions.size();
+  lookup->columns.resize(parts);
+  lookup->values.resize(parts);
+  lookup->bytes.resize(parts);
+  for (std::size_t i = 0; i < parts; i++) {
+    const Condition& x = all[static_cast<std::size_t>(lookup->conditions[i])];
+    const meta::Column& column = definition.columns[lookup->columns[i] = x.column];
+    client::IndexBound b;
+    std::string scratch;
+    const bool usable = plan < kRange ? from_sqlite(column, x.value, &b.value, &scratch) == Error::ok
+                                      : x.op == 'z' || bound(column, x, &scratch, &b);
+    if (!usable) return false;
+    lookup->values[i] = b.value;
+    if (b.value.kind == store::Value::Kind::bytes) lookup->values[i].bytes = lookup->bytes[i].assign(b.value.bytes);
+  }
+  return parts > 0;
+}
 
 Range range_of(const VirtualTable& t, int plan, const std::vector<Condition>& all) {
   const auto number = static_cast<std::size_t>(plan - kRange);

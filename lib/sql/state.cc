@@ -14,9 +14,16 @@ std::int64_t RowNumbers::of(const client::Table& table, Bytes image) {
   const Bytes key = table.shape().key_of(image, buffer);
   const std::uint16_t first = definition.primary_key[0];
   const bool integer = definition.primary_key.size() == 1 && is_integer(definition.columns[first].type);
-  auto number = integer ? table.shape().get(image, first).i : static_cast<std::int64_t>(block_hash(key) >> 2);
+  integer_bytes_ = integer ? key.size() : 0;
+  if (integer) return table.shape().get(image, first).i;
+  auto number = static_cast<std::int64_t>(block_hash(key) >> 2);
   while (keys_.try_emplace(number, key).first->second != key) number++;
   return number;
+}
+
+// Integers are stored little-endian.
+std::string RowNumbers::key(std::int64_t number) const {
+  return integer_bytes_ != 0 ? std::string(reinterpret_cast<const char*>(&number), integer_bytes_) : keys_.at(number);
 }
 
 bool execute_own(Session::State& s, const std::string& sql) {
@@ -120,7 +127,7 @@ Failure forget_tables(Session::State& s) {
       return {Error::illegal_change, fmt::format("cannot connect again: {}", sqlite3_errmsg(s.db))};
   }
   s.declared.clear();
-  s.summaries.clear();  // another cluster may have other tables under these ids
+  s.statistics.clear();  // another cluster may have other tables under these ids
   return {};
 }
 
@@ -157,7 +164,7 @@ Failure Session::State::check_process() const {
 
 Failure Session::State::check_name(const client::Table& table) {
   if (Failure f = check_process()) return f;
-  if (embedded && cursors == 0) refresh_catalog();
+  if (embedded && cursors.empty()) refresh_catalog();
   const auto catalog = cluster->catalog();
   const meta::Table* now = catalog->table(table.id());
   if (now == nullptr || now == &table.definition()) return {};
@@ -182,8 +189,8 @@ void Session::State::watch_statements() {
     writing = writing == nullptr ? sqlite3_sql(p) : "";  // of nested ones, SQLite does not say which is the inner one
     returning = sqlite3_column_count(p) > 0;
   }
-  if (cursors == 0) copies.clear();
-  if (cursors == 0 && writing == nullptr) {  // a statement begins, and no other one runs
+  if (cursors.empty()) forget_fetched_rows();
+  if (cursors.empty() && writing == nullptr) {  // a statement begins, and no other one runs
     if (!transaction.active()) row_numbers.clear();
     lone_statement = true;
   }

@@ -6,12 +6,14 @@
 #include <sqlite3.h>
 #include <unordered_map>
 
-#include "client/index_range.h"
+#include "handler/lookup_cache.h"
 #include "handler/table_copy.h"
 #include "handler/transaction.h"
 #include "sql/comparisons.h"
+#include "sql/open_cursors.h"
 #include "sql/resolve.h"
 #include "sql/session.h"
+#include "sql/statistics.h"
 #include "sql/tokens.h"
 
 namespace ndb::sql {
@@ -23,10 +25,18 @@ class LockingQuery;
 class RowNumbers {
  public:
   std::int64_t of(const client::Table& table, Bytes image);
-  const std::string& key(std::int64_t number) const { return keys_.at(number); }
+  std::string key(std::int64_t number) const;
 
  private:
-  std::unordered_map<std::int64_t, std::string> keys_;
+  std::size_t integer_bytes_ = 0;                       // of a key that is one integer
+  std::unordered_map<std::int64_t, std::string> keys_;  // of other tables
+};
+
+// A place in the running statement at which a cursor looks rows up (look_ahead.h).
+struct LookupPlace {
+  handler::LookupCache cache;
+  bool filter_varies = false;
+  unsigned misses = 0;
 };
 
 // A session asks for a newer catalog if its own is older than this. A statement that gives a name or a default another
@@ -73,7 +83,7 @@ struct Session::State {
   // are not translated, so exact values are texts with a collation of their own; and nobody says where a statement
   // ends.
   bool embedded = false;
-  int cursors = 0;  // open ones
+  OpenCursors cursors;
   bool lone_statement =
       true;  // no other one has run since the first of these cursors was opened: copies serve one only
   bool commits_later = false;    // a statement with RETURNING runs or pauses; the commit waits for its last row
@@ -95,9 +105,10 @@ struct Session::State {
   std::vector<std::weak_ptr<LockingQuery>> locking_queries;  // whose cursors are open
   // The start of SQLite's transaction, then each of its savepoints; also those of statements. 0: there is no mark.
   std::vector<handler::Transaction::Mark> savepoints;
-  std::map<TableId, RowNumbers> row_numbers;                           // of the statement that runs
-  std::map<TableId, handler::TableCopy> copies;                        // the same
-  std::map<TableId, std::pair<client::TableSummary, Time>> summaries;  // and since when; for estimates
+  std::map<TableId, RowNumbers> row_numbers;                               // of the statement that runs
+  std::map<std::pair<TableId, std::uint64_t>, handler::TableCopy> copies;  // the same; also by their columns
+  std::map<const char*, LookupPlace> lookups;                              // the same; by the texts of their plans
+  std::map<TableId, Statistics> statistics;
   // Rows that an UPDATE is about to change, if it leaves long values of theirs unread.
   std::map<std::pair<TableId, std::string>, std::string> unread;
   std::shared_ptr<info::Management> management;  // for ndbinfo; may be null
@@ -108,6 +119,10 @@ struct Session::State {
     cluster = std::move(to);
     transaction.attach(*cluster);
     transaction.interrupted = [this] { return interrupted; };
+  }
+  void forget_fetched_rows() {
+    copies.clear();
+    lookups.clear();
   }
   void end() {
     transaction.end();

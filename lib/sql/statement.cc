@@ -76,7 +76,7 @@ int Statement::compile(const std::string& sql) {
 Statement::~Statement() {
   sqlite3_finalize(stmt_);
   state_.row_numbers.clear();
-  state_.copies.clear();
+  state_.forget_fetched_rows();
   state_.counted.reset();
   state_.avoids_row_values = false;
 }

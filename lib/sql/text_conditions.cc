@@ -4,6 +4,7 @@
 #include <unordered_set>
 
 #include "sql/convert.h"
+#include "sql/exact.h"
 #include "store/collator.h"
 
 namespace ndb::sql {
@@ -36,6 +37,7 @@ Compared compared(const VirtualTable& t, std::uint16_t column) {
 
 Failure ignore_doubtful(const VirtualTable& t, std::vector<Condition>* all) {
   for (Condition& c : *all) {
+    if (c.origin == Origin::numbers) continue;
     if (c.origin == Origin::plain || (c.origin == Origin::computed && sqlite3_value_frombind(c.value) != 0)) continue;
     const meta::Column& column = t.table.definition().columns[c.column];
     const bool text = is_text(column);
@@ -60,7 +62,7 @@ Passes::Passes(const client::Table& table, std::vector<Condition> all) : table_(
   for (std::size_t i = 0; i < conditions_.size(); i++) {
     Condition& c = conditions_[i];
     if (c.ignored) continue;
-    if (c.origin != Origin::list) {
+    if (!is_list(c)) {
       c.value = keep(c.value);
     } else if (List list{i}; read(c, &list)) {
       lists_.push_back(std::move(list));
@@ -82,10 +84,15 @@ bool Passes::read(const Condition& c, List* list) {
   sqlite3_value* v = nullptr;
   int status = sqlite3_vtab_in_first(c.value, &v);
   for (; status == SQLITE_OK; status = sqlite3_vtab_in_next(c.value, &v)) {
-    if (sqlite3_value_type(v) == SQLITE_NULL || sqlite3_value_type(v) == SQLITE_BLOB) continue;  // equals no text
+    const bool has_blobs = c.origin == Origin::numbers && type_of(column).exact();
+    if (sqlite3_value_type(v) == SQLITE_NULL || (sqlite3_value_type(v) == SQLITE_BLOB && !has_blobs)) continue;
     store::Value value;
     std::string scratch, stored;
-    if ((is_text(column) && is_number(v)) || from_sqlite(column, v, &value, &scratch) != Error::ok) return false;
+    if (is_text(column) && is_number(v)) return false;
+    if (from_sqlite(column, v, &value, &scratch) != Error::ok) {
+      if (c.origin == Origin::numbers && names_one_row(table_, {{'=', c.column, v}})) continue;  // no row has it
+      return false;
+    }
     if (!append_stored(column, value, &stored) || !seen.insert(stored).second) continue;
     if (list->values.emplace_back(std::move(stored), keep(v)).second == nullptr) return false;
   }

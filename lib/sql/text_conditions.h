@@ -17,20 +17,22 @@ Failure ignore_doubtful(const VirtualTable& t, std::vector<Condition>* all);
 // The passes of a cursor whose conditions have IN lists: one for each combination of their values.
 class Passes {
  public:
+  struct List {
+    std::size_t condition = 0;
+    std::vector<std::pair<std::string, sqlite3_value*>> values{};  // as append_stored() has them; all differ
+    std::size_t at = 0;
+  };
+
   // Copies the values. A list with a value that rows of several stored forms may equal is ignored.
   Passes(const client::Table& table, std::vector<Condition> all);
 
   bool next();  // false: there is no further pass. Call it before the first one, too
   const std::vector<Condition>& conditions() const { return conditions_; }
   bool includes(Bytes image) const;  // a row belongs to one pass at most
+  const List* innermost() const { return lists_.empty() ? nullptr : &lists_.back(); }  // it changes with each pass
 
  private:
   using Copy = std::unique_ptr<sqlite3_value, void (*)(sqlite3_value*)>;
-  struct List {
-    std::size_t condition = 0;
-    std::vector<std::pair<std::string, sqlite3_value*>> values{};  // as append_stored() has them; all differ
-    std::size_t at = 0;
-  };
   sqlite3_value* keep(sqlite3_value* value);
   bool read(const Condition& c, List* list);
 

@@ -226,6 +226,15 @@ void Collator::append_key(Bytes text, std::string* key) const {
   key->resize(static_cast<std::size_t>(write_key(text, key->data() + before) - key->data()));
 }
 
+std::size_t Collator::key_bytes(Bytes keys) const {
+  for (std::size_t at = 0; at < keys.size();) {
+    const auto rank = static_cast<std::uint8_t>(keys[at++]);
+    if (rank == end_) return at;
+    at += rank == wide_ ? 3u : is_gap_[rank] ? 2u : 0u;
+  }
+  return Bytes::npos;
+}
+
 std::size_t Collator::bytes_for(Bytes text, std::size_t n) const {
   Bytes rest = text;
   for (std::size_t characters = 0, weights = 0; characters < n || weights < n; characters++) {

@@ -35,6 +35,7 @@ class Collator {
   // equal where one character stands for two.
   char* write_key(Bytes text, char* to, std::size_t weights = SIZE_MAX) const;
   void append_key(Bytes text, std::string* key) const;
+  std::size_t key_bytes(Bytes keys) const;  // of the key that `keys` begins with; npos if it is incomplete
   // Bytes of the shortest beginning that has n characters and n weights; npos if the text has fewer.
   std::size_t bytes_for(Bytes text, std::size_t n) const;
   // Whether each character has one weight, so that equal texts have equal prefixes.

@@ -268,6 +268,14 @@ Bytes RowShape::distribution_key(Bytes key, KeyBuffer& buffer) const {
   return {buffer.bytes, static_cast<std::size_t>(to - buffer.bytes)};
 }
 
+std::vector<std::uint16_t> RowShape::distribution_columns() const {
+  std::vector<std::uint16_t> columns;
+  for (std::size_t i = 0; i < key_.size(); i++) {
+    if (distribution_is_key_ || distributes_[i]) columns.push_back(key_[i]);
+  }
+  return columns;
+}
+
 std::uint64_t RowShape::distributed_hash(Bytes key) const {
   KeyBuffer buffer;
   return joined_hash(key_hash(key), key_hash(distribution_key(key, buffer)));

@@ -66,6 +66,8 @@ class SortOrder {
   // How many columns of the index, from the first on, have the same value in both rows.
   std::size_t equal_columns(Bytes a, Bytes b) const;
   bool same(Bytes a, Bytes b) const { return equal_columns(a, b) == parts_.size(); }
+  // If all rows between two places have one distribution key: a hash with their bucket (meta::bucket_of).
+  std::optional<std::uint64_t> home(Bytes first, Bytes last) const;
 
   // The first bytes of a sort key, or of a place, as a number: smaller for the one that comes first, or equal. The byte
   // that tells a null takes a single bit of it, so that 8 bytes of a value lose only one.
@@ -96,6 +98,7 @@ class SortOrder {
   static std::size_t bytes_max(const Part& p, std::size_t stored_bytes);
   Bytes indexed(const Part& p, Bytes image) const;
   Bytes any_key(Bytes image, std::size_t columns, const std::uint64_t* hash, SortBuffer& buffer) const;
+  bool take(const Part& p, Bytes* place, std::string* identity) const;
   bool same_otherwise(const Part& p, Bytes a, Bytes b) const;
 
   const RowShape& shape_;

@@ -27,6 +27,13 @@ void keep_decision(Replica& r, const RecordHead& head, Bytes body) {
   }
 }
 
+// Fetches the rows of the next changes, whose index slots are in the cache by now.
+constexpr int kRowsFetchedTogether = 8;
+[[gnu::noinline]] void prefetch_changed_rows(const Replica& r, Bytes changes) {
+  ChangeView c;
+  for (int i = 0; i < kRowsFetchedTogether && next_change(changes, &c); i++) r.rows.prefetch_row(c.head.hash);
+}
+
 }  // namespace
 
 bool RecordEffects::show(Replica& r, Sequence sequence, const RecordHead& head, Bytes body, const Pending& pending,
@@ -59,13 +66,14 @@ bool RecordEffects::apply_changes(Replica& r, Bytes changes, Sequence sequence, 
   };
   for (int i = 0; i < kChangesAhead && fetch_next(); i++) {
   }
-  for (std::size_t left = rest.size(); next_change(rest, &c); left = rest.size()) {
+  for (std::size_t left = rest.size(), done = 0; next_change(rest, &c); left = rest.size()) {
     if (slice.over()) {
       NDB_PROBE("txn.record_goes_on_later");
       r.shown_bytes = changes.size() - left;
       return false;
     }
     fetch_next();
+    if (++done % kRowsFetchedTogether == 0) prefetch_changed_rows(r, rest);
     if (c.head.kind == ChangeKind::put) {
       const Bytes key = r.table.shape.key_of(c.image, buffer);
       if (arrived && participant_.put_under_writer(r, c, key, sequence)) continue;

@@ -34,6 +34,7 @@ class Scans {
 
   void on_request(const wire::Message& m, env::LinkId link);
   void on_range(const wire::Message& m, env::LinkId link);
+  void on_lookup(const wire::Message& m, env::LinkId link);  // lookups.cc
   void client_down(env::LinkId link) { cursors_.client_down(link); }
   void expire() { cursors_.expire(context_.now); }
 
@@ -51,6 +52,7 @@ class Scans {
   static bool reads_here(const Replica& r, const store::Cursor::Found& row);
   Error find_range(const wire::RangeRequest& q, Bytes rest, Range* range);
   Error read(const wire::RangeRequest& q, env::LinkId link, const Range& range, Writer& w, wire::RangeBatch* batch);
+  Error look_up(Bytes request, env::LinkId link, Writer& w);
 
   Context& context_;
   Replicas& replicas_;

@@ -58,6 +58,7 @@ enum class Type : std::uint16_t {
   backup_read = 40,  // u64 offset, u32 bytes at most, u64 backup, u8 worker: u64 size of its part, bytes of it
   call_reply = 41,   // u32 request, u16 error, then the result or a sentence
   snapshot = 42,     // wire/snapshot.h
+  lookup = 45,       // wire/lookup.h
   // --- coordinator <-> participant
   branch_execute = 50,
   branch_reply,
@@ -100,6 +101,7 @@ inline constexpr ClientMessage kClientMessages[] = {
     {Type::execute, "execute", env::Right::read, "on each table; write to change or lock rows"},
     {Type::scan, "scan", env::Right::read, "on the table"},
     {Type::range, "range", env::Right::read, "on the table"},
+    {Type::lookup, "lookup", env::Right::read, "on the table"},
     {Type::outcome, "outcome", env::Right::read, "on the table"},
     {Type::feed_state, "feed_state", env::Right::read, "on all tables"},
     {Type::redo_read, "redo_read", env::Right::read, "on all tables"},

@@ -113,3 +113,23 @@ write_rows() { seq 60000 | awk '{ print $1 "\t" $1 % 7 }' >"$1"; }
   (($(trips_so_far) - before < 6000))
   gives 2 'SELECT count(*), sum(n < 0) FROM t' '60000 2'
 }
+
+@test "joins and lists look the values of unique and ordered indexes up in batches, and answer as InnoDB does" {
+  columns='(id INT PRIMARY KEY, c INT, n INT, word VARCHAR(9), UNIQUE (word), KEY (c, n))'
+  on 1 "CREATE TABLE t $columns; CREATE TABLE i $columns ENGINE=InnoDB;
+        INSERT INTO t SELECT seq, IF(seq > 2000, 7, nullif(seq % 500, 3)), seq * 7 % 4001, concat('w', seq) FROM seq_1_to_4000;
+        INSERT INTO i SELECT * FROM t"
+  batched="SET join_cache_level = 6, optimizer_switch = 'mrr=on,mrr_cost_based=off'"
+  counter="SELECT variable_value FROM information_schema.global_status WHERE variable_name = 'Ndb_scans'"
+  for query in "SELECT c, n FROM @ FORCE INDEX (c) WHERE c IN ($(seq -s , 1 100)) OR c IS NULL" \
+    "SELECT id FROM @ FORCE INDEX (word) WHERE word IN ($(seq -f "'W%g'" -s , 3950 4050)) ORDER BY id + 0" \
+    'SELECT seq, n FROM seq_1_to_200 LEFT JOIN @ FORCE INDEX (c) ON c = seq AND n < 3000 ORDER BY 1, 2' \
+    'SELECT a.id, b.n FROM @ a STRAIGHT_JOIN @ b FORCE INDEX (word) ON b.word = concat("w", a.n) WHERE a.id < 200 ORDER BY 1'; do
+    on 1 "$batched; EXPLAIN ${query//@/t}" | grep 'Batched key reads'
+    scans=$(on 1 "$counter") batches=$(on 1 "${counter/scans/batched_reads}")
+    diff <(on 1 "$batched; ${query//@/t}") <(on 1 "${query//@/i}")
+    (($(on 1 "$counter") - scans < 5 && $(on 1 "${counter/scans/batched_reads}") > batches))
+    change='BEGIN; UPDATE @ SET c = 9, n = -id WHERE id < 30'
+    diff <(on 1 "$batched; ${change/@/t}; ${query//@/t}") <(on 1 "${change/@/i}; ${query//@/i}")
+  done
+}

@@ -11,7 +11,9 @@
 #include "client/cluster.h"
 #include "meta/command.h"
 #include "store/filter.h"
+#include "store/projection.h"
 #include "engine/index.h"
+#include "wire/columns.h"
 
 namespace ndb::tests {
 
@@ -208,10 +210,11 @@ class FakeCluster {
         wire::end_message(w, at);
         break;
       }
+      case wire::Type::lookup:  // the client then reads ranges
       case wire::Type::feed_state: {
         auto at = wire::begin_message(w, wire::Type::call_reply, 0, m.to);
         w.u32(load<std::uint32_t>(m.body.data()));
-        w.put(Error::no_feed);
+        w.put(static_cast<wire::Type>(m.type) == wire::Type::lookup ? Error::not_ready : Error::no_feed);
         wire::end_message(w, at);
         break;
       }
@@ -319,6 +322,13 @@ class FakeCluster {
     return Error::ok;
   }
 
+  // Takes the columns off the end of a request.
+  static std::optional<store::Projection> projection_of(std::uint8_t flags, const store::RowShape& shape, Bytes* body) {
+    Bytes bits;
+    if ((flags & wire::kWithColumns) == 0 || !wire::take_columns(body, &bits)) return {};
+    return store::Projection(shape, bits);
+  }
+
   // In the order of their hashes, as a fragment does it.
   void next_batch(Bytes body, Writer& w) {
     if (before_scan_batch) before_scan_batch();
@@ -343,6 +353,7 @@ class FakeCluster {
       summary.u16(0);
       return put(w, b, summary.view());
     }
+    const auto projection = projection_of(q.flags, shape, &body);
     auto filter = store::Filter::parse(body.substr(sizeof q), shape);
     if (!filter) b.error = filter.error();
     std::multimap<std::uint32_t, Bytes> there;
@@ -363,7 +374,7 @@ class FakeCluster {
       b.scanned++;
       if (!filter || !filter->matches(image)) continue;
       b.rows++;
-      if ((q.flags & wire::kScanCountOnly) == 0) images.bytes32(image);
+      if ((q.flags & wire::kScanCountOnly) == 0) projection ? projection->pack(image, images) : images.bytes32(image);
     }
     put(w, b, images.view());
   }
@@ -381,6 +392,7 @@ class FakeCluster {
     } else {
       const store::RowShape& shape = shapes[q.table];
       const store::SortOrder order(*index, shape);
+      const auto projection = projection_of(q.flags, shape, &body);
       const Bytes rest = body.substr(sizeof q);
       auto filter = store::Filter::parse(rest.substr(0, q.filter_bytes), shape);
       const store::SortPlace first{rest.substr(q.filter_bytes, q.first_bytes),
@@ -399,7 +411,7 @@ class FakeCluster {
         place.raw(next->first);
         b.scanned++;
         if (filter->matches(next->second)) {
-          images.bytes32(next->second);
+          projection ? projection->pack(next->second, images) : images.bytes32(next->second);
           b.rows++;
         }
         there.erase(next);

@@ -1,0 +1,77 @@
+// Reads a sort key back, as far as needed to tell where its rows are stored.
+#include <algorithm>
+
+#include "store/collator.h"
+#include "store/sort_order.h"
+
+namespace ndb::store {
+
+namespace {
+
+// Takes what write_text() has written off the front of a key.
+bool take_indexed_text(Bytes* key, std::string* text) {
+  for (std::size_t i = 0; i + 1 < key->size(); i++) {
+    const char c = (*key)[i];
+    if (c == 0 && (*key)[++i] == 1) {
+      key->remove_prefix(i + 1);
+      return true;
+    }
+    *text += c;
+  }
+  return false;
+}
+
+}  // namespace
+
+// Takes a column off the front of a place, and gives the form that it has in an identity (row.h), if it can be part of
+// one. False: the place ends within the column.
+bool SortOrder::take(const Part& p, Bytes* place, std::string* identity) const {
+  std::string upright(*place);
+  if (p.descending) std::ranges::transform(upright, upright.begin(), [](char c) { return static_cast<char>(~c); });
+  Bytes rest = upright;
+  if (rest.empty()) return false;
+  const bool null = p.nullable && rest.front() == 0;
+  if (p.nullable) rest.remove_prefix(1);
+  const ColumnShape& column = shape_.column(p.column);
+  if (!null && p.form == Form::text) {
+    if (!take_indexed_text(&rest, identity)) return false;
+    const auto length = static_cast<std::uint16_t>(identity->size());
+    if (column.variable)
+      identity->insert(0, reinterpret_cast<const char*>(&length), sizeof length);
+    else
+      identity->resize(column.bytes, ' ');
+  } else if (!null) {
+    const std::size_t bytes = p.form == Form::collated ? p.collator->key_bytes(rest)
+                              : p.prefix != 0          ? std::min(p.prefix, column.bytes)
+                                                       : column.bytes;
+    if (bytes > rest.size()) return false;
+    *identity = rest.substr(0, bytes);
+    rest.remove_prefix(bytes);
+    if (p.form == Form::signed_integer) identity->front() = static_cast<char>(identity->front() ^ '\x80');
+    if (p.form == Form::signed_integer || p.form == Form::unsigned_integer) std::ranges::reverse(*identity);
+  }
+  place->remove_prefix(place->size() - rest.size());
+  return true;
+}
+
+std::optional<std::uint64_t> SortOrder::home(Bytes first, Bytes last) const {
+  Bytes shared = first.substr(0, static_cast<std::size_t>(std::ranges::mismatch(first, last).in1 - first.begin()));
+  if (shared.empty()) return {};
+  const std::vector<std::uint16_t> columns = shape_.distribution_columns();
+  std::vector<std::string> identities;  // of the first columns of the index
+  std::string key;
+  for (const std::uint16_t column : columns) {
+    const auto part = std::ranges::find_if(
+        parts_, [&](const Part& p) { return p.column == column && p.prefix == 0 && p.form != Form::real; });
+    if (part == parts_.end()) return {};
+    const auto n = static_cast<std::size_t>(part - parts_.begin());
+    while (identities.size() <= n) {
+      const Part& next = parts_[identities.size()];
+      if (!take(next, &shared, &identities.emplace_back())) return {};
+    }
+    key += identities[n];
+  }
+  return key_hash(key);
+}
+
+}  // namespace ndb::store
