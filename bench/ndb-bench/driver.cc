@@ -52,7 +52,8 @@ std::string Driver::connect(const std::string& name, Time timeout) {
         if (!shape) return shape.failure().sentence();
         table_.shape = *shape;
         table_.text_key = t->columns.size() == 2 && store::is_variable(t->columns[0]);
-        if (!table_.text_key && table_.shape.image_bytes_min() != kRowBytes)
+        table_.body_bytes = t->columns.size() == 3 && store::is_variable(t->columns[2]) ? t->columns[2].length : 0;
+        if (!table_.text_key && table_.body_bytes == 0 && table_.shape.image_bytes_min() != kRowBytes)
           return "the table's rows are not those of the benchmark";
         return {};
       }
@@ -87,15 +88,34 @@ void Driver::add_with_text_key(client::Handle h, Kind kind, std::uint64_t row) {
               key_.view(), image_.view());
 }
 
+// The body begins with the row's key, and is as long as its column allows.
+void Driver::add_with_body(client::Handle h, Kind kind, std::uint64_t row) {
+  char narrow[kRowBytes];
+  make_image(row, work_.new_generation, narrow);
+  const Bytes key(narrow, 8);
+  if (kind == Kind::read || kind == Kind::remove)
+    return client_.add(h, kind == Kind::read ? wire::Op::read : wire::Op::remove, table_.id, key_hash(key), key);
+  body_.assign(narrow, kRowBytes).resize(table_.body_bytes, static_cast<char>(prng_.below(256)));
+  const store::Value values[] = {store::Value::of_int(load<std::int32_t>(narrow)),
+                                 store::Value::of_int(load<std::int32_t>(narrow + 4)), store::Value::of_bytes(body_)};
+  image_.clear();
+  NDB_CHECK(table_.shape.encode(values, image_) == Error::ok);
+  client_.add(h, kind == Kind::insert ? wire::Op::insert : wire::Op::replace, table_.id, key_hash(key), key,
+              image_.view());
+}
+
 bool Driver::is_row(Bytes image, std::uint64_t row, std::int32_t generation) const {
   if (table_.text_key) return table_.shape.get(image, 1).i == column_value(row, 0, 0);
   char expected[kRowBytes];
   make_image(row, generation, expected);
-  return image == Bytes(expected, kRowBytes);
+  if (table_.body_bytes == 0) return image == Bytes(expected, kRowBytes);
+  const Bytes body = table_.shape.get(image, 2).bytes;
+  return body.size() == table_.body_bytes && body.starts_with(Bytes(expected, std::min<std::size_t>(8, body.size())));
 }
 
 void Driver::add_operation(client::Handle h, Kind kind, std::uint64_t row) {
   if (table_.text_key) return add_with_text_key(h, kind, row);
+  if (table_.body_bytes != 0) return add_with_body(h, kind, row);
   char image[kRowBytes];
   make_image(row, work_.new_generation, image);
   const Bytes key(image, 8);

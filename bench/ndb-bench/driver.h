@@ -30,6 +30,7 @@ enum class Kind : std::uint8_t {
 struct TableInfo {
   ndb::TableId id = 0;
   ndb::store::RowShape shape;
+  std::uint32_t body_bytes = 0;  // of a table with two INT keys and a VARBINARY; 0 = another one
   bool text_key = false;
 };
 
@@ -80,6 +81,7 @@ class Driver : public ndb::env::Machine {
   void submit(ndb::Time start);
   void add_operation(ndb::client::Handle h, Kind kind, std::uint64_t row);
   void add_with_text_key(ndb::client::Handle h, Kind kind, std::uint64_t row);
+  void add_with_body(ndb::client::Handle h, Kind kind, std::uint64_t row);
   bool is_row(ndb::Bytes image, std::uint64_t row, std::int32_t generation) const;
   void check_rows(const ndb::client::RequestResult& r, std::uint64_t transaction);
   void make_image(std::uint64_t row, std::int32_t generation, char* image) const;
@@ -108,6 +110,7 @@ class Driver : public ndb::env::Machine {
   };
   std::vector<Flight> flights_;  // by handle
   ndb::Writer key_, image_;      // scratch
+  std::string body_;
   bool active_ = false;
 };
 

@@ -46,7 +46,7 @@ void usage(FILE* to) {
       "  --pids=LIST         other processes whose processor time is shown\n"
       "  --table=NAME        dropped, created and dropped (ndb_bench)\n"
       "  --existing          use the table as it is; for inserts and reads, it may have two columns instead: a key\n"
-      "                      of 20 characters, and an INT\n"
+      "                      of 20 characters, and an INT; or a VARBINARY instead of the eight INTs\n"
       "  --keep-table        do not drop it at the end\n"
       "  --vs-redis          three times in turn with redis-server and redis-benchmark; prints the ratios\n"
       "  --histogram         the latency buckets of each phase\n"

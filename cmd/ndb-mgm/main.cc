@@ -27,7 +27,7 @@ constexpr Subcommand kTable[] = {
     {"disable", "put a data node into reserve", make_disable},
     {"events", "show the events of the cluster", make_events},
     {"audit", "list who has changed what, and when", make_audit},
-    {"report", "report memory usage", make_report},
+    {"report", "report the use of memory or disks", make_report},
     {"metrics", "print the metrics of the whole cluster, for a textfile collector", make_metrics},
 };
 }  // namespace

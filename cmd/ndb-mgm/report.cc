@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "base/text.h"
 #include "commands.h"
 #include "nodes.h"
 #include "admin/stock_reports.h"
@@ -14,7 +15,8 @@ struct Report final : Command {
   std::vector<std::string> ids;
 
   void declare(Options& o) override {
-    o.text("what", &what, "memory, or steps: the longest step of each process", "WHAT", true);
+    o.text("what", &what, "memory; disk: tablespaces; cache: the work on them; steps: the longest step of each process",
+           "WHAT", true);
     o.list("nodes", &ids, "node ids; none: all data nodes", "ID");
   }
 
@@ -46,12 +48,37 @@ struct Report final : Command {
     return kExitDone;
   }
 
+  int report_disk(Tool& tool, const ClusterStatus& status) {
+    if (status.stock) return tool.fail({Error::not_supported, "a stock server does not report on data files"});
+    view::DiskData disk = status.disk;
+    if (!ids.empty() && !names_all(ids)) {
+      const auto named = named_nodes(status, ids);
+      if (!named) return tool.fail(named.failure());
+      std::erase_if(disk.nodes, [&](const auto& node) { return std::ranges::count(*named, node.first) == 0; });
+    }
+    if (tool.json()) {
+      text::Json j;
+      write_disk_data(j.object().member("format_version", 1).member("changed", false).name("disk"), disk);
+      print_line(j.end_object().text());
+      return kExitDone;
+    }
+    const view::DiskTable rows = what == "disk" ? tablespace_table(disk) : disk_work_table(disk);
+    std::vector<std::string> names;
+    for (const std::string_view name : rows.names)
+      names.push_back(lowered(std::string(name.substr(name[0] == '#' ? 1 : 0))));
+    Table table(names);
+    for (const std::vector<std::string>& row : rows.rows) table.row(row);
+    table.print(tool.format());
+    return kExitDone;
+  }
+
   int run(Tool& tool) override {
-    if (what != "memory" && what != "steps")
-      return tool.usage("there is no report on '" + what + "'; choose memory or steps");
+    if (what != "memory" && what != "steps" && what != "disk" && what != "cache")
+      return tool.usage("there is no report on '" + what + "'; choose memory, disk, cache or steps");
     auto status = read_fresh_status(tool);
     if (!status) return tool.fail(status.failure());
     if (what == "steps") return report_steps(tool, *status);
+    if (what != "memory") return report_disk(tool, *status);
     if (status->stock) {
       if (auto f = add_stock_memory(tool, &*status)) return tool.fail(f);
     }

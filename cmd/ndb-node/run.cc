@@ -277,6 +277,12 @@ Failure Process::begin(const admin::ConnectString& servers) {
   };
   if (!settings.diskless) n.free_disk = free_in(dir);
   if (settings.data_files_path != settings.file_system_path) n.free_data_disk = free_in(settings.data_files_path);
+  n.has_file = [this](const std::string& name) {
+    const std::string& files = options.data_dir.empty() ? settings.file_system_path : options.data_dir;
+    const std::string& data = settings.data_files_path == settings.file_system_path ? files : settings.data_files_path;
+    return std::ranges::any_of(std::vector{files, data, file_system_of(files, id), file_system_of(data, id)},
+                               [&](const std::string& directory) { return os::exists(directory + "/" + name); });
+  };
   machine.node = std::make_unique<node::Node>(*store, n);
   loop->stop_on_signals();
   if (options.port_file.empty()) return {};

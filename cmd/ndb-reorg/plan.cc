@@ -124,6 +124,8 @@ Result<Plan> make_plan_of(Tool& tool, const std::string& table, const std::strin
   p.rows = known(o["rows"]);
   p.rows_moved = known(o["rows_moved"]);
   p.bytes_moved = o["bytes_moved"].is_null() ? "?" : show_bytes(o["bytes_moved"].number());
+  if (const std::uint64_t disk = o["disk_bytes_moved"].number(); disk != 0)
+    p.bytes_moved += " + " + show_bytes(disk) + " on disk";
   return p;
 }
 

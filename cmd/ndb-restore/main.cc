@@ -69,6 +69,8 @@ struct Restore final : cli::Command {
     o.flag("--exclude-missing-columns", &options.exclude_missing_columns,
            "leave out columns that an existing table lacks");
     o.flag("--exclude-missing-tables", &options.exclude_missing_tables, "leave out tables that do not exist here");
+    o.flag("--no-restore-disk-objects", &options.skip_disk_objects,
+           "create no tablespaces; tables use those that exist, or the default one");
     o.flag("--print-data", &options.print, "print the rows as tab-separated values, and restore nothing");
     stock.declare(o);
   }

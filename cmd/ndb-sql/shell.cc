@@ -86,6 +86,7 @@ bool print_schema(const sql::Session& session, const std::string& name) {
     std::printf("%s;\n", sql::create_statement(t, catalog.get(), session.database()).c_str());
   };
   if (name.empty()) {
+    for (const auto& change : changes_that_create(catalog->disk)) std::printf("%s;\n", statement_of(change).c_str());
     for (const meta::Database& d : catalog->databases.all()) std::printf("%s;\n", sql::create_statement(d).c_str());
     for (const auto& t : session.tables()) print(*t);
     return true;

@@ -4,6 +4,7 @@
 #include "admin/reorganise.h"
 #include "admin/schema.h"
 #include "admin/status.h"
+#include "admin/tablespaces.h"
 
 namespace ndb::admin {
 
@@ -40,6 +41,7 @@ class ManagementSchema : public client::Schema {
     Redefined done{*version};
     if (until == Until::started) done.report.emplace_back("job", reply->value("job"));
     for (const char* name : {"method", "rows", "bytes", "seconds"}) done.report.emplace_back(name, (*plan)[name].text);
+    if (!(*plan)["disk_bytes"].is_null()) done.report.emplace_back("disk_bytes", (*plan)["disk_bytes"].text);
     return done;
   }
   Result<std::uint8_t> feature_level() override {
@@ -61,6 +63,11 @@ class ManagementSchema : public client::Schema {
   Result<Version> reorganise_table(const std::string& name, const std::function<bool()>& interrupted) override {
     if (Failure f = check_admitted()) return f;
     return admin::reorganise_table(tool_, name, interrupted);
+  }
+  Result<Version> change_disk_objects(const meta::ChangeDiskObjects& x, bool waits,
+                                      const std::function<bool()>& interrupted) override {
+    if (Failure f = check_admitted()) return f;
+    return waits ? admin::change_disk_objects(tool_, x, interrupted) : start_disk_change(tool_, x);
   }
   void waits(const Failure& why) override {
     const std::string reason = why.text.substr(0, why.text.find(';'));

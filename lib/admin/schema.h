@@ -1,6 +1,7 @@
-// Changes of tables and databases, by way of a management server.
+// Changes of tables, databases and tablespaces, by way of a management server.
 #pragma once
 #include "admin/client.h"
+#include "admin/tablespaces.h"
 #include "meta/command.h"
 #include "meta/names.h"
 

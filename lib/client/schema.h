@@ -31,6 +31,11 @@ class Schema {
   virtual Result<Version> reorganise_table(const std::string& /*name*/, const std::function<bool()>& /*interrupted*/) {
     return {Error::illegal_change, "this program cannot reorganise tables"};
   }
+  // If it `waits`, it returns when the nodes have created or emptied the file, or after an interruption.
+  virtual Result<Version> change_disk_objects(const meta::ChangeDiskObjects&, bool /*waits*/,
+                                              const std::function<bool()>& /*interrupted*/) {
+    return {Error::illegal_change, "this program cannot change tablespaces"};
+  }
   virtual void waits(const Failure&) {}  // a change has to wait, for this reason
   enum class Until : std::uint8_t { planned, started, ended };
   struct Redefined {

@@ -75,7 +75,11 @@ std::string attribute_layout(const meta::Table& t, std::size_t number) {
     line += " DISTRIBUTION KEY";
   const bool variable = c.type == Type::varchar || c.type == Type::varbinary;
   const bool medium = meta::is_long(c.type) || (variable && declared_bytes(c) > UINT8_MAX);
-  line += fmt::format(" AT={} ST=MEMORY", medium ? "MEDIUM_VAR" : variable ? "SHORT_VAR" : "FIXED");
+  line += fmt::format(" AT={} ST={}",
+                      medium     ? "MEDIUM_VAR"
+                      : variable ? "SHORT_VAR"
+                                 : "FIXED",
+                      std::ranges::count(t.disk.columns, number) != 0 ? "DISK" : "MEMORY");
   if (c.auto_increment) line += " AUTO_INCR";
   if (meta::is_long(c.type)) line += fmt::format(" BV=2 BT=NDB$BLOB_{}_{}", t.id, number);
   if (c.default_value) line += " DEFAULT " + value_layout(c, *c.default_value, {});

@@ -1,9 +1,11 @@
 #include "compat/rewriter.h"
 
 #include <algorithm>
+#include <map>
 #include <vector>
 
 #include "base/text.h"
+#include "compat/disk_clauses.h"
 #include "compat/mariadb_tokens.h"
 
 namespace ndb::compat {
@@ -88,37 +90,78 @@ class DefinitionReader {
 };
 
 bool may_begin_definition(const MariaDbTokens::Token& token) {
-  return same_name(token.text, "ALTER") || same_name(token.text, "CREATE");
+  return same_name(token.text, "ALTER") || same_name(token.text, "CREATE") || same_name(token.text, "DROP");
 }
+
+class QueryEditor {
+ public:
+  explicit QueryEditor(std::string_view query) : query_(query) {}
+
+  // `alone`: the statement is the whole query, so its length may change.
+  void edit(const Statement& statement, const Lexis& lexis, bool alone) {
+    if (alone && changes_disk_objects(statement)) {
+      const std::string_view text(statement.front().text.begin(), statement.back().text.end());
+      std::string assignment = "SET ndb_disk_data = X'";
+      put_hex_digits(text, &assignment);
+      return replace(text, assignment + "'");
+    }
+    const DefinitionReader::Found found = DefinitionReader(statement).read();
+    if (!found.reorganize.empty()) {
+      replace_padded(found.reorganize, "FORCE");
+      replace_padded(found.partition, "");
+    }
+    for (std::size_t i = 0; alone && i < found.engines.size(); i++) replace(found.engines[i], "NDBCLUSTER");
+    for (const auto& [word, value] : column_clauses(statement, lexis)) {
+      const std::string_view both(word.begin(), value.end());
+      if (!same_name(word, "STORAGE") || same_name(value, "DEFAULT")) {
+        replace_padded(word, "");
+        replace_padded(value, "");
+      } else if (both.find_first_of("/#-") == both.npos) {  // no comment begins or ends between them
+        replace_padded(both, "`STORAGE`=" + std::string(alone ? value : value.substr(0, 1)));
+      }
+    }
+  }
+
+  std::optional<std::string> result() const {
+    if (edits_.empty()) return {};
+    std::string edited;
+    const char* copied = query_.data();
+    for (const auto& [begin, edit] : edits_) {
+      edited.append(copied, begin).append(edit.second);
+      copied = begin + edit.first;
+    }
+    return edited.append(copied, query_.data() + query_.size());
+  }
+
+ private:
+  void replace(std::string_view text, std::string by) { edits_[text.data()] = {text.size(), std::move(by)}; }
+  void replace_padded(std::string_view text, std::string by) {
+    by.resize(std::max(by.size(), text.size()), ' ');
+    replace(text, std::move(by));
+  }
+
+  std::string_view query_;
+  std::map<const char*, std::pair<std::size_t, std::string>> edits_;  // place -> length, and the new text
+};
 
 }  // namespace
 
 std::optional<std::string> rewrite_query(std::string_view query, const Lexis& lexis) {
   if (query.size() > kRewrittenBytesMax) return {};
   if (query.find(';') == query.npos && !may_begin_definition(MariaDbTokens(query, lexis).next())) return {};
-  std::optional<std::string> rewritten;
-  const auto replace = [&](std::string_view word, std::string_view by) {
-    if (!rewritten) rewritten = query;
-    rewritten->replace(static_cast<std::size_t>(word.data() - query.data()), word.size(), by);
-  };
+  QueryEditor editor(query);
   MariaDbTokens reader(query, lexis);
-  std::vector<MariaDbTokens::Token> statement;
+  Statement statement;
   for (bool first = true;;) {
     const MariaDbTokens::Token token = reader.next();
-    if (token.kind == TokenKind::doubt) return rewritten;
+    if (token.kind == TokenKind::doubt) return editor.result();
     const bool last = token.kind == TokenKind::end;
     if (!last && token.text != ";") {
       if (statement.empty() || may_begin_definition(statement.front())) statement.push_back(token);
       continue;
     }
-    const DefinitionReader::Found found = DefinitionReader(statement).read();
-    if (!found.reorganize.empty()) {
-      replace(found.reorganize, "FORCE     ");
-      replace(found.partition, "         ");
-    }
-    for (auto name = found.engines.rbegin(); first && last && name != found.engines.rend(); ++name)
-      replace(*name, "NDBCLUSTER");
-    if (last) return rewritten;
+    editor.edit(statement, lexis, first && last);
+    if (last) return editor.result();
     statement.clear();
     first = false;
   }

@@ -176,6 +176,7 @@ Failure BackupReader::read_definitions(Part& part, std::map<TableId, meta::Table
 Failure BackupReader::read_databases(Bytes encoded) {
   Reader r(encoded);
   decode(r, &databases_);
+  if (r.left() > 0) decode(r, &disk_objects_);
   return r.done() ? Failure{} : Failure{Error::bad_message, "the list of databases"};
 }
 

@@ -18,6 +18,7 @@
 #include "feed/merged_changes.h"
 #include "feed/part.h"
 #include "meta/databases.h"
+#include "meta/tablespaces.h"
 #include "meta/table.h"
 #include "store/bucket_sums.h"
 
@@ -39,6 +40,7 @@ class BackupReader {
   std::uint64_t written_ms() const { return written_ms_; }  // since 1970, soon after the end of that epoch
   const std::map<TableId, meta::Table>& tables() const { return tables_; }  // also hidden ones, of unique indexes
   const meta::Databases& databases() const { return databases_; }
+  const meta::DiskObjects& disk_objects() const { return disk_objects_; }
   std::uint64_t rows() const { return rows_; }  // that were copied, of these tables
 
   Failure check();  // reads all parts and compares their rows with the counts and checksums of the manifest
@@ -84,6 +86,7 @@ class BackupReader {
   PartEnd end_;
   std::map<TableId, meta::Table> tables_;
   meta::Databases databases_;
+  meta::DiskObjects disk_objects_;
   std::map<TableId, Content> content_;
   std::uint64_t rows_ = 0, written_ms_ = 0;
   bool is_share_ = false;

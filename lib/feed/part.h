@@ -36,7 +36,7 @@ enum class BlockKind : std::uint8_t {
   counts = 5,     // FragmentCount each: what the `rows` blocks hold
   end = 6,        // PartEnd
   index = 7,      // u64 offset · u8 kind · u32 table (of `rows`, else 0), each
-  databases = 8,  // meta::encode(Databases); only if there are any
+  databases = 8,  // meta::encode(Databases), then that of DiskObjects if used; only if there are any
 };
 
 #pragma pack(push, 1)

@@ -27,6 +27,10 @@ Failure fill_memory_per_fragment(const Sources& sources, Contents* out);
 Failure fill_cluster_locks(const Sources& sources, Contents* out);
 Failure fill_jobs(const Sources& sources, Contents* out);
 
+// ---- disk_rows.cc
+Failure fill_files(const Sources& sources, Contents* out);
+Failure fill_diskpagebuffer(const Sources& sources, Contents* out);
+
 // ---- config_rows.cc
 Failure fill_config_params(const Sources& sources, Contents* out);
 Failure fill_config_values(const Sources& sources, Contents* out);

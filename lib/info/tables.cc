@@ -5,10 +5,12 @@
 
 namespace ndb::info {
 
-std::span<const Table> tables() {
+namespace {
+
+std::vector<Table> tables_up_to_files() {
   using enum Type;
   // clang-format off
-  static const std::vector<Table> all = {
+  return {
       {"cluster_locks",
        {{"node_id"}, {"block_instance"}, {"tableid"}, {"fragmentid"}, {"rowid"}, {"transid"}, {"mode", text},
         {"state", text}, {"detail", text}, {"op", text}, {"duration_millis"}, {"lock_num"}, {"waiting_for"}},
@@ -30,6 +32,25 @@ std::span<const Table> tables() {
       {"dict_obj_info",
        {{"type"}, {"id"}, {"version"}, {"state"}, {"parent_obj_type"}, {"parent_obj_id"}, {"fq_name", text}},
        fill_dict_obj_info},
+      {"diskpagebuffer",
+       {{"node_id"}, {"block_instance"}, {"pages_written"}, {"pages_written_lcp"}, {"pages_read"}, {"log_waits"},
+        {"page_requests_direct_return"}, {"page_requests_wait_queue"}, {"page_requests_wait_io"}, {"cache_bytes"},
+        {"cache_used_bytes"}, {"cleaned_segments"}, {"cleaned_bytes"}, {"scrubbed_bytes"}, {"damaged_rows"},
+        {"repaired_rows"}},
+       fill_diskpagebuffer},
+      {"files",
+       {{"id"}, {"type", text}, {"name", text}, {"parent"}, {"parent_name", text}, {"free_extents"}, {"total_extents"},
+        {"extent_size"}, {"initial_size"}, {"maximum_size"}, {"autoextend_size"}, {"state", text}, {"used_bytes"},
+        {"live_bytes"}},
+       fill_files},
+  };
+  // clang-format on
+}
+
+std::vector<Table> tables_from_jobs() {
+  using enum Type;
+  // clang-format off
+  return {
       {"jobs",
        {{"job_id"}, {"kind", text}, {"state", text}, {"phase", text}, {"table_name", text}, {"tables_total"},
         {"tables_moved"}, {"percent"}, {"rows_to_move"}, {"rows_moved"}, {"rows_per_second"}, {"seconds_left"},
@@ -72,6 +93,16 @@ std::span<const Table> tables() {
        fill_table_fragments},
   };
   // clang-format on
+}
+
+}  // namespace
+
+std::span<const Table> tables() {
+  static const std::vector<Table> all = [] {
+    std::vector<Table> list = tables_up_to_files();
+    std::ranges::move(tables_from_jobs(), std::back_inserter(list));
+    return list;
+  }();
   return all;
 }
 

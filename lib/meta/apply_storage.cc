@@ -16,10 +16,6 @@ struct StorageWish {
   std::vector<std::uint16_t> columns;
 };
 
-bool wants_disk(const Table& t) {
-  return std::ranges::any_of(t.columns, [&](const Column& c) { return wanted_on_disk(t, c); });
-}
-
 bool concerns_disk(const Table& t) {
   return t.disk.any() || wants_disk(t) || (t.alteration.target && wants_disk(*t.alteration.target));
 }

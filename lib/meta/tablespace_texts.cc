@@ -172,14 +172,19 @@ std::string statement_of(const ChangeDiskObjects& x) {
   return {};
 }
 
+ChangeDiskObjects file_for_room(const DiskObjects& objects, const Tablespace& space) {
+  ChangeDiskObjects add{DiskChange::add_datafile, space.name, "", 0};
+  add.bytes = std::clamp(space.open_bytes(), kInitialSize, kDataFileBytesMax);
+  for (std::size_t n = space.files.size() + 1; add.file.empty() || objects.has_file(add.file); n++)
+    add.file = fmt::format("data{}.dat", n);
+  return add;
+}
+
 std::string full_sentence(const Catalog& c, TablespaceId id) {
   const Tablespace* space = c.disk.space(id);
   if (space == nullptr) return "the tablespace is full";
-  ChangeDiskObjects add{DiskChange::add_datafile, space->name, "", 0};
-  add.bytes = std::clamp(space->open_bytes(), kInitialSize, kDataFileBytesMax);
-  for (std::size_t n = space->files.size() + 1; add.file.empty() || c.disk.has_file(add.file); n++)
-    add.file = fmt::format("data{}.dat", n);
-  return fmt::format("tablespace \"{}\" is full; delete rows, or add a file: {}", space->name, statement_of(add));
+  return fmt::format("tablespace \"{}\" is full; delete rows, or add a file: {}", space->name,
+                     statement_of(file_for_room(c.disk, *space)));
 }
 
 }  // namespace ndb::meta

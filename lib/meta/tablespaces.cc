@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "meta/catalog.h"
 #include "meta/codec.h"
 #include "meta/names.h"
 
@@ -92,6 +93,10 @@ std::size_t DiskObjects::data_files() const {
   return n;
 }
 
+bool wants_disk(const Table& t) {
+  return std::ranges::any_of(t.columns, [&](const Column& c) { return wanted_on_disk(t, c); });
+}
+
 std::vector<std::uint16_t> columns_for_disk(const Table& t) {
   std::vector<std::uint16_t> columns;
   for (std::size_t i = 0; i < t.columns.size(); i++) {
@@ -107,6 +112,20 @@ std::vector<std::uint16_t> columns_for_disk(const Table& t) {
 bool indexes_disk_column(const Table& from, const Table& to) {
   const auto indexed = [&](std::uint16_t n) { return in_ordered_index(to, n); };
   return std::ranges::any_of(from.disk.columns, indexed) || std::ranges::any_of(from.disk.leaving, indexed);
+}
+
+bool moves_columns(const Table& from, const Table& to) {
+  for (std::size_t i = 0; i < std::min(from.columns.size(), to.columns.size()); i++) {
+    const bool was = wanted_on_disk(from, from.columns[i]);
+    if (was != wanted_on_disk(to, to.columns[i]) || (was && !same_name(from.tablespace, to.tablespace))) return true;
+  }
+  return false;
+}
+
+Version last_storage_pass(const Catalog& c, const Table& t) {
+  Version last = t.disk.pass;
+  for (const TableId id : t.hidden()) last = std::max(last, c.table(id)->disk.pass);
+  return last;
 }
 
 void forget_storage(Table* t) {

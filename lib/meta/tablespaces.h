@@ -48,6 +48,7 @@ struct Tablespace {
 
   std::uint64_t open_bytes() const;
   bool can_grow() const { return grow_bytes != 0 && open_bytes() + kDataFileBytesMin <= max_bytes; }
+  std::uint64_t reachable_bytes() const { return can_grow() ? max_bytes : open_bytes(); }
   friend bool operator==(const Tablespace&, const Tablespace&) = default;
 };
 
@@ -118,6 +119,23 @@ struct ChangeDiskObjects {
   friend bool operator==(const ChangeDiskObjects&, const ChangeDiskObjects&) = default;
 };
 
+// Its changes and its sizes in the text protocol.
+inline constexpr const char* kDiskChanges[] = {"",
+                                               "create tablespace",
+                                               "add datafile",
+                                               "drop datafile",
+                                               "set growth",
+                                               "drop tablespace",
+                                               "create logfile group",
+                                               "add undofile",
+                                               "drop logfile group"};
+inline constexpr std::pair<const char*, std::uint64_t ChangeDiskObjects::*> kDiskSizes[] = {
+    {"bytes", &ChangeDiskObjects::bytes},
+    {"extent_bytes", &ChangeDiskObjects::extent_bytes},
+    {"buffer_bytes", &ChangeDiskObjects::buffer_bytes},
+    {"grow_bytes", &ChangeDiskObjects::grow_bytes},
+    {"max_bytes", &ChangeDiskObjects::max_bytes}};
+
 // The changes that create these objects where they are missing, without closed files and those that grew by themselves.
 std::vector<ChangeDiskObjects> changes_that_create(const DiskObjects& objects);
 // The same from the value of InitialLogFileGroup or InitialTablespace: "name=ts; extent_size=8M; data.dat:1G".
@@ -127,15 +145,19 @@ std::string statement_of(const ChangeDiskObjects& x);  // in SQL, without a semi
 
 // Empty = fine, else what is wrong with it: "is an absolute path".
 std::string wrong_file_name(std::string_view name);
-bool same_file(std::string_view a, std::string_view b);        // "a/b" and "./a//b" are
-bool parse_size(std::string_view text, std::uint64_t* bytes);  // "4096", "32M", "1g"
-std::string written_size(std::uint64_t bytes);                 // the reverse
+bool same_file(std::string_view a, std::string_view b);                                // "a/b" and "./a//b" are
+bool parse_size(std::string_view text, std::uint64_t* bytes);                          // "4096", "32M", "1g"
+std::string written_size(std::uint64_t bytes);                                         // the reverse
+ChangeDiskObjects file_for_room(const DiskObjects& objects, const Tablespace& space);  // about doubles it
+// Dumps of InnoDB name these. They mean nothing here.
+inline bool is_tablespace_of_innodb(std::string_view name) { return name.starts_with("innodb_"); }
 // What a client is told when this tablespace refuses a row, with the statement that makes room.
 std::string full_sentence(const Catalog& c, TablespaceId id);
 
 inline bool wanted_on_disk(const Table& t, const Column& c) {
   return c.storage == Storage::disk || (c.storage == Storage::as_table && t.on_disk);
 }
+bool wants_disk(const Table& t);  // for any column
 // The columns that a definition keeps on disk, ascending. Keys and indexed columns stay in memory.
 std::vector<std::uint16_t> columns_for_disk(const Table& t);
 // Whether `to` has an ordered index on a column that rows of `from` may have on disk. The column must move first.
@@ -144,6 +166,9 @@ bool indexes_disk_column(const Table& from, const Table& to);
 inline bool awaits_columns(const Table& t) {
   return t.alteration.target && t.alteration.target->id == t.id && indexes_disk_column(t, *t.alteration.target);
 }
+bool moves_columns(const Table& from, const Table& to);  // those that both definitions have at the same place
+// The version of the newest pass over the table or a hidden table of it. 0: all are complete.
+Version last_storage_pass(const Catalog& c, const Table& t);
 void forget_storage(Table* t);  // as if its definition said nothing about storage
 
 void encode(Writer& w, const DiskObjects& objects);

@@ -92,6 +92,7 @@ const Handlers kHandlers = {
     {"ndb create database", ndb_create_database},
     {"ndb alter database", ndb_alter_database},
     {"ndb drop database", ndb_drop_database},
+    {"ndb change disk objects", ndb_change_disk_objects},
     {"ndb start reorg", ndb_start_reorg},
     {"ndb cancel reorg", ndb_cancel_reorg},
     {"ndb start backup", ndb_start_backup},

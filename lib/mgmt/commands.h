@@ -112,6 +112,8 @@ void ndb_drop_table(Context&, Session&, const Request&);
 void ndb_create_database(Context&, Session&, const Request&);
 void ndb_alter_database(Context&, Session&, const Request&);
 void ndb_drop_database(Context&, Session&, const Request&);
+void ndb_change_disk_objects(Context&, Session&, const Request&);
+void finish_disk_change(Context&, Session&, Waiting& w);
 void ndb_upgrade(Context&, Session&, const Request&);
 void ndb_enable_node(Context&, Session&, const Request&);
 void ndb_disable_node(Context&, Session&, const Request&);

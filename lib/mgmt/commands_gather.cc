@@ -24,7 +24,7 @@ bool order_report(Context& context, NodeId node, std::uint32_t request, const st
   return true;
 }
 
-// `order`: "tables", with the ids of those whose fragments are asked for, or "now".
+// `order`: "tables", with the ids of those whose fragments are asked for; "now"; or "file" and a name.
 Waiting& ask_nodes(Context& context, Session& s, const Request& r, const std::vector<NodeId>& nodes,
                    const std::string& order) {
   Waiting& w = context.wait(s, r, context.now + kGatherTime);
@@ -64,6 +64,7 @@ void on_node_report(Context& context, env::LinkId link, Bytes body) {
       read_fresh(text, node, &w->gather->fresh);
       continue;
     }
+    if (text.starts_with("file_exists=")) w->gather->files[node] = text;
     if (!w->gather->live.empty()) w->gather->differs |= !was_told(text, w->gather->live);
     read_replicas(text, node, &w->gather->tables);
   }
@@ -82,6 +83,7 @@ void finish_gather(Context& context, Waiting& w) {
     finish_live(context, *s, w.request, *w.gather);
     return;
   }
+  if (w.request.command->name == "ndb change disk objects") return finish_disk_change(context, *s, w);
   if (w.request.command->name == "ndb redefine table") return finish_redefine(context, *s, w);
   if (w.request.command->name != "ndb describe table") {
     finish_start_reorg(context, *s, w);

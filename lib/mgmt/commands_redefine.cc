@@ -2,6 +2,7 @@
 #include "base/text.h"
 #include "client/checks.h"
 #include "mgmt/commands.h"
+#include "mgmt/disk_plans.h"
 #include "mgmt/report.h"
 #include "text/table.h"
 
@@ -15,33 +16,46 @@ constexpr std::uint64_t kIndexEntryBytes = 16;
 // Bytes of a row with its index entries, if variable columns are a quarter full.
 std::uint64_t typical_row(const meta::Table& t) {
   std::uint64_t bytes = 32 + kIndexEntryBytes * t.ordered.size();
-  for (const meta::Column& c : t.columns)
-    bytes += store::is_variable(c) ? 2 + std::min(c.length / 4, 32u) : bytes_max(c);
+  for (const meta::Column& c : t.columns) {
+    if (std::ranges::count(t.disk.columns, &c - t.columns.data()) == 0)
+      bytes += store::is_variable(c) ? 2 + std::min(c.length / 4, 32u) : bytes_max(c);
+  }
   return bytes;
 }
 
 // What the hidden tables of the alteration will hold.
 Plan plan_alteration(const meta::Catalog& c, const meta::Table& t, const Replicas& replicas) {
   Plan plan;
-  std::uint64_t bytes = 0;
+  std::uint64_t bytes = 0, on_disk = 0;
   for (const auto& [place, replica] : replicas) {
     if (replica.role != "primary") continue;
     plan.rows += replica.rows;
     bytes += replica.bytes;
+    on_disk += replica.disk_bytes;
   }
   const std::uint64_t beyond = bytes - std::min(bytes, plan.rows * typical_row(t));
-  const auto add = [&](const meta::Distribution& d, std::uint64_t needed) {
+  const auto add = [&](const meta::Table& to, std::uint64_t needed, std::uint64_t disk) {
+    const std::vector<GroupId>& groups = to.distribution.groups;
     plan.bytes_moved += needed;
-    for (const GroupId g : d.groups)
-      plan.moves.push_back({.from_group = kNoGroup, .to_group = g, .bytes = needed / d.groups.size()});
+    for (const GroupId g : groups) {
+      plan.moves.push_back({.from_group = kNoGroup,
+                            .to_group = g,
+                            .bytes = needed / groups.size(),
+                            .disk_bytes = disk / groups.size(),
+                            .tablespace = to.disk.tablespace});
+    }
   };
   for (const TableId id : t.alteration.tables) {
     const meta::Table& hidden = *c.table(id);
     const bool whole = hidden.purpose == meta::Purpose::next_version || hidden.purpose == meta::Purpose::copy;
-    add(hidden.distribution, plan.rows * typical_row(hidden) + (whole ? beyond : 0));
+    const std::uint64_t known = plan.rows * typical_row(hidden);
+    if (hidden.disk.any())
+      add(hidden, known + (t.disk.any() ? beyond : 0), t.disk.any() ? on_disk : bytes);
+    else
+      add(hidden, known + (whole ? beyond + on_disk : 0), 0);
   }
   for (const meta::OrderedIndex& index : t.ordered) {
-    if (index.created() == c.version) add(t.distribution, plan.rows * kIndexEntryBytes);
+    if (index.created() == c.version) add(t, plan.rows * kIndexEntryBytes, 0);
   }
   return plan;
 }
@@ -83,7 +97,7 @@ void ndb_redefine_table(Context& context, Session& s, const Request& r) {
   const meta::Table* t = context.seen->table(parsed->table.name);
   if (t == nullptr)
     return context.complain(s, r, {Error::no_such_table, "no such table: '" + parsed->table.name + "'"});
-  gather(context, s, r, {t->id});
+  gather(context, s, r, t->side != 0 ? std::vector{t->id, t->side} : std::vector{t->id});
   context.sessions.waiting().back()->request.bulk = r.bulk;
 }
 
@@ -94,16 +108,24 @@ void finish_redefine(Context& context, Session& s, Waiting& w) {
   meta::Catalog after = *context.seen;
   const bool job = !apply(&after, after.version + 1, {{}, 0, x}).ids.empty();
   const meta::Table* t = after.table(x.table.name);
-  const Plan plan = t != nullptr ? plan_alteration(after, *t, w.gather->tables[t->id]) : Plan{};
+  Plan plan = t != nullptr ? plan_alteration(after, *t, w.gather->tables[t->id]) : Plan{};
+  const bool fills = !plan.moves.empty(), moves = t != nullptr && last_storage_pass(after, *t) == after.version;
+  for (const auto& [id, replicas] : w.gather->tables) {
+    if (moves && context.seen->table(id) != nullptr && after.table(id) != nullptr)
+      plan_storage_pass(*context.seen->table(id), *after.table(id), replicas, &plan);
+  }
   if (Failure f = check_memory(plan, after, last_reports(context))) return context.complain(s, r, f);
   Json j;
-  j.object().member("method", !job                                ? (plan.moves.empty() ? "instant" : "index")
+  j.object().member("method", !job                                ? (fills   ? "index"
+                                                                     : moves ? "move"
+                                                                             : "instant")
                               : t->alteration.target->id != t->id ? "rebuild"
-                              : plan.moves.empty()                ? "validate"
+                              : !fills                            ? "validate"
                                                                   : "fill");
   j.member("rows", x.rows = plan.rows)
       .member("bytes", plan.bytes_moved)
-      .member("seconds", job ? plan.rows / kAlteredRowsPerSecond + 1 : 0);
+      .member("seconds", job || moves ? plan.rows / kAlteredRowsPerSecond + 1 : 0);
+  if (plan.disk_bytes_moved() != 0) j.member("disk_bytes", plan.disk_bytes_moved());
   s.busy = false;
   change(context, s, r, std::move(x), j.end_object().text());
 }

@@ -85,7 +85,9 @@ meta::Table planned(const meta::Catalog& c, const meta::Table& t, const std::vec
 Plan estimate(const meta::Catalog& c, const meta::Table& first, const meta::Table& after, std::size_t moving,
               const std::map<NodeId, const wire::Heartbeat*>& reports) {
   std::uint64_t rows = 0, bytes = 0;
+  std::map<meta::TablespaceId, std::uint64_t> on_disk;
   for (const auto& [id, h] : reports) {
+    for (const wire::DiskReport::Space& space : h->disk.spaces) on_disk[space.id] += space.live_bytes / c.replicas;
     rows += h->rows;
     bytes += h->memory_used;
   }
@@ -97,6 +99,13 @@ Plan estimate(const meta::Catalog& c, const meta::Table& first, const meta::Tabl
     plan.rows_moved += m.rows;
     plan.bytes_moved += m.bytes;
   }
+  for (const Plan::Move& m : std::vector(plan.moves)) {
+    for (const auto& [space, live] : on_disk) {
+      const std::uint64_t share = live / limits::kBuckets * m.buckets * moving / tables;
+      plan.moves.push_back(
+          {.from_group = m.from_group, .to_group = m.to_group, .disk_bytes = share, .tablespace = space});
+    }
+  }
   return plan;
 }
 
@@ -107,13 +116,15 @@ Plan count(const meta::Catalog& c, const std::vector<TableId>& moving, const std
     const meta::Table& t = *c.table(id);
     auto kind = std::ranges::find_if(kinds, [&](const auto& k) {
       const meta::Distribution& d = k.first->distribution;
-      return k.first->balance == t.balance && d.groups == t.distribution.groups && d.map == t.distribution.map &&
+      return k.first->balance == t.balance && k.first->disk.tablespace == t.disk.tablespace &&
+             d.groups == t.distribution.groups && d.map == t.distribution.map &&
              stays_with_other_rows(c, *k.first) == stays_with_other_rows(c, t);
     });
     if (kind == kinds.end()) kind = kinds.insert(kind, {&t, {}});
     for (const auto& [place, replica] : g.tables[id]) {
       Replica& sum = kind->second[place];
-      sum = {replica.role, sum.rows + replica.rows, sum.bytes + replica.bytes};
+      sum = {
+          replica.role, sum.rows + replica.rows, sum.bytes + replica.bytes, 0, 0, sum.disk_bytes + replica.disk_bytes};
     }
   }
   Plan all;
@@ -140,7 +151,12 @@ std::vector<TableId> tables_to_copy(const meta::Catalog& c, const meta::StartReo
 Plan with_copies(Plan plan, const meta::Catalog& c, const meta::StartReorg& x, Gather& g) {
   for (const TableId id : tables_to_copy(c, x)) {
     Plan::Move copy{.from_group = kNoGroup};
-    for (const auto& [place, replica] : g.tables[id]) copy.bytes += replica.role == "primary" ? replica.bytes : 0;
+    copy.tablespace = c.table(id)->disk.tablespace;
+    for (const auto& [place, replica] : g.tables[id]) {
+      if (replica.role != "primary") continue;
+      copy.bytes += replica.bytes;
+      copy.disk_bytes += replica.disk_bytes;
+    }
     for (const GroupId group : lacking_copies(c, *c.table(id), x.drain)) plan.moves.emplace_back(copy).to_group = group;
   }
   return plan;

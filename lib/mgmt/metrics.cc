@@ -243,6 +243,45 @@ void work_metrics(MetricsPage& page, const MetricsInput& in, const std::vector<D
   });
 }
 
+void tablespace_metrics(MetricsPage& page, const meta::Catalog& c, const std::vector<DataNode>& nodes) {
+  page.begin(Metric::tablespace_size);
+  for (const meta::Tablespace& s : c.disk.spaces()) page.add({{"tablespace", s.name}}, s.open_bytes());
+  page.begin(Metric::tablespace_limit);
+  for (const meta::Tablespace& s : c.disk.spaces()) page.add({{"tablespace", s.name}}, s.reachable_bytes());
+  const auto each = [&](Metric m, const auto& value) {
+    page.begin(m);
+    for (const DataNode& n : nodes) {
+      for (const wire::DiskReport::Space& told : n.heartbeat->disk.spaces) {
+        if (const meta::Tablespace* s = c.disk.space(told.id))
+          page.add({{"node", n.id}, {"tablespace", s->name}}, value(told));
+      }
+    }
+  };
+  each(Metric::node_tablespace_live, [](const auto& told) { return told.live_bytes; });
+  each(Metric::node_tablespace_refusing, [](const auto& told) { return std::uint64_t{told.refusing}; });
+}
+
+void data_file_metrics(MetricsPage& page, const std::vector<DataNode>& nodes) {
+  using Figures = wire::DiskReport::Figures;
+  for (const auto& [metric, member] : {std::pair{Metric::node_disk_cache, &Figures::cache_used_bytes},
+                                       {Metric::node_disk_cache_limit, &Figures::cache_bytes},
+                                       {Metric::node_disk_cache_hits, &Figures::cache_hits},
+                                       {Metric::node_disk_cache_misses, &Figures::cache_misses},
+                                       {Metric::node_disk_read, &Figures::read_bytes},
+                                       {Metric::node_disk_written, &Figures::written_bytes},
+                                       {Metric::node_disk_unwritten, &Figures::unwritten_bytes},
+                                       {Metric::node_disk_cleaned_segments, &Figures::cleaned_segments},
+                                       {Metric::node_disk_cleaned, &Figures::cleaned_bytes},
+                                       {Metric::node_disk_scrubbed, &Figures::scrubbed_bytes},
+                                       {Metric::node_disk_damaged_rows, &Figures::damaged_rows},
+                                       {Metric::node_disk_repaired_rows, &Figures::repaired_rows}}) {
+    page.begin(metric);
+    for (const DataNode& n : nodes) {
+      if (n.heartbeat->disk.version != 0) page.add({{"node", n.id}}, n.heartbeat->disk.figures.*member);
+    }
+  }
+}
+
 void job_metrics(MetricsPage& page, const MetricsInput& in) {
   const auto in_state = [&](meta::JobState state) {
     return static_cast<std::uint64_t>(std::count_if(in.catalog.jobs.begin(), in.catalog.jobs.end(),
@@ -289,6 +328,8 @@ std::string metrics_text(const MetricsInput& in, Exposition exposition) {
   cluster_metrics(page, in);
   state_metrics(page, in, nodes);
   work_metrics(page, in, nodes);
+  tablespace_metrics(page, in.catalog, nodes);
+  data_file_metrics(page, nodes);
   job_metrics(page, in);
   if (!in.old_catalog) backup_metrics(page, in.catalog);
   page.begin(Metric::sessions);

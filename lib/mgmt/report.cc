@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "meta/members.h"
+#include "mgmt/disk_plans.h"
 #include "text/json.h"
 #include "text/table.h"
 #include "view/figures.h"
@@ -248,6 +249,7 @@ std::string status_json(const meta::Catalog& c, const Seen& seen) {
   for (const auto& [name, left] : seen.certificates)
     j.object().member("name", name).member("seconds_left", left).end_object();
   j.end_array();
+  if (!c.disk.unused()) write_disk_data(j.name("disk"), disk_data_of(c, seen));
   if (seen.fresh != nullptr) write_clients(j, *seen.fresh);
   j.name("nodes").array();
   for (const auto& [id, node] : c.nodes) write_node(j, c, node, seen);
@@ -316,7 +318,9 @@ std::string table_json(const meta::Catalog& c, const meta::Table& t, const Repli
     number_or_null(j, "bytes", known, known ? at_primary->bytes : 0).name("replicas").array();
     for (auto r = replicas.lower_bound({f, 0}); r != replicas.end() && r->first.first == f; ++r) {
       j.object().member("node", r->first.second).member("role", r->second.role).member("rows", r->second.rows);
-      j.member("bytes", r->second.bytes).member("checksum", hex(r->second.checksum)).end_object();
+      j.member("bytes", r->second.bytes).member("checksum", hex(r->second.checksum));
+      if (t.disk.any()) j.member("disk_bytes", r->second.disk_bytes);
+      j.end_object();
     }
     j.end_array().end_object();
   }
@@ -402,6 +406,7 @@ void read_replicas(std::string_view text, NodeId node, std::map<TableId, Replica
       for (auto [key, number] : {std::pair<std::string_view, std::uint64_t*>{"rows=", &r.rows},
                                  {"bytes=", &r.bytes},
                                  {"surplus=", &r.surplus},
+                                 {"disk=", &r.disk_bytes},
                                  {"checksum=", &r.checksum}}) {
         if (!words[i].starts_with(key)) continue;
         const std::string_view digits = words[i].substr(key.size());
@@ -409,6 +414,12 @@ void read_replicas(std::string_view text, NodeId node, std::map<TableId, Replica
       }
     }
   }
+}
+
+std::uint64_t Plan::disk_bytes_moved() const {
+  std::uint64_t bytes = 0;
+  for (const Move& m : moves) bytes += m.disk_bytes;
+  return bytes;
 }
 
 Plan plan_of(const meta::Table& before, const meta::Table& after, const Replicas& replicas) {
@@ -432,7 +443,9 @@ Plan plan_of(const meta::Table& before, const meta::Table& after, const Replicas
     if (const Replica* primary = find_primary(replicas, way.first)) {
       m.rows = primary->rows * buckets / owned[way.first];
       m.bytes = primary->bytes * buckets / owned[way.first];
+      m.disk_bytes = primary->disk_bytes * buckets / owned[way.first];
     }
+    m.tablespace = before.disk.tablespace;
     plan.rows_moved += m.rows;
     plan.bytes_moved += m.bytes;
     plan.buckets_moved += buckets;
@@ -461,7 +474,7 @@ Failure check_memory(const Plan& plan, const meta::Catalog& catalog,
                           kib(total - used), kib(total))};
     }
   }
-  return {};
+  return check_disk_space(plan, catalog, reports);
 }
 
 std::string plan_json(const meta::Table& before, const meta::Table& after, const Plan& plan, bool changed) {
@@ -476,6 +489,7 @@ std::string plan_json(const meta::Table& before, const meta::Table& after, const
   j.member("buckets", next.size()).member("buckets_moved", plan.buckets_moved);
   number_or_null(j, "rows", plan.known, plan.rows);
   number_or_null(j, "rows_moved", plan.known, plan.rows_moved);
+  if (before.disk.any()) number_or_null(j, "disk_bytes_moved", plan.known, plan.disk_bytes_moved());
   number_or_null(j, "bytes_moved", plan.known, plan.bytes_moved).name("moves").array();
   for (const Plan::Move& m : plan.moves) {
     j.object().member("from", m.from).member("to", m.to).member("from_group", m.from_group);

@@ -63,7 +63,8 @@ struct Seen {
 struct Replica {
   std::string role;  // primary, backup, takeover, joining
   std::uint64_t rows = 0, bytes = 0, checksum = 0;
-  std::uint64_t surplus = 0;  // of `rows`, those that clients read in another fragment while the table moves
+  std::uint64_t surplus = 0;     // of `rows`, those that clients read in another fragment while the table moves
+  std::uint64_t disk_bytes = 0;  // in data files
 };
 using Replicas = std::map<std::pair<FragmentId, NodeId>, Replica>;
 // Adds the lines of one node's report about these tables: "fragment.<table>.<fragment>=<role> rows=N bytes=N checksum=N
@@ -103,12 +104,15 @@ struct Plan {
     GroupId from_group = 0, to_group = 0;
     std::uint32_t buckets = 0;
     std::uint64_t rows = 0, bytes = 0;
+    std::uint64_t disk_bytes = 0;
+    meta::TablespaceId tablespace = 0;
   };
   std::vector<Move> moves;  // by (from, to)
+  std::uint64_t disk_bytes_moved() const;
 };
 Plan plan_of(const meta::Table& before, const meta::Table& after, const Replicas& replicas);
-// not_enough_memory, with the numbers, when a member of a receiving group has less free DataMemory than its share of
-// the rows needs. Nodes without a report, and unknown row counts, pass the check.
+// not_enough_memory or not_enough_disk_space, with the numbers, when a member of a receiving group has less room than
+// its share of the rows needs. Nodes without a report, and unknown row counts, pass the check.
 Failure check_memory(const Plan& plan, const meta::Catalog& catalog,
                      const std::map<NodeId, const wire::Heartbeat*>& reports);
 std::string plan_json(const meta::Table& before, const meta::Table& after, const Plan& plan, bool changed);

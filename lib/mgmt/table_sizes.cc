@@ -73,7 +73,7 @@ void TableSizes::take_answers(const meta::Catalog& catalog) {
       if (!complete) break;
       const double share = r->rows == 0 ? 1 : 1 - static_cast<double>(r->surplus) / static_cast<double>(r->rows);
       sum.rows += r->rows - r->surplus;
-      sum.bytes += static_cast<std::uint64_t>(static_cast<double>(r->bytes) * share);
+      sum.bytes += static_cast<std::uint64_t>(static_cast<double>(r->bytes + r->disk_bytes) * share);
     }
     if (complete)
       sizes_[id] = sum;

@@ -24,8 +24,9 @@ struct Gather {
   meta::StartReorg reorg;    // the request that follows
   bool status = false;       // `ndb status` with fresh: 1
   Fresh fresh;
-  std::string live;      // `ndb set live`: what a node that was told so before has in its report
-  bool differs = false;  // ... and some node has not
+  std::string live;                     // `ndb set live`: what a node that was told so before has in its report
+  bool differs = false;                 // ... and some node has not
+  std::map<NodeId, std::string> files;  // the answers about the name of a new file
 };
 
 struct Waiting {

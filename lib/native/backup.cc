@@ -131,6 +131,7 @@ bool parse_table(Bytes list, Table* t) {
     if ((p.key == 27 || p.key == 30) && !p.bytes.empty()) t->has_server_definition = true;
     if (p.key == 127) t->balance = ~p.number;
     if (p.key == 159) t->fully_replicated = p.number != 0;
+    if (p.key == 131) t->tablespace = p.number;
     if (p.key == 160) partitions = p.number;
   }
   if (t->fully_replicated && partitions != 0) t->fragments = partitions;  // each node group has a fragment for each
@@ -173,6 +174,21 @@ ForeignKey parse_foreign_key(Bytes list) {
   return key;
 }
 
+void add_disk_object(ObjectKind kind, Bytes list, Backup* b) {
+  const bool file = kind >= ObjectKind::data_file;
+  DiskObject object;
+  object.kind = kind;
+  std::uint32_t id = 0;
+  for (Property p; next_property(&list, &p);) {
+    if (p.key == (file ? 100U : 1U)) object.name = p.bytes;
+    if (p.key == (file ? 103U : 3U)) id = p.number;
+    if (p.key == (file ? 104U : 1001U)) object.parent = p.number;
+    if (p.key == (file ? 107U : 1000U)) object.bytes |= p.number;
+    if (file && p.key == 106) object.bytes |= std::uint64_t{p.number} << 32;
+  }
+  b->disk_objects[id] = std::move(object);
+}
+
 Failure read_control(BackupFile& file, Backup* b) {
   constexpr std::uint32_t kDefinition = 5, kGcp = 6;
   const auto header = read_header(file);
@@ -196,6 +212,8 @@ Failure read_control(BackupFile& file, Backup* b) {
     Table t;
     t.kind = static_cast<ObjectKind>(big_endian(body->data()));
     if (t.kind == ObjectKind::foreign_key) b->foreign_keys.push_back(parse_foreign_key(body->substr(4)));
+    if (t.kind >= ObjectKind::tablespace && t.kind <= ObjectKind::undo_file)
+      add_disk_object(t.kind, body->substr(4), b);
     const bool wanted = t.kind == ObjectKind::system_table || t.kind == ObjectKind::user_table ||
                         t.kind == ObjectKind::unique_index || t.kind == ObjectKind::ordered_index;
     if (!wanted) continue;

@@ -2,6 +2,7 @@
 #pragma once
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -64,6 +65,10 @@ enum class ObjectKind : std::uint32_t {
   user_table = 2,
   unique_index = 3,
   ordered_index = 6,
+  tablespace = 20,
+  logfile_group = 21,
+  data_file = 22,
+  undo_file = 23,
   foreign_key = 25
 };
 
@@ -77,6 +82,7 @@ struct Table {
   std::uint32_t balance =
       1;  // 0: a given number of partitions; 1 to 4: FOR_RP_BY_LDM .. FOR_RA_BY_NODE; more: multiples
   bool has_server_definition = false;  // MySQL's own, which is not read
+  std::optional<std::uint32_t> tablespace;
   std::vector<Column> columns;
   // Parts of long values: (id of the table, number of the column).
   bool holds_parts = false;
@@ -90,6 +96,14 @@ struct ForeignKey {
   std::uint32_t on_update = 0, on_delete = 0;  // NO ACTION, RESTRICT, CASCADE, SET NULL, SET DEFAULT
 };
 
+// A tablespace, a log file group, or a file of either.
+struct DiskObject {
+  ObjectKind kind = ObjectKind::tablespace;
+  std::string name;
+  std::uint32_t parent = 0;  // of a file: its tablespace or group; of a tablespace: its group
+  std::uint64_t bytes = 0;   // of a file, of a tablespace's extents, or of a group's buffer
+};
+
 struct FileSet {  // what one node, or one of its threads, has written
   std::string control, data, log;
   std::uint32_t node = 0;
@@ -100,6 +114,7 @@ struct Backup {
   std::uint32_t start_gcp = 0, stop_gcp = 0;
   std::map<std::uint32_t, Table> tables;  // by id; with their parts and indexes
   std::vector<ForeignKey> foreign_keys;
+  std::map<std::uint32_t, DiskObject> disk_objects;  // by id
   std::vector<FileSet> files;
 };
 

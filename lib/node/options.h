@@ -28,19 +28,20 @@ struct NodeOptions {
   bool worker_links = false;       // several workers have threads: each takes clients on links of its own
   std::uint64_t memory_bytes = 0;  // 0 = DataMemory of the configuration
   store::Memory::Ahead memory_ahead;
-  std::function<std::uint64_t()> host_memory;     // the bytes that the process can get; empty, or 0: unknown
-  std::function<std::uint64_t()> free_disk;       // the bytes that are free where its files are; empty: unknown
-  std::function<std::uint64_t()> free_data_disk;  // the same for data files that have a directory of their own
-  std::uint64_t disk_cluster = 0;                 // the cluster that these files belong to
-  std::vector<store::Disk*> disks;                // one for each worker, or none: rows in memory only
-  std::vector<feed::BackupFiles*> backup_files;   // the same, for backups
-  std::uint64_t last_backup = 0;                  // the highest id of a backup in the node's directory; 0 = none
-  bool has_rows = false;                          // the disks hold something
-  bool accepts_older_epoch = false;               // than the last one that the disks know to be durable
-  Version committed = 0;                          // in the metadata log, as a management server has said
-  std::vector<NodeId> nowait;                     // a start of the cluster does not wait for these
-  bool nostart = false;                           // wait for a start order before asking for admission
-  Time start_failure = kNever;                    // a start that takes this long is given up
+  std::function<std::uint64_t()> host_memory;             // the bytes that the process can get; empty, or 0: unknown
+  std::function<std::uint64_t()> free_disk;               // the bytes that are free where its files are; empty: unknown
+  std::function<std::uint64_t()> free_data_disk;          // the same for data files that have a directory of their own
+  std::function<bool(const std::string& name)> has_file;  // in one of its directories; may be empty
+  std::uint64_t disk_cluster = 0;                         // the cluster that these files belong to
+  std::vector<store::Disk*> disks;                        // one for each worker, or none: rows in memory only
+  std::vector<feed::BackupFiles*> backup_files;           // the same, for backups
+  std::uint64_t last_backup = 0;       // the highest id of a backup in the node's directory; 0 = none
+  bool has_rows = false;               // the disks hold something
+  bool accepts_older_epoch = false;    // than the last one that the disks know to be durable
+  Version committed = 0;               // in the metadata log, as a management server has said
+  std::vector<NodeId> nowait;          // a start of the cluster does not wait for these
+  bool nostart = false;                // wait for a start order before asking for admission
+  Time start_failure = kNever;         // a start that takes this long is given up
   std::uint32_t snapshot_entries = 0;  // of the metadata log, for tests (control::MemberOptions); 0 = as many as usual
   std::uint32_t tables_at_once = limits::kMetaTablesAtOnce;  // for tests, too (txn::WorkerOptions)
   std::uint32_t slice_rows = limits::kSliceRowsMin;          // the same

@@ -24,6 +24,15 @@ std::vector<TableId> tables_named(std::string_view text) {
 }  // namespace
 
 void Reports::on_order(const wire::NodeOrder& o, env::LinkId link, WorkerId from) {
+  if (constexpr std::string_view kFile = "file "; o.text.starts_with(kFile)) {
+    const std::string name = o.text.substr(kFile.size());
+    const NodeOptions& own = context_.options;
+    std::string text =
+        fmt::format("file_exists={:d}\n", own.has_file && meta::wrong_file_name(name).empty() && own.has_file(name));
+    if (const auto& free = own.free_data_disk ? own.free_data_disk : own.free_disk)
+      text += fmt::format("free_bytes={}\n", free());
+    return answer({link, from, o.request, 0, false}, text);
+  }
   for (TableId t : tables_named(o.text)) context_.workers.tell_all({.kind = Directive::Kind::report_on, .a = t});
   asked_.push_back({link, from, o.request, ++reports_asked_, o.text != "now"});
   context_.workers.tell_all({.kind = Directive::Kind::report, .a = asked_.front().number});
@@ -107,13 +116,16 @@ void Reports::send_answers() {
   while (!asked_.empty() && asked_.front().number <= answered) {
     const Asked a = asked_.front();
     asked_.erase(asked_.begin());
-    if (!peers_.known(a.link)) continue;
-    Writer& w = context_.out->link(a.link);
-    std::size_t at = wire::begin_message(w, wire::Type::node_report, a.from, kControl);
-    w.u32(a.request);
-    w.bytes32(report_text(a.tables));
-    wire::end_message(w, at);
+    if (peers_.known(a.link)) answer(a, report_text(a.tables));
   }
+}
+
+void Reports::answer(const Asked& asked, std::string_view text) {
+  Writer& w = context_.out->link(asked.link);
+  const std::size_t at = wire::begin_message(w, wire::Type::node_report, asked.from, kControl);
+  w.u32(asked.request);
+  w.bytes32(text);
+  wire::end_message(w, at);
 }
 
 const std::vector<NodeId>& Reports::api_nodes() {

@@ -28,6 +28,7 @@ class Reports {
   void send_job();
   void send_statistics();
   void send_answers();
+  void answer(const Asked& asked, std::string_view text);
   std::string report_text(bool tables) const;
   std::string clients_text() const;
 

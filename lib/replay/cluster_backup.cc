@@ -36,6 +36,7 @@ Failure ClusterBackup::open(std::vector<FilePart> parts, std::uint64_t backup) {
   for (const auto& [id, t] : reader_.tables()) {
     if (t.owner == 0 && !t.name.empty()) tables.push_back({id, t.name, full_name(t), &t});
   }
+  disk_objects_ = reader_.disk_objects();
   rows_ = reader_.rows();
   return choose(tables, reader_.databases(), reader_.about().partial);
 }

@@ -51,6 +51,7 @@ Failure Restorer::define_tables() {
     t->name = r.name;
     tables[id] = std::move(*t);
   }
+  disk_objects_ = definitions_.disk_objects();
   Failure failure = create_tables(tables, true);
   std::set<std::uint32_t> created;
   for (const auto& [id, r] : restored_) {

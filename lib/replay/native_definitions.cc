@@ -169,7 +169,8 @@ Result<meta::Column> NativeDefinitions::define_column(const native::Table& t, st
   column.hidden = details && hidden;
   column.auto_increment = (c.auto_increment && meta::is_integer(column.type)) || column.hidden;
   if (c.auto_increment && !column.auto_increment) lose(t, "column '" + c.name + "' loses AUTO_INCREMENT");
-  if (c.on_disk) lose(t, "columns that were stored on disk are kept in memory");
+  if (c.on_disk && details) column.storage = meta::Storage::disk;
+  if (c.on_disk && !details) lose(t, "until 'ndb-mgm upgrade', columns that were stored on disk are kept in memory");
   if (c.has_members) lose(t, "ENUM and SET columns become BINARY, and hold the numbers of their members");
   if (c.type == Type::blob && c.scale == kJsonPartBytes) lose(t, "JSON columns become BLOB, in MySQL's binary form");
   if (c.type == Type::udecimal) lose(t, "DECIMAL columns lose UNSIGNED");
@@ -227,6 +228,8 @@ Result<meta::Table> NativeDefinitions::define(const native::Table& t, bool detai
     out.columns.push_back(std::move(*column));
   }
   set_placement(t, &out);
+  const auto space = t.tablespace ? backup_.disk_objects.find(*t.tablespace) : backup_.disk_objects.end();
+  if (space != backup_.disk_objects.end() && wants_disk(out)) out.tablespace = space->second.name;
   for (const auto& [id, index] : backup_.tables) {
     if (index.index_of == t.database + "/def/" + t.name) add_index(index, &out);
   }
@@ -239,6 +242,37 @@ Result<meta::Table> NativeDefinitions::define(const native::Table& t, bool detai
     lose(t,
          "what only the MySQL server knew is lost: comments, checks, CURRENT_TIMESTAMP and the sizes of TEXT and BLOB");
   return out;
+}
+
+// NDB's files may be anywhere, and hold only the disk columns. Here they get plain names, and their tablespaces grow.
+meta::DiskObjects NativeDefinitions::disk_objects() const {
+  meta::DiskObjects::Lists lists;
+  std::set<std::string> taken;
+  const auto files_of = [&](std::uint32_t parent, ObjectKind kind) {
+    std::vector<meta::UndoFile> files;
+    for (const auto& [id, file] : backup_.disk_objects) {
+      if (file.kind != kind || file.parent != parent) continue;
+      std::string name = file.name.substr(file.name.find_last_of("/\\") + 1);
+      if (!meta::wrong_file_name(name).empty() || !taken.insert(name).second) name = fmt::format("ndb-{}.dat", id);
+      files.push_back({name, std::clamp(file.bytes, meta::kDataFileBytesMin, meta::kDataFileBytesMax)});
+    }
+    return files;
+  };
+  for (const auto& [id, object] : backup_.disk_objects) {
+    if (object.kind == ObjectKind::logfile_group)
+      lists.groups.push_back({object.name, object.bytes, files_of(id, ObjectKind::undo_file)});
+    if (object.kind != ObjectKind::tablespace) continue;
+    const auto group = backup_.disk_objects.find(object.parent);
+    meta::Tablespace& space = lists.spaces.emplace_back();
+    space.name = object.name;
+    space.logfile_group = group != backup_.disk_objects.end() ? group->second.name : "";
+    space.extent_bytes = object.bytes;
+    for (const meta::UndoFile& file : files_of(id, ObjectKind::data_file))
+      space.files.push_back({0, file.name, file.bytes});
+    space.grow_bytes = meta::kDefaultGrowth;
+    space.max_bytes = std::max(meta::kDefaultMaxSize, 4 * space.open_bytes());
+  }
+  return meta::DiskObjects(std::move(lists));
 }
 
 std::vector<std::string> NativeDefinitions::warnings(const std::set<std::uint32_t>& tables) const {

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "meta/table.h"
+#include "meta/tablespaces.h"
 #include "native/row.h"
 
 namespace ndb::restore {
@@ -24,6 +24,7 @@ class NativeDefinitions {
   // Foreign keys name their parents by full_name(). Without `details`, for a cluster below meta::kLevelWithDetails,
   // texts have no collation and a hidden key is an ordinary column.
   Result<meta::Table> define(const native::Table& t, bool details);
+  meta::DiskObjects disk_objects() const;
   // One sentence for each kind of loss that these tables have had, by their ids.
   std::vector<std::string> warnings(const std::set<std::uint32_t>& tables) const;
 

@@ -30,8 +30,9 @@ struct Options {
   bool lenient = false;               // the names that choose tables need not occur in the backup
   bool exclude_intermediate = false;  // tables "#sql..", which an ALTER TABLE of MySQL has left behind
   bool exclude_missing_columns = false, exclude_missing_tables = false;
-  bool restore_epoch = false;  // for ndb-apply
-  bool print = false;          // rows go to print_line, not to a cluster
+  bool skip_disk_objects = false;  // no tablespaces or log file groups are created
+  bool restore_epoch = false;      // for ndb-apply
+  bool print = false;              // rows go to print_line, not to a cluster
   std::function<void(std::string_view)> print_line;
   std::function<Failure(const Restored&, const std::vector<loading::TextField>&)> print_fields;  // in its place
   // With dry_run: gets the chosen tables, by their ids in the backup, and no cluster is asked.
@@ -99,7 +100,8 @@ class Restoration {
   std::uint64_t rows_ = 0, done_ = 0;
   Epoch epoch_ = 0;
   std::unique_ptr<loading::Loader> loader_;
-  std::string place_;  // of the rows, for messages
+  meta::DiskObjects disk_objects_;  // of the backup
+  std::string place_;               // of the rows, for messages
 
  private:
   Failure check_columns(const meta::Table& then, const meta::Table& now) const;
@@ -110,10 +112,14 @@ class Restoration {
   Failure drop_databases_if_unknown();
   Failure name_tables(const meta::Catalog& catalog, std::map<std::uint32_t, meta::Table>* definitions);
   Failure create_databases(const meta::Catalog& catalog, std::set<std::string> names);  // and the whole ones
+  // A missing table whose tablespace is not there afterwards gets the default one.
+  Failure create_tablespaces(const meta::Catalog& catalog, std::map<std::uint32_t, meta::Table>* definitions,
+                             const std::deque<std::uint32_t>& missing);
 
   std::map<std::uint32_t, Destination> destinations_;
   meta::Databases databases_;              // of the backup, under their new names
   std::set<std::string> whole_databases_;  // those of them that are restored even if they are empty
+  bool whole_backup_ = false;              // of all tables, and no option chooses some
   bool created_databases_ = false;
   std::uint64_t violations_ = 0;
   View restart_ = 0;  // client::last_restart() before the first row

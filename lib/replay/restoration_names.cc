@@ -82,6 +82,7 @@ Destination Restoration::Candidate::destination(const std::string* new_database,
 
 Failure Restoration::choose(const std::vector<Candidate>& tables, const meta::Databases& databases, bool partial) {
   BackupNames table_names, database_names;
+  whole_backup_ = !partial && options_.include.empty() && options_.include_databases.empty();
   for (const meta::Database& d : databases.all()) database_names.add(d.name);
   for (const Candidate& t : tables) {
     for (const std::string& name : {t.name, t.full_name}) table_names.add(name);

@@ -78,7 +78,17 @@ std::optional<meta::AlterTable> next_change(const client::Table& table, const me
   return {};
 }
 
-Failure redefine(admin::Client& tool, client::Cluster& cluster, const meta::Table& next, const meta::Table& old) {
+// Tablespaces belong to one cluster. If this one lacks the source's, the table uses the default one.
+void fit_tablespace(client::Cluster& cluster, meta::Table* t) {
+  if (t->tablespace.empty()) return;
+  cluster.refresh();
+  const auto catalog = cluster.catalog();
+  const meta::Tablespace* space = catalog->disk.space(t->tablespace);
+  if (space == nullptr || space->open_bytes() == 0) t->tablespace.clear();
+}
+
+Failure redefine(admin::Client& tool, client::Cluster& cluster, meta::Table next, const meta::Table& old) {
+  fit_tablespace(cluster, &next);
   const auto started = admin::redefine_table(tool, next, old);
   const auto version = started ? admin::await_redefinition(tool, *started) : started.failure();
   return version ? cluster.wait_for(*version) : version.failure();
@@ -90,11 +100,14 @@ bool take_details(const meta::Table& source, meta::Table* t) {
   t->comment = source.comment;
   t->first_number = source.first_number;
   t->collation = source.collation;
+  t->on_disk = source.on_disk;
+  t->tablespace = source.tablespace;
   for (meta::Column& c : t->columns) {
     const int number = source.column(c.name);
     if (number < 0 || source.columns[static_cast<std::size_t>(number)].type != c.type) continue;
     c.comment = source.columns[static_cast<std::size_t>(number)].comment;
     c.now_on_update = source.columns[static_cast<std::size_t>(number)].now_on_update;
+    c.storage = source.columns[static_cast<std::size_t>(number)].storage;
   }
   return !same_definition(before, *t);
 }
@@ -276,6 +289,7 @@ Failure other_order(const std::string& table) {
 Failure Target::open(admin::Client& tool, client::Cluster& cluster, meta::Table source, Mode mode) {
   const bool lenient = mode != Mode::strict;
   source.foreign.clear();
+  fit_tablespace(cluster, &source);
   Result<Version> version = cluster.catalog()->version;
   if (cluster.catalog()->table(source.name) == nullptr) version = admin::create_table(tool, source, true);
   while (true) {
@@ -300,7 +314,7 @@ Failure Target::open(admin::Client& tool, client::Cluster& cluster, meta::Table 
     }
     if (meta::Table next = table_.definition(); change->change == meta::AlterTable::Change::add_index) {
       next.ordered.push_back(change->index);
-      if (needs_rebuild(table_.definition(), next)) {
+      if (needs_rebuild(table_.definition(), next) || indexes_disk_column(table_.definition(), next)) {
         if (Failure f = redefine(tool, cluster, next, table_.definition())) return f;
         continue;
       }

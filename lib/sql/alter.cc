@@ -32,6 +32,7 @@ class AlterParser {
     Failure f = statement(w);
     if (!f && a_.table && !a_.change) f = meta::check_definition(t_);
     if (!f && a_.table) f = check_algorithm();
+    if (!f && a_.table && !a_.change) warn_of_indexed_disk_columns(t_, context_);
     a_.warnings = std::move(context_.warnings);
     return f ? Result<Alter>(f) : a_;
   }
@@ -115,6 +116,7 @@ Failure AlterParser::statement(TokenReader& w) {
     if (!c.take("INDEX")) c.take("KEY");
     if (Failure f = unique && c.is("(") ? add_constraint(text, context_, &t_) : Failure{}) return f;
   }
+  if (wants_disk(*a_.table) && !wants_disk(t_) && t_.tablespace == a_.table->tablespace) t_.tablespace.clear();
   return complete_keys(context_, &t_);
 }
 
@@ -183,7 +185,7 @@ Failure AlterParser::add(TokenReader& w) {
   if (Failure f = add_constraint(constraints_.emplace_back(w.rest()), context_, &t_)) return f;
   const meta::Table& old = *a_.table;
   if (alone_ && t_.ordered.size() > old.ordered.size() && t_.unique.size() == old.unique.size() &&
-      !needs_rebuild(old, t_))
+      !needs_rebuild(old, t_) && !indexes_disk_column(old, t_))
     command(add_index).index = t_.ordered.back();
   return {};
 }
@@ -311,7 +313,7 @@ Failure AlterParser::check_algorithm() const {
     return std::ranges::any_of(now, [&](const auto& x) { return std::ranges::count(before, x) == 0; });
   };
   const bool rebuilds = needs_rebuild(old, t_);
-  const bool reads = has_new(t_.unique, old.unique) || has_new(t_.ordered, old.ordered) ||
+  const bool reads = moves_columns(old, t_) || has_new(t_.unique, old.unique) || has_new(t_.ordered, old.ordered) ||
                      has_new(t_.checks, old.checks) || has_new(t_.foreign, old.foreign) ||
                      (t_.fully_replicated && !old.fully_replicated);
   if (!rebuilds && (!reads || context_.algorithm == Algorithm::nocopy)) return {};

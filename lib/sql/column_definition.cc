@@ -189,8 +189,12 @@ bool ColumnReader::constraint() {
 }
 
 bool ColumnReader::storage() {
-  if (w_.take({"STORAGE", "DISK"})) return context_.warn(kNoDiskData), true;
-  if (w_.take({"STORAGE", "MEMORY"}) || w_.take({"STORAGE", "DEFAULT"})) return true;
+  const auto says = [&](const char* where) {
+    return w_.take({"STORAGE", where}) || w_.take({"`STORAGE`", "=", where});
+  };
+  if (says("DISK") || says("D")) return c_.storage = meta::Storage::disk, true;  // MariaDB may print the letter
+  if (says("MEMORY") || says("M")) return c_.storage = meta::Storage::memory, true;
+  if (says("DEFAULT")) return true;
   if (!w_.take("COLUMN_FORMAT")) return false;
   w_.item();
   context_.warn("COLUMN_FORMAT has no effect");

@@ -26,6 +26,8 @@ std::string column_text(const meta::Table& t, const meta::Column& c) {
   if (c.now_by_default) out += " DEFAULT CURRENT_TIMESTAMP";
   if (c.now_on_update) out += " ON UPDATE CURRENT_TIMESTAMP";
   if (c.auto_increment) out += " AUTO_INCREMENT";
+  if (c.storage != meta::Storage::as_table)
+    out += c.storage == meta::Storage::disk ? " STORAGE DISK" : " STORAGE MEMORY";
   if (!c.comment.empty()) out += " COMMENT " + literal(c.comment);
   return out;
 }
@@ -45,6 +47,8 @@ std::string indexes_text(const meta::Table& t) {
 
 std::string options_text(const meta::Table& t, meta::Collation inherited) {
   std::string out;
+  if (!t.tablespace.empty()) out += " TABLESPACE " + quoted(t.tablespace);
+  if (t.on_disk) out += " STORAGE DISK";
   if (t.first_number != 0) out += fmt::format(" AUTO_INCREMENT={}", t.first_number);
   if (t.collation != meta::Collation::none)
     out += fmt::format(" DEFAULT CHARSET={} COLLATE={}", name_of(charset_of(t.collation)), name_of(t.collation));

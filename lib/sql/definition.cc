@@ -78,12 +78,14 @@ Result<CreateTable> parse_create_table(const std::string& statement, DefinitionC
   if (Failure f = read_table(w, context, &t)) return f;
   if (Failure f = meta::check_definition(t)) return f;
   if (auto shape = store::RowShape::make(t); !shape) return shape.failure();
+  warn_of_indexed_disk_columns(t, context);
   create.warnings = std::move(context.warnings);
   return create;
 }
 
 void drop_optional_details(meta::Column* c) {
   if (c->size_limit > UINT8_MAX) c->size_limit = 0;
+  if (c->storage == meta::Storage::memory) c->storage = meta::Storage::as_table;
 }
 
 void drop_optional_details(meta::Table* t) {

@@ -12,8 +12,6 @@ namespace ndb::sql {
 
 inline constexpr std::size_t kDefinitionBytesMax = std::size_t{1} << 20;  // of such a statement
 
-inline constexpr const char* kNoDiskData = "STORAGE DISK and TABLESPACE have no effect: all columns are kept in memory";
-
 // The most that a change may cost, as its ALGORITHM clause says.
 enum class Algorithm : std::uint8_t { any, nocopy, instant };
 

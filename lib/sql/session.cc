@@ -418,6 +418,8 @@ Failure Session::alter_table(const std::string& statement, Sink& sink) {
     if (!failure && alter->change && alter->change->change == meta::AlterTable::Change::rename_table)
       alter->change->database = state_->resolved.home.name;
     if (!failure && alter->table) failure = carry_out(*alter, sink);
+    if (!failure && alter->table && !alter->nowait && !alter->explain && !dry_run_)
+      failure = wait_for_columns(alter->table->name, catalog->version);
     for (std::size_t i = 0; !failure && i < alter->warnings.size(); i++) sink.warning(alter->warnings[i]);
     return alter->nowait && failure.error == Error::schema_busy ? Failure{} : failure;
   });

@@ -84,6 +84,8 @@ class Session {
  private:
   Failure in_database(const std::string& statement, Sink& sink);  // session_databases.cc; one() takes resolved names
   Failure about_databases(const struct DatabaseStatement& x, Sink& sink);
+  Failure about_disk_objects(const std::string& statement, Sink& sink);  // session_disk.cc
+  Failure wait_for_columns(const std::string& table, Version since);     // those that began to move later
   Failure one(const std::string& statement, Sink& sink);
   Failure run(std::string statement, Sink& sink, bool* gave_rows);
   Failure secure_commits();

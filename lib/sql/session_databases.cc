@@ -2,6 +2,7 @@
 #include "base/utf8.h"
 #include "meta/names.h"
 #include "sql/databases.h"
+#include "sql/disk_statements.h"
 #include "sql/resolve.h"
 #include "sql/session.h"
 #include "sql/state.h"
@@ -24,6 +25,7 @@ Failure Session::in_database(const std::string& statement, Sink& sink) {
   State& s = *state_;
   s.resolved = {};
   if (statement.find('\0') != std::string::npos) return one(statement, sink);  // which refuses it
+  if (is_about_disk_objects(statement)) return about_disk_objects(statement, sink);
   if (is_about_databases(statement)) {
     const auto parsed = parse_database_statement(statement);
     return parsed ? about_databases(*parsed, sink) : parsed.failure();

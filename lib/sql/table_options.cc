@@ -38,10 +38,8 @@ bool take_option_without_effect(TokenReader& w, DefinitionContext& context) {
     context.warn(fmt::format("{} has no effect", *option));
   } else if (w.take({"DATA", "DIRECTORY"}) || w.take({"INDEX", "DIRECTORY"})) {
     context.warn("DATA DIRECTORY and INDEX DIRECTORY have no effect");
-  } else if (w.take("TABLESPACE") || (w.is("STORAGE") && same_name(w.peek(1).text, "DISK") && w.take("STORAGE"))) {
-    context.warn(kNoDiskData);
   } else {
-    return w.take({"STORAGE", "MEMORY"}) || w.take({"WITHOUT", "ROWID"});
+    return w.take({"WITHOUT", "ROWID"});
   }
   w.take("=");
   const bool number = w.peek().kind == Token::Kind::number;
@@ -114,6 +112,13 @@ Failure read_option(TokenReader& w, DefinitionContext& context, meta::Table* t) 
     if (error != std::errc{} || end != number.data() + number.size() || t->first_number > INT64_MAX)
       return bad_definition("AUTO_INCREMENT takes a number below 2^63, not '" + number + "'");
     if (t->first_number == 1) t->first_number = 0;
+  } else if (w.take("TABLESPACE")) {
+    const std::string name = option_value(w);
+    if (name.empty()) return bad_definition("TABLESPACE needs a name");
+    meta::is_tablespace_of_innodb(name) ? context.warn("TABLESPACE " + name + " has no effect")
+                                        : void(t->tablespace = name);
+  } else if (const bool disk = w.take({"STORAGE", "DISK"}); disk || w.take({"STORAGE", "MEMORY"})) {
+    t->on_disk = disk;
   } else if (w.take("ENGINE") || w.take({"STORAGE", "ENGINE"})) {
     const std::string engine = option_value(w);
     if (engine.empty()) return bad_definition("ENGINE needs a name");
@@ -140,6 +145,15 @@ Failure set_options(TokenReader& w, DefinitionContext& context, meta::Table* t) 
   t->collation = *collation;
   if (charset.given()) context.binary = charset.binary();
   return {};
+}
+
+void warn_of_indexed_disk_columns(const meta::Table& t, DefinitionContext& context) {
+  const std::vector<std::uint16_t> on_disk = columns_for_disk(t);
+  for (std::size_t i = 0; i < t.columns.size(); i++) {
+    const meta::Column& c = t.columns[i];
+    if (c.storage == meta::Storage::disk && !is_long(c.type) && std::ranges::count(on_disk, i) == 0)
+      context.warn("column '" + c.name + "' stays in memory, because it is in a key or an index");
+  }
 }
 
 Failure set_comment_options(DefinitionContext& context, meta::Table* t) {

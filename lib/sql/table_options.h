@@ -12,5 +12,6 @@ Failure set_options(TokenReader& w, DefinitionContext& context, meta::Table* t);
 Failure set_comment_options(DefinitionContext& context, meta::Table* t);
 // ALGORITHM=word or LOCK=word. False: the next word is neither.
 Result<bool> take_algorithm_or_lock(TokenReader& w, DefinitionContext& context);
+void warn_of_indexed_disk_columns(const meta::Table& t, DefinitionContext& context);  // if they say STORAGE DISK
 
 }  // namespace ndb::sql

@@ -102,6 +102,10 @@ constexpr CommandSpec kCommands[] = {
     {"ndb create database", NDB_CHANGE ",database!,collation,#if_not_exists", schema},
     {"ndb alter database", NDB_CHANGE ",database!,collation!", schema},
     {"ndb drop database", NDB_CHANGE ",database!,#if_exists,#unchecked", schema},
+    {"ndb change disk objects",
+     NDB_CHANGE
+     ",change!,object!,file,logfile_group,#bytes,#extent_bytes,#buffer_bytes,#grow_bytes,#max_bytes,#if_needed",
+     operate},
     {"ndb start reorg",
      "#Content-Length,Content-Type," NDB_CHANGE ",table,#all,#resume_on_failure,drain,#rate,#max_p99_us", operate},
     {"ndb set reorg", NDB_CHANGE ",#job,#rate,#max_p99_us,#paused", operate},

@@ -111,11 +111,14 @@ bool get_list(const Value& o, const char* name, std::vector<T>* items, Failure* 
   return true;
 }
 
+constexpr const char* kStorages[] = {"default", "memory", "disk"};
+
 bool parse_details(const Value& o, meta::Column* c, Failure* why) {
   return get_collation(o, &c->collation, why) && get_number(o, "characters", &c->characters, why) &&
          get_number(o, "size_limit", &c->size_limit, why) && get_word(o, "domain", meta::kDomains, &c->domain, why) &&
          get_list(o, "members", &c->members, why) && get(o, "now_on_update", &c->now_on_update, why) &&
-         get(o, "hidden", &c->hidden, why) && get(o, "comment", &c->comment, why);
+         get(o, "hidden", &c->hidden, why) && get(o, "comment", &c->comment, why) &&
+         get_word(o, "storage", kStorages, &c->storage, why);
 }
 
 bool parse_column(const Value& o, meta::Column* c, Failure* why) {
@@ -249,7 +252,8 @@ bool parse_constraints(const Value& o, meta::Table* t, Failure* why) {
   }
   return get_word(o, "partition_balance", meta::kBalances, &t->balance, why) &&
          get(o, "fully_replicated", &t->fully_replicated, why) && get(o, "comment", &t->comment, why) &&
-         get_number(o, "first_number", &t->first_number, why) && get_collation(o, &t->collation, why);
+         get_number(o, "first_number", &t->first_number, why) && get_collation(o, &t->collation, why) &&
+         get(o, "on_disk", &t->on_disk, why) && get(o, "tablespace", &t->tablespace, why);
 }
 
 Json& write_names(Json& json, const char* member, const std::vector<std::string>& names) {
@@ -266,6 +270,8 @@ void write_constraints(Json& json, const meta::Table& t) {
   if (!t.server_rule.empty()) json.member("server_rule", t.server_rule);
   if (t.first_number != 0) json.member("first_number", t.first_number);
   if (t.collation != meta::Collation::none) json.member("collation", meta::name_of(t.collation));
+  if (t.on_disk) json.member("on_disk", true);
+  if (!t.tablespace.empty()) json.member("tablespace", t.tablespace);
   if (t.foreign.empty() && t.checks.empty()) return;
   json.name("foreign_keys").array();
   for (const meta::ForeignKey& k : t.foreign) {
@@ -303,6 +309,7 @@ void write_details(Json& json, const meta::Column& c) {
   if (c.now_on_update) json.member("now_on_update", true);
   if (c.hidden) json.member("hidden", true);
   if (!c.comment.empty()) json.member("comment", c.comment);
+  if (c.storage != meta::Storage::as_table) json.member("storage", kStorages[static_cast<int>(c.storage)]);
 }
 
 void write_column(Json& json, const meta::Column& c) {

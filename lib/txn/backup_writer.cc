@@ -272,7 +272,8 @@ void BackupWriter::finish() {
   flush(BlockKind::changes, &changes_);
   flush(BlockKind::counts, &counts_);
   Writer w;
-  if (!defining_->databases.empty()) encode(w, defining_->databases);
+  if (!defining_->databases.empty() || !defining_->disk.unused()) encode(w, defining_->databases);
+  if (!defining_->disk.unused()) encode(w, defining_->disk);
   flush(BlockKind::databases, &w);
   w.put(feed::PartEnd{since_, epoch_, defining_->version, copied_, progress_.changes});
   flush(BlockKind::end, &w);

@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "meta/listed.h"
+#include "view/disk_findings.h"
 #include "view/figures.h"
 #include "view/numbers.h"
 #include "view/replicas.h"
@@ -200,6 +201,7 @@ std::vector<Finding> findings(const ClusterStatus& status, const std::vector<Job
     else if (n.type == "mgm" && !status.stock)
       c.management_server(n);
   }
+  add_disk_findings(status.disk, &c.found);
   for (const Job& j : jobs) c.job(j);
   std::stable_sort(c.found.begin(), c.found.end(),
                    [](const Finding& a, const Finding& b) { return a.severity > b.severity; });

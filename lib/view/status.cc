@@ -153,6 +153,7 @@ Result<ClusterStatus> parse_status(std::string_view json) {
   s.single_user = static_cast<NodeId>(o["single_user"].number());
   for (const JsonValue& n : o["nodes"].items) s.nodes.push_back(read_node(n));
   std::sort(s.nodes.begin(), s.nodes.end(), [](const auto& a, const auto& b) { return a.id < b.id; });
+  s.disk = read_disk_data(o["disk"]);
   s.clients_left_out = o["clients_left_out"].number();
   for (const JsonValue& c : o["clients"].items) {
     auto& client = s.clients.emplace_back();

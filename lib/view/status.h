@@ -8,6 +8,7 @@
 
 #include "base/errors.h"
 #include "base/ids.h"
+#include "view/disk_data.h"
 
 namespace ndb::view {
 
@@ -76,6 +77,7 @@ struct ClusterStatus {
   };
   std::vector<Client> clients;  // only with `fresh`
   std::uint64_t clients_left_out = 0;
+  DiskData disk;
 
   const NodeStatus* node(NodeId id) const;
   const Group* group(GroupId id) const;

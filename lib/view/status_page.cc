@@ -93,9 +93,21 @@ void add_tables(Html& page, const std::vector<StatusPage::Table>& tables) {
   if (shown < order.size())
     page.add("p", fmt::format("These are the largest {} of {} tables.", shown, show_count(order.size())), "soft");
   page.add("p",
-           "A size is the memory of one replica, with its indexes. The rows of a node also count the entries of unique "
+           "A size is the memory of one replica, with its indexes, plus its rows in data files. The rows of a node "
+           "also count the entries of unique "
            "indexes, and the copies of fully replicated tables.",
            "soft");
+}
+
+void add_disk_data(Html& page, const DiskData& disk) {
+  if (disk.nodes.empty() || disk.objects.spaces().empty()) return;
+  page.add("h2", "Disk Data");
+  for (const DiskTable& table : {tablespace_table(disk), disk_work_table(disk)}) {
+    std::vector<Html::Row> rows;
+    rows.reserve(table.rows.size());
+    for (const std::vector<std::string>& cells : table.rows) rows.push_back({cells});
+    page.table(table.names, rows);
+  }
 }
 
 void add_backups(Html& page, const StatusPage& p) {
@@ -144,6 +156,7 @@ std::string status_page(const StatusPage& p) {
     page.add("h2", "Clients").charts(charts_svg(load.times, {load.requests, load.waits}, {}, true));
   }
   add_tables(page, p.tables);
+  add_disk_data(page, p.status.disk);
   if (!p.map.rows.empty()) page.add("h2", "Where the rows are").picture(map_svg(p.map, false));
   add_backups(page, p);
   add_events(page, p);

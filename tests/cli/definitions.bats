@@ -132,7 +132,8 @@ for path in sys.argv[1:]:
 EOF
   run ndb-restore --accept-violations "$DIR/native"
   echo "$output"
-  [[ $status -eq 0 && $output == *'utf8mb4_0900_ai_ci is replaced'* && $output == *'stored on disk are kept in memory'* ]]
+  [[ $status -eq 0 && $output == *'utf8mb4_0900_ai_ci is replaced'* ]]
+  ndb-sql -e 'SHOW CREATE TABLE parcels' | grep -q 'STORAGE DISK'
   [[ $output == *"loses its foreign key 'unlike'"* && $output == *'NO ACTION instead of SET DEFAULT'* ]]
   ndb-sql -e 'SHOW CREATE TABLE parcels' | grep -q '"on_shelf" FOREIGN KEY ("shelf") REFERENCES .*parcels" ("id") ON DELETE CASCADE'
   ndb-sql -e 'SHOW CREATE TABLE countries' | grep -q FULLY_REPLICATED=1

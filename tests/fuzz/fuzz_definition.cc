@@ -2,6 +2,7 @@
 #include "base/utf8.h"
 #include "sql/alter.h"
 #include "sql/definition.h"
+#include "sql/disk_statements.h"
 #include "store/domain.h"
 
 using namespace ndb;
@@ -24,6 +25,10 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const std::string text = sql::without_mysql_comments(input);
   (void)sql::parse_alter("ALTER TABLE t " + text, catalog, "2026-01-01 00:00:00.000");
   (void)sql::parse_drop_table("DROP TABLE " + text);
+  (void)meta::initial_tablespace(input);
+  (void)meta::initial_logfile_group(input);
+  for (const char* head : {"CREATE TABLESPACE s ADD DATAFILE 'f' ", "ALTER TABLESPACE ", "CREATE LOGFILE GROUP ", ""})
+    (void)sql::parse_disk_statement(head + text);
   const auto parsed = sql::parse_create_table("CREATE TABLE t (" + text);
   if (!parsed) return 0;
   const auto again = sql::parse_create_table(sql::create_statement(parsed->table));

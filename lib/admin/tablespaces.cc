@@ -1,0 +1,84 @@
+#include "admin/tablespaces.h"
+
+#include <cstdlib>
+
+#include "admin/status.h"
+#include "base/text.h"
+#include "meta/command.h"
+#include "meta/names.h"
+#include "os/waiting.h"
+
+namespace ndb::admin {
+
+namespace {
+
+using DiskVerb = meta::ChangeDiskObjects::Change;
+
+constexpr Time kLookAtFiles = 50 * kMillisecond;
+
+// The text protocol cannot carry every name.
+Failure check_disk_names(const meta::ChangeDiskObjects& x) {
+  for (const std::string* name : {&x.name, &x.logfile_group}) {
+    const std::string wrong = name->empty() && name != &x.name ? "" : meta::wrong_name(*name);
+    if (!wrong.empty()) return {Error::bad_definition, "the name of a tablespace or log file group " + wrong};
+  }
+  const std::string wrong = x.file.empty() ? "" : meta::wrong_file_name(x.file);
+  return wrong.empty() ? Failure{}
+                       : Failure{Error::bad_file_name, fmt::format("file name '{:.300}' {}", x.file, wrong)};
+}
+
+Result<bool> file_is_settled(const ClusterStatus& status, const meta::ChangeDiskObjects& x) {
+  const meta::Tablespace* space = status.disk.objects.space(x.name);
+  if (space == nullptr) return true;
+  const auto file = std::ranges::find_if(space->files, [&](const auto& f) { return meta::same_file(f.name, x.file); });
+  if (file == space->files.end()) return true;
+  if (x.change == DiskVerb::drop_datafile) return file->closed == 0;  // then it is another file with this name
+  for (const auto& [node, report] : status.disk.nodes) {
+    if (!status.node(node)->serves()) continue;
+    const wire::DiskReport::File* told = view::file_in(report, file->id);
+    if (told != nullptr && told->state == wire::DiskReport::FileState::failed) {
+      return Failure{Error::os_failed,
+                     fmt::format("node {}: {}; correct that, or drop the file again", node, report.trouble)};
+    }
+    if (told == nullptr || told->state == wire::DiskReport::FileState::creating) return false;
+  }
+  return true;
+}
+
+}  // namespace
+
+Result<Version> start_disk_change(Client& tool, const meta::ChangeDiskObjects& x) {
+  if (Failure f = check_disk_names(x)) return f;
+  const auto level = read_feature_level(tool);  // a server of release 1.0 does not know the request
+  if (!level) return level.failure();
+  if (*level < meta::kLevelWithDiskData) return meta::level_needed({}, meta::kLevelWithDiskData);
+  Client::Keys keys{{"change", meta::kDiskChanges[static_cast<std::size_t>(x.change)]}, {"object", x.name}};
+  if (!x.file.empty()) keys.emplace_back("file", x.file);
+  if (!x.logfile_group.empty()) keys.emplace_back("logfile_group", x.logfile_group);
+  for (const auto& [key, member] : meta::kDiskSizes) {
+    if (x.*member != 0) keys.emplace_back(key, std::to_string(x.*member));
+  }
+  if (x.if_needed) keys.emplace_back("if_needed", "1");
+  const auto reply = tool.change("ndb change disk objects", std::move(keys), {});
+  if (!reply) return reply.failure();
+  return static_cast<Version>(std::strtoull(reply->value("version").c_str(), nullptr, 10));
+}
+
+Result<Version> change_disk_objects(Client& tool, const meta::ChangeDiskObjects& x,
+                                    const std::function<bool()>& interrupted) {
+  auto version = start_disk_change(tool, x);
+  if (!version || x.change > DiskVerb::drop_datafile) return version;
+  const char* work = x.change == DiskVerb::drop_datafile ? "emptied" : "created";
+  const os::Waiting waiting(fmt::format("until data file '{}' is {}", x.file, work));
+  for (;; os::Waiting::sleep(kLookAtFiles)) {
+    const auto status = read_status(tool, kChangePatience);
+    if (!status) return status.failure();
+    const auto settled = status->version < *version ? Result<bool>(false) : file_is_settled(*status, x);
+    if (!settled) return settled.failure();
+    if (*settled) return status->version;
+    if (interrupted && interrupted())
+      return {Error::cancelled, fmt::format("interrupted; data file '{}' is still being {}", x.file, work)};
+  }
+}
+
+}  // namespace ndb::admin
