@@ -255,7 +255,7 @@ Plan make_plan(const Options& o) {
   std::optional<config::Config> config;
   if (stored()) config = stored_config(log_file(base, p.node), p.node);
   // A new cluster needs whole node groups.
-  if (file && !config && !named_servers && !config::has_whole_groups(file->config)) file = read_config(o.config_file);
+  if (file && !config && !o.join && !config::has_whole_groups(file->config)) file = read_config(o.config_file);
   if (o.reload && file) config.reset();
   if (!config && !file && !o.config_file.empty()) file = read_config(o.config_file);  // what is stored is empty
   if (!config && file) {

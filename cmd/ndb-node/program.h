@@ -50,6 +50,7 @@ struct Settings : config::Settings {
   bool keeps_layout = false;     // place, redo log and workers are those of its files, not of the configuration
   std::vector<control::Peers::Server> servers{};  // to call besides those of the connect string
   std::vector<control::Peers::Server> configured{};
+  std::uint32_t first_replicas = 0;  // from its files: NoOfReplicas of the first start, which a server's file may have
   store::RedoLayout redo() const { return {redo_file_bytes, redo_files}; }
 };
 

@@ -55,6 +55,7 @@ Result<Settings> settings_in_files(const std::string& directory, NodeId id) {
   if (!s) return s;
   s->cluster = stored.cluster;
   s->generation = stored.generation.number;
+  s->first_replicas = stored.expected->replicas;
   s->servers = control::Peers::servers_of(*stored.generation.image);
   return s;
 }
@@ -63,7 +64,8 @@ Result<Settings> settings_in_files(const std::string& directory, NodeId id) {
 // the server joins that cluster when the node calls it.
 void prefer_own_cluster(NodeId id, const Options& o, Settings* settings) {
   const auto own = settings_in_files(o.data_dir.empty() ? settings->file_system_path : o.data_dir, id);
-  if (!own || own->cluster == settings->cluster || own->replicas != settings->replicas) return;
+  if (!own || own->cluster == settings->cluster) return;
+  if (own->replicas != settings->replicas && own->first_replicas != settings->replicas) return;
   const Settings served = std::exchange(*settings, *own);
   // The cluster may have moved with its files, and the server's file says where it is now.
   settings->host = served.host;

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "meta/members.h"
+
 namespace ndb::meta {
 
 namespace {
@@ -70,6 +72,7 @@ bool nodes_hold(const Catalog& c) {
 
 bool rest_holds(const Catalog& c) {
   if (!nodes_hold(c) || (c.generation != 0 && c.config() == nullptr)) return false;
+  if (c.feature_level < kLevelWithMemberChanges && !suits_old_clients(c)) return false;
   for (const auto& [id, b] : c.backup_jobs) {
     const bool key = b.options.recipient.empty() || b.options.recipient.size() == limits::kRecipientBytes;
     if (id >= c.next_backup || !key) return false;

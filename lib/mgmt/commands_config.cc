@@ -66,6 +66,7 @@ struct NewConfig {
   std::string source, who, message;
   std::uint64_t expect_generation = 0;  // 0 = any
   bool accept_warnings = false;
+  bool sets_goal = true;  // NoOfReplicas may differ from the node groups of the text
 };
 
 // Where a data node runs that has reported recently: a second process with its id would displace it.
@@ -140,7 +141,9 @@ void apply_config(Context& context, Session& s, const Request& r, NewConfig next
   }
   config::ParseResult parsed = config::parse_any(next.text);
   const config::Config present = config::from_image(*image).config;
-  if (config::changes_replicas(present, parsed.config)) config::forgive_group_sizes(parsed.problems);
+  const bool changes_goal = config::replicas(present) != config::replicas(parsed.config);
+  if (config::changes_replicas(present, parsed.config) && (next.sets_goal || !changes_goal))
+    config::forgive_group_sizes(parsed.problems);
   std::vector<config::Change> changes;
   std::vector<config::Problem> of_change;  // only their warnings have to be accepted
   if (parsed.ok()) {
@@ -280,6 +283,7 @@ void set_config(Context& context, Session& s, const Request& r) {
   next.who = s.address;
   next.expect_generation = generation;
   next.accept_warnings = true;  // as NDB does
+  next.sets_goal = false;       // its programs expect the groups to match
   apply_config(context, s, r, std::move(next));
 }
 

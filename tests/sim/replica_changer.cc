@@ -22,7 +22,7 @@ ReplicaChanger::ReplicaChanger(sim::World& world, sim::Cluster& cluster)
     : world_(world),
       cluster_(cluster),
       prng_(world.seed() ^ 0x6368616e676572U),
-      pause_ms_(prng_.chance(0.3) ? 150 : 1500) {}
+      pause_ms_(prng_.chance(0.3) ? 60 : 600) {}
 
 bool ReplicaChanger::drawn_for(std::uint64_t seed) {
   return draws_replica_changes && Prng(seed ^ 0x7265706c696361U).chance(0.5);
