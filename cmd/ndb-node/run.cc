@@ -21,6 +21,7 @@
 #include "log/stored.h"
 #include "node/node.h"
 #include "disk/backup_directory.h"
+#include "disk/data_directory.h"
 #include "os/daemon.h"
 #include "os/fault.h"
 #include "disk/file_disk.h"
@@ -173,11 +174,13 @@ struct Process {
   std::unique_ptr<os::SqliteLogStore> store;
   std::unique_ptr<os::IoThread> memory;  // populates memory before rows need it
   std::vector<std::unique_ptr<os::FileDisk>> disks;
+  std::vector<std::unique_ptr<os::DataDirectory>> data_files;
   std::vector<std::unique_ptr<os::BackupDirectory>> backups;
   node::NodeOptions n;
 
   Failure listen(const admin::ConnectString& servers);
   Failure open_files();
+  Failure open_data_files();
   Failure begin(const admin::ConnectString& servers);
   void end();
 
@@ -229,6 +232,7 @@ Failure Process::open_files() {
     n.has_rows = n.has_rows || !found.checkpoints.empty() || found.redo_end > found.redo_begin;
     n.disks.push_back(disks.back().get());
   }
+  if (Failure f = open_data_files()) return f;
   const std::string backup_dir = options.data_dir.empty() ? settings.backup_dir : options.data_dir;
   for (WorkerId w = 0; w < settings.workers(); w++) {
     backups.push_back(
@@ -240,6 +244,31 @@ Failure Process::open_files() {
   n.last_backup = os::BackupDirectory::last_backup(backup_dir);
   store = std::make_unique<os::SqliteLogStore>(path, [this](std::uint64_t tag, int status) { stored(tag, status); });
   return store->open();
+}
+
+Failure Process::open_data_files() {
+  if (settings.diskless) return {};
+  const auto key = os::FileKey::of(dir);
+  if (!key) return key.failure();
+  const bool apart = options.data_dir.empty() && settings.data_files_path != settings.file_system_path &&
+                     !settings.data_files_path.empty();
+  const std::string base = apart ? file_system_of(settings.data_files_path, id) : dir;
+  const auto earlier_workers = apart && options.initial ? os::worker_directories(base) : std::vector<std::string>();
+  for (const std::string& worker : *earlier_workers) {
+    if (Failure f = os::DataDirectory::remove_files(fmt::format("{}/{}", base, worker))) return f;
+  }
+  const char* ring = std::getenv("NDB_IO_URING");
+  for (WorkerId w = 0; w < settings.workers(); w++) {
+    auto files = os::DataDirectory::open({.directory = fmt::format("{}/w{}", base, w),
+                                          .key = *key,
+                                          .read_threads = std::max<std::size_t>(settings.disk_threads, 1),
+                                          .uses_ring = ring == nullptr || std::string_view(ring) != "0",
+                                          .wake = [this, w] { stored(store::DataFiles::wake_tag(w), 0); }});
+    if (!files) return files.failure();
+    n.data_files.push_back(data_files.emplace_back(std::move(*files)).get());
+  }
+  n.value_log.cache_bytes = settings.disk_cache_bytes / settings.workers();
+  return {};
 }
 
 Failure Process::begin(const admin::ConnectString& servers) {
@@ -294,6 +323,7 @@ void Process::end() {
   machine.node.reset();
   memory.reset();
   disks.clear();
+  data_files.clear();
   backups.clear();
   store.reset();
   loop.reset();

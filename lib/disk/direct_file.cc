@@ -12,15 +12,12 @@
 #include "os/files.h"
 
 namespace ndb::os {
-namespace {
 
-// False: O_DIRECT was not in use, so it cannot be the reason for an error.
 bool leave_direct(int fd) {
   const int flags = ::fcntl(fd, F_GETFL);
   return flags >= 0 && (flags & O_DIRECT) != 0 && ::fcntl(fd, F_SETFL, flags & ~O_DIRECT) == 0;
 }
 
-// 0, or errno. `n` and `offset` are multiples of a block.
 int write_blocks(int fd, const char* p, std::size_t n, std::uint64_t offset) {
   while (n > 0) {
     const ssize_t wrote = ::pwrite(fd, p, n, static_cast<off_t>(offset));
@@ -36,8 +33,6 @@ int write_blocks(int fd, const char* p, std::size_t n, std::uint64_t offset) {
   }
   return 0;
 }
-
-}  // namespace
 
 void DirectAppender::Free::operator()(char* p) const { std::free(p); }
 

@@ -37,6 +37,11 @@ class DirectAppender {
   std::size_t used_ = 0;
 };
 
+// Turns O_DIRECT off. False: it was not in use, so it cannot be the reason for an error.
+bool leave_direct(int fd);
+// 0, or errno. `n` and `offset` are multiples of a block.
+int write_blocks(int fd, const char* p, std::size_t n, std::uint64_t offset);
+
 // Reads at most `max` bytes into the buffer. `key`: null, unless the file is encrypted.
 Result<Bytes> read_piece(const FileKey* key, int fd, const std::string& path, std::uint64_t offset, std::size_t max,
                          std::string* buffer);

@@ -420,6 +420,23 @@ void FileDisk::remove_checkpoint(std::uint64_t id) {
   impl_->order({Impl::Order::Kind::remove, id, 0, {}});
 }
 
+void FileDisk::sync_removals(std::uint64_t tag) {
+  NDB_CHECK(impl_->started);
+  impl_->order({.kind = Impl::Order::Kind::sync, .tag = tag});
+}
+
+Failure FileDisk::keep_only_checkpoint(std::uint64_t id) {
+  NDB_CHECK(!impl_->started && !impl_->read_only);
+  const auto names = list_directory(impl_->options.directory);
+  if (!names) return names.failure();
+  for (const std::string& name : *names) {
+    std::uint64_t other = 0;
+    if (!number_of(name, "checkpoint", &other) || other == id) continue;
+    if (Failure f = remove_file(impl_->path(name))) return f;
+  }
+  return sync_directory(impl_->options.directory);
+}
+
 // The spills of a FileDisk. Its thread copies a piece at a time, so that neither redo nor checkpoints wait for long.
 
 void FileDisk::spill(std::uint64_t first, std::uint64_t spare, std::uint64_t tag) {

@@ -23,7 +23,7 @@ struct FileDisk::Impl {
   static constexpr const char* kUnfinished = ".new";  // ends the name of a file that is being written
 
   struct Order {
-    enum class Kind : std::uint8_t { begin, write, finish, remove, spill, remove_spill };
+    enum class Kind : std::uint8_t { begin, write, finish, remove, spill, remove_spill, sync };
     Kind kind = Kind::begin;
     std::uint64_t id = 0;  // of a checkpoint; the first position of a spill
     std::uint64_t tag = 0;

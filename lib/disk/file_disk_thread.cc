@@ -59,6 +59,7 @@ void FileDisk::Impl::work() {
       if (o.kind == Order::Kind::finish && options.stored) {
         options.stored(o.tag, broken ? 1 : o.id == given_up ? kNoRoom : 0);
       }
+      if (o.kind == Order::Kind::sync && options.stored) options.stored(o.tag, broken ? 1 : 0);
       lock.lock();
       continue;
     }
@@ -171,6 +172,7 @@ int FileDisk::Impl::on_checkpoint(const Order& o, const char** what) {
 }
 
 Failure FileDisk::Impl::carry_out(Order& o) {
+  if (o.kind == Order::Kind::sync) return sync_directory(options.directory);
   if (o.kind == Order::Kind::remove_spill) {
     kept.erase(spill_path(o.id));
     return remove_file(spill_path(o.id));

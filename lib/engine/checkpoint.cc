@@ -1,6 +1,8 @@
 #include "engine/checkpoint.h"
 
 #include <algorithm>
+#include <functional>
+#include <utility>
 
 #include "base/hash.h"
 #include "base/text.h"
@@ -67,6 +69,8 @@ Bytes CheckpointWriter::step(std::size_t bytes_max) {
       continue_state();
     } else if (rows_ == nullptr) {
       end_fragment();
+    } else if (rows_->cold() != nullptr) {
+      scan_cold();
     } else {
       scan_some(bytes_max - out_.size());
     }
@@ -130,6 +134,34 @@ void CheckpointWriter::scan_some(std::size_t bytes) {
       end_chunk(at);
       open = false;
     }
+  }
+  if (open) end_chunk(at);
+  if (cursor_ == kScanEnd) end_fragment();
+}
+
+// Rows in unwritten segments are saved whole, so any row may be long.
+void CheckpointWriter::scan_cold() {
+  constexpr std::size_t kWholeBytes = std::size_t{256} << 10;
+  found_.clear();
+  cursor_ = rows_->scan(cursor_, found_, rows_->rows_in(kWholeBytes, kScanRows));
+  std::size_t at = 0;
+  bool open = false;
+  Sequence sequence = 0;
+  const std::function<void(Bytes)> add = [&](Bytes entry) {
+    if (!std::exchange(open, true)) at = begin_chunk(ChunkKind::cold);
+    out_.u64(sequence);
+    out_.bytes16(entry);
+    fragment_rows_++;
+    fragment_sum_ += row_sum(sequence, entry);
+    if (out_.size() - at < limits::kCheckpointChunkBytes) return;
+    end_chunk(at);
+    open = false;
+  };
+  std::uint8_t layout = ColdRows::kNoLayout;
+  work::add(found_.size());
+  for (const RowRef ref : found_) {
+    sequence = rows_->row(ref)->sequence;
+    rows_->cold()->save(*rows_->row(ref), &layout, add);
   }
   if (open) end_chunk(at);
   if (cursor_ == kScanEnd) end_fragment();
@@ -213,7 +245,7 @@ bool CheckpointReader::read_chunk(ChunkKind* kind, Bytes* body) {
     fail("a wrong checksum");
     return false;
   }
-  if (number != chunks_ || k < 1 || k > static_cast<std::uint32_t>(ChunkKind::records)) {
+  if (number != chunks_ || k < 1 || k > static_cast<std::uint32_t>(ChunkKind::cold)) {
     fail("a chunk in the wrong place");
     return false;
   }
@@ -321,7 +353,8 @@ CheckpointReader::Item CheckpointReader::next_in_fragment(ChunkKind kind, Reader
     state_ = body;
     return count_state_records(body) > 0 ? Item::records : Item::failed;
   }
-  if (kind == ChunkKind::rows) {
+  if (kind == ChunkKind::rows || kind == ChunkKind::cold) {
+    cold_ = kind == ChunkKind::cold;
     std::uint64_t rows = 0, sum = 0;
     while (!r.done() && !r.bad()) {
       const Sequence sequence = r.u64();

@@ -6,6 +6,7 @@
 //   chunk   u32 bytes in all · u32 crc32c of all that follows · u32 number, from 0 · u8 kind · u8[3] 0, then its body
 //   records the rest of a large state, as records (record.h)
 //   rows    for each row: u64 sequence · u16 bytes · image
+//   cold    in place of `rows`, for a fragment with stubs: the same, with an entry of ColdRows::save() for the image
 //
 // Two guarantees make it usable. 1. A fragment's state reflects every log entry before its `redo_position`, and its
 // rows reflect at least those. So recovery replays only later entries of this fragment. Replaying an entry that a row
@@ -25,7 +26,15 @@
 
 namespace ndb::store {
 
-enum class ChunkKind : std::uint8_t { head = 1, fragment = 2, rows = 3, fragment_end = 4, end = 5, records = 6 };
+enum class ChunkKind : std::uint8_t {
+  head = 1,
+  fragment = 2,
+  rows = 3,
+  fragment_end = 4,
+  end = 5,
+  records = 6,
+  cold = 7
+};
 
 struct CheckpointHead {
   static constexpr std::uint32_t kVersion = 1;
@@ -77,6 +86,7 @@ class CheckpointWriter {
   void next_fragment();
   void continue_state();
   void scan_some(std::size_t bytes);
+  void scan_cold();
   void end_fragment();
   std::size_t begin_chunk(ChunkKind kind);
   void end_chunk(std::size_t at);
@@ -116,6 +126,7 @@ class CheckpointReader {
   Bytes state() const { return state_; }  // after Item::fragment or records, until next()
   // After Item::rows, until next(): the rows one by one; false = no more.
   bool row(Sequence* sequence, Bytes* image);
+  bool cold() const { return cold_; }  // they are entries of ColdRows::save()
   const Failure& failure() const { return failure_; }
 
  private:
@@ -134,6 +145,7 @@ class CheckpointReader {
   Bytes state_, rest_;
   std::uint64_t size_ = 0, offset_ = 0;
   std::uint32_t chunks_ = 0;
+  bool cold_ = false;
   bool inside_ = false;  // of a fragment
   std::uint64_t fragment_rows_ = 0, fragment_sum_ = 0;
   std::string window_;

@@ -27,31 +27,86 @@ const OldVersions* Cursor::changes() const {
   return versions != nullptr && versions->any_after(point_) ? versions : nullptr;
 }
 
+CursorRows::Needs CursorRows::Needs::of(const RowShape& shape, const Filter& filter, const Bytes* column_bits) {
+  Needs needs{.filter = filter.matches_all() ? nullptr : &filter};
+  work::add(shape.columns() * (1 + filter.units()) / 16);
+  for (std::size_t c = 0; c < shape.columns(); c++) {
+    needs.of_filter[c] = filter.tests(shape, static_cast<std::uint16_t>(c));
+    needs.columns[c] =
+        column_bits == nullptr || (c / 8 < column_bits->size() && ((*column_bits)[c / 8] >> c % 8 & 1) != 0);
+  }
+  return needs;
+}
+
+void Cursor::begin_part(CursorRows& out) {
+  out.found.clear();
+  out.live.clear();
+  if (!out.hollow.empty()) out.hollow.clear();
+  out.missed = false;
+}
+
+inline void Cursor::add(RowRef ref, CursorRows& out) const {
+  const Row& row = *rows_.row(ref);
+  if (row.stub()) [[unlikely]]
+    return add_stub(ref, out);
+  out.found.push_back({row.view(), false});
+}
+
+void Cursor::add_stub(RowRef ref, CursorRows& out) const {
+  const ColumnSet& missing = rows_.cold()->missing(*rows_.row(ref));
+  const CursorRows::Needs& needs = out.needs;
+  const bool lacks_nothing = (missing & needs.columns).none();
+  work::add(2);
+  if ((missing & needs.of_filter).none() && (lacks_nothing || needs.filter != nullptr)) {
+    const Bytes hollow = rows_.in_memory(ref);
+    work::add_bytes(hollow.size());
+    if (lacks_nothing || !needs.filter->matches(hollow))
+      return out.found.push_back({out.hollow.emplace_back(hollow), false});
+  }
+  const Bytes image = rows_.whole(ref, rows_.cold()->log().pins(), needs.demand);
+  out.missed = out.missed || image.empty();
+  out.found.push_back({image, false});
+}
+
+void Cursor::add(const OldImage& old, CursorRows& out) {
+  const Bytes image = old.whole != nullptr ? old.whole->fetch(Demand::in_bulk) : Bytes(old.image);
+  out.missed = out.missed || image.empty();
+  out.found.push_back({image, true});
+}
+
+bool Cursor::end_part(CursorRows& out) {
+  if (!out.missed) return true;
+  NDB_PROBE("disk.cursor_waits");
+  out.found.clear();
+  return false;
+}
+
 // ---- in the order of hashes
 
 bool HashCursor::needs(Bytes, std::uint64_t hash) const { return !scan_has_passed(position_, meta::index_hash(hash)); }
 
-void HashCursor::next(std::size_t rows_max, CursorRows& out) {
+bool HashCursor::next(std::size_t rows_max, CursorRows& out) {
   const OldVersions* versions = changes();
-  out.found.clear();
-  out.live.clear();
+  begin_part(out);
   const std::uint64_t from = position_ == 0 ? scan_begin(rows_.range_bits()) : position_;
   HashRange hashes;
-  position_ = rows_.scan(from, out.live, rows_max, &hashes);
+  std::uint64_t next = rows_.scan(from, out.live, rows_max, &hashes);
   if (versions == nullptr) {
-    for (const RowRef ref : out.live) out.found.push_back({rows_.image(ref), false});
-    return;
+    for (const RowRef ref : out.live) add(ref, out);
+  } else {
+    NDB_PROBE("store.scan_reads_old_versions");
+    out.old.clear();
+    const std::uint64_t to = versions->range(hashes, point(), rows_max, out.old);
+    if (to < hashes.to) next = from + (to - hashes.from);
+    for (const OldImage* old : out.old) add(*old, out);
+    for (const RowRef ref : out.live) {
+      if (to < hashes.to && meta::index_hash(rows_.hash_of(ref)) >= to) continue;
+      if (!versions->has_changed(*rows_.row(ref), rows_.cold(), point())) add(ref, out);
+    }
   }
-  NDB_PROBE("store.scan_reads_old_versions");
-  out.old.clear();
-  const std::uint64_t to = versions->range(hashes, point(), rows_max, out.old);
-  if (to < hashes.to) position_ = from + (to - hashes.from);
-  for (const Bytes image : out.old) out.found.push_back({image, true});
-  for (const RowRef ref : out.live) {
-    const Row& row = *rows_.row(ref);
-    if (to < hashes.to && meta::index_hash(rows_.shape().hash_of_image(row.view())) >= to) continue;
-    if (!versions->has_changed(row, point())) out.found.push_back({row.view(), false});
-  }
+  if (!end_part(out)) return false;
+  position_ = next;
+  return true;
 }
 
 // ---- in the order of an index
@@ -76,23 +131,24 @@ bool RangeCursor::needs(Bytes image, std::uint64_t hash) const {
   return !first().follows(key) && last().follows(key);
 }
 
-void RangeCursor::next(const Tree& tree, std::size_t rows_max, CursorRows& out) {
-  out.found.clear();
-  out.live.clear();
+bool RangeCursor::next(const Tree& tree, std::size_t rows_max, CursorRows& out) {
+  begin_part(out);
   const bool more = tree.range(first(), last(), descending_, rows_max, out.live) && !out.live.empty();
   rows_.fetch(out.live);
   work::add(2 * out.live.size() + 1);
   SortBuffer buffer;
-  Bytes covered = more ? order_->sort_key(rows_.image(out.live.back()), buffer) : Bytes{};
+  Bytes covered = more ? order_->sort_key(rows_.in_memory(out.live.back()), buffer) : Bytes{};
   if (const OldVersions* versions = changes()) {
     covered = merge(*versions, covered, rows_max, out);
   } else {
-    for (const RowRef ref : out.live) out.found.push_back({rows_.image(ref), false});
+    for (const RowRef ref : out.live) add(ref, out);
   }
+  if (!end_part(out)) return false;
   at_end_ = covered.empty();
-  if (at_end_) return;
+  if (at_end_) return true;
   (descending_ ? last_ : first_) = covered;
   (descending_ ? behind_last_ : behind_first_) = !descending_;
+  return true;
 }
 
 // Merges the rows that have not changed with the old versions up to `covered` (empty = the end). Returns how far it
@@ -107,18 +163,16 @@ Bytes RangeCursor::merge(const OldVersions& versions, Bytes covered, std::size_t
   SortBuffer live_buffer, old_buffer;
   auto old = out.old.begin();
   for (const RowRef ref : out.live) {
-    const Row& row = *rows_.row(ref);
-    if (versions.has_changed(row, point())) continue;
+    if (versions.has_changed(*rows_.row(ref), rows_.cold(), point())) continue;
     if (old != out.old.end() || !cut.empty()) {
       work::add(1);
-      const Bytes key = order_->sort_key(row.view(), live_buffer);
+      const Bytes key = order_->sort_key(rows_.in_memory(ref), live_buffer);
       if (!cut.empty() && precedes(cut, key)) break;
-      for (; old != out.old.end() && precedes(order_->sort_key(*old, old_buffer), key); ++old)
-        out.found.push_back({*old, true});
+      for (; old != out.old.end() && precedes(order_->sort_key((*old)->image, old_buffer), key); ++old) add(**old, out);
     }
-    out.found.push_back({row.view(), false});
+    add(ref, out);
   }
-  for (; old != out.old.end(); ++old) out.found.push_back({*old, true});
+  for (; old != out.old.end(); ++old) add(**old, out);
   return cut.empty() ? covered : cut;
 }
 

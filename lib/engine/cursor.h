@@ -7,14 +7,21 @@
 //
 // Without hold() a cursor reads the rows as they are, and costs writers nothing. A cursor of a snapshot is not
 // held either: the snapshot keeps its versions. Images stay valid until the fragment or its old versions change.
+//
+// Images are whole, or hollow (stub.h) if they have all that CursorRows::needs names. When a part has to wait for a
+// data file, next() returns false and stays where it is; the value log's pins then hold the rows of that part.
 #pragma once
+#include <deque>
 #include <memory>
 #include <string>
 #include <vector>
 
 #include "engine/fragment.h"
+#include "store/filter.h"
 
 namespace ndb::store {
+
+struct CursorRows;
 
 class Cursor : private OldVersions::Reader {
  public:
@@ -45,6 +52,10 @@ class Cursor : private OldVersions::Reader {
   // Null: no row has changed since its read point.
   const OldVersions* changes() const;
   const ReadPoint& point() const { return point_; }
+  static void begin_part(CursorRows& out);
+  void add(RowRef ref, CursorRows& out) const;
+  static void add(const OldImage& old, CursorRows& out);
+  static bool end_part(CursorRows& out);  // false: it has to wait
 
   Fragment& rows_;
   const std::shared_ptr<const SortOrder> order_;
@@ -52,6 +63,7 @@ class Cursor : private OldVersions::Reader {
  private:
   void lose(Loss loss) override;
   void leave();
+  void add_stub(RowRef ref, CursorRows& out) const;
 
   State state_ = State::live;
   OldVersions::Handle handle_;
@@ -62,7 +74,19 @@ class Cursor : private OldVersions::Reader {
 struct CursorRows {
   std::vector<Cursor::Found> found;
   std::vector<RowRef> live;
-  std::vector<Bytes> old;
+  std::vector<const OldImage*> old;
+  // What the reader looks at: the filter's columns in every row, and the others in those that match.
+  struct Needs {
+    const Filter* filter = nullptr;
+    ColumnSet of_filter{};
+    ColumnSet columns = ~ColumnSet{};
+    Demand demand = Demand::in_bulk;
+    // `column_bits`: as store/projection.h takes them; null = all columns.
+    static Needs of(const RowShape& shape, const Filter& filter, const Bytes* column_bits);
+  };
+  Needs needs;  // matters for stubs only
+  std::deque<std::string> hollow;
+  bool missed = false;
 };
 
 class HashCursor final : public Cursor {
@@ -71,7 +95,7 @@ class HashCursor final : public Cursor {
 
   std::uint64_t position() const { return position_; }  // store/scan_cursor.h
   // About so many rows; possibly none before the end. REQUIRES: live or held, and not at the end.
-  void next(std::size_t rows_max, CursorRows& out);
+  bool next(std::size_t rows_max, CursorRows& out);
 
  private:
   bool needs(Bytes image, std::uint64_t hash) const override;
@@ -88,7 +112,7 @@ class RangeCursor final : public Cursor {
   // Whether this is what it has left to read.
   bool is_at(const Tree& tree, const SortPlace& first, const SortPlace& last, bool descending) const;
   // As HashCursor's, in order. `tree`: the fragment's present one of that index.
-  void next(const Tree& tree, std::size_t rows_max, CursorRows& out);
+  bool next(const Tree& tree, std::size_t rows_max, CursorRows& out);
 
  private:
   bool needs(Bytes image, std::uint64_t hash) const override;

@@ -39,6 +39,7 @@ bool Fragment::drop_some() {
   for (const auto& e : found_) slab_.prefetch(e.ref);
   for (const auto& e : found_) {
     if (slab_.at(e.ref)->committed()) rows_--;
+    if (slab_.at(e.ref)->stub()) release_stub(*slab_.at(e.ref));
     work::add(row_work(slab_.slot_bytes(e.ref)));
     row_bytes_ -= slab_.slot_bytes(e.ref);
     slab_.free(e.ref);
@@ -51,6 +52,7 @@ std::unique_ptr<Fragment> Fragment::take_all() {
   auto all = std::make_unique<Fragment>(slab_, slab_.memory(), shape_);
   index_.give(all->index_);
   ordered_.give(all->ordered_);
+  if (cold_ != nullptr) all->cold_ = cold_->take_all();
   std::swap(sums_, all->sums_);
   std::swap(rows_, all->rows_);
   std::swap(checksum_, all->checksum_);
@@ -108,11 +110,16 @@ void Fragment::serve_snapshots(VersionPool& pool, Epoch epoch) {
   kept_->versions.serve_snapshots(epoch);
 }
 
-Bytes Fragment::image_as_of(Bytes key, std::uint64_t hash, Epoch epoch) const {
-  if (const std::string* old = kept_ == nullptr ? nullptr : kept_->versions.find(key, hash, {.epoch = epoch}))
-    return *old;
-  const RowRef ref = find_committed(key, hash);
-  return ref == 0 ? Bytes{} : image(ref);
+Bytes Fragment::image_as_of(Bytes key, std::uint64_t hash, Epoch epoch, bool* missed) const {
+  const OldImage* old = kept_ == nullptr ? nullptr : kept_->versions.find(key, hash, {.epoch = epoch});
+  if (old != nullptr && old->whole == nullptr) return old->image;
+  const RowRef ref = old != nullptr ? 0 : find_committed(key, hash);
+  if (old == nullptr && (ref == 0 || !row(ref)->stub())) return ref == 0 ? Bytes{} : image(ref);
+  const Bytes found =
+      old != nullptr ? old->whole->fetch(Demand::by_key) : whole(ref, hash, cold_->log().pins(), Demand::by_key);
+  NDB_CHECK(missed != nullptr);
+  *missed = *missed || found.empty();
+  return found;
 }
 
 void Fragment::end_readers() {
@@ -125,8 +132,12 @@ void Fragment::end_readers() {
 [[gnu::noinline]] void Fragment::keep_version(std::uint64_t hash, const Row* before, Bytes after, Sequence sequence) {
   OldVersions::Replacement change{hash, {}, after, 0, sequence};
   if (before != nullptr) {
-    change.before = before->view();
+    change.before = store::in_memory(*before, cold_.get());
     change.before_sequence = before->sequence;
+    if (before->stub()) {
+      change.cold = cold_.get();
+      change.at = Locator::in(before->view());
+    }
   }
   kept_->versions.replace(change, highest_sequence_, ordered_);
   kept_->pool.keep_within_budget();
@@ -154,7 +165,7 @@ void Fragment::relocate(const HashIndex::Entry& entry) {
   if (to == 0) return;
   NDB_PROBE("store.compaction_moves_row");
   NDB_CHECK(index_.replace(entry.hash, entry.ref, to));
-  if (!ordered_.empty()) ordered_.move(entry.ref, to, shape_.hash_of_image(row.view()), 0);
+  if (!ordered_.empty()) ordered_.move(entry.ref, to, hash_of(entry.ref), 0);
   slab_.free(entry.ref);
 }
 
@@ -163,8 +174,8 @@ void Fragment::relocate(const HashIndex::Entry& entry) {
 // The row has become visible.
 void Fragment::enter(RowRef ref, std::uint64_t hash) {
   if (kept_ != nullptr) [[unlikely]]
-    keep_version(hash, nullptr, image(ref), row(ref)->sequence);
-  count(*slab_.at(ref), hash);
+    keep_version(hash, nullptr, in_memory(ref), row(ref)->sequence);
+  count(*row(ref), hash, sum_of(*row(ref)));
   if (!ordered_.empty()) ordered_.enter(ref, hash);
 }
 
@@ -172,20 +183,20 @@ void Fragment::enter(RowRef ref, std::uint64_t hash) {
 void Fragment::leave(RowRef ref, std::uint64_t hash) {
   if (kept_ != nullptr) [[unlikely]]
     keep_version(hash, row(ref), {}, 0);
-  uncount(*slab_.at(ref), hash);
+  uncount(hash, sum_of(*row(ref)));
   if (!ordered_.empty()) ordered_.leave(ref, hash);
+  if (row(ref)->stub()) [[unlikely]]
+    release_stub(*row(ref));
 }
 
-void Fragment::count(const Row& row, std::uint64_t hash) {
-  const std::uint64_t sum = block_hash(row.view());
+void Fragment::count(const Row& row, std::uint64_t hash, std::uint64_t sum) {
   highest_sequence_ = std::max(highest_sequence_, row.sequence);
   rows_++;
   checksum_ += sum;
   sums_.add(meta::bucket_of(hash), sum);
 }
 
-void Fragment::uncount(const Row& row, std::uint64_t hash) {
-  const std::uint64_t sum = block_hash(row.view());
+void Fragment::uncount(std::uint64_t hash, std::uint64_t sum) {
   rows_--;
   checksum_ -= sum;
   sums_.subtract(meta::bucket_of(hash), sum);
@@ -210,6 +221,8 @@ RowRef Fragment::new_row(std::uint64_t hash, Bytes image, Sequence sequence, std
 Error Fragment::put(Bytes key, std::uint64_t hash, Bytes image, Sequence sequence, RowRef* out) {
   RowRef ref = find(key, hash);
   if (ref == 0) {
+    if (cold_ != nullptr) [[unlikely]]
+      return insert_cold(hash, image, sequence, out);
     ref = new_row(hash, image, sequence, 0);
     if (ref == 0) return Error::memory_full;
     enter(ref, hash);
@@ -228,7 +241,7 @@ Error Fragment::insert_uncommitted(Bytes key, std::uint64_t hash, Bytes image, S
   return *out == 0 ? Error::memory_full : Error::ok;
 }
 
-void Fragment::commit_insert(RowRef ref) { commit_insert(ref, shape_.hash_of_image(image(ref))); }
+void Fragment::commit_insert(RowRef ref) { commit_insert(ref, hash_of(ref)); }
 
 void Fragment::commit_insert(RowRef ref, std::uint64_t hash) {
   Row* r = slab_.at(ref);
@@ -244,22 +257,32 @@ bool Fragment::fits(RowRef ref, std::size_t image_bytes) const {
   return need <= slot && (slot - need <= slot / 4 || Slab::rounded(need) == slot);
 }
 
-Error Fragment::update(RowRef* ref, std::uint64_t hash, Bytes new_image, Sequence sequence) {
+template <bool kCold>
+[[gnu::always_inline]] inline Error Fragment::replace_image(RowRef* ref, std::uint64_t hash, Bytes new_image,
+                                                            Sequence sequence) {
   work::add(row_work(new_image.size()));
   NDB_CHECK(new_image.size() <= limits::kRowBytesMax);
+  Bytes stored = kCold ? cold_->stored_form(new_image) : new_image;
+  const bool becomes_stub = kCold && stored.data() != new_image.data();
   Row* r = slab_.at(*ref);
   RowRef moved = 0;
-  if (!fits(*ref, new_image.size())) [[unlikely]] {
-    moved = slab_.allocate(sizeof(Row) + new_image.size());
-    if (moved == 0 && grows(*ref, new_image.size())) return Error::memory_full;
+  if (!fits(*ref, stored.size())) [[unlikely]] {
+    moved = slab_.allocate(sizeof(Row) + stored.size());
+    if (moved == 0 && grows(*ref, stored.size())) return Error::memory_full;
   }
   const bool committed = r->committed();
   OrderedIndexes::Set changing = 0;
   if (committed) {
     if (kept_ != nullptr) [[unlikely]]
       keep_version(hash, r, new_image, sequence);
-    uncount(*r, hash);
+    uncount(hash, kCold ? sum_of(*r) : block_hash(r->view()));
     if (!ordered_.empty()) changing = ordered_.change(*ref, new_image, hash);
+  }
+  const Locator at = becomes_stub ? cold_->append(hash, new_image) : Locator{};
+  if (kCold && r->stub()) {  // its bytes and its layout stay until the indexes have moved it
+    cold_->unmark(*r);
+    const Locator old = Locator::in(r->view());
+    becomes_stub ? cold_->log().replace(old, at, cold_->name_of(hash), new_image) : cold_->log().release(old);
   }
   if (moved != 0) [[unlikely]] {
     Row* m = slab_.at(moved);
@@ -268,19 +291,32 @@ Error Fragment::update(RowRef* ref, std::uint64_t hash, Bytes new_image, Sequenc
     row_bytes_ += slab_.slot_bytes(moved);
     row_bytes_ -= slab_.slot_bytes(*ref);
     // The image may be a view of the old row: it is copied before that is freed.
-    std::memcpy(m->image(), new_image.data(), new_image.size());
-    new_image = Bytes(m->image(), new_image.size());
+    std::memcpy(m->image(), stored.data(), stored.size());
+    stored = Bytes(m->image(), stored.size());
+    m->bytes = static_cast<std::uint16_t>(stored.size());
+    if (kCold) becomes_stub ? m->set_stub(cold_->target()) : m->set_whole();
     if (committed && !ordered_.empty()) ordered_.move(*ref, moved, hash, changing);
     slab_.free(*ref);
     *ref = moved;
     r = m;
   }
   r->sequence = sequence;
-  r->bytes = static_cast<std::uint16_t>(new_image.size());
-  std::memmove(r->image(), new_image.data(), new_image.size());
-  if (committed) count(*r, hash);
+  r->bytes = static_cast<std::uint16_t>(stored.size());
+  std::memmove(r->image(), stored.data(), stored.size());
+  if (kCold) becomes_stub ? cold_->mark(*r, at) : r->set_whole();
+  if (committed) count(*r, hash, becomes_stub ? at.hash : block_hash(r->view()));
   if (changing != 0) ordered_.enter(*ref, hash, changing);
   return Error::ok;
+}
+
+[[gnu::noinline]] Error Fragment::update_cold(RowRef* ref, std::uint64_t hash, Bytes new_image, Sequence sequence) {
+  return replace_image<true>(ref, hash, new_image, sequence);
+}
+
+Error Fragment::update(RowRef* ref, std::uint64_t hash, Bytes new_image, Sequence sequence) {
+  if (cold_ != nullptr) [[unlikely]]
+    return update_cold(ref, hash, new_image, sequence);
+  return replace_image<false>(ref, hash, new_image, sequence);
 }
 
 bool Fragment::remove(Bytes key, std::uint64_t hash) {
@@ -290,12 +326,16 @@ bool Fragment::remove(Bytes key, std::uint64_t hash) {
   return true;
 }
 
-void Fragment::remove_ref(RowRef ref) { remove_ref(ref, shape_.hash_of_image(image(ref))); }
+void Fragment::remove_ref(RowRef ref) { remove_ref(ref, hash_of(ref)); }
 
 void Fragment::remove_ref(RowRef ref, std::uint64_t hash) {
   const Row* r = slab_.at(ref);
   work::add(row_work(r->bytes));
-  if (r->committed()) leave(ref, hash);
+  if (r->committed()) {
+    leave(ref, hash);
+  } else if (r->stub()) {
+    release_stub(*r);
+  }
   NDB_CHECK(index_.erase(meta::index_hash(hash), ref));
   row_bytes_ -= slab_.slot_bytes(ref);
   slab_.free(ref);

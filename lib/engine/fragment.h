@@ -9,6 +9,9 @@
 // and that the key is the image's. A RowRef stays the same until its row is removed, or put() or update() say that
 // it moved, or, unless the row is locked, until compact_some().
 //
+// A committed row of a Disk Data table may be a *stub* (cold_rows.h). Changes always bring whole images, and neither
+// read nor wait. Readers choose: key_of() and hash_of(), in_memory() for indexed columns, whole() for everything.
+//
 // Costs, 40-byte image, warm: find 15 ns, insert 60 ns, update in place 30 ns; no allocation per operation. A batch
 // is best done in three passes over its operations: prefetch(), prefetch_row(), then the operation itself.
 #pragma once
@@ -18,6 +21,7 @@
 #include <vector>
 
 #include "base/errors.h"
+#include "engine/cold_rows.h"
 #include "store/bucket_sums.h"
 #include "engine/index.h"
 #include "engine/ordered_indexes.h"
@@ -37,7 +41,21 @@ class Fragment {
 
   const RowShape& shape() const noexcept { return shape_; }
   Row* row(RowRef ref) const noexcept { return slab_.at(ref); }
-  Bytes image(RowRef ref) const noexcept { return slab_.at(ref)->view(); }
+  Bytes image(RowRef ref) const noexcept {
+    NDB_CHECK(!row(ref)->stub());
+    return row(ref)->view();
+  }
+  Bytes in_memory(RowRef ref) const { return store::in_memory(*row(ref), cold_.get()); }
+  Bytes key_of(RowRef ref, KeyBuffer& buffer) const {
+    return shape_.key_of(shape_.key_in_place() ? row(ref)->view() : in_memory(ref), buffer);
+  }
+  std::uint64_t hash_of(RowRef ref) const {
+    KeyBuffer buffer;
+    return shape_.hash(key_of(ref, buffer));
+  }
+  // The size and the XXH3 of the whole image.
+  static std::size_t bytes_of(const Row& r) { return r.stub() ? Locator::in(r.view()).bytes : r.bytes; }
+  static std::uint64_t sum_of(const Row& r) { return r.stub() ? Locator::in(r.view()).hash : block_hash(r.view()); }
 
   // ---- reading
   void prefetch(std::uint64_t hash) const noexcept { index_.prefetch(meta::index_hash(hash)); }
@@ -49,7 +67,10 @@ class Fragment {
   }
   // Committed or not; 0 = none.
   RowRef find(Bytes key, std::uint64_t hash) const {
-    return index_.find(meta::index_hash(hash), [&](RowRef r) { return shape_.key_equals(slab_.at(r)->view(), key); });
+    return index_.find(meta::index_hash(hash), [&](RowRef ref) {
+      const Row& r = *slab_.at(ref);
+      return shape_.key_in_place() || !r.stub() ? shape_.key_equals(r.view(), key) : stub_has_key(r, key);
+    });
   }
   RowRef find_committed(Bytes key, std::uint64_t hash) const {
     RowRef r = find(key, hash);
@@ -76,7 +97,13 @@ class Fragment {
   void define_ordered(const OrderedIndexes::Orders& orders, std::vector<std::unique_ptr<Tree>>* dropped) {
     ordered_.define(orders, index_.entries() != 0, dropped);
   }
+  // The same, but all have to be built.
+  void empty_ordered(const OrderedIndexes::Orders& orders, std::vector<std::unique_ptr<Tree>>* dropped) {
+    ordered_.define({}, true, dropped);
+    ordered_.define(orders, true, dropped);
+  }
   // Adds about so many rows to an index that is being built. False: all are complete.
+  // REQUIRES: no stub lacks an indexed column.
   bool build_some(std::size_t rows_max);
   void fetch(const std::vector<RowRef>& rows) const {
     for (const RowRef r : rows) slab_.prefetch(r);
@@ -88,9 +115,28 @@ class Fragment {
   void remove_reader(OldVersions::Handle handle);
   // While a snapshot is open, this has to precede the changes of each transaction.
   void serve_snapshots(VersionPool& pool, Epoch epoch);
-  // The row that a snapshot of this epoch sees; empty = none.
-  Bytes image_as_of(Bytes key, std::uint64_t hash, Epoch epoch) const;
+  // The row that a snapshot of this epoch sees; empty = none. If it has to be read first, *missed is set, and the
+  // value log's pins have it.
+  Bytes image_as_of(Bytes key, std::uint64_t hash, Epoch epoch, bool* missed = nullptr) const;
   const OldVersions* old_versions() const noexcept { return kept_ == nullptr ? nullptr : &kept_->versions; }
+
+  // ---- rows in the value log (fragment_cold.cc)
+  ColdRows* cold() const noexcept { return cold_.get(); }  // null: its table has never had columns on disk
+  void place(ValueLog& log, FragmentRef ref, const Placement& placement);
+  // The whole image. Empty: it is being read, unless the pins name a failure.
+  Bytes whole(RowRef ref, Pins& pins, Demand demand) const;
+  Bytes whole(RowRef ref, std::uint64_t hash, Pins& pins, Demand demand) const;
+  // Replaces the pins with those of these rows, for a reader in bulk. False: some are being read, or have failed.
+  bool pin(const std::vector<RowRef>& rows, Pins* pins) const;
+  // By RowName::hash; 0 = none.
+  RowRef find_stub(std::uint32_t hash, std::uint32_t segment, std::uint32_t offset) const;
+  RowRef find_image(std::uint32_t hash, std::uint64_t image_hash) const;
+  void rewrite(RowRef ref, const RowName& name, Bytes image);  // appends the stub's image again; the row may be locked
+  // Gives a committed row the form that the placement wants, which moves it. `may_grow`: in memory.
+  enum class Settled : std::uint8_t { yes, reading, later };
+  Settled settle(RowRef ref, Pins& pins, bool may_grow);
+  // Of a checkpoint, with the locator that it has now.
+  Error put_stub(Bytes stub, std::uint8_t layout, const Locator& at, Bytes hollow, Sequence sequence);
 
   // ---- compaction
   // Moves some rows that are not locked, or some parts of indexes. False: the end of the fragment is reached.
@@ -126,11 +172,13 @@ class Fragment {
   std::uint64_t rows_uncommitted() const noexcept { return index_.entries() - rows_; }
   std::uint64_t checksum() const noexcept { return checksum_; }  // sum over all buckets
   BucketSum bucket_sum(std::uint16_t bucket) const { return sums_.get(bucket); }
-  // Memory: slots of rows, indexes, sums. A part of a page that no row uses is counted nowhere.
-  // How many average rows take so many bytes: from 1 to `most`.
+  // How many average rows take so many bytes, as whole images: from 1 to `most`.
   std::size_t rows_in(std::size_t batch_bytes, std::size_t most) const noexcept {
-    return std::clamp<std::size_t>(batch_bytes / (bytes() / std::max<std::uint64_t>(1, rows_) + 1), 1, most);
+    const std::uint64_t average = (bytes() + disk_bytes()) / std::max<std::uint64_t>(1, rows_);
+    return std::clamp<std::size_t>(batch_bytes / (average + 1), 1, most);
   }
+  std::uint64_t disk_bytes() const noexcept { return cold_ == nullptr ? 0 : cold_->image_bytes(); }
+  // Memory: slots of rows, indexes, sums. A part of a page that no row uses is counted nowhere.
   std::uint64_t row_bytes() const noexcept { return row_bytes_; }
   std::uint64_t bytes() const noexcept { return row_bytes_ + index_.bytes() + sums_.bytes() + ordered_.bytes(); }
 
@@ -141,18 +189,27 @@ class Fragment {
   // indexes and old versions are kept here. (Whole fragments are dropped and moved without them.)
   void enter(RowRef ref, std::uint64_t hash);
   void leave(RowRef ref, std::uint64_t hash);
-  void count(const Row& row, std::uint64_t hash);
-  void uncount(const Row& row, std::uint64_t hash);
+  void count(const Row& row, std::uint64_t hash, std::uint64_t sum);
+  void uncount(std::uint64_t hash, std::uint64_t sum);
   void keep_version(std::uint64_t hash, const Row* before, Bytes after, Sequence sequence);
   void end_readers();
   void relocate(const HashIndex::Entry& entry);
   bool fits(RowRef ref, std::size_t image_bytes) const;
+  template <bool kCold>
+  Error replace_image(RowRef* ref, std::uint64_t hash, Bytes image, Sequence sequence);
+  Error update_cold(RowRef* ref, std::uint64_t hash, Bytes image, Sequence sequence);
+  // fragment_cold.cc
+  bool stub_has_key(const Row& row, Bytes key) const;
+  Error insert_cold(std::uint64_t hash, Bytes image, Sequence sequence, RowRef* out);
+  void release_stub(const Row& row);
+  bool restore_as(RowRef ref, std::uint64_t hash, Bytes stored, Bytes appended, const Locator* kept);
 
   Slab& slab_;
   const RowShape& shape_;
   HashIndex index_;
   BucketSums sums_;
   OrderedIndexes ordered_;
+  std::unique_ptr<ColdRows> cold_;
   KeptVersions* kept_ = nullptr;   // null: no reader
   Sequence highest_sequence_ = 0;  // that any row has had
   std::uint64_t rows_ = 0;

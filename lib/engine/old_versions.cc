@@ -25,12 +25,12 @@ class Quota {
  public:
   explicit Quota(std::size_t rows_max) : rows_max_(std::max<std::size_t>(rows_max, 1)) {}
   bool used_up() const { return rows_ >= rows_max_ || bytes_ >= limits::kScanBatchBytes; }
-  void take(const std::string* image, std::vector<Bytes>& out) {
+  void take(const OldImage* old, std::vector<const OldImage*>& out) {
     work::add(2 * kVersionUnits);
     rows_++;
-    if (image == nullptr || image->empty()) return;
-    bytes_ += image->size();
-    out.emplace_back(*image);
+    if (old == nullptr || old->image.empty()) return;
+    bytes_ += old->whole != nullptr ? old->whole->bytes() : old->image.size();
+    out.push_back(old);
   }
 
  private:
@@ -105,7 +105,7 @@ bool OldVersions::may_concern_snapshots(const Replacement& change, Sequence high
 }
 
 void OldVersions::replace(const Replacement& change, Sequence highest, const OrderedIndexes& indexes) {
-  const auto& [hash, before, after, before_sequence, sequence] = change;
+  const auto& [hash, before, after, before_sequence, sequence, cold, at] = change;
   if (!after.empty()) lowest_sequence_ = std::min(lowest_sequence_, sequence);
   const bool concerns_snapshots = may_concern_snapshots(change, highest);
   if (!concerns_snapshots && readers_.empty()) return;
@@ -134,7 +134,10 @@ void OldVersions::replace(const Replacement& change, Sequence highest, const Ord
   work::add_bytes(image.size());
   used_bytes_ += kVersionOverhead + image.size();
   highest_epoch_ = std::max(highest_epoch_, epoch);
-  versions_.push_back({since, epoch, std::string(image)});
+  versions_.push_back({since, epoch, {std::string(image)}});
+  if (cold == nullptr || image.empty()) return;
+  versions_.back().old.whole = std::make_unique<HeldImage>(cold->log(), at, cold->name_of(hash));
+  if (cold->lacks_indexed_columns()) unsorted_upto_ = now();
 }
 
 void OldVersions::add_entry(Index& index, std::string key, Epoch epoch) {
@@ -153,21 +156,21 @@ const OldVersions::Version* OldVersions::seen_at(const Index& index, const std::
   return v.since.moment <= point.moment || v.since.epoch <= point.epoch ? &v : nullptr;
 }
 
-const std::string* OldVersions::find(Bytes key, std::uint64_t hash, const ReadPoint& point) const {
+const OldImage* OldVersions::find(Bytes key, std::uint64_t hash, const ReadPoint& point) const {
   work::add(kVersionUnits);
   const Version* v = seen_at(by_hash_, hashed_key(hash, key), point);
-  return v == nullptr ? nullptr : &v->image;
+  return v == nullptr ? nullptr : &v->old;
 }
 
-bool OldVersions::has_changed(const Row& row, const ReadPoint& point) const {
+bool OldVersions::has_changed(const Row& row, const ColdRows* cold, const ReadPoint& point) const {
   if (!any_after(point) || row.sequence < lowest_sequence_) return false;
   KeyBuffer buffer;
-  const Bytes key = shape_.key_of(row.view(), buffer);
+  const Bytes key = shape_.key_of(in_memory(row, cold), buffer);
   return find(key, shape_.hash(key), point) != nullptr;
 }
 
 std::uint64_t OldVersions::range(const HashRange& hashes, const ReadPoint& point, std::size_t rows_max,
-                                 std::vector<Bytes>& out) const {
+                                 std::vector<const OldImage*>& out) const {
   const Entries& entries = by_hash_.entries;
   Quota quota(rows_max);
   std::uint32_t last = 0;
@@ -176,13 +179,13 @@ std::uint64_t OldVersions::range(const HashRange& hashes, const ReadPoint& point
     if (quota.used_up() && hash_in(at->key) != last) return hash_in(at->key);
     last = hash_in(at->key);
     const Version* v = seen_at(by_hash_, at->key, point);
-    quota.take(v == nullptr ? nullptr : &v->image, out);
+    quota.take(v == nullptr ? nullptr : &v->old, out);
   }
   return hashes.to;
 }
 
 Bytes OldVersions::range(const SortOrder& order, const SortPlace& first, const SortPlace& last, bool descending,
-                         const ReadPoint& point, std::size_t rows_max, std::vector<Bytes>& out) const {
+                         const ReadPoint& point, std::size_t rows_max, std::vector<const OldImage*>& out) const {
   const auto index = std::ranges::find_if(ordered_, [&](const Index& i) { return i.order.get() == &order; });
   if (index == ordered_.end()) return {};  // only inserts were kept for a snapshot
   const Entries& entries = index->entries;
@@ -193,7 +196,7 @@ Bytes OldVersions::range(const SortOrder& order, const SortPlace& first, const S
     if (first.follows(key) || !last.follows(key)) break;
     if (quota.used_up()) return covered;
     const Version* v = seen_at(*index, key, point);
-    quota.take(v == nullptr ? nullptr : &v->image, out);
+    quota.take(v == nullptr ? nullptr : &v->old, out);
     covered = key;
     at = entries.lower_bound(Place{key, {descending ? 0 : now()}});
   }
@@ -216,7 +219,7 @@ bool OldVersions::free_one() {
   free_entry(by_hash_);
   for (Index& index : ordered_) free_entry(index);
   ordered_.remove_if([](const Index& index) { return index.readers == 0 && index.entries.empty(); });
-  used_bytes_ -= kVersionOverhead + versions_.front().image.size();
+  used_bytes_ -= kVersionOverhead + versions_.front().old.image.size();
   versions_.pop_front();
   first_++;
   return true;

@@ -43,6 +43,11 @@ struct ReadPoint {
   Epoch epoch = 0;
 };
 
+struct OldImage {
+  std::string image;                   // empty: the row did not exist
+  std::unique_ptr<HeldImage> whole{};  // of a row that was a stub; `image` is then hollow (stub.h)
+};
+
 class OldVersions {
  public:
   class Reader {
@@ -68,6 +73,8 @@ class OldVersions {
     std::uint64_t hash = 0;
     Bytes before, after;  // `before` is empty for an insert, `after` for a removal
     Sequence before_sequence = 0, sequence = 0;
+    const ColdRows* cold = nullptr;  // `before` is the hollow image of a stub with this locator
+    Locator at{};
   };
 
   // The shape has to outlive the readers. The other two are shared with other fragments.
@@ -95,16 +102,18 @@ class OldVersions {
   // ---- reading
   Moment now() const { return first_ + versions_.size(); }
   bool any_after(const ReadPoint& point) const { return now() != point.moment && highest_epoch_ > point.epoch; }
-  // What the row was; empty = it did not exist. Null: it has not changed since.
-  const std::string* find(Bytes key, std::uint64_t hash, const ReadPoint& point) const;
+  // What the row was. Null: it has not changed since.
+  const OldImage* find(Bytes key, std::uint64_t hash, const ReadPoint& point) const;
   // Whether this row of the fragment was different, or absent.
-  bool has_changed(const Row& row, const ReadPoint& point) const;
+  bool has_changed(const Row& row, const ColdRows* cold, const ReadPoint& point) const;
+  // Some version lacks a column of an ordered index, so its place in that order is wrong.
+  bool unsorted() const { return unsorted_upto_ > first_; }
   // Appends the replaced images with these hashes, about one batch. Returns the hash before which all are covered.
   std::uint64_t range(const HashRange& hashes, const ReadPoint& point, std::size_t rows_max,
-                      std::vector<Bytes>& out) const;
+                      std::vector<const OldImage*>& out) const;
   // The same between two places, in order. Returns the last sort key covered; empty = all are.
   Bytes range(const SortOrder& order, const SortPlace& first, const SortPlace& last, bool descending,
-              const ReadPoint& point, std::size_t rows_max, std::vector<Bytes>& out) const;
+              const ReadPoint& point, std::size_t rows_max, std::vector<const OldImage*>& out) const;
 
   // ---- memory
   bool empty() const { return versions_.empty(); }
@@ -117,7 +126,7 @@ class OldVersions {
   struct Version {
     ReadPoint since;  // earlier moments and epochs see an earlier version
     Epoch epoch;
-    std::string image;
+    OldImage old;
   };
   struct Entry {
     std::string key;
@@ -159,6 +168,7 @@ class OldVersions {
   std::deque<Version> versions_;
   Moment first_ = 0;                       // the number of the first one
   Sequence lowest_sequence_ = UINT64_MAX;  // of all changes; a row with a lower one has not changed
+  Moment unsorted_upto_ = 0;
   Index by_hash_;
   std::list<Index> ordered_;
   bool serves_snapshots_ = false;

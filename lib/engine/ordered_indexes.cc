@@ -20,6 +20,12 @@ void OrderedIndexes::define(const Orders& orders, bool build, std::vector<std::u
   }
   for (Index& i : all_) dropped->push_back(std::move(i.tree));
   all_ = std::move(all);
+  set_cold(cold_);
+}
+
+void OrderedIndexes::set_cold(const ColdRows* cold) {
+  cold_ = cold;
+  for (const Index& i : all_) i.tree->set_cold(cold);
 }
 
 const Tree* OrderedIndexes::find(std::uint64_t id) const {
@@ -62,7 +68,7 @@ OrderedIndexes::Set OrderedIndexes::change(RowRef row, Bytes image, std::uint64_
   SortBuffer buffer;
   for (std::size_t n = 0; n < all_.size(); n++) {
     const Index& i = all_[n];
-    if (!i.has(hash) || i.tree->order().same(slab_.at(row)->view(), image)) continue;
+    if (!i.has(hash) || i.tree->order().same(image_of(row), image)) continue;
     i.tree->erase(key_of(i, row, hash, buffer), row);
     changing |= Set{1} << n;
   }
@@ -90,7 +96,7 @@ void OrderedIndexes::build(const std::vector<RowRef>& rows, std::uint64_t next, 
   const auto i = std::find_if(all_.begin(), all_.end(), [](const Index& x) { return x.built != kScanEnd; });
   i->built = next;
   for (const RowRef row : rows) {
-    insert(*i, row, shape.hash_of_image(slab_.at(row)->view()));
+    insert(*i, row, shape.hash_of_image(image_of(row)));
     if (i->built != next) return;  // no memory: from the beginning, when there is some
   }
 }
@@ -115,6 +121,7 @@ void OrderedIndexes::give(OrderedIndexes& other) {
   other.all_ = std::move(all_);
   all_.clear();
   for (const Index& i : other.all_) all_.push_back({std::make_unique<Tree>(slab_, i.tree->shared_order()), kScanEnd});
+  set_cold(cold_);
 }
 
 bool OrderedIndexes::drop_some() {

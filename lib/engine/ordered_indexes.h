@@ -25,6 +25,7 @@ class OrderedIndexes {
 
   // These are the indexes from now on. `build`: there are rows. The trees of others are moved to *dropped.
   void define(const Orders& orders, bool build, std::vector<std::unique_ptr<Tree>>* dropped);
+  void set_cold(const ColdRows* cold);  // before a row is a stub
   bool empty() const noexcept { return all_.empty(); }
   // nullptr: it is not complete, or there is none.
   const Tree* find(std::uint64_t id) const;
@@ -70,11 +71,13 @@ class OrderedIndexes {
     bool has(std::uint64_t hash) const { return built == kScanEnd || scan_has_passed(built, meta::index_hash(hash)); }
   };
   void insert(Index& i, RowRef row, std::uint64_t hash);
+  Bytes image_of(RowRef row) const { return in_memory(*slab_.at(row), cold_); }
   Bytes key_of(const Index& i, RowRef row, std::uint64_t hash, SortBuffer& buffer) const {
-    return i.tree->order().sort_key(slab_.at(row)->view(), hash, buffer);
+    return i.tree->order().sort_key(image_of(row), hash, buffer);
   }
 
   Slab& slab_;
+  const ColdRows* cold_ = nullptr;
   std::vector<Index> all_;
 };
 

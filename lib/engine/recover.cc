@@ -219,8 +219,9 @@ Recovery::State Recovery::load(std::size_t bytes_max) {
       Sequence sequence;
       Bytes image;
       while (!f && !step_full() && (in_rows_ = checkpoint_->row(&sequence, &image))) {
-        report_.rows++;
-        f = sink_.row(ref, sequence, image);
+        const bool cold = checkpoint_->cold();
+        report_.rows += !cold || ColdRows::is_row(image);
+        f = cold ? sink_.cold_entry(ref, sequence, image) : sink_.row(ref, sequence, image);
       }
       if (f) return fail(std::move(f));
       continue;

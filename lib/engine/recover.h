@@ -34,6 +34,7 @@ class RecoverySink {
   virtual void reset() = 0;  // drop everything: a checkpoint turned out to be damaged, another one is tried
   virtual Failure fragment(const CheckpointFragment& f, Bytes state) = 0;
   virtual Failure row(const FragmentRef& ref, Sequence sequence, Bytes image) = 0;
+  virtual Failure cold_entry(const FragmentRef&, Sequence, Bytes) { return {}; }  // of ColdRows::save()
   virtual Failure fragment_end(const FragmentRef& ref) = 0;
   // From the log. created: the fragment exists and is empty, whatever was there before. Records of a fragment that was
   // neither in the checkpoint nor created are delivered, too: the caller may no longer know its table.
@@ -72,8 +73,9 @@ class Recovery {
     }
     return s;
   }
-  int percent() const;        // of the bytes to be read, as far as they are known
-  const char* doing() const;  // "reading checkpoint", for messages
+  bool replaying() const { return phase_ == Phase::replay; }  // report().checkpoint is final
+  int percent() const;                                        // of the bytes to be read, as far as they are known
+  const char* doing() const;                                  // "reading checkpoint", for messages
 
   // What was done, when State::done.
   struct Report {

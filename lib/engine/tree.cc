@@ -25,7 +25,7 @@ Tree::~Tree() {
 
 bool Tree::follows(const Entry& e, const Target& t) const {
   SortBuffer buffer;
-  return t.place.follows(order_->sort_key(slab_.at(e.row)->view(), buffer));
+  return t.place.follows(order_->sort_key(image_of(e.row), buffer));
 }
 
 template <class E>
@@ -301,7 +301,7 @@ bool Tree::compact_some(const Compaction& compaction, std::string* key) {
   for (unsigned at = 0; at < n->count; at++) compact_node(&entries<Link>(n)[at].child, compaction);
   if (next == 0) return false;
   SortBuffer buffer;
-  *key = order_->sort_key(slab_.at(next)->view(), buffer);
+  *key = order_->sort_key(image_of(next), buffer);
   return true;
 }
 
@@ -368,7 +368,7 @@ std::size_t Tree::count_values(std::size_t columns, std::size_t most_values) con
     row.clear();
     range(place, {{}, true}, false, 1, row);
     if (row.empty()) break;
-    place = {order_->beginning(slab_.at(row[0])->view(), columns, buffer), true};
+    place = {order_->beginning(image_of(row[0]), columns, buffer), true};
   }
   return values;
 }
@@ -388,7 +388,7 @@ std::vector<double> Tree::variety(std::uint64_t seed) const {
     while (n->level != 0) n = node(entries<Link>(n)[draw(n->count)].child);
     if (n->count < 2) continue;
     const Entry* e = entries(n) + draw(n->count - 1u);
-    const std::size_t equal = order_->equal_columns(slab_.at(e[0].row)->view(), slab_.at(e[1].row)->view());
+    const std::size_t equal = order_->equal_columns(image_of(e[0].row), image_of(e[1].row));
     for (std::size_t c = equal; c < of.size(); c++) different[c]++;
     pairs++;
   }

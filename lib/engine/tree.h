@@ -18,6 +18,7 @@
 #include <string>
 #include <vector>
 
+#include "engine/cold_rows.h"
 #include "engine/compaction.h"
 #include "engine/slab.h"
 #include "store/sort_order.h"
@@ -34,6 +35,7 @@ class Tree {
   Tree(const Tree&) = delete;
   Tree& operator=(const Tree&) = delete;
 
+  void set_cold(const ColdRows* cold) { cold_ = cold; }  // before a stub is inserted
   const SortOrder& order() const noexcept { return *order_; }
   const std::shared_ptr<const SortOrder>& shared_order() const noexcept { return order_; }
 
@@ -112,6 +114,7 @@ class Tree {
   }
   static bool is_full(const Node* n) noexcept { return n->count == most(n->level); }
 
+  Bytes image_of(RowRef row) const { return in_memory(*slab_.at(row), cold_); }
   Target target(const SortPlace& p) const noexcept { return {p, order_->head(p)}; }
   bool follows(const Entry& e, const Target& t) const;
   // The number of entries before the place.
@@ -136,6 +139,7 @@ class Tree {
 
   Slab& slab_;
   std::shared_ptr<const SortOrder> order_;
+  const ColdRows* cold_ = nullptr;
   RowRef root_ = 0;
   std::uint64_t rows_ = 0;
   std::uint64_t bytes_ = 0;

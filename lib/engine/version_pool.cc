@@ -79,10 +79,14 @@ void VersionPool::evict_oldest() {
   cursor->reader->lose(OldVersions::Reader::Loss::no_memory);
 }
 
+bool VersionPool::give_way() {
+  if (used_bytes_ == 0) return false;
+  if (!free_one()) evict_oldest();
+  return true;
+}
+
 void VersionPool::keep_within_budget() {
-  while (used_bytes_ > budget_bytes_) {
-    if (!free_one()) evict_oldest();
-  }
+  while (used_bytes_ > budget_bytes_) give_way();
 }
 
 }  // namespace ndb::store

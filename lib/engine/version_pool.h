@@ -53,6 +53,8 @@ class VersionPool {
   // ---- in the background
   bool has_garbage() const { return !garbage_.empty() || to_review_ != 0; }
   bool free_one();  // false: there was no garbage
+  // The same; without garbage, the oldest reader loses its versions. False: there are none.
+  bool give_way();
 
  private:
   void evict_oldest();

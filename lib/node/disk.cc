@@ -100,6 +100,8 @@ void Node::disk_progress() {
     die("its files cannot be used: " + options_.disks[i]->failure().sentence() + "; stopping");
     return;
   }
+  if (workers_.any([](const Status& s) { return s.data_files_failed; }))
+    return die("a data file cannot be written; stopping");  // the worker has logged why
   if (start_ != StartStage::joined) return;
   damaged_ = damaged_ || workers_.any([](const Status& s) { return s.damaged; });
   if (damaged_) give_up_files();

@@ -12,9 +12,10 @@ constexpr Time kTimeToFailOver = 2 * kSecond;
 
 void DiskWatch::look(Epoch closing, bool leased) {
   disk_ = context_.plane.store_stall();
-  flushes_.resize(context_.workers.size());
+  flushes_.resize(2 * context_.workers.size());  // of each worker's redo log, and of its data files
   for (std::size_t i = 0; i < flushes_.size(); i++) {
-    flushes_[i].look(context_.now, context_.workers[i].status.flush_awaited);
+    const Status& s = context_.workers[i / 2].status;
+    flushes_[i].look(context_.now, i % 2 == 0 ? s.flush_awaited : s.data_files_stall);
     disk_ = std::max(disk_, flushes_[i].lasted());
   }
   if (context_.options.disks.empty()) return;  // it promises no durability

@@ -12,6 +12,7 @@ namespace {
 constexpr std::size_t kPassRowsAlone = 512, kPassRowsBeside = 128;    // in a batch, without and with clients
 constexpr std::size_t kPassBatchesAlone = 4, kPassBatchesBeside = 1;  // of a job, in flight
 constexpr Time kPassRetry = 5 * kMillisecond;
+constexpr Time kPassReadWait = 500 * kMicrosecond;
 constexpr Time kPassReportEvery = 100 * kMillisecond;
 }  // namespace
 
@@ -54,7 +55,7 @@ void FragmentPasses::follow(const meta::Catalog& c, const meta::Job& wanted) {
     if (n == nullptr || primary != options_.node || c.worker(*n, f) != options_.worker) {
       job.tasks.erase(f);
     } else if (!job.tasks.contains(f)) {
-      job.tasks[f] = std::make_shared<Task>(Task{{rules_, wanted}});
+      job.tasks[f] = std::make_shared<Task>(Task{{rules_, wanted}, wanted.phase == meta::Phase::cleaning});
     }
   }
   job.pace.set(wanted.pace, static_cast<std::uint32_t>(workers.size()));
@@ -99,7 +100,8 @@ bool FragmentPasses::pump_job(std::uint64_t id, Job& job) {
   const bool simulated = options_.slice_rows < limits::kSliceRowsMin;  // small tables play large ones
   const std::size_t rows = simulated ? job.pace.rows(4 * options_.slice_rows + 1, options_.slice_rows + 1)
                                      : job.pace.rows(kPassRowsAlone, kPassRowsBeside);
-  if (task->pass.wants_rows()) scan(job, next->first, *task, task->pass.batch_rows(rows));
+  if (task->pass.wants_rows() && !scan(job, next->first, *task, task->pass.batch_rows(rows)))
+    job.retry = now_ + kPassReadWait;
   auto batch = task->pass.begin(rules_, rows);
   if (task->pass.ended()) next_report_ = 0;
   if (!batch) return true;
@@ -117,18 +119,24 @@ bool FragmentPasses::pump_job(std::uint64_t id, Job& job) {
 }
 
 // A fragment may hold rows that a reorganisation has copied here, or has yet to remove.
-void FragmentPasses::scan(const Job& job, FragmentId fragment, Task& task, std::size_t rows) {
+// False: it waits for a data file.
+bool FragmentPasses::scan(const Job& job, FragmentId fragment, Task& task, std::size_t rows) {
   constexpr int kRangesMax = 16;
+  if (task.pins.waiting()) return false;
   store::Fragment& all = worker_.replica({job.table, fragment})->rows;
-  if (task.cursor == 0) task.cursor = store::scan_begin(all.fill_range_bits());
+  std::uint64_t cursor = task.cursor != 0 ? task.cursor : store::scan_begin(all.fill_range_bits());
   found_.clear();
-  for (int n = 0; n < kRangesMax && found_.size() < rows && task.cursor != store::kScanEnd; n++)
-    task.cursor = all.scan(task.cursor, found_, rows - found_.size());
+  for (int n = 0; n < kRangesMax && found_.size() < rows && cursor != store::kScanEnd; n++)
+    cursor = all.scan(cursor, found_, rows - found_.size());
+  if (task.reads_values && !all.pin(found_, &task.pins)) return false;
   for (const store::RowRef ref : found_) {
-    const Bytes image = all.image(ref);
-    if (job.placement.fragment_of(all.shape().hash_of_image(image)) == fragment) task.pass.add(image);
+    if (job.placement.fragment_of(all.hash_of(ref)) != fragment) continue;
+    task.pass.add(task.reads_values ? all.whole(ref, task.pins, store::Demand::in_bulk) : all.in_memory(ref));
   }
-  if (task.cursor == store::kScanEnd) task.pass.end_scan();
+  task.pins.clear();
+  task.cursor = cursor;
+  if (cursor == store::kScanEnd) task.pass.end_scan();
+  return true;
 }
 
 void FragmentPasses::on_reply(Time now, Bytes body) {

@@ -31,7 +31,9 @@ class FragmentPasses : private reorg::ClientLoad {
  private:
   struct Task {
     client::RowPass pass;
+    bool reads_values = false;  // else only keys
     std::uint64_t cursor = 0;
+    store::Pins pins{};  // of the rows that it waits for
   };
   struct Job {
     TableId table;
@@ -46,7 +48,7 @@ class FragmentPasses : private reorg::ClientLoad {
   void follow(const meta::Catalog& c, const meta::Job& wanted);
   void pump_jobs(Time now);
   bool pump_job(std::uint64_t id, Job& job);
-  void scan(const Job& job, FragmentId fragment, Task& task, std::size_t rows);
+  bool scan(const Job& job, FragmentId fragment, Task& task, std::size_t rows);
   void report();
   // reorg::ClientLoad: requests, because the counts of operations include those of passes.
   std::uint64_t served() const override;

@@ -4,6 +4,7 @@
 #include "base/probe.h"
 #include "base/text.h"
 #include "meta/members.h"
+#include "node/disk_report.h"
 #include "node/node.h"
 #include "wire/trouble.h"
 
@@ -252,6 +253,7 @@ void Node::heartbeat() {
   h.clients = reports_.api_nodes();
   h.backup = workers_.backup_progress();
   if (has_leaving_member(*context_.catalog)) h.handover = handover_of(workers_);
+  if (!context_.catalog->disk.spaces().empty()) h.disk = disk_report_of(workers_);
   work::StepTime longest = context_.out->longest_step;
   for (const WorkerProxy& w : workers_) {
     if (w.details.longest_step.took > longest.took) longest = w.details.longest_step;

@@ -11,6 +11,7 @@
 #include "feed/backup_files.h"
 #include "store/disk.h"
 #include "engine/memory.h"
+#include "engine/value_log.h"
 #include "wire/inspection.h"
 
 namespace ndb::node {
@@ -35,6 +36,8 @@ struct NodeOptions {
   std::uint64_t disk_cluster = 0;                         // the cluster that these files belong to
   std::vector<store::Disk*> disks;                        // one for each worker, or none: rows in memory only
   std::vector<feed::BackupFiles*> backup_files;           // the same, for backups
+  std::vector<store::DataFiles*> data_files;              // the same, for Disk Data
+  store::ValueLogOptions value_log;                       // of each worker
   std::uint64_t last_backup = 0;       // the highest id of a backup in the node's directory; 0 = none
   bool has_rows = false;               // the disks hold something
   bool accepts_older_epoch = false;    // than the last one that the disks know to be durable

@@ -82,7 +82,8 @@ struct Status {
   Epoch filled_epoch = 0;
   Epoch restored = 0;
   std::uint64_t epoch_done = 0;
-  std::uint64_t flush_awaited = 0;  // the tag of the oldest one
+  std::uint64_t flush_awaited = 0;     // the tag of the oldest one
+  std::uint64_t data_files_stall = 0;  // txn::DiskData::stall()
   std::uint64_t fetched_rows = 0;
   std::uint32_t own_links = 0;                            // of clients
   std::uint32_t peer_links = 0;                           // in use, to workers of other nodes
@@ -93,6 +94,7 @@ struct Status {
   bool recovered = false;
   bool damaged = false;
   bool disk_failed = false;
+  bool data_files_failed = false;
   bool disk_full = false;
   bool owes_checkpoint = false;
   bool out_of_memory = false;
@@ -103,6 +105,7 @@ struct Status {
 struct Details {
   std::uint64_t memory_used = 0, memory_total = 0, rows = 0;
   txn::WorkerCounters counters;
+  wire::DiskReport disk;
   std::uint64_t unacknowledged_bytes = 0;
   std::uint64_t feed_lag_ms = 0;
   const char* recovering = "";

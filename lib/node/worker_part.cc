@@ -118,7 +118,8 @@ void WorkerPart::take(const wire::Message* m, std::size_t n, env::LinkId link, N
   for (std::size_t i = 0; i < n; i++) {
     if (i + kLinesAhead < n) worker_.prefetch(m[i + kLinesAhead]);
     if (i + kRowsAhead < n) worker_.prefetch_row(m[i + kRowsAhead]);
-    if (m[i].type >= static_cast<std::uint16_t>(wire::Type::move_rows)) {
+    if (m[i].type >= static_cast<std::uint16_t>(wire::Type::move_rows) &&
+        m[i].type < static_cast<std::uint16_t>(wire::Type::row_wanted)) {
       if (from != 0) mover_.on_message(now_, m[i], from);
     } else {
       worker_.on_message(m[i], link, from);
@@ -240,6 +241,8 @@ void WorkerPart::tell_status(Status* s) const {
   s->damaged = worker_.persistence().files_damaged();
   s->disk_failed = worker_.persistence().disk_failed();
   s->flush_awaited = worker_.persistence().flush_awaited();
+  s->data_files_failed = worker_.disk_data().failed();
+  s->data_files_stall = worker_.disk_data().in_use() ? worker_.disk_data().stall() : 0;
   s->disk_full = worker_.persistence().disk_full();
   s->owes_checkpoint = worker_.persistence().owes_checkpoint();
   s->out_of_memory = worker_.out_of_memory();
@@ -254,6 +257,7 @@ void WorkerPart::tell_details(Details* d) {
   d->memory_total = worker_.replicas().memory_total();
   d->rows = worker_.replicas().primary_rows();
   d->counters = worker_.counters();
+  d->disk = worker_.disk_data().report();
   d->unacknowledged_bytes = worker_.unacknowledged_bytes();
   d->feed_lag_ms = worker_.files().feed_lag_ms();
   d->recovering = worker_.persistence().recovering(&d->recovered_percent);
@@ -294,6 +298,7 @@ std::string WorkerPart::fragments_text() const {
       t += fmt::format("fragment.{}.{}={} rows={} checksum={} appended={} committed={} bytes={}", id, f,
                        roles[static_cast<int>(r->role)], r->rows.rows(), r->rows.checksum(), r->appended, r->committed,
                        r->rows.bytes());
+      if (r->rows.disk_bytes() != 0) t += fmt::format(" disk={}", r->rows.disk_bytes());
       const std::uint64_t surplus = r->rows.rows() - txn::owned_rows(*r, table->distribution);
       t += surplus == 0 ? "\n" : fmt::format(" surplus={}\n", surplus);
     }

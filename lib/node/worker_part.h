@@ -22,6 +22,9 @@ class WorkerPart final : public env::Part, private reorg::RowAccess, private reo
   void attach_disk(store::Disk& disk, const store::DiskIdentity& identity, std::uint64_t life) {
     worker_.persistence().attach_disk(disk, identity, life);
   }
+  void attach_data_files(store::DataFiles& files, const store::ValueLogOptions& options, std::uint32_t workers) {
+    worker_.disk_data().attach(files, options, workers);
+  }
   void attach_backups(feed::BackupFiles& files) { worker_.backup().attach(files); }
   const txn::Worker& worker() const { return worker_; }
 

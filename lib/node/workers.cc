@@ -28,6 +28,8 @@ Workers::Workers(const NodeOptions& options, control::Peers& peers) : options_(o
       w.part->attach_disk(*options.disks[n], {options.disk_cluster, options.node, n, options.workers},
                           options.seed | 1);
     }
+    if (n < options.data_files.size())
+      w.part->attach_data_files(*options.data_files[n], options.value_log, options.workers);
     if (n < options.backup_files.size()) w.part->attach_backups(*options.backup_files[n]);
     w.part->tell(&only_);
     accept(w, only_);

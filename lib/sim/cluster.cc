@@ -119,6 +119,8 @@ void Cluster::add_data(NodeId id) {
     if (processes_[p].rows) {
       o.has_rows = processes_[p].rows->hold_rows();
       o.disks = processes_[p].rows->disks();
+      o.data_files = processes_[p].rows->data_files();
+      o.value_log = settings_.value_log;
       o.disk_cluster = 1;
     }
     for (const auto& b : processes_[p].backups) o.backup_files.push_back(b.get());
@@ -140,6 +142,7 @@ void Cluster::add_data(NodeId id) {
                                  settings_.redo_files};
   processes_[p].rows = std::make_unique<RowDisks>(world_, prng_.next(), settings_.workers_of(id), layout);
   if (settings_.full_disks) processes_[p].rows->may_fill_up();
+  for (WorkerId w = 0; w < settings_.workers_of(id); w++) data_files(id, w).set_read_faults(settings_.read_faults);
   processes_[p].rows->attach(p);
 }
 
@@ -473,7 +476,7 @@ bool Cluster::check_fragment(const meta::Catalog& c, const meta::Table& t, Fragm
       std::vector<store::RowRef> found;
       for (std::uint64_t cursor = 0; cursor != store::kScanEnd;) cursor = r->rows.scan(cursor, found);
       for (store::RowRef row : found) {
-        std::uint64_t hash = r->rows.shape().hash_of_image(r->rows.image(row));
+        std::uint64_t hash = r->rows.hash_of(row);
         if (t.distribution.map[meta::bucket_of(hash)] != f) world_.fail(at + ": a row that lives elsewhere");
       }
       if (found.size() != r->rows.rows()) world_.fail(at + ": a scan finds another number of rows");

@@ -42,7 +42,11 @@ struct ClusterSettings {
   std::uint32_t snapshot_entries = 0;                        // of the metadata log; 0 = as in the product
   bool full_disks = false;                                   // the disk of every fourth data node is full for a while
   std::uint32_t disk_timeout_ms =
-      0;                        // TimeBetweenGlobalCheckpointsTimeout; 0 = the default, and the nemesis hangs no disk
+      0;  // TimeBetweenGlobalCheckpointsTimeout; 0 = the default, and the nemesis hangs no disk
+  // Data files hold a few hundred small segments, and the cache a few rows.
+  store::ValueLogOptions value_log{.segment_bytes = 2048, .cache_bytes = 1024, .shrunk_by = 512, .eager = true};
+  bool disk_tables = false;     // workloads keep their rows in data files
+  double read_faults = 0;       // the chance that a read of a data file fails, or returns wrong bytes
   const char* parameters = "";  // further lines of [ndbd default]
   std::uint8_t workers_of(NodeId id) const { return uneven && id % 2 == 0 && workers > 2 ? std::uint8_t{2} : workers; }
   bool worker_links_of(NodeId id) const { return worker_links && !(uneven && id % 3 == 0); }
@@ -95,6 +99,7 @@ class Cluster {
   // Lets these disks of a process hang, and the others answer. Bit w stands for that of worker w.
   static constexpr std::uint32_t kLogDisk = 1u << 31, kAllDisks = UINT32_MAX;
   void hang_disks(ProcessId p, std::uint32_t disks);
+  MemoryDataFiles& data_files(NodeId id, WorkerId w) { return processes_[data_[id - 1u]].rows->data_files(w); }
   bool log_survives_loss(NodeId id);
   std::uint64_t restarts() const { return restarts_; }      // of the whole cluster from its disks
   bool lost_files() const { return lost_files_; }           // of any data node

@@ -26,6 +26,11 @@ ClusterSettings ClusterSettings::draw(Prng& prng) {
   if (s.epoch_ms % 7 < 3) s.disk_timeout_ms = 1000 + s.lock_wait_ms;
   s.uneven = s.workers > 1 && s.epoch_ms % 11 < 3;
   s.full_disks = true;
+  s.disk_tables = (s.lock_wait_ms + s.epoch_ms) % 4 == 0;
+  s.value_log.segment_bytes = 512u << s.lock_wait_ms / 4 % 3 * 2;
+  s.value_log.cache_bytes = s.lock_wait_ms / 12 % 3 * 1024;
+  s.value_log.backlog_segments = 16u << s.epoch_ms / 4 % 3 * 2;
+  if (s.epoch_ms / 12 % 2 == 0) s.read_faults = 0.02;
   return s;
 }
 

@@ -12,7 +12,7 @@ std::string broken_index(const store::Fragment& rows) {
     std::string last;
     for (const store::RowRef row : found) {
       store::SortBuffer buffer;
-      const Bytes key = tree.order().sort_key(rows.image(row), buffer);
+      const Bytes key = tree.order().sort_key(rows.in_memory(row), buffer);
       if (key <= last) wrong = "an ordered index is not in order";
       last = key;
     }

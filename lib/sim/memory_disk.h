@@ -146,6 +146,12 @@ class MemoryDisk : public store::Disk {
     }
     order({Kind::remove, 0, id, 0, 0, {}});
   }
+  void sync_removals(std::uint64_t tag) override { order({Kind::read, tag, 0, 0, 0, {}}); }
+  Failure keep_only_checkpoint(std::uint64_t id) override {
+    NDB_CHECK(!started_);
+    std::erase_if(checkpoints_, [&](const auto& checkpoint) { return checkpoint.first != id; });
+    return {};
+  }
 
   bool failed() const override { return broken_; }
   Failure failure() const override {

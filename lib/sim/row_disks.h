@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/prng.h"
+#include "sim/memory_data_files.h"
 #include "sim/memory_disk.h"
 #include "sim/world.h"
 
@@ -24,13 +25,22 @@ class RowDisks {
     for (auto& d : disks_) all.push_back(&d->disk);
     return all;
   }
+  MemoryDataFiles& data_files(std::size_t worker) { return disks_[worker]->files; }
+  std::vector<store::DataFiles*> data_files() {
+    std::vector<store::DataFiles*> all;
+    for (auto& d : disks_) all.push_back(&d->files);
+    return all;
+  }
   // For one disk in four: other programs take all the room for a few seconds.
   void may_fill_up() {
     Prng prng(seed_ ^ 0x66756c6c);
     if (!prng.chance(0.25)) return;
     const auto from = static_cast<Time>(prng.below(10 * kSecond)), lasts = static_cast<Time>(prng.below(5 * kSecond));
     auto set = [this](bool full) {
-      for (auto& d : disks_) d->disk.set_full(full);
+      for (auto& d : disks_) {
+        d->disk.set_full(full);
+        d->files.set_full(full);
+      }
     };
     world_.after(from, [set] { set(true); });
     world_.after(from + lasts, [set] { set(false); });
@@ -45,29 +55,40 @@ class RowDisks {
     return any;
   }
   void stepped() {
-    for (std::size_t w = 0; w < disks_.size(); w++) work(w);
+    for (std::size_t w = 0; w < disks_.size(); w++) {
+      work(w);
+      work_on_files(w);
+    }
   }
   // While it hangs, a device completes nothing. That outlasts the process.
   void set_hung(std::size_t worker, bool hung) {
     disks_[worker]->hung = hung;
     work(worker);
+    work_on_files(worker);
   }
   void crashed(bool power) {
     round_++;
     for (auto& d : disks_) {
       d->busy = false;
       d->disk.crash(prng_, power);
+      d->files_busy = 0;
+      d->files.crash(prng_);
     }
   }
   void wipe() {  // the files are gone
     crashed(true);
-    for (auto& d : disks_) d->disk.wipe();
+    for (auto& d : disks_) {
+      d->disk.wipe();
+      d->files.wipe();
+    }
   }
 
  private:
   struct Device {
     explicit Device(store::RedoLayout layout) : disk(layout) {}
     MemoryDisk disk;
+    MemoryDataFiles files;
+    std::size_t files_busy = 0;  // requests whose ends are scheduled
     bool busy = false;
     bool hung = false;
   };
@@ -82,6 +103,20 @@ class RowDisks {
                    if (disks_[w]->disk.complete(&c)) world_.stored_now(process_, start_number, c.tag, c.status);
                    if (round == round_) work(w);
                  });
+  }
+  // Most requests are as fast as those of an SSD; some take as long as a sync.
+  void work_on_files(std::size_t w) {
+    Device& d = *disks_[w];
+    for (; !d.hung && d.files_busy < d.files.pending(); d.files_busy++) {
+      const Time delay = prng_.chance(0.1) ? world_.draw_store_delay(process_)
+                                           : static_cast<Time>(prng_.between(20, 400)) * kMicrosecond;
+      world_.after(delay, [this, &d, w, start_number = world_.start_number(process_), round = round_] {
+        if (round != round_) return;
+        d.files_busy--;
+        d.files.complete_one(prng_);
+        world_.stored_now(process_, start_number, store::DataFiles::wake_tag(static_cast<WorkerId>(w)), 0);
+      });
+    }
   }
 
   World& world_;

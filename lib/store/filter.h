@@ -64,6 +64,7 @@ class Filter {
     return at == kTrue;
   }
   std::uint64_t units() const noexcept { return test_count_ / 4; }  // of work (base/work.h) for one row, at most
+  bool tests(const RowShape& shape, std::uint16_t column) const;    // whether the outcome may depend on it
   bool matches_all() const noexcept { return test_count_ == 0; }
 
  private:

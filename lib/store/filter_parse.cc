@@ -1,4 +1,5 @@
 // Filter::parse: reads the postfix form into a tree and lays that out as tests with jumps.
+#include <algorithm>
 #include <cmath>
 
 #include "base/check.h"
@@ -361,6 +362,13 @@ class FilterParser {
   std::vector<Node> nodes_;
   std::vector<std::uint16_t> stack_;
 };
+
+bool Filter::tests(const RowShape& shape, std::uint16_t column) const {
+  const ColumnShape& c = shape.column(column);
+  const std::size_t slot = c.variable ? shape.ends_offset() + std::size_t{2} * c.slot : c.slot;
+  return std::ranges::any_of(tests_,
+                             [&](const Test& t) { return t.added == c.added && (c.added != 0 || t.slot == slot); });
+}
 
 Result<Filter> Filter::parse(Bytes encoded, const RowShape& shape) {
   Filter f;

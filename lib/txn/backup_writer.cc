@@ -84,6 +84,7 @@ void BackupWriter::stop() {
   for (Writer* w : {&rows_, &changes_, &counts_}) w->clear();
   finishing_ = open_ = false;
   defining_.reset();
+  pins_.clear();
   progress_ = {};
   next_piece_ = kNever;
 }
@@ -118,7 +119,8 @@ void BackupWriter::write_head(const meta::Backup& b) {
 void BackupWriter::choose_pace() {
   constexpr Pace kAlone{64u << 10, 250 * kMicrosecond, feed::kBlockBytes};
   constexpr std::uint64_t kPiecesMax = 600'000;  // ten minutes
-  const auto piece = std::clamp<std::size_t>(replicas_.memory_used() / kPiecesMax, 4u << 10, kAlone.piece_bytes);
+  const std::uint64_t bytes = replicas_.memory_used() + replicas_.value_log().live_bytes();
+  const auto piece = std::clamp<std::size_t>(bytes / kPiecesMax, 4u << 10, kAlone.piece_bytes);
   const std::uint64_t served = context_.counters.reads + context_.counters.writes;
   if (std::exchange(served_, served) != served) clients_until_ = context_.now + kClientsStay;
   pace_ = context_.now < clients_until_ ? Pace{piece, kMillisecond, 2 * piece} : kAlone;
@@ -200,8 +202,8 @@ void BackupWriter::copy_rows() {
     Replica* r = replicas_.find(count_.ref());
     if (r == nullptr) {  // its table was dropped, or the fragment has given all its rows away
       end_fragment();
-    } else {
-      copy_some(*r);
+    } else if (!copy_some(*r)) {
+      return;
     }
   }
 }
@@ -218,13 +220,21 @@ bool BackupWriter::next_fragment() {
   return false;
 }
 
-void BackupWriter::copy_some(Replica& r) {
+// False: it waits for a data file, or the backup has failed.
+bool BackupWriter::copy_some(Replica& r) {
   const meta::Distribution& d = r.table.table->distribution;
   const bool moving = !d.next.empty();
+  if (pins_.waiting()) return false;
+  if (pins_.failure() == Error::row_damaged) {
+    give_up(Error::row_damaged, "a row of table '" + r.table.table->name + "' is damaged in its data file");
+    return false;
+  }
   found_.clear();
-  cursor_ = r.rows.scan(cursor_, found_, r.rows.rows_in(pace_.piece_bytes, kScanRows));
+  const std::uint64_t next = r.rows.scan(cursor_, found_, r.rows.rows_in(pace_.piece_bytes, kScanRows));
+  if (!r.rows.pin(found_, &pins_)) return false;
+  cursor_ = next;
   for (const store::RowRef ref : found_) {
-    const Bytes image = r.rows.image(ref);
+    const Bytes image = r.rows.whole(ref, pins_, store::Demand::in_bulk);
     if (moving && !is_current(d, r.ref.fragment, r.table.shape.hash_of_image(image))) continue;
     if (rows_.empty()) {
       rows_.u32(r.ref.table);
@@ -236,11 +246,14 @@ void BackupWriter::copy_some(Replica& r) {
     count_.checksum += block_hash(image);
     if (rows_.size() >= pace_.block_bytes) flush(BlockKind::rows, &rows_);
   }
+  pins_.clear();
   if (cursor_ == store::kScanEnd) end_fragment();
+  return true;
 }
 
 void BackupWriter::end_fragment() {
   flush(BlockKind::rows, &rows_);
+  pins_.clear();
   counts_.put(count_);
   copied_ += count_.rows;
   progress_.rows = std::min(copied_, counted_);

@@ -52,7 +52,7 @@ class BackupWriter {
   void count_rows();
   void copy_rows();
   bool next_fragment();
-  void copy_some(Replica& r);
+  bool copy_some(Replica& r);
   void end_fragment();
   bool write_definitions();
   void flush(feed::BlockKind kind, Writer* block);
@@ -84,6 +84,7 @@ class BackupWriter {
   feed::FragmentCount count_;
   std::uint64_t cursor_ = 0;
   std::vector<store::RowRef> found_;
+  store::Pins pins_;  // of those, while some are being read
 
   std::shared_ptr<const meta::Catalog> defining_;  // whose definitions are being written
   TableId next_definition_ = 1;

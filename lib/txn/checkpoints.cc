@@ -38,11 +38,31 @@ Checkpoints::Checkpoints(Context& context, Replicas& replicas, store::Disk& disk
       redo_at_last_(recovered.keep.position),
       kept_(recovered.keep.position) {
   if (recovered.checkpoint != 0) {
-    finished_.push_back({recovered.checkpoint, recovered.keep.position, recovered.epoch, true});
+    finished_.push_back({recovered.checkpoint, recovered.keep.position, recovered.epoch, true, serial_});
   }
 }
 
 void Checkpoints::trim() {
+  remove_superseded();
+  if (replicas_.value_log().in_use()) release_places();
+}
+
+// A checkpoint whose removal is not durable could come back, and point into places that were used again (I17).
+void Checkpoints::release_places() {
+  const std::uint64_t oldest = finished_.empty() ? 1 : finished_.front().serial;
+  if (removals_tag_ != 0 || oldest <= released_) return;
+  released_ = oldest;
+  removals_tag_ = tags_.take();
+  disk_.sync_removals(removals_tag_);
+}
+
+// Of the rows, to space checkpoints. Those on disk cost a checkpoint little, but their redo is long; they count up to
+// `most` times the memory, because a restart has to replay that redo.
+std::uint64_t Checkpoints::weight(std::uint64_t most) const {
+  return replicas_.memory_used() + std::min(replicas_.value_log().live_bytes(), most * replicas_.memory_used());
+}
+
+void Checkpoints::remove_superseded() {
   memory_peak_ = std::max(memory_peak_, replicas_.memory_used());
   memory_freed_ = std::max(memory_freed_, memory_peak_ - replicas_.memory_used());
   std::size_t i = finished_.size();
@@ -63,17 +83,22 @@ bool Checkpoints::due(bool allowed, bool fetching) const {
   if (owed() && !fetching) return true;
   // Recovery loads rows in another order than they came in, so replaying their deletion would not free those pages.
   if (allowed && memory_freed_ > replicas_.memory_total() / kShrinkingShare) return true;
+  const store::ValueLog& log = replicas_.value_log();
+  if (log.in_use() && removals_tag_ == 0 && (allowed || log.busy()) && log.wants_checkpoint()) {
+    NDB_PROBE("disk.checkpoint_frees_places");
+    return true;
+  }
   const std::uint64_t since = redo_.position() - redo_at_last_;
-  if (spilling(fetching)) return allowed && since >= replicas_.memory_used() / kRowsPerRedo;
+  if (spilling(fetching)) return allowed && since >= weight(2) / kRowsPerRedo;
   const bool tight = redo_room() < marks_.roomy;
-  return (tight && since >= marks_.early) ||
-         (allowed && since >= checkpoint_after(disk_.layout(), replicas_.memory_used()));
+  return (tight && since >= marks_.early) || (allowed && since >= checkpoint_after(disk_.layout(), weight(4)));
 }
 
 void Checkpoints::begin(Epoch flushed) {
   store::CheckpointHead h;
   h.identity = identity_;
   h.id = ++id_;
+  serial_ = replicas_.value_log().begin_checkpoint();
   h.from = redo_.place();
   h.complete = flushed;
   memory_peak_ = 0;
@@ -93,7 +118,8 @@ void Checkpoints::skip() {
   redo_at_last_ = redo_.position();
   finish_tag_ = tags_.take();
   disk_.flush(finish_tag_);
-  finished_.push_back({kSkipped, redo_at_last_, context_.epoch, false});
+  serial_ = replicas_.value_log().begin_checkpoint();
+  finished_.push_back({kSkipped, redo_at_last_, context_.epoch, false, serial_});
 }
 
 bool Checkpoints::owed() const { return std::ranges::count(finished_, kSkipped, &Finished::id) != 0; }
@@ -142,12 +168,18 @@ void Checkpoints::forget(const FragmentRef& ref) {
 void Checkpoints::finish() {
   finish_tag_ = tags_.take();
   disk_.finish_checkpoint(id_, finish_tag_);
-  finished_.push_back({id_, writer_->head().from.position, context_.epoch, false});
+  finished_.push_back({id_, writer_->head().from.position, context_.epoch, false, serial_});
   writer_.reset();
   state_ = {};
 }
 
 bool Checkpoints::on_disk(std::uint64_t tag, bool no_room) {
+  if (tag == removals_tag_) {
+    removals_tag_ = 0;
+    replicas_.value_log().forget_before(released_);
+    replicas_.value_log().start();
+    return true;
+  }
   if (tag != finish_tag_) return spills_.on_disk(tag, no_room);
   finish_tag_ = 0;
   if (no_room) {

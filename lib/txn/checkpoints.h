@@ -54,6 +54,9 @@ class Checkpoints : private store::CheckpointWriter::Source {
   bool more_state(Writer& records) override;
   void finish();
   void give_up();
+  void remove_superseded();
+  void release_places();
+  std::uint64_t weight(std::uint64_t most) const;
 
   bool spilling(bool fetching) const;
 
@@ -63,6 +66,7 @@ class Checkpoints : private store::CheckpointWriter::Source {
     std::uint64_t from;  // redo position
     Epoch newest;
     bool on_disk;
+    std::uint64_t serial;  // in the value log
   };
 
   Context& context_;
@@ -77,8 +81,11 @@ class Checkpoints : private store::CheckpointWriter::Source {
   FragmentRef cursor_;                             // its place among the replicas
   StateRest state_;                                // of the replica that it has reached
   Time next_piece_ = 0;
-  std::uint64_t id_ = 1;  // of the latest checkpoint
+  std::uint64_t id_ = 1;      // of the latest checkpoint
+  std::uint64_t serial_ = 1;  // the same, in the value log
   std::uint64_t finish_tag_ = 0;
+  std::uint64_t removals_tag_ = 0;
+  std::uint64_t released_ = 0;      // when that has ended, no checkpoint with a lower serial number is left
   std::vector<Finished> finished_;  // ascending
   std::uint64_t memory_peak_ = 0;   // since the last checkpoint began
   std::uint64_t memory_freed_ = 0;  // the deepest fall below it

@@ -1,8 +1,10 @@
 #include "txn/client_requests.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/probe.h"
+#include "txn/deferred_reads.h"
 #include "txn/operation_input.h"
 
 namespace ndb::txn {
@@ -70,7 +72,7 @@ void ClientRequests::on_execute(const wire::Message& m, env::LinkId link) {
   }
   if (head.number == 0) return refuse(Error::bad_message);
   const bool reads = operations.size() >= sizeof(Operation) && load<Operation>(operations.data()).kind == Op::read;
-  if (reads && head.operations <= kReadsAtOnce && read_now(head, operations, link, m.from)) return;
+  if (reads && head.operations <= kReadsAtOnce && read_now(head, operations, link, m)) return;
   Replica* only = nullptr;
   if (const Error e = find_only(head, operations, &only); e != Error::ok) return refuse(e);
   if (only != nullptr) {
@@ -122,8 +124,19 @@ Error ClientRequests::find_only(const Execute& head, Bytes operations, Replica**
   return Error::ok;
 }
 
+[[gnu::noinline]] Bytes ClientRequests::read_stub(const Replica& r, store::RowRef row, std::uint64_t hash,
+                                                  ColdReads* reads) {
+  if (!std::exchange(reads->any, true)) context_.deferred->begin();
+  if (reads->missing_bytes > limits::kResultBytesMax) return {};  // the next attempt will be refused
+  const Bytes image = r.rows.whole(row, hash, r.rows.cold()->log().pins(), store::Demand::by_key);
+  if (image.empty()) reads->missing_bytes += store::Fragment::bytes_of(*r.rows.row(row));
+  return image;
+}
+
 // Answers plain reads, which need no transaction. False: the request has other operations, or rows of other workers.
-bool ClientRequests::read_now(const Execute& head, Bytes operations, env::LinkId link, WorkerId client) {
+bool ClientRequests::read_now(const Execute& head, Bytes operations, env::LinkId link, const wire::Message& m) {
+  const WorkerId client = m.from;
+  ColdReads cold;
   Writer& w = context_.writer(link);
   const std::size_t before = w.size();
   const std::size_t at = wire::begin_message(w, wire::Type::execute_reply, client, context_.worker);
@@ -150,11 +163,18 @@ bool ClientRequests::read_now(const Execute& head, Bytes operations, env::LinkId
       return true;
     }
     const store::RowRef ref = r->rows.find_committed(key, op.hash);
-    const Bytes image = ref == 0 ? Bytes{} : r->rows.image(ref);
+    const store::Row* row = ref == 0 ? nullptr : r->rows.row(ref);
+    const Bytes image = row == nullptr ? Bytes{} : row->stub() ? read_stub(*r, ref, op.hash, &cold) : row->view();
     w.put(OpResult{ref == 0 ? Error::no_such_row : Error::ok, 0, static_cast<std::uint32_t>(image.size())});
     w.raw(image);
-    context_.counters.reads++;
   }
+  if (cold.missing_bytes != 0) [[unlikely]] {
+    w.truncate(before);
+    if (const Error e = context_.deferred->defer(m, {link}); e != Error::ok)
+      clients_.refuse(link, client, head.request, e);
+    return true;
+  }
+  context_.counters.reads += head.operations;
   wire::end_message(w, at);
   context_.counters.read_time.add(context_.now - context_.arrival());
   return true;

@@ -27,7 +27,12 @@ class ClientRequests {
   Error authorise(const Clients::Client& client, const wire::Execute& head, Bytes operations) const;
   Error admit(const Clients::Client& client, env::LinkId link) const;
   Error route(const wire::Operation& op, bool locks, Replica** replica, meta::Targets* targets) const;
-  bool read_now(const wire::Execute& head, Bytes operations, env::LinkId link, WorkerId client);
+  bool read_now(const wire::Execute& head, Bytes operations, env::LinkId link, const wire::Message& m);
+  struct ColdReads {  // of one request
+    bool any = false;
+    std::size_t missing_bytes = 0;
+  };
+  Bytes read_stub(const Replica& r, store::RowRef row, std::uint64_t hash, ColdReads* reads);
   Error find_only(const wire::Execute& head, Bytes operations, Replica** only) const;
   Error find_outcome(const TxnId& t, FragmentRef anchor, std::uint64_t hash, Time age, Outcome* outcome);
 

@@ -16,6 +16,8 @@
 
 namespace ndb::txn {
 
+class DeferredReads;
+
 // Stands for the link of the transactions that a worker runs for itself. Their replies go to Context::self.
 inline constexpr env::LinkId kOwnLink = UINT32_MAX;
 
@@ -148,7 +150,8 @@ struct Context {
   bool step_overfull() const { return work::meter.units - step_began >= 8 * limits::kStepWorkMax; }
   static constexpr std::uint64_t kStepFull = 8192;  // units of work (base/work.h)
   std::uint64_t step_began = 0;
-  std::size_t step_results = 0;  // bytes that branches have read in this step
+  std::size_t step_results = 0;       // bytes that branches have read in this step
+  DeferredReads* deferred = nullptr;  // for requests that wait for a data file
   WorkerCounters counters;
   OpenViews views;
   std::uint32_t open = 0;      // branches and coordinations that are open

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <bit>
 
+#include "base/hash.h"
 #include "base/probe.h"
 #include "base/work.h"
 #include "txn/replica_state.h"
@@ -21,7 +22,7 @@ constexpr std::uint64_t kLookUnits = 2;     // of work, at a cold replica
 void FillReceiver::request() {
   const meta::Node* self = context_.catalog->node(context_.node);
   if (!persistence_.recovered() || self == nullptr || self->state != meta::NodeState::joining) return;
-  if (space_.tight()) {
+  if (space_.tight() || !replicas_.value_log().places().ready()) {
     withdraw();
     return;
   }
@@ -60,9 +61,14 @@ void FillReceiver::request() {
   }
 }
 
-void FillReceiver::acknowledge(const Replica& r, std::uint64_t batch) {
-  context_.send(r.primary, r.primary_worker, wire::Type::fill_ack,
-                FillMessage{r.ref.table, r.ref.fragment, 0, r.group_view, batch});
+void FillReceiver::acknowledge(Replica& r, std::uint64_t batch) {
+  const std::string wants = std::exchange(r.fill_wants, {});
+  if (!context_.can_reach(r.primary)) return;
+  Writer& w = context_.writer_to(r.primary);
+  const std::size_t at = wire::begin_message(w, wire::Type::fill_ack, r.primary_worker, context_.worker);
+  w.put(FillMessage{r.ref.table, r.ref.fragment, 0, r.group_view, batch});
+  w.raw(wants);
+  wire::end_message(w, at);
 }
 
 // A replica that begins again asks for rows when a checkpoint has made room, which takes a durable epoch. Its primary
@@ -131,13 +137,16 @@ void FillReceiver::on_rows(const wire::Message& m, NodeId from) {
   if (!take_state(*r, h, in)) return damaged(*r);
   changes_.clear();
   changes_.put(RecordHead{});
+  here_.clear();
   while (in.left() > 0) {
-    if (!take_range(*r, in)) return damaged(*r);
+    if (!((h.flags & kFillWanted) != 0 ? take_row(*r, in) : take_range(*r, in))) return damaged(*r);
   }
   log_changes(*r);
   context_.counters.fetched_rows += h.rows;
   context_.counters.copied_rows += h.rows;
   r->fill_ack_held = space_.tight() && !r->held_upto;  // no checkpoint frees the records that wait
+  if (r->rows.cold() != nullptr && !r->held_upto && replicas_.value_log().busy())
+    r->fill_ack_held = waits_for_value_log_ = true;
   if (r->fill_ack_held) {
     NDB_PROBE("txn.filling_pauses");
     return;
@@ -179,6 +188,7 @@ bool FillReceiver::fits(const FillRows& h, Bytes body) {
 bool FillReceiver::begin(Replica& r, const FillRows& h, Reader& in) {
   Bytes state = in.raw(h.state_bytes);
   r.refilled.clear();
+  r.fill_wants.clear();
   if ((h.flags & kFillSome) != 0) {
     const Bytes bitmap = state.substr(0, limits::kBuckets / 8);
     r.refilled.resize(limits::kBuckets);
@@ -221,19 +231,41 @@ bool FillReceiver::take_range(Replica& r, Reader& in) {
   here_.clear();
   if (r.rows.rows() != 0) r.rows.range(hashes, here_);
   if (!r.refilled.empty()) {
-    std::erase_if(here_, [&](store::RowRef ref) {
-      return !r.refilled[meta::bucket_of(r.table.shape.hash_of_image(r.rows.image(ref)))];
-    });
+    std::erase_if(here_, [&](store::RowRef ref) { return !r.refilled[meta::bucket_of(r.rows.hash_of(ref))]; });
   }
   came_.clear();
   for (std::uint32_t i = 0; i < rows; i++) {
-    if (!take_row(r, in)) return false;
+    const bool digest = (Reader(in).u32() & kFillDigest) != 0;
+    if (!(digest ? take_digest(r, in) : take_row(r, in))) return false;
   }
   if (came_.size() == here_.size()) return true;
   std::ranges::sort(came_);
   for (const store::RowRef ref : here_) {
     if (!std::ranges::binary_search(came_, ref)) drop_row(r, ref);
   }
+  return true;
+}
+
+// The primary has a row with this key. Returns ours, if the range has one.
+store::RowRef FillReceiver::note_arrival(const Replica& r, Bytes key, std::uint64_t hash) {
+  const store::RowRef ref = here_.empty() ? 0 : r.rows.find(key, hash);
+  if (ref != 0) came_.push_back(ref);
+  return ref;
+}
+
+bool FillReceiver::take_digest(Replica& r, Reader& in) {
+  const std::uint32_t bytes = in.u32() & ~kFillDigest;
+  const std::uint64_t sum = in.u64();
+  const Bytes key = in.raw(bytes);
+  if (in.bad() || key.size() > limits::kKeyBytesMax || !r.table.shape.valid_key(key)) return false;
+  work::add(2);
+  const store::RowRef ref = note_arrival(r, key, r.table.shape.hash(key));
+  if (ref != 0 && r.rows.row(ref)->committed() && store::Fragment::sum_of(*r.rows.row(ref)) == sum) {
+    NDB_PROBE("disk.fill_spares_row");
+    return true;
+  }
+  const auto length = static_cast<std::uint16_t>(key.size());
+  r.fill_wants.append(reinterpret_cast<const char*>(&length), sizeof length).append(key);
   return true;
 }
 
@@ -246,10 +278,11 @@ bool FillReceiver::take_row(Replica& r, Reader& in) {
   store::KeyBuffer buffer;
   const Bytes key = shape.key_of(image, buffer);
   const std::uint64_t hash = shape.hash(key);
-  const store::RowRef ref = here_.empty() ? 0 : r.rows.find(key, hash);
-  if (ref != 0) {
-    came_.push_back(ref);
-    if (r.rows.row(ref)->sequence == sequence && r.rows.image(ref) == image) return true;
+  if (const store::RowRef ref = note_arrival(r, key, hash); ref != 0) {
+    const store::Row& row = *r.rows.row(ref);
+    if (row.stub() ? store::Fragment::sum_of(row) == block_hash(image)
+                   : row.sequence == sequence && row.view() == image)
+      return true;
   }
   if (replicas_.put(r, key, hash, image, sequence) != Error::ok) context_.out_of_memory = true;
   if (!persistence_.has_disk()) return true;
@@ -262,7 +295,7 @@ bool FillReceiver::take_row(Replica& r, Reader& in) {
 void FillReceiver::drop_row(Replica& r, store::RowRef ref) {
   NDB_PROBE("txn.fill_drops_outdated");
   store::KeyBuffer buffer;
-  const Bytes key = r.table.shape.key_of(r.rows.image(ref), buffer);
+  const Bytes key = r.rows.key_of(ref, buffer);
   const std::uint64_t hash = r.table.shape.hash(key);
   if (persistence_.has_disk()) {
     changes_.put(Change{ChangeKind::remove, 0, static_cast<std::uint16_t>(key.size()), 0, hash});
@@ -303,6 +336,12 @@ void FillReceiver::resume() {
   context_.next_round = context_.now;
 }
 
+void FillReceiver::watch_value_log() {
+  if (!waits_for_value_log_ || replicas_.value_log().busy()) return;
+  waits_for_value_log_ = false;
+  if (!space_.tight()) resume();
+}
+
 void FillReceiver::restart(Replica& r) {
   participant_.demote(r, Role::joining);
   unfilled_ = std::min(unfilled_, r.ref);
@@ -315,6 +354,7 @@ void FillReceiver::restart(Replica& r) {
   r.fill_batches = 0;
   r.fill_since = requests_ + 1;
   r.refilled.clear();
+  r.fill_wants.clear();
   r.fill_ack_held = false;
   r.fill_asked = 0;
   r.remotes.clear();

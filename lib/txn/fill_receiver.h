@@ -28,6 +28,7 @@ class FillReceiver {
   void request();
   void on_message(const wire::Message& m, NodeId from);  // fill_rows, fill_end
   void resume();                                         // there is room in the redo log again
+  void watch_value_log();                                // in every step while there are data files
   // The replica has to be filled anew: the node that fills it, or waits for it, may have changed.
   void restart(Replica& r);
   void node_down(NodeId node);
@@ -38,7 +39,7 @@ class FillReceiver {
 
  private:
   void withdraw();
-  void acknowledge(const Replica& r, std::uint64_t batch);
+  void acknowledge(Replica& r, std::uint64_t batch);
   void request_rows(const Replica& r, std::uint64_t window);
   void on_rows(const wire::Message& m, NodeId from);
   void on_end(const FillMessage& m, NodeId from);
@@ -48,6 +49,8 @@ class FillReceiver {
   bool take_state(Replica& r, const FillRows& h, Reader& in);
   bool take_range(Replica& r, Reader& in);
   bool take_row(Replica& r, Reader& in);
+  bool take_digest(Replica& r, Reader& in);
+  store::RowRef note_arrival(const Replica& r, Bytes key, std::uint64_t hash);
   void drop_row(Replica& r, store::RowRef ref);
   void log_changes(const Replica& r);
   void damaged(Replica& r);
@@ -59,13 +62,14 @@ class FillReceiver {
   Replication& replication_;
   Participant& participant_;
   std::uint32_t requests_ = 0;
-  std::set<FragmentRef> under_way_;  // replicas that have asked for rows or receive them
-  std::set<FragmentRef> begun_;      // have asked in their present view, and are not filled
-  FragmentRef unasked_;              // no replica before this one has to ask
-  mutable FragmentRef unfilled_;     // no replica before this one is to be filled
-  std::vector<store::RowRef> here_;  // scratch: our rows of the range
-  std::vector<store::RowRef> came_;  // of those, the rows that the primary has, too
-  Writer changes_;                   // scratch: for the redo log, after space for a RecordHead
+  bool waits_for_value_log_ = false;  // with some acknowledgement
+  std::set<FragmentRef> under_way_;   // replicas that have asked for rows or receive them
+  std::set<FragmentRef> begun_;       // have asked in their present view, and are not filled
+  FragmentRef unasked_;               // no replica before this one has to ask
+  mutable FragmentRef unfilled_;      // no replica before this one is to be filled
+  std::vector<store::RowRef> here_;   // scratch: our rows of the range
+  std::vector<store::RowRef> came_;   // of those, the rows that the primary has, too
+  Writer changes_;                    // scratch: for the redo log, after space for a RecordHead
 };
 
 }  // namespace ndb::txn

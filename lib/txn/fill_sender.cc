@@ -10,7 +10,18 @@
 namespace ndb::txn {
 
 namespace {
-constexpr std::size_t kFillRowsMax = 512;  // rows examined at a time
+constexpr std::size_t kFillRowsMax = 512;                                          // rows examined at a time
+constexpr std::size_t kFillReadRows = 256, kFillReadBytes = std::size_t{1} << 20;  // from data files, at a time
+constexpr Time kFillReadAgain = 200 * kMillisecond;
+
+bool has_wants(const Fill& fill) { return fill.wants_at < fill.wants.size(); }
+
+// The row with the next key that the joining replica wants; 0 if it has been removed, of which the stream tells.
+store::RowRef next_wanted(const Replica& r, Reader& keys) {
+  const Bytes key = keys.bytes16();
+  work::add(2);
+  return !keys.bad() && r.table.shape.valid_key(key) ? r.rows.find_committed(key, r.table.shape.hash(key)) : 0;
+}
 
 // What the receiver of a row does for the ordered indexes. The sender counts it as its own work, so that batches and
 // frames are no larger than a step of the receiver may be.
@@ -55,7 +66,7 @@ void FillSender::on_message(const wire::Message& m, NodeId from) {
   if (static_cast<wire::Type>(m.type) == wire::Type::fill_request) {
     on_request(m, from);
   } else {
-    on_ack(load<FillMessage>(m.body.data()), from);
+    on_ack(load<FillMessage>(m.body.data()), m.body.substr(sizeof(FillMessage)), from);
   }
 }
 
@@ -105,14 +116,63 @@ void FillSender::pump(Replica& r, Fill& fill) {
   if (!context_.can_reach(fill.node)) return;
   const meta::Node* n = context_.catalog->node(fill.node);
   const WorkerId worker = n == nullptr ? WorkerId{0} : context_.catalog->worker(*n, r.ref.fragment);
-  while (!fill.done && fill.sent - fill.acked < kFillWindow) {
+  while ((!fill.done || has_wants(fill)) && fill.sent - fill.acked < kFillWindow) {
     if (!fill.first && context_.step_full()) {
       NDB_PROBE("txn.fill_continues_later");
       context_.continue_soon();
       return;
     }
+    if (has_wants(fill) && !fetch_wanted(r, fill)) return;
     send_batch(r, fill, worker);
   }
+}
+
+// True: the first wanted row is in memory. Otherwise it is being read, and many that follow it.
+bool FillSender::fetch_wanted(const Replica& r, Fill& fill) {
+  if (context_.now < fill.retry_at) context_.continue_at = std::min(context_.continue_at, fill.retry_at);
+  if (fill.pins.waiting() || context_.now < fill.retry_at) return false;
+  Reader keys(Bytes(fill.wants).substr(fill.wants_at));
+  store::Pins pins;
+  const store::RowRef first = next_wanted(r, keys);
+  if (first == 0 || !r.rows.whole(first, pins, store::Demand::in_bulk).empty()) return true;
+  if (pins.failure() != Error::ok) {
+    fill.pins.clear();
+    fill.retry_at = context_.now + kFillReadAgain;
+    context_.continue_at = std::min(context_.continue_at, fill.retry_at);
+    return false;
+  }
+  NDB_PROBE("disk.fill_waits");
+  for (std::size_t rows = 1, bytes = 0; rows < kFillReadRows && bytes < kFillReadBytes && keys.left() > 0; rows++) {
+    const store::RowRef ref = next_wanted(r, keys);
+    if (ref == 0) continue;
+    r.rows.whole(ref, pins, store::Demand::in_bulk);
+    bytes += store::Fragment::bytes_of(*r.rows.row(ref));
+  }
+  fill.pins = std::move(pins);
+  return false;
+}
+
+// Up to the first one that is not in memory.
+std::uint32_t FillSender::add_wanted(const Replica& r, Fill& fill, Writer& w) {
+  const std::size_t before = w.size(), most = std::min(kFillRowsMax, rows_of_a_batch(r));
+  Reader keys(Bytes(fill.wants).substr(fill.wants_at));
+  store::Pins pins;
+  std::uint32_t rows = 0;
+  for (std::size_t n = 0; n < most && has_wants(fill) && w.size() - before < fill.batch_bytes; n++) {
+    if (const store::RowRef ref = next_wanted(r, keys); ref != 0) {
+      const Bytes image = r.rows.whole(ref, pins, store::Demand::in_bulk);
+      if (image.empty()) break;
+      w.u32(static_cast<std::uint32_t>(image.size()));
+      w.u64(r.rows.row(ref)->sequence);
+      w.raw(image);
+      rows++;
+    }
+    fill.wants_at = keys.bad() ? fill.wants.size() : fill.wants.size() - keys.left();
+  }
+  work::add_bytes(2 * (w.size() - before));
+  work::add(rows * index_work(r));
+  if (2 * fill.wants_at > fill.wants.size()) fill.wants.erase(0, std::exchange(fill.wants_at, 0));
+  return rows;
 }
 
 void FillSender::send_batch(Replica& r, Fill& fill, WorkerId worker) {
@@ -137,7 +197,12 @@ void FillSender::send_batch(Replica& r, Fill& fill, WorkerId worker) {
   h.state_bytes = static_cast<std::uint32_t>(w.size() - before);
   if (h.flags != 0 && r.outcomes.evicted_lately(context_.now)) h.flags |= kFillForgot;
   if (fill.state.has_changes()) h.flags |= kFillHolds;
-  if (fill.state.empty() && (h.flags & kFillRecords) == 0) h.rows = add_ranges(r, fill, w);
+  if (has_wants(fill)) {
+    h.flags = kFillWanted;
+    h.rows = add_wanted(r, fill, w);
+  } else if (fill.state.empty() && (h.flags & kFillRecords) == 0) {
+    h.rows = add_ranges(r, fill, w);
+  }
   context_.counters.copied_rows += h.rows;
   h.percent = static_cast<std::uint8_t>(std::min<std::uint64_t>(99, store::scan_progress(fill.cursor) * 100 >> 32));
   w.patch(head_at, h);
@@ -167,11 +232,20 @@ std::uint32_t FillSender::add_range(Replica& r, Fill& fill, Writer& w) {
   w.u32(static_cast<std::uint32_t>(hashes.from));
   w.u32(static_cast<std::uint32_t>(hashes.to - 1));
   const std::size_t count_at = w.size();
-  std::uint32_t rows = 0;
+  std::uint32_t rows = 0, digests = 0;
   w.u32(rows);
   for (const store::RowRef ref : found_) {
     const store::Row* row = r.rows.row(ref);
-    if (fill.some && !fill.wanted[meta::bucket_of(r.table.shape.hash_of_image(row->view()))]) continue;
+    if (fill.some && !fill.wanted[meta::bucket_of(r.rows.hash_of(ref))]) continue;
+    if (row->stub()) {
+      store::KeyBuffer buffer;
+      const Bytes key = r.rows.key_of(ref, buffer);
+      w.u32(kFillDigest | static_cast<std::uint32_t>(key.size()));
+      w.u64(store::Fragment::sum_of(*row));
+      w.raw(key);
+      digests++;
+      continue;
+    }
     w.u32(row->bytes);
     w.u64(row->sequence);
     w.raw(row->view());
@@ -179,11 +253,12 @@ std::uint32_t FillSender::add_range(Replica& r, Fill& fill, Writer& w) {
   }
   work::add_bytes(w.size() - count_at);
   work::add(rows * index_work(r));
-  w.patch(count_at, rows);
+  work::add(2 * std::uint64_t{digests});
+  w.patch(count_at, rows + digests);
   return rows;
 }
 
-void FillSender::on_ack(const FillMessage& m, NodeId from) {
+void FillSender::on_ack(const FillMessage& m, Bytes wants, NodeId from) {
   Replica* r = replicas_.find({m.table, m.fragment});
   if (r == nullptr || r->role != Role::primary || m.group_view != r->group_view) return;
   if (m.batch == kFillBeginsAnew) {
@@ -195,7 +270,8 @@ void FillSender::on_ack(const FillMessage& m, NodeId from) {
   const auto fill = std::find_if(r->fills.begin(), r->fills.end(), [&](const Fill& f) { return f.node == from; });
   if (fill == r->fills.end() || m.batch >> kFillRequestShift != fill->sent >> kFillRequestShift) return;
   fill->acked = m.batch;
-  if (!fill->done) {
+  fill->wants.append(wants);
+  if (!fill->done || has_wants(*fill)) {
     pump(*r, *fill);
     return;
   }

@@ -14,6 +14,9 @@
 // Each range replaces the rows with its hashes: equal rows cost no redo, missing ones are dropped. So no step walks a
 // whole fragment, and the work of an interrupted fill is not lost.
 //
+// Of a row that is on disk, a range has only the key and the hash of the image. The joining replica names those that it
+// lacks in its fill_ack, and gets them in further batches. So the primary reads only the rows that differ.
+//
 // No row is locked. Each batch holds the rows as committed at that time. Later stream records carry whole images and
 // are applied after it, so the final state is right. When every replica of the node has its fill_end under the current
 // view, the node asks the metadata log to mark it in sync.
@@ -34,7 +37,7 @@ class FillSender {
       : context_(context), replicas_(replicas), replication_(replication) {}
 
   void on_message(const wire::Message& m, NodeId from);  // fill_request, fill_ack
-  void continue_fills();                                 // that a full step has interrupted
+  void continue_fills();                                 // that a full step or a data file has interrupted
   void node_down(NodeId node);
   void view_changed();
   void forget(Replica& r) { filling_.remove(r); }  // it is removed
@@ -45,9 +48,11 @@ class FillSender {
 
  private:
   void on_request(const wire::Message& m, NodeId from);
-  void on_ack(const FillMessage& m, NodeId from);
+  void on_ack(const FillMessage& m, Bytes wants, NodeId from);
   void pump(Replica& r, Fill& fill);
   void send_batch(Replica& r, Fill& fill, WorkerId worker);
+  bool fetch_wanted(const Replica& r, Fill& fill);
+  std::uint32_t add_wanted(const Replica& r, Fill& fill, Writer& w);
   std::uint32_t add_ranges(Replica& r, Fill& fill, Writer& w);
   std::uint32_t add_range(Replica& r, Fill& fill, Writer& w);
   void await(NodeId joining);

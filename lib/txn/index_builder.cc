@@ -11,6 +11,7 @@ namespace {
 constexpr std::size_t kRowsBeside = 64, kRowsAlone = 1024;  // in one step, with and without clients
 constexpr Time kPauseBeside = 200 * kMicrosecond;
 constexpr Time kClientsRemembered = 100 * kMillisecond;  // their requests are often further apart than two pieces
+constexpr Time kPauseForColumns = 10 * kMillisecond;
 constexpr Time kPauseWithoutMemory = kSecond;
 constexpr Time kTellNoMemory = 60 * kSecond;
 }  // namespace
@@ -65,6 +66,11 @@ void IndexBuilder::step() {
   if (std::exchange(served_, served) != served) beside_until_ = context_.now + kClientsRemembered;
   const bool beside = context_.now < beside_until_;
   Replica* r = replicas_.find(building_.back());
+  if (r != nullptr && r->rows.cold() != nullptr && r->rows.cold()->lacks_indexed_columns()) {
+    std::rotate(building_.begin(), building_.end() - 1, building_.end());  // a pass brings them to memory first
+    next_piece_ = context_.now + kPauseForColumns;
+    return;
+  }
   if (r == nullptr || !r->rows.build_some(beside ? kRowsBeside : kRowsAlone)) {
     building_.pop_back();
     list_unfinished();

@@ -1,7 +1,10 @@
 // Look-ups (wire/lookup.h): many short ranges of an ordered index in one request. The rows of a key are read in one
 // step or not at all, so a look-up needs no cursor, and the node remembers nothing about it.
+#include <utility>
+
 #include "base/work.h"
 #include "store/projection.h"
+#include "txn/deferred_reads.h"
 #include "txn/scans.h"
 #include "wire/columns.h"
 #include "wire/lookup.h"
@@ -13,11 +16,14 @@ void Scans::on_lookup(const wire::Message& m, env::LinkId link) {
   work::Doing doing("looking rows up");
   const bool swamped = context_.out->backlog(link) > limits::kFrameBytesFull;
   Writer& w = context_.writer(link);
+  const std::size_t reply_at = w.size();
   const std::size_t at = wire::begin_message(w, wire::Type::call_reply, 0, context_.worker);
   w.u32(load<std::uint32_t>(m.body.data()));
   const std::size_t error_at = w.size();
   w.put(Error::ok);
-  const Error error = swamped ? Error::too_many_open : look_up(m.body.substr(sizeof(std::uint32_t)), link, w);
+  Error error = swamped ? Error::too_many_open : look_up(m.body.substr(sizeof(std::uint32_t)), link, w);
+  if (std::exchange(stalled_, false) && (error = context_.deferred->defer(m, {link})) == Error::ok)
+    return w.truncate(reply_at);
   if (error != Error::ok) w.truncate(error_at + sizeof error);
   w.patch(error_at, error);
   wire::end_message(w, at);
@@ -25,6 +31,7 @@ void Scans::on_lookup(const wire::Message& m, env::LinkId link) {
 
 Error Scans::look_up(Bytes request, env::LinkId link, Writer& w) {
   constexpr std::uint64_t kSeekUnits = 4;
+  constexpr std::size_t kRowsAhead = 256;
   static_assert(right_for(wire::Type::scan) == right_for(wire::Type::lookup));
   if (request.size() < sizeof(wire::LookupRequest)) return Error::bad_message;
   const auto q = load<wire::LookupRequest>(request.data());
@@ -39,7 +46,8 @@ Error Scans::look_up(Bytes request, env::LinkId link, Writer& w) {
   const store::Tree* tree = r.rows.ordered().find(q.index);
   if (tree == nullptr) return Error::not_ready;  // a range finds out why
   std::optional<store::Projection> projection;
-  if (Bytes bits; (q.flags & wire::kWithColumns) != 0) {
+  Bytes bits;
+  if ((q.flags & wire::kWithColumns) != 0) {
     if (!wire::take_columns(&request, &bits)) return Error::bad_message;
     projection.emplace(r.table.shape, bits);
   }
@@ -51,13 +59,22 @@ Error Scans::look_up(Bytes request, env::LinkId link, Writer& w) {
   Reader keys(request.substr(q.filter_bytes));
   const std::size_t rows_max = r.rows.rows_in(limits::kScanBatchBytes, wire::kLookupRowsMax);
   const std::size_t begin = w.size();
-  for (std::uint16_t n = 0; n < q.keys; n++) {
+  if (r.rows.cold() != nullptr) {
+    context_.deferred->begin();
+    part_.needs = store::CursorRows::Needs::of(r.table.shape, *filter, projection ? &bits : nullptr);
+  }
+  std::size_t served = 0, ahead = 0;  // rows before the first that has to be read, and from there on
+  for (std::uint16_t n = 0; n < q.keys && ahead < kRowsAhead; n++) {
     if (n > 0 && (context_.step_full() || w.size() - begin >= limits::kScanBatchBytes)) break;
     const Bytes key = keys.bytes16();
     if (keys.bad() || key.size() > limits::kSortKeyBytesMax) return Error::bad_message;
     store::RangeCursor cursor(r.rows, *tree, {key, false}, {key, true}, false);
     cursor.read_as_of(as_of);
-    cursor.next(*tree, rows_max, part_);
+    if (!cursor.next(*tree, rows_max, part_) || ahead != 0) {
+      ahead += 1 + part_.live.size();
+      continue;
+    }
+    served += part_.found.size();
     work::add(kSeekUnits + key.size() / 256 + filter->units() * part_.found.size());
     context_.counters.scanned_rows += part_.found.size();
     const std::size_t length_at = w.size();
@@ -70,7 +87,8 @@ Error Scans::look_up(Bytes request, env::LinkId link, Writer& w) {
     }
     w.patch(length_at, static_cast<std::uint32_t>(w.size() - length_at - sizeof(std::uint32_t)));
   }
-  context_.counters.scans++;
+  stalled_ = ahead != 0 && served < kRowsAhead / 4;
+  context_.counters.scans += !stalled_;
   return Error::ok;
 }
 

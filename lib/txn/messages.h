@@ -129,6 +129,18 @@ inline constexpr std::uint8_t kFillSome = 2;
 inline constexpr std::uint8_t kFillForgot = 4;   // the primary has lately evicted outcomes that clients may ask for
 inline constexpr std::uint8_t kFillRecords = 8;  // state_bytes of records, and no rows
 inline constexpr std::uint8_t kFillHolds = 16;   // prepared transactions follow, which the stream's records may need
+inline constexpr std::uint8_t kFillWanted = 32;  // rows without ranges: those whose keys came with fill_ack
+// In the `bytes` of a row in a range: it is on disk, and in place of its image come its XXH3 (u64) and its key.
+inline constexpr std::uint32_t kFillDigest = 1u << 31;
+
+// A replica asks another for an image that its own data file has lost (row_repair.h).
+struct RowWanted {
+  std::uint64_t request;
+  std::uint32_t table;
+  std::uint16_t fragment;
+  std::uint32_t hash;  // of the index
+  std::uint64_t image_hash;
+};
 #pragma pack(pop)
 
 inline constexpr std::uint64_t kFillWindow = 8;  // batches in flight

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/prefetch.h"
 #include "base/probe.h"
 #include "base/work.h"
 
@@ -18,7 +19,7 @@ constexpr std::size_t kEntryBytes = 18;  // of an index, in pages that are partl
 
 // The ordered indexes in which the row gets another place.
 std::size_t moving_entries(const Replica& r, const Touched& t, Bytes image) {
-  const auto moves = [&](const auto& order) { return !order->same(r.rows.image(t.row), image); };
+  const auto moves = [&](const auto& order) { return !order->same(r.rows.in_memory(t.row), image); };
   return t.inserted ? 0 : static_cast<std::size_t>(std::ranges::count_if(r.table.orders, moves));
 }
 
@@ -78,22 +79,15 @@ Progress fail_existing(Branch& branch) {
 [[gnu::noinline]] Bytes spelled_key(const Replica& r, store::RowRef row, Writer& room) {
   store::KeyBuffer buffer;
   room.clear();
-  room.raw(r.table.shape.key_of(r.rows.image(row), buffer));
+  room.raw(r.rows.key_of(row, buffer));
   return room.view();
 }
 
-// The image that the branch will commit for a row that it holds; empty when it removes the row.
+// The image that the branch will commit for a row that it has changed; empty when it removes the row.
 Bytes pending_image(const Branch& branch, const Touched& t) {
   if (t.removed) return {};
-  if (t.change == Touched::kNone) return branch.replica->rows.image(t.row);
   const auto c = load<Change>(branch.changes.data() + t.change);
   return branch.changes.view().substr(t.change + sizeof(Change) + c.key_bytes, c.image_bytes);
-}
-
-Bytes before_image(const Context& context, const Branch& branch, const Touched& t) {
-  return context.before_images && !t.inserted && branch.replica->table.table->owner == 0
-             ? branch.replica->rows.image(t.row)
-             : Bytes{};
 }
 
 // Replaces the branch's earlier change of the row.
@@ -196,14 +190,52 @@ Progress Operations::lock(std::uint32_t id, store::RowRef row, LockMode mode, st
   return Progress::done;
 }
 
+inline Progress Operations::read_stored(std::uint32_t id, store::RowRef ref, std::uint64_t hash) {
+  Branch& branch = branches_[id];
+  if (const store::Row* row = branch.replica->rows.row(ref); !row->stub()) [[likely]]
+    return found(branch, row->view());
+  Bytes image;
+  Error error = Error::ok;
+  const Progress p = load(id, ref, hash, &image, &error);
+  return p == Progress::done ? found(branch, image) : p == Progress::failed ? fail(branch, error) : p;
+}
+
+inline Progress Operations::read_held(std::uint32_t id, const Touched& t, std::uint64_t hash) {
+  if (!t.removed && t.change == Touched::kNone) return read_stored(id, t.row, hash);
+  return found(branches_[id], pending_image(branches_[id], t));
+}
+
+// A patch needs the stored image, and so do feeds with before-images. They go without one that is lost, so that a
+// damaged row can still be replaced or deleted.
+Progress Operations::load_for_change(std::uint32_t id, const Touched& t, const Operation& op) {
+  Branch& branch = branches_[id];
+  const bool patches = op.kind == Op::update && t.change == Touched::kNone;
+  loaded_image_ = {};
+  if (!patches && !(context_.before_images && branch.replica->table.table->owner == 0)) return Progress::done;
+  Error error = Error::ok;
+  const Progress p = load(id, t.row, op.hash, &loaded_image_, &error);
+  if (p != Progress::failed) return p;
+  return patches || error != Error::row_damaged ? fail(branch, error) : Progress::done;
+}
+
+inline Bytes Operations::stored_image(const Branch& branch, const Touched& t) const {
+  const store::Row& row = *branch.replica->rows.row(t.row);
+  return row.stub() ? loaded_image_ : row.view();
+}
+
+inline Bytes Operations::before_image(const Branch& branch, const Touched& t) const {
+  const bool wanted = context_.before_images && !t.inserted && branch.replica->table.table->owner == 0;
+  return wanted ? stored_image(branch, t) : Bytes{};
+}
+
 Progress Operations::read(std::uint32_t id, const Operation& op, Bytes key) {
   Branch& branch = branches_[id];
   const store::RowRef ref = branch.replica->rows.find(key, op.hash);
   if (ref == 0) return found(branch, {});
   const store::Row* row = branch.replica->rows.row(ref);
   if (op.kind == Op::read) {
-    if (locks_.owner(row->lock) == id) return found(branch, pending_image(branch, locks_.owned(row->lock)));
-    return found(branch, row->committed() ? row->view() : Bytes{});
+    if (locks_.owner(row->lock) == id) return read_held(id, locks_.owned(row->lock), op.hash);
+    return row->committed() ? read_stored(id, ref, op.hash) : found(branch, {});
   }
   const LockMode mode = op.kind == Op::read_shared ? LockMode::shared : LockMode::exclusive;
   if ((op.flags & wire::kNoWait) != 0 && locks_.would_wait(id, row->lock, mode)) {
@@ -213,7 +245,7 @@ Progress Operations::read(std::uint32_t id, const Operation& op, Bytes key) {
   std::size_t i = 0;
   if (const Progress p = lock(id, ref, mode, &i); p != Progress::done) return p;
   branch.touched[i].hash = op.hash;
-  return found(branch, pending_image(branch, branch.touched[i]));
+  return read_held(id, branch.touched[i], op.hash);
 }
 
 // Rows are spread evenly, so the other primaries of the group will send about as much as this one accepts.
@@ -224,9 +256,14 @@ void Operations::promise(Branch& branch, std::size_t here, std::size_t at_backup
 }
 
 Progress Operations::put_image(Branch& branch, Touched& t, const Operation& op, Bytes image) {
-  if (branch.replica->rows.grows(t.row, image.size())) {
-    if (!replicas_.room_for_row(image)) return fail(branch, Error::memory_full);
-    promise(branch, sizeof(store::Row) + image.size(), sizeof(store::Row) + image.size());
+  Bytes stored = image;
+  if (store::ColdRows* cold = branch.replica->rows.cold()) [[unlikely]] {
+    if (const Error e = admit_cold(branch, t.row, image); e != Error::ok) return fail(branch, e);
+    stored = cold->stored_form(image);
+  }
+  if (branch.replica->rows.grows(t.row, stored.size())) {
+    if (!replicas_.room_for_row(stored)) return fail(branch, Error::memory_full);
+    promise(branch, sizeof(store::Row) + stored.size(), sizeof(store::Row) + stored.size());
   }
   if (const std::size_t entries = moving_entries(*branch.replica, t, image); entries != 0) {
     if (!replicas_.room_for_indexes()) return fail(branch, Error::memory_full);
@@ -234,7 +271,7 @@ Progress Operations::put_image(Branch& branch, Touched& t, const Operation& op, 
     promise(branch, bytes, bytes);
   }
   t.hash = op.hash;
-  record_change(branch, t, op, ChangeKind::put, before_image(context_, branch, t), image);
+  record_change(branch, t, op, ChangeKind::put, before_image(branch, t), image);
   return succeed(branch, (branch.flags & kBranchWantImages) != 0 ? image : Bytes{});
 }
 
@@ -248,13 +285,18 @@ Progress Operations::insert(std::uint32_t id, const Operation& op, Bytes key, By
     if (held == 0) return fail_existing(branch);
     if (locks_.owner(held) == id) {
       Touched& t = locks_.owned(held);
-      return t.removed ? put_image(branch, t, op, image) : fail_existing(branch);
+      if (!t.removed) return fail_existing(branch);
+      const Progress p = rows.row(ref)->stub() ? load_for_change(id, t, op) : Progress::done;
+      return p == Progress::done ? put_image(branch, t, op, image) : p;
     }
     if ((op.flags & wire::kNoWait) != 0) return fail(branch, Error::lock_timeout);
     if (const Progress p = lock(id, ref, LockMode::exclusive, &i); p != Progress::done) return p;
     return fail_existing(branch);  // others only share the lock: the row exists
   }
   if (!replicas_.room_for_row(image)) return fail(branch, Error::memory_full);
+  if (rows.cold() != nullptr) [[unlikely]] {
+    if (const Error e = admit_cold(branch, 0, image); e != Error::ok) return fail(branch, e);
+  }
   if (const Error e = rows.insert_uncommitted(key, op.hash, image, 0, &ref); e != Error::ok) return fail(branch, e);
   if (locks_.acquire(id, ref, LockMode::exclusive, &i) != LockTable::Grant::granted) {
     rows.remove_ref(ref, op.hash);
@@ -288,14 +330,18 @@ Progress Operations::change(std::uint32_t id, const Operation& op, Bytes key, By
   if (kind == kDoubleRemove && t.inserted && copy_is_on_its_way(*branch.replica, op.hash))
     return fail(branch, Error::not_ready);
   if (t.removed && !creates) return may_miss ? succeed(branch) : fail(branch, Error::no_such_row);
+  if (branch.replica->rows.row(ref)->stub()) [[unlikely]] {
+    if (const Progress p = load_for_change(id, t, op); p != Progress::done) return p;
+  }
   if (removes) {
     if (branch.replica->table.shape.key_is_collated()) key = spelled_key(*branch.replica, ref, updated_);
-    record_change(branch, t, op, ChangeKind::remove, key, before_image(context_, branch, t));
+    record_change(branch, t, op, ChangeKind::remove, key, before_image(branch, t));
     return succeed(branch);
   }
   if (op.kind != Op::update) return put_image(branch, t, op, payload);
   updated_.clear();
-  const Error e = branch.replica->table.shape.apply_update(pending_image(branch, t), payload, updated_);
+  const Bytes old_image = t.change == Touched::kNone ? stored_image(branch, t) : pending_image(branch, t);
+  const Error e = branch.replica->table.shape.apply_update(old_image, payload, updated_);
   return e == Error::ok ? put_image(branch, t, op, updated_.view()) : fail(branch, e);
 }
 
@@ -331,9 +377,11 @@ bool Operations::apply(std::uint32_t id, Sequence sequence, Slice slice) {
   Branch& branch = branches_[id];
   store::Fragment& rows = branch.replica->rows;
   return release_rows(branch, slice, [&](Touched& t) {
-    constexpr std::size_t kAhead = 4;
-    if (branch.released + kAhead < branch.touched.size())
-      rows.prefetch_sum(branch.touched[branch.released + kAhead].hash);
+    if (constexpr std::size_t kAhead = 8; branch.released + kAhead < branch.touched.size()) {
+      const Touched& next = branch.touched[branch.released + kAhead];
+      rows.prefetch_sum(next.hash);
+      if (next.lock != 0) prefetch_line(rows.row(next.row));
+    }
     store::RowRef ref = t.row;
     if (t.removed) {
       locks_.release(id, t, true);

@@ -38,7 +38,17 @@ class Operations {
   // Writes to buckets [from, to) by branches that hold no rows yet are pending until the next call.
   void freeze(Replica& r, std::uint16_t from, std::uint16_t to);
 
+  // Wakes the branches whose rows have come from a data file. Those rows stay cached until the next call.
+  void wake_loaded();
+  bool waits_for_disk(std::uint32_t id) const;  // or did, until its time was over in this step
+
  private:
+  struct Loading {
+    std::uint32_t branch = 0;
+    std::uint64_t ticket = 0;
+    store::Pins pins;
+  };
+
   Progress read(std::uint32_t id, const wire::Operation& op, Bytes key);
   Progress insert(std::uint32_t id, const wire::Operation& op, Bytes key, Bytes image);
   Progress change(std::uint32_t id, const wire::Operation& op, Bytes key, Bytes payload);
@@ -48,13 +58,26 @@ class Operations {
   template <class Release>
   bool release_rows(Branch& branch, Slice slice, Release release);
   bool waits_for_comparison(std::uint32_t id, const wire::Operation& op);
+  Progress read_stored(std::uint32_t id, store::RowRef row, std::uint64_t hash);
+  Progress read_held(std::uint32_t id, const Touched& t, std::uint64_t hash);
+  Progress load_for_change(std::uint32_t id, const Touched& t, const wire::Operation& op);
+  Bytes stored_image(const Branch& branch, const Touched& t) const;
+  Bytes before_image(const Branch& branch, const Touched& t) const;
+  // operations_cold.cc
+  Progress load(std::uint32_t id, store::RowRef row, std::uint64_t hash, Bytes* image, Error* error);
+  void read_ahead(const Branch& branch);
+  Error admit_cold(const Branch& branch, store::RowRef row, Bytes image) const;
 
   Context& context_;
   Replicas& replicas_;
   const RedoSpace& space_;
   Pool<Branch>& branches_;
   LockTable& locks_;
-  Writer updated_;  // the image that an update makes
+  Writer updated_;      // the image that an update makes
+  Bytes loaded_image_;  // of the stub that the present operation changes
+  store::Pins pins_;    // of that operation
+  std::vector<Loading> loading_;
+  std::vector<store::Pins> loaded_;
 };
 
 }  // namespace ndb::txn

@@ -271,7 +271,8 @@ void Participant::run_ready() {
 }
 
 void Participant::expire_waits() {
-  while (const std::uint32_t id = locks_.next_expired()) fail(id, Error::lock_timeout);
+  while (const std::uint32_t id = locks_.next_expired())
+    fail(id, operations_.waits_for_disk(id) ? Error::disk_timeout : Error::lock_timeout);
 }
 
 // ---- records

@@ -42,6 +42,7 @@ class Participant {
 
   // ---- pending operations
   void run_ready();
+  void wake_loaded() { operations_.wake_loaded(); }  // those that have waited for a data file
   void expire_waits();
   void continue_slices();  // of branches that execute many operations, or are being undone
   Time next_deadline() const { return locks_.next_deadline(); }

@@ -147,7 +147,7 @@ bool Persistence::recover_some(store::RecoverySink& sink) {
   if (unlogged_) return log_new_replicas();
   if (damaged_ || failed_ || context_.out_of_memory) return false;
   if (!recovery_) begin_recovery(sink);
-  if (!recovery_->ready()) {
+  if (!recovery_->ready() || !value_log_keeps_up()) {
     recover_at_ = context_.now + kDeviceWait;
     return false;
   }
@@ -179,6 +179,22 @@ void Persistence::begin_recovery(store::RecoverySink& sink) {
   o.last_copy = meta::may_hold_last_log(*context_.catalog, context_.node);
   o.rollbacks = context_.catalog->history.rollbacks;
   recovery_ = std::make_unique<store::Recovery>(*disk_, sink, o);
+}
+
+// The redo log may hold more Disk Data rows than memory can, so the replay writes them as it goes. No other checkpoint
+// may be left by then, since their places would not be spared (I17).
+bool Persistence::value_log_keeps_up() {
+  store::ValueLog& log = replicas_.value_log();
+  if (!log.busy() || !recovery_->replaying()) return true;
+  if (log.started()) return !log.congested() || !(log.writing() || log.places().creating());
+  NDB_PROBE("disk.replay_writes");
+  if (const Failure f = disk_->keep_only_checkpoint(recovery_->report().checkpoint)) {
+    context_.log(env::Severity::error, f.sentence());
+    damaged_ = true;
+  } else {
+    log.start();
+  }
+  return false;
 }
 
 store::RedoFile Persistence::file_with(std::uint64_t position) const {

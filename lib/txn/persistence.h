@@ -91,6 +91,7 @@ class Persistence {
 
  private:
   void begin_recovery(store::RecoverySink& sink);
+  bool value_log_keeps_up();
   void end_recovery();
   bool log_new_replicas();
   void flush(Epoch completed);

@@ -91,6 +91,11 @@ struct Fill {
   bool some = false;  // only rows of the `wanted` buckets are sent
   std::vector<bool> wanted;
   StateRest state;  // goes before the rows
+  // Rows on disk that the joining replica has asked for: u16 length and key each, from `wants_at` on.
+  std::string wants;
+  std::size_t wants_at = 0;
+  store::Pins pins;
+  Time retry_at = 0;  // one of them could not be read
 };
 
 struct TableState {
@@ -100,6 +105,7 @@ struct TableState {
   Error closed = Error::ok;  // the answer to every operation: another table takes its place
   View rules_view = 0;
   store::OrderedIndexes::Orders orders{};
+  std::unique_ptr<store::Placement> placement{};          // null: no column has been on disk
   std::vector<std::unique_ptr<struct Replica>> replicas;  // by fragment; null = none on this worker
 };
 
@@ -162,11 +168,13 @@ struct Replica {
   std::vector<bool> refilled;         // joining: the buckets whose rows are sent; none = all
   std::uint8_t fill_percent = 0;
   bool fill_ack_held = false;  // held until there is room in the redo log
+  std::string fill_wants;      // keys for the next acknowledgement, as in Fill::wants
   Time fill_asked = 0;
   std::uint32_t fill_since = 0;  // rows have not changed since this request: its answer fits
   int fill_outrun = 0;           // answers that did not
 
-  bool logged = false;  // the redo log records that this replica exists
+  store::Pins move_pins;  // of the batch that a reorganisation waits for
+  bool logged = false;    // the redo log records that this replica exists
 
   // ---- backups (ChangeRecorder)
   std::uint32_t backup_number = 0;  // of the backup that the next line is about

@@ -12,6 +12,15 @@ constexpr std::uint64_t kOverdraft = 2;
 constexpr std::uint64_t kWorkerBytesMax = store::Memory::kPagesMax / 8 * 7 * limits::kPageBytes;
 constexpr std::uint64_t kReplicaUnits = 64;  // of work: what a replica owns besides rows is freed
 constexpr std::uint64_t soft_limit(std::uint64_t bytes) { return bytes - bytes / 20; }
+
+store::Placement placement_of(const meta::Table& table) {
+  store::Placement p{.space = table.disk.tablespace};
+  for (const std::uint16_t column : table.disk.columns) p.on_disk.set(column);
+  for (const meta::OrderedIndex& index : table.ordered) {
+    for (const meta::OrderedIndex::Part& part : index.parts) p.indexed.set(part.column);
+  }
+  return p;
+}
 }  // namespace
 
 Replicas::Replicas(Context& context, const WorkerOptions& options)
@@ -68,7 +77,18 @@ TableState& Replicas::open_table(const std::shared_ptr<const meta::Table>& table
              : table->alteration.phase == meta::Phase::switched ? Error::not_ready
                                                                 : Error::ok;
   t.table = table;
+  if (t.placement == nullptr && (table->disk.tablespace == 0 || !value_log_.attached())) return t;
+  t.placement = std::make_unique<store::Placement>(placement_of(*table));
+  for (const auto& r : t.replicas) {
+    if (r) place(*r);
+  }
   return t;
+}
+
+void Replicas::place(Replica& r) {
+  if (r.table.placement == nullptr)
+    r.table.placement = std::make_unique<store::Placement>(placement_of(*r.table.table));
+  r.rows.place(value_log_, r.ref, *r.table.placement);
 }
 
 void Replicas::remove_table(TableId id) { dropped_tables_.push_back(std::move(tables_[id])); }
@@ -78,6 +98,7 @@ Replica& Replicas::add(TableState& t, FragmentId fragment) {
   t.replicas[fragment]->made = context_.catalog->view;
   size_++;
   define_ordered(*t.replicas[fragment]);
+  if (t.placement != nullptr) place(*t.replicas[fragment]);
   return *t.replicas[fragment];
 }
 
@@ -85,6 +106,11 @@ void Replicas::define_ordered(Replica& r) {
   const std::size_t dropped = dropped_trees_.size();
   r.rows.define_ordered(r.table.orders, &dropped_trees_);
   if (dropped_trees_.size() > dropped) context_.continue_soon();
+}
+
+void Replicas::empty_ordered(Replica& r) {
+  r.rows.empty_ordered(r.table.orders, &dropped_trees_);
+  context_.continue_soon();
 }
 
 void Replicas::remove(std::unique_ptr<Replica> r) {

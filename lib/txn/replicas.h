@@ -65,6 +65,8 @@ class Replicas {
   void remove(std::unique_ptr<Replica> r);
   // Gives it the ordered indexes of its table. Those that it had, and its table has no longer, are freed.
   void define_ordered(Replica& r);
+  void empty_ordered(Replica& r);  // its ordered indexes have to be built anew
+  void place(Replica& r);          // it may hold stubs from now on, as its table says
 
   // ---- rows
   // Changes of this epoch are about to show. Open snapshots keep the rows that they replace.
@@ -79,6 +81,9 @@ class Replicas {
   bool free_some();
   void retire(Writer& buffer);  // a large one is taken, and freed in the same way: 32 MiB at once would take 4 ms
   void retire(store::SharedBuffer& buffer);
+
+  store::ValueLog& value_log() { return value_log_; }
+  const store::ValueLog& value_log() const { return value_log_; }
 
   // ---- memory
   void set_memory(std::uint64_t bytes);
@@ -110,6 +115,7 @@ class Replicas {
   std::uint64_t memory_total_ = 0;
   std::uint64_t memory_soft_ = 0;
   std::uint64_t promised_ = 0;
+  store::ValueLog value_log_;  // outlives rows and old versions
   store::Memory memory_;
   store::Slab slab_;
   store::VersionPool versions_;

@@ -30,7 +30,7 @@ std::uint64_t RowMoves::find_rows(Replica& r, std::uint64_t cursor, std::size_t 
   for (std::size_t bytes = 0; cursor != store::kScanEnd && found_.size() < rows_max && bytes < kMoveBytes;) {
     const std::size_t had = found_.size();
     cursor = r.rows.scan(cursor, found_, r.rows.rows_in(kMoveBytes - bytes, rows_max - had));
-    for (std::size_t i = had; i < found_.size(); i++) bytes += r.rows.row(found_[i])->bytes;
+    for (std::size_t i = had; i < found_.size(); i++) bytes += store::Fragment::bytes_of(*r.rows.row(found_[i]));
     if (context_.step_full()) break;  // a fragment that shrinks meanwhile yields few rows
   }
   return cursor;
@@ -41,18 +41,23 @@ RowMoves::Taken RowMoves::take(FragmentRef from, FragmentId to, std::uint64_t cu
   taken.next = cursor;
   taken.again = true;
   Replica* r = primary(from);
-  const std::uint32_t branch = r == nullptr ? 0 : participant_.hold_rows(*r);
-  if (branch == 0) return taken;
+  if (r == nullptr || r->move_pins.waiting()) return taken;
   const store::RowShape& shape = r->table.shape;
   const meta::Distribution& d = r->table.table->distribution;
   const std::size_t before = w.size();
   const std::uint64_t next = find_rows(*r, cursor, rows_max);
+  std::erase_if(found_, [&](store::RowRef ref) {
+    const std::uint16_t b = meta::bucket_of(r->rows.hash_of(ref));
+    return d.next.empty() || d.map[b] != from.fragment || d.next[b] != to;
+  });
+  if (!r->rows.pin(found_, &r->move_pins)) return taken;
+  store::Pins pins = std::move(r->move_pins);
+  const std::uint32_t branch = participant_.hold_rows(*r);
+  if (branch == 0) return taken;
   std::vector<store::RowRef> contended;
   for (const store::RowRef ref : found_) {
-    const Bytes image = r->rows.image(ref);
-    const std::uint64_t hash = shape.hash_of_image(image);
-    const std::uint16_t b = meta::bucket_of(hash);
-    if (d.next.empty() || d.map[b] != from.fragment || d.next[b] != to) continue;
+    const std::uint64_t hash = r->rows.hash_of(ref);
+    const Bytes image = r->rows.whole(ref, hash, pins, store::Demand::in_bulk);
     const LockTable::Grant grant = participant_.share(branch, ref);
     if (grant == LockTable::Grant::full) {
       participant_.release_rows(branch);
@@ -72,7 +77,7 @@ RowMoves::Taken RowMoves::take(FragmentRef from, FragmentId to, std::uint64_t cu
   taken.next = next;
   store::KeyBuffer buffer;
   for (const store::RowRef ref : contended) {
-    const Bytes key = shape.key_of(r->rows.image(ref), buffer);
+    const Bytes key = r->rows.key_of(ref, buffer);
     if (participant_.request_row(*r, key, shape.hash(key))) {
       taken.waiting++;
     } else {
@@ -114,10 +119,10 @@ std::uint64_t RowMoves::drop(FragmentRef from, std::uint64_t cursor, std::size_t
   store::KeyBuffer buffer;
   for (const store::RowRef ref : found_) {
     const store::Row* row = r->rows.row(ref);
-    const std::uint64_t hash = r->table.shape.hash_of_image(row->view());
+    const std::uint64_t hash = r->rows.hash_of(ref);
     if (d.next.empty() || d.next[meta::bucket_of(hash)] == from.fragment) continue;
     if (row->lock != 0 || !row->committed()) return cursor;
-    const Bytes key = r->table.shape.key_of(row->view(), buffer);
+    const Bytes key = r->rows.key_of(ref, buffer);
     removals_.put(Change{ChangeKind::remove, 0, static_cast<std::uint16_t>(key.size()), 0, hash});
     removals_.raw(key);
     n++;
@@ -161,6 +166,10 @@ Error RowMoves::put(FragmentRef to, Bytes changes, std::uint64_t tag) {
     n++;
   }
   if (!rest.empty()) return Error::bad_message;
+  if (const store::ColdRows* cold = r->rows.cold(); cold != nullptr && cold->placement().space != 0 && n > 0) {
+    if (const Error e = cold->log().admit(cold->placement().space, changes.size()); e != Error::ok) return e;
+    if (cold->log().busy()) return Error::disk_overloaded;
+  }
   replication_.append(*r, {.kind = RecordKind::rows, .changes = n, .tag = tag}, changes);
   context_.counters.moved_rows += n;
   return Error::ok;

@@ -24,6 +24,7 @@ void RowRestorer::empty(Replica& r, bool logged) {
 
 void RowRestorer::reset() {
   for (Replica& r : replicas_) empty(r, false);
+  stubs_.reset();
 }
 
 Failure RowRestorer::created(const FragmentRef& ref) {
@@ -65,6 +66,12 @@ Failure RowRestorer::row(const FragmentRef& ref, Sequence sequence, Bytes image)
   store::KeyBuffer buffer;
   const Bytes key = shape.key_of(image, buffer);
   return replicas_.put(*r, key, shape.hash(key), image, sequence) == Error::ok ? Failure{} : too_little_memory();
+}
+
+Failure RowRestorer::cold_entry(const FragmentRef& ref, Sequence sequence, Bytes entry) {
+  if (entry.starts_with(static_cast<char>(store::ColdRows::Entry::image))) return row(ref, sequence, entry.substr(1));
+  const Failure f = stubs_.entry(replicas_.find(ref), sequence, entry);
+  return f.error == Error::memory_full ? too_little_memory() : f;
 }
 
 Failure RowRestorer::apply(const FragmentRef& ref, Sequence sequence, Epoch, Bytes record) {

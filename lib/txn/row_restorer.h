@@ -5,18 +5,20 @@
 #include "txn/context.h"
 #include "txn/record_effects.h"
 #include "txn/replicas.h"
+#include "txn/stub_restorer.h"
 
 namespace ndb::txn {
 
 class RowRestorer final : public store::RecoverySink {
  public:
   RowRestorer(Context& context, Replicas& replicas, RecordEffects& effects)
-      : context_(context), replicas_(replicas), effects_(effects) {}
+      : context_(context), replicas_(replicas), effects_(effects), stubs_(replicas) {}
 
   void reset() override;
   Failure fragment(const store::CheckpointFragment& f, Bytes state) override;
   Failure state(const FragmentRef& ref, Bytes state) override;
   Failure row(const FragmentRef& ref, Sequence sequence, Bytes image) override;
+  Failure cold_entry(const FragmentRef& ref, Sequence sequence, Bytes entry) override;
   Failure fragment_end(const FragmentRef&) override { return {}; }
   Failure created(const FragmentRef& ref) override;
   Failure dropped(const FragmentRef& ref) override;
@@ -29,6 +31,7 @@ class RowRestorer final : public store::RecoverySink {
   Context& context_;
   Replicas& replicas_;
   RecordEffects& effects_;
+  StubRestorer stubs_;
   bool unfinished_ = false;
 };
 

@@ -1,11 +1,13 @@
 #include "txn/scans.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/work.h"
 #include "store/groups.h"
 #include "store/projection.h"
 #include "wire/aggregation.h"
+#include "txn/deferred_reads.h"
 #include "wire/columns.h"
 
 namespace ndb::txn {
@@ -18,6 +20,12 @@ using wire::ScanRequest;
 namespace {
 bool keeps_cursor(std::uint8_t use) { return use == wire::kOpenCursor || use == wire::kContinueCursor; }
 bool ends_cursor(std::uint8_t use) { return use == wire::kOpenCursor || use == wire::kCloseCursor; }  // an earlier one
+
+template <class Request>
+DeferredReads::Origin origin_of(const Request& q, env::LinkId link) {
+  const bool named = keeps_cursor(q.cursor_use) || ends_cursor(q.cursor_use);
+  return {link, 0, named ? 1u << 24 | std::uint32_t{q.scan_number} << 16 | q.fragment : 0};
+}
 }  // namespace
 
 // The rows that a request asks for, and their columns or their aggregates.
@@ -27,6 +35,7 @@ struct Scans::Selection {
   mutable std::optional<store::Groups> groups;  // of the rows so far
   bool counts_only = false;
   mutable std::vector<Bytes> passed;  // scratch
+  Bytes column_bits;                  // of the projection
 
   // `rest`: the request behind its head, without the number of a snapshot. Leaves the `places` bytes of a range in it.
   template <class Request>
@@ -35,6 +44,7 @@ struct Scans::Selection {
       Bytes bits;
       if (!wire::take_columns(rest, &bits)) return Error::bad_message;
       projection.emplace(shape, bits);
+      column_bits = bits;
     } else if ((q.flags & wire::kWithAggregates) != 0) {
       Bytes encoded;
       if (!wire::take_aggregation(rest, &encoded)) return Error::bad_message;
@@ -51,6 +61,18 @@ struct Scans::Selection {
     return Error::ok;
   }
   void put(Bytes image, Writer& w) const { projection ? projection->pack(image, w) : w.bytes32(image); }
+
+  // For a table with columns on disk: rows whose stubs have all that is needed are not read.
+  store::CursorRows::Needs needs(const store::RowShape& shape) const {
+    store::CursorRows::Needs n = store::CursorRows::Needs::of(shape, filter, projection ? &column_bits : nullptr);
+    if (counts_only || groups) n.columns.reset();
+    if (!groups) return n;
+    for (const std::uint16_t column : groups->aggregation().group_by) n.columns.set(column);
+    for (const store::Aggregate& aggregate : groups->aggregation().aggregates) {
+      if (aggregate.function != store::Function::count_rows) n.columns.set(aggregate.column);
+    }
+    return n;
+  }
 
   // Groups are small, so only the work of a step ends a batch of them.
   std::uint32_t rows_max(std::uint16_t asked) const {
@@ -134,14 +156,24 @@ void Scans::keep(const ScanCursors::Name& name, std::unique_ptr<store::Cursor> c
   cursors_.put(name, std::move(cursor), context_.now);
 }
 
+void Scans::begin_reading(const Replica& r, const Selection& selection) {
+  if (r.rows.cold() == nullptr) return;
+  context_.deferred->begin();
+  part_.needs = selection.needs(r.table.shape);
+}
+
 void Scans::on_request(const wire::Message& m, env::LinkId link) {
   const Clients::Client* client = clients_.find(link);
   if (m.body.size() < sizeof(ScanRequest) || client == nullptr) return;
   work::Doing doing("scanning");
   const auto q = load<ScanRequest>(m.body.data());
-  if (ends_cursor(q.cursor_use)) cursors_.take({link, q.scan_number, q.fragment});
+  if (ends_cursor(q.cursor_use)) {
+    context_.deferred->end_cursor(origin_of(q, link));
+    cursors_.take({link, q.scan_number, q.fragment});
+  }
   if (q.cursor_use == wire::kCloseCursor) return;
   Writer& w = context_.writer(link);
+  const std::size_t reply_at = w.size();
   const std::size_t at = wire::begin_message(w, wire::Type::scan_batch, m.from, context_.worker);
   const std::size_t head_at = w.size();
   ScanBatch h{q.request, Error::ok, 0, 0, 0, q.cursor, context_.catalog->view};
@@ -175,6 +207,11 @@ void Scans::on_request(const wire::Message& m, env::LinkId link) {
       h.error = read(q, link, as_of, selection, w, &h);
     }
   }
+  if (std::exchange(stalled_, false)) {
+    const Error e = context_.deferred->defer(m, origin_of(q, link));
+    if (e == Error::ok) return w.truncate(reply_at);
+    h.error = e;
+  }
   w.patch(head_at, h);
   wire::end_message(w, at);
   context_.counters.scan_time.add(context_.now - context_.arrival());
@@ -200,15 +237,20 @@ Error Scans::read(const ScanRequest& q, env::LinkId link, Epoch as_of, const Sel
     h->rows = static_cast<std::uint32_t>(r.rows.rows());
     h->cursor = store::kScanEnd;
   }
+  begin_reading(r, selection);
   while (h->cursor != store::kScanEnd && h->rows < rows_max && !selection.is_full(w.size() - from_bytes) &&
          (h->cursor == q.cursor || !context_.step_full())) {
-    cursor->next(r.rows.rows_in(selection.part_bytes(), std::min(rows_max - h->rows, 512u)), part_);
+    if (!cursor->next(r.rows.rows_in(selection.part_bytes(), std::min(rows_max - h->rows, 512u)), part_)) {
+      stalled_ = h->cursor == q.cursor;
+      break;
+    }
     h->cursor = cursor->position();
     h->scanned += static_cast<std::uint32_t>(part_.found.size());
     h->rows += selection.take(r, part_.found, w);
   }
-  if (selection.groups) selection.groups->write(w);
   if (h->cursor != store::kScanEnd && keeps_cursor(q.cursor_use)) keep(name, std::move(cursor));
+  if (stalled_) return Error::ok;
+  if (selection.groups) selection.groups->write(w);
   if (q.cursor == 0) context_.counters.scans++;
   context_.counters.scanned_rows += h->scanned;
   return Error::ok;
@@ -270,8 +312,12 @@ void Scans::on_range(const wire::Message& m, env::LinkId link) {
   if (m.body.size() < sizeof(RangeRequest) || client == nullptr) return;
   work::Doing doing("reading an ordered index");
   const auto q = load<RangeRequest>(m.body.data());
-  if (ends_cursor(q.cursor_use)) cursors_.take({link, q.scan_number, q.fragment});
+  if (ends_cursor(q.cursor_use)) {
+    context_.deferred->end_cursor(origin_of(q, link));
+    cursors_.take({link, q.scan_number, q.fragment});
+  }
   Writer& w = context_.writer(link);
+  const std::size_t reply_at = w.size();
   const std::size_t at = wire::begin_message(w, wire::Type::range_batch, m.from, context_.worker);
   const std::size_t head_at = w.size();
   RangeBatch h{q.request, Error::ok, 0, 0, 0, context_.catalog->view};
@@ -284,6 +330,11 @@ void Scans::on_range(const wire::Message& m, env::LinkId link) {
   if (context_.out->backlog(link) > limits::kFrameBytesFull) h.error = Error::too_many_open;
   if (h.error == Error::ok) h.error = find_range(q, rest, &range);
   if (h.error == Error::ok) h.error = read(q, link, range, w, &h);
+  if (std::exchange(stalled_, false)) {
+    const Error e = context_.deferred->defer(m, origin_of(q, link));
+    if (e == Error::ok) return w.truncate(reply_at);
+    h.error = e;
+  }
   w.patch(head_at, h);
   wire::end_message(w, at);
 }
@@ -304,12 +355,19 @@ Error Scans::read(const RangeRequest& q, env::LinkId link, const Range& range, W
   const Selection& selection = range.selection;
   const std::uint32_t rows_max = selection.rows_max(q.batch_rows);
   rows_.clear();
+  begin_reading(r, selection);
+  stalled_ = true;
   do {
-    cursor->next(*range.tree, r.rows.rows_in(selection.part_bytes(), std::min(rows_max - h->rows, kRowsTogether)),
-                 part_);
+    const std::size_t rows = r.rows.rows_in(selection.part_bytes(), std::min(rows_max - h->rows, kRowsTogether));
+    if (!cursor->next(*range.tree, rows, part_)) break;
+    stalled_ = false;
     h->scanned += static_cast<std::uint32_t>(part_.found.size());
     h->rows += selection.take(r, part_.found, rows_);
   } while (!cursor->at_end() && h->rows < rows_max && !selection.is_full(rows_.size()) && !context_.step_full());
+  if (stalled_) {
+    if (keeps_cursor(q.cursor_use)) keep(name, std::move(cursor));
+    return Error::ok;
+  }
   if (selection.groups) selection.groups->write(rows_);
   if (!cursor->at_end()) {
     h->place_bytes = static_cast<std::uint16_t>(cursor->place().size());

@@ -48,6 +48,7 @@ class Scans {
   void keep(const ScanCursors::Name& name, std::unique_ptr<store::Cursor> cursor);
   Error read(const wire::ScanRequest& q, env::LinkId link, Epoch as_of, const Selection& selection, Writer& w,
              wire::ScanBatch* batch);
+  void begin_reading(const Replica& r, const Selection& selection);
   static void summarise(const Replica& r, Writer& w);
   static bool reads_here(const Replica& r, const store::Cursor::Found& row);
   Error find_range(const wire::RangeRequest& q, Bytes rest, Range* range);
@@ -62,6 +63,7 @@ class Scans {
   const Snapshots& snapshots_;
   ScanCursors cursors_;
   store::CursorRows part_;  // scratch
+  bool stalled_ = false;    // the request under way waits for its first rows
   Writer rows_;             // the same
 };
 

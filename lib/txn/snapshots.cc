@@ -5,11 +5,14 @@
 
 #include "base/probe.h"
 #include "base/work.h"
+#include "txn/deferred_reads.h"
 #include "wire/snapshot.h"
 
 namespace ndb::txn {
 
 namespace {
+constexpr std::size_t kColdKeysAtOnce = 256;  // whose rows may have to be read
+
 // Whether a write of this epoch or an earlier one still waits for its acknowledgements, or shows only in part. A
 // transaction on one fragment has no coordinator that would know. A primary stamps such records in ascending order.
 bool awaits_write(const Replica& r, Epoch epoch) {
@@ -78,7 +81,9 @@ void Snapshots::on_call(const wire::Message& m, env::LinkId link) {
   result_.clear();
   Error e = Error::bad_message;
   if (call.step == wire::SnapshotStep::begin) e = begin(name, *client, call.argument);
-  if (call.step == wire::SnapshotStep::read) e = read(name, table, in);
+  bool missed = false;
+  if (call.step == wire::SnapshotStep::read) e = read(name, table, in, &missed);
+  if (missed && e == Error::ok && (e = context_.deferred->defer(m, {link})) == Error::ok) return;
   if (call.step == wire::SnapshotStep::fix) e = fix(name, call.argument);
   if (call.step == wire::SnapshotStep::fix && e == Error::ok) {
     settling_.emplace(call.argument, Settling{name, request});
@@ -199,16 +204,20 @@ Result<Epoch> Snapshots::epoch_for(const Name& name, FragmentRef fragment, std::
                      replicas_.table(fragment.table)->table->ordered_index(index) == nullptr))
     return Error::snapshot_table_changed;
   if (const Error e = check_fragment(snapshot, fragment); e != Error::ok) return e;
+  const store::OldVersions* versions = replicas_.find(fragment)->rows.old_versions();
+  if (index != 0 && versions != nullptr && versions->unsorted()) return Error::snapshot_table_changed;
   return snapshot.epoch();
 }
 
-Error Snapshots::read(const Name& name, TableId table, Reader& keys) {
+Error Snapshots::read(const Name& name, TableId table, Reader& keys, bool* missed) {
   if (const Error e = state_of(name, State::open); e != Error::ok) return e;
   const Held& snapshot = all_.at(name);
   if (const Error e = check_table(snapshot, table); e != Error::ok) return e;
   if (context_.step_overfull() || context_.out->backlog(name.link) > limits::kFrameBytesFull)
     return Error::too_many_open;
   const TableState& t = *replicas_.table(table);
+  context_.deferred->begin();
+  std::size_t left = t.placement == nullptr ? SIZE_MAX : kColdKeysAtOnce;
   do {
     const Bytes key = keys.bytes16();
     if (keys.bad()) return Error::bad_message;
@@ -216,12 +225,12 @@ Error Snapshots::read(const Name& name, TableId table, Reader& keys) {
     const std::uint64_t hash = t.shape.hash(key);
     const FragmentRef fragment{table, read_places(t.table->distribution)[meta::bucket_of(hash)]};
     if (const Error e = check_fragment(snapshot, fragment); e != Error::ok) return e;
-    const Bytes image = replicas_.find(fragment)->rows.image_as_of(key, hash, snapshot.epoch());
+    const Bytes image = replicas_.find(fragment)->rows.image_as_of(key, hash, snapshot.epoch(), missed);
     work::add(2);
     work::add_bytes(image.size());
     result_.bytes32(image);
     context_.counters.reads++;
-  } while (keys.left() > 0 && result_.size() < limits::kScanBatchBytes && !context_.step_full());
+  } while (keys.left() > 0 && --left > 0 && result_.size() < limits::kScanBatchBytes && !context_.step_full());
   context_.counters.read_time.add(context_.now - context_.arrival());
   return Error::ok;
 }

@@ -83,7 +83,7 @@ class Snapshots {
   Error begin(const Name& name, const Clients::Client& client, View view);
   bool has_room(env::LinkId link, const Clients::Client& client) const;
   Error fix(const Name& name, Epoch epoch);
-  Error read(const Name& name, TableId table, Reader& keys);
+  Error read(const Name& name, TableId table, Reader& keys, bool* missed);
   Error may_open(View view) const;
   Error state_of(const Name& name, State wanted) const;
   Error check_table(const Held& snapshot, TableId table) const;

@@ -35,7 +35,9 @@ Worker::Worker(const WorkerOptions& options)
       scans_(context_, replicas_, clients_, index_builder_, participant_, snapshots_),
       backup_(context_, replicas_, recorder_),
       files_(context_, clients_, persistence_, backup_),
-      inspector_(context_, options.process, replicas_, clients_, participant_.locks(), persistence_, compactor_) {
+      inspector_(context_, options.process, replicas_, clients_, participant_.locks(), persistence_, compactor_),
+      disk_data_(context_, replicas_, index_builder_, persistence_,
+                 [this](const wire::Message& m, env::LinkId link, NodeId from) { on_message(m, link, from); }) {
   replication_.set_listener(&effects_);
 }
 
@@ -47,7 +49,17 @@ void Worker::begin(Time now, env::Outbox& out, Writer& self) {
   context_.step_results = 0;
 }
 
+void Worker::collect_reads() {
+  disk_data_.collect();
+  participant_.wake_loaded();
+  fill_sender_.continue_fills();
+  fill_receiver_.watch_value_log();
+  if (context_.step_full()) context_.continue_soon();
+}
+
 void Worker::end() {
+  if (disk_data_.in_use()) [[unlikely]]
+    collect_reads();
   participant_.run_ready();
   replication_.flush();
   participant_.run_ready();
@@ -58,6 +70,8 @@ void Worker::end() {
   const RedoSpace::Change change = space_.watch();
   if (change.shares) replication_.tell_sources();
   if (change.room) fill_receiver_.resume();
+  if (disk_data_.in_use()) [[unlikely]]
+    disk_data_.submit();
 }
 
 // ---- messages
@@ -124,12 +138,17 @@ void Worker::on_message(const wire::Message& m, env::LinkId link, NodeId from) {
     case Type::fill_rows:
     case Type::fill_end:
       return fill_receiver_.on_message(m, from);
+    case Type::row_wanted:
+    case Type::row_offered:
+    case Type::disk_pressure:
+      return disk_data_.on_message(m, from);
     default:
       return;
   }
 }
 
 void Worker::on_disk(std::uint64_t tag, int status) {
+  if ((tag & store::DataFiles::kWakeBit) != 0) return;  // end() collects
   if ((tag & FileServer::kTag) != 0) return files_.on_disk();
   (tag & BackupWriter::kTag) != 0 ? backup_.on_disk(tag, status) : persistence_.on_disk(tag, status);
 }
@@ -174,7 +193,8 @@ void Worker::on_time() {
 
 Time Worker::wake() const {
   return std::min({context_.next_round, context_.continue_at, participant_.next_deadline(), replication_.wake(),
-                   persistence_.wake(), index_builder_.wake(), compactor_.wake(), backup_.wake()});
+                   persistence_.wake(), index_builder_.wake(), compactor_.wake(), backup_.wake(),
+                   disk_data_.in_use() ? disk_data_.wake() : kNever});
 }
 
 // ---- changes around it
@@ -185,6 +205,7 @@ void Worker::set_catalog(std::shared_ptr<const meta::Catalog> catalog) {
   persistence_.catalog_changed();
   backup_.catalog_changed();
   if (context_.catalog->view == before->view) return;
+  disk_data_.catalog_changed();
   snapshots_.view_changed();
   fill_sender_.view_changed();
   takeover_.view_changed(*before);
@@ -203,6 +224,7 @@ void Worker::client_down(env::LinkId link) {
   participant_.client_down(link);
   coordinator_.client_down(link);
   files_.client_down(link);
+  disk_data_.client_down(link);
   scans_.client_down(link);
   snapshots_.client_down(link);
 }
@@ -224,7 +246,8 @@ void Worker::node_down(NodeId node) {
 }
 
 Epoch Worker::durable_wanted() const {
-  const bool frees_redo = space_.tight() || !persistence_.room_to_move() || persistence_.owes_checkpoint();
+  const bool frees_redo = space_.tight() || !persistence_.room_to_move() || persistence_.owes_checkpoint() ||
+                          replicas_.value_log().wants_checkpoint();
   return std::max(clients_.durable_wanted(), frees_redo ? persistence_.checkpoint_epoch() : 0);
 }
 

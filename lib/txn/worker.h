@@ -14,6 +14,7 @@
 //                                       └──▶ ChangeRecorder ──▶ BackupWriter    what is committed, for backups
 //   Snapshots                                                           one moment of the cluster, for clients
 //   FileServer                                                          redo and backups, for clients
+//   DiskData                                                            data files: reads, cleaning, repairs
 //   Inspector                                                           figures and locks, for ndbinfo
 //
 //   below all of them: Replicas (the rows), IndexBuilder, Compactor, Context (time, catalog, links, work)
@@ -34,6 +35,7 @@
 #include "txn/compactor.h"
 #include "txn/context.h"
 #include "txn/coordinator.h"
+#include "txn/disk_data.h"
 #include "txn/file_server.h"
 #include "txn/fill_receiver.h"
 #include "txn/fill_sender.h"
@@ -101,7 +103,9 @@ class Worker {
   }  // for a change that must be applied: the node must stop
   std::uint64_t unacknowledged_bytes() const { return space_.unacknowledged(); }
   bool roles_settled() const { return context_.roles_settled; }
-  bool filled() const { return has_all_rows() && !persistence_.owes_checkpoint(); }
+  bool filled() const {
+    return has_all_rows() && !persistence_.owes_checkpoint() && !replicas_.value_log().places().creating();
+  }
   int filled_percent(std::set<NodeId>* from) const { return fill_receiver_.filled_percent(from); }
   const std::vector<std::pair<NodeId, std::uint32_t>>& awaited() const { return fill_sender_.awaited(); }
   Epoch durable_wanted() const;  // the newest epoch that a client or a checkpoint waits for; 0 = none
@@ -111,6 +115,8 @@ class Worker {
   const Replicas& replicas() const { return replicas_; }
   Persistence& persistence() { return persistence_; }
   const Persistence& persistence() const { return persistence_; }
+  DiskData& disk_data() { return disk_data_; }
+  const DiskData& disk_data() const { return disk_data_; }
   Replication& replication() { return replication_; }
   Coordinator& coordinator() { return coordinator_; }
   BackupWriter& backup() { return backup_; }
@@ -123,6 +129,7 @@ class Worker {
  private:
   bool has_all_rows() const { return roles_settled() && !out_of_memory() && fill_receiver_.filled(); }
   void follow_view();
+  void collect_reads();
 
   Context context_;
   Replicas replicas_;
@@ -147,6 +154,7 @@ class Worker {
   BackupWriter backup_;
   FileServer files_;
   Inspector inspector_;
+  DiskData disk_data_;
 };
 
 }  // namespace ndb::txn

@@ -87,6 +87,10 @@ enum class Type : std::uint16_t {
   job_report,
   // --- alterations
   pass_report = 100,  // data node -> management servers: PassReport (wire/pass_report.h)
+  // --- Disk Data, between the workers of a node group
+  row_wanted = 110,  // txn::RowWanted
+  row_offered,       // u64 request, the image or nothing
+  disk_pressure,     // u8 0: the sender's data files do not keep up
 };
 
 // All that a client may send after its hello, and the right that it needs. Other messages from clients are dropped.

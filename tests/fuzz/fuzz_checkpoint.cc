@@ -7,9 +7,28 @@
 using namespace ndb;
 using namespace ndb::store;
 
+namespace {
+// The bytes as a stub of a checkpoint: all columns of its hollow image can be read.
+void unpack_stub(Bytes stub) {
+  static const RowShape shape = [] {
+    meta::Table t;
+    for (const meta::Type type : {meta::Type::varbinary, meta::Type::binary, meta::Type::varbinary,
+                                  meta::Type::varbinary, meta::Type::varbinary})
+      t.columns.push_back({.name = std::to_string(t.columns.size()), .type = type, .length = 20});
+    t.primary_key = {0};
+    t.added = 2;
+    return *RowShape::make(t);
+  }();
+  Writer hollow;
+  if (!StubLayout(shape, ColumnSet().set(1).set(2).set(3)).unpack(stub, hollow)) return;
+  for (std::uint16_t c = 0; c < 5; c++) (void)block_hash(shape.stored(hollow.view(), c));
+}
+}  // namespace
+
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   std::string bytes(reinterpret_cast<const char*>(data), size);
   (void)dump_store_file(bytes);
+  unpack_stub(bytes);
   std::size_t at = 8;
   std::uint32_t number = 0;
   while (size > at && size - at >= 16) {

@@ -70,6 +70,7 @@ class Story {
     s.spares = 2;
     s.workers = seed % 3 == 0 ? 2 : 1;
     s.epoch_ms = 300;
+    s.disk_tables = seed % 4 == 0;
     return s;
   }
   // The whole cluster, from its disks.

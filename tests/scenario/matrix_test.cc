@@ -7,9 +7,9 @@
 using namespace ndb::scenario;
 
 namespace {
-// Each story is told on three seeds; NDB_STORY_SEEDS=FIRST-LAST says otherwise.
+// Each story is told on four seeds, the last with a Disk Data table; NDB_STORY_SEEDS=FIRST-LAST says otherwise.
 void run_cell() {
-  unsigned first = 1, last = 3;
+  unsigned first = 1, last = 4;
   if (const char* wanted = std::getenv("NDB_STORY_SEEDS")) REQUIRE(std::sscanf(wanted, "%u-%u", &first, &last) == 2);
   const Cell cell = parse_cell(Catch::getResultCapture().getCurrentTestName());
   for (const std::string& point : fault_points(cell)) {

@@ -248,6 +248,8 @@ Verdict run_alter(std::uint64_t seed) {
        {std::string("p (id INT PRIMARY KEY)"), "t (id INT PRIMARY KEY, value INT, k INT NOT NULL, parent INT " + key +
                                                    ", name VARCHAR(20) CHARSET utf8mb4 NOT NULL)"}) {
     meta::Table table = sql::parse_create_table("CREATE TABLE " + t)->table;
+    table.on_disk = run.cluster.settings().disk_tables;
+    run.redefines_table = true;
     if (databases) table.database = "of_" + (table.local_name = table.name);
     if (databases) run.ask("ndb create database", {{"database", table.database}});
     if (!run.ask("ndb create table", {}, definition_json(table)).ok()) run.world.fail("cannot create " + t);

@@ -16,7 +16,7 @@ inline std::string definition_json(const meta::Table& t) {
 class PassingIndex {
  public:
   static constexpr const char* kName = "passing";
-  explicit PassingIndex(ClusterRun& run) : run_(run), prng_(run.prng.next()) {}
+  explicit PassingIndex(ClusterRun& run) : run_(run), prng_(run.prng.next()) { run.redefines_table = true; }
   bool busy() const { return busy_; }
 
   void next() {

@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "scanner.h"
+#include "storage_changes.h"
 #include "text/table.h"
 
 namespace ndb::simtest {
@@ -100,6 +101,7 @@ sim::ClusterSettings drawn(std::uint64_t seed) {
 sim::ClusterSettings sized(sim::ClusterSettings s, std::uint64_t seed) {
   if (ReplicaChanger::drawn_for(seed)) s.spares++;
   if (data_nodes_wanted >= s.spares + s.replicas) s.groups = (data_nodes_wanted - s.spares) / s.replicas;
+  if (disk_tables_wanted) s.disk_tables = true;
   return s;
 }
 
@@ -165,9 +167,10 @@ text::Answer ClusterRun::ask(std::string command, std::vector<std::pair<std::str
 
 bool ClusterRun::create_table(const std::string& name, bool unique) {
   Prng names(world.seed() ^ 0x6e616d6573u);
-  const text::Answer r = ask("ndb create table", {},
-                             draws_names && names.chance(0.3) ? TestTable::definition_with_names(name, unique, names)
-                                                              : TestTable::definition(name, unique));
+  std::string definition = draws_names && names.chance(0.3) ? TestTable::definition_with_names(name, unique, names)
+                                                            : TestTable::definition(name, unique);
+  if (cluster.settings().disk_tables) definition.insert(1, "\"on_disk\":true, ");
+  const text::Answer r = ask("ndb create table", {}, std::move(definition));
   if (world.failed()) return false;
   if (!r.ok()) world.fail("create table: " + r.value("result"));
   if (!table.find(*cluster.newest(), name)) world.fail("the table is not in the catalog");
@@ -179,6 +182,7 @@ void ClusterRun::faults(Time lasts, const sim::NemesisOptions& options) {
   nemesis = std::make_unique<sim::Nemesis>(world, world.seed(), options);
   nemesis->begin();
   if (ReplicaChanger::drawn_for(world.seed())) changer.begin();
+  if (cluster.settings().disk_tables && world.seed() % 2 == 0) change_storage(*this, world.seed(), !redefines_table);
   world.run_for(lasts);
 }
 
@@ -208,6 +212,21 @@ void ClusterRun::calm(const std::function<bool()>& idle) {
   if (world.failed()) return;
   cluster.await_health(kRecoveryLimit);
   world.run_for(kSecond);  // the last commit points travel
+  if (cluster.settings().disk_tables && !world.failed()) damage_data_files();
+}
+
+// Of one node whose peers have its rows, so that the checks which follow read through repairs.
+void ClusterRun::damage_data_files() {
+  const sim::ClusterSettings& s = cluster.settings();
+  if (s.diskless) return;
+  const auto c = cluster.newest();
+  const meta::Group* group = c->group(c->node(1)->group);
+  for (NodeId id = 1; id <= cluster.data_nodes(); id++) {
+    for (WorkerId w = 0; w < s.workers_of(id); w++) cluster.data_files(id, w).set_read_faults(0);
+  }
+  if (group == nullptr || group->members.size() < 2 || c->running_job() != nullptr || world.seed() % 3 != 0) return;
+  Prng where(world.seed());
+  for (WorkerId w = 0; w < s.workers_of(1); w++) cluster.data_files(1, w).damage(where, 0.2);
 }
 
 std::map<std::uint64_t, std::string> ClusterRun::scan_all(const TestTable& t) {
@@ -224,7 +243,10 @@ std::map<std::uint64_t, std::string> ClusterRun::scan_all(const TestTable& t) {
 Verdict ClusterRun::verdict(const std::string& note) {
   const sim::ClusterSettings& s = cluster.settings();
   const std::string shape = std::to_string(s.replicas) + " replicas, " + std::to_string(s.workers) + " workers, " +
-                            std::to_string(s.management) + " servers, " + (s.diskless ? "diskless" : "disks");
+                            std::to_string(s.management) + " servers, " +
+                            (s.diskless      ? "diskless"
+                             : s.disk_tables ? "disk tables"
+                                             : "disks");
   Verdict v = verdict_of(world, shape + ", " + std::to_string(s.groups) + " groups, " +
                                     std::to_string(changer.changes()) + " changes of replicas; " + note + "; " +
                                     (nemesis ? nemesis->profile() : std::string("no faults")));

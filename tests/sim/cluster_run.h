@@ -55,6 +55,7 @@ struct ClusterRun {
   std::unique_ptr<sim::Nemesis> nemesis;
   ReplicaChanger changer{world, cluster};  // works during the faults, if the seed draws it
   bool quiet = false;                      // actors begin nothing any more
+  bool redefines_table = false;            // so nobody else may
 
   explicit ClusterRun(std::uint64_t seed);  // draws settings
   ClusterRun(std::uint64_t seed, const sim::ClusterSettings& settings);
@@ -75,6 +76,9 @@ struct ClusterRun {
   std::map<std::uint64_t, std::string> scan_all() { return scan_all(table); }
   std::map<std::uint64_t, std::string> scan_all(const TestTable& t);
   Verdict verdict(const std::string& note);
+
+ private:
+  void damage_data_files();
 };
 
 // Draws the length of phase one.

@@ -41,10 +41,11 @@ std::map<std::string, std::uint64_t> shapes;
 std::uint64_t running_seed = 0;
 
 int usage() {
-  std::fprintf(stderr,
-               "usage: ndb-sim [--workload W|all] [--first-seed S] [--seeds N | --minutes M] [--verbose]\n"
-               "               [--nodes N] [--check-hash] [--keep-going] [--shapes] [--probes] [--trace FILE]\n"
-               "workloads:\n");
+  std::fprintf(
+      stderr,
+      "usage: ndb-sim [--workload W|all] [--first-seed S] [--seeds N | --minutes M] [--verbose]\n"
+      "               [--nodes N] [--disk] [--check-hash] [--keep-going] [--shapes] [--probes] [--trace FILE]\n"
+      "workloads:\n");
   for (const Workload& w : workloads()) std::fprintf(stderr, "  %-10s %s\n", w.name, w.law);
   return 2;
 }
@@ -74,6 +75,8 @@ bool parse(int argc, char** argv, Arguments* a) {
       a->minutes = std::strtod(value.c_str(), &end);
     else if (arg == "--trace")
       write_traces_to(value), end = value.data() + value.size();
+    else if (arg == "--disk")
+      disk_tables_wanted = true;
     else if (arg == "--verbose")
       a->verbose = true;
     else if (arg == "--check-hash")
@@ -96,7 +99,7 @@ void print_replay() {
   std::printf("replay: ndb-sim --workload %s --first-seed %llu --seeds 1 --verbose", running_workload,
               static_cast<unsigned long long>(running_seed));
   if (data_nodes_wanted != 0) std::printf(" --nodes %u", data_nodes_wanted);
-  std::putchar('\n');
+  std::puts(disk_tables_wanted ? " --disk" : "");
 }
 
 // A failed check or a crash: say which seed it was, then die of it.

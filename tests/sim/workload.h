@@ -28,6 +28,7 @@ struct Workload {
 const std::vector<Workload>& workloads();
 inline bool draws_names = false;  // some seeds get a key with a collation (TestTable); stories keep the plain table
 inline bool draws_replica_changes = false;   // some seeds add and remove replicas (ReplicaChanger); stories do not
+inline bool disk_tables_wanted = false;      // --disk; else one seed in four has them
 inline std::uint32_t data_nodes_wanted = 0;  // --nodes; 0 = each seed draws them
 
 // The world that a run works in at the moment, for the last words of a failed check.

@@ -1,0 +1,73 @@
+#include "disk/read_ring.h"
+
+#include <liburing.h>
+#include <pthread.h>
+#include <sys/eventfd.h>
+
+#include <cerrno>
+
+namespace ndb::os {
+
+ReadRing::ReadRing() : ended_(::eventfd(0, EFD_CLOEXEC)) {}
+
+std::unique_ptr<ReadRing> ReadRing::open(std::function<void()> wake) {
+  std::unique_ptr<ReadRing> r(new ReadRing);
+  auto ring = std::make_unique<io_uring>();
+  if (!r->ended_ || ::io_uring_queue_init(kReadsMax, ring.get(), 0) != 0) return nullptr;
+  r->ring_ = std::move(ring);
+  // Kernels before 5.7 have neither this feature nor, for the most part, plain reads.
+  if ((r->ring_->features & IORING_FEAT_FAST_POLL) == 0) return nullptr;
+  if (::io_uring_register_eventfd(r->ring_.get(), r->ended_.get()) != 0) return nullptr;
+  r->wake_ = std::move(wake);
+  r->thread_ = std::thread([self = r.get()] {
+    for (eventfd_t count = 0; !self->ending_;) {
+      if (::eventfd_read(self->ended_.get(), &count) == 0 && !self->ending_) self->wake_();
+    }
+  });
+  ::pthread_setname_np(r->thread_.native_handle(), "ndb-data-ring");
+  return r;
+}
+
+ReadRing::~ReadRing() {
+  if (thread_.joinable()) {
+    ending_ = true;
+    ::eventfd_write(ended_.get(), 1);
+    thread_.join();
+  }
+  if (ring_ == nullptr) return;
+  for (under_way_ -= ::io_uring_sq_ready(ring_.get()); under_way_ > 0;) {  // the kernel writes to their buffers
+    io_uring_cqe* cqe = nullptr;
+    const int status = ::io_uring_wait_cqe(ring_.get(), &cqe);
+    if (status == -EINTR) continue;
+    if (status != 0) break;
+    ::io_uring_cqe_seen(ring_.get(), cqe);
+    under_way_--;
+  }
+  ::io_uring_queue_exit(ring_.get());
+}
+
+bool ReadRing::read(int fd, char* to, std::size_t bytes, std::uint64_t offset, void* request) {
+  io_uring_sqe* sqe = under_way_ < kReadsMax ? ::io_uring_get_sqe(ring_.get()) : nullptr;
+  if (sqe == nullptr) return false;
+  ::io_uring_prep_read(sqe, fd, to, static_cast<unsigned>(bytes), offset);
+  ::io_uring_sqe_set_data(sqe, request);
+  under_way_++;
+  return true;
+}
+
+// What the kernel does not take now goes with the next call.
+void ReadRing::submit() {
+  if (::io_uring_sq_ready(ring_.get()) != 0) ::io_uring_submit(ring_.get());
+}
+
+void* ReadRing::take(int* result) {
+  io_uring_cqe* cqe = nullptr;
+  if (under_way_ == 0 || ::io_uring_peek_cqe(ring_.get(), &cqe) != 0) return nullptr;
+  void* request = ::io_uring_cqe_get_data(cqe);
+  *result = cqe->res;
+  ::io_uring_cqe_seen(ring_.get(), cqe);
+  under_way_--;
+  return request;
+}
+
+}  // namespace ndb::os
