@@ -18,6 +18,7 @@
 #include "base/probe.h"
 #include "client/scans.h"
 #include "store/scan_cursor.h"
+#include "wire/aggregation.h"
 #include "wire/columns.h"
 
 namespace ndb::client {
@@ -79,6 +80,7 @@ void Scans::restart_range(Scan& s) {
   s.heads.clear();
   s.strands.assign(s.cursors.size(), {});
   s.without_rows = s.strands.size();
+  restart_groups(s);
   if (s.merged.empty()) return;
   s.reread = KeySum{};
   if (++s.restarts > kRestartsMax) scan_failed(s, Error::scan_interrupted);
@@ -122,7 +124,7 @@ void Scans::ask_for_range(Scan& s, std::size_t strand, const Route& route, env::
   r.request = c.request;
   r.table = s.table;
   r.fragment = c.fragment;
-  r.batch_rows = s.options.batch_rows != 0 ? s.options.batch_rows : t.batch;
+  r.batch_rows = s.options.batch_rows != 0 || s.options.groups ? s.options.batch_rows : t.batch;
   r.view = context_.routing->view(s.table);
   r.index = o.index;
   r.filter_bytes = static_cast<std::uint32_t>(s.options.filter.size());
@@ -132,6 +134,7 @@ void Scans::ask_for_range(Scan& s, std::size_t strand, const Route& route, env::
   if (&first == &t.place || o.behind_first) flags |= wire::kRangeBehindFirst;
   if (&last != &t.place && o.behind_last) flags |= wire::kRangeBehindLast;
   if (s.projection) flags |= wire::kWithColumns;
+  if (s.options.groups) flags |= wire::kWithAggregates;
   r.flags = static_cast<std::uint8_t>(flags);
   r.cursor_use = use_of(s, c);
   r.scan_number = static_cast<std::uint8_t>(s.handle);
@@ -142,6 +145,7 @@ void Scans::ask_for_range(Scan& s, std::size_t strand, const Route& route, env::
   w.raw(first);
   w.raw(last);
   if (s.projection) wire::put_columns(w, s.column_bits);
+  put_aggregation(s, w);
   if (s.options.snapshot != 0) w.u64(s.options.snapshot);
   wire::end_message(w, at);
 }
@@ -165,6 +169,7 @@ void Scans::on_range_batch(Time now, Bytes body) {
     t.place = place;
   }
   s.scanned += head.scanned;
+  if (s.options.groups) return merge_groups(s, rows, head.scanned);
   const bool had_none = t.empty();
   t.rows.erase(0, t.at);
   t.rows.append(rows);

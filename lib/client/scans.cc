@@ -16,6 +16,7 @@
 #include "client/scans.h"
 #include "meta/features.h"
 #include "store/scan_cursor.h"
+#include "wire/aggregation.h"
 #include "wire/columns.h"
 
 namespace ndb::client {
@@ -66,6 +67,7 @@ void Scans::drop(ScanHandle h) {
 void Scans::close(ScanHandle h) {
   Scan& s = *scans_[h];
   s.used = false;
+  s.options.groups.reset();
   for (Cursor& c : s.cursors) release(s, c);
 }
 
@@ -201,11 +203,13 @@ void Scans::ask_for_batch(const Scan& s, const Cursor& c, const Route& route, en
   r.filter_bytes = static_cast<std::uint32_t>(s.options.filter.size());
   r.flags = s.options.count_only ? wire::kScanCountOnly : s.options.summary ? wire::kScanSummary : s.options.flags;
   if (s.projection) r.flags |= wire::kWithColumns;
+  if (s.options.groups) r.flags |= wire::kWithAggregates;
   r.cursor_use = use_of(s, c);
   r.scan_number = static_cast<std::uint8_t>(s.handle);
   w.put(r);
   w.raw(s.options.filter);
   if (s.projection) wire::put_columns(w, s.column_bits);
+  put_aggregation(s, w);
   if (s.options.snapshot != 0) w.u64(s.options.snapshot);
   wire::end_message(w, at);
 }
@@ -214,7 +218,7 @@ void Scans::ask_for_batch(const Scan& s, const Cursor& c, const Route& route, en
 void Scans::choose_columns(Scan& s) {
   std::vector<std::uint16_t> columns = std::exchange(s.options.columns, {});
   const bool has_rows = !s.options.count_only && !s.options.summary && s.options.flags != wire::kScanUncommitted;
-  if (!has_rows || context_.catalog->feature_level < meta::kLevelWithProjections) return;
+  if (!has_rows || s.options.groups || context_.catalog->feature_level < meta::kLevelWithProjections) return;
   const meta::Table& t = *context_.catalog->table(s.table);
   if (s.options.range) {
     for (const auto& part : t.ordered_index(s.options.range->index)->parts) columns.push_back(part.column);
@@ -251,10 +255,11 @@ void Scans::follow_rows(Scan& s) {
   }
   if (before && !moved) return;
   s.interrupted = s.interrupted || moved;
-  const bool sums = s.options.count_only || s.options.summary;
+  const bool sums = s.options.count_only || s.options.summary || s.options.groups;
   if (moved && sums) {  // it is unknown which rows were counted
     s.rows = 0;
     s.batches.clear();
+    restart_groups(s);
   } else if (moved) {
     NDB_PROBE("client.scan_follows_rows");
     s.past.push_back({before, std::vector<std::uint64_t>(before->fragments(s.table))});
@@ -336,6 +341,7 @@ void Scans::on_scan_batch(Time now, Bytes body) {
   s.scanned += head.scanned;
   if (s.options.count_only) s.rows += head.rows;
   body.remove_prefix(sizeof head);
+  if (s.options.groups) return merge_groups(s, body, head.scanned);
   if (!s.options.count_only && head.rows > 0 && unpack(s, &body)) keep_batch(s, body, head.rows);
   scans_ready_.push_back(h);
 }

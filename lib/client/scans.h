@@ -22,6 +22,10 @@
 #include "store/sort_order.h"
 #include "wire/messages.h"
 
+namespace ndb::store {
+class Groups;
+}
+
 namespace ndb::client {
 
 using ScanHandle = std::uint32_t;
@@ -52,6 +56,9 @@ struct ScanOptions {
   // The columns that the owner reads; none = all. Data nodes may leave out the others, whose values then mean nothing.
   // Those of the primary key and of the range's index always come.
   std::vector<std::uint16_t> columns{};
+  // Set by aggregate() (aggregate.h): the data nodes aggregate the rows, and the scan merges their groups into these,
+  // which are complete when it has finished. It returns only an empty row now and then, so that its owner can stop.
+  std::shared_ptr<store::Groups> groups{};
 };
 
 class Scans {
@@ -173,6 +180,10 @@ class Scans {
   static void keep_batch(Scan& s, Bytes rows, std::uint32_t count);
   static void scan_failed(Scan& s, Error e);
   void scan_pauses(Scan& s, Time now, Error e);
+  // --- scans_groups.cc
+  static void put_aggregation(const Scan& s, Writer& w);
+  void merge_groups(Scan& s, Bytes groups, std::uint32_t scanned);
+  static void restart_groups(Scan& s);
   // --- ranges.cc
   std::shared_ptr<const Ordering> ordering(TableId table, std::uint64_t index);
   void follow_range(Scan& s);

@@ -1,5 +1,5 @@
 // The workload `scan`: one writer moves indexed values, deletes rows and inserts them again, while slow readers scan
-// the table and ranges of its index, with filters, limits and counts. Nodes fail and rows move. The rows are wide in
+// the table and ranges of its index, with filters, limits, counts and aggregates. Nodes fail and rows move. The rows are wide in
 // some seeds, and change their width now and then, so that old versions run out of memory and pages are compacted.
 //
 // Law: a scan gives no row twice, a range gives its rows in order, and what it gives of each fragment is what the
@@ -12,6 +12,7 @@
 #include "management.h"
 #include "snapshot_reader.h"
 #include "store/filter.h"
+#include "store/groups.h"
 
 namespace ndb::simtest {
 namespace {
@@ -151,8 +152,9 @@ class JudgedScan {
       store::FilterWriter filter;
       options.filter = filter.compare(1, store::Compare::lt, store::Value::of_uint(below_)).view();
     }
+    if (prng.chance(0.3)) aggregate_each_row(prng);
     if (prng.chance(0.4)) {
-      options.count_only = prng.chance(0.3);
+      options.count_only = !options.groups && prng.chance(0.3);
       return;
     }
     client::RangeOptions& r = options.range.emplace();
@@ -161,7 +163,7 @@ class JudgedScan {
     if (prng.chance(0.5)) order_.append(0, store::Value::of_uint(prng.below(kScanValues)), &r.first);
     if (prng.chance(0.5)) order_.append(0, store::Value::of_uint(prng.below(kScanValues)), &r.last);
     if (!r.last.empty() && r.first > r.last) std::swap(r.first, r.last);
-    if (prng.chance(0.2)) r.wanted = static_cast<std::uint32_t>(prng.between(1, 50));
+    if (prng.chance(0.2) && !options.groups) r.wanted = static_cast<std::uint32_t>(prng.between(1, 50));
   }
   client::ScanOptions options;
 
@@ -170,8 +172,24 @@ class JudgedScan {
     if (!given_.emplace(table_.id_of(image), image).second) return "gave a row twice";
     if (!matches(image)) return "gave a row that it did not ask for";
     const std::string before = std::exchange(last_key_, key(image));
-    const bool in_order = !options.range || before.empty() || (last_key_ < before) == options.range->descending;
+    const bool in_order =
+        !options.range || options.groups || before.empty() || (last_key_ < before) == options.range->descending;
     return in_order ? "" : "gave a row out of order";
+  }
+  // After the last answer: each group has to be one row.
+  std::string take_groups() {
+    std::string wrong, scratch;
+    const store::Groups& groups = *options.groups;
+    for (std::size_t g = 0; g < groups.size() && wrong.empty(); g++) {
+      if (groups.aggregate(0).count(g) != 1) return "aggregated a row twice";
+      std::vector<store::Value> row{groups.key(g, 0),
+                                    store::Value::of_int(*groups.aggregate(0).exact_sum(g).to_int64()),
+                                    groups.aggregate(1).extreme(g, &scratch)};
+      if (table_.has_names()) row.push_back(groups.key(g, 1));
+      ndb::Writer image;
+      wrong = shape_.encode(row, image) == Error::ok ? take(image.view()) : "gave a group that is no row";
+    }
+    return wrong;
   }
   // True: it has the rows that it wanted, and is judged as a range that ends with the last one.
   bool stop_at_limit() {
@@ -220,6 +238,13 @@ class JudgedScan {
     }
   };
 
+  // No owner slows such a scan down, so small batches let it meet faults.
+  void aggregate_each_row(Prng& prng) {
+    store::Aggregation by_id{{0}, {{store::Function::sum, 1}, {store::Function::max, 2}}};
+    if (table_.has_names()) by_id.group_by.push_back(TestTable::kName);
+    options.groups = std::make_shared<store::Groups>(shape_, by_id);
+    options.batch_rows = static_cast<std::uint16_t>(prng.chance(0.8) ? 1 : 0);
+  }
   void add(Tally& t, std::uint64_t id, Bytes image, int sign) const {
     if (history_.doubtful.contains(id)) return;
     const Bytes expected = !image.empty() && matches(image) ? image : Bytes{};
@@ -301,6 +326,7 @@ class ScanJudge : public sim::Actor {
         !scans.was_interrupted(handle_) && m.catalog()->table(run_.table.id())->distribution.view == view_;
     (whole ? counts_.whole : counts_.interrupted)++;
     judged_ = true;
+    if (scan_->options.groups) check(scan_->take_groups());
     check(scan_->judge(whole ? &places_ : nullptr, scans.rows(handle_)));
     close(scans);
   }
