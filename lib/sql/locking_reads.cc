@@ -4,8 +4,6 @@
 
 namespace ndb::sql {
 
-namespace {
-
 bool in_write_transaction(const Session::State& s) {
   if (sqlite3_get_autocommit(s.db) != 0 || s.only_locks) return false;
   if (s.joined) return true;
@@ -13,6 +11,8 @@ bool in_write_transaction(const Session::State& s) {
   const auto writes = [&](const char* schema) { return sqlite3_txn_state(s.db, schema) == SQLITE_TXN_WRITE; };
   return (writes("main") || sqlite3_db_readonly(s.db, "main") == 1) && (!s.embedded || writes("temp"));
 }
+
+namespace {
 
 // SQLite reports COMMIT and ROLLBACK only to tables that a statement has set out to change.
 Failure join_transaction(VirtualTable& t) {

@@ -8,6 +8,8 @@
 
 namespace ndb::sql {
 
+bool in_write_transaction(const Session::State& s);
+
 // Whether a cursor that starts now has to lock its rows. If so, the cluster's transaction is open afterwards, and
 // SQLite will report the end of its own. A table that this client may only read is never locked.
 Result<bool> prepare_locking_read(VirtualTable& t);

@@ -267,6 +267,7 @@ Failure Session::run(std::string statement, Sink& sink, bool* gave_rows) {
     follow_catalog(s);
     f = prepared.emplace(s).prepare(statement);
   }
+  if (!f && !*clause && settings_.pushes_aggregates()) f = prepared->push_aggregates();
   if (f) return f;
   s.locking_clause = *clause;
   s.reading_only = prepared->read_only();

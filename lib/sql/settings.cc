@@ -8,6 +8,7 @@ namespace ndb::sql {
 
 namespace {
 
+constexpr const char* kAggregatePushdown = "ndb_aggregate_pushdown";
 constexpr const char* kSettingsWithoutEffect[] = {"character_set_client",
                                                   "character_set_connection",
                                                   "character_set_results",
@@ -35,8 +36,12 @@ std::optional<Failure> Settings::run(const std::string& statement, bool commente
   TokenReader w(statement);
   w.take("SET");
   bool next = *checks;
+  const bool pushed = pushes_aggregates_;
   for (const std::string& assignment : w.list()) {
-    if (Failure f = assign(TokenReader(assignment), commented, &next, sink)) return f;
+    if (Failure f = assign(TokenReader(assignment), commented, &next, sink)) {
+      pushes_aggregates_ = pushed;
+      return f;
+    }
   }
   *checks = next;
   return Failure{};
@@ -51,13 +56,14 @@ Failure Settings::assign(TokenReader w, bool commented, bool* checks, Sink& sink
   const bool assigns = w.take("=") || w.take({":", "="});
   if (assigns && name.starts_with('@')) {
     variables_[name] = value_of(w, *checks);
-  } else if (assigns && name == "foreign_key_checks") {
+  } else if (assigns && (name == "foreign_key_checks" || name == kAggregatePushdown)) {
     const auto on = value_of(w, *checks);
-    if (!on) return {Error::bad_definition, "foreign_key_checks is 0 or 1, not '" + w.rest() + "'"};
-    *checks = *on;
+    if (!on) return {Error::bad_definition, name + " is 0 or 1, not '" + w.rest() + "'"};
+    (name == kAggregatePushdown ? pushes_aggregates_ : *checks) = *on;
   } else if (!commented) {
     if (!assigns || std::ranges::count(kSettingsWithoutEffect, name) == 0)
-      return {Error::bad_definition, "'" + name + "' cannot be set; the only setting is foreign_key_checks"};
+      return {Error::bad_definition,
+              "'" + name + "' cannot be set; the settings are foreign_key_checks and " + kAggregatePushdown};
     sink.warning("SET " + name + " has no effect");
   }
   return {};
@@ -72,6 +78,7 @@ std::optional<bool> Settings::value_of(TokenReader w, bool checks) const {
   if (w.is("@")) {
     const std::string name = take_variable(w);
     if (name == "foreign_key_checks") return checks;
+    if (name == kAggregatePushdown) return pushes_aggregates_;
     return variables_.contains(name) ? variables_.at(name) : std::nullopt;
   }
   const std::string word = lowered(unquoted(w.rest()));

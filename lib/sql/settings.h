@@ -1,6 +1,7 @@
 // SET, as it surrounds the tables and rows in scripts for MySQL.
 //
-// Only foreign_key_checks has an effect. Variables of the user (@name) can save and restore it.
+// Only foreign_key_checks and ndb_aggregate_pushdown have an effect. Variables of the user (@name) can save and restore
+// them.
 #pragma once
 #include <map>
 #include <optional>
@@ -17,12 +18,14 @@ class Settings {
  public:
   // Nothing: another kind of statement. `commented`: it stood in /*! .. */, so unknown settings are passed over.
   std::optional<Failure> run(const std::string& statement, bool commented, bool* foreign_key_checks, Sink& sink);
+  bool pushes_aggregates() const { return pushes_aggregates_; }
 
  private:
   Failure assign(TokenReader w, bool commented, bool* foreign_key_checks, Sink& sink);
   std::optional<bool> value_of(TokenReader w, bool foreign_key_checks) const;
 
   std::map<std::string, std::optional<bool>> variables_;  // nothing: it holds something else
+  bool pushes_aggregates_ = true;
 };
 
 }  // namespace ndb::sql

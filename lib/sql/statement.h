@@ -1,6 +1,9 @@
 // One statement, prepared by SQLite: translated (translate.h) if it touches exact columns, whose values it returns as
 // text.
 #pragma once
+#include <list>
+
+#include "sql/group_table.h"
 #include "sql/state.h"
 #include "sql/translate.h"
 
@@ -18,6 +21,8 @@ class Statement {
   Statement& operator=(const Statement&) = delete;
 
   Failure prepare(const std::string& sql);
+  // After prepare(): lets the data nodes compute the aggregates that they can (statement_aggregates.cc).
+  Failure push_aggregates();
   bool read_only() const { return sqlite3_stmt_readonly(stmt_) != 0; }
   const std::vector<std::string>& columns() const { return columns_; }  // their names
   ValueType type(std::size_t column) const { return column < types_.size() ? types_[column] : ValueType{}; }
@@ -41,6 +46,7 @@ class Statement {
   bool misread_ = false;
   std::vector<Cell> cells_;
   std::vector<std::string> texts_;  // of exact values
+  std::list<GroupTable> groups_;
 };
 
 }  // namespace ndb::sql

@@ -146,6 +146,8 @@ def mixed_statement():
         lambda: f"SELECT quote(x.id) || ' ' || quote(y.{names[0]}) AS e FROM {other} y {join} {table} x ON {mixed_condition(names)}",
         lambda: f"SELECT y.{names[0]} || quote((SELECT {order.split()[0]} FROM m2 x WHERE {mixed_condition(names)} "
                 f"ORDER BY {order} LIMIT 1)) AS e FROM {other} y",
+        lambda: f"SELECT count(*) || ' ' || quote(sum(x.n)) || ' ' || quote(max(x.{pick('shnrb')})) AS e "
+                f"FROM {table} x WHERE {mixed_condition([])} {pick(['', 'GROUP BY x.' + pick('shnrb')])}",
         lambda: f"{pick(['DELETE FROM {} AS x', 'UPDATE {} AS x SET t = h']).format(table)} WHERE {mixed_condition([])}",
     ])()
 
@@ -189,8 +191,10 @@ def compare_mixed(local, cluster, statements):
             expected = answer(local)
             # ndb_sql() lacks the program's parameters and collations, and has its own rules for times.
             if not local.in_transaction and not any(word in statement for word in (":p", "by_length", ".w")):
-                found = cluster.execute("SELECT ndb_sql(?)", (f"SELECT json_group_array(e) FROM ({statement})",)).fetchone()[0]
-                assert sorted((e,) for e in json.loads(found)) == expected[0], f"ndb_sql(): {found:.500} instead of {str(expected):.500}"
+                for pushdown in (0, 1) if "count(*)" in statement else (1,):
+                    script = f"SET ndb_aggregate_pushdown = {pushdown}; SELECT json_group_array(e) FROM ({statement})"
+                    found = cluster.execute("SELECT ndb_sql(?)", (script,)).fetchone()[0]
+                    assert sorted((e,) for e in json.loads(found)) == expected[0], f"ndb_sql(): {found:.500} instead of {str(expected):.500}"
             found = answer(cluster)
             assert found == expected, f"{str(found):.500} instead of {str(expected):.500}"
         except (AssertionError, sqlite3.Error) as e:

@@ -228,6 +228,8 @@ def select(g, rows):
 
 def group(g, rows):
     key, x, t, p = g.number(1), g.number(2), g.column("time"), g.predicate(1)
+    if g.random.random() < 0.5:  # the data nodes aggregate only columns
+        key, x = g.column("whole", "decimal"), g.column("whole", "decimal")
     groups = {}
     for r in rows:
         if p.value(r):
@@ -289,7 +291,11 @@ def main():
               (f"INSERT INTO x VALUES {values}", None)]
     while len(script) < wanted:
         try:
-            script.append(g.random.choice([select, select, group, group, distinct, join, update])(g, rows))
+            kind = g.random.choice([select, select, group, group, distinct, join, update])
+            statement = kind(g, rows)
+            script.append(statement)
+            if kind is group:
+                script.append((f"SET ndb_aggregate_pushdown = 0; {statement[0]}; SET ndb_aggregate_pushdown = 1", statement[1]))
         except (TooLong, decimal.InvalidOperation):
             pass
     text = ";\n".join(sql for sql, _ in script) + ";\n"
