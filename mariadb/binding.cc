@@ -1,5 +1,7 @@
 #include "binding.h"
 
+#include "errors.h"
+
 #include "client/filled_columns.h"
 #include "client/side_table.h"
 #include "connections.h"
@@ -10,10 +12,6 @@ namespace {
 constexpr uint kFieldsInWord = 8 * sizeof(my_bitmap_map);
 
 bool is_key_field(const Field& field, uint key) { return key != MAX_KEY && (field.flags & PART_KEY_FLAG) != 0; }
-
-Failure has_no_such_value(const Field& field, const char* who) {
-  return {Error::value_out_of_range, fmt::format("{} cannot hold the value of column '{}'", who, field.field_name.str)};
-}
 
 bool is_in_ordered_index(const meta::Table& t, std::uint16_t column) {
   return std::ranges::any_of(t.ordered, [&](const meta::OrderedIndex& i) {

@@ -13,4 +13,8 @@ int report(THD* thd, const Failure& failure);
 // The same for a change of a definition. It has no row to blame, so the conflicts of its job are errors of their own.
 int report_change(THD* thd, const Failure& failure);
 
+inline Failure has_no_such_value(const Field& field, const char* who) {
+  return {Error::value_out_of_range, fmt::format("{} cannot hold the value of column '{}'", who, field.field_name.str)};
+}
+
 }  // namespace ndb::mariadb

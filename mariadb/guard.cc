@@ -73,6 +73,7 @@ void fail_statement(const std::exception& fault) noexcept {
 
 void guard_engine(handlerton* engine) {
   guard_calls_about_tables<Engine::tables>(engine);
+  guard_call<Engine::tables, &handlerton::create_group_by, nullptr>(engine);
   guard_call<Engine::tables, &handlerton::discover_table_names, 1>(engine);
   guard_call<Engine::tables, &handlerton::start_consistent_snapshot, 1>(engine);
   guard_call<Engine::tables, &handlerton::prepare, kReported>(engine);

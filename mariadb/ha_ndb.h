@@ -100,6 +100,9 @@ class ha_ndb : public ::handler, private Participant {
   bool inplace_alter_table(TABLE* altered, Alter_inplace_info* info) override;
   bool commit_inplace_alter_table(TABLE* altered, Alter_inplace_info* info, bool commit) override;
 
+  // ---- group_handler.cc
+  const Binding* binding_without_locks() const;  // null: the statement locks the rows that it reads
+
   // ---- ha_partitions.cc
   bool check_if_updates_are_ignored(const char* statement) const override;
   int repair(THD* thd, HA_CHECK_OPT*) override;

@@ -2,6 +2,7 @@
 #include "connections.h"
 #include "discovery.h"
 #include "errors.h"
+#include "group_handler.h"
 #include "guarded_handler.h"
 #include "ha_ndb.h"
 #include "info_engine.h"
@@ -49,6 +50,7 @@ void set_calls(handlerton* engine) {
     if (is_temporary_table(share)) return new_temporary_handler(h, share, root);
     return new (root) GuardedHandler(h, share);
   };
+  engine->create_group_by = create_group_handler;
   set_transaction_calls(engine);
   engine->drop_table = [](handlerton* h, const char* path) {
     return is_temporary_path(path) ? drop_temporary_table(path) : drop_table(h, path);

@@ -16,5 +16,6 @@ Time definition_lease();
 bool durable(THD* thd);
 Time lock_wait_timeout(THD* thd);
 bool pushes_conditions(THD* thd);
+bool pushes_aggregates(THD* thd);
 
 }  // namespace ndb::mariadb::settings

@@ -26,6 +26,7 @@ class Statistics {
 // What SHOW STATUS counts beside the connections' own figures.
 struct Counters {
   std::atomic<std::uint64_t> scans{0}, pushed_conditions{0}, batched_reads{0}, repeated_statements{0};
+  std::atomic<std::uint64_t> pushed_aggregates{0};
 };
 inline Counters counters;
 

@@ -23,6 +23,7 @@ std::vector<std::pair<const char*, std::uint64_t>> status_figures() {
           {"connected", connections().in_contact() ? 1 : 0},
           {"connections", pool.size()},
           {"links_lost", sum.links_lost},
+          {"pushed_aggregates", counters.pushed_aggregates},
           {"pushed_conditions", counters.pushed_conditions},
           {"repeated_requests", sum.retries},
           {"repeated_statements", counters.repeated_statements},

@@ -1,0 +1,167 @@
+#include "group_query.h"
+
+#include "client/range_of_filter.h"
+#include "pushdown.h"
+#include "settings.h"
+#include "store/calendar.h"
+
+namespace ndb::mariadb {
+namespace {
+
+using client::Function;
+
+bool is_plain(const JOIN& join, const Query& query) {
+  const SELECT_LEX& select = *join.select_lex;
+  const Item_subselect* subquery = join.unit->item;
+  LEX& statement = *join.thd->lex;
+  return !query.distinct && (select.options & SELECT_DISTINCT) == 0 && (join.select_options & OPTION_FOUND_ROWS) == 0 &&
+         join.table_count == 1 && join.rollup.state == ROLLUP::STATE_NONE && select.window_funcs.elements == 0 &&
+         !query.limit->is_with_ties() && (select.uncacheable & ~UNCACHEABLE_EXPLAIN) == 0 &&
+         (subquery == nullptr || join.unit->item->substype() == Item_subselect::SINGLEROW_SUBS) &&
+         !statement.with_rownum && statement.set_var_list.is_empty() && statement.limit_rows_examined == nullptr &&
+         (query.having == nullptr || !query.having->with_subquery());
+}
+
+// Whether the cluster compares the values as MariaDB does. Only `ordered` needs more than equality.
+bool compares_alike(const Binding::BoundField& f, bool ordered) {
+  const meta::Column& column = f.codec.column();
+  switch (f.codec.form()) {
+    case Form::bit:
+    case Form::blob:
+      return false;
+    case Form::enumeration:
+    case Form::set:
+      return !ordered && !is_long(column.type);
+    case Form::raw:
+      return f.field->type_handler() == &type_handler_string;  // not a UUID or an address
+    case Form::padded:
+    case Form::varying:
+      return column.collation == meta::Collation::none
+                 ? f.field->charset() == &my_charset_bin
+                 : view_of(f.field->charset()->coll_name) == name_of(column.collation);
+    default:
+      return true;
+  }
+}
+
+// MariaDB leaves room for 22 more digits in a sum, and cuts off what then exceeds 65.
+bool sums_exactly(const Binding::BoundField& f) {
+  return f.codec.form() == Form::integer ||
+         (f.codec.form() == Form::decimal &&
+          f.codec.column().precision + DECIMAL_LONGLONG_DIGITS <= DECIMAL_MAX_PRECISION);
+}
+
+// Its functions return false if MariaDB has to read the rows.
+class GroupQueryReader {
+ public:
+  GroupQueryReader(TABLE& table, const Binding& binding) : table_(table), binding_(binding) {}
+
+  std::optional<GroupQuery> run(const Query& query) {
+    JOIN_TAB* tab = table_.reginfo.join_tab;
+    if (tab == nullptr || !is_plain(*tab->join, query) || !read_keys(query.group_by)) return {};
+    for (Item& item : items_of(*query.select)) {
+      if (!read_item(item)) return {};
+    }
+    if ((result_.keys.empty() && result_.sums.empty()) || aggregation_.check(binding_.table().shape())) return {};
+    result_.join = tab->join;
+    result_.order = query.order_by;
+    result_.options = {aggregation_.group_by, aggregation_.aggregates};
+    if (query.where != nullptr) {
+      if (!settings::pushes_conditions(tab->join->thd)) return {};
+      PushedCondition pushed = filter_for(query.where, table_, binding_);
+      if (!pushed.whole) return {};
+      result_.options.range = client::range_of_filter(binding_.table(), pushed.filter);
+      result_.options.filter = std::move(pushed.filter);
+    }
+    if (rows_are_faster(*tab, query)) return {};
+    return std::move(result_);
+  }
+
+ private:
+  const Binding::BoundField* field_of(Item* item) const {
+    item = item->real_item();
+    if (item->type() != Item::FIELD_ITEM || item->used_tables() != table_.map) return nullptr;
+    const Field* field = static_cast<Item_field*>(item)->field;
+    return field->table == &table_ ? binding_.bound(*field) : nullptr;
+  }
+
+  bool read_keys(const ORDER* term) {
+    for (; term != nullptr; term = term->next) {
+      const Binding::BoundField* field = field_of(*term->item);
+      if (field == nullptr || !compares_alike(*field, false)) return false;
+      result_.keys.push_back(field);
+      aggregation_.group_by.push_back(field->column);
+    }
+    return true;
+  }
+
+  // MariaDB has split the expressions around aggregate functions, and lists their parts, too.
+  bool read_item(Item& item) {
+    if (item.with_subquery() || item.is_expensive() || (item.used_tables() & ~table_.map) != 0) return false;
+    if (item.const_item()) return true;
+    if (item.type() == Item::SUM_FUNC_ITEM) return read_sum(static_cast<Item_sum&>(item));
+    if (item.with_sum_func()) return true;
+    List<Item_field> fields;
+    item.walk(&Item::collect_item_field_processor, false, &fields);
+    return !fields.is_empty() && std::ranges::all_of(items_of(fields), [&](Item_field& f) {
+      return std::ranges::count(result_.keys, field_of(&f)) != 0;
+    });
+  }
+
+  bool read_sum(Item_sum& item) {
+    const Item_sum::Sumfunctype kind = item.sum_func();
+    const bool counts = kind == Item_sum::COUNT_FUNC, adds = kind == Item_sum::SUM_FUNC || kind == Item_sum::AVG_FUNC;
+    if (!counts && !adds && kind != Item_sum::MIN_FUNC && kind != Item_sum::MAX_FUNC) return false;
+    Item* argument = item.get_arg(0);
+    const Binding::BoundField* field = field_of(argument);
+    if (counts && argument->basic_const_item() && !argument->is_null()) {
+      result_.sums.push_back({&item, nullptr, aggregation_.add({Function::count_rows})});
+      return true;
+    }
+    if (field == nullptr || (!counts && !(adds ? sums_exactly(*field) : compares_alike(*field, true)))) return false;
+    const Function extreme = kind == Item_sum::MIN_FUNC ? Function::min : Function::max;
+    const Function function = counts ? Function::count : adds ? Function::sum : extreme;
+    result_.sums.push_back({&item, field, aggregation_.add({function, field->column})});
+    if (const Form form = field->codec.form(); function == extreme && (form == Form::date || form == Form::datetime)) {
+      result_.earliest.emplace_back(aggregation_.add({Function::min, field->column}),
+                                    store::kFirstDay * (form == Form::date ? 1 : store::kDayUs));
+    }
+    return true;
+  }
+
+  // Whether MariaDB's plan reads only a few rows: by keys that one range cannot stand for, or in order up to a LIMIT.
+  bool rows_are_faster(const JOIN_TAB& tab, const Query& query) const {
+    constexpr ha_rows kShareOfLists = 20;
+    const JOIN& join = *tab.join;
+    if (join.ordered_index_usage == JOIN::ordered_index_group_by && join.order == nullptr &&
+        !query.limit->is_unlimited())
+      return true;
+    const bool by_keys =
+        (tab.type != JT_ALL && tab.type != JT_NEXT) || (tab.select != nullptr && tab.select->quick != nullptr);
+    return by_keys && !result_.options.range &&
+           tab.found_records * kShareOfLists <= table_.stat_records() + kShareOfLists;
+  }
+
+  TABLE& table_;
+  const Binding& binding_;
+  store::Aggregation aggregation_;
+  GroupQuery result_;
+};
+
+}  // namespace
+
+bool GroupQuery::accepts(const client::Aggregates& groups) const {
+  std::string scratch;
+  for (const auto& [place, first] : earliest) {
+    for (std::size_t group = 0; group < groups.size(); group++) {
+      if (groups.extreme(group, place, &scratch).i < first) return false;
+    }
+  }
+  return true;
+}
+
+std::optional<GroupQuery> group_query(const Query& query, TABLE& table, const Binding& binding) {
+  return GroupQueryReader(table, binding).run(query);
+}
+
+}  // namespace ndb::mariadb
