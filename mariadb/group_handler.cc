@@ -42,7 +42,10 @@ class GroupHandler final : public group_by_handler {
   int next_row() override {
     return guarded([&] { return next_ < order_.size() ? fill(order_[next_++]) : HA_ERR_END_OF_FILE; }, kReported);
   }
-  int end_scan() override { return 0; }
+  int end_scan() override {
+    thd->limit_found_rows = query_.join->send_records;  // for FOUND_ROWS()
+    return 0;
+  }
   void print_error(int error, myf flags) override { source_.file->print_error(error, flags); }
 
  private:

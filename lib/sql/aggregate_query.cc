@@ -22,6 +22,7 @@ class AggregateRewriter {
 
   std::optional<AggregateQuery> run(sqlite3* db, std::size_t number) {
     read_groups();
+    if (!terms_.empty() && aggregation_.group_by.empty()) return {};  // the nodes would give a group even for no rows
     if (!read_results() || (parts_.groups.empty() && query_.edits.empty() && !query_.regroups)) return {};
     const auto where = where_filter(db, source_, parts_.where.part(1));
     if (!where || aggregation_.check(source_.table.shape()) || rows_are_faster(*where)) return {};

@@ -72,6 +72,7 @@ same_in_mariadb() {
   [[ $(in_sqlite "SET ndb_aggregate_pushdown = off; EXPLAIN QUERY PLAN SELECT sum(n) FROM t") != *aggregated* ]]
   [ "$(in_sqlite "SELECT * FROM (SELECT sum(n), avg(d) FROM t)" | tr '\t' ' ' | paste -sd ';')" = "sum(n) avg(d);11 0.175000" ]
   [ "$(value "SELECT count(*), sum(n) IS NULL, total(n), avg(d) IS NULL FROM t WHERE n > 9")" = "0 1 0.0 1" ]
+  [ "$(value "SELECT 5, count(*) FROM t WHERE n > 9 GROUP BY 1")" = "" ]
   [ "$(value "CREATE TABLE s AS SELECT g, sum(d) AS d FROM t WHERE g = 1 GROUP BY g; SELECT g, d FROM s")" = "1 0.35" ]
 }
 
@@ -103,6 +104,7 @@ same_in_mariadb() {
   pushes 1 "SELECT s, sum(n), avg(n) * 3 FROM t WHERE id > 1 GROUP BY s DESC" "B 2 6.0000;a 4 12.0000"
   pushes 2 "PREPARE q FROM 'SELECT sum(n) FROM t WHERE n > ?'; EXECUTE q USING 1; EXECUTE q USING 9" "6;NULL"
   pushes 0 "SELECT s, sum(n) FROM t GROUP BY s" "a 4;b 3"
+  pushes 1 "SELECT n, count(*) FROM t GROUP BY n LIMIT 1, 1; SELECT found_rows()" "2 1;2"
   pushes 0 "SELECT max(s) FROM t" b
   pushes 0 "SELECT max(day) FROM t" 2026-00-00
   pushes 0 "SELECT sum(r) FROM t" 2.5

@@ -295,7 +295,7 @@ def main():
             statement = kind(g, rows)
             script.append(statement)
             if kind is group:
-                script.append((f"SET ndb_aggregate_pushdown = 0; {statement[0]}; SET ndb_aggregate_pushdown = 1", statement[1]))
+                script += [("SET ndb_aggregate_pushdown = 0", None), statement, ("SET ndb_aggregate_pushdown = 1", None)]
         except (TooLong, decimal.InvalidOperation):
             pass
     text = ";\n".join(sql for sql, _ in script) + ";\n"
