@@ -28,7 +28,7 @@
         - name: Add the replicas that node groups lack
           ndb.cluster.replicas:
             connectstring: "{{ ndb_connectstring }}"
-            count: "{{ ndb_replicas }}"
+            count: "{{ hostvars[inventory_hostname].ndb_replicas | default(omit) }}"  # not the role's default
             data_nodes: "{{ ndb_data_nodes }}"
             leaving: "{{ ndb_remove_ids }}"
           register: ndb_members
@@ -41,13 +41,13 @@
         - name: Create node groups
           ndb.cluster.nodegroup:
             connectstring: "{{ ndb_connectstring }}"
-            nodes: "{{ free | slice(ndb_replicas | int) | map(attribute=item) | list }}"
+            nodes: "{{ free | slice(ndb_members.replicas) | map(attribute=item) | list }}"
           register: ndb_created
           loop: "{{ range(count | int) | list }}"
           vars:
             members: "{{ ndb_now.groups | map(attribute='members') | flatten + ndb_members.added + ndb_remove_ids }}"
             free: "{{ ndb_data_nodes | rejectattr('NodeId', 'in', members) | map(attribute='NodeId') | list }}"  # host by host
-            count: "{{ (free | length) // (ndb_replicas | int) }}"
+            count: "{{ (free | length) // ndb_members.replicas }}"
 
         - name: Spread all tables over the node groups
           ndb.cluster.reorg:

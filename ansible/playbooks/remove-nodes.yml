@@ -39,7 +39,7 @@
         - name: Remove replicas from the node groups that stay
           ndb.cluster.replicas:
             connectstring: "{{ ndb_connectstring }}"
-            count: "{{ ndb_replicas }}"
+            count: "{{ hostvars[inventory_hostname].ndb_replicas | default(omit) }}"  # not the role's default
             data_nodes: "{{ ndb_data_nodes }}"
             leaving: "{{ ndb_remove_ids }}"
             remove: true

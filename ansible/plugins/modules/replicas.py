@@ -3,8 +3,8 @@
 from collections.abc import Iterator
 from typing import Any
 
-from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.ndb.cluster.plugins.module_utils.tools import OPTIONS, Tools, listed
+from ansible.module_utils.basic import AnsibleModule  # type: ignore[import]
+from ansible_collections.ndb.cluster.plugins.module_utils.tools import OPTIONS, Tools, listed  # type: ignore[import]
 
 DOCUMENTATION = r"""
 module: replicas
@@ -14,9 +14,8 @@ description:
   - It waits until each new member is in sync, and until the machine of each removed one can be switched off.
 options:
   count:
-    description: How many members each node group is to have.
+    description: How many members each node group is to have. The default is the cluster's C(NoOfReplicas).
     type: int
-    required: true
   data_nodes:
     description:
       - The data nodes that the cluster is to have, each a dictionary with C(NodeId) and C(HostName).
@@ -48,6 +47,10 @@ EXAMPLES = r"""
 """
 
 RETURN = r"""
+replicas:
+  description: The number of replicas.
+  type: int
+  returned: always
 added:
   description: The ids of the nodes that have become members.
   type: list
@@ -61,7 +64,8 @@ removed:
 Groups = dict[int, list[int]]
 
 
-def additions(groups: Groups, hosts: dict[int, str], free: list[int], leaving: list[int], count: int) -> Iterator[tuple[int, int]]:
+def additions(groups: Groups, hosts: dict[int, str], free: list[int], leaving: list[int],
+              count: int) -> Iterator[tuple[int, int]]:
     """(group, node). A group gets a node on a host that it does not use yet, if there is one."""
     for group, members in groups.items():
         staying = [n for n in members if n not in leaving]
@@ -80,22 +84,25 @@ def surplus(members: list[int], nodes: dict[int, Any], wanted: list[int], count:
 
 def main() -> None:
     module = AnsibleModule(
-        argument_spec={"count": {"type": "int", "required": True},
+        argument_spec={"count": {"type": "int"},
                        "data_nodes": {"type": "list", "elements": "dict", "required": True},
                        "leaving": {"type": "list", "elements": "int", "default": []},
                        "remove": {"type": "bool", "default": False}, **OPTIONS},
         supports_check_mode=True)
     tools = Tools(module)
-    count, leaving, removes = (module.params[name] for name in ("count", "leaving", "remove"))
+    leaving, removes = module.params["leaving"], module.params["remove"]
     cluster = tools.run("ndb-mgm", "show")
+    count = cluster["replicas"] if module.params["count"] is None else module.params["count"]
+    if not 1 <= count <= 4:
+        module.fail_json(msg="the number of replicas is %d; it takes 1 to 4" % count)
     nodes = {n["id"]: n for n in cluster["nodes"]}
     wanted = [int(n["NodeId"]) for n in module.params["data_nodes"]]
-    hosts = {**{int(n["NodeId"]): n["HostName"] for n in module.params["data_nodes"]}, **{i: n["host"] for i, n in nodes.items()}}
+    hosts = {int(n["NodeId"]): n["HostName"] for n in module.params["data_nodes"]} | {i: n["host"] for i, n in nodes.items()}
     groups = {g["id"]: g["members"] for g in cluster["groups"] if not (removes and set(g["members"]) <= set(leaving))}
 
     def is_free(node: int) -> bool:
         if node not in nodes:
-            return bool(module.check_mode) and not removes  # the steps that configure and start it were left out
+            return bool(module.check_mode)  # the steps that configure and start it were left out
         return nodes[node]["group"] is None and not nodes[node]["disabled"] and (nodes[node]["connected"] or module.check_mode)
 
     added = list(additions(groups, hosts, [n for n in wanted if n not in leaving and is_free(n)], leaving, count))
@@ -117,7 +124,8 @@ def main() -> None:
             for group, node in changes:
                 tools.run("ndb-nodegroup", verb, group, "--node=%d" % node, "--wait")
     earlier = [i for i, n in nodes.items() if removes and not leaving and n.get("removed") and i not in [a for _, a in added]]
-    module.exit_json(changed=bool(added or removed) or cluster["replicas"] != count, added=[n for _, n in added],
+    module.exit_json(changed=bool(added or removed) or cluster["replicas"] != count, replicas=count,
+                     added=[n for _, n in added],
                      removed=[n for _, n in removed] + earlier)
 
 

@@ -11,7 +11,7 @@ ndb_package_files: []
 ndb_package_state: present
 
 # The configuration. The playbook change-config changes the parameters of a running cluster to these.
-ndb_replicas: 2  # add-nodes and remove-nodes follow a change
+ndb_replicas: 2  # add-nodes and remove-nodes follow it if the inventory sets it
 ndb_parameters: {}
 ndb_clients: 10  # how many programs can use the tables at the same time
 ndb_data_dir: /var/lib/ndb
