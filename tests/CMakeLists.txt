@@ -66,7 +66,7 @@ foreach(folder IN LISTS unit_folders)
 endforeach()
 
 # What workloads, scenarios and counts of instructions have in common.
-set(shared_sources sim/cluster_run.cc sim/follower.cc sim/keeper.cc sim/replica_changer.cc sim/verdict.cc)
+set(shared_sources sim/backups.cc sim/cluster_run.cc sim/follower.cc sim/keeper.cc sim/replica_changer.cc sim/verdict.cc)
 add_library(sim_runs STATIC ${shared_sources})
 target_include_directories(sim_runs PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(sim_runs PUBLIC ndb_sim)
