@@ -178,13 +178,26 @@ std::uint32_t fragments_on(const Catalog& c, const Group& g, Balance balance) {
 
 namespace {
 
-// Appends the fragments of one more group.
-Failure add_group(const Catalog& c, const Group& g, Balance balance, std::vector<GroupId>* groups) {
+// The fragments that a table gets on a further group. It may be older than NoOfReplicas, and each worker is to hold as
+// many of its rows as in the groups that it has.
+std::uint32_t further_fragments(const Catalog& c, const Table& t, const Group& g) {
+  const std::vector<GroupId>& has = t.distribution.groups;
+  const auto first = std::ranges::find_if(has, [](GroupId id) { return id != kNoGroup; });
+  const bool by_replicas = t.balance == Balance::rp_by_ldm || t.balance == Balance::rp_by_node;
+  if (c.feature_level < kLevelWithMemberChanges || !by_replicas || first == has.end())
+    return fragments_on(c, g, t.balance);
+  const Balance one_each = t.balance == Balance::rp_by_ldm ? Balance::ra_by_ldm : Balance::ra_by_node;
+  const std::uint32_t workers = fragments_on(c, *c.group(*first), one_each);
+  const auto there = static_cast<std::uint32_t>(std::ranges::count(has, *first));
+  return (there % (workers * c.replicas) == 0 ? there / workers : c.replicas) * fragments_on(c, g, one_each);
+}
+
+// Appends the `n` fragments of one more group.
+Failure add_group(const Catalog& c, const Group& g, std::uint32_t n, std::vector<GroupId>* groups) {
   if (c.primary(g.id, 0) == 0) {
     return {Error::not_ready, fmt::format("node group {} has no member in sync; start its nodes {} or drop the group",
                                           g.id, listed(g.members))};
   }
-  const std::uint32_t n = fragments_on(c, g, balance);
   if (groups->size() + n > limits::kFragmentsMax) {
     return {Error::too_many_fragments, fmt::format("a table takes at most {} fragments", limits::kFragmentsMax)};
   }
@@ -234,7 +247,7 @@ Result<Distribution> new_distribution(const Catalog& c, const Table& t, GroupId 
     if (!being_drained(c, id) && (only == kNoGroup || id == only)) allowed.push_back(id);
   }
   for (const GroupId id : groups_for(c, t, std::move(allowed))) {
-    if (auto f = add_group(c, *c.group(id), t.balance, &d.groups)) return f;
+    if (auto f = add_group(c, *c.group(id), fragments_on(c, *c.group(id), t.balance), &d.groups)) return f;
   }
   if (d.groups.empty()) {
     return Failure{Error::not_ready, "tables are being moved off all node groups; wait for that, or cancel it"};
@@ -335,7 +348,7 @@ Result<Distribution> planned_distribution(const Catalog& c, const Table& t, cons
   }
   for (const GroupId id : groups_for(c, t, std::move(allowed))) {
     if (contains(t.distribution.groups, id)) continue;
-    if (auto f = add_group(c, *c.group(id), t.balance, &d.groups)) return f;
+    if (auto f = add_group(c, *c.group(id), further_fragments(c, t, *c.group(id)), &d.groups)) return f;
   }
   const bool grows = d.groups.size() > old_n;
   if (!drains && !grows) return t.distribution;

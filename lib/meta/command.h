@@ -280,8 +280,8 @@ struct GrowTablespace {
   std::uint64_t from_bytes = 0, by_bytes = 0;
 };
 
-// Adds a member to a group or removes one (meta/members.h). Adding a leaving member, or removing an entering one, undoes
-// the earlier change. A removal is refused (would_lose_group) unless another member is in sync and stays.
+// Adds a member to a group or removes one (meta/members.h). Adding a leaving member, or removing an entering one,
+// undoes the earlier change. A removal is refused (would_lose_group) unless another member is in sync and stays.
 struct ChangeMembers {
   enum class Step : std::uint8_t { add = 1, remove, finish, undo } step = Step::add;
   GroupId group = 0;

@@ -119,6 +119,16 @@ TEST_CASE("primaries are spread over members and workers at every size, and frag
   for (const auto& [place, count] : of_new_table) CHECK(count == of_new_table.begin()->second);
 }
 
+TEST_CASE("a table that is older than NoOfReplicas spreads evenly over a further node group") {
+  const auto first = static_cast<NodeId>(GENERATE(1, 2));
+  MemberStory s(first, static_cast<std::uint8_t>(GENERATE(1, 2)));
+  s.configure(MemberStory::image(3));
+  s.ok(CreateGroups{{{5, 6, 7}}});
+  const auto planned = planned_distribution(s.c, *s.c.table("t"), {});
+  REQUIRE(planned.ok());
+  CHECK(std::ranges::count(planned->groups, 0U) == std::ranges::count(planned->groups, 1U));
+}
+
 TEST_CASE("a restart from disks does not take the files of a node that was never in sync in its group") {
   MemberStory s(1);
   s.ok(s.step(MemberStep::add, 2));
