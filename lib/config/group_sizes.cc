@@ -27,7 +27,11 @@ bool has_whole_groups(const Config& c) {
 bool changes_replicas(const Config& from, const Config& to) {
   if (from.stock) return false;
   const auto is_gone = [&](const Node& n) { return n.kind == Kind::ndbd && to.find(n.id) == nullptr; };
-  return replicas(from) != replicas(to) || !has_whole_groups(from) || std::ranges::any_of(from.nodes, is_gone);
+  const auto is_reserved = [&](const Node& n) {
+    return n.kind == Kind::ndbd && n.group != kNoGroup && from.find(n.id) == nullptr && is_inactive(to, n);
+  };
+  return std::ranges::any_of(to.nodes, is_reserved) || replicas(from) != replicas(to) || !has_whole_groups(from) ||
+         std::ranges::any_of(from.nodes, is_gone);
 }
 
 }  // namespace ndb::config
