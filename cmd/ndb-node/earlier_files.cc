@@ -1,6 +1,8 @@
 #include "earlier_files.h"
 
 #include "base/text.h"
+#include "cli/server_command.h"
+#include "disk/data_directory.h"
 #include "disk/file_disk.h"
 #include "disk/sqlite_log_read.h"
 #include "disk/sqlite_log_store.h"
@@ -189,6 +191,18 @@ Result<os::Fd> EarlierFiles::prepare(const std::string& about) {
   };
   if (Failure f = os::FileKey::prepare(directory_, settings_.encrypted_files, clear)) return f;
   return lock;
+}
+
+Failure EarlierFiles::prepare_data_files(const std::string& directory) const {
+  if (!os::exists(directory) || cli::real_path(directory) == cli::real_path(directory_)) return {};
+  const os::SetAside set({directory, is_worker_directory}, {});
+  if (!notice_.empty() || set.interrupted()) return set.move();
+  const auto workers = options_.initial ? os::worker_directories(directory) : std::vector<std::string>();
+  if (!workers) return workers.failure();
+  for (const std::string& worker : *workers) {
+    if (Failure f = os::DataDirectory::remove_files(fmt::format("{}/{}", directory, worker))) return f;
+  }
+  return {};
 }
 
 }  // namespace ndb::node_program

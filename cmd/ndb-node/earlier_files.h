@@ -27,6 +27,8 @@ class EarlierFiles {
   Failure check_contents() const;  // refuses the directory of another program
   // Locks the directory, with `about` in the lock file, and leaves it ready for the node's disks and its store.
   Result<os::Fd> prepare(const std::string& about);
+  // After that: data files that have a directory of their own are removed or set aside like the others.
+  Failure prepare_data_files(const std::string& directory) const;
   const std::string& notice() const { return notice_; }  // where files have gone; may be set after a failure, too
 
  private:

@@ -250,18 +250,16 @@ Failure Process::open_data_files() {
   if (settings.diskless) return {};
   const auto key = os::FileKey::of(dir);
   if (!key) return key.failure();
-  const bool apart = options.data_dir.empty() && settings.data_files_path != settings.file_system_path &&
-                     !settings.data_files_path.empty();
+  const bool apart = settings.data_files_path != settings.file_system_path;
+  if (Failure f = apart ? check_directory(settings.data_files_path) : Failure{}) return f;
   const std::string base = apart ? file_system_of(settings.data_files_path, id) : dir;
-  const auto earlier_workers = apart && options.initial ? os::worker_directories(base) : std::vector<std::string>();
-  for (const std::string& worker : *earlier_workers) {
-    if (Failure f = os::DataDirectory::remove_files(fmt::format("{}/{}", base, worker))) return f;
-  }
+  if (Failure f = apart ? earlier.prepare_data_files(base) : Failure{}) return f;
+  constexpr std::size_t kReadThreadsMin = 32;
   const char* ring = std::getenv("NDB_IO_URING");
   for (WorkerId w = 0; w < settings.workers(); w++) {
     auto files = os::DataDirectory::open({.directory = fmt::format("{}/w{}", base, w),
                                           .key = *key,
-                                          .read_threads = std::max<std::size_t>(settings.disk_threads, 1),
+                                          .read_threads = std::max<std::size_t>(settings.disk_threads, kReadThreadsMin),
                                           .uses_ring = ring == nullptr || std::string_view(ring) != "0",
                                           .wake = [this, w] { stored(store::DataFiles::wake_tag(w), 0); }});
     if (!files) return files.failure();

@@ -72,6 +72,7 @@ void prefer_own_cluster(NodeId id, const Options& o, Settings* settings) {
   settings->port = served.port;
   settings->data_dir = served.data_dir;
   settings->file_system_path = served.file_system_path;
+  settings->data_files_path = served.data_files_path;
   settings->backup_dir = served.backup_dir;
 }
 
@@ -90,6 +91,7 @@ Version version_in(const std::string& directory, NodeId id, std::uint64_t cluste
 void keep_last_path(NodeId id, const std::string& path, std::uint64_t generation, Settings* s) {
   if (path.empty() || path == s->file_system_path) return;
   if (version_in(path, id, s->cluster) <= version_in(s->file_system_path, id, s->cluster)) return;
+  if (s->data_files_path == s->file_system_path) s->data_files_path = path;
   s->file_system_path = path;
   s->generation = generation;
   s->keeps_layout = true;

@@ -10,6 +10,7 @@
 #include <cstring>
 #include <filesystem>
 #include <mutex>
+#include <tuple>
 
 #include "base/check.h"
 #include "base/text.h"
@@ -90,7 +91,7 @@ Result<std::shared_ptr<OpenDataFile>> create_data_file(const std::string& path, 
   int error = fits ? reserve_space(fd, bytes) : ENOSPC;
   if (error == 0 && (::ftruncate(fd, static_cast<off_t>(bytes)) != 0 || ::fsync(fd) != 0)) error = errno;
   if (error != 0) {
-    (void)((*file)->bytes == 0 ? ::unlink(path.c_str()) : ::ftruncate(fd, static_cast<off_t>((*file)->bytes)));
+    std::ignore = ((*file)->bytes == 0 ? ::unlink(path.c_str()) : ::ftruncate(fd, static_cast<off_t>((*file)->bytes)));
     return os_failure("reserve space for", path, error);
   }
   for (std::string up = directory; const int level : {0, 1, 2}) {  // it may have made two of them

@@ -170,6 +170,11 @@ bool ClusterRun::create_table(const std::string& name, bool unique) {
   std::string definition = draws_names && names.chance(0.3) ? TestTable::definition_with_names(name, unique, names)
                                                             : TestTable::definition(name, unique);
   if (cluster.settings().disk_tables) definition.insert(1, "\"on_disk\":true, ");
+  if (cluster.settings().disk_tables && indexes_value) {
+    meta::Table t = text::parse_table(definition)->table;
+    t.columns[1].storage = meta::Storage::memory;
+    definition = definition_json(t);
+  }
   const text::Answer r = ask("ndb create table", {}, std::move(definition));
   if (world.failed()) return false;
   if (!r.ok()) world.fail("create table: " + r.value("result"));

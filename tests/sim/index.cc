@@ -257,6 +257,7 @@ Verdict run_index(std::uint64_t seed) {
   Rows rows(run);
   rows.detours = true;
   Management management(run, Management::Kind::index);
+  run.indexes_value = run.redefines_table = true;
   std::vector<std::unique_ptr<Keeper>> keepers;
   SlowReader reader(rows, seed);
   const auto all_ready = [&run] {

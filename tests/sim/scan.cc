@@ -365,6 +365,7 @@ void compare_with_history(ClusterRun& run, const WriteHistory& history) {
 Verdict run_scan(std::uint64_t seed) {
   ClusterRun run(seed, growing_cluster(seed));
   Management management(run, Management::Kind::drain);
+  run.indexes_value = true;
   WriteHistory history;
   ScanCounts counts;
   ValueMover mover(run, history);
