@@ -62,8 +62,9 @@ rows() { ndb-sql --format=csv -e 'SELECT count(*) FROM t' | tail -n 1 | tr -d '\
   until_true lags
   freeze "$(cat "$DIR/feed.started")"
   run ndb-nodegroup remove 0 --node=1 --wait --timeout=2
+  why=$(ndb-mgm why) || true
   kill -CONT "$(cat "$DIR/feed.started")"
-  [[ $status -eq 7 && $(ndb-mgm why) == *"node 1 is leaving node group 0"* ]]
+  [[ $status -eq 7 && $why == *"node 1 is leaving node group 0"* ]]
   cat <&5 >/dev/null 3>&- &
   run ndb-nodegroup remove 0 --node=1 --wait
   kill "$(cat "$DIR/feed.started")"
