@@ -37,6 +37,9 @@ inline thread_local constinit Meter meter;
 inline void add(std::uint64_t units) noexcept { meter.units += units; }
 inline void add_bytes(std::uint64_t bytes) noexcept { add(bytes / 256); }  // copied, compared or summed
 
+// For rows that the store has counted, but with which their reader does much less than a unit stands for.
+inline void take_back(std::uint64_t units) noexcept { meter.units -= units; }
+
 // Before a step.
 inline std::uint64_t begin_step() noexcept {
   meter.most = "";

@@ -5,6 +5,19 @@
 
 namespace ndb::store {
 
+namespace {
+
+// Finds all of CursorRows::live. Only a table with columns on disk needs `add`, which costs several times as much.
+template <class Add>
+void add_live(const Fragment& rows, CursorRows& out, Add add) {
+  if (rows.cold() != nullptr) return void(std::ranges::for_each(out.live, add));
+  out.found.resize(out.live.size());
+  Cursor::Found* found = out.found.data();
+  for (const RowRef ref : out.live) (found++)->image = rows.row(ref)->view();
+}
+
+}  // namespace
+
 void Cursor::hold(VersionPool& pool) {
   NDB_CHECK(state_ == State::live);
   handle_ = rows_.add_reader(pool, *this, order_);
@@ -92,7 +105,7 @@ bool HashCursor::next(std::size_t rows_max, CursorRows& out) {
   HashRange hashes;
   std::uint64_t next = rows_.scan(from, out.live, rows_max, &hashes);
   if (versions == nullptr) {
-    for (const RowRef ref : out.live) add(ref, out);
+    add_live(rows_, out, [&](RowRef ref) { add(ref, out); });
   } else {
     NDB_PROBE("store.scan_reads_old_versions");
     out.old.clear();
@@ -141,7 +154,7 @@ bool RangeCursor::next(const Tree& tree, std::size_t rows_max, CursorRows& out) 
   if (const OldVersions* versions = changes()) {
     covered = merge(*versions, covered, rows_max, out);
   } else {
-    for (const RowRef ref : out.live) add(ref, out);
+    add_live(rows_, out, [&](RowRef ref) { add(ref, out); });
   }
   if (!end_part(out)) return false;
   at_end_ = covered.empty();

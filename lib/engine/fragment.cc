@@ -1,6 +1,7 @@
 #include "engine/fragment.h"
 
 #include <cstring>
+#include <span>
 
 #include "base/check.h"
 #include "base/hash.h"
@@ -63,10 +64,26 @@ std::unique_ptr<Fragment> Fragment::take_all() {
 // The committed rows of found_.
 void Fragment::append_committed(std::vector<RowRef>& out) const {
   work::add(found_.size() + 1);
-  for (const auto& e : found_) slab_.prefetch(e.ref);
-  for (const auto& e : found_) {
-    if (slab_.at(e.ref)->committed()) out.push_back(e.ref);
+  // The time goes into cache misses. A processor drops the prefetches that it has no room for, so they stay a few rows
+  // ahead of the loads. They take no line beyond a short row, and none that has only the row's sequence and lock.
+  constexpr std::size_t kAhead = 16;
+  constexpr std::uint32_t kFirst = offsetof(Row, bytes), kLine = 64;
+  const auto prefetch = [&](RowRef ref) {
+    const char* slot = reinterpret_cast<const char*>(slab_.at(ref));
+    prefetch_line(slot + kFirst);
+    prefetch_line(slot + std::min(slab_.slot_bytes(ref), kFirst + kLine) - 1);
+  };
+  const std::span<const HashIndex::Entry> found = found_;
+  std::size_t n = out.size();
+  out.resize(n + found.size());
+  RowRef* to = out.data();
+  for (const auto& e : found.first(std::min(kAhead, found.size()))) prefetch(e.ref);
+  for (std::size_t i = 0; i < found.size(); i++) {
+    if (i + kAhead < found.size()) prefetch(found[i + kAhead].ref);
+    to[n] = found[i].ref;
+    n += slab_.at(found[i].ref)->committed() ? 1u : 0u;
   }
+  out.resize(n);
 }
 
 std::uint64_t Fragment::scan(std::uint64_t cursor, std::vector<RowRef>& out, std::size_t rows_max, HashRange* covered) {

@@ -3,6 +3,7 @@
 #include "base/bits.h"
 
 #include <algorithm>
+#include <array>
 #include <cstring>
 #include <utility>
 
@@ -263,12 +264,20 @@ void HashIndex::try_join(std::uint32_t h) {
 }
 
 void HashIndex::collect(const Segment& s, const HashRange& hashes, std::vector<Entry>& out) {
+  // Without a branch: no processor predicts how many entries a line has.
+  std::array<Entry, kLines * kEntries> kept;
+  std::size_t n = 0;
+  const std::uint64_t from = hashes.from, width = hashes.to - std::min(hashes.to, from);
   for (const Line& b : s.line) {
-    for (unsigned m = b.used; m != 0; m &= m - 1) {
-      const int i = std::countr_zero(m);
-      if (b.hash[i] >= hashes.from && b.hash[i] < hashes.to) out.push_back({b.hash[i], b.ref[i]});
+    const unsigned used = b.used;
+#pragma GCC unroll 7
+    for (unsigned i = 0; i < kEntries; i++) {
+      const Entry entry{b.hash[i], b.ref[i]};
+      kept[n] = entry;
+      n += used >> i & static_cast<unsigned>(entry.hash - from < width);
     }
   }
+  out.insert(out.end(), kept.data(), kept.data() + n);
 }
 
 namespace {
@@ -303,7 +312,11 @@ std::uint64_t HashIndex::scan(std::uint64_t cursor, std::vector<Entry>& out, std
   if (covered != nullptr) *covered = hashes;
 
   const std::uint64_t next = place + (hashes.to - hashes.from);  // the end of a range is the beginning of the next one
-  return next >> 32 != 0 ? kScanEnd : std::uint64_t{range_bits} << 32 | next;
+  if (next >> 32 != 0) return kScanEnd;
+  const Segment* coming =
+      segment_of(static_cast<std::uint32_t>(reversed(next / width, range_bits) * width + next % width));
+  for (unsigned i = 0; coming != s && i < kLines; i++) prefetch_line(&coming->line[i]);
+  return std::uint64_t{range_bits} << 32 | next;
 }
 
 void HashIndex::range(const HashRange& hashes, std::vector<Entry>& out) const {

@@ -88,13 +88,20 @@ struct Scans::Selection {
     std::uint64_t units = filter.units() * found.size();
     std::uint32_t rows = 0;
     passed.resize(std::max(passed.size(), found.size()));
+    const bool all_match = filter.matches_all();
+    Bytes* to = passed.data();
+    std::size_t hashed = 0;
     for (const store::Cursor::Found& row : found) {
       units += row.image.size() / 256;
-      if ((moving || row.old) && !reads_here(r, row)) continue;
-      passed[rows] = row.image;
-      rows += filter.matches(row.image) ? 1u : 0u;
+      if (moving || row.old) [[unlikely]] {
+        hashed++;
+        if (!reads_here(r, row)) continue;
+      }
+      to[rows] = row.image;
+      rows += all_match || filter.matches(row.image) ? 1u : 0u;
     }
     work::add(units);
+    if (groups) work::take_back((found.size() - hashed) * (all_match ? 3 : 2) / 4);  // such a row takes some 30 ns
     const std::span<const Bytes> images(passed.data(), rows);
     if (groups) {
       groups->add(images);
