@@ -1,6 +1,6 @@
 // Decides whether the data nodes can compute the aggregates of a SELECT, and what they are to be asked.
 //
-// They can for one table, a WHERE that is a filter as a whole (pushdown.h), GROUP BY of columns, and COUNT, SUM, AVG, MIN
+// They can for one table, a WHERE that is all filter (pushdown.h), GROUP BY of columns, and COUNT, SUM, AVG, MIN
 // and MAX of columns. MariaDB reads the rows if their order could show in the result, as with a sum of DOUBLEs or a
 // column outside GROUP BY, and if the cluster compares a column's values otherwise than MariaDB.
 #pragma once

@@ -1,5 +1,5 @@
-// Scans and ranges that aggregate (ScanOptions::groups). Each answer has the groups of the rows between two positions of
-// one fragment, and is merged when the position advances; a data node keeps no groups between its answers.
+// Scans and ranges that aggregate (ScanOptions::groups). Each answer has the groups of the rows between two positions
+// of one fragment, and is merged when the position advances; a data node keeps no groups between its answers.
 //
 // Rows cannot be taken out of a group again. So the scan begins anew wherever another one would have to recognise the
 // rows that it has returned: when rows move to other fragments, and when a range loses a cursor.
@@ -19,7 +19,9 @@ void Scans::merge_groups(Scan& s, Bytes groups, std::uint32_t scanned) {
   constexpr std::uint64_t kRowsUninterrupted = 1 << 19;
   if (!s.options.groups->merge(groups)) return scan_failed(s, Error::bad_message);
   if (s.options.groups->too_large()) return scan_failed(s, Error::too_many_groups);
-  if (s.scanned % kRowsUninterrupted < scanned) keep_batch(s, Bytes("\0\0\0\0", sizeof(std::uint32_t)), 1);
+  // An owner that asks for batches of a size also sets their pace.
+  const bool wakes_owner = s.options.batch_rows != 0 || s.scanned % kRowsUninterrupted < scanned;
+  if (wakes_owner) keep_batch(s, Bytes("\0\0\0\0", sizeof(std::uint32_t)), 1);
   scans_ready_.push_back(s.handle);
 }
 

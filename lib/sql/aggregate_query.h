@@ -6,7 +6,7 @@
 //   SELECT day / 7, count(*), max(amount) FROM orders WHERE shop = 5 GROUP BY day / 7 HAVING count(*) > 9
 //   SELECT day / 7, ifnull(sum(n0), 0), max(v1) FROM groups AS orders GROUP BY day / 7 HAVING ifnull(sum(n0), 0) > 9
 //
-// So SQLite evaluates all else as before: expressions, HAVING, ORDER BY, LIMIT, and the result of no rows. A SELECT stays
+// So SQLite evaluates all else itself: expressions, HAVING, ORDER BY, LIMIT, and the result of no rows. A SELECT stays
 // as it is if the order of the rows could show in its result: it has a bare column, group_concat() or a sum of DOUBLEs.
 #pragma once
 #include "client/aggregate.h"

@@ -3,8 +3,8 @@
 //   if the column is nullable   a byte: 1 null, 0 not
 //   the stored form (value.h)   zeros for a fixed null; that of a variable column behind its u16 length
 //
-// Keys are compared as bytes, whatever the collation. If all have the same size of at most eight bytes, they are handled
-// as integers, at about 3 ns a row.
+// Keys are compared as bytes, whatever the collation. If all have the same size of at most eight bytes, they are
+// handled as integers, at about 3 ns a row.
 #pragma once
 #include <optional>
 #include <vector>

@@ -114,6 +114,17 @@ same_in_mariadb() {
   pushes 1 "CREATE TABLE u SELECT n, max(r) AS r FROM t GROUP BY n HAVING r = 1; SELECT * FROM u" "2 1;4 1"
 }
 
+@test "columns on disk are filtered, grouped and added up" {
+  in_sqlite "CREATE TABLE t (id INT PRIMARY KEY, k INT, g VARBINARY(200), d DECIMAL(9,2), INDEX (k)) STORAGE DISK"
+  on 1 "INSERT INTO t SELECT seq, seq % 10, repeat(seq % 3, 200), seq / 100 FROM seq_1_to_3000"
+  for where in "d > 1" "k BETWEEN 2 AND 4"; do
+    query="SELECT hex(substr(g, 1, 1)), count(*), sum(d), max(k) FROM t WHERE $where GROUP BY g"
+    expected=$(on 1 "SET ndb_aggregate_pushdown = OFF; $query" | tr '\t' ' ' | paste -sd ';')
+    pushes 1 "$query" "$expected"
+    [ "$(value "$query")" = "$expected" ]
+  done
+}
+
 @test "many groups arrive in several answers, and too many take the old path" {
   on 1 "CREATE TABLE t (id INT PRIMARY KEY, g VARCHAR(40), n INT);
         INSERT INTO t SELECT seq, md5(seq % 15000), seq FROM seq_1_to_30000"

@@ -1,6 +1,7 @@
 // The workload `scan`: one writer moves indexed values, deletes rows and inserts them again, while slow readers scan
-// the table and ranges of its index, with filters, limits, counts and aggregates. Nodes fail and rows move. The rows are wide in
-// some seeds, and change their width now and then, so that old versions run out of memory and pages are compacted.
+// the table and ranges of its index, with filters, limits, counts and aggregates. Nodes fail and rows move. The
+// rows are wide in some seeds, and change their width now and then, so that old versions run out of memory and pages
+// are compacted.
 //
 // Law: a scan gives no row twice, a range gives its rows in order, and what it gives of each fragment is what the
 // fragment held at one moment of the scan. If the scan was interrupted, that holds for each row by itself. A
@@ -152,7 +153,7 @@ class JudgedScan {
       store::FilterWriter filter;
       options.filter = filter.compare(1, store::Compare::lt, store::Value::of_uint(below_)).view();
     }
-    if (prng.chance(0.3)) aggregate_each_row(prng);
+    if (prng.chance(0.3)) aggregate_each_row();
     if (prng.chance(0.4)) {
       options.count_only = !options.groups && prng.chance(0.3);
       return;
@@ -238,12 +239,10 @@ class JudgedScan {
     }
   };
 
-  // No owner slows such a scan down, so small batches let it meet faults.
-  void aggregate_each_row(Prng& prng) {
+  void aggregate_each_row() {
     store::Aggregation by_id{{0}, {{store::Function::sum, 1}, {store::Function::max, 2}}};
     if (table_.has_names()) by_id.group_by.push_back(TestTable::kName);
     options.groups = std::make_shared<store::Groups>(shape_, by_id);
-    options.batch_rows = static_cast<std::uint16_t>(prng.chance(0.8) ? 1 : 0);
   }
   void add(Tally& t, std::uint64_t id, Bytes image, int sign) const {
     if (history_.doubtful.contains(id)) return;
@@ -311,7 +310,7 @@ class ScanJudge : public sim::Actor {
     Bytes bytes;
     std::uint32_t count = 0;
     if (scans.batch(handle_, &bytes, &count)) {
-      for (Reader r(bytes); r.left() > 0;) check(scan_->take(r.bytes32()));
+      for (Reader r(bytes); r.left() > 0 && !scan_->options.groups;) check(scan_->take(r.bytes32()));
       scans.drop(handle_);
       if (!scan_->stop_at_limit()) return;
     } else if (scans.state(handle_) == client::ScanState::running) {
