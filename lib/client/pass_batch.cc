@@ -41,11 +41,30 @@ void PassBatch::take(Bytes results) {
     plan_->take_rows(results);
     follow_plan();
   } else if (sources_.empty()) {
-    take_sources(results);
+    std::vector<Bytes> images;
+    images.reserve(keys_.size());
+    Reader r(results);
+    for (const std::string& key : keys_) {
+      const auto head = r.get<wire::OpResult>();
+      images.push_back(r.raw(head.bytes));
+      if (head.error != Error::lock_timeout) continue;
+      NDB_PROBE("client.pass_meets_lock");
+      locked_.push_back(key);
+    }
+    take_sources(images);
   } else {
     take_derived(results);
   }
   bytes_ = std::max({bytes_, results.size(), request_.size()});
+}
+
+void PassBatch::skip_reading(std::span<const Bytes> images) {
+  request_.truncate(sizeof(wire::Operation) + keys_.front().size());
+  count_ = 1;
+  anchored_ = true;
+  take_sources(images);
+  for (const Bytes image : images.first(keys_.size())) bytes_ += image.size();
+  bytes_ = std::max({bytes_, request_.size(), derived_.inserts.size()});
 }
 
 void PassBatch::follow_plan() {
@@ -57,7 +76,8 @@ void PassBatch::follow_plan() {
   misfits_ = plan_->findings().misfits;
 }
 
-void PassBatch::take_sources(Bytes results) {
+// An empty image: the row is gone, or locked.
+void PassBatch::take_sources(std::span<const Bytes> images) {
   const TableRules& t = rules_->of(table_);
   LongTexts no_parts([](TableId, std::uint64_t, std::uint64_t, std::uint64_t) { return std::nullopt; });
   // A batch that waited for another one with the same values could close a circle of locks.
@@ -65,24 +85,19 @@ void PassBatch::take_sources(Bytes results) {
   sources_.reserve(keys_.size());
   work::add(keys_.size());
   const std::uint64_t enough = work::meter.units + kCheckUnits;
-  Reader r(results);
   for (std::size_t i = 0; i < keys_.size(); i++) {
-    const auto head = r.get<wire::OpResult>();
-    const Bytes image = r.raw(head.bytes);
+    if (images[i].empty()) continue;
     const std::size_t begin = derived_.inserts.size(), count = derived_.count;
-    if (head.error == Error::lock_timeout) {
-      NDB_PROBE("client.pass_meets_lock");
-      locked_.push_back(keys_[i]);
-    } else if (work::meter.units > enough) {
+    if (work::meter.units > enough) {
       postponed_.push_back(keys_[i]);
-    } else if (!image.empty() && !derive(t, image, no_parts)) {
+    } else if (!derive(t, images[i], no_parts)) {
       doubtful_.push_back(keys_[i]);
     } else if (derived_.count > count) {
       sources_.push_back({i, begin, derived_.inserts.size(), derived_.count - count});
     }
   }
   commits_ = method_ == Method::insert || sources_.empty();
-  if (commits_) {
+  if (method_ == Method::insert) {
     std::swap(request_, derived_.inserts);
     count_ = derived_.count;
     return;
@@ -115,6 +130,7 @@ bool PassBatch::derive(const TableRules& t, Bytes image, LongTexts& texts) {
 void PassBatch::take_derived(Bytes results) {
   commits_ = true;
   Reader r(results);
+  if (anchored_) r.raw(r.get<wire::OpResult>().bytes);
   for (const Source& s : sources_) {
     Reader operations(operations_of(s));
     bool right = true;

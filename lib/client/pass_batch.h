@@ -25,12 +25,14 @@ class PassBatch {
   // `intent`: fill or verify. REQUIRES: there are keys, and the catalog of the rules has the table.
   PassBatch(std::shared_ptr<Rules> rules, TableId table, Intent intent, Method method, std::vector<std::string> keys);
 
-  // The next request. The first one never commits, unless it removes parts.
+  // The next request. The first one begins with a row of the table, its anchor, unless it removes parts.
   Bytes operations() const { return request_.view(); }
   std::uint16_t count() const { return static_cast<std::uint16_t>(count_); }
   std::uint8_t flags() const { return commits_ ? wire::kCommit : wire::kBrief; }
   View view() const { return rules_->catalog().view; }  // whose rules it obeys
   void take(Bytes results);                             // the OpResults of a request that did not commit
+  // Takes the rows of its keys in place of the first request. REQUIRES: it compares, and nothing was sent.
+  void skip_reading(std::span<const Bytes> images);
 
   Method method() const { return method_; }
   const std::vector<std::string>& keys() const { return keys_; }
@@ -47,7 +49,7 @@ class PassBatch {
   };
   void add(wire::Op op, TableId table, std::uint64_t hash, Bytes key, std::uint8_t flags = 0);
   void follow_plan();
-  void take_sources(Bytes results);
+  void take_sources(std::span<const Bytes> images);
   bool derive(const TableRules& t, Bytes image, LongTexts& texts);
   void take_derived(Bytes results);
   Bytes operations_of(const Source& s) const { return derived_.inserts.view().substr(s.begin, s.end - s.begin); }
@@ -62,6 +64,7 @@ class PassBatch {
   Writer request_;
   std::size_t count_ = 0, bytes_ = 0;
   bool commits_ = false;
+  bool anchored_ = false;  // the first read of derived rows follows one that only names the anchor
   std::vector<std::string> locked_, postponed_, doubtful_;
   std::vector<Failure> misfits_;
 };

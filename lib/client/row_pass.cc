@@ -80,10 +80,18 @@ std::unique_ptr<PassBatch> RowPass::begin(const std::shared_ptr<Rules>& rules, s
   return std::make_unique<PassBatch>(rules, table_, intent, method, std::move(keys));
 }
 
+std::unique_ptr<PassBatch> RowPass::begin(const std::shared_ptr<Rules>& rules, std::span<const Bytes> images) {
+  for (const Bytes image : images) add(image);
+  auto batch = begin(rules, images.size());
+  if (batch && batch->method() == PassBatch::Method::compare) batch->skip_reading(images);
+  return batch;
+}
+
 bool RowPass::end(const PassBatch& batch, Error error) {
   under_way_--;
   const std::size_t rows = batch.keys().size();
-  if (error == Error::memory_full || (error == Error::txn_too_large && rows == 1)) {
+  if (error == Error::memory_full || error == Error::tablespace_full || error == Error::row_damaged ||
+      (error == Error::txn_too_large && rows == 1)) {
     result_.obstacle = error;
     return false;
   }

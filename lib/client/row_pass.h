@@ -32,6 +32,9 @@ class RowPass {
   // ---- the transactions
   // Null: no key waits. `rules`: of a catalog with the same step of the job.
   std::unique_ptr<PassBatch> begin(const std::shared_ptr<Rules>& rules, std::size_t rows_max);
+  // The same with whole rows that were just scanned at their primary, which a verification need not read again.
+  // REQUIRES: no key waits.
+  std::unique_ptr<PassBatch> begin(const std::shared_ptr<Rules>& rules, std::span<const Bytes> images);
   // `error`: ok if it was committed. True: the cluster is in trouble, so the next batch should wait a little.
   bool end(const PassBatch& batch, Error error);
 

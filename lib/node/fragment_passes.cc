@@ -9,14 +9,24 @@
 namespace ndb::node {
 
 namespace {
-constexpr std::size_t kPassRowsAlone = 512, kPassRowsBeside = 128;    // in a batch, without and with clients
-constexpr std::size_t kPassBatchesAlone = 4, kPassBatchesBeside = 1;  // of a job, in flight
+constexpr std::size_t kPassRowsAlone = 512, kPassRowsBeside = 128;  // in a batch, without and with clients
+// In flight without clients, for all workers and jobs together. With few, two nodes would take turns instead of working
+// at the same time. With clients, each worker has one batch of each job in flight.
+constexpr std::size_t kPassBatchesAlone = 48, kPassBatchesAloneMin = 2;
+constexpr Time kPassRemembersClients = 500 * kMillisecond;  // one that meets the full speed waits for many batches
 constexpr Time kPassRetry = 5 * kMillisecond;
-constexpr Time kPassReadWait = 500 * kMicrosecond;
 constexpr Time kPassReportEvery = 100 * kMillisecond;
 }  // namespace
 
-void FragmentPasses::set_catalog(const std::shared_ptr<const meta::Catalog>& catalog) {
+void FragmentPasses::watch_clients(Time now, const meta::Catalog& c) {
+  std::erase_if(paces_, [&](const auto& p) { return !c.jobs.contains(p.first) || !c.jobs.at(p.first).alters(); });
+  for (const auto& [id, job] : c.jobs) {
+    if (job.alters()) paces_.try_emplace(id, served(), kPassRemembersClients).first->second.look(now, *this, true);
+  }
+}
+
+void FragmentPasses::set_catalog(Time now, const std::shared_ptr<const meta::Catalog>& catalog) {
+  watch_clients(now, *catalog);
   const auto wanted = [&](const meta::Job& job) {
     return job.alters() && job.rows_pending && client::nodes_make_pass(*catalog, job);
   };
@@ -55,10 +65,11 @@ void FragmentPasses::follow(const meta::Catalog& c, const meta::Job& wanted) {
     if (n == nullptr || primary != options_.node || c.worker(*n, f) != options_.worker) {
       job.tasks.erase(f);
     } else if (!job.tasks.contains(f)) {
-      job.tasks[f] = std::make_shared<Task>(Task{{rules_, wanted}, wanted.phase == meta::Phase::cleaning});
+      job.tasks[f] = std::make_shared<Task>(Task{{rules_, wanted}});
     }
   }
-  job.pace.set(wanted.pace, static_cast<std::uint32_t>(workers.size()));
+  job.workers = static_cast<std::uint32_t>(std::max<std::size_t>(workers.size(), 1));
+  paces_.at(wanted.id).set(wanted.pace, job.workers);
 }
 
 std::uint64_t FragmentPasses::served() const {
@@ -68,7 +79,7 @@ std::uint64_t FragmentPasses::served() const {
 
 void FragmentPasses::pump_jobs(Time now) {
   now_ = now;
-  for (auto& [id, job] : jobs_) job.pace.look(now, *this, true);
+  for (auto& [id, pace] : paces_) pace.look(now, *this, true);
   if (now < wake_) return;
   const work::Doing doing("altering a table");
   wake_ = kNever;
@@ -86,28 +97,28 @@ void FragmentPasses::pump_jobs(Time now) {
 
 // False: it has nothing to do before an answer, a catalog or wake_.
 bool FragmentPasses::pump_job(std::uint64_t id, Job& job) {
-  if (job.under_way >= (job.pace.beside_clients() ? kPassBatchesBeside : kPassBatchesAlone)) return false;
+  reorg::Pace& pace = paces_.at(id);
+  const std::size_t alone = std::max(kPassBatchesAlone / (job.workers * jobs_.size()), kPassBatchesAloneMin);
+  if (job.under_way >= (pace.beside_clients() ? 1 : alone)) return false;
   const auto next = std::ranges::find_if(
       job.tasks, [](const auto& t) { return t.second->pass.wants_rows() || t.second->pass.has_keys(); });
   if (next == job.tasks.end()) return false;
   const std::shared_ptr<Task>& task = next->second;
   const txn::Replica* r = worker_.replica({job.table, next->first});
   if (!worker_.admits() || r == nullptr || r->role != txn::Role::primary) job.retry = now_ + kPassRetry;
-  if (const Time due = std::max(job.retry, job.pace.due()); now_ < due) {
+  if (const Time due = std::max(job.retry, pace.due()); now_ < due) {
     wake_ = std::min(wake_, due);
     return false;
   }
   const bool simulated = options_.slice_rows < limits::kSliceRowsMin;  // small tables play large ones
-  const std::size_t rows = simulated ? job.pace.rows(4 * options_.slice_rows + 1, options_.slice_rows + 1)
-                                     : job.pace.rows(kPassRowsAlone, kPassRowsBeside);
-  if (task->pass.wants_rows() && !scan(job, next->first, *task, task->pass.batch_rows(rows)))
-    job.retry = now_ + kPassReadWait;
-  auto batch = task->pass.begin(rules_, rows);
+  const std::size_t rows = simulated ? pace.rows(4 * options_.slice_rows + 1, options_.slice_rows + 1)
+                                     : pace.rows(kPassRowsAlone, kPassRowsBeside);
+  auto batch = next_batch(job, next->first, *task, rows);
   if (task->pass.ended()) next_report_ = 0;
   if (!batch) return true;
   NDB_PROBE("node.pass_batch");
-  job.pace.began();
-  job.pace.moved(static_cast<std::uint32_t>(batch->keys().size()));
+  pace.began();
+  pace.moved(static_cast<std::uint32_t>(batch->keys().size()));
   job.under_way++;
   transactions_.start(id, std::move(batch), [this, &job, task](const client::PassBatch& ended, Error error) {
     job.under_way--;
@@ -118,25 +129,29 @@ bool FragmentPasses::pump_job(std::uint64_t id, Job& job) {
   return true;
 }
 
-// A fragment may hold rows that a reorganisation has copied here, or has yet to remove.
-// False: it waits for a data file.
-bool FragmentPasses::scan(const Job& job, FragmentId fragment, Task& task, std::size_t rows) {
+// Null: this part of the fragment has no rows.
+std::unique_ptr<client::PassBatch> FragmentPasses::next_batch(const Job& job, FragmentId fragment, Task& task,
+                                                              std::size_t rows) {
   constexpr int kRangesMax = 16;
-  if (task.pins.waiting()) return false;
-  store::Fragment& all = worker_.replica({job.table, fragment})->rows;
-  std::uint64_t cursor = task.cursor != 0 ? task.cursor : store::scan_begin(all.fill_range_bits());
+  if (task.pass.has_keys()) return task.pass.begin(rules_, rows);
+  txn::Replica& r = *worker_.replica({job.table, fragment});
+  if (task.cursor == 0) task.cursor = store::scan_begin(r.rows.fill_range_bits());
+  rows = task.pass.batch_rows(rows);
   found_.clear();
-  for (int n = 0; n < kRangesMax && found_.size() < rows && cursor != store::kScanEnd; n++)
-    cursor = all.scan(cursor, found_, rows - found_.size());
-  if (task.reads_values && !all.pin(found_, &task.pins)) return false;
-  for (const store::RowRef ref : found_) {
-    if (job.placement.fragment_of(all.hash_of(ref)) != fragment) continue;
-    task.pass.add(task.reads_values ? all.whole(ref, task.pins, store::Demand::in_bulk) : all.in_memory(ref));
+  for (int n = 0; n < kRangesMax && found_.size() < rows && task.cursor != store::kScanEnd; n++)
+    task.cursor = r.rows.scan(task.cursor, found_, rows - found_.size());
+  if (task.cursor == store::kScanEnd) task.pass.end_scan();
+  if (!r.table.table->distribution.next.empty()) {  // a reorganisation has copied rows here, or has yet to remove some
+    std::erase_if(found_,
+                  [&](store::RowRef ref) { return job.placement.fragment_of(r.rows.hash_of(ref)) != fragment; });
   }
-  task.pins.clear();
-  task.cursor = cursor;
-  if (cursor == store::kScanEnd) task.pass.end_scan();
-  return true;
+  if (r.rows.cold() != nullptr) {  // the transaction fetches the columns that are on disk
+    for (const store::RowRef ref : found_) task.pass.add(r.rows.in_memory(ref));
+    return task.pass.begin(rules_, rows);
+  }
+  images_.clear();
+  for (const store::RowRef ref : found_) images_.push_back(r.rows.image(ref));
+  return task.pass.begin(rules_, images_);
 }
 
 void FragmentPasses::on_reply(Time now, Bytes body) {

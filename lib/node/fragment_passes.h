@@ -17,7 +17,7 @@ class FragmentPasses : private reorg::ClientLoad {
   FragmentPasses(const txn::WorkerOptions& options, txn::Worker& worker)
       : options_(options), worker_(worker), transactions_(options, worker) {}
 
-  void set_catalog(const std::shared_ptr<const meta::Catalog>& catalog);
+  void set_catalog(Time now, const std::shared_ptr<const meta::Catalog>& catalog);
   void pump(Time now) {  // in each step; it begins one batch at most
     if (!jobs_.empty()) pump_jobs(now);
   }
@@ -31,24 +31,23 @@ class FragmentPasses : private reorg::ClientLoad {
  private:
   struct Task {
     client::RowPass pass;
-    bool reads_values = false;  // else only keys
     std::uint64_t cursor = 0;
-    store::Pins pins{};  // of the rows that it waits for
   };
   struct Job {
     TableId table;
     View view;
     client::Placement placement;
     std::map<FragmentId, std::shared_ptr<Task>> tasks{};
-    reorg::Pace pace{};
+    std::uint32_t workers = 1;  // that take part
     std::size_t under_way = 0;  // batches
     Time retry = 0;
   };
 
+  void watch_clients(Time now, const meta::Catalog& c);
   void follow(const meta::Catalog& c, const meta::Job& wanted);
   void pump_jobs(Time now);
   bool pump_job(std::uint64_t id, Job& job);
-  bool scan(const Job& job, FragmentId fragment, Task& task, std::size_t rows);
+  std::unique_ptr<client::PassBatch> next_batch(const Job& job, FragmentId fragment, Task& task, std::size_t rows);
   void report();
   // reorg::ClientLoad: requests, because the counts of operations include those of passes.
   std::uint64_t served() const override;
@@ -58,9 +57,11 @@ class FragmentPasses : private reorg::ClientLoad {
   txn::Worker& worker_;
   OwnTransactions transactions_;
   std::shared_ptr<client::Rules> rules_;
-  std::map<std::uint64_t, Job> jobs_;
-  std::uint64_t last_job_ = 0;  // that has begun a batch
+  std::map<std::uint64_t, Job> jobs_;           // that are in a pass
+  std::map<std::uint64_t, reorg::Pace> paces_;  // of all jobs, which notice clients before their first pass
+  std::uint64_t last_job_ = 0;                  // that has begun a batch
   std::vector<store::RowRef> found_;
+  std::vector<Bytes> images_;
   Writer reports_;
   Time now_ = 0, wake_ = kNever, next_report_ = 0;
 };

@@ -39,7 +39,7 @@ void WorkerPart::set_catalog(const std::shared_ptr<const meta::Catalog>& catalog
   catalog_ = catalog;
   worker_.set_catalog(catalog);
   mover_.set_catalog(now_, catalog);
-  passes_.set_catalog(catalog);
+  passes_.set_catalog(now_, catalog);
   const meta::Node* self = catalog->node(options_.node);
   joining_ = self != nullptr && self->state == meta::NodeState::joining;
 }

@@ -23,13 +23,17 @@ class Pace {
   static constexpr Time kPauseMin = 50 * kMicrosecond;
   static constexpr Time kPauseMax = 100 * kMillisecond;
 
+  Pace() = default;
+  // `served`: ClientLoad::served() so far, which does not count. Clients count as active for `memory` after a request.
+  Pace(std::uint64_t served, Time memory) : memory_(memory), served_(served), traffic_at_(-memory) {}
+
   // `movers`: how many share the rate.
   void set(const meta::Pace& wanted, std::uint32_t movers);
   const meta::Pace& wanted() const { return wanted_; }
 
   // At the beginning of each pump(): notices clients. `working`: a job moves rows from here or to here.
   void look(Time now, const ClientLoad& load, bool working);
-  bool beside_clients() const { return now_ - traffic_at_ < kTrafficFresh; }
+  bool beside_clients() const { return now_ - traffic_at_ < memory_; }
 
   // How many rows the next step may examine.
   std::size_t rows(std::size_t alone, std::size_t beside) const;
@@ -48,6 +52,7 @@ class Pace {
   static constexpr Time kTrafficFresh = 100 * kMillisecond;
   static constexpr Time kJudgeEvery = 100 * kMillisecond;
   static constexpr std::uint64_t kRequestsMin = 200;  // for a percentile; fewer are judged after a second
+  Time memory_ = kTrafficFresh;
   meta::Pace wanted_;
   std::uint32_t movers_ = 1;
   Time now_ = 0;

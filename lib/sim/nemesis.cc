@@ -56,6 +56,14 @@ void Nemesis::begin() {
   }
 }
 
+void Nemesis::strike_now() {
+  std::vector<Fault> active;
+  for (std::size_t f = 0; f < kFaults; f++) {
+    if (mean_[f] != 0) active.push_back(static_cast<Fault>(f));
+  }
+  if (!calm_ && !active.empty()) strike(active[prng_.below(active.size())]);
+}
+
 void Nemesis::plan(std::size_t fault) {
   Time wait = static_cast<Time>(prng_.below(static_cast<std::uint64_t>(2 * mean_[fault]))) + kMillisecond;
   later(wait, [this, fault] {

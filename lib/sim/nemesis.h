@@ -60,6 +60,7 @@ class Nemesis {
 
   void begin();
   void calm();                  // heals and restarts everything; no fault after it
+  void strike_now();            // with one of its active faults, for a workload that knows a delicate moment
   std::string profile() const;  // "kill every 1.2 s, spikes every 0.3 s"
 
  private:

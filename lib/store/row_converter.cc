@@ -1,6 +1,7 @@
 #include "store/row_converter.h"
 
 #include <cmath>
+#include <cstring>
 #include <forward_list>
 
 #include "base/text.h"
@@ -25,7 +26,40 @@ RowConverter::RowConverter(const meta::Table& from, const meta::Table& to)
   for (const meta::Column& c : to.columns) sources_.push_back(from.column(c.name));
 }
 
+// The common case, which needs no values: columns keep their types, or only integers change their size. False: this is
+// another case, or the row does not fit; `out` may have grown.
+bool RowConverter::copy_stored(Bytes image, Writer& out) const {
+  const std::size_t start = out.size(), ends = start + to_.ends_offset();
+  std::memset(out.extend(to_.heap_offset()), 0, to_.heap_offset());
+  std::size_t variable = 0;
+  for (std::size_t n = 0; n < sources_.size(); n++) {
+    const auto i = static_cast<std::uint16_t>(n);
+    const ColumnShape& c = to_.column(i);
+    if (sources_[i] < 0 || c.added != 0 || is_long(c.column.type)) return false;
+    const meta::Column& old = from_.column(source(i)).column;
+    const bool integers = is_integer(old.type) && is_integer(c.column.type);
+    if (!integers && !same_type(old, c.column)) return false;
+    if (c.variable && c.slot != variable++) return false;  // the key's bytes come first
+    if (from_.is_null(image, source(i))) {
+      if (c.null_bit == ColumnShape::kNotNull) return false;
+      char& bits = out.data()[start + c.null_bit / 8];
+      bits = static_cast<char>(bits | 1 << c.null_bit % 8);
+    } else if (old.type != c.column.type) {
+      if (to_stored(c.column, from_.get(image, source(i)), out.data() + start + c.slot) != Error::ok) return false;
+    } else if (const Bytes stored = from_.stored(image, source(i)); c.variable) {
+      out.raw(stored);
+    } else {
+      std::memcpy(out.data() + start + c.slot, stored.data(), c.bytes);
+    }
+    if (c.variable) out.patch(ends + std::size_t{2} * c.slot, static_cast<std::uint16_t>(out.size() - start));
+  }
+  return out.size() - start <= limits::kRowBytesMax;
+}
+
 Failure RowConverter::convert(Bytes image, Writer& out, const Value* last) const {
+  const std::size_t start = out.size();
+  if (last == nullptr && copy_stored(image, out)) return {};
+  out.truncate(start);
   std::vector<Value> values(sources_.size());
   std::forward_list<std::string> texts;
   for (std::uint16_t i = 0; i < values.size(); i++) {

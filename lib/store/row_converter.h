@@ -1,5 +1,6 @@
 // Turns rows of one table into rows of another. Columns are matched by name, and those without a match get their
-// default. Values of another type go through their text. Equal input always gives equal output.
+// default. Values of another type go through their text, except from integer to integer. Equal input always gives equal
+// output.
 #pragma once
 #include "store/row.h"
 
@@ -16,6 +17,8 @@ class RowConverter {
   Failure convert(Bytes image, Writer& out, const Value* last = nullptr) const;
 
  private:
+  bool copy_stored(Bytes image, Writer& out) const;
+
   RowShape from_, to_;
   std::vector<int> sources_;  // by column of `to`; -1: none
 };

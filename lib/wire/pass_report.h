@@ -12,7 +12,7 @@ namespace ndb::wire {
 // Of some or all rows of a pass, so far.
 struct PassResult {
   std::uint64_t rows = 0;
-  Error obstacle = Error::ok;      // the cluster cannot take the derived rows
+  Error obstacle = Error::ok;      // the cluster cannot read a row, or has no room for derived ones
   std::vector<Failure> misfits{};  // at most limits::kNamesShown, of limits::kOutcomeTextBytesMax each
 
   void add(const Failure& misfit);

@@ -265,6 +265,7 @@ Verdict run_alter(std::uint64_t seed) {
   bool busy = false;
   management.begin();
   alter(run, &busy);
+  strike_passes(run);
   run.faults(draw_length(run.prng) / 2, model.durable ? run.cluster.ruthless_options() : run.cluster.nemesis_options());
   management.end();
   run.calm([&] {

@@ -1,4 +1,4 @@
-// Orders that alter tables, for the workloads.
+// What the workloads that alter tables have in common.
 #pragma once
 #include "cluster_run.h"
 #include "text/table.h"
@@ -9,6 +9,21 @@ inline std::string definition_json(const meta::Table& t) {
   text::Json j;
   text::write_definition(j.object().member("name", t.name), t);
   return j.end_object().text();
+}
+
+// A pass over a small table lasts a few milliseconds, so faults would rarely meet one. This aims some at them.
+inline void strike_passes(ClusterRun& run, View struck = 0) {
+  if (run.quiet) return;
+  const auto c = run.cluster.newest();
+  bool alters = false;
+  for (const auto& [id, job] : c->jobs) {
+    alters = alters || job.alters();
+    if (!job.alters() || !job.rows_pending || job.view <= struck || !run.nemesis) continue;
+    struck = job.view;
+    if (run.prng.chance(0.4))
+      run.world.after(static_cast<Time>(run.prng.below(4000)) * kMicrosecond, [&run] { run.nemesis->strike_now(); });
+  }
+  run.world.after((alters ? 2 : 20) * kMillisecond, [&run, struck] { strike_passes(run, struck); });
 }
 
 // Adds a unique index on the value and the id to table "t", drops it again, and so on until it is quiet. No two rows

@@ -1,5 +1,6 @@
 // The workload `unique`: clients put, change and remove rows whose values collide, in a table with a unique index on
-// the value, while nodes die and the table and its index are spread over node groups. In half of the runs, a second index comes and goes. Laws:
+// the value, while nodes die and the table and its index are spread over node groups. In half of the runs, a second
+// index comes and goes. Laws:
 //   * no two rows share a value; every index row points at a row with that value; every row with a value has one
 //   * a value that nobody can have had is not refused; a client that alone writes its rows finds them as it was told
 //   * in the end every free value can be had, and no other
@@ -364,7 +365,10 @@ Verdict run_unique(std::uint64_t seed) {
     }
     snapshots = std::make_unique<SnapshotReader>(run, SnapshotReader::Law{});
     management.begin();
-    if (run.prng.chance(0.5)) passing.next();
+    if (run.prng.chance(0.5)) {
+      passing.next();
+      strike_passes(run);
+    }
     run.faults(draw_length(run.prng) / 3, ruthless ? run.cluster.ruthless_options() : run.cluster.nemesis_options());
     management.end();
     run.calm([&] {
