@@ -165,7 +165,8 @@ def latency(shop: Shop) -> Figures:
     """The p99 of 10,000 updates a second, in the table that is being altered. Runs that outlast the job do not count."""
     def bench(*options: str) -> Figures:
         report = shop.servers.tool("bench/ndb-bench", "--json", "--keep-table", f"--rows={OPTIONS.rows}", *options, check=False)
-        return dict(json.loads(report.stdout.splitlines()[-1])["phases"][-1])
+        last = report.stdout.splitlines()[-1]
+        return dict(json.loads(last)["phases"][-1]) if last.startswith("{") else {}  # it refuses a rebuilt table
 
     def updates() -> Figures:
         return bench("--existing", "--phases=update", "--operations=3000", "--rate=10000")
@@ -180,6 +181,7 @@ def latency(shop: Shop) -> Figures:
             while not job.done():
                 runs.append(updates())
             job.result()
+        runs = [run for run in runs if run]
         return p99(runs[:-1] or [run for run in runs if not run["errors"]])
 
     def turn() -> Figures:
