@@ -9,11 +9,11 @@
 namespace ndb::node {
 
 namespace {
-constexpr std::size_t kPassRowsAlone = 512, kPassRowsBeside = 128;  // in a batch, without and with clients
+constexpr std::size_t kPassRowsAlone = 512, kPassRowsBeside = 64;  // in a batch, without and with clients
 // In flight without clients, for all workers and jobs together. With few, two nodes would take turns instead of working
 // at the same time. With clients, each worker has one batch of each job in flight.
 constexpr std::size_t kPassBatchesAlone = 48, kPassBatchesAloneMin = 2;
-constexpr Time kPassRemembersClients = 500 * kMillisecond;  // one that meets the full speed waits for many batches
+constexpr Time kPassRemembersClients = kSecond;  // one that meets the full speed waits for many batches
 constexpr Time kPassRetry = 5 * kMillisecond;
 constexpr Time kPassReportEvery = 100 * kMillisecond;
 }  // namespace
@@ -117,11 +117,11 @@ bool FragmentPasses::pump_job(std::uint64_t id, Job& job) {
   if (task->pass.ended()) next_report_ = 0;
   if (!batch) return true;
   NDB_PROBE("node.pass_batch");
-  pace.began();
   pace.moved(static_cast<std::uint32_t>(batch->keys().size()));
   job.under_way++;
-  transactions_.start(id, std::move(batch), [this, &job, task](const client::PassBatch& ended, Error error) {
+  transactions_.start(id, std::move(batch), [this, &job, &pace, task](const client::PassBatch& ended, Error error) {
     job.under_way--;
+    pace.began();  // its pause counts from the end of a batch, which keeps several nodes busy
     if (task->pass.end(ended, error)) job.retry = now_ + kPassRetry;
     if (task->pass.ended()) next_report_ = 0;
     wake_ = now_;
