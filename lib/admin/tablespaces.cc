@@ -27,20 +27,22 @@ Failure check_disk_names(const meta::ChangeDiskObjects& x) {
                        : Failure{Error::bad_file_name, fmt::format("file name '{:.300}' {}", x.file, wrong)};
 }
 
-Result<bool> file_is_settled(const ClusterStatus& status, const meta::ChangeDiskObjects& x) {
+Result<bool> file_is_settled(const ClusterStatus& status, const meta::ChangeDiskObjects& x, Version since) {
   const meta::Tablespace* space = status.disk.objects.space(x.name);
   if (space == nullptr) return true;
   const auto file = std::ranges::find_if(space->files, [&](const auto& f) { return meta::same_file(f.name, x.file); });
   if (file == space->files.end()) return true;
   if (x.change == DiskVerb::drop_datafile) return file->closed == 0;  // then it is another file with this name
-  for (const auto& [node, report] : status.disk.nodes) {
-    if (!status.node(node)->serves()) continue;
-    const wire::DiskReport::File* told = view::file_in(report, file->id);
-    if (told != nullptr && told->state == wire::DiskReport::FileState::failed) {
-      return Failure{Error::os_failed,
-                     fmt::format("node {}: {}; correct that, or drop the file again", node, report.trouble)};
-    }
-    if (told == nullptr || told->state == wire::DiskReport::FileState::creating) return false;
+  for (const NodeStatus& node : status.nodes) {
+    if (!node.serves()) continue;
+    const auto report = status.disk.nodes.find(node.id);
+    if (report == status.disk.nodes.end() || report->second.version < since) return false;
+    const wire::DiskReport::File* told = view::file_in(report->second, file->id);  // a diskless node has none
+    if (told != nullptr && told->state == wire::DiskReport::FileState::creating) return false;
+    if (told == nullptr || told->state != wire::DiskReport::FileState::failed) continue;
+    const std::string& trouble = report->second.trouble;
+    return Failure{Error::os_failed, fmt::format("node {}: {}; correct that, or drop the file again", node.id,
+                                                 trouble.empty() ? "the data file cannot be created" : trouble)};
   }
   return true;
 }
@@ -73,7 +75,7 @@ Result<Version> change_disk_objects(Client& tool, const meta::ChangeDiskObjects&
   for (;; os::Waiting::sleep(kLookAtFiles)) {
     const auto status = read_status(tool, kChangePatience);
     if (!status) return status.failure();
-    const auto settled = status->version < *version ? Result<bool>(false) : file_is_settled(*status, x);
+    const auto settled = status->version < *version ? Result<bool>(false) : file_is_settled(*status, x, *version);
     if (!settled) return settled.failure();
     if (*settled) return status->version;
     if (interrupted && interrupted())

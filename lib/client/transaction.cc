@@ -9,6 +9,20 @@ bool follows_other_rows(const meta::Catalog& c, TableId id) {
   const meta::Table* t = c.table(id);
   return t != nullptr && (t->owner != 0 || !t->foreign.empty());
 }
+
+// The tables with disk columns to which the next request may add bytes. The reply does not say which one was full.
+std::vector<TableId> disk_tables_in(const ClientMachine& m, Handle handle) {
+  std::vector<TableId> tables;
+  const auto catalog = m.catalog();
+  for (Reader r(!catalog || catalog->disk.spaces().empty() ? Bytes() : m.collected(handle)); r.left() > 0;) {
+    const auto op = r.get<wire::Operation>();
+    r.raw(std::size_t{op.key_bytes} + op.payload_bytes);
+    const meta::Table* t = op.payload_bytes == 0 ? nullptr : catalog->table(op.table);
+    if (t != nullptr && (t->disk.any() || t->alteration.target) && std::ranges::count(tables, t->id) == 0)
+      tables.push_back(t->id);
+  }
+  return tables;
+}
 }  // namespace
 
 Transaction::Transaction(std::shared_ptr<detail::Core> core) : core_(std::move(core)) {}
@@ -210,7 +224,9 @@ Result<bool> Transaction::outcome() {
 
 Failure Transaction::send(std::uint8_t flags, const std::function<void(Error, Bytes)>& each) {
   const std::size_t written_before = written_.size();
+  std::vector<TableId> on_disk;
   const auto ask = [&](ClientMachine& m) {
+    if (writes_) on_disk = disk_tables_in(m, handle_);
     for (Reader r((flags & wire::kCommit) != 0 ? Bytes() : m.collected(handle_)); r.left() > 0;) {
       const auto op = r.get<wire::Operation>();
       const Bytes key = r.raw(op.key_bytes);
@@ -238,10 +254,11 @@ Failure Transaction::send(std::uint8_t flags, const std::function<void(Error, By
   }
   if (a.state == wire::TxnState::open && !a.undone) return {};  // reads that found nothing are no failure
   // With a commit an error is that of a read that found nothing.
-  const Failure failure{a.state == wire::TxnState::committed ? Error::ok
-                        : a.error == Error::ok               ? Error::txn_aborted
-                                                             : a.error,
-                        a.findings != nullptr && a.findings->refusal.error == a.error ? a.findings->refusal.text : ""};
+  Failure failure{a.state == wire::TxnState::committed ? Error::ok
+                  : a.error == Error::ok               ? Error::txn_aborted
+                                                       : a.error,
+                  a.findings != nullptr && a.findings->refusal.error == a.error ? a.findings->refusal.text : ""};
+  if (failure.error == Error::tablespace_full) failure.text = full_sentence(*Cluster(core_).catalog(), on_disk);
   if (a.undone) {
     written_.truncate(written_before);
     return failure;

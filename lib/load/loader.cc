@@ -352,7 +352,7 @@ Failure Loader::judge(Group& g, const client::RequestResult& r, std::vector<Row>
     if (!decide(g, row, &e, image, &load_result))
       again->push_back(row);
     else if (load_result == LoadResult::refused && !is_about_row(e))
-      return {e, {}};
+      return {e, e == Error::tablespace_full ? full_sentence(*machine_.catalog(), {table_->id}) : ""};
     else if (Failure f = tell(g, row, load_result, e); f && !first)
       first = f;
   }

@@ -347,8 +347,8 @@ class CatalogDecoder {
   Catalog c_;
 };
 
-// What clients need: nodes, groups, databases, tablespaces and tables. With `before`, the tables that the client has, only those
-// that differ.
+// What clients need: nodes, groups, databases, tablespaces and tables. With `before`, the tables that the client has,
+// only those that differ.
 void encode_for_client(Writer& w, const Catalog& c, const Tables* before);
 // That is this head, the ids of the tables that are gone if it is `partial`, and meta/client_tables.h.
 void encode_head_for_client(Writer& w, const Catalog& c, bool partial = false);

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <cctype>
 #include <charconv>
+#include <set>
 
 #include "base/text.h"
 #include "meta/catalog.h"
@@ -180,11 +181,20 @@ ChangeDiskObjects file_for_room(const DiskObjects& objects, const Tablespace& sp
   return add;
 }
 
-std::string full_sentence(const Catalog& c, TablespaceId id) {
-  const Tablespace* space = c.disk.space(id);
-  if (space == nullptr) return "the tablespace is full";
-  return fmt::format("tablespace \"{}\" is full; delete rows, or add a file: {}", space->name,
-                     statement_of(file_for_room(c.disk, *space)));
+std::string full_sentence(const Catalog& c, const std::vector<TableId>& tables) {
+  std::set<const Tablespace*> spaces;
+  const auto note = [&](TableId id) {
+    spaces.insert(c.table(id) ? c.disk.space(c.table(id)->disk.tablespace) : nullptr);
+  };
+  for (const TableId id : tables) {
+    note(id);
+    if (const Table* t = c.table(id)) std::ranges::for_each(t->alteration.tables, note);
+  }
+  spaces.erase(nullptr);
+  if (spaces.size() != 1) return "a tablespace is full; 'ndb-mgm why' names it, and the statement that adds a file";
+  const Tablespace& space = **spaces.begin();
+  return fmt::format("tablespace \"{}\" is full; delete rows, or add a file: {}", space.name,
+                     statement_of(file_for_room(c.disk, space)));
 }
 
 }  // namespace ndb::meta

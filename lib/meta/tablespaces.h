@@ -151,8 +151,8 @@ std::string written_size(std::uint64_t bytes);                                  
 ChangeDiskObjects file_for_room(const DiskObjects& objects, const Tablespace& space);  // about doubles it
 // Dumps of InnoDB name these. They mean nothing here.
 inline bool is_tablespace_of_innodb(std::string_view name) { return name.starts_with("innodb_"); }
-// What a client is told when this tablespace refuses a row, with the statement that makes room.
-std::string full_sentence(const Catalog& c, TablespaceId id);
+// What a client is told when a tablespace refuses its writes to these tables, with the statement that makes room.
+std::string full_sentence(const Catalog& c, const std::vector<TableId>& tables);
 
 inline bool wanted_on_disk(const Table& t, const Column& c) {
   return c.storage == Storage::disk || (c.storage == Storage::as_table && t.on_disk);

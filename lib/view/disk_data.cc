@@ -70,7 +70,7 @@ meta::DiskObjects read_disk_objects(const JsonValue& json) {
 }
 
 void write_disk_report(text::Json& j, NodeId node, const wire::DiskReport& r) {
-  j.object().member("id", node).member("trouble", r.trouble);
+  j.object().member("id", node).member("version", r.version).member("trouble", r.trouble);
   for (const auto& [name, member] : kDiskFigures) j.member(name, r.figures.*member);
   j.name("tablespaces").array();
   for (const wire::DiskReport::Space& s : r.spaces) {
@@ -94,6 +94,7 @@ FileState file_state_named(std::string_view name) {
 
 wire::DiskReport read_disk_report(const JsonValue& json) {
   wire::DiskReport r;
+  r.version = json["version"].number();
   r.trouble = json["trouble"].text;
   for (const auto& [name, member] : kDiskFigures) r.figures.*member = json[name].number();
   for (const JsonValue& s : json["tablespaces"].items) {

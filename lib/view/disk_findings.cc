@@ -16,12 +16,9 @@ void find_in_tablespace(const DiskData& disk, const meta::Tablespace& space, std
     if (told == nullptr || space.files.empty()) continue;
     const std::string state = fmt::format("tablespace '{}' is {} % full on node {} ({})", space.name, told->percent,
                                           node, show_bytes(space.open_bytes()));
-    if (space.can_grow()) {
-      if (told->refusing)
-        found->push_back({Severity::warning, node, state + ", and writes wait until it has grown", {}});
-    } else if (told->refusing) {
+    if (told->refusing) {
       found->push_back({Severity::critical, node, state + ", and refuses new rows", advice});
-    } else if (told->percent >= kTablespaceWarningPercent) {
+    } else if (told->percent >= kTablespaceWarningPercent && !space.can_grow()) {
       found->push_back({Severity::warning, node, state, advice});
     }
   }

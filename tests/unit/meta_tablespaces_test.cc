@@ -90,7 +90,8 @@ TEST_CASE("the default tablespace appears with its first table, and grows up to 
   CHECK_FALSE(s.ok(GrowTablespace{id, kDefaultGrowth, kDefaultGrowth}).changed);
   CHECK(s.c.disk.space(id)->open_bytes() == 100 * kSizeUnit);
   CHECK_FALSE(s.c.disk.space(id)->can_grow());
-  CHECK(full_sentence(s.c, id).ends_with("ndb_default ADD DATAFILE 'data3.dat' INITIAL_SIZE 128M ENGINE=NDB"));
+  CHECK(full_sentence(s.c, {s.c.table("notes")->id})
+            .ends_with("ndb_default ADD DATAFILE 'data3.dat' INITIAL_SIZE 128M ENGINE=NDB"));
 }
 
 TEST_CASE("a data file with rows is closed first, and the last one stays") {
