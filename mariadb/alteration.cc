@@ -3,6 +3,7 @@
 #include "client/side_table.h"
 #include "connections.h"
 #include "definition.h"
+#include "disk_data.h"
 #include "foreign_keys.h"
 #include "meta/names.h"
 #include "meta/rebuild.h"
@@ -127,6 +128,9 @@ Failure Alteration::plan(TABLE& altered, const Alter_info& statement, const HA_C
     target_.balance = old_.balance;
     target_.fully_replicated = old_.fully_replicated;
   }
+  target_.on_disk = old_.on_disk;
+  target_.tablespace = old_.tablespace;
+  take_storage_options(thd_, options, &target_);
   target_.first_number = old_.first_number;
   if ((options.used_fields & HA_CREATE_USED_AUTO) != 0) next_number_ = options.auto_increment_value;
   find_origins(statement);
@@ -162,7 +166,8 @@ bool Alteration::is_instant() const {
     return std::ranges::any_of(old_.ordered,
                                [&](const meta::OrderedIndex& o) { return o.name == i.name && o.parts == i.parts; });
   };
-  return only_appends() && postponed_keys_.empty() && std::ranges::all_of(first_.ordered, exists);
+  return only_appends() && postponed_keys_.empty() && std::ranges::all_of(first_.ordered, exists) &&
+         !moves_columns(old_, first_);
 }
 
 bool Alteration::is_reversible() const {

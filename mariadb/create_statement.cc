@@ -133,6 +133,8 @@ std::string create_statement(const meta::Table& t) {
     add(fmt::format("{} {} {}NULL{}{}{} COMMENT {}", quoted_name(c.name), types.type_of(c, n), c.nullable ? "" : "NOT ",
                     default_clause(c), c.now_on_update ? fmt::format(" ON UPDATE current_timestamp({})", c.scale) : "",
                     c.auto_increment && is_in_a_key(t, n) ? " AUTO_INCREMENT" : "", string_literal(c.comment)));
+    if (c.storage != meta::Storage::as_table)
+      items += c.storage == meta::Storage::disk ? " `STORAGE`=DISK" : " `STORAGE`=MEMORY";
   }
   if (t.hidden_key() < 0) add("PRIMARY KEY " + unique_parts(t, {"PRIMARY", t.primary_key}));
   for (const meta::UniqueIndex& u : t.unique) {

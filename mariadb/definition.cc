@@ -1,6 +1,7 @@
 #include "definition.h"
 
 #include "binding.h"
+#include "disk_data.h"
 #include "meta/names.h"
 #include "partitions.h"
 #include "sql/table_options.h"
@@ -154,6 +155,7 @@ Result<meta::Column> column_of(Field& field) {
     c.size_limit = 0;
   }
   c.comment = view_of(field.comment);
+  c.storage = storage_of(field);
   c.auto_increment = field.unireg_check == Field::NEXT_NUMBER;
   c.now_by_default = field.has_default_now_unireg_check();
   c.now_on_update = field.has_update_default_function();

@@ -4,55 +4,56 @@
 
 namespace ndb::mariadb {
 
+namespace {
+
+// MariaDB's number for an error that the cluster's own sentence explains. 0: it has none.
+uint number_with_own_sentence(Error error) {
+  switch (error) {
+    case Error::not_supported:
+      return ER_NOT_SUPPORTED_YET;
+    case Error::row_exists:
+    case Error::unique_violation:
+      return ER_DUP_ENTRY;
+    case Error::no_parent_row:
+      return ER_NO_REFERENCED_ROW_2;
+    case Error::row_referenced:
+      return ER_ROW_IS_REFERENCED_2;
+    case Error::check_violation:
+      return ER_CONSTRAINT_FAILED;
+    case Error::null_in_not_null:
+      return ER_BAD_NULL_ERROR;
+    case Error::value_out_of_range:
+      return ER_WARN_DATA_OUT_OF_RANGE;
+    case Error::invalid_text:
+      return ER_TRUNCATED_WRONG_VALUE_FOR_FIELD;
+    case Error::row_too_large:
+      return ER_TOO_BIG_ROWSIZE;
+    case Error::memory_full:
+    case Error::tablespace_full:
+      return ER_RECORD_FILE_FULL;
+    case Error::table_exists:
+      return ER_TABLE_EXISTS_ERROR;
+    case Error::bad_definition:
+      return ER_CANT_CREATE_TABLE;
+    case Error::read_only_snapshot:
+      return ER_CANT_EXECUTE_IN_READ_ONLY_TRANSACTION;
+    default:
+      return 0;
+  }
+}
+
+}  // namespace
+
 int report(THD* thd, const Failure& failure) {
   if (thd->is_error()) return kReported;
   const std::string sentence = failure.sentence();
-  const auto say = [&](uint code) { my_message(code, sentence.c_str(), MYF(0)); };
+  if (const uint code = number_with_own_sentence(failure.error))
+    return my_message(code, sentence.c_str(), MYF(0)), kReported;
   const auto say_with_reason = [&](uint code) {
     my_error(code, MYF(0));
     push_warning(thd, Sql_condition::WARN_LEVEL_NOTE, ER_GET_ERRMSG, ("NDB: " + sentence).c_str());
   };
   switch (failure.error) {
-    case Error::not_supported:
-      say(ER_NOT_SUPPORTED_YET);
-      break;
-    case Error::row_exists:
-    case Error::unique_violation:
-      say(ER_DUP_ENTRY);
-      break;
-    case Error::no_parent_row:
-      say(ER_NO_REFERENCED_ROW_2);
-      break;
-    case Error::row_referenced:
-      say(ER_ROW_IS_REFERENCED_2);
-      break;
-    case Error::check_violation:
-      say(ER_CONSTRAINT_FAILED);
-      break;
-    case Error::null_in_not_null:
-      say(ER_BAD_NULL_ERROR);
-      break;
-    case Error::value_out_of_range:
-      say(ER_WARN_DATA_OUT_OF_RANGE);
-      break;
-    case Error::invalid_text:
-      say(ER_TRUNCATED_WRONG_VALUE_FOR_FIELD);
-      break;
-    case Error::row_too_large:
-      say(ER_TOO_BIG_ROWSIZE);
-      break;
-    case Error::memory_full:
-      say(ER_RECORD_FILE_FULL);
-      break;
-    case Error::table_exists:
-      say(ER_TABLE_EXISTS_ERROR);
-      break;
-    case Error::bad_definition:
-      say(ER_CANT_CREATE_TABLE);
-      break;
-    case Error::read_only_snapshot:
-      say(ER_CANT_EXECUTE_IN_READ_ONLY_TRANSACTION);
-      break;
     case Error::row_locked:
       say_with_reason(ER_LOCK_WAIT_TIMEOUT);
       break;

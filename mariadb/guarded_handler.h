@@ -3,6 +3,7 @@
 #pragma once
 #include "server.h"
 
+#include "disk_data.h"
 #include "errors.h"
 #include "guard.h"
 #include "ha_ndb.h"
@@ -151,6 +152,9 @@ class GuardedHandler final : public ha_ndb {
   }
   void update_create_info(HA_CREATE_INFO* options) override {
     return guarded([&] { return ha_ndb::update_create_info(options); });
+  }
+  void append_create_info(String* statement) override {
+    return guarded([&] { return append_storage_clause(*table_share, statement); });
   }
   int check(THD* thd, HA_CHECK_OPT* options) override {
     return guarded([&] { return ha_ndb::check(thd, options); }, HA_ADMIN_FAILED);

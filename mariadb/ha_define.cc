@@ -4,6 +4,7 @@
 #include "connections.h"
 #include "definition.h"
 #include "discovery.h"
+#include "disk_data.h"
 #include "errors.h"
 #include "foreign_keys.h"
 #include "ha_ndb.h"
@@ -99,6 +100,8 @@ int ha_ndb::create(const char* path, TABLE* form, HA_CREATE_INFO* info) {
   if (!failure && info->alter_info != nullptr) failure = add_foreign_keys(thd, *info->alter_info, &*t);
   if (failure) return report(thd, failure);
   add_supporting_indexes(&*t);
+  take_storage_of_model(thd, &*t);
+  take_storage_options(thd, *info, &*t);
   if (form->found_next_number_field != nullptr && info->auto_increment_value > 1)
     t->first_number = info->auto_increment_value;
   auto image = stored_image(*t, form->s, nullptr);

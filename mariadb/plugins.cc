@@ -1,6 +1,7 @@
 // The plugins of ha_ndb.so, and the calls that MariaDB makes to the engine as a whole.
 #include "connections.h"
 #include "discovery.h"
+#include "disk_data.h"
 #include "errors.h"
 #include "group_handler.h"
 #include "guarded_handler.h"
@@ -64,6 +65,7 @@ void set_calls(handlerton* engine) {
   engine->alter_table_flags = [](alter_table_operations) -> alter_table_operations {
     return HA_PARTITION_FUNCTION_SUPPORTED;
   };
+  engine->field_options = column_options;
   engine->flags = HTON_SUPPORTS_FOREIGN_KEYS;
 }
 

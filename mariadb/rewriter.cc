@@ -2,8 +2,6 @@
 
 #include <sql_parse.h>
 
-#include "compat/rewriter.h"
-
 namespace ndb::mariadb {
 namespace {
 
@@ -14,11 +12,7 @@ void rewrite_event(THD* thd, unsigned int, const void* data) {
   if (thd->spcont != nullptr || event.general_query != thd->query() ||
       std::string_view(event.general_command, event.general_command_length) != "Query")
     return;
-  const auto plain =
-      compat::rewrite_query({thd->query(), thd->query_length()},
-                            {.backslash_escapes = (thd->variables.sql_mode & MODE_NO_BACKSLASH_ESCAPES) == 0,
-                             .ansi_quotes = (thd->variables.sql_mode & MODE_ANSI_QUOTES) != 0,
-                             .ascii_in_characters = thd->charset()->escape_with_backslash_is_dangerous != 0});
+  const auto plain = compat::rewrite_query({thd->query(), thd->query_length()}, lexis_of(thd));
   if (!plain) return;
   if (plain->size() == thd->query_length()) {
     plain->copy(thd->query(), plain->size());
@@ -28,6 +22,12 @@ void rewrite_event(THD* thd, unsigned int, const void* data) {
 }
 
 }  // namespace
+
+compat::Lexis lexis_of(THD* thd) {
+  return {.backslash_escapes = (thd->variables.sql_mode & MODE_NO_BACKSLASH_ESCAPES) == 0,
+          .ansi_quotes = (thd->variables.sql_mode & MODE_ANSI_QUOTES) != 0,
+          .ascii_in_characters = thd->charset()->escape_with_backslash_is_dangerous != 0};
+}
 
 st_mysql_audit rewriter = {MYSQL_AUDIT_INTERFACE_VERSION, nullptr, rewrite_event, {MYSQL_AUDIT_GENERAL_CLASSMASK}};
 

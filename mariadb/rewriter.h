@@ -3,8 +3,11 @@
 #pragma once
 #include "server.h"
 
+#include "compat/rewriter.h"
+
 namespace ndb::mariadb {
 
 extern st_mysql_audit rewriter;
+compat::Lexis lexis_of(THD* thd);
 
 }  // namespace ndb::mariadb

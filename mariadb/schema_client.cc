@@ -79,7 +79,8 @@ Failure SchemaClient::redefine(const meta::Table& definition, const meta::Table&
     return done ? Result<Version>(done->version) : done.failure();
   });
   if (failure) dictionary().refresh_if_in_contact(os::monotonic_now());  // even a job that is undone changes the table
-  return failure ? failure : await_indexes(t.name);
+  if (Failure f = failure ? failure : await_indexes(t.name)) return f;
+  return moves_columns(t, definition) ? await_columns(t.name) : Failure{};
 }
 
 Failure SchemaClient::reorganise(const meta::Table& t) {
@@ -96,6 +97,23 @@ Failure SchemaClient::await_indexes(const std::string& table) {
       return {Error::cancelled, "the index is still being built, and is used when it is complete"};
     dictionary().refresh(os::monotonic_now());
   }
+}
+
+// The table has its new definition, so KILL only ends the wait.
+Failure SchemaClient::await_columns(const std::string& table) {
+  for (; thd_->killed == NOT_KILLED; my_sleep(20'000)) {
+    const auto catalog = dictionary().catalog();
+    if (!catalog) return catalog.failure();
+    const meta::Table* t = (*catalog)->table(table);
+    if (t == nullptr || last_storage_pass(**catalog, *t) == 0) break;
+    dictionary().refresh(os::monotonic_now());
+  }
+  return {};
+}
+
+Failure SchemaClient::change_disk_objects(const meta::ChangeDiskObjects& change, bool waits) {
+  return in_turn(
+      [&] { return schema_->change_disk_objects(change, waits, [&] { return thd_->killed != NOT_KILLED; }); });
 }
 
 Failure SchemaClient::publish_database(const std::string& name) {

@@ -15,16 +15,18 @@ class SchemaClient final : public admin::Client {
   Failure create(const meta::Table& t);  // and its database, if the cluster lacks that
   Failure drop(const meta::Table& t, bool unchecked);
   Failure alter(const meta::AlterTable& change, const meta::Table& t);
-  Failure redefine(const meta::Table& definition, const meta::Table& t);  // with its job, and its new indexes
+  Failure redefine(const meta::Table& definition, const meta::Table& t);  // with its job, indexes and moves
   Failure reorganise(const meta::Table& t);
   Failure publish_database(const std::string& name);  // as this server has it
   Failure drop_database(const std::string& name);
+  Failure change_disk_objects(const meta::ChangeDiskObjects& change, bool waits);
 
   JobWatcher job_watcher() const override;  // shows progress in SHOW PROCESSLIST
 
  private:
   Failure in_turn(const std::function<Result<Version>()>& change);
   Failure await_indexes(const std::string& table);
+  Failure await_columns(const std::string& table);
 
   THD* thd_;
   std::unique_ptr<client::Schema> schema_;

@@ -2,6 +2,8 @@
 
 #include <thread>
 
+#include "disk_data.h"
+
 namespace ndb::mariadb::settings {
 namespace {
 
@@ -34,15 +36,24 @@ MYSQL_THDVAR_BOOL(condition_pushdown, PLUGIN_VAR_OPCMDARG, "Data nodes evaluate 
                   nullptr, TRUE);
 MYSQL_THDVAR_BOOL(aggregate_pushdown, PLUGIN_VAR_OPCMDARG, "Data nodes compute the aggregates that they can", nullptr,
                   nullptr, TRUE);
+MYSQL_THDVAR_STR(disk_data, PLUGIN_VAR_NOCMDOPT | PLUGIN_VAR_MEMALLOC,
+                 "Setting it runs a statement about a tablespace or a log file group", run_disk_statement, nullptr,
+                 nullptr);
 // NOLINTEND
 
 }  // namespace
 
-st_mysql_sys_var* variables[] = {MYSQL_SYSVAR(connectstring),      MYSQL_SYSVAR(tls_search_path),
-                                 MYSQL_SYSVAR(connections),        MYSQL_SYSVAR(wait_connected),
-                                 MYSQL_SYSVAR(definition_lease),   MYSQL_SYSVAR(durable),
-                                 MYSQL_SYSVAR(lock_wait_timeout),  MYSQL_SYSVAR(condition_pushdown),
-                                 MYSQL_SYSVAR(aggregate_pushdown), nullptr};
+st_mysql_sys_var* variables[] = {MYSQL_SYSVAR(connectstring),
+                                 MYSQL_SYSVAR(tls_search_path),
+                                 MYSQL_SYSVAR(connections),
+                                 MYSQL_SYSVAR(wait_connected),
+                                 MYSQL_SYSVAR(definition_lease),
+                                 MYSQL_SYSVAR(durable),
+                                 MYSQL_SYSVAR(lock_wait_timeout),
+                                 MYSQL_SYSVAR(condition_pushdown),
+                                 MYSQL_SYSVAR(disk_data),
+                                 MYSQL_SYSVAR(aggregate_pushdown),
+                                 nullptr};
 
 std::string connectstring() { return connectstring_value == nullptr ? "" : connectstring_value; }
 std::string tls_search_path() { return search_path_value == nullptr ? "" : search_path_value; }
