@@ -18,6 +18,9 @@ STEPS = {"import": "import", "count": "count", "quiet": "at rest", "kill": "kill
          "reorg": "two nodes to four", "cluster_restart": "restart of all four", "drain": "four nodes to two"}
 # Of the other scenarios: what a size counts, then clauses; one whose figures were not measured is left out.
 OTHERS = {
+    "disk": ("rows of 1 KB on disk, with 1 GB of memory a node", "imported in {import_seconds:.0f} s",
+             "spread from two nodes to four in {reorg_seconds:.0f} s",
+             "a node restarts with them in {node_restart_seconds:.1f} s, all four in {cluster_restart_seconds:.1f} s"),
     "tables": ("tables", "created in {create_seconds:.0f} s", "reorganised with `--all` in {reorg_seconds:.0f} s",
                "a node restarts with them in {node_restart_seconds:.1f} s, all four in {cluster_restart_seconds:.1f} s"),
     "history": ("entries of the metadata log", "made in {entries_seconds:.0f} s", "a rolling restart takes {rolling_restart_seconds:.1f} s then",
