@@ -4,16 +4,41 @@
 
 namespace ndb::handler {
 
-void OwnRows::set(Bytes key, Row row, bool undoable) {
+// The number of a row that changes now.
+std::uint32_t OwnRows::enter(Bytes key) const {
   std::string scratch;
   const std::uint32_t number = rows_->identities.add(table_.shape().identity(key, scratch));
-  const bool first = number == rows_->images.size();
-  if (first) rows_->images.emplace_back();
+  if (number == rows_->images.size()) rows_->images.emplace_back();
   history_.push_back(number);
-  if (undoable) {
-    undo_.push_back({number, {}});
-    if (!first) undo_.back().before.emplace(std::move(rows_->images[number]));
+  return number;
+}
+
+const OwnRows::Rows& OwnRows::rows() const {
+  if (unread_.empty()) return *rows_;
+  for (Reader r(unread_.view()); r.left() > 0;) {
+    const std::uint32_t number = enter(r.bytes16());
+    const Bytes image = r.bytes32();
+    rows_->images[number] = image.empty() ? Row() : Row(image);
   }
+  unread_.clear();
+  return *rows_;
+}
+
+OwnRows::Keys OwnRows::keys() const {
+  rows();
+  return Keys(rows_);
+}
+
+void OwnRows::set(Bytes key, Row row, bool undoable) {
+  if (!undoable) {
+    unread_.bytes16(key);
+    unread_.bytes32(row ? Bytes(*row) : Bytes());
+    return;
+  }
+  const std::size_t before = all().size();
+  const std::uint32_t number = enter(key);
+  undo_.push_back({number, {}});
+  if (number < before) undo_.back().before.emplace(std::move(rows_->images[number]));
   rows_->images[number] = std::move(row);
 }
 
@@ -37,7 +62,7 @@ bool OwnRows::Keys::contains(const store::RowShape& shape, Bytes key) const {
 
 const OwnRows::Row* OwnRows::find(Bytes key) const {
   std::string scratch;
-  const std::uint32_t number = rows_->identities.find(table_.shape().identity(key, scratch));
+  const std::uint32_t number = rows().identities.find(table_.shape().identity(key, scratch));
   return number == KeyNumbers::kNone ? nullptr : &rows_->images[number];
 }
 
@@ -50,6 +75,7 @@ std::vector<std::pair<std::string, std::string>> OwnRows::between(const store::S
                                                                   store::SortPlace last) {
   store::SortBuffer buffer;
   Ordered& known = ordered_[order.id()];
+  rows();
   for (; known.seen < history_.size(); known.seen++) {
     if (history_[known.seen] >= all().size()) continue;
     const std::string identity(rows_->identities.key(history_[known.seen]));
@@ -74,6 +100,7 @@ std::set<std::string> OwnRows::with(const client::Table& table, std::size_t inde
     return its ? std::optional(shape.identity(*its)) : std::nullopt;
   };
   Index& known = indexes_[table.unique()[index].id()];
+  rows();
   for (; known.seen < history_.size(); known.seen++) {
     if (history_[known.seen] >= all().size()) continue;
     const std::string identity(rows_->identities.key(history_[known.seen]));

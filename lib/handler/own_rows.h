@@ -42,8 +42,8 @@ class OwnRows {
   void forget_undo() { undo_.clear(); }
 
   const Row* find(Bytes key) const;  // null: not changed
-  const std::deque<Row>& all() const { return rows_->images; }
-  Keys keys() const { return Keys(rows_); }
+  const std::deque<Row>& all() const { return rows().images; }
+  Keys keys() const;
   // The sort keys and images of the rows between two places of an ordered index, in its order.
   std::vector<std::pair<std::string, std::string>> between(const store::SortOrder& order, store::SortPlace first,
                                                            store::SortPlace last);
@@ -63,11 +63,16 @@ class OwnRows {
     std::uint32_t number = 0;
     std::optional<Row> before;  // nothing: the row had not been changed
   };
+  const Rows& rows() const;  // with those of unread_
+  std::uint32_t enter(Bytes key) const;
   const std::string* image_of(const std::string& identity) const;  // null: not changed, or removed
 
   client::Table table_;
   std::shared_ptr<Rows> rows_ = std::make_shared<Rows>();
-  std::vector<std::uint32_t> history_;  // the number of the row, for each set() and undo(); it may be gone since
+  // Changes that cannot be undone wait here until somebody looks: a statement often commits without reading them.
+  mutable Writer unread_;  // u16 bytes and key; u32 bytes and image, which is empty for a removed row
+  mutable std::vector<std::uint32_t>
+      history_;  // the number of the row, for each set() and undo(); it may be gone since
   std::vector<Undo> undo_;
   std::map<std::uint64_t, Ordered> ordered_;  // by their ids
   std::map<TableId, Index> indexes_;          // by their hidden tables; each follows history_ when it is asked

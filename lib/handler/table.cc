@@ -38,6 +38,7 @@ const meta::Table& newest(const client::Table& table, const meta::Catalog& catal
 
 void Table::will_change(Bytes image) {
   outgrown_ = outgrown_ || table_.shape().is_newer(image);
+  if (replaced_.empty() && table_.definition().foreign.empty()) return;
   store::KeyBuffer buffer;
   std::string identity = table_.shape().identity(table_.shape().key_of(image, buffer));
   replaced_.erase(identity);

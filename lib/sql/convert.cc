@@ -28,9 +28,6 @@ bool is_bytes(Type t) {
          t == Type::blob;
 }
 
-// The commonest types, whose values are SQLite's integers as they are.
-bool is_plain_integer(Type t) { return is_integer(t) && t != Type::ubigint; }
-
 }  // namespace
 
 Error from_sqlite(const meta::Column& c, sqlite3_value* v, store::Value* out, std::string* scratch) {
@@ -46,6 +43,10 @@ Error from_sqlite(const meta::Column& c, sqlite3_value* v, store::Value* out, st
   if (is_bytes(c.type)) {
     *out = store::Value::of_bytes(kind == SQLITE_BLOB ? blob_of(v) : text_of(v));
     return Error::ok;
+  }
+  if (c.type == Type::decimal && kind == SQLITE_BLOB) {
+    const auto n = Number::decoded(blob_of(v));
+    return n ? exact_to_stored(c, *n, out, scratch) : Error::value_out_of_range;
   }
   const ValueType type = type_of(c);
   if (type.exact() && (kind == SQLITE_BLOB || (type.number() && kind == SQLITE_FLOAT))) {
@@ -83,7 +84,7 @@ Error from_sqlite(const meta::Column& c, sqlite3_value* v, store::Value* out, st
 void to_sqlite(const meta::Column& c, const store::Value& v, sqlite3_context* ctx) {
   if (v.is_null()) return sqlite3_result_null(ctx);
   if (is_plain_integer(c.type)) return sqlite3_result_int64(ctx, v.i);
-  if (!is_bytes(c.type) && type_of(c).exact()) {
+  if (c.type == Type::decimal || (!is_bytes(c.type) && type_of(c).exact())) {
     const std::string n = exact_from_stored(c, v).encoded();
     return sqlite3_result_blob(ctx, n.data(), static_cast<int>(n.size()), SQLITE_TRANSIENT);
   }

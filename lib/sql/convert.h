@@ -22,6 +22,8 @@ void to_sqlite(const meta::Column& c, const store::Value& v, sqlite3_context* ct
 // digit comes back. Other exact values are TEXT (BIGINT UNSIGNED is INTEGER, if it fits), in columns with this
 // collation, which compares them as what they mean.
 void to_sqlite_in_extension(const meta::Column& c, const store::Value& v, sqlite3_context* ctx);
+// The commonest types, whose values are SQLite's integers as they are.
+inline bool is_plain_integer(meta::Type t) { return is_integer(t) && t != meta::Type::ubigint; }
 bool is_text(const meta::Column& c);  // char, varchar, text
 bool is_text_in_extension(const meta::Column& c);
 inline constexpr const char* kExactCollation = "ndb_exact";

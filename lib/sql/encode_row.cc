@@ -40,6 +40,10 @@ Failure encode_row(VirtualTable& t, const std::string* old_key, sqlite3_value** 
   for (std::string& s : scratch) s.clear();
   t.numbered = -1;
   for (std::size_t i = 0; i < values.size(); i++) {
+    if (!insert && is_plain_integer(definition[i].type) && sqlite3_value_type(columns[i]) == SQLITE_INTEGER) {
+      values[i] = store::Value::of_int(sqlite3_value_int64(columns[i]));  // nothing below concerns it
+      continue;
+    }
     if (Failure f = refuse_number_as_bytes(definition[i], columns[i])) return f;
     if (Error e = from_sqlite(definition[i], columns[i], &values[i], &scratch[i]); e != Error::ok) {
       if (e == Error::value_out_of_range) return store::out_of_range(definition[i]);

@@ -32,6 +32,20 @@ std::int64_t small_decimal(Bytes stored) {
   return v;
 }
 
+// The reverse, for a number that needs no rounding. False: it may still fit.
+bool store_small_decimal(const meta::Column& c, const Number& n, std::string* stored) {
+  const auto v = c.precision <= 18 ? n.unscaled(c.scale) : std::nullopt;
+  if (!v) return false;
+  std::int64_t limit = 1;
+  for (int i = 0; i < c.precision; i++) limit *= 10;
+  if (*v >= limit || *v <= -limit) return false;
+  const std::size_t bytes = store::decimal_bytes(c.precision);
+  const std::uint64_t high = (static_cast<std::uint64_t>(*v) << (64 - 8 * bytes)) ^ (std::uint64_t{1} << 63);
+  const std::uint64_t big_endian = __builtin_bswap64(high);
+  stored->assign(reinterpret_cast<const char*>(&big_endian), bytes);
+  return true;
+}
+
 }  // namespace
 
 ValueType type_of(const meta::Column& c) {
@@ -122,7 +136,11 @@ Number exact_from_stored(const meta::Column& c, const store::Value& v) {
 }
 
 Error exact_to_stored(const meta::Column& c, const Number& n, store::Value* v, std::string* scratch) {
-  if (c.type == meta::Type::decimal) return store::value_from_text(c, n.text(0), v, scratch);
+  if (c.type == meta::Type::decimal) {
+    if (!store_small_decimal(c, n, scratch)) return store::value_from_text(c, n.text(0), v, scratch);
+    *v = store::Value::of_bytes(*scratch);
+    return Error::ok;
+  }
   if (c.type == meta::Type::ubigint || c.type == meta::Type::bit) {
     const auto whole = n.to_uint64();
     *v = store::Value::of_uint(whole.value_or(0));

@@ -266,6 +266,12 @@ int column(sqlite3_vtab_cursor* cursor, sqlite3_context* ctx, int i) {
   VirtualTable& t = table_of(c.pVtab);
   const auto n = static_cast<std::uint16_t>(i);
   t.state->cursors.note_read(&c, n);
+  if (const store::ColumnShape& s = t.table.shape().column(n);  // the commonest case, without a store::Value
+      s.column.type == meta::Type::integer && s.added == 0 && !c.rows.image().empty()) {
+    const bool null = t.table.shape().is_null(c.rows.image(), n);
+    null ? sqlite3_result_null(ctx) : sqlite3_result_int(ctx, load<std::int32_t>(c.rows.image().data() + s.slot));
+    return SQLITE_OK;
+  }
   store::Value value = c.rows.image().empty() ? store::Value() : t.table.shape().get(c.rows.image(), n);
   std::string whole;
   if (value.reference && sqlite3_vtab_nochange(ctx) != 0) {

@@ -12,6 +12,12 @@ namespace {
 constexpr std::array<std::uint32_t, 10> kPower{1,       10,        100,        1'000,       10'000,
                                                100'000, 1'000'000, 10'000'000, 100'000'000, 1'000'000'000};
 
+// REQUIRES: 0 to 18.
+std::uint64_t power_of_ten(int n) {
+  const auto low = static_cast<std::size_t>(std::min(n, 9));
+  return std::uint64_t{kPower[low]} * kPower[static_cast<std::size_t>(n) - low];
+}
+
 // Long division of whole numbers in base 10^9, lowest digit first (Knuth, volume 2, algorithm 4.3.1 D).
 // REQUIRES: the last digit of `v` is not zero; `u` is no shorter than `v`. Gives u.size() - v.size() + 1 digits.
 std::vector<std::uint32_t> quotient(std::vector<std::uint32_t> u, std::vector<std::uint32_t> v) {
@@ -86,8 +92,7 @@ Number Number::of_unsigned(std::uint64_t v) {
 }
 
 Number Number::scaled(std::int64_t v, int digits) {
-  std::uint64_t unit = 1, rest = 1;
-  for (int i = 0; i < 2 * kGroupDigits; i++) (i < digits ? unit : rest) *= 10;
+  const std::uint64_t unit = power_of_ten(digits), rest = power_of_ten(2 * kGroupDigits - digits);
   const std::uint64_t magnitude = v < 0 ? -static_cast<std::uint64_t>(v) : static_cast<std::uint64_t>(v);
   Number n = of_unsigned(magnitude / unit);
   const std::uint64_t fraction = magnitude % unit * rest;
@@ -95,6 +100,17 @@ Number Number::scaled(std::int64_t v, int digits) {
   n.groups_[kPoint - 2] = static_cast<std::uint32_t>(fraction % kBase);
   n.negative_ = v < 0;
   return n;
+}
+
+std::optional<std::int64_t> Number::unscaled(int wanted) const {
+  if (top() > kPoint + 1 || std::any_of(groups_.begin(), groups_.begin() + kPoint - 2, [](auto g) { return g != 0; }))
+    return {};
+  const std::uint64_t whole = std::uint64_t{groups_[kPoint + 1]} * kBase + groups_[kPoint];
+  const std::uint64_t fraction = std::uint64_t{groups_[kPoint - 1]} * kBase + groups_[kPoint - 2];
+  const std::uint64_t rest = power_of_ten(2 * kGroupDigits - wanted);
+  if (whole >= rest || fraction % rest != 0) return {};
+  const auto magnitude = static_cast<std::int64_t>(whole * power_of_ten(wanted) + fraction / rest);
+  return negative_ ? -magnitude : magnitude;
 }
 
 std::optional<Number> Number::parse(Bytes text) {
@@ -149,14 +165,14 @@ std::string Number::encoded() const {
   if (first < 0) return "\x80";
   int last = 0;
   while (groups_[static_cast<std::size_t>(last)] == 0) last++;
-  std::string out(1, static_cast<char>(0x81 + first));
-  for (int i = first; i >= last; i--) {
-    const std::uint32_t g = groups_[static_cast<std::size_t>(i)] | kGroupMark;
-    for (int shift = 24; shift >= 0; shift -= 8) out += static_cast<char>(g >> shift);
-  }
-  if (!negative_) return out;
-  for (char& c : out) c = static_cast<char>(~c);
-  return out + '\xff';
+  const std::uint32_t flip = negative_ ? UINT32_MAX : 0;
+  char out[2 + sizeof groups_];
+  std::size_t bytes = 0;
+  out[bytes++] = static_cast<char>(static_cast<std::uint32_t>(0x81 + first) ^ flip);
+  for (int i = first; i >= last; i--, bytes += sizeof(std::uint32_t))
+    save(out + bytes, __builtin_bswap32((groups_[static_cast<std::size_t>(i)] | kGroupMark) ^ flip));
+  if (negative_) out[bytes++] = '\xff';
+  return {out, bytes};
 }
 
 std::optional<Number> Number::decoded(Bytes b) {
@@ -173,8 +189,7 @@ std::optional<Number> Number::decoded(Bytes b) {
   if (first < 0 || first >= kGroups || static_cast<std::size_t>(first) + 1 < b.size() / 4) return {};
   int i = first;
   for (b.remove_prefix(1); !b.empty(); b.remove_prefix(4), i--) {
-    std::uint32_t g = 0;
-    for (std::size_t k = 0; k < 4; k++) g = g << 8 | (static_cast<unsigned char>(b[k]) ^ flip);
+    std::uint32_t g = __builtin_bswap32(load<std::uint32_t>(b.data())) ^ (n.negative_ ? UINT32_MAX : 0);
     if ((g & kGroupMark) == 0 || (g -= kGroupMark) >= kBase) return {};
     if (g == 0 && (i == first || b.size() == 4)) return {};  // one number has one form
     n.groups_[static_cast<std::size_t>(i)] = g;

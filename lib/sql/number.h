@@ -39,6 +39,8 @@ class Number {
   double to_double() const;
   std::optional<std::int64_t> to_int64() const;  // nothing: not whole, or out of range
   std::optional<std::uint64_t> to_uint64() const;
+  // The reverse of scaled(). Nothing: the result is not whole, or has more than 18 digits.
+  std::optional<std::int64_t> unscaled(int digits) const;
 
   bool zero() const;
   bool negative() const { return negative_; }
