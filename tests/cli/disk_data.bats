@@ -7,7 +7,8 @@ setup_file() {
   DEFAULTS+=$'\nDiskPageBufferMemory=4M\nInitialLogFileGroup=name=lg;undo.log:8M\nInitialTablespace=name=ts;first.dat:24M'
   FILES=$(mktemp -d) && export FILES
   DEFAULTS+=$'\n'"FileSystemPathDataFiles=$FILES"
-  start_mgmd 1 2 3:free 4:free
+  WEB=127.0.0.1:$(free_port) && export WEB
+  MGMD_OPTIONS=--metrics-address=$WEB start_mgmd 1 2 3:free 4:free
   echo 'a long passphrase' >"$DIR/passphrase"
   for node in 1 2; do start_encrypted $node --initial; done
   await_sync 1 2
@@ -36,6 +37,8 @@ holds_mib() { [ "$(live_mib)" -eq "$1" ]; }
   until_true holds_mib 7
   gives 'SELECT max(used) < 4000000 FROM ndbinfo.memoryusage' 1
   ndb-mgm metrics | grep -x 'ndb_tablespace_size_bytes{tablespace="ts"} 25165824'
+  python3 -c 'import sys, urllib.request as u; print(u.build_opener(u.ProxyHandler({})).open(sys.argv[1]).read())' "http://$WEB/" |
+    grep -q 'Disk Data.*24.0 MiB.*Hits'
   has_missed() { [ "$(values 'SELECT sum(page_requests_wait_io) > 0 FROM ndbinfo.diskpagebuffer')" = 1 ]; }
   until_true has_missed
   ndb-mgm report cache --format=tsv | grep -q $'^node\tcache\thits\tmisses'
@@ -61,6 +64,7 @@ holds_mib() { [ "$(live_mib)" -eq "$1" ]; }
 @test "a full tablespace names the statement that makes room, and reads and deletes go on" {
   ndb-sql -e "CREATE TABLESPACE small ADD DATAFILE 'small.dat' INITIAL_SIZE 4M;
     CREATE TABLE filler (id INT PRIMARY KEY, seen INT, body VARCHAR(1000)) TABLESPACE small STORAGE DISK"
+  refused 'ALTER TABLE notes TABLESPACE small' 'of rows in tablespace "small", which takes 3.2 MiB'
   run ndb-import --table=filler --quiet < <(rows 1 8000)
   [[ $status -ne 0 && $output == *'is full'* ]]
   is_critical() { ndb-mgm check | grep -q "^CRITICAL: tablespace 'small' is .* refuses new rows"; }
