@@ -69,7 +69,8 @@ class Bench {
       if (!why.empty()) fail(why, 5);
       drivers_.back()->warm_up();
     }
-    const std::uint64_t before = memory_used();
+    // Only inserts need it, and it waits for as long as a job of the cluster fills a table.
+    const std::uint64_t before = o_.phases.find("insert") != std::string::npos ? memory_used() : 0;
     std::istringstream names(o_.phases);
     for (std::string name; std::getline(names, name, ',');) {
       if (name == "durable") all.fsync_ms = fsync_ms();
