@@ -227,8 +227,6 @@ void work_metrics(MetricsPage& page, const MetricsInput& in, const std::vector<D
     page.add({{"node", id}, {"kind", "scan"}}, s.scan_time);
   });
   number(Metric::node_replication_records, &Statistics::stream_records);
-  number(Metric::node_worker_links, &Statistics::worker_links);
-  number(Metric::node_relayed_messages, &Statistics::relayed_messages);
   number(Metric::node_replication_pending, &Statistics::unacknowledged_bytes);
   each(Metric::node_feed_lag, [&](const std::string& id, const Statistics& s) {
     page.add({{"node", id}}, seconds_text(static_cast<Time>(s.feed_lag_ms) * kMillisecond));
@@ -241,6 +239,8 @@ void work_metrics(MetricsPage& page, const MetricsInput& in, const std::vector<D
     page.add({{"node", id}, {"peer", "client"}}, s.client_links);
     page.add({{"node", id}, {"peer", "management"}}, s.management_links);
   });
+  number(Metric::node_worker_links, &Statistics::worker_links);
+  number(Metric::node_relayed_messages, &Statistics::relayed_messages);
 }
 
 void tablespace_metrics(MetricsPage& page, const meta::Catalog& c, const std::vector<DataNode>& nodes) {
