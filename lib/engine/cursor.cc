@@ -7,6 +7,8 @@ namespace ndb::store {
 
 namespace {
 
+constexpr std::size_t kShortRangeRows = 32;  // are cached like rows that are read by key
+
 // Finds all of CursorRows::live. Only a table with columns on disk needs `add`, which costs several times as much.
 template <class Add>
 void add_live(const Fragment& rows, CursorRows& out, Add add) {
@@ -102,6 +104,7 @@ bool HashCursor::next(std::size_t rows_max, CursorRows& out) {
   const OldVersions* versions = changes();
   begin_part(out);
   const std::uint64_t from = position_ == 0 ? scan_begin(rows_.range_bits()) : position_;
+  out.needs.demand = Demand::in_bulk;
   HashRange hashes;
   std::uint64_t next = rows_.scan(from, out.live, rows_max, &hashes);
   if (versions == nullptr) {
@@ -148,6 +151,7 @@ bool RangeCursor::next(const Tree& tree, std::size_t rows_max, CursorRows& out) 
   begin_part(out);
   const bool more = tree.range(first(), last(), descending_, rows_max, out.live) && !out.live.empty();
   rows_.fetch(out.live);
+  out.needs.demand = out.live.size() <= kShortRangeRows ? Demand::by_key : Demand::in_bulk;
   work::add(2 * out.live.size() + 1);
   SortBuffer buffer;
   Bytes covered = more ? order_->sort_key(rows_.in_memory(out.live.back()), buffer) : Bytes{};

@@ -12,7 +12,7 @@ namespace ndb::store {
 namespace {
 constexpr std::uint64_t kCachedBytesPerBucket = 512, kCacheBucketsMin = 1024;
 constexpr std::uint64_t kEvictionsAtOnce = 2048;
-constexpr std::uint64_t kBulkShare = 8;  // of the budget: rows that were read ahead stay in that much
+constexpr std::uint64_t kBulkShare = 8;  // of the budget: rows of scans have that much, and what the others leave
 
 std::uint64_t cached_bytes(const CachedRow& row) { return sizeof row + row.at.bytes; }
 }  // namespace
@@ -110,7 +110,7 @@ void RowCache::erase(CachedRow& row) {
 }
 
 void RowCache::trim() {
-  trim(in_bulk_, budget_bytes_ / kBulkShare);
+  trim(in_bulk_, std::max(budget_bytes_ / kBulkShare, budget_bytes_ - std::min(by_key_.bytes, budget_bytes_)));
   // Pinned rows of a scan are no reason to evict the others.
   trim(by_key_, budget_bytes_ - std::min(in_bulk_.bytes, budget_bytes_ / kBulkShare));
 }
