@@ -6,7 +6,7 @@
 //   chunk   u32 bytes in all · u32 crc32c of all that follows · u32 number, from 0 · u8 kind · u8[3] 0, then its body
 //   records the rest of a large state, as records (record.h)
 //   rows    for each row: u64 sequence · u16 bytes · image
-//   cold    in place of `rows`, for a fragment with stubs: the same, with an entry of ColdRows::save() for the image
+//   cold    in place of `rows`, for a fragment with remnants: the same, with an entry of ColdRows::save() for the image
 //
 // Two guarantees make it usable. 1. A fragment's state reflects every log entry before its `redo_position`, and its
 // rows reflect at least those. So recovery replays only later entries of this fragment. Replaying an entry that a row

@@ -8,12 +8,12 @@ namespace ndb::store {
 
 namespace {
 // Shared by the fragments of a thread: a buffer for each would cost more than their rows.
-struct StubScratch {
+struct RemnantScratch {
   Writer packed, entry;
   std::array<Writer, 2> hollow;
   std::size_t turn = 0;
 };
-thread_local StubScratch stub_scratch;
+thread_local RemnantScratch remnant_scratch;
 }  // namespace
 
 void ColdRows::place(const RowShape& shape, const Placement& placement, bool has_rows) {
@@ -29,26 +29,26 @@ std::uint8_t ColdRows::layout_for(const RowShape& shape, SpaceId space, const Co
   std::size_t unused = kinds_.size();
   for (std::size_t i = 0; i < kinds_.size(); i++) {
     if (kinds_[i].space == space && kinds_[i].layout.missing() == missing) return static_cast<std::uint8_t>(i);
-    if (kinds_[i].stubs == 0 && i != target_) unused = i;
+    if (kinds_[i].remnants == 0 && i != target_) unused = i;
   }
   if (unused == Row::kLayoutsMax) return kNoLayout;
   kinds_.resize(std::max(kinds_.size(), unused + 1));
-  kinds_[unused] = {StubLayout(shape, missing), space};
+  kinds_[unused] = {RemnantLayout(shape, missing), space};
   return static_cast<std::uint8_t>(unused);
 }
 
 std::unique_ptr<ColdRows> ColdRows::take_all() {
   auto all = std::make_unique<ColdRows>(*this);
-  for (Kind& kind : kinds_) kind.stubs = 0;
+  for (Kind& kind : kinds_) kind.remnants = 0;
   image_bytes_ = 0;
   pass = {};
   return all;
 }
 
-// ---- stubs
+// ---- remnants
 
 Bytes ColdRows::hollow(const Row& row) const {
-  Writer& to = stub_scratch.hollow[stub_scratch.turn ^= 1];
+  Writer& to = remnant_scratch.hollow[remnant_scratch.turn ^= 1];
   NDB_CHECK(kind_of(row).layout.unpack(row.view(), to));
   return to.view();
 }
@@ -58,31 +58,32 @@ bool ColdRows::lies_in_place(const Row& row) const {
 }
 
 bool ColdRows::lacks_indexed_columns() const {
-  return std::ranges::any_of(
-      kinds_, [&](const Kind& kind) { return kind.stubs != 0 && (kind.layout.missing() & placement_.indexed).any(); });
+  return std::ranges::any_of(kinds_, [&](const Kind& kind) {
+    return kind.remnants != 0 && (kind.layout.missing() & placement_.indexed).any();
+  });
 }
 
 Bytes ColdRows::pack(Bytes image) {
-  kinds_[target_].layout.pack(image, stub_scratch.packed);
-  return stub_scratch.packed.view();
+  kinds_[target_].layout.pack(image, remnant_scratch.packed);
+  return remnant_scratch.packed.view();
 }
 
 Bytes ColdRows::stored_form(Bytes image) {
   if (target_ == kNoLayout) return image;
-  const Bytes stub = pack(image);
-  return log_.takes(image.size(), stub.size()) ? stub : image;
+  const Bytes remnant = pack(image);
+  return log_.takes(image.size(), remnant.size()) ? remnant : image;
 }
 
 void ColdRows::mark(Row& row, const Locator& at, std::uint8_t layout) {
   at.put(row.image(), row.bytes);
-  row.set_stub(layout);
-  kinds_[layout].stubs++;
+  row.set_remnant(layout);
+  kinds_[layout].remnants++;
   image_bytes_ += at.bytes;
   if (layout != target_) pass.wanted = true;
 }
 
 void ColdRows::unmark(const Row& row) {
-  kinds_[row.layout()].stubs--;
+  kinds_[row.layout()].remnants--;
   image_bytes_ -= Locator::in(row.view()).bytes;
 }
 
@@ -93,14 +94,14 @@ Locator ColdRows::append(std::uint64_t hash, Bytes image) {
 // ---- checkpoints
 
 void ColdRows::save(const Row& row, std::uint8_t* layout, const std::function<void(Bytes)>& entry) {
-  Writer& w = stub_scratch.entry;
+  Writer& w = remnant_scratch.entry;
   const auto give = [&](Entry kind, const auto& write_body) {
     w.clear();
     w.put(kind);
     write_body();
     entry(w.view());
   };
-  if (!row.stub()) return give(Entry::image, [&] { w.raw(row.view()); });
+  if (!row.remnant()) return give(Entry::image, [&] { w.raw(row.view()); });
   const Locator at = Locator::in(row.view());
   const ValueLog::Segment& s = log_.segments()[at.segment];
   if (s.buffer != nullptr) return give(Entry::image, [&] { w.raw(Bytes(*s.buffer).substr(at.offset, at.bytes)); });
@@ -118,7 +119,7 @@ void ColdRows::save(const Row& row, std::uint8_t* layout, const std::function<vo
       }
     });
   }
-  give(Entry::stub, [&] { w.raw(row.view()); });
+  give(Entry::remnant, [&] { w.raw(row.view()); });
 }
 
 }  // namespace ndb::store

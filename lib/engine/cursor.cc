@@ -62,12 +62,12 @@ void Cursor::begin_part(CursorRows& out) {
 
 inline void Cursor::add(RowRef ref, CursorRows& out) const {
   const Row& row = *rows_.row(ref);
-  if (row.stub()) [[unlikely]]
-    return add_stub(ref, out);
+  if (row.remnant()) [[unlikely]]
+    return add_remnant(ref, out);
   out.found.push_back({row.view(), false});
 }
 
-void Cursor::add_stub(RowRef ref, CursorRows& out) const {
+void Cursor::add_remnant(RowRef ref, CursorRows& out) const {
   const ColumnSet& missing = rows_.cold()->missing(*rows_.row(ref));
   const CursorRows::Needs& needs = out.needs;
   const bool lacks_nothing = (missing & needs.columns).none();

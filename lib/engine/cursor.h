@@ -8,7 +8,7 @@
 // Without hold() a cursor reads the rows as they are, and costs writers nothing. A cursor of a snapshot is not
 // held either: the snapshot keeps its versions. Images stay valid until the fragment or its old versions change.
 //
-// Images are whole, or hollow (stub.h) if they have all that CursorRows::needs names. When a part has to wait for a
+// Images are whole, or hollow (remnant.h) if they have all that CursorRows::needs names. When a part has to wait for a
 // data file, next() returns false and stays where it is; the value log's pins then hold the rows of that part.
 #pragma once
 #include <deque>
@@ -63,7 +63,7 @@ class Cursor : private OldVersions::Reader {
  private:
   void lose(Loss loss) override;
   void leave();
-  void add_stub(RowRef ref, CursorRows& out) const;
+  void add_remnant(RowRef ref, CursorRows& out) const;
 
   State state_ = State::live;
   OldVersions::Handle handle_;
@@ -84,7 +84,7 @@ struct CursorRows {
     // `column_bits`: as store/projection.h takes them; null = all columns.
     static Needs of(const RowShape& shape, const Filter& filter, const Bytes* column_bits);
   };
-  Needs needs;  // matters for stubs only
+  Needs needs;  // matters for remnants only
   std::deque<std::string> hollow;
   bool missed = false;
 };

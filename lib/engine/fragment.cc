@@ -40,7 +40,7 @@ bool Fragment::drop_some() {
   for (const auto& e : found_) slab_.prefetch(e.ref);
   for (const auto& e : found_) {
     if (slab_.at(e.ref)->committed()) rows_--;
-    if (slab_.at(e.ref)->stub()) release_stub(*slab_.at(e.ref));
+    if (slab_.at(e.ref)->remnant()) release_remnant(*slab_.at(e.ref));
     work::add(row_work(slab_.slot_bytes(e.ref)));
     row_bytes_ -= slab_.slot_bytes(e.ref);
     slab_.free(e.ref);
@@ -131,7 +131,7 @@ Bytes Fragment::image_as_of(Bytes key, std::uint64_t hash, Epoch epoch, bool* mi
   const OldImage* old = kept_ == nullptr ? nullptr : kept_->versions.find(key, hash, {.epoch = epoch});
   if (old != nullptr && old->whole == nullptr) return old->image;
   const RowRef ref = old != nullptr ? 0 : find_committed(key, hash);
-  if (old == nullptr && (ref == 0 || !row(ref)->stub())) return ref == 0 ? Bytes{} : image(ref);
+  if (old == nullptr && (ref == 0 || !row(ref)->remnant())) return ref == 0 ? Bytes{} : image(ref);
   const Bytes found =
       old != nullptr ? old->whole->fetch(Demand::by_key) : whole(ref, hash, cold_->log().pins(), Demand::by_key);
   NDB_CHECK(missed != nullptr);
@@ -151,7 +151,7 @@ void Fragment::end_readers() {
   if (before != nullptr) {
     change.before = store::in_memory(*before, cold_.get());
     change.before_sequence = before->sequence;
-    if (before->stub()) {
+    if (before->remnant()) {
       change.cold = cold_.get();
       change.at = Locator::in(before->view());
     }
@@ -202,8 +202,8 @@ void Fragment::leave(RowRef ref, std::uint64_t hash) {
     keep_version(hash, row(ref), {}, 0);
   uncount(hash, sum_of(*row(ref)));
   if (!ordered_.empty()) ordered_.leave(ref, hash);
-  if (row(ref)->stub()) [[unlikely]]
-    release_stub(*row(ref));
+  if (row(ref)->remnant()) [[unlikely]]
+    release_remnant(*row(ref));
 }
 
 void Fragment::count(const Row& row, std::uint64_t hash, std::uint64_t sum) {
@@ -280,7 +280,7 @@ template <bool kCold>
   work::add(row_work(new_image.size()));
   NDB_CHECK(new_image.size() <= limits::kRowBytesMax);
   Bytes stored = kCold ? cold_->stored_form(new_image) : new_image;
-  const bool becomes_stub = kCold && stored.data() != new_image.data();
+  const bool becomes_remnant = kCold && stored.data() != new_image.data();
   Row* r = slab_.at(*ref);
   RowRef moved = 0;
   if (!fits(*ref, stored.size())) [[unlikely]] {
@@ -295,11 +295,11 @@ template <bool kCold>
     uncount(hash, kCold ? sum_of(*r) : block_hash(r->view()));
     if (!ordered_.empty()) changing = ordered_.change(*ref, new_image, hash);
   }
-  const Locator at = becomes_stub ? cold_->append(hash, new_image) : Locator{};
-  if (kCold && r->stub()) {  // its bytes and its layout stay until the indexes have moved it
+  const Locator at = becomes_remnant ? cold_->append(hash, new_image) : Locator{};
+  if (kCold && r->remnant()) {  // its bytes and its layout stay until the indexes have moved it
     cold_->unmark(*r);
     const Locator old = Locator::in(r->view());
-    becomes_stub ? cold_->log().replace(old, at, cold_->name_of(hash), new_image) : cold_->log().release(old);
+    becomes_remnant ? cold_->log().replace(old, at, cold_->name_of(hash), new_image) : cold_->log().release(old);
   }
   if (moved != 0) [[unlikely]] {
     Row* m = slab_.at(moved);
@@ -311,7 +311,7 @@ template <bool kCold>
     std::memcpy(m->image(), stored.data(), stored.size());
     stored = Bytes(m->image(), stored.size());
     m->bytes = static_cast<std::uint16_t>(stored.size());
-    if (kCold) becomes_stub ? m->set_stub(cold_->target()) : m->set_whole();
+    if (kCold) becomes_remnant ? m->set_remnant(cold_->target()) : m->set_whole();
     if (committed && !ordered_.empty()) ordered_.move(*ref, moved, hash, changing);
     slab_.free(*ref);
     *ref = moved;
@@ -320,8 +320,8 @@ template <bool kCold>
   r->sequence = sequence;
   r->bytes = static_cast<std::uint16_t>(stored.size());
   std::memmove(r->image(), stored.data(), stored.size());
-  if (kCold) becomes_stub ? cold_->mark(*r, at) : r->set_whole();
-  if (committed) count(*r, hash, becomes_stub ? at.hash : block_hash(r->view()));
+  if (kCold) becomes_remnant ? cold_->mark(*r, at) : r->set_whole();
+  if (committed) count(*r, hash, becomes_remnant ? at.hash : block_hash(r->view()));
   if (changing != 0) ordered_.enter(*ref, hash, changing);
   return Error::ok;
 }
@@ -350,8 +350,8 @@ void Fragment::remove_ref(RowRef ref, std::uint64_t hash) {
   work::add(row_work(r->bytes));
   if (r->committed()) {
     leave(ref, hash);
-  } else if (r->stub()) {
-    release_stub(*r);
+  } else if (r->remnant()) {
+    release_remnant(*r);
   }
   NDB_CHECK(index_.erase(meta::index_hash(hash), ref));
   row_bytes_ -= slab_.slot_bytes(ref);

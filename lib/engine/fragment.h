@@ -9,7 +9,7 @@
 // and that the key is the image's. A RowRef stays the same until its row is removed, or put() or update() say that
 // it moved, or, unless the row is locked, until compact_some().
 //
-// A committed row of a Disk Data table may be a *stub* (cold_rows.h). Changes always bring whole images, and neither
+// A committed row of a Disk Data table may be a *remnant* (cold_rows.h). Changes always bring whole images, and neither
 // read nor wait. Readers choose: key_of() and hash_of(), in_memory() for indexed columns, whole() for everything.
 //
 // Costs, 40-byte image, warm: find 15 ns, insert 60 ns, update in place 30 ns; no allocation per operation. A batch
@@ -42,7 +42,7 @@ class Fragment {
   const RowShape& shape() const noexcept { return shape_; }
   Row* row(RowRef ref) const noexcept { return slab_.at(ref); }
   Bytes image(RowRef ref) const noexcept {
-    NDB_CHECK(!row(ref)->stub());
+    NDB_CHECK(!row(ref)->remnant());
     return row(ref)->view();
   }
   Bytes in_memory(RowRef ref) const { return store::in_memory(*row(ref), cold_.get()); }
@@ -54,8 +54,8 @@ class Fragment {
     return shape_.hash(key_of(ref, buffer));
   }
   // The size and the XXH3 of the whole image.
-  static std::size_t bytes_of(const Row& r) { return r.stub() ? Locator::in(r.view()).bytes : r.bytes; }
-  static std::uint64_t sum_of(const Row& r) { return r.stub() ? Locator::in(r.view()).hash : block_hash(r.view()); }
+  static std::size_t bytes_of(const Row& r) { return r.remnant() ? Locator::in(r.view()).bytes : r.bytes; }
+  static std::uint64_t sum_of(const Row& r) { return r.remnant() ? Locator::in(r.view()).hash : block_hash(r.view()); }
 
   // ---- reading
   void prefetch(std::uint64_t hash) const noexcept { index_.prefetch(meta::index_hash(hash)); }
@@ -69,7 +69,7 @@ class Fragment {
   RowRef find(Bytes key, std::uint64_t hash) const {
     return index_.find(meta::index_hash(hash), [&](RowRef ref) {
       const Row& r = *slab_.at(ref);
-      return shape_.key_in_place() || !r.stub() ? shape_.key_equals(r.view(), key) : stub_has_key(r, key);
+      return shape_.key_in_place() || !r.remnant() ? shape_.key_equals(r.view(), key) : remnant_has_key(r, key);
     });
   }
   RowRef find_committed(Bytes key, std::uint64_t hash) const {
@@ -103,7 +103,7 @@ class Fragment {
     ordered_.define(orders, true, dropped);
   }
   // Adds about so many rows to an index that is being built. False: all are complete.
-  // REQUIRES: no stub lacks an indexed column.
+  // REQUIRES: no remnant lacks an indexed column.
   bool build_some(std::size_t rows_max);
   void fetch(const std::vector<RowRef>& rows) const {
     for (const RowRef r : rows) slab_.prefetch(r);
@@ -129,14 +129,15 @@ class Fragment {
   // Replaces the pins with those of these rows, for a reader in bulk. False: some are being read, or have failed.
   bool pin(const std::vector<RowRef>& rows, Pins* pins) const;
   // By RowName::hash; 0 = none.
-  RowRef find_stub(std::uint32_t hash, std::uint32_t segment, std::uint32_t offset) const;
+  RowRef find_remnant(std::uint32_t hash, std::uint32_t segment, std::uint32_t offset) const;
   RowRef find_image(std::uint32_t hash, std::uint64_t image_hash) const;
-  void rewrite(RowRef ref, const RowName& name, Bytes image);  // appends the stub's image again; the row may be locked
+  void rewrite(RowRef ref, const RowName& name,
+               Bytes image);  // appends the remnant's image again; the row may be locked
   // Gives a committed row the form that the placement wants, which moves it. `may_grow`: in memory.
   enum class Settled : std::uint8_t { yes, reading, later };
   Settled settle(RowRef ref, Pins& pins, bool may_grow);
   // Of a checkpoint, with the locator that it has now.
-  Error put_stub(Bytes stub, std::uint8_t layout, const Locator& at, Bytes hollow, Sequence sequence);
+  Error put_remnant(Bytes remnant, std::uint8_t layout, const Locator& at, Bytes hollow, Sequence sequence);
 
   // ---- compaction
   // Moves some rows that are not locked, or some parts of indexes. False: the end of the fragment is reached.
@@ -199,9 +200,9 @@ class Fragment {
   Error replace_image(RowRef* ref, std::uint64_t hash, Bytes image, Sequence sequence);
   Error update_cold(RowRef* ref, std::uint64_t hash, Bytes image, Sequence sequence);
   // fragment_cold.cc
-  bool stub_has_key(const Row& row, Bytes key) const;
+  bool remnant_has_key(const Row& row, Bytes key) const;
   Error insert_cold(std::uint64_t hash, Bytes image, Sequence sequence, RowRef* out);
-  void release_stub(const Row& row);
+  void release_remnant(const Row& row);
   bool restore_as(RowRef ref, std::uint64_t hash, Bytes stored, Bytes appended, const Locator* kept);
 
   Slab& slab_;

@@ -16,16 +16,16 @@ void Fragment::place(ValueLog& log, FragmentRef ref, const Placement& placement)
 
 // ---- reading
 
-bool Fragment::stub_has_key(const Row& row, Bytes key) const { return shape_.key_equals(cold_->hollow(row), key); }
+bool Fragment::remnant_has_key(const Row& row, Bytes key) const { return shape_.key_equals(cold_->hollow(row), key); }
 
 Bytes Fragment::whole(RowRef ref, Pins& pins, Demand demand) const {
   const Row& r = *row(ref);
-  return r.stub() ? whole(ref, hash_of(ref), pins, demand) : r.view();
+  return r.remnant() ? whole(ref, hash_of(ref), pins, demand) : r.view();
 }
 
 Bytes Fragment::whole(RowRef ref, std::uint64_t hash, Pins& pins, Demand demand) const {
   const Row& r = *row(ref);
-  return r.stub() ? cold_->log().fetch(Locator::in(r.view()), cold_->name_of(hash), pins, demand) : r.view();
+  return r.remnant() ? cold_->log().fetch(Locator::in(r.view()), cold_->name_of(hash), pins, demand) : r.view();
 }
 
 bool Fragment::pin(const std::vector<RowRef>& rows, Pins* pins) const {
@@ -38,9 +38,9 @@ bool Fragment::pin(const std::vector<RowRef>& rows, Pins* pins) const {
   return all;
 }
 
-RowRef Fragment::find_stub(std::uint32_t hash, std::uint32_t segment, std::uint32_t offset) const {
+RowRef Fragment::find_remnant(std::uint32_t hash, std::uint32_t segment, std::uint32_t offset) const {
   return index_.find(hash, [&](RowRef ref) {
-    if (!row(ref)->stub()) return false;
+    if (!row(ref)->remnant()) return false;
     const Locator at = Locator::in(row(ref)->view());
     return at.segment == segment && at.offset == offset;
   });
@@ -62,12 +62,12 @@ Error Fragment::insert_cold(std::uint64_t hash, Bytes image, Sequence sequence, 
   return Error::ok;
 }
 
-Error Fragment::put_stub(Bytes stub, std::uint8_t layout, const Locator& at, Bytes hollow, Sequence sequence) {
+Error Fragment::put_remnant(Bytes remnant, std::uint8_t layout, const Locator& at, Bytes hollow, Sequence sequence) {
   KeyBuffer buffer;
   const Bytes key = shape_.key_of(hollow, buffer);
   const std::uint64_t hash = shape_.hash(key);
   if (find(key, hash) != 0) return Error::row_exists;
-  const RowRef ref = new_row(hash, stub, sequence, 0);
+  const RowRef ref = new_row(hash, remnant, sequence, 0);
   if (ref == 0) return Error::memory_full;
   cold_->mark(*row(ref), at, layout);
   cold_->log().adopt(at);
@@ -75,7 +75,7 @@ Error Fragment::put_stub(Bytes stub, std::uint8_t layout, const Locator& at, Byt
   return Error::ok;
 }
 
-void Fragment::release_stub(const Row& row) {
+void Fragment::release_remnant(const Row& row) {
   cold_->unmark(row);
   cold_->log().release(Locator::in(row.view()));
 }
@@ -92,11 +92,11 @@ void Fragment::rewrite(RowRef ref, const RowName& name, Bytes image) {
 Fragment::Settled Fragment::settle(RowRef ref, Pins& pins, bool may_grow) {
   const Row& r = *row(ref);
   work::add(1);
-  const bool stranded = r.stub() && cold_->log().segments()[Locator::in(r.view()).segment].cleaned;
-  const bool settled = r.stub() ? cold_->is_settled(r) : cold_->stored_form(r.view()).data() == r.image();
+  const bool stranded = r.remnant() && cold_->log().segments()[Locator::in(r.view()).segment].cleaned;
+  const bool settled = r.remnant() ? cold_->is_settled(r) : cold_->stored_form(r.view()).data() == r.image();
   if (settled && !stranded) return Settled::yes;
   const std::uint64_t hash = hash_of(ref);
-  if (r.stub() && !stranded && cold_->lies_in_place(r)) {
+  if (r.remnant() && !stranded && cold_->lies_in_place(r)) {
     const Locator at = Locator::in(r.view());
     return r.lock == 0 && restore_as(ref, hash, cold_->pack(in_memory(ref)), {}, &at) ? Settled::yes : Settled::later;
   }
@@ -104,18 +104,18 @@ Fragment::Settled Fragment::settle(RowRef ref, Pins& pins, bool may_grow) {
   if (image.empty()) return Settled::reading;
   if (settled) return rewrite(ref, cold_->name_of(hash), image), Settled::yes;
   const Bytes stored = cold_->stored_form(image);
-  const bool is_stub = stored.data() != image.data();
+  const bool is_remnant = stored.data() != image.data();
   const SpaceId space = cold_->placement().space;
-  const bool same_space = r.stub() && cold_->log().segments()[Locator::in(r.view()).segment].space == space;
+  const bool same_space = r.remnant() && cold_->log().segments()[Locator::in(r.view()).segment].space == space;
   if (r.lock != 0 || (!may_grow && grows(ref, stored.size())) ||
-      (is_stub && cold_->log().admit(space, same_space ? 0 : image.size()) != Error::ok)) {
+      (is_remnant && cold_->log().admit(space, same_space ? 0 : image.size()) != Error::ok)) {
     return Settled::later;
   }
-  return restore_as(ref, hash, stored, is_stub ? image : Bytes{}, nullptr) ? Settled::yes : Settled::later;
+  return restore_as(ref, hash, stored, is_remnant ? image : Bytes{}, nullptr) ? Settled::yes : Settled::later;
 }
 
-// Stores the same row in another form, so neither sums nor readers notice. `stored` is a stub if there is an image to
-// append for it, or a locator to keep.
+// Stores the same row in another form, so neither sums nor readers notice. `stored` is a remnant if there is an image
+// to append for it, or a locator to keep.
 bool Fragment::restore_as(RowRef ref, std::uint64_t hash, Bytes stored, Bytes appended, const Locator* kept) {
   const RowRef to = slab_.allocate(sizeof(Row) + stored.size());
   if (to == 0) return false;
@@ -129,7 +129,7 @@ bool Fragment::restore_as(RowRef ref, std::uint64_t hash, Bytes stored, Bytes ap
   if (!appended.empty()) cold_->mark(fresh, cold_->append(hash, appended));
   NDB_CHECK(index_.replace(meta::index_hash(hash), ref, to));
   if (!ordered_.empty()) ordered_.move(ref, to, hash, 0);
-  if (old.stub()) kept != nullptr ? cold_->unmark(old) : release_stub(old);
+  if (old.remnant()) kept != nullptr ? cold_->unmark(old) : release_remnant(old);
   row_bytes_ += slab_.slot_bytes(to);
   row_bytes_ -= slab_.slot_bytes(ref);
   slab_.free(ref);

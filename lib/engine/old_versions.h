@@ -45,7 +45,7 @@ struct ReadPoint {
 
 struct OldImage {
   std::string image;                   // empty: the row did not exist
-  std::unique_ptr<HeldImage> whole{};  // of a row that was a stub; `image` is then hollow (stub.h)
+  std::unique_ptr<HeldImage> whole{};  // of a row that was a remnant; `image` is then hollow (remnant.h)
 };
 
 class OldVersions {
@@ -73,7 +73,7 @@ class OldVersions {
     std::uint64_t hash = 0;
     Bytes before, after;  // `before` is empty for an insert, `after` for a removal
     Sequence before_sequence = 0, sequence = 0;
-    const ColdRows* cold = nullptr;  // `before` is the hollow image of a stub with this locator
+    const ColdRows* cold = nullptr;  // `before` is the hollow image of a remnant with this locator
     Locator at{};
   };
 

@@ -25,7 +25,7 @@ class OrderedIndexes {
 
   // These are the indexes from now on. `build`: there are rows. The trees of others are moved to *dropped.
   void define(const Orders& orders, bool build, std::vector<std::unique_ptr<Tree>>* dropped);
-  void set_cold(const ColdRows* cold);  // before a row is a stub
+  void set_cold(const ColdRows* cold);  // before a row is a remnant
   bool empty() const noexcept { return all_.empty(); }
   // nullptr: it is not complete, or there is none.
   const Tree* find(std::uint64_t id) const;

@@ -14,7 +14,7 @@
 
 #include "base/errors.h"
 #include "base/ids.h"
-#include "engine/stub.h"
+#include "engine/remnant.h"
 
 namespace ndb::store {
 

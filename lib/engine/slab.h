@@ -30,24 +30,24 @@ namespace ndb::store {
 using RowRef = std::uint32_t;  // 0 = none
 
 inline constexpr std::uint16_t kRowUncommitted = 1;  // inserted, its transaction not committed
-inline constexpr std::uint16_t kRowStub = 2;         // it holds a stub instead of its image (stub.h)
+inline constexpr std::uint16_t kRowRemnant = 2;      // it holds a remnant instead of its image (remnant.h)
 
 // The header of every row image in memory. It is never sent or stored.
 struct Row {
   std::uint64_t sequence;  // of the stream record that last changed it
   std::uint32_t lock;      // 0 = unlocked; else owned by txn
   std::uint16_t bytes;     // of the image
-  std::uint16_t flags;     // kRowUncommitted, kRowStub; in the high byte, the layout of a stub
+  std::uint16_t flags;     // kRowUncommitted, kRowRemnant; in the high byte, the layout of a remnant
   char* image() noexcept { return reinterpret_cast<char*>(this + 1); }
   const char* image() const noexcept { return reinterpret_cast<const char*>(this + 1); }
   Bytes view() const noexcept { return {image(), bytes}; }
   bool committed() const noexcept { return (flags & kRowUncommitted) == 0; }
-  bool stub() const noexcept { return (flags & kRowStub) != 0; }
+  bool remnant() const noexcept { return (flags & kRowRemnant) != 0; }
   static constexpr std::size_t kLayoutsMax = 128;
   std::uint8_t layout() const noexcept { return static_cast<std::uint8_t>(flags >> 8); }
   void set_whole() noexcept { flags &= kRowUncommitted; }
-  void set_stub(std::uint8_t layout) noexcept {
-    flags = static_cast<std::uint16_t>((flags & kRowUncommitted) | kRowStub | layout << 8);
+  void set_remnant(std::uint8_t layout) noexcept {
+    flags = static_cast<std::uint16_t>((flags & kRowUncommitted) | kRowRemnant | layout << 8);
   }
 };
 static_assert(sizeof(Row) == 16);

@@ -35,7 +35,7 @@ class Tree {
   Tree(const Tree&) = delete;
   Tree& operator=(const Tree&) = delete;
 
-  void set_cold(const ColdRows* cold) { cold_ = cold; }  // before a stub is inserted
+  void set_cold(const ColdRows* cold) { cold_ = cold; }  // before a remnant is inserted
   const SortOrder& order() const noexcept { return *order_; }
   const std::shared_ptr<const SortOrder>& shared_order() const noexcept { return order_; }
 

@@ -19,7 +19,7 @@ struct LogRecordHead {
 };
 static_assert(sizeof(LogRecordHead) == 12);
 
-constexpr std::size_t kStubSavingMin = 32;  // bytes
+constexpr std::size_t kRemnantSavingMin = 32;  // bytes
 constexpr std::uint32_t kSegmentWritesMax = 8;
 constexpr std::size_t kRetiredAtOnce = 512;
 constexpr Time kEagerSeal = 20 * kMillisecond;
@@ -105,8 +105,9 @@ std::uint64_t ValueLog::stall(Time now) const {
 
 // ---- rows
 
-bool ValueLog::takes(std::size_t image_bytes, std::size_t stub_bytes) const {
-  const bool worth = options_.eager ? stub_bytes <= limits::kRowBytesMax : image_bytes >= stub_bytes + kStubSavingMin;
+bool ValueLog::takes(std::size_t image_bytes, std::size_t remnant_bytes) const {
+  const bool worth =
+      options_.eager ? remnant_bytes <= limits::kRowBytesMax : image_bytes >= remnant_bytes + kRemnantSavingMin;
   return worth && log_record_bytes(image_bytes) <= options_.segment_bytes;
 }
 

@@ -1,5 +1,5 @@
 // The value log of a worker: whole images of the rows of Disk Data tables, appended to *segments* in data files
-// (docs/decisions/0035-value-log.md). Memory keeps a stub of each row (stub.h). Redo has whole images, too, so
+// (docs/decisions/0035-value-log.md). Memory keeps a remnant of each row (remnant.h). Redo has whole images, too, so
 // appending never waits, and nothing here has to be durable until a checkpoint refers to it.
 //
 //   segment   records: u32 table, u16 fragment, u16 bytes, u32 hash of the key (RowName), the image, padding to 4 bytes
@@ -7,9 +7,9 @@
 //   open -> queued -> writing -> stored -> dead -> free
 //   \____ in a buffer _______/   \_ has a place in a file, also while it is written
 //
-// A segment is *empty* when no stub, old version or read refers to it. It is *dead* while a checkpoint that a restart
-// could load still does; only then is its place used again (I17). Every image that is read is checked against the hash
-// in its stub (I18). Images are valid until the next collect(). One thread.
+// A segment is *empty* when no remnant, old version or read refers to it. It is *dead* while a checkpoint that a
+// restart could load still does; only then is its place used again (I17). Every image that is read is checked against
+// the hash in its remnant (I18). Images are valid until the next collect(). One thread.
 #pragma once
 #include <deque>
 #include <map>
@@ -29,7 +29,7 @@ struct ValueLogOptions {
   std::uint64_t cache_bytes = 0;
   std::uint32_t backlog_segments = 128;  // with so many unwritten, it is congested
   std::uint32_t shrunk_by = 1;           // for tests: data files are so many times smaller than the catalog says
-  bool eager = false;                    // for tests: short rows become stubs, and open segments are soon written
+  bool eager = false;                    // for tests: short rows become remnants, and open segments are soon written
 };
 
 class ValueLog {
@@ -80,9 +80,9 @@ class ValueLog {
   std::uint64_t stall(Time now) const;
 
   // ---- rows
-  bool takes(std::size_t image_bytes, std::size_t stub_bytes) const;  // it fits, and is worth a stub
+  bool takes(std::size_t image_bytes, std::size_t remnant_bytes) const;  // it fits, and is worth a remnant
   Locator append(SpaceId space, const RowName& name, Bytes image, std::uint64_t hash);
-  void release(const Locator& at);                                                        // its stub is gone
+  void release(const Locator& at);                                                        // its remnant is gone
   void replace(const Locator& old, const Locator& at, const RowName& name, Bytes image);  // the same; stays cached
   void hold(std::uint32_t segment) { segments_[segment].holds++; }
   void let_go(std::uint32_t segment);
@@ -111,8 +111,8 @@ class ValueLog {
   void forget_before(std::uint64_t serial);  // all earlier checkpoints are durably removed
   // Recovery: a stored segment of the loaded checkpoint. Returns its new number; it is `missing` if its file lacks it.
   std::uint32_t restore(SpaceId space, FileId file, std::uint32_t place, std::uint32_t bytes, std::uint64_t checksum);
-  void adopt(const Locator& at);  // a stub of that checkpoint
-  void forget_restored();         // another one is tried. REQUIRES: no stub is left
+  void adopt(const Locator& at);  // a remnant of that checkpoint
+  void forget_restored();         // another one is tried. REQUIRES: no remnant is left
 
   // ---- for the cleaner and for repairs
   const std::deque<Segment>& segments() const { return segments_; }
@@ -186,7 +186,7 @@ class ValueLog {
   Counters counters_;
 };
 
-// Keeps an image readable after its stub is gone.
+// Keeps an image readable after its remnant is gone.
 class HeldImage {
  public:
   HeldImage(ValueLog& log, const Locator& at, const RowName& name) : log_(log), at_(at), name_(name) {

@@ -1,10 +1,10 @@
-// Frees segments of the value log (engine/value_log.h): it reads one, appends the rows whose stubs still point there,
-// and changes those stubs in place. That needs neither locks nor redo, and each replica cleans on its own.
+// Frees segments of the value log (engine/value_log.h): it reads one, appends the rows whose remnants still point
+// there, and changes those remnants in place. That needs neither locks nor redo, and each replica cleans on its own.
 //
 // It takes, in this order: the emptiest segment of a tablespace that runs short of places; a damaged one; one in a file
 // that is being dropped. Otherwise it *scrubs*: it reads all segments, 1 MB a second, and compares their checksums.
 //
-// Rows that it cannot read stay behind. It then calls for a sweep, which finds their stubs and has them repaired.
+// Rows that it cannot read stay behind. It then calls for a sweep, which finds their remnants and has them repaired.
 #pragma once
 #include <optional>
 #include <string>

@@ -124,8 +124,8 @@ Error ClientRequests::find_only(const Execute& head, Bytes operations, Replica**
   return Error::ok;
 }
 
-[[gnu::noinline]] Bytes ClientRequests::read_stub(const Replica& r, store::RowRef row, std::uint64_t hash,
-                                                  ColdReads* reads) {
+[[gnu::noinline]] Bytes ClientRequests::read_remnant(const Replica& r, store::RowRef row, std::uint64_t hash,
+                                                     ColdReads* reads) {
   if (!std::exchange(reads->any, true)) context_.deferred->begin();
   if (reads->missing_bytes > limits::kResultBytesMax) return {};  // the next attempt will be refused
   const Bytes image = r.rows.whole(row, hash, r.rows.cold()->log().pins(), store::Demand::by_key);
@@ -164,7 +164,7 @@ bool ClientRequests::read_now(const Execute& head, Bytes operations, env::LinkId
     }
     const store::RowRef ref = r->rows.find_committed(key, op.hash);
     const store::Row* row = ref == 0 ? nullptr : r->rows.row(ref);
-    const Bytes image = row == nullptr ? Bytes{} : row->stub() ? read_stub(*r, ref, op.hash, &cold) : row->view();
+    const Bytes image = row == nullptr ? Bytes{} : row->remnant() ? read_remnant(*r, ref, op.hash, &cold) : row->view();
     w.put(OpResult{ref == 0 ? Error::no_such_row : Error::ok, 0, static_cast<std::uint32_t>(image.size())});
     w.raw(image);
   }

@@ -280,8 +280,8 @@ bool FillReceiver::take_row(Replica& r, Reader& in) {
   const std::uint64_t hash = shape.hash(key);
   if (const store::RowRef ref = note_arrival(r, key, hash); ref != 0) {
     const store::Row& row = *r.rows.row(ref);
-    if (row.stub() ? store::Fragment::sum_of(row) == block_hash(image)
-                   : row.sequence == sequence && row.view() == image)
+    if (row.remnant() ? store::Fragment::sum_of(row) == block_hash(image)
+                      : row.sequence == sequence && row.view() == image)
       return true;
   }
   if (replicas_.put(r, key, hash, image, sequence) != Error::ok) context_.out_of_memory = true;

@@ -237,7 +237,7 @@ std::uint32_t FillSender::add_range(Replica& r, Fill& fill, Writer& w) {
   for (const store::RowRef ref : found_) {
     const store::Row* row = r.rows.row(ref);
     if (fill.some && !fill.wanted[meta::bucket_of(r.rows.hash_of(ref))]) continue;
-    if (row->stub()) {
+    if (row->remnant()) {
       store::KeyBuffer buffer;
       const Bytes key = r.rows.key_of(ref, buffer);
       w.u32(kFillDigest | static_cast<std::uint32_t>(key.size()));

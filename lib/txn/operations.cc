@@ -192,7 +192,7 @@ Progress Operations::lock(std::uint32_t id, store::RowRef row, LockMode mode, st
 
 inline Progress Operations::read_stored(std::uint32_t id, store::RowRef ref, std::uint64_t hash) {
   Branch& branch = branches_[id];
-  if (const store::Row* row = branch.replica->rows.row(ref); !row->stub()) [[likely]]
+  if (const store::Row* row = branch.replica->rows.row(ref); !row->remnant()) [[likely]]
     return found(branch, row->view());
   Bytes image;
   Error error = Error::ok;
@@ -220,7 +220,7 @@ Progress Operations::load_for_change(std::uint32_t id, const Touched& t, const O
 
 inline Bytes Operations::stored_image(const Branch& branch, const Touched& t) const {
   const store::Row& row = *branch.replica->rows.row(t.row);
-  return row.stub() ? loaded_image_ : row.view();
+  return row.remnant() ? loaded_image_ : row.view();
 }
 
 inline Bytes Operations::before_image(const Branch& branch, const Touched& t) const {
@@ -286,7 +286,7 @@ Progress Operations::insert(std::uint32_t id, const Operation& op, Bytes key, By
     if (locks_.owner(held) == id) {
       Touched& t = locks_.owned(held);
       if (!t.removed) return fail_existing(branch);
-      const Progress p = rows.row(ref)->stub() ? load_for_change(id, t, op) : Progress::done;
+      const Progress p = rows.row(ref)->remnant() ? load_for_change(id, t, op) : Progress::done;
       return p == Progress::done ? put_image(branch, t, op, image) : p;
     }
     if ((op.flags & wire::kNoWait) != 0) return fail(branch, Error::lock_timeout);
@@ -330,7 +330,7 @@ Progress Operations::change(std::uint32_t id, const Operation& op, Bytes key, By
   if (kind == kDoubleRemove && t.inserted && copy_is_on_its_way(*branch.replica, op.hash))
     return fail(branch, Error::not_ready);
   if (t.removed && !creates) return may_miss ? succeed(branch) : fail(branch, Error::no_such_row);
-  if (branch.replica->rows.row(ref)->stub()) [[unlikely]] {
+  if (branch.replica->rows.row(ref)->remnant()) [[unlikely]] {
     if (const Progress p = load_for_change(id, t, op); p != Progress::done) return p;
   }
   if (removes) {

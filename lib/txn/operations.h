@@ -74,7 +74,7 @@ class Operations {
   Pool<Branch>& branches_;
   LockTable& locks_;
   Writer updated_;      // the image that an update makes
-  Bytes loaded_image_;  // of the stub that the present operation changes
+  Bytes loaded_image_;  // of the remnant that the present operation changes
   store::Pins pins_;    // of that operation
   std::vector<Loading> loading_;
   std::vector<store::Pins> loaded_;

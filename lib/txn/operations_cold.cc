@@ -1,4 +1,4 @@
-// Operations on rows that are stubs. One that needs the whole image parks its branch until that has been read.
+// Operations on rows that are remnants. One that needs the whole image parks its branch until that has been read.
 #include "base/probe.h"
 #include "txn/operation_input.h"
 #include "txn/operations.h"
@@ -57,7 +57,7 @@ bool Operations::waits_for_disk(std::uint32_t id) const {
 Error Operations::admit_cold(const Branch& branch, store::RowRef row, Bytes image) const {
   const store::Fragment& rows = branch.replica->rows;
   if (rows.cold()->stored_form(image).data() == image.data()) return Error::ok;
-  const bool grows = row == 0 || !rows.row(row)->stub() || image.size() > store::Fragment::bytes_of(*rows.row(row));
+  const bool grows = row == 0 || !rows.row(row)->remnant() || image.size() > store::Fragment::bytes_of(*rows.row(row));
   return rows.cold()->log().admit(rows.cold()->placement().space, grows ? branch.changes.size() + image.size() : 0);
 }
 

@@ -66,7 +66,7 @@ class Replicas {
   // Gives it the ordered indexes of its table. Those that it had, and its table has no longer, are freed.
   void define_ordered(Replica& r);
   void empty_ordered(Replica& r);  // its ordered indexes have to be built anew
-  void place(Replica& r);          // it may hold stubs from now on, as its table says
+  void place(Replica& r);          // it may hold remnants from now on, as its table says
 
   // ---- rows
   // Changes of this epoch are about to show. Open snapshots keep the rows that they replace.

@@ -85,7 +85,7 @@ void RowRepair::store_again(const store::CachedRow& row) {
     context_.log(env::Severity::warning, subject(row) + " was damaged, and has been repaired from another node");
   }
   Replica* r = replicas_.find(row.name.fragment);
-  const store::RowRef ref = r == nullptr ? 0 : r->rows.find_stub(row.name.hash, row.at.segment, row.at.offset);
+  const store::RowRef ref = r == nullptr ? 0 : r->rows.find_remnant(row.name.hash, row.at.segment, row.at.offset);
   if (ref == 0 || store::Locator::in(r->rows.row(ref)->view()) != row.at) return;
   const store::RowName name = row.name;  // the cache may drop the row
   r->rows.rewrite(ref, name, std::string(row.image()));

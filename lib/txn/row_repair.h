@@ -4,8 +4,9 @@
 //     | row_wanted(row, XXH3 of its image) ---->|  has a row with that image? It may have to read it.
 //     |<------------------ row_offered(image) --|  empty: no
 //
-// An image is accepted only if it has the hash in the stub, so neither a stale replica nor a late answer can do harm.
-// Its readers wait meanwhile, and fail with row_damaged if nobody has it. The row is then tried again by its next read.
+// An image is accepted only if it has the hash in the remnant, so neither a stale replica nor a late answer can do
+// harm. Its readers wait meanwhile, and fail with row_damaged if nobody has it. The row is then tried again by its next
+// read.
 #pragma once
 #include <map>
 

@@ -24,7 +24,7 @@ void RowRestorer::empty(Replica& r, bool logged) {
 
 void RowRestorer::reset() {
   for (Replica& r : replicas_) empty(r, false);
-  stubs_.reset();
+  remnants_.reset();
 }
 
 Failure RowRestorer::created(const FragmentRef& ref) {
@@ -70,7 +70,7 @@ Failure RowRestorer::row(const FragmentRef& ref, Sequence sequence, Bytes image)
 
 Failure RowRestorer::cold_entry(const FragmentRef& ref, Sequence sequence, Bytes entry) {
   if (entry.starts_with(static_cast<char>(store::ColdRows::Entry::image))) return row(ref, sequence, entry.substr(1));
-  const Failure f = stubs_.entry(replicas_.find(ref), sequence, entry);
+  const Failure f = remnants_.entry(replicas_.find(ref), sequence, entry);
   return f.error == Error::memory_full ? too_little_memory() : f;
 }
 

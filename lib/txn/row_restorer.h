@@ -5,14 +5,14 @@
 #include "txn/context.h"
 #include "txn/record_effects.h"
 #include "txn/replicas.h"
-#include "txn/stub_restorer.h"
+#include "txn/remnant_restorer.h"
 
 namespace ndb::txn {
 
 class RowRestorer final : public store::RecoverySink {
  public:
   RowRestorer(Context& context, Replicas& replicas, RecordEffects& effects)
-      : context_(context), replicas_(replicas), effects_(effects), stubs_(replicas) {}
+      : context_(context), replicas_(replicas), effects_(effects), remnants_(replicas) {}
 
   void reset() override;
   Failure fragment(const store::CheckpointFragment& f, Bytes state) override;
@@ -31,7 +31,7 @@ class RowRestorer final : public store::RecoverySink {
   Context& context_;
   Replicas& replicas_;
   RecordEffects& effects_;
-  StubRestorer stubs_;
+  RemnantRestorer remnants_;
   bool unfinished_ = false;
 };
 

@@ -62,7 +62,7 @@ struct Scans::Selection {
   }
   void put(Bytes image, Writer& w) const { projection ? projection->pack(image, w) : w.bytes32(image); }
 
-  // For a table with columns on disk: rows whose stubs have all that is needed are not read.
+  // For a table with columns on disk: rows whose remnants have all that is needed are not read.
   store::CursorRows::Needs needs(const store::RowShape& shape) const {
     store::CursorRows::Needs n = store::CursorRows::Needs::of(shape, filter, projection ? &column_bits : nullptr);
     if (counts_only || groups) n.columns.reset();

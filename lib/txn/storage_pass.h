@@ -2,7 +2,7 @@
 // memory and disk, or a table to another tablespace (engine/cold_rows.h). It changes no row's contents, so it needs
 // neither locks nor redo. It leaves locked rows, and those that find no room, to a further pass.
 //
-// A *sweep* is a pass over all replicas with stubs. It finds the rows that the cleaner has had to leave behind, and
+// A *sweep* is a pass over all replicas with remnants. It finds the rows that the cleaner has had to leave behind, and
 // reads them one by one, which has them repaired.
 #pragma once
 #include <optional>

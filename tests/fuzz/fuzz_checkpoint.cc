@@ -8,8 +8,8 @@ using namespace ndb;
 using namespace ndb::store;
 
 namespace {
-// The bytes as a stub of a checkpoint: all columns of its hollow image can be read.
-void unpack_stub(Bytes stub) {
+// The bytes as a remnant of a checkpoint: all columns of its hollow image can be read.
+void unpack_remnant(Bytes remnant) {
   static const RowShape shape = [] {
     meta::Table t;
     for (const meta::Type type : {meta::Type::varbinary, meta::Type::binary, meta::Type::varbinary,
@@ -20,7 +20,7 @@ void unpack_stub(Bytes stub) {
     return *RowShape::make(t);
   }();
   Writer hollow;
-  if (!StubLayout(shape, ColumnSet().set(1).set(2).set(3)).unpack(stub, hollow)) return;
+  if (!RemnantLayout(shape, ColumnSet().set(1).set(2).set(3)).unpack(remnant, hollow)) return;
   for (std::uint16_t c = 0; c < 5; c++) (void)block_hash(shape.stored(hollow.view(), c));
 }
 }  // namespace
@@ -28,7 +28,7 @@ void unpack_stub(Bytes stub) {
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   std::string bytes(reinterpret_cast<const char*>(data), size);
   (void)dump_store_file(bytes);
-  unpack_stub(bytes);
+  unpack_remnant(bytes);
   std::size_t at = 8;
   std::uint32_t number = 0;
   while (size > at && size - at >= 16) {

@@ -42,7 +42,7 @@ struct DiskTable {
     return sql("UPDATE t SET value = value + 1, data = CAST(printf('%0200d', id * 7 + value + 1) AS BLOB) WHERE " +
                where);
   }
-  // Until both nodes have a checkpoint with stubs.
+  // Until both nodes have a checkpoint with remnants.
   void churn() {
     for (int round = 0; round < 4; round++) {
       for (int part = 0; part < 10; part++) REQUIRE(change(fmt::format("id % 10 = {}", part)).empty());

@@ -1,4 +1,4 @@
-// Stubs, the cache of rows, and the value log beneath a fragment.
+// Remnants, the cache of rows, and the value log beneath a fragment.
 #include <catch2/catch.hpp>
 #include <map>
 
@@ -94,28 +94,28 @@ struct LoggedRows {
 
 TEST_CASE("a hollow image has the columns that stay in memory") {
   const LoggedRows t(GENERATE(false, true));
-  const StubLayout layout(t.shape, kColdColumns);
-  Writer stub, hollow;
+  const RemnantLayout layout(t.shape, kColdColumns);
+  Writer remnant, hollow;
   for (std::uint64_t value = 0; value < 30; value++) {
     const std::string image = t.image(value, value);
-    layout.pack(image, stub);
-    CHECK(stub.size() < 60);
-    REQUIRE(layout.unpack(stub.view(), hollow));
+    layout.pack(image, remnant);
+    CHECK(remnant.size() < 60);
+    REQUIRE(layout.unpack(remnant.view(), hollow));
     REQUIRE(t.shape.valid_image(hollow.view()));
     for (std::uint16_t c = 0; c < 7; c++) {
       CHECK(t.shape.is_null(hollow.view(), c) == t.shape.is_null(image, c));
       if (!kColdColumns[c]) CHECK(t.shape.stored(hollow.view(), c) == t.shape.stored(image, c));
     }
-    CHECK_FALSE(layout.unpack(stub.view().substr(0, stub.size() - 1), hollow));
+    CHECK_FALSE(layout.unpack(remnant.view().substr(0, remnant.size() - 1), hollow));
   }
 }
 
 TEST_CASE("a locator holds the largest address") {
   const Locator at{UINT64_MAX - 1, Locator::kSegmentsMax - 1, Locator::kOffsetsMax - Locator::kAlignment, 30000};
-  std::string stub(20, 'k');
-  at.put(stub.data(), stub.size());
-  CHECK(Locator::in(stub) == at);
-  CHECK(stub.starts_with("kkkkk"));
+  std::string remnant(20, 'k');
+  at.put(remnant.data(), remnant.size());
+  CHECK(Locator::in(remnant) == at);
+  CHECK(remnant.starts_with("kkkkk"));
 }
 
 TEST_CASE("a row with a key of 8 bytes and a value on disk takes a slot of 40 bytes") {
@@ -124,14 +124,14 @@ TEST_CASE("a row with a key of 8 bytes and a value on disk takes a slot of 40 by
                    {.name = "v", .type = meta::Type::varbinary, .length = 1000}};
   table.primary_key = {0};
   const RowShape shape = *RowShape::make(table);
-  Writer image, stub;
+  Writer image, remnant;
   const std::string value(1000, 'v');
   REQUIRE(shape.encode(std::vector{Value::of_uint(1), Value::of_bytes(value)}, image) == Error::ok);
-  StubLayout(shape, ColumnSet().set(1)).pack(image.view(), stub);
-  CHECK(Slab::rounded(sizeof(Row) + stub.size()) == 40);
+  RemnantLayout(shape, ColumnSet().set(1)).pack(image.view(), remnant);
+  CHECK(Slab::rounded(sizeof(Row) + remnant.size()) == 40);
 }
 
-TEST_CASE("a fragment with stubs has the rows and the checksum of one in memory, whatever its placement") {
+TEST_CASE("a fragment with remnants has the rows and the checksum of one in memory, whatever its placement") {
   LoggedRows t(GENERATE(false, true));
   std::map<std::uint64_t, std::uint64_t> model;
   for (std::uint64_t step = 1; step <= 1500; step++) {

@@ -1,9 +1,10 @@
-// A stub is what memory keeps of a row whose whole image is in the value log (value_log.h):
+// A remnant is what memory keeps of a row whose whole image is in the value log (value_log.h):
 //
 //   [null bits and fixed columns that stay] [u16 length and bytes of each variable column that stays]
-//   [head of the tail, and its values that stay] [locator: u64 XXH3 of the image, u16 bytes, u16 offset / 4, u24 segment]
+//   [head of the tail, and its values that stay]
+//   [locator: u64 XXH3 of the image, u16 bytes, u16 offset / 4, u24 segment]
 //
-// A key of fixed columns has the same place in a stub as in an image. For everything else a stub is unpacked to a
+// A key of fixed columns has the same place in a remnant as in an image. For everything else a remnant is unpacked to a
 // *hollow* image (store/row.h), in which the missing columns are empty or zero, and mean nothing.
 #pragma once
 #include <bitset>
@@ -25,13 +26,13 @@ struct Locator {
   std::uint16_t bytes = 0;
   friend bool operator==(const Locator&, const Locator&) = default;
 
-  static Locator in(Bytes stub) {
-    const char* p = stub.data() + stub.size() - kBytes;
+  static Locator in(Bytes remnant) {
+    const char* p = remnant.data() + remnant.size() - kBytes;
     return {load<std::uint64_t>(p), load<std::uint32_t>(p + 11) >> 8, load<std::uint16_t>(p + 10) * kAlignment,
             load<std::uint16_t>(p + 8)};
   }
-  void put(char* stub, std::size_t stub_bytes) const {
-    char* p = stub + stub_bytes - kBytes;
+  void put(char* remnant, std::size_t remnant_bytes) const {
+    char* p = remnant + remnant_bytes - kBytes;
     save(p, hash);
     save(p + 8, bytes);
     save(p + 11, segment << 8);
@@ -39,17 +40,17 @@ struct Locator {
   }
 };
 
-// Which bytes of an image a stub keeps. It stays valid when columns are added to the table.
-class StubLayout {
+// Which bytes of an image a remnant keeps. It stays valid when columns are added to the table.
+class RemnantLayout {
  public:
-  StubLayout() = default;
+  RemnantLayout() = default;
   // REQUIRES: the missing columns exist, and none is in the key.
-  StubLayout(const RowShape& shape, const ColumnSet& missing);
+  RemnantLayout(const RowShape& shape, const ColumnSet& missing);
 
   const ColumnSet& missing() const { return missing_; }
-  // Both replace what `to` holds. The stub's locator is left undefined.
+  // Both replace what `to` holds. The remnant's locator is left undefined.
   void pack(Bytes image, Writer& to) const;
-  bool unpack(Bytes stub, Writer& to) const;  // false: it is no stub of this layout
+  bool unpack(Bytes remnant, Writer& to) const;  // false: it is no remnant of this layout
 
  private:
   struct Run {

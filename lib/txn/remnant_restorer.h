@@ -1,4 +1,4 @@
-// Restores the stubs of a checkpoint, and the segments that they point into (engine/cold_rows.h). It reads no data
+// Restores the remnants of a checkpoint, and the segments that they point into (engine/cold_rows.h). It reads no data
 // file. Segments get new numbers, because rows that the checkpoint holds whole are appended meanwhile.
 #pragma once
 #include <vector>
@@ -7,9 +7,9 @@
 
 namespace ndb::txn {
 
-class StubRestorer {
+class RemnantRestorer {
  public:
-  explicit StubRestorer(Replicas& replicas) : replicas_(replicas), log_(replicas.value_log()) {}
+  explicit RemnantRestorer(Replicas& replicas) : replicas_(replicas), log_(replicas.value_log()) {}
 
   // Of any kind but ColdRows::Entry::image. `r`: null if the replica is not here any more.
   Failure entry(Replica* r, Sequence sequence, Bytes entry);
@@ -17,7 +17,7 @@ class StubRestorer {
 
  private:
   Failure segment(Reader& in);
-  Failure stub(Replica& r, Sequence sequence, Bytes stub);
+  Failure remnant(Replica& r, Sequence sequence, Bytes remnant);
 
   static constexpr std::uint32_t kUnknown = UINT32_MAX;
   struct Renumbered {
@@ -28,7 +28,7 @@ class StubRestorer {
   Replicas& replicas_;
   store::ValueLog& log_;
   std::vector<Renumbered> segments_;  // by their numbers in the checkpoint
-  store::SpaceId space_ = 0;          // of the stubs that follow
+  store::SpaceId space_ = 0;          // of the remnants that follow
   store::ColumnSet missing_;
   Writer hollow_;
 };

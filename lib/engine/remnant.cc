@@ -1,4 +1,4 @@
-#include "engine/stub.h"
+#include "engine/remnant.h"
 
 #include <algorithm>
 #include <cstring>
@@ -11,7 +11,7 @@ constexpr std::size_t head_bytes_of_tail(std::size_t columns) { return 2 + 2 * c
 std::size_t end_in_tail(Bytes tail, std::size_t i) { return load<std::uint16_t>(tail.data() + 2 + 2 * i); }
 }  // namespace
 
-StubLayout::StubLayout(const RowShape& shape, const ColumnSet& missing)
+RemnantLayout::RemnantLayout(const RowShape& shape, const ColumnSet& missing)
     : missing_(missing),
       variable_kept_(shape.variables(), true),
       ends_(shape.ends_offset()),
@@ -31,7 +31,7 @@ StubLayout::StubLayout(const RowShape& shape, const ColumnSet& missing)
   if (from < ends_) fixed_.push_back({from, ends_});
 }
 
-void StubLayout::pack(Bytes image, Writer& to) const {
+void RemnantLayout::pack(Bytes image, Writer& to) const {
   to.clear();
   for (const Run& run : fixed_) to.raw(image.substr(run.from, std::size_t{run.to} - run.from));
   std::size_t at = heap_;
@@ -44,7 +44,7 @@ void StubLayout::pack(Bytes image, Writer& to) const {
   to.extend(Locator::kBytes);
 }
 
-void StubLayout::pack_tail(Bytes tail, Writer& to) const {
+void RemnantLayout::pack_tail(Bytes tail, Writer& to) const {
   const std::size_t columns = load<std::uint16_t>(tail.data());
   std::size_t at = head_bytes_of_tail(columns);
   to.raw(tail.substr(0, at));
@@ -53,10 +53,10 @@ void StubLayout::pack_tail(Bytes tail, Writer& to) const {
   }
 }
 
-bool StubLayout::unpack(Bytes stub, Writer& to) const {
+bool RemnantLayout::unpack(Bytes remnant, Writer& to) const {
   to.clear();
-  if (stub.size() < Locator::kBytes) return false;
-  Reader in(stub.substr(0, stub.size() - Locator::kBytes));
+  if (remnant.size() < Locator::kBytes) return false;
+  Reader in(remnant.substr(0, remnant.size() - Locator::kBytes));
   std::memset(to.extend(heap_), 0, heap_);
   for (const Run& run : fixed_) in.raw(std::size_t{run.to} - run.from).copy(to.data() + run.from, Bytes::npos);
   for (std::size_t v = 0; v < variable_kept_.size(); v++) {
@@ -67,7 +67,7 @@ bool StubLayout::unpack(Bytes stub, Writer& to) const {
 }
 
 // Missing values keep their lengths, because a reader relies on that of a fixed one.
-bool StubLayout::unpack_tail(Reader& in, Writer& to) const {
+bool RemnantLayout::unpack_tail(Reader& in, Writer& to) const {
   if (in.left() < 2) return false;
   const std::size_t columns = load<std::uint16_t>(in.at());
   const Bytes head = in.raw(head_bytes_of_tail(columns));
