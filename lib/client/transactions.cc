@@ -18,6 +18,12 @@ bool changes_or_locks(wire::Op op) { return op != wire::Op::read; }
 // Errors after which the same request may succeed and nothing has happened. A cluster in single user mode stays so.
 bool worth_repeating(Error e) { return is_temporary(e) && e != Error::single_user; }
 
+// The answer to such a request says nothing about how busy its node is.
+bool may_wait_for_disk(const meta::Catalog& catalog, TableId id) {
+  const meta::Table* table = catalog.disk.spaces().empty() ? nullptr : catalog.table(id);
+  return table != nullptr && table->disk.any();
+}
+
 // Whether the first write that found no row was to remove one of a unique index or of a copy. Clients that know that
 // such a table is dropped no longer keep it, while some nodes may still accept requests that rely on it. `results`
 // begin behind `done` operations.
@@ -197,7 +203,8 @@ inline void Transactions::transmit(Slot& s, Handle h, Time now, env::Outbox& out
   if (s.link >= gatherers_.size()) gatherers_.resize(s.link + 1);
   Gatherer& gatherer = gatherers_[s.link];
   const bool gathers = in_use_ >= Gatherer::kDeepPipeline && s.request.size() <= kShortBytes && !s.inside &&
-                       s.stage == Stage::plain && (s.flags & kGathered) == (wire::kBegin | wire::kCommit);
+                       s.stage == Stage::plain && (s.flags & kGathered) == (wire::kBegin | wire::kCommit) &&
+                       !may_wait_for_disk(*context_.catalog, s.table);
   if (!gathers && !gatherer.empty()) gatherer.release(now, out.link(s.link));
   write_request(s, h, gathers ? gatherer.buffer() : out.link(s.link));
   if (!gathers) return;
