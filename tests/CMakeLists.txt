@@ -57,6 +57,8 @@ foreach(folder IN LISTS unit_folders)
   target_compile_definitions(unit_${folder} PRIVATE $<$<CONFIG:Release>:CATCH_CONFIG_FAST_COMPILE>)
   if(folder STREQUAL "disk")
     target_link_libraries(unit_disk PRIVATE ndb_engine ndb_control)  # stores are tested with what writes to them
+  elseif(folder STREQUAL "engine")
+    target_link_libraries(unit_engine PRIVATE ndb_sim)  # for its data files
   endif()
   if(folder MATCHES "^(config|log|mgmt)$")
     target_compile_definitions(unit_${folder} PRIVATE NDB_PROJECT_DIR="${CMAKE_SOURCE_DIR}")  # it reads examples and fixtures

@@ -12,7 +12,7 @@ constexpr std::uint64_t kDiskRows = 1000, kDiskRowBytes = 200;
 
 // One group of two nodes. The data of each row of table `t` follows from its id and its value.
 struct DiskTable {
-  static constexpr const char* kData = "CAST(printf('%0200d', id * 7 + value) AS BLOB)";
+  static constexpr const char* kData = "CAST(printf('%0200d', CAST(id * 7 + value AS INTEGER)) AS BLOB)";
   ClusterRun run;
   Application sql;
   std::string log;
@@ -39,8 +39,10 @@ struct DiskTable {
                     first, rows, kData));
   }
   std::string change(const std::string& where) {
-    return sql("UPDATE t SET value = value + 1, data = CAST(printf('%0200d', id * 7 + value + 1) AS BLOB) WHERE " +
-               where);
+    return sql(
+        "UPDATE t SET value = value + 1, data = CAST(printf('%0200d', CAST(id * 7 + value + 1 AS INTEGER)) AS BLOB) "
+        "WHERE " +
+        where);
   }
   // Until both nodes have a checkpoint with remnants.
   void churn() {
@@ -155,7 +157,7 @@ TEST_CASE("a node that has lost a data file fetches its rows again") {
 
 TEST_CASE("a full tablespace refuses growth, and nothing else") {
   DiskTable d;
-  d.change_files("set growth", {});
+  d.change_files("set growth", {{"max_bytes", std::to_string(meta::kDefaultGrowth)}});
   std::uint64_t rows = kDiskRows;
   while (rows < 10 * kDiskRows && d.insert(rows + 1, 50).empty()) rows += 50;
   REQUIRE(d.sql.failure.error == Error::tablespace_full);

@@ -42,6 +42,8 @@ struct BriskDisk : store::Disk {
   bool out_of_room() const override { return false; }
   void finish_checkpoint(std::uint64_t, std::uint64_t) override {}
   void remove_checkpoint(std::uint64_t) override {}
+  void sync_removals(std::uint64_t) override {}
+  Failure keep_only_checkpoint(std::uint64_t) override { return {}; }
   bool failed() const override { return false; }
   Failure failure() const override { return {}; }
 };
