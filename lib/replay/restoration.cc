@@ -76,7 +76,7 @@ Failure Restoration::check_memory(std::uint64_t bytes) {
 }
 
 Failure Restoration::create_tables(std::map<std::uint32_t, meta::Table> definitions, bool derived) {
-  constexpr std::uint64_t kRowOverhead = 32, kOrderedBytes = 12, kUniqueBytes = 56, kStubBytes = 32;
+  constexpr std::uint64_t kRowOverhead = 32, kOrderedBytes = 12, kUniqueBytes = 56, kRemnantBytes = 32;
   if (options_.inspect) return options_.inspect(definitions), Failure{};
   const auto cluster = admin::connect_cluster(tool_.connectstring);
   if (!cluster) return cluster.failure();
@@ -101,7 +101,7 @@ Failure Restoration::create_tables(std::map<std::uint32_t, meta::Table> definiti
     } else {
       missing.push_back(id);
       databases.insert(t.database);
-      bytes += (wants_disk(t) ? restored_[id].rows * kStubBytes : restored_[id].bytes) +
+      bytes += (wants_disk(t) ? restored_[id].rows * kRemnantBytes : restored_[id].bytes) +
                restored_[id].rows * (kRowOverhead + t.ordered.size() * kOrderedBytes + t.unique.size() * kUniqueBytes);
     }
   }
