@@ -121,6 +121,15 @@ void record_change(Branch& branch, Touched& t, const Operation& op, ChangeKind k
   branch.live++;
 }
 
+// Of a large branch that is ending: a row whose turn comes soon. Null: there is none.
+const Touched* prefetch_next_row(const Branch& branch) {
+  constexpr std::size_t kAhead = 8;
+  if (branch.released + kAhead >= branch.touched.size()) return nullptr;
+  const Touched& next = branch.touched[branch.released + kAhead];
+  if (next.lock != 0) prefetch_line(branch.replica->rows.row(next.row));
+  return &next;
+}
+
 // Undoes the branch's last change. A row that the branch has inserted keeps its place, because it has the lock.
 void undo_change(Branch& branch, const Undo& u) {
   Touched& t = branch.touched[u.touched];
@@ -377,11 +386,7 @@ bool Operations::apply(std::uint32_t id, Sequence sequence, Slice slice) {
   Branch& branch = branches_[id];
   store::Fragment& rows = branch.replica->rows;
   return release_rows(branch, slice, [&](Touched& t) {
-    if (constexpr std::size_t kAhead = 8; branch.released + kAhead < branch.touched.size()) {
-      const Touched& next = branch.touched[branch.released + kAhead];
-      rows.prefetch_sum(next.hash);
-      if (next.lock != 0) prefetch_line(rows.row(next.row));
-    }
+    if (const Touched* next = prefetch_next_row(branch)) rows.prefetch_sum(next->hash);
     store::RowRef ref = t.row;
     if (t.removed) {
       locks_.release(id, t, true);
@@ -404,6 +409,7 @@ bool Operations::undo(std::uint32_t id, Slice slice) {
   Branch& branch = branches_[id];
   locks_.leave(id);
   return release_rows(branch, slice, [&](Touched& t) {
+    prefetch_next_row(branch);
     const store::RowRef ref = t.row;
     locks_.release(id, t, t.inserted);
     if (t.inserted) branch.replica->rows.remove_ref(ref, t.hash);
