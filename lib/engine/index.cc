@@ -204,10 +204,9 @@ bool HashIndex::erase(std::uint32_t h, RowRef ref) {
         pull_back(s, home_no);
       }
       // Checking whether the segment can be joined costs a walk over it, so only one line in eight does that when it
-      // becomes empty, and only if its neighbours are sparse too.
-      if (b.used == 0 && home_no % 8 == 0) [[unlikely]] {
-        if (count_bits(s.line[home_no + 1].used) + count_bits(s.line[home_no + 2].used) <= kEntries / 2) try_join(h);
-      }
+      // becomes empty.
+      if (b.used == 0 && home_no % 8 == 0) [[unlikely]]
+        try_join(h);
       if (entries_ == 0) [[unlikely]] {
         std::vector<Entry> none;
         while (take_segment(none)) {
