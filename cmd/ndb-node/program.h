@@ -10,6 +10,7 @@
 #include "config/settings.h"
 #include "control/peers.h"
 #include "store/disk.h"
+#include "scheduling.h"
 
 namespace ndb::node_program {
 
@@ -51,6 +52,7 @@ struct Settings : config::Settings {
   std::vector<control::Peers::Server> servers{};  // to call besides those of the connect string
   std::vector<control::Peers::Server> configured{};
   std::uint32_t first_replicas = 0;  // from its files: NoOfReplicas of the first start, which a server's file may have
+  HostShare host_share{};
   store::RedoLayout redo() const { return {redo_file_bytes, redo_files}; }
 };
 

@@ -351,7 +351,11 @@ int serve(Process& process, os::Daemon& daemon) {
   }
   const std::string fault = os::arm_fault();
   if (!fault.empty()) loop.log(env::Severity::warning, "this process will kill itself at '" + fault + "' (NDB_FAULT)");
-  int status = loop.run();
+  int status = [&] {
+    // Workers with threads of their own begin with the loop, and need all processors.
+    const Scheduling scheduling(process.settings.workers() == 1 ? process.settings.host_share : HostShare{});
+    return loop.run();
+  }();
   if (loop.give_back_signals()) status = node::kExitStop;
   if (process.settings.real_time) (void)os::set_real_time(false);  // the restarted process decides again
   if ((status & (node::kExitRestart | node::kExitRestartInitial)) == 0) {

@@ -23,6 +23,18 @@ bool kept_in_reserve(const config::Config& config, const config::Node& n, const 
   return (" " + disabled + " ").find(fmt::format(" {} ", n.id)) != std::string::npos;
 }
 
+HostShare host_share_of(const config::Config& config, const config::Node& self) {
+  const std::string host = config::effective(config, self, "HostName");
+  HostShare share;
+  for (const config::Node& n : config.nodes) {
+    const bool other = n.kind == config::Kind::ndbd && n.id != self.id && !config::in_reserve(config, n);
+    if (!other || host.empty() || config::effective(config, n, "HostName") != host) continue;
+    share.nodes++;
+    if (n.id < self.id) share.place++;
+  }
+  return share;
+}
+
 Result<Settings> settings_for(NodeId id, const std::string& text, const std::string& disabled) {
   config::ParseResult parsed = config::parse_running(text);
   if (!parsed.ok()) return Failure{Error::internal, "the management server's configuration cannot be read"};
@@ -35,6 +47,7 @@ Result<Settings> settings_for(NodeId id, const std::string& text, const std::str
                    fmt::format("node {} is kept in reserve; take it out with 'ndb-mgm enable' first", id)};
   }
   Settings s{config::settings_of(parsed.config, *n), 0, 0, {}};
+  s.host_share = host_share_of(parsed.config, *n);
   for (const config::Node& server : parsed.config.nodes) {
     if (server.kind != config::Kind::ndb_mgmd || config::is_inactive(parsed.config, server)) continue;
     const auto value = [&](const char* name) { return config::effective(parsed.config, server, name); };
