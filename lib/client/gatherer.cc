@@ -9,10 +9,11 @@ constexpr std::size_t kGatheredBytesMax = 16u << 10;
 constexpr int kSlowAnswersMax = 8;
 }  // namespace
 
-Time Gatherer::due(std::uint32_t open) const {
-  const bool busy = awaits_ && slow_answers_ > 1;
+Time Gatherer::due(std::uint32_t open, Time any_awaited) const {
   const bool small = count_ < kEnough && gathered_.size() < kGatheredBytesMax;
-  return busy && small && open >= kDeepPipeline ? released_at_ + kPatience : 0;
+  if (slow_answers_ <= 1 || !small || open < kDeepPipeline) return 0;
+  const Time others = count_ < kEnough / 2 ? std::min(any_awaited, released_at_ + kPatience) : 0;
+  return std::max(awaited_until(), others);
 }
 
 void Gatherer::release(Time now, Writer& link) {

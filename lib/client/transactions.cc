@@ -190,7 +190,7 @@ inline void Transactions::write_request(Slot& s, Handle h, Writer& w) {
   p[7] = 0;
   p += wire::kMessageHeaderBytes;
   save(p, head);
-  std::ranges::copy(operations, p + kHead);
+  operations.copy(p + kHead, operations.size());
   p += kHead + operations.size();
   if (steps != 0) save(p, wire::Steps{s.undoable() ? s.step : 0, s.undo_from});
   if (s.rules_view != 0) save(p + steps, s.rules_view);
@@ -213,11 +213,14 @@ inline void Transactions::transmit(Slot& s, Handle h, Time now, env::Outbox& out
 }
 
 void Transactions::release_gathered(Time now, env::Outbox& out) {
+  if (gathering_.empty()) return;
+  Time awaited = 0;
+  for (const Gatherer& gatherer : gatherers_) awaited = std::max(awaited, gatherer.awaited_until());
   std::erase_if(gathering_, [&](env::LinkId link) {
     Gatherer& gatherer = gatherers_[link];
     if (gatherer.empty()) return true;
     const bool frame_leaves = !out.slot(link).bytes.empty();
-    if (const Time due = gatherer.due(in_use_); now < due && !frame_leaves) {
+    if (const Time due = gatherer.due(in_use_, awaited); now < due && !frame_leaves) {
       out.wake_at(due);
       return false;
     }

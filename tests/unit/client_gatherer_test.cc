@@ -82,3 +82,14 @@ TEST_CASE("gathering ends when the node answers quickly again") {
   link.exchange(8, kFast);
   CHECK_FALSE(link.next_waits());
 }
+
+TEST_CASE("a few requests for a busy node also wait for other nodes' answers, but not for long") {
+  GatheringLink link = congested_link();
+  const Time released = link.now - 3 * kFast, other = link.now + kMillisecond;
+  link.add();
+  CHECK(link.gatherer.due(kDeep) <= link.now);
+  CHECK(link.gatherer.due(kDeep, other) == other);
+  CHECK(link.gatherer.due(kDeep, link.now + kSecond) == released + Gatherer::kPatience);
+  for (std::uint32_t i = 1; i < Gatherer::kEnough / 2; i++) link.add();
+  CHECK(link.gatherer.due(kDeep, other) <= link.now);
+}
