@@ -42,21 +42,30 @@ def timed(action: Callable[..., object], *arguments: str) -> float:
     return time.monotonic() - begin
 
 
-def medians(*measures: Callable[[], Figures]) -> list[Figures]:
+def medians(*measures: Callable[[], Figures], turns: int = 0) -> list[Figures]:
     """Runs the measures in turn, and returns the median of each figure of each."""
-    turns = [[measure() for measure in measures] for _ in range(OPTIONS.turns)]
-    for turn in turns:
+    results = [[measure() for measure in measures] for _ in range(turns or OPTIONS.turns)]
+    for turn in results:
         print(*(" ".join(f"{name} {value:.3f}" for name, value in run.items()) for run in turn), sep=" | ", file=sys.stderr)
-    return [{name: statistics.median(run[name] for run in runs) for name in runs[0]} for runs in zip(*turns)]
+    return [{name: statistics.median(run[name] for run in runs) for name in runs[0]} for runs in zip(*results)]
 
 
-def rates(report: str) -> Figures:
-    return {phase["phase"]: phase["ops_per_second"] for phase in json.loads(report.splitlines()[-1])["phases"]}
+@contextlib.contextmanager
+def running(programs: str, *parameters: str) -> Iterator[Any]:
+    with tempfile.TemporaryDirectory(prefix="ndb-measure.") as directory:
+        servers = cluster.Cluster(programs, directory, {1: None, 2: None}, ["NoOfReplicas=2", *parameters])
+        try:
+            servers.start()
+            yield servers
+        finally:
+            servers.kill()
 
 
-def key_rates(programs: str) -> Figures:
-    return rates(cluster.run(f"{programs}/bench/ndb-bench", "--start", "--json", f"--rows={OPTIONS.rows}",
-                             "--phases=insert,read,update,delete").stdout)
+def key_rate(servers: Any, phase: str) -> Figures:
+    """Inserts make the table anew, and the other phases use it."""
+    report = servers.tool("bench/ndb-bench", "--json", "--keep-table", f"--rows={OPTIONS.rows}", f"--phases={phase}",
+                          *([] if phase == "insert" else ["--existing"])).stdout
+    return {phase: json.loads(report.splitlines()[-1])["phases"][0]["ops_per_second"]}
 
 
 def redis_rates() -> Figures:
@@ -78,15 +87,24 @@ def redis_rates() -> Figures:
 
 
 def keys() -> Figures:
-    rivals = {"redis": redis_rates}
-    if OPTIONS.release:
-        rivals["release"] = functools.partial(key_rates, OPTIONS.release)
-    if OPTIONS.stock:
-        rivals["ndb"] = functools.partial(flex_asynch.rates, OPTIONS.stock)
-    ours, redis, *others = medians(functools.partial(key_rates, OPTIONS.programs), *rivals.values())
-    figures = {"reads_per_second": ours["read"], "writes_per_second": min(ours[kind] for kind in WRITES)}
-    figures["writes_vs_redis"] = figures["writes_per_second"] / redis["set"]
-    for name, theirs in zip(list(rivals)[1:], others):
+    """A machine's speed changes within seconds, so the releases take turns in each phase."""
+    releases = {"ours": OPTIONS.programs} | ({"release": OPTIONS.release} if OPTIONS.release else {})
+    with contextlib.ExitStack() as stack:
+        clusters = {name: stack.enter_context(running(programs, f"DataMemory={OPTIONS.rows * 300 // 2**20 + 256}M"))
+                    for name, programs in releases.items()}
+        measures: list[tuple[str, Callable[[], Figures]]] = [
+            (name, functools.partial(key_rate, servers, phase))
+            for phase in ("insert", "read", "update", "delete") for name, servers in clusters.items()]
+        measures.insert(3 * len(clusters), ("redis", redis_rates))
+        if OPTIONS.stock:
+            measures.append(("ndb", functools.partial(flex_asynch.rates, OPTIONS.stock)))
+        rates: dict[str, Figures] = {}
+        for (name, _), median in zip(measures, medians(*(measure for _, measure in measures), turns=OPTIONS.turns + 2)):
+            rates.setdefault(name, {}).update(median)
+    ours, redis = rates.pop("ours"), rates.pop("redis")
+    figures = {f"{kind}s_per_second": rate for kind, rate in ours.items()}
+    figures["writes_vs_redis"] = min(ours[kind] for kind in WRITES) / redis["set"]
+    for name, theirs in rates.items():
         figures[f"reads_vs_{name}"] = ours["read"] / theirs["read"]
         figures[f"writes_vs_{name}"] = min(ours[kind] / theirs[kind] for kind in WRITES)
     return figures
@@ -194,22 +212,11 @@ def latency(shop: Shop) -> Figures:
     return {f"{job}_p99_ratio": ms[job] / ms["alone"] for job in ms if job != "alone"}
 
 
-@contextlib.contextmanager
-def open_shop() -> Iterator[Shop]:
-    with tempfile.TemporaryDirectory(prefix="ndb-measure.") as directory:
-        servers = cluster.Cluster(OPTIONS.programs, directory, {1: None, 2: None},
-                                  ["NoOfReplicas=2", f"DataMemory={OPTIONS.rows * 1000 // 2**20 + 256}M", "FragmentLogFileSize=64M"])
-        try:
-            servers.start()
-            yield Shop(servers)
-        finally:
-            servers.kill()
-
-
 def measure(parts: list[str]) -> Figures:
     figures = keys() if "keys" in parts else {}
     if on_orders := [part for part in (loads, queries, latency) if part.__name__ in parts]:
-        with open_shop() as shop:
+        with running(OPTIONS.programs, f"DataMemory={OPTIONS.rows * 1000 // 2**20 + 256}M", "FragmentLogFileSize=64M") as servers:
+            shop = Shop(servers)
             for part in on_orders:
                 figures |= part(shop)
     return figures
