@@ -14,10 +14,9 @@ bool sorts_as_text(Item& item) { return item.cmp_type() == STRING_RESULT && !sor
 
 // Bytes that compare as the numbers do, once they are rounded as for MariaDB's own sort.
 std::string decimal_key(const my_decimal& number, const Item& item) {
-  const int scale = std::min<int>(item.decimals, DECIMAL_MAX_SCALE);
+  const auto scale = static_cast<decimal_digits_t>(std::min<int>(item.decimals, DECIMAL_MAX_SCALE));
   std::string key(static_cast<std::size_t>(decimal_bin_size(DECIMAL_MAX_PRECISION, scale)), '\0');
-  number.to_binary(reinterpret_cast<uchar*>(key.data()), DECIMAL_MAX_PRECISION, static_cast<decimal_digits_t>(scale),
-                   0);
+  number.to_binary(reinterpret_cast<uchar*>(key.data()), DECIMAL_MAX_PRECISION, scale, 0);
   return key;
 }
 
