@@ -16,9 +16,9 @@ constexpr Bytes kMagic{"NDBCKPT1", 8};
 constexpr std::size_t kChunkHead = 16;
 constexpr std::size_t kEndBytes = kChunkHead + 24;
 constexpr std::size_t kWindow = std::size_t{256} << 10;  // read at a time, which is part of a step
-constexpr std::size_t kScanRows = 256;
-constexpr std::uint64_t kStepUnits = 4096;  // of work: a fragment that shrinks meanwhile yields few bytes
-constexpr std::size_t kUnitBytes = 256;     // summed twice and copied: a unit of work
+constexpr std::size_t kScanRows = 512;                   // more than a segment of the index holds
+constexpr std::uint64_t kStepUnits = 4096;               // of work: a fragment that shrinks meanwhile yields few bytes
+constexpr std::size_t kUnitBytes = 256;                  // summed twice and copied: a unit of work
 
 std::uint64_t row_sum(Sequence sequence, Bytes image) { return block_hash(image) + sequence * 0x9e3779b97f4a7c15u; }
 
@@ -122,8 +122,10 @@ void CheckpointWriter::scan_some(std::size_t bytes) {
   cursor_ = rows_->scan(cursor_, found_, rows_->rows_in(bytes, kScanRows));
   std::size_t at = 0;
   bool open = false;
-  for (RowRef ref : found_) {
-    const Row* row = rows_->row(ref);
+  constexpr std::size_t kAhead = 12;  // the scan has not fetched the cache line with a row's sequence
+  for (std::size_t i = 0; i < found_.size(); i++) {
+    if (i + kAhead < found_.size()) prefetch_line(rows_->row(found_[i + kAhead]));
+    const Row* row = rows_->row(found_[i]);
     if (!open) at = begin_chunk(ChunkKind::rows);
     open = true;
     out_.u64(row->sequence);

@@ -1,11 +1,11 @@
 #include "engine/index.h"
 
-#include "base/bits.h"
-
 #include <algorithm>
 #include <array>
 #include <cstring>
 #include <utility>
+
+#include "base/bits.h"
 
 #include "base/work.h"
 

@@ -20,7 +20,11 @@ constexpr std::uint64_t kRowsPerRedo = 3;  // in bytes, when a checkpoint ends t
 // Bytes of redo since the start of the last checkpoint that trigger the next one. They grow with the rows as far as the
 // ring allows; with a fixed number, loading a table would take quadratic time.
 std::uint64_t checkpoint_after(const store::RedoLayout& l, std::uint64_t memory_used) {
-  return std::min(std::max(std::uint64_t{64} << 20, memory_used / 2), l.capacity() / 4);
+  constexpr std::uint64_t kLeast = std::uint64_t{64} << 20;
+  const std::uint64_t usual = std::min(std::max(kLeast, memory_used / 2), l.capacity() / 4);
+  // A checkpoint that is small beside the ring ends soon, so it can begin later. Writers then pay less for it.
+  const bool small = memory_used >= kLeast / 2 && memory_used <= l.capacity() / 3;
+  return small ? std::max(usual, std::min({2 * memory_used, 2 * kLeast, l.capacity() / 2})) : usual;
 }
 }  // namespace
 

@@ -217,7 +217,7 @@ void Replication::commit_to(Replica& r, Sequence upto) {
 // A record counts as committed, and is logged, after its last slice. Checkpoints, backups and fills that see only some
 // of its rows therefore get the whole record afterwards.
 // Without a slice, the rows stay as they are.
-bool Replication::commit_next(Replica& r, std::optional<Slice> slice) {
+[[gnu::always_inline]] inline bool Replication::commit_next(Replica& r, std::optional<Slice> slice) {
   const Bytes records = r.buffer.view(r.buffer.begin());
   Bytes rest = records;
   RecordHead head;

@@ -83,14 +83,15 @@ const Replica* first_replica(const Replicas& replicas, const wire::Message& m, s
   if (type != wire::Type::execute && type != wire::Type::branch_execute) return nullptr;
   const std::size_t head = type == wire::Type::execute ? sizeof(wire::Execute) : sizeof(BranchExecute);
   if (m.body.size() < head + sizeof(wire::Operation)) return nullptr;
-  const auto op = load<wire::Operation>(m.body.data() + head);
-  *hash = op.hash;
+  const char* op = m.body.data() + head;
+  *hash = load<std::uint64_t>(op + offsetof(wire::Operation, hash));
   if (type == wire::Type::branch_execute) {
     const auto h = load<BranchExecute>(m.body.data());
     return replicas.find({h.table, h.fragment});
   }
-  const TableState* t = replicas.table(op.table);
-  return t == nullptr ? nullptr : replicas.find({op.table, t->table->distribution.map[meta::bucket_of(op.hash)]});
+  const auto table = load<TableId>(op + offsetof(wire::Operation, table));
+  const TableState* t = replicas.table(table);
+  return t == nullptr ? nullptr : replicas.find({table, t->table->distribution.map[meta::bucket_of(*hash)]});
 }
 }  // namespace
 
