@@ -8,7 +8,9 @@ setup_file() {
   export REPLICAS=1 DEFAULTS=$'HeartbeatIntervalDbDb=1500\nFragmentLogFileSize=4M\nNoOfFragmentLogFiles=4'
   start_mgmd 1 2:free 3:free
   ndb-config set --nodes=3 DataMemory=2M --accept-warnings
-  for id in 1 2 3; do start_node "$id" --initial; done
+  for id in 1 3; do start_node "$id" --initial; done
+  mkdir "$DIR/shim"
+  LD_PRELOAD=$BIN/tests/ndb_shim.so NDB_SHIM=$DIR/shim start_node 2 --initial
   await_sync
   ndb-sql -e 'CREATE TABLE t (id BIGINT PRIMARY KEY, v VARCHAR(1000))' -e 'CREATE TABLE u (id BIGINT PRIMARY KEY)'
   seq -f "%g,$(printf '%0900d' 0)" 4000 | ndb-import --table=t --quiet
@@ -34,6 +36,10 @@ rows() { ndb-sql --format=csv -e 'SELECT count(*) FROM t' | tail -n 1 | tr -d '\
 @test "what cannot work is refused beforehand" {
   run ndb-nodegroup add 0 --node=3 --dry-run
   [[ $status -eq 1 && $output == *"need "*" MiB, but node 3 has 2"*"MiB of DataMemory"* ]]
+  touch "$DIR/shim/scarce"
+  run ndb-nodegroup add 0 --node=2
+  rm "$DIR/shim/scarce"
+  [[ $status -eq 1 && $output == *"MiB for two checkpoints, but the disk of node 2 has 1"*"MiB free"* ]]
   run ndb-nodegroup remove 0 --node=1
   [[ $status -eq 1 && $output == *"only member of node group 0"* ]]
   run ndb-nodegroup add 7 --node=2

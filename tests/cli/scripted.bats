@@ -187,6 +187,8 @@ ndb-config rollback 4 --accept-warnings
 ndb-nodegroup create --nodes=3,4 --dry-run
 ndb-nodegroup create --nodes=3,4 --if-version=1
 ndb-nodegroup drop 1 --dry-run
+ndb-nodegroup add 0 --node=3
+ndb-nodegroup remove 0 --node=2
 ndb-reorg plan --table=t
 ndb-reorg start --table=t
 ndb-reorg status

@@ -172,7 +172,7 @@ LINES
   [ "$(complete_line ndb-mgm rolling-restart --on)" = --on-failure ]
   [ "$(complete_line ndb-mgm rolling-restart --on-failure r)" = rollback ]
   [ "$(complete_line ndb-mgm wait --state = no)" = not_started ]
-  [ "$(complete_line ndb-nodegroup '')" = 'list create drop' ]
+  [ "$(complete_line ndb-nodegroup '')" = 'list create drop add remove' ]
 }
 
 @test "a file is checked without a cluster: all mistakes at once" {

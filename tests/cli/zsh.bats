@@ -16,7 +16,7 @@ complete_line() {
 
 @test "zsh offers subcommands, options, words and files" {
   command -v zsh >/dev/null || skip "zsh is not installed"
-  [ "$(complete_line ndb-nodegroup '')" = "list create drop" ]
+  [ "$(complete_line ndb-nodegroup '')" = "list create drop add remove" ]
   [ "$(complete_line ndb-mgm rolling-restart --on-failure r)" = "stop rollback continue" ]
   [[ $(complete_line ndb-mgm wait --state=no) == *not_started* ]]
   [[ $(complete_line ndb-mgm wait --) == *--timeout* ]]

@@ -5,6 +5,7 @@
 //   fsync    fsync() and fdatasync() fail with EIO; each call is noted in the file `fsync.calls`
 //   full     pwrite() fails with ENOSPC
 //   hold     pwrite() waits until the file is gone
+//   scarce   statvfs() finds 1 MiB free, on any path
 //   names    a look-up of a host name takes five seconds, as if the first name server were down
 //   twice    a host name has two addresses: 127.0.0.2, then 127.0.0.1
 //   clock    the time of day (CLOCK_REALTIME) lies ten days back
@@ -17,6 +18,7 @@
 #include <dlfcn.h>
 #include <fcntl.h>
 #include <netdb.h>
+#include <sys/statvfs.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -79,6 +81,12 @@ int getaddrinfo(const char* host, const char* service, const addrinfo* hints, ad
   if (!fault("twice", -1)) return real(host, service, hints, found);
   const int error = real("127.0.0.2", service, hints, found);
   return error != 0 ? error : real("127.0.0.1", service, hints, &(*found)->ai_next);
+}
+int statvfs(const char* path, struct statvfs* s) noexcept {
+  static const auto real = reinterpret_cast<decltype(&statvfs)>(::dlsym(RTLD_NEXT, "statvfs"));
+  const int r = real(path, s);
+  if (r == 0 && fault("scarce", -1)) s->f_bfree = s->f_bavail = (1U << 20) / s->f_frsize;
+  return r;
 }
 int fsync(int fd) { return failing_sync("fsync", fd, SYS_fsync); }
 int fdatasync(int fd) { return failing_sync("fdatasync", fd, SYS_fdatasync); }
