@@ -1,10 +1,10 @@
-// How the system schedules the thread that serves, for as long as an object of this class lives. Both measures are hints:
-// a system that refuses one goes on without it.
+// How the system schedules the thread that serves, for as long as an object of this class lives. Both measures are
+// hints: on a system that refuses one, the node goes on without it.
 //
 //  * The thread asks for short time slices, as its steps are short. A client that it wakes then rarely interrupts it
 //    before it has sent the rest of a round's output. Linux obeys this from version 6.12 on.
-//  * Data nodes that share a host divide its processors. Otherwise Linux tends to wake each node on the processor of its
-//    peer, so that they run in turn while another processor idles.
+//  * Data nodes that share a host divide its processors. Otherwise Linux tends to wake each node on the processor of
+//    its peer, so that they run in turn while another processor idles.
 #pragma once
 #include <sched.h>
 

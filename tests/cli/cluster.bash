@@ -153,3 +153,7 @@ refused_by_stock() {
     [[ $status -eq 1 && $output == *"NDB's own"* ]] || return 1
   done
 }
+
+flip() { # FILE OFFSET: one byte becomes another
+  python3 -c 'import sys; f = open(sys.argv[1], "r+b"); f.seek(int(sys.argv[2])); b = f.read(1); f.seek(-1, 1); f.write(bytes([b[0] ^ 255]))' "$1" "$2"
+}

@@ -54,7 +54,7 @@ refused() { # TEXT WORDS..
   [[ $(ndb-restore "$TO" --to-time='2030-02-30 00:00' 2>&1) == *'is neither'* ]]
   refused 'that point precedes the backup' ndb-restore "$TO" --to-time='2001-01-01 00:00'
   segments=("$TO"/ARCHIVE/after.*)
-  printf 'XX' | dd of="${segments[-1]}" bs=1 seek=300 conv=notrunc status=none
+  flip "${segments[-1]}" 300
   refused 'is damaged' ndb-restore "$TO" --to-epoch=latest
 }
 
@@ -198,7 +198,7 @@ END
   refused 'is cut off' ndb-restore "$DIR/one.tar"
   refused 'neither a directory nor' ndb-restore "$DIR/config.ini"
   refused 'No space left' sh -c 'ndb-mgm backup fetch --to=- >/dev/full'
-  printf 'XX' | dd of="$DIR/BACKUP/BACKUP-1/part.2.0" bs=1 seek=500 conv=notrunc status=none
+  flip "$DIR/BACKUP/BACKUP-1/part.2.0" 500
   refused "'BACKUP-1/part.2.0' is damaged" ndb-mgm backup verify 1
   kill_all node1
   refused 'node 1 does not answer' ndb-mgm backup verify 1

@@ -73,7 +73,7 @@ refused() { # TEXT WORDS..
   head -c 3000 "$DIR/kept" >"$part"
   refused "*is not finished, or it was cut off*" ndb-restore "$copy"
   cp "$DIR/kept" "$part"
-  printf 'X' | dd of="$part" bs=1 seek=5000 conv=notrunc status=none
+  flip "$part" 5000
   refused "*is damaged at offset*" ndb-restore --rename=t:never "$copy"
   cp "$DIR/BACKUP/BACKUP-2/part.1.0" "$part"
   refused "*there are the backups 2, 10: say which*" ndb-restore "$copy"
@@ -180,7 +180,7 @@ print(answer.decode().strip())' "$PORT"
 
 @test "a damaged header stops only the restore of its own backup; names have no case" {
   for id in 901 902; do ndb-mgm backup start $id --wait --table=things --to="$DIR/two"; done
-  printf 'X' | dd of="$DIR/two/BACKUP-901/part.1.0" bs=1 seek=17 conv=notrunc status=none
+  flip "$DIR/two/BACKUP-901/part.1.0" 17
   refused '*is damaged*--backupid*' ndb-restore "$DIR/two"
   refused '*is damaged*' ndb-restore "$DIR/two" --backupid=901
   ndb-restore "$DIR/two" --backupid=902 --table=THINGS --rename=Things:cased

@@ -55,9 +55,6 @@ ends() {
   wait "$(cat "$DIR/node$1.started")" || STATUS=$?
 }
 count() { ndb-sql --format=csv -e "SELECT count(*) FROM t" | sed -n 2p | tr -d '\r'; }
-flip() { # FILE OFFSET: one byte becomes another
-  python3 -c 'import sys; f = open(sys.argv[1], "r+b"); f.seek(int(sys.argv[2])); b = f.read(1); f.seek(-1, 1); f.write(bytes([b[0] ^ 255]))' "$1" "$2"
-}
 # log_end NODE: position of the end of its redo log.
 log_end() { ndb-node --check-files --datadir="$DIR" --ndb-nodeid="$1" | sed -n 's/.*redo log: good.* to \([0-9]*\), complete.*/\1/p'; }
 # damage "KILLED.." ID..: two nodes with 1002 rows, of which these processes were killed, and the redo logs of these nodes are
