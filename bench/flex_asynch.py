@@ -31,7 +31,8 @@ def rates(programs: str) -> dict[str, float]:
                                              ["NoOfReplicas=2", "DataMemory=512M", "FragmentLogFileSize=64M"]))
         commands = [["ndb_mgmd", "-f", f"{directory}/config.ini", f"--configdir={directory}"],
                     *(["ndbd", f"--ndb-nodeid={node}", f"--ndb-connectstring={address}"] for node in (1, 2))]
-        servers = [cluster.Process([f"{programs}/{name}", *words, "--nodaemon"], f"{directory}/log") for name, *words in commands]
+        servers = [cluster.Process([f"{programs}/{name}", *words, "--nodaemon"], f"{directory}/log")
+                   for name, *words in commands]
         try:
             for server in servers:
                 server.start()

@@ -117,9 +117,10 @@ class Shop:
         self.servers = servers
         self.orders = max(OPTIONS.rows * 2_000_000 // 1_024_000, 1000)
         customers = self.orders // 20
-        rows = {"c": [(i, i % 50, f"Customer {i}") for i in range(customers)],
-                "o": [(i, i * 7919 % customers, i * 48271 % (2**31 - 1), i * 37 % 1000, f"{i * 13 % 100000 / 100:.2f}")
-                      for i in range(self.orders)]}
+        rows: dict[str, list[tuple[int | str, ...]]] = {
+            "c": [(i, i % 50, f"Customer {i}") for i in range(customers)],
+            "o": [(i, i * 7919 % customers, i * 48271 % (2**31 - 1), i * 37 % 1000, f"{i * 13 % 100000 / 100:.2f}")
+                  for i in range(self.orders)]}
         self.sqlite = sqlite3.connect(":memory:", isolation_level=None)
         self.sqlite.executescript(f"{CUSTOMERS}; {ORDERS}; BEGIN")
         for table, values in rows.items():
@@ -215,7 +216,8 @@ def latency(shop: Shop) -> Figures:
 def measure(parts: list[str]) -> Figures:
     figures = keys() if "keys" in parts else {}
     if on_orders := [part for part in (loads, queries, latency) if part.__name__ in parts]:
-        with running(OPTIONS.programs, f"DataMemory={OPTIONS.rows * 1000 // 2**20 + 256}M", "FragmentLogFileSize=64M") as servers:
+        memory = f"DataMemory={OPTIONS.rows * 1000 // 2**20 + 256}M"
+        with running(OPTIONS.programs, memory, "FragmentLogFileSize=64M") as servers:
             shop = Shop(servers)
             for part in on_orders:
                 figures |= part(shop)

@@ -168,7 +168,7 @@ Failure ha_ndb::look_up_batch(std::vector<Batched>& ranges) {
   }
   counters.batched_reads++;
   std::vector<client::Lookups::Rows> found;
-  const Failure f = session_->attempt([&] {
+  Failure f = session_->attempt([&] {
     auto answer = session_->transaction().committed().look_up(lookups, keys);
     if (answer) found = std::move(*answer);
     return answer.failure();

@@ -231,7 +231,7 @@ void ValueLog::written(std::uint32_t segment, Failure failure) {
   unwritten_--;
   counters_.written_bytes += s.bytes;
   s.buffer->clear();
-  if (spare_buffers_.size() < 2 * kSegmentWritesMax) spare_buffers_.push_back(std::move(s.buffer));
+  if (spare_buffers_.size() < std::size_t{2} * kSegmentWritesMax) spare_buffers_.push_back(std::move(s.buffer));
   s.buffer.reset();
   emptied_.push_back(segment);  // it may be
 }

@@ -27,7 +27,7 @@ class Accumulator {
   void write(std::size_t group, Writer& w) const;
   void merge(std::size_t group, Reader& r);  // what write() has written; fails the reader if that is malformed
   std::size_t bytes() const {
-    return words_.size() * sizeof(words_[0]) + texts_.size() * sizeof(texts_[0]) + text_bytes_;
+    return words_.size() * sizeof(words_[0]) + texts_.size() * sizeof(decltype(texts_)::value_type) + text_bytes_;
   }
   bool keeps_texts() const { return kind_ == Kind::best_text; }
 

@@ -95,7 +95,8 @@ def query():
         text += " ORDER BY " + ", ".join(term + pick(["", " DESC"]) for term in first + keys)
     text += f" LIMIT {between(1, 5)} OFFSET {between(0, 2)}" * chance(0.3)
     return pick([text] * 6 + [f"SELECT count(*), count(c0), max(c0) FROM ({text}) q",
-                              f"SELECT id, (SELECT {aggregate()} FROM a x WHERE {condition()}) AS v FROM a WHERE id < 2 ORDER BY id",
+                              f"SELECT id, (SELECT {aggregate()} FROM a x WHERE {condition()}) AS v "
+                              "FROM a WHERE id < 2 ORDER BY id",
                               f"SELECT c0 FROM ({text}) q WHERE c0 IS NULL UNION ALL SELECT max(n) FROM a WHERE k > 99"])
 
 

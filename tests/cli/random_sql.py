@@ -104,7 +104,8 @@ def query(r, t, other):
         f"SELECT count(*), min({extreme}), max({extreme}) FROM {t.name}" + r.choice(["", f" WHERE {where}"]),
         f"SELECT count(*) FROM {t.name}",
         f"SELECT min(id), count(*) FROM {t.name} GROUP BY {c.name} ORDER BY 1",
-        f"SELECT {number.name}, count({c.name}), sum(id), avg(id) FROM {t.name} WHERE {where} GROUP BY 1 ORDER BY 3{down}, min(id)",
+        f"SELECT {number.name}, count({c.name}), sum(id), avg(id) FROM {t.name} WHERE {where} "
+        f"GROUP BY 1 ORDER BY 3{down}, min(id)",
         f"SELECT {t.name}.id, o.id FROM {t.name} {r.choice(['', 'LEFT '])}JOIN {other.name} o ON o.{joined.name} = {t.name}.id"
         f" WHERE {where} ORDER BY 1, 2",
         f"SELECT id FROM {t.name} WHERE id IN (SELECT {joined.name} FROM {other.name} o) OR {where} ORDER BY id",

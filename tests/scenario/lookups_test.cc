@@ -44,7 +44,7 @@ struct Shop : TwoApplications {
   template <class Count>
   std::uint64_t total(Count count) {
     std::uint64_t sum = 0;
-    for (NodeId id = 1; id <= run.cluster.data_nodes(); id++) {
+    for (NodeId id = 1; id <= static_cast<NodeId>(run.cluster.data_nodes()); id++) {
       const node::Node* node = run.cluster.data_node(id);
       for (std::size_t w = 0; node != nullptr && w < node->workers(); w++) sum += node->worker(w).counters().*count;
     }
@@ -73,13 +73,13 @@ TEST_CASE_METHOD(Shop, "joins, subqueries and lists look many keys up at once") 
       "SELECT count(*), sum(o.id) FROM @c c JOIN @o o ON o.c = c.id AND amount < c.id WHERE region = 3",
       "SELECT o.id, name FROM @o o LEFT JOIN @c c ON c.id = o.c WHERE amount < 40 ORDER BY 1",
       "SELECT o.id, region FROM @o o LEFT JOIN @c c ON c.name = o.buyer WHERE amount < 40 ORDER BY 1",
-      "SELECT count(*), sum(d.region), sum(p.amount) FROM @c c JOIN @o o ON o.c = c.id JOIN @c d ON d.name = o.buyer "
-      "JOIN @o p ON p.id = d.id WHERE c.region = 2 AND c.id < 1000",
+      ("SELECT count(*), sum(d.region), sum(p.amount) FROM @c c JOIN @o o ON o.c = c.id JOIN @c d ON d.name = o.buyer "
+       "JOIN @o p ON p.id = d.id WHERE c.region = 2 AND c.id < 1000"),
       "SELECT id, (SELECT sum(amount) FROM @o o WHERE o.c = c.id) FROM @c c WHERE region = 1 ORDER BY 1",
-      "SELECT id, (SELECT amount FROM @o o WHERE o.c = c.id ORDER BY amount DESC LIMIT 1) FROM @c c WHERE region = 1 "
-      "ORDER BY 1",
-      "SELECT count(*) FROM @c c WHERE region = 4 AND NOT EXISTS (SELECT 1 FROM @o o WHERE o.c = c.id AND amount > "
-      "700)",
+      ("SELECT id, (SELECT amount FROM @o o WHERE o.c = c.id ORDER BY amount DESC LIMIT 1) FROM @c c WHERE region = 1 "
+       "ORDER BY 1"),
+      ("SELECT count(*) FROM @c c WHERE region = 4 AND NOT EXISTS (SELECT 1 FROM @o o WHERE o.c = c.id AND amount > "
+       "700)"),
       "SELECT count(*), sum(amount) FROM @o WHERE c IN (SELECT id FROM @c WHERE region = 6)",
       "SELECT c, amount FROM @o WHERE c IN (" + list.substr(0, list.find(", 1e30")) + ") ORDER BY c DESC, amount DESC",
       "SELECT name FROM @c WHERE id IN (" + list + ") ORDER BY id",

@@ -224,7 +224,6 @@ TEST_CASE("every parameter of NDB's documentation is known, with type, default, 
   std::ifstream in(NDB_PROJECT_DIR "/tests/fixtures/ndb-parameters.tsv");
   // Differs on purpose.
   const std::set<std::string> kOurs = {
-      "ndbd NoOfReplicas restart",  // a goal that node groups reach online
       "ndbd HostName restart",
       "ndbd ServerPort restart",  // whoever moves restarts, nobody else
       "ndbd MaxNoOfExecutionThreads restart",

@@ -1,4 +1,6 @@
 // Short decimals are stored without a detour through their text.
+#include <fmt/format.h>
+
 #include <catch2/catch.hpp>
 
 #include "sql/exact.h"
@@ -13,8 +15,8 @@ TEST_CASE("a number is stored in a decimal column as its text is") {
     for (c.scale = 0; c.scale <= c.precision; c.scale++) {
       const std::string before(static_cast<std::size_t>(c.precision - c.scale), '9'), after(c.scale, '9');
       for (const std::string& digits : std::vector<std::string>{
-               "0", "1", "0.5", "128", "1000000000.000000001", "0" + before + "." + after,
-               "0" + before + "." + after + "5", "1" + std::string(before.size(), '0'), "0.0000000000000000001"}) {
+               "0", "1", "0.5", "128", "1000000000.000000001", fmt::format("0{}.{}", before, after),
+               fmt::format("0{}.{}5", before, after), "1" + std::string(before.size(), '0'), "0.0000000000000000001"}) {
         for (const std::string& text : {digits, "-" + digits}) {
           INFO(text << " in " << +c.precision << ", " << +c.scale);
           store::Value got, expected;
