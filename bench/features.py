@@ -222,6 +222,13 @@ def replicas():
     def change(verb):
         c.tool("ndb-nodegroup", verb, "0", "--node=2", "--wait")
 
+    def await_voters():
+        for _ in range(600):
+            if sum(node["vote"] for node in c.answer("ndb-mgm", "show")["nodes"]) == 3:
+                return
+            time.sleep(0.05)
+        raise Failed("the added node gets no vote")
+
     with cluster() as c:
         bench(c, f"--rows={ROWS}", "--phases=insert")
         turns = []
@@ -230,6 +237,7 @@ def replicas():
             restart()
             adding = timed(lambda: change("add"))
             c.tool("ndb-reorg", "verify", "--all")
+            await_voters()
             turns.append((removing, adding, timed(restart)))
         removing, adding, restarting = map(statistics.median, zip(*turns))
     return {"add_replica_seconds": adding, "remove_replica_seconds": removing, "add_replica_vs_initial_restart": adding / restarting}
