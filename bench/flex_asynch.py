@@ -44,4 +44,4 @@ def rates(programs: str) -> dict[str, float]:
                 if not server.down:
                     os.killpg(server.child.pid, signal.SIGKILL)  # each ndbd has a child that does the work
                     server.kill()
-    return {kind: float(rate) for kind, rate in re.findall(r"^(insert|read|update|delete) average: (\d+)/s", report, re.M)}
+    return {kind: float(rate) for kind, rate in re.findall(r"^(insert|read|update|delete) +average: (\d+)/s", report, re.M)}
