@@ -20,7 +20,8 @@ sim::ClusterSettings large_cluster(std::uint64_t seed) {
                                                      : static_cast<std::uint32_t>(prng.between(12, 48));
   if (s.replicas == 1) s.replicas = 2;
   s.spares = s.replicas;
-  s.groups = nodes / s.replicas - 1;
+  const std::uint32_t room = limits::kDataNodeIdMax - (ReplicaChanger::drawn_for(seed) ? 1 : 0);  // it adds a spare
+  s.groups = std::min(nodes, room) / s.replicas - 1;
   s.workers = 1;
   s.worker_links = false;
   s.diskless = nodes > 48 || prng.chance(0.5);
