@@ -30,10 +30,6 @@ check() {
   [ "$before" = "$(tree_state "$DIR/ndb_1_fs")" ]
 }
 
-flip() { # FILE OFFSET: one byte becomes another
-  python3 -c 'import sys; f = open(sys.argv[1], "r+b"); f.seek(int(sys.argv[2])); b = f.read(1); f.seek(-1, 1); f.write(bytes([b[0] ^ 255]))' "$1" "$2"
-}
-
 @test "good files: what there is, and what a start would find; every file can be dumped" {
   make_files
   check
