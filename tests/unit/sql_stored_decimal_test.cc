@@ -1,8 +1,7 @@
 // Short decimals are stored without a detour through their text.
-#include <fmt/format.h>
-
 #include <catch2/catch.hpp>
 
+#include "base/text.h"
 #include "sql/exact.h"
 #include "store/text.h"
 
