@@ -257,11 +257,14 @@ Failure Process::open_data_files() {
   constexpr std::size_t kReadThreadsMin = 32;
   const char* ring = std::getenv("NDB_IO_URING");
   for (WorkerId w = 0; w < settings.workers(); w++) {
-    auto files = os::DataDirectory::open({.directory = fmt::format("{}/w{}", base, w),
-                                          .key = *key,
-                                          .read_threads = std::max<std::size_t>(settings.disk_threads, kReadThreadsMin),
-                                          .uses_ring = ring == nullptr || std::string_view(ring) != "0",
-                                          .wake = [this, w] { stored(store::DataFiles::wake_tag(w), 0); }});
+    const std::uint64_t tag = store::DataFiles::wake_tag(w);
+    os::DataDirectoryOptions o{.directory = fmt::format("{}/w{}", base, w),
+                               .key = *key,
+                               .read_threads = std::max<std::size_t>(settings.disk_threads, kReadThreadsMin),
+                               .wake = [this, tag] { stored(tag, 0); }};
+    if (ring == nullptr || std::string_view(ring) != "0")
+      o.watch_ring = [tag](int fd) { os::Loop::watch_in_this_thread(fd, tag); };
+    auto files = os::DataDirectory::open(std::move(o));
     if (!files) return files.failure();
     n.data_files.push_back(data_files.emplace_back(std::move(*files)).get());
   }

@@ -64,9 +64,18 @@ struct OpenDataFile {
   Fd fd;
   FilePlace place;
   std::uint64_t bytes = 0;
+  std::size_t sector_bytes = kDataBlock;  // the smallest direct read
 };
 
 namespace {
+
+// Kernels before 6.1 do not say.
+std::size_t sector_bytes_of(int fd) {
+  struct statx s {};
+  const bool told = ::statx(fd, "", AT_EMPTY_PATH, STATX_DIOALIGN, &s) == 0 && (s.stx_mask & STATX_DIOALIGN) != 0;
+  return told && s.stx_dio_offset_align != 0 && kDataBlock % s.stx_dio_offset_align == 0 ? s.stx_dio_offset_align
+                                                                                         : kDataBlock;
+}
 
 Result<std::shared_ptr<OpenDataFile>> open_data_file(const std::string& path, int flags) {
   auto file = std::make_shared<OpenDataFile>();
@@ -75,6 +84,7 @@ Result<std::shared_ptr<OpenDataFile>> open_data_file(const std::string& path, in
   struct stat s {};
   if (!file->fd || ::fstat(file->fd.get(), &s) != 0) return os_failure("open", path, errno);
   file->bytes = static_cast<std::uint64_t>(s.st_size);
+  file->sector_bytes = sector_bytes_of(file->fd.get());
   file->place = FilePlace(path);
   return file;
 }
@@ -275,13 +285,16 @@ void DataDirectory::read(store::FileId file, std::uint64_t offset, std::size_t b
   Impl& d = *impl_;
   Impl::Request& r = d.new_request(file, tag);
   NDB_CHECK(r.file != nullptr);
-  r.skip = offset % kDataBlock;
+  const std::size_t unit = d.options.key != nullptr ? kDataBlock : r.file->sector_bytes;
+  r.skip = offset % unit;
   r.offset = offset - r.skip;
   r.bytes = bytes;
-  r.block_bytes = in_whole_blocks(r.skip + bytes);
-  char* to = r.buffer.reserve(r.block_bytes);
-  if (d.options.uses_ring && !std::exchange(d.ring_tried, true))
-    d.ring = ReadRing::open(d.options.wake ? d.options.wake : [] {});
+  r.block_bytes = (r.skip + bytes + unit - 1) / unit * unit;
+  char* to = r.buffer.reserve(in_whole_blocks(r.block_bytes));
+  if (d.options.watch_ring && !std::exchange(d.ring_tried, true)) {
+    d.ring = ReadRing::open();
+    if (d.ring != nullptr) d.options.watch_ring(d.ring->fd());
+  }
   if (d.ring == nullptr || !d.ring->read(r.file->fd.get(), to, r.block_bytes, r.offset, &r)) d.read_on_thread(r);
 }
 

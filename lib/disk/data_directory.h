@@ -1,5 +1,6 @@
 // A worker's data files for real: data.<id> in its directory. They bypass the page cache (O_DIRECT) where the file
-// system allows it, so all transfers are whole blocks of 4 KiB, which is also the unit of encryption.
+// system allows it, so writes are whole blocks of 4 KiB, which is also the unit of encryption. Reads of files without
+// encryption take only the sectors that they need.
 //
 // Reads go through io_uring. Where that is forbidden they take a pool of threads, as writes always do. A worker without
 // data files has neither ring nor threads.
@@ -17,8 +18,10 @@ struct DataDirectoryOptions {
   std::string directory;                 // made with the first file
   std::shared_ptr<const FileKey> key{};  // null: the files are not encrypted
   std::size_t read_threads = 32;         // at most, without io_uring
-  bool uses_ring = true;
   std::function<void()> wake{};  // called on any thread when requests have ended, until the object is destroyed
+  // Reads through io_uring do not call `wake`. The first one passes a descriptor to this function instead, which gets
+  // input whenever one ends. Empty: reads take threads.
+  std::function<void(int fd)> watch_ring{};
 };
 
 class DataDirectory : public store::DataFiles {

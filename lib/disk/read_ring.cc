@@ -1,39 +1,33 @@
 #include "disk/read_ring.h"
 
 #include <liburing.h>
-#include <pthread.h>
-#include <sys/eventfd.h>
 
 #include <cerrno>
 
 namespace ndb::os {
 
-ReadRing::ReadRing() : ended_(::eventfd(0, EFD_CLOEXEC)) {}
+namespace {
+// The device starts on the first reads of a step while the kernel prepares the next. Fewer cost more system calls.
+constexpr unsigned kReadsSubmittedTogether = 4;
+}  // namespace
 
-std::unique_ptr<ReadRing> ReadRing::open(std::function<void()> wake) {
+ReadRing::ReadRing() = default;
+
+std::unique_ptr<ReadRing> ReadRing::open() {
   std::unique_ptr<ReadRing> r(new ReadRing);
   auto ring = std::make_unique<io_uring>();
-  if (!r->ended_ || ::io_uring_queue_init(kReadsMax, ring.get(), 0) != 0) return nullptr;
+  // An ended read need not interrupt the thread, which soon calls the system anyway. Kernels before 5.19 insist.
+  if (::io_uring_queue_init(kReadsMax, ring.get(), IORING_SETUP_COOP_TASKRUN) != 0 &&
+      ::io_uring_queue_init(kReadsMax, ring.get(), 0) != 0)
+    return nullptr;
   r->ring_ = std::move(ring);
   // Kernels before 5.7 have neither this feature nor, for the most part, plain reads.
-  if ((r->ring_->features & IORING_FEAT_FAST_POLL) == 0) return nullptr;
-  if (::io_uring_register_eventfd(r->ring_.get(), r->ended_.get()) != 0) return nullptr;
-  r->wake_ = std::move(wake);
-  r->thread_ = std::thread([self = r.get()] {
-    for (eventfd_t count = 0; !self->ending_;) {
-      if (::eventfd_read(self->ended_.get(), &count) == 0 && !self->ending_) self->wake_();
-    }
-  });
-  ::pthread_setname_np(r->thread_.native_handle(), "ndb-data-ring");
-  return r;
+  return (r->ring_->features & IORING_FEAT_FAST_POLL) == 0 ? nullptr : std::move(r);
 }
 
+int ReadRing::fd() const { return ring_->ring_fd; }
+
 ReadRing::~ReadRing() {
-  if (thread_.joinable()) {
-    ending_ = true;
-    ::eventfd_write(ended_.get(), 1);
-    thread_.join();
-  }
   if (ring_ == nullptr) return;
   for (under_way_ -= ::io_uring_sq_ready(ring_.get()); under_way_ > 0;) {  // the kernel writes to their buffers
     io_uring_cqe* cqe = nullptr;
@@ -52,6 +46,7 @@ bool ReadRing::read(int fd, char* to, std::size_t bytes, std::uint64_t offset, v
   ::io_uring_prep_read(sqe, fd, to, static_cast<unsigned>(bytes), offset);
   ::io_uring_sqe_set_data(sqe, request);
   under_way_++;
+  if (::io_uring_sq_ready(ring_.get()) >= kReadsSubmittedTogether) submit();
   return true;
 }
 

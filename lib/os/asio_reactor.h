@@ -13,6 +13,7 @@
 #include <atomic>
 #include <chrono>
 #include <cstring>
+#include <deque>
 #include <optional>
 #include <vector>
 
@@ -46,6 +47,24 @@ class AskOnce final : public asio::detail::epoll_reactor {
   bool asked_ = false, draining_ = false;
 };
 
+// The operation that waits for input as long as its descriptor is open.
+template <class Found>
+class InputWatch final : public asio::detail::reactor_op {
+ public:
+  explicit InputWatch(Found found) : reactor_op({}, perform, complete), found_(found) {}
+
+ private:
+  static status perform(reactor_op* self) {
+    static_cast<InputWatch*>(self)->found_();
+    return not_done;
+  }
+  // The descriptor was closed, and its owner may be gone.
+  static void complete(void*, asio::detail::operation* self, const ErrorCode&, std::size_t) {
+    delete static_cast<InputWatch*>(self);
+  }
+  Found found_;
+};
+
 struct Reactor::Impl {
   using Clock = std::chrono::steady_clock;  // for durations only: it lags monotonic_now() after a suspension
 
@@ -61,6 +80,11 @@ struct Reactor::Impl {
   std::atomic<bool> rung{false};
   bool woken = false;
   std::vector<std::shared_ptr<TcpSocket::State>> with_input, serving;
+  struct Watched {
+    std::function<void()> callback;
+    bool has_input = false;
+  };
+  std::deque<Watched> watched;
   std::optional<asio::basic_signal_set<AsioExecutor>> signals;
   std::function<bool()> stop;
   bool signal_unused = false;

@@ -48,9 +48,12 @@ void Loop::Impl::warn_sometimes(const std::string& text) {
 
 // --- one round
 
+thread_local Loop::Impl* Loop::Impl::of_this_thread = nullptr;
+
 bool Loop::Impl::round(Time max_wait) {
   NDB_CHECK(!in_round);
   if (exited) return false;
+  of_this_thread = this;
   in_round = true;
   new_round = true;
   if (!started) {
@@ -231,14 +234,18 @@ void Loop::Impl::run_posted() {
       carry_out();
       run_due();
     } else {
-      env::Event e;
-      e.kind = env::EventKind::stored;
-      e.tag = p.tag;
-      e.status = p.status;
-      deliver(e);
+      deliver_stored(p.tag, p.status);
     }
   }
   posted_now.clear();
+}
+
+void Loop::Impl::deliver_stored(std::uint64_t tag, int status) {
+  env::Event e;
+  e.kind = env::EventKind::stored;
+  e.tag = tag;
+  e.status = status;
+  if (!exited) deliver(e);
 }
 
 // --- time
@@ -314,6 +321,11 @@ void Loop::post(std::function<void()> f) {
   impl_->post(std::move(f), 0, 0);
 }
 void Loop::deliver_stored(std::uint64_t tag, int status) { impl_->post({}, tag, status); }
+void Loop::watch_in_this_thread(int fd, std::uint64_t tag) {
+  Impl* loop = Impl::of_this_thread;
+  NDB_CHECK(loop != nullptr && loop->in_round);
+  loop->reactor.watch(fd, [loop, tag] { loop->deliver_stored(tag, 0); });
+}
 void Loop::wake() { impl_->reactor.wake(); }
 
 void Loop::stop_on_signals() {

@@ -84,6 +84,9 @@ class Loop {
   void post(std::function<void()> f);
   // Queues an EventKind::stored. Thread-safe.
   void deliver_stored(std::uint64_t tag, int status);
+  // Whenever the descriptor gets new input, the machine or part of the calling thread gets an EventKind::stored.
+  // REQUIRES: the caller is inside a round.
+  static void watch_in_this_thread(int fd, std::uint64_t tag);
   // Makes a run_once() that waits in another thread return. Thread-safe.
   void wake();
 

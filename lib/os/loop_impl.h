@@ -103,6 +103,7 @@ struct Loop::Impl {
   void flush_touched();
   void run_until_idle();  // flush, follow-up events, flush .. until nothing is left
   void run_posted();
+  void deliver_stored(std::uint64_t tag, int status);
   void start_parts();
   void step_parts();  // in this thread, until none has anything more to do
   void deliver_parcel(std::size_t part, std::unique_ptr<env::Parcel> parcel);
@@ -162,6 +163,7 @@ struct Loop::Impl {
   void give_up(Dial& d);
   void answer(std::uint64_t number, std::vector<SocketAddress> found);
 
+  static thread_local Impl* of_this_thread;  // that has begun the last round
   env::Machine& machine;
   StepWatch step_watch;
   env::Outbox outbox;

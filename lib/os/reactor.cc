@@ -2,6 +2,7 @@
 
 #include <csignal>
 
+#include "base/check.h"
 #include "os/asio_reactor.h"
 
 namespace ndb::os {
@@ -52,6 +53,9 @@ bool Reactor::turn(Time sleep, bool take_input) {
     }
     r.serving.clear();
   }
+  for (std::size_t i = 0; i < r.watched.size(); i++) {  // a callback may add one
+    if (std::exchange(r.watched[i].has_input, false)) r.watched[i].callback();
+  }
   if (r.woken) r.rung.store(false);
   return r.woken;
 }
@@ -59,6 +63,14 @@ bool Reactor::turn(Time sleep, bool take_input) {
 void Reactor::wake() {
   if (impl_->rung.exchange(true)) return;  // already posted, and turn() has not returned since
   asio::post(impl_->context, [r = impl_.get()] { r->woken = true; });
+}
+
+void Reactor::watch(int fd, std::function<void()> callback) {
+  using asio::detail::epoll_reactor;
+  Impl::Watched* watched = &impl_->watched.emplace_back(Impl::Watched{std::move(callback)});
+  epoll_reactor::per_descriptor_data registration = nullptr;  // Asio frees it with the reactor
+  auto* operation = new InputWatch([watched] { watched->has_input = true; });
+  NDB_CHECK(impl_->system.register_internal_descriptor(epoll_reactor::read_op, fd, registration, operation) == 0);
 }
 
 void Reactor::Impl::wait_for_signal() {

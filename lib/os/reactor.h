@@ -40,6 +40,8 @@ class Reactor {
   bool turn(Time sleep, bool take_input);
   // Ends a turn(), the present or the next one. Thread-safe.
   void wake();
+  // Calls back once in each turn() before which the descriptor has got new input, until its owner closes it.
+  void watch(int fd, std::function<void()> callback);
 
   // SIGTERM and SIGINT are passed to `stop`, each time, inside turn(). It returns false when it could not use the
   // signal. One reactor of a process can have this.

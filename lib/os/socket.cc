@@ -30,23 +30,6 @@ SocketAddress address_of(const tcp::endpoint& e, const ErrorCode& error) {
   return a;
 }
 
-// The operation that waits for input as long as its socket is open.
-class InputWatch final : public asio::detail::reactor_op {
- public:
-  explicit InputWatch(TcpSocket::State& s) : reactor_op({}, perform, complete), socket_(s) {}
-
- private:
-  static status perform(reactor_op* self) {
-    static_cast<InputWatch*>(self)->socket_.found_input();
-    return not_done;
-  }
-  // The socket was closed, and may be gone.
-  static void complete(void*, asio::detail::operation* self, const ErrorCode&, std::size_t) {
-    delete static_cast<InputWatch*>(self);
-  }
-  TcpSocket::State& socket_;
-};
-
 }  // namespace
 
 // --- connected sockets
@@ -103,7 +86,7 @@ void TcpSocket::on_ready(std::function<void(Ready)> callback) {
   if (!first) return;
   const int on = 1;
   ::setsockopt(fd(), IPPROTO_TCP, TCP_INQ, &on, sizeof on);
-  state_->socket.start(new InputWatch(*state_));
+  state_->socket.start(new InputWatch([s = state_.get()] { s->found_input(); }));
 }
 
 void TcpSocket::await_output() {

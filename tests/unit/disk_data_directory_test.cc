@@ -1,11 +1,11 @@
 // Real data files: through io_uring and through threads, plain and encrypted.
 #include <catch2/catch.hpp>
-#include <condition_variable>
-#include <mutex>
 
 #include "base/prng.h"
 #include "disk/data_directory.h"
 #include "os/files.h"
+#include "os/loop.h"
+#include "os/reactor.h"
 #include "os_world.h"
 
 using namespace ndb;
@@ -15,18 +15,14 @@ namespace {
 
 // Collects requests only when it is woken, as a worker does.
 struct DataFilesUser {
-  std::mutex mutex;
-  std::condition_variable changed;
-  bool woken = false;
+  Reactor reactor;
+  bool uses_ring = false, ring_has_input = false;
   std::unique_ptr<DataDirectory> files;
 
   void open(DataDirectoryOptions options) {
     files.reset();
-    options.wake = [this] {
-      const std::lock_guard lock(mutex);
-      woken = true;
-      changed.notify_all();
-    };
+    options.wake = [this] { reactor.wake(); };
+    if (uses_ring) options.watch_ring = [this](int fd) { reactor.watch(fd, [this] { ring_has_input = true; }); };
     auto opened = DataDirectory::open(std::move(options));
     REQUIRE(opened);
     files = std::move(*opened);
@@ -35,10 +31,10 @@ struct DataFilesUser {
   std::map<std::uint64_t, std::string> await(std::size_t requests) {
     std::map<std::uint64_t, std::string> ended;
     files->submit();
+    const Time deadline = Loop::now() + 60 * kSecond;
     while (ended.size() < requests) {
-      std::unique_lock lock(mutex);
-      REQUIRE(changed.wait_for(lock, std::chrono::seconds(60), [&] { return std::exchange(woken, false); }));
-      lock.unlock();
+      REQUIRE(Loop::now() < deadline);
+      if (!reactor.turn(kSecond, true) && !std::exchange(ring_has_input, false)) continue;
       for (store::DataFiles::Done done; files->take(&done);)
         ended[done.tag] = done.failure ? done.failure.sentence() : std::string(done.bytes);
     }
@@ -58,9 +54,10 @@ TEST_CASE("data files: what was written is read at any offset, also after a rest
   constexpr std::uint64_t kSegment = 64u << 10;
   const TemporaryDirectory directory;
   Prng prng(3);
-  DataDirectoryOptions options{.directory = directory.path + "/ndb_1_fs/w0", .uses_ring = GENERATE(true, false)};
+  DataDirectoryOptions options{.directory = directory.path + "/ndb_1_fs/w0"};
   if (GENERATE(false, true)) options.key = std::make_shared<FileKey>(random_text(prng, 96));
   DataFilesUser user;
+  user.uses_ring = GENERATE(true, false);
   user.open(options);
   user.files->create(7, 4 * kSegment, 1);
   REQUIRE(user.await(1).at(1).empty());
