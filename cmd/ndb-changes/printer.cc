@@ -1,13 +1,14 @@
 #include "printer.h"
 
+#include <fcntl.h>
+#include <unistd.h>
+
 #include <cstdio>
 #include <iterator>
 
 #include "base/text.h"
 #include "load/json_rows.h"
-#include "store/text.h"
 #include "load/tsv.h"
-#include "store/long_value.h"
 #include "text/table.h"
 
 namespace ndb::changes {
@@ -15,14 +16,22 @@ namespace ndb::changes {
 using feed::Operation;
 
 namespace {
-constexpr std::size_t kWriteBytes = 64u << 10;
+constexpr std::size_t kWriteBytes = 128u << 10;
+constexpr int kPipeBytes = 1 << 20;
 constexpr const char* kOperations[] = {"insert", "update", "delete", "table", "drop"};
 }  // namespace
 
+// A larger pipe lets both ends work longer between two switches. The system may refuse it.
+Printer::Printer(bool json, bool before) : json_(json), before_(before) {
+  std::setvbuf(stdout, nullptr, _IONBF, 0);
+  ::fcntl(STDOUT_FILENO, F_SETPIPE_SZ, kPipeBytes);
+}
+
 void Printer::write() {
+  unwritten_.raw(std::exchange(out_, {}));
   if (std::ferror(stdout) == 0)  // no epoch line may follow a hole
-    std::fwrite(out_.data(), 1, out_.size(), stdout);
-  out_.clear();
+    std::fwrite(unwritten_.data(), 1, unwritten_.size(), stdout);
+  unwritten_.clear();
 }
 
 void Printer::set_numbering(meta::Numbering n) {
@@ -57,7 +66,6 @@ void Printer::end_of_epoch(Epoch epoch) {
                 : fmt::format("epoch\t{}\t{}\t{}", epoch, time_ms_, durable_);
   out_ += '\n';
   write();
-  std::fflush(stdout);
 }
 
 void Printer::databases(const meta::Databases& now, Epoch epoch) {
@@ -114,7 +122,10 @@ void Printer::schema_change(const feed::Change& c) {
 Failure Printer::change(const feed::Change& c, bool current) {
   if (c.repeated || c.table->shadowed) return {};
   const meta::Table& t = *c.table->definition;
-  TableId& newest = newest_[t.name];
+  if (c.operation >= Operation::define) last_lines_ = nullptr, row_lines_.erase(t.id);
+  const bool like_the_last = last_lines_ != nullptr && last_lines_->is_for(*c.table);
+  TableId same = t.id;
+  TableId& newest = like_the_last ? same : newest_[t.name];
   if (c.operation == Operation::define) newest = t.id;
   if (t.id != newest) return {};  // a last write to a table that was truncated meanwhile
   if (t.owner != 0 && c.operation >= Operation::define) return {};  // all side tables have the same columns
@@ -128,60 +139,26 @@ Failure Printer::change(const feed::Change& c, bool current) {
             "a change in epoch {} lacks the old row; 'ndb-config set FeedBeforeImages=1' records old rows from now on",
             c.epoch)};
   }
-  begin_line(c);
-  if (c.operation >= Operation::define) {
-    schema_change(c);
-    if (json_ && current) out_ += fmt::format(R"(,"current":{})", durable_);
-  } else {
-    out_ += json_ ? R"(,"transaction":")" : "\t";
-    fmt::format_to(std::back_inserter(out_), "{:016x}.{}", c.txn.session, c.txn.number);
-    if (json_) out_ += c.applied ? R"(","applied":true)" : "\"";
-    put_key(c);
-    put_row(R"(,"row":{)", *c.table, c.after);
-    if (before_) put_row(R"(,"before":{)", *c.table, c.before);
+  if (c.operation < Operation::define) {
+    row(c);
+    return {};
   }
+  begin_line(c);
+  schema_change(c);
+  if (json_ && current) out_ += fmt::format(R"(,"current":{})", durable_);
   out_ += json_ ? "}\n" : "\n";
-  if (out_.size() >= kWriteBytes) write();
   return {};
 }
 
-void Printer::put_key(const feed::Change& c) {
-  const meta::Table& t = *c.table->definition;
-  store::KeyBuffer buffer;
-  Bytes key = c.key(buffer);
-  if (json_) out_ += R"(,"key":{)";
-  for (const std::uint16_t i : t.primary_key)
-    put_value(t.columns[i], c.table->shape.next_of_key(key, i), i == t.primary_key[0]);
-  if (json_) out_ += '}';
-}
-
-void Printer::put_row(const char* name, const feed::Table& t, Bytes image) {
-  if (json_ && image.empty()) return;
-  if (json_) out_ += name;
-  for (std::uint16_t i = 0; i < t.shape.columns(); i++) {
-    put_value(t.definition->columns[i], image.empty() ? store::Value::null() : t.shape.get(image, i), i == 0);
+void Printer::row(const feed::Change& c) {
+  if (last_lines_ == nullptr || !last_lines_->is_for(*c.table)) {
+    std::optional<RowLines>& lines = row_lines_[c.table->definition->id];
+    if (!lines || !lines->is_for(*c.table)) lines.emplace(*c.table, json_, before_);
+    last_lines_ = &*lines;
   }
-  if (json_) out_ += '}';
-}
-
-void Printer::put_value(const meta::Column& column, const store::Value& v, bool first) {
-  if (json_) {
-    if (!first) out_ += ',';
-    text::quote_json(&out_, column.name);
-  }
-  out_ += json_ ? ':' : '\t';
-  if (v.is_null()) {
-    out_ += json_ ? "null" : loading::kTsvNull;
-  } else if (v.reference) {
-    const store::LongValue value = *store::LongValue::of(v.bytes);
-    fmt::format_to(std::back_inserter(out_), R"({{"long_value":"{} {} {}"}})", value.id, value.bytes, value.checksum);
-  } else if (column.type <= meta::Type::float64 || column.type == meta::Type::year || column.type == meta::Type::bit) {
-    store::value_to_text(column, v, &out_);
-  } else {
-    text_.clear();
-    is_binary(column.type) ? store::put_hex(v.bytes, &text_) : store::value_to_text(column, v, &text_);
-    json_ ? loading::put_json(&out_, text_) : loading::put_tsv(&out_, text_);
-  }
+  if (!out_.empty()) unwritten_.raw(std::exchange(out_, {}));
+  last_lines_->put(c, unwritten_);
+  if (unwritten_.size() >= kWriteBytes) write();
 }
 
 }  // namespace ndb::changes

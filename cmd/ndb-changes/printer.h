@@ -5,12 +5,13 @@
 
 #include "feed/batch.h"
 #include "meta/numbering.h"
+#include "row_lines.h"
 
 namespace ndb::changes {
 
 class Printer {
  public:
-  Printer(bool json, bool before) : json_(json), before_(before) {}
+  Printer(bool json, bool before);  // on standard output
 
   void start(std::uint64_t cluster, Epoch after, const std::vector<std::string>& tables,
              const std::map<std::string, Epoch>& positions);
@@ -24,15 +25,16 @@ class Printer {
   void schema_change(const feed::Change& c);
   void database_line(const char* operation, const meta::Database& d, Epoch epoch);
   void begin_line(const feed::Change& c);
-  void put_key(const feed::Change& c);
-  void put_row(const char* name, const feed::Table& t, Bytes image);
-  void put_value(const meta::Column& column, const store::Value& v, bool first);
+  void row(const feed::Change& c);
   void write();
 
   const bool json_, before_;
   std::map<std::string, TableId> newest_;  // by name
   meta::Databases databases_;
-  std::string out_, text_;
+  std::map<TableId, std::optional<RowLines>> row_lines_;
+  RowLines* last_lines_ = nullptr;
+  Writer unwritten_;
+  std::string out_;        // lines that follow unwritten_
   std::string numbering_;  // as members of an object; empty: all numbers
   Epoch marked_ = 0, durable_ = 0;
   std::uint64_t time_ms_ = 0;  // of all rows of the batch, as for every other reader

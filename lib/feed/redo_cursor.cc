@@ -205,9 +205,21 @@ void RedoCursor::on_record(const store::RedoEntry& e) {
 }
 
 void RedoCursor::take(Epoch upto, Writer* entries) {
-  later_.clear();
   Bytes rest = entries_.view(), changes;
-  for (EntryHead h; next_entry(rest, &h, &changes);) put_entry(h.epoch <= upto ? *entries : later_, h, changes);
+  const bool in_place = entries->empty();  // the common case: nearly all stay where they are
+  std::size_t kept = 0;
+  later_.clear();
+  for (EntryHead h; next_entry(rest, &h, &changes);) {
+    const char* entry = changes.data() - sizeof h;
+    if (h.epoch > upto || !in_place) {
+      (h.epoch > upto ? later_ : *entries).raw({entry, h.bytes});
+      continue;
+    }
+    if (entry != entries_.data() + kept) std::memmove(entries_.data() + kept, entry, h.bytes);
+    kept += h.bytes;
+  }
+  entries_.truncate(kept);
+  if (in_place) std::swap(entries_, *entries);
   std::swap(entries_, later_);
 }
 
