@@ -178,6 +178,8 @@ Scan::~Scan() {
   }
 }
 
+void Scan::keep_going() { core_->poll(); }
+
 Result<bool> Scan::next(Bytes* image) {
   while (true) {
     if (rows_.size() - at_ >= sizeof(std::uint32_t)) {

@@ -91,6 +91,8 @@ class Table {
 namespace detail {
 class Core;
 struct Answer;
+struct Sent;
+struct RequestAhead;
 }  // namespace detail
 
 // Changes of a table with unique indexes also change its index rows (write_plan.h); a value that another row has is
@@ -151,6 +153,11 @@ class Transaction {
   // Sends the collected operations. `each` gets the result of every operation in order (a read that finds nothing:
   // no_such_row), and must not use this transaction.
   Failure execute(const std::function<void(Error, Bytes image)>& each = {});
+  // The same without waiting, so that the next operations are collected while the nodes work. await() takes the answer,
+  // and so does the next call that sends, marks or rolls back. That call passes the results to `each`. If the request
+  // has failed, so does the call, and the operations that were collected meanwhile are dropped.
+  Failure send_ahead(std::function<void(Error, Bytes image)> each = {});
+  Failure await();
   std::size_t collected() const;
   // Off, for a load: the operations that are sent from now on test no foreign keys, and nothing cascades.
   void check_foreign_keys(bool on);
@@ -191,6 +198,10 @@ class Transaction {
   void note_written(TableId table, Bytes key);
   Result<bool> try_insert(const Table& t, Bytes image);
   Result<bool> read_index_row(const Table& t, std::size_t index, Bytes key, wire::Op op, Writer* row_key);
+  void start(ClientMachine& m, std::uint8_t flags, detail::Sent* sent);
+  Failure finish(const detail::Answer& a, const detail::Sent& sent, const std::function<void(Error, Bytes)>& each);
+  Failure await_or_end();
+  void collect_again(Bytes operations);
   Failure send(std::uint8_t flags, const std::function<void(Error, Bytes)>& each);
   template <class Ask>
   detail::Answer answer_to(const Ask& ask, bool may_stop);  // ask(machine), then its result
@@ -209,6 +220,7 @@ class Transaction {
   std::uint32_t requests_ = 0;  // that were sent
   Writer written_;
   std::vector<std::pair<Table, std::vector<std::uint64_t>>> long_values_;  // written for its rows
+  std::unique_ptr<detail::RequestAhead> ahead_;
 };
 
 // Many small transactions at once: each operation is a transaction. They are sent in groups of 64, with a bounded
@@ -252,6 +264,7 @@ class Scan {
   ~Scan();
   // The next row; false: no more. The image is valid until the next call.
   Result<bool> next(Bytes* image);
+  void keep_going();  // for an owner that is busy between its calls: asks for further rows without waiting
   bool temporary() const { return temporary_; }  // after a failure: scanning again may help
 
  private:

@@ -31,6 +31,19 @@ struct Answer {
   const Findings* findings = nullptr;  // the same
 };
 
+// What a transaction remembers of a request until its answer.
+struct Sent {
+  std::size_t written_before = 0;
+  std::vector<TableId> on_disk;
+};
+
+struct RequestAhead {
+  Sent sent;
+  std::function<void(Error, Bytes)> each;
+  Writer next;  // the operations that were collected since, as a request has them
+  std::size_t operations = 0;
+};
+
 struct Numbers {  // of AUTO_INCREMENT: [next, end) belong to this client
   std::uint64_t next = 0, end = 0, used = 0;
   std::uint64_t skipped = 0;  // between given numbers, since another client last moved the counter

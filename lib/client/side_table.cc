@@ -230,7 +230,8 @@ Failure SideTable::encode_complete(Values row, bool numbers, Writer& image, std:
   const store::RowShape& shape = table_.shape();
   const auto& columns = table_.definition().columns;
   for (std::size_t c = 0; c < std::min(row.size(), columns.size()); c++) {
-    if (store::too_precise(columns[c], row[c])) return store::out_of_range(columns[c]);
+    if (columns[c].type >= meta::Type::time && store::too_precise(columns[c], row[c]))
+      return store::out_of_range(columns[c]);
   }
   if (table_.definition().side == 0 || row.size() != columns.size()) {
     const Error e = shape.encode(row, image);

@@ -46,12 +46,14 @@ Transaction& Transaction::operator=(Transaction&& o) noexcept {
   written_ = std::move(o.written_);
   long_values_ = std::exchange(o.long_values_, {});
   failure_ = std::move(o.failure_);
+  ahead_ = std::move(o.ahead_);
   return *this;
 }
 Transaction::~Transaction() { abort(); }
 
 void Transaction::abort() {
   over_ = true;
+  ahead_.reset();
   detail::unless_broken([&] {
     const Handle handle = std::exchange(handle_, kNoHandle);
     if (handle != kNoHandle) core_->with([&](ClientMachine& m) { m.release(handle); });
@@ -82,6 +84,7 @@ Failure Transaction::encode(const Table& t, Values row, bool is_new, Writer& ima
 
 Failure Transaction::move(const Table& t, Bytes old_key, Bytes image) {
   store::KeyBuffer buffer;
+  if (Failure f = await()) return f;
   if (Failure f = add(wire::Op::remove, t, old_key, image)) return f;
   if (Failure f = add(wire::Op::insert, t, t.shape().key_of(image, buffer), image)) {
     if (open()) core_->with([&](ClientMachine& m) { m.take_back(handle_, m.operations(handle_) - 1); });
@@ -98,6 +101,15 @@ Failure Transaction::add(wire::Op op, const Table& t, Bytes key, Bytes payload, 
     return refuse({Error::bad_row_image, "a key that does not fit table '" + t.name() + "'"});
   const std::uint64_t hash = t.shape().hash(key);
   writes_ = writes_ || op >= wire::Op::insert;
+  if (ahead_ != nullptr && ahead_->operations < limits::kOperationsPerRequestMax) {
+    ahead_->next.put(wire::Operation{op, flags, static_cast<std::uint16_t>(key.size()),
+                                     static_cast<std::uint32_t>(payload.size()), t.id(), hash});
+    ahead_->next.raw(key);
+    ahead_->next.raw(payload);
+    ahead_->operations++;
+    return {};
+  }
+  if (Failure f = ahead_ != nullptr ? await() : Failure{}) return f;
   Failure failure;
   core_->with([&](ClientMachine& m) {
     if (handle_ == kNoHandle) handle_ = m.open(0, intent_);
@@ -156,6 +168,7 @@ Result<bool> Transaction::read_key(const Table& t, Bytes key, std::string* image
                       : lock == Lock::shared ? wire::Op::read_shared
                                              : wire::Op::read_exclusive;
   // Index rows and cascades follow all operations of their request, so this read has to be in the next one.
+  if (Failure f = ahead_ != nullptr ? await() : Failure{}) return f;
   if (collected() != 0 && follows_other_rows(*Cluster(core_).catalog(), t.id())) {
     if (Failure f = execute()) return f;
   }
@@ -171,6 +184,7 @@ Result<bool> Transaction::read_key(const Table& t, Bytes key, std::string* image
 }
 
 std::size_t Transaction::collected() const {
+  if (ahead_ != nullptr) return ahead_->operations;
   std::size_t n = 0;
   if (handle_ != kNoHandle) {
     core_->with([&](ClientMachine& m) { n = over_ ? 0 : m.operations(handle_); });
@@ -179,12 +193,13 @@ std::size_t Transaction::collected() const {
 }
 
 void Transaction::check_foreign_keys(bool on) {
+  if (ahead_ != nullptr) await_or_end();
   intent_ = on ? Intent::write : Intent::without_foreign_keys;
   if (handle_ != kNoHandle) core_->with([&](ClientMachine& m) { m.set_intent(handle_, intent_); });
 }
 
 Failure Transaction::execute(const std::function<void(Error, Bytes)>& each) {
-  if (over_) return {Error::txn_aborted, {}};
+  if (Failure f = await()) return f;
   if (collected() == 0) return {};
   return marks_.empty() ? send(0, each) : send_marked(each);
 }
@@ -192,7 +207,7 @@ Failure Transaction::execute(const std::function<void(Error, Bytes)>& each) {
 Failure Transaction::commit(bool durable) { return commit(durable, {}); }
 
 Failure Transaction::commit(bool durable, const std::function<void(Error, Bytes)>& each) {
-  if (over_) return {Error::txn_aborted, {}};
+  if (Failure f = await_or_end()) return f;
   if (handle_ == kNoHandle) {
     over_ = true;
     return {};
@@ -223,19 +238,26 @@ Result<bool> Transaction::outcome() {
 }
 
 Failure Transaction::send(std::uint8_t flags, const std::function<void(Error, Bytes)>& each) {
-  const std::size_t written_before = written_.size();
-  std::vector<TableId> on_disk;
-  const auto ask = [&](ClientMachine& m) {
-    if (writes_) on_disk = disk_tables_in(m, handle_);
-    for (Reader r((flags & wire::kCommit) != 0 ? Bytes() : m.collected(handle_)); r.left() > 0;) {
-      const auto op = r.get<wire::Operation>();
-      const Bytes key = r.raw(op.key_bytes);
-      r.raw(op.payload_bytes);
-      if (op.kind >= wire::Op::insert) note_written(op.table, key);
-    }
-    m.send(handle_, flags);
-  };
-  const detail::Answer a = answer_to(ask, !writes_ || (flags & wire::kCommit) == 0);
+  detail::Sent sent;
+  const detail::Answer a =
+      answer_to([&](ClientMachine& m) { start(m, flags, &sent); }, !writes_ || (flags & wire::kCommit) == 0);
+  return finish(a, sent, each);
+}
+
+void Transaction::start(ClientMachine& m, std::uint8_t flags, detail::Sent* sent) {
+  sent->written_before = written_.size();
+  if (writes_) sent->on_disk = disk_tables_in(m, handle_);
+  for (Reader r((flags & wire::kCommit) != 0 ? Bytes() : m.collected(handle_)); r.left() > 0;) {
+    const auto op = r.get<wire::Operation>();
+    const Bytes key = r.raw(op.key_bytes);
+    r.raw(op.payload_bytes);
+    if (op.kind >= wire::Op::insert) note_written(op.table, key);
+  }
+  m.send(handle_, flags);
+}
+
+Failure Transaction::finish(const detail::Answer& a, const detail::Sent& sent,
+                            const std::function<void(Error, Bytes)>& each) {
   if (!a.ready) return end_with({Error::cancelled, "interrupted"});
   requests_++;
   if (a.id.number != 0) id_ = a.id;
@@ -258,9 +280,9 @@ Failure Transaction::send(std::uint8_t flags, const std::function<void(Error, By
                   : a.error == Error::ok               ? Error::txn_aborted
                                                        : a.error,
                   a.findings != nullptr && a.findings->refusal.error == a.error ? a.findings->refusal.text : ""};
-  if (failure.error == Error::tablespace_full) failure.text = full_sentence(*Cluster(core_).catalog(), on_disk);
+  if (failure.error == Error::tablespace_full) failure.text = full_sentence(*Cluster(core_).catalog(), sent.on_disk);
   if (a.undone) {
-    written_.truncate(written_before);
+    written_.truncate(sent.written_before);
     return failure;
   }
   over_ = true;

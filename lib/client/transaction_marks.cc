@@ -8,7 +8,7 @@
 namespace ndb::client {
 
 Result<Mark> Transaction::mark() {
-  if (over_) return Error::txn_aborted;
+  if (Failure f = await_or_end()) return f;
   const auto possible = [&] {
     return last_mark_ > 0 || Cluster(core_).catalog()->feature_level >= meta::kLevelWithMarks;
   };
@@ -24,6 +24,7 @@ std::vector<Transaction::Position>::iterator Transaction::find(Mark mark) {
 }
 
 Failure Transaction::roll_back(Mark mark) {
+  if (ahead_ != nullptr) await();  // it follows all marks, so it is undone in any case
   if (over_) return {Error::txn_aborted, {}};
   const auto at = find(mark);
   if (at == marks_.end()) return {Error::no_such_mark, {}};
@@ -64,13 +65,7 @@ Failure Transaction::send_marked(const std::function<void(Error, Bytes)>& each) 
     if (Failure f = send(first == marks_.begin() ? 0 : wire::kWithSteps, each)) return end_with(std::move(f));
     for (Position& p : std::span(first, marks_.end()))
       p = {p.number, requests_, p.collected - before, written_.size(), cascaded_.size()};
-    core_->with([&](ClientMachine& m) {
-      for (Reader r(rest); r.left() > 0;) {
-        const auto op = r.get<wire::Operation>();
-        const Bytes key = r.raw(op.key_bytes);
-        m.add(handle_, op.kind, op.table, op.hash, key, r.raw(op.payload_bytes), op.flags);
-      }
-    });
+    collect_again(rest);
   }
   return collected() == 0 ? Failure{} : send(wire::kWithSteps, each);
 }

@@ -9,6 +9,7 @@ struct Locking {
   client::Wait wait = client::Wait::wait;
   // A scan locks so many rows in one round trip. With 1, it locks only the rows that its owner asks for.
   std::uint32_t batch = 1;
+  bool reads_all = false;  // so a long scan may lock its next batch while its owner reads the present one
 };
 
 inline constexpr std::uint32_t kLockedTogether = 256;  // a good batch for an owner that reads all rows

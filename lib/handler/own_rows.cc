@@ -29,12 +29,13 @@ OwnRows::Keys OwnRows::keys() const {
   return Keys(rows_);
 }
 
+void OwnRows::set_for_good(Bytes key, Bytes image) {
+  unread_.bytes16(key);
+  unread_.bytes32(image);
+}
+
 void OwnRows::set(Bytes key, Row row, bool undoable) {
-  if (!undoable) {
-    unread_.bytes16(key);
-    unread_.bytes32(row ? Bytes(*row) : Bytes());
-    return;
-  }
+  if (!undoable) return set_for_good(key, row ? Bytes(*row) : Bytes());
   const std::size_t before = all().size();
   const std::uint32_t number = enter(key);
   undo_.push_back({number, {}});

@@ -38,6 +38,7 @@ class OwnRows {
   explicit OwnRows(client::Table table) : table_(std::move(table)) {}
 
   void set(Bytes key, Row row, bool undoable);
+  void set_for_good(Bytes key, Bytes image);  // the same if it is not undoable; no image: the row is removed
   void undo();  // the last set() that was undoable. REQUIRES: there is one, and none of the other kind has followed
   void forget_undo() { undo_.clear(); }
 

@@ -11,6 +11,8 @@ namespace {
 constexpr std::size_t kPieceBytes = 1u << 20;
 constexpr std::size_t kFirstInOrder = 1024;  // of rows in the order of an index; most owners want a few
 constexpr std::size_t kRowsUninterrupted = 64;
+constexpr std::size_t kLockedBeforeOverlap = 1024;
+constexpr std::uint32_t kBatchesAhead = 12;
 constexpr int kStartsMax = 8;  // of a scan whose first rows change their order before they are locked
 }  // namespace
 
@@ -39,6 +41,7 @@ void RowSource::nothing() {
   copy_ = nullptr;
   scanned_.clear();
   ready_.clear();
+  ahead_.reset();
 }
 
 // ---- one row
@@ -220,6 +223,7 @@ Failure RowSource::scan(client::ScanOptions options, bool sorted) {
 
 Failure RowSource::start_scan() {
   piece_ = locked_ = 0;
+  if (locks() && locking_.reads_all) options_.parallel = std::max(options_.parallel, kBatchesAhead);
   auto s = committed_.scan(table_, options_);
   if (!s) return s.failure();
   scan_.emplace(std::move(*s));
@@ -240,6 +244,8 @@ Failure RowSource::next() {
   }
   while (true) {
     if (!ready_.empty() || (!scanned_.empty() && !locks())) {
+      if (ahead_ != nullptr && ready_.empty()) ahead_.reset();
+      if (ahead_ != nullptr && scan_ && ++returned_ % kLockedTogether == 0) scan_->keep_going();
       image_ = (ready_.empty() ? scanned_ : ready_).pop();
       const Result<bool> exists = bring_up_to_date();
       if (exists && !*exists) continue;
@@ -297,28 +303,55 @@ std::size_t RowSource::lock_batch() const {
   return std::clamp<std::size_t>(locked_ / 4, kLockedTogether, kLockedTogetherMax);
 }
 
+// Of the first rows of scanned_. They are views of `room`.
+std::vector<Bytes> RowSource::keys_of_next(std::size_t most, Writer& room) const {
+  store::KeyBuffer buffer;
+  std::size_t count = 0;
+  for (Reader r(scanned_.rest()); r.left() > 0 && count < most; count++)
+    room.bytes16(table_.shape().key_of(r.bytes32(), buffer));
+  std::vector<Bytes> keys(count);
+  Reader r(room.view());
+  for (Bytes& key : keys) key = r.bytes16();
+  return keys;
+}
+
 // Moves the next rows that the scan saw to ready_, locked and as they are now.
 Failure RowSource::lock_some() {
   if (x_.interrupted()) return {Error::cancelled, "interrupted"};
-  std::vector<Bytes> seen;
-  std::vector<std::string> keys;
-  store::KeyBuffer buffer;
+  const auto ahead = std::exchange(ahead_, nullptr);
+  const Result<bool> held = ahead != nullptr && ahead->locking.lock == locking_.lock ? x_.await_locks(*ahead) : false;
+  if (!held) return held.failure();
   const std::size_t most = locking_.batch < kLockedTogether ? std::max(locking_.batch, 1u) : lock_batch();
-  while (!scanned_.empty() && seen.size() < most)
-    keys.emplace_back(table_.shape().key_of(seen.emplace_back(scanned_.pop()), buffer));
+  Writer room;
+  const std::vector<Bytes> keys = *held ? std::vector<Bytes>() : keys_of_next(most, room);
+  std::vector<Bytes> seen(*held ? ahead->asked : keys.size());
+  for (Bytes& image : seen) image = scanned_.pop();
   if (most >= kLockedTogether) locked_ += seen.size();
   ready_.clear();
   bool moved = false;
-  const Failure f =
-      x_.lock(table_, std::vector<Bytes>(keys.begin(), keys.end()), locking_, [&](std::size_t i, Bytes image) {
-        if (image != seen[i] && !matches(image)) return;
-        const bool displaced = sorted_ && !order_->same(seen[i], image);
-        moved = moved || displaced;
-        if (!displaced) ready_.push(image);
-      });
-  if (!f && (!moved || locking_.wait == client::Wait::skip)) return {};
-  ready_.clear();
-  return f ? f : Failure{Error::row_changed, {}};
+  const auto take = [&](std::size_t i, Bytes image) {
+    if (image.empty() || (image != seen[i] && !matches(image))) return;
+    const bool displaced = sorted_ && !order_->same(seen[i], image);
+    moved = moved || displaced;
+    if (!displaced) ready_.push(image);
+  };
+  Reader locked(*held ? ahead->images.view() : Bytes());
+  for (std::size_t i = 0; locked.left() > 0; i++) take(i, locked.bytes32());
+  Failure f = *held ? Failure{} : x_.lock(table_, keys, locking_, take);
+  if (!f && moved && locking_.wait != client::Wait::skip) f = {Error::row_changed, {}};
+  if (!f) f = lock_ahead();
+  if (f) ready_.clear();
+  return f;
+}
+
+Failure RowSource::lock_ahead() {
+  if (!locking_.reads_all || locking_.wait != client::Wait::wait || locked_ < kLockedBeforeOverlap) return {};
+  if (Failure f = scanned_.empty() && !scan_over_ ? more() : Failure{}) return f;
+  if (scanned_.empty()) return {};
+  Writer room;
+  auto rows = x_.lock_ahead(table_, keys_of_next(lock_batch(), room), locking_);
+  if (rows) ahead_ = std::move(*rows);
+  return rows.failure();
 }
 
 // Whether the data nodes would return this row.

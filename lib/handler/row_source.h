@@ -77,7 +77,9 @@ class RowSource {
   void next_copied();
   Failure more();  // the next piece of the scan, into scanned_
   std::size_t lock_batch() const;
+  std::vector<Bytes> keys_of_next(std::size_t most, Writer& room) const;
   Failure lock_some();
+  Failure lock_ahead();
   bool matches(Bytes image);
   void set_own_aside();
   Result<bool> bring_up_to_date();
@@ -96,7 +98,9 @@ class RowSource {
   SortedRows own_;  // the next one last
   std::optional<client::Scan> scan_;
   Queue scanned_;
-  Queue ready_;                // these come first, and need no lock any more
+  Queue ready_;                                           // these come first, and need no lock any more
+  std::shared_ptr<const Transaction::LockedRows> ahead_;  // the first rows of scanned_
+  std::size_t returned_ = 0;
   std::size_t piece_ = 0;      // so many bytes of rows at once
   std::size_t locked_ = 0;     // rows of the scan, in full batches
   std::uint64_t counted_ = 0;  // rows of a count that were not returned yet

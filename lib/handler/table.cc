@@ -150,7 +150,8 @@ Failure Table::change(wire::Op op, Bytes key, Bytes image, const WriteOptions& o
   if (moves && outgrown_) return {Error::no_such_table, {}};
   if (Failure f = op == wire::Op::replace && outgrown_ ? update_known(key, image) : x_.add(op, table_, key, image))
     return f;
-  return moves || (options.collects && !x_.should_flush()) ? Failure{} : x_.flush();
+  if (moves || (options.collects && !x_.should_flush())) return {};
+  return options.collects && options.overlaps ? x_.flush_ahead() : x_.flush();
 }
 
 // Changes the columns that are known here, and leaves the newer ones as they are.

@@ -55,7 +55,7 @@ void Transaction::end() {
   marks_.clear();
   collected_ = collected_bytes_ = flushed_ = 0;
   numbered_.clear();
-  keys_given_ = has_deferred_ = false;
+  keys_given_ = has_deferred_ = with_rules_ = false;
   absent_.clear();
 }
 
@@ -107,7 +107,7 @@ Failure Transaction::add(wire::Op op, const client::Table& table, Bytes key, Byt
   if (has_snapshot()) return {Error::read_only_snapshot, {}};
   begin();
   if (Failure f = client_->add(op, table, key, image)) return f;
-  note(table, key, op == wire::Op::remove ? std::nullopt : OwnRows::Row(image));
+  note(table, key, op == wire::Op::remove ? Bytes() : image);
   return {};
 }
 
@@ -115,14 +115,16 @@ Failure Transaction::add_patch(const client::Table& table, Bytes key, Bytes patc
   if (has_snapshot()) return {Error::read_only_snapshot, {}};
   begin();
   if (Failure f = client_->add(wire::Op::update, table, key, patch)) return f;
-  note(table, key, OwnRows::Row(image));
+  note(table, key, image);
   return {};
 }
 
-void Transaction::note(const client::Table& table, Bytes key, OwnRows::Row row) {
+void Transaction::note(const client::Table& table, Bytes key, Bytes image) {
   collected_++;
-  collected_bytes_ += row ? row->size() : 0;
-  remember(table, key, std::move(row));
+  with_rules_ = with_rules_ || table.definition().has_insert_rules() || !table.definition().children.empty();
+  collected_bytes_ += image.size();
+  if (marks_.empty()) return changed_.try_emplace(table.id(), table).first->second.set_for_good(key, image);
+  remember(table, key, image.empty() ? OwnRows::Row() : OwnRows::Row(image));
 }
 
 void Transaction::will_insert(const client::Table& table, bool new_number) {
@@ -140,6 +142,7 @@ Failure Transaction::flush() {
   if (collected_ == 0) return {};
   flushed_ += collected_;
   collected_ = collected_bytes_ = 0;
+  with_rules_ = false;
   Failure f = judge_numbers(client_->execute());
   client::Table table;
   for (client::DerivedRow& row : client_->take_cascaded()) {
@@ -153,6 +156,14 @@ Failure Transaction::flush() {
     remember(table, row.name.key, row.image.empty() ? OwnRows::Row() : std::move(row.image));
   }
   return f;
+}
+
+Failure Transaction::flush_ahead() {
+  if (with_rules_ || keys_given_ || !numbered_.empty() || collected_ == 0 || has_snapshot()) return flush();
+  flushed_ += collected_;
+  collected_ = 1;  // its answer waits for flush()
+  collected_bytes_ = 0;
+  return client_->send_ahead();
 }
 
 bool Transaction::defer(Mark first) {
@@ -214,8 +225,7 @@ Result<bool> Transaction::may_lock(const client::Table& table) {
   return lockable_[table.id()] = !f;
 }
 
-Failure Transaction::lock(const client::Table& table, std::span<const Bytes> keys, Locking locking,
-                          const std::function<void(std::size_t, Bytes)>& each) {
+Failure Transaction::collect_locks(const client::Table& table, std::span<const Bytes> keys, Locking locking) {
   begin();
   if (Failure f = flush()) return f;
   if (Failure f = client_->execute()) return f;  // what the owner of a followed transaction has collected
@@ -224,6 +234,12 @@ Failure Transaction::lock(const client::Table& table, std::span<const Bytes> key
   for (const Bytes key : keys) {
     if (Failure f = client_->add(op, table, key, {}, flags)) return f;
   }
+  return {};
+}
+
+Failure Transaction::lock(const client::Table& table, std::span<const Bytes> keys, Locking locking,
+                          const std::function<void(std::size_t, Bytes)>& each) {
+  if (Failure f = collect_locks(table, keys, locking)) return f;
   std::size_t next = 0;
   bool busy = false;
   Failure f = client_->execute([&](Error e, Bytes image) {
@@ -233,6 +249,25 @@ Failure Transaction::lock(const client::Table& table, std::span<const Bytes> key
   });
   if (!f && busy && locking.wait == client::Wait::refuse) f = {Error::row_locked, {}};
   return f;
+}
+
+Result<std::shared_ptr<Transaction::LockedRows>> Transaction::lock_ahead(const client::Table& table,
+                                                                         std::span<const Bytes> keys, Locking locking) {
+  Failure f = collect_locks(table, keys, locking);
+  const auto rows = std::make_shared<LockedRows>(LockedRows{locking, keys.size(), 0, {}, client_->id()});
+  if (!f)
+    f = client_->send_ahead([rows](Error e, Bytes image) {
+      rows->images.bytes32(e == Error::ok ? image : Bytes());
+      rows->answered += e == Error::ok || e == Error::no_such_row ? 1 : 0;
+    });
+  if (f) return f;
+  return rows;
+}
+
+Result<bool> Transaction::await_locks(const LockedRows& rows) {
+  if (!open() || client_->id() != rows.txn) return false;
+  if (Failure f = client_->await()) return f;
+  return rows.answered == rows.asked;
 }
 
 void Transaction::rely_on_absence(const client::Table& table, Bytes key) {

@@ -67,6 +67,8 @@ class Transaction {
   bool has_collected() const { return collected_ > 0; }
   bool should_flush() const;  // so much is collected
   Failure flush();
+  // The same without waiting, if no rule of a table can refuse the writes. The next flush() returns their failure.
+  Failure flush_ahead();
   // Instead of flush(), for writes that no row can refuse and that cascade nothing: they travel with the next request,
   // and take no round trip. If they fail all the same, for lack of memory, the whole transaction fails. `first`: the
   // mark of their statement. False: they cannot wait, because there are earlier marks, or too many of them.
@@ -95,6 +97,16 @@ class Transaction {
   // that still exist and are not skipped, in order.
   Failure lock(const client::Table& table, std::span<const Bytes> keys, Locking locking,
                const std::function<void(std::size_t, Bytes image)>& each);
+  // The same in two halves, with other work in between. False: the transaction does not hold these locks.
+  struct LockedRows {
+    Locking locking;
+    std::size_t asked = 0, answered = 0;
+    Writer images;  // u32 bytes and image; empty for a row that is gone
+    TxnId txn;
+  };
+  Result<std::shared_ptr<LockedRows>> lock_ahead(const client::Table& table, std::span<const Bytes> keys,
+                                                 Locking locking);
+  Result<bool> await_locks(const LockedRows& rows);
   // A missing row cannot be locked. The transaction relies on there being none, and must not overwrite one.
   void rely_on_absence(const client::Table& table, Bytes key);
   bool relies_on_absence(const client::Table& table, Bytes key) const;
@@ -107,7 +119,8 @@ class Transaction {
     client::Mark in_cluster;  // unless it has no marks
   };
   Failure judge_numbers(Failure f);
-  void note(const client::Table& table, Bytes key, OwnRows::Row row);
+  Failure collect_locks(const client::Table& table, std::span<const Bytes> keys, Locking locking);
+  void note(const client::Table& table, Bytes key, Bytes image);  // no image: the row is removed
   void undo_to(std::size_t changes);
 
   client::Cluster* cluster_ = nullptr;
@@ -123,6 +136,7 @@ class Transaction {
   std::size_t flushed_ = 0;                          // operations
   std::map<TableId, client::Table> numbered_;        // in which some of them insert a row with a new number as its key
   bool has_deferred_ = false;
+  bool with_rules_ = false;  // some are for a table with rules
   bool keys_given_ = false;  // some insert a row with another key
   std::set<std::pair<TableId, std::string>> absent_;
   std::map<TableId, bool> lockable_;

@@ -45,6 +45,10 @@ Error from_sqlite(const meta::Column& c, sqlite3_value* v, store::Value* out, st
     return Error::ok;
   }
   if (c.type == Type::decimal && kind == SQLITE_BLOB) {
+    if (const auto small = Nanos::decoded(blob_of(v)); small && store_decimal(c, *small, scratch)) {
+      *out = store::Value::of_bytes(*scratch);
+      return Error::ok;
+    }
     const auto n = Number::decoded(blob_of(v));
     return n ? exact_to_stored(c, *n, out, scratch) : Error::value_out_of_range;
   }
@@ -84,6 +88,10 @@ Error from_sqlite(const meta::Column& c, sqlite3_value* v, store::Value* out, st
 void to_sqlite(const meta::Column& c, const store::Value& v, sqlite3_context* ctx) {
   if (v.is_null()) return sqlite3_result_null(ctx);
   if (is_plain_integer(c.type)) return sqlite3_result_int64(ctx, v.i);
+  if (const auto small = c.type == Type::decimal ? nanos_of_decimal(c, v.bytes) : std::nullopt) {
+    const Nanos::Encoded n = small->encoded();
+    return sqlite3_result_blob(ctx, n.bytes, n.size, SQLITE_TRANSIENT);
+  }
   if (c.type == Type::decimal || (!is_bytes(c.type) && type_of(c).exact())) {
     const std::string n = exact_from_stored(c, v).encoded();
     return sqlite3_result_blob(ctx, n.data(), static_cast<int>(n.size()), SQLITE_TRANSIENT);

@@ -15,9 +15,10 @@ struct Cursor : sqlite3_vtab_cursor {
   bool holds = false;  // it locks its rows while the cluster's transaction is open, whatever the statement does
   std::shared_ptr<LockingQuery> query;  // if the statement has a locking clause
   int plan = kScan;
-  const char* plan_text = nullptr;  // its address tells the places of a statement apart
-  std::uint64_t started = 0;        // OpenCursors::next_start(); an inner loop starts after the outer one
-  std::optional<Passes> passes;     // if the plan has IN lists
+  const char* plan_text = nullptr;     // its address tells the places of a statement apart
+  std::uint64_t started = 0;           // OpenCursors::next_start(); an inner loop starts after the outer one
+  std::optional<Passes> passes;        // if the plan has IN lists
+  std::optional<std::int64_t> number;  // of the present row, once SQLite has asked; an UPDATE asks twice
   LookAhead look_ahead{*this};
   LockAhead lock_ahead;
 };

@@ -31,8 +31,8 @@ static Failure stamp_update(VirtualTable& t, const std::string& old_key, Writer*
 Failure encode_row(VirtualTable& t, const std::string* old_key, sqlite3_value** columns, Writer* image) {
   const bool insert = old_key == nullptr;
   const auto& named = t.state->head.columns;
-  const auto catalog = t.state->cluster->catalog();
-  const auto& definition = handler::newest(t.table, *catalog).columns;
+  const auto catalog = insert ? t.state->cluster->catalog() : nullptr;  // for the newest defaults
+  const auto& definition = (insert ? handler::newest(t.table, *catalog) : t.table.definition()).columns;
   std::vector<store::Value>& values = t.encoded.values;
   std::vector<std::string>& scratch = t.encoded.scratch;
   values.resize(t.table.definition().columns.size());

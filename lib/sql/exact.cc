@@ -33,7 +33,8 @@ std::int64_t small_decimal(Bytes stored) {
 }
 
 // The reverse, for a number that needs no rounding. False: it may still fit.
-bool store_small_decimal(const meta::Column& c, const Number& n, std::string* stored) {
+template <class Exact>
+bool store_small_decimal(const meta::Column& c, const Exact& n, std::string* stored) {
   const auto v = c.precision <= 18 ? n.unscaled(c.scale) : std::nullopt;
   if (!v) return false;
   std::int64_t limit = 1;
@@ -125,6 +126,12 @@ std::string exact_to_text(ValueType type, const Number& n) {
   }
   return out;
 }
+
+std::optional<Nanos> nanos_of_decimal(const meta::Column& c, Bytes stored) {
+  return stored.size() <= sizeof(std::int64_t) ? Nanos::scaled(small_decimal(stored), c.scale) : std::nullopt;
+}
+
+bool store_decimal(const meta::Column& c, Nanos n, std::string* stored) { return store_small_decimal(c, n, stored); }
 
 Number exact_from_stored(const meta::Column& c, const store::Value& v) {
   if (c.type == meta::Type::decimal) {

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "meta/table.h"
+#include "sql/nanos.h"
 #include "sql/number.h"
 #include "store/value.h"
 
@@ -44,5 +45,8 @@ std::string exact_to_text(ValueType type, const Number& n);
 Number exact_from_stored(const meta::Column& c, const store::Value& v);
 // Rounded to the column's digits. The value may view `scratch`.
 Error exact_to_stored(const meta::Column& c, const Number& n, store::Value* v, std::string* scratch);
+// The same two for a DECIMAL column. Without a result, a Number may still have one.
+std::optional<Nanos> nanos_of_decimal(const meta::Column& c, Bytes stored);
+bool store_decimal(const meta::Column& c, Nanos n, std::string* stored);
 
 }  // namespace ndb::sql

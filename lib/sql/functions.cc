@@ -87,12 +87,24 @@ void native(sqlite3_context* ctx, int, sqlite3_value** argv) {
   if (const auto v = n[0].to_int64()) sqlite3_result_int64(ctx, *v);
 }
 
+bool add_nanos(sqlite3_context* ctx, sqlite3_value** argv, bool subtracts) {
+  if (sqlite3_value_type(argv[0]) != SQLITE_BLOB || sqlite3_value_type(argv[1]) != SQLITE_BLOB) return false;
+  const auto a = Nanos::decoded(bytes_of(argv[0])), b = Nanos::decoded(bytes_of(argv[1]));
+  const auto sum = a && b ? Nanos::add(*a, subtracts ? -*b : *b) : std::nullopt;
+  if (!sum) return false;
+  const Nanos::Encoded e = sum->encoded();
+  sqlite3_result_blob(ctx, e.bytes, e.size, SQLITE_TRANSIENT);
+  return true;
+}
+
 void add(sqlite3_context* ctx, int, sqlite3_value** argv) {
+  if (add_nanos(ctx, argv, false)) return;
   std::array<Number, 2> n;
   if (take(ctx, argv, &n)) give(ctx, Number::add(n[0], n[1]));
 }
 
 void subtract(sqlite3_context* ctx, int, sqlite3_value** argv) {
+  if (add_nanos(ctx, argv, true)) return;
   std::array<Number, 2> n;
   if (take(ctx, argv, &n)) give(ctx, Number::add(n[0], -n[1]));
 }

@@ -29,7 +29,9 @@ handler::Locking locking_of(const Cursor& c) {
   if (c.query) return c.query->locking();
   const VirtualTable& t = table_of(c.pVtab);
   const bool locks = (t.written && !t.state->reading_only) || (c.holds && t.state->transaction.open());
-  return {.lock = locks ? client::Lock::exclusive : client::Lock::none, .batch = handler::kLockedTogether};
+  return {.lock = locks ? client::Lock::exclusive : client::Lock::none,
+          .batch = handler::kLockedTogether,
+          .reads_all = t.written && !t.state->reading_only && t.state->lone_statement};
 }
 
 int failed(VirtualTable& t, Failure f) {
@@ -228,6 +230,7 @@ int filter(sqlite3_vtab_cursor* cursor, int plan, const char* plan_text, int arg
   if (!holds) return failed(t, holds.failure());
   if (t.state->embedded) t.state->watch_statements();
   c.plan = plan;
+  c.number.reset();
   c.plan_text = plan_text;
   c.started = t.state->cursors.next_start();
   c.look_ahead.forget();
@@ -254,6 +257,7 @@ int next(sqlite3_vtab_cursor* cursor) {
     if (s.embedded) s.watch_statements();  // the writing one may have ended
     c.rows.set_locking(locking_of(c));
   }
+  c.number.reset();
   Failure f = c.rows.next();
   if (!f && c.passes) f = follow_passes(c);
   return f ? failed(table_of(c.pVtab), f) : SQLITE_OK;
@@ -290,6 +294,7 @@ int column(sqlite3_vtab_cursor* cursor, sqlite3_context* ctx, int i) {
 int rowid(sqlite3_vtab_cursor* cursor, sqlite3_int64* number) {
   auto& c = *static_cast<Cursor*>(cursor);
   VirtualTable& t = table_of(c.pVtab);
+  if (c.number) return *number = *c.number, SQLITE_OK;
   if (Failure f = c.rows.need_image()) return failed(t, f);
   if (c.rows.image().empty()) return SQLITE_ERROR;
   if (c.query && c.query->looks_for_candidates(t)) {
@@ -297,6 +302,7 @@ int rowid(sqlite3_vtab_cursor* cursor, sqlite3_int64* number) {
     return SQLITE_OK;
   }
   *number = t.state->row_numbers[t.table.id()].of(t.table, c.rows.image());
+  if (t.written && !t.state->reading_only && t.state->lone_statement) c.number = *number;
   if (t.written) t.writer->will_change(c.rows.image());
   if (t.written && !t.state->reading_only) t.rows_to_change++;
   if (store::KeyBuffer buffer; t.written && has_stamps(t.table))
@@ -311,7 +317,7 @@ handler::WriteOptions write_options(const VirtualTable& t) {
   // and see the cascades of those before. OR FAIL keeps the rows before the one that fails.
   const bool collects = sqlite3_get_autocommit(s.db) != 0 && !s.commits_later && is_named(t) &&
                         !(sqlite3_vtab_on_conflict(s.db) == SQLITE_FAIL && s.transaction.has_marks());
-  return {t.ignores ? ignore : t.resolves ? replace : fail, collects, t.numbered};
+  return {t.ignores ? ignore : t.resolves ? replace : fail, collects, t.numbered, true};
 }
 
 // Within a transaction, SQLite has found all rows of an UPDATE or a DELETE before it changes the first. If no rule can
@@ -361,8 +367,9 @@ int update(sqlite3_vtab* v, int argc, sqlite3_value** argv, sqlite3_int64* inser
   if (s.transaction.has_snapshot()) return failed(t, {Error::read_only_snapshot, {}});
   s.transaction.begin();
   t.just_joined = s.only_locks = false;
-  t.ignores = sqlite3_vtab_on_conflict(s.db) == SQLITE_IGNORE;
-  t.resolves = t.ignores || sqlite3_vtab_on_conflict(s.db) == SQLITE_REPLACE;
+  const int on_conflict = sqlite3_vtab_on_conflict(s.db);
+  t.ignores = on_conflict == SQLITE_IGNORE;
+  t.resolves = t.ignores || on_conflict == SQLITE_REPLACE;
   if (s.embedded) s.watch_statements();
   std::string old_key;
   const bool had = sqlite3_value_type(argv[0]) != SQLITE_NULL;

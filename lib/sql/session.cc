@@ -108,7 +108,7 @@ Session::Session(std::shared_ptr<client::Cluster> cluster, std::unique_ptr<Schem
     : state_(std::make_unique<State>()), schema_(std::move(schema)) {
   state_->connect(std::move(cluster));
   state_->refreshed = state_->cluster->now();
-  sqlite3_open(":memory:", &state_->db);
+  sqlite3_open_v2(":memory:", &state_->db, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX, nullptr);
   sqlite3_create_module_v2(state_->db, "ndb", &kModule, state_.get(), nullptr);
   add_functions(state_->db);
   add_database_functions(*state_);

@@ -333,6 +333,9 @@ Error RowShape::encode_stored(std::span<const Value> values, Writer& image) cons
     const ColumnShape& s = columns_[i];
     if (values[i].is_null()) {
       set_bit(out, s.null_bit, true);
+    } else if (s.column.type == meta::Type::integer && values[i].kind == Value::Kind::int64 &&
+               values[i].i == static_cast<std::int32_t>(values[i].i)) {
+      save(out + s.slot, static_cast<std::int32_t>(values[i].i));
     } else if (!s.variable) {
       if (Error e = to_stored(s.column, values[i], out + s.slot); e != Error::ok) {
         image.truncate(start);
