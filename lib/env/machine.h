@@ -81,6 +81,8 @@ class Outbox {
     }
     return w;
   }
+  // Until it closes, this link's output leaves before that of the others: more work waits for its answers.
+  void send_first(LinkId id) { slot(id).urgent = true; }
   // Bytes written in this step and in earlier ones that the peer's socket has not taken yet.
   std::size_t backlog(LinkId id) const { return id < out_.size() ? out_[id].unsent + out_[id].bytes.size() : 0; }
 
@@ -123,6 +125,7 @@ class Outbox {
     Writer bytes;
     std::size_t unsent = 0;  // kept up to date by the environment
     bool touched = false;
+    bool urgent = false;
     std::shared_ptr<const Identity> identity;
   };
   Out& slot(LinkId id) {

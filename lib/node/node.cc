@@ -229,6 +229,7 @@ void Node::on_peer_change(const control::Peers::Change& c) {
   if (c.kind == Kind::turned_away) log(env::Severity::warning, "turned away: " + c.text);
   if (c.kind == Kind::turned_away && c.error == Error::wrong_cluster && c.peer == wire::PeerKind::mgm) follow_servers();
   if (c.peer == wire::PeerKind::data && c.node != 0) {
+    if (c.kind == Kind::up) context_.out->send_first(c.link);
     if (c.kind == Kind::up) workers_.tell_all({.kind = Directive::Kind::node_up, .node = c.node, .link = c.link});
     if (c.kind == Kind::down) workers_.tell_all({.kind = Directive::Kind::node_down, .node = c.node});
   }

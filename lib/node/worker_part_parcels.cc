@@ -70,6 +70,7 @@ void WorkerPart::hear(ToWorker& directives) {
   }
   for (const WorkerLink& link : directives.peer_links) {
     take_over(link.link, false, 0);
+    out_->send_first(link.link);
     routes_.adopt(link);
   }
 }

@@ -90,6 +90,7 @@ void Loop::Impl::announce(std::unique_ptr<Link> owned) {
   env::Outbox::Out& slot = outbox.slot(l.id);
   outbox.give_back(slot.bytes);
   slot.unsent = 0;
+  slot.urgent = false;
   slot.identity = l.channel->identity;
   links[l.id] = std::move(owned);
   ++link_count;
@@ -108,6 +109,7 @@ void Loop::Impl::take_over(std::unique_ptr<Link> owned) {
   if (l.id >= links.size()) links.resize(l.id + 1);
   NDB_CHECK(links[l.id] == nullptr);
   outbox.slot(l.id).bytes.clear();
+  outbox.slot(l.id).urgent = false;
   outbox.slot(l.id).unsent = l.unsent();
   l.channel->socket.enter(reactor);
   attach(l);

@@ -69,6 +69,8 @@ bool Loop::Impl::round(Time max_wait) {
     Time until = outbox.wake < next_deadline ? outbox.wake : next_deadline;
     for (const env::Outbox& o : part_outboxes) until = o.wake < until ? o.wake : until;
     wait(until, upstream == nullptr || upstream->may_sleep() ? max_wait : 0);
+    // While the peers work on what they have got, the frames for the others can grow.
+    if (flush_urgent() && !outbox.long_round && !exited) wait(0, 0);
     if (upstream != nullptr) upstream->take_in();
   }
   Time t = monotonic_now();
@@ -83,6 +85,7 @@ bool Loop::Impl::round(Time max_wait) {
     e.kind = env::EventKind::timer;
     deliver(e);
   }
+  flush_urgent();
   run_until_idle();
   exited ? log.drain() : log.flush();
   if (exited) {
@@ -189,6 +192,19 @@ void Loop::Impl::apply_upgrade(const env::Outbox::Upgrade& u) {
   if (find(u.link) != l) return;
   l->text = false;
   upgrade_consumed = u.consumed;
+}
+
+// True: it has sent something, and other links have output, too.
+bool Loop::Impl::flush_urgent() {
+  bool sent = false, others = false;
+  for (env::LinkId id : outbox.touched()) {
+    const env::Outbox::Out& slot = outbox.slot(id);
+    if (slot.bytes.empty()) continue;
+    (slot.urgent ? sent : others) = true;
+    if (slot.urgent) flush_link(id);
+  }
+  run_due();
+  return sent && others;
 }
 
 void Loop::Impl::flush_touched() {

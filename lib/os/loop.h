@@ -3,7 +3,9 @@
 // One round of the loop: wait (os/reactor.h) -> receive once on every readable link, at most limits::kReceiveBytes, and
 // step the machine for every whole frame -> step the timer when it is due -> send: for every link that was written to,
 // ONE frame and ONE system call. So all replies to the input of one round leave together, and a busy link costs two
-// system calls a round (receive, send) plus one epoll_wait for all links, however many messages there are.
+// system calls a round (receive, send) plus one epoll_wait for all links, however many messages there are. Links to
+// which the machine sends first (env::Outbox::send_first) do so before the timer; a round with further output then
+// receives once more.
 //
 // Promises
 //  * Events of one link come in order; link_up is its first, link_down its last, exactly once; a LinkId is given out

@@ -100,6 +100,7 @@ struct Loop::Impl {
   void timed_step(env::Machine& m, Time now, const env::Event& event, env::Outbox& out);
   void carry_out();  // all effects but the sending, which happens at the end of the round
   void apply_upgrade(const env::Outbox::Upgrade& u);
+  bool flush_urgent();
   void flush_touched();
   void run_until_idle();  // flush, follow-up events, flush .. until nothing is left
   void run_posted();

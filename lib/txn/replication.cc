@@ -12,24 +12,25 @@ namespace ndb::txn {
 namespace {
 constexpr std::size_t kAhead = 16;  // records whose rows are prefetched together
 
-// The hash of the first row that becomes visible with a record, at a replica that applies it from its bytes.
-bool first_visible(const Replica& r, const RecordHead& h, Bytes body, std::uint64_t* hash) {
+// The first change that becomes visible with a record, at a replica that applies it from its bytes.
+bool first_visible(const Replica& r, const RecordHead& h, Bytes body, Change* change) {
   body = r.changes_shown_by(h, body);
   if (body.size() < sizeof(Change)) return false;
-  *hash = load<Change>(body.data()).hash;
+  *change = load<Change>(body.data());
   return true;
 }
 
-// Prefetches what the next few records will change. A primary's branches have found their rows already.
+// Prefetches what the next few records will change. A primary needs its index again only to remove a row.
 void prefetch_changes(const Replica& r, Sequence upto) {
   std::array<std::uint64_t, kAhead> hashes;
   std::size_t n = 0;
   Bytes rest = r.buffer.view(r.buffer.begin()), body;
   RecordHead h;
   for (auto left = std::min<Sequence>(upto - r.committed, kAhead); left > 0 && next_record(rest, &h, &body); left--) {
-    if (!first_visible(r, h, body, &hashes[n])) continue;
-    if (!r.is_primary()) r.rows.prefetch(hashes[n]);
-    r.rows.prefetch_sum(hashes[n++]);
+    Change c;
+    if (!first_visible(r, h, body, &c)) continue;
+    if (!r.is_primary() || c.kind == ChangeKind::remove) r.rows.prefetch(c.hash);
+    r.rows.prefetch_sum(hashes[n++] = c.hash);
   }
   for (std::size_t i = 0; i < n && !r.is_primary(); i++) r.rows.prefetch_row(hashes[i]);
 }
@@ -302,8 +303,7 @@ void Replication::on_stream(const wire::Message& m, NodeId from) {
   std::uint32_t n = 0;
   while (next_record(rest, &h, &body)) {
     // They are applied when they are known to be committed, shortly: prefetch the index.
-    std::uint64_t hash = 0;
-    if (first_visible(*r, h, body, &hash)) r->rows.prefetch(hash);
+    if (Change c; first_visible(*r, h, body, &c)) r->rows.prefetch(c.hash);
     n++;
   }
   if (first + n != s.first + count || !rest.empty()) {
