@@ -425,16 +425,24 @@ void FileDisk::sync_removals(std::uint64_t tag) {
   impl_->order({.kind = Impl::Order::Kind::sync, .tag = tag});
 }
 
-Failure FileDisk::keep_only_checkpoint(std::uint64_t id) {
-  NDB_CHECK(!impl_->started && !impl_->read_only);
-  const auto names = list_directory(impl_->options.directory);
+static Failure remove_checkpoints_but(const std::string& directory, std::uint64_t id) {
+  const auto names = list_directory(directory);
   if (!names) return names.failure();
   for (const std::string& name : *names) {
     std::uint64_t other = 0;
     if (!number_of(name, "checkpoint", &other) || other == id) continue;
-    if (Failure f = remove_file(impl_->path(name))) return f;
+    if (Failure f = remove_file(directory + "/" + name)) return f;
   }
-  return sync_directory(impl_->options.directory);
+  return sync_directory(directory);
+}
+
+Result<bool> FileDisk::keep_only_checkpoint(std::uint64_t id) {
+  NDB_CHECK(!impl_->started && !impl_->read_only);
+  std::future<Failure>& removal = impl_->removal;
+  if (!removal.valid()) removal = std::async(std::launch::async, remove_checkpoints_but, impl_->options.directory, id);
+  if (removal.wait_for(std::chrono::seconds(0)) != std::future_status::ready) return false;
+  if (Failure f = removal.get()) return f;
+  return true;
 }
 
 // The spills of a FileDisk. Its thread copies a piece at a time, so that neither redo nor checkpoints wait for long.

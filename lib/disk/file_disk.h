@@ -73,7 +73,7 @@ class FileDisk : public store::Disk {
   void finish_checkpoint(std::uint64_t id, std::uint64_t tag) override;
   void remove_checkpoint(std::uint64_t id) override;
   void sync_removals(std::uint64_t tag) override;
-  Failure keep_only_checkpoint(std::uint64_t id) override;
+  Result<bool> keep_only_checkpoint(std::uint64_t id) override;
   bool out_of_room() const override;
   bool failed() const override;
   Failure failure() const override;

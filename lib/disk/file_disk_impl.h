@@ -5,6 +5,7 @@
 #include <condition_variable>
 #include <deque>
 #include <map>
+#include <future>
 #include <mutex>
 #include <optional>
 #include <set>
@@ -44,6 +45,7 @@ struct FileDisk::Impl {
   std::uint64_t ring_begin = 0;  // as list() found it
   std::string reading_path;      // a checkpoint or a spill
   Fd reading;
+  std::future<Failure> removal;      // of other checkpoints, before the start
   std::unique_ptr<ReadAhead> ahead;  // until start(); none when the files are only looked at
 
   // ---- the worker's side

@@ -17,7 +17,7 @@ Recovery::State Recovery::step(std::size_t bytes_max) {
   if (!begun_) begin();
   switch (phase_) {
     case Phase::choose:
-      return choose();
+      return sink_.continue_reset() ? choose() : State::working;
     case Phase::scan:
       return scan(bytes_max);
     case Phase::load:

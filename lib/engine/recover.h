@@ -32,6 +32,7 @@ class RecoverySink {
  public:
   virtual ~RecoverySink() = default;
   virtual void reset() = 0;  // drop everything: a checkpoint turned out to be damaged, another one is tried
+  virtual bool continue_reset() { return true; }  // a part of what reset() has left to do; true: nothing is left
   virtual Failure fragment(const CheckpointFragment& f, Bytes state) = 0;
   virtual Failure row(const FragmentRef& ref, Sequence sequence, Bytes image) = 0;
   virtual Failure cold_entry(const FragmentRef&, Sequence, Bytes) { return {}; }  // of ColdRows::save()

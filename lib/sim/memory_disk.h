@@ -147,10 +147,12 @@ class MemoryDisk : public store::Disk {
     order({Kind::remove, 0, id, 0, 0, {}});
   }
   void sync_removals(std::uint64_t tag) override { order({Kind::read, tag, 0, 0, 0, {}}); }
-  Failure keep_only_checkpoint(std::uint64_t id) override {
+  Result<bool> keep_only_checkpoint(std::uint64_t id) override {  // one with each call, so that a crash can intervene
     NDB_CHECK(!started_);
-    std::erase_if(checkpoints_, [&](const auto& checkpoint) { return checkpoint.first != id; });
-    return {};
+    const auto other = std::ranges::find_if(checkpoints_, [&](const auto& c) { return c.first != id; });
+    if (other == checkpoints_.end()) return true;
+    checkpoints_.erase(other);
+    return false;
   }
 
   bool failed() const override { return broken_; }

@@ -124,8 +124,8 @@ class Disk : public DiskReader {
   virtual bool out_of_room() const = 0;
   virtual void remove_checkpoint(std::uint64_t id) = 0;  // a finished one, or the one being written
   virtual void sync_removals(std::uint64_t tag) = 0;     // ends when those that were ordered before are durable
-  // Before start(): durably removes all checkpoints but this one, and waits for that.
-  virtual Failure keep_only_checkpoint(std::uint64_t id) = 0;
+  // Before start(): durably removes all checkpoints but this one. False: that is under way; call it again.
+  virtual Result<bool> keep_only_checkpoint(std::uint64_t id) = 0;
 
   virtual bool failed() const = 0;
   virtual Failure failure() const = 0;  // the final failure, else why the last checkpoint had no room; with the path

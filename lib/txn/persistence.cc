@@ -185,13 +185,15 @@ void Persistence::begin_recovery(store::RecoverySink& sink) {
 // may be left by then, since their places would not be spared (I17).
 bool Persistence::value_log_keeps_up() {
   store::ValueLog& log = replicas_.value_log();
-  if (!log.busy() || !recovery_->replaying()) return true;
+  if (!removing_checkpoints_ && (!log.busy() || !recovery_->replaying())) return true;
   if (log.started()) return !log.congested() || !(log.writing() || log.places().creating());
   NDB_PROBE("disk.replay_writes");
-  if (const Failure f = disk_->keep_only_checkpoint(recovery_->report().checkpoint)) {
-    context_.log(env::Severity::error, f.sentence());
+  removing_checkpoints_ = true;
+  if (const Result<bool> removed = disk_->keep_only_checkpoint(recovery_->report().checkpoint); !removed) {
+    context_.log(env::Severity::error, removed.failure().sentence());
     damaged_ = true;
-  } else {
+  } else if (*removed) {
+    removing_checkpoints_ = false;
     log.start();
   }
   return false;

@@ -127,6 +127,7 @@ class Persistence {
   std::uint64_t redo_begin_ = 0;  // at the start
   bool stalled_ = false;
   bool failed_ = false;
+  bool removing_checkpoints_ = false;  // the replay waits for that
   bool damaged_ = false;
 };
 

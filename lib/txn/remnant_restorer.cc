@@ -64,11 +64,7 @@ Failure RemnantRestorer::remnant(Replica& r, Sequence sequence, Bytes remnant) {
   return e == Error::ok ? Failure{} : e == Error::memory_full ? Failure{e, {}} : damaged_remnants();
 }
 
-// The next checkpoint may name the same places.
 void RemnantRestorer::reset() {
-  if (segments_.empty()) return;
-  while (replicas_.free_some()) {
-  }
   log_.forget_restored();
   segments_.clear();
 }

@@ -13,7 +13,8 @@ class RemnantRestorer {
 
   // Of any kind but ColdRows::Entry::image. `r`: null if the replica is not here any more.
   Failure entry(Replica* r, Sequence sequence, Bytes entry);
-  void reset();  // REQUIRES: the rows of all replicas were removed
+  bool has_segments() const { return !segments_.empty(); }
+  void reset();  // REQUIRES: the rows of all replicas were freed
 
  private:
   Failure segment(Reader& in);

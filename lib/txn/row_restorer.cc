@@ -24,7 +24,16 @@ void RowRestorer::empty(Replica& r, bool logged) {
 
 void RowRestorer::reset() {
   for (Replica& r : replicas_) empty(r, false);
+}
+
+// The next checkpoint may name the same places in the data files, so the rows of the last one have to be freed first.
+bool RowRestorer::continue_reset() {
+  if (!remnants_.has_segments()) return true;
+  while (replicas_.free_some()) {
+    if (context_.step_full()) return false;
+  }
   remnants_.reset();
+  return true;
 }
 
 Failure RowRestorer::created(const FragmentRef& ref) {

@@ -23,6 +23,7 @@ class RowRestorer final : public store::RecoverySink {
   Failure created(const FragmentRef& ref) override;
   Failure dropped(const FragmentRef& ref) override;
   Failure apply(const FragmentRef& ref, Sequence sequence, Epoch epoch, Bytes record) override;
+  bool continue_reset() override;
   bool unfinished() const override { return unfinished_; }
 
  private:

@@ -43,7 +43,7 @@ struct BriskDisk : store::Disk {
   void finish_checkpoint(std::uint64_t, std::uint64_t) override {}
   void remove_checkpoint(std::uint64_t) override {}
   void sync_removals(std::uint64_t) override {}
-  Failure keep_only_checkpoint(std::uint64_t) override { return {}; }
+  Result<bool> keep_only_checkpoint(std::uint64_t) override { return true; }
   bool failed() const override { return false; }
   Failure failure() const override { return {}; }
 };
