@@ -97,9 +97,9 @@ void FilePlaces::give(const Location& place) {
   if (!f.listed && f.taken_count == 0) settled_ = false;
 }
 
-void FilePlaces::step(Time now, std::uint64_t tag_base, bool may_delete) {
+void FilePlaces::step(Time now, std::uint64_t tag_base) {
   if (settled_ || !known_) return;
-  settled_ = may_delete;
+  settled_ = true;
   for (auto at = files_.begin(); at != files_.end();) {
     File& f = at->second;
     if (lacks_places(f) && !f.creating) {
@@ -107,7 +107,7 @@ void FilePlaces::step(Time now, std::uint64_t tag_base, bool may_delete) {
       if (f.creating) device_->create(f.id, std::uint64_t{f.wanted} * segment_bytes_, tag_base + f.id);
       settled_ = settled_ && f.creating;
     }
-    if (!may_delete || f.listed || f.creating || f.taken_count != 0) {
+    if (f.listed || f.creating || f.taken_count != 0) {
       ++at;
       continue;
     }

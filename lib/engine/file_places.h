@@ -59,7 +59,7 @@ class FilePlaces {
   void give(const Location& place);
 
   // Creates and deletes files. The tags of its requests are `tag_base` plus a file's id.
-  void step(Time now, std::uint64_t tag_base, bool may_delete);
+  void step(Time now, std::uint64_t tag_base);
   void created(FileId file, Failure failure, Time now);
 
  private:

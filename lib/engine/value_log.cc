@@ -85,7 +85,8 @@ void ValueLog::collect(Time now) {
 void ValueLog::submit(Time now) {
   pins_.clear();
   wake_ = started_ && !emptied_.empty() ? now + kMillisecond : kNever;
-  places_.step(now, tag_of(Request::create, 0), started_);
+  // A file that was made anew during a recovery would hide that the checkpoint's rows in it are lost.
+  if (started_) places_.step(now, tag_of(Request::create, 0));
   for (auto& [id, space] : spaces_) {
     if (options_.eager && space.open && 2 * places_.room(id).free > places_.room(id).all) {
       if (space.opened == 0) space.opened = now;

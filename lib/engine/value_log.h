@@ -67,7 +67,7 @@ class ValueLog {
   bool attached() const { return device_ != nullptr; }
   bool in_use() const { return in_use_; }  // there are, or were, data files or segments
   void set_files(std::span<const FileSpec> specs);
-  // It writes and deletes nothing before. REQUIRES: no checkpoint exists but the one that was loaded (I17).
+  // It creates, writes and deletes nothing before. REQUIRES: no checkpoint exists but the one that was loaded (I17).
   void start() { started_ = true; }
   bool started() const { return started_; }
 

@@ -147,7 +147,25 @@ ClusterRun::ClusterRun(std::uint64_t seed, const sim::ClusterSettings& settings)
   set_current_world(&world);
 }
 
-bool ClusterRun::begin(bool unique) { return cluster.start(kStartLimit) && create_table("t", unique); }
+// A disk may be full for a while just when its first data file is made, and a workload's first rows would be refused.
+static bool lacks_data_file(sim::Cluster& cluster) {
+  for (NodeId id = 1; id <= cluster.data_nodes(); id++) {
+    const node::Node* node = cluster.data_node(id);
+    for (std::size_t w = 0; node != nullptr && w < node->workers(); w++) {
+      for (const auto& file : node->worker(w).disk_data().report().files) {
+        if (file.state != wire::DiskReport::FileState::ready) return true;
+      }
+    }
+  }
+  return false;
+}
+
+bool ClusterRun::begin(bool unique) {
+  if (!cluster.start(kStartLimit) || !create_table("t", unique)) return false;
+  if (!cluster.settings().disk_tables) return true;
+  world.run_for(100 * kMillisecond);
+  return world.run_until([this] { return !lacks_data_file(cluster); }, kStartLimit) || !world.failed();
+}
 
 text::Answer ClusterRun::ask(sim::Order o) {
   std::optional<text::Answer> reply;

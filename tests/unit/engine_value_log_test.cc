@@ -251,3 +251,19 @@ TEST_CASE("the cache keeps pinned rows and rows in use, and a scan displaces nei
   for (const std::uint32_t n : {0u, 1u, 99u, 199u}) CHECK(cache.find(at(n)) != nullptr);
   for (const std::uint32_t n : {2u, 100u}) CHECK(cache.find(at(n)) == nullptr);
 }
+
+TEST_CASE("a lost data file is noticed, however long the recovery takes to reach its rows") {
+  Prng prng(1);
+  sim::MemoryDataFiles files;
+  ValueLog log;
+  log.attach(files, {.segment_bytes = 2048});
+  const FileSpec file{1, 1, 64 * 2048};
+  log.set_files({&file, 1});
+  log.submit(kSecond);
+  while (files.pending() != 0) files.complete_one(prng);
+  log.collect(kSecond);
+  CHECK(log.segments()[log.restore(1, file.id, 0, 100, 0)].state == ValueLog::Segment::State::missing);
+  log.start();
+  log.submit(2 * kSecond);
+  CHECK(files.pending() == 1);
+}
