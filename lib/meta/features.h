@@ -38,6 +38,7 @@ inline constexpr std::uint8_t kLevelWithLongKeys = 9;  // and with floating-poin
 inline constexpr std::uint8_t kLevelWithCycles = 9;    // of foreign keys
 inline constexpr std::uint8_t kLevelWithMarks = 9;     // in transactions
 inline constexpr std::uint8_t kLevelWithSnapshots = 9;
+inline constexpr std::uint8_t kLevelWithRangeSums = 9;  // in fills
 inline constexpr std::uint8_t kLevelWithDiskData = 9;
 inline constexpr std::uint8_t kLevelWithProjections = 9;    // scans name their columns
 inline constexpr std::uint8_t kLevelWithInactiveNodes = 9;  // in the groups of a first start; RonDB's parameters

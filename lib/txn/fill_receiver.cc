@@ -6,6 +6,7 @@
 #include "base/hash.h"
 #include "base/probe.h"
 #include "base/work.h"
+#include "txn/fill_sender.h"
 #include "txn/replica_state.h"
 
 namespace ndb::txn {
@@ -230,6 +231,7 @@ bool FillReceiver::take_range(Replica& r, Reader& in) {
   if (in.bad() || hashes.to <= hashes.from) return false;
   here_.clear();
   if (r.rows.rows() != 0) r.rows.range(hashes, here_);
+  if ((rows & kFillRangeSum) != 0) return take_sum(r, hashes, rows & ~kFillRangeSum, in);
   if (!r.refilled.empty()) {
     std::erase_if(here_, [&](store::RowRef ref) { return !r.refilled[meta::bucket_of(r.rows.hash_of(ref))]; });
   }
@@ -244,6 +246,20 @@ bool FillReceiver::take_range(Replica& r, Reader& in) {
     if (!std::ranges::binary_search(came_, ref)) drop_row(r, ref);
   }
   return true;
+}
+
+bool FillReceiver::take_sum(Replica& r, const store::HashRange& hashes, std::uint32_t rows, Reader& in) {
+  if (const std::uint64_t sum = in.u64(); rows == here_.size() && sum == sum_of_rows(r.rows, here_)) {
+    NDB_PROBE("txn.fill_spares_range");
+    return !in.bad();
+  }
+  NDB_PROBE("txn.fill_wants_range");
+  Writer want;
+  want.u16(kFillWantsRange);
+  want.u32(static_cast<std::uint32_t>(hashes.from));
+  want.u32(static_cast<std::uint32_t>(hashes.to - 1));
+  r.fill_wants += want.view();
+  return !in.bad();
 }
 
 // The primary has a row with this key. Returns ours, if the range has one.

@@ -48,6 +48,7 @@ class FillReceiver {
   bool begin(Replica& r, const FillRows& h, Reader& in);
   bool take_state(Replica& r, const FillRows& h, Reader& in);
   bool take_range(Replica& r, Reader& in);
+  bool take_sum(Replica& r, const store::HashRange& hashes, std::uint32_t rows, Reader& in);
   bool take_row(Replica& r, Reader& in);
   bool take_digest(Replica& r, Reader& in);
   store::RowRef note_arrival(const Replica& r, Bytes key, std::uint64_t hash);

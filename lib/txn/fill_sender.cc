@@ -5,6 +5,7 @@
 
 #include "base/probe.h"
 #include "base/work.h"
+#include "meta/features.h"
 #include "txn/replica_state.h"
 
 namespace ndb::txn {
@@ -15,6 +16,34 @@ constexpr std::size_t kFillReadRows = 256, kFillReadBytes = std::size_t{1} << 20
 constexpr Time kFillReadAgain = 200 * kMillisecond;
 
 bool has_wants(const Fill& fill) { return fill.wants_at < fill.wants.size(); }
+bool has_more(const Fill& fill) { return !fill.done || has_wants(fill) || !fill.wanted_ranges.empty(); }
+
+// Finds its rows. If they have become too many since their sum was sent, a part of the range stays wanted.
+store::HashRange take_wanted_range(Replica& r, Fill& fill, std::size_t rows_max, std::vector<store::RowRef>& found) {
+  store::HashRange hashes = fill.wanted_ranges.back();
+  fill.wanted_ranges.pop_back();
+  for (r.rows.range(hashes, found); found.size() > rows_max && hashes.to - hashes.from > 1;
+       r.rows.range(hashes, found)) {
+    const std::uint64_t middle = (hashes.from + hashes.to) / 2;
+    fill.wanted_ranges.push_back({middle, std::exchange(hashes.to, middle)});
+    found.clear();
+  }
+  return hashes;
+}
+
+// Sorts what an acknowledgement asks for into keys and ranges.
+void note_wants(Fill& fill, Bytes wants) {
+  for (Reader in(wants); in.left() > 0 && !in.bad();) {
+    const std::uint16_t length = in.u16();
+    if (length != kFillWantsRange) {
+      fill.wants.append(reinterpret_cast<const char*>(&length), sizeof length).append(in.raw(length));
+      continue;
+    }
+    const store::HashRange hashes{in.u32(), std::uint64_t{in.u32()} + 1};
+    if (!in.bad() && hashes.from < hashes.to) fill.wanted_ranges.push_back(hashes);
+    fill.differing_ranges++;
+  }
+}
 
 // The row with the next key that the joining replica wants; 0 if it has been removed, of which the stream tells.
 store::RowRef next_wanted(const Replica& r, Reader& keys) {
@@ -60,6 +89,16 @@ void put_bitmap(const std::vector<bool>& buckets, Writer& w) {
   }
 }
 }  // namespace
+
+std::uint64_t sum_of_rows(const store::Fragment& rows, const std::vector<store::RowRef>& refs) {
+  std::uint64_t sum = 0, bytes = 0;
+  for (const store::RowRef ref : refs) {
+    sum += store::Fragment::sum_of(*rows.row(ref));
+    bytes += rows.row(ref)->bytes;
+  }
+  work::add_bytes(bytes);
+  return sum;
+}
 
 void FillSender::on_message(const wire::Message& m, NodeId from) {
   if (m.body.size() < sizeof(FillMessage)) return;
@@ -116,7 +155,7 @@ void FillSender::pump(Replica& r, Fill& fill) {
   if (!context_.can_reach(fill.node)) return;
   const meta::Node* n = context_.catalog->node(fill.node);
   const WorkerId worker = n == nullptr ? WorkerId{0} : context_.catalog->worker(*n, r.ref.fragment);
-  while ((!fill.done || has_wants(fill)) && fill.sent - fill.acked < kFillWindow) {
+  while (has_more(fill) && fill.sent - fill.acked < kFillWindow) {
     if (!fill.first && context_.step_full()) {
       NDB_PROBE("txn.fill_continues_later");
       context_.continue_soon();
@@ -216,21 +255,38 @@ std::uint32_t FillSender::add_ranges(Replica& r, Fill& fill, Writer& w) {
   const std::size_t before = w.size();
   const std::size_t ranges_max = fill.some ? std::max<std::size_t>(1, fill.batch_bytes / kFillRangeBytes) : SIZE_MAX;
   std::uint32_t rows = 0;
-  for (std::size_t i = 0; i < ranges_max && fill.cursor != store::kScanEnd && w.size() - before < fill.batch_bytes;
-       i++) {
+  for (std::size_t i = 0; i < ranges_max && w.size() - before < fill.batch_bytes; i++) {
+    if (fill.cursor == store::kScanEnd && fill.wanted_ranges.empty()) break;
     rows += add_range(r, fill, w);
     if (context_.step_full() || rows >= rows_of_a_batch(r)) break;
   }
   return rows;
 }
 
+bool FillSender::sends_sums(const Fill& fill) const {
+  constexpr std::uint64_t kDifferingAnyway = 8;
+  return fill.some && context_.catalog->feature_level >= meta::kLevelWithRangeSums &&
+         fill.differing_ranges <= kDifferingAnyway + fill.summed_ranges / 2;
+}
+
 std::uint32_t FillSender::add_range(Replica& r, Fill& fill, Writer& w) {
   const std::size_t rows_max = r.rows.rows_in(fill.batch_bytes, std::min(kFillRowsMax, rows_of_a_batch(r)));
   store::HashRange hashes;
   found_.clear();
-  fill.cursor = r.rows.scan(fill.cursor, found_, rows_max, &hashes);
+  const bool again = !fill.wanted_ranges.empty();
+  if (again) {
+    hashes = take_wanted_range(r, fill, rows_max, found_);
+  } else {
+    fill.cursor = r.rows.scan(fill.cursor, found_, rows_max, &hashes);
+  }
   w.u32(static_cast<std::uint32_t>(hashes.from));
   w.u32(static_cast<std::uint32_t>(hashes.to - 1));
+  if (!again && !found_.empty() && sends_sums(fill)) {
+    fill.summed_ranges++;
+    w.u32(kFillRangeSum | static_cast<std::uint32_t>(found_.size()));
+    w.u64(sum_of_rows(r.rows, found_));
+    return 0;
+  }
   const std::size_t count_at = w.size();
   std::uint32_t rows = 0, digests = 0;
   w.u32(rows);
@@ -270,8 +326,8 @@ void FillSender::on_ack(const FillMessage& m, Bytes wants, NodeId from) {
   const auto fill = std::find_if(r->fills.begin(), r->fills.end(), [&](const Fill& f) { return f.node == from; });
   if (fill == r->fills.end() || m.batch >> kFillRequestShift != fill->sent >> kFillRequestShift) return;
   fill->acked = m.batch;
-  fill->wants.append(wants);
-  if (!fill->done || has_wants(*fill)) {
+  note_wants(*fill, wants);
+  if (has_more(*fill)) {
     pump(*r, *fill);
     return;
   }

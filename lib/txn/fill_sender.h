@@ -14,6 +14,9 @@
 // Each range replaces the rows with its hashes: equal rows cost no redo, missing ones are dropped. So no step walks a
 // whole fragment, and the work of an interrupted fill is not lost.
 //
+// A few thousand scattered writes touch nearly all buckets of a large table. So a range first comes as the sum of its
+// rows, and again with the rows only if the joining replica has another sum. That ends when most ranges differ.
+//
 // Of a row that is on disk, a range has only the key and the hash of the image. The joining replica names those that it
 // lacks in its fill_ack, and gets them in further batches. So the primary reads only the rows that differ.
 //
@@ -55,6 +58,7 @@ class FillSender {
   std::uint32_t add_wanted(const Replica& r, Fill& fill, Writer& w);
   std::uint32_t add_ranges(Replica& r, Fill& fill, Writer& w);
   std::uint32_t add_range(Replica& r, Fill& fill, Writer& w);
+  bool sends_sums(const Fill& fill) const;
   void await(NodeId joining);
 
   Context& context_;
@@ -64,5 +68,8 @@ class FillSender {
   ReplicaList filling_{&Replica::filling};  // primaries that fill others
   std::vector<store::RowRef> found_;        // scratch
 };
+
+// Of the hashes of these rows' whole images.
+std::uint64_t sum_of_rows(const store::Fragment& rows, const std::vector<store::RowRef>& refs);
 
 }  // namespace ndb::txn

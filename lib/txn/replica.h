@@ -91,6 +91,8 @@ struct Fill {
   bool some = false;  // only rows of the `wanted` buckets are sent
   std::vector<bool> wanted;
   StateRest state;  // goes before the rows
+  std::uint64_t summed_ranges = 0, differing_ranges = 0;
+  std::vector<store::HashRange> wanted_ranges;  // whose sums differ, and whose rows are yet to be sent
   // Rows on disk that the joining replica has asked for: u16 length and key each, from `wants_at` on.
   std::string wants;
   std::size_t wants_at = 0;
