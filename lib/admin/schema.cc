@@ -32,11 +32,15 @@ Result<Version> change_database(Client& tool, const std::string& verb, const std
 }  // namespace
 
 Result<Version> create_table(Client& tool, const meta::Table& table, bool if_not_exists) {
+  return create_table(tool, table, if_not_exists, {});
+}
+
+Result<Version> create_table(Client& tool, const meta::Table& table, bool if_not_exists, const meta::Provenance& from) {
   if (Failure f = admit_details(tool, has_details(table))) return f;
   text::Json json;
   json.object().member("name", table.name).member("if_not_exists", if_not_exists);
   text::write_definition(json, table);
-  return version_in(tool.change("ndb create table", {}, {}, json.end_object().text()));
+  return version_in(tool.change("ndb create table", text::write_provenance(from), {}, json.end_object().text()));
 }
 
 Result<Version> alter_table(Client& tool, const meta::AlterTable& change, const meta::Table& table) {

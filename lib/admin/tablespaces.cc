@@ -7,6 +7,7 @@
 #include "meta/command.h"
 #include "meta/names.h"
 #include "os/waiting.h"
+#include "text/table.h"
 
 namespace ndb::admin {
 
@@ -54,14 +55,7 @@ Result<Version> start_disk_change(Client& tool, const meta::ChangeDiskObjects& x
   const auto level = read_feature_level(tool);  // a server of release 1.0 does not know the request
   if (!level) return level.failure();
   if (*level < meta::kLevelWithDiskData) return meta::level_needed({}, meta::kLevelWithDiskData);
-  Client::Keys keys{{"change", meta::kDiskChanges[static_cast<std::size_t>(x.change)]}, {"object", x.name}};
-  if (!x.file.empty()) keys.emplace_back("file", x.file);
-  if (!x.logfile_group.empty()) keys.emplace_back("logfile_group", x.logfile_group);
-  for (const auto& [key, member] : meta::kDiskSizes) {
-    if (x.*member != 0) keys.emplace_back(key, std::to_string(x.*member));
-  }
-  if (x.if_needed) keys.emplace_back("if_needed", "1");
-  const auto reply = tool.change("ndb change disk objects", std::move(keys), {});
+  const auto reply = tool.change("ndb change disk objects", text::write_disk_change(x), {});
   if (!reply) return reply.failure();
   return static_cast<Version>(std::strtoull(reply->value("version").c_str(), nullptr, 10));
 }

@@ -121,6 +121,7 @@ inline constexpr std::size_t kRecipientBytes = 48;           // the public key o
 inline constexpr std::uint32_t kFileReadBytes = 512u << 10;  // of redo or a backup, in one answer to a client
 inline constexpr std::size_t kFileReadsMax = 256;            // that wait at one worker
 inline constexpr std::size_t kHistoryKept = 256;             // tenures and rollbacks, each (meta/history.h)
+inline constexpr std::size_t kJournalBytesMax = 8u << 20;    // of changes of definitions (meta/journal.h)
 // clients
 inline constexpr std::uint32_t kClientSlotsMax = 65536;  // transactions in flight of one client machine
 inline constexpr std::uint32_t kClientWritesMax =

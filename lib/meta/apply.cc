@@ -39,11 +39,13 @@ CommandResult apply(Catalog* c, Version index, const Command& command, Rules whi
     outcome = rules::refuse(Error::version_moved, std::move(text));
   } else {
     const Tables::Map tables = c->tables.map();
+    const Databases databases = c->databases;
     const std::optional<CommandResult> earlier = rules::run_earlier(change, which, command.body);
     outcome = earlier ? *earlier : std::visit([&](const auto& x) { return rules::run(change, x); }, command.body);
     if (outcome.changed && !std::holds_alternative<StorageSettled>(command.body)) rules::place_columns(change, tables);
     if (outcome.changed) rules::keep_backup_complete(change);
     if (outcome.changed) record_history(c, index);
+    if (outcome.changed) rules::record_events(change, command, tables, databases);
   }
   if (outcome.text.size() > limits::kOutcomeTextBytesMax) outcome.text.resize(limits::kOutcomeTextBytesMax);
   c->version = index;
@@ -105,6 +107,7 @@ CommandResult run(Change& change, const RaiseLevel& x) {
     return refuse(Error::illegal_change, fmt::format("there is no feature level {}", x.level));
   if (x.level <= c.feature_level) return nothing_to_do(fmt::format("the feature level is {} already", c.feature_level));
   if (c.feature_level < kLevelWithFeed) c.history.begin = c.durable_epoch;
+  if (c.feature_level < kLevelWithJournal && x.level >= kLevelWithJournal) c.journal.begin = c.durable_epoch + 1;
   c.feature_level = x.level;
   if (x.level == kLevelWithMemberChanges) replace_backup_writer(change, 0);  // backup_writer() depends on the level
   CommandResult result = done();

@@ -179,6 +179,10 @@ CommandResult alter(Change& change, Table t, const AlterTable& x) {
     case Alter::revise:
       if (x.revision <= std::exchange(t.revision, x.revision)) return nothing_to_do("its revision is no lower");
       return store_with_hidden(change, t);
+    case Alter::identify:  // record_events() does the rest
+      if (auto f = level_needed(change.c, kLevelWithJournal)) return refuse(std::move(f));
+      change.definition(t);
+      return done({t.id});
     case Alter::truncate: {  // with another id, replicas, clients and transactions treat it as a new table
       const CommandResult dropped = run(change, DropTable{t.name, false, x.unchecked});
       t.first_number = 0;

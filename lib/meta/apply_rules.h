@@ -123,6 +123,10 @@ Failure check_tablespace_of(const Catalog& c, const Table& t);  // it must exist
 // Derives Table::disk for the tables that differ from `before`, and for their hidden tables. Called after every change.
 void place_columns(Change& change, const Tables::Map& before);
 
+// ---- the journal (apply_journal.cc)
+// Appends the events by which the catalog differs from these tables and databases. Called after every change.
+void record_events(Change& change, const Command& command, const Tables::Map& tables, const Databases& databases);
+
 // ---- foreign keys (apply_foreign.cc)
 // Completes the foreign keys of a definition and adds their indexes. Checks them, and those that refer to it.
 Failure resolve_foreign_keys(const Catalog& c, Table* t);

@@ -14,6 +14,7 @@
 #include "meta/databases.h"
 #include "meta/features.h"
 #include "meta/history.h"
+#include "meta/journal.h"
 #include "meta/requests.h"
 #include "meta/shared_map.h"
 #include "meta/tables.h"
@@ -207,6 +208,7 @@ struct Catalog {
   Databases databases;
   DiskObjects disk;
   History history;
+  SchemaJournal journal;                                     // clients are not told
   std::map<TableId, Seal> seals;                             // of users' tables
   std::map<std::uint64_t, Job> jobs;                         // the last 64
   std::map<std::uint64_t, Backup> backup_jobs;               // the last limits::kBackupsKept
@@ -332,7 +334,7 @@ class CatalogDecoder {
   Catalog take() { return std::move(c_); }
 
  private:
-  enum class Part : std::uint8_t { head, tables, gone, generations, laws, done, malformed } part_ = Part::head;
+  enum class Part : std::uint8_t { head, tables, gone, generations, journal, laws, done, malformed } part_ = Part::head;
   bool fail() {
     part_ = Part::malformed;
     return true;

@@ -293,6 +293,7 @@ void encode(Writer& w, const Catalog& c) {
     encode(w, id);
     encode(w, outcome);
   }
+  if (c.feature_level >= kLevelWithJournal) encode(w, c.journal);
 }
 
 bool CatalogDecoder::read_tables(Reader& r, std::size_t most) {
@@ -342,6 +343,12 @@ bool CatalogDecoder::step(Reader& r, std::size_t tables_max) {
       for (std::size_t most = tables_max / 16 + 1; left_ > 0 && most > 0; left_--, most--) decode_generation(r, &c_);
       if (left_ > 0) break;
       decode_requests(r, &c_);
+      left_ = c_.feature_level >= kLevelWithJournal ? decode_journal_head(r, &c_.journal) : 0;
+      part_ = Part::journal;
+      [[fallthrough]];
+    case Part::journal:
+      for (; left_ > 0 && tables_max > 0 && !r.bad(); left_--, tables_max--) decode_journal_item(r, &c_.journal);
+      if (left_ > 0) break;
       next_ = c_.tables.begin();
       part_ = Part::laws;
       break;

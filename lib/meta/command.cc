@@ -10,6 +10,8 @@ using codec::count;
 using codec::flag;
 using codec::text;
 
+constexpr std::uint8_t kFormatWithProvenance = 2;  // of a command
+
 void encode_nodes(Writer& w, const std::vector<NodeId>& nodes) {
   count(w, nodes.size());
   for (const NodeId id : nodes) w.u16(id);
@@ -325,7 +327,7 @@ void put(Writer& w, const AlterTable& x) {
 }
 void take(Reader& r, AlterTable* x) {
   using Change = AlterTable::Change;
-  x->change = codec::number(r, Change::revise, Change::add_index);
+  x->change = codec::number(r, Change::identify, Change::add_index);
   x->table = text(r);
   x->name = text(r);
   x->new_name = text(r);
@@ -454,19 +456,23 @@ void take_body(Reader& r, std::size_t kind, CommandBody* body) {
 }  // namespace
 
 void encode(Writer& w, const Command& c) {
-  w.u8(codec::kFormat);
+  const bool has_provenance = c.provenance != Provenance{};
+  w.u8(has_provenance ? kFormatWithProvenance : codec::kFormat);
   w.u64(c.request.high);
   w.u64(c.request.low);
   w.u64(c.expect_version);
+  if (has_provenance) encode(w, c.provenance);
   w.u8(static_cast<std::uint8_t>(c.body.index()));
   std::visit([&](const auto& x) { put(w, x); }, c.body);
 }
 
 bool decode(Reader& r, Command* c) {
   Command v;
-  codec::format(r);
+  const std::uint8_t format = codec::number(r, kFormatWithProvenance, codec::kFormat);
   v.request = codec::decode_request_id(r);
   v.expect_version = r.u64();
+  if (format == kFormatWithProvenance) decode(r, &v.provenance);
+  if (format == kFormatWithProvenance && v.provenance == Provenance{}) r.fail();  // one form only
   const std::uint8_t kind = r.u8();
   if (!r.bad()) take_body(r, kind, &v.body);
   if (r.bad()) return false;

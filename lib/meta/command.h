@@ -193,6 +193,7 @@ struct AlterTable {
     rename_table,   // to `new_name`, which is that of a table of `database`
     truncate,       // the table gets another id, and its rows go with the old one
     revise,         // only its revision changes
+    identify,       // it takes the identity of the command's provenance
   } change = Change::add_index;
   std::string table;
   std::string name, new_name;
@@ -301,6 +302,7 @@ struct Command {
   RequestId request;
   Version expect_version = 0;  // 0 = any
   CommandBody body;
+  Provenance provenance{};  // from kLevelWithJournal on
 };
 
 void encode(Writer& w, const Command& c);

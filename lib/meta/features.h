@@ -44,6 +44,7 @@ inline constexpr std::uint8_t kLevelWithProjections = 9;    // scans name their 
 inline constexpr std::uint8_t kLevelWithInactiveNodes = 9;  // in the groups of a first start; RonDB's parameters
 inline constexpr std::uint8_t kLevelWithNodePasses = 9;     // data nodes copy and verify the rows of alterations
 inline constexpr std::uint8_t kLevelWithMemberChanges = 9;  // of node groups, and of NoOfReplicas
+inline constexpr std::uint8_t kLevelWithJournal = 9;        // of definitions; identities of tables and columns
 
 inline constexpr std::uint8_t kNewestLevel = 9;
 

@@ -107,8 +107,8 @@ void ndb_alter_table(Context& context, Session& s, const Request& r) {
   if (x && (x->revision != 0 || x->change == meta::AlterTable::Change::revise)) {
     if (Failure f = level_needed(*context.seen, meta::kLevelWithRevisions)) x = f;
   }
-  if (x && (x->unchecked || !x->database.empty() || has_details(x->column) ||
-            has_details(x->index))) {  // older servers cannot read it
+  if (x && (x->unchecked || x->change == meta::AlterTable::Change::identify || !x->database.empty() ||
+            has_details(x->column) || has_details(x->index))) {  // older servers cannot read it
     if (Failure f = level_needed(*context.seen, meta::kLevelWithDetails)) x = f;
   }
   if (!x) {
@@ -157,6 +157,9 @@ void change(Context& context, Session& s, const Request& r, meta::CommandBody bo
     context.complain(s, r, {Error::bad_message, "'request' is not made of 32 hexadecimal digits"});
     return;
   }
+  const auto provenance = text::parse_provenance(r.text("origin"), r.text("identity"));
+  if (!provenance) return context.complain(s, r, provenance.failure());
+  if (context.seen->feature_level >= meta::kLevelWithJournal) c.provenance = *provenance;
   if (r.number("dry_run") != 0) {
     context.answer(s, change_reply(context, r, c.request, meta::dry_run(*context.catalog(), c), bulk));
     return;

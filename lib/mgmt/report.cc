@@ -294,7 +294,8 @@ std::string table_json(const meta::Catalog& c, const meta::Table& t, const Repli
   j.object().member("format_version", 1).member("version", c.version).member("view", c.view).member("id", t.id);
   j.member("name", t.name).member("created", t.created);
   if (const meta::Table* of = c.table(t.owner)) j.member("index_of", of->name);
-  write_definition(j, t);
+  const bool identified = t.owner == 0 && c.feature_level >= meta::kLevelWithJournal;
+  write_definition(j, t, identified ? c.journal.identity_of(t) : meta::TableIdentity{});
   j.name("distribution").object().member("view", d.view).member("phase", meta::name_of(d.phase));
   j.member("buckets", d.map.size());
   write_list(j, "groups", groups_of(d));

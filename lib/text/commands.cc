@@ -6,6 +6,7 @@ namespace {
 
 #define NDB_BULK "#Content-Length!,Content-Type,Content-Transfer-Encoding"
 #define NDB_CHANGE "request,#expect_version,#dry_run"
+#define NDB_DEFINE NDB_CHANGE ",origin,identity"
 
 using enum env::Right;
 
@@ -95,15 +96,15 @@ constexpr CommandSpec kCommands[] = {
     {"ndb drop nodegroup", NDB_CHANGE ",#group!", operate},
     {"ndb add member", NDB_CHANGE ",#group!,#node!,#force", operate},
     {"ndb remove member", NDB_CHANGE ",#group!,#node!,#force", operate},
-    {"ndb create table", NDB_BULK "," NDB_CHANGE, schema},
-    {"ndb redefine table", NDB_BULK "," NDB_CHANGE ",based_on", schema},
-    {"ndb alter table", NDB_BULK "," NDB_CHANGE ",name!", schema},
-    {"ndb drop table", NDB_CHANGE ",name!,#if_exists,#unchecked", schema},
-    {"ndb create database", NDB_CHANGE ",database!,collation,#if_not_exists", schema},
-    {"ndb alter database", NDB_CHANGE ",database!,collation!", schema},
-    {"ndb drop database", NDB_CHANGE ",database!,#if_exists,#unchecked", schema},
+    {"ndb create table", NDB_BULK "," NDB_DEFINE, schema},
+    {"ndb redefine table", NDB_BULK "," NDB_DEFINE ",based_on", schema},
+    {"ndb alter table", NDB_BULK "," NDB_DEFINE ",name!", schema},
+    {"ndb drop table", NDB_DEFINE ",name!,#if_exists,#unchecked", schema},
+    {"ndb create database", NDB_DEFINE ",database!,collation,#if_not_exists", schema},
+    {"ndb alter database", NDB_DEFINE ",database!,collation!", schema},
+    {"ndb drop database", NDB_DEFINE ",database!,#if_exists,#unchecked", schema},
     {"ndb change disk objects",
-     NDB_CHANGE
+     NDB_DEFINE
      ",change!,object!,file,logfile_group,#bytes,#extent_bytes,#buffer_bytes,#grow_bytes,#max_bytes,#if_needed",
      operate},
     {"ndb start reorg",
@@ -126,6 +127,7 @@ constexpr CommandSpec kCommands[] = {
 
 #undef NDB_BULK
 #undef NDB_CHANGE
+#undef NDB_DEFINE
 
 }  // namespace
 

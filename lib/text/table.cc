@@ -1,5 +1,6 @@
 #include "text/table.h"
 
+#include <charconv>
 #include <nlohmann/json.hpp>
 
 #include "base/text.h"
@@ -312,8 +313,10 @@ void write_details(Json& json, const meta::Column& c) {
   if (c.storage != meta::Storage::as_table) json.member("storage", kStorages[static_cast<int>(c.storage)]);
 }
 
-void write_column(Json& json, const meta::Column& c) {
-  json.object().member("name", c.name).member("type", meta::name_of(c.type)).member("length", c.length);
+void write_column(Json& json, const meta::Column& c, const std::uint64_t* identity = nullptr) {
+  json.object().member("name", c.name);
+  if (identity != nullptr) json.member("identity", hex(*identity));
+  json.member("type", meta::name_of(c.type)).member("length", c.length);
   json.member("precision", c.precision).member("scale", c.scale).member("nullable", c.nullable).name("default");
   if (c.default_value) {
     json.value(*c.default_value);
@@ -336,7 +339,17 @@ bool parse_old_rows(const Value& column, meta::Column* c, Failure* why) {
 }
 
 constexpr const char* kChanges[] = {
-    "", "add index", "drop index", "add column", "rename column", "rename table", "truncate", "revise"};
+    "", "add index", "drop index", "add column", "rename column", "rename table", "truncate", "revise", "identify"};
+
+bool parse_hex(std::string_view text, std::uint64_t* n) {
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), *n, 16);
+  return error == std::errc{} && end == text.data() + text.size();
+}
+
+bool get_identity(const Value& o, std::uint64_t* identity) {
+  const auto found = o.find("identity");
+  return found != o.end() && found->is_string() && parse_hex(found->get<std::string>(), identity);
+}
 
 }  // namespace
 
@@ -414,11 +427,64 @@ Result<std::vector<std::string>> parse_names(std::string_view json) {
   return names;
 }
 
-void write_definition(Json& json, const meta::Table& t) {
+Result<meta::TableState> parse_state(std::string_view json) {
+  auto parsed = parse_table(json, true);
+  if (!parsed) return parsed.failure();
+  const Value o = parse_shallow(json);
+  meta::Table& t = parsed->table;
+  meta::TableIdentity identity;
+  Failure why;
+  bool whole = get_number(o, "id", &t.id, &why) && t.id != 0 && get_identity(o, &identity.table);
+  for (const Value& c : o["columns"]) whole = whole && get_identity(c, &identity.columns.emplace_back());
+  if (!whole) return bad("the definition lacks its id or an identity");
+  return meta::TableState{meta::Definition(std::move(t)), std::move(identity)};
+}
+
+void write_state(Json& json, const meta::TableState& state) {
+  write_definition(json.object().member("name", state->name).member("id", state->id), *state.table, state.identity);
+  json.end_object();
+}
+
+Keys write_provenance(const meta::Provenance& p) {
+  Keys keys;
+  if (p.origin.cluster != 0) keys.emplace_back("origin", fmt::format("{:x},{:x}", p.origin.cluster, p.origin.event));
+  if (p.identity.table != 0)
+    keys.emplace_back("identity", fmt::format("{:x},{:x}", p.identity.table, fmt::join(p.identity.columns, ",")));
+  return keys;
+}
+
+Result<meta::Provenance> parse_provenance(std::string_view origin, std::string_view identity) {
+  const auto from = split_words(origin, ","), ids = split_words(identity, ",");
+  meta::Provenance p;
+  bool good = from.empty() ||
+              (from.size() == 2 && parse_hex(from[0], &p.origin.cluster) && parse_hex(from[1], &p.origin.event));
+  good = good && ids.size() <= limits::kColumnsMax + 1;
+  for (std::size_t i = 0; good && i < ids.size(); i++)
+    good = parse_hex(ids[i], i == 0 ? &p.identity.table : &p.identity.columns.emplace_back());
+  if (good) return p;
+  return {Error::bad_message, "'origin' or 'identity' is not a list of hexadecimal numbers"};
+}
+
+Keys write_disk_change(const meta::ChangeDiskObjects& x) {
+  Keys keys{{"change", meta::kDiskChanges[static_cast<std::size_t>(x.change)]}, {"object", x.name}};
+  if (!x.file.empty()) keys.emplace_back("file", x.file);
+  if (!x.logfile_group.empty()) keys.emplace_back("logfile_group", x.logfile_group);
+  for (const auto& [key, member] : meta::kDiskSizes) {
+    if (x.*member != 0) keys.emplace_back(key, std::to_string(x.*member));
+  }
+  if (x.if_needed) keys.emplace_back("if_needed", "1");
+  return keys;
+}
+
+void write_definition(Json& json, const meta::Table& t) { write_definition(json, t, {}); }
+
+void write_definition(Json& json, const meta::Table& t, const meta::TableIdentity& identity) {
+  if (identity.table != 0) json.member("identity", hex(identity.table));
   if (!t.database.empty()) json.member("database", t.database);
   if (!t.local_name.empty()) json.member("local_name", t.local_name);
   json.name("columns").array();
-  for (const meta::Column& c : t.columns) write_column(json, c);
+  for (std::size_t i = 0; i < t.columns.size(); i++)
+    write_column(json, t.columns[i], i < identity.columns.size() ? &identity.columns[i] : nullptr);
   write_names(json.end_array(), "primary_key", t.names(t.primary_key));
   write_names(json, "distribution_key", t.names(t.distribution_key.empty() ? t.primary_key : t.distribution_key));
   if (t.revision != 0) json.member("revision", t.revision);

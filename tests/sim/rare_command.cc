@@ -222,6 +222,14 @@ meta::CommandBody rare_command(Prng& prng, const meta::Catalog& c) {
 #if __has_include("meta/tablespaces.h")
   if (prng.chance(c.feature_level >= meta::kLevelWithDiskData ? 0.3 : 0.005)) return about_disk_data(prng, c);
 #endif
+#if __has_include("meta/journal.h")
+  if (prng.chance(0.02)) {
+    meta::AlterTable x;
+    x.change = meta::AlterTable::Change::identify;
+    x.table = some_table(prng);
+    return x;
+  }
+#endif
 #if __has_include("meta/keys.h")
   if (prng.chance(0.02)) return about_keys(prng);
 #endif
