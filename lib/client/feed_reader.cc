@@ -20,6 +20,7 @@ FeedReader::FeedReader(FeedOptions options)
 void FeedReader::close(ClientMachine& m) {
   m.calls().cancel(std::exchange(state_call_, 0));
   for (auto& [id, s] : sources_) next_member(s, 0, m);
+  if (definitions_) definitions_->close(m);
 }
 
 bool FeedReader::begin(Time now, Time deadline, ClientMachine& m) {
@@ -32,10 +33,9 @@ const feed::Batch* FeedReader::step(Time now, ClientMachine& m) {
   if (failure_ || !m.catalog()) return nullptr;
   poll_state(now, m);
   if (!begun_ || failure_ || m.catalog()->view < state_.view) return nullptr;
-  const Epoch seen = std::max(m.epoch(), +state_.epoch);
-  builder_.follow(m.catalog()->databases, seen);
-  builder_.follow(m.catalog()->tables, seen);
-  Epoch gap = std::max(history_.begin, seeks_oldest() ? builder_.forgotten_until() : 0);
+  if (!follow_definitions(now, m)) return nullptr;
+  Epoch gap = seeks_oldest() ? builder_.forgotten_until() : 0;
+  gap = std::max(history_.begin, definitions_ ? std::min(gap, definitions_->begin()) : gap);
   update_sources(m);
   for (auto& [id, s] : sources_) {
     if (s.tenure.since <= through_ && through_ < state_.durable) read(s, now, m);
@@ -49,6 +49,31 @@ const feed::Batch* FeedReader::step(Time now, ClientMachine& m) {
   sources_.clear();
   on_gap(gap);
   return nullptr;
+}
+
+// False: the definitions of the next epochs are not known yet.
+bool FeedReader::follow_definitions(Time now, ClientMachine& m) {
+  if (!options_.definitions || m.catalog()->feature_level < meta::kLevelWithJournal) {
+    const Epoch seen = std::max(m.epoch(), +state_.epoch);
+    builder_.follow(m.catalog()->databases, seen);
+    builder_.follow(m.catalog()->tables, seen);
+    return true;
+  }
+  if (!definitions_) definitions_.emplace(options_.tables, builder_);
+  if (!definitions_->reach(now, m, state_.view)) return false;
+  if (const Epoch forgotten = definitions_->forgotten(); forgotten > std::max(through_, definitions_->begin())) {
+    if (!seeks_oldest()) {
+      failure_ = {Error::feed_gap, fmt::format("the cluster has forgotten changes of definitions of epochs {} to {}; "
+                                               "start again from a backup",
+                                               through_ + 1, forgotten)};
+    }
+    close(m);
+    sources_.clear();
+    if (!failure_) on_gap(forgotten);
+    return false;
+  }
+  failure_ = definitions_->open(*m.catalog(), through_);
+  return !failure_;
 }
 
 void FeedReader::on_gap(Epoch available_after) {
@@ -190,7 +215,7 @@ bool FeedReader::read_log(Source& s, WorkerId worker, Time now, ClientMachine& m
 }
 
 const feed::Batch* FeedReader::deliver() {
-  Epoch upto = state_.durable;
+  Epoch upto = definitions_ ? std::min(+state_.durable, definitions_->last_epoch_like(through_ + 1)) : state_.durable;
   std::uint64_t time_ms = sources_.empty() ? state_.time_ms : UINT64_MAX;
   for (const auto& [id, s] : sources_) {
     upto = std::min(upto, s.logs.empty() ? s.tenure.since : s.tenure.until);
@@ -208,11 +233,12 @@ const feed::Batch* FeedReader::deliver() {
     s.gaps.clear();
     s.progress = 0;
   }
-  through_ = upto;
+  const Epoch first = std::exchange(through_, upto) + 1;
   if (!read_any && !sources_.empty()) return nullptr;  // no table existed then; the next batch includes these epochs
   batch_.after = std::exchange(batch_.epoch, upto);
   batch_.time_ms = time_ms;
-  failure_ = builder_.build(entries_.view(), &batch_);
+  if (definitions_) failure_ = definitions_->begin_batch(first, &batch_);
+  if (!failure_) failure_ = builder_.build(entries_.view(), &batch_);
   delivered_ = true;
   trouble_.clear();
   return failure_ ? nullptr : &batch_;

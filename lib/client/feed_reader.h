@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "client/definition_feed.h"
 #include "client/machine.h"
 #include "feed/batch.h"
 #include "feed/redo_cursor.h"
@@ -22,6 +23,8 @@ struct FeedOptions {
   // For kNow: how long Cluster::feed() may take to find the present epoch. 0: the first Feed::next() does that.
   Time patience = limits::kClientDeadline;
   bool resumes = false;  // `known` is complete, even if it is empty
+  // Deliver the changes of definitions as events, and each row with the definition of its epoch (Batch::has_events).
+  bool definitions = false;
 };
 
 class FeedReader {
@@ -73,10 +76,12 @@ class FeedReader {
   void next_member(Source& s, Time now, ClientMachine& m);
   bool seeks_oldest() const { return options_.after == FeedOptions::kOldest && !delivered_; }
   void on_gap(Epoch available_after);
+  bool follow_definitions(Time now, ClientMachine& m);
   const feed::Batch* deliver();
 
   const FeedOptions options_;
   feed::BatchBuilder builder_;
+  std::optional<DefinitionFeed> definitions_;  // if they are wanted, once the cluster has a journal
   Epoch through_ = 0;
   bool begun_ = false, delivered_ = false;
   Failure failure_;

@@ -27,6 +27,11 @@ void SegmentWriter::put(const EntryHead& head, Bytes body) {
 void SegmentWriter::add(const Batch& batch, bool doubtful) {
   if (empty()) after_ = batch.after;
   Writer body;
+  for (const Event& e : batch.events) {
+    body.clear();
+    meta::encode(body, e);
+    if (!e.existing) put({.kind = EntryKind::event, .epoch = e.epoch}, body.view());
+  }
   for (const Change& c : batch.changes) {
     EntryHead head{.table = c.table->definition->id, .epoch = c.epoch};
     body.clear();
@@ -47,7 +52,8 @@ void SegmentWriter::add(const Batch& batch, bool doubtful) {
   if (batch.databases) {
     body.clear();
     meta::encode(body, *batch.databases);
-    put({.kind = EntryKind::databases, .epoch = batch.epoch}, body.view());
+    put({.kind = EntryKind::databases, .epoch = batch.events.empty() ? batch.epoch : batch.events.back().epoch},
+        body.view());
   }
   for (const TableId id : batch.vanished) put({.kind = EntryKind::dropped, .table = id, .epoch = batch.epoch}, {});
   epoch_ = batch.epoch;

@@ -7,6 +7,7 @@
 
 #include "base/hash.h"
 #include "base/text.h"
+#include "meta/command.h"
 #include "meta/listed.h"
 #include "store/row_converter.h"
 
@@ -63,6 +64,7 @@ Failure BackupReader::set_shape(const meta::Table& t) {
 
 Failure BackupReader::replay(const EntryHead& head, Bytes body) {
   if (head.kind == EntryKind::databases) return read_databases(body);
+  if (head.kind == EntryKind::event) return replay_event(body);
   const TableId id = head.table;
   if (head.kind == EntryKind::dropped) {
     tables_.erase(id);
@@ -156,11 +158,13 @@ Failure BackupReader::check_complete(NodeId share) {
 
 Failure BackupReader::read_definitions(Part& part, std::map<TableId, meta::Table>* tables) {
   for (const BlockPlace& place : part.reader->blocks()) {
-    if (place.kind != BlockKind::tables && place.kind != BlockKind::databases) continue;
+    const bool identifies = place.kind == BlockKind::identities && &part == &parts_.front();
+    if (place.kind != BlockKind::tables && place.kind != BlockKind::databases && !identifies) continue;
     auto block = part.reader->read(place);
     if (!block) return block.failure();
-    if (place.kind == BlockKind::databases) {
-      if (Failure f = read_databases(*block)) return {f.error, part.path + " is damaged: " + f.text};
+    if (place.kind != BlockKind::tables) {
+      if (Failure f = identifies ? read_identities(*block) : read_databases(*block))
+        return {f.error, part.path + " is damaged: " + f.text};
       continue;
     }
     for (Reader r(*block); r.left() > 0;) {
@@ -178,6 +182,36 @@ Failure BackupReader::read_databases(Bytes encoded) {
   decode(r, &databases_);
   if (r.left() > 0) decode(r, &disk_objects_);
   return r.done() ? Failure{} : Failure{Error::bad_message, "the list of databases"};
+}
+
+Failure BackupReader::read_identities(Bytes block) {
+  Reader r(block);
+  last_event_ = r.u64();
+  while (r.left() > 0 && !r.bad()) decode(r, &identities_[r.u32()]);
+  return r.done() ? Failure{} : Failure{Error::bad_message, "the identities of tables"};
+}
+
+// The entries that follow it have the definitions of tables and databases.
+Failure BackupReader::replay_event(Bytes encoded) {
+  Reader r(encoded);
+  meta::SchemaEvent e;
+  decode(r, &e);
+  if (!r.done()) return {Error::bad_message, "a change of a definition"};
+  if (e.number <= last_event_) return {};
+  last_event_ = e.number;
+  if (e.after) identities_[e.after->id] = e.after.identity;
+  if (!e.storage) return {};
+  meta::Catalog c;
+  c.feature_level = meta::kLevelWithDiskData;
+  c.disk = disk_objects_;
+  apply(&c, 1, {{}, 0, *e.storage});
+  disk_objects_ = c.disk;
+  return {};
+}
+
+meta::TableIdentity BackupReader::identity(TableId table) const {
+  const auto found = identities_.find(table);
+  return found != identities_.end() ? found->second : identity_by_names(tables_.at(table));
 }
 
 Failure BackupReader::read_counts(Part& part) {

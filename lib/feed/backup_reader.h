@@ -19,6 +19,7 @@
 #include "feed/part.h"
 #include "meta/databases.h"
 #include "meta/tablespaces.h"
+#include "meta/journal.h"
 #include "meta/table.h"
 #include "store/bucket_sums.h"
 
@@ -41,6 +42,10 @@ class BackupReader {
   const std::map<TableId, meta::Table>& tables() const { return tables_; }  // also hidden ones, of unique indexes
   const meta::Databases& databases() const { return databases_; }
   const meta::DiskObjects& disk_objects() const { return disk_objects_; }
+  meta::TableIdentity identity(TableId table) const;
+  std::uint64_t last_event() const {
+    return last_event_;
+  }                                             // of the journal, that these definitions include; 0 = unknown
   std::uint64_t rows() const { return rows_; }  // that were copied, of these tables
 
   Failure check();  // reads all parts and compares their rows with the counts and checksums of the manifest
@@ -76,6 +81,8 @@ class BackupReader {
   Failure refuse_share() const;
   Failure read_definitions(Part& part, std::map<TableId, meta::Table>* tables);
   Failure read_databases(Bytes encoded);
+  Failure read_identities(Bytes block);
+  Failure replay_event(Bytes encoded);
   Failure read_counts(Part& part);
   Failure rows_of_block(const Part& part, const Content& c, Bytes block, const TakeRow& take);
   Failure offer(const Part& part, const Content& c, Bytes image, const TakeRow& take);
@@ -85,10 +92,11 @@ class BackupReader {
   PartHead head_;
   PartEnd end_;
   std::map<TableId, meta::Table> tables_;
+  std::map<TableId, meta::TableIdentity> identities_;
   meta::Databases databases_;
   meta::DiskObjects disk_objects_;
   std::map<TableId, Content> content_;
-  std::uint64_t rows_ = 0, written_ms_ = 0;
+  std::uint64_t rows_ = 0, written_ms_ = 0, last_event_ = 0;
   bool is_share_ = false;
 };
 

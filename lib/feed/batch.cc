@@ -237,6 +237,81 @@ void BatchBuilder::deliver_databases(Batch* batch) {
     batch->databases = database_changes_.front().second;
 }
 
+Failure BatchBuilder::add_change(const EntryHead& entry, const store::ChangeView& change, bool applied, Batch* batch) {
+  if (open_ == nullptr || open_->table->definition->id != entry.table || open_epoch_ != entry.epoch) {
+    open_ = nullptr;
+    rebuilds_before(entry.epoch, batch);
+    Followed& f = tables_.at(+entry.table);
+    if (entry.epoch <= f.table->definition->since) return {};  // a copy made by its rebuild
+    if (!f.announced) announce(f, entry.epoch, batch);
+    repeat_recalled(f, entry.epoch, batch);
+    open_ = &f;
+    open_epoch_ = entry.epoch;
+  }
+  const bool removes = change.head.kind == store::ChangeKind::remove;
+  const bool inserts = (change.head.flags & store::kInserts) != 0;
+  const Change& c = batch->changes.emplace_back(Change{.operation = removes   ? Operation::remove
+                                                                    : inserts ? Operation::insert
+                                                                              : Operation::update,
+                                                       .applied = applied,
+                                                       .table = open_->table.get(),
+                                                       .epoch = entry.epoch,
+                                                       .txn = entry.txn(),
+                                                       .removed_key = removes ? change.key : Bytes(),
+                                                       .after = removes ? Bytes() : change.image,
+                                                       .before = change.before()});
+  const store::RowShape& shape = c.table->shape;
+  if ((removes ? shape.valid_key(c.removed_key) : shape.valid_image(c.after)) &&
+      (c.before.empty() || shape.valid_image(c.before)))
+    return {};
+  return {Error::bad_row_image,
+          fmt::format("a change in epoch {} does not fit table '{}'", c.epoch, c.table->definition->name)};
+}
+
+// Most batches have one or two epochs, and no double write. Their entries are walked once for each epoch.
+Failure BatchBuilder::add_changes(Bytes entries, Batch* batch) {
+  constexpr std::size_t kEpochsWalked = 4;
+  std::set<TxnId> applied;
+  std::set<Epoch> epochs;
+  bool doubles = false;
+  Logged l{};
+  Bytes changes;
+  auto follows = [&, table = TableId{0}, found = false]() mutable {
+    if (std::exchange(table, +l.entry.table) != l.entry.table) found = tables_.contains(table);
+    return found;
+  };
+  for (Bytes rest = entries; next_entry(rest, &l.entry, &changes);) {
+    if (l.entry.table == apply_status_) applied.insert(l.entry.txn());
+    if (follows()) {
+      if (epochs.empty() || *epochs.rbegin() != l.entry.epoch) epochs.insert(+l.entry.epoch);
+      while (!doubles && store::next_change(changes, &l.change)) doubles = l.doubles();
+    } else if (!batch->has_events && last_.find(+l.entry.table) == nullptr) {
+      if (unseen_until_ < l.entry.epoch) unseen_until_ = seen_;
+      unseen_.insert(+l.entry.table);
+    }
+  }
+  open_ = nullptr;
+  const bool sorts = doubles || epochs.size() > kEpochsWalked;
+  std::vector<Logged> all;
+  for (const Epoch epoch : sorts ? std::set<Epoch>{0} : epochs) {
+    for (Bytes rest = entries; next_entry(rest, &l.entry, &changes);) {
+      if ((!sorts && l.entry.epoch != epoch) || !follows()) continue;
+      const bool is_applied = !applied.empty() && applied.contains(l.entry.txn());
+      while (store::next_change(changes, &l.change)) {
+        if (sorts) all.push_back(l);
+        if (Failure f = sorts ? Failure{} : add_change(l.entry, l.change, is_applied, batch)) return f;
+      }
+    }
+  }
+  order_moving_rows(all);
+  std::ranges::stable_sort(all, {}, [](const Logged& x) { return +x.entry.epoch; });
+  for (const Logged& x : all) {
+    if (Failure f = x.doubles() ? Failure{} : add_change(x.entry, x.change, applied.contains(x.entry.txn()), batch))
+      return f;
+  }
+  return {};
+}
+
 Failure BatchBuilder::build(Bytes entries, Batch* batch) {
   batch->changes.clear();
   retired_.clear();
@@ -244,46 +319,7 @@ Failure BatchBuilder::build(Bytes entries, Batch* batch) {
   deliver_databases(batch);
   rebuilds_before(batch->after + 1, batch);
   schema_changes(batch->after, batch);
-  std::vector<Logged> all;
-  std::set<TxnId> applied;
-  Bytes changes;
-  for (Logged l; next_entry(entries, &l.entry, &changes);) {
-    if (l.entry.table == apply_status_) applied.insert(l.entry.txn());
-    if (!tables_.contains(+l.entry.table)) {
-      if (last_.find(+l.entry.table) != nullptr) continue;
-      if (unseen_until_ < l.entry.epoch) unseen_until_ = seen_;
-      unseen_.insert(+l.entry.table);
-      continue;
-    }
-    while (store::next_change(changes, &l.change)) all.push_back(l);
-  }
-  order_moving_rows(all);
-  const auto earlier = [](const Logged& a, const Logged& b) { return a.entry.epoch < b.entry.epoch; };
-  if (!std::is_sorted(all.begin(), all.end(), earlier)) std::stable_sort(all.begin(), all.end(), earlier);
-  for (const Logged& l : all) {
-    if (l.doubles()) continue;
-    rebuilds_before(l.entry.epoch, batch);
-    Followed& f = tables_.at(+l.entry.table);
-    if (l.entry.epoch <= f.table->definition->since) continue;  // a copy made by its rebuild
-    if (!f.announced) announce(f, l.entry.epoch, batch);
-    repeat_recalled(f, l.entry.epoch, batch);
-    Change c{.applied = applied.contains(l.entry.txn()),
-             .table = f.table.get(),
-             .epoch = l.entry.epoch,
-             .txn = l.entry.txn(),
-             .before = l.change.before()};
-    const bool removes = l.change.head.kind == store::ChangeKind::remove;
-    const bool inserts = (l.change.head.flags & store::kInserts) != 0;
-    c.operation = removes ? Operation::remove : inserts ? Operation::insert : Operation::update;
-    removes ? c.removed_key = l.change.key : c.after = l.change.image;
-    const store::RowShape& shape = f.table->shape;
-    if (!(removes ? shape.valid_key(c.removed_key) : shape.valid_image(c.after)) ||
-        (!c.before.empty() && !shape.valid_image(c.before))) {
-      return {Error::bad_row_image,
-              fmt::format("a change in epoch {} does not fit table '{}'", c.epoch, f.table->definition->name)};
-    }
-    batch->changes.push_back(c);
-  }
+  if (Failure f = add_changes(entries, batch)) return f;
   rebuilds_before(batch->epoch, batch);
   for (const SchemaChange& s : schema_changes_) {
     if (const Followed& f = tables_.at(s.table); f.announced && !f.replaced && last_.find(s.table) != nullptr)

@@ -10,6 +10,7 @@
 
 #include "feed/changes.h"
 #include "meta/databases.h"
+#include "meta/journal.h"
 #include "meta/tables.h"
 #include "store/row.h"
 
@@ -46,6 +47,16 @@ struct Change {
   Bytes key(store::KeyBuffer& buffer) const { return after.empty() ? removed_key : table->shape.key_of(after, buffer); }
 };
 
+// A change of a definition, with what its reader knows of the table's later ones.
+struct Event : meta::SchemaEvent {
+  // Nothing changes: the table, database or disk object exists where the feed begins. `number` is that of the last
+  // event before.
+  bool existing = false;
+  meta::TableState newest{};  // none: the table has been dropped
+  std::uint64_t newest_number = 0;
+  bool emptied_later = false;
+};
+
 struct Batch {
   Epoch after = 0, epoch = 0;  // it holds the epochs (after, epoch]
   std::uint64_t time_ms = 0;   // when `epoch` ended, since 1970
@@ -56,6 +67,10 @@ struct Batch {
   std::vector<Change> changes;
   // All databases at the end of this batch, if they have changed. A table may be defined before its database is listed.
   std::optional<meta::Databases> databases{};
+  // With FeedOptions::definitions, for the epochs that the journal covers: each change has the definition of its
+  // epoch, and these events precede all of them.
+  bool has_events = false;
+  std::vector<Event> events{};
 };
 
 // Turns the entries of all redo logs into batches, and follows the definitions of tables.
@@ -68,6 +83,8 @@ class BatchBuilder {
   // The tables as they were in this epoch, at the latest.
   void follow(const meta::Tables& tables, Epoch seen);
   void follow(const meta::Databases& databases, Epoch seen);
+  // From now on, follow() gets only the tables to deliver.
+  void deliver_all() { names_.clear(); }
   // No batch can begin before this epoch has ended: the catalog has forgotten how tables looked until then.
   Epoch forgotten_until() const;
   // Fills in the batch's changes; they point into `entries`.
@@ -95,6 +112,8 @@ class BatchBuilder {
   void deliver_databases(Batch* batch);
   void repeat_recalled(Followed& f, Epoch epoch, Batch* batch);
   Failure recall_former(Batch* batch);
+  Failure add_changes(Bytes entries, Batch* batch);
+  Failure add_change(const EntryHead& entry, const store::ChangeView& change, bool applied, Batch* batch);
   void rebuilds_before(Epoch epoch, Batch* batch);
 
   std::vector<std::string> names_;
@@ -111,6 +130,8 @@ class BatchBuilder {
   std::deque<SchemaChange> schema_changes_;
   std::set<std::pair<Epoch, TableId>> rebuilds_;       // not announced yet
   std::vector<std::shared_ptr<const Table>> retired_;  // the last batch may still point to them
+  const Followed* open_ = nullptr;                     // the table of the last change, if that was in open_epoch_
+  Epoch open_epoch_ = 0;
 };
 
 }  // namespace ndb::feed

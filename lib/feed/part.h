@@ -29,14 +29,15 @@ std::string directory_of(std::uint64_t backup);  // "BACKUP-7"
 std::string file_of(const PartName& name);       // "part.1.0", of node 1, worker 0
 
 enum class BlockKind : std::uint8_t {
-  head = 1,       // PartHead
-  rows = 2,       // u32 table · u16 fragment · u8 moving · u8 0, then rows: u32 bytes, image
-  changes = 3,    // entries (feed/changes.h)
-  tables = 4,     // definitions: meta::encode(Table), without distributions
-  counts = 5,     // FragmentCount each: what the `rows` blocks hold
-  end = 6,        // PartEnd
-  index = 7,      // u64 offset · u8 kind · u32 table (of `rows`, else 0), each
-  databases = 8,  // meta::encode(Databases), then that of DiskObjects if used; only if there are any
+  head = 1,        // PartHead
+  rows = 2,        // u32 table · u16 fragment · u8 moving · u8 0, then rows: u32 bytes, image
+  changes = 3,     // entries (feed/changes.h)
+  tables = 4,      // definitions: meta::encode(Table), without distributions
+  counts = 5,      // FragmentCount each: what the `rows` blocks hold
+  end = 6,         // PartEnd
+  index = 7,       // u64 offset · u8 kind · u32 table (of `rows`, else 0), each
+  databases = 8,   // meta::encode(Databases), then that of DiskObjects if used; only if there are any
+  identities = 9,  // u64 number of the last event of the journal, then for each table: u32 id, meta::TableIdentity
 };
 
 #pragma pack(push, 1)

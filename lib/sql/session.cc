@@ -467,6 +467,9 @@ Failure Session::carry_out(const Alter& alter, Sink& sink) {
     const Failure room =
         builds ? schema_->redefine_table(alter.definition, *alter.table, planned).failure() : Failure{};
     if (room.error == Error::not_enough_memory) return room;
+    // In the feed, a change precedes the commits that are not durable yet.
+    if (!destroys && state_->cluster->catalog()->feature_level >= meta::kLevelWithJournal)
+      state_->cluster->wait_for_disks(2 * kSecond);
     if (Failure f = wait_for(schema_->alter_table(*alter.change, *alter.table))) return f;
   } else {
     if (Failure f = until == planned ? Failure{} : update_counter(*state_->cluster, *alter.table, alter.definition))

@@ -267,7 +267,8 @@ bool BackupWriter::write_definitions() {
   if (!defining_) defining_ = context_.catalog;
   const meta::Catalog& c = *defining_;
   const meta::Backup* b = c.running_backup();
-  Writer w;
+  Writer w, identities;
+  identities.u64(c.journal.next - 1);
   for (std::size_t n = 0; n < kTablesTogether && next_definition_ < c.next_table; next_definition_++) {
     const meta::Table* t = b->holds(next_definition_) ? c.table(next_definition_) : nullptr;
     if (t == nullptr) continue;
@@ -275,9 +276,13 @@ bool BackupWriter::write_definitions() {
     definition.distribution = {};
     meta::encode(w, definition);
     n++;
+    if (t->owner != 0) continue;
+    identities.u32(t->id);
+    meta::encode(identities, c.journal.identity_of(*t));
   }
   work::add(w.size() / 64);
   flush(BlockKind::tables, &w);
+  if (c.feature_level >= meta::kLevelWithJournal) flush(BlockKind::identities, &identities);
   return next_definition_ >= c.next_table;
 }
 

@@ -35,6 +35,7 @@ void FileServer::on_call(const wire::Message& m, env::LinkId link) {
   const NodeId single = context_.catalog->single_user;
   if (single != 0 && client->api_node != single) return refuse(call, {Error::single_user, {}});
   if (type == wire::Type::feed_state) return tell_state(call, r);
+  if (type == wire::Type::journal_read) return tell_journal(call, r);
   call.position = r.u64();
   call.bytes = std::min(r.u32(), limits::kFileReadBytes);
   if (!call.redo) {
@@ -69,6 +70,17 @@ void FileServer::tell_state(const Call& call, Reader& r) {
   encode(history, c.history);
   reply(call, wire::FeedState{c.version, c.view, c.durable_epoch, context_.epoch, context_.out->unix_ms(context_.now)},
         history.view());
+}
+
+void FileServer::tell_journal(const Call& call, Reader& r) {
+  const std::uint64_t event = r.u64();
+  const TableId table = r.u32();
+  if (r.bad()) return refuse(call, {Error::bad_message, {}});
+  if (context_.step_overfull() || context_.out->backlog(call.link) > limits::kFrameBytesFull)
+    return refuse(call, {Error::not_ready, {}});
+  Writer page;
+  meta::write_journal_page(*context_.catalog, event, table, limits::kFileReadBytes / 4, page);
+  reply(call, load<meta::JournalPage>(page.data()), page.view().substr(sizeof(meta::JournalPage)));
 }
 
 void FileServer::next_read() {

@@ -17,7 +17,7 @@ class FileServer {
   FileServer(Context& context, Clients& clients, const Persistence& persistence, const BackupWriter& backup)
       : context_(context), clients_(clients), persistence_(persistence), backup_(backup) {}
 
-  void on_call(const wire::Message& m, env::LinkId link);  // feed_state, redo_read, backup_read
+  void on_call(const wire::Message& m, env::LinkId link);  // feed_state, redo_read, backup_read, journal_read
   void on_disk();
   void client_down(env::LinkId link);
   // Of the slowest feed that has asked this worker within the last minute; 0 = there is none.
@@ -37,6 +37,7 @@ class FileServer {
   };
   void refuse_old(const Call& call);
   void tell_state(const Call& call, Reader& r);
+  void tell_journal(const Call& call, Reader& r);
   void next_read();
   bool begin_read(Call& call);  // false: it is answered
   void reply_redo(const Call& call, Bytes bytes);

@@ -113,6 +113,7 @@ void Worker::on_message(const wire::Message& m, env::LinkId link, NodeId from) {
   if (type == Type::range) return scans_.on_range(m, link);
   if (type == Type::outcome) return requests_.on_outcome(m, link);
   if (type >= Type::feed_state && type <= Type::backup_read) return files_.on_call(m, link);
+  if (type == Type::journal_read) return files_.on_call(m, link);
   if (type == Type::lookup) return scans_.on_lookup(m, link);
   if (type == Type::snapshot) return snapshots_.on_call(m, link);
   if (type == wire::kInspect.type) return inspector_.on_call(m, link);

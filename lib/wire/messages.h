@@ -53,12 +53,13 @@ enum class Type : std::uint16_t {
       37,  // u32 request, u8: 0 ask again · 1 committed · 2 aborted for good · 3 committed, and durable when
            // the epoch is: ask again; u16 error: why 0; u64 view; u64 epoch of 3
   // Calls: each begins with u32 request and is answered with call_reply.
-  feed_state = 38,   // u64 epoch that is to become durable, u64 time of the reader's epoch: FeedState, meta::History
-  redo_read = 39,    // u64 position, u32 bytes at most, u8 feature level: RedoExtent, bytes of the redo log
-  backup_read = 40,  // u64 offset, u32 bytes at most, u64 backup, u8 worker: u64 size of its part, bytes of it
-  call_reply = 41,   // u32 request, u16 error, then the result or a sentence
-  snapshot = 42,     // wire/snapshot.h
-  lookup = 45,       // wire/lookup.h
+  feed_state = 38,    // u64 epoch that is to become durable, u64 time of the reader's epoch: FeedState, meta::History
+  redo_read = 39,     // u64 position, u32 bytes at most, u8 feature level: RedoExtent, bytes of the redo log
+  backup_read = 40,   // u64 offset, u32 bytes at most, u64 backup, u8 worker: u64 size of its part, bytes of it
+  call_reply = 41,    // u32 request, u16 error, then the result or a sentence
+  snapshot = 42,      // wire/snapshot.h
+  journal_read = 44,  // u64 event, u32 table: meta::JournalPage, then events or identities (meta/journal.h)
+  lookup = 45,        // wire/lookup.h
   // --- coordinator <-> participant
   branch_execute = 50,
   branch_reply,
@@ -111,6 +112,7 @@ inline constexpr ClientMessage kClientMessages[] = {
     {Type::redo_read, "redo_read", env::Right::read, "on all tables"},
     {Type::backup_read, "backup_read", env::Right::read, "on all tables"},
     {Type::snapshot, "snapshot", env::Right::read, "on each table that it reads"},
+    {Type::journal_read, "journal_read", env::Right::read, "on all tables"},
 };
 constexpr env::Right right_for(Type type) {
   const auto found = std::ranges::find(kClientMessages, type, &ClientMessage::type);

@@ -321,17 +321,17 @@ END
   ndb-mgm backup archive status --to="$TO"
 }
 
-@test "a restore says what an archive that was stopped cannot know" {
+@test "an archive that was stopped knows when a table was truncated" {
   ndb-mgm backup archive start --to="$TO" 3>&-
   ndb-mgm backup start --wait --to="$TO"
   ndb-mgm backup archive stop --to="$TO"
   ndb-sql -e "TRUNCATE TABLE t; INSERT INTO t VALUES (1, 1, 'between')"
   between=$(epoch_now)
   ndb-sql -e 'TRUNCATE TABLE t'
-  sleep 3 # an archive that is less late knows the time well enough
   ndb-mgm backup archive start --to="$TO" 3>&-
   ndb-mgm backup archive stop --to="$TO"
-  ndb-restore "$TO" --to-epoch="$between" --table=t --rename=t:doubtful 2>&1 | grep 'cannot tell when'
+  [[ $(ndb-restore "$TO" --to-epoch="$between" --table=t --rename=t:earlier 2>&1) != *warning* ]]
+  [[ $(rows earlier | wc -l) -eq 2 && $(rows earlier) == *between* ]]
   [[ $(ndb-restore "$TO" --to-epoch=latest --table=t --rename=t:sure 2>&1) != *warning* ]]
 }
 
