@@ -158,7 +158,7 @@ include(GNUInstallDirs)
 add_custom_target(tools)  # the programs without the tests
 
 # What a tool needs besides lib/cli. Without SQL and servers it starts fast.
-set(ndb-apply_needs ndb_replay)
+set(ndb-apply_needs ndb_replay ndb_sql)
 set(ndb-changes_needs ndb_replay)
 set(ndb-import_needs ndb_load)
 set(ndb-mgmd_needs ndb_mgmt)

@@ -172,6 +172,9 @@ if(TARGET ndb-sim)
     if(workload STREQUAL "large")  # one such run costs as much as twenty others
       math(EXPR seeds "(${NDB_SIM_SEEDS} + 24) / 25")
     endif()
+    if(workload MATCHES "^(follow|two_way)$")  # two clusters each
+      math(EXPR seeds "(${NDB_SIM_SEEDS} + 1) / 2")
+    endif()
     math(EXPR twice "(${seeds} + 49) / 50")
     math(EXPR once "(${seeds} + 15) / 16")
     math(EXPR next "${twice} + 1")

@@ -20,12 +20,15 @@ bool reader_is_gone() {
   return ::poll(&output, 1, 0) == 1;
 }
 
+bool has_journal(const client::Cluster& cluster) { return cluster.catalog()->feature_level >= meta::kLevelWithJournal; }
+
 struct Changes final : cli::Command {
   client::FeedOptions options{.patience = 0};  // next() waits, and says why
   std::string from = "oldest";
   std::uint64_t interval_ms = 200, timeout_s = 60;
   bool follow = false, before = false;
-  std::set<std::string> homes;  // the databases of options.tables
+  std::set<std::string> homes;        // the databases of options.tables
+  std::map<TableId, Epoch> restored;  // until these epochs, ndb-restore has written these tables
 
   std::vector<std::string> formats() const override { return {"json", "tsv"}; }
   void declare(cli::Options& o) override {
@@ -34,6 +37,7 @@ struct Changes final : cli::Command {
            "EPOCH|now|oldest");
     o.flag("-f,--follow", &follow, "keep printing new changes");
     o.flag("--before", &before, "also print each row as it was before; needs FeedBeforeImages");
+    o.flag("--definitions", &options.definitions, "print each change of a definition at its place among the rows");
     o.number("--interval", &interval_ms, "with --follow: ask for a durable epoch this often (200)", "MS");
     o.number("--timeout", &timeout_s, "without --follow: give up after this long without progress (60)", "SECONDS");
   }
@@ -51,11 +55,14 @@ struct Changes final : cli::Command {
     if (!cluster) return tool.fail(cluster.failure());
     for (const std::string& name : options.tables) {
       const auto table = (*cluster)->table(name);
+      if (table.error() == Error::no_such_table && options.definitions && has_journal(**cluster)) continue;  // any more
       if (!table) return tool.fail(table.failure());
       if (table->definition().owner != 0 || same_name(name, meta::kApplyStatus))
         return tool.refuse("table '" + name + "' is an internal one, and cannot be chosen");
       homes.insert(table->definition().database);
     }
+    if (options.definitions && !has_journal(**cluster))
+      tool.note("warning: changes of definitions are printed as without --definitions until 'ndb-mgm upgrade'");
     const Failure failure = print(tool, **cluster);
     return failure ? tool.fail(failure) : cli::kExitDone;
   }
@@ -89,35 +96,46 @@ struct Changes final : cli::Command {
     return options.tables.empty() ? all : some;
   }
 
-  Failure print(const cli::Tool& tool, client::Cluster& cluster) const {
+  // It is repeated where the journal of definitions begins.
+  Failure print_start(client::Cluster& cluster, const feed::Batch& batch, Printer& printer) {
+    const auto status = replay::read_status(cluster);
+    if (!status && status.error() != Error::bad_definition) return status.failure();
+    std::map<std::string, Epoch> follows;
+    for (const ndb::follow::StatusRow& row : status ? status->positions() : std::vector<ndb::follow::StatusRow>()) {
+      if (row.number != 0) follows[row.source] = row.number;
+    }
+    if (status) restored = status->restores(cluster.catalog()->cluster_id);
+    printer.start(cluster.catalog()->cluster_id, batch, options.tables, follows);
+    return {};
+  }
+
+  Failure print(const cli::Tool& tool, client::Cluster& cluster) {
     client::Feed feed = cluster.feed(options);
     Printer printer(tool.format_word != "tsv", before);
     Time marked = 0;
-    Result<std::map<TableId, Epoch>> restored = std::map<TableId, Epoch>();
     for (bool first = true, last = false; !last && !cli::output_failed(); first = false) {
       const auto found = next(tool, feed);
       if (!found) return found.failure();
       const feed::Batch& batch = **found;
       printer.set_numbering(meta::numbering_of(*cluster.catalog()));
-      if (first) {
-        replay::StatusTable status(cluster);
-        if (!(restored = status.restores())) return restored.failure();
-        const auto follows = status.sources();
-        if (!follows) return follows.failure();
-        printer.start(cluster.catalog()->cluster_id, batch.after, options.tables, *follows);
-      }
+      const bool starts = first || batch.has_events != printer.has_events();
+      if (starts && !first) printer.end_of_epoch(batch.after);
+      if (Failure f = starts ? print_start(cluster, batch, printer) : Failure{}) return f;
       printer.begin_batch(batch.time_ms, feed.reader().durable());
-      if (batch.databases && first) printer.databases(chosen(*batch.databases), batch.after + 1);
+      const bool databases = batch.databases && !batch.has_events;
+      if (databases && first) printer.databases(chosen(*batch.databases), batch.after + 1);
+      for (const feed::Event& e : batch.events) printer.event(e);
       for (feed::Change c : batch.changes) {
-        if (const auto until = restored->find(c.table->definition->id); until != restored->end())
+        if (const auto until = restored.find(c.table->definition->id); until != restored.end())
           c.applied = c.applied || c.epoch <= until->second;
         const bool current =
             c.operation == feed::Operation::define && has_its_name(*cluster.catalog(), *c.table->definition);
         if (Failure f = printer.change(c, current)) return f;
       }
-      if (batch.databases && !first) printer.databases(chosen(*batch.databases), batch.epoch);
+      if (databases && !first) printer.databases(chosen(*batch.databases), batch.epoch);
       last = !follow && batch.epoch >= feed.reader().head();
-      if (batch.changes.empty() && !batch.databases && !first && !last && cluster.now() - marked < kSecond) continue;
+      const bool empty = batch.changes.empty() && batch.events.empty() && !databases;
+      if (empty && !starts && !last && cluster.now() - marked < kSecond) continue;
       marked = cluster.now();
       printer.end_of_epoch(batch.epoch);
     }

@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "load/json_rows.h"
 #include "load/tsv.h"
+#include "replay/event_line.h"
 #include "text/table.h"
 
 namespace ndb::changes {
@@ -38,9 +39,10 @@ void Printer::set_numbering(meta::Numbering n) {
   numbering_ = n == meta::Numbering{} ? "" : fmt::format(R"(,"increment":{},"offset":{})", n.increment, n.offset);
 }
 
-void Printer::start(std::uint64_t cluster, Epoch after, const std::vector<std::string>& tables,
+void Printer::start(std::uint64_t cluster, const feed::Batch& first, const std::vector<std::string>& tables,
                     const std::map<std::string, Epoch>& positions) {
-  marked_ = after;
+  const Epoch after = marked_ = first.after;
+  has_events_ = first.has_events;
   std::vector<std::string> follows, epochs;
   for (const auto& [source, epoch] : positions) {
     follows.push_back(source);
@@ -52,9 +54,10 @@ void Printer::start(std::uint64_t cluster, Epoch after, const std::vector<std::s
       loading::put_json(&(json += json.empty() ? ",\"" + name + "\":[" : ","), text);
     return json.empty() ? json : json + "]";
   };
-  out_ += json_ ? fmt::format(
-                      R"({{"operation":"start","epoch":{},"cluster":"{}","format_version":1{}}})", after, hex(cluster),
-                      member("tables", tables) + member("follows", follows) + member("positions", epochs) + numbering_)
+  out_ += json_ ? fmt::format(R"({{"operation":"start","epoch":{},"cluster":"{}","format_version":1{}}})", after,
+                              hex(cluster),
+                              member("tables", tables) + member("follows", follows) + member("positions", epochs) +
+                                  numbering_ + (has_events_ ? R"(,"definitions":true)" : ""))
                 : fmt::format("start\t{}\t{}", after, hex(cluster));
   out_ += '\n';
 }
@@ -66,6 +69,18 @@ void Printer::end_of_epoch(Epoch epoch) {
                 : fmt::format("epoch\t{}\t{}\t{}", epoch, time_ms_, durable_);
   out_ += '\n';
   write();
+}
+
+void Printer::event(const feed::Event& e) {
+  if (json_) {
+    out_ += apply::write_event(e);
+  } else {
+    out_ += fmt::format("definition\t{}\t{}\t{}\t{}\t", e.epoch, e.number, apply::change_of(e), apply::object_of(e));
+    loading::put_tsv(&out_, apply::name_in(e));
+    for (std::size_t i = 0; e.after && i < e.after->columns.size(); i++)
+      loading::put_tsv(&(out_ += '\t'), e.after->columns[i].name);
+  }
+  out_ += '\n';
 }
 
 void Printer::databases(const meta::Databases& now, Epoch epoch) {
@@ -120,10 +135,11 @@ void Printer::schema_change(const feed::Change& c) {
 }
 
 Failure Printer::change(const feed::Change& c, bool current) {
-  if (c.repeated || c.table->shadowed) return {};
+  if (c.repeated || (c.table->shadowed && !has_events_)) return {};
   const meta::Table& t = *c.table->definition;
   if (c.operation >= Operation::define) last_lines_ = nullptr, row_lines_.erase(t.id);
-  const bool like_the_last = last_lines_ != nullptr && last_lines_->is_for(*c.table);
+  if (c.operation >= Operation::define && has_events_) return {};
+  const bool like_the_last = has_events_ || (last_lines_ != nullptr && last_lines_->is_for(*c.table));
   TableId same = t.id;
   TableId& newest = like_the_last ? same : newest_[t.name];
   if (c.operation == Operation::define) newest = t.id;

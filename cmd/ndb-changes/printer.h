@@ -13,8 +13,10 @@ class Printer {
  public:
   Printer(bool json, bool before);  // on standard output
 
-  void start(std::uint64_t cluster, Epoch after, const std::vector<std::string>& tables,
+  void start(std::uint64_t cluster, const feed::Batch& first, const std::vector<std::string>& tables,
              const std::map<std::string, Epoch>& positions);
+  bool has_events() const { return has_events_; }
+  void event(const feed::Event& e);
   void set_numbering(meta::Numbering numbering);  // for the lines `start` and `epoch`
   void begin_batch(std::uint64_t time_ms, Epoch durable) { time_ms_ = time_ms, durable_ = durable; }
   void databases(const meta::Databases& now, Epoch epoch);  // those that differ from the last ones
@@ -29,6 +31,7 @@ class Printer {
   void write();
 
   const bool json_, before_;
+  bool has_events_ = false;
   std::map<std::string, TableId> newest_;  // by name
   meta::Databases databases_;
   std::map<TableId, std::optional<RowLines>> row_lines_;

@@ -8,6 +8,7 @@
 #include "feed/batch.h"
 #include "archive/archive_position.h"
 #include "client/side_table.h"
+#include "follow/pairs.h"
 #include "meta/names.h"
 #include "os/files.h"
 
@@ -163,6 +164,8 @@ Failure ClusterBackup::run() {
   std::map<std::uint32_t, meta::Table> definitions;
   for (auto& [id, r] : restored_) {
     (definitions[id] = reader_.tables().at(id)).name = r.name;
+    r.provenance.identity = reader_.identity(id);
+    if (options_.restore_epoch) r.provenance.origin = {reader_.about().cluster, reader_.last_event()};
     if (!options_.dry_run || !options_.data) continue;
     const Failure f = reader_.each_row_once(id, [&, &table = r](Bytes image) -> Failure {
       table.rows++;
@@ -199,26 +202,23 @@ Failure ClusterBackup::run() {
   for (const auto& [id, r] : restored_) {
     if (options_.restore_epoch) tables.push_back(r.name);
   }
-  return replay::StatusTable(**cluster).note_restore(all_sources ? "" : hex(reader_.about().cluster), tables);
+  return replay::note_restore(**cluster, all_sources ? "" : hex(reader_.about().cluster), tables);
 }
 
 // This cluster is to follow the backup's cluster, so the other sources of that one are cleared. Its position of this
 // cluster shows ndb-apply that the two have changed their roles.
-Result<std::vector<replay::StatusRow>> ClusterBackup::inherited_positions(TableId table, const std::string& own) {
-  std::vector<replay::StatusRow> rows;
-  if (table == 0) return rows;
-  const auto shape = store::RowShape::make(reader_.tables().at(table));
-  const Failure f = reader_.each_row(table, [&](Bytes image) {
-    const replay::StatusRow row = replay::StatusTable::row_of(*shape, image);
+Failure ClusterBackup::inherit_positions(TableId table, const std::string& own, follow::Status* status) {
+  if (table == 0) return {};
+  if (Failure f = follow::Status::check(reader_.tables().at(table))) return f;
+  return reader_.each_row(table, [&](Bytes image) {
+    const follow::StatusRow row = follow::Status::row_of(image);
     if (row.table.empty() && row.source.size() == own.size())
-      rows.push_back(row.source == own ? row : replay::StatusRow{row.source});
+      status->put(row.source == own ? row : follow::StatusRow{row.source});
     return Failure{};
   });
-  if (f) return f;
-  return rows;
 }
 
-// With the ids of the tables, ndb-apply notices those that the source has truncated or renamed since.
+// Each table here is paired with its original, whatever the source has done with that since.
 Failure ClusterBackup::record_position(TableId positions) {
   for (const auto& [id, r] : restored_) {
     if (r.verified || same_name(r.name, meta::kApplyStatus)) continue;
@@ -228,35 +228,28 @@ Failure ClusterBackup::record_position(TableId positions) {
   }
   const auto cluster = admin::connect_cluster(tool_.connectstring);
   if (!cluster) return cluster.failure();
-  replay::StatusTable status(**cluster);
-  if (Failure f = status.create(tool_)) return f;
-  const auto earlier = status.read();
-  if (!earlier) return earlier.failure();
-  const auto inherited = inherited_positions(positions, hex((*cluster)->catalog()->cluster_id));
-  if (!inherited) return inherited.failure();
-  const std::string source = hex(reader_.about().cluster);
-  std::vector<std::string> chosen;
+  if (Failure f = replay::create_status(tool_, **cluster)) return f;
+  auto status = replay::read_status(**cluster);
+  if (!status) return status.failure();
+  follow::Target target{.options = {}, .source = reader_.about().cluster, .catalog = (*cluster)->catalog()};
+  target.status = std::move(*status);
+  if (Failure f = inherit_positions(positions, hex(target.catalog->cluster_id), &target.status)) return f;
   const bool all = !reader_.about().partial && options_.include.empty() && options_.exclude.empty() &&
                    options_.include_databases.empty() && options_.exclude_databases.empty() &&
                    !options_.exclude_missing_tables;
+  std::set<std::string> chosen;
+  follow::Pairs pairs(target);
   for (const auto& [id, r] : restored_) {
-    if (!all) chosen.push_back(reader_.tables().at(id).name);
+    const meta::Table &original = reader_.tables().at(id), *here = target.catalog->table(r.name);
+    if (!all) chosen.insert(follow::Status::stored_name(lowered(original.name)));
+    if (here == nullptr || same_name(r.name, meta::kApplyStatus)) continue;
+    pairs.erase(pairs.claim_on(*here));
+    pairs.put(id, {original.name, here->id, r.created ? original.columns.size() : 0});
   }
-  if (Failure f = status.choose(source, chosen, false)) return f;
-  return (*cluster)->run([&](client::Transaction& x) {
-    for (const replay::StatusRow& row : *inherited) {
-      if (Failure f = status.write(x, row)) return f;
-    }
-    for (const replay::StatusRow& row : *earlier) {  // a table may have had another name then
-      if (row.source != source || row.table.empty() || !restored_.contains(static_cast<TableId>(row.number))) continue;
-      if (Failure f = status.write(x, {source, row.table, 0})) return f;
-    }
-    for (const auto& [id, r] : restored_) {
-      if (Failure f = status.write(x, {source, r.name, id})) return f;
-    }
-    const Failure f = status.write(x, {source, "", epoch_, reader_.written_ms(), epoch_});
-    return f ? f : x.commit(true);
-  });
+  target.status.choose(hex(target.source), chosen);
+  target.set_next_event(reader_.last_event() == 0 ? 0 : reader_.last_event() + 1);
+  target.status.put({hex(target.source), "", epoch_, reader_.written_ms(), epoch_});
+  return replay::save_status(**cluster, target.status);
 }
 
 // Notes the long values of a row. False: another row holds one of them.

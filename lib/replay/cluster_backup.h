@@ -22,7 +22,7 @@ class ClusterBackup final : public Restoration {
   Result<std::uint64_t> newest_before(const feed::PointInTime& until);
   Failure replay_archive(const feed::PointInTime& until);
   Failure print_rows();
-  Result<std::vector<replay::StatusRow>> inherited_positions(TableId table, const std::string& own);
+  Failure inherit_positions(TableId table, const std::string& own, follow::Status* status);
   Failure record_position(TableId positions);  // the backup's ndb_apply_status, unless it has been restored; else 0
   Failure write_table(std::uint32_t id, Restored& r);
   using Holders = std::map<std::uint64_t, std::string>;  // id of a long value -> key of its row

@@ -3,6 +3,7 @@
 #include <poll.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <utility>
 
@@ -13,6 +14,43 @@ namespace ndb::apply {
 
 namespace {
 constexpr std::size_t kReadBytes = 64u << 10, kLineBytesMax = 4u << 20;
+
+// The members of rows come first.
+constexpr std::pair<Bytes, Bytes Line::*> kTexts[] = {{"operation", &Line::operation},
+                                                      {"table", &Line::table},
+                                                      {"database", &Line::database},
+                                                      {"collation", &Line::collation},
+                                                      {"cluster", &Line::cluster},
+                                                      {"change", &Line::change},
+                                                      {"origin", &Line::origin},
+                                                      {"storage", &Line::storage},
+                                                      {"action", &Line::action},
+                                                      {"file", &Line::file},
+                                                      {"logfile_group", &Line::logfile_group},
+                                                      {"previous_collation", &Line::previous_collation}};
+constexpr std::pair<Bytes, Bytes Line::*> kObjects[] = {
+    {"key", &Line::key},       {"row", &Line::row},           {"definition", &Line::definition},
+    {"former", &Line::former}, {"previous", &Line::previous}, {"newest", &Line::newest}};
+constexpr std::pair<Bytes, std::uint64_t Line::*> kNumbers[] = {{"epoch", &Line::epoch},
+                                                                {"id", &Line::id},
+                                                                {"former_id", &Line::former_id},
+                                                                {"time_ms", &Line::time_ms},
+                                                                {"durable", &Line::durable},
+                                                                {"increment", &Line::increment},
+                                                                {"offset", &Line::offset},
+                                                                {"event", &Line::event},
+                                                                {"origin_event", &Line::origin_event},
+                                                                {"newest_event", &Line::newest_event}};
+constexpr std::pair<Bytes, bool Line::*> kFlags[] = {{"applied", &Line::applied},
+                                                     {"definitions", &Line::has_events},
+                                                     {"implied", &Line::implied},
+                                                     {"truncated_later", &Line::truncated_later}};
+
+template <class Members, class Object>
+auto* member_named(Bytes name, const Members& members, Object* object) {
+  const auto found = std::ranges::find_if(members, [&](const auto& m) { return m.first == name; });
+  return found == std::end(members) ? nullptr : &(object->*found->second);
+}
 }  // namespace
 
 bool Input::ready() const {
@@ -34,13 +72,12 @@ Result<bool> Input::next(Line* line) {
   }
   const Bytes text = Bytes(buffer_).substr(at_, end + 1 - at_);
   at_ = end + 1;
-  *line = {};
-  if (!parse(text, line) || line->operation.empty())
-    return {Error::bad_message, "it is not a JSON line of ndb-changes"};
+  if (!parse(text, line)) return {Error::bad_message, "it is not a JSON line of ndb-changes"};
   return true;
 }
 
 bool Input::parse(Bytes text, Line* line) {
+  *line = {};
   scanner_.begin(text, 0);
   if (!scanner_.take('{')) return false;
   do {
@@ -48,15 +85,12 @@ bool Input::parse(Bytes text, Line* line) {
     if (!scanner_.text(&name) || !scanner_.take(':') || !member(name, line)) return false;
   } while (scanner_.peek() == ',' && scanner_.take(','));
   const auto in_range = [](std::uint64_t n) { return n > 0 && n <= UINT16_MAX; };
-  return scanner_.take('}') && scanner_.peek() == 0 && in_range(line->increment) && in_range(line->offset);
+  return scanner_.take('}') && scanner_.peek() == 0 && in_range(line->increment) && in_range(line->offset) &&
+         !line->operation.empty();
 }
 
 bool Input::member(Bytes name, Line* line) {
-  if (name == "operation") return scanner_.text(&line->operation);
-  if (name == "table") return scanner_.text(&line->table);
-  if (name == "database") return scanner_.text(&line->database);
-  if (name == "collation") return scanner_.text(&line->collation);
-  if (name == "cluster") return scanner_.text(&line->cluster);
+  if (Bytes* text = member_named(name, kTexts, line)) return scanner_.text(text);
   if ((name == "tables" || name == "follows" || name == "positions") && scanner_.take('[')) {
     std::vector<std::string>& texts = name == "tables"    ? line->tables
                                       : name == "follows" ? line->follows
@@ -71,20 +105,10 @@ bool Input::member(Bytes name, Line* line) {
   const std::size_t begin = scanner_.at();
   if (!scanner_.skip()) return false;
   const Bytes value = scanner_.since(begin);
-  if (name == "key") line->key = value;
-  if (name == "row") line->row = value;
-  if (name == "definition") line->definition = value;
-  if (name == "former") line->former = value;
-  if (name == "applied") line->applied = value == "true";
-  std::uint64_t* number = name == "epoch"       ? &line->epoch
-                          : name == "id"        ? &line->id
-                          : name == "former_id" ? &line->former_id
-                          : name == "current"   ? &line->current
-                          : name == "time_ms"   ? &line->time_ms
-                          : name == "durable"   ? &line->durable
-                          : name == "increment" ? &line->increment
-                          : name == "offset"    ? &line->offset
-                                                : nullptr;
+  if (Bytes* object = member_named(name, kObjects, line)) return *object = value, true;
+  std::uint64_t* number = member_named(name, kNumbers, line);
+  if (number == nullptr) number = member_named(name, meta::kDiskSizes, &line->sizes);
+  if (bool* flag = number == nullptr ? member_named(name, kFlags, line) : nullptr) *flag = value == "true";
   std::int64_t n = 0;
   if (number == nullptr) return true;
   if (!parse_number(value, &n) || n < 0) return false;

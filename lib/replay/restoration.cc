@@ -82,6 +82,9 @@ Failure Restoration::create_tables(std::map<std::uint32_t, meta::Table> definiti
   if (!cluster) return cluster.failure();
   const auto catalog = (*cluster)->catalog();
   restart_ = client::last_restart(*catalog);
+  for (auto& [id, r] : restored_) {
+    if (catalog->feature_level < meta::kLevelWithJournal) r.provenance = {};
+  }
   if (Failure f = name_tables(*catalog, &definitions)) return f;
   std::uint64_t bytes = 0;
   std::deque<std::uint32_t> missing;
@@ -114,7 +117,7 @@ Failure Restoration::create_tables(std::map<std::uint32_t, meta::Table> definiti
 // NDB accepts some foreign keys that this cluster refuses. A table of its backup is created without those.
 Failure Restoration::create_table(meta::Table t, bool derived, Restored* r) {
   while (true) {
-    const auto made = admin::create_table(tool_, t, true);
+    const auto made = admin::create_table(tool_, t, true, r->provenance);
     if (made) return r->created = tool_.last_reply().value("changed") == "1", Failure{};
     const std::string why = made.failure().sentence();
     const auto key = std::ranges::find_if(t.foreign, [&](const meta::ForeignKey& k) {

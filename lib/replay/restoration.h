@@ -50,6 +50,7 @@ struct Restored {  // a table
   std::uint64_t rows = 0, written = 0, there = 0, rejected = 0;
   std::uint64_t bytes = 0;  // of its rows; known in a dry run
   bool created = false, verified = false;
+  meta::Provenance provenance;
   std::vector<std::uint64_t> checksums;  // of each row that was sent
 };
 

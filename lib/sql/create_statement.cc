@@ -1,6 +1,8 @@
 // Prints a table as the statement that creates it again.
 #include "base/text.h"
 #include "meta/databases.h"
+#include "meta/names.h"
+#include "sql/alter_statements.h"
 #include "sql/clauses.h"
 #include "sql/definition.h"
 #include "sql/table_options.h"
@@ -45,6 +47,17 @@ std::string indexes_text(const meta::Table& t) {
   return out;
 }
 
+std::string foreign_key_text(const meta::Table& t, const meta::ForeignKey& k, const std::string& parent) {
+  return fmt::format("CONSTRAINT {} FOREIGN KEY {} REFERENCES {} {} ON DELETE {} ON UPDATE {}", quoted(k.name),
+                     name_list(t.names(k.columns)), parent, name_list(k.parent_columns),
+                     meta::kActions[static_cast<int>(k.on_delete)], meta::kActions[static_cast<int>(k.on_update)]);
+}
+
+std::string check_text(const meta::Check& c) {
+  const bool comment = c.expression.find("--") != std::string::npos;
+  return fmt::format("CONSTRAINT {} CHECK ({}{})", quoted(c.name), c.expression, comment ? "\n" : "");
+}
+
 std::string options_text(const meta::Table& t, meta::Collation inherited) {
   std::string out;
   if (!t.tablespace.empty()) out += " TABLESPACE " + quoted(t.tablespace);
@@ -66,7 +79,93 @@ std::string options_text(const meta::Table& t, meta::Collation inherited) {
   return t.distribution_key.empty() ? out : out + " PARTITION BY KEY " + name_list(t.names(t.distribution_key));
 }
 
+// Its indexes and constraints, each with the clause that drops it.
+std::vector<std::pair<std::string, std::string>> additions(const meta::Table& t) {
+  std::vector<std::pair<std::string, std::string>> all;
+  for (const meta::UniqueIndex& u : t.unique)
+    all.emplace_back("UNIQUE " + quoted(u.name) + " " + index_columns(t, parts_of(u)), "INDEX " + quoted(u.name));
+  for (const meta::OrderedIndex& i : t.ordered)
+    all.emplace_back("INDEX " + quoted(i.name) + " " + index_columns(t, i), "INDEX " + quoted(i.name));
+  for (const meta::ForeignKey& k : t.foreign)
+    all.emplace_back(foreign_key_text(t, k, quoted(k.parent)), "CONSTRAINT " + quoted(k.name));
+  for (const meta::Check& c : t.checks) all.emplace_back(check_text(c), "CONSTRAINT " + quoted(c.name));
+  return all;
+}
+
+std::string statement_name(const meta::Table& t) {
+  return (t.database.empty() ? "" : quoted(t.database) + ".") + quoted(std::string(own_name(t)));
+}
+
+// Gives the columns of `t` the names that they have in `to`.
+void rename_columns(const meta::TableState& from, const meta::TableState& to, meta::Table* t,
+                    std::vector<std::string>* clauses) {
+  const auto rename = [&](meta::Column& c, const std::string& name) {
+    if (c.name != name) clauses->push_back("RENAME COLUMN " + quoted(c.name) + " TO " + quoted(name));
+    c.name = name;
+  };
+  for (std::size_t i = 0; i < to->columns.size(); i++) {
+    const int own = from.column(to.identity.columns[i]), holder = t->column(to->columns[i].name);
+    if (holder >= 0 && holder != own) rename(t->columns[std::size_t(holder)], fmt::format("renamed_{}", holder));
+    if (own >= 0) rename(t->columns[std::size_t(own)], to->columns[i].name);
+  }
+}
+
+std::string changed_options(const meta::Table& t, const meta::Table& to) {
+  std::string out;
+  if (t.tablespace != to.tablespace && !to.tablespace.empty()) out += " TABLESPACE " + quoted(to.tablespace);
+  if (t.on_disk != to.on_disk) out += to.on_disk ? " STORAGE DISK" : " STORAGE MEMORY";
+  if (t.collation != to.collation)
+    out += to.collation == meta::Collation::none ? " DEFAULT CHARSET=NONE"
+                                                 : fmt::format(" COLLATE={}", name_of(to.collation));
+  if (t.comment != to.comment) out += " COMMENT=" + literal(to.comment);
+  if (t.balance != to.balance)
+    out += fmt::format(" PARTITION_BALANCE={}", meta::kBalances[static_cast<int>(to.balance)]);
+  if (t.fully_replicated != to.fully_replicated) out += fmt::format(" FULLY_REPLICATED={:d}", to.fully_replicated);
+  if (t.names(t.distribution_key) == to.names(to.distribution_key)) return out;
+  return out + " PARTITION BY KEY " +
+         name_list(to.names(to.distribution_key.empty() ? to.primary_key : to.distribution_key));
+}
+
 }  // namespace
+
+std::string alter_statements(const meta::TableState& from, const meta::TableState& to) {
+  if (!to) return "DROP TABLE " + statement_name(*from.table) + ";";
+  std::vector<std::string> renames, clauses, together;
+  meta::Table t = *from.table;
+  rename_columns(from, to, &t, &renames);
+  const auto old = additions(t), wanted = additions(*to.table);
+  for (auto i = old.rbegin(); i != old.rend(); ++i) {
+    if (std::ranges::count(wanted, *i) == 0) clauses.push_back("DROP " + i->second);
+  }
+  clauses.insert(clauses.end(), renames.begin(), renames.end());
+  for (std::size_t i = 0; i < to->columns.size(); i++) {
+    const meta::Column& c = to->columns[i];
+    const int own = from.column(to.identity.columns[i]);
+    if (own < 0 && !c.hidden) clauses.push_back("ADD COLUMN " + column_text(t, c));
+    if (own >= 0 && column_text(t, c) != column_text(t, t.columns[std::size_t(own)]))
+      together.push_back("MODIFY " + column_text(t, c));
+  }
+  if (t.names(t.primary_key) != to->names(to->primary_key)) {
+    if (t.hidden_key() < 0) together.emplace_back("DROP PRIMARY KEY");
+    if (to->hidden_key() < 0) together.push_back("ADD PRIMARY KEY " + name_list(to->names(to->primary_key)));
+  }
+  for (std::size_t i = 0; i < t.columns.size(); i++) {
+    if (to.column(from.identity.columns[i]) < 0 && !t.columns[i].hidden)
+      together.push_back("DROP COLUMN " + quoted(t.columns[i].name));
+  }
+  if (!together.empty()) clauses.push_back(fmt::format("{}", fmt::join(together, ", ")));
+  if (const std::string options = changed_options(t, *to.table); !options.empty()) clauses.push_back(options.substr(1));
+  for (const auto& addition : wanted) {
+    if (std::ranges::count(old, addition) == 0) clauses.push_back("ADD " + addition.first);
+  }
+  if (!same_place(t, *to.table))
+    clauses.push_back("RENAME TO " + (to->database.empty() && !t.database.empty() ? "main." : std::string()) +
+                      statement_name(*to.table));
+  std::string all;
+  for (const std::string& clause : clauses)
+    all += fmt::format("{}ALTER TABLE {} {};", all.empty() ? "" : " ", statement_name(t), clause);
+  return all;
+}
 
 meta::OrderedIndex parts_of(const meta::UniqueIndex& unique) {
   meta::OrderedIndex index{unique.name, {}};
@@ -104,15 +203,8 @@ std::string create_statement(const meta::Table& t, const meta::Catalog* catalog,
     if (!c.hidden) columns += (columns.empty() ? "" : ", ") + column_text(t, c);
   }
   std::string out = "CREATE TABLE " + written(t.name, current) + " (" + columns + indexes_text(t);
-  for (const meta::ForeignKey& k : t.foreign) {
-    out += fmt::format(", CONSTRAINT {} FOREIGN KEY {} REFERENCES {} {} ON DELETE {} ON UPDATE {}", quoted(k.name),
-                       name_list(t.names(k.columns)), written(k.parent, near), name_list(k.parent_columns),
-                       meta::kActions[static_cast<int>(k.on_delete)], meta::kActions[static_cast<int>(k.on_update)]);
-  }
-  for (const meta::Check& c : t.checks) {
-    const bool comment = c.expression.find("--") != std::string::npos;
-    out += fmt::format(", CONSTRAINT {} CHECK ({}{})", quoted(c.name), c.expression, comment ? "\n" : "");
-  }
+  for (const meta::ForeignKey& k : t.foreign) out += ", " + foreign_key_text(t, k, written(k.parent, near));
+  for (const meta::Check& c : t.checks) out += ", " + check_text(c);
   const meta::Database* home = catalog == nullptr ? nullptr : catalog->databases.find(t.database);
   return out + ")" + options_text(t, home == nullptr ? meta::Collation::none : home->collation);
 }

@@ -169,7 +169,7 @@ load pipeline
   [ "$(ndb-sql -c "$TARGET" --format=tsv -e 'SELECT b + c * 100 FROM m' | tail -n 1)" = 3020 ]
 }
 
-@test "a second cluster that was down follows swaps of rebuilt tables, and refuses swapped columns" {
+@test "a second cluster that was down follows swaps of rebuilt tables and of columns" {
   load_rows 10
   ndb-sql -e 'CREATE TABLE x (id INT PRIMARY KEY, v INT, w INT); INSERT INTO x VALUES (1, 5, 6)'
   copy
@@ -181,8 +181,8 @@ load pipeline
   ndb-changes | ndb-apply -c "$TARGET"
   equal u old
   ndb-sql -e 'ALTER TABLE x RENAME v TO z; ALTER TABLE x RENAME w TO v; ALTER TABLE x RENAME z TO w'
-  run copy
-  [[ $status -ne 0 && $output == *"another order"* ]]
+  copy
+  equal x
 }
 
 @test "a reader that was blocked during several alterations loses no column" {
@@ -213,7 +213,7 @@ load pipeline
   equal t
 }
 
-@test "the second cluster follows AUTO_INCREMENT and names in another case, and refuses a chain of renames" {
+@test "the second cluster follows AUTO_INCREMENT and names in another case, and a chain of renames" {
   ndb-sql -e 'CREATE TABLE x (id INT PRIMARY KEY, a INT, b INT); INSERT INTO x VALUES (1, 5, 6)' \
     -e 'CREATE TABLE y (format_version INT PRIMARY KEY); INSERT INTO y VALUES (1)'
   copy
@@ -222,8 +222,8 @@ load pipeline
   copy
   equal x Y
   ndb-sql -e 'ALTER TABLE x RENAME b TO c; ALTER TABLE x RENAME a TO b'
-  run copy
-  [[ $status -ne 0 && $output == *'another order'* ]]
+  copy
+  equal x
 }
 
 @test "a feed of chosen tables ends when a table that it has left out takes a chosen name" {
@@ -442,7 +442,7 @@ crash_target() {
   done
 }
 
-@test "a table that the source's own ndb-apply has set aside stays until it is dropped" {
+@test "a table that release 1.0.1 has set aside in the source stays until it is dropped" {
   ndb-sql -e 'CREATE TABLE o (id INT PRIMARY KEY); INSERT INTO o VALUES (1)'
   copy
   ndb-sql -e 'INSERT INTO o VALUES (2); ALTER TABLE o RENAME TO ndb_replaced_1'
@@ -452,12 +452,12 @@ crash_target() {
   until_true equal kept
   tables() { [ "$(ndb-sql -c "$TARGET" -e 'SHOW TABLES' | grep -c -E "$2")" = "$1" ]; }
   ndb-sql -e 'ALTER TABLE kept RENAME TO ndb_replaced_2'
-  until_true tables 1 ndb_retired
+  until_true tables 1 ndb_replaced_2
   ndb-sql -e 'DROP TABLE ndb_replaced_2'
   until_true tables 0 'ndb_re|kept'
   end_ours KILL "$DIR/there.started"
   ndb-sql -e 'CREATE TABLE ndb_replaced_3 (id INT PRIMARY KEY); INSERT INTO ndb_replaced_3 VALUES (1)'
-  copy --conflicts=last-epoch-wins # the other direction would bring it back, under a longer name each time
+  copy --conflicts=last-epoch-wins # the other direction would bring it back
   tables 0 ndb_re
 }
 

@@ -53,6 +53,7 @@ setup_table() {
   ndb-sql -c "$TARGET" --format=csv -e "SELECT * FROM ndb_apply_status" >"$DIR/status.csv"
   copy
   # As if that run had ended before it recorded the new table.
+  ndb-sql -c "$TARGET" -e 'DELETE FROM ndb_apply_status'
   ndb-import -c "$TARGET" --table=ndb_apply_status --replace --quiet "$DIR/status.csv"
   ndb-sql -e 'ALTER TABLE r RENAME COLUMN y TO z'
   copy
@@ -114,11 +115,9 @@ setup_table() {
     ndb-sql -e "ALTER TABLE $table RENAME COLUMN a TO b; INSERT INTO $table VALUES (2, 2)"
     copy
     ndb-sql -e "ALTER TABLE $table ADD email $type; INSERT INTO $table VALUES (3, 3, 3)"
-    run copy
-    [[ $status -eq 1 && $output == *"its own column 'site' where the source has added 'email'"* ]]
+    copy
     [ "$(ndb-sql -c "$TARGET" --format=csv -e "SELECT min(site) FROM $table" | tail -n 1)" = $'dr\r' ]
     ndb-sql -c "$TARGET" -e "ALTER TABLE $table DROP COLUMN site"
-    copy
     equal "$table"
   done
 }
@@ -140,9 +139,10 @@ setup_table() {
   setup_table
   ndb-sql -c "$TARGET" -e "ALTER TABLE r ADD site VARCHAR(9) DEFAULT 'dr'"
   ndb-sql -e 'ALTER TABLE r MODIFY x BIGINT'
-  run copy
-  [[ $status -eq 1 && $output == *"its own column 'site'"* ]]
+  copy
+  ndb-sql -c "$TARGET" --format=tsv -e 'SHOW CREATE TABLE r' | grep -i 'bigint.*site'
   ndb-sql -c "$TARGET" -e 'ALTER TABLE r DROP COLUMN site'
+  ndb-sql -e 'INSERT INTO r VALUES (3, 3, 3)'
   copy
   equal r
 }

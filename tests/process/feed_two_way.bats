@@ -116,16 +116,16 @@ END
   [[ $(m) == 'id,x,q 1,10,100 2,20,200' && $(m "$TARGET") == "$(m)" ]]
 }
 
-@test "a table that one cluster has renamed stops both directions until the other has, too" {
+@test "a table that one cluster has renamed keeps its rows together until the other has, too" {
   ndb-sql -e 'CREATE TABLE r (id INT PRIMARY KEY); INSERT INTO r VALUES (1)'
   there
   back
   ndb-sql --durable -e 'ALTER TABLE r RENAME TO m; INSERT INTO m VALUES (2)'
   in_target 'INSERT INTO r VALUES (3)'
   run there
-  [[ $output == *"has renamed table 'r' to 'm'"* ]]
+  [[ $output == *"source's table 'm' go into 'r'"* ]]
   run back
-  [[ $output == *"'r' was dropped or renamed here"* ]]
+  [[ $output == *"source's table 'r' go into 'm'"* ]]
   in_target 'ALTER TABLE r RENAME TO m'
   there
   back
@@ -148,7 +148,7 @@ END
   swap='DROP TABLE m; ALTER TABLE fresh RENAME TO m'
   ndb-sql --durable -e "$swap; INSERT INTO m VALUES (3)"
   run there
-  [[ $output == *"has renamed table 'fresh' to 'm'"* ]]
+  [[ $output == *"source's table 'm' go into 'fresh'"* && $(m "$TARGET") == 'id 1' ]]
   in_target "$swap"
   there
   back
@@ -163,7 +163,7 @@ END
   for id in 1 2 3 4; do
     ndb-sql --durable -e "$exchange; INSERT INTO m VALUES ($id)"
     run there
-    [[ $output == *'has renamed table'* ]]
+    [[ $output == *"source's table 'm' go into 'o'"* ]]
     in_target "$exchange"
     there
     back

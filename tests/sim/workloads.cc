@@ -12,6 +12,8 @@ Verdict run_ddl(std::uint64_t seed);
 Verdict run_drain(std::uint64_t seed);
 Verdict run_backup(std::uint64_t seed);
 Verdict run_second_cluster(std::uint64_t seed);
+Verdict run_follow(std::uint64_t seed);
+Verdict run_two_way(std::uint64_t seed);
 Verdict run_unique(std::uint64_t seed);
 Verdict run_index(std::uint64_t seed);
 Verdict run_scan(std::uint64_t seed);
@@ -30,6 +32,8 @@ const std::vector<Workload>& workloads() {
       {"drain", "rows stay whole while tables are taken off node groups, too (I8)", run_drain},
       {"backup", "a backup holds exactly the transactions up to its epoch, whatever fails and moves (I10)", run_backup},
       {"second_cluster", "the change feed has every change once, whatever fails and moves (I10)", run_second_cluster},
+      {"follow", "a second cluster ends with the definitions and rows of the first (I10)", run_follow},
+      {"two_way", "two clusters that write to each other end with the same definitions and rows (I10)", run_two_way},
       {"unique", "no two rows share a unique value, and every index row stands for a row", run_unique},
       {"index", "ordered indexes give every row once, in order, while they come and go (I9)", run_index},
       {"scan", "a scan shows each fragment as of one moment, and never misses or repeats a row", run_scan},

@@ -1,0 +1,155 @@
+#include "follow/merge.h"
+
+#include <algorithm>
+
+#include "base/text.h"
+#include "meta/apply_rules.h"
+
+namespace ndb::follow {
+
+namespace {
+
+std::uint64_t identity_at(const TableState& t, int column) {
+  return t.identity.columns[static_cast<std::size_t>(column)];
+}
+
+const meta::Column* column_of(const TableState& t, std::uint64_t identity) {
+  const int i = t.column(identity);
+  return i < 0 ? nullptr : &t->columns[static_cast<std::size_t>(i)];
+}
+
+bool same_attributes(meta::Column a, const meta::Column& b) {
+  a.name = b.name;
+  a.old_rows = b.old_rows;
+  return a == b;
+}
+
+// The definition with the columns of `to`, and without the indexes and constraints that need other ones.
+meta::Table renumbered(const TableState& from, const TableState& to) {
+  meta::Table t = from ? meta::rules::as_defined(*from.table) : meta::Table();
+  const auto lost = [&](std::uint16_t& column) {
+    const int place = column < from->columns.size() ? to.column(from.identity.columns[column]) : -1;
+    column = static_cast<std::uint16_t>(place);
+    return place < 0;
+  };
+  const auto keep = [](auto& items, auto is_lost) {
+    for (auto i = items.begin(); i != items.end();) i = is_lost(*i) ? items.erase(i) : i + 1;
+  };
+  const auto any_lost = [&](auto& item) { return std::ranges::any_of(item.columns, lost); };
+  keep(t.primary_key, lost);
+  keep(t.distribution_key, lost);
+  keep(t.unique, any_lost);
+  keep(t.foreign, any_lost);
+  keep(t.ordered, [&](meta::OrderedIndex& i) {
+    return std::ranges::any_of(i.parts, [&](meta::OrderedIndex::Part& p) { return lost(p.column); });
+  });
+  keep(t.checks, [&](meta::Check& c) {  // its expression names the columns
+    const auto used = c.columns;
+    return any_lost(c) || from->names(used) != to->names(c.columns);
+  });
+  for (meta::ForeignKey& key : t.foreign) key.unchecked = false;
+  t.columns = to->columns;
+  return t;
+}
+
+template <class Item>
+void merge_list(std::vector<Item>* here, const std::vector<Item>& before, const std::vector<Item>& after) {
+  if (*here == before) return void(*here = after);
+  const auto remove = [&](const Item& x) { std::erase_if(*here, [&](auto& y) { return same_name(x.name, y.name); }); };
+  for (const Item& x : before) {
+    if (std::ranges::none_of(after, [&](auto& y) { return x.name == y.name; })) remove(x);
+  }
+  for (const Item& x : after) {
+    if (std::ranges::count(before, x) + std::ranges::count(*here, x) != 0) continue;
+    remove(x);
+    here->push_back(x);
+  }
+}
+
+TableState merged_columns(const TableState& here, const TableState& before, const TableState& after) {
+  meta::Table t;
+  std::vector<std::uint64_t> identities;
+  for (const bool own : {false, true}) {
+    for (const std::uint64_t id : (own ? here : after).identity.columns) {
+      const meta::Column *h = column_of(here, id), *b = column_of(before, id), *a = column_of(after, id);
+      if ((b != nullptr && (h == nullptr || a == nullptr)) || (own && a != nullptr)) continue;
+      meta::Column c = a == nullptr || (b != nullptr && same_attributes(*a, *b)) ? *h : *a;
+      c.name = a == nullptr || (b != nullptr && a->name == b->name) ? h->name : a->name;
+      while (t.column(c.name) >= 0) c.name += "_2";
+      t.columns.push_back(std::move(c));
+      identities.push_back(id);
+    }
+  }
+  return with_identities(t, std::move(identities));
+}
+
+}  // namespace
+
+TableState by_names(const meta::Table& t) { return {meta::Definition(t), identity_by_names(t)}; }
+
+TableState with_identities(const meta::Table& t, std::vector<std::uint64_t> columns) {
+  return {meta::Definition(t), {1, std::move(columns)}};
+}
+
+TableState aligned(const TableState& other, const TableState& other_base, const TableState& here,
+                   const TableState& base) {
+  TableState result = other;
+  for (std::size_t i = 0; other && i < other->columns.size(); i++) {
+    std::uint64_t& id = result.identity.columns[i];
+    if (const meta::Column* old = column_of(other_base, id)) {
+      if (const int same = base->column(old->name); same >= 0) id = identity_at(base, same);
+    } else if (const int same = here->column(other->columns[i].name); same >= 0 && here.column(id) < 0) {
+      const std::uint64_t own = identity_at(here, same);
+      if (base.column(own) < 0 && other.column(own) < 0) id = own;
+    }
+  }
+  return result;
+}
+
+TableState merged(const TableState& here, const TableState& before, const TableState& after) {
+  const TableState columns = merged_columns(here, before, after);
+  meta::Table t = renumbered(here, columns);
+  const meta::Table b = renumbered(before, columns), a = renumbered(after, columns);
+  const auto take = [&](auto... members) {
+    ((a.*members != b.*members ? void(t.*members = a.*members) : void()), ...);
+  };
+  using T = meta::Table;
+  take(&T::primary_key, &T::distribution_key, &T::balance, &T::fully_replicated, &T::comment, &T::server_image,
+       &T::server_rule, &T::first_number, &T::collation, &T::on_disk, &T::tablespace);
+  if (!same_place(a, b)) take_name(&t, a);
+  merge_list(&t.unique, b.unique, a.unique);
+  merge_list(&t.ordered, b.ordered, a.ordered);
+  merge_list(&t.foreign, b.foreign, a.foreign);
+  merge_list(&t.checks, b.checks, a.checks);
+  return {meta::Definition(std::move(t)), columns.identity};
+}
+
+bool same_content(const TableState& a, const TableState& b) {
+  const auto in_both = [&](std::uint64_t id) {
+    const meta::Column *x = column_of(a, id), *y = column_of(b, id);
+    return y != nullptr && x->name == y->name && same_attributes(*x, *y);
+  };
+  const auto content = [&](const TableState& state) {
+    meta::Table t = renumbered(state, b);
+    const auto sort = [](auto&... lists) { (std::ranges::sort(lists, {}, [](auto& x) { return x.name; }), ...); };
+    sort(t.unique, t.ordered, t.foreign, t.checks);
+    t.first_number = 0;
+    t.server_image = t.server_rule = t.tablespace = "";
+    return t;
+  };
+  return a->columns.size() == b->columns.size() && std::ranges::all_of(a.identity.columns, in_both) &&
+         content(a) == content(b);
+}
+
+bool begins_with_names(const meta::Table& t, const meta::Table& other) {
+  return t.columns.size() >= other.columns.size() && t.primary_key == other.primary_key &&
+         std::equal(other.columns.begin(), other.columns.end(), t.columns.begin(),
+                    [](const meta::Column& a, const meta::Column& b) { return same_name(a.name, b.name); });
+}
+
+bool begins_with_types(const meta::Table& t, const meta::Table& other) {
+  return t.columns.size() >= other.columns.size() && t.primary_key == other.primary_key &&
+         std::equal(other.columns.begin(), other.columns.end(), t.columns.begin(), meta::same_type);
+}
+
+}  // namespace ndb::follow

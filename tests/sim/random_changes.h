@@ -1,0 +1,39 @@
+// Somebody who changes the definitions and the rows of whatever tables a cluster has.
+#pragma once
+#include "pipe.h"
+
+namespace ndb::simtest {
+
+class RandomChanges : public sim::Actor {
+ public:
+  // With a `suffix`, another cluster does the same, and the two write to each other. The names of this one's tables end
+  // with it, and it alters the others with the chance `rivalry`.
+  RandomChanges(ClusterRun& run, std::string suffix, double rivalry)
+      : run_(run), prng_(run.prng.next()), suffix_(std::move(suffix)), rivalry_(rivalry) {}
+
+  void alter_now_and_then();  // until it is quiet
+  bool busy() const { return alters_ || writes_; }
+  std::uint64_t accepted() const { return accepted_; }
+
+  void answered(Time, const client::RequestResult& r, client::ClientMachine& m) override;
+  Time act(Time now, client::ClientMachine& m) override;
+  void lost() override {}
+
+ private:
+  const meta::Table* some_table(const meta::Catalog& c);
+  meta::Column some_column();
+  void name(meta::Table* t);
+  follow::Order draw();
+  follow::Order draw_alteration(const meta::Table& t);
+  follow::Order draw_redefinition(const meta::Table& t);
+
+  ClusterRun& run_;
+  Prng prng_;
+  const std::string suffix_;
+  const double rivalry_;
+  bool alters_ = false, writes_ = false;
+  Time next_write_ = 0;
+  std::uint64_t accepted_ = 0;
+};
+
+}  // namespace ndb::simtest
