@@ -13,12 +13,13 @@ seq -f '%g,new' 50000 | ndb-import -c "$first" --table=orders --quiet
 step "2. A backup gives the second cluster its start; the changes after the backup's epoch follow."
 run ndb-mgm backup start -c "$first" --wait
 epoch=$(ndb-mgm backup fetch -c "$first" --to=- | ndb-restore -c "$second" --restore-epoch --format=json - | jq .epoch)
-echo "\$ ndb-changes -c $first --from=$epoch --follow | ndb-apply -c $second &"
-ndb-apply -c "$second" < <(echo "$BASHPID" >first/changes.pid && exec ndb-changes -c "$first" --from="$epoch" --follow) &
+echo "\$ ndb-changes -c $first --from=$epoch --follow --definitions | ndb-apply -c $second &"
+ndb-apply -c "$second" < <(echo "$BASHPID" >first/changes.pid && exec ndb-changes -c "$first" --from="$epoch" --follow --definitions) &
 apply=$!
 
-step "3. Work goes on, while a data node dies."
+step "3. Work goes on and the table changes, while a data node dies."
 run ndb-sql -c "$first" -e "UPDATE orders SET state = 'paid' WHERE id % 10 = 0"
+run ndb-sql -c "$first" -e "ALTER TABLE orders RENAME COLUMN state TO payment; ALTER TABLE orders ADD state INT DEFAULT 1"
 kill_servers first/ndb_1.pid
 run ndb-sql -c "$first" -e "DELETE FROM orders WHERE id % 7 = 0"
 dump "$first" >expected.csv
