@@ -44,10 +44,11 @@ class Contents : public sim::Actor {
       for (Reader r(rows); r.left() > 0;) {
         const Bytes image = r.bytes32();
         std::string line = t.name;
-        for (std::uint16_t i = 0; i < t.columns.size(); i++) {
-          std::string value;
-          if (!shape.get(image, i).is_null()) store::value_to_text(t.columns[i], shape.get(image, i), &value);
-          line += fmt::format(" {}={}", t.columns[i].name, value);
+        std::uint16_t i = 0;
+        for (const meta::Column& c : t.columns) {
+          std::string text;
+          if (const store::Value v = shape.get(image, i++); !v.is_null()) store::value_to_text(c, v, &text);
+          line += fmt::format(" {}={}", c.name, text);
         }
         lines.insert(line);
       }
