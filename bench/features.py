@@ -120,12 +120,20 @@ def feeds(source, target):
         time.sleep(0.2)
         return max((1000 * s["lag_seconds"] for s in target.answer("ndb-apply", "--status")["sources"]), default=0)
 
-    with epochs() as lines, repeating(lambda: age_ms(lines.readline())) as ages:
-        rate = updates(source, 1_000_000, "--rate=200000")["ops_per_second"]
+    def full_speed():
+        return updates(source, 1_000_000)["ops_per_second"]
+
+    alone, followed, ages = [], [], []
+    for _ in range(TURNS + 2):
+        alone.append(full_speed())
+        with epochs() as lines, repeating(lambda: age_ms(lines.readline())) as seen:
+            followed.append(full_speed())
+        ages += seen
+    rate = statistics.median(followed)
     with follower(source, f"{PROGRAMS}/ndb-apply", "-c", target.connectstring), repeating(applied_ms_ago) as lags:
         updates(source, 250_000, "--rate=50000")
     return {"feed_changes_per_second": rate, "feed_lag_ms": max(ages), "apply_lag_ms": statistics.median(lags),
-            "feed_writer_ratio": ratio(lambda: updates(source, 1_000_000)["ops_per_second"], epochs)}
+            "feed_writer_ratio": rate / statistics.median(alone)}
 
 
 def backup():
