@@ -132,8 +132,8 @@ inline constexpr std::uint8_t kFillHolds = 16;   // prepared transactions follow
 inline constexpr std::uint8_t kFillWanted = 32;  // rows without ranges: those whose keys came with fill_ack
 // In the `bytes` of a row in a range: it is on disk, and in place of its image come its XXH3 (u64) and its key.
 inline constexpr std::uint32_t kFillDigest = 1u << 31;
-// In the `rows` of a range: in place of the rows comes the sum of their hashes (u64). If the joining replica has another
-// one, it puts kFillWantsRange and the range's first and last hash among the keys of its next fill_ack.
+// In the `rows` of a range: in place of the rows comes the sum of their hashes (u64). A joining replica with another
+// sum puts kFillWantsRange and the range's first and last hash among the keys of its next fill_ack.
 inline constexpr std::uint32_t kFillRangeSum = 1u << 31;
 inline constexpr std::uint16_t kFillWantsRange = UINT16_MAX;
 
