@@ -18,7 +18,7 @@ struct DataDirectoryOptions {
   std::string directory;                 // made with the first file
   std::shared_ptr<const FileKey> key{};  // null: the files are not encrypted
   std::size_t read_threads = 32;         // at most, without io_uring
-  std::function<void()> wake{};  // called on any thread when requests have ended, until the object is destroyed
+  std::function<void()> wake{};          // called on any thread when requests have ended, until the object is destroyed
   // Reads through io_uring do not call `wake`. The first one passes a descriptor to this function instead, which gets
   // input whenever one ends. Empty: reads take threads.
   std::function<void(int fd)> watch_ring{};

@@ -16,7 +16,7 @@ class ReadRing {
   ReadRing(const ReadRing&) = delete;
   ReadRing& operator=(const ReadRing&) = delete;
 
-  int fd() const;  // gets input when a read ends
+  int fd() const;                                                                       // gets input when a read ends
   bool read(int fd, char* to, std::size_t bytes, std::uint64_t offset, void* request);  // false: it is full
   void submit();
   void* take(int* result);  // null: none has ended. The result is that of pread(), or -errno.

@@ -257,7 +257,7 @@ TEST_CASE("a lost data file is noticed, however long the recovery takes to reach
   sim::MemoryDataFiles files;
   ValueLog log;
   log.attach(files, {.segment_bytes = 2048});
-  const FileSpec file{1, 1, 64 * 2048};
+  const FileSpec file{1, 1, std::uint64_t{64} * 2048};
   log.set_files({&file, 1});
   log.submit(kSecond);
   while (files.pending() != 0) files.complete_one(prng);
