@@ -5,7 +5,7 @@
 namespace ndb::follow {
 
 namespace {
-constexpr Time kLookAgain = 20 * kMillisecond, kCatalogPatience = 500 * kMillisecond;
+constexpr Time kLookAgain = 20 * kMillisecond, kCatalogPatience = 500 * kMillisecond, kOvertakenPatience = 3 * kSecond;
 }  // namespace
 
 Applier::Applier(Options options, Source source) : source_(std::move(source)), target_{options, source_.cluster} {}
@@ -224,7 +224,9 @@ void Applier::give(Order order) {
 
 void Applier::order_done(Time now, const Result<Version>& outcome) {
   const Error error = outcome.error();
-  const bool passes = error == Error::version_moved || is_temporary(error);
+  // A server looks a table up before it compares versions, and the table may just have been renamed or dropped.
+  const bool overtaken = error == Error::no_such_table && now - std::min(trouble_since_, now) < kOvertakenPatience;
+  const bool passes = error == Error::version_moved || is_temporary(error) || overtaken;
   if (error == Error::schema_busy || (passes && has_patience(now)))
     return refresh(1, now + (error == Error::version_moved ? 0 : 10 * kLookAgain));
   trouble_since_ = kNever;

@@ -232,6 +232,17 @@ Result<Order> Definitions::settle(const feed::Event& e, const History& h, const 
   }
   TableState wanted;
   if (newest) wanted = target_.yields() ? merged(here, base, newest) : merged(newest, base, here);
+  if (newest && here->name != newest->name) {  // one cluster has to rename it, and may have another table of that name
+    const meta::Table* holder = target_.catalog->table(wanted->name);
+    const bool taken_there = std::ranges::any_of(tables_, [&](const auto& other) {
+      const TableState& t = other.second.newest;
+      return t && t->id != newest->id && same_name(t->name, wanted->name);
+    });
+    if (taken_there || (holder != nullptr && holder->id != here->id)) {
+      const std::string suffix = "_" + hex(std::min(here.identity.table, newest.identity.table)).substr(12);
+      wanted.table = meta::Definition(with_suffix(*wanted.table, suffix));
+    }
+  }
   return conflict({here, newest, wanted}, fmt::format("both clusters have changed table '{}'", here->name));
 }
 
