@@ -336,6 +336,10 @@ Order Definitions::finish(const feed::Event& e, const History& h, Pair* pair) {
   if (Order order = two_way && revises_ && here.revision < revision ? once(revision_order(here, revision)) : Order{})
     return order;
   const std::uint64_t identity = hash_of(e.after.identity);
+  // A statement that resolves a conflict draws an identity of its own for each column that it adds.
+  if (!h.events.empty() && h.own_change(pair->agreed) == nullptr && here.columns.size() == after.columns.size() &&
+      h.present().identity.columns != e.after.identity.columns)
+    pair->identity = 0;
   if (!exact_ || is_echo(e) || !target_.has_identities() || !target_.yields() || pair->identity == identity ||
       pair->settled != 0 || pair->local != here.id || !begins_with_names(here, after))
     return {};
