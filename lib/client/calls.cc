@@ -21,7 +21,7 @@ void Calls::flush(Time now, env::Outbox& out) {
     const meta::Node* node = context_.catalog ? context_.catalog->node(o.call.node) : nullptr;
     const bool down = node == nullptr || node->state == meta::NodeState::down;
     if (down || now - o.began > limits::kClientPatience) context_.late = true;
-    if (down || now - o.began > o.call.patience) {
+    if (down || now - o.began > (o.call.patience != 0 ? o.call.patience : limits::kClientPatience)) {
       give_up(o);
     } else if (const Peer* p = o.sent ? nullptr : links_.up(o.call.node, now, out)) {
       Writer& w = out.link(p->link);
@@ -32,6 +32,8 @@ void Calls::flush(Time now, env::Outbox& out) {
       o.sent = true;
     }
   }
+  std::erase_if(calls_,
+                [](const auto& c) { return c.second.call.patience == 0 && (c.second.sent || c.second.answer); });
 }
 
 void Calls::on_reply(Bytes body) {

@@ -17,7 +17,7 @@ struct Call {
   WorkerId worker = 0;
   wire::Type type = wire::Type::feed_state;
   std::string body;
-  Time patience = 5 * kSecond;
+  Time patience = 5 * kSecond;  // 0: nobody waits for its answer; it ends when it is sent or given up
 };
 
 class Calls {

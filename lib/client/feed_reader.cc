@@ -10,6 +10,13 @@ namespace ndb::client {
 namespace {
 constexpr Time kStateEvery = 50 * kMillisecond;
 constexpr Time kMemberPatience = 2 * kSecond;  // its log does not grow, although a later epoch is durable
+
+// A node reports the lag of a reader that it has heard of, and a leaving member waits for that reader.
+void sign_off(NodeId node, ClientMachine& m) {
+  const meta::Node* n = m.catalog() ? m.catalog()->node(node) : nullptr;
+  if (n == nullptr || n->type != meta::NodeType::data || n->state == meta::NodeState::down) return;
+  m.calls().start({node, 0, wire::Type::feed_state, std::string(2 * sizeof(std::uint64_t), '\0'), 0});
+}
 }  // namespace
 
 FeedReader::FeedReader(FeedOptions options)
@@ -19,6 +26,7 @@ FeedReader::FeedReader(FeedOptions options)
 
 void FeedReader::close(ClientMachine& m) {
   m.calls().cancel(std::exchange(state_call_, 0));
+  sign_off(state_node_, m);
   for (auto& [id, s] : sources_) next_member(s, 0, m);
   if (definitions_) definitions_->close(m);
 }
@@ -108,8 +116,8 @@ void FeedReader::poll_state(Time now, ClientMachine& m) {
   Writer w;
   w.u64(wanted);
   w.u64(batch_.time_ms);
-  // It stays with a node that answers: one that it left would go on reporting it as more and more behind.
-  const auto next = std::ranges::lower_bound(nodes, state_node_);
+  const auto next = std::ranges::lower_bound(nodes, state_node_);  // it stays with a node that answers
+  if (next == nodes.end() || *next != state_node_) sign_off(state_node_, m);
   state_node_ = next == nodes.end() ? nodes.front() : *next;
   state_call_ = m.calls().start({state_node_, 0, wire::Type::feed_state, std::string(w.view()), kMemberPatience});
 }
@@ -122,6 +130,7 @@ void FeedReader::on_state(Result<std::string> answer, ClientMachine& m) {
   if (!answer || !decode(r, &history)) {
     if (answer.error() == Error::no_feed || answer.error() == Error::no_read_right) failure_ = answer.failure();
     trouble_ = answer ? "a data node sends malformed messages" : answer.failure().sentence();
+    if (answer.error() == Error::node_failure) sign_off(state_node_, m);
     state_node_++;
     return m.refresh();
   }

@@ -5,6 +5,11 @@
 
 namespace ndb::txn {
 
+namespace {
+constexpr Time kSilentFeedCounts = 60 * kSecond;  // a reader may be blocked by its output
+constexpr Time kLeftFeedCounts = 2 * kSecond;     // until the node that it has turned to reports it
+}  // namespace
+
 template <class Head>
 void FileServer::reply(const Call& call, const Head& head, Bytes bytes, Error error) {
   if (call.link == 0) return;
@@ -56,7 +61,8 @@ void FileServer::on_call(const wire::Message& m, env::LinkId link) {
 
 void FileServer::tell_state(const Call& call, Reader& r) {
   const Epoch wanted = r.u64();
-  feeds_.erase(call.link);
+  if (const auto known = feeds_.find(call.link); known != feeds_.end())
+    known->second.heard = std::min(known->second.heard, context_.now - kSilentFeedCounts + kLeftFeedCounts);
   if (too_old_.contains(call.link)) return refuse_old(call);  // only this refusal ends a reader of version 0.3
   const meta::Catalog& c = *context_.catalog;
   if (!context_.in_sync(context_.node) || !context_.serving()) return refuse(call, {Error::not_ready, {}});
@@ -137,7 +143,7 @@ std::uint64_t FileServer::feed_lag_ms() const {
   std::uint64_t lag = 0;
   for (const auto& [link, feed] : feeds_) {
     const std::uint64_t now_ms = context_.out->unix_ms(context_.now);
-    if (context_.now - feed.heard < 60 * kSecond) lag = std::max(lag, now_ms - std::min(now_ms, feed.time_ms));
+    if (context_.now - feed.heard < kSilentFeedCounts) lag = std::max(lag, now_ms - std::min(now_ms, feed.time_ms));
   }
   return lag;
 }
