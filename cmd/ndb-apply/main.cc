@@ -72,7 +72,10 @@ struct Apply final : cli::Command {
     client.catalog = (*cluster)->catalog();
     client.replays = true;
     Pipeline pipeline(tool, **cluster, std::move(client), {conflicts == "last-epoch-wins", keep_dropped});
-    if (Failure f = apply(tool, pipeline)) return tool.fail(f);
+    if (const Failure f = apply(tool, pipeline)) {
+      const follow::Conflict* conflict = pipeline.applier() != nullptr ? pipeline.applier()->conflict() : nullptr;
+      return tool.fail(conflict != nullptr ? explain(tool, *conflict, f) : f);
+    }
     if (pipeline.applier() == nullptr)
       return tool.refuse("the input is empty; it must be the output of an ndb-changes that has not failed");
     report(tool, pipeline);
@@ -86,7 +89,7 @@ struct Apply final : cli::Command {
       const auto more = input.next(&line);
       if (more && !*more) return pipeline.commit();
       if (Failure f = more ? pipeline.take(line) : more.failure()) {
-        if (f.error == Error::definition_conflict) return explain(tool, *pipeline.applier()->conflict(), f);
+        if (f.error == Error::definition_conflict) return f;
         if (Failure earlier = pipeline.commit()) return earlier;
         return {f.error, fmt::format("line {}: {}", input.line_number(), f.sentence())};
       }

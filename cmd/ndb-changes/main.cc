@@ -105,7 +105,7 @@ struct Changes final : cli::Command {
       if (row.number != 0) follows[row.source] = row.number;
     }
     if (status) restored = status->restores(cluster.catalog()->cluster_id);
-    printer.start(cluster.catalog()->cluster_id, batch, options.tables, follows);
+    printer.start(*cluster.catalog(), batch, options.tables, follows);
     return {};
   }
 

@@ -39,11 +39,15 @@ void Printer::set_numbering(meta::Numbering n) {
   numbering_ = n == meta::Numbering{} ? "" : fmt::format(R"(,"increment":{},"offset":{})", n.increment, n.offset);
 }
 
-void Printer::start(std::uint64_t cluster, const feed::Batch& first, const std::vector<std::string>& tables,
+void Printer::start(const meta::Catalog& now, const feed::Batch& first, const std::vector<std::string>& tables,
                     const std::map<std::string, Epoch>& positions) {
   const Epoch after = marked_ = first.after;
   has_events_ = first.has_events;
-  std::vector<std::string> follows, epochs;
+  const std::uint64_t cluster = now.cluster_id;
+  std::vector<std::string> follows, epochs, names;
+  for (const auto& [id, t] : now.tables) {
+    if (has_events_ && t->owner == 0) names.push_back(t->name);
+  }
   for (const auto& [source, epoch] : positions) {
     follows.push_back(source);
     epochs.push_back(std::to_string(epoch));
@@ -57,7 +61,7 @@ void Printer::start(std::uint64_t cluster, const feed::Batch& first, const std::
   out_ += json_ ? fmt::format(R"({{"operation":"start","epoch":{},"cluster":"{}","format_version":1{}}})", after,
                               hex(cluster),
                               member("tables", tables) + member("follows", follows) + member("positions", epochs) +
-                                  numbering_ + (has_events_ ? R"(,"definitions":true)" : ""))
+                                  member("names", names) + numbering_ + (has_events_ ? R"(,"definitions":true)" : ""))
                 : fmt::format("start\t{}\t{}", after, hex(cluster));
   out_ += '\n';
 }

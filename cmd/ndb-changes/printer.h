@@ -4,6 +4,7 @@
 #include <string>
 
 #include "feed/batch.h"
+#include "meta/catalog.h"
 #include "meta/numbering.h"
 #include "row_lines.h"
 
@@ -13,7 +14,7 @@ class Printer {
  public:
   Printer(bool json, bool before);  // on standard output
 
-  void start(std::uint64_t cluster, const feed::Batch& first, const std::vector<std::string>& tables,
+  void start(const meta::Catalog& now, const feed::Batch& first, const std::vector<std::string>& tables,
              const std::map<std::string, Epoch>& positions);
   bool has_events() const { return has_events_; }
   void event(const feed::Event& e);

@@ -103,7 +103,8 @@ Epoch DefinitionFeed::last_epoch_like(Epoch first) const {
 }
 
 // False: the event is left out.
-Result<bool> DefinitionFeed::redo(const meta::SchemaEvent& e, Epoch seen) {
+bool DefinitionFeed::redo(feed::Event* event, Epoch seen) {
+  feed::Event& e = *event;
   if (e.storage) return names_.empty();
   if (e.database_before || e.database_after) {
     replace(e.database_before, e.database_after);
@@ -112,13 +113,10 @@ Result<bool> DefinitionFeed::redo(const meta::SchemaEvent& e, Epoch seen) {
   }
   if (!names_.empty() && !chosen_.contains(e.before ? e.before->id : e.after->id)) {
     if (!e.after || !is_named(*e.after.table)) return false;
-    if (e.before) {
-      return {Error::feed_gap, fmt::format("table '{}' has taken the name '{}', and the feed has left its rows out",
-                                           e.before->name, e.after->name)};
-    }
+    e.existing = static_cast<bool>(std::exchange(e.before, {}));  // it has taken a chosen name, and enters the feed
   }
   if (!names_.empty() && e.after) chosen_.insert(e.after->id);
-  replace(e.before, e.after, e.version);
+  replace(e.before, e.after, e.existing ? 0 : e.version);
   builder_.follow(tables_, seen);
   return !is_apply_status(e.before) && !is_apply_status(e.after);
 }
@@ -164,7 +162,7 @@ void DefinitionFeed::list_existing(Epoch epoch, std::vector<feed::Event>* events
   }
 }
 
-Failure DefinitionFeed::begin_batch(Epoch first, feed::Batch* batch) {
+void DefinitionFeed::begin_batch(Epoch first, feed::Batch* batch) {
   batch->events.clear();
   batch->has_events = first > begin();
   for (const bool silently : {true, false}) {
@@ -172,14 +170,11 @@ Failure DefinitionFeed::begin_batch(Epoch first, feed::Batch* batch) {
     if (!silently && batch->has_events && !std::exchange(listed_, true))
       list_existing(batch->after + 1, &batch->events);
     for (; !coming_.empty() && coming_.front().epoch <= until; coming_.pop_front()) {
-      const meta::SchemaEvent& e = coming_.front();
-      const auto delivered = redo(e, batch->has_events ? batch->after : begin());
-      if (!delivered) return delivered.failure();
-      if (*delivered && !silently) batch->events.push_back(with_fate({e}));
+      feed::Event e{std::move(coming_.front())};
+      if (redo(&e, batch->has_events ? batch->after : begin()) && !silently) batch->events.push_back(with_fate(e));
       if (e.before && (!e.after || e.replaces())) fates_.erase(e.before->id);
     }
   }
-  return {};
 }
 
 }  // namespace ndb::client

@@ -24,7 +24,7 @@ class DefinitionFeed {
   Failure open(const meta::Catalog& now, Epoch position);
   Epoch last_epoch_like(Epoch first) const;  // up to which the definitions of this epoch hold
   // Redoes the events up to the beginning of this epoch, and gives them to the batch.
-  Failure begin_batch(Epoch first, feed::Batch* batch);
+  void begin_batch(Epoch first, feed::Batch* batch);
 
  private:
   struct Fate {  // of a table, by the events that are known
@@ -36,7 +36,7 @@ class DefinitionFeed {
   void replace(const std::optional<meta::Database>& from, const std::optional<meta::Database>& to);
   Failure choose();
   bool is_named(const meta::Table& t) const;
-  Result<bool> redo(const meta::SchemaEvent& e, Epoch seen);
+  bool redo(feed::Event* event, Epoch seen);
   feed::Event with_fate(feed::Event e) const;
   void list_existing(Epoch epoch, std::vector<feed::Event>* events);
 

@@ -246,8 +246,8 @@ const feed::Batch* FeedReader::deliver() {
   if (!read_any && !sources_.empty()) return nullptr;  // no table existed then; the next batch includes these epochs
   batch_.after = std::exchange(batch_.epoch, upto);
   batch_.time_ms = time_ms;
-  if (definitions_) failure_ = definitions_->begin_batch(first, &batch_);
-  if (!failure_) failure_ = builder_.build(entries_.view(), &batch_);
+  if (definitions_) definitions_->begin_batch(first, &batch_);
+  failure_ = builder_.build(entries_.view(), &batch_);
   delivered_ = true;
   trouble_.clear();
   return failure_ ? nullptr : &batch_;

@@ -8,17 +8,16 @@ namespace {
 constexpr Time kLookAgain = 20 * kMillisecond, kCatalogPatience = 500 * kMillisecond, kOvertakenPatience = 3 * kSecond;
 }  // namespace
 
-Applier::Applier(Options options, Source source) : source_(std::move(source)), target_{options, source_.cluster} {}
+Applier::Applier(Options options, Source source) : target_{options, std::move(source)} {}
 
 void Applier::take(feed::Event e) {
-  const bool applied = e.epoch <= target_.position.number;
-  if (!failure_) failure_ = definitions_->take(std::move(e), applied);
+  if (!failure_) failure_ = definitions_->take(std::move(e));
 }
 
 bool Applier::needs(Epoch epoch) {
   if (epoch <= read_.number) return false;
   if (!failure_) failure_ = definitions_->open();
-  events_due_ = definitions_->pending();
+  events_due_ = !target_.events.empty();
   if (events_due_) refresh(2);
   return true;
 }
@@ -92,11 +91,13 @@ bool Applier::has_refreshed(Time now, client::ClientMachine& m) {
     m.refresh();
     return false;
   }
-  if (target_.options.two_way && catalog->feature_level >= meta::kLevelWithJournal) {
+  if (!definitions_)
+    target_.follows_events = target_.source.has_events && catalog->feature_level >= meta::kLevelWithJournal;
+  if (target_.follows_events) {
     if (!journal_.reach(now, m, catalog->view)) return false;
-    auto& events = journal_.events();
-    while (!events.empty() && events.front().number < journal_.page().first) events.pop_front();
-    if (source_.has_events) target_.journal = &events;
+    if (!journal_.events().empty()) version_wanted_ = std::max(version_wanted_, journal_.events().back().version);
+    if (catalog->version < version_wanted_) return true;  // the journal is ahead
+    target_.histories.update(*catalog, journal_);
   }
   target_.catalog = catalog;
   stage_ = Stage::plan;
@@ -106,7 +107,7 @@ bool Applier::has_refreshed(Time now, client::ClientMachine& m) {
 // ---- the beginning
 
 Failure Applier::prepare(client::ClientMachine& m) {
-  if (source_.cluster == target_.catalog->cluster_id)
+  if (target_.source.cluster == target_.catalog->cluster_id)
     return {Error::wrong_cluster, "these changes come from the cluster that they would be applied to"};
   const meta::Table* t = target_.catalog->table(meta::kApplyStatus);
   if (t == nullptr) return give(definition_order("create", {meta::Definition(Status::definition())}, false)), Failure{};
@@ -133,37 +134,39 @@ Result<bool> Applier::scan_status(Time now, client::ClientMachine& m) {
 }
 
 Failure Applier::begin() {
-  const std::string own = hex(target_.catalog->cluster_id), source = hex(source_.cluster);
+  const std::string own = hex(target_.catalog->cluster_id), source = hex(target_.source.cluster);
   const Status& status = target_.status;
   const StatusRow* stored = status.find(source, "");
   read_ = target_.position = stored != nullptr ? *stored : StatusRow{source};
   goal_ = status.number(source + "/split", "epoch");
   target_.saved();
-  if (stored == nullptr) target_.set_next_event(0);
+  if (stored == nullptr) target_.forget_events();
   // The source no longer follows this cluster if its backup has brought its last position here.
-  if (!target_.options.two_way && source_.positions.contains(own) &&
-      source_.positions.at(own) != status.number(own, "")) {
+  if (!target_.options.two_way && target_.source.positions.contains(own) &&
+      target_.source.positions.at(own) != status.number(own, "")) {
     return {Error::wrong_cluster,
             "the source follows this cluster, so its changes would undo newer ones here; use "
             "--conflicts=last-epoch-wins in both directions, or restore its backup into a new cluster"};
   }
-  if (read_.number != 0 && source_.after > read_.number) {
+  if (read_.number != 0 && target_.source.after > read_.number) {
     return {
         Error::feed_gap,
         fmt::format("the input begins after epoch {}, but this cluster is at epoch {}; run ndb-changes with --from={}",
-                    source_.after, read_.number, read_.number)};
+                    target_.source.after, read_.number, read_.number)};
   }
-  if (read_.number == 0 && source_.after != 0) {
-    if (std::ranges::count(status.positions(), source_.after, &StatusRow::number) != 0) {
+  if (read_.number == 0 && target_.source.after != 0) {
+    if (std::ranges::count(status.positions(), target_.source.after, &StatusRow::number) != 0) {
       return {Error::feed_gap,
               fmt::format("the input begins after epoch {}, which is the position of another source; for a new source, "
                           "run ndb-changes without --from, or begin with its backup",
-                          source_.after)};
+                          target_.source.after)};
     }
-    target_.warn(fmt::format("rows from before epoch {} are copied only by a restore", source_.after + 1));
+    target_.warn(fmt::format("rows from before epoch {} are copied only by a restore", target_.source.after + 1));
   }
-  definitions_.emplace(target_, source_.has_events, source_.tables, read_.number != 0);
-  routes_.emplace(target_, *definitions_);
+  if (target_.source.has_events && !target_.follows_events)
+    target_.warn(
+        "changes of definitions are followed as without --definitions until 'ndb-mgm upgrade' in this cluster");
+  definitions_.emplace(target_);
   if (target_.options.two_way)
     local_.emplace(read_.local_epoch, status.restores(target_.catalog->cluster_id), own > source);
   stage_ = Stage::plan;
@@ -177,21 +180,19 @@ Failure Applier::plan(Time now, client::ClientMachine& m) {
   if (status == nullptr) return {Error::no_such_table, fmt::format("table '{}' was dropped", meta::kApplyStatus)};
   order_ = {};
   if (local_ && status->revision == 0 && !revised_)  // from now on, new tables get revisions
-    return give(revision_order(*status, 1)), Failure{};
+    return give(once(target_, revision_order(*status, 1))), Failure{};
   if (events_due_ && read_.number == target_.position.number) {
     Result<Order> next = definitions_->next();
-    routes_->forget();
     for (Row& row : rows_) row.route->aimed = 0;
-    if (next.error() == Error::schema_busy) return refresh(1, now + 10 * kLookAgain), Failure{};
     if (!next) return next.failure();
     order_ = std::move(*next);
-    events_due_ = definitions_->pending();
+    events_due_ = !target_.events.empty();
   }
   // What precedes an order must be durable, like the order itself. Even if it is, another applier may have moved on.
   const bool moves = read_.number != target_.position.number, unsaved = target_.status.unsaved() != 0;
   if (!moves && !order_ && !unsaved) return stage_ = Stage::idle, Failure{};
   for (Row& row : std::span(rows_).first(complete_)) {
-    if (Failure f = routes_->aim(&row)) return f;
+    if (Failure f = aim(target_, *definitions_, &row)) return f;
   }
   if (moves) read_.local_epoch = local_ ? local_->forgotten() : 0;
   writer_.emplace(target_, local_ ? &*local_ : nullptr, std::span(rows_).first(complete_), read_,
@@ -217,7 +218,8 @@ Result<bool> Applier::write(Time now, client::ClientMachine& m) {
 }
 
 void Applier::give(Order order) {
-  sent_ = definitions_ && order_ ? definitions_->with_provenance(std::move(order)) : std::move(order);
+  sent_ = std::move(order);
+  if (order_) std::ranges::move(definitions_->provenance(sent_), std::back_inserter(sent_.keys));
   sent_.keys.emplace_back("expect_version", std::to_string(target_.catalog->version));
   stage_ = Stage::order;
 }

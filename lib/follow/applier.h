@@ -2,23 +2,15 @@
 // threads. Its owner gives it the input, calls act() while it is busy(), and sends its orders to a management server.
 //
 //   for each event                 take()
-//   for each row, end of an epoch  if needs(epoch): act() while busy(), then route() and add(), or end_epoch()
+//   for each row, end of an epoch  if needs(epoch): act() while busy(), then add() or end_epoch()
 //   now and then                   commit()
 //
 // REQUIRES: input is given only while it is not busy(). It gets all results of its ClientMachine.
 #pragma once
-#include "client/journal_reader.h"
+#include "follow/definitions.h"
 #include "follow/row_writer.h"
 
 namespace ndb::follow {
-
-struct Source {
-  std::uint64_t cluster = 0;
-  Epoch after = 0;                           // the feed begins after it
-  bool has_events = false;                   // otherwise they come from follow/without_events.h
-  std::vector<std::string> tables{};         // the chosen ones; none = all
-  std::map<std::string, Epoch> positions{};  // up to which it has applied the changes of other clusters
-};
 
 class Applier {
  public:
@@ -28,7 +20,10 @@ class Applier {
 
   void take(feed::Event e);
   bool needs(Epoch epoch);  // false: it has been applied
-  Result<std::shared_ptr<Route>> route(std::string_view table) { return routes_->find(table); }
+  // It holds until the next event.
+  Result<std::shared_ptr<Route>> route(std::string_view table) const {
+    return find_route(target_, *definitions_, table);
+  }
   void add(Row row) { rows_.push_back(std::move(row)); }
   void end_epoch(Epoch epoch, std::uint64_t time_ms, Epoch durable);
   void commit();  // the epochs that are complete
@@ -42,7 +37,7 @@ class Applier {
   void order_done(Time now, const Result<Version>& outcome);  // and the job that it has started, if any
 
   const Failure& failure() const { return failure_; }  // final
-  const Conflict* conflict() const { return definitions_ ? definitions_->conflict() : nullptr; }
+  const Conflict* conflict() const { return target_.conflict ? &*target_.conflict : nullptr; }
   std::vector<std::string> take_notes() { return std::exchange(target_.notes, {}); }
   std::size_t rows_waiting() const { return complete_; }
   bool repeats_split() const { return read_.number < goal_; }  // more epochs belong to the next commit
@@ -62,12 +57,10 @@ class Applier {
   void give(Order order);
   bool has_patience(Time now);
 
-  const Source source_;
   Target target_;
   std::optional<Definitions> definitions_;
-  std::optional<Routes> routes_;
   std::optional<LocalWrites> local_;
-  client::JournalReader journal_{false};
+  client::JournalReader journal_{true};
   std::optional<RowWriter> writer_;
   client::ScanHandle scan_ = client::kNoScan;
 

@@ -1,7 +1,5 @@
 #include "follow/merge.h"
 
-#include <algorithm>
-
 #include "base/text.h"
 #include "meta/apply_rules.h"
 
@@ -22,34 +20,6 @@ bool same_attributes(meta::Column a, const meta::Column& b) {
   a.name = b.name;
   a.old_rows = b.old_rows;
   return a == b;
-}
-
-// The definition with the columns of `to`, and without the indexes and constraints that need other ones.
-meta::Table renumbered(const TableState& from, const TableState& to) {
-  meta::Table t = from ? meta::rules::as_defined(*from.table) : meta::Table();
-  const auto lost = [&](std::uint16_t& column) {
-    const int place = column < from->columns.size() ? to.column(from.identity.columns[column]) : -1;
-    column = static_cast<std::uint16_t>(place);
-    return place < 0;
-  };
-  const auto keep = [](auto& items, auto is_lost) {
-    for (auto i = items.begin(); i != items.end();) i = is_lost(*i) ? items.erase(i) : i + 1;
-  };
-  const auto any_lost = [&](auto& item) { return std::ranges::any_of(item.columns, lost); };
-  keep(t.primary_key, lost);
-  keep(t.distribution_key, lost);
-  keep(t.unique, any_lost);
-  keep(t.foreign, any_lost);
-  keep(t.ordered, [&](meta::OrderedIndex& i) {
-    return std::ranges::any_of(i.parts, [&](meta::OrderedIndex::Part& p) { return lost(p.column); });
-  });
-  keep(t.checks, [&](meta::Check& c) {  // its expression names the columns
-    const auto used = c.columns;
-    return any_lost(c) || from->names(used) != to->names(c.columns);
-  });
-  for (meta::ForeignKey& key : t.foreign) key.unchecked = false;
-  t.columns = to->columns;
-  return t;
 }
 
 template <class Item>
@@ -80,30 +50,62 @@ TableState merged_columns(const TableState& here, const TableState& before, cons
       identities.push_back(id);
     }
   }
-  return with_identities(t, std::move(identities));
+  return {meta::Definition(std::move(t)), {1, std::move(identities)}};
 }
 
 }  // namespace
 
 TableState by_names(const meta::Table& t) { return {meta::Definition(t), identity_by_names(t)}; }
 
-TableState with_identities(const meta::Table& t, std::vector<std::uint64_t> columns) {
-  return {meta::Definition(t), {1, std::move(columns)}};
-}
-
-TableState aligned(const TableState& other, const TableState& other_base, const TableState& here,
-                   const TableState& base) {
-  TableState result = other;
-  for (std::size_t i = 0; other && i < other->columns.size(); i++) {
-    std::uint64_t& id = result.identity.columns[i];
-    if (const meta::Column* old = column_of(other_base, id)) {
-      if (const int same = base->column(old->name); same >= 0) id = identity_at(base, same);
-    } else if (const int same = here->column(other->columns[i].name); same >= 0 && here.column(id) < 0) {
-      const std::uint64_t own = identity_at(here, same);
-      if (base.column(own) < 0 && other.column(own) < 0) id = own;
+TableState matched(const meta::Table& t, std::initializer_list<TableState> others) {
+  TableState result{meta::Definition(t), {1}};
+  for (std::size_t i = 0; i < t.columns.size(); i++) result.identity.columns.push_back(~i);  // for those without one
+  for (const TableState& other : others) {
+    for (std::size_t i = 0; other && i < t.columns.size(); i++) {
+      const int same = other->column(t.columns[i].name);
+      if (same >= 0 && result.identity.columns[i] == ~i && result.column(identity_at(other, same)) < 0)
+        result.identity.columns[i] = identity_at(other, same);
     }
   }
   return result;
+}
+
+TableState aligned(TableState other, const TableState& other_base, const TableState& here, const TableState& base) {
+  for (std::size_t i = 0; other && i < other->columns.size(); i++) {
+    std::uint64_t& id = other.identity.columns[i];
+    const meta::Column* old = column_of(other_base, id);
+    const int kept = old != nullptr ? base->column(old->name) : -1, same = here->column(other->columns[i].name);
+    const bool added_in_both = old == nullptr && same >= 0 && base.column(identity_at(here, same)) < 0;
+    id = kept >= 0 ? identity_at(base, kept) : added_in_both ? identity_at(here, same) : ~i;
+  }
+  return other;
+}
+
+meta::Table renumbered(const TableState& from, const TableState& to) {
+  meta::Table t = from ? meta::rules::as_defined(*from.table) : meta::Table();
+  const auto lost = [&](std::uint16_t& column) {
+    const int place = column < from->columns.size() ? to.column(from.identity.columns[column]) : -1;
+    column = static_cast<std::uint16_t>(place);
+    return place < 0;
+  };
+  const auto keep = [](auto& items, auto is_lost) {
+    for (auto i = items.begin(); i != items.end();) i = is_lost(*i) ? items.erase(i) : i + 1;
+  };
+  const auto any_lost = [&](auto& item) { return std::ranges::any_of(item.columns, lost); };
+  keep(t.primary_key, lost);
+  keep(t.distribution_key, lost);
+  keep(t.unique, any_lost);
+  keep(t.foreign, any_lost);
+  keep(t.ordered, [&](meta::OrderedIndex& i) {
+    return std::ranges::any_of(i.parts, [&](meta::OrderedIndex::Part& p) { return lost(p.column); });
+  });
+  keep(t.checks, [&](meta::Check& c) {  // its expression names the columns
+    const auto used = c.columns;
+    return any_lost(c) || from->names(used) != to->names(c.columns);
+  });
+  for (meta::ForeignKey& key : t.foreign) key.unchecked = false;
+  t.columns = to->columns;
+  return t;
 }
 
 TableState merged(const TableState& here, const TableState& before, const TableState& after) {
@@ -139,17 +141,6 @@ bool same_content(const TableState& a, const TableState& b) {
   };
   return a->columns.size() == b->columns.size() && std::ranges::all_of(a.identity.columns, in_both) &&
          content(a) == content(b);
-}
-
-bool begins_with_names(const meta::Table& t, const meta::Table& other) {
-  return t.columns.size() >= other.columns.size() && t.primary_key == other.primary_key &&
-         std::equal(other.columns.begin(), other.columns.end(), t.columns.begin(),
-                    [](const meta::Column& a, const meta::Column& b) { return same_name(a.name, b.name); });
-}
-
-bool begins_with_types(const meta::Table& t, const meta::Table& other) {
-  return t.columns.size() >= other.columns.size() && t.primary_key == other.primary_key &&
-         std::equal(other.columns.begin(), other.columns.end(), t.columns.begin(), meta::same_type);
 }
 
 }  // namespace ndb::follow

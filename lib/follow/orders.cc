@@ -1,11 +1,14 @@
 #include "follow/orders.h"
 
-#include <algorithm>
-
-#include "base/text.h"
+#include "meta/apply_rules.h"
 #include "text/table.h"
 
 namespace ndb::follow {
+
+Order once(const Target& target, Order order) {
+  order.optional = true;
+  return target.done.contains(order.text()) ? Order{} : order;
+}
 
 Order definition_order(const char* verb, const TableState& state, bool unchecked) {
   meta::Table t = *state.table;
@@ -27,15 +30,6 @@ Order rename_order(const meta::Table& t, const meta::Table& to) {
   return alter_order(change, t);
 }
 
-Order revision_order(const meta::Table& t, std::uint32_t revision) {
-  meta::AlterTable change;
-  change.change = meta::AlterTable::Change::revise;
-  change.revision = revision;
-  Order order = alter_order(change, t);
-  order.optional = true;  // the feature level may be too low
-  return order;
-}
-
 Order drop_order(const meta::Table& t, bool unchecked) {
   Order order{"ndb drop table", {{"name", t.name}}};
   if (unchecked) order.keys.emplace_back("unchecked", "1");
@@ -48,32 +42,58 @@ Order database_order(const std::string& verb, const meta::Database& d) {
   return order;
 }
 
-Order column_order(const TableState& here, const TableState& wanted, bool rebuilds, std::uint32_t revision) {
+meta::Table with_suffix(meta::Table t, const std::string& suffix) {
+  place(&t, t.database, fmt::format("{:.40}{}", own_name(t), suffix));
+  return t;
+}
+
+Order column_order(const TableState& here, const TableState& wanted, bool rebuilds) {
   meta::AlterTable change;
-  change.revision = revision;
+  change.revision = wanted->revision != 0 ? here->revision : 0;  // whoever wants a revision sets it afterwards
   for (std::size_t i = 0; i < wanted->columns.size(); i++) {
     const meta::Column& c = wanted->columns[i];
-    const int own = here.column(wanted.identity.columns[i]), holder = here->column(c.name);
-    const bool taken = holder >= 0 && holder != own;
-    if (const int renamed = taken ? holder : own; renamed >= 0) {
+    if (const int own = here.column(wanted.identity.columns[i]); own >= 0) {
+      change.name = here->columns[static_cast<std::size_t>(own)].name;
+      if (change.name == c.name) continue;
       change.change = meta::AlterTable::Change::rename_column;
-      change.name = here->columns[static_cast<std::size_t>(renamed)].name;
-      change.new_name = taken ? fmt::format("{:.40}~{}", c.name, holder) : c.name;
-      if (change.name == change.new_name) continue;
-      meta::Table unchecked = *here.table;  // a check would prevent the rename
-      if (std::erase_if(unchecked.checks, [&](auto& k) { return std::ranges::count(k.columns, renamed) != 0; }) != 0)
-        return definition_order("redefine", {meta::Definition(unchecked)}, false);
+      change.new_name = c.name;
       return alter_order(change, *here.table);
     }
     if (rebuilds || c.auto_increment || (!c.old_rows && (!c.nullable || c.default_value))) continue;
     change.change = meta::AlterTable::Change::add_column;
     change.column = c;
+    change.name.clear();
     Order order = alter_order(change, *here.table);
     order.identity = here.identity;
     order.identity.columns.push_back(wanted.identity.columns[i]);
     return order;
   }
   return {};
+}
+
+Result<Order> order_towards(Target& target, const TableState& here, const TableState& goal, bool rebuilds) {
+  const meta::Catalog& c = *target.catalog;
+  meta::Table wanted = *goal.table;
+  const meta::Tablespace* space = c.disk.space(wanted.tablespace);
+  if ((space == nullptr || space->open_bytes() == 0) && wanted.tablespace != meta::kDefaultTablespace)
+    wanted.tablespace.clear();
+  if (!target.options.two_way) wanted.revision = 0;
+  if (!wanted.database.empty() && c.databases.find(wanted.database) == nullptr)
+    return database_order("create", {wanted.database});
+  if (const meta::Table* other = c.table(wanted.name); other != nullptr && !(here && here->id == other->id)) {
+    if (!target.options.two_way) return rename_order(*other, with_suffix(*other, fmt::format("~{}", other->id)));
+    const meta::Table moved = with_suffix(*other, fmt::format("_{}_{}", hex(c.cluster_id).substr(12), other->id));
+    return target.stop_at({by_names(*other), {}, by_names(moved)},
+                          fmt::format("the two clusters have given the name '{}' to different tables", wanted.name));
+  }
+  if (!here) return definition_order("create", {meta::Definition(wanted), goal.identity}, target.has_identities());
+  const bool has_local_name = !here->local_name.empty() || !wanted.local_name.empty();
+  if (has_local_name ? !is_called(*here.table, wanted.name) : !same_place(*here.table, wanted))
+    return rename_order(*here.table, wanted);
+  if (Order order = column_order(here, goal, rebuilds)) return order;
+  take_name(&wanted, *here.table);
+  if (meta::rules::as_defined(wanted) == meta::rules::as_defined(renumbered(here, here))) return Order{};
+  return definition_order("redefine", {meta::Definition(wanted), goal.identity}, target.has_identities());
 }
 
 }  // namespace ndb::follow

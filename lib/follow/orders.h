@@ -1,6 +1,7 @@
 // The requests to a management server by which an applier changes definitions. Its owner sends them.
 #pragma once
 #include "follow/merge.h"
+#include "follow/target.h"
 #include "meta/command.h"
 #include "text/answer.h"
 
@@ -11,21 +12,24 @@ struct Order {
   text::Keys keys{};
   std::string bulk{};
   meta::TableIdentity identity{};  // as in meta::Provenance
-  bool optional = false;           // a refusal is no failure
-  bool last = false;               // it completes the change of its event
+  bool optional = false;           // it repeats no event, and a refusal is no failure
   explicit operator bool() const { return !command.empty(); }
+  std::string text() const { return text::write_request(command, keys, bulk); }
 };
+Order once(const Target& target, Order order);  // as an optional one; none if it has been given for this event
 
 // `unchecked`: its foreign keys may precede their parents, and its rows are not tested.
-Order definition_order(const char* verb, const TableState& t, bool unchecked);  // "create" or "redefine"
+Order definition_order(const char* verb, const TableState& state, bool unchecked);  // "create" or "redefine"
 Order alter_order(const meta::AlterTable& change, const meta::Table& t);
 Order rename_order(const meta::Table& t, const meta::Table& to);
-Order revision_order(const meta::Table& t, std::uint32_t revision);
 Order drop_order(const meta::Table& t, bool unchecked);
 Order database_order(const std::string& verb, const meta::Database& d);
+meta::Table with_suffix(meta::Table t, const std::string& suffix);  // to its name
 
 // The next step by which the columns of `here` get their names in `wanted`. Unless the table is to be rebuilt anyway,
-// it also adds columns. `revision`: as in meta::AlterTable.
-Order column_order(const TableState& here, const TableState& wanted, bool rebuilds, std::uint32_t revision);
+// it also adds columns.
+Order column_order(const TableState& here, const TableState& wanted, bool rebuilds);
+// The next step by which a table of the target gets this definition, or is created if there is none.
+Result<Order> order_towards(Target& target, const TableState& here, const TableState& goal, bool rebuilds);
 
 }  // namespace ndb::follow

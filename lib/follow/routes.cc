@@ -1,30 +1,10 @@
 #include "follow/routes.h"
 
-#include <algorithm>
-
-#include "meta/apply_rules.h"
+#include "follow/definitions.h"
 
 namespace ndb::follow {
 
 namespace {
-
-meta::Table columns_of(const meta::Table& t) {
-  meta::Table bare;
-  bare.name = t.name;
-  bare.columns = t.columns;
-  bare.added = t.added;
-  bare.primary_key = t.primary_key;
-  return bare;
-}
-
-// A row may lack the columns that were added last.
-meta::Table with_names_of(const meta::Table& source, const meta::Table& version) {
-  meta::Table t = columns_of(version);
-  for (; t.added > 0 && t.columns.size() > source.columns.size(); t.added--) t.columns.pop_back();
-  for (std::size_t i = 0; i < t.columns.size(); i++)
-    t.columns[i].name = i < source.columns.size() ? source.columns[i].name : fmt::format("$own {}", i);
-  return t;
-}
 
 std::string image_of_key(const store::RowShape& keys, Bytes key) {
   std::vector<store::Value> values;
@@ -34,24 +14,30 @@ std::string image_of_key(const store::RowShape& keys, Bytes key) {
   return std::string(image.view());
 }
 
-// From the beginning of one step to the end of another.
-Failure take_steps(Route& route, std::size_t first, std::size_t last, Row* row) {
-  const TableState &from = route.steps[first].first, &to = route.steps[last].second;
-  if (!route.converters.contains({first, last})) {
-    meta::Table named = columns_of(*from.table);
-    for (std::size_t i = 0; i < named.columns.size(); i++) {
-      const std::uint64_t id = from.identity.columns[i];
-      const bool stays = std::ranges::all_of(std::span(route.steps).subspan(first, last - first + 1),
-                                             [&](const auto& step) { return step.second.column(id) >= 0; });
-      named.columns[i].name = stays ? to->columns[std::size_t(to.column(id))].name : fmt::format("$gone {}", i);
-    }
-    if (named.names(named.primary_key) != to->names(to->primary_key))
-      return {Error::bad_row_image, "it has another primary key"};
-    route.converters.try_emplace({first, last}, store::RowConverter(named, *to.table),
-                                 store::RowConverter(key_table(named), key_table(*to.table)));
+// The first version of these steps, with the names that its columns have in the last one.
+meta::Table named_as_in_last(std::span<const Step> steps) {
+  meta::Table t = columns_of(*steps.front().first);
+  for (std::size_t i = 0; i < t.columns.size(); i++) {
+    int place = static_cast<int>(i);
+    for (const auto& [from, to] : steps) place = place < 0 ? -1 : to->column(from->columns[std::size_t(place)].name);
+    t.columns[i].name = place < 0 ? fmt::format("$gone {}", i) : steps.back().second->columns[std::size_t(place)].name;
+  }
+  return t;
+}
+
+// Takes the row to the end of this step. illegal_change: the primary key has other columns there.
+Failure take_steps(Route& route, std::size_t last, Row* row) {
+  const std::pair range(row->steps, last);
+  if (!route.converters.contains(range)) {
+    const meta::Table from = named_as_in_last(std::span(route.steps).first(last + 1).subspan(row->steps));
+    const meta::Table& to = *route.steps[last].second;
+    if (from.names(from.primary_key) != to.names(to.primary_key))
+      return {Error::illegal_change, "it has another primary key"};
+    route.converters.try_emplace(range, store::RowConverter(from, to),
+                                 store::RowConverter(key_table(from), key_table(to)));
   }
   const bool removes = row->image.empty();
-  const auto& [rows, keys] = route.converters.at({first, last});
+  const auto& [rows, keys] = route.converters.at(range);
   const store::RowConverter& converter = removes ? keys : rows;
   Writer image;
   if (Failure f = converter.convert(removes ? image_of_key(keys.from(), row->key) : row->image, image)) return f;
@@ -62,7 +48,58 @@ Failure take_steps(Route& route, std::size_t first, std::size_t last, Row* row) 
   return {};
 }
 
+Failure aim_route(const Target& target, const Definitions& definitions, Route* route) {
+  const Result<Way> way = definitions.way(route->source);
+  if (!way) return way.failure();
+  route->aimed = target.catalog->version;
+  route->table = nullptr;
+  if (way->table == nullptr || (route->side && way->table->side == 0)) return {};  // it has lost its AUTO_INCREMENT
+  const auto first = std::ranges::find(way->steps, route->version, [](const Step& s) { return s.first->id; });
+  if (first == way->steps.end() && route->version != way->table->id)
+    return {Error::no_such_table, fmt::format("table '{}' was replaced; run the command again", way->table->name)};
+  route->table = *target.catalog->tables.pointer(route->side ? way->table->side : way->table->id);
+  route->shape = *store::RowShape::make(*route->table);
+  route->version = way->table->id;
+  if (!route->side) route->steps.insert(route->steps.end(), first, way->steps.end());
+  return {};
+}
+
+// The row fits no later version. If a column is too narrow, the row can lose: the source has to change it before it can
+// follow. But the source can follow another primary key with that row, so this cluster has to take the row, too.
+Failure refuse(Target& target, const Failure& why, Row* row) {
+  const meta::Table& t = *row->route->table;
+  if (why.error != Error::illegal_change && target.follows_events && target.options.two_way) {
+    target.counts.conflicts++;
+    target.notes.push_back(
+        fmt::format("conflict: table '{}', key {}: the source's write loses to a change here ({}); "
+                    "UPDATE or DELETE that row in the source",
+                    t.name, row->shown, why.sentence()));
+    row->route = nullptr;
+    return {};
+  }
+  const std::string text =
+      fmt::format("table '{}' was altered here while the source wrote to it: {}", t.name, why.sentence());
+  const meta::Table old = named_as_in_last(std::span(row->route->steps).subspan(row->steps));
+  meta::Table undone = t;
+  undone.primary_key = undone.distribution_key = {};
+  for (const std::string& name : old.names(old.primary_key))
+    undone.primary_key.push_back(static_cast<std::uint16_t>(row->route->steps.back().second->column(name)));
+  if (why.error != Error::illegal_change || !target.options.two_way ||
+      std::ranges::count(undone.primary_key, UINT16_MAX) != 0)
+    return {Error::bad_row_image, text + "; undo that here with ALTER TABLE"};
+  return target.stop_at({by_names(t), {}, by_names(undone)}, text);
+}
+
 }  // namespace
+
+meta::Table columns_of(const meta::Table& t) {
+  meta::Table bare;
+  bare.name = t.name;
+  bare.columns = t.columns;
+  bare.added = t.added;
+  bare.primary_key = t.primary_key;
+  return bare;
+}
 
 meta::Table key_table(const meta::Table& t) {
   meta::Table keys;
@@ -74,79 +111,37 @@ meta::Table key_table(const meta::Table& t) {
   return keys;
 }
 
-Result<std::shared_ptr<Route>> Routes::find(std::string_view table) {
-  if (const auto known = routes_.find(table); known != routes_.end()) return known->second;
-  const bool side = definitions_.source_table(table) == nullptr && table.ends_with(meta::kSideSuffix);
-  const TableState* source =
-      definitions_.source_table(table.substr(0, table.size() - (side ? meta::kSideSuffix.size() : 0)));
-  if (source == nullptr) return {Error::bad_message, fmt::format("no line has defined table '{}'", table)};
-  auto route = make(*source, side);
-  if (route) routes_.emplace(table, *route);
-  return route;
+Failure dropped_here(const Target& target, const std::string& table) {
+  const char* advice = target.options.two_way ? "; drop it in the source, too, and start both directions again"
+                                              : ", so its earlier rows are missing; begin again with a backup, or name "
+                                                "the other tables with ndb-changes --table";
+  return {Error::feed_gap, fmt::format("table '{}' was dropped here{}", table, advice)};
 }
 
-Result<std::shared_ptr<Route>> Routes::make(const TableState& source, bool side) {
-  const Pair* pair = definitions_.pairs().find(source->id);
-  const History h = pair == nullptr ? History{} : definitions_.pairs().history(*pair);
-  if (pair == nullptr || (h.table == nullptr && target_.journal != nullptr && definitions_.exact()))
-    return std::shared_ptr<Route>();
-  if (h.table == nullptr) {
-    const char* advice = target_.options.two_way
-                             ? "; drop it in the source, too, and start both directions again"
-                             : ", so its earlier rows are missing; begin again with a backup, or name the other "
-                               "tables with ndb-changes --table";
-    return {Error::feed_gap, fmt::format("table '{}' was dropped here{}", source->name, advice)};
-  }
-  const auto steps = h.steps(static_cast<TableId>(pair->local));
-  const TableState version = steps.empty() ? h.present() : steps.front().first;
-  Route route{.layout = {}, .source = source->id, .version = version->id, .side = side};
-  if (pair->settled != 0 && !side) {  // on its way to the definition that the table has here
-    route.foreign = {meta::Definition(columns_of(meta::rules::as_defined(*source.table))), source.identity};
-    const TableState& newest = definitions_.newest(source->id);
-    for (std::uint64_t& id : route.foreign.identity.columns) {
-      const int kept = version.column(id) < 0 ? newest.column(id) : -1;
-      const int own = kept < 0 ? -1 : version->column(newest->columns[std::size_t(kept)].name);
-      if (own >= 0) id = version.identity.columns[std::size_t(own)];
-    }
-    route.steps = {{route.foreign, version}};
-  }
-  route.layout = route.foreign.table;
-  if (!route.layout)
-    route.layout = meta::Definition(side ? side_table(*h.table) : with_names_of(*source.table, *version.table));
-  return std::make_shared<Route>(std::move(route));
-}
-
-Failure Routes::aim(Route* route) {
-  const Pair* pair = definitions_.pairs().find(route->source);
-  const History h = definitions_.pairs().history(route->version);
-  const bool journal = target_.journal != nullptr && definitions_.exact();
-  route->table = nullptr;
-  if (pair != nullptr && h.table == nullptr && !journal)
-    return {Error::no_such_table, fmt::format("table '{}' was replaced; run the command again", route->layout->name)};
-  route->aimed = target_.catalog->version;
-  // The source will repeat a truncation of this cluster, and lose these rows.
-  if (pair == nullptr || h.table == nullptr || (journal && h.own_truncation(pair->emptied) != nullptr)) return {};
-  const auto* table = target_.catalog->tables.pointer(route->side ? h.table->side : h.table->id);
-  if (table == nullptr) return {};  // the counter of a column that is no longer AUTO_INCREMENT
-  route->table = *table;
-  route->shape = *store::RowShape::make(**table);
-  route->converters.clear();
-  route->steps.resize(route->foreign ? 1 : 0);
-  if (!route->side) std::ranges::copy(h.steps(route->version), std::back_inserter(route->steps));
-  return {};
+Result<std::shared_ptr<Route>> find_route(const Target& target, const Definitions& definitions,
+                                          std::string_view table) {
+  const bool side = !target.source_tables.contains(table) && table.ends_with(meta::kSideSuffix);
+  const auto last = target.source_tables.find(table.substr(0, table.size() - (side ? meta::kSideSuffix.size() : 0)));
+  if (last == target.source_tables.end())
+    return {Error::bad_message, fmt::format("no line has defined table '{}'", table)};
+  const Result<Way> way = definitions.way(last->second);
+  if (!way) return way.failure();
+  if (way->table == nullptr) return std::shared_ptr<Route>();
+  if (side)
+    return std::make_shared<Route>(
+        Route{meta::Definition(side_table(*way->table)), last->second, true, {}, way->version});
+  return std::make_shared<Route>(Route{way->layout, last->second, false, way->entry, way->version});
 }
 
 // A row skips the versions that it does not fit, except for the last one.
-Failure Routes::aim(Row* row) {
+Failure aim(Target& target, const Definitions& definitions, Row* row) {
+  if (!row->route) return {};
   Route& route = *row->route;
-  if (Failure f = route.aimed == target_.catalog->version ? Failure{} : aim(&route)) return f;
+  if (Failure f = route.aimed == target.catalog->version ? Failure{} : aim_route(target, definitions, &route)) return f;
   Failure failure;
   for (std::size_t last = row->steps; route.table && last < route.steps.size(); last++)
-    failure = take_steps(route, row->steps, last, row);
-  if (!failure) return {};
-  return {Error::bad_row_image,
-          fmt::format("table '{}' was altered here while the source wrote to it: {}; undo that here with ALTER TABLE",
-                      route.table->name, failure.sentence())};
+    failure = take_steps(route, last, row);
+  return failure ? refuse(target, failure, row) : failure;
 }
 
 }  // namespace ndb::follow

@@ -31,7 +31,7 @@ RowWriter::RowWriter(Target& target, LocalWrites* local, std::span<Row> rows, St
   std::vector<Write> writes;
   for (std::size_t i = rows.size(); i-- > 0;) {
     Row& row = rows[i];
-    const meta::Table* t = row.route->table.get();
+    const meta::Table* t = row.route ? row.route->table.get() : nullptr;
     if (t == nullptr || !seen[t->id].insert(row.route->shape.identity(row.key)).second) continue;
     if (row.image.empty() || !t->unique.empty()) writes_.push_back({&row, true});
     if (row.image.empty()) continue;
@@ -138,7 +138,7 @@ void RowWriter::begin(client::ClientMachine& m) {
   handle_ = m.open(0, client::Intent::replay);
   NDB_CHECK(handle_ != client::kNoHandle);
   add_status(m, wire::Op::read_exclusive, {Status::key_of(position_.source, ""), {}});
-  add_status(m, wire::Op::read_exclusive, {Status::key_of(target_.section("next"), "event"), {}});
+  add_status(m, wire::Op::read_exclusive, {Status::key_of(target_.section("events"), "next"), {}});
   m.send(handle_, 0);
   sent_ = true;
   makes_counter_ = false;

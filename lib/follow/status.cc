@@ -1,5 +1,7 @@
 #include "follow/status.h"
 
+#include <algorithm>
+
 #include "base/hash.h"
 #include "base/text.h"
 
@@ -103,6 +105,10 @@ void Status::erase(const std::string& source, const std::string& table) {
   if (rows_.erase({source, table}) != 0) unsaved_.insert({source, table});
 }
 
+void Status::erase_all(const std::string& source) {
+  for (const StatusRow& row : of(source)) erase(source, row.table);
+}
+
 void Status::note(const std::string& source, const std::string& table, std::uint64_t n) {
   if (n == 0) return erase(source, table);
   if (n != number(source, table)) put({source, table, n});
@@ -120,6 +126,28 @@ void Status::choose(const std::string& source, const std::set<std::string>& tabl
   for (const std::string& name : tables) {
     if (!before.contains(name)) put({source + kChosen, name});
   }
+}
+
+Failure Status::follow_chosen(const std::string& source, const std::vector<std::string>& names,
+                              const std::vector<std::string>& tables) {
+  const std::set<std::string> before = chosen(source);
+  std::set<std::string> now, then;
+  for (const std::string& name : names) now.insert(stored_name(lowered(name)));
+  for (const std::string& name : tables) then.insert(stored_name(lowered(name)));
+  const bool covered = std::ranges::includes(before, now) || (!then.empty() && std::ranges::includes(before, then));
+  if (number(source, "") != 0 && !before.empty() && (now.empty() || !covered)) {
+    return {Error::feed_gap,
+            fmt::format("this cluster has followed only table {}; to add others, begin again with a backup",
+                        fmt::join(before, ", "))};
+  }
+  if (!now.empty()) now.merge(then);
+  choose(source, now);
+  return {};
+}
+
+void Status::follow_rename(const std::string& source, const std::string& from, const std::string& to) {
+  if (from != to && find(source + kChosen, stored_name(lowered(from))) != nullptr)
+    put({source + kChosen, stored_name(lowered(to))});
 }
 
 std::vector<Status::Write> Status::writes() const {

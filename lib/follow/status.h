@@ -5,7 +5,10 @@
 //   SOURCE                  a table       its id in the source
 //   SOURCE/only             a table       0: the position holds for these tables only
 //   SOURCE/split            epoch         the last epoch that needed several transactions
-//   SOURCE/next/OWN         event         the first event of the source's journal that is still to be applied
+//   SOURCE/events/OWN       next          the first event of the source's journal that is still to be applied
+//                           version       of this cluster's catalog when it began to follow events
+//                           seen          the last event of this cluster that the source is known to have repeated
+//                           ID MEMBER     a member of follow::Link, by the identity of the source's table
 //   SOURCE/MEMBER/OWN       an id there   a member of follow::Pair
 //   OWN/restored            an id here    the epoch until which ndb-restore has written the table
 //
@@ -49,9 +52,15 @@ class Status {
 
   void put(StatusRow row);
   void erase(const std::string& source, const std::string& table);
+  void erase_all(const std::string& source);
   void note(const std::string& source, const std::string& table, std::uint64_t number);  // 0 erases the row
   void note_restore(std::uint64_t own, TableId table, Epoch epoch);
   void choose(const std::string& source, const std::set<std::string>& tables);
+  // The position holds for the tables that were chosen before; others lack their earlier changes. `names`: of a feed;
+  // none = all. `tables`: their names at the position, if they are known.
+  Failure follow_chosen(const std::string& source, const std::vector<std::string>& names,
+                        const std::vector<std::string>& tables);
+  void follow_rename(const std::string& source, const std::string& from, const std::string& to);  // if it is chosen
 
   struct Write {
     std::string key, image;  // without an image, the row is removed

@@ -1,13 +1,9 @@
 // What the parts of an applier share: the two clusters, and what it knows of its own.
 #pragma once
-#include <deque>
-#include <memory>
-#include <string>
-#include <vector>
-
 #include "base/text.h"
+#include "feed/batch.h"
+#include "follow/history.h"
 #include "follow/status.h"
-#include "meta/catalog.h"
 
 namespace ndb::follow {
 
@@ -20,11 +16,31 @@ struct Counts {
   std::uint64_t rows = 0, conflicts = 0, split = 0;
 };
 
+// What the first line of the feed says.
+struct Source {
+  std::uint64_t cluster = 0;
+  Epoch after = 0;  // the feed begins after it
+  bool has_events = false;
+  std::vector<std::string> chosen{};         // tables; none = all
+  std::map<std::string, Epoch> positions{};  // up to which it has applied the changes of other clusters
+  std::vector<std::string> names{};          // of all tables that it had when the feed was started
+};
+
+// It is resolved when the table is as `wanted` in both clusters. All three have the same identities for their columns.
+struct Conflict {
+  TableState here, source;  // `source`: none if nothing is to be done there
+  TableState wanted;        // none: the table is dropped
+};
+
 struct Target {
   Options options;
-  std::uint64_t source = 0;
+  Source source;
   std::shared_ptr<const meta::Catalog> catalog{};
-  const std::deque<meta::SchemaEvent>* journal = nullptr;  // this cluster's, if both have one and write to each other
+  bool follows_events = false;                                      // the feed has them, and this cluster has a journal
+  Histories histories{};                                            // only then
+  std::map<std::string, feed::Event, std::less<>> source_tables{};  // the last event of each
+  std::deque<feed::Event> events{};                                 // that are still to be applied
+  std::set<std::string> done{};                                     // the orders of the first one
   TableId status_table = 0;
   Status status{};
   StatusRow position{};           // as it is stored,
@@ -32,19 +48,32 @@ struct Target {
   Counts counts{};
   std::vector<std::string> notes{};  // for the operator
   std::set<std::string> warnings{};
+  std::optional<Conflict> conflict{};
 
   void warn(const std::string& sentence) {  // once
     if (warnings.insert(sentence).second) notes.push_back("warning: " + sentence);
   }
-  void saved() { status.saved(), saved_event = next_event(); }
+  Failure stop_at(Conflict c, const std::string& why) {
+    conflict = std::move(c);
+    return {Error::definition_conflict, why};
+  }
   bool has_identities() const { return catalog->feature_level >= meta::kLevelWithJournal; }
   // Of two clusters that write to each other, this one takes the identities and the order of columns from the other.
-  bool yields() const { return !options.two_way || catalog->cluster_id > source; }
+  bool yields() const { return !options.two_way || catalog->cluster_id > source.cluster; }
+  bool is_echo(const meta::SchemaEvent& e) const { return options.two_way && e.origin.cluster == catalog->cluster_id; }
+
+  // Numbers in the status (follow/status.h). 0: there is none.
   std::string section(const char* name) const {
-    return fmt::format("{}/{}/{}", hex(source), name, hex(catalog->cluster_id));
+    return fmt::format("{}/{}/{}", hex(source.cluster), name, hex(catalog->cluster_id));
   }
-  std::uint64_t next_event() const { return status.number(section("next"), "event"); }  // 0: it follows no events
-  void set_next_event(std::uint64_t number) { status.note(section("next"), "event", number); }
+  std::uint64_t number(const char* name, const std::string& key) const { return status.number(section(name), key); }
+  void note(const char* name, const std::string& key, std::uint64_t n) { status.note(section(name), key, n); }
+  std::uint64_t next_event() const { return number("events", "next"); }
+  void forget_events() { status.erase_all(section("events")); }
+  void saved() {
+    status.saved();
+    saved_event = next_event();
+  }
 };
 
 }  // namespace ndb::follow

@@ -1,30 +1,45 @@
-// The adapter for feeds without events: those of earlier releases, of feature levels below 9, and of ndb-changes
-// without --definitions. Their lines give a table's definition, perhaps after several changes and ahead of the rows,
-// and do not say what it was before. The same holds for a table that the applier meets for the first time.
+// Follows tables without events: from earlier releases, below feature level 9, and from ndb-changes without
+// --definitions. A line then gives a table's definition, perhaps after several changes and ahead of the rows, and does
+// not say what it was before. All guessing is here.
 //
-// Columns keep their places while a table keeps its id, and their names in a rebuild. That gives them identities.
+// Columns keep their places while a table keeps its id, and their names in a rebuild. Two clusters that write to each
+// other tell an old definition from a new one by its revision.
 #pragma once
-#include "feed/batch.h"
 #include "follow/pairs.h"
+#include "follow/table_event.h"
 
 namespace ndb::follow {
 
 // A line `table`. `former`: the version before its last rebuild, with its id; null = none.
 feed::Event event_of_line(Epoch epoch, meta::Table table, const meta::Table* former);
+// A line may stand for several renames. Returns the order that has to precede the next column_order(), if any.
+Order prepare_rename(const TableState& here, const TableState& wanted);
+Order revision_order(const meta::Table& t, std::uint32_t revision);
 
-// Whether the table here can follow that of the source. If nobody has compared the two yet, this sets pair->columns.
-Failure compare_columns(const meta::Table& here, const meta::Table& source, Pair* pair);
+class Guesser {
+ public:
+  explicit Guesser(Target& target) : target_(target), pairs_(target) {}
 
-// The change that brings the table here as near to the source's as is safe. Unless the definition is `exact`, it adds
-// no constraint, which the rows might not obey yet.
-meta::SchemaEvent change_towards(const meta::SchemaEvent& e, const meta::Table& here, const Pair& pair, bool exact,
-                                 Target& target);
+  void hear(const feed::Event& e);  // before it enters Target::source_tables
+  Result<Order> follow(const feed::Event& e);
+  Result<Way> way(const meta::Table& source) const;
 
-// Two clusters tell an old definition from a new one by its revision. Returns the version here that had this one, or
-// null if the source's is newer.
-const meta::Table* version_at(const meta::Table& here, std::uint32_t revision);
+  // A pipeline may begin or cease to have events at any restart.
+  bool knows(const feed::Event& e) const;  // the table was followed without them, or restored
+  Result<Order> hand_over(const feed::Event& e, TableEvent& event);
+  void note(const feed::Event& e, const TableState& here);  // that an event has been followed
 
-// Release 1.0.1 gave such names to tables that it was about to drop.
-bool is_set_aside(const std::string& table);
+ private:
+  TableId paired_id(const feed::Event& e) const;  // 0: it has no pair
+  bool is_alive(TableId source) const;
+  void record(TableId old_id, const meta::Table& source, Pair pair);
+  Result<Order> meet(const feed::Event& e);
+  Order drop(const meta::Table& source);
+  Result<Order> alter(const meta::Table& here, const meta::Table& source, const meta::Table** former, Pair* pair);
+  Result<Order> change(const meta::Table& here, meta::Table source, const meta::Table* former, std::size_t columns);
+
+  Target& target_;
+  Pairs pairs_;
+};
 
 }  // namespace ndb::follow

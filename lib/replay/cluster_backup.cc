@@ -231,7 +231,7 @@ Failure ClusterBackup::record_position(TableId positions) {
   if (Failure f = replay::create_status(tool_, **cluster)) return f;
   auto status = replay::read_status(**cluster);
   if (!status) return status.failure();
-  follow::Target target{.options = {}, .source = reader_.about().cluster, .catalog = (*cluster)->catalog()};
+  follow::Target target{.options = {}, .source = {reader_.about().cluster}, .catalog = (*cluster)->catalog()};
   target.status = std::move(*status);
   if (Failure f = inherit_positions(positions, hex(target.catalog->cluster_id), &target.status)) return f;
   const bool all = !reader_.about().partial && options_.include.empty() && options_.exclude.empty() &&
@@ -246,9 +246,9 @@ Failure ClusterBackup::record_position(TableId positions) {
     pairs.erase(pairs.claim_on(*here));
     pairs.put(id, {original.name, here->id, r.created ? original.columns.size() : 0});
   }
-  target.status.choose(hex(target.source), chosen);
-  target.set_next_event(reader_.last_event() == 0 ? 0 : reader_.last_event() + 1);
-  target.status.put({hex(target.source), "", epoch_, reader_.written_ms(), epoch_});
+  target.status.choose(hex(target.source.cluster), chosen);
+  target.forget_events();
+  target.status.put({hex(target.source.cluster), "", epoch_, reader_.written_ms(), epoch_});
   return replay::save_status(**cluster, target.status);
 }
 

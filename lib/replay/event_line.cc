@@ -1,7 +1,6 @@
 #include "replay/event_line.h"
 
 #include "base/text.h"
-#include "follow/merge.h"
 #include "follow/without_events.h"
 #include "meta/names.h"
 #include "text/table.h"

@@ -41,6 +41,8 @@ constexpr std::pair<Bytes, std::uint64_t Line::*> kNumbers[] = {{"epoch", &Line:
                                                                 {"event", &Line::event},
                                                                 {"origin_event", &Line::origin_event},
                                                                 {"newest_event", &Line::newest_event}};
+constexpr std::pair<Bytes, std::vector<std::string> Line::*> kLists[] = {
+    {"tables", &Line::tables}, {"follows", &Line::follows}, {"positions", &Line::positions}, {"names", &Line::names}};
 constexpr std::pair<Bytes, bool Line::*> kFlags[] = {{"applied", &Line::applied},
                                                      {"definitions", &Line::has_events},
                                                      {"implied", &Line::implied},
@@ -91,12 +93,9 @@ bool Input::parse(Bytes text, Line* line) {
 
 bool Input::member(Bytes name, Line* line) {
   if (Bytes* text = member_named(name, kTexts, line)) return scanner_.text(text);
-  if ((name == "tables" || name == "follows" || name == "positions") && scanner_.take('[')) {
-    std::vector<std::string>& texts = name == "tables"    ? line->tables
-                                      : name == "follows" ? line->follows
-                                                          : line->positions;
+  if (auto* texts = member_named(name, kLists, line); texts != nullptr && scanner_.take('[')) {
     for (Bytes text; scanner_.text(&text);) {
-      texts.emplace_back(text);
+      texts->emplace_back(text);
       if (!scanner_.take(',')) break;
     }
     return scanner_.take(']');

@@ -20,6 +20,7 @@ struct Line {  // its views are valid until the next line is read
   std::vector<std::string> tables;     // start: the chosen ones; none = all
   std::vector<std::string> follows;    // start: the clusters whose changes the source has applied
   std::vector<std::string> positions;  // start: up to which epochs
+  std::vector<std::string> names;      // start: of all tables
   bool has_events = false;             // start
 
   // definition

@@ -34,7 +34,7 @@ Failure Pipeline::take(const Line& line) {
 }
 
 Failure Pipeline::start(const Line& line) {
-  follow::Source source{.after = line.epoch, .has_events = line.has_events, .tables = line.tables};
+  follow::Source source{.after = line.epoch, .has_events = line.has_events, .chosen = line.tables, .names = line.names};
   std::from_chars(line.cluster.data(), line.cluster.data() + line.cluster.size(), source.cluster, 16);
   if (line.cluster != hex(source.cluster)) return {Error::bad_message, "it names no cluster"};
   for (std::size_t i = 0; i < line.follows.size(); i++) {

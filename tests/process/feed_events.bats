@@ -139,6 +139,95 @@ END
   [ "$(last_event "$SOURCE") $(last_event "$TARGET")" = "$before" ]
 }
 
+# Runs a direction that must stop, and then the statements that it has printed.
+resolve() {
+  run there
+  echo "$output"
+  [[ $status -eq 1 && $output == *'run the statements'* ]]
+  sed -n 's/^ndb-apply: in this cluster: //p' <<<"$output" | ndb-sql -c "$TARGET"
+  sed -n 's/^ndb-apply: in the source: //p' <<<"$output" | ndb-sql
+}
+
+@test "a late row loses to a narrower column, and stops at another primary key with the statement that lets it in" {
+  ndb-sql -e 'CREATE TABLE m (id INT PRIMARY KEY, p INT NOT NULL); INSERT INTO m VALUES (1, 1)'
+  in_turn there back
+  ndb-sql -e 'INSERT INTO m VALUES (2, 1000), (3, 3)'
+  in_target 'ALTER TABLE m MODIFY p TINYINT NOT NULL'
+  there 2>&1 | grep -F "conflict: table 'm', key {\"id\":2}: the source's write loses to a change here"
+  run back
+  [[ $status -eq 1 && $output == *'UPDATE or DELETE that row here'* ]]
+  ndb-sql -e 'UPDATE m SET p = 100 WHERE id = 2'
+  in_turn back there
+  same
+  ndb-sql -e 'DELETE FROM m WHERE id = 1; UPDATE m SET p = 4 WHERE id = 3'
+  in_target 'ALTER TABLE m DROP PRIMARY KEY, ADD PRIMARY KEY (p, id)'
+  resolve
+  in_turn there back there
+  same
+  [ "$(rows "$TARGET" m)" = $'2\t100\n3\t4\nid\tp' ]
+}
+
+@test "tables that both clusters create under one name are one table if they are alike, and a conflict otherwise" {
+  in_turn there back
+  ndb-sql -e 'CREATE TABLE m (id INT PRIMARY KEY); INSERT INTO m VALUES (1); CREATE TABLE o (id INT PRIMARY KEY); INSERT INTO o VALUES (1)'
+  in_target "CREATE TABLE m (id INT PRIMARY KEY); INSERT INTO m VALUES (2); ALTER TABLE m RENAME TO n;
+    CREATE TABLE o (id INT PRIMARY KEY, word TEXT); INSERT INTO o VALUES (2, 'two')"
+  resolve
+  in_turn there back there back
+  same
+  [[ $(rows "$SOURCE" n) == $'1\n2\nid' && $(rows "$TARGET" o) == $'1\nid' ]]
+}
+
+@test "the rename that resolves a conflict avoids a name that the source uses later" {
+  ndb-sql -e 'CREATE TABLE m (id INT PRIMARY KEY)'
+  in_turn there back
+  in_target 'ALTER TABLE m RENAME TO n'
+  ndb-sql --durable -e 'ALTER TABLE m ADD p INT; INSERT INTO m VALUES (1, 1)'
+  ndb-sql -e 'CREATE TABLE n (id INT PRIMARY KEY)'
+  resolve
+  in_turn there back there back
+  same
+}
+
+@test "a table that takes a chosen name enters the feed, and the pipeline goes on without it" {
+  ndb-sql -e 'CREATE TABLE x (id INT PRIMARY KEY); INSERT INTO x VALUES (1); INSERT INTO bank VALUES (1, 1)'
+  ndb-changes --definitions --follow -t t -t bank >"$DIR/lines" 3>&- &
+  echo $! >"$DIR/reader.started"
+  logged '"insert"' "$DIR/lines"
+  ndb-sql -e 'ALTER TABLE t RENAME TO old; ALTER TABLE x RENAME TO t; INSERT INTO t VALUES (2); ALTER TABLE t ADD p INT'
+  ndb-sql --durable -e 'INSERT INTO t VALUES (3, 3); INSERT INTO bank VALUES (77, 2)'
+  has_all() { sed -n '/"id":77/,$p' "$DIR/lines" | grep -q '"operation":"epoch"'; }
+  until_true has_all
+  [ "$(jq -r 'select(.table == "t") | .change // .row.id' "$DIR/lines" | tail -n 4 | paste -sd ' ')" = 'exists 2 alter 3' ]
+  ndb-apply -c "$TARGET" <"$DIR/lines" 2>&1 | grep "table 't' is left out, because the feed lacks its earlier rows"
+  equal bank old
+  ndb-sql -e 'TRUNCATE t; INSERT INTO t VALUES (4, 4)' # from here on, the feed has all of its rows
+  ndb-changes --definitions -t t -t bank --from="$(ndb-apply -c "$TARGET" --position)" | ndb-apply -c "$TARGET"
+  equal t
+}
+
+@test "a table of the target keeps its own columns and indexes" {
+  in_target 'CREATE TABLE m (id INT PRIMARY KEY, site INT NOT NULL DEFAULT 9, p INT, KEY own (p))'
+  ndb-sql -e 'CREATE TABLE m (id INT PRIMARY KEY, p INT); INSERT INTO m VALUES (1, 1); ALTER TABLE m RENAME p TO q;
+    ALTER TABLE m ADD r INT DEFAULT 5; ALTER TABLE m MODIFY q BIGINT; INSERT INTO m VALUES (2, 2, 2)'
+  events
+  [ "$(ndb-sql -c "$TARGET" --format=tsv -e 'SELECT id, q, r FROM m WHERE site = 9' | sort)" = "$(rows "$SOURCE" m)" ]
+  ndb-sql -c "$TARGET" -e 'DROP INDEX own ON m'
+}
+
+@test "a reader stops if the journal has forgotten events that it needs" {
+  from=$(ndb-changes --from=now | tail -n 1 | jq .epoch)
+  # Each rename keeps two definitions of 50 KB, so 90 of them exceed the journal's 8 MiB.
+  comment=$(printf 'c%.0s' $(seq 1000))
+  ndb-sql -e "CREATE TABLE w0 (id INT PRIMARY KEY $(for n in $(seq 50); do echo ", c$n INT COMMENT '$comment'"; done))"
+  for n in $(seq 90); do echo "ALTER TABLE w$((n - 1)) RENAME TO w$n;"; done | ndb-sql
+  ndb-sql -e 'INSERT INTO bank VALUES (1, 1)'
+  run ndb-changes --definitions --from="$from"
+  [[ $status -eq 1 && $output == *'has forgotten changes of definitions'* && $output != *'"operation"'* ]]
+  ndb-changes --from="$from" -t bank | grep '"insert"' # the redo logs have the rows
+  ndb-changes --definitions -t bank | jq -e -s --argjson from "$from" '.[0].epoch > $from'
+}
+
 # bats test_tags=long
 @test "a conflict of definitions stops the pipeline before its rows, and the statements that it names resolve it" {
   while IFS='|' read -r first second; do

@@ -200,6 +200,14 @@ END
   [[ $(m) == 'id,p 2,20' && $(m "$TARGET") == "$(m)" ]]
 }
 
+@test "columns that were given different orders by hand match by their names" {
+  ndb-sql -e 'CREATE TABLE m (id INT PRIMARY KEY, p INT, q INT); INSERT INTO m VALUES (1, 10, 100)'
+  in_target 'CREATE TABLE m (id INT PRIMARY KEY, q INT, p INT); INSERT INTO m VALUES (2, 200, 20)'
+  there 2>&1 | grep "warning: the columns of table 'm' have another order"
+  back
+  [[ $(m) == 'id,p,q 1,10,100 2,20,200' && $(m "$TARGET") == 'id,q,p 1,100,10 2,200,20' ]]
+}
+
 @test "columns that both clusters add at the same time cause a warning" {
   ndb-sql -e 'CREATE TABLE m (id INT PRIMARY KEY)'
   there

@@ -197,7 +197,11 @@ class TwoClusters {
   void resolve(ClusterRun& run, follow::TableState table, const follow::TableState& wanted) {
     run.world.remark("resolves a conflict of " + table->name);
     if (!wanted) return order(run, follow::drop_order(*table.table, false));
-    while (const follow::Order step = failed() ? follow::Order{} : follow::column_order(table, wanted, false, 0)) {
+    const auto next_step = [&] {
+      const follow::Order first = follow::prepare_rename(table, wanted);
+      return failed() ? follow::Order{} : first ? first : follow::column_order(table, wanted, false);
+    };
+    while (const follow::Order step = next_step()) {
       order(run, step);
       table.table = meta::Definition(*run.cluster.newest()->table(table->name));
       if (table->columns.size() > table.identity.columns.size()) table.identity = step.identity;

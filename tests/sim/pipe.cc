@@ -58,8 +58,10 @@ void Pipe::kill() {
 Time Pipe::read(Time now, client::ClientMachine& m) {
   if (has_stopped()) return kNever;
   while (const feed::Batch* batch = reader_->step(now, m)) {
-    if (!std::exchange(started_, true))
+    if (!std::exchange(started_, true)) {
       lines_.push_back({.start = follow::Source{m.catalog()->cluster_id, batch->after, true}});
+      for (const auto& [id, t] : m.catalog()->tables) lines_.back().start->names.push_back(t->name);
+    }
     if (!batch->has_events && !batch->changes.empty()) source_.world.fail("a batch lacks its events");
     for (const feed::Event& e : batch->events) lines_.push_back({.event = e});
     store::KeyBuffer buffer;

@@ -22,6 +22,7 @@ meta::Column RandomChanges::some_column() {
 }
 
 void RandomChanges::name(meta::Table* t) {
+  if (prng_.chance(rivalry_)) return place(t, "", fmt::format("shared{}", prng_.below(2)));
   const std::string database = prng_.chance(0.2) ? "d" + suffix_ : "";
   place(t, database, fmt::format("t{}{}", prng_.below(4), suffix_));
 }
@@ -43,6 +44,10 @@ follow::Order RandomChanges::draw() {
     fresh.columns = {{.name = "id", .nullable = false}, some_column(), {.name = "k", .nullable = false}};
     fresh.primary_key = {0};
     fresh.on_disk = run_.cluster.settings().disk_tables;
+    if (!fresh.name.ends_with(suffix_) && prng_.chance(0.7)) {  // as the other cluster may define it
+      fresh.columns[1] = {.name = "c0", .default_value = "7"};
+      fresh.on_disk = false;
+    }
     return follow::definition_order("create", follow::by_names(fresh), false);
   }
   if (!t->name.ends_with(suffix_) && !prng_.chance(rivalry_)) return {};

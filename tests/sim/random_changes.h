@@ -7,7 +7,7 @@ namespace ndb::simtest {
 class RandomChanges : public sim::Actor {
  public:
   // With a `suffix`, another cluster does the same, and the two write to each other. The names of this one's tables end
-  // with it, and it alters the others with the chance `rivalry`.
+  // with it. With the chance `rivalry`, it alters the others, and uses a name that the other cluster uses, too.
   RandomChanges(ClusterRun& run, std::string suffix, double rivalry)
       : run_(run), prng_(run.prng.next()), suffix_(std::move(suffix)), rivalry_(rivalry) {}
 

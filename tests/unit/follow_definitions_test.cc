@@ -2,7 +2,6 @@
 #include <catch2/catch.hpp>
 
 #include "follow/definitions.h"
-#include "follow/without_events.h"
 #include "text/table.h"
 #include "unit/meta_story.h"
 
@@ -22,7 +21,7 @@ TableState state_of(const std::string& columns, const std::string& name = "t") {
     t.columns.push_back({.name = std::string(word.substr(0, word.find('='))), .nullable = !ids.empty()});
     ids.push_back(static_cast<std::uint64_t>(word.back() - '0'));
   }
-  return with_identities(t, ids);
+  return {meta::Definition(t), {1, ids}};
 }
 
 std::string columns_in(const meta::Table& t) {
@@ -33,42 +32,74 @@ std::string columns_in(const meta::Table& t) {
 
 struct Follower {
   meta::test::Story story = meta::test::small_cluster();
+  Options options;
+  Source source{7};
   Status stored;
+  std::optional<Conflict> conflict;
   int orders = 0;
 
-  void carry_out(const Order& order) {
+  explicit Follower(std::uint8_t level) { story.ok(meta::RaiseLevel{level}); }
+
+  void carry_out(const Order& order, const text::Keys& from) {
     orders++;
+    meta::Command command;
     const meta::Table* t = order.keys.empty() ? nullptr : story.c.table(order.keys[0].second);
-    if (order.command == "ndb create table") story.ok(*text::parse_table(order.bulk, true));
-    if (order.command == "ndb alter table") {
-      meta::AlterTable x = *text::parse_change(order.bulk, *t);
-      x.table = t->name;
-      story.ok(x);
+    if (order.command == "ndb create table") command.body = *text::parse_table(order.bulk, true);
+    if (order.command == "ndb alter table") command.body = *text::parse_change(order.bulk, *t);
+    if (order.command == "ndb drop table") command.body = meta::DropTable{t->name};
+    if (!from.empty())
+      command.provenance = *text::parse_provenance(from[0].second, from.size() > 1 ? from[1].second : "");
+    REQUIRE(story.apply(command).changed);
+  }
+
+  Target start() const {
+    Target target{.options = options, .source = source, .catalog = std::make_shared<meta::Catalog>(story.c)};
+    target.status = stored;
+    target.follows_events = source.has_events && target.has_identities();
+    client::JournalReader reader(true);
+    for (const auto& [number, event] : story.c.journal.events) {
+      Reader r(*event);
+      decode(r, &reader.events().emplace_back());
     }
-    if (order.command == "ndb drop table") story.ok(meta::DropTable{t->name});
+    target.histories.update(story.c, reader);
+    return target;
   }
 
   // Each order is followed by a crash, which keeps only what was saved before it.
-  void follow(const std::vector<feed::Event>& events, bool exact = true) {
+  void follow(const std::vector<feed::Event>& events) {
     for (bool crashed = true; std::exchange(crashed, false);) {
       REQUIRE(orders < 50);
-      Target target{.options = {}, .source = 7, .catalog = std::make_shared<meta::Catalog>(story.c), .status = stored};
-      Definitions definitions(target, exact, {}, false);
-      for (const feed::Event& e : events) REQUIRE(!definitions.take(e, false));
+      Target target = start();
+      Definitions definitions(target);
+      for (const feed::Event& e : events) REQUIRE(!definitions.take(e));
       REQUIRE(!definitions.open());
       const Result<Order> order = definitions.next();
+      conflict = target.conflict;
+      if (conflict) return;
       REQUIRE(order.ok());
       stored = target.status;
-      if (*order) carry_out(*order), crashed = true;
+      crashed = static_cast<bool>(*order);
+      if (crashed) carry_out(*order, definitions.provenance(*order));
     }
   }
+
+  void rename(const std::string& from, const std::string& to) {
+    carry_out(rename_order(*story.c.table(from), *state_of("id=1", to).table), {});
+  }
 };
+
+Follower with_events(Options options = {}) {
+  Follower f(meta::kLevelWithJournal);
+  f.options = options;
+  f.source.has_events = true;
+  return f;
+}
 
 std::vector<feed::Event> events_of(const std::vector<TableState>& states) {
   std::vector<feed::Event> events;
   for (std::size_t i = 0; i < states.size(); i++) {
     feed::Event& e = events.emplace_back();
-    e.number = e.epoch = i + 1;
+    e.newest_number = e.number = e.epoch = i + 1;
     e.newest = e.after = states[i];
     if (i > 0) e.before = states[i - 1];
   }
@@ -95,25 +126,62 @@ TEST_CASE("columns that both clusters add match by name, but not one that is dro
 }
 
 TEST_CASE("each event is applied once, whenever the applier crashes") {
-  Follower f;
-  f.story.ok(meta::RaiseLevel{meta::kLevelWithJournal - 1});
-  const auto events =
-      events_of({state_of("id=1 a=2 b=3"), state_of("id=1 z=2 b=3"), state_of("id=1 z=2 a=3"), state_of("id=1 b=2 a=3"),
-                 state_of("id=1 b=2 a=3 z=4"), state_of("id=1 b=2 a=3 z=4", "u")});
+  Follower f = with_events();
+  auto events = events_of({state_of("id=1 a=2 b=3"), state_of("id=1 z=2 b=3"), state_of("id=1 z=2 a=3"),
+                           state_of("id=1 b=2 a=3"), state_of("id=1 b=2 a=3 z=4"), state_of("id=1 b=2 a=3 z=4", "u")});
+  meta::Table emptied = *events.back().after.table;
+  emptied.id++;
+  feed::Event truncation = events.back();
+  truncation.number = truncation.epoch = 7;
+  truncation.before = truncation.after;
+  truncation.after.table = meta::Definition(emptied);
+  events.push_back(truncation);
   f.follow(events);
-  CHECK(f.orders == 6);
+  CHECK(f.orders == 7);
   CHECK(columns_in(*f.story.c.table("u")) == "id b a z");
+  CHECK(f.story.c.journal.identity_of(*f.story.c.table("u")) == truncation.after.identity);
   f.follow(events);
-  CHECK(f.orders == 6);
+  CHECK(f.orders == 7);
+}
+
+TEST_CASE("tables that two clusters create under one name are one table only if they were created alike") {
+  Follower f = with_events({.two_way = true});
+  const bool alike = GENERATE(false, true);
+  f.story.ok(meta::CreateTable{*state_of(alike ? "id=1 a=2" : "id=1 b=2").table});
+  const auto events = events_of({state_of("id=1 a=2")});
+  if (!alike) {
+    f.follow(events);
+    REQUIRE(f.conflict);
+    CHECK(f.orders == 0);
+    CHECK(f.conflict->wanted->name.starts_with("t_"));
+  }
+  f.rename("t", "mine");
+  f.follow(events);
+  CHECK_FALSE(f.conflict);
+  CHECK((f.story.c.table("t") == nullptr) == alike);
+}
+
+TEST_CASE(
+    "the statements of a conflict give the source no name that a table there has, although its event is to come") {
+  Follower f = with_events({.two_way = true});
+  const auto events = events_of({state_of("id=1"), state_of("id=1 a=2")});
+  f.follow({events[0]});
+  f.rename("t", "n");
+  f.follow(events);
+  REQUIRE(f.conflict);
+  CHECK(f.conflict->wanted->name == "n");
+  f.source.names = {"t", "N"};
+  f.follow(events);
+  REQUIRE(f.conflict);
+  CHECK(f.conflict->wanted->name.starts_with("n_"));
 }
 
 TEST_CASE("without events, columns are known by their places, and a dropped table stays") {
-  Follower f;
-  f.story.ok(meta::RaiseLevel{meta::kLevelWithJournal - 1});
-  f.follow({event_of_line(1, *state_of("id=1 a=2 b=3").table, nullptr)}, false);
+  Follower f(meta::kLevelWithJournal - 1);
+  f.follow({event_of_line(1, *state_of("id=1 a=2 b=3").table, nullptr)});
   feed::Event drop;
   drop.before = state_of("id=1", "u");
-  f.follow({event_of_line(2, *state_of("id=1 b=2 a=3 c=4", "u").table, nullptr), drop}, false);
+  f.follow({event_of_line(2, *state_of("id=1 b=2 a=3 c=4", "u").table, nullptr), drop});
   CHECK(columns_in(*f.story.c.table("u")) == "id b a c");
   CHECK(f.story.c.table("t") == nullptr);
 }
