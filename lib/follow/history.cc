@@ -7,7 +7,7 @@ void Histories::update(const meta::Catalog& catalog, client::JournalReader& read
     if (e.before) tables_.erase(e.before.identity.table);
     if (e.after) tables_[e.after.identity.table] = e.after;
     if (e.after && !begun_) reader.identities()[e.after->id] = e.after.identity;
-    if (e.before || e.after) journal_.push_back(std::move(e));
+    journal_.push_back(std::move(e));
   }
   while (!journal_.empty() && journal_.front().number < reader.page().first) journal_.pop_front();
   if (std::exchange(begun_, true)) return;
@@ -27,7 +27,7 @@ History Histories::of(std::uint64_t identity) const {
   for (auto e = journal_.rbegin(); e != journal_.rend(); ++e) {
     const std::uint64_t last = (e->after ? e->after : e->before).identity.table;
     if (last != identity && h.events.empty() && e->before && e->before.identity.table == identity) return of(last);
-    if (last != identity) continue;
+    if (last != identity || (!e->before && !e->after)) continue;
     h.events.insert(h.events.begin(), &*e);
     if (!e->before) break;
     identity = e->before.identity.table;

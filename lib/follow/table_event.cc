@@ -207,7 +207,7 @@ History TableEvent::twin() const {
   const Epoch applied_there = position != target_.source.positions.end() && e_.newest ? position->second : 0;
   const auto from_source = [&](const meta::SchemaEvent* own) { return own->origin.cluster == target_.source.cluster; };
   for (const meta::SchemaEvent& own : target_.histories.journal()) {
-    if (own.before || own.after->name != e_.after->name || !look_alike(own.after, e_.after)) continue;
+    if (own.before || !own.after || own.after->name != e_.after->name || !look_alike(own.after, e_.after)) continue;
     History h = target_.histories.of(own.after.identity.table);
     const bool drop_is_known = h.end() <= target_.number("events", "seen") || h.events.back()->epoch <= applied_there;
     if ((h.now || !drop_is_known) && !is_claimed(h) && std::ranges::none_of(h.events, from_source)) return h;

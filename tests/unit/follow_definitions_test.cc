@@ -2,6 +2,7 @@
 #include <catch2/catch.hpp>
 
 #include "follow/definitions.h"
+#include "meta/names.h"
 #include "text/table.h"
 #include "unit/meta_story.h"
 
@@ -47,6 +48,11 @@ struct Follower {
     if (order.command == "ndb create table") command.body = *text::parse_table(order.bulk, true);
     if (order.command == "ndb alter table") command.body = *text::parse_change(order.bulk, *t);
     if (order.command == "ndb drop table") command.body = meta::DropTable{t->name};
+    const auto database = [&] {
+      return meta::Database{order.keys[0].second, meta::collation_named(order.keys[1].second)->collation};
+    };
+    if (order.command == "ndb create database") command.body = meta::CreateDatabase{database()};
+    if (order.command == "ndb alter database") command.body = meta::AlterDatabase{database()};
     if (!from.empty())
       command.provenance = *text::parse_provenance(from[0].second, from.size() > 1 ? from[1].second : "");
     REQUIRE(story.apply(command).changed);
@@ -174,6 +180,31 @@ TEST_CASE(
   f.follow(events);
   REQUIRE(f.conflict);
   CHECK(f.conflict->wanted->name.starts_with("n_"));
+}
+
+TEST_CASE("a database that was made for a table takes the collation with which the source creates it") {
+  Follower f = with_events({.two_way = true});
+  f.source.cluster = UINT64_MAX;  // so this cluster does not yield
+  meta::Table t = *state_of("id=1").table;
+  place(&t, "d", "t");
+  auto events = events_of({by_names(t)});
+  feed::Event& creation = events.emplace_back();
+  creation.number = creation.epoch = 2;
+  creation.database_after = meta::Database{"d", static_cast<meta::Collation>(1)};
+  f.follow(events);
+  CHECK(f.story.c.databases.find("d")->collation == creation.database_after->collation);
+}
+
+TEST_CASE("a restart does not bring back a database that this cluster has dropped") {
+  Follower f = with_events({.two_way = true});
+  feed::Event listed;
+  listed.existing = true;
+  listed.epoch = 1;
+  listed.database_after = meta::Database{"d"};
+  f.follow({listed});
+  f.story.ok(meta::DropDatabase{"d"});
+  f.follow({listed});
+  CHECK(f.story.c.databases.find("d") == nullptr);
 }
 
 TEST_CASE("without events, columns are known by their places, and a dropped table stays") {
