@@ -2,7 +2,7 @@
 // threads. Its owner gives it the input, calls act() while it is busy(), and sends its orders to a management server.
 //
 //   for each event                 take()
-//   for each row, end of an epoch  if needs(epoch): act() while busy(), then add() or end_epoch()
+//   for each row, end of an epoch  if needs(epoch): act() while busy(), then route() and add(), or end_epoch()
 //   now and then                   commit()
 //
 // REQUIRES: input is given only while it is not busy(). It gets all results of its ClientMachine.
@@ -20,7 +20,7 @@ class Applier {
 
   void take(feed::Event e);
   bool needs(Epoch epoch);  // false: it has been applied
-  // It holds until the next event.
+  // A route holds until the next event.
   Result<std::shared_ptr<Route>> route(std::string_view table) const {
     return find_route(target_, *definitions_, table);
   }

@@ -190,7 +190,7 @@ Result<Order> TableEvent::meet(const meta::Table* paired) {
 
 // The table here with the same identity, or else with the same name. It may have been dropped since it was created.
 History TableEvent::counterpart() const {
-  const History same = target_.histories.of(e_.after.identity.table);
+  History same = target_.histories.of(e_.after.identity.table);
   if (same.now || (two_way_ && !same.events.empty() && (echo_ || is_repeated(same)))) return same;
   if (History later = target_.histories.of(e_.newest.identity.table); later.now) return later;
   if (History h = is_new() ? twin() : History{}; !h.events.empty()) return h;
