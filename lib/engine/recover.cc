@@ -150,7 +150,7 @@ Recovery::State Recovery::scan(std::size_t bytes_max) {
     while (!rest.empty()) {
       const std::uint64_t at = b.position + b.bytes - rest.size();
       NDB_CHECK(next_redo_entry(rest, &e));
-      if (e.kind != RedoKind::record) note_entry(e, at);
+      if (e.kind != RedoKind::record && e.kind != RedoKind::writes) note_entry(e, at);
     }
     work_done_ += b.bytes;
   }
@@ -290,6 +290,16 @@ Failure Recovery::replay_entry(const RedoEntry& e, std::uint64_t position) {
   return f;
 }
 
+// A single write is never left unfinished.
+Failure Recovery::replay_writes(const RedoEntry& e, std::uint64_t position) {
+  Failure failure;
+  const bool whole = each_redo_record(e, unpacked_, [&](const RedoEntry& one) {
+    if (!failure) failure = replay_entry(one, position);
+    NDB_CHECK(failure || !sink_.unfinished());
+  });
+  return whole ? failure : Failure{Error::bad_message, disk_.redo_place(position) + ": a record is damaged"};
+}
+
 Recovery::State Recovery::replay(std::size_t bytes_max) {
   const std::uint64_t stop = redo_->position() + bytes_max;
   while (!step_full() && (!block_rest_.empty() || (redo_->position() < report_.end && redo_->position() < stop))) {
@@ -307,7 +317,7 @@ Recovery::State Recovery::replay(std::size_t bytes_max) {
     const std::uint64_t at = block_.position + block_.bytes - block_rest_.size();
     Bytes rest = block_rest_;
     NDB_CHECK(next_redo_entry(rest, &e));
-    if (Failure f = replay_entry(e, at)) return fail(std::move(f));
+    if (Failure f = e.kind == RedoKind::writes ? replay_writes(e, at) : replay_entry(e, at)) return fail(std::move(f));
     if (sink_.unfinished()) break;
     block_rest_ = rest;
   }

@@ -106,6 +106,7 @@ class Recovery {
   State judge_scan();
   State replay(std::size_t bytes_max);
   Failure replay_entry(const RedoEntry& e, std::uint64_t position);
+  Failure replay_writes(const RedoEntry& e, std::uint64_t position);
   void note_entry(const RedoEntry& e, std::uint64_t position);
   void give_up_checkpoint(std::string why);
   Epoch complete_upto(Epoch e) const;  // the last epoch up to e whose end the log holds exactly
@@ -133,6 +134,7 @@ class Recovery {
   std::unique_ptr<RedoReader> redo_;
   RedoBlock block_;  // being replayed, and what is left of it
   Bytes block_rest_;
+  Writer unpacked_;
   std::uint64_t full_at_ = 0;  // units of work at which this step ends
   RedoPlace from_;
   Epoch complete_ = 0;

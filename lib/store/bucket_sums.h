@@ -36,6 +36,7 @@ class BucketSums {
     s.rows--;
     s.sum -= hash;
   }
+  void change(std::uint16_t bucket, std::uint64_t difference) { at(bucket).sum += difference; }  // of one row
   BucketSum get(std::uint16_t bucket) const {
     if (!chunks_ || bucket >= limits::kBuckets) return {};
     const Chunk& c = chunks_[bucket / 64];

@@ -20,7 +20,7 @@ bool next_redo_entry(Bytes& rest, RedoEntry* e) {
   if (rest.size() < sizeof(RedoEntryHead)) return false;
   const auto h = load<RedoEntryHead>(rest.data());
   if (h.bytes < sizeof h || h.bytes > rest.size()) return false;
-  if (h.kind < RedoKind::record || h.kind > RedoKind::state) return false;
+  if (h.kind < RedoKind::record || h.kind > RedoKind::writes) return false;
   e->kind = h.kind;
   e->ref = {h.table, h.fragment};
   e->sequence = h.sequence;
@@ -38,6 +38,16 @@ void RedoWriter::open() {
   h.position = position_;
   h.life = life_;
   buffer_.put(h);
+}
+
+void RedoWriter::writes(const FragmentRef& ref, Sequence first, Epoch epoch, std::span<const SingleWrite> run) {
+  if (buffer_.size() == begin_) open();
+  epoch_ = std::max(epoch_, epoch);
+  const std::size_t at = buffer_.size();
+  buffer_.put(RedoEntryHead{0, RedoKind::writes, 0, ref.fragment, ref.table, first, epoch});
+  pack(run, buffer_);
+  buffer_.patch(at, static_cast<std::uint32_t>(buffer_.size() - at));
+  if (buffer_.size() - begin_ >= limits::kRedoBlockBytes) close();
 }
 
 void RedoWriter::close() {
@@ -261,6 +271,8 @@ std::string_view redo_kind_name(RedoKind k) {
       return "filled";
     case RedoKind::state:
       return "state";
+    case RedoKind::writes:
+      return "writes";
   }
   return "?";
 }

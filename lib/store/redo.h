@@ -23,6 +23,7 @@
 #include "base/ids.h"
 #include "env/limits.h"
 #include "store/disk.h"
+#include "store/single_write.h"
 
 namespace ndb::store {
 
@@ -35,6 +36,7 @@ enum class RedoKind : std::uint8_t {
   filled = 7,    // the rows that it had missed came from its peers, logged as of `epoch`: the epochs between the last
                  // complete one and this one are not in the log one by one
   state = 8,     // besides its rows, the fragment has this state of txn from here on, encoded as in a checkpoint
+  writes = 9,    // the records from `sequence` on are single writes of this epoch, packed (single_write.h)
 };
 
 #pragma pack(push, 1)
@@ -90,6 +92,23 @@ struct RedoEntry {
 // The next entry of a block's entries; false at the end, or when the rest is damaged (then `rest` is not empty).
 bool next_redo_entry(Bytes& rest, RedoEntry* e);
 
+// Calls f(const RedoEntry&) with an entry of kind `record` for each record that this one holds. False: it is damaged.
+template <class F>
+bool each_redo_record(const RedoEntry& e, Writer& scratch, F f) {
+  if (e.kind == RedoKind::record) f(e);
+  if (e.kind != RedoKind::writes) return true;
+  RedoEntry one = e;
+  one.kind = RedoKind::record;
+  Bytes rest = e.record;
+  for (SingleWrite w{}; unpack_next(rest, &w); one.sequence++) {
+    scratch.clear();
+    put_record(w, e.epoch, scratch);
+    one.record = scratch.view();
+    f(one);
+  }
+  return rest.empty();
+}
+
 std::uint32_t redo_block_crc(Bytes block);  // what its head must say
 
 // Encodes entries into blocks; its memory is kept. Per step: entries, take(), Disk::append, clear().
@@ -102,6 +121,7 @@ class RedoWriter {
   void record(const FragmentRef& ref, Sequence sequence, Epoch epoch, Bytes record) {
     add(RedoKind::record, ref, sequence, epoch, record);
   }
+  void writes(const FragmentRef& ref, Sequence first, Epoch epoch, std::span<const SingleWrite> run);
   void state(const FragmentRef& ref, Epoch epoch, Bytes bytes) { add(RedoKind::state, ref, 0, epoch, bytes); }
   // `durable`, in place of a sequence number: an epoch that the metadata log has called durable; 0 = not told.
   void complete(Epoch epoch, const EpochMark& mark = {}, Epoch durable = 0) {

@@ -54,7 +54,11 @@ std::string dump_redo(DiskReader& disk, std::uint64_t from) {
     out += fmt::format("block at {} bytes {} epoch {} durable {} life {}{}", b.position, b.bytes, b.epoch, b.durable,
                        life, b.first_of_life ? " (begins)\n" : "\n");
     RedoEntry e;
-    while (next_redo_entry(b.entries, &e)) dump_entry(e, &out);
+    Writer scratch;
+    while (next_redo_entry(b.entries, &e)) {
+      const auto dump = [&](const RedoEntry& one) { dump_entry(one, &out); };
+      if (e.kind != RedoKind::writes || !each_redo_record(e, scratch, dump)) dump(e);
+    }
   }
   if (state == RedoReader::State::damaged) return out + "damaged: " + reader.failure().sentence() + "\n";
   out += fmt::format("end at {}", reader.position());

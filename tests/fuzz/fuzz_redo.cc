@@ -50,6 +50,12 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   while (r.next(&b) == RedoReader::State::block) {
     RedoEntry e;
     while (next_redo_entry(b.entries, &e)) {
+      Writer scratch;
+      each_redo_record(e, scratch, [&](const RedoEntry& one) {
+        Bytes record = one.record;
+        SingleWrite w{};
+        NDB_CHECK(e.kind == RedoKind::record || (next_single_write(record, e.epoch, &w) && record.empty()));
+      });
     }
     NDB_CHECK(b.entries.empty() && b.position == end);
     end += b.bytes;
