@@ -102,9 +102,10 @@ class World {
     std::size_t n = 0;
     bool damaged = false;
     while (n < kBatch && wire::next_message(payload, &m[n], &damaged)) n++;
-    for (std::size_t i = 0; i < n; i++) worker_.prefetch(m[i]);
-    for (std::size_t i = 0; i < n; i++) worker_.prefetch_row(m[i]);
-    for (std::size_t i = 0; i < n; i++) worker_.on_message(m[i], kClient, 0);
+    for (std::size_t i = 0; i < n; i++) {
+      if (i % txn::Worker::kFetchedTogether == 0) worker_.prefetch({m + i, n - i});
+      worker_.on_message(m[i], kClient, 0);
+    }
   }
   void lock(std::uint32_t n) {
     char key[8];

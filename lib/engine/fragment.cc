@@ -206,14 +206,20 @@ void Fragment::leave(RowRef ref, std::uint64_t hash) {
     release_remnant(*row(ref));
 }
 
-void Fragment::count(const Row& row, std::uint64_t hash, std::uint64_t sum) {
+inline void Fragment::count(const Row& row, std::uint64_t hash, std::uint64_t sum) {
   highest_sequence_ = std::max(highest_sequence_, row.sequence);
   rows_++;
   checksum_ += sum;
   sums_.add(meta::bucket_of(hash), sum);
 }
 
-void Fragment::uncount(std::uint64_t hash, std::uint64_t sum) {
+inline void Fragment::recount(const Row& row, std::uint64_t hash, std::uint64_t difference) {
+  highest_sequence_ = std::max(highest_sequence_, row.sequence);
+  checksum_ += difference;
+  sums_.change(meta::bucket_of(hash), difference);
+}
+
+inline void Fragment::uncount(std::uint64_t hash, std::uint64_t sum) {
   rows_--;
   checksum_ -= sum;
   sums_.subtract(meta::bucket_of(hash), sum);
@@ -258,6 +264,8 @@ Error Fragment::insert_uncommitted(Bytes key, std::uint64_t hash, Bytes image, S
   return *out == 0 ? Error::memory_full : Error::ok;
 }
 
+RowRef Fragment::add_uncommitted(std::uint64_t hash, Bytes image) { return new_row(hash, image, 0, kRowUncommitted); }
+
 void Fragment::commit_insert(RowRef ref) { commit_insert(ref, hash_of(ref)); }
 
 void Fragment::commit_insert(RowRef ref, std::uint64_t hash) {
@@ -283,16 +291,17 @@ template <bool kCold>
   const bool becomes_remnant = kCold && stored.data() != new_image.data();
   Row* r = slab_.at(*ref);
   RowRef moved = 0;
-  if (!fits(*ref, stored.size())) [[unlikely]] {
+  if (stored.size() != r->bytes && !fits(*ref, stored.size())) {
     moved = slab_.allocate(sizeof(Row) + stored.size());
     if (moved == 0 && grows(*ref, stored.size())) return Error::memory_full;
   }
   const bool committed = r->committed();
   OrderedIndexes::Set changing = 0;
+  std::uint64_t old_sum = 0;
   if (committed) {
     if (kept_ != nullptr) [[unlikely]]
       keep_version(hash, r, new_image, sequence);
-    uncount(hash, kCold ? sum_of(*r) : block_hash(r->view()));
+    old_sum = kCold ? sum_of(*r) : block_hash(r->view());
     if (!ordered_.empty()) changing = ordered_.change(*ref, new_image, hash);
   }
   const Locator at = becomes_remnant ? cold_->append(hash, new_image) : Locator{};
@@ -321,7 +330,7 @@ template <bool kCold>
   r->bytes = static_cast<std::uint16_t>(stored.size());
   std::memmove(r->image(), stored.data(), stored.size());
   if (kCold) becomes_remnant ? cold_->mark(*r, at) : r->set_whole();
-  if (committed) count(*r, hash, becomes_remnant ? at.hash : block_hash(r->view()));
+  if (committed) recount(*r, hash, (becomes_remnant ? at.hash : block_hash(r->view())) - old_sum);
   if (changing != 0) ordered_.enter(*ref, hash, changing);
   return Error::ok;
 }

@@ -60,10 +60,10 @@ class Fragment {
   // ---- reading
   void prefetch(std::uint64_t hash) const noexcept { index_.prefetch(meta::index_hash(hash)); }
   void prefetch_sum(std::uint64_t hash) const { sums_.prefetch(meta::bucket_of(hash)); }  // before a commit
-  // Once the index line is cached: prefetches the row that probably matches.
+  // Once the index line is cached: prefetches the row that probably matches, or else the room for a new one.
   void prefetch_row(std::uint64_t hash) const noexcept {
-    RowRef r = index_.candidate(meta::index_hash(hash));
-    if (r) slab_.prefetch(r);
+    const RowRef r = index_.candidate(meta::index_hash(hash));
+    r != 0 ? slab_.prefetch(r) : index_.prefetch_room(meta::index_hash(hash));
   }
   // Committed or not; 0 = none.
   RowRef find(Bytes key, std::uint64_t hash) const {
@@ -149,6 +149,7 @@ class Fragment {
   Error put(Bytes key, std::uint64_t hash, Bytes image, Sequence sequence, RowRef* out = nullptr);
   // row_exists: also when the existing row is not committed; `out` then names that row.
   Error insert_uncommitted(Bytes key, std::uint64_t hash, Bytes image, Sequence sequence, RowRef* out);
+  RowRef add_uncommitted(std::uint64_t hash, Bytes image);  // REQUIRES: no row has its key. 0 = memory_full
   void commit_insert(RowRef ref);
   void commit_insert(RowRef ref, std::uint64_t hash);
   // An image of this size needs a larger slot than the row has.
@@ -191,6 +192,7 @@ class Fragment {
   void enter(RowRef ref, std::uint64_t hash);
   void leave(RowRef ref, std::uint64_t hash);
   void count(const Row& row, std::uint64_t hash, std::uint64_t sum);
+  void recount(const Row& row, std::uint64_t hash, std::uint64_t difference);  // of its sums
   void uncount(std::uint64_t hash, std::uint64_t sum);
   void keep_version(std::uint64_t hash, const Row* before, Bytes after, Sequence sequence);
   void end_readers();

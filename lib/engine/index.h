@@ -59,6 +59,12 @@ class HashIndex {
   HashIndex& operator=(const HashIndex&) = delete;
 
   void prefetch(std::uint32_t h) const noexcept { prefetch_line(&home_of(h)); }
+  // Once that line is cached: prefetches those that an insert would try next.
+  void prefetch_room(std::uint32_t h) const noexcept {
+    const Line& home = home_of(h);
+    if (home.used != kFull) return;
+    for (unsigned d = 1; d <= 3; d++) prefetch_line(segment_start(home) + (h + d) % kLines);
+  }
   // The first entry with this hash (a wrong one at most once in 2^32 / entries), without comparing keys.
   RowRef candidate(std::uint32_t h) const noexcept {
     return find(h, [](RowRef) { return true; });

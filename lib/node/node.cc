@@ -137,16 +137,15 @@ void Node::dispatch(Bytes payload, env::LinkId link, NodeId from) {
   wire::Message run[WorkerPart::kRun];
   std::size_t n = 0;
   bool damaged = false;
-  wire::Message m;
   auto take_run = [&] {
     if (n != 0 && peers_.known(link)) workers_[0].part->take(run, n, link, from);
     n = 0;
   };
-  while (wire::next_message(payload, &m, &damaged)) {
+  while (wire::next_message(payload, &run[n], &damaged)) {
+    const wire::Message& m = run[n];
     const bool ours = m.to < workers_.size() && m.type >= static_cast<std::uint16_t>(wire::Type::execute);
     if (ours && workers_.alone()) {
-      run[n++] = m;
-      if (n == WorkerPart::kRun) take_run();
+      if (++n == WorkerPart::kRun) take_run();
     } else if (ours) {
       if (peers_.known(link)) workers_.pass_on(m, link, from);
     } else {

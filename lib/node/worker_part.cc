@@ -111,13 +111,8 @@ void WorkerPart::obey(const Directive& w) {
 }
 
 void WorkerPart::take(const wire::Message* m, std::size_t n, env::LinkId link, NodeId from) {
-  // The index lines and rows of later messages arrive in the cache while this one is handled.
-  constexpr std::size_t kRowsAhead = 4, kLinesAhead = 12;
-  for (std::size_t i = 0; n > 1 && i < std::min(n, kLinesAhead); i++) worker_.prefetch(m[i]);
-  for (std::size_t i = 0; n > 1 && i < std::min(n, kRowsAhead); i++) worker_.prefetch_row(m[i]);
   for (std::size_t i = 0; i < n; i++) {
-    if (i + kLinesAhead < n) worker_.prefetch(m[i + kLinesAhead]);
-    if (i + kRowsAhead < n) worker_.prefetch_row(m[i + kRowsAhead]);
+    if (i % txn::Worker::kFetchedTogether == 0 && i + 1 < n) worker_.prefetch({m + i, n - i});
     if (m[i].type >= static_cast<std::uint16_t>(wire::Type::move_rows) &&
         m[i].type < static_cast<std::uint16_t>(wire::Type::row_wanted)) {
       if (from != 0) mover_.on_message(now_, m[i], from);

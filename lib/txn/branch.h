@@ -59,25 +59,31 @@ enum class BranchState : std::uint8_t {
   undoing,    // its transaction is over, and later slices release the rest of its rows
 };
 
-struct Branch {
+// The straight path (participant_straight.cc) touches only the first two cache lines.
+struct alignas(64) Branch {
   BranchState state = BranchState::free;
+  bool direct = false;                // requested by the client itself: a whole transaction on this fragment
+  bool straight = false;              // direct, and its one change is in its record only
+  bool durable = false;               // direct: answer when the epoch of the commit is durable
+  env::LinkId link = 0;               // direct
+  std::uint32_t request = 0;          // direct
+  std::uint32_t promised_splits = 0;  // its share of the replica's
+  Time arrived = 0;                   // direct: the request
   TxnId txn;
   Replica* replica = nullptr;
-  // where the reply goes
-  bool direct = false;          // requested by the client itself: a whole transaction on this fragment
-  env::LinkId link = 0;         // direct
-  std::uint32_t request = 0;    // direct
-  Time arrived = 0;             // direct: the request
-  NodeId coordinator_node = 0;  // else; 0 = there is none: it holds rows that a reorganisation moves
+  View view = 0;                 // the view that the transaction began in
+  std::vector<Touched> touched;  // the rows that it has locked
+  std::size_t released = 0;      // so many of them, at its end
+  std::uint64_t promised = 0;    // Replicas::promise
+  // where the reply goes, unless it is direct
+  NodeId coordinator_node = 0;  // 0 = there is none: it holds rows that a reorganisation moves
   WorkerId coordinator_worker = 0;
   std::uint32_t coordinator = 0;
   std::uint16_t slot = 0;
   std::uint8_t flags = 0;     // BranchFlags
-  bool durable = false;       // direct: answer when the epoch of the commit is durable
   Epoch epoch = 0;            // direct: of the commit
   bool abort_wanted = false;  // while logging: abort as soon as it is prepared
   Anchor anchor;
-  View view = 0;   // the view that the transaction began in
   Time since = 0;  // of the last request
   Time asked = 0;  // prepared: when the anchor was asked
   // requested operations
@@ -90,19 +96,15 @@ struct Branch {
   std::uint64_t wait_ticket = 0;  // 0 = not waiting
   Time parked = 0;
   LockMode wait_mode = LockMode::exclusive;
-  // locked rows and requested changes
-  std::vector<Touched> touched;
-  std::size_t released = 0;  // so many of them, at its end
-  Writer changes;            // Change, key, image each; dead ones have kind none
+  // requested changes
+  Writer changes;  // Change, key, image each; dead ones have kind none
   std::uint32_t dead = 0;
   std::uint32_t live = 0;
-  wire::Steps steps;                  // of the request under way
-  std::vector<Undo> undo;             // of the last changes, in their order
-  std::size_t staged_upto = 0;        // in `changes`
-  std::uint32_t staged_bytes = 0;     // without the dead ones
-  std::uint64_t promised = 0;         // Replicas::promise
-  std::uint32_t promised_splits = 0;  // its share of the replica's
-  std::string wanted_key;             // of the row that a reorganisation waits for
+  wire::Steps steps;               // of the request under way
+  std::vector<Undo> undo;          // of the last changes, in their order
+  std::size_t staged_upto = 0;     // in `changes`
+  std::uint32_t staged_bytes = 0;  // without the dead ones
+  std::string wanted_key;          // of the row that a reorganisation waits for
   // results of the request under way
   Writer results;
   std::uint16_t results_count = 0;
@@ -126,9 +128,15 @@ struct Branch {
   }
 
   // Forgets the transaction, but neither the replica nor the rows that it still holds.
-  void reset() {
+  void reset_straight() {
     state = BranchState::free;
+    direct = straight = durable = false;
+    link = 0;
+    request = 0;
     txn = {};
+  }
+  void reset() {
+    reset_straight();
     clear_buffers({&changes, &input, &results}, limits::kPooledBytesMax);
     input_at = 0;
     operations_left = 0;
@@ -140,12 +148,8 @@ struct Branch {
     staged_upto = staged_bytes = 0;
     results_count = 0;
     first_error = Error::ok;
-    direct = false;
     abort_wanted = false;
-    durable = false;
     epoch = 0;
-    link = 0;
-    request = 0;
     coordinator_node = 0;
     flags = 0;
     coordinator = 0;

@@ -21,7 +21,7 @@ constexpr std::uint16_t kReadsAtOnce = 4096;  // more take a branch, which works
 }  // namespace
 
 // Whether a new transaction may begin.
-Error ClientRequests::admit(const Clients::Client& client, env::LinkId link) const {
+inline Error ClientRequests::admit(const Clients::Client& client, env::LinkId link) const {
   if (!context_.serving() || context_.stopping || !context_.roles_settled) return Error::not_ready;
   const NodeId single = context_.catalog->single_user;
   if (single != 0 && client.api_node != single) return Error::single_user;
@@ -73,6 +73,7 @@ void ClientRequests::on_execute(const wire::Message& m, env::LinkId link) {
   if (head.number == 0) return refuse(Error::bad_message);
   const bool reads = operations.size() >= sizeof(Operation) && load<Operation>(operations.data()).kind == Op::read;
   if (reads && head.operations <= kReadsAtOnce && read_now(head, operations, link, m)) return;
+  if (head.operations == 1 && write_now(head, operations, link, client->session)) return;
   Replica* only = nullptr;
   if (const Error e = find_only(head, operations, &only); e != Error::ok) return refuse(e);
   if (only != nullptr) {
@@ -124,6 +125,19 @@ Error ClientRequests::find_only(const Execute& head, Bytes operations, Replica**
   return Error::ok;
 }
 
+// False: the operation is no write that can take the straight path.
+[[gnu::flatten]] bool ClientRequests::write_now(const wire::Execute& head, Bytes operation, env::LinkId link,
+                                                std::uint64_t session) {
+  const View view = view_of(head.flags, operation);
+  RequestedWrite w;
+  Replica* r = nullptr;
+  meta::Targets targets;
+  return next_operation(operation, &w.op, &w.key, &w.payload) && w.op.kind >= Op::insert &&
+         route(w.op, true, &r, &targets) == Error::ok &&
+         check_operation(r->table, w.op, w.key, w.payload, view) == Error::ok &&
+         participant_.write_straight(head, w, link, session, *r);
+}
+
 [[gnu::noinline]] Bytes ClientRequests::read_remnant(const Replica& r, store::RowRef row, std::uint64_t hash,
                                                      ColdReads* reads) {
   if (!std::exchange(reads->any, true)) context_.deferred->begin();
@@ -134,7 +148,8 @@ Error ClientRequests::find_only(const Execute& head, Bytes operations, Replica**
 }
 
 // Answers plain reads, which need no transaction. False: the request has other operations, or rows of other workers.
-bool ClientRequests::read_now(const Execute& head, Bytes operations, env::LinkId link, const wire::Message& m) {
+[[gnu::flatten]] bool ClientRequests::read_now(const Execute& head, Bytes operations, env::LinkId link,
+                                               const wire::Message& m) {
   const WorkerId client = m.from;
   ColdReads cold;
   Writer& w = context_.writer(link);

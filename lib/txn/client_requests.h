@@ -28,6 +28,7 @@ class ClientRequests {
   Error admit(const Clients::Client& client, env::LinkId link) const;
   Error route(const wire::Operation& op, bool locks, Replica** replica, meta::Targets* targets) const;
   bool read_now(const wire::Execute& head, Bytes operations, env::LinkId link, const wire::Message& m);
+  bool write_now(const wire::Execute& head, Bytes operation, env::LinkId link, std::uint64_t session);
   struct ColdReads {  // of one request
     bool any = false;
     std::size_t missing_bytes = 0;

@@ -42,6 +42,7 @@ struct RequestedOperation {  // of the request under way
   Error error = Error::ok;
   bool executed = false;
   bool doubled = false;      // its result goes to `second` too
+  bool follows = false;      // doubled, but it goes only there, as it is (wire::kFollows)
   std::uint16_t second = 0;  // fragment
 };
 

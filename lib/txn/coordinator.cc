@@ -1,5 +1,6 @@
 #include "txn/coordinator.h"
 
+#include "base/probe.h"
 #include "txn/operation_input.h"
 
 namespace ndb::txn {
@@ -19,12 +20,8 @@ Coordinator::Coordinator(Context& context, Replicas& replicas, Replication& repl
       coordinations_(limits::kOpenTransactionsMax) {}
 
 std::uint32_t Coordinator::find(const TxnId& t) const {
-  const auto open = open_by_session_.find(t.session);
-  if (open == open_by_session_.end()) return 0;
-  for (const std::uint32_t n : open->second) {
-    if (coordinations_[n].txn == t) return n;
-  }
-  return 0;
+  const Requested* open = requested_.find(t);
+  return open == nullptr ? 0 : open->coordination;
 }
 
 std::uint32_t Coordinator::open(const TxnId& t, env::LinkId link) {
@@ -69,7 +66,7 @@ void Coordinator::on_request(const wire::Execute& head, Bytes operations, env::L
     if (!reader || open_by_reader_[who->name] < kOpenOfReaderMax) n = open(txn, link);
     if (n == 0) return refuse(Error::too_many_open, TxnState::aborted);
     if (reader) open_by_reader_[coordinations_[n].reader = who->name]++;
-    open_by_session_[session].push_back(n);
+    requested_.make(txn).coordination = n;
   }
   Coordination& c = coordinations_[n];
   // A client that has given up waiting for a lock may not speak again for a long time.
@@ -173,6 +170,12 @@ Error Coordinator::plan_first_round(Coordination& c) {
     // Transactions from before the commit point take their locks in the old fragment only.
     o.doubled = t.two && (op.kind >= Op::insert || meta::past_commit_point(phase));
     o.second = t.second;
+    if ((op.flags & wire::kFollows) != 0 && op.kind >= Op::insert && d.next.empty() && c.branches_used > 0) {
+      NDB_PROBE("txn.write_follows");
+      o.doubled = o.follows = o.executed = true;
+      o.second = t.first;
+      continue;
+    }
     const std::uint16_t slot = branch_for(c, {op.table, t.first});
     RemoteBranch& b = c.branches[slot];
     if (b.node == 0 || !context_.can_reach(b.node)) return Error::not_ready;
@@ -198,6 +201,7 @@ bool Coordinator::plan_second_round(Coordination& c) {
     const Operation op = operation_at(c, o, &key, &payload);
     RemoteBranch& b = c.branches[branch_for(c, {op.table, o.second})];
     if (b.node == 0 || !context_.can_reach(b.node)) return false;
+    b.awaited = b.awaited || o.follows;
     b.sent.push_back(static_cast<std::uint16_t>(i));
   }
   return true;
@@ -207,7 +211,7 @@ namespace {
 
 // An operation of the second round: the result of the first.
 Operation double_write(const Coordination& c, const RequestedOperation& o, Operation op, Bytes* payload) {
-  if (op.kind < Op::insert) return op;  // only its lock
+  if (op.kind < Op::insert || o.follows) return op;  // of a read, only its lock
   const bool gone = op.kind == Op::remove;
   *payload = gone ? Bytes{} : c.results.view().substr(o.result_at, o.result_bytes);
   op.kind = static_cast<Op>(gone ? kDoubleRemove : kDoublePut);

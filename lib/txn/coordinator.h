@@ -64,9 +64,9 @@ class Coordinator {
   void forbid(Replica& r, const TxnId& t);
   // Every participant has confirmed the decisions made here up to e. REQUIRES: the epoch is later than e.
   bool decided_upto(Epoch e);
-  void watch_decisions(Replica& r) { deciders_.add(r); }            // a primary that has decisions, or is in takeover
-  void forget(Replica& r) { deciders_.remove(r); }                  // it is removed
-  std::size_t sessions() const { return open_by_session_.size(); }  // with open transactions
+  void watch_decisions(Replica& r) { deciders_.add(r); }       // a primary that has decisions, or is in takeover
+  void forget(Replica& r) { deciders_.remove(r); }             // it is removed
+  std::size_t requested() const { return requested_.size(); }  // open transactions, without adopted ones
 
  private:
   std::uint32_t find(const TxnId& t) const;
@@ -103,7 +103,11 @@ class Coordinator {
   Participant& participant_;
   Clients& clients_;
   Pool<Coordination> coordinations_;
-  std::unordered_map<std::uint64_t, std::vector<std::uint32_t>> open_by_session_;
+  struct Requested {
+    std::uint32_t coordination = 0;
+    void reset() { coordination = 0; }
+  };
+  TxnMap<Requested> requested_;
   std::map<TxnId, std::uint32_t> adopted_;
   std::vector<std::uint32_t> lost_;
   static constexpr std::uint32_t kOpenOfReaderMax = 1024;

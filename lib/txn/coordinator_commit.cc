@@ -314,10 +314,7 @@ void Coordinator::free(std::uint32_t n) {
   if (const auto adopted = adopted_.find(c.txn); adopted != adopted_.end() && adopted->second == n)
     adopted_.erase(adopted);
   context_.views.end(c.view);
-  if (const auto open = open_by_session_.find(c.txn.session); open != open_by_session_.end()) {
-    std::erase(open->second, n);
-    if (open->second.empty()) open_by_session_.erase(open);
-  }
+  if (find(c.txn) == n) requested_.erase(c.txn);
   if (!c.reader.empty()) open_by_reader_[c.reader]--;
   c.reset();
   coordinations_.give(n);

@@ -59,25 +59,25 @@ void LockTable::upgrade(std::uint32_t id, std::uint32_t n, std::size_t touched) 
 LockTable::Grant LockTable::acquire(std::uint32_t id, store::RowRef row_ref, LockMode mode, std::size_t* touched) {
   Branch& branch = branches_[id];
   store::Row* row = branch.replica->rows.row(row_ref);
-  if (row->lock == 0) {
-    const std::uint32_t n = locks_.take();
-    if (n == 0) return Grant::full;
-    Lock& l = locks_[n];
-    l = Lock{};
-    l.replica = branch.replica;
-    l.row = row_ref;
-    l.granted = context_.now;
-    row->lock = n;
-    if (mode == LockMode::exclusive) {
-      *touched = touch(branch, row_ref, n, mode);
-      l.owner = id;
-      l.touched = static_cast<std::uint32_t>(*touched);
-    } else {
-      *touched = share(id, n);
-    }
-    return Grant::granted;
+  if (row->lock != 0) return join(id, row->lock, mode, touched);
+  const std::uint32_t n = locks_.take();
+  if (n == 0) return Grant::full;
+  Lock& l = locks_[n];
+  l = Lock{.replica = branch.replica, .row = row_ref, .granted = context_.now};
+  row->lock = n;
+  if (mode == LockMode::exclusive) {
+    *touched = touch(branch, row_ref, n, mode);
+    l.owner = id;
+    l.touched = static_cast<std::uint32_t>(*touched);
+  } else {
+    *touched = share(id, n);
   }
-  const std::uint32_t n = row->lock;
+  return Grant::granted;
+}
+
+// The lock exists.
+[[gnu::noinline]] LockTable::Grant LockTable::join(std::uint32_t id, std::uint32_t n, LockMode mode,
+                                                   std::size_t* touched) {
   Lock& l = locks_[n];
   if (l.owner == id) {
     *touched = l.touched;
@@ -111,6 +111,14 @@ bool LockTable::would_wait(std::uint32_t id, std::uint32_t lock, LockMode mode) 
 void LockTable::release(std::uint32_t id, Touched& t, bool row_goes) {
   const std::uint32_t n = t.lock;
   t.lock = 0;
+  Lock& l = locks_[n];
+  if (l.owner != id || l.wait_head != 0) return pass_on(id, n, row_goes);
+  l.owner = 0;
+  free(n);
+}
+
+// Others share the lock, or wait for it.
+[[gnu::noinline]] void LockTable::pass_on(std::uint32_t id, std::uint32_t n, bool row_goes) {
   Lock& l = locks_[n];
   if (l.owner == id) {
     l.owner = 0;

@@ -79,6 +79,8 @@ class LockTable {
   Holder first_holder(std::uint32_t lock, std::uint32_t but) const;
   wire::RowLock describe(Holder holder) const;
   static std::size_t touch(Branch& branch, store::RowRef row, std::uint32_t lock, LockMode mode);
+  Grant join(std::uint32_t id, std::uint32_t lock, LockMode mode, std::size_t* touched);
+  void pass_on(std::uint32_t id, std::uint32_t lock, bool row_goes);
   std::size_t share(std::uint32_t id, std::uint32_t lock);
   void unshare(std::uint32_t id, std::uint32_t lock);
   std::size_t find_shared(std::uint32_t id, std::uint32_t lock) const;

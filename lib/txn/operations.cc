@@ -264,21 +264,48 @@ void Operations::promise(Branch& branch, std::size_t here, std::size_t at_backup
   replicas_.promise(bytes);
 }
 
+// Promises the memory that a new image of the row will take. False: there is not enough.
+inline bool Operations::reserve(Branch& branch, const Touched& t, Bytes stored, Bytes image) {
+  if (branch.replica->rows.grows(t.row, stored.size())) {
+    if (!replicas_.room_for_row(stored)) return false;
+    promise(branch, sizeof(store::Row) + stored.size(), sizeof(store::Row) + stored.size());
+  }
+  if (const std::size_t entries = moving_entries(*branch.replica, t, image); entries != 0) {
+    if (!replicas_.room_for_indexes()) return false;
+    const std::size_t bytes = entries * bytes_of_moving_entry(branch);
+    promise(branch, bytes, bytes);
+  }
+  return true;
+}
+
+// Adds an uncommitted row, and locks it. REQUIRES: no row has its key.
+inline Error Operations::create(std::uint32_t id, std::uint64_t hash, Bytes image, std::size_t* touched) {
+  Branch& branch = branches_[id];
+  store::Fragment& rows = branch.replica->rows;
+  if (!replicas_.room_for_row(image)) return Error::memory_full;
+  if (rows.cold() != nullptr) [[unlikely]] {
+    if (const Error e = admit_cold(branch, 0, image); e != Error::ok) return e;
+  }
+  const store::RowRef ref = rows.add_uncommitted(hash, image);
+  if (ref == 0) return Error::memory_full;
+  if (locks_.acquire(id, ref, LockMode::exclusive, touched) != LockTable::Grant::granted) {
+    rows.remove_ref(ref, hash);
+    return Error::too_many_open;
+  }
+  branch.touched[*touched].inserted = true;
+  branch.touched[*touched].hash = hash;
+  const std::size_t ordered = branch.replica->table.orders.size() * kEntryBytes;  // they are entered at the commit
+  promise(branch, ordered, ordered + kEntryBytes + sizeof(store::Row) + image.size());
+  return Error::ok;
+}
+
 Progress Operations::put_image(Branch& branch, Touched& t, const Operation& op, Bytes image) {
   Bytes stored = image;
   if (store::ColdRows* cold = branch.replica->rows.cold()) [[unlikely]] {
     if (const Error e = admit_cold(branch, t.row, image); e != Error::ok) return fail(branch, e);
     stored = cold->stored_form(image);
   }
-  if (branch.replica->rows.grows(t.row, stored.size())) {
-    if (!replicas_.room_for_row(stored)) return fail(branch, Error::memory_full);
-    promise(branch, sizeof(store::Row) + stored.size(), sizeof(store::Row) + stored.size());
-  }
-  if (const std::size_t entries = moving_entries(*branch.replica, t, image); entries != 0) {
-    if (!replicas_.room_for_indexes()) return fail(branch, Error::memory_full);
-    const std::size_t bytes = entries * bytes_of_moving_entry(branch);
-    promise(branch, bytes, bytes);
-  }
+  if (!reserve(branch, t, stored, image)) return fail(branch, Error::memory_full);
   t.hash = op.hash;
   record_change(branch, t, op, ChangeKind::put, before_image(branch, t), image);
   return succeed(branch, (branch.flags & kBranchWantImages) != 0 ? image : Bytes{});
@@ -288,8 +315,7 @@ Progress Operations::insert(std::uint32_t id, const Operation& op, Bytes key, By
   Branch& branch = branches_[id];
   store::Fragment& rows = branch.replica->rows;
   std::size_t i = 0;
-  store::RowRef ref = rows.find(key, op.hash);
-  if (ref != 0) {
+  if (const store::RowRef ref = rows.find(key, op.hash)) {
     const std::uint32_t held = rows.row(ref)->lock;
     if (held == 0) return fail_existing(branch);
     if (locks_.owner(held) == id) {
@@ -302,20 +328,8 @@ Progress Operations::insert(std::uint32_t id, const Operation& op, Bytes key, By
     if (const Progress p = lock(id, ref, LockMode::exclusive, &i); p != Progress::done) return p;
     return fail_existing(branch);  // others only share the lock: the row exists
   }
-  if (!replicas_.room_for_row(image)) return fail(branch, Error::memory_full);
-  if (rows.cold() != nullptr) [[unlikely]] {
-    if (const Error e = admit_cold(branch, 0, image); e != Error::ok) return fail(branch, e);
-  }
-  if (const Error e = rows.insert_uncommitted(key, op.hash, image, 0, &ref); e != Error::ok) return fail(branch, e);
-  if (locks_.acquire(id, ref, LockMode::exclusive, &i) != LockTable::Grant::granted) {
-    rows.remove_ref(ref, op.hash);
-    return fail(branch, Error::too_many_open);
-  }
-  Touched& t = branch.touched[i];
-  t.inserted = true;
-  const std::size_t ordered = branch.replica->table.orders.size() * kEntryBytes;  // they are entered at the commit
-  promise(branch, ordered, ordered + kEntryBytes + sizeof(store::Row) + image.size());
-  return put_image(branch, t, op, image);
+  if (const Error e = create(id, op.hash, image, &i); e != Error::ok) return fail(branch, e);
+  return put_image(branch, branch.touched[i], op, image);
 }
 
 // All writes but Op::insert.
@@ -367,6 +381,11 @@ bool Operations::roll_back(std::uint32_t id, Slice& slice) {
 
 // ---- the end of a branch
 
+inline void Operations::release_promises(Branch& branch) {
+  replicas_.release_promise(std::exchange(branch.promised, 0));
+  if (branch.promised_splits != 0) branch.replica->promised_splits -= std::exchange(branch.promised_splits, 0);
+}
+
 // In the order in which they were locked.
 template <class Release>
 bool Operations::release_rows(Branch& branch, Slice slice, Release release) {
@@ -377,9 +396,26 @@ bool Operations::release_rows(Branch& branch, Slice slice, Release release) {
   branch.touched.clear();
   if (branch.touched.capacity() * sizeof(Touched) > limits::kPooledBytesMax) branch.touched.shrink_to_fit();
   branch.released = 0;
-  replicas_.release_promise(std::exchange(branch.promised, 0));
-  if (branch.promised_splits != 0) branch.replica->promised_splits -= std::exchange(branch.promised_splits, 0);
+  release_promises(branch);
   return true;
+}
+
+inline void Operations::apply_row(std::uint32_t id, store::Fragment& rows, Touched& t, Bytes image, Sequence sequence) {
+  store::RowRef ref = t.row;
+  if (t.removed) {
+    locks_.release(id, t, true);
+    rows.remove_ref(ref, t.hash);
+    return;
+  }
+  if (t.change != Touched::kNone) {
+    if (rows.update(&ref, t.hash, image, sequence) != Error::ok) context_.out_of_memory = true;
+    if (ref != t.row) {
+      t.row = ref;
+      locks_.row_moved(t.lock, ref);
+    }
+    if (t.inserted) rows.commit_insert(ref, t.hash);
+  }
+  locks_.release(id, t, false);
 }
 
 bool Operations::apply(std::uint32_t id, Sequence sequence, Slice slice) {
@@ -387,21 +423,7 @@ bool Operations::apply(std::uint32_t id, Sequence sequence, Slice slice) {
   store::Fragment& rows = branch.replica->rows;
   return release_rows(branch, slice, [&](Touched& t) {
     if (const Touched* next = prefetch_next_row(branch)) rows.prefetch_sum(next->hash);
-    store::RowRef ref = t.row;
-    if (t.removed) {
-      locks_.release(id, t, true);
-      rows.remove_ref(ref, t.hash);
-      return;
-    }
-    if (t.change != Touched::kNone) {
-      if (rows.update(&ref, t.hash, pending_image(branch, t), sequence) != Error::ok) context_.out_of_memory = true;
-      if (ref != t.row) {
-        t.row = ref;
-        locks_.row_moved(t.lock, ref);
-      }
-      if (t.inserted) rows.commit_insert(ref, t.hash);
-    }
-    locks_.release(id, t, false);
+    apply_row(id, rows, t, t.change == Touched::kNone ? Bytes{} : pending_image(branch, t), sequence);
   });
 }
 
@@ -414,6 +436,49 @@ bool Operations::undo(std::uint32_t id, Slice slice) {
     locks_.release(id, t, t.inserted);
     if (t.inserted) branch.replica->rows.remove_ref(ref, t.hash);
   });
+}
+
+// ---- the straight path
+
+bool Operations::plan_straight(const Replica& r, const RequestedWrite& write, store::SingleWrite* w,
+                               store::RowRef* row) {
+  const bool moves = !r.table.table->distribution.next.empty() || r.frozen_from != r.frozen_to;
+  if (moves || r.rows.cold() != nullptr || context_.before_images) return false;
+  const Op kind = write.op.kind;
+  *row = r.rows.find(write.key, w->hash);
+  w->inserts = *row == 0;
+  w->removes = kind == Op::remove;
+  if (w->inserts ? kind != Op::insert && kind != Op::write : kind == Op::insert || r.rows.row(*row)->lock != 0)
+    return false;
+  if (w->removes) w->bytes = r.table.shape.key_is_collated() ? spelled_key(r, *row, updated_) : write.key;
+  if (kind == Op::update) {
+    updated_.clear();
+    if (r.table.shape.apply_update(r.rows.image(*row), write.payload, updated_) != Error::ok) return false;
+    w->bytes = updated_.view();
+  }
+  return space_.admit(r, w->change_bytes()) == Error::ok;
+}
+
+bool Operations::lock_straight(std::uint32_t id, const store::SingleWrite& w, store::RowRef row) {
+  Branch& branch = branches_[id];
+  std::size_t i = 0;
+  if (w.inserts ? create(id, w.hash, w.bytes, &i) != Error::ok
+                : locks_.acquire(id, row, LockMode::exclusive, &i) != LockTable::Grant::granted)
+    return false;
+  Touched& t = branch.touched[i];
+  t.hash = w.hash;
+  t.removed = w.removes;
+  t.change = 0;
+  if (!w.inserts && !w.removes && !reserve(branch, t, w.bytes, w.bytes)) return false;
+  context_.counters.writes++;
+  return true;
+}
+
+void Operations::apply_straight(std::uint32_t id, Bytes image, Sequence sequence) {
+  Branch& branch = branches_[id];
+  apply_row(id, branch.replica->rows, branch.touched[0], image, sequence);
+  branch.touched.clear();
+  release_promises(branch);
 }
 
 // Usually that branch's transaction wrote the row in both fragments and has been decided, since the row could be

@@ -17,6 +17,11 @@ namespace ndb::txn {
 
 enum class Progress : std::uint8_t { done, pending, failed };
 
+struct RequestedWrite {
+  wire::Operation op;
+  Bytes key, payload;
+};
+
 class Operations {
  public:
   Operations(Context& context, Replicas& replicas, const RedoSpace& space, Pool<Branch>& branches, LockTable& locks)
@@ -34,6 +39,13 @@ class Operations {
   bool undo(std::uint32_t id, Slice slice);
   // Stores a row that arrives from another fragment beneath the uncommitted change of a branch. False: none holds it.
   bool put_under_writer(Replica& r, const ChangeView& c, Bytes key, Sequence sequence);
+
+  // ---- the straight path
+  // Completes `w`, and finds its row (0 = it is new). False: the write needs execute().
+  bool plan_straight(const Replica& r, const RequestedWrite& write, store::SingleWrite* w, store::RowRef* row);
+  bool lock_straight(std::uint32_t id, const store::SingleWrite& w,
+                     store::RowRef row);  // false: memory or locks are full
+  void apply_straight(std::uint32_t id, Bytes image, Sequence sequence);
 
   // Writes to buckets [from, to) by branches that hold no rows yet are pending until the next call.
   void freeze(Replica& r, std::uint16_t from, std::uint16_t to);
@@ -53,6 +65,10 @@ class Operations {
   Progress insert(std::uint32_t id, const wire::Operation& op, Bytes key, Bytes image);
   Progress change(std::uint32_t id, const wire::Operation& op, Bytes key, Bytes payload);
   void promise(Branch& branch, std::size_t here, std::size_t at_backup);  // bytes
+  bool reserve(Branch& branch, const Touched& t, Bytes stored, Bytes image);
+  Error create(std::uint32_t id, std::uint64_t hash, Bytes image, std::size_t* touched);
+  void apply_row(std::uint32_t id, store::Fragment& rows, Touched& t, Bytes image, Sequence sequence);
+  void release_promises(Branch& branch);
   Progress put_image(Branch& branch, Touched& t, const wire::Operation& op, Bytes image);
   Progress lock(std::uint32_t id, store::RowRef row, LockMode mode, std::size_t* touched);
   template <class Release>

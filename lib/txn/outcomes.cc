@@ -7,14 +7,13 @@
 
 namespace ndb::txn {
 
-void Outcomes::Window::keep(std::uint64_t value) {
+void Outcomes::Window::make_room(std::uint64_t number) {
   const auto slot_of = [this](std::uint64_t v) -> std::uint64_t& { return slots[v >> 2 & (slots.size() - 1)]; };
-  while (slot_of(value) != at(value >> 2)) {
+  while (slot_of(number << 2) != at(number)) {
     for (const std::uint64_t v : std::exchange(slots, std::vector<std::uint64_t>(2 * slots.size()))) {
       if (v != 0) slot_of(v) = v;
     }
   }
-  if (std::uint64_t& here = slot_of(value); value >> 2 > here >> 2 || here == 0) here = value;
 }
 
 void Outcomes::touch(std::uint64_t session) {
@@ -26,6 +25,7 @@ void Outcomes::touch(std::uint64_t session) {
   evicted_ = std::max(evicted_, order_.front().used);
   sessions_.erase(order_.front().id);
   order_.pop_front();
+  asked_ = nullptr;
 }
 
 void Outcomes::note_eviction(Time now) {
@@ -125,6 +125,7 @@ bool Outcomes::take(Reader& r, Time used) {
 void Outcomes::clear() {
   sessions_.clear();
   order_.clear();
+  asked_ = nullptr;
 }
 
 }  // namespace ndb::txn

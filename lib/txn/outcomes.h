@@ -37,6 +37,11 @@ class Outcomes {
   }
   // Its client has reused its slot, so it is over and may not commit any more.
   bool superseded(const TxnId& t) const { return slot(t) >> 2 > t.number; }
+  // Like get(), but one that is superseded counts as aborted.
+  Outcome get_final(const TxnId& t) const {
+    const std::uint64_t v = slot(t);
+    return v >> 2 < t.number ? Outcome::unknown : v >> 2 > t.number ? Outcome::aborted : static_cast<Outcome>(v & 3u);
+  }
   // So many clients write that this one may have been evicted while it waited for an answer.
   bool may_have_forgotten(const TxnId& t, Time began) const {
     // Outcomes arrive without the times of evictions. If there has been any, no room is left.
@@ -73,7 +78,12 @@ class Outcomes {
       const std::uint64_t v = slots[number & (slots.size() - 1)];
       return ((v >> 2) - number) % kWindow == 0 ? v : 0;
     }
-    void keep(std::uint64_t value);
+    void keep(std::uint64_t value) {
+      if (slots.size() < kWindow) make_room(value >> 2);
+      if (std::uint64_t& here = slots[value >> 2 & (slots.size() - 1)]; value >> 2 > here >> 2 || here == 0)
+        here = value;
+    }
+    void make_room(std::uint64_t number);
   };
   struct Session {
     std::uint64_t id = 0;
@@ -86,16 +96,20 @@ class Outcomes {
   void touch(std::uint64_t session);  // makes it the last of order_
   void keep(std::uint64_t value) { order_.back().window.keep(value); }
   std::uint64_t slot(const TxnId& t) const {
-    if (!order_.empty() && order_.back().id == t.session) return order_.back().window.at(t.number);
-    const auto i = sessions_.find(t.session);
-    return i == sessions_.end() ? 0 : i->second->window.at(t.number);
+    if (asked_ == nullptr || asked_->id != t.session) {
+      const auto i = sessions_.find(t.session);
+      if (i == sessions_.end()) return 0;
+      asked_ = &*i->second;
+    }
+    return asked_->window.at(t.number);
   }
   void encode_session(std::uint64_t session, Writer& w) const;
 
   std::list<Session> order_;  // the least recently used one is first, and is evicted
   std::unordered_map<std::uint64_t, std::list<Session>::iterator> sessions_;
-  Time evicted_ = 0;  // the latest use of an evicted session
-  Time arrived_ = 0;  // when outcomes last came from a file, a peer or another fragment
+  mutable const Session* asked_ = nullptr;  // for the last outcome; a frame brings many requests of one session
+  Time evicted_ = 0;                        // the latest use of an evicted session
+  Time arrived_ = 0;                        // when outcomes last came from a file, a peer or another fragment
 };
 
 }  // namespace ndb::txn

@@ -36,7 +36,7 @@ std::uint32_t Participant::open(Replica& r, const TxnId& t) {
   return id;
 }
 
-void Participant::end(std::uint32_t id, Slice slice) {
+[[gnu::noinline]] void Participant::end(std::uint32_t id, Slice slice) {
   Branch& branch = branches_[id];
   if (branch.state == BranchState::undoing) return;
   end_pieces(id);
@@ -62,12 +62,16 @@ bool Participant::undo_some(std::uint32_t id, Slice slice) {
   Branch& branch = branches_[id];
   if (!branch.holds_nothing() && !operations_.undo(id, slice)) return false;
   branch.replica->undoing--;
-  branch.replica->branches--;
   branch.reset();
+  close(id, branch);
+  return true;
+}
+
+void Participant::close(std::uint32_t id, Branch& branch) {
+  branch.replica->branches--;
   branch.replica = nullptr;
   branches_.give(id);
   context_.open--;
-  return true;
 }
 
 bool Participant::finish_undoing(Replica& r, Slice slice) {
@@ -123,6 +127,13 @@ std::vector<Bytes> Participant::uncommitted_images(const Replica& r) const {
       if (c.head.kind == ChangeKind::put) images.push_back(c.image);
     }
   }
+  auto pending = r.pending.begin();
+  Bytes records = r.buffer.view(r.buffer.begin()), body;
+  RecordHead head;
+  for (Sequence s = r.committed + 1; pending != r.pending.end() && next_record(records, &head, &body); s++) {
+    if (pending->sequence != s || !(pending++)->straight) continue;
+    if (ChangeView c; next_change(body, &c) && c.head.kind == ChangeKind::put) images.push_back(c.image);
+  }
   return images;
 }
 
@@ -144,17 +155,20 @@ void Participant::start(const wire::Execute& head, Bytes operations, env::LinkId
     return;
   }
   Branch& branch = branches_[id];
+  answers_client(branch, head, link);
+  branch.flags = static_cast<std::uint8_t>((head.flags & wire::kKeepGoing) != 0 ? kBranchKeepGoing : 0);
+  branch.request_operations(operations, head.operations);
+  run(id);
+}
+
+void Participant::answers_client(Branch& branch, const wire::Execute& head, env::LinkId link) {
   branch.direct = true;
   branch.link = link;
   branch.request = head.request;
   branch.arrived = context_.arrival();
-  branch.coordinator_worker = 0;
-  branch.flags = static_cast<std::uint8_t>((head.flags & wire::kKeepGoing) != 0 ? kBranchKeepGoing : 0);
   branch.durable = (head.flags & wire::kDurable) != 0;
   branch.view = context_.catalog->view;
   context_.views.begin(branch.view);
-  branch.request_operations(operations, head.operations);
-  run(id);
 }
 
 namespace {
@@ -338,7 +352,7 @@ void Participant::decide(std::uint32_t id, std::uint32_t coordination, Epoch epo
                       held_.view());
 }
 
-void Participant::write_committed(std::uint32_t id, Epoch epoch) {
+[[gnu::noinline]] void Participant::write_committed(std::uint32_t id, Epoch epoch) {
   branches_[id].epoch = epoch;
   answer_client(id, branches_[id].first_error, TxnState::committed);
 }

@@ -7,6 +7,8 @@
 //                 |        `-> gone                                  the only branch, or the anchor's
 //                gone                                                nothing was written
 //
+// A single write goes straight to `logging` (participant_straight.cc).
+//
 // A large branch stays `running` for several steps, and is `undoing` before it is gone (slice.h). Before it is
 // `logging`, it is `staging` (participant_pieces.cc).
 //
@@ -37,6 +39,9 @@ class Participant {
 
   // A whole transaction on one fragment.
   void start(const wire::Execute& head, Bytes operations, env::LinkId link, std::uint64_t session, Replica& r);
+  // The same for one write, in fewer steps. False: nothing has happened, and it needs start().
+  bool write_straight(const wire::Execute& head, const RequestedWrite& write, env::LinkId link, std::uint64_t session,
+                      Replica& r);
   // From coordinators: branch_execute, branch_prepare, branch_commit, branch_abort, branch_answer.
   void on_message(const wire::Message& m, NodeId from);
 
@@ -59,6 +64,10 @@ class Participant {
 
   // ---- records of branches (RecordEffects)
   bool show(std::uint32_t id, Sequence sequence, Slice slice) { return operations_.apply(id, sequence, slice); }
+  void show_straight(std::uint32_t id, Bytes image, Sequence sequence) {
+    operations_.apply_straight(id, image, sequence);
+  }
+  void commit_straight(Replica& r, const Run& run);  // shows and answers each
   void write_committed(std::uint32_t id, Epoch epoch);
   void prepare_committed(std::uint32_t id);
   void commit_committed(std::uint32_t id);
@@ -102,6 +111,8 @@ class Participant {
   void on_commit(const BranchMessage& m, NodeId from, WorkerId from_worker);
   void on_abort(const BranchMessage& m);
   std::uint32_t open(Replica& r, const TxnId& t);
+  void answers_client(Branch& branch, const wire::Execute& head, env::LinkId link);
+  void close(std::uint32_t id, Branch& branch);  // it holds nothing, and is reset
   std::uint32_t find(const BranchMessage& m) const;
   Error admit_branch(const BranchExecute& h, const Replica* r, NodeId from) const;
   bool swamped(const Branch& branch);

@@ -201,9 +201,10 @@ void Participant::answer_client(std::uint32_t id, Error e, TxnState state) {
     const bool later = (branch.durable || context_.stopping) && branch.epoch != 0 && committed;
     if (later) held_.clear();
     Writer& w = later ? held_ : context_.writer(branch.link);
-    const std::size_t at = wire::begin_message(w, Type::execute_reply, branch.coordinator_worker, context_.worker);
-    w.put(wire::ExecuteReply{branch.request, e, state, stalled(), branch.results_count, 0, context_.catalog->view});
-    w.raw(branch.results.view());
+    const std::size_t at = wire::begin_message(w, Type::execute_reply, 0, context_.worker);
+    const std::uint16_t results = branch.straight ? 1 : branch.results_count;
+    w.put(wire::ExecuteReply{branch.request, e, state, stalled(), results, 0, context_.catalog->view});
+    branch.straight ? w.put(wire::OpResult{Error::ok, 0, 0}) : w.raw(branch.results.view());
     wire::end_message(w, at);
     if (later) clients_.reply_when_durable(branch.link, branch.epoch, w.view());
   }

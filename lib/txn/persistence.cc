@@ -43,6 +43,14 @@ void Persistence::on_disk(std::uint64_t tag, int status) {
 
 // ---- redo
 
+void Persistence::log(const Replica& r, const Run& run, Bytes records) {
+  if (!logs()) return;
+  if (context_.catalog->feature_level >= meta::kLevelWithPackedRedo)
+    return redo_->writes(r.ref, run.first, run.epoch, run.writes);
+  Sequence sequence = run.first;
+  store::each_record(records, [&](const RecordHead&, Bytes, Bytes record) { log(r, sequence++, run.epoch, record); });
+}
+
 void Persistence::log_created(Replica& r) {
   if (!logs()) return;
   redo_->created(r.ref, context_.epoch);

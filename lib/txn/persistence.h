@@ -39,6 +39,7 @@ class Persistence {
   void log(const Replica& r, Sequence sequence, Epoch epoch, Bytes record) {
     if (redo_) redo_->record(r.ref, sequence, epoch, record);
   }
+  void log(const Replica& r, const Run& run, Bytes records);  // the same writes in both forms
   void log_created(Replica& r);
   void log_dropped(const Replica& r);
   // Peers begin to fill a replica: its state is in their first batch.

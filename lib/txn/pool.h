@@ -19,19 +19,19 @@ class Pool {
     if (free_.empty()) {
       if (made_ >= limit_) return 0;
       if (made_ % kChunk == 0) chunks_.push_back(std::make_unique<T[]>(kChunk));
-      used_.push_back(true);
+      used_.push_back(1);
       in_use_++;
       return ++made_;
     }
     std::uint32_t i = free_.back();
     free_.pop_back();
-    used_[i - 1] = true;
+    used_[i - 1] = 1;
     in_use_++;
     return i;
   }
   void give(std::uint32_t i) {
     NDB_CHECK(used(i));
-    used_[i - 1] = false;
+    used_[i - 1] = 0;
     in_use_--;
     free_.push_back(i);
   }
@@ -40,7 +40,7 @@ class Pool {
     return chunks_[(i - 1) / kChunk][(i - 1) % kChunk];
   }
   const T& operator[](std::uint32_t i) const { return const_cast<Pool&>(*this)[i]; }
-  bool used(std::uint32_t i) const { return i != 0 && i <= made_ && used_[i - 1]; }
+  bool used(std::uint32_t i) const { return i != 0 && i <= made_ && used_[i - 1] != 0; }
   std::uint32_t in_use() const { return in_use_; }
 
   struct End {};
@@ -57,7 +57,7 @@ class Pool {
 
    private:
     void skip() {
-      while (at_ <= pool_.made_ && !pool_.used_[at_ - 1]) at_++;
+      while (at_ <= pool_.made_ && pool_.used_[at_ - 1] == 0) at_++;
     }
     const Pool& pool_;
     std::uint32_t at_ = 1;
@@ -72,7 +72,7 @@ class Pool {
   std::uint32_t in_use_ = 0;
   std::vector<std::unique_ptr<T[]>> chunks_;
   std::vector<std::uint32_t> free_;
-  std::vector<bool> used_;
+  std::vector<std::uint8_t> used_;
 };
 
 }  // namespace ndb::txn

@@ -1,6 +1,9 @@
 // The records of streams (store/record.h), as transactions name them.
 #pragma once
+#include <span>
+
 #include "store/record.h"
+#include "store/single_write.h"
 
 namespace ndb::txn {
 
@@ -12,6 +15,15 @@ using store::next_change;
 using store::next_record;
 using store::RecordHead;
 using store::RecordKind;
+
+// Consecutive records of a stream that are committed together.
+struct Run {
+  static constexpr std::size_t kWritesMax = 32;
+  Sequence first;
+  Epoch epoch;
+  std::span<const store::SingleWrite> writes;
+  std::span<const std::uint32_t> branches;  // one for each, which has taken the straight path; or none at all
+};
 
 // Operations (wire::Op) that only coordinators send: a double write, the result of a write for the row's second
 // fragment. They succeed whether or not the row exists.

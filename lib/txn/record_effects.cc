@@ -40,6 +40,10 @@ bool RecordEffects::show(Replica& r, Sequence sequence, const RecordHead& head, 
                          Slice slice) {
   NDB_CHECK(head.pieced == 0 || r.pieces.complete(head, body));
   replicas_.before_changes(r, head.epoch);
+  if (pending.straight) {
+    participant_.show_straight(pending.branch, body.substr(sizeof(Change)), sequence);
+    return true;
+  }
   if (pending.branch != 0)
     return head.kind == RecordKind::prepare || participant_.show(pending.branch, sequence, slice);
   const Bytes changes = r.changes_shown_by(head, body);
@@ -83,6 +87,32 @@ bool RecordEffects::apply_changes(Replica& r, Bytes changes, Sequence sequence, 
     }
   }
   return true;
+}
+
+// A primary needs its index again only to remove a row.
+void RecordEffects::commit(Replica& r, const Run& run) {
+  const bool own = !run.branches.empty();
+  for (const store::SingleWrite& w : run.writes) {
+    if (!own || w.removes) r.rows.prefetch(w.hash);
+  }
+  for (const store::SingleWrite& w : run.writes) r.rows.prefetch_sum(w.hash);
+  for (const store::SingleWrite& w : run.writes) r.outcomes.put(w.txn, Outcome::committed, context_.now);
+  own ? participant_.commit_straight(r, run) : apply_writes(r, run);
+}
+
+void RecordEffects::apply_writes(Replica& r, const Run& run) {
+  for (const store::SingleWrite& w : run.writes) r.rows.prefetch_row(w.hash);
+  store::KeyBuffer buffer;
+  Sequence sequence = run.first;
+  for (const store::SingleWrite& w : run.writes) {
+    replicas_.before_changes(r, run.epoch);
+    if (w.removes) {
+      r.rows.remove(w.bytes, w.hash);
+    } else if (replicas_.put(r, r.table.shape.key_of(w.bytes, buffer), w.hash, w.bytes, sequence) != Error::ok) {
+      context_.out_of_memory = true;
+    }
+    sequence++;
+  }
 }
 
 void RecordEffects::drop_pieces(Replica& r) {

@@ -29,6 +29,7 @@ class RecordEffects final : public Replication::Listener {
   bool show(Replica& r, Sequence sequence, const RecordHead& head, Bytes body, const Pending& pending,
             Slice slice) override;
   void committed(Replica& r, const RecordHead& head, Bytes body, const Pending& pending) override;
+  void commit(Replica& r, const Run& run) override;
   void all_committed() override { participant_.abort_unwanted(); }
   void withdrawn(Replica& r, const RecordHead& head, const Pending& pending) override;
   void takeover_advances(Replica& r) override { takeover_.advance(r); }
@@ -36,6 +37,7 @@ class RecordEffects final : public Replication::Listener {
 
  private:
   bool apply_changes(Replica& r, Bytes changes, Sequence sequence, bool arrived, Slice slice);
+  void apply_writes(Replica& r, const Run& run);
   void drop_pieces(Replica& r);
   void update_transactions(Replica& r, const RecordHead& head, Bytes body);
 

@@ -77,6 +77,7 @@ struct Decided {
 struct Pending {
   Sequence sequence = 0;
   std::uint32_t branch = 0;  // 0 = none
+  bool straight = false;     // Branch::straight
   std::uint64_t tag = 0;     // of a row move
 };
 
@@ -193,7 +194,7 @@ struct Replica {
     for (const TxnId& f : forbidden) {
       if (f == t) return Outcome::aborted;
     }
-    return outcomes.superseded(t) ? Outcome::aborted : outcomes.get(t);
+    return outcomes.get_final(t);
   }
   // The changes that become visible with a record.
   Bytes changes_shown_by(const RecordHead& head, Bytes body) const {

@@ -119,12 +119,6 @@ void Replicas::remove(std::unique_ptr<Replica> r) {
   context_.continue_soon();
 }
 
-Error Replicas::put(Replica& r, Bytes key, std::uint64_t hash, Bytes image, Sequence sequence) {
-  Error e = r.rows.put(key, hash, image, sequence);
-  while (e == Error::memory_full && free_some()) e = r.rows.put(key, hash, image, sequence);
-  return e;
-}
-
 void Replicas::remove_rows(Replica& r) {
   if (r.rows.rows() == 0) return;
   dropped_rows_.push_back(r.rows.take_all());

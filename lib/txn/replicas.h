@@ -75,7 +75,11 @@ class Replicas {
       r.rows.serve_snapshots(versions_, epoch);
   }
   // Stores a row from a record, a fill or a file. That must not fail while removed rows still use memory.
-  Error put(Replica& r, Bytes key, std::uint64_t hash, Bytes image, Sequence sequence);
+  Error put(Replica& r, Bytes key, std::uint64_t hash, Bytes image, Sequence sequence) {
+    Error e = r.rows.put(key, hash, image, sequence);
+    while (e == Error::memory_full && free_some()) e = r.rows.put(key, hash, image, sequence);
+    return e;
+  }
   void remove_rows(Replica& r);
   // Frees a few hundred removed rows. False: there are none.
   bool free_some();

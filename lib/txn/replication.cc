@@ -76,13 +76,23 @@ Sequence Replication::append(Replica& r, const NewRecord& record, Bytes body) {
   w.put(h);
   if (record.anchor) w.put(*record.anchor);
   w.raw(body);
+  appended(r);
+  if (record.branch != 0 || record.tag != 0) r.pending.push_back({r.appended, record.branch, false, record.tag});
+  return r.appended;
+}
+
+void Replication::append(Replica& r, const store::SingleWrite& w, std::uint32_t straight_branch) {
+  put_record(w, context_.epoch, r.buffer.tail());
+  appended(r);
+  r.pending.push_back({r.appended, straight_branch, true, 0});
+}
+
+inline void Replication::appended(Replica& r) {
   r.appended++;
   context_.counters.stream_records++;
-  if (record.branch != 0 || record.tag != 0) r.pending.push_back({r.appended, record.branch, record.tag});
   space_.count(r);
   mark_dirty(r);
   unmarked_.add(r);
-  return r.appended;
 }
 
 void Replication::send_stream(Replica& r, RemoteReplica& p) {
@@ -201,8 +211,14 @@ void Replication::commit_to(Replica& r, Sequence upto) {
   constexpr std::uint64_t kBytesAtLeast = 8u << 10;
   const std::uint64_t from = r.buffer.begin();
   NDB_CHECK(upto <= r.appended);
-  for (std::size_t n = 0; r.committed < upto && (r.buffer.begin() < from + kBytesAtLeast || !context_.step_full());) {
-    if (n++ % kAhead == 0) prefetch_changes(r, upto);
+  Sequence fetched = 0;
+  while (r.committed < upto && (r.buffer.begin() < from + kBytesAtLeast || !context_.step_full())) {
+    const auto kind = load<RecordKind>(r.buffer.view(r.buffer.begin()).data() + offsetof(RecordHead, kind));
+    if (kind == RecordKind::write && commit_run(r, upto)) continue;
+    if (r.committed >= fetched) {
+      prefetch_changes(r, upto);
+      fetched = r.committed + kAhead;
+    }
     if (!commit_next(r, Slice(context_))) break;
   }
   if (r.committed < upto) {
@@ -213,6 +229,35 @@ void Replication::commit_to(Replica& r, Sequence upto) {
   }
   space_.count(r);
   listener_->all_committed();
+}
+
+// Commits the single writes at the front of the stream together. False: there is none, or they need more care.
+bool Replication::commit_run(Replica& r, Sequence upto) {
+  constexpr std::size_t kBytesEnough = 16u << 10;
+  if (r.shown_in_part || r.undoing != 0 || recorder_.log().read_by_any()) return false;
+  const Bytes records = r.buffer.view(r.buffer.begin());
+  const Epoch epoch = load<RecordHead>(records.data()).epoch;
+  const bool own = !r.pending.empty();
+  const std::size_t most = std::min<Sequence>(upto - r.committed, Run::kWritesMax);
+  std::array<store::SingleWrite, Run::kWritesMax> writes;
+  std::array<std::uint32_t, Run::kWritesMax> branches;
+  std::size_t n = 0;
+  Bytes rest = records;
+  for (auto p = r.pending.begin(); n < most && records.size() - rest.size() < kBytesEnough; n++) {
+    if (own && (p == r.pending.end() || !p->straight || p->sequence != r.committed + 1 + n)) break;
+    if (!next_single_write(rest, epoch, &writes[n])) break;
+    if (own) branches[n] = (p++)->branch;
+  }
+  if (n == 0) return false;
+  const Run run{r.committed + 1, epoch, {writes.data(), n}, {branches.data(), own ? n : 0}};
+  const std::size_t bytes = records.size() - rest.size();
+  r.committed += n;
+  r.pending.erase(r.pending.begin(), r.pending.begin() + std::ssize(run.branches));
+  listener_->commit(r, run);
+  persistence_.log(r, run, records.substr(0, bytes));
+  work::add_bytes(2 * bytes);
+  r.buffer.release(r.buffer.begin() + bytes);
+  return true;
 }
 
 // A record counts as committed, and is logged, after its last slice. Checkpoints, backups and fills that see only some
@@ -301,11 +346,7 @@ void Replication::on_stream(const wire::Message& m, NodeId from) {
   RecordHead h;
   Bytes body;
   std::uint32_t n = 0;
-  while (next_record(rest, &h, &body)) {
-    // They are applied when they are known to be committed, shortly: prefetch the index.
-    if (Change c; first_visible(*r, h, body, &c)) r->rows.prefetch(c.hash);
-    n++;
-  }
+  while (next_record(rest, &h, &body)) n++;
   if (first + n != s.first + count || !rest.empty()) {
     context_.log(env::Severity::error, "damaged replication stream, ignored");
     return;

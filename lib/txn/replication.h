@@ -41,7 +41,8 @@ class Replication {
                       Slice slice) = 0;
     // The record is committed and visible. It must not append to this stream.
     virtual void committed(Replica& r, const RecordHead& head, Bytes body, const Pending& pending) = 0;
-    virtual void all_committed() = 0;  // after a run of them: it may append
+    virtual void commit(Replica& r, const Run& run) = 0;  // both, for each of its records
+    virtual void all_committed() = 0;                     // after a run of them: it may append
     // The record is dropped: the primary of a new view never had it, or the replica is removed.
     virtual void withdrawn(Replica& r, const RecordHead& head, const Pending& pending) = 0;
     // At a primary in takeover: a backup has answered, or records were committed.
@@ -57,6 +58,7 @@ class Replication {
 
   // REQUIRES: this node is the primary. The record is sent at the end of the step.
   Sequence append(Replica& r, const NewRecord& record, Bytes body = {});
+  void append(Replica& r, const store::SingleWrite& w, std::uint32_t straight_branch);
   void mark_dirty(Replica& r) { dirty_.add(r); }  // flush() looks at its stream
   void flush();  // writes records and acknowledgements into the frames; again, if that made streams dirty
 
@@ -92,8 +94,10 @@ class Replication {
   void on_stream(const wire::Message& m, NodeId from);
   void on_ack(const StreamAck& a, NodeId from);
   void on_resume(const StreamAck& a, NodeId from);
+  void appended(Replica& r);
   void advance(Replica& r);
   void commit_to(Replica& r, Sequence upto);
+  bool commit_run(Replica& r, Sequence upto);
   bool commit_next(Replica& r, std::optional<Slice> slice);
   void mark_some();
   void cut(Replica& r, Sequence first);

@@ -1,6 +1,7 @@
 #include "txn/worker.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "base/work.h"
@@ -95,14 +96,20 @@ const Replica* first_replica(const Replicas& replicas, const wire::Message& m, s
 }
 }  // namespace
 
-void Worker::prefetch(const wire::Message& m) const {
-  std::uint64_t hash = 0;
-  if (const Replica* r = first_replica(replicas_, m, &hash)) r->rows.prefetch(hash);
-}
-
-void Worker::prefetch_row(const wire::Message& m) const {
-  std::uint64_t hash = 0;
-  if (const Replica* r = first_replica(replicas_, m, &hash)) r->rows.prefetch_row(hash);
+// Each pass is a short loop, so that its cache misses overlap.
+void Worker::prefetch(std::span<const wire::Message> messages) const {
+  struct Wanted {
+    const Replica* replica;
+    std::uint64_t hash;
+  };
+  std::array<Wanted, kFetchedTogether> all;
+  std::size_t n = 0;
+  for (const wire::Message& m : messages.first(std::min(messages.size(), all.size()))) {
+    all[n].replica = first_replica(replicas_, m, &all[n].hash);
+    n += all[n].replica != nullptr ? 1 : 0;
+  }
+  for (const Wanted& w : std::span(all).first(n)) w.replica->rows.prefetch(w.hash);
+  for (const Wanted& w : std::span(all).first(n)) w.replica->rows.prefetch_row(w.hash);
 }
 
 void Worker::on_message(const wire::Message& m, env::LinkId link, NodeId from) {

@@ -64,9 +64,9 @@ class Worker {
   // ---- every call happens between begin() and end(): one step of the node
   void begin(Time now, env::Outbox& out, Writer& self);  // self: messages to this node's own workers
   void end();                                            // writes stream records and acknowledgements into the frames
-  // Hints for the messages of one frame, in three passes: prefetch, prefetch_row, on_message.
-  void prefetch(const wire::Message& m) const;
-  void prefetch_row(const wire::Message& m) const;
+  // Brings the rows of the first kFetchedTogether of these messages into the cache.
+  static constexpr std::size_t kFetchedTogether = 32;
+  void prefetch(std::span<const wire::Message> messages) const;
   // `from`: the data node that sent it; 0 = a client (its link tells which).
   void on_message(const wire::Message& m, env::LinkId link, NodeId from);
   void on_time();  // call when wake() is reached

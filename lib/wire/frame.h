@@ -44,6 +44,17 @@ inline void end_message(Writer& w, std::size_t at) {
   w.patch<std::uint32_t>(at, static_cast<std::uint32_t>(w.size() - at - kMessageHeaderBytes));
 }
 
+// For a body whose size is known: returns the room for it.
+template <class Type>
+inline char* add_message(Writer& w, Type type, WorkerId to, WorkerId from, std::uint32_t bytes) {
+  char* p = w.extend(kMessageHeaderBytes + bytes);
+  save(p, bytes);
+  save(p + 4, static_cast<std::uint16_t>(type));
+  p[6] = static_cast<char>(to);
+  p[7] = static_cast<char>(from);
+  return p + kMessageHeaderBytes;
+}
+
 struct Message {
   std::uint16_t type = 0;
   WorkerId to = 0;

@@ -298,6 +298,7 @@ enum OperationFlags : std::uint8_t {
   kPlanned = 1,   // this transaction also does what follows from the write (client/write_plan.h)
   kNoWait = 2,    // a row that others have locked gives lock_timeout at once; an insert then fails, a read does not
   kIfExists = 4,  // removing a row that is not there is no error
+  kFollows = 8,   // a write that begins when the other operations of its request have their locks
 };
 struct Operation {
   Op kind;

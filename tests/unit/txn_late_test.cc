@@ -139,11 +139,11 @@ TEST_CASE("a refused request leaves nothing of its session behind") {
   const NodeId p = w.primary_of(1, true);
   const std::uint64_t t = w.new_number();
   CHECK(w.exec({{Op::read_exclusive, 1}}, 0, t, p).head.error == Error::no_such_txn);  // it never began
-  CHECK(w.worker(p).coordinator().sessions() == 0);
+  CHECK(w.worker(p).coordinator().requested() == 0);
   CHECK(w.exec({{Op::read_exclusive, 1}}, wire::kBegin, t, p).head.state == TxnState::open);
-  CHECK(w.worker(p).coordinator().sessions() == 1);
+  CHECK(w.worker(p).coordinator().requested() == 1);
   CHECK(w.exec({}, wire::kAbort, t, p).head.state == TxnState::aborted);
-  CHECK(w.worker(p).coordinator().sessions() == 0);
+  CHECK(w.worker(p).coordinator().requested() == 0);
 }
 
 TEST_CASE("one request reads rows of several nodes") {
