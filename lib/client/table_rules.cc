@@ -37,6 +37,13 @@ std::vector<Reference> references_of(const meta::Catalog& c, const meta::Table& 
   return all;
 }
 
+bool same_keys(const meta::Table& a, const meta::Table& b) {
+  return std::ranges::equal(a.primary_key, b.primary_key, [&](std::uint16_t i, std::uint16_t j) {
+    const meta::Column &x = a.columns[i], &y = b.columns[j];
+    return x.name == y.name && same_type(x, y) && x.collation == y.collation;
+  });
+}
+
 }  // namespace
 
 void Derivation::add(wire::Op op, TableId table, std::uint64_t hash, Bytes key, Bytes image) {
@@ -80,6 +87,12 @@ TableRules::TableRules(const meta::Catalog& c, const meta::Table& t)
   next_checks_.emplace(*next);
   if (next->id != t.id) to_next_.emplace(t, *next);
   for (const TableId id : t.alteration.tables) filling_.push_back(derived(*next, *c.table(id)));
+  mirrored_ = filling_.size() == 1 && filling_[0].table.id == next->id && same_keys(t, *next) && !t.has_long_values() &&
+              !next->has_long_values();
+}
+
+RowName TableRules::mirror_of(Bytes key) const {
+  return RowName::of(filling_[0].table.id, filling_[0].converter.to(), key);
 }
 
 TableRules::Derived TableRules::derived(const meta::Table& source, const meta::Table& hidden) {

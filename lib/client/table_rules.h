@@ -81,6 +81,10 @@ class TableRules {
   // The same two for many rows. False: the row does not fit, or `texts` waits; nothing was added.
   void derive(Bytes image, Derivation& to) const;
   bool derive_next(Bytes image, LongTexts& texts, Derivation& to) const;
+  // A rebuild gives each row one counterpart, under the same key. It can be written without looking at it.
+  bool mirrored() const { return mirrored_; }
+  RowName mirror_of(Bytes key) const;  // REQUIRES: mirrored()
+  bool needs_old_row() const { return !mirrored_ || !ready_.empty() || !parents.empty() || !children.empty(); }
   std::string key_text(Bytes key) const { return store::key_text(table, shape, key); }
   std::string origin_text(TableId derived, Bytes image) const;  // the key of the row that this one is derived from
 
@@ -102,6 +106,7 @@ class TableRules {
   std::optional<store::RowConverter> to_next_;  // of a rebuild
   Checks checks_;
   std::optional<Checks> next_checks_;
+  bool mirrored_ = false;
 };
 
 // The rules of all tables of one catalog, made when they are first needed.

@@ -49,7 +49,7 @@ WritePlan::Need WritePlan::advance() {
     request_.clear();
     request_operations_ = 0;
     findings_ = {};
-    findings_.refusal = only_inserts() ? plan_inserts() : compute();
+    findings_.refusal = only_inserts() ? plan_inserts() : needs_no_row() ? plan_blind_write() : compute();
     if (request_operations_ > UINT16_MAX)
       findings_.refusal = {Error::txn_too_large,
                            "the write would change more than 65535 rows; change fewer at a time, referring rows first"};
@@ -134,7 +134,6 @@ bool WritePlan::only_inserts() const {
 // The common case of imports, at a tenth of the cost of compute(). The data nodes find keys that occur twice.
 Failure WritePlan::plan_inserts() {
   const TableRules& t = *row(requested_[0].name()).rules;
-  const bool checks = intent_ == Intent::write || intent_ == Intent::without_foreign_keys;
   NDB_PROBE("client.plain_inserts");
   Derivation derived;
   request_.raw(operations_);
@@ -142,7 +141,7 @@ Failure WritePlan::plan_inserts() {
   for (Requested op : requested_) {
     if (!t.shape.valid_key(op.key) || !t.shape.valid_image(op.payload) || !t.shape.key_equals(op.payload, op.key))
       return {Error::bad_row_image, {}};
-    if (Failure f = checks ? t.check(op.payload) : Failure{}) return f;
+    if (Failure f = tests_checks() ? t.check(op.payload) : Failure{}) return f;
     op.head.flags |= wire::kPlanned;
     request_.patch(at, op.head);
     at += sizeof op.head + op.key.size() + op.payload.size();
@@ -152,6 +151,28 @@ Failure WritePlan::plan_inserts() {
   request_operations_ = requested_.size() + derived.count;
   view_ = std::max(view_, t.table.rules_view);
   return {};
+}
+
+// Whether the request replaces or removes one row, and only a rebuild follows from that.
+bool WritePlan::needs_no_row() const {
+  if (requested_.size() != 1 || rules_->catalog().feature_level < meta::kLevelWithFollowingWrites) return false;
+  const Requested& op = requested_[0];
+  const bool whole = op.head.kind == Op::remove ? op.payload.empty() : op.head.kind >= Op::replace;
+  return whole && !rules_->of(op.head.table).needs_old_row();
+}
+
+// The row is still locked before its counterpart, as by every other plan.
+Failure WritePlan::plan_blind_write() {
+  const Requested& op = requested_[0];
+  const TableRules& t = *row(op.name()).rules;
+  const bool removes = op.head.kind == Op::remove;
+  NDB_PROBE("client.blind_write");
+  if (!t.shape.valid_key(op.key) ||
+      !(removes || (t.shape.valid_image(op.payload) && t.shape.key_equals(op.payload, op.key))))
+    return {Error::bad_row_image, {}};
+  if (Failure f = tests_checks() && !removes ? t.check(op.payload) : Failure{}) return f;
+  add(op.head.kind, op.name(), op.payload, op.head.flags | wire::kPlanned);
+  return mirror(t, op.key, op.payload, wire::kPlanned | wire::kFollows);
 }
 
 Failure WritePlan::compute() {
@@ -176,7 +197,7 @@ Failure WritePlan::compute() {
     for (auto& [name, r] : rows_) {
       const Result<bool> ready =
           r.rules->table.side == 0 ? true : texts_.add_heads(r.rules->table, r.rules->shape, &r.now);
-      if (Failure f = ready && *ready ? derive(r) : ready.failure()) return f;
+      if (Failure f = ready && *ready ? derive(name, r) : ready.failure()) return f;
       lacks_heads = lacks_heads || !*ready;
       if (r.now == r.requested) continue;
       add(r.now.empty() ? Op::remove : r.requested.empty() ? Op::insert : Op::replace, name, r.now);
@@ -189,7 +210,7 @@ Failure WritePlan::compute() {
   for (const auto& [name, image] : inserts_)
     add(Op::insert, name, image, hurries ? wire::kPlanned | wire::kNoWait : wire::kPlanned);
   if (intent_ == Intent::unchecked) return follow_long_values();
-  if (intent_ != Intent::write && intent_ != Intent::without_foreign_keys) return {};
+  if (!tests_checks()) return {};
   for (const auto& [name, r] : rows_) {
     if (Failure f = r.now.empty() ? Failure{} : r.rules->check(r.now)) return f;
     if (intent_ == Intent::without_foreign_keys) continue;
@@ -246,19 +267,34 @@ Error WritePlan::follow(Requested op) {
   return Error::ok;
 }
 
+// The rows that this one gets in the tables that are being filled.
+Result<std::vector<DerivedRow>> WritePlan::next_rows(const TableRules& t, Bytes image) {
+  auto rows = t.derive_next(t.table.alteration.phase >= meta::Phase::doubling ? image : Bytes(), true, texts_);
+  if (rows) return rows;
+  return {rows.error(),
+          "the table is being altered, and the row does not fit its next definition: " + rows.failure().sentence()};
+}
+
+Failure WritePlan::mirror(const TableRules& t, Bytes key, Bytes image, std::uint8_t flags) {
+  const auto rows = next_rows(t, image);
+  if (!rows) return rows.failure();
+  rows->empty() ? add(Op::remove, t.mirror_of(key), {}, flags | wire::kIfExists)
+                : add(Op::write, rows->front().name, rows->front().image, flags);
+  return {};
+}
+
 // In the tables that are being filled, a row has all its derived rows or none. The first one tells which.
-Failure WritePlan::derive(const Row& r) {
+Failure WritePlan::derive(const RowName& name, const Row& r) {
   if (r.before == r.now) return {};
   differ(r.rules->derive(r.before), r.rules->derive(r.now));
-  const meta::Phase phase = r.rules->table.alteration.phase;
-  if (phase == meta::Phase::none) return {};
+  if (r.rules->table.alteration.phase == meta::Phase::none) return {};
+  if (r.rules->mirrored()) return mirror(*r.rules, name.key, r.now, wire::kPlanned);
   auto before = r.rules->derive_next(r.before, false, texts_);
+  auto now = next_rows(*r.rules, r.now);
+  if (!now) return now.failure();
+  if (*before == *now) return {};  // if they are not there yet, the pass will bring them
   const Read* first = before->empty() ? nullptr : read(before->front().name, Op::read_exclusive);
   if (first == nullptr || first->image != before->front().image) before->clear();
-  auto now = r.rules->derive_next(phase >= meta::Phase::doubling ? Bytes(r.now) : Bytes(), true, texts_);
-  if (!now)
-    return {now.error(),
-            "the table is being altered, and the row does not fit its next definition: " + now.failure().sentence()};
   differ(std::move(*before), std::move(*now));
   return {};
 }

@@ -3,7 +3,8 @@
 // transaction, so two-phase commit makes all changes or none (docs/SCHEMA.md).
 //
 // A plan is a pure function of the request and of rows that were read under locks. advance() computes it from the
-// start, as far as these rows allow, and says what it needs next. Plain inserts need nothing.
+// start, as far as these rows allow, and says what it needs next. Plain inserts need nothing, and neither
+// does a single whole row of a table that only a rebuild gives rules.
 //
 // Values are compared as they are after the request: two rows may exchange theirs. A missing row cannot be locked:
 // an operation that needs it ends the transaction with no_such_row, and a write becomes an insert. If another client
@@ -90,12 +91,17 @@ class WritePlan {
   Failure compute();
   bool only_inserts() const;
   Failure plan_inserts();
+  bool needs_no_row() const;
+  Failure plan_blind_write();
+  bool tests_checks() const { return intent_ == Intent::write || intent_ == Intent::without_foreign_keys; }
   const Read* read(const RowName& name, wire::Op lock);  // null: it is needed
   Row& row(const RowName& name);
   bool load(const RowName& name);
   Failure load_requested();
   Error follow(Requested op);
-  Failure derive(const Row& r);
+  Result<std::vector<DerivedRow>> next_rows(const TableRules& t, Bytes image);
+  Failure mirror(const TableRules& t, Bytes key, Bytes image, std::uint8_t flags);
+  Failure derive(const RowName& name, const Row& r);
   void differ(std::vector<DerivedRow> before, std::vector<DerivedRow> now);
   Failure follow_long_values();
   std::optional<std::string> parts(TableId side, std::uint64_t id, std::uint64_t first, std::uint64_t last);

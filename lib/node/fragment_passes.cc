@@ -119,13 +119,14 @@ bool FragmentPasses::pump_job(std::uint64_t id, Job& job) {
   NDB_PROBE("node.pass_batch");
   pace.moved(static_cast<std::uint32_t>(batch->keys().size()));
   job.under_way++;
-  transactions_.start(id, std::move(batch), [this, &job, &pace, task](const client::PassBatch& ended, Error error) {
-    job.under_way--;
-    pace.began();  // its pause counts from the end of a batch, which keeps several nodes busy
-    if (task->pass.end(ended, error)) job.retry = now_ + kPassRetry;
-    if (task->pass.ended()) next_report_ = 0;
-    wake_ = now_;
-  });
+  transactions_.start(id, std::move(batch),
+                      [this, &job, &pace, task, began = now_](const client::PassBatch& ended, Error error) {
+                        job.under_way--;
+                        pace.ended(now_ - began);
+                        if (task->pass.end(ended, error)) job.retry = now_ + kPassRetry;
+                        if (task->pass.ended()) next_report_ = 0;
+                        wake_ = now_;
+                      });
   return true;
 }
 

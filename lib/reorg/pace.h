@@ -39,7 +39,9 @@ class Pace {
   std::size_t rows(std::size_t alone, std::size_t beside) const;
   // When it may begin; kNever: not before the pace changes.
   Time due() const;
-  void began();                 // a step
+  void began();  // a step
+  // In its place, for a step that keeps several nodes busy. The busier they are, the longer it takes, and so does the pause.
+  void ended(Time took) { step_due_ = now_ + std::clamp(2 * took, pause_, std::max(pause_, kPauseAfterSlowStep)); }
   void moved(std::uint32_t n);  // rows, in it
 
   // The 99th percentile here, lately: the number of its bucket (base/histogram.h) + 1; 0 = there are no clients.
@@ -49,6 +51,7 @@ class Pace {
  private:
   void judge(Time p99);
 
+  static constexpr Time kPauseAfterSlowStep = 5 * kMillisecond;
   static constexpr Time kTrafficFresh = 100 * kMillisecond;
   static constexpr Time kJudgeEvery = 100 * kMillisecond;
   static constexpr std::uint64_t kRequestsMin = 200;  // for a percentile; fewer are judged after a second

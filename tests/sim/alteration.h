@@ -42,7 +42,7 @@ class PassingIndex {
       if (job.kind == meta::JobKind::alter && job.error != Error::ok && job.error != Error::cancelled)
         run_.world.fail("a unique index cannot be built: " + job.detail);
     }
-    if (std::exchange(busy_, true)) return;
+    if (c->table("t") == nullptr || std::exchange(busy_, true)) return;  // there is none while all members are down
     meta::Table t = *c->table("t");
     if (std::erase_if(t.unique, [](const meta::UniqueIndex& u) { return u.name == kName; }) == 0)
       t.unique.push_back({kName, {1, 0}});
