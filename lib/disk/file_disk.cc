@@ -397,19 +397,32 @@ void FileDisk::trim(std::uint64_t position) {
 void FileDisk::begin_checkpoint(std::uint64_t id) {
   NDB_CHECK(impl_->started && impl_->checkpoint_id == 0 && id != 0);
   impl_->checkpoint_id = id;
+  impl_->gathered.clear();
+  impl_->ordered_bytes = 0;
   impl_->order({Impl::Order::Kind::begin, id, 0, {}});
 }
 
+// Each direct write costs a trip to the device, so small pieces are gathered, and more of them as the file grows.
 void FileDisk::write_checkpoint(std::uint64_t id, Bytes bytes) {
   NDB_CHECK(id == impl_->checkpoint_id);
-  impl_->checkpoint_backlog += bytes.size();
-  impl_->order({Impl::Order::Kind::write, id, 0, std::string(bytes)});
+  constexpr std::size_t kGatheredMax = 512u << 10;
+  const std::size_t enough = std::min(impl_->ordered_bytes, kGatheredMax);
+  if (impl_->gathered.empty()) impl_->gathered.reserve(enough + bytes.size());
+  impl_->gathered += bytes;
+  if (impl_->gathered.size() >= enough) impl_->order_gathered();
+}
+
+void FileDisk::Impl::order_gathered() {
+  ordered_bytes += gathered.size();
+  checkpoint_backlog += gathered.size();
+  order({Order::Kind::write, checkpoint_id, 0, std::exchange(gathered, {})});
 }
 
 std::size_t FileDisk::checkpoint_backlog() const { return impl_->checkpoint_backlog; }
 
 void FileDisk::finish_checkpoint(std::uint64_t id, std::uint64_t tag) {
   NDB_CHECK(id == impl_->checkpoint_id);
+  if (!impl_->gathered.empty()) impl_->order_gathered();
   impl_->checkpoint_id = 0;
   impl_->order({Impl::Order::Kind::finish, id, tag, {}});
 }

@@ -51,7 +51,9 @@ struct FileDisk::Impl {
   // ---- the worker's side
   bool started = false;
   std::uint64_t keep = 0, end = 0, checkpoint_id = 0;
-  BackgroundReader reader;  // for feeds
+  std::string gathered;           // of that checkpoint
+  std::size_t ordered_bytes = 0;  // of it, before those
+  BackgroundReader reader;        // for feeds
 
   // ---- shared
   mutable std::mutex mutex;
@@ -106,6 +108,7 @@ struct FileDisk::Impl {
   int begin_spill(const Order& o);
   int copy_piece(Order& o);
   std::optional<int> continue_spill(Order& o);
+  void order_gathered();
   void order(Order o) {
     std::lock_guard lock(mutex);
     orders.push_back(std::move(o));
