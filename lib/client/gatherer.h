@@ -25,12 +25,13 @@ class Gatherer {
     count_++;
     last_ = {request, writes};
   }
+  std::uint32_t count() const { return count_; }
   bool empty() const { return count_ == 0; }
 
   // Until when the answer to the last frame is awaited; 0 = it has come.
   Time awaited_until() const { return awaits_ ? released_at_ + kPatience : 0; }
   // When the requests leave, unless answers come earlier. `open`: the transactions that the client has. `any_awaited`:
-  // the latest awaited_until() of all its links, whose answers will bring requests for this one.
+  // the latest awaited_until() of the links whose answers will bring requests for this one.
   Time due(std::uint32_t open, Time any_awaited = 0) const;
   void release(Time now, Writer& link);
   void answered(Time now, std::uint32_t request) {

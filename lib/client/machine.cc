@@ -90,6 +90,10 @@ void ClientMachine::on_frame(Time now, const env::Event& e, env::Outbox& out) {
   bool damaged = false;
   const NodeId node = p->node;
   while (wire::next_message(payload, &m, &damaged)) {
+    if (m.type == static_cast<std::uint16_t>(wire::Type::execute_reply)) [[likely]] {
+      transactions_.on_execute_reply(now, m.body);
+      continue;
+    }
     on_message(now, *p, m, out);
     p = links_.peer_of_link(e.link);  // a new catalog may have moved or dropped it
     if (p == nullptr || p->node != node) return;
@@ -102,8 +106,6 @@ void ClientMachine::on_frame(Time now, const env::Event& e, env::Outbox& out) {
 
 void ClientMachine::on_message(Time now, Peer& p, const wire::Message& m, env::Outbox& out) {
   switch (static_cast<wire::Type>(m.type)) {
-    case wire::Type::execute_reply:
-      return transactions_.on_execute_reply(now, m.body);
     case wire::Type::outcome_reply:
       return transactions_.on_outcome_reply(now, m.body);
     case wire::Type::scan_batch:

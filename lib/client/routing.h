@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/ids.h"
+#include "base/prefetch.h"
 #include "meta/catalog.h"
 #include "store/long_value.h"
 
@@ -37,6 +38,9 @@ class Routing {
   Route row(TableId table, std::uint64_t hash) const {
     const TableRoutes& t = *routes(table);
     return t.primaries[t.map[meta::bucket_of(hash)]];
+  }
+  void prefetch(TableId table, std::uint64_t hash) const {  // for row(); it needs no known table
+    if (table == last_table_ && last_ != nullptr) prefetch_line(last_->map.begin() + meta::bucket_of(hash));
   }
   // The primary of one fragment; node 0 when there is no such fragment.
   Route fragment(TableId table, FragmentId f) const {

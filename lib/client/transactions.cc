@@ -96,6 +96,7 @@ void Transactions::add(Handle h, wire::Op op, TableId table, std::uint64_t hash,
   if (s.operations == 0 && !s.begun) {
     s.table = table;
     s.hash = hash;
+    if (context_.routing) context_.routing->prefetch(table, hash);
   }
   if (changes_or_locks(op)) s.writes = true;
   judge(s, op, table, payload);
@@ -183,12 +184,7 @@ inline void Transactions::write_request(Slot& s, Handle h, Writer& w) {
   wire::Execute head{request_of(s, h), flags, 0, s.portion.operations(), s.number};
   const std::size_t steps = (flags & wire::kWithSteps) != 0 ? sizeof(wire::Steps) : 0;
   const auto n = static_cast<std::uint32_t>(kHead + operations.size() + steps + (s.rules_view != 0 ? sizeof(View) : 0));
-  char* p = w.extend(wire::kMessageHeaderBytes + n);
-  save<std::uint32_t>(p, n);
-  save<std::uint16_t>(p + 4, static_cast<std::uint16_t>(wire::Type::execute));
-  p[6] = static_cast<char>(s.route.worker);
-  p[7] = 0;
-  p += wire::kMessageHeaderBytes;
+  char* p = wire::add_message(w, wire::Type::execute, s.route.worker, 0, n);
   save(p, head);
   operations.copy(p + kHead, operations.size());
   p += kHead + operations.size();
@@ -212,19 +208,25 @@ inline void Transactions::transmit(Slot& s, Handle h, Time now, env::Outbox& out
   gatherer.added(request_of(s, h), s.writes);
 }
 
+// The link with the fewest requests comes last, because it also waits for the frames that leave now.
 void Transactions::release_gathered(Time now, env::Outbox& out) {
   if (gathering_.empty()) return;
   Time awaited = 0;
   for (const Gatherer& gatherer : gatherers_) awaited = std::max(awaited, gatherer.awaited_until());
+  Time awaited_now = awaited;
+  std::iter_swap(std::ranges::min_element(gathering_, {}, [&](env::LinkId link) { return gatherers_[link].count(); }),
+                 gathering_.end() - 1);
+  const env::LinkId emptiest = gathering_.back();
   std::erase_if(gathering_, [&](env::LinkId link) {
     Gatherer& gatherer = gatherers_[link];
     if (gatherer.empty()) return true;
     const bool frame_leaves = !out.slot(link).bytes.empty();
-    if (const Time due = gatherer.due(in_use_, awaited); now < due && !frame_leaves) {
+    if (const Time due = gatherer.due(in_use_, link == emptiest ? awaited_now : awaited); now < due && !frame_leaves) {
       out.wake_at(due);
       return false;
     }
     gatherer.release(now, out.link(link));
+    awaited_now = gatherer.awaited_until();
     return true;
   });
 }

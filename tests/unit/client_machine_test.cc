@@ -302,3 +302,38 @@ TEST_CASE("a request that no frame can hold fails at once") {
   REQUIRE(r != nullptr);
   CHECK(r->error == Error::txn_too_large);
 }
+
+TEST_CASE("while its nodes are busy, the link with the fewest requests waits for the answer to the other one") {
+  client::ClientOptions options = with_catalog();
+  options.slots = 64;
+  World w(options);
+  const auto answer_all = [&](Time after) {
+    w.now += after;
+    for (const World::Sent& request : std::exchange(w.sent, {})) {
+      if (request.type != wire::Type::execute) continue;
+      w.reply(request, Error::ok, wire::TxnState::committed);
+      w.machine.release(w.machine.take()->handle);
+    }
+  };
+  // The hashes 0 and 1 belong to different nodes.
+  const auto read = [&](int at_first, int at_second) {
+    for (int i = 0; i < at_first + at_second; i++) {
+      const Handle h = w.machine.open();
+      w.machine.add(h, wire::Op::read, kTable, i < at_first ? 0 : 1, "key.");
+      w.machine.send(h, wire::kCommit);
+    }
+    w.machine.flush(w.now, w.out);
+    w.carry_out();
+    return w.sent.size();
+  };
+  read(1, 1);
+  w.run(100 * kMillisecond);
+  answer_all(0);
+  for (const Time takes : {50, 500, 500}) {
+    CHECK(read(10, 20) == 30);
+    answer_all(takes * kMicrosecond);
+  }
+  CHECK(read(10, 20) == 20);
+  answer_all(500 * kMicrosecond);
+  CHECK(read(0, 0) == 10);
+}
