@@ -182,6 +182,7 @@ Recovery::State Recovery::judge_scan() {
     return fail({Error::os_failed, std::move(text)});
   }
   if ((options_.exactly || (options_.last_copy && report_.cut_bytes != 0)) && report_.epoch < options_.upto) {
+    report_.tail_doubted = !options_.exactly;
     return fail(
         {Error::os_failed,
          fmt::format("{}: the redo log ends here ({}); it is complete up to epoch {} only, but epoch {} was durable",

@@ -91,6 +91,7 @@ class Recovery {
     std::uint64_t rows = 0, fragments = 0;   // from the checkpoint
     std::uint64_t applied = 0, contained = 0, later = 0, voided = 0;  // records of the log: replayed; not, and why
     std::uint64_t cut_bytes = 0;
+    bool tail_doubted = false;       // it failed only because it may not cut the tail of the last copy
     std::vector<std::string> notes;  // sentences for the log: what was skipped, cut, found wrong
   };
   const Report& report() const { return report_; }

@@ -1,6 +1,7 @@
 // The node and its workers' disks: recovery before the replicas are filled, checkpoints, and failures, which are final.
 #include <algorithm>
 
+#include "base/probe.h"
 #include "node/node.h"
 #include "wire/trouble.h"
 
@@ -45,7 +46,16 @@ void Node::give_up_files() {
       helped = serves(*peer) || helped;
     }
   }
+  // Its log may have the only copy of an epoch that a feed still needs.
+  if (helped && !workers_.any([](const Status& s) { return s.damaged && !s.tail_doubted; })) {
+    NDB_PROBE("node.restarts_to_cut_tail");
+    log(env::Severity::warning,
+        "its node group has its rows, so the end of its redo log can be cut off: starting again");
+    context_.out->exit(kExitRestart);
+    return;
+  }
   if (helped) {
+    NDB_PROBE("node.gives_up_files");
     log(env::Severity::warning, "its files are damaged, its node group has its rows: starting again with --initial");
     context_.out->exit(kExitRestartInitial);
     return;

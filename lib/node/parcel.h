@@ -93,6 +93,7 @@ struct Status {
   bool quiet = false;  // it takes nothing new, and nothing is open
   bool recovered = false;
   bool damaged = false;
+  bool tail_doubted = false;  // damaged, but only if no other member is in sync
   bool disk_failed = false;
   bool data_files_failed = false;
   bool disk_full = false;

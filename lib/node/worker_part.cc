@@ -234,6 +234,7 @@ void WorkerPart::tell_status(Status* s) const {
   }
   s->quiet = stopping_ && worker_.quiet();  // otherwise each write would change the status and wake the node
   s->damaged = worker_.persistence().files_damaged();
+  s->tail_doubted = worker_.persistence().tail_doubted();
   s->disk_failed = worker_.persistence().disk_failed();
   s->flush_awaited = worker_.persistence().flush_awaited();
   s->data_files_failed = worker_.disk_data().failed();

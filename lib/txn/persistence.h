@@ -80,6 +80,7 @@ class Persistence {
   // 1 + the epoch that was restored exactly, if nothing has been added since; 0 = none.
   Epoch restored() const { return restored_; }
   bool files_damaged() const { return damaged_; }  // recover_some() has logged why, with file and offset
+  bool tail_doubted() const { return damaged_ && recovery_->report().tail_doubted; }  // that is their only fault
   // For progress messages: the current phase of recover_some() ("applying redo"), and its progress in percent.
   const char* recovering(int* percent) const;
 
