@@ -257,13 +257,6 @@ Error Fragment::put(Bytes key, std::uint64_t hash, Bytes image, Sequence sequenc
   return Error::ok;
 }
 
-Error Fragment::insert_uncommitted(Bytes key, std::uint64_t hash, Bytes image, Sequence sequence, RowRef* out) {
-  *out = find(key, hash);
-  if (*out != 0) return Error::row_exists;
-  *out = new_row(hash, image, sequence, kRowUncommitted);
-  return *out == 0 ? Error::memory_full : Error::ok;
-}
-
 RowRef Fragment::add_uncommitted(std::uint64_t hash, Bytes image) { return new_row(hash, image, 0, kRowUncommitted); }
 
 void Fragment::commit_insert(RowRef ref) { commit_insert(ref, hash_of(ref)); }

@@ -1,6 +1,6 @@
 // The rows of one replica of one fragment, in memory. One worker owns it and is the only one to touch it (I1).
 //
-// A row is inserted either by put() (committed at once: streams, copies, restarts) or by insert_uncommitted() and
+// A row is inserted either by put() (committed at once: streams, copies, restarts) or by add_uncommitted() and
 // later commit_insert() or remove_ref() (a transaction at the primary). Uncommitted rows are found by find(),
 // because a second insert has to see them, but are in no scan, count or checksum. Changes of committed rows are
 // made at commit only.
@@ -147,8 +147,6 @@ class Fragment {
   // ---- changing. memory_full: nothing was changed.
   // Inserts, or replaces and keeps the lock; the row is committed afterwards. `out`: where it is now.
   Error put(Bytes key, std::uint64_t hash, Bytes image, Sequence sequence, RowRef* out = nullptr);
-  // row_exists: also when the existing row is not committed; `out` then names that row.
-  Error insert_uncommitted(Bytes key, std::uint64_t hash, Bytes image, Sequence sequence, RowRef* out);
   RowRef add_uncommitted(std::uint64_t hash, Bytes image);  // REQUIRES: no row has its key. 0 = memory_full
   void commit_insert(RowRef ref);
   void commit_insert(RowRef ref, std::uint64_t hash);

@@ -40,8 +40,8 @@ class Pace {
   // When it may begin; kNever: not before the pace changes.
   Time due() const;
   void began();  // a step
-  // In its place, for a step that keeps several nodes busy. The busier they are, the longer it takes, and so does the pause.
-  void ended(Time took) { step_due_ = now_ + std::clamp(2 * took, pause_, std::max(pause_, kPauseAfterSlowStep)); }
+  // In place of began(), for a step that involves several nodes. The busier they are, the longer the pause is.
+  void ended(Time took) { step_due_ = now_ + std::clamp(4 * took, pause_, std::max(pause_, kPauseAfterSlowStep)); }
   void moved(std::uint32_t n);  // rows, in it
 
   // The 99th percentile here, lately: the number of its bucket (base/histogram.h) + 1; 0 = there are no clients.

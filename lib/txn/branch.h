@@ -60,8 +60,8 @@ enum class BranchState : std::uint8_t {
 };
 
 // The straight path (participant_straight.cc) touches only the first two cache lines.
-struct alignas(64) Branch {
-  BranchState state = BranchState::free;
+struct Branch {
+  alignas(64) BranchState state = BranchState::free;
   bool direct = false;                // requested by the client itself: a whole transaction on this fragment
   bool straight = false;              // direct, and its one change is in its record only
   bool durable = false;               // direct: answer when the epoch of the commit is durable
@@ -127,14 +127,14 @@ struct alignas(64) Branch {
     operations_left = count;
   }
 
-  // Forgets the transaction, but neither the replica nor the rows that it still holds.
-  void reset_straight() {
+  void reset_straight() {  // all that the straight path has set
     state = BranchState::free;
     direct = straight = durable = false;
     link = 0;
     request = 0;
     txn = {};
   }
+  // Forgets the transaction, but neither the replica nor the rows that it still holds.
   void reset() {
     reset_straight();
     clear_buffers({&changes, &input, &results}, limits::kPooledBytesMax);

@@ -125,11 +125,10 @@ TEST_CASE("a fragment agrees with a model") {
       REQUIRE(now == f.find(t.key, t.hash));
       model[t.key] = {t.image, round, true};
     } else if (dice < 0.7 && growing) {
-      RowRef now = 0;
-      const Error e = f.insert_uncommitted(t.key, t.hash, t.image, round, &now);
-      REQUIRE(e == (ref ? Error::row_exists : Error::ok));
-      if (ref) REQUIRE(now == ref);
-      if (!ref) model[t.key] = {t.image, round, false};
+      if (!ref) {
+        REQUIRE(f.add_uncommitted(t.hash, t.image) != 0);
+        model[t.key] = {t.image, 0, false};
+      }
     } else if (ref && !known->second.committed && random.chance(0.7)) {
       random.chance(0.5) ? f.commit_insert(ref) : f.commit_insert(ref, t.hash);
       known->second.committed = true;
@@ -217,8 +216,7 @@ TEST_CASE("a full memory refuses and changes nothing") {
     const Error e = f.put(t.key, t.hash, t.image, i);
     if (e != Error::ok) {
       CHECK(e == Error::memory_full);
-      RowRef ref = 0;
-      CHECK(f.insert_uncommitted(t.key, t.hash, t.image, i, &ref) == Error::memory_full);
+      CHECK(f.add_uncommitted(t.hash, t.image) == 0);
       CHECK(f.find(t.key, t.hash) == 0);
       break;
     }

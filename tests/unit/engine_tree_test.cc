@@ -304,7 +304,7 @@ TEST_CASE("a fragment keeps its ordered indexes up, also while they are being bu
     const std::uint64_t hash = w.shape.hash(key);
     RowRef ref = f.find(key, hash);
     if (ref == 0 && random.chance(0.3)) {
-      REQUIRE(f.insert_uncommitted(key, hash, image, 1, &ref) == Error::ok);
+      REQUIRE(f.add_uncommitted(hash, image) != 0);
       open[key] = image;
     } else if (ref != 0 && open.count(key) != 0) {
       if (random.chance(0.7))
