@@ -77,9 +77,11 @@ std::vector<char*> next_arguments(int argc, char** argv, int status) {
 // The machine needs its port before it starts, and the loop needs the machine: so the listener is opened first.
 struct Late : env::Machine {
   std::unique_ptr<node::Node> node;
-  os::Daemon* daemon = nullptr;  // while the starting command waits
+  os::Daemon* daemon = nullptr;          // while the starting command waits
+  std::optional<Scheduling> scheduling;  // while the loop runs
   void step(Time now, const env::Event& e, env::Outbox& out) override {
     node->step(now, e, out);
+    if (scheduling) scheduling->stepped(now);
     if (daemon == nullptr || (out.exit_wanted && out.exit_status != node::kExitRestartInitial)) return;
     const std::string standing = node->standing();
     if (standing.empty()) return;
@@ -354,11 +356,10 @@ int serve(Process& process, os::Daemon& daemon) {
   }
   const std::string fault = os::arm_fault();
   if (!fault.empty()) loop.log(env::Severity::warning, "this process will kill itself at '" + fault + "' (NDB_FAULT)");
-  int status = [&] {
-    // Workers with threads of their own begin with the loop, and need all processors.
-    const Scheduling scheduling(process.settings.workers() == 1 ? process.settings.host_share : HostShare{});
-    return loop.run();
-  }();
+  // Workers with threads of their own begin with the loop, and need all processors.
+  process.machine.scheduling.emplace(process.settings.workers() == 1 ? process.settings.host_share : HostShare{});
+  int status = loop.run();
+  process.machine.scheduling.reset();
   if (loop.give_back_signals()) status = node::kExitStop;
   if (process.settings.real_time) (void)os::set_real_time(false);  // the restarted process decides again
   if ((status & (node::kExitRestart | node::kExitRestartInitial)) == 0) {

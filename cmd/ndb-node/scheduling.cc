@@ -4,6 +4,9 @@
 #include <unistd.h>
 
 #include <cstdint>
+#include <utility>
+
+#include "base/work.h"
 
 namespace ndb::node_program {
 
@@ -32,16 +35,30 @@ void set_time_slice(std::uint64_t ns) {
 
 Scheduling::Scheduling(HostShare share) {
   set_time_slice(kShortSliceNs);
-  cpu_set_t all, own;
+  cpu_set_t all;
   if (share.nodes < 2 || ::sched_getaffinity(0, sizeof all, &all) != 0) return;
   const auto count = static_cast<std::size_t>(CPU_COUNT(&all));
   const bool operator_has_chosen = CPU_COUNT(&all) != ::sysconf(_SC_NPROCESSORS_ONLN);
   if (operator_has_chosen || count < share.nodes) return;
-  CPU_ZERO(&own);
   for (std::size_t processor = 0, n = 0; n < count; processor++) {
-    if (CPU_ISSET(processor, &all) && n++ % share.nodes == share.place) CPU_SET(processor, &own);
+    if (CPU_ISSET(processor, &all) && n++ % share.nodes == share.place) CPU_SET(processor, &own_processors_);
   }
-  if (::sched_setaffinity(0, sizeof own, &own) == 0) all_processors_ = all;
+  if (::sched_setaffinity(0, sizeof own_processors_, &own_processors_) == 0) all_processors_ = all;
+}
+
+void Scheduling::review(Time now) {
+  constexpr std::uint64_t kStepsFew = 5, kUnitsMany = 200;  // in a millisecond
+  const auto ms = static_cast<std::uint64_t>((now - std::exchange(counted_since_, now)) / kMillisecond);
+  const std::uint64_t units = work::meter.units - std::exchange(units_before_, work::meter.units);
+  const bool keeps_to_own = std::exchange(steps_, 0) > kStepsFew * ms || units < kUnitsMany * ms;
+  if (!all_processors_ || keeps_to_own == keeps_to_own_) return;
+  const auto processors = [this](bool own) { return own ? &own_processors_ : &*all_processors_; };
+  cpu_set_t present;
+  if (::sched_getaffinity(0, sizeof present, &present) != 0 || !CPU_EQUAL(&present, processors(keeps_to_own_))) {
+    all_processors_.reset();  // the operator has chosen others
+  } else if (::sched_setaffinity(0, sizeof present, processors(keeps_to_own)) == 0) {
+    keeps_to_own_ = keeps_to_own;
+  }
 }
 
 // A process that restarts itself keeps both settings.

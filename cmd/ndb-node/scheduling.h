@@ -4,12 +4,15 @@
 //  * The thread asks for short time slices, as its steps are short. A client that it wakes then rarely interrupts it
 //    before it has sent the rest of a round's output. Linux obeys this from version 6.12 on.
 //  * Data nodes that share a host divide its processors. Otherwise Linux tends to wake each node on the processor of
-//    its peer, so that they run in turn while another processor idles.
+//    its peer, so that they run in turn while another processor idles. A node that works in few large steps uses all
+//    processors meanwhile: tied to its own, it would keep interrupting a client that computes there.
 #pragma once
 #include <sched.h>
 
 #include <cstddef>
 #include <optional>
+
+#include "base/ids.h"
 
 namespace ndb::node_program {
 
@@ -25,8 +28,20 @@ class Scheduling {
   Scheduling(const Scheduling&) = delete;
   Scheduling& operator=(const Scheduling&) = delete;
 
+  void stepped(Time now) {
+    steps_++;
+    if (now >= counted_since_ + kCountedFor) review(now);
+  }
+
  private:
-  std::optional<cpu_set_t> all_processors_;  // if it has given some of them up
+  static constexpr Time kCountedFor = 20 * kMillisecond;
+  void review(Time now);
+
+  std::optional<cpu_set_t> all_processors_;  // if it has a share of them
+  cpu_set_t own_processors_{};
+  bool keeps_to_own_ = true;
+  Time counted_since_ = 0;
+  std::uint64_t steps_ = 0, units_before_ = 0;  // of work (base/work.h)
 };
 
 }  // namespace ndb::node_program

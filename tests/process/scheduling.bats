@@ -12,6 +12,7 @@ teardown() { stop_cluster; }
 # Prints the processors of a process, one a line.
 processors() { python3 -c 'import os, sys; print(*sorted(os.sched_getaffinity(int(sys.argv[1]))), sep="\n")' "$1"; }
 of_node() { processors "$(cat "$DIR/node$1.started")"; }
+node_has() { [ "$(of_node "$1")" = "$2" ]; }
 
 @test "two nodes of one host take every other processor, also after a restart" {
   start_node 1 --initial
@@ -21,8 +22,8 @@ of_node() { processors "$(cat "$DIR/node$1.started")"; }
   local all
   all=$(processors $$)
   if [ "$(wc -l <<<"$all")" -eq "$(getconf _NPROCESSORS_ONLN)" ] && [ "$(wc -l <<<"$all")" -ge 2 ]; then
-    [ "$(of_node 1)" = "$(sed -n '1~2p' <<<"$all")" ]
-    [ "$(of_node 2)" = "$(sed -n '2~2p' <<<"$all")" ]
+    until_true node_has 1 "$(sed -n '1~2p' <<<"$all")"
+    until_true node_has 2 "$(sed -n '2~2p' <<<"$all")"
   else
     [ "$(of_node 1) $(of_node 2)" = "$all $all" ]
   fi
