@@ -61,8 +61,23 @@ def running(programs: str, *parameters: str) -> Iterator[Any]:
             servers.kill()
 
 
+def settle() -> None:
+    """Waits, for ten seconds at most, until the checkpoint that the last run has left behind no longer takes a processor."""
+    def busy_ticks() -> int:
+        with open("/proc/stat", encoding="ascii") as file:
+            user, nice, system = file.readline().split()[1:4]
+        return int(user) + int(nice) + int(system)
+
+    for _ in range(50):
+        before = busy_ticks()
+        time.sleep(0.2)
+        if busy_ticks() - before < 0.05 * os.sysconf("SC_CLK_TCK"):
+            return
+
+
 def key_rate(servers: Any, phase: str) -> Figures:
     """Inserts make the table anew, and the other phases use it."""
+    settle()
     report = servers.tool("bench/ndb-bench", "--json", "--keep-table", f"--rows={OPTIONS.rows}", f"--phases={phase}",
                           *([] if phase == "insert" else ["--existing"])).stdout
     return {phase: json.loads(report.splitlines()[-1])["phases"][0]["ops_per_second"]}
@@ -70,6 +85,7 @@ def key_rate(servers: Any, phase: str) -> Figures:
 
 def redis_rates() -> Figures:
     """As many clients and requests in flight as ndb-bench has. Redis neither logs nor replicates."""
+    settle()
     port, count = str(cluster.free_ports(1)[0]), str(OPTIONS.rows)
     server = cluster.Process(["redis-server", "--bind", "127.0.0.1", "--port", port, "--save", "", "--appendonly", "no"],
                              os.devnull)
