@@ -50,6 +50,7 @@ struct Changes final : cli::Command {
     if (interval_ms < 10 || interval_ms > 60'000) return tool.usage("--interval is between 10 and 60000");
     options.after = number ? static_cast<Epoch>(epoch) : from == "now" ? options.kNow : options.kOldest;
     options.interval = static_cast<Time>(interval_ms) * kMillisecond;
+    options.runs = !before;  // Printer looks for the old row of each change
     tool.on_interrupt("--from with the last epoch that was printed continues from there");
     auto cluster = admin::connect_cluster(tool.connectstring);
     if (!cluster) return tool.fail(cluster.failure());

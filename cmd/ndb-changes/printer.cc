@@ -1,9 +1,5 @@
 #include "printer.h"
 
-#include <fcntl.h>
-#include <unistd.h>
-
-#include <cstdio>
 #include <iterator>
 
 #include "base/text.h"
@@ -17,23 +13,8 @@ namespace ndb::changes {
 using feed::Operation;
 
 namespace {
-constexpr std::size_t kWriteBytes = 128u << 10;
-constexpr int kPipeBytes = 1 << 20;
 constexpr const char* kOperations[] = {"insert", "update", "delete", "table", "drop"};
 }  // namespace
-
-// A larger pipe lets both ends work longer between two switches. The system may refuse it.
-Printer::Printer(bool json, bool before) : json_(json), before_(before) {
-  std::setvbuf(stdout, nullptr, _IONBF, 0);
-  ::fcntl(STDOUT_FILENO, F_SETPIPE_SZ, kPipeBytes);
-}
-
-void Printer::write() {
-  unwritten_.raw(std::exchange(out_, {}));
-  if (std::ferror(stdout) == 0)  // no epoch line may follow a hole
-    std::fwrite(unwritten_.data(), 1, unwritten_.size(), stdout);
-  unwritten_.clear();
-}
 
 void Printer::set_numbering(meta::Numbering n) {
   numbering_ = n == meta::Numbering{} ? "" : fmt::format(R"(,"increment":{},"offset":{})", n.increment, n.offset);
@@ -72,7 +53,8 @@ void Printer::end_of_epoch(Epoch epoch) {
                               durable_, numbering_)
                 : fmt::format("epoch\t{}\t{}\t{}", epoch, time_ms_, durable_);
   out_ += '\n';
-  write();
+  output_.put(std::exchange(out_, {}));
+  output_.flush();
 }
 
 void Printer::event(const feed::Event& e) {
@@ -176,9 +158,9 @@ void Printer::row(const feed::Change& c) {
     if (!lines || !lines->is_for(*c.table)) lines.emplace(*c.table, json_, before_);
     last_lines_ = &*lines;
   }
-  if (!out_.empty()) unwritten_.raw(std::exchange(out_, {}));
-  last_lines_->put(c, unwritten_);
-  if (unwritten_.size() >= kWriteBytes) write();
+  if (!out_.empty()) output_.put(std::exchange(out_, {}));
+  last_lines_->put(c, output_);
+  output_.flush_if_large();
 }
 
 }  // namespace ndb::changes

@@ -12,7 +12,7 @@ namespace ndb::changes {
 
 class Printer {
  public:
-  Printer(bool json, bool before);  // on standard output
+  Printer(bool json, bool before) : json_(json), before_(before) {}  // on standard output
 
   void start(const meta::Catalog& now, const feed::Batch& first, const std::vector<std::string>& tables,
              const std::map<std::string, Epoch>& positions);
@@ -29,7 +29,6 @@ class Printer {
   void database_line(const char* operation, const meta::Database& d, Epoch epoch);
   void begin_line(const feed::Change& c);
   void row(const feed::Change& c);
-  void write();
 
   const bool json_, before_;
   bool has_events_ = false;
@@ -37,8 +36,8 @@ class Printer {
   meta::Databases databases_;
   std::map<TableId, std::optional<RowLines>> row_lines_;
   RowLines* last_lines_ = nullptr;
-  Writer unwritten_;
-  std::string out_;        // lines that follow unwritten_
+  Output output_;
+  std::string out_;        // lines that follow those in output_
   std::string numbering_;  // as members of an object; empty: all numbers
   Epoch marked_ = 0, durable_ = 0;
   std::uint64_t time_ms_ = 0;  // of all rows of the batch, as for every other reader

@@ -15,23 +15,23 @@ namespace ndb::changes {
 namespace {
 
 constexpr std::array kRowOperations{"insert", "update", "delete"};
+constexpr std::size_t kTransactionRoom = 64 + kDigitsRoom;  // with the mark "applied" and the end of the line
 
 bool is_signed_integer(meta::Type t) {
   using enum meta::Type;
   return t == tinyint || t == smallint || t == mediumint || t == integer || t == bigint;
 }
 
-char* put_integer(char* to, const char* stored, unsigned bytes, bool is_signed) {
-  std::uint64_t bits = 0;
+inline char* put_integer(char* to, const char* stored, unsigned bytes, bool is_signed) {
   if (bytes == 4)
-    bits = load<std::uint32_t>(stored);
-  else if (bytes == 8)
-    bits = load<std::uint64_t>(stored);
-  else
-    std::memcpy(&bits, stored, bytes);
+    return is_signed ? put_signed(to, load<std::int32_t>(stored)) : put_unsigned(to, load<std::uint32_t>(stored));
+  std::uint64_t bits = 0;
+  bytes == 8 ? void(bits = load<std::uint64_t>(stored)) : void(std::memcpy(&bits, stored, bytes));
   const unsigned unused = 64 - 8 * bytes;
   return is_signed ? put_signed(to, static_cast<std::int64_t>(bits << unused) >> unused) : put_unsigned(to, bits);
 }
+
+inline char* put_text(char* to, Bytes text) { return std::copy_n(text.data(), text.size(), to); }
 
 // Eight hexadecimal digits.
 void put_hex32(char* to, std::uint64_t n) {
@@ -42,13 +42,13 @@ void put_hex32(char* to, std::uint64_t n) {
   save(to, __builtin_bswap64(n + digits::kZeros + letters * ('a' - '0' - 10)));
 }
 
-void end_at(const char* end, Writer& out) { out.truncate(static_cast<std::size_t>(end - out.data())); }
-
 }  // namespace
 
 inline char* RowLines::Label::put(char* to) const {
-  for (std::size_t at = 0; at < bytes_; at += kPiece) std::memcpy(to + at, padded_.data() + at, kPiece);
-  return to + bytes_;
+  const std::size_t bytes = bytes_;
+  std::memcpy(to, padded_.data(), kPiece);
+  for (std::size_t at = kPiece; at < bytes; at += kPiece) std::memcpy(to + at, padded_.data() + at, kPiece);
+  return to + bytes;
 }
 
 RowLines::RowLines(const feed::Table& table, bool json, bool before) : table_(table), json_(json), before_(before) {
@@ -57,18 +57,22 @@ RowLines::RowLines(const feed::Table& table, bool json, bool before) : table_(ta
   key_ = part_of(table.definition->primary_key, R"(,"key":{)");
   row_ = part_of(all, R"(},"row":{)");
   old_row_ = part_of(all, R"(},"before":{)");
+  session_digits_.fill('0');
+  begin_epoch(UINT64_MAX);  // the longest
+  room_ += heads_[0].room() + kTransactionRoom;
+  NDB_CHECK(room_ <= Output::kPageBytes);
 }
 
-RowLines::Part RowLines::part_of(const std::vector<std::uint16_t>& columns, const std::string& opening) const {
+RowLines::Part RowLines::part_of(const std::vector<std::uint16_t>& columns, const std::string& opening) {
   Part part;
   for (const std::uint16_t c : columns) {
     const store::ColumnShape& s = table_.shape.column(c);
-    std::string label = !json_ ? "\t" : part.fields.empty() ? opening : ",";
+    std::string label = !json_ ? "\t" : part.empty() ? opening : ",";
     if (json_) text::quote_json(&label, table_.definition->columns[c].name), label += ':';
     const bool is_plain = is_integer(s.column.type) && s.added == 0;
-    part.fields.push_back({Label(std::move(label)), c, static_cast<std::uint8_t>(is_plain ? s.bytes : 0),
-                           is_signed_integer(s.column.type), s.slot, s.null_bit});
-    part.room += part.fields.back().label.room() + kDigitsRoom;
+    part.push_back({Label(std::move(label)), c, static_cast<std::uint8_t>(is_plain ? s.bytes : 0),
+                    is_signed_integer(s.column.type), s.slot, s.null_bit});
+    room_ += part.back().label.room() + kDigitsRoom;
   }
   return part;
 }
@@ -84,51 +88,51 @@ void RowLines::begin_epoch(Epoch epoch) {
   }
 }
 
-void RowLines::put(const feed::Change& c, Writer& out) {
-  put_head(c, out);
-  c.after.empty() ? put_key(c.removed_key, out) : put_part(key_, c.after, out);
-  if (!json_ || !c.after.empty()) put_part(row_, c.after, out);
-  if (before_ && (!json_ || !c.before.empty())) put_part(old_row_, c.before, out);
-  json_ ? out.raw("}}\n") : out.u8('\n');
+void RowLines::put(const feed::Change& c, Output& out) {
+  if (c.epoch != epoch_) begin_epoch(c.epoch);
+  if (c.run.empty()) put_row(c, out);
+  for (feed::Change row = c; !row.run.empty() && row.next_of_run();) put_row(row, out);
 }
 
-void RowLines::put_head(const feed::Change& c, Writer& out) {
-  constexpr std::size_t kSessionDigits = 16;
-  if (c.epoch != epoch_ || heads_[0].room() == 0) begin_epoch(c.epoch);
-  const Label& head = heads_[static_cast<std::size_t>(c.operation)];
-  char* to = head.put(out.extend(head.room() + kSessionDigits + 1 + kDigitsRoom));
-  put_hex32(to, c.txn.session >> 32);
-  put_hex32(to + kSessionDigits / 2, c.txn.session & 0xffffffff);
-  to[kSessionDigits] = '.';
-  end_at(put_unsigned(to + kSessionDigits + 1, c.txn.number), out);
-  if (json_) c.applied ? out.raw(R"(","applied":true)") : out.u8('"');
+void RowLines::put_row(const feed::Change& c, Output& out) {
+  char* to = put_head(c, out.room(room_));
+  to = c.after.empty() ? put_key(c.removed_key, to, out) : put_part(key_, c.after, to, out);
+  if (!json_ || !c.after.empty()) to = put_part(row_, c.after, to, out);
+  if (before_ && (!json_ || !c.before.empty())) to = put_part(old_row_, c.before, to, out);
+  out.end_at(json_ ? put_text(to, "}}\n") : put_text(to, "\n"));
 }
 
-void RowLines::put_key(Bytes key, Writer& out) {
-  for (const Field& f : key_.fields) put_value(f, table_.shape.next_of_key(key, f.column), out);
+inline char* RowLines::put_head(const feed::Change& c, char* to) {
+  if (std::exchange(session_, c.txn.session) != c.txn.session) {
+    put_hex32(&session_digits_[0], session_ >> 32);
+    put_hex32(&session_digits_[8], session_ & 0xffffffff);
+  }
+  to = heads_[static_cast<std::size_t>(c.operation)].put(to);
+  to = put_text(to, {session_digits_.data(), session_digits_.size()});
+  to = put_unsigned(put_text(to, "."), c.txn.number);
+  return !json_ ? to : c.applied ? put_text(to, R"(","applied":true)") : put_text(to, "\"");
+}
+
+char* RowLines::put_key(Bytes key, char* to, Output& out) {
+  for (const Field& f : key_) to = put_value(f, table_.shape.next_of_key(key, f.column), to, out);
+  return to;
 }
 
 // Without an image all values are null.
-void RowLines::put_part(const Part& part, Bytes image, Writer& out) {
-  char* to = out.extend(part.room);
-  for (const Field& f : part.fields) {
+char* RowLines::put_part(const Part& part, Bytes image, char* to, Output& out) {
+  for (const Field& f : part) {
     const bool is_plain = f.integer_bytes != 0 && !image.empty() &&
                           (f.null_bit == store::ColumnShape::kNotNull || !table_.shape.is_null(image, f.column));
-    if (is_plain) {
-      to = put_integer(f.label.put(to), image.data() + f.slot, f.integer_bytes, f.is_signed);
-      continue;
-    }
-    end_at(to, out);
-    put_value(f, image.empty() ? store::Value::null() : table_.shape.get(image, f.column), out);
-    to = out.extend(part.room);
+    to = is_plain ? put_integer(f.label.put(to), image.data() + f.slot, f.integer_bytes, f.is_signed)
+                  : put_value(f, image.empty() ? store::Value::null() : table_.shape.get(image, f.column), to, out);
   }
-  end_at(to, out);
+  return to;
 }
 
-void RowLines::put_value(const Field& f, const store::Value& v, Writer& out) {
+char* RowLines::put_value(const Field& f, const store::Value& v, char* to, Output& out) {
   const meta::Column& column = table_.definition->columns[f.column];
-  end_at(f.label.put(out.extend(f.label.room())), out);
-  if (v.is_null()) return out.raw(json_ ? "null" : loading::kTsvNull);
+  to = f.label.put(to);
+  if (v.is_null()) return put_text(to, json_ ? "null" : loading::kTsvNull);
   value_.clear();
   if (v.reference) {
     const store::LongValue value = *store::LongValue::of(v.bytes);
@@ -140,7 +144,9 @@ void RowLines::put_value(const Field& f, const store::Value& v, Writer& out) {
     is_binary(column.type) ? store::put_hex(v.bytes, &text_) : store::value_to_text(column, v, &text_);
     json_ ? loading::put_json(&value_, text_) : loading::put_tsv(&value_, text_);
   }
-  out.raw(value_);
+  out.end_at(to);
+  out.put(value_);
+  return out.room(room_);
 }
 
 }  // namespace ndb::changes

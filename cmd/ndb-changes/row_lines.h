@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "feed/batch.h"
+#include "output.h"
 
 namespace ndb::changes {
 
@@ -13,7 +14,7 @@ class RowLines {
  public:
   RowLines(const feed::Table& table, bool json, bool before);
   bool is_for(const feed::Table& table) const { return table.definition == table_.definition; }
-  void put(const feed::Change& c, Writer& out);  // REQUIRES: is_for(*c.table)
+  void put(const feed::Change& c, Output& out);  // or its run. REQUIRES: is_for(*c.table)
 
  private:
   // Short texts are copied in one piece of a fixed size.
@@ -38,22 +39,24 @@ class RowLines {
     bool is_signed = false;
     std::uint16_t slot = 0, null_bit = 0;
   };
-  struct Part {  // the key, or a row
-    std::vector<Field> fields;
-    std::size_t room = 0;  // for all labels and integers
-  };
-  Part part_of(const std::vector<std::uint16_t>& columns, const std::string& opening) const;
+  using Part = std::vector<Field>;  // the key, or a row
+  Part part_of(const std::vector<std::uint16_t>& columns, const std::string& opening);
   void begin_epoch(Epoch epoch);
-  void put_head(const feed::Change& c, Writer& out);
-  void put_key(Bytes key, Writer& out);
-  void put_part(const Part& part, Bytes image, Writer& out);
-  void put_value(const Field& f, const store::Value& v, Writer& out);
+  void put_row(const feed::Change& c, Output& out);
+  // These write at `to`, in the room that `out` has at its end, and return where the line goes on.
+  char* put_head(const feed::Change& c, char* to);
+  char* put_key(Bytes key, char* to, Output& out);
+  char* put_part(const Part& part, Bytes image, char* to, Output& out);
+  char* put_value(const Field& f, const store::Value& v, char* to, Output& out);
 
   const feed::Table table_;
   const bool json_, before_;
+  std::size_t room_ = 0;  // for all of a line but the values that put_value() writes
   Part key_, row_, old_row_;
   Epoch epoch_ = 0;
   std::array<Label, 3> heads_;  // of epoch_, by operation, up to the transaction
+  std::uint64_t session_ = 0;
+  std::array<char, 16> session_digits_;
   std::string value_, text_;
 };
 

@@ -21,6 +21,7 @@ void sign_off(NodeId node, ClientMachine& m) {
 
 FeedReader::FeedReader(FeedOptions options)
     : options_(std::move(options)), builder_(options_.tables, options_.known, options_.resumes) {
+  if (options_.runs) builder_.deliver_runs();
   find_head();
 }
 

@@ -25,6 +25,8 @@ struct FeedOptions {
   bool resumes = false;  // `known` is complete, even if it is empty
   // Deliver the changes of definitions as events, and each row with the definition of its epoch (Batch::has_events).
   bool definitions = false;
+  // Leave runs of transactions with one change each packed (Change::run). That saves a busy reader time and memory.
+  bool runs = false;
 };
 
 class FeedReader {

@@ -7,6 +7,7 @@
 #include "base/probe.h"
 #include "base/text.h"
 #include "meta/names.h"
+#include "store/single_write.h"
 
 namespace ndb::feed {
 
@@ -17,6 +18,35 @@ struct Logged {
   store::ChangeView change;
   bool doubles() const { return (change.head.flags & store::kDoubles) != 0; }
 };
+
+// The changes of one entry.
+class EntryChanges {
+ public:
+  explicit EntryChanges(Bytes body) : rest_(body) {}
+  bool at_end() const { return rest_.empty(); }
+  // `l` has the head of the entry. Each write of a run brings its own transaction.
+  bool next(Logged* l) {
+    if (l->entry.kind != EntryKind::writes) return store::next_change(rest_, &l->change);
+    if (!unpack_next(rest_, &write_)) return false;
+    l->entry.session = write_.txn.session;
+    l->entry.number = write_.txn.number;
+    l->change = write_.change();
+    return true;
+  }
+
+ private:
+  Bytes rest_;
+  store::SingleWrite write_{};
+};
+
+Operation operation_of(bool removes, bool inserts) {
+  return removes ? Operation::remove : inserts ? Operation::insert : Operation::update;
+}
+
+Failure misfit(const Table& table, Epoch epoch) {
+  return {Error::bad_row_image,
+          fmt::format("a change in epoch {} does not fit table '{}'", epoch, table.definition->name)};
+}
 
 // Around the commit point of a reorganisation, some transactions write a row first in its old fragment and others in
 // its new one. Their double writes give the order: one of the fragments has all changes of the epoch (docs/BACKUP.md).
@@ -52,6 +82,16 @@ void order_moving_rows(std::vector<Logged>& all) {
 }
 
 }  // namespace
+
+bool Change::next_of_run() {
+  store::SingleWrite w{txn, 0, after.empty() ? removed_key : after, false, false};
+  if (!unpack_next(run, &w)) return false;
+  operation = operation_of(w.removes, w.inserts);
+  txn = w.txn;
+  removed_key = w.removes ? w.bytes : Bytes();
+  after = w.removes ? Bytes() : w.bytes;
+  return true;
+}
 
 // Readers repeat a rebuild with the first definition that they get, so it must have the defaults that the rebuild used.
 // Returns `t` with the defaults of `earlier`; null if they are the same.
@@ -237,77 +277,94 @@ void BatchBuilder::deliver_databases(Batch* batch) {
     batch->databases = database_changes_.front().second;
 }
 
-Failure BatchBuilder::add_change(const EntryHead& entry, const store::ChangeView& change, bool applied, Batch* batch) {
+// Announces what has to precede the changes of this entry. Null: they are copies that a rebuild has made.
+const Table* BatchBuilder::open(const EntryHead& entry, Batch* batch) {
   if (open_ == nullptr || open_->table->definition->id != entry.table || open_epoch_ != entry.epoch) {
     open_ = nullptr;
     rebuilds_before(entry.epoch, batch);
     Followed& f = tables_.at(+entry.table);
-    if (entry.epoch <= f.table->definition->since) return {};  // a copy made by its rebuild
+    if (entry.epoch <= f.table->definition->since) return nullptr;
     if (!f.announced) announce(f, entry.epoch, batch);
     repeat_recalled(f, entry.epoch, batch);
     open_ = &f;
     open_epoch_ = entry.epoch;
   }
-  const bool removes = change.head.kind == store::ChangeKind::remove;
-  const bool inserts = (change.head.flags & store::kInserts) != 0;
-  const Change& c = batch->changes.emplace_back(Change{.operation = removes   ? Operation::remove
-                                                                    : inserts ? Operation::insert
-                                                                              : Operation::update,
-                                                       .applied = applied,
-                                                       .table = open_->table.get(),
-                                                       .epoch = entry.epoch,
-                                                       .txn = entry.txn(),
-                                                       .removed_key = removes ? change.key : Bytes(),
-                                                       .after = removes ? Bytes() : change.image,
-                                                       .before = change.before()});
-  const store::RowShape& shape = c.table->shape;
-  if ((removes ? shape.valid_key(c.removed_key) : shape.valid_image(c.after)) &&
-      (c.before.empty() || shape.valid_image(c.before)))
-    return {};
-  return {Error::bad_row_image,
-          fmt::format("a change in epoch {} does not fit table '{}'", c.epoch, c.table->definition->name)};
+  return open_->table.get();
 }
 
-// Most batches have one or two epochs, and no double write. Their entries are walked once for each epoch.
-Failure BatchBuilder::add_changes(Bytes entries, Batch* batch) {
-  constexpr std::size_t kEpochsWalked = 4;
-  std::set<TxnId> applied;
-  std::set<Epoch> epochs;
-  bool doubles = false;
+Failure BatchBuilder::add_run(const EntryHead& entry, Bytes run, Batch* batch) {
+  const Table* table = run.empty() ? nullptr : open(entry, batch);
+  if (table == nullptr) return {};
+  batch->changes.push_back({.table = table, .epoch = entry.epoch, .run = run});
+  bool fits = true;
+  for (store::SingleWrite w{}; fits && unpack_next(run, &w);)
+    fits = w.removes ? table->shape.valid_key(w.bytes) : table->shape.valid_image(w.bytes);
+  return fits && run.empty() ? Failure{} : misfit(*table, entry.epoch);
+}
+
+Failure BatchBuilder::add_change(const EntryHead& entry, const store::ChangeView& change, Batch* batch) {
+  const Table* table = open(entry, batch);
+  if (table == nullptr) return {};
+  const bool removes = change.head.kind == store::ChangeKind::remove;
+  const Change& c =
+      batch->changes.emplace_back(Change{.operation = operation_of(removes, (change.head.flags & store::kInserts) != 0),
+                                         .applied = applied_.contains(entry.txn()),
+                                         .table = table,
+                                         .epoch = entry.epoch,
+                                         .txn = entry.txn(),
+                                         .removed_key = removes ? change.key : Bytes(),
+                                         .after = removes ? Bytes() : change.image,
+                                         .before = change.before()});
+  const bool fits = (removes ? table->shape.valid_key(c.removed_key) : table->shape.valid_image(c.after)) &&
+                    (c.before.empty() || table->shape.valid_image(c.before));
+  return fits ? Failure{} : misfit(*table, c.epoch);
+}
+
+// Fills in chosen_. True: some entry has a double write.
+bool BatchBuilder::choose_entries(Bytes entries, const Batch& batch) {
+  chosen_.clear();
+  applied_.clear();
+  bool doubles = false, follows = false;
+  TableId table = 0;
   Logged l{};
-  Bytes changes;
-  auto follows = [&, table = TableId{0}, found = false]() mutable {
-    if (std::exchange(table, +l.entry.table) != l.entry.table) found = tables_.contains(table);
-    return found;
-  };
-  for (Bytes rest = entries; next_entry(rest, &l.entry, &changes);) {
-    if (l.entry.table == apply_status_) applied.insert(l.entry.txn());
-    if (follows()) {
-      if (epochs.empty() || *epochs.rbegin() != l.entry.epoch) epochs.insert(+l.entry.epoch);
-      while (!doubles && store::next_change(changes, &l.change)) doubles = l.doubles();
-    } else if (!batch->has_events && last_.find(+l.entry.table) == nullptr) {
+  for (Bytes changes; next_entry(entries, &l.entry, &changes);) {
+    const bool is_run = l.entry.kind == EntryKind::writes;  // its transactions change nothing else
+    if (l.entry.table == apply_status_ && !is_run) applied_.insert(l.entry.txn());
+    if (std::exchange(table, +l.entry.table) != l.entry.table) follows = tables_.contains(table);
+    if (follows) {
+      chosen_.emplace_back(+l.entry.epoch, changes.data() - sizeof l.entry);
+      while (!doubles && !is_run && store::next_change(changes, &l.change)) doubles = l.doubles();
+    } else if (!batch.has_events && last_.find(table) == nullptr) {
       if (unseen_until_ < l.entry.epoch) unseen_until_ = seen_;
-      unseen_.insert(+l.entry.table);
+      unseen_.insert(table);
     }
   }
+  const auto by_epoch = [](const auto& a, const auto& b) { return a.first < b.first; };
+  if (!std::ranges::is_sorted(chosen_, by_epoch)) std::ranges::stable_sort(chosen_, by_epoch);
+  return doubles;
+}
+
+Failure BatchBuilder::add_changes(Bytes entries, Batch* batch) {
+  const bool doubles = choose_entries(entries, *batch);
   open_ = nullptr;
-  const bool sorts = doubles || epochs.size() > kEpochsWalked;
   std::vector<Logged> all;
-  for (const Epoch epoch : sorts ? std::set<Epoch>{0} : epochs) {
-    for (Bytes rest = entries; next_entry(rest, &l.entry, &changes);) {
-      if ((!sorts && l.entry.epoch != epoch) || !follows()) continue;
-      const bool is_applied = !applied.empty() && applied.contains(l.entry.txn());
-      while (store::next_change(changes, &l.change)) {
-        if (sorts) all.push_back(l);
-        if (Failure f = sorts ? Failure{} : add_change(l.entry, l.change, is_applied, batch)) return f;
-      }
+  for (const auto& [epoch, at] : chosen_) {
+    Logged l{load<EntryHead>(at), {}};
+    const Bytes body(at + sizeof l.entry, l.entry.bytes - sizeof l.entry);
+    if (l.entry.kind == EntryKind::writes && delivers_runs_ && !doubles) {
+      if (Failure f = add_run(l.entry, body, batch)) return f;
+      continue;
     }
+    EntryChanges changes(body);
+    while (changes.next(&l)) {
+      if (doubles) all.push_back(l);
+      if (Failure f = doubles ? Failure{} : add_change(l.entry, l.change, batch)) return f;
+    }
+    if (!changes.at_end()) return misfit(*tables_.at(+l.entry.table).table, epoch);
   }
   order_moving_rows(all);
-  std::ranges::stable_sort(all, {}, [](const Logged& x) { return +x.entry.epoch; });
-  for (const Logged& x : all) {
-    if (Failure f = x.doubles() ? Failure{} : add_change(x.entry, x.change, applied.contains(x.entry.txn()), batch))
-      return f;
+  for (const Logged& l : all) {
+    if (Failure f = l.doubles() ? Failure{} : add_change(l.entry, l.change, batch)) return f;
   }
   return {};
 }

@@ -44,7 +44,12 @@ struct Change {
   Bytes removed_key{};
   Bytes after{};   // an image, unless the row is removed
   Bytes before{};  // an image, if the row existed and the data nodes have FeedBeforeImages
+  // Only with FeedOptions::runs. If it is not empty, this stands for several changes of the table's rows in this epoch:
+  //   for (Change row = c; row.next_of_run();) ...
+  Bytes run{};
+
   Bytes key(store::KeyBuffer& buffer) const { return after.empty() ? removed_key : table->shape.key_of(after, buffer); }
+  bool next_of_run();  // becomes the next of them; false: there is none
 };
 
 // A change of a definition, with what its reader knows of the table's later ones.
@@ -85,6 +90,7 @@ class BatchBuilder {
   void follow(const meta::Databases& databases, Epoch seen);
   // From now on, follow() gets only the tables to deliver.
   void deliver_all() { names_.clear(); }
+  void deliver_runs() { delivers_runs_ = true; }  // see Change::run
   // No batch can begin before this epoch has ended: the catalog has forgotten how tables looked until then.
   Epoch forgotten_until() const;
   // Fills in the batch's changes; they point into `entries`.
@@ -112,13 +118,16 @@ class BatchBuilder {
   void deliver_databases(Batch* batch);
   void repeat_recalled(Followed& f, Epoch epoch, Batch* batch);
   Failure recall_former(Batch* batch);
+  bool choose_entries(Bytes entries, const Batch& batch);
   Failure add_changes(Bytes entries, Batch* batch);
-  Failure add_change(const EntryHead& entry, const store::ChangeView& change, bool applied, Batch* batch);
+  const Table* open(const EntryHead& entry, Batch* batch);
+  Failure add_run(const EntryHead& entry, Bytes run, Batch* batch);
+  Failure add_change(const EntryHead& entry, const store::ChangeView& change, Batch* batch);
   void rebuilds_before(Epoch epoch, Batch* batch);
 
   std::vector<std::string> names_;
   meta::Tables::Map last_;
-  bool first_ = false;
+  bool first_ = false, delivers_runs_ = false;
   std::optional<meta::Databases> databases_;  // the last ones seen; nothing: an earlier reader may have seen others
   std::deque<std::pair<Epoch, meta::Databases>> database_changes_;
   Failure gap_;
@@ -132,6 +141,9 @@ class BatchBuilder {
   std::vector<std::shared_ptr<const Table>> retired_;  // the last batch may still point to them
   const Followed* open_ = nullptr;                     // the table of the last change, if that was in open_epoch_
   Epoch open_epoch_ = 0;
+  // Of the batch that is being built:
+  std::vector<std::pair<Epoch, const char*>> chosen_;  // the entries of followed tables, ascending by epoch
+  std::set<TxnId> applied_;                            // the transactions of ndb-apply
 };
 
 }  // namespace ndb::feed

@@ -17,6 +17,7 @@ enum class EntryKind : std::uint8_t {
   dropped = 5,    // the table is gone
   databases = 6,  // all databases as they are from now on (meta::encode)
   event = 7,      // of the journal of definitions (meta::encode)
+  writes = 8,     // of a redo log, never stored: a packed run of transactions (store/single_write.h)
 };
 inline constexpr std::uint8_t kMoving = 1;    // rows of the table are moving: other fragments may have the same changes
 inline constexpr std::uint8_t kBackedUp = 2;  // the running backup takes this fragment from this worker

@@ -113,7 +113,12 @@ void RedoCursor::advance(Epoch durable, const meta::History& history) {
     if (is_mark && e.epoch > durable) return;
     at_ = block_end_ - rest.size();
     if (is_mark) on_mark(e, mark);
-    if (!each_redo_record(e, unpacked_, [this](const store::RedoEntry& one) { on_record(one); })) lacks(durable);
+    if (e.kind == store::RedoKind::record) on_record(e);
+    if (e.kind == store::RedoKind::writes && e.epoch > through_) {
+      put_entry(entries_,
+                {.kind = EntryKind::writes, .fragment = e.ref.fragment, .table = e.ref.table, .epoch = e.epoch},
+                e.record);
+    }
     if (e.kind == store::RedoKind::dropped) pieces_.erase(e.ref);
     if (Reader state(e.record); e.kind == store::RedoKind::state) {
       store::read_prepared(state, &pieces_[e.ref], [&](const TxnId& t, const auto&, Bytes changes) {

@@ -67,7 +67,6 @@ class RedoCursor {
   std::map<FragmentRef, store::Pieces> pieces_;
   Epoch unprepared_ = UINT64_MAX;  // the first epoch with a commit whose `prepare` record or pieces were not seen
   Writer entries_, later_;
-  Writer unpacked_;
 };
 
 }  // namespace ndb::feed

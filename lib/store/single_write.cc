@@ -3,13 +3,6 @@
 namespace ndb::store {
 
 namespace {
-enum PackedMarks : std::uint8_t {
-  kPackedRemove = 1,
-  kPackedInsert = 2,
-  kNamesTxn = 4,
-  kNamesLength = 8,
-  kMarksEnd = 16
-};
 constexpr std::size_t kPackedHeadMax = 1 + sizeof(TxnId) + 2 + 8;
 }  // namespace
 
@@ -37,20 +30,6 @@ void pack(std::span<const SingleWrite> run, Writer& to) {
     p += length;
   }
   to.truncate(static_cast<std::size_t>(p - to.data()));
-}
-
-bool unpack_next(Bytes& rest, SingleWrite* w) {
-  Reader in(rest);
-  const std::uint8_t marks = in.u8();
-  w->removes = (marks & kPackedRemove) != 0;
-  w->inserts = (marks & kPackedInsert) != 0;
-  w->txn = (marks & kNamesTxn) != 0 ? in.get<TxnId>() : TxnId{w->txn.session, w->txn.number + in.u8()};
-  const std::size_t length = (marks & kNamesLength) != 0 ? in.u16() : w->bytes.size();
-  w->hash = in.u64();
-  w->bytes = in.raw(length);
-  if (in.bad() || marks >= kMarksEnd) return false;
-  rest = in.raw(in.left());
-  return true;
 }
 
 }  // namespace ndb::store

@@ -17,6 +17,11 @@ struct SingleWrite {
   bool removes;
   bool inserts;
 
+  ChangeView change() const {
+    const auto n = static_cast<std::uint16_t>(bytes.size());
+    if (removes) return {{ChangeKind::remove, 0, n, 0, hash}, bytes, {}};
+    return {{ChangeKind::put, inserts ? kInserts : std::uint8_t{0}, 0, n, hash}, {}, bytes};
+  }
   std::size_t change_bytes() const { return sizeof(Change) + bytes.size(); }
   std::size_t record_bytes() const { return sizeof(RecordHead) + change_bytes(); }
 };
@@ -39,20 +44,38 @@ inline bool next_single_write(Bytes& records, Epoch epoch, SingleWrite* w) {
 }
 
 inline void put_record(const SingleWrite& w, Epoch epoch, Writer& to) {
-  const auto n = static_cast<std::uint16_t>(w.bytes.size());
   const auto bytes = static_cast<std::uint32_t>(w.record_bytes());
   char* p = to.extend(bytes);
   save(p, RecordHead{bytes, RecordKind::write, 0, 1, w.txn.session, w.txn.number, epoch});
   p += sizeof(RecordHead);
-  save(p, w.removes ? Change{ChangeKind::remove, 0, n, 0, w.hash}
-                    : Change{ChangeKind::put, w.inserts ? kInserts : std::uint8_t{0}, 0, n, w.hash});
-  std::memcpy(p + sizeof(Change), w.bytes.data(), n);
+  save(p, w.change().head);
+  std::memcpy(p + sizeof(Change), w.bytes.data(), w.bytes.size());
 }
+
+enum PackedMarks : std::uint8_t {
+  kPackedRemove = 1,
+  kPackedInsert = 2,
+  kNamesTxn = 4,
+  kNamesLength = 8,
+  kMarksEnd = 16
+};
 
 void pack(std::span<const SingleWrite> run, Writer& to);
 
 // Takes the next write of a packed run. `w` holds the one before, or zeros. False: at the end, or the rest is damaged
 // (then `rest` is not empty).
-bool unpack_next(Bytes& rest, SingleWrite* w);
+[[gnu::always_inline]] inline bool unpack_next(Bytes& rest, SingleWrite* w) {
+  Reader in(rest);
+  const std::uint8_t marks = in.u8();
+  w->removes = (marks & kPackedRemove) != 0;
+  w->inserts = (marks & kPackedInsert) != 0;
+  w->txn = (marks & kNamesTxn) != 0 ? in.get<TxnId>() : TxnId{w->txn.session, w->txn.number + in.u8()};
+  const std::size_t length = (marks & kNamesLength) != 0 ? in.u16() : w->bytes.size();
+  w->hash = in.u64();
+  w->bytes = in.raw(length);
+  if (in.bad() || marks >= kMarksEnd) return false;
+  rest = in.raw(in.left());
+  return true;
+}
 
 }  // namespace ndb::store

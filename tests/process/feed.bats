@@ -17,6 +17,21 @@ load pipeline
   [[ $status -eq 1 && $output == *"has not reached epoch 99999999"* ]]
 }
 
+@test "a pipe gets the same lines as a file, even if its reader keeps some of them by reference" {
+  load_rows 40000
+  ndb-changes --table=t >"$DIR/file"
+  ndb-changes --table=t | python3 -c '
+import fcntl, os, sys
+kept, keeper = os.pipe()
+fcntl.fcntl(keeper, fcntl.F_SETPIPE_SZ, 256 << 10)
+os.splice(0, keeper, 128 << 10)
+os.close(keeper)
+rest = sys.stdin.buffer.read()
+sys.stdout.buffer.write(os.fdopen(kept, "rb").read() + rest)' >"$DIR/piped"
+  [[ $(grep -c '"insert"' "$DIR/file") -eq 40000 && $(stat -c %s "$DIR/file") -gt $((4 << 20)) ]]
+  cmp <(grep '"insert"' "$DIR/file" | sort) <(grep '"insert"' "$DIR/piped" | sort)
+}
+
 @test "the second cluster stays exact through kill -9 of a node and of ndb-apply, a reorganisation and a restart of everything" {
   load_rows 20000
   start_traffic
