@@ -365,6 +365,7 @@ bool FileDisk::append(Bytes blocks) {
     impl_->fresh.raw(blocks);
     wake = impl_->fresh.size() >= limits::kRedoWriteBytes;
   }
+  impl_->recent.append(impl_->end, blocks);
   impl_->end += blocks.size();
   if (wake) impl_->changed.notify_all();
   return true;
@@ -382,12 +383,16 @@ void FileDisk::flush(std::uint64_t tag) {
 void FileDisk::read_back(store::RedoFile from, std::uint64_t position, std::size_t bytes, std::uint64_t tag) {
   const RedoLayout& l = layout();
   bytes = std::min<std::size_t>(bytes, l.first_of(position) + l.data_bytes() - position);
+  impl_->recalled.clear();
+  if (bytes != 0 && impl_->recent.read(position, bytes, &impl_->recalled)) return impl_->options.stored(tag, 0);
   impl_->reader.read(
       from == store::RedoFile::spill ? impl_->spill_path(position) : impl_->redo_path(l.file_of(position)),
       l.offset_of(position), bytes, [i = impl_.get(), tag] { i->options.stored(tag, 0); });
 }
 
-Result<Bytes> FileDisk::read_result() { return impl_->reader.result(); }
+Result<Bytes> FileDisk::read_result() {
+  return impl_->recalled.empty() ? impl_->reader.result() : Bytes(impl_->recalled);
+}
 
 void FileDisk::trim(std::uint64_t position) {
   NDB_CHECK(position <= impl_->end);

@@ -22,7 +22,7 @@ struct FileDiskOptions {
   // InitFragmentLogFiles=full: the ring's files are written once when they are made, so that the first lap is as fast
   // as the following ones. Their space is reserved in any case.
   bool write_files = false;
-  // Called on the disk's thread when an order ends; give the loop's deliver_stored. Must be callable until the disk is
+  // Called on any thread when an order ends; give the loop's deliver_stored. Must be callable until the disk is
   // destroyed.
   std::function<void(std::uint64_t tag, int status)> stored;
 };

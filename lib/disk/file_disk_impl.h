@@ -17,6 +17,8 @@
 #include "disk/file_disk.h"
 #include "os/files.h"
 #include "disk/read_ahead.h"
+#include "disk/recent_redo.h"
+#include "env/limits.h"
 
 namespace ndb::os {
 
@@ -53,7 +55,9 @@ struct FileDisk::Impl {
   std::uint64_t keep = 0, end = 0, checkpoint_id = 0;
   std::string gathered;           // of that checkpoint
   std::size_t ordered_bytes = 0;  // of it, before those
-  BackgroundReader reader;        // for feeds
+  BackgroundReader reader;        // for feeds, unless `recent` has their bytes
+  RecentRedo recent{limits::kRecentRedoBytes};
+  std::string recalled;  // from there, by the last read; empty: the reader has its result
 
   // ---- shared
   mutable std::mutex mutex;

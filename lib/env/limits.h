@@ -119,6 +119,7 @@ inline constexpr std::uint64_t kBackupIdMax = 0xfffffffe;
 inline constexpr std::uint32_t kBackupAttemptsMax = 20;
 inline constexpr std::size_t kRecipientBytes = 48;           // the public key of an encrypted backup, with its salt
 inline constexpr std::uint32_t kFileReadBytes = 512u << 10;  // of redo or a backup, in one answer to a client
+inline constexpr std::size_t kRecentRedoBytes = 16u << 20;   // that a worker keeps in memory while a feed reads
 inline constexpr std::size_t kFileReadsMax = 256;            // that wait at one worker
 inline constexpr std::size_t kHistoryKept = 256;             // tenures and rollbacks, each (meta/history.h)
 inline constexpr std::size_t kJournalBytesMax = 8u << 20;    // of changes of definitions (meta/journal.h)

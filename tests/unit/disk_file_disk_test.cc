@@ -455,3 +455,27 @@ TEST_CASE("file disk: spills keep redo that the ring has overwritten") {
     CHECK(list_directory(d.path)->empty());
   }
 }
+
+TEST_CASE("a feed reads the same redo from memory as from the files") {
+  Directory directory;
+  Disk d(directory.path);
+  REQUIRE(!d.open());
+  d.begin(0, 0, 1);
+  std::uint64_t tag = 0;
+  const auto read_back = [&](std::uint64_t position) {
+    d.disk->read_back(store::RedoFile::ring, position, d.disk->durable() - position, ++tag);
+    REQUIRE(d.wait(tag));
+    const Result<Bytes> bytes = d.disk->read_result();
+    return bytes ? std::string(*bytes) : "failed";
+  };
+  d.write(1);
+  d.flush(++tag);
+  const std::size_t first = read_back(0).size();
+  d.write(2);
+  d.flush(++tag);
+  const std::string both = read_back(0), file = directory.path + "/redo.0000";
+  REQUIRE(both.size() == d.disk->durable());
+  REQUIRE(::rename(file.c_str(), (file + ".away").c_str()) == 0);
+  CHECK(read_back(first) == both.substr(first));
+  CHECK(read_back(0) == "failed");
+}
