@@ -24,7 +24,9 @@ load pipeline
 import fcntl, os, sys
 kept, keeper = os.pipe()
 fcntl.fcntl(keeper, fcntl.F_SETPIPE_SZ, 256 << 10)
-os.splice(0, keeper, 128 << 10)
+left = 128 << 10
+while left > 0 and (taken := os.splice(0, keeper, left)) > 0:
+    left -= taken
 os.close(keeper)
 rest = sys.stdin.buffer.read()
 sys.stdout.buffer.write(os.fdopen(kept, "rb").read() + rest)' >"$DIR/piped"
