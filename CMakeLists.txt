@@ -57,6 +57,9 @@ if(NDB_SANITIZE)
   endforeach()
   add_compile_options(-fno-omit-frame-pointer -fno-sanitize-recover=all)
 endif()
+if(NDB_FUZZ)
+  add_compile_options(-fsanitize=fuzzer-no-link)  # a fuzzer steers by the branches that it sees, also in the libraries
+endif()
 
 find_package(Threads REQUIRED)
 find_package(Boost 1.81 REQUIRED)  # Asio, headers only

@@ -3,6 +3,7 @@
 #include "base/check.h"
 
 #define INFO(text)
+#define CHECK(condition) NDB_CHECK(condition)
 #define REQUIRE(condition) NDB_CHECK(condition)
 #define REQUIRE_FALSE(condition) NDB_CHECK(!(condition))
 #include "../unit/txn_world.h"
