@@ -13,6 +13,11 @@ constexpr Time kRepeat = 200 * kMillisecond;  // after an order without an answe
 bool must_wait(const meta::Catalog& c) {
   return has_lost_group(c) || std::ranges::any_of(c.groups, [&](const auto& g) { return has_lost_copies(c, g.first); });
 }
+
+// A fragment may then have another primary. Neither that one nor the old one vouches for the fragment's last records.
+bool has_changed_group(const meta::Catalog& c, View since) {
+  return std::ranges::any_of(c.groups, [&](const auto& g) { return g.second.view > since; });
+}
 }  // namespace
 
 std::map<NodeId, EpochClock::Taker> EpochClock::takers_of(const meta::Catalog& c) {
@@ -94,7 +99,8 @@ void EpochClock::step(Time now, Member& member, const Leader& leader, env::Outbo
                       std::equal(present.begin(), present.end(), takers_.begin(), [](const auto& a, const auto& b) {
                         return a.first == b.first && a.second.incarnation == b.second.incarnation;
                       });
-    if (!same || again_ > epoch_) begin(now, *c, std::max(epoch_, again_));
+    const bool roles_moved = step_ != wire::EpochStep::flush && has_changed_group(*c, view_);
+    if (!same || roles_moved || again_ > epoch_) begin(now, *c, std::max(epoch_, again_));
     if (running_ && now >= repeat_) {
       repeat_ = now + kRepeat;
       for (const auto& [id, t] : takers_) {

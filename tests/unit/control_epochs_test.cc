@@ -10,15 +10,26 @@ using namespace ndb::control::test;
 
 namespace {
 
-// A data node that answers every order at once.
+std::vector<ConfigNode> data_nodes(NodeId count, const Values& values) {
+  std::vector<ConfigNode> nodes;
+  for (NodeId id = 1; id <= count; id++) nodes.push_back({id, NodeType::data, {}, false, kNoGroup, false, values});
+  return nodes;
+}
+
+// The data nodes of one group, which answer every order at once, unless its step is held.
 struct World : LoneWorld {
   EpochClock clock;
   bool beating = false;
   std::size_t rounds = 0;
+  std::optional<wire::EpochStep> held;
+  std::vector<wire::EpochOrder> flushes;
+  std::vector<NodeId> ids;
 
-  explicit World(const Values& values) : LoneWorld(1, {{1, NodeType::data, {}, false, kNoGroup, false, values}}) {
-    apply(NodeJoins{1, 101, "host", 5001, 1, 1, false});
-    apply(StartCluster{{1}});
+  explicit World(const Values& values, NodeId nodes = 1) : LoneWorld(nodes, data_nodes(nodes, values)) {
+    for (NodeId id = 1; id <= nodes; id++) {
+      apply(NodeJoins{ids.emplace_back(id), 100U + id, "host", static_cast<std::uint16_t>(5000 + id), 1, 1, false});
+    }
+    apply(StartCluster{ids});
     REQUIRE(catalog().started);
     beating = true;
     configure();
@@ -29,7 +40,9 @@ struct World : LoneWorld {
     clock.configure(settings);
   }
   void heartbeats() override {
-    if (beating) leader.heard(now, heartbeat_of(1), *member);
+    for (const NodeId id : ids) {
+      if (beating) leader.heard(now, heartbeat_of(id), *member);
+    }
   }
   void stepped() override {
     clock.step(now, *member, leader, out);
@@ -38,6 +51,8 @@ struct World : LoneWorld {
   void answer() {
     for (const auto& o : std::exchange(clock.orders, {})) {
       rounds += o.order.step == wire::EpochStep::enter;
+      if (o.order.step == wire::EpochStep::flush) flushes.push_back(o.order);
+      if (o.order.step == held) continue;
       wire::EpochReport r;
       r.node = o.node;
       r.incarnation = catalog().node(o.node)->incarnation;
@@ -102,4 +117,20 @@ TEST_CASE("a commit is durable after TimeBetweenGlobalCheckpoints, whenever it w
   const Epoch of_commit = w.clock.present();
   w.run(2200 * kMillisecond);
   CHECK(w.catalog().durable_epoch >= of_commit);
+}
+
+// Neither the old nor the new primary of a fragment would wait until its last records are visible everywhere.
+TEST_CASE("a round begins again if primaries move before its flush, although the same nodes stay in sync") {
+  World w(Values{{"TimeBetweenGlobalCheckpoints", "100"}}, 2);
+  w.apply(RaiseLevel{kLevelWithMemberChanges});
+  w.held = GENERATE(wire::EpochStep::enter, wire::EpochStep::make_visible);
+  w.run(150 * kMillisecond);
+  w.flushes.clear();
+  w.apply(ChangeMembers{ChangeMembers::Step::remove, 0, 1});
+  REQUIRE(w.catalog().group(0)->passage(1) == Passage::leaving);
+  const View moved = w.catalog().group(0)->view;
+  w.held.reset();
+  w.run(300 * kMillisecond);
+  REQUIRE(!w.flushes.empty());
+  CHECK(w.flushes.front().view >= moved);
 }
