@@ -55,6 +55,7 @@ class GroupHandler final : public group_by_handler {
     JOIN& join = *query_.join;
     join.send_records = 0;
     keep_averages(join);
+    store_constants(join);
     next_ = 0;
     order_.resize(groups_ ? groups_->size() : 0);
     std::iota(order_.begin(), order_.end(), 0);
@@ -77,6 +78,15 @@ class GroupHandler final : public group_by_handler {
       if (item.type() == Item::SUM_FUNC_ITEM && static_cast<Item_sum&>(item).sum_func() == Item_sum::AVG_FUNC)
         join.ref_ptrs[i < hidden ? all - i - 1 : i - hidden] = &item;
       i++;
+    }
+  }
+
+  // The optimiser turns COUNT(*), and MIN or MAX of an indexed column, into constants. In a derived table they still
+  // have fields.
+  static void store_constants(JOIN& join) {
+    for (Item& item : items_of(join.all_fields)) {
+      Field* field = item.type() == Item::SUM_FUNC_ITEM && item.const_item() ? item.get_tmp_table_field() : nullptr;
+      if (field != nullptr) item.save_in_field(field, true);
     }
   }
 

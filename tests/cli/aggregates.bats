@@ -105,6 +105,7 @@ same_in_mariadb() {
   pushes 2 "PREPARE q FROM 'SELECT sum(n) FROM t WHERE n > ?'; EXECUTE q USING 1; EXECUTE q USING 9" "6;NULL"
   pushes 0 "SELECT s, sum(n) FROM t GROUP BY s" "a 4;b 3"
   pushes 1 "SELECT n, count(*) FROM t GROUP BY n LIMIT 1, 1; SELECT found_rows()" "2 1;2"
+  pushes 1 "SELECT * FROM (SELECT count(*), max(id), sum(n) FROM t) q" "3 3 7"
   pushes 0 "SELECT max(s) FROM t" b
   pushes 0 "SELECT max(day) FROM t" 2026-00-00
   pushes 0 "SELECT sum(r) FROM t" 2.5

@@ -89,7 +89,7 @@ def query():
     text = f"SELECT {', '.join(f'{item} AS c{i}' for i, item in enumerate(items))} FROM a x"
     text += f" WHERE {condition()}" * chance(0.6) + f" GROUP BY {', '.join(keys)}" * bool(keys)
     if keys or len(items) > len(shown):
-        text += f" HAVING {pick(['count(*)', 'sum(d)', 'avg(k)', 'max(y) - 1'])} > {between(-1, 4)}" * chance(0.3)
+        text += f" HAVING {pick(['count(*)', 'sum(d)', 'avg(k)', 'max(y) + 1'])} > {between(-1, 4)}" * chance(0.3)
     if keys and (dialect == "sqlite" or chance(0.7)):
         first = [pick([f"c{random.randrange(len(items))}", "count(*)", "sum(d) + 1"])] * chance(0.5)
         text += " ORDER BY " + ", ".join(term + pick(["", " DESC"]) for term in first + keys)
