@@ -21,6 +21,8 @@
 //   could keep the leader from being elected again; and unlike the dissertation (4.2.2), libraft does not let that
 //   follower be elected either.
 // - No membership change before an entry of the leader's own term is committed.
+// - A message is dropped if it brings back an overwritten entry whose write has not ended; the leader repeats it. libraft
+//   counts references by term and index, and would free the new entry while it is in the log.
 // - While a snapshot from the leader is being stored, everything else is dropped; the leader repeats it. Own snapshots
 //   are complete for libraft at once: until they are durable, the disk holds the older snapshot and the longer log.
 #pragma once
@@ -88,6 +90,7 @@ struct Log::Impl {
   void send_pieces();
   void hand_over(std::uint64_t from, raft_message& m);
   bool take_back_conflict(std::uint64_t from, const codec::Message& m);
+  bool may_be_in_lost_write(const Entry& e) const;
   void skip_committed(codec::Message* m) const;
   void step_down(std::uint64_t from, std::uint64_t leader_term);
   void install_configuration(std::uint64_t index);

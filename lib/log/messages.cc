@@ -94,6 +94,7 @@ void Log::Impl::vote(std::uint64_t from, raft_message& request) {
 
 void Log::Impl::receive_append(std::uint64_t from, codec::Message&& m) {
   if (raft.state == RAFT_LEADER && m.term == raft.current_term) return;  // two leaders in one term: not a valid member
+  if (std::ranges::any_of(m.entries, [&](const Entry& e) { return may_be_in_lost_write(e); })) return;
   if (m.term >= raft.current_term && !take_back_conflict(from, m)) return;
   if (m.term >= raft.current_term) {
     excused = 0;
@@ -118,6 +119,12 @@ void Log::Impl::receive_append(std::uint64_t from, codec::Message&& m) {
     verified_index = std::max(verified_index, checking_index);
   }
   checking_index = 0;
+}
+
+// Whether this entry is new to the log, but perhaps one that was overwritten while it was being stored.
+bool Log::Impl::may_be_in_lost_write(const Entry& e) const {
+  const auto has_its_term = [&](const PendingAppend& a) { return a.overwritten && e.term <= a.last_term; };
+  return e.index > raft.commit_index && term_of(e.index) != e.term && std::ranges::any_of(appends, has_its_term);
 }
 
 // The leader has everything that is committed here (3.4), so a message that begins earlier is cut to begin there. The

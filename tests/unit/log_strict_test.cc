@@ -12,14 +12,14 @@ using World = test::LogStory;
 
 // Messages by hand, as docs/FORMATS.md says.
 std::string append_entries(std::uint64_t term, std::uint64_t previous, std::uint64_t previous_term,
-                           std::uint32_t entries = 0, std::uint64_t committed = 0) {
+                           std::uint32_t entries = 0, std::uint64_t committed = 0, std::uint64_t entry_term = 0) {
   Writer w;
   w.u8(1);
   w.u8(1);
   for (std::uint64_t v : {term, previous, previous_term, committed}) w.u64(v);
   w.u32(entries);
   for (; entries > 0; entries--) {
-    w.u64(term);
+    w.u64(entry_term != 0 ? entry_term : term);
     w.u8(1);  // a command
     w.bytes32("x");
   }
@@ -223,6 +223,28 @@ TEST_CASE("a follower counts what it has stored when a part of it was overwritte
   w.stuck.clear();
   w.run(20 * kMillisecond);
   log.receive(w.now, 1, append_entries(term + 1, last + 3, term + 1, 0, last + 3));
+  CHECK(log.commit_index() == last + 3);
+}
+
+TEST_CASE("a follower takes an overwritten entry again only when its first write has ended") {
+  World w(9);
+  w.boot();
+  w.join(2, Role::standby);
+  w.run(kSecond);
+  w.kill(1);
+  Log& log = w.at(2);
+  const std::uint64_t term = log.term(), last = log.last_index();
+  const std::string of_third_leader = append_entries(term + 2, last, term, 3, 0, term);
+  w.stuck.insert(2);
+  log.receive(w.now, 1, append_entries(term, last, term, 3));
+  log.receive(w.now, 1, append_entries(term + 1, last, term, 1));
+  log.receive(w.now, 1, of_third_leader);
+  REQUIRE(log.last_index() == last + 1);
+  w.stuck.clear();
+  w.run(20 * kMillisecond);
+  log.receive(w.now, 1, of_third_leader);
+  w.run(20 * kMillisecond);
+  log.receive(w.now, 1, append_entries(term + 2, last + 3, term, 0, last + 3));
   CHECK(log.commit_index() == last + 3);
 }
 
