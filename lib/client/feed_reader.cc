@@ -117,6 +117,7 @@ void FeedReader::poll_state(Time now, ClientMachine& m) {
   Writer w;
   w.u64(wanted);
   w.u64(batch_.time_ms);
+  w.u64(batch_.epoch);
   const auto next = std::ranges::lower_bound(nodes, state_node_);  // it stays with a node that answers
   if (next == nodes.end() || *next != state_node_) sign_off(state_node_, m);
   state_node_ = next == nodes.end() ? nodes.front() : *next;

@@ -10,8 +10,7 @@
 namespace ndb::control {
 
 namespace {
-constexpr int kEpochsBeforeRelease = 2;              // the first may have been under way
-constexpr Time kFeedReportAge = 500 * kMillisecond;  // the lag in a heartbeat was measured up to so long before
+constexpr int kEpochsBeforeRelease = 2;  // the first may have been under way
 
 bool passage_is_stuck(const meta::Catalog& c, const meta::Group& g, const meta::Node& n) {
   if (g.passage(n.id) == meta::Passage::entering) return n.state == meta::NodeState::down;
@@ -19,12 +18,11 @@ bool passage_is_stuck(const meta::Catalog& c, const meta::Group& g, const meta::
 }
 
 // REQUIRES: every node in sync has reported.
-bool feeds_have_passed(Time moment, const meta::Catalog& c, const Leader& leader) {
+bool feeds_have_passed(Epoch epoch, const meta::Catalog& c, const Leader& leader) {
   return std::ranges::all_of(c.nodes, [&](const auto& n) {
     if (n.second.state != meta::NodeState::in_sync || n.second.group == kNoGroup) return true;
-    const Leader::Report& r = *leader.report(n.first);
-    const Time lag = r.last.handover ? r.last.handover->feed_lag_ms * kMillisecond : 0;
-    return lag == 0 || r.received - kFeedReportAge - lag > moment;
+    const auto& handover = leader.report(n.first)->last.handover;
+    return !handover || handover->feed_position >= epoch;
   });
 }
 }  // namespace
@@ -37,7 +35,7 @@ void MemberChanges::step(Time now, Member& member, const Leader& leader, env::Ou
     for (const auto& [node, passage] : g.passages) {
       if (passage == meta::Passage::reserved) continue;
       Watch& w = watched_[node];
-      if (w.view != g.view) w = {.view = g.view, .since = now, .durable = c->durable_epoch, .asked = {}};
+      if (w.view != g.view) w = {.view = g.view, .durable = c->durable_epoch, .asked = {}};
       if (!w.asked.none() && member.proposing(w.asked)) continue;
       const meta::Node& n = *c->node(node);
       const bool stuck = passage_is_stuck(*c, g, n);
@@ -65,7 +63,7 @@ bool MemberChanges::may_go(Watch& w, const meta::Catalog& c, const meta::Group& 
   if (!leader.barrier_reached(c, g.view, false)) return false;
   const bool serves = leaving.state == meta::NodeState::in_sync;
   if (serves && leader.report(leaving.id)->last.oldest_open < g.view) return false;
-  if (std::exchange(w.durable, c.durable_epoch) != c.durable_epoch) w.epochs++;
+  if (w.epochs < kEpochsBeforeRelease && std::exchange(w.durable, c.durable_epoch) != c.durable_epoch) w.epochs++;
   if (w.epochs < kEpochsBeforeRelease) {
     durable_wanted_ = c.durable_epoch + 1;
     return false;
@@ -76,7 +74,7 @@ bool MemberChanges::may_go(Watch& w, const meta::Catalog& c, const meta::Group& 
     NDB_PROBE("control.removal_waits_for_checkpoint");
     return false;
   }
-  return !serves || feeds_have_passed(w.since, c, leader);
+  return !serves || feeds_have_passed(w.durable, c, leader);
 }
 
 }  // namespace ndb::control

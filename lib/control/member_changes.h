@@ -25,10 +25,9 @@ class MemberChanges {
  private:
   struct Watch {
     View view = 0;  // of the group; the rest begins anew with each
-    Time since = 0;
     Time stuck_since = kNever;
-    Epoch durable = 0;
-    int epochs = 0;  // that have become durable since
+    int epochs = 0;     // that have become durable in this view, as far as the release needs them
+    Epoch durable = 0;  // the last of them
     meta::RequestId asked;
   };
   bool may_go(Watch& w, const meta::Catalog& c, const meta::Group& g, const meta::Node& leaving, const Leader& leader);

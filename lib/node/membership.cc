@@ -28,8 +28,7 @@ wire::Handover handover_of(const Workers& workers) {
   wire::Handover h;
   for (const WorkerProxy& w : workers) {
     h.owes_checkpoint = h.owes_checkpoint || w.status.owes_checkpoint;
-    h.feed_lag_ms =
-        static_cast<std::uint32_t>(std::clamp<std::uint64_t>(w.details.feed_lag_ms, h.feed_lag_ms, UINT32_MAX));
+    h.feed_position = std::min(h.feed_position, w.details.feed_position);
   }
   return h;
 }

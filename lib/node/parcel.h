@@ -109,6 +109,7 @@ struct Details {
   wire::DiskReport disk;
   std::uint64_t unacknowledged_bytes = 0;
   std::uint64_t feed_lag_ms = 0;
+  Epoch feed_position = UINT64_MAX;
   const char* recovering = "";
   int recovered_percent = 0;
   int filled_percent = 100;

@@ -256,6 +256,7 @@ void WorkerPart::tell_details(Details* d) {
   d->disk = worker_.disk_data().report();
   d->unacknowledged_bytes = worker_.unacknowledged_bytes();
   d->feed_lag_ms = worker_.files().feed_lag_ms();
+  d->feed_position = worker_.files().feed_position();
   d->recovering = worker_.persistence().recovering(&d->recovered_percent);
   d->longest_step = out_ != nullptr ? out_->longest_step : work::StepTime{};
   d->fills_from.clear();

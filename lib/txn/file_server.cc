@@ -71,7 +71,7 @@ void FileServer::tell_state(const Call& call, Reader& r) {
     return refuse(call, {Error::no_feed, "the change feed needs feature level 2; 'ndb-mgm upgrade' raises it"});
   }
   clients_.want_durable(std::min(wanted, std::max(context_.epoch, c.durable_epoch + 1)));
-  if (const std::uint64_t time_ms = r.u64()) feeds_[call.link] = {context_.now, time_ms};
+  if (const std::uint64_t time_ms = r.u64()) feeds_[call.link] = {context_.now, time_ms, r.u64()};
   Writer history;
   encode(history, c.history);
   reply(call, wire::FeedState{c.version, c.view, c.durable_epoch, context_.epoch, context_.out->unix_ms(context_.now)},
@@ -146,6 +146,14 @@ std::uint64_t FileServer::feed_lag_ms() const {
     if (context_.now - feed.heard < kSilentFeedCounts) lag = std::max(lag, now_ms - std::min(now_ms, feed.time_ms));
   }
   return lag;
+}
+
+Epoch FileServer::feed_position() const {
+  Epoch position = UINT64_MAX;
+  for (const auto& [link, feed] : feeds_) {
+    if (context_.now - feed.heard < kSilentFeedCounts) position = std::min(position, feed.position);
+  }
+  return position;
 }
 
 void FileServer::client_down(env::LinkId link) {

@@ -22,6 +22,7 @@ class FileServer {
   void client_down(env::LinkId link);
   // Of the slowest feed that has asked this worker within the last minute; 0 = there is none.
   std::uint64_t feed_lag_ms() const;
+  Epoch feed_position() const;  // of the same; UINT64_MAX = there is none
 
   // Tags of its reads have this bit, besides those of DiskTags.
   static constexpr std::uint64_t kTag = std::uint64_t{1} << 61;
@@ -53,6 +54,7 @@ class FileServer {
   struct Feed {
     Time heard;
     std::uint64_t time_ms;  // of its last epoch
+    Epoch position;         // that epoch; 0 from a reader before release 1.1
   };
   std::map<env::LinkId, Feed> feeds_;
   std::set<env::LinkId> too_old_;  // to read the redo log

@@ -102,7 +102,7 @@ void encode(Writer& w, const Heartbeat& h) {
   if (!h.handover) return;
   if (h.disk.version == 0) w.u64(0);  // in the place of the report
   w.u8(h.handover->owes_checkpoint ? 1 : 0);
-  w.u32(h.handover->feed_lag_ms);
+  w.u64(h.handover->feed_position);
 }
 bool decode(Reader& r, Heartbeat* h) {
   h->node = r.u16();
@@ -138,7 +138,7 @@ bool decode(Reader& r, Heartbeat* h) {
   const bool no_report = !r.bad() && !r.done() && Reader(r).u64() == 0;
   if (no_report) r.u64();
   if (!no_report && !r.bad() && !r.done() && !decode(r, &h->disk)) return false;
-  if (no_report || (!r.bad() && !r.done())) h->handover = Handover{r.u8() != 0, r.u32()};
+  if (no_report || (!r.bad() && !r.done())) h->handover = Handover{r.u8() != 0, r.u64()};
   return !r.bad() && h->node != 0 && h->node <= limits::kNodeIdMax;
 }
 

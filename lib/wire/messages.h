@@ -53,7 +53,7 @@ enum class Type : std::uint16_t {
       37,  // u32 request, u8: 0 ask again · 1 committed · 2 aborted for good · 3 committed, and durable when
            // the epoch is: ask again; u16 error: why 0; u64 view; u64 epoch of 3
   // Calls: each begins with u32 request and is answered with call_reply.
-  feed_state = 38,    // u64 epoch that is to become durable, u64 time of the reader's epoch: FeedState, meta::History
+  feed_state = 38,    // u64 epoch wanted durable, u64 time of the reader's epoch, u64 that epoch: FeedState, History
   redo_read = 39,     // u64 position, u32 bytes at most, u8 feature level: RedoExtent, bytes of the redo log
   backup_read = 40,   // u64 offset, u32 bytes at most, u64 backup, u8 worker: u64 size of its part, bytes of it
   call_reply = 41,    // u32 request, u16 error, then the result or a sentence
@@ -167,8 +167,8 @@ struct BackupProgress {
 
 // What the leader must know of a node before it releases a leaving member (control/member_changes.h).
 struct Handover {
-  bool owes_checkpoint = false;   // its files cannot restore its rows yet
-  std::uint32_t feed_lag_ms = 0;  // of the slowest change feed that reports to it; 0 = none
+  bool owes_checkpoint = false;      // its files cannot restore its rows yet
+  Epoch feed_position = UINT64_MAX;  // of the slowest change feed that reports to it, if any
 };
 
 struct Heartbeat {

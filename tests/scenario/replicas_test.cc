@@ -82,6 +82,32 @@ TEST_CASE("a node that moves to another group brings neither its rows nor its ch
   CHECK(g.run.world.failure() == "");
 }
 
+TEST_CASE("a feed that keeps up delays no removal, whatever the clocks of the nodes show") {
+  ChangingGroup g(GENERATE(range(1, 7)), 1, 2);
+  Follower follower(g.rows, 1, false);
+  follower.pauses = false;
+  g.run.world.start(g.run.cluster.add_client(follower, kClientLimit));
+  g.run.world.run_for(kSecond);
+  g.order("ndb remove member", 0, 2);
+  CHECK(g.run.world.run_until([&] { return g.node(2).removed; }, 4 * kSecond));
+  g.finish();
+  CHECK(follower.check().ends_with("changes followed"));
+}
+
+TEST_CASE("a removal waits for a feed that has stalled, whatever the clocks of the nodes show") {
+  ChangingGroup g(GENERATE(range(1, 7)), 1, 2);
+  Follower follower(g.rows, 1, false);
+  follower.pauses = false;
+  g.run.world.start(g.run.cluster.add_client(follower, kClientLimit));
+  g.run.world.run_for(kSecond);
+  follower.stalled = true;
+  g.order("ndb remove member", 0, 2);
+  CHECK_FALSE(g.run.world.run_until([&] { return g.node(2).removed; }, 3 * kSecond));
+  follower.stalled = false;
+  g.await_removal(2);
+  g.finish();
+}
+
 TEST_CASE("a change whose node stays away is undone") {
   ChangingGroup g(1, 1, 2);
   const Time patience = control::MemberChanges::kPatience + 5 * kSecond;

@@ -7,6 +7,7 @@ namespace ndb::simtest {
 
 Time Follower::act(Time now, client::ClientMachine& m) {
   if (missed_) return kNever;
+  if (stalled) return now + client::FeedReader::kPoll;
   if (now < pause_until_) return pause_until_;
   if (!reader_)
     reader_.emplace(client::FeedOptions{.after = position_,
@@ -21,7 +22,7 @@ Time Follower::act(Time now, client::ClientMachine& m) {
     }
     position_ = batch->epoch;
     if (samples_.size() < 4 && prng_.chance(0.02)) samples_[position_] = copy_;
-    if (!prng_.chance(0.01)) continue;
+    if (!pauses || !prng_.chance(0.01)) continue;
     if (prng_.chance(0.5)) {
       reader_->close(m);
       reader_.reset();

@@ -19,6 +19,8 @@ class Follower : public sim::Actor {
   void lost() override { reader_.reset(); }
   // At the end, in the quiet: reads the rest and compares. Fails the world. Returns a remark for the verdict.
   std::string check();
+  bool pauses = true;    // now and then
+  bool stalled = false;  // like a reader whose output is blocked
 
  private:
   void apply(const feed::Change& c);
