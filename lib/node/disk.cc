@@ -31,8 +31,11 @@ bool Node::serves(const meta::Node& peer) {
 void Node::give_up_files() {
   const meta::Node* self = context_.self();
   const meta::Group* group = self == nullptr ? nullptr : context_.catalog->group(self->group);
-  // Epochs become durable without a node whose group was dropped, so its checkpoint may be ahead of its log.
-  if (self != nullptr && self->group == kNoGroup && context_.catalog->started) {
+  const bool only_tail = !workers_.any([](const Status& s) { return s.damaged && !s.tail_doubted; });
+  // Epochs become durable without a node that has no group, so its checkpoint may be ahead of its log. That is still so
+  // when it has just become a member of a new group.
+  const bool has_no_rows = group == nullptr || (!only_tail && !holds_fragments(*context_.catalog, group->id));
+  if (self != nullptr && has_no_rows && context_.catalog->started) {
     log(env::Severity::warning, "its files are damaged, but it holds no rows: starting again with --initial");
     context_.out->exit(kExitRestartInitial);
     return;
@@ -47,7 +50,7 @@ void Node::give_up_files() {
     }
   }
   // Its log may have the only copy of an epoch that a feed still needs.
-  if (helped && !workers_.any([](const Status& s) { return s.damaged && !s.tail_doubted; })) {
+  if (helped && only_tail) {
     NDB_PROBE("node.restarts_to_cut_tail");
     log(env::Severity::warning,
         "its node group has its rows, so the end of its redo log can be cut off: starting again");
