@@ -88,7 +88,8 @@ Result<Order> Definitions::follow(const feed::Event& e) {
   if (e.after && target_.options.two_way && std::ranges::any_of(e.after->columns, meta::is_long, &meta::Column::type))
     target_.warn(fmt::format("table '{}' has long values; write to it in one cluster only", e.after->name));
   if (e.before || e.after) return target_.follows_events ? follow_table(e) : guesser_.follow(e);
-  if (target_.is_echo(e) || (e.existing && target_.next_event() != 0)) return Order{};  // an earlier run has met it
+  if (e.existing && target_.next_event() != 0) return Order{};  // an earlier run has met it
+  if (target_.is_echo(e) && (!e.database_after || target_.yields())) return Order{};
   if (e.database_before || e.database_after) return follow_database(e);
   if (!e.storage) return Order{};
   using enum meta::ChangeDiskObjects::Change;
@@ -117,13 +118,16 @@ Order Definitions::follow_database(const feed::Event& e) {
     target_.warn(fmt::format("database '{}' stays, because it has tables here", d.name));
     return {};
   }
-  if (here == nullptr) return e.database_before && target_.options.two_way ? Order{} : database_order("create", d);
-  // If both clusters have changed it, one yields. It is no change of this cluster if it was made for a table.
+  const bool echo = target_.is_echo(e);
+  if (here == nullptr)
+    return target_.options.two_way && (e.database_before || echo) ? Order{} : database_order("create", d);
+  // If both clusters have changed it, one yields. It is no change of this cluster if it was made for a table. An echo
+  // counts if this cluster has meanwhile taken a change that the source made before it yielded.
   const auto& journal = target_.histories.journal();
   const auto last = std::find_if(journal.rbegin(), journal.rend(), [&](const meta::SchemaEvent& own) {
     return own.database_after && own.database_after->name == here->name;
   });
-  const bool unchanged = (e.database_before && e.database_before->collation == here->collation) ||
+  const bool unchanged = (!echo && e.database_before && e.database_before->collation == here->collation) ||
                          (last != journal.rend() && last->origin.cluster == target_.source.cluster);
   const bool takes = !e.existing && (unchanged || target_.yields());
   return takes && here->collation != d.collation ? database_order("alter", d) : Order{};

@@ -195,6 +195,20 @@ TEST_CASE("a database that was made for a table takes the collation with which t
   CHECK(f.story.c.databases.find("d")->collation == creation.database_after->collation);
 }
 
+TEST_CASE("changes of a database that cross each other end with the collation that the source has taken from here") {
+  Follower f = with_events({.two_way = true});
+  f.source.cluster = UINT64_MAX;  // so this cluster does not yield
+  const meta::Database own{"d"}, other{"d", static_cast<meta::Collation>(1)};
+  f.story.ok(meta::CreateDatabase{own});
+  std::vector<feed::Event> events(2);
+  for (std::size_t i = 0; i < events.size(); i++) events[i].number = events[i].epoch = i + 1;
+  events[0].database_before = events[1].database_after = own;
+  events[0].database_after = events[1].database_before = other;
+  events[1].origin = {f.story.c.cluster_id, f.story.c.journal.next - 1};
+  f.follow(events);
+  CHECK(f.story.c.databases.find("d")->collation == own.collation);
+}
+
 TEST_CASE("a restart does not bring back a database that this cluster has dropped") {
   Follower f = with_events({.two_way = true});
   feed::Event listed;
