@@ -13,11 +13,6 @@ constexpr Time kRepeat = 200 * kMillisecond;  // after an order without an answe
 bool must_wait(const meta::Catalog& c) {
   return has_lost_group(c) || std::ranges::any_of(c.groups, [&](const auto& g) { return has_lost_copies(c, g.first); });
 }
-
-// A fragment may then have another primary. Neither that one nor the old one vouches for the fragment's last records.
-bool has_changed_group(const meta::Catalog& c, View since) {
-  return std::ranges::any_of(c.groups, [&](const auto& g) { return g.second.view > since; });
-}
 }  // namespace
 
 std::map<NodeId, EpochClock::Taker> EpochClock::takers_of(const meta::Catalog& c) {
@@ -64,6 +59,17 @@ void EpochClock::begin(Time now, const meta::Catalog& c, Epoch epoch) {
   if (running_) order(wire::EpochStep::enter);
 }
 
+// After a change of its group, a fragment may have another primary. Neither that one nor the old one would vouch for
+// the fragment's last records.
+bool EpochClock::must_begin_again(const meta::Catalog& c) const {
+  const auto is_same = [](const auto& a, const auto& b) {
+    return a.first == b.first && a.second.incarnation == b.second.incarnation;
+  };
+  const auto has_changed = [&](const auto& group) { return group.second.view > view_; };
+  return again_ > epoch_ || !std::ranges::equal(takers_of(c), takers_, is_same) ||
+         (step_ != wire::EpochStep::flush && std::ranges::any_of(c.groups, has_changed));
+}
+
 // 0 ms: an epoch ends when it is closed, not before.
 void EpochClock::tick(Time now, const meta::Catalog& c, env::Outbox& out) {
   if (between_epochs_ == 0) return;
@@ -94,13 +100,7 @@ void EpochClock::step(Time now, Member& member, const Leader& leader, env::Outbo
     return;
   }
   if (running_) {
-    const auto present = takers_of(*c);
-    const bool same = present.size() == takers_.size() &&
-                      std::equal(present.begin(), present.end(), takers_.begin(), [](const auto& a, const auto& b) {
-                        return a.first == b.first && a.second.incarnation == b.second.incarnation;
-                      });
-    const bool roles_moved = step_ != wire::EpochStep::flush && has_changed_group(*c, view_);
-    if (!same || roles_moved || again_ > epoch_) begin(now, *c, std::max(epoch_, again_));
+    if (must_begin_again(*c)) begin(now, *c, std::max(epoch_, again_));
     if (running_ && now >= repeat_) {
       repeat_ = now + kRepeat;
       for (const auto& [id, t] : takers_) {

@@ -15,8 +15,8 @@
 //     |== log entry "epoch e durable" ==
 //
 // After the loss of the whole cluster, it is restored at exactly the last durable epoch (I7). A change among the nodes
-// in sync restarts the round, and so does a change of a node group's members before the flush. A round costs three round
-// trips and two fsyncs, one on every node at once and one of the log.
+// in sync restarts the round, and so does a change of a node group's members before the flush. A round costs three
+// round trips and two fsyncs, one on every node at once and one of the log.
 #pragma once
 #include <algorithm>
 #include <map>
@@ -57,6 +57,7 @@ class EpochClock {
     bool answered = false;
   };
   void begin(Time now, const meta::Catalog& c, Epoch epoch);
+  bool must_begin_again(const meta::Catalog& c) const;
   void tick(Time now, const meta::Catalog& c, env::Outbox& out);
   void order(wire::EpochStep step);
   bool all_answered() const;

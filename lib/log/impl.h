@@ -21,8 +21,8 @@
 //   could keep the leader from being elected again; and unlike the dissertation (4.2.2), libraft does not let that
 //   follower be elected either.
 // - No membership change before an entry of the leader's own term is committed.
-// - A message is dropped if it brings back an overwritten entry whose write has not ended; the leader repeats it. libraft
-//   counts references by term and index, and would free the new entry while it is in the log.
+// - A message is dropped if it brings back an overwritten entry whose write has not ended; the leader repeats it.
+//   libraft counts references by term and index, and would free the new entry while it is in the log.
 // - While a snapshot from the leader is being stored, everything else is dropped; the leader repeats it. Own snapshots
 //   are complete for libraft at once: until they are durable, the disk holds the older snapshot and the longer log.
 #pragma once
