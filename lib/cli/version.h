@@ -3,5 +3,5 @@
 #include <string_view>
 
 namespace ndb::cli {
-inline constexpr std::string_view kToolVersion = "1.1.0";
+inline constexpr std::string_view kToolVersion = "1.2.0";
 }  // namespace ndb::cli

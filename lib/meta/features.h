@@ -48,6 +48,6 @@ inline constexpr std::uint8_t kLevelWithNodePasses = 9;     // data nodes copy a
 inline constexpr std::uint8_t kLevelWithMemberChanges = 9;  // of node groups, and of NoOfReplicas
 inline constexpr std::uint8_t kLevelWithJournal = 9;        // of definitions; identities of tables and columns
 
-inline constexpr std::uint8_t kNewestLevel = 9;
+inline constexpr std::uint8_t kNewestLevel = 10;
 
 }  // namespace ndb::meta
