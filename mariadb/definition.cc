@@ -1,5 +1,6 @@
 #include "definition.h"
 
+#include "base/utf8.h"
 #include "binding.h"
 #include "disk_data.h"
 #include "meta/names.h"
@@ -43,7 +44,8 @@ void make_long(meta::Column* c, std::uint64_t bytes) {
 bool can_list(const meta::Column& c, std::size_t longest) {
   const bool set = c.domain == meta::Domain::set;
   const auto is_plain = [&](const std::string& member) {
-    return member.size() <= meta::kCommentBytesMax && !member.ends_with(' ') && !(set && member.empty());
+    return member.size() <= meta::kCommentBytesMax && is_utf8(member) && !member.ends_with(' ') &&
+           !(set && member.empty());
   };
   return c.members.size() <= meta::kEnumMembersMax && longest <= kMembersTextMax &&
          std::ranges::all_of(c.members, is_plain);

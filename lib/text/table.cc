@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/text.h"
+#include "base/utf8.h"
 #include "meta/listed.h"
 
 namespace ndb::text {
@@ -142,7 +143,11 @@ bool parse_column(const Value& o, meta::Column* c, Failure* why) {
   if (auto i = o.find("default"); i != o.end() && !i->is_null()) {
     c->default_value = i->is_string() ? i->get<std::string>() : i->dump();
   }
-  return true;
+  std::string bytes;
+  if (!get(o, "default_bytes", &bytes, why)) return false;
+  if (bytes.empty() || base64_decode(bytes, &c->default_value.emplace())) return true;
+  *why = bad("column '" + c->name + "': 'default_bytes' is not base64");
+  return false;
 }
 
 bool parse_key(const Value& o, const char* name, const meta::Table& t, std::vector<std::uint16_t>* key, Failure* why) {
@@ -323,6 +328,7 @@ void write_column(Json& json, const meta::Column& c, const std::uint64_t* identi
   } else {
     json.null();
   }
+  if (c.default_value && !is_utf8(*c.default_value)) json.member("default_bytes", base64_encode(*c.default_value));
   if (c.now_by_default) json.member("now_by_default", true);
   if (c.auto_increment) json.member("auto_increment", true);
   write_details(json, c);
