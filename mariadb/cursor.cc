@@ -48,7 +48,7 @@ Failure Cursor::start(client::ScanOptions scan, const Options& options) {
     scan.range->wanted = options.wanted;
   }
   fetched_ = binding_.read_fields(options.key);
-  scan.columns = binding_.columns_of(fetched_);
+  if (options.projects) scan.columns = binding_.columns_of(fetched_);
   if (rows_.locks() || scan.columns.empty()) fetched_.clear();  // the read that locks a row brings all of it
   counters.scans++;
   return arrive(session_.attempt([&] { return rows_.scan(scan, true); }));

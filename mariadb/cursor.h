@@ -12,6 +12,10 @@ namespace ndb::mariadb {
 struct KeyBound {
   std::string key;  // in MariaDB's format
   bool behind = false;
+
+  static KeyBound of(const key_range& end) {
+    return {std::string(view_of(end.key, end.keypart_map != 0 ? end.length : 0)), end.flag == HA_READ_AFTER_KEY};
+  }
 };
 
 class Cursor {
@@ -21,6 +25,7 @@ class Cursor {
     std::string filter;        // of scans
     std::uint32_t wanted = 0;  // about so many rows; 0 = unknown
     uint key = MAX_KEY;        // its fields are read, beside those of the statement
+    bool projects = false;     // else a scan fetches all fields
   };
   // All must outlive it.
   Cursor(TABLE& form, Binding& binding, Session& session, Participant& owner)

@@ -1,5 +1,7 @@
 #include "direct_update.h"
 
+#include "shortcuts.h"
+
 namespace ndb::mariadb {
 namespace {
 
@@ -34,7 +36,7 @@ bool DirectUpdate::suits_statement() const {
   const TABLE_LIST* list = thd->lex->query_tables;
   const TABLE_SHARE& share = *form_.s;
   const meta::Table& t = binding_.table().definition();
-  const bool alone = thd->lex->sql_command == SQLCOM_UPDATE && !thd->in_multi_stmt_transaction_mode() &&
+  const bool alone = allows(thd, Shortcut::direct_update) && !thd->in_multi_stmt_transaction_mode() &&
                      thd->in_sub_stmt == 0 && !thd->is_bulk_op() && !mysql_bin_log.is_open() &&
                      list->next_global == nullptr && list->view == nullptr && !thd->lex->uses_stored_routines();
   return alone && share.primary_key != MAX_KEY && binding_.key(share.primary_key).primary && !t.has_rules() &&

@@ -16,21 +16,9 @@ std::uint64_t little_endian(const uchar* at, uint bytes) {
   return number;
 }
 
-bool needs_conversion(const CHARSET_INFO* charset, Bytes text) {
-  if (charset == &my_charset_bin || view_of(charset->cs_name).starts_with("utf8")) return false;
-  if (!my_charset_is_ascii_based(charset)) return true;
-  char all = 0;
-  for (const char c : text) all = static_cast<char>(all | c);
-  return (all & 0x80) != 0;
-}
-
-bool convert(const CHARSET_INFO* from, const CHARSET_INFO* to, Bytes* text, std::string* scratch) {
-  std::string converted(text->size() / from->mbminlen * to->mbmaxlen + to->mbmaxlen, '\0');
-  uint errors = 0;
-  converted.resize(my_convert(converted.data(), static_cast<uint32>(converted.size()), to, text->data(),
-                              static_cast<uint32>(text->size()), from, &errors));
-  *text = *scratch = std::move(converted);
-  return errors == 0;
+// Only a column of utf8mb4 can hold escapes. The cluster has one for each collation that it lacks.
+TextCodec::Escapes escapes_in(const meta::Column& column) {
+  return charset_of(column.collation) == meta::Charset::utf8mb4 ? TextCodec::Escapes::yes : TextCodec::Escapes::no;
 }
 
 std::int64_t microseconds_of_day(const MYSQL_TIME& t) {
@@ -50,17 +38,13 @@ std::int64_t day_of(std::int64_t microseconds) { return microseconds / kDayUs - 
 
 }  // namespace
 
-bool to_utf8(const CHARSET_INFO* charset, Bytes* text, std::string* scratch) {
-  return !needs_conversion(charset, *text) || convert(charset, &my_charset_utf8mb4_bin, text, scratch);
-}
-
 std::optional<std::vector<std::string>> members_of(const Field& field) {
   const TYPELIB& names = *field.get_typelib();
   std::vector<std::string> members;
   for (uint i = 0; i < names.count; i++) {
     Bytes text(names.type_names[i], names.type_lengths[i]);
     std::string scratch;
-    if (!to_utf8(field.charset(), &text, &scratch)) return std::nullopt;
+    if (!TextCodec(field.charset(), TextCodec::Escapes::no).to_utf8(&text, &scratch)) return std::nullopt;
     members.emplace_back(text);
   }
   return members;
@@ -109,6 +93,7 @@ std::optional<Form> form_of(const Field& field) {
 FieldCodec::FieldCodec(const Field& field, const meta::Column& column)
     : column_(&column),
       charset_(field.has_charset() ? field.charset() : &my_charset_bin),
+      text_(charset_, escapes_in(column)),
       form_(form_of(field).value_or(Form::raw)),
       unsigned_(field.is_unsigned()),
       bytes_(field.pack_length()),
@@ -155,7 +140,7 @@ bool FieldCodec::read_key(const KEY_PART_INFO& part, const uchar* at, Value* val
 }
 
 bool FieldCodec::read_text(Bytes text, Value* value, std::string* scratch) const {
-  const bool valid = to_utf8(charset_, &text, scratch);
+  const bool valid = text_.to_utf8(&text, scratch);
   *value = Value::of_bytes(text);
   return valid;
 }
@@ -279,7 +264,7 @@ bool FieldCodec::write(const Value& value, uchar* at, std::string* scratch) cons
 }
 
 bool FieldCodec::write_text(Bytes text, uchar* at, std::string* scratch) const {
-  if (needs_conversion(charset_, text) && !convert(&my_charset_utf8mb4_bin, charset_, &text, scratch)) return false;
+  if (!text_.from_utf8(&text, scratch)) return false;
   const std::uint64_t size = text.size();
   if (form_ == Form::blob) {
     if (size >> 8 * length_bytes_ != 0) return false;

@@ -4,6 +4,7 @@
 
 #include "meta/table.h"
 #include "store/value.h"
+#include "text_codec.h"
 
 namespace ndb::mariadb {
 
@@ -28,8 +29,6 @@ enum class Form : std::uint8_t {
 };
 std::optional<Form> form_of(const Field& field);  // nothing: the engine does not support the type
 
-// MariaDB's text in the cluster's encoding, UTF-8. False: it has a character that is not valid.
-bool to_utf8(const CHARSET_INFO* charset, Bytes* text, std::string* scratch);
 // Of an ENUM or SET, in UTF-8. Nothing: one of them is not valid text.
 std::optional<std::vector<std::string>> members_of(const Field& field);
 
@@ -38,6 +37,7 @@ class FieldCodec {
   // Both must outlive it. REQUIRES: form_of(field).
   FieldCodec(const Field& field, const meta::Column& column);
 
+  const TextCodec& text() const { return text_; }
   Form form() const { return form_; }
   const meta::Column& column() const { return *column_; }
 
@@ -64,6 +64,7 @@ class FieldCodec {
   const meta::Column* column_;
   std::shared_ptr<const std::vector<std::string>> unlisted_;  // the members, if the column does not list them
   const CHARSET_INFO* charset_;
+  TextCodec text_;
   Form form_;
   bool unsigned_;
   uint bytes_;             // in the record

@@ -8,7 +8,7 @@
 #include "guard.h"
 #include "ha_ndb.h"
 #include "handler/aggregate.h"
-#include "settings.h"
+#include "shortcuts.h"
 
 namespace ndb::mariadb {
 namespace {
@@ -158,7 +158,7 @@ group_by_handler* create_group_handler(THD* thd, Query* query) {
   const auto is_sum = [](const Item& item) { return item.type() == Item::SUM_FUNC_ITEM; };
   if (query->group_by == nullptr && std::ranges::none_of(items_of(*query->select), is_sum)) return nullptr;
   TABLE* table = query->from->table;
-  if (!settings::pushes_aggregates(thd) || query->from->next_local != nullptr || table == nullptr ||
+  if (!allows(thd, Shortcut::pushed_aggregate) || query->from->next_local != nullptr || table == nullptr ||
       table->s->tmp_table != NO_TMP_TABLE || !is_ours(table->file->ht))
     return nullptr;
   const Binding* binding = static_cast<ha_ndb*>(table->file)->binding_without_locks();

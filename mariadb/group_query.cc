@@ -2,7 +2,7 @@
 
 #include "client/range_of_filter.h"
 #include "pushdown.h"
-#include "settings.h"
+#include "shortcuts.h"
 #include "store/calendar.h"
 
 namespace ndb::mariadb {
@@ -12,13 +12,9 @@ using client::Function;
 
 bool is_plain(const JOIN& join, const Query& query) {
   const SELECT_LEX& select = *join.select_lex;
-  const Item_subselect* subquery = join.unit->item;
-  LEX& statement = *join.thd->lex;
   return !query.distinct && (select.options & SELECT_DISTINCT) == 0 && (join.select_options & OPTION_FOUND_ROWS) == 0 &&
          join.table_count == 1 && join.rollup.state == ROLLUP::STATE_NONE && select.window_funcs.elements == 0 &&
          !query.limit->is_with_ties() && (select.uncacheable & ~UNCACHEABLE_EXPLAIN) == 0 &&
-         (subquery == nullptr || join.unit->item->substype() == Item_subselect::SINGLEROW_SUBS) &&
-         !statement.with_rownum && statement.set_var_list.is_empty() && statement.limit_rows_examined == nullptr &&
          (query.having == nullptr || !query.having->with_subquery());
 }
 
@@ -58,7 +54,9 @@ class GroupQueryReader {
 
   std::optional<GroupQuery> run(const Query& query) {
     JOIN_TAB* tab = table_.reginfo.join_tab;
-    if (tab == nullptr || !is_plain(*tab->join, query) || !read_keys(query.group_by)) return {};
+    if (tab == nullptr || !takes_pushed_groups(*tab->join) || !is_plain(*tab->join, query) ||
+        !read_keys(query.group_by))
+      return {};
     for (Item& item : items_of(*query.select)) {
       if (!read_item(item)) return {};
     }
@@ -67,7 +65,7 @@ class GroupQueryReader {
     result_.order = query.order_by;
     result_.options = {aggregation_.group_by, aggregation_.aggregates};
     if (query.where != nullptr) {
-      if (!settings::pushes_conditions(tab->join->thd)) return {};
+      if (!allows(tab->join->thd, Shortcut::pushed_condition)) return {};
       PushedCondition pushed = filter_for(query.where, table_, binding_);
       if (!pushed.whole) return {};
       result_.options.range = client::range_of_filter(binding_.table(), pushed.filter);

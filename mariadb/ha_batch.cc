@@ -2,6 +2,7 @@
 // without locks. The values of other indexes are looked up (client/lookups.h) if the statement takes no locks and the
 // transaction has not changed the table; the cursor reads those that a look-up leaves unanswered.
 #include "ha_ndb.h"
+#include "shortcuts.h"
 
 namespace ndb::mariadb {
 namespace {
@@ -43,12 +44,14 @@ std::vector<Bytes> images_in(Bytes rows, const store::SortOrder* order) {
 
 }  // namespace
 
-bool ha_ndb::reads_in_batches(uint key) const { return binding_->key(key).primary; }
+bool ha_ndb::reads_in_batches(uint key) const {
+  return binding_->key(key).primary && allows(ha_thd(), Shortcut::batched_read);
+}
 
 bool ha_ndb::looks_up(uint key) const {
   const Binding::BoundKey& bound = binding_->key(key);
   if (session_ == nullptr || (bound.unique < 0 && bound.order == nullptr)) return false;
-  return cursor_options(Extent::whole).locking.lock == client::Lock::none &&
+  return allows(ha_thd(), Shortcut::batched_read) && cursor_options(Extent::whole).locking.lock == client::Lock::none &&
          session_->transaction().changed(cluster_table().id()) == nullptr;
 }
 
@@ -81,7 +84,7 @@ int ha_ndb::multi_range_read_init(RANGE_SEQ_IF* ranges, void* parameter, uint co
   keys_left_ = in_batches_ =
       (mode & HA_MRR_USE_DEFAULT_IMPL) == 0 && (reads_in_batches(active_index) || looks_up(active_index));
   batch_.clear();
-  open_range_.reset();
+  in_open_range_ = false;
   return ::handler::multi_range_read_init(ranges, parameter, count, mode, buffer);
 }
 
@@ -92,15 +95,13 @@ Failure ha_ndb::fetch_batch() {
   const bool wants_few = options.wanted <= kKeysWithLimit;
   const std::size_t fitting =
       std::clamp<std::size_t>(limits::kReadBytesMax / cluster_table().shape().image_bytes_max(), 1, kKeysTogether);
-  const auto bound = [](const key_range& r) {
-    return KeyBound{std::string(view_of(r.key, r.keypart_map != 0 ? r.length : 0)), r.flag == HA_READ_AFTER_KEY};
-  };
   std::vector<Batched> ranges;
   bool primary = reads_in_batches(active_index);
   KEY_MULTI_RANGE next;
   // MariaDB's ranges must not be asked again after their end.
   while ((keys_left_ = !mrr_funcs.next(mrr_iter, &next))) {
-    const Batched& range = ranges.emplace_back(Batched{next.ptr, {}, bound(next.start_key), bound(next.end_key)});
+    const Batched& range =
+        ranges.emplace_back(Batched{next.ptr, {}, KeyBound::of(next.start_key), KeyBound::of(next.end_key)});
     primary = primary && is_point(range);
     const std::size_t most = primary ? fitting : wants_few ? kKeysWithLimit : kKeysTogether;
     if (ranges.size() >= most || locks_singly) break;
@@ -189,7 +190,7 @@ Failure ha_ndb::look_up_batch(std::vector<Batched>& ranges) {
 int ha_ndb::take_batched(Batched next) {
   uchar* const record = table->record[0];
   if (next.image.empty()) {
-    open_range_ = next.id;
+    in_open_range_ = true;
     Cursor& rows = cursor();
     const Cursor::Options options = cursor_options(Extent::whole);
     return deliver(rows.range(active_index, std::move(next.first), std::move(next.last), false, options), record);
@@ -205,20 +206,23 @@ int ha_ndb::take_batched(Batched next) {
 
 int ha_ndb::multi_range_read_next(range_id_t* range) {
   if (!in_batches_) return ::handler::multi_range_read_next(range);
-  int status = HA_ERR_END_OF_FILE;
-  if (open_range_) {
-    *range = *open_range_;
-    status = deliver(cursor_->next(), table->record[0]);
-  }
+  SCOPE_VALUE(caller_, Caller::batch);
+  const int status = ha_index_next(table->record[0]);
+  *range = batch_range_;
+  return status;
+}
+
+int ha_ndb::next_batched() {
+  int status = in_open_range_ ? deliver(cursor_->next(), table->record[0]) : HA_ERR_END_OF_FILE;
   while (status == HA_ERR_END_OF_FILE) {
-    open_range_.reset();
+    in_open_range_ = false;
     while (batch_.empty() && keys_left_) {
       if (const Failure f = fetch_batch()) return fail(f);
     }
     if (batch_.empty()) break;
     Batched next = std::move(batch_.front());
     batch_.pop_front();
-    *range = next.id;
+    batch_range_ = next.id;
     status = take_batched(std::move(next));
   }
   return status;

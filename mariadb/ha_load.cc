@@ -1,6 +1,7 @@
 // How the handler inserts many rows: in batches, and for a load in several transactions.
 #include "ha_ndb.h"
 #include "settings.h"
+#include "shortcuts.h"
 #include "statement_hooks.h"
 
 namespace ndb::mariadb {
@@ -65,7 +66,8 @@ bool ha_ndb::skips_rows_later() const {
 
 int ha_ndb::insert_row(Bytes image) {
   if (parts_) return parts_->add(image) ? send_part() : 0;
-  const bool sure = refills_own_gap(image), collects = may_collect_insert();
+  const bool sure = refills_own_gap(image),
+             collects = may_collect_insert() && allows(ha_thd(), Shortcut::batched_write);
   const Step step{Step::Kind::insert, this, {}, std::string(image), sure, collects && handles_duplicates_};
   if (const int error = write(step, sure || collects)) return error;
   loaded_bytes_ += image.size();

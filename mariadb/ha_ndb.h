@@ -46,13 +46,13 @@ class ha_ndb : public ::handler, private Participant {
   int index_end() override;
   int index_read_map(uchar* record, const uchar* key, key_part_map parts, ha_rkey_function how) override;
   int index_read_last_map(uchar* record, const uchar* key, key_part_map parts) override;
-  int index_first(uchar* record) override { return read_range(record, {}, {}, false); }
+  int index_first(uchar* record) override;
   int index_last(uchar* record) override { return read_range(record, {}, {}, true); }
-  int index_next(uchar* record) override { return step(record, false); }
+  int index_next(uchar* record) override;
   int index_prev(uchar* record) override { return step(record, true); }
   int index_next_same(uchar* record, const uchar* key, uint length) override;
   int read_range_first(const key_range* first, const key_range* last, bool equal, bool sorted) override;
-  int read_range_next() override { return deliver(cursor_->next(), table->record[0]); }
+  int read_range_next() override;
   ha_rows records() override;
   int check(THD* thd, HA_CHECK_OPT*) override;
   const COND* cond_push(const COND* condition) override;
@@ -132,6 +132,10 @@ class ha_ndb : public ::handler, private Participant {
   enum class Extent : std::uint8_t { whole, unknown };  // of the rows of a cursor that the statement will take
   Cursor::Options cursor_options(Extent extent) const;
   Cursor& cursor();
+  // Every row has to reach MariaDB through one of its wrappers ha_index_* and ha_rnd_*, which compute virtual columns,
+  // set the table's status and count. Ranges and batches therefore call a wrapper, and it calls back.
+  enum class Caller : std::uint8_t { server, range, batch };
+  int begin_range(uchar* record, KeyBound first);
   int read_range(uchar* record, KeyBound first, KeyBound last, bool backwards);
   int step(uchar* record, bool backwards);
   int resume(uchar* record, const store::SortOrder* order, bool backwards);
@@ -154,6 +158,7 @@ class ha_ndb : public ::handler, private Participant {
   Failure read_batch(const std::vector<Batched>& ranges, ndb::handler::Locking locking);
   Failure look_up_batch(std::vector<Batched>& ranges);
   int take_batched(Batched next);
+  int next_batched();
 
   int write(Step step, bool collects);
   int status_of(const Step& step, const Failure& failure);
@@ -180,10 +185,12 @@ class ha_ndb : public ::handler, private Participant {
   std::optional<ndb::handler::Table> writes_;
   std::string current_;  // the image of the row that was read last
   std::string filter_;
+  Caller caller_ = Caller::server;
   bool scan_begins_ = false, handles_duplicates_ = false, in_bulk_ = false, in_batches_ = false, keys_left_ = false;
   std::deque<Batched> batch_;
   Binding::Fields batch_fields_;                    // that its rows have; none = all
-  std::optional<range_id_t> open_range_;            // that the cursor is reading
+  range_id_t batch_range_ = nullptr;                // of the row that was taken last
+  bool in_open_range_ = false;                      // the cursor is reading that range
   std::size_t loaded_rows_ = 0, loaded_bytes_ = 0;  // of a load, since its last commit
   std::uint64_t skipped_rows_ = 0;                  // ... that MariaDB does not know of
   std::optional<LoadParts> parts_;

@@ -1,7 +1,7 @@
 // How the handler reads rows.
 #include "ha_ndb.h"
 #include "pushdown.h"
-#include "settings.h"
+#include "shortcuts.h"
 
 namespace ndb::mariadb {
 namespace {
@@ -38,10 +38,12 @@ Cursor::Options ha_ndb::cursor_options(Extent extent) const {
   if (session_->transaction().has_snapshot() && lock_type_ < TL_FIRST_WRITE && lock_type_ != TL_READ_WITH_SHARED_LOCKS)
     options.locking = {};
   const ha_rows limit = limit_of(*table);
-  options.locking.batch = extent == Extent::whole && limit == 0 ? ndb::handler::kLockedTogether : 1;
+  const bool together = extent == Extent::whole && limit == 0 && allows(ha_thd(), Shortcut::batched_read);
+  options.locking.batch = together ? ndb::handler::kLockedTogether : 1;
   options.wanted = static_cast<std::uint32_t>(std::min<ha_rows>(limit, limits::kScanBatchRows));
   if (limit == 0 && extent == Extent::whole) options.wanted = kFirstRowsOfAll;
   options.key = active_index;
+  options.projects = allows(ha_thd(), Shortcut::projection);
   return options;
 }
 
@@ -104,7 +106,8 @@ int ha_ndb::rnd_pos(uchar* record, uchar* position) {
 
 // For count(*). Once it plans a join, MariaDB asks again only to compare indexes, which is not worth a scan.
 ha_rows ha_ndb::records() {
-  if (session_ == nullptr || table->reginfo.join_tab != nullptr) return HA_POS_ERROR;
+  if (session_ == nullptr || table->reginfo.join_tab != nullptr || !allows(ha_thd(), Shortcut::pushed_count))
+    return HA_POS_ERROR;
   ndb::handler::Transaction& x = session_->transaction();
   if (x.changed(cluster_table().id()) != nullptr || cursor_options(Extent::whole).locking.lock != client::Lock::none)
     return HA_POS_ERROR;  // MariaDB then reads the rows
@@ -116,14 +119,14 @@ ha_rows ha_ndb::records() {
 // Whether MariaDB can read every value; other front ends may have stored some that it cannot hold.
 int ha_ndb::check(THD*, HA_CHECK_OPT*) {
   table->use_all_columns();
-  int status = rnd_init(true);
-  while (status == 0) status = rnd_next(table->record[0]);
-  rnd_end();
+  int status = ha_rnd_init(true);
+  while (status == 0) status = ha_rnd_next(table->record[0]);
+  ha_rnd_end();
   return status == HA_ERR_END_OF_FILE ? HA_ADMIN_OK : HA_ADMIN_FAILED;
 }
 
 const COND* ha_ndb::cond_push(const COND* condition) {
-  if (!settings::pushes_conditions(ha_thd())) return condition;
+  if (!allows(ha_thd(), Shortcut::pushed_condition)) return condition;
   PushedCondition pushed = filter_for(const_cast<COND*>(condition), *table, *binding_);
   filter_ = std::move(pushed.filter);
   if (!filter_.empty()) counters.pushed_conditions++;
@@ -141,7 +144,7 @@ int ha_ndb::index_end() {
   active_index = MAX_KEY;
   cursor_.reset();
   batch_.clear();
-  open_range_.reset();
+  in_open_range_ = false;
   return 0;
 }
 
@@ -152,8 +155,13 @@ int ha_ndb::read_range(uchar* record, KeyBound first, KeyBound last, bool backwa
   return deliver(rows.range(active_index, std::move(first), std::move(last), backwards, options), record);
 }
 
+int ha_ndb::index_first(uchar* record) {
+  return caller_ == Caller::range ? begin_range(record, {}) : read_range(record, {}, {}, false);
+}
+
 int ha_ndb::index_read_map(uchar* record, const uchar* key, key_part_map parts, ha_rkey_function how) {
   const std::string tuple(view_of(key, calculate_key_len(table, active_index, key, parts)));
+  if (caller_ == Caller::range) return begin_range(record, {tuple, how == HA_READ_AFTER_KEY});
   int status = HA_ERR_WRONG_COMMAND;
   switch (how) {
     case HA_READ_KEY_EXACT:
@@ -186,6 +194,11 @@ int ha_ndb::index_read_last_map(uchar* record, const uchar* key, key_part_map pa
   return index_read_map(record, key, parts, HA_READ_PREFIX_LAST);
 }
 
+int ha_ndb::index_next(uchar* record) {
+  if (caller_ == Caller::batch) return next_batched();
+  return caller_ == Caller::range ? deliver(cursor_->next(), record) : step(record, false);
+}
+
 // MariaDB may turn round, or walk on beyond the key that it has asked for.
 int ha_ndb::step(uchar* record, bool backwards) {
   if (cursor_ && cursor_->backwards() == backwards) {
@@ -208,13 +221,23 @@ int ha_ndb::index_next_same(uchar* record, const uchar* key, uint length) {
   return deliver(cursor_->next(), record);
 }
 
-int ha_ndb::read_range_first(const key_range* first, const key_range* last, bool, bool) {
-  const auto bound = [](const key_range* r) {
-    return r == nullptr ? KeyBound{} : KeyBound{std::string(view_of(r->key, r->length)), r->flag == HA_READ_AFTER_KEY};
-  };
+// ---- ranges: as MariaDB reads them, but the cursor knows where they end
+
+int ha_ndb::read_range_first(const key_range* first, const key_range* last, bool equal, bool sorted) {
+  SCOPE_VALUE(caller_, Caller::range);
+  return ::handler::read_range_first(first, last, equal, sorted);
+}
+
+int ha_ndb::read_range_next() {
+  SCOPE_VALUE(caller_, Caller::range);
+  return ::handler::read_range_next();
+}
+
+int ha_ndb::begin_range(uchar* record, KeyBound first) {
   Cursor& rows = cursor();
-  return deliver(rows.range(active_index, bound(first), bound(last), false, cursor_options(Extent::whole)),
-                 table->record[0]);
+  KeyBound last = end_range == nullptr ? KeyBound{} : KeyBound::of(*end_range);
+  return deliver(rows.range(active_index, std::move(first), std::move(last), false, cursor_options(Extent::whole)),
+                 record);
 }
 
 }  // namespace ndb::mariadb

@@ -7,6 +7,7 @@
 #include "handler/rivals.h"
 #include "partitions.h"
 #include "settings.h"
+#include "shortcuts.h"
 
 namespace ndb::mariadb {
 namespace {
@@ -86,7 +87,7 @@ bool ha_ndb::blame(const Step& step, const Failure& failure) {
 
 int ha_ndb::write(Step step, bool collects) {
   if (session_->transaction().has_snapshot()) return fail({Error::read_only_snapshot, {}});
-  if (collects) {
+  if (collects && allows(ha_thd(), Shortcut::batched_write)) {
     const Failure failure = session_->write(std::move(step), true);
     return failure ? fail(failure) : 0;
   }
@@ -166,6 +167,13 @@ int ha_ndb::direct_update_rows(ha_rows* changed, ha_rows* found) {
   if (failure) return fail(failure);
   *changed = counts->changed;
   *found = counts->found;
+  // What the wrappers of the read and the update would have counted.
+  increment_statistics(&SSV::ha_read_key_count);
+  if (*changed != 0) increment_statistics(&SSV::ha_update_count);
+  ha_thd()->inc_examined_row_count(*found);
+  index_rows_read[table->s->primary_key] += *found;
+  rows_read += *found;
+  rows_changed += *changed;
   return 0;
 }
 

@@ -10,6 +10,7 @@
 #include <datadict.h>
 #include <key.h>
 #include <partition_info.h>
+#include <scope.h>
 #include <sql_base.h>
 #include <sql_db.h>
 #include <sql_plugin.h>

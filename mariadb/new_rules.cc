@@ -2,6 +2,7 @@
 
 #include <set>
 
+#include "definition.h"
 #include "duplicates.h"
 #include "partitions.h"
 #include "row_conversion.h"
@@ -52,6 +53,7 @@ NewRules::NewRules(TABLE& old, TableName name, TABLE& altered, const Alter_info&
       drops_partitions_((statement.partition_flags & ALTER_PARTITION_DROP) != 0) {
   if ((old.in_use->variables.option_bits & OPTION_NO_CHECK_CONSTRAINT_CHECKS) == 0) find_checks();
   find_narrowed_numbers();
+  find_recoded_texts();
 }
 
 void NewRules::find_checks() {
@@ -84,6 +86,33 @@ void NewRules::find_narrowed_numbers() {
   }
 }
 
+void NewRules::find_recoded_texts() {
+  Field** next = altered_.field;
+  for (const Create_field& given : items_of(statement_.create_list)) {
+    const Field* field = *next++;
+    Field* old = given.field;
+    if (old == nullptr || !old->stored_in_db() || !old->has_charset() || old->get_typelib() != nullptr ||
+        collation_of(old->charset()) || my_charset_same(old->charset(), field->charset()) != 0)
+      continue;
+    if (TextCodec(old->charset(), TextCodec::Escapes::yes).uses_escapes()) recoded_.push_back(old);
+  }
+}
+
+// The cluster would take an escape into the new character set as it is.
+Failure NewRules::test_recoded_texts() const {
+  for (Field* field : recoded_) {
+    String buffer;
+    const String* text = field->is_null() ? &buffer : field->val_str(&buffer);
+    if (TextCodec(field->charset(), TextCodec::Escapes::yes).needs_escape({text->ptr(), text->length()})) {
+      return unsupported(
+          fmt::format("converting column '{}', which has a character without a code of its own in "
+                      "Unicode; copy the rows with INSERT .. SELECT",
+                      field->field_name.str));
+    }
+  }
+  return {};
+}
+
 // Stores each number again, which rounds it and tests its range. True: one of them has changed.
 bool NewRules::fit_numbers() {
   bool changed = false;
@@ -113,9 +142,10 @@ Failure NewRules::test_before() {
   RowConversion conversion(altered_, statement_);
   const auto test = [&](std::uint64_t number) -> Result<bool> {
     old_.in_use->get_stmt_da()->reset_current_row_for_warning(static_cast<int>(number));
+    if (Failure f = test_recoded_texts()) return f;
     conversion.convert();
     const Result<bool> passed = test_record();
-    return passed ? needs_rebuild() : passed;
+    return passed ? needs_rebuild() || !recoded_.empty() : passed;
   };
   if (Failure f = TableRows(old_, name_).read(test, TableRows::Order::primary)) return f;
   const bool in_a_key = std::ranges::any_of(narrowed_, [](const Field* f) { return (f->flags & PART_KEY_FLAG) != 0; });

@@ -18,7 +18,7 @@ class NewRules {
   // All must outlive it. `statement` has the fields of `altered`.
   NewRules(TABLE& old, TableName name, TABLE& altered, const Alter_info& statement);
 
-  bool reads_rows() const { return !narrowed_.empty() || checks_ != Checks::none || bounds_; }
+  bool reads_rows() const { return !recoded_.empty() || !narrowed_.empty() || checks_ != Checks::none || bounds_; }
   bool needs_rebuild() const { return !narrowed_.empty() || checks_ == Checks::of_old_columns || bounds_; }
   // A row that breaks them cannot stay, so the alteration has to be one that can be undone.
   bool excludes_rows() const { return checks_ == Checks::of_old_columns || bounds_; }
@@ -30,6 +30,8 @@ class NewRules {
   enum class Checks : std::uint8_t { none, of_new_columns, of_old_columns };
   void find_checks();
   void find_narrowed_numbers();
+  void find_recoded_texts();
+  Failure test_recoded_texts() const;
   bool fit_numbers();
   Result<bool> test_record();
   Failure test_before();
@@ -39,6 +41,7 @@ class NewRules {
   const TableName name_;
   const Alter_info& statement_;
   Checks checks_ = Checks::none;
+  std::vector<Field*> recoded_;  // of the old table; they may hold escapes (text_codec.h)
   std::vector<Field*> narrowed_;
   bool bounds_ = false, drops_partitions_ = false;
 };

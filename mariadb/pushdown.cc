@@ -8,6 +8,9 @@ namespace {
 
 using store::Compare;
 
+// Or a parameter. A view's constant column is none: an outer join can make it NULL.
+bool is_literal(Item& item) { return item.type() == Item::CONST_ITEM && item.basic_const_item() && !item.is_null(); }
+
 // Each function returns the items of a filter in postfix order, or nothing.
 class FilterBuilder {
  public:
@@ -111,7 +114,7 @@ class FilterBuilder {
 
   Items comparison(Item* column, Compare op, Item* constant, const CHARSET_INFO* collation) const {
     const Binding::BoundField* field = field_of(column);
-    if (field == nullptr || !constant->basic_const_item() || constant->is_null()) return std::nullopt;
+    if (field == nullptr || !is_literal(*constant)) return std::nullopt;
     store::Value value;
     std::string scratch;
     if (!value_for(*field, constant, collation, &value, &scratch)) return std::nullopt;
@@ -148,11 +151,11 @@ class FilterBuilder {
     if (!same_order || text == nullptr ||
         constant->type_handler()->type_collection() != type_handler_varchar.type_collection())
       return false;
-    if (collation != &my_charset_bin &&
-        Well_formed_prefix(text->charset(), text->ptr(), text->length()).length() != text->length())
-      return false;
+    // MariaDB has converted the constant if that was necessary, and compares its bytes under the column's collation.
     Bytes bytes(text->ptr(), text->length());
-    if (collation != &my_charset_bin && !to_utf8(text->charset(), &bytes, scratch)) return false;
+    if (Well_formed_prefix(collation, bytes.data(), bytes.size()).length() != bytes.size() ||
+        !field.codec.text().to_utf8(&bytes, scratch))
+      return false;
     *value = store::Value::of_bytes(*scratch = std::string(bytes));
     return true;
   }

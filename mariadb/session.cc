@@ -22,6 +22,14 @@ bool is_fault_of_a_row(Error e) {
          e == Error::row_referenced || e == Error::check_violation;
 }
 
+bool blame_in_its_row(THD* thd, const Step& step, const Failure& failure) {
+  Diagnostics_area& conditions = *thd->get_stmt_da();
+  const long present = conditions.set_current_row_for_warning(static_cast<long>(step.row));
+  const bool goes_on = step.table->blame(step, failure);
+  conditions.set_current_row_for_warning(present);
+  return goes_on;
+}
+
 }  // namespace
 
 Session::Session(THD* thd) : thd_(thd) {
@@ -111,6 +119,7 @@ Failure Session::write(Step step, bool collects) {
   if (step.table->cluster_table().definition().has_long_values() &&
       step.image.find(store::kReferenceMark) != std::string::npos)
     repeatable_ = false;  // a transaction that fails gives up its long values
+  step.row = thd_->get_stmt_da()->current_row_for_warning();
   Failure failure = apply(step, collects);
   while (failure && restore(failure)) failure = apply(step, collects);
   if (failure && !collects) return settle(failure);
@@ -153,7 +162,7 @@ Failure Session::find_culprit(const Failure& failure) {
   for (const Step& step : batch) {
     Failure own = x_.open() ? apply(step, false) : batch.size() == 1 ? failure : Failure{};
     if (!own) continue;
-    if (!is_fault_of_a_row(own.error) || !step.table->blame(step, own)) return own;
+    if (!is_fault_of_a_row(own.error) || !blame_in_its_row(thd_, step, own)) return own;
   }
   return x_.open() && std::ranges::all_of(batch, &Step::may_be_skipped) && !batch.empty() ? Failure{} : failure;
 }
@@ -285,7 +294,10 @@ int Session::commit(bool all) {
   if (failure) {
     fail(failure);
     roll_back(all);
-    return HA_ERR_GENERIC;
+    // The row of an INSERT has travelled with the commit. MariaDB would add a second error to that of the row.
+    const bool is_reported = !all && is_fault_of_a_row(failure.error) && thd_->lex->sql_command == SQLCOM_INSERT &&
+                             thd_->is_error() && !mysql_bin_log.is_open();
+    return is_reported ? 0 : HA_ERR_GENERIC;
   }
   if (ends) {
     end_transaction();

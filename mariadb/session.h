@@ -40,6 +40,7 @@ struct Step {
   std::string image;            // as it is written, or was locked
   bool sure = false;            // a write that no row can refuse, and that changes no other
   bool may_be_skipped = false;  // if a row refuses it
+  ulong row = 0;                // its number in the statement
 };
 
 class Session {

@@ -34,6 +34,9 @@ MYSQL_THDVAR_UINT(lock_wait_timeout, PLUGIN_VAR_RQCMDARG,
                   nullptr, 50, 0, 86400, 0);
 MYSQL_THDVAR_BOOL(condition_pushdown, PLUGIN_VAR_OPCMDARG, "Data nodes evaluate the conditions that they can", nullptr,
                   nullptr, TRUE);
+MYSQL_THDVAR_BOOL(shortcuts, PLUGIN_VAR_OPCMDARG,
+                  "The engine pushes work to the data nodes, and reads and writes in batches; OFF = row by row",
+                  nullptr, nullptr, TRUE);
 MYSQL_THDVAR_BOOL(aggregate_pushdown, PLUGIN_VAR_OPCMDARG, "Data nodes compute the aggregates that they can", nullptr,
                   nullptr, TRUE);
 MYSQL_THDVAR_STR(disk_data, PLUGIN_VAR_NOCMDOPT | PLUGIN_VAR_MEMALLOC,
@@ -43,17 +46,11 @@ MYSQL_THDVAR_STR(disk_data, PLUGIN_VAR_NOCMDOPT | PLUGIN_VAR_MEMALLOC,
 
 }  // namespace
 
-st_mysql_sys_var* variables[] = {MYSQL_SYSVAR(connectstring),
-                                 MYSQL_SYSVAR(tls_search_path),
-                                 MYSQL_SYSVAR(connections),
-                                 MYSQL_SYSVAR(wait_connected),
-                                 MYSQL_SYSVAR(definition_lease),
-                                 MYSQL_SYSVAR(durable),
-                                 MYSQL_SYSVAR(lock_wait_timeout),
-                                 MYSQL_SYSVAR(condition_pushdown),
-                                 MYSQL_SYSVAR(disk_data),
-                                 MYSQL_SYSVAR(aggregate_pushdown),
-                                 nullptr};
+st_mysql_sys_var* variables[] = {
+    MYSQL_SYSVAR(connectstring),     MYSQL_SYSVAR(tls_search_path),    MYSQL_SYSVAR(connections),
+    MYSQL_SYSVAR(wait_connected),    MYSQL_SYSVAR(definition_lease),   MYSQL_SYSVAR(durable),
+    MYSQL_SYSVAR(lock_wait_timeout), MYSQL_SYSVAR(condition_pushdown), MYSQL_SYSVAR(shortcuts),
+    MYSQL_SYSVAR(disk_data),         MYSQL_SYSVAR(aggregate_pushdown), nullptr};
 
 std::string connectstring() { return connectstring_value == nullptr ? "" : connectstring_value; }
 std::string tls_search_path() { return search_path_value == nullptr ? "" : search_path_value; }
@@ -73,6 +70,7 @@ Time lock_wait_timeout(THD* thd) {
   return static_cast<Time>(std::min<ulong>(THDVAR(thd, lock_wait_timeout), thd->variables.lock_wait_timeout)) * kSecond;
 }
 bool pushes_conditions(THD* thd) { return THDVAR(thd, condition_pushdown) != 0; }
+bool takes_shortcuts(THD* thd) { return THDVAR(thd, shortcuts) != 0; }
 bool pushes_aggregates(THD* thd) { return THDVAR(thd, aggregate_pushdown) != 0; }
 
 }  // namespace ndb::mariadb::settings

@@ -15,6 +15,7 @@ Time wait_connected();
 Time definition_lease();
 bool durable(THD* thd);
 Time lock_wait_timeout(THD* thd);
+bool takes_shortcuts(THD* thd);  // shortcuts.h applies these three
 bool pushes_conditions(THD* thd);
 bool pushes_aggregates(THD* thd);
 

@@ -1,0 +1,79 @@
+#include "shortcuts.h"
+
+#include <sql_select.h>
+
+#include "settings.h"
+
+namespace ndb::mariadb {
+namespace {
+
+// An expression of a stored program has no command of its own.
+bool is_query(enum_sql_command command) {
+  return command == SQLCOM_SELECT || command == SQLCOM_SET_OPTION || command == SQLCOM_END;
+}
+
+bool changes_rows(enum_sql_command command) {
+  switch (command) {
+    case SQLCOM_INSERT:
+    case SQLCOM_INSERT_SELECT:
+    case SQLCOM_REPLACE:
+    case SQLCOM_REPLACE_SELECT:
+    case SQLCOM_UPDATE:
+    case SQLCOM_UPDATE_MULTI:
+    case SQLCOM_DELETE:
+    case SQLCOM_DELETE_MULTI:
+    case SQLCOM_CREATE_TABLE:
+      return true;
+    default:
+      return false;
+  }
+}
+
+// Its result can depend on how many rows MariaDB meets, and in which order.
+bool observes_its_reads(LEX& statement) {
+  return statement.limit_rows_examined != nullptr || statement.with_rownum || !statement.set_var_list.is_empty();
+}
+
+// MariaDB turns "> ALL (..)" into a subquery with a MIN or MAX that has no name, and later asks that function whether
+// it has seen a row.
+bool is_scalar_subquery(JOIN& join) {
+  return typeid(*join.result) == typeid(select_singlerow_subselect) && join.fields_list.head()->name.str != nullptr;
+}
+
+}  // namespace
+
+bool allows(THD* thd, Shortcut shortcut) {
+  if (!settings::takes_shortcuts(thd)) return false;
+  LEX& statement = *thd->lex;
+  const enum_sql_command command = statement.sql_command;
+  const bool reads = is_query(command) || changes_rows(command);
+  switch (shortcut) {
+    case Shortcut::pushed_condition:
+      return reads && settings::pushes_conditions(thd) && statement.limit_rows_examined == nullptr;
+    case Shortcut::pushed_aggregate:
+      return (is_query(command) || command == SQLCOM_INSERT_SELECT) && settings::pushes_aggregates(thd) &&
+             !observes_its_reads(statement) && !statement.uses_stored_routines();
+    case Shortcut::pushed_count:
+      return reads && !observes_its_reads(statement);
+    case Shortcut::projection:
+    case Shortcut::batched_read:
+      return reads;
+    case Shortcut::batched_write:
+      return changes_rows(command) || command == SQLCOM_LOAD || command == SQLCOM_ALTER_TABLE || thd->slave_thread;
+    case Shortcut::direct_update:
+      return command == SQLCOM_UPDATE;
+  }
+  return false;
+}
+
+bool takes_pushed_groups(JOIN& join) {
+  SELECT_LEX_UNIT& unit = *join.unit;
+  if (join.result == nullptr || unit.is_unit_op() || unit.fake_select_lex != nullptr) return false;
+  const std::type_info& receiver = typeid(*join.result);
+  if (unit.item != nullptr) return is_scalar_subquery(join);
+  if (unit.derived != nullptr) return receiver == typeid(select_unit);
+  if (receiver == typeid(select_insert)) return join.thd->lex->duplicates == DUP_ERROR;
+  return receiver == typeid(select_dumpvar) || dynamic_cast<select_send*>(join.result) != nullptr;
+}
+
+}  // namespace ndb::mariadb

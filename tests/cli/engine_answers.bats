@@ -1,0 +1,98 @@
+#!/usr/bin/env bats
+# Statements give InnoDB's answers, on the plain path and with shortcuts.
+load cluster
+load engine
+
+setup_file() { start_sql; }
+teardown_file() { stop_sql; }
+
+# like_innodb <SCRIPT: each line is a statement, and none may fail. NDB's tables stay in $DB.
+like_innodb() {
+  local script way
+  script=$(sed 's|$|//|')
+  for way in InnoDB_ON NDBCLUSTER_OFF NDBCLUSTER_ON; do
+    DB=d${BATS_TEST_NUMBER}_${way,,}
+    local name=$DB
+    DB='' on 1 "CREATE DATABASE $name"
+    on 1 "SET default_storage_engine = ${way%_*}, ndb_shortcuts = ${way#*_}// $script" --delimiter=// -v >"$DIR/$way"
+    diff -a -U 5 -I '^SET default_storage' "$DIR/InnoDB_ON" "$DIR/$way"
+  done
+}
+
+@test "ranges, lists and batched joins change every row, compute virtual columns, and count their rows" {
+  like_innodb <<'SQL'
+CREATE TABLE t (id INT PRIMARY KEY, k INT, twice INT AS (2 * k), n INT, KEY (k))
+INSERT INTO t (id, k) SELECT seq, seq DIV 3 FROM seq_1_to_300
+DELETE a FROM t a WHERE id < 20
+DELETE a FROM t a WHERE id IN (31, 33, 35)
+UPDATE t LEFT JOIN seq_1_to_15 ON seq = k SET n = ifnull(seq, twice) WHERE id BETWEEN 40 AND 60
+UPDATE t SET n = twice WHERE id IN (70, 80)
+SELECT sum(twice) FROM seq_1_to_30 STRAIGHT_JOIN t ON k = seq
+SELECT * FROM t WHERE id < 90 ORDER BY id
+SELECT sum(k) FROM t WHERE id BETWEEN 100 AND 150 AND n = 1 LIMIT ROWS EXAMINED 9
+FLUSH STATUS
+SELECT twice FROM t WHERE id IN (100, 110, 120) ORDER BY id
+UPDATE t SET n = 1 WHERE id = 100
+SHOW STATUS WHERE variable_name IN ('Rows_read', 'Handler_update')
+SQL
+}
+
+@test "aggregates and conditions are right in cursors, unions and subqueries, and against bytes" {
+  like_innodb <<'SQL'
+CREATE TABLE t (id INT PRIMARY KEY, k INT NOT NULL, word VARCHAR(4) CHARSET latin1)
+INSERT INTO t VALUES (1, 1, x'FC'), (2, 2, x'C3BC'), (3, 2, 'x'), (4, 5, NULL)
+FOR r IN (SELECT k, sum(id) s FROM t GROUP BY k) DO SELECT r.k, r.s; END FOR
+SELECT 1 k UNION SELECT k FROM t GROUP BY k ORDER BY k
+SELECT id FROM t WHERE k < ALL (SELECT k FROM t WHERE word = 'none') ORDER BY id
+SELECT id FROM t WHERE word = x'FC'
+SELECT sum(id) FROM t WHERE word IN (x'C3BC', 'x')
+SQL
+  taken() { on 1 "SHOW STATUS WHERE variable_name RLIKE '^Ndb_(pushed|batched)'"; }
+  for query in 'SELECT sum(k) FROM t' 'SELECT id FROM t WHERE k = 2' 'SELECT * FROM (SELECT sum(k) FROM t) d' \
+    'SELECT 1 + (SELECT max(k) FROM t)' 'SELECT k FROM seq_1_to_3 LEFT JOIN t FORCE INDEX (PRIMARY) ON id = seq'; do
+    before=$(taken)
+    on 1 "SET ndb_shortcuts = OFF; $query"
+    [ "$(taken)" = "$before" ]
+    on 1 "$query"
+    [ "$(taken)" != "$before" ]
+  done
+}
+
+@test "every character keeps its bytes, also on a second server" {
+  new_database
+  for set in sjis cp932 ujis eucjpms big5 gbk euckr armscii8 tis620 cp1250 swe7 latin1; do
+    on 1 "SET sql_mode = ''; CREATE TABLE $set (id INT PRIMARY KEY, s TEXT CHARSET $set, bytes BLOB);
+          INSERT INTO $set SELECT n, s, s FROM (
+            SELECT seq DIV 4096 n, group_concat(char(IF(seq > 65535, seq % 32768 + 0x8F8000, seq) USING $set) SEPARATOR '') s
+            FROM seq_1_to_98303 GROUP BY n) d"
+    gives 2 "SELECT sum(length(s)) > 60000, min(hex(s) = hex(bytes)) FROM $set" '1 1'
+  done
+  fails 1 'ALTER TABLE sjis CONVERT TO CHARSET utf8mb4' 1235 "column 's'"
+  gives 1 "UPDATE sjis SET s = 'あ'; ALTER TABLE sjis CONVERT TO CHARSET utf8mb4; SELECT DISTINCT s FROM sjis" 'あ'
+}
+
+@test "defaults and members that are no text keep their bytes" {
+  like_innodb <<'SQL'
+CREATE TABLE t (n INT, a VARBINARY(4) DEFAULT x'FFFE', p POINT DEFAULT point(1, 1), next INT DEFAULT (n + 1))
+INSERT INTO t (n) VALUES (1)
+ALTER TABLE t ADD b BINARY(2) DEFAULT x'80'
+INSERT INTO t (n) VALUES (2)
+SELECT hex(a), hex(b), astext(p), next FROM t ORDER BY n
+CREATE TABLE u (e ENUM(x'FF', x'FE') CHARSET binary)
+INSERT INTO u VALUES (2), (1)
+SELECT hex(e) FROM u ORDER BY e
+SQL
+  ndb-sql -e "INSERT INTO $DB.t (n) VALUES (3)"
+  gives 2 'SELECT hex(a) FROM t WHERE n = 3' FFFE
+}
+
+@test "the error of a row that was sent with others has its number" {
+  like_innodb <<'SQL'
+CREATE TABLE t (id INT PRIMARY KEY)
+CREATE PROCEDURE p() BEGIN DECLARE EXIT HANDLER FOR 1062 GET DIAGNOSTICS CONDITION 1 @row = ROW_NUMBER; INSERT INTO t VALUES (1), (2), (1), (4); END
+CALL p()
+SELECT @row
+SQL
+  run on 1 'INSERT INTO t VALUES (1); INSERT INTO t VALUES (1)' --show-warnings
+  [[ $output == *'ERROR 1062'* && $output != *COMMIT* ]]
+}
