@@ -1,20 +1,20 @@
 #!/usr/bin/env bats
-# Random statements give the same results with ENGINE=NDB as with InnoDB in the same server, whether or not the data
-# nodes compute aggregates.
+# Random statements give the same results with ENGINE=NDB as with InnoDB in the same server, on the plain path and with
+# shortcuts.
 load cluster
 load engine
 
 setup_file() { start_sql --sql-servers=1; }
 teardown_file() { stop_sql; }
 
-# answers ENGINE [PUSHDOWN]: each statement of the script with its rows, or the number of its error. A new primary key can be a
+# answers ENGINE [SETTING]: each statement of the script with its rows, or the number of its error. A new primary key can be a
 # duplicate and also leave a child behind, and an engine may report either.
 answers() {
   on 1 "DROP DATABASE IF EXISTS $1; CREATE DATABASE $1"
   mariadb --no-defaults --socket="$(socket_of 1)" --default-character-set=utf8mb4 --batch --skip-column-names --verbose \
-    --force --unbuffered --init-command="SET default_storage_engine = $1, ndb_aggregate_pushdown = ${2:-ON}" \
+    --force --unbuffered --delimiter=// --init-command="SET default_storage_engine = $1${2:+, $2}" \
     "$1" <"$DIR/script.sql" 2>&1 |
-    awk 'NR == FNR { changes_key[FNR ":"] = /^UPDATE t0 SET id /; next }
+    awk 'NR == FNR { if (!/^(EXECUTE|INSERT INTO probe|SELECT f\(\))/) key = /UPDATE t0 SET id /; changes_key[FNR ":"] = key; next }
          /^ERROR / { $0 = changes_key[$6] && ($2 == 1062 || $2 == 1451) ? "ERROR 1062 or 1451" : $1 " " $2 }
          !/^-*$/' "$DIR/script.sql" -
 }
@@ -26,16 +26,17 @@ same_answers() {
     python3 "$BATS_TEST_DIRNAME/random_sql.py" "$seed" "$3" >"$DIR/script.sql"
     answers innodb >"$DIR/innodb"
     answers ndbcluster >"$DIR/ndbcluster"
-    answers ndbcluster OFF >"$DIR/unpushed"
+    answers ndbcluster 'ndb_shortcuts = OFF' >"$DIR/plain"
     [ "$(wc -l <"$DIR/innodb")" -gt "$3" ]
-    diff -a -U 4 --from-file="$DIR/innodb" "$DIR/ndbcluster" "$DIR/unpushed" >"$DIR/difference" && continue
+    [ "$(grep -acE '^ERROR (1064|1054|1052|1146)' "$DIR/innodb")" = 0 ] # the script itself is valid
+    diff -a -U 4 --from-file="$DIR/innodb" "$DIR/ndbcluster" "$DIR/plain" >"$DIR/difference" && continue
     echo "seed $seed" && head -n 3 "$DIR/script.sql" && head -n 25 "$DIR/difference"
     differing+=("$seed")
   done
   [ "${#differing[@]}" -eq 0 ]
 }
 
-@test "4,000 statements" { same_answers 1 5 800; }
+@test "3,000 draws" { same_answers 1 5 600; }
 
 # bats test_tags=long
-@test "200,000 statements" { same_answers "${NDB_FIRST_SEED:-101}" "${NDB_LAST_SEED:-300}" 1000; }
+@test "200,000 draws" { same_answers "${NDB_FIRST_SEED:-101}" "${NDB_LAST_SEED:-300}" 1000; }
