@@ -1,0 +1,163 @@
+"""Runs each statement on both servers, and keeps their tables equal, so that one difference causes no others.
+
+NDB goes first. InnoDB does not get a statement that the engine refuses by name. If a table differs all the same, both
+servers drop it.
+"""
+import hashlib
+import re
+from collections import Counter
+from dataclasses import dataclass
+
+from .script import Statement
+from .servers import NOW, Answer, Session
+from .verdicts import ABOUT_SERVER, VOLATILE, why_open, why_stored_open
+
+NAME = r"(?:`[^`]+`|[\w$]+)"
+TABLE = rf"({NAME}(?:\.{NAME})?)"
+NEW_NAME = re.compile(rf"(?i)(?:create\s+(?:or\s+replace\s+)?(?:temporary\s+)?table\s+(?:if\s+not\s+exists\s+)?"
+                      rf"|\brename\s+(?!table|column)(?:to\s+|as\s+)?|\sto\s+){TABLE}")
+TARGET = re.compile(rf"(?is)\b(?:table|sequence|index\s.*?\son)\s+(?:if\s+(?:not\s+)?exists\s+)?{TABLE}")
+PREAMBLE = re.compile(r"(?is)^(\s|/\*[^!].*?\*/|set\s+statement\s.*?\sfor\s)*")
+DEFINES = re.compile(r"(?i)(create|alter|drop|rename)\b")
+ALTERS = re.compile(r"(?i)alter\s+((online|ignore)\s+)*table")
+CHANGES_ROWS = re.compile(r"(?i)(insert|replace|update|delete|load)\b")
+WRITES = re.compile(r"(?is)(insert|replace|update|delete|load|truncate|call|alter|rollback|for|declare|begin\s"
+                    r"|create\s[^;]*table\s.*select)")
+LINKS = re.compile(r"(?i)trigger|references|function|view")
+LOOKS_BACK = re.compile(r"(?i)^(insert|show\s+warnings|get\s)|row_count|found_rows")
+# These would end the session or outlast it, or run until another one kills them.
+LEFT_OUT = re.compile(r"(?i)\b(kill|shutdown|xa|max_statement_time|max_session_mem_used|idle_\w+_timeout|wait_timeout"
+                      r"|completion_type)\b|^loop\s|^set\s+password|^(commit|rollback)\b.*\brelease")
+REFUSAL = re.compile(r"(?i)\bndb(cluster)?\b")
+UNSUPPORTED = {1005, 1031, 1178, 1214, 1235, 1464, 1845, 1846}
+LIMITS_OF_INNODB = {1071, 1075, 1118, 1506, 1709, 1845, 1846}  # of keys, rows, partitions and online changes
+OUT_OF_TIME = {1317, 1969}
+
+
+@dataclass(frozen=True)
+class Difference:
+    kind: str
+    reason: str
+    statement: Statement
+    details: str = ""
+
+    @property
+    def digest(self) -> str:
+        """Names the statement, also in another version of its file."""
+        return hashlib.sha256(" ".join(self.statement.sql.split()).encode()).hexdigest()[:8]
+
+
+def excerpt(answer: Answer, other: Answer) -> str:
+    if answer.error:
+        return f"error {answer.error}: {answer.message}"
+    rows = list((Counter(answer.rows) - Counter(other.rows)).elements()) or answer.rows
+    shown = "; ".join(" ".join("NULL" if value is None else repr(value[:80])[2:-1] for value in row) for row in rows[:12])
+    return f"{len(answer.rows)} rows: {shown[:500]}" if answer.names else f"{answer.affected} rows affected"
+
+
+class Lockstep:
+    def __init__(self, innodb: Session, ndb: Session) -> None:
+        self.innodb, self.ndb = innodb, ndb
+        self.differences: list[Difference] = []
+        self.compared = 0  # statements that both have carried out
+        self.last = Statement("", "")
+        self.tables: set[str] = set()
+        self.has_links = False  # a write may change tables that it does not name
+        self.prepared: dict[str, str] = {}
+        self.unchecked: list[Statement] = []  # writes since the stored rows were compared
+
+    def evaluate(self, statement: Statement) -> str:
+        rows = self.run(statement).rows
+        return (rows[0][0] or b"").decode("latin1") if rows else ""
+
+    def run(self, statement: Statement) -> Answer:
+        """Returns InnoDB's answer."""
+        if LEFT_OUT.search(statement.sql):
+            return Answer()
+        if not LOOKS_BACK.search(statement.sql):
+            self.compare_tables()
+        self.last = statement = self.with_prepared_text(original := statement)
+        sql = re.sub(r"(?i)\btimestamp\s*=\s*(default|0)\b", NOW, original.sql)
+        sql = re.sub(r"(?i)\bsleep\s*\(\s*[\d.]+\s*\)", "sleep(0)", sql)
+        ndb = self.ndb.ask(sql)
+        if ndb.error in UNSUPPORTED and REFUSAL.search(ndb.message) and DEFINES.match(statement.sql):
+            self.differences.append(Difference("refused", ndb.message, statement))
+            if re.match(r"(?i)create\s+or\s+replace", statement.sql):
+                self.drop(TARGET.findall(statement.sql)[:1])
+            return ndb
+        innodb = self.innodb.ask(sql)
+        self.compared += not innodb.error and not ndb.error
+        if DEFINES.match(statement.sql):
+            self.tables.update(name for name in NEW_NAME.findall(statement.sql) if not ABOUT_SERVER.search(f" {name}"))
+            self.has_links = self.has_links or LINKS.search(statement.sql) is not None
+        if WRITES.match(statement.sql):
+            self.unchecked.append(statement)
+        if innodb != ndb:
+            self.judge(statement, innodb, ndb)
+        return innodb
+
+    def with_prepared_text(self, statement: Statement) -> Statement:
+        sql = PREAMBLE.sub("", statement.sql)
+        if found := re.match(r"(?is)prepare\s+(\w+)\s+from\s*['\"]?(.*?)['\"]?$", sql):
+            self.prepared[found[1].lower()] = found[2].strip()
+        elif found := re.match(r"(?is)execute\s+(?:immediate\s*['\"](.*)['\"]|(\w+))", sql):
+            sql = found[1] or self.prepared.get((found[2] or "").lower(), sql)
+        return Statement(statement.place, sql)
+
+    def note(self, kind: str, reason: str, statement: Statement, innodb: Answer, ndb: Answer) -> None:
+        if kind == "wrong" and ALTERS.match(statement.sql):
+            kind = "wrong in ALTER"
+        details = f"InnoDB: {excerpt(innodb, ndb)}\nNDB:    {excerpt(ndb, innodb)}"
+        self.differences.append(Difference(kind, reason, statement, details))
+
+    def judge(self, statement: Statement, innodb: Answer, ndb: Answer) -> None:
+        sql = statement.sql
+        if {innodb.error, ndb.error} & OUT_OF_TIME:
+            kind, reason = "unfinished", "out of time"
+        elif innodb.error and ndb.error:
+            kind, reason = "harmless", "another error"
+        elif ndb.error:
+            kind, reason = "refused", ndb.message
+        elif innodb.error:
+            own_limit = "InnoDB" in innodb.message or innodb.error in LIMITS_OF_INNODB
+            kind, reason = ("harmless", "a limit of InnoDB") if own_limit else ("wrong", "only NDB accepts it")
+        elif innodb.rows != ndb.rows:
+            excuse = why_open(sql, innodb, ndb, self.innodb.ask)
+            kind, reason = ("harmless", excuse) if excuse else ("wrong", "other rows")
+        elif CHANGES_ROWS.match(sql) and not ABOUT_SERVER.search(sql) and not VOLATILE.search(sql):
+            kind, reason = "wrong", "another count of affected rows"
+        else:
+            return
+        self.note(kind, reason, statement, innodb, ndb)
+        if bool(innodb.error) != bool(ndb.error):
+            self.compare_tables(explained=True)
+            self.drop(TARGET.findall(sql)[:1] if DEFINES.match(sql) else [])
+
+    def compare_tables(self, explained: bool = False) -> None:
+        writes, self.unchecked = self.unchecked, []
+        if not writes or not self.tables:
+            return
+        names = sorted(self.tables)
+        if not self.has_links and all(CHANGES_ROWS.match(w.sql) for w in writes):
+            names = [name for name in names if any(name.rpartition(".")[2].strip("`") in w.sql for w in writes)]
+        sums = [session.ask(f"CHECKSUM TABLE {', '.join(names)}").rows for session in (self.innodb, self.ndb)]
+        equal = {name: a[1] for name, a, b in zip(names, *sums) if a == b}
+        for name in names:
+            if equal.get(name) is not None:
+                continue
+            innodb, ndb = (session.ask(f"SELECT * FROM {name} LIMIT 1000000") for session in (self.innodb, self.ndb))
+            if innodb.error == ndb.error and Counter(innodb.rows) == Counter(ndb.rows):
+                self.tables -= {name} if innodb.error in (1064, 1103, 1146) else set()
+                continue
+            if not explained:
+                write = next((w for w in reversed(writes) if name in w.sql), writes[-1])
+                definition = b"".join(row[1] or b"" for row in self.innodb.ask(f"SHOW CREATE TABLE {name}").rows)
+                excuse = why_stored_open([w.sql for w in writes], definition.decode("latin1"), innodb, ndb)
+                self.note("harmless" if excuse else "wrong", excuse or f"other rows in {name}", write, innodb, ndb)
+            self.drop([name])
+
+    def drop(self, names: list[str]) -> None:
+        for name in names:
+            for session in (self.innodb, self.ndb):
+                session.ask("UNLOCK TABLES")
+                session.ask(f"SET STATEMENT foreign_key_checks = 0 FOR DROP TABLE IF EXISTS {name}")
