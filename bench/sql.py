@@ -1,9 +1,9 @@
 """The figures of scripts/bench --only sql, as one line of JSON.
 
-    sql.py PROGRAMS ROWS SECONDS
+    sql.py PROGRAMS ROWS SECONDS RELEASE
 
 sysbench runs against a MariaDB server in front of two data nodes, in turn with InnoDB in the same server or with a Galera
-cluster of two. Neither waits for its disk at a commit. Ratios compare the medians of the runs.
+cluster of two, and with the programs in RELEASE. None waits for its disk at a commit. Ratios compare the medians of the runs.
 """
 import contextlib
 import json
@@ -22,7 +22,7 @@ from dataclasses import dataclass
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../scripts"))
 import cluster  # type: ignore[import]  # noqa: E402
 
-PROGRAMS, SECONDS = sys.argv[1], int(sys.argv[3])
+PROGRAMS, SECONDS, RELEASE = sys.argv[1], int(sys.argv[3]), sys.argv[4]
 TABLE_ROWS, LOADED_ROWS = min(int(sys.argv[2]), 200_000), min(int(sys.argv[2]), 1_000_000)
 THREADS = 32
 TURNS = 3
@@ -79,10 +79,10 @@ class Database:
 
 
 @contextlib.contextmanager
-def sandbox(directory: str) -> Iterator[str]:
+def sandbox(programs: str, directory: str) -> Iterator[str]:
     """Yields the socket of its SQL server."""
     def tool(*words: str) -> str:
-        return output(f"{PROGRAMS}/ndb-sandbox", *words, f"--dir={directory}")
+        return output(f"{programs}/ndb-sandbox", *words, f"--dir={directory}")
 
     tool("start", "--sql-servers=1", f"--set=DataMemory={(TABLE_ROWS + LOADED_ROWS) * 600 // 2**20 + 256}M",
          "--set=FragmentLogFileSize=64M")
@@ -150,28 +150,33 @@ def write_rows(path: str) -> None:
             print(key, int(digits) % LOADED_ROWS, "-".join([digits] * 10), "-".join([digits] * 5), sep="\t", file=file)
 
 
-def compare(name: str, rival: str, rate: Callable[[Database], float], ours: Database, theirs: Database) -> dict[str, float]:
-    turns = [(rate(ours), rate(theirs)) for _ in range(TURNS)]
-    print(f"{name}, NDB and {rival} in turn:", *(f"{a:.0f} {b:.0f};" for a, b in turns), file=sys.stderr)
-    own, other = (statistics.median(turn[i] for turn in turns) for i in range(2))
-    return {f"{name}_vs_{rival}": round(own / other, 2), f"{name}_per_second": round(own),
-            f"{name}_{rival}_per_second": round(other)}
+def compare(name: str, rate: Callable[[Database], float], ours: Database, **rivals: Database) -> dict[str, float]:
+    turns = [[rate(database) for database in (ours, *rivals.values())] for _ in range(TURNS)]
+    print(f"{name}, in turn with {' and '.join(rivals)}:", *([round(r) for r in turn] for turn in turns), file=sys.stderr)
+    own, *others = (statistics.median(rates) for rates in zip(*turns))
+    figures: dict[str, float] = {f"{name}_per_second": round(own)}
+    for rival, other in zip(rivals, others):
+        figures |= {f"{name}_vs_{rival}": round(own / other, 2), f"{name}_{rival}_per_second": round(other)}
+    return figures
 
 
-def measure(directory: str, socket: str) -> dict[str, float]:
+def measure(directory: str, socket: str, release_socket: str) -> dict[str, float]:
     ndb, innodb = Database(socket, "ndbcluster").prepare(), Database(socket, "innodb").prepare()
+    release = Database(release_socket, "ndbcluster").prepare()
     figures: dict[str, float] = {}
     for name, test in [("point_select", "oltp_point_select"), ("update", "oltp_update_non_index"),
                        ("read_write", "oltp_read_write")]:
-        figures |= compare(name, "innodb", lambda d: d.transaction_rate(test), ndb, innodb)
+        figures |= compare(name, lambda d: d.transaction_rate(test), ndb, release=release, innodb=innodb)
     with galera(f"{directory}/galera") as (first, second):
-        figures |= compare("write_only", "galera", lambda d: d.transaction_rate("oltp_write_only"), ndb,
-                           Database(first, "innodb").prepare())
+        figures |= compare("write_only", lambda d: d.transaction_rate("oltp_write_only"), ndb, release=release,
+                           galera=Database(first, "innodb").prepare())
         checksum = "SET wsrep_sync_wait = 1; SELECT count(*), sum(k) FROM innodb.sbtest1"
         assert sql(first, checksum) == sql(second, checksum), "Galera's second server has not followed"
     write_rows(f"{directory}/rows.tsv")
-    return figures | compare("bulk_load", "innodb", lambda d: d.load_rate(f"{directory}/rows.tsv"), ndb, innodb)
+    figures |= compare("bulk_load", lambda d: d.load_rate(f"{directory}/rows.tsv"), ndb, release=release, innodb=innodb)
+    return figures | compare("insert", lambda d: d.transaction_rate("oltp_insert"), ndb, release=release, innodb=innodb)
 
 
-with tempfile.TemporaryDirectory(prefix="ndb-measure.") as scratch, sandbox(f"{scratch}/cluster") as sql_socket:
-    print(json.dumps(measure(scratch, sql_socket)))
+with (tempfile.TemporaryDirectory(prefix="ndb-measure.") as scratch, sandbox(PROGRAMS, f"{scratch}/cluster") as own_server,
+      sandbox(RELEASE, f"{scratch}/release") as release_server):
+    print(json.dumps(measure(scratch, own_server, release_server)))

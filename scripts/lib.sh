@@ -39,7 +39,8 @@ build_revision() {
   local tree
   tree=build/previous/$(git rev-parse --short=8 "$1") || return
   if [ ! -e "$tree/built-${*:2}" ]; then
-    mkdir -p "$tree"
+    mkdir -p "$tree/build"
+    [ ! -e build/mariadb ] || ln -sfn "$PWD/build/mariadb" "$tree/build/mariadb"
     git archive "$1" | tar -x -C "$tree" || return
     (cd "$tree" && build release "${@:2}" && touch "built-${*:2}") || return
   fi
