@@ -85,6 +85,20 @@ const store::SortOrder* Binding::primary_order() const {
   return nullptr;
 }
 
+bool Binding::changes(Bytes old_image, const uchar* before, const uchar* after) const {
+  return std::ranges::any_of(fields_, [&](const BoundField& f) {
+    const bool is_null = f.field->is_null_in_record(after);
+    if (f.field->is_null_in_record(before) != is_null) return true;
+    if (is_null) return false;
+    if (f.field->cmp_binary(before + f.offset, after + f.offset) != 0) return true;
+    // `before` is empty in place of a long value that decode() has not fetched.
+    store::Value value;
+    std::string scratch;
+    return bitmap_is_set(form_.write_set, f.field->field_index) && table().shape().get(old_image, f.column).reference &&
+           f.codec.read(after + f.offset, &value, &scratch) && value.bytes.empty();
+  });
+}
+
 std::size_t Binding::key_bytes_max() const {
   std::size_t bytes = 0;
   for (const std::uint16_t c : table().definition().primary_key) bytes += table().shape().column(c).bytes + 2u;

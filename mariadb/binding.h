@@ -55,6 +55,8 @@ class Binding {
   Failure decode(Bytes image, const Decoding& to, handler::Transaction& x);
   // `old_image`: of an update. It supplies the hidden key, and long values that the statement leaves alone.
   Failure encode(const uchar* record, Bytes old_image, handler::Transaction& x, Writer& image);
+  // Equal rows can have different images: a long value is stored anew, and an old row lacks the newer columns.
+  bool changes(Bytes old_image, const uchar* before, const uchar* after) const;
   // A value for each part of a whole key; they last until the next call. False: no row can have them.
   bool values_of(uint key, const uchar* tuple, std::vector<store::Value>* values);
 

@@ -136,13 +136,13 @@ int ha_ndb::write_row(const uchar* record) {
   return insert_row(image_.view());
 }
 
-int ha_ndb::update_row(const uchar*, const uchar* after) {
+int ha_ndb::update_row(const uchar* before, const uchar* after) {
   const store::RowShape& shape = cluster_table().shape();
   if (const int error = check_partition(*table)) return error;
+  if (!binding_->changes(current_, before, after)) return HA_ERR_RECORD_IS_THE_SAME;
   Failure failure = note_number(after);
   if (!failure) failure = binding_->encode(after, current_, session_->transaction(), image_);
   if (failure) return fail(failure);
-  if (image_.view() == current_) return HA_ERR_RECORD_IS_THE_SAME;
   store::KeyBuffer old_key, new_key;
   const Bytes key = shape.key_of(current_, old_key);
   const bool collects = !has_objections(definition()) && key == shape.key_of(image_.view(), new_key);

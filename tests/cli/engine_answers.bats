@@ -96,3 +96,17 @@ SQL
   run on 1 'INSERT INTO t VALUES (1); INSERT INTO t VALUES (1)' --show-warnings
   [[ $output == *'ERROR 1062'* && $output != *COMMIT* ]]
 }
+
+@test "an update that changes no value affects no row" {
+  like_innodb <<'SQL'
+CREATE TABLE t (id INT PRIMARY KEY, n INT, body MEDIUMTEXT)
+INSERT INTO t VALUES (1, 1, repeat('x', 100000)), (2, 1, '')
+ALTER TABLE t ADD late INT DEFAULT 3
+UPDATE t SET n = 1
+SELECT row_count()
+UPDATE t SET body = repeat('x', 100000)
+SELECT row_count()
+UPDATE t SET body = ''
+SELECT row_count(), sum(length(body)) FROM t
+SQL
+}
