@@ -102,6 +102,7 @@ void MetadataChecks::applied(ProcessId p, const control::Member::Applied& a) {
   if (e.command == 0) {
     e.command = command;
     first_seen(a);
+    follow_seals(a);
   } else if (e.command != command) {
     world_.fail(fmt::format("I2: {} applied another command at index {}", world_.name(p), a.index));
   }
@@ -111,7 +112,7 @@ void MetadataChecks::first_seen(const control::Member::Applied& a) {
   if (a.outcome.changed) changes_++;
   Request& r = requests_[a.command.request];
   if (r.index != 0 && r.index < a.index) {
-    if (!(r.outcome == a.outcome))
+    if (r.after_seal.value_or(r.outcome) != a.outcome)
       world_.fail(fmt::format("I4: a repeated request got another outcome, index {}", a.index));
     bool changed = a.catalog->view == a.index || a.catalog->changed_version == a.index;
     if (changed) world_.fail(fmt::format("I4: a repeated request changed the catalog again, index {}", a.index));
@@ -123,6 +124,16 @@ void MetadataChecks::first_seen(const control::Member::Applied& a) {
     world_.fail(
         fmt::format("a request came into the log at {} though {} was answered before it was made", a.index, r.floor));
   }
+}
+
+void MetadataChecks::follow_seals(const control::Member::Applied& a) {
+  if (a.catalog->awaits_seal(a.command.request)) sealing_.insert(a.command.request);
+  if (!std::holds_alternative<meta::EndSeal>(a.command.body)) return;
+  std::erase_if(sealing_, [&](const meta::RequestId& id) {
+    if (a.catalog->awaits_seal(id)) return false;
+    if (const meta::CommandResult* outcome = a.catalog->outcome_of(id)) requests_[id].after_seal = *outcome;
+    return true;
+  });
 }
 
 void MetadataChecks::replaced(ProcessId p, const meta::Catalog& c) { check_fingerprint(p, c); }
@@ -138,7 +149,8 @@ void MetadataChecks::finished(ProcessId p, const control::Member::Finished& f) {
   if (i == requests_.end() || i->second.index == 0) {
     return world_.fail(world_.name(p) + " answered a request that no member has in its log");
   }
-  if (!(i->second.outcome == f.outcome)) {
+  // A member may lag behind the end of a seal.
+  if (i->second.outcome != f.outcome && i->second.after_seal != f.outcome) {
     return world_.fail(
         fmt::format("{} answered with another outcome than the log's, index {}", world_.name(p), i->second.index));
   }

@@ -1,10 +1,12 @@
 // Laws of the metadata log, checked on what its members report:
 //   I2  members at the same version have byte-identical catalogs, reached by the same command
-//   I4  one request id is one change
+//   I4  one request id is one change. Its outcome is final, except that the end of a seal replaces that of the sealing
 //   order: a request proposed after another one was answered comes behind it in the log
 // and what must be true in every catalog, whatever commands led to it.
 #pragma once
 #include <map>
+#include <optional>
+#include <set>
 #include <string>
 
 #include "control/member.h"
@@ -39,13 +41,16 @@ class MetadataChecks {
     Version floor = 0;  // everything up to here was answered before it was proposed
     Version index = 0;  // of its first entry; 0 = not seen yet
     meta::CommandResult outcome;
+    std::optional<meta::CommandResult> after_seal;
   };
   void first_seen(const control::Member::Applied& a);
+  void follow_seals(const control::Member::Applied& a);
   std::uint64_t check_fingerprint(ProcessId p, const meta::Catalog& c);
 
   World& world_;
   std::map<Version, Entry> entries_;
   std::map<meta::RequestId, Request> requests_;
+  std::set<meta::RequestId> sealing_;
   Version answered_up_to_ = 0;
   std::uint64_t answered_ = 0, changes_ = 0;
 };

@@ -140,11 +140,7 @@ class LogMachine : public env::Machine {
     if (now < next_proposal_) return;
     next_proposal_ = now + static_cast<Time>(prng_.below(static_cast<std::uint64_t>(2 * setting_.pause_between)));
     meta::Command c = random_command(prng_, *member_.catalog());
-    if (member_.catalog()->generation != 0 && prng_.chance(0.4)) {
-      // The end of a seal changes the outcome of its request, which the checks take for a violation of I4.
-      meta::CommandBody rare = rare_command(prng_, *member_.catalog());
-      if (!std::holds_alternative<meta::SealTable>(rare)) c.body = std::move(rare);
-    }
+    if (member_.catalog()->generation != 0 && prng_.chance(0.4)) c.body = rare_command(prng_, *member_.catalog());
     if (!unknown_.empty() && prng_.chance(0.5)) {  // a repeat of one whose outcome nobody knows
       c = *unknown_.begin();
       unknown_.erase(unknown_.begin());
