@@ -5,7 +5,6 @@
 
 #include "admin/settings.h"
 #include "base/text.h"
-#include "os/daemon.h"
 #include "os/files.h"
 #include "os/loop.h"
 #include "os/source_address.h"
@@ -293,56 +292,6 @@ client::ClientOptions client_options(const ConnectString& c) {
   o.data_nodes = c.data_nodes;
   o.bind_addresses = c.bind_addresses;
   return o;
-}
-
-namespace {
-
-class LoopHost : public client::Host {
- public:
-  explicit LoopHost(env::Machine& machine) : loop_(std::make_unique<os::Loop>(machine, options_for(machine))) {}
-  ~LoopHost() override {
-    if (inherited()) (void)loop_.release();  // ending it would end the parent's sockets, and wait for its threads
-  }
-  Time now() override { return os::Loop::now(); }
-  void pump(Time most) override {
-    NDB_CHECK(!inherited());
-    loop_->run_once(most);
-  }
-  void kick() override {
-    if (!inherited()) loop_->step(env::Event{});
-  }
-  void post(std::function<void()> f) override {
-    NDB_CHECK(!inherited());
-    loop_->post([this, f = std::move(f)] {
-      f();
-      loop_->step(env::Event{});
-    });
-  }
-  void still_waits(Time unanswered) override {
-    if (unanswered < os::Waiting::kSilenceMax) return os::Waiting::look();
-    // The client cannot tell them apart: a request that waits for a lock is not answered either.
-    const os::Waiting waiting("for a lock, or for the data nodes to answer; 'ndb-mgm why' says whether they serve",
-                              unanswered);
-    os::Waiting::look();
-  }
-  bool inherited() const override { return forks_ != os::forks(); }
-
- private:
-  static os::LoopOptions options_for(const env::Machine& machine) {
-    os::LoopOptions o;
-    o.log_from = env::Severity::critical;  // a tool says itself what went wrong
-    if (const auto* client = dynamic_cast<const client::ClientMachine*>(&machine))
-      o.bind_addresses = client->options().bind_addresses;
-    return o;
-  }
-  std::unique_ptr<os::Loop> loop_;
-  const unsigned forks_ = os::forks();
-};
-
-}  // namespace
-
-client::MakeHost loop_host() {
-  return [](env::Machine& m) { return std::make_unique<LoopHost>(m); };
 }
 
 namespace {

@@ -9,9 +9,10 @@
 //     return x.update(*t, {{Value::of_int(7)}}, {{{1, Value::of_int(100)}}});
 //   });
 //
-// Threads: any number of threads may use a Cluster at once; a Transaction, Batch or Scan by one at a time. The library
-// has no thread of its own: one of the waiting threads drives the connection for all. (So a single thread needs no
-// thread switch: a transaction costs a round trip and about 2 us.) This is the only place of the core with a lock.
+// Threads: any number of threads may use a Cluster at once; a Transaction, Batch or Scan by one at a time. One of the
+// waiting threads drives the connection for all. (So a single thread needs no thread switch: a transaction costs a
+// round trip and about 2 us.) This is the only place of the core with a lock. The library's own thread only sends
+// heartbeats while nobody waits.
 //
 // Values: store/text.h turns texts such as "19.99" or "2026-03-01" into values of a column, and back.
 //

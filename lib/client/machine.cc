@@ -38,6 +38,7 @@ void ClientMachine::flush(Time now, env::Outbox& out) {
   if (snapshots_.busy()) flush_snapshots(now, out);
   fetcher_.flush(now, out);
   links_.connect_peers(now, out);
+  heartbeats_.send(now, out);
   if (anything_open() || fetcher_.busy() || transactions_.wants_tick()) out.wake_at(context_.next_tick);
 }
 
@@ -62,14 +63,16 @@ void ClientMachine::on_event(Time now, const env::Event& e, env::Outbox& out) {
       return on_frame(now, e, out);
     case env::EventKind::link_up:
       return links_.on_link_up(now, e, out);
-    case env::EventKind::link_down:
+    case env::EventKind::link_down: {
+      const bool lapsed = heartbeats_.link_down(now, e.link);
       if (const Peer* p = links_.on_link_down(e.link)) {
         fetcher_.peer_lost(*p);
         calls_.peer_lost(*p);
-        transactions_.link_lost(now, e.link, p->node);
+        transactions_.link_lost(now, e.link, p->node, lapsed);
         scans_.link_lost(now, e.link);
       }
       return;
+    }
     case env::EventKind::no_link:
       if (const Peer* p = links_.on_no_link(e.tag)) {
         fetcher_.peer_lost(*p);
@@ -117,7 +120,12 @@ void ClientMachine::on_message(Time now, Peer& p, const wire::Message& m, env::O
     case wire::Type::catalog:
       return fetcher_.on_catalog(now, m.body, out);
     case wire::Type::hello:
-      return links_.on_hello(now, p, m.body, out);
+      links_.on_hello(now, p, m.body, out);
+      if (!p.closing && p.feature_level >= wire::kLevelWithClientLeases)
+        heartbeats_.link_up(now, p.link, p.worker_link == 0 ? kControl : static_cast<WorkerId>(p.worker_link - 1), out);
+      return;
+    case wire::Type::client_heartbeat:
+      return heartbeats_.on_interval(now, p.link, m.body, out);
     case wire::Type::refused:
       return links_.on_refused(now, p, m.body, out);
     default:

@@ -35,6 +35,7 @@
 //    become more messages, reads under locks and then the writes; its results are those of the owner's operations. A
 //    request that has such writes fails as a whole: kKeepGoing does not count for it.
 //  * While a node is busy, a client with many transactions gathers its one-shots for up to 2 ms (gatherer.h).
+//  * After heartbeats().enable(), its links have leases: the nodes close them if the process hangs.
 //  * At most kClientWritesMax writing transactions are in flight or open at a time; more wait.
 //
 // This class only assembles the ones that do the work, and delivers events to them:
@@ -49,6 +50,7 @@
 #include "client/calls.h"
 #include "client/catalog_fetcher.h"
 #include "client/context.h"
+#include "client/heartbeats.h"
 #include "client/links.h"
 #include "client/scans.h"
 #include "client/snapshots.h"
@@ -119,6 +121,7 @@ class ClientMachine : public env::Machine, private CatalogFetcher::Owner {
   Scans& scans() { return scans_; }
   Snapshots& snapshots() { return snapshots_; }
   Calls& calls() { return calls_; }
+  Heartbeats& heartbeats() { return heartbeats_; }
 
   const ClientCounts& counts() const { return context_.counts; }
   // The newest epoch of any answer. Earlier commits belong to this epoch or an earlier one, later requests to this one
@@ -146,6 +149,7 @@ class ClientMachine : public env::Machine, private CatalogFetcher::Owner {
   Transactions transactions_{context_, links_, scans_};
   Calls calls_{context_, links_};
   Snapshots snapshots_{context_, links_, calls_};
+  Heartbeats heartbeats_;
   Epoch epoch_ = 0;
   Time unix_offset_ = 0;  // as of the last step
 };

@@ -364,7 +364,7 @@ void Transactions::request_lost(Slot& s, Handle h, Time now) {
     request_failed(s, h, now, Error::node_failure);
   } else {
     s.finished = true;
-    finish(s, h, (s.flags & wire::kAbort) != 0 ? Error::ok : Error::node_failure, wire::TxnState::aborted, false);
+    finish(s, h, (s.flags & wire::kAbort) != 0 ? Error::ok : s.why_lost(), wire::TxnState::aborted, false);
   }
 }
 
@@ -509,7 +509,7 @@ void Transactions::tick(Time now, bool paused, env::Outbox& out) {
   }
 }
 
-void Transactions::link_lost(Time now, env::LinkId link, NodeId node) {
+void Transactions::link_lost(Time now, env::LinkId link, NodeId node, bool lease_expired) {
   if (link < gatherers_.size()) gatherers_[link] = Gatherer();
   for (Handle h = 0; h < slots_.size(); h++) {
     if (!slots_[h]) continue;
@@ -517,6 +517,7 @@ void Transactions::link_lost(Time now, env::LinkId link, NodeId node) {
     const bool open_there = ((s.begun && !s.finished) || s.inside) && s.route.node == node;
     const bool not_sent = s.state == SlotState::building || s.state == SlotState::ready ||
                           s.state == SlotState::pausing || s.state == SlotState::searching;
+    if (s.link == link && lease_expired) s.expired = s.number;
     if (s.link == link && s.state == SlotState::sent) {
       request_lost(s, h, now);
     } else if (s.link == link && s.state == SlotState::asking) {
@@ -585,7 +586,7 @@ void Transactions::on_outcome_reply(Time now, Bytes body) {
   }
   if (s.begun || s.only_asks) {  // its earlier requests cannot be repeated here
     s.finished = true;
-    finish(s, h, Error::node_failure, wire::TxnState::aborted, false);
+    finish(s, h, s.why_lost(), wire::TxnState::aborted, false);
     return;
   }
   drop_number(s);  // aborted for good: the repeat is another transaction

@@ -80,7 +80,7 @@ class Transactions {
   void tick(Time now, bool paused, env::Outbox& out);
   void on_execute_reply(Time now, Bytes body);
   void on_outcome_reply(Time now, Bytes body);
-  void link_lost(Time now, env::LinkId link, NodeId node);
+  void link_lost(Time now, env::LinkId link, NodeId node, bool lease_expired = false);
   void catalog_changed() { rules_.reset(); }
   bool continue_searches();  // true: there is more to flush
 
@@ -143,7 +143,9 @@ class Transactions {
     Portion portion;
     Writer reply;
     RequestResult result;
+    std::uint64_t expired = 0;  // the last `number` whose link has lost its lease
 
+    Error why_lost() const { return number != 0 && number == expired ? Error::lease_expired : Error::node_failure; }
     bool undoable() const { return (flags & (wire::kWithSteps | wire::kCommit | wire::kAbort)) == wire::kWithSteps; }
     void clear_request() {
       request.truncate(kHead);

@@ -51,6 +51,7 @@ constexpr Field kFields[] = {
     {"FeedBeforeImages", [](Settings& s, Text v) { s.before_images = v == "1"; }},
     {"TimeBetweenGlobalCheckpointsTimeout", [](Settings& s, Text v) { s.disk_timeout = std::max(ms(v), kSecond); }},
     {"HeartbeatIntervalDbDb", [](Settings& s, Text v) { s.heartbeat_interval = ms(v); }},
+    {"HeartbeatIntervalDbApi", [](Settings& s, Text v) { s.client_interval = ms(v); }},
     {"TimeBetweenEpochs", [](Settings& s, Text v) { s.between_epochs = ms(v); }},
     {"TimeBetweenGlobalCheckpoints", [](Settings& s, Text v) { s.between_durable_epochs = ms(v); }},
     {"StartNoNodegroupTimeout", [](Settings& s, Text v) { s.start_no_group = ms_or_never(v); }},

@@ -42,6 +42,7 @@ struct Settings {
   std::uint64_t data_memory = 0;
   Time lock_wait = 0;
   Time inactive = kNever;
+  Time client_interval = 0;  // between heartbeats
   bool before_images = false;
   Time disk_timeout = kNever;
 

@@ -27,17 +27,10 @@ bool is_about_row(Error e) {
          e == Error::check_violation || e == Error::invalid_text;
 }
 
-os::LoopOptions quiet(const client::ClientOptions& client) {
-  os::LoopOptions o;
-  o.bind_addresses = client.bind_addresses;
-  o.log_from = env::Severity::critical;
-  return o;
-}
-
 }  // namespace
 
 Loader::Loader(client::ClientOptions client, LoadOptions o, Hear hear)
-    : o_(o), hear_(std::move(hear)), machine_(std::move(client)), loop_(machine_, quiet(machine_.options())) {}
+    : o_(o), hear_(std::move(hear)), machine_(std::move(client)), host_(admin::loop_host()(machine_)) {}
 
 Failure Loader::open_table(const std::string& name) {
   const Time deadline = os::Loop::now() + 3 * kSecond;
@@ -56,8 +49,8 @@ Failure Loader::open_table(const std::string& name) {
     }
     if (c && now - refreshed > kSecond / 2) return {Error::no_such_table, "no such table: '" + name + "'"};
     if (now > deadline) return {Error::unreachable, "cannot connect to the cluster: " + machine_.trouble()};
-    loop_.step(env::Event{});
-    loop_.run_once(20 * kMillisecond);
+    host_->kick();
+    host_->pump(20 * kMillisecond);
   }
   if (table_->owner != 0 && !(table_->purpose == meta::Purpose::side && machine_.options().replays)) {
     return {Error::indexes_not_kept,
@@ -104,7 +97,7 @@ Failure Loader::encode(client::Values row, Writer& image) {
     if (!f || is_about_row(f.error)) return f;
     const bool patient = o_.patience == 0 || os::Loop::now() - began < o_.patience;
     if (!patient || !(is_temporary(f.error) || f.error == Error::outcome_unknown)) return encoding_failure_ = f;
-    loop_.run_once(kWait);
+    host_->pump(kWait);
   }
 }
 
@@ -275,8 +268,8 @@ void Loader::await_replies(Time at_most) {
 }
 
 void Loader::step(bool wait) {
-  loop_.step(env::Event{});
-  loop_.run_once(!wait ? 0 : again_.empty() ? kWait : kWaitToRepeat);
+  host_->kick();
+  host_->pump(!wait ? 0 : again_.empty() ? kWait : kWaitToRepeat);
 }
 
 Failure Loader::take_results(bool wait) {

@@ -125,7 +125,7 @@ class Loader {
   LoadOptions o_;
   Hear hear_;
   client::ClientMachine machine_;
-  os::Loop loop_;
+  std::unique_ptr<client::Host> host_;
   std::shared_ptr<const meta::Table> table_;
   store::RowShape shape_;
   std::optional<client::Rules> rules_;

@@ -69,6 +69,7 @@ void RowPasses::follow_jobs(const std::shared_ptr<const meta::Catalog>& c, bool 
       options.session = options.seed = prng_.next() | 1;
       options.catalog = c;
       client_.emplace(std::move(options));
+      client_->heartbeats().enable();
     }
     if (client_->catalog()->view == c->view) passes_.try_emplace(id, *client_, job);
   }

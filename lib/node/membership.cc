@@ -74,6 +74,8 @@ void Node::apply_config() {
   workers_.tell_all({.kind = Directive::Kind::lock_wait, .a = static_cast<std::uint64_t>(settings.lock_wait)});
   workers_.tell_all({.kind = Directive::Kind::inactive, .a = static_cast<std::uint64_t>(settings.inactive)});
   workers_.tell_all({.kind = Directive::Kind::old_rows, .a = settings.before_images});
+  workers_.tell_all({.kind = Directive::Kind::heartbeats, .a = static_cast<std::uint64_t>(settings.client_interval)});
+  client_leases_.set_interval(settings.client_interval);
   disk_watch_.set_timeout(settings.disk_timeout);
 }
 

@@ -77,6 +77,7 @@ void Node::step(Time now, const env::Event& event, env::Outbox& out) {
       if (!begin()) return;
       break;
     case EventKind::frame:
+      client_leases_.on_frame(event.link);
       dispatch(event.data, event.link, sender(event.link));
       break;
     case EventKind::stored:
@@ -125,6 +126,7 @@ void Node::step(Time now, const env::Event& event, env::Outbox& out) {
   out.wake_at(workers_.wake());
   if (stop_ != Stop::no && stop_ != Stop::gone) out.wake_at(now + kMillisecond);
   out.hold_input = workers_.behind();
+  client_leases_.expire(now, out, [this](env::LinkId link) { log_expired_lease(link); });
 }
 
 // ---- messages
@@ -176,6 +178,8 @@ void Node::on_control(const wire::Message& m, env::LinkId link) {
       extend_lease(static_cast<Time>(ok.sent + ok.lease_ns));
       return;
     }
+    case wire::Type::client_heartbeat:
+      return on_client_heartbeat(m, link);
     case wire::Type::alive:
       return peer_watch_.heard(sender(link));
     case wire::Type::worker_link_state:
@@ -194,6 +198,20 @@ void Node::on_control(const wire::Message& m, env::LinkId link) {
     default:
       return;
   }
+}
+
+// The node may read the first heartbeat of a link that is on its way to a worker.
+void Node::on_client_heartbeat(const wire::Message& m, env::LinkId link) {
+  const wire::Hello& hello = *peers_.hello_of(link);
+  if (hello.kind != wire::PeerKind::api) return;
+  if (hello.worker_links == 0) return client_leases_.on_heartbeat(link, m.body, *context_.out);
+  if (m.to + 1 == hello.worker_links) workers_.pass_on(m, link, 0);
+}
+
+void Node::log_expired_lease(env::LinkId link) {
+  log(env::Severity::warning,
+      fmt::format("the lease of the client at {} has expired (HeartbeatIntervalDbApi), link closed",
+                  peers_.address_of(link)));
 }
 
 // ---- the workers
@@ -234,6 +252,7 @@ void Node::on_peer_change(const control::Peers::Change& c) {
   }
   worker_links_.on_peer_change(c);
   if (c.peer == wire::PeerKind::api) {
+    if (c.kind == Kind::down) client_leases_.forget(c.link);
     workers_.client_changed(c);
     reports_.clients_changed();
   }

@@ -16,6 +16,7 @@
 #include "base/text.h"
 #include "control/plane.h"
 #include "env/machine.h"
+#include "node/client_leases.h"
 #include "node/disk_watch.h"
 #include "node/epoch_orders.h"
 #include "node/reports.h"
@@ -61,6 +62,8 @@ class Node : public env::Machine, private control::Plane::Owner {
   NodeId sender(env::LinkId link) const;  // the data node behind it; 0 = none
   void dispatch(Bytes payload, env::LinkId link, NodeId from);
   void on_control(const wire::Message& m, env::LinkId link);
+  void on_client_heartbeat(const wire::Message& m, env::LinkId link);
+  void log_expired_lease(env::LinkId link);
   bool begin();  // false: it cannot, and ends
   void on_workers();
   void raise_epoch(Epoch e);
@@ -113,6 +116,7 @@ class Node : public env::Machine, private control::Plane::Owner {
   PeerWatch peer_watch_{context_};
   DiskWatch disk_watch_{context_};
   WorkerLinks worker_links_{context_};
+  ClientLeases client_leases_;
 
   std::shared_ptr<const meta::Catalog> expected_;  // by the stored log, until the first step
   std::uint64_t state_told_ = 0;

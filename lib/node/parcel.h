@@ -48,6 +48,7 @@ struct Directive {
     memory,       // a bytes
     lock_wait,    // a ns
     inactive,     // a ns
+    heartbeats,   // of clients: every a ns
     old_rows,     // a: changes carry before images
     epoch_step,   // step a of closing epoch b: Status::epoch_done becomes `number` when it is done here
     no_new,       // if a is 1, no new transactions: the node is about to stop

@@ -83,6 +83,9 @@ void WorkerPart::obey(const Directive& w) {
     case Kind::inactive:
       worker_.set_inactive(static_cast<Time>(w.a));
       break;
+    case Kind::heartbeats:
+      client_leases_.set_interval(static_cast<Time>(w.a));
+      break;
     case Kind::old_rows:
       worker_.set_before_images(w.a != 0);
       break;

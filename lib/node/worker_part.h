@@ -8,6 +8,7 @@
 #include <memory>
 #include <string>
 
+#include "node/client_leases.h"
 #include "node/fragment_passes.h"
 #include "node/parcel.h"
 #include "node/routes.h"
@@ -149,6 +150,7 @@ class WorkerPart final : public env::Part, private reorg::RowAccess, private reo
   };
   std::vector<Own> own_;         // by link: those whose sockets are ours
   std::uint32_t own_links_ = 0;  // of clients
+  ClientLeases client_leases_;   // of these
   Routes routes_{options_.node, options_.worker};
   std::size_t collected_ = 0;  // of the outbox's touched links: these are our own
   std::uint64_t heard_ = 0;

@@ -40,6 +40,10 @@ void WorkerPart::step(Time now, const env::Event& event, env::Outbox& out) {
     take_foreign(event.data, event.link);
   if (event.kind == EventKind::link_down) link_ended(event.link);
   run();
+  client_leases_.expire(now, out, [&](env::LinkId) {
+    out.log(env::Severity::info, fmt::format("node {}: the lease of a client of worker {} has expired, link closed",
+                                             options_.node, options_.worker));
+  });
   routes_.sort(collected_);
   collect();
   out.wake_at(std::min(wake(), routes_.wake()));
@@ -83,6 +87,10 @@ bool WorkerPart::take_all(Bytes payload, env::LinkId link, NodeId from) {
   bool damaged = false;
   while (wire::next_message(payload, &run[n], &damaged)) {
     if (from != 0 && !routes_.admits(run[n], link, from)) continue;
+    if (from == 0 && run[n].type == static_cast<std::uint16_t>(wire::Type::client_heartbeat)) {
+      if (owns(link)) client_leases_.on_heartbeat(link, run[n].body, *out_);
+      continue;
+    }
     if (++n < kRun) continue;
     take(run, n, answers, from);
     n = 0;
@@ -93,14 +101,17 @@ bool WorkerPart::take_all(Bytes payload, env::LinkId link, NodeId from) {
 
 // Messages of a client, which the node has not checked.
 void WorkerPart::take_foreign(Bytes payload, env::LinkId link) {
+  client_leases_.on_frame(link);
   wire::Message run[kRun];
   std::size_t n = 0;
   bool damaged = false;
   while (wire::next_message(payload, &run[n], &damaged)) {
     const auto type = static_cast<wire::Type>(run[n].type);
     if (run[n].to != options_.worker || type < wire::Type::execute || type > wire::Type::outcome) {
-      damaged = true;
-      break;
+      damaged = type != wire::Type::client_heartbeat;
+      if (damaged) break;
+      client_leases_.on_heartbeat(link, run[n].body, *out_);
+      continue;
     }
     if (++n < kRun) continue;
     take(run, n, link, 0);
@@ -128,6 +139,7 @@ void WorkerPart::link_ended(env::LinkId link) {
   collected_ = 0;
   if (!std::exchange(own_[link], {}).client) return routes_.link_down(link);
   own_links_--;
+  client_leases_.forget(link);
   worker_.client_down(link);
 }
 

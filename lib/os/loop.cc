@@ -368,6 +368,17 @@ void Loop::step(const env::Event& event) {
   impl_->drain_before_exit();
 }
 
+void Loop::send_only() {
+  impl_->flush_touched();
+  for (const auto& link : impl_->links) {
+    for (std::uint64_t before = UINT64_MAX; link && link->has_output() && before != impl_->counts.bytes_out;) {
+      before = impl_->counts.bytes_out;
+      impl_->send_pending(*link);
+    }
+  }
+  if (!impl_->due.empty()) wake();
+}
+
 env::Outbox& Loop::outbox() { return impl_->outbox; }
 Time Loop::now() { return monotonic_now(); }
 

@@ -103,6 +103,9 @@ class Loop {
   void step(const env::Event& event);
   // A posted function may write to it without a step.
   env::Outbox& outbox();
+  // Between rounds: sends what was written to outbox(), and what the sockets have not taken yet. It neither receives
+  // nor steps the machine, which learns of a broken link in the next round.
+  void send_only();
 
   // Monotonic, from an arbitrary start; the same clock in all processes of one computer. Thread-safe.
   static Time now();

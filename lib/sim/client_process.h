@@ -20,7 +20,9 @@ class Actor {
 
 class ClientProcess : public env::Machine {
  public:
-  ClientProcess(client::ClientOptions options, Actor& actor) : machine_(std::move(options)), actor_(actor) {}
+  ClientProcess(client::ClientOptions options, Actor& actor) : machine_(std::move(options)), actor_(actor) {
+    machine_.heartbeats().enable();
+  }
   void step(Time now, const env::Event& e, env::Outbox& out) override {
     machine_.step(now, e, out);
     while (const client::RequestResult* r = machine_.take()) actor_.answered(now, *r, machine_);

@@ -43,6 +43,7 @@ std::string Cluster::config_text() const {
       settings_.replicas, settings_.lock_wait_ms, settings_.diskless, settings_.epoch_ms, settings_.before_images);
   if (settings_.disk_timeout_ms != 0)
     s += fmt::format("TimeBetweenGlobalCheckpointsTimeout={}\n", settings_.disk_timeout_ms);
+  if (settings_.client_interval_ms != 0) s += fmt::format("HeartbeatIntervalDbApi={}\n", settings_.client_interval_ms);
   s += settings_.parameters;
   for (std::uint32_t i = 0; i < settings_.management; i++) {
     s += fmt::format("[ndb_mgmd]\nNodeId={}\nHostName={}\n", kFirstManagement + i, host("m", i + 1));

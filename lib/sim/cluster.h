@@ -45,9 +45,10 @@ struct ClusterSettings {
       0;  // TimeBetweenGlobalCheckpointsTimeout; 0 = the default, and the nemesis hangs no disk
   // Data files hold a few hundred small segments, and the cache a few rows.
   store::ValueLogOptions value_log{.segment_bytes = 2048, .cache_bytes = 1024, .shrunk_by = 512, .eager = true};
-  bool disk_tables = false;     // workloads keep their rows in data files
-  double read_faults = 0;       // the chance that a read of a data file fails, or returns wrong bytes
-  const char* parameters = "";  // further lines of [ndbd default]
+  bool disk_tables = false;              // workloads keep their rows in data files
+  double read_faults = 0;                // the chance that a read of a data file fails, or returns wrong bytes
+  std::uint32_t client_interval_ms = 0;  // HeartbeatIntervalDbApi; 0 = the default
+  const char* parameters = "";           // further lines of [ndbd default]
   std::uint8_t workers_of(NodeId id) const { return uneven && id % 2 == 0 && workers > 2 ? std::uint8_t{2} : workers; }
   bool worker_links_of(NodeId id) const { return worker_links && !(uneven && id % 3 == 0); }
   static ClusterSettings draw(Prng& prng);

@@ -31,6 +31,7 @@ ClusterSettings ClusterSettings::draw(Prng& prng) {
   s.value_log.cache_bytes = s.lock_wait_ms / 12 % 3 * 1024;
   s.value_log.backlog_segments = 16u << s.epoch_ms / 4 % 3 * 2;
   if (s.epoch_ms / 12 % 2 == 0) s.read_faults = 0.02;
+  s.client_interval_ms = s.epoch_ms % 13 < 9 ? 100 + s.lock_wait_ms / 4 : 0;
   return s;
 }
 

@@ -6,7 +6,7 @@ namespace ndb::sim {
 namespace {
 const char* const kNames[kFaults] = {"kill",       "power",       "pause",     "cut_pair", "cut_one_way", "isolate",
                                      "halves",     "break_links", "slow",      "spikes",   "slow_disk",   "crowd",
-                                     "lose_files", "starve",      "hung_disk", "one_link"};
+                                     "lose_files", "starve",      "hung_disk", "one_link", "freeze"};
 constexpr Time kMeanLeast = 300 * kMillisecond;
 // A node that was silent for a while may have been declared dead before any process knows it; the news of a death takes
 // as long.
@@ -27,6 +27,7 @@ Nemesis::Nemesis(World& world, std::uint64_t seed, NemesisOptions options)
     mean = static_cast<Time>(static_cast<double>(mean) / options_.intensity);
     const bool possible = (f != static_cast<std::size_t>(Fault::crowd) || options_.crowd) &&
                           (f != static_cast<std::size_t>(Fault::lose_files) || options_.lose_files) &&
+                          (f != static_cast<std::size_t>(Fault::freeze) || !options_.bystanders.empty()) &&
                           (f != static_cast<std::size_t>(Fault::hung_disk) || options_.hang_disks);
     if (active && possible && (options_.allowed >> f & 1u) && !options_.victims.empty()) mean_[f] = mean;
   }
@@ -141,6 +142,8 @@ void Nemesis::strike(Fault f) {
       return strike_disks(p);
     case Fault::one_link:
       return strike_link(p);
+    case Fault::freeze:
+      return strike_client();
     case Fault::pause: {
       Time stop = lasts(kMillisecond, 3 * kSecond);
       if (!world_.running(p) || world_.paused(p) || is_protected(p) || !may(f, p)) return;
@@ -181,6 +184,14 @@ void Nemesis::strike(Fault f) {
       strike_network(f);
       return;
   }
+  struck_++;
+}
+
+void Nemesis::strike_client() {
+  const ProcessId p = pick(options_.bystanders);
+  if (!world_.running(p) || world_.paused(p)) return;
+  world_.pause(p);
+  later(lasts(200 * kMillisecond, 8 * kSecond), [this, p] { world_.resume(p); });
   struck_++;
 }
 
@@ -312,6 +323,7 @@ void Nemesis::calm() {
   world_.remark(fmt::format("nemesis: calm from here on, after {} faults", struck_));
   world_.network().settings = usual_;
   world_.network().heal_all();
+  for (ProcessId p : options_.bystanders) world_.resume(p);
   for (ProcessId p : options_.victims) {
     world_.spec(p).store_most = world_.spec(p).store_least + 2 * kMillisecond;
     if (options_.hang_disks) options_.hang_disks(p, 0);

@@ -28,12 +28,13 @@ enum class Fault : std::uint8_t {
   starve,       // a process is run for moments only, with 50 ms to 2 s between them, for seconds
   hung_disk,    // some or all disks of a process complete nothing for seconds
   one_link,     // a single connection breaks or hangs: one between two workers, or the one between their nodes
+  freeze,       // a client stands still, often for longer than its lease
 };
-inline constexpr std::size_t kFaults = 16;
+inline constexpr std::size_t kFaults = 17;
 
 struct NemesisOptions {
   std::vector<ProcessId> victims;     // of everything
-  std::vector<ProcessId> bystanders;  // of network faults only: clients
+  std::vector<ProcessId> bystanders;  // clients: of network faults and freezes only
   // Called before `p` is killed, loses power, is paused or cut off; null = always allowed.
   std::function<bool(Fault, ProcessId)> may;
   // The other replicas of its rows: at least one must be undisturbed when `p` dies, and stay so until its death is
@@ -73,6 +74,7 @@ class Nemesis {
   Time lasts(Time least, Time most);
   bool may(Fault f, ProcessId p) const { return !options_.may || options_.may(f, p); }
   bool find_successor(ProcessId p);
+  void strike_client();
   void strike_crowd();
   void strike_disks(ProcessId p);
   bool strike_spikes();

@@ -94,6 +94,7 @@ class Replicas {
   store::Memory& memory() { return memory_; }
   store::Slab& slab() { return slab_; }
   store::VersionPool& versions() { return versions_; }
+  const store::VersionPool& versions() const { return versions_; }
   // New rows are refused when little is left; the rest is for changes that were accepted already.
   bool room_for_writes() const { return memory_.used_bytes() + promised_ < memory_soft_; }
   // The same for rows of this size, which may also fill the slots that deleted rows have left.

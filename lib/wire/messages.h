@@ -40,6 +40,8 @@ enum class Type : std::uint16_t {
   worker_link_offer = 23,
   worker_link_hello = 24,
   worker_link_state = 25,
+  // --- client <-> whoever reads its link
+  client_heartbeat = 26,  // wire/client_lease.h
   // --- client <-> worker
   execute = 30,        // Execute, ops
   execute_reply = 31,  // ExecuteReply, results
@@ -103,6 +105,7 @@ struct ClientMessage {
 };
 inline constexpr ClientMessage kClientMessages[] = {
     {Type::get_catalog, "get_catalog", env::Right::observe, ""},
+    {Type::client_heartbeat, "client_heartbeat", env::Right::observe, ""},
     {Type::execute, "execute", env::Right::read, "on each table; write to change or lock rows"},
     {Type::scan, "scan", env::Right::read, "on the table"},
     {Type::range, "range", env::Right::read, "on the table"},

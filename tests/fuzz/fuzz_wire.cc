@@ -1,5 +1,6 @@
 // What arrives before a peer is known, and the messages of the control plane. The first byte selects the parser.
 #include "text/http.h"
+#include "wire/client_lease.h"
 #include "wire/frame.h"
 #include "wire/messages.h"
 #include "wire/pass_report.h"
@@ -33,6 +34,8 @@ void http(Bytes input) {
   }
 }
 
+void client_heartbeat(Bytes input) { (void)read_client_heartbeat(input); }
+
 constexpr void (*kParsers[])(Bytes) = {frame,
                                        http,
                                        body<Hello>,
@@ -42,7 +45,8 @@ constexpr void (*kParsers[])(Bytes) = {frame,
                                        body<EpochReport>,
                                        body<NodeOrder>,
                                        body<Statistics>,
-                                       body<PassReport>};
+                                       body<PassReport>,
+                                       client_heartbeat};
 
 }  // namespace
 

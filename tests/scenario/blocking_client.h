@@ -40,12 +40,15 @@ class SimulatedHost final : public client::Host {
 // A program with a connection of its own.
 class Application {
  public:
-  explicit Application(ClusterRun& run) {
+  explicit Application(ClusterRun& run, bool leased = true)
+      : process(static_cast<sim::ProcessId>(run.world.processes())) {
     client::ClientOptions o;
     o.session = o.seed = run.prng.next() | 1;
     o.management.push_back({"m1", 1186});
-    auto connected =
-        client::Cluster::connect(o, [&](env::Machine& m) { return std::make_unique<SimulatedHost>(run.world, m); });
+    auto connected = client::Cluster::connect(o, [&](env::Machine& m) {
+      if (leased) dynamic_cast<client::ClientMachine&>(m).heartbeats().enable();
+      return std::make_unique<SimulatedHost>(run.world, m);
+    });
     REQUIRE(connected);
     cluster = *connected;
     session = std::make_unique<sql::Session>(cluster, std::make_unique<Creator>(run));
@@ -58,6 +61,7 @@ class Application {
     return failure ? "error " + std::to_string(static_cast<int>(failure.error)) : cells.text;
   }
 
+  const sim::ProcessId process;
   std::shared_ptr<client::Cluster> cluster;
   std::unique_ptr<sql::Session> session;
   Failure failure;  // of the last statements
