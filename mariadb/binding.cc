@@ -2,9 +2,7 @@
 
 #include "errors.h"
 
-#include "client/filled_columns.h"
 #include "client/side_table.h"
-#include "connections.h"
 
 namespace ndb::mariadb {
 namespace {
@@ -185,15 +183,9 @@ Failure Binding::encode(const uchar* record, Bytes old_image, handler::Transacti
   }
   image.clear();
   x.begin();
-  const Field* numbered = form_.found_next_number_field;
-  if (!old_image.empty() || numbered == nullptr || !numbered->is_null_in_record(record))
-    return x.client().encode(table(), values_, old_image.empty(), image);
-  // An AUTO_INCREMENT column that is declared NULL keeps it. As a new row, the library would draw a second number.
-  const auto cluster = connections().get();
-  if (!cluster) return cluster.failure();
-  client::FilledColumns filled(**cluster, table());
-  const auto row = table().has_filled_columns() ? filled.complete(values_, true) : client::Values(values_);
-  return row ? x.client().encode(table(), *row, false, image) : row.failure();
+  return form_.found_next_number_field != nullptr
+             ? x.client().encode_numbered(table(), values_, old_image.empty(), image)
+             : x.client().encode(table(), values_, old_image.empty(), image);
 }
 
 bool Binding::values_of(uint key, const uchar* tuple, std::vector<store::Value>* values) {

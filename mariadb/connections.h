@@ -21,10 +21,9 @@ class Connections {
   void start();  // returns when it is connected, or after ndb_wait_connected
   void stop();
 
-  // The first connection also serves definitions and AUTO_INCREMENT numbers. unreachable says why there is none.
+  // The first connection also serves definitions and AUTO_INCREMENT blocks. unreachable says why there is none.
   Result<std::shared_ptr<client::Cluster>> get(std::uint64_t session = 0) const;
   Pool all() const;
-  bool has_one() const { return size_ == 1; }
   std::uint64_t generation() const { return generation_; }  // changes with the pool
   // False while the cluster is not connected, or does not answer. trouble() then says why.
   bool in_contact() const { return in_contact_; }

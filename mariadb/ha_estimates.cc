@@ -1,6 +1,4 @@
 // What the handler tells the optimiser and SHOW TABLE STATUS.
-#include "client/side_table.h"
-#include "connections.h"
 #include "ha_ndb.h"
 
 namespace ndb::mariadb {
@@ -56,8 +54,7 @@ int ha_ndb::info(uint flags) {
     summary_ = std::move(summary);
   }
   if ((flags & HA_STATUS_AUTO) != 0 && table->found_next_number_field != nullptr) {
-    const auto cluster = connections().get();
-    const auto next = cluster ? client::SideTable(**cluster, cluster_table()).peek_number() : cluster.failure();
+    const auto next = NumberSource(ha_thd(), nullptr, cluster_table()).peek();
     stats.auto_increment_value = next ? *next : 0;
   }
   return 0;

@@ -52,6 +52,7 @@ int ha_ndb::end_bulk_insert() {
     if (const Failure failure = error == 0 ? session_->flush() : Failure{}) error = fail(failure);
   }
   parts_.reset();
+  if (const Failure failure = session_ != nullptr ? raise_counter() : Failure{}) error = fail(failure);
   if (const std::uint64_t skipped = std::exchange(skipped_rows_, 0); skipped > 0)
     after_statement(thd, [thd, skipped] { subtract_from_answer(thd, skipped, records_in_answer(thd)); });
   return error == 0 ? 0 : my_errno = error;
@@ -64,16 +65,22 @@ bool ha_ndb::skips_rows_later() const {
          !mysql_bin_log.is_open() && !definition().has_long_values() && thd->lex->sroutines.records == 0;
 }
 
-int ha_ndb::insert_row(Bytes image) {
-  if (parts_) return parts_->add(image) ? send_part() : 0;
-  const bool sure = refills_own_gap(image),
-             collects = may_collect_insert() && allows(ha_thd(), Shortcut::batched_write);
-  const Step step{Step::Kind::insert, this, {}, std::string(image), sure, collects && handles_duplicates_};
+int ha_ndb::insert_row(Bytes image, const RowNumber& number) {
+  if (parts_) {
+    if (!number.generated) note_given(image);
+    return parts_->add(image, number.generated) ? send_part() : 0;
+  }
+  const bool sure = refills_own_gap(image);
+  const bool collects =
+      allows(ha_thd(), Shortcut::batched_write) && may_collect_insert() && may_learn_fate_later(image, number);
+  const Step step{Step::Kind::insert, this, {}, std::string(image), sure, collects && handles_duplicates_, number};
   if (const int error = write(step, sure || collects)) return error;
+  if (!number.generated) note_given(image);
   loaded_bytes_ += image.size();
   THD* thd = ha_thd();
   if ((++loaded_rows_ < kPartRows && loaded_bytes_ < kPartBytes) || !in_bulk_ || !is_load(thd)) return 0;
   loaded_rows_ = loaded_bytes_ = 0;
+  if (const Failure failure = raise_counter()) return fail(failure);
   if (const Failure failure = session_->commit_part()) return fail(failure);
   // A function could read the table, and would miss the rows that are on their way.
   if (collects && !definition().has_long_values() && thd->lex->sroutines.records == 0) {
@@ -86,12 +93,16 @@ int ha_ndb::insert_row(Bytes image) {
 
 // The session writes the rows of a part that has failed. It repeats, skips or reports as for any other rows.
 int ha_ndb::send_part() {
-  LoadParts::Images rows;
+  if (const Failure failure = raise_counter()) return fail(failure);
+  std::vector<LoadParts::Row> rows;
   Failure failure = parts_->await(&rows);
   if (failure && failure.error != Error::outcome_unknown) {
     failure = {};
-    for (auto row = rows.begin(); row != rows.end() && !failure; ++row)
-      failure = session_->write({Step::Kind::insert, this, {}, std::move(*row), false, handles_duplicates_}, true);
+    for (auto row = rows.begin(); row != rows.end() && !failure; ++row) {
+      const RowNumber number{row->generated, ha_thd()->first_successful_insert_id_in_cur_stmt};
+      failure = session_->write(
+          {Step::Kind::insert, this, {}, std::move(row->image), false, handles_duplicates_, number}, true);
+    }
     if (!failure) failure = session_->commit_part();
   }
   if (failure) return fail(failure);

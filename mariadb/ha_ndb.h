@@ -73,8 +73,12 @@ class ha_ndb : public ::handler, private Participant {
   int delete_row(const uchar* record) override;
   int direct_update_rows_init(List<Item>* fields) override;
   int direct_update_rows(ha_rows* changed, ha_rows* found) override;
+
+  // ---- ha_numbers.cc
   void get_auto_increment(ulonglong offset, ulonglong increment, ulonglong wanted, ulonglong* first,
                           ulonglong* reserved) override;
+  void restore_auto_increment(ulonglong previous) override;
+  void release_auto_increment() override { numbers_.end_inserts(); }
 
   // ---- ha_load.cc
   void start_bulk_insert(ha_rows rows, uint flags) override;
@@ -165,10 +169,20 @@ class ha_ndb : public ::handler, private Participant {
   Result<uint> key_in_the_way(const Step& step, client::Lock lock);
   bool may_collect_insert() const;
   bool refills_own_gap(Bytes image) const;
-  Failure note_number(const uchar* record);
+  int encode_new_row(const uchar* record);
+
+  NumberSource number_source() const;
+  int write_numbered_row(const uchar* record);
+  bool is_taken(const RowNumber& number, int status) const;
+  bool may_learn_fate_later(Bytes image, const RowNumber& number) const;
+  Failure take_back_numbers(const Step& step, int status);
+  std::uint64_t number_in(Bytes image) const;
+  void note_given(Bytes image);
+  int note_update();
+  Failure raise_counter();
 
   bool skips_rows_later() const;
-  int insert_row(Bytes image);
+  int insert_row(Bytes image, const RowNumber& number);
   int send_part();
 
   bool stands_in_ = false;  // for the second table of a change of partitions (partitions.h)
@@ -194,6 +208,7 @@ class ha_ndb : public ::handler, private Participant {
   std::size_t loaded_rows_ = 0, loaded_bytes_ = 0;  // of a load, since its last commit
   std::uint64_t skipped_rows_ = 0;                  // ... that MariaDB does not know of
   std::optional<LoadParts> parts_;
+  AutoIncrement numbers_;
   std::optional<DirectUpdate> direct_;
   Writer image_;
   uint duplicate_key_ = MAX_KEY;

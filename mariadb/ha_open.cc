@@ -122,6 +122,7 @@ int ha_ndb::start_stmt(THD* thd, thr_lock_type type) {
 
 void ha_ndb::leave_statement() {
   parts_.reset();
+  numbers_.set_least(0);
   direct_.reset();
   cursor_.reset();
   if (session_ != nullptr && session_ == Session::existing(current_thd)) session_->leave(*this);

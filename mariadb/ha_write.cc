@@ -1,6 +1,4 @@
 // How the handler writes rows, and what it says when they collide.
-#include "client/side_table.h"
-#include "connections.h"
 #include "errors.h"
 #include "foreign_keys.h"
 #include "ha_ndb.h"
@@ -74,6 +72,7 @@ bool ha_ndb::blame(const Step& step, const Failure& failure) {
   if (!x.open()) x.end();  // its own writes are gone
   if (step.kind != Step::Kind::remove) (void)binding_->decode(step.image, {table->record[0], true}, x);
   const int status = status_of(step, failure);
+  if (const Failure taken = take_back_numbers(step, status)) return fail(taken), false;
   const bool skips = step.may_be_skipped && x.open() && !ha_thd()->is_error();
   const myf flags = skips ? ME_WARNING : 0;
   if (status == HA_ERR_FOUND_DUPP_KEY && duplicate_key_ != MAX_KEY) {
@@ -123,31 +122,32 @@ bool ha_ndb::refills_own_gap(Bytes image) const {
   return own != nullptr && !own->has_value();
 }
 
-int ha_ndb::write_row(const uchar* record) {
-  if (table->next_number_field != nullptr && record == table->record[0]) {
-    if (const int error = update_auto_increment()) return error;
-  }
-  if (session_->transaction().has_snapshot()) return fail({Error::read_only_snapshot, {}});
+int ha_ndb::encode_new_row(const uchar* record) {
   if (const int error = check_partition(*table)) return error;
-  Failure failure = note_number(record);
-  if (!failure) failure = binding_->encode(record, {}, session_->transaction(), image_);
-  if (failure) return fail(failure);
+  if (const Failure failure = binding_->encode(record, {}, session_->transaction(), image_)) return fail(failure);
   binding_->known().statistics->count_change();
-  return insert_row(image_.view());
+  return 0;
+}
+
+int ha_ndb::write_row(const uchar* record) {
+  if (session_->transaction().has_snapshot()) return fail({Error::read_only_snapshot, {}});
+  if (table->found_next_number_field != nullptr) return write_numbered_row(record);
+  const int error = encode_new_row(record);
+  return error != 0 ? error : insert_row(image_.view(), {});
 }
 
 int ha_ndb::update_row(const uchar* before, const uchar* after) {
   const store::RowShape& shape = cluster_table().shape();
   if (const int error = check_partition(*table)) return error;
+  numbers_.settle_row();
   if (!binding_->changes(current_, before, after)) return HA_ERR_RECORD_IS_THE_SAME;
-  Failure failure = note_number(after);
-  if (!failure) failure = binding_->encode(after, current_, session_->transaction(), image_);
-  if (failure) return fail(failure);
+  if (const Failure failure = binding_->encode(after, current_, session_->transaction(), image_)) return fail(failure);
   store::KeyBuffer old_key, new_key;
   const Bytes key = shape.key_of(current_, old_key);
   const bool collects = !has_objections(definition()) && key == shape.key_of(image_.view(), new_key);
   const bool sure = collects && !definition().has_rules();
-  return write({Step::Kind::update, this, std::string(key), std::string(image_.view()), sure}, collects);
+  const int error = write({Step::Kind::update, this, std::string(key), std::string(image_.view()), sure}, collects);
+  return error != 0 ? error : note_update();
 }
 
 int ha_ndb::direct_update_rows_init(List<Item>* fields) {
@@ -183,31 +183,6 @@ int ha_ndb::delete_row(const uchar*) {
   const Bytes key = cluster_table().shape().key_of(current_, buffer);
   return write({Step::Kind::remove, this, std::string(key), {}, !definition().has_rules()},
                definition().children.empty());
-}
-
-// ---- AUTO_INCREMENT: all sessions draw from the first connection's block
-
-void ha_ndb::get_auto_increment(ulonglong offset, ulonglong increment, ulonglong, ulonglong* first,
-                                ulonglong* reserved) {
-  const auto cluster = connections().get();
-  Result<std::uint64_t> number = cluster.failure();
-  while (cluster) {
-    number = client::SideTable(**cluster, cluster_table()).next_number();
-    if (!number || offset > increment || *number % increment == offset % increment) break;
-  }
-  if (!number) fail(number.failure());
-  *first = number ? *number : ULONGLONG_MAX;
-  *reserved = 1;
-}
-
-Failure ha_ndb::note_number(const uchar* record) {
-  const Field* field = table->found_next_number_field;
-  if (field == nullptr || connections().has_one() || field->is_null_in_record(record)) return {};
-  const Binding::BoundField& bound = *binding_->bound(*field);
-  store::Value number;
-  bound.codec.read(record + bound.offset, &number, nullptr);
-  const auto cluster = connections().get();
-  return cluster ? client::SideTable(**cluster, cluster_table()).note_number(number) : cluster.failure();
 }
 
 }  // namespace ndb::mariadb

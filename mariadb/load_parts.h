@@ -11,7 +11,10 @@ namespace ndb::mariadb {
 
 class LoadParts {
  public:
-  using Images = std::vector<std::string>;
+  struct Row {
+    std::string image;
+    bool generated;  // its AUTO_INCREMENT number
+  };
   struct Options {
     bool checks_foreign_keys, durable;
   };
@@ -19,9 +22,9 @@ class LoadParts {
   LoadParts(client::Cluster& cluster, client::Table table, Options options)
       : cluster_(cluster), table_(std::move(table)), options_(options) {}
 
-  bool add(Bytes image);  // true: the part is full
+  bool add(Bytes image, bool generated);  // true: the part is full
   // Waits for the part that is being committed. If that has failed, `rows` gets its rows.
-  Failure await(Images* rows);
+  Failure await(std::vector<Row>* rows);
   void send();  // the rows that were added. REQUIRES: await() has followed the last call
 
  private:
@@ -30,7 +33,7 @@ class LoadParts {
   client::Cluster& cluster_;
   const client::Table table_;
   const Options options_;
-  Writer filling_, sent_;         // u32 bytes and an image, each
+  Writer filling_, sent_;         // u32 bytes, an image and u8 generated, each
   std::size_t rows_ = 0;          // in filling_
   std::future<Failure> outcome_;  // last, so that the destructor waits for the thread first
 };

@@ -13,6 +13,7 @@
 
 #include <functional>
 
+#include "auto_increment.h"
 #include "handler/table.h"
 #include "held_answer.h"
 
@@ -40,6 +41,7 @@ struct Step {
   std::string image;            // as it is written, or was locked
   bool sure = false;            // a write that no row can refuse, and that changes no other
   bool may_be_skipped = false;  // if a row refuses it
+  RowNumber number{};           // of an insert
   ulong row = 0;                // its number in the statement
 };
 

@@ -29,6 +29,9 @@ MYSQL_SYSVAR_UINT(definition_lease, lease_value, kAtStart,
                   nullptr, nullptr, 60, 0, 10000, 0);
 MYSQL_THDVAR_BOOL(durable, PLUGIN_VAR_OPCMDARG, "A commit returns only when it is on the disks of the data nodes",
                   nullptr, nullptr, FALSE);
+MYSQL_THDVAR_UINT(autoincrement_prefetch_sz, PLUGIN_VAR_RQCMDARG,
+                  "AUTO_INCREMENT numbers that the server takes in advance; with 1, numbers ascend across servers",
+                  nullptr, nullptr, 1, 1, 65536, 0);
 MYSQL_THDVAR_UINT(lock_wait_timeout, PLUGIN_VAR_RQCMDARG,
                   "Seconds for which the first statement of a transaction is repeated after a temporary error", nullptr,
                   nullptr, 50, 0, 86400, 0);
@@ -46,11 +49,19 @@ MYSQL_THDVAR_STR(disk_data, PLUGIN_VAR_NOCMDOPT | PLUGIN_VAR_MEMALLOC,
 
 }  // namespace
 
-st_mysql_sys_var* variables[] = {
-    MYSQL_SYSVAR(connectstring),     MYSQL_SYSVAR(tls_search_path),    MYSQL_SYSVAR(connections),
-    MYSQL_SYSVAR(wait_connected),    MYSQL_SYSVAR(definition_lease),   MYSQL_SYSVAR(durable),
-    MYSQL_SYSVAR(lock_wait_timeout), MYSQL_SYSVAR(condition_pushdown), MYSQL_SYSVAR(shortcuts),
-    MYSQL_SYSVAR(disk_data),         MYSQL_SYSVAR(aggregate_pushdown), nullptr};
+st_mysql_sys_var* variables[] = {MYSQL_SYSVAR(connectstring),
+                                 MYSQL_SYSVAR(tls_search_path),
+                                 MYSQL_SYSVAR(connections),
+                                 MYSQL_SYSVAR(wait_connected),
+                                 MYSQL_SYSVAR(definition_lease),
+                                 MYSQL_SYSVAR(durable),
+                                 MYSQL_SYSVAR(autoincrement_prefetch_sz),
+                                 MYSQL_SYSVAR(lock_wait_timeout),
+                                 MYSQL_SYSVAR(condition_pushdown),
+                                 MYSQL_SYSVAR(shortcuts),
+                                 MYSQL_SYSVAR(disk_data),
+                                 MYSQL_SYSVAR(aggregate_pushdown),
+                                 nullptr};
 
 std::string connectstring() { return connectstring_value == nullptr ? "" : connectstring_value; }
 std::string tls_search_path() { return search_path_value == nullptr ? "" : search_path_value; }
@@ -65,6 +76,7 @@ unsigned connections() {
 Time wait_connected() { return wait_connected_value * kSecond; }
 Time definition_lease() { return lease_value * kMillisecond; }
 bool durable(THD* thd) { return THDVAR(thd, durable) != 0; }
+unsigned prefetched_numbers(THD* thd) { return THDVAR(thd, autoincrement_prefetch_sz); }
 Time lock_wait_timeout(THD* thd) {
   // FOR UPDATE WAIT n sets the second for the statement.
   return static_cast<Time>(std::min<ulong>(THDVAR(thd, lock_wait_timeout), thd->variables.lock_wait_timeout)) * kSecond;

@@ -14,6 +14,7 @@ unsigned connections();
 Time wait_connected();
 Time definition_lease();
 bool durable(THD* thd);
+unsigned prefetched_numbers(THD* thd);
 Time lock_wait_timeout(THD* thd);
 bool takes_shortcuts(THD* thd);  // shortcuts.h applies these three
 bool pushes_conditions(THD* thd);

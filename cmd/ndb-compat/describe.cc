@@ -2,11 +2,11 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "client/side_table.h"
 #include "compat/layout.h"
 #include "meta/names.h"
 #include "os/waiting.h"
 #include "programs.h"
-#include "store/long_value.h"
 
 namespace ndb::cli {
 namespace {
@@ -30,15 +30,6 @@ Result<std::string> partitions_layout(Tool& tool, const meta::Table& table, bool
   return text + "\n";
 }
 
-// The first AUTO_INCREMENT number that no client has reserved.
-Result<std::uint64_t> next_number(client::Cluster& cluster, const client::Table& table) {
-  std::string row;
-  const auto found = cluster.read(table.side(), store::side_key(0, 0), &row);
-  if (!found) return found.failure();
-  const std::uint64_t counter = *found ? Reader(table.side().shape().stored(row, 2)).u64() : 1;
-  return std::max(counter, table.definition().first_number);
-}
-
 Failure describe_table(Tool& tool, client::Cluster& cluster, const client::Table& table) {
   const compat::Arguments& a = ndb_arguments();
   const meta::Table& t = table.definition();
@@ -47,7 +38,7 @@ Failure describe_table(Tool& tool, client::Cluster& cluster, const client::Table
     print(fmt::format("Database: {}\nSchema: def\nName: {}\nTable id: {}\n", database_of(t), meta::own_name(t), t.id));
   print(compat::properties_layout(t) + compat::attributes_layout(t) + compat::indexes_layout(t));
   if (a.flag("autoinc") && std::ranges::any_of(t.columns, &meta::Column::auto_increment)) {
-    const auto next = next_number(cluster, table);
+    const auto next = client::SideTable(cluster, table).peek_number();
     if (!next) return next.failure();
     print(fmt::format("-- AutoIncrement info --\nAutoIncrement: {}\n", *next));
   }

@@ -206,7 +206,10 @@ void Cluster::sleep(Time d) {
 
 ClientCounts Cluster::counts() const {
   ClientCounts c;
-  core_->with([&](ClientMachine& m) { c = m.counts(); });
+  core_->with([&](ClientMachine& m) {
+    c = m.counts();
+    c.sent += core_->counter_calls;
+  });
   return c;
 }
 

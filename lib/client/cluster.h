@@ -39,6 +39,7 @@ struct Batch;
 namespace ndb::client {
 
 class FeedReader;
+class SideTable;
 class Snapshot;
 struct FeedOptions;
 
@@ -138,6 +139,8 @@ class Transaction {
   Failure move(const Table& t, Bytes old_key, Bytes image);
   // An image for this transaction, with long values and, for a new row, its number (side_table.h).
   Failure encode(const Table& t, Values row, bool is_new, Writer& image);
+  // The same for a front end that draws and notes AUTO_INCREMENT numbers itself (numbers.h).
+  Failure encode_numbered(const Table& t, Values row, bool is_new, Writer& image);
   Bytes last_row() const { return payload_.view(); }  // of insert() or write(): it has the AUTO_INCREMENT number
   std::vector<DerivedRow> take_cascaded();            // rows that foreign keys have changed
 
@@ -187,6 +190,7 @@ class Transaction {
   friend class Cluster;
   explicit Transaction(std::shared_ptr<detail::Core> core);
   Failure change(wire::Op op, const Table& t, Values row);
+  Failure encode_with(SideTable side, const Table& t, Values row, bool is_new, Writer& image);
   Failure refuse(Failure f);  // a failure that no node knows of; ends it unless it has a mark
   Failure end_with(Failure f);
   struct Position {  // of a mark
@@ -197,6 +201,7 @@ class Transaction {
   std::vector<Position>::iterator find(Mark mark);
   Failure send_marked(const std::function<void(Error, Bytes)>& each);
   void note_written(TableId table, Bytes key);
+  Result<bool> renumber(const Table& t, Values row, Bytes rival);
   Result<bool> try_insert(const Table& t, Bytes image);
   Result<bool> read_index_row(const Table& t, std::size_t index, Bytes key, wire::Op op, Writer* row_key);
   void start(ClientMachine& m, std::uint8_t flags, detail::Sent* sent);
@@ -356,8 +361,10 @@ class Cluster : public std::enable_shared_from_this<Cluster> {
 
  private:
   friend class Batch;
+  friend class Counter;
   friend class FilledColumns;
   friend class Lookups;
+  friend class Numbers;
   friend class SideTable;
   friend class Snapshot;
   friend class Transaction;

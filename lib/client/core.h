@@ -44,9 +44,10 @@ struct RequestAhead {
   std::size_t operations = 0;
 };
 
-struct Numbers {  // of AUTO_INCREMENT: [next, end) belong to this client
+struct NumberBlock {  // of AUTO_INCREMENT: [next, end) belong to this client
   std::uint64_t next = 0, end = 0, used = 0;
   std::uint64_t skipped = 0;  // between given numbers, since another client last moved the counter
+  std::uint64_t passed = 0;   // the counter will never be lower, even after a restart
 };
 
 // For what a destructor does with a connection, which may be broken.
@@ -99,11 +100,11 @@ class Core {
   std::size_t batched = 0;          // slots that batches hold; as machine()
   bool (*interrupted)() = nullptr;  // the same; Cluster::interrupt_when()
 
-  // For side tables, by their ids. The first three: as machine().
-  std::uint64_t long_values = 0, last_hidden_key = 0;
+  // For side tables, by their ids. The first four: as machine().
+  std::uint64_t long_values = 0, last_hidden_key = 0, counter_calls = 0;
   std::map<TableId, std::uint64_t> next_sweep_ms;
   std::mutex numbers_mutex;
-  std::map<TableId, Numbers> numbers;
+  std::map<TableId, NumberBlock> numbers;
 
  private:
   using Lock = std::unique_lock<std::mutex>;

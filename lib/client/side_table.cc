@@ -2,12 +2,13 @@
 
 #include <forward_list>
 
+#include "base/check.h"
 #include "base/text.h"
 #include "client/core.h"
 #include "client/filled_columns.h"
+#include "client/numbers.h"
 #include "meta/keys.h"
 #include "client/snapshot.h"
-#include "meta/numbering.h"
 #include "store/charset.h"
 #include "store/domain.h"
 #include "store/filter.h"
@@ -24,7 +25,6 @@ namespace {
 constexpr std::uint64_t kPartsTogether = 32;
 static_assert(kPartsTogether * limits::kRowBytesMax <= limits::kReadBytesMax);
 constexpr std::uint64_t kClaimLasts_ms = 3'600'000;
-constexpr std::uint64_t kNumbersTogetherMax = 65536;
 constexpr std::size_t kPatchValueBytes = 4096;  // the rest of the row is not known
 constexpr std::uint16_t kPartColumn = 1, kDataColumn = 2;
 
@@ -33,11 +33,6 @@ bool refers_to(const Value& v, Bytes bytes) {
   LongValue value{LongValue::of(v.bytes)->id};
   value.count(bytes);
   return value.reference() == store::without_head(v.bytes);
-}
-
-std::uint64_t first_number(const meta::Catalog& c, const Table& table) {
-  const meta::Table* now = c.table(table.id());
-  return (now != nullptr ? *now : table.definition()).first_number;
 }
 
 }  // namespace
@@ -252,8 +247,8 @@ Failure SideTable::encode_complete(Values row, bool numbers, Writer& image, std:
   };
   std::multimap<std::size_t, std::uint16_t, std::greater<>> movable;
   for (std::uint16_t c = 0; c < columns.size(); c++) {
-    if (Failure f = columns[c].auto_increment && (numbers || !values[c].is_null()) ? number(c, &values[c]) : Failure{})
-      return f;
+    const bool counts = columns[c].auto_increment && fills_numbers_ && (numbers || !values[c].is_null());
+    if (Failure f = counts ? Numbers(cluster_, table_, c).fill(&values[c]) : Failure{}) return f;
     if (Failure f = values[c].reference ? check_text(columns[c], values[c]) : Failure{}) return f;
     if (!is_long(columns[c].type) || values[c].kind != Value::Kind::bytes || values[c].reference) continue;
     if (Failure f = store::fits_variable(columns[c], values[c]) ? Failure{} : move_out(c)) return f;
@@ -280,6 +275,9 @@ Failure SideTable::encode_complete(Changes changes, Writer& patch, std::vector<s
     if (column >= table_.shape().columns()) return {Error::no_such_column, {}};
     const meta::Column& definition = table_.definition().columns[column];
     if (store::too_precise(definition, value)) return store::out_of_range(definition);
+    if (definition.auto_increment && table_.definition().side != 0 && !value.is_null()) {
+      if (Failure f = note_number(value)) return f;
+    }
     const bool moves = table_.definition().side != 0 && is_long(definition.type) && !value.reference &&
                        (value.bytes.size() > kPatchValueBytes || LongValue::of(value.bytes));
     if (Failure f = moves || value.reference ? check_text(definition, value) : Failure{}) return f;
@@ -304,138 +302,40 @@ bool SideTable::numbers_key(Values row) const {
          });
 }
 
-std::uint16_t SideTable::numbered_column() const {
-  const std::vector<meta::Column>& columns = table_.definition().columns;
-  return static_cast<std::uint16_t>(std::ranges::find_if(columns, &meta::Column::auto_increment) - columns.begin());
+SideTable SideTable::without_numbers() const {
+  SideTable side = *this;
+  side.fills_numbers_ = false;
+  return side;
+}
+
+Numbers SideTable::own_numbers() const {
+  const auto column = Numbers::column_of(table_.definition());
+  NDB_CHECK(column.has_value());
+  return {cluster_, table_, *column};
 }
 
 Result<std::uint64_t> SideTable::next_number() {
   Value value;
-  if (Failure f = number(numbered_column(), &value)) return f;
+  if (Failure f = own_numbers().fill(&value)) return f;
   return value.u;
 }
 
 Failure SideTable::note_number(const Value& given) {
   Value value = given;
-  return number(numbered_column(), &value);
+  return own_numbers().fill(&value);
 }
 
-Result<std::uint64_t> SideTable::peek_number() {
-  {
-    const std::lock_guard lock(cluster_.core_->numbers_mutex);
-    if (const detail::Numbers& n = cluster_.core_->numbers[table_.side().id()]; n.next < n.end) return n.next;
-  }
-  std::string counter;
-  const Result<bool> found = cluster_.read(table_.side(), side_key(0, 0), &counter);
-  const Result<std::uint64_t> next = !found    ? found.failure()
-                                     : !*found ? after_rows(numbered_column())
-                                               : Reader(table_.side().shape().stored(counter, kDataColumn)).u64();
-  return next ? std::max(*next, table_.definition().first_number) : next;
-}
+Result<std::uint64_t> SideTable::peek_number() { return own_numbers().peek(true); }
 
 void SideTable::give_up_numbers() {
-  const std::lock_guard lock(cluster_.core_->numbers_mutex);
-  detail::Numbers& n = cluster_.core_->numbers[table_.side().id()];
-  n.next = n.end;
+  if (Numbers::column_of(table_.definition())) own_numbers().give_up_block();
 }
 
 Failure SideTable::raise_counter(std::uint64_t next) {
-  for (std::uint16_t c = 0; c < table_.shape().columns(); c++) {
-    if (table_.definition().columns[c].auto_increment) return reserve(c, next, 0).failure();
-  }
-  return {};
+  const auto column = Numbers::column_of(table_.definition());
+  return column ? Counter(cluster_, table_, *column).change({.least = next}).failure() : Failure{};
 }
 
-Failure SideTable::recount(std::uint16_t column) {
-  const auto next = after_rows(column);
-  return next ? reserve(column, *next, 0).failure() : next.failure();
-}
-
-// One more than the highest number in this column.
-Result<std::uint64_t> SideTable::after_rows(std::uint16_t column) {
-  std::uint64_t next = 1;
-  auto scan = cluster_.scan(table_);
-  for (Bytes image;;) {
-    const auto more = scan ? scan->next(&image) : scan.failure();
-    if (!more) return more.failure();
-    if (!*more) return next;
-    if (const Value v = table_.shape().get(image, column); v.i > 0) next = std::max(next, v.u + 1);
-  }
-}
-
-// A client's blocks grow with the numbers that it has used or skipped, so it wastes at most an eighth. A block is
-// a range of the counter, of which the client uses what the cluster's numbering allows.
-Failure SideTable::number(std::uint16_t column, Value* value) {
-  const auto fits = [&](const Value& v) {
-    Writer unused;
-    return v.i > 0 && table_.shape().encode_patch(column, v, unused) == Error::ok;
-  };
-  const bool given = !value->is_null();
-  if (given && !fits(*value)) return {};
-  const std::lock_guard lock(cluster_.core_->numbers_mutex);
-  detail::Numbers& n = cluster_.core_->numbers[table_.side().id()];
-  if (given && value->u < n.next) return {};
-  const auto catalog = given ? nullptr : cluster_.catalog();
-  meta::Numbering numbering = given ? meta::Numbering{} : meta::numbering_of(*catalog);
-  if (!given && n.next < first_number(*catalog, table_)) n.next = n.end;  // ALTER TABLE has raised it
-  const std::uint64_t wanted = given ? value->u : numbering.first_from(n.next);
-  std::uint64_t skips = n.used == 0 || !given ? 0 : wanted - n.next;
-  if (wanted >= n.end) {
-    if (!given) {  // a client that has been idle knows an old catalog
-      cluster_.refresh();
-      numbering = meta::numbering_of(*cluster_.catalog());
-    }
-    std::uint64_t count = std::clamp<std::uint64_t>(n.used / 8, 1, kNumbersTogetherMax);
-    // Without these, each row of a sparse import would wait for the disk.
-    std::uint64_t gaps = given && count > 1 ? n.skipped / 8 : 0;
-    while (gaps > 0 && !fits(Value::of_uint(wanted + 2 * gaps))) gaps /= 2;
-    count += gaps;
-    std::uint64_t counter = 0;
-    const std::uint64_t span = count * numbering.increment;
-    const auto first = reserve(column, given ? wanted : 0, span, count == 1, &counter);
-    if (!first) return first.failure();
-    if (counter != n.end)
-      skips = n.skipped = 0;  // the gap may be what this client has wasted, and would feed on itself
-    n.next = n.end = *first;
-    if (given && wanted < *first) return {};
-    n.end += span;
-  }
-  if (!given) *value = Value::of_uint(numbering.first_from(n.next));
-  n.next = value->u + 1;
-  n.used++;
-  n.skipped += skips;
-  return {};
-}
-
-// Takes `span` numbers from the counter, from `least` on, and returns the first. If the counter is beyond a `least`
-// other than 0, it is only returned. A new counter begins behind the rows that are there. `single`: only one of the
-// numbers will be used. *before: where the counter stood.
-Result<std::uint64_t> SideTable::reserve(std::uint16_t column, std::uint64_t least, std::uint64_t span, bool single,
-                                         std::uint64_t* before) {
-  std::uint64_t first = 0;
-  const Failure failure = run([&](Transaction& x) -> Failure {
-    std::string counter;
-    const auto found = x.read_key(table_.side(), side_key(0, 0), &counter, Lock::exclusive);
-    const Result<std::uint64_t> stored = !found    ? found.failure()
-                                         : !*found ? after_rows(column)
-                                                   : Reader(table_.side().shape().stored(counter, kDataColumn)).u64();
-    if (!stored) return stored.failure();
-    first = std::max(*stored, first_number(*cluster_.catalog(), table_));
-    if (before != nullptr) *before = first;
-    const bool passed = least != 0 && least < first;
-    if (*found && span != 0 && passed) return {};
-    first = std::max(first, least);
-    Writer next;
-    next.u64(passed ? first : first + span);
-    Failure f = x.add(*found ? wire::Op::replace : wire::Op::insert, table_.side(), side_key(0, 0),
-                      side_row(0, 0, next.view()));
-    // Numbers outlive a loss of power in this client, so they must in the cluster. A single primary key cannot be
-    // used twice anyway: the insert draws another.
-    if (!f) f = x.commit(!single || table_.definition().primary_key != std::vector{column});
-    // Another client has created the counter. Data nodes take every hidden table for a unique index.
-    return f.error == Error::unique_violation ? Failure{Error::row_changed, {}} : f;
-  });
-  return failure ? Result<std::uint64_t>(failure) : first;
-}
+Failure SideTable::recount(std::uint16_t column) { return Numbers(cluster_, table_, column).recount(); }
 
 }  // namespace ndb::client

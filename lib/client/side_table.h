@@ -15,6 +15,8 @@
 
 namespace ndb::client {
 
+class Numbers;
+
 class SideTable {
  public:
   SideTable(Cluster& cluster, const Table& table) : cluster_(cluster), table_(table) {}  // both must outlive this
@@ -36,6 +38,7 @@ class SideTable {
   // Whether encode() will give this row a new key. Another client may have chosen the same one itself, so such a row
   // must be inserted, and never written over another.
   bool numbers_key(Values row) const;
+  SideTable without_numbers() const;  // its encode() leaves the AUTO_INCREMENT column and its counter alone
   // For a front end that numbers rows itself. All three REQUIRE an AUTO_INCREMENT column.
   Result<std::uint64_t> next_number();
   Result<std::uint64_t> peek_number();        // the one that next_number() would return, unless another client is first
@@ -50,20 +53,17 @@ class SideTable {
   Failure read_parts(const Value& v, const std::function<void(Bytes)>& take, const FetchParts& fetch);
   Failure encode_complete(Values row, bool numbers, Writer& image, std::vector<std::uint64_t>* written, Bytes same);
   Failure encode_complete(Changes changes, Writer& patch, std::vector<std::uint64_t>* written);
-  Result<std::uint64_t> after_rows(std::uint16_t column);
   std::string side_row(std::uint64_t value, std::uint64_t part, Bytes data) const;
   Failure run(const std::function<Failure(Transaction&)>& work);
   std::uint64_t new_id(std::uint64_t* now_ms);
   Failure append(store::LongValue* value, Bytes claim, Bytes parts, bool last);
   void sweep(std::uint64_t now_ms);
   Failure check_text(const meta::Column& column, const Value& value);
-  std::uint16_t numbered_column() const;
-  Failure number(std::uint16_t column, Value* value);
-  Result<std::uint64_t> reserve(std::uint16_t column, std::uint64_t least, std::uint64_t span, bool single = false,
-                                std::uint64_t* before = nullptr);
+  Numbers own_numbers() const;
 
   Cluster& cluster_;
   const Table& table_;
+  bool fills_numbers_ = true;
 };
 
 }  // namespace ndb::client

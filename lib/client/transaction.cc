@@ -76,8 +76,17 @@ Failure Transaction::end_with(Failure f) {
 
 Failure Transaction::encode(const Table& t, Values row, bool is_new, Writer& image) {
   Cluster cluster(core_);
+  return encode_with(SideTable(cluster, t), t, row, is_new, image);
+}
+
+Failure Transaction::encode_numbered(const Table& t, Values row, bool is_new, Writer& image) {
+  Cluster cluster(core_);
+  return encode_with(SideTable(cluster, t).without_numbers(), t, row, is_new, image);
+}
+
+Failure Transaction::encode_with(SideTable side, const Table& t, Values row, bool is_new, Writer& image) {
   std::vector<std::uint64_t> written;
-  Failure f = SideTable(cluster, t).encode(row, is_new, image, &written);
+  Failure f = side.encode(row, is_new, image, &written);
   if (!written.empty()) long_values_.emplace_back(t, std::move(written));
   return f;
 }

@@ -1,5 +1,6 @@
 // Inserts that give way to a row with the same primary key, or with the same value in a unique index.
 #include "client/cluster.h"
+#include "client/numbers.h"
 #include "client/unique_key.h"
 #include "meta/features.h"
 
@@ -13,6 +14,15 @@ bool undoes_inserts(const Cluster& cluster) { return cluster.catalog()->feature_
 
 bool meets_a_row(Error e) { return e == Error::row_exists || e == Error::unique_violation; }
 
+// The column in which a new row gets a number. It may be a hidden key, which the row leaves out.
+std::optional<std::uint16_t> generated_column(const Table& t, Values row) {
+  const auto column = Numbers::column_of(t.definition());
+  if (!column || t.definition().side == 0) return {};
+  const int hidden = row.size() < t.definition().columns.size() ? t.definition().hidden_key() : -1;
+  return *column == hidden || row[*column - (hidden >= 0 && hidden < *column ? 1u : 0u)].is_null() ? column
+                                                                                                   : std::nullopt;
+}
+
 // Locks the row that keeps `image` from being inserted: by its key, else by the first unique index that has one.
 Result<bool> lock_rival(Transaction& x, const Table& t, Bytes image, Lock lock, std::string* rival) {
   store::KeyBuffer buffer;
@@ -24,6 +34,17 @@ Result<bool> lock_rival(Transaction& x, const Table& t, Bytes image, Lock lock, 
 }
 
 }  // namespace
+
+// True: the rival has the number that was generated for the row, and payload_ has another one now.
+Result<bool> Transaction::renumber(const Table& t, Values row, Bytes rival) {
+  const auto column = generated_column(t, row);
+  if (!column || t.shape().get(rival, *column).u != t.shape().get(payload_.view(), *column).u) return false;
+  Cluster cluster(core_);
+  payload_.clear();
+  Failure f = Numbers(cluster, t, *column).recover();
+  if (!f) f = encode(t, row, true, payload_);
+  return f ? Result<bool>(refuse(std::move(f))) : true;
+}
 
 // False: it has met another row, and changed nothing.
 Result<bool> Transaction::try_insert(const Table& t, Bytes image) {
@@ -42,12 +63,19 @@ Result<bool> Transaction::insert_or_ignore(const Table& t, Values row) {
   if (Failure f = execute()) return f;
   payload_.clear();
   if (Failure f = encode(t, row, true, payload_)) return refuse(std::move(f));
-  if (!undoes_inserts(Cluster(core_))) {
+  const bool tries_first = undoes_inserts(Cluster(core_));
+  for (int races = 0; races < kUpsertRacesMax; races++) {
+    if (tries_first) {
+      Result<bool> inserted = try_insert(t, payload_.view());
+      if (!inserted || *inserted || !generated_column(t, row)) return inserted;
+    }
     std::string rival;
-    const Result<bool> found = lock_rival(*this, t, payload_.view(), Lock::shared, &rival);
-    if (!found || *found) return found ? Result<bool>(false) : found;
+    Result<bool> found = lock_rival(*this, t, payload_.view(), Lock::shared, &rival);
+    if (!found) return found;
+    if (!*found && !tries_first) return try_insert(t, payload_.view());
+    if (Result<bool> again = *found ? renumber(t, row, rival) : true; !again || !*again) return again;
   }
-  return try_insert(t, payload_.view());
+  return refuse({Error::row_changed, {}});
 }
 
 Result<bool> Transaction::insert_or_update(const Table& t, Values row, Changes changes) {
@@ -67,6 +95,9 @@ Result<bool> Transaction::insert_or_update(const Table& t, Values row, const Cha
       if (Result<bool> inserted = try_insert(t, payload_.view()); !inserted || *inserted) return inserted;
       continue;
     }
+    Result<bool> renumbered = renumber(t, row, rival);
+    if (!renumbered) return renumbered;
+    if (*renumbered) continue;
     std::vector<Value> key;
     for (const std::uint16_t c : t.definition().primary_key) key.push_back(t.shape().get(rival, c));
     const auto changes = changes_of(rival);

@@ -3,7 +3,7 @@
 //   value  part   data
 //   id     1..n   limits::kValuePartBytes of the value each, the last one what is left. They never change
 //   id     0      a claim {u64 parts at most, u64 time}: no row refers to the value yet
-//   0      0      u64: the next number of AUTO_INCREMENT
+//   0      0      the ceiling of AUTO_INCREMENT (counter_row.h)
 //
 // A reference is a mark of 16 bytes and three u64. A short value that looks like one is stored in parts, too.
 //

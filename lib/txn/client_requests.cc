@@ -65,7 +65,10 @@ void ClientRequests::on_execute(const wire::Message& m, env::LinkId link) {
     if (!client->restricted || client->restricted->has(env::Right::write)) context_.writer_is_ahead(view);
   }
   const bool whole = (head.flags & (wire::kBegin | wire::kCommit)) == (wire::kBegin | wire::kCommit);
-  if (!whole) return coordinator_.on_request(head, operations, link, client->session);
+  if (!whole) {
+    if ((head.flags & wire::kBegin) != 0) counters_.watch(operations);
+    return coordinator_.on_request(head, operations, link, client->session);
+  }
   if (head.operations == 0) {
     clients_.refuse(link, m.from, head.request, Error::ok, TxnState::committed);
     return;

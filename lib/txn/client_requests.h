@@ -5,6 +5,7 @@
 #include "txn/clients.h"
 #include "txn/context.h"
 #include "txn/coordinator.h"
+#include "txn/counters.h"
 #include "txn/participant.h"
 #include "txn/replicas.h"
 
@@ -13,12 +14,13 @@ namespace ndb::txn {
 class ClientRequests {
  public:
   ClientRequests(Context& context, const Replicas& replicas, Clients& clients, Participant& participant,
-                 Coordinator& coordinator)
+                 Coordinator& coordinator, Counters& counters)
       : context_(context),
         replicas_(replicas),
         clients_(clients),
         participant_(participant),
-        coordinator_(coordinator) {}
+        coordinator_(coordinator),
+        counters_(counters) {}
 
   void on_execute(const wire::Message& m, env::LinkId link);
   void on_outcome(const wire::Message& m, env::LinkId link);
@@ -42,6 +44,7 @@ class ClientRequests {
   Clients& clients_;
   Participant& participant_;
   Coordinator& coordinator_;
+  Counters& counters_;
 };
 
 }  // namespace ndb::txn

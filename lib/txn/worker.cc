@@ -31,7 +31,8 @@ Worker::Worker(const WorkerOptions& options)
                 fill_sender_, fill_receiver_),
       effects_(context_, replicas_, participant_, coordinator_, moves_, fill_receiver_, takeover_),
       restorer_(context_, replicas_, effects_),
-      requests_(context_, replicas_, clients_, participant_, coordinator_),
+      numbers_(context_, replicas_, clients_),
+      requests_(context_, replicas_, clients_, participant_, coordinator_, numbers_),
       snapshots_(context_, replicas_, clients_, coordinator_),
       scans_(context_, replicas_, clients_, index_builder_, participant_, snapshots_),
       backup_(context_, replicas_, recorder_),
@@ -122,6 +123,7 @@ void Worker::on_message(const wire::Message& m, env::LinkId link, NodeId from) {
   if (type >= Type::feed_state && type <= Type::backup_read) return files_.on_call(m, link);
   if (type == Type::journal_read) return files_.on_call(m, link);
   if (type == Type::lookup) return scans_.on_lookup(m, link);
+  if (type == Type::counter) return numbers_.on_call(m, link);
   if (type == Type::snapshot) return snapshots_.on_call(m, link);
   if (type == wire::kInspect.type) return inspector_.on_call(m, link);
   if (from == 0) return;  // the rest is sent by data nodes only
@@ -216,6 +218,7 @@ void Worker::set_catalog(std::shared_ptr<const meta::Catalog> catalog) {
   if (context_.catalog->view == before->view) return;
   disk_data_.catalog_changed();
   snapshots_.view_changed();
+  numbers_.view_changed();
   fill_sender_.view_changed();
   takeover_.view_changed(*before);
   follow_view();

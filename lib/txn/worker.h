@@ -13,6 +13,7 @@
 //
 //                                       └──▶ ChangeRecorder ──▶ BackupWriter    what is committed, for backups
 //   Snapshots                                                           one moment of the cluster, for clients
+//   Counters                                                            AUTO_INCREMENT numbers, for clients
 //   FileServer                                                          redo and backups, for clients
 //   DiskData                                                            data files: reads, cleaning, repairs
 //   Inspector                                                           figures and locks, for ndbinfo
@@ -35,6 +36,7 @@
 #include "txn/compactor.h"
 #include "txn/context.h"
 #include "txn/coordinator.h"
+#include "txn/counters.h"
 #include "txn/disk_data.h"
 #include "txn/file_server.h"
 #include "txn/fill_receiver.h"
@@ -148,6 +150,7 @@ class Worker {
   Takeover takeover_;
   RecordEffects effects_;
   RowRestorer restorer_;
+  Counters numbers_;
   ClientRequests requests_;
   Snapshots snapshots_;
   Scans scans_;

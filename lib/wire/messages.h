@@ -62,6 +62,7 @@ enum class Type : std::uint16_t {
   snapshot = 42,      // wire/snapshot.h
   journal_read = 44,  // u64 event, u32 table: meta::JournalPage, then events or identities (meta/journal.h)
   lookup = 45,        // wire/lookup.h
+  counter = 48,       // wire/counter.h
   // --- coordinator <-> participant
   branch_execute = 50,
   branch_reply,
@@ -110,6 +111,7 @@ inline constexpr ClientMessage kClientMessages[] = {
     {Type::scan, "scan", env::Right::read, "on the table"},
     {Type::range, "range", env::Right::read, "on the table"},
     {Type::lookup, "lookup", env::Right::read, "on the table"},
+    {Type::counter, "counter", env::Right::read, "on the table; write to take numbers"},
     {Type::outcome, "outcome", env::Right::read, "on the table"},
     {Type::feed_state, "feed_state", env::Right::read, "on all tables"},
     {Type::redo_read, "redo_read", env::Right::read, "on all tables"},

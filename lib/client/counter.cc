@@ -1,0 +1,158 @@
+#include "client/counter.h"
+
+#include "base/check.h"
+#include "client/core.h"
+#include "meta/features.h"
+#include "store/counter_row.h"
+
+namespace ndb::client {
+
+using store::CounterRow;
+using wire::CounterChange;
+using wire::CounterReply;
+
+namespace {
+Time counter_pause(int attempt) {
+  constexpr int kDoublings = 6;
+  return std::min(limits::kClientBackOffMin << std::min(attempt, kDoublings), limits::kClientBackOffMax);
+}
+}  // namespace
+
+Counter::Counter(Cluster& cluster, const Table& table, std::uint16_t column)
+    : cluster_(cluster), table_(table), column_(column) {
+  NDB_CHECK(table.definition().side != 0);
+  NDB_CHECK(column < table.definition().columns.size());
+}
+
+Result<std::uint64_t> Counter::change(CounterChange change) {
+  NDB_CHECK(change.step != 0);
+  if (cluster_.catalog()->feature_level < meta::kLevelWithCounters) return change_row(change);
+  const Time deadline = cluster_.now() + limits::kClientDeadline;
+  for (int attempt = 0;; attempt++) {
+    if (attempt == 3) change.flags |= CounterChange::kAhead;  // others keep taking what this client has granted
+    const Result<CounterReply> reply = call(change, deadline);
+    if (!reply) return reply.failure();
+    const Failure failure = reply->wanted != 0 ? grant(*reply) : Failure{};
+    if (reply->before != 0) return +reply->before;
+    if (failure && (!is_temporary(failure.error) || failure.error == Error::unreachable)) return failure;
+    if (cluster_.now() >= deadline) return failure ? failure : Failure{Error::row_changed, {}};
+    if (failure) cluster_.sleep(counter_pause(attempt));
+  }
+}
+
+Result<std::uint64_t> Counter::peek() {
+  if (cluster_.catalog()->feature_level >= meta::kLevelWithCounters) {
+    const auto reply = call({.flags = CounterChange::kPeek}, cluster_.now() + limits::kClientDeadline);
+    if (!reply) return reply.failure();
+    return reply->ceiling != 0 ? +reply->before : after_rows();
+  }
+  std::string image;
+  const Result<bool> found = cluster_.read(table_.side(), CounterRow::key(), &image);
+  if (!found) return found.failure();
+  return *found ? CounterRow::of(table_.side().shape(), image).ceiling : after_rows();
+}
+
+Result<std::uint64_t> Counter::after_rows() {
+  ScanOptions options;
+  const auto catalog = cluster_.catalog();
+  const meta::Table* now = catalog->table(table_.id());
+  for (const meta::OrderedIndex& index : (now != nullptr ? *now : table_.definition()).ordered) {
+    if (!index.ready || index.parts.front().column != column_) continue;
+    options.range = {.index = index.id, .first = {}, .last = {}, .descending = !index.parts.front().descending};
+    options.range->wanted = 1;
+  }
+  std::uint64_t next = 1;
+  auto scan = cluster_.scan(table_, options);
+  for (Bytes image; next == 1 || !options.range;) {
+    const auto more = scan ? scan->next(&image) : scan.failure();
+    if (!more) return more.failure();
+    if (!*more) break;
+    if (const Value v = table_.shape().get(image, column_); v.i > 0) next = std::max(next, v.u + 1);
+  }
+  return next;
+}
+
+// ---- the holder
+
+Result<CounterReply> Counter::call(const CounterChange& change, Time deadline) {
+  Writer body;
+  body.u32(table_.side().id());
+  body.put(change);
+  for (int attempt = 0;; attempt++) {
+    const Result<std::string> answer = call_once(body.view());
+    if (answer && answer->size() < sizeof(CounterReply)) return Error::bad_message;
+    if (answer) return load<CounterReply>(answer->data());
+    if (!is_temporary(answer.error()) || cluster_.now() >= deadline) return answer.failure();
+    // A read finds the row's new primary, with the patience and the errors of any other operation.
+    cluster_.sleep(counter_pause(attempt));
+    std::string image;
+    if (Failure f = cluster_.read(table_.side(), CounterRow::key(), &image).failure()) return f;
+  }
+}
+
+Result<std::string> Counter::call_once(Bytes body) {
+  const TableId side = table_.side().id();
+  const std::uint64_t hash = table_.side().shape().hash(CounterRow::key());
+  detail::Core& core = *cluster_.core_;
+  Result<std::string> answer(Error::stale_view);
+  CallId id = 0;
+  const auto ask = [&](ClientMachine& m) {
+    if (!m.routing().knows(side)) return;
+    const Route route = m.routing().row(side, hash);
+    id = m.calls().start({route.node, route.worker, wire::Type::counter, std::string(body)});
+    core.counter_calls++;
+  };
+  const auto answered = [&] {
+    if (id != 0 && core.machine().calls().answered(id)) answer = core.machine().calls().take(std::exchange(id, 0));
+    return id == 0;
+  };
+  if (core.exchange(ask, true, answered)) return answer;
+  core.with([&](ClientMachine& m) { m.calls().cancel(id); });
+  return Failure{Error::cancelled, "interrupted"};
+}
+
+// ---- the row
+
+// It must not wait for the lock (txn::Counters::watch). The holder sees to it that the grant becomes durable.
+Failure Counter::grant(const CounterReply& request) {
+  Transaction x = cluster_.begin();
+  CounterRow row;
+  const Result<bool> exists = lock_row(x, Wait::refuse, &row);
+  if (!exists) return exists.error() == Error::row_locked ? Failure{Error::lock_timeout, {}} : exists.failure();
+  if (*exists && row.ceiling != request.ceiling) return x.commit(), Failure{};  // another client has been quicker
+  const std::uint64_t from = row.holder == request.holder ? row.from : row.ceiling;
+  return write_row(x, *exists, {std::max(row.ceiling, +request.wanted), request.holder, from}, false);
+}
+
+Result<std::uint64_t> Counter::change_row(const CounterChange& change) {
+  CounterRow row;
+  const Failure failure = cluster_.run([&](Transaction& x) -> Failure {
+    const Result<bool> exists = lock_row(x, Wait::wait, &row);
+    if (!exists || (*exists && change.after(row.ceiling) == row.ceiling)) return exists.failure();
+    return write_row(x, *exists, {change.after(row.ceiling)}, !change.has(CounterChange::kVolatile));
+  });
+  if (failure) return failure.error == Error::outcome_unknown ? Failure{Error::node_failure, {}} : failure;
+  return row.ceiling;
+}
+
+// False: there is none yet. A new counter begins behind the rows that are there.
+Result<bool> Counter::lock_row(Transaction& x, Wait wait, CounterRow* row) {
+  std::string image;
+  Result<bool> exists = x.read_key(table_.side(), CounterRow::key(), &image, Lock::exclusive, wait);
+  if (!exists) return exists;
+  const Result<std::uint64_t> first = *exists ? std::uint64_t{0} : after_rows();
+  if (!first) return first.failure();
+  *row = *exists ? CounterRow::of(table_.side().shape(), image) : CounterRow{*first};
+  return exists;
+}
+
+Failure Counter::write_row(Transaction& x, bool exists, const CounterRow& row, bool durable) {
+  const Table& side = table_.side();
+  Failure f = x.add(exists ? wire::Op::replace : wire::Op::insert, side, CounterRow::key(), row.image(side.shape()));
+  if (!f) f = x.commit(durable);
+  // Another client has created the row. Data nodes take every hidden table for a unique index.
+  if (f.error == Error::unique_violation) return {Error::row_changed, {}};
+  return f.error == Error::outcome_unknown ? Failure{Error::node_failure, {}} : f;
+}
+
+}  // namespace ndb::client

@@ -1,0 +1,38 @@
+// A table's AUTO_INCREMENT counter, which all clients share (docs/decisions/0050-one-counter.md).
+//
+// A change takes one round trip to the worker that holds the counter (txn/counters.h), and the changes of concurrent
+// threads leave in one frame. Below meta::kLevelWithCounters, it takes a durable transaction instead.
+#pragma once
+#include "client/cluster.h"
+#include "wire/counter.h"
+
+namespace ndb::store {
+struct CounterRow;
+}
+
+namespace ndb::client {
+
+class Counter {
+ public:
+  // The cluster and the table must outlive this. REQUIRES: the table has a side table, and this column.
+  Counter(Cluster& cluster, const Table& table, std::uint16_t column);
+
+  // Returns where the counter stood before. A change that fails may still have used up its numbers.
+  Result<std::uint64_t> change(wire::CounterChange change);
+  Result<std::uint64_t> peek();
+  Result<std::uint64_t> after_rows();  // one more than the highest number in the column
+
+ private:
+  Result<wire::CounterReply> call(const wire::CounterChange& change, Time deadline);
+  Result<std::string> call_once(Bytes body);
+  Failure grant(const wire::CounterReply& request);
+  Result<std::uint64_t> change_row(const wire::CounterChange& change);
+  Result<bool> lock_row(Transaction& x, Wait wait, store::CounterRow* row);
+  Failure write_row(Transaction& x, bool exists, const store::CounterRow& row, bool durable);
+
+  Cluster& cluster_;
+  const Table& table_;
+  const std::uint16_t column_;
+};
+
+}  // namespace ndb::client
