@@ -29,6 +29,12 @@ Result<Version> change_database(Client& tool, const std::string& verb, const std
   keys.emplace_back("database", name);
   return version_in(tool.change("ndb " + verb + " database", std::move(keys), {}));
 }
+
+Client::Keys keys_of_options(const meta::Database& d) {
+  return {{"collation", name_of(d.collation)},
+          {"server_collation", d.details.server_collation},
+          {"comment", d.details.comment}};
+}
 }  // namespace
 
 Result<Version> create_table(Client& tool, const meta::Table& table, bool if_not_exists) {
@@ -79,13 +85,13 @@ Result<Version> drop_parent(Client& tool, const std::string& name) {
 }
 
 Result<Version> create_database(Client& tool, const meta::CreateDatabase& x) {
-  return change_database(
-      tool, "create", x.database.name,
-      {{"collation", name_of(x.database.collation)}, {"if_not_exists", x.if_not_exists ? "1" : "0"}});
+  Client::Keys keys = keys_of_options(x.database);
+  keys.emplace_back("if_not_exists", x.if_not_exists ? "1" : "0");
+  return change_database(tool, "create", x.database.name, std::move(keys));
 }
 
 Result<Version> alter_database(Client& tool, const meta::AlterDatabase& x) {
-  return change_database(tool, "alter", x.database.name, {{"collation", name_of(x.database.collation)}});
+  return change_database(tool, "alter", x.database.name, keys_of_options(x.database));
 }
 
 Result<Version> drop_database(Client& tool, const meta::DropDatabase& x) {

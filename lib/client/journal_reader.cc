@@ -26,6 +26,7 @@ bool JournalReader::reach(Time now, ClientMachine& m, View view) {
   Writer w;
   w.u64(next_event_);
   w.u32(next_table_);
+  w.u8(meta::kNewestLevel);
   call_ = m.calls().start({node_, 0, wire::Type::journal_read, std::string(w.view()), kNodePatience});
   return false;
 }

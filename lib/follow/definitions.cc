@@ -110,7 +110,8 @@ Result<Order> Definitions::follow_table(const feed::Event& e) {
 }
 
 Order Definitions::follow_database(const feed::Event& e) {
-  const meta::Database& d = e.database_after ? *e.database_after : *e.database_before;
+  const std::uint8_t level = target_.catalog->feature_level;
+  const meta::Database d = at_level(e.database_after ? *e.database_after : *e.database_before, level);
   const meta::Database* here = target_.catalog->databases.find(d.name);
   if (!e.database_after) {
     if (here == nullptr || target_.options.keeps_dropped) return {};
@@ -127,10 +128,10 @@ Order Definitions::follow_database(const feed::Event& e) {
   const auto last = std::find_if(journal.rbegin(), journal.rend(), [&](const meta::SchemaEvent& own) {
     return own.database_after && own.database_after->name == here->name;
   });
-  const bool unchanged = (!echo && e.database_before && e.database_before->collation == here->collation) ||
+  const bool unchanged = (!echo && e.database_before && same_options(at_level(*e.database_before, level), *here)) ||
                          (last != journal.rend() && last->origin.cluster == target_.source.cluster);
   const bool takes = !e.existing && (unchanged || target_.yields());
-  return takes && here->collation != d.collation ? database_order("alter", d) : Order{};
+  return takes && !same_options(*here, d) ? database_order("alter", d) : Order{};
 }
 
 }  // namespace ndb::follow

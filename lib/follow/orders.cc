@@ -38,7 +38,10 @@ Order drop_order(const meta::Table& t, bool unchecked) {
 
 Order database_order(const std::string& verb, const meta::Database& d) {
   Order order{"ndb " + verb + " database", {{"database", d.name}}};
-  if (verb != "drop") order.keys.emplace_back("collation", name_of(d.collation));
+  if (verb == "drop") return order;
+  order.keys.emplace_back("collation", name_of(d.collation));
+  if (!d.details.server_collation.empty()) order.keys.emplace_back("server_collation", d.details.server_collation);
+  if (!d.details.comment.empty()) order.keys.emplace_back("comment", d.details.comment);
   return order;
 }
 

@@ -33,6 +33,11 @@ Result<const Database*> own_database(const Catalog& c, const std::string& name) 
   return d;
 }
 
+Failure check_database_details(const Catalog& c, const DatabaseDetails& details) {
+  if (auto wrong = wrong_details(details); !wrong.empty()) return {Error::bad_definition, std::move(wrong)};
+  return details.any() ? level_needed(c, kLevelWithDatabaseDetails) : Failure{};
+}
+
 void store_database(Change& change, Database d) {
   change.c.databases.put(std::move(d));
   change.view();  // so that clients look at it
@@ -118,15 +123,17 @@ CommandResult run(Change& change, const CreateDatabase& x) {
   }
   if (c.databases.all().size() >= Databases::kMax)
     return refuse(Error::bad_definition, fmt::format("the cluster takes at most {} databases", Databases::kMax));
-  store_database(change, {name, x.database.collation});
+  if (auto f = check_database_details(c, x.database.details)) return refuse(std::move(f));
+  store_database(change, {name, x.database.collation, false, x.database.details});
   return done();
 }
 
 CommandResult run(Change& change, const AlterDatabase& x) {
   const auto d = own_database(change.c, x.database.name);
   if (!d) return refuse(d.failure());
-  if ((*d)->collation == x.database.collation) return nothing_to_do("the database has this collation already");
-  store_database(change, {(*d)->name, x.database.collation});
+  if (auto f = check_database_details(change.c, x.database.details)) return refuse(std::move(f));
+  if (same_options(**d, x.database)) return nothing_to_do("the database has this collation already");
+  store_database(change, {(*d)->name, x.database.collation, false, x.database.details});
   return done();
 }
 

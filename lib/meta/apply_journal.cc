@@ -59,11 +59,12 @@ class EventRecorder {
   void compare(const Databases& before) {
     if (before == c_.databases) return;
     for (const Database& d : before.all()) {
-      if (c_.databases.find(d.name) == nullptr) record({.database_before = Database{d.name, d.collation}});
+      if (c_.databases.find(d.name) == nullptr)
+        record({.database_before = Database{d.name, d.collation, false, d.details}});
     }
     for (const Database& d : c_.databases.all()) {
       const Database* old = before.find(d.name);
-      if (old == nullptr || old->collation != d.collation)
+      if (old == nullptr || !same_options(*old, d))
         record({.database_before = old != nullptr ? std::optional(*old) : std::nullopt, .database_after = d});
     }
   }

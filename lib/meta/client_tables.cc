@@ -20,13 +20,30 @@ bool append_client_tables(Reader& r, std::vector<Table>* tables) {
   return !r.bad();
 }
 
+void encode_without_details(Writer& w, const Databases& databases) {
+  codec::count(w, databases.all().size());
+  for (const Database& d : databases.all()) encode(w, at_level(d, kLevelWithDatabases));
+}
+
+void encode_client_tail(Writer& w, const Catalog& c) {
+  if (c.feature_level >= kLevelWithMarks) w.u8(c.feature_level);
+  if (!c.disk.unused()) encode(w, c.disk);
+  if (std::ranges::none_of(c.databases.all(), &DatabaseDetails::any, &Database::details)) return;
+  if (c.disk.unused()) {  // release 1.1.0 takes whatever follows the level for tablespaces, and refuses unused ones
+    DiskObjects::Lists placeholder;
+    placeholder.next_id++;
+    encode(w, DiskObjects(std::move(placeholder)));
+  }
+  codec::flag(w, c.disk.unused());
+  encode(w, c.databases);
+}
+
 }  // namespace
 
 ClientTables::ClientTables(const Catalog& c, RecentTables recent)
     : recent_(std::move(recent)), any_database_(!c.databases.empty()) {
-  encode(databases_, c.databases);
-  if (c.feature_level >= kLevelWithMarks) level_.u8(c.feature_level);
-  if (!c.disk.unused()) encode(level_, c.disk);
+  encode_without_details(databases_, c.databases);
+  encode_client_tail(level_, c);
 }
 
 void ClientTables::add(const Table& t) {
@@ -48,10 +65,9 @@ std::vector<Bytes> ClientTables::parts() {
 
 void encode_databases_for_client(Writer& w, const Catalog& c) {
   if (c.databases.empty() && c.feature_level < kLevelWithMarks) return;
-  encode(w, c.databases);
+  encode_without_details(w, c.databases);
   codec::count(w, 0);
-  if (c.feature_level >= kLevelWithMarks) w.u8(c.feature_level);
-  if (!c.disk.unused()) encode(w, c.disk);
+  encode_client_tail(w, c);
 }
 
 bool decode_client_tables(Reader& r, std::vector<Table>* ascending, Catalog* rest) {
@@ -62,6 +78,10 @@ bool decode_client_tables(Reader& r, std::vector<Table>* ascending, Catalog* res
   if (!append_client_tables(r, ascending)) return false;
   if (r.left() > 0) rest->feature_level = r.u8();
   if (r.left() > 0) decode(r, &rest->disk);
+  if (r.left() > 0) {
+    if (codec::flag(r)) rest->disk = {};
+    decode(r, &rest->databases);
+  }
   if (r.bad()) return false;
   std::ranges::inplace_merge(*ascending, ascending->begin() + first_list, {}, &Table::id);
   return std::ranges::adjacent_find(*ascending, {}, &Table::id) == ascending->end();

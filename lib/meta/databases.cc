@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "base/utf8.h"
 #include "meta/catalog.h"
 #include "meta/codec.h"
 #include "meta/names.h"
@@ -22,6 +23,32 @@ std::string in_double_quotes(std::string_view name) {
 }
 
 }  // namespace
+
+Database at_level(Database d, std::uint8_t feature_level) {
+  if (feature_level < kLevelWithDatabaseDetails) d.details = {};
+  return d;
+}
+
+// SQL servers copy both into a file of options, one to a line.
+std::string wrong_details(const DatabaseDetails& details) {
+  const std::string name = lowered(details.server_collation);
+  if (name.size() > kNameCharactersMax || name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_") != name.npos)
+    return "the server's collation is not a name";
+  if (details.comment == storable_comment(details.comment)) return {};
+  return fmt::format("the comment of a database is one line of at most {} bytes of UTF-8",
+                     DatabaseDetails::kCommentBytesMax);
+}
+
+std::string storable_comment(std::string_view comment) {
+  std::string line;
+  while (!comment.empty()) {
+    const std::size_t bytes = code_point_bytes(comment);
+    if (bytes == 0 || line.size() + bytes > DatabaseDetails::kCommentBytesMax) break;
+    line += static_cast<unsigned char>(comment.front()) < ' ' ? " " : comment.substr(0, bytes);
+    comment.remove_prefix(bytes);
+  }
+  return line;
+}
 
 const std::vector<Database>& Databases::all() const {
   static const std::vector<Database> none;
@@ -58,13 +85,19 @@ void Databases::erase(std::string_view name) {
 void encode(Writer& w, const Database& d) {
   w.bytes32(d.name);
   w.put(d.collation);
-  codec::flag(w, d.dropping);
+  codec::flags(w, d.dropping, d.details.any());
+  if (!d.details.any()) return;
+  w.bytes32(d.details.server_collation);
+  w.bytes32(d.details.comment);
 }
 
 void decode(Reader& r, Database* d) {
   d->name = codec::text(r);
   d->collation = codec::number(r, kLastCollation);
-  d->dropping = codec::flag(r);
+  bool detailed = false;
+  codec::flags(r, &d->dropping, &detailed);
+  d->details = detailed ? DatabaseDetails{codec::text(r), codec::text(r)} : DatabaseDetails{};
+  if (detailed != d->details.any() || !wrong_details(d->details).empty()) r.fail();
 }
 
 void encode(Writer& w, const Databases& databases) {

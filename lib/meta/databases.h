@@ -13,12 +13,30 @@ namespace ndb::meta {
 struct Catalog;
 struct Table;
 
+// Options of a database that the cluster only stores. They need kLevelWithDatabaseDetails.
+struct DatabaseDetails {
+  static constexpr std::size_t kCommentBytesMax = 1024;  // MariaDB's buffer holds no more
+
+  std::string server_collation{};  // MariaDB's name of the default collation, if Database::collation cannot say it
+  std::string comment{};
+  bool any() const { return !server_collation.empty() || !comment.empty(); }
+  friend bool operator==(const DatabaseDetails&, const DatabaseDetails&) = default;
+};
+
 struct Database {
   std::string name;
   Collation collation = Collation::none;  // front ends give it to new tables that name none
   bool dropping = false;                  // its tables are sealed, and it goes with the last one
+  DatabaseDetails details{};
   friend bool operator==(const Database&, const Database&) = default;
 };
+
+inline bool same_options(const Database& a, const Database& b) {
+  return a.collation == b.collation && a.details == b.details;
+}
+Database at_level(Database d, std::uint8_t feature_level);  // without what that level cannot store
+std::string wrong_details(const DatabaseDetails& details);  // empty = fine, else a sentence
+std::string storable_comment(std::string_view comment);     // as much of it as fits, on one line
 
 // Copies share the list.
 class Databases {

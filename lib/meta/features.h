@@ -48,7 +48,8 @@ inline constexpr std::uint8_t kLevelWithNodePasses = 9;     // data nodes copy a
 inline constexpr std::uint8_t kLevelWithMemberChanges = 9;  // of node groups, and of NoOfReplicas
 inline constexpr std::uint8_t kLevelWithJournal = 9;        // of definitions; identities of tables and columns
 
-inline constexpr std::uint8_t kLevelWithCounters = 10;  // of AUTO_INCREMENT, in the memory of data nodes
+inline constexpr std::uint8_t kLevelWithCounters = 10;         // of AUTO_INCREMENT, in the memory of data nodes
+inline constexpr std::uint8_t kLevelWithDatabaseDetails = 10;  // comments, and collations that only SQL servers have
 
 inline constexpr std::uint8_t kNewestLevel = 10;
 

@@ -42,6 +42,15 @@ void decode_if_any(Reader& r, std::optional<T>* x) {
   if (codec::flag(r)) decode(r, &x->emplace());
 }
 
+void copy_without_details(Bytes event, Writer& w) {
+  Reader r(event);
+  SchemaEvent e;
+  decode(r, &e);
+  if (e.database_before) e.database_before->details = {};
+  if (e.database_after) e.database_after->details = {};
+  e.database_before || e.database_after ? encode(w, e) : w.raw(event);
+}
+
 std::string block_of_identities(const std::vector<EncodedItem>& items) {
   Writer w;
   for (const EncodedItem& item : items) {
@@ -98,11 +107,15 @@ void SchemaJournal::append(const SchemaEvent& e) {
   }
 }
 
-void write_journal_page(const Catalog& c, std::uint64_t event, TableId table, std::size_t bytes_max, Writer& w) {
+void write_journal_page(const Catalog& c, std::uint64_t event, TableId table, std::size_t bytes_max, Writer& w,
+                        std::uint8_t reader_level) {
   const SchemaJournal& j = c.journal;
   w.put(JournalPage{c.version, j.first(), j.next, j.begin, j.forgotten});
-  for (event = std::max(event, j.first()); table == 0 && event < j.next && w.size() < bytes_max; event++)
-    w.raw(**j.events.find(static_cast<std::uint32_t>(event)));
+  const bool omits_details = reader_level < kLevelWithDatabaseDetails && c.feature_level >= kLevelWithDatabaseDetails;
+  for (event = std::max(event, j.first()); table == 0 && event < j.next && w.size() < bytes_max; event++) {
+    const Bytes encoded = **j.events.find(static_cast<std::uint32_t>(event));
+    omits_details ? copy_without_details(encoded, w) : w.raw(encoded);
+  }
   for (auto i = j.identities.begin(); table != 0 && i != j.identities.end() && w.size() < bytes_max; ++i) {
     if ((*i).first >= table) w.raw(*(*i).second);
   }

@@ -91,7 +91,9 @@ struct JournalPage {
   Epoch begin = 0, forgotten = 0;
 };
 // The identities of the tables from `table` on or, if that is 0, the events from `event` on: about `bytes_max` of them.
-void write_journal_page(const Catalog& c, std::uint64_t event, TableId table, std::size_t bytes_max, Writer& w);
+// The events leave out what a reader of this feature level cannot decode.
+void write_journal_page(const Catalog& c, std::uint64_t event, TableId table, std::size_t bytes_max, Writer& w,
+                        std::uint8_t reader_level = 0);
 
 // A malformed input leaves the reader bad().
 void encode(Writer& w, const TableIdentity& identity);

@@ -169,8 +169,10 @@ Told tell(const meta::CreateDatabase& x, const meta::CommandResult&, const meta:
   return {env::Severity::info, kSchema, 0, "created database '" + x.database.name + "'"};
 }
 Told tell(const meta::AlterDatabase& x, const meta::CommandResult&, const meta::Catalog&) {
+  const std::string& servers = x.database.details.server_collation;
   return {env::Severity::info, kSchema, 0,
-          fmt::format("database '{}': has collation {}", x.database.name, name_of(x.database.collation))};
+          fmt::format("database '{}': has collation {}", x.database.name,
+                      servers.empty() ? name_of(x.database.collation) : servers)};
 }
 Told tell(const meta::DropDatabase&, const meta::CommandResult& o, const meta::Catalog&) {
   return {env::Severity::info, kSchema, 0, o.text};

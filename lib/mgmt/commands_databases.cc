@@ -10,7 +10,10 @@ Result<meta::Database> database_in(const Context& context, const Request& r) {
   if (Failure f = level_needed(*context.seen, meta::kLevelWithDatabases)) return f;
   const auto found = meta::collation_named(r.has("collation") ? r.text("collation") : "binary");
   if (!found) return found.failure();
-  return meta::Database{std::string(r.text("database")), found->collation};
+  const meta::DatabaseDetails details{std::string(r.text("server_collation")), std::string(r.text("comment"))};
+  if (auto wrong = wrong_details(details); !wrong.empty()) return {Error::bad_definition, std::move(wrong)};
+  if (Failure f = details.any() ? level_needed(*context.seen, meta::kLevelWithDatabaseDetails) : Failure{}) return f;
+  return meta::Database{std::string(r.text("database")), found->collation, false, details};
 }
 
 }  // namespace

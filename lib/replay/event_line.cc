@@ -54,9 +54,18 @@ Failure parse_table_event(const Line& line, feed::Event* e) {
   return {};
 }
 
-Failure parse_database(Bytes name, Bytes collation, std::optional<meta::Database>* database) {
-  const auto found = meta::collation_named(collation);
-  if (found) *database = {std::string(name), found->collation};
+void write_database(text::Json& j, const std::string& prefix, const meta::Database& d) {
+  j.member(prefix + "collation", name_of(d.collation));
+  if (!d.details.server_collation.empty()) j.member(prefix + "server_collation", d.details.server_collation);
+  if (!d.details.comment.empty()) j.member(prefix + "comment", d.details.comment);
+}
+
+Failure parse_database(const Line& line, bool previous, std::optional<meta::Database>* database) {
+  const meta::DatabaseDetails details{std::string(previous ? line.previous_server_collation : line.server_collation),
+                                      std::string(previous ? line.previous_comment : line.comment)};
+  if (auto wrong = wrong_details(details); !wrong.empty()) return {Error::bad_message, std::move(wrong)};
+  const auto found = meta::collation_named(previous ? line.previous_collation : line.collation);
+  if (found) *database = {std::string(line.database), found->collation, false, details};
   return found.failure();
 }
 
@@ -85,7 +94,7 @@ Result<feed::Event> parse_line_without_event(const Line& line) {
   feed::Event e;
   e.epoch = line.epoch;
   if (line.operation == "database") {
-    if (Failure f = parse_database(line.database, line.collation, &e.database_after)) return f;
+    if (Failure f = parse_database(line, false, &e.database_after)) return f;
   } else if (line.operation == "drop") {
     meta::Table gone;
     gone.id = static_cast<TableId>(line.id);
@@ -128,8 +137,8 @@ std::string write_event(const feed::Event& e) {
   j.member("change", change_of(e)).member(object_of(e), name_in(e));
   if (e.origin.cluster != 0) j.member("origin", hex(e.origin.cluster)).member("origin_event", e.origin.event);
   if (e.before || e.after) write_table_event(j, e);
-  if (e.database_after) j.member("collation", name_of(e.database_after->collation));
-  if (e.database_before) j.member("previous_collation", name_of(e.database_before->collation));
+  if (e.database_after) write_database(j, "", *e.database_after);
+  if (e.database_before) write_database(j, "previous_", *e.database_before);
   if (const auto& x = e.storage) {
     j.member("action", meta::kDiskChanges[static_cast<int>(x->change)]);
     if (!x->file.empty()) j.member("file", x->file);
@@ -153,9 +162,8 @@ Result<feed::Event> parse_event(const Line& line) {
   if (!line.table.empty()) {
     f = parse_table_event(line, &e);
   } else if (!line.database.empty()) {
-    if (line.change != "drop") f = parse_database(line.database, line.collation, &e.database_after);
-    if (!f && (line.change == "drop" || line.change == "alter"))
-      f = parse_database(line.database, line.previous_collation, &e.database_before);
+    if (line.change != "drop") f = parse_database(line, false, &e.database_after);
+    if (!f && (line.change == "drop" || line.change == "alter")) f = parse_database(line, true, &e.database_before);
   } else {
     f = parse_storage(line, &e.storage.emplace());
   }

@@ -27,7 +27,11 @@ constexpr std::pair<Bytes, Bytes Line::*> kTexts[] = {{"operation", &Line::opera
                                                       {"action", &Line::action},
                                                       {"file", &Line::file},
                                                       {"logfile_group", &Line::logfile_group},
-                                                      {"previous_collation", &Line::previous_collation}};
+                                                      {"previous_collation", &Line::previous_collation},
+                                                      {"server_collation", &Line::server_collation},
+                                                      {"comment", &Line::comment},
+                                                      {"previous_server_collation", &Line::previous_server_collation},
+                                                      {"previous_comment", &Line::previous_comment}};
 constexpr std::pair<Bytes, Bytes Line::*> kObjects[] = {
     {"key", &Line::key},       {"row", &Line::row},           {"definition", &Line::definition},
     {"former", &Line::former}, {"previous", &Line::previous}, {"newest", &Line::newest}};

@@ -25,6 +25,7 @@ struct Line {  // its views are valid until the next line is read
 
   // definition
   Bytes change{}, origin{}, previous_collation{}, storage{}, action{}, file{}, logfile_group{};
+  Bytes server_collation{}, comment{}, previous_server_collation{}, previous_comment{};
   Bytes previous{}, newest{};  // JSON objects
   std::uint64_t event = 0, origin_event = 0, newest_event = 0;
   bool implied = false, truncated_later = false;

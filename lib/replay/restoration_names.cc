@@ -91,7 +91,7 @@ Failure Restoration::choose(const std::vector<Candidate>& tables, const meta::Da
   for (meta::Database d : databases.all()) {
     const bool whole = !partial && takes_whole(options_, database_names, d.name);
     const std::string* new_name = database_names.replacement(options_.prefixes, d.name);
-    d = {new_name != nullptr ? *new_name : d.name, d.collation};
+    d = {new_name != nullptr ? *new_name : d.name, d.collation, false, d.details};
     if (same_name(d.name, meta::kDefaultDatabase)) continue;
     if (whole) whole_databases_.insert(d.name);
     databases_.put(std::move(d));
@@ -162,7 +162,10 @@ Failure Restoration::create_databases(const meta::Catalog& catalog, std::set<std
   for (const std::string& name : names) {
     if (name.empty() || catalog.databases.find(name) != nullptr) continue;
     const meta::Database* stored = databases_.find(name);
-    const auto made = admin::create_database(tool_, {stored != nullptr ? *stored : meta::Database{name}, true});
+    const meta::Database database = stored != nullptr ? at_level(*stored, catalog.feature_level) : meta::Database{name};
+    if (stored != nullptr && !same_options(*stored, database))
+      tool_.note("warning: database '" + name + "' loses its comment or collation; these need 'ndb-mgm upgrade'");
+    const auto made = admin::create_database(tool_, {database, true});
     if (!made) return {made.error(), "database '" + name + "': " + made.failure().sentence()};
     created_databases_ = true;
   }

@@ -57,12 +57,13 @@ Failure Session::about_databases(const DatabaseStatement& x, Sink& sink) {
   const meta::Database* now = catalog->databases.find(name);
   const auto collation = x.charset.choose(now != nullptr ? now->collation : meta::Collation::none);
   if (!collation) return collation.failure();
+  meta::Database wanted{name, *collation, false, now != nullptr ? now->details : meta::DatabaseDetails{}};
+  if (x.charset.given()) wanted.details.server_collation.clear();
   if (Failure f = x.verb == DatabaseStatement::Verb::drop && now != nullptr ? secure_commits() : Failure{}) return f;
   Failure failure = in_turn([&] {
-    return wait_for(x.verb == DatabaseStatement::Verb::create
-                        ? schema_->create_database({{name, *collation}, x.if_needed})
+    return wait_for(x.verb == DatabaseStatement::Verb::create ? schema_->create_database({wanted, x.if_needed})
                     : x.verb == DatabaseStatement::Verb::alter
-                        ? schema_->alter_database({{name, *collation}})
+                        ? schema_->alter_database({wanted})
                         : schema_->drop_database({name, x.if_needed, !foreign_key_checks()}));
   });
   if (failure) return failure;

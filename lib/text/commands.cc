@@ -100,8 +100,8 @@ constexpr CommandSpec kCommands[] = {
     {"ndb redefine table", NDB_BULK "," NDB_DEFINE ",based_on", schema},
     {"ndb alter table", NDB_BULK "," NDB_DEFINE ",name!", schema},
     {"ndb drop table", NDB_DEFINE ",name!,#if_exists,#unchecked", schema},
-    {"ndb create database", NDB_DEFINE ",database!,collation,#if_not_exists", schema},
-    {"ndb alter database", NDB_DEFINE ",database!,collation!", schema},
+    {"ndb create database", NDB_DEFINE ",database!,collation,server_collation,comment,#if_not_exists", schema},
+    {"ndb alter database", NDB_DEFINE ",database!,collation!,server_collation,comment", schema},
     {"ndb drop database", NDB_DEFINE ",database!,#if_exists,#unchecked", schema},
     {"ndb change disk objects",
      NDB_DEFINE

@@ -81,11 +81,12 @@ void FileServer::tell_state(const Call& call, Reader& r) {
 void FileServer::tell_journal(const Call& call, Reader& r) {
   const std::uint64_t event = r.u64();
   const TableId table = r.u32();
+  const std::uint8_t reader_level = r.left() > 0 ? r.u8() : meta::kLevelWithJournal;
   if (r.bad()) return refuse(call, {Error::bad_message, {}});
   if (context_.step_overfull() || context_.out->backlog(call.link) > limits::kFrameBytesFull)
     return refuse(call, {Error::not_ready, {}});
   Writer page;
-  meta::write_journal_page(*context_.catalog, event, table, limits::kFileReadBytes / 4, page);
+  meta::write_journal_page(*context_.catalog, event, table, limits::kFileReadBytes / 4, page, reader_level);
   reply(call, load<meta::JournalPage>(page.data()), page.view().substr(sizeof(meta::JournalPage)));
 }
 

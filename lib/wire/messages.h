@@ -60,7 +60,7 @@ enum class Type : std::uint16_t {
   backup_read = 40,   // u64 offset, u32 bytes at most, u64 backup, u8 worker: u64 size of its part, bytes of it
   call_reply = 41,    // u32 request, u16 error, then the result or a sentence
   snapshot = 42,      // wire/snapshot.h
-  journal_read = 44,  // u64 event, u32 table: meta::JournalPage, then events or identities (meta/journal.h)
+  journal_read = 44,  // u64 event, u32 table, [u8 level]: a JournalPage, then events or identities (meta/journal.h)
   lookup = 45,        // wire/lookup.h
   counter = 48,       // wire/counter.h
   // --- coordinator <-> participant

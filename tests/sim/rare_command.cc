@@ -112,11 +112,22 @@ meta::CommandBody about_keys(Prng& prng) {
 #endif
 
 #if __has_include("meta/databases.h")
+// A template, because the recorder of logs also compiles this file for releases without details.
+template <class Database>
+Database with_some_details(Prng& prng, Database d) {
+  if constexpr (requires { d.details; }) {
+    if (prng.chance(0.5)) d.details = {prng.chance(0.5) ? "cp1251_bin" : "", std::string(prng.below(3), 'c')};
+  }
+  return d;
+}
+
 meta::CommandBody about_databases(Prng& prng, const meta::Catalog& c) {
   const std::string name = "d" + std::to_string(prng.below(2));
   if (!c.seals.empty() && prng.chance(0.5)) return about_seals(prng, c);
   if (c.databases.find(name) == nullptr || prng.chance(0.05)) return meta::CreateDatabase{{name}, prng.chance(0.3)};
-  if (prng.chance(0.1)) return meta::AlterDatabase{{name, static_cast<meta::Collation>(prng.below(4))}};
+  if (prng.chance(0.1))
+    return meta::AlterDatabase{
+        with_some_details(prng, meta::Database{name, static_cast<meta::Collation>(prng.below(4))})};
   if (prng.chance(0.2)) return meta::DropDatabase{name, prng.chance(0.3), prng.chance(0.2)};
   const auto anywhere = [&] { return meta::full_name(prng.chance(0.3) ? "" : "d0", some_table(prng)); };
   if (prng.chance(0.3)) {
