@@ -3,6 +3,8 @@
 #include <mutex>
 #include <set>
 
+#include "backlog.h"
+#include "base/hash.h"
 #include "meta/names.h"
 #include "os/files.h"
 
@@ -12,23 +14,34 @@ namespace {
 std::mutex spared_mutex;
 std::set<std::string> spared_folders;
 
-std::string folder_name(const std::string& database) {
-  char name[FN_REFLEN + 1];
-  tablename_to_filename((lower_case_table_names == 1 ? lowered(database) : database).c_str(), name, sizeof name);
-  return name;
+constexpr std::string_view kDatabaseList = "ndb_databases";
+
+// The content of db.opt. Without a collation, the server's default applies.
+std::string options_text(const meta::Database& d) {
+  const std::string collation =
+      d.collation == meta::Collation::none ? d.details.server_collation : name_of(d.collation);
+  std::string text;
+  if (!collation.empty())
+    text = fmt::format("default-character-set={}\ndefault-collation={}\n", collation.substr(0, collation.find('_')),
+                       collation);
+  return d.details.comment.empty() ? text : text + "comment=" + d.details.comment + "\n";
 }
 
-std::string in_data_directory(std::string_view name) { return mysql_real_data_home + std::string(name); }
+std::string line_in_list(const std::string& folder, const meta::Database& d) {
+  const std::string line = fmt::format("{} {}", folder, name_of(d.collation));
+  return d.details.any() ? line + " " + hex(block_hash(options_text(d))) : line;
+}
 
-void make_folder(const std::string& folder, meta::Collation collation) {
-  const std::string path = in_data_directory(folder), options = path + "/" MY_DB_OPT_FILE;
+// `keeps_comment`: the cluster cannot store one.
+void make_folder(const std::string& folder, const meta::Database& d, bool keeps_comment) {
+  const std::string path = in_data_directory(folder), options = path + "/" MY_DB_OPT_FILE, wanted = options_text(d);
   if (::mkdir(path.c_str(), 0700) != 0 && errno != EEXIST)
     return sql_print_warning("NDB: cannot make the folder '%s': %s", path.c_str(), std::strerror(errno));
-  if (collation == meta::Collation::none) return;
-  const std::string wanted = fmt::format("default-character-set={}\ndefault-collation={}\n",
-                                         name_of(charset_of(collation)), name_of(collation));
-  if (const auto now = os::read_file(options); now && now->starts_with(wanted)) return;
-  (void)os::write_file_atomically(options, wanted, 0660);
+  const std::string now = *os::read_file(options);
+  if (wanted.empty() || now == wanted || (keeps_comment && now.starts_with(wanted))) return;
+  if (const Failure f = os::write_file_atomically(options, wanted, 0660))
+    sql_print_warning("NDB: %s", f.sentence().c_str());
+  my_dbopt_cleanup();
 }
 
 void remove_folder(const std::string& folder) {
@@ -38,10 +51,21 @@ void remove_folder(const std::string& folder) {
   const auto files = os::list_directory(path);
   if (!files || files->size() > 1 || (files->size() == 1 && files->front() != MY_DB_OPT_FILE)) return;
   (void)os::remove_file(path + "/" MY_DB_OPT_FILE);
-  ::rmdir(path.c_str());
+  rm_dir_w_symlink(path.c_str(), FALSE);  // it also clears the cache in which USE looks
 }
 
 }  // namespace
+
+std::string folder_name(const std::string& database) {
+  char name[FN_REFLEN + 1];
+  tablename_to_filename((lower_case_table_names == 1 ? lowered(database) : database).c_str(), name, sizeof name);
+  return name;
+}
+
+bool is_listed_database(const std::string& name) {
+  const std::string list = "\n" + *os::read_file(in_data_directory(kDatabaseList));
+  return name != meta::kDefaultDatabase && list.find("\n" + folder_name(name) + " ") != list.npos;
+}
 
 SparedFolder::SparedFolder(const std::string& database) : folder_(folder_name(database)) {
   const std::lock_guard lock(spared_mutex);
@@ -54,24 +78,29 @@ SparedFolder::~SparedFolder() {
 }
 
 void match_database_folders(const meta::Catalog& catalog) {
-  const std::string list_path = in_data_directory("ndb_databases");
+  if (abort_loop) return;  // MariaDB frees its caches of databases before it stops its plugins
+  const std::string list_path = in_data_directory(kDatabaseList);
   const std::string before = *os::read_file(list_path);
   const std::vector<std::string_view> known = split_words(before, "\n");
   std::set<std::string, std::less<>> present;
   std::string list;
-  const auto keep = [&](const std::string& database, meta::Collation collation) {
-    const std::string folder = *present.insert(folder_name(database)).first;
-    const std::string line = fmt::format("{} {}", folder, name_of(collation));
+  const auto keep = [&](const meta::Database& d) {
+    if (d.name.starts_with(MYSQL50_TABLE_NAME_PREFIX)) return;  // MariaDB would take it for another database's folder
+    const std::string folder = *present.insert(folder_name(d.name)).first, line = line_in_list(folder, d);
     list += line + "\n";
     const bool is_new = std::find(known.begin(), known.end(), line) == known.end();
-    if (is_new || !os::exists(in_data_directory(folder))) make_folder(folder, collation);
+    if (is_new) backlog().forget_database(decoded_name(folder));
+    if (is_new || !os::exists(in_data_directory(folder + "/" MY_DB_OPT_FILE)))
+      make_folder(folder, d, catalog.feature_level < meta::kLevelWithDatabaseDetails);
   };
-  keep(std::string(meta::kDefaultDatabase), meta::Collation::none);
-  for (const meta::Database& d : catalog.databases.all()) keep(d.name, d.collation);
+  keep({std::string(meta::kDefaultDatabase)});
+  std::ranges::for_each(catalog.databases.all(), keep);
   if (list == before) return;
   for (const std::string_view line : known) {
     const std::string folder(line.substr(0, line.find(' ')));
-    if (!present.contains(folder) && folder.find_first_of("./") == folder.npos) remove_folder(folder);
+    if (present.contains(folder) || folder.find_first_of("./") != folder.npos) continue;
+    backlog().forget_database(decoded_name(folder));
+    remove_folder(folder);
   }
   (void)os::write_file_atomically(list_path, list, 0660);
   my_dbopt_cleanup();

@@ -9,6 +9,9 @@ namespace ndb::mariadb {
 // A folder that holds tables or views of this server's own stays. The file `ndb_databases` in the data directory lists
 // the cluster's databases, so that a server finds out which were dropped while it was down.
 void match_database_folders(const meta::Catalog& catalog);
+bool is_listed_database(const std::string& name);  // in that file
+
+std::string folder_name(const std::string& database);
 
 // While it exists, the folder stays: MariaDB is dropping the database here, and removes the folder itself.
 class SparedFolder {

@@ -12,6 +12,8 @@ namespace {
 
 constexpr Time kCatalogPatience = 5 * kSecond;  // then the server counts as out of contact
 
+}  // namespace
+
 std::string decoded_name(std::string_view in_path) {
   char name[FN_REFLEN + 1];
   filename_to_tablename(std::string(in_path).c_str(), name, sizeof name, true);
@@ -21,8 +23,6 @@ std::string decoded_name(std::string_view in_path) {
 bool same_in_mariadb(std::string_view a, std::string_view b) {
   return lower_case_table_names != 0 ? same_name(a, b) : a == b;
 }
-
-}  // namespace
 
 TableName TableName::of_path(const char* path) {
   const std::vector<std::string_view> parts = split_words(path, "/");
@@ -38,11 +38,18 @@ TableName TableName::of(const meta::Table& t) {
 std::string TableName::cluster_database() const { return database == meta::kDefaultDatabase ? "" : database; }
 std::string TableName::in_cluster() const { return meta::full_name(cluster_database(), table); }
 
+bool TableName::is(const TableName& other) const {
+  return same_in_mariadb(database, other.database) && same_in_mariadb(table, other.table);
+}
+
+const meta::Database* find_database(const meta::Catalog& catalog, std::string_view name) {
+  const meta::Database* d = catalog.databases.find(name);
+  return d != nullptr && same_in_mariadb(d->name, name) ? d : nullptr;
+}
+
 const meta::Table* find_table(const meta::Catalog& catalog, const TableName& name) {
   const meta::Table* t = catalog.table(name.in_cluster());
-  if (t == nullptr || t->purpose != meta::Purpose::user) return nullptr;
-  const TableName found = TableName::of(*t);
-  return same_in_mariadb(found.database, name.database) && same_in_mariadb(found.table, name.table) ? t : nullptr;
+  return t != nullptr && t->purpose == meta::Purpose::user && name.is(TableName::of(*t)) ? t : nullptr;
 }
 
 Dictionary& dictionary() {
@@ -98,6 +105,11 @@ void Dictionary::adopt(const std::shared_ptr<const meta::Catalog>& catalog) {
   generation_++;
 }
 
+void Dictionary::restore_folders() {
+  const std::lock_guard lock(refreshing_);
+  if (const auto now = catalog()) match_database_folders(**now);
+}
+
 void Dictionary::forget() {
   const std::lock_guard refreshing(refreshing_);
   const std::lock_guard lock(mutex_);
@@ -132,6 +144,7 @@ Result<std::shared_ptr<const KnownTable>> Dictionary::find(const TableName& name
   const auto cluster = connections().get();
   const auto table = cluster ? (*cluster)->known_table(t->name) : cluster.failure();
   if (!table) return table.failure();
+  if (!name.is(TableName::of(table->definition()))) return Failure{Error::no_such_table, {}};  // in a newer catalog
   known->table = *table;
   ServerImage image = current_image(table->definition());
   known->frm = std::move(image.frm);

@@ -19,11 +19,17 @@ struct TableName {
   std::string database, table;
   static TableName of_path(const char* path);  // "./database/table", as handlers get it
   static TableName of(const meta::Table& t);
-  std::string cluster_database() const;  // as in meta::Table::database
-  std::string in_cluster() const;        // as in meta::Table::name
+  std::string cluster_database() const;   // as in meta::Table::database
+  std::string in_cluster() const;         // as in meta::Table::name
+  bool is(const TableName& other) const;  // by MariaDB's rules
 };
 
-// Null: there is none. The cluster ignores the case of letters, and MariaDB usually does not.
+bool same_in_mariadb(std::string_view a, std::string_view b);
+std::string decoded_name(std::string_view in_path);
+
+// Exactly the object whose rights MariaDB has checked, or null. The catalog's own look-ups would also find others: they
+// ignore the case of letters, and where a name with dots divides.
+const meta::Database* find_database(const meta::Catalog& catalog, std::string_view name);
 const meta::Table* find_table(const meta::Catalog& catalog, const TableName& name);
 
 // One definition of a table; it never changes.
@@ -43,6 +49,7 @@ class Dictionary {
   bool refresh_if_in_contact(Time since);
   Failure await(Version version);  // after a change by this server: until it and the data nodes know that
   void forget();
+  void restore_folders();  // MariaDB has removed that of a database which the cluster still has
 
   Result<std::shared_ptr<const meta::Catalog>> catalog() const;
   Result<std::shared_ptr<const KnownTable>> find(const TableName& name);

@@ -3,11 +3,13 @@
 #include <set>
 
 #include "create_statement.h"
+#include "database_statements.h"
 #include "dictionary.h"
 #include "errors.h"
 #include "guard.h"
 #include "meta/databases.h"
 #include "os/files.h"
+#include "replica_position.h"
 #include "statement_hooks.h"
 
 namespace ndb::mariadb {
@@ -106,12 +108,17 @@ int discover_table(handlerton* engine, THD* thd, TABLE_SHARE* share) {
 
 int discover_table_names(handlerton* engine, LEX_CSTRING* database, MY_DIR*, handlerton::discovered_list* result) {
   if (engine != ndbcluster_hton) return 0;
-  dictionary().renew(current_thd);
+  THD* thd = current_thd;
+  dictionary().renew(thd);
+  const TableName place{std::string(view_of(*database)), {}};
+  const bool for_position = looks_for_position(thd, place.database);
+  if (const Failure f = for_position ? check_position_is_readable(thd) : check_database_can_go(thd, place.database))
+    return report_change(thd, f), 1;
   const auto catalog = dictionary().catalog();
   if (!catalog) return 0;
-  const TableName place{std::string(view_of(*database)), {}};
   for (const meta::Table* t : tables_in(**catalog, place.cluster_database())) {
     const TableName name = TableName::of(*t);
+    if (for_position && is_position_of_another_server(name.table)) continue;
     if (name.database == place.database && result->add_table(name.table.c_str(), name.table.size())) return 1;
   }
   return 0;

@@ -1,6 +1,7 @@
 #include "disk_data.h"
 
 #include <sql_parse.h>
+#include <transaction.h>
 
 #include "compat/disk_clauses.h"
 #include "errors.h"
@@ -17,17 +18,30 @@ struct ha_field_option_struct {
 namespace ndb::mariadb {
 namespace {
 
-// Like a definition, it needs its privilege, and a server that may write.
-bool may_change_disk_objects(THD* thd) {
-  if (check_global_access(thd, CREATE_TABLESPACE_ACL)) return false;
-  if (!thd->is_read_only_ctx()) return true;
-  my_error(ER_OPTION_PREVENTS_STATEMENT, MYF(0), "--read-only");
-  return false;
+// The implicit commit of mysql_execute_command(). False: the session has an error.
+bool commit_before_definition(THD* thd) {
+  if (thd->in_sub_stmt != 0) return my_error(ER_COMMIT_NOT_ALLOWED_IN_SF_OR_TRG, MYF(0)), false;
+  if (thd->lex->table_or_sp_used()) {  // the SET has opened tables, which a commit would leave without their locks
+    if (thd->in_multi_stmt_transaction_mode()) my_error(ER_CANT_DO_THIS_DURING_AN_TRANSACTION, MYF(0));
+    return !thd->is_error();
+  }
+  const bool failed = trans_commit_implicit(thd);
+  if (!thd->in_active_multi_stmt_transaction()) thd->release_transactional_locks();
+  return !failed;
+}
+
+// What MariaDB does before any definition, in its order.
+bool begin_definition(THD* thd) {
+  if (thd->is_read_only_ctx()) return my_error(ER_OPTION_PREVENTS_STATEMENT, MYF(0), "--read-only"), false;
+  if (!commit_before_definition(thd)) return false;
+  if (thd->tx_read_only) return my_error(ER_CANT_EXECUTE_IN_READ_ONLY_TRANSACTION, MYF(0)), false;
+  return !check_global_access(thd, CREATE_TABLESPACE_ACL);
 }
 
 int carry_out_disk_statement(THD* thd, const std::string& text) {
   const auto parsed = sql::parse_disk_statement(text);
   if (!parsed) return my_message(ER_PARSE_ERROR, parsed.failure().text.c_str(), MYF(0)), 1;
+  if (!begin_definition(thd)) return 1;
   if (const Failure f = SchemaClient(thd).change_disk_objects(parsed->change, parsed->waits))
     return report_change(thd, f), 1;
   for (const std::string& warning : parsed->warnings)
@@ -83,7 +97,6 @@ int run_disk_statement(THD* thd, st_mysql_sys_var*, void* result, st_mysql_value
   int length = sizeof buffer;
   const char* text = value->val_str(value, buffer, &length);
   if (text == nullptr) return 0;
-  if (!may_change_disk_objects(thd)) return 1;
   return guarded([&] { return carry_out_disk_statement(thd, {text, static_cast<std::size_t>(length)}); }, 1);
 }
 

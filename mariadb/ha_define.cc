@@ -2,6 +2,7 @@
 #include "alteration.h"
 #include "client/inspection.h"
 #include "connections.h"
+#include "ddl_recovery.h"
 #include "definition.h"
 #include "discovery.h"
 #include "disk_data.h"
@@ -113,6 +114,7 @@ int ha_ndb::create(const char* path, TABLE* form, HA_CREATE_INFO* info) {
 
 int drop_table(handlerton* engine, const char* path) {
   THD* thd = current_thd;
+  if (is_recovering()) return recover_table(TableName::of_path(path), {}), ENOENT;
   if (is_repartitioned(thd)) return 0;
   const auto known = dictionary().find(TableName::of_path(path));
   const auto catalog = dictionary().catalog();
@@ -134,16 +136,11 @@ int ha_ndb::delete_table(const char* path) { return mariadb::drop_table(ht, path
 
 int ha_ndb::rename_table(const char* from, const char* to) {
   remove_frm_afterwards(ha_thd(), to);
+  if (is_recovering()) return recover_table(TableName::of_path(from), TableName::of_path(to).table), 0;
   if (is_repartitioned(ha_thd())) return 0;
   const auto known = dictionary().find(TableName::of_path(from));
   if (!known) return known.error() == Error::no_such_table ? HA_ERR_NO_SUCH_TABLE : report(ha_thd(), known.failure());
-  const TableName name = TableName::of_path(to);
-  meta::AlterTable change;
-  change.change = meta::AlterTable::Change::rename_table;
-  change.table = (*known)->table.name();
-  change.new_name = name.in_cluster();
-  change.database = name.cluster_database();
-  const Failure failure = SchemaClient(ha_thd()).alter(change, (*known)->table.definition());
+  const Failure failure = SchemaClient(ha_thd()).rename((*known)->table.definition(), TableName::of_path(to));
   return failure ? report_change(ha_thd(), failure) : 0;
 }
 

@@ -1,6 +1,7 @@
 #include "foreign_keys.h"
 #include "ha_ndb.h"
 #include "meta/names.h"
+#include "parent_names.h"
 
 namespace ndb::mariadb {
 namespace {
@@ -11,16 +12,8 @@ std::string name_list(const std::vector<std::string>& names) {
   return list + ")";
 }
 
-// A parent need not exist, if the checks were off.
-TableName parent_of(const meta::Catalog& catalog, const meta::ForeignKey& key) {
-  if (const meta::Table* parent = catalog.table(key.parent)) return TableName::of(*parent);
-  const meta::Database* database = catalog.databases.in_front_of(key.parent);
-  if (database == nullptr) return {std::string(meta::kDefaultDatabase), key.parent};
-  return {database->name, key.parent.substr(database->name.size() + 1)};
-}
-
 std::string constraint_text(const meta::Catalog& catalog, const meta::Table& child, const meta::ForeignKey& key) {
-  const TableName parent = parent_of(catalog, key);
+  const TableName parent = parent_of(catalog, child, key);
   std::string text = fmt::format(
       "CONSTRAINT {} FOREIGN KEY {} REFERENCES {}{} {}", quoted_name(key.name), name_list(child.names(key.columns)),
       parent.database == TableName::of(child).database ? "" : quoted_name(parent.database) + ".",
@@ -53,7 +46,7 @@ FOREIGN_KEY_INFO* describe(THD* thd, const meta::Catalog& catalog, const meta::T
                            const meta::ForeignKey& key) {
   const auto text = [&](const std::string& s) { return thd->make_clex_string(s.data(), s.size()); };
   auto* info = new (thd->alloc(sizeof(FOREIGN_KEY_INFO))) FOREIGN_KEY_INFO();
-  const TableName own = TableName::of(child), parent = parent_of(catalog, key);
+  const TableName own = TableName::of(child), parent = parent_of(catalog, child, key);
   info->foreign_id = text(key.name);
   info->foreign_db = text(own.database);
   info->foreign_table = text(own.table);
@@ -112,7 +105,6 @@ Failure add_foreign_keys(THD* thd, const Alter_info& statement, meta::Table* t) 
     meta::ForeignKey made;
     made.name =
         given.constraint_name.length != 0 ? std::string(view_of(given.constraint_name)) : unused_constraint_name(*t);
-    made.parent = parent.in_cluster();
     made.on_delete = *on_delete;
     made.on_update = *on_update;
     made.unchecked = (thd->variables.option_bits & OPTION_NO_FOREIGN_KEY_CHECKS) != 0;
@@ -123,6 +115,7 @@ Failure add_foreign_keys(THD* thd, const Alter_info& statement, meta::Table* t) 
     }
     for (const Key_part_spec& part : items_of(given.ref_columns))
       made.parent_columns.emplace_back(view_of(part.field_name));
+    if (Failure f = resolve_parent(thd, *t, parent, &made)) return f;
     t->foreign.push_back(std::move(made));
   }
   return {};

@@ -19,9 +19,9 @@ class HeldAnswer final : public Protocol_text {
   HeldAnswer& operator=(const HeldAnswer&) = delete;
 
  private:
-  bool send_ok(uint status, uint warnings, ulonglong rows, ulonglong insert_id, const char* message) override {
+  bool send_ok(uint status, uint, ulonglong rows, ulonglong insert_id, const char* message) override {
     contain([this] { work_(thd); });
-    return Protocol_text::send_ok(status, warnings, rows, insert_id, message);
+    return Protocol_text::send_ok(status, thd->get_stmt_da()->unsafe_statement_warn_count(), rows, insert_id, message);
   }
 
   void (*work_)(THD*);

@@ -1,5 +1,8 @@
 // The plugins of ha_ndb.so, and the calls that MariaDB makes to the engine as a whole.
+#include "backlog.h"
 #include "connections.h"
+#include "database_statements.h"
+#include "ddl_recovery.h"
 #include "discovery.h"
 #include "disk_data.h"
 #include "errors.h"
@@ -8,7 +11,6 @@
 #include "ha_ndb.h"
 #include "info_engine.h"
 #include "rewriter.h"
-#include "schema_client.h"
 #include "settings.h"
 #include "statement_hooks.h"
 #include "status.h"
@@ -18,13 +20,6 @@ namespace ndb::mariadb {
 namespace {
 
 using Mark = ndb::handler::Transaction::Mark;
-
-void drop_database(handlerton* engine, char* path) {
-  if (engine != ndbcluster_hton) return;
-  const std::string name = TableName::of_path((std::string(path) + "/table").c_str()).database;
-  if (const Failure failure = SchemaClient(current_thd).drop_database(name))
-    push_warning(current_thd, Sql_condition::WARN_LEVEL_WARN, ER_GET_ERRMSG, ("NDB: " + failure.sentence()).c_str());
-}
 
 void set_transaction_calls(handlerton* engine) {
   engine->prepare = [](handlerton*, THD* thd, bool) { return Session::of(thd).prepare(); };
@@ -73,7 +68,7 @@ int start_ndbcluster(void* handle) {
   ndbcluster_hton = static_cast<handlerton*>(handle);
   set_calls(ndbcluster_hton);
   ndbcluster_hton->close_connection = [](handlerton*, THD* thd) { return Session::close(thd), 0; };
-  ndbcluster_hton->signal_ddl_recovery_done = [](handlerton*) { return hear_of_logins(), 0; };
+  ndbcluster_hton->signal_ddl_recovery_done = [](handlerton*) { return hear_of_logins(), contain(end_recovery), 0; };
   ndbcluster_hton->start_consistent_snapshot = [](handlerton* engine, THD* thd) {
     return Session::of(thd).begin_snapshot(engine), 0;
   };
@@ -86,11 +81,11 @@ int start_ndb(void* handle) {
   ndb_hton = static_cast<handlerton*>(handle);
   set_calls(ndb_hton);
   guard_engine(ndb_hton);
-  return contain([] { connections().start(); }) ? 0 : 1;
+  return contain([] { backlog().start(), connections().start(); }) ? 0 : 1;
 }
 
 int stop_ndb(void*) {
-  contain([] { connections().stop(); });
+  contain([] { backlog().stop(), connections().stop(); });
   return 0;
 }
 

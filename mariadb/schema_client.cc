@@ -3,19 +3,25 @@
 #include "admin/management_schema.h"
 #include "connections.h"
 #include "database_folders.h"
+#include "database_statements.h"
 #include "definition.h"
 #include "meta/names.h"
 #include "os/files.h"
+#include "parent_names.h"
 #include "settings.h"
 #include "statement_hooks.h"
 
 namespace ndb::mariadb {
 namespace {
 
-// A server that starts after a crash completes or undoes its last statement, by the names of its tables. Other servers
-// may have gone on with these names since, so it may touch only the interim tables of its ALTER TABLE.
-bool is_spared_by_recovery(const THD* thd, const meta::Table& t) {
-  return mysqld_server_started == 0 && !thd->bootstrap && !own_name(t).starts_with(tmp_file_prefix);
+Failure check_database_name(const meta::Catalog& catalog, const std::string& name) {
+  if (same_name(name, meta::kDefaultDatabase) || same_name(name, meta::kInfoDatabase) ||
+      name.starts_with(MYSQL50_TABLE_NAME_PREFIX))
+    return unsupported(fmt::format("defining database '{}': the name is reserved", name));
+  const meta::Database* other = catalog.databases.find(name);
+  if (other == find_database(catalog, name)) return {};
+  return unsupported(
+      fmt::format("database '{}' beside '{}': the cluster ignores the case of names", name, other->name));
 }
 
 }  // namespace
@@ -26,6 +32,7 @@ SchemaClient::SchemaClient(THD* thd) : thd_(thd), schema_(admin::management_sche
 
 // KILL cancels the job. One that has passed its commit point refuses, and the statement then succeeds.
 SchemaClient::JobWatcher SchemaClient::job_watcher() const {
+  if (thd_ == nullptr) return {};
   return [thd = thd_](const view::Job& job) {
     thd_progress_report(thd, job.percent, 100);
     if (thd->killed == NOT_KILLED) return;
@@ -38,38 +45,57 @@ SchemaClient::JobWatcher SchemaClient::job_watcher() const {
 // Another job may hold the table, as another statement may hold its metadata lock.
 Failure SchemaClient::in_turn(const std::function<Result<Version>()>& change) {
   if (!connections().in_contact()) return {Error::unreachable, connections().trouble()};
-  const Time end = os::monotonic_now() + static_cast<Time>(thd_->variables.lock_wait_timeout) * kSecond;
+  const Time began = os::monotonic_now();
   Result<Version> done = change();
-  for (; done.error() == Error::schema_busy; done = change()) {
+  for (; done.error() == Error::schema_busy && thd_ != nullptr; done = change()) {
     if (thd_->killed != NOT_KILLED) return {Error::cancelled, {}};
-    if (os::monotonic_now() >= end) return {Error::row_locked, done.failure().sentence()};
+    if (os::monotonic_now() - began >= static_cast<Time>(thd_->variables.lock_wait_timeout) * kSecond)
+      return {Error::row_locked, done.failure().sentence()};
     my_sleep(50'000);
   }
   if (!done) return done.failure();
   Failure unknown = dictionary().await(*done);
-  outlast_leases(thd_);  // until now, a data node may have given another server the old catalog
+  if (thd_ != nullptr) outlast_leases(thd_);  // until now, a data node may have given another server the old catalog
   return unknown;
 }
 
-Failure SchemaClient::create(const meta::Table& t) {
+Failure SchemaClient::reach() {
+  if (!connections().in_contact()) return {Error::unreachable, connections().trouble()};
+  if (Failure f = ask("check connection").failure()) return f;
+  return dictionary().refresh(os::monotonic_now()) ? Failure{}
+                                                   : Failure{Error::unreachable, "the cluster does not answer"};
+}
+
+// A table is about to get this name. The cluster must put it into exactly this database.
+Failure SchemaClient::prepare_name(const TableName& name) {
   const auto catalog = dictionary().catalog();
   if (!catalog) return catalog.failure();
-  const bool lacks = !t.database.empty() && (*catalog)->databases.find(t.database) == nullptr;
-  if (Failure f = lacks ? publish_database(t.database) : Failure{}) return f;
+  if (Failure f = check_waiting_children(**catalog, name)) return f;
+  if (name.cluster_database().empty() || find_database(**catalog, name.database) != nullptr) return {};
+  const meta::Database database = thd_ != nullptr ? local_database(thd_, name.database) : meta::Database{name.database};
+  return publish_database(at_level(database, (*catalog)->feature_level));
+}
+
+Failure SchemaClient::create(const meta::Table& t) {
+  if (Failure f = prepare_name(TableName::of(t))) return f;
   return in_turn([&] { return schema_->create_table(t, false); });
 }
 
 Failure SchemaClient::drop(const meta::Table& t, bool unchecked) {
-  if (is_spared_by_recovery(thd_, t)) return {Error::no_such_table, {}};
   return in_turn([&] { return unchecked ? schema_->drop_parent(t.name) : schema_->drop_table(t.name, false); });
 }
 
+Failure SchemaClient::rename(const meta::Table& t, const TableName& name) {
+  if (Failure f = prepare_name(name)) return f;
+  meta::AlterTable change;
+  change.change = meta::AlterTable::Change::rename_table;
+  change.table = t.name;
+  change.new_name = name.in_cluster();
+  change.database = name.cluster_database();
+  return alter(change, t);
+}
+
 Failure SchemaClient::alter(const meta::AlterTable& change, const meta::Table& t) {
-  if (is_spared_by_recovery(thd_, t)) return {};
-  const auto catalog = dictionary().catalog();
-  if (!catalog) return catalog.failure();
-  const bool lacks = !change.database.empty() && (*catalog)->databases.find(change.database) == nullptr;
-  if (Failure f = lacks ? publish_database(change.database) : Failure{}) return f;
   return in_turn([&] { return schema_->alter_table(change, t); });
 }
 
@@ -116,30 +142,23 @@ Failure SchemaClient::change_disk_objects(const meta::ChangeDiskObjects& change,
       [&] { return schema_->change_disk_objects(change, waits, [&] { return thd_->killed != NOT_KILLED; }); });
 }
 
-Failure SchemaClient::publish_database(const std::string& name) {
-  if (name == meta::kDefaultDatabase || name == meta::kInfoDatabase) return {};
-  Schema_specification_st options;
-  options.init();
-  load_db_opt_by_name(thd_, name.c_str(), &options);
-  meta::Database database{name};
-  if (options.default_table_charset != nullptr)
-    database.collation = collation_of(options.default_table_charset).value_or(meta::Collation::none);
-  dictionary().refresh_if_in_contact(os::monotonic_now());
-  const auto catalog = dictionary().catalog();
-  const meta::Database* known = catalog ? (*catalog)->databases.find(name) : nullptr;
-  if (known != nullptr && known->name != name && lower_case_table_names == 0)
-    return unsupported(
-        fmt::format("database '{}' beside '{}': the cluster ignores the case of names", name, known->name));
-  if (known != nullptr && known->collation == database.collation) return {};
-  return in_turn([&] {
-    return known != nullptr ? schema_->alter_database({database}) : schema_->create_database({database, true});
-  });
+Failure SchemaClient::publish_database(const meta::Database& database) {
+  auto catalog = dictionary().catalog();
+  if (Failure f = catalog ? check_database_name(**catalog, database.name) : catalog.failure()) return f;
+  const meta::Database* known = find_database(**catalog, database.name);
+  const meta::Database stored = at_level(database, (*catalog)->feature_level);
+  const auto change = [&] {
+    return known != nullptr ? schema_->alter_database({stored}) : schema_->create_database({stored, true});
+  };
+  if (Failure f = known != nullptr && same_options(*known, stored) ? Failure{} : in_turn(change)) return f;
+  if (stored != database) return {Error::illegal_change, "its collation or comment needs 'ndb-mgm upgrade'"};
+  catalog = dictionary().catalog();  // another spelling may have come first
+  return catalog ? check_database_name(**catalog, database.name) : catalog.failure();
 }
 
 Failure SchemaClient::drop_database(const std::string& name) {
   const auto catalog = dictionary().catalog();
-  const meta::Database* known = catalog ? (*catalog)->databases.find(name) : nullptr;
-  if (known == nullptr || (known->name != name && lower_case_table_names == 0)) return {};
+  if (!catalog || find_database(**catalog, name) == nullptr) return {};
   const SparedFolder spared(name);
   return in_turn([&] { return schema_->drop_database({name, true}); });
 }

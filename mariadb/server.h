@@ -32,6 +32,8 @@ inline bool is_ours(const handlerton* engine) {
   return engine != nullptr && (engine == ndbcluster_hton || engine == ndb_hton);
 }
 
+inline std::string in_data_directory(std::string_view name) { return mysql_real_data_home + std::string(name); }
+
 // Of what the engine does not support; the client gets error 1235.
 inline Failure unsupported(const std::string& what) {
   return {Error::not_supported, "ENGINE=NDB does not support " + what};

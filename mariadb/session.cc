@@ -5,6 +5,7 @@
 #include "errors.h"
 #include "handler/row_source.h"
 #include "os/files.h"
+#include "replica_position.h"
 #include "settings.h"
 #include "store/long_value.h"
 
@@ -69,6 +70,7 @@ Failure Session::connect() {
 Failure Session::join(handlerton* engine) {
   if (thd_->transaction->xid_state.is_explicit_XA()) return unsupported("XA transactions");
   if (!in_statement_) {
+    if (thd_->slave_thread) keep_position_in_cluster(thd_);
     if (Failure f = snapshot_failure_ ? snapshot_failure_ : connect()) return f;
     repeatable_ = !x_.active() && !x_.has_snapshot();
     in_statement_ = true;

@@ -75,7 +75,13 @@ unsigned connections() {
 
 Time wait_connected() { return wait_connected_value * kSecond; }
 Time definition_lease() { return lease_value * kMillisecond; }
-bool durable(THD* thd) { return THDVAR(thd, durable) != 0; }
+// A definition is durable at once, so the rows that it copies must be, too: their original goes next. Under
+// enforce_storage_engine, each of these statements can move a table into the cluster.
+bool durable(THD* thd) {
+  constexpr enum_sql_command kCopying[] = {SQLCOM_ALTER_TABLE, SQLCOM_CREATE_TABLE, SQLCOM_CREATE_INDEX,
+                                           SQLCOM_DROP_INDEX,  SQLCOM_OPTIMIZE,     SQLCOM_REPAIR};
+  return THDVAR(thd, durable) != 0 || std::ranges::count(kCopying, thd->lex->sql_command) != 0;
+}
 unsigned prefetched_numbers(THD* thd) { return THDVAR(thd, autoincrement_prefetch_sz); }
 Time lock_wait_timeout(THD* thd) {
   // FOR UPDATE WAIT n sets the second for the statement.

@@ -1,9 +1,9 @@
 #include "statement_hooks.h"
 
+#include "database_statements.h"
 #include "discovery.h"
 #include "guard.h"
 #include "os/files.h"
-#include "schema_client.h"
 #include "session.h"
 #include "settings.h"
 
@@ -40,15 +40,8 @@ bool may_define_database(std::string_view query) {
 }
 
 void publish_database(THD* thd) {
-  const enum_sql_command command = thd->lex->sql_command;
-  if ((command != SQLCOM_CREATE_DB && command != SQLCOM_ALTER_DB) || thd->is_error() || thd->lex->name.str == nullptr)
-    return;
-  const std::string name(view_of(thd->lex->name));
-  const Failure failure = SchemaClient(thd).publish_database(lower_case_table_names == 1 ? lowered(name) : name);
-  if (failure) {
-    sql_print_warning("NDB: the cluster learns of database '%s' only with its first table: %s", name.c_str(),
-                      failure.sentence().c_str());
-  }
+  if (thd->lex->sql_command != SQLCOM_CREATE_DB && thd->lex->sql_command != SQLCOM_ALTER_DB) return;
+  publish_defined_database(thd);
   wait_for_leases();
 }
 
@@ -61,12 +54,13 @@ void on_event(THD* thd, unsigned int, const void* data) {
   const auto& event = *static_cast<const mysql_event_general*>(data);
   // A statement of several in one query, or of a stored program, has passed the first test unseen.
   if (event.event_subclass == MYSQL_AUDIT_GENERAL_STATUS && event.general_error_code == 0 &&
-      thd->get_command() == COM_QUERY)
+      (thd->get_command() == COM_QUERY || thd->spcont != nullptr))
     return publish_database(thd);
   if (event.event_subclass != MYSQL_AUDIT_GENERAL_LOG || thd->spcont != nullptr) return;
   const std::string_view command(event.general_command, event.general_command_length);
   if (command == "Connect" || command == "Change user") return dictionary().renew(thd);
   if (!begins_statement(command)) return;
+  if (thd->slave_thread && event.general_query == thd->query()) publish_database(thd);  // a replica logs afterwards
   if (!opt_log && (thd->variables.option_bits & OPTION_LOG_OFF) == 0 && !logger.log_command(thd, COM_CONNECT))
     hear_of_logins();  // SIGHUP has undone it
   dictionary().renew(thd);

@@ -1,0 +1,147 @@
+#include "backlog.h"
+
+#include <scope.h>
+
+#include "guard.h"
+#include "os/files.h"
+#include "schema_client.h"
+
+namespace ndb::mariadb {
+namespace {
+
+constexpr std::string_view kBacklogFile = "ndb_backlog";
+constexpr std::uint8_t kBacklogFormat = 1;
+constexpr std::size_t kBacklogBytesMax = std::size_t{16} << 20;
+constexpr std::chrono::milliseconds kBacklogPause{250};
+
+Failure settle_in_cluster(const TableName& copy, const std::string& final_name) {
+  const auto known = dictionary().find(copy);
+  if (!known) return known.error() == Error::no_such_table ? Failure{} : known.failure();
+  const meta::Table& t = (*known)->table.definition();
+  SchemaClient schema(nullptr);
+  Failure failure = final_name.empty() ? schema.drop(t, false) : schema.rename(t, {copy.database, final_name});
+  if (failure.error == Error::no_such_table) return {};
+  if (failure)
+    failure.text =
+        fmt::format("the copy of an interrupted ALTER TABLE keeps the name '{}': {}", copy.table, failure.sentence());
+  return failure;
+}
+
+}  // namespace
+
+Backlog& backlog() {
+  static Backlog instance;
+  return instance;
+}
+
+void Backlog::start() {
+  NDB_CHECK(!thread_.joinable());
+  load();
+  stopping_ = false;
+  thread_ = std::thread([this] { run(); });
+}
+
+void Backlog::stop() {
+  {
+    const std::lock_guard lock(mutex_);
+    stopping_ = true;
+  }
+  stopped_.notify_all();
+  if (thread_.joinable()) thread_.join();
+}
+
+Failure Backlog::publish_database(THD* thd, const meta::Database& database) { return add_and_submit(thd, {database}); }
+
+Failure Backlog::settle_copy(const TableName& copy, const std::string& final_name) {
+  NDB_CHECK(!copy.table.empty());
+  return add_and_submit(nullptr, {{copy.database}, copy.table, final_name});
+}
+
+void Backlog::forget_database(const std::string& name) {
+  const std::lock_guard lock(mutex_);
+  if (std::erase_if(changes_, [&](const Change& c) { return c.copy.empty() && c.database.name == name; }) != 0) save();
+}
+
+// The file comes first, because the server may die while it waits for the cluster.
+Failure Backlog::add_and_submit(THD* thd, const Change& change) {
+  {
+    const std::lock_guard lock(mutex_);
+    std::erase_if(changes_,
+                  [&](const Change& c) { return c.database.name == change.database.name && c.copy == change.copy; });
+    changes_.push_back(change);
+    save();
+    submitters_++;
+  }
+  const auto leave = make_scope_exit([this] {
+    const std::lock_guard lock(mutex_);
+    submitters_--;
+  });
+  return submit(thd, change);
+}
+
+Failure Backlog::submit(THD* thd, const Change& change) {
+  SchemaClient schema(thd);
+  Failure failure = schema.reach();
+  if (!has(change)) return {};  // the newest catalog has overruled it
+  if (!failure) {
+    failure = change.copy.empty() ? schema.publish_database(change.database)
+                                  : settle_in_cluster({change.database.name, change.copy}, change.final_name);
+  }
+  if (is_temporary(failure.error)) return failure;
+  if (failure) sql_print_warning("NDB: database '%s': %s", change.database.name.c_str(), failure.sentence().c_str());
+  const std::lock_guard lock(mutex_);
+  if (std::erase(changes_, change) != 0) save();
+  return failure;
+}
+
+bool Backlog::has(const Change& change) {
+  const std::lock_guard lock(mutex_);
+  return std::ranges::count(changes_, change) != 0;
+}
+
+void Backlog::load() {
+  changes_.clear();
+  const std::string path = in_data_directory(kBacklogFile);
+  if (!os::exists(path)) return;
+  const std::string content = *os::read_file(path, kBacklogBytesMax);
+  Reader r(content);
+  if (r.u8() != kBacklogFormat) r.fail();
+  while (r.left() > 0 && !r.bad()) {
+    Change change;
+    decode(r, &change.database);
+    change.copy = r.bytes32();
+    change.final_name = r.bytes32();
+    if (!r.bad()) changes_.push_back(std::move(change));
+  }
+  if (r.bad()) sql_print_error("NDB: '%s' is damaged; the cluster may lack changes of this server", path.c_str());
+}
+
+void Backlog::save() const {
+  Writer w;
+  w.u8(kBacklogFormat);
+  for (const Change& change : changes_) {
+    encode(w, change.database);
+    w.bytes32(change.copy);
+    w.bytes32(change.final_name);
+  }
+  const std::string path = in_data_directory(kBacklogFile);
+  if (const Failure f = os::write_file_atomically(path, w.view(), 0660))
+    sql_print_error("NDB: %s", f.sentence().c_str());
+}
+
+void Backlog::run() {
+  my_thread_init();
+  std::unique_lock lock(mutex_);
+  for (std::size_t turn = 0; !stopped_.wait_for(lock, kBacklogPause, [&] { return stopping_; }); turn++) {
+    if (changes_.empty() || submitters_ != 0) continue;
+    contain([&] {
+      const Change change = changes_[turn % changes_.size()];
+      lock.unlock();
+      (void)submit(nullptr, change);  // it logs a refusal
+    });
+    if (!lock.owns_lock()) lock.lock();
+  }
+  my_thread_end();
+}
+
+}  // namespace ndb::mariadb

@@ -1,0 +1,138 @@
+#include "replica_position.h"
+
+#include <rpl_mi.h>
+
+#include "connections.h"
+#include "meta/names.h"
+#include "os/files.h"
+#include "schema_client.h"
+
+namespace ndb::mariadb {
+namespace {
+
+constexpr std::string_view kReplicaFile = "ndb_replica", kPositionPrefix = "gtid_slave_pos_ndb_server";
+constexpr Time kPositionRetry = 60 * kSecond;
+
+// Empty: this server has none.
+std::string own_position_table() {
+  return std::string(trim(*os::read_file(in_data_directory(kReplicaFile), meta::kLongNameBytesMax)));
+}
+
+// MariaDB's list that says in which table the transactions of each engine store the position.
+class PositionTables {
+ public:
+  PositionTables() { mysql_mutex_lock(&state_.LOCK_slave_state); }
+  ~PositionTables() { mysql_mutex_unlock(&state_.LOCK_slave_state); }
+  PositionTables(const PositionTables&) = delete;
+  PositionTables& operator=(const PositionTables&) = delete;
+
+  bool is_loaded() const { return state_.loaded; }
+  bool is_complete() const { return !table_of(ndbcluster_hton).empty() && !table_of(ndb_hton).empty(); }
+  std::string any_table() const { return std::string(std::max(table_of(ndbcluster_hton), table_of(ndb_hton))); }
+
+  // True if gtid_pos_auto_engines names the engine. MariaDB then leaves it to the engine to create the table.
+  bool take_over_creation() {
+    bool wanted = false;
+    for (auto* entry = state_.gtid_pos_tables.load(); entry != nullptr; entry = entry->next) {
+      if (!is_ours(static_cast<handlerton*>(entry->table_hton))) continue;
+      if (entry->state == rpl_slave_state::GTID_POS_AUTO_CREATE)
+        entry->state = rpl_slave_state::GTID_POS_CREATE_IN_PROGRESS;
+      wanted = true;
+    }
+    return wanted;
+  }
+
+  // Both names of the engine share one transaction, and so one table.
+  void use(const std::string& table) {
+    LEX_CSTRING name{table.c_str(), table.size()};
+    for (handlerton* engine : {ndbcluster_hton, ndb_hton}) {
+      if (!table_of(engine).empty()) continue;
+      auto* entry = state_.alloc_gtid_pos_table(&name, engine, rpl_slave_state::GTID_POS_AVAILABLE);
+      if (entry == nullptr) throw std::bad_alloc();
+      state_.add_gtid_pos_table(entry);
+    }
+  }
+
+ private:
+  std::string_view table_of(const handlerton* engine) const {
+    for (const auto* entry = state_.gtid_pos_tables.load(); entry != nullptr; entry = entry->next) {
+      if (entry->table_hton == engine && entry->state == rpl_slave_state::GTID_POS_AVAILABLE)
+        return view_of(entry->table_name);
+    }
+    return {};
+  }
+
+  rpl_slave_state& state_ = *rpl_global_gtid_slave_state;
+};
+
+Failure create_position_table(const std::string& name) {
+  meta::Table t;
+  place(&t, MYSQL_SCHEMA_NAME.str, name);
+  t.columns = {{.name = "domain_id", .type = meta::Type::uinteger, .nullable = false},
+               {.name = "sub_id", .type = meta::Type::ubigint, .nullable = false},
+               {.name = "server_id", .type = meta::Type::uinteger, .nullable = false},
+               {.name = "seq_no", .type = meta::Type::ubigint, .nullable = false}};
+  t.primary_key = {0, 1};
+  return SchemaClient(nullptr).create(t);
+}
+
+Failure adopt_position_table() {
+  std::string name = PositionTables().any_table();
+  if (name.empty()) {  // replicas of different primaries may have the same server_id
+    name = fmt::format("{}{}_{}", kPositionPrefix, global_system_variables.server_id, hex(os::random_seed()));
+    if (Failure f = create_position_table(name)) return f;
+  }
+  if (Failure f = os::write_file_atomically(in_data_directory(kReplicaFile), name + "\n", 0660)) return f;
+  PositionTables().use(name);
+  return {};
+}
+
+// Once for each start of a replica's thread.
+void warn_of_repeats(const std::string& reason) {
+  static thread_local bool warned = false;
+  if (!std::exchange(warned, true))
+    sql_print_warning("NDB: this replica may apply transactions twice after a crash: %s", reason.c_str());
+}
+
+}  // namespace
+
+void keep_position_in_cluster(THD* thd) {
+  if (thd->rgi_slave == nullptr || !thd->in_multi_stmt_transaction_mode()) return;  // not a replicated transaction
+  if (thd->rgi_slave->rli->mi->using_gtid == Master_info::USE_GTID_NO)
+    warn_of_repeats("it does not use GTIDs; see CHANGE MASTER TO master_use_gtid = slave_pos");
+  static std::mutex mutex;
+  static thread_local Time next_attempt = 0;
+  const std::lock_guard lock(mutex);
+  if (PositionTables().is_complete()) return;
+  if (!PositionTables().take_over_creation()) return warn_of_repeats("gtid_pos_auto_engines lacks ndbcluster");
+  if (os::monotonic_now() < next_attempt) return;
+  const Failure failure = adopt_position_table();
+  if (!failure) return;
+  next_attempt = os::monotonic_now() + kPositionRetry;
+  warn_of_repeats("the cluster has no table for its position: " + failure.sentence());
+}
+
+// Only scan_all_gtid_slave_pos_table() and DROP DATABASE list a database under this lock.
+bool looks_for_position(THD* thd, const std::string& database) {
+  return database == MYSQL_SCHEMA_NAME.str &&
+         thd->mdl_context.is_lock_owner(MDL_key::SCHEMA, MYSQL_SCHEMA_NAME.str, "", MDL_EXCLUSIVE);
+}
+
+Failure check_position_is_readable(THD* thd) {
+  const std::string table = own_position_table();
+  if (table.empty()) return {};
+  // A replica's threads get their position before they start. If it was missing then, they would start from nothing.
+  if (!connections().in_contact() || (thd->slave_thread && !PositionTables().is_loaded()))
+    return {Error::unreachable, "the replica's position is in the cluster; run START SLAVE when that is connected"};
+  Failure failure = dictionary().find({MYSQL_SCHEMA_NAME.str, table}).failure();
+  if (failure.error != Error::no_such_table) return failure;
+  return {Error::illegal_change,
+          fmt::format("the cluster lacks the replica's position, mysql.{}; remove the file {} and set gtid_slave_pos",
+                      table, kReplicaFile)};
+}
+
+bool is_position_of_another_server(const std::string& table) {
+  return table.starts_with(kPositionPrefix) && table != own_position_table();
+}
+
+}  // namespace ndb::mariadb
