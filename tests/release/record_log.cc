@@ -20,7 +20,7 @@ namespace {
 
 using namespace ndb;
 
-constexpr std::uint64_t kLogs = 30, kEntries = 600, kEntriesPerCatalog = 50;
+constexpr std::uint64_t kLogs = 30, kSeedsMax = 3000, kEntries = 600, kEntriesPerCatalog = 50;
 
 template <class T>
 void put_record(Writer& out, char kind, const T& value) {
@@ -60,8 +60,15 @@ void record_log(std::uint64_t seed, Writer& out, std::set<std::size_t>* accepted
 int main() {  // NOLINT(bugprone-exception-escape): an exception may end it
   Writer out;
   std::set<std::size_t> accepted;
-  for (std::uint64_t seed = 1; seed <= kLogs; seed++) record_log(seed, out, &accepted);
-  for (std::size_t kind = 0; kind < std::variant_size_v<meta::CommandBody>; kind++) {
+  constexpr std::size_t kKinds = std::variant_size_v<meta::CommandBody>;
+  // A further log is kept only if it has a command that the others lack.
+  for (std::uint64_t seed = 1; seed <= (accepted.size() < kKinds ? kSeedsMax : kLogs); seed++) {
+    const std::size_t known = accepted.size();
+    Writer log;
+    record_log(seed, log, &accepted);
+    if (seed <= kLogs || accepted.size() > known) out.raw(log.view());
+  }
+  for (std::size_t kind = 0; kind < kKinds; kind++) {
     if (accepted.contains(kind)) continue;
     std::fprintf(stderr, "record_log: command %zu never changed a catalog; draw it in rare_command.cc\n", kind);
     return 1;
