@@ -299,7 +299,8 @@ void DataDirectory::read(store::FileId file, std::uint64_t offset, std::size_t b
 }
 
 void DataDirectory::submit() {
-  if (impl_->ring != nullptr) impl_->ring->submit();
+  if (impl_->ring == nullptr) return;
+  for (void* refused : impl_->ring->submit()) impl_->read_on_thread(*static_cast<Impl::Request*>(refused));
 }
 
 bool DataDirectory::take(Done* done) {

@@ -1,14 +1,16 @@
 #include "disk/read_ring.h"
 
 #include <liburing.h>
+#include <poll.h>
 
-#include <cerrno>
+#include <utility>
 
 namespace ndb::os {
 
 namespace {
 // The device starts on the first reads of a step while the kernel prepares the next. Fewer cost more system calls.
 constexpr unsigned kReadsSubmittedTogether = 4;
+constexpr int kPollMs = 10;
 }  // namespace
 
 ReadRing::ReadRing() = default;
@@ -29,30 +31,39 @@ int ReadRing::fd() const { return ring_->ring_fd; }
 
 ReadRing::~ReadRing() {
   if (ring_ == nullptr) return;
-  for (under_way_ -= ::io_uring_sq_ready(ring_.get()); under_way_ > 0;) {  // the kernel writes to their buffers
-    io_uring_cqe* cqe = nullptr;
-    const int status = ::io_uring_wait_cqe(ring_.get(), &cqe);
-    if (status == -EINTR) continue;
-    if (status != 0) break;
-    ::io_uring_cqe_seen(ring_.get(), cqe);
-    under_way_--;
+  for (int result = 0; under_way_ > 0;) {  // the kernel writes to their buffers
+    pollfd ended{fd(), POLLIN, 0};
+    if (take(&result) == nullptr) ::poll(&ended, 1, kPollMs);
   }
   ::io_uring_queue_exit(ring_.get());
 }
 
 bool ReadRing::read(int fd, char* to, std::size_t bytes, std::uint64_t offset, void* request) {
-  io_uring_sqe* sqe = under_way_ < kReadsMax ? ::io_uring_get_sqe(ring_.get()) : nullptr;
+  const bool has_room = !refused_ && under_way_ + queued_.size() < kReadsMax;
+  io_uring_sqe* sqe = has_room ? ::io_uring_get_sqe(ring_.get()) : nullptr;
   if (sqe == nullptr) return false;
   ::io_uring_prep_read(sqe, fd, to, static_cast<unsigned>(bytes), offset);
   ::io_uring_sqe_set_data(sqe, request);
-  under_way_++;
-  if (::io_uring_sq_ready(ring_.get()) >= kReadsSubmittedTogether) submit();
+  queued_.push_back(request);
+  if (queued_.size() >= kReadsSubmittedTogether) enter();
   return true;
 }
 
-// What the kernel does not take now goes with the next call.
-void ReadRing::submit() {
-  if (::io_uring_sq_ready(ring_.get()) != 0) ::io_uring_submit(ring_.get());
+// A filter of system calls may allow io_uring_setup and forbid io_uring_enter. Refused entries stay in the ring, so it
+// must never be entered again.
+void ReadRing::enter() {
+  while (!queued_.empty() && !refused_) {
+    const int taken = ::io_uring_submit(ring_.get());
+    refused_ = taken <= 0;
+    if (refused_) return;
+    queued_.erase(queued_.begin(), queued_.begin() + taken);
+    under_way_ += static_cast<unsigned>(taken);
+  }
+}
+
+std::vector<void*> ReadRing::submit() {
+  enter();
+  return refused_ ? std::exchange(queued_, {}) : std::vector<void*>();
 }
 
 void* ReadRing::take(int* result) {

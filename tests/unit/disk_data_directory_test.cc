@@ -1,5 +1,11 @@
 // Real data files: through io_uring and through threads, plain and encrypted.
+#include <linux/filter.h>
+#include <linux/seccomp.h>
+#include <sys/prctl.h>
+#include <sys/syscall.h>
+
 #include <catch2/catch.hpp>
+#include <future>
 
 #include "base/prng.h"
 #include "disk/data_directory.h"
@@ -48,6 +54,16 @@ std::string random_text(Prng& prng, std::size_t bytes) {
   return text;
 }
 
+// For the calling thread and those that it starts.
+bool forbid_io_uring_enter() {
+  sock_filter steps[] = {BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(seccomp_data, nr)),
+                         BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_io_uring_enter, 0, 1),
+                         BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | EPERM),
+                         BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW)};
+  const sock_fprog filter{std::size(steps), steps};
+  return ::prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 && ::prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &filter) == 0;
+}
+
 }  // namespace
 
 TEST_CASE("data files: what was written is read at any offset, also after a restart") {
@@ -76,6 +92,30 @@ TEST_CASE("data files: what was written is read at any offset, also after a rest
     user.files->read(7, 2 * kSegment + at, expected[tag].size(), tag);
   }
   CHECK(user.await(expected.size()) == expected);
+}
+
+TEST_CASE("data files: reads end if the system forbids io_uring_enter, from the start or later") {
+  const std::uint64_t allowed = GENERATE(0u, 6u);
+  const auto reads = [&] {
+    const TemporaryDirectory directory;
+    Prng prng(4);
+    DataFilesUser user;
+    user.uses_ring = true;
+    user.open({.directory = directory.path});
+    const auto segment = std::make_shared<const std::string>(random_text(prng, 8192));
+    user.files->create(1, segment->size(), 1);
+    REQUIRE(user.await(1).at(1).empty());
+    user.files->write(1, 0, segment, 2);
+    REQUIRE(user.await(1).at(2).empty());
+    std::map<std::uint64_t, std::string> expected;
+    for (std::uint64_t tag = 0; tag < 20; tag++) {
+      if (tag == allowed) REQUIRE(forbid_io_uring_enter());
+      expected[tag] = segment->substr(400 * tag, 100);
+      user.files->read(1, 400 * tag, 100, tag);
+    }
+    CHECK(user.await(expected.size()) == expected);
+  };
+  std::async(std::launch::async, reads).get();
 }
 
 TEST_CASE("data files: failures name the file") {
