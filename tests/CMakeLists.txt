@@ -157,6 +157,7 @@ if(Python3_FOUND)
     ndb_background_test(check_${rule} ${CMAKE_SOURCE_DIR}/scripts/check --only ${rule} --bin ${CMAKE_BINARY_DIR})
   endforeach()
   ndb_background_test(check_headers_long ${CMAKE_SOURCE_DIR}/scripts/check --only headers)
+  ndb_background_test(check_analyser_long ${CMAKE_SOURCE_DIR}/scripts/lint --analyse)
   set_tests_properties(check_lint scenarios PROPERTIES COST 100)  # the longest of their kind must not start last
 endif()
 

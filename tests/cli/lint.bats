@@ -21,3 +21,31 @@ setup() {
   [ "$status" -eq 1 ]
   [ "$(cut -d : -f 1 <<<"$output" | paste -s -d ' ')" = "lib/base/fresh.cc tests/cli/unused.py scripts/fresh.py" ]
 }
+
+@test "the static analyser finds planted bugs in each of the joined files" {
+  cat >lib/base/first.cc <<'CPP'
+int freed() { int* p = new int(1); delete p; return *p; }
+int null(int* p) { return p == nullptr ? *p : 0; }
+int leaked() { int* p = new int(1); return *p; }
+CPP
+  cat >lib/base/second.cc <<'CPP'
+int unset(bool b) { int n; if (b) n = 1; return n; }
+int by_zero(int n) { return n == 0 ? 1 / n : 0; }
+int sound(int n) { return n == 0 ? 0 : 1 / n; }
+CPP
+  run scripts/lint --analyse lib/base/{first,second}.cc
+  [ "$status" -eq 1 ]
+  [ "$(cut -d : -f 1,2 <<<"$output" | xargs)" = "$(echo lib/base/{first.cc:{1,2,3},second.cc:{1,2}})" ]
+}
+
+@test "a Failure or a Result is dropped only with a cast" {
+  cat >lib/base/fresh.cc <<'CPP'
+#include "base/errors.h"
+void failure(ndb::Failure (*f)()) { f(); }
+void result(ndb::Result<int> (*f)()) { f(); }
+void meant(ndb::Failure (*f)()) { (void)f(); }
+CPP
+  run scripts/lint lib/base/fresh.cc
+  [ "$status" -eq 1 ]
+  [ "$(cut -d : -f 2 <<<"$output" | xargs)" = '2 3' ]
+}
