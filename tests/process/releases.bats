@@ -19,7 +19,7 @@ serves_mariadb() {
   start_sql_server "$DIR/sql"
   through_mariadb <"$DIR/mariadb.sql" | diff - "$DIR/mariadb.tsv"
   through_mariadb shop -e "UPDATE types SET id = id + 10; UPDATE types SET id = id - 10;
-    UPDATE letters SET line = REVERSE(line); UPDATE letters SET line = REVERSE(line);
+    UPDATE letters SET line = REVERSE(line) WHERE id < 9; UPDATE letters SET line = REVERSE(line) WHERE id < 9;
     UPDATE japan.texts SET id = -id; ALTER TABLE japan.texts ADD more INT; ALTER TABLE japan.texts DROP more;
     UPDATE japan.texts SET id = -id; ALTER TABLE types COMMENT 'altered', ALGORITHM = INSTANT"
   through_mariadb <"$DIR/mariadb.sql" | diff - "$DIR/mariadb.tsv"

@@ -47,10 +47,11 @@ INSERT INTO japan.texts (id, sjis, cp932, ujis, big5) VALUES
   (3, x'433a5c82a0', 'C:\\あ', 'C:\\あ', 'C:\\中'), (4, x'615c62', 'a\\b', 'a\\b', 'a\\b');
 
 CREATE LOGFILE GROUP undo_logs ADD UNDOFILE 'undo.dat' INITIAL_SIZE 1M ENGINE = NDB;
-CREATE TABLESPACE cold ADD DATAFILE 'cold.dat' USE LOGFILE GROUP undo_logs INITIAL_SIZE 8M ENGINE = NDB;
-CREATE TABLE letters (id INT PRIMARY KEY, author INT, line VARCHAR(900), body MEDIUMTEXT, KEY (author))
+CREATE TABLESPACE cold ADD DATAFILE 'cold.dat' USE LOGFILE GROUP undo_logs INITIAL_SIZE 16M ENGINE = NDB;
+CREATE TABLE letters (id INT PRIMARY KEY, author INT, line VARCHAR(16000) CHARSET ascii, body MEDIUMTEXT, KEY (author))
   TABLESPACE cold STORAGE DISK;
-INSERT INTO letters SELECT seq, seq % 7, REPEAT(CONCAT('on disk ', seq), 60), REPEAT('x', IF(seq % 50, 9, 40000))
-  FROM seq_1_to_100;
+-- Only full segments reach the data files, so each worker needs some hundred KiB.
+INSERT INTO letters SELECT seq, seq % 7, REPEAT(CONCAT('on disk ', seq), 1400), REPEAT('x', IF(seq % 50, 9, 40000))
+  FROM seq_1_to_200;
 UPDATE letters SET line = UPPER(line) WHERE author = 1;
 DELETE FROM letters WHERE author = 3;
