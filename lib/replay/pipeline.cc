@@ -71,7 +71,8 @@ Failure Pipeline::take_row(const Line& line) {
     if (!route) return route.failure();
     table = tables_.emplace(line.table, Table{*route}).first;
     if (Failure f = *route ? table->second.rows.begin((*route)->layout, {}) : Failure{}) return f;
-    if (*route) table->second.keys.begin(std::make_shared<meta::Table>(follow::key_table(*(*route)->layout)), {});
+    const auto keys = *route ? std::make_shared<meta::Table>(follow::key_table(*(*route)->layout)) : nullptr;
+    if (Failure f = keys ? table->second.keys.begin(keys, {}) : Failure{}) return f;
   }
   auto& [route, rows, keys] = table->second;
   if (!route) return {};

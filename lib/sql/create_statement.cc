@@ -71,7 +71,7 @@ std::string options_text(const meta::Table& t, meta::Collation inherited) {
   meta::Table commented;  // a later statement may have overruled the options in the comment
   commented.comment = t.comment;
   DefinitionContext unused;
-  set_comment_options(unused, &commented);
+  (void)set_comment_options(unused, &commented);
   if (t.balance != meta::Balance{} || t.balance != commented.balance)
     out += fmt::format(" PARTITION_BALANCE={}", meta::kBalances[static_cast<int>(t.balance)]);
   if (t.fully_replicated || commented.fully_replicated)

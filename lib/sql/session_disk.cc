@@ -22,7 +22,7 @@ Failure Session::wait_for_columns(const std::string& table, Version since) {
     const meta::Table* t = catalog->table(table);
     if (t == nullptr || last_storage_pass(*catalog, *t) <= since) return {};
     if (state_->interrupted) return {Error::cancelled, "interrupted; the columns are still moving, and will arrive"};
-    state_->cluster->wait_for(catalog->version + 1, 200 * kMillisecond);
+    (void)state_->cluster->wait_for(catalog->version + 1, 200 * kMillisecond);
   }
 }
 
