@@ -81,7 +81,7 @@ std::string interpret_file_arguments(const FileArguments& given, loading::FileOp
   if (std::string wrong = interpret_syntax(given, o); !wrong.empty()) return wrong;
   if (std::string wrong = interpret_fields(given, &o->fields); !wrong.empty()) return wrong;
   if (!loading::TextDecoder::knows(o->encoding))
-    return "--encoding: '" + o->encoding + "' is unknown; 'iconv --list' prints the names";
+    return "--encoding: '" + o->encoding + "' is unknown; give a character set of MySQL, or a name from 'iconv --list'";
   o->null = given.null;
   if (!given.binary.empty()) o->raw_binary = given.binary == "raw";
   loading::SpellingOptions& spelling = o->spelling;

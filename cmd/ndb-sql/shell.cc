@@ -232,6 +232,7 @@ int Shell::run_text(const std::string& text, const std::string& where) {
 int Shell::run_script(loading::Script& script, const std::string& file) {
   const auto next = [&](std::string* line, std::size_t held, bool* may_end) {
     auto got = script.next(line, held);
+    if (const std::string warning = script.take_warning(); !warning.empty()) tool_.note("warning: " + warning);
     *may_end = !script.in_quotes();
     return got;
   };

@@ -9,8 +9,9 @@ namespace ndb::loading {
 
 namespace {
 
-bool is_mysql(std::optional<Dialect> d) { return d == Dialect::mysql || d == Dialect::mysql_batch; }
 bool is_postgres(std::optional<Dialect> d) { return d == Dialect::postgres || d == Dialect::postgres_csv; }
+
+bool holds_bytes(const meta::Column& c) { return meta::is_binary(c.type) || c.type == meta::Type::bit; }
 
 bool lacks_empty_text(std::optional<Dialect> d) { return d == Dialect::excel || d == Dialect::pandas; }
 
@@ -58,6 +59,11 @@ Failure FileRows::begin(std::shared_ptr<const meta::Table> table, RowOptions opt
                     std::ranges::count(builder_.table().columns, meta::Type::bit, &meta::Column::type) > 0;
   interprets_all_ |= overrules_ || bits || layout_.spare_fields > 0 || !fields.renamed.empty() ||
                      !fields.ignored.empty() || (layout_.quoted_fields && lacks_empty_text(options_.dialect));
+  if (raw_binary_ && is_mysql(options_.dialect) && input_.uses_charset() &&
+      std::ranges::any_of(builder_.table().columns, holds_bytes)) {
+    original_bytes_.emplace(encoding_of(options_));
+    interprets_all_ = true;
+  }
   if (layout_.spare_fields > 0) input_.assumed().add("empty fields at the end of each row");
   map_ = map_positions(builder_.table(), fields);
   if (!fields.columns.empty()) return use(map_);
@@ -227,6 +233,14 @@ bool FileRows::interpret_value(const meta::Column& c, TextField* f, std::string*
   if (holds_text(c.type)) {
     interpret_text(c, *f, why);
     return false;
+  }
+  if (original_bytes_ && holds_bytes(c)) {
+    if (!original_bytes_->recover(f->text, scratch)) {
+      *why = fmt::format("column '{}': its bytes cannot be told from text in {}; export the table in utf8mb4", c.name,
+                         options_.encoding);
+      return false;
+    }
+    f->text = *scratch;
   }
   if (meta::is_binary(c.type)) {
     if (raw_binary_ || !f->text.starts_with("\\x")) return false;

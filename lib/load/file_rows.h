@@ -10,6 +10,7 @@
 #include <string>
 
 #include "load/input.h"
+#include "load/original_bytes.h"
 #include "load/row_builder.h"
 
 namespace ndb::loading {
@@ -55,6 +56,7 @@ class FileRows {
   FieldMap map_;
   std::vector<std::string> json_names_;  // that map_ was made from
   std::vector<std::string> scratch_;     // by field
+  std::optional<OriginalBytes> original_bytes_;
   std::set<Doubt> warned_;
   std::uint64_t line_ = 0, first_row_line_ = 0;
   bool raw_binary_ = false;

@@ -24,7 +24,7 @@ bool holds_bytes(Bytes text, Bytes part) {
 }  // namespace
 
 Input::Input(int fd, std::string name, const FileOptions& o, std::function<Failure()> before_read)
-    : name_(std::move(name)), options_(o), source_(fd, name_, o.encoding, &assumed_, std::move(before_read)) {}
+    : name_(std::move(name)), options_(o), source_(fd, name_, encoding_of(o), &assumed_, std::move(before_read)) {}
 
 Failure Input::read() {
   buffer_.erase(0, begin_);

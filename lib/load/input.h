@@ -32,7 +32,8 @@ class Input {
   bool may_be_ambiguous() const { return may_be_ambiguous_; }
   // The last record has no line end, although all others have one: the file may be truncated.
   bool perhaps_cut() const;
-  std::uint64_t bytes() const { return source_.bytes(); }  // read so far
+  std::uint64_t bytes() const { return source_.bytes(); }       // read so far
+  bool uses_charset() const { return source_.uses_charset(); }  // the text is converted from FileOptions::encoding
 
  private:
   Bytes unread() const { return Bytes(buffer_).substr(begin_); }

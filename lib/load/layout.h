@@ -11,6 +11,7 @@
 #include "load/delimited.h"
 #include "load/field_map.h"
 #include "load/spelling.h"
+#include "load/text_decoder.h"
 
 namespace ndb::loading {
 
@@ -20,6 +21,7 @@ std::optional<InputFormat> find_input_format(Bytes word);
 enum class Dialect : std::uint8_t { ndb, mysql, mysql_batch, postgres, postgres_csv, excel, pandas };
 inline constexpr Bytes kDialectNames[] = {"ndb", "mysql", "mysql-batch", "postgres", "postgres-csv", "excel", "pandas"};
 std::optional<Dialect> find_dialect(Bytes word);
+inline bool is_mysql(std::optional<Dialect> d) { return d == Dialect::mysql || d == Dialect::mysql_batch; }
 
 struct FileOptions {  // what is not set is detected
   std::optional<InputFormat> format{};
@@ -35,6 +37,9 @@ struct FileOptions {  // what is not set is detected
   FieldOptions fields{};
   SpellingOptions spelling{};
 };
+inline TextEncoding encoding_of(const FileOptions& o) {
+  return {o.encoding, is_mysql(o.dialect), o.escape.value_or('\\')};
+}
 
 struct Layout {
   InputFormat format = InputFormat::csv;  // tsv: any text with escapes

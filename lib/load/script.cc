@@ -20,7 +20,6 @@ bool marks_mysql_dump(Bytes line) {
   if (begins_with_any(line, {"-- MySQL dump ", "-- MariaDB dump ", "-- MySQLShell dump ", "-- phpMyAdmin SQL Dump",
                              "-- Dump created by MySQL pump", "/*M!999999"}))
     return true;
-  if (line.starts_with("LOCK TABLES `")) return true;
   const Bytes versioned = line.starts_with("/*!") && line.size() > 8 ? trim(line.substr(8)) : Bytes();
   return begins_with_any(versioned, {"SET @OLD_", "SET @saved_", "SET NAMES ", "ALTER TABLE `"});
 }
@@ -28,7 +27,10 @@ bool marks_mysql_dump(Bytes line) {
 }  // namespace
 
 Script::Script(int fd, std::string name, const std::string& encoding)
-    : name_(std::move(name)), any_bytes_(encoding == kBinaryEncoding), source_(fd, name_, encoding, &assumed_) {}
+    : name_(std::move(name)),
+      any_bytes_(encoding == kBinaryEncoding),
+      names_encoding_(!encoding.empty()),
+      source_(fd, name_, {encoding}, &assumed_) {}
 
 Failure Script::refusal(Bytes why) const { return {Error::bad_message, fmt::format("{}:{}: {}", name_, line_, why)}; }
 
@@ -49,13 +51,30 @@ Failure Script::find_line(std::size_t held, std::size_t* end) {
   }
 }
 
+// Plain rows mean the same in both dialects. A dump that would replace tables ends before it has dropped the first one.
+Failure Script::check_for_dump(Bytes line) {
+  mysql_dump_ |= marks_mysql_dump(line);
+  mysql_insert_ |= begins_with_any(line, {"INSERT INTO `", "INSERT IGNORE INTO `", "REPLACE INTO `"});
+  const bool defines = begins_with_any(line, {"DROP TABLE ", "DROP DATABASE ", "/*!40000 DROP ", "CREATE TABLE `"});
+  return (mysql_dump_ && defines) || line.starts_with("LOCK TABLES `") ? refusal(kDumpAdvice) : Failure{};
+}
+
+Failure Script::take_invalid_byte(std::size_t at) {
+  Failure failure =
+      refusal(fmt::format("byte {} of this line is not UTF-8{}; name the script's encoding, such as "
+                          "--encoding=windows-1252, or give --encoding=binary",
+                          at + 1, names_encoding_ ? "" : ", and is taken as it is"));
+  if (names_encoding_) return failure;
+  warning_ = failure.text;
+  any_bytes_ = true;
+  return {};
+}
+
 Failure Script::check(Bytes line) {
-  if (close_ == 0 && marks_mysql_dump(line)) return refusal(kDumpAdvice);
+  if (Failure f = close_ == 0 ? check_for_dump(line) : Failure{}) return f;
   if (close_ == 0 && line.size() > 1 && line[0] == '.' && std::isalpha(static_cast<unsigned char>(line[1])) != 0 &&
       !in_statement_)
     return {};  // a command of the shell
-  if (close_ == 0 && begins_with_any(line, {"INSERT INTO `", "INSERT IGNORE INTO `", "REPLACE INTO `"}))
-    mysql_insert_ = true;
   for (std::size_t at = 0; at < line.size(); at++) {
     const char c = line[at], next = at + 1 < line.size() ? line[at + 1] : ' ';
     if (close_ == '*') {
@@ -64,14 +83,10 @@ Failure Script::check(Bytes line) {
       at++;
     } else if (static_cast<unsigned char>(c) >= 0x80 && !any_bytes_) {
       const std::size_t bytes = code_point_bytes(line.substr(at));
-      if (bytes == 0) {
-        return refusal(
-            fmt::format("byte {} of this line is not UTF-8; name the script's encoding, such as "
-                        "--encoding=windows-1252, or give --encoding=binary",
-                        at + 1));
-      }
-      at += bytes - 1;
+      if (Failure f = bytes == 0 ? take_invalid_byte(at) : Failure{}) return f;
+      if (bytes > 1) at += bytes - 1;
     } else if (close_ != 0) {
+      if (mysql_dump_ && close_ == '\'' && c == '\\') return refusal(kDumpAdvice);
       if (mysql_insert_ && close_ == '\'' && c == '\\' && Bytes("'\"\\0nrZ").find(next) != Bytes::npos)
         return refusal(
             fmt::format("{}; if it is written for SQLite, put the table's name in double quotes", kDumpAdvice));
@@ -82,6 +97,9 @@ Failure Script::check(Bytes line) {
       close_ = line[++at];
     } else if (c == '\'' || c == '"' || c == '`' || c == '[') {
       close_ = c == '[' ? ']' : c;
+    } else if (mysql_dump_ && c == '0' && next == 'x' &&
+               (at == 0 || Bytes("(, \t").find(line[at - 1]) != Bytes::npos)) {
+      return refusal(kDumpAdvice);
     } else if (c > ' ') {
       in_statement_ = c != ';';
       mysql_insert_ &= in_statement_;

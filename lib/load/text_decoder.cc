@@ -16,11 +16,10 @@ bool needs_no_converter(const std::string& name) {
       [&](Bytes known) { return same_name(name, known); });
 }
 
-// As in MySQL and in browsers, latin1 is Windows-1252, which has letters where ISO 8859-1 has control characters.
-void* open_converter(const std::string& name) {
-  const bool western = same_name(name, "latin1") || same_name(name, "latin-1") || same_name(name, "win1252");
+void* open_converter(const Charset& charset) {
+  const std::string& name = charset.iconv_name();
   if (name.find('/') != std::string::npos) return nullptr;  // //IGNORE would drop characters
-  iconv_t converter = ::iconv_open("UTF-8", western ? "WINDOWS-1252" : name.c_str());
+  iconv_t converter = ::iconv_open("UTF-8", name.c_str());
   return reinterpret_cast<std::intptr_t>(converter) == -1 ? nullptr : converter;
 }
 
@@ -28,7 +27,7 @@ void* open_converter(const std::string& name) {
 
 bool TextDecoder::knows(const std::string& encoding) {
   if (needs_no_converter(encoding)) return true;
-  void* converter = open_converter(encoding);
+  void* converter = open_converter(Charset(encoding, false));
   if (converter != nullptr) ::iconv_close(converter);
   return converter != nullptr;
 }
@@ -43,7 +42,7 @@ void TextDecoder::choose(Assumptions* assumed) {
   unicode_ = found.encoding;
   waiting_.erase(0, found.mark_bytes);
   if (found.mark_bytes == 0 && !needs_no_converter(name_)) {
-    converter_ = open_converter(name_);
+    converter_ = open_converter(charset_);
   } else if (found.mark_bytes > 0 || wide()) {
     name_ = name_of(found.encoding);
     assumed->add(name_ + (found.mark_bytes > 0 ? " with a byte order mark" : ""));
@@ -52,6 +51,17 @@ void TextDecoder::choose(Assumptions* assumed) {
 
 bool TextDecoder::convert(Bytes* in, std::string* out) {
   if (converter_ == nullptr) return append_as_utf8(*unicode_, in, out);
+  while (const auto exception = charset_.find_exception(*in)) {
+    Bytes before = in->substr(0, exception->at);
+    if (!convert_with_iconv(&before, out) || !before.empty()) return false;
+    if (exception->bytes > 1 && exception->character == static_cast<unsigned char>(escape_)) *out += escape_;
+    append_code_point(exception->character, out);
+    in->remove_prefix(exception->at + exception->bytes);
+  }
+  return convert_with_iconv(in, out);
+}
+
+bool TextDecoder::convert_with_iconv(Bytes* in, std::string* out) {
   while (!in->empty()) {
     char piece[16384];
     char* from = const_cast<char*>(in->data());

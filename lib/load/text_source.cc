@@ -10,13 +10,9 @@
 
 namespace ndb::loading {
 
-TextSource::TextSource(int fd, std::string name, std::string encoding, Assumptions* assumed,
+TextSource::TextSource(int fd, std::string name, const TextEncoding& encoding, Assumptions* assumed,
                        std::function<Failure()> before_read)
-    : fd_(fd),
-      name_(std::move(name)),
-      assumed_(assumed),
-      before_read_(std::move(before_read)),
-      decoder_(std::move(encoding)) {}
+    : fd_(fd), name_(std::move(name)), assumed_(assumed), before_read_(std::move(before_read)), decoder_(encoding) {}
 
 Failure TextSource::in_file(const Failure& f) const {
   return f ? Failure{f.error, fmt::format("cannot read '{}': {}", name_, f.sentence())} : f;

@@ -17,12 +17,13 @@ inline constexpr std::uint64_t kExpansionFreeBytes = std::uint64_t{64} << 20;
 class TextSource {
  public:
   // REQUIRES: `fd` stays open, and `assumed` outlives the source. `before_read` is called before a read that may block.
-  TextSource(int fd, std::string name, std::string encoding, Assumptions* assumed,
+  TextSource(int fd, std::string name, const TextEncoding& encoding, Assumptions* assumed,
              std::function<Failure()> before_read = {});
   // Appends the next piece, which may be empty.
   Failure read(std::string* text);
   bool ended() const { return ended_; }
   bool pauses(int ms) const;  // nothing arrives within this time
+  bool uses_charset() const { return decoder_.uses_charset(); }
   bool wide() const { return decoder_.wide(); }
   std::uint64_t bytes() const { return bytes_; }  // of the file, so far
 

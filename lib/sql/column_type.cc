@@ -215,6 +215,8 @@ Failure TypeReader::read_arguments(const std::string& name, const std::string& g
     c->type = Type::float64;  // FLOAT(53) counts bits
   } else if (name == "text" || name == "blob") {
     long_length_ = arguments[0];
+  } else if (c->size_limit == kMediumBytes) {
+    plain_medium_ = arguments[0] != kMediumBytes;
   }
   return {};  // a display width, as in int(11), has no meaning here
 }
@@ -229,6 +231,7 @@ Failure TypeReader::finish(const meta::Table& t, DefinitionContext& context, met
     c->size_limit = kSmallBytes;
     context.warn(fmt::format("column '{}' is longer than a row, so it becomes {}", c->name, defined_type(t, *c)));
   }
+  if (plain_medium_ && c->collation == Collation::none) c->size_limit = 0;
   if (!long_length_) return {};
   const std::uint64_t bytes = *long_length_ * bytes_per_character(charset_of(c->collation));
   if (has_small_text(t, *c) || bytes == kSmallBytes) c->size_limit = size_for(bytes == 0 ? kSmallBytes : bytes);
@@ -280,7 +283,9 @@ std::string defined_type(const meta::Table& t, const meta::Column& c) {
   std::string name = declared_type(c);
   if (!is_long(c.type)) return name;
   if (c.size_limit == kTinyBytes) return "tiny" + name;
-  if (c.size_limit == kMediumBytes) return "medium" + name;
+  if (c.size_limit == kMediumBytes && c.collation != Collation::none) return "medium" + name;
+  if (c.size_limit == kMediumBytes)
+    return fmt::format("{}{}({})", has_small_text(t, c) ? "" : "medium", name, kMediumBytes);
   if (c.size_limit == 0) return has_small_text(t, c) ? "long" + name : name;
   return has_small_text(t, c) ? name : fmt::format("{}({})", name, c.size_limit);
 }

@@ -36,6 +36,7 @@ class TypeReader {
   Failure read_arguments(const std::string& name, const std::string& group, meta::Column* c);
 
   CharsetClauses charset_;
+  bool plain_medium_ = false;  // MEDIUMTEXT or MEDIUMBLOB, which scripts of release 1.0 use for values of any size
   bool serial_ = false;
   std::optional<std::uint64_t> long_length_;  // of TEXT and BLOB; 0 = not given
 };

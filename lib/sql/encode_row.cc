@@ -3,7 +3,6 @@
 #include "base/text.h"
 #include "client/filled_columns.h"
 #include "sql/convert.h"
-#include "sql/number_as_bytes.h"
 #include "store/text.h"
 
 namespace ndb::sql {
@@ -28,6 +27,14 @@ static Failure stamp_update(VirtualTable& t, const std::string& old_key, Writer*
   return client::FilledColumns(*s.cluster, t.table).stamp(old->second, assigned, image);
 }
 
+// In MySQL, 0x4142 is two bytes. In SQLite it is the number 16706, and a binary column gets these five digits.
+static void warn_of_number(Session::State& s, const meta::Column& binary, sqlite3_value* v) {
+  if (sqlite3_value_type(v) != SQLITE_INTEGER && sqlite3_value_type(v) != SQLITE_FLOAT) return;
+  const auto [warning, is_new] = s.warnings.insert(
+      "column '" + binary.name + "' is binary, and stores a number as its digits; write bytes as x'4142', not 0x4142");
+  if (s.embedded && is_new) sqlite3_log(SQLITE_WARNING, "%s", warning->c_str());
+}
+
 Failure encode_row(VirtualTable& t, const std::string* old_key, sqlite3_value** columns, Writer* image) {
   const bool insert = old_key == nullptr;
   const auto& named = t.state->head.columns;
@@ -44,7 +51,7 @@ Failure encode_row(VirtualTable& t, const std::string* old_key, sqlite3_value** 
       values[i] = store::Value::of_int(sqlite3_value_int64(columns[i]));  // nothing below concerns it
       continue;
     }
-    if (Failure f = refuse_number_as_bytes(definition[i], columns[i])) return f;
+    if (is_binary(definition[i].type)) warn_of_number(*t.state, definition[i], columns[i]);
     if (Error e = from_sqlite(definition[i], columns[i], &values[i], &scratch[i]); e != Error::ok) {
       if (e == Error::value_out_of_range) return store::out_of_range(definition[i]);
       return {e, "column '" + definition[i].name + "': " + std::string(error_info(e).sentence)};

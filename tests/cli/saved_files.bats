@@ -84,30 +84,33 @@ assert len(cells) == 16 and not any(cell[0] in "=+-@" for cell in cells), cells'
   [[ $status -eq 1 && $output == *'limit of 128 MiB'* ]]
 }
 
-@test "scripts: UTF-16, CR, gzip and named encodings are read; text that is not UTF-8 is refused" {
+@test "scripts: UTF-16, CR, gzip and named encodings are read; text that is not UTF-8 draws a warning" {
   printf -- "-- one\rINSERT INTO t (id, name)\rVALUES (1, 'é');\r" | iconv -f UTF-8 -t UTF-16 | gzip | ndb-sql
   printf -- "-- \xe9\nINSERT INTO t (id, name) VALUES (2, 'a'); /* \xe9 */\nINSERT INTO t (id, name) VALUES (3, '\xe9');" >a.sql
-  run ndb-sql a.sql
+  run ndb-sql --encoding=utf-8 a.sql
   [[ $status -eq 1 && $output == *' a.sql:3: '*--encoding* ]]
   tail -n 1 a.sql | ndb-sql --encoding=latin1
   [ "$(rows t 'id, name')" = '1|é 2|a 3|é ' ]
+  run ndb-sql < <(printf "UPDATE t SET name = '\xe9';\nUPDATE t SET name = name || '\xff';")
+  [[ $status -eq 0 && ${#lines[@]} -eq 1 && $output == *'warning: <stdin>:1: '*--encoding* ]]
+  [ "$(rows t 'hex(name)')" = 'E9FF E9FF E9FF ' ]
 }
 
-@test "scripts: a dump of MySQL is refused, and a number is no value of a binary column" {
-  for start in '-- MySQL dump 10.13' '/*!40101 SET NAMES utf8 */;' "INSERT INTO \`t\` (id, name) VALUES (1,'a\\nb');"; do
+@test "scripts: a dump of MySQL ends where it would be misread, and a binary column warns of a number" {
+  for start in $'-- MySQL dump 10.13\nDROP TABLE IF EXISTS t;' $'/*!40101 SET NAMES utf8 */;\nINSERT INTO t (id) VALUES (0x41);' \
+    $'-- MariaDB dump 10.19\nINSERT INTO t (id, name) VALUES (1, \'a\\nb\');' "INSERT INTO \`t\` (id, name) VALUES (1,'a\\nb');"; do
     run ndb-sql --force <<<"$start"$'\nINSERT INTO t (id) VALUES (2);'
     [[ $status -eq 1 && $output == *'dump of MySQL'*'ndb-import --dialect=mysql'* ]]
   done
   [ -z "$(rows)" ]
-  ndb-sql -e "INSERT INTO b (id, v) VALUES (1, x'4142'), (2, '7'), (3, CAST(8 AS TEXT))"
-  for value in 0x4142 12 1.5 1e3 18446744073709551615; do
-    for statement in "INSERT INTO b (id, v) VALUES (4, $value)" "UPDATE b SET v = $value"; do
-      run ndb-sql -e "$statement"
-      echo "$statement: $output"
-      [[ $status -eq 1 && $output == *"x'4142'"* ]]
-    done
+  ndb-sql <<<$'-- MySQL dump 10.13\n/*!40101 SET NAMES utf8 */;\nINSERT INTO `t` (id) VALUES (5);'
+  [ "$(rows t id)" = '5 ' ]
+  [ -z "$(ndb-sql -e "INSERT INTO b (id, v) VALUES (1, x'4142'), (2, '7'), (3, CAST(8 AS TEXT))" 2>&1)" ]
+  for statement in 'INSERT INTO b (id, v) VALUES (4, 0x10), (5, 12)' 'UPDATE b SET v = 1.5 WHERE id = 2'; do
+    run ndb-sql -e "$statement"
+    [[ $status -eq 0 && $output == *warning*"x'4142'"* ]]
   done
-  [ "$(rows b v)" = '0x4142 0x37 0x38 ' ]
+  [ "$(rows b 'CAST(v AS TEXT)')" = 'AB 1.5 8 16 12 ' ]
 }
 
 @test "ndb.toml is read as editors save it, and no mistake in it is ignored" {

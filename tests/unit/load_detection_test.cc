@@ -214,7 +214,7 @@ TEST_CASE("a text is decoded alike in pieces of any size") {
       GENERATE(table<std::string, std::string>({{std::string("\xfe\xff\0a\x30\x42\0\n", 8), ""},
                                                 {std::string("a\0\x42\x30\n\0", 6), "UTF-16LE"},
                                                 {"a\x82\xa0\n", "SHIFT_JIS"}}));
-  loading::TextDecoder decoder(encoding);
+  loading::TextDecoder decoder({encoding});
   loading::Assumptions assumed;
   std::string text;
   for (std::size_t i = 0; i < bytes.size(); i++) {
