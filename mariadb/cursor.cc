@@ -1,12 +1,29 @@
 #include "cursor.h"
 
+#include "store/calendar.h"
+
 namespace ndb::mariadb {
+namespace {
+
+// Such a part is a range of two values in the cluster (FieldCodec::is_zero_timestamp).
+bool begins_with_zero_timestamp(const KEY_PART_INFO& part, Bytes tuple) {
+  return part.field->real_type() == MYSQL_TYPE_TIMESTAMP2 && !tuple.empty() &&
+         tuple.substr(0, part.store_length).find_first_not_of('\0') == Bytes::npos;
+}
+
+store::Value outer_zero_timestamp(const KEY_PART_INFO& part, bool last) {
+  const bool descending = (part.key_part_flag & HA_REVERSE_SORT) != 0;
+  return store::Value::of_int(last == descending ? store::kZeroDate * store::kDayUs : 0);
+}
+
+}  // namespace
 
 bool Cursor::is_point(const TABLE& form, const Binding& binding, uint key, Bytes tuple) {
   const KEY& info = form.key_info[key];
   if (tuple.size() != info.key_length || (!binding.key(key).primary && binding.key(key).unique < 0)) return false;
   for (uint p = 0; p < info.user_defined_key_parts; p++) {
     if (info.key_part[p].null_bit != 0 && tuple.front() != 0) return false;
+    if (begins_with_zero_timestamp(info.key_part[p], tuple)) return false;
     tuple.remove_prefix(info.key_part[p].store_length);
   }
   return true;
@@ -71,7 +88,7 @@ bool Cursor::append_part(uint key, uint part, Bytes* tuple, std::string* place, 
   store::Value value;
   std::string scratch;
   const bool null = info.null_bit != 0 && *at++ != 0;
-  if (!null && !codec.read_key(info, at, &value, &scratch)) return false;
+  if (!null && (!codec.read_key(info, at, &value, &scratch) || codec.is_zero_timestamp(value))) return false;
   *ordered = null || codec.orders_alike(value);
   return binding_.key(key).order->append(part, value, place) == Error::ok;
 }
@@ -101,6 +118,9 @@ void Cursor::set_places(uint key, client::RangeOptions* range) {
     bool given[2], valid[2], ordered[2] = {false, false};
     for (int i = 0; i < 2; i++) {
       given[i] = !ends[i].rest.empty();
+      if (const KEY_PART_INFO& info = form_.key_info[key].key_part[part];
+          begins_with_zero_timestamp(info, ends[i].rest))
+        binding_.key(key).order->append(part, outer_zero_timestamp(info, ends[i].outer), ends[i].place);
       valid[i] = given[i] && append_part(key, part, &ends[i].rest, &more[i], &ordered[i]);
     }
     equal = equal && valid[0] && valid[1] && more[0] == more[1];

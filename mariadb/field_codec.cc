@@ -292,6 +292,7 @@ bool FieldCodec::write_decimal(Bytes stored, uchar* at) const {
 bool FieldCodec::write_time(std::int64_t value, uchar* at) const {
   MYSQL_TIME t{};
   if (form_ == Form::timestamp) {
+    value = std::max<std::int64_t>(value, 0);  // the zero date
     const timeval since{value / kSecondUs, value % kSecondUs};
     my_timestamp_to_binary(&since, at, decimals_);
     return since.tv_sec <= TIMESTAMP_MAX_VALUE;

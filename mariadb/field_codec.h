@@ -48,6 +48,9 @@ class FieldCodec {
   bool write(const store::Value& value, uchar* at, std::string* scratch) const;
   // False: MariaDB and the cluster put this value at different places among the others.
   bool orders_alike(const store::Value& value) const;
+  // MariaDB's zero TIMESTAMP stands for two neighbouring values of the cluster: the start of 1970, which read() gives,
+  // and the zero date, which other programs write.
+  bool is_zero_timestamp(const store::Value& v) const { return form_ == Form::timestamp && !v.is_null() && v.i <= 0; }
   bool has_own_order() const { return form_ == Form::enumeration || form_ == Form::set; }
 
  private:

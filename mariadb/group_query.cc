@@ -150,6 +150,11 @@ class GroupQueryReader {
 
 bool GroupQuery::accepts(const client::Aggregates& groups) const {
   std::string scratch;
+  for (std::size_t i = 0; i < keys.size(); i++) {  // MariaDB joins the group of the zero date with that of 1970
+    for (std::size_t group = 0; keys[i]->codec.form() == Form::timestamp && group < groups.size(); group++) {
+      if (const store::Value key = groups.key(group, i); !key.is_null() && key.i < 0) return false;
+    }
+  }
   for (const auto& [place, first] : earliest) {
     for (std::size_t group = 0; group < groups.size(); group++) {
       if (groups.extreme(group, place, &scratch).i < first) return false;
