@@ -5,6 +5,7 @@
 #include "definition.h"
 #include "disk_data.h"
 #include "foreign_keys.h"
+#include "key_names.h"
 #include "meta/names.h"
 #include "meta/rebuild.h"
 #include "server_image.h"
@@ -22,6 +23,9 @@ void Alteration::find_origins(const Alter_info& statement) {
 // It stays at its place, so that columns can be added behind it without a rebuild.
 void Alteration::keep_hidden_key() {
   if (old_.hidden_key() < 0 || target_.hidden_key() < 0) return;
+  // The hidden key of a table from NDB Cluster is a number, for as long as no other column needs the counter.
+  if (std::ranges::none_of(target_.columns, &meta::Column::auto_increment))
+    target_.columns.back() = old_.columns[old_.primary_key.front()];
   origins_[target_.columns.back().name] = target_.columns.back().name;
   const auto place = static_cast<std::uint16_t>(std::min(old_.hidden_key(), target_.hidden_key()));
   std::rotate(target_.columns.begin() + place, target_.columns.end() - 1, target_.columns.end());
@@ -115,7 +119,8 @@ void Alteration::postpone_new_keys() {
 }
 
 Failure Alteration::plan(TABLE& altered, const Alter_info& statement, const HA_CREATE_INFO& options) {
-  auto target = definition_of(thd_, altered, TableName::of(old_), altered.part_info);
+  const Original original{old_, statement};
+  auto target = definition_of(thd_, altered, TableName::of(old_), altered.part_info, &original);
   if (!target) return target.failure();
   target_ = std::move(*target);
   take_name(&target_, old_);
@@ -128,6 +133,8 @@ Failure Alteration::plan(TABLE& altered, const Alter_info& statement, const HA_C
     target_.balance = old_.balance;
     target_.fully_replicated = old_.fully_replicated;
   }
+  constexpr uint kNamesCharset = HA_CREATE_USED_DEFAULT_CHARSET | HA_CREATE_USED_CHARSET;
+  if ((options.used_fields & kNamesCharset) == 0) target_.collation = old_.collation;
   target_.on_disk = old_.on_disk;
   target_.tablespace = old_.tablespace;
   take_storage_options(thd_, options, &target_);
@@ -136,7 +143,8 @@ Failure Alteration::plan(TABLE& altered, const Alter_info& statement, const HA_C
   find_origins(statement);
   keep_hidden_key();
   if (Failure f = keep_constraints(statement)) return f;
-  add_supporting_indexes(&target_);
+  keep_stored_names(old_, &target_);
+  add_supporting_indexes(&target_, &old_);
   if (Failure f = make_first_step(altered)) return f;
   postpone_new_keys();
   auto image = stored_image(target_, altered.s, &old_);

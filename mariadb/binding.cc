@@ -3,6 +3,8 @@
 #include "errors.h"
 
 #include "client/side_table.h"
+#include "key_names.h"
+#include "schema/key_order.h"
 
 namespace ndb::mariadb {
 namespace {
@@ -50,16 +52,20 @@ bool Binding::bind_keys() {
     const KEY& key = form_.key_info[k];
     const std::string_view name = view_of(key.name);
     BoundKey& bound = keys_.emplace_back();
-    bound.primary = name == "PRIMARY" && t.hidden_key() < 0;
+    const meta::OrderedIndex* order = nullptr;
+    bound.primary = name == schema::kPrimaryKey && t.hidden_key() < 0;
+    if (bound.primary) order = schema::key_order(t, schema::keys_of(t).front());
     for (std::size_t i = 0; i < t.unique.size(); i++) {
-      if (same_name(t.unique[i].name, name)) bound.unique = static_cast<int>(i);
+      if (!same_name(shown_name(t, t.unique[i]), name)) continue;
+      bound.unique = static_cast<int>(i);
+      order = schema::key_order(t, t.unique[i]);
     }
-    const bool is_unique = bound.primary || bound.unique >= 0;
-    for (std::size_t i = 0; i < t.ordered.size(); i++) {
-      if (t.ordered[i].ready && same_name(t.ordered[i].name, is_unique ? order_name(name) : name))
-        bound.order = table().orders()[i].get();
+    if ((bound.primary || bound.unique >= 0) && key.algorithm == HA_KEY_ALG_HASH) continue;
+    for (const meta::OrderedIndex& index : t.ordered) {
+      if (same_name(shown_name(index), name)) order = &index;
     }
-    if (bound.order == nullptr && !(is_unique && key.algorithm == HA_KEY_ALG_HASH)) return false;
+    if (order == nullptr || !order->ready) return false;
+    bound.order = table().orders()[static_cast<std::size_t>(order - t.ordered.data())].get();
   }
   return true;
 }
@@ -78,7 +84,7 @@ const store::SortOrder* Binding::primary_order() const {
   if (form_.s->primary_key != MAX_KEY) return keys_[form_.s->primary_key].order;
   const std::vector<meta::OrderedIndex>& indexes = table().definition().ordered;
   for (std::size_t i = 0; i < indexes.size(); i++) {
-    if (indexes[i].ready && indexes[i].name == kInsertionOrder) return table().orders()[i].get();
+    if (indexes[i].ready && indexes[i].name == schema::kInsertionOrder) return table().orders()[i].get();
   }
   return nullptr;
 }
@@ -176,6 +182,8 @@ Failure Binding::encode(const uchar* record, Bytes old_image, handler::Transacti
       value = store::Value::null();
     } else if (!f.codec.read(record + f.offset, &value, &encoded_[i])) {
       return has_no_such_value(*f.field, "ENGINE=NDB");
+    } else if (f.codec.is_zero_timestamp(value) && !old_image.empty()) {
+      if (const store::Value old = shape.get(old_image, f.column); f.codec.is_zero_timestamp(old)) value = old;
     } else if (f.ordered && !f.codec.has_own_order() && !f.codec.orders_alike(value)) {
       return unsupported(
           fmt::format("a date with a zero month or day in the indexed column '{}'", f.field->field_name.str));

@@ -8,12 +8,6 @@
 
 namespace ndb::mariadb {
 
-// In the cluster, a primary or unique key finds rows only by all its columns. An ordered index beside it gives the
-// rest.
-inline constexpr std::string_view kOrderSuffix = "$order";
-inline constexpr std::string_view kInsertionOrder = "$PK$order";  // the index of a hidden key
-inline std::string order_name(std::string_view key) { return std::string(key) + std::string(kOrderSuffix); }
-
 class Binding {
  public:
   struct BoundField {

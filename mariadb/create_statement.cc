@@ -1,7 +1,10 @@
 #include "create_statement.h"
 
-#include "binding.h"
 #include "foreign_keys.h"
+#include "key_names.h"
+#include "schema/key_order.h"
+#include "store/calendar.h"
+#include "store/text.h"
 
 namespace ndb::mariadb {
 namespace {
@@ -13,14 +16,27 @@ std::string string_literal(std::string_view text) {
   return literal + "'";
 }
 
+std::string hex_literal(Bytes bytes) {
+  std::string literal = "X'";
+  put_hex_digits(bytes, &literal);
+  return literal + "'";
+}
+
+// MariaDB reads the statement as utf8mb3. Only a column in utf8mb4 can have other text, and it takes that as bytes.
+std::string text_literal(std::string_view text) {
+  const bool readable = Well_formed_prefix(system_charset_info, text.data(), text.size()).length() == text.size();
+  return readable ? string_literal(text) : hex_literal(text);
+}
+
 // A column without a collation holds bytes that are usually UTF-8, and its length counts them.
 class TypeWriter {
  public:
   explicit TypeWriter(const meta::Table& t) {
-    std::uint64_t row_bytes = 0;
+    std::uint64_t string_bytes = 0;
     for (const meta::Column& c : t.columns)
-      row_bytes += c.collation == meta::Collation::none ? std::uint64_t{4} * c.length : c.length;
-    wide_ = row_bytes > 60'000;
+      string_bytes += c.collation == meta::Collation::none ? std::uint64_t{4} * c.length : c.length;
+    if (string_bytes > 60'000) text_length_max_ = UINT8_MAX;
+    while (text_length_max_ > 0 && row_bytes(t) > HA_MAX_REC_LENGTH) text_length_max_ /= 2;
     const auto note = [&](const std::vector<std::uint16_t>& columns) {
       std::uint64_t bytes = 0;
       for (const std::uint16_t c : columns) bytes += std::uint64_t{4} * bytes_max(t.columns[c]);
@@ -44,14 +60,14 @@ class TypeWriter {
     if (c.domain == meta::Domain::json) return "json";
     if (!c.members.empty()) {
       std::string list;
-      for (const std::string& member : c.members) list += (list.empty() ? "" : ",") + string_literal(member);
+      for (const std::string& member : c.members) list += (list.empty() ? "" : ",") + text_literal(member);
       return fmt::format("{}({}){}", c.domain == meta::Domain::set ? "set" : "enum", list, collation_of(c));
     }
     switch (c.type) {
       case Type::character:
       case Type::varchar:
         if (c.collation == meta::Collation::none && c.type == Type::varchar &&
-            (std::ranges::count(binary_, number) != 0 || (wide_ && c.length > UINT8_MAX)))
+            (std::ranges::count(binary_, number) != 0 || c.length > text_length_max_))
           return fmt::format("varbinary({})", c.length);
         return fmt::format("{}({}){}", name_of(c.type), declared_length(c), collation_of(c));
       case Type::binary:
@@ -74,23 +90,49 @@ class TypeWriter {
   }
 
  private:
+  std::uint64_t row_bytes(const meta::Table& t) const {
+    std::uint64_t bytes = 0;
+    for (const meta::Column& c : t.columns) {
+      const bool is_text =
+          c.type == meta::Type::character || (c.type == meta::Type::varchar && c.length <= text_length_max_);
+      bytes += is_text && c.collation == meta::Collation::none ? 4 * c.length + 2
+               : is_long(c.type)                               ? 12
+                                                               : counted_bytes(c);
+    }
+    return bytes + (t.columns.size() + 7) / 8;
+  }
+
   static std::string collation_of(const meta::Column& c) {
     if (c.collation != meta::Collation::none) return fmt::format(" COLLATE {}", name_of(c.collation));
     return c.type == meta::Type::character ? " COLLATE utf8mb4_bin" : " COLLATE utf8mb4_nopad_bin";
   }
 
-  bool wide_ = false;                  // with four bytes a character, the row would be too long for MariaDB
-  std::vector<std::uint16_t> binary_;  // the same for the keys of these columns
+  std::uint32_t text_length_max_ = UINT32_MAX;  // with four bytes a character, longer ones would overfill MariaDB's row
+  std::vector<std::uint16_t> binary_;           // the same for the keys of these columns
 };
 
+// The catalog has a default as its user wrote it, and MariaDB would read or round some of these texts differently.
+std::string default_literal(const meta::Column& c, const std::string& written) {
+  using meta::Type;
+  store::Value value;
+  std::string scratch, text, stored(store::is_variable(c) ? 0 : store::stored_bytes(c), '\0');
+  const bool valid = store::value_from_text(c, written, &value, &scratch) == Error::ok &&
+                     (store::is_variable(c) ? is_long(c.type) || c.characters != 0 || value.bytes.size() <= c.length
+                                            : store::to_stored(c, value, stored.data()) == Error::ok);
+  // As an expression, it fails only the inserts that need it. As a constant, it would keep the table from opening.
+  if (!valid || (c.type == Type::timestamp && value.i / store::kSecondUs > TIMESTAMP_MAX_VALUE))
+    return "concat(" + text_literal(written) + ")";
+  if (c.type == Type::timestamp && value.i <= 0) return "0";
+  if (c.type == Type::float32 || c.type == Type::float64) return fmt::format("{:.17e}", value.d);
+  store::value_to_text(c, value, &text);
+  if (c.type == Type::bit || c.type == Type::year) return text;
+  return is_binary(c.type) && !text.empty() ? hex_literal(text) : text_literal(text);
+}
+
 std::string default_clause(const meta::Column& c) {
-  if (c.now_by_default) return fmt::format(" DEFAULT current_timestamp({})", c.scale);
-  if (!c.default_value) return "";
-  if (c.type == meta::Type::bit) return " DEFAULT " + *c.default_value;
-  if (!is_binary(c.type) || c.default_value->empty()) return " DEFAULT " + string_literal(*c.default_value);
-  std::string text = " DEFAULT 0x";
-  put_hex_digits(*c.default_value, &text);
-  return text;
+  if (!c.now_by_default) return c.default_value ? " DEFAULT " + default_literal(c, *c.default_value) : "";
+  if (c.type == meta::Type::date) return " DEFAULT curdate()";
+  return fmt::format(" DEFAULT {}({})", c.type == meta::Type::time ? "curtime" : "current_timestamp", c.scale);
 }
 
 std::string part_list(const meta::Table& t, const std::vector<meta::OrderedIndex::Part>& parts) {
@@ -103,10 +145,8 @@ std::string part_list(const meta::Table& t, const std::vector<meta::OrderedIndex
 }
 
 // Without an ordered index beside it, it finds rows only by all its columns.
-std::string unique_parts(const meta::Table& t, const meta::UniqueIndex& key) {
-  for (const meta::OrderedIndex& i : t.ordered) {
-    if (i.ready && same_name(i.name, order_name(key.name))) return part_list(t, i.parts);
-  }
+std::string unique_parts(const meta::Table& t, const meta::UniqueIndex& key, const meta::OrderedIndex* order) {
+  if (order != nullptr && order->ready) return part_list(t, order->parts);
   std::vector<meta::OrderedIndex::Part> parts;
   for (std::size_t i = 0; i < key.columns.size(); i++)
     parts.push_back({key.columns[i], false, key.prefixes.empty() ? std::uint16_t{0} : key.prefixes[i]});
@@ -115,7 +155,9 @@ std::string unique_parts(const meta::Table& t, const meta::UniqueIndex& key) {
 
 bool is_in_a_key(const meta::Table& t, std::uint16_t column) {
   const auto in_unique = [&](const meta::UniqueIndex& u) { return std::ranges::count(u.columns, column) != 0; };
-  const auto leads = [&](const meta::OrderedIndex& i) { return i.ready && i.parts.front().column == column; };
+  const auto leads = [&](const meta::OrderedIndex& i) {
+    return i.ready && !schema::is_internal(i) && i.parts.front().column == column;
+  };
   return std::ranges::count(t.primary_key, column) != 0 || std::ranges::any_of(t.unique, in_unique) ||
          std::ranges::any_of(t.ordered, leads);
 }
@@ -136,13 +178,16 @@ std::string create_statement(const meta::Table& t) {
     if (c.storage != meta::Storage::as_table)
       items += c.storage == meta::Storage::disk ? " `STORAGE`=DISK" : " `STORAGE`=MEMORY";
   }
-  if (t.hidden_key() < 0) add("PRIMARY KEY " + unique_parts(t, {"PRIMARY", t.primary_key}));
-  for (const meta::UniqueIndex& u : t.unique) {
-    const bool primary = u.name == "PRIMARY" && t.hidden_key() >= 0;
-    add((primary ? "PRIMARY KEY " : "UNIQUE KEY " + quoted_name(u.name) + " ") + unique_parts(t, u));
+  std::vector<const meta::OrderedIndex*> of_keys;
+  for (const meta::UniqueIndex& key : schema::keys_of(t)) {
+    const std::string name = shown_name(t, key);
+    add((name == schema::kPrimaryKey ? "PRIMARY KEY " : "UNIQUE KEY " + quoted_name(name) + " ") +
+        unique_parts(t, key, of_keys.emplace_back(schema::key_order(t, key))));
   }
   for (const meta::OrderedIndex& i : t.ordered) {
-    if (i.ready && !i.name.ends_with(kOrderSuffix)) add("KEY " + quoted_name(i.name) + " " + part_list(t, i.parts));
+    const bool hidden = schema::is_internal(i) || t.columns[i.parts.front().column].hidden;
+    if (i.ready && !hidden && std::ranges::count(of_keys, &i) == 0)
+      add("KEY " + quoted_name(shown_name(i)) + " " + part_list(t, i.parts));
   }
   return fmt::format("CREATE TABLE t ({}) COLLATE={} COMMENT={}", items,
                      t.collation == meta::Collation::none ? "utf8mb4_general_ci" : name_of(t.collation),

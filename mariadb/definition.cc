@@ -5,6 +5,7 @@
 #include "disk_data.h"
 #include "meta/names.h"
 #include "partitions.h"
+#include "schema/key_order.h"
 #include "sql/table_options.h"
 #include "store/long_value.h"
 #include "store/text.h"
@@ -148,7 +149,7 @@ bool is_json(const Field& field) {
          field.charset() == &my_charset_utf8mb4_bin && Type_handler_json_common::has_json_valid_constraint(&field);
 }
 
-Result<meta::Column> column_of(Field& field) {
+Result<meta::Column> bare_column_of(const Field& field) {
   meta::Column c{.name = std::string(view_of(field.field_name)), .nullable = field.real_maybe_null()};
   if (Failure f = set_type(field, &c)) return f;
   if (is_json(field)) {
@@ -156,11 +157,54 @@ Result<meta::Column> column_of(Field& field) {
     c.collation = meta::Collation::none;
     c.size_limit = 0;
   }
+  return c;
+}
+
+// A column before an alteration, as MariaDB and as the cluster have it.
+struct OriginalColumn {
+  const Field& field;
+  const meta::Column& stored;
+};
+
+std::optional<OriginalColumn> original_of(const Field& field, const Original& original) {
+  for (const Create_field& given : items_of(original.statement.create_list)) {
+    if (given.field == nullptr || view_of(given.field_name) != view_of(field.field_name)) continue;
+    const int number = original.table.column(view_of(given.field->field_name));
+    if (number >= 0) return OriginalColumn{*given.field, original.table.columns[static_cast<std::size_t>(number)]};
+  }
+  return std::nullopt;
+}
+
+// False: the type changes, or fit_row() has chosen it.
+bool keep_stored_type(const Field& field, const OriginalColumn& was, meta::Column* c) {
+  const auto shown = bare_column_of(was.field);
+  if (!shown || !same_type(*shown, *c) || was.field.charset() != field.charset() ||
+      was.field.pack_length() != field.pack_length() || is_long(was.stored.type) != is_long(c->type))
+    return false;
+  const auto type = [](auto& x) {
+    return std::tie(x.type, x.length, x.collation, x.characters, x.size_limit, x.domain, x.members);
+  };
+  type(*c) = type(was.stored);
+  return true;
+}
+
+Result<meta::Column> column_of(Field& field, const std::optional<OriginalColumn>& was) {
+  auto bare = bare_column_of(field);
+  if (!bare) return bare;
+  meta::Column c = std::move(*bare);
+  const bool stays = was && keep_stored_type(field, *was, &c);
   c.comment = view_of(field.comment);
   c.storage = storage_of(field);
   c.auto_increment = field.unireg_check == Field::NEXT_NUMBER;
   c.now_by_default = field.has_default_now_unireg_check();
   c.now_on_update = field.has_update_default_function();
+  if (stays && was->field.unireg_check != Field::NEXT_NUMBER) c.auto_increment |= was->stored.auto_increment;
+  if (stays && field.default_value != nullptr && was->field.default_value != nullptr &&
+      field.default_value->is_equal(was->field.default_value, true)) {
+    c.default_value = was->stored.default_value;
+    c.now_by_default = was->stored.now_by_default;
+    return c;
+  }
   const bool constant = field.default_value == nullptr
                             ? (field.flags & NO_DEFAULT_VALUE_FLAG) == 0
                             : field.default_value->expr->const_item() && field.default_value->flags == 0;
@@ -170,14 +214,15 @@ Result<meta::Column> column_of(Field& field) {
   return c;
 }
 
+bool surely_fits(const meta::Table& t) {
+  std::uint64_t bytes = 0;
+  for (const meta::Column& c : t.columns) bytes += c.hidden ? 0 : 1 + sizeof(store::LongValue) + bytes_max(c);
+  return bytes <= limits::kRowBytesMax;
+}
+
 // A row has room for less than MariaDB's. The widest columns that are in no key are stored like TEXT.
 void fit_row(const TABLE& form, meta::Table* t) {
-  const auto bytes = [&] {
-    std::uint64_t sum = t->columns.size() + sizeof(store::LongValue) * t->columns.size();
-    for (const meta::Column& c : t->columns) sum += bytes_max(c);
-    return sum;
-  };
-  while (bytes() > limits::kRowBytesMax) {
+  while (!surely_fits(*t)) {
     meta::Column* widest = nullptr;
     for (Field** f = form.field; *f != nullptr; f++) {
       const int number = t->column(view_of((*f)->field_name));
@@ -198,7 +243,9 @@ Result<std::vector<meta::OrderedIndex::Part>> parts_of(const TABLE& form, const 
     const Field& field = *form.field[part.fieldnr - 1];
     const int column = t.column(view_of(field.field_name));
     if (column < 0) return unsupported("indexes on virtual columns");
-    if (field.has_charset() && !collation_of(field.charset()) && field.get_typelib() == nullptr) {
+    const bool compares_bytes = t.columns[static_cast<std::size_t>(column)].collation == meta::Collation::none &&
+                                field.charset() == &my_charset_utf8mb4_nopad_bin;
+    if (field.has_charset() && !collation_of(field.charset()) && !compares_bytes && field.get_typelib() == nullptr) {
       return unsupported(fmt::format("the collation {} in an index (column '{}')", field.charset()->coll_name.str,
                                      field.field_name.str));
     }
@@ -227,8 +274,8 @@ Failure add_key(const TABLE& form, const KEY& key, meta::Table* t) {
     unique.prefixes.push_back(p.prefix);
   }
   if (std::ranges::count(unique.prefixes, 0) == std::ssize(unique.prefixes)) unique.prefixes.clear();
-  if (key.algorithm != HA_KEY_ALG_HASH) t->ordered.push_back({order_name(name), *parts});
-  if (name == "PRIMARY" && unique.prefixes.empty()) {
+  if (key.algorithm != HA_KEY_ALG_HASH) t->ordered.push_back({schema::internal_order_name(name), *parts});
+  if (name == schema::kPrimaryKey && unique.prefixes.empty()) {
     t->primary_key = unique.columns;
   } else {
     t->unique.push_back(std::move(unique));  // also a primary key with a prefix; the table then has a hidden key
@@ -303,18 +350,21 @@ Result<std::optional<std::string>> value_for_old_rows(Field& field, const meta::
   return std::optional(text);
 }
 
-void add_supporting_indexes(meta::Table* t) {
-  if (t->hidden_key() >= 0 && t->ordered.size() < limits::kOrderedIndexesMax)
-    t->ordered.push_back({std::string(kInsertionOrder), {{t->primary_key.front()}}});
+void add_supporting_indexes(meta::Table* t, const meta::Table* original) {
+  const bool unordered = original != nullptr && original->hidden_key() >= 0 &&
+                         std::ranges::count(original->ordered, schema::kInsertionOrder, &meta::OrderedIndex::name) == 0;
+  if (t->hidden_key() >= 0 && !unordered && t->ordered.size() < limits::kOrderedIndexesMax)
+    t->ordered.push_back({std::string(schema::kInsertionOrder), {{t->primary_key.front()}}});
   for (const meta::ForeignKey& key : t->foreign) {
     if (supporting_index(*t, key) != nullptr) continue;
-    meta::OrderedIndex index{order_name(key.name + "$"), {}};
+    meta::OrderedIndex index{schema::internal_order_name(key.name + "$"), {}};
     for (const std::uint16_t column : key.columns) index.parts.push_back({column});
     t->ordered.push_back(std::move(index));
   }
 }
 
-Result<meta::Table> definition_of(THD* thd, TABLE& form, const TableName& name, partition_info* partitions) {
+Result<meta::Table> definition_of(THD* thd, TABLE& form, const TableName& name, partition_info* partitions,
+                                  const Original* original) {
   if (form.s->versioned != VERS_UNDEFINED) return unsupported("system versioning");
   meta::Table t;
   place(&t, name.cluster_database(), name.table);
@@ -325,11 +375,12 @@ Result<meta::Table> definition_of(THD* thd, TABLE& form, const TableName& name, 
   }
   for (Field** f = form.field; *f != nullptr; f++) {
     if (!(*f)->stored_in_db()) continue;
-    auto column = column_of(**f);
+    auto column = column_of(**f, original != nullptr ? original_of(**f, *original) : std::nullopt);
     if (!column) return column.failure();
     t.columns.push_back(std::move(*column));
   }
-  fit_row(form, &t);
+  // Other programs allow slightly longer rows.
+  if (original == nullptr || surely_fits(original->table) || !original->table.server_rule.empty()) fit_row(form, &t);
   for (uint k = 0; k < form.s->keys; k++) {
     if (Failure f = add_key(form, form.key_info[k], &t)) return f;
   }

@@ -6,12 +6,20 @@
 
 namespace ndb::mariadb {
 
-// Without foreign keys and the server's image. Whatever the cluster cannot keep is refused.
-Result<meta::Table> definition_of(THD* thd, TABLE& form, const TableName& name, partition_info* partitions);
+// What ALTER TABLE starts from.
+struct Original {
+  const meta::Table& table;
+  const Alter_info& statement;
+};
+
+// Without foreign keys and the server's image. Whatever the cluster cannot keep is refused. MariaDB can only
+// approximate some columns of other programs, so what an alteration leaves alone is taken from the original.
+Result<meta::Table> definition_of(THD* thd, TABLE& form, const TableName& name, partition_info* partitions,
+                                  const Original* original = nullptr);
 // The default that MariaDB gives to the rows that are there when this field is added. Nothing: NULL.
 Result<std::optional<std::string>> value_for_old_rows(Field& field, const meta::Column& column);
 // Gives each foreign key its index, so that the catalog adds none that the image does not know.
-void add_supporting_indexes(meta::Table* t);
+void add_supporting_indexes(meta::Table* t, const meta::Table* original = nullptr);
 // Whether a row may not fit an ENUM or SET that the cluster takes for plain text, and so does not test.
 bool narrows_unlisted_members(const TABLE& altered, const Alter_info& statement);
 // Nothing: the cluster does not have it.

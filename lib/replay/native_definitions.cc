@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "schema/key_order.h"
 #include "store/charset.h"
 #include "store/value.h"
 
@@ -235,7 +236,8 @@ Result<meta::Table> NativeDefinitions::define(const native::Table& t, bool detai
   }
   // MySQL makes a unique and an ordered index of each UNIQUE key, with one name.
   for (meta::OrderedIndex& o : out.ordered) {
-    if (std::ranges::any_of(out.unique, [&](const auto& u) { return same_name(u.name, o.name); })) o.name += "_ordered";
+    if (std::ranges::any_of(out.unique, [&](const auto& u) { return same_name(u.name, o.name); }))
+      o.name = schema::plain_order_name(o.name);
   }
   add_foreign_keys(t, &out);
   if (t.has_server_definition)

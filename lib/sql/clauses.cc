@@ -5,6 +5,7 @@
 
 #include "base/utf8.h"
 #include "meta/listed.h"
+#include "schema/key_order.h"
 #include "sql/column_type.h"
 #include "sql/exact.h"
 #include "sql/scratch.h"
@@ -249,7 +250,7 @@ void append_index(IndexClause clause, bool unique, DefinitionContext& context, m
   }
   if (meta::UniqueIndex u = as_unique(index); named || !is_implied(*t, u, t->unique.size()))
     t->unique.push_back(std::move(u));
-  add_order(clause, index.name + "_ordered", t);
+  add_order(clause, schema::plain_order_name(index.name), t);
 }
 
 Failure add_primary_key(TokenReader& w, DefinitionContext& context, meta::Table* t) {
@@ -265,11 +266,11 @@ Failure add_primary_key(TokenReader& w, DefinitionContext& context, meta::Table*
   for (const auto& part : clause->index.parts) t->columns[part.column].nullable = false;
   if (has_details(clause->index)) {
     context.warn("a primary key takes no prefix, so this one becomes the unique index 'PRIMARY'");
-    clause->index.name = "PRIMARY";
+    clause->index.name = schema::kPrimaryKey;
     append_index(*clause, true, context, t);
   } else {
     t->primary_key = as_unique(clause->index).columns;
-    add_order(*clause, "PRIMARY", t);
+    add_order(*clause, std::string(schema::kPrimaryKey), t);
   }
   // SQLite needs no comma here.
   return !w.at_end() && is_constraint(w) && !is_primary_key(w.rest()) ? add_constraint(w.rest(), context, t)
@@ -370,6 +371,10 @@ Failure drop_column(std::uint16_t column, meta::Table* t) {
   const auto renumber_all = [&](std::vector<std::uint16_t>& columns, const std::string& what) {
     for (std::uint16_t& c : columns) renumber(c, what);
   };
+  // If the key that such an index has served is still there, that key refuses the change.
+  std::erase_if(t->ordered, [&](const meta::OrderedIndex& i) {
+    return schema::is_internal(i) && std::ranges::count(i.parts, column, &meta::OrderedIndex::Part::column) != 0;
+  });
   for (auto& i : t->ordered) {
     for (auto& part : i.parts) renumber(part.column, "index '" + i.name + "'");
   }

@@ -1,0 +1,47 @@
+#include "schema/key_order.h"
+
+#include <algorithm>
+
+#include "base/text.h"
+
+namespace ndb::schema {
+namespace {
+
+constexpr std::string_view kInternalSuffix = "$order";
+
+bool has_columns_of(const meta::OrderedIndex& index, const meta::UniqueIndex& key) {
+  using Part = meta::OrderedIndex::Part;
+  return std::ranges::equal(index.parts, key.columns, {}, &Part::column) &&
+         (key.prefixes.empty() ? !has_details(index)
+                               : std::ranges::equal(index.parts, key.prefixes, {}, &Part::prefix));
+}
+
+bool has_plain_name(std::string_view index, std::string_view key) {
+  const std::size_t end = index.find_last_not_of("0123456789");
+  if (end < index.size() - 1 && index[end] == '_') index = index.substr(0, end);
+  return same_name(index, plain_order_name(key)) || (key == kPrimaryKey && same_name(index, key));
+}
+
+}  // namespace
+
+std::string internal_order_name(std::string_view key) { return std::string(key).append(kInternalSuffix); }
+std::string plain_order_name(std::string_view unique_key) { return std::string(unique_key).append("_ordered"); }
+bool is_internal(const meta::OrderedIndex& index) { return index.name.ends_with(kInternalSuffix); }
+
+std::vector<meta::UniqueIndex> keys_of(const meta::Table& t) {
+  std::vector<meta::UniqueIndex> keys = t.unique;
+  if (t.hidden_key() < 0) keys.insert(keys.begin(), {std::string(kPrimaryKey), t.primary_key});
+  return keys;
+}
+
+const meta::OrderedIndex* key_order(const meta::Table& t, const meta::UniqueIndex& key) {
+  const meta::OrderedIndex* plain = nullptr;
+  for (const meta::OrderedIndex& index : t.ordered) {
+    if (!has_columns_of(index, key)) continue;
+    if (same_name(index.name, internal_order_name(key.name))) return &index;
+    if (plain == nullptr && has_plain_name(index.name, key.name)) plain = &index;
+  }
+  return plain;
+}
+
+}  // namespace ndb::schema
