@@ -111,6 +111,15 @@ class TypeWriter {
   std::vector<std::uint16_t> binary_;           // the same for the keys of these columns
 };
 
+// An invalid constant would keep the table from opening. This expression fails only the inserts that need it.
+std::string invalid_default(std::string_view text) { return "if(now(), " + text_literal(text) + ", NULL)"; }
+
+// ALTER TABLE rounds a FLOAT's constant default to six digits, but keeps an expression.
+std::string float_default(double value) {
+  const bool survives = std::strtof(fmt::format("{:.5e}", value).c_str(), nullptr) == static_cast<float>(value);
+  return survives ? fmt::format("{:.17e}", value) : fmt::format("({:.17e} * 1)", value);
+}
+
 // The catalog has a default as its user wrote it, and MariaDB would read or round some of these texts differently.
 std::string default_literal(const meta::Column& c, const std::string& written) {
   using meta::Type;
@@ -119,18 +128,22 @@ std::string default_literal(const meta::Column& c, const std::string& written) {
   const bool valid = store::value_from_text(c, written, &value, &scratch) == Error::ok &&
                      (store::is_variable(c) ? is_long(c.type) || c.characters != 0 || value.bytes.size() <= c.length
                                             : store::to_stored(c, value, stored.data()) == Error::ok);
-  // As an expression, it fails only the inserts that need it. As a constant, it would keep the table from opening.
   if (!valid || (c.type == Type::timestamp && value.i / store::kSecondUs > TIMESTAMP_MAX_VALUE))
-    return "concat(" + text_literal(written) + ")";
+    return invalid_default(written);
   if (c.type == Type::timestamp && value.i <= 0) return "0";
-  if (c.type == Type::float32 || c.type == Type::float64) return fmt::format("{:.17e}", value.d);
+  if (c.type == Type::float32) return float_default(value.d);
+  if (c.type == Type::float64) return fmt::format("{:.17e}", value.d);
   store::value_to_text(c, value, &text);
   if (c.type == Type::bit || c.type == Type::year) return text;
   return is_binary(c.type) && !text.empty() ? hex_literal(text) : text_literal(text);
 }
 
-std::string default_clause(const meta::Column& c) {
-  if (!c.now_by_default) return c.default_value ? " DEFAULT " + default_literal(c, *c.default_value) : "";
+std::string default_clause(const meta::Table& t, const meta::Column& c) {
+  if (c.default_value) return " DEFAULT " + default_literal(c, *c.default_value);
+  // Without a default, discovery would give this column ON UPDATE CURRENT_TIMESTAMP, whatever the settings say.
+  const bool promoted = c.type == meta::Type::timestamp && !c.nullable && !c.now_on_update &&
+                        &c == &*std::ranges::find(t.columns, c.type, &meta::Column::type);
+  if (!c.now_by_default) return promoted ? " DEFAULT " + invalid_default("no default") : "";
   if (c.type == meta::Type::date) return " DEFAULT curdate()";
   return fmt::format(" DEFAULT {}({})", c.type == meta::Type::time ? "curtime" : "current_timestamp", c.scale);
 }
@@ -173,7 +186,8 @@ std::string create_statement(const meta::Table& t) {
     const meta::Column& c = t.columns[n];
     if (c.hidden) continue;
     add(fmt::format("{} {} {}NULL{}{}{} COMMENT {}", quoted_name(c.name), types.type_of(c, n), c.nullable ? "" : "NOT ",
-                    default_clause(c), c.now_on_update ? fmt::format(" ON UPDATE current_timestamp({})", c.scale) : "",
+                    default_clause(t, c),
+                    c.now_on_update ? fmt::format(" ON UPDATE current_timestamp({})", c.scale) : "",
                     c.auto_increment && is_in_a_key(t, n) ? " AUTO_INCREMENT" : "", string_literal(c.comment)));
     if (c.storage != meta::Storage::as_table)
       items += c.storage == meta::Storage::disk ? " `STORAGE`=DISK" : " `STORAGE`=MEMORY";

@@ -19,7 +19,7 @@ class ReadRing {
 
   int fd() const;                                                                       // gets input when a read ends
   bool read(int fd, char* to, std::size_t bytes, std::uint64_t offset, void* request);  // false: it takes no more
-  // Returns the requests that the system has refused, for the caller to read otherwise. The ring then takes no new ones.
+  // Returns the requests that the system has refused, for the caller to read otherwise. The ring then takes no more.
   [[nodiscard]] std::vector<void*> submit();
   void* take(int* result);  // null: none has ended. The result is that of pread(), or -errno.
 

@@ -30,9 +30,9 @@ void encode_client_tail(Writer& w, const Catalog& c) {
   if (!c.disk.unused()) encode(w, c.disk);
   if (std::ranges::none_of(c.databases.all(), &DatabaseDetails::any, &Database::details)) return;
   if (c.disk.unused()) {  // release 1.1.0 takes whatever follows the level for tablespaces, and refuses unused ones
-    DiskObjects::Lists placeholder;
-    placeholder.next_id++;
-    encode(w, DiskObjects(std::move(placeholder)));
+    DiskObjects::Lists filler;
+    filler.next_id++;
+    encode(w, DiskObjects(std::move(filler)));
   }
   codec::flag(w, c.disk.unused());
   encode(w, c.databases);

@@ -157,6 +157,12 @@ COLUMNS
   fails 1 'INSERT INTO t () VALUES ()' 1292
 }
 
+@test "a TIMESTAMP without a default does not take the present time" {
+  by_ndb_sql "CREATE TABLE t (n INT, ts TIMESTAMP NOT NULL); INSERT INTO t VALUES (1, '2020-01-01')"
+  gives 1 'UPDATE t SET n = 2; SELECT UNIX_TIMESTAMP(ts) FROM t' 1577836800
+  fails 1 'INSERT INTO t (n) VALUES (3)' 1292 'no default'
+}
+
 @test "MariaDB finds the zero TIMESTAMP of every program" {
   by_ndb_sql "CREATE TABLE t (id INT, ts TIMESTAMP DEFAULT 0, n INT, PRIMARY KEY (id, ts), KEY up (ts), KEY down (ts DESC));
     INSERT INTO t (id) VALUES (1); INSERT INTO t (id, ts) VALUES (3, '2020-01-01')"
@@ -180,8 +186,11 @@ COLUMNS
 @test "two servers read and write all tables of NDB Cluster's backups while the cluster grows from two nodes to four" {
   [ "$(bash -c "$(grep '^ *mariadb ' "$BATS_TEST_DIRNAME/../../docs/MIGRATION.md")" | tail -n 1)" -eq 418 ]
   on 1 "$(printf 'DROP DATABASE IF EXISTS d%s;' $(seq "$BATS_TEST_NUMBER"))"
+  # The job crawls until the last command, so the writes beside the second one meet it on any machine.
   [ "$(native_tables 'ndb-sandbox add --nodes=2; ndb-nodegroup create --nodes=3,4
-    mariadb -e "ALTER TABLE shop.orders ALGORITHM=INPLACE, REORGANIZE PARTITION"; ndb-reorg start --all --wait')" = '13 tables' ]
+    mariadb -e "ALTER TABLE shop.orders ALGORITHM=INPLACE, REORGANIZE PARTITION"; ndb-reorg start --all --rate=1' \
+    'ndb-reorg status' 'ndb-reorg set --rate=0; ndb-reorg wait')" = '13 tables' ]
   ndb-reorg verify --all
-  ndb-mgm show --format=json | jq -e '[.nodes[] | select(.rows > 9000)] | length == 4'
+  is_even() { ndb-mgm show --format=json | jq -e '[.nodes[] | select(.rows > 9000)] | length == 4'; }
+  until_true is_even
 }

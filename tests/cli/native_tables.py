@@ -108,7 +108,7 @@ def main():
     for command in sys.argv[2:]:
         rounds = 0
         with subprocess.Popen(["timeout", "600", "bash", "-ec", command], stdout=sys.stderr) as process:
-            while rounds < 10 or process.poll() is None:
+            while rounds < 6 or process.poll() is None:
                 rounds += 1
                 servers.reverse()
                 for table in tables:
