@@ -86,7 +86,7 @@ Result<std::uint64_t> Numbers::take(wire::CounterChange change, std::uint64_t bl
   change.flags |= wire::CounterChange::kAhead;
   if (has_holder && block <= 1) {
     const Result<std::uint64_t> before = counter_.change(change);
-    if (!before) return before;
+    if (!before) return before.failure();
     const std::lock_guard lock(cluster_.core_->numbers_mutex);
     std::uint64_t& passed = cluster_.core_->numbers[table_.side().id()].passed;
     passed = std::max(passed, change.after(*before));
@@ -98,7 +98,7 @@ Result<std::uint64_t> Numbers::take(wire::CounterChange change, std::uint64_t bl
     wire::CounterChange larger = change;
     larger.count = std::max({+change.count, block, has_holder ? 1 : grown_block(n)});
     const Result<std::uint64_t> before = counter_.change(larger);
-    if (!before) return before;
+    if (!before) return before.failure();
     if (*before != n.end) n.next = *before;
     n.end = larger.after(*before);
     n.passed = std::max(n.passed, n.end);
