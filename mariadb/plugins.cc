@@ -94,8 +94,8 @@ st_mysql_storage_engine storage_engine = {MYSQL_HANDLERTON_INTERFACE_VERSION};
 constexpr st_maria_plugin plugin(int type, void* interface, const char* name, const char* description,
                                  int (*start)(void*) = nullptr, int (*stop)(void*) = nullptr,
                                  st_mysql_show_var* status = nullptr, st_mysql_sys_var** variables = nullptr) {
-  return {type,   interface, name,  "The ndb-tools authors",      description, PLUGIN_LICENSE_GPL, start, stop, 0x0101,
-          status, variables, "1.1", MariaDB_PLUGIN_MATURITY_GAMMA};
+  return {type,   interface, name,  "The ndb-tools authors",      description, PLUGIN_LICENSE_GPL, start, stop, 0x0102,
+          status, variables, "1.2", MariaDB_PLUGIN_MATURITY_GAMMA};
 }
 
 }  // namespace
