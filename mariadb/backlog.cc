@@ -10,8 +10,6 @@ namespace ndb::mariadb {
 namespace {
 
 constexpr std::string_view kBacklogFile = "ndb_backlog";
-constexpr std::uint8_t kBacklogFormat = 1;
-constexpr std::size_t kBacklogBytesMax = std::size_t{16} << 20;
 constexpr std::chrono::milliseconds kBacklogPause{250};
 
 Failure settle_in_cluster(const TableName& copy, const std::string& final_name) {
@@ -103,29 +101,13 @@ void Backlog::load() {
   changes_.clear();
   const std::string path = in_data_directory(kBacklogFile);
   if (!os::exists(path)) return;
-  const std::string content = *os::read_file(path, kBacklogBytesMax);
-  Reader r(content);
-  if (r.u8() != kBacklogFormat) r.fail();
-  while (r.left() > 0 && !r.bad()) {
-    Change change;
-    decode(r, &change.database);
-    change.copy = r.bytes32();
-    change.final_name = r.bytes32();
-    if (!r.bad()) changes_.push_back(std::move(change));
-  }
-  if (r.bad()) sql_print_error("NDB: '%s' is damaged; the cluster may lack changes of this server", path.c_str());
+  if (!decode_backlog(*os::read_file(path, kBacklogBytesMax), &changes_))
+    sql_print_error("NDB: '%s' is damaged; the cluster may lack changes of this server", path.c_str());
 }
 
 void Backlog::save() const {
-  Writer w;
-  w.u8(kBacklogFormat);
-  for (const Change& change : changes_) {
-    encode(w, change.database);
-    w.bytes32(change.copy);
-    w.bytes32(change.final_name);
-  }
   const std::string path = in_data_directory(kBacklogFile);
-  if (const Failure f = os::write_file_atomically(path, w.view(), 0660))
+  if (const Failure f = os::write_file_atomically(path, encode_backlog(changes_), 0660))
     sql_print_error("NDB: %s", f.sentence().c_str());
 }
 

@@ -9,6 +9,7 @@
 #include <mutex>
 #include <thread>
 
+#include "backlog_file.h"
 #include "dictionary.h"
 
 namespace ndb::mariadb {
@@ -26,11 +27,7 @@ class Backlog {
   void forget_database(const std::string& name);  // it was dropped, or the cluster's has changed, which then prevails
 
  private:
-  struct Change {
-    meta::Database database;
-    std::string copy{}, final_name{};  // empty: it is about the database
-    friend bool operator==(const Change&, const Change&) = default;
-  };
+  using Change = BacklogChange;
 
   Failure add_and_submit(THD* thd, const Change& change);
   Failure submit(THD* thd, const Change& change);
