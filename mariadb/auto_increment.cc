@@ -47,8 +47,8 @@ Failure NumberSource::raise(std::uint64_t least, std::uint64_t most) const {
   return cluster_ ? numbers().raise(least, most) : cluster_.failure();
 }
 
-// MariaDB gets the drawn numbers singly if the cluster's numbering leaves out some of the session's, or if the column is
-// a later part of its key. Only its first guess is of use then.
+// MariaDB gets the drawn numbers singly if the cluster's numbering leaves out some of the session's, or if the column
+// is a later part of its key. Only its first guess is of use then.
 Result<AutoIncrement::Interval> AutoIncrement::draw(const NumberSource& source, const TABLE& table,
                                                     std::uint64_t wanted) {
   constexpr std::uint64_t kGuessMax = 65535;

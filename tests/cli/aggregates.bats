@@ -112,7 +112,7 @@ same_in_mariadb() {
   pushes 0 "SELECT n, sum(n) FROM t GROUP BY n WITH ROLLUP" "1 1;2 2;4 4;NULL 7"
   pushes 0 "SELECT sum(n) FROM t FOR UPDATE" 7
   pushes 1 "BEGIN; DELETE FROM t WHERE id = 3; SELECT sum(n) FROM t; ROLLBACK; SELECT sum(n) FROM t" "3;7"
-  pushes 1 "CREATE TABLE u SELECT n, max(r) AS r FROM t GROUP BY n HAVING r = 1; SELECT * FROM u" "2 1;4 1"
+  pushes 0 "CREATE TABLE u SELECT n, max(r) AS r FROM t GROUP BY n HAVING r = 1; SELECT * FROM u" "2 1;4 1"
 }
 
 @test "columns on disk are filtered, grouped and added up" {

@@ -191,6 +191,7 @@ COLUMNS
     mariadb -e "ALTER TABLE shop.orders ALGORITHM=INPLACE, REORGANIZE PARTITION"; ndb-reorg start --all --rate=1' \
     'ndb-reorg status' 'ndb-reorg set --rate=0; ndb-reorg wait')" = '13 tables' ]
   ndb-reorg verify --all
-  is_even() { ndb-mgm show --format=json | jq -e '[.nodes[] | select(.rows > 9000)] | length == 4'; }
+  # A node counts the rows whose primary it is: a quarter of about 22,400.
+  is_even() { ndb-mgm show --format=json | jq -e '[.nodes[] | select(.rows > 5000)] | length == 4'; }
   until_true is_even
 }
