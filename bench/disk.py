@@ -20,7 +20,7 @@ from collections.abc import Callable, Iterator
 from typing import Any
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../scripts"))
-import cluster  # type: ignore[import]  # noqa: E402
+import cluster  # noqa: E402
 
 PROGRAMS, ROWS, SECONDS = sys.argv[1], max(min(int(sys.argv[2]), 400_000), 1000), min(int(sys.argv[3]), 5)
 ROW_BYTES, KEY_BYTES = 1024, 8

@@ -6,7 +6,7 @@ import socket
 import tempfile
 import time
 
-import cluster  # type: ignore[import]
+import cluster
 
 # As in ndb-bench: four threads with 64 transactions in flight each, and rows of ten 4-byte columns.
 WORKLOAD = "-t 4 -p 64 -o 1000 -l 2 -a 10 -s 1 -c 1 -con 1"

@@ -22,7 +22,7 @@ from collections.abc import Callable, Iterator
 from typing import Any
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../scripts"))
-import cluster  # type: ignore[import]  # noqa: E402
+import cluster  # noqa: E402
 import flex_asynch  # noqa: E402
 
 Figures = dict[str, float]

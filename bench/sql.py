@@ -20,7 +20,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../scripts"))
-import cluster  # type: ignore[import]  # noqa: E402
+import cluster  # noqa: E402
 
 PROGRAMS, SECONDS, RELEASE = sys.argv[1], int(sys.argv[3]), sys.argv[4]
 TABLE_ROWS, LOADED_ROWS = min(int(sys.argv[2]), 200_000), min(int(sys.argv[2]), 1_000_000)
