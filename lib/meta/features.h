@@ -50,6 +50,9 @@ inline constexpr std::uint8_t kLevelWithJournal = 9;        // of definitions; i
 
 inline constexpr std::uint8_t kLevelWithCounters = 10;         // of AUTO_INCREMENT, in the memory of data nodes
 inline constexpr std::uint8_t kLevelWithDatabaseDetails = 10;  // comments, and collations that only SQL servers have
+inline constexpr std::uint8_t kLevelWithSingleUserJobs = 10;   // the single user may begin alterations
+inline constexpr std::uint8_t kLevelWithIndexNamedSide = 10;   // its table yields the name to the side table
+inline constexpr std::uint8_t kLevelWithViewNotes = 10;        // txn/dropped_indexes.h
 
 inline constexpr std::uint8_t kNewestLevel = 10;
 
