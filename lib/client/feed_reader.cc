@@ -17,6 +17,17 @@ void sign_off(NodeId node, ClientMachine& m) {
   if (n == nullptr || n->type != meta::NodeType::data || n->state == meta::NodeState::down) return;
   m.calls().start({node, 0, wire::Type::feed_state, std::string(2 * sizeof(std::uint64_t), '\0'), 0});
 }
+
+bool is_stopped_outside(const meta::Node& n, const meta::Tenure& t) {
+  return n.state == meta::NodeState::down && n.group != t.group;
+}
+
+std::string why_unread(const meta::Node& n, const meta::Tenure& t, const Failure& f) {
+  if (!is_stopped_outside(n, t)) return fmt::format("node group {}: {}", t.group, f.sentence());
+  return fmt::format(
+      "node {} has left node group {} with its changes up to epoch {}; start the node, or disable it to give them up",
+      n.id, t.group, t.until);
+}
 }  // namespace
 
 FeedReader::FeedReader(FeedOptions options)
@@ -48,10 +59,7 @@ const feed::Batch* FeedReader::step(Time now, ClientMachine& m) {
   update_sources(m);
   for (auto& [id, s] : sources_) {
     if (s.tenure.since <= through_ && through_ < state_.durable) read(s, now, m);
-    if (s.gaps.size() < s.tenure.members.size()) continue;
-    Epoch first = s.tenure.until;
-    for (const auto& [node, epoch] : s.gaps) first = std::min(first, epoch);
-    gap = std::max(gap, first);
+    if (s.tenure.since <= through_ || seeks_oldest()) gap = std::max(gap, lacking_until(s, *m.catalog()));
   }
   if (gap <= through_) return deliver();
   close(m);
@@ -83,6 +91,27 @@ bool FeedReader::follow_definitions(Time now, ClientMachine& m) {
   }
   failure_ = definitions_->open(*m.catalog(), through_);
   return !failure_;
+}
+
+// Whether the reader gives up this member's log. One that needs a certain epoch waits for a stopped node until the
+// operator disables or removes it.
+bool FeedReader::has_left(const Source& s, NodeId member, const meta::Catalog& c) const {
+  const meta::Node* n = c.node(member);
+  if (n == nullptr || n->type != meta::NodeType::data) return true;
+  return n->disabled || (seeks_oldest() && is_stopped_outside(*n, s.tenure));
+}
+
+// The epoch up to which no member can supply the tenure's changes; 0 = some member may have the next one.
+Epoch FeedReader::lacking_until(const Source& s, const meta::Catalog& c) const {
+  Epoch first = s.tenure.until;
+  for (const NodeId member : s.tenure.members) {
+    if (const auto gap = s.gaps.find(member); gap != s.gaps.end()) {
+      first = std::min(first, gap->second);
+    } else if (!has_left(s, member, c)) {
+      return 0;
+    }
+  }
+  return first == meta::Tenure::kOpen ? 0 : first;
 }
 
 void FeedReader::on_gap(Epoch available_after) {
@@ -178,9 +207,8 @@ void FeedReader::next_member(Source& s, Time now, ClientMachine& m) {
 
 void FeedReader::read(Source& s, Time now, ClientMachine& m) {
   if (now < s.not_before) return;
+  if (s.gaps.contains(s.node()) || has_left(s, s.node(), *m.catalog())) return next_member(s, 0, m);
   const meta::Node* node = m.catalog()->node(s.node());
-  if (node == nullptr || node->type != meta::NodeType::data) s.gaps[s.node()] = s.tenure.until;
-  if (s.gaps.contains(s.node())) return next_member(s, 0, m);
   if (s.logs.empty()) {
     for (WorkerId w = 0; w < node->workers; w++) s.logs.push_back({feed::RedoCursor(through_)});
     s.incarnation = node->incarnation;
@@ -200,7 +228,10 @@ bool FeedReader::read_log(Source& s, WorkerId worker, Time now, ClientMachine& m
   if (log.call != 0 && m.calls().answered(log.call)) {
     const auto answer = m.calls().take(std::exchange(log.call, 0));
     if (answer.error() == Error::no_feed) failure_ = answer.failure();
-    if (!answer) trouble_ = fmt::format("node group {}: {}", s.tenure.group, answer.failure().sentence());
+    if (!answer) {
+      trouble_ = why_unread(*m.catalog()->node(s.node()), s.tenure, answer.failure());
+      m.refresh();  // disabling a node begins no view
+    }
     Reader r(*answer);
     const auto extent = r.get<wire::RedoExtent>();
     if (r.bad()) return false;

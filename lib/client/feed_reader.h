@@ -77,6 +77,8 @@ class FeedReader {
   bool read_log(Source& s, WorkerId worker, Time now, ClientMachine& m);
   void next_member(Source& s, Time now, ClientMachine& m);
   bool seeks_oldest() const { return options_.after == FeedOptions::kOldest && !delivered_; }
+  bool has_left(const Source& s, NodeId member, const meta::Catalog& c) const;
+  Epoch lacking_until(const Source& s, const meta::Catalog& c) const;
   void on_gap(Epoch available_after);
   bool follow_definitions(Time now, ClientMachine& m);
   const feed::Batch* deliver();
