@@ -36,6 +36,7 @@ struct BackupRow {
   bool tables_gone = false;                     // some have no name any more, and are there as numbers
   bool running() const { return state == "recording" || state == "copying" || state == "closing"; }
   bool kept() const { return state == "done"; }
+  ListedBackup listed() const { return {id, bytes, nodes, !directory.empty()}; }
 };
 
 struct BackupCommand final : Command {
@@ -204,7 +205,7 @@ struct BackupCommand final : Command {
     if (!cluster) return tool.fail(cluster.failure());
     tool.on_interrupt("nothing was changed");
     RemoteParts parts;
-    if (Failure f = find_parts(**cluster, b->id, b->nodes, b->bytes, &parts)) return tool.fail(f);
+    if (Failure f = find_parts(**cluster, b->listed(), &parts)) return tool.fail(f);
     if (fetch && change.dry_run) return say(tool, fmt::format("would fetch backup {}", b->id), b->id, false, &*b);
     if (Failure f = fetch ? fetch_parts(parts, b->started_s, directory) : verify_parts(parts, *passphrase))
       return tool.fail(f);
@@ -399,11 +400,12 @@ struct BackupCommand final : Command {
     client::Cluster& cluster = ***cluster_;
     const auto catalog = cluster.catalog();
     for (const NodeId writer : b.nodes) {
-      if (const meta::Node* n = catalog->node(writer); n != nullptr && n->state != meta::NodeState::in_sync)
+      const meta::Node* n = catalog->node(writer);
+      if (b.directory.empty() && n != nullptr && n->state != meta::NodeState::in_sync)
         return {Error::not_ready, fmt::format("node {} has a part of it, and is not in sync", writer)};
     }
     RemoteParts parts;
-    return find_parts(cluster, b.id, b.nodes, b.bytes, &parts);
+    return find_parts(cluster, b.listed(), &parts);
   }
 
   void say_pruned(Tool& tool, const std::vector<std::uint64_t>& gone, std::size_t files, std::uint64_t kept) {

@@ -20,11 +20,11 @@ Result<std::string> RemotePart::fetch(std::uint64_t offset) {
   w.u32(limits::kFileReadBytes);
   w.u64(name_.backup);
   w.u8(name_.worker);
+  if (node_ != name_.node) w.u16(name_.node);
   const auto answer =
-      cluster_.call({name_.node, server_, wire::Type::backup_read, std::string(w.view()), limits::kClientDeadline});
+      cluster_.call({node_, worker_, wire::Type::backup_read, std::string(w.view()), limits::kClientDeadline});
   if (!answer)
-    return {answer.error(),
-            fmt::format("cannot read {} from node {}: {}", name(), name_.node, answer.failure().sentence())};
+    return {answer.error(), fmt::format("cannot read {} from node {}: {}", name(), node_, answer.failure().sentence())};
   Reader r(*answer);
   size_ = r.u64();
   if (r.left() == 0) return {Error::bad_message, name() + " is cut off"};
@@ -42,22 +42,46 @@ Result<Bytes> RemotePart::read(std::uint64_t offset, std::size_t n) {
   return Bytes(window_).substr(0, n);
 }
 
-Failure find_parts(client::Cluster& cluster, std::uint64_t backup, std::vector<NodeId> writers, std::uint64_t bytes,
-                   RemoteParts* parts) {
+Failure RemotePart::open(NodeId node, WorkerId worker) {
+  node_ = node;
+  worker_ = worker;
+  window_.clear();
+  if (Failure f = fetch(0).failure(); f || node == name_.node) return f;
+  const auto found = feed::PartReader(*this).identify();
+  if (!found || found->node == name_.node) return found.failure();
+  return {Error::not_ready, fmt::format("node {} is too old to read {} of node {}", node, name(), name_.node)};
+}
+
+namespace {
+bool serves_parts(const meta::Node* n) {
+  return n != nullptr && n->type == meta::NodeType::data && n->state == meta::NodeState::in_sync;
+}
+
+Failure open_at_some_node(const meta::Catalog& c, const ListedBackup& backup, NodeId id, WorkerId worker,
+                          RemotePart* part) {
+  const meta::Node* writer = c.node(id);
+  Failure failure{Error::no_such_node,
+                  fmt::format("node {} wrote a part of backup {} and has left the cluster", id, backup.id)};
+  if (serves_parts(writer) || (!backup.shared && writer != nullptr && !writer->disabled))
+    return part->open(id, worker < writer->workers ? worker : WorkerId{0});
+  for (const auto& [other, node] : c.nodes) {
+    if (failure && backup.shared && serves_parts(&node)) failure = part->open(other, 0);
+  }
+  return failure;
+}
+}  // namespace
+
+Failure find_parts(client::Cluster& cluster, const ListedBackup& backup, RemoteParts* parts) {
   const auto catalog = cluster.catalog();
+  std::vector<NodeId> writers = backup.writers;
   std::uint64_t found = 0;
   Failure missing;
-  for (WorkerId w = 0; w < limits::kWorkersMax && found < bytes; w++) {
+  for (WorkerId w = 0; w < limits::kWorkersMax && found < backup.bytes; w++) {
     for (const NodeId id : std::exchange(writers, {})) {
-      const meta::Node* node = catalog->node(id);
-      if (node == nullptr)
-        return {Error::no_such_node,
-                fmt::format("node {} wrote a part of backup {} and has left the cluster", id, backup)};
-      const bool has_worker = w < node->workers;
-      RemotePart part(cluster, {backup, 0, id, w}, has_worker ? w : WorkerId{0});
-      if (Failure f = part.open()) {
+      RemotePart part(cluster, {backup.id, 0, id, w});
+      if (Failure f = open_at_some_node(*catalog, backup, id, w, &part)) {
         if (w == 0) return f;
-        if (has_worker && !missing) missing = f;
+        if (const meta::Node* node = catalog->node(id); node != nullptr && w < node->workers && !missing) missing = f;
         continue;
       }
       found += part.size();
@@ -65,11 +89,11 @@ Failure find_parts(client::Cluster& cluster, std::uint64_t backup, std::vector<N
       writers.push_back(id);
     }
   }
-  if (found == bytes) return {};
+  if (found == backup.bytes) return {};
   if (missing) return missing;
   return {Error::verify_failed,
-          fmt::format("the parts of backup {} have {} bytes instead of {}: one is missing or damaged", backup, found,
-                      bytes)};
+          fmt::format("the parts of backup {} have {} bytes instead of {}: one is missing or damaged", backup.id, found,
+                      backup.bytes)};
 }
 
 Failure verify_parts(RemoteParts& parts, Bytes passphrase) {

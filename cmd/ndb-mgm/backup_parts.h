@@ -1,4 +1,4 @@
-// Reads the parts of a backup from the data nodes that wrote them.
+// Reads the parts of a backup from the data nodes that wrote them or, in a shared directory, from others.
 #pragma once
 #include <deque>
 
@@ -9,9 +9,8 @@ namespace ndb::cli {
 
 class RemotePart final : public feed::PartSource {
  public:
-  RemotePart(client::Cluster& cluster, const feed::PartName& name, WorkerId server)
-      : cluster_(cluster), name_(name), server_(server) {}
-  Failure open() { return fetch(0).failure(); }
+  RemotePart(client::Cluster& cluster, const feed::PartName& name) : cluster_(cluster), name_(name) {}
+  Failure open(NodeId node, WorkerId worker);  // the one that is asked for it from now on
   std::string path() const { return feed::directory_of(name_.backup) + "/" + feed::file_of(name_); }
   std::string name() const override { return "'" + path() + "'"; }
   std::uint64_t size() const override { return size_; }
@@ -21,15 +20,20 @@ class RemotePart final : public feed::PartSource {
   Result<std::string> fetch(std::uint64_t offset);
   client::Cluster& cluster_;
   const feed::PartName name_;
-  const WorkerId server_;  // the worker that is asked for it
+  NodeId node_ = 0;
+  WorkerId worker_ = 0;
   std::uint64_t size_ = 0, window_at_ = 0;
   std::string window_;
 };
 
 using RemoteParts = std::deque<RemotePart>;
+struct ListedBackup {
+  std::uint64_t id = 0, bytes = 0;
+  std::vector<NodeId> writers;
+  bool shared = false;  // it was made with --to
+};
 // The writers may have had other numbers of workers then, so it looks for parts until they have `bytes` together.
-Failure find_parts(client::Cluster& cluster, std::uint64_t backup, std::vector<NodeId> writers, std::uint64_t bytes,
-                   RemoteParts* parts);
+Failure find_parts(client::Cluster& cluster, const ListedBackup& backup, RemoteParts* parts);
 Failure verify_parts(RemoteParts& parts, Bytes passphrase);
 // As a tar file, which appears when it is complete; "-" is standard output.
 Failure fetch_parts(RemoteParts& parts, std::int64_t time_s, const std::string& path);

@@ -272,16 +272,20 @@ void BackupDirectory::finish(std::uint64_t tag) {
 }
 
 void BackupDirectory::remove(std::uint64_t backup, const std::string& directory) {
+  remove_parts_of(impl_->node, backup, directory);
+}
+
+void BackupDirectory::remove_parts_of(NodeId writer, std::uint64_t backup, const std::string& directory) {
   Impl::Order o;
   o.kind = Impl::Order::Kind::remove;
-  o.name = {backup, 0, impl_->node, impl_->worker};
+  o.name = {backup, 0, writer, impl_->worker};
   o.directory = directory;
   impl_->order(std::move(o));
 }
 
-void BackupDirectory::read_back(std::uint64_t backup, WorkerId writer, const std::string& directory,
-                                std::uint64_t offset, std::size_t bytes, std::uint64_t tag) {
-  const std::string path = impl_->folder(directory, backup) + "/" + feed::file_of({backup, 0, impl_->node, writer});
+void BackupDirectory::read_back(const feed::PartName& name, const std::string& directory, std::uint64_t offset,
+                                std::size_t bytes, std::uint64_t tag) {
+  const std::string path = impl_->folder(directory, name.backup) + "/" + feed::file_of(name);
   impl_->reader.read(path, offset, bytes, [i = impl_.get(), tag] { i->stored(tag, 0); });
 }
 

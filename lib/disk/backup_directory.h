@@ -28,9 +28,10 @@ class BackupDirectory : public feed::BackupFiles {
   std::uint64_t written() const override;
   void finish(std::uint64_t tag) override;
   void remove(std::uint64_t backup, const std::string& directory) override;
+  void remove_parts_of(NodeId writer, std::uint64_t backup, const std::string& directory) override;
   Failure failure() const override;
-  void read_back(std::uint64_t backup, WorkerId writer, const std::string& directory, std::uint64_t offset,
-                 std::size_t bytes, std::uint64_t tag) override;
+  void read_back(const feed::PartName& name, const std::string& directory, std::uint64_t offset, std::size_t bytes,
+                 std::uint64_t tag) override;
   Result<Bytes> read_result(std::uint64_t* part_bytes) override;
 
   // The highest id of a backup in this directory; 0 = none. Reads its names only.

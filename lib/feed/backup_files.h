@@ -23,11 +23,13 @@ class BackupFiles {
   virtual void finish(std::uint64_t tag) = 0;
   // The part that is being written, if any, and what has been written of this backup before are removed.
   virtual void remove(std::uint64_t backup, const std::string& directory) = 0;
+  // This worker's share of the parts that another node has left in a shared directory.
+  virtual void remove_parts_of(NodeId /*writer*/, std::uint64_t /*backup*/, const std::string& /*directory*/) {}
   // Why the present part cannot be written; ok: nothing has gone wrong.
   virtual Failure failure() const = 0;
-  // Reads a piece of a finished part of this node. One read at a time; read_result() has it once the tag has ended.
-  virtual void read_back(std::uint64_t backup, WorkerId writer, const std::string& directory, std::uint64_t offset,
-                         std::size_t bytes, std::uint64_t tag) = 0;
+  // Reads a piece of a finished part. One read at a time; read_result() has it once the tag has ended.
+  virtual void read_back(const PartName& name, const std::string& directory, std::uint64_t offset, std::size_t bytes,
+                         std::uint64_t tag) = 0;
   virtual Result<Bytes> read_result(std::uint64_t* part_bytes) = 0;
 };
 

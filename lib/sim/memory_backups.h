@@ -51,9 +51,9 @@ class MemoryBackups : public feed::BackupFiles {
     parts_.erase(name);
   }
   Failure failure() const override { return {}; }
-  void read_back(std::uint64_t backup, WorkerId writer, const std::string&, std::uint64_t offset, std::size_t bytes,
+  void read_back(const feed::PartName& name, const std::string&, std::uint64_t offset, std::size_t bytes,
                  std::uint64_t tag) override {
-    const auto part = parts_.find(feed::directory_of(backup) + "/" + feed::file_of({backup, 0, node_, writer}));
+    const auto part = parts_.find(feed::directory_of(name.backup) + "/" + feed::file_of(name));
     read_size_ = part == parts_.end() ? 0 : part->second.size();
     read_ = offset < read_size_ ? part->second.substr(offset, bytes) : "";
     world_.after(world_.draw_store_delay(process_),

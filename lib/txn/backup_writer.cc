@@ -50,12 +50,18 @@ void BackupWriter::catalog_changed() {
 }
 
 // Files of backups that have failed or were removed, and of attempts that others have completed: also what this node
-// missed while it was down.
+// missed while it was down, and what former members have left in a shared directory.
 void BackupWriter::remove_old_files() {
   const meta::Catalog& c = *context_.catalog;
   for (const auto& [id, b] : c.backup_jobs) {
     const bool gone = b.state == meta::BackupState::failed || b.state == meta::BackupState::removed;
-    if (b.changed > removed_ && (gone || !b.writers.contains(context_.node))) files_->remove(id, b.options.directory);
+    if (b.changed <= removed_) continue;
+    if (gone || !b.writers.contains(context_.node)) files_->remove(id, b.options.directory);
+    if (!gone || b.options.directory.empty()) continue;
+    for (const auto& [writer, incarnation] : b.writers) {
+      const meta::Node* n = c.node(writer);
+      if (n == nullptr || n->disabled || n->group == kNoGroup) files_->remove_parts_of(writer, id, b.options.directory);
+    }
   }
   removed_ = c.version;
 }

@@ -17,7 +17,7 @@ struct Definitions final : feed::BackupFiles {
   void finish(std::uint64_t) override {}
   void remove(std::uint64_t, const std::string&) override {}
   Failure failure() const override { return {}; }
-  void read_back(std::uint64_t, WorkerId, const std::string&, std::uint64_t, std::size_t, std::uint64_t) override {}
+  void read_back(const feed::PartName&, const std::string&, std::uint64_t, std::size_t, std::uint64_t) override {}
   Result<Bytes> read_result(std::uint64_t*) override { return Bytes(); }
 };
 
