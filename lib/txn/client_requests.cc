@@ -61,8 +61,13 @@ void ClientRequests::on_execute(const wire::Message& m, env::LinkId link) {
   if ((head.flags & wire::kBegin) != 0) {
     if (const Error e = admit(*client, link); e != Error::ok) return refuse(e);
   }
-  if (const View view = view_of(head.flags, operations); view > context_.catalog->view) [[unlikely]] {
-    if (!client->restricted || client->restricted->has(env::Right::write)) context_.writer_is_ahead(view);
+  if (const View view = view_of(head.flags, operations); view > dropped_.settled_view()) [[unlikely]] {
+    if (dropped_.holds_back(head, operations, view)) {
+      coordinator_.abandon({client->session, head.number}, link);
+      return refuse(Error::stale_view);
+    }
+    const bool writer = !client->restricted || client->restricted->has(env::Right::write);
+    if (writer && view > context_.catalog->view) context_.writer_is_ahead(view);
   }
   const bool whole = (head.flags & (wire::kBegin | wire::kCommit)) == (wire::kBegin | wire::kCommit);
   if (!whole) {

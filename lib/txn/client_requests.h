@@ -6,6 +6,7 @@
 #include "txn/context.h"
 #include "txn/coordinator.h"
 #include "txn/counters.h"
+#include "txn/dropped_indexes.h"
 #include "txn/participant.h"
 #include "txn/replicas.h"
 
@@ -14,13 +15,14 @@ namespace ndb::txn {
 class ClientRequests {
  public:
   ClientRequests(Context& context, const Replicas& replicas, Clients& clients, Participant& participant,
-                 Coordinator& coordinator, Counters& counters)
+                 Coordinator& coordinator, Counters& counters, const DroppedIndexes& dropped)
       : context_(context),
         replicas_(replicas),
         clients_(clients),
         participant_(participant),
         coordinator_(coordinator),
-        counters_(counters) {}
+        counters_(counters),
+        dropped_(dropped) {}
 
   void on_execute(const wire::Message& m, env::LinkId link);
   void on_outcome(const wire::Message& m, env::LinkId link);
@@ -45,6 +47,7 @@ class ClientRequests {
   Participant& participant_;
   Coordinator& coordinator_;
   Counters& counters_;
+  const DroppedIndexes& dropped_;
 };
 
 }  // namespace ndb::txn

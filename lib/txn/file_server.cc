@@ -44,8 +44,9 @@ void FileServer::on_call(const wire::Message& m, env::LinkId link) {
   call.position = r.u64();
   call.bytes = std::min(r.u32(), limits::kFileReadBytes);
   if (!call.redo) {
-    call.backup = r.u64();
-    call.writer = r.left() > 0 ? r.u8() : context_.worker;
+    call.part.backup = r.u64();
+    call.part.worker = r.left() > 0 ? r.u8() : context_.worker;
+    call.part.node = r.left() > 0 ? r.u16() : context_.node;
   }
   if (r.bad()) return refuse(call, {Error::bad_message, {}});
   // An older reader would pass over the records that it does not know.
@@ -74,7 +75,9 @@ void FileServer::tell_state(const Call& call, Reader& r) {
   if (const std::uint64_t time_ms = r.u64()) feeds_[call.link] = {context_.now, time_ms, r.u64()};
   Writer history;
   encode(history, c.history);
-  reply(call, wire::FeedState{c.version, c.view, c.durable_epoch, context_.epoch, context_.out->unix_ms(context_.now)},
+  // DROP INDEX returns when all workers report its version, and its client's next write should not have to wait.
+  const Version version = dropped_.any_waits() ? dropped_.settled_view() : c.version;
+  reply(call, wire::FeedState{version, c.view, c.durable_epoch, context_.epoch, context_.out->unix_ms(context_.now)},
         history.view());
 }
 
@@ -111,12 +114,12 @@ bool FileServer::begin_read(Call& call) {
           : reply_redo(call, {});
     return there;
   }
-  const auto b = context_.catalog->backup_jobs.find(call.backup);
+  const auto b = context_.catalog->backup_jobs.find(call.part.backup);
   if (b == context_.catalog->backup_jobs.end() || backup_.files() == nullptr) {
-    refuse(call, {Error::no_such_backup, fmt::format("there is no backup {}", call.backup)});
+    refuse(call, {Error::no_such_backup, fmt::format("there is no backup {}", call.part.backup)});
     return false;
   }
-  backup_.files()->read_back(call.backup, call.writer, b->second.options.directory, call.position, call.bytes, tag);
+  backup_.files()->read_back(call.part, b->second.options.directory, call.position, call.bytes, tag);
   return true;
 }
 

@@ -8,14 +8,16 @@
 #include "txn/backup_writer.h"
 #include "txn/clients.h"
 #include "txn/context.h"
+#include "txn/dropped_indexes.h"
 #include "txn/persistence.h"
 
 namespace ndb::txn {
 
 class FileServer {
  public:
-  FileServer(Context& context, Clients& clients, const Persistence& persistence, const BackupWriter& backup)
-      : context_(context), clients_(clients), persistence_(persistence), backup_(backup) {}
+  FileServer(Context& context, Clients& clients, const Persistence& persistence, const BackupWriter& backup,
+             const DroppedIndexes& dropped)
+      : context_(context), clients_(clients), persistence_(persistence), backup_(backup), dropped_(dropped) {}
 
   void on_call(const wire::Message& m, env::LinkId link);  // feed_state, redo_read, backup_read, journal_read
   void on_disk();
@@ -32,8 +34,8 @@ class FileServer {
     env::LinkId link = 0;  // 0 = the client is gone
     std::uint32_t request = 0;
     bool redo = false;
-    std::uint64_t position = 0, bytes = 0, backup = 0;
-    WorkerId writer = 0;  // of the part
+    std::uint64_t position = 0, bytes = 0;
+    feed::PartName part{};
     store::RedoFile from = store::RedoFile::none;
   };
   void refuse_old(const Call& call);
@@ -50,6 +52,7 @@ class FileServer {
   Clients& clients_;
   const Persistence& persistence_;
   const BackupWriter& backup_;
+  const DroppedIndexes& dropped_;
   std::deque<Call> reads_;  // the first one is under way
   struct Feed {
     Time heard;

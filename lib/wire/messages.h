@@ -57,7 +57,7 @@ enum class Type : std::uint16_t {
   // Calls: each begins with u32 request and is answered with call_reply.
   feed_state = 38,    // u64 epoch wanted durable, u64 time of the reader's epoch, u64 that epoch: FeedState, History
   redo_read = 39,     // u64 position, u32 bytes at most, u8 feature level: RedoExtent, bytes of the redo log
-  backup_read = 40,   // u64 offset, u32 bytes at most, u64 backup, u8 worker: u64 size of its part, bytes of it
+  backup_read = 40,   // u64 offset, u32 bytes at most, u64 backup, u8 worker, [u16 node]: u64 size of the part, bytes
   call_reply = 41,    // u32 request, u16 error, then the result or a sentence
   snapshot = 42,      // wire/snapshot.h
   journal_read = 44,  // u64 event, u32 table, [u8 level]: a JournalPage, then events or identities (meta/journal.h)
@@ -95,6 +95,8 @@ enum class Type : std::uint16_t {
   row_wanted = 110,  // txn::RowWanted
   row_offered,       // u64 request, the image or nothing
   disk_pressure,     // u8 0: the sender's data files do not keep up
+  // --- between all workers
+  view_note = 120,  // u64 the sender's view, u64 a view that it waits for, or 0 (txn/dropped_indexes.h)
 };
 
 // All that a client may send after its hello, and the right that it needs. Other messages from clients are dropped.
