@@ -32,11 +32,12 @@ Worker::Worker(const WorkerOptions& options)
       effects_(context_, replicas_, participant_, coordinator_, moves_, fill_receiver_, takeover_),
       restorer_(context_, replicas_, effects_),
       numbers_(context_, replicas_, clients_),
-      requests_(context_, replicas_, clients_, participant_, coordinator_, numbers_),
+      dropped_(context_),
+      requests_(context_, replicas_, clients_, participant_, coordinator_, numbers_, dropped_),
       snapshots_(context_, replicas_, clients_, coordinator_),
       scans_(context_, replicas_, clients_, index_builder_, participant_, snapshots_),
       backup_(context_, replicas_, recorder_),
-      files_(context_, clients_, persistence_, backup_),
+      files_(context_, clients_, persistence_, backup_, dropped_),
       inspector_(context_, options.process, replicas_, clients_, participant_.locks(), persistence_, compactor_),
       disk_data_(context_, replicas_, index_builder_, persistence_,
                  [this](const wire::Message& m, env::LinkId link, NodeId from) { on_message(m, link, from); }) {
@@ -153,6 +154,8 @@ void Worker::on_message(const wire::Message& m, env::LinkId link, NodeId from) {
     case Type::row_offered:
     case Type::disk_pressure:
       return disk_data_.on_message(m, from);
+    case Type::view_note:
+      return dropped_.on_note(m, from);
     default:
       return;
   }
@@ -200,6 +203,7 @@ void Worker::on_time() {
   coordinator_.on_time();
   participant_.ask_anchors();
   takeover_.ask_anchors();
+  dropped_.ask();
 }
 
 Time Worker::wake() const {
@@ -221,6 +225,7 @@ void Worker::set_catalog(std::shared_ptr<const meta::Catalog> catalog) {
   numbers_.view_changed();
   fill_sender_.view_changed();
   takeover_.view_changed(*before);
+  dropped_.view_changed(*before);
   follow_view();
 }
 

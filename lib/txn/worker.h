@@ -14,6 +14,7 @@
 //                                       └──▶ ChangeRecorder ──▶ BackupWriter    what is committed, for backups
 //   Snapshots                                                           one moment of the cluster, for clients
 //   Counters                                                            AUTO_INCREMENT numbers, for clients
+//   DroppedIndexes                                                      writes wait until all workers know of one
 //   FileServer                                                          redo and backups, for clients
 //   DiskData                                                            data files: reads, cleaning, repairs
 //   Inspector                                                           figures and locks, for ndbinfo
@@ -38,6 +39,7 @@
 #include "txn/coordinator.h"
 #include "txn/counters.h"
 #include "txn/disk_data.h"
+#include "txn/dropped_indexes.h"
 #include "txn/file_server.h"
 #include "txn/fill_receiver.h"
 #include "txn/fill_sender.h"
@@ -151,6 +153,7 @@ class Worker {
   RecordEffects effects_;
   RowRestorer restorer_;
   Counters numbers_;
+  DroppedIndexes dropped_;
   ClientRequests requests_;
   Snapshots snapshots_;
   Scans scans_;
