@@ -1,6 +1,7 @@
 // The end of a transaction at its coordinator: commit, abort, and what failures require.
 #include "base/probe.h"
 #include "txn/coordinator.h"
+#include "txn/lost_branch.h"
 
 namespace ndb::txn {
 
@@ -369,13 +370,16 @@ void Coordinator::view_changed() {
       if (c.state == CoordinationState::committing) c.resent = 0;
       continue;
     }
-    bool lost = false, closed = false;
-    for (std::uint32_t i = 0; i < c.branches_used; i++) {
-      const Context::Home home = context_.home(c.branches[i].ref);
-      lost = lost || !home.exists || home.node != c.branches[i].node;
-      closed = closed || (home.exists && replicas_.table(c.branches[i].ref.table)->closed != Error::ok);
+    Error e = Error::ok;
+    for (std::uint32_t i = 0; i < c.branches_used && e != Error::node_failure; i++) {
+      const RemoteBranch& b = c.branches[i];
+      if (const Context::Home home = context_.home(b.ref); !home.exists || home.node != b.node) {
+        e = why_branch_is_lost(*context_.catalog, b.ref);
+      } else if (replicas_.table(b.ref.table)->closed != Error::ok) {
+        e = Error::stale_view;
+      }
     }
-    if (lost || closed) lose(n, lost ? Error::node_failure : Error::stale_view, slice);
+    if (e != Error::ok) lose(n, e, slice);
   }
   resend_commits();
 }

@@ -1,6 +1,7 @@
 #include "txn/participant.h"
 
 #include "base/probe.h"
+#include "txn/lost_branch.h"
 
 namespace ndb::txn {
 
@@ -408,7 +409,7 @@ void Participant::withdrawn(std::uint32_t id) {
     NDB_PROBE("txn.cut_a_finishing_branch");
     end(id);
   } else {
-    fail(id, Error::node_failure);
+    fail(id, why_branch_is_lost(*context_.catalog, branches_[id].replica->ref));
   }
 }
 
@@ -479,7 +480,7 @@ void Participant::demote(Replica& r, Role role) {
         end(id);  // as at any backup, the entry in Replica::prepared is what is left
         break;
       default:
-        fail(id, Error::node_failure);
+        fail(id, why_branch_is_lost(*context_.catalog, r.ref));
     }
   }
 }

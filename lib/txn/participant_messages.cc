@@ -1,4 +1,5 @@
 // What a participant says to coordinators and clients, and hears from them.
+#include "txn/lost_branch.h"
 #include "txn/participant.h"
 
 namespace ndb::txn {
@@ -61,7 +62,7 @@ void Participant::on_execute(const wire::Message& m, NodeId from) {
     e = Error::not_ready;  // the coordinator then aborts a branch that is open here
   } else if (id != 0) {
     const bool here = branches_.used(id) && branches_[id].txn == txn && branches_[id].state == BranchState::idle;
-    if (!here) e = Error::node_failure;
+    if (!here) e = why_branch_is_lost(*context_.catalog, {h.table, h.fragment});
   } else {
     Replica* r = replicas_.find({h.table, h.fragment});
     e = admit_branch(h, r, from);
@@ -115,7 +116,7 @@ void Participant::on_prepare(const BranchMessage& m, NodeId from, WorkerId from_
   }
   if (e != Error::ok) {
     BranchMessage answer = m;
-    answer.error = e;
+    answer.error = e == Error::node_failure ? why_branch_is_lost(*context_.catalog, m.ref()) : e;
     context_.send(from, from_worker, Type::branch_prepared, answer);
     return;
   }
