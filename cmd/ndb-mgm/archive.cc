@@ -90,7 +90,9 @@ int show_archive(Tool& tool, const ArchiveOptions& options) {
   if (foreign) tool.note("warning: " + foreign.sentence());
   const Time behind = os::unix_now_ns() - static_cast<Time>(p.head.time_ms) * kMillisecond;
   const bool stuck = p.head.epoch != 0 && behind > 6 * options.lag;
-  const bool gap = files.lacks_backup_since_gap();
+  const auto covered = files.gap_is_noted() ? archive::has_full_backup_since(tool, p.head.since) : Result<bool>(true);
+  if (!covered) tool.note("warning: cannot list the backups: " + covered.failure().sentence());
+  const bool gap = !covered || !*covered;
   const std::string missing = files.missing_segment();
   if (!missing.empty()) {
     tool.note(
@@ -101,7 +103,7 @@ int show_archive(Tool& tool, const ArchiveOptions& options) {
   const int status = report_archive(tool, options, false,
                                     !running ? "the archive is stopped"
                                     : stuck  ? "the archive is far behind; stop it and start it again to see why"
-                                    : gap    ? "the archive has a gap since the last backup; make a new backup"
+                                    : gap    ? "the archive has a gap since the last full backup; make a new backup"
                                              : "the archive is running");
   return status == kExitDone && (!running || stuck || gap || foreign || !missing.empty()) ? kExitDegraded : status;
 }

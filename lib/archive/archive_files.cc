@@ -12,7 +12,7 @@ namespace ndb::archive {
 namespace {
 
 constexpr const char* kLagFile = "lag";
-constexpr const char* kGapFile = "gap";        // the id of the last backup before the last gap
+constexpr const char* kGapFile = "gap";        // for tools before release 1.2, with the id of the last backup
 constexpr const char* kListFile = "segments";  // those that were written, one a line; their own epochs may be encrypted
 
 bool read_number(const std::string& path, std::int64_t* number) {
@@ -82,10 +82,7 @@ Failure ArchiveFiles::note_gap() const {
   return os::write_file_atomically(path(kGapFile), std::to_string(os::BackupDirectory::last_backup(backups_, true)));
 }
 
-bool ArchiveFiles::lacks_backup_since_gap() const {
-  std::int64_t last = 0;
-  return read_number(path(kGapFile), &last) &&
-         os::BackupDirectory::last_backup(backups_, true) <= static_cast<std::uint64_t>(last);
-}
+bool ArchiveFiles::gap_is_noted() const { return os::exists(path(kGapFile)); }
+Failure ArchiveFiles::forget_gap() const { return os::remove_file(path(kGapFile)); }
 
 }  // namespace ndb::archive

@@ -36,8 +36,10 @@ class ArchiveFiles {
   // Removes the segments that end before this epoch, and returns their number.
   Result<std::size_t> prune(Epoch oldest_backup, bool dry_run) const;
 
+  // A gap stays noted until the archiver has seen a backup of all tables that follows it.
   Failure note_gap() const;
-  bool lacks_backup_since_gap() const;
+  bool gap_is_noted() const;
+  Failure forget_gap() const;
 
  private:
   const std::string backups_;

@@ -16,6 +16,7 @@ constexpr Time kPrompt = 2 * kSecond;            // within this, it knows well e
 constexpr Time kSilence = 10 * kSecond;          // then it looks whether its cluster still exists
 constexpr Time kArchivePatience = 30 * kSecond;  // with the cluster, while it starts and stops
 constexpr Time kLevelEvery = 60 * kSecond;
+constexpr Time kLookEvery = 10 * kSecond;  // after a gap, for a new backup
 
 Failure of_another_cluster(const ArchiveFiles& files) {
   return {Error::wrong_cluster,
@@ -57,6 +58,14 @@ Failure Archiver::read_level() {
   return level.failure();
 }
 
+// The cluster forgets old backups, so a gap cannot stay noted for ever. REQUIRES: the position is written.
+void Archiver::look_for_backup() {
+  if (os::monotonic_now() < next_look_ || !files_.gap_is_noted()) return;
+  const auto found = has_full_backup_since(tool_, position_.head.since);
+  if (found && *found) (void)files_.forget_gap();  // or next time
+  next_look_ = os::monotonic_now() + kLookEvery;
+}
+
 Failure Archiver::follow(client::Cluster& cluster) {
   client::FeedOptions from{.interval = std::min(options_.lag / 4, 500 * kMillisecond), .patience = 0};
   from.definitions = true;
@@ -85,6 +94,7 @@ Failure Archiver::follow(client::Cluster& cluster) {
     if (Failure f = flush()) return f;
     if (!stopping) deadline = kNever;
     if (!stopping && os::monotonic_now() > level_read_ + kLevelEvery) (void)read_level();  // or next time
+    if (!stopping) look_for_backup();
     if (!daemon_.awaited()) continue;
     daemon_.detach();
     daemon_.ready("");
@@ -122,6 +132,15 @@ Failure check_owner(const admin::Client& tool, const ArchiveFiles& files, Time p
   ArchivePosition p;
   const bool foreign = !p.read(files.directory()) && cluster_replaced(tool, p.head.cluster, patience);
   return foreign ? of_another_cluster(files) : Failure{};
+}
+
+Result<bool> has_full_backup_since(admin::Client& tool, Epoch since) {
+  const auto reply = tool.ask("ndb list backups");
+  const auto list = reply ? admin::JsonValue::parse(reply->bulk) : reply.failure();
+  if (!list) return list.failure();
+  return std::ranges::any_of((*list)["backups"].items, [&](const admin::JsonValue& b) {
+    return b["state"].text == "done" && !b["partial"].boolean() && b["epoch"].number() >= since;
+  });
 }
 
 Result<bool> stop_archiver(const ArchiveFiles& files) {

@@ -36,6 +36,7 @@ class Archiver {
   void add(const feed::Batch& batch);
   Failure flush();
   Failure read_level();
+  void look_for_backup();
 
   admin::Client& tool_;
   const ArchiverOptions& options_;
@@ -44,7 +45,7 @@ class Archiver {
   const ArchiveFiles files_;
   ArchivePosition position_;
   feed::SealOptions position_seal_;  // none until the feature level allows it
-  Time level_read_ = 0;
+  Time level_read_ = 0, next_look_ = 0;
   feed::SegmentWriter segment_;
   bool unwritten_ = false;
   std::string listed_;  // the last segment that this process has added to the list
@@ -52,6 +53,8 @@ class Archiver {
 
 // wrong_cluster: a cluster answers that is not the one of the archive.
 Failure check_owner(const admin::Client& tool, const ArchiveFiles& files, Time patience = 10 * kSecond);
+// Whether the cluster lists a complete backup of all tables, in any directory, that is of this epoch or a later one.
+Result<bool> has_full_backup_since(admin::Client& tool, Epoch since);
 // Tells a running archiver to stop, and waits for that. False: it is still running.
 Result<bool> stop_archiver(const ArchiveFiles& files);
 

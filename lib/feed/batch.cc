@@ -43,6 +43,12 @@ Operation operation_of(bool removes, bool inserts) {
   return removes ? Operation::remove : inserts ? Operation::insert : Operation::update;
 }
 
+// A restore creates a table from the last definition that was delivered, so it also needs what no query depends on.
+bool same_for_feed(const meta::Table& a, const meta::Table& b) {
+  return same_definition(a, b) && a.fully_replicated == b.fully_replicated && a.server_image == b.server_image &&
+         a.server_rule == b.server_rule;
+}
+
 Failure misfit(const Table& table, Epoch epoch) {
   return {Error::bad_row_image,
           fmt::format("a change in epoch {} does not fit table '{}'", epoch, table.definition->name)};
@@ -135,7 +141,7 @@ bool BatchBuilder::remember(const meta::Tables::Pointer& t) {
     rebuilds_.emplace(t->since, t->id);
     f.rebuilt = t;
   }
-  if (f.table && meta::same_definition(*f.table->definition, *t)) return false;
+  if (f.table && same_for_feed(*f.table->definition, *t)) return false;
   retired_.push_back(std::exchange(f.table, std::make_shared<Table>(Table{t, std::move(*shape)})));
   f.announced = false;
   return true;

@@ -319,6 +319,31 @@ END
   [[ $status -ne 0 && $output == *"make a new backup"* ]]
   ndb-mgm backup start --wait --to="$TO"
   ndb-mgm backup archive status --to="$TO"
+  until_true test ! -e "$TO/ARCHIVE/gap"
+}
+
+@test "after a gap, only a backup of all tables ends the warning, wherever it is" {
+  ndb-mgm backup start --wait --to="$TO"
+  ndb-mgm backup archive start --to="$TO" 3>&-
+  printf 1 >"$TO/ARCHIVE/gap" # as the archiver notes it
+  ndb-mgm backup start --wait --to="$TO" --table=bank
+  run ndb-mgm backup archive status --to="$TO"
+  [[ $status -eq 3 && $output == *"make a new backup"* ]]
+  ndb-mgm backup start --wait --to="$DIR/elsewhere"
+  ndb-mgm backup archive status --to="$TO"
+}
+
+@test "a table comes back as fully replicated as it was at the point in time" {
+  ndb-sql -e 'CREATE TABLE rebuilt (id INT PRIMARY KEY, v INT) FULLY_REPLICATED=1' \
+    -e 'CREATE TABLE gains (id INT PRIMARY KEY); CREATE TABLE loses (id INT PRIMARY KEY) FULLY_REPLICATED=1'
+  ndb-mgm backup archive start --to="$TO" 3>&-
+  ndb-mgm backup start --wait --to="$TO"
+  ndb-sql -e 'ALTER TABLE rebuilt MODIFY v BIGINT' -e 'ALTER TABLE gains FULLY_REPLICATED=1' \
+    -e 'ALTER TABLE loses FULLY_REPLICATED=0'
+  ndb-mgm backup archive stop --to="$TO"
+  ndb-restore "$TO" --to-epoch=latest --rewrite-database=main,back
+  for table in rebuilt gains; do [[ $(ndb-sql -e "SHOW CREATE TABLE back.$table") == *FULLY_REPLICATED=1* ]]; done
+  [[ $(ndb-sql -e 'SHOW CREATE TABLE back.loses') == *'("id"))' ]]
 }
 
 @test "an archive that was stopped knows when a table was truncated" {
