@@ -174,10 +174,12 @@ struct Restore final : cli::Command {
     o->load.replace = replace;
     o->load.patience = static_cast<Time>(std::min<std::uint64_t>(timeout_s, 1u << 30)) * kSecond;
     o->one_node = node != 0;
-    if (node <= limits::kNodeIdMax && !o->restore_epoch) o->node = static_cast<NodeId>(node);
     if (Failure f = interpret_point(o)) return f;
     if (Failure f = stock.interpret(o)) return f;
-    if (o->restore_epoch && !o->data)
+    // NDB's procedures restore the rows node by node, and record the epoch with one of these runs or with a last one.
+    const bool needs_all = o->restore_epoch && o->data && cli::ndb_name() == nullptr;
+    if (node <= limits::kNodeIdMax && !needs_all) o->node = static_cast<NodeId>(node);
+    if (o->restore_epoch && o->schema && !o->data)
       return {Error::bad_definition, "--restore-epoch needs the rows, not only the schema"};
     return {};
   }

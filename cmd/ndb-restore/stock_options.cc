@@ -15,8 +15,8 @@ void StockOptions::declare(cli::Options& o) {
   o.list("--exclude-databases", &exclude_databases_, "leave these databases out", "DB,..");
   o.list("--rewrite-database", &rewritten_, "restore database OLD as NEW; may be given again", "OLD,NEW");
   o.number("-p,--parallelism", &parallelism_, "transactions in flight (64)");
-  o.flag("--rebuild-indexes", &rebuild_indexes_, "test the constraints; indexes are built while the rows arrive");
-  o.flag("--disable-indexes", &disable_indexes_, "the same as --accept-violations");
+  o.flag("-R,--rebuild-indexes", &rebuild_indexes_, "test the constraints; indexes are built while the rows arrive");
+  o.flag("-D,--disable-indexes", &disable_indexes_, "the same as --accept-violations");
   o.flag("-A,--promote-attributes", &no_effect_, "has no effect: values are converted whenever they fit");
 }
 
@@ -43,7 +43,8 @@ Failure StockOptions::interpret(Options* o) const {
   o->lenient = cli::ndb_name() != nullptr;
   o->exclude_intermediate = cli::ndb_arguments().flag("exclude-intermediate-sql-tables", cli::ndb_name() != nullptr);
   if (cli::ndb_name() != nullptr && data_) o->load.replace = true;
-  if (cli::ndb_name() != nullptr && o->restore_epoch && !names_work()) o->schema = false;
+  o->epoch_alone = cli::ndb_name() != nullptr && o->restore_epoch && !names_work();
+  if (o->epoch_alone) o->schema = false;
   o->check_only = rebuild_indexes_;
   if (disable_indexes_ && !rebuild_indexes_) o->accept_violations = true;
   if (parallelism_ != 0) o->load.inflight = std::min<std::uint64_t>(parallelism_, limits::kClientWritesMax);

@@ -72,7 +72,7 @@ Handle Transactions::open(std::uint64_t tag, Intent intent) {
   s.verdict = Error::ok;
   s.durable_when = 0;
   s.judged = s.rules_view = 0;
-  s.intent = context_.options.replays ? Intent::replay : intent;
+  s.intent = in_effect(intent);
   s.attempts = 0;
   s.last_error = Error::ok;
   s.node = 0;

@@ -59,7 +59,7 @@ class Transactions {
   // ---- for the owner of the machine
   Handle open(std::uint64_t tag, Intent intent);
   void add(Handle h, wire::Op op, TableId table, std::uint64_t hash, Bytes key, Bytes payload, std::uint8_t flags);
-  void set_intent(Handle h, Intent intent) { slots_[h]->intent = context_.options.replays ? Intent::replay : intent; }
+  void set_intent(Handle h, Intent intent) { slots_[h]->intent = in_effect(intent); }
   std::size_t operations(Handle h) const { return slots_[h]->operations; }
   Error last_error(Handle h) const { return slots_[h]->last_error; }
   void send(Handle h, std::uint8_t flags);
@@ -85,6 +85,10 @@ class Transactions {
   bool continue_searches();  // true: there is more to flush
 
  private:
+  Intent in_effect(Intent asked) const {
+    return context_.options.replays && asked != Intent::restore ? Intent::replay : asked;
+  }
+
   enum class SlotState : std::uint8_t {
     free,
     building,   // the owner's: operations are being added, or an open transaction waits for its next request

@@ -209,7 +209,7 @@ Failure WritePlan::compute() {
   const bool hurries = intent_ == Intent::fill && requested_.size() > 1;
   for (const auto& [name, image] : inserts_)
     add(Op::insert, name, image, hurries ? wire::kPlanned | wire::kNoWait : wire::kPlanned);
-  if (intent_ == Intent::unchecked) return follow_long_values();
+  if (intent_ == Intent::unchecked || intent_ == Intent::restore) return follow_long_values();
   if (!tests_checks()) return {};
   for (const auto& [name, r] : rows_) {
     if (Failure f = r.now.empty() ? Failure{} : r.rules->check(r.now)) return f;
@@ -320,6 +320,7 @@ Failure WritePlan::follow_long_values() {
     }
   }
   for (const auto& [which, more] : uses) {
+    if (more > 0 && intent_ == Intent::restore) continue;  // its parts have come without a claim
     const store::LongValue value = *store::LongValue::of(which.second);
     if (more > 1) return {Error::bad_row_image, "two rows cannot share a long value"};
     for (std::uint64_t part = more > 0 ? 0 : 1; part <= (more < 0 ? value.parts() : 0); part++) {

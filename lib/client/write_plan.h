@@ -21,6 +21,7 @@ namespace ndb::client {
 enum class Intent : std::uint8_t {
   write,
   replay,                // of changes that have passed their constraints elsewhere, and bring cascades and parts along
+  restore,               // the same, but the long values that a row gives up lose their parts
   unchecked,             // the writer tests checks and foreign keys afterwards; nothing cascades
   without_foreign_keys,  // they are not tested, and nothing cascades; checks apply
   // The request reads rows of a table that is being altered:

@@ -137,6 +137,7 @@ Loader::GroupPtr& Loader::group_for(std::uint64_t hash) {
 void Loader::append(Group& g, const Origin& origin, Keys keys, Bytes key, Bytes image) {
   auto at = [&] { return static_cast<std::uint32_t>(g.bytes.size()); };
   Row row{origin.file, origin.line, at(), 0, 0, 0, 0, 0, origin.numbered};
+  if (o_.only_compares) row.compare = Error::row_exists;
   g.bytes.append(key);
   row.image = at();
   g.bytes.append(image);
@@ -200,7 +201,8 @@ Failure Loader::send_new(GroupPtr g) {
 
 // REQUIRES: fewer than `inflight` transactions are in flight.
 void Loader::send(GroupPtr g) {
-  const client::Intent intent = o_.unchecked              ? client::Intent::unchecked
+  const client::Intent intent = o_.restores               ? client::Intent::restore
+                                : o_.unchecked            ? client::Intent::unchecked
                                 : o_.without_foreign_keys ? client::Intent::without_foreign_keys
                                                           : client::Intent::write;
   client::Handle h;
@@ -376,6 +378,7 @@ bool Loader::decide(Group& g, Row& row, Error* e, Bytes image, LoadResult* load_
     if (*e == Error::row_exists || *e == Error::unique_violation || unanswered) row.compare = *e;
     return row.compare == Error::ok;
   }
+  if (o_.only_compares && *e == Error::no_such_row) return *load_result = LoadResult::conflict, true;
   if (*e == Error::ok) {
     const bool same = image == g.image(row) || (table_->added != 0 && same_values(shape_, image, g.image(row)));
     if (o_.replace && !row.numbered && !same) {

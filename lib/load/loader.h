@@ -29,6 +29,8 @@ struct LoadOptions {
   bool durable = false;
   bool unchecked = false;  // client::Intent::unchecked
   bool without_foreign_keys = false;
+  bool restores = false;          // client::Intent::restore
+  bool only_compares = false;     // nothing is written: a row is `there`, or else a `conflict`
   std::uint64_t batch_rows = 32;  // in a transaction
   std::uint64_t inflight = 64;    // transactions
   Time patience = 600 * kSecond;  // without any progress; 0 = for ever

@@ -179,7 +179,7 @@ Failure ClusterBackup::run() {
   }
   if (Failure f = create_tables(definitions)) return f;
   if (options_.dry_run) return {};
-  if (!options_.data) return options_.check_only ? check_constraints() : Failure{};
+  if (!options_.data && !options_.restore_epoch) return options_.check_only ? check_constraints() : Failure{};
   const auto cluster = admin::connect_cluster(tool_.connectstring);
   if (!cluster) return cluster.failure();
   const auto status = std::ranges::find(restored_, meta::kApplyStatus, [](const auto& r) { return r.second.name; });
@@ -188,8 +188,9 @@ Failure ClusterBackup::run() {
   const bool later =
       all_sources && options_.restore_epoch && reader_.about().cluster != (*cluster)->catalog()->cluster_id;
   const TableId positions = later ? restored_.extract(status).key() : 0;
+  if (all_sources && !later && !writes_rows()) restored_.erase(status);  // recording the epoch changes it
   for (auto& [id, r] : restored_) {
-    if (Failure f = write_table(id, r)) return f;
+    if (Failure f = restore_table(id, r)) return f;
   }
   if (Failure f = verify()) return f;
   if (Failure f = check_constraints()) return f;
@@ -210,6 +211,9 @@ Failure ClusterBackup::run() {
 Failure ClusterBackup::inherit_positions(TableId table, const std::string& own, follow::Status* status) {
   if (table == 0) return {};
   if (Failure f = follow::Status::check(reader_.tables().at(table))) return f;
+  for (const follow::StatusRow& row : status->positions()) {
+    if (share_ && row.source != own) status->put(follow::StatusRow{row.source});  // other runs have restored it
+  }
   return reader_.each_row(table, [&](Bytes image) {
     const follow::StatusRow row = follow::Status::row_of(image);
     if (row.table.empty() && row.source.size() == own.size())
@@ -221,10 +225,16 @@ Failure ClusterBackup::inherit_positions(TableId table, const std::string& own, 
 // Each table here is paired with its original, whatever the source has done with that since.
 Failure ClusterBackup::record_position(TableId positions) {
   for (const auto& [id, r] : restored_) {
-    if (r.verified || same_name(r.name, meta::kApplyStatus)) continue;
+    if (r.verified || (share_ && r.rejected == 0) || same_name(r.name, meta::kApplyStatus)) continue;
     return {Error::verify_failed,
             fmt::format("table '{}' differs from the backup, so the epoch is not recorded; drop the table and repeat",
                         r.name)};
+  }
+  if (share_) {
+    tool_.note(
+        fmt::format("warning: only the rows of node {} were compared; restore those of all data nodes before "
+                    "you start ndb-apply",
+                    options_.node));
   }
   const auto cluster = admin::connect_cluster(tool_.connectstring);
   if (!cluster) return cluster.failure();
@@ -304,6 +314,16 @@ Failure ClusterBackup::find_excluded(TableId id, const meta::Table& now, std::se
 
 namespace {
 
+// The store::LongValue of each reference in a row.
+std::string long_values_in(const store::RowShape& shape, Bytes image) {
+  Writer all;
+  for (std::uint16_t c = 0; c < shape.columns(); c++) {
+    const store::Value v = is_long(shape.column(c).column.type) ? shape.get(image, c) : store::Value();
+    if (v.reference) all.put(*store::LongValue::of(v.bytes));
+  }
+  return std::string(all.view());
+}
+
 // Rows that had just fitted before columns were added. They fit again when long values move into parts.
 struct Overflow {
   std::vector<std::string> parts, rows;
@@ -351,8 +371,9 @@ struct Overflow {
 }  // namespace
 
 Failure ClusterBackup::write_rows(Restored& r, const std::vector<std::string>& images) {
-  Failure f = open_loader(r, true);
-  for (std::size_t i = 0; !f && i < images.size(); i++) f = load_row(r, images[i]);
+  Failure f = open_loader(r, how_to_load());
+  for (std::size_t i = 0; !f && i < images.size(); i++)
+    f = load_row(r, images[i], long_values_in(loader_->shape(), images[i]));
   const Failure end = close_loader();
   return f ? f : end;
 }
@@ -367,33 +388,63 @@ static meta::Table with_time(meta::Table t, std::uint64_t time_ms) {
   return t;
 }
 
-Failure ClusterBackup::write_table(std::uint32_t id, Restored& r) {
+Failure ClusterBackup::restore_table(TableId id, Restored& r) {
   const meta::Table& then = reader_.tables().at(id);
   Holders holders;
   // A table keeps its side table when it loses the last column that needs one.
   const bool side = then.has_long_values() || std::ranges::any_of(then.columns, &meta::Column::auto_increment);
   if (Failure f = side && reader_.tables().contains(then.side) ? write_side(id, r, &holders) : Failure{}) return f;
-  if (Failure f = open_loader(r, true)) return f;
+  std::set<std::uint64_t> held;
+  for (const auto& [value, key] : holders) held.insert(held.end(), value);
+  if (Failure f = write_table(id, r, &holders)) return f;
+  if (!writes_rows()) r.there = 0;  // they would be reported as restored
+  return writes_rows() && !r.unused.empty() ? free_unused(r, held) : Failure{};
+}
+
+// Removes the parts that were written for rejected rows. `held`: the values that rows had before the restore.
+Failure ClusterBackup::free_unused(const Restored& r, const std::set<std::uint64_t>& held) {
+  const auto cluster = admin::connect_cluster(tool_.connectstring);
+  const auto table = cluster ? (*cluster)->table(r.name) : cluster.failure();
+  if (!table || !table->definition().has_long_values()) return table.failure();
+  client::Batch batch = (*cluster)->batch();
+  for (Reader unused(r.unused); unused.left() > 0;) {
+    const auto value = unused.get<store::LongValue>();
+    if (held.contains(value.id)) continue;
+    for (std::uint64_t part = 1; part <= value.parts(); part++)
+      batch.add(wire::Op::remove, table->side(), store::side_key(value.id, part), {});
+  }
+  for (const client::Batch::Failed& failed : batch.finish()) {
+    if (failed.error == Error::no_such_row) continue;
+    return {failed.error, fmt::format("table '{}': the long values of rejected rows cannot be removed: {}", r.name,
+                                      error_info(failed.error).sentence)};
+  }
+  return {};
+}
+
+Failure ClusterBackup::write_table(TableId id, Restored& r, Holders* holders) {
+  const meta::Table& then = reader_.tables().at(id);
+  if (Failure f = open_loader(r, how_to_load())) return f;
   const meta::Table& now = *loader_->table();
   const bool same = then.columns == now.columns && then.primary_key == now.primary_key && then.added == now.added;
   const store::RowConverter converter(then, with_time(now, reader_.written_ms()));
   const bool has_side = now.has_long_values();
   Overflow overflow;
   Writer converted;
-  Failure f = reader_.each_row_once(id, [&](Bytes image) -> Failure {
+  Failure f = reader_.each_row_once(id, [&](const Bytes stored) -> Failure {
     r.rows++;
     if (++done_ % 1024 == 0 && progress) progress(done_);
     converted.clear();
-    Failure misfit = same ? Failure{} : converter.convert(image, converted);
+    Failure misfit = same ? Failure{} : converter.convert(stored, converted);
     const bool overflows = misfit.error == Error::row_too_large && has_side;
-    if (overflows) misfit = overflow.convert(converter, then, image, converted);
-    if (!same) image = converted.view();
-    if (!misfit && !holders.empty() && !hold(now, loader_->shape(), image, &holders))
+    if (overflows) misfit = overflow.convert(converter, then, stored, converted);
+    const Bytes image = same ? stored : converted.view();
+    if (!misfit && !holders->empty() && !hold(now, loader_->shape(), image, holders))
       misfit = {Error::row_exists,
                 "its key was changed since, and two rows cannot share a long value; restore the table with --rename"};
     if (!misfit && overflows) return overflow.keep(image), Failure{};
-    if (!misfit) return load_row(r, image);
+    if (!misfit) return load_row(r, image, has_side ? long_values_in(loader_->shape(), image) : "");
     r.rejected++;
+    r.unused += long_values_in(converter.from(), stored);
     reject(fmt::format("table '{}', row {}: {}", r.name, r.rows, misfit.sentence()));
     return {};
   });
@@ -408,17 +459,17 @@ Failure ClusterBackup::write_table(std::uint32_t id, Restored& r) {
 }
 
 // Parts keep their ids, so references stay valid. Values that no row had taken are left out, unless a feed may bring
-// their rows.
+// their rows: after a run for one node, another run may record the epoch.
 Failure ClusterBackup::write_side(TableId id, const Restored& owner, Holders* holders) {
   const TableId side = reader_.tables().at(id).side;
   const store::RowShape shape = *store::RowShape::make(meta::side_table({}));
-  std::set<std::uint64_t> left_out;
+  std::set<std::uint64_t> left_out, claimed;
   std::uint64_t counter = 0;
   if (!owner.created) left_out.insert(0);  // its counter is only raised
   Failure f = reader_.each_row(side, [&](Bytes image) {
     const std::uint64_t value = shape.get(image, 0).u;
     if (value == 0) counter = Reader(shape.stored(image, 2)).u64();
-    if (value != 0 && shape.get(image, 1).u == 0 && !options_.restore_epoch) left_out.insert(value);
+    if (value != 0 && shape.get(image, 1).u == 0) claimed.insert(value);
     return Failure{};
   });
   if (!f && !owner.created) {
@@ -426,11 +477,15 @@ Failure ClusterBackup::write_side(TableId id, const Restored& owner, Holders* ho
     if (!now || !now->has_long_values()) return now.failure();
     f = find_excluded(id, *now, &left_out);
   }
+  for (const std::uint64_t value : claimed) {  // a claim on a value that a row has taken since would let it expire
+    if (holders->contains(value) || !(options_.restore_epoch || options_.one_node)) left_out.insert(value);
+  }
   Restored parts;
   parts.name = owner.name + std::string(meta::kSideSuffix);
   const auto load = [&](Bytes image) {
-    if (left_out.contains(shape.get(image, 0).u)) return Failure{};
-    const Failure closed = loader_ ? Failure{} : open_loader(parts, true);
+    const std::uint64_t value = shape.get(image, 0).u;
+    if (left_out.contains(value) || (!writes_rows() && !claimed.contains(value))) return Failure{};
+    const Failure closed = loader_ ? Failure{} : open_loader(parts, Loading::images);
     return closed ? closed : load_row(parts, image);
   };
   if (!f) f = reader_.each_row(side, load);

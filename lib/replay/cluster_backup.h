@@ -22,14 +22,19 @@ class ClusterBackup final : public Restoration {
   Result<std::uint64_t> newest_before(const feed::PointInTime& until);
   Failure replay_archive(const feed::PointInTime& until);
   Failure print_rows();
+  Loading how_to_load() const { return writes_rows() ? Loading::images : Loading::comparison; }
   Failure inherit_positions(TableId table, const std::string& own, follow::Status* status);
   Failure record_position(TableId positions);  // the backup's ndb_apply_status, unless it has been restored; else 0
-  Failure write_table(std::uint32_t id, Restored& r);
+  // Whether rows are written. Otherwise --restore-epoch compares them with those that earlier runs have restored.
+  bool writes_rows() const { return options_.data && !(options_.epoch_alone && share_); }
+  Failure restore_table(TableId id, Restored& r);
   using Holders = std::map<std::uint64_t, std::string>;  // id of a long value -> key of its row
   static bool hold(const meta::Table& table, const store::RowShape& shape, Bytes image, Holders* holders);
   Result<meta::Table> prepare_existing(const std::string& name, std::uint64_t counter, Holders* holders);
   Failure find_excluded(TableId id, const meta::Table& now, std::set<std::uint64_t>* values);
+  Failure write_table(TableId id, Restored& r, Holders* holders);
   Failure write_rows(Restored& r, const std::vector<std::string>& images);
+  Failure free_unused(const Restored& r, const std::set<std::uint64_t>& held);
   Failure write_side(TableId id, const Restored& owner, Holders* holders);
 
   std::vector<FilePart> files_;

@@ -162,9 +162,9 @@ Failure Restoration::create_missing(const std::map<std::uint32_t, meta::Table>& 
   return {};
 }
 
-Failure Restoration::load_row(Restored& r, Bytes image) {
+Failure Restoration::load_row(Restored& r, Bytes image, Bytes long_values) {
   r.checksums.push_back(block_hash(image));
-  return loader_->add({&place_, r.rows, {}}, image);
+  return loader_->add({&place_, r.rows, long_values}, image);
 }
 
 Failure Restoration::verify() {
@@ -238,26 +238,32 @@ Failure Restoration::check_constraints() {
   return {};
 }
 
-Failure Restoration::open_loader(Restored& r, bool replays) {
+Failure Restoration::open_loader(Restored& r, Loading how) {
   auto servers = admin::find_connectstring(tool_.connectstring);
   if (!servers) return servers.failure();
   client::ClientOptions client = admin::client_options(*servers);
   client.slots = static_cast<std::uint32_t>(options_.load.inflight);
-  client.replays = replays;
+  client.replays = how != Loading::values;
   place_ = r.name;
-  loading::LoadOptions unchecked = options_.load;
-  unchecked.unchecked = true;
+  loading::LoadOptions load = options_.load;
+  load.unchecked = true;
+  // A share cannot tell whether a row of another share refers to a value that one of its own gives up.
+  load.restores = how == Loading::images && !share_;
+  load.only_compares = how == Loading::comparison;
+  load.replace = load.replace && !load.only_compares;
+  const char* conflict = load.only_compares
+                             ? "a row of the backup is missing, or has other values"
+                             : "a row with this primary key exists already, with other values; see --replace";
   loader_ = std::make_unique<loading::Loader>(
-      std::move(client), unchecked,
-      [this, &r](const loading::Origin&, loading::LoadResult load_result, Error e) -> Failure {
+      std::move(client), load,
+      [this, &r, conflict](const loading::Origin& row, loading::LoadResult load_result, Error e) -> Failure {
         r.written += load_result == loading::LoadResult::loaded;
         r.there += load_result == loading::LoadResult::there;
         if (load_result == loading::LoadResult::loaded || load_result == loading::LoadResult::there) return {};
         r.rejected++;
-        reject("table '" + r.name + "': " +
-               (load_result == loading::LoadResult::conflict
-                    ? "a row with this primary key exists already, with other values; see --replace"
-                    : std::string(error_info(e).sentence)));
+        r.unused += row.raw;
+        reject("table '" + r.name +
+               "': " + (load_result == loading::LoadResult::conflict ? conflict : std::string(error_info(e).sentence)));
         return {};
       });
   return loader_->open_table(r.name);

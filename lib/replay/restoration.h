@@ -32,6 +32,7 @@ struct Options {
   bool exclude_missing_columns = false, exclude_missing_tables = false;
   bool skip_disk_objects = false;  // no tablespaces or log file groups are created
   bool restore_epoch = false;      // for ndb-apply
+  bool epoch_alone = false;        // no option names the rows, so one node's share of them is only compared
   bool print = false;              // rows go to print_line, not to a cluster
   std::function<void(std::string_view)> print_line;
   std::function<Failure(const Restored&, const std::vector<loading::TextField>&)> print_fields;  // in its place
@@ -52,6 +53,7 @@ struct Restored {  // a table
   bool created = false, verified = false;
   meta::Provenance provenance;
   std::vector<std::uint64_t> checksums;  // of each row that was sent
+  std::string unused;                    // the store::LongValue of each reference in a rejected row
 };
 
 bool has_column(const meta::Table& t, const std::string& name);
@@ -85,9 +87,15 @@ class Restoration {
   // Checks that all of them fit into the cluster, then creates those that are missing.
   // `derived`: from those of NDB, so they may exceed this cluster's limits.
   Failure create_tables(std::map<std::uint32_t, meta::Table> definitions, bool derived = false);
+  enum class Loading : std::uint8_t {
+    values,      // the loader stores long values itself
+    images,      // client::ClientOptions::replays
+    comparison,  // of such images with the table, which stays as it is
+  };
   // Begins to write rows into this table.
-  Failure open_loader(Restored& r, bool replays = false);  // client::ClientOptions::replays
-  Failure load_row(Restored& r, Bytes image);
+  Failure open_loader(Restored& r, Loading how = Loading::values);
+  // `long_values`: the store::LongValue of each of its references; they end up in Restored::unused if it is rejected.
+  Failure load_row(Restored& r, Bytes image, Bytes long_values = {});
   Failure close_loader();
   Failure print_row(const Restored& table, const std::vector<loading::TextField>& fields) const;  // --print-data
   Failure verify();  // compares row counts and checksums of the tables with what was sent
