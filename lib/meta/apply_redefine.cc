@@ -181,7 +181,7 @@ CommandResult redefine(Change& change, Table t, const RedefineTable& x, const st
   }
   if (std::ranges::count_if(c.jobs, [](const auto& j) { return j.second.alters(); }) >= limits::kJobsWaitingMax)
     return refuse(Error::schema_busy, fmt::format("{} tables are being altered already", limits::kJobsWaitingMax));
-  if (c.single_user != 0 && c.feature_level >= kLevelWithStrictJobs)
+  if (c.single_user != 0 && c.feature_level >= kLevelWithStrictJobs && c.feature_level < kLevelWithSingleUserJobs)
     return refuse(Error::illegal_change, "the change has to read all rows; leave single user mode first");
   job.id = c.next_job++;
   job.kind = JobKind::alter;

@@ -125,7 +125,14 @@ Failure add_side(Change& change, Table* t) {
   const bool needed =
       std::ranges::any_of(t->columns, [](const Column& c) { return is_long(c.type) || c.auto_increment; });
   if (t->side != 0 || !needed || change.c.feature_level < kLevelWithRules) return {};
-  const auto id = add_table(change, side_table(*t));
+  Table side = side_table(*t);
+  const Table* namesake = change.c.feature_level >= kLevelWithIndexNamedSide ? change.c.table(side.name) : nullptr;
+  if (namesake != nullptr && namesake->purpose == Purpose::unique_index) {
+    Table index = *namesake;
+    index.name = hidden_name(t->name, index.id);
+    change.definition(std::move(index));
+  }
+  const auto id = add_table(change, std::move(side));
   if (id) t->side = *id;
   return id.failure();
 }
