@@ -63,6 +63,8 @@ CommandResult store_with_hidden(Change& change, const Table& t) {
     Table& hidden = all.emplace_back(*change.c.table(u.table));
     hidden.columns = hidden_table(t, u).columns;
     hidden.name = hidden_table(t, u).name;
+    const bool taken = t.side != 0 && same_name(hidden.name, side_table(t).name);
+    if (taken && change.c.feature_level >= kLevelWithIndexNamedSide) hidden.name = hidden_name(t.name, hidden.id);
   }
   for (const TableId id : t.copies) {
     all.emplace_back(*change.c.table(id)).columns = t.columns;

@@ -51,9 +51,10 @@ void RowPasses::step_client(Time now, const env::Event& event, env::Outbox& out)
 }
 
 void RowPasses::follow_jobs(const std::shared_ptr<const meta::Catalog>& c, bool in_charge, env::Outbox& out) {
+  const bool admitted = !client_ || client_->options().node == c->single_user;
   std::erase_if(passes_, [&](const auto& p) {
     const auto job = c->jobs.find(p.first);
-    return !in_charge || job == c->jobs.end() || job->second.view != p.second.view() ||
+    return !in_charge || !admitted || job == c->jobs.end() || job->second.view != p.second.view() ||
            client::nodes_make_pass(*c, job->second);
   });
   std::erase_if(tallies_, [&](const auto& t) { return !c->jobs.contains(t.first) || !c->jobs.at(t.first).alters(); });
@@ -63,11 +64,12 @@ void RowPasses::follow_jobs(const std::shared_ptr<const meta::Catalog>& c, bool 
       tallies_.try_emplace(id);
       continue;
     }
-    if (!in_charge || !job.rows_pending || passes_.contains(id)) continue;
+    if (!in_charge || !admitted || !job.rows_pending || passes_.contains(id)) continue;
     if (!client_) {
       client::ClientOptions options;
       options.session = options.seed = prng_.next() | 1;
       options.catalog = c;
+      options.node = c->single_user;  // it works for that node, and the data nodes serve no other
       client_.emplace(std::move(options));
       client_->heartbeats().enable();
     }

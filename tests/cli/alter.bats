@@ -102,6 +102,35 @@ numbers() { # TABLE ROWS
   sql 'DROP INDEX a_2 ON named; DROP INDEX a_3 ON named; DROP INDEX side_2 ON named; DROP TABLE named'
 }
 
+@test "a unique index may be called side, whether it or the side table comes first" {
+  long='hex(zeroblob(30000))'
+  sql "CREATE TABLE s1 (id INT PRIMARY KEY AUTO_INCREMENT, n INT, note TEXT, CONSTRAINT side UNIQUE (n));
+    CREATE TABLE s2 (id INT PRIMARY KEY, n INT, CONSTRAINT SIDE UNIQUE (n)); ALTER TABLE s2 ADD note TEXT;
+    CREATE TABLE s3 (id INT PRIMARY KEY, n INT, note TEXT); CREATE UNIQUE INDEX side ON s3 (n);
+    CREATE TABLE s4 (id INT PRIMARY KEY, n INT, note INT, CONSTRAINT side UNIQUE (n)); ALTER TABLE s4 MODIFY note TEXT"
+  for t in s1 s2 s3 s4; do
+    sql "TRUNCATE TABLE $t; INSERT INTO $t VALUES (1, 7, $long); ALTER TABLE $t ADD more INT; ALTER TABLE $t RENAME TO r$t"
+    refused "INSERT INTO r$t (id, n) VALUES (2, 7)" unique
+    gives "SELECT note = $long FROM r$t WHERE n = 7" 1
+    sql "DROP INDEX side ON r$t; INSERT INTO r$t (id, n) VALUES (2, 7); DROP TABLE r$t"
+  done
+}
+
+@test "the single user can make alterations that read all rows" {
+  sql "CREATE TABLE alone (id INT PRIMARY KEY, n INT, old TEXT, kept TEXT);
+    INSERT INTO alone VALUES (1, 1, hex(zeroblob(30000)), NULL), (2, 2, NULL, 'kept')"
+  ndb-mgm single-user enter 50
+  run timeout 60 ndb-sql -c "nodeid=50,$NDB_CONNECTSTRING" -e 'ALTER TABLE alone MODIFY n BIGINT' \
+    -e 'ALTER TABLE alone DROP COLUMN old' -e 'ALTER TABLE alone ADD UNIQUE (n), ADD CHECK (n > 0)'
+  ndb-mgm single-user exit
+  echo "$output"
+  [ "$status" -eq 0 ]
+  gives 'SELECT * FROM alone ORDER BY id' '1,1, 2,2,kept'
+  refused 'INSERT INTO alone VALUES (3, 2, NULL)' unique
+  has_no_parts() { [ "$(stored_rows alone\$side)" -eq 0 ]; }
+  until_true has_no_parts
+}
+
 @test "AUTO_INCREMENT never gives a number twice, and CHECK holds for every writer" {
   sql 'CREATE TABLE a (id INT PRIMARY KEY AUTO_INCREMENT, n INT CHECK (n > 0), at DATETIME NOT NULL DEFAULT CURRENT_TIMESTAMP)'
   gives 'INSERT INTO a (n) VALUES (1), (1); SELECT last_insert_rowid()' 2
