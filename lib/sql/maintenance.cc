@@ -14,7 +14,7 @@ using MaybeMaintenance = std::optional<Maintenance>;
 Result<MaybeMaintenance> parse_optimise(TokenReader& w) {
   const Failure usage{Error::bad_definition, "write OPTIMIZE TABLE name, name .."};
   if (!w.take("NO_WRITE_TO_BINLOG")) w.take("LOCAL");
-  if (!w.take("TABLE") && !w.take("TABLES")) return usage;
+  if (!w.take("TABLE")) w.take("TABLES");
   Maintenance m{Maintenance::Kind::optimise, {}};
   do {
     if (w.peek().kind == Token::Kind::sign) return usage;

@@ -174,6 +174,8 @@ PYTHON
   gives 'SELECT count(*), sum(trim(filler) = CAST(id AS TEXT)) FROM wide WHERE id > 7' '19193|19193'
   as clerk gives 'OPTIMIZE LOCAL TABLE rates' 'rates|optimize|status|OK'
   as clerk refused "lacks the right 'write'" 'OPTIMIZE TABLE rates, wide'
+  gives 'OPTIMIZE rates, shop.orders' 'rates|optimize|status|OK shop.orders|optimize|status|OK'
+  refused 'write OPTIMIZE TABLE' 'OPTIMIZE'
   refused 'no such table: absent' 'OPTIMIZE TABLE wide, absent'
   refused 'write OPTIMIZE TABLE' 'OPTIMIZE TABLE wide,'
 }
