@@ -113,9 +113,10 @@ void ReferenceFinder::head() {
   if (take({"DESCRIBE", "DESC"})) return void(add(Use::subject));
   if (take({"TRUNCATE"})) return take({"TABLE"}), void(add(Use::subject));
   if (is({"DROP"}) && is({"INDEX"}, at_ + 1)) return at_ += 2, head_of_index(true);
-  if (!take({"DROP", "RENAME", "OPTIMIZE", "ANALYZE", "CHECK", "REPAIR"})) return;
+  const bool optimises = take({"OPTIMIZE"});  // it does without the word TABLE
+  if (!optimises && !take({"DROP", "RENAME", "ANALYZE", "CHECK", "REPAIR"})) return;
   take({"NO_WRITE_TO_BINLOG", "LOCAL"});
-  if (!take({"TABLE", "TABLES"})) return;
+  if (!take({"TABLE", "TABLES"}) && !optimises) return;
   found_.if_exists = take_if_exists();
   do {
     add(Use::subject);
