@@ -65,7 +65,10 @@ void on_node_report(Context& context, env::LinkId link, Bytes body) {
       continue;
     }
     if (text.starts_with("file_exists=")) w->gather->files[node] = text;
-    if (!w->gather->live.empty()) w->gather->differs |= !was_told(text, w->gather->live);
+    if (!w->gather->live.empty()) {
+      w->gather->differs |= !was_told(text, w->gather->live);
+      read_fresh(text, node, &w->gather->fresh);
+    }
     read_replicas(text, node, &w->gather->tables);
   }
 }

@@ -24,9 +24,10 @@ struct Gather {
   meta::StartReorg reorg;    // the request that follows
   bool status = false;       // `ndb status` with fresh: 1
   Fresh fresh;
-  std::string live;                     // `ndb set live`: what a node that was told so before has in its report
-  bool differs = false;                 // ... and some node has not
-  std::map<NodeId, std::string> files;  // the answers about the name of a new file
+  std::string live;      // `ndb set live`: what a node that was told so before has in its report
+  bool differs = false;  // ... and some node has not
+  std::map<NodeId, std::uint64_t> memory_ordered;  // ... and the DataMemory that other requests have set meanwhile
+  std::map<NodeId, std::string> files;             // the answers about the name of a new file
 };
 
 struct Waiting {
