@@ -22,6 +22,11 @@ Failure schema_lock(const Catalog& c, const Table* table) {
 
 namespace {
 
+// Release 1.1 has stored NDB's default for a text that does not name the parameter.
+bool limits_tables(const Catalog& c, const StoredConfig& image) {
+  return c.feature_level < kLevelWithAutomaticLimits || lowered(image.text).find("maxnooftables") != std::string::npos;
+}
+
 // The smallest MaxNoOfTables of all data nodes.
 std::uint64_t tables_max(const Catalog& c) {
   std::uint64_t most = limits::kTablesMax;
@@ -34,7 +39,8 @@ std::uint64_t tables_max(const Catalog& c) {
     auto [end, error] = std::from_chars(v->second.data(), v->second.data() + v->second.size(), tables);
     if (error == std::errc{}) most = std::min(most, tables);
   }
-  return most;
+  constexpr std::uint64_t kDefaultOfNdb = 128;
+  return most == kDefaultOfNdb && !limits_tables(c, *image) ? limits::kTablesMax : most;
 }
 
 }  // namespace

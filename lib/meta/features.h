@@ -53,6 +53,7 @@ inline constexpr std::uint8_t kLevelWithDatabaseDetails = 10;  // comments, and 
 inline constexpr std::uint8_t kLevelWithSingleUserJobs = 10;   // the single user may begin alterations
 inline constexpr std::uint8_t kLevelWithIndexNamedSide = 10;   // its table yields the name to the side table
 inline constexpr std::uint8_t kLevelWithViewNotes = 10;        // txn/dropped_indexes.h
+inline constexpr std::uint8_t kLevelWithAutomaticLimits = 10;  // of memory and tables, also for older texts
 
 inline constexpr std::uint8_t kNewestLevel = 10;
 

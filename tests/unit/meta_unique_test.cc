@@ -77,6 +77,26 @@ TEST_CASE("hidden tables count for MaxNoOfTables") {
   s.ok(s.create("t"));
 }
 
+TEST_CASE("NDB's default of MaxNoOfTables limits nothing from feature level 10 on, unless the text states it") {
+  const bool stated = GENERATE(false, true);
+  Story s;
+  StoredConfig image = image_of(2, {1, 2});
+  if (stated) image.text += "\nmaxNoOfTables=128\n";
+  for (ConfigNode& n : image.nodes) n.values["MaxNoOfTables"] = "128";
+  s.configure(image);
+  s.ok(LeaderStarts{1});
+  s.join({1, 2});
+  s.ok(StartCluster{{1, 2}});
+  s.c.feature_level = kLevelWithAutomaticLimits - 1;
+  for (int i = 0; i < 128; i++) s.ok(s.create("t" + std::to_string(i)));
+  s.refused(Error::too_many_tables, s.create("more"));
+  s.c.feature_level = kLevelWithAutomaticLimits;
+  if (stated)
+    s.refused(Error::too_many_tables, s.create("more"));
+  else
+    s.ok(s.create("more"));
+}
+
 TEST_CASE("what cannot be a unique index") {
   const Table good = people().table;
   Table t = good;
