@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "config/foreign.h"
+#include "config/memory.h"
 #include "config/raw.h"
 #include "env/limits.h"
 
@@ -142,8 +143,10 @@ class Builder {
     }
     const std::string name(p->name);
     if (is_node(s.kind) && same_name(v.name, "Id")) warning(v.line, "'Id' is deprecated; write 'NodeId'");
+    foreign_ |= name == kTotalMemory;
     if (s.values.count(name)) {
-      error(v.line, "parameter " + quoted(name) + " is given twice in this section");
+      const std::string twice = "parameter " + quoted(name) + " is given twice in this section";
+      name == kTotalMemory ? warning(v.line, twice + "; the first line counts") : error(v.line, twice);
       return;
     }
     if (p->internal()) {

@@ -96,7 +96,8 @@ constexpr Rule kRules[] = {
 
 // Maxima of objects that may be in use, and memory that may be full.
 bool worse_when_lower(const Change& c) {
-  if (c.section != Kind::ndbd || to_number(c.new_value) >= to_number(c.old_value)) return false;
+  if (c.section != Kind::ndbd || c.kind != ChangeKind::changed) return false;
+  if (to_number(c.new_value) >= to_number(c.old_value)) return false;
   for (std::string_view name : {"DataMemory", "DiskPageBufferMemory", "SharedGlobalMemory", "TransactionMemory"}) {
     if (c.parameter == name && c.new_value != "0") return true;
   }
@@ -131,8 +132,8 @@ std::string steps(std::uint64_t from, std::uint64_t to) {
 
 class Judge {
  public:
-  Judge(const Config& from, const Config& to, const std::set<NodeId>& removable)
-      : from_(from), to_(to), removable_(removable) {}
+  Judge(const Config& from, const Config& to, const std::set<NodeId>& removable, const Reserve& reserve)
+      : from_(from), to_(to), removable_(removable), reserve_(reserve) {}
 
   std::vector<Problem> run() {
     for (const Change& c : diff(from_, to_)) {
@@ -155,7 +156,8 @@ class Judge {
   void say_error(const std::string& text, NodeId id) { sentences_.say(Severity::error, text, id); }
   void say_warning(const std::string& text, NodeId id) { sentences_.say(Severity::warning, text, id); }
 
-  bool resting(NodeId id) const {
+  bool resting(NodeId id) const { return reserve_ ? reserve_->contains(id) : written_as_resting(id); }
+  bool written_as_resting(NodeId id) const {
     const Node* a = from_.find(id);
     return a && in_reserve(from_, *a);
   }
@@ -226,7 +228,7 @@ class Judge {
 
   void group(const Change& c, NodeId id) {
     const bool gone = written_value(to_, *to_.find(id), "NodeGroup").empty();
-    if (resting(id) || (gone && to_number(c.old_value) == kNoGroup)) {
+    if (written_as_resting(id) || (gone && to_number(c.old_value) == kNoGroup)) {
       if (gone) {
         say_warning(
             "NodeGroup of data {} is no longer 65536: it counts only when a cluster starts for the "
@@ -268,13 +270,15 @@ class Judge {
   const Config& from_;
   const Config& to_;
   const std::set<NodeId>& removable_;
+  const Reserve& reserve_;
   Sentences sentences_;
 };
 
 }  // namespace
 
-std::vector<Problem> check_change(const Config& from, const Config& to, const std::set<NodeId>& removable) {
-  return Judge(from, to, removable).run();
+std::vector<Problem> check_change(const Config& from, const Config& to, const std::set<NodeId>& removable,
+                                  const Reserve& reserve) {
+  return Judge(from, to, removable, reserve).run();
 }
 
 }  // namespace ndb::config

@@ -5,6 +5,7 @@
 #include "base/log_destination.h"
 #include "base/text.h"
 #include "config/raw.h"
+#include "config/reserve.h"
 #include "env/limits.h"
 #include "meta/tablespaces.h"
 
@@ -187,11 +188,7 @@ class Checker {
       error(line, fmt::format("{}: NodeGroup {} is neither below {} nor 65536 (no group yet)", named(n), wish,
                               limits::kGroupsMax));
     }
-    if (wish.empty() && n.group == kNoGroup && in_reserve(c_, n)) {
-      warning(line, named(n) +
-                        " is in reserve and has no NodeGroup; write NodeGroup=65536 so that it can "
-                        "be enabled");
-    }
+    if (wish.empty() && n.group == kNoGroup && in_reserve(c_, n)) warning(line, groupless_reserve_warning(n.id));
   }
 
   void groups() {

@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 #include <set>
+#include <span>
 
 #include "base/text.h"
+#include "config/memory.h"
 #include "config/raw.h"
 
 namespace ndb::config {
@@ -74,7 +76,31 @@ class Differ {
       x.erase("NodeGroup");
       y.erase("NodeGroup");
     }
+    if (to_.stock) {  // its binary configuration has no place for this
+      x.erase(std::string(kTotalMemory));
+      y.erase(std::string(kTotalMemory));
+    } else if (written_value(from_, a, "MaxNoOfTables").empty()) {  // a generation of release 1.1 has another default
+      x.erase("MaxNoOfTables");
+      if (written_value(to_, b, "MaxNoOfTables").empty()) y.erase("MaxNoOfTables");
+    }
+    if (is_sized_by_host(from_, a)) x.erase("DataMemory");
+    if (is_sized_by_host(to_, b)) y.erase("DataMemory");
+    const std::size_t first = out_.size();
     values(a.kind, {a.id}, x, y, {a.id});
+    if (may_lose_memory(a, b)) restart_for_memory(first);
+  }
+
+  // A running node gives no memory back.
+  bool may_lose_memory(const Node& a, const Node& b) const {
+    if (is_sized_by_host(from_, a) || is_sized_by_host(to_, b)) return true;
+    return effective_number(to_, b, "DataMemory") < effective_number(from_, a, "DataMemory");
+  }
+
+  void restart_for_memory(std::size_t first) {
+    for (Change& c : std::span(out_).subspan(first)) {
+      if (c.parameter == "DataMemory" || c.parameter == kTotalMemory || c.parameter == kAutomaticMemory)
+        c.restart = Restart::node;
+    }
   }
 
   // What all links have in common is compared once, not for each of the implied ones.
@@ -166,7 +192,6 @@ class Differ {
       c.restart = p ? p->restart : Restart::node;
       c.used = p && p->used();
       c.affected = who;
-      if (name == "DataMemory" && to_number(c.new_value) < to_number(c.old_value)) c.restart = Restart::node;
       if (c.restart == Restart::system || c.restart == Restart::initial_system) c.affected = ids_of(to_, Kind::ndbd);
       out_.push_back(std::move(c));
     }

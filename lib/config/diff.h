@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "config/config.h"
+#include "config/reserve.h"
 
 namespace ndb::config {
 
@@ -38,7 +39,8 @@ std::string diff_text(const std::vector<Change>&);
 std::string diff_json(const std::vector<Change>&);  // one object with "format_version" and "changes"
 
 // `removable`: data nodes that are known to be down and in no node group. Nothing is lost with them.
-std::vector<Problem> check_change(const Config& from, const Config& to, const std::set<NodeId>& removable = {});
+std::vector<Problem> check_change(const Config& from, const Config& to, const std::set<NodeId>& removable = {},
+                                  const Reserve& reserve = {});
 
 struct RestartStep {
   std::vector<NodeId> nodes;  // together; more than one only when the whole cluster must stop

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/text.h"
+#include "config/memory.h"
 #include "config/raw.h"
 #include "env/limits.h"
 
@@ -25,12 +26,16 @@ const std::string* find_written(const Config& c, Kind kind, const Values& own, s
 }
 
 // Defaults that depend on other values.
-constexpr std::string_view kByRule[] = {"NodeId", "NodeGroup", "FileSystemPath", "BackupDataDir", "LogDestination"};
+constexpr std::string_view kByRule[] = {"NodeId",         "NodeGroup",  "FileSystemPath", "BackupDataDir",
+                                        "LogDestination", "DataMemory", kAutomaticMemory};
 std::string rule(const Config& c, const Node& n, std::string_view name) {
   if (name == "NodeId") return std::to_string(n.id);
   if (name == "NodeGroup" && n.kind == Kind::ndbd) return std::to_string(n.group);
   if (name == "FileSystemPath") return effective(c, n, "DataDir");
   if (name == "BackupDataDir") return effective(c, n, "FileSystemPath");
+  if (name == kAutomaticMemory && total_memory(c, n) != 0) return "1";
+  if (const auto bytes = name == "DataMemory" ? automatic_data_memory(c, n) : std::nullopt)
+    return std::to_string(*bytes);
   if (name == "LogDestination") {
     return fmt::format("FILE:filename=ndb_{}_cluster.log,maxsize=1000000,maxfiles=6", n.id);
   }
@@ -316,6 +321,9 @@ std::string effective_text(const Config& config, const std::string& name) {
   for (const Node& n : config.nodes) {
     Node& out = full.nodes.emplace_back(n);
     out.written = writable(n.kind, effective_values(config, n), n.written);
+    // Written out, these would mean something else.
+    if (is_sized_by_host(config, n)) out.written.erase("DataMemory");
+    if (written_value(config, n, "MaxNoOfTables").empty()) out.written.erase("MaxNoOfTables");
   }
   for (Kind kind : {Kind::tcp, Kind::shm}) {
     if (const auto i = config.defaults.find(kind); i != config.defaults.end()) full.defaults.insert(*i);

@@ -4,6 +4,7 @@
 #include <initializer_list>
 
 #include "base/text.h"
+#include "config/memory.h"
 #include "config/raw.h"
 
 namespace ndb::config {
@@ -19,8 +20,8 @@ bool is_of_rondb(Kind kind, std::string_view name) {
   return kind == Kind::ndbd &&
          is_among(name, {"ActivateRateLimits", "BackupSchemaMemory", "FullRestartLogs", "KeyBatchSizeQueryWorker",
                          "LowLatency", "MaxNoOfSchemaObjects", "MaxRRGroupSize", "OsCpuOverhead", "OsStaticOverhead",
-                         "ReplicationMemory", "ScanBatchSizeQueryWorker", "SchemaMemory", "TotalMemoryConfig",
-                         "UndoBuffer", "UseLdmThreads", "UseQueryThreadLockedReads", "UseTcInRRGroup", "UseTcThreads"});
+                         "ReplicationMemory", "ScanBatchSizeQueryWorker", "SchemaMemory", "UndoBuffer", "UseLdmThreads",
+                         "UseQueryThreadLockedReads", "UseTcInRRGroup", "UseTcThreads"});
 }
 
 bool was_removed_from_ndb(Kind kind, bool is_default, std::string_view name) {
@@ -45,10 +46,11 @@ bool is_left_to_rondb(Kind kind, std::string_view name, std::string_view value) 
 }  // namespace
 
 std::string why_ignored(Kind kind, bool is_default, std::string_view name, std::string_view value) {
-  if (is_of_rondb(kind, name)) {
-    const char* advice = same_name(name, "TotalMemoryConfig") ? "; DataMemory sets the memory for rows" : "";
-    return "parameter " + quoted(name) + " is RonDB's, and is ignored here" + advice;
-  }
+  if (is_of_rondb(kind, name)) return "parameter " + quoted(name) + " is RonDB's, and is ignored here";
+  // No error: release 1.1 took any text here, and its configurations stay valid.
+  if (std::string why;
+      kind == Kind::ndbd && same_name(name, kTotalMemory) && !parse_value(*find_parameter(kind, name), value, &why))
+    return "parameter " + quoted(name) + " " + why + "; the line is ignored";
   if (was_removed_from_ndb(kind, is_default, name))
     return "parameter " + quoted(name) + " is of an earlier release of NDB, and is ignored here";
   std::string unused;

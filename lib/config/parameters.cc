@@ -206,18 +206,13 @@ const Parameter* similar_parameter(Kind kind, std::string_view name) noexcept {
 
 std::string_view default_of(const Parameter& p, bool stock) noexcept {
   static constexpr std::pair<std::string_view, std::string_view> kOfNdb[] = {
-      {"HeartbeatIntervalDbDb", "5000"},
-      {"TimeBetweenGlobalCheckpointsTimeout", "120000"},
-      {"LogLevelBackup", "0"},
-      {"LogLevelCheckpoint", "0"},
-      {"LogLevelCongestion", "0"},
-      {"LogLevelConnection", "8"},
-      {"LogLevelError", "8"},
-      {"LogLevelInfo", "0"},
-      {"LogLevelNodeRestart", "8"},
-      {"LogLevelSchema", "0"},
-      {"LogLevelShutdown", "8"},
-      {"LogLevelStartup", "8"},
+      {"AutomaticMemoryConfig", "1"}, {"HeartbeatIntervalDbDb", "5000"},
+      {"MaxNoOfTables", "128"},       {"TimeBetweenGlobalCheckpointsTimeout", "120000"},
+      {"LogLevelBackup", "0"},        {"LogLevelCheckpoint", "0"},
+      {"LogLevelCongestion", "0"},    {"LogLevelConnection", "8"},
+      {"LogLevelError", "8"},         {"LogLevelInfo", "0"},
+      {"LogLevelNodeRestart", "8"},   {"LogLevelSchema", "0"},
+      {"LogLevelShutdown", "8"},      {"LogLevelStartup", "8"},
       {"LogLevelStatistic", "0"}};
   if (!stock || p.kind != Kind::ndbd) return p.default_value;
   const auto i = std::find_if(std::begin(kOfNdb), std::end(kOfNdb), [&](const auto& d) { return d.first == p.name; });

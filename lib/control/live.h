@@ -50,6 +50,9 @@ class LiveValues {
   // whole cluster has one value.
   config::Settings settings(const meta::Catalog& catalog, NodeId node = 0) const;
 
+  // The DataMemory of a data node, also where that follows from its host (config/memory.h). `host_bytes` 0: unknown.
+  std::uint64_t data_memory(const meta::Catalog& catalog, NodeId node, std::uint64_t host_bytes) const;
+
   // The override of this parameter as "name=value" or "name=?value"; empty: none.
   std::string line(const std::string& name) const {
     if (const auto i = told_.find(name); i != told_.end()) return name + "=" + i->second;

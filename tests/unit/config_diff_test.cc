@@ -160,7 +160,8 @@ TEST_CASE("what NDB takes and somebody must want") {
   CHECK(starts(judged(base, with("DataMemory=512M", "DataMemory=511M")),
                "warning: DataMemory of nodes 1, 2, 3, 4 is lowered from '536870912' to '535822336': "));
   CHECK(judged(base, with("DataMemory=512M", "DataMemory=513M")).empty());
-  CHECK(starts(judged(base, with_default("MaxNoOfTables=100\n")), "warning: MaxNoOfTables of nodes"));
+  CHECK(starts(judged(with_default("MaxNoOfTables=128\n"), with_default("MaxNoOfTables=100\n")),
+               "warning: MaxNoOfTables of nodes"));
   CHECK(judged(base, with_default("MaxNoOfTables=200\n")).empty());
   CHECK(judged(base, with_default("TransactionInactiveTimeout=1000\n")).empty());
   CHECK(starts(judged(with("[api]", "[ndbd]\nNodeId=5\nHostName=e\nNodeGroup=65536\n[api]"), base),

@@ -39,7 +39,7 @@ std::string with_each(std::string text, const std::string& from, const std::stri
 }  // namespace
 
 TEST_CASE("what only RonDB or an earlier NDB knows draws one warning and changes nothing") {
-  const std::string line = GENERATE("TotalMemoryConfig=3G", "schemamemory=200M", "UseOnlyIPv4=1", "DataMemory=0",
+  const std::string line = GENERATE("TotalMemoryConfig=3.5G", "schemamemory=200M", "UseOnlyIPv4=1", "DataMemory=0",
                                     "DiskCheckpointSpeedInRestart=100M", "[tcp default]\nPortNumber=2202",
                                     "[sci]\nNodeId1=1\nHost1SciId0=8");
   const ParseResult r = parse_ini(pair_with(line + "\n"));

@@ -173,7 +173,7 @@ TEST_CASE("every parameter keeps to its range, and its kind of value") {
     auto refused = [&](const std::string& value, const std::string& why) {
       const ParseResult r = parse_ini(with(*p, value));
       INFO(kind_name(p->kind) << " " << p->name << "=" << value << "\n" << all_problems(r));
-      CHECK_FALSE(r.ok());
+      CHECK(r.ok() == (p->name == "TotalMemoryConfig"));  // only a warning
       CHECK_THAT(all_problems(r), Contains(name + why));
     };
     if (p->type == ValueType::integer || p->type == ValueType::size) {
