@@ -149,8 +149,9 @@ Failure check_reserved_node(const Context& context, NodeId node) {
     if (const control::Leader::Report* report = context.leader.report(id))
       rows.note(*c.node(id), report->last.memory_used);
   }
-  const config::Settings settings = control::LiveValues().settings(c, node);
-  return check_memory_for(rows, g->id, node, settings.data_memory, settings.workers());
+  const control::LiveValues none;
+  constexpr std::uint64_t kAnyHost = UINT64_MAX;
+  return check_memory_for(rows, g->id, node, none.data_memory(c, node, kAnyHost), none.settings(c, node).workers());
 }
 
 }  // namespace ndb::mgmt

@@ -37,6 +37,7 @@ wire::Handover handover_of(const Workers& workers) {
 
 void Node::on_catalog(std::shared_ptr<const meta::Catalog> catalog) {
   if (catalog != context_.catalog) peers_.update(catalog);  // else it is the stored snapshot, and Peers knows more
+  const bool upgraded = context_.catalog && context_.catalog->feature_level != catalog->feature_level;
   context_.catalog = std::move(catalog);
   worker_links_.catalog_changed();
   if (epoch_ <= context_.catalog->durable_epoch) {  // a decision in a durable epoch would be lost with it, undetected
@@ -55,7 +56,7 @@ void Node::on_catalog(std::shared_ptr<const meta::Catalog> catalog) {
   }
   member_.log().set_reluctant(!in_sync());
   const bool reconfigured = context_.catalog->generation != config_generation_;
-  if (reconfigured) apply_config();
+  if (reconfigured || upgraded) apply_config();
   // Not earlier: until a server has said who it is, it could be dialled under two names at once.
   if (start_ == StartStage::joined && (reconfigured || !was_joined) && context_.catalog->config() != nullptr)
     peers_.follow_servers(control::Peers::servers_of(*context_.catalog->config()));
@@ -83,9 +84,9 @@ void Node::apply_memory() {
   if (options_.memory_bytes != 0) return;
   using Stage = MemoryBudget::Stage;
   const Stage stage = start_ != StartStage::joined ? Stage::waiting : was_in_sync_ ? Stage::serving : Stage::loading;
-  const std::uint64_t configured = plane_.live().settings(*context_.catalog, options_.node).data_memory;
   const std::string before = memory_budget_.warning();
   const std::uint64_t host = options_.host_memory ? options_.host_memory() : 0;
+  const std::uint64_t configured = plane_.live().data_memory(*context_.catalog, options_.node, host);
   const std::uint64_t each = memory_budget_.update(configured, host, stage) / workers_.size();
   if (const std::string& warning = memory_budget_.warning(); !warning.empty() && warning != before)
     log(env::Severity::warning, warning);
