@@ -218,11 +218,8 @@ std::optional<int> translate_arguments(const ToolSyntax& syntax, int* argc, char
   const auto file_words = default_options(name, program, dialect.ndb_name, a);
   if (!file_words) return refuse_arguments(name, file_words.failure());
   if (const auto text = information(name, a, *file_words)) return print(*text), kExitDone;
-  for (auto word = file_words->rbegin(); word != file_words->rend(); ++word) {  // none takes the next for its value
-    const auto one = Arguments::read({program.program, true, syntax.native}, {&*word, 1});
-    if (!one) return refuse_arguments(name, {one.error(), one.failure().text + " (in an option file)"});
-    a.add_defaults(*one);
-  }
+  if (const Failure f = a.add_defaults({program.program, true, syntax.native}, *file_words))
+    return refuse_arguments(name, {f.error, f.text + " (in an option file)"});
   for (const std::string& warning : a.warnings())
     print_note(name, dialect.ndb_name ? "[Warning] " + warning + "." : "warning: " + warning);
 

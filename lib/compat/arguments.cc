@@ -1,6 +1,7 @@
 #include "compat/arguments.h"
 
 #include <algorithm>
+#include <iterator>
 #include <set>
 
 #include "base/text.h"
@@ -161,9 +162,17 @@ Result<Arguments> Arguments::read(const Dialect& dialect, std::span<const std::s
   return ArgumentReader(dialect, words).read();
 }
 
-void Arguments::add_defaults(const Arguments& defaults) {
+Failure Arguments::add_defaults(const Dialect& dialect, std::span<const std::string> words) {
+  Arguments defaults;
+  for (const std::string& word : words) {
+    auto one = read(dialect, {&word, 1});
+    if (!one) return one.failure();
+    std::ranges::move(one->entries_, std::back_inserter(defaults.entries_));
+    std::ranges::move(one->warnings_, std::back_inserter(defaults.warnings_));
+  }
   entries_.insert(entries_.begin(), defaults.entries_.begin(), defaults.entries_.end());
   warnings_.insert(warnings_.begin(), defaults.warnings_.begin(), defaults.warnings_.end());
+  return {};
 }
 
 const Arguments::Entry* Arguments::last(std::string_view key) const {

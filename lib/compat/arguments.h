@@ -30,8 +30,8 @@ class Arguments {
  public:
   // A failure is one sentence about the first wrong word.
   static Result<Arguments> read(const Dialect& dialect, std::span<const std::string> words);
-  // Adds options that these arguments override, such as those of option files.
-  void add_defaults(const Arguments& defaults);
+  // Adds the words of option files, which these arguments override. None takes the next word for its value.
+  Failure add_defaults(const Dialect& dialect, std::span<const std::string> words);
 
   // By Option::key(), or by the name of one of the tool's own options.
   bool has(std::string_view key) const { return last(key) != nullptr; }
