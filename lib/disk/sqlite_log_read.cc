@@ -1,9 +1,6 @@
 #include "disk/sqlite_log_read.h"
 
-#include <cerrno>
-#include <cstdlib>
-#include <filesystem>
-#include <unistd.h>
+#include <algorithm>
 
 #include "base/hash.h"
 #include "base/text.h"
@@ -11,26 +8,16 @@
 #include "log/stored.h"
 #include "meta/entry.h"
 #include "os/files.h"
+#include "os/scratch_directory.h"
 
 namespace ndb::os {
 
 namespace {
 
 constexpr int kCopyBusyMs = 1000;
+constexpr const char* kCopyPrefix = "ndb_read_";
+constexpr Time kCopyAgeMax = 3600 * kSecond;         // no copy is read for so long
 constexpr std::uint16_t kCommand = 1, kBarrier = 2;  // raft's types of entries
-
-// A private directory that is removed with its content.
-struct Scratch {
-  std::string path;
-  explicit Scratch(const std::string& parent) {
-    std::string name = parent + "/ndb_read_XXXXXX";
-    if (::mkdtemp(name.data()) != nullptr) path = name;
-  }
-  ~Scratch() {
-    std::error_code e;
-    if (!path.empty()) std::filesystem::remove_all(path, e);
-  }
-};
 
 std::string dump_snapshot(const log::Snapshot& s) {
   std::string out = fmt::format("snapshot at {} term {} bytes {}", s.index, s.term, s.data.size());
@@ -158,18 +145,18 @@ static Result<log::Store::State> read_copy(const std::string& path, bool replay)
   const auto bytes = read_file(path);
   const auto wal = exists(path + "-wal") ? read_file(path + "-wal") : std::string();
   if (!bytes || !wal) return bytes ? wal.failure() : bytes.failure();
-  std::optional<Scratch> scratch;
+  const std::string parents[] = {ScratchDirectory::usual_parent(), "/dev/shm"};
+  for (const std::string& parent : parents) ScratchDirectory::remove_abandoned(parent, kCopyPrefix, kCopyAgeMax);
+  ScratchDirectory scratch;
   std::string copy;
   const auto copy_to = [&](const std::string& parent) {  // and leaves room for SQLite's own files
     constexpr std::uint64_t kSpare = 1u << 20;
     const auto free = free_bytes(parent);
-    if (!free || *free < 2 * (bytes->size() + wal->size()) + kSpare || scratch.emplace(parent).path.empty())
-      return false;
-    copy = scratch->path + "/copy.sqlite";
+    if (!free || *free < 2 * (bytes->size() + wal->size()) + kSpare || scratch.make(parent, kCopyPrefix)) return false;
+    copy = scratch.path() + "/copy.sqlite";
     return !append_file(copy, *bytes) && (wal->empty() || !append_file(copy + "-wal", *wal));
   };
-  const char* tmp = std::getenv("TMPDIR");
-  if (!copy_to(tmp != nullptr && *tmp != '\0' ? tmp : "/tmp") && !copy_to("/dev/shm"))
+  if (std::ranges::none_of(parents, copy_to))
     return {Error::not_ready, "there is no room for a copy of '" + path + "' in $TMPDIR, nor in /dev/shm"};
   auto refused = [&](const std::string& why) {
     const bool keyless = FileKey::has_password() && !exists(path + ".key");
