@@ -28,6 +28,7 @@
 #include "os/own_directory.h"
 #include "os/resolver.h"
 #include "os/rotating_log.h"
+#include "os/scratch_directory.h"
 #include "disk/sqlite_log_read.h"
 #include "disk/sqlite_log_store.h"
 #include "os/step_watch.h"
@@ -93,28 +94,18 @@ struct AuditFile final : mgmt::AuditLog {
 class StoreDirectory {
  public:
   explicit StoreDirectory(std::string path) : path_(std::move(path)) {}
-  ~StoreDirectory() {
-    std::error_code ignored;
-    if (scratch_) std::filesystem::remove_all(path_, ignored);
-  }
-  StoreDirectory(const StoreDirectory&) = delete;
-  StoreDirectory& operator=(const StoreDirectory&) = delete;
 
   Failure make() {
-    if (path_.empty()) {
-      std::string name = std::filesystem::temp_directory_path().string() + "/ndb-mgmd.XXXXXX";
-      if (mkdtemp(name.data()) == nullptr) return os::os_failure("create", name, errno);
-      path_ = name;
-      scratch_ = true;
-      return {};
-    }
-    return os::make_directories(path_);
+    if (!path_.empty()) return os::make_directories(path_);
+    const std::string parent = os::ScratchDirectory::usual_parent(), prefix = "ndb-mgmd.";
+    os::ScratchDirectory::remove_abandoned(parent, prefix);
+    return scratch_.make(parent, prefix);
   }
-  const std::string& path() const { return path_; }
+  const std::string& path() const { return path_.empty() ? scratch_.path() : path_; }
 
  private:
   std::string path_;
-  bool scratch_ = false;
+  os::ScratchDirectory scratch_;
 };
 
 mgmt::ServerOptions server_options(const Options& o, const Plan& p, std::uint64_t raft_id, std::uint16_t port) {
@@ -124,7 +115,8 @@ mgmt::ServerOptions server_options(const Options& o, const Plan& p, std::uint64_
   s.seed = os::random_seed();
   s.port = port;
   s.has_pages = p.web.has_value();
-  s.config_text = p.file_text;
+  s.borrows_file = !p.borrowed_text.empty();
+  s.config_text = s.borrows_file ? p.borrowed_text : p.file_text;
   s.config_source = o.config_file;
   const char* user = getenv("USER");
   s.version = cli::kToolVersion;

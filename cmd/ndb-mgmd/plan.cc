@@ -119,16 +119,23 @@ std::optional<config::Config> stored_config(const std::string& log, NodeId id) {
   return config::from_image(*stored.image).config;
 }
 
-// Fetches another management server's configuration; tries until one answers or reports a permanent error.
-config::Config fetched_config(const admin::ConnectString& servers) {
+// Fetches another management server's configuration; tries until one answers or reports a permanent error. Before the
+// first start, that is the other's file, with which either of them may have to begin the cluster.
+void fetch_config(Plan* p) {
+  const admin::ConnectString& servers = p->servers;
   const std::string what = "for a configuration from '" + servers.text + "'";
   for (os::Waiting waiting(what);; os::Waiting::sleep(kSecond)) {
     admin::Management m(servers);
-    auto reply = m.request("ndb get config", {}, {}, 2 * kSecond);
+    auto reply = m.request("ndb get config", {{"node", std::to_string(p->node)}}, {}, 2 * kSecond);
+    const bool first_start = reply.ok() && !reply->value("first_start").empty();
+    if (reply.ok() && !first_start && reply->value("generation").empty())  // of one that waits to be admitted
+      reply = Failure{Error::not_ready, "the configuration is not confirmed yet"};
     if (reply.ok() && !reply->bulk.empty()) {
       config::ParseResult parsed = config::parse_running(reply->bulk);
-      if (parsed.ok()) return std::move(parsed.config);
-      refuse("the configuration of '" + servers.text + "' cannot be read; is it a newer version?");
+      if (!parsed.ok()) refuse("the configuration of '" + servers.text + "' cannot be read; is it a newer version?");
+      p->config = std::move(parsed.config);
+      if (first_start) p->borrowed_text = reply->bulk;
+      return;
     }
     const bool may_change = is_temporary(reply.error()) || reply.error() == Error::unreachable ||
                             reply.error() == Error::timed_out || reply.error() == Error::no_such_generation;
@@ -264,7 +271,10 @@ Plan make_plan(const Options& o) {
     p.file_text = std::move(file->text);
   }
   if (!config && !named_servers) refuse("no configuration: give a file with -f, or another management server with -c");
-  p.config = config ? std::move(*config) : fetched_config(p.servers);
+  if (config)
+    p.config = std::move(*config);
+  else
+    fetch_config(&p);
   look_at_own_section(o, base, &p);
   if (o.config_cache) p.store = store_directory(base, p.node);
   return p;

@@ -67,7 +67,8 @@ struct Plan {
   std::vector<NodeId> nowait;
   admin::ConnectString servers;
   config::Config config;
-  std::string file_text;  // set when the file is to be proposed
+  std::string file_text;      // set when the file is to be proposed
+  std::string borrowed_text;  // the file of another server that waits for the first start
   cli::ServerFacts facts;
   std::optional<cli::RunningServer> running;  // the server is already running: nothing else was checked
 };

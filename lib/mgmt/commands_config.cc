@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "config/diff.h"
 #include "config/image.h"
+#include "config/memory.h"
 #include "config/plain_text.h"
 #include "config/settings.h"
 #include "config/stock_binary.h"
@@ -111,6 +112,35 @@ std::set<NodeId> removable_nodes(const Context& context) {
   return ids;
 }
 
+std::set<NodeId> nodes_in_reserve(const meta::Catalog& c) {
+  std::set<NodeId> ids;
+  for (const auto& [id, n] : c.nodes) {
+    if (n.disabled) ids.insert(id);
+  }
+  return ids;
+}
+
+// NDB's binary form has no place for the parameters that size a node, so a round trip must not remove them.
+void keep_automatic_memory(const config::Config& present, config::Config* next) {
+  for (config::Node& n : next->nodes) {
+    const config::Node* before = present.find(n.id);
+    if (before == nullptr || n.kind != config::Kind::ndbd) continue;
+    for (const std::string_view name : {config::kTotalMemory, config::kAutomaticMemory}) {
+      std::string value = config::effective(present, *before, name);
+      if (value != config::effective(*next, n, name)) n.written[std::string(name)] = std::move(value);
+    }
+  }
+}
+
+// The first start waits for this management server, which has no file of its own.
+bool awaits_server(const Context& context, NodeId id) {
+  const ServerOptions& o = context.options;
+  if (!context.file || o.join || o.alone || context.stored_cluster != 0 || std::ranges::count(o.nowait, id) != 0)
+    return false;
+  const config::Node* n = context.file->find(id);
+  return n != nullptr && n->kind == config::Kind::ndb_mgmd && !config::is_inactive(*context.file, *n);
+}
+
 Failure check_replicas(const meta::Catalog& c, const config::Config& present, const config::Config& next) {
   const bool whole = config::has_whole_groups(next);
   if (!whole && (!c.started || !config::changes_replicas(present, next)))
@@ -151,6 +181,7 @@ void apply_config(Context& context, Session& s, const Request& r, NewConfig next
     if (!changes.empty()) of_change = check_config_change(context, present, parsed.config, parsed.foreign);
   }
   std::vector<config::Problem> problems = parsed.problems;
+  config::drop_warnings_of_enabled(present, nodes_in_reserve(*context.seen), problems);
   problems.insert(problems.end(), of_change.begin(), of_change.end());
   const bool wanted = !changes.empty();
   const std::string report = report_json(wanted, context.seen->generation + (wanted ? 1 : 0), problems, changes);
@@ -183,7 +214,8 @@ const meta::Catalog& newest_catalog(const Context& context) {
 
 std::vector<config::Problem> check_config_change(const Context& context, const config::Config& present,
                                                  const config::Config& next, bool foreign) {
-  std::vector<config::Problem> problems = config::check_change(present, next, removable_nodes(context));
+  std::vector<config::Problem> problems =
+      config::check_change(present, next, removable_nodes(context), nodes_in_reserve(*context.seen));
   if (const Failure f = level_needed(*context.seen, meta::kLevelWithInactiveNodes); f && foreign) {
     problems.push_back(
         {0, config::Severity::error, "what only RonDB or earlier releases of NDB know: " + f.sentence()});
@@ -277,6 +309,8 @@ void set_config(Context& context, Session& s, const Request& r) {
                   ": no server of this cluster is the primary one");
   }
   (*config).system.erase("ConfigGenerationNumber");
+  if (const meta::StoredConfig* image = context.seen->config())
+    keep_automatic_memory(config::from_image(*image).config, &*config);
   NewConfig next;
   next.text = config::print_ini(*config);
   next.source = "set config";
@@ -321,6 +355,8 @@ void ndb_get_config(Context& context, Session& s, const Request& r) {
       context.file) {  // the node finds its files by it
     return context.answer(s, Reply(reply_header(r)).ok().key("provisional", 1).done_text(context.options.config_text));
   }
+  if (g == nullptr && context.seen->generation == 0 && awaits_server(context, static_cast<NodeId>(r.number("node"))))
+    return context.answer(s, Reply(reply_header(r)).ok().key("first_start", 1).done_text(context.options.config_text));
   if (g == nullptr || g->image == nullptr) {
     const std::string why = context.seen->generation == 0 ? context.core.not_confirmed()
                                                           : fmt::format("no generation {}; the present one is {}",
@@ -343,9 +379,7 @@ void ndb_get_config(Context& context, Session& s, const Request& r) {
   reply.key("message", g->message).key("name", g->image->name);
   if (const meta::Catalog& c = newest_catalog(context); c.generation != 0) {  // `ndb enable node` leaves the text alone
     std::string disabled;
-    for (const auto& [id, n] : c.nodes) {
-      if (n.disabled) disabled += fmt::format("{}{}", disabled.empty() ? "" : " ", id);
-    }
+    for (const NodeId id : nodes_in_reserve(c)) disabled += fmt::format("{}{}", disabled.empty() ? "" : " ", id);
     reply.key("disabled", disabled.empty() ? "none" : disabled);
   }
   if (const std::string at = running_at(context, r.number("node")); !at.empty()) reply.key("running_at", at);

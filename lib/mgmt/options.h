@@ -70,6 +70,7 @@ struct ServerOptions {
   bool insists = true;        // end if the file is refused; else only log that
   std::uint64_t cluster = 0;  // with `join`: the only cluster to join; 0 = any
   std::uint64_t cluster_set_aside = 0;  // of the log that --initial has set aside; 0 = none
+  bool borrows_file = false;            // `config_text` is another server's file, and counts only for a first start
   bool has_certificate = false;
   bool has_pages = false;             // it serves the status page, and so keeps the sizes of tables
   bool default_logic = true;          // the first generation gets what its file leaves open: the cluster's name

@@ -58,6 +58,7 @@ void Server::begin() {
     }
     file_ = std::move(parsed.config);
     file_is_foreign_ = parsed.foreign;
+    file_checked_ = options_.borrows_file;  // its owner compares it with a cluster that exists
   }
   peers_.set_cluster(stored_cluster_ != 0 ? stored_cluster_ : options_.cluster);
   peers_.update(member_.catalog(), servers());
