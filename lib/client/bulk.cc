@@ -4,6 +4,7 @@
 #include "base/hash.h"
 #include "client/cluster.h"
 #include "client/core.h"
+#include "client/own_node_id.h"
 #include "client/side_table.h"
 
 namespace ndb::client {
@@ -211,7 +212,9 @@ Result<bool> Scan::next(Bytes* image) {
     if (!got) {
       if (state == ScanState::finished) return false;
       temporary_ = is_temporary(error);
-      return Failure{error, {}};
+      Failure failure{error, {}};
+      core_->with([&](ClientMachine& m) { failure = blame_node_id(failure, m.catalog().get(), m.options().node); });
+      return failure;
     }
     at_ = 0;
     core_->with([](ClientMachine&) {});  // the next one is in flight meanwhile

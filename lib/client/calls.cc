@@ -1,6 +1,7 @@
 #include "client/calls.h"
 
 #include "base/text.h"
+#include "client/own_node_id.h"
 
 namespace ndb::client {
 
@@ -53,7 +54,8 @@ void Calls::peer_lost(const Peer& p) {
 }
 
 void Calls::give_up(Open& o) {
-  o.answer.emplace(Error::node_failure, fmt::format("node {} does not answer", o.call.node));
+  const Failure silent{Error::node_failure, fmt::format("node {} does not answer", o.call.node)};
+  o.answer.emplace(blame_node_id(silent, context_.catalog.get(), context_.options.node));
   answers_++;
 }
 

@@ -5,6 +5,7 @@
 
 #include "base/probe.h"
 #include "base/text.h"
+#include "client/own_node_id.h"
 
 namespace ndb::client {
 
@@ -80,7 +81,7 @@ void Snapshots::attempt_failed(Snapshot& s, Failure f, Time now) {
                      now - s.reached_at < context_.options.node_patience;
   if (f.error == Error::too_many_open) f.text = "too many snapshots are open";
   s.stage = again && pause(s.retries, now) ? Stage::pausing : Stage::failed;
-  if (s.stage == Stage::failed) s.failure = std::move(f);
+  if (s.stage == Stage::failed) s.failure = blame_node_id(std::move(f), context_.catalog.get(), context_.options.node);
 }
 
 // It waits for all links, because only its hello tells that a node would not understand the call.

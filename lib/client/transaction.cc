@@ -1,5 +1,6 @@
 #include "client/cluster.h"
 #include "client/core.h"
+#include "client/own_node_id.h"
 #include "client/side_table.h"
 
 namespace ndb::client {
@@ -290,6 +291,8 @@ Failure Transaction::finish(const detail::Answer& a, const detail::Sent& sent,
                                                        : a.error,
                   a.findings != nullptr && a.findings->refusal.error == a.error ? a.findings->refusal.text : ""};
   if (failure.error == Error::tablespace_full) failure.text = full_sentence(*Cluster(core_).catalog(), sent.on_disk);
+  if (failure.error == Error::unreachable)
+    failure = blame_node_id(std::move(failure), Cluster(core_).catalog().get(), core_->machine().options().node);
   if (a.undone) {
     written_.truncate(sent.written_before);
     return failure;
