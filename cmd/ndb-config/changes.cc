@@ -11,8 +11,10 @@
 #include "os/files.h"
 #include "text/json.h"
 #include "config/image.h"
+#include "config/memory.h"
 #include "config/plain_text.h"
 #include "config/stock_patch.h"
+#include "overrides.h"
 #include "view/replicas.h"
 
 namespace ndb::cli {
@@ -33,16 +35,60 @@ Result<std::string> read_input(const std::string& path) {
   return text;
 }
 
-// Takes the parameters out of the plan that running nodes do not follow now. True: there were some.
-bool leave_out_kept(Tool& tool, const ApplyOptions& options, config::RestartPlan* plan) {
-  if (options.running == ApplyOptions::Running::follow || std::ranges::none_of(plan->online, config::can_be_live))
-    return false;
-  const auto status = read_fresh_status(tool);
-  const auto kept = [&](const std::string& name) {
-    if (options.running == ApplyOptions::Running::keep) return config::can_be_live(name);
-    return status && std::ranges::any_of(status->nodes, [&](const NodeStatus& n) { return n.keeps(name); });
+// Takes the parameters out of the plan that running nodes do not follow now.
+Overrides leave_out_overridden(Tool& tool, const ApplyOptions& options, const Comparison& c,
+                               config::RestartPlan* plan) {
+  std::vector<config::Change> changes = c.changes;
+  std::erase_if(changes, [&](const config::Change& change) { return options.released.contains(change.parameter); });
+  const auto read = read_overrides(tool, changes);
+  if (!read) tool.note("warning: cannot tell whether live values override the change: " + read.failure().sentence());
+  Overrides found = read ? *read : Overrides{};
+  for (const std::string& name : plan->online) {
+    if (options.nodes_keep_values && config::can_be_live(name)) found.kept.insert(name);
+  }
+  // These two only act through DataMemory.
+  const auto stays = [&](const std::string& name) {
+    const std::string acting = name == config::kTotalMemory || name == config::kAutomaticMemory ? "DataMemory" : name;
+    return found.kept.contains(acting) || found.live.contains(acting);
   };
-  return std::erase_if(plan->online, kept) != 0;
+  std::erase_if(plan->online, stays);
+  return found;
+}
+
+void write_overrides(text::Json& j, const Overrides& overrides) {
+  j.member("nodes_keep_values", !overrides.kept.empty()).name("overridden").array();
+  for (const auto& [name, nodes] : overrides.live) {
+    j.object().member("parameter", name).name("nodes").array();
+    for (const NodeId id : nodes) j.value(id);
+    j.end_array().end_object();
+  }
+  j.end_array();
+}
+
+void print_overrides(const Overrides& overrides) {
+  if (!overrides.kept.empty()) print_line("running nodes keep their values until 'ndb-mgm rolling-restart --pending'");
+  for (const auto& [name, nodes] : overrides.live) {
+    print_line(fmt::format("a live value overrides {0} on {1} {2}; 'ndb-config set --live {0}=' withdraws it", name,
+                           nodes.size() == 1 ? "node" : "nodes", join_ids(nodes, ", ")));
+  }
+}
+
+// Nothing, unless `stored` is the present generation of a cluster of ours.
+config::Reserve read_reserve(Tool& tool, const StoredConfig& stored) {
+  if (stored.stock()) return {};
+  const auto status = read_status(tool);
+  if (!status || status->generation != stored.generation) return {};
+  std::set<NodeId> ids;
+  for (const NodeStatus& n : status->nodes) {
+    if (n.disabled) ids.insert(n.id);
+  }
+  return ids;
+}
+
+bool warns_of_reserve(const config::Config& config, const std::vector<config::Problem>& problems) {
+  return std::ranges::any_of(config.nodes, [&](const config::Node& n) {
+    return std::ranges::count(problems, config::groupless_reserve_warning(n.id), &config::Problem::text) != 0;
+  });
 }
 
 std::string plan_json(const config::RestartPlan& plan) {
@@ -127,6 +173,12 @@ void print_problems(const Tool& tool, const std::string& source, const std::vect
   for (const config::Problem& p : problems) tool.note(source + ": " + config::problem_line(p));
 }
 
+void drop_outdated_warnings(Tool& tool, const config::Config& next, std::vector<config::Problem>& problems) {
+  if (!warns_of_reserve(next, problems)) return;
+  if (const auto present = read_config(tool))
+    config::drop_warnings_of_enabled(present->config, read_reserve(tool, *present), problems);
+}
+
 void print_refused(const Tool& tool, const std::string& source) {
   auto report = JsonValue::parse(tool.last_reply().bulk);
   if (!report) return;
@@ -156,6 +208,7 @@ Result<FileConfig> read_config_file(Tool& tool, const std::string& path, bool fo
   f.problems = std::move(parsed.problems);
   const auto unused = [](const config::Problem& p) { return p.text.ends_with("not used here"); };
   if (for_cluster && std::ranges::any_of(f.problems, unused) && tool.is_stock()) std::erase_if(f.problems, unused);
+  if (for_cluster) drop_outdated_warnings(tool, f.config, f.problems);
   print_problems(tool, f.source, f.problems);
   return f;
 }
@@ -165,8 +218,13 @@ Comparison compare(Tool& tool, const StoredConfig& from, const config::Config& t
   if (!from.name.empty()) named.system["Name"] = from.name;
   Comparison c;
   c.changes = config::diff(named, to);
-  if (!c.changes.empty()) c.problems = config::check_change(named, to, removable_nodes(tool, c.changes));
+  const bool moves = std::ranges::any_of(
+      c.changes, [](const config::Change& x) { return x.parameter == "HostName" || x.parameter == "ServerPort"; });
+  const config::Reserve reserve = moves ? read_reserve(tool, from) : config::Reserve();
+  if (!c.changes.empty()) c.problems = config::check_change(named, to, removable_nodes(tool, c.changes), reserve);
   if (stock) {
+    if (std::ranges::any_of(to.nodes, [&](const config::Node& n) { return config::total_memory(to, n) != 0; }))
+      tool.note("warning: TotalMemoryConfig is ignored: the server has to read it from its own file");
     const std::uint64_t version = config::to_number(tool.ask("get version")->value("id"));
     std::ranges::copy(config::check_stock_change(c.changes, version), std::back_inserter(c.problems));
   }
@@ -226,13 +284,14 @@ int judge(const Tool& tool, const ApplyOptions& options, const Comparison& c, co
 int report_applied(Tool& tool, const ApplyOptions& options, const Comparison& c, std::uint64_t generation,
                    bool changed) {
   config::RestartPlan plan = c.plan;
-  const bool held = leave_out_kept(tool, options, &plan);
+  const Overrides overrides = leave_out_overridden(tool, options, c, &plan);
   if (tool.json()) {
     text::Json j;
     j.object().member("format_version", 1).member("changed", changed).member("dry_run", options.dry_run);
     if (options.dry_run) j.member("would_change", !c.changes.empty());
     j.member("generation", generation).name("difference").raw(config::diff_json(c.changes));
-    j.name("plan").raw(plan_json(plan)).member("nodes_keep_values", held);
+    j.name("plan").raw(plan_json(plan));
+    write_overrides(j, overrides);
     write_steps(j, c);
     write_problems(j, c.problems);
     print_line(j.end_object().text());
@@ -248,9 +307,9 @@ int report_applied(Tool& tool, const ApplyOptions& options, const Comparison& c,
   } else {
     print_line(fmt::format("configuration generation {} is in force; next steps:", generation));
   }
-  if (!held || !plan.online.empty() || !plan.steps.empty()) print(config::plan_text(plan));
+  if (plan.online == c.plan.online || !plan.online.empty() || !plan.steps.empty()) print(config::plan_text(plan));
   print(steps_text(c));
-  if (held) print_line("running nodes keep their values until 'ndb-mgm rolling-restart --pending'");
+  print_overrides(overrides);
   if (options.dry_run) return kExitDone;
   if (!c.servers.empty())
     tool.note("'ndb-mgm rolling-restart --nodes=" + join_ids(c.servers) + "' restarts the management servers");

@@ -1,5 +1,6 @@
 // What the subcommands that compare and change configurations share.
 #pragma once
+#include <set>
 #include <string>
 #include <vector>
 
@@ -11,6 +12,9 @@ namespace ndb::cli {
 
 // "ndb-config: new.ini: line 4: warning: ..", one line a problem, on stderr.
 void print_problems(const Tool& tool, const std::string& source, const std::vector<config::Problem>& problems);
+
+// Removes those of the problems of `next` that hold only for its text, and not for the running cluster.
+void drop_outdated_warnings(Tool& tool, const config::Config& next, std::vector<config::Problem>& problems);
 
 // Reads and parses a file ("-": standard input) and prints all its problems. Fails when it cannot be read; when it
 // contains errors, `ok` is false.
@@ -37,8 +41,8 @@ void print_comparison(const Tool& tool, const Comparison& c, const std::string& 
 // --dry-run, --if-generation, --message, --accept-warnings
 struct ApplyOptions {
   bool dry_run = false, accept_warnings = false;
-  // What running nodes do with values that could change at once. By default, they keep those that they keep already.
-  enum class Running : std::uint8_t { as_before, keep, follow } running = Running::as_before;
+  bool nodes_keep_values = false;  // of all parameters that could change at once
+  std::set<std::string> released;  // parameters whose live and kept values the caller withdraws
   std::uint64_t if_generation = 0;
   std::string message;
   void declare(Options& o);

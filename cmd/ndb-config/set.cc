@@ -45,8 +45,9 @@ struct Set final : Command {
       config::Kind kind = config::Kind::ndbd;
       std::string why;
       if (!find_section(*present, *ids, name, &kind, &why)) return tool.usage(why);
-      const auto problems = config::set_parameter(
-          next, kind, *ids, name, value.empty() ? std::nullopt : std::optional<std::string_view>(value));
+      auto problems = config::set_parameter(next, kind, *ids, name,
+                                            value.empty() ? std::nullopt : std::optional<std::string_view>(value));
+      drop_outdated_warnings(tool, next, problems);
       print_problems(tool, "'" + a + "'", problems);
       if (config::has_errors(problems))
         return tool.fail({Error::illegal_change, "'" + a + "' is not possible; nothing was changed"});
@@ -63,11 +64,12 @@ struct Set final : Command {
         return tool.fail(f);
       }
     }
-    options.running = stored && !live ? ApplyOptions::Running::keep : ApplyOptions::Running::follow;
+    options.nodes_keep_values = stored && !live;
+    if (!options.nodes_keep_values) options.released = live_parameters();
     std::string source = "set";
     for (const std::string& a : assignments) source += " " + a;
     const int status = apply_text(tool, options, *present, next, admin::next_text(*present, next), source);
-    if (status == kExitDone && (live || !stored) && !options.dry_run && !present->stock()) release(tool, *ids);
+    if (status == kExitDone && !options.dry_run && !present->stock()) release(tool, *ids);
     if (status == kExitDone || status == kExitUnknown) return status;
     let_go(tool, held);
     return status;
@@ -137,15 +139,21 @@ struct Set final : Command {
     return {};
   }
 
-  // Removes earlier --live values from running nodes, so that they follow the configuration again.
-  void release(Tool& tool, const std::vector<NodeId>& ids) const {
+  // Those of the assigned parameters that can have a live value.
+  std::set<std::string> live_parameters() const {
+    std::set<std::string> names;
     for (const std::string& a : assignments) {
       const config::Parameter* p = config::find_parameter(config::Kind::ndbd, a.substr(0, a.find('=')));
-      if (p == nullptr || !config::can_be_live(p->name)) continue;
-      const auto order = [&](const std::string& who) {
-        tool.order("ndb set live", {{"nodes", who}, {"name", std::string(p->name)}});
-      };
-      if (ids.empty() || config::one_for_all_nodes(p->name)) {
+      if (p != nullptr && config::can_be_live(p->name)) names.emplace(p->name);
+    }
+    return names;
+  }
+
+  // Removes earlier --live values from running nodes, so that they follow the configuration again.
+  void release(Tool& tool, const std::vector<NodeId>& ids) const {
+    for (const std::string& name : options.released) {
+      const auto order = [&](const std::string& who) { tool.order("ndb set live", {{"nodes", who}, {"name", name}}); };
+      if (ids.empty() || config::one_for_all_nodes(name)) {
         order("all");
         continue;
       }

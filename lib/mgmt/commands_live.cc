@@ -62,12 +62,33 @@ Failure live_value(const Context& context, const Request& r, const config::Param
   const auto problems = config::set_parameter(config, config::Kind::ndbd, nodes, p.name, r.text("value"));
   if (config::has_errors(problems)) return {Error::illegal_change, problems.front().text};
   *value = config::effective(config, *config.find(nodes.front()), p.name);
-  for (const NodeId id : p.name == "DataMemory" && r.number("keep") == 0 ? nodes : std::vector<NodeId>()) {
-    const auto* report = context.leader.report(id);
-    if (report != nullptr && config::to_number(*value) < report->last.memory_total)
+  return {};
+}
+
+bool sets_memory(const Request& r) {
+  return r.command->name == "ndb set live" && same_name(r.text("name"), "DataMemory") && r.has("value") &&
+         r.number("keep") == 0;
+}
+
+// By the nodes' answers to this very request: their periodic reports may be a second old.
+Failure check_memory_grows(const std::vector<NodeId>& nodes, const Gather& g, std::uint64_t bytes) {
+  for (const NodeId id : nodes) {
+    const auto now = g.fresh.nodes.find(id);
+    const auto ordered = g.memory_ordered.find(id);
+    if (now == g.fresh.nodes.end())
+      return {Error::no_contact, fmt::format("node {} does not say how much DataMemory it has", id)};
+    if (bytes < now->second.memory_total || (ordered != g.memory_ordered.end() && bytes < ordered->second))
       return {Error::illegal_change, fmt::format("the DataMemory of node {} can only grow while it runs", id)};
   }
   return {};
+}
+
+// Other requests that are under way may have asked the nodes before this order.
+void note_memory(Context& context, const std::vector<NodeId>& nodes, std::uint64_t bytes) {
+  for (auto& w : context.sessions.waiting()) {
+    if (w->done || !w->gather || !sets_memory(w->request)) continue;
+    for (const NodeId id : nodes) w->gather->memory_ordered[id] = bytes;
+  }
 }
 
 void tell_live(Context& context, Session& s, const Request& r, const config::Parameter& p,
@@ -107,7 +128,7 @@ void ndb_set_live(Context& context, Session& s, const Request& r) {
     context.complain(s, r, f);
     return;
   }
-  if (r.number("dry_run") != 0) return context.answer(s, Reply(reply_header(r)).ok().done());
+  if (r.number("dry_run") != 0 && !sets_memory(r)) return context.answer(s, Reply(reply_header(r)).ok().done());
   // Each process knows its own live values, and forgets them when it restarts.
   const std::string name(p->name), line = name + "=" + value;
   Gather& g = *ask_nodes(context, s, r, nodes, "now").gather;
@@ -128,11 +149,15 @@ void finish_live(Context& context, Session& s, const Request& r, const Gather& g
   const config::Parameter* p = config::find_parameter(config::Kind::ndbd, r.text("name"));
   std::vector<NodeId> nodes;
   Failure f = live_nodes(context, r, *p, &nodes);  // one may have gone since
+  const std::string value = g.live.substr(g.live.find('=') + 1);
+  if (!f && sets_memory(r)) f = check_memory_grows(nodes, g, config::to_number(value));
   if (f) {
     context.complain(s, r, f);
     return;
   }
-  tell_live(context, s, r, *p, nodes, g.live.substr(g.live.find('=') + 1), g.differs || !g.missing.empty());
+  if (r.number("dry_run") != 0) return context.answer(s, Reply(reply_header(r)).ok().done());
+  if (sets_memory(r)) note_memory(context, nodes, config::to_number(value));
+  tell_live(context, s, r, *p, nodes, value, g.differs || !g.missing.empty());
 }
 
 }  // namespace ndb::mgmt
