@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "env/limits.h"
+#include "os/waiting.h"
 
 namespace ndb::cert {
 
@@ -39,6 +40,16 @@ Result<PrivateKey> make_key(const std::string& path) {
   };
   const Failure f = write_file_atomically(path, pem(write), 0600);
   return f ? Result<PrivateKey>(f) : key;
+}
+
+// Commands take a moment each, so one waits for the other.
+Result<Fd> lock_authority(const std::string& directory) {
+  constexpr Time kPatience = 60 * kSecond;
+  const Time deadline = monotonic_now() + kPatience;
+  for (const Waiting waiting("for another command on '" + directory + "'");; Waiting::sleep(20 * kMillisecond)) {
+    auto lock = lock_file(directory + "/.lock");
+    if (lock.error() != Error::in_use || monotonic_now() > deadline) return lock;
+  }
 }
 
 // Of the subject, as os::identity_of() reads them.
@@ -110,14 +121,22 @@ Failure Authority::check_size(const Holder& holder) const {
 Result<bool> Authority::create(const std::string& cluster, std::uint64_t days) {
   const std::string stem = directory_ + kAuthorityFile;
   if (Failure f = make_directories(directory_)) return f;
-  const auto lock = lock_file(directory_ + "/.lock");
+  const auto lock = lock_authority(directory_);
   if (!lock) return lock.failure();
-  if (exists(stem + kCertificateSuffix)) return false;
+  const std::string name = (cluster.empty() ? "ndb" : cluster) + " authority";
+  if (exists(stem + kCertificateSuffix)) {
+    const auto chain = read_certificates(stem + kCertificateSuffix);
+    if (!chain) return chain.failure();
+    const std::string present = identity_of(chain->front().get()).name;
+    if (cluster.empty() || present == name) return false;
+    return {Error::illegal_change,
+            fmt::format("'{}' holds '{}', not '{}'; give --dir another directory", directory_, present, name)};
+  }
   const auto key = make_key(stem + kKeySuffix);
   if (!key) return key.failure();
   key_ = *key;
   Holder self;
-  self.identity.name = cluster + " authority";
+  self.identity.name = name;
   const Failure f = write_file_atomically(stem + kCertificateSuffix, pem_of(sign(self, key_.get(), days)));
   return f ? Result<bool>(f) : true;
 }
@@ -126,7 +145,7 @@ Failure Authority::open() {
   const std::string stem = directory_ + kAuthorityFile;
   if (!exists(stem + kCertificateSuffix))
     return {Error::tls_failed, "'" + directory_ + "' has no certificate authority; 'ndb-cert init' creates one"};
-  auto lock = lock_file(directory_ + "/.lock");
+  auto lock = lock_authority(directory_);
   const auto chain = lock ? read_certificates(stem + kCertificateSuffix) : lock.failure();
   const auto key = chain ? read_private_key(stem + kKeySuffix) : chain.failure();
   const auto revoked = key ? read_revoked(directory_) : key.failure();

@@ -19,7 +19,7 @@ class Authority {
  public:
   explicit Authority(std::string directory) : directory_(std::move(directory)) {}
   // These return false if there was nothing to do.
-  Result<bool> create(const std::string& cluster, std::uint64_t days);
+  Result<bool> create(const std::string& cluster, std::uint64_t days);  // `cluster` empty: any name will do
   Failure open();
   Result<bool> grant(Holder wanted, std::uint64_t days);
   Result<bool> revoke(const std::string& name);

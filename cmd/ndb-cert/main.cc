@@ -71,7 +71,7 @@ struct AuthorityCommand : cli::Command {
 };
 
 struct Init final : AuthorityCommand {
-  std::string cluster = "ndb";
+  std::string cluster;
   Init() { days = 3650; }
   void declare(Options& o) override {
     declare_with_days(o);
@@ -79,7 +79,7 @@ struct Init final : AuthorityCommand {
   }
   Failure open(Authority&) override { return {}; }
   int act(Tool& tool, Authority& a) override {
-    if (!is_name(cluster)) return tool.usage("a name has letters, digits and - _ . @");
+    if (!cluster.empty() && !is_name(cluster)) return tool.usage("a name has letters, digits and - _ . @");
     return say(tool, a.create(cluster, days),
                "created an authority in '" + directory + "'; keep its key away from the servers");
   }

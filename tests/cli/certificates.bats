@@ -22,6 +22,27 @@ teardown() { [ -z "${DIR:-}" ] || stop_cluster; }
   MGMD_OPTIONS=--ndb-tls-search-path=$PWD/ndb-ca start_mgmd 1 2
 }
 
+@test "init refuses an authority of another name, or one that cannot be read" {
+  ndb-cert init --dir=shop --cluster=shop
+  [ "$(ndb-cert init --dir=shop --cluster=shop)" = 'nothing to do' ]
+  [ "$(ndb-cert init --dir=shop)" = 'nothing to do' ]
+  run ndb-cert init --dir=shop --cluster=bank
+  [[ $status -eq 1 && $output == *"holds 'shop authority', not 'bank authority'"* ]]
+  echo damaged >shop/NDB-Cluster-cert
+  run ndb-cert init --dir=shop
+  [ "$status" -ne 0 ]
+}
+
+@test "a command waits for another one on the same authority" {
+  exec 7>>ndb-ca/.lock
+  flock 7
+  NDB_WAIT_NOTES=1 ndb-cert client late --role=reader 2>notes 3>&- 7>&- &
+  until_true test -s notes
+  exec 7>&-
+  wait $!
+  grep 'waiting for another command' notes
+}
+
 @test "each holder's copy of the revocation list has a good signature" {
   ndb-cert client keeper --role=reader
   for name in a b c d e f; do
