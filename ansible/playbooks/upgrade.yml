@@ -1,5 +1,5 @@
 # Installs the newest packages and restarts the servers that run an old program, one after the other, while the cluster
-# serves: first the management servers, then the data nodes, then the SQL servers.
+# serves: first the management servers, then the data nodes, the archivers, and the SQL servers.
 - name: Upgrade the packages
   hosts: ndb
   become: true
@@ -72,6 +72,12 @@
       register: ndb_restarted
       run_once: true
       delegate_to: "{{ ndb_admin_host }}"
+
+    # Data nodes refuse an archiver that does not know the feature level.
+    - name: Restart old archivers
+      ndb.cluster.archiver:
+        required: "{{ ndb_raise_feature_level | bool }}"
+      any_errors_fatal: true
 
     - name: Turn on the features of the new release
       ndb.cluster.feature_level:

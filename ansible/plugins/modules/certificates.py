@@ -20,6 +20,13 @@ options:
   trusted: {description: "The hosts' NDB-Cluster-cert files; each must know the authority.", type: list, elements: str, default: []}
   lists: {description: "The hosts' ndb-revoked files; the authority must know their revocations.", type: list, elements: str, default: []}
   revoked: {description: Names of certificates to revoke., type: list, elements: str, default: []}
+  left_out:
+    description: >-
+      The certificates in use on the hosts that this run leaves out, each with I(host), I(name), and I(content) in base64.
+      The module fails rather than spread the revocation of one of them.
+    type: list
+    elements: dict
+    default: []
 """
 EXAMPLES = """
 - ndb.cluster.certificates: {dir: /etc/ndb/ca, nodes: [1], host: db1, operator: root@db1}
@@ -31,6 +38,7 @@ import base64
 import os
 import re
 import shutil
+from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.ndb.cluster.plugins.module_utils.tools import DONE, OPTIONS, Tools
@@ -63,6 +71,22 @@ def revoked_by(text):
     return serials
 
 
+def serial_of(certificate: str) -> bytes:
+    """The serial number of the first certificate in a text."""
+    for body in re.findall("BEGIN CERTIFICATE-+([^-]+)", certificate):
+        signed = next(elements(next(elements(base64.b64decode(body)))[1]))[1]
+        return bytes(next(content for tag, content in elements(signed) if tag == 0x02))
+    return b""
+
+
+def locked_out(p: dict[str, Any]) -> list[str]:
+    """The holders on other hosts whose certificates the servers would begin to refuse."""
+    known, revoked = revoked_by("".join(p["lists"])), revoked_by(own_list(p["dir"]))
+    serials = [(c, serial_of(base64.b64decode(c["content"]).decode("ascii", "replace"))) for c in p["left_out"]]
+    return ["%s on %s" % (c["name"], c["host"]) for c, serial in serials
+            if serial not in known and (serial in revoked or c["name"] in p["revoked"])]
+
+
 def own_list(directory):
     path = os.path.join(directory, "ndb-revoked")
     if not os.path.exists(path):
@@ -88,6 +112,7 @@ def main():
                             "renew_within": {"type": "int", "default": 30},
                             "trusted": {"type": "list", "elements": "str", "default": []},
                             "lists": {"type": "list", "elements": "str", "default": []},
+                            "left_out": {"type": "list", "elements": "dict", "default": []},
                             "revoked": {"type": "list", "elements": "str", "default": []}}, supports_check_mode=True)
     p, tools = module.params, Tools(module)
     if p["nodes"] and not p["host"]:
@@ -103,6 +128,9 @@ def main():
             module.fail_json(msg="the authority in %s is older than the hosts' revocations, and would undo them: copy "
                                  "~/ndb-tls/ndb-revoked of an up-to-date host into it and into each holder's directory "
                                  "there; after a change of the authority, remove that file from the hosts" % p["dir"])
+        if locked_out(p):
+            module.fail_json(msg="this run would lock out %s, and bring no new certificate there: leave no such host out"
+                                 % ", ".join(locked_out(p)))
     elif p["trusted"] or tools.call("ndb-mgm", "show")[0] in DONE:
         module.fail_json(msg="the cluster exists, and %s has no authority: restore it, name its host in ndb_ca_host, "
                              "or set ndb_insecure for a cluster "
@@ -116,7 +144,8 @@ def main():
                 ["renew", *holders, "--within", p["renew_within"]], *(["revoke", name] for name in p["revoked"])]
     changes = [tools.run("ndb-cert", *words, "--dir", directory)["changed"] for words in commands]
     files = [h + "/" + name for h in holders if os.path.isdir(os.path.join(p["dir"], h))
-             for name in sorted(os.listdir(os.path.join(p["dir"], h)), reverse=True)]  # keys before their certificates
+             for name in sorted(os.listdir(os.path.join(p["dir"], h)), reverse=True)  # keys before their certificates
+             if ".new." not in name]  # another run is writing it
     module.exit_json(changed=any(changes), files=files)
 
 

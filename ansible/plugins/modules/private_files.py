@@ -14,6 +14,7 @@ EXAMPLES = """
 """
 RETURN = ""
 import base64
+import fcntl
 import os
 import pwd
 import stat
@@ -42,16 +43,18 @@ def stage(path, owner, content):
 def main():
     module = AnsibleModule({"files": {"type": "list", "elements": "dict", "required": True}}, supports_check_mode=True)
     files = [(os.path.expanduser(f["path"]), f["owner"], base64.b64decode(f["content"])) for f in module.params["files"]]
+    directories = {path: os.open(path, os.O_RDONLY)
+                   for path in sorted({os.path.realpath(os.path.dirname(f[0])) for f in files}) if os.path.isdir(path)}
+    for descriptor in directories.values():  # another run would stage its files under the same names
+        fcntl.flock(descriptor, fcntl.LOCK_EX)
     stale = [f for f in files if not is_current(*f)]
     if not module.check_mode:
         for path, owner, content in stale:
             stage(path + ".new", owner, content)
         for path, _, _ in stale:
             os.replace(path + ".new", path)
-        for directory in {os.path.dirname(f[0]) for f in stale}:
-            descriptor = os.open(directory, os.O_RDONLY)
+        for descriptor in directories.values() if stale else []:
             os.fsync(descriptor)
-            os.close(descriptor)
     module.exit_json(changed=bool(stale))
 
 

@@ -15,7 +15,7 @@ options:
     type: list
     elements: str
   drain:
-    description: The numbers of node groups that are to hold no rows of these tables afterwards.
+    description: The numbers of node groups that are to hold no rows of these tables afterwards. A group that does not exist holds none.
     type: list
     elements: int
     default: []
@@ -41,7 +41,7 @@ EXAMPLES = r"""
 
 RETURN = r"""
 answer:
-  description: What C(ndb-reorg start) printed.
+  description: What C(ndb-reorg start) printed; empty if none of the groups to drain exists.
   type: dict
   returned: always
 """
@@ -53,15 +53,18 @@ def main():
                        "drain": {"type": "list", "elements": "int", "default": []},
                        "wait": {"type": "bool", "default": True}, "timeout": {"type": "int", "default": 0}, **OPTIONS},
         supports_check_mode=True)
-    params = module.params
+    params, tools = module.params, Tools(module)
     command = ["start"] + (["--table=" + t for t in params["tables"]] if params["tables"] else ["--all"])
     if params["drain"]:
-        command.append("--drain=" + listed(params["drain"]))
+        groups = [g["id"] for g in tools.run("ndb-nodegroup", "list")["groups"] if g["id"] in params["drain"]]
+        if not groups:
+            module.exit_json(changed=False, answer={})
+        command.append("--drain=" + listed(groups))
     if module.check_mode:
         command.append("--dry-run")
     elif params["wait"]:
         command += ["--wait", "--timeout=%d" % params["timeout"]]
-    answer = Tools(module).run("ndb-reorg", *command)
+    answer = tools.run("ndb-reorg", *command)
     module.exit_json(changed=answer["would_change" if module.check_mode else "changed"], answer=answer)
 
 

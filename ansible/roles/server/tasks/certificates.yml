@@ -4,9 +4,9 @@
     ids: "{{ ndb_data_ids + ([ndb_mgmd_id] if ndb_mgmd_id is defined else []) }}"
     operator: "root@{{ inventory_hostname }}"
     places: >-
-      {%- set found = {operator: ['~/ndb-tls', 'root']} -%}
+      {%- set found = {operator: [ndb_operator_tls_dir, 'root']} -%}
       {%- for id in ids -%}
-      {%- set _ = found.update({'node-' ~ id: ['/etc/ndb/tls/node-' ~ id, 'ndb']}) -%}
+      {%- set _ = found.update({'node-' ~ id: [ndb_tls_dir ~ '/node-' ~ id, ndb_user]}) -%}
       {%- endfor -%}
       {{ found }}
     files: >-
@@ -28,14 +28,14 @@
 
     - name: Look for the certificates of an earlier run
       ansible.builtin.slurp:
-        src: ~/ndb-tls/NDB-Cluster-cert
+        src: "{{ ndb_operator_tls_dir }}/NDB-Cluster-cert"
       register: ndb_trusted
       failed_when: false
 
     # With run_once, a host that cannot be reached would end the play.
     - name: Look for the revocations that the hosts know
       ansible.builtin.slurp:
-        src: ~/ndb-tls/ndb-revoked
+        src: "{{ ndb_operator_tls_dir }}/ndb-revoked"
       delegate_to: "{{ item }}"
       loop: "{{ groups['ndb'] }}"
       when: inventory_hostname == ansible_play_hosts | first
@@ -45,13 +45,15 @@
 
     - name: Look for certificates on the hosts that this run leaves out
       ansible.builtin.slurp:
-        src: ~/ndb-tls/NDB-Cluster-cert
+        src: "{{ ndb_operator_tls_dir }}/NDB-Cluster-cert"
       delegate_to: "{{ item }}"
       loop: "{{ groups['ndb'] | difference(ansible_play_hosts_all) }}"
       when: inventory_hostname == ansible_play_hosts | first
       register: ndb_trusted_elsewhere
       failed_when: false
       ignore_unreachable: true
+
+    - ansible.builtin.import_tasks: left_out.yml
 
     - name: Issue, renew and revoke
       ndb.cluster.certificates:
@@ -67,6 +69,7 @@
         lists: >-
           {{ lists | selectattr('content', 'defined') | map(attribute='content') | unique | map('b64decode') | list }}
         revoked: "{{ ndb_revoked }}"
+        left_out: "{{ ndb_left_out }}"
       vars:
         lists: "{{ groups['ndb'] | map('extract', hostvars, ['ndb_lists', 'results']) | select('defined') | flatten }}"
         elsewhere: "{{ groups['ndb'] | map('extract', hostvars, ['ndb_trusted_elsewhere', 'results']) | select('defined') | flatten }}"
@@ -109,7 +112,7 @@
 
 - name: Say whether the servers may run without certificates
   ansible.builtin.lineinfile:
-    path: /etc/default/ndb-server
+    path: "{{ ndb_environment_file }}"
     regexp: "^#?NDB_INSECURE="
     line: "{{ '' if ndb_insecure | bool else '#' }}NDB_INSECURE=1"
     create: true

@@ -1,6 +1,6 @@
 - name: Tell the servers where the management servers are
   ansible.builtin.lineinfile:
-    path: /etc/default/ndb-server
+    path: "{{ ndb_environment_file }}"
     regexp: "^#?NDB_CONNECTSTRING="
     line: "NDB_CONNECTSTRING={{ ndb_connectstring }}"
     create: true

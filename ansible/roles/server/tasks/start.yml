@@ -5,6 +5,25 @@
     state: started
   when: ndb_mgmd_id is defined and ndb_program.stat.exists | default(true)
 
+# The unit of a node that cannot run here would fail and restart for ever. In check mode, new nodes are not configured yet.
+- name: Compare the data nodes with the cluster's configuration
+  when: not ansible_check_mode
+  block:
+    - name: Refuse data nodes that cannot run on this host
+      ndb.cluster.placement:
+        connectstring: "{{ ndb_connectstring }}"
+        ids: "{{ ndb_data_ids }}"
+        address: "{{ ndb_address }}"
+      register: ndb_placement
+      any_errors_fatal: true
+
+    - name: Disable the units of data nodes that have moved away
+      ansible.builtin.systemd:
+        name: "ndb-node@{{ item }}"
+        enabled: false
+        state: stopped
+      loop: "{{ ndb_placement.moved }}"
+
 - name: Start the data nodes
   ansible.builtin.systemd:
     name: "ndb-node@{{ item }}"

@@ -23,6 +23,12 @@ ndb_ca_dir: /etc/ndb/ca
 ndb_renew_within_days: 30
 ndb_revoked: []  # names of holders
 
+# As the packages have them: the servers' user, their certificates, those of root's tools, and the units' variables.
+ndb_user: ndb
+ndb_tls_dir: /etc/ndb/tls
+ndb_operator_tls_dir: ~/ndb-tls
+ndb_environment_file: /etc/default/ndb-server
+
 # The hosts of the group sql_servers run MariaDB with the storage engine.
 ndb_sql_package_file: ""  # mariadb-plugin-ndb on the control machine, if no repository has it
 ndb_sql_options: {}  # of the server, such as {default_storage_engine: NDBCLUSTER, default_tmp_storage_engine: InnoDB}

@@ -17,6 +17,8 @@
       register: ndb_sql_trusted
       failed_when: false
 
+    - ansible.builtin.import_tasks: ../../server/tasks/left_out.yml
+
     - name: Issue and renew
       ndb.cluster.certificates:
         dir: "{{ ndb_ca_dir }}"
@@ -24,6 +26,7 @@
         client: {name: "{{ holder }}", role: "{{ ndb_sql_role }}", tables: "{{ ndb_sql_tables }}"}
         renew_within: "{{ ndb_renew_within_days }}"
         trusted: "{{ [ndb_sql_trusted.content | b64decode] if ndb_sql_trusted.content is defined else [] }}"
+        left_out: "{{ ndb_left_out }}"
       delegate_to: "{{ ndb_ca_host }}"
       throttle: 1
       register: ndb_sql_issued
