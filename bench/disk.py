@@ -11,13 +11,15 @@ import glob
 import json
 import os
 import re
-import shlex
 import statistics
 import sys
 import tempfile
 import time
 from collections.abc import Callable, Iterator
 from typing import Any
+
+import harness
+from harness import output
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../scripts"))
 import cluster  # noqa: E402
@@ -33,10 +35,6 @@ TURNS = 3
 Figures = dict[str, float]
 
 
-def output(*words: str) -> str:
-    return str(cluster.run(*words).stdout)
-
-
 class Servers:
     """A sandbox that runs."""
 
@@ -49,7 +47,7 @@ class Servers:
         output(f"{PROGRAMS}/ndb-sql", self.connectstring, "-e", statements)
 
     def mariadb(self, statements: str) -> None:
-        output("mariadb", "--no-defaults", f"--socket={self.socket}", "--user=root", "-e", statements)
+        harness.sql(self.socket, statements)
 
     def report(self, what: str) -> Any:
         """Waits for a heartbeat first."""
@@ -77,20 +75,12 @@ class Servers:
 
 @contextlib.contextmanager
 def sandbox(directory: str) -> Iterator[Servers]:
-    def tool(*words: str) -> str:
-        return output(f"{PROGRAMS}/ndb-sandbox", *words, f"--dir={directory}")
-
-    tool("start", "--nodes=1", "--replicas=1", "--sql-servers=1", "--set=DataMemory=256M", "--set=FragmentLogFileSize=64M",
-         f"--set=DiskPageBufferMemory={CACHE_MIB}M")
-    try:
-        with open(f"{directory}/sql/servers.cnf", "a", encoding="utf-8") as options:
-            print("innodb_flush_log_at_trx_commit=0", "innodb_flush_method=O_DIRECT", "innodb_log_file_size=256M",
-                  f"innodb_buffer_pool_size={CACHE_MIB}M", sep="\n", file=options)
-        tool("stop")
-        tool("start")
-        yield Servers(directory, dict(word.split("=", 1) for word in shlex.split(tool("env")) if "=" in word))
-    finally:
-        tool("destroy")
+    options = ["--nodes=1", "--replicas=1", "--sql-servers=1", "--set=DataMemory=256M",
+               f"--set=DiskPageBufferMemory={CACHE_MIB}M"]
+    innodb = ["innodb_flush_log_at_trx_commit=0", "innodb_flush_method=O_DIRECT", "innodb_log_file_size=256M",
+              f"innodb_buffer_pool_size={CACHE_MIB}M"]
+    with harness.sandbox(PROGRAMS, directory, options, innodb) as variables:
+        yield Servers(directory, variables)
 
 
 def compare(name: str, rival: str, ours: Callable[[], float], theirs: Callable[[], float], label: str = "") -> Figures:

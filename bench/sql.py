@@ -9,7 +9,6 @@ import contextlib
 import json
 import os
 import re
-import shlex
 import shutil
 import signal
 import statistics
@@ -19,6 +18,9 @@ import time
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 
+import harness
+from harness import INNODB, output, sql
+
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../scripts"))
 import cluster  # noqa: E402
 
@@ -27,7 +29,6 @@ TABLE_ROWS, LOADED_ROWS = min(int(sys.argv[2]), 200_000), min(int(sys.argv[2]), 
 THREADS = 32
 TURNS = 3
 SERVER = f"{PROGRAMS}/mariadb/server/usr"
-INNODB = ["innodb_flush_log_at_trx_commit=0", "innodb_buffer_pool_size=1G", "innodb_log_file_size=512M"]
 # Galera calls a script even if the joiner has the files already. This one only passes their position on; the stock scripts
 # need an rsync daemon or mariadb-backup.
 STATE_TRANSFER = """#!/bin/sh
@@ -37,15 +38,6 @@ echo "ready 127.0.0.1"
 for _ in $(seq 600); do [ -s "$0.gtid" ] && exec cat "$0.gtid"; sleep 0.1; done
 exit 1
 """
-
-
-def output(*words: str) -> str:
-    return str(cluster.run(*words).stdout)
-
-
-def sql(socket: str, statements: str) -> str:
-    return output("mariadb", "--no-defaults", f"--socket={socket}", "--user=root", "--batch", "--skip-column-names",
-                  "-e", statements).strip()
 
 
 @dataclass
@@ -81,19 +73,9 @@ class Database:
 @contextlib.contextmanager
 def sandbox(programs: str, directory: str) -> Iterator[str]:
     """Yields the socket of its SQL server."""
-    def tool(*words: str) -> str:
-        return output(f"{programs}/ndb-sandbox", *words, f"--dir={directory}")
-
-    tool("start", "--sql-servers=1", f"--set=DataMemory={(TABLE_ROWS + LOADED_ROWS) * 600 // 2**20 + 256}M",
-         "--set=FragmentLogFileSize=64M")
-    try:
-        with open(f"{directory}/sql/servers.cnf", "a", encoding="utf-8") as options:
-            print(*INNODB, sep="\n", file=options)
-        tool("stop")
-        tool("start")
-        yield dict(word.split("=", 1) for word in shlex.split(tool("env")) if "=" in word)["MYSQL_UNIX_PORT"]
-    finally:
-        tool("destroy")
+    options = ["--sql-servers=1", harness.memory_for(TABLE_ROWS + LOADED_ROWS)]
+    with harness.sandbox(programs, directory, options, INNODB) as variables:
+        yield variables["MYSQL_UNIX_PORT"]
 
 
 def await_members(socket: str, members: int, log: str) -> None:
@@ -142,14 +124,6 @@ def galera(directory: str) -> Iterator[list[str]]:
         yield [f"{directory}/{n}.sock" for n in range(2)]
 
 
-def write_rows(path: str) -> None:
-    """Rows like sysbench's, in the order of their keys."""
-    with open(path, "w", encoding="ascii") as file:
-        for key in range(1, LOADED_ROWS + 1):
-            digits = f"{key * 2654435761 % 10**11:011}"
-            print(key, int(digits) % LOADED_ROWS, "-".join([digits] * 10), "-".join([digits] * 5), sep="\t", file=file)
-
-
 def compare(name: str, rate: Callable[[Database], float], ours: Database, **rivals: Database) -> dict[str, float]:
     turns = [[rate(database) for database in (ours, *rivals.values())] for _ in range(TURNS)]
     print(f"{name}, in turn with {' and '.join(rivals)}:", *([round(r) for r in turn] for turn in turns), file=sys.stderr)
@@ -172,7 +146,7 @@ def measure(directory: str, socket: str, release_socket: str) -> dict[str, float
                            galera=Database(first, "innodb").prepare())
         checksum = "SET wsrep_sync_wait = 1; SELECT count(*), sum(k) FROM innodb.sbtest1"
         assert sql(first, checksum) == sql(second, checksum), "Galera's second server has not followed"
-    write_rows(f"{directory}/rows.tsv")
+    harness.write_rows(f"{directory}/rows.tsv", LOADED_ROWS)
     figures |= compare("bulk_load", lambda d: d.load_rate(f"{directory}/rows.tsv"), ndb, release=release, innodb=innodb)
     return figures | compare("insert", lambda d: d.transaction_rate("oltp_insert"), ndb, release=release, innodb=innodb)
 
