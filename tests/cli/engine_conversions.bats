@@ -1,0 +1,25 @@
+#!/usr/bin/env bats
+# ALTER TABLE .. MODIFY gives InnoDB's values or InnoDB's error for every pair of column types, online or by a copy.
+load cluster
+load engine
+
+setup_file() { start_sql; }
+teardown_file() { stop_sql; }
+setup() { new_database; }
+
+# matrix [OPTION..]
+matrix() { python3 "$BATS_TEST_DIRNAME/conversions.py" "$@" "$DB" "$(socket_of 1)" "$(socket_of 2)"; }
+
+@test "everyday conversions are online" {
+  on 1 "CREATE TABLE t (id INT PRIMARY KEY, n INT, name VARCHAR(10), note VARCHAR(100), day DATE, colour ENUM('red', 'green'));
+        INSERT INTO t VALUES (1, -7, 'tea', 'hot', '2024-02-29', 'green')"
+  for column in "n BIGINT" "name VARCHAR(300)" "note TEXT" "day DATETIME" "colour ENUM('red', 'green', 'blue')"; do
+    on 1 "ALTER TABLE t MODIFY $column, ALGORITHM=INPLACE, LOCK=NONE"
+  done
+  gives 2 "SELECT * FROM t" "1 -7 tea hot 2024-02-29 00:00:00 green"
+}
+
+@test "a sample of the pairs of types" { matrix --sample=160 --seed=1; }
+
+# bats test_tags=long
+@test "all pairs of types" { matrix; }
