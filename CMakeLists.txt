@@ -124,7 +124,7 @@ endfunction()
 # lib/<folder>/*.cc is the library ndb_<folder>; lib/LAYERS says what it is linked with.
 function(ndb_library name)
   list(TRANSFORM ARGN PREPEND ndb_ OUTPUT_VARIABLE sees)
-  file(GLOB sources CONFIGURE_DEPENDS lib/${name}/*.cc)
+  file(GLOB_RECURSE sources CONFIGURE_DEPENDS lib/${name}/*.cc)
   if(sources)
     add_library(ndb_${name} STATIC)
     ndb_add_sources(ndb_${name} ${sources})
@@ -191,7 +191,7 @@ ndb_keep_copies_private(ndb-mgmd)  # the rows of a rebuild pass through its clie
 
 # ndb_sqlite.so, an extension for programs that use SQLite. It calls the SQLite of the program that loads it, so the
 # sources of lib/sql are compiled for it once more, with another header.
-file(GLOB sources CONFIGURE_DEPENDS lib/sql/*.cc)
+file(GLOB_RECURSE sources CONFIGURE_DEPENDS lib/sql/*.cc)
 add_library(ndb_sqlite MODULE extension/ndb_sqlite.cc ${sources})
 set_target_properties(ndb_sqlite PROPERTIES PREFIX "")
 target_include_directories(ndb_sqlite BEFORE PRIVATE extension/include lib)

@@ -1,7 +1,7 @@
 # ha_ndb.so, the storage engine for MariaDB. It is built once scripts/mariadb has fetched the server's headers. The folder
 # mariadb/ beside the programs then holds it, its configuration, and a link to the server that it fits.
 set(NDB_MARIADB ${CMAKE_SOURCE_DIR}/build/mariadb CACHE PATH "what scripts/mariadb has fetched")
-file(GLOB engine_sources CONFIGURE_DEPENDS mariadb/*.cc)
+file(GLOB_RECURSE engine_sources CONFIGURE_DEPENDS mariadb/*.cc)
 if(NOT engine_sources OR NOT EXISTS ${NDB_MARIADB}/version OR NDB_SANITIZE)
   return()
 endif()
@@ -11,6 +11,7 @@ add_library(ha_ndb MODULE ${engine_sources})
 set_target_properties(ha_ndb PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTORY mariadb CXX_VISIBILITY_PRESET default
                       UNITY_BUILD ${NDB_UNITY} UNITY_BUILD_BATCH_SIZE ${NDB_UNITY_FILES})
 target_precompile_headers(ha_ndb PRIVATE mariadb/mariadb_headers.h)
+target_include_directories(ha_ndb PRIVATE mariadb mariadb/ddl mariadb/hooks mariadb/pushdown)
 target_compile_definitions(ha_ndb PRIVATE MYSQL_DYNAMIC_PLUGIN DBUG_OFF NDEBUG)
 target_include_directories(ha_ndb SYSTEM PRIVATE ${server}/dev/usr/include/mariadb/server ${server}/source/sql
                            ${server}/source/include ${server}/source/wsrep-lib/include ${server}/source/wsrep-lib/wsrep-API

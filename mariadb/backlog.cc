@@ -17,7 +17,7 @@ Failure settle_in_cluster(const TableName& copy, const std::string& final_name) 
   if (!known) return known.error() == Error::no_such_table ? Failure{} : known.failure();
   const meta::Table& t = (*known)->table.definition();
   SchemaClient schema(nullptr);
-  Failure failure = final_name.empty() ? schema.drop(t, false) : schema.rename(t, {copy.database, final_name});
+  Failure failure = final_name.empty() ? schema.drop(t, false) : schema.rename({{copy, {copy.database, final_name}}});
   if (failure.error == Error::no_such_table) return {};
   if (failure)
     failure.text =

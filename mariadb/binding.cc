@@ -64,7 +64,9 @@ bool Binding::bind_keys() {
     for (const meta::OrderedIndex& index : t.ordered) {
       if (same_name(shown_name(index), name)) order = &index;
     }
-    if (order == nullptr || !order->ready) return false;
+    if (order == nullptr) return false;
+    bound.is_being_built = !order->ready;
+    if (bound.is_being_built) continue;
     bound.order = table().orders()[static_cast<std::size_t>(order - t.ordered.data())].get();
   }
   return true;

@@ -19,7 +19,8 @@ class Binding {
   };
   struct BoundKey {
     const store::SortOrder* order = nullptr;
-    int unique = -1;  // its place among the table's unique indexes
+    int unique = -1;              // its place among the table's unique indexes
+    bool is_being_built = false;  // its order; MariaDB does not read through it then
     bool primary = false;
   };
 

@@ -7,6 +7,7 @@
 #include "os/credentials.h"
 #include "os/files.h"
 #include "settings.h"
+#include "table_locks.h"
 
 namespace ndb::mariadb {
 namespace {
@@ -138,6 +139,7 @@ void Connections::keep_contact() {
   if (!in_contact()) connect();
   if (size_ == 0 || !replace_broken()) return;
   const bool answered = dictionary().refresh(os::monotonic_now());
+  if (answered) tend_table_locks();
   if (answered || in_contact()) note_contact(answered ? "" : "the cluster does not answer");
 }
 

@@ -99,6 +99,7 @@ void Dictionary::adopt(const std::shared_ptr<const meta::Catalog>& catalog) {
   if (databases) match_database_folders(*catalog);
   const std::lock_guard lock(mutex_);
   catalog_ = catalog;
+  has_locks_ = !catalog->locks.empty();
   if (!databases && (*old)->tables.differences(catalog->tables) == 0) return;
   std::erase_if(known_, [&](const auto& entry) { return catalog->table(entry.first) == nullptr; });
   version_ = catalog->version;

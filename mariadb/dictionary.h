@@ -53,6 +53,7 @@ class Dictionary {
 
   Result<std::shared_ptr<const meta::Catalog>> catalog() const;
   Result<std::shared_ptr<const KnownTable>> find(const TableName& name);
+  bool has_locks() const { return has_locks_; }             // the catalog has table locks
   std::uint64_t generation() const { return generation_; }  // changes with any table or database
   Version version() const { return version_; }              // of the catalog, at the last of these changes
 
@@ -67,6 +68,7 @@ class Dictionary {
   std::map<TableId, std::shared_ptr<const KnownTable>> known_;
   std::atomic<std::uint64_t> generation_{1};
   std::atomic<Version> version_{0};
+  std::atomic<bool> has_locks_{false};
 };
 
 Dictionary& dictionary();

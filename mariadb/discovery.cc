@@ -8,7 +8,9 @@
 #include "errors.h"
 #include "guard.h"
 #include "meta/databases.h"
+#include "meta/names.h"
 #include "os/files.h"
+#include "renames.h"
 #include "replica_position.h"
 #include "statement_hooks.h"
 
@@ -17,6 +19,7 @@ namespace {
 
 // The lease does not cover tables that other front ends have just created.
 Result<std::shared_ptr<const KnownTable>> look_up(THD* thd, const TableName& name) {
+  if (name.table.ends_with(meta::kCopySuffix)) return Failure{Error::no_such_table, {}};
   const Time now = os::monotonic_now();
   dictionary().renew(thd);
   auto known = dictionary().find(name);
@@ -24,9 +27,13 @@ Result<std::shared_ptr<const KnownTable>> look_up(THD* thd, const TableName& nam
   return known;
 }
 
-int define_by_statement(THD* thd, TABLE_SHARE* share, const KnownTable& known, bool writes_file) {
+void take_version(TABLE_SHARE* share, const KnownTable& known) {
   share->tabledef_version = {
       static_cast<const uchar*>(memdup_root(&share->mem_root, known.version.data(), MY_UUID_SIZE)), MY_UUID_SIZE};
+}
+
+int define_by_statement(THD* thd, TABLE_SHARE* share, const KnownTable& known, bool writes_file) {
+  take_version(share, known);
   const std::string statement = create_statement(known.table.definition());
   // The session's settings must not change what the statement means.
   const system_variables saved = thd->variables;
@@ -41,7 +48,7 @@ int define_by_statement(THD* thd, TABLE_SHARE* share, const KnownTable& known, b
   return status;
 }
 
-// Between two steps of an ALTER TABLE on another server, no image is current.
+// Below meta::kLevelWithChanges, no image is current between two steps of an ALTER TABLE on another server.
 Result<std::shared_ptr<const KnownTable>> await_image(THD* thd, const TableName& name) {
   const auto lacks_rules = [](const KnownTable& k) {
     return k.frm.empty() && !k.table.definition().server_rule.empty();
@@ -50,7 +57,8 @@ Result<std::shared_ptr<const KnownTable>> await_image(THD* thd, const TableName&
   for (const Time end = os::monotonic_now() + 5 * kSecond; known && lacks_rules(**known); known = look_up(thd, name)) {
     if (os::monotonic_now() > end || thd->killed != NOT_KILLED)
       return Failure{Error::illegal_change,
-                     "an alteration of the table is incomplete, and MariaDB's rules for it are unknown"};
+                     "an ALTER TABLE stopped half way; complete it with ndb-sql, or give up the table's "
+                     "expressions there with ALTER TABLE .. DROP SERVER DEFINITION"};
     my_sleep(20'000);
   }
   return known;
@@ -103,7 +111,11 @@ int discover_table(handlerton* engine, THD* thd, TABLE_SHARE* share) {
   if (!exists) return HA_ERR_NO_SUCH_TABLE;
   const std::string& frm = (*known)->frm;
   if (frm.empty()) return define_by_statement(thd, share, **known, false);
-  return share->init_from_binary_frm_image(thd, false, reinterpret_cast<const uchar*>(frm.data()), frm.size());
+  if (const int status =
+          share->init_from_binary_frm_image(thd, false, reinterpret_cast<const uchar*>(frm.data()), frm.size()))
+    return status;
+  take_version(share, **known);
+  return 0;
 }
 
 int discover_table_names(handlerton* engine, LEX_CSTRING* database, MY_DIR*, handlerton::discovered_list* result) {
@@ -118,14 +130,17 @@ int discover_table_names(handlerton* engine, LEX_CSTRING* database, MY_DIR*, han
   if (!catalog) return 0;
   for (const meta::Table* t : tables_in(**catalog, place.cluster_database())) {
     const TableName name = TableName::of(*t);
-    if (for_position && is_position_of_another_server(name.table)) continue;
+    if (is_copy(*t) || (for_position && is_position_of_another_server(name.table))) continue;
     if (name.database == place.database && result->add_table(name.table.c_str(), name.table.size())) return 1;
   }
   return 0;
 }
 
 int discover_table_existence(handlerton* engine, const char* database, const char* table) {
-  const auto known = look_up(current_thd, {database, table});
+  std::optional<TableName> name = TableName{database, table};
+  if (const Renames* renames = Renames::pending()) name = renames->present_name(*name);
+  if (!name) return 0;
+  const auto known = look_up(current_thd, *name);
   return known && (*known)->engine == engine ? 1 : 0;
 }
 

@@ -12,8 +12,8 @@ constexpr std::size_t kPartRows = 50'000, kPartBytes = std::size_t{6} << 20;
 // Such a statement may write more than one transaction can, and commits in parts.
 bool is_load(THD* thd) {
   const enum_sql_command command = thd->lex->sql_command;
-  return command == SQLCOM_CREATE_TABLE || command == SQLCOM_ALTER_TABLE ||
-         (command == SQLCOM_LOAD && !thd->in_multi_stmt_transaction_mode());
+  return command == SQLCOM_CREATE_TABLE || command == SQLCOM_ALTER_TABLE || command == SQLCOM_CREATE_INDEX ||
+         command == SQLCOM_DROP_INDEX || (command == SQLCOM_LOAD && !thd->in_multi_stmt_transaction_mode());
 }
 
 // MariaDB has counted these rows as written.

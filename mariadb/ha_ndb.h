@@ -22,7 +22,6 @@ class ha_ndb : public ::handler, private Participant {
   uint max_supported_key_length() const override { return MAX_KEY_LENGTH; }
   uint max_supported_key_part_length() const override { return MAX_KEY_LENGTH; }
   uint8 table_cache_type() override { return HA_CACHE_TBL_NOCACHE; }  // other servers write, too
-  bool can_switch_engines() override;
   int open(const char* path, int mode, uint flags) override;
   int close() override;
   int discover_check_version() override;
@@ -100,6 +99,9 @@ class ha_ndb : public ::handler, private Participant {
   int rename_table(const char* from, const char* to) override;
   int truncate() override;
   int optimize(THD* thd, HA_CHECK_OPT*) override;
+
+  // ---- ha_alter.cc
+  bool can_switch_engines() override;
   enum_alter_inplace_result check_if_supported_inplace_alter(TABLE* altered, Alter_inplace_info* info) override;
   bool inplace_alter_table(TABLE* altered, Alter_inplace_info* info) override;
   bool commit_inplace_alter_table(TABLE* altered, Alter_inplace_info* info, bool commit) override;
@@ -124,8 +126,10 @@ class ha_ndb : public ::handler, private Participant {
   bool blame(const Step& step, const Failure& failure) override;
   const meta::Table& definition() const { return binding_->table().definition(); }
 
-  bool has_rows() const;
-  Failure alter_without_copy(TABLE& altered, const HA_CREATE_INFO& options);
+  Failure create_second_table(const char* path, TABLE& altered, const HA_CREATE_INFO& options);
+  bool leaves_cluster() const;
+  Failure begin_to_leave();
+  Failure await_other_servers(std::optional<thr_lock_type> type) const;
   Failure remove_rows_of(const std::vector<bool>& partitions);
   bool truncate_partitions(const Alter_info& statement);
   bool rebuild_partitions(const Alter_info& statement);
@@ -185,7 +189,8 @@ class ha_ndb : public ::handler, private Participant {
   int insert_row(Bytes image, const RowNumber& number);
   int send_part();
 
-  bool stands_in_ = false;  // for the second table of a change of partitions (partitions.h)
+  bool stands_in_ = false;  // for the second table of an ALTER TABLE that has needed none
+  bool is_copy_ = false;    // that ALTER TABLE fills (table_copy.h)
   bool has_frm_ = false;    // for LOCK TABLES (discovery.h)
   bool outdated_ = false;   // and cannot be discovered again now (discovery.h)
   std::unique_ptr<Binding> binding_;

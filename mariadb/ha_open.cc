@@ -3,6 +3,8 @@
 #include "errors.h"
 #include "ha_ndb.h"
 #include "partitions.h"
+#include "statement_hooks.h"
+#include "table_copy.h"
 
 namespace ndb::mariadb {
 
@@ -31,19 +33,12 @@ const char* ha_ndb::index_type(uint key) {
   return (index_flags(key, 0, false) & HA_READ_RANGE) != 0 ? "BTREE" : "HASH";
 }
 
-// A copy would lock only this server, and lose what the others write meanwhile.
-bool ha_ndb::can_switch_engines() {
-  const HA_CREATE_INFO& options = ha_thd()->lex->create_info;  // PARTITION BY asks, too
-  if ((options.used_fields & HA_CREATE_USED_ENGINE) == 0 || options.db_type == ht) return true;
-  report(ha_thd(), unsupported("ALTER TABLE to another engine; copy the rows with CREATE TABLE .. SELECT"));
-  return false;
-}
-
 // ---- opening
 
 Failure ha_ndb::bind() {
   const std::uint64_t generation = dictionary().generation();
-  const auto known = dictionary().find(TableName::of_path(table_share->normalized_path.str));
+  const char* path = table_share->normalized_path.str;
+  const auto known = dictionary().find(is_copy_ ? TableCopy::of(ha_thd())->name_at(path) : TableName::of_path(path));
   if (!known) return known.failure();
   if ((*known)->version != view_of(table_share->tabledef_version.str, table_share->tabledef_version.length))
     return {Error::version_moved, {}};
@@ -52,16 +47,22 @@ Failure ha_ndb::bind() {
     if (!binding) return {Error::bad_definition, "MariaDB's definition of the table does not fit the cluster's"};
     leave_statement();
     binding_ = std::move(*binding);
+    for (uint k = 0; k < table_share->keys; k++) {
+      if (binding_->key(k).is_being_built) table_share->keys_in_use.clear_bit(k);  // it gets another version afterwards
+    }
   }
   generation_ = generation;
   return {};
 }
 
 int ha_ndb::open(const char*, int, uint) {
-  stands_in_ = table_share->tmp_table != NO_TMP_TABLE && is_repartitioned(ha_thd());
+  stands_in_ = table_share->tmp_table != NO_TMP_TABLE && are_tables_final(ha_thd());
   if (stands_in_) return 0;
+  const TableCopy* copy = TableCopy::of(ha_thd());
+  is_copy_ = copy != nullptr && copy->is_at(table_share->normalized_path.str);
   dictionary().renew(ha_thd());
-  const Failure failure = bind();
+  Failure failure = bind();
+  if (!failure && !await_other_servers({})) failure = bind();
   if (failure.error == Error::version_moved || failure.error == Error::no_such_table)
     return LocalAlteration::forbids_discovery(ha_thd(), *table_share) ? fail({Error::no_such_table, {}})
                                                                       : HA_ERR_TABLE_DEF_CHANGED;
@@ -79,9 +80,25 @@ int ha_ndb::close() {
 
 int ha_ndb::discover_check_version() {
   dictionary().renew(current_thd);
+  (void)await_other_servers({});  // start_stmt() reports a failure
   const bool is_old = generation_ != dictionary().generation() && bind();
   outdated_ = is_old && LocalAlteration::forbids_discovery(current_thd, *table_share);
   return is_old && !outdated_ ? 1 : 0;
+}
+
+// Before the table is open, only the statement tells what it wants. A wait that ends with another definition is then
+// followed by a discovery instead of an error.
+Failure ha_ndb::await_other_servers(std::optional<thr_lock_type> type) const {
+  if (!dictionary().has_locks() || is_copy_) return {};
+  THD* thd = current_thd;
+  for (const TABLE_LIST* t = type ? nullptr : thd->lex->query_tables; t != nullptr; t = t->next_global) {
+    if (view_of(t->table_name) == view_of(table_share->table_name) && view_of(t->db) == view_of(table_share->db))
+      type = std::max(type.value_or(t->lock_type), t->lock_type);
+  }
+  const enum_sql_command command = thd->lex->sql_command;
+  if (!type || (sql_command_flags[command] & CF_STATUS_COMMAND) != 0) return {};
+  const bool alters = command == SQLCOM_ALTER_TABLE || command == SQLCOM_CREATE_INDEX || command == SQLCOM_DROP_INDEX;
+  return await_access(thd, definition(), *type >= TL_FIRST_WRITE || alters ? Access::write : Access::read);
 }
 
 // ---- statements
@@ -95,9 +112,11 @@ int ha_ndb::external_lock(THD* thd, int type) {
   if (type == F_UNLCK) {
     cursor_.reset();
     if (std::exchange(has_frm_, false)) remove_own_frm(table_share->normalized_path.str);
+    if (Session* session = Session::existing(thd)) session->unlock_tables_if_done();
     return 0;
   }
   if (const int error = start_stmt(thd, lock_type_)) return error;
+  if (const Failure failure = Session::of(thd).lock_tables_if_asked()) return report_change(thd, failure);
   if (type != F_WRLCK || table_share->tmp_table != NO_TMP_TABLE ||
       (thd->lex->sql_command != SQLCOM_LOCK_TABLES && thd->locked_tables_mode != LTM_LOCK_TABLES))
     return 0;
@@ -110,14 +129,17 @@ int ha_ndb::start_stmt(THD* thd, thr_lock_type type) {
   // Under LOCK TABLES, MariaDB does not open the table again.
   if (thd->locked_tables_mode == LTM_LOCK_TABLES && discover_check_version() != 0)
     return report(thd, {Error::illegal_change, "another server has changed the locked table; run UNLOCK TABLES"});
+  if (const Failure failure = await_other_servers(type)) return report(thd, failure);
   if (outdated_) return fail({Error::no_such_table, {}});
   if (table->pos_in_table_list != nullptr && table->pos_in_table_list->partition_names != nullptr)
     return report(thd, unsupported("the selection of partitions"));
   Session& session = Session::of(thd);
   if (session_ != &session) leave_statement();
   session_ = &session;
-  const Failure failure = session.join(ht);
-  return failure ? report(thd, failure) : 0;
+  if (const Failure failure = session.join(ht)) return report(thd, failure);
+  if (type >= TL_FIRST_WRITE || type == TL_READ_WITH_SHARED_LOCKS) session.note_use(definition().id);
+  const Failure failure = leaves_cluster() ? begin_to_leave() : Failure{};
+  return failure ? report_change(thd, failure) : 0;
 }
 
 void ha_ndb::leave_statement() {

@@ -1,7 +1,9 @@
 // How the handler reads rows.
 #include "ha_ndb.h"
 #include "pushdown.h"
+#include "os/files.h"
 #include "shortcuts.h"
+#include "table_copy.h"
 
 namespace ndb::mariadb {
 namespace {
@@ -37,6 +39,7 @@ Cursor::Options ha_ndb::cursor_options(Extent extent) const {
   Cursor::Options options{locking_of(ha_thd(), lock_type_, session_->in_transaction()), filter_};
   if (session_->transaction().has_snapshot() && lock_type_ < TL_FIRST_WRITE && lock_type_ != TL_READ_WITH_SHARED_LOCKS)
     options.locking = {};
+  if (session_->copy() != nullptr && !is_copy_) options.locking = {};  // nobody writes
   const ha_rows limit = limit_of(*table);
   const bool together = extent == Extent::whole && limit == 0 && allows(ha_thd(), Shortcut::batched_read);
   options.locking.batch = together ? ndb::handler::kLockedTogether : 1;
@@ -84,7 +87,13 @@ int ha_ndb::rnd_init(bool) {
 int ha_ndb::rnd_next(uchar* record) {
   if (!scan_begins_ && !cursor_) return resume(record, binding_->primary_order(), false);
   Cursor& rows = cursor();
-  return deliver(std::exchange(scan_begins_, false) ? rows.scan(cursor_options(Extent::whole)) : rows.next(), record);
+  const int status =
+      deliver(std::exchange(scan_begins_, false) ? rows.scan(cursor_options(Extent::whole)) : rows.next(), record);
+  if (status != HA_ERR_END_OF_FILE || session_->copy() == nullptr) return status;
+  // On the way to another engine, this is the last moment at which the statement can fail.
+  dictionary().refresh(os::monotonic_now());
+  const Failure failure = session_->copy()->lock().check();
+  return failure ? report(ha_thd(), failure) : status;
 }
 
 void ha_ndb::position(const uchar*) {
@@ -106,6 +115,7 @@ int ha_ndb::rnd_pos(uchar* record, uchar* position) {
 
 // For count(*). Once it plans a join, MariaDB asks again only to compare indexes, which is not worth a scan.
 ha_rows ha_ndb::records() {
+  if (session_ != nullptr && session_->copy() != nullptr) return stats.records;  // for its progress
   if (session_ == nullptr || table->reginfo.join_tab != nullptr || !allows(ha_thd(), Shortcut::pushed_count))
     return HA_POS_ERROR;
   ndb::handler::Transaction& x = session_->transaction();

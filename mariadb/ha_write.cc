@@ -6,6 +6,7 @@
 #include "partitions.h"
 #include "settings.h"
 #include "shortcuts.h"
+#include "table_copy.h"
 
 namespace ndb::mariadb {
 namespace {
@@ -131,6 +132,7 @@ int ha_ndb::encode_new_row(const uchar* record) {
 
 int ha_ndb::write_row(const uchar* record) {
   if (session_->transaction().has_snapshot()) return fail({Error::read_only_snapshot, {}});
+  if (is_copy_ && session_->copy()->leaves_out(*table)) return 0;
   if (table->found_next_number_field != nullptr) return write_numbered_row(record);
   const int error = encode_new_row(record);
   return error != 0 ? error : insert_row(image_.view(), {});

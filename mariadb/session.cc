@@ -7,7 +7,9 @@
 #include "os/files.h"
 #include "replica_position.h"
 #include "settings.h"
+#include "statement_hooks.h"
 #include "store/long_value.h"
+#include "table_copy.h"
 
 namespace ndb::mariadb {
 namespace {
@@ -36,6 +38,8 @@ bool blame_in_its_row(THD* thd, const Step& step, const Failure& failure) {
 Session::Session(THD* thd) : thd_(thd) {
   x_.interrupted = [thd] { return thd->killed >= KILL_BAD_DATA; };
 }
+
+Session::~Session() = default;
 
 Session* Session::existing(THD* thd) { return static_cast<Session*>(thd_get_ha_data(thd, ndbcluster_hton)); }
 
@@ -72,6 +76,8 @@ Failure Session::join(handlerton* engine) {
   if (!in_statement_) {
     if (thd_->slave_thread) keep_position_in_cluster(thd_);
     if (Failure f = snapshot_failure_ ? snapshot_failure_ : connect()) return f;
+    if (Failure f = locked_tables_ && thd_->locked_tables_mode != LTM_NONE ? locked_tables_->check() : Failure{})
+      return f;
     repeatable_ = !x_.active() && !x_.has_snapshot();
     in_statement_ = true;
   }
@@ -95,6 +101,48 @@ void Session::begin_snapshot(handlerton* engine) {
   if (x_.active()) return;
   snapshot_failure_ = connections().in_contact() ? connect() : Failure{Error::unreachable, connections().trouble()};
   if (!snapshot_failure_) snapshot_failure_ = x_.begin_snapshot().failure();
+}
+
+// ---- table locks
+
+Result<std::shared_ptr<client::Cluster>> Session::connection() {
+  if (Failure f = connect()) return f;
+  return cluster_;
+}
+
+void Session::note_use(TableId table) {
+  if (in_transaction() && std::ranges::count(used_, table) == 0) used_.push_back(table);
+}
+
+bool Session::has_used(TableId table) const { return x_.active() && std::ranges::count(used_, table) != 0; }
+
+Failure Session::lock_tables_if_asked() {
+  const enum_sql_command command = thd_->lex->sql_command;
+  if ((command != SQLCOM_LOCK_TABLES && command != SQLCOM_FLUSH) || thd_->locked_tables_mode != LTM_NONE ||
+      std::exchange(locking_query_, thd_->query_id) == thd_->query_id)
+    return {};
+  auto lock = lock_named_tables(thd_, cluster_);
+  if (lock) locked_tables_ = std::move(*lock);
+  return lock.failure();
+}
+
+// Under LOCK TABLES, a statement may close a table for a moment, or drop the last one.
+void Session::unlock_tables_if_done() {
+  if (locked_tables_ == nullptr) return;
+  if (thd_->locked_tables_mode == LTM_NONE) {
+    locking_query_ = 0;
+    return locked_tables_.reset();
+  }
+  after_statement(thd_, [this] {
+    for (const TABLE* t = thd_->open_tables; t != nullptr; t = t->next) {
+      if (is_ours(t->s->db_type())) return;
+    }
+    locked_tables_.reset();
+  });
+}
+
+std::uint64_t Session::table_lock() const {
+  return copy_ != nullptr ? copy_->lock().id() : locked_tables_ != nullptr ? locked_tables_->id() : 0;
 }
 
 // ---- writes
@@ -243,7 +291,7 @@ int Session::fail(const Failure& failure) {
                                   : waited    ? Failure{Error::row_locked, failure.sentence()}
                                   : redefined ? Failure{Error::stale_view, "the table was changed during the statement"}
                                               : failure);
-  if (parts_ != 0) {
+  if (parts_ != 0 && thd_->lex->sql_command != SQLCOM_ALTER_TABLE && copy_ == nullptr) {
     push_warning(thd_, Sql_condition::WARN_LEVEL_WARN, ER_WARNING_NOT_COMPLETE_ROLLBACK,
                  "NDB commits a large load in parts: the rows of the earlier parts stay");
   }
@@ -265,6 +313,7 @@ void Session::end_transaction() {
   x_.end();
   x_.end_snapshot();
   snapshot_failure_ = {};
+  used_.clear();
   end_statement();
 }
 

@@ -19,6 +19,8 @@
 
 namespace ndb::mariadb {
 
+class HeldLock;
+class TableCopy;
 struct Step;
 
 // A table that the statement has open.
@@ -50,6 +52,7 @@ class Session {
   static Session& of(THD* thd);
   static Session* existing(THD* thd);
   static void close(THD* thd);
+  ~Session();
 
   handler::Transaction& transaction() { return x_; }
   std::optional<HeldAnswer>& held_answer() { return held_answer_; }
@@ -58,6 +61,14 @@ class Session {
   Failure join(handlerton* engine);  // a statement uses a table
   void leave(Participant& table);    // ... no longer
   void begin_snapshot(handlerton* engine);
+
+  Result<std::shared_ptr<client::Cluster>> connection();
+  void note_use(TableId table);        // the statement may lock rows of it
+  bool has_used(TableId table) const;  // an earlier statement of the transaction has
+  Failure lock_tables_if_asked();      // by the statement, for all its tables at once
+  void unlock_tables_if_done();        // MariaDB has unlocked a table
+  std::uint64_t table_lock() const;    // under which it changes definitions; 0 = none
+  std::unique_ptr<TableCopy>& copy() { return copy_; }
 
   // `collects`: it may be sent later, and its failure is then reported through Participant::blame().
   Failure write(Step step, bool collects);
@@ -96,6 +107,10 @@ class Session {
   std::uint64_t pool_generation_ = 0;
   Version known_version_ = 0;
   handler::Transaction x_;
+  std::vector<TableId> used_;
+  std::unique_ptr<HeldLock> locked_tables_;
+  query_id_t locking_query_ = 0;
+  std::unique_ptr<TableCopy> copy_;
   Failure snapshot_failure_;  // the next statement gets it
   bool in_statement_ = false;
   handler::Transaction::Mark statement_ = 0, batch_ = 0;  // 0 = none

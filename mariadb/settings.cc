@@ -1,5 +1,6 @@
 #include "settings.h"
 
+#include "table_copy.h"
 #include <thread>
 
 #include "disk_data.h"
@@ -80,6 +81,7 @@ Time definition_lease() { return lease_value * kMillisecond; }
 bool durable(THD* thd) {
   constexpr enum_sql_command kCopying[] = {SQLCOM_ALTER_TABLE, SQLCOM_CREATE_TABLE, SQLCOM_CREATE_INDEX,
                                            SQLCOM_DROP_INDEX,  SQLCOM_OPTIMIZE,     SQLCOM_REPAIR};
+  if (TableCopy::of(thd) != nullptr) return false;  // the exchange waits for the disks
   return THDVAR(thd, durable) != 0 || std::ranges::count(kCopying, thd->lex->sql_command) != 0;
 }
 unsigned prefetched_numbers(THD* thd) { return THDVAR(thd, autoincrement_prefetch_sz); }

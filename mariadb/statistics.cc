@@ -2,6 +2,7 @@
 
 #include "connections.h"
 #include "os/files.h"
+#include "table_locks.h"
 
 namespace ndb::mariadb {
 
@@ -13,7 +14,7 @@ std::shared_ptr<const client::TableSummary> Statistics::get(const client::Table&
     const std::lock_guard lock(mutex_);
     const bool changed = static_cast<double>(changes_) > std::max(kFewChanges, summary_->rows / 4);
     const bool due = fresh || changed || asked_at_ == 0 || now - asked_at_ > kTrusted;
-    if (!due || !connections().in_contact()) return summary_;
+    if (!due || !connections().in_contact() || is_write_locked(table.definition())) return summary_;
     asked_at_ = now;  // others go on with the old figures meanwhile
     changes_ = 0;
   }

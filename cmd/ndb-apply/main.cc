@@ -4,7 +4,7 @@
 #include "os/files.h"
 #include "replay/apply_status.h"
 #include "replay/pipeline.h"
-#include "sql/alter_statements.h"
+#include "sql/ddl/alter_statements.h"
 #include "text/json.h"
 
 namespace ndb::apply {

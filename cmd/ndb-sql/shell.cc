@@ -19,7 +19,7 @@
 #include "sql/create_as.h"
 #include "meta/names.h"
 #include "sql/databases.h"
-#include "sql/definition.h"
+#include "sql/ddl/definition.h"
 #include "sql/tokens.h"
 #include "text/table.h"
 

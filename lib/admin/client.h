@@ -58,7 +58,8 @@ class Client {
   // For programs that have somebody to tell: a sentence that is no failure, and how a job gets on while it is awaited.
   virtual void note(std::string_view /*sentence*/) const {}
   using JobWatcher = std::function<void(const view::Job&)>;
-  virtual JobWatcher job_watcher() const { return {}; }  // one for each job
+  virtual std::uint64_t table_lock() const { return 0; }  // under which it changes tables (meta::Command::lock)
+  virtual JobWatcher job_watcher() const { return {}; }   // one for each job
 
   // The server is not one of ours: it does not know the command.
   static bool unknown_command(const Failure& failure) noexcept;

@@ -32,17 +32,19 @@ class ManagementSchema : public client::Schema {
   }
   Result<Redefined> redefine_table(const meta::Table& definition, const meta::Table& t, Until until) override {
     if (Failure f = check_admitted()) return f;
-    const auto reply = admin::redefine_table(tool_, definition, t, until == Until::planned);
-    const auto plan = reply ? JsonValue::parse(reply->bulk) : reply.failure();
-    const auto version = !plan                   ? plan.failure()
-                         : until == Until::ended ? await_redefinition(tool_, *reply)
-                                                 : Version{0};
-    if (!version) return version.failure();
-    Redefined done{*version};
-    if (until == Until::started) done.report.emplace_back("job", reply->value("job"));
-    for (const char* name : {"method", "rows", "bytes", "seconds"}) done.report.emplace_back(name, (*plan)[name].text);
-    if (!(*plan)["disk_bytes"].is_null()) done.report.emplace_back("disk_bytes", (*plan)["disk_bytes"].text);
-    return done;
+    return follow(admin::redefine_table(tool_, definition, t, until == Until::planned), until);
+  }
+  bool takes_whole_statements() override {
+    const auto level = feature_level();
+    return level && *level >= meta::kLevelWithChanges;
+  }
+  Result<Redefined> change_table(const meta::TableChange& change, const meta::Table& t, Until until) override {
+    if (Failure f = check_admitted()) return f;
+    return follow(admin::change_table(tool_, change, t, until == Until::planned), until);
+  }
+  Result<Version> rename_tables(const meta::RenameTables& renames) override {
+    if (Failure f = check_admitted()) return f;
+    return admin::rename_tables(tool_, renames);
   }
   Result<std::uint8_t> feature_level() override {
     const auto level = read_feature_level(tool_);
@@ -75,6 +77,19 @@ class ManagementSchema : public client::Schema {
   }
 
  private:
+  Result<Redefined> follow(const Result<Client::Reply>& reply, Until until) {
+    const auto plan = reply ? JsonValue::parse(reply->bulk) : reply.failure();
+    const auto version = !plan                   ? plan.failure()
+                         : until == Until::ended ? await_redefinition(tool_, *reply)
+                                                 : Version{0};
+    if (!version) return version.failure();
+    Redefined done{*version};
+    if (until == Until::started) done.report.emplace_back("job", reply->value("job"));
+    for (const char* name : {"method", "rows", "bytes", "seconds"}) done.report.emplace_back(name, (*plan)[name].text);
+    if (!(*plan)["disk_bytes"].is_null()) done.report.emplace_back("disk_bytes", (*plan)["disk_bytes"].text);
+    return done;
+  }
+
   // A management server cannot tell the single user from others.
   Failure check_admitted() {
     const auto status = read_status(tool_);

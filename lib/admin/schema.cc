@@ -15,6 +15,17 @@ Result<Version> version_in(const Result<Client::Reply>& r) {
   return static_cast<Version>(std::strtoull(r->value("version").c_str(), nullptr, 10));
 }
 
+Client::Keys with_lock(const Client& tool, Client::Keys keys) {
+  if (tool.table_lock() != 0) keys.emplace_back("lock", hex(tool.table_lock()));
+  return keys;
+}
+
+std::string json_of(const meta::Table& t) {
+  text::Json json;
+  text::write_definition(json.object().member("name", t.name), t);
+  return json.end_object().text();
+}
+
 // A server of release 1.0 would pass over the details of a definition.
 Failure admit_details(Client& tool, bool any) {
   const auto level = any ? read_feature_level(tool) : std::uint64_t{meta::kLevelWithDetails};
@@ -46,24 +57,41 @@ Result<Version> create_table(Client& tool, const meta::Table& table, bool if_not
   text::Json json;
   json.object().member("name", table.name).member("if_not_exists", if_not_exists);
   text::write_definition(json, table);
-  return version_in(tool.change("ndb create table", text::write_provenance(from), {}, json.end_object().text()));
+  return version_in(
+      tool.change("ndb create table", with_lock(tool, text::write_provenance(from)), {}, json.end_object().text()));
 }
 
 Result<Version> alter_table(Client& tool, const meta::AlterTable& change, const meta::Table& table) {
   if (Failure f =
           admit_details(tool, !change.database.empty() || has_details(change.column) || has_details(change.index)))
     return f;
-  return version_in(tool.change("ndb alter table", {{"name", table.name}}, {}, text::write_change(change, table)));
+  return version_in(
+      tool.change("ndb alter table", with_lock(tool, {{"name", table.name}}), {}, text::write_change(change, table)));
 }
 
 Result<Client::Reply> redefine_table(Client& tool, const meta::Table& definition, const meta::Table& from,
                                      bool dry_run) {
   if (Failure f = admit_details(tool, has_details(definition))) return f;
-  text::Json json;
   meta::Table named = definition;
   take_name(&named, from);
-  text::write_definition(json.object().member("name", from.name), named);
-  return tool.change("ndb redefine table", {{"based_on", hex(fingerprint(from))}}, {dry_run}, json.end_object().text());
+  return tool.change("ndb redefine table", with_lock(tool, {{"based_on", hex(fingerprint(from))}}), {dry_run},
+                     json_of(named));
+}
+
+Result<Client::Reply> change_table(Client& tool, const meta::TableChange& change, const meta::Table& from,
+                                   bool dry_run) {
+  const Client::Keys keys{
+      {"based_on", hex(fingerprint(from))}, {"from", from.name}, {"origins", text::write_origins(change.origins)}};
+  return tool.change("ndb redefine table", with_lock(tool, keys), {dry_run}, json_of(change.table));
+}
+
+Result<Version> rename_tables(Client& tool, const meta::RenameTables& renames) {
+  return version_in(tool.change("ndb rename tables", with_lock(tool, {}), {}, text::write_renames(renames)));
+}
+
+Result<Version> exchange_table(Client& tool, const meta::ExchangeTable& exchange) {
+  return version_in(
+      tool.change("ndb exchange table", with_lock(tool, {{"from", exchange.table}}), {}, json_of(exchange.result)));
 }
 
 Result<Version> await_redefinition(Client& tool, const Client::Reply& started) {
@@ -77,11 +105,12 @@ Result<Version> await_redefinition(Client& tool, const Client::Reply& started) {
 }
 
 Result<Version> drop_table(Client& tool, const std::string& name, bool if_exists) {
-  return version_in(tool.change("ndb drop table", {{"name", name}, {"if_exists", if_exists ? "1" : "0"}}, {}));
+  return version_in(
+      tool.change("ndb drop table", with_lock(tool, {{"name", name}, {"if_exists", if_exists ? "1" : "0"}}), {}));
 }
 
 Result<Version> drop_parent(Client& tool, const std::string& name) {
-  return version_in(tool.change("ndb drop table", {{"name", name}, {"unchecked", "1"}}, {}));
+  return version_in(tool.change("ndb drop table", with_lock(tool, {{"name", name}, {"unchecked", "1"}}), {}));
 }
 
 Result<Version> create_database(Client& tool, const meta::CreateDatabase& x) {

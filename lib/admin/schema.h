@@ -15,7 +15,12 @@ Result<Version> alter_table(Client& tool, const meta::AlterTable& change, const 
 // `from`: the table as known here. The job of the reply, if there is one, runs on.
 Result<Client::Reply> redefine_table(Client& tool, const meta::Table& definition, const meta::Table& from,
                                      bool dry_run = false);
-Result<Version> await_redefinition(Client& tool, const Client::Reply& started);  // fails if its job does
+// The next three REQUIRE: the cluster has meta::kLevelWithChanges.
+Result<Client::Reply> change_table(Client& tool, const meta::TableChange& change, const meta::Table& from,
+                                   bool dry_run);
+Result<Version> rename_tables(Client& tool, const meta::RenameTables& renames);
+Result<Version> exchange_table(Client& tool, const meta::ExchangeTable& exchange);  // under Client::table_lock()
+Result<Version> await_redefinition(Client& tool, const Client::Reply& started);     // fails if its job does
 Result<Version> drop_table(Client& tool, const std::string& name, bool if_exists);
 Result<Version> drop_parent(Client& tool, const std::string& name);  // meta::DropTable::unchecked
 

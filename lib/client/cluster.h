@@ -367,6 +367,7 @@ class Cluster : public std::enable_shared_from_this<Cluster> {
   friend class Numbers;
   friend class SideTable;
   friend class Snapshot;
+  friend class TableLocker;
   friend class Transaction;
   explicit Cluster(std::shared_ptr<detail::Core> core) : core_(std::move(core)) {}
   Failure open_table(const meta::Catalog& c, TableId id, Table* t) const;

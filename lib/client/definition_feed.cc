@@ -70,8 +70,9 @@ Failure DefinitionFeed::open(const meta::Catalog& now, Epoch position) {
 }
 
 bool DefinitionFeed::is_named(const meta::Table& t) const {
-  return same_name(t.name, meta::kApplyStatus) ||
-         std::ranges::any_of(names_, [&](const std::string& name) { return is_called(t, name); });
+  return same_name(t.name, meta::kApplyStatus) || std::ranges::any_of(names_, [&](const std::string& name) {
+           return is_called(t, name) || (is_copy(t) && same_name(meta::without_copy_suffix(t.name), name));
+         });
 }
 
 // A table that gets a chosen name later is chosen from the beginning.

@@ -73,7 +73,11 @@ Time Links::patience(const Route& r, Time now, env::Outbox& out) {
 }
 
 void Links::connect_peers(Time now, env::Outbox& out) {
+  const meta::Catalog* c = context_.catalog.get();
+  const auto is_own = [&](const auto& lock) { return lock.second.owner == context_.options.session; };
+  const bool owns_lock = c != nullptr && std::ranges::any_of(c->locks, is_own);  // a node without a link would end it
   for (Peer& p : peers_) {
+    if (owns_lock && c->node(p.node) != nullptr && c->node(p.node)->state == meta::NodeState::in_sync) p.wanted = true;
     connect_peer(p, now, out);
     for (Peer& worker : p.workers) connect_peer(worker, now, out);
   }

@@ -43,6 +43,14 @@ class Schema {
     std::vector<std::pair<std::string, std::string>> report{};  // its plan and its job, by names
   };
   virtual Result<Redefined> redefine_table(const meta::Table& definition, const meta::Table& t, Until until) = 0;
+  // Whether the next two can be used. Each makes the change of a whole statement with one commit point.
+  virtual bool takes_whole_statements() { return false; }
+  virtual Result<Redefined> change_table(const meta::TableChange&, const meta::Table& /*t*/, Until) {
+    return meta::level_needed({}, meta::kLevelWithChanges);
+  }
+  virtual Result<Version> rename_tables(const meta::RenameTables&) {
+    return meta::level_needed({}, meta::kLevelWithChanges);
+  }
 
  private:
   static Failure no_databases() { return {Error::illegal_change, "this program cannot change databases"}; }

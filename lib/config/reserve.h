@@ -1,5 +1,5 @@
-// `ndb-mgm enable` and `disable` leave the text of the configuration alone, so only the cluster knows which nodes are in
-// reserve. Warnings about a running cluster follow that knowledge.
+// `ndb-mgm enable` and `disable` leave the text of the configuration alone, so only the cluster knows which nodes are
+// in reserve. Warnings about a running cluster follow that knowledge.
 #pragma once
 #include <optional>
 #include <set>

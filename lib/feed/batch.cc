@@ -127,7 +127,9 @@ BatchBuilder::BatchBuilder(std::vector<std::string> names, const std::vector<met
 bool BatchBuilder::remember(const meta::Tables::Pointer& t) {
   if (same_name(t->name, meta::kApplyStatus)) apply_status_ = t->id;
   const bool named = names_.empty() || std::ranges::any_of(names_, [&](const auto& n) {
-                       return same_name(t->owner == 0 ? n : n + std::string(meta::kSideSuffix), t->name);
+                       const std::string_view end = t->owner == 0 ? "" : meta::kSideSuffix;
+                       return same_name(n + std::string(end), t->name) ||
+                              same_name(fmt::format("{}{}{}", n, meta::kCopySuffix, end), t->name);
                      });
   bool followed = false;
   for (auto version = t; version && !followed; version = version->former) followed = tables_.contains(version->id);

@@ -1,6 +1,8 @@
 #include "follow/orders.h"
 
 #include "meta/apply_rules.h"
+#include "schema/change.h"
+#include "schema/steps.h"
 #include "text/table.h"
 
 namespace ndb::follow {
@@ -50,22 +52,45 @@ meta::Table with_suffix(meta::Table t, const std::string& suffix) {
   return t;
 }
 
+std::vector<schema::Rename> renames_towards(const TableState& here, const TableState& wanted) {
+  std::vector<std::string> names, new_names(here->columns.size());
+  for (const meta::Column& c : here->columns) names.push_back(c.name);
+  for (std::size_t i = 0; i < wanted->columns.size(); i++) {
+    const int own = here.column(wanted.identity.columns[i]);
+    (own >= 0 ? new_names[static_cast<std::size_t>(own)] : new_names.emplace_back()) = wanted->columns[i].name;
+  }
+  return schema::renames_towards(std::move(names), new_names);
+}
+
+// The whole change as one request. None: it is a single step anyway, or no request can say it.
+static Order change_order(const TableState& here, const TableState& wanted) {
+  std::vector<std::uint16_t> origins;
+  for (const std::uint64_t identity : wanted.identity.columns) {
+    const int own = here.column(identity);
+    origins.push_back(own < 0 ? meta::kNewColumn : static_cast<std::uint16_t>(own));
+  }
+  const auto change = schema::change_by_origins(*here.table, *wanted.table, origins);
+  if (!change || schema::steps_of(*here.table, *change).size() < 2) return {};
+  Order order = definition_order("redefine", {meta::Definition(*wanted.table), wanted.identity}, true);
+  order.keys = {{"from", here->name}, {"origins", text::write_origins(origins)}};
+  return order;
+}
+
 Order column_order(const TableState& here, const TableState& wanted, bool rebuilds) {
   meta::AlterTable change;
   change.revision = wanted->revision != 0 ? here->revision : 0;  // whoever wants a revision sets it afterwards
+  if (const std::vector<schema::Rename> renames = renames_towards(here, wanted); !renames.empty()) {
+    change.change = meta::AlterTable::Change::rename_column;
+    change.name = renames.front().from;
+    change.new_name = renames.front().to;
+    return alter_order(change, *here.table);
+  }
   for (std::size_t i = 0; i < wanted->columns.size(); i++) {
     const meta::Column& c = wanted->columns[i];
-    if (const int own = here.column(wanted.identity.columns[i]); own >= 0) {
-      change.name = here->columns[static_cast<std::size_t>(own)].name;
-      if (change.name == c.name) continue;
-      change.change = meta::AlterTable::Change::rename_column;
-      change.new_name = c.name;
-      return alter_order(change, *here.table);
-    }
-    if (rebuilds || c.auto_increment || (!c.old_rows && (!c.nullable || c.default_value))) continue;
+    if (here.column(wanted.identity.columns[i]) >= 0 || c.auto_increment) continue;
+    if (!c.old_rows && (rebuilds || !c.nullable || c.default_value)) continue;
     change.change = meta::AlterTable::Change::add_column;
     change.column = c;
-    change.name.clear();
     Order order = alter_order(change, *here.table);
     order.identity = here.identity;
     order.identity.columns.push_back(wanted.identity.columns[i]);
@@ -93,8 +118,11 @@ Result<Order> order_towards(Target& target, const TableState& here, const TableS
   const bool has_local_name = !here->local_name.empty() || !wanted.local_name.empty();
   if (has_local_name ? !is_called(*here.table, wanted.name) : !same_place(*here.table, wanted))
     return rename_order(*here.table, wanted);
-  if (Order order = column_order(here, goal, rebuilds)) return order;
   take_name(&wanted, *here.table);
+  if (target.follows_events && c.feature_level >= meta::kLevelWithChanges) {
+    if (Order order = change_order(here, {meta::Definition(wanted), goal.identity})) return order;
+  }
+  if (Order order = column_order(here, goal, rebuilds)) return order;
   if (meta::rules::as_defined(wanted) == meta::rules::as_defined(renumbered(here, here))) return Order{};
   return definition_order("redefine", {meta::Definition(wanted), goal.identity}, target.has_identities());
 }

@@ -3,6 +3,7 @@
 #include "follow/merge.h"
 #include "follow/target.h"
 #include "meta/command.h"
+#include "schema/steps.h"
 #include "text/answer.h"
 
 namespace ndb::follow {
@@ -26,8 +27,10 @@ Order drop_order(const meta::Table& t, bool unchecked);
 Order database_order(const std::string& verb, const meta::Database& d);
 meta::Table with_suffix(meta::Table t, const std::string& suffix);  // to its name
 
-// The next step by which the columns of `here` get their names in `wanted`. Unless the table is to be rebuilt anyway,
-// it also adds columns.
+// By which the columns of `here` get their names in `wanted`, and leave those of its new columns free.
+std::vector<schema::Rename> renames_towards(const TableState& here, const TableState& wanted);
+// The next step by which the columns of `here` get their names in `wanted`. It also adds columns, except those
+// that a rebuild gives their defaults.
 Order column_order(const TableState& here, const TableState& wanted, bool rebuilds);
 // The next step by which a table of the target gets this definition, or is created if there is none.
 Result<Order> order_towards(Target& target, const TableState& here, const TableState& goal, bool rebuilds);

@@ -45,12 +45,13 @@ bool TableEvent::is_claimed(const History& h) const {
   return std::ranges::count(target_.status.of(target_.section("events")), h.identity(), &StatusRow::number) != 0;
 }
 
-// Whether an order for this event has been carried out. Events from before the status has begun say nothing.
-bool TableEvent::is_repeated(const History& h) const {
-  return std::ranges::any_of(h.events, [&](const meta::SchemaEvent* own) {
+// Of an order for this event; null: none has been carried out. Events from before the status has begun say nothing.
+const meta::SchemaEvent* TableEvent::first_repetition(const History& h) const {
+  const auto found = std::ranges::find_if(h.events, [&](const meta::SchemaEvent* own) {
     return own->origin == meta::EventOrigin{target_.source.cluster, e_.number} &&
            own->version > target_.number("events", "version");
   });
+  return found == h.events.end() ? nullptr : *found;
 }
 
 bool TableEvent::is_change(const meta::SchemaEvent& e) {
@@ -81,14 +82,38 @@ Result<Order> TableEvent::follow(const meta::Table* paired) {
   return order;
 }
 
+// The table here, with the source's identities. An event may pass a name to another column, so the names count that the
+// columns had before its first order.
+TableState TableEvent::matched_here(const TableState& before, const TableState& after) const {
+  const meta::SchemaEvent* first = first_repetition(here_);
+  if (first == nullptr || !first->before) return matched(*here_.now.table, {before, after});
+  const TableState then = matched(*first->before.table, {before, after});
+  meta::Table named = *here_.now.table;
+  for (std::size_t i = 0; i < named.columns.size(); i++) {
+    const int place = first->before.column(here_.now.identity.columns[i]);
+    if (place < 0) continue;
+    const std::uint64_t identity = then.identity.columns[static_cast<std::size_t>(place)];
+    const int stays = after.column(identity);
+    named.columns[i].name = stays >= 0 ? after->columns[static_cast<std::size_t>(stays)].name : "";
+  }
+  TableState here = matched(named, {after});
+  for (std::size_t i = 0; i < named.columns.size(); i++) {
+    const int place = first->before.column(here_.now.identity.columns[i]);
+    const std::uint64_t identity = place >= 0 ? then.identity.columns[static_cast<std::size_t>(place)] : 0;
+    if (place >= 0 && before && before.column(identity) >= 0) here.identity.columns[i] = identity;
+  }
+  here.table = here_.now.table;
+  return here;
+}
+
 // The next step of the change from `before` to e_.after. Columns that neither has are this cluster's own, and stay.
 Result<Order> TableEvent::change(TableState before) const {
-  TableState after = e_.after;
+  TableState after = with_old_rows(e_);
   if (before && !e_.replaces()) {  // columns keep their places, even if they take other identities
     const std::size_t common = std::min(before->columns.size(), after->columns.size());
     std::copy_n(after.identity.columns.begin(), common, before.identity.columns.begin());
   }
-  const TableState here = here_.now ? matched(*here_.now.table, {before, after}) : TableState{};
+  const TableState here = here_.now ? matched_here(before, after) : TableState{};
   if (here) after = merged(here, before, after);
   const meta::Table* holder = target_.catalog->table(after->name);
   if (two_way_ && holder != nullptr && !(here && here->id == holder->id)) {  // the source's table may not keep the name
@@ -265,7 +290,7 @@ Result<Way> TableEvent::way() const {
     way.entry.emplace_back(meta::Definition(entry), version.table);
   }
   for (const meta::SchemaEvent* e : here_.events) {
-    if (e->replaces()) way.steps.emplace_back(e->before.table, e->after.table);
+    if (e->replaces()) way.steps.emplace_back(e->after->former ? e->after->former : e->before.table, e->after.table);
   }
   return way;
 }

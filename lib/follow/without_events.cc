@@ -79,20 +79,13 @@ feed::Event event_of_line(Epoch epoch, meta::Table table, const meta::Table* for
 }
 
 Order prepare_rename(const TableState& here, const TableState& wanted) {
-  for (std::size_t i = 0; i < wanted->columns.size(); i++) {
-    const std::string& name = wanted->columns[i].name;
-    const int own = here.column(wanted.identity.columns[i]), holder = here->column(name);
-    const int renamed = holder >= 0 ? holder : own;
-    if (renamed < 0 || (renamed == own && here->columns[static_cast<std::size_t>(own)].name == name)) continue;
-    meta::Table t = *here.table;  // a check would prevent the rename
-    if (std::erase_if(t.checks, [&](const meta::Check& k) { return std::ranges::count(k.columns, renamed) != 0; }) != 0)
-      return definition_order("redefine", {meta::Definition(t)}, false);
-    if (renamed == own) break;
-    t.columns[static_cast<std::size_t>(holder)].name = fmt::format("{:.40}~{}", name, holder);
-    t.revision = wanted->revision;
-    return column_order(here, {meta::Definition(t), here.identity}, true);
-  }
-  return {};
+  const std::vector<schema::Rename> renames = renames_towards(here, wanted);
+  meta::Table t = *here.table;
+  const auto is_in_the_way = [&](const meta::Check& k) {
+    return std::ranges::count(k.columns, renames.front().column) != 0;
+  };
+  if (renames.empty() || std::erase_if(t.checks, is_in_the_way) == 0) return {};
+  return definition_order("redefine", {meta::Definition(t)}, false);
 }
 
 Order revision_order(const meta::Table& t, std::uint32_t revision) {

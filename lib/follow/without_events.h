@@ -12,7 +12,7 @@ namespace ndb::follow {
 
 // A line `table`. `former`: the version before its last rebuild, with its id; null = none.
 feed::Event event_of_line(Epoch epoch, meta::Table table, const meta::Table* former);
-// A line may stand for several renames. Returns the order that has to precede the next column_order(), if any.
+// Drops the checks that would prevent the next rename of column_order(), if there are any.
 Order prepare_rename(const TableState& here, const TableState& wanted);
 Order revision_order(const meta::Table& t, std::uint32_t revision);
 

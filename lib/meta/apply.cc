@@ -33,10 +33,12 @@ CommandResult apply(Catalog* c, Version index, const Command& command, Rules whi
     c->version = index;
     return *before;
   }
-  rules::Change change{*c, index, command.request};
+  rules::Change change{*c, index, command.request, command.lock};
   CommandResult outcome;
   if (auto text = stale(*c, command.expect_version); !text.empty()) {
     outcome = rules::refuse(Error::version_moved, std::move(text));
+  } else if (Failure locked = rules::check_table_locks(*c, command)) {
+    outcome = rules::refuse(std::move(locked));
   } else {
     const Tables::Map tables = c->tables.map();
     const Databases databases = c->databases;
@@ -45,7 +47,7 @@ CommandResult apply(Catalog* c, Version index, const Command& command, Rules whi
     if (outcome.changed && !std::holds_alternative<StorageSettled>(command.body)) rules::place_columns(change, tables);
     if (outcome.changed) rules::keep_backup_complete(change);
     if (outcome.changed) record_history(c, index);
-    if (outcome.changed) rules::record_events(change, command, tables, databases);
+    if (outcome.changed && !change.has_recorded) rules::record_events(change, command, tables, databases);
   }
   if (outcome.text.size() > limits::kOutcomeTextBytesMax) outcome.text.resize(limits::kOutcomeTextBytesMax);
   c->version = index;

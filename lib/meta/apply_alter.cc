@@ -52,7 +52,8 @@ CommandResult drop_index(Change& change, Table t, const AlterTable& x) {
   return done({id});
 }
 
-// Stores a table with other columns or names, and what follows for its hidden tables and its foreign keys.
+}  // namespace
+
 CommandResult store_with_hidden(Change& change, const Table& t) {
   const Table before = *change.c.table(t.id);
   std::vector<Table> all{t};
@@ -82,6 +83,8 @@ CommandResult store_with_hidden(Change& change, const Table& t) {
   if (auto f = adopt_children(change, t.name)) return refuse(std::move(f));
   return done({t.id});
 }
+
+namespace {
 
 // What a dropped column is called once another one has its name: after its last place, unless that name is taken.
 std::string name_for_dropped(const Table& t, const std::string& name) {
@@ -154,6 +157,8 @@ CommandResult rename_column(Change& change, Table t, const AlterTable& x) {
   return store_with_hidden(change, t);
 }
 
+}  // namespace
+
 CommandResult rename_table(Change& change, Table t, const AlterTable& x) {
   const Table& before = *change.c.table(t.id);
   t.name = x.new_name;
@@ -165,6 +170,8 @@ CommandResult rename_table(Change& change, Table t, const AlterTable& x) {
   if (auto f = check_name_is_free(change.c, t)) return refuse(std::move(f));
   return store_with_hidden(change, t);
 }
+
+namespace {
 
 CommandResult alter(Change& change, Table t, const AlterTable& x) {
   switch (x.change) {

@@ -151,8 +151,11 @@ CommandResult run(Change& change, const StartBackup& x) {
   for (const std::string& name : x.tables) {
     const Table* t = c.table(name);
     if (t == nullptr || t->owner != 0) return refuse(Error::no_such_table, fmt::format("no table \"{}\"", name));
-    b.tables.push_back(t->id);
-    for (const TableId id : t->hidden()) b.tables.push_back(id);
+    for (const Table* part : {t, c.feature_level >= kLevelWithTableLocks ? c.table(copy_name(*t)) : nullptr}) {
+      if (part == nullptr) continue;
+      b.tables.push_back(part->id);
+      for (const TableId id : part->hidden()) b.tables.push_back(id);
+    }
   }
   std::sort(b.tables.begin(), b.tables.end());
   b.tables.erase(std::unique(b.tables.begin(), b.tables.end()), b.tables.end());

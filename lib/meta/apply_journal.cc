@@ -37,7 +37,9 @@ class EventRecorder {
       if (!is_of_user(old) && is_of_user(now)) fresh.push_back(now->get());
     });
     for (const Table* t : fresh) {  // a rebuilt or truncated table takes the place of one that is gone
-      const auto old = std::ranges::find_if(changes, [&](auto x) { return !x.second && x.first->name == t->name; });
+      const auto old = std::ranges::find_if(changes, [&](auto x) {
+        return !x.second && (x.first->name == t->name || (t->former && t->former->id == x.first->id));
+      });
       old != changes.end() ? void(old->second = t) : void(changes.emplace_back(nullptr, t));
     }
     std::vector<SchemaEvent> events;
@@ -85,6 +87,7 @@ class EventRecorder {
     std::erase_if(c_.journal.pending, [&](const auto& p) { return !changes_later(c_.table(p.first)); });
     const Table* t = nullptr;
     if (const auto* x = std::get_if<RedefineTable>(&command_.body)) t = c_.table(x->table.name);
+    if (const auto* x = std::get_if<ChangeTable>(&command_.body)) t = c_.table(x->table);
     if (const auto* x = std::get_if<SealTable>(&command_.body)) t = c_.table(x->name);
     if (changes_later(t) && provenance_ != Provenance{}) c_.journal.pending[t->id] = provenance_;
   }
@@ -116,7 +119,7 @@ class EventRecorder {
     return e;
   }
 
-  // Columns keep their places, except in a rebuild, where they keep their names.
+  // Columns keep their places, except in a rebuild, where the former version has them under their new names.
   TableIdentity identity_after(const TableState& before, const Table& t) const {
     const TableIdentity& given = provenance_.identity;
     const bool takes_all = !before || identifies();
@@ -127,7 +130,8 @@ class EventRecorder {
     for (std::size_t i = 0; i < t.columns.size(); i++) {
       const std::string name = lowered(t.columns[i].name);
       int old = -1;
-      if (before) old = before->id != t.id ? before->column(name) : i < before->columns.size() ? int(i) : -1;
+      if (before) old = before->id == t.id ? int(i) : t.former ? t.former->column(name) : before->column(name);
+      if (before && old >= std::ssize(before->columns)) old = -1;
       std::uint64_t id = old >= 0 ? before.identity.columns[static_cast<std::size_t>(old)] : block_hash(name);
       if (takes_all || old < 0) {
         id = i < given.columns.size() ? given.columns[i] : takes_all ? id : drawn(name);

@@ -206,6 +206,7 @@ CommandResult run(Change& change, const RestartCluster& x) {
   for (const auto& m : x.nodes) c.nodes[m.node].state = NodeState::in_sync;
   give_up_lost_copies(change, true);
   repeat_alterations(change);
+  end_table_locks(change);
   if (const Job* j = c.running_job(); j != nullptr && !j->tables.empty() && !past_commit_point(j->phase)) {
     if (j->resume_on_failure) {
       copy_again(change, j->id);

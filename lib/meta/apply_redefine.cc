@@ -26,11 +26,6 @@ void retire(Change& change, TableId id, TableId owner, Job* job) {
   job->retired.push_back(id);
 }
 
-Definition as_former(Table t, std::uint32_t versions) {
-  t.former = versions > 1 && t.former ? as_former(*t.former, versions - 1) : Definition();
-  return Definition(std::move(t));
-}
-
 // The target of an alteration as a table: in the place of the old one, or of the next version that was filled.
 Table completed(const Change& change, const Table& old) {
   Table t = *old.alteration.target;
@@ -230,6 +225,11 @@ CommandResult try_to_redefine(Change& change, const RedefineTable& x, const std:
 
 }  // namespace
 
+Definition as_former(Table t, std::uint32_t versions) {
+  t.former = versions > 1 && t.former ? as_former(*t.former, versions - 1) : Definition();
+  return Definition(std::move(t));
+}
+
 CommandResult run(Change& change, const RedefineTable& x) { return try_to_redefine(change, x, {}); }
 
 CommandResult run(Change& change, const AdvanceAlteration& x) {
@@ -250,7 +250,12 @@ CommandResult run(Change& change, const AdvanceAlteration& x) {
     enter(change, job, Phase::switched, false);
   } else if (job.phase != Phase::cleaning) {
     NDB_PROBE("meta.alteration_commits");
+    const Catalog before = change.c;
     commit(change, t, &job);
+    if (const Failure f = complete_change(change, t, &job)) {
+      change.c = before;
+      return abort_alteration(change, change.c.jobs.at(x.job), {x.job, f.error, f.sentence()});
+    }
     enter(change, job, Phase::cleaning, leaves_parts(*change.c.table(job.table), job));
   } else {
     if (auto f = drop_retired(change, &job)) return refuse(std::move(f));
@@ -264,6 +269,7 @@ CommandResult run(Change& change, const AdvanceAlteration& x) {
 
 CommandResult abort_alteration(Change& change, Job& job, const AbortReorg& x) {
   const Table before = *change.c.table(job.table);
+  change.c.changes.erase(job.id);
   for (const TableId id : before.alteration.tables) retire(change, id, job.table, &job);
   Table t = before;
   t.alteration = {};

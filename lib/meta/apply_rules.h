@@ -15,6 +15,8 @@ struct Change {
   Catalog& c;
   Version index;
   RequestId request{};
+  TableLockId lock = 0;
+  bool has_recorded = false;  // the rule has appended its events to the journal, step by step
 
   void view() { c.view = index; }                // topology, a distribution or a node's state
   void changed() { c.changed_version = index; }  // tables, groups, jobs or the generation (I3)
@@ -85,7 +87,7 @@ void remember(Catalog* c, const RequestId& id, CommandResult outcome);  // repla
 template <class Rule>
 CommandResult all_or_nothing(Change& change, Rule rule) {
   Catalog copy = change.c;
-  Change trial{copy, change.index, change.request};
+  Change trial{copy, change.index, change.request, change.lock};
   CommandResult result = rule(trial);
   if (result.changed) change.c = std::move(copy);
   return result;
@@ -95,6 +97,7 @@ CommandResult all_or_nothing(Change& change, Rule rule) {
 Result<const Table*> user_table(const Catalog& c, const std::string& name);
 // schema_busy while this table is sealed, or a job alters it or one that a foreign key connects it with.
 Failure alteration_lock(const Catalog& c, const Table& t);
+Failure alteration_lock_of_parents(const Catalog& c, const Table& t);
 std::string hidden_name(std::string_view owner, TableId id);  // of a table that has no purpose to be named after
 inline std::uint32_t next_revision(const Table& t) {
   return t.revision + (t.revision != 0 && t.revision != UINT32_MAX);
@@ -139,7 +142,24 @@ void leave_children(Change& change, const Table& dropped);
 // A table or one of its columns has another name.
 void follow_rename(Change& change, const Table& before, const Table& after);
 
+// ---- names (apply_alter.cc). After a refusal, the catalog is of no use.
+// Stores a table with other columns or names, and what follows for its hidden tables and its foreign keys.
+CommandResult store_with_hidden(Change& change, const Table& t);
+CommandResult rename_table(Change& change, Table t, const AlterTable& x);
+
+// ---- whole statements (apply_change.cc)
+// The job has just committed the alteration of `old`; the rest of its ChangeTable follows. After a failure, the catalog
+// is of no use.
+Failure complete_change(Change& change, const Table& old, Job* job);
+
+// ---- table locks (apply_locks.cc)
+Failure check_table_locks(const Catalog& c, const Command& command);  // before every command
+void end_table_locks(Change& change);                                 // the cluster was restored from its disks
+// The seal of this table has ended. Nothing: it was not sealed for an exchange.
+std::optional<CommandResult> exchange_sealed(Change& change, const std::string& name);
+
 // ---- alterations (apply_redefine.cc)
+Definition as_former(Table t, std::uint32_t versions);  // with at most so many versions
 CommandResult abort_alteration(Change& change, Job& job, const AbortReorg& x);
 void repeat_alterations(Change& change);  // the cluster was restored from its disks
 // Gives fully replicated tables copies on the node groups that this reorganisation uses. Its ids are those of new jobs.
@@ -191,5 +211,10 @@ CommandResult run(Change& change, const ChangeDiskObjects& x);
 CommandResult run(Change& change, const StorageSettled& x);
 CommandResult run(Change& change, const DataFileDrained& x);
 CommandResult run(Change& change, const GrowTablespace& x);
+CommandResult run(Change& change, const ChangeTable& x);
+CommandResult run(Change& change, const RenameTables& x);
+CommandResult run(Change& change, const LockTables& x);
+CommandResult run(Change& change, const UnlockTables& x);
+CommandResult run(Change& change, const ExchangeTable& x);
 
 }  // namespace ndb::meta::rules

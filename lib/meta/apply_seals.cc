@@ -35,11 +35,13 @@ CommandResult run(Change& change, const EndSeal& x) {
   c.seals.erase(found);
   change.view();
   const std::string name = c.table(x.table)->name;
-  const CommandResult outcome = destroy(change, {name, false, seal.truncates, seal.unchecked});
+  const std::optional<CommandResult> exchanged = exchange_sealed(change, name);
+  const CommandResult outcome = exchanged ? *exchanged : destroy(change, {name, false, seal.truncates, seal.unchecked});
   if (outcome.changed) keep_copy_in_backup(change, x.table);
   remember(&c, seal.request, outcome);
   CommandResult result = done();
   result.text = !outcome.changed ? fmt::format("table '{}' stays: {}", name, outcome.text)
+                : exchanged      ? fmt::format("table '{}': replaced by its copy", name)
                 : seal.truncates ? fmt::format("table '{}': truncated", name)
                                  : fmt::format("dropped table '{}'", name);
   return result;

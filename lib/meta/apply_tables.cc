@@ -69,6 +69,15 @@ Failure alteration_lock(const Catalog& c, const Table& t) {
   return {};
 }
 
+Failure alteration_lock_of_parents(const Catalog& c, const Table& t) {
+  for (const ForeignKey& key : t.foreign) {
+    const Table* parent = same_name(key.parent, t.name) ? nullptr : c.table(key.parent);
+    if (parent != nullptr && (parent->alteration.target || c.seals.contains(parent->id)))
+      return alteration_lock(c, *parent);
+  }
+  return {};
+}
+
 Failure check_at_level(const Catalog& c, const Table& t) {
   std::string wrong = c.feature_level < kLevelWithDatabases ? too_long_before_databases(t) : "";
   if (!wrong.empty()) return {Error::bad_definition, std::move(wrong)};
@@ -181,6 +190,10 @@ CommandResult create_table(Change& change, Table t) {
   if (t.has_rules() || t.side != 0) change.definition(t);
   link_parents(change, t);
   if (auto f = adopt_children(change, t.name)) return refuse(std::move(f));
+  const bool is_filled = is_copy(t) && change.c.feature_level >= kLevelWithTableLocks;
+  const Table* original = is_filled ? change.c.table(without_copy_suffix(t.name)) : nullptr;
+  const Backup* b = change.c.running_backup();
+  if (original != nullptr && b != nullptr && !b->tables.empty()) restart_backup(change, original->id, t);
   return done({*id});
 }
 }  // namespace

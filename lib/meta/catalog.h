@@ -17,6 +17,8 @@
 #include "meta/journal.h"
 #include "meta/requests.h"
 #include "meta/shared_map.h"
+#include "meta/table_change.h"
+#include "meta/table_locks.h"
 #include "meta/tables.h"
 #include "meta/tablespaces.h"
 
@@ -213,7 +215,9 @@ struct Catalog {
   std::map<std::uint64_t, Job> jobs;                         // the last 64
   std::map<std::uint64_t, Backup> backup_jobs;               // the last limits::kBackupsKept
   SharedMap<std::shared_ptr<const Generation>> generations;  // the last limits::kGenerationsKept
-  Requests requests;                                         // the last limits::kRequestIdsKept, oldest first
+  TableLocks locks;
+  std::map<std::uint64_t, std::shared_ptr<const TableChange>> changes;  // by the job that will commit them
+  Requests requests;  // the last limits::kRequestIdsKept, oldest first
 
   const Node* node(NodeId id) const {
     auto i = nodes.find(id);

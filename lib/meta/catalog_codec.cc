@@ -175,6 +175,13 @@ void encode_header(Writer& w, const Catalog& c) {
   }
   if (format_of(c) >= codec::kFormatWithDatabases) meta::encode(w, c.databases);
   if (format_of(c) >= codec::kFormatWithTablespaces) meta::encode(w, c.disk);
+  if (c.feature_level < kLevelWithTableLocks) return;
+  meta::encode(w, c.locks);
+  count(w, c.changes.size());
+  for (const auto& [job, change] : c.changes) {
+    w.u64(job);
+    meta::encode(w, *change);
+  }
 }
 
 // The format.
@@ -211,6 +218,15 @@ std::uint8_t decode_header(Reader& r, Catalog* c) {
   });
   if (format >= codec::kFormatWithDatabases) decode(r, &c->databases);
   if (format >= codec::kFormatWithTablespaces) decode(r, &c->disk);
+  if (c->feature_level < kLevelWithTableLocks) return format;
+  decode(r, &c->locks);
+  decode_map(r, limits::kJobsWaitingMax, 48, &c->changes, [](Reader& in, std::shared_ptr<const TableChange>* change) {
+    const std::uint64_t job = in.u64();
+    TableChange read;
+    decode(in, &read);
+    *change = std::make_shared<const TableChange>(std::move(read));
+    return job;
+  });
   return format;
 }
 

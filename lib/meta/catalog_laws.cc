@@ -77,6 +77,16 @@ bool rest_holds(const Catalog& c) {
     const bool key = b.options.recipient.empty() || b.options.recipient.size() == limits::kRecipientBytes;
     if (id >= c.next_backup || !key) return false;
   }
+  for (const auto& [id, lock] : c.locks) {
+    const Table* exchanged = lock.result ? c.table(lock.altered()->name) : nullptr;
+    if (lock.result && (exchanged == nullptr || !c.seals.contains(exchanged->id))) return false;
+  }
+  for (const auto& [id, change] : c.changes) {
+    const Table* t = c.jobs.contains(id) ? c.table(c.jobs.at(id).table) : nullptr;
+    if (t == nullptr || !t->alteration.target || t->alteration.target->columns.size() != change->origins.size() ||
+        check_change(*t, *change))
+      return false;
+  }
   if (std::ranges::any_of(c.seals, [&](const auto& s) { return c.table(s.first) == nullptr; })) return false;
   for (const auto& [id, j] : c.jobs) {
     if (id >= c.next_job) return false;

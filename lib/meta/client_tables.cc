@@ -28,7 +28,7 @@ void encode_without_details(Writer& w, const Databases& databases) {
 void encode_client_tail(Writer& w, const Catalog& c) {
   if (c.feature_level >= kLevelWithMarks) w.u8(c.feature_level);
   if (!c.disk.unused()) encode(w, c.disk);
-  if (std::ranges::none_of(c.databases.all(), &DatabaseDetails::any, &Database::details)) return;
+  if (c.locks.empty() && std::ranges::none_of(c.databases.all(), &DatabaseDetails::any, &Database::details)) return;
   if (c.disk.unused()) {  // release 1.1.0 takes whatever follows the level for tablespaces, and refuses unused ones
     DiskObjects::Lists filler;
     filler.next_id++;
@@ -36,6 +36,7 @@ void encode_client_tail(Writer& w, const Catalog& c) {
   }
   codec::flag(w, c.disk.unused());
   encode(w, c.databases);
+  if (!c.locks.empty()) encode(w, c.locks);
 }
 
 }  // namespace
@@ -82,6 +83,7 @@ bool decode_client_tables(Reader& r, std::vector<Table>* ascending, Catalog* res
     if (codec::flag(r)) rest->disk = {};
     decode(r, &rest->databases);
   }
+  if (r.left() > 0) decode(r, &rest->locks);
   if (r.bad()) return false;
   std::ranges::inplace_merge(*ascending, ascending->begin() + first_list, {}, &Table::id);
   return std::ranges::adjacent_find(*ascending, {}, &Table::id) == ascending->end();

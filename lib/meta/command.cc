@@ -10,7 +10,7 @@ using codec::count;
 using codec::flag;
 using codec::text;
 
-constexpr std::uint8_t kFormatWithProvenance = 2;  // of a command
+constexpr std::uint8_t kFormatWithProvenance = 2, kFormatWithLock = 3;  // of a command
 
 void encode_nodes(Writer& w, const std::vector<NodeId>& nodes) {
   count(w, nodes.size());
@@ -351,6 +351,58 @@ void take(Reader& r, IndexesReady* x) {
   x->created = r.u64();
 }
 
+void put(Writer& w, const ChangeTable& x) {
+  w.bytes32(x.table);
+  encode(w, x.change);
+  w.u64(x.based_on);
+  w.put(x.now_s);
+  w.u64(x.rows);
+}
+void take(Reader& r, ChangeTable* x) {
+  x->table = text(r);
+  decode(r, &x->change);
+  x->based_on = r.u64();
+  x->now_s = r.get<std::int64_t>();
+  x->rows = r.u64();
+}
+
+void put(Writer& w, const RenameTables& x) {
+  count(w, x.pairs.size());
+  for (const RenameTables::Pair& pair : x.pairs) {
+    for (const std::string* name : {&pair.table, &pair.new_name, &pair.database}) w.bytes32(*name);
+  }
+}
+void take(Reader& r, RenameTables* x) {
+  x->pairs.resize(count(r, RenameTables::kPairsMax, 12));
+  for (RenameTables::Pair& pair : x->pairs) pair = {text(r), text(r), text(r)};
+}
+
+void put(Writer& w, const LockTables& x) {
+  w.u64(x.id);
+  w.u64(x.owner);
+  encode(w, x.tables);
+}
+void take(Reader& r, LockTables* x) {
+  x->id = r.u64();
+  x->owner = r.u64();
+  decode(r, &x->tables);
+}
+
+void put(Writer& w, const UnlockTables& x) {
+  w.u64(x.id);
+  w.u64(x.owner);
+}
+void take(Reader& r, UnlockTables* x) { *x = {r.u64(), r.u64()}; }
+
+void put(Writer& w, const ExchangeTable& x) {
+  w.bytes32(x.table);
+  encode(w, x.result);
+}
+void take(Reader& r, ExchangeTable* x) {
+  x->table = text(r);
+  if (!decode(r, &x->result)) r.fail();
+}
+
 void put(Writer& w, const RedefineTable& x) {
   encode(w, x.table);
   w.u64(x.based_on);
@@ -455,23 +507,34 @@ void take_body(Reader& r, std::size_t kind, CommandBody* body) {
 
 }  // namespace
 
+AlterTable RenameTables::Pair::command() const {
+  AlterTable x;
+  x.change = AlterTable::Change::rename_table;
+  x.table = table;
+  x.new_name = new_name;
+  x.database = database;
+  return x;
+}
+
 void encode(Writer& w, const Command& c) {
   const bool has_provenance = c.provenance != Provenance{};
-  w.u8(has_provenance ? kFormatWithProvenance : codec::kFormat);
+  w.u8(c.lock != 0 ? kFormatWithLock : has_provenance ? kFormatWithProvenance : codec::kFormat);
   w.u64(c.request.high);
   w.u64(c.request.low);
   w.u64(c.expect_version);
-  if (has_provenance) encode(w, c.provenance);
+  if (has_provenance || c.lock != 0) encode(w, c.provenance);
+  if (c.lock != 0) w.u64(c.lock);
   w.u8(static_cast<std::uint8_t>(c.body.index()));
   std::visit([&](const auto& x) { put(w, x); }, c.body);
 }
 
 bool decode(Reader& r, Command* c) {
   Command v;
-  const std::uint8_t format = codec::number(r, kFormatWithProvenance, codec::kFormat);
+  const std::uint8_t format = codec::number(r, kFormatWithLock, codec::kFormat);
   v.request = codec::decode_request_id(r);
   v.expect_version = r.u64();
-  if (format == kFormatWithProvenance) decode(r, &v.provenance);
+  if (format >= kFormatWithProvenance) decode(r, &v.provenance);
+  if (format == kFormatWithLock && (v.lock = r.u64()) == 0) r.fail();
   if (format == kFormatWithProvenance && v.provenance == Provenance{}) r.fail();  // one form only
   const std::uint8_t kind = r.u8();
   if (!r.bad()) take_body(r, kind, &v.body);
@@ -520,7 +583,12 @@ const char* name_of(const CommandBody& b) {
                                       "storage settled",
                                       "data file drained",
                                       "grow tablespace",
-                                      "change members"};
+                                      "change members",
+                                      "change table",
+                                      "rename tables",
+                                      "lock tables",
+                                      "unlock tables",
+                                      "exchange table"};
   static_assert(std::size(names) == std::variant_size_v<CommandBody>);
   return names[b.index()];
 }

@@ -290,19 +290,59 @@ struct ChangeMembers {
   View view = 0;  // finish and undo, which the leader proposes: refused (version_moved) unless the group has this view
 };
 
+// Gives a table another definition and name (meta/table_change.h). As with RedefineTable, this may start a job, whose
+// id is in the result. Either this entry or one of the job's makes the whole change.
+struct ChangeTable {
+  std::string table;
+  TableChange change;
+  std::uint64_t based_on = 0;  // this and the next two: as in RedefineTable
+  std::int64_t now_s = 0;
+  std::uint64_t rows = 0;
+};
+// All of these in their order, or none.
+struct RenameTables {
+  struct Pair {
+    std::string table, new_name, database;  // as in AlterTable
+    AlterTable command() const;
+  };
+  static constexpr std::size_t kPairsMax = 1024;
+  std::vector<Pair> pairs;
+};
+
+// Refused with schema_busy while another owner has a lock that conflicts. Data nodes admit no further transaction to
+// these tables; the owner waits for the open ones (client/table_lock.h).
+struct LockTables {
+  TableLockId id = 0;
+  std::uint64_t owner = 0;
+  std::vector<LockedTable> tables;
+};
+// From the owner, or from a data node that has lost it. Drops a copy that has not replaced its table.
+struct UnlockTables {
+  TableLockId id = 0;
+  std::uint64_t owner = 0;
+};
+// Seals the table that the command's lock alters. The end of the seal replaces it by its copy, and is the outcome of
+// the request. The copy then gets the name and the foreign keys of `result`.
+struct ExchangeTable {
+  std::string table;
+  Table result;
+};
+
 using CommandBody =
     std::variant<LeaderStarts, ChangeConfig, NodeJoins, StartCluster, NodeInSync, NodeDown, CreateGroups, DropGroup,
                  CreateTable, DropTable, StartReorg, AdvanceReorg, AbortReorg, SetSingleUser, SetNodeEnabled,
                  EpochDurable, RestartCluster, AllowLease, ContinueReorg, StartBackup, AdvanceBackup, EndBackup,
                  RemoveBackup, ChangePace, AlterTable, IndexesReady, RaiseLevel, RedefineTable, AdvanceAlteration,
                  SealTable, EndSeal, DropCopies, CreateDatabase, AlterDatabase, DropDatabase, ChangeDiskObjects,
-                 StorageSettled, DataFileDrained, GrowTablespace, ChangeMembers>;
+                 StorageSettled, DataFileDrained, GrowTablespace, ChangeMembers, ChangeTable, RenameTables, LockTables,
+                 UnlockTables, ExchangeTable>;
 
 struct Command {
   RequestId request;
   Version expect_version = 0;  // 0 = any
   CommandBody body;
   Provenance provenance{};  // from kLevelWithJournal on
+  TableLockId lock = 0;     // refused unless this lock holds; it may then change the tables that its owner has locked
 };
 
 void encode(Writer& w, const Command& c);

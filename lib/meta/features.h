@@ -54,6 +54,8 @@ inline constexpr std::uint8_t kLevelWithSingleUserJobs = 10;   // the single use
 inline constexpr std::uint8_t kLevelWithIndexNamedSide = 10;   // its table yields the name to the side table
 inline constexpr std::uint8_t kLevelWithViewNotes = 10;        // txn/dropped_indexes.h
 inline constexpr std::uint8_t kLevelWithAutomaticLimits = 10;  // of memory and tables, also for older texts
+inline constexpr std::uint8_t kLevelWithChanges = 10;  // one entry for a whole statement: ChangeTable, RenameTables
+inline constexpr std::uint8_t kLevelWithTableLocks = 10;
 
 inline constexpr std::uint8_t kNewestLevel = 10;
 

@@ -62,6 +62,17 @@ std::string block_of_identities(const std::vector<EncodedItem>& items) {
 
 }  // namespace
 
+TableState with_old_rows(const SchemaEvent& e) {
+  if (!e.rebuilds() || !e.after->former) return e.after;
+  Table t = *e.after.table;
+  for (Column& c : t.columns) {
+    const int place = t.former->column(c.name);
+    if (place >= std::ssize(e.before->columns))
+      c.old_rows = t.former->columns[static_cast<std::size_t>(place)].old_rows;
+  }
+  return {Definition(std::move(t)), e.after.identity};
+}
+
 TableIdentity identity_by_names(const Table& t) {
   TableIdentity identity{block_hash(lowered(t.name)) | 1};
   identity.columns.reserve(t.columns.size());

@@ -68,6 +68,10 @@ struct SchemaEvent {
   bool truncates() const { return replaces() && after->since == 0; }
 };
 
+// The table after the event. The columns that a rebuild has added have what it gave to the old rows, as if they had
+// been added without one. REQUIRES: e.after.
+TableState with_old_rows(const SchemaEvent& e);
+
 struct SchemaJournal {
   std::uint64_t next = 1;  // the number of the next event
   Epoch begin = 0;         // it has the events of later epochs,

@@ -40,16 +40,18 @@ std::string wrong_name(std::string_view name) {
 
 std::string wrong_table_name(const Table& t) {
   if (t.purpose != Purpose::user)
-    return t.name.size() > kFullNameBytesMax + 1 + kLongNameBytesMax ? too_many_bytes() : wrong_characters(t.name);
-  if (t.database.empty()) return t.local_name.empty() ? wrong_name(t.name) : "has no database to be local to";
+    return t.name.size() > kFullNameBytesMax + kCopySuffix.size() + 1 + kLongNameBytesMax ? too_many_bytes()
+                                                                                          : wrong_characters(t.name);
+  if (t.database.empty())
+    return t.local_name.empty() ? wrong_name(without_copy_suffix(t.name)) : "has no database to be local to";
   if (auto wrong = wrong_name(t.database); !wrong.empty()) return "has a database whose name " + wrong;
   if (t.local_name.empty() && !begins_with_database(t)) return "does not begin with that of its database";
-  if (auto wrong = wrong_name(own_name(t)); !wrong.empty() || t.local_name.empty()) return wrong;
+  if (auto wrong = wrong_name(without_copy_suffix(own_name(t))); !wrong.empty() || t.local_name.empty()) return wrong;
   return same_name(t.name, full_name(t)) ? "is its full name, so it takes no local one" : wrong_name(t.name);
 }
 
 std::string wrong_hidden_name(const Table& owner, std::string_view name) {
-  const bool any_length = !owner.database.empty() || fits_mysql(owner.name);
+  const bool any_length = !owner.database.empty() || fits_mysql(without_copy_suffix(owner.name));
   return name.size() > limits::kNameBytesMax && !any_length ? too_many_bytes() : wrong_characters(name);
 }
 
@@ -67,6 +69,13 @@ std::string too_long_before_databases(const Table& t) {
   if (std::ranges::any_of(t.checks, is_long_name) || std::ranges::any_of(t.foreign, is_long_name))
     return "the name of a constraint " + too_many_bytes();
   return {};
+}
+
+std::string copy_name(const Table& t) { return full_name(t) + std::string(kCopySuffix); }
+
+std::string_view without_copy_suffix(std::string_view name) {
+  const bool has_it = name.size() > kCopySuffix.size() && name.ends_with(kCopySuffix);
+  return name.substr(0, name.size() - (has_it ? kCopySuffix.size() : 0));
 }
 
 std::string full_name(std::string_view database, std::string_view table) {

@@ -34,6 +34,12 @@ std::string full_name(const Table& t);                  // Table::name, unless t
 std::string_view own_name(const Table& t);              // within its database
 bool is_called(const Table& t, std::string_view name);  // by Table::name or by its full name
 
+// ALTER TABLE fills a copy under the table's name with this suffix (meta/table_locks.h), which no limit counts.
+inline constexpr std::string_view kCopySuffix = "#sql-copy";
+std::string copy_name(const Table& t);
+std::string_view without_copy_suffix(std::string_view name);
+inline bool is_copy(const Table& t) { return t.name.ends_with(kCopySuffix); }
+
 // Names a table, and puts it into a database.
 void place(Table* t, std::string_view database, std::string_view own_name);
 void take_name(Table* t, const Table& from);  // with its database

@@ -5,9 +5,10 @@
 
 namespace ndb::meta {
 
-// A table with a local name is also known by a name outside of its database.
+// A table with a local name is also known by a name outside of its database. A copy counts as its original.
 inline bool has_right(const env::Identity& who, env::Right right, const Table& t) {
-  return who.has(right, t.database, own_name(t)) || (!t.local_name.empty() && who.has(right, t.name));
+  return who.has(right, t.database, without_copy_suffix(own_name(t))) ||
+         (!t.local_name.empty() && who.has(right, t.name));
 }
 
 }  // namespace ndb::meta

@@ -20,6 +20,17 @@ std::vector<meta::Table> Access::tables_of(const Request& r) const {
     const meta::Table* t = c.table(name);
     t != nullptr ? take_name(&tables.emplace_back(), *t) : place_by_name(c.databases, name, &tables.emplace_back());
   };
+  if (r.command->name == "ndb rename tables") {
+    const auto renames = text::parse_renames(r.bulk);
+    for (const meta::RenameTables::Pair& pair : renames->pairs) {
+      // An earlier pair may have given the table this name, and has been checked for it.
+      const auto gave_it = [&](const meta::Table& t) { return t.name == pair.table; };
+      if (std::ranges::none_of(tables, gave_it)) add(pair.table);
+      tables.emplace_back().name = pair.new_name;
+      tables.back().database = pair.database;
+    }
+    return tables;
+  }
   if (r.has("name")) {
     add(r.text("name"));
     const auto change = text::parse_change(r.bulk, {});
@@ -30,8 +41,9 @@ std::vector<meta::Table> Access::tables_of(const Request& r) const {
   }
   const auto parsed = text::parse_table(r.bulk);
   const meta::Table& t = parsed->table;
-  const meta::Table* now = c.table(t.name);
-  if (now != nullptr) {
+  const meta::Table* now = c.table(r.has("from") ? r.text("from") : t.name);
+  if (r.has("from")) add(r.text("from"));
+  if (now != nullptr && (!r.has("from") || same_place(*now, t))) {
     add(t.name);
   } else {
     place(&tables.emplace_back(), t.database, own_name(t));

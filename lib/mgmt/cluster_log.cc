@@ -156,6 +156,17 @@ Told tell(const meta::RedefineTable& x, const meta::CommandResult& o, const meta
           o.ids.empty() ? "altered table '" + x.table.name + "'"
                         : fmt::format("job {} alters table '{}'", o.ids[0], x.table.name)};
 }
+Told tell(const meta::ChangeTable& x, const meta::CommandResult& o, const meta::Catalog&) {
+  return {
+      env::Severity::info, kSchema, 0,
+      o.ids.empty() ? "altered table '" + x.table + "'" : fmt::format("job {} alters table '{}'", o.ids[0], x.table)};
+}
+Told tell(const meta::RenameTables& x, const meta::CommandResult&, const meta::Catalog&) {
+  std::string text = "renamed table";
+  for (const meta::RenameTables::Pair& pair : x.pairs)
+    text += fmt::format("{} '{}' to '{}'", &pair == x.pairs.data() ? "" : ",", pair.table, pair.new_name);
+  return {env::Severity::info, kSchema, 0, std::move(text)};
+}
 Told tell(const meta::AdvanceAlteration& x, const meta::CommandResult&, const meta::Catalog& c) {
   const meta::Job& job = c.jobs.at(x.job);
   return {env::Severity::info, kSchema, 0,

@@ -88,6 +88,8 @@ const Handlers kHandlers = {
     {"ndb audit", ndb_audit},
     {"ndb alter table", ndb_alter_table},
     {"ndb redefine table", ndb_redefine_table},
+    {"ndb rename tables", ndb_rename_tables},
+    {"ndb exchange table", ndb_exchange_table},
     {"ndb drop table", ndb_drop_table},
     {"ndb create database", ndb_create_database},
     {"ndb alter database", ndb_alter_database},

@@ -103,6 +103,8 @@ void ndb_create_table(Context&, Session&, const Request&);
 void ndb_audit(Context&, Session&, const Request&);
 void ndb_alter_table(Context&, Session&, const Request&);
 void ndb_redefine_table(Context&, Session&, const Request&);
+void ndb_rename_tables(Context&, Session&, const Request&);
+void ndb_exchange_table(Context&, Session&, const Request&);
 void finish_redefine(Context&, Session&, Waiting& w);
 // The server's cluster has not had its first start, and would give way to another (ServerOptions::gives_way).
 bool provisional(const Context& context);

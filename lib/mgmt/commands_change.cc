@@ -160,6 +160,8 @@ void change(Context& context, Session& s, const Request& r, meta::CommandBody bo
   const auto provenance = text::parse_provenance(r.text("origin"), r.text("identity"));
   if (!provenance) return context.complain(s, r, provenance.failure());
   if (context.seen->feature_level >= meta::kLevelWithJournal) c.provenance = *provenance;
+  if (context.seen->feature_level >= meta::kLevelWithTableLocks)
+    c.lock = std::strtoull(std::string(r.text("lock")).c_str(), nullptr, 16);
   if (r.number("dry_run") != 0) {
     context.answer(s, change_reply(context, r, c.request, meta::dry_run(*context.catalog(), c), bulk));
     return;
@@ -208,8 +210,8 @@ void finish_waiting(Context& context, Waiting& w, const meta::CommandResult& out
     return;
   }
   // The outcome may be that of sealing a table, which a later entry replaces.
-  if (outcome.changed &&
-      (command == "ndb drop table" || command == "ndb alter table" || command == "ndb drop database")) {
+  if (outcome.changed && (command == "ndb drop table" || command == "ndb alter table" ||
+                          command == "ndb drop database" || command == "ndb exchange table")) {
     w.kind = Waiting::Kind::seal;
     return finish_seal(context, w);
   }

@@ -4,6 +4,7 @@
 #include "mgmt/commands.h"
 #include "mgmt/disk_plans.h"
 #include "mgmt/report.h"
+#include "schema/change.h"
 #include "text/table.h"
 
 namespace ndb::mgmt {
@@ -67,6 +68,26 @@ Result<meta::CreateTable> parse_for_level(const Context& context, const Request&
   return parsed;
 }
 
+// The request has passed definition_in(). With `from`, it is for a whole statement.
+Result<meta::CommandBody> command_in(const Context& context, const Request& r, std::uint64_t rows) {
+  const std::uint64_t based_on = std::strtoull(std::string(r.text("based_on")).c_str(), nullptr, 16);
+  if (!r.has("from"))
+    return meta::CommandBody(meta::RedefineTable{parse_for_level(context, r)->table, based_on, context.now_s(), rows});
+  if (Failure f = level_needed(*context.seen, meta::kLevelWithChanges)) return f;
+  const meta::Table* old = context.seen->table(r.text("from"));
+  if (old == nullptr) return Failure{Error::no_such_table, fmt::format("no such table: '{}'", r.text("from"))};
+  if (based_on != 0 && based_on != fingerprint(*old))
+    return Failure{Error::version_moved, fmt::format("table \"{}\" was altered meanwhile", old->name)};
+  const auto parsed = text::parse_table(r.bulk, true);
+  const auto origins = parsed ? text::parse_origins(r.text("origins")) : parsed.failure();
+  const auto change = origins ? schema::change_by_origins(*old, parsed->table, *origins) : origins.failure();
+  if (!change) return change.failure();
+  if (const auto shape = store::RowShape::make(bridge(*old, *change)); !shape)
+    return Failure{Error::illegal_change,
+                   "a row cannot hold the old and the new columns: " + shape.failure().sentence()};
+  return meta::CommandBody(meta::ChangeTable{old->name, *change, based_on, context.now_s(), rows});
+}
+
 }  // namespace
 
 Failure room_for_definitions(const Context& context) {
@@ -94,20 +115,22 @@ void ndb_redefine_table(Context& context, Session& s, const Request& r) {
   if (Failure f = parsed ? level_needed(*context.seen, meta::kLevelWithRules) : parsed.failure())
     return context.complain(s, r, f);
   if (Failure f = client::Checks::admit(parsed->table)) return context.complain(s, r, f);
-  const meta::Table* t = context.seen->table(parsed->table.name);
-  if (t == nullptr)
-    return context.complain(s, r, {Error::no_such_table, "no such table: '" + parsed->table.name + "'"});
+  const std::string name = r.has("from") ? std::string(r.text("from")) : parsed->table.name;
+  const meta::Table* t = context.seen->table(name);
+  if (t == nullptr) return context.complain(s, r, {Error::no_such_table, "no such table: '" + name + "'"});
   gather(context, s, r, t->side != 0 ? std::vector{t->id, t->side} : std::vector{t->id});
   context.sessions.waiting().back()->request.bulk = r.bulk;
 }
 
 void finish_redefine(Context& context, Session& s, Waiting& w) {
   const Request r = w.request;
-  meta::RedefineTable x{parse_for_level(context, r)->table,
-                        std::strtoull(std::string(r.text("based_on")).c_str(), nullptr, 16), context.now_s()};
+  const Result<meta::CommandBody> x = command_in(context, r, 0);
+  if (!x) return context.complain(s, r, x.failure());
   meta::Catalog after = *context.seen;
-  const bool job = !apply(&after, after.version + 1, {{}, 0, x}).ids.empty();
-  const meta::Table* t = after.table(x.table.name);
+  after.locks.clear();  // the command itself will meet them
+  const bool job = !apply(&after, after.version + 1, {{}, 0, *x}).ids.empty();
+  const meta::Table* t =
+      after.table(job && r.has("from") ? std::string(r.text("from")) : parse_for_level(context, r)->table.name);
   Plan plan = t != nullptr ? plan_alteration(after, *t, w.gather->tables[t->id]) : Plan{};
   const bool fills = !plan.moves.empty(), moves = t != nullptr && last_storage_pass(after, *t) == after.version;
   for (const auto& [id, replicas] : w.gather->tables) {
@@ -122,12 +145,12 @@ void finish_redefine(Context& context, Session& s, Waiting& w) {
                               : t->alteration.target->id != t->id ? "rebuild"
                               : !fills                            ? "validate"
                                                                   : "fill");
-  j.member("rows", x.rows = plan.rows)
+  j.member("rows", plan.rows)
       .member("bytes", plan.bytes_moved)
       .member("seconds", job || moves ? plan.rows / kAlteredRowsPerSecond + 1 : 0);
   if (plan.disk_bytes_moved() != 0) j.member("disk_bytes", plan.disk_bytes_moved());
   s.busy = false;
-  change(context, s, r, std::move(x), j.end_object().text());
+  change(context, s, r, *command_in(context, r, plan.rows), j.end_object().text());
 }
 
 }  // namespace ndb::mgmt

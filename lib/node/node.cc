@@ -117,6 +117,7 @@ void Node::step(Time now, const env::Event& event, env::Outbox& out) {
   heartbeat();
   reports_.send_due();
   worker_links_.tick();
+  if (context_.catalog) lock_keeper_.tick();
   plane_.finish();
   if (workers_.any([](const Status& s) { return s.out_of_memory; })) {
     die("DataMemory is too small for the rows of this node; raise it (a stopped cluster needs its nodes for that: "
@@ -180,6 +181,8 @@ void Node::on_control(const wire::Message& m, env::LinkId link) {
     }
     case wire::Type::client_heartbeat:
       return on_client_heartbeat(m, link);
+    case wire::Type::table_lock:
+      return lock_keeper_.on_call(m, link);
     case wire::Type::alive:
       return peer_watch_.heard(sender(link));
     case wire::Type::worker_link_state:
@@ -279,6 +282,7 @@ void Node::on_epoch_order(const wire::EpochOrder& o) {
 
 void Node::on_result(const control::Member::Finished& f) {
   const meta::CommandResult& result = f.outcome;
+  lock_keeper_.on_result(f);
   if (f.request == join_request_ && start_ == StartStage::asking && result.error != Error::ok) {
     start_ = StartStage::waiting;
     next_join_ = context_.now + 500 * kMillisecond;

@@ -19,6 +19,7 @@
 #include "node/client_leases.h"
 #include "node/disk_watch.h"
 #include "node/epoch_orders.h"
+#include "node/lock_keeper.h"
 #include "node/reports.h"
 #include "node/start_progress.h"
 #include "node/memory_budget.h"
@@ -117,6 +118,7 @@ class Node : public env::Machine, private control::Plane::Owner {
   DiskWatch disk_watch_{context_};
   WorkerLinks worker_links_{context_};
   ClientLeases client_leases_;
+  LockKeeper lock_keeper_{context_};
 
   std::shared_ptr<const meta::Catalog> expected_;  // by the stored log, until the first step
   std::uint64_t state_told_ = 0;

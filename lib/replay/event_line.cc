@@ -11,7 +11,7 @@ namespace {
 
 void write_table_event(text::Json& j, const feed::Event& e) {
   if (e.implied) j.member("implied", true);
-  if (e.after) text::write_state(j.name("definition"), e.after);
+  if (e.after) text::write_state(j.name("definition"), with_old_rows(e));
   if (e.before) text::write_state(j.name("previous"), e.before);
   if (!e.after || e.newest_number <= e.number) return;
   j.member("newest_event", e.newest_number);

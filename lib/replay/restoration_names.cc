@@ -98,8 +98,11 @@ Failure Restoration::choose(const std::vector<Candidate>& tables, const meta::Da
   }
   for (const Candidate& t : tables) {
     const auto named = [&](const std::set<std::string>& names) {
-      return table_names.any_means(names, t.name) || table_names.any_means(names, t.full_name);
+      const std::string original(meta::without_copy_suffix(t.full_name));
+      return table_names.any_means(names, t.name) || table_names.any_means(names, original);
     };
+    // Only a cluster that goes on to follow the source can complete the copy of an ALTER TABLE.
+    if (t.full_name.ends_with(meta::kCopySuffix) && !options_.restore_epoch) continue;
     if (!(takes_whole(options_, database_names, t.database()) || named(options_.include)) || named(options_.exclude))
       continue;
     if (options_.exclude_intermediate && t.name.starts_with("#sql")) continue;

@@ -3,7 +3,7 @@
 #include <cmath>
 
 #include "client/range_of_filter.h"
-#include "sql/column_type.h"
+#include "sql/ddl/column_type.h"
 #include "sql/convert.h"
 #include "sql/exact.h"
 #include "sql/select_parts.h"

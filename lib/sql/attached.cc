@@ -1,7 +1,7 @@
 #include "sql/attached.h"
 
 #include "meta/names.h"
-#include "sql/definition.h"
+#include "sql/ddl/definition.h"
 
 namespace ndb::sql {
 

@@ -2,7 +2,7 @@
 
 #include "base/text.h"
 #include "meta/listed.h"
-#include "sql/definition.h"
+#include "sql/ddl/definition.h"
 #include "sql/statement.h"
 #include "sql/tokens.h"
 #include "store/text.h"

@@ -4,7 +4,7 @@
 
 #include "info/tables.h"
 #include "meta/names.h"
-#include "sql/definition.h"
+#include "sql/ddl/definition.h"
 #include "sql/resolve.h"
 #include "sql/state.h"
 #include "sql/token_reader.h"

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "meta/catalog.h"
-#include "sql/column_type.h"
+#include "sql/ddl/column_type.h"
 #include "sql/session.h"
 
 namespace ndb::sql {

@@ -1,6 +1,6 @@
 #include "sql/group_table.h"
 
-#include "sql/column_type.h"
+#include "sql/ddl/column_type.h"
 #include "sql/convert.h"
 #include "sql/exact.h"
 

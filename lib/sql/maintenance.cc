@@ -2,7 +2,7 @@
 
 #include "client/inspection.h"
 #include "sql/state.h"
-#include "sql/table_options.h"
+#include "sql/ddl/table_options.h"
 #include "sql/token_reader.h"
 
 namespace ndb::sql {

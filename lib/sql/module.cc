@@ -8,7 +8,7 @@
 #include "handler/rivals.h"
 #include "sql/convert.h"
 #include "sql/cursor.h"
-#include "sql/definition.h"
+#include "sql/ddl/definition.h"
 #include "sql/encode_row.h"
 #include "sql/exact.h"
 #include "sql/locking_query.h"

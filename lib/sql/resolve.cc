@@ -4,7 +4,7 @@
 #include <map>
 
 #include "meta/names.h"
-#include "sql/definition.h"
+#include "sql/ddl/definition.h"
 #include "sql/table_references.h"
 
 namespace ndb::sql {

@@ -2,10 +2,11 @@
 
 #include "base/text.h"
 #include "base/utf8.h"
-#include "sql/alter.h"
+#include "sql/ddl/alter.h"
+#include "sql/waits.h"
 #include "sql/create_as.h"
 #include "sql/databases.h"
-#include "sql/definition.h"
+#include "sql/ddl/definition.h"
 #include "sql/functions.h"
 #include "sql/info_tables.h"
 #include "sql/locking_clause.h"
@@ -314,11 +315,7 @@ Failure Session::start_transaction(const std::string& statement, Sink& sink) {
 }
 
 Failure Session::wait_for(Result<Version> done) {
-  if (!done) return done.failure();
-  if (*done == 0) return {};
-  if (Failure f = state_->cluster->wait_for(*done)) return f;
-  state_->cluster->wait_for_nodes();
-  return {};
+  return done ? Waits(*state_, *schema_, false).await(*done) : done.failure();
 }
 
 // PRAGMA durable, PRAGMA durable = on|off: in SQLite's manner, for scripts.
@@ -397,13 +394,13 @@ Failure Session::create_table_as(const CreateAs& create, Sink& sink) {
 
 // Repeats a change while a job holds its table, or another change has come first.
 Failure Session::in_turn(const std::function<Failure()>& change) {
-  constexpr Time kLookAgain = 200 * kMillisecond;
-  while (true) {
-    Failure f = change();
-    if ((f.error != Error::schema_busy && f.error != Error::version_moved) || state_->interrupted) return f;
-    if (f.error == Error::schema_busy) schema_->waits(f);
-    state_->cluster->sleep(kLookAgain);
-  }
+  Waits waits(*state_, *schema_, true);
+  const auto request = [&]() -> Result<Version> {
+    const Failure f = change();
+    if (!f) return Version{0};
+    return f.error == Error::version_moved && !state_->interrupted ? Failure{Error::schema_busy, {}} : f;
+  };
+  return schema::Executor(*schema_, *state_->cluster, waits).in_turn(request);
 }
 
 Failure Session::alter_table(const std::string& statement, Sink& sink) {
@@ -415,26 +412,14 @@ Failure Session::alter_table(const std::string& statement, Sink& sink) {
     const auto catalog = state_->cluster->catalog();
     auto alter = parse_alter(statement, *catalog, state_->time_now(), definition_context(*catalog));
     failure =
-        alter ? fit_to_level(&alter->definition, alter->change ? &alter->change->column : nullptr) : alter.failure();
+        alter ? fit_to_level(&alter->whole.table, alter->change ? &alter->change->column : nullptr) : alter.failure();
     if (!failure && alter->change && alter->change->change == meta::AlterTable::Change::rename_table)
       alter->change->database = state_->resolved.home.name;
     if (!failure && alter->table) failure = carry_out(*alter, sink);
-    if (!failure && alter->table && !alter->nowait && !alter->explain && !dry_run_)
-      failure = wait_for_columns(alter->table->name, catalog->version);
     for (std::size_t i = 0; !failure && i < alter->warnings.size(); i++) sink.warning(alter->warnings[i]);
     return alter->nowait && failure.error == Error::schema_busy ? Failure{} : failure;
   });
   return failure;
-}
-
-// The table may have kept a counter from a time when it had an AUTO_INCREMENT column.
-static Failure update_counter(client::Cluster& cluster, const meta::Table& old, const meta::Table& next) {
-  const auto numbered = std::ranges::find_if(next.columns, &meta::Column::auto_increment);
-  if (old.side == 0 || numbered == next.columns.end() || old.column(numbered->name) < 0) return {};
-  const auto column = static_cast<std::uint16_t>(old.column(numbered->name));
-  if (old.columns[column].auto_increment || !is_integer(old.columns[column].type)) return {};
-  const auto table = cluster.table(old.name);
-  return table ? client::SideTable(cluster, *table).recount(column) : table.failure();
 }
 
 // A change of the schema is durable at once. Before it destroys rows, the copy that was made of them has to be, too.
@@ -462,45 +447,28 @@ Failure Session::carry_out(const Alter& alter, Sink& sink) {
   const Schema::Until until = alter.explain || dry_run_ ? planned : alter.nowait ? started : ended;
   const bool destroys = !alter.change || alter.change->change == meta::AlterTable::Change::truncate;
   if (Failure f = destroys && until != planned ? secure_commits() : Failure{}) return f;
+  Waits waits(*state_, *schema_, false);  // the statement is parsed again after a wait
+  schema::Executor executor(*schema_, *state_->cluster, waits);
+  const Version before = state_->cluster->catalog()->version;
   if (alter.change && until != planned) {
     const bool builds = alter.change->change == meta::AlterTable::Change::add_index;
-    const Failure room =
-        builds ? schema_->redefine_table(alter.definition, *alter.table, planned).failure() : Failure{};
+    const Failure room = builds ? executor.change(*alter.table, alter.whole, planned).failure() : Failure{};
     if (room.error == Error::not_enough_memory) return room;
     // In the feed, a change precedes the commits that are not durable yet.
     if (!destroys && state_->cluster->catalog()->feature_level >= meta::kLevelWithJournal)
       state_->cluster->wait_for_disks(2 * kSecond);
     if (Failure f = wait_for(schema_->alter_table(*alter.change, *alter.table))) return f;
+    if (Failure f = until == ended && builds ? executor.await_indexes(alter.table->name) : Failure{}) return f;
+    if (Failure f = until == ended ? executor.await_columns(alter.table->name, before) : Failure{}) return f;
   } else {
-    if (Failure f = until == planned ? Failure{} : update_counter(*state_->cluster, *alter.table, alter.definition))
-      return f;
-    const auto done = schema_->redefine_table(alter.definition, *alter.table, until);
-    if (Failure f = done ? wait_for(done->version) : done.failure()) return f;
+    const auto done = executor.change(*alter.table, alter.whole, until);
+    if (!done) return done.failure();
     if (until != ended) show_row(done->report, sink);
   }
   using enum meta::AlterTable::Change;
   const bool redefines = !alter.change || alter.change->change == rename_table || alter.change->change == rename_column;
   if (until == ended && redefines) state_->cluster->sleep(kCatalogTrusted + limits::kBeat);
-  for (const meta::OrderedIndex& index : alter.definition.ordered) {
-    if (Failure f = until == ended && index.id == 0 ? wait_for_index(alter.table->name, index.name) : Failure{})
-      return f;
-  }
   return {};
-}
-
-Failure Session::wait_for_index(const std::string& table, const std::string& index) {
-  while (true) {
-    const auto catalog = state_->cluster->catalog();
-    const meta::Table* t = catalog->table(table);
-    const meta::OrderedIndex* i = nullptr;
-    for (std::size_t n = 0; t != nullptr && n < t->ordered.size(); n++) {
-      if (same_name(t->ordered[n].name, index)) i = &t->ordered[n];
-    }
-    if (i == nullptr || i->ready) return {};  // gone: somebody else has dropped it
-    if (state_->interrupted)
-      return {Error::cancelled, "interrupted; the index is still being built, and will be used when it is complete"};
-    state_->cluster->wait_for(catalog->version + 1, 200 * kMillisecond);
-  }
 }
 
 Failure Session::drop_table(const std::string& statement) {

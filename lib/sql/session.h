@@ -24,7 +24,7 @@
 #include "client/cluster.h"
 #include "client/schema.h"
 #include "meta/command.h"
-#include "sql/definition_context.h"
+#include "sql/ddl/definition_context.h"
 #include "sql/settings.h"
 
 namespace ndb::info {
@@ -85,7 +85,6 @@ class Session {
   Failure in_database(const std::string& statement, Sink& sink);  // session_databases.cc; one() takes resolved names
   Failure about_databases(const struct DatabaseStatement& x, Sink& sink);
   Failure about_disk_objects(const std::string& statement, Sink& sink);  // session_disk.cc
-  Failure wait_for_columns(const std::string& table, Version since);     // those that began to move later
   Failure one(const std::string& statement, Sink& sink);
   Failure run(std::string statement, Sink& sink, bool* gave_rows);
   Failure secure_commits();
@@ -101,7 +100,6 @@ class Session {
   Failure maintain(const struct Maintenance& m, Sink& sink);  // maintenance.cc
   Failure carry_out(const struct Alter& alter, Sink& sink);
   Failure in_turn(const std::function<Failure()>& change);
-  Failure wait_for_index(const std::string& table, const std::string& index);
   Failure create_table_as(const struct CreateAs& create, Sink& sink);
   Failure wait_for(Result<Version> done);
   std::unique_ptr<State> state_;

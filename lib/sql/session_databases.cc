@@ -2,7 +2,7 @@
 #include "base/utf8.h"
 #include "meta/names.h"
 #include "sql/databases.h"
-#include "sql/disk_statements.h"
+#include "sql/ddl/disk_statements.h"
 #include "sql/resolve.h"
 #include "sql/session.h"
 #include "sql/state.h"

@@ -1,5 +1,5 @@
 // The part of a session that changes tablespaces, and waits for columns that move.
-#include "sql/disk_statements.h"
+#include "sql/ddl/disk_statements.h"
 #include "sql/session.h"
 #include "sql/state.h"
 
@@ -14,16 +14,6 @@ Failure Session::about_disk_objects(const std::string& statement, Sink& sink) {
   if (Failure f = wait_for(schema_->change_disk_objects(parsed->change, parsed->waits, interrupted))) return f;
   for (const std::string& warning : parsed->warnings) sink.warning(warning);
   return {};
-}
-
-Failure Session::wait_for_columns(const std::string& table, Version since) {
-  while (true) {
-    const auto catalog = state_->cluster->catalog();
-    const meta::Table* t = catalog->table(table);
-    if (t == nullptr || last_storage_pass(*catalog, *t) <= since) return {};
-    if (state_->interrupted) return {Error::cancelled, "interrupted; the columns are still moving, and will arrive"};
-    (void)state_->cluster->wait_for(catalog->version + 1, 200 * kMillisecond);
-  }
 }
 
 }  // namespace ndb::sql

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
-#include "sql/definition.h"
+#include "sql/ddl/definition.h"
 #include "sql/info_tables.h"
 #include "sql/tokens.h"
 

@@ -2,7 +2,7 @@
 
 #include "base/hash.h"
 #include "meta/listed.h"
-#include "sql/definition.h"
+#include "sql/ddl/definition.h"
 #include "sql/exact.h"
 #include "sql/tokens.h"
 

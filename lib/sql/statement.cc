@@ -4,7 +4,7 @@
 #include <array>
 
 #include "meta/listed.h"
-#include "sql/definition.h"
+#include "sql/ddl/definition.h"
 #include "sql/tokens.h"
 
 namespace ndb::sql {

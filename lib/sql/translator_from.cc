@@ -2,7 +2,7 @@
 #include <algorithm>
 
 #include "base/text.h"
-#include "sql/definition.h"
+#include "sql/ddl/definition.h"
 #include "sql/translator.h"
 
 namespace ndb::sql {

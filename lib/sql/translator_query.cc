@@ -4,7 +4,7 @@
 
 #include "base/text.h"
 #include "meta/listed.h"
-#include "sql/definition.h"
+#include "sql/ddl/definition.h"
 #include "sql/translator.h"
 
 namespace ndb::sql {

@@ -6,7 +6,7 @@ namespace {
 
 #define NDB_BULK "#Content-Length!,Content-Type,Content-Transfer-Encoding"
 #define NDB_CHANGE "request,#expect_version,#dry_run"
-#define NDB_DEFINE NDB_CHANGE ",origin,identity"
+#define NDB_DEFINE NDB_CHANGE ",origin,identity,lock"
 
 using enum env::Right;
 
@@ -97,7 +97,9 @@ constexpr CommandSpec kCommands[] = {
     {"ndb add member", NDB_CHANGE ",#group!,#node!,#force", operate},
     {"ndb remove member", NDB_CHANGE ",#group!,#node!,#force", operate},
     {"ndb create table", NDB_BULK "," NDB_DEFINE, schema},
-    {"ndb redefine table", NDB_BULK "," NDB_DEFINE ",based_on", schema},
+    {"ndb redefine table", NDB_BULK "," NDB_DEFINE ",based_on,from,origins", schema},
+    {"ndb rename tables", NDB_BULK "," NDB_DEFINE, schema},
+    {"ndb exchange table", NDB_BULK "," NDB_DEFINE ",from!", schema},
     {"ndb alter table", NDB_BULK "," NDB_DEFINE ",name!", schema},
     {"ndb drop table", NDB_DEFINE ",name!,#if_exists,#unchecked", schema},
     {"ndb create database", NDB_DEFINE ",database!,collation,server_collation,comment,#if_not_exists", schema},

@@ -433,6 +433,43 @@ Result<std::vector<std::string>> parse_names(std::string_view json) {
   return names;
 }
 
+std::string write_origins(const std::vector<std::uint16_t>& origins) {
+  std::string text;
+  for (const std::uint16_t origin : origins)
+    text += (text.empty() ? "" : ",") + (origin == meta::kNewColumn ? "-" : fmt::format("{:x}", origin));
+  return text;
+}
+
+Result<std::vector<std::uint16_t>> parse_origins(std::string_view text) {
+  std::vector<std::uint16_t> origins;
+  for (const std::string_view word : split_words(text, ",")) {
+    std::uint64_t origin = meta::kNewColumn;
+    if (word != "-" && (!parse_hex(word, &origin) || origin >= limits::kColumnsMax))
+      return bad("'origins' names a column that cannot exist");
+    origins.push_back(static_cast<std::uint16_t>(origin));
+  }
+  return origins;
+}
+
+std::string write_renames(const meta::RenameTables& renames) {
+  Json json;
+  json.object().name("tables").array();
+  for (const meta::RenameTables::Pair& pair : renames.pairs)
+    json.value(pair.table).value(pair.new_name).value(pair.database);
+  return json.end_array().end_object().text();
+}
+
+Result<meta::RenameTables> parse_renames(std::string_view json) {
+  const auto names = parse_names(json);
+  if (!names) return names.failure();
+  if (names->size() % 3 != 0 || names->size() / 3 > meta::RenameTables::kPairsMax)
+    return bad(fmt::format("'tables' needs three names for each of at most {} pairs", meta::RenameTables::kPairsMax));
+  meta::RenameTables renames;
+  for (auto name = names->begin(); name != names->end(); name += 3)
+    renames.pairs.push_back({name[0], name[1], name[2]});
+  return renames;
+}
+
 Result<meta::TableState> parse_state(std::string_view json) {
   auto parsed = parse_table(json, true);
   if (!parsed) return parsed.failure();

@@ -33,6 +33,14 @@ Keys write_provenance(const meta::Provenance& p);
 Result<meta::Provenance> parse_provenance(std::string_view origin, std::string_view identity);
 Keys write_disk_change(const meta::ChangeDiskObjects& x);  // the arguments of `ndb change disk objects`
 
+// The argument `origins` of `ndb redefine table`: a hexadecimal number for each column, or "-" for a new one, with
+// commas.
+std::string write_origins(const std::vector<std::uint16_t>& origins);
+Result<std::vector<std::uint16_t>> parse_origins(std::string_view text);
+// {"tables":["a", "shop.b", "shop"]}: a name, a new name and its database for each pair of `ndb rename tables`.
+std::string write_renames(const meta::RenameTables& renames);
+Result<meta::RenameTables> parse_renames(std::string_view json);
+
 // A change of a table as `ndb alter table` has it. It names columns, so both sides need the table.
 std::string write_change(const meta::AlterTable& change, const meta::Table& table);
 Result<meta::AlterTable> parse_change(std::string_view json, const meta::Table& table);

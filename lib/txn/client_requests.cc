@@ -6,6 +6,7 @@
 #include "base/probe.h"
 #include "txn/deferred_reads.h"
 #include "txn/operation_input.h"
+#include "txn/table_gate.h"
 
 namespace ndb::txn {
 
@@ -60,6 +61,13 @@ void ClientRequests::on_execute(const wire::Message& m, env::LinkId link) {
   }
   if ((head.flags & wire::kBegin) != 0) {
     if (const Error e = admit(*client, link); e != Error::ok) return refuse(e);
+  }
+  if (!context_.catalog->locks.empty()) [[unlikely]] {
+    const TxnId txn{client->session, head.number};
+    if (const Error e = context_.gate->admit(txn, head.operations, operations); e != Error::ok) {
+      coordinator_.abandon(txn, link);
+      return refuse(e);
+    }
   }
   if (const View view = view_of(head.flags, operations); view > dropped_.settled_view()) [[unlikely]] {
     if (dropped_.holds_back(head, operations, view)) {

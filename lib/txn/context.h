@@ -150,7 +150,8 @@ struct Context {
   bool step_overfull() const { return work::meter.units - step_began >= 8 * limits::kStepWorkMax; }
   static constexpr std::uint64_t kStepFull = 8192;  // units of work (base/work.h)
   std::uint64_t step_began = 0;
-  std::size_t step_results = 0;       // bytes that branches have read in this step
+  std::size_t step_results = 0;  // bytes that branches have read in this step
+  class TableGate* gate = nullptr;
   DeferredReads* deferred = nullptr;  // for requests that wait for a data file
   WorkerCounters counters;
   OpenViews views;

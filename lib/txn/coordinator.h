@@ -64,8 +64,9 @@ class Coordinator {
   void forbid(Replica& r, const TxnId& t);
   // Every participant has confirmed the decisions made here up to e. REQUIRES: the epoch is later than e.
   bool decided_upto(Epoch e);
-  void watch_decisions(Replica& r) { deciders_.add(r); }       // a primary that has decisions, or is in takeover
-  void forget(Replica& r) { deciders_.remove(r); }             // it is removed
+  void watch_decisions(Replica& r) { deciders_.add(r); }  // a primary that has decisions, or is in takeover
+  void forget(Replica& r) { deciders_.remove(r); }        // it is removed
+  const Pool<Coordination>& coordinations() const { return coordinations_; }
   std::size_t requested() const { return requested_.size(); }  // open transactions, without adopted ones
 
  private:

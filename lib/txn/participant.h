@@ -105,6 +105,8 @@ class Participant {
   bool commits_in(const Replica& r, std::uint16_t from, std::uint16_t to) const;
   void freeze(Replica& r, std::uint16_t from, std::uint16_t to) { operations_.freeze(r, from, to); }
 
+  const Pool<Branch>& branches() const { return branches_; }
+
  private:
   void on_execute(const wire::Message& m, NodeId from);
   void on_prepare(const BranchMessage& m, NodeId from, WorkerId from_worker);

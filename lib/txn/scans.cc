@@ -9,6 +9,7 @@
 #include "wire/aggregation.h"
 #include "txn/deferred_reads.h"
 #include "wire/columns.h"
+#include "txn/table_gate.h"
 
 namespace ndb::txn {
 
@@ -121,6 +122,8 @@ Error Scans::admit(const FragmentRef& f, View view, const Clients::Client& clien
   const TableState* t = replicas_.table(f.table);
   if (t == nullptr) return Error::no_such_table;
   if (t->closed != Error::ok && !retired) return t->closed;
+  if (!context_.catalog->locks.empty() && context_.gate->admit_scan(client.session, f.table) != Error::ok)
+    return Error::lock_timeout;
   const Replica* r = replicas_.find(f);
   if (r == nullptr || !r->is_primary()) return Error::stale_view;
   if (r->role == Role::takeover) return Error::not_ready;

@@ -55,6 +55,7 @@
 #include "txn/row_restorer.h"
 #include "txn/scans.h"
 #include "txn/snapshots.h"
+#include "txn/table_gate.h"
 #include "txn/takeover.h"
 
 namespace ndb::txn {
@@ -154,6 +155,7 @@ class Worker {
   RowRestorer restorer_;
   Counters numbers_;
   DroppedIndexes dropped_;
+  TableGate gate_{context_, replicas_, clients_, participant_, coordinator_};
   ClientRequests requests_;
   Snapshots snapshots_;
   Scans scans_;

@@ -42,6 +42,8 @@ enum class Type : std::uint16_t {
   worker_link_state = 25,
   // --- client <-> whoever reads its link
   client_heartbeat = 26,  // wire/client_lease.h
+  // --- client -> data node; a call, like those below
+  table_lock = 27,  // wire/table_lock.h
   // --- client <-> worker
   execute = 30,        // Execute, ops
   execute_reply = 31,  // ExecuteReply, results
@@ -63,6 +65,7 @@ enum class Type : std::uint16_t {
   journal_read = 44,  // u64 event, u32 table, [u8 level]: a JournalPage, then events or identities (meta/journal.h)
   lookup = 45,        // wire/lookup.h
   counter = 48,       // wire/counter.h
+  table_users = 49,   // wire/table_lock.h
   // --- coordinator <-> participant
   branch_execute = 50,
   branch_reply,
@@ -114,6 +117,8 @@ inline constexpr ClientMessage kClientMessages[] = {
     {Type::range, "range", env::Right::read, "on the table"},
     {Type::lookup, "lookup", env::Right::read, "on the table"},
     {Type::counter, "counter", env::Right::read, "on the table; write to take numbers"},
+    {Type::table_lock, "table_lock", env::Right::write, "on each table"},
+    {Type::table_users, "table_users", env::Right::observe, ""},
     {Type::outcome, "outcome", env::Right::read, "on the table"},
     {Type::feed_state, "feed_state", env::Right::read, "on all tables"},
     {Type::redo_read, "redo_read", env::Right::read, "on all tables"},

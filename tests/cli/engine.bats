@@ -129,8 +129,6 @@ teardown() { close_session; }
   fails 1 "CREATE TABLE u (a INT) DATA DIRECTORY='$DIR'" 1235 "DATA DIRECTORY"
   fails 1 "XA START 'x'; INSERT INTO t VALUES (1, '')" 1235 XA
   fails 1 "ALTER TABLE t ADD UNIQUE (body)" 1235 "unique key"
-  fails 1 "ALTER TABLE t ALGORITHM=COPY, ADD n INT" 1235 copies
-  fails 1 "ALTER TABLE t ENGINE=InnoDB" 1235 "another engine"
   fails 1 "CREATE TABLE u (a CHAR(3) COLLATE latin2_czech_cs PRIMARY KEY)" 1235 latin2_czech_cs
   fails 1 "CREATE TABLE u (a INT) PARTITION BY HASH (a); SELECT * FROM u PARTITION (p0)" 1235 "selection of partitions"
   on 1 "DROP TABLE u"

@@ -2,41 +2,12 @@
 # ENGINE=NDB under the alterations that have to look at the rows, and the statements of other servers beside them.
 load cluster
 load engine
+load engine_beside
 
 setup_file() { start_sql; }
 teardown_file() { stop_sql; }
 setup() { new_database; }
 teardown() { close_session; }
-
-# like ENGINE: the script on standard input has the same rows, warnings and errors with this engine as with NDB. MyISAM
-# stands for MariaDB's own copy: InnoDB leaves out some tests of the rows, or names a wrong value.
-like() {
-  local engine options
-  cat >"$DIR/script.sql"
-  for engine in "$1" ndbcluster; do
-    options="default_storage_engine = $engine"
-    if [ "$engine" = myisam ]; then options+=", alter_algorithm = COPY"; fi
-    on 1 "DROP DATABASE $DB; CREATE DATABASE $DB"
-    mariadb --no-defaults --socket="$(socket_of 1)" --batch --force --unbuffered --skip-print-query-on-error \
-      --init-command="SET $options" "$DB" <"$DIR/script.sql" 2>&1 |
-      sed -E 's/^(ERROR (4025|1452) [^:]*):.*/\1/; s/`[^` ]*`\.`[^` ]*`\.//' >"$DIR/$engine"
-  done
-  diff "$DIR/$1" "$DIR/ndbcluster"
-  if grep 'ERROR 1064' "$DIR/$1"; then return 1; fi
-}
-
-# begin SERVER STATEMENTS: runs them beside the test. `outcome` waits for them, and prints their rows and errors.
-begin() {
-  on "$1" "$2" --skip-print-query-on-error --force "${@:3}" >"$DIR/beside" 2>&1 3>&- &
-  BESIDE=$!
-}
-outcome() {
-  wait "$BESIDE" || true
-  OUTCOME=$(tr '\t' ' ' <"$DIR/beside" | paste -sd ';')
-}
-
-# The job of an alteration waits for the transactions that have begun before it.
-job_waits() { ndb-reorg status --format=json | grep -q '"state":"running"'; }
 
 @test "a new CHECK constraint tests the rows, and then holds on every server" {
   like myisam <<'END'
@@ -57,10 +28,10 @@ SELECT constraint_name FROM information_schema.check_constraints WHERE constrain
 SELECT count(*), sum(m), sum(length(body)) FROM t;
 END
   fails 2 "INSERT INTO t (id, m) VALUES (300, -1)" 4025 whole
-  fails 1 "ALTER TABLE t ADD CHECK (id > 0), DROP body" 1235 "by itself"
+  on 1 "ALTER TABLE t ADD CHECK (id > 0), DROP body"
 }
 
-@test "a row that another server writes meanwhile, and that breaks the new rule, undoes the alteration" {
+@test "a row of an open transaction on another server that breaks the new rule fails the alteration" {
   on 1 "CREATE TABLE t (id INT PRIMARY KEY, n DECIMAL(5,2)); INSERT INTO t VALUES (1, 1)"
   before=$(on 1 "SHOW CREATE TABLE t")
   open_session 2
@@ -68,7 +39,7 @@ END
     "1526 PARTITION BY RANGE (id) (PARTITION a VALUES LESS THAN (2))"; do
     [ "$(say "BEGIN; INSERT INTO t VALUES (2, -2)")" = "" ]
     begin 1 "ALTER TABLE t ${change#* }"
-    until_true job_waits
+    until_waiting 1
     [ "$(say COMMIT)" = "" ]
     outcome
     [[ $OUTCOME == "ERROR ${change%% *} "* ]]
@@ -144,16 +115,15 @@ ALTER TABLE l TRUNCATE PARTITION c; ALTER TABLE l DROP PARTITION b; INSERT INTO 
 INSERT INTO l VALUES (4, 0);
 ALTER TABLE l REORGANIZE PARTITION a, c INTO (PARTITION x VALUES IN (1), PARTITION y VALUES IN (2, 4, 5));
 SELECT * FROM l ORDER BY k, n;
+ALTER TABLE l REORGANIZE PARTITION y INTO (PARTITION y VALUES IN (2)); SELECT count(*) FROM l;
+ALTER TABLE l ADD c INT DEFAULT 7, ADD KEY (n); ALTER TABLE l MODIFY c BIGINT; SELECT sum(c) FROM l;
 END
-  fails 2 "ALTER TABLE l REORGANIZE PARTITION y INTO (PARTITION y VALUES IN (2))" 1526 "value 4"
-  gives 2 "SELECT count(*) FROM l" 9
 }
 
 @test "ORDER BY is ignored with a warning if the primary key orders the rows" {
-  on 1 "CREATE TABLE t (id INT PRIMARY KEY, n INT); INSERT INTO t VALUES (1, 2), (2, 1); CREATE TABLE u (n INT)"
+  on 1 "CREATE TABLE t (id INT PRIMARY KEY, n INT); INSERT INTO t VALUES (1, 2), (2, 1)"
   [[ $(on 1 "ALTER TABLE t ORDER BY n" --show-warnings) == *"ORDER BY ignored"* ]]
   gives 2 "SELECT * FROM t" "1 2;2 1"
-  fails 1 "ALTER TABLE u ORDER BY n" 1235 "without a primary key"
 }
 
 # ---- statements that are held up in the middle

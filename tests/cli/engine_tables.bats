@@ -91,7 +91,7 @@ plan_of() { on 1 "EXPLAIN $1" | cut -f 6,10 | tr '\t' ' '; }
   gives 2 "SELECT GROUP_CONCAT(s + 0 ORDER BY n) FROM t; SELECT n FROM t WHERE s = 'a,ü'" "0,1,2,3,4,5,6,7;5"
   on 1 "ALTER TABLE t MODIFY s SET('a','','ü','b'); INSERT INTO t VALUES (8, 'b')"
   gives 2 "SELECT SUM(s + 0 = n) FROM t" 9
-  fails 1 "ALTER TABLE t MODIFY s SET('a','')" 1235 "new members"
+  fails 1 "ALTER TABLE t MODIFY s SET('a','')" 1265 "column 's'"
 }
 
 @test "an ENUM or SET may have members that are longer than a row" {

@@ -2,8 +2,8 @@
 // accepted reads back the same. The input is used as it is, and as edits of valid examples.
 #include "follow/merge.h"
 #include "replay/event_line.h"
-#include "sql/alter_statements.h"
-#include "sql/definition.h"
+#include "sql/ddl/alter_statements.h"
+#include "sql/ddl/definition.h"
 #include "text/table.h"
 
 using namespace ndb;

@@ -8,8 +8,8 @@
 #include "detours.h"
 #include "management.h"
 #include "snapshot_reader.h"
-#include "sql/alter.h"
-#include "sql/definition.h"
+#include "sql/ddl/alter.h"
+#include "sql/ddl/definition.h"
 
 namespace ndb::simtest {
 namespace altering {

@@ -1,5 +1,5 @@
 // Rows of tables with a hidden key, ENUM, SET, JSON, small texts and ON UPDATE, through SQL and the C++ API.
-#include "sql/definition.h"
+#include "sql/ddl/definition.h"
 #include "store/domain.h"
 #include "store/row_converter.h"
 #include "unit/sql_world.h"

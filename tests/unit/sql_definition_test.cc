@@ -1,8 +1,8 @@
 // The definitions that MySQL's applications use: what is understood, what is refused, and what is printed.
 #include <random>
 
-#include "sql/alter.h"
-#include "sql/definition.h"
+#include "sql/ddl/alter.h"
+#include "sql/ddl/definition.h"
 #include "unit/sql_world.h"
 
 using namespace ndb;

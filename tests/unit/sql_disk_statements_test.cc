@@ -1,8 +1,8 @@
 // Statements about tablespaces, and STORAGE in definitions.
 #include <catch2/catch.hpp>
 
-#include "sql/definition.h"
-#include "sql/disk_statements.h"
+#include "sql/ddl/definition.h"
+#include "sql/ddl/disk_statements.h"
 
 using namespace ndb;
 

@@ -2,8 +2,8 @@
 #include <catch2/catch.hpp>
 
 #include "base/prng.h"
-#include "sql/alter.h"
-#include "sql/definition.h"
+#include "sql/ddl/alter.h"
+#include "sql/ddl/definition.h"
 #include "unit/sql_world.h"
 
 using namespace ndb;

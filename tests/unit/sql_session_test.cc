@@ -1,7 +1,7 @@
 // SQL over a cluster in memory.
 #include <catch2/catch.hpp>
 
-#include "sql/definition.h"
+#include "sql/ddl/definition.h"
 #include "sql/tokens.h"
 #include "unit/sql_world.h"
 

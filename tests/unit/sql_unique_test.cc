@@ -1,7 +1,7 @@
 // Tables with unique indexes in SQL.
 #include <catch2/catch.hpp>
 
-#include "sql/definition.h"
+#include "sql/ddl/definition.h"
 #include "unit/sql_world.h"
 
 using namespace ndb;

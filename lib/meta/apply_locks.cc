@@ -1,0 +1,209 @@
+// Table locks, and the exchange of a table for the copy that was filled under one (meta/table_locks.h).
+//
+//   LockTables      writers wait; the owner creates the copy and fills it      the end of the lock drops the copy
+//   ExchangeTable   the table is sealed until the copy is durable              ... and also the seal
+//   ================================================== EndSeal: the copy takes the table's place
+//   UnlockTables
+#include <set>
+
+#include "base/probe.h"
+#include "base/text.h"
+#include "meta/apply_rules.h"
+
+namespace ndb::meta::rules {
+namespace {
+
+Failure locked_by_another(const std::string& table) {
+  return {Error::schema_busy, fmt::format("another client has locked table \"{}\"; wait for it", table)};
+}
+
+Failure lock_is_lost() { return {Error::lease_expired, "the lock on the table has ended, so others may have written"}; }
+
+Failure check_conflicts(const Catalog& c, const TableLock& wanted) {
+  std::map<std::string, TableLockMode> modes;
+  for (const LockedTable& t : wanted.tables) modes[lowered(t.name)] = std::max(modes[lowered(t.name)], t.mode);
+  std::size_t tables = wanted.tables.size();
+  for (const auto& [id, lock] : c.locks) {
+    tables += lock.tables.size();
+    for (const LockedTable& t : lock.tables) {
+      const auto mode = modes.find(lowered(t.name));
+      if (mode == modes.end()) continue;
+      const bool same_copy = t.mode == TableLockMode::alter && mode->second == TableLockMode::alter;
+      const bool shared = t.mode == TableLockMode::read && mode->second == TableLockMode::read;
+      if (same_copy || (!shared && !lock.ended && lock.owner != wanted.owner)) return locked_by_another(t.name);
+    }
+  }
+  if (c.locks.size() < kTableLocksMax && tables <= kLockedTablesMax) return {};
+  return {Error::schema_busy,
+          fmt::format("the cluster holds at most {} table locks, on {} tables", kTableLocksMax, kLockedTablesMax)};
+}
+
+Failure check_can_be_copied(const Catalog& c, const Table& t) {
+  if (Failure f = alteration_lock(c, t)) return f;
+  if (c.table(copy_name(t)) == nullptr) return {};
+  return {Error::illegal_change,
+          fmt::format("table \"{}\" has a copy from a backup or another cluster; wait for that change, or drop \"{}\"",
+                      t.name, copy_name(t))};
+}
+
+// The tables whose definitions or names the command changes.
+struct NamesInCommand {
+  const Catalog& c;
+  using Names = std::vector<std::string>;
+  Names operator()(const CreateTable& x) const { return {full_name(x.table)}; }
+  Names operator()(const DropTable& x) const { return {x.name}; }
+  Names operator()(const SealTable& x) const { return {x.name}; }
+  Names operator()(const RedefineTable& x) const { return {x.table.name}; }
+  Names operator()(const ChangeTable& x) const { return {x.table, x.change.table.name}; }
+  Names operator()(const ExchangeTable& x) const { return {x.table, x.result.name}; }
+  Names operator()(const AlterTable& x) const {
+    return {x.table, x.change == AlterTable::Change::rename_table ? x.new_name : x.table};
+  }
+  Names operator()(const RenameTables& x) const {
+    Names names;
+    for (const RenameTables::Pair& pair : x.pairs) names.insert(names.end(), {pair.table, pair.new_name});
+    return names;
+  }
+  Names operator()(const DropDatabase& x) const {
+    Names names;
+    for (const Table* t : tables_in(c, x.name)) names.push_back(t->name);
+    return names;
+  }
+  template <class Other>
+  Names operator()(const Other&) const {
+    return {};
+  }
+};
+
+// The copy takes the name first, so that the table's children refer to it, and then follow it to a new name.
+CommandResult replace_by_copy(Change& change, const std::string& name, const Table& result) {
+  const Catalog& c = change.c;
+  const auto found = user_table(c, name);
+  const auto copy = found ? user_table(c, copy_name(**found)) : found;
+  if (!copy) return refuse(copy.failure());
+  const Table old = **found;
+  const TableId id = (*copy)->id;
+  Tables::Map before = c.tables.map();
+  CommandResult step = run(change, DropTable{old.name, false, true});
+  if (step.error != Error::ok) return step;
+  Table t = *c.table(id);
+  if (Failure f = alteration_lock(c, t)) return refuse(std::move(f));
+  take_name(&t, old);
+  if (step = store_with_hidden(change, t); step.error != Error::ok) return step;
+  t = *c.table(id);
+  t.foreign = result.foreign;
+  for (ForeignKey& key : t.foreign) key.unchecked = true;  // the copy's rows were tested against the new ones
+  if (step = run(change, RedefineTable{t}); step.error != Error::ok) return step;
+  restart_backup(change, old.id, *c.table(id));
+  record_events(change, {}, std::exchange(before, c.tables.map()), c.databases);
+  if (same_place(result, old)) return done({id});
+  step = run(change, RenameTables::Pair{old.name, full_name(result), result.database}.command());
+  if (step.error != Error::ok) return step;
+  record_events(change, {}, before, c.databases);
+  return done({id});
+}
+
+// False: a job moves or alters it.
+bool drop_copy_of(Change& change, const Table& t) {
+  const CommandResult dropped = run(change, DropTable{copy_name(t), true, true});
+  return dropped.error == Error::ok;
+}
+
+bool end_lock(Change& change, TableLockId id) {
+  Catalog& c = change.c;
+  TableLock lock = c.locks.extract(id).mapped();
+  const Table* altered = lock.altered() != nullptr ? c.table(lock.altered()->name) : nullptr;
+  if (altered == nullptr) return true;
+  if (std::exchange(lock.result, {})) {
+    NDB_PROBE("meta.lock_ends_before_exchange");
+    remember(&c, c.seals.extract(altered->id).mapped().request, refuse(lock_is_lost()));
+    change.view();
+  }
+  if (drop_copy_of(change, *altered)) return true;
+  const bool was_ended = std::exchange(lock.ended, true);
+  c.locks[id] = std::move(lock);
+  return !was_ended;
+}
+
+}  // namespace
+
+Failure check_table_locks(const Catalog& c, const Command& command) {
+  const auto own = c.locks.find(command.lock);
+  if (command.lock != 0 && (own == c.locks.end() || own->second.ended)) return lock_is_lost();
+  if (c.locks.empty()) return {};
+  std::set<std::string> names;
+  for (const std::string& name : std::visit(NamesInCommand{c}, command.body)) {
+    const Table* t = c.table(without_copy_suffix(name));
+    names.insert(lowered(t != nullptr ? t->name : name));
+  }
+  for (const auto& [id, lock] : c.locks) {
+    const bool is_own = command.lock != 0 && lock.owner == own->second.owner;
+    for (std::size_t i = 0; !names.empty() && !is_own && i < lock.tables.size(); i++) {
+      const LockedTable& t = lock.tables[i];
+      if ((!lock.ended || t.mode == TableLockMode::alter) && names.contains(lowered(t.name)))
+        return locked_by_another(t.name);
+    }
+  }
+  return {};
+}
+
+CommandResult run(Change& change, const LockTables& x) {
+  Catalog& c = change.c;
+  if (Failure f = level_needed(c, kLevelWithTableLocks)) return refuse(std::move(f));
+  if (const auto same = c.locks.find(x.id); same != c.locks.end())
+    return same->second.owner == x.owner && !same->second.ended ? nothing_to_do("it is locked")
+                                                                : refuse(lock_is_lost());
+  TableLock lock{x.owner, x.tables, change.index};
+  if (x.id == 0 || std::ranges::count(x.tables, TableLockMode::alter, &LockedTable::mode) > 1)
+    return refuse(Error::bad_message, "a lock needs an id, and can alter one table");
+  for (LockedTable& locked : lock.tables) {
+    const auto t = user_table(c, locked.name);
+    if (!t) return refuse(t.failure());
+    locked.name = (*t)->name;
+    if (c.seals.contains((*t)->id)) return refuse(alteration_lock(c, **t));
+  }
+  if (Failure f = check_conflicts(c, lock)) return refuse(std::move(f));
+  if (Failure f = lock.altered() != nullptr ? check_can_be_copied(c, *c.table(lock.altered()->name)) : Failure{})
+    return refuse(std::move(f));
+  c.locks[x.id] = std::move(lock);
+  return done();
+}
+
+CommandResult run(Change& change, const UnlockTables& x) {
+  const auto lock = change.c.locks.find(x.id);
+  if (lock == change.c.locks.end() || lock->second.owner != x.owner) return nothing_to_do("there is no such lock");
+  return end_lock(change, x.id) ? done() : nothing_to_do("a job still has the copy");
+}
+
+void end_table_locks(Change& change) {
+  for (const auto& [id, lock] : TableLocks(change.c.locks)) end_lock(change, id);
+}
+
+CommandResult run(Change& change, const ExchangeTable& x) {
+  Catalog& c = change.c;
+  const auto lock = c.locks.find(change.lock);
+  const Table* t = c.table(x.table);
+  const LockedTable* altered = lock == c.locks.end() ? nullptr : lock->second.altered();
+  if (t == nullptr || altered == nullptr || altered->name != t->name) return refuse(lock_is_lost());
+  Catalog copy = c;
+  Change trial{copy, change.index};
+  if (CommandResult result = replace_by_copy(trial, t->name, x.result); !result.changed) return result;
+  lock->second.result = Definition(as_defined(x.result));
+  c.seals[t->id] = {change.index, change.request};
+  change.view();
+  return done({t->id});
+}
+
+std::optional<CommandResult> exchange_sealed(Change& change, const std::string& name) {
+  const auto lock = std::ranges::find_if(
+      change.c.locks, [&](const auto& l) { return l.second.result && l.second.altered()->name == name; });
+  if (lock == change.c.locks.end()) return std::nullopt;
+  const Definition result = std::exchange(lock->second.result, {});
+  // The seal of a cluster that has stopped ends without waiting for the disks.
+  if (has_lost_group(change.c)) return refuse(Error::node_failure, "a node group was lost before the copy was durable");
+  NDB_PROBE("meta.copy_replaces_table");
+  change.has_recorded = true;
+  return all_or_nothing(change, [&](Change& trial) { return replace_by_copy(trial, name, *result); });
+}
+
+}  // namespace ndb::meta::rules

@@ -1,0 +1,45 @@
+// Locks on tables in the whole cluster (docs/SCHEMA.md, "Table locks"), and the copy that ALTER TABLE fills under one.
+//
+// A lock is an entry of the catalog. So its end and the exchange of a table for its copy are in one order, and an
+// exchange that comes too late is refused. A lock covers names: it stays when TRUNCATE or a rebuild replaces the table.
+#pragma once
+#include <map>
+
+#include "meta/table.h"
+
+namespace ndb::meta {
+
+enum class TableLockMode : std::uint8_t {
+  read = 1,  // nobody writes; shared with other such locks
+  alter,     // nobody writes, and the owner may fill a copy of the table
+  write,     // only the owner reads and writes
+};
+
+struct LockedTable {
+  std::string name;
+  TableLockMode mode = TableLockMode::read;
+  friend bool operator==(const LockedTable&, const LockedTable&) = default;
+};
+
+struct TableLock {
+  std::uint64_t owner = 0;  // a client's session. Its locks do not conflict with each other
+  std::vector<LockedTable> tables{};
+  Version since = 0;
+  Definition result{};                 // from ExchangeTable, while the altered table is sealed
+  bool ended = false;                  // it locks nothing any more, but a job keeps its copy from being dropped
+  const LockedTable* altered() const;  // null: no table has that mode
+  friend bool operator==(const TableLock&, const TableLock&) = default;
+};
+
+using TableLockId = std::uint64_t;  // drawn by the owner; 0 = none
+using TableLocks = std::map<TableLockId, TableLock>;
+
+inline constexpr std::size_t kTableLocksMax = 1024, kLockedTablesMax = 4096;  // the second counts those of all locks
+
+// A malformed input leaves the reader bad().
+void encode(Writer& w, const std::vector<LockedTable>& tables);
+void decode(Reader& r, std::vector<LockedTable>* tables);
+void encode(Writer& w, const TableLocks& locks);
+void decode(Reader& r, TableLocks* locks);
+
+}  // namespace ndb::meta

@@ -1,0 +1,92 @@
+#include "node/lock_keeper.h"
+
+#include <set>
+
+#include "base/probe.h"
+#include "meta/rights.h"
+
+namespace ndb::node {
+namespace {
+
+constexpr Time kLockLook = 100 * kMillisecond;
+constexpr Time kOwnerReconnects = kSecond;      // after its link has broken
+constexpr Time kOwnerFindsNode = 10 * kSecond;  // that it has never had a link to
+
+}  // namespace
+
+Failure LockKeeper::check_rights(env::LinkId link, const std::vector<meta::LockedTable>& tables) const {
+  const auto who = context_.out->identity(link);
+  for (const meta::LockedTable& locked : tables) {
+    const meta::Table* t = context_.catalog->table(locked.name);
+    if (t == nullptr) return {Error::no_such_table, fmt::format("no such table: \"{}\"", locked.name)};
+    if (who && !has_right(*who, env::Right::write, *t))
+      return {Error::no_write_right, who->lacks(env::Right::write) + " on table '" + t->name + "'"};
+  }
+  return {};
+}
+
+void LockKeeper::on_call(const wire::Message& m, env::LinkId link) {
+  const control::Peers& peers = context_.plane.peers();
+  if (!peers.known(link) || peers.kind_of(link) != wire::PeerKind::api) return;
+  Reader in(m.body);
+  const Caller caller{link, peers.session_of(link), in.u32()};
+  meta::LockTables x{in.u64(), caller.session, {}};
+  decode(in, &x.tables);
+  const NodeId single = context_.catalog->single_user;
+  const Failure refusal = !in.done()                                ? Failure{Error::bad_message, {}}
+                          : !context_.in_sync()                     ? Failure{Error::not_ready, {}}
+                          : callers_.size() >= meta::kTableLocksMax ? Failure{Error::too_many_open, {}}
+                          : single != 0 && peers.node_of(link) != single && !x.tables.empty()
+                              ? Failure{Error::single_user, {}}
+                              : check_rights(link, x.tables);
+  if (refusal) return reply(caller, {refusal.error, refusal.text, {}, false});
+  meta::Command command;
+  command.body = x.tables.empty() ? meta::CommandBody(meta::UnlockTables{x.id, x.owner}) : x;
+  // Clients that wait for a lock ask again and again, which must not fill the log.
+  if (const meta::CommandResult trial = dry_run(*context_.catalog, command); trial.error != Error::ok)
+    return reply(caller, trial);
+  if (const Failure f = level_needed(*context_.catalog, meta::kLevelWithTableLocks))
+    return reply(caller, {f.error, f.text, {}, false});
+  callers_[context_.plane.member().propose(context_.now, std::move(command))] = caller;
+}
+
+void LockKeeper::on_result(const control::Member::Finished& f) {
+  if (const auto caller = callers_.extract(f.request)) reply(caller.mapped(), f.outcome);
+}
+
+void LockKeeper::reply(const Caller& caller, const meta::CommandResult& result) {
+  if (context_.plane.peers().session_of(caller.link) != caller.session) return;
+  Writer& w = context_.out->link(caller.link);
+  const std::size_t at = wire::begin_message(w, wire::Type::call_reply, 0, 0);
+  w.u32(caller.request);
+  w.put(result.error);
+  result.error == Error::ok ? w.u64(context_.plane.member().catalog()->version) : w.raw(result.text);
+  wire::end_message(w, at);
+}
+
+void LockKeeper::tick() {
+  const meta::TableLocks& locks = context_.catalog->locks;
+  if (locks.empty() || !context_.in_sync()) return deadlines_.clear();
+  if (context_.now >= next_look_) {
+    next_look_ = context_.now + kLockLook;
+    const control::Peers& peers = context_.plane.peers();
+    std::set<std::uint64_t> sessions;
+    for (const env::LinkId link : peers.links(wire::PeerKind::api)) sessions.insert(peers.session_of(link));
+    std::erase_if(deadlines_, [&](const auto& d) { return !locks.contains(d.first); });
+    for (const auto& [id, lock] : locks) end_if_needed(id, lock, sessions.contains(lock.owner));
+  }
+  context_.out->wake_at(next_look_);
+}
+
+void LockKeeper::end_if_needed(meta::TableLockId id, const meta::TableLock& lock, bool has_link) {
+  Time& deadline = deadlines_.try_emplace(id, context_.now + kOwnerFindsNode).first->second;
+  if (has_link && !lock.ended) deadline = context_.now + kOwnerReconnects;
+  if (context_.now < deadline) return;
+  deadline = context_.now + kOwnerReconnects;
+  meta::Command end{{}, 0, meta::UnlockTables{id, lock.owner}};
+  if (!dry_run(*context_.catalog, end).changed) return;
+  NDB_PROBE("node.owner_of_lock_is_lost");
+  context_.plane.member().propose(context_.now, std::move(end));
+}
+
+}  // namespace ndb::node

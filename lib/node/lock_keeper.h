@@ -1,0 +1,34 @@
+// A data node's part in table locks (meta/table_locks.h): it proposes them for its clients, and ends those whose owner
+// it has lost. A hung owner loses its link with its lease (client_leases.h).
+#pragma once
+#include <map>
+
+#include "node/context.h"
+
+namespace ndb::node {
+
+class LockKeeper {
+ public:
+  explicit LockKeeper(Context& context) : context_(context) {}
+
+  void on_call(const wire::Message& m, env::LinkId link);
+  void on_result(const control::Member::Finished& f);
+  void tick();  // at the end of every step
+
+ private:
+  struct Caller {
+    env::LinkId link = 0;
+    std::uint64_t session = 0;
+    std::uint32_t request = 0;
+  };
+  Failure check_rights(env::LinkId link, const std::vector<meta::LockedTable>& tables) const;
+  void reply(const Caller& caller, const meta::CommandResult& result);
+  void end_if_needed(meta::TableLockId id, const meta::TableLock& lock, bool has_link);
+
+  Context& context_;
+  std::map<meta::RequestId, Caller> callers_;
+  std::map<meta::TableLockId, Time> deadlines_;  // for the owners to be seen again
+  Time next_look_ = 0;
+};
+
+}  // namespace ndb::node

@@ -1,0 +1,80 @@
+#include "schema/server_image.h"
+
+#include <algorithm>
+
+#include "base/hash.h"
+
+namespace ndb::schema {
+namespace {
+
+constexpr std::size_t kSignatureBytes = 16;
+constexpr std::string_view kNoSignature("\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0", kSignatureBytes);
+
+std::optional<ImageEntry> entry_with(Bytes stored, Bytes signature) {
+  for (Reader r(stored); r.left() > 0;) {
+    const ImageEntry e{r.u8() == 1, r.raw(kSignatureBytes), r.raw(kImageVersionBytes), r.u32(), r.bytes32()};
+    if (r.bad()) break;
+    if (e.signature == signature) return e;
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+void append(Writer& w, const ImageEntry& entry) {
+  NDB_CHECK(entry.signature.size() == kSignatureBytes && entry.version.size() == kImageVersionBytes);
+  w.u8(entry.short_name ? 1 : 0);
+  w.raw(entry.signature);
+  w.raw(entry.version);
+  w.u32(entry.size);
+  w.bytes32(entry.packed);
+}
+
+void append_server_knowledge(Writer& w, std::string_view knowledge) {
+  append(w, {false, kNoSignature, kNoSignature, 0, knowledge});
+}
+
+std::string signature_of(const meta::Table& t, bool with_all_indexes) {
+  meta::Table said;
+  said.columns = t.columns;
+  for (meta::Column& c : said.columns) c.old_rows.reset();
+  said.primary_key = t.primary_key;
+  said.distribution_key = t.distribution_key;
+  said.comment = t.comment;
+  said.collation = t.collation;
+  for (const meta::UniqueIndex& u : t.unique) said.unique.push_back({u.name, u.columns, 0, u.prefixes});
+  for (const meta::OrderedIndex& i : t.ordered) {
+    if (i.ready || with_all_indexes) said.ordered.push_back({i.name, i.parts});
+  }
+  std::sort(said.unique.begin(), said.unique.end(), [](const auto& a, const auto& b) { return a.name < b.name; });
+  std::sort(said.ordered.begin(), said.ordered.end(), [](const auto& a, const auto& b) { return a.name < b.name; });
+  Writer bytes, signature;
+  meta::encode(bytes, said);
+  signature.u64(block_hash(bytes.view()));
+  bytes.u8(0);
+  signature.u64(block_hash(bytes.view()));
+  return std::string(signature.view());
+}
+
+std::optional<ImageEntry> current_image_entry(const meta::Table& t) {
+  if (t.server_image.empty()) return std::nullopt;
+  const std::optional<ImageEntry> complete = entry_with(t.server_image, signature_of(t, true));
+  return complete ? complete : entry_with(t.server_image, signature_of(t, false));
+}
+
+Failure check_image_can_go(const meta::Table& t, std::vector<std::string>* warnings) {
+  if (!current_image_entry(t)) return {};
+  const std::optional<ImageEntry> knowledge = entry_with(t.server_image, kNoSignature);
+  if (knowledge && !knowledge->packed.empty()) {
+    return {Error::server_rule,
+            fmt::format("only MariaDB can alter table \"{}\", because only it knows {}", t.name, knowledge->packed)};
+  }
+  if (!knowledge) {
+    warnings->push_back(fmt::format(
+        "MariaDB forgets what only it knew of table '{}', such as virtual columns and defaults that are expressions",
+        t.name));
+  }
+  return {};
+}
+
+}  // namespace ndb::schema

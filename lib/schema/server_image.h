@@ -1,0 +1,35 @@
+// MariaDB's own definitions of a table, as the catalog keeps them in meta::Table::server_image (docs/FORMATS.md).
+//
+// An image has what the catalog cannot say, such as display widths and expressions. It is stored with a signature of
+// the definition that it belongs to, so any other definition makes it obsolete. The entries follow each other:
+//
+//   u8 1 if the engine's name is NDB, 16 bytes signature, 16 bytes version, u32 size, u32 and bytes: zlib
+//
+// An entry with the signature 0 holds, as text, the first thing that only the image knows, or nothing.
+#pragma once
+#include "meta/table.h"
+
+namespace ndb::schema {
+
+inline constexpr std::size_t kImageVersionBytes = 16;
+
+struct ImageEntry {
+  bool short_name = false;
+  Bytes signature{}, version{};
+  std::uint32_t size = 0;
+  Bytes packed{};
+};
+void append(Writer& w, const ImageEntry& entry);
+void append_server_knowledge(Writer& w, std::string_view knowledge);
+
+// Of all that an image repeats. An index that is being built counts only if `with_all_indexes`.
+std::string signature_of(const meta::Table& t, bool with_all_indexes);
+// It points into the table. Nothing: no image belongs to this definition.
+std::optional<ImageEntry> current_image_entry(const meta::Table& t);
+
+// An SQL server of release 1.1 died in an ALTER TABLE, and no server can open the table.
+inline bool is_stuck(const meta::Table& t) { return !t.server_rule.empty() && !current_image_entry(t); }
+// Whether another program may make the table's image obsolete. It may get a warning instead of a refusal.
+Failure check_image_can_go(const meta::Table& t, std::vector<std::string>* warnings);
+
+}  // namespace ndb::schema

@@ -1,0 +1,23 @@
+// A change as a sequence of the commands that every cluster has. Most changes are one such command. Those that are
+// several take them only below meta::kLevelWithChanges, where others can see the states in between.
+#pragma once
+#include <variant>
+
+#include "meta/command.h"
+
+namespace ndb::schema {
+
+struct Rename {
+  std::size_t column = 0;
+  std::string from, to;
+};
+// Renames that each find their new name free. `wanted` has a name for each of `names`, or an empty one if any will do,
+// and then the names that have to stay free. A column that is in the way steps aside, as "name~number".
+std::vector<Rename> renames_towards(std::vector<std::string> names, const std::vector<std::string>& wanted);
+
+using Step = std::variant<meta::AlterTable, meta::Table>;  // a table stands for meta::RedefineTable
+
+// The one that can fail and take long comes as early as it can. REQUIRES: meta::check_change() passes.
+std::vector<Step> steps_of(const meta::Table& old, const meta::TableChange& change);
+
+}  // namespace ndb::schema

@@ -1,0 +1,155 @@
+#include "alteration.h"
+
+#include "definition.h"
+#include "disk_data.h"
+#include "foreign_keys.h"
+#include "key_names.h"
+#include "meta/names.h"
+#include "server_image.h"
+#include "store/row.h"
+
+namespace ndb::mariadb {
+
+void Alteration::find_origins(const Alter_info& statement) {
+  for (const Create_field& field : items_of(statement.create_list)) {
+    const int old = field.field == nullptr ? -1 : old_.column(view_of(field.field->field_name));
+    if (old >= 0) origins_[std::string(view_of(field.field_name))] = old_.columns[static_cast<std::size_t>(old)].name;
+  }
+}
+
+// It stays at its place, so that columns can be added behind it without a rebuild.
+void Alteration::keep_hidden_key() {
+  if (old_.hidden_key() < 0 || target_.hidden_key() < 0) return;
+  // The hidden key of a table from NDB Cluster is a number, for as long as no other column needs the counter.
+  if (std::ranges::none_of(target_.columns, &meta::Column::auto_increment))
+    target_.columns.back() = old_.columns[old_.primary_key.front()];
+  origins_[target_.columns.back().name] = target_.columns.back().name;
+  const auto place = static_cast<std::uint16_t>(std::min(old_.hidden_key(), target_.hidden_key()));
+  std::rotate(target_.columns.begin() + place, target_.columns.end() - 1, target_.columns.end());
+  const auto shift = [&](std::uint16_t& column) {
+    column = static_cast<std::uint16_t>(column + (column >= place ? 1 : 0));
+  };
+  for (meta::UniqueIndex& u : target_.unique) std::ranges::for_each(u.columns, shift);
+  for (meta::OrderedIndex& i : target_.ordered) {
+    for (meta::OrderedIndex::Part& p : i.parts) shift(p.column);
+  }
+  target_.primary_key = {place};
+}
+
+// Nothing: one of them is dropped.
+std::optional<std::vector<std::uint16_t>> Alteration::renumbered(const std::vector<std::uint16_t>& old_columns) const {
+  std::vector<std::uint16_t> columns;
+  for (const std::string& name : old_.names(old_columns)) {
+    const auto stays = std::ranges::find_if(origins_, [&](const auto& origin) { return origin.second == name; });
+    const int column = stays == origins_.end() ? -1 : target_.column(stays->first);
+    if (column < 0) return std::nullopt;
+    columns.push_back(static_cast<std::uint16_t>(column));
+  }
+  return columns;
+}
+
+Failure Alteration::keep_constraints(const Alter_info& statement) {
+  target_.foreign = old_.foreign;
+  for (const Alter_drop& drop : items_of(statement.drop_list)) {
+    if (drop.type != Alter_drop::FOREIGN_KEY) continue;
+    if (std::erase_if(target_.foreign, [&](const meta::ForeignKey& k) { return same_name(k.name, drop.name); }) != 0)
+      continue;
+    my_error(ER_CANT_DROP_FIELD_OR_KEY, MYF(0), "FOREIGN KEY", drop.name);
+    return {Error::bad_definition, {}};
+  }
+  for (meta::ForeignKey& key : target_.foreign) {
+    const auto columns = renumbered(key.columns);
+    if (!columns)
+      return {Error::bad_definition, fmt::format("foreign key '{}' needs a column that is dropped", key.name)};
+    key.columns = *columns;
+    for (std::string& parent : key.parent_columns) {
+      const auto origin = std::ranges::find_if(origins_, [&](const auto& o) { return same_name(o.second, parent); });
+      if (same_name(key.parent, old_.name) && origin != origins_.end()) parent = origin->first;
+    }
+  }
+  for (meta::Check check : old_.checks) {  // those of other front ends
+    const auto columns = renumbered(check.columns);
+    if (!columns || target_.names(*columns) != old_.names(check.columns))
+      return {Error::bad_definition,
+              fmt::format("check '{}' uses a column that is dropped or renamed; drop it with ndb-sql", check.name)};
+    check.columns = *columns;
+    target_.checks.push_back(std::move(check));
+  }
+  kept_keys_ = target_.foreign.size();
+  return add_foreign_keys(thd_, statement, &target_);
+}
+
+Failure Alteration::plan(TABLE& altered, const Alter_info& statement, const HA_CREATE_INFO& options) {
+  const Original original{old_, statement};
+  auto target = definition_of(thd_, altered, TableName::of(old_), altered.part_info, &original);
+  if (!target) return target.failure();
+  target_ = std::move(*target);
+  take_name(&target_, old_);
+  if (altered.part_info == nullptr && statement.partition_flags == 0 &&
+      target_.names(target_.primary_key) == old_.names(old_.primary_key)) {
+    for (const std::string& name : old_.names(old_.distribution_key))
+      target_.distribution_key.push_back(static_cast<std::uint16_t>(target_.column(name)));
+  }
+  if (target_.comment == old_.comment) {
+    target_.balance = old_.balance;
+    target_.fully_replicated = old_.fully_replicated;
+  }
+  constexpr uint kNamesCharset = HA_CREATE_USED_DEFAULT_CHARSET | HA_CREATE_USED_CHARSET;
+  if ((options.used_fields & kNamesCharset) == 0) target_.collation = old_.collation;
+  target_.on_disk = old_.on_disk;
+  target_.tablespace = old_.tablespace;
+  take_storage_options(thd_, options, &target_);
+  target_.first_number = old_.first_number;
+  if ((options.used_fields & HA_CREATE_USED_AUTO) != 0) next_number_ = options.auto_increment_value;
+  find_origins(statement);
+  keep_hidden_key();
+  if (Failure f = keep_constraints(statement)) return f;
+  keep_stored_names(old_, &target_);
+  add_supporting_indexes(&target_, &old_);
+  auto image = stored_image(target_, altered, &old_);
+  if (!image) return image.failure();
+  target_.server_image = std::move(*image);
+  return check_definition(target_);
+}
+
+Failure Alteration::give_old_rows_a_value(TABLE& altered, meta::Column* c) const {
+  for (Field** f = altered.field; *f != nullptr; f++) {
+    if (view_of((*f)->field_name) != c->name) continue;
+    const auto value = (*f)->vcol_info == nullptr && !c->auto_increment ? value_for_old_rows(**f, *c) : unsupported("");
+    if (!value) return {Error::not_supported, fmt::format("only a copy can fill column '{}'", c->name)};
+    meta::Column filled = *c;
+    filled.default_value = *value;
+    filled.now_by_default = false;
+    if (Failure failure = schema::set_old_rows(filled, {})) return failure;
+    c->old_rows = filled.old_rows;
+  }
+  return {};
+}
+
+Failure Alteration::make_change(TABLE& altered, const TableName& name) {
+  meta::Table t = target_;
+  if (!name.is(TableName::of(old_))) place(&t, name.cluster_database(), name.table);
+  std::vector<std::uint16_t> origins;
+  for (meta::Column& c : t.columns) {
+    const auto origin = origins_.find(c.name);
+    origins.push_back(origin == origins_.end() ? meta::kNewColumn
+                                               : static_cast<std::uint16_t>(old_.column(origin->second)));
+    if (origins.back() == meta::kNewColumn) {
+      if (Failure f = give_old_rows_a_value(altered, &c)) return f;
+    } else if (is_long(old_.columns[origins.back()].type) && !is_long(c.type)) {
+      return {Error::not_supported, fmt::format("only a copy can convert column '{}'", c.name)};
+    }
+  }
+  auto change = schema::change_by_origins(old_, std::move(t), std::move(origins));
+  if (!change) return change.failure();
+  change_ = std::move(*change);
+  if (const meta::ForeignKey* key = schema::untestable_key(old_, change_))
+    return {Error::not_supported, fmt::format("only a copy can test foreign key '{}' beside this change", key->name)};
+  return store::RowShape::make(bridge(old_, change_)).failure();
+}
+
+void Alteration::plan_online(TABLE& altered, const TableName& name) {
+  if (const Failure failure = make_change(altered, name)) obstacle_ = failure.sentence();
+}
+
+}  // namespace ndb::mariadb

@@ -1,0 +1,377 @@
+#include "definition.h"
+
+#include "base/utf8.h"
+#include "binding.h"
+#include "disk_data.h"
+#include "meta/names.h"
+#include "partitions.h"
+#include "schema/key_order.h"
+#include "sql/ddl/table_options.h"
+#include "store/long_value.h"
+#include "store/text.h"
+
+namespace ndb::mariadb {
+namespace {
+
+using meta::Type;
+
+constexpr std::size_t kMembersTextMax = limits::kRowBytesMax / 4;  // it fits a VARCHAR in any character set
+
+Type integer_type(const Field& field) {
+  const uint bytes = field.pack_length();
+  const Type type = bytes == 1   ? Type::tinyint
+                    : bytes == 2 ? Type::smallint
+                    : bytes == 3 ? Type::mediumint
+                    : bytes == 4 ? Type::integer
+                                 : Type::bigint;
+  return static_cast<Type>(static_cast<int>(type) + (field.is_unsigned() ? 1 : 0));
+}
+
+// Text under a collation that the cluster lacks is only stored there; MariaDB compares it.
+meta::Collation stored_collation(const Field& field) {
+  return field.has_charset() ? collation_of(field.charset()).value_or(meta::Collation::utf8mb4_bin)
+                             : meta::Collation::none;
+}
+
+void make_long(meta::Column* c, std::uint64_t bytes) {
+  c->type = c->collation == meta::Collation::none ? Type::blob : Type::text;
+  c->length = c->characters = 0;
+  // The limit counts the bytes of UTF-8, so it holds only for a character set that has the same.
+  const bool same_bytes = c->collation == meta::Collation::none || charset_of(c->collation) != meta::Charset::latin1;
+  c->size_limit = same_bytes && bytes < UINT32_MAX ? static_cast<std::uint32_t>(bytes) : 0;
+}
+
+// Whether the cluster can list these members, and test values against them.
+bool can_list(const meta::Column& c, std::size_t longest) {
+  const bool set = c.domain == meta::Domain::set;
+  const auto is_plain = [&](const std::string& member) {
+    return member.size() <= meta::kCommentBytesMax && is_utf8(member) && !member.ends_with(' ') &&
+           !(set && member.empty());
+  };
+  return c.members.size() <= meta::kEnumMembersMax && longest <= kMembersTextMax &&
+         std::ranges::all_of(c.members, is_plain);
+}
+
+// An ENUM or SET is stored as its text. If the cluster cannot list the members, it takes the column for plain text.
+Failure set_members(const Field& field, meta::Column* c) {
+  std::optional<std::vector<std::string>> members = members_of(field);
+  if (!members) return unsupported("members that are not text");
+  c->members = std::move(*members);
+  std::size_t longest = 0;
+  for (const std::string& member : c->members) {
+    longest = c->domain == meta::Domain::set ? longest + (longest != 0 ? 1 : 0) + member.size()
+                                             : std::max(longest, member.size());
+  }
+  c->type = Type::varchar;
+  if (!can_list(*c, longest)) {
+    longest += c->members.size();  // for the commas behind empty members
+    c->members.clear();
+    c->domain = {};
+  }
+  set_collation(c, stored_collation(field), static_cast<std::uint32_t>(std::max<std::size_t>(longest, 1)));
+  if (c->members.empty() && longest > kMembersTextMax) make_long(c, UINT32_MAX);
+  return {};
+}
+
+void set_string_type(const Field& field, Form form, meta::Column* c) {
+  const meta::Collation collation = stored_collation(field);
+  if (form == Form::blob) {
+    c->collation = collation;
+    make_long(c, (std::uint64_t{1} << 8 * static_cast<const Field_blob&>(field).pack_length_no_ptr()) - 1);
+    if (field.has_charset() && !collation_of(field.charset())) c->size_limit = 0;
+  } else if (collation == meta::Collation::none) {
+    const uint bytes = form == Form::raw ? field.pack_length() : field.field_length;
+    c->type = form == Form::raw && bytes != 0 ? Type::binary : Type::varbinary;
+    c->length = std::max(bytes, 1u);
+  } else {
+    c->type = form == Form::padded ? Type::character : Type::varchar;
+    set_collation(c, collation, std::max(field.char_length(), 1u));
+  }
+}
+
+Failure set_type(const Field& field, meta::Column* c) {
+  const std::optional<Form> form = form_of(field);
+  if (!form) return unsupported(fmt::format("the type of column '{}'", c->name));
+  const auto with_scale = [&](Type type) {
+    c->type = type;
+    c->scale = static_cast<std::uint8_t>(field.decimals());
+  };
+  switch (*form) {
+    case Form::integer:
+      c->type = integer_type(field);
+      break;
+    case Form::float32:
+      c->type = Type::float32;
+      break;
+    case Form::float64:
+      c->type = Type::float64;
+      break;
+    case Form::year:
+      c->type = Type::year;
+      break;
+    case Form::date:
+      c->type = Type::date;
+      break;
+    case Form::time:
+      with_scale(Type::time);
+      break;
+    case Form::datetime:
+      with_scale(Type::datetime);
+      break;
+    case Form::timestamp:
+      with_scale(Type::timestamp);
+      break;
+    case Form::decimal:
+      with_scale(Type::decimal);
+      c->precision = static_cast<std::uint8_t>(static_cast<const Field_new_decimal&>(field).precision);
+      break;
+    case Form::bit:
+      c->type = Type::bit;
+      c->length = field.field_length;
+      break;
+    case Form::enumeration:
+    case Form::set:
+      c->domain = *form == Form::set ? meta::Domain::set : meta::Domain::enumeration;
+      return set_members(field, c);
+    default:
+      set_string_type(field, *form, c);
+  }
+  return {};
+}
+
+bool has_unlisted_members(const Field& field) {
+  meta::Column c;
+  return field.get_typelib() != nullptr && !set_type(field, &c) && c.members.empty();
+}
+
+bool is_json(const Field& field) {
+  return (field.flags & BLOB_FLAG) != 0 && (field.flags & PART_KEY_FLAG) == 0 &&
+         field.charset() == &my_charset_utf8mb4_bin && Type_handler_json_common::has_json_valid_constraint(&field);
+}
+
+Result<meta::Column> bare_column_of(const Field& field) {
+  meta::Column c{.name = std::string(view_of(field.field_name)), .nullable = field.real_maybe_null()};
+  if (Failure f = set_type(field, &c)) return f;
+  if (is_json(field)) {
+    c.domain = meta::Domain::json;
+    c.collation = meta::Collation::none;
+    c.size_limit = 0;
+  }
+  return c;
+}
+
+// A column before an alteration, as MariaDB and as the cluster have it.
+struct OriginalColumn {
+  const Field& field;
+  const meta::Column& stored;
+};
+
+std::optional<OriginalColumn> original_of(const Field& field, const Original& original) {
+  for (const Create_field& given : items_of(original.statement.create_list)) {
+    if (given.field == nullptr || view_of(given.field_name) != view_of(field.field_name)) continue;
+    const int number = original.table.column(view_of(given.field->field_name));
+    if (number >= 0) return OriginalColumn{*given.field, original.table.columns[static_cast<std::size_t>(number)]};
+  }
+  return std::nullopt;
+}
+
+// False: the type changes, or fit_row() has chosen it.
+bool keep_stored_type(const Field& field, const OriginalColumn& was, meta::Column* c) {
+  const auto shown = bare_column_of(was.field);
+  if (!shown || !same_type(*shown, *c) || was.field.charset() != field.charset() ||
+      was.field.pack_length() != field.pack_length() || is_long(was.stored.type) != is_long(c->type))
+    return false;
+  const auto type = [](auto& x) {
+    return std::tie(x.type, x.length, x.collation, x.characters, x.size_limit, x.domain, x.members);
+  };
+  type(*c) = type(was.stored);
+  return true;
+}
+
+Result<meta::Column> column_of(Field& field, const std::optional<OriginalColumn>& was) {
+  auto bare = bare_column_of(field);
+  if (!bare) return bare;
+  meta::Column c = std::move(*bare);
+  const bool stays = was && keep_stored_type(field, *was, &c);
+  c.comment = view_of(field.comment);
+  c.storage = storage_of(field);
+  c.auto_increment = field.unireg_check == Field::NEXT_NUMBER;
+  c.now_by_default = field.has_default_now_unireg_check();
+  c.now_on_update = field.has_update_default_function();
+  if (stays && was->field.unireg_check != Field::NEXT_NUMBER) c.auto_increment |= was->stored.auto_increment;
+  if (stays && field.default_value != nullptr && was->field.default_value != nullptr &&
+      field.default_value->is_equal(was->field.default_value, true)) {
+    c.default_value = was->stored.default_value;
+    c.now_by_default = was->stored.now_by_default;
+    return c;
+  }
+  const bool constant = field.default_value == nullptr
+                            ? (field.flags & NO_DEFAULT_VALUE_FLAG) == 0
+                            : field.default_value->expr->const_item() && field.default_value->flags == 0;
+  if (constant && !c.auto_increment && !c.now_by_default && field.vcol_info == nullptr) {
+    if (const auto value = value_for_old_rows(field, c)) c.default_value = *value;
+  }
+  return c;
+}
+
+bool surely_fits(const meta::Table& t) {
+  std::uint64_t bytes = 0;
+  for (const meta::Column& c : t.columns) bytes += c.hidden ? 0 : 1 + sizeof(store::LongValue) + bytes_max(c);
+  return bytes <= limits::kRowBytesMax;
+}
+
+// A row has room for less than MariaDB's. The widest columns that are in no key are stored like TEXT.
+void fit_row(const TABLE& form, meta::Table* t) {
+  while (!surely_fits(*t)) {
+    meta::Column* widest = nullptr;
+    for (Field** f = form.field; *f != nullptr; f++) {
+      const int number = t->column(view_of((*f)->field_name));
+      if (number < 0 || ((*f)->flags & PART_KEY_FLAG) != 0 || form_of(**f) != Form::varying) continue;
+      meta::Column& c = t->columns[static_cast<std::size_t>(number)];
+      if (!is_long(c.type) && (widest == nullptr || c.length > widest->length)) widest = &c;
+    }
+    if (widest == nullptr) return;
+    make_long(widest, UINT32_MAX);
+    t->server_rule = fmt::format("the length of column \"{}\"", widest->name);
+  }
+}
+
+Result<std::vector<meta::OrderedIndex::Part>> parts_of(const TABLE& form, const KEY& key, const meta::Table& t) {
+  std::vector<meta::OrderedIndex::Part> parts;
+  for (uint p = 0; p < key.user_defined_key_parts; p++) {
+    const KEY_PART_INFO& part = key.key_part[p];
+    const Field& field = *form.field[part.fieldnr - 1];
+    const int column = t.column(view_of(field.field_name));
+    if (column < 0) return unsupported("indexes on virtual columns");
+    const bool compares_bytes = t.columns[static_cast<std::size_t>(column)].collation == meta::Collation::none &&
+                                field.charset() == &my_charset_utf8mb4_nopad_bin;
+    if (field.has_charset() && !collation_of(field.charset()) && !compares_bytes && field.get_typelib() == nullptr) {
+      return unsupported(fmt::format("the collation {} in an index (column '{}')", field.charset()->coll_name.str,
+                                     field.field_name.str));
+    }
+    const bool cut = (field.flags & BLOB_FLAG) != 0 || part.length < field.key_length();
+    const uint prefix = cut ? part.length / (field.has_charset() ? field.charset()->mbmaxlen : 1) : 0;
+    parts.push_back({static_cast<std::uint16_t>(column), (part.key_part_flag & HA_REVERSE_SORT) != 0,
+                     static_cast<std::uint16_t>(prefix)});
+  }
+  return parts;
+}
+
+Failure add_key(const TABLE& form, const KEY& key, meta::Table* t) {
+  const std::string name(view_of(key.name));
+  if (key.algorithm == HA_KEY_ALG_LONG_HASH)  // each server would check it alone
+    return unsupported(fmt::format("the unique key '{}': it has more than {} bytes", name, MAX_KEY_LENGTH));
+  if (key.without_overlaps) return unsupported("WITHOUT OVERLAPS");
+  const auto parts = parts_of(form, key, *t);
+  if (!parts) return parts.failure();
+  if ((key.flags & HA_NOSAME) == 0) {
+    t->ordered.push_back({name, *parts});
+    return {};
+  }
+  meta::UniqueIndex unique{name, {}};
+  for (const meta::OrderedIndex::Part& p : *parts) {
+    unique.columns.push_back(p.column);
+    unique.prefixes.push_back(p.prefix);
+  }
+  if (std::ranges::count(unique.prefixes, 0) == std::ssize(unique.prefixes)) unique.prefixes.clear();
+  if (key.algorithm != HA_KEY_ALG_HASH) t->ordered.push_back({schema::internal_order_name(name), *parts});
+  if (name == schema::kPrimaryKey && unique.prefixes.empty()) {
+    t->primary_key = unique.columns;
+  } else {
+    t->unique.push_back(std::move(unique));  // also a primary key with a prefix; the table then has a hidden key
+  }
+  return {};
+}
+
+// What only MariaDB can compute or test. Other front ends then do not write to the table.
+void note_server_rules(const TABLE& form, meta::Table* t) {
+  if (form.s->table_check_constraints > form.s->field_check_constraints || form.s->period.name)
+    t->server_rule = "a CHECK constraint";
+  for (Field** f = form.field; *f != nullptr; f++) {
+    const char* name = (*f)->field_name.str;
+    if ((*f)->check_constraint != nullptr && !is_json(**f))
+      t->server_rule = fmt::format("the CHECK of column \"{}\"", name);
+    if ((*f)->vcol_info != nullptr && (*f)->stored_in_db())
+      t->server_rule = fmt::format("the generated column \"{}\"", name);
+    if (has_unlisted_members(**f)) t->server_rule = fmt::format("the members of column \"{}\"", name);
+    if ((*f)->has_charset() && !collation_of((*f)->charset()) &&
+        !view_of((*f)->charset()->cs_name).starts_with("utf8mb4"))
+      t->server_rule = fmt::format("the character set of column \"{}\"", name);
+  }
+}
+
+Failure apply_comment(THD* thd, meta::Table* t) {
+  sql::DefinitionContext context;
+  Failure failure = sql::set_comment_options(context, t);
+  for (const std::string& warning : context.warnings)
+    push_warning(thd, Sql_condition::WARN_LEVEL_WARN, ER_ILLEGAL_HA_CREATE_OPTION, warning.c_str());
+  return failure;
+}
+
+}  // namespace
+
+std::optional<meta::Collation> collation_of(const CHARSET_INFO* collation) {
+  const auto found = meta::collation_named(view_of(collation->coll_name));
+  return found && found->warning.empty() ? std::optional(found->collation) : std::nullopt;
+}
+
+Result<std::optional<std::string>> value_for_old_rows(Field& field, const meta::Column& column) {
+  TABLE& form = *field.table;
+  const uchar* record = form.s->default_values;
+  if (field.default_value != nullptr) {
+    if ((field.default_value->flags & (VCOL_FIELD_REF | VCOL_NON_DETERMINISTIC | VCOL_NEXTVAL)) != 0)
+      return unsupported(fmt::format("adding column '{}' with a default that differs from row to row", column.name));
+    record = form.record[0];
+    if (field.default_value->expr->save_in_field(&field, false) < 0) return Failure{Error::value_out_of_range, {}};
+  }
+  if (field.is_null_in_record(record)) return std::optional<std::string>();
+  store::Value value;
+  std::string scratch, text;
+  if (!FieldCodec(field, column).read(record + field.offset(form.record[0]), &value, &scratch))
+    return unsupported(fmt::format("the default of column '{}'", column.name));
+  store::value_to_text(column, value, &text);
+  return std::optional(text);
+}
+
+void add_supporting_indexes(meta::Table* t, const meta::Table* original) {
+  const bool unordered = original != nullptr && original->hidden_key() >= 0 &&
+                         std::ranges::count(original->ordered, schema::kInsertionOrder, &meta::OrderedIndex::name) == 0;
+  if (t->hidden_key() >= 0 && !unordered && t->ordered.size() < limits::kOrderedIndexesMax)
+    t->ordered.push_back({std::string(schema::kInsertionOrder), {{t->primary_key.front()}}});
+  for (const meta::ForeignKey& key : t->foreign) {
+    if (supporting_index(*t, key) != nullptr) continue;
+    meta::OrderedIndex index{schema::internal_order_name(key.name + "$"), {}};
+    for (const std::uint16_t column : key.columns) index.parts.push_back({column});
+    t->ordered.push_back(std::move(index));
+  }
+}
+
+Result<meta::Table> definition_of(THD* thd, TABLE& form, const TableName& name, partition_info* partitions,
+                                  const Original* original) {
+  if (form.s->versioned != VERS_UNDEFINED) return unsupported("system versioning");
+  meta::Table t;
+  place(&t, name.cluster_database(), name.table);
+  t.comment = view_of(form.s->comment);
+  t.collation = collation_of(form.s->table_charset).value_or(meta::Collation::none);
+  for (uint k = 0; k < form.s->keys; k++) {
+    if (form.key_info[k].algorithm == HA_KEY_ALG_LONG_HASH) return add_key(form, form.key_info[k], &t);
+  }
+  for (Field** f = form.field; *f != nullptr; f++) {
+    if (!(*f)->stored_in_db()) continue;
+    auto column = column_of(**f, original != nullptr ? original_of(**f, *original) : std::nullopt);
+    if (!column) return column.failure();
+    t.columns.push_back(std::move(*column));
+  }
+  // Other programs allow slightly longer rows.
+  if (original == nullptr || surely_fits(original->table) || !original->table.server_rule.empty()) fit_row(form, &t);
+  for (uint k = 0; k < form.s->keys; k++) {
+    if (Failure f = add_key(form, form.key_info[k], &t)) return f;
+  }
+  if (partitions != nullptr) apply_partitions(*partitions, &t);
+  if (t.primary_key.empty()) add_hidden_key(&t);
+  note_server_rules(form, &t);
+  if (Failure f = apply_comment(thd, &t)) return f;
+  return t;
+}
+
+}  // namespace ndb::mariadb

@@ -1,0 +1,26 @@
+// A table that MariaDB defines, in the terms of the catalog.
+#pragma once
+#include "server.h"
+
+#include "dictionary.h"
+
+namespace ndb::mariadb {
+
+// What ALTER TABLE starts from.
+struct Original {
+  const meta::Table& table;
+  const Alter_info& statement;
+};
+
+// Without foreign keys and the server's image. Whatever the cluster cannot keep is refused. MariaDB can only
+// approximate some columns of other programs, so what an alteration leaves alone is taken from the original.
+Result<meta::Table> definition_of(THD* thd, TABLE& form, const TableName& name, partition_info* partitions,
+                                  const Original* original = nullptr);
+// The default that MariaDB gives to the rows that are there when this field is added. Nothing: NULL.
+Result<std::optional<std::string>> value_for_old_rows(Field& field, const meta::Column& column);
+// Gives each foreign key its index, so that the catalog adds none that the image does not know.
+void add_supporting_indexes(meta::Table* t, const meta::Table* original = nullptr);
+// Nothing: the cluster does not have it.
+std::optional<meta::Collation> collation_of(const CHARSET_INFO* collation);
+
+}  // namespace ndb::mariadb

@@ -1,0 +1,144 @@
+// ALTER TABLE. The cluster makes it online if it gives exactly MariaDB's result (online_change.h); otherwise MariaDB
+// copies the table (table_copy.h).
+#include "discovery.h"
+#include "errors.h"
+#include "ha_ndb.h"
+#include "online_change.h"
+#include "partitions.h"
+#include "schema_client.h"
+#include "statement_hooks.h"
+#include "table_copy.h"
+
+namespace ndb::mariadb {
+namespace {
+
+struct PlannedAlteration final : inplace_alter_handler_ctx {
+  PlannedAlteration(TABLE& table, const meta::Table& old, TABLE& altered, const Alter_info& statement)
+      : alteration(table.in_use, old), online(table, altered, statement, alteration), running(*table.s) {}
+  Alteration alteration;
+  OnlineChange online;
+  LocalAlteration running;
+};
+
+// FORCE by itself is the plain spelling of REORGANIZE PARTITION.
+bool reorganises(const Alter_inplace_info& info) {
+  return info.alter_info->flags == ALTER_RECREATE && info.alter_info->partition_flags == 0;
+}
+
+// MariaDB asks for a copy at every change of partitions or of the order, although most of them concern no row here.
+bool concerns_no_row(const TABLE& altered, THD* thd) {
+  constexpr alter_table_operations kBeside = ALTER_ORDER | ALTER_ADD_INDEX | ALTER_DROP_INDEX;
+  const Alter_info& statement = thd->lex->alter_info;
+  const bool orders = (statement.flags & ALTER_ORDER) != 0;
+  return (statement.partition_flags != 0 || orders) && (statement.flags & ~kBeside) == 0 && !thd->lex->ignore &&
+         statement.algorithm(thd) != Alter_info::ALTER_TABLE_ALGORITHM_COPY &&
+         (!orders || altered.s->primary_key != MAX_KEY) && (statement.partition_flags & ALTER_PARTITION_DROP) == 0 &&
+         keeps_all_rows(statement, altered.part_info);
+}
+
+}  // namespace
+
+enum_alter_inplace_result ha_ndb::check_if_supported_inplace_alter(TABLE* altered, Alter_inplace_info* info) {
+  if (reorganises(*info)) return HA_ALTER_INPLACE_COPY_NO_LOCK;
+  THD* thd = ha_thd();
+  auto* planned = new (thd->mem_root) PlannedAlteration(*table, definition(), *altered, *info->alter_info);
+  info->handler_ctx = planned;
+  Alteration& alteration = planned->alteration;
+  if (const Failure failure = alteration.plan(*altered, *info->alter_info, *info->create_info)) {
+    report(thd, failure);
+    return HA_ALTER_ERROR;
+  }
+  const bool renames = (info->handler_flags & ALTER_RENAME) != 0;
+  alteration.plan_online(
+      *altered, renames ? TableName{altered->s->db.str, altered->s->table_name.str} : TableName::of(definition()));
+  if (const std::string reason = planned->online.reason_for_copy(*info); !reason.empty()) {
+    info->unsupported_reason = thd->strdup(reason.c_str());
+    return HA_ALTER_INPLACE_NOT_SUPPORTED;
+  }
+  if (alteration.cost() == schema::Cost::instant) return HA_ALTER_INPLACE_INSTANT;
+  return alteration.cost() == schema::Cost::rebuilds ? HA_ALTER_INPLACE_COPY_NO_LOCK : HA_ALTER_INPLACE_NOCOPY_NO_LOCK;
+}
+
+bool ha_ndb::inplace_alter_table(TABLE*, Alter_inplace_info* info) {
+  THD* thd = ha_thd();
+  thd_progress_init(thd, 1);
+  auto* planned = static_cast<PlannedAlteration*>(info->handler_ctx);
+  const Failure failure = reorganises(*info) ? SchemaClient(thd).reorganise(definition()) : planned->online.carry_out();
+  thd_progress_end(thd);
+  if (failure) return report_change(thd, failure), true;
+  note_tables_are_final(thd);
+  return false;
+}
+
+bool ha_ndb::commit_inplace_alter_table(TABLE*, Alter_inplace_info* info, bool commit) {
+  if (commit) remove_frm_afterwards(ha_thd(), table_share->normalized_path.str);
+  info->group_commit_ctx = nullptr;
+  return false;
+}
+
+Failure ha_ndb::create_second_table(const char* path, TABLE& altered, const HA_CREATE_INFO& options) {
+  THD* thd = ha_thd();
+  NDB_CHECK(options.alter_info != nullptr);
+  const Alter_info& statement = *options.alter_info;
+  if ((statement.partition_flags & (ALTER_PARTITION_CONVERT_IN | ALTER_PARTITION_CONVERT_OUT)) != 0)
+    return unsupported("converting a partition");
+  PlannedAlteration planned(*table, definition(), altered, statement);
+  Alteration& alteration = planned.alteration;
+  if (Failure f = alteration.plan(altered, statement, options)) return f;
+  if ((statement.flags & ALTER_ORDER) != 0 && altered.s->primary_key != MAX_KEY) {
+    push_warning_printf(thd, Sql_condition::WARN_LEVEL_WARN, ER_UNKNOWN_ERROR,
+                        "ORDER BY ignored as the rows of table '%s' come in the order of its primary key",
+                        table_share->table_name.str);
+  }
+  if (altered.s->db_type() == ht && concerns_no_row(altered, thd)) {
+    alteration.plan_online(altered, TableName::of(definition()));
+    if (alteration.obstacle().empty()) {
+      thd_progress_init(thd, 1);
+      Failure failure = planned.online.carry_out();
+      thd_progress_end(thd);
+      if (!failure) note_tables_are_final(thd);
+      return failure;
+    }
+  }
+  meta::Table result = alteration.target();
+  std::vector<std::string> parents;
+  for (const meta::ForeignKey& key : std::span(result.foreign).subspan(alteration.kept_keys()))
+    parents.push_back(key.parent);
+  const auto copy = TableCopy::begin(*table, definition(), parents);
+  if (!copy) return copy.failure();
+  result.first_number = 0;
+  if (altered.found_next_number_field != nullptr) {
+    info(HA_STATUS_AUTO);  // others may have taken numbers since MariaDB asked
+    const bool is_given = (options.used_fields & HA_CREATE_USED_AUTO) != 0 || options.auto_increment_value == 0;
+    const ulonglong next = is_given ? options.auto_increment_value : stats.auto_increment_value;
+    result.first_number = next > 1 ? next : 0;
+  }
+  return (*copy)->create(path, std::move(result), alteration.kept_keys(), statement);
+}
+
+bool ha_ndb::leaves_cluster() const {
+  const LEX& statement = *ha_thd()->lex;
+  return statement.sql_command == SQLCOM_ALTER_TABLE &&
+         (statement.create_info.used_fields & HA_CREATE_USED_ENGINE) != 0 && statement.create_info.db_type != nullptr &&
+         !is_ours(statement.create_info.db_type) && statement.query_tables != nullptr &&
+         statement.query_tables->table == table;
+}
+
+// As InnoDB does, the engine keeps a table that foreign keys connect with others.
+bool ha_ndb::can_switch_engines() {
+  return !leaves_cluster() || (definition().foreign.empty() && definition().children.empty());
+}
+
+// MariaDB renames the table's .frm file away before it drops the table.
+Failure ha_ndb::begin_to_leave() {
+  THD* thd = ha_thd();
+  if (TableCopy::of(thd) != nullptr) return {};
+  if (Failure f = TableCopy::begin(*table, definition()).failure()) return f;
+  has_frm_ = false;
+  remove_frm_afterwards(thd, table_share->normalized_path.str);
+  return write_own_frm(thd, *table_share, binding_->known())
+             ? Failure{}
+             : Failure{Error::os_failed, "the server cannot write the table's definition"};
+}
+
+}  // namespace ndb::mariadb

@@ -1,0 +1,111 @@
+// CREATE, DROP, RENAME, TRUNCATE and OPTIMIZE TABLE.
+#include "client/inspection.h"
+#include "connections.h"
+#include "ddl_recovery.h"
+#include "definition.h"
+#include "discovery.h"
+#include "disk_data.h"
+#include "errors.h"
+#include "foreign_keys.h"
+#include "ha_ndb.h"
+#include "meta/names.h"
+#include "renames.h"
+#include "schema_client.h"
+#include "server_image.h"
+#include "statement_hooks.h"
+#include "table_copy.h"
+
+namespace ndb::mariadb {
+namespace {
+
+bool checks_foreign_keys(const THD* thd) { return (thd->variables.option_bits & OPTION_NO_FOREIGN_KEY_CHECKS) == 0; }
+
+}  // namespace
+
+int ha_ndb::create(const char* path, TABLE* form, HA_CREATE_INFO* info) {
+  THD* thd = ha_thd();
+  const TABLE_LIST* source = thd->lex->query_tables;
+  const bool alters = thd->lex->sql_command != SQLCOM_CREATE_TABLE && source != nullptr && source->table != nullptr;
+  if (alters && is_ours(source->table->s->db_type())) {
+    const Failure failure = static_cast<ha_ndb*>(source->table->file)->create_second_table(path, *form, *info);
+    return failure ? report_change(thd, failure) : 0;
+  }
+  if (!alters && (info->data_file_name != nullptr || info->index_file_name != nullptr))
+    return report(thd, unsupported("DATA DIRECTORY and INDEX DIRECTORY"));
+  if (TableName::of_path(path).table.ends_with(meta::kCopySuffix))
+    return report(thd, unsupported(fmt::format("names that end in '{}'", meta::kCopySuffix)));
+  auto t = definition_of(thd, *form, TableName::of_path(path), form->part_info);
+  Failure failure = t.failure();
+  if (!failure && info->alter_info != nullptr) failure = add_foreign_keys(thd, *info->alter_info, &*t);
+  if (failure) return report(thd, failure);
+  add_supporting_indexes(&*t);
+  take_storage_of_model(thd, &*t);
+  take_storage_options(thd, *info, &*t);
+  if (form->found_next_number_field != nullptr && info->auto_increment_value > 1)
+    t->first_number = info->auto_increment_value;
+  auto image = stored_image(*t, *form, nullptr);
+  if (!image) return report(thd, image.failure());
+  t->server_image = std::move(*image);
+  failure = SchemaClient(thd).create(*t);
+  return failure ? report_change(thd, failure) : 0;
+}
+
+int drop_table(handlerton* engine, const char* path) {
+  THD* thd = current_thd;
+  if (is_recovering()) return recover_table(TableName::of_path(path), {}), ENOENT;
+  const TableCopy* copy = TableCopy::of(thd);
+  if (are_tables_final(thd) || (copy != nullptr && copy->stays_in_cluster())) return 0;
+  const auto known = dictionary().find(TableName::of_path(path));
+  const auto catalog = dictionary().catalog();
+  if (!known || !catalog || (*known)->engine != engine) return ENOENT;
+  const meta::Table& t = (*known)->table.definition();
+  const auto goes_too = [&](const std::string& name) {
+    const meta::Table* child = (*catalog)->table(name);
+    return child == nullptr || child->database == t.database;
+  };
+  const bool with_database = thd->lex->sql_command == SQLCOM_DROP_DB && std::ranges::all_of(t.children, goes_too);
+  const Failure failure =
+      SchemaClient(thd).drop(t, !t.children.empty() && (with_database || !checks_foreign_keys(thd)));
+  if (failure.error == Error::no_such_table) return ENOENT;
+  if (failure.error == Error::row_referenced) return HA_ERR_ROW_IS_REFERENCED;
+  return failure ? report_change(thd, failure) : 0;
+}
+
+int ha_ndb::delete_table(const char* path) { return mariadb::drop_table(ht, path); }
+
+int ha_ndb::rename_table(const char* from, const char* to) {
+  remove_frm_afterwards(ha_thd(), to);
+  if (is_recovering()) return recover_table(TableName::of_path(from), TableName::of_path(to).table), 0;
+  THD* thd = ha_thd();
+  if (are_tables_final(thd)) return 0;
+  Failure failure;
+  if (TableCopy* copy = TableCopy::of(thd); copy == nullptr || !copy->stays_in_cluster()) {
+    failure = Renames::add(thd, TableName::of_path(from), TableName::of_path(to));
+  } else if (copy->is_at(from)) {
+    failure = copy->exchange(TableName::of_path(to));
+    if (!failure) note_tables_are_final(thd);
+  }
+  if (failure.error == Error::no_such_table) return HA_ERR_NO_SUCH_TABLE;
+  return failure ? report_change(thd, failure) : 0;
+}
+
+int ha_ndb::truncate() {
+  meta::AlterTable change;
+  change.change = meta::AlterTable::Change::truncate;
+  change.table = definition().name;
+  change.unchecked = !definition().children.empty() && !checks_foreign_keys(ha_thd());
+  Failure failure = SchemaClient(ha_thd()).alter(change, definition());
+  if (!failure) failure = bind();
+  return failure ? report_change(ha_thd(), failure) : 0;
+}
+
+int ha_ndb::optimize(THD* thd, HA_CHECK_OPT*) {
+  const auto cluster = connections().get();
+  const auto killed = [&] { return thd->killed != NOT_KILLED; };
+  const Failure failure =
+      cluster ? client::compact_memory(**cluster, {&definition().id, 1}, killed) : cluster.failure();
+  if (failure) report_change(thd, failure);
+  return failure ? HA_ADMIN_FAILED : HA_ADMIN_OK;
+}
+
+}  // namespace ndb::mariadb

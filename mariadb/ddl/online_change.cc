@@ -1,0 +1,183 @@
+#include "online_change.h"
+
+#include <set>
+
+#include "auto_increment.h"
+#include "conversions.h"
+#include "duplicates.h"
+#include "row_conversion.h"
+#include "schema/change.h"
+#include "schema_client.h"
+#include "table_rows.h"
+
+namespace ndb::mariadb {
+namespace {
+
+std::span<Virtual_column_info*> checks_of(const TABLE& form) {
+  std::size_t count = 0;
+  while (form.check_constraints != nullptr && form.check_constraints[count] != nullptr) count++;
+  return {form.check_constraints, count};
+}
+
+// With the numbers of the columns that it uses, so that it does not depend on their names.
+std::vector<uint> fields_in(TABLE& form, Virtual_column_info& expression) {
+  MY_BITMAP* const read_set = std::exchange(form.read_set, &form.tmp_set);
+  bitmap_clear_all(form.read_set);
+  expression.expr->walk(&Item::register_field_in_read_map, true, nullptr);
+  std::vector<uint> fields;
+  for (uint f = 0; f < form.s->fields; f++) {
+    if (bitmap_is_set(form.read_set, f)) fields.push_back(f);
+  }
+  form.read_set = read_set;
+  return fields;
+}
+
+std::string expression_of(Virtual_column_info& expression) {
+  String text;
+  text.set_charset(system_charset_info);
+  expression.print(&text);
+  return {text.ptr(), text.length()};
+}
+
+// An expression of the old table, as the new one would print it.
+std::string with_new_names(Virtual_column_info& expression, const Alter_info& statement) {
+  const std::string old = expression_of(expression);
+  std::string text;
+  for (std::size_t at = 0; at < old.size();) {
+    std::string was(1, old[at]), is = was;
+    for (const Create_field& given :
+         old[at] == '`' ? items_of(statement.create_list) : items_of(List<Create_field>())) {
+      const std::string name = given.field != nullptr ? fmt::format("`{}`", view_of(given.field->field_name)) : "";
+      if (name.empty() || !std::string_view(old).substr(at).starts_with(name)) continue;
+      was = name;
+      is = fmt::format("`{}`", view_of(given.field_name));
+    }
+    text += is;
+    at += was.size();
+  }
+  return text;
+}
+
+bool has_zero_month_or_day(Field& field) {
+  MYSQL_TIME time;
+  if (field.is_null() || field.get_date(&time, date_mode_t(0))) return false;
+  return (time.month == 0 || time.day == 0) && time.year + time.month + time.day != 0;
+}
+
+}  // namespace
+
+bool OnlineChange::adds_check_on_old_columns() const {
+  std::set<std::string> passed;
+  for (Virtual_column_info* check : checks_of(old_))
+    passed.insert({expression_of(*check), with_new_names(*check, statement_)});
+  const auto fields = items_of(statement_.create_list);
+  return std::ranges::any_of(checks_of(altered_), [&](Virtual_column_info* check) {
+    const auto is_old = [&](uint f) { return fields[f].get().field != nullptr; };
+    return !passed.contains(expression_of(*check)) && std::ranges::any_of(fields_in(altered_, *check), is_old);
+  });
+}
+
+// Virtual columns count, since a rule may use them.
+bool OnlineChange::is_used_by_rule(const Field& field) const {
+  const auto uses_it = [&](Virtual_column_info* expression) {
+    return std::ranges::count(fields_in(altered_, *expression), field.field_index) != 0;
+  };
+  for (Field** f = altered_.vfield; f != nullptr && *f != nullptr; f++) {
+    if (uses_it((*f)->vcol_info) && ((*f)->stored_in_db() || is_used_by_rule(**f))) return true;
+  }
+  return (field.flags & FIELD_IN_PART_FUNC_FLAG) != 0 || std::ranges::any_of(checks_of(altered_), uses_it);
+}
+
+std::string OnlineChange::reason_in_column(const Field& old, const Field& field, bool refuses_misfits) {
+  const auto reason = [&](const char* what) {
+    return fmt::format("only a copy can {} column '{}'", what, field.field_name.str);
+  };
+  if (!field.stored_in_db()) return {};
+  if (!old.stored_in_db() ||
+      (field.vcol_info != nullptr &&
+       (old.vcol_info == nullptr || (expression_of(*field.vcol_info) != with_new_names(*old.vcol_info, statement_) &&
+                                     expression_of(*field.vcol_info) != expression_of(*old.vcol_info)))))
+    return reason("compute");
+  if (field.unireg_check == Field::NEXT_NUMBER && old.unireg_check != Field::NEXT_NUMBER) return reason("number");
+  const Conversion conversion = conversion_of(old, field, old_.in_use->variables.sql_mode);
+  const bool loses_null = old.real_maybe_null() && !field.real_maybe_null();
+  if (conversion == Conversion::needs_copy || (loses_null && field.type() == MYSQL_TYPE_TIMESTAMP) ||
+      (conversion != Conversion::none && (field.vcol_info != nullptr || is_used_by_rule(field))))
+    return reason("convert");
+  return (conversion == Conversion::may_refuse || loses_null) && !refuses_misfits ? reason("adjust the values of") : "";
+}
+
+bool OnlineChange::lowers_counter() const {
+  if (alteration_.next_number() == 0 || old_.found_next_number_field == nullptr) return false;
+  old_.file->info(HA_STATUS_AUTO);
+  return alteration_.next_number() < old_.file->stats.auto_increment_value;
+}
+
+std::string OnlineChange::reason_for_copy(const Alter_inplace_info& info) {
+  THD* thd = old_.in_use;
+  // Whoever insists on an online change gets an error for a value that does not fit, whatever the sql_mode.
+  const bool insists = statement_.requested_lock == Alter_info::ALTER_TABLE_LOCK_NONE ||
+                       statement_.algorithm(thd) == Alter_info::ALTER_TABLE_ALGORITHM_INPLACE;
+  Field** next = altered_.field;
+  for (const Create_field& given : items_of(statement_.create_list)) {
+    const Field& field = **next++;
+    if (given.field == nullptr) continue;
+    if (std::string reason = reason_in_column(*given.field, field, insists || thd->is_strict_mode()); !reason.empty())
+      return reason;
+  }
+  const bool tests_checks = (thd->variables.option_bits & OPTION_NO_CHECK_CONSTRAINT_CHECKS) == 0;
+  if ((info.handler_flags & ALTER_ADD_PERIOD) != 0 ||
+      (tests_checks && ((statement_.flags & ALTER_ADD_CHECK_CONSTRAINT) != 0 || adds_check_on_old_columns())))
+    return "only a copy can test the rows against a new CHECK";
+  if (info.error_if_not_empty) return "a new column has no value for the old rows";
+  if (!alteration_.obstacle().empty()) return alteration_.obstacle();
+  if (info.ignore && alteration_.cost() != schema::Cost::instant) return "only a copy can leave rows out";
+  return !insists && lowers_counter() ? "only a copy can lower the AUTO_INCREMENT counter" : "";
+}
+
+// The cluster sorts such dates before all others, so an index cannot have them.
+Failure OnlineChange::check_indexed_dates() const {
+  std::vector<Field*> dates;
+  Field** next = altered_.field;
+  for (const Create_field& given : items_of(statement_.create_list)) {
+    const Field& field = **next++;
+    Field* old = given.field;
+    const bool is_date = field.type() == MYSQL_TYPE_DATE || field.type() == MYSQL_TYPE_DATETIME;
+    if (is_date && old != nullptr && (field.flags & ~old->flags & PART_KEY_FLAG) != 0) dates.push_back(old);
+  }
+  if (dates.empty()) return {};
+  return TableRows(old_, TableName::of(alteration_.old())).read([&](std::uint64_t) -> Result<bool> {
+    const auto found = std::ranges::find_if(dates, [](Field* date) { return has_zero_month_or_day(*date); });
+    if (found == dates.end()) return true;
+    return unsupported(
+        fmt::format("a date with a zero month or day in the indexed column '{}'", (*found)->field_name.str));
+  });
+}
+
+// Converts the rows as a copy would, to give the session MariaDB's own error.
+void OnlineChange::report_misfit() const {
+  THD* thd = old_.in_use;
+  const Strictness strictness(thd, Strictness::strict);
+  RowConversion conversion(altered_, statement_);
+  const auto convert = [&](std::uint64_t number) -> Result<bool> {
+    thd->get_stmt_da()->reset_current_row_for_warning(static_cast<int>(number));
+    conversion.convert();
+    return !thd->is_error();
+  };
+  (void)TableRows(old_, TableName::of(alteration_.old())).read(convert, TableRows::Order::primary);
+}
+
+Failure OnlineChange::carry_out() {
+  if (Failure f = check_indexed_dates()) return f;
+  const Failure failure =
+      SchemaClient(old_.in_use).redefine(alteration_.old(), alteration_.change(), alteration_.next_number());
+  const Error e = failure.error;
+  const bool is_duplicate = e == Error::unique_violation || e == Error::row_exists;
+  if (is_duplicate || e == Error::value_out_of_range || e == Error::null_in_not_null || e == Error::invalid_text)
+    report_misfit();
+  if (is_duplicate && !old_.in_use->is_error())
+    report_duplicate(old_, TableName::of(alteration_.old()), altered_, statement_);
+  return failure;
+}
+
+}  // namespace ndb::mariadb

@@ -1,0 +1,32 @@
+// Decides whether the cluster can make an ALTER TABLE by itself, while all servers write, and explains its failures.
+#pragma once
+#include "server.h"
+
+#include "alteration.h"
+
+namespace ndb::mariadb {
+
+class OnlineChange {
+ public:
+  // All must outlive it. `statement` has the fields of `altered`.
+  OnlineChange(TABLE& old, TABLE& altered, const Alter_info& statement, const Alteration& alteration)
+      : old_(old), altered_(altered), statement_(statement), alteration_(alteration) {}
+
+  // Why only MariaDB's copy gives the right result. Empty: the cluster does, too.
+  std::string reason_for_copy(const Alter_inplace_info& info);
+  Failure carry_out();  // the session may have the error already
+
+ private:
+  std::string reason_in_column(const Field& old, const Field& field, bool refuses_misfits);
+  bool adds_check_on_old_columns() const;
+  bool is_used_by_rule(const Field& field) const;
+  bool lowers_counter() const;
+  Failure check_indexed_dates() const;
+  void report_misfit() const;
+
+  TABLE &old_, &altered_;
+  const Alter_info& statement_;
+  const Alteration& alteration_;
+};
+
+}  // namespace ndb::mariadb

@@ -1,0 +1,69 @@
+#include "partitions.h"
+
+namespace ndb::mariadb {
+namespace {
+
+bool takes_any_row(const partition_info& partitions) {
+  return partitions.part_type == HASH_PARTITION || (partitions.defined_max_value && !partitions.column_list);
+}
+
+bool has_name(const partition_element& partition, const char* name) {
+  return my_strcasecmp(system_charset_info, name, partition.partition_name) == 0;
+}
+
+bool is_named_in(const Alter_info& statement, const partition_element& partition) {
+  return std::ranges::any_of(items_of(statement.partition_names),
+                             [&](const char& name) { return has_name(partition, &name); });
+}
+
+}  // namespace
+
+void apply_partitions(partition_info& partitions, meta::Table* t) {
+  if (!takes_any_row(partitions)) t->server_rule = "the bounds of its partitions";
+  if (partitions.part_type != HASH_PARTITION || !partitions.list_of_part_fields) return;
+  std::vector<std::uint16_t> columns;
+  for (const char& name : items_of(partitions.part_field_list)) {
+    const int column = t->column(&name);
+    if (std::ranges::count(t->primary_key, column) == 0) return;
+    columns.push_back(static_cast<std::uint16_t>(column));
+  }
+  if (columns != t->primary_key) t->distribution_key = std::move(columns);  // as the cluster stores it
+}
+
+int check_partition(TABLE& table) {
+  partition_info* partitions = table.part_info;
+  if (partitions == nullptr || takes_any_row(*partitions)) return 0;
+  uint32 number = 0;
+  return partitions->get_partition_id(partitions, &number, &partitions->err_value);
+}
+
+std::optional<std::size_t> partition_of(TABLE& table) {
+  uint32 number = 0;
+  if (table.part_info->get_partition_id(table.part_info, &number, &table.part_info->err_value) != 0)
+    return std::nullopt;
+  return number;
+}
+
+std::optional<std::vector<bool>> named_partitions(const Alter_info& statement, const TABLE& table) {
+  const bool all = (statement.partition_flags & ALTER_PARTITION_ALL) != 0;
+  std::vector<bool> named;
+  const auto partitions = items_of(table.part_info->partitions);
+  for (const char& name : items_of(statement.partition_names)) {
+    if (std::ranges::any_of(partitions, [&](const partition_element& p) { return has_name(p, &name); })) continue;
+    const bool truncates = (statement.partition_flags & ALTER_PARTITION_TRUNCATE) != 0;
+    my_error(truncates ? ER_UNKNOWN_PARTITION : ER_PARTITION_DOES_NOT_EXIST, MYF(0), &name, table.s->table_name.str);
+    return std::nullopt;
+  }
+  for (const partition_element& p : partitions)
+    named.insert(named.end(), std::max(p.subpartitions.elements, 1u), all || is_named_in(statement, p));
+  return named;
+}
+
+bool keeps_all_rows(const Alter_info& statement, const partition_info* after) {
+  if (after == nullptr || takes_any_row(*after)) return true;
+  // MariaDB lets a reorganisation of ranges only extend them.
+  const ulong harmless = ALTER_PARTITION_ADD | (after->part_type == RANGE_PARTITION ? ALTER_PARTITION_REORGANIZE : 0);
+  return (statement.partition_flags & ~harmless) == 0;
+}
+
+}  // namespace ndb::mariadb

@@ -1,0 +1,18 @@
+// PARTITION BY. The cluster places rows by a hash of the primary key, or of the part of it that BY KEY names. Other
+// partitions are not stored apart: they only say which rows the table takes.
+#pragma once
+#include "server.h"
+
+#include "meta/table.h"
+
+namespace ndb::mariadb {
+
+void apply_partitions(partition_info& partitions, meta::Table* t);  // REQUIRES: its keys are defined
+int check_partition(TABLE& table);                                  // of record[0]; a handler's status
+std::optional<std::size_t> partition_of(TABLE& table);              // the same; subpartitions are numbered one by one
+// For each of these numbers, whether the statement names it. Nothing: the session has the error of an unknown name.
+std::optional<std::vector<bool>> named_partitions(const Alter_info& statement, const TABLE& table);
+// Whether the partitions after this ALTER TABLE take every row that those before it take.
+bool keeps_all_rows(const Alter_info& statement, const partition_info* after);
+
+}  // namespace ndb::mariadb

@@ -1,0 +1,70 @@
+#include "renames.h"
+
+#include "errors.h"
+#include "os/files.h"
+#include "schema_client.h"
+#include "statement_hooks.h"
+
+namespace ndb::mariadb {
+namespace {
+
+thread_local std::optional<Renames> renames_of_statement;
+
+TableName name_in(const TABLE_LIST& named) {
+  return {std::string(view_of(named.db)), std::string(view_of(named.table_name))};
+}
+
+}  // namespace
+
+const Renames* Renames::pending() { return renames_of_statement ? &*renames_of_statement : nullptr; }
+
+std::optional<TableName> Renames::present_name(TableName name) const {
+  for (auto pair = pairs_.rbegin(); pair != pairs_.rend(); ++pair) {
+    if (name.is(pair->first)) return std::nullopt;
+    if (name.is(pair->second)) name = pair->first;
+  }
+  return name;
+}
+
+bool Renames::has_more_tables() const {
+  for (const TABLE_LIST* pair = next_; pair != nullptr; pair = pair->next_local->next_local) {
+    const std::optional<TableName> name = present_name(name_in(*pair));
+    if (name && pair->table == nullptr && dictionary().find(*name)) return true;
+  }
+  return false;
+}
+
+Failure Renames::submit() { return pairs_.empty() ? Failure{} : SchemaClient(thd_).rename(pairs_); }
+
+Failure Renames::add(THD* thd, const TableName& from, const TableName& to) {
+  if (thd->lex->sql_command != SQLCOM_RENAME_TABLE) return SchemaClient(thd).rename({{from, to}});
+  if (!renames_of_statement) {
+    renames_of_statement.emplace(thd);
+    // A local table may hide what seemed to be the last table of the cluster.
+    after_statement(thd, [thd] {
+      Renames left = *std::exchange(renames_of_statement, std::nullopt);
+      if (const Failure f = thd->is_error() ? Failure{} : left.submit())
+        push_warning(thd, Sql_condition::WARN_LEVEL_WARN, ER_ERROR_ON_RENAME, ("NDB: " + f.sentence()).c_str());
+    });
+  }
+  Renames& all = *renames_of_statement;
+  const auto is_this_call = [&](const TABLE_LIST& pair) {
+    return from.is(name_in(pair)) && to.is(name_in(*pair.next_local));
+  };
+  const bool undoes_last = !all.pairs_.empty() && from.is(all.pairs_.back().second) && to.is(all.pairs_.back().first);
+  const TABLE_LIST* pair = all.next_;
+  while (pair != nullptr && !is_this_call(*pair)) pair = pair->next_local->next_local;
+  all.next_ = pair != nullptr ? pair->next_local->next_local : nullptr;
+  if (undoes_last) {
+    all.pairs_.pop_back();
+  } else {
+    all.pairs_.emplace_back(from, to);
+  }
+  if (pair != nullptr ? all.has_more_tables() : undoes_last) return {};
+  const Failure failure = all.submit();
+  if (!failure) all.pairs_.clear();
+  if (failure && !undoes_last) all.pairs_.pop_back();
+  return failure;
+}
+
+}  // namespace ndb::mariadb

@@ -1,0 +1,81 @@
+#include "server_image.h"
+
+#include <zlib.h>
+
+#include "definition.h"
+#include "field_codec.h"
+#include "os/files.h"
+#include "schema/server_image.h"
+
+namespace ndb::mariadb {
+namespace {
+
+static_assert(MY_UUID_SIZE == schema::kImageVersionBytes);
+
+// Null: a definition made from the catalog's would behave the same.
+const char* special_in(const Field& field) {
+  const bool is_fraction = field.cmp_type() == REAL_RESULT || field.cmp_type() == DECIMAL_RESULT;
+  if (field.vcol_info != nullptr) return "expression";
+  if (field.default_value != nullptr && !field.default_value->expr->basic_const_item()) return "default";
+  if (field.has_charset() && !collation_of(field.charset())) return "collation";
+  if (field.invisible != VISIBLE || field.compression_method() != nullptr) return "attributes";
+  const bool has_own_type =
+      (form_of(field) == Form::raw && field.real_type() == MYSQL_TYPE_STRING &&
+       field.type_handler() != &type_handler_string) ||
+      field.type() == MYSQL_TYPE_GEOMETRY || (is_fraction && field.is_unsigned()) ||
+      (field.cmp_type() == REAL_RESULT && field.decimals() < FLOATING_POINT_DECIMALS) ||
+      ((field.flags & ZEROFILL_FLAG) != 0 && (field.type() != MYSQL_TYPE_YEAR || field.field_length != 4));
+  return has_own_type ? "type" : nullptr;
+}
+
+std::string knowledge_in(const TABLE& form) {
+  for (Field** f = form.field; *f != nullptr; f++) {
+    if (const char* what = special_in(**f)) return fmt::format("the {} of column \"{}\"", what, (*f)->field_name.str);
+  }
+  if (form.s->table_type == TABLE_TYPE_SEQUENCE) return "that it is a sequence";
+  const partition_info* partitions = form.part_info;
+  return partitions != nullptr && !(partitions->part_type == HASH_PARTITION && partitions->list_of_part_fields)
+             ? "its partitions"
+             : "";
+}
+
+Result<std::string> frm_of(TABLE_SHARE* share) {
+  if (share->frm_image != nullptr) return std::string(view_of(share->frm_image->str, share->frm_image->length));
+  return os::read_file(std::string(view_of(share->normalized_path)) + reg_ext);  // read_frm_image() refuses partitions
+}
+
+}  // namespace
+
+ServerImage current_image(const meta::Table& t) {
+  const std::optional<schema::ImageEntry> e = schema::current_image_entry(t);
+  std::string frm(e && e->size <= FRM_MAX_SIZE ? e->size : 0, '\0');
+  uLongf size = frm.size();
+  if (frm.empty() ||
+      ::uncompress(reinterpret_cast<Bytef*>(frm.data()), &size, reinterpret_cast<const Bytef*>(e->packed.data()),
+                   e->packed.size()) != Z_OK ||
+      size != frm.size())
+    return {{}, schema::signature_of(t, false)};
+  std::string version(e->version);
+  if (e->signature != schema::signature_of(t, false)) version.front() ^= 1;
+  return {std::move(frm), std::move(version), e->short_name};
+}
+
+// Servers of release 1.1 use the old image while an index is being built, and so does any server between two steps.
+Result<std::string> stored_image(const meta::Table& definition, TABLE& form, const meta::Table* before) {
+  auto frm = frm_of(form.s);
+  if (!frm) return frm;
+  uLongf size = ::compressBound(frm->size());
+  std::string packed(size, '\0');
+  ::compress(reinterpret_cast<Bytef*>(packed.data()), &size, reinterpret_cast<const Bytef*>(frm->data()), frm->size());
+  Writer w;
+  const std::string signature = schema::signature_of(definition, true);
+  schema::append(w, {form.s->db_type() == ndb_hton, signature, view_of(form.s->tabledef_version.str, MY_UUID_SIZE),
+                     static_cast<std::uint32_t>(frm->size()), Bytes(packed).substr(0, size)});
+  schema::append_server_knowledge(w, knowledge_in(form));
+  const std::size_t own_bytes = w.size();
+  if (own_bytes > limits::kMetaTextBytesMax) return unsupported("a definition of this size");
+  if (const auto old = before != nullptr ? schema::current_image_entry(*before) : std::nullopt) schema::append(w, *old);
+  return std::string(w.view().substr(0, w.size() <= limits::kMetaTextBytesMax ? w.size() : own_bytes));
+}
+
+}  // namespace ndb::mariadb

@@ -1,0 +1,78 @@
+#include "table_copy.h"
+
+#include "meta/names.h"
+#include "partitions.h"
+#include "row_conversion.h"
+#include "schema_client.h"
+#include "session.h"
+#include "statement_hooks.h"
+
+namespace ndb::mariadb {
+
+TableCopy* TableCopy::of(THD* thd) {
+  Session* session = thd != nullptr ? Session::existing(thd) : nullptr;
+  return session != nullptr ? session->copy().get() : nullptr;
+}
+
+Result<TableCopy*> TableCopy::begin(TABLE& source, const meta::Table& old, const std::vector<std::string>& parents) {
+  THD* thd = source.in_use;
+  Session& session = Session::of(thd);
+  auto catalog = dictionary().catalog();
+  if (!catalog) return catalog.failure();
+  if ((*catalog)->feature_level < meta::kLevelWithTableLocks)
+    return unsupported("an ALTER TABLE that copies the table below feature level 10; run 'ndb-mgm upgrade'");
+  std::vector<meta::LockedTable> tables{{old.name, meta::TableLockMode::alter}};
+  for (const std::string& parent : parents) {
+    if ((*catalog)->table(parent) != nullptr) tables.push_back({parent, meta::TableLockMode::read});
+  }
+  const auto cluster = session.connection();
+  auto lock = cluster ? HeldLock::take(thd, *cluster, std::move(tables)) : cluster.failure();
+  if (!lock) return lock.failure();
+  catalog = dictionary().catalog();
+  const meta::Table* now = catalog ? (*catalog)->table(old.name) : nullptr;
+  if (now == nullptr || now->id != old.id || now->server_image != old.server_image || now->columns != old.columns ||
+      now->foreign != old.foreign)
+    return Failure{Error::version_moved, fmt::format("table \"{}\" was altered meanwhile", old.name)};
+  session.copy().reset(new TableCopy(source, old, std::move(*lock)));
+  after_statement(thd, [thd] { Session::of(thd).copy().reset(); });
+  return session.copy().get();
+}
+
+Failure TableCopy::create(const char* path, meta::Table result, std::size_t first_new_key,
+                          const Alter_info& statement) {
+  if ((statement.partition_flags & ALTER_PARTITION_DROP) != 0) {
+    const auto named = named_partitions(statement, source_);
+    if (!named) return {Error::bad_definition, {}};
+    dropped_partitions_ = *named;
+  }
+  reorganises_partitions_ = (statement.partition_flags & ALTER_PARTITION_REORGANIZE) != 0;
+  path_ = TableName::of_path(path);
+  result_ = std::move(result);
+  meta::Table copy = result_;
+  place(&copy, old_.database, std::string(own_name(old_)) + std::string(meta::kCopySuffix));
+  copy.foreign.erase(copy.foreign.begin(), copy.foreign.begin() + static_cast<std::ptrdiff_t>(first_new_key));
+  // Without a test of the rows, a new key of the table to itself need not fit the old table.
+  std::erase_if(copy.foreign, [&](const meta::ForeignKey& key) { return key.unchecked && key.parent == old_.name; });
+  return SchemaClient(thd_).create(copy);
+}
+
+TableName TableCopy::name_at(const char* path) const {
+  if (!is_at(path)) return TableName::of_path(path);
+  TableName name = TableName::of(old_);
+  name.table += meta::kCopySuffix;
+  return name;
+}
+
+bool TableCopy::leaves_out(TABLE& copy) const {
+  if (dropped_partitions_.empty()) return reorganises_partitions_ && check_partition(copy) != 0;
+  const std::optional<std::size_t> partition = partition_of(source_);
+  return partition && dropped_partitions_[*partition];
+}
+
+Failure TableCopy::exchange(const TableName& name) {
+  meta::ExchangeTable exchange{old_.name, result_};
+  if (!name.is(TableName::of(old_))) place(&exchange.result, name.cluster_database(), name.table);
+  return SchemaClient(thd_).exchange(exchange);
+}
+
+}  // namespace ndb::mariadb

@@ -1,0 +1,50 @@
+// The plain path of ALTER TABLE: MariaDB copies the rows itself, while a table lock keeps all writers waiting.
+//
+//   MariaDB                                  the cluster
+//   creates a second table                   the table is locked, and gets a copy (meta/table_locks.h)
+//   copies the rows                          they are committed in parts
+//   renames the table away                   nothing
+//   ==== renames the second table ========== the copy replaces the table
+//   drops the old table                      nothing
+//
+// The end of the statement ends the lock, and with it a copy that has not replaced its table. On the way to another
+// engine, there is only the lock, under which MariaDB drops the table.
+#pragma once
+#include "server.h"
+
+#include "dictionary.h"
+#include "table_locks.h"
+
+namespace ndb::mariadb {
+
+class TableCopy {
+ public:
+  // It belongs to the session until the statement ends. `parents`: of the foreign keys that the table gains.
+  static Result<TableCopy*> begin(TABLE& source, const meta::Table& old, const std::vector<std::string>& parents = {});
+  static TableCopy* of(THD* thd);  // null: the statement copies no table of the cluster
+
+  // `result`: what the table is to become. The rows are tested against its foreign keys from `first_new_key` on.
+  Failure create(const char* path, meta::Table result, std::size_t first_new_key, const Alter_info& statement);
+  bool stays_in_cluster() const { return !path_.table.empty(); }
+  TableName name_at(const char* path) const;  // in the cluster, of MariaDB's table with this path
+  bool is_at(const char* path) const { return stays_in_cluster() && path_.is(TableName::of_path(path)); }
+  bool leaves_out(TABLE& copy) const;  // its record[0], which has lost its partition
+  Failure exchange(const TableName& name);
+
+  const HeldLock& lock() const { return *lock_; }
+
+ private:
+  TableCopy(TABLE& source, meta::Table old, std::unique_ptr<HeldLock> lock)
+      : source_(source), thd_(source.in_use), old_(std::move(old)), lock_(std::move(lock)) {}
+
+  TABLE& source_;  // open while the rows are copied
+  THD* thd_;
+  const meta::Table old_;
+  const std::unique_ptr<HeldLock> lock_;
+  TableName path_;
+  meta::Table result_;
+  std::vector<bool> dropped_partitions_;
+  bool reorganises_partitions_ = false;
+};
+
+}  // namespace ndb::mariadb

@@ -1,0 +1,123 @@
+#include "table_rows.h"
+
+#include "connections.h"
+#include "handler/row_source.h"
+#include "handler/table.h"
+#include "os/files.h"
+
+namespace ndb::mariadb {
+namespace {
+constexpr std::size_t kChangedTogether = 64;
+constexpr Time kPassPause = 50 * kMillisecond;
+}  // namespace
+
+Failure TableRows::bind() {
+  const auto known = dictionary().find(name_);
+  if (!known) return known.failure();
+  const LEX_CUSTRING& version = form_.s->tabledef_version;
+  auto binding = Binding::make(form_, *known);
+  if (!binding || (*known)->version != view_of(version.str, version.length))
+    return {Error::version_moved, "another server has altered the table meanwhile"};
+  auto cluster = connections().get(form_.in_use->thread_id);  // the one that has its table locks
+  if (!cluster) return cluster.failure();
+  binding_ = std::move(*binding);
+  cluster_ = std::move(*cluster);
+  reader_.attach(*cluster_);
+  reader_.interrupted = [thd = form_.in_use] { return thd->killed != NOT_KILLED; };
+  form_.use_all_columns();
+  return {};
+}
+
+// Both passes may be done twice, so an unknown outcome does no harm.
+Failure TableRows::repeat(const std::function<Failure()>& work) {
+  Failure failure = work();
+  const Time end = os::monotonic_now() + limits::kClientDeadline;
+  for (; is_temporary(failure.error) || failure.error == Error::outcome_unknown; failure = work()) {
+    if (reader_.interrupted()) return {Error::cancelled, {}};
+    if (os::monotonic_now() >= end) return {Error::timed_out, failure.sentence()};
+    cluster_->sleep(kPassPause);
+  }
+  return failure;
+}
+
+// False: the row is gone. A long value may have been replaced since the scan has read its row.
+Result<bool> TableRows::decode(Bytes image) {
+  store::KeyBuffer buffer;
+  key_ = binding_->table().shape().key_of(image, buffer);
+  Failure failure = binding_->decode(image, {form_.record[0], true}, reader_);
+  if (failure.error != Error::row_changed) return failure ? Result<bool>(failure) : true;
+  bool exists = true;
+  std::string newer;
+  failure = repeat([&]() -> Failure {
+    const Result<bool> found = cluster_->read(binding_->table(), key_, &newer);
+    exists = found && *found;
+    return exists ? binding_->decode(newer, {form_.record[0], true}, reader_) : found.failure();
+  });
+  return failure ? Result<bool>(failure) : exists;
+}
+
+Failure TableRows::scan(const Visit& visit, Order order) {
+  client::ScanOptions options;
+  const store::SortOrder* index = order == Order::primary ? binding_->primary_order() : nullptr;
+  if (index != nullptr) options.range.emplace().index = index->id();
+  options.stable = index != nullptr;
+  handler::RowSource rows(reader_, binding_->table());
+  std::uint64_t number = 0;
+  Failure failure = rows.scan(std::move(options), index != nullptr);
+  for (; !failure && !rows.at_end(); failure = rows.next()) {
+    if (reader_.interrupted()) return {Error::cancelled, {}};
+    const Result<bool> exists = decode(rows.image());
+    const Result<bool> goes_on = !exists ? exists : *exists ? visit(++number) : true;
+    if (!goes_on || !*goes_on) return goes_on.failure();
+  }
+  return failure;
+}
+
+// A scan in order may be too long for a busy table, so the second attempt does without.
+Failure TableRows::read(const Visit& visit, Order order) {
+  if (Failure f = bind()) return f;
+  return repeat([&] { return scan(visit, std::exchange(order, Order::any)); });
+}
+
+Failure TableRows::change_batch(const std::vector<std::string>& keys, const std::function<Verdict()>& judge) {
+  handler::Transaction x;
+  x.attach(*cluster_);
+  x.begin();
+  handler::Table writes(x, binding_->table());
+  std::vector<std::pair<Bytes, std::string>> locked;
+  const auto keep = [&](std::size_t place, Bytes image) { locked.emplace_back(keys[place], image); };
+  if (Failure f =
+          x.lock(binding_->table(), std::vector<Bytes>(keys.begin(), keys.end()), {client::Lock::exclusive}, keep))
+    return f;
+  for (const auto& [key, image] : locked) {
+    if (Failure f = binding_->decode(image, {form_.record[0], true}, x)) return f;
+    const Verdict verdict = judge();
+    if (Failure f = verdict == Verdict::remove ? writes.remove(key, {.collects = true}) : Failure{}) return f;
+    if (verdict != Verdict::update) continue;
+    Writer changed;
+    if (Failure f = binding_->encode(form_.record[0], image, x, changed)) return f;
+    if (Failure f = writes.update(key, changed.view(), {.collects = true}).failure()) return f;
+  }
+  return x.commit(false);
+}
+
+Failure TableRows::change(const std::function<Verdict()>& judge) {
+  std::vector<std::string> keys;
+  // A row that others have locked is waited for alone, which cannot close a circle of locks.
+  const auto send = [&]() -> Failure {
+    const std::vector<std::string> batch = std::exchange(keys, {});
+    if (batch.empty() || !change_batch(batch, judge)) return {};
+    for (const std::string& key : batch) {
+      if (Failure f = repeat([&] { return change_batch({key}, judge); })) return f;
+    }
+    return {};
+  };
+  const Failure failure = read([&](std::uint64_t) -> Result<bool> {
+    if (judge() != Verdict::keep) keys.push_back(key_);
+    const Failure f = keys.size() < kChangedTogether ? Failure{} : send();
+    return f ? Result<bool>(f) : true;
+  });
+  return failure ? failure : send();
+}
+
+}  // namespace ndb::mariadb

@@ -1,0 +1,188 @@
+#include "table_locks.h"
+
+#include <deque>
+#include <random>
+
+#include "connections.h"
+#include "dictionary.h"
+#include "guard.h"
+#include "os/files.h"
+#include "session.h"
+
+namespace ndb::mariadb {
+namespace {
+
+constexpr Time kUnlockPatience = 2 * kSecond;
+constexpr std::size_t kAbandonedLocksKept = 1024;
+
+struct Owned {
+  meta::TableLockId id;
+  std::weak_ptr<client::Cluster> cluster;
+};
+
+std::mutex owned_mutex;
+std::map<meta::TableLockId, std::weak_ptr<client::Cluster>> held_locks;
+std::deque<Owned> abandoned_locks;  // their proposals may still arrive
+
+bool is_held_here(meta::TableLockId id) {
+  const std::lock_guard lock(owned_mutex);
+  return held_locks.contains(id);
+}
+
+Failure unlock_soon(client::Cluster& cluster, meta::TableLockId id) {
+  const Time end = os::monotonic_now() + kUnlockPatience;
+  return client::TableLocker(cluster).unlock(id, [&](const Failure&) {
+    return os::monotonic_now() < end ? Failure{} : Failure{Error::timed_out, {}};
+  });
+}
+
+// While it lives, the session shows that it waits, and the thread pool may run others.
+class LockWait {
+ public:
+  explicit LockWait(THD* thd) : thd_(thd), stage_(thd_proc_info(thd, "Waiting for table metadata lock")) {
+    thd_wait_begin(thd, THD_WAIT_META_DATA_LOCK);
+  }
+  ~LockWait() {
+    thd_wait_end(thd_);
+    thd_proc_info(thd_, stage_);
+  }
+  LockWait(const LockWait&) = delete;
+  LockWait& operator=(const LockWait&) = delete;
+
+  Failure may_go_on(const Failure& obstacle) const {
+    if (thd_->killed != NOT_KILLED) return {Error::cancelled, {}};
+    if (!connections().in_contact()) return {Error::unreachable, connections().trouble()};
+    const ulonglong waited_us = microsecond_interval_timer() - thd_->start_utime;
+    const bool is_over = obstacle && waited_us / 1'000'000 >= thd_->variables.lock_wait_timeout;
+    return is_over ? Failure{Error::row_locked, obstacle.sentence()} : Failure{};
+  }
+
+ private:
+  THD* thd_;
+  const char* stage_;
+};
+
+meta::TableLockId lock_in_the_way(const meta::Catalog& catalog, const std::string& table, Access access) {
+  const auto excludes = [&](const meta::LockedTable& t) {
+    return (access == Access::write || t.mode == meta::TableLockMode::write) && same_name(t.name, table);
+  };
+  for (const auto& [id, lock] : catalog.locks) {
+    if (!lock.ended && std::ranges::any_of(lock.tables, excludes) && !is_held_here(id)) return id;
+  }
+  return 0;
+}
+
+}  // namespace
+
+HeldLock::HeldLock(std::shared_ptr<client::Cluster> cluster) : cluster_(std::move(cluster)) {
+  std::random_device random;
+  id_ = std::uniform_int_distribution<meta::TableLockId>(1)(random);
+  const std::lock_guard lock(owned_mutex);
+  held_locks[id_] = cluster_;
+}
+
+HeldLock::~HeldLock() {
+  contain([this] {
+    {
+      const std::lock_guard lock(owned_mutex);
+      held_locks.erase(id_);
+      abandoned_locks.push_back({id_, cluster_});
+      if (abandoned_locks.size() > kAbandonedLocksKept) abandoned_locks.pop_front();
+    }
+    if (connections().in_contact() && !unlock_soon(*cluster_, id_)) dictionary().refresh(os::monotonic_now());
+  });
+}
+
+Result<std::unique_ptr<HeldLock>> HeldLock::take(THD* thd, std::shared_ptr<client::Cluster> cluster,
+                                                 std::vector<meta::LockedTable> tables) {
+  std::unique_ptr<HeldLock> lock(new HeldLock(std::move(cluster)));
+  const LockWait wait(thd);
+  const auto patience = [&](const Failure& obstacle) { return wait.may_go_on(obstacle); };
+  if (Failure f = client::TableLocker(*lock->cluster_).lock(lock->id_, std::move(tables), patience)) return f;
+  dictionary().refresh(os::monotonic_now());
+  if (Failure f = lock->check()) return f;
+  return lock;
+}
+
+Failure HeldLock::check() const {
+  const auto catalog = dictionary().catalog();
+  if (!catalog) return catalog.failure();
+  if ((*catalog)->locks.contains(id_) && !(*catalog)->locks.at(id_).ended) return {};
+  return {Error::illegal_change, "this server has lost its lock on the table, so others may have written"};
+}
+
+Result<std::unique_ptr<HeldLock>> lock_named_tables(THD* thd, std::shared_ptr<client::Cluster> cluster) {
+  const auto catalog = dictionary().catalog();
+  if (!catalog) return catalog.failure();
+  std::vector<meta::LockedTable> tables;
+  for (const TABLE_LIST* named = thd->lex->query_tables; named != nullptr; named = named->next_global) {
+    const TABLE* t = named->table;
+    if (t == nullptr || t->s->tmp_table != NO_TMP_TABLE || !is_ours(t->s->db_type())) continue;
+    const bool writes = t->reginfo.lock_type >= TL_FIRST_WRITE;
+    if (const meta::Table* found = find_table(**catalog, TableName::of_path(t->s->normalized_path.str)))
+      tables.push_back({found->name, writes ? meta::TableLockMode::write : meta::TableLockMode::read});
+  }
+  if (tables.empty() || (*catalog)->feature_level < meta::kLevelWithTableLocks) return std::unique_ptr<HeldLock>();
+  Result<std::unique_ptr<HeldLock>> lock =
+      tables.size() <= meta::kLockedTablesMax
+          ? HeldLock::take(thd, std::move(cluster), std::move(tables))
+          : Failure{Error::not_supported, fmt::format("a lock covers at most {} tables", meta::kLockedTablesMax)};
+  if (lock.error() != Error::no_write_right && lock.error() != Error::not_supported) return lock;
+  push_warning(thd, Sql_condition::WARN_LEVEL_WARN, ER_GET_ERRMSG,
+               ("NDB locks the tables only on this server: " + lock.failure().sentence()).c_str());
+  return std::unique_ptr<HeldLock>();
+}
+
+Failure await_access(THD* thd, const meta::Table& t, Access access) {
+  constexpr Time kLongestPause = 20 * kMillisecond, kLookAtOwner = kSecond;
+  auto catalog = dictionary().catalog();
+  if (!catalog || lock_in_the_way(**catalog, t.name, access) == 0) return {};
+  Session* session = Session::existing(thd);
+  if (session != nullptr && session->has_used(t.id)) return {};
+  const LockWait wait(thd);
+  Time look = os::monotonic_now() + kLookAtOwner;
+  for (Time pause = kMillisecond;; pause = std::min(2 * pause, kLongestPause)) {
+    dictionary().refresh_if_in_contact(os::monotonic_now() - pause / 2);
+    catalog = dictionary().catalog();
+    const meta::TableLockId id = catalog ? lock_in_the_way(**catalog, t.name, access) : 0;
+    if (id == 0) return {};
+    if (Failure f = wait.may_go_on({Error::row_locked, "another server has locked table '" + t.name + "'"})) return f;
+    // The transaction may have reached the lock's tables in other ways, such as a foreign key.
+    if (session != nullptr && session->transaction().active() && os::monotonic_now() >= look) {
+      if (!client::TableLocker(session->transaction().cluster()).is_granted(id)) return {};
+      look = kNever;
+    }
+    my_sleep(static_cast<ulong>(pause / kMicrosecond));
+  }
+}
+
+bool is_write_locked(const meta::Table& t) {
+  const auto catalog = dictionary().catalog();
+  const auto covers_it = [&](const auto& lock) {
+    return std::ranges::count(lock.second.tables, meta::LockedTable{t.name, meta::TableLockMode::write}) != 0;
+  };
+  return catalog && std::ranges::any_of((*catalog)->locks, covers_it);
+}
+
+void tend_table_locks() {
+  const auto catalog = dictionary().catalog();
+  if (!catalog || (*catalog)->locks.empty()) return;
+  std::vector<Owned> held, abandoned;
+  {
+    const std::lock_guard lock(owned_mutex);
+    for (const auto& [id, cluster] : held_locks) held.push_back({id, cluster});
+    for (const Owned& owned : abandoned_locks) {
+      if ((*catalog)->locks.contains(owned.id) && !(*catalog)->locks.at(owned.id).ended) abandoned.push_back(owned);
+    }
+  }
+  std::set<std::shared_ptr<client::Cluster>> owners;
+  for (const Owned& owned : held) owners.insert(owned.cluster.lock());
+  for (const auto& cluster : owners) {
+    if (cluster) cluster->refresh();
+  }
+  for (const Owned& owned : abandoned) {
+    if (const auto cluster = owned.cluster.lock()) (void)unlock_soon(*cluster, owned.id);
+  }
+}
+
+}  // namespace ndb::mariadb

@@ -1,0 +1,42 @@
+// Table locks in the whole cluster (client/table_lock.h), for LOCK TABLES and for ALTER TABLE's copy.
+//
+// MariaDB's metadata locks keep the sessions of this server apart. For the locks of other servers, a statement waits
+// before it opens the table. One that has not heard of a lock yet is refused by the data nodes, and repeated.
+#pragma once
+#include "server.h"
+
+#include "client/table_lock.h"
+
+namespace ndb::mariadb {
+
+class HeldLock {
+ public:
+  // Waits as MariaDB would for a metadata lock. `cluster`: the connection of the session.
+  static Result<std::unique_ptr<HeldLock>> take(THD* thd, std::shared_ptr<client::Cluster> cluster,
+                                                std::vector<meta::LockedTable> tables);
+  ~HeldLock();
+  HeldLock(const HeldLock&) = delete;
+  HeldLock& operator=(const HeldLock&) = delete;
+
+  meta::TableLockId id() const { return id_; }
+  Failure check() const;  // it has not ended, as far as the dictionary knows
+
+ private:
+  explicit HeldLock(std::shared_ptr<client::Cluster> cluster);
+
+  const std::shared_ptr<client::Cluster> cluster_;
+  meta::TableLockId id_ = 0;
+};
+
+// For LOCK TABLES and FLUSH TABLES .. WITH READ LOCK. Null: the statement's tables are locked only on this server.
+Result<std::unique_ptr<HeldLock>> lock_named_tables(THD* thd, std::shared_ptr<client::Cluster> cluster);
+
+enum class Access : std::uint8_t { read, write };
+// Returns when no lock of another server is in the way, or when the transaction may be one that the lock waits for.
+Failure await_access(THD* thd, const meta::Table& t, Access access);
+bool is_write_locked(const meta::Table& t);  // by any server: only one connection can read it
+
+// Periodically: keeps the owners connected to all data nodes, and ends the locks that could not be ended before.
+void tend_table_locks();
+
+}  // namespace ndb::mariadb

@@ -1,0 +1,38 @@
+# shellcheck shell=bash
+# Statements that run beside a test. Load `engine` first.
+
+# begin SERVER STATEMENTS [OPTION..]: `outcome` waits for them, and puts their rows and errors into $OUTCOME.
+begin() {
+  on "$1" "$2" --skip-print-query-on-error --force "${@:3}" >"$DIR/beside" 2>&1 3>&- &
+  BESIDE=$!
+}
+outcome() {
+  wait "$BESIDE" || true
+  # shellcheck disable=SC2034 # for the tests
+  OUTCOME=$(tr '\t' ' ' <"$DIR/beside" | paste -sd ';')
+}
+
+# until_waiting SERVER: one of its statements waits for a table.
+until_waiting() {
+  until_true gives "$1" "SELECT count(*) FROM information_schema.processlist WHERE state = 'Waiting for table metadata lock'" 1 >/dev/null
+}
+
+# The job of an alteration waits for the transactions that have begun before it.
+job_waits() { ndb-reorg status --format=json | grep -q '"state":"running"'; }
+
+# like ENGINE: the script on standard input has the same rows, warnings and errors with this engine as with NDB. MyISAM
+# stands for MariaDB's own copy: InnoDB leaves out some tests of the rows, or names a wrong value.
+like() {
+  local engine options
+  cat >"$DIR/script.sql"
+  for engine in "$1" ndbcluster; do
+    options="default_storage_engine = $engine"
+    if [ "$engine" = myisam ]; then options+=", alter_algorithm = COPY"; fi
+    on 1 "DROP DATABASE $DB; CREATE DATABASE $DB"
+    mariadb --no-defaults --socket="$(socket_of 1)" --batch --force --unbuffered --skip-print-query-on-error \
+      --init-command="SET $options" "$DB" <"$DIR/script.sql" 2>&1 |
+      sed -E 's/^(ERROR (4025|1452) [^:]*):.*/\1/; s/`[^` ]*`\.`[^` ]*`\.//' >"$DIR/$engine"
+  done
+  diff "$DIR/$1" "$DIR/ndbcluster"
+  if grep 'ERROR 1064' "$DIR/$1"; then return 1; fi
+}
