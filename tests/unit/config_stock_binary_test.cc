@@ -71,7 +71,7 @@ const std::string kText =
 // Whether a data node obeys another value than NDB's default where nobody has written one.
 bool own_default(std::string_view parameter) {
   return parameter == "HeartbeatIntervalDbDb" || parameter == "TimeBetweenGlobalCheckpointsTimeout" ||
-         parameter.starts_with("LogLevel");
+         parameter == "MaxNoOfTables" || parameter.starts_with("LogLevel");
 }
 
 std::string shown(const std::vector<Change>& d) { return diff_text(d); }
