@@ -48,7 +48,7 @@ void ScratchDirectory::remove_abandoned(const std::string& parent, const std::st
   if (!names) return;
   for (const std::string& name : *names) {
     if (!name.starts_with(prefix) || name.size() != prefix.size() + kRandomPart.size()) continue;
-    const std::string path = parent + "/" + name;
+    const std::string path = std::filesystem::path(parent) / name;
     const Fd directory = open_scratch(path);
     struct stat status {};
     if (!directory || ::fstat(directory.get(), &status) != 0 || status.st_uid != ::geteuid()) continue;

@@ -7,7 +7,7 @@ import subprocess
 import time
 from dataclasses import dataclass
 
-from ansible.module_utils.basic import AnsibleModule
+from ansible.module_utils.basic import AnsibleModule  # type: ignore[import]
 
 DOCUMENTATION = r"""
 module: archiver
@@ -22,7 +22,7 @@ options:
     type: path
     default: /usr/bin/ndb-mgm
   required:
-    description: Whether to fail, instead of warning, if an archiver has to be left running because it could not be started again.
+    description: Whether to fail, instead of warning, if an old archiver stays because it could not be started again.
     type: bool
     default: true
   timeout:
@@ -140,12 +140,12 @@ def obstacle(archiver: Archiver, program: str, timeout: int) -> str:
 
 def main() -> None:
     module = AnsibleModule(
-        argument_spec={"program": {"type": "path", "default": "/usr/bin/ndb-mgm"}, "required": {"type": "bool", "default": True},
-                       "timeout": {"type": "int", "default": 300}},
+        argument_spec={"program": {"type": "path", "default": "/usr/bin/ndb-mgm"},
+                       "required": {"type": "bool", "default": True}, "timeout": {"type": "int", "default": 300}},
         supports_check_mode=True)
     program, timeout = module.params["program"], module.params["timeout"]
     signal.signal(signal.SIGHUP, signal.SIG_IGN)  # a lost connection must not leave an archiver stopped
-    restarted = []
+    restarted: list[str] = []
     for archiver in outdated(program):
         who = "the archiver of %s (process %d)" % (archiver.directory, archiver.pid)
         unit = unit_of(module, archiver)

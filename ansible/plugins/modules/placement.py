@@ -1,12 +1,11 @@
 #!/usr/bin/python
 """Compares the data nodes of a host with the cluster's configuration."""
-import glob
 import os
 import re
 import socket
 
-from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.ndb.cluster.plugins.module_utils.tools import DONE, OPTIONS, Tools
+from ansible.module_utils.basic import AnsibleModule  # type: ignore[import]
+from ansible_collections.ndb.cluster.plugins.module_utils.tools import DONE, OPTIONS, Tools  # type: ignore[import]
 
 DOCUMENTATION = r"""
 module: placement
@@ -86,7 +85,7 @@ def obstacle(number: int, hosts: dict[int, str], reserve: set[int], address: str
 
 
 def enabled_nodes(directory: str) -> list[int]:
-    names = map(os.path.basename, glob.glob(os.path.join(glob.escape(directory), "ndb-node@*")))
+    names = os.listdir(directory) if os.path.isdir(directory) else []
     return sorted(int(found[1]) for found in map(re.compile(r"ndb-node@(\d+)\.service").fullmatch, names) if found)
 
 
