@@ -21,6 +21,7 @@ std::string_view ndb_state(const ClusterStatus& s, const NodeStatus& n) {
   if (n.stopping || n.state == "down") return "SHUTTING_DOWN";
   if (n.state == "not_started") return "NOT_STARTED";
   if (n.state != "in_sync" || (!s.stock && n.phase < kServes)) return "STARTING";
+  if (!s.grants_leases()) return "UNKNOWN";
   return s.single_user != 0 || n.doing == "single user mode" ? "SINGLEUSER" : "STARTED";
 }
 

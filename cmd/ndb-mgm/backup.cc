@@ -231,6 +231,7 @@ struct BackupCommand final : Command {
   }
 
   int start(Tool& tool) {
+    if (wait) tool.set_timeout(timeout_s);
     if (Failure f = avoid_used_ids(tool)) return refuse(tool, f);
     Tool::Keys keys{{"backup", std::to_string(id)}, {"compress", compress == "zstd" ? "1" : "0"}};
     if (!directory.empty()) keys.emplace_back("directory", directory);

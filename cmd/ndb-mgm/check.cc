@@ -69,7 +69,7 @@ struct Check final : Command {
     for (const NodeStatus& n : s.nodes) {
       if (!n.data() || n.disabled) continue;
       all++;
-      serving += n.serves() ? 1 : 0;
+      serving += n.serves() && s.grants_leases() ? 1 : 0;
       if (n.memory_used && n.memory_total && *n.memory_total != 0) {
         data += fmt::format(" memory_{}={}B;;;0;{}", n.id, *n.memory_used, *n.memory_total);
       }

@@ -35,7 +35,7 @@ constexpr const char* kHelp =
     "ENTER SINGLE USER MODE <id>              let only this API node work\n"
     "EXIT SINGLE USER MODE\n"
     "<id>|ALL REPORT MEMORYUSAGE|BACKUPSTATUS|EVENTLOG\n"
-    "<id> ACTIVATE|DEACTIVATE                 take a data node out of reserve, or put it there\n"
+    "<id> ACTIVATE|DEACTIVATE                 take a data node out of reserve, or stop it and put it there\n"
     "CLUSTERLOG INFO|ON|OFF|TOGGLE [severity...]\n"
     "<id>|ALL CLUSTERLOG|LOGLEVEL <category>=<level>...\n"
     "<id>|ALL NODELOG DEBUG ON|OFF (NDB Cluster only)\n"
@@ -128,11 +128,13 @@ struct Execute final : Command {
     const bool waits = stop || servers || std::ranges::count(words, "--nostart") != 0;
     if (waits) words.emplace_back("--wait");
     const int status = dispatch(tool, words);
-    return status != kExitDone || servers || (waits && !stop) ? status : await_processes(tool, *before, *nodes, stop);
+    if (status != kExitDone || servers || (waits && !stop)) return status;
+    return await_processes(tool, *before, *nodes, stop, std::ranges::count(words, "--initial") != 0);
   }
 
   // Waits until the nodes' processes have ended, and after a restart until the new ones have called.
-  static int await_processes(Tool& tool, const ClusterStatus& before, const std::vector<NodeId>& nodes, bool stop) {
+  static int await_processes(Tool& tool, const ClusterStatus& before, const std::vector<NodeId>& nodes, bool stop,
+                             bool initial) {
     const Time deadline = os::monotonic_now() + kStockRestartTimeout;
     Progress progress("waiting", "nodes");
     const os::Waiting waiting("for " + node_list(nodes) + (stop ? " to end" : " to restart"));
@@ -142,10 +144,14 @@ struct Execute final : Command {
       std::vector<NodeId> late;
       for (const NodeId id : nodes) {
         const NodeStatus* n = now->node(id);
-        if (n == nullptr || (stop && !n->connected)) continue;
+        if (n == nullptr || (stop && !n->linked())) continue;
         if (!n->connected && !n->ended.empty()) return tool.refuse(fmt::format("node {} has ended: {}", id, n->ended));
         const bool is_new = n->incarnation != before.node(id)->incarnation || n->state != "in_sync";
         if (stop || !n->connected || n->stopping || !is_new) late.push_back(id);
+      }
+      for (const NodeId id : late.empty() && initial ? nodes : std::vector<NodeId>()) {
+        if (Failure f = now->node(id) != nullptr ? check_files_are_new(*before.node(id), *now->node(id)) : Failure{})
+          return tool.fail(f, kExitDegraded);
       }
       if (late.empty()) return kExitDone;
       const std::string what = node_list(late) + (stop ? " not ended yet" : " not back yet");

@@ -59,6 +59,19 @@ Failure order_stock(Tool& tool, const ClusterStatus& s, const OrderTo& o) {
   return r ? Failure{} : r.failure();
 }
 
+const char* command_of(OrderKind kind) {
+  return kind == OrderKind::stop ? "ndb stop node" : kind == OrderKind::start ? "ndb start node" : "ndb restart node";
+}
+
+Tool::Keys keys_of(const OrderTo& o) {
+  Tool::Keys keys{{"nodes", o.all ? "all" : join_ids(o.nodes, " ")}};
+  if (o.kind != OrderKind::start && o.abort) keys.emplace_back("abort", "1");
+  if (o.kind != OrderKind::start && o.force) keys.emplace_back("force", "1");
+  if (o.kind == OrderKind::restart && o.initial) keys.emplace_back("initial", "1");
+  if (o.kind == OrderKind::restart && o.nostart) keys.emplace_back("nostart", "1");
+  return keys;
+}
+
 }  // namespace
 
 bool names_all(const std::vector<std::string>& words) {
@@ -66,11 +79,13 @@ bool names_all(const std::vector<std::string>& words) {
 }
 
 Result<std::vector<NodeId>> named_nodes(const ClusterStatus& status, const std::vector<std::string>& words) {
-  if (!status.stock && status.generation == 0 && status.leader == 0) return {Error::not_leader, status.leaderless()};
+  const bool only_server = words == std::vector{std::to_string(status.answering)};
+  if (!status.grants_leases() && status.generation == 0 && !only_server)
+    return {Error::not_leader, status.leaderless()};
   if (names_all(words)) {
     std::vector<NodeId> ids;
     for (const NodeStatus& n : status.nodes) {
-      if (n.data() && n.connected && !n.disabled) ids.push_back(n.id);
+      if (n.data() && n.linked() && !n.disabled) ids.push_back(n.id);
     }
     if (ids.empty()) return Failure{Error::no_contact, "no contact with any data node"};
     return ids;
@@ -101,7 +116,7 @@ Failure foresee(const ClusterStatus& s, const OrderTo& o) {
     const NodeStatus& n = *s.node(id);
     const std::string who = fmt::format("node {}", id);
     if (n.type == "api") return {Error::wrong_node_type, who + " is an API node; end its program instead"};
-    if (!n.connected) return {Error::no_contact, "no contact with " + who};
+    if (!n.linked()) return {Error::no_contact, "no contact with " + who};
     if (!n.data() && o.initial && !s.stock)
       return {Error::wrong_node_type, who + " is a management server; stop it, and start ndb-mgmd with --initial"};
     if (n.data() && n.state == "joining" && !o.abort && !o.force) return {Error::bad_node_state, who + " is starting"};
@@ -134,16 +149,18 @@ Failure foresee(const ClusterStatus& s, const OrderTo& o) {
 
 Failure give_order(Tool& tool, const ClusterStatus& status, const OrderTo& o) {
   if (status.stock) return order_stock(tool, status, o);
-  Tool::Keys keys{{"nodes", o.all ? "all" : join_ids(o.nodes, " ")}};
-  const char* command = o.kind == OrderKind::stop    ? "ndb stop node"
-                        : o.kind == OrderKind::start ? "ndb start node"
-                                                     : "ndb restart node";
-  if (o.kind != OrderKind::start && o.abort) keys.emplace_back("abort", "1");
-  if (o.kind != OrderKind::start && o.force) keys.emplace_back("force", "1");
-  if (o.kind == OrderKind::restart && o.initial) keys.emplace_back("initial", "1");
-  if (o.kind == OrderKind::restart && o.nostart) keys.emplace_back("nostart", "1");
-  auto r = tool.order(command, keys);
-  return r ? Failure{} : r.failure();
+  return tool.order(command_of(o.kind), keys_of(o)).failure();
+}
+
+// Other failures concern the question itself: an earlier release does not know it, or the caller may only observe.
+Failure ask_for_objection(Tool& tool, const ClusterStatus& status, const OrderTo& o) {
+  if (status.stock || o.nodes.empty()) return {};
+  Tool::Keys keys = keys_of(o);
+  keys.emplace_back("dry_run", "1");
+  const Failure f = tool.ask(command_of(o.kind), keys).failure();
+  const auto objections = {Error::several_nodes, Error::would_lose_group, Error::node_stopping, Error::cluster_stopping,
+                           Error::bad_node_state};
+  return std::ranges::count(objections, f.error) != 0 ? f : Failure{};
 }
 
 namespace {
@@ -215,7 +232,7 @@ Result<Restarted> await_restart(Tool& tool, const NodeStatus& before, bool stock
     if (!n->connected && !n->ended.empty()) return Restarted{*n, false};
     if (nostart && n->data()) {
       if (n->state == "not_started" && !n->stopping) return Restarted{*n, true};
-    } else if (again && n->state == "in_sync") {
+    } else if (again && n->serves() && s->grants_leases()) {
       if (applied == 0) applied = std::max<std::uint64_t>(s->version, 1);
       if (stock || n->version >= applied) return Restarted{*n, true};
     }
@@ -224,6 +241,14 @@ Result<Restarted> await_restart(Tool& tool, const NodeStatus& before, bool stock
     version = std::max(version, s->version);
     tool.wait_for_change(version, kLookEvery);
   }
+}
+
+Failure check_files_are_new(const NodeStatus& before, const NodeStatus& after) {
+  if (before.member_id.empty() || after.member_id != before.member_id) return {};
+  return {Error::would_lose_group,
+          fmt::format("node {} has restarted with its files, because they may have been the last copy of its rows; "
+                      "repeat the command when another member of its node group is in sync",
+                      before.id)};
 }
 
 void print_order(const Tool& tool, const std::string& text, const std::vector<NodeId>& nodes, bool changed,
@@ -256,6 +281,26 @@ bool await_no_server(Tool& tool, const ClusterStatus& status, Time deadline) {
   return true;
 }
 
+std::string other_state(const ClusterStatus& s, NodeId id, const std::string& state) {
+  const NodeStatus* n = s.node(id);
+  if (n == nullptr) return "gone";
+  if (n->silent_s != 0) return "silent";
+  if (n->data() && state == "in_sync" && n->state == state) {
+    // A node that is ending, or has failed undetected, will not serve for long; one that was just admitted must first
+    // learn it.
+    constexpr std::uint64_t kServes = 101;  // its phase, by its own word
+    if (!n->connected) return "not connected";
+    if (n->stopping) return "stopping";
+    if (!s.grants_leases()) return "waiting for a leader of the metadata log";
+    if (!s.stock && n->phase < kServes) return "joining";
+  }
+  const bool there = n->state == state || (state == "down" && n->state == "free") ||
+                     ((state == "down" || state == "gone") && is_down(*n)) ||
+                     (state == "in_sync" && n->type == "mgm" && n->connected && !n->stopping) ||
+                     (state == "gone" && !n->connected && s.leader == 0);
+  return there ? "" : n->state;
+}
+
 Result<bool> await_state(Tool& tool, const std::vector<NodeId>& nodes, const std::string& state, Time deadline,
                          ClusterStatus* last, Time patience) {
   Progress progress("waiting", "nodes");
@@ -266,17 +311,7 @@ Result<bool> await_state(Tool& tool, const std::vector<NodeId>& nodes, const std
     *last = std::move(*s);
     std::vector<NodeId> missing;
     for (NodeId id : nodes) {
-      const NodeStatus* n = last->node(id);
-      // A node that is ending, or has failed undetected, will not serve for long; one that was just admitted must first
-      // learn it.
-      constexpr std::uint64_t kServes = 101;  // its phase, by its own word
-      const bool fleeting = n != nullptr && n->data() && state == "in_sync" &&
-                            (n->stopping || !n->connected || (!last->stock && n->phase < kServes));
-      const bool there = n != nullptr && (n->state == state || (state == "down" && n->state == "free") ||
-                                          ((state == "down" || state == "gone") && is_down(*n)) ||
-                                          (state == "in_sync" && n->type == "mgm" && n->connected && !n->stopping) ||
-                                          (state == "gone" && !n->connected && last->leader == 0));
-      if (!there || fleeting) missing.push_back(id);
+      if (!other_state(*last, id, state).empty()) missing.push_back(id);
     }
     if (missing.empty()) return true;
     if (os::monotonic_now() >= deadline) return false;

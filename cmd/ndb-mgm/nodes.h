@@ -38,6 +38,8 @@ Result<std::vector<NodeId>> order_the_rest(Tool& tool, ClusterStatus* status, Or
 std::string nothing_to_do(const ClusterStatus& status, const std::vector<NodeId>& nodes);
 // Predicts the server's refusal without sending the order, for --dry-run.
 Failure foresee(const ClusterStatus& status, const OrderTo& order);
+// The same for what only the server knows: the votes, and the orders that it has given.
+Failure ask_for_objection(Tool& tool, const ClusterStatus& status, const OrderTo& order);
 
 // Waits until the node has ended since `before` was read and is in_sync again and has applied the metadata log that
 // far; with nostart until it waits to be started.
@@ -46,6 +48,8 @@ struct Restarted {
   bool reached = false;  // false: the deadline has passed, or its process has ended for good; node is as last seen
 };
 Result<Restarted> await_restart(Tool& tool, const NodeStatus& before, bool stock, bool nostart, Time deadline);
+// After a restart with --initial. A node keeps its files if it finds at its stop that they may be the last copy.
+Failure check_files_are_new(const NodeStatus& before, const NodeStatus& after);
 
 // A line for people, or an object for programs: {"format_version":1,"changed":..,"dry_run":..,"nodes":[..]}.
 void print_order(const Tool& tool, const std::string& text, const std::vector<NodeId>& nodes, bool changed,
@@ -53,6 +57,8 @@ void print_order(const Tool& tool, const std::string& text, const std::vector<No
 
 // States for `wait`: in_sync, started, down, stopped, not_started, connected, joining. Empty: no such word.
 std::string state_of_word(const std::string& word);
+// What keeps a node from counting as in this state, to follow "is": "down", "silent". Empty: it is in that state.
+std::string other_state(const ClusterStatus& status, NodeId id, const std::string& state);
 // The state "gone" is "down", or without contact while no leader could record it.
 // Waits until all nodes are in the state; false when the deadline passed first. `last`: the status at the end.
 Result<bool> await_state(Tool& tool, const std::vector<NodeId>& nodes, const std::string& state, Time deadline,

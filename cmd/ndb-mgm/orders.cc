@@ -18,6 +18,7 @@ class NodeOrder : public Command {
   }
 
   int run(Tool& tool) override {
+    if (wait_) tool.set_timeout(timeout_s_);
     auto status = read_status_for(tool, change_);
     if (!status) return tool.fail(status.failure());
     order_.all = names_all(ids_);
@@ -54,6 +55,7 @@ class NodeOrder : public Command {
     OrderTo rest = order_;
     rest.nodes = left_to_do(status, order_);
     if (auto f = foresee(status, rest)) return tool.fail(f);
+    if (auto f = ask_for_objection(tool, status, rest)) return tool.fail(f);
     print_order(tool,
                 rest.nodes.empty() ? nothing_to_do(status, order_.nodes)
                                    : std::string("would ") + verb_ + " " + node_list(rest.nodes),
@@ -158,8 +160,9 @@ struct Restart final : NodeOrder {
     for (NodeId id : order_.nodes) {
       auto r = await_restart(tool, *before.node(id), before.stock, order_.nostart, deadline);
       if (!r) return tool.fail(r.failure());
-      if (r->reached) continue;
-      return not_back(tool, r->node);
+      if (!r->reached) return not_back(tool, r->node);
+      if (Failure f = order_.initial ? check_files_are_new(*before.node(id), r->node) : Failure{})
+        return tool.fail(f, kExitDegraded);
     }
     return kExitDone;
   }
@@ -168,6 +171,7 @@ struct Restart final : NodeOrder {
   int not_back(const Tool& tool, const NodeStatus& n) const {
     const std::string who = fmt::format("node {}", n.id), after = fmt::format(" after {} s", timeout_s_);
     if (!n.ended.empty()) return tool.refuse(who + " has ended: " + n.ended, kExitDegraded);
+    if (n.silent_s != 0) return tool.refuse(who + " is silent" + after + "; see 'ndb-mgm why'", kExitDegraded);
     if (!n.connected) return tool.refuse(who + " is down" + after + "; start it again", kExitDegraded);
     return tool.refuse(who + " is still " + n.state + after + "; it continues, 'ndb-mgm wait' waits for it",
                        kExitStillRunning);

@@ -1,4 +1,5 @@
 // Data nodes in reserve: in the configuration, and ignored until they are enabled.
+#include "base/text.h"
 #include "commands.h"
 #include "nodes.h"
 #include "admin/config.h"
@@ -16,6 +17,7 @@ class Reserve : public Command {
 
   void declare(Options& o) override {
     o.number("node", &node_, "a data node", "ID", true);
+    if (!enable_) o.flag("--stop", &stop_, "stop the node first if it runs");
     change_.declare(o);
   }
 
@@ -27,6 +29,12 @@ class Reserve : public Command {
       if (*held && change_.dry_run) {
         print_order(tool, "would remove the replica of node " + id + ", stop the node and disable it",
                     {static_cast<NodeId>(node_)}, false, true);
+        return kExitDone;
+      }
+      const auto stops = stop_ && !tool.is_stock() ? stop_if_running(tool) : false;
+      if (!stops) return tool.fail(stops.failure());
+      if (*stops && change_.dry_run) {
+        print_order(tool, "would stop node " + id + " and disable it", {static_cast<NodeId>(node_)}, false, true);
         return kExitDone;
       }
     }
@@ -64,15 +72,38 @@ class Reserve : public Command {
     progress.finish();
     if (!status) return status.failure();
     // It holds no rows now, and may still count as starting.
-    const OrderTo stop{.kind = OrderKind::stop, .nodes = {node->id}, .abort = true};
-    if (Failure f = order_the_rest(tool, &*status, stop).failure()) return f;
-    if (Failure f = await_state(tool, stop.nodes, "down", os::monotonic_now() + kPatience, &*status).failure())
+    if (Failure f = stop_and_wait(tool, *status, {.kind = OrderKind::stop, .nodes = {node->id}, .abort = true}))
       return f;
     return true;
   }
 
+  // False: it is no running data node.
+  Result<bool> stop_if_running(Tool& tool) {
+    const auto status = read_status_for(tool, change_);
+    if (!status) return status.failure();
+    const NodeStatus* node = node_ <= limits::kNodeIdMax ? status->node(static_cast<NodeId>(node_)) : nullptr;
+    if (node == nullptr || !node->data() || !node->linked()) return false;
+    OrderTo order{.kind = OrderKind::stop, .nodes = {node->id}, .abort = node->state == "joining"};
+    if (change_.dry_run) {
+      order.nodes = left_to_do(*status, order);
+      if (Failure f = foresee(*status, order)) return f;
+      return true;
+    }
+    tool.on_interrupt("the node may be stopped and not yet in reserve; repeat the command");
+    change_.if_version = 0;  // the stop raises it
+    if (Failure f = stop_and_wait(tool, *status, order)) return f;
+    return true;
+  }
+
+  static Failure stop_and_wait(Tool& tool, ClusterStatus status, const OrderTo& order) {
+    if (Failure f = order_the_rest(tool, &status, order).failure()) return f;
+    const auto down = await_state(tool, order.nodes, "down", os::monotonic_now() + kPatience, &status);
+    if (!down || *down) return down.failure();
+    return {Error::node_stopping, fmt::format("node {} has not stopped; see 'ndb-mgm why'", order.nodes.front())};
+  }
+
   // First the stored configuration, then the running nodes; a repetition completes the second step.
-  Result<bool> in_rondb(Tool& tool) const {
+  Result<bool> in_rondb(Tool& tool) {
     const auto present = read_config(tool);
     const auto status = present ? read_status(tool) : present.failure();
     if (!status) return status.failure();
@@ -80,8 +111,11 @@ class Reserve : public Command {
     const auto active = id == node_ ? config::is_active(present->binary, id) : std::nullopt;
     if (!active || change_.if_version != 0) return stock_failure(enable_ ? "enable" : "disable");
     const NodeStatus* node = status->node(id);
-    if (!enable_ && node != nullptr && node->connected)
-      return Failure{Error::bad_node_state, "the node is running; stop it first"};
+    if (!enable_ && node != nullptr && node->connected) {
+      const auto stops = stop_ ? stop_if_running(tool) : false;
+      if (!stops) return stops;
+      if (!*stops) return Failure{Error::bad_node_state, "the node is running; stop it first"};
+    }
     if (change_.dry_run) return false;
     const std::string verb = enable_ ? "activate" : "deactivate";
     if (*active != enable_) {
@@ -94,6 +128,7 @@ class Reserve : public Command {
   }
 
   bool enable_;
+  bool stop_ = false;
   std::uint64_t node_ = 0;
   ChangeOptions change_;
 };

@@ -51,6 +51,7 @@ class RollingRestart final : public Command {
   }
 
   int run(Tool& tool) override {
+    tool.set_timeout(timeout_s_);
     if (Failure f = change_.dry_run ? Failure{} : await_turn(tool)) return tool.fail(f);
     auto status = pending_ ? read_fresh_status(tool) : read_status(tool);
     if (!status) return tool.fail(status.failure());
@@ -262,7 +263,8 @@ class RollingRestart final : public Command {
       *trouble = {Error::internal, who + " is back, but still has its old configuration; its log says why"};
       return kExitDegraded;
     }
-    if (r->reached) return kExitDone;
+    if (r->reached && step.initial) *trouble = check_files_are_new(*s.node(step.node), r->node);
+    if (r->reached) return *trouble ? kExitDegraded : kExitDone;
     if (!r->node.ended.empty()) {
       *trouble = {Error::internal, who + " did not come back; it has ended: " + r->node.ended};
       return kExitDegraded;

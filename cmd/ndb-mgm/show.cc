@@ -57,6 +57,7 @@ struct Show final : Command {
     for (const NodeStatus& n : s.nodes) {
       std::string state = n.state;
       if (n.state == "joining" && n.percent != 0) state += fmt::format(" {}%", n.percent);
+      if (n.silent_s != 0) state += ", silent";
       if (n.id == s.leader) state += ", leader";
       if (const auto* g = n.group ? s.group(*n.group) : nullptr;
           g != nullptr && std::ranges::count(g->leaving, n.id) != 0)

@@ -23,10 +23,10 @@ struct Shutdown final : Command {
     if (!status) return tool.fail(status.failure());
     std::vector<NodeId> nodes;
     for (const NodeStatus& n : status->nodes) {
-      if (n.connected && (n.data() || (n.type == "mgm" && !data_only))) nodes.push_back(n.id);
+      if (n.linked() && (n.data() || (n.type == "mgm" && !data_only))) nodes.push_back(n.id);
     }
     if (data_only && !data_nodes_run(*status)) return nothing(tool, "no data node is running");
-    const auto stays = [](const NodeStatus& n) { return n.data() && n.connected && !n.stopping; };
+    const auto stays = [](const NodeStatus& n) { return n.data() && n.linked() && !n.stopping; };
     if (data_only && std::none_of(status->nodes.begin(), status->nodes.end(), stays))
       return nothing(tool, "the data nodes are already being stopped");
     const std::string who = node_list(nodes);
@@ -53,6 +53,9 @@ struct Shutdown final : Command {
   }
 
   static std::string against_durability(const ClusterStatus& s) {
+    for (const NodeStatus& n : s.nodes) {
+      if (n.silent_s != 0) return fmt::format("node {} does not answer and may still run", n.id);
+    }
     if (s.stock || std::ranges::none_of(s.nodes, &NodeStatus::serves)) return {};
     if (s.leader == 0) return s.leaderless();
     for (const NodeStatus& n : s.nodes) {

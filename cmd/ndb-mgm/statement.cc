@@ -89,7 +89,7 @@ Result<Statement> about_nodes(const Words& w) {
   if (is(verb, "RESTART")) return order("restart", nodes, rest);
   if (is(verb, "REPORT")) return report(nodes, rest);
   if (is(verb, "ACTIVATE") && nodes.size() == 1) return Statement{Kind::words, {"enable", nodes[0]}};
-  if (is(verb, "DEACTIVATE") && nodes.size() == 1) return Statement{Kind::words, {"disable", nodes[0]}};
+  if (is(verb, "DEACTIVATE") && nodes.size() == 1) return Statement{Kind::words, {"disable", nodes[0], "--stop"}};
   if (is(verb, "DUMP") && !rest.empty()) {
     std::string codes;
     for (const std::string& code : rest) {

@@ -16,6 +16,7 @@ std::string version_words(const NodeStatus& n) {
 
 std::string state_words(const ClusterStatus& s, const NodeStatus& n) {
   if (!n.connected) return "not connected";
+  if (n.state == "in_sync" && !s.grants_leases()) return "unknown";
   if (n.state == "in_sync") return s.single_user != 0 || n.doing == "single user mode" ? "single user mode" : "started";
   if (n.state == "joining") return "starting";
   if (n.state == "not_started") return "not started";

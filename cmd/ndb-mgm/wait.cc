@@ -21,10 +21,11 @@ struct Wait final : Command {
 
   int run(Tool& tool) override {
     tool.on_interrupt("nothing was changed");
+    const Time deadline = deadline_after(timeout_s, os::monotonic_now());
     auto status = read_status(tool, 10 * kSecond);
     if (!status) return tool.fail(status.failure());
+    tool.set_timeout(timeout_s);
     // A restarted server knows no nodes until the metadata log has a leader.
-    const Time deadline = deadline_after(timeout_s, os::monotonic_now());
     for (os::Waiting waiting("for a leader of the metadata log");
          !status->stock && status->generation == 0 && os::monotonic_now() < deadline;) {
       waiting.now_for("for the cluster: " + status->leaderless());
@@ -51,9 +52,9 @@ struct Wait final : Command {
     std::string late;
     for (NodeId id : nodes) {
       const NodeStatus* n = last.node(id);
-      const std::string is = n == nullptr ? "gone" : n->state;
+      const std::string is = other_state(last, id, wanted);
       const std::string why = n == nullptr || n->ended.empty() ? "" : " (it ended: " + n->ended + ")";
-      if (is != wanted) late += fmt::format("{}{} is {}{}", late.empty() ? "node " : ", node ", id, is, why);
+      if (!is.empty()) late += fmt::format("{}{} is {}{}", late.empty() ? "node " : ", node ", id, is, why);
     }
     if (!*reached) {
       return tool.refuse(fmt::format("still waiting for '{}' after {} s: {}", wanted, timeout_s, late),

@@ -1,15 +1,34 @@
 // What holds up the cluster, a node or a job, and what to do about it.
 #include <algorithm>
 
+#include "base/text.h"
 #include "admin/job.h"
 #include "admin/status.h"
 #include "view/findings.h"
 #include "commands.h"
 #include "text/json.h"
 #include "nodes.h"
+#include "pending.h"
 
 namespace ndb::cli {
 namespace {
+
+void add_pending_restarts(Tool& tool, const ClusterStatus& status, std::vector<view::Finding>* found) {
+  if (status.stock) return;
+  const auto pending = pending_restarts(tool, status);
+  if (!pending) {
+    found->push_back({view::Severity::info, 0, pending.failure().sentence(), {}});
+    return;
+  }
+  for (const auto& [id, restart] : *pending) {
+    const NodeStatus& n = *status.node(id);
+    if (n.disabled || (!n.linked() && !restart.initial)) continue;  // its next start applies the change
+    found->push_back(
+        {view::Severity::info, id,
+         fmt::format("node {} needs {} restart for {}", id, restart.initial ? "an initial" : "a", restart.why),
+         "'ndb-mgm rolling-restart --pending' does that"});
+  }
+}
 
 struct Why final : Command {
   std::vector<std::string> ids;
@@ -17,7 +36,7 @@ struct Why final : Command {
   void declare(Options& o) override { o.list("nodes", &ids, "only what concerns these nodes", "ID"); }
 
   int run(Tool& tool) override {
-    auto status = read_status(tool);
+    auto status = read_fresh_status(tool);
     if (!status) return tool.fail(status.failure());
     std::vector<NodeId> nodes;
     if (!ids.empty() && !names_all(ids)) {
@@ -32,6 +51,7 @@ struct Why final : Command {
       jobs = std::move(*read);
     }
     auto found = view::findings(*status, jobs);
+    add_pending_restarts(tool, *status, &found);
     if (!nodes.empty()) {
       std::erase_if(
           found, [&](const view::Finding& f) { return std::find(nodes.begin(), nodes.end(), f.node) == nodes.end(); });

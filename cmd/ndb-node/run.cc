@@ -21,6 +21,7 @@
 #include "log/stored.h"
 #include "node/node.h"
 #include "disk/backup_directory.h"
+#include "disk/backup_finder.h"
 #include "disk/data_directory.h"
 #include "os/daemon.h"
 #include "os/fault.h"
@@ -38,6 +39,7 @@
 #include "os/sandbox.h"
 #include "os/waiting.h"
 #include "earlier_files.h"
+#include "failed_start.h"
 #include "node_id.h"
 #include "program.h"
 #include "os/resolver.h"
@@ -244,6 +246,7 @@ Failure Process::open_files() {
     n.backup_files.push_back(backups.back().get());
   }
   n.last_backup = os::BackupDirectory::last_backup(backup_dir);
+  n.has_backup = std::bind_front(&os::BackupFinder::find, std::make_shared<os::BackupFinder>(backup_dir, id));
   store = std::make_unique<os::SqliteLogStore>(path, [this](std::uint64_t tag, int status) { stored(tag, status); });
   return store->open();
 }
@@ -376,12 +379,16 @@ int run_as(NodeId id, const admin::ConnectString& servers, std::vector<NodeId> n
   const std::string base = o.data_dir.empty() ? settings->data_dir : o.data_dir;
   const std::string files = o.data_dir.empty() ? settings->file_system_path : o.data_dir;
   if (!o.initial && !settings->diskless) keep_layout_of_files(file_system_of(files, id), id, &*settings);
-  if (Failure f = check_security(o, id, *settings)) return complain(f);
+  const auto reported = [&](const Failure& f) {
+    report_failed_start(servers, id, f);
+    return f;
+  };
+  if (Failure f = check_security(o, id, *settings)) return complain(reported(f));
   for (const std::string& directory : {base, files}) {
-    if (Failure f = check_directory(directory)) return complain(f);
+    if (Failure f = check_directory(directory)) return complain(reported(f));
   }
   if (!o.port_file.empty()) {
-    if (Failure f = os::check_place("the port file", o.port_file)) return complain(f);
+    if (Failure f = os::check_place("the port file", o.port_file)) return complain(reported(f));
   }
   Process process(o, id, *settings, files, facts_of(o, *settings, base));
   if (auto running = cli::find_running(process.dir + "/" + kLock, process.facts)) {
@@ -392,9 +399,9 @@ int run_as(NodeId id, const admin::ConnectString& servers, std::vector<NodeId> n
         {Error::in_use,
          fmt::format("node {} is already running at {} with another data directory; stop it first", id, where)});
   }
-  if (Failure f = os::check_owner(files, fmt::format("ndb-node@{}", id))) return complain(f);
+  if (Failure f = os::check_owner(files, fmt::format("ndb-node@{}", id))) return complain(reported(f));
   process.n.nowait = std::move(nowait);
-  if (Failure f = process.earlier.check_contents()) return complain(f);
+  if (Failure f = process.earlier.check_contents()) return complain(reported(f));
 
   os::DaemonOptions daemon_options;
   daemon_options.pid_path = os::pid_path(base, id);
@@ -405,18 +412,18 @@ int run_as(NodeId id, const admin::ConnectString& servers, std::vector<NodeId> n
   }
   daemon_options.awaited = fmt::format("for node {} to serve; 'ndb-mgm status' shows how far it is", id);
   auto daemon = os::daemonise(daemon_options);
-  if (!daemon.ok()) return complain(daemon.failure());
+  if (!daemon.ok()) return complain(reported(daemon.failure()));
   if (daemon->is_caller()) return cli::report_start("ndb-node", *daemon, id);
   if (Failure f = process.begin(servers)) {
     process.end();
-    return daemon->failed(1, f) ? 1 : complain(f);
+    return daemon->failed(1, reported(f)) ? 1 : complain(f);
   }
   const int status = serve(process, *daemon);
   if ((status & (node::kExitRestart | node::kExitRestartInitial)) == 0) return status;
   std::vector<char*> next = next_arguments(argc, argv, status);
   std::string same_id = fmt::format("--ndb-nodeid={}", id);
   if (o.node_id == 0 && servers.node_id == 0) next.insert(next.begin() + 1, same_id.data());
-  return complain(os::exec_again(next.data(), *daemon));
+  return complain(reported(os::exec_again(next.data(), *daemon)));
 }
 
 }  // namespace

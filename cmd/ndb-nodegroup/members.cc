@@ -35,12 +35,14 @@ class ChangeMember final : public Command {
     member_.group = static_cast<GroupId>(group_);
     member_.node = static_cast<NodeId>(node_);
     tool.on_interrupt("the change goes on; repeat the command to follow it");
+    if (wait_) tool.set_timeout(timeout_s_);
+    const Time until = deadline(os::monotonic_now());
     const auto changed = change_member(tool, member_, change_);
     if (!changed) return tool.fail(changed.failure());
     if (change_.dry_run) return report_trial(tool, *changed);
     Progress progress("", "", tool.json());
-    const auto status = await_member_change(tool, member_, deadline(os::monotonic_now()),
-                                            [&](const std::string& line) { progress.show(line); });
+    const auto status =
+        await_member_change(tool, member_, until, [&](const std::string& line) { progress.show(line); });
     progress.finish();
     if (!status) return tool.fail(status.failure());
     const std::string awaits = *member_change_awaits(*status, member_);

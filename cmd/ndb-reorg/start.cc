@@ -36,6 +36,7 @@ struct Start final : Command {
     Tool::Keys keys{{"drain", *groups}, {"resume_on_failure", resume ? "1" : "0"}};
     if (Failure f = pace.add_to(&keys)) return tool.usage(f.text);
     if (change.dry_run) return plan(tool, *groups);
+    if (wait) tool.set_timeout(timeout_s);
     std::string bulk;
     if (which.all) {
       keys.emplace_back("all", "1");

@@ -84,6 +84,7 @@ struct Restore final : cli::Command {
     if (directory == "-" && password_file == "-")
       return tool.usage("the backup and its passphrase cannot both be on standard input");
     if (Failure f = interpret(&o)) return tool.usage(f.text);
+    tool.set_timeout(timeout_s);
     auto password = cli::read_passphrase(password_file, true);
     if (!password) return tool.fail(password.failure());
     o.password = std::move(*password);

@@ -53,8 +53,13 @@ Result<Client::Reply> Client::request(const std::string& command, const Keys& ke
   return management_->request(command, framed(keys), bulk, timeout);
 }
 
+void Client::set_timeout(std::uint64_t seconds) {
+  const bool bounded = seconds != 0 && seconds <= UINT32_MAX;
+  patience_max_ = bounded ? std::max(static_cast<Time>(seconds) * kSecond, kPatienceMin) : kNever;
+}
+
 Result<Client::Reply> Client::ask(const std::string& command, const Keys& keys, Time patience) {
-  const Time deadline = os::monotonic_now() + patience;
+  const Time deadline = os::monotonic_now() + std::min(patience, patience_max_);
   os::Waiting waiting("for a management server");
   while (true) {
     auto f = connect();
@@ -76,13 +81,14 @@ Result<Client::Reply> Client::change(const std::string& command, Keys keys, cons
   keys.emplace_back("request", Management::draw_request_id());
   if (options.if_version != 0) keys.emplace_back("expect_version", std::to_string(options.if_version));
   if (options.dry_run) keys.emplace_back("dry_run", "1");
-  const Time deadline = os::monotonic_now() + kChangePatience;
+  const Time began = os::monotonic_now();
   const os::Waiting waiting("for the outcome of '" + command +
                             "'; 'ndb-mgm why' says whether the cluster has a majority");
   while (true) {
-    auto r = request(command, keys, bulk);
+    const Time left = std::clamp(patience_max_ - (os::monotonic_now() - began), kRepeatPause, kAskTimeout);
+    auto r = request(command, keys, bulk, left);
     if (r || !silent(r.failure())) return r;
-    if (os::monotonic_now() >= deadline) {
+    if (os::monotonic_now() - began >= std::min(kChangePatience, patience_max_)) {
       if (options.dry_run) return Failure{Error::unreachable, r.failure().text};
       return Failure{Error::timed_out,
                      "no answer to '" + command + "'; the outcome is unknown, running the same command again is safe"};

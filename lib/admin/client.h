@@ -23,6 +23,7 @@ using view::JsonValue;  // the bulk of a reply
 
 inline constexpr Time kAskTimeout = 15 * kSecond;
 inline constexpr Time kChangePatience = 40 * kSecond;  // four times as long as a server waits for a leader
+inline constexpr Time kPatienceMin = 5 * kSecond;      // enough for an election
 
 // --dry-run and --if-version of everything that changes something.
 struct ChangeOptions {
@@ -41,6 +42,10 @@ class Client {
   virtual ~Client() = default;
 
   std::string connectstring;  // empty: by the rules of admin/connect.h
+
+  // For --timeout; 0 = none. It bounds each wait for the outcome of a change, or for a server to return, but leaves them
+  // kPatienceMin. A server that is reached still has kAskTimeout to answer a question.
+  void set_timeout(std::uint64_t seconds);
 
   // `patience`: how long to retry when no server answers (a management server that restarts).
   Result<Reply> ask(const std::string& command, const Keys& keys = {}, Time patience = 0);
@@ -71,6 +76,7 @@ class Client {
                         Time timeout = kAskTimeout);
 
   std::unique_ptr<Management> management_;
+  Time patience_max_ = kNever;
 };
 
 // "3,4" or "3 4", each 1 to 255; fails with the word that is none.

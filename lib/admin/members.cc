@@ -16,10 +16,11 @@ Result<std::string> addition_awaits(const NodeStatus& n, GroupId group) {
                    fmt::format("the addition of node {} to node group {} was undone{}", n.id, group,
                                n.ended.empty() ? "; see the cluster log" : "; the node ended: " + n.ended)};
   }
+  constexpr std::uint64_t kServes = 101;  // its phase, once it has learnt that it is in sync
   if (n.disabled)
     return Failure{Error::bad_node_state, fmt::format("node {0} is in reserve; use 'ndb-mgm enable {0}'", n.id)};
-  if (n.serves()) return std::string();
-  if (!n.connected) return fmt::format("node {} is down", n.id);
+  if (n.serves() && n.phase >= kServes) return std::string();
+  if (!n.connected) return fmt::format("node {} is {}", n.id, n.linked() ? "silent" : "down");
   std::string text = fmt::format("node {}: {}", n.id, n.doing.empty() ? "joining its node group" : n.doing);
   if (n.percent != 0) text += fmt::format(", {} %", n.percent);
   if (n.seconds_left) text += fmt::format(", {} s left", *n.seconds_left);

@@ -22,9 +22,9 @@ std::string stock_state(const std::string& word) {
 
 Result<std::uint64_t> read_feature_level(Client& tool) {
   const auto reply = tool.ask("ndb status");
-  const auto status = reply ? JsonValue::parse(reply->bulk) : reply.failure();
+  const auto status = reply ? parse_status(reply->bulk) : reply.failure();
   if (!status) return status.failure();
-  return (*status)["feature_level"].number();
+  return status->feature_level;
 }
 
 ClusterStatus parse_stock_status(const std::map<std::string, std::string>& values) {
@@ -116,6 +116,8 @@ Failure explained(Client& tool, Failure f, std::string_view advice) {
   if (f.error != Error::unreachable) return f;
   const auto status = read_status(tool);
   if (!status) return f;
+  if (std::ranges::any_of(status->nodes, [](const NodeStatus& n) { return n.silent_s != 0; }))
+    advice = "see 'ndb-mgm why'";
   if (const std::string missing = status->missing_groups(); !missing.empty())
     return {Error::not_ready, fmt::format("{}; {}", missing, advice)};
   std::string text = f.sentence();

@@ -76,6 +76,7 @@ class Peers {
       port_refused,  // no link, and its port refuses connections: that process is dead
       turned_away,   // it refused this process: error and text say why (retries continue)
       stranger,  // a server of another cluster, which has had its first start, was refused; text: that cluster's name
+      too_old,   // a server whose program does not know the cluster's feature level was refused
     } kind = Kind::up;
     NodeId node = 0;  // 0: an API client without a node id, or a server whose id is not known yet
     wire::PeerKind peer = wire::PeerKind::data;

@@ -86,6 +86,8 @@ void Peers::received_hello(Time now, env::LinkId id, Link& link, Bytes body, env
                        .cluster = hello.cluster_id,
                        .text = hello.cluster_name});
   }
+  if (why.error == Error::wrong_protocol)
+    changes.push_back({.kind = Change::Kind::too_old, .node = hello.node, .peer = hello.kind, .text = why.text});
   if (why) {
     refuse(id, link, why, out);
     return;

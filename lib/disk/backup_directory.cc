@@ -69,7 +69,7 @@ struct BackupDirectory::Impl {
   std::thread thread;
 
   std::string folder(const std::string& directory, std::uint64_t backup) const {
-    return (directory.empty() ? base + kFolder : directory) + "/" + feed::directory_of(backup);
+    return folder_of(base, directory, backup);
   }
   void order(Order o) {
     {
@@ -301,6 +301,10 @@ std::uint64_t BackupDirectory::written() const { return impl_->written; }
 Failure BackupDirectory::failure() const {
   std::lock_guard lock(impl_->mutex);
   return impl_->why;
+}
+
+std::string BackupDirectory::folder_of(const std::string& base, const std::string& directory, std::uint64_t backup) {
+  return (directory.empty() ? base + kFolder : directory) + "/" + feed::directory_of(backup);
 }
 
 std::set<std::uint64_t> BackupDirectory::backups_in(const std::string& directory) {

@@ -34,6 +34,8 @@ class BackupDirectory : public feed::BackupFiles {
                  std::uint64_t tag) override;
   Result<Bytes> read_result(std::uint64_t* part_bytes) override;
 
+  // `directory`: a shared one; empty: the one in `base`, which is BackupDataDir.
+  static std::string folder_of(const std::string& base, const std::string& directory, std::uint64_t backup);
   // The highest id of a backup in this directory; 0 = none. Reads its names only.
   static std::uint64_t last_backup(const std::string& directory, bool shared = false);
   static std::set<std::uint64_t> backups_in(const std::string& directory);  // a shared one

@@ -2,6 +2,7 @@
 #include "base/probe.h"
 #include "base/text.h"
 #include "meta/apply_rules.h"
+#include "meta/backup_order.h"
 #include "meta/members.h"
 
 namespace ndb::meta {
@@ -58,21 +59,35 @@ bool complete(const Catalog& c, const Backup& b) {
   });
 }
 
-void fail(Backup* b, Error error, std::string detail) {
+void fail(const Catalog& c, Backup* b, Error error, std::string detail) {
+  if (c.feature_level >= kLevelWithAnyBackupIds) b->since = c.durable_epoch + 1;  // for backups_by_age()
   b->state = BackupState::failed;
   b->error = error;
   b->detail = std::move(detail);
 }
 
 void forget_old_backups(Catalog& c) {
-  const auto newest = c.backup_jobs.empty() ? 0 : c.backup_jobs.rbegin()->first;
-  for (auto i = c.backup_jobs.begin();
-       c.feature_level >= kLevelWithKeptBackups && c.backup_jobs.size() > limits::kBackupsKept && i->first != newest;) {
-    i = i->second.state > BackupState::done ? c.backup_jobs.erase(i) : std::next(i);
-  }
-  for (auto i = c.backup_jobs.begin(); c.backup_jobs.size() > limits::kBackupsKept && i != c.backup_jobs.end();) {
-    i = i->second.running() ? std::next(i) : c.backup_jobs.erase(i);
-  }
+  const auto forget = [&](const auto& may_go) {
+    for (const Backup* b : backups_by_age(c)) {
+      const std::uint64_t id = b->id;
+      if (c.backup_jobs.size() > limits::kBackupsKept && may_go(*b)) c.backup_jobs.erase(id);
+    }
+  };
+  if (c.feature_level >= kLevelWithKeptBackups) forget([](const Backup& b) { return b.state > BackupState::done; });
+  forget([](const Backup& b) { return !b.running(); });
+}
+
+// The archive in a shared directory tells later backups by their ids.
+Failure check_backup_id(const Catalog& c, std::uint64_t id, const BackupOptions& options) {
+  if (id >= c.next_backup && id > limits::kBackupIdMax)
+    return {Error::bad_definition, fmt::format("ids end at {}", limits::kBackupIdMax)};
+  if (id >= c.next_backup) return {};
+  const bool may_fall = c.feature_level >= kLevelWithAnyBackupIds;
+  if (may_fall && c.backup_jobs.contains(id))
+    return {Error::backup_exists, fmt::format("there was a backup {} already; choose another id", id)};
+  if (may_fall && options.directory.empty() && id <= limits::kBackupIdMax) return {};
+  return {Error::backup_exists, fmt::format("ids of backups only grow{}: the next one is at least {}",
+                                            may_fall ? " in a shared directory" : "", c.next_backup)};
 }
 
 // The backup with this id and attempt, if it runs.
@@ -94,9 +109,9 @@ void begin_again(Change& change, Backup& b) {
   b.state = BackupState::recording;
   b.since = b.epoch = 0;
   b.writers = writers_now(change.c);
-  if (b.writers.empty()) fail(&b, Error::node_failure, "a node group has no running member");
+  if (b.writers.empty()) fail(change.c, &b, Error::node_failure, "a node group has no running member");
   if (b.attempt > limits::kBackupAttemptsMax)
-    fail(&b, Error::node_failure,
+    fail(change.c, &b, Error::node_failure,
          fmt::format("a data node was lost or a table was altered in each of {} attempts", limits::kBackupAttemptsMax));
 }
 
@@ -143,11 +158,7 @@ CommandResult run(Change& change, const StartBackup& x) {
     return refuse(Error::bad_definition, fmt::format("'{}' is not an absolute path", x.options.directory));
   Backup b;
   b.id = x.backup != 0 ? x.backup : c.next_backup;
-  if (b.id < c.next_backup)
-    return refuse(Error::backup_exists,
-                  fmt::format("ids of backups only grow: the next one is at least {}", c.next_backup));
-  if (b.id > limits::kBackupIdMax)
-    return refuse(Error::bad_definition, fmt::format("ids end at {}", limits::kBackupIdMax));
+  if (Failure f = check_backup_id(c, b.id, x.options)) return refuse(std::move(f));
   for (const std::string& name : x.tables) {
     const Table* t = c.table(name);
     if (t == nullptr || t->owner != 0) return refuse(Error::no_such_table, fmt::format("no table \"{}\"", name));
@@ -199,7 +210,7 @@ CommandResult run(Change& change, const EndBackup& x) {
   (*b)->changes = x.changes;
   (*b)->bytes = x.bytes;
   (*b)->state = BackupState::done;
-  if (x.error != Error::ok) fail(*b, x.error, x.detail);
+  if (x.error != Error::ok) fail(change.c, *b, x.error, x.detail);
   return done({x.backup});
 }
 

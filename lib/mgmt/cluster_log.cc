@@ -173,6 +173,11 @@ Told tell(const meta::AdvanceAlteration& x, const meta::CommandResult&, const me
           fmt::format("job {} on table '{}': {}", x.job, job.table_name,
                       job.active() ? name_of(job.phase) : name_of(job.state))};
 }
+Told tell(const meta::SealTable& x, const meta::CommandResult&, const meta::Catalog&) {
+  return {env::Severity::info, kSchema, 0,
+          fmt::format("{} of table '{}' waits until earlier commits are durable", x.truncates ? "TRUNCATE" : "DROP",
+                      x.name)};
+}
 Told tell(const meta::EndSeal&, const meta::CommandResult& o, const meta::Catalog&) {
   return {env::Severity::info, kSchema, 0, o.text};
 }
@@ -185,8 +190,9 @@ Told tell(const meta::AlterDatabase& x, const meta::CommandResult&, const meta::
           fmt::format("database '{}': has collation {}", x.database.name,
                       servers.empty() ? name_of(x.database.collation) : servers)};
 }
-Told tell(const meta::DropDatabase&, const meta::CommandResult& o, const meta::Catalog&) {
-  return {env::Severity::info, kSchema, 0, o.text};
+Told tell(const meta::DropDatabase& x, const meta::CommandResult& o, const meta::Catalog&) {
+  return {env::Severity::info, kSchema, 0,
+          o.text.empty() ? "DROP of database '" + x.name + "' waits until earlier commits are durable" : o.text};
 }
 Told tell(const meta::ChangeDiskObjects& x, const meta::CommandResult&, const meta::Catalog&) {
   return {env::Severity::info, kSchema, 0, statement_of(x)};

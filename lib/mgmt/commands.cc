@@ -108,6 +108,7 @@ const Handlers kHandlers = {
     {"ndb restart node", ndb_restart_node},
     {"ndb start node", ndb_start_node},
     {"ndb set live", ndb_set_live},
+    {"ndb report failure", ndb_report_failure},
 };
 
 }  // namespace

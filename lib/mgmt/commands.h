@@ -53,8 +53,9 @@ void ndb_describe_table(Context&, Session&, const Request&);
 void ndb_list_jobs(Context&, Session&, const Request&);
 void ndb_show_job(Context&, Session&, const Request&);
 void ndb_wait(Context&, Session&, const Request&);
-NodeId leader_node(const Context&);                      // 0 = unknown
-bool connected(const Context&, const meta::Node& node);  // with this server; an API node: with a data node, too
+NodeId leader_node(const Context&);                       // 0 = unknown
+bool connected(const Context&, const meta::Node& node);   // with this server; an API node: with a data node, too
+bool in_contact(const Context&, const meta::Node& node);  // connected, and not a node in sync that has fallen silent
 void answer_status(Context&, Session&, const Request&, const Fresh* fresh);
 void finish_version(Context&, Waiting& w, bool over);
 Seen what_is_seen(const Context&);
@@ -158,6 +159,7 @@ void restart_all(Context&, Session&, const Request&);
 void ndb_stop_node(Context&, Session&, const Request&);
 void ndb_restart_node(Context&, Session&, const Request&);
 void ndb_start_node(Context&, Session&, const Request&);
+void ndb_report_failure(Context&, Session&, const Request&);
 std::vector<NodeId> all_nodes(const Context&, meta::NodeType type);
 Failure parse_nodes(std::string_view words, std::vector<NodeId>* nodes);  // ids, each once
 void forget_orders(Context&, NodeId lost);  // those that have been obeyed; `lost`: its link is down, 0 = none

@@ -2,6 +2,8 @@
 #include <algorithm>
 
 #include "control/backups.h"
+#include "meta/backup_order.h"
+#include "mgmt/backup_search.h"
 #include "mgmt/commands.h"
 #include "text/table.h"
 
@@ -64,7 +66,7 @@ void ndb_start_backup(Context& context, Session& s, const Request& r) {
   meta::StartBackup x;
   if (Failure f = parse(r, &x)) return context.complain(s, r, f);
   x.now_s = context.now_s();
-  change(context, s, r, std::move(x));
+  start_unused_backup(context, s, r, std::move(x));
 }
 
 void ndb_abort_backup(Context& context, Session& s, const Request& r) {
@@ -86,8 +88,8 @@ void ndb_remove_backup(Context& context, Session& s, const Request& r) {
 std::string backups_json(const Context& context, std::size_t most) {
   Json j;
   j.object().member("format_version", 1).name("backups").array();
-  const auto& all = context.seen->backup_jobs;
-  for (auto i = all.rbegin(); i != all.rend() && most > 0; ++i, --most) write_backup(j, context, i->second);
+  const std::vector<const meta::Backup*> all = meta::backups_by_age(*context.seen);
+  for (auto i = all.rbegin(); i != all.rend() && most > 0; ++i, --most) write_backup(j, context, **i);
   return j.end_array().end_object().text();
 }
 
@@ -113,7 +115,7 @@ void start_backup(Context& context, Session& s, const Request& r) {
   meta::StartBackup x;
   x.backup = static_cast<std::uint64_t>(std::max<std::int64_t>(r.number("backupid"), 0));
   x.now_s = context.now_s();
-  change(context, s, r, std::move(x));
+  start_unused_backup(context, s, r, std::move(x));
 }
 
 void abort_backup(Context& context, Session& s, const Request& r) {

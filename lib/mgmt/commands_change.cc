@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "mgmt/backup_search.h"
 #include "mgmt/commands.h"
 #include "store/row.h"
 #include "text/table.h"
@@ -209,6 +210,7 @@ void finish_waiting(Context& context, Waiting& w, const meta::CommandResult& out
     w.outcome = outcome;
     return;
   }
+  if (await_backup_deletion(context, w, outcome)) return;
   // The outcome may be that of sealing a table, which a later entry replaces.
   if (outcome.changed && (command == "ndb drop table" || command == "ndb alter table" ||
                           command == "ndb drop database" || command == "ndb exchange table")) {

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "mgmt/backup_search.h"
 #include "mgmt/commands.h"
 #include "mgmt/report.h"
 
@@ -56,6 +57,8 @@ void on_node_report(Context& context, env::LinkId link, Bytes body) {
   if (!r.done()) return;
   context.sizes.on_report(context.peers.node_of(link), request, text);
   for (auto& w : context.sessions.waiting()) {
+    if (w->search && w->search->request == request)
+      on_backup_search_report(w->search.get(), context.peers.node_of(link), text);
     if (w->done || !w->gather || w->gather->request != request) continue;
     const NodeId node = context.peers.node_of(link);
     if (w->gather->missing.erase(node) == 0) continue;

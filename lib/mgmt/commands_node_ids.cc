@@ -137,9 +137,10 @@ void give_nodeid(Context& context, Session& s, const Request& r) {
   NodeId given = 0;
   const std::int64_t type = r.number("nodetype");
   const std::int64_t wanted = r.number("nodeid");
+  const auto version = static_cast<std::uint32_t>(r.number("version"));  // 0: the caller is not one of NDB's programs
   if (r.text("endian", "little") != "little") {
     failure = {Error::wrong_node_id, "the node's byte order is not the server's (little)"};
-  } else if (static_cast<std::uint32_t>(r.number("version")) < kOldestClient) {
+  } else if (version != 0 && version < kOldestClient) {
     failure = {Error::wrong_node_id, "incompatible version " + std::string(r.text("version"))};
   } else if (!known_type(type)) {
     failure = {Error::wrong_node_id, fmt::format("unknown node type {}", type)};

@@ -18,7 +18,8 @@ struct Order {
   bool abort = false;  // at once: does not wait for transactions
   bool force = false;  // even if a node group loses its last member
   bool nostart = false;
-  bool whole = false;       // the whole cluster
+  bool whole = false;  // the whole cluster
+  bool dry_run = false;
   int ordered = 0;          // filled in
   bool disconnect = false;  // filled in: this server itself is among them
 };
@@ -71,6 +72,20 @@ Failure check_survival(const Context& context, const Order& order, const std::ve
   return {};
 }
 
+// The running processes of this kind. A restarted server knows no nodes until the metadata log has a leader.
+void add_running(const Context& context, wire::PeerKind kind, std::vector<NodeId>* nodes) {
+  std::set<NodeId> ids;
+  if (kind == wire::PeerKind::mgm) ids.insert(context.options.node);
+  for (const env::LinkId link : context.peers.links(kind)) ids.insert(context.peers.node_of(link));
+  nodes->insert(nodes->end(), ids.begin(), ids.end());
+}
+
+// Without the catalog nobody can tell whether a node group needs a data node, so those stop only all together.
+bool needs_no_catalog(const Context& context, const Order& order, NodeId id) {
+  if (order.kind != wire::OrderKind::stop && order.kind != wire::OrderKind::restart) return false;
+  return id == context.options.node || (order.whole && context.peers.link_of(id) != 0);
+}
+
 Failure check_order(const Context& context, const Order& order) {
   const bool stops_all = order.whole && order.kind == wire::OrderKind::stop;  // also what is stopping already
   const auto told = [&](NodeId id) {
@@ -85,6 +100,7 @@ Failure check_order(const Context& context, const Order& order) {
   for (NodeId id : order.nodes) {
     const meta::Node* n = context.seen->node(id);
     const std::string who = fmt::format("node {}", id);
+    if (n == nullptr && needs_no_catalog(context, order, id)) continue;
     if (n == nullptr) return {Error::no_such_node, "no " + who + " in the configuration"};
     if (n->type == meta::NodeType::api)
       return {Error::wrong_node_type, who + " is an API node; end its program instead"};
@@ -154,6 +170,7 @@ Failure give_order(Context& context, Order* order) {
   }
   if (order->whole && order->kind == wire::OrderKind::restart_initial && !context.seen->tables.empty())
     return {Error::would_lose_group, "an initial restart would delete the last copy of a node group's rows"};
+  if (order->dry_run) return {};
   std::string text = order->abort || order->force || order->whole ? "force" : "";
   if (order->whole) text += " whole";
   if (order->nostart) text += text.empty() ? "nostart" : " nostart";
@@ -168,10 +185,10 @@ Failure give_order(Context& context, Order* order) {
     }
     context.send(context.peers.link_of(id), wire::Type::node_order, body.view());
     if (!stops) context.orders.told_to_start[id] = context.now;
-    if (stops)
-      context.orders.ordered[id] = {
-          order->kind != wire::OrderKind::stop, context.now, context.seen->node(id)->incarnation,
-          order->kind == wire::OrderKind::restart_initial && context.seen->node(id)->type == meta::NodeType::data};
+    if (const meta::Node* n = context.seen->node(id); stops && n != nullptr) {
+      context.orders.ordered[id] = {order->kind != wire::OrderKind::stop, context.now, n->incarnation,
+                                    order->kind == wire::OrderKind::restart_initial && n->type == meta::NodeType::data};
+    }
     context.log.add(env::Severity::info, stops ? kShutdown : kStartup, id,
                     fmt::format("node {}{}", id, stops ? " was told to stop" : " was told to start"));
   }
@@ -183,6 +200,7 @@ Failure give_order(Context& context, Order* order) {
 void order_nodes(Context& context, Session& s, const Request& r, Order order, std::string_view done) {
   order.abort = r.number("abort") != 0;
   order.force = r.number("force") != 0;
+  order.dry_run = r.number("dry_run") != 0;
   Failure f;
   if (r.text("nodes") == "all") {
     order.nodes = all_nodes(context, meta::NodeType::data);
@@ -193,6 +211,11 @@ void order_nodes(Context& context, Session& s, const Request& r, Order order, st
   }
   if (!f) f = give_order(context, &order);
   context.answer(s, Reply(reply_header(r)).failed(f).key(done, order.ordered).done());
+}
+
+void note_end(Context& context, NodeId id, const std::string& why) {
+  context.orders.ended[id] = why;
+  context.log.add(env::Severity::alert, kShutdown, id, fmt::format("node {} ends: {}", id, why));
 }
 
 }  // namespace
@@ -236,11 +259,7 @@ void on_node_order(Context& context, env::LinkId link, Bytes body) {
   Reader r(body);
   wire::NodeOrder order;
   if (!decode(r, &order)) return;
-  if (order.kind == wire::OrderKind::complaint) {
-    const NodeId id = context.peers.node_of(link);
-    context.orders.ended[id] = order.text;
-    context.log.add(env::Severity::alert, kShutdown, id, fmt::format("node {} ends: {}", id, order.text));
-  }
+  if (order.kind == wire::OrderKind::complaint) note_end(context, context.peers.node_of(link), order.text);
   if (context.peers.kind_of(link) != wire::PeerKind::mgm) return;
   const bool whole = order.text.find("whole") != std::string::npos;
   if (order.kind == wire::OrderKind::stop || order.kind == wire::OrderKind::restart) obey(context, order.kind, whole);
@@ -291,10 +310,8 @@ void stop_node(Context& context, Session& s, const Request& r) {
 void stop_all(Context& context, Session& s, const Request& r) {
   Order order{.kind = wire::OrderKind::stop, .nodes = {}, .whole = true};
   const std::string_view what = r.text("stop", "db");
-  if (what.find("db") != std::string_view::npos) order.nodes = all_nodes(context, meta::NodeType::data);
-  if (what.find("mgm") != std::string_view::npos) {
-    for (NodeId id : all_nodes(context, meta::NodeType::mgm)) order.nodes.push_back(id);
-  }
+  if (what.find("db") != std::string_view::npos) add_running(context, wire::PeerKind::data, &order.nodes);
+  if (what.find("mgm") != std::string_view::npos) add_running(context, wire::PeerKind::mgm, &order.nodes);
   Reply reply("stop reply");
   reply.failed(give_order(context, &order)).key("stopped", order.ordered);
   if (r.has("stop")) reply.key("disconnect", order.disconnect ? 1 : 0);
@@ -337,6 +354,19 @@ void ndb_restart_node(Context& context, Session& s, const Request& r) {
 }
 void ndb_start_node(Context& context, Session& s, const Request& r) {
   order_nodes(context, s, r, Order{.kind = wire::OrderKind::start, .nodes = {}}, "started");
+}
+
+// From a data node that ends before it has made its link.
+void ndb_report_failure(Context& context, Session& s, const Request& r) {
+  constexpr std::size_t kBytesKept = 1024;
+  const auto id = static_cast<NodeId>(std::clamp<std::int64_t>(r.number("node"), 0, UINT16_MAX));
+  const meta::Node* n = newest_catalog(context).node(id);
+  Failure f = control::Peers::check_server(s.identity.get(), id);
+  if (!f && (n == nullptr || n->type != meta::NodeType::data))
+    f = {Error::no_such_node, fmt::format("no data node {} in the configuration", r.number("node"))};
+  if (!f && connected(context, *n)) f = {Error::in_use, fmt::format("another process runs as node {}", id)};
+  if (!f) note_end(context, id, std::string(r.text("text").substr(0, kBytesKept)));
+  context.complain(s, r, f);
 }
 
 }  // namespace ndb::mgmt

@@ -12,6 +12,7 @@ namespace ndb::mgmt {
 namespace {
 
 constexpr Time kWaitMax = 60 * kSecond;                            // of `ndb wait`
+constexpr Time kSilenceMax = 3 * kSecond;                          // of a data node that counts as connected
 constexpr std::uint32_t kKnowsSingleUser = 8 << 16 | 0 << 8 | 22;  // clients from here on read .is_single_user
 
 const char* stock_type(meta::NodeType t) {
@@ -44,6 +45,12 @@ NodeId node_of_raft(const Context& context, std::uint64_t raft) {
   return 0;
 }
 
+// Since its last heartbeat, as far as this server was listening.
+Time silence_of(const Context& context, NodeId id) {
+  const control::Leader::Report* report = context.leader.report(id);
+  return context.now - std::max(report != nullptr ? report->received : 0, context.monitor.listening_since(context.now));
+}
+
 // Told to stop, or the catalog still describes the process before the one that reports.
 bool ends(const Context& context, const meta::Node& node) {
   if (context.orders.ordered.count(node.id) != 0 || (node.id == context.options.node && context.core.leaving()))
@@ -61,8 +68,14 @@ bool waits_for_order(const Context& context, const meta::Node& node) {
   return report != nullptr && report->last.phase == 0 && !just_told;
 }
 
+// A refused server calls again and again.
+bool is_too_old(const Context& context, NodeId id) {
+  const auto refused = context.orders.too_old.find(id);
+  return refused != context.orders.too_old.end() && context.now - refused->second < 5 * limits::kRefusedRetry;
+}
+
 const char* status_word(const Context& context, const meta::Node& node) {
-  if (!connected(context, node)) return "NO_CONTACT";
+  if (!in_contact(context, node)) return "NO_CONTACT";
   if (node.type != meta::NodeType::data) return "CONNECTED";
   if (context.orders.ordered.count(node.id) != 0) return "SHUTTING_DOWN";
   switch (node.state) {
@@ -105,6 +118,12 @@ bool connected(const Context& context, const meta::Node& node) {
   return context.peers.has_client(node.id) || context.node_ids.find(node.id, context.now) != nullptr;
 }
 
+// A process that hangs keeps its links. It stays "in sync" if it is its group's last member, or if there is no leader.
+bool in_contact(const Context& context, const meta::Node& node) {
+  const bool beats = node.type == meta::NodeType::data && node.state == meta::NodeState::in_sync;
+  return connected(context, node) && (!beats || silence_of(context, node.id) < kSilenceMax);
+}
+
 void get_status(Context& context, Session& s, const Request& r) {
   std::vector<meta::NodeType> order;
   for (std::string_view word : split_words(r.text("types", "NDB MGM API"))) {
@@ -120,7 +139,7 @@ void get_status(Context& context, Session& s, const Request& r) {
     for (const auto& [id, node] : nodes) {
       if (node.type != type) continue;
       ++count;
-      const bool up = connected(context, node);
+      const bool up = in_contact(context, node);
       const bool data = type == meta::NodeType::data;
       const std::string prefix = fmt::format("node.{}.", id);
       const control::Leader::Report* report = context.leader.report(id);
@@ -190,7 +209,10 @@ Seen what_is_seen(const Context& context) {
     seen.certificates[name] = std::max<std::int64_t>(0, end - context.now_s());
   if (seen.leader == 0) seen.no_quorum = context.core.no_quorum();
   for (const auto& [id, node] : context.seen->nodes) {
-    seen.connected[id] = connected(context, node);
+    seen.connected[id] = in_contact(context, node);
+    if (!seen.connected[id] && connected(context, node)) seen.silent[id] = silence_of(context, id);
+    if (const std::uint64_t raft = context.peers.raft_of(context.peers.link_of(id))) seen.raft_ids[id] = raft;
+    if (is_too_old(context, id)) seen.too_old.insert(id);
     if (ends(context, node)) seen.stopping.insert(id);
     if (waits_for_order(context, node)) seen.waiting.insert(id);
     if (auto told = context.orders.ordered.find(id); told != context.orders.ordered.end() && told->second.restarts)

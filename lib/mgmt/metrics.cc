@@ -6,6 +6,8 @@
 #include <string_view>
 #include <utility>
 
+#include "meta/backup_order.h"
+
 namespace ndb::mgmt {
 
 namespace {
@@ -308,9 +310,9 @@ void job_metrics(MetricsPage& page, const MetricsInput& in) {
 void backup_metrics(MetricsPage& page, const meta::Catalog& c) {
   std::map<std::string_view, std::uint64_t> in_state;
   meta::Backup newest;
-  for (const auto& [id, b] : c.backup_jobs) {
-    in_state[b.running() ? "running" : name_of(b.state)]++;
-    if (b.state == meta::BackupState::done) newest = b;
+  for (const meta::Backup* b : meta::backups_by_age(c)) {
+    in_state[b->running() ? "running" : name_of(b->state)]++;
+    if (b->state == meta::BackupState::done) newest = *b;
   }
   page.begin(Metric::backups);
   for (const char* state : {"running", "done", "failed"}) page.add({{"state", state}}, in_state[state]);

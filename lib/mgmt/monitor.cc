@@ -58,8 +58,10 @@ void Monitor::on_statistics(Time now, NodeId id, Bytes body) {
 
 void Monitor::step(Time now, std::int64_t now_s, const meta::Catalog& catalog, const control::Driver& driver,
                    env::Outbox& out) {
+  listening_since_ = listening_since(now);
+  stepped_ = now;
   if (next_ == 0) {
-    durable_at_ = now;
+    durable_at_ = listening_since_ = now;
     began_s_ = now_s;
   }
   if (catalog.version != version_) {

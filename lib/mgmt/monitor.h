@@ -77,6 +77,10 @@ class Monitor {
     return i == jobs_.end() ? nullptr : &i->second;
   }
   Time durable_at() const { return durable_at_; }  // when the last epoch became durable
+  // Since when this server has run without a pause. Earlier silence of a node proves nothing: its messages may be unread.
+  Time listening_since(Time now) const {
+    return now - stepped_ > 2 * limits::kStatisticsEvery ? now : listening_since_;
+  }
   // Of a running job; else known is false.
   Progress progress(const meta::Job& job, const control::Driver& driver, const meta::Catalog& catalog) const;
 
@@ -99,6 +103,7 @@ class Monitor {
   Epoch durable_ = 0;
   Time durable_at_ = 0;
   Time next_ = 0;
+  Time stepped_ = 0, listening_since_ = 0;
   std::int64_t began_s_ = 0;  // of the first step, since 1970
 };
 

@@ -18,6 +18,7 @@ struct Orders {
   std::map<NodeId, Ordered> ordered;  // stop or restart was ordered, and the node is not known to have gone down since
   std::map<NodeId, Time> told_to_start;
   std::map<NodeId, std::string> ended;  // why they ended, from the node's last message
+  std::map<NodeId, Time> too_old;       // when they were last refused for their program's feature level
   Time system_stop = 0;                 // the whole cluster was ordered to stop; 0 = no
   Time leave_behind_nodes = kNever;     // a shutdown of everything: this server ends last
   Time leave_behind_ordered = kNever;   // a stop of this server alone: those that were told before it go first

@@ -127,6 +127,22 @@ void write_passages(Json& j, const meta::Group& g) {
   }
 }
 
+// What only the node's link, or its attempts to make one, can tell.
+void write_link(Json& j, NodeId id, const Seen& seen) {
+  if (const auto silent = seen.silent.find(id); silent != seen.silent.end())
+    j.member("silent_s", static_cast<std::uint64_t>(silent->second / kSecond));
+  if (const auto raft = seen.raft_ids.find(id); raft != seen.raft_ids.end()) j.member("member_id", hex(raft->second));
+  if (seen.too_old.contains(id)) j.member("too_old", true);
+}
+
+// DROP DATABASE seals all its tables at once, so only the first one is named.
+void write_seals(Json& j, const meta::Catalog& c) {
+  if (c.seals.empty()) return;
+  const auto& [table, seal] = *c.seals.begin();
+  j.name("sealed").object().member("tables", c.seals.size()).member("table", c.table(table)->name);
+  j.member("truncates", seal.truncates).end_object();
+}
+
 void write_node(Json& j, const meta::Catalog& c, const meta::Node& n, const Seen& seen) {
   const bool data = n.type == meta::NodeType::data;
   auto connected = seen.connected.find(n.id);
@@ -137,6 +153,7 @@ void write_node(Json& j, const meta::Catalog& c, const meta::Node& n, const Seen
   j.member("connected", connected != seen.connected.end() && connected->second);
   j.member("stopping", seen.stopping.count(n.id) != 0).member("restarting", seen.restarting.count(n.id) != 0);
   j.member("vote", seen.voters.count(n.id) != 0);
+  write_link(j, n.id, seen);
   group_member(j, n.group);
   j.member("disabled", n.disabled).member("no_group_wish", n.no_group_wish);
   if (data) write_departure(j, c, n);
@@ -243,6 +260,7 @@ std::string status_json(const meta::Catalog& c, const Seen& seen) {
       .member("no_quorum", seen.no_quorum);
   j.member("node", seen.answering).member("single_user", c.single_user).member("feature_level", c.feature_level);
   j.member("job", job != nullptr ? job->id : std::uint64_t{0});
+  write_seals(j, c);
   if (seen.disk_full) j.member("full_disk", seen.answering);
   if (!seen.tls_trouble.empty()) j.member("tls_trouble", seen.tls_trouble);
   j.name("certificates").array();

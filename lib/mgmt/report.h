@@ -43,10 +43,13 @@ struct Seen {
   std::string no_quorum;    // why there is no leader, if too few voters are reachable
   std::set<NodeId> voters;  // of the metadata log, as far as the answering server knows
   std::map<NodeId, bool> connected;
-  std::set<NodeId> stopping;                         // was told to stop or to restart, and is still there
-  std::set<NodeId> waiting;                          // for the order to start
-  std::set<NodeId> restarting;                       // of these: was told to restart
-  std::map<NodeId, std::string> addresses;           // of management servers and API nodes
+  std::map<NodeId, Time> silent;             // in sync and linked, but not heard for this long: not connected
+  std::map<NodeId, std::uint64_t> raft_ids;  // of linked processes; a node that deletes its files gets a new one
+  std::set<NodeId> too_old;                  // they call, but their program does not know the feature level
+  std::set<NodeId> stopping;                 // was told to stop or to restart, and is still there
+  std::set<NodeId> waiting;                  // for the order to start
+  std::set<NodeId> restarting;               // of these: was told to restart
+  std::map<NodeId, std::string> addresses;   // of management servers and API nodes
   std::map<NodeId, const wire::Heartbeat*> reports;  // the last ones
   std::map<NodeId, std::string> ended;               // why the process ended, in its last message, until it is back
   std::map<NodeId, std::pair<std::uint32_t, std::string>> longest_steps;  // microseconds, and in words

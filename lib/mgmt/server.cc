@@ -251,6 +251,9 @@ void Server::on_peer_change(const control::Peers::Change& c) {
   if (c.kind == What::down) forget_orders(context_, c.node);
   if (c.kind == What::up) node_ids_.release(c.node);  // it is used
   if (c.kind == What::up) orders_.ended.erase(c.node);
+  if (c.kind == What::up) orders_.too_old.erase(c.node);
+  if (c.kind == What::too_old && orders_.too_old.insert_or_assign(c.node, now_).second)
+    log_.add(env::Severity::warning, kConnection, c.node, c.text);
   if (c.node == 0 || (c.kind != What::up && c.kind != What::down)) return;
   const bool up = c.kind == What::up;
   log_.add(up ? env::Severity::info : env::Severity::alert, kConnection, c.node,

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <tuple>
 
+#include "mgmt/backup_search.h"
 #include "mgmt/commands.h"
 
 namespace ndb::mgmt {
@@ -12,12 +13,28 @@ namespace {
 // All requests except those about the session, the event log, or the stored configuration that data nodes need before
 // they can help to elect a leader.
 bool asks_catalog(const Request& r) {
-  static const std::set<std::string_view> alone = {
-      "get version",         "set clientversion", "check connection",     "get mgmd nodeid",     "get session id",
-      "get session",         "list sessions",     "purge stale sessions", "end session",         "bye",
-      "start tls",           "list certs",        "get tls stats",        "transporter connect", "get info clusterlog",
-      "set logfilter",       "listen event",      "report event",         "ndb list events",     "ndb wait",
-      "ndb check connection"};
+  static const std::set<std::string_view> alone = {"get version",
+                                                   "set clientversion",
+                                                   "check connection",
+                                                   "get mgmd nodeid",
+                                                   "get session id",
+                                                   "get session",
+                                                   "list sessions",
+                                                   "purge stale sessions",
+                                                   "end session",
+                                                   "bye",
+                                                   "start tls",
+                                                   "list certs",
+                                                   "get tls stats",
+                                                   "transporter connect",
+                                                   "get info clusterlog",
+                                                   "set logfilter",
+                                                   "listen event",
+                                                   "report event",
+                                                   "ndb list events",
+                                                   "ndb wait",
+                                                   "ndb check connection",
+                                                   "ndb report failure"};
   if (r.command->name == "ndb get config") return r.number("generation") != 0 || r.number("effective") != 0;
   return alone.count(r.command->name) == 0;
 }
@@ -211,6 +228,9 @@ void Sessions::check_waiting() {
         break;
       case Waiting::Kind::backup:
         finish_backup(context_, w);
+        break;
+      case Waiting::Kind::backup_files:
+        continue_backup_search(context_, w, over);
         break;
       case Waiting::Kind::seal:
         finish_seal(context_, w);

@@ -3,6 +3,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -30,6 +31,17 @@ struct Gather {
   std::map<NodeId, std::string> files;             // the answers about the name of a new file
 };
 
+// Which data nodes have files of a backup (backup_search.h).
+struct BackupSearch {
+  std::uint64_t backup = 0;
+  std::optional<meta::StartBackup> start;  // follows if there are none; empty: their deletion is awaited
+  std::string order;                       // the text of the node_order ..
+  std::uint32_t request = 0;               // .. and its number
+  std::set<NodeId> missing;                // are asked again
+  NodeId holder = 0;                       // has said that it has some
+  Time until = 0;
+};
+
 struct Waiting {
   enum class Kind : std::uint8_t {
     change,
@@ -39,6 +51,7 @@ struct Waiting {
     host_names,
     everywhere,
     backup,
+    backup_files,
     seal,
     turn,  // of its certificate (Sessions::must_wait)
     pieces,
@@ -52,6 +65,7 @@ struct Waiting {
   Version above = 0;            // `ndb wait`; everywhere: of the change
   meta::CommandResult outcome;  // everywhere, backup: what is to be answered
   std::unique_ptr<Gather> gather;
+  std::unique_ptr<BackupSearch> search;
   std::string bulk;                     // JSON made before the proposal (`ndb apply config`)
   std::function<bool(Session&)> piece;  // makes some more of a long answer; true: it has ended the answer
   bool done = false;

@@ -2,6 +2,7 @@
 #pragma once
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -48,7 +49,9 @@ struct NodeOptions {
   std::uint32_t snapshot_entries = 0;  // of the metadata log, for tests (control::MemberOptions); 0 = as many as usual
   std::uint32_t tables_at_once = limits::kMetaTablesAtOnce;  // for tests, too (txn::WorkerOptions)
   std::uint32_t slice_rows = limits::kSliceRowsMin;          // the same
-  wire::Process process;                                     // for ndbinfo
+  // As os::BackupFinder::find(). Empty: there are no files.
+  std::function<std::optional<bool>(std::uint64_t backup, const std::string& directory, bool own)> has_backup;
+  wire::Process process;  // for ndbinfo
 
   std::uint64_t memory_each() const {  // of a worker, until the configuration is known
     return (memory_bytes != 0 ? memory_bytes : config::Settings().data_memory) / workers;

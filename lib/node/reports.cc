@@ -21,9 +21,27 @@ std::vector<TableId> tables_named(std::string_view text) {
   }
   return ids;
 }
+
+// `order`: "backup <id> any|own <directory>". Empty: not known yet.
+std::string backup_files_report(const NodeOptions& options, std::string_view order) {
+  const auto next_word = [&] {
+    const std::string_view word = order.substr(0, order.find(' '));
+    order.remove_prefix(std::min(order.size(), word.size() + 1));
+    return word;
+  };
+  next_word();
+  std::int64_t id = 0;
+  if (!parse_number(next_word(), &id)) return {};
+  const bool own = next_word() == "own";
+  const std::optional<bool> found =
+      options.has_backup ? options.has_backup(static_cast<std::uint64_t>(id), std::string(order), own) : false;
+  return found ? fmt::format("backup_files={:d}\n", *found) : "";
+}
 }  // namespace
 
 void Reports::on_order(const wire::NodeOrder& o, env::LinkId link, WorkerId from) {
+  if (o.text.starts_with("backup "))
+    return answer({link, from, o.request, 0, false}, backup_files_report(context_.options, o.text));
   if (constexpr std::string_view kFile = "file "; o.text.starts_with(kFile)) {
     const std::string name = o.text.substr(kFile.size());
     const NodeOptions& own = context_.options;

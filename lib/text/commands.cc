@@ -121,10 +121,11 @@ constexpr CommandSpec kCommands[] = {
     {"ndb enable node", NDB_CHANGE ",#node!", operate},
     {"ndb disable node", NDB_CHANGE ",#node!", operate},
     // --- our own: processes
-    {"ndb stop node", "nodes!,#abort,#force", operate},
-    {"ndb restart node", "nodes!,#initial,#nostart,#abort,#force", operate},
+    {"ndb stop node", "nodes!,#abort,#force,#dry_run", operate},
+    {"ndb restart node", "nodes!,#initial,#nostart,#abort,#force,#dry_run", operate},
     {"ndb start node", "nodes!", operate},
     {"ndb set live", "nodes!,name!,value,#keep,#dry_run", operate},
+    {"ndb report failure", "#node!,text!", join},
 };
 
 #undef NDB_BULK

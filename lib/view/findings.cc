@@ -46,6 +46,22 @@ class Collector {
     }
   }
 
+  void seals() {
+    const ClusterStatus::Sealed& sealed = status_.sealed;
+    if (sealed.tables == 0) return;
+    add(Severity::info, 0,
+        fmt::format("{} of table '{}'{} waits until earlier commits are durable",
+                    sealed.truncates ? "TRUNCATE" : "DROP", sealed.first,
+                    sealed.tables == 1 ? "" : fmt::format(" (and {} more)", sealed.tables - 1)),
+        "if that lasts, check the data nodes and their disks");
+  }
+
+  void too_old(const NodeStatus& n) {
+    add(Severity::warning, n.id,
+        fmt::format("node {} is refused: its program is too old for feature level {}", n.id, status_.feature_level),
+        "install the release that the other servers run, and restart it");
+  }
+
   void groups() {
     if (const std::string missing = status_.missing_groups(true); status_.started && !missing.empty()) {
       add(Severity::warning, 0, missing,
@@ -69,7 +85,10 @@ class Collector {
           fmt::format("'ndb-mgm enable {}' lets it start again", n.id));
     }
     if (n.disabled) return;
-    if (n.state == "in_sync") {
+    if (n.silent_s != 0) {
+      add(Severity::warning, n.id, fmt::format("{} has not answered for {} s", who, n.silent_s),
+          "check its host and the network; if the process hangs, kill it and start it again");
+    } else if (n.state == "in_sync") {
       trouble(n);
       memory(n);
     } else if (n.connected && n.doing == wire::kDiskTimedOut) {
@@ -196,11 +215,14 @@ std::vector<Finding> findings(const ClusterStatus& status, const std::vector<Job
   c.cluster();
   c.groups();
   for (const NodeStatus& n : status.nodes) {
-    if (n.data())
+    if (n.too_old)
+      c.too_old(n);
+    else if (n.data())
       c.data_node(n);
     else if (n.type == "mgm" && !status.stock)
       c.management_server(n);
   }
+  c.seals();
   add_disk_findings(status.disk, &c.found);
   for (const Job& j : jobs) c.job(j);
   std::stable_sort(c.found.begin(), c.found.end(),

@@ -23,6 +23,9 @@ NodeStatus read_node(const JsonValue& v) {
   n.address = v["address"].text;
   n.connected = v["connected"].boolean();
   n.disabled = v["disabled"].boolean();
+  n.silent_s = v["silent_s"].number();
+  n.too_old = v["too_old"].boolean();
+  n.member_id = v["member_id"].text;
   n.vote = v["vote"].boolean();
   n.removed = v["removed"].boolean();
   if (auto g = optional_number(v["reserved_in"])) n.reserved_in = static_cast<GroupId>(*g);
@@ -62,6 +65,16 @@ NodeStatus read_node(const JsonValue& v) {
   return n;
 }
 
+// A server without the catalog lists no nodes, but it is one itself.
+NodeStatus answering_server(NodeId id) {
+  NodeStatus n;
+  n.id = id;
+  n.type = "mgm";
+  n.state = "connected";
+  n.connected = true;
+  return n;
+}
+
 }  // namespace
 
 const NodeStatus* ClusterStatus::node(NodeId id) const {
@@ -87,18 +100,21 @@ std::string ClusterStatus::missing_groups(bool spare) const {
   std::string text;
   for (const Group& g : groups) {
     bool runs = false;
-    std::vector<NodeId> down, starting;
+    std::vector<NodeId> down, silent, starting;
     for (NodeId id : g.members) {
       const NodeStatus* n = node(id);
       const bool connected = n != nullptr && n->connected;
       runs = runs || (connected && n->state == "in_sync");
-      (connected ? starting : down).push_back(id);
+      (connected ? starting : n != nullptr && n->linked() ? silent : down).push_back(id);
     }
     if (runs || g.spare != spare) continue;
     text += fmt::format("{}{} has no running member: ", text.empty() ? "node group " : "; node group ", g.id);
-    if (!down.empty()) text += node_list(down) + (down.size() == 1 ? " is down" : " are down");
-    if (!down.empty() && !starting.empty()) text += ", ";
-    if (!starting.empty()) text += node_list(starting) + (starting.size() == 1 ? " is starting" : " are starting");
+    const char* comma = "";
+    for (const auto& [ids, state] : {std::pair{&down, "down"}, {&silent, "silent"}, {&starting, "starting"}}) {
+      if (ids->empty()) continue;
+      text += fmt::format("{}{} {} {}", comma, node_list(*ids), ids->size() == 1 ? "is" : "are", state);
+      comma = ", ";
+    }
   }
   return text;
 }
@@ -152,7 +168,10 @@ Result<ClusterStatus> parse_status(std::string_view json) {
   s.answering = static_cast<NodeId>(o["node"].number());
   s.single_user = static_cast<NodeId>(o["single_user"].number());
   for (const JsonValue& n : o["nodes"].items) s.nodes.push_back(read_node(n));
+  if (s.nodes.empty() && s.answering != 0) s.nodes.push_back(answering_server(s.answering));
   std::sort(s.nodes.begin(), s.nodes.end(), [](const auto& a, const auto& b) { return a.id < b.id; });
+  s.feature_level = o["feature_level"].number();
+  s.sealed = {o["sealed"]["tables"].number(), o["sealed"]["table"].text, o["sealed"]["truncates"].boolean()};
   s.disk = read_disk_data(o["disk"]);
   s.clients_left_out = o["clients_left_out"].number();
   for (const JsonValue& c : o["clients"].items) {

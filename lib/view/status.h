@@ -23,8 +23,11 @@ struct NodeStatus {
   std::string state;
   std::optional<GroupId> group;
   bool connected = false, disabled = false;
-  bool vote = false;                   // in the metadata log
-  bool removed = false;                // it was taken out of its node group, and has been in none since
+  std::uint64_t silent_s = 0;  // not `connected`: its link is open, but it has not answered for this long
+  bool too_old = false;        // refused, because its program does not know the cluster's feature level
+  std::string member_id;       // in the metadata log, while it is linked; a new one shows that its files are new
+  bool vote = false;           // in the metadata log
+  bool removed = false;        // it was taken out of its node group, and has been in none since
   std::optional<GroupId> reserved_in;  // the configuration keeps a place for it in this group
   std::vector<std::uint64_t> backups;  // leaving or removed: those of which it holds a part
   bool stopping = false;               // told to stop or to restart, and still there
@@ -48,12 +51,14 @@ struct NodeStatus {
 
   bool data() const { return type == "data"; }
   bool serves() const { return state == "in_sync" && connected; }  // without a leader, the dead stay "in_sync"
+  bool linked() const { return connected || silent_s != 0; }       // its process exists, as far as is known
   bool up() const { return state == "in_sync" || state == "connected"; }
 };
 
 struct ClusterStatus {
   bool stock = false;
   std::string name, identity, json;  // the server's own words; empty for a stock one
+  std::uint64_t feature_level = 0;
   std::uint64_t version = 0, view = 0, changed_version = 0, generation = 0, job = 0, replicas = 0;
   bool started = false;
   std::vector<std::string> expiries;  // a sentence for each certificate that expires soon
@@ -78,11 +83,17 @@ struct ClusterStatus {
   std::vector<Client> clients;  // only with `fresh`
   std::uint64_t clients_left_out = 0;
   DiskData disk;
+  struct Sealed {  // tables that are about to be dropped or truncated
+    std::uint64_t tables = 0;
+    std::string first;
+    bool truncates = false;  // of the first
+  } sealed;
 
   const NodeStatus* node(NodeId id) const;
   const Group* group(GroupId id) const;
-  bool has_jobs() const { return !stock && leader != 0; }  // they can be listed, and are not stale
-  std::string leaderless() const;                          // "no leader of the metadata log is known", and why
+  bool has_jobs() const { return !stock && leader != 0; }      // they can be listed, and are not stale
+  std::string leaderless() const;                              // "no leader of the metadata log is known", and why
+  bool grants_leases() const { return stock || leader != 0; }  // else no data node can serve, whatever its state
   // A member that serves besides `but` and `others`. True for nodes outside groups.
   bool group_survives(NodeId but, const std::vector<NodeId>& others = {}) const;
   // "node group 0 has no running member: nodes 1, 2 are down"; empty when every group has one. It is about the

@@ -1,82 +1,103 @@
 #!/usr/bin/env bats
-# The table of second calls in ndb(7), run row by row on one cluster: each command twice, the second time for its exit status and
-# "changed". What a row needs first is made in prepare().
+# Status 0 means that the requested state holds, and a command may be repeated: the table of commands.bash, row by row.
 source "$BATS_TEST_DIRNAME/cluster.bash"
+source "$BATS_TEST_DIRNAME/commands.bash"
 
-PAGE=$BATS_TEST_DIRNAME/../../man/ndb.7
-
-# part BEGIN: the lines of the page between the comment that begins so and the one that ends it
-part() { sed -n "/^\\.\\\\\" $1/,/^\\.\\\\\" end of the/p" "$PAGE"; }
-second_calls() { part 'second calls' | sed -n 's/^\.It Li \(.*\) Ta \([0-9]*\) Ta \([a-z-]*\)$/\2 \3 \1/p'; }
-verbs_that_ask() { part 'verbs that ask' | sed -n '/^ndb-/p'; }
-
-setup_file() {
+setup() {
   DIR=$(mktemp -d)
   PORT=$(free_port)
   export DIR PORT NDB_CONNECTSTRING=127.0.0.1:$PORT
-  write_config 1 2 >"$DIR/config.ini"
-  write_config 1 2 3:free 4:free >"$DIR/new.ini"
-  seq 1000 | sed 's/.*/&,&/' >"$DIR/rows.csv"
+  cd "$DIR" || return 1
 }
-teardown_file() {
-  end_ours KILL "$DIR"/*.started "$DIR"/*.pid
+teardown() {
+  end_ours KILL "$DIR"/*.pid "$DIR"/*/*.pid "$DIR"/shared/ARCHIVE/*.pid
   rm -rf "$DIR"
 }
 
-prepare() { # COMMAND
-  local id
-  case $1 in
-    'ndb-mgm wait'*) ndb-node --ndb-nodeid=2 ;;
-    'ndb-import'*) ndb-sql -e 'CREATE TABLE t (id BIGINT PRIMARY KEY, n INT)' ;;
-    'ndb-nodegroup create'*)
-      for id in 3 4; do ndb-node --ndb-nodeid=$id; done
-      ndb-mgm wait 3 4 --timeout=60
-      ;;
-    'ndb-mgm rolling-restart'* | 'ndb-mgm shutdown --data'*) ndb-mgm wait 1 2 3 --timeout=60 ;;
-    'ndb-mgm shutdown') until_true ended "$DIR/ndb_1.pid" || true ;;
-  esac
+complain() {
+  echo "$*"
+  return 1
+}
+holds() { eval "$1" >state.out 2>&1; }
+# call COMMAND STATUS CHANGED
+call() {
+  local status=0 changed
+  eval "$1 --format=json" >call.out 3>&- || status=$?
+  changed=$(tail -n 1 call.out | jq .changed)
+  [ "$status $changed" = "$2 $3" ] || complain "status $status, changed $changed; wanted $2, $3: $(cat call.out)"
+}
+is_open() { ! holds "$1" || complain "the state holds $2"; }
+is_reached() { holds "$1" || complain "the state does not hold $2: $(cat state.out)"; }
+
+# row COMMAND STATE STATUS CHANGED: the last two are those of the second call.
+row() {
+  local status=0
+  echo "== $1"
+  is_open "$2" 'before the command'
+  eval "$1 --dry-run" >call.out 2>&1 3>&- || status=$?
+  if [ "$status" -ne 2 ]; then # it has that option
+    [ "$status" -eq 0 ] || complain "the dry run fails: $(cat call.out)"
+    is_open "$2" 'after the dry run'
+  fi
+  call "$1" 0 true
+  is_reached "$2" 'after status 0'
+  call "$1" "$3" "$4"
+  is_reached "$2" 'after the second call'
+}
+changes() { row "$1" "$2" 0 false; }
+repeats() { row "$1" "$2" 0 true; }
+ends() { row "$1" "$2" 5 null; }
+runs() {
+  echo "== $1"
+  is_open "$2" 'before the command'
+  eval "$1" 3>&-
+  is_reached "$2" 'after status 0'
+}
+reads() {
+  echo "== $1"
+  call "$1" 0 false
+}
+prints() { eval "$1" | grep -q .; }
+given() { eval "$1" 3>&-; }
+
+@test "commands that operate a cluster" {
+  DEFAULTS=$'NoOfFragmentLogFiles=4\nFragmentLogFileSize=4M'
+  write_config 1 2 >config.ini
+  write_config 1 2 3:free 4:free >new.ini
+  seq 1000 | sed 's/.*/&,&/' >rows.csv
+  mkdir shared
+  cluster_rows
 }
 
-# again COMMAND: its second call; sets status and changed
-again() {
-  run bash -c "$1 --format=json 2>>'$DIR/err'"
-  changed=$(tail -n 1 <<<"$output" | json 'str(j["changed"]).lower() if "changed" in j else "-"')
-  echo "$1: $status $changed $output"
+@test "commands for sandboxes, traffic and second clusters" {
+  unset NDB_CONNECTSTRING
+  sandbox_rows
 }
 
-@test "the second call of every command returns what ndb(7) says" {
-  cd "$DIR" || return 1
-  local command expected
-  [ "$(second_calls | wc -l)" -gt 20 ]
-  while read -r -u 8 expected wanted command; do
-    prepare "$command"
-    if [ "$command" = 'ndb-mgm shutdown --data-nodes-only' ]; then ask_twice; fi
-    echo "== $command"
-    bash -c "$command"
-    if [ "$command" = 'ndb-mgm shutdown' ]; then until_true ended "$DIR/ndb_10.pid"; fi
-    again "$command"
-    [ "$status" -eq "$expected" ]
-    [ "$changed" = "$wanted" ]
-  done 8< <(second_calls)
+@test "commands for certificates" {
+  certificate_rows
 }
 
-# Called while the cluster is whole.
-ask_twice() {
-  local command
-  [ "$(verbs_that_ask | wc -l)" -gt 10 ]
-  while read -r -u 9 command; do
-    bash -c "$command" >/dev/null
-    again "$command"
-    [ "$status" -eq 0 ]
-    [ "$changed" = false ]
-  done 9< <(verbs_that_ask)
+# The program's subcommands with their verbs, or the program alone.
+commands_of() {
+  local subcommand verbs verb
+  "$1" --help | sed -n '/^Subcommands:/,$s/^  \([a-z][a-z-]*\) .*/\1/p' >subcommands
+  [ -s subcommands ] || echo "$1"
+  while read -r subcommand; do
+    verbs=$("$1" "$subcommand" --help | sed -n 's/^  verb *\(REQUIRED\)\? *//p' | sed 's/,\| or / /g')
+    for verb in ${verbs:-""}; do echo "$1 $subcommand${verb:+ $verb}"; done
+  done <subcommands
 }
 
-@test "ndb(7) says of every verb what its second call returns" {
-  local tool verb
-  for tool in ndb-mgm ndb-config ndb-nodegroup ndb-reorg; do
-    for verb in $("$tool" --help | sed -n '/^Subcommands:/,$s/^  \([a-z][a-z-]*\) .*/\1/p'); do
-      { second_calls; verbs_that_ask; } | grep -Eq "(^| )$tool $verb( |\$)" || { echo "'$tool $verb' is missing"; return 1; }
-    done
-  done
+@test "the table has every command" {
+  local kind folder command
+  for kind in changes repeats ends runs reads prints; do eval "$kind() { echo \"\$1\"; }"; done
+  given() { :; }
+  { cluster_rows && sandbox_rows && certificate_rows; } >listed
+  for folder in "$BATS_TEST_DIRNAME"/../../cmd/*; do commands_of "${folder##*/}"; done >wanted
+  grep -x 'ndb-mgm backup prune' wanted
+  while read -r command; do
+    [ "$command" = ndb-compat ] && continue # it has only NDB's names, for commands that are here
+    grep -Eq "(^| )$command( |\$)" listed || complain "'$command' is missing in commands.bash"
+  done <wanted
 }

@@ -75,6 +75,13 @@ end_ours() {
 talks() { find "/proc/$1/fd" -lname "socket:*" | grep -q .; }
 
 has_generation() { ndb-config history --format=tsv 2>/dev/null | grep -q '^1'; }
+# The longer leases of `ndb-config set --live HeartbeatIntervalDbDb=10000` are in the metadata log.
+has_long_leases() { ndb-mgm events --severity=debug --limit=1000 | grep -q 'leases last up to [0-9]\{5\} ms'; }
+
+# say_to_server LINE..: one request of the text protocol; prints the head of the answer.
+say_to_server() {
+  { printf '%s\n' "$@" '' >&5 && timeout 60 sed '/^$/q' <&5; } 5<>"/dev/tcp/127.0.0.1/$PORT"
+}
 
 start_mgmd() {
   DIR=$(mktemp -d)

@@ -84,7 +84,8 @@ refused() { # TEXT WORDS..
 @test "list, abort, remove and prune; the second time there is nothing to do" {
   run ndb-mgm backup list --format=tsv
   [ "$(cut -f1 <<<"$output" | paste -sd ' ')" = 'id 20 10 2 1' ]
-  refused "*ids of backups only grow: the next one is at least 21*" ndb-mgm backup start 5
+  refused "*there was a backup 10 already*" ndb-mgm backup start 10
+  refused "*only grow in a shared directory: the next one is at least 21*" ndb-mgm backup start 5 --to="$DIR/shared"
   removed() { [ ! -e "$DIR/BACKUP/BACKUP-$1" ]; }
   [ "$(ndb-mgm backup prune --keep=1)" = 'removed backup 1' ] # 10 and 20 hold chosen tables
   until_true removed 1

@@ -123,10 +123,11 @@ const Command kCommands[] = {
     {"ndb upgrade", "", "", "expect_version,dry_run", "request"},
     {"ndb enable node", "node", "", "expect_version,dry_run", "request"},
     {"ndb disable node", "node", "", "expect_version,dry_run", "request"},
-    {"ndb stop node", "", "nodes", "abort,force", ""},
-    {"ndb restart node", "", "nodes", "initial,nostart,abort,force", ""},
+    {"ndb stop node", "", "nodes", "abort,force,dry_run", ""},
+    {"ndb restart node", "", "nodes", "initial,nostart,abort,force,dry_run", ""},
     {"ndb start node", "", "nodes", "", ""},
     {"ndb set live", "", "nodes,name", "keep,dry_run", "value"},
+    {"ndb report failure", "node", "text", "", ""},
 };
 
 std::vector<std::string> names(const std::string& joined) {
