@@ -19,6 +19,14 @@ Failure locked_by_another(const std::string& table) {
 
 Failure lock_is_lost() { return {Error::lease_expired, "the lock on the table has ended, so others may have written"}; }
 
+// A data node may still propose a lock that its owner has taken through another node, and that has ended since. The
+// list of requests remembers the end.
+RequestId end_of_lock(TableLockId id, std::uint64_t owner) { return {id, ~owner}; }
+
+void forbid_lock(Catalog* c, TableLockId id, std::uint64_t owner) {
+  if (c->outcome_of(end_of_lock(id, owner)) == nullptr) remember(c, end_of_lock(id, owner), {});
+}
+
 Failure check_conflicts(const Catalog& c, const TableLock& wanted) {
   std::map<std::string, TableLockMode> modes;
   for (const LockedTable& t : wanted.tables) modes[lowered(t.name)] = std::max(modes[lowered(t.name)], t.mode);
@@ -112,6 +120,7 @@ bool drop_copy_of(Change& change, const Table& t) {
 bool end_lock(Change& change, TableLockId id) {
   Catalog& c = change.c;
   TableLock lock = c.locks.extract(id).mapped();
+  forbid_lock(&c, id, lock.owner);
   const Table* altered = lock.altered() != nullptr ? c.table(lock.altered()->name) : nullptr;
   if (altered == nullptr) return true;
   if (std::exchange(lock.result, {})) {
@@ -153,6 +162,7 @@ CommandResult run(Change& change, const LockTables& x) {
   if (const auto same = c.locks.find(x.id); same != c.locks.end())
     return same->second.owner == x.owner && !same->second.ended ? nothing_to_do("it is locked")
                                                                 : refuse(lock_is_lost());
+  if (c.outcome_of(end_of_lock(x.id, x.owner)) != nullptr) return refuse(lock_is_lost());
   TableLock lock{x.owner, x.tables, change.index};
   if (x.id == 0 || std::ranges::count(x.tables, TableLockMode::alter, &LockedTable::mode) > 1)
     return refuse(Error::bad_message, "a lock needs an id, and can alter one table");
@@ -170,6 +180,7 @@ CommandResult run(Change& change, const LockTables& x) {
 }
 
 CommandResult run(Change& change, const UnlockTables& x) {
+  forbid_lock(&change.c, x.id, x.owner);
   const auto lock = change.c.locks.find(x.id);
   if (lock == change.c.locks.end() || lock->second.owner != x.owner) return nothing_to_do("there is no such lock");
   return end_lock(change, x.id) ? done() : nothing_to_do("a job still has the copy");
