@@ -72,12 +72,17 @@ Time Links::patience(const Route& r, Time now, env::Outbox& out) {
   return group != nullptr && std::ranges::any_of(group->members, answers) ? context_.options.deadline : usual;
 }
 
-void Links::connect_peers(Time now, env::Outbox& out) {
+void Links::keep_table_locks(Time now, env::Outbox& out) {
   const meta::Catalog* c = context_.catalog.get();
   const auto is_own = [&](const auto& lock) { return lock.second.owner == context_.options.session; };
-  const bool owns_lock = c != nullptr && std::ranges::any_of(c->locks, is_own);  // a node without a link would end it
+  if (c == nullptr || std::ranges::none_of(c->locks, is_own)) return;
+  for (const auto& [id, node] : c->nodes) {
+    if (node.type == meta::NodeType::data && node.state == meta::NodeState::in_sync) up(id, now, out);
+  }
+}
+
+void Links::connect_peers(Time now, env::Outbox& out) {
   for (Peer& p : peers_) {
-    if (owns_lock && c->node(p.node) != nullptr && c->node(p.node)->state == meta::NodeState::in_sync) p.wanted = true;
     connect_peer(p, now, out);
     for (Peer& worker : p.workers) connect_peer(worker, now, out);
   }

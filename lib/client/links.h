@@ -45,6 +45,7 @@ class Links {
   Peer* next_responsive(NodeId after);
   bool any_lost() const;
 
+  void keep_table_locks(Time now, env::Outbox& out);  // a node without a link to their owner would end them
   void connect_peers(Time now, env::Outbox& out);
   void greet(Writer& w, std::uint8_t worker_link) const;
   void close(Peer& p, env::Outbox& out);

@@ -37,6 +37,7 @@ void ClientMachine::flush(Time now, env::Outbox& out) {
   calls_.flush(now, out);
   if (snapshots_.busy()) flush_snapshots(now, out);
   fetcher_.flush(now, out);
+  links_.keep_table_locks(now, out);
   links_.connect_peers(now, out);
   heartbeats_.send(now, out);
   if (anything_open() || fetcher_.busy() || transactions_.wants_tick()) out.wake_at(context_.next_tick);
