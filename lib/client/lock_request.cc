@@ -42,9 +42,13 @@ std::optional<Failure> LockRequest::take_proposal(ClientMachine& machine) {
   const Result<std::string> answer = machine.calls().take(calls_.front());
   obstacle_ = answer.failure();
   if (answer) has_lock_ = Reader(*answer).u64();
-  const bool may_pass =
-      obstacle_.error == Error::timed_out || (is_temporary(obstacle_.error) && obstacle_.error != Error::single_user &&
-                                              obstacle_.error != Error::lease_expired);
+  const auto exists = [&](const meta::LockedTable& t) { return machine.catalog()->table(t.name) != nullptr; };
+  // Either the node or this client is behind.
+  const bool disagrees = obstacle_.error == Error::no_such_table && std::ranges::all_of(tables_, exists);
+  if (disagrees) machine.refresh();
+  const bool may_pass = disagrees || obstacle_.error == Error::timed_out ||
+                        (is_temporary(obstacle_.error) && obstacle_.error != Error::single_user &&
+                         obstacle_.error != Error::lease_expired);
   if (obstacle_ ? !may_pass : tables_.empty()) return obstacle_;
   proposed_ = !obstacle_;
   if (proposed_) attempts_ = 0;
