@@ -122,7 +122,7 @@ bool only_appends(const Table& old, const Table& t) {
   const auto has_check = [&](const Check& check) { return std::ranges::count(old.checks, check) != 0; };
   const auto can_be_added = [&](const Column& c) {
     const auto number = static_cast<std::size_t>(&c - t.columns.data());
-    return !c.auto_increment && !c.hidden && head_length(t, number) == 0;
+    return (c.nullable || c.default_value) && !c.auto_increment && !c.hidden && head_length(t, number) == 0;
   };
   return !needs_rebuild(old, kept) && std::ranges::all_of(t.unique, has_index) &&
          std::ranges::all_of(t.foreign, has_key) && std::ranges::all_of(t.checks, has_check) &&
@@ -135,7 +135,7 @@ Table bridge(const Table& old, const TableChange& change) {
   for (std::size_t i = 0; i < change.origins.size(); i++) {
     const Column& c = change.table.columns[i];
     if (change.origins[i] != kNewColumn || c.hidden) continue;
-    t.columns.push_back(c);
+    t.columns.emplace_back(c).nullable = c.nullable || !c.old_rows;
     t.added++;
   }
   return t;
