@@ -108,13 +108,15 @@ CommandResult run(Change& change, const RenameTables& x) {
   if (Failure f = level_needed(change.c, kLevelWithChanges)) return refuse(std::move(f));
   change.has_recorded = true;
   return all_or_nothing(change, [&](Change& trial) {
+    CommandResult result = nothing_to_do("the tables have these names already");
     for (const RenameTables::Pair& pair : x.pairs) {
       const Tables::Map before = trial.c.tables.map();
       const CommandResult renamed = run(trial, pair.command());
       if (renamed.error != Error::ok) return renamed;
+      if (renamed.changed) result = done();
       record_events(trial, {}, before, trial.c.databases);
     }
-    return done();
+    return result;
   });
 }
 
