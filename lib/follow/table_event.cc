@@ -23,6 +23,21 @@ int settled_place(const feed::Event& e, std::size_t column, const TableState& he
   return same >= 0 || kept < 0 ? same : here->column(e.newest->columns[static_cast<std::size_t>(kept)].name);
 }
 
+// Where a column of e.after was before the event; -1: it is new.
+int place_before(const meta::SchemaEvent& e, std::size_t column) {
+  if (e.replaces()) return e.before.column(e.after.identity.columns[column]);
+  return column < e.before->columns.size() ? static_cast<int>(column) : -1;
+}
+
+// Whether one column takes the name of another, as in a swap. Names then do not tell whether the event has happened.
+bool passes_name_on(const meta::SchemaEvent& e) {
+  for (std::size_t i = 0; i < e.after->columns.size(); i++) {
+    const int holder = e.before->column(e.after->columns[i].name);
+    if (holder >= 0 && holder != place_before(e, i)) return true;
+  }
+  return false;
+}
+
 }  // namespace
 
 // ---- what is known of the table
@@ -45,17 +60,40 @@ bool TableEvent::is_claimed(const History& h) const {
   return std::ranges::count(target_.status.of(target_.section("events")), h.identity(), &StatusRow::number) != 0;
 }
 
-// Of an order for this event; null: none has been carried out. Events from before the status has begun say nothing.
-const meta::SchemaEvent* TableEvent::first_repetition(const History& h) const {
-  const auto found = std::ranges::find_if(h.events, [&](const meta::SchemaEvent* own) {
-    return own->origin == meta::EventOrigin{target_.source.cluster, e_.number} &&
-           own->version > target_.number("events", "version");
-  });
-  return found == h.events.end() ? nullptr : *found;
+// Whether an order for this event has been carried out. Events from before the status has begun say nothing.
+bool TableEvent::is_repeated(const History& h) const {
+  return std::ranges::any_of(h.events, [&](const meta::SchemaEvent* own) { return repeats_event(*own); });
+}
+
+bool TableEvent::repeats_event(const meta::SchemaEvent& own) const {
+  return own.origin == meta::EventOrigin{target_.source.cluster, e_.number} &&
+         own.version > target_.number("events", "version");
+}
+
+// The table here, with the source's identities of its columns. If a name passes to another column, they are matched by
+// the names from before the first order for this event.
+TableState TableEvent::matched_here(const TableState& before, const TableState& after) const {
+  auto own = std::ranges::find_if(here_.events, [&](const meta::SchemaEvent* x) { return repeats_event(*x); });
+  if (!before || !passes_name_on(e_) || own == here_.events.end() || !(*own)->before)
+    return matched(*here_.now.table, {before, after});
+  TableState here = matched(*(*own)->before.table, {before, after});
+  for (std::uint64_t unmatched = ~std::uint64_t{limits::kColumnsMax}; own != here_.events.end(); ++own) {
+    TableState next{(*own)->after.table, {1}};
+    for (std::size_t i = 0; i < next->columns.size(); i++) {
+      const int old = place_before(**own, i), namesake = after->column(next->columns[i].name);
+      const std::uint64_t given = namesake < 0 ? 0 : after.identity.columns[static_cast<std::size_t>(namesake)];
+      const bool is_new_there = namesake >= 0 && before.column(given) < 0 && here.column(given) < 0;
+      next.identity.columns.push_back(old >= 0       ? here.identity.columns[static_cast<std::size_t>(old)]
+                                      : is_new_there ? given
+                                                     : unmatched--);
+    }
+    here = std::move(next);
+  }
+  return here;
 }
 
 bool TableEvent::is_change(const meta::SchemaEvent& e) {
-  return e.before && e.after && !e.implied && (e.rebuilds() || !look_alike(e.before, e.after));
+  return e.before && e.after && !e.implied && (e.rebuilds() || !look_alike(e.before, e.after) || passes_name_on(e));
 }
 
 // The first such event here that the source has not repeated. Null: there is none.
@@ -80,30 +118,6 @@ Result<Order> TableEvent::follow(const meta::Table* paired) {
   if (e_.after) store(e_.after.identity.table, link_);
   if (echo_ && e_.origin.event != 0) target_.note("events", "seen", e_.origin.event);
   return order;
-}
-
-// The table here, with the source's identities. An event may pass a name to another column, so the names count that the
-// columns had before its first order.
-TableState TableEvent::matched_here(const TableState& before, const TableState& after) const {
-  const meta::SchemaEvent* first = first_repetition(here_);
-  if (first == nullptr || !first->before) return matched(*here_.now.table, {before, after});
-  const TableState then = matched(*first->before.table, {before, after});
-  meta::Table named = *here_.now.table;
-  for (std::size_t i = 0; i < named.columns.size(); i++) {
-    const int place = first->before.column(here_.now.identity.columns[i]);
-    if (place < 0) continue;
-    const std::uint64_t identity = then.identity.columns[static_cast<std::size_t>(place)];
-    const int stays = after.column(identity);
-    named.columns[i].name = stays >= 0 ? after->columns[static_cast<std::size_t>(stays)].name : "";
-  }
-  TableState here = matched(named, {after});
-  for (std::size_t i = 0; i < named.columns.size(); i++) {
-    const int place = first->before.column(here_.now.identity.columns[i]);
-    const std::uint64_t identity = place >= 0 ? then.identity.columns[static_cast<std::size_t>(place)] : 0;
-    if (place >= 0 && before && before.column(identity) >= 0) here.identity.columns[i] = identity;
-  }
-  here.table = here_.now.table;
-  return here;
 }
 
 // The next step of the change from `before` to e_.after. Columns that neither has are this cluster's own, and stay.

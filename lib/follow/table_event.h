@@ -46,8 +46,8 @@ class TableEvent {
   void store(std::uint64_t identity, const Link& link) const;
   bool is_new() const { return two_way_ && !echo_ && !e_.existing; }  // of a table without a link
   bool is_claimed(const History& h) const;
-  const meta::SchemaEvent* first_repetition(const History& h) const;
-  bool is_repeated(const History& h) const { return first_repetition(h) != nullptr; }
+  bool is_repeated(const History& h) const;
+  bool repeats_event(const meta::SchemaEvent& own) const;
   TableState matched_here(const TableState& before, const TableState& after) const;
   const meta::SchemaEvent* own_event(std::uint64_t after, bool (*is_it)(const meta::SchemaEvent&)) const;
   const meta::SchemaEvent* own_change() const { return own_event(link_.agreed, is_change); }
