@@ -3,10 +3,12 @@
 //   * every read, and the end, finds a row as it was acknowledged (I8)
 //   * hidden tables have exactly the rows that follow from their table (I9), and no job finds a wrong copy
 //   * a table with a foreign key has no orphan, and one with a check no row that violates it
+//   * a statement changes a definition in one step, whenever its requester dies, and old rows get new defaults (I19)
 #include "alteration.h"
 #include "client/table_rules.h"
 #include "detours.h"
 #include "management.h"
+#include "schema/change.h"
 #include "snapshot_reader.h"
 #include "sql/ddl/alter.h"
 #include "sql/ddl/definition.h"
@@ -35,13 +37,26 @@ meta::Definition last_keyed(Model& model, const meta::Table& t) {
   return model.keyed[t.id];
 }
 
+// Clients leave the columns that were added with their defaults. Each column has another one.
+void add_defaults(const meta::Table& t, std::vector<Value>* values) {
+  for (std::size_t i = values->size(); i < t.columns.size(); i++) {
+    const std::optional<std::string>& text = t.columns[i].default_value;
+    values->push_back(text ? Value::of_int(std::stoll(*text)) : Value());
+  }
+}
+
 // The hidden key that a row got, or would have got, when its table lost its primary key.
 std::string hidden_key_of(Model& model, const meta::Table& t, std::vector<Value> values) {
-  const store::RowConverter converter(*last_keyed(model, t), t);
-  values.resize(converter.from().columns());
+  const meta::Definition keyed = last_keyed(model, t);
+  meta::Table hidden;  // the columns of `t` may have other names
+  hidden.name = t.name;
+  hidden.columns = {keyed->columns[0]};
+  add_hidden_key(&hidden);
+  const store::RowConverter converter(*keyed, hidden);
+  add_defaults(*keyed, &values);
   Writer image, converted;
   NDB_CHECK(converter.from().encode(values, image) == Error::ok && !converter.convert(image.view(), converted));
-  return std::string(converter.to().stored(converted.view(), t.primary_key[0]));
+  return std::string(converter.to().stored(converted.view(), hidden.primary_key[0]));
 }
 
 void add(Model& model, client::ClientMachine& m, client::Handle h, wire::Op op, const char* table,
@@ -49,7 +64,7 @@ void add(Model& model, client::ClientMachine& m, client::Handle h, wire::Op op, 
   const meta::Table& t = *m.catalog()->table(table);
   const store::RowShape shape = *store::RowShape::make(t);
   const std::string hidden = t.hidden_key() < 0 ? "" : hidden_key_of(model, t, values);
-  values.resize(t.columns.size());
+  add_defaults(t, &values);
   if (!hidden.empty()) values[t.primary_key[0]] = Value::of_bytes(hidden);
   Writer image;
   NDB_CHECK(shape.encode(values, image) == Error::ok);
@@ -142,45 +157,126 @@ sim::Order draw_pace(Prng& prng) {
   return {"ndb set reorg", {{"job", "0"}, {"rate", rate}}, {}, true, {}, {}};
 }
 
-// Gives an order now and then, until it is quiet.
-void alter(ClusterRun& run, bool* busy) {
-  static constexpr const char* kChanges[] = {"t MODIFY value BIGINT",
-                                             "t MODIFY value INT NOT NULL",
-                                             "t MODIFY id BIGINT",
-                                             "t ADD UNIQUE u (value)",
-                                             "t ADD UNIQUE v (k, value)",
-                                             "t DROP CONSTRAINT u",
-                                             "t DROP PRIMARY KEY, ADD PRIMARY KEY (k, id)",
-                                             "t DROP PRIMARY KEY, ADD PRIMARY KEY (id)",
-                                             "t DROP PRIMARY KEY",
-                                             "t DROP PRIMARY KEY, MODIFY value BIGINT",
-                                             "t ADD PRIMARY KEY (id)",
-                                             "t DROP PRIMARY KEY, ADD PRIMARY KEY (name)",
-                                             "t MODIFY name CHAR(20) CHARSET latin1 NOT NULL",
-                                             "t MODIFY name VARCHAR(768) COLLATE utf8mb4_unicode_ci NOT NULL",
-                                             "t ADD UNIQUE w (name(8))",
-                                             "t ADD x INT, ADD y TEXT",
-                                             "t DROP x, DROP y",
-                                             "t ADD CONSTRAINT f FOREIGN KEY (parent) REFERENCES p ON DELETE SET NULL",
-                                             "t ADD CONSTRAINT f FOREIGN KEY (parent) REFERENCES p",
-                                             "t DROP CONSTRAINT f",
-                                             "t ADD CONSTRAINT c CHECK (value % 50 <> 7)",
-                                             "t FULLY_REPLICATED=1",
-                                             "t FULLY_REPLICATED=0",
-                                             "t PARTITION_BALANCE=FOR_RA_BY_NODE",
-                                             "p MODIFY id BIGINT"};
-  if (run.quiet) return;
-  run.world.after(static_cast<Time>(run.prng.between(10, 200)) * kMillisecond, [&run, busy] { alter(run, busy); });
-  const std::string statement = std::string("ALTER TABLE ") + kChanges[run.prng.below(std::size(kChanges))];
-  const auto parsed = sql::parse_alter(statement, *run.cluster.newest(), "");
-  if (!parsed || std::exchange(*busy, true)) return;
-  run.world.remark(statement);
-  sim::Order order{"ndb redefine table", {}, definition_json(parsed->definition), true, {}, {}};
-  if (run.prng.chance(0.05)) order = {"ndb cancel reorg", {{"job", "0"}}, {}, true, {}, {}};
-  if (run.prng.chance(0.1)) order = draw_pace(run.prng);
-  order.done = [busy](const text::Answer&) { *busy = false; };
-  run.cluster.op().order(std::move(order));
+// In these, a column goes by its first name, whatever it is called now. {fresh} and {number} are new each time.
+constexpr const char* kChanges[] = {
+    "t MODIFY {value} BIGINT",
+    "t MODIFY {value} INT NOT NULL",
+    "t MODIFY id BIGINT",
+    "t ADD UNIQUE u ({value})",
+    "t ADD UNIQUE v ({k}, {value})",
+    "t DROP CONSTRAINT u",
+    "t DROP PRIMARY KEY, ADD PRIMARY KEY ({k}, id)",
+    "t DROP PRIMARY KEY, ADD PRIMARY KEY (id)",
+    "t DROP PRIMARY KEY",
+    "t DROP PRIMARY KEY, MODIFY {value} BIGINT",
+    "t ADD PRIMARY KEY (id)",
+    "t DROP PRIMARY KEY, ADD PRIMARY KEY ({name})",
+    "t MODIFY {name} CHAR(20) CHARSET latin1 NOT NULL",
+    "t MODIFY {name} VARCHAR(768) COLLATE utf8mb4_unicode_ci NOT NULL",
+    "t ADD UNIQUE w ({name}(8))",
+    "t ADD x INT, ADD y TEXT",
+    "t DROP x, DROP y",
+    "t ADD CONSTRAINT f FOREIGN KEY (parent) REFERENCES p ON DELETE SET NULL",
+    "t ADD CONSTRAINT f FOREIGN KEY (parent) REFERENCES p",
+    "t DROP CONSTRAINT f",
+    "t ADD CONSTRAINT c CHECK ({value} % 50 <> 7)",
+    "t FULLY_REPLICATED=1",
+    "t FULLY_REPLICATED=0",
+    "t PARTITION_BALANCE=FOR_RA_BY_NODE",
+    "p MODIFY {parent_id} BIGINT",
+    "t CHANGE {value} {fresh} BIGINT",
+    "t CHANGE {name} {fresh} VARCHAR(30) CHARSET utf8mb4 NOT NULL",
+    "t RENAME COLUMN {value} TO {fresh}, RENAME COLUMN {k} TO {value}, RENAME COLUMN {fresh} TO {k}",
+    "t RENAME COLUMN {value} TO {fresh}, CHANGE {k} {value} BIGINT NOT NULL, RENAME COLUMN {fresh} TO {k}",
+    "t ADD z INT NOT NULL DEFAULT {number}, CHANGE {value} {fresh} INT NOT NULL",
+    "t ADD z INT NOT NULL DEFAULT {number}, RENAME COLUMN {k} TO {fresh}",
+    "t DROP z, ADD z BIGINT NOT NULL DEFAULT {number}",
+    "t DROP z, ADD z INT NOT NULL DEFAULT {number}, ADD UNIQUE {fresh} (z, id)",
+    "t DROP z",
+    "p CHANGE {parent_id} {fresh} INT"};
+
+// What tells two definitions apart here.
+std::string outline_of(const meta::Table& t) {
+  std::string text = fmt::format("{} ({})", t.name, fmt::join(t.names(t.primary_key), " "));
+  for (const meta::Column& c : t.columns)
+    text += fmt::format(", {} {} {} {}", c.name, name_of(c.type), c.nullable, c.default_value.value_or(""));
+  return text;
 }
+
+// Gives an order now and then, until it is quiet. Its process may be killed at any moment of a request.
+class Requester {
+ public:
+  explicit Requester(ClusterRun& run) : run_(run) {
+    std::vector<std::string> hosts;
+    for (const sim::ProcessId p : run.cluster.management()) hosts.push_back(run.world.spec(p).host);
+    const std::uint16_t port = run.world.spec(run.cluster.management()[0]).ports[0].port;
+    const auto make = [hosts, port](const sim::StartInfo& info) {
+      return std::make_unique<sim::Operator>(info.seed, hosts, port);
+    };
+    run.world.start(process_ = run.world.add({.name = "requester", .host = "requester", .make = make}));
+  }
+  bool busy() const { return op().open() > 0; }
+
+  void next() {
+    if (run_.quiet) return;
+    run_.world.after(static_cast<Time>(run_.prng.between(10, 200)) * kMillisecond, [this] { next(); });
+    const auto c = run_.cluster.newest();
+    if (busy() || c->table("t") == nullptr || c->table("p") == nullptr) return;
+    if (run_.prng.chance(0.05)) return op().order({"ndb cancel reorg", {{"job", "0"}}, {}, true, {}, {}});
+    if (run_.prng.chance(0.1)) return op().order(draw_pace(run_.prng));
+    const std::string statement = draw_statement(*c->table("t"), *c->table("p"));
+    const auto parsed = sql::parse_alter(statement, *c, "");
+    if (!parsed) return;
+    run_.world.remark(statement);
+    ordered_.emplace(outline_of(*parsed->table), outline_of(parsed->whole.table));
+    op().order(order_for(*parsed->table, parsed->whole));
+    if (!run_.prng.chance(0.25)) return;
+    run_.world.after(static_cast<Time>(run_.prng.below(40'000)) * kMicrosecond, [this] {
+      run_.world.kill(process_, false);
+      run_.world.start(process_);
+    });
+  }
+
+  // The journal has each definition that any catalog has had.
+  std::string half_done(const meta::SchemaJournal& journal) const {
+    for (std::uint64_t n = journal.first(); n < journal.next; n++) {
+      Reader r(**journal.events.find(static_cast<std::uint32_t>(n)));
+      meta::SchemaEvent e;
+      decode(r, &e);
+      if (!e.before || !e.after) continue;
+      const std::pair step(outline_of(*e.before.table), outline_of(*e.after.table));
+      if (step.first != step.second && !ordered_.contains(step))
+        return fmt::format("no statement turns {} into {}", step.first, step.second);
+    }
+    return {};
+  }
+
+ private:
+  sim::Operator& op() const { return *static_cast<sim::Operator*>(run_.world.machine(process_)); }
+
+  std::string draw_statement(const meta::Table& t, const meta::Table& p) {
+    const std::string fresh = fmt::format("n{}", ++statements_);
+    return "ALTER TABLE " + fmt::format(fmt::runtime(kChanges[run_.prng.below(std::size(kChanges))]),
+                                        fmt::arg("value", t.columns[1].name), fmt::arg("k", t.columns[2].name),
+                                        fmt::arg("name", t.columns[4].name), fmt::arg("parent_id", p.columns[0].name),
+                                        fmt::arg("fresh", fresh), fmt::arg("number", statements_));
+  }
+
+  // A change that keeps all names may also go without its origins.
+  sim::Order order_for(const meta::Table& old, const meta::TableChange& change) {
+    sim::Order order{
+        "ndb redefine table", {{"based_on", hex(fingerprint(old))}}, definition_json(change.table), true, {}, {}};
+    const auto by_names = schema::change_by_names(old, change.table);
+    if (by_names && by_names->origins == change.origins && run_.prng.chance(0.5)) return order;
+    order.keys.insert(order.keys.end(), {{"from", old.name}, {"origins", text::write_origins(change.origins)}});
+    return order;
+  }
+
+  ClusterRun& run_;
+  sim::ProcessId process_ = 0;
+  std::uint64_t statements_ = 0;
+  std::set<std::pair<std::string, std::string>> ordered_;  // outlines before and after
+};
 
 struct Dump : sim::Actor {
   std::map<TableId, client::ScanHandle> scans;
@@ -217,6 +313,12 @@ std::string broken_law(Model& model, Dump& dump, const meta::Catalog& c) {
     if (!t.parents.empty() && !parent.is_null() && !parents.contains(parent.i))
       return fmt::format("row {} is an orphan", id);
     if (const Failure f = t.check(image)) return f.text;
+    if (t.shape.get(image, 2).i != id % 3) return fmt::format("row {} has the value of another column", id);
+    if (const int z = t.table.column("z"); z >= 0) {
+      const auto column = static_cast<std::uint16_t>(z);
+      if (t.shape.get(image, column).i != std::stoll(*t.table.columns[column].default_value))
+        return fmt::format("row {} lacks the default of a new column", id);
+    }
     for (const client::DerivedRow& row : t.derive(image)) derived[row.name.table].insert(row.image);
     model.may_be.erase(id);
   }
@@ -262,21 +364,27 @@ Verdict run_alter(std::uint64_t seed) {
   }
   Management management(run, Management::Kind::drain, {"t", "p"});
   SnapshotReader snapshots(run, {});
-  bool busy = false;
+  Requester requester(run);
   management.begin();
-  alter(run, &busy);
+  requester.next();
   strike_passes(run);
   run.faults(draw_length(run.prng) / 2, model.durable ? run.cluster.ruthless_options() : run.cluster.nemesis_options());
   management.end();
   run.calm([&] {
-    return !busy && !management.busy() && !run.cluster.newest()->current_job() &&
+    return !requester.busy() && !management.busy() && !run.cluster.newest()->current_job() &&
            std::ranges::none_of(users, &User::busy);
   });
+  if (run.cluster.newest()->current_job()) {  // a dead requester's order has arrived in the calm
+    if (!run.world.run_until([&] { return !run.cluster.newest()->current_job(); }, kRecoveryLimit))
+      run.world.fail("a job does not end in the quiet");
+    run.world.run_for(kSecond);
+  }
   snapshots.finish();
   if (run.world.failed()) return run.verdict("");
   const auto c = run.cluster.newest();
   if (databases && (c->table("of_t.t") != c->table("t") || c->table("of_p.p") != c->table("p")))
     run.world.fail("a table has left its database");
+  if (const std::string law = requester.half_done(c->journal); !law.empty()) run.world.fail(law);
   Dump dump;
   dump.version = c->view;
   run.world.start(run.cluster.add_client(dump, kClientLimit));
