@@ -78,7 +78,11 @@ sim::ClusterSettings one_of_two(std::uint64_t seed) {
 class TwoClusters {
  public:
   TwoClusters(std::uint64_t seed, bool two_way)
-      : two_way_(two_way), prng_(seed), b_(~seed, one_of_two(~seed)), a_(seed, one_of_two(seed)) {}
+      : two_way_(two_way),
+        statements_(seed % 4 < 2),
+        prng_(seed),
+        b_(~seed, one_of_two(~seed)),
+        a_(seed, one_of_two(seed)) {}
 
   Verdict run() {
     if (begin()) faults();
@@ -87,8 +91,9 @@ class TwoClusters {
       calm_rounds = catch_up() ? calm_rounds + 1 : 0;
     }
     if (!failed()) compare();
-    const std::string note = fmt::format("{} changes of definitions, {} orders, {} conflicts",
-                                         changes_.front().accepted(), pipes_.front().orders(), conflicts_);
+    const std::string note =
+        fmt::format("{} changes of definitions, {} exchanges, {} orders, {} conflicts", changes_.front().accepted(),
+                    copies_ ? copies_->exchanges() : 0, pipes_.front().orders(), conflicts_);
     return (b_.world.failed() ? b_ : a_).verdict(note);
   }
 
@@ -105,9 +110,9 @@ class TwoClusters {
   bool begin() {
     const double rivalry = prng_.chance(0.5) ? 0 : 0.4;
     pipes_.emplace_back(a_, b_, follow::Options{two_way_}, prng_.next());
-    changes_.emplace_back(a_, two_way_ ? "a" : "", rivalry);
+    changes_.emplace_back(a_, two_way_ ? "a" : "", rivalry, statements_);
     if (two_way_) pipes_.emplace_back(b_, a_, follow::Options{true}, prng_.next());
-    if (two_way_) changes_.emplace_back(b_, "b", rivalry);
+    if (two_way_) changes_.emplace_back(b_, "b", rivalry, statements_);
     for (ClusterRun* run : {&a_, &b_}) {  // the later write wins, so their clocks have to agree
       for (sim::ProcessId p = 0; p < run->world.processes(); p++) {
         sim::ProcessSpec& spec = run->world.spec(p);
@@ -120,6 +125,8 @@ class TwoClusters {
       run.world.start(run.cluster.add_client(changes_[i], kClientLimit));
       changes_[i].alter_now_and_then();
     }
+    if (statements_ && !two_way_)
+      a_.world.start(a_.cluster.add_client(copies_.emplace(a_, prng_.next()), kClientLimit));
     return true;
   }
 
@@ -150,7 +157,8 @@ class TwoClusters {
     }
     for (ClusterRun* run : {&a_, &b_}) run->nemesis->calm(), run->quiet = true;
     const auto idle = [&] {
-      return std::ranges::none_of(changes_, &RandomChanges::busy) && a_.cluster.healthy() && b_.cluster.healthy();
+      return !(copies_ && copies_->busy()) && std::ranges::none_of(changes_, &RandomChanges::busy) &&
+             a_.cluster.healthy() && b_.cluster.healthy();
     };
     if (!run_until(idle, 2 * kRecoveryLimit))
       a_.world.fail("no calm: " + a_.cluster.describe() + b_.cluster.describe());
@@ -159,7 +167,7 @@ class TwoClusters {
 
   bool has_job(ClusterRun& run) {
     const auto c = run.cluster.newest();
-    return run.cluster.op().open() > 0 || !c->seals.empty() ||
+    return run.cluster.op().open() > 0 || !c->seals.empty() || !c->locks.empty() ||
            std::ranges::any_of(c->jobs, [](const auto& job) { return job.second.active(); });
   }
 
@@ -236,11 +244,12 @@ class TwoClusters {
     if (!differences.empty()) a_.world.fail("the clusters differ:" + differences);
   }
 
-  const bool two_way_;
+  const bool two_way_, statements_;
   Prng prng_;
   ClusterRun b_, a_;
   std::deque<Pipe> pipes_;
   std::deque<RandomChanges> changes_;
+  std::optional<RandomCopies> copies_;
   std::uint64_t conflicts_ = 0;
 };
 

@@ -1,16 +1,21 @@
 #include "random_changes.h"
 
+#include <numeric>
+
+#include "meta/apply_rules.h"
 #include "meta/names.h"
+#include "store/row_converter.h"
 #include "store/text.h"
+#include "text/table.h"
 
 namespace ndb::simtest {
 
-const meta::Table* RandomChanges::some_table(const meta::Catalog& c) {
+static const meta::Table* any_table(const meta::Catalog& c, Prng& prng) {
   std::vector<const meta::Table*> all;
   for (const auto& [id, t] : c.tables) {
-    if (t->owner == 0 && t->name != meta::kApplyStatus) all.push_back(t.get());
+    if (t->owner == 0 && t->name != meta::kApplyStatus && !is_copy(*t)) all.push_back(t.get());
   }
-  return all.empty() ? nullptr : all[prng_.below(all.size())];
+  return all.empty() ? nullptr : all[prng.below(all.size())];
 }
 
 // All values are small numbers, so they fit each of these types.
@@ -29,7 +34,7 @@ void RandomChanges::name(meta::Table* t) {
 
 follow::Order RandomChanges::draw() {
   const auto catalog = run_.cluster.newest();
-  const meta::Table* t = some_table(*catalog);
+  const meta::Table* t = any_table(*catalog, prng_);
   if (prng_.chance(0.08)) {
     const bool exists = catalog->databases.find("d" + suffix_) != nullptr;
     const auto collation = static_cast<meta::Collation>(prng_.below(2));
@@ -52,6 +57,8 @@ follow::Order RandomChanges::draw() {
   }
   if (!t->name.ends_with(suffix_) && !prng_.chance(rivalry_)) return {};
   if (prng_.chance(0.06)) return follow::drop_order(*t, prng_.chance(0.5));
+  if (statements_ && prng_.chance(0.3))
+    return prng_.chance(0.25) ? draw_swap(*t, *any_table(*catalog, prng_)) : draw_statement(*t);
   return prng_.chance(0.5) ? draw_alteration(*t) : draw_redefinition(*t);
 }
 
@@ -104,10 +111,47 @@ follow::Order RandomChanges::draw_redefinition(const meta::Table& table) {
   if (kind == 7) prng_.chance(0.5) ? void(t.comment = some_column().name) : void(t.on_disk = !t.on_disk);
   if (kind == 8 && one_way) t.primary_key = t.primary_key.size() == 1 ? std::vector{id, k} : std::vector{id};
   if (kind == 9 && one_way)
-    t.foreign.resize(1 - t.foreign.size(), {"f", {id}, some_table(*catalog)->name, {"id"}, meta::Action::cascade});
+    t.foreign.resize(1 - t.foreign.size(),
+                     {"f", {id}, any_table(*catalog, prng_)->name, {"id"}, meta::Action::cascade});
   follow::Order order = follow::definition_order("redefine", {meta::Definition(t)}, kind == 9 && prng_.chance(0.7));
   order.keys.emplace_back("based_on", hex(fingerprint(table)));
   return order;
+}
+
+follow::Order RandomChanges::draw_statement(const meta::Table& old) {
+  meta::Table t = meta::rules::as_defined(old);
+  std::vector<std::uint16_t> origins(t.columns.size());
+  std::iota(origins.begin(), origins.end(), std::uint16_t{0});
+  for (std::uint64_t clauses = prng_.between(1, 3); clauses > 0; clauses--) {
+    meta::Column fresh = some_column();
+    const int holder = t.column(fresh.name);
+    const std::size_t number = prng_.below(t.columns.size());
+    meta::Column& c = t.columns[number];
+    if (c.name == "id" || c.name == "k") {
+      if (holder >= 0) continue;
+      fresh.nullable = prng_.chance(0.5);
+      t.columns.push_back(fresh);
+      origins.push_back(meta::kNewColumn);
+    } else if (prng_.chance(0.25)) {  // a new column takes its name and its place
+      origins[number] = meta::kNewColumn;
+    } else {
+      if (holder >= 0) t.columns[static_cast<std::size_t>(holder)].name = c.name;
+      c.name = fresh.name;
+      if (prng_.chance(0.5)) c.type = fresh.type, c.length = fresh.length;
+    }
+  }
+  if (prng_.chance(0.15)) name(&t);
+  follow::Order order = follow::definition_order("redefine", {meta::Definition(t)}, false);
+  order.keys = {{"from", old.name}, {"origins", text::write_origins(origins)}, {"based_on", hex(fingerprint(old))}};
+  return order;
+}
+
+follow::Order RandomChanges::draw_swap(const meta::Table& t, const meta::Table& other) const {
+  if (t.id == other.id || !t.name.ends_with(suffix_) || !other.name.ends_with(suffix_)) return {};
+  const std::string aside = "aside" + suffix_;
+  const meta::RenameTables swap{
+      {{t.name, aside, ""}, {other.name, t.name, t.database}, {aside, other.name, other.database}}};
+  return {"ndb rename tables", {}, text::write_renames(swap)};
 }
 
 void RandomChanges::alter_now_and_then() {
@@ -135,7 +179,7 @@ Time RandomChanges::act(Time now, client::ClientMachine& m) {
   if (run_.quiet || writes_ || now < next_write_) return run_.quiet || writes_ ? kNever : next_write_;
   next_write_ = now + static_cast<Time>(prng_.between(2, 60)) * kMillisecond;
   if (prng_.chance(0.1)) m.refresh();
-  const meta::Table* t = m.catalog() ? some_table(*m.catalog()) : nullptr;
+  const meta::Table* t = m.catalog() ? any_table(*m.catalog(), prng_) : nullptr;
   if (t == nullptr) return next_write_;
   std::vector<std::string> texts(t->columns.size());
   std::vector<store::Value> values;
@@ -155,6 +199,26 @@ Time RandomChanges::act(Time now, client::ClientMachine& m) {
   m.send(h, wire::kCommit);
   writes_ = true;
   return kNever;
+}
+
+std::optional<meta::LockedTable> RandomCopies::choose(const meta::Catalog& c) {
+  const meta::Table* t = any_table(c, prng_);
+  if (t == nullptr) return std::nullopt;
+  return meta::LockedTable{t->name, meta::TableLockMode::alter};
+}
+
+meta::Table RandomCopies::redefine(const meta::Table& old) {
+  meta::Table t = meta::rules::as_defined(old);
+  for (meta::Column& c : t.columns) {
+    if (c.name != "id" && prng_.chance(0.5)) c.type = meta::Type::bigint, c.length = 0;
+  }
+  return t;
+}
+
+std::string RandomCopies::convert(const meta::Table& old, const meta::Table& copy, Bytes image) {
+  Writer converted;
+  NDB_CHECK(!store::RowConverter(old, copy).convert(image, converted));
+  return std::string(converted.view());
 }
 
 }  // namespace ndb::simtest
