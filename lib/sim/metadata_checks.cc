@@ -128,7 +128,6 @@ void MetadataChecks::first_seen(const control::Member::Applied& a) {
 
 void MetadataChecks::follow_seals(const control::Member::Applied& a) {
   if (a.catalog->awaits_seal(a.command.request)) sealing_.insert(a.command.request);
-  if (!std::holds_alternative<meta::EndSeal>(a.command.body)) return;
   std::erase_if(sealing_, [&](const meta::RequestId& id) {
     if (a.catalog->awaits_seal(id)) return false;
     if (const meta::CommandResult* outcome = a.catalog->outcome_of(id)) requests_[id].after_seal = *outcome;

@@ -34,6 +34,7 @@ void put_record(Writer& out, char kind, const T& value) {
 meta::Command draw(Prng& prng, const meta::Catalog& c, bool raises_level) {
   meta::Command command = simtest::random_command(prng, c);
   if (c.generation != 0 && prng.chance(0.4)) command.body = simtest::rare_command(prng, c);
+  simtest::name_lock(c, &command);
   if (!raises_level && std::string_view(name_of(command.body)) == "raise feature level")
     command.body = meta::SetSingleUser{};
   if (prng.chance(0.05)) command.request = {1, prng.between(1, 200)};  // some are repeated

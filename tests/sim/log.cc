@@ -141,6 +141,7 @@ class LogMachine : public env::Machine {
     next_proposal_ = now + static_cast<Time>(prng_.below(static_cast<std::uint64_t>(2 * setting_.pause_between)));
     meta::Command c = random_command(prng_, *member_.catalog());
     if (member_.catalog()->generation != 0 && prng_.chance(0.4)) c.body = rare_command(prng_, *member_.catalog());
+    name_lock(*member_.catalog(), &c);
     if (!unknown_.empty() && prng_.chance(0.5)) {  // a repeat of one whose outcome nobody knows
       c = *unknown_.begin();
       unknown_.erase(unknown_.begin());

@@ -212,9 +212,69 @@ meta::CommandBody about_members(Prng& prng, const meta::Catalog& c) {
 }
 #endif
 
+#if __has_include("meta/table_locks.h")
+meta::CommandBody about_statements(Prng& prng, const meta::Catalog& c) {
+  const std::string name = some_table(prng), other = some_table(prng);
+  const meta::Table* old = c.table(name);
+  if (old == nullptr || prng.chance(0.3))
+    return meta::RenameTables{{{name, "aside", ""}, {other, name, ""}, {"aside", other, ""}}};
+  meta::ChangeTable x{name, {*old}};
+  meta::Table& t = x.change.table;
+  for (std::size_t i = 0; i < t.columns.size(); i++) {
+    x.change.origins.push_back(static_cast<std::uint16_t>(i));
+    t.columns[i].old_rows.reset();
+  }
+  t.added = 0;
+  if (prng.chance(0.5)) std::swap(t.columns.front().name, t.columns.back().name);
+  if (prng.chance(0.3)) t.columns.back().nullable = !t.columns.back().nullable;
+  if (prng.chance(0.2)) x.change.origins.back() = meta::kNewColumn;
+  if (prng.chance(0.3)) {
+    t.columns.push_back({.name = "c" + std::to_string(prng.below(9))});
+    x.change.origins.push_back(meta::kNewColumn);
+  }
+  if (prng.chance(0.2)) t.name = other;
+  x.change.old_rows_texts.resize(t.columns.size());
+  return x;
+}
+
+// Works towards the exchange of a table for its copy.
+meta::CommandBody about_locks(Prng& prng, const meta::Catalog& c) {
+  if (c.locks.empty() || prng.chance(0.1)) {
+    const auto mode =
+        prng.chance(0.6) ? meta::TableLockMode::alter : static_cast<meta::TableLockMode>(prng.between(1, 3));
+    return meta::LockTables{prng.between(1, 1000), prng.between(1, 2), {{some_table(prng), mode}}};
+  }
+  if (!c.seals.empty() && prng.chance(0.7)) return about_seals(prng, c);
+  const auto& [id, lock] = *c.locks.begin();
+  const meta::Table* t = lock.altered() == nullptr ? nullptr : c.table(lock.altered()->name);
+  if (t == nullptr || prng.chance(0.25)) return meta::UnlockTables{id, lock.owner};
+  meta::Table result = *t;
+  if (c.table(copy_name(*t)) != nullptr) {
+    if (prng.chance(0.3)) result.name = some_table(prng);
+    return meta::ExchangeTable{t->name, result};
+  }
+  result.name = copy_name(*t);
+  result.foreign.clear();
+  return meta::CreateTable{result};
+}
+#endif
+
 }  // namespace
 
+void name_lock([[maybe_unused]] const meta::Catalog& c, [[maybe_unused]] meta::Command* command) {
+#if __has_include("meta/table_locks.h")
+  const auto* create = std::get_if<meta::CreateTable>(&command->body);
+  const bool needs_lock =
+      create != nullptr ? is_copy(create->table) : std::holds_alternative<meta::ExchangeTable>(command->body);
+  if (needs_lock && !c.locks.empty()) command->lock = c.locks.begin()->first;
+#endif
+}
+
 meta::CommandBody rare_command(Prng& prng, const meta::Catalog& c) {
+#if __has_include("meta/table_locks.h")
+  if (c.feature_level >= meta::kLevelWithTableLocks && prng.chance(c.locks.empty() ? 0.2 : 0.5))
+    return c.locks.empty() && prng.chance(0.6) ? about_statements(prng, c) : about_locks(prng, c);
+#endif
 #if __has_include("meta/members.h")
   if (prng.chance(c.feature_level >= meta::kLevelWithMemberChanges ? 0.1 : 0.005)) return about_members(prng, c);
 #endif

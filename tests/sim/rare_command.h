@@ -7,5 +7,7 @@
 namespace ndb::simtest {
 
 meta::CommandBody rare_command(Prng& prng, const meta::Catalog& c);
+// Puts a command about the copy of a table under the lock that it needs.
+void name_lock(const meta::Catalog& c, meta::Command* command);
 
 }  // namespace ndb::simtest
