@@ -45,6 +45,8 @@ std::vector<Command> one_of_each() {
   alter.index.parts = {{1, true}};
   alter.column = {"c", Type::integer, 0, 0, 0, true, {}};
   alter.if_needed = true;
+  TableChange change{table_named("u"), {0, kNewColumn}, {std::nullopt, "x"}};
+  change.table.columns[1].old_rows = "x";
   const std::vector<CommandBody> bodies = {LeaderStarts{7},
                                            config,
                                            NodeJoins{3, 4, "10.0.0.1", 1186, 2, 5, true},
@@ -84,7 +86,12 @@ std::vector<Command> one_of_each() {
                                            StorageSettled{7, 8},
                                            DataFileDrained{9},
                                            GrowTablespace{1, 2, 3},
-                                           ChangeMembers{ChangeMembers::Step::finish, 1, 2, 3}};
+                                           ChangeMembers{ChangeMembers::Step::finish, 1, 2, 3},
+                                           ChangeTable{"t", change, 5, 6, 7},
+                                           RenameTables{{{"t", "shop.u", "shop"}, {"v", "t", ""}}},
+                                           LockTables{1, 2, {{"t", TableLockMode::alter}, {"u", TableLockMode::write}}},
+                                           UnlockTables{1, 2},
+                                           ExchangeTable{"t", table_named("u")}};
   std::vector<Command> all;
   for (const CommandBody& body : bodies) all.push_back({{11, 12}, 13, body});
   return all;
@@ -159,6 +166,13 @@ TEST_CASE("fields arrive where they were sent from") {
   CHECK((abort.job == 1 && abort.error == Error::verify_failed && abort.detail == "bucket 5"));
   const auto pace = std::get<ChangePace>(sent(23));
   CHECK((pace.job == 4 && pace.rows_per_s == 1000u && !pace.max_p99_us && pace.paused == true));
+  const auto change = std::get<ChangeTable>(sent(40));
+  CHECK((change.table == "t" && change.based_on == 5 && change.now_s == 6 && change.rows == 7));
+  CHECK(change.change == std::get<ChangeTable>(all[40].body).change);
+  const auto pair = std::get<RenameTables>(sent(41)).pairs.at(0);
+  CHECK((pair.table == "t" && pair.new_name == "shop.u" && pair.database == "shop"));
+  const auto lock = std::get<LockTables>(sent(42));
+  CHECK((lock.id == 1 && lock.owner == 2 && lock.tables == std::get<LockTables>(all[42].body).tables));
 }
 
 TEST_CASE("cut commands are refused, garbled ones never crash") {

@@ -1,4 +1,5 @@
 // Identities of tables and columns, and the journal of changes of definitions.
+#include "unit/meta_journal.h"
 #include "unit/meta_story.h"
 
 using namespace ndb;
@@ -7,13 +8,7 @@ using namespace ndb::meta::test;
 
 namespace {
 
-SchemaEvent newest_event(const Catalog& c) {
-  Reader r(**c.journal.events.find(static_cast<std::uint32_t>(c.journal.next - 1)));
-  SchemaEvent e;
-  decode(r, &e);
-  REQUIRE(r.done());
-  return e;
-}
+SchemaEvent newest_event(const Catalog& c) { return events_from(c, c.journal.next - 1).front(); }
 
 TableIdentity identity_in(const Story& s, const std::string& table) {
   return s.c.journal.identity_of(*s.c.table(table));

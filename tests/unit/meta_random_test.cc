@@ -16,13 +16,16 @@ namespace {
 // Draws commands that are often allowed and often not.
 class Chaos {
  public:
-  explicit Chaos(std::uint64_t seed) : random_(seed), replicas_(static_cast<std::uint32_t>(random_.between(1, 3))) {}
+  // `statements`: many commands are whole statements, or about locks.
+  Chaos(std::uint64_t seed, bool statements)
+      : random_(seed), replicas_(static_cast<std::uint32_t>(random_.between(1, 3))), statements_(statements) {}
 
   Command next(const Catalog& c) {
     Command command;
     if (random_.chance(0.7)) command.request = {5, random_.chance(0.05) ? random_.below(10) : ++requests_ + 100};
     if (random_.chance(0.1)) command.expect_version = random_.between(c.version > 6 ? c.version - 6 : 0, c.version + 1);
-    command.body = body(c);
+    const bool is_statement = statements_ && c.tables.size() != 0 && random_.chance(0.5);
+    command.body = is_statement ? statement(c, &command.lock) : body(c);
     return command;
   }
 
@@ -165,6 +168,30 @@ class Chaos {
     t.fully_replicated = random_.chance(0.3);
     return RedefineTable{t};
   }
+  CommandBody statement(const Catalog& c, TableLockId* under) {
+    if (c.feature_level < kLevelWithTableLocks) return RaiseLevel{kLevelWithTableLocks};
+    if (!c.seals.empty() && random_.chance(0.5)) return EndSeal{c.seals.begin()->first, c.seals.begin()->second.view};
+    if (!c.locks.empty() && random_.chance(0.8)) return under_lock(c, under);
+    const Table* old = c.table(table());
+    if (old == nullptr) return random_.chance(0.8) ? create_table() : UnlockTables{1, 1};
+    if (random_.chance(0.25)) return RenameTables{{{old->name, "aside", ""}, {"aside", table(), ""}}};
+    if (random_.chance(0.5)) {
+      const TableLockMode mode = random_.chance(0.8) ? TableLockMode::alter : TableLockMode::write;
+      return LockTables{random_.between(1, 1000), random_.between(1, 2), {{old->name, mode}}};
+    }
+    ChangeTable x{old->name, {table_named(random_.chance(0.8) ? old->name : table()), {0, 1}, {{}, {}}}};
+    x.change.table.columns[1].name = random_.chance(0.5) ? "v" : "w";
+    if (random_.chance(0.3)) x.change.origins[1] = kNewColumn;
+    return x;
+  }
+  CommandBody under_lock(const Catalog& c, TableLockId* under) {
+    const auto& [id, lock] = *c.locks.begin();
+    if (lock.altered() == nullptr || random_.chance(0.2)) return UnlockTables{id, lock.owner};
+    *under = id;
+    const std::string name = lock.altered()->name, copy = name + std::string(kCopySuffix);
+    if (c.table(copy) == nullptr && random_.chance(0.8)) return CreateTable{table_named(copy)};
+    return ExchangeTable{name, table_named(random_.chance(0.8) ? name : table())};
+  }
   CommandBody alter_table(const Catalog& c) {
     const std::set<TableId>& unfinished = c.tables.with_new_indexes();
     if (random_.chance(0.3))
@@ -274,6 +301,7 @@ class Chaos {
 
   Prng random_;
   std::uint32_t replicas_;
+  bool statements_;
   std::uint64_t requests_ = 0;
 };
 
@@ -317,9 +345,9 @@ std::vector<std::string> all_names() { return names_of(std::make_index_sequence<
 
 TEST_CASE("random histories: same entries, same bytes") {
   std::map<std::string, int> applied, refused;
-  for (std::uint64_t seed = 1; seed <= 80; seed++) {
+  for (std::uint64_t seed = 1; seed <= 110; seed++) {
     INFO("seed " << seed);
-    Chaos chaos(seed);
+    Chaos chaos(seed, seed > 80);
     Prng random(seed + 1000);
     Catalog a, b;
     Version index = 0;
