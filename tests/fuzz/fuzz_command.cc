@@ -35,6 +35,17 @@ void read_back(Bytes bytes) {
   }
 }
 
+// The body of a client's call table_lock, after its id.
+void read_locked_tables(Bytes bytes) {
+  Reader r(bytes);
+  std::vector<LockedTable> tables;
+  decode(r, &tables);
+  if (!r.done()) return;
+  Writer w;
+  encode(w, tables);
+  NDB_CHECK(w.view() == bytes);
+}
+
 void apply_entry(Bytes bytes) {
   Entry entry;
   if (!decode_entry(bytes, &entry)) return;
@@ -52,6 +63,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     case 0:
       read_back<Command>(bytes);
       apply_entry(bytes);
+      read_locked_tables(bytes);
       break;
     case 1:
       read_back<Catalog>(bytes);

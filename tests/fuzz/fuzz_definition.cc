@@ -3,6 +3,10 @@
 #include "sql/ddl/alter.h"
 #include "sql/ddl/definition.h"
 #include "sql/ddl/disk_statements.h"
+#include "schema/server_image.h"
+#include "sql/alter.h"
+#include "sql/definition.h"
+#include "sql/disk_statements.h"
 #include "store/domain.h"
 
 using namespace ndb;
@@ -15,12 +19,24 @@ meta::Catalog one_table() {
   catalog.tables.put(std::move(t));
   return catalog;
 }
+
+// As an SQL server's image, and as what follows the signature of one that belongs to the table.
+void read_image(meta::Table t, const std::string& input) {
+  for (const std::string& head : {std::string(), '\1' + schema::signature_of(t, true)}) {
+    t.server_image = head + input;
+    const auto entry = schema::current_image_entry(t);
+    NDB_CHECK(!entry || (entry->version.size() == schema::kImageVersionBytes && entry->packed.size() < input.size()));
+    std::vector<std::string> warnings;
+    (void)schema::check_image_can_go(t, &warnings);
+  }
+}
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   static const meta::Catalog catalog = one_table();
   const std::string input(reinterpret_cast<const char*>(data), size);
   store::is_json(input);
+  read_image(*catalog.table("t"), input);
   if (input.find('\0') != std::string::npos || !is_utf8(input)) return 0;  // a session refuses these first
   const std::string text = sql::without_mysql_comments(input);
   (void)sql::parse_alter("ALTER TABLE t " + text, catalog, "2026-01-01 00:00:00.000");

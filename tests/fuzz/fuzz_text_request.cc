@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "base/check.h"
 #include "text/commands.h"
 #include "text/request.h"
 #include "text/table.h"
@@ -35,10 +36,18 @@ std::vector<std::string> read_all(std::string_view input, std::size_t piece) {
   return seen;
 }
 
+// What is accepted is written in a way that means the same.
+void read_arguments(std::string_view input) {
+  if (const auto origins = parse_origins(input)) NDB_CHECK(*parse_origins(write_origins(*origins)) == *origins);
+  if (const auto renames = parse_renames(input))
+    NDB_CHECK(write_renames(*parse_renames(write_renames(*renames))) == write_renames(*renames));
+}
+
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const std::string_view input(reinterpret_cast<const char*>(data), size);
   if (read_all(input, size == 0 ? 1 : size) != read_all(input, 7)) std::abort();
+  read_arguments(input);
   return 0;
 }
