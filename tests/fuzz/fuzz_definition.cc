@@ -1,12 +1,9 @@
 // CREATE TABLE, ALTER TABLE and JSON from any text. What is accepted must print as a statement that means the same.
 #include "base/utf8.h"
+#include "schema/server_image.h"
 #include "sql/ddl/alter.h"
 #include "sql/ddl/definition.h"
 #include "sql/ddl/disk_statements.h"
-#include "schema/server_image.h"
-#include "sql/alter.h"
-#include "sql/definition.h"
-#include "sql/disk_statements.h"
 #include "store/domain.h"
 
 using namespace ndb;

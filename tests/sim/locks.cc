@@ -10,7 +10,7 @@
 #include "lock_owner.h"
 #include "management.h"
 #include "meta/apply_rules.h"
-#include "sql/definition.h"
+#include "sql/ddl/definition.h"
 
 namespace ndb::simtest {
 namespace table_locks {
