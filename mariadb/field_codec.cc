@@ -208,7 +208,8 @@ bool FieldCodec::read_members(const uchar* at, Value* value, std::string* scratc
   const std::uint64_t number = little_endian(at, bytes_);
   const std::vector<std::string>& members = this->members();
   if (form_ == Form::enumeration) {
-    if (number > members.size()) return false;
+    // The empty text stands for the error value, unless it is a member.
+    if (number > members.size() || (number == 0 && std::ranges::count(members, "") != 0)) return false;
     *value = Value::of_bytes(number == 0 ? Bytes("") : members[number - 1]);
     return true;
   }

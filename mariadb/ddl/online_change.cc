@@ -66,14 +66,21 @@ bool has_zero_month_or_day(Field& field) {
 
 }  // namespace
 
-bool OnlineChange::adds_check_on_old_columns() const {
+// A CHECK that uses only new columns with constant defaults has one outcome for all old rows.
+bool OnlineChange::adds_check_that_rows_may_fail() const {
   std::set<std::string> passed;
   for (Virtual_column_info* check : checks_of(old_))
     passed.insert({expression_of(*check), with_new_names(*check, statement_)});
   const auto fields = items_of(statement_.create_list);
   return std::ranges::any_of(checks_of(altered_), [&](Virtual_column_info* check) {
-    const auto is_old = [&](uint f) { return fields[f].get().field != nullptr; };
-    return !passed.contains(expression_of(*check)) && std::ranges::any_of(fields_in(altered_, *check), is_old);
+    if (passed.contains(expression_of(*check))) return false;
+    const auto varies = [&](uint f) {
+      const Field& field = *altered_.field[f];
+      return fields[f].get().field != nullptr || field.default_value != nullptr || field.vcol_info != nullptr;
+    };
+    if (std::ranges::any_of(fields_in(altered_, *check), varies)) return true;
+    restore_record(&altered_, s->default_values);
+    return !check->expr->val_bool() && !check->expr->null_value;
   });
 }
 
@@ -127,7 +134,7 @@ std::string OnlineChange::reason_for_copy(const Alter_inplace_info& info) {
   }
   const bool tests_checks = (thd->variables.option_bits & OPTION_NO_CHECK_CONSTRAINT_CHECKS) == 0;
   if ((info.handler_flags & ALTER_ADD_PERIOD) != 0 ||
-      (tests_checks && ((statement_.flags & ALTER_ADD_CHECK_CONSTRAINT) != 0 || adds_check_on_old_columns())))
+      (tests_checks && ((statement_.flags & ALTER_ADD_CHECK_CONSTRAINT) != 0 || adds_check_that_rows_may_fail())))
     return "only a copy can test the rows against a new CHECK";
   if (info.error_if_not_empty) return "a new column has no value for the old rows";
   if (!alteration_.obstacle().empty()) return alteration_.obstacle();

@@ -18,7 +18,7 @@ class OnlineChange {
 
  private:
   std::string reason_in_column(const Field& old, const Field& field, bool refuses_misfits);
-  bool adds_check_on_old_columns() const;
+  bool adds_check_that_rows_may_fail() const;
   bool is_used_by_rule(const Field& field) const;
   bool lowers_counter() const;
   Failure check_indexed_dates() const;

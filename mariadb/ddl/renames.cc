@@ -34,6 +34,24 @@ bool Renames::has_more_tables() const {
   return false;
 }
 
+// Whether MariaDB is about to refuse one of the remaining pairs. No other session must see the earlier ones then.
+bool Renames::is_bound_to_fail() const {
+  std::vector<TableName> changed;  // whether these exist depends on the pairs before
+  for (const auto& [from, to] : pairs_) changed.insert(changed.end(), {from, to});
+  const auto is_wrong = [&](const TABLE_LIST& named, bool must_exist) {
+    const TableName name = name_in(named);
+    const bool is_known = std::ranges::none_of(changed, [&](const TableName& other) { return name.is(other); });
+    changed.push_back(name);
+    return is_known && ha_table_exists(thd_, &named.db, &named.table_name) != must_exist;
+  };
+  for (const TABLE_LIST* pair = next_; pair != nullptr; pair = pair->next_local->next_local) {
+    if (pair->table != nullptr) return false;  // a temporary table, whose names are the session's own
+    const bool lacks_source = is_wrong(*pair, true), has_target = is_wrong(*pair->next_local, false);
+    if (lacks_source ? !thd_->lex->if_exists() : has_target) return true;
+  }
+  return false;
+}
+
 Failure Renames::submit() { return pairs_.empty() ? Failure{} : SchemaClient(thd_).rename(pairs_); }
 
 Failure Renames::add(THD* thd, const TableName& from, const TableName& to) {
@@ -60,7 +78,7 @@ Failure Renames::add(THD* thd, const TableName& from, const TableName& to) {
   } else {
     all.pairs_.emplace_back(from, to);
   }
-  if (pair != nullptr ? all.has_more_tables() : undoes_last) return {};
+  if (pair != nullptr ? all.has_more_tables() || all.is_bound_to_fail() : undoes_last) return {};
   const Failure failure = all.submit();
   if (!failure) all.pairs_.clear();
   if (failure && !undoes_last) all.pairs_.pop_back();

@@ -21,6 +21,7 @@ class Renames {
 
  private:
   bool has_more_tables() const;
+  bool is_bound_to_fail() const;
   Failure submit();
 
   THD* thd_;

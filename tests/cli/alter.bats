@@ -70,7 +70,7 @@ numbers() { # TABLE ROWS
   wait "$waiting"
   gives 'DESCRIBE j' 'id,int,NO,PRI, n,int,YES,"",'
   gives 'SELECT count(*) FROM j' 60000
-  refused "ALTER TABLE j $(seq -s, -f 'ADD c%g CHAR(255)' 40)" 'DataMemory free'
+  refused "ALTER TABLE j MODIFY n BIGINT, $(seq -s, -f 'ADD c%g CHAR(255)' 40)" 'DataMemory free'
 }
 
 @test "foreign keys restrict, cascade and set null, also within a transaction" {

@@ -26,6 +26,7 @@ CONTEXTS = [f"sql_mode = '{STRICT}', time_zone = '+05:30'", f"sql_mode = '{LAX}'
 TIME_CONTEXTS = ["sql_mode = 'TRADITIONAL', time_zone = '-08:00'", "sql_mode = 'TIME_ROUND_FRACTIONAL', time_zone = '+05:30'"]
 INSTANT, ONLINE, COPY = "instant", "online", "copy"
 REFUSALS = (1845, 1846)
+BAD_VALUE = (1264, 1366)
 TABLE_COLUMNS, TABLE_ROW_BYTES = 40, 14000
 PAIRS_PER_SAMPLED_FAILURE = 8
 
@@ -46,6 +47,13 @@ class Case:
     path: str = COPY
     error: int = 0  # InnoDB's
     result: Column = None  # InnoDB's, if it has no error
+
+    def has_unstorable_result(self):
+        """A surrogate in UTF-8, or the error value of an ENUM with an empty member. The engine must refuse these."""
+        cells = [cell for cell in self.result.cells if cell[0] is not None] if self.result else []
+        if self.target.family == "members" and "''" in str(self.target):
+            return (b"", b"0") in cells
+        return "utf8" in str(self.target) and any(b"\xed\xa0\x80" in value for value, _ in cells)
 
     def statements(self):
         rows = ", ".join(f"({value})" for value in self.values)
@@ -177,7 +185,9 @@ class Worker:
         if answer.error in REFUSALS and re.search("Try ALGORITHM=(INPLACE|NOCOPY)", answer.message):
             return ONLINE
         answer = self.table.alter(probe, ", ALGORITHM=INPLACE")
-        if answer.error not in REFUSALS:
+        # Whoever insists on an online change gets that of a strict sql_mode.
+        is_lax = not re.search(f"{STRICT}|TRADITIONAL", case.context)
+        if answer.error not in REFUSALS and not (is_lax and self.path_of(replace(case, context=CONTEXTS[0])) == ONLINE):
             self.report(replace(probe[0], target=f"{case.target}, ALGORITHM=INPLACE"), f"{answer}, not a refusal")
         return COPY
 
@@ -215,9 +225,11 @@ class Worker:
 
     def problems(self, cases):
         """Returns pairs of a case and a sentence. Only a statement that fails as a whole is divided."""
+        is_refused = False
         try:
             answer, differences = self.attempt(cases)
             if differences is None:
+                is_refused = answer.error in BAD_VALUE and any(case.has_unstorable_result() for case in cases)
                 whole = f"{answer}, not " + (f"error {cases[0].error}" if cases[0].error else "InnoDB's values")
             elif cases[0].path != COPY and answer.affected > 0:
                 whole = "a copy, though ALGORITHM=INSTANT has named an online algorithm"
@@ -228,15 +240,16 @@ class Worker:
         case = cases[0]
         if len(cases) > 1:
             found = self.problems(cases[:len(cases) // 2]) + self.problems(cases[len(cases) // 2:])
+            is_explained = is_refused or whole.startswith("a copy")
             together = ", ".join(f"{other.source} to {other.target}" for other in cases[1:])
-            return found or ([] if whole.startswith("a copy") else [(case, f"{whole}, but only beside {together}")])
+            return found or ([] if is_explained else [(case, f"{whole}, but only beside {together}")])
         if self.is_as_innodb_by_default(case):
             return []
         if len(case.values) > 1 and not case.error:
             for half in case.values[:len(case.values) // 2], case.values[len(case.values) // 2:]:
                 if found := self.problems([self.oracle.answered(case, half)]):
                     return found
-        return [(case, whole)]
+        return [] if is_refused else [(case, whole)]
 
     def is_as_innodb_by_default(self, case):
         other = self.oracle.answered_by_default(case)

@@ -104,7 +104,7 @@ teardown() { close_session; }
   on 1 "CREATE TABLE t (a INT, b VARCHAR(9)); INSERT INTO t VALUES (1, 'long text'), (1, NULL)"
   before=$(on 1 "SHOW CREATE TABLE t")
   fails 1 "ALTER TABLE t ADD c INT, ADD UNIQUE (a)" 1062
-  fails 1 "ALTER TABLE t CHANGE b c VARCHAR(2)" 1264
+  fails 1 "ALTER TABLE t CHANGE b c VARCHAR(2)" 1265
   fails 1 "ALTER TABLE t ADD CHECK (a > 1)" 4025
   fails 1 "ALTER TABLE t MODIFY a FLOAT(2,2) UNSIGNED" 1264
   [ "$(on 2 "SHOW CREATE TABLE t")" = "$before" ]

@@ -19,6 +19,12 @@ matrix() { python3 "$BATS_TEST_DIRNAME/conversions.py" "$@" "$DB" "$(socket_of 1
   gives 2 "SELECT * FROM t" "1 -7 tea hot 2024-02-29 00:00:00 green"
 }
 
+@test "the error value of an ENUM never becomes its empty member" {
+  on 1 "CREATE TABLE t (id INT PRIMARY KEY, e ENUM('a', '')); INSERT INTO t VALUES (1, '')"
+  fails 1 "SET sql_mode = ''; INSERT INTO t VALUES (2, 'other')" 1264 "column 'e'"
+  gives 2 "SELECT id, e + 0 FROM t" "1 2"
+}
+
 @test "a sample of the pairs of types" { matrix --sample=160 --seed=1; }
 
 # bats test_tags=long

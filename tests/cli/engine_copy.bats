@@ -155,7 +155,7 @@ END
   ndb-changes --definitions --from=oldest --table="$DB.t" | ndb-apply -c "$second"
   diff <(rows) <(rows -c "$second")
   ndb-sql -c "$second" -e "DROP TABLE $DB.t"
-  ndb-mgm backup archive stop
+  ndb-mgm backup archive stop --to="$DIR/backups"
   ndb-restore -c "$second" --to-epoch=latest --include-databases="$DB" "$DIR/backups"
   diff <(rows) <(rows -c "$second")
   ndb-sandbox destroy --dir="$DIR/second"
