@@ -43,8 +43,8 @@ class Client {
 
   std::string connectstring;  // empty: by the rules of admin/connect.h
 
-  // For --timeout; 0 = none. It bounds each wait for the outcome of a change, or for a server to return, but leaves them
-  // kPatienceMin. A server that is reached still has kAskTimeout to answer a question.
+  // For --timeout; 0 = none. It bounds each wait for the outcome of a change, or for a server to return, but leaves
+  // them kPatienceMin. A server that is reached still has kAskTimeout to answer a question.
   void set_timeout(std::uint64_t seconds);
 
   // `patience`: how long to retry when no server answers (a management server that restarts).

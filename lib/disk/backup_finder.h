@@ -1,4 +1,5 @@
-// Finds out whether a backup has files, without blocking its caller: backups often lie on a network mount, which may hang.
+// Finds out whether a backup has files, without blocking its caller: backups often lie on a network mount, which may
+// hang.
 #pragma once
 #include <atomic>
 #include <cstdint>

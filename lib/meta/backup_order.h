@@ -1,4 +1,5 @@
-// The order in which backups were made. Their ids do not tell it: callers may choose them, often from a clock that wraps.
+// The order in which backups were made. Their ids do not tell it: callers may choose them, often from a clock that
+// wraps.
 #pragma once
 #include <vector>
 

@@ -77,7 +77,8 @@ class Monitor {
     return i == jobs_.end() ? nullptr : &i->second;
   }
   Time durable_at() const { return durable_at_; }  // when the last epoch became durable
-  // Since when this server has run without a pause. Earlier silence of a node proves nothing: its messages may be unread.
+  // Since when this server has run without a pause. Earlier silence of a node proves nothing: its messages may be
+  // unread.
   Time listening_since(Time now) const {
     return now - stepped_ > 2 * limits::kStatisticsEvery ? now : listening_since_;
   }

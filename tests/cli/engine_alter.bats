@@ -28,7 +28,8 @@ SELECT constraint_name FROM information_schema.check_constraints WHERE constrain
 SELECT count(*), sum(m), sum(length(body)) FROM t;
 END
   fails 2 "INSERT INTO t (id, m) VALUES (300, -1)" 4025 whole
-  on 1 "ALTER TABLE t ADD CHECK (id > 0), DROP body"
+  fails 1 "ALTER TABLE t ADD CHECK (id > 0), DROP body" 4025 later # a copy tests every constraint
+  on 1 "ALTER TABLE t ADD CHECK (id > 0), DROP body, DROP CONSTRAINT later"
 }
 
 @test "a row of an open transaction on another server that breaks the new rule fails the alteration" {

@@ -145,8 +145,8 @@ END
 
 @test "a second cluster and the archive follow both paths" {
   on 1 "CREATE TABLE t (id INT PRIMARY KEY, a INT, b FLOAT, body TEXT); INSERT INTO t VALUES (1, 10, 2.5, repeat('x', 40000))"
-  ndb-mgm backup start --wait --to="$DIR/backups"
   ndb-mgm backup archive start --to="$DIR/backups"
+  ndb-mgm backup start --wait --to="$DIR/backups"
   on 1 "ALTER TABLE t CHANGE a b BIGINT, CHANGE b a FLOAT, ADD c INT NOT NULL; INSERT INTO t VALUES (2, 20, 3.5, '', 1);
         ALTER TABLE t MODIFY a CHAR(5), ADD d INT DEFAULT (id + 5); SET ndb_durable = ON; UPDATE t SET c = c + 1"
   rows() { ndb-sql --format=tsv "$@" -e "SELECT id, b, a, length(body), c, d FROM $DB.t ORDER BY id"; }

@@ -19,7 +19,7 @@ std::string bytes_of(const Catalog& c) {
 }
 
 // One of each kind, every field set to something.
-std::vector<Command> one_of_each() {
+ChangeConfig config_change() {
   ChangeConfig config;
   config.expect_generation = 3;
   config.cluster_id = 5;
@@ -29,6 +29,10 @@ std::vector<Command> one_of_each() {
   image.nodes[1].has_group_wish = true;
   image.nodes[1].wished_group = 3;
   config.generation.image = std::make_shared<const StoredConfig>(image);
+  return config;
+}
+
+std::vector<Command> one_of_each() {
   CreateTable create{table_named("t"), true};
   create.table.columns[1].default_value = "x";
   StartReorg start;
@@ -48,7 +52,7 @@ std::vector<Command> one_of_each() {
   TableChange change{table_named("u"), {0, kNewColumn}, {std::nullopt, "x"}};
   change.table.columns[1].old_rows = "x";
   const std::vector<CommandBody> bodies = {LeaderStarts{7},
-                                           config,
+                                           config_change(),
                                            NodeJoins{3, 4, "10.0.0.1", 1186, 2, 5, true},
                                            StartCluster{{1, 2, 3}},
                                            NodeInSync{1, 2, 3},
