@@ -176,7 +176,7 @@ void OnlineChange::report_misfit() const {
 
 Failure OnlineChange::carry_out() {
   if (Failure f = check_indexed_dates()) return f;
-  const Failure failure =
+  Failure failure =
       SchemaClient(old_.in_use).redefine(alteration_.old(), alteration_.change(), alteration_.next_number());
   const Error e = failure.error;
   const bool is_duplicate = e == Error::unique_violation || e == Error::row_exists;

@@ -79,7 +79,7 @@ Failure Renames::add(THD* thd, const TableName& from, const TableName& to) {
     all.pairs_.emplace_back(from, to);
   }
   if (pair != nullptr ? all.has_more_tables() || all.is_bound_to_fail() : undoes_last) return {};
-  const Failure failure = all.submit();
+  Failure failure = all.submit();
   if (!failure) all.pairs_.clear();
   if (failure && !undoes_last) all.pairs_.pop_back();
   return failure;

@@ -61,6 +61,7 @@ prints() { eval "$1" | grep -q .; }
 given() { eval "$1" 3>&-; }
 
 @test "commands that operate a cluster" {
+  # shellcheck disable=SC2034 # for write_config
   DEFAULTS=$'NoOfFragmentLogFiles=4\nFragmentLogFileSize=4M'
   write_config 1 2 >config.ini
   write_config 1 2 3:free 4:free >new.ini

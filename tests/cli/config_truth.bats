@@ -59,7 +59,7 @@ has_mebibytes() { [ "$(mebibytes)" -eq "$1" ]; }
 }
 
 @test "warnings follow enable and disable" {
-  warnings() { ndb-config set --nodes=3 ServerPort=4711 --dry-run 2>&1 >/dev/null; }
+  warnings() { ndb-config set --nodes=3 ServerPort=4711 --dry-run >/dev/null; } 2>&1
   ndb-config --print-config-ini >"$DIR/same.ini"
   [[ $(warnings) == *'node 3 is in reserve'* && $(warnings) != *'keeps its port'* ]]
   ndb-mgm enable 3

@@ -139,10 +139,8 @@ LINES
   for tool in $TOOLS; do
     "$tool" --version >/dev/null # into the cache of files
     best=1000000
-    for _ in $(seq 100); do # others may have the processors: the best of many is what the tool needs
-      began=$(date +%s%N)
-      "$tool" --version >/dev/null
-      took=$((($(date +%s%N) - began) / 1000))
+    for _ in $(seq 100); do # processor time, since others may have the processors
+      took=$( (TIMEFORMAT='%3U %3S' && time "$tool" --version >/dev/null) 2>&1 | awk '{ printf "%d", ($1 + $2) * 1000000 }')
       [ "$took" -lt "$best" ] && best=$took
       [ "$best" -lt 50000 ] && break
     done

@@ -5,6 +5,7 @@ setup() {
   load cluster
   load ../process/live
   PATH=$BIN/ndb-compat:$PATH
+  # shellcheck disable=SC2034 # for write_config
   DEFAULTS=$'NoOfFragmentLogFiles=4\nFragmentLogFileSize=4M'
 }
 teardown() { finish; }

@@ -12,6 +12,7 @@ namespace {
 struct Statements : Story {
   Statements() : Story(small_cluster()) {
     ok(RaiseLevel{kLevelWithChanges});
+    ok(EpochDurable{17});
     ok(create("t"));
   }
   // So far, it changes nothing.
