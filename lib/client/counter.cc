@@ -119,7 +119,7 @@ Failure Counter::grant(const CounterReply& request) {
   CounterRow row;
   const Result<bool> exists = lock_row(x, Wait::refuse, &row);
   if (!exists) return exists.error() == Error::row_locked ? Failure{Error::lock_timeout, {}} : exists.failure();
-  if (*exists && row.ceiling != request.ceiling) return x.commit(), Failure{};  // another client has been quicker
+  if (*exists && row.ceiling != request.ceiling) return (void)x.commit(), Failure{};  // another client was quicker
   const std::uint64_t from = row.holder == request.holder ? row.from : row.ceiling;
   return write_row(x, *exists, {std::max(row.ceiling, +request.wanted), request.holder, from}, false);
 }

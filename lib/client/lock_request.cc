@@ -79,7 +79,7 @@ std::optional<Failure> LockRequest::take_users(ClientMachine& machine) {
 std::optional<Failure> LockRequest::step(ClientMachine& machine, Time now) {
   if (has_answers(machine)) {
     const bool was_proposed = proposed_;
-    const std::optional<Failure> outcome = proposed_ ? take_users(machine) : take_proposal(machine);
+    std::optional<Failure> outcome = proposed_ ? take_users(machine) : take_proposal(machine);
     calls_.clear();
     if (outcome) return outcome;
     const Time pause = kFirstLockPause << std::min<std::size_t>(attempts_++, 10);

@@ -24,7 +24,7 @@ std::vector<Transaction::Position>::iterator Transaction::find(Mark mark) {
 }
 
 Failure Transaction::roll_back(Mark mark) {
-  if (ahead_ != nullptr) await();  // it follows all marks, so it is undone in any case
+  if (ahead_ != nullptr) (void)await();  // it follows all marks, so it is undone in any case
   if (over_) return {Error::txn_aborted, {}};
   const auto at = find(mark);
   if (at == marks_.end()) return {Error::no_such_mark, {}};

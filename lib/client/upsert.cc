@@ -52,7 +52,7 @@ Result<bool> Transaction::try_insert(const Table& t, Bytes image) {
   store::KeyBuffer buffer;
   Failure f = add(wire::Op::insert, t, t.shape().key_of(image, buffer), image);
   if (!f) f = execute();
-  if (before) release(*before);
+  if (before) (void)release(*before);
   if (!f) return true;
   if (!meets_a_row(f.error)) return refuse(std::move(f));
   if (open()) return false;

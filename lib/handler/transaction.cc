@@ -86,7 +86,7 @@ void Transaction::roll_back(Mark mark) {
 void Transaction::release(Mark mark) {
   const auto at = std::ranges::lower_bound(marks_, mark, {}, &Position::mark);
   if (at == marks_.end()) return;
-  if (has_marks()) client_->release(at->in_cluster);
+  if (has_marks()) (void)client_->release(at->in_cluster);
   marks_.erase(at, marks_.end());
   if (!marks_.empty()) return;
   undoable_.clear();

@@ -79,7 +79,7 @@ CommandResult run(Change& change, const ChangeTable& x) {
     return refuse(Error::version_moved, fmt::format("table \"{}\" was altered meanwhile", old.name));
   if (Failure f = check_change(old, x.change)) return refuse(std::move(f));
   return all_or_nothing(change, [&](Change& trial) {
-    const CommandResult begun = begin_change(trial, old, x);
+    CommandResult begun = begin_change(trial, old, x);
     if (begun.error != Error::ok) return begun;
     if (begun.ids.empty()) {
       const Failure f = give_final_definition(trial, old, x.change);
@@ -111,7 +111,7 @@ CommandResult run(Change& change, const RenameTables& x) {
     CommandResult result = nothing_to_do("the tables have these names already");
     for (const RenameTables::Pair& pair : x.pairs) {
       const Tables::Map before = trial.c.tables.map();
-      const CommandResult renamed = run(trial, pair.command());
+      CommandResult renamed = run(trial, pair.command());
       if (renamed.error != Error::ok) return renamed;
       if (renamed.changed) result = done();
       record_events(trial, {}, before, trial.c.databases);

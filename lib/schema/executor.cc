@@ -39,7 +39,7 @@ Failure Executor::take_steps(const meta::Table& old, const meta::TableChange& ch
   const meta::Table* now = &old;
   for (const Step& step : steps) {
     if (now == nullptr) return {Error::no_such_table, "no such table: " + old.name};
-    const Failure failure = in_turn([&]() -> Result<Version> {
+    Failure failure = in_turn([&]() -> Result<Version> {
       if (!is_redefinition(step)) return schema_.alter_table(std::get<meta::AlterTable>(step), *now);
       const auto done = schema_.redefine_table(std::get<meta::Table>(step), *now, Until::ended);
       return done ? Result<Version>(done->version) : done.failure();

@@ -83,6 +83,6 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   read_line(raw ? std::string(bytes) : edited(apply::write_event(e), bytes));
   read_event(raw ? std::string(bytes) : edited(std::string(event.view()), bytes));
   read_journal(raw ? std::string(bytes) : edited(std::string(whole.view()), bytes));
-  text::parse_provenance(bytes.substr(0, data[0]), bytes);
+  (void)text::parse_provenance(bytes.substr(0, data[0]), bytes);
   return 0;
 }

@@ -58,8 +58,8 @@ Table draw_table(Prng& prng) {
 // The first column stays the key.
 TableChange draw_change(Prng& prng, const Table& old) {
   std::vector<std::uint16_t> origins{0};
-  for (std::uint16_t i = 1; i < old.columns.size(); i++) {
-    if (prng.chance(0.9)) origins.push_back(i);
+  for (std::size_t i = 1; i < old.columns.size(); i++) {
+    if (prng.chance(0.9)) origins.push_back(static_cast<std::uint16_t>(i));
   }
   origins.resize(origins.size() + prng.below(3), kNewColumn);
   if (prng.chance(0.15)) shuffle(prng, &origins, 1);
@@ -132,7 +132,7 @@ std::string row_of(const Table& t) {
 std::vector<std::string> texts_in(const Table& t, Bytes image) {
   const store::RowShape shape = *store::RowShape::make(t);
   std::vector<std::string> texts(t.columns.size());
-  for (std::uint16_t i = 0; i < texts.size(); i++) {
+  for (std::uint16_t i = 0; i < static_cast<std::uint16_t>(texts.size()); i++) {
     if (const store::Value v = shape.get(image, i); !v.is_null()) store::value_to_text(t.columns[i], v, &texts[i]);
   }
   return texts;
