@@ -209,7 +209,8 @@ rows_of_t() { ndb-sql --format=tsv -e 'SELECT count(*) FROM t' | tail -n 1; }
   until_true ended "$DIR/node1.started"
   start_node 1 # as systemd does
   if wait "$tool"; then false; fi
-  grep 'node 1 is back, but still has its old configuration' "$DIR/out"
+  # The tool may see the failed start, or only the next one.
+  grep -E 'node 1 (did not come back.*needs a password|is back, but still has its old configuration)' "$DIR/out"
 }
 
 @test "a cluster that stops while a change of its files is pending starts with them as they are" {
