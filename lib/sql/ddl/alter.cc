@@ -215,8 +215,12 @@ Failure AlterParser::add(TokenReader& w) {
   if (Failure f = add_constraint(constraints_.emplace_back(w.rest()), context_, &t_)) return f;
   const meta::Table& old = *a_.table;
   if (alone_ && t_.ordered.size() > old.ordered.size() && t_.unique.size() == old.unique.size() &&
-      !needs_rebuild(old, t_) && !indexes_disk_column(old, t_))
-    command(add_index).index = t_.ordered.back();
+      !needs_rebuild(old, t_) && !indexes_disk_column(old, t_)) {
+    const meta::OrderedIndex& index = t_.ordered.back();
+    if (has_index(old, index.name))
+      return {Error::table_exists, fmt::format("index \"{}\" of table \"{}\" exists already", index.name, old.name)};
+    command(add_index).index = index;
+  }
   return {};
 }
 
