@@ -138,12 +138,12 @@ TEST_CASE("a scan of the C++ API sees the transaction's writes in order, and loc
   CHECK(x.read(t, id(2), &image, Lock::exclusive, Wait::refuse).error() == Error::row_locked);
   CHECK(x.read_unique(t, 0, id(12), &image, Lock::exclusive, Wait::refuse).error() == Error::row_locked);
   CHECK(*x.read_unique(t, 0, id(12), &image, Lock::shared, Wait::skip));
-  x.update(t, id(5), {{{2, Value::of_int(1)}}});
+  (void)x.update(t, id(5), {{{2, Value::of_int(1)}}});
   const client::Mark mark = *x.mark();
-  x.update(t, id(1), {{{1, Value::of_bytes("new")}}});
-  x.update(t, id(4), {{{1, Value::of_bytes("done")}}});
-  x.insert(t, {{Value::of_int(6), Value::of_bytes("new"), Value::of_int(14 + 2), Value()}});
-  x.remove(t, id(3));
+  (void)x.update(t, id(1), {{{1, Value::of_bytes("new")}}});
+  (void)x.update(t, id(4), {{{1, Value::of_bytes("done")}}});
+  (void)x.insert(t, {{Value::of_int(6), Value::of_bytes("new"), Value::of_int(14 + 2), Value()}});
+  (void)x.remove(t, id(3));
   CHECK(ids({}) == "5126");
   options.range->descending = true;
   CHECK(ids({Lock::exclusive, Wait::skip, handler::kLockedTogether}) == "615");

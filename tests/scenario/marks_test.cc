@@ -98,7 +98,8 @@ TEST_CASE("a large transaction is undone in slices, and sends what is left in pi
   client::Transaction x = w.a.cluster->begin();
   const auto write = [&](std::int64_t rows, std::int64_t n) {
     const std::string v(2000, 'v');
-    for (std::int64_t i = 0; i < rows; i++) x.write(t, {{Value::of_int(i), Value::of_int(n), Value::of_bytes(v)}});
+    for (std::int64_t i = 0; i < rows; i++)
+      (void)x.write(t, {{Value::of_int(i), Value::of_int(n), Value::of_bytes(v)}});
     REQUIRE(!x.execute());
   };
   write(200, 1);
@@ -117,12 +118,12 @@ TEST_CASE_METHOD(TwoApplications, "marks in the C++ API") {
   REQUIRE(a("CREATE TABLE t (id INT PRIMARY KEY, n INT); INSERT INTO t VALUES (1, 1)") == "");
   const client::Table t = *a.cluster->table("t");
   client::Transaction x = a.cluster->begin();
-  x.insert(t, ints({2, 2}));
+  (void)x.insert(t, ints({2, 2}));
   const std::uint64_t sent = a.cluster->counts().sent;
   const client::Mark first = *x.mark();
-  x.insert(t, ints({3, 3}));
+  (void)x.insert(t, ints({3, 3}));
   const client::Mark second = *x.mark();
-  x.insert(t, ints({4, 4}));
+  (void)x.insert(t, ints({4, 4}));
   SECTION("what was only collected is dropped, and the rest is one message") {
     CHECK(!x.roll_back(second));
     CHECK(!x.commit());
@@ -130,7 +131,7 @@ TEST_CASE_METHOD(TwoApplications, "marks in the C++ API") {
     CHECK(b("SELECT sum(n) FROM t") == "6 ");
   }
   SECTION("a failure undoes what its call has sent since the last mark") {
-    x.insert(t, ints({1, 9}));
+    (void)x.insert(t, ints({1, 9}));
     CHECK(x.execute().error == Error::row_exists);
     CHECK(x.insert(t, ints({5, 1LL << 40})).error == Error::value_out_of_range);
     CHECK(!x.commit());
@@ -146,12 +147,12 @@ TEST_CASE_METHOD(TwoApplications, "marks in the C++ API") {
   SECTION("without a mark, the first failure ends the transaction") {
     CHECK(!x.execute());
     CHECK(!x.release(first));
-    x.insert(t, ints({1, 9}));
+    (void)x.insert(t, ints({1, 9}));
     CHECK(x.execute().error == Error::row_exists);
     CHECK(x.commit().error == Error::txn_aborted);
   }
   SECTION("so does a failure before the last mark") {
-    x.insert(t, ints({1, 9}));
+    (void)x.insert(t, ints({1, 9}));
     CHECK(x.mark());
     CHECK(x.execute().error == Error::row_exists);
     CHECK(!x.open());
