@@ -83,6 +83,22 @@ struct NamesInCommand {
   }
 };
 
+// The keys of `result`. The lock covers only the parents of new keys, which the copy has already. The other parents may
+// have been renamed meanwhile, and the old table's keys have followed them.
+std::vector<ForeignKey> final_keys(const Table& old, const Table& copy, const Table& result) {
+  std::vector<ForeignKey> keys = result.foreign;
+  for (ForeignKey& key : keys) {
+    key.unchecked = true;  // the copy's rows were tested against the new ones
+    const auto has_its_name = [&](const ForeignKey& other) { return same_name(other.name, key.name); };
+    const auto kept = std::ranges::find_if(old.foreign, has_its_name);
+    if (kept == old.foreign.end() || same_name(key.parent, old.name) || std::ranges::any_of(copy.foreign, has_its_name))
+      continue;
+    key.parent = kept->parent;
+    key.parent_columns = kept->parent_columns;
+  }
+  return keys;
+}
+
 // The copy takes the name first, so that the table's children refer to it, and then follow it to a new name.
 CommandResult replace_by_copy(Change& change, const std::string& name, const Table& result) {
   const Catalog& c = change.c;
@@ -99,8 +115,7 @@ CommandResult replace_by_copy(Change& change, const std::string& name, const Tab
   take_name(&t, old);
   if (step = store_with_hidden(change, t); step.error != Error::ok) return step;
   t = *c.table(id);
-  t.foreign = result.foreign;
-  for (ForeignKey& key : t.foreign) key.unchecked = true;  // the copy's rows were tested against the new ones
+  t.foreign = final_keys(old, t, result);
   if (step = run(change, RedefineTable{t}); step.error != Error::ok) return step;
   restart_backup(change, old.id, *c.table(id));
   record_events(change, {}, std::exchange(before, c.tables.map()), c.databases);

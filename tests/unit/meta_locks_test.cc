@@ -211,6 +211,22 @@ TEST_CASE("children, parents and keys to itself follow a table through its excha
   CHECK(s.c.table("child")->foreign == child_of(name, "child").foreign);
 }
 
+TEST_CASE("a key follows a parent that is renamed during the copy") {
+  Locks s;
+  s.ok(DropTable{"t"});
+  s.ok(s.create("parent"));
+  const Table t = child_of("parent", "t");
+  s.ok(CreateTable{t});
+  s.lock_and_copy();
+  const bool is_sealed = GENERATE(false, true);
+  if (is_sealed) s.begin_exchange(t);
+  s.ok(RenameTables{{{"parent", "renamed", ""}}});
+  if (!is_sealed) s.begin_exchange(t);
+  s.end_seal();
+  CHECK(s.c.table("t")->foreign == child_of("renamed", "t").foreign);
+  CHECK(s.c.table("renamed")->children == std::vector<std::string>{"t"});
+}
+
 TEST_CASE("a copy that a child cannot refer to is refused before the seal") {
   Locks s;
   s.ok(CreateTable{child_of("t", "child")});
