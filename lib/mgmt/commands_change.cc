@@ -161,8 +161,9 @@ void change(Context& context, Session& s, const Request& r, meta::CommandBody bo
   const auto provenance = text::parse_provenance(r.text("origin"), r.text("identity"));
   if (!provenance) return context.complain(s, r, provenance.failure());
   if (context.seen->feature_level >= meta::kLevelWithJournal) c.provenance = *provenance;
-  if (context.seen->feature_level >= meta::kLevelWithTableLocks)
-    c.lock = std::strtoull(std::string(r.text("lock")).c_str(), nullptr, 16);
+  c.lock = std::strtoull(std::string(r.text("lock")).c_str(), nullptr, 16);
+  if (c.lock != 0 && context.seen->feature_level < meta::kLevelWithTableLocks)
+    return context.complain(s, r, {Error::not_ready, "this server knows no table locks below feature level 10"});
   if (r.number("dry_run") != 0) {
     context.answer(s, change_reply(context, r, c.request, meta::dry_run(*context.catalog(), c), bulk));
     return;
