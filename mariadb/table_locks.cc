@@ -134,23 +134,38 @@ Result<std::unique_ptr<HeldLock>> lock_named_tables(THD* thd, std::shared_ptr<cl
 }
 
 Failure await_access(THD* thd, const meta::Table& t, Access access) {
-  constexpr Time kLongestPause = 20 * kMillisecond, kLookAtOwner = kSecond;
+  constexpr Time kLongestPause = 20 * kMillisecond, kLookEvery = 200 * kMillisecond, kWorkersPatience = kSecond;
   auto catalog = dictionary().catalog();
   if (!catalog || lock_in_the_way(**catalog, t.name, access) == 0) return {};
   Session* session = Session::existing(thd);
   if (session != nullptr && session->has_used(t.id)) return {};
   const LockWait wait(thd);
-  Time look = os::monotonic_now() + kLookAtOwner;
+  const bool in_transaction = session != nullptr && session->transaction().active();
+  const auto locker = [&] { return client::TableLocker(session->transaction().cluster()); };
+  const Time began = os::monotonic_now();
+  Time look = in_transaction ? began : kNever, last_locked = began;
+  bool seems_to_wait_for_us = false;
   for (Time pause = kMillisecond;; pause = std::min(2 * pause, kLongestPause)) {
     dictionary().refresh_if_in_contact(os::monotonic_now() - pause / 2);
     catalog = dictionary().catalog();
     const meta::TableLockId id = catalog ? lock_in_the_way(**catalog, t.name, access) : 0;
-    if (id == 0) return {};
+    const Time now = os::monotonic_now();
+    if (id == 0) {
+      // A worker that is behind would refuse the statement, and so end its transaction.
+      if (!in_transaction || !catalog || now >= last_locked + kWorkersPatience ||
+          locker().all_workers_know((*catalog)->version))
+        return {};
+      my_sleep(static_cast<ulong>(pause / kMicrosecond));
+      continue;
+    }
+    last_locked = now;
+    if (seems_to_wait_for_us) return {};
     if (Failure f = wait.may_go_on({Error::row_locked, "another server has locked table '" + t.name + "'"})) return f;
-    // The transaction may have reached the lock's tables in other ways, such as a foreign key.
-    if (session != nullptr && session->transaction().active() && os::monotonic_now() >= look) {
-      if (!client::TableLocker(session->transaction().cluster()).is_granted(id)) return {};
-      look = kNever;
+    // The transaction may have reached the lock's tables in other ways, such as a foreign key. One look does not prove
+    // that: workers also deny the grant while a view changes, and once the lock has ended.
+    if (now >= look) {
+      look = locker().is_granted(id) ? kNever : now + kLookEvery;
+      seems_to_wait_for_us = look != kNever && now >= began + kWorkersPatience;
     }
     my_sleep(static_cast<ulong>(pause / kMicrosecond));
   }

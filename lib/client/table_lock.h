@@ -17,6 +17,8 @@ class TableLocker {
   Failure lock(meta::TableLockId id, std::vector<meta::LockedTable> tables, const Patience& patience);
   Failure unlock(meta::TableLockId id, const Patience& patience) { return lock(id, {}, patience); }
   bool is_granted(meta::TableLockId id);  // of any client: its owner no longer waits for a transaction
+  // A worker enforces a lock until it has the version of the catalog that ends it.
+  bool all_workers_know(Version version);
 
  private:
   Cluster& cluster_;
