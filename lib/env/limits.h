@@ -93,7 +93,10 @@ inline constexpr Time kScanCursorIdle = 300 * kSecond;  // then its node drops i
 inline constexpr std::size_t kSnapshotsMax = 1024;      // open at once; more are refused
 inline constexpr int kClientSnapshotsMax = 256;         // the same of one client
 inline constexpr Time kSnapshotOpening = 5 * kSecond;   // between the two calls that open one
-// For old versions of rows, beside the worker's share of DataMemory.
+// Of DataMemory. A worker can address 64 GiB, and needs the rest for what other primaries have accepted.
+inline constexpr std::uint64_t kWorkerBytesMax = std::uint64_t{56} << 30;
+constexpr std::uint64_t bytes_for_rows(std::uint64_t data_memory) { return data_memory - data_memory / 20; }
+// For a worker's old versions of rows, beside DataMemory. `share`: DataMemory divided by the number of workers.
 constexpr std::uint64_t old_versions_bytes(std::uint64_t share) {
   return std::max(std::min(share / 8, std::uint64_t{16} << 20), share / 32);
 }

@@ -90,14 +90,10 @@ const char* Node::trouble() const {
     return "its disk is full: checkpoints wait for room, and so do writes when the redo log is full";
   }
   if (store_.disk_full()) return "its disk is full";
-  std::uint64_t fullest = 0, sum = 0;  // percentages
-  for (const WorkerProxy& w : workers_) {
-    const std::uint64_t percent = w.details.memory_used * 100 / std::max<std::uint64_t>(w.details.memory_total, 1);
-    fullest = std::max(fullest, percent);
-    sum += percent;
-  }
-  const bool skewed = fullest >= 85 && sum / workers_.size() < 80;  // else the node's own figure warns
-  return skewed ? "a worker has nearly filled its share of DataMemory, because rows are spread unevenly" : "";
+  const auto is_full = [](const WorkerProxy& w) { return w.details.memory_used >= limits::kWorkerBytesMax / 100 * 85; };
+  return std::ranges::any_of(workers_, is_full)
+             ? "a worker has nearly filled its 56 GiB; spread the tables over more workers"
+             : "";
 }
 
 void Node::disk_progress() {

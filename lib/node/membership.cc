@@ -252,6 +252,7 @@ void Node::heartbeat() {
     h.memory_total += w.details.memory_total;
     h.rows += w.details.rows;
   }
+  h.memory_used = std::min(h.memory_used, h.memory_total);
   h.clients = reports_.api_nodes();
   h.backup = workers_.backup_progress();
   if (has_leaving_member(*context_.catalog)) h.handover = handover_of(workers_);

@@ -105,7 +105,8 @@ struct Status {
 
 // For people; sent now and then.
 struct Details {
-  std::uint64_t memory_used = 0, memory_total = 0, rows = 0;
+  std::uint64_t memory_used = 0, memory_total = 0;  // the total is its share of DataMemory, which it may exceed
+  std::uint64_t rows = 0;
   txn::WorkerCounters counters;
   wire::DiskReport disk;
   std::uint64_t unacknowledged_bytes = 0;

@@ -212,7 +212,7 @@ std::string Reports::report_text(bool tables) const {
     total += w.details.memory_total;
   }
   add("rows", rows);
-  add("memory_used", used);
+  add("memory_used", std::min(used, total));
   add("memory_total", total);
   if (context_.options.free_disk) add("disk_free", context_.options.free_disk());
   if (context_.options.free_data_disk) add("data_disk_free", context_.options.free_data_disk());

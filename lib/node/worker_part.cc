@@ -253,7 +253,7 @@ void WorkerPart::tell_status(Status* s) const {
 
 void WorkerPart::tell_details(Details* d) {
   d->memory_used = worker_.replicas().memory_used();
-  d->memory_total = worker_.replicas().memory_total();
+  d->memory_total = worker_.replicas().claim().share();
   d->rows = worker_.replicas().primary_rows();
   d->counters = worker_.counters();
   d->disk = worker_.disk_data().report();

@@ -9,6 +9,7 @@ namespace ndb::node {
 
 Workers::Workers(const NodeOptions& options, control::Peers& peers) : options_(options), peers_(peers) {
   const config::Settings defaults;  // until the configuration is known
+  const auto memory = options.workers > 1 ? std::make_shared<txn::NodeMemory>(options.workers) : nullptr;
   all_.resize(options.workers);
   for (WorkerId n = 0; n < options.workers; n++) {
     txn::WorkerOptions o;
@@ -22,6 +23,7 @@ Workers::Workers(const NodeOptions& options, control::Peers& peers) : options_(o
     o.slice_rows = options.slice_rows;
     o.memory_ahead = options.memory_ahead;
     o.process = options.process;
+    o.node_memory = memory;
     WorkerProxy& w = all_[n];
     w.part = std::make_unique<WorkerPart>(o);
     if (n < options.disks.size()) {

@@ -86,7 +86,7 @@ bool Checkpoints::due(bool allowed, bool fetching) const {
   if (writer_ || finish_tag_ != 0 || finished_.size() > 1 || (full_ && context_.now < next_try_)) return false;
   if (owed() && !fetching) return true;
   // Recovery loads rows in another order than they came in, so replaying their deletion would not free those pages.
-  if (allowed && memory_freed_ > replicas_.memory_total() / kShrinkingShare) return true;
+  if (allowed && memory_freed_ > replicas_.claim().share() / kShrinkingShare) return true;
   const store::ValueLog& log = replicas_.value_log();
   if (log.in_use() && removals_tag_ == 0 && (allowed || log.busy()) && log.wants_checkpoint()) {
     NDB_PROBE("disk.checkpoint_frees_places");

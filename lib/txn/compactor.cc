@@ -17,7 +17,7 @@ constexpr std::uint64_t kGainBytesMin = 4 * limits::kPageBytes;
 constexpr std::uint32_t kPagesTogether = 64;
 }  // namespace
 
-bool Compactor::memory_is_short() const { return replicas_.memory_used() >= replicas_.memory_total() / 8 * 7; }
+bool Compactor::memory_is_short() const { return replicas_.claim().is_short(replicas_.memory_used()); }
 
 // Whether a pass would free so much more than the last one had to leave.
 bool Compactor::gains(std::uint64_t bytes) {
@@ -43,7 +43,7 @@ bool Compactor::awaits_deletions() {
 void Compactor::watch() {
   if (phase_ != Phase::idle || awaits_deletions()) return;
   const bool survey = context_.now >= next_survey_;
-  const std::pair seen{slab_.frees(), slab_.memory().used_bytes()};
+  const std::tuple seen{slab_.frees(), slab_.memory().used_bytes(), memory_is_short()};
   const bool unfinished = left_bytes_ != 0 || slab_.frees() != surveyed_frees_;
   if (std::exchange(watched_, seen) == seen && !(survey && unfinished)) return;
   const std::uint64_t worthwhile = slab_.memory().used_bytes() / (memory_is_short() ? 256 : 16);
@@ -53,9 +53,8 @@ void Compactor::watch() {
 }
 
 bool Compactor::make_room() {
-  const std::uint64_t total = replicas_.memory_total();
-  if (slab_.memory().used_bytes() <= total) return false;
-  if (phase_ == Phase::idle && !gains(total / 16)) return false;
+  if (slab_.memory().used_bytes() <= replicas_.claim().left()) return false;
+  if (phase_ == Phase::idle && !gains(replicas_.claim().share() / 16)) return false;
   if (phase_ == Phase::idle) begin(true);
   NDB_PROBE("txn.recovery_waits_for_compaction");
   advance();

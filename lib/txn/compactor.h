@@ -54,9 +54,9 @@ class Compactor {
   std::uint64_t ended_ = 0, requested_ = 0;  // numbers of passes
   Time next_step_ = kNever;
   Time next_survey_ = 0;
-  std::pair<std::uint64_t, std::uint64_t> watched_;  // frees and used bytes, at the last watch()
-  std::uint64_t surveyed_frees_ = 0;                 // Slab::frees() that the last pass has seen, or made itself
-  std::uint64_t reclaimable_ = 0;                    // bytes, at the last watch()
+  std::tuple<std::uint64_t, std::uint64_t, bool> watched_;  // frees, used bytes and shortage, at the last watch()
+  std::uint64_t surveyed_frees_ = 0;                        // Slab::frees() that the last pass has seen, or made itself
+  std::uint64_t reclaimable_ = 0;                           // bytes, at the last watch()
   Time deleting_since_ = kNever, deleted_at_ = 0;
   std::uint64_t left_bytes_ = 0;  // that it could not free
   bool drains_ = false;           // else the pass is for sparse indexes only

@@ -12,6 +12,7 @@
 #include "meta/catalog.h"
 #include "engine/memory.h"
 #include "wire/inspection.h"
+#include "txn/node_memory.h"
 #include "wire/messages.h"
 
 namespace ndb::txn {
@@ -24,14 +25,15 @@ inline constexpr env::LinkId kOwnLink = UINT32_MAX;
 struct WorkerOptions {
   NodeId node = 0;
   WorkerId worker = 0;
-  std::uint64_t memory_bytes = 0;
-  Time lock_wait = 0;      // how long an operation waits for a row lock
-  Time inactive = kNever;  // how long a transaction may be idle
+  std::uint64_t memory_bytes = 0;  // DataMemory divided by the number of workers
+  Time lock_wait = 0;              // how long an operation waits for a row lock
+  Time inactive = kNever;          // how long a transaction may be idle
   store::Memory::Ahead memory_ahead;
   std::uint32_t tables_at_once = limits::kMetaTablesAtOnce;  // whose roles change in one step
   bool accepts_older_epoch = false;                          // than the last one that its files know to be durable
   std::uint32_t slice_rows = limits::kSliceRowsMin;          // fewer, for tests: every slice ends after so many rows
   wire::Process process{};
+  std::shared_ptr<NodeMemory> node_memory{};  // null: it is the only worker
 };
 
 struct WorkerCounters {

@@ -7,11 +7,8 @@
 namespace ndb::txn {
 
 namespace {
-constexpr std::uint64_t kOverdraft = 2;
-// Writes are refused while a worker can still apply those that others have accepted.
-constexpr std::uint64_t kWorkerBytesMax = store::Memory::kPagesMax / 8 * 7 * limits::kPageBytes;
+static_assert(limits::kWorkerBytesMax == store::Memory::kPagesMax / 8 * 7 * limits::kPageBytes);
 constexpr std::uint64_t kReplicaUnits = 64;  // of work: what a replica owns besides rows is freed
-constexpr std::uint64_t soft_limit(std::uint64_t bytes) { return bytes - bytes / 20; }
 
 store::Placement placement_of(const meta::Table& table) {
   store::Placement p{.space = table.disk.tablespace};
@@ -24,31 +21,39 @@ store::Placement placement_of(const meta::Table& table) {
 }  // namespace
 
 Replicas::Replicas(Context& context, const WorkerOptions& options)
-    : context_(context), memory_(kOverdraft * options.memory_bytes, options.memory_ahead), slab_(memory_) {
+    : context_(context), claim_(options.node_memory), memory_(0, options.memory_ahead), slab_(memory_) {
   set_memory(options.memory_bytes);
 }
 
 Replicas::~Replicas() = default;
 
 void Replicas::set_memory(std::uint64_t bytes) {
-  bytes = std::min(bytes, kWorkerBytesMax);
-  memory_total_ = bytes;
-  memory_soft_ = soft_limit(bytes);
-  memory_.set_budget(kOverdraft * bytes);
+  claim_.set_share(bytes);
+  renew_claim();
   const bool small = context_.slice_rows < limits::kSliceRowsMin;  // in tests, few rows play many
-  versions_.set_budget(small ? 64u << 10 : limits::old_versions_bytes(bytes));
+  versions_.set_budget(small ? 64u << 10 : limits::old_versions_bytes(claim_.share()));
+}
+
+void Replicas::renew_claim() {
+  claim_.renew(wanted());
+  memory_.set_budget(claim_.at_most());
+}
+
+bool Replicas::claims_room() {
+  renew_claim();
+  return claim_.covers(wanted());
 }
 
 bool Replicas::room_in_slots(Bytes image) const {
-  const std::uint64_t wanted = memory_.used_bytes() + promised_;
-  return wanted < memory_soft_ + slab_.reusable(sizeof(store::Row) + image.size()) && room_for_indexes();
+  return wanted() < claim_.for_rows() + slab_.reusable(sizeof(store::Row) + image.size()) && room_for_indexes();
 }
 
 bool Replicas::overdrawn() {
-  while (memory_.used_bytes() > memory_total_ + slab_.reclaimable_bytes()) {
-    if (!free_some()) return true;
+  const auto needed = [&] { return memory_.used_bytes() - std::min(memory_.used_bytes(), slab_.reclaimable_bytes()); };
+  renew_claim();
+  while (needed() > claim_.left() && free_some()) {
   }
-  return false;
+  return !claim_.admit(needed());
 }
 
 Replica* Replicas::next(FragmentRef* at) const {

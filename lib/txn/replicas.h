@@ -90,17 +90,21 @@ class Replicas {
   const store::ValueLog& value_log() const { return value_log_; }
 
   // ---- memory
-  void set_memory(std::uint64_t bytes);
+  void set_memory(std::uint64_t bytes);  // DataMemory divided by the number of workers
+  void share_memory() {                  // with the other workers, before and after each step
+    if (claim_.is_shared()) renew_claim();
+  }
+  const MemoryClaim& claim() const { return claim_; }
   store::Memory& memory() { return memory_; }
   store::Slab& slab() { return slab_; }
   store::VersionPool& versions() { return versions_; }
   const store::VersionPool& versions() const { return versions_; }
   // New rows are refused when little is left; the rest is for changes that were accepted already.
-  bool room_for_writes() const { return memory_.used_bytes() + promised_ < memory_soft_; }
+  bool room_for_writes() { return claim_.covers(wanted()) || claims_room(); }
   // The same for rows of this size, which may also fill the slots that deleted rows have left.
-  bool room_for_row(Bytes image) const { return room_for_writes() || room_in_slots(image); }
+  bool room_for_row(Bytes image) { return room_for_writes() || room_in_slots(image); }
   // Indexes may need new pages for rows that need none. They get a part of the reserve.
-  bool room_for_indexes() const { return memory_.used_bytes() + promised_ < memory_total_ - memory_total_ / 100; }
+  bool room_for_indexes() const { return wanted() < claim_.for_indexes(); }
   // Memory that open transactions will need when they commit.
   void promise(std::uint64_t bytes) { promised_ += bytes; }
   void release_promise(std::uint64_t bytes) { promised_ -= bytes; }
@@ -108,17 +112,18 @@ class Replicas {
   // group. A joining node may exceed it, too, until its outdated rows are gone. What compaction will free does not
   // count.
   bool overdrawn();
-  std::uint64_t memory_used() const { return std::min(memory_.used_bytes(), memory_total_); }
-  std::uint64_t memory_total() const { return memory_total_; }
+  std::uint64_t memory_used() const { return std::min(memory_.used_bytes(), claim_.total()); }
   // Called for every heartbeat, so each call counts a limited number of tables; the result is the last complete one.
   std::uint64_t primary_rows();
 
  private:
+  std::uint64_t wanted() const { return memory_.used_bytes() + promised_; }
+  void renew_claim();
+  bool claims_room();
   bool room_in_slots(Bytes image) const;
 
   Context& context_;
-  std::uint64_t memory_total_ = 0;
-  std::uint64_t memory_soft_ = 0;
+  MemoryClaim claim_;
   std::uint64_t promised_ = 0;
   store::ValueLog value_log_;  // outlives rows and old versions
   store::Memory memory_;

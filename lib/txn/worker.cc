@@ -51,6 +51,7 @@ void Worker::begin(Time now, env::Outbox& out, Writer& self) {
   context_.self = &self;
   context_.step_began = work::meter.units;
   context_.step_results = 0;
+  replicas_.share_memory();
 }
 
 void Worker::collect_reads() {
@@ -74,6 +75,7 @@ void Worker::end() {
   const RedoSpace::Change change = space_.watch();
   if (change.shares) replication_.tell_sources();
   if (change.room) fill_receiver_.resume();
+  replicas_.share_memory();
   if (disk_data_.in_use()) [[unlikely]]
     disk_data_.submit();
 }

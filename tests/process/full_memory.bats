@@ -18,12 +18,14 @@ refused_and_serving() {
   ndb-reorg verify --all
 }
 
-@test "check warns of a worker whose share of the memory is full" {
+@test "rows that one of two workers holds fill all of DataMemory, and check warns" {
   finish
   MEMORY=16M DEFAULTS=$'MaxNoOfExecutionThreads=4\nHeartbeatIntervalDbDb=1500' start_cluster 1 2
   ndb-sql -e 'CREATE TABLE s (a INT, b INT, c CHAR(200), PRIMARY KEY (a, b)) PARTITION BY KEY (a)'
-  run ndb-import --table=s --quiet < <(seq 50000 | sed 's/.*/1,&,x/')
-  warned() { ndb-mgm check | grep -q 'share of DataMemory'; }
+  ndb-import --table=s --quiet < <(seq 45000 | sed 's/.*/1,&,x/')
+  run ndb-import --table=s --quiet < <(seq 45001 90000 | sed 's/.*/1,&,x/')
+  [[ $status -ne 0 && $output == *DataMemory* ]]
+  warned() { ndb-mgm check | grep -q 'uses 9[0-9] % of its DataMemory'; }
   until_true warned
 }
 
