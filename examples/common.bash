@@ -16,3 +16,21 @@ kill_servers() { find "$1" -name '*.pid' -exec awk 'FNR == 1' {} + | xargs -r ki
 start_cluster() {
   ndb-sandbox start --dir="$1" --nodes="$2" --replicas="$3" --format=json | jq -er .connectstring
 }
+
+# Reads and writes of the table ips, and transfers between the accounts of the table bank.
+begin_traffic() {
+  ndb-traffic run --table=ips --bank=bank --accounts=200 --threads=2 --rate=500 --journal=journal --stop-file=stop \
+    --summary=traffic.json &
+  traffic=$!
+  echo "$traffic" >traffic.pid
+  until [ -e journal ]; do kill -0 "$traffic" && sleep 0.05 || exit 1; done
+}
+
+# Stops them, and compares every row with what the clients were told.
+prove_traffic() {
+  touch stop
+  wait "$traffic"
+  rm traffic.pid
+  run ndb-traffic verify --table=ips --bank=bank --journal=journal
+  jq -ce '{dml_ok, dml_errors, wrong_reads, max_stall_ms} | select(.dml_ok > 0 and .dml_errors + .wrong_reads == 0)' traffic.json
+}

@@ -15,11 +15,7 @@ export NDB_CONNECTSTRING
 run ndb-sql -e 'CREATE TABLE ips (id BIGINT PRIMARY KEY, first VARCHAR(39) NOT NULL, country CHAR(2) NOT NULL)' \
   -e 'CREATE TABLE bank (id BIGINT PRIMARY KEY, balance BIGINT NOT NULL)'
 seq -f '%.0f,10.0.0.1,DE' "$rows" | ndb-import --table=ips --quiet
-ndb-traffic run --table=ips --bank=bank --accounts=200 --threads=2 --rate=500 --journal=journal --stop-file=stop \
-  --summary=traffic.json &
-traffic=$!
-echo "$traffic" >traffic.pid
-until [ -e journal ]; do kill -0 "$traffic" && sleep 0.05 || exit 1; done
+begin_traffic
 
 step "2. 1 x 2: a second node gets a replica."
 run ndb-sandbox add --dir=cluster --nodes=1 --format=json
@@ -53,8 +49,4 @@ retire 0 2
 run ndb-mgm show
 
 step "6. Stop the traffic, and prove it."
-touch stop
-wait "$traffic"
-rm traffic.pid
-run ndb-traffic verify --table=ips --bank=bank --journal=journal
-jq -ce '{dml_ok, dml_errors, wrong_reads, max_stall_ms} | select(.dml_ok > 0 and .dml_errors + .wrong_reads == 0)' traffic.json
+prove_traffic

@@ -158,8 +158,9 @@ Failure ask_for_objection(Tool& tool, const ClusterStatus& status, const OrderTo
   Tool::Keys keys = keys_of(o);
   keys.emplace_back("dry_run", "1");
   const Failure f = tool.ask(command_of(o.kind), keys).failure();
-  const auto objections = {Error::several_nodes, Error::would_lose_group, Error::node_stopping, Error::cluster_stopping,
-                           Error::bad_node_state};
+  const auto objections = {Error::several_nodes,        Error::would_lose_group, Error::node_stopping,
+                           Error::cluster_stopping,     Error::bad_node_state,   Error::not_enough_memory,
+                           Error::not_enough_disk_space};
   return std::ranges::count(objections, f.error) != 0 ? f : Failure{};
 }
 

@@ -61,6 +61,7 @@ class RollingRestart final : public Command {
     if (!steps) return tool.fail(steps.failure());
     steps_ = std::move(*steps);
     if (auto f = check(*status)) return tool.fail(f);
+    if (auto f = check_room(tool, *status)) return tool.fail(f);
     if (change_.dry_run || steps_.empty()) {
       print_plan(tool, *status);
       return kExitDone;
@@ -148,6 +149,16 @@ class RollingRestart final : public Command {
       if (!n.data() || s.group_survives(n.id)) continue;
       return {Error::would_lose_group,
               fmt::format("node group {} would be without a member while {} restarts", *n.group, who)};
+    }
+    return {};
+  }
+
+  // Before the first node goes, so that the cluster is not left half changed.
+  Failure check_room(Tool& tool, const ClusterStatus& s) const {
+    for (const Step& step : steps_) {
+      if (!step.initial) continue;
+      Failure f = ask_for_objection(tool, s, {.kind = OrderKind::restart, .nodes = {step.node}, .initial = true});
+      if (f.error == Error::not_enough_memory || f.error == Error::not_enough_disk_space) return f;
     }
     return {};
   }

@@ -128,7 +128,12 @@ Failure EarlierFiles::check_start(bool own_set) const {
                         "of '{}' and start the node without --initial (see ndb-node(8)), or delete them with {}",
                         id_, set_.path(), directory_, options_.initial ? "--force" : "--initial")};
   }
-  return options_.initial ? check_dispensable(directory_) : check_stored();
+  if (!options_.initial) return check_stored();
+  // A node that restarts itself follows an order that was checked, or has files that are of no use.
+  if (!settings_.no_room.empty() && !os::is_started_again() && owner_of(directory_) == Owner::this_node)
+    return {Error::not_enough_memory,
+            "--initial would delete files whose rows do not fit again: " + settings_.no_room + ", or add --force"};
+  return check_dispensable(directory_);
 }
 
 // For the redo log, in the place of the present files, once `gained` bytes have become free besides.

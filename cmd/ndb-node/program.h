@@ -45,6 +45,7 @@ struct Settings : config::Settings {
   std::uint64_t generation = 0;  // of the configuration
   std::string running_at;        // where a process with this node's id runs, according to the management server
   bool last_copy = false;        // no running node is known to have its rows
+  std::string no_room{};         // why the rows of its group would not fit if it fetched them anew
   bool led = false;              // the metadata log has a leader
   bool provisional = false;      // the server's cluster has not started yet, and may give way to this node's
   Version committed = 0;         // the management server has applied this entry of the metadata log

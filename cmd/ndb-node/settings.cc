@@ -131,6 +131,7 @@ Result<Settings> fetch_settings(const admin::ConnectString& servers, NodeId id, 
       s->committed = std::strtoull(reply->value("committed").c_str(), nullptr, 10);
       s->running_at = reply->value("running_at");
       s->last_copy = !reply->value("last_copy").empty();
+      s->no_room = reply->value("no_room");
       s->led = reply->value("no_leader").empty();
       s->provisional = !reply->value("provisional").empty();
       const std::uint64_t last_generation = std::strtoull(reply->value("last_generation").c_str(), nullptr, 10);

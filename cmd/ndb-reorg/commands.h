@@ -53,6 +53,7 @@ struct Plan {
   std::string groups_before, groups_after;
   std::uint64_t fragments_before = 0, fragments_after = 0, buckets = 0, buckets_moved = 0;
   std::string rows, rows_moved, bytes_moved;  // "?" when the nodes did not say
+  std::string memory_needed = "?";            // at the node that receives most
 };
 Result<Plan> make_plan_of(Tool& tool, const std::string& table, const std::string& drain, std::uint64_t if_version);
 void print_plans(const Tool& tool, const std::vector<Plan>& plans);

@@ -124,6 +124,7 @@ Result<Plan> make_plan_of(Tool& tool, const std::string& table, const std::strin
   p.rows = known(o["rows"]);
   p.rows_moved = known(o["rows_moved"]);
   p.bytes_moved = o["bytes_moved"].is_null() ? "?" : show_bytes(o["bytes_moved"].number());
+  p.memory_needed = o["memory_needed"].is_null() ? "?" : show_bytes(o["memory_needed"].number());
   if (const std::uint64_t disk = o["disk_bytes_moved"].number(); disk != 0)
     p.bytes_moved += " + " + show_bytes(disk) + " on disk";
   return p;
@@ -143,11 +144,11 @@ void print_plans(const Tool& tool, const std::vector<Plan>& plans) {
     return;
   }
   Table table({"table", "groups", "groups_after", "fragments", "fragments_after", "rows", "rows_to_move",
-               "bytes_to_move", "buckets_to_move"});
+               "bytes_to_move", "buckets_to_move", "memory_needed"});
   for (const Plan& p : plans) {
     table.row({p.table, p.groups_before, p.groups_after, std::to_string(p.fragments_before),
                std::to_string(p.fragments_after), p.rows, p.rows_moved, p.bytes_moved,
-               fmt::format("{}/{}", p.buckets_moved, p.buckets)});
+               fmt::format("{}/{}", p.buckets_moved, p.buckets), p.memory_needed});
   }
   table.print(tool.format());
   if (!any) tool.note("nothing to do: the rows are where they should be");

@@ -1,4 +1,5 @@
 // One request is one cluster job, whatever the number of tables: it continues without this program.
+#include "admin/reorganise.h"
 #include "base/text.h"
 #include "commands.h"
 #include "os/files.h"
@@ -14,6 +15,7 @@ struct Start final : Command {
   std::string drain;
   PaceOptions pace;
   bool resume = false, wait = false;
+  bool behind = false;  // admin::ReorgStart::behind
   std::uint64_t timeout_s = 0;
   ChangeOptions change;
 
@@ -53,7 +55,15 @@ struct Start final : Command {
     job.table = r->value("table");
     job.tables = std::strtoull(r->value("tables").c_str(), nullptr, 10);
     job.state = r->value("waits") == "1" ? "waiting" : "running";
-    return follow(tool, job, r->value("changed") == "1");
+    const admin::ReorgStart start = admin::ReorgStart::of(*r);
+    behind = start.behind;
+    if (r->value("only_groups") == "1" && !wait)
+      tool.note(
+          "the nodes lack the memory to spread the rows over their workers, too; start again when this job is done");
+    return follow(tool, job, start.changed, [&] {
+      const auto again = [&] { return tool.change("ndb start reorg", keys, {}, bulk); };
+      return admin::await_placement(tool, start, again, static_cast<Time>(timeout_s) * kSecond, [] { return false; });
+    });
   }
 
  private:
@@ -63,26 +73,22 @@ struct Start final : Command {
     if (change.dry_run) return stock.print_plan(tool);
     bool changed = false;
     const auto job = stock.start(&changed);
-    return job ? follow(tool, *job, changed) : tool.fail(job.failure());
+    if (!job) return tool.fail(job.failure());
+    return follow(tool, *job, changed, [&] { return wait_for_jobs(tool, {job->id}, job->id, timeout_s); });
   }
 
-  int follow(Tool& tool, const Job& job, bool changed) {
+  int follow(Tool& tool, const Job& job, bool changed, const std::function<Result<Job>()>& await) {
     if (!tool.json()) say(tool, job, changed);
-    if (job.id == 0 || !wait) {
+    if ((job.id == 0 && !changed) || !wait) {
       if (tool.json()) print_json(job, changed);
       return kExitDone;
     }
-    tool.on_interrupt(fmt::format("job {} ({}) continues; 'ndb-reorg wait' waits for it, 'ndb-reorg cancel' ends it",
-                                  job.id, job.what()));
-    std::vector<std::uint64_t> ids{job.id};
-    if (const auto active = changed && !tool.is_stock() ? active_jobs(tool) : std::vector<Job>()) {
-      for (const Job& j : *active) {  // fully replicated tables get their new copies from jobs of their own
-        if (j.id > job.id && j.kind == "alter") ids.push_back(j.id);
-      }
-    }
-    auto end = wait_for_jobs(tool, ids, job.id, timeout_s);
+    if (job.id != 0)
+      tool.on_interrupt(fmt::format("job {} ({}) continues; 'ndb-reorg wait' waits for it, 'ndb-reorg cancel' ends it",
+                                    job.id, job.what()));
+    const Result<Job> end = await();
     if (!end) return tool.fail(end.failure());
-    const int status = report_end(tool, *end);
+    const int status = end->id == 0 ? kExitDone : report_end(tool, *end);
     if (tool.json() && status == kExitDone) print_json(*end, changed);
     return status;
   }
@@ -109,7 +115,9 @@ struct Start final : Command {
                                          : "nothing to do: the tables are spread as asked already");
       return;
     }
-    if (!changed) {
+    if (behind) {
+      print_line("the copies of fully replicated tables follow when " + number + " has altered " + job.what());
+    } else if (!changed) {
       print_line("nothing to do: " + number + " does that already");
     } else if (job.state == "waiting") {
       print_line(number + " for " + job.what() + " waits for the jobs before it");

@@ -17,7 +17,7 @@ struct Status final : Command {
   bool all = false;
 
   void declare(Options& o) override {
-    o.number("--job", &job, "the job; 0 = the newest", "JOB");
+    o.number("--job", &job, "the job; 0 = the newest, or the one that it waits for", "JOB");
     o.flag("--all", &all, "all stored jobs, newest first");
   }
 

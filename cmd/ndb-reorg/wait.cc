@@ -41,6 +41,22 @@ Result<Job> wait_for_jobs(Tool& tool, const std::vector<std::uint64_t>& ids, std
 
 namespace {
 
+// The copies of a fully replicated table may get their job only when another one ends. `last`: the newest job so far.
+Result<Job> wait_for_copies(Tool& tool, Result<Job> end, std::uint64_t last, Time deadline) {
+  while (end && end->state == "done") {
+    const auto jobs = read_jobs(tool);
+    if (!jobs) return jobs.failure();
+    const auto next = std::find_if(jobs->rbegin(), jobs->rend(), [&](const Job& j) {
+      return j.id > last && (j.copies || (j.kind == "alter" && j.tables_waiting != 0));
+    });
+    if (next == jobs->rend()) break;
+    last = next->id;
+    auto job = wait_for_job(tool, last, deadline == kNever ? 0 : std::max<Time>(deadline - os::monotonic_now(), 1));
+    if (!job || job->state != "done") return job;
+  }
+  return end;
+}
+
 struct Wait final : Command {
   std::uint64_t job = 0, timeout_s = 0;
 
@@ -67,7 +83,9 @@ struct Wait final : Command {
       for (const Job& j : *active) ids.push_back(j.id);
     }
     if (ids.empty()) ids.push_back(first->id);
+    const Time deadline = timeout_s == 0 ? kNever : os::monotonic_now() + static_cast<Time>(timeout_s) * kSecond;
     auto end = wait_for_jobs(tool, ids, ids.back(), timeout_s);
+    if (job == 0 && first->kind != "stock") end = wait_for_copies(tool, std::move(end), ids.back(), deadline);
     if (!end) return tool.fail(end.failure());
     const int status = report_end(tool, *end);
     if (tool.json() && status == kExitDone) print_line(with_changed(end->json, false));

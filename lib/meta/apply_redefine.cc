@@ -68,6 +68,7 @@ void commit(Change& change, const Table& old, Job* job) {
   link_parents(change, old);
   restart_backup(change, old.id, t);
   job->table = t.id;
+  if (t.id != old.id) replace_in_queues(change.c, old.id, t.id);
 }
 
 Failure drop_retired(Change& change, Job* job) {
@@ -101,7 +102,7 @@ std::vector<Table> tables_of_rebuild(const Table& old, const Table& target) {
 }
 
 // Creates the hidden tables that the target needs and the table lacks, and fills in t->alteration.
-Failure prepare_target(Change& change, Table* t, Table target, bool rebuild, const std::vector<GroupId>& drain) {
+Failure prepare_target(Change& change, Table* t, Table target, bool rebuild, const StartReorg* reorg) {
   Failure failure;
   const auto add = [&](Table hidden) {
     hidden.name.clear();
@@ -125,7 +126,10 @@ Failure prepare_target(Change& change, Table* t, Table target, bool rebuild, con
     });
     u.table = !rebuild && same != t->unique.end() ? same->table : add(hidden_table(target, u));
   }
-  if (!failure) failure = add_copies(change, &target, &t->alteration.tables, drain);
+  std::vector<TableId>* added = &t->alteration.tables;
+  if (!failure)
+    failure = reorg != nullptr ? add_copies(change, &target, added, reorg->drain, reorg->spread)
+                               : add_copies(change, &target, added);
   if (!failure) failure = add_side(change, &target);
   t->side = target.side;
   target.id = place;
@@ -149,7 +153,8 @@ Failure check_new_keys(const Table& t, const Table& target, const Table& request
   return {};
 }
 
-CommandResult redefine(Change& change, Table t, const RedefineTable& x, const std::vector<GroupId>& drain) {
+// `reorg`: the reorganisation that asks for new copies, if any.
+CommandResult redefine(Change& change, Table t, const RedefineTable& x, const StartReorg* reorg) {
   Catalog& c = change.c;
   Table target = as_defined(x.table);
   take_name(&target, t);
@@ -163,7 +168,7 @@ CommandResult redefine(Change& change, Table t, const RedefineTable& x, const st
   if (!f) f = resolve_foreign_keys(c, &target);
   if (!f) f = check_tablespace_of(c, target);
   if (!f) f = check_new_keys(t, target, x.table, rebuild, &validates);
-  if (!f) f = prepare_target(change, &t, target, rebuild, drain);
+  if (!f) f = prepare_target(change, &t, target, rebuild, reorg);
   if (f) return refuse(std::move(f));
   if (!rebuild && target == as_defined(t) && t.alteration.target->copies == t.copies && t.side == c.table(t.id)->side)
     return nothing_to_do("the table is defined like that already");
@@ -183,6 +188,7 @@ CommandResult redefine(Change& change, Table t, const RedefineTable& x, const st
   job.state = JobState::running;
   job.total = 1;
   job.table = t.id;
+  job.copies = reorg != nullptr && c.feature_level >= kLevelWithQueuedCopies;
   job.resume_on_failure = true;
   job.started_s = x.now_s;
   job.rows_to_move = x.rows;
@@ -212,7 +218,7 @@ bool leaves_parts(const Table& t, const Job& job) {
                              [&](const Column& c) { return is_long(c.type) && t.column(c.name) < 0; });
 }
 
-CommandResult try_to_redefine(Change& change, const RedefineTable& x, const std::vector<GroupId>& drain) {
+CommandResult try_to_redefine(Change& change, const RedefineTable& x, const StartReorg* reorg) {
   const auto t = user_table(change.c, x.table.name);
   if (!t) return refuse(t.failure());
   if (auto f = level_needed(change.c, has_details(x.table) ? kLevelWithDetails : kLevelWithRules))
@@ -220,7 +226,7 @@ CommandResult try_to_redefine(Change& change, const RedefineTable& x, const std:
   if (auto f = alteration_lock(change.c, **t)) return refuse(std::move(f));
   if (x.based_on != 0 && x.based_on != fingerprint(**t))
     return refuse(Error::version_moved, fmt::format("table \"{}\" was altered meanwhile", x.table.name));
-  return all_or_nothing(change, [&](Change& trial) { return redefine(trial, **t, x, drain); });
+  return all_or_nothing(change, [&](Change& trial) { return redefine(trial, **t, x, reorg); });
 }
 
 }  // namespace
@@ -230,7 +236,7 @@ Definition as_former(Table t, std::uint32_t versions) {
   return Definition(std::move(t));
 }
 
-CommandResult run(Change& change, const RedefineTable& x) { return try_to_redefine(change, x, {}); }
+CommandResult run(Change& change, const RedefineTable& x) { return try_to_redefine(change, x, nullptr); }
 
 CommandResult run(Change& change, const AdvanceAlteration& x) {
   const auto found = change.c.jobs.find(x.job);
@@ -263,6 +269,7 @@ CommandResult run(Change& change, const AdvanceAlteration& x) {
     job.moved = job.undoing ? 0 : 1;
     job.state = std::exchange(job.undoing, false) ? JobState::rolled_back : JobState::done;
     job.pace = {};
+    follow_groups_after(change, x.job);
   }
   return done({x.job});
 }
@@ -293,21 +300,10 @@ void repeat_alterations(Change& change) {
   }
 }
 
-CommandResult follow_groups(Change& change, const StartReorg& x) {
-  CommandResult result = nothing_to_do({});
-  const Tables tables = change.c.tables;
-  for (const auto& [id, outline] : tables.outlines()) {
-    if (!outline.fully_replicated) continue;
-    const Table& t = *tables.at(id);
-    const auto named = [&](const std::string& other) { return is_called(t, other); };
-    if (!x.tables.empty() && std::ranges::none_of(x.tables, named)) continue;
-    const bool strict = change.c.feature_level >= kLevelWithStrictJobs;
-    CommandResult one = try_to_redefine(change, {t, 0, x.now_s, 0}, strict ? x.drain : std::vector<GroupId>());
-    // Tools wait for the job that is named, and for later ones.
-    if (!result.ids.empty() && change.c.feature_level >= kLevelWithSpareCopies) continue;
-    if (!one.ids.empty() || (strict && one.changed && !result.changed)) result = std::move(one);
-  }
-  return result;
+CommandResult renew_copies(Change& change, const Table& t, const StartReorg& x) {
+  const StartReorg without_drain;
+  return try_to_redefine(change, {t, 0, x.now_s, 0},
+                         change.c.feature_level >= kLevelWithStrictJobs ? &x : &without_drain);
 }
 
 }  // namespace ndb::meta::rules

@@ -92,8 +92,9 @@ Result<std::vector<Table>> next_lot(const Catalog& c, View now, Job* j) {
       j->total--;
       continue;
     }
-    auto planned = previous != nullptr && lie_alike(c, *previous, *t) ? same_plan(*t, lot.back())
-                                                                      : planned_distribution(c, *t, j->drain);
+    auto planned = previous != nullptr && lie_alike(c, *previous, *t)
+                       ? same_plan(*t, lot.back())
+                       : planned_distribution(c, *t, j->drain, j->spread);
     if (!planned) return planned.failure();
     if (planned->next.empty()) {
       j->moved++;
@@ -126,7 +127,7 @@ void begin(Change& change, Job* j, std::vector<Table> lot) {
 const Job* job_that_does(const Catalog& c, std::vector<TableId> ids, const std::vector<GroupId>& drain) {
   if (!std::ranges::is_sorted(ids)) std::ranges::sort(ids);
   for (const auto& [id, j] : c.jobs) {
-    if (!j.active() || j.error != Error::ok || j.drain != drain) continue;
+    if (!j.active() || j.alters() || j.error != Error::ok || j.drain != drain) continue;
     std::vector<TableId> its = j.tables;
     for (std::size_t i = 0; i < j.queue.size(); i++) its.push_back(j.queue[i]);
     if (!std::ranges::is_sorted(its)) std::ranges::sort(its);
@@ -137,7 +138,7 @@ const Job* job_that_does(const Catalog& c, std::vector<TableId> ids, const std::
 
 CommandResult start_moves(Change& change, const StartReorg& x) {
   Catalog& c = change.c;
-  auto tables = tables_to_move(c, x.tables, x.drain);
+  auto tables = tables_to_move(c, x.tables, x.drain, x.spread);
   if (!tables) return refuse(tables.failure());
   std::vector<TableId> ids = std::move(*tables);
   if (ids.empty()) {
@@ -158,6 +159,7 @@ CommandResult start_moves(Change& change, const StartReorg& x) {
   j.table_name = c.table(ids.front())->name;
   j.queue = TableQueue(std::move(ids));
   j.drain = x.drain;
+  if (c.feature_level >= kLevelWithWorkerSpread) j.spread = x.drain.empty() ? x.spread : Spread::only_groups;
   j.resume_on_failure = x.resume_on_failure;
   j.started_s = x.now_s;
   j.rows_to_move = x.rows_to_move;
@@ -248,7 +250,10 @@ CommandResult run(Change& change, const StartReorg& x) {
   const CommandResult moves = start_moves(change, x);
   if (moves.error != Error::ok) return moves;
   const CommandResult copies = follow_groups(change, x);
-  return moves.changed || !copies.changed ? moves : copies;
+  if (moves.changed) return moves;
+  if (copies.changed) return copies;
+  const bool is_open = copies.error != Error::ok || !copies.ids.empty();
+  return moves.ids.empty() && is_open && change.c.feature_level >= kLevelWithQueuedCopies ? copies : moves;
 }
 
 CommandResult run(Change& change, const ContinueReorg& x) {
@@ -329,7 +334,7 @@ CommandResult run(Change& change, const AbortReorg& x) {
     roll_back(change, x.job, x.error, x.detail);
     return done({x.job});
   }
-  if (j.queue.empty()) {
+  if (j.alters() || j.queue.empty()) {
     return refuse(
         Error::past_commit_point,
         fmt::format("job {} (table \"{}\") is in phase {}, past its commit point: it can only go forward; {} it", x.job,

@@ -95,7 +95,9 @@ CommandResult all_or_nothing(Change& change, Rule rule) {
 
 // ---- tables (apply_tables.cc)
 Result<const Table*> user_table(const Catalog& c, const std::string& name);
-// schema_busy while this table is sealed, or a job alters it or one that a foreign key connects it with.
+// The job that alters this table, or one that a foreign key connects it with; nullptr: none.
+const Job* alteration_near(const Catalog& c, const Table& t);
+// schema_busy while there is such a job, or the table is sealed.
 Failure alteration_lock(const Catalog& c, const Table& t);
 Failure alteration_lock_of_parents(const Catalog& c, const Table& t);
 std::string hidden_name(std::string_view owner, TableId id);  // of a table that has no purpose to be named after
@@ -110,7 +112,9 @@ Table as_defined(const Table& t);              // without what the cluster has a
 Result<TableId> add_table(Change& change, Table t, GroupId only = kNoGroup);
 Failure add_side(Change& change, Table* t);  // if it needs one and has none
 // Completes t->copies; the ids of new ones are appended to *added.
-Failure add_copies(Change& change, Table* t, std::vector<TableId>* added, const std::vector<GroupId>& drain = {});
+// With Spread::workers, it also replaces those that miss workers.
+Failure add_copies(Change& change, Table* t, std::vector<TableId>* added, const std::vector<GroupId>& drain = {},
+                   Spread spread = Spread::only_groups);
 
 // ---- databases (apply_databases.cc)
 Failure settle_database(const Catalog& c, Table* t);  // it must take new tables; spells its name as the catalog does
@@ -162,8 +166,18 @@ std::optional<CommandResult> exchange_sealed(Change& change, const std::string& 
 Definition as_former(Table t, std::uint32_t versions);  // with at most so many versions
 CommandResult abort_alteration(Change& change, Job& job, const AbortReorg& x);
 void repeat_alterations(Change& change);  // the cluster was restored from its disks
-// Gives fully replicated tables copies on the node groups that this reorganisation uses. Its ids are those of new jobs.
+// Gives a fully replicated table copies on the node groups that this reorganisation uses. Its id is that of a new job.
+CommandResult renew_copies(Change& change, const Table& t, const StartReorg& x);
+
+// ---- copies of fully replicated tables (apply_copies.cc)
+bool is_requested(const Table& t, const StartReorg& x);
+bool has_copies_as_asked(const Catalog& c, const Table& t, const StartReorg& x);  // or an alteration is seeing to it
+// renew_copies() for all tables of a reorganisation. Its id is that of the first job to wait for.
 CommandResult follow_groups(Change& change, const StartReorg& x);
+void replace_in_queues(Catalog& c, TableId before, TableId after);  // a rebuild has given a table another id
+void follow_groups_after(Change& change, std::uint64_t job);        // this alteration has ended
+
+// ---- backups (apply_backup.cc)
 // A running backup begins again: a table has another definition, and perhaps another id.
 void restart_backup(Change& change, TableId before, const Table& after);
 // The seal of this table has ended with its drop. A running backup begins again if it could lack a copy of its rows.

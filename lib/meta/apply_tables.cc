@@ -54,19 +54,24 @@ Result<const Table*> user_table(const Catalog& c, const std::string& name) {
                       t->purpose == Purpose::unique_index ? "a unique index" : "data", c.table(t->owner)->name)};
 }
 
-Failure alteration_lock(const Catalog& c, const Table& t) {
-  if (c.seals.contains(t.id))
-    return {Error::schema_busy, fmt::format("table \"{}\" is being dropped or truncated; wait for it", t.name)};
+const Job* alteration_near(const Catalog& c, const Table& t) {
   for (const auto& [id, job] : c.jobs) {
     const auto altered = [&name = job.table_name](const std::string& other) { return same_name(name, other); };
     if (!job.alters()) continue;
     if (altered(t.name) || std::ranges::any_of(t.children, altered) ||
-        std::ranges::any_of(t.foreign, altered, &ForeignKey::parent)) {
-      return {Error::schema_busy, fmt::format("table \"{}\" is being altered (job {}, {}); wait for it", job.table_name,
-                                              id, name_of(job.phase))};
-    }
+        std::ranges::any_of(t.foreign, altered, &ForeignKey::parent))
+      return &job;
   }
-  return {};
+  return nullptr;
+}
+
+Failure alteration_lock(const Catalog& c, const Table& t) {
+  if (c.seals.contains(t.id))
+    return {Error::schema_busy, fmt::format("table \"{}\" is being dropped or truncated; wait for it", t.name)};
+  const Job* job = alteration_near(c, t);
+  if (job == nullptr) return {};
+  return {Error::schema_busy, fmt::format("table \"{}\" is being altered (job {}, {}); wait for it", job->table_name,
+                                          job->id, name_of(job->phase))};
 }
 
 Failure alteration_lock_of_parents(const Catalog& c, const Table& t) {
@@ -152,10 +157,15 @@ Failure add_side(Change& change, Table* t) {
   return id.failure();
 }
 
-Failure add_copies(Change& change, Table* t, std::vector<TableId>* added, const std::vector<GroupId>& drain) {
+Failure add_copies(Change& change, Table* t, std::vector<TableId>* added, const std::vector<GroupId>& drain,
+                   Spread spread) {
   const Catalog& c = change.c;
   std::vector<GroupId> groups = groups_for_copies(c, *t, drain);
-  std::erase_if(t->copies, [&](TableId id) { return std::erase(groups, c.home({id, 0})) == 0; });
+  const std::vector<GroupId> renewed =
+      spread == Spread::workers ? lacking_copies(c, *t, drain) : std::vector<GroupId>();
+  std::erase_if(t->copies, [&](TableId id) {
+    return std::ranges::count(renewed, c.home({id, 0})) != 0 || std::erase(groups, c.home({id, 0})) == 0;
+  });
   for (const GroupId group : groups) {
     Table copy;
     copy.columns = t->columns;

@@ -4,10 +4,9 @@
 #include <vector>
 
 #include "meta/catalog.h"
+#include "meta/features.h"
 
 namespace ndb::meta {
-
-inline constexpr std::uint8_t kLevelWithAnyBackupIds = 10;  // below it, they only grow
 
 std::vector<const Backup*> backups_by_age(const Catalog& c);  // the oldest first
 

@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "meta/listed.h"
 #include "meta/members.h"
+#include "meta/worker_spread.h"
 
 namespace ndb::meta {
 
@@ -179,10 +180,11 @@ std::uint32_t fragments_on(const Catalog& c, const Group& g, Balance balance) {
 namespace {
 
 // The fragments that a table gets on a further group. It may be older than NoOfReplicas, and each worker is to hold as
-// many of its rows as in the groups that it has.
+// many of its rows as in the groups that it has. If it misses workers there, each group is to hold as many.
 std::uint32_t further_fragments(const Catalog& c, const Table& t, const Group& g) {
   const std::vector<GroupId>& has = t.distribution.groups;
   const auto first = std::ranges::find_if(has, [](GroupId id) { return id != kNoGroup; });
+  if (misses_workers(c, has, t.balance)) return static_cast<std::uint32_t>(std::ranges::count(has, *first));
   const bool by_replicas = t.balance == Balance::rp_by_ldm || t.balance == Balance::rp_by_node;
   if (c.feature_level < kLevelWithMemberChanges || !by_replicas || first == has.end())
     return fragments_on(c, g, t.balance);
@@ -192,12 +194,15 @@ std::uint32_t further_fragments(const Catalog& c, const Table& t, const Group& g
   return (there % (workers * c.replicas) == 0 ? there / workers : c.replicas) * fragments_on(c, g, one_each);
 }
 
+Failure check_serves(const Catalog& c, const Group& g) {
+  if (c.primary(g.id, 0) != 0) return {};
+  return {Error::not_ready, fmt::format("node group {} has no member in sync; start its nodes {} or drop the group",
+                                        g.id, listed(g.members))};
+}
+
 // Appends the `n` fragments of one more group.
 Failure add_group(const Catalog& c, const Group& g, std::uint32_t n, std::vector<GroupId>* groups) {
-  if (c.primary(g.id, 0) == 0) {
-    return {Error::not_ready, fmt::format("node group {} has no member in sync; start its nodes {} or drop the group",
-                                          g.id, listed(g.members))};
-  }
+  if (Failure f = check_serves(c, g)) return f;
   if (groups->size() + n > limits::kFragmentsMax) {
     return {Error::too_many_fragments, fmt::format("a table takes at most {} fragments", limits::kFragmentsMax)};
   }
@@ -269,28 +274,32 @@ bool lies_as_asked(const Catalog& c, const std::vector<GroupId>& groups, const s
 }  // namespace
 
 Result<std::vector<TableId>> tables_to_move(const Catalog& c, const std::vector<std::string>& names,
-                                            const std::vector<GroupId>& drain) {
+                                            const std::vector<GroupId>& drain, Spread spread) {
   for (const GroupId g : drain) {
     if (c.group(g) == nullptr) return Failure{Error::no_such_group, fmt::format("no such node group: {}", g)};
   }
   std::vector<TableId> tables;
-  const std::vector<GroupId>* groups = nullptr;  // of the previous table; most tables have the same
-  bool lies = false;
+  const Tables::Outline* previous = nullptr;  // most tables lie like it
+  bool lies = false, misses = false;
   const bool strict = c.feature_level >= kLevelWithStrictJobs;
   // An earlier job may yet move any table to the groups that are to be drained.
-  const bool unsettled = strict && !drain.empty() && std::ranges::any_of(c.jobs, [&](const auto& j) {
-                           return j.second.active() && j.second.queue.size() > 0 && j.second.drain != drain;
-                         });
+  const bool unsettled =
+      strict && !drain.empty() && std::ranges::any_of(c.jobs, [&](const auto& j) {
+        return j.second.active() && !j.second.alters() && !j.second.queue.empty() && j.second.drain != drain;
+      });
   auto look_at = [&](TableId id, const Tables::Outline& t) {
     if (t.purpose == Purpose::copy || t.purpose == Purpose::retired) return;
-    if (groups == nullptr || (groups != t.groups.get() && *groups != *t.groups))
+    if (previous == nullptr || previous->balance != t.balance ||
+        (previous->groups != t.groups && *previous->groups != *t.groups)) {
       lies = lies_as_asked(c, *t.groups, drain);
-    groups = t.groups.get();
+      misses = spread == Spread::workers && drain.empty() && misses_workers(c, *t.groups, t.balance);
+    }
+    previous = &t;
     const auto stays = [&] {
       return (t.fully_replicated || t.purpose != Purpose::user) && stays_with_other_rows(c, *c.table(id)) &&
              std::ranges::none_of(drain, [&](GroupId g) { return contains(*t.groups, g); });
     };
-    if (t.moving || unsettled || (!lies && !stays())) tables.push_back(id);
+    if (t.moving || unsettled || misses || (!lies && !stays())) tables.push_back(id);
   };
   auto add = [&](TableId id) { look_at(id, *c.tables.outlines().find(id)); };
   if (names.empty()) {
@@ -324,9 +333,26 @@ bool uneven(const std::vector<FragmentId>& map, std::size_t fragments) {
   return *most > *least + 1 + *least / 16;
 }
 
+// `from`: the fragments that the table has.
+Result<Distribution> over_workers(const Catalog& c, const Table& t, const std::vector<FragmentId>& from) {
+  Distribution d = t.distribution;
+  std::vector<GroupId> homes;
+  for (const auto& [id, g] : c.groups) {
+    if (stays_with_other_rows(c, t) && !contains(d.groups, id)) continue;
+    if (Failure f = check_serves(c, g)) return f;
+    homes.push_back(id);
+  }
+  while (d.groups.back() == kNoGroup) d.groups.pop_back();
+  const auto to = spread_over_workers(c, homes, t.balance, &d.groups);
+  if (!to) return to.failure();
+  d.next = balanced_map(d.map, from, *to);
+  return d;
+}
+
 }  // namespace
 
-Result<Distribution> planned_distribution(const Catalog& c, const Table& t, const std::vector<GroupId>& drain) {
+Result<Distribution> planned_distribution(const Catalog& c, const Table& t, const std::vector<GroupId>& drain,
+                                          Spread spread) {
   for (const GroupId g : drain) {
     if (c.group(g) == nullptr) return Failure{Error::no_such_group, fmt::format("no such node group: {}", g)};
   }
@@ -338,6 +364,8 @@ Result<Distribution> planned_distribution(const Catalog& c, const Table& t, cons
     from.push_back(static_cast<FragmentId>(f));
     if (!contains(drain, d.groups[f])) to.push_back(static_cast<FragmentId>(f));
   }
+  if (spread == Spread::workers && drain.empty() && misses_workers(c, d.groups, t.balance))
+    return over_workers(c, t, from);
   const bool drains = to.size() < from.size();
   if (!drains && stays_with_other_rows(c, t)) return d;
   while (!d.groups.empty() && d.groups.back() == kNoGroup) d.groups.pop_back();  // numbers of fragments that are gone
@@ -348,7 +376,10 @@ Result<Distribution> planned_distribution(const Catalog& c, const Table& t, cons
   }
   for (const GroupId id : groups_for(c, t, std::move(allowed))) {
     if (contains(t.distribution.groups, id)) continue;
-    if (auto f = add_group(c, *c.group(id), further_fragments(c, t, *c.group(id)), &d.groups)) return f;
+    const Group& g = *c.group(id);
+    const bool starts_anew = to.empty() && misses_workers(c, t.distribution.groups, t.balance);
+    if (auto f = add_group(c, g, starts_anew ? fragments_on(c, g, t.balance) : further_fragments(c, t, g), &d.groups))
+      return f;
   }
   const bool grows = d.groups.size() > old_n;
   if (!drains && !grows) return t.distribution;
@@ -439,7 +470,11 @@ std::vector<GroupId> groups_for_copies(const Catalog& c, const Table& t, const s
 
 std::vector<GroupId> lacking_copies(const Catalog& c, const Table& t, const std::vector<GroupId>& drain) {
   std::vector<GroupId> groups = groups_for_copies(c, t, drain);
-  for (const TableId copy : t.copies) std::erase(groups, c.home({copy, 0}));
+  for (const TableId id : t.copies) {
+    const Table& copy = *c.table(id);
+    if (!drain.empty() || !misses_workers(c, copy.distribution.groups, copy.balance))
+      std::erase(groups, c.home({id, 0}));
+  }
   return groups;
 }
 

@@ -145,6 +145,9 @@ struct Pace {
   friend bool operator==(const Pace&, const Pace&) = default;
 };
 
+// What a reorganisation spreads its tables over. Rows that go to another worker of their node are there twice for a while.
+enum class Spread : std::uint8_t { workers, only_groups };
+
 // A reorganisation takes its tables through the phases in lots of limits::kLotTables.
 struct Job {
   std::uint64_t id = 0;
@@ -158,6 +161,7 @@ struct Job {
   std::vector<GroupId> drain;   // groups to be emptied of these tables
   Phase phase = Phase::none;
   bool resume_on_failure = false;
+  Spread spread = Spread::workers;
   std::uint64_t leader_number = 0;  // `Catalog::leader_number` when it was started or resumed
   Error error = Error::ok;          // why it ends, or ended, before all was done
   std::string detail;
@@ -166,8 +170,10 @@ struct Job {
   std::uint64_t rows_moved = 0;    // so far, without the tables that are moving
   bool undoing = false;            // the moving tables are rolled back: copies are being removed
   Pace pace;
-  // An alteration (docs/SCHEMA.md) runs beside other jobs. It has no lots, and these instead:
+  // An alteration (docs/SCHEMA.md) runs beside other jobs. Its `queue` has the fully replicated tables whose copies
+  // follow the node groups, without `drain`, when it has ended. It has no lots, and these instead:
   TableId table = 0;
+  bool copies = false;           // a reorganisation has begun it, for the copies of a fully replicated table
   View view = 0;                 // in which its present step began
   bool rows_pending = false;     // in this step a management server goes through the rows
   std::vector<TableId> retired;  // dropped at its end; after a rebuild the old version is the first
@@ -309,7 +315,7 @@ std::uint32_t fragments_on(const Catalog& c, const Group& g, Balance balance = {
 bool being_drained(const Catalog& c, GroupId g);  // by a running or waiting reorganisation
 // Those that should each have a copy of this table.
 std::vector<GroupId> groups_for_copies(const Catalog& c, const Table& t, const std::vector<GroupId>& drain);
-// Those of them that have none.
+// Those of them that have none, or one that misses workers.
 std::vector<GroupId> lacking_copies(const Catalog& c, const Table& t, const std::vector<GroupId>& drain);
 // The distribution of a table that is created now. not_ready: no group, or one without an in-sync member.
 Result<Distribution> new_distribution(const Catalog& c, const Table& t, GroupId only = kNoGroup);
@@ -317,12 +323,13 @@ Result<Distribution> new_distribution(const Catalog& c, const Table& t, GroupId 
 Result<Distribution> new_distribution(const Catalog& c, Balance balance = {}, GroupId only = kNoGroup);
 // The tables that a reorganisation moves, each with its hidden tables: `names`, or all when it is
 // empty, without those that are already where requested. A moving table is among them: it may still be rolled back.
-// Cheap: checks groups, not buckets.
+// Cheap: checks groups and workers, not buckets. A drain spreads only over groups.
 Result<std::vector<TableId>> tables_to_move(const Catalog& c, const std::vector<std::string>& names,
-                                            const std::vector<GroupId>& drain);
+                                            const std::vector<GroupId>& drain, Spread spread = Spread::workers);
 // The distribution that a reorganisation would give this table: `groups` with the new fragments, `map`, `next`. An
 // empty `next`: nothing to do. Costs a few passes over the buckets.
-Result<Distribution> planned_distribution(const Catalog& c, const Table& t, const std::vector<GroupId>& drain);
+Result<Distribution> planned_distribution(const Catalog& c, const Table& t, const std::vector<GroupId>& drain,
+                                          Spread spread = Spread::workers);
 
 // The whole catalog as bytes: the snapshot of the metadata log, what clients fetch, what I2 compares.
 void encode(Writer& w, const Catalog& c);

@@ -140,7 +140,7 @@ void take(Reader& r, Pace* x) {
 void put(Writer& w, const StartReorg& x) {
   const bool single = x.tables.size() == 1 && !x.tables.front().empty();
   w.bytes32(single ? x.tables.front() : std::string());
-  flag(w, x.resume_on_failure);
+  codec::flags(w, x.resume_on_failure, x.spread == Spread::only_groups);
   count(w, x.drain.size());
   for (const GroupId g : x.drain) w.u32(g);
   w.u64(static_cast<std::uint64_t>(x.now_s));
@@ -154,7 +154,9 @@ void put(Writer& w, const StartReorg& x) {
 void take(Reader& r, StartReorg* x) {
   x->tables.clear();
   if (std::string first = text(r); !first.empty()) x->tables.push_back(std::move(first));
-  x->resume_on_failure = flag(r);
+  bool only_groups = false;
+  codec::flags(r, &x->resume_on_failure, &only_groups);
+  x->spread = only_groups ? Spread::only_groups : Spread::workers;
   x->drain.resize(count(r, limits::kNodeIdMax, sizeof(GroupId)));
   for (GroupId& g : x->drain) g = r.u32();
   x->now_s = static_cast<std::int64_t>(r.u64());

@@ -96,6 +96,7 @@ struct StartReorg {
   std::int64_t now_s = 0;
   std::uint64_t rows_to_move = 0;
   Pace pace;
+  Spread spread = Spread::workers;
 };
 // Changes the pace of an active job; what is not given stays.
 struct ChangePace {

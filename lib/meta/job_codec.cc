@@ -17,7 +17,7 @@ void encode(Writer& w, const Job& j, bool paces) {
   flag(w, j.undoing);
   w.bytes32(j.table_name);
   w.u8(static_cast<std::uint8_t>(j.phase));
-  flag(w, j.resume_on_failure);
+  flags(w, j.resume_on_failure, j.spread == Spread::only_groups);
   w.u64(j.leader_number);
   w.u16(static_cast<std::uint16_t>(j.error));
   w.bytes32(j.detail);
@@ -31,7 +31,7 @@ void encode(Writer& w, const Job& j, bool paces) {
   if (j.kind != JobKind::alter) return;
   w.u32(j.table);
   w.u64(j.view);
-  flag(w, j.rows_pending);
+  flags(w, j.rows_pending, j.copies);
   encode_tables(w, j.retired);
 }
 
@@ -56,7 +56,9 @@ void decode(Reader& r, Job* j, std::uint8_t format) {
   }
   j->table_name = text(r);
   j->phase = number(r, Phase::cleaning);
-  j->resume_on_failure = flag(r);
+  bool only_groups = false;
+  flags(r, &j->resume_on_failure, &only_groups);
+  j->spread = only_groups ? Spread::only_groups : Spread::workers;
   j->leader_number = r.u64();
   j->error = static_cast<Error>(r.u16());
   j->detail = text(r);
@@ -71,7 +73,7 @@ void decode(Reader& r, Job* j, std::uint8_t format) {
   if (j->kind != JobKind::alter) return;
   j->table = r.u32();
   j->view = r.u64();
-  j->rows_pending = flag(r);
+  flags(r, &j->rows_pending, &j->copies);
   j->retired = decode_tables(r, limits::kTablesMax);
 }
 

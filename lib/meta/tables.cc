@@ -89,7 +89,7 @@ Tables::Outline Tables::outline_of(const Table& t) {
   const Distribution& d = t.distribution;
   if (!last_groups_ || *last_groups_ != d.groups) last_groups_ = std::make_shared<const std::vector<GroupId>>(d.groups);
   const bool related = !t.foreign.empty() || !t.children.empty() || t.alteration.target;
-  return {last_groups_, t.purpose, d.phase != Phase::none, t.fully_replicated, is_recent(t), related};
+  return {last_groups_, t.purpose, t.balance, d.phase != Phase::none, t.fully_replicated, is_recent(t), related};
 }
 
 void Tables::set_outline(TableId id, const Table* t) {

@@ -22,6 +22,7 @@ class Tables {
   struct Outline {
     std::shared_ptr<const std::vector<GroupId>> groups;  // of its fragments; neighbours share equal ones
     Purpose purpose;
+    Balance balance;
     bool moving, fully_replicated;
     bool recent, related;  // meta/recent.h; foreign keys lead to it or from it
   };

@@ -98,6 +98,7 @@ void ndb_drop_nodegroup(Context&, Session&, const Request&);
 void ndb_change_member(Context&, Session&, const Request&);  // `ndb add member`, `ndb remove member`
 void finish_change_member(Context&, Session&, Waiting&);     // the data nodes have reported
 Failure check_reserved_node(const Context&, NodeId);         // it must have room for the rows of its group
+Failure check_room_after_initial(const Context&, NodeId);    // the same for one that is to give up its files
 void enter_single_user(Context&, Session&, const Request&);
 void exit_single_user(Context&, Session&, const Request&);
 void ndb_create_table(Context&, Session&, const Request&);

@@ -385,6 +385,8 @@ void ndb_get_config(Context& context, Session& s, const Request& r) {
   if (const std::string at = running_at(context, r.number("node")); !at.empty()) reply.key("running_at", at);
   if (r.number("node") != 0) {
     if (last_copy(context, static_cast<NodeId>(r.number("node")))) reply.key("last_copy", 1);
+    if (const Failure f = check_room_after_initial(context, static_cast<NodeId>(r.number("node"))))
+      reply.key("no_room", f.sentence());
     add_last_path(context, static_cast<NodeId>(r.number("node")), g->number, &reply);
     if (context.member.leader_raft_id() == 0) reply.key("no_leader", 1);
     if (provisional(context)) reply.key("provisional", 1);

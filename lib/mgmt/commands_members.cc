@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "meta/members.h"
 #include "mgmt/commands.h"
+#include "mgmt/node_room.h"
 #include "mgmt/report.h"
 #include "view/numbers.h"
 
@@ -24,28 +25,12 @@ meta::ChangeMembers member_change_in(const Request& r) {
 // What a group's rows take at the member that packs them best.
 struct GroupRows {
   std::uint64_t bytes = UINT64_MAX;
-  std::uint64_t workers = 1;
 
   void note(const meta::Node& member, std::uint64_t used) {
-    if (member.state != meta::NodeState::in_sync || used >= bytes) return;
-    *this = {used, std::max<std::uint64_t>(member.workers, 1)};
+    if (member.state == meta::NodeState::in_sync) bytes = std::min(bytes, used);
   }
   bool known() const { return bytes != UINT64_MAX; }
 };
-
-// Each worker has an equal share of DataMemory, and the fragments that exist fill no more workers than they do now.
-Failure check_memory_for(const GroupRows& rows, GroupId group, NodeId node, std::uint64_t memory,
-                         std::uint64_t workers) {
-  const std::uint64_t usable = workers > rows.workers ? memory / workers * rows.workers : memory;
-  if (!rows.known() || rows.bytes <= usable) return {};
-  std::string text = fmt::format("the rows of node group {} need {}, but node {} has {} of DataMemory", group,
-                                 view::show_bytes(rows.bytes), node, view::show_bytes(memory));
-  if (usable != memory) {
-    text += fmt::format(", of which they can use {} because it has {} workers instead of {}", view::show_bytes(usable),
-                        workers, rows.workers);
-  }
-  return {Error::not_enough_memory, text + "; raise its DataMemory"};
-}
 
 std::uint64_t data_files_to_create(const Context& context, NodeId node) {
   const control::Leader::Report* report = context.leader.report(node);
@@ -93,7 +78,8 @@ Failure check_room_of(const Context& context, const meta::ChangeMembers& x, cons
       rows.note(*c.node(id), report->second.memory_used);
   }
   if (!rows.known()) return {Error::no_contact, fmt::format("no member of node group {} answers", x.group)};
-  if (Failure f = check_memory_for(rows, x.group, x.node, own->second.memory_total, c.node(x.node)->workers)) return f;
+  const NodeSize size{x.node, own->second.memory_total, c.node(x.node)->workers};
+  if (Failure f = check_memory_of(c, *c.group(x.group), size, rows.bytes)) return f;
   return check_disk_for(context, rows, x, own->second);
 }
 
@@ -144,14 +130,13 @@ Failure check_reserved_node(const Context& context, NodeId node) {
   const meta::Catalog& c = *context.seen;
   const meta::Group* g = reserved_in(c, node);
   if (g == nullptr || !c.node(node)->disabled) return {};
-  GroupRows rows;
-  for (const NodeId id : g->members) {
-    if (const control::Leader::Report* report = context.leader.report(id))
-      rows.note(*c.node(id), report->last.memory_used);
-  }
-  const control::LiveValues none;
-  constexpr std::uint64_t kAnyHost = UINT64_MAX;
-  return check_memory_for(rows, g->id, node, none.data_memory(c, node, kAnyHost), none.settings(c, node).workers());
+  return check_room_for_rows(c, *g, node, last_reports(context));
+}
+
+Failure check_room_after_initial(const Context& context, NodeId node) {
+  const meta::Catalog& c = *context.seen;
+  const meta::Group* g = c.node(node) == nullptr ? nullptr : c.group(c.node(node)->group);
+  return g == nullptr ? Failure{} : check_room_for_rows(c, *g, node, last_reports(context));
 }
 
 }  // namespace ndb::mgmt

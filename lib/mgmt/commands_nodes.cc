@@ -136,6 +136,9 @@ Failure check_order(const Context& context, const Order& order) {
             "several data nodes cannot be stopped gracefully at the same time; stop one after the other, or abort"};
   }
   if (order.kind == wire::OrderKind::start) return {};
+  if (order.kind == wire::OrderKind::restart_initial && !data.empty()) {
+    if (Failure f = check_room_after_initial(context, data.front())) return f;
+  }
   return check_survival(context, order, data);
 }
 

@@ -2,8 +2,8 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "meta/apply_rules.h"
 #include "meta/members.h"
-#include "meta/names.h"
 #include "mgmt/commands.h"
 #include "mgmt/report.h"
 #include "text/table.h"
@@ -49,7 +49,7 @@ Failure parse(const Request& r, meta::StartReorg* x) {
 
 // The tables to plan for: those that move already have their plan.
 Result<std::vector<TableId>> tables_to_plan(const meta::Catalog& c, const meta::StartReorg& x) {
-  auto tables = meta::tables_to_move(c, x.tables, x.drain);
+  auto tables = meta::tables_to_move(c, x.tables, x.drain, x.spread);
   if (tables) std::erase_if(*tables, [&](TableId id) { return c.tables.outlines().find(id)->moving; });
   return tables;
 }
@@ -74,10 +74,10 @@ Failure check_taken(const meta::Catalog& c, const std::vector<GroupId>& drain, c
 }
 
 // The planned table. If it cannot be planned, its present distribution: the log gives the reason.
-meta::Table planned(const meta::Catalog& c, const meta::Table& t, const std::vector<GroupId>& drain) {
+meta::Table planned(const meta::Catalog& c, const meta::Table& t, const meta::StartReorg& x) {
   meta::Table after = t;
   if (t.distribution.phase != meta::Phase::none) return after;
-  if (auto d = meta::planned_distribution(c, t, drain)) after.distribution = std::move(*d);
+  if (auto d = meta::planned_distribution(c, t, x.drain, x.spread)) after.distribution = std::move(*d);
   return after;
 }
 
@@ -110,7 +110,7 @@ Plan estimate(const meta::Catalog& c, const meta::Table& first, const meta::Tabl
 }
 
 // Tables that lie alike move alike, so they are planned as one.
-Plan count(const meta::Catalog& c, const std::vector<TableId>& moving, const std::vector<GroupId>& drain, Gather& g) {
+Plan count(const meta::Catalog& c, const std::vector<TableId>& moving, const meta::StartReorg& x, Gather& g) {
   std::vector<std::pair<const meta::Table*, Replicas>> kinds;
   for (const TableId id : moving) {
     const meta::Table& t = *c.table(id);
@@ -129,11 +129,20 @@ Plan count(const meta::Catalog& c, const std::vector<TableId>& moving, const std
   }
   Plan all;
   for (const auto& [t, replicas] : kinds) {
-    const Plan one = plan_of(*t, planned(c, *t, drain), replicas);
+    const Plan one = plan_of(*t, planned(c, *t, x), replicas);
     all.rows_moved += one.rows_moved;
     all.moves.insert(all.moves.end(), one.moves.begin(), one.moves.end());
   }
   return all;
+}
+
+// The groups on which this table gets a copy.
+std::vector<GroupId> new_copies(const meta::Catalog& c, const meta::Table& t, const meta::StartReorg& x) {
+  std::vector<GroupId> groups = lacking_copies(c, t, x.drain);
+  for (const TableId copy : t.copies) {
+    if (x.spread == meta::Spread::only_groups) std::erase(groups, c.home({copy, 0}));
+  }
+  return groups;
 }
 
 // The first of the requested tables that get copies.
@@ -141,9 +150,7 @@ std::vector<TableId> tables_to_copy(const meta::Catalog& c, const meta::StartReo
   std::vector<TableId> tables;
   for (const auto& [id, outline] : c.tables.outlines()) {
     if (!outline.fully_replicated || tables.size() == kCountedTables) continue;
-    const auto named = [&t = *c.table(id)](const std::string& name) { return is_called(t, name); };
-    if (!x.tables.empty() && std::ranges::none_of(x.tables, named)) continue;
-    if (!lacking_copies(c, *c.table(id), x.drain).empty()) tables.push_back(id);
+    if (meta::rules::is_requested(*c.table(id), x) && !new_copies(c, *c.table(id), x).empty()) tables.push_back(id);
   }
   return tables;
 }
@@ -157,9 +164,55 @@ Plan with_copies(Plan plan, const meta::Catalog& c, const meta::StartReorg& x, G
       copy.bytes += replica.bytes;
       copy.disk_bytes += replica.disk_bytes;
     }
-    for (const GroupId group : lacking_copies(c, *c.table(id), x.drain)) plan.moves.emplace_back(copy).to_group = group;
+    for (const GroupId group : new_copies(c, *c.table(id), x)) plan.moves.emplace_back(copy).to_group = group;
   }
   return plan;
+}
+
+// Sets x->rows_to_move, and for a dry run *json. Fails if the nodes cannot take the rows.
+Failure check_plan(const Context& context, Gather& gathered, bool dry_run, meta::StartReorg* x, std::string* json) {
+  const meta::Catalog& c = *context.seen;
+  const auto moving = tables_to_plan(c, *x);
+  if (!moving) return moving.failure();
+  const auto reports = last_reports(context);
+  const auto was_asked_for = [&](TableId id) { return gathered.tables.contains(id); };
+  const bool counted = dry_run || (can_be_counted(c, *moving) &&
+                                   (x->spread == meta::Spread::workers || std::ranges::all_of(*moving, was_asked_for)));
+  Plan plan;
+  if (dry_run) {
+    const meta::Table& t = *c.table(x->tables[0]);
+    const meta::Table after = planned(c, t, *x);
+    plan = plan_of(t, after, gathered.tables[t.id]);
+    *json = plan_json(t, after, plan, !after.distribution.next.empty() || !new_copies(c, t, *x).empty(),
+                      memory_needed(with_copies(plan, c, *x, gathered)));
+  } else if (counted) {
+    plan = count(c, *moving, *x, gathered);
+  } else {
+    const meta::Table& first = *c.table(moving->front());
+    plan = estimate(c, first, planned(c, first, *x), moving->size(), reports);
+  }
+  x->rows_to_move = plan.rows_moved;
+  if (Failure f = plan.moves.empty() ? Failure{} : check_taken(c, x->drain, gathered.heard)) return f;
+  // The estimate holds for all tables together, not for a choice of them.
+  return counted || x->tables.empty() ? check_memory(with_copies(plan, c, *x, gathered), c, reports) : Failure{};
+}
+
+// Moving rows to further groups frees the memory that moving others to further workers needs.
+bool groups_can_come_first(const meta::Catalog& c, meta::StartReorg x) {
+  if (c.feature_level < meta::kLevelWithWorkerSpread || !x.drain.empty()) return false;
+  x.spread = meta::Spread::only_groups;
+  return !tables_to_plan(c, x)->empty();
+}
+
+// An older log cannot queue the copies of a table behind an alteration, and would take them for done.
+Failure check_copies_can_follow(const meta::Catalog& c, const meta::StartReorg& x) {
+  if (c.feature_level >= meta::kLevelWithQueuedCopies || meta::dry_run(c, {{}, 0, x}).changed) return {};
+  for (const auto& [id, outline] : c.tables.outlines()) {
+    if (!outline.fully_replicated || !meta::rules::is_requested(*c.table(id), x)) continue;
+    if (meta::rules::has_copies_as_asked(c, *c.table(id), x)) continue;
+    if (Failure f = meta::rules::alteration_lock(c, *c.table(id))) return f;
+  }
+  return {};
 }
 
 }  // namespace
@@ -212,37 +265,15 @@ void finish_start_reorg(Context& context, Session& s, Waiting& w) {
   const Request r = w.request;
   meta::StartReorg x = std::move(w.gather->reorg);
   x.now_s = context.now_s();
-  const auto planning = tables_to_plan(*context.seen, x);
-  if (!planning) {
-    context.complain(s, r, planning.failure());
-    return;
-  }
-  const std::vector<TableId>& moving = *planning;
-  const auto reports = last_reports(context);
-  const bool counted = r.number("dry_run") != 0 || can_be_counted(*context.seen, moving);
+  const bool dry_run = r.number("dry_run") != 0;
   std::string bulk;
-  Plan plan;
-  if (r.number("dry_run") != 0) {
-    const meta::Table& t = *context.seen->table(x.tables[0]);
-    const meta::Table after = planned(*context.seen, t, x.drain);
-    plan = plan_of(t, after, w.gather->tables[t.id]);
-    bulk = plan_json(t, after, plan,
-                     !after.distribution.next.empty() || !lacking_copies(*context.seen, t, x.drain).empty());
-  } else if (counted) {
-    plan = count(*context.seen, moving, x.drain, *w.gather);
-  } else {
-    const meta::Table& first = *context.seen->table(moving[0]);
-    plan = estimate(*context.seen, first, planned(*context.seen, first, x.drain), moving.size(), reports);
+  Failure f = check_plan(context, *w.gather, dry_run, &x, &bulk);
+  if (f.error == Error::not_enough_memory && groups_can_come_first(*context.seen, x)) {
+    x.spread = meta::Spread::only_groups;
+    f = check_plan(context, *w.gather, dry_run, &x, &bulk);
   }
-  Failure f = plan.moves.empty() ? Failure{} : check_taken(*context.seen, x.drain, w.gather->heard);
-  // The estimate holds for all tables together, not for a choice of them.
-  if (!f && (counted || x.tables.empty()))
-    f = check_memory(with_copies(plan, *context.seen, x, *w.gather), *context.seen, reports);
-  if (f) {
-    context.complain(s, r, f);
-    return;
-  }
-  x.rows_to_move = plan.rows_moved;
+  if (!f && !dry_run) f = check_copies_can_follow(*context.seen, x);
+  if (f) return context.complain(s, r, f);
   s.busy = false;
   change(context, s, r, std::move(x), std::move(bulk));
 }
@@ -282,6 +313,9 @@ void add_job(const Context& context, std::uint64_t id, Reply* reply) {
   if (job == context.seen->jobs.end()) return;
   reply->key("table", job->second.table_name).key("tables", job->second.total);
   reply->key("waits", job->second.state == meta::JobState::waiting ? 1 : 0);
+  const meta::Job& j = job->second;
+  if (j.alters() && !j.copies && !j.queue.empty()) reply->key("behind", 1);
+  if (j.spread == meta::Spread::only_groups && j.drain.empty()) reply->key("only_groups", 1);
 }
 
 }  // namespace ndb::mgmt

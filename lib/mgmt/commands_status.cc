@@ -331,6 +331,7 @@ Result<const meta::Job*> find_job(const meta::Catalog& c, std::uint64_t id) {
   if (id != 0) return &c.jobs.at(id);
   if (c.jobs.empty()) return {Error::no_such_job, "there was no job yet"};
   const meta::Job* newest = &c.jobs.rbegin()->second;
+  if (newest->state == meta::JobState::waiting) return c.next_job_to_run();
   // A reorganisation is followed by one job for each fully replicated table.
   for (auto i = c.jobs.rbegin(); i != c.jobs.rend() && i->second.started_s == newest->started_s; ++i) {
     if (i->second.kind == meta::JobKind::reorganise) return &i->second;

@@ -9,6 +9,12 @@ namespace {
 
 constexpr std::uint64_t kUsablePercent = 80;  // of a tablespace; the cleaner needs the rest
 
+std::string statement_for(const meta::Catalog& c, const meta::Tablespace& space, std::uint64_t needed) {
+  meta::ChangeDiskObjects add = file_for_room(c.disk, space);
+  add.bytes = std::max(add.bytes, (needed / meta::kSizeUnit + 1) * 2 * meta::kSizeUnit - space.open_bytes());
+  return statement_of(add);
+}
+
 Failure check_node_room(const meta::Catalog& c, const meta::Tablespace& space, NodeId node,
                         const wire::Heartbeat& report, std::uint64_t more) {
   if (c.node(node)->state == meta::NodeState::down) return {};
@@ -16,11 +22,9 @@ Failure check_node_room(const meta::Catalog& c, const meta::Tablespace& space, N
   const std::uint64_t needed = more + (told != nullptr ? told->live_bytes : 0);
   const std::uint64_t room = space.reachable_bytes() / 100 * kUsablePercent;
   if (needed <= room) return {};
-  meta::ChangeDiskObjects add = file_for_room(c.disk, space);
-  add.bytes = std::max(add.bytes, (needed / meta::kSizeUnit + 1) * 2 * meta::kSizeUnit - space.open_bytes());
   return {Error::not_enough_disk_space,
           fmt::format("node {} would have {} of rows in tablespace \"{}\", which takes {}; add a file first: {}", node,
-                      view::show_bytes(needed), space.name, view::show_bytes(room), statement_of(add))};
+                      view::show_bytes(needed), space.name, view::show_bytes(room), statement_for(c, space, needed))};
 }
 
 // A guess, since nodes count whole rows: by the declared sizes of the columns.
@@ -49,6 +53,18 @@ Failure check_disk_space(const Plan& plan, const meta::Catalog& catalog,
     }
   }
   return {};
+}
+
+Failure check_worker_room(const meta::Catalog& catalog, const meta::Tablespace& space, NodeId node,
+                          std::uint8_t workers, std::uint64_t bytes) {
+  const std::uint64_t room = space.reachable_bytes() / workers / 100 * kUsablePercent;
+  if (bytes <= room) return {};
+  return {
+      Error::not_enough_disk_space,
+      fmt::format("one of the {} workers of node {} could get {} of rows in tablespace \"{}\", but its share takes {}; "
+                  "add a file first: {}",
+                  workers, node, view::show_bytes(bytes), space.name, view::show_bytes(room),
+                  statement_for(catalog, space, bytes * workers))};
 }
 
 Failure check_room_without_file(const meta::Catalog& after, const meta::Tablespace& space,

@@ -10,6 +10,9 @@ namespace ndb::mgmt {
 // not_enough_disk_space, with the numbers and the statement that makes room.
 Failure check_disk_space(const Plan& plan, const meta::Catalog& catalog,
                          const std::map<NodeId, const wire::Heartbeat*>& reports);
+// The same for one worker with so many bytes. Workers have equal shares of each file.
+Failure check_worker_room(const meta::Catalog& catalog, const meta::Tablespace& space, NodeId node,
+                          std::uint8_t workers, std::uint64_t bytes);
 // For DROP DATAFILE. `after`: the catalog in which the file is closed.
 Failure check_room_without_file(const meta::Catalog& after, const meta::Tablespace& space,
                                 const std::map<NodeId, const wire::Heartbeat*>& reports);

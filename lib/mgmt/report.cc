@@ -223,7 +223,9 @@ void write_job(Json& j, const meta::Job& job, const Progress& progress) {
       .member("kind", job.kind == meta::JobKind::alter ? "alter" : "reorganise");
   j.member("state", job_state_word(job)).member("table", job.table_name).member("tables", job.total);
   j.member("tables_moved", job.moved).member("tables_moving", job.tables.size());
-  j.member("tables_waiting", job.queue.size());
+  j.member("tables_waiting", job.queue.size()).member("copies", job.copies).name("drain").array();
+  for (const GroupId group : job.drain) j.value(group);
+  j.end_array();
   j.member("phase", meta::name_of(job.phase)).member("percent", view::share_as_percent(share));
   j.member("resume_on_failure", job.resume_on_failure)
       .member("started_s", job.started_s)
@@ -241,7 +243,9 @@ std::map<GroupId, std::string> first_missing_copies(const meta::Catalog& c) {
   if (c.groups.size() < 2 || c.current_job() != nullptr) return names;
   for (const auto& [id, outline] : c.tables.outlines()) {
     if (!outline.fully_replicated || c.table(id)->copies.size() == c.groups.size()) continue;
-    for (const GroupId group : lacking_copies(c, *c.table(id), {})) names.try_emplace(group, c.table(id)->name);
+    std::vector<GroupId> groups = groups_for_copies(c, *c.table(id), {});
+    for (const TableId copy : c.table(id)->copies) std::erase(groups, c.home({copy, 0}));
+    for (const GroupId group : groups) names.try_emplace(group, c.table(id)->name);
   }
   return names;
 }
@@ -473,30 +477,34 @@ Plan plan_of(const meta::Table& before, const meta::Table& after, const Replicas
   return plan;
 }
 
+std::map<GroupId, std::uint64_t> memory_needed(const Plan& plan) {
+  std::map<GroupId, std::uint64_t> needed;
+  for (const Plan::Move& m : plan.moves) needed[m.to_group] += m.bytes;
+  return needed;
+}
+
 Failure check_memory(const Plan& plan, const meta::Catalog& catalog,
                      const std::map<NodeId, const wire::Heartbeat*>& reports) {
-  std::map<GroupId, std::uint64_t> needed;
-  for (const Plan::Move& m : plan.moves) {
-    if (m.from_group != m.to_group) needed[m.to_group] += m.bytes;
-  }
   auto kib = [](std::uint64_t bytes) { return fmt::format("{} KiB", (bytes + 1023) / 1024); };
-  for (const auto& [group, bytes] : needed) {
+  for (const auto& [group, bytes] : memory_needed(plan)) {
     const meta::Group* g = catalog.group(group);
     if (g == nullptr) continue;
     for (const NodeId id : g->members) {
       auto i = reports.find(id);
       if (i == reports.end() || catalog.node(id)->state == meta::NodeState::down) continue;
-      const std::uint64_t total = i->second->memory_total, used = std::min(i->second->memory_used, total);
-      if (total == 0 || bytes <= total - used) continue;
+      const std::uint64_t total = i->second->memory_total, usable = limits::bytes_for_rows(total);
+      const std::uint64_t free = usable - std::min(i->second->memory_used, usable);
+      if (total == 0 || bytes <= free) continue;
       return {Error::not_enough_memory,
               fmt::format("the rows to move need {} at node {}, which has {} of its {} DataMemory free", kib(bytes), id,
-                          kib(total - used), kib(total))};
+                          kib(free), kib(total))};
     }
   }
   return check_disk_space(plan, catalog, reports);
 }
 
-std::string plan_json(const meta::Table& before, const meta::Table& after, const Plan& plan, bool changed) {
+std::string plan_json(const meta::Table& before, const meta::Table& after, const Plan& plan, bool changed,
+                      const std::map<GroupId, std::uint64_t>& memory) {
   const meta::Distribution& d = after.distribution;
   const std::vector<FragmentId>& next = d.next.empty() ? d.map : d.next;
   Json j;
@@ -509,6 +517,9 @@ std::string plan_json(const meta::Table& before, const meta::Table& after, const
   number_or_null(j, "rows", plan.known, plan.rows);
   number_or_null(j, "rows_moved", plan.known, plan.rows_moved);
   if (before.disk.any()) number_or_null(j, "disk_bytes_moved", plan.known, plan.disk_bytes_moved());
+  std::uint64_t most = 0;
+  for (const auto& [group, bytes] : memory) most = std::max(most, bytes);
+  number_or_null(j, "memory_needed", plan.known, most);
   number_or_null(j, "bytes_moved", plan.known, plan.bytes_moved).name("moves").array();
   for (const Plan::Move& m : plan.moves) {
     j.object().member("from", m.from).member("to", m.to).member("from_group", m.from_group);

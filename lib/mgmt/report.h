@@ -114,10 +114,13 @@ struct Plan {
   std::uint64_t disk_bytes_moved() const;
 };
 Plan plan_of(const meta::Table& before, const meta::Table& after, const Replicas& replicas);
+// At each node of these groups, until the rows have left their old places.
+std::map<GroupId, std::uint64_t> memory_needed(const Plan& plan);
 // not_enough_memory or not_enough_disk_space, with the numbers, when a member of a receiving group has less room than
 // its share of the rows needs. Nodes without a report, and unknown row counts, pass the check.
 Failure check_memory(const Plan& plan, const meta::Catalog& catalog,
                      const std::map<NodeId, const wire::Heartbeat*>& reports);
-std::string plan_json(const meta::Table& before, const meta::Table& after, const Plan& plan, bool changed);
+std::string plan_json(const meta::Table& before, const meta::Table& after, const Plan& plan, bool changed,
+                      const std::map<GroupId, std::uint64_t>& memory);
 
 }  // namespace ndb::mgmt

@@ -38,9 +38,10 @@ Cluster::Cluster(World& world, std::uint64_t seed, ClusterSettings settings)
 
 std::string Cluster::config_text() const {
   std::string s = fmt::format(
-      "[ndbd default]\nNoOfReplicas={}\nDataMemory=16M\nTransactionDeadlockDetectionTimeout={}\n"
+      "[ndbd default]\nNoOfReplicas={}\nDataMemory={}M\nTransactionDeadlockDetectionTimeout={}\n"
       "Diskless={:d}\nTimeBetweenGlobalCheckpoints={}\nFeedBeforeImages={:d}\n",
-      settings_.replicas, settings_.lock_wait_ms, settings_.diskless, settings_.epoch_ms, settings_.before_images);
+      settings_.replicas, settings_.data_memory_mib, settings_.lock_wait_ms, settings_.diskless, settings_.epoch_ms,
+      settings_.before_images);
   if (settings_.disk_timeout_ms != 0)
     s += fmt::format("TimeBetweenGlobalCheckpointsTimeout={}\n", settings_.disk_timeout_ms);
   if (settings_.client_interval_ms != 0) s += fmt::format("HeartbeatIntervalDbApi={}\n", settings_.client_interval_ms);
@@ -111,7 +112,7 @@ void Cluster::add_data(NodeId id) {
       o.servers.push_back({0, host("m", i + 1), kManagementPort});
     o.address = host("n", id);
     o.port = kDataPort;
-    o.workers = settings_.workers_of(id);
+    o.workers = workers_of(id);
     o.worker_links = settings_.worker_links_of(id);
     o.generation = newest()->generation;  // which its program would have read
     o.tables_at_once = settings_.tables_at_once;
@@ -124,7 +125,7 @@ void Cluster::add_data(NodeId id) {
       o.value_log = settings_.value_log;
       o.disk_cluster = 1;
     }
-    for (const auto& b : processes_[p].backups) o.backup_files.push_back(b.get());
+    for (WorkerId w = 0; w < o.workers; w++) o.backup_files.push_back(processes_[p].backups[w].get());
     return std::make_unique<node::Node>(processes_[p].disk->store(), std::move(o));
   };
   s.lost = [this, p](bool power) { lost(p, power); };
@@ -134,10 +135,7 @@ void Cluster::add_data(NodeId id) {
   processes_.emplace_back();
   processes_[p].disk = std::make_unique<LogDisk>(world_, prng_.next());
   processes_[p].disk->attach(p);
-  for (WorkerId w = 0; w < settings_.workers_of(id); w++) {
-    processes_[p].backups.push_back(std::make_unique<MemoryBackups>(world_, backup_parts_, id, w));
-    processes_[p].backups.back()->attach(p);
-  }
+  set_workers(id, settings_.workers_of(id));
   if (settings_.diskless) return;
   const store::RedoLayout layout{store::RedoLayout::kHeaderBytes + (std::uint64_t{settings_.redo_file_kib} << 10),
                                  settings_.redo_files};
@@ -145,6 +143,23 @@ void Cluster::add_data(NodeId id) {
   if (settings_.full_disks) processes_[p].rows->may_fill_up();
   for (WorkerId w = 0; w < settings_.workers_of(id); w++) data_files(id, w).set_read_faults(settings_.read_faults);
   processes_[p].rows->attach(p);
+}
+
+void Cluster::set_workers(NodeId id, std::uint8_t workers) {
+  Process& process = processes_[data_[id - 1u]];
+  process.workers = workers;
+  for (auto w = static_cast<WorkerId>(process.backups.size()); w < workers; w++) {
+    process.backups.push_back(std::make_unique<MemoryBackups>(world_, backup_parts_, id, w));
+    process.backups.back()->attach(data_[id - 1u]);
+  }
+  if (process.rows) process.rows->set_workers(workers);
+}
+
+bool Cluster::change_workers(NodeId id, std::uint8_t workers) {
+  if (!lose_files(id)) return false;
+  world_.remark(fmt::format("node {} gets {} workers", id, workers));
+  set_workers(id, workers);
+  return true;
 }
 
 ProcessId Cluster::add_client(Actor& actor, Time deadline) {
@@ -349,7 +364,7 @@ bool Cluster::may(Fault f, ProcessId p) const {
 
 void Cluster::hang_disks(ProcessId p, std::uint32_t disks) {
   world_.remark(fmt::format("{}: the disks {:#x} hang", world_.name(p), disks));
-  for (WorkerId w = 0; processes_[p].rows && w < processes_[p].backups.size(); w++)
+  for (WorkerId w = 0; processes_[p].rows && w < processes_[p].workers; w++)
     processes_[p].rows->set_hung(w, (disks >> w & 1u) != 0);
   processes_[p].disk->set_hung((disks & kLogDisk) != 0);
 }

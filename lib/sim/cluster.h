@@ -31,6 +31,7 @@ struct ClusterSettings {
   std::uint8_t workers = 1;
   bool worker_links = false;  // several workers: each has links of its own, to clients and to other workers
   bool uneven = false;  // every second node has two workers instead of more, and those of every third share a thread
+  std::uint32_t data_memory_mib = 16;
   std::uint32_t lock_wait_ms = 300;
   bool diskless = false;  // rows in memory only: a group lives as long as one of its members
   bool before_images = false;
@@ -93,6 +94,9 @@ class Cluster {
   // Kills a data node and removes its files; its next start is an initial one. Only when another member of its group
   // surely has the rows on its disk: otherwise false, and nothing happens.
   bool lose_files(NodeId id);
+  // The same, and it comes back with so many workers.
+  bool change_workers(NodeId id, std::uint8_t workers);
+  std::uint8_t workers_of(NodeId id) const { return processes_[data_[id - 1u]].workers; }
   // Kills a management server. Its next start reads a file with these further lines of [ndbd default], and lacks the
   // metadata log: --initial has set it aside, or it is lost.
   enum class Forgets : std::uint8_t { by_initial, by_loss };
@@ -128,7 +132,8 @@ class Cluster {
   struct Process {
     std::unique_ptr<LogDisk> disk;
     std::unique_ptr<RowDisks> rows;                       // of a data node that is not diskless
-    std::vector<std::unique_ptr<MemoryBackups>> backups;  // of a data node's workers
+    std::vector<std::unique_ptr<MemoryBackups>> backups;  // of a data node's workers, also of former ones
+    std::uint8_t workers = 0;
     std::uint32_t incomplete = 0;      // its files were lost, and the rows fetched since are not durable yet
     std::uint32_t durable_rounds = 0;  // epochs that became durable while it served: its fetched rows are on its disk
     std::uint64_t raft_id = 0;
@@ -142,6 +147,7 @@ class Cluster {
   };
   void add_management(std::uint32_t i);
   void add_data(NodeId id);
+  void set_workers(NodeId id, std::uint8_t workers);
   ProcessSpec spec_for(std::string name, std::string host, std::uint16_t port, bool text);
   void stepped(ProcessId p);
   void lost(ProcessId p, bool power);

@@ -14,8 +14,12 @@ namespace ndb::sim {
 class RowDisks {
  public:
   RowDisks(World& world, std::uint64_t seed, std::uint8_t workers, store::RedoLayout layout)
-      : world_(world), prng_(seed), seed_(seed) {
-    for (std::uint8_t w = 0; w < workers; w++) disks_.push_back(std::make_unique<Device>(layout));
+      : world_(world), prng_(seed), seed_(seed), layout_(layout) {
+    set_workers(workers);
+  }
+  void set_workers(std::uint8_t workers) {  // REQUIRES: they are new, or were wiped
+    while (disks_.size() < workers) disks_.push_back(std::make_unique<Device>(layout_));
+    disks_.resize(workers);
   }
   // The process that they belong to, before its first start. Call stepped() after each of its steps.
   void attach(ProcessId p) { process_ = p; }
@@ -122,6 +126,7 @@ class RowDisks {
   World& world_;
   Prng prng_;
   std::uint64_t seed_;
+  store::RedoLayout layout_;
   std::vector<std::unique_ptr<Device>> disks_;
   ProcessId process_ = 0;
   std::uint64_t round_ = 0;

@@ -17,6 +17,8 @@ struct Job {
   std::uint64_t percent = 0, rows_to_move = 0, rows_moved = 0, error = 0;
   std::int64_t started_s = 0;
   bool resume_on_failure = false, paused = false;
+  bool copies = false;  // an alteration that a reorganisation has begun for a fully replicated table
+  std::vector<std::uint64_t> drain;
   std::uint64_t rows_per_s = 0, seconds_left = 0;  // 0 = not known
   std::string json;                                // the server's own words
 

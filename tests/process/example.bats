@@ -37,3 +37,5 @@ EXAMPLE=$BATS_TEST_DIRNAME/../../examples/add-node.sh
 @test "one node becomes 1 x 2, 2 x 2, 2 x 3 and one node again, under traffic" {
   "$BATS_TEST_DIRNAME/../../examples/replicas.sh" 5000
 }
+
+@test "nodes get four workers and then three, under traffic" { "$BATS_TEST_DIRNAME/../../examples/workers.sh" 5000; }

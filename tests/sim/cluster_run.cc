@@ -245,11 +245,11 @@ void ClusterRun::damage_data_files() {
   const auto c = cluster.newest();
   const meta::Group* group = c->group(c->node(1)->group);
   for (NodeId id = 1; id <= cluster.data_nodes(); id++) {
-    for (WorkerId w = 0; w < s.workers_of(id); w++) cluster.data_files(id, w).set_read_faults(0);
+    for (WorkerId w = 0; w < cluster.workers_of(id); w++) cluster.data_files(id, w).set_read_faults(0);
   }
   if (group == nullptr || group->members.size() < 2 || c->running_job() != nullptr || world.seed() % 3 != 0) return;
   Prng where(world.seed());
-  for (WorkerId w = 0; w < s.workers_of(1); w++) cluster.data_files(1, w).damage(where, 0.2);
+  for (WorkerId w = 0; w < cluster.workers_of(1); w++) cluster.data_files(1, w).damage(where, 0.2);
 }
 
 std::map<std::uint64_t, std::string> ClusterRun::scan_all(const TestTable& t) {

@@ -19,6 +19,7 @@ Verdict run_index(std::uint64_t seed);
 Verdict run_scan(std::uint64_t seed);
 Verdict run_alter(std::uint64_t seed);
 Verdict run_locks(std::uint64_t seed);
+Verdict run_workers(std::uint64_t seed);
 Verdict run_large(std::uint64_t seed);
 
 const std::vector<Workload>& workloads() {
@@ -40,6 +41,7 @@ const std::vector<Workload>& workloads() {
       {"scan", "a scan shows each fragment as of one moment, and never misses or repeats a row", run_scan},
       {"alter", "rows, hidden tables and constraints hold while a table is altered (I8, I9)", run_alter},
       {"locks", "table locks keep others out, and a copy replaces its table with every row (I19)", run_locks},
+      {"workers", "filled nodes get more or fewer workers, and tables spread over them evenly (I8)", run_workers},
       {"large", "clusters of many nodes start, grow, fail and idle like small ones", run_large},
   };
   return all;
