@@ -1,6 +1,7 @@
 #include "ddl_recovery.h"
 
 #include "backlog.h"
+#include "departures.h"
 
 namespace ndb::mariadb {
 namespace {
@@ -16,6 +17,7 @@ bool is_recovering() { return !recovery_has_ended; }
 
 void end_recovery() {
   recovery_has_ended = true;
+  forget_departures();
   dictionary().restore_folders();
 }
 

@@ -2,6 +2,7 @@
 //
 // A statement uses definitions that are at most ndb_definition_lease old, and newer than its session. A statement that
 // changes one waits that long before it returns. So whatever starts afterwards, on any server, sees the change.
+// Changes come in series. After one, all servers therefore take shorter leases for a while, and the next waits less.
 #pragma once
 #include "server.h"
 
@@ -48,6 +49,7 @@ class Dictionary {
   bool refresh(Time since);
   bool refresh_if_in_contact(Time since);
   Failure await(Version version);  // after a change by this server: until it and the data nodes know that
+  Time end_of_leases();            // after await(): from when on no server trusts an older definition
   void forget();
   void restore_folders();  // MariaDB has removed that of a database which the cluster still has
 
@@ -63,6 +65,9 @@ class Dictionary {
   std::mutex refreshing_;
   std::atomic<Time> asked_at_{0};
   std::atomic<bool> answered_{false};
+  std::atomic<Time> view_seen_at_{0};
+  Time view_began_after_ = 0;
+  Time long_leases_end_ = 0, short_leases_until_ = 0;  // of the other servers
   mutable std::mutex mutex_;
   std::shared_ptr<const meta::Catalog> catalog_;
   std::map<TableId, std::shared_ptr<const KnownTable>> known_;

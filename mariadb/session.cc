@@ -29,7 +29,7 @@ bool blame_in_its_row(THD* thd, const Step& step, const Failure& failure) {
   Diagnostics_area& conditions = *thd->get_stmt_da();
   const long present = conditions.set_current_row_for_warning(static_cast<long>(step.row));
   const bool goes_on = step.table->blame(step, failure);
-  conditions.set_current_row_for_warning(present);
+  if (goes_on) conditions.set_current_row_for_warning(present);  // else the statement has ended at that row
   return goes_on;
 }
 

@@ -34,6 +34,9 @@ bool observes_its_reads(LEX& statement) {
   return statement.limit_rows_examined != nullptr || statement.with_rownum || !statement.set_var_list.is_empty();
 }
 
+// FOUND_ROWS() counts the rows before an OFFSET, but not if MariaDB has the count without reading a table.
+bool skips_rows(LEX& statement) { return statement.first_select_lex()->limit_params.offset_limit != nullptr; }
+
 // MariaDB turns "> ALL (..)" into a subquery with a MIN or MAX that has no name, and later asks that function whether
 // it has seen a row.
 bool is_scalar_subquery(JOIN& join) {
@@ -54,7 +57,7 @@ bool allows(THD* thd, Shortcut shortcut) {
       return (is_query(command) || command == SQLCOM_INSERT_SELECT) && settings::pushes_aggregates(thd) &&
              !observes_its_reads(statement) && !statement.uses_stored_routines();
     case Shortcut::pushed_count:
-      return reads && !observes_its_reads(statement);
+      return reads && !observes_its_reads(statement) && !skips_rows(statement);
     case Shortcut::projection:
     case Shortcut::batched_read:
       return reads;

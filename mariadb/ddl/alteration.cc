@@ -7,6 +7,7 @@
 #include "meta/names.h"
 #include "server_image.h"
 #include "store/row.h"
+#include "table_copy.h"
 
 namespace ndb::mariadb {
 
@@ -112,11 +113,17 @@ Failure Alteration::plan(TABLE& altered, const Alter_info& statement, const HA_C
   return check_definition(target_);
 }
 
-Failure Alteration::give_old_rows_a_value(TABLE& altered, meta::Column* c) const {
+Failure Alteration::needs_copy_of_rows(std::string why) {
+  if (TableCopy::is_possible()) return {Error::not_supported, std::move(why)};
+  takes_rows_ = false;
+  return {};
+}
+
+Failure Alteration::give_old_rows_a_value(TABLE& altered, meta::Column* c) {
   for (Field** f = altered.field; *f != nullptr; f++) {
     if (view_of((*f)->field_name) != c->name) continue;
     const auto value = (*f)->vcol_info == nullptr && !c->auto_increment ? value_for_old_rows(**f, *c) : unsupported("");
-    if (!value) return {Error::not_supported, fmt::format("only a copy can fill column '{}'", c->name)};
+    if (!value) return needs_copy_of_rows(fmt::format("only a copy can fill column '{}'", c->name));
     meta::Column filled = *c;
     filled.default_value = *value;
     filled.now_by_default = false;
@@ -137,15 +144,20 @@ Failure Alteration::make_change(TABLE& altered, const TableName& name) {
     if (origins.back() == meta::kNewColumn) {
       if (Failure f = give_old_rows_a_value(altered, &c)) return f;
     } else if (is_long(old_.columns[origins.back()].type) && !is_long(c.type)) {
-      return {Error::not_supported, fmt::format("only a copy can convert column '{}'", c.name)};
+      if (Failure f = needs_copy_of_rows(fmt::format("only a copy can convert column '{}'", c.name))) return f;
     }
   }
   auto change = schema::change_by_origins(old_, std::move(t), std::move(origins));
   if (!change) return change.failure();
   change_ = std::move(*change);
-  if (const meta::ForeignKey* key = schema::untestable_key(old_, change_))
-    return {Error::not_supported, fmt::format("only a copy can test foreign key '{}' beside this change", key->name)};
-  return store::RowShape::make(bridge(old_, change_)).failure();
+  if (const meta::ForeignKey* key = schema::untestable_key(old_, change_)) {
+    if (TableCopy::is_possible())
+      return {Error::not_supported, fmt::format("only a copy can test foreign key '{}' beside this change", key->name)};
+    std::vector<meta::ForeignKey>& keys = change_.table.foreign;
+    postponed_keys_.assign(keys.begin() + static_cast<std::ptrdiff_t>(kept_keys_), keys.end());
+    keys.resize(kept_keys_);
+  }
+  return takes_rows_ ? store::RowShape::make(bridge(old_, change_)).failure() : Failure{};
 }
 
 void Alteration::plan_online(TABLE& altered, const TableName& name) {

@@ -24,13 +24,17 @@ class Alteration {
   const std::string& obstacle() const { return obstacle_; }
   const meta::TableChange& change() const { return change_; }  // this and the next REQUIRE: there is no obstacle
   schema::Cost cost() const { return schema::cost_of(old_, change_); }
+  // Where there is no copy (without_copy.h), these two take the place of most obstacles.
+  bool takes_rows() const { return takes_rows_; }
+  const std::vector<meta::ForeignKey>& postponed_keys() const { return postponed_keys_; }
 
  private:
   void find_origins(const Alter_info& statement);
   void keep_hidden_key();
   Failure keep_constraints(const Alter_info& statement);
   std::optional<std::vector<std::uint16_t>> renumbered(const std::vector<std::uint16_t>& old_columns) const;
-  Failure give_old_rows_a_value(TABLE& altered, meta::Column* c) const;
+  Failure give_old_rows_a_value(TABLE& altered, meta::Column* c);
+  Failure needs_copy_of_rows(std::string why);
   Failure make_change(TABLE& altered, const TableName& name);
 
   THD* thd_;
@@ -41,6 +45,8 @@ class Alteration {
   std::uint64_t next_number_ = 0;
   meta::TableChange change_;
   std::string obstacle_;
+  bool takes_rows_ = true;
+  std::vector<meta::ForeignKey> postponed_keys_;
 };
 
 }  // namespace ndb::mariadb

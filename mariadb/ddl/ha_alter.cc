@@ -1,5 +1,6 @@
 // ALTER TABLE. The cluster makes it online if it gives exactly MariaDB's result (online_change.h); otherwise MariaDB
 // copies the table (table_copy.h).
+#include "departures.h"
 #include "discovery.h"
 #include "errors.h"
 #include "ha_ndb.h"
@@ -26,14 +27,13 @@ bool reorganises(const Alter_inplace_info& info) {
 }
 
 // MariaDB asks for a copy at every change of partitions or of the order, although most of them concern no row here.
-bool concerns_no_row(const TABLE& altered, THD* thd) {
+bool changes_only_partitions_or_order(const TABLE& altered, THD* thd) {
   constexpr alter_table_operations kBeside = ALTER_ORDER | ALTER_ADD_INDEX | ALTER_DROP_INDEX;
   const Alter_info& statement = thd->lex->alter_info;
   const bool orders = (statement.flags & ALTER_ORDER) != 0;
   return (statement.partition_flags != 0 || orders) && (statement.flags & ~kBeside) == 0 && !thd->lex->ignore &&
          statement.algorithm(thd) != Alter_info::ALTER_TABLE_ALGORITHM_COPY &&
-         (!orders || altered.s->primary_key != MAX_KEY) && (statement.partition_flags & ALTER_PARTITION_DROP) == 0 &&
-         keeps_all_rows(statement, altered.part_info);
+         (!orders || altered.s->primary_key != MAX_KEY);
 }
 
 }  // namespace
@@ -52,8 +52,12 @@ enum_alter_inplace_result ha_ndb::check_if_supported_inplace_alter(TABLE* altere
   alteration.plan_online(
       *altered, renames ? TableName{altered->s->db.str, altered->s->table_name.str} : TableName::of(definition()));
   if (const std::string reason = planned->online.reason_for_copy(*info); !reason.empty()) {
-    info->unsupported_reason = thd->strdup(reason.c_str());
-    return HA_ALTER_INPLACE_NOT_SUPPORTED;
+    if (TableCopy::is_possible() || !alteration.obstacle().empty() || info->ignore) {
+      info->unsupported_reason = thd->strdup(reason.c_str());
+      return HA_ALTER_INPLACE_NOT_SUPPORTED;
+    }
+    planned->online.replace_copy();
+    return HA_ALTER_INPLACE_COPY_NO_LOCK;
   }
   if (alteration.cost() == schema::Cost::instant) return HA_ALTER_INPLACE_INSTANT;
   return alteration.cost() == schema::Cost::rebuilds ? HA_ALTER_INPLACE_COPY_NO_LOCK : HA_ALTER_INPLACE_NOCOPY_NO_LOCK;
@@ -90,9 +94,17 @@ Failure ha_ndb::create_second_table(const char* path, TABLE& altered, const HA_C
                         "ORDER BY ignored as the rows of table '%s' come in the order of its primary key",
                         table_share->table_name.str);
   }
-  if (altered.s->db_type() == ht && concerns_no_row(altered, thd)) {
+  const bool drops = (thd->lex->alter_info.partition_flags & ALTER_PARTITION_DROP) != 0;
+  const bool concerns_rows = drops || !keeps_all_rows(thd->lex->alter_info, altered.part_info);
+  if (altered.s->db_type() == ht && changes_only_partitions_or_order(altered, thd) &&
+      !(concerns_rows && TableCopy::is_possible())) {
     alteration.plan_online(altered, TableName::of(definition()));
     if (alteration.obstacle().empty()) {
+      if (concerns_rows) planned.online.replace_copy();
+      if (drops) {
+        const auto dropped = named_partitions(statement, *table);
+        if (Failure f = dropped ? remove_rows_of(*dropped) : Failure{Error::bad_definition, {}}) return f;
+      }
       thd_progress_init(thd, 1);
       Failure failure = planned.online.carry_out();
       thd_progress_end(thd);
@@ -134,6 +146,7 @@ Failure ha_ndb::begin_to_leave() {
   THD* thd = ha_thd();
   if (TableCopy::of(thd) != nullptr) return {};
   if (Failure f = TableCopy::begin(*table, definition()).failure()) return f;
+  if (Failure f = note_departure(thd, *table_share, definition().id)) return f;
   has_frm_ = false;
   remove_frm_afterwards(thd, table_share->normalized_path.str);
   return write_own_frm(thd, *table_share, binding_->known())

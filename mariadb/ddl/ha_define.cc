@@ -3,6 +3,7 @@
 #include "connections.h"
 #include "ddl_recovery.h"
 #include "definition.h"
+#include "departures.h"
 #include "discovery.h"
 #include "disk_data.h"
 #include "errors.h"
@@ -52,7 +53,11 @@ int ha_ndb::create(const char* path, TABLE* form, HA_CREATE_INFO* info) {
 
 int drop_table(handlerton* engine, const char* path) {
   THD* thd = current_thd;
-  if (is_recovering()) return recover_table(TableName::of_path(path), {}), ENOENT;
+  if (is_recovering()) {
+    undo_departure(path);
+    recover_table(TableName::of_path(path), {});
+    return ENOENT;
+  }
   const TableCopy* copy = TableCopy::of(thd);
   if (are_tables_final(thd) || (copy != nullptr && copy->stays_in_cluster())) return 0;
   const auto known = dictionary().find(TableName::of_path(path));

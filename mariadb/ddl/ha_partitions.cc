@@ -2,21 +2,35 @@
 #include "discovery.h"
 #include "errors.h"
 #include "ha_ndb.h"
+#include "meta/apply_rules.h"
 #include "partitions.h"
 #include "row_conversion.h"
 #include "statement_hooks.h"
+#include "table_copy.h"
 #include "table_rows.h"
 
 namespace ndb::mariadb {
 
+// The other rows go into a copy, so that a failure changes nothing.
 Failure ha_ndb::remove_rows_of(const std::vector<bool>& partitions) {
   if (!definition().children.empty()) return unsupported("emptying partitions of a table that foreign keys refer to");
   const Strictness quiet(ha_thd(), Strictness::silent);
-  return TableRows(*table, TableName::of(definition())).change([&] {
+  const auto goes = [&] {
     compute_generated_columns(*table);
     const std::optional<std::size_t> partition = partition_of(*table);
-    return partition && partitions[*partition] ? TableRows::Verdict::remove : TableRows::Verdict::keep;
-  });
+    return partition && partitions[*partition];
+  };
+  TableRows rows(*table, TableName::of(definition()));
+  if (!TableCopy::is_possible()) return rows.remove(goes);
+  const auto copy = TableCopy::begin(*table, definition());
+  if (!copy) return copy.failure();
+  meta::Table result = meta::rules::as_defined(definition());
+  if (table->found_next_number_field != nullptr && info(HA_STATUS_AUTO) == 0)
+    result.first_number = stats.auto_increment_value;
+  Failure failure = (*copy)->create(std::move(result), definition().foreign.size());
+  if (!failure) failure = rows.copy_to((*copy)->name(), goes);
+  if (!failure) failure = (*copy)->exchange(TableName::of(definition()));
+  return failure ? failure : bind();
 }
 
 // MariaDB would refuse TRUNCATE and REBUILD PARTITION, which it knows only for partitions that are tables of their own.

@@ -9,6 +9,7 @@
 #include "schema/change.h"
 #include "schema_client.h"
 #include "table_rows.h"
+#include "without_copy.h"
 
 namespace ndb::mariadb {
 namespace {
@@ -176,6 +177,9 @@ void OnlineChange::report_misfit() const {
 
 Failure OnlineChange::carry_out() {
   if (Failure f = check_indexed_dates()) return f;
+  if (replaces_copy_ || !alteration_.takes_rows()) {
+    if (Failure f = test_rows_instead_of_copy(old_, altered_, statement_, alteration_)) return f;
+  }
   Failure failure =
       SchemaClient(old_.in_use).redefine(alteration_.old(), alteration_.change(), alteration_.next_number());
   const Error e = failure.error;
@@ -184,7 +188,7 @@ Failure OnlineChange::carry_out() {
     report_misfit();
   if (is_duplicate && !old_.in_use->is_error())
     report_duplicate(old_, TableName::of(alteration_.old()), altered_, statement_);
-  return failure;
+  return failure ? failure : add_postponed_keys(old_.in_use, alteration_);
 }
 
 }  // namespace ndb::mariadb

@@ -14,7 +14,8 @@ class OnlineChange {
 
   // Why only MariaDB's copy gives the right result. Empty: the cluster does, too.
   std::string reason_for_copy(const Alter_inplace_info& info);
-  Failure carry_out();  // the session may have the error already
+  void replace_copy() { replaces_copy_ = true; }  // in spite of such a reason (without_copy.h)
+  Failure carry_out();                            // the session may have the error already
 
  private:
   std::string reason_in_column(const Field& old, const Field& field, bool refuses_misfits);
@@ -27,6 +28,7 @@ class OnlineChange {
   TABLE &old_, &altered_;
   const Alter_info& statement_;
   const Alteration& alteration_;
+  bool replaces_copy_ = false;
 };
 
 }  // namespace ndb::mariadb

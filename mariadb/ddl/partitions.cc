@@ -54,6 +54,12 @@ std::optional<std::vector<bool>> named_partitions(const Alter_info& statement, c
     my_error(truncates ? ER_UNKNOWN_PARTITION : ER_PARTITION_DOES_NOT_EXIST, MYF(0), &name, table.s->table_name.str);
     return std::nullopt;
   }
+  const auto is_named = [&](const partition_element& p) { return is_named_in(statement, p); };
+  if ((statement.partition_flags & ALTER_PARTITION_TRUNCATE) != 0 &&
+      std::ranges::count_if(partitions, is_named) != statement.partition_names.elements) {  // one is named twice
+    my_error(ER_WRONG_PARTITION_NAME, MYF(0));
+    return std::nullopt;
+  }
   for (const partition_element& p : partitions)
     named.insert(named.end(), std::max(p.subpartitions.elements, 1u), all || is_named_in(statement, p));
   return named;

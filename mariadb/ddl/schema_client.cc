@@ -91,6 +91,10 @@ Failure SchemaClient::prepare_name(const TableName& name) {
   if (!catalog) return catalog.failure();
   if (Failure f = check_waiting_children(**catalog, name)) return f;
   if (name.cluster_database().empty() || find_database(**catalog, name.database) != nullptr) return {};
+  if (thd_ != nullptr && check_db_dir_existence(name.database.c_str())) {  // other engines notice it at their files
+    my_error(ER_BAD_DB_ERROR, MYF(0), name.database.c_str());
+    return {Error::no_such_database, {}};
+  }
   const meta::Database database = thd_ != nullptr ? local_database(thd_, name.database) : meta::Database{name.database};
   return publish_database(at_level(database, (*catalog)->feature_level));
 }

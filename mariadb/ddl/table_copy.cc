@@ -9,9 +9,18 @@
 
 namespace ndb::mariadb {
 
+Failure copy_needs_upgrade() {
+  return unsupported("an ALTER TABLE that copies the table below feature level 10; run 'ndb-mgm upgrade'");
+}
+
 TableCopy* TableCopy::of(THD* thd) {
   Session* session = thd != nullptr ? Session::existing(thd) : nullptr;
   return session != nullptr ? session->copy().get() : nullptr;
+}
+
+bool TableCopy::is_possible() {
+  const auto catalog = dictionary().catalog();
+  return !catalog || (*catalog)->feature_level >= meta::kLevelWithTableLocks;
 }
 
 Result<TableCopy*> TableCopy::begin(TABLE& source, const meta::Table& old, const std::vector<std::string>& parents) {
@@ -19,8 +28,7 @@ Result<TableCopy*> TableCopy::begin(TABLE& source, const meta::Table& old, const
   Session& session = Session::of(thd);
   auto catalog = dictionary().catalog();
   if (!catalog) return catalog.failure();
-  if ((*catalog)->feature_level < meta::kLevelWithTableLocks)
-    return unsupported("an ALTER TABLE that copies the table below feature level 10; run 'ndb-mgm upgrade'");
+  if (!is_possible()) return copy_needs_upgrade();
   std::vector<meta::LockedTable> tables{{old.name, meta::TableLockMode::alter}};
   for (const std::string& parent : parents) {
     if ((*catalog)->table(parent) != nullptr) tables.push_back({parent, meta::TableLockMode::read});
@@ -47,6 +55,10 @@ Failure TableCopy::create(const char* path, meta::Table result, std::size_t firs
   }
   reorganises_partitions_ = (statement.partition_flags & ALTER_PARTITION_REORGANIZE) != 0;
   path_ = TableName::of_path(path);
+  return create(std::move(result), first_new_key);
+}
+
+Failure TableCopy::create(meta::Table result, std::size_t first_new_key) {
   result_ = std::move(result);
   meta::Table copy = result_;
   place(&copy, old_.database, std::string(own_name(old_)) + std::string(meta::kCopySuffix));
@@ -56,8 +68,9 @@ Failure TableCopy::create(const char* path, meta::Table result, std::size_t firs
   return SchemaClient(thd_).create(copy);
 }
 
-TableName TableCopy::name_at(const char* path) const {
-  if (!is_at(path)) return TableName::of_path(path);
+TableName TableCopy::name_at(const char* path) const { return is_at(path) ? name() : TableName::of_path(path); }
+
+TableName TableCopy::name() const {
   TableName name = TableName::of(old_);
   name.table += meta::kCopySuffix;
   return name;

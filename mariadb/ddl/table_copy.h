@@ -8,7 +8,7 @@
 //   drops the old table                      nothing
 //
 // The end of the statement ends the lock, and with it a copy that has not replaced its table. On the way to another
-// engine, there is only the lock, under which MariaDB drops the table.
+// engine, there is only the lock, under which MariaDB drops the table (departures.h).
 #pragma once
 #include "server.h"
 
@@ -17,14 +17,19 @@
 
 namespace ndb::mariadb {
 
+Failure copy_needs_upgrade();
+
 class TableCopy {
  public:
   // It belongs to the session until the statement ends. `parents`: of the foreign keys that the table gains.
   static Result<TableCopy*> begin(TABLE& source, const meta::Table& old, const std::vector<std::string>& parents = {});
+  static bool is_possible();       // at the cluster's feature level
   static TableCopy* of(THD* thd);  // null: the statement copies no table of the cluster
 
   // `result`: what the table is to become. The rows are tested against its foreign keys from `first_new_key` on.
   Failure create(const char* path, meta::Table result, std::size_t first_new_key, const Alter_info& statement);
+  Failure create(meta::Table result, std::size_t first_new_key);  // one that the engine fills itself
+  TableName name() const;                                         // of the copy, in the cluster
   bool stays_in_cluster() const { return !path_.table.empty(); }
   TableName name_at(const char* path) const;  // in the cluster, of MariaDB's table with this path
   bool is_at(const char* path) const { return stays_in_cluster() && path_.is(TableName::of_path(path)); }

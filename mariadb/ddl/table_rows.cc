@@ -7,8 +7,16 @@
 
 namespace ndb::mariadb {
 namespace {
-constexpr std::size_t kChangedTogether = 64;
+constexpr std::size_t kRemovedTogether = 64;
+constexpr std::size_t kCopiedBytesTogether = std::size_t{256} << 10;
 constexpr Time kPassPause = 50 * kMillisecond;
+
+std::size_t blob_bytes_of(const TABLE& form) {
+  std::size_t bytes = 0;
+  for (const uint f : std::span(form.s->blob_field, form.s->blob_fields))
+    bytes += form.field[f]->is_null() ? 0 : form.field[f]->value_length();
+  return bytes;
+}
 }  // namespace
 
 Failure TableRows::bind() {
@@ -28,7 +36,7 @@ Failure TableRows::bind() {
   return {};
 }
 
-// Both passes may be done twice, so an unknown outcome does no harm.
+// A read or a removal may be done twice, so an unknown outcome does no harm.
 Failure TableRows::repeat(const std::function<Failure()>& work) {
   Failure failure = work();
   const Time end = os::monotonic_now() + limits::kClientDeadline;
@@ -44,14 +52,14 @@ Failure TableRows::repeat(const std::function<Failure()>& work) {
 Result<bool> TableRows::decode(Bytes image) {
   store::KeyBuffer buffer;
   key_ = binding_->table().shape().key_of(image, buffer);
+  image_ = image;
   Failure failure = binding_->decode(image, {form_.record[0], true}, reader_);
   if (failure.error != Error::row_changed) return failure ? Result<bool>(failure) : true;
   bool exists = true;
-  std::string newer;
   failure = repeat([&]() -> Failure {
-    const Result<bool> found = cluster_->read(binding_->table(), key_, &newer);
+    const Result<bool> found = cluster_->read(binding_->table(), key_, &image_);
     exists = found && *found;
-    return exists ? binding_->decode(newer, {form_.record[0], true}, reader_) : found.failure();
+    return exists ? binding_->decode(image_, {form_.record[0], true}, reader_) : found.failure();
   });
   return failure ? Result<bool>(failure) : exists;
 }
@@ -79,7 +87,7 @@ Failure TableRows::read(const Visit& visit, Order order) {
   return repeat([&] { return scan(visit, std::exchange(order, Order::any)); });
 }
 
-Failure TableRows::change_batch(const std::vector<std::string>& keys, const std::function<Verdict()>& judge) {
+Failure TableRows::remove_batch(const std::vector<std::string>& keys, const std::function<bool()>& goes) {
   handler::Transaction x;
   x.attach(*cluster_);
   x.begin();
@@ -91,33 +99,57 @@ Failure TableRows::change_batch(const std::vector<std::string>& keys, const std:
     return f;
   for (const auto& [key, image] : locked) {
     if (Failure f = binding_->decode(image, {form_.record[0], true}, x)) return f;
-    const Verdict verdict = judge();
-    if (Failure f = verdict == Verdict::remove ? writes.remove(key, {.collects = true}) : Failure{}) return f;
-    if (verdict != Verdict::update) continue;
-    Writer changed;
-    if (Failure f = binding_->encode(form_.record[0], image, x, changed)) return f;
-    if (Failure f = writes.update(key, changed.view(), {.collects = true}).failure()) return f;
+    if (Failure f = goes() ? writes.remove(key, {.collects = true}) : Failure{}) return f;
   }
   return x.commit(false);
 }
 
-Failure TableRows::change(const std::function<Verdict()>& judge) {
+Failure TableRows::remove(const std::function<bool()>& goes) {
   std::vector<std::string> keys;
   // A row that others have locked is waited for alone, which cannot close a circle of locks.
   const auto send = [&]() -> Failure {
     const std::vector<std::string> batch = std::exchange(keys, {});
-    if (batch.empty() || !change_batch(batch, judge)) return {};
+    if (batch.empty() || !remove_batch(batch, goes)) return {};
     for (const std::string& key : batch) {
-      if (Failure f = repeat([&] { return change_batch({key}, judge); })) return f;
+      if (Failure f = repeat([&] { return remove_batch({key}, goes); })) return f;
     }
     return {};
   };
   const Failure failure = read([&](std::uint64_t) -> Result<bool> {
-    if (judge() != Verdict::keep) keys.push_back(key_);
-    const Failure f = keys.size() < kChangedTogether ? Failure{} : send();
+    if (goes()) keys.push_back(key_);
+    const Failure f = keys.size() < kRemovedTogether ? Failure{} : send();
     return f ? Result<bool>(f) : true;
   });
   return failure ? failure : send();
+}
+
+// A pass that began again would write its first rows twice, so a temporary error ends it.
+Failure TableRows::copy_to(const TableName& copy, const std::function<bool()>& goes) {
+  if (Failure f = bind()) return f;
+  const auto known = dictionary().find(copy);
+  const auto target = known ? Binding::make(form_, *known) : known.failure();
+  if (!target) return target.failure();
+  handler::Transaction x;
+  x.attach(*cluster_);
+  x.begin();
+  std::optional<handler::Table> writes(std::in_place, x, (*target)->table());
+  std::size_t bytes = 0;
+  const auto write = [&](std::uint64_t) -> Result<bool> {
+    if (goes()) return true;
+    Writer image;
+    Failure f = (*target)->encode(form_.record[0], {}, x, image);
+    if (!f) f = writes->insert(image.view(), {.collects = true}).failure();
+    if (!f && (bytes += image.size() + blob_bytes_of(form_)) >= kCopiedBytesTogether) {
+      f = x.commit(false);
+      x.end();
+      x.begin();
+      writes.emplace(x, (*target)->table());
+      bytes = 0;
+    }
+    return f ? Result<bool>(f) : true;
+  };
+  const Failure failure = scan(write, Order::primary);
+  return failure ? failure : x.commit(false);
 }
 
 }  // namespace ndb::mariadb

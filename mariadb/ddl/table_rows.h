@@ -18,24 +18,27 @@ class TableRows {
   using Visit = std::function<Result<bool>(std::uint64_t number)>;
   Failure read(const Visit& visit, Order order = Order::any);
 
-  // `judge` may change the record. Unless it keeps the row, it judges it again under a lock, and that verdict counts.
-  // Rows are committed in small batches, so a failure leaves the earlier ones changed.
-  enum class Verdict : std::uint8_t { keep, update, remove };
-  Failure change(const std::function<Verdict()>& judge);
+  Bytes image() const { return image_; }  // of the row that is being visited
+
+  // In the next two, `goes` judges the record.
+  // Rows are judged again under a lock, and committed in small batches, so a failure leaves the earlier ones removed.
+  Failure remove(const std::function<bool()>& goes);
+  // Writes the other rows to an empty table with the same definition. REQUIRES: nobody else writes to either.
+  Failure copy_to(const TableName& copy, const std::function<bool()>& goes);
 
  private:
   Failure bind();
   Failure repeat(const std::function<Failure()>& work);
   Failure scan(const Visit& visit, Order order);
   Result<bool> decode(Bytes image);
-  Failure change_batch(const std::vector<std::string>& keys, const std::function<Verdict()>& judge);
+  Failure remove_batch(const std::vector<std::string>& keys, const std::function<bool()>& goes);
 
   TABLE& form_;
   const TableName name_;
   std::shared_ptr<client::Cluster> cluster_;
   std::unique_ptr<Binding> binding_;
   handler::Transaction reader_;
-  std::string key_;  // of the row in the record
+  std::string key_, image_;  // of the row in the record
 };
 
 }  // namespace ndb::mariadb

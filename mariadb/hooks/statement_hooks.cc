@@ -5,7 +5,6 @@
 #include "guard.h"
 #include "os/files.h"
 #include "session.h"
-#include "settings.h"
 
 namespace ndb::mariadb {
 namespace {
@@ -89,7 +88,7 @@ void hear_of_logins() {
 void after_statement(THD* thd, std::function<void()> work) { new (thd->mem_root) Epilogue(thd, std::move(work)); }
 
 void outlast_leases(THD* thd) {
-  leases_end = os::monotonic_now() + settings::definition_lease();
+  leases_end = dictionary().end_of_leases();
   if (thd->lex->sql_command != SQLCOM_CREATE_DB && thd->lex->sql_command != SQLCOM_ALTER_DB)
     after_statement(thd, wait_for_leases);
 }

@@ -117,6 +117,7 @@ class GroupQueryReader {
       return true;
     }
     if (field == nullptr || (!counts && !(adds ? sums_exactly(*field) : compares_alike(*field, true)))) return false;
+    if (!counts && !adds && field->codec.form() == Form::year) return false;  // MariaDB shows the least year 0000 as 0
     const Function extreme = kind == Item_sum::MIN_FUNC ? Function::min : Function::max;
     const Function function = counts ? Function::count : adds ? Function::sum : extreme;
     result_.sums.push_back({&item, field, aggregation_.add({function, field->column})});

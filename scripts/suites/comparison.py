@@ -81,7 +81,7 @@ def run(scripts: list[Script], jobs: int, nodes: int, seconds: int) -> bool:
 
     def excused(d: Difference) -> Difference:
         reason = reasons.get(f"{d.statement.place.partition(':')[0]} {d.digest}")
-        return replace(d, kind="harmless", reason=reason) if reason and d.kind == "wrong" else d
+        return replace(d, kind="harmless", reason=reason) if reason and d.kind.startswith("wrong") else d
 
     with tempfile.TemporaryDirectory() as folder, multiprocessing.Pool(min(jobs, len(scripts))) as pool:
         for script, compared, found, took in pool.imap_unordered(partial(compare, folder, nodes, seconds), scripts):

@@ -9,7 +9,7 @@ from collections import Counter
 from dataclasses import dataclass
 
 from .script import Statement
-from .servers import NOW, Answer, Session
+from .servers import FOLDER, NOW, Answer, Session
 from .verdicts import ABOUT_SERVER, VOLATILE, why_open, why_stored_open
 
 NAME = r"(?:`[^`]+`|[\w$]+)"
@@ -30,7 +30,7 @@ LEFT_OUT = re.compile(r"(?i)\b(kill|shutdown|xa|max_statement_time|max_session_m
                       r"|completion_type)\b|^loop\s|^set\s+password|^(commit|rollback)\b.*\brelease")
 REFUSAL = re.compile(r"(?i)\bndb(cluster)?\b")
 UNSUPPORTED = {1005, 1031, 1178, 1214, 1235, 1464, 1845, 1846}
-LIMITS_OF_INNODB = {1071, 1075, 1118, 1506, 1709, 1845, 1846}  # of keys, rows, partitions and online changes
+LIMITS_OF_INNODB = {1071, 1075, 1118, 1503, 1506, 1709, 1845, 1846}  # of keys, rows, partitions and online changes
 OUT_OF_TIME = {1317, 1969}
 
 
@@ -68,7 +68,7 @@ class Lockstep:
 
     def evaluate(self, statement: Statement) -> str:
         rows = self.run(statement).rows
-        return (rows[0][0] or b"").decode("latin1") if rows else ""
+        return (rows[0][0] or b"").decode("latin1").replace(str(self.innodb.folder), FOLDER) if rows else ""
 
     def run(self, statement: Statement) -> Answer:
         """Returns InnoDB's answer."""
@@ -99,7 +99,9 @@ class Lockstep:
     def with_prepared_text(self, statement: Statement) -> Statement:
         sql = PREAMBLE.sub("", statement.sql)
         if found := re.match(r"(?is)prepare\s+(\w+)\s+from\s*['\"]?(.*?)['\"]?$", sql):
-            self.prepared[found[1].lower()] = found[2].strip()
+            text = found[2].strip()
+            rows = self.innodb.ask(f"SELECT CONVERT({text} USING binary)").rows if re.fullmatch(r"@\w+", text) else []
+            self.prepared[found[1].lower()] = (rows[0][0] or b"").decode("latin1").strip() if rows else text
         elif found := re.match(r"(?is)execute\s+(?:immediate\s*['\"](.*)['\"]|(\w+))", sql):
             sql = found[1] or self.prepared.get((found[2] or "").lower(), sql)
         return Statement(statement.place, sql)

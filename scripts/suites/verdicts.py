@@ -6,7 +6,7 @@ from collections.abc import Callable
 from .servers import Answer, Row
 
 ABOUT_SERVER = re.compile(r"(?is)^(show|explain|desc|analyze|optimize|check|repair|cache|load\s+index)|information_schema"
-                          r"|performance_schema|\b(mysql|sys)\.|@@|\bexplain\s|rows\s+examined")
+                          r"|performance_schema|\b(mysql|sys)\.|@@|@trace\b|\bexplain\s|rows\s+examined")
 VOLATILE = re.compile(r"(?i)\b(uuid\w*|sys_guid|sysdate|connection_id|rand|random_bytes|encrypt)\s*\(")
 DESCRIPTIONS = {"select_type", "msg_text", "create table", "explain", "engine", "variable_name"}  # their columns
 LIMIT = re.compile(r"(?i)\s+limit\s+\d+(\s*(,|offset)\s*\d+)?\s*$")
@@ -48,10 +48,10 @@ def shuffled(rows: list[Row]) -> Counter[Row]:
     return Counter(tuple(value and bytes(sorted(value)) for value in row) for row in rows)
 
 
-def rounded(rows: list[Row]) -> Counter[Row]:
+def rounded(rows: list[Row]) -> list[Row]:
     fraction = re.compile(rb"-?\d+\.\d{8,}(e-?\d+)?")
-    return Counter(tuple(b"%.11g" % float(value) if value and fraction.fullmatch(value) else value for value in row)
-                   for row in rows)
+    return [tuple(b"%.11g" % float(value) if value and fraction.fullmatch(value) else value for value in row)
+            for row in rows]
 
 
 def why_stored_open(writes: list[str], definition: str, innodb: Answer, ndb: Answer) -> str | None:
@@ -86,8 +86,9 @@ def why_open(sql: str, innodb: Answer, ndb: Answer, ask_innodb: Callable[[str], 
             return "another spelling of an equal value"
     if mentions(r"(group_concat|json_\w+agg)\s*\((?![^()]*order\s+by)") and shuffled(innodb.rows) == shuffled(ndb.rows):
         return "the order in a concatenation"
-    if in_order and mentions(r"\b(sum|avg|std\w*|var\w+)\s*\(") and rounded(innodb.rows) == rounded(ndb.rows):
-        return "the order of floating-point additions"
+    if mentions(r"\b(sum|avg|std\w*|var\w+)\s*\(") and Counter(rounded(innodb.rows)) == Counter(rounded(ndb.rows)):
+        if rounded(sort_keys(sql, innodb)) == rounded(sort_keys(sql, ndb)):
+            return "the order of floating-point additions"
     if not mentions(r"^[(\s]*(select|with)\b") or mentions(r":=|\binto\b"):
         return None
     if in_order and LIMIT.search(sql) and Counter(ndb.rows) <= Counter(ask_innodb(LIMIT.sub("", sql)).rows):

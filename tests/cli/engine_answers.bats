@@ -110,3 +110,27 @@ UPDATE t SET body = ''
 SELECT row_count(), sum(length(body)) FROM t
 SQL
 }
+
+@test "extremes of years, FOUND_ROWS() behind an offset, the row of an error, and joins of unlike types" {
+  like_innodb <<'SQL'
+CREATE TABLE t (id INT PRIMARY KEY, y YEAR, z INT(5) ZEROFILL, bits BIT(64), day DATE)
+INSERT INTO t VALUES (1, 1901, 7, '20230101', '2023-01-02'), (3, 0, 12, '20230102', '2023-01-01')
+SELECT count(*), min(y), max(y), min(z), max(z) FROM t
+SELECT count(*) FROM t LIMIT 2, 3; SELECT found_rows()
+SELECT count(*) FROM t a STRAIGHT_JOIN t b ON a.bits = b.day
+CREATE PROCEDURE p() BEGIN DECLARE EXIT HANDLER FOR 1062 RESIGNAL; INSERT INTO t (id) VALUES (2), (1), (4); END
+BEGIN NOT ATOMIC DECLARE EXIT HANDLER FOR 1062 BEGIN GET DIAGNOSTICS CONDITION 1 @row = ROW_NUMBER; END; CALL p(); END
+SELECT @row
+SQL
+  gives 1 'SELECT count(*) FROM t a STRAIGHT_JOIN t b ON a.bits = b.day' 2
+}
+
+@test "no table gets into a database that does not exist" {
+  new_database
+  on 1 'CREATE TABLE t (id INT PRIMARY KEY)'
+  for statement in 'CREATE TABLE nowhere.t (id INT)' 'CREATE TABLE nowhere.t LIKE t' 'RENAME TABLE t TO nowhere.t' \
+    'ALTER TABLE t RENAME TO nowhere.t'; do
+    fails 1 "$statement" 1049
+  done
+  gives 2 "SHOW DATABASES LIKE 'nowhere'; SHOW TABLES" t
+}

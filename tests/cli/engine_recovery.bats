@@ -64,6 +64,23 @@ survives() {
   done
 }
 
+@test "a table that a killed server was moving to InnoDB stays in the cluster, with what others have written since" {
+  on 1 'CREATE TABLE t (id INT PRIMARY KEY) SELECT seq id FROM seq_1_to_100; CREATE TABLE u SELECT * FROM t'
+  open_session 1
+  say 'BEGIN; SELECT count(*) FROM t, u'
+  in_background 'ALTER TABLE t ENGINE=InnoDB'
+  in_background 'ALTER TABLE u ENGINE=InnoDB, RENAME TO v'
+  until_running 2 "state = 'Waiting for table metadata lock'"
+  kill_server sql/1
+  on 2 'INSERT INTO t VALUES (101); INSERT INTO u VALUES (101)'
+  start_again
+  for server in 1 2; do
+    gives "$server" 'SHOW TABLES; SELECT count(*) FROM t; SELECT count(*) FROM u' 't;u;101;101'
+  done
+  gives 1 "SELECT count(*) FROM information_schema.innodb_sys_tables WHERE name LIKE '$DB/%'" 0
+  [ -z "$(find "$DIR/box/sql/1" -name 'ndb_departure*')" ]
+}
+
 # bats test_tags=long
 @test "recovery drops an incomplete copy, and spares the tables of a CREATE and a RENAME" {
   innodb_table t 100

@@ -21,7 +21,8 @@ serves_mariadb() {
   through_mariadb shop -e "UPDATE types SET id = id + 10; UPDATE types SET id = id - 10;
     UPDATE letters SET line = REVERSE(line) WHERE id < 9; UPDATE letters SET line = REVERSE(line) WHERE id < 9;
     UPDATE japan.texts SET id = -id; ALTER TABLE japan.texts ADD more INT; ALTER TABLE japan.texts DROP more;
-    UPDATE japan.texts SET id = -id; ALTER TABLE types COMMENT 'altered', ALGORITHM = INSTANT"
+    UPDATE japan.texts SET id = -id; ALTER TABLE types COMMENT 'altered', ALGORITHM = INSTANT;
+    ALTER TABLE types ALGORITHM = COPY, FORCE; ALTER TABLE letters ALGORITHM = COPY, FORCE"
   through_mariadb <"$DIR/mariadb.sql" | diff - "$DIR/mariadb.tsv"
   refused_with 1062 "INSERT INTO customers (name) VALUES ('GROSSE 1')"
   refused_with 1452 'INSERT INTO orders (customer) VALUES (1)'
@@ -36,6 +37,26 @@ serves_mariadb() {
 5 新\ 新\ 新\ 新\ 裏 印
 ROWS
 }
+# Before the level is raised there is no copy, but what the release altered rightly must still work.
+alters_before_upgrade() {
+  start_sql_server "$DIR/early"
+  through_mariadb -e "CREATE DATABASE early; USE early; CREATE TABLE p (id INT PRIMARY KEY); INSERT INTO p VALUES (1), (2);
+    CREATE TABLE t (id INT PRIMARY KEY, n INT, word VARCHAR(9), x DOUBLE); INSERT INTO t VALUES (1, 1, '12', 1.5), (2, 2, '7', 2.25);
+    CREATE TABLE r (id INT PRIMARY KEY) PARTITION BY RANGE (id) (PARTITION a VALUES LESS THAN (5), PARTITION b VALUES LESS THAN (9));
+    INSERT INTO r VALUES (1), (6); CREATE TABLE e (n INT)"
+  refused_with 4025 'ALTER TABLE early.t ADD CHECK (n > 1)'
+  [[ $(through_mariadb early --show-warnings -e 'ALTER TABLE t ADD CHECK (n > 0)') == *'ndb-mgm upgrade'* ]]
+  refused_with 4025 'INSERT INTO early.t (id, n) VALUES (3, 0)'
+  refused_with 1235 'ALTER TABLE early.t MODIFY x DOUBLE(5,1)'
+  through_mariadb early -e 'ALTER TABLE t MODIFY word INT; ALTER TABLE t MODIFY id INT AUTO_INCREMENT;
+    ALTER TABLE t MODIFY word BIGINT, ADD FOREIGN KEY (n) REFERENCES p (id); INSERT INTO t (n) VALUES (1);
+    ALTER TABLE r DROP PARTITION a; ALTER TABLE e ADD twice INT AS (2 * n) STORED;
+    ALTER TABLE e ADD id INT AUTO_INCREMENT PRIMARY KEY; INSERT INTO e (n) VALUES (4)'
+  refused_with 1452 'INSERT INTO early.t (n) VALUES (9)'
+  [ "$(through_mariadb early -e 'SELECT count(*), sum(word), sum(x) FROM t; SELECT * FROM r; SELECT * FROM e' | xargs)" = '3 19 3.75 6 4 8 1' ]
+  through_mariadb -e 'DROP DATABASE early'
+  end_and_wait "$DIR/early.started"
+}
 releases=("$BATS_TEST_DIRNAME"/../fixtures/releases/*.tar.xz)
 
 @test "a cluster starts from their files" {
@@ -48,6 +69,7 @@ releases=("$BATS_TEST_DIRNAME"/../fixtures/releases/*.tar.xz)
     for files in ndb_?_fs; do start_node "${files//[^0-9]/}"; done
     ndb-mgm wait --timeout=60
     grep -E 'recovered epoch [0-9]+: [1-9][0-9]* rows of checkpoint [0-9]+, [1-9]' node?.log
+    if [ -e mariadb.sql ]; then alters_before_upgrade; fi
     if [ -e history.sql ]; then has_its_history; fi
     if [ -e late.csv ]; then
       has late

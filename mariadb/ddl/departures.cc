@@ -1,0 +1,87 @@
+#include "departures.h"
+
+#include "os/files.h"
+#include "schema_client.h"
+#include "statement_hooks.h"
+
+namespace ndb::mariadb {
+namespace {
+
+constexpr std::string_view kNotePrefix = "ndb_departure.";
+constexpr std::size_t kNoteBytesMax = std::size_t{4} * FN_REFLEN;
+
+// The lines of a note. Paths have no line ends, since MariaDB encodes names for them.
+enum NoteLine : std::uint8_t { kOldPath, kTableId, kEngine, kCopyPath, kFinalPath, kNoteLines };
+
+std::string path_of(const char* database, const char* table, uint flags) {
+  char path[FN_REFLEN + 1];
+  build_table_filename(path, sizeof path - 1, database, table, "", flags);
+  return path;
+}
+
+std::vector<std::string> departure_notes() {
+  std::vector<std::string> paths;
+  const auto names = os::list_directory(in_data_directory(""));
+  for (const std::string& name : *names) {
+    if (name.starts_with(kNotePrefix)) paths.push_back(in_data_directory(name));
+  }
+  return paths;
+}
+
+// False: there is none at this path.
+bool drop_local_table(std::string_view engine_name, const std::string& path) {
+  const LEX_CSTRING name{engine_name.data(), engine_name.size()};
+  const plugin_ref engine = ha_resolve_by_name(current_thd, &name, false);
+  const std::string frm = path + reg_ext;
+  if (engine == nullptr || !os::exists(frm)) return false;
+  handlerton* hton = plugin_hton(engine);
+  if (hton->drop_table(hton, path.c_str()) != 0) return false;
+  my_delete(frm.c_str(), MYF(MY_WME));
+  return true;
+}
+
+// Nothing: the cluster does not answer.
+std::optional<bool> cluster_has(std::string_view id) {
+  if (SchemaClient(nullptr).reach()) return std::nullopt;
+  std::int64_t number = 0;
+  return parse_number(id, &number) && (*dictionary().catalog())->table(static_cast<TableId>(number)) != nullptr;
+}
+
+}  // namespace
+
+Failure note_departure(THD* thd, const TABLE_SHARE& share, TableId table) {
+  const LEX& statement = *thd->lex;
+  const bool renames = statement.name.str != nullptr;
+  const char* database = renames ? thd->lex->first_select_lex()->db.str : share.db.str;
+  const std::string copy = fmt::format(tmp_file_prefix "-alter-{:x}-{:x}", current_pid, thd->thread_id);
+  const std::string text = fmt::format("{}\n{}\n{}\n{}\n{}\n", view_of(share.normalized_path), table,
+                                       ha_resolve_storage_engine_name(statement.create_info.db_type),
+                                       path_of(database, copy.c_str(), FN_IS_TMP),
+                                       path_of(database, renames ? statement.name.str : share.table_name.str, 0));
+  const std::string path = in_data_directory(fmt::format("{}{}", kNotePrefix, thd->thread_id));
+  after_statement(thd, [path] { my_delete(path.c_str(), MYF(0)); });
+  return os::write_file_atomically(path, text, 0660);
+}
+
+// The cluster drops its table only after the copy has got its final name.
+void undo_departure(const char* path) {
+  for (const std::string& note : departure_notes()) {
+    const std::string text = *os::read_file(note, kNoteBytesMax);
+    const std::vector<std::string_view> lines = split_words(text, "\n");
+    if (lines.size() != kNoteLines || lines[kOldPath] != path) continue;
+    if (drop_local_table(lines[kEngine], std::string(lines[kCopyPath]))) continue;
+    const std::optional<bool> stays = cluster_has(lines[kTableId]);
+    if (stays.value_or(false)) drop_local_table(lines[kEngine], std::string(lines[kFinalPath]));
+    if (!stays) {
+      sql_print_warning(
+          "NDB: ALTER TABLE has moved '%s' to this server; if the cluster still has that table, drop the local one",
+          path);
+    }
+  }
+}
+
+void forget_departures() {
+  for (const std::string& note : departure_notes()) my_delete(note.c_str(), MYF(MY_WME));
+}
+
+}  // namespace ndb::mariadb

@@ -1,0 +1,17 @@
+// ALTER TABLE .. ENGINE takes a table out of the cluster, and its commit point is the cluster's DROP. MariaDB's recovery
+// would complete the statement as soon as the local copy is whole, although other servers have gone on writing to the
+// cluster's table. So the statement leaves a note, by which the recovery finds that copy and drops it.
+#pragma once
+#include "server.h"
+
+#include "dictionary.h"
+
+namespace ndb::mariadb {
+
+Failure note_departure(THD* thd, const TABLE_SHARE& share, TableId table);  // until the statement ends
+
+// MariaDB's recovery wants to drop the cluster's table with this path.
+void undo_departure(const char* path);
+void forget_departures();  // the recovery has ended
+
+}  // namespace ndb::mariadb
