@@ -17,6 +17,12 @@ bool has_stopped(const meta::Catalog& c) {
   const auto is_down = [&](const auto& g) { return c.primary(g.first, 0) == 0; };
   return has_lost_group(c) && (std::ranges::all_of(c.groups, is_down) || LiveValues().settings(c).diskless);
 }
+
+// A restart repeats all that comes before the commit, from whichever state it restores. After the commit, only the
+// tables that are to be dropped wait: they may hold the decisions of transactions.
+bool needs_durable_work(const meta::Job& job) {
+  return job.phase > meta::Phase::doubling && (job.phase != meta::Phase::cleaning || !job.retired.empty());
+}
 }  // namespace
 
 void Alterations::step(Time now, Member& member, const Leader& leader) {
@@ -33,22 +39,23 @@ void Alterations::step(Time now, Member& member, const Leader& leader) {
     if (awaits_columns(*c->table(job.table))) continue;
     Step& s = steps_[id];
     // Later, the nodes abort the transactions that matter, so those on other tables need not end.
-    if (complete(s, job.view, job.phase <= meta::Phase::doubling, *c, leader))
+    const bool is_early = job.phase <= meta::Phase::doubling;
+    if (needs_durable_work(job) ? complete(s, job.view, *c, leader) : leader.barrier_reached(*c, job.view, is_early))
       propose(now, member, s, meta::AdvanceAlteration{id, job.view});
   }
   std::set<View> views;
   for (const auto& [table, seal] : c->seals) {
     if (!views.insert(seal.view).second) continue;
     Step& s = seals_[seal.view];
-    if (has_stopped(*c) || (complete(s, seal.view, false, *c, leader) && !waits_for_backup(now, s, table, *c)))
+    if (has_stopped(*c) || (complete(s, seal.view, *c, leader) && !waits_for_backup(now, s, table, *c)))
       propose(now, member, s, meta::EndSeal{table, seal.view});
   }
   std::erase_if(seals_, [&](const auto& s) { return !views.contains(s.first); });
 }
 
-bool Alterations::complete(Step& s, View view, bool transactions, const meta::Catalog& c, const Leader& leader) {
+bool Alterations::complete(Step& s, View view, const meta::Catalog& c, const Leader& leader) {
   if (s.view != view) {
-    if (!leader.barrier_reached(c, view, transactions)) return false;
+    if (!leader.barrier_reached(c, view, false)) return false;
     s = {view, c.durable_epoch};
   }
   if (std::exchange(s.durable, c.durable_epoch) != c.durable_epoch) s.epochs++;

@@ -1,5 +1,6 @@
 // Beside the leader: ends seals (meta::Seal), and those steps of alterations (docs/SCHEMA.md) that only wait. Either
-// is complete when all data nodes know of it, and everything that was decided until then is visible and durable.
+// is complete when all data nodes know of it, and everything that was decided until then is visible and durable. The
+// first steps of an alteration need not be durable.
 #pragma once
 #include <map>
 
@@ -22,7 +23,7 @@ class Alterations {
     Time held_since = kNever;  // of a seal that waits for a backup
   };
   // Whether the step that began in this view is complete. `transactions`: those that are older have to end, too.
-  bool complete(Step& s, View view, bool transactions, const meta::Catalog& c, const Leader& leader);
+  bool complete(Step& s, View view, const meta::Catalog& c, const Leader& leader);
   static bool waits_for_backup(Time now, Step& s, TableId table, const meta::Catalog& c);
   static void propose(Time now, Member& member, Step& s, meta::CommandBody next);
 

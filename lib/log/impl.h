@@ -96,7 +96,7 @@ struct Log::Impl {
   void install_configuration(std::uint64_t index);
   void complete_append(const PendingAppend& a);
   void complete_install();
-  void announce_commit();
+  bool announce_commit();
   void before_self_election();
 
   // libraft's calls
@@ -148,6 +148,7 @@ struct Log::Impl {
   std::uint64_t stored_term = 0;   // highest term of an entry that is stored
   std::uint64_t barrier_term = 0;  // a barrier was appended as leader of this term
   std::uint64_t announced_commit = 0;
+  std::vector<std::uint64_t> announced_to;  // by place in the configuration: what that member could commit then
   std::vector<HeldResult> held;
   std::deque<Delayed> delayed;  // ascending
 

@@ -355,21 +355,30 @@ void Log::Impl::run_until_idle() {
       for (HeldResult& h : waiting) hand_over(h.from, h.message);
       continue;
     }
-    if (raft.state == RAFT_LEADER && raft.commit_index > announced_commit) {
-      announce_commit();
-      continue;
-    }
+    if (raft.state == RAFT_LEADER && announce_commit()) continue;
     if (later.empty()) return;
   }
 }
 
 // Sends heartbeats at once instead of at the next tick, so that followers learn what is committed. To libraft they
-// appear to be due.
-void Log::Impl::announce_commit() {
-  excused = 0;  // a majority answers
-  announced_commit = raft.commit_index;
-  for (unsigned i = 0; i < raft.configuration.n; ++i) raft.leader_state.progress[i].last_send = 0;
-  tick_cb(&io);
+// appear to be due. A follower commits only what it has stored, so one that stores an entry after the majority is told
+// again. False: there is nothing to tell.
+bool Log::Impl::announce_commit() {
+  const bool is_new = raft.commit_index > announced_commit;
+  if (is_new) excused = 0;  // a majority answers
+  announced_commit = std::max<std::uint64_t>(announced_commit, raft.commit_index);
+  announced_to.resize(raft.configuration.n);
+  bool tells = is_new;
+  for (unsigned i = 0; i < raft.configuration.n; ++i) {
+    auto& progress = raft.leader_state.progress[i];
+    const std::uint64_t can_commit = std::min(progress.match_index, raft.commit_index);
+    const bool has_more = can_commit > std::exchange(announced_to[i], can_commit);
+    if (!is_new && (!has_more || raft.configuration.servers[i].id == id)) continue;
+    progress.last_send = 0;
+    tells = true;
+  }
+  if (tells) tick_cb(&io);
+  return tells;
 }
 
 // Nothing is being transferred or committed, and the leader is known.

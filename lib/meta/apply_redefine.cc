@@ -291,7 +291,7 @@ CommandResult abort_alteration(Change& change, Job& job, const AbortReorg& x) {
   return done({job.id});
 }
 
-// Each phase begins when the work of the one before is durable, except for the passes over the rows.
+// The passes over the rows become durable only before the commit.
 void repeat_alterations(Change& change) {
   for (auto& [id, job] : change.c.jobs) {
     if (!job.alters()) continue;
