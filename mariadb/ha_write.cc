@@ -78,6 +78,8 @@ bool ha_ndb::blame(const Step& step, const Failure& failure) {
   const myf flags = skips ? ME_WARNING : 0;
   if (status == HA_ERR_FOUND_DUPP_KEY && duplicate_key_ != MAX_KEY) {
     print_keydup_error(table, &table->key_info[duplicate_key_], flags);
+  } else if (status == HA_ERR_FOUND_DUPP_KEY) {  // in a key that another server is adding
+    my_message(ER_DUP_ENTRY, failure.sentence().c_str(), flags);
   } else {
     print_error(status, flags);
   }

@@ -6,11 +6,32 @@
 #include "base/hash.h"
 #include "base/text.h"
 #include "view/numbers.h"
+#include "admin/management_schema.h"
 #include "admin/schema.h"
 #include "client/side_table.h"
 #include "replay/constraints.h"
 
 namespace ndb::restore {
+
+namespace {
+
+// It says what it waits for, such as the alteration of a parent. The rows are written through other connections.
+class RestoreRequester final : public schema::Requester {
+ public:
+  RestoreRequester(client::Schema& schema, Time patience) : schema_(schema), patience_(patience) {}
+  bool is_interrupted() const override { return false; }
+  Failure may_wait(const Failure& busy, Time waited) override {
+    schema_.waits(busy);
+    return patience_ != 0 && waited >= patience_ ? busy : Failure{};
+  }
+  Failure await(Version) override { return {}; }
+
+ private:
+  client::Schema& schema_;
+  const Time patience_;
+};
+
+}  // namespace
 
 bool has_column(const meta::Table& t, const std::string& name) { return t.column(name) >= 0; }
 
@@ -109,21 +130,24 @@ Failure Restoration::create_tables(std::map<std::uint32_t, meta::Table> definiti
     }
   }
   if (options_.dry_run) return check_memory(bytes);
-  if (Failure f = create_databases(*catalog, std::move(databases))) return f;
-  if (Failure f = create_tablespaces(*catalog, &definitions, missing)) return f;
-  return create_missing(definitions, std::move(missing), derived);
+  const auto requests = admin::management_schema(tool_);
+  RestoreRequester requester(*requests, options_.load.patience);
+  schema::Executor executor(*requests, **cluster, requester);
+  if (Failure f = create_databases(executor, *catalog, std::move(databases))) return f;
+  if (Failure f = create_tablespaces(executor, *catalog, &definitions, missing)) return f;
+  return create_missing(executor, definitions, std::move(missing), derived);
 }
 
 // NDB accepts some foreign keys that this cluster refuses. A table of its backup is created without those.
-Failure Restoration::create_table(meta::Table t, bool derived, Restored* r) {
+Failure Restoration::create_table(schema::Executor& executor, meta::Table t, bool derived, Restored* r) {
   while (true) {
-    const auto made = admin::create_table(tool_, t, true, r->provenance);
-    if (made) return r->created = tool_.last_reply().value("changed") == "1", Failure{};
-    const std::string why = made.failure().sentence();
+    const Failure refusal = executor.in_turn([&] { return admin::create_table(tool_, t, true, r->provenance); });
+    if (!refusal) return r->created = tool_.last_reply().value("changed") == "1", Failure{};
+    const std::string why = refusal.sentence();
     const auto key = std::ranges::find_if(t.foreign, [&](const meta::ForeignKey& k) {
-      return made.error() == Error::illegal_change ? k.unchecked : why.starts_with("foreign key \"" + k.name + '"');
+      return refusal.error == Error::illegal_change ? k.unchecked : why.starts_with("foreign key \"" + k.name + '"');
     });
-    if (!derived || key == t.foreign.end()) return {made.error(), "table '" + t.name + "': " + why};
+    if (!derived || key == t.foreign.end()) return {refusal.error, "table '" + t.name + "': " + why};
     tool_.note(fmt::format("warning: table '{}' loses its foreign key '{}': {}", t.name, key->name, why));
     t.foreign.erase(key);
   }
@@ -131,7 +155,7 @@ Failure Restoration::create_table(meta::Table t, bool derived, Restored* r) {
 
 // Parents come first, and one table of a cycle waits for its parents. A foreign key is left out if its parent is not
 // restored, unless it had none in the backup either.
-Failure Restoration::create_missing(const std::map<std::uint32_t, meta::Table>& definitions,
+Failure Restoration::create_missing(schema::Executor& executor, const std::map<std::uint32_t, meta::Table>& definitions,
                                     std::deque<std::uint32_t> missing, bool derived) {
   for (std::size_t deferred = 0; !missing.empty();) {
     const std::uint32_t id = missing.front();
@@ -157,7 +181,7 @@ Failure Restoration::create_missing(const std::map<std::uint32_t, meta::Table>& 
       tool_.note(fmt::format("warning: table '{}' loses its foreign key '{}': table '{}' is not restored", t.name,
                              key.name, key.parent));
     }
-    if (Failure f = create_table(std::move(t), derived, &restored_[id])) return f;
+    if (Failure f = create_table(executor, std::move(t), derived, &restored_[id])) return f;
   }
   return {};
 }

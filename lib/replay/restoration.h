@@ -12,6 +12,7 @@
 #include "load/tsv.h"
 #include "feed/archive.h"
 #include "replay/table_names.h"
+#include "schema/executor.h"
 
 namespace ndb::restore {
 
@@ -114,15 +115,17 @@ class Restoration {
 
  private:
   Failure check_columns(const meta::Table& then, const meta::Table& now) const;
-  Failure create_missing(const std::map<std::uint32_t, meta::Table>& definitions, std::deque<std::uint32_t> missing,
-                         bool derived);
-  Failure create_table(meta::Table t, bool derived, Restored* r);
+  Failure create_missing(schema::Executor& executor, const std::map<std::uint32_t, meta::Table>& definitions,
+                         std::deque<std::uint32_t> missing, bool derived);
+  Failure create_table(schema::Executor& executor, meta::Table t, bool derived, Restored* r);
   Failure check_memory(std::uint64_t bytes);
   Failure drop_databases_if_unknown();
   Failure name_tables(const meta::Catalog& catalog, std::map<std::uint32_t, meta::Table>* definitions);
-  Failure create_databases(const meta::Catalog& catalog, std::set<std::string> names);  // and the whole ones
+  Failure create_databases(schema::Executor& executor, const meta::Catalog& catalog,
+                           std::set<std::string> names);  // and the whole ones
   // A missing table whose tablespace is not there afterwards gets the default one.
-  Failure create_tablespaces(const meta::Catalog& catalog, std::map<std::uint32_t, meta::Table>* definitions,
+  Failure create_tablespaces(schema::Executor& executor, const meta::Catalog& catalog,
+                             std::map<std::uint32_t, meta::Table>* definitions,
                              const std::deque<std::uint32_t>& missing);
 
   std::map<std::uint32_t, Destination> destinations_;

@@ -159,7 +159,8 @@ Failure Restoration::name_tables(const meta::Catalog& catalog, std::map<std::uin
   return {};
 }
 
-Failure Restoration::create_databases(const meta::Catalog& catalog, std::set<std::string> names) {
+Failure Restoration::create_databases(schema::Executor& executor, const meta::Catalog& catalog,
+                                      std::set<std::string> names) {
   if (options_.schema && !options_.exclude_missing_tables)
     names.insert(whole_databases_.begin(), whole_databases_.end());
   for (const std::string& name : names) {
@@ -168,8 +169,8 @@ Failure Restoration::create_databases(const meta::Catalog& catalog, std::set<std
     const meta::Database database = stored != nullptr ? at_level(*stored, catalog.feature_level) : meta::Database{name};
     if (stored != nullptr && !same_options(*stored, database))
       tool_.note("warning: database '" + name + "' loses its comment or collation; these need 'ndb-mgm upgrade'");
-    const auto made = admin::create_database(tool_, {database, true});
-    if (!made) return {made.error(), "database '" + name + "': " + made.failure().sentence()};
+    if (const Failure f = executor.in_turn([&] { return admin::create_database(tool_, {database, true}); }))
+      return {f.error, "database '" + name + "': " + f.sentence()};
     created_databases_ = true;
   }
   return {};

@@ -34,7 +34,8 @@ meta::DiskObjects missing_disk_objects(const meta::DiskObjects& stored, const me
 
 }  // namespace
 
-Failure Restoration::create_tablespaces(const meta::Catalog& catalog, std::map<std::uint32_t, meta::Table>* definitions,
+Failure Restoration::create_tablespaces(schema::Executor& executor, const meta::Catalog& catalog,
+                                        std::map<std::uint32_t, meta::Table>* definitions,
                                         const std::deque<std::uint32_t>& missing) {
   std::set<std::string> used;
   for (const std::uint32_t id : missing) {
@@ -48,9 +49,9 @@ Failure Restoration::create_tablespaces(const meta::Catalog& catalog, std::map<s
                                        : missing_disk_objects(disk_objects_, catalog.disk, all ? nullptr : &used);
   for (meta::ChangeDiskObjects change : changes_that_create(wanted)) {
     change.if_needed = true;
-    if (const auto made = admin::change_disk_objects(tool_, change); !made) {
-      return {made.error(), fmt::format("{}: {}; --no-restore-disk-objects uses the default tablespace instead",
-                                        statement_of(change), made.failure().sentence())};
+    if (const Failure f = executor.in_turn([&] { return admin::change_disk_objects(tool_, change); })) {
+      return {f.error, fmt::format("{}: {}; --no-restore-disk-objects uses the default tablespace instead",
+                                   statement_of(change), f.sentence())};
     }
   }
   for (const std::uint32_t id : missing) {

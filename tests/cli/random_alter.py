@@ -207,8 +207,6 @@ class Comparison:
     def replay(self, writers, tolerated):
         """Gives InnoDB the updates and the late rows. A writer may only have met errors that InnoDB's rows have met."""
         tolerated |= {self.innodb.ask(f"INSERT INTO t (id) VALUES ({id_})").error for id_ in LATE_IDS}
-        if 1062 in tolerated:
-            tolerated.add(1022)  # a duplicate in a key whose name the second server does not know yet
         for writer in writers:
             if writer.updates:
                 self.innodb.run(f"UPDATE t SET n = n + {writer.updates} WHERE id = {writer.counted_id}")

@@ -140,6 +140,26 @@ TEST_CASE("followers learn what is committed without waiting for a heartbeat") {
   }
 }
 
+TEST_CASE("so does one that stores an entry after the majority") {
+  World w(3);
+  w.boot();
+  w.join(2, Role::voter);
+  w.join(3, Role::voter);
+  w.run(kSecond);
+  const std::uint64_t slow = w.leader() == 3 ? 2 : 3;
+  for (int i = 0; i < 20; ++i) {
+    w.run(static_cast<Time>(w.prng.below(40)) * kMillisecond);
+    std::string all = w.states[w.leader()].data + "x";
+    w.stuck.insert(slow);
+    REQUIRE(w.propose("x"));
+    w.run(10 * kMillisecond);
+    w.stuck.erase(slow);
+    Time before = w.now;
+    REQUIRE(w.run_until([&] { return w.everywhere(all); }, kSecond));
+    CHECK(w.now - before <= 8 * kMillisecond);
+  }
+}
+
 TEST_CASE("leadership is handed over") {
   World w(4);
   w.boot();
