@@ -145,7 +145,7 @@ struct Pace {
   friend bool operator==(const Pace&, const Pace&) = default;
 };
 
-// What a reorganisation spreads its tables over. Rows that go to another worker of their node are there twice for a while.
+// What a reorganisation spreads its tables over. A node holds a row twice while it goes to another of its workers.
 enum class Spread : std::uint8_t { workers, only_groups };
 
 // A reorganisation takes its tables through the phases in lots of limits::kLotTables.

@@ -255,6 +255,8 @@ bool Session::durable() const { return state_->durable; }
 
 Failure Session::run(std::string statement, Sink& sink, bool* gave_rows) {
   State& s = *state_;
+  const bool was_outside = !in_transaction();
+  const std::string opening = std::exchange(s.opening, {});
   follow_catalog(s, statement);
   s.failure = {};
   s.warnings.clear();
@@ -265,7 +267,10 @@ Failure Session::run(std::string statement, Sink& sink, bool* gave_rows) {
   Failure f = prepared->prepare(statement);
   constexpr std::string_view kNoTable = "no such table: ";
   if (f.error == Error::no_such_table && s.cluster->known_table(f.text.substr(kNoTable.size()))) {  // it is a new one
+    // No table can be registered within a transaction, but one that has done nothing can begin again.
+    const bool reopens = !was_outside && !opening.empty() && execute_own(s, "ROLLBACK");
     follow_catalog(s);
+    if (reopens && !execute_own(s, opening)) return {Error::bad_definition, sqlite3_errmsg(s.db)};
     f = prepared.emplace(s).prepare(statement);
   }
   if (!f && !*clause && settings_.pushes_aggregates()) f = prepared->push_aggregates();
@@ -295,6 +300,7 @@ Failure Session::run(std::string statement, Sink& sink, bool* gave_rows) {
   s.locking_clause.reset();
   s.reading_only = true;
   if (rc == SQLITE_DONE) {
+    if (was_outside && in_transaction()) s.opening = statement;
     sink.done();
     for (const std::string& warning : s.warnings) sink.warning(warning);
     return {};

@@ -77,7 +77,8 @@ struct Session::State {
   // When this session last committed without waiting for the disk, by client::last_restart() at that time.
   std::map<View, Time> undoable;
   bool interrupted = false;
-  Time refreshed = 0;  // the catalog
+  Time refreshed = 0;   // the catalog
+  std::string opening;  // the last statement, if it has opened a transaction
 
   // The SQLite connection belongs to a program that has loaded the extension (extension/ndb_sqlite.cc). Its statements
   // are not translated, so exact values are texts with a collation of their own; and nobody says where a statement

@@ -1,6 +1,6 @@
-// ALTER TABLE .. ENGINE takes a table out of the cluster, and its commit point is the cluster's DROP. MariaDB's recovery
-// would complete the statement as soon as the local copy is whole, although other servers have gone on writing to the
-// cluster's table. So the statement leaves a note, by which the recovery finds that copy and drops it.
+// ALTER TABLE .. ENGINE takes a table out of the cluster, and its commit point is the cluster's DROP. MariaDB's
+// recovery would complete the statement as soon as the local copy is whole, although other servers have gone on writing
+// to the cluster's table. So the statement leaves a note, by which the recovery finds that copy and drops it.
 #pragma once
 #include "server.h"
 

@@ -76,7 +76,7 @@ incarnations() { ndb-mgm show --format=json | jq -c '[.nodes[].incarnation]'; }
   fill lands 3000
   ndb-sql -e 'INSERT INTO towns SELECT id, id FROM lands'
   ndb-nodegroup create --nodes=3,4
-  is_done() { ndb-reorg start --all "$@" --format=json | jq -e '.changed == false and .jobs == []'; }
+  is_done() { ndb-reorg start --all --format=json | jq -e '.changed == false and .jobs == []'; }
   ndb-reorg start --all
   ndb-reorg wait
   is_done

@@ -63,6 +63,16 @@ TEST_CASE_METHOD(TwoApplications, "savepoints nest, cost no message, and keep th
   CHECK(b(all) == "2 2 1 3 9 5 1 ");
 }
 
+TEST_CASE_METHOD(TwoApplications, "a transaction that has done nothing yet finds a new table") {
+  const std::string opening = GENERATE("BEGIN", "START TRANSACTION", "SAVEPOINT x");
+  REQUIRE(b(opening) == "");
+  REQUIRE(a("CREATE TABLE t (id INT PRIMARY KEY); INSERT INTO t VALUES (1)") == "");
+  CHECK(b("DELETE FROM t; SELECT count(*) FROM t") == "0 ");
+  CHECK(b(opening == "SAVEPOINT x" ? "ROLLBACK TO x; RELEASE x" : "ROLLBACK") == "");
+  CHECK(!b.session->in_transaction());
+  CHECK(a("SELECT * FROM t") == "1 ");
+}
+
 TEST_CASE_METHOD(TwoApplications, "a lock timeout and a failover end the whole transaction, in spite of savepoints") {
   REQUIRE(a("CREATE TABLE t (id INT PRIMARY KEY); INSERT INTO t VALUES (1)") == "");
   REQUIRE(b("BEGIN; DELETE FROM t") == "");

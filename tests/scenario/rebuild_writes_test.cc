@@ -62,7 +62,9 @@ struct SlowAlteration {
     for (std::uint64_t id = 1; id <= kRows; id++) writer->write(Op::insert, id, expected[id] = id);
     ndb::meta::Table t = *run.cluster.newest()->table("t");
     change(t);
-    REQUIRE(run.ask("ndb redefine table", {}, ndb::simtest::definition_json(t)).ok());
+    // The second order follows the first without a pause, so it arrives before the pass begins.
+    const auto is_accepted = [](const ndb::text::Answer& answer) { CHECK(answer.ok()); };
+    run.cluster.op().order({"ndb redefine table", {}, ndb::simtest::definition_json(t), true, is_accepted, {}});
     REQUIRE(run.ask("ndb set reorg", {{"rate", "1"}}).ok());
     run.world.run_for(ndb::kSecond);
     REQUIRE(run.cluster.newest()->table("t")->alteration.phase == ndb::meta::Phase::copying);

@@ -110,9 +110,10 @@ TEST_CASE("a removal waits for a feed that has stalled, whatever the clocks of t
 
 TEST_CASE("a change whose node stays away is undone") {
   ChangingGroup g(1, 1, 2);
-  const Time patience = control::MemberChanges::kPatience + 5 * kSecond;
   g.run.quiet = true;
   const bool adds = GENERATE(true, false);
+  // A joining node may be silent for as long as its link seems to be up.
+  const Time patience = control::MemberChanges::kPatience + (adds ? limits::kJoiningPatience : 0) + 5 * kSecond;
   const NodeId lost = adds ? 3 : 2;
   const auto has_begun = [&] { return !g.run.cluster.newest()->group(0)->passages.empty(); };
   sim::Order order;

@@ -186,7 +186,7 @@ TEST_CASE("a reorganisation for which the new nodes have too little memory is re
   Started w;
   w.ask(create_table(kTable));
   w.ask("ndb create nodegroup\nnodes: 3 4\n\n");
-  w.memory_used[4] = (64 << 20) - (100 << 10);
+  w.memory_used[4] = limits::bytes_for_rows(64 << 20) - (100 << 10);
   w.run(100 * kMillisecond);
   auto start = [&](std::uint64_t bytes) {
     const env::LinkId link = w.open();
