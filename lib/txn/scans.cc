@@ -233,7 +233,7 @@ Error Scans::read(const ScanRequest& q, env::LinkId link, Epoch as_of, const Sel
   const ScanCursors::Name name{link, q.scan_number, q.fragment};
   std::unique_ptr<store::HashCursor> cursor;
   if (q.cursor_use != wire::kContinueCursor) {
-    cursor = std::make_unique<store::HashCursor>(r.rows, q.cursor);
+    cursor = std::make_unique<store::HashCursor>(r.rows, std::uint64_t{q.cursor});
     cursor->read_as_of(as_of);
   } else if (const Error e = resume(name, r, &cursor); e != Error::ok) {
     return e;

@@ -86,7 +86,7 @@ void Snapshots::on_call(const wire::Message& m, env::LinkId link) {
   if (missed && e == Error::ok && (e = context_.deferred->defer(m, {link})) == Error::ok) return;
   if (call.step == wire::SnapshotStep::fix) e = fix(name, call.argument);
   if (call.step == wire::SnapshotStep::fix && e == Error::ok) {
-    settling_.emplace(call.argument, Settling{name, request});
+    settling_.emplace(Epoch{call.argument}, Settling{name, request});
   } else {
     reply(link, request, e, e == Error::ok ? result_.view() : Bytes{});
   }

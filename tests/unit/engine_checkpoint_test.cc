@@ -151,7 +151,8 @@ TEST_CASE("checkpoint: a piece of wide rows is as small as one of narrow rows") 
   const std::string body(kWide, 'x');
   for (std::uint32_t n = 0; n < 600; n++) {
     Writer row;
-    const std::vector<Value> values{Value::of_uint(n), Value::of_bytes(n % 3 == 0 ? body : body.substr(0, 100))};
+    const std::vector<Value> values{Value::of_uint(n),
+                                    Value::of_bytes(Bytes(body).substr(0, n % 3 == 0 ? kWide : 100))};
     REQUIRE(w.shape.encode(values, row) == Error::ok);
     KeyBuffer buffer;
     const Bytes key = w.shape.key_of(row.view(), buffer);
