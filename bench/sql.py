@@ -56,8 +56,8 @@ class Database:
         assert int(sql(self.socket, f"SELECT max(id) FROM {self.engine}.sbtest1")) == TABLE_ROWS, "the keys have gaps"
         return self
 
-    def transaction_rate(self, test: str) -> float:
-        report = self.sysbench(test, f"--threads={THREADS}", f"--time={SECONDS}", "run")
+    def transaction_rate(self, test: str, *options: str) -> float:
+        report = self.sysbench(test, *options, f"--threads={THREADS}", f"--time={SECONDS}", "run")
         return float(re.findall(r"transactions: +\d+ +\(([\d.]+) per sec", report)[0])
 
     def load_rate(self, path: str) -> float:
@@ -151,6 +151,12 @@ def measure(directory: str, socket: str, release_socket: str) -> dict[str, float
     return figures | compare("insert", lambda d: d.transaction_rate("oltp_insert"), ndb, release=release, innodb=innodb)
 
 
-with (tempfile.TemporaryDirectory(prefix="ndb-measure.") as scratch, sandbox(PROGRAMS, f"{scratch}/cluster") as own_server,
-      sandbox(RELEASE, f"{scratch}/release") as release_server):
-    print(json.dumps(measure(scratch, own_server, release_server)))
+def run(figures: Callable[[str, str, str], dict[str, float]]) -> None:
+    """`figures` gets a directory, the socket of this tree's server, and that of the release's."""
+    with (tempfile.TemporaryDirectory(prefix="ndb-measure.") as scratch, sandbox(PROGRAMS, f"{scratch}/cluster") as own_server,
+          sandbox(RELEASE, f"{scratch}/release") as release_server):
+        print(json.dumps(figures(scratch, own_server, release_server)))
+
+
+if __name__ == "__main__":
+    run(measure)

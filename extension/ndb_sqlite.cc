@@ -166,6 +166,14 @@ void ndb_snapshot(sqlite3_context* context, int, sqlite3_value**) {
   if (is_temporary(epoch.error())) sqlite3_result_error_code(context, SQLITE_LOCKED);
 }
 
+void ndb_isolation(sqlite3_context* context, int, sqlite3_value** values) {
+  auto& state = static_cast<Extension*>(sqlite3_user_data(context))->state;
+  if (state.cluster == nullptr) return fail(context, "there is no cluster yet; SELECT ndb_connect()");
+  const auto* level = reinterpret_cast<const char*>(sqlite3_value_text(values[0]));
+  const Result<bool> applies = sql::choose_isolation(state, level == nullptr ? "" : level);
+  applies ? sqlite3_result_int(context, *applies ? 1 : 0) : fail(context, applies.failure().sentence());
+}
+
 void end(void* extension) {
   auto* x = static_cast<Extension*>(extension);
   x->state.end();
@@ -196,6 +204,8 @@ extern "C" __attribute__((visibility("default"))) int sqlite3_extension_init(sql
   if (rc == SQLITE_OK)
     rc = sqlite3_create_function_v2(db, "ndb_connect", 1, flags, x, ndb_connect, nullptr, nullptr, nullptr);
   if (rc == SQLITE_OK) rc = sqlite3_create_function_v2(db, "ndb_sql", 1, flags, x, ndb_sql, nullptr, nullptr, nullptr);
+  if (rc == SQLITE_OK)
+    rc = sqlite3_create_function_v2(db, "ndb_isolation", 1, flags, x, ndb_isolation, nullptr, nullptr, nullptr);
   sql::add_collations(db);
   sql::add_database_functions(x->state);
   sql::add_info_tables(x->state);

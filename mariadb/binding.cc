@@ -161,7 +161,9 @@ Failure Binding::decode(Bytes image, const Decoding& to, handler::Transaction& x
       whole.clear();
       const bool needed = is_read || bitmap_is_set(form_.write_set, f.field->field_index);
       const auto take = [&](Bytes piece) { whole += piece; };
-      if (Failure failure = needed ? x.committed().read_value(table(), value, take) : Failure{}) return failure;
+      if (Failure failure =
+              needed ? x.values_of(table(), image, to.whole || to.locked).read_value(table(), value, take) : Failure{})
+        return failure;
       value = store::Value::of_bytes(whole);
     }
     if (!f.codec.write(value, to.record + f.offset, &kept.scratch[i])) return has_no_such_value(*f.field, "MariaDB");

@@ -45,6 +45,7 @@ class Binding {
     uchar* record;
     bool whole = false;  // else only the fields that the statement reads
     uint key = MAX_KEY;  // ... and those of this key
+    bool locked = false;
   };
   // BLOBs of the record point into the image, and into memory that lasts until the same record is decoded again.
   Failure decode(Bytes image, const Decoding& to, handler::Transaction& x);

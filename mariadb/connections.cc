@@ -21,6 +21,8 @@ Result<std::shared_ptr<client::Cluster>> open_connection() {
   if (!cluster) return cluster;
   (*cluster)->act_for_sql_server();
   (*cluster)->interrupt_when([] { return current_thd != nullptr && current_thd->killed >= KILL_BAD_DATA; });
+  (*cluster)->announce_waits(
+      [](bool begins) { begins ? thd_wait_begin(nullptr, THD_WAIT_ROW_LOCK) : thd_wait_end(nullptr); });
   return cluster;
 }
 

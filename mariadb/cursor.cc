@@ -31,7 +31,8 @@ bool Cursor::is_point(const TABLE& form, const Binding& binding, uint key, Bytes
 
 Failure Cursor::arrive(Failure failure) {
   completed_ = false;
-  if (!failure && !at_end() && rows_.locks()) session_.note_lock(owner_, locking_.lock, image());
+  if (!failure && !at_end() && rows_.locks() && !rows_.locks_range())
+    session_.note_lock(owner_, locking_.lock, image());
   return failure;
 }
 

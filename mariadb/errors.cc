@@ -44,6 +44,10 @@ uint number_with_own_sentence(Error error) {
 
 }  // namespace
 
+bool ends_snapshot(Error e) {
+  return e == Error::snapshot_too_old || e == Error::snapshot_interrupted || e == Error::snapshot_table_changed;
+}
+
 int report(THD* thd, const Failure& failure) {
   if (thd->is_error()) return kReported;
   const std::string sentence = failure.sentence();
@@ -54,7 +58,16 @@ int report(THD* thd, const Failure& failure) {
     push_warning(thd, Sql_condition::WARN_LEVEL_NOTE, ER_GET_ERRMSG, ("NDB: " + sentence).c_str());
   };
   switch (failure.error) {
+    case Error::snapshot_table_changed:
+      say_with_reason(ER_TABLE_DEF_CHANGED);
+      break;
+    case Error::snapshot_too_old:
+    case Error::snapshot_interrupted:
+      repeat_statement_if_safe(thd);
+      my_error(ER_GET_TEMPORARY_ERRMSG, MYF(0), static_cast<int>(failure.error), sentence.c_str(), "NDB");
+      break;
     case Error::row_locked:
+    case Error::lock_wait_timeout:
       say_with_reason(ER_LOCK_WAIT_TIMEOUT);
       break;
     case Error::cancelled:

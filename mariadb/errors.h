@@ -7,6 +7,8 @@ namespace ndb::mariadb {
 // The status of a handler whose error is in the session's diagnostics already.
 inline constexpr int kReported = 30'000;
 
+bool ends_snapshot(Error e);
+
 // Gives the session the error, unless it has one. Only an error after which nothing was committed is 1205 or 1213.
 // Returns kReported.
 int report(THD* thd, const Failure& failure);

@@ -44,6 +44,8 @@ class ha_ndb : public ::handler, private Participant {
   int index_init(uint key, bool sorted) override;
   int index_end() override;
   int index_read_map(uchar* record, const uchar* key, key_part_map parts, ha_rkey_function how) override;
+  int index_read_idx_map(uchar* record, uint index, const uchar* key, key_part_map parts,
+                         ha_rkey_function how) override;
   int index_read_last_map(uchar* record, const uchar* key, key_part_map parts) override;
   int index_first(uchar* record) override;
   int index_last(uchar* record) override { return read_range(record, {}, {}, true); }
@@ -138,11 +140,12 @@ class ha_ndb : public ::handler, private Participant {
   int fail(const Failure& failure);
 
   enum class Extent : std::uint8_t { whole, unknown };  // of the rows of a cursor that the statement will take
+  Failure choose_lock(THD* thd);
   Cursor::Options cursor_options(Extent extent) const;
   Cursor& cursor();
   // Every row has to reach MariaDB through one of its wrappers ha_index_* and ha_rnd_*, which compute virtual columns,
   // set the table's status and count. Ranges and batches therefore call a wrapper, and it calls back.
-  enum class Caller : std::uint8_t { server, range, batch };
+  enum class Caller : std::uint8_t { server, range, batch, constant };
   int begin_range(uchar* record, KeyBound first);
   int read_range(uchar* record, KeyBound first, KeyBound last, bool backwards);
   int step(uchar* record, bool backwards);
@@ -205,6 +208,7 @@ class ha_ndb : public ::handler, private Participant {
   std::string current_;  // the image of the row that was read last
   std::string filter_;
   Caller caller_ = Caller::server;
+  client::Lock lock_ = client::Lock::none;  // of the rows that the statement reads
   bool scan_begins_ = false, handles_duplicates_ = false, in_bulk_ = false, in_batches_ = false, keys_left_ = false;
   std::deque<Batched> batch_;
   Binding::Fields batch_fields_;                    // that its rows have; none = all

@@ -137,7 +137,9 @@ int ha_ndb::start_stmt(THD* thd, thr_lock_type type) {
   if (session_ != &session) leave_statement();
   session_ = &session;
   if (const Failure failure = session.join(ht)) return report(thd, failure);
-  if (type >= TL_FIRST_WRITE || type == TL_READ_WITH_SHARED_LOCKS) session.note_use(definition().id);
+  if (const Failure failure = choose_lock(thd)) return report(thd, failure);
+  if (lock_ != client::Lock::none) session.will_lock();
+  if (lock_ != client::Lock::none) session.note_use(definition().id);
   const Failure failure = leaves_cluster() ? begin_to_leave() : Failure{};
   return failure ? report_change(thd, failure) : 0;
 }

@@ -10,19 +10,32 @@ namespace {
 
 constexpr std::uint32_t kFirstRowsOfAll = 256;  // of a range that the statement will probably read to its end
 
-ndb::handler::Locking locking_of(THD* thd, thr_lock_type type, bool in_transaction) {
-  ndb::handler::Locking locking;
-  const bool skips = type == TL_READ_SKIP_LOCKED || type == TL_WRITE_SKIP_LOCKED;
-  if (type >= TL_FIRST_WRITE) {
-    locking.lock = client::Lock::exclusive;
-  } else if (type == TL_READ_WITH_SHARED_LOCKS || skips || (thd->tx_isolation == ISO_SERIALIZABLE && in_transaction)) {
-    locking.lock = client::Lock::shared;
+// InnoDB locks the rows from which a statement computes what it writes. CREATE .. SELECT commits in parts, which would
+// lose these locks, so it reads a snapshot.
+bool locks_its_sources(const THD& thd) {
+  switch (thd.lex->sql_command) {
+    case SQLCOM_INSERT_SELECT:
+    case SQLCOM_REPLACE_SELECT:
+    case SQLCOM_UPDATE:
+      return thd.tx_isolation >= ISO_REPEATABLE_READ;
+    case SQLCOM_INSERT:
+    case SQLCOM_REPLACE:
+    case SQLCOM_UPDATE_MULTI:
+    case SQLCOM_DELETE:
+    case SQLCOM_DELETE_MULTI:
+    case SQLCOM_SET_OPTION:
+    case SQLCOM_DO:
+      return true;
+    default:
+      return false;
   }
-  // MariaDB says NOWAIT by setting this variable for the statement.
-  locking.wait = skips                                   ? client::Wait::skip
-                 : thd->variables.lock_wait_timeout == 0 ? client::Wait::refuse
-                                                         : client::Wait::wait;
-  return locking;
+}
+
+// The statement is a SELECT that names one table once.
+bool has_one_source(const THD& thd) {
+  const LEX& lex = *thd.lex;
+  return lex.sql_command == SQLCOM_SELECT && lex.query_tables != nullptr && lex.query_tables->next_global == nullptr &&
+         lex.sroutines.records == 0 && thd.in_sub_stmt == 0;
 }
 
 // The rows that the statement's LIMIT takes; 0 = it has none.
@@ -35,16 +48,39 @@ ha_rows limit_of(const TABLE& table) {
 
 }  // namespace
 
+// A server whose certificate may not lock the table reads a snapshot instead of locking its sources.
+Failure ha_ndb::choose_lock(THD* thd) {
+  ndb::handler::Transaction& x = session_->transaction();
+  const bool is_asked = lock_type_ == TL_READ_WITH_SHARED_LOCKS || lock_type_ == TL_READ_SKIP_LOCKED;
+  const bool is_serializable = thd->tx_isolation == ISO_SERIALIZABLE && session_->in_transaction() && !x.has_snapshot();
+  lock_ = lock_type_ >= TL_FIRST_WRITE  ? client::Lock::exclusive
+          : is_asked || is_serializable ? client::Lock::shared
+                                        : client::Lock::none;
+  if (lock_ != client::Lock::none || !x.reads_moments() || !locks_its_sources(*thd)) return {};
+  const Result<bool> may = x.may_lock(cluster_table());
+  if (may && *may) lock_ = client::Lock::shared;
+  return may.failure();
+}
+
 Cursor::Options ha_ndb::cursor_options(Extent extent) const {
-  Cursor::Options options{locking_of(ha_thd(), lock_type_, session_->in_transaction()), filter_};
-  if (session_->transaction().has_snapshot() && lock_type_ < TL_FIRST_WRITE && lock_type_ != TL_READ_WITH_SHARED_LOCKS)
-    options.locking = {};
-  if (session_->copy() != nullptr && !is_copy_) options.locking = {};  // nobody writes
+  const THD& thd = *ha_thd();
+  const bool skips = lock_type_ == TL_READ_SKIP_LOCKED || lock_type_ == TL_WRITE_SKIP_LOCKED;
+  // MariaDB says NOWAIT by setting this variable for the statement.
+  const client::Wait wait = skips                                  ? client::Wait::skip
+                            : thd.variables.lock_wait_timeout == 0 ? client::Wait::refuse
+                                                                   : client::Wait::wait;
+  Cursor::Options options{{lock_type_ >= TL_FIRST_WRITE ? client::Lock::exclusive : lock_, wait}, filter_};
+  if (session_->copy() != nullptr && !is_copy_) options.locking = {.newest = true};  // nobody writes
+  options.locking.alone = caller_ == Caller::constant && binding_->key(active_index).primary && has_one_source(thd) &&
+                          (!session_->in_transaction() || thd.tx_isolation <= ISO_READ_COMMITTED);
   const ha_rows limit = limit_of(*table);
   const bool together = extent == Extent::whole && limit == 0 && allows(ha_thd(), Shortcut::batched_read);
+  const bool has_limit = limit != 0 && limit != HA_POS_ERROR;  // that of a SELECT without one
+  options.locking.to_end = extent == Extent::whole && !has_limit;
   options.locking.batch = together ? ndb::handler::kLockedTogether : 1;
   options.wanted = static_cast<std::uint32_t>(std::min<ha_rows>(limit, limits::kScanBatchRows));
   if (limit == 0 && extent == Extent::whole) options.wanted = kFirstRowsOfAll;
+  if (!has_limit && extent == Extent::unknown && options.locking.lock != client::Lock::none) options.wanted = 1;
   options.key = active_index;
   options.projects = allows(ha_thd(), Shortcut::projection);
   return options;
@@ -59,7 +95,8 @@ int ha_ndb::take(Bytes image, uchar* record) {
   current_ = image;
   const bool changes = lock_type_ >= TL_FIRST_WRITE;
   if (changes) writes().will_change(current_);
-  const Failure failure = binding_->decode(current_, {record, changes, active_index}, session_->transaction());
+  const Failure failure =
+      binding_->decode(current_, {record, changes, active_index, lock_ != client::Lock::none}, session_->transaction());
   return failure ? fail(failure) : 0;
 }
 
@@ -198,6 +235,12 @@ int ha_ndb::index_read_map(uchar* record, const uchar* key, key_part_map parts, 
       break;
   }
   return status == HA_ERR_END_OF_FILE ? HA_ERR_KEY_NOT_FOUND : status;
+}
+
+// MariaDB reads a constant table in this way, once.
+int ha_ndb::index_read_idx_map(uchar* record, uint index, const uchar* key, key_part_map parts, ha_rkey_function how) {
+  SCOPE_VALUE(caller_, table->const_table ? Caller::constant : caller_);
+  return ::handler::index_read_idx_map(record, index, key, parts, how);
 }
 
 int ha_ndb::index_read_last_map(uchar* record, const uchar* key, key_part_map parts) {

@@ -35,7 +35,7 @@ Result<uint> ha_ndb::key_in_the_way(const Step& step, client::Lock lock) {
   for (uint k = 0; k < table->s->keys; k++) {
     const Binding::BoundKey& key = binding_->key(k);
     if (key.primary && is_other(shape.key_of(step.image, buffer))) {
-      ndb::handler::RowSource row(x, cluster_table(), {lock});
+      ndb::handler::RowSource row(x, cluster_table(), {.lock = lock, .newest = true});
       if (Failure f = row.by_key(shape.key_of(step.image, buffer))) return f;
       if (!row.at_end()) return k;
     } else if (key.unique >= 0) {

@@ -37,6 +37,10 @@ bool blame_in_its_row(THD* thd, const Step& step, const Failure& failure) {
 
 Session::Session(THD* thd) : thd_(thd) {
   x_.interrupted = [thd] { return thd->killed >= KILL_BAD_DATA; };
+  x_.on_gap = [this](handler::Transaction::Gap gap) {
+    repeatable_ = repeatable_ && gaps_.size() < kStepsRepeatedMax;
+    if (repeatable_) gaps_.push_back(std::move(gap));
+  };
 }
 
 Session::~Session() = default;
@@ -57,7 +61,7 @@ bool Session::in_transaction() const { return thd_->in_multi_stmt_transaction_mo
 
 Failure Session::connect() {
   const std::uint64_t generation = connections().generation();
-  if (cluster_ == nullptr || (generation != pool_generation_ && !x_.active())) {
+  if (cluster_ == nullptr || (generation != pool_generation_ && !x_.active() && !has_level_)) {
     auto cluster = connections().get(thd_->thread_id);
     if (!cluster) return cluster.failure();
     x_.attach(**cluster);
@@ -71,6 +75,18 @@ Failure Session::connect() {
   return {};
 }
 
+// A replica's workers commit in a given order, which no graph of waits shows. So they keep the short timeout.
+void Session::choose_isolation() {
+  if (std::exchange(has_level_, true)) return;
+  static_assert(ISO_READ_UNCOMMITTED == 0 && ISO_SERIALIZABLE == static_cast<int>(client::Isolation::serializable));
+  if (!settings::has_isolation_levels(thd_) || thd_->slave_thread) return x_.set_options({});
+  x_.set_options({static_cast<client::Isolation>(thd_->tx_isolation), kSecond});
+}
+
+void Session::will_lock() {
+  if (x_.options().lock_wait) x_.set_lock_wait(settings::lock_wait_timeout(thd_));
+}
+
 Failure Session::join(handlerton* engine) {
   if (thd_->transaction->xid_state.is_explicit_XA()) return unsupported("XA transactions");
   if (!in_statement_) {
@@ -78,6 +94,8 @@ Failure Session::join(handlerton* engine) {
     if (Failure f = snapshot_failure_ ? snapshot_failure_ : connect()) return f;
     if (Failure f = locked_tables_ && thd_->locked_tables_mode != LTM_NONE ? locked_tables_->check() : Failure{})
       return f;
+    choose_isolation();
+    had_moment_ = x_.has_moment();
     repeatable_ = !x_.active() && !x_.has_snapshot();
     in_statement_ = true;
   }
@@ -100,7 +118,13 @@ void Session::begin_snapshot(handlerton* engine) {
   trans_register_ha(thd_, true, engine, 0);
   if (x_.active()) return;
   snapshot_failure_ = connections().in_contact() ? connect() : Failure{Error::unreachable, connections().trouble()};
-  if (!snapshot_failure_) snapshot_failure_ = x_.begin_snapshot().failure();
+  if (snapshot_failure_) return;
+  choose_isolation();
+  if (!x_.options().lock_wait) {
+    snapshot_failure_ = x_.begin_snapshot().failure();
+  } else if (thd_->tx_isolation == ISO_REPEATABLE_READ) {
+    snapshot_failure_ = x_.fix_moment().failure();
+  }
 }
 
 // ---- table locks
@@ -223,6 +247,7 @@ Failure Session::commit_part() {
   parts_++;
   x_.end();
   steps_.clear();
+  gaps_.clear();
   sent_ = statement_ = batch_ = 0;
   repeatable_ = true;
   return {};
@@ -247,6 +272,9 @@ Failure Session::replay() {
   x_.end();
   statement_ = batch_ = 0;
   sent_ = 0;
+  for (const handler::Transaction::Gap& gap : gaps_) {
+    if (Failure f = x_.lock_again(gap)) return f;
+  }
   for (const Step& step : steps_) {
     if (is_write(step)) {
       if (Failure f = apply(step, false)) return f;
@@ -265,7 +293,8 @@ Failure Session::replay() {
 
 // True: the transaction is as it was before the call that has failed.
 bool Session::restore(const Failure& failure) {
-  for (Failure f = failure; repeatable_ && is_temporary(f.error) && f.error != Error::unreachable;) {
+  for (Failure f = failure;
+       repeatable_ && is_temporary(f.error) && f.error != Error::unreachable && !ends_snapshot(f.error);) {
     const Time now = os::monotonic_now();
     if (first_failure_ == 0) first_failure_ = now;
     if (now - first_failure_ >= settings::lock_wait_timeout(thd_) || x_.interrupted()) break;
@@ -282,15 +311,21 @@ bool Session::restore(const Failure& failure) {
 int Session::fail(const Failure& failure) {
   const bool lost = x_.failed();
   if (lost) thd_->mark_transaction_to_rollback(true);
+  const bool timed_out = failure.error == Error::lock_wait_timeout;
   const bool waited = first_failure_ != 0 && failure.error == Error::lock_timeout;
-  const bool redefined = failure.error == Error::no_such_table || failure.error == Error::no_such_index;
+  const bool redefined = failure.error == Error::no_such_table || failure.error == Error::no_such_index ||
+                         (failure.error == Error::snapshot_table_changed && !had_moment_ && !x_.has_snapshot());
+  const bool as_in_ndb = x_.has_snapshot() && ends_snapshot(failure.error);  // it ends the transaction
   // The client's next try must not meet the same old definition.
-  if (redefined || (is_temporary(failure.error) && failure.error != Error::lock_timeout))
+  if (redefined ||
+      (is_temporary(failure.error) && failure.error != Error::lock_timeout && failure.error != Error::deadlock))
     dictionary().refresh_if_in_contact(os::monotonic_now());
-  const int status = report(thd_, x_.interrupted() && is_temporary(failure.error) ? Failure{Error::cancelled, {}}
-                                  : waited    ? Failure{Error::row_locked, failure.sentence()}
-                                  : redefined ? Failure{Error::stale_view, "the table was changed during the statement"}
-                                              : failure);
+  const int status =
+      report(thd_, x_.interrupted() && (timed_out || is_temporary(failure.error)) ? Failure{Error::cancelled, {}}
+                   : waited    ? Failure{Error::row_locked, failure.sentence()}
+                   : redefined ? Failure{Error::stale_view, "the table was changed during the statement"}
+                   : as_in_ndb ? Failure{Error::stale_view, failure.sentence()}
+                               : failure);
   if (parts_ != 0 && thd_->lex->sql_command != SQLCOM_ALTER_TABLE && copy_ == nullptr) {
     push_warning(thd_, Sql_condition::WARN_LEVEL_WARN, ER_WARNING_NOT_COMPLETE_ROLLBACK,
                  "NDB commits a large load in parts: the rows of the earlier parts stay");
@@ -303,7 +338,9 @@ int Session::fail(const Failure& failure) {
 void Session::end_statement() {
   if (statement_ != 0 && x_.open()) x_.release(statement_);
   statement_ = batch_ = 0;
+  x_.end_statement();
   steps_.clear();
+  gaps_.clear();
   sent_ = parts_ = 0;
   first_failure_ = 0;
   in_statement_ = repeatable_ = false;
@@ -313,6 +350,7 @@ void Session::end_transaction() {
   x_.end();
   x_.end_snapshot();
   snapshot_failure_ = {};
+  has_level_ = false;
   used_.clear();
   end_statement();
 }
@@ -372,6 +410,7 @@ int Session::roll_back(bool all) {
 int Session::set_savepoint(handler::Transaction::Mark* mark) {
   *mark = 0;
   if (cluster_ == nullptr || x_.has_snapshot()) return 0;
+  choose_isolation();
   if (const Failure f = flush()) return fail(f);
   if (in_statement_) mark_statement();  // a trigger or a function sets it
   repeatable_ = false;

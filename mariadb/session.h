@@ -6,8 +6,8 @@
 // Sure writes that end a statement of a transaction wait for its next request (handler::Transaction::defer).
 //
 // A temporary error, such as the loss of a data node, ends the transaction. If the statement is its first, the session
-// begins another one, locks the same rows, makes sure that they are unchanged, and writes the same. The client notices
-// nothing.
+// begins another one, locks the same rows and ranges, makes sure that they are unchanged, and writes the same. The
+// client notices nothing.
 #pragma once
 #include "server.h"
 
@@ -63,6 +63,7 @@ class Session {
   void begin_snapshot(handlerton* engine);
 
   Result<std::shared_ptr<client::Cluster>> connection();
+  void will_lock();                    // the statement may wait for locks
   void note_use(TableId table);        // the statement may lock rows of it
   bool has_used(TableId table) const;  // an earlier statement of the transaction has
   Failure lock_tables_if_asked();      // by the statement, for all its tables at once
@@ -90,6 +91,7 @@ class Session {
  private:
   explicit Session(THD* thd);
   Failure connect();
+  void choose_isolation();
   void mark_statement();
   Failure apply(const Step& step, bool collects);
   Failure find_culprit(const Failure& failure);
@@ -113,9 +115,12 @@ class Session {
   std::unique_ptr<TableCopy> copy_;
   Failure snapshot_failure_;  // the next statement gets it
   bool in_statement_ = false;
+  bool had_moment_ = false;                               // before the statement
+  bool has_level_ = false;                                // the transaction has chosen it
   handler::Transaction::Mark statement_ = 0, batch_ = 0;  // 0 = none
-  std::vector<Step> steps_;  // all of the statement while it is repeatable, else those of the batch
-  std::size_t sent_ = 0;     // the steps before the batch
+  std::vector<Step> steps_;                      // all of the statement while it is repeatable, else those of the batch
+  std::vector<handler::Transaction::Gap> gaps_;  // that it has locked while it is repeatable
+  std::size_t sent_ = 0;                         // the steps before the batch
   bool repeatable_ = false;
   Time first_failure_ = 0;
   std::uint64_t parts_ = 0;  // that the statement has committed

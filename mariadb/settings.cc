@@ -11,6 +11,7 @@ namespace {
 char* connectstring_value = nullptr;
 char* search_path_value = nullptr;
 uint connections_value = 0, wait_connected_value = 0, lease_value = 0;
+constexpr uint kLockWaitDefault = 50;
 constexpr int kAtStart = PLUGIN_VAR_READONLY | PLUGIN_VAR_RQCMDARG;
 
 // NOLINTBEGIN: MariaDB's macros
@@ -33,9 +34,15 @@ MYSQL_THDVAR_BOOL(durable, PLUGIN_VAR_OPCMDARG, "A commit returns only when it i
 MYSQL_THDVAR_UINT(autoincrement_prefetch_sz, PLUGIN_VAR_RQCMDARG,
                   "AUTO_INCREMENT numbers that the server takes in advance; with 1, numbers ascend across servers",
                   nullptr, nullptr, 1, 1, 65536, 0);
-MYSQL_THDVAR_UINT(lock_wait_timeout, PLUGIN_VAR_RQCMDARG,
-                  "Seconds for which the first statement of a transaction is repeated after a temporary error", nullptr,
-                  nullptr, 50, 0, 86400, 0);
+MYSQL_THDVAR_UINT(
+    lock_wait_timeout, PLUGIN_VAR_RQCMDARG,
+    "Seconds for which a statement waits for a row lock, or is repeated after a temporary error; while it "
+    "has its default, innodb_lock_wait_timeout counts",
+    nullptr, nullptr, kLockWaitDefault, 0, 86400, 0);
+MYSQL_THDVAR_BOOL(isolation_levels, PLUGIN_VAR_OPCMDARG,
+                  "Transactions have the isolation level that they ask for; OFF = as in NDB, each read sees the newest "
+                  "committed rows, and TransactionDeadlockDetectionTimeout ends waits for locks",
+                  nullptr, nullptr, TRUE);
 MYSQL_THDVAR_BOOL(condition_pushdown, PLUGIN_VAR_OPCMDARG, "Data nodes evaluate the conditions that they can", nullptr,
                   nullptr, TRUE);
 MYSQL_THDVAR_BOOL(shortcuts, PLUGIN_VAR_OPCMDARG,
@@ -58,6 +65,7 @@ st_mysql_sys_var* variables[] = {MYSQL_SYSVAR(connectstring),
                                  MYSQL_SYSVAR(durable),
                                  MYSQL_SYSVAR(autoincrement_prefetch_sz),
                                  MYSQL_SYSVAR(lock_wait_timeout),
+                                 MYSQL_SYSVAR(isolation_levels),
                                  MYSQL_SYSVAR(condition_pushdown),
                                  MYSQL_SYSVAR(shortcuts),
                                  MYSQL_SYSVAR(disk_data),
@@ -85,10 +93,16 @@ bool durable(THD* thd) {
   return THDVAR(thd, durable) != 0 || std::ranges::count(kCopying, thd->lex->sql_command) != 0;
 }
 unsigned prefetched_numbers(THD* thd) { return THDVAR(thd, autoincrement_prefetch_sz); }
+// FOR UPDATE WAIT n sets InnoDB's variable and the server's own for the statement.
 Time lock_wait_timeout(THD* thd) {
-  // FOR UPDATE WAIT n sets the second for the statement.
-  return static_cast<Time>(std::min<ulong>(THDVAR(thd, lock_wait_timeout), thd->variables.lock_wait_timeout)) * kSecond;
+  static sys_var* const of_innodb = find_sys_var(thd, STRING_WITH_LEN("innodb_lock_wait_timeout"), true);
+  ulonglong seconds = THDVAR(thd, lock_wait_timeout);
+  if (bool is_null = false; seconds == kLockWaitDefault && of_innodb != nullptr && has_isolation_levels(thd))
+    seconds = static_cast<ulonglong>(of_innodb->val_int(&is_null, thd, OPT_SESSION, &null_clex_str));
+  return static_cast<Time>(std::min<ulonglong>(seconds, thd->variables.lock_wait_timeout)) * kSecond;
 }
+
+bool has_isolation_levels(THD* thd) { return THDVAR(thd, isolation_levels) != 0; }
 bool pushes_conditions(THD* thd) { return THDVAR(thd, condition_pushdown) != 0; }
 bool takes_shortcuts(THD* thd) { return THDVAR(thd, shortcuts) != 0; }
 bool pushes_aggregates(THD* thd) { return THDVAR(thd, aggregate_pushdown) != 0; }

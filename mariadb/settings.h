@@ -16,6 +16,7 @@ Time definition_lease();
 bool durable(THD* thd);
 unsigned prefetched_numbers(THD* thd);
 Time lock_wait_timeout(THD* thd);
+bool has_isolation_levels(THD* thd);
 bool takes_shortcuts(THD* thd);  // shortcuts.h applies these three
 bool pushes_conditions(THD* thd);
 bool pushes_aggregates(THD* thd);

@@ -20,7 +20,10 @@ class LoopHost : public client::Host {
   explicit LoopHost(env::Machine& machine) : loop_(std::make_unique<os::Loop>(machine, options_for(machine))) {
     auto* client = dynamic_cast<client::ClientMachine*>(&machine);
     if (client == nullptr) return;
-    ticker_.emplace([this, client] { renew(client->heartbeats()); });
+    ticker_.emplace([this, client] {
+      if (client->needs_steps()) client->step_if_idle();
+      renew(client->heartbeats());
+    });
     if (ticker_->started()) client->heartbeats().enable();
   }
   ~LoopHost() override {

@@ -67,6 +67,10 @@ void Cluster::interrupt_when(bool (*interrupted)()) {
   core_->with([&](ClientMachine&) { core_->interrupted = interrupted; });
 }
 
+void Cluster::announce_waits(void (*announce)(bool)) {
+  core_->with([&](ClientMachine&) { core_->announce_wait = announce; });
+}
+
 Failure Cluster::open_table(const meta::Catalog& c, TableId id, Table* t) const {
   const auto* found = c.tables.pointer(id);
   if (found == nullptr) return {Error::no_such_table, {}};
@@ -139,14 +143,20 @@ Failure Cluster::wait_for(Version version, Time timeout) {
   }
 }
 
-Result<bool> Cluster::read(const Table& t, Bytes key, std::string* image) {
+Result<bool> Cluster::read(const Table& t, Bytes key, std::string* image) { return read_row(t, key, image, 0); }
+
+Result<bool> Cluster::read_settled(const Table& t, Bytes key, std::string* image) {
+  return read_row(t, key, image, wire::kSettled);
+}
+
+Result<bool> Cluster::read_row(const Table& t, Bytes key, std::string* image, std::uint8_t flags) {
   const auto copy_serves = [&] { return catalog()->primary({t.near_copy_->id(), 0}) != 0; };
   if (t.near_copy_ && copy_serves()) {
-    auto found = read(*t.near_copy_, key, image);
+    auto found = read_row(*t.near_copy_, key, image, flags);
     if (found.ok() || (found.error() != Error::no_such_table && copy_serves())) return found;
   }
   Transaction x = begin();
-  if (Failure f = x.add(wire::Op::read, t, key)) return f;
+  if (Failure f = x.add(wire::Op::read, t, key, {}, flags)) return f;
   bool found = false;
   Failure failed = x.send(wire::kCommit, [&](Error e, Bytes row) {
     found = e == Error::ok;
@@ -158,10 +168,22 @@ Result<bool> Cluster::read(const Table& t, Bytes key, std::string* image) {
 
 Transaction Cluster::begin() { return Transaction(core_); }
 
-Failure Cluster::run(const std::function<Failure(Transaction&)>& f, Time patience) {
+Transaction Cluster::begin(const TransactionOptions& options) {
+  constexpr Time kLockWait = 50 * kSecond;
+  Transaction x(core_);
+  const bool is_default = options.isolation == Isolation::read_uncommitted && !options.lock_wait;
+  if (is_default || catalog()->feature_level < meta::kLevelWithIsolation) return x;
+  x.isolation_ = options.isolation;
+  x.lock_wait_ = std::max<Time>(options.lock_wait.value_or(kLockWait), 0);
+  return x;
+}
+
+Failure Cluster::run(const std::function<Failure(Transaction&)>& f, Time patience) { return run({}, f, patience); }
+
+Failure Cluster::run(const TransactionOptions& options, const std::function<Failure(Transaction&)>& f, Time patience) {
   const Time deadline = deadline_after(core_->now(), patience);
   for (int attempt = 0;; attempt++) {
-    Transaction t = begin();
+    Transaction t = begin(options);
     Failure failure = f(t);
     if (!failure && t.open()) failure = t.commit();
     if (t.failure_ && (!failure || failure.error == Error::txn_aborted)) failure = t.failure_;  // f has overlooked it

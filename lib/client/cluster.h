@@ -12,7 +12,7 @@
 // Threads: any number of threads may use a Cluster at once; a Transaction, Batch or Scan by one at a time. One of the
 // waiting threads drives the connection for all. (So a single thread needs no thread switch: a transaction costs a
 // round trip and about 2 us.) This is the only place of the core with a lock. The library's own thread only sends
-// heartbeats while nobody waits.
+// heartbeats while nobody waits, and keeps snapshots open.
 //
 // Values: store/text.h turns texts such as "19.99" or "2026-03-01" into values of a column, and back.
 //
@@ -51,6 +51,21 @@ enum class Lock : std::uint8_t { none, shared, exclusive };
 // What a locking read does about a row that another transaction has locked. `refuse` is NOWAIT: the read fails with
 // row_locked, and the transaction goes on. `skip` is SKIP LOCKED: the read does not see the row.
 enum class Wait : std::uint8_t { wait, refuse, skip };
+
+// What a transaction sees of others (docs/ISOLATION.md). Below feature level 10, every one has read_uncommitted.
+enum class Isolation : std::uint8_t {
+  read_uncommitted,  // the newest committed rows; a commit may be visible in part
+  read_committed,    // each read or scan sees one moment
+  repeatable_read,   // all see the same moment; locking reads also lock absent keys and ranges
+  serializable,      // every read locks
+};
+
+struct TransactionOptions {
+  Isolation isolation = Isolation::read_uncommitted;
+  // How long a request waits for locks. Then it fails with lock_wait_timeout; a deadlock ends one transaction at once.
+  // By default that is 50 s, but at read_uncommitted TransactionDeadlockDetectionTimeout ends the transaction.
+  std::optional<Time> lock_wait{};
+};
 
 // A position in a transaction, to which it can roll back: a savepoint.
 struct Mark {
@@ -95,6 +110,7 @@ class Core;
 struct Answer;
 struct Sent;
 struct RequestAhead;
+struct ReadView;
 }  // namespace detail
 
 // Changes of a table with unique indexes also change its index rows (write_plan.h); a value that another row has is
@@ -154,6 +170,16 @@ class Transaction {
   Result<bool> read(const Table& t, Values key, std::string* image, Lock lock, Wait wait);
   Result<bool> read_key(const Table& t, Bytes key, std::string* image, Lock lock, Wait wait);
   Result<bool> read_unique(const Table& t, std::size_t index, Values values, std::string* image, Lock lock, Wait wait);
+  // Locks the rows of a range, or of the whole table, and keeps new ones out; a scan that follows needs no locks. Returns
+  // a checksum of these rows. REQUIRES: locks_ranges(), a lock is asked for, and `wait` is not `skip`.
+  Result<std::uint64_t> lock_range(const Table& t, const std::optional<RangeOptions>& range, Lock lock, Wait wait);
+  bool locks_ranges() const { return isolation_ >= Isolation::repeatable_read; }
+  std::uint8_t flags_of_lock(Wait wait) const;  // for a locking read that add() gets
+  Isolation isolation() const { return isolation_; }
+  void set_lock_wait(Time most);
+  // The moment that a read without a lock sees now, under the transaction's own writes; null at read_uncommitted.
+  std::shared_ptr<Snapshot> moment();
+
   // Sends the collected operations. `each` gets the result of every operation in order (a read that finds nothing:
   // no_such_row), and must not use this transaction.
   Failure execute(const std::function<void(Error, Bytes image)>& each = {});
@@ -207,6 +233,10 @@ class Transaction {
   void start(ClientMachine& m, std::uint8_t flags, detail::Sent* sent);
   Failure finish(const detail::Answer& a, const detail::Sent& sent, const std::function<void(Error, Bytes)>& each);
   Failure await_or_end();
+  Failure collect(wire::Op op, TableId table, std::uint64_t hash, Bytes key, Bytes payload, std::uint8_t flags);
+  Result<bool> read_in_moment(const Table& t, Bytes key, std::string* image);
+  Result<bool> has_written(const Table& t, Bytes key);
+  void stop_waiting(bool may_stop, detail::Answer* answer);
   void collect_again(Bytes operations);
   Failure send(std::uint8_t flags, const std::function<void(Error, Bytes)>& each);
   template <class Ask>
@@ -217,6 +247,10 @@ class Transaction {
   bool over_ = false;
   bool writes_ = false;
   Intent intent_ = Intent::write;
+  Isolation isolation_ = Isolation::read_uncommitted;
+  Time lock_wait_ = kNodesLockWait;
+  std::uint32_t ranges_ = 0;  // that it has asked for
+  std::unique_ptr<detail::ReadView> view_;
   Failure failure_;  // that has ended it
   TxnId id_;
   Writer key_, payload_;
@@ -331,17 +365,24 @@ class Cluster : public std::enable_shared_from_this<Cluster> {
 
   // One row, committed: true and its image, or false. Repeated while errors are temporary. `key`: encoded.
   Result<bool> read(const Table& t, Bytes key, std::string* image);
+  // The same, but it waits for a commit that has changed the row and is visible elsewhere. So a series of such reads
+  // never goes back in time. REQUIRES: feature level 10.
+  Result<bool> read_settled(const Table& t, Bytes key, std::string* image);
   // The same by the values of a unique index: one read of the index, one of the row; when the row is changed between
   // the two, again under locks.
   Result<bool> read_unique(const Table& t, std::size_t index, Values values, std::string* image);
   // Many rows in one round trip: an image for each encoded key, empty if there is no such row.
   Result<std::vector<std::string>> read_keys(const Table& t, std::span<const std::string> keys);
   Transaction begin();
+  Transaction begin(const TransactionOptions& options);
   // Runs f and commits; starts again when that failed with a temporary error, until `deadline` has passed. A failure
   // that has ended the transaction is returned even if f does not return it.
   Failure run(const std::function<Failure(Transaction&)>& f, Time deadline = limits::kClientDeadline);
+  Failure run(const TransactionOptions& options, const std::function<Failure(Transaction&)>& f,
+              Time deadline = limits::kClientDeadline);
   // Begins a read-only transaction that sees one moment of the whole cluster (client/snapshot.h).
   Result<Snapshot> snapshot();
+  Snapshot snapshot_on_demand();  // the moment of its first read
   Batch batch();
   Result<Scan> scan(const Table& t, ScanOptions options = {});
   Result<std::uint64_t> count(const Table& t, std::string filter = {});  // repeated while errors are temporary
@@ -352,8 +393,10 @@ class Cluster : public std::enable_shared_from_this<Cluster> {
   // to its owner to repeat a transaction after lock_timeout, since each session has its own patience.
   void act_for_sql_server();
   // A thread that has waited a quarter of a second for rows or locks calls this now and then. If it returns true, the
-  // call fails with `cancelled`, and its transaction is rolled back. A commit of writes is always awaited.
+  // call fails with `cancelled`, and its transaction is rolled back. A commit of writes is always awaited. A request with
+  // TransactionOptions::lock_wait ends as if that time were over.
   void interrupt_when(bool (*interrupted)());
+  void announce_waits(void (*announce)(bool begins));  // a thread calls it before and after each wait
   // In a child of fork(): the connection is its parent's. The child may only destroy it; using it ends the child.
   bool inherited() const;
   Time now() const;    // the host's clock
@@ -370,6 +413,7 @@ class Cluster : public std::enable_shared_from_this<Cluster> {
   friend class TableLocker;
   friend class Transaction;
   explicit Cluster(std::shared_ptr<detail::Core> core) : core_(std::move(core)) {}
+  Result<bool> read_row(const Table& t, Bytes key, std::string* image, std::uint8_t flags);
   Failure open_table(const meta::Catalog& c, TableId id, Table* t) const;
   Result<std::uint64_t> count_rows(const Table& t, ScanOptions options);
   TableId nearest_copy(const meta::Catalog& c, const meta::Table& t) const;

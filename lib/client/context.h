@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "base/prng.h"
-#include "client/routing.h"
+#include "client/moment.h"
 #include "env/limits.h"
 #include "meta/catalog.h"
 
@@ -61,6 +61,12 @@ struct Context {
   void set_catalog(std::shared_ptr<const meta::Catalog> c) {
     routing = std::make_shared<Routing>(c);
     catalog = std::move(c);
+  }
+
+  std::map<std::uint64_t, std::shared_ptr<const Moment>> moments;       // of the open snapshots from keepers, by number
+  std::shared_ptr<const Moment> moment(std::uint64_t snapshot) const {  // null: it is not one of these
+    const auto found = moments.find(snapshot);
+    return found == moments.end() ? nullptr : found->second;
   }
 
   // ---- reasons to look for a newer one (CatalogFetcher)

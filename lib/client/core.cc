@@ -32,6 +32,16 @@ void Core::SharedMachine::step(Time now, const env::Event& event, env::Outbox& o
   for (const env::LinkId link : std::exchange(open_, {})) out.close(link);
 }
 
+void Core::SharedMachine::step_if_idle() {
+  const Lock lock(core_.idle_mutex_);
+  if (!core_.closing_) core_.poll();
+}
+
+Core::~Core() {
+  const Lock lock(idle_mutex_);
+  closing_ = true;
+}
+
 // ---- exceptions
 
 void Core::break_down(const std::exception& e) {

@@ -44,6 +44,14 @@ struct RequestAhead {
   std::size_t operations = 0;
 };
 
+// What the reads without locks of a transaction need.
+struct ReadView {
+  std::shared_ptr<Snapshot> moment;
+  std::set<std::pair<TableId, std::string>> written;  // the keys in so much of Transaction::written():
+  std::size_t seen = 0;
+  std::uint64_t rollbacks = 0;
+};
+
 struct NumberBlock {  // of AUTO_INCREMENT: [next, end) belong to this client
   std::uint64_t next = 0, end = 0, used = 0;
   std::uint64_t skipped = 0;  // between given numbers, since another client last moved the counter
@@ -64,6 +72,9 @@ class Core {
   Core(ClientOptions options, const MakeHost& make_host)
       : machine_(std::move(options), *this), host_(make_host(machine_)) {}
 
+  ~Core();
+  Core(const Core&) = delete;
+  Core& operator=(const Core&) = delete;
   Time now() { return host_->now(); }
   bool inherited() const { return host_->inherited(); }
 
@@ -100,6 +111,7 @@ class Core {
   std::size_t batched = 0;          // slots that batches hold; as machine()
   bool (*interrupted)() = nullptr;  // the same; Cluster::interrupt_when()
 
+  void (*announce_wait)(bool begins) = nullptr;  // the same; Cluster::announce_waits()
   // For side tables, by their ids. The first four: as machine().
   std::uint64_t long_values = 0, last_hidden_key = 0, counter_calls = 0;
   std::map<TableId, std::uint64_t> next_sweep_ms;
@@ -113,10 +125,22 @@ class Core {
     void* what;
   };
   struct Waiter;
+  class Announcement {
+   public:
+    explicit Announcement(void (*announce)(bool)) : announce_(announce) { tell(true); }
+    ~Announcement() { tell(false); }
+    Announcement(const Announcement&) = delete;
+    Announcement& operator=(const Announcement&) = delete;
+
+   private:
+    void tell(bool begins) const { announce_ != nullptr ? announce_(begins) : void(); }
+    void (*announce_)(bool);
+  };
   class SharedMachine final : public ClientMachine {
    public:
     SharedMachine(ClientOptions options, Core& core) : ClientMachine(std::move(options)), core_(core) {}
     void step(Time now, const env::Event& event, env::Outbox& out) override;
+    void step_if_idle() override;
 
    private:
     Core& core_;
@@ -143,7 +167,9 @@ class Core {
       take_results();  // some requests end at once
       holds = f();
     });
-    return holds || await(lock, {[](void* what) { return (*static_cast<F*>(what))(); }, &f}, deadline, may_stop);
+    if (holds) return true;
+    const Announcement announcement(announce_wait);
+    return await(lock, {[](void* what) { return (*static_cast<F*>(what))(); }, &f}, deadline, may_stop);
   }
   template <class F>
   void use_host(Lock& lock, F f);
@@ -162,6 +188,8 @@ class Core {
   void call(Waiter& waiter, std::uint8_t reason);
   void call_the_patient(Time now);
 
+  std::mutex idle_mutex_;  // held during step_if_idle()
+  bool closing_ = false;
   std::mutex mutex_;
   std::string trouble_;      // what has broken the connection
   bool pumping_ = false;     // a thread uses the host without the lock

@@ -40,9 +40,12 @@ class Lookups::Round {
 
   void start(ClientMachine& m) {
     const TableId table = owner_.table_.id();
-    const Routing& routing = m.routing();
+    moment_ = m.snapshots().moment(snapshot_);
+    const Routing& routing = moment_ != nullptr ? *moment_->routing : m.routing();
     found_.resize(keys_.size());
-    if (!routing.knows(table) || m.catalog()->table(table)->purpose == meta::Purpose::retired) return;
+    if (!routing.knows(table) || !m.routing().knows(table) ||
+        m.catalog()->table(table)->purpose == meta::Purpose::retired)
+      return;
     view_ = routing.view(table);
     shares_.resize(routing.fragments(table));
     for (std::uint32_t k = 0; k < keys_.size(); k++) {
@@ -54,7 +57,8 @@ class Lookups::Round {
       }
     }
     for (std::size_t f = 0; f < shares_.size(); f++) {
-      shares_[f].route = routing.fragment(table, static_cast<FragmentId>(f));
+      shares_[f].route = moment_ != nullptr ? moment_->route(*m.catalog(), table, static_cast<FragmentId>(f))
+                                            : routing.fragment(table, static_cast<FragmentId>(f));
       shares_[f].route.fragment = static_cast<FragmentId>(f);
       ask(m, shares_[f]);
     }
@@ -111,7 +115,7 @@ class Lookups::Round {
       w.bytes16(keys_[s.keys[s.done + q.keys]]);
     w.patch(0, q);
     if (projection_) wire::put_columns(w, column_bits_);
-    if (snapshot_ != 0) w.u64(snapshot_);
+    if (snapshot_ != 0) moment_ != nullptr ? moment_->put_name(w) : w.u64(snapshot_);
     s.call =
         m.calls().start({s.route.node, s.route.worker, wire::Type::lookup, std::string(w.view()), kLookupPatience});
   }
@@ -145,6 +149,7 @@ class Lookups::Round {
   const store::SortOrder& order_;
   const std::span<const std::string> keys_;
   const std::uint64_t snapshot_;
+  std::shared_ptr<const Moment> moment_;
   std::string column_bits_;
   std::optional<store::Projection> projection_;
   View view_ = 0;
@@ -175,6 +180,7 @@ bool Lookups::encode(Values values, std::string* key) const {
 }
 
 Result<std::vector<Lookups::Rows>> Lookups::find(std::span<const std::string> keys, Snapshot* snapshot) const {
+  if (Failure f = snapshot != nullptr && snapshot->open() ? snapshot->fix() : Failure{}) return f;
   if (access_.way == Access::ordered) return by_ordered_index(keys, snapshot);
   if (access_.way == Access::unique) return by_unique_index(keys, snapshot);
   const auto images = read(table_, keys, snapshot);

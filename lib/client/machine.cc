@@ -35,7 +35,8 @@ void ClientMachine::flush(Time now, env::Outbox& out) {
     scans_.flush(now, out);
   } while (transactions_.continue_searches());
   calls_.flush(now, out);
-  if (snapshots_.busy()) flush_snapshots(now, out);
+  if (snapshots_.busy() || now >= snapshots_.due()) flush_snapshots(now, out);
+  if (!snapshots_.busy()) out.wake_at(snapshots_.due());
   fetcher_.flush(now, out);
   links_.keep_table_locks(now, out);
   links_.connect_peers(now, out);
@@ -49,6 +50,7 @@ void ClientMachine::flush_snapshots(Time now, env::Outbox& out) {
   epoch_ = std::max(epoch_, snapshots_.least_epoch());
   out.epoch = std::max(out.epoch, epoch_);
   if (calls_.wants_flush()) calls_.flush(now, out);
+  needs_steps_.store(snapshots_.busy() || snapshots_.due() != kNever, std::memory_order_relaxed);
 }
 
 void ClientMachine::catalog_changed(Time now, env::Outbox& out) {

@@ -44,6 +44,7 @@
 //
 // REQUIRES: calls are made between steps, in the thread that steps. Handles are used until release(), once.
 #pragma once
+#include <atomic>
 #include <memory>
 #include <string>
 
@@ -76,6 +77,11 @@ class ClientMachine : public env::Machine, private CatalogFetcher::Owner {
            context_.refresh_now;
   }
 
+  // Snapshots are held for it, so it has to be stepped about every 100 ms even if its owner waits for nothing. A host
+  // then calls step_if_idle(). Both may be called from any thread.
+  bool needs_steps() const { return needs_steps_.load(std::memory_order_relaxed); }
+  virtual void step_if_idle() {}
+
   // --- the catalog
   std::shared_ptr<const meta::Catalog> catalog() const { return context_.catalog; }  // null until one is known
   const Routing& routing() const { return *context_.routing; }                       // REQUIRES: catalog() != null
@@ -91,6 +97,10 @@ class ClientMachine : public env::Machine, private CatalogFetcher::Owner {
   // kNoHandle: all slots are in use.
   Handle open(std::uint64_t tag = 0, Intent intent = Intent::write) { return transactions_.open(tag, intent); }
   void set_intent(Handle h, Intent intent) { transactions_.set_intent(h, intent); }  // of its next requests
+  // Its requests wait so long for locks, and then get lock_wait_timeout; a deadlock ends it with `deadlock`. With
+  // kNodesLockWait, and below meta::kLevelWithIsolation, TransactionDeadlockDetectionTimeout ends it with lock_timeout.
+  void set_lock_wait(Handle h, Time most) { transactions_.set_lock_wait(h, most); }
+  void give_up(Handle h) { transactions_.give_up(h); }  // that time is over for the request under way
   // REQUIRES: the slot is not in flight. `hash` = key_hash of the distribution key (store/row.h makes both).
   void add(Handle h, wire::Op op, TableId table, std::uint64_t hash, Bytes key, Bytes payload = {},
            std::uint8_t flags = 0) {
@@ -150,6 +160,7 @@ class ClientMachine : public env::Machine, private CatalogFetcher::Owner {
   Calls calls_{context_, links_};
   Snapshots snapshots_{context_, links_, calls_};
   Heartbeats heartbeats_;
+  std::atomic<bool> needs_steps_ = false;
   Epoch epoch_ = 0;
   Time unix_offset_ = 0;  // as of the last step
 };

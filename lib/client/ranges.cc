@@ -52,14 +52,9 @@ std::shared_ptr<const Scans::Ordering> Scans::ordering(TableId table, std::uint6
 
 // The catalog has changed since the last step of the scan.
 void Scans::follow_range(Scan& s) {
-  const auto before = std::exchange(s.routing, context_.routing);
+  const auto before = std::exchange(s.routing, routing_for(s));
   s.ordering = ordering(s.table, s.options.range->index);
-  if (before && before->read_places(s.table) == context_.routing->read_places(s.table)) {
-    for (Cursor& c : s.cursors) {  // a dead node never answers
-      if (c.node != context_.routing->fragment(s.table, c.fragment).node) c.request = 0;
-    }
-    return;
-  }
+  if (before && before->read_places(s.table) == s.routing->read_places(s.table)) return forget_dead_nodes(s);
   if (before) {
     if (std::ranges::all_of(s.cursors, [](const Cursor& c) { return c.cursor == store::kScanEnd; })) return;
     NDB_PROBE("client.range_follows_rows");
@@ -146,7 +141,7 @@ void Scans::ask_for_range(Scan& s, std::size_t strand, const Route& route, env::
   w.raw(last);
   if (s.projection) wire::put_columns(w, s.column_bits);
   put_aggregation(s, w);
-  if (s.options.snapshot != 0) w.u64(s.options.snapshot);
+  put_snapshot(s, w);
   wire::end_message(w, at);
 }
 

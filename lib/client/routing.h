@@ -26,6 +26,7 @@ class Routing {
  public:
   explicit Routing(std::shared_ptr<const meta::Catalog> catalog) : catalog_(std::move(catalog)) {}
 
+  const meta::Catalog& catalog() const { return *catalog_; }
   bool knows(TableId table) const { return routes(table) != nullptr; }
   // REQUIRES for all that follow: knows(table).
   // The write may have consequences or conditions (write_plan.h).

@@ -41,6 +41,7 @@ ScanHandle Scans::open(TableId table, ScanOptions options, std::uint64_t tag) {
   s.handle = h;
   s.table = table;
   s.options = std::move(options);
+  s.moment = context_.moment(s.options.snapshot);
   if (s.options.parallel == 0) s.options.parallel = 1;
   if (s.options.range) s.options.parallel = UINT32_MAX;  // every fragment may have the next row
   s.tag = tag;
@@ -78,9 +79,29 @@ std::uint8_t Scans::use_of(const Scan& s, const Cursor& c) {
   return c.begun ? wire::kContinueCursor : c.held ? wire::kOpenCursor : wire::kNoCursor;
 }
 
-// A snapshot belongs to the node's own link.
+const std::shared_ptr<const Routing>& Scans::routing_for(const Scan& s) const {
+  return s.moment != nullptr ? s.moment->routing : context_.routing;
+}
+
+Route Scans::route_of(const Scan& s, FragmentId fragment) const {
+  return s.moment != nullptr ? s.moment->route(*context_.catalog, s.table, fragment)
+                             : context_.routing->fragment(s.table, fragment);
+}
+
+// They never answer.
+void Scans::forget_dead_nodes(Scan& s) {
+  for (Cursor& c : s.cursors) {
+    if (c.request != 0 && c.node != route_of(s, c.fragment).node) c.request = 0;
+  }
+}
+
+void Scans::put_snapshot(const Scan& s, Writer& w) {
+  if (s.options.snapshot != 0) s.moment != nullptr ? s.moment->put_name(w) : w.u64(s.options.snapshot);
+}
+
+// A snapshot that is not from a keeper belongs to the node's own link.
 const Peer* Scans::peer_for(const Scan& s, const Route& route, Time now, env::Outbox& out) {
-  return s.options.snapshot != 0 ? links_.up(route.node, now, out) : links_.up(route, now, out);
+  return s.options.snapshot != 0 && s.moment == nullptr ? links_.up(route.node, now, out) : links_.up(route, now, out);
 }
 
 // A cursor belongs to the link on which it was opened, even if a more direct one has come up since.
@@ -127,7 +148,7 @@ void Scans::flush_scan(Scan& s, Time now, env::Outbox& out) {
     context_.next_tick = std::min(context_.next_tick, s.next_try);
     return;
   }
-  if (!context_.catalog || !context_.routing->knows(s.table)) {
+  if (!context_.catalog || !context_.routing->knows(s.table) || !routing_for(s)->knows(s.table)) {
     if (s.options.snapshot != 0) return scan_failed(s, Error::no_such_table);
     if (s.unknown_since == 0) s.unknown_since = context_.counts.catalog_answers + 1;
     if (context_.catalog && context_.counts.catalog_answers - s.unknown_since + 1 >= kCatalogsAsked)
@@ -138,10 +159,12 @@ void Scans::flush_scan(Scan& s, Time now, env::Outbox& out) {
   s.unknown_since = 0;
   if (context_.catalog->table(s.table)->purpose == meta::Purpose::retired && s.options.flags != wire::kScanRetired)
     return scan_failed(s, Error::no_such_table);
-  if (s.routing != context_.routing) s.options.range ? follow_range(s) : follow_rows(s);
+  if (s.routing != routing_for(s)) s.options.range ? follow_range(s) : follow_rows(s);
+  if (s.routing != context_.routing) forget_dead_nodes(s);
   if (s.options.range && s.ordering == nullptr) {
     const meta::OrderedIndex* index = context_.catalog->table(s.table)->ordered_index(s.options.range->index);
     if (index == nullptr) return scan_failed(s, Error::no_such_index);
+    if (s.moment != nullptr) s.routing.reset();  // it looks at the index again
     context_.refresh();
     return scan_pauses(s, now, Error::not_ready);
   }
@@ -160,7 +183,8 @@ void Scans::flush_scan(Scan& s, Time now, env::Outbox& out) {
     Cursor& c = s.cursors[i];
     if (busy >= s.options.parallel) break;
     if (c.request != 0 || c.cursor == store::kScanEnd || (s.options.range && !wants_rows(s, i))) continue;
-    const Route route = context_.routing->fragment(s.table, c.fragment);
+    const Route route = route_of(s, c.fragment);
+    if (route.lost && s.moment != nullptr) return scan_failed(s, Error::snapshot_interrupted);
     if (route.node == 0) context_.refresh();
     const bool continues = can_continue(c, route);
     if (c.begun && !continues) return interrupt(s, c);
@@ -210,7 +234,7 @@ void Scans::ask_for_batch(const Scan& s, const Cursor& c, const Route& route, en
   w.raw(s.options.filter);
   if (s.projection) wire::put_columns(w, s.column_bits);
   put_aggregation(s, w);
-  if (s.options.snapshot != 0) w.u64(s.options.snapshot);
+  put_snapshot(s, w);
   wire::end_message(w, at);
 }
 
@@ -247,12 +271,11 @@ bool Scans::unpack(Scan& s, Bytes* rows) {
 
 // The catalog has changed since the last step of the scan.
 void Scans::follow_rows(Scan& s) {
-  const auto before = std::exchange(s.routing, context_.routing);
-  const std::vector<FragmentId>& now = context_.routing->read_places(s.table);
+  const auto before = std::exchange(s.routing, routing_for(s));
+  const std::vector<FragmentId>& now = s.routing->read_places(s.table);
   const bool moved = before && before->read_places(s.table) != now;
-  for (Cursor& c : s.cursors) {  // an answer from an old place would be late; one from a dead node never comes
-    if (moved || c.node != context_.routing->fragment(s.table, c.fragment).node) c.request = 0;
-  }
+  for (Cursor& c : s.cursors) c.request = moved ? 0 : c.request;  // an answer from an old place would be late
+  forget_dead_nodes(s);
   if (before && !moved) return;
   s.interrupted = s.interrupted || moved;
   const bool sums = s.options.count_only || s.options.summary || s.options.groups;
@@ -268,12 +291,12 @@ void Scans::follow_rows(Scan& s) {
     s.shape = std::make_shared<store::RowShape>(std::move(*shape));
   }
   // A fragment that rows have come to is read from its beginning.
-  std::vector<bool> grown(context_.routing->fragments(s.table), !moved || sums);
+  std::vector<bool> grown(s.routing->fragments(s.table), !moved || sums);
   for (std::size_t b = 0; moved && b < now.size(); b++) {
     if (before->read_places(s.table)[b] != now[b]) grown[now[b]] = true;
   }
   std::vector<Cursor> cursors;
-  for (const FragmentId f : context_.routing->scanned(s.table)) {
+  for (const FragmentId f : s.routing->scanned(s.table)) {
     Cursor c;
     c.fragment = f;
     for (Cursor& old : s.cursors) {

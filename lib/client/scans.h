@@ -7,7 +7,7 @@
 // later moment. It still returns no row twice, and misses none that matches all the while. A range that cannot keep
 // this promise fails with scan_interrupted.
 //
-// A scan of a snapshot (snapshots.h) has no cursors at the nodes, and fails where another one would be interrupted.
+// A scan of a snapshot (snapshots.h) has no cursors at the nodes. It goes on at the same moment, or fails.
 #pragma once
 #include <deque>
 #include <map>
@@ -144,6 +144,7 @@ class Scans {
     std::uint64_t tag = 0;
     std::uint64_t rows = 0, scanned = 0;
     Time deadline = 0, next_try = 0, unreached_since = 0;  // 0: nothing is late
+    std::shared_ptr<const Moment> moment;                  // of a snapshot from a keeper
     std::shared_ptr<const Routing> routing;
     std::vector<Cursor> cursors;
     std::vector<Past> past;
@@ -166,6 +167,10 @@ class Scans {
   void flush_scan(Scan& s, Time now, env::Outbox& out);
   void ask(Scan& s, std::size_t cursor, const Route& route, env::LinkId link, Time now, env::Outbox& out);
   static std::uint8_t use_of(const Scan& s, const Cursor& c);
+  const std::shared_ptr<const Routing>& routing_for(const Scan& s) const;
+  Route route_of(const Scan& s, FragmentId fragment) const;
+  void forget_dead_nodes(Scan& s);
+  static void put_snapshot(const Scan& s, Writer& w);
   const Peer* peer_for(const Scan& s, const Route& route, Time now, env::Outbox& out);
   bool can_continue(const Cursor& c, const Route& route);
   void release(const Scan& s, Cursor& c);

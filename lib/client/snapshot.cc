@@ -9,21 +9,33 @@ namespace {
 Failure snapshot_is_closed() { return {Error::txn_aborted, "the snapshot is closed"}; }
 }  // namespace
 
-Result<Snapshot> Cluster::snapshot() {
+Snapshot Cluster::snapshot_on_demand() {
   Snapshot s;
   s.core_ = core_;
-  core_->with([&](ClientMachine& m) { s.id_ = m.snapshots().open(); });
-  Failure failure;
-  core_->wait(kNever, [&] {
-    const Snapshots& all = core_->machine().snapshots();
-    if (all.opening(s.id_)) return false;
-    failure = all.failure(s.id_);
-    s.number_ = all.number(s.id_);
-    s.epoch_ = all.epoch(s.id_);
-    return true;
-  });
-  if (failure) return failure;
   return s;
+}
+
+Result<Snapshot> Cluster::snapshot() {
+  Snapshot s = snapshot_on_demand();
+  if (Failure f = s.fix()) return f;
+  return s;
+}
+
+Failure Snapshot::fix() {
+  if (!open()) return snapshot_is_closed();
+  if (id_ != 0) return {};
+  Failure failure{Error::cancelled, {}};
+  core_->exchange([&](ClientMachine& m) { id_ = m.snapshots().open(); }, true,
+                  [&] {
+                    const Snapshots& all = core_->machine().snapshots();
+                    if (all.opening(id_)) return false;
+                    failure = all.failure(id_);
+                    number_ = all.number(id_);
+                    epoch_ = failure ? 0 : all.epoch(id_);
+                    return true;
+                  });
+  if (failure) core_->with([&](ClientMachine& m) { m.snapshots().close(std::exchange(id_, 0)); });
+  return failure;
 }
 
 Snapshot& Snapshot::operator=(Snapshot&& other) noexcept {
@@ -37,13 +49,13 @@ Snapshot& Snapshot::operator=(Snapshot&& other) noexcept {
 }
 
 void Snapshot::close() {
-  if (core_ != nullptr && !core_->inherited())
+  if (core_ != nullptr && id_ != 0 && !core_->inherited())
     detail::unless_broken([&] { core_->with([&](ClientMachine& m) { m.snapshots().close(id_); }); });
   core_.reset();
 }
 
 Result<std::vector<std::string>> Snapshot::read_keys(const Table& t, std::span<const std::string> keys) {
-  if (!open()) return snapshot_is_closed();
+  if (Failure f = fix()) return f;
   std::vector<Snapshots::Key> hashed;
   hashed.reserve(keys.size());
   for (const std::string& key : keys) {
@@ -51,14 +63,15 @@ Result<std::vector<std::string>> Snapshot::read_keys(const Table& t, std::span<c
     hashed.push_back({t.shape().hash(key), key});
   }
   ReadId id = 0;
-  core_->with([&](ClientMachine& m) { id = m.snapshots().read(id_, t.id(), std::move(hashed)); });
   std::optional<Result<Snapshots::Images>> images;
-  core_->wait(kNever, [&] {
-    Snapshots& all = core_->machine().snapshots();
-    if (!images && all.answered(id)) images = all.take(id);
-    return images.has_value();
-  });
-  return std::move(images).value_or(Error::internal);
+  core_->exchange([&](ClientMachine& m) { id = m.snapshots().read(id_, t.id(), std::move(hashed)); }, true,
+                  [&] {
+                    Snapshots& all = core_->machine().snapshots();
+                    if (!images && all.answered(id)) images = all.take(id);
+                    return images.has_value();
+                  });
+  if (!images) core_->with([&](ClientMachine& m) { m.snapshots().cancel(id); });
+  return std::move(images).value_or(Error::cancelled);
 }
 
 Result<bool> Snapshot::read_key(const Table& t, Bytes key, std::string* image) {
@@ -77,18 +90,18 @@ Result<bool> Snapshot::read(const Table& t, Values key, std::string* image) {
 }
 
 Result<Scan> Snapshot::scan(const Table& t, ScanOptions options) {
-  if (!open()) return snapshot_is_closed();
+  if (Failure f = fix()) return f;
   options.snapshot = number_;
   return Cluster(core_).scan(t, std::move(options));
 }
 
 Result<std::uint64_t> Snapshot::count(const Table& t, std::string filter) {
-  if (!open()) return snapshot_is_closed();
+  if (Failure f = fix()) return f;
   return Cluster(core_).count_rows(t, {.filter = std::move(filter), .snapshot = number_});
 }
 
 Failure Snapshot::read_value(const Table& t, const Value& value, const std::function<void(Bytes)>& take) {
-  if (!open()) return snapshot_is_closed();
+  if (Failure f = fix()) return f;
   Cluster cluster(core_);
   return SideTable(cluster, t).read(value, take, *this);
 }

@@ -10,9 +10,11 @@
 // A call never answers from another moment. When the moment is gone, it fails with a temporary error, and the work has
 // to begin again in a new snapshot:
 //
-//   snapshot_too_old         the old versions have outgrown their memory
-//   snapshot_interrupted     a data node has left or joined, or a link has broken
-//   snapshot_table_changed   the table or index is newer, or was dropped, truncated, rebuilt or reorganised
+//   snapshot_too_old         the old versions have outgrown the free DataMemory
+//   snapshot_interrupted     all members of a node group have restarted, or this client had no contact for 10 s
+//   snapshot_table_changed   the table or index is newer, or was dropped, truncated or rebuilt
+//
+// Below feature level 10, a snapshot also ends when any data node leaves or joins, and when rows move.
 //
 // One thread at a time may use a Snapshot. It has to outlive its scans.
 #pragma once
@@ -44,8 +46,9 @@ class Snapshot {
   // A TEXT or BLOB value of one of its rows, in pieces (side_table.h).
   Failure read_value(const Table& t, const Value& value, const std::function<void(Bytes piece)>& take);
 
+  Failure fix();  // chooses the moment of one from Cluster::snapshot_on_demand(), as its first read would
   // It holds the transactions up to this epoch: a feed that begins after it delivers exactly the others.
-  Epoch epoch() const { return epoch_; }
+  Epoch epoch() const { return epoch_; }  // 0: it is not fixed yet
   bool open() const { return core_ != nullptr; }
   void close();  // later calls fail with txn_aborted
 

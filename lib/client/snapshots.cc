@@ -29,12 +29,14 @@ bool Snapshots::pause(Retries& retries, Time now) {
 
 void Snapshots::flush(Time now, env::Outbox& out) {
   fresh_ = busy_ = false;
-  for (auto& [id, s] : all_) {
-    if (s.stage >= Stage::open) continue;
+  for (const SnapshotId id : opening_) {
+    Snapshot& s = all_.at(id);
     if (s.retries.deadline == 0) s.retries.deadline = deadline_after(now, context_.options.deadline);
     if (Failure f = advance(s, now, out)) attempt_failed(s, std::move(f), now);
-    busy_ = busy_ || s.stage < Stage::open;
   }
+  talk_to_keeper(now, out);
+  std::erase_if(opening_, [&](SnapshotId id) { return !opening(id); });
+  busy_ = !opening_.empty() || !keeper_.is_free();
   for (auto& [id, r] : reads_) {
     for (Part& p : r.parts) {
       if (!r.failure) r.failure = advance(r, p, now);
@@ -53,6 +55,7 @@ void Snapshots::flush(Time now, env::Outbox& out) {
 
 SnapshotId Snapshots::open() {
   all_[++last_];
+  opening_.insert(last_);
   fresh_ = busy_ = true;
   return last_;
 }
@@ -60,11 +63,14 @@ SnapshotId Snapshots::open() {
 void Snapshots::close(SnapshotId id) {
   release(all_.at(id));
   all_.erase(id);
+  opening_.erase(id);
   fresh_ = busy_ = true;
 }
 
 // A worker whose link is gone has released the snapshot already.
 void Snapshots::release(Snapshot& s) {
+  if (std::exchange(s.view, 0) != 0) keeper_.release(s.epoch);
+  context_.moments.erase(s.number);
   for (const Member& m : std::exchange(s.members, {})) {
     calls_.cancel(m.call);
     const Peer* p = links_.peer(m.node);
@@ -84,9 +90,47 @@ void Snapshots::attempt_failed(Snapshot& s, Failure f, Time now) {
   if (s.stage == Stage::failed) s.failure = blame_node_id(std::move(f), context_.catalog.get(), context_.options.node);
 }
 
+void Snapshots::talk_to_keeper(Time now, env::Outbox& out) {
+  const auto each_in = [&](Stage stage, auto f) {
+    for (const SnapshotId id : opening_) {
+      if (Snapshot& s = all_.at(id); s.stage == stage) f(s);
+    }
+  };
+  if (const auto answer = keeper_.take(now)) {
+    each_in(Stage::asked, [&](Snapshot& s) {
+      if (!*answer) return attempt_failed(s, answer->failure(), now);
+      s.stage = Stage::granted;
+      s.view = (*answer)->view;
+      keeper_.use(s.epoch = (*answer)->epoch);
+      context_.saw_view(s.view);
+      if (Failure f = await_catalog(s, now)) attempt_failed(s, std::move(f), now);
+    });
+  }
+  std::optional<Failure> asked;
+  each_in(Stage::queued, [&](Snapshot& s) {
+    if (!asked && keeper_.is_free()) asked = keeper_.open(now, out);
+    if (!asked) return;
+    if (*asked) return attempt_failed(s, *asked, now);
+    s.stage = Stage::asked;
+    s.routing = context_.routing;
+  });
+  keeper_.renew(now, out);
+}
+
+Failure Snapshots::await_catalog(Snapshot& s, Time now) {
+  if (s.routing->catalog().view != s.view) s.routing = context_.routing;
+  if (const View known = s.routing->catalog().view; known != s.view)
+    return {known > s.view || now >= s.retries.deadline ? Error::stale_view : Error::ok, {}};
+  s.number = ++last_;
+  context_.moments[s.number] = std::make_shared<Moment>(Moment{s.epoch, s.routing});
+  s.stage = Stage::open;
+  return {};
+}
+
 // It waits for all links, because only its hello tells that a node would not understand the call.
 Failure Snapshots::begin(Snapshot& s, Time now, env::Outbox& out) {
   if (!context_.catalog) return {Error::unreachable, context_.trouble};
+  if (context_.catalog->feature_level >= meta::kLevelWithIsolation) return s.stage = Stage::queued, Failure{};
   std::vector<Member> members;
   Failure missing;
   for (const auto& [id, node] : context_.catalog->nodes) {
@@ -114,6 +158,7 @@ Failure Snapshots::advance(Snapshot& s, Time now, env::Outbox& out) {
     context_.next_tick = std::min(context_.next_tick, s.retries.next_try);
     return {};
   }
+  if (s.stage >= Stage::queued) return s.stage == Stage::granted ? await_catalog(s, now) : Failure{};
   bool complete = true;
   for (Member& m : s.members) {
     if (m.call == 0) continue;
@@ -138,20 +183,20 @@ Failure Snapshots::advance(Snapshot& s, Time now, env::Outbox& out) {
 
 // ---- reading by key
 
-// Only the primaries of the snapshot's own view have its versions.
 ReadId Snapshots::read(SnapshotId id, TableId table, std::vector<Key> keys) {
   const Snapshot& s = all_.at(id);
   Read& r = reads_[++last_];
   r.number = s.number;
+  r.moment = context_.moment(s.number);
   r.table = table;
   r.keys = std::move(keys);
   r.images.resize(r.keys.size());
   if (!s.routing->knows(table)) r.failure = {Error::snapshot_table_changed, {}};
   for (std::size_t i = 0; i < r.keys.size() && !r.failure; i++) {
     const Route route = s.routing->row(table, r.keys[i].hash);
-    const auto part = std::ranges::find_if(
-        r.parts, [&](const Part& p) { return p.member.node == route.node && p.member.worker == route.worker; });
-    (part != r.parts.end() ? *part : r.parts.emplace_back(Part{{route.node, route.worker}})).keys.push_back(i);
+    const auto part = std::ranges::find(r.parts, route.fragment, &Part::fragment);
+    Part& p = part != r.parts.end() ? *part : r.parts.emplace_back(Part{route.fragment, {route.node, route.worker}});
+    p.keys.push_back(i);
   }
   fresh_ = busy_ = true;
   return last_;
@@ -163,21 +208,36 @@ Result<Snapshots::Images> Snapshots::take(ReadId id) {
   return std::move(r.images);
 }
 
-void Snapshots::ask(const Read& r, Part& p) {
+void Snapshots::cancel(ReadId id) {
+  for (const Part& p : reads_.at(id).parts) calls_.cancel(p.member.call);
+  reads_.erase(id);
+}
+
+Failure Snapshots::ask(const Read& r, Part& p) {
   Writer keys;
+  if (r.moment != nullptr) {
+    const Route route = r.moment->route(*context_.catalog, r.table, p.fragment);
+    if (route.lost) return {Error::snapshot_interrupted, {}};
+    p.member = {route.node, route.worker};
+    keys.u64(r.moment->view());
+  }
   for (std::size_t i = p.done; i < p.keys.size() && keys.size() < kSnapshotKeyBytes; i++)
     keys.bytes16(r.keys[p.keys[i]].bytes);
-  p.member.call = call(p.member, {wire::SnapshotStep::read, r.number, r.table}, keys.view());
+  const std::uint64_t name = r.moment != nullptr ? r.moment->epoch | wire::kKeptSnapshot : r.number;
+  p.member.call = call(p.member, {wire::SnapshotStep::read, name, r.table}, keys.view());
+  return {};
 }
 
 Failure Snapshots::advance(Read& r, Part& p, Time now) {
   if (p.member.call != 0) {
     if (!calls_.answered(p.member.call)) return {};
     const Result<std::string> answer = calls_.take(std::exchange(p.member.call, 0));
-    if (answer.error() == Error::node_failure) return {Error::snapshot_interrupted, {}};
-    if (!answer) {
-      const bool busy = answer.error() == Error::not_ready || answer.error() == Error::too_many_open;
-      return busy && pause(p.retries, now) ? Failure{} : answer.failure();
+    if (const Error e = answer.error(); e != Error::ok) {
+      const bool has_moved = e == Error::node_failure || e == Error::stale_view;
+      if (has_moved && r.moment == nullptr) return {Error::snapshot_interrupted, {}};
+      if (has_moved) context_.refresh();
+      const bool passes = has_moved || e == Error::not_ready || e == Error::too_many_open || e == Error::lock_timeout;
+      return passes && pause(p.retries, now) ? Failure{} : answer.failure();
     }
     Reader images(*answer);
     do {
@@ -189,7 +249,7 @@ Failure Snapshots::advance(Read& r, Part& p, Time now) {
   if (now < p.retries.next_try) {
     context_.next_tick = std::min(context_.next_tick, p.retries.next_try);
   } else if (p.done < p.keys.size()) {
-    ask(r, p);
+    return ask(r, p);
   }
   return {};
 }

@@ -1,5 +1,5 @@
-// A client's snapshots: it opens them at every worker of the cluster (txn/snapshots.h has the protocol), reads rows by
-// key in them, and closes them. A scan names its snapshot in ScanOptions.
+// A client's snapshots: it gets them from a keeper, reads rows by key in them, and closes them. A scan names its
+// snapshot in ScanOptions. Below meta::kLevelWithIsolation it opens them at every worker itself (txn/snapshots.h).
 //
 //   SnapshotId s = m.snapshots().open();
 //   ... until !opening(s); if failure(s), only close(s) is left ...
@@ -8,15 +8,16 @@
 //   auto images = m.snapshots().take(r);
 //
 // Opening is repeated while errors are temporary, until the client's deadline. A snapshot that a worker has given up
-// is never opened again: that would be another moment. All messages use the links to the nodes, not those to workers.
+// is never opened again: that would be another moment.
 #pragma once
 #include <map>
+#include <set>
 #include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
-#include "client/calls.h"
+#include "client/keeper_link.h"
 #include "wire/snapshot.h"
 
 namespace ndb::client {
@@ -42,18 +43,30 @@ class Snapshots {
   // REQUIRES for these three: it is open.
   Epoch epoch(SnapshotId id) const { return all_.at(id).epoch; }
   std::uint64_t number(SnapshotId id) const { return all_.at(id).number; }  // for ScanOptions::snapshot
+  std::shared_ptr<const Moment> moment(std::uint64_t number) const { return context_.moment(number); }
   ReadId read(SnapshotId id, TableId table, std::vector<Key> keys);
   bool answered(ReadId id) const { return reads_.at(id).parts.empty(); }
   Result<Images> take(ReadId id);  // ends it. REQUIRES: answered(id)
+  void cancel(ReadId id);          // at any time
 
   // ---- for the machine
   bool busy() const { return busy_; }
+  Time due() const { return keeper_.due(); }  // for a flush(), even if it is not busy
   bool wants_flush() const { return fresh_; }
   void flush(Time now, env::Outbox& out);
   Epoch least_epoch() const { return least_epoch_; }  // that the client's frames must carry from now on
 
  private:
-  enum class Stage : std::uint8_t { pausing, beginning, fixing, open, failed };
+  enum class Stage : std::uint8_t {
+    pausing,
+    beginning,  // at every worker,
+    fixing,     // in two calls
+    queued,     // for the next call to the keeper
+    asked,
+    granted,  // the catalog of its view has not arrived yet
+    open,
+    failed
+  };
   struct Member {  // a worker
     NodeId node = 0;
     WorkerId worker = 0;
@@ -67,13 +80,15 @@ class Snapshots {
     Stage stage = Stage::pausing;
     std::uint64_t number = 0;  // of this attempt
     Epoch epoch = 0;
+    View view = 0;  // 0: it is not from a keeper
     std::shared_ptr<const Routing> routing;
     std::vector<Member> members;
     Retries retries;
     Time reached_at = 0;  // since then some node has been out of reach
     Failure failure;
   };
-  struct Part {  // the keys of a read that one worker has
+  struct Part {  // the keys of a read that one fragment has
+    FragmentId fragment = 0;
     Member member;
     std::vector<std::size_t> keys{};
     std::size_t done = 0;
@@ -81,6 +96,7 @@ class Snapshots {
   };
   struct Read {
     std::uint64_t number = 0;
+    std::shared_ptr<const Moment> moment;  // null: it is not from a keeper
     TableId table = 0;
     std::vector<Key> keys;
     Images images;
@@ -90,17 +106,21 @@ class Snapshots {
 
   Failure advance(Snapshot& s, Time now, env::Outbox& out);
   Failure begin(Snapshot& s, Time now, env::Outbox& out);
+  void talk_to_keeper(Time now, env::Outbox& out);
+  Failure await_catalog(Snapshot& s, Time now);
   void attempt_failed(Snapshot& s, Failure f, Time now);
   void release(Snapshot& s);
   Failure advance(Read& r, Part& p, Time now);
-  void ask(const Read& r, Part& p);
+  Failure ask(const Read& r, Part& p);
   CallId call(const Member& m, const wire::SnapshotCall& head, Bytes rest = {});
   bool pause(Retries& retries, Time now);  // false: the deadline has passed
 
   Context& context_;
   Links& links_;
   Calls& calls_;
+  KeeperLink keeper_{context_, links_, calls_};
   std::map<SnapshotId, Snapshot> all_;
+  std::set<SnapshotId> opening_;
   std::map<ReadId, Read> reads_;
   std::vector<CallId> ending_;
   std::uint64_t last_ = 0;  // of ids and numbers

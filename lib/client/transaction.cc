@@ -37,6 +37,10 @@ Transaction& Transaction::operator=(Transaction&& o) noexcept {
   writes_ = o.writes_;
   id_ = o.id_;
   intent_ = o.intent_;
+  isolation_ = o.isolation_;
+  lock_wait_ = o.lock_wait_;
+  ranges_ = o.ranges_;
+  view_ = std::move(o.view_);
   key_ = std::move(o.key_);
   payload_ = std::move(o.payload_);
   cascaded_ = std::move(o.cascaded_);
@@ -55,6 +59,7 @@ Transaction::~Transaction() { abort(); }
 void Transaction::abort() {
   over_ = true;
   ahead_.reset();
+  view_.reset();
   detail::unless_broken([&] {
     const Handle handle = std::exchange(handle_, kNoHandle);
     if (handle != kNoHandle) core_->with([&](ClientMachine& m) { m.release(handle); });
@@ -109,11 +114,15 @@ Failure Transaction::add(wire::Op op, const Table& t, Bytes key, Bytes payload, 
   if (t.refuses(op)) return refuse(meta::server_rule_failure(t.definition()));
   if (!t.shape().valid_key(key))
     return refuse({Error::bad_row_image, "a key that does not fit table '" + t.name() + "'"});
-  const std::uint64_t hash = t.shape().hash(key);
+  return collect(op, t.id(), t.shape().hash(key), key, payload, flags);
+}
+
+Failure Transaction::collect(wire::Op op, TableId table, std::uint64_t hash, Bytes key, Bytes payload,
+                             std::uint8_t flags) {
   writes_ = writes_ || op >= wire::Op::insert;
   if (ahead_ != nullptr && ahead_->operations < limits::kOperationsPerRequestMax) {
     ahead_->next.put(wire::Operation{op, flags, static_cast<std::uint16_t>(key.size()),
-                                     static_cast<std::uint32_t>(payload.size()), t.id(), hash});
+                                     static_cast<std::uint32_t>(payload.size()), table, hash});
     ahead_->next.raw(key);
     ahead_->next.raw(payload);
     ahead_->operations++;
@@ -128,7 +137,7 @@ Failure Transaction::add(wire::Op op, const Table& t, Bytes key, Bytes payload, 
     } else if (m.operations(handle_) >= limits::kOperationsPerRequestMax) {
       failure = {Error::txn_too_large, "too many operations in one step of a transaction; call execute() in between"};
     } else {
-      m.add(handle_, op, t.id(), hash, key, payload, flags);
+      m.add(handle_, op, table, hash, key, payload, flags);
     }
   });
   return failure ? refuse(std::move(failure)) : Failure{};
@@ -174,6 +183,12 @@ Result<bool> Transaction::read(const Table& t, Values key, std::string* image, L
 }
 
 Result<bool> Transaction::read_key(const Table& t, Bytes key, std::string* image, Lock lock, Wait wait) {
+  if (lock == Lock::none && isolation_ == Isolation::serializable) lock = Lock::shared;
+  if (lock == Lock::none && isolation_ != Isolation::read_uncommitted) {
+    const Result<bool> is_own = has_written(t, key);
+    if (!is_own) return is_own;
+    if (!*is_own) return read_in_moment(t, key, image);
+  }
   const wire::Op op = lock == Lock::none     ? wire::Op::read
                       : lock == Lock::shared ? wire::Op::read_shared
                                              : wire::Op::read_exclusive;
@@ -182,7 +197,7 @@ Result<bool> Transaction::read_key(const Table& t, Bytes key, std::string* image
   if (collected() != 0 && follows_other_rows(*Cluster(core_).catalog(), t.id())) {
     if (Failure f = execute()) return f;
   }
-  if (Failure f = add(op, t, key, {}, wait == Wait::wait ? 0 : wire::kNoWait)) return f;
+  if (Failure f = add(op, t, key, {}, flags_of_lock(wait))) return f;
   Error last = Error::ok;
   Failure failed = execute([&](Error e, Bytes row) {
     last = e;
@@ -234,7 +249,8 @@ detail::Answer Transaction::answer_to(const Ask& ask, bool may_stop) {
         core_->answer(handle_).ready = false;
         ask(m);
       },
-      may_stop, [&] { return (a = core_->answer(handle_)).ready; });
+      may_stop || lock_wait_ != kNodesLockWait, [&] { return (a = core_->answer(handle_)).ready; });
+  if (!a.ready) stop_waiting(may_stop, &a);
   return a;
 }
 
@@ -256,6 +272,7 @@ Failure Transaction::send(std::uint8_t flags, const std::function<void(Error, By
 
 void Transaction::start(ClientMachine& m, std::uint8_t flags, detail::Sent* sent) {
   sent->written_before = written_.size();
+  m.set_lock_wait(handle_, lock_wait_);
   if (writes_) sent->on_disk = disk_tables_in(m, handle_);
   for (Reader r((flags & wire::kCommit) != 0 ? Bytes() : m.collected(handle_)); r.left() > 0;) {
     const auto op = r.get<wire::Operation>();
@@ -284,7 +301,9 @@ Failure Transaction::finish(const detail::Answer& a, const detail::Sent& sent,
     for (const DerivedRow& row : a.findings->cascaded) note_written(row.name.table, row.name.key);
     cascaded_.insert(cascaded_.end(), a.findings->cascaded.begin(), a.findings->cascaded.end());
   }
-  if (a.state == wire::TxnState::open && !a.undone) return {};  // reads that found nothing are no failure
+  if (a.state == wire::TxnState::open && !a.undone) {  // reads that found nothing are no failure
+    return {a.error == Error::lock_wait_timeout || a.error == Error::range_yielded ? a.error : Error::ok, {}};
+  }
   // With a commit an error is that of a read that found nothing.
   Failure failure{a.state == wire::TxnState::committed ? Error::ok
                   : a.error == Error::ok               ? Error::txn_aborted

@@ -73,6 +73,7 @@ Handle Transactions::open(std::uint64_t tag, Intent intent) {
   s.durable_when = 0;
   s.judged = s.rules_view = 0;
   s.intent = in_effect(intent);
+  s.lock_wait = kNodesLockWait;
   s.attempts = 0;
   s.last_error = Error::ok;
   s.node = 0;
@@ -120,7 +121,7 @@ void Transactions::send(Handle h, std::uint8_t flags) {
   s.races = 0;
   s.attempts = 0;
   s.deadline = s.unreached_since = 0;
-  s.commit_sent = false;
+  s.commit_sent = s.gives_up = false;
   if (s.finished || (!s.begun && s.operations == 0)) {  // nothing to do, or over already
     const bool abort = (flags & wire::kAbort) != 0;
     finish(s, h, s.finished && !abort ? Error::txn_aborted : Error::ok,
@@ -182,6 +183,7 @@ inline void Transactions::write_request(Slot& s, Handle h, Writer& w) {
   s.uses++;
   const std::uint8_t flags = flags_of(s);
   wire::Execute head{request_of(s, h), flags, 0, s.portion.operations(), s.number};
+  if (is_patient(s)) head.reserved = s.attempts == 0 ? wire::kPatient : wire::kPatient | wire::kPrepareLate;
   const std::size_t steps = (flags & wire::kWithSteps) != 0 ? sizeof(wire::Steps) : 0;
   const auto n = static_cast<std::uint32_t>(kHead + operations.size() + steps + (s.rules_view != 0 ? sizeof(View) : 0));
   char* p = wire::add_message(w, wire::Type::execute, s.route.worker, 0, n);
@@ -289,6 +291,7 @@ void Transactions::on_execute_reply(Time now, Bytes body) {
   context_.counts.answered++;
   gatherers_[s.link].answered(now, head.request);
   const bool undone = head.state == wire::TxnState::undone;
+  if (head.error == Error::lock_wait_timeout) s.gives_up = true;
   if (head.error == Error::no_such_row && s.stage == Stage::writing &&
       (head.state == wire::TxnState::aborted || undone) &&
       misses_derived_row(*context_.catalog, s.request.view().substr(kHead), s.portion.done(), body.substr(sizeof head)))
@@ -442,7 +445,7 @@ void Transactions::release(Handle h) {
   NDB_CHECK(s.state != SlotState::free);
   const bool on_its_way = s.state != SlotState::building && s.state != SlotState::complete;
   if (on_its_way) {
-    s.abandoned = true;
+    s.abandoned = s.gives_up = true;
     return;
   }
   if (((s.begun && !s.finished) || s.inside) && s.link != 0) {
@@ -484,6 +487,16 @@ void Transactions::flush(Time now, env::Outbox& out) {
   release_gathered(now, out);
 }
 
+// A wait for a lock uses up no deadline. The node ends only the waits of the request that it has, so this is repeated.
+void Transactions::watch_lock_wait(Slot& s, Time now, env::Outbox& out) {
+  if (!s.gives_up && now - s.sent_at < s.lock_wait) {
+    s.deadline = std::max(s.deadline, deadline_after(now, context_.options.deadline / 2));
+  } else if (out.backlog(s.link) <= limits::kFrameBytesFull) {
+    save(wire::add_message(out.link(s.link), wire::Type::execute, s.route.worker, 0, kHead),
+         wire::Execute{0, 0, wire::kGiveUp, 0, s.number});
+  }
+}
+
 void Transactions::tick(Time now, bool paused, env::Outbox& out) {
   earliest_try_ = kNever;
   const bool all = std::exchange(context_.retry_now, false);
@@ -495,6 +508,7 @@ void Transactions::tick(Time now, bool paused, env::Outbox& out) {
     const bool late = !pauses && now - s.sent_at > limits::kClientPatience;
     if (late) context_.late = true;
     if (paused) s.deadline = std::max(s.deadline, now + kSecond);
+    if (s.state == SlotState::sent && s.writes && is_patient(s)) watch_lock_wait(s, now, out);
     if (now >= s.deadline) {
       expire(s, h);
     } else if (!pauses) {

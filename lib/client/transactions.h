@@ -17,6 +17,8 @@ namespace ndb::client {
 using Handle = std::uint32_t;  // a slot
 inline constexpr Handle kNoHandle = UINT32_MAX;
 
+inline constexpr Time kNodesLockWait = -1;  // ClientMachine::set_lock_wait()
+
 struct RequestResult {
   Handle handle = kNoHandle;
   Error error = Error::ok;  // why it was aborted, or of the first operation that failed
@@ -60,6 +62,8 @@ class Transactions {
   Handle open(std::uint64_t tag, Intent intent);
   void add(Handle h, wire::Op op, TableId table, std::uint64_t hash, Bytes key, Bytes payload, std::uint8_t flags);
   void set_intent(Handle h, Intent intent) { slots_[h]->intent = in_effect(intent); }
+  void set_lock_wait(Handle h, Time most) { slots_[h]->lock_wait = most; }
+  void give_up(Handle h) { slots_[h]->gives_up = true; }
   std::size_t operations(Handle h) const { return slots_[h]->operations; }
   Error last_error(Handle h) const { return slots_[h]->last_error; }
   void send(Handle h, std::uint8_t flags);
@@ -119,6 +123,8 @@ class Transactions {
     bool only_asks = false;    // ask_again(): nothing is repeated
     bool reported = false;     // in done_, not taken yet
     bool needs_plan = false;
+    bool gives_up = false;  // the request waits for no further lock
+    Time lock_wait = kNodesLockWait;
     View judged = 0;      // the view in which that was decided; 0: nothing is written
     View rules_view = 0;  // the newest rules that the request obeys
     Intent intent = Intent::write;
@@ -160,6 +166,10 @@ class Transactions {
 
   bool try_send(Slot& s, Handle h, Time now, env::Outbox& out);  // false: no route or no link now
   void write_request(Slot& s, Handle h, Writer& w);
+  bool is_patient(const Slot& s) const {
+    return s.lock_wait != kNodesLockWait && context_.catalog->feature_level >= meta::kLevelWithIsolation;
+  }
+  void watch_lock_wait(Slot& s, Time now, env::Outbox& out);
   void transmit(Slot& s, Handle h, Time now, env::Outbox& out);
   void release_gathered(Time now, env::Outbox& out);
   void ask_outcome(Slot& s, Handle h, Time now, env::Outbox& out);

@@ -38,7 +38,7 @@ Result<bool> Transaction::read_index_row(const Table& t, std::size_t index, Byte
     if (Failure f = add(wire::Op::read, t, any_key(t.definition(), hidden.shape().hash(key)))) return f;
   }
   std::string row;
-  Failure f = add(op, hidden, key);
+  Failure f = add(op, hidden, key, {}, flags_of_lock(Wait::wait));
   if (!f) f = execute([&](Error e, Bytes found) { row = e == Error::ok ? found : Bytes(); });
   if (f) return f;
   if (row.empty()) return false;

@@ -9,8 +9,8 @@ namespace ndb::store {
 
 namespace {
 constexpr std::uint64_t kVersionUnits = 4;      // of work, to add, find or free an entry
-constexpr std::size_t kVersionOverhead = 80;    // bytes
-constexpr std::size_t kEntryOverhead = 112;     // the same
+constexpr std::size_t kVersionOverhead = 112;   // bytes
+constexpr std::size_t kEntryOverhead = 128;     // the same
 constexpr std::size_t kReadersConsidered = 32;  // with more, a version is kept without asking the rest
 
 std::string hash_prefix(std::uint32_t hash) {
@@ -124,26 +124,27 @@ void OldVersions::replace(const Replacement& change, Sequence highest, const Ord
   }
   if (!shows && !hides) return;
   const Bytes image = shows ? before : Bytes{};
-  add_entry(by_hash_, std::move(key), epoch);
+  Version& version = waiting_.emplace_back(Version{next_++, since, epoch, {std::string(image)}});
+  add_entry(by_hash_, std::move(key), version);
   if (for_snapshot && !image.empty()) indexes.each_order([&](const auto& order) { index_of(order).wanted = true; });
   SortBuffer buffer;
   for (Index& index : ordered_) {
     if ((std::exchange(index.wanted, false) || index.readers != 0) && !image.empty())
-      add_entry(index, std::string(index.order->sort_key(image, hash, buffer)), epoch);
+      add_entry(index, std::string(index.order->sort_key(image, hash, buffer)), version);
   }
   work::add_bytes(image.size());
   used_bytes_ += kVersionOverhead + image.size();
   highest_epoch_ = std::max(highest_epoch_, epoch);
-  versions_.push_back({since, epoch, {std::string(image)}});
   if (cold == nullptr || image.empty()) return;
-  versions_.back().old.whole = std::make_unique<HeldImage>(cold->log(), at, cold->name_of(hash));
-  if (cold->lacks_indexed_columns()) unsorted_upto_ = now();
+  version.old.whole = std::make_unique<HeldImage>(cold->log(), at, cold->name_of(hash));
+  if (cold->lacks_indexed_columns()) unsorted_before_ = std::max(unsorted_before_, epoch);
 }
 
-void OldVersions::add_entry(Index& index, std::string key, Epoch epoch) {
+void OldVersions::add_entry(Index& index, std::string key, Version& version) {
   work::add(kVersionUnits);
   used_bytes_ += kEntryOverhead + key.size();
-  index.by_age.push_back(index.entries.insert({std::move(key), now(), epoch}).first);
+  const auto entry = index.entries.insert({std::move(key), version.number, version.epoch, &version}).first;
+  version.entries.emplace_back(&index, entry);
 }
 
 // ---- reading
@@ -152,7 +153,7 @@ const OldVersions::Version* OldVersions::seen_at(const Index& index, const std::
                                                  const ReadPoint& point) const {
   const auto entry = index.entries.lower_bound(Place{key, point});
   if (entry == index.entries.end() || entry->key != key) return nullptr;
-  const Version& v = version(entry->number);
+  const Version& v = *entry->version;
   return v.since.moment <= point.moment || v.since.epoch <= point.epoch ? &v : nullptr;
 }
 
@@ -205,24 +206,42 @@ Bytes OldVersions::range(const SortOrder& order, const SortPlace& first, const S
 
 // ---- memory
 
-// The entry of the first version, if the index has one.
-void OldVersions::free_entry(Index& index) {
-  if (index.by_age.empty() || index.by_age.front()->number != first_) return;
-  work::add(kVersionUnits);
-  used_bytes_ -= kEntryOverhead + index.by_age.front()->key.size();
-  index.entries.erase(index.by_age.front());
-  index.by_age.pop_front();
+bool OldVersions::held_by_snapshot() const {
+  if (!pinned_.empty()) return true;
+  return serves_snapshots_ && !waiting_.empty() && waiting_.front().epoch > snapshots_.lowest();
+}
+
+void OldVersions::unpin() {
+  work::add(pinned_.size() / 4);
+  for (auto at = pinned_.begin(); at != pinned_.end();) {
+    const bool stays = serves_snapshots_ && snapshots_.newest_in(at->first, at->first + 1);
+    if (!stays) unpinned_.splice(unpinned_.end(), at->second);
+    at = stays ? std::next(at) : pinned_.erase(at);
+  }
+}
+
+void OldVersions::pin_or_free(Versions& from) {
+  const Version& v = from.front();
+  work::add(1);
+  if (const auto needs = serves_snapshots_ ? snapshots_.newest_in(v.since.epoch, v.epoch) : std::nullopt) {
+    Versions& pinned = pinned_[*needs];
+    return pinned.splice(pinned.end(), from, from.begin());
+  }
+  for (const auto& [index, entry] : v.entries) {
+    work::add(kVersionUnits);
+    used_bytes_ -= kEntryOverhead + entry->key.size();
+    index->entries.erase(entry);
+  }
+  ordered_.remove_if([](const Index& index) { return index.readers == 0 && index.entries.empty(); });
+  used_bytes_ -= kVersionOverhead + v.old.image.size();
+  from.pop_front();
 }
 
 bool OldVersions::free_one() {
-  if (empty() || held_by_reader() || held_by_snapshot()) return false;
-  free_entry(by_hash_);
-  for (Index& index : ordered_) free_entry(index);
-  ordered_.remove_if([](const Index& index) { return index.readers == 0 && index.entries.empty(); });
-  used_bytes_ -= kVersionOverhead + versions_.front().old.image.size();
-  versions_.pop_front();
-  first_++;
-  return true;
+  if (!unpinned_.empty()) return pin_or_free(unpinned_), true;
+  if (waiting_.empty() || held_by_reader()) return false;
+  if (serves_snapshots_ && waiting_.front().epoch > snapshots_.lowest_opening()) return false;
+  return pin_or_free(waiting_), true;
 }
 
 }  // namespace ndb::store

@@ -15,13 +15,16 @@
 // A change is kept only if a reader needs it: a row leaves at most one version for each reader, and none for a scan
 // that has passed it. Versions are indexed by the hashes of their keys, and in each order that a reader follows.
 //
+// Versions wait in the order of their numbers while a cursor or a snapshot that is opening may need the first. Then
+// each is freed, or *pinned* to the newest snapshot that sees it. So a long snapshot keeps only its own versions.
+//
 // Costs: a fragment without readers has no such object. With readers, a version takes about 0.5 us and 150 bytes
 // besides its image, and as much again for each order; a snapshot needs all orders of the table. Further changes of a
 // row cost a snapshot a few comparisons. VersionPool bounds the memory. One thread.
 #pragma once
 #include <cstdint>
-#include <deque>
 #include <list>
+#include <map>
 #include <memory>
 #include <set>
 #include <string>
@@ -100,14 +103,14 @@ class OldVersions {
   void replace(const Replacement& change, Sequence highest, const OrderedIndexes& indexes);
 
   // ---- reading
-  Moment now() const { return first_ + versions_.size(); }
+  Moment now() const { return next_; }
   bool any_after(const ReadPoint& point) const { return now() != point.moment && highest_epoch_ > point.epoch; }
   // What the row was. Null: it has not changed since.
   const OldImage* find(Bytes key, std::uint64_t hash, const ReadPoint& point) const;
   // Whether this row of the fragment was different, or absent.
   bool has_changed(const Row& row, const ColdRows* cold, const ReadPoint& point) const;
-  // Some version lacks a column of an ordered index, so its place in that order is wrong.
-  bool unsorted() const { return unsorted_upto_ > first_; }
+  // A version that this epoch may see lacks a column of an ordered index, so its place in that order is wrong.
+  bool unsorted(Epoch epoch) const { return unsorted_before_ > epoch; }
   // Appends the replaced images with these hashes, about one batch. Returns the hash before which all are covered.
   std::uint64_t range(const HashRange& hashes, const ReadPoint& point, std::size_t rows_max,
                       std::vector<const OldImage*>& out) const;
@@ -116,22 +119,21 @@ class OldVersions {
               const ReadPoint& point, std::size_t rows_max, std::vector<const OldImage*>& out) const;
 
   // ---- memory
-  bool empty() const { return versions_.empty(); }
-  // Who may need the first version. REQUIRES: !empty().
-  bool held_by_reader() const { return !readers_.empty() && readers_.front().moment == first_; }
-  bool held_by_snapshot() const { return serves_snapshots_ && versions_.front().epoch > snapshots_.lowest(); }
-  bool free_one();  // false: there is none, or the first one is held
+  bool empty() const { return waiting_.empty() && pinned_.empty() && unpinned_.empty(); }
+  bool held_by_reader() const {
+    return !readers_.empty() && !waiting_.empty() && readers_.front().moment <= waiting_.front().number;
+  }
+  bool held_by_snapshot() const;
+  void unpin();     // the versions of snapshots that have left
+  bool free_one();  // or pins one. False: all are held
 
  private:
-  struct Version {
-    ReadPoint since;  // earlier moments and epochs see an earlier version
-    Epoch epoch;
-    OldImage old;
-  };
+  struct Version;
   struct Entry {
     std::string key;
     Moment number;  // of the version
     Epoch epoch;    // the same
+    const Version* version;
   };
   struct Place {  // at the first version of the key that a reader may see
     Bytes key;
@@ -148,27 +150,35 @@ class OldVersions {
     std::size_t readers = 0;
     bool wanted = false;  // by a snapshot, for the version that is being added
     Entries entries{};
-    std::deque<Entries::const_iterator> by_age{};
   };
+  struct Version {
+    Moment number;
+    ReadPoint since;  // earlier moments and epochs see an earlier version
+    Epoch epoch;
+    OldImage old;
+    std::vector<std::pair<Index*, Entries::const_iterator>> entries{};
+  };
+  using Versions = std::list<Version>;
 
-  const Version& version(Moment number) const { return versions_[number - first_]; }
   std::string hashed_key(std::uint64_t hash, Bytes key) const;
   Index& index_of(const std::shared_ptr<const SortOrder>& order);
   bool may_concern_snapshots(const Replacement& change, Sequence highest);
   ReadPoint unchanged_since(const std::string& key) const;
   const Version* seen_at(const Index& index, const std::string& key, const ReadPoint& point) const;
   static Entries::const_iterator entry_at(const Entries& entries, const SortPlace& place);
-  void add_entry(Index& index, std::string key, Epoch epoch);
-  void free_entry(Index& index);
+  void add_entry(Index& index, std::string key, Version& version);
+  void pin_or_free(Versions& from);  // the first one
 
   const RowShape& shape_;
   const OpenSnapshots& snapshots_;
   std::uint64_t& used_bytes_;
   std::list<Registration> readers_;  // the oldest first
-  std::deque<Version> versions_;
-  Moment first_ = 0;                       // the number of the first one
+  Versions waiting_;                 // ascending by number
+  std::map<Epoch, Versions> pinned_;
+  Versions unpinned_;  // an older snapshot may need them, too
+  Moment next_ = 0;
   Sequence lowest_sequence_ = UINT64_MAX;  // of all changes; a row with a lower one has not changed
-  Moment unsorted_upto_ = 0;
+  Epoch unsorted_before_ = 0;
   Index by_hash_;
   std::list<Index> ordered_;
   bool serves_snapshots_ = false;

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <map>
+#include <optional>
 
 #include "base/ids.h"
 
@@ -51,6 +52,13 @@ class OpenSnapshots {
     const auto next = fixed_.lower_bound(from);
     return (next != fixed_.end() && next->first < to) || std::max(from, first_of(opening_)) < to;
   }
+  // The same among those whose epochs are known: the highest one.
+  std::optional<Epoch> newest_in(Epoch from, Epoch to) const {
+    const auto behind = fixed_.lower_bound(to);
+    if (behind == fixed_.begin() || std::prev(behind)->first < from) return std::nullopt;
+    return std::prev(behind)->first;
+  }
+  Epoch lowest_opening() const { return first_of(opening_); }
   // Bounds of all their epochs. REQUIRES for highest() and oldest(): !empty().
   Epoch lowest() const { return std::min(first_of(fixed_), first_of(opening_)); }
   Epoch highest() const { return opening_.empty() ? fixed_.rbegin()->first : UINT64_MAX; }

@@ -16,6 +16,7 @@ void VersionPool::make(const RowShape& shape, KeptVersions** holder) {
 
 void VersionPool::review(KeptVersions& kept) {
   if (snapshots_.empty()) kept.versions.forget_snapshots();
+  kept.versions.unpin();
   if (kept.holder != nullptr && kept.versions.oldest() == nullptr && !kept.versions.serves_snapshots())
     *std::exchange(kept.holder, nullptr) = nullptr;
   if (kept.listed) return;
@@ -28,16 +29,13 @@ void VersionPool::review(KeptVersions& kept) {
 }
 
 OpenSnapshots::Handle VersionPool::fix_snapshot(OpenSnapshots::Handle handle, Epoch epoch) {
-  const Epoch lowest = snapshots_.lowest();
-  handle = snapshots_.fix(handle, epoch);
-  if (snapshots_.lowest() != lowest) to_review_ = all_.size();
-  return handle;
+  to_review_ = all_.size();
+  return snapshots_.fix(handle, epoch);
 }
 
 void VersionPool::remove_snapshot(OpenSnapshots::Handle handle) {
-  const Epoch lowest = snapshots_.lowest();
   snapshots_.leave(handle);
-  if (snapshots_.lowest() != lowest) to_review_ = all_.size();
+  to_review_ = all_.size();
 }
 
 bool VersionPool::free_one() {
@@ -86,7 +84,8 @@ bool VersionPool::give_way() {
 }
 
 void VersionPool::keep_within_budget() {
-  while (used_bytes_ > budget_bytes_) give_way();
+  constexpr int kTriesMax = 256;  // most of them may only pin a version
+  for (int tries = 0; used_bytes_ > budget_bytes_ && tries < kTriesMax; tries++) give_way();
 }
 
 }  // namespace ndb::store

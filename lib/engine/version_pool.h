@@ -1,4 +1,4 @@
-// The old versions of all fragments of a worker (old_versions.h), within one budget of memory beside DataMemory.
+// The old versions of all fragments of a worker (old_versions.h), within one budget of memory.
 //
 // A writer neither waits nor fails for a reader: when the budget is used up, the oldest cursor or snapshot that holds
 // versions loses them. Versions that nobody needs any more are freed a few at a time. One thread.
@@ -64,7 +64,7 @@ class VersionPool {
   std::uint64_t tickets_ = 0;
   OpenSnapshots snapshots_;
   std::list<KeptVersions> all_;
-  std::size_t to_review_ = 0;  // the first of all_, since the oldest snapshot has left
+  std::size_t to_review_ = 0;  // the first of all_, since a snapshot has left
   std::deque<KeptVersions*> garbage_;
 };
 

@@ -79,7 +79,11 @@ inline constexpr std::size_t kHandshakeBytesMax = std::size_t{16} << 10;  // fro
 // transactions, per worker
 inline constexpr std::uint32_t kOpenTransactionsMax = 16384;
 inline constexpr std::uint32_t kBranchesMax = 65536;
+// So many row locks, and kRedoUnderWayMax of a transaction's changes in each fragment, are beside DataMemory. From
+// meta::kLevelWithIsolation on there may be more, which are charged to it.
 inline constexpr std::uint32_t kRowLocksMax = 524288;
+inline constexpr std::uint32_t kChargedLocksMax = 1u << 26;
+inline constexpr std::size_t kChargedChangesMax = std::size_t{3} << 30;  // offsets have 32 bits
 inline constexpr std::uint32_t kOperationsPerRequestMax = 32768;
 inline constexpr std::size_t kStreamBytesMax = std::size_t{16} << 20;  // unacknowledged, per fragment
 inline constexpr std::size_t kResultBytesMax = std::size_t{2} << 20;   // of the rows that one request reads
@@ -93,10 +97,16 @@ inline constexpr Time kScanCursorIdle = 300 * kSecond;  // then its node drops i
 inline constexpr std::size_t kSnapshotsMax = 1024;      // open at once; more are refused
 inline constexpr int kClientSnapshotsMax = 256;         // the same of one client
 inline constexpr Time kSnapshotOpening = 5 * kSecond;   // between the two calls that open one
+// Snapshots from a keeper (txn/keeper.h) count by their epochs.
+inline constexpr std::size_t kHeldEpochsMax = 16384;
+inline constexpr std::size_t kClientEpochsMax = 4096;
+inline constexpr Time kHoldLasts = 10 * kSecond;  // without its keeper, or without its client's link
+inline constexpr Time kHoldRenewal = kSecond;
+inline constexpr Time kHoldNarrowing = 20 * kMillisecond;  // between two lists of the epochs in use, at least
 // Of DataMemory. A worker can address 64 GiB, and needs the rest for what other primaries have accepted.
 inline constexpr std::uint64_t kWorkerBytesMax = std::uint64_t{56} << 30;
 constexpr std::uint64_t bytes_for_rows(std::uint64_t data_memory) { return data_memory - data_memory / 20; }
-// For a worker's old versions of rows, beside DataMemory. `share`: DataMemory divided by the number of workers.
+// For a worker's old versions of rows when DataMemory is full. `share`: DataMemory divided by the number of workers.
 constexpr std::uint64_t old_versions_bytes(std::uint64_t share) {
   return std::max(std::min(share / 8, std::uint64_t{16} << 20), share / 32);
 }
@@ -195,13 +205,14 @@ inline constexpr Time kStarvedPatience = 2 * kSecond;        // and one in sync,
 inline constexpr Time kPeerAlive = kSecond;                  // between the signs of life of data nodes
 inline constexpr Time kPeerPatience = 5 * kSecond;           // without one, beyond two leases
 inline constexpr Time kConnectRetry = 50 * kMillisecond;
-inline constexpr Time kConnectTimeout = 2 * kSecond;     // to an address, and for a greeting
-inline constexpr Time kKnockRetry = 10 * kMillisecond;   // at the port of a node whose link dropped
-inline constexpr Time kRefusedRetry = 1 * kSecond;       // before a peer that refused this process is tried again
-inline constexpr Time kHelloTimeout = 2 * kSecond;       // a frame link without a Hello is closed
-inline constexpr Time kCloseFlush = 2 * kSecond;         // a closed link may take this long to take its last bytes
-inline constexpr Time kClientDeadline = 30 * kSecond;    // a one-shot transaction or a scan, retries included
-inline constexpr Time kClientBackOffMin = kMillisecond;  // before a retry, doubled and randomised up to
+inline constexpr Time kConnectTimeout = 2 * kSecond;          // to an address, and for a greeting
+inline constexpr Time kKnockRetry = 10 * kMillisecond;        // at the port of a node whose link dropped
+inline constexpr Time kRefusedRetry = 1 * kSecond;            // before a peer that refused this process is tried again
+inline constexpr Time kHelloTimeout = 2 * kSecond;            // a frame link without a Hello is closed
+inline constexpr Time kCloseFlush = 2 * kSecond;              // a closed link may take this long to take its last bytes
+inline constexpr Time kWaitReportedAfter = 2 * kMillisecond;  // a wait for a lock, to the detector of deadlocks
+inline constexpr Time kClientDeadline = 30 * kSecond;         // a one-shot transaction or a scan, retries included
+inline constexpr Time kClientBackOffMin = kMillisecond;       // before a retry, doubled and randomised up to
 inline constexpr Time kClientBackOffMax = 50 * kMillisecond;
 inline constexpr Time kClientPatience = 200 * kMillisecond;  // without an answer; then the catalog is checked again
 inline constexpr Time kClientTick = 10 * kMillisecond;       // resolution of a client's retries and deadlines

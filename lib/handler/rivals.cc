@@ -14,7 +14,7 @@ Failure find_rivals(Transaction& x, const client::Table& table, std::size_t inde
   OwnRows* own = x.changed(table.id());
   if (const auto wanted = unique_key(table, index, image); wanted && own != nullptr)
     found = own->with(table, index, *wanted);
-  RowSource there(x, table, {lock});
+  RowSource there(x, table, {.lock = lock, .newest = true});
   if (Failure f = there.by_unique_unchanged(index, *values)) return f;
   store::KeyBuffer buffer;
   if (!there.at_end()) found.emplace(shape.key_of(there.image(), buffer));

@@ -34,7 +34,8 @@ void RowSource::Queue::clear() {
 }
 
 void RowSource::nothing() {
-  committed_ = x_.committed();
+  committed_ = locks() || locking_.newest || locking_.alone ? x_.newest() : x_.committed();
+  pieces_.reset();
   at_end_ = true;
   scan_over_ = true;
   counting_ = false;
@@ -58,10 +59,29 @@ Failure RowSource::by_key(Bytes key) {
     one_ = mine->value_or("");
     return found(mine->has_value());
   }
-  if (!locks()) return found(committed_.read(table_, key, &one_));
+  if (!locks()) return found(locking_.alone ? read_alone(key) : committed_.read(table_, key, &one_));
   x_.begin();
   if (Failure f = x_.flush()) return f;
-  return found(x_.client().read_key(table_, key, &one_, locking_.lock, locking_.wait));
+  const Result<bool> exists = x_.client().read_key(table_, key, &one_, locking_.lock, locking_.wait);
+  if (exists && !*exists) x_.note_absent(table_, key, locking_);
+  return found(exists);
+}
+
+// One row is one moment, and needs no snapshot unless it has long values.
+Result<bool> RowSource::read_alone(Bytes key) {
+  if (x_.reads_moments() && !x_.has_moment() && !x_.has_snapshot()) {
+    const Result<bool> exists = x_.cluster().read_settled(table_, key, &one_);
+    const bool has_references =
+        table_.definition().has_long_values() && one_.find(store::kReferenceMark) != std::string::npos;
+    if (!exists || !*exists || !has_references) return exists;
+  }
+  return (committed_ = x_.committed()).read(table_, key, &one_);
+}
+
+Failure RowSource::read_value(const store::Value& value, const std::function<void(Bytes)>& take) const {
+  store::KeyBuffer buffer;
+  const bool is_own = x_.has_changes() && x_.own(table_.id(), table_.shape().key_of(image_, buffer)) != nullptr;
+  return (is_own ? x_.newest() : committed_).read_value(table_, value, take);
 }
 
 Failure RowSource::by_unique(std::size_t index, client::Values values) {
@@ -83,6 +103,8 @@ Failure RowSource::by_unique_unchanged(std::size_t index, client::Values values)
   }
   Failure f = found(locks() ? x_.client().read_unique(table_, index, values, &one_, locking_.lock, locking_.wait)
                             : committed_.read_unique(table_, index, values, &one_));
+  if (Writer key; !f && at_end_ && locks() && encode_unique_key(table_, index, values, key) == Error::ok)
+    x_.note_absent(table_.unique()[index], key.view(), locking_);
   store::KeyBuffer buffer;
   at_end_ = at_end_ || x_.own(table_.id(), table_.shape().key_of(image_, buffer)) != nullptr;
   return f;
@@ -213,12 +235,50 @@ Failure RowSource::scan(client::ScanOptions options, bool sorted) {
     x_.begin();
     if (Failure f = x_.flush()) return f;
   }
+  locked_first_.clear();
+  const bool has_level = x_.reads_moments() || x_.options().lock_wait;
+  if (locks() && has_level) options_.columns.clear();  // no later read brings the whole row
+  if (locks() && x_.locks_ranges() && locking_.wait != client::Wait::skip) {
+    pieces_.emplace(x_, table_, options_, locking_.to_end || !sorted_ ? nullptr : order_);
+    set_own_aside();
+    piece_ = 0;
+    if (Failure f = scan_next_piece()) return f;
+    return next();
+  }
+  if (locks() && has_level && locking_.to_end && locking_.wait == client::Wait::wait) {
+    if (Failure f = lock_all_first()) return f;
+  }
   for (int starts = 1;; starts++) {
     if (Failure f = start_scan()) return f;
     Failure f = next();
     if (f.error != Error::row_changed || starts == kStartsMax || !locks() || !x_.open()) return f;
     nothing();
   }
+}
+
+Failure RowSource::scan_next_piece() {
+  const Result<client::ScanOptions> piece = pieces_ ? pieces_->lock_next(locking_) : Error::internal;
+  if (!piece) return piece.failure();
+  auto s = committed_.scan(table_, *piece);
+  if (!s) return s.failure();
+  scan_.emplace(std::move(*s));
+  scan_over_ = false;
+  return {};
+}
+
+// A transaction that this scan waits for may add rows to it. So it waits for all first, and then reads again.
+Failure RowSource::lock_all_first() {
+  RowSource first(x_, table_, {.lock = locking_.lock, .batch = kLockedTogether, .reads_all = true});
+  store::KeyBuffer buffer;
+  Failure f = first.scan(options_);
+  for (; !f && !first.at_end(); f = first.next())
+    locked_first_.insert(table_.shape().identity(table_.shape().key_of(first.image(), buffer)));
+  return f;
+}
+
+bool RowSource::has_locked(std::span<const Bytes> keys) const {
+  return !locked_first_.empty() &&
+         std::ranges::all_of(keys, [&](Bytes key) { return locked_first_.contains(table_.shape().identity(key)); });
 }
 
 Failure RowSource::start_scan() {
@@ -243,7 +303,7 @@ Failure RowSource::next() {
     return {};
   }
   while (true) {
-    if (!ready_.empty() || (!scanned_.empty() && !locks())) {
+    if (!ready_.empty() || (!scanned_.empty() && !locks_rows())) {
       if (ahead_ != nullptr && ready_.empty()) ahead_.reset();
       if (ahead_ != nullptr && scan_ && ++returned_ % kLockedTogether == 0) scan_->keep_going();
       image_ = (ready_.empty() ? scanned_ : ready_).pop();
@@ -273,18 +333,19 @@ Result<bool> RowSource::bring_up_to_date() {
 
 Failure RowSource::more() {
   scanned_.clear();
+  if (Failure f = !scan_ ? scan_next_piece() : Failure{}) return f;
   piece_ = !options_.range ? kPieceBytes : std::clamp(2 * piece_, kFirstInOrder, kPieceBytes);
   Bytes image;
   store::KeyBuffer buffer;
-  for (std::size_t rows = 0; scanned_.bytes() < piece_ && (!locks() || rows < lock_batch() || scanned_.empty());
+  for (std::size_t rows = 0; scanned_.bytes() < piece_ && (!locks_rows() || rows < lock_batch() || scanned_.empty());
        rows++) {
     if (rows % kRowsUninterrupted == 0 && x_.interrupted()) return {Error::cancelled, "interrupted"};
     auto more = scan_->next(&image);
     if (!more) return more.failure();
     if (!*more) {
-      scan_over_ = true;
+      scan_over_ = !pieces_ || pieces_->at_end();
       scan_.reset();
-      add_own_before({});
+      add_own_before(scan_over_ ? Bytes() : pieces_->reached());
       break;
     }
     if (!own_keys_.empty() && own_keys_.contains(table_.shape(), table_.shape().key_of(image, buffer))) continue;
@@ -337,7 +398,9 @@ Failure RowSource::lock_some() {
   };
   Reader locked(*held ? ahead->images.view() : Bytes());
   for (std::size_t i = 0; locked.left() > 0; i++) take(i, locked.bytes32());
-  Failure f = *held ? Failure{} : x_.lock(table_, keys, locking_, take);
+  const bool is_locked = !*held && has_locked(keys);
+  for (std::size_t i = 0; is_locked && i < keys.size(); i++) take(i, seen[i]);
+  Failure f = *held || is_locked ? Failure{} : x_.lock(table_, keys, locking_, take);
   if (!f && moved && locking_.wait != client::Wait::skip) f = {Error::row_changed, {}};
   if (!f) f = lock_ahead();
   if (f) ready_.clear();
@@ -345,7 +408,9 @@ Failure RowSource::lock_some() {
 }
 
 Failure RowSource::lock_ahead() {
-  if (!locking_.reads_all || locking_.wait != client::Wait::wait || locked_ < kLockedBeforeOverlap) return {};
+  if (!locking_.reads_all || locking_.wait != client::Wait::wait || locked_ < kLockedBeforeOverlap ||
+      !locked_first_.empty())
+    return {};
   if (Failure f = scanned_.empty() && !scan_over_ ? more() : Failure{}) return f;
   if (scanned_.empty()) return {};
   Writer room;

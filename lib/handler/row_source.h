@@ -1,10 +1,14 @@
 // The rows that one cursor of an SQL engine walks over: one row by a key, a count without columns, or a scan. All see
 // the transaction's own writes.
 //
-// A locking scan first reads rows without locks, and then locks them and looks at them again. So it returns a row as it
-// is now, and only if that still matches. A row that has stopped matching in between stays locked.
+// At a level that locks ranges, a locking scan locks its range and then reads it. Otherwise, and with SKIP LOCKED, it
+// first reads rows without locks, and then locks them and looks at them again. So it returns a row as it is now, and
+// only if that still matches. A row that has stopped matching in between stays locked.
 #pragma once
+#include <unordered_set>
+
 #include "handler/locking.h"
+#include "handler/range_pieces.h"
 #include "handler/table_copy.h"
 #include "handler/transaction.h"
 #include "store/filter.h"
@@ -19,6 +23,8 @@ class RowSource {
 
   void set_locking(Locking locking) { locking_ = locking; }  // for the rows that it has not returned or locked yet
   bool locks() const { return locking_.lock != client::Lock::none; }
+
+  bool locks_range() const { return pieces_.has_value(); }  // instead of each row of this scan
 
   // Each positions on the first row; then next() until at_end().
   void nothing();
@@ -48,9 +54,7 @@ class RowSource {
   // The next rows that it has in memory, until `each` returns false, which it then returns. Some may not come.
   bool preview(const std::function<bool(Bytes)>& each) const;
   // A TEXT or BLOB value of that row, in pieces.
-  Failure read_value(const store::Value& value, const std::function<void(Bytes)>& take) const {
-    return committed_.read_value(table_, value, take);
-  }
+  Failure read_value(const store::Value& value, const std::function<void(Bytes)>& take) const;
 
  private:
   class Queue {
@@ -72,6 +76,11 @@ class RowSource {
   Failure found(const Result<bool>& found);
   Failure set_options(client::ScanOptions options, bool sorted);
   Failure start_scan();
+  Failure scan_next_piece();
+  Failure lock_all_first();
+  bool has_locked(std::span<const Bytes> keys) const;
+  bool locks_rows() const { return locks() && !pieces_; }
+  Result<bool> read_alone(Bytes key);
   Failure hand_out(SortedRows rows);
   std::uint32_t following_copied(std::uint32_t row) const;
   void next_copied();
@@ -96,6 +105,8 @@ class RowSource {
   // nodes, so each comes once, whatever the program changes or commits while its cursor is open.
   OwnRows::Keys own_keys_;
   SortedRows own_;  // the next one last
+  std::optional<RangePieces> pieces_;
+  std::unordered_set<std::string> locked_first_;  // identities; lock_all_first()
   std::optional<client::Scan> scan_;
   Queue scanned_;
   Queue ready_;                                           // these come first, and need no lock any more

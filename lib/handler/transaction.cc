@@ -17,14 +17,21 @@ constexpr std::size_t kBytesCollected = 1u << 20;
 void Transaction::attach(client::Cluster& cluster) {
   cluster_ = &cluster;
   lockable_.clear();
+  has_levels_ = false;
 }
 
 void Transaction::begin() {
   if (active()) return;
   has_marks_.reset();
-  owned_ = std::make_unique<client::Transaction>(cluster_->begin());
+  owned_ = std::make_unique<client::Transaction>(cluster_->begin(options_));
   client_ = owned_.get();
   client_->check_foreign_keys(checks_foreign_keys_);
+}
+
+void Transaction::follow(client::Transaction& x) {
+  client_ = &x;
+  options_.isolation = x.isolation();
+  moment_ = x.moment();
 }
 
 void Transaction::check_foreign_keys(bool on) {
@@ -193,6 +200,40 @@ Result<Epoch> Transaction::begin_snapshot() {
   return snapshot_->epoch();
 }
 
+// ---- isolation
+
+void Transaction::set_options(const client::TransactionOptions& options) {
+  has_levels_ = has_levels_ || cluster_->catalog()->feature_level >= meta::kLevelWithIsolation;
+  options_ = has_levels_ ? options : client::TransactionOptions{};
+}
+
+void Transaction::set_lock_wait(Time most) {
+  if (options_.lock_wait) options_.lock_wait = most;
+  if (active()) client_->set_lock_wait(most);
+}
+
+CommittedRows Transaction::committed() {
+  if (has_snapshot() || !reads_moments()) return newest();
+  if (moment_ == nullptr) moment_ = std::make_shared<client::Snapshot>(cluster_->snapshot_on_demand());
+  return {*cluster_, moment_};
+}
+
+Result<Epoch> Transaction::fix_moment() {
+  committed();
+  if (Failure f = moment_ != nullptr ? moment_->fix() : Failure{Error::no_snapshots, {}}) return f;
+  return moment_->epoch();
+}
+
+void Transaction::end_statement() {
+  if (!locks_ranges()) moment_.reset();
+}
+
+CommittedRows Transaction::values_of(const client::Table& table, Bytes image, bool locked) {
+  store::KeyBuffer buffer;
+  const bool is_newest = locked || !has_moment() || own(table.id(), table.shape().key_of(image, buffer)) != nullptr;
+  return is_newest ? newest() : committed();
+}
+
 // ---- own writes
 
 OwnRows* Transaction::changed(TableId table) {
@@ -230,7 +271,7 @@ Failure Transaction::collect_locks(const client::Table& table, std::span<const B
   if (Failure f = flush()) return f;
   if (Failure f = client_->execute()) return f;  // what the owner of a followed transaction has collected
   const wire::Op op = locking.lock == client::Lock::shared ? wire::Op::read_shared : wire::Op::read_exclusive;
-  const std::uint8_t flags = locking.wait == client::Wait::wait ? 0 : wire::kNoWait;
+  const std::uint8_t flags = client_->flags_of_lock(locking.wait);
   for (const Bytes key : keys) {
     if (Failure f = client_->add(op, table, key, {}, flags)) return f;
   }
@@ -245,6 +286,7 @@ Failure Transaction::lock(const client::Table& table, std::span<const Bytes> key
   Failure f = client_->execute([&](Error e, Bytes image) {
     busy = busy || e == Error::lock_timeout;
     if (e == Error::ok) each(next, image);
+    if (e == Error::no_such_row) note_absent(table, keys[next], locking);
     next++;
   });
   if (!f && busy && locking.wait == client::Wait::refuse) f = {Error::row_locked, {}};
@@ -268,6 +310,30 @@ Result<bool> Transaction::await_locks(const LockedRows& rows) {
   if (!open() || client_->id() != rows.txn) return false;
   if (Failure f = client_->await()) return f;
   return rows.answered == rows.asked;
+}
+
+Failure Transaction::lock_range(const client::Table& table, const std::optional<client::RangeOptions>& range,
+                                Locking locking) {
+  begin();
+  if (Failure f = flush()) return f;
+  const Result<std::uint64_t> checksum = client_->lock_range(table, range, locking.lock, locking.wait);
+  if (checksum && on_gap) on_gap({table, locking.lock, {}, range, *checksum});
+  return checksum.failure();
+}
+
+void Transaction::note_absent(const client::Table& table, Bytes key, Locking locking) const {
+  if (on_gap && locks_ranges() && locking.wait != client::Wait::skip) on_gap({table, locking.lock, std::string(key)});
+}
+
+Failure Transaction::lock_again(const Gap& gap) {
+  begin();
+  if (!gap.key.empty()) {
+    std::string image;
+    const Result<bool> found = client_->read_key(gap.table, gap.key, &image, gap.lock);
+    return found && *found ? Failure{Error::verify_failed, {}} : found.failure();
+  }
+  const Result<std::uint64_t> checksum = client_->lock_range(gap.table, gap.range, gap.lock, client::Wait::wait);
+  return checksum && *checksum != gap.checksum ? Failure{Error::verify_failed, {}} : checksum.failure();
 }
 
 void Transaction::rely_on_absence(const client::Table& table, Bytes key) {

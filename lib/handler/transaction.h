@@ -32,10 +32,22 @@ class Transaction {
   client::Cluster& cluster() const { return *cluster_; }
   std::function<bool()> interrupted = [] { return false; };  // long reads ask now and then
 
+  // ---- isolation (docs/ISOLATION.md)
+  // For the transactions that begin from now on. It has no effect below meta::kLevelWithIsolation.
+  void set_options(const client::TransactionOptions& options);
+  void set_lock_wait(Time most);  // also for the active one, if its options have such a time
+  const client::TransactionOptions& options() const { return options_; }
+  bool reads_moments() const { return options_.isolation != client::Isolation::read_uncommitted; }
+  bool locks_ranges() const { return options_.isolation >= client::Isolation::repeatable_read; }
+  // The moment that reads without locks see. It is independent of begin() and end(); the first such read chooses it.
+  Result<Epoch> fix_moment();
+  bool has_moment() const { return moment_ != nullptr && moment_->epoch() != 0; }
+  void end_statement();  // below repeatable_read, the next one gets a new moment
+
   // ---- begin and end
   void begin();  // unless it is active
   // Stands for a transaction of the C++ API, which stays its owner's. It knows only the writes that remember() reports.
-  void follow(client::Transaction& x) { client_ = &x; }
+  void follow(client::Transaction& x);
   bool active() const { return client_ != nullptr; }
   bool open() const { return active() && client_->open(); }
   bool failed() const { return active() && !client_->open(); }  // all is rolled back, and commit() fails
@@ -80,9 +92,12 @@ class Transaction {
   // Until end_snapshot(), reads see one moment of the cluster, and writes and locks fail with read_only_snapshot. It is
   // independent of begin() and end(). Returns its epoch. REQUIRES: no own writes.
   Result<Epoch> begin_snapshot();
-  void end_snapshot() { snapshot_.reset(); }
+  void end_snapshot() { snapshot_.reset(), moment_.reset(); }  // also the moment of its level
   bool has_snapshot() const { return snapshot_ != nullptr; }
-  CommittedRows committed() const { return {*cluster_, snapshot_}; }
+  CommittedRows committed();  // as the snapshot or the level has them
+  CommittedRows newest() const { return {*cluster_, snapshot_}; }
+  // Where the long values of a row are read: those of a locked or own row are the newest ones.
+  CommittedRows values_of(const client::Table& table, Bytes image, bool locked);
 
   // ---- own writes
   bool has_changes() const { return !changed_.empty(); }
@@ -107,7 +122,19 @@ class Transaction {
   Result<std::shared_ptr<LockedRows>> lock_ahead(const client::Table& table, std::span<const Bytes> keys,
                                                  Locking locking);
   Result<bool> await_locks(const LockedRows& rows);
-  // A missing row cannot be locked. The transaction relies on there being none, and must not overwrite one.
+  // What has no row, at a level that locks_ranges(). An owner that wants to lock it again after a failure hears of it.
+  struct Gap {
+    client::Table table;
+    client::Lock lock;
+    std::string key;  // that is absent; empty for a range
+    std::optional<client::RangeOptions> range{};
+    std::uint64_t checksum = 0;  // of the rows in the range
+  };
+  std::function<void(Gap)> on_gap;
+  Failure lock_range(const client::Table& table, const std::optional<client::RangeOptions>& range, Locking locking);
+  void note_absent(const client::Table& table, Bytes key, Locking locking) const;  // a locking read has found no row
+  Failure lock_again(const Gap& gap);  // verify_failed: its rows have changed
+  // Below that level, a missing row cannot be locked. The transaction relies on there being none, and must not overwrite one.
   void rely_on_absence(const client::Table& table, Bytes key);
   bool relies_on_absence(const client::Table& table, Bytes key) const;
 
@@ -135,12 +162,14 @@ class Transaction {
   std::size_t collected_ = 0, collected_bytes_ = 0;  // of operations that were not sent yet
   std::size_t flushed_ = 0;                          // operations
   std::map<TableId, client::Table> numbered_;        // in which some of them insert a row with a new number as its key
+  bool has_levels_ = false;                          // the cluster is known to be at meta::kLevelWithIsolation
   bool has_deferred_ = false;
   bool with_rules_ = false;  // some are for a table with rules
   bool keys_given_ = false;  // some insert a row with another key
   std::set<std::pair<TableId, std::string>> absent_;
   std::map<TableId, bool> lockable_;
-  std::shared_ptr<client::Snapshot> snapshot_;
+  client::TransactionOptions options_;
+  std::shared_ptr<client::Snapshot> snapshot_, moment_;
 };
 
 }  // namespace ndb::handler

@@ -56,6 +56,7 @@ inline constexpr std::uint8_t kLevelWithViewNotes = 10;        // txn/dropped_in
 inline constexpr std::uint8_t kLevelWithAutomaticLimits = 10;  // of memory and tables, also for older texts
 inline constexpr std::uint8_t kLevelWithChanges = 10;  // one entry for a whole statement: ChangeTable, RenameTables
 inline constexpr std::uint8_t kLevelWithTableLocks = 10;
+inline constexpr std::uint8_t kLevelWithIsolation = 10;     // keepers, range locks, deadlock detection
 inline constexpr std::uint8_t kLevelWithAnyBackupIds = 10;  // below it, they only grow
 inline constexpr std::uint8_t kLevelWithWorkerSpread = 10;  // a reorganisation spreads tables over workers, too
 inline constexpr std::uint8_t kLevelWithQueuedCopies = 10;  // of fully replicated tables, behind an alteration

@@ -109,6 +109,7 @@ void Node::step(Time now, const env::Event& event, env::Outbox& out) {
   join();
   tell_state();
   workers_.run();
+  if (out.epoch > epoch_) raise_epoch(out.epoch);  // by its only worker, for a snapshot
   on_workers();
   disk_progress();
   epoch_orders_.report_if_done(epoch_);

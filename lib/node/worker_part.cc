@@ -23,8 +23,8 @@ void WorkerPart::begin(Time now, Epoch epoch, env::Outbox& out) {
 }
 
 void WorkerPart::set_epoch(Epoch epoch) {
-  epoch_ = epoch;
-  worker_.set_epoch(epoch);
+  epoch_ = std::max(epoch, worker_.epoch());
+  worker_.set_epoch(epoch_);
 }
 
 // ---- in
@@ -139,6 +139,7 @@ void WorkerPart::run() {
   if (!deferred_) passes_.pump(now_);
   worker_.end();
   run_loopback();
+  epoch_ = std::max(epoch_, worker_.epoch());  // a keeper's round may have ended it
   if (!worker_.roles_settled()) return;
   if (!deferred_) disk_progress();
   epoch_progress();

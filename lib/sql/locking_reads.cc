@@ -23,11 +23,23 @@ Failure join_transaction(VirtualTable& t) {
   return {};
 }
 
+// A session that has chosen a level locks what InnoDB would lock. The extension also has to hear when its moment ends.
+Result<bool> prepare_read_at_level(VirtualTable& t) {
+  Session::State& s = *t.state;
+  if (!s.transaction.locks_ranges() || s.transaction.failed()) return false;
+  const bool in_transaction = sqlite3_get_autocommit(s.db) == 0;
+  const bool is_serializable = s.transaction.options().isolation == client::Isolation::serializable;
+  const bool locks = (in_transaction && is_serializable) || (s.joined && !s.reading_only);
+  if (Failure f = in_transaction && (locks || s.embedded) ? join_transaction(t) : Failure{}) return f;
+  return locks;
+}
+
 }  // namespace
 
 Result<bool> prepare_locking_read(VirtualTable& t) {
   Session::State& s = *t.state;
   if (s.transaction.has_snapshot()) return false;
+  if (s.transaction.reads_moments()) return prepare_read_at_level(t);
   // After a failure, COMMIT fails whatever the program has read.
   if (!in_write_transaction(s) || s.transaction.failed()) return false;
   if (Result<bool> may = s.transaction.may_lock(t.table); !may || !*may) return may;

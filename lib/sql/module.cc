@@ -28,10 +28,14 @@ namespace {
 handler::Locking locking_of(const Cursor& c) {
   if (c.query) return c.query->locking();
   const VirtualTable& t = table_of(c.pVtab);
-  const bool locks = (t.written && !t.state->reading_only) || (c.holds && t.state->transaction.open());
-  return {.lock = locks ? client::Lock::exclusive : client::Lock::none,
+  const bool writes = t.written && !t.state->reading_only, holds = c.holds && t.state->transaction.open();
+  const client::Lock held = t.state->transaction.reads_moments() ? client::Lock::shared : client::Lock::exclusive;
+  return {.lock = writes  ? client::Lock::exclusive
+                  : holds ? held
+                          : client::Lock::none,
           .batch = handler::kLockedTogether,
-          .reads_all = t.written && !t.state->reading_only && t.state->lone_statement};
+          .reads_all = writes && t.state->lone_statement,
+          .to_end = writes && t.state->lone_statement};
 }
 
 int failed(VirtualTable& t, Failure f) {
@@ -129,6 +133,8 @@ int close(sqlite3_vtab_cursor* c) {
   const bool had_clause = static_cast<Cursor*>(c)->query != nullptr;
   delete static_cast<Cursor*>(c);
   if (had_clause) end_locking_query(s);
+  if (s.embedded && s.cursors.empty() && s.transaction.reads_moments())
+    sqlite3_get_autocommit(s.db) != 0 ? s.transaction.end_snapshot() : s.transaction.end_statement();
   return SQLITE_OK;
 }
 
@@ -225,8 +231,9 @@ int filter(sqlite3_vtab_cursor* cursor, int plan, const char* plan_text, int arg
   if (Failure f = c.query ? prepare_locking_query(t) : Failure{}) return failed(t, f);
   if (Failure f = c.query ? c.query->prepare(t, {argv, static_cast<std::size_t>(argc)}) : Failure{})
     return failed(t, f);
-  // Locks cannot keep a count from changing, so none are taken for it.
-  const Result<bool> holds = plan == kCount || c.query ? Result<bool>(false) : prepare_locking_read(t);
+  // Row locks cannot keep a count from changing, so none are taken for it.
+  const bool counts = plan == kCount && !t.state->transaction.locks_ranges();
+  const Result<bool> holds = counts || c.query ? Result<bool>(false) : prepare_locking_read(t);
   if (!holds) return failed(t, holds.failure());
   if (t.state->embedded) t.state->watch_statements();
   c.plan = plan;

@@ -163,7 +163,7 @@ Failure Session::execute(const std::string& sql, Sink& sink) {
     at = end;
     if (blank(statement)) continue;
     Failure f = this->statement(statement, sink);
-    if (!in_transaction()) state_->transaction.end_snapshot();
+    in_transaction() ? state_->transaction.end_statement() : state_->transaction.end_snapshot();
     if (f) return f;
   }
   return {};
@@ -179,6 +179,7 @@ Failure Session::statement(const std::string& text, Sink& sink) {
   if (first == std::vector<std::string>{"SHOW", "WARNINGS"}) return show_warnings(warnings_, sink), Failure{};
   warnings_.clear();
   WarningKeeper keeper(sink, &warnings_);
+  if (const auto level = isolation_in_statement(plain)) return set_isolation(*level, keeper);
   bool checks = foreign_key_checks();
   const auto set = settings_.run(plain, first.empty() || first[0] == ";", &checks, keeper);
   if (!set) return in_database(plain, keeper);
@@ -318,6 +319,12 @@ Failure Session::start_transaction(const std::string& statement, Sink& sink) {
   const Result<Epoch> begun = begin_snapshot(*state_);
   if (begun) sink.done();
   return begun.failure();
+}
+
+Failure Session::set_isolation(const std::string& level, Sink& sink) {
+  const Result<bool> applies = choose_isolation(*state_, level);
+  if (applies && !*applies) sink.warning("isolation levels need feature level 10; 'ndb-mgm upgrade' raises it");
+  return applies.failure();
 }
 
 Failure Session::wait_for(Result<Version> done) {

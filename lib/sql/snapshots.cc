@@ -39,6 +39,29 @@ Failure hear_of_the_end(Session::State& s) {
 }
 }  // namespace
 
+std::optional<std::string> isolation_in_statement(const std::string& statement) {
+  constexpr std::size_t kWordsMax = 9;  // one more than any such statement has
+  if (words(statement, 1) != std::vector<std::string>{"SET"}) return std::nullopt;
+  std::vector<std::string> w = words(statement, kWordsMax);
+  std::erase_if(w, [](const std::string& word) { return word == "SESSION" || word == ";"; });
+  if (w.size() < 4 || w[1] != "TRANSACTION" || w[2] != "ISOLATION" || w[3] != "LEVEL") return std::nullopt;
+  return fmt::format("{}", fmt::join(w.begin() + 4, w.end(), " "));
+}
+
+Result<bool> choose_isolation(Session::State& s, const std::string& level) {
+  constexpr Time kLockWait = 50 * kSecond;
+  constexpr std::string_view kLevels[] = {"read uncommitted", "read committed", "repeatable read", "serializable"};
+  const auto* found = std::ranges::find(kLevels, lowered(level));
+  if (found == std::end(kLevels) && lowered(level) != "default")
+    return {Error::bad_definition,
+            "the levels are READ UNCOMMITTED, READ COMMITTED, REPEATABLE READ, SERIALIZABLE and DEFAULT"};
+  if (sqlite3_get_autocommit(s.db) == 0 || s.transaction.active())
+    return {Error::illegal_change, "the isolation level cannot change between BEGIN and COMMIT"};
+  if (found == std::end(kLevels)) return s.transaction.set_options({}), true;
+  s.transaction.set_options({static_cast<client::Isolation>(found - kLevels), kLockWait});
+  return s.transaction.options().lock_wait.has_value();
+}
+
 Result<Epoch> begin_snapshot(Session::State& s) {
   if (Failure f = s.check_process()) return f;
   if (s.transaction.has_snapshot()) return {Error::illegal_change, "this transaction has a snapshot already"};

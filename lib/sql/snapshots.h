@@ -12,4 +12,9 @@ Result<bool> parse_start_transaction(const std::string& statement);
 // Begins SQLite's transaction, unless there is one, and gives it a snapshot until it ends. Returns the epoch.
 Result<Epoch> begin_snapshot(Session::State& s);
 
+// The words behind SET [SESSION] TRANSACTION ISOLATION LEVEL; nothing: it is another statement.
+std::optional<std::string> isolation_in_statement(const std::string& statement);
+// For all later transactions: one of SQL's four levels, or DEFAULT. False: the cluster has no levels.
+Result<bool> choose_isolation(Session::State& s, const std::string& level);
+
 }  // namespace ndb::sql

@@ -82,10 +82,13 @@ struct Branch {
   std::uint16_t slot = 0;
   std::uint8_t flags = 0;     // BranchFlags
   Epoch epoch = 0;            // direct: of the commit
+  std::uint8_t weight = 0;    // BranchExecute::weight
+  bool confirmed = false;     // it has only read, and has told its coordinator that it still has its locks
   bool abort_wanted = false;  // while logging: abort as soon as it is prepared
   Anchor anchor;
   Time since = 0;  // of the last request
   Time asked = 0;  // prepared: when the anchor was asked
+  Time asked_for_bound = 0;
   // requested operations
   Writer input;
   std::size_t input_at = 0;
@@ -96,22 +99,29 @@ struct Branch {
   std::uint64_t wait_ticket = 0;  // 0 = not waiting
   Time parked = 0;
   LockMode wait_mode = LockMode::exclusive;
+  bool waits_for_range = false;  // RangeLocks has parked it
+  Error refusal = Error::ok;     // ends the lock waits of the request under way
   // requested changes
   Writer changes;  // Change, key, image each; dead ones have kind none
   std::uint32_t dead = 0;
   std::uint32_t live = 0;
-  wire::Steps steps;               // of the request under way
-  std::vector<Undo> undo;          // of the last changes, in their order
-  std::size_t staged_upto = 0;     // in `changes`
-  std::uint32_t staged_bytes = 0;  // without the dead ones
-  std::string wanted_key;          // of the row that a reorganisation waits for
+  wire::Steps steps;                                  // of the request under way
+  std::vector<Undo> undo;                             // of the last changes, in their order
+  std::size_t charged_rows = 0, charged_changes = 0;  // how far Operations::charge has come
+  std::size_t staged_upto = 0;                        // in `changes`
+  std::uint32_t staged_bytes = 0;                     // without the dead ones
+  std::string wanted_key;                             // of the row that a reorganisation waits for
   // results of the request under way
   Writer results;
   std::uint16_t results_count = 0;
   Error first_error = Error::ok;
 
   bool moves_rows() const { return !direct && coordinator_node == 0; }
-  bool holds_nothing() const { return touched.empty() && wait_ticket == 0 && promised == 0 && promised_splits == 0; }
+  bool holds_nothing() const {
+    return touched.empty() && wait_ticket == 0 && promised == 0 && promised_splits == 0 && replica->ranged == 0;
+  }
+  bool waits_for_lock() const { return wait_ticket != 0 && (wait_lock != 0 || waits_for_range); }
+  bool is_patient() const { return (flags & kBranchPatient) != 0; }
   bool commit_under_way() const {
     return state == BranchState::logging || state == BranchState::prepared || state == BranchState::finishing;
   }
@@ -120,7 +130,7 @@ struct Branch {
     state = BranchState::running;
     results.clear();
     results_count = 0;
-    first_error = Error::ok;
+    first_error = refusal = Error::ok;
     input.clear();
     input.raw(operations);
     input_at = 0;
@@ -145,10 +155,11 @@ struct Branch {
     dead = live = 0;
     steps = {};
     if (undo.capacity() != 0) undo = std::vector<Undo>();
-    staged_upto = staged_bytes = 0;
+    staged_upto = charged_rows = charged_changes = staged_bytes = 0;
     results_count = 0;
     first_error = Error::ok;
-    abort_wanted = false;
+    abort_wanted = confirmed = false;
+    weight = 0;
     epoch = 0;
     coordinator_node = 0;
     flags = 0;

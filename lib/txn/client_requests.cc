@@ -52,6 +52,11 @@ void ClientRequests::on_execute(const wire::Message& m, env::LinkId link) {
   if (m.body.size() < sizeof(Execute) || client == nullptr) return;
   const auto head = load<Execute>(m.body.data());
   const Bytes operations = m.body.substr(sizeof head);
+  if ((head.reserved & wire::kGiveUp) != 0) [[unlikely]] {
+    const TxnId txn{client->session, head.number};
+    if (!coordinator_.give_up(txn, link)) participant_.give_up(txn, link);
+    return;
+  }
   auto refuse = [&](Error e) { clients_.refuse(link, m.from, head.request, e); };
   if (const Error e = client->restricted ? authorise(*client, head, operations) : Error::ok; e != Error::ok) {
     const bool alone = (head.flags & (wire::kWithSteps | wire::kBegin | wire::kCommit)) == wire::kWithSteps;
@@ -187,6 +192,11 @@ Error ClientRequests::find_only(const Execute& head, Bytes operations, Replica**
       if (e == Error::ok) e = check_operation(r->table, op, key, payload, 0);
     }
     if (w.size() - before > limits::kResultBytesMax) e = Error::result_too_large;
+    if (e == Error::ok && (op.flags & wire::kSettled) != 0 && participant_.shows_in_part(*r, key, op.hash)) {
+      w.truncate(before);
+      context_.deferred->await_commits(*r);
+      if (e = context_.deferred->defer(m, {link}); e == Error::ok) return true;
+    }
     if (e != Error::ok) {
       w.truncate(before);
       if (i > 0 && e == Error::stale_view) return false;

@@ -85,6 +85,11 @@ struct Context {
   // ---- time
   Time now = 0;
   Epoch epoch = 1;
+  Epoch top = 0;  // the highest epoch of any record that it has appended or received
+  void enter(Epoch e) {
+    epoch = std::max(epoch, e);
+    out->epoch = std::max(out->epoch, e);
+  }
   Time serve_until = 0;   // the lease
   bool stopping = false;  // new transactions go elsewhere, and commits are answered when they are durable
   bool serving() const { return now < serve_until; }
@@ -92,6 +97,7 @@ struct Context {
   Time arrival() const { return out->input_since != 0 ? std::min(out->input_since, now) : now; }
   Time next_round = 0;                                // of periodic work
   Time continue_at = kNever;                          // background work that was interrupted
+  Time report_waits_at = kNever;                      // deadlocks.h
   static constexpr Time kPause = 100 * kMicrosecond;  // for other work
   void continue_soon() { continue_at = std::min(continue_at, now + kPause); }
 
@@ -101,6 +107,12 @@ struct Context {
   // neither the catalog nor an epoch.
   bool roles_settled = true;
   bool in_sync(NodeId n) const;
+  struct Member {
+    NodeId node = 0;
+    WorkerId worker = 0;
+    auto operator<=>(const Member&) const = default;
+  };
+  std::vector<Member> members() const;  // the workers of the nodes in sync that are in a group, ascending
   // A writer obeys the rules of this view, which the node has not reached. One that it never reaches is forgotten.
   void writer_is_ahead(View view) {
     rules_ahead = writers_are_ahead() ? std::max(rules_ahead, view) : view;
@@ -138,6 +150,17 @@ struct Context {
     w.put(body);
     wire::end_message(w, at);
   }
+  // The same with a list behind its head.
+  template <class Head, class Item>
+  void send(Member to, wire::Type type, const Head& head, const std::vector<Item>& items) {
+    if (!can_reach(to.node)) return;
+    Writer& w = writer_to(to.node);
+    const std::size_t at = wire::begin_message(w, type, to.worker, worker);
+    w.put(head);
+    w.raw(Bytes(reinterpret_cast<const char*>(items.data()), items.size() * sizeof(Item)));
+    wire::end_message(w, at);
+  }
+  void answer_call(env::LinkId link, std::uint32_t request, Error error, Bytes result = {});
   void log(env::Severity severity, std::string text) { out->log(severity, std::move(text)); }
 
   // ---- work
@@ -154,7 +177,7 @@ struct Context {
   std::uint64_t step_began = 0;
   std::size_t step_results = 0;  // bytes that branches have read in this step
   class TableGate* gate = nullptr;
-  DeferredReads* deferred = nullptr;  // for requests that wait for a data file
+  DeferredReads* deferred = nullptr;  // for requests that wait for a data file, or for a commit
   WorkerCounters counters;
   OpenViews views;
   std::uint32_t open = 0;      // branches and coordinations that are open

@@ -43,7 +43,8 @@ struct RequestedOperation {  // of the request under way
   bool executed = false;
   bool doubled = false;      // its result goes to `second` too
   bool follows = false;      // doubled, but it goes only there, as it is (wire::kFollows)
-  std::uint16_t second = 0;  // fragment
+  bool range = false;        // doubled: it goes to all other fragments that may hold its rows (wire::kRange)
+  std::uint16_t second = 0;  // fragment; of a range, the one that it went to first
 };
 
 struct Coordination {
@@ -53,6 +54,8 @@ struct Coordination {
   std::string reader;  // the name of its certificate, if that may write nothing
   std::uint32_t request = 0;
   std::uint8_t flags = 0;
+  std::uint8_t wait_flags = 0;
+  std::uint64_t writes = 0;  // operations, of all requests
   View view = 0;
   Time since = 0;
   Time arrived = 0;  // the request under way
@@ -80,6 +83,7 @@ struct Coordination {
     clear_buffers({&body, &results}, limits::kPooledBytesMax);
     reader.clear();
     outstanding = 0;
+    writes = 0;
     awaited = 0;
     round = 0;
     epoch = 0;

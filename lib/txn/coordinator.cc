@@ -75,6 +75,7 @@ void Coordinator::on_request(const wire::Execute& head, Bytes operations, env::L
     return refuse(Error::bad_message, TxnState::open);
   c.request = head.request;
   c.flags = head.flags;
+  c.wait_flags = head.reserved;
   c.since = context_.now;
   c.arrived = context_.arrival();
   c.operations.clear();
@@ -176,7 +177,9 @@ Error Coordinator::plan_first_round(Coordination& c) {
       o.second = t.first;
       continue;
     }
-    const std::uint16_t slot = branch_for(c, {op.table, t.first});
+    o.range = (op.flags & wire::kRange) != 0;
+    if (o.range) o.doubled = true, o.second = first_of_range(c, o, t.first);
+    const std::uint16_t slot = branch_for(c, {op.table, o.range ? o.second : t.first});
     RemoteBranch& b = c.branches[slot];
     if (b.node == 0 || !context_.can_reach(b.node)) return Error::not_ready;
     b.awaited = true;
@@ -199,10 +202,14 @@ bool Coordinator::plan_second_round(Coordination& c) {
     if (!o.doubled) continue;
     Bytes key, payload;
     const Operation op = operation_at(c, o, &key, &payload);
-    RemoteBranch& b = c.branches[branch_for(c, {op.table, o.second})];
-    if (b.node == 0 || !context_.can_reach(b.node)) return false;
-    b.awaited = b.awaited || o.follows;
-    b.sent.push_back(static_cast<std::uint16_t>(i));
+    const auto send_to = [&](FragmentId fragment) {
+      RemoteBranch& b = c.branches[branch_for(c, {op.table, fragment})];
+      b.awaited = b.awaited || o.follows;
+      b.sent.push_back(static_cast<std::uint16_t>(i));
+      return b.node != 0 && context_.can_reach(b.node);
+    };
+    const auto send_further = [&](FragmentId fragment) { return fragment == o.second || send_to(fragment); };
+    if (!(o.range ? std::ranges::all_of(fragments_of_range(c, o), send_further) : send_to(o.second))) return false;
   }
   return true;
 }
@@ -226,6 +233,15 @@ View view_of_primaries(const meta::Catalog& c) {
   return view;
 }
 
+// Exact for small transactions, and a logarithm for others.
+std::uint8_t weight_of(std::uint64_t writes) {
+  constexpr std::uint64_t kExact = 190;
+  return static_cast<std::uint8_t>(writes <= kExact ? writes
+                                                    : kExact + static_cast<std::uint64_t>(std::bit_width(writes)));
+}
+
+bool ends_a_wait(Error e) { return e == Error::lock_wait_timeout || e == Error::range_yielded; }
+
 bool has_double_writes(const Coordination& c) {
   for (const RequestedOperation& o : c.operations) {
     if (o.doubled) return true;
@@ -237,8 +253,11 @@ bool has_double_writes(const Coordination& c) {
 
 void Coordinator::send_round(std::uint32_t n, bool second) {
   Coordination& c = coordinations_[n];
-  const bool whole = (c.flags & (wire::kBegin | wire::kCommit)) == (wire::kBegin | wire::kCommit);
+  const bool whole = (c.flags & (wire::kBegin | wire::kCommit)) == (wire::kBegin | wire::kCommit) &&
+                     (c.wait_flags & wire::kPrepareLate) == 0;
   const bool doubled = has_double_writes(c);
+  const bool wants_images = doubled && !second && !std::ranges::all_of(c.operations, &RequestedOperation::range);
+  const std::uint8_t weight = weight_of(c.writes);
   const bool fenced = second && context_.catalog->feature_level >= meta::kLevelWithFencedCopies;
   const FragmentRef anchor = c.branches_used == 0 ? FragmentRef{} : c.branches[0].ref;
   const wire::Steps steps{c.steps.step, std::exchange(c.steps.undo_from, 0)};
@@ -260,9 +279,11 @@ void Coordinator::send_round(std::uint32_t n, bool second) {
     h.fragment = b.ref.fragment;
     h.slot = static_cast<std::uint16_t>(i);
     h.flags = static_cast<std::uint8_t>(((c.flags & wire::kKeepGoing) && !second ? kBranchKeepGoing : 0) |
-                                        (doubled && !second ? kBranchWantImages : 0) | (fenced ? kBranchNeedsView : 0) |
+                                        (wants_images ? kBranchWantImages : 0) | (fenced ? kBranchNeedsView : 0) |
                                         (whole && doubled == second && i != 0 ? kBranchPrepare : 0));
     if (with_steps) h.flags |= kBranchWithSteps;
+    if ((c.wait_flags & wire::kPatient) != 0) h.flags |= kBranchPatient;
+    h.weight = weight;
     h.operations = static_cast<std::uint16_t>(b.sent.size());
     h.anchor = {anchor.table, anchor.fragment, 0};
     h.view = c.view;
@@ -274,7 +295,7 @@ void Coordinator::send_round(std::uint32_t n, bool second) {
       Bytes key, payload;
       Operation op = operation_at(c, c.operations[k], &key, &payload);
       b.locked = b.locked || op.kind != Op::read;
-      if (op.kind >= Op::insert) b.last_write = steps.step;
+      if (op.kind >= Op::insert) b.last_write = steps.step, c.writes++;
       if (second) op = double_write(c, c.operations[k], op, &payload);
       w.put(op);
       w.raw(key);
@@ -304,8 +325,10 @@ void Coordinator::on_reply(const wire::Message& m) {
   c.outstanding--;
   if (r.error != Error::ok && !c.doomed) {
     c.doomed = c.steps.step != 0 && (r.branch == 0 || !wire::fails_alone(r.error));
-    if (c.doomed || c.error != Error::row_exists) c.error = r.error;  // that one explains others
+    const bool is_consequence = r.error == Error::lock_wait_timeout && c.error != Error::ok && !c.doomed;
+    if (!is_consequence && (c.doomed || c.error != Error::row_exists)) c.error = r.error;  // that one explains others
   }
+  bool is_in_vain = r.error != Error::ok;  // what the other branches wait for
   if (c.results.size() + m.body.size() > limits::kResultBytesMax)
     return abort(r.coordinator, Error::result_too_large, true);
   Reader in(m.body.substr(sizeof r));
@@ -314,9 +337,14 @@ void Coordinator::on_reply(const wire::Message& m) {
     const Bytes image = in.raw(result.bytes);
     if (in.bad()) break;
     RequestedOperation& o = c.operations[b.sent[i]];
+    is_in_vain = is_in_vain || ends_a_wait(result.error);
+    if (o.range) {
+      take_range_result(c, o, b.ref.fragment, result.error, image);
+      continue;
+    }
     if (c.round != 1) {
-      if (result.error != Error::lock_timeout) continue;
-      o.error = result.error;  // wire::kNoWait, in the row's second place
+      if (result.error != Error::lock_timeout && result.error != Error::lock_wait_timeout) continue;
+      o.error = result.error;  // wire::kNoWait or kFailsAlone, in the row's second place
       o.result_bytes = 0;
       continue;
     }
@@ -327,7 +355,8 @@ void Coordinator::on_reply(const wire::Message& m) {
     c.results.raw(image);
     if (result.error != Error::ok) o.doubled = false;
   }
-  if (c.outstanding == 0) round_done(r.coordinator);
+  if (c.outstanding == 0) return round_done(r.coordinator);
+  if (is_in_vain) end_waits(r.coordinator);
 }
 
 void Coordinator::round_done(std::uint32_t n) {

@@ -18,7 +18,7 @@
 //
 // A participant with more rows than a slice (slice.h) sends only the second branch_done.
 //
-// Files: coordinator.cc has the requests, coordinator_commit.cc what follows.
+// Files: coordinator.cc has the requests, coordinator_ranges.cc their range locks, coordinator_commit.cc what follows.
 #pragma once
 #include <map>
 #include <unordered_map>
@@ -42,7 +42,8 @@ class Coordinator {
   void on_request(const wire::Execute& head, Bytes operations, env::LinkId link, std::uint64_t session);
   // From participants: branch_reply, branch_prepared, branch_done, branch_ask.
   void on_message(const wire::Message& m, NodeId from);
-  void on_time();  // periodic
+  void on_time();                                  // periodic
+  bool give_up(const TxnId& t, env::LinkId link);  // wire::kGiveUp. False: it is not coordinated here
 
   // ---- the decide record (RecordEffects)
   void decided(std::uint32_t n);             // committed, and its changes are visible at the anchor
@@ -81,7 +82,12 @@ class Coordinator {
   void send_round(std::uint32_t n, bool second);
   void on_reply(const wire::Message& m);
   void round_done(std::uint32_t n);
+  // coordinator_ranges.cc
+  std::vector<FragmentId> fragments_of_range(const Coordination& c, const RequestedOperation& o) const;
+  FragmentId first_of_range(const Coordination& c, const RequestedOperation& o, FragmentId usual) const;
+  static void take_range_result(Coordination& c, RequestedOperation& o, FragmentId fragment, Error error, Bytes sum);
   // coordinator_commit.cc
+  void end_waits(std::uint32_t n);
   void begin_commit(std::uint32_t n);
   void on_prepared(const BranchMessage& m);
   void decide(std::uint32_t n);

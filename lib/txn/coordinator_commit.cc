@@ -59,6 +59,21 @@ void Coordinator::on_message(const wire::Message& m, NodeId from) {
 
 // ---- before the decision
 
+bool Coordinator::give_up(const TxnId& t, env::LinkId link) {
+  const std::uint32_t n = find(t);
+  if (n != 0 && coordinations_[n].link == link) end_waits(n);
+  return n != 0;
+}
+
+void Coordinator::end_waits(std::uint32_t n) {
+  const Coordination& c = coordinations_[n];
+  if (c.state != CoordinationState::executing || (c.wait_flags & wire::kPatient) == 0) return;
+  for (std::uint32_t i = 0; i < c.branches_used; i++) {
+    const RemoteBranch& b = c.branches[i];
+    if (b.busy) context_.send(b.node, b.worker, Type::branch_give_up, message_for(n, c, i));
+  }
+}
+
 void Coordinator::begin_commit(std::uint32_t n) {
   Coordination& c = coordinations_[n];
   c.state = CoordinationState::preparing;
@@ -255,7 +270,8 @@ void Coordinator::reply(Coordination& c, TxnState state) {
     if (!o.executed && (c.flags & wire::kKeepGoing) == 0) break;
     count++;
     const bool failed = first == Error::ok && o.error != Error::ok;
-    if (failed && operation_at(c, o, &key, &payload).kind >= wire::Op::insert) first = o.error;
+    const bool has_waited = o.error == Error::lock_wait_timeout || o.error == Error::range_yielded;
+    if (failed && (has_waited || operation_at(c, o, &key, &payload).kind >= wire::Op::insert)) first = o.error;
   }
   w.put(wire::ExecuteReply{c.request, first, state, participant_.stalled(), count, 0, context_.catalog->view});
   for (std::uint16_t i = 0; i < count; i++) {
@@ -423,6 +439,12 @@ void Coordinator::on_ask(const BranchMessage& m, NodeId from, WorkerId from_work
   Replica* r = replicas_.find(m.anchor.ref());
   if (r == nullptr || !(r->role == Role::primary || (r->role == Role::takeover && r->tail_committed))) return;
   BranchMessage answer = m;
+  if ((m.flags & kBranchBound) != 0) {
+    const std::uint32_t n = find(m.txn());
+    if (n == 0) return;
+    answer.epoch = coordinations_[n].decided() ? coordinations_[n].epoch : context_.epoch;
+    return context_.send(from, from_worker, Type::branch_answer, answer);
+  }
   if (const Decided* d = r->decided.find(m.txn())) {
     answer.error = Error::ok;
     answer.epoch = d->epoch;

@@ -18,15 +18,31 @@ store::Pins& DeferredReads::begin() {
 }
 
 Error DeferredReads::defer(const wire::Message& m, const Origin& origin) {
+  const Replica* behind = std::exchange(awaited_, nullptr);
   store::Pins pins = std::move(log_.pins());
+  if (behind != nullptr) pins.clear();
   if (const Error e = pins.failure(); e != Error::ok) return e;
-  if (context_.now >= deadline_) return Error::disk_timeout;
+  if (context_.now >= deadline_) return behind != nullptr ? Error::not_ready : Error::disk_timeout;
   if (all_.size() >= kDeferredMax || bytes_ > kDeferredBytesMax) return Error::too_many_open;
-  NDB_PROBE("disk.request_deferred");
-  all_.push_back({m, std::string(m.body), origin, std::move(pins), std::min(deadline_, context_.now + kDeferredWait)});
+  const Time deadline = std::min(deadline_, context_.now + kDeferredWait);
+  Deferred& d = all_.emplace_back(Deferred{m, std::string(m.body), origin, std::move(pins), deadline});
   bytes_ += m.body.size();
-  wake_ = std::min(wake_, all_.back().deadline);
+  if (behind != nullptr) {
+    NDB_PROBE("txn.read_waits_for_commit");
+    d.behind = behind->ref;
+    d.mark = behind->appended + behind->committed;
+    d.again = context_.now + std::max(kMillisecond, (context_.now + kDeferredWait - deadline) / 4);
+  } else {
+    NDB_PROBE("disk.request_deferred");
+  }
+  wake_ = std::min({wake_, d.deadline, d.again != 0 ? d.again : kNever});
   return Error::ok;
+}
+
+bool DeferredReads::waits(Deferred& d) const {
+  if (context_.now >= d.deadline || d.again == 0) return context_.now < d.deadline && d.pins.waiting();
+  const Replica* r = replicas_.find(d.behind);
+  return context_.now < d.again && r != nullptr && r->appended + r->committed == d.mark;
 }
 
 // Takes the first one.
@@ -46,8 +62,8 @@ void DeferredReads::resume() {
   wake_ = kNever;
   for (auto at = all_.begin(); at != all_.end();) {
     const auto d = at++;
-    if (d->pins.waiting() && context_.now < d->deadline) {
-      wake_ = std::min(wake_, d->deadline);
+    if (waits(*d)) {
+      wake_ = std::min({wake_, d->deadline, d->again != 0 ? d->again : kNever});
     } else {
       due.splice(due.end(), all_, d);
     }

@@ -23,7 +23,7 @@ DiskData::DiskData(Context& context, Replicas& replicas, IndexBuilder& index_bui
       replicas_(replicas),
       persistence_(persistence),
       log_(replicas.value_log()),
-      deferred_(context, log_, std::move(deliver)),
+      deferred_(context, replicas, std::move(deliver)),
       repair_(context, replicas),
       cleaner_(context, replicas),
       pass_(context, replicas, index_builder) {
@@ -62,7 +62,6 @@ void DiskData::collect() {
   log_.collect(context_.now);
   log_.set_peer_congested(context_.now < pressure_until_);
   repair_.step();
-  deferred_.resume();
   if (!log_.started()) return;
   cleaner_.step();
   if (log_.starved() && replicas_.versions().used_bytes() != 0) {  // old versions may hold the places
@@ -85,7 +84,7 @@ void DiskData::submit() {
 
 Time DiskData::wake() const {
   const bool passes = log_.started() && persistence_.recovered() && context_.roles_settled;
-  return std::min({log_.wake(), deferred_.wake(), repair_.wake(), cleaner_.wake(), passes ? pass_.wake() : kNever,
+  return std::min({log_.wake(), repair_.wake(), cleaner_.wake(), passes ? pass_.wake() : kNever,
                    log_.congested() ? tell_pressure_at_ : kNever});
 }
 

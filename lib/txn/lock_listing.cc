@@ -10,7 +10,7 @@ namespace ndb::txn {
 namespace {
 
 // A branch's requests are numbered by their places in Branch::touched. The one that waits has none yet.
-constexpr std::size_t kPlaceOfWaiter = limits::kRowLocksMax;
+constexpr std::size_t kPlaceOfWaiter = limits::kChargedLocksMax;
 
 std::uint64_t request_number(std::uint32_t branch, std::size_t place) { return branch * (kPlaceOfWaiter + 1) + place; }
 

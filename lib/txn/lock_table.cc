@@ -3,7 +3,7 @@
 namespace ndb::txn {
 
 LockTable::LockTable(Context& context, Pool<Branch>& branches)
-    : context_(context), branches_(branches), locks_(limits::kRowLocksMax) {}
+    : context_(context), branches_(branches), locks_(limits::kChargedLocksMax) {}
 
 std::size_t LockTable::touch(Branch& branch, store::RowRef row, std::uint32_t lock, LockMode mode) {
   Touched t;
@@ -171,12 +171,11 @@ void LockTable::free(std::uint32_t n) {
 // ---- waiting
 
 void LockTable::enqueue(std::uint32_t id, std::uint32_t n, LockMode mode) {
-  park(id);
+  park_for_lock(id);
   Branch& branch = branches_[id];
   branch.wait_lock = n;
   branch.wait_mode = mode;
   Lock& l = locks_[n];
-  context_.counters.lock_waits++;
   if (l.wait_head != 0 && find_shared(id, n) != SIZE_MAX) {  // the other waiters wait for it anyway
     branch.wait_next = std::exchange(l.wait_head, id);
     return;
@@ -194,9 +193,44 @@ void LockTable::park(std::uint32_t id) {
   NDB_CHECK(branch.wait_ticket == 0);
   branch.wait_lock = 0;
   branch.wait_next = 0;
+  branch.waits_for_range = false;
   branch.parked = context_.now;
   branch.wait_ticket = next_ticket_++;
   waits_.push_back({context_.now + context_.lock_wait, id, branch.wait_ticket});
+}
+
+void LockTable::park_for_lock(std::uint32_t id) {
+  park(id);
+  context_.counters.lock_waits += branches_[id].refusal == Error::ok ? 1 : 0;
+  if (context_.catalog->feature_level >= meta::kLevelWithIsolation)
+    context_.report_waits_at = std::min(context_.report_waits_at, context_.now + limits::kWaitReportedAfter);
+}
+
+// A waiter needs no edge to those that the exclusive waiter before it has one to. Still, a few holders are named, so
+// that a cycle does not pass through transactions that merely stand in the same queue.
+void LockTable::blockers(std::uint32_t n, const std::function<void(std::uint32_t, Holder)>& each) const {
+  constexpr std::size_t kFewHolders = 8;
+  const Lock& l = locks_[n];
+  std::vector<Holder> holders;
+  if (l.owner != 0 || l.sharer != 0) holders.emplace_back(l.owner != 0 ? l.owner : l.sharer, l.touched);
+  for (auto i = further_sharers_.lower_bound({n, 0}); i != further_sharers_.end() && i->first.first == n; ++i)
+    holders.emplace_back(i->first.second, i->second);
+  std::uint32_t last_exclusive = 0;
+  std::vector<std::uint32_t> sharers;  // that wait behind it
+  for (std::uint32_t id = l.wait_head; id != 0; id = branches_[id].wait_next) {
+    const bool exclusive = branches_[id].wait_mode == LockMode::exclusive;
+    const bool conflicts = exclusive || l.owner != 0;
+    for (std::size_t i = 0; conflicts && i < holders.size() && (last_exclusive == 0 || i < kFewHolders); i++) {
+      if (holders[i].first != id) each(id, holders[i]);
+    }
+    if (last_exclusive != 0) each(id, {last_exclusive, kInQueue});
+    if (!exclusive) {
+      sharers.push_back(id);
+      continue;
+    }
+    for (const std::uint32_t ahead : std::exchange(sharers, {})) each(id, {ahead, kInQueue});
+    last_exclusive = id;
+  }
 }
 
 void LockTable::wake(std::uint32_t id) {
@@ -249,6 +283,10 @@ std::uint32_t LockTable::next_expired() {
     if (waits && w.deadline > context_.now) return 0;
     waits_.pop_front();
     if (!waits) continue;
+    if (const Branch& b = branches_[w.branch]; b.is_patient() && b.waits_for_lock() && !context_.stopping) {
+      waits_.push_back({context_.now + std::max(context_.lock_wait, kMillisecond), w.branch, w.ticket});
+      continue;
+    }
     leave(w.branch);
     return w.branch;
   }

@@ -5,7 +5,7 @@
 //
 // A branch whose operation is pending is *parked*. It becomes ready when its lock is granted, or when somebody calls
 // wake(); it then repeats its operation from the beginning and finds itself the owner.
-// TransactionDeadlockDetectionTimeout bounds the wait and so resolves deadlocks.
+// TransactionDeadlockDetectionTimeout bounds the wait, unless a patient branch waits for a lock (deadlocks.h).
 #pragma once
 #include <deque>
 #include <functional>
@@ -39,10 +39,16 @@ class LockTable {
     return lock != 0 && (locks_[lock].owner != 0 || locks_[lock].wait_head != 0);
   }
   bool would_wait(std::uint32_t id, std::uint32_t lock, LockMode mode) const;  // in acquire()
+  std::uint32_t size() const { return locks_.in_use(); }
   void row_moved(std::uint32_t lock, store::RowRef row) { locks_[lock].row = row; }
 
   // ---- waiting
+  using Holder = std::pair<std::uint32_t, std::size_t>;  // a branch, and a place in its Branch::touched
+  static constexpr std::size_t kInQueue = SIZE_MAX;      // instead of a place
+  // Calls each(waiter, blocker) for the waiters of this lock; for each of them, the holders come first.
+  void blockers(std::uint32_t lock, const std::function<void(std::uint32_t, Holder)>& each) const;
   void park(std::uint32_t id);
+  void park_for_lock(std::uint32_t id);
   void wake(std::uint32_t id);
   void leave(std::uint32_t id);  // it no longer waits
   // The next parked branch that is ready, or whose time is over (it has left its queue); 0 = none.
@@ -73,8 +79,6 @@ class LockTable {
     std::uint32_t branch;
     std::uint64_t ticket;
   };
-
-  using Holder = std::pair<std::uint32_t, std::size_t>;  // a branch, and a place in its Branch::touched
 
   Holder first_holder(std::uint32_t lock, std::uint32_t but) const;
   wire::RowLock describe(Holder holder) const;

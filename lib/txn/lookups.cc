@@ -22,8 +22,7 @@ void Scans::on_lookup(const wire::Message& m, env::LinkId link) {
   const std::size_t error_at = w.size();
   w.put(Error::ok);
   Error error = swamped ? Error::too_many_open : look_up(m.body.substr(sizeof(std::uint32_t)), link, w);
-  if (std::exchange(stalled_, false) && (error = context_.deferred->defer(m, {link})) == Error::ok)
-    return w.truncate(reply_at);
+  if (must_wait() && (error = context_.deferred->defer(m, {link})) == Error::ok) return w.truncate(reply_at);
   if (error != Error::ok) w.truncate(error_at + sizeof error);
   w.patch(error_at, error);
   wire::end_message(w, at);
@@ -36,13 +35,10 @@ Error Scans::look_up(Bytes request, env::LinkId link, Writer& w) {
   if (request.size() < sizeof(wire::LookupRequest)) return Error::bad_message;
   const auto q = load<wire::LookupRequest>(request.data());
   request.remove_prefix(sizeof q);
-  const FragmentRef fragment{q.table, q.fragment};
-  Epoch as_of = 0;
-  if ((q.flags & wire::kLookupInSnapshot) != 0) {
-    if (const Error e = admit_snapshot(fragment, q.index, link, &request, &as_of); e != Error::ok) return e;
-  }
-  if (const Error e = admit(fragment, q.view, *clients_.find(link)); e != Error::ok) return e;
-  Replica& r = *replicas_.find(fragment);
+  Source source;
+  const Wanted wanted{{q.table, q.fragment}, q.view, q.index, (q.flags & wire::kLookupInSnapshot) != 0};
+  if (const Error e = admit(wanted, link, &request, &source); e != Error::ok) return e;
+  Replica& r = *source.replica;
   const store::Tree* tree = r.rows.ordered().find(q.index);
   if (tree == nullptr) return Error::not_ready;  // a range finds out why
   std::optional<store::Projection> projection;
@@ -69,7 +65,7 @@ Error Scans::look_up(Bytes request, env::LinkId link, Writer& w) {
     const Bytes key = keys.bytes16();
     if (keys.bad() || key.size() > limits::kSortKeyBytesMax) return Error::bad_message;
     store::RangeCursor cursor(r.rows, *tree, {key, false}, {key, true}, false);
-    cursor.read_as_of(as_of);
+    cursor.read_as_of(source.epoch);
     if (!cursor.next(*tree, rows_max, part_) || ahead != 0) {
       ahead += 1 + part_.live.size();
       continue;
@@ -82,7 +78,7 @@ Error Scans::look_up(Bytes request, env::LinkId link, Writer& w) {
     if (!cursor.at_end()) continue;
     for (const store::Cursor::Found& row : part_.found) {
       work::add_bytes(row.image.size());
-      if (!reads_here(r, row) || !filter->matches(row.image)) continue;
+      if (!reads_here(source, row) || !filter->matches(row.image)) continue;
       projection ? projection->pack(row.image, w) : w.bytes32(row.image);
     }
     w.patch(length_at, static_cast<std::uint32_t>(w.size() - length_at - sizeof(std::uint32_t)));

@@ -18,6 +18,7 @@ enum BranchFlags : std::uint8_t {
   // these rows from a former primary, so it refuses the writes. From meta::kLevelWithFencedCopies on.
   kBranchNeedsView = 8,
   kBranchWithSteps = 16,  // wire::Steps precede the operations
+  kBranchPatient = 32,    // wire::kPatient
 };
 struct BranchExecute {
   std::uint32_t coordinator;  // the coordinator's number for the transaction
@@ -28,7 +29,7 @@ struct BranchExecute {
   std::uint16_t fragment;
   std::uint16_t slot;  // the coordinator's index of this branch
   std::uint8_t flags;
-  std::uint8_t reserved;
+  std::uint8_t weight;  // grows with the changes of the transaction (deadlocks.h)
   std::uint16_t operations;
   Anchor anchor;
   View view;  // that the transaction began in
@@ -73,6 +74,8 @@ static_assert(sizeof(BranchMessage) == 52);
 // branch_done again when they do. (If it fails before that, the new primary serves no requests until it has asked the
 // anchor.)
 inline constexpr std::uint16_t kBranchVisible = 1;
+// branch_ask: only for a bound of the decision's epoch, and without aborting. branch_answer: `epoch` is that bound.
+inline constexpr std::uint16_t kBranchBound = 2;
 
 // primary -> backup: how far the fragment's stream is committed; then u32 n, and its records [first, first + n).
 // After a change of primary, a backup may hold records from `first` on. It drops them from the first one that differs.
@@ -136,6 +139,36 @@ inline constexpr std::uint32_t kFillDigest = 1u << 31;
 // sum puts kFillWantsRange and the range's first and last hash among the keys of its next fill_ack.
 inline constexpr std::uint32_t kFillRangeSum = 1u << 31;
 inline constexpr std::uint16_t kFillWantsRange = UINT16_MAX;
+
+// keeper -> worker: its epoch ends. worker -> keeper: the same, with the worker's top in place of the epoch.
+struct Round {
+  std::uint64_t keeper;  // its node and incarnation
+  View view;
+  Epoch proposed;
+  Epoch top;
+};
+// keeper -> worker; the epochs in use follow, ascending.
+struct HeldEpochs {
+  std::uint64_t keeper;
+  Epoch open_from;  // this one and all later ones may be handed out yet; 0 = none
+};
+
+// worker -> detector: u64, the last question that it has heard; then one of these for each wait and what it waits for.
+struct WaitEdge {
+  TxnId waiter, blocker;
+  std::uint64_t ticket;  // Branch::wait_ticket
+  std::uint32_t branch;
+  std::uint32_t waited_us;
+  std::uint32_t range;           // the serial number of the range that waits, if that may yield; else 0
+  std::uint32_t blocking_range;  // of the blocker's last range, if only that is in the way; else 0
+  std::uint8_t weight;
+};
+// detector -> worker
+struct BrokenWait {
+  std::uint64_t ticket;
+  std::uint32_t branch;
+  Error error;  // deadlock or range_yielded
+};
 
 // A replica asks another for an image that its own data file has lost (row_repair.h).
 struct RowWanted {

@@ -1,5 +1,7 @@
 #include "txn/operation_input.h"
 
+#include "wire/range_lock.h"
+
 namespace ndb::txn {
 
 using wire::Op;
@@ -25,6 +27,10 @@ View view_of(std::uint8_t flags, Bytes operations) {
 Error check_operation(const TableState& t, const Operation& op, Bytes key, Bytes payload, View client) {
   if (t.closed != Error::ok) return t.closed;
   if (op.kind >= Op::insert && client < t.rules_view) return Error::stale_view;
+  if ((op.flags & wire::kRange) != 0) [[unlikely]] {
+    const bool locks = op.kind == Op::read_shared || op.kind == Op::read_exclusive;
+    return locks && key.empty() && wire::read_range_lock(payload) ? Error::ok : Error::bad_message;
+  }
   const store::RowShape& shape = t.shape;
   if (key.size() > limits::kKeyBytesMax || !shape.valid_key(key)) return Error::bad_row_image;
   if (shape.hash(key) != op.hash) return Error::bad_row_image;

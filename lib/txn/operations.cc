@@ -33,6 +33,8 @@ std::size_t bytes_of_moving_entry(Branch& branch) {
   return store::Tree::kNodeBytes;
 }
 
+LockMode mode_of(const Operation& op) { return op.kind == Op::read_shared ? LockMode::shared : LockMode::exclusive; }
+
 void add_result(Branch& branch, Error e, Bytes image) {
   branch.results.put(OpResult{e, 0, static_cast<std::uint32_t>(image.size())});
   branch.results.raw(image);
@@ -150,17 +152,93 @@ void undo_change(Branch& branch, const Undo& u) {
 }  // namespace
 
 Progress Operations::execute(std::uint32_t id, const Operation& op, Bytes key, Bytes payload) {
+  Branch& branch = branches_[id];
+  if (op.kind != Op::read &&
+      (branch.changes.size() > limits::kRedoUnderWayMax || locks_.size() >= limits::kRowLocksMax)) [[unlikely]] {
+    if (const Error e = charge(branch); e != Error::ok) return ranges_.give_up(id), fail(branch, e);
+  }
   if (op.kind <= Op::read_exclusive) {
     context_.counters.reads++;
-    return read(id, op, key);
+    return (op.flags & wire::kRange) != 0 ? lock_range(id, op, payload) : read(id, op, key);
   }
   context_.counters.writes++;
-  Branch& branch = branches_[id];
   if (waits_for_comparison(id, op)) return Progress::pending;
-  if (branch.changes.size() > limits::kRedoUnderWayMax) return fail(branch, Error::txn_too_large);
   if (const Error e = space_.admit(*branch.replica, 0); e != Error::ok) return fail(branch, e);
   if (op.kind == Op::insert) return insert(id, op, key, payload);
   return change(id, op, key, payload);
+}
+
+// Promises DataMemory for what a large branch has added since the last call. The primary holds its changes twice, once
+// as pieces. Its lists get room for all that memory allows, so that no step copies them again.
+[[gnu::noinline]] Error Operations::charge(Branch& branch) {
+  constexpr std::size_t kLockBytes = 96;
+  const std::size_t bytes = branch.changes.size(), rows = branch.touched.size();
+  const bool is_large = bytes > limits::kRedoUnderWayMax;
+  if (context_.catalog->feature_level < meta::kLevelWithIsolation)
+    return is_large ? Error::txn_too_large : Error::too_many_open;
+  if (bytes > limits::kChargedChangesMax) return Error::txn_too_large;
+  const std::size_t changed =
+      bytes - std::clamp(branch.charged_changes, std::min(bytes, limits::kRedoUnderWayMax), bytes);
+  const std::size_t locked = branch.charged_rows == 0 ? 0 : rows - std::min(rows, branch.charged_rows);
+  if (changed == 0 && rows < limits::kRowLocksMax / 1024) return Error::ok;  // small ones go on beside a large one
+  if (!replicas_.room_for_writes()) return Error::memory_full;
+  promise(branch, 2 * changed + locked * kLockBytes, changed);
+  branch.charged_changes = std::max(branch.charged_changes, bytes);
+  branch.charged_rows = rows;
+  const std::size_t most = std::min<std::size_t>(replicas_.claim().total() / kLockBytes, limits::kChargedLocksMax);
+  if (rows >= limits::kRowLocksMax / 2) branch.touched.reserve(most);
+  if (branch.undo.size() >= limits::kRowLocksMax / 2) branch.undo.reserve(most);
+  return Error::ok;
+}
+
+Progress Operations::refuse(std::uint32_t id, const Operation& op) {
+  NDB_PROBE("txn.wait_given_up");
+  Branch& branch = branches_[id];
+  locks_.leave(id);
+  ranges_.give_up(id);
+  if (op.kind >= Op::insert || (op.flags & wire::kFailsAlone) == 0) return fail(branch, branch.refusal);
+  add_result(branch, branch.refusal, {});
+  return Progress::done;
+}
+
+// RangeLocks has found others in its way.
+[[gnu::noinline]] Progress Operations::blocked(std::uint32_t id, const Operation& op) {
+  if ((op.flags & wire::kNoWait) == 0) return ranges_.wait(id), Progress::pending;
+  ranges_.give_up(id);
+  if (op.kind >= Op::insert) return fail(branches_[id], Error::lock_timeout);
+  add_result(branches_[id], Error::lock_timeout, {});
+  return Progress::done;
+}
+
+[[gnu::noinline]] Progress Operations::lock_range(std::uint32_t id, const Operation& op, Bytes payload) {
+  Branch& branch = branches_[id];
+  const std::optional<wire::LockedRange> range = wire::read_range_lock(payload);
+  if (!range) return fail(branch, Error::bad_message);
+  if ((range->head.flags & wire::RangeLock::kRelease) != 0)
+    return ranges_.release(id, range->head.serial), succeed(branch);
+  std::uint64_t sum = 0;
+  switch (ranges_.lock(id, *range, mode_of(op), &sum)) {
+    case RangeLocks::Grant::granted:
+      return succeed(branch, Bytes(reinterpret_cast<const char*>(&sum), sizeof sum));
+    case RangeLocks::Grant::unfinished:
+      return Progress::unfinished;
+    case RangeLocks::Grant::full:
+      return fail(branch, Error::too_many_open);
+    case RangeLocks::Grant::parked:
+      if ((op.flags & wire::kNoWait) == 0) return Progress::pending;
+      locks_.leave(id);
+      break;
+    case RangeLocks::Grant::blocked:
+      break;
+  }
+  return blocked(id, op);
+}
+
+inline bool Operations::enters_range(std::uint32_t id, const Touched& t, Bytes key, Bytes image) {
+  const Replica& r = *branches_[id].replica;
+  if (r.ranged == 0) [[likely]]
+    return false;
+  return ranges_.blocks_image(id, key, image, t.inserted ? Bytes() : Bytes(std::string(r.rows.in_memory(t.row))));
 }
 
 bool Operations::waits_for_comparison(std::uint32_t id, const Operation& op) {
@@ -240,13 +318,17 @@ inline Bytes Operations::before_image(const Branch& branch, const Touched& t) co
 Progress Operations::read(std::uint32_t id, const Operation& op, Bytes key) {
   Branch& branch = branches_[id];
   const store::RowRef ref = branch.replica->rows.find(key, op.hash);
-  if (ref == 0) return found(branch, {});
+  if (ref == 0) {
+    const bool locks_key = (op.flags & wire::kAbsent) != 0 && op.kind != Op::read;
+    return !locks_key || ranges_.lock_key(id, key, mode_of(op)) ? found(branch, {}) : blocked(id, op);
+  }
   const store::Row* row = branch.replica->rows.row(ref);
   if (op.kind == Op::read) {
     if (locks_.owner(row->lock) == id) return read_held(id, locks_.owned(row->lock), op.hash);
     return row->committed() ? read_stored(id, ref, op.hash) : found(branch, {});
   }
-  const LockMode mode = op.kind == Op::read_shared ? LockMode::shared : LockMode::exclusive;
+  const LockMode mode = mode_of(op);
+  if (branch.replica->ranged != 0 && ranges_.blocks_row(id, mode)) return blocked(id, op);
   if ((op.flags & wire::kNoWait) != 0 && locks_.would_wait(id, row->lock, mode)) {
     add_result(branch, Error::lock_timeout, {});
     return Progress::done;
@@ -317,10 +399,13 @@ Progress Operations::insert(std::uint32_t id, const Operation& op, Bytes key, By
   std::size_t i = 0;
   if (const store::RowRef ref = rows.find(key, op.hash)) {
     const std::uint32_t held = rows.row(ref)->lock;
+    if (branch.replica->ranged != 0 && ranges_.blocks_row(id, held == 0 ? LockMode::shared : LockMode::exclusive))
+      return blocked(id, op);
     if (held == 0) return fail_existing(branch);
     if (locks_.owner(held) == id) {
       Touched& t = locks_.owned(held);
       if (!t.removed) return fail_existing(branch);
+      if (enters_range(id, t, key, image)) return blocked(id, op);
       const Progress p = rows.row(ref)->remnant() ? load_for_change(id, t, op) : Progress::done;
       return p == Progress::done ? put_image(branch, t, op, image) : p;
     }
@@ -328,6 +413,7 @@ Progress Operations::insert(std::uint32_t id, const Operation& op, Bytes key, By
     if (const Progress p = lock(id, ref, LockMode::exclusive, &i); p != Progress::done) return p;
     return fail_existing(branch);  // others only share the lock: the row exists
   }
+  if (branch.replica->ranged != 0 && ranges_.blocks_image(id, key, image, {})) return blocked(id, op);
   if (const Error e = create(id, op.hash, image, &i); e != Error::ok) return fail(branch, e);
   return put_image(branch, branch.touched[i], op, image);
 }
@@ -345,6 +431,7 @@ Progress Operations::change(std::uint32_t id, const Operation& op, Bytes key, By
     if (kind == kDoubleRemove && copy_is_on_its_way(*branch.replica, op.hash)) return fail(branch, Error::not_ready);
     return may_miss ? succeed(branch) : fail(branch, Error::no_such_row);
   }
+  if (branch.replica->ranged != 0 && ranges_.blocks_row(id, LockMode::exclusive)) return blocked(id, op);
   std::size_t i = 0;
   if (const Progress p = lock(id, ref, LockMode::exclusive, &i); p != Progress::done) return p;
   Touched& t = branch.touched[i];
@@ -361,11 +448,13 @@ Progress Operations::change(std::uint32_t id, const Operation& op, Bytes key, By
     record_change(branch, t, op, ChangeKind::remove, key, before_image(branch, t));
     return succeed(branch);
   }
-  if (op.kind != Op::update) return put_image(branch, t, op, payload);
+  if (op.kind != Op::update)
+    return enters_range(id, t, key, payload) ? blocked(id, op) : put_image(branch, t, op, payload);
   updated_.clear();
   const Bytes old_image = t.change == Touched::kNone ? stored_image(branch, t) : pending_image(branch, t);
   const Error e = branch.replica->table.shape.apply_update(old_image, payload, updated_);
-  return e == Error::ok ? put_image(branch, t, op, updated_.view()) : fail(branch, e);
+  if (e != Error::ok) return fail(branch, e);
+  return enters_range(id, t, key, updated_.view()) ? blocked(id, op) : put_image(branch, t, op, updated_.view());
 }
 
 bool Operations::roll_back(std::uint32_t id, Slice& slice) {
@@ -374,6 +463,7 @@ bool Operations::roll_back(std::uint32_t id, Slice& slice) {
     if (slice.over()) return false;
     NDB_PROBE("txn.change_undone");
     undo_change(branch, branch.undo.back());
+    if (branch.replica->ranged != 0) ranges_.changes_undone(id);
   }
   branch.steps.undo_from = 0;
   return true;
@@ -388,7 +478,8 @@ inline void Operations::release_promises(Branch& branch) {
 
 // In the order in which they were locked.
 template <class Release>
-bool Operations::release_rows(Branch& branch, Slice slice, Release release) {
+bool Operations::release_rows(std::uint32_t id, Slice slice, Release release) {
+  Branch& branch = branches_[id];
   for (; branch.released < branch.touched.size(); branch.released++) {
     if (slice.over()) return false;
     if (Touched& t = branch.touched[branch.released]; t.lock != 0) release(t);
@@ -397,6 +488,7 @@ bool Operations::release_rows(Branch& branch, Slice slice, Release release) {
   if (branch.touched.capacity() * sizeof(Touched) > limits::kPooledBytesMax) branch.touched.shrink_to_fit();
   branch.released = 0;
   release_promises(branch);
+  if (branch.replica->ranged != 0) ranges_.end(id);
   return true;
 }
 
@@ -421,7 +513,7 @@ inline void Operations::apply_row(std::uint32_t id, store::Fragment& rows, Touch
 bool Operations::apply(std::uint32_t id, Sequence sequence, Slice slice) {
   Branch& branch = branches_[id];
   store::Fragment& rows = branch.replica->rows;
-  return release_rows(branch, slice, [&](Touched& t) {
+  return release_rows(id, slice, [&](Touched& t) {
     if (const Touched* next = prefetch_next_row(branch)) rows.prefetch_sum(next->hash);
     apply_row(id, rows, t, t.change == Touched::kNone ? Bytes{} : pending_image(branch, t), sequence);
   });
@@ -430,7 +522,7 @@ bool Operations::apply(std::uint32_t id, Sequence sequence, Slice slice) {
 bool Operations::undo(std::uint32_t id, Slice slice) {
   Branch& branch = branches_[id];
   locks_.leave(id);
-  return release_rows(branch, slice, [&](Touched& t) {
+  return release_rows(id, slice, [&](Touched& t) {
     prefetch_next_row(branch);
     const store::RowRef ref = t.row;
     locks_.release(id, t, t.inserted);
@@ -443,7 +535,7 @@ bool Operations::undo(std::uint32_t id, Slice slice) {
 bool Operations::plan_straight(const Replica& r, const RequestedWrite& write, store::SingleWrite* w,
                                store::RowRef* row) {
   const bool moves = !r.table.table->distribution.next.empty() || r.frozen_from != r.frozen_to;
-  if (moves || r.rows.cold() != nullptr || context_.before_images) return false;
+  if (moves || r.ranged != 0 || r.rows.cold() != nullptr || context_.before_images) return false;
   const Op kind = write.op.kind;
   *row = r.rows.find(write.key, w->hash);
   w->inserts = *row == 0;
@@ -479,6 +571,8 @@ void Operations::apply_straight(std::uint32_t id, Bytes image, Sequence sequence
   apply_row(id, branch.replica->rows, branch.touched[0], image, sequence);
   branch.touched.clear();
   release_promises(branch);
+  if (branch.replica->ranged != 0) [[unlikely]]
+    ranges_.end(id);
 }
 
 // Usually that branch's transaction wrote the row in both fragments and has been decided, since the row could be

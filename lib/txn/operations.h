@@ -7,7 +7,7 @@
 #pragma once
 #include "txn/branch.h"
 #include "txn/context.h"
-#include "txn/lock_table.h"
+#include "txn/range_locks.h"
 #include "txn/pool.h"
 #include "txn/redo_space.h"
 #include "txn/replicas.h"
@@ -15,7 +15,7 @@
 
 namespace ndb::txn {
 
-enum class Progress : std::uint8_t { done, pending, failed };
+enum class Progress : std::uint8_t { done, pending, unfinished, failed };  // unfinished: its slice is over
 
 struct RequestedWrite {
   wire::Operation op;
@@ -24,12 +24,14 @@ struct RequestedWrite {
 
 class Operations {
  public:
-  Operations(Context& context, Replicas& replicas, const RedoSpace& space, Pool<Branch>& branches, LockTable& locks)
-      : context_(context), replicas_(replicas), space_(space), branches_(branches), locks_(locks) {}
+  Operations(Context& context, Replicas& replicas, const RedoSpace& space, Pool<Branch>& branches, LockTable& locks,
+             RangeLocks& ranges)
+      : context_(context), replicas_(replicas), space_(space), branches_(branches), locks_(locks), ranges_(ranges) {}
 
   // The result, or the error, is appended to the branch's results.
   Progress execute(std::uint32_t id, const wire::Operation& op, Bytes key, Bytes payload);
 
+  Progress refuse(std::uint32_t id, const wire::Operation& op);  // one that waits for a lock, with Branch::refusal
   // Undoes the changes that Branch::steps asks for, and keeps the locks. False: the slice is over; call it again.
   bool roll_back(std::uint32_t id, Slice& slice);
 
@@ -62,6 +64,10 @@ class Operations {
   };
 
   Progress read(std::uint32_t id, const wire::Operation& op, Bytes key);
+  Error charge(Branch& branch);
+  Progress lock_range(std::uint32_t id, const wire::Operation& op, Bytes payload);
+  Progress blocked(std::uint32_t id, const wire::Operation& op);
+  bool enters_range(std::uint32_t id, const Touched& t, Bytes key, Bytes image);
   Progress insert(std::uint32_t id, const wire::Operation& op, Bytes key, Bytes image);
   Progress change(std::uint32_t id, const wire::Operation& op, Bytes key, Bytes payload);
   void promise(Branch& branch, std::size_t here, std::size_t at_backup);  // bytes
@@ -72,7 +78,7 @@ class Operations {
   Progress put_image(Branch& branch, Touched& t, const wire::Operation& op, Bytes image);
   Progress lock(std::uint32_t id, store::RowRef row, LockMode mode, std::size_t* touched);
   template <class Release>
-  bool release_rows(Branch& branch, Slice slice, Release release);
+  bool release_rows(std::uint32_t id, Slice slice, Release release);
   bool waits_for_comparison(std::uint32_t id, const wire::Operation& op);
   Progress read_stored(std::uint32_t id, store::RowRef row, std::uint64_t hash);
   Progress read_held(std::uint32_t id, const Touched& t, std::uint64_t hash);
@@ -89,6 +95,7 @@ class Operations {
   const RedoSpace& space_;
   Pool<Branch>& branches_;
   LockTable& locks_;
+  RangeLocks& ranges_;
   Writer updated_;      // the image that an update makes
   Bytes loaded_image_;  // of the remnant that the present operation changes
   store::Pins pins_;    // of that operation

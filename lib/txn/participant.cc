@@ -24,7 +24,7 @@ Participant::Participant(Context& context, Replicas& replicas, RedoSpace& space,
       clients_(clients),
       branches_(limits::kBranchesMax),
       locks_(context, branches_),
-      operations_(context, replicas, space, branches_, locks_) {}
+      operations_(context, replicas, space, branches_, locks_, ranges_) {}
 
 std::uint32_t Participant::open(Replica& r, const TxnId& t) {
   const std::uint32_t id = branches_.take();
@@ -158,6 +158,7 @@ void Participant::start(const wire::Execute& head, Bytes operations, env::LinkId
   Branch& branch = branches_[id];
   answers_client(branch, head, link);
   branch.flags = static_cast<std::uint8_t>((head.flags & wire::kKeepGoing) != 0 ? kBranchKeepGoing : 0);
+  if ((head.reserved & wire::kPatient) != 0) branch.flags |= kBranchPatient;
   branch.request_operations(operations, head.operations);
   run(id);
 }
@@ -227,8 +228,11 @@ void Participant::run(std::uint32_t id) {
     }
     if (branch.results.size() > limits::kResultBytesMax) return fail(id, Error::result_too_large);
     const std::size_t results = branch.results.size();
-    const Progress progress = operations_.execute(id, op, key, payload);
+    Progress progress = operations_.execute(id, op, key, payload);
+    if (progress == Progress::pending && branch.refusal != Error::ok && branch.waits_for_lock())
+      progress = operations_.refuse(id, op);
     context_.step_results += branch.results.size() - results;
+    if (progress == Progress::unfinished) return sliced_.push_back(id);
     if (progress == Progress::pending) {
       branch.state = BranchState::waiting;
       return;
@@ -288,6 +292,33 @@ void Participant::run_ready() {
 void Participant::expire_waits() {
   while (const std::uint32_t id = locks_.next_expired())
     fail(id, operations_.waits_for_disk(id) ? Error::disk_timeout : Error::lock_timeout);
+}
+
+// The operation that waits is tried once more.
+void Participant::refuse_waits(std::uint32_t id, Error e) {
+  Branch& branch = branches_[id];
+  if (branch.state != BranchState::waiting && branch.state != BranchState::running) return;
+  if (branch.refusal == Error::ok) branch.refusal = e;
+  if (!branch.waits_for_lock()) return;
+  locks_.leave(id);
+  locks_.wake(id);
+}
+
+void Participant::give_up(const TxnId& t, env::LinkId link) {
+  work::add(branches_.in_use() / 8);
+  for (const std::uint32_t id : branches_) {
+    const Branch& branch = branches_[id];
+    if (branch.direct && branch.txn == t && branch.link == link) refuse_waits(id, Error::lock_wait_timeout);
+  }
+}
+
+void Participant::break_wait(const BrokenWait& w) {
+  const std::uint32_t id = w.branch;
+  if (!branches_.used(id) || branches_[id].wait_ticket != w.ticket || !branches_[id].waits_for_lock()) return;
+  if (w.error == Error::range_yielded) return refuse_waits(id, Error::range_yielded);
+  NDB_PROBE("txn.victim_of_deadlock");
+  locks_.leave(id);
+  fail(id, branches_[id].is_patient() ? Error::deadlock : Error::lock_timeout);
 }
 
 // ---- records
@@ -368,7 +399,9 @@ void Participant::prepare_committed(std::uint32_t id) {
   }
   branch.state = BranchState::prepared;
   branch.since = context_.now;
-  branch.replica->prepared.find(branch.txn)->branch = id;
+  Prepared& q = *branch.replica->prepared.find(branch.txn);
+  q.branch = id;
+  q.bound = context_.epoch;  // the answer takes it to the coordinator
   if (branch.abort_wanted) {
     NDB_PROBE("txn.abort_when_prepared");
     unwanted_.push_back(id);  // not here: the stream must not grow while it is being read
@@ -457,10 +490,23 @@ void Participant::node_down(NodeId node) {
     if (branch.direct || branch.coordinator_node != node) continue;
     if (branch.state == BranchState::logging) {
       branch.abort_wanted = false;  // becomes prepared, then asks the anchor
+    } else if (branch.confirmed) {
+      cut_off_.emplace_back(id, branch.txn);
     } else if (branch.state != BranchState::prepared && branch.state != BranchState::finishing) {
       end(id, slice.share(kEndUnits));
     }
   }
+}
+
+// Until then, a snapshot could show a later writer of these rows without the transaction that has read them.
+void Participant::end_confirmed() {
+  std::erase_if(cut_off_, [&](const auto& cut) {
+    const auto& [id, txn] = cut;
+    if (!branches_.used(id) || branches_[id].txn != txn || !branches_[id].confirmed) return true;
+    const NodeId node = branches_[id].coordinator_node;
+    if (!context_.can_reach(node) && context_.in_sync(node)) return false;
+    return end(id), true;
+  });
 }
 
 void Participant::demote(Replica& r, Role role) {

@@ -42,13 +42,15 @@ class Participant {
   // The same for one write, in fewer steps. False: nothing has happened, and it needs start().
   bool write_straight(const wire::Execute& head, const RequestedWrite& write, env::LinkId link, std::uint64_t session,
                       Replica& r);
-  // From coordinators: branch_execute, branch_prepare, branch_commit, branch_abort, branch_answer.
+  // From coordinators: branch_execute, branch_prepare, branch_commit, branch_abort, branch_answer, branch_give_up.
   void on_message(const wire::Message& m, NodeId from);
 
   // ---- pending operations
   void run_ready();
   void wake_loaded() { operations_.wake_loaded(); }  // those that have waited for a data file
   void expire_waits();
+  void give_up(const TxnId& t, env::LinkId link);  // wire::kGiveUp, for a transaction without a coordinator
+  void break_wait(const BrokenWait& w);
   void continue_slices();  // of branches that execute many operations, or are being undone
   Time next_deadline() const { return locks_.next_deadline(); }
 
@@ -89,8 +91,19 @@ class Participant {
   // Asks the anchors of prepared branches whose coordinator is silent.
   void ask_anchors();
   void ask_anchor(const TxnId& t, const Anchor& anchor, FragmentRef ref, std::uint32_t id = 0);
+  void end_confirmed();  // branches whose coordinator has lost its link, and cannot decide any more
   bool knows(const TxnId& t) const;
   const LockTable& locks() const { return locks_; }
+  const RangeLocks& ranges() const { return ranges_; }
+
+  // ---- reads without locks (participant_visibility.cc). True: the read has to wait.
+  // A commit of this epoch or an earlier one may still change the fragment, or this row of it. Without `prepared`, all
+  // decisions up to the epoch are known to be visible.
+  bool will_show(const Replica& r, Epoch epoch, bool prepared);
+  bool will_show(const Replica& r, Epoch epoch, Bytes key, std::uint64_t hash, bool prepared);
+  // Other rows of the commit that changes this one may be visible already.
+  bool shows_in_part(const Replica& r, Bytes key, std::uint64_t hash) const;
+
   std::vector<Bytes> uncommitted_images(const Replica& r) const;  // valid until the next operation
 
   // ---- rows that a reorganisation moves (RowMoves)
@@ -112,6 +125,10 @@ class Participant {
   void on_prepare(const BranchMessage& m, NodeId from, WorkerId from_worker);
   void on_commit(const BranchMessage& m, NodeId from, WorkerId from_worker);
   void on_abort(const BranchMessage& m);
+  void on_answer(const BranchMessage& m);
+  void refuse_waits(std::uint32_t id, Error e);
+  std::uint32_t writer_of(const Replica& r, Bytes key, std::uint64_t hash) const;
+  bool may_commit_by(const Prepared& q, Epoch epoch);
   std::uint32_t open(Replica& r, const TxnId& t);
   void answers_client(Branch& branch, const wire::Execute& head, env::LinkId link);
   void close(std::uint32_t id, Branch& branch);  // it holds nothing, and is reset
@@ -146,8 +163,10 @@ class Participant {
   Clients& clients_;
   Pool<Branch> branches_;
   LockTable locks_;
+  RangeLocks ranges_{context_, branches_, locks_};
   Operations operations_;
-  std::vector<std::uint32_t> unwanted_;  // prepared, but to be aborted
+  std::vector<std::pair<std::uint32_t, TxnId>> cut_off_;  // confirmed branches whose coordinator has lost its link
+  std::vector<std::uint32_t> unwanted_;                   // prepared, but to be aborted
   struct Branches {
     std::vector<std::uint32_t> all;
     void reset() { all.clear(); }

@@ -1,4 +1,5 @@
 // What a participant says to coordinators and clients, and hears from them.
+#include "base/probe.h"
 #include "txn/lost_branch.h"
 #include "txn/participant.h"
 
@@ -26,11 +27,17 @@ void Participant::on_message(const wire::Message& m, NodeId from) {
   if (type == Type::branch_prepare) on_prepare(b, from, m.from);
   if (type == Type::branch_commit) on_commit(b, from, m.from);
   if (type == Type::branch_abort) on_abort(b);
-  if (type == Type::branch_answer) {
-    Replica* r = replicas_.find(b.ref());
-    if (r != nullptr && r->is_primary() && prepared_for(*r, b) != nullptr)
-      resolve(*r, b.txn(), b.error == Error::ok, b.epoch);
-  }
+  if (type == Type::branch_answer) on_answer(b);
+  if (const std::uint32_t id = type == Type::branch_give_up ? find(b) : 0) refuse_waits(id, Error::lock_wait_timeout);
+}
+
+void Participant::on_answer(const BranchMessage& m) {
+  Replica* r = replicas_.find(m.ref());
+  if (r == nullptr || !r->is_primary() || prepared_for(*r, m) == nullptr) return;
+  if ((m.flags & kBranchBound) == 0) return void(resolve(*r, m.txn(), m.error == Error::ok, m.epoch));
+  NDB_PROBE("txn.bound_raised");
+  Prepared& q = *r->prepared.find(m.txn());
+  q.bound = std::max(q.bound, Epoch{m.epoch});
 }
 
 // Whether a new branch may be opened.
@@ -85,6 +92,7 @@ void Participant::on_execute(const wire::Message& m, NodeId from) {
     return;
   }
   branches_[id].flags = h.flags;
+  branches_[id].weight = h.weight;
   Reader rest(m.body.substr(sizeof h));
   branches_[id].steps = (h.flags & kBranchWithSteps) != 0 ? rest.get<wire::Steps>() : wire::Steps{};
   branches_[id].request_operations(rest.raw(rest.left()), h.operations);
@@ -126,6 +134,7 @@ void Participant::on_prepare(const BranchMessage& m, NodeId from, WorkerId from_
   if (branch.live > 0) {
     append(id, RecordKind::prepare);
   } else {
+    branch.confirmed = context_.catalog->feature_level >= meta::kLevelWithIsolation;
     tell_coordinator(id, Type::branch_prepared);
   }
 }

@@ -10,7 +10,8 @@ namespace {
 constexpr std::size_t kPiecesAtLeast = 4;  // fewer are not worth it
 constexpr std::size_t kWindowPieces = 16;  // in the stream: the next piece waits
 constexpr Time kLookAgain = kMillisecond;
-constexpr Time kPatience = 2 * kSecond;  // for its turn, and for each piece
+constexpr Time kPatience = 2 * kSecond;             // for its turn, and for each piece
+constexpr Time kCheckpointPatience = 60 * kSecond;  // the same if the redo log may have to turn over
 }  // namespace
 
 bool Participant::needs_pieces(std::uint32_t id) const {
@@ -36,7 +37,7 @@ Error Participant::admit_piece(std::uint32_t id) {
   const Branch& branch = branches_[id];
   Replica& r = *branch.replica;
   if (r.stager == 0) {
-    if (const Error e = space_.admit(r, branch.changes.size()); e != Error::ok) return e;
+    if (const Error e = space_.admit(r, space_.takes_any_size() ? 0 : branch.changes.size()); e != Error::ok) return e;
     r.stager = id;
     r.stager_bytes = branch.changes.size();
   }
@@ -50,7 +51,8 @@ void Participant::continue_pieces(std::uint32_t id) {
   if (e != Error::ok) {
     // Too many prepared bytes do not pass by waiting: their transactions may be waiting for this one elsewhere.
     const bool passes = e == Error::redo_full || (e == Error::stream_full && branch.replica->stager != 0);
-    if (!passes || context_.now - branch.since > kPatience) return fail(id, e);
+    const Time patience = space_.takes_any_size() && !space_.stalled() ? kCheckpointPatience : kPatience;
+    if (!passes || context_.now - branch.since > patience) return fail(id, e);
     context_.continue_at = std::min(context_.continue_at, context_.now + kLookAgain);
     return sliced_.push_back(id);
   }

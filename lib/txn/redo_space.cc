@@ -42,7 +42,8 @@ bool RedoSpace::fits(std::uint64_t bytes) const {
 }
 
 Error RedoSpace::admit(const Replica& r, std::size_t bytes) const {
-  if (r.buffer.size() > limits::kStreamBytesMax || too_much_prepared(r, bytes)) return Error::stream_full;
+  if (r.buffer.size() > limits::kStreamBytesMax || (too_much_prepared(r, bytes) && !takes_any_size()))
+    return Error::stream_full;
   return admit_piece(r, bytes);
 }
 

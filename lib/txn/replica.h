@@ -52,12 +52,14 @@ struct Prepared {
   Anchor anchor;
   store::SharedBuffer changes;
   std::uint32_t branch = 0;  // 0 = none: a backup, or inherited from an earlier primary
+  Epoch bound = 0;           // its decision has this epoch or a later one
   bool resolved = false;     // primary: the "commit" or "abort" record is in the stream
   void set(const Anchor& a, Bytes what) {
     anchor = a;
     changes.clear();
     changes.append(what);
     branch = 0;
+    bound = 0;
     resolved = false;
   }
   void reset() { set({}, {}); }
@@ -146,6 +148,7 @@ struct Replica {
   // ---- transactions
   std::uint32_t branches = 0;         // that are open here
   std::uint32_t undoing = 0;          // of them, those in that state
+  std::uint32_t ranged = 0;           // and those that RangeLocks knows
   std::uint32_t promised_splits = 0;  // nodes of ordered indexes that they may split
   TxnMap<Prepared> prepared;
   store::Pieces pieces;          // that are committed

@@ -30,8 +30,22 @@ Replicas::~Replicas() = default;
 void Replicas::set_memory(std::uint64_t bytes) {
   claim_.set_share(bytes);
   renew_claim();
-  const bool small = context_.slice_rows < limits::kSliceRowsMin;  // in tests, few rows play many
-  versions_.set_budget(small ? 64u << 10 : limits::old_versions_bytes(claim_.share()));
+  versions_.set_budget(std::max(bytes_for_versions(), versions_.used_bytes()));
+}
+
+// Versions do not count against DataMemory, so no writer fails for them. They give way as the rows grow.
+std::uint64_t Replicas::bytes_for_versions() const {
+  if (context_.slice_rows < limits::kSliceRowsMin) return 64u << 10;  // in tests, few rows play many
+  const std::uint64_t free = claim_.for_rows() - std::min(claim_.for_rows(), wanted());
+  const std::uint64_t workers = claim_.total() / std::max<std::uint64_t>(claim_.share(), 1);
+  return std::max(limits::old_versions_bytes(claim_.share()), free / std::max<std::uint64_t>(workers, 1));
+}
+
+void Replicas::limit_versions() {
+  const std::uint64_t bytes = bytes_for_versions();
+  while (versions_.used_bytes() > bytes && !context_.step_full()) versions_.give_way();
+  versions_.set_budget(std::max(bytes, versions_.used_bytes()));
+  if (!departed_.empty() && claim_.is_short(wanted())) remove_departed(UINT64_MAX);
 }
 
 void Replicas::renew_claim() {
@@ -96,7 +110,13 @@ void Replicas::place(Replica& r) {
   r.rows.place(value_log_, r.ref, *r.table.placement);
 }
 
-void Replicas::remove_table(TableId id) { dropped_tables_.push_back(std::move(tables_[id])); }
+void Replicas::remove_table(TableId id) {
+  for (auto& [view, r] : departed_) {
+    if (r->ref.table == id) dropped_replicas_.push_back(std::move(r));
+  }
+  std::erase_if(departed_, [](const auto& d) { return d.second == nullptr; });
+  dropped_tables_.push_back(std::move(tables_[id]));
+}
 
 Replica& Replicas::add(TableState& t, FragmentId fragment) {
   t.replicas[fragment] = std::make_unique<Replica>(FragmentRef{t.table->id, fragment}, t, slab_, memory_);
@@ -122,6 +142,26 @@ void Replicas::remove(std::unique_ptr<Replica> r) {
   size_--;
   dropped_replicas_.push_back(std::move(r));
   context_.continue_soon();
+}
+
+void Replicas::remove_later(std::unique_ptr<Replica> r) {
+  if (versions_.snapshots().empty() || r->rows.cold() != nullptr) return remove(std::move(r));
+  size_--;
+  departed_.emplace_back(context_.catalog->view, std::move(r));
+}
+
+Replica* Replicas::find_departed(FragmentRef ref, View view) const {
+  for (const auto& [left, r] : departed_) {
+    if (r->ref == ref && r->made <= view && view < left) return r.get();
+  }
+  return nullptr;
+}
+
+void Replicas::remove_departed(View upto) {
+  for (; !departed_.empty() && departed_.front().first <= upto; departed_.pop_front()) {
+    dropped_replicas_.push_back(std::move(departed_.front().second));
+    context_.continue_soon();
+  }
 }
 
 void Replicas::remove_rows(Replica& r) {

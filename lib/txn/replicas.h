@@ -63,6 +63,10 @@ class Replicas {
   void remove_table(TableId id);  // REQUIRES: its replicas were removed
   Replica& add(TableState& t, FragmentId fragment);
   void remove(std::unique_ptr<Replica> r);
+  // The same for one whose rows have moved away. Open snapshots may read it until they end or its memory is needed.
+  void remove_later(std::unique_ptr<Replica> r);
+  Replica* find_departed(FragmentRef ref, View view) const;  // that the fragment had in this view; null: none
+  void remove_departed(View upto);                           // those that had left by this view
   // Gives it the ordered indexes of its table. Those that it had, and its table has no longer, are freed.
   void define_ordered(Replica& r);
   void empty_ordered(Replica& r);  // its ordered indexes have to be built anew
@@ -71,7 +75,7 @@ class Replicas {
   // ---- rows
   // Changes of this epoch are about to show. Open snapshots keep the rows that they replace.
   void before_changes(Replica& r, Epoch epoch) {
-    if (!versions_.snapshots().empty() && r.is_primary()) [[unlikely]]
+    if (!versions_.snapshots().empty() && r.role != Role::joining) [[unlikely]]
       r.rows.serve_snapshots(versions_, epoch);
   }
   // Stores a row from a record, a fill or a file. That must not fail while removed rows still use memory.
@@ -99,6 +103,7 @@ class Replicas {
   store::Slab& slab() { return slab_; }
   store::VersionPool& versions() { return versions_; }
   const store::VersionPool& versions() const { return versions_; }
+  void limit_versions();  // to the free memory; now and then
   // New rows are refused when little is left; the rest is for changes that were accepted already.
   bool room_for_writes() { return claim_.covers(wanted()) || claims_room(); }
   // The same for rows of this size, which may also fill the slots that deleted rows have left.
@@ -118,6 +123,7 @@ class Replicas {
 
  private:
   std::uint64_t wanted() const { return memory_.used_bytes() + promised_; }
+  std::uint64_t bytes_for_versions() const;
   void renew_claim();
   bool claims_room();
   bool room_in_slots(Bytes image) const;
@@ -133,6 +139,7 @@ class Replicas {
   std::size_t size_ = 0;                             // their replicas
   std::vector<std::unique_ptr<TableState>> dropped_tables_;
   std::vector<std::unique_ptr<Replica>> dropped_replicas_;
+  std::deque<std::pair<View, std::unique_ptr<Replica>>> departed_;  // each with the view in which it left
   std::vector<std::unique_ptr<store::Fragment>> dropped_rows_;
   std::vector<std::unique_ptr<store::Tree>> dropped_trees_;
   std::vector<Writer> retired_;

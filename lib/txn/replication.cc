@@ -72,6 +72,7 @@ Sequence Replication::append(Replica& r, const NewRecord& record, Bytes body) {
   h.session = record.txn.session;
   h.number = record.txn.number;
   h.epoch = record.epoch != 0 ? record.epoch : context_.epoch;
+  context_.top = std::max(context_.top, Epoch{h.epoch});
   Writer& w = r.buffer.tail();
   w.put(h);
   if (record.anchor) w.put(*record.anchor);
@@ -82,7 +83,7 @@ Sequence Replication::append(Replica& r, const NewRecord& record, Bytes body) {
 }
 
 void Replication::append(Replica& r, const store::SingleWrite& w, std::uint32_t straight_branch) {
-  put_record(w, context_.epoch, r.buffer.tail());
+  put_record(w, context_.top = context_.epoch, r.buffer.tail());
   appended(r);
   r.pending.push_back({r.appended, straight_branch, true, 0});
 }
@@ -346,7 +347,7 @@ void Replication::on_stream(const wire::Message& m, NodeId from) {
   RecordHead h;
   Bytes body;
   std::uint32_t n = 0;
-  while (next_record(rest, &h, &body)) n++;
+  for (; next_record(rest, &h, &body); n++) context_.top = std::max(context_.top, Epoch{h.epoch});
   if (first + n != s.first + count || !rest.empty()) {
     context_.log(env::Severity::error, "damaged replication stream, ignored");
     return;

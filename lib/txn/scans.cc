@@ -84,8 +84,8 @@ struct Scans::Selection {
   bool is_full(std::size_t written) const { return (groups ? groups->bytes() : written) >= limits::kScanBatchBytes; }
 
   // Writes or aggregates the rows that pass, and returns their number.
-  std::uint32_t take(const Replica& r, const std::vector<store::Cursor::Found>& found, Writer& w) const {
-    const bool moving = !r.table.table->distribution.next.empty();
+  std::uint32_t take(const Source& source, const std::vector<store::Cursor::Found>& found, Writer& w) const {
+    const bool moving = !source.distribution->next.empty();
     std::uint64_t units = filter.units() * found.size();
     std::uint32_t rows = 0;
     passed.resize(std::max(passed.size(), found.size()));
@@ -96,7 +96,7 @@ struct Scans::Selection {
       units += row.image.size() / 256;
       if (moving || row.old) [[unlikely]] {
         hashed++;
-        if (!reads_here(r, row)) continue;
+        if (!reads_here(source, row)) continue;
       }
       to[rows] = row.image;
       rows += all_match || filter.matches(row.image) ? 1u : 0u;
@@ -113,41 +113,52 @@ struct Scans::Selection {
   }
 };
 
-Error Scans::admit(const FragmentRef& f, View view, const Clients::Client& client, bool retired) const {
-  static_assert(right_for(wire::Type::scan) == right_for(wire::Type::range));
-  if (!clients_.allows(client, right_for(wire::Type::scan), f.table)) return Error::no_read_right;
-  if (!context_.serving() || context_.stopping) return Error::not_ready;
+Error Scans::admit_client(TableId table, const Clients::Client& client) const {
   if (context_.step_overfull()) return Error::too_many_open;
   if (context_.catalog->single_user != 0 && client.api_node != context_.catalog->single_user) return Error::single_user;
+  const bool is_locked =
+      !context_.catalog->locks.empty() && context_.gate->admit_scan(client.session, table) != Error::ok;
+  return is_locked ? Error::lock_timeout : Error::ok;
+}
+
+// Takes the snapshot's name from the end of the request. Its errors are final, so they come first.
+Error Scans::admit(const Wanted& wanted, env::LinkId link, Bytes* rest, Source* source) {
+  static_assert(right_for(wire::Type::scan) == right_for(wire::Type::range));
+  const Clients::Client& client = *clients_.find(link);
+  const FragmentRef f = wanted.fragment;
+  if (!clients_.allows(client, right_for(wire::Type::scan), f.table)) return Error::no_read_right;
+  const auto take_last = [&](std::uint64_t* number) {
+    if (rest->size() < sizeof *number) return false;
+    rest->remove_suffix(sizeof *number);
+    return *number = load<std::uint64_t>(rest->end()), true;
+  };
+  if (Snapshots::Name name{link}; wanted.in_snapshot) {
+    if (!take_last(&name.number) || (name.is_kept() && !take_last(&name.view))) return Error::bad_message;
+    const Result<Source> found = snapshots_.source(name, f, wanted.index);
+    if (!found) return found.error();
+    *source = *found;
+    if (name.is_kept()) return admit_client(f.table, client);
+  }
+  if (!context_.serving() || context_.stopping) return Error::not_ready;
+  if (const Error e = admit_client(f.table, client); e != Error::ok) return e;
   const TableState* t = replicas_.table(f.table);
   if (t == nullptr) return Error::no_such_table;
-  if (t->closed != Error::ok && !retired) return t->closed;
-  if (!context_.catalog->locks.empty() && context_.gate->admit_scan(client.session, f.table) != Error::ok)
-    return Error::lock_timeout;
-  const Replica* r = replicas_.find(f);
-  if (r == nullptr || !r->is_primary()) return Error::stale_view;
-  if (r->role == Role::takeover) return Error::not_ready;
+  if (t->closed != Error::ok && !wanted.retired) return t->closed;
+  source->replica = replicas_.find(f);
+  source->distribution = &t->table->distribution;
+  if (source->replica == nullptr || !source->replica->is_primary()) return Error::stale_view;
+  if (source->replica->role == Role::takeover) return Error::not_ready;
   const View ours = t->table->distribution.view;
-  if (view != ours) return view > ours ? Error::not_ready : Error::stale_view;
+  if (wanted.view != ours) return wanted.view > ours ? Error::not_ready : Error::stale_view;
   return Error::ok;
 }
 
-// Takes the snapshot's number from the end of the request. Its errors are final, so they precede those of admit().
-Error Scans::admit_snapshot(const FragmentRef& f, std::uint64_t index, env::LinkId link, Bytes* rest,
-                            Epoch* epoch) const {
-  if (!clients_.allows(*clients_.find(link), right_for(wire::Type::scan), f.table)) return Error::no_read_right;
-  if (rest->size() < sizeof(std::uint64_t)) return Error::bad_message;
-  rest->remove_suffix(sizeof(std::uint64_t));
-  const Result<Epoch> found = snapshots_.epoch_for({link, load<std::uint64_t>(rest->end())}, f, index);
-  *epoch = *found;
-  return found.error();
-}
-
-// Whether the table's present view reads this row from this fragment. An old version may be of a row that a
-// reorganisation has taken away since.
-bool Scans::reads_here(const Replica& r, const store::Cursor::Found& row) {
-  const meta::Distribution& d = r.table.table->distribution;
+// Whether the request's view reads this row from this fragment. An old version may be of a row that a reorganisation
+// has taken away since.
+bool Scans::reads_here(const Source& source, const store::Cursor::Found& row) {
+  const meta::Distribution& d = *source.distribution;
   if (d.next.empty() && !row.old) return true;
+  const Replica& r = *source.replica;
   return d.read_target(meta::bucket_of(r.table.shape.hash_of_image(row.image)), d.phase) == r.ref.fragment;
 }
 
@@ -189,14 +200,13 @@ void Scans::on_request(const wire::Message& m, env::LinkId link) {
   ScanBatch h{q.request, Error::ok, 0, 0, 0, q.cursor, context_.catalog->view};
   w.put(h);
   Bytes rest = m.body.substr(sizeof q);
-  Epoch as_of = 0;
-  if (q.cursor_use == wire::kInSnapshot) h.error = admit_snapshot({q.table, q.fragment}, 0, link, &rest, &as_of);
-  if (h.error == Error::ok)
-    h.error = admit({q.table, q.fragment}, q.view, *client, (q.flags & wire::kScanRetired) != 0);
+  Source source;
+  const bool retired = (q.flags & wire::kScanRetired) != 0;
+  h.error = admit({{q.table, q.fragment}, q.view, 0, q.cursor_use == wire::kInSnapshot, retired}, link, &rest, &source);
   if (context_.out->backlog(link) > limits::kFrameBytesFull) h.error = Error::too_many_open;
   if (h.error == Error::ok && !store::is_cursor(q.cursor)) h.error = Error::bad_message;
   if (h.error == Error::ok) {
-    const Replica& r = *replicas_.find({q.table, q.fragment});
+    const Replica& r = *source.replica;
     Selection selection;
     h.error = selection.parse(q, 0, r.table.shape, &rest);
     selection.counts_only = (q.flags & wire::kScanCountOnly) != 0;
@@ -214,10 +224,10 @@ void Scans::on_request(const wire::Message& m, env::LinkId link) {
       }
       h.cursor = store::kScanEnd;
     } else if (valid) {
-      h.error = read(q, link, as_of, selection, w, &h);
+      h.error = read(q, link, source, selection, w, &h);
     }
   }
-  if (std::exchange(stalled_, false)) {
+  if (must_wait()) {
     const Error e = context_.deferred->defer(m, origin_of(q, link));
     if (e == Error::ok) return w.truncate(reply_at);
     h.error = e;
@@ -227,14 +237,14 @@ void Scans::on_request(const wire::Message& m, env::LinkId link) {
   context_.counters.scan_time.add(context_.now - context_.arrival());
 }
 
-Error Scans::read(const ScanRequest& q, env::LinkId link, Epoch as_of, const Selection& selection, Writer& w,
+Error Scans::read(const ScanRequest& q, env::LinkId link, const Source& source, const Selection& selection, Writer& w,
                   ScanBatch* h) {
-  Replica& r = *replicas_.find({q.table, q.fragment});
+  Replica& r = *source.replica;
   const ScanCursors::Name name{link, q.scan_number, q.fragment};
   std::unique_ptr<store::HashCursor> cursor;
   if (q.cursor_use != wire::kContinueCursor) {
     cursor = std::make_unique<store::HashCursor>(r.rows, std::uint64_t{q.cursor});
-    cursor->read_as_of(as_of);
+    cursor->read_as_of(source.epoch);
   } else if (const Error e = resume(name, r, &cursor); e != Error::ok) {
     return e;
   }
@@ -242,7 +252,7 @@ Error Scans::read(const ScanRequest& q, env::LinkId link, Epoch as_of, const Sel
   const std::size_t from_bytes = w.size();
   const std::uint32_t rows_max = selection.rows_max(q.batch_rows);
   const bool all_rows =
-      q.cursor == 0 && q.filter_bytes == 0 && cursor->sees_present() && r.table.table->distribution.next.empty();
+      q.cursor == 0 && q.filter_bytes == 0 && cursor->sees_present() && source.distribution->next.empty();
   if (selection.counts_only && all_rows && r.rows.rows() <= UINT32_MAX) {
     h->rows = static_cast<std::uint32_t>(r.rows.rows());
     h->cursor = store::kScanEnd;
@@ -256,7 +266,7 @@ Error Scans::read(const ScanRequest& q, env::LinkId link, Epoch as_of, const Sel
     }
     h->cursor = cursor->position();
     h->scanned += static_cast<std::uint32_t>(part_.found.size());
-    h->rows += selection.take(r, part_.found, w);
+    h->rows += selection.take(source, part_.found, w);
   }
   if (h->cursor != store::kScanEnd && keeps_cursor(q.cursor_use)) keep(name, std::move(cursor));
   if (stalled_) return Error::ok;
@@ -288,27 +298,26 @@ void Scans::summarise(const Replica& r, Writer& w) {
 // ---- in the order of an index
 
 struct Scans::Range {
-  Replica* replica = nullptr;
+  Source source;
   const store::Tree* tree = nullptr;
   Selection selection;
   store::SortPlace first, last;
   bool descending = false;
-  Epoch as_of = 0;  // of its snapshot; 0 = it has none
 };
 
 Error Scans::find_range(const RangeRequest& q, Bytes rest, Range* range) {
   if (std::max(q.first_bytes, q.last_bytes) > limits::kSortKeyBytesMax) return Error::bad_message;
-  range->replica = replicas_.find({q.table, q.fragment});
+  const Replica& r = *range->source.replica;
   const std::size_t places = std::size_t{q.first_bytes} + q.last_bytes;
-  if (const Error e = range->selection.parse(q, places, range->replica->table.shape, &rest); e != Error::ok) return e;
-  range->tree = range->replica->rows.ordered().find(q.index);
+  if (const Error e = range->selection.parse(q, places, r.table.shape, &rest); e != Error::ok) return e;
+  range->tree = r.rows.ordered().find(q.index);
   if (range->tree == nullptr) {
     // Its client may be ahead, or behind; else it is built as soon as possible.
-    const meta::OrderedIndex* index = range->replica->table.table->ordered_index(q.index);
+    const meta::OrderedIndex* index = r.table.table->ordered_index(q.index);
     if (index == nullptr)
       return q.index >> meta::OrderedIndex::kPlaceBits > context_.catalog->version ? Error::not_ready
                                                                                    : Error::no_such_index;
-    index_builder_.wanted(range->replica->ref);
+    index_builder_.wanted(r.ref);
     return Error::not_ready;
   }
   range->first = {rest.substr(0, q.first_bytes), (q.flags & wire::kRangeBehindFirst) != 0};
@@ -334,13 +343,12 @@ void Scans::on_range(const wire::Message& m, env::LinkId link) {
   w.put(h);
   Range range;
   Bytes rest = m.body.substr(sizeof q);
-  if (q.cursor_use == wire::kInSnapshot)
-    h.error = admit_snapshot({q.table, q.fragment}, q.index, link, &rest, &range.as_of);
-  if (h.error == Error::ok) h.error = admit({q.table, q.fragment}, q.view, *client);
+  h.error =
+      admit({{q.table, q.fragment}, q.view, q.index, q.cursor_use == wire::kInSnapshot}, link, &rest, &range.source);
   if (context_.out->backlog(link) > limits::kFrameBytesFull) h.error = Error::too_many_open;
   if (h.error == Error::ok) h.error = find_range(q, rest, &range);
   if (h.error == Error::ok) h.error = read(q, link, range, w, &h);
-  if (std::exchange(stalled_, false)) {
+  if (must_wait()) {
     const Error e = context_.deferred->defer(m, origin_of(q, link));
     if (e == Error::ok) return w.truncate(reply_at);
     h.error = e;
@@ -352,12 +360,12 @@ void Scans::on_range(const wire::Message& m, env::LinkId link) {
 // The place where it ends comes before the rows, so the rows wait in rows_.
 Error Scans::read(const RangeRequest& q, env::LinkId link, const Range& range, Writer& w, RangeBatch* h) {
   constexpr std::uint32_t kRowsTogether = 256;  // prefetched
-  Replica& r = *range.replica;
+  Replica& r = *range.source.replica;
   const ScanCursors::Name name{link, q.scan_number, q.fragment};
   std::unique_ptr<store::RangeCursor> cursor;
   if (q.cursor_use != wire::kContinueCursor) {
     cursor = std::make_unique<store::RangeCursor>(r.rows, *range.tree, range.first, range.last, range.descending);
-    cursor->read_as_of(range.as_of);
+    cursor->read_as_of(range.source.epoch);
   } else if (const Error e = resume(name, r, &cursor); e != Error::ok) {
     return e;
   }
@@ -372,7 +380,7 @@ Error Scans::read(const RangeRequest& q, env::LinkId link, const Range& range, W
     if (!cursor->next(*range.tree, rows, part_)) break;
     stalled_ = false;
     h->scanned += static_cast<std::uint32_t>(part_.found.size());
-    h->rows += selection.take(r, part_.found, rows_);
+    h->rows += selection.take(range.source, part_.found, rows_);
   } while (!cursor->at_end() && h->rows < rows_max && !selection.is_full(rows_.size()) && !context_.step_full());
   if (stalled_) {
     if (keeps_cursor(q.cursor_use)) keep(name, std::move(cursor));

@@ -13,6 +13,7 @@
 #include "store/filter.h"
 #include "txn/clients.h"
 #include "txn/context.h"
+#include "txn/deferred_reads.h"
 #include "txn/index_builder.h"
 #include "txn/participant.h"
 #include "txn/replicas.h"
@@ -24,7 +25,7 @@ namespace ndb::txn {
 class Scans {
  public:
   Scans(Context& context, Replicas& replicas, const Clients& clients, IndexBuilder& index_builder,
-        const Participant& participant, const Snapshots& snapshots)
+        const Participant& participant, Snapshots& snapshots)
       : context_(context),
         replicas_(replicas),
         clients_(clients),
@@ -41,16 +42,24 @@ class Scans {
  private:
   struct Selection;
   struct Range;
-  Error admit(const FragmentRef& f, View view, const Clients::Client& client, bool retired = false) const;
-  Error admit_snapshot(const FragmentRef& f, std::uint64_t index, env::LinkId link, Bytes* rest, Epoch* epoch) const;
+  using Source = Snapshots::Source;
+  struct Wanted {
+    FragmentRef fragment;
+    View view = 0;
+    std::uint64_t index = 0;
+    bool in_snapshot = false, retired = false;
+  };
+  Error admit(const Wanted& wanted, env::LinkId link, Bytes* rest, Source* source);
+  Error admit_client(TableId table, const Clients::Client& client) const;
+  bool must_wait() { return std::exchange(stalled_, false) || context_.deferred->awaits_commits(); }
   template <class Kind>
   Error resume(const ScanCursors::Name& name, const Replica& r, std::unique_ptr<Kind>* cursor);
   void keep(const ScanCursors::Name& name, std::unique_ptr<store::Cursor> cursor);
-  Error read(const wire::ScanRequest& q, env::LinkId link, Epoch as_of, const Selection& selection, Writer& w,
+  Error read(const wire::ScanRequest& q, env::LinkId link, const Source& source, const Selection& selection, Writer& w,
              wire::ScanBatch* batch);
   void begin_reading(const Replica& r, const Selection& selection);
   static void summarise(const Replica& r, Writer& w);
-  static bool reads_here(const Replica& r, const store::Cursor::Found& row);
+  static bool reads_here(const Source& source, const store::Cursor::Found& row);
   Error find_range(const wire::RangeRequest& q, Bytes rest, Range* range);
   Error read(const wire::RangeRequest& q, env::LinkId link, const Range& range, Writer& w, wire::RangeBatch* batch);
   Error look_up(Bytes request, env::LinkId link, Writer& w);
@@ -60,7 +69,7 @@ class Scans {
   const Clients& clients_;
   IndexBuilder& index_builder_;
   const Participant& participant_;
-  const Snapshots& snapshots_;
+  Snapshots& snapshots_;
   ScanCursors cursors_;
   store::CursorRows part_;  // scratch
   bool stalled_ = false;    // the request under way waits for its first rows

@@ -1,6 +1,6 @@
-// A transaction may hold half a million rows. It is executed, committed and undone in slices, so that steps stay
+// A transaction may hold millions of rows. It is executed, committed and undone in slices, so that steps stay
 // short (I11). A loop over its rows asks a Slice before each one, and goes on in a later step if the slice is over.
-// Its changes, up to 32 MiB, reach the other replicas and the redo log in pieces (participant_pieces.cc).
+// Its changes reach the other replicas and the redo log in pieces (participant_pieces.cc).
 //
 // Between two slices of a commit, plain reads see a part of its rows, as they may when it has several fragments. The
 // other rows are still locked, and the client has no answer yet.

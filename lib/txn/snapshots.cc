@@ -6,24 +6,13 @@
 #include "base/probe.h"
 #include "base/work.h"
 #include "txn/deferred_reads.h"
+#include "txn/table_gate.h"
 #include "wire/snapshot.h"
 
 namespace ndb::txn {
 
 namespace {
 constexpr std::size_t kColdKeysAtOnce = 256;  // whose rows may have to be read
-
-// Whether a write of this epoch or an earlier one still waits for its acknowledgements, or shows only in part. A
-// transaction on one fragment has no coordinator that would know. A primary stamps such records in ascending order.
-bool awaits_write(const Replica& r, Epoch epoch) {
-  Bytes records = r.buffer.view(r.buffer.begin()), body;
-  for (RecordHead head; next_record(records, &head, &body);) {
-    work::add(1);
-    if (head.kind == RecordKind::write) return head.epoch <= epoch;
-    if (head.kind != RecordKind::commit && head.epoch > epoch) break;
-  }
-  return false;
-}
 
 // A table that an alteration is still filling lacks rows.
 bool is_complete(const meta::Catalog& c, const meta::Table& t) {
@@ -62,43 +51,41 @@ void Snapshots::on_call(const wire::Message& m, env::LinkId link) {
   Reader in(m.body);
   const std::uint32_t request = in.u32();
   const auto call = in.get<wire::SnapshotCall>();
+  const bool has_view = call.step == wire::SnapshotStep::read && (call.snapshot & wire::kKeptSnapshot) != 0;
+  const Name name{link, call.snapshot, has_view ? in.u64() : 0};
   if (client == nullptr) return;
-  if (in.bad()) return reply(link, request, Error::bad_message);
+  if (in.bad()) return context_.answer_call(link, request, Error::bad_message);
   work::Doing doing("serving a snapshot");
-  const Name name{link, call.snapshot};
   if (call.step == wire::SnapshotStep::end) {
     all_.erase(name);
     if (replicas_.versions().has_garbage()) context_.continue_soon();
-    return reply(link, request, Error::ok);
+    return context_.answer_call(link, request, Error::ok);
   }
   const auto table = static_cast<TableId>(call.argument);
   const env::Right right = right_for(wire::Type::snapshot);
   const bool allowed = call.step == wire::SnapshotStep::read ? clients_.allows(*client, right, table)
                                                              : !client->restricted || client->restricted->has(right);
-  if (!allowed) return reply(link, request, Error::no_read_right);
+  if (!allowed) return context_.answer_call(link, request, Error::no_read_right);
   const NodeId single = context_.catalog->single_user;
-  if (single != 0 && client->api_node != single) return reply(link, request, Error::single_user);
+  if (single != 0 && client->api_node != single) return context_.answer_call(link, request, Error::single_user);
+  if (call.step == wire::SnapshotStep::keep) return keeper_.on_call(link, request, call, in);
   result_.clear();
   Error e = Error::bad_message;
   if (call.step == wire::SnapshotStep::begin) e = begin(name, *client, call.argument);
   bool missed = false;
   if (call.step == wire::SnapshotStep::read) e = read(name, table, in, &missed);
-  if (missed && e == Error::ok && (e = context_.deferred->defer(m, {link})) == Error::ok) return;
+  const bool waits = (missed && e == Error::ok) || context_.deferred->awaits_commits();
+  if (waits && (e = context_.deferred->defer(m, {link})) == Error::ok) return;
   if (call.step == wire::SnapshotStep::fix) e = fix(name, call.argument);
   if (call.step == wire::SnapshotStep::fix && e == Error::ok) {
     settling_.emplace(Epoch{call.argument}, Settling{name, request});
   } else {
-    reply(link, request, e, e == Error::ok ? result_.view() : Bytes{});
+    context_.answer_call(link, request, e, e == Error::ok ? result_.view() : Bytes{});
   }
 }
 
-void Snapshots::reply(env::LinkId link, std::uint32_t request, Error error, Bytes result) {
-  Writer& w = context_.writer(link);
-  const std::size_t at = wire::begin_message(w, wire::Type::call_reply, 0, context_.worker);
-  w.u32(request);
-  w.put(error);
-  w.raw(result);
-  wire::end_message(w, at);
+void Snapshots::on_message(const wire::Message& m, NodeId from) {
+  static_cast<wire::Type>(m.type) == wire::Type::round_answer ? keeper_.on_answer(m, from) : holds_.on_message(m, from);
 }
 
 Error Snapshots::state_of(const Name& name, State wanted) const {
@@ -125,13 +112,14 @@ Error Snapshots::may_open(View view) const {
 // One restricted certificate gets half of the places, however many links it opens.
 bool Snapshots::has_room(env::LinkId link, const Clients::Client& client) const {
   work::add(1 + all_.size() / 16);
-  std::size_t of_link = 0, of_certificate = 0;
+  std::size_t open = 0, of_link = 0, of_certificate = 0;
   for (const auto& [name, held] : all_) {
+    open += !held.evicted();
     of_link += name.link == link;
     of_certificate += client.restricted && held.owner && held.owner->name == client.restricted->name;
   }
   return std::cmp_less(of_link, limits::kClientSnapshotsMax) && of_certificate < limits::kSnapshotsMax / 2 &&
-         replicas_.versions().snapshots().size() < limits::kSnapshotsMax;
+         open < limits::kSnapshotsMax;
 }
 
 Error Snapshots::begin(const Name& name, const Clients::Client& client, View view) {
@@ -169,50 +157,85 @@ void Snapshots::answer_settled() {
       settled = epoch;
     }
     if (e == Error::ok) all_.at(call.name).state = State::open;
-    reply(call.name.link, call.request, e);
+    context_.answer_call(call.name.link, call.request, e);
   }
 }
 
 // ---- reading
 
-Error Snapshots::check_table(const Held& snapshot, TableId table) const {
-  const meta::Table* then = snapshot.catalog().table(table);
+Result<Snapshots::Moment> Snapshots::moment_of(const Name& name, TableId table) const {
+  Moment moment{.is_kept = name.is_kept()};
+  if (moment.is_kept) {
+    moment.epoch = name.number & ~wire::kKeptSnapshot;
+    const Result<const meta::Catalog*> catalog = holds_.catalog_of(moment.epoch, name.view);
+    if (!catalog) return catalog.error();
+    moment.catalog = *catalog;
+  } else {
+    if (const Error e = state_of(name, State::open); e != Error::ok) return e;
+    moment.epoch = all_.at(name).epoch();
+    moment.catalog = &all_.at(name).catalog();
+  }
+  const meta::Table* then = moment.table = moment.catalog->table(table);
   const TableState* now = replicas_.table(table);
-  const bool same = then != nullptr && is_complete(snapshot.catalog(), *then) && now != nullptr &&
+  const bool same = then != nullptr && is_complete(*moment.catalog, *then) && now != nullptr &&
                     now->closed == Error::ok &&
-                    read_places(then->distribution) == read_places(now->table->distribution);
-  if (same) return Error::ok;
+                    (moment.is_kept || read_places(then->distribution) == read_places(now->table->distribution));
+  if (same) return moment;
   NDB_PROBE("txn.snapshot_outlives_table");
   return Error::snapshot_table_changed;
 }
 
-Error Snapshots::check_fragment(const Held& snapshot, FragmentRef fragment) const {
-  const Replica* r = replicas_.find(fragment);
-  if (r == nullptr || r->role != Role::primary) return Error::snapshot_interrupted;
-  if (r->made > snapshot.catalog().view) return Error::snapshot_table_changed;
-  if (!awaits_write(*r, snapshot.epoch())) return Error::ok;
-  NDB_PROBE("txn.snapshot_waits_for_write");
+// A backup replica may lack records of the epoch until that is durable.
+Result<Replica*> Snapshots::replica_of(const Moment& moment, FragmentRef fragment) {
+  Replica* r = replicas_.find(fragment);
+  const bool is_the_same = r != nullptr && r->made <= moment.catalog->view;
+  if (!moment.is_kept) {
+    if (r == nullptr || r->role != Role::primary) return Error::snapshot_interrupted;
+    return is_the_same ? Result<Replica*>(r) : Error::snapshot_table_changed;
+  }
+  if (!is_the_same) {
+    if ((r = replicas_.find_departed(fragment, moment.catalog->view)) == nullptr) return Error::snapshot_table_changed;
+    NDB_PROBE("txn.snapshot_reads_departed_replica");
+    return r;
+  }
+  if (r->role == Role::primary) return r;
+  if (r->role != Role::backup) return Error::not_ready;
+  if (moment.epoch <= context_.catalog->durable_epoch) {
+    NDB_PROBE("txn.snapshot_reads_backup_replica");
+    return r;
+  }
+  clients_.want_durable(moment.epoch);
   return Error::not_ready;
 }
 
-Result<Epoch> Snapshots::epoch_for(const Name& name, FragmentRef fragment, std::uint64_t index) const {
-  if (const Error e = state_of(name, State::open); e != Error::ok) return e;
-  const Held& snapshot = all_.at(name);
-  if (const Error e = check_table(snapshot, fragment.table); e != Error::ok) return e;
+Error Snapshots::await(const Moment& moment, const Replica& r) {
+  NDB_PROBE("txn.snapshot_waits_for_write");
+  if (moment.is_kept) context_.deferred->await_commits(r);
+  return Error::not_ready;
+}
+
+Result<Snapshots::Source> Snapshots::source(const Name& name, FragmentRef fragment, std::uint64_t index) {
+  const Result<Moment> moment = moment_of(name, fragment.table);
+  if (!moment) return moment.error();
   // Old versions are sorted only in the indexes that the table had all the while.
-  if (index != 0 && (snapshot.catalog().table(fragment.table)->ordered_index(index) == nullptr ||
+  if (index != 0 && (moment->table->ordered_index(index) == nullptr ||
                      replicas_.table(fragment.table)->table->ordered_index(index) == nullptr))
     return Error::snapshot_table_changed;
-  if (const Error e = check_fragment(snapshot, fragment); e != Error::ok) return e;
-  const store::OldVersions* versions = replicas_.find(fragment)->rows.old_versions();
-  if (index != 0 && versions != nullptr && versions->unsorted()) return Error::snapshot_table_changed;
-  return snapshot.epoch();
+  const Result<Replica*> found = replica_of(*moment, fragment);
+  if (!found) return found.error();
+  Replica& r = **found;
+  const store::OldVersions* versions = r.rows.old_versions();
+  if (index != 0 && versions != nullptr && versions->unsorted(moment->epoch)) return Error::snapshot_table_changed;
+  if (r.role == Role::primary && participant_.will_show(r, moment->epoch, moment->is_kept)) return await(*moment, r);
+  return Source{&r, &moment->table->distribution, moment->epoch};
 }
 
 Error Snapshots::read(const Name& name, TableId table, Reader& keys, bool* missed) {
-  if (const Error e = state_of(name, State::open); e != Error::ok) return e;
-  const Held& snapshot = all_.at(name);
-  if (const Error e = check_table(snapshot, table); e != Error::ok) return e;
+  const Result<Moment> moment = moment_of(name, table);
+  if (!moment) return moment.error();
+  if (moment->is_kept && !context_.catalog->locks.empty() &&
+      context_.gate->admit_scan(clients_.find(name.link)->session, table) != Error::ok)
+    return Error::lock_timeout;
   if (context_.step_overfull() || context_.out->backlog(name.link) > limits::kFrameBytesFull)
     return Error::too_many_open;
   const TableState& t = *replicas_.table(table);
@@ -223,9 +246,13 @@ Error Snapshots::read(const Name& name, TableId table, Reader& keys, bool* misse
     if (keys.bad()) return Error::bad_message;
     if (key.size() > limits::kKeyBytesMax || !t.shape.valid_key(key)) return Error::bad_row_image;
     const std::uint64_t hash = t.shape.hash(key);
-    const FragmentRef fragment{table, read_places(t.table->distribution)[meta::bucket_of(hash)]};
-    if (const Error e = check_fragment(snapshot, fragment); e != Error::ok) return e;
-    const Bytes image = replicas_.find(fragment)->rows.image_as_of(key, hash, snapshot.epoch(), missed);
+    const FragmentRef fragment{table, read_places(moment->table->distribution)[meta::bucket_of(hash)]};
+    const Result<Replica*> found = replica_of(*moment, fragment);
+    if (!found) return found.error();
+    const Replica& r = **found;
+    if (r.role == Role::primary && participant_.will_show(r, moment->epoch, key, hash, moment->is_kept))
+      return await(*moment, r);
+    const Bytes image = r.rows.image_as_of(key, hash, moment->epoch, missed);
     work::add(2);
     work::add_bytes(image.size());
     result_.bytes32(image);
@@ -238,6 +265,8 @@ Error Snapshots::read(const Name& name, TableId table, Reader& keys, bool* misse
 // ---- changes around it
 
 void Snapshots::view_changed() {
+  holds_.view_changed();
+  keeper_.disturb();
   const View view = group_view(*context_.catalog, context_.node);
   const std::size_t ended = std::erase_if(all_, [&](const auto& held) {
     return !held.second.evicted() && group_view(held.second.catalog(), context_.node) != view;
@@ -246,11 +275,13 @@ void Snapshots::view_changed() {
 }
 
 void Snapshots::client_down(env::LinkId link) {
+  keeper_.client_down(link);
   all_.erase(all_.lower_bound({link}), all_.upper_bound({link, UINT64_MAX}));
   std::erase_if(settling_, [&](const auto& call) { return call.second.name.link == link; });
 }
 
 void Snapshots::expire() {
+  holds_.expire();
   std::erase_if(all_, [&](const auto& held) {
     return held.second.state == State::begun && context_.now - held.second.begun_at > limits::kSnapshotOpening;
   });

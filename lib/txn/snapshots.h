@@ -1,5 +1,7 @@
 // A worker's part in snapshots. A snapshot is the end of an epoch E, so it holds exactly the transactions that were
-// decided up to E. Its client opens it with two calls to every worker of the cluster, all in one view:
+// decided up to E. Clients get it from a keeper (keeper.h), and read it at any member of a group that has held it since.
+//
+// Below meta::kLevelWithIsolation, and in release 1.1.0, a client opens it itself, by two calls to every worker:
 //
 //   client                      worker
 //     | begin(view) ------------->|  keeps what changes of later epochs than its own replace
@@ -12,8 +14,8 @@
 //
 // Neither call waits for a disk or for the leader, and no writer waits for a snapshot.
 //
-// Only primaries keep versions. So a worker gives a snapshot up when its node group changes, and refuses a table whose
-// rows have moved since that view. A snapshot also ends with its link, and when its versions find no memory.
+// Such a client reads only at the primaries of its view. So a worker gives its snapshot up when the node group changes,
+// and refuses a table whose rows have moved since. It also ends with its link, and when its versions find no memory.
 #pragma once
 #include <map>
 #include <memory>
@@ -21,29 +23,49 @@
 #include "txn/clients.h"
 #include "txn/context.h"
 #include "txn/coordinator.h"
+#include "txn/holds.h"
+#include "txn/keeper.h"
 #include "txn/replicas.h"
 
 namespace ndb::txn {
 
 class Snapshots {
  public:
-  Snapshots(Context& context, Replicas& replicas, const Clients& clients, Coordinator& coordinator)
-      : context_(context), replicas_(replicas), clients_(clients), coordinator_(coordinator) {}
+  Snapshots(Context& context, Replicas& replicas, Clients& clients, Participant& participant, Coordinator& coordinator)
+      : context_(context),
+        replicas_(replicas),
+        clients_(clients),
+        participant_(participant),
+        coordinator_(coordinator) {}
 
   struct Name {
     env::LinkId link = 0;
     std::uint64_t number = 0;
+    View view = 0;  // of one from a keeper
+    bool is_kept() const { return (number & wire::kKeptSnapshot) != 0; }
     auto operator<=>(const Name&) const = default;
   };
 
   void on_call(const wire::Message& m, env::LinkId link);
-  // The snapshot's epoch, if it can read this fragment now; `index`: through this ordered index, 0 = none.
-  Result<Epoch> epoch_for(const Name& name, FragmentRef fragment, std::uint64_t index = 0) const;
+  void on_message(const wire::Message& m, NodeId from);  // round, round_answer, holds
+
+  // How a request reads a fragment.
+  struct Source {
+    Replica* replica = nullptr;
+    const meta::Distribution* distribution = nullptr;  // says which of its rows count
+    Epoch epoch = 0;                                   // 0: the rows as they are
+  };
+  // `index`: through this ordered index, 0 = none. After a failure, DeferredReads may await commits.
+  Result<Source> source(const Name& name, FragmentRef fragment, std::uint64_t index = 0);
 
   void end_step() {
     if (!settling_.empty()) [[unlikely]]
       answer_settled();
+    holds_.end_step();
+    keeper_.end_step();
   }
+  Time wake() const { return keeper_.wake(); }
+  void link_changed() { keeper_.disturb(); }  // between nodes
   void view_changed();
   void client_down(env::LinkId link);
   void expire();  // those whose clients hang between the two calls
@@ -86,15 +108,24 @@ class Snapshots {
   Error read(const Name& name, TableId table, Reader& keys, bool* missed);
   Error may_open(View view) const;
   Error state_of(const Name& name, State wanted) const;
-  Error check_table(const Held& snapshot, TableId table) const;
-  Error check_fragment(const Held& snapshot, FragmentRef fragment) const;
+  struct Moment {
+    const meta::Catalog* catalog = nullptr;
+    const meta::Table* table = nullptr;  // in it
+    Epoch epoch = 0;
+    bool is_kept = false;
+  };
+  Result<Moment> moment_of(const Name& name, TableId table) const;
+  Result<Replica*> replica_of(const Moment& moment, FragmentRef fragment);
+  Error await(const Moment& moment, const Replica& r);
   void answer_settled();
-  void reply(env::LinkId link, std::uint32_t request, Error error, Bytes result = {});
 
   Context& context_;
   Replicas& replicas_;
-  const Clients& clients_;
+  Clients& clients_;
+  Participant& participant_;
   Coordinator& coordinator_;
+  Holds holds_{context_, replicas_};
+  Keeper keeper_{context_};
   std::map<Name, Held> all_;
   std::multimap<Epoch, Settling> settling_;  // calls to fix that wait for their answers
   Writer result_;                            // scratch

@@ -1,6 +1,7 @@
 #include "txn/table_gate.h"
 
 #include "base/probe.h"
+#include "meta/names.h"
 #include "txn/operation_input.h"
 #include "wire/table_lock.h"
 
@@ -30,6 +31,9 @@ void TableGate::follow_catalog() {
       if (t == nullptr) continue;
       lock.tables[t->id] |= locked.mode == meta::TableLockMode::write;
       for (const TableId copy : t->copies) lock.tables[copy] = lock.tables[t->id];
+      // Other nodes and clients may know already that the filled copy has taken the place of a sealed table.
+      if (const meta::Table* next = c.seals.contains(t->id) ? c.table(meta::copy_name(*t)) : nullptr)
+        lock.tables[next->id] = lock.tables[t->id];
     }
     if (is_new) find_users(&lock);
   }

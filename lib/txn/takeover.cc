@@ -60,6 +60,16 @@ void Takeover::settle_some() {
 namespace {
 constexpr std::uint64_t kRoleUnits = 32;  // of work
 
+// No transaction is left whose changes it might lack.
+bool shows_all(const Replica& r) {
+  Bytes records = r.buffer.view(r.buffer.begin()), body;
+  for (RecordHead head; next_record(records, &head, &body);) {
+    if (head.kind == RecordKind::write || head.kind == RecordKind::prepare || head.kind == RecordKind::decide)
+      return false;
+  }
+  return r.prepared.empty();
+}
+
 // The view in which the running reorganisation made the fragment; 0 = it is older. When a job is rolled back,
 // the next one may reuse its fragment numbers, and a node may learn of both at once. The view tells such fragments
 // apart.
@@ -75,7 +85,7 @@ void Takeover::update_table(const std::shared_ptr<const meta::Table>& table) {
   TableState& t = replicas_.open_table(table);
   index_builder_.table_changed(t);
   while (t.replicas.size() > d.groups.size()) {
-    drop(std::move(t.replicas.back()));
+    drop(std::move(t.replicas.back()), true);
     t.replicas.pop_back();
   }
   t.replicas.resize(d.groups.size());
@@ -85,7 +95,7 @@ void Takeover::update_table(const std::shared_ptr<const meta::Table>& table) {
     const Replica* r = t.replicas[f].get();
     const View born = birth(d, f);
     const bool another = r != nullptr && born != 0 && r->born != born && r->group_view != 0;
-    if (!here || another) drop(std::move(t.replicas[f]));
+    if (!here || another) drop(std::move(t.replicas[f]), true);
     if (!here) continue;
     work::add(kRoleUnits);
     if (!t.replicas[f]) {
@@ -179,8 +189,9 @@ void Takeover::ask_anchors() {
   });
 }
 
-void Takeover::drop(std::unique_ptr<Replica> r) {
+void Takeover::drop(std::unique_ptr<Replica> r, bool has_moved) {
   if (!r) return;
+  const bool is_complete = has_moved && context_.in_sync(context_.node) && r->role != Role::joining && shows_all(*r);
   participant_.demote(*r, Role::backup);
   replication_.forget(*r);
   persistence_.log_dropped(*r);
@@ -189,7 +200,7 @@ void Takeover::drop(std::unique_ptr<Replica> r) {
   fill_sender_.forget(*r);
   in_doubt_.remove(*r);
   NDB_CHECK(r->branches == 0);
-  replicas_.remove(std::move(r));
+  is_complete ? replicas_.remove_later(std::move(r)) : replicas_.remove(std::move(r));
 }
 
 }  // namespace ndb::txn

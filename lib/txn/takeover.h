@@ -57,7 +57,7 @@ class Takeover {
   void become_primary(Replica& r);
   void become_backup(Replica& r);
   void begin_streams_anew(Replica& r, View restarted);
-  void drop(std::unique_ptr<Replica> r);
+  void drop(std::unique_ptr<Replica> r, bool has_moved = false);
 
   struct Standing {  // of this node, by the catalog
     GroupId group = kNoGroup;

@@ -34,7 +34,7 @@ Worker::Worker(const WorkerOptions& options)
       numbers_(context_, replicas_, clients_),
       dropped_(context_),
       requests_(context_, replicas_, clients_, participant_, coordinator_, numbers_, dropped_),
-      snapshots_(context_, replicas_, clients_, coordinator_),
+      snapshots_(context_, replicas_, clients_, participant_, coordinator_),
       scans_(context_, replicas_, clients_, index_builder_, participant_, snapshots_),
       backup_(context_, replicas_, recorder_),
       files_(context_, clients_, persistence_, backup_, dropped_),
@@ -69,6 +69,8 @@ void Worker::end() {
   replication_.flush();
   participant_.run_ready();
   replication_.flush();
+  if (!context_.deferred->empty()) [[unlikely]]
+    context_.deferred->resume();
   snapshots_.end_step();
   persistence_.end_step();
   if (persistence_.fetching() && has_all_rows()) persistence_.all_rows_arrived();
@@ -142,6 +144,7 @@ void Worker::on_message(const wire::Message& m, env::LinkId link, NodeId from) {
     case Type::branch_commit:
     case Type::branch_abort:
     case Type::branch_answer:
+    case Type::branch_give_up:
       return participant_.on_message(m, from);
     case Type::branch_reply:
     case Type::branch_prepared:
@@ -158,6 +161,14 @@ void Worker::on_message(const wire::Message& m, env::LinkId link, NodeId from) {
     case Type::row_offered:
     case Type::disk_pressure:
       return disk_data_.on_message(m, from);
+    case Type::round:
+    case Type::round_answer:
+    case Type::holds:
+      return snapshots_.on_message(m, from);
+    case Type::waits:
+    case Type::waits_wanted:
+    case Type::wait_broken:
+      return deadlocks_.on_message(m, from);
     case Type::view_note:
       return dropped_.on_note(m, from);
     default:
@@ -176,6 +187,7 @@ void Worker::on_disk(std::uint64_t tag, int status) {
 void Worker::on_time() {
   work::Doing doing("chores");
   participant_.expire_waits();
+  deadlocks_.on_time();
   replication_.on_time();
   backup_.step();
   if (context_.now >= context_.continue_at) {
@@ -200,6 +212,8 @@ void Worker::on_time() {
   inspector_.on_time();
   scans_.expire();
   snapshots_.expire();
+  replicas_.limit_versions();
+  participant_.end_confirmed();
   if (replicas_.memory().has_surplus() || replicas_.versions().has_garbage()) context_.continue_soon();
   const bool idle = !takeover_.joining() && context_.open == 0;
   context_.next_round = idle ? limits::next_beat(context_.now) : context_.now + kSlowRound;
@@ -212,8 +226,8 @@ void Worker::on_time() {
 
 Time Worker::wake() const {
   return std::min({context_.next_round, context_.continue_at, participant_.next_deadline(), replication_.wake(),
-                   persistence_.wake(), index_builder_.wake(), compactor_.wake(), backup_.wake(),
-                   disk_data_.in_use() ? disk_data_.wake() : kNever});
+                   persistence_.wake(), index_builder_.wake(), compactor_.wake(), backup_.wake(), snapshots_.wake(),
+                   deadlocks_.wake(), context_.deferred->wake(), disk_data_.in_use() ? disk_data_.wake() : kNever});
 }
 
 // ---- changes around it
@@ -253,6 +267,7 @@ void Worker::client_down(env::LinkId link) {
 void Worker::node_up(NodeId node, env::LinkId link) {
   context_.links[node] = link;
   replication_.node_up(node);
+  snapshots_.link_changed();
   context_.next_round = context_.now;
 }
 

@@ -4,7 +4,7 @@
 //
 // This class only assembles the ones that do the work, and delivers to them. Each owns its state:
 //
-//   ClientRequests ─┬─▶ Coordinator ──▶ Participant ──▶ LockTable      transactions
+//   ClientRequests ─┬─▶ Coordinator ──▶ Participant ──▶ LockTable, RangeLocks      transactions
 //   Scans           └──────────────────────┘ │
 //                                            ▼
 //   RowMoves (lib/reorg) ───────────▶ Replication ──▶ Persistence      records: to the backups, to the disk
@@ -12,7 +12,8 @@
 //                        RecordEffects ◀┘     └── Takeover, FillSender, FillReceiver      roles, joining replicas
 //
 //                                       └──▶ ChangeRecorder ──▶ BackupWriter    what is committed, for backups
-//   Snapshots                                                           one moment of the cluster, for clients
+//   Snapshots ──▶ Keeper, Holds                                         one moment of the cluster, for clients
+//   Deadlocks                                                           cycles of waits for locks, across workers
 //   Counters                                                            AUTO_INCREMENT numbers, for clients
 //   DroppedIndexes                                                      writes wait until all workers know of one
 //   FileServer                                                          redo and backups, for clients
@@ -38,6 +39,7 @@
 #include "txn/context.h"
 #include "txn/coordinator.h"
 #include "txn/counters.h"
+#include "txn/deadlocks.h"
 #include "txn/disk_data.h"
 #include "txn/dropped_indexes.h"
 #include "txn/file_server.h"
@@ -86,6 +88,7 @@ class Worker {
   void node_up(NodeId node, env::LinkId link);
   void node_down(NodeId node);
   void set_epoch(Epoch e) { context_.epoch = e; }
+  Epoch epoch() const { return context_.epoch; }
   void serve_until(Time t) { context_.serve_until = t; }  // the lease
   void set_lock_wait(Time t) { context_.lock_wait = t; }
   void set_inactive(Time t) { context_.inactive = t; }
@@ -158,6 +161,7 @@ class Worker {
   TableGate gate_{context_, replicas_, clients_, participant_, coordinator_};
   ClientRequests requests_;
   Snapshots snapshots_;
+  Deadlocks deadlocks_{context_, participant_};
   Scans scans_;
   BackupWriter backup_;
   FileServer files_;

@@ -76,6 +76,7 @@ enum class Type : std::uint16_t {
   branch_done,
   branch_ask,
   branch_answer,
+  branch_give_up,
   // --- replication streams
   stream = 70,
   stream_ack,
@@ -100,6 +101,12 @@ enum class Type : std::uint16_t {
   disk_pressure,     // u8 0: the sender's data files do not keep up
   // --- between all workers
   view_note = 120,  // u64 the sender's view, u64 a view that it waits for, or 0 (txn/dropped_indexes.h)
+  round,            // txn/keeper.h
+  round_answer,
+  holds,
+  waits,  // txn/deadlocks.h
+  waits_wanted,
+  wait_broken,
 };
 
 // All that a client may send after its hello, and the right that it needs. Other messages from clients are dropped.
@@ -287,10 +294,17 @@ enum ExecuteFlags : std::uint8_t {
   kBrief = 64,       // the next request follows at once, unless the client hangs: the transaction may not idle for long
   kWithSteps = 128,  // wire/steps.h
 };
+// How a request waits for locks, from meta::kLevelWithIsolation on.
+enum WaitFlags : std::uint8_t {
+  kPatient = 1,      // until it is a deadlock's victim, or its client gives up
+  kGiveUp = 2,       // no request, and no answer: the waits of the one under way end with lock_wait_timeout
+  kPrepareLate = 4,  // no branch is prepared while another one may wait
+};
+
 struct Execute {
   std::uint32_t request;  // echoed in the reply; chosen by the client
   std::uint8_t flags;
-  std::uint8_t reserved;
+  std::uint8_t reserved;  // WaitFlags
   std::uint16_t operations;
   std::uint64_t number;  // TxnId::number; the session is the link's
 };
@@ -311,6 +325,11 @@ enum OperationFlags : std::uint8_t {
   kNoWait = 2,    // a row that others have locked gives lock_timeout at once; an insert then fails, a read does not
   kIfExists = 4,  // removing a row that is not there is no error
   kFollows = 8,   // a write that begins when the other operations of its request have their locks
+  // Of reads, from meta::kLevelWithIsolation on:
+  kAbsent = 16,      // if there is no such row, its key is locked
+  kRange = 32,       // it has no key, and its payload names the rows to lock (wire/range_lock.h)
+  kFailsAlone = 64,  // lock_wait_timeout is its result, and the other operations go on
+  kSettled = 128,    // without a lock, as the only operation: it waits while a commit is visible in part
 };
 struct Operation {
   Op kind;
@@ -354,7 +373,7 @@ enum CursorUse : std::uint8_t {
   kOpenCursor = 1,      // the same; unless this batch is the last, a cursor stays open
   kContinueCursor = 2,  // the rows as they were then
   kCloseCursor = 3,     // no rows and no answer; in a ScanRequest, also for a range
-  kInSnapshot = 4,      // the rows of a snapshot, whose number ends the request, a u64; no cursor stays open
+  kInSnapshot = 4,      // the rows of a snapshot, whose name ends the request (wire/snapshot.h); no cursor stays open
 };
 struct ScanRequest {
   std::uint32_t request;

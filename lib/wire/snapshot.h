@@ -13,7 +13,20 @@ enum class SnapshotStep : std::uint8_t {
   // and the image; 0 bytes = there was no such row
   read = 3,
   end = 4,
+  // To the worker 0 of a keeper (txn/keeper.h). `snapshot`: KeepFlags; `argument`: the client's view. With kList, the
+  // epochs that it uses follow, a u64 each. Answer: with kOpen, a u64 epoch and a u64 view
+  keep = 5,
 };
+
+enum KeepFlags : std::uint8_t {
+  kKeepOpen = 1,   // a new snapshot is wanted
+  kKeepList = 2,   // the list replaces the earlier one, and the epochs that were handed out since
+  kKeepLeave = 4,  // the client has turned to another keeper
+};
+
+// Requests name a snapshot by a u64. One from a keeper is its epoch with this bit, and comes with its view, a u64: in a
+// call behind the head, in other requests before the number.
+inline constexpr std::uint64_t kKeptSnapshot = std::uint64_t{1} << 63;
 
 #pragma pack(push, 1)
 struct SnapshotCall {

@@ -48,6 +48,8 @@ bool is_safe_to_repeat(THD* thd) {
          !thd->arg_of_last_insert_id_function && only_uses_rows(*thd->lex);
 }
 
+bool is_temporary_error(uint code) { return code == ER_LOCK_DEADLOCK || code == ER_GET_TEMPORARY_ERRMSG; }
+
 // The description of a result, and its first rows, wait in the connection's buffer. False: the client has some.
 bool take_back_result(THD* thd) {
   constexpr std::size_t kSequenceNumber = 3;  // its place in a packet
@@ -75,7 +77,7 @@ class Repeater final : public Item_null {
   void cleanup() override {
     running_ = true;
     while (std::exchange(requested_, false)) {
-      const bool repeats = thd_->is_error() && thd_->get_stmt_da()->sql_errno() == ER_LOCK_DEADLOCK &&
+      const bool repeats = thd_->is_error() && is_temporary_error(thd_->get_stmt_da()->sql_errno()) &&
                            !thd_->is_fatal_error && thd_->killed == NOT_KILLED && take_back_result(thd_);
       if (repeats) {
         counters.repeated_statements++;

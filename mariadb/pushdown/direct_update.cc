@@ -119,7 +119,7 @@ Result<DirectUpdate::Counts> DirectUpdate::run(handler::Transaction& x, bool dur
   const client::Table& table = binding_.table();
   Writer key;
   if (table.shape().encode_key(key_, key) != Error::ok) return Counts{};
-  client::Transaction own = x.cluster().begin();
+  client::Transaction own = x.cluster().begin({.lock_wait = x.options().lock_wait});
   std::string old;  // stays empty if the answer is lost, and the commit is learnt by asking
   Failure failure = own.add(wire::Op::read_exclusive, table, key.view());
   if (!failure) failure = own.update(table, key_, changes_);

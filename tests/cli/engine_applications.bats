@@ -133,8 +133,7 @@ END
 # bats test_tags=long
 @test "Django's own tests of transactions pass" {
   django_tests 137 transactions transaction_hooks select_for_update >failed
-  # That test expects a deadlock to end the transaction that began to wait last. The cluster ends the first one.
-  diff /dev/null <(grep -vx test_implicit_savepoint_rollback failed)
+  diff /dev/null failed
 }
 
 # bats test_tags=long

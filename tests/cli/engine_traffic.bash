@@ -79,10 +79,13 @@ is_acknowledged() {
   [[ $1 -ge $sure && $1 -le $((sure + unknown)) ]]
 }
 
-# open_lists: adds the workload list-append to an open bank.
+# open_lists: adds the workloads list-append and isolation to an open bank.
 open_lists() {
   on 1 "CREATE TABLE lists (id INT PRIMARY KEY, elements VARCHAR(4000) NOT NULL) CHARSET ascii;
-        INSERT INTO lists SELECT seq, '' FROM seq_0_to_499"
+        INSERT INTO lists SELECT seq, '' FROM seq_0_to_499;
+        CREATE TABLE items (id INT PRIMARY KEY, value INT NOT NULL, writers VARCHAR(2000) NOT NULL, KEY (value)) CHARSET ascii"
+  python3 "$BATS_TEST_DIRNAME/predicates.py" "$DB" "$DIR/$DB" "$(socket_of 1)" "$(socket_of 2)" >"$DIR/$DB.predicates" 3>&- &
+  PREDICATES=$!
   touch "$DIR/$DB".lists{1,2}.out
   python3 "$BATS_TEST_DIRNAME/list_append.py" "$DB" "$DIR/$DB" "$(socket_of 1)" "$(socket_of 2)" >"$DIR/$DB.history" 3>&- &
   LISTS=$!
@@ -92,4 +95,6 @@ open_lists() {
 check_lists() {
   wait "$LISTS"
   "$BIN/tests/ndb-history" <"$DIR/$DB.history"
+  wait "$PREDICATES"
+  "$BIN/tests/ndb-history" --predicates <"$DIR/$DB.predicates"
 }

@@ -193,6 +193,11 @@ bool ClusterRun::create_table(const std::string& name, bool unique) {
     t.columns[1].storage = meta::Storage::memory;
     definition = definition_json(t);
   }
+  if (orders_value) {
+    meta::Table t = text::parse_table(definition)->table;
+    t.ordered.push_back({"by_value", {{1}}});
+    definition = definition_json(t);
+  }
   const text::Answer r = ask("ndb create table", {}, std::move(definition));
   if (world.failed()) return false;
   if (!r.ok()) world.fail("create table: " + r.value("result"));

@@ -56,6 +56,7 @@ struct ClusterRun {
   ReplicaChanger changer{world, cluster};  // works during the faults, if the seed draws it
   bool quiet = false;                      // actors begin nothing any more
   bool redefines_table = false;            // so nobody else may
+  bool orders_value = false;               // the table begins with an ordered index on it
   bool indexes_value = false;              // so that column stays in memory
 
   explicit ClusterRun(std::uint64_t seed);  // draws settings

@@ -19,6 +19,8 @@ Verdict run_index(std::uint64_t seed);
 Verdict run_scan(std::uint64_t seed);
 Verdict run_alter(std::uint64_t seed);
 Verdict run_locks(std::uint64_t seed);
+Verdict run_isolation(std::uint64_t seed);
+Verdict run_planted(std::uint64_t seed);
 Verdict run_workers(std::uint64_t seed);
 Verdict run_large(std::uint64_t seed);
 
@@ -41,6 +43,9 @@ const std::vector<Workload>& workloads() {
       {"scan", "a scan shows each fragment as of one moment, and never misses or repeats a row", run_scan},
       {"alter", "rows, hidden tables and constraints hold while a table is altered (I8, I9)", run_alter},
       {"locks", "table locks keep others out, and a copy replaces its table with every row (I19)", run_locks},
+      {"isolation", "no cycle of dependencies, predicates included; every deadlock ends (I15, I20)", run_isolation},
+      {"planted", "the checker of `isolation` notices clients that skip range locks, key locks or snapshots",
+       run_planted},
       {"workers", "filled nodes get more or fewer workers, and tables spread over them evenly (I8)", run_workers},
       {"large", "clusters of many nodes start, grow, fail and idle like small ones", run_large},
   };

@@ -1,0 +1,119 @@
+// What a Transaction does for its level of isolation: reads in a snapshot, range locks, and long waits for locks.
+#include "client/core.h"
+#include "client/snapshot.h"
+#include "wire/range_lock.h"
+
+namespace ndb::client {
+namespace {
+
+constexpr int kYieldsMax = 3;
+
+// The range as an operation's payload, and the hash by which it is routed.
+class RangeRequest {
+ public:
+  RangeRequest(const Table& t, const std::optional<RangeOptions>& range) {
+    if (!range || (range->first.empty() && !range->behind_first && range->last.empty() && range->behind_last)) return;
+    head_.index = range->index;
+    head_.first_bytes = static_cast<std::uint16_t>(range->first.size());
+    head_.last_bytes = static_cast<std::uint16_t>(range->last.size());
+    places_ = range->first + range->last;
+    if (range->behind_first) head_.flags |= wire::RangeLock::kBehindFirst;
+    if (range->behind_last) head_.flags |= wire::RangeLock::kBehindLast;
+    for (const auto& order : t.orders()) {
+      if (order->id() == range->index) home_ = order->home(range->first, range->last);
+    }
+    if (home_) head_.flags |= wire::RangeLock::kHome;
+  }
+  std::uint64_t hash() const { return home_.value_or(0); }
+  void begin_at(FragmentId fragment) { head_.begin_at = fragment; }
+  std::string payload(std::uint32_t serial, std::uint8_t flags) const {
+    wire::RangeLock head = head_;
+    head.serial = serial;
+    head.flags |= flags;
+    return std::string(reinterpret_cast<const char*>(&head), sizeof head) + places_;
+  }
+
+ private:
+  wire::RangeLock head_;
+  std::string places_;
+  std::optional<std::uint64_t> home_;
+};
+
+}  // namespace
+
+// ---- reads without locks
+
+std::shared_ptr<Snapshot> Transaction::moment() {
+  if (isolation_ == Isolation::read_uncommitted) return nullptr;
+  if (view_ == nullptr) view_ = std::make_unique<detail::ReadView>();
+  if (view_->moment != nullptr) return view_->moment;
+  auto fresh = std::make_shared<Snapshot>(Cluster(core_).snapshot_on_demand());
+  if (locks_ranges()) view_->moment = fresh;
+  return fresh;
+}
+
+Result<bool> Transaction::has_written(const Table& t, Bytes key) {
+  if (Failure f = execute()) return f;
+  if (view_ == nullptr) view_ = std::make_unique<detail::ReadView>();
+  if (std::exchange(view_->rollbacks, rollbacks_) != rollbacks_) view_->written.clear(), view_->seen = 0;
+  for (Reader r(written_.view().substr(std::exchange(view_->seen, written_.size()))); r.left() > 0;) {
+    const TableId table = r.u32();
+    view_->written.emplace(table, r.bytes16());
+  }
+  if (!t.shape().key_is_collated()) return view_->written.contains({t.id(), std::string(key)});
+  const auto first = view_->written.lower_bound({t.id(), {}}), last = view_->written.lower_bound({t.id() + 1, {}});
+  return std::any_of(first, last, [&](const auto& row) { return t.shape().same_key(row.second, key); });
+}
+
+Result<bool> Transaction::read_in_moment(const Table& t, Bytes key, std::string* image) {
+  const Result<bool> found =
+      locks_ranges() ? moment()->read_key(t, key, image) : Cluster(core_).read_settled(t, key, image);
+  return found ? found : refuse(found.failure());
+}
+
+// ---- locks
+
+std::uint8_t Transaction::flags_of_lock(Wait wait) const {
+  unsigned flags = wait == Wait::wait ? 0 : wire::kNoWait;
+  if (lock_wait_ != kNodesLockWait) flags |= wire::kFailsAlone;
+  if (locks_ranges() && wait != Wait::skip) flags |= wire::kAbsent;
+  return static_cast<std::uint8_t>(flags);
+}
+
+void Transaction::set_lock_wait(Time most) {
+  if (lock_wait_ != kNodesLockWait) lock_wait_ = std::max<Time>(most, 0);
+}
+
+// The wait has been interrupted. A request that waits for a lock answers at once, and leaves the transaction open.
+void Transaction::stop_waiting(bool may_stop, detail::Answer* answer) {
+  if (lock_wait_ == kNodesLockWait) return;
+  core_->with([&](ClientMachine& m) { m.give_up(handle_); });
+  core_->wait(may_stop ? core_->now() + kSecond : kNever, [&] { return (*answer = core_->answer(handle_)).ready; });
+}
+
+// A range that has yielded releases all that it has got, and begins again in the fragment in which it was waiting.
+Result<std::uint64_t> Transaction::lock_range(const Table& t, const std::optional<RangeOptions>& range, Lock lock,
+                                              Wait wait) {
+  if (Failure f = execute()) return f;
+  if (range && std::max(range->first.size(), range->last.size()) > limits::kSortKeyBytesMax)
+    return refuse({Error::bad_message, "the bound of a range is longer than any key"});
+  RangeRequest request(t, range);
+  Error error = Error::ok;
+  std::uint64_t result = 0;
+  const auto send_range = [&](std::uint8_t flags) {
+    const Failure f = collect(lock == Lock::shared ? wire::Op::read_shared : wire::Op::read_exclusive, t.id(),
+                              request.hash(), {}, request.payload(ranges_, flags), flags_of_lock(wait) | wire::kRange);
+    return f ? f : execute([&](Error e, Bytes bytes) { error = e, result = Reader(bytes).u64(); });
+  };
+  for (int yields = 0;; yields++) {
+    ranges_++;
+    const Failure f = send_range(yields < kYieldsMax ? wire::RangeLock::kMayYield : 0);
+    if (f && f.error != Error::range_yielded) return f;
+    if (!f && error == Error::ok) return result;
+    request.begin_at(static_cast<FragmentId>(result));
+    if (Failure released = send_range(wire::RangeLock::kRelease)) return released;
+    if (!f) return Error::row_locked;
+  }
+}
+
+}  // namespace ndb::client

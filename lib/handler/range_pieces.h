@@ -1,0 +1,29 @@
+// Locks the range of a scan a piece at a time, for an owner that may stop after any row: it looks how far the next rows
+// reach, and locks up to there. The pieces grow, so a long scan takes few of them.
+#pragma once
+#include "handler/transaction.h"
+
+namespace ndb::handler {
+
+class RangePieces {
+ public:
+  // `order`: of the range. Null: all of it is one piece. The first two have to outlive it.
+  RangePieces(Transaction& x, const client::Table& table, client::ScanOptions options, const store::SortOrder* order);
+
+  bool at_end() const { return at_end_; }
+  Result<client::ScanOptions> lock_next(Locking locking);  // returns the scan of that piece
+  Bytes reached() const { return reached_; }               // the last sort key of that piece. REQUIRES: !at_end()
+
+ private:
+  Failure look_ahead();
+
+  Transaction& x_;
+  const client::Table& table_;
+  client::ScanOptions rest_;
+  const store::SortOrder* order_;
+  std::uint32_t rows_;  // in the next piece
+  std::string reached_;
+  bool at_end_ = false;
+};
+
+}  // namespace ndb::handler

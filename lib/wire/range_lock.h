@@ -1,0 +1,47 @@
+// The payload of an operation with the flag kRange: RangeLock, then the bytes of its two places (store/sort_order.h).
+//
+// The coordinator sends it to one fragment, and then to the others. Its result is a u64: the sum of the hashes of the
+// committed rows that it has locked or, after range_yielded, the fragment in which it was waiting.
+#pragma once
+#include <optional>
+
+#include "base/bytes.h"
+#include "env/limits.h"
+
+namespace ndb::wire {
+
+#pragma pack(push, 1)
+struct RangeLock {
+  enum Flags : std::uint8_t {
+    kBehindFirst = 1,
+    kBehindLast = 2,
+    kHome = 4,      // all its rows have the operation's hash
+    kMayYield = 8,  // it ends with range_yielded if that breaks a deadlock
+    kRelease = 16,  // instead of locking, it releases what the range with this serial number has locked
+  };
+  static constexpr std::uint16_t kAnyFragment = UINT16_MAX;
+
+  std::uint64_t index = 0;   // meta::OrderedIndex::id; 0 = the whole table
+  std::uint32_t serial = 0;  // not 0; it differs from that of the transaction's last range
+  std::uint16_t first_bytes = 0, last_bytes = 0;
+  std::uint16_t begin_at = kAnyFragment;
+  std::uint8_t flags = 0;
+};
+static_assert(sizeof(RangeLock) == 19);
+#pragma pack(pop)
+
+struct LockedRange {
+  RangeLock head;
+  Bytes first, last;
+};
+
+inline std::optional<LockedRange> read_range_lock(Bytes payload) {
+  Reader in(payload);
+  const auto head = in.get<RangeLock>();
+  const Bytes first = in.raw(head.first_bytes), last = in.raw(head.last_bytes);
+  if (!in.done() || head.serial == 0 || std::max(first.size(), last.size()) > limits::kSortKeyBytesMax)
+    return std::nullopt;
+  return LockedRange{head, first, last};
+}
+
+}  // namespace ndb::wire
