@@ -47,6 +47,7 @@ Failure KeeperLink::call(std::uint8_t flags, Time now, env::Outbox& out) {
     listed_ = now;
   }
   opens_ = (flags & wire::kKeepOpen) != 0;
+  context_.counts.sent += opens_ ? 1 : 0;
   call_ = calls_.start({node, 0, wire::Type::snapshot, std::move(body), kKeeperPatience});
   return {};
 }

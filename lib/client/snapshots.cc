@@ -188,6 +188,7 @@ ReadId Snapshots::read(SnapshotId id, TableId table, std::vector<Key> keys) {
   Read& r = reads_[++last_];
   r.number = s.number;
   r.moment = context_.moment(s.number);
+  context_.counts.sent++;
   r.table = table;
   r.keys = std::move(keys);
   r.images.resize(r.keys.size());

@@ -14,45 +14,46 @@ namespace ndb::txn {
 template <class T>
 class TxnMap {
  public:
+  TxnMap() = default;
+  TxnMap(const TxnMap&) = delete;
+  TxnMap& operator=(const TxnMap&) = delete;
+
   T* find(const TxnId& t) {
-    const std::uint32_t e = index_.empty() ? 0 : index_[place(t)];
-    return e == 0 ? nullptr : &entries_[e - 1].value;
+    Entry* e = index_.empty() ? nullptr : index_[place(t)];
+    return e == nullptr ? nullptr : &e->value;
   }
   const T* find(const TxnId& t) const { return const_cast<TxnMap*>(this)->find(t); }
   // The existing entry, or a new one.
   T& make(const TxnId& t) {
     if ((size_ + 1) * 2 > index_.size()) grow();
-    std::uint32_t& e = index_[place(t)];
-    if (e != 0) return entries_[e - 1].value;
-    if (free_.empty()) {
-      entries_.emplace_back();
-      free_.push_back(static_cast<std::uint32_t>(entries_.size()));
-    }
+    Entry*& e = index_[place(t)];
+    if (e != nullptr) return e->value;
+    if (free_.empty()) free_.push_back(&entries_.emplace_back());
     e = free_.back();
     free_.pop_back();
-    entries_[e - 1].txn = t;
-    entries_[e - 1].used = true;
+    e->txn = t;
+    e->used = true;
     size_++;
-    return entries_[e - 1].value;
+    return e->value;
   }
   bool erase(const TxnId& t) {
     if (index_.empty()) return false;
     std::size_t hole = place(t);
-    const std::uint32_t e = index_[hole];
-    if (e == 0) return false;
-    entries_[e - 1].value.reset();
-    entries_[e - 1].used = false;
+    Entry* e = index_[hole];
+    if (e == nullptr) return false;
+    e->value.reset();
+    e->used = false;
     free_.push_back(e);
     size_--;
     // Backward-shift deletion.
     const std::size_t mask = index_.size() - 1;
-    for (std::size_t i = (hole + 1) & mask; index_[i] != 0; i = (i + 1) & mask) {
-      const std::size_t home = hash(entries_[index_[i] - 1].txn) & mask;
+    for (std::size_t i = (hole + 1) & mask; index_[i] != nullptr; i = (i + 1) & mask) {
+      const std::size_t home = hash(index_[i]->txn) & mask;
       if (((i - home) & mask) < ((i - hole) & mask)) continue;
       index_[hole] = index_[i];
       hole = i;
     }
-    index_[hole] = 0;
+    index_[hole] = nullptr;
     return true;
   }
   void clear() {
@@ -93,19 +94,19 @@ class TxnMap {
   std::size_t place(const TxnId& t) const {
     const std::size_t mask = index_.size() - 1;
     std::size_t i = hash(t) & mask;
-    while (index_[i] != 0 && entries_[index_[i] - 1].txn != t) i = (i + 1) & mask;
+    while (index_[i] != nullptr && index_[i]->txn != t) i = (i + 1) & mask;
     return i;
   }
   void grow() {
-    index_.assign(std::max<std::size_t>(16, index_.size() * 2), 0);
-    for (std::size_t i = 0; i < entries_.size(); i++) {
-      if (entries_[i].used) index_[place(entries_[i].txn)] = static_cast<std::uint32_t>(i + 1);
+    index_.assign(std::max<std::size_t>(16, index_.size() * 2), nullptr);
+    for (Entry& e : entries_) {
+      if (e.used) index_[place(e.txn)] = &e;
     }
   }
 
   std::deque<Entry> entries_;
-  std::vector<std::uint32_t> free_;   // numbers, from 1
-  std::vector<std::uint32_t> index_;  // by hash, 0 = free; at most half is taken
+  std::vector<Entry*> free_;
+  std::vector<Entry*> index_;  // by hash, null = free; at most half is taken
   std::size_t size_ = 0;
 };
 

@@ -53,15 +53,16 @@ teardown() { close_session; }
   gives 2 "SELECT id FROM t LOCK IN SHARE MODE SKIP LOCKED" "2;3"
   fails 2 "SELECT id FROM t WHERE id = 1 FOR UPDATE NOWAIT" 1205
   fails 2 "SET ndb_lock_wait_timeout = 1; UPDATE t SET n = 1 WHERE id = 1" 1205
-  fails 2 "BEGIN; UPDATE t SET n = 1 WHERE id = 3; UPDATE t SET n = 1 WHERE id = 1" 1213
+  fails 2 "SET ndb_lock_wait_timeout = 1; BEGIN; UPDATE t SET n = 1 WHERE id = 3; UPDATE t SET n = 1 WHERE id = 1" 1205
+  fails 2 "SET ndb_isolation_levels = OFF; BEGIN; UPDATE t SET n = 1 WHERE id = 3; UPDATE t SET n = 1 WHERE id = 1" 1213
   close_session
   gives 2 "UPDATE t SET n = n + 1; SELECT sum(n) FROM t" 3
 }
 
-@test "a consistent snapshot sees one moment, and takes no writes" {
+@test "without isolation levels, a consistent snapshot sees one moment, and takes no writes" {
   on 1 "CREATE TABLE t (id INT PRIMARY KEY, n INT); INSERT INTO t VALUES (1, 5), (2, 5)"
   open_session 1
-  say "START TRANSACTION WITH CONSISTENT SNAPSHOT"
+  say "SET ndb_isolation_levels = OFF; START TRANSACTION WITH CONSISTENT SNAPSHOT"
   on 2 "UPDATE t SET n = 0; INSERT INTO t VALUES (3, 1)"
   [ "$(say "SELECT sum(n) FROM t; SELECT count(*) FROM t; SELECT n FROM t WHERE id IN (1, 3)")" = "10;2;5" ]
   [[ $(say "DELETE FROM t") == *1792* ]]
@@ -135,16 +136,18 @@ teardown() { close_session; }
   gives 2 "SHOW TABLES" t
 }
 
-@test "a read by key takes one round trip, also for many keys, and an update two" {
+@test "a read by key takes one round trip and an update two; many keys or a count take one, and one for their snapshot" {
   on 1 "CREATE TABLE t (id INT PRIMARY KEY, n INT); INSERT INTO t SELECT seq, 0 FROM seq_1_to_300"
   trips() { # the least of several tries, since a refresh of the statistics may fall into one
     local counter="SELECT variable_value FROM information_schema.global_status WHERE variable_name = 'Ndb_round_trips'"
     for _ in 1 2 3; do on 1 "SET @before = ($counter); $1; SELECT ($counter) - @before" | tail -n 1; done | sort -n | head -n 1
   }
   [ "$(trips "SELECT n FROM t WHERE id = 7")" = 1 ]
-  [ "$(trips "SELECT n FROM t WHERE id IN (1, 50, 99, 300)")" = 1 ]
   [ "$(trips "UPDATE t SET n = n + 1 WHERE id = 7")" = 2 ]
-  [ "$(trips "SELECT count(*) FROM t")" = 1 ]
+  for query in "SELECT n FROM t WHERE id IN (1, 50, 99, 300)" "SELECT count(*) FROM t"; do
+    [ "$(trips "$query")" = 2 ]
+    [ "$(trips "SET TRANSACTION ISOLATION LEVEL READ UNCOMMITTED; $query")" = 1 ]
+  done
   [[ $(on 1 "EXPLAIN SELECT id FROM t WHERE n > 1") == *"pushed condition"* ]]
 }
 

@@ -28,11 +28,17 @@ passes() { on 2 "BEGIN; $1; ROLLBACK" >/dev/null; }
 row() { echo "INSERT INTO t (k, v, u) VALUES ($1, ${2:-NULL}, ${3:-NULL})"; }
 count_waits() { ndb-sql --format=tsv -e "SELECT sum(val) FROM ndbinfo.counters WHERE counter_name = 'LOCK_WAITS'" | tail -n 1; }
 has_waited() { [ "$(count_waits)" -gt "$1" ]; }
-# begin_waiting SERVER STATEMENTS: as `begin`, and returns when one of them waits for a lock.
+# begin_all SERVER STATEMENTS: as `begin`, but it goes on after an error.
+begin_all() {
+  mariadb --no-defaults --socket="$(socket_of "$1")" --batch --skip-column-names --skip-print-query-on-error --force \
+    --unbuffered "$DB" <<<"$2" >"$DIR/beside" 2>&1 3>&- &
+  BESIDE=$!
+}
+# begin_waiting SERVER STATEMENTS: the same, and returns when one of them waits for a lock.
 begin_waiting() {
   local before
   before=$(count_waits)
-  begin "$@"
+  begin_all "$@"
   until_true has_waited "$before"
 }
 
@@ -121,7 +127,7 @@ END
   local id
   says "BEGIN; UPDATE t SET v = 0 WHERE k = 500" ""
   for statement in "UPDATE t SET body = 'new' WHERE k >= 400" "SELECT v FROM t WHERE k = 500 FOR UPDATE" "$(row 2), (500, 0, 0)"; do
-    begin 2 "SET innodb_lock_wait_timeout = 1; BEGIN; $(row 1); $statement; SELECT count(*), max(body) FROM t; ROLLBACK"
+    begin_all 2 "SET innodb_lock_wait_timeout = 1; BEGIN; $(row 1); $statement; SELECT count(*), max(body) FROM t; ROLLBACK"
     outcome
     [[ $OUTCOME == "ERROR 1205 "*";101 old" ]]
   done

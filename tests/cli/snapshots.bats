@@ -100,24 +100,32 @@ assert rows("SELECT k, v FROM rate") == [("EUR", 4)]
 EOF
 }
 
-@test "a snapshot fails when it outlives its memory or a data node" {
+@test "a snapshot fails when it outlives the free memory, but not with one data node" {
   ndb-sql -e 'CREATE TABLE wide (id INT PRIMARY KEY, data VARBINARY(25000))'
   python <<'EOF'
 import signal
 other = connect()
-def write_all():
-    for first in range(0, 500, 50):
+def write_all(count=500):
+    for first in range(0, count, 50):
         with other:
             other.executemany("INSERT OR REPLACE INTO wide VALUES (?, ?)", [(i, os.urandom(25000)) for i in range(first, first + 50)])
 write_all()
 rows("SELECT ndb_snapshot()")
 write_all()
+assert rows("SELECT count(*) FROM wide") == [(500,)]
+db.rollback()
+write_all(900)
+rows("SELECT ndb_snapshot()")
+write_all(900)
 refused(db, "SELECT count(*) FROM wide", "too many rows changed")
 db.rollback()
+with other:
+    other.execute("DELETE FROM wide WHERE id >= 500")
 rows("SELECT ndb_snapshot()")
-assert rows("SELECT count(*) FROM wide") == [(500,)]
+first = rows("SELECT data FROM wide WHERE id < 50 ORDER BY id")
+write_all(50)
 os.kill(int(open(os.environ["DIR"] + "/node2.started").read()), signal.SIGKILL)
-refused(db, "SELECT count(*) FROM wide", "begin a new one")
+assert rows("SELECT data FROM wide WHERE id < 50 ORDER BY id") == first
 db.rollback()
 rows("SELECT ndb_snapshot()")
 assert rows("SELECT count(*) FROM wide") == [(500,)]

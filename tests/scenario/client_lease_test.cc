@@ -82,6 +82,7 @@ TEST_CASE("client lease: a frozen client loses its locks and snapshots, cannot c
   CHECK(h.snapshots() > 0);
   h.run.world.run_for(kClientLease / 2 + kInterval);
   CHECK(h.locked() == 0);
+  h.run.world.run_for(limits::kHoldLasts + 2 * limits::kHoldRenewal);  // it might be turning to another keeper
   CHECK(h.snapshots() == 0);
 
   h.run.world.resume(h.holder.process);
