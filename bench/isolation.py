@@ -72,9 +72,9 @@ def deadlock_ms(socket: str) -> float:
 def measure(directory: str, socket: str, release_socket: str) -> dict[str, float]:
     ndb, release = (Database(s, "ndbcluster").prepare() for s in (socket, release_socket))
     figures = {"deadlock_ms": deadlock_ms(socket)}
-    for name, test, options in [("point_select", "oltp_point_select", []), ("read_write", "oltp_read_write", []),
-                                ("range_select", "oltp_read_only", ONE_RANGE)]:
-        figures |= compare(name, lambda d: d.transaction_rate(test, *options), ndb, release=release)
+    for name, *words in [["point_select", "oltp_point_select"], ["read_write", "oltp_read_write"],
+                         ["range_select", "oltp_read_only", *ONE_RANGE]]:
+        figures |= compare(name, lambda d: d.transaction_rate(*words), ndb, release=release)
     return figures | beside_dump(directory, socket)
 
 

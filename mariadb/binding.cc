@@ -11,7 +11,14 @@ namespace {
 
 constexpr uint kFieldsInWord = 8 * sizeof(my_bitmap_map);
 
-bool is_key_field(const Field& field, uint key) { return key != MAX_KEY && (field.flags & PART_KEY_FLAG) != 0; }
+// It may say yes in vain, but not for a BLOB, whose value may have to be fetched.
+bool is_key_field(const Field& field, uint key) {
+  if (key == MAX_KEY || (field.flags & PART_KEY_FLAG) == 0) return false;
+  if ((field.flags & BLOB_FLAG) == 0) return true;
+  const KEY& info = field.table->key_info[key];
+  return (info.flags & HA_FULLTEXT) == 0 && std::ranges::count(std::span(info.key_part, info.user_defined_key_parts),
+                                                               field.field_index + 1, &KEY_PART_INFO::fieldnr) != 0;
+}
 
 bool is_in_ordered_index(const meta::Table& t, std::uint16_t column) {
   return std::ranges::any_of(t.ordered, [&](const meta::OrderedIndex& i) {
@@ -31,7 +38,7 @@ bool Binding::bind_fields() {
   const meta::Table& t = table().definition();
   by_field_.assign(form_.s->fields, -1);
   for (Field** f = form_.field; *f != nullptr; f++) {
-    if (!(*f)->stored_in_db()) continue;
+    if (!is_stored(**f)) continue;
     const int found = t.column(view_of((*f)->field_name));
     if (found < 0 || !form_of(**f)) return false;
     const auto column = static_cast<std::uint16_t>(found);
@@ -52,6 +59,12 @@ bool Binding::bind_keys() {
     const KEY& key = form_.key_info[k];
     const std::string_view name = view_of(key.name);
     BoundKey& bound = keys_.emplace_back();
+    if ((key.flags & HA_FULLTEXT) != 0) {
+      bound.fulltext = static_cast<std::size_t>(std::ranges::find(t.fulltext, name, &meta::FullTextIndex::name) -
+                                                t.fulltext.begin());
+      if (bound.fulltext == t.fulltext.size()) return false;
+      continue;
+    }
     const meta::OrderedIndex* order = nullptr;
     bound.primary = name == schema::kPrimaryKey && t.hidden_key() < 0;
     if (bound.primary) order = schema::key_order(t, schema::keys_of(t).front());

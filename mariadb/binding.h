@@ -22,6 +22,7 @@ class Binding {
     int unique = -1;              // its place among the table's unique indexes
     bool is_being_built = false;  // its order; MariaDB does not read through it then
     bool primary = false;
+    std::size_t fulltext = 0;  // its place among the indexes of that kind
   };
 
   // no_such_table: the two do not describe the same table.

@@ -12,13 +12,9 @@
 namespace ndb::mariadb {
 namespace {
 
-void warn_client(THD* thd, const std::string& text) {
-  push_warning(thd, Sql_condition::WARN_LEVEL_WARN, ER_GET_ERRMSG, ("NDB: " + text).c_str());
-}
-
 // MariaDB removes the folder and reports success, whatever the engine says.
 void fail_drop(THD* thd, const Failure& failure) {
-  warn_client(thd, "the cluster may still have the database: " + failure.sentence());
+  warn(thd, "the cluster may still have the database: " + failure.sentence());
   const bool can_fail = thd->spcont == nullptr;  // a stored program would go on in spite of a late error
   after_statement(thd, [thd, failure, can_fail] {
     dictionary().restore_folders();
@@ -55,9 +51,9 @@ void publish_defined_database(THD* thd) {
   if (creates && (built_in || (lex.create_info.if_not_exists() && is_listed_database(name)))) return;
   const Failure failure = backlog().publish_database(thd, local_database(thd, name));
   if (!failure) return;
-  warn_client(thd, (is_temporary(failure.error) ? "the other servers get this change when the cluster is back: "
-                                                : "the other servers do not get all of this change: ") +
-                       failure.sentence());
+  warn(thd, (is_temporary(failure.error) ? "the other servers get this change when the cluster is back: "
+                                         : "the other servers do not get all of this change: ") +
+                failure.sentence());
 }
 
 Failure check_database_can_go(THD* thd, const std::string& name) {

@@ -2,6 +2,7 @@
 
 #include "connections.h"
 #include "database_folders.h"
+#include "local_tables.h"
 #include "meta/features.h"
 #include "meta/names.h"
 #include "os/files.h"
@@ -117,9 +118,11 @@ void Dictionary::adopt(const std::shared_ptr<const meta::Catalog>& catalog) {
   }
   const bool databases = !old || !((*old)->databases == catalog->databases);
   if (databases) match_database_folders(*catalog);
+  find_hidden_tables(old ? old->get() : nullptr, *catalog);
   const std::lock_guard lock(mutex_);
   catalog_ = catalog;
-  has_locks_ = !catalog->locks.empty();
+  has_locks_ = std::ranges::any_of(catalog->locks, [](const auto& l) { return !l.second.is_named(); });
+  catalog_version_ = catalog->version;
   if (!databases && (*old)->tables.differences(catalog->tables) == 0) return;
   std::erase_if(known_, [&](const auto& entry) { return catalog->table(entry.first) == nullptr; });
   version_ = catalog->version;

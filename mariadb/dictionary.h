@@ -58,6 +58,7 @@ class Dictionary {
   bool has_locks() const { return has_locks_; }             // the catalog has table locks
   std::uint64_t generation() const { return generation_; }  // changes with any table or database
   Version version() const { return version_; }              // of the catalog, at the last of these changes
+  Version catalog_version() const { return catalog_version_; }
 
  private:
   void adopt(const std::shared_ptr<const meta::Catalog>& catalog);
@@ -72,7 +73,7 @@ class Dictionary {
   std::shared_ptr<const meta::Catalog> catalog_;
   std::map<TableId, std::shared_ptr<const KnownTable>> known_;
   std::atomic<std::uint64_t> generation_{1};
-  std::atomic<Version> version_{0};
+  std::atomic<Version> version_{0}, catalog_version_{0};
   std::atomic<bool> has_locks_{false};
 };
 

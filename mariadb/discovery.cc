@@ -7,8 +7,10 @@
 #include "dictionary.h"
 #include "errors.h"
 #include "guard.h"
+#include "local_tables.h"
 #include "meta/databases.h"
 #include "meta/names.h"
+#include "object_store.h"
 #include "os/files.h"
 #include "renames.h"
 #include "replica_position.h"
@@ -19,7 +21,7 @@ namespace {
 
 // The lease does not cover tables that other front ends have just created.
 Result<std::shared_ptr<const KnownTable>> look_up(THD* thd, const TableName& name) {
-  if (name.table.ends_with(meta::kCopySuffix)) return Failure{Error::no_such_table, {}};
+  if (name.table.ends_with(meta::kCopySuffix) || is_object_table(name)) return Failure{Error::no_such_table, {}};
   const Time now = os::monotonic_now();
   dictionary().renew(thd);
   auto known = dictionary().find(name);
@@ -87,20 +89,20 @@ my_bool collect_share(void* element, void* shares) {
   return failed ? TRUE : FALSE;
 }
 
-void forget_share(THD* thd, const OpenShare& open) {
-  const LEX_CSTRING database{open.database.c_str(), open.database.size()}, name{open.table.c_str(), open.table.size()};
+}  // namespace
+
+void forget_share(THD* thd, const TableName& open) {
+  const LEX_CSTRING database = lex_string(open.database), name = lex_string(open.table);
   TABLE_LIST list;
   list.init_one_table(&database, &name, nullptr, TL_READ);
   Dummy_error_handler quiet;
   thd->push_internal_handler(&quiet);
-  if (TABLE_SHARE* share = tdc_acquire_share(thd, &list, GTS_TABLE)) {
+  if (TABLE_SHARE* share = tdc_acquire_share(thd, &list, GTS_TABLE | GTS_VIEW)) {
     share->tdc->flush_unused(true);
     tdc_release_share(share);
   }
   thd->pop_internal_handler();
 }
-
-}  // namespace
 
 int discover_table(handlerton* engine, THD* thd, TABLE_SHARE* share) {
   const auto known = await_image(thd, {share->db.str, share->table_name.str});
@@ -130,13 +132,14 @@ int discover_table_names(handlerton* engine, LEX_CSTRING* database, MY_DIR*, han
   if (!catalog) return 0;
   for (const meta::Table* t : tables_in(**catalog, place.cluster_database())) {
     const TableName name = TableName::of(*t);
-    if (is_copy(*t) || (for_position && is_position_of_another_server(name.table))) continue;
+    if (is_copy(*t) || is_object_table(name) || (for_position && is_position_of_another_server(name.table))) continue;
     if (name.database == place.database && result->add_table(name.table.c_str(), name.table.size())) return 1;
   }
   return 0;
 }
 
 int discover_table_existence(handlerton* engine, const char* database, const char* table) {
+  substitute_engine(current_thd, database);
   std::optional<TableName> name = TableName{database, table};
   if (const Renames* renames = Renames::pending()) name = renames->present_name(*name);
   if (!name) return 0;
@@ -202,7 +205,8 @@ void forget_old_definitions(THD* thd) {
   if (tdc_iterate(thd, collect_share, &shares, true) != 0) return;
   for (const OpenShare& share : shares) {
     const auto known = dictionary().find({share.database, share.table});
-    if (known ? (*known)->version != share.version : known.error() == Error::no_such_table) forget_share(thd, share);
+    if (known ? (*known)->version != share.version : known.error() == Error::no_such_table)
+      forget_share(thd, {share.database, share.table});
   }
   checked = generation;
 }

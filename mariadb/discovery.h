@@ -15,6 +15,7 @@ void remove_own_frm(const char* path);
 void remove_frm_afterwards(THD* thd, const char* path);  // when the statement ends, unless the table is locked then
 // A table has such a file while LOCK TABLES holds it. Without one, MariaDB's DROP TABLE would wait for its own session.
 bool write_own_frm(THD* thd, const TABLE_SHARE& open, const KnownTable& known);
+void forget_share(THD* thd, const TableName& open);  // of a table or a view; the next statement opens it anew
 // Makes MariaDB forget the definitions that have changed in the cluster.
 void forget_old_definitions(THD* thd);
 

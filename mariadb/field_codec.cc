@@ -2,6 +2,7 @@
 
 #include "store/calendar.h"
 #include "store/decimal.h"
+#include "store/domain.h"
 
 namespace ndb::mariadb {
 namespace {
@@ -208,9 +209,8 @@ bool FieldCodec::read_members(const uchar* at, Value* value, std::string* scratc
   const std::uint64_t number = little_endian(at, bytes_);
   const std::vector<std::string>& members = this->members();
   if (form_ == Form::enumeration) {
-    // The empty text stands for the error value, unless it is a member.
-    if (number > members.size() || (number == 0 && std::ranges::count(members, "") != 0)) return false;
-    *value = Value::of_bytes(number == 0 ? Bytes("") : members[number - 1]);
+    if (number > members.size()) return false;
+    *value = Value::of_bytes(number == 0 ? store::error_member(members) : Bytes(members[number - 1]));
     return true;
   }
   scratch->clear();
@@ -324,7 +324,8 @@ bool FieldCodec::write_members(Bytes text, uchar* at) const {
   std::uint64_t number = 0;
   for (const Bytes member : form_ == Form::set ? split_words(text, ",") : std::vector{text}) {
     const auto place = static_cast<std::size_t>(std::find(members.begin(), members.end(), member) - members.begin());
-    if (place == members.size() && member.empty()) continue;  // MariaDB's value for an invalid one
+    if (place == members.size() && (member.empty() || (form_ != Form::set && member == store::error_member(members))))
+      continue;
     if (place == members.size()) return false;
     number |= form_ == Form::set ? std::uint64_t{1} << place : place + 1;
   }

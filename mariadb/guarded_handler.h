@@ -193,6 +193,15 @@ class GuardedHandler final : public ha_ndb {
   bool commit_inplace_alter_table(TABLE* altered, Alter_inplace_info* change, bool commit) override {
     return guarded([&] { return ha_ndb::commit_inplace_alter_table(altered, change, commit); }, true);
   }
+  FT_INFO* ft_init_ext(uint flags, uint key, String* query) override {
+    return guarded([&] { return ha_ndb::ft_init_ext(flags, key, query); }, nullptr);
+  }
+  int ft_init() override {
+    return guarded([&] { return ha_ndb::ft_init(); }, kReported);
+  }
+  int ft_read(uchar* record) override {
+    return guarded([&] { return ha_ndb::ft_read(record); }, kReported);
+  }
   char* get_foreign_key_create_info() override {
     return guarded([&] { return ha_ndb::get_foreign_key_create_info(); }, nullptr);
   }

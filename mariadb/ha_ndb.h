@@ -68,6 +68,11 @@ class ha_ndb : public ::handler, private Participant {
   int multi_range_read_next(range_id_t* range) override;
   int multi_range_read_explain_info(uint mode, char* text, size_t size) override;
 
+  // ---- ha_fulltext.cc
+  FT_INFO* ft_init_ext(uint flags, uint key, String* query) override;
+  int ft_init() override;
+  int ft_read(uchar* record) override;
+
   // ---- ha_write.cc
   int write_row(const uchar* record) override;
   int update_row(const uchar* before, const uchar* after) override;
@@ -135,6 +140,8 @@ class ha_ndb : public ::handler, private Participant {
   Failure remove_rows_of(const std::vector<bool>& partitions);
   bool truncate_partitions(const Alter_info& statement);
   bool rebuild_partitions(const Alter_info& statement);
+  void hide_partitions_from_foreign_keys();
+  bool show_partitions();  // false: they were not hidden
   Failure bind();
   void leave_statement();
   int fail(const Failure& failure);
@@ -152,6 +159,8 @@ class ha_ndb : public ::handler, private Participant {
   int resume(uchar* record, const store::SortOrder* order, bool backwards);
   int deliver(Failure failure, uchar* record);
   int take(Bytes image, uchar* record);
+
+  class TextMatches;
 
   void restrict_plans();
 
@@ -196,6 +205,7 @@ class ha_ndb : public ::handler, private Participant {
   bool is_copy_ = false;    // that ALTER TABLE fills (table_copy.h)
   bool has_frm_ = false;    // for LOCK TABLES (discovery.h)
   bool outdated_ = false;   // and cannot be discovered again now (discovery.h)
+  partition_info* hidden_partitions_ = nullptr;
   std::unique_ptr<Binding> binding_;
   std::uint64_t generation_ = 0;  // of the dictionary, when the binding was last checked
   std::shared_ptr<const client::TableSummary> summary_;

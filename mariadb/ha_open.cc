@@ -2,17 +2,21 @@
 #include "discovery.h"
 #include "errors.h"
 #include "ha_ndb.h"
+#include "local_tables.h"
 #include "partitions.h"
 #include "statement_hooks.h"
 #include "table_copy.h"
 
 namespace ndb::mariadb {
 
+static bool creates_temporary_table() { return current_thd != nullptr && current_thd->lex->tmp_table(); }
+
 ::handler::Table_flags ha_ndb::table_flags() const {
   return HA_REC_NOT_IN_SEQ | HA_NULL_IN_KEY | HA_CAN_INDEX_BLOBS | HA_PARTIAL_COLUMN_READ | HA_HAS_RECORDS |
          HA_BINLOG_ROW_CAPABLE | HA_CAN_TABLE_CONDITION_PUSHDOWN | HA_CAN_DIRECT_UPDATE_AND_DELETE | HA_CAN_HASH_KEYS |
          HA_CAN_GEOMETRY | HA_CAN_VIRTUAL_COLUMNS | HA_CAN_SKIP_LOCKED | HA_CAN_SQL_HANDLER | HA_AUTO_PART_KEY |
-         (stands_in_ ? HA_NO_COPY_ON_ALTER : 0);
+         HA_CAN_FULLTEXT | HA_CAN_FULLTEXT_EXT | (stands_in_ ? HA_NO_COPY_ON_ALTER : 0) |
+         (creates_temporary_table() ? 0 : HA_CAN_TABLES_WITHOUT_ROLLBACK);
 }
 
 // An ordered index leads straight to the rows in memory, so MariaDB may scan it instead of the table, and skip a sort.
@@ -20,6 +24,7 @@ ulong ha_ndb::index_flags(uint key, uint part, bool) const {
   constexpr ulong kRanges = HA_READ_NEXT | HA_READ_PREV | HA_READ_RANGE | HA_KEYREAD_ONLY | HA_KEY_SCAN_NOT_ROR;
   if (table_share == nullptr || table_share->key_info == nullptr) return kRanges | HA_READ_ORDER;
   const KEY& info = table_share->key_info[key];
+  if ((info.flags & HA_FULLTEXT) != 0) return 0;
   if (info.algorithm == HA_KEY_ALG_HASH && (info.flags & HA_NOSAME) != 0)
     return HA_ONLY_WHOLE_INDEX | HA_KEY_SCAN_NOT_ROR;
   for (uint p = 0; p <= part && p < info.user_defined_key_parts; p++) {
@@ -30,6 +35,7 @@ ulong ha_ndb::index_flags(uint key, uint part, bool) const {
 }
 
 const char* ha_ndb::index_type(uint key) {
+  if ((table_share->key_info[key].flags & HA_FULLTEXT) != 0) return "FULLTEXT";
   return (index_flags(key, 0, false) & HA_READ_RANGE) != 0 ? "BTREE" : "HASH";
 }
 
@@ -73,6 +79,7 @@ int ha_ndb::open(const char*, int, uint) {
 }
 
 int ha_ndb::close() {
+  show_partitions();
   leave_statement();
   binding_.reset();
   return 0;
@@ -155,6 +162,7 @@ void ha_ndb::leave_statement() {
 }
 
 int ha_ndb::reset() {
+  show_partitions();
   leave_statement();
   if (get_lock_type() == F_UNLCK) session_ = nullptr;
   filter_.clear();
@@ -165,6 +173,10 @@ int ha_ndb::reset() {
 int ha_ndb::extra(ha_extra_function operation) {
   if (operation == HA_EXTRA_IGNORE_DUP_KEY) handles_duplicates_ = true;
   if (operation == HA_EXTRA_NO_IGNORE_DUP_KEY) handles_duplicates_ = false;
+  if (operation == HA_EXTRA_ADD_CHILDREN_LIST && ha_thd()->lex->sql_command == SQLCOM_ALTER_TABLE) {
+    substitute_engine(ha_thd());
+    hide_partitions_from_foreign_keys();
+  }
   return 0;
 }
 

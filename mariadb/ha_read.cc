@@ -31,10 +31,12 @@ bool locks_its_sources(const THD& thd) {
   }
 }
 
-// The statement is a SELECT that names one table once.
+// The statement is a SELECT that names one table once, perhaps through views that MariaDB has merged into it.
 bool has_one_source(const THD& thd) {
   const LEX& lex = *thd.lex;
-  return lex.sql_command == SQLCOM_SELECT && lex.query_tables != nullptr && lex.query_tables->next_global == nullptr &&
+  TABLE_LIST* source = lex.query_tables;
+  while (source != nullptr && source->view != nullptr && source->is_merged_derived()) source = source->next_global;
+  return lex.sql_command == SQLCOM_SELECT && source != nullptr && source->next_global == nullptr &&
          lex.sroutines.records == 0 && thd.in_sub_stmt == 0;
 }
 

@@ -10,7 +10,13 @@
 #include "guarded_handler.h"
 #include "ha_ndb.h"
 #include "info_engine.h"
+#include "logins.h"
+#include "mysql_collations.h"
+#include "named_locks.h"
+#include "object_list.h"
+#include "object_thread.h"
 #include "rewriter.h"
+#include "sequence.h"
 #include "settings.h"
 #include "statement_hooks.h"
 #include "status.h"
@@ -44,6 +50,7 @@ void set_transaction_calls(handlerton* engine) {
 void set_calls(handlerton* engine) {
   engine->create = [](handlerton* h, TABLE_SHARE* share, MEM_ROOT* root) -> ::handler* {
     if (is_temporary_table(share)) return new_temporary_handler(h, share, root);
+    if (share != nullptr && share->sequence != nullptr) return new_sequence_handler(h, share, root);
     return new (root) GuardedHandler(h, share);
   };
   engine->create_group_by = create_group_handler;
@@ -68,7 +75,13 @@ int start_ndbcluster(void* handle) {
   ndbcluster_hton = static_cast<handlerton*>(handle);
   set_calls(ndbcluster_hton);
   ndbcluster_hton->close_connection = [](handlerton*, THD* thd) { return Session::close(thd), 0; };
-  ndbcluster_hton->signal_ddl_recovery_done = [](handlerton*) { return hear_of_logins(), contain(end_recovery), 0; };
+  ndbcluster_hton->signal_ddl_recovery_done = [](handlerton*) {
+    hear_of_logins();
+    contain(end_recovery);
+    contain([] { object_thread().start(); });
+    return 0;
+  };
+  ndbcluster_hton->pre_shutdown = [] { contain([] { object_thread().stop(); }); };
   ndbcluster_hton->start_consistent_snapshot = [](handlerton* engine, THD* thd) {
     return Session::of(thd).begin_snapshot(engine), 0;
   };
@@ -81,15 +94,31 @@ int start_ndb(void* handle) {
   ndb_hton = static_cast<handlerton*>(handle);
   set_calls(ndb_hton);
   guard_engine(ndb_hton);
-  return contain([] { backlog().start(), connections().start(); }) ? 0 : 1;
+  const auto start = [] {
+    add_mysql_collations();
+    replace_lock_functions();
+    catch_up_before_logins(true);
+    backlog().start();
+    connections().start();
+  };
+  return contain(start) ? 0 : 1;
 }
 
 int stop_ndb(void*) {
-  contain([] { backlog().stop(), connections().stop(); });
+  contain([] {
+    object_thread().stop();
+    backlog().stop();
+    connections().stop();
+    catch_up_before_logins(false);
+    restore_lock_functions();
+    remove_mysql_collations();
+  });
   return 0;
 }
 
 st_mysql_storage_engine storage_engine = {MYSQL_HANDLERTON_INTERFACE_VERSION};
+
+st_mysql_information_schema information_table = {MYSQL_INFORMATION_SCHEMA_INTERFACE_VERSION};
 
 constexpr st_maria_plugin plugin(int type, void* interface, const char* name, const char* description,
                                  int (*start)(void*) = nullptr, int (*stop)(void*) = nullptr,
@@ -108,12 +137,14 @@ maria_declare_plugin(ndb)
   plugin(MYSQL_STORAGE_ENGINE_PLUGIN, &storage_engine, "ndbcluster", "Tables in a replicated in-memory cluster",
          start_ndbcluster),
   plugin(MYSQL_STORAGE_ENGINE_PLUGIN, &storage_engine, "ndb", "The same as ndbcluster", start_ndb, stop_ndb,
-         status_variables, settings::variables),
+         status_variables, settings::variables()),
   plugin(MYSQL_STORAGE_ENGINE_PLUGIN, &storage_engine, "ndbinfo", "The state of the cluster, as read-only tables",
          start_info_engine),
   plugin(MYSQL_AUDIT_PLUGIN, &rewriter, "ndb_rewriter", "Gives statements of NDB their plain spelling",
          guard_audit_plugin<rewriter>),
   plugin(MYSQL_AUDIT_PLUGIN, &synchroniser, "ndb_sync", "Shares definitions with the other servers",
-         guard_audit_plugin<synchroniser>)
+         guard_audit_plugin<synchroniser>),
+  plugin(MYSQL_INFORMATION_SCHEMA_PLUGIN, &information_table, "ndb_objects", "Shared and local objects",
+         start_object_list)
 maria_declare_plugin_end;
 // clang-format on

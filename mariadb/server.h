@@ -32,6 +32,18 @@ inline bool is_ours(const handlerton* engine) {
   return engine != nullptr && (engine == ndbcluster_hton || engine == ndb_hton);
 }
 
+// The cluster also stores a virtual column that is in an index.
+inline bool is_stored(const Field& field) { return field.stored_in_db() || (field.flags & PART_KEY_FLAG) != 0; }
+
+// It stays a warning in a strict sql_mode.
+inline void warn(THD* thd, const std::string& text,
+                 Sql_condition::enum_warning_level level = Sql_condition::WARN_LEVEL_WARN) {
+  const Abort_on_warning_instant_set goes_on(thd, false);
+  push_warning(thd, level, ER_GET_ERRMSG, ("NDB: " + text).c_str());
+}
+
+inline LEX_CSTRING lex_string(const std::string& text) { return {text.c_str(), text.size()}; }
+
 inline std::string in_data_directory(std::string_view name) { return mysql_real_data_home + std::string(name); }
 
 // Of what the engine does not support; the client gets error 1235.

@@ -70,6 +70,7 @@ class Session {
   void unlock_tables_if_done();        // MariaDB has unlocked a table
   std::uint64_t table_lock() const;    // under which it changes definitions; 0 = none
   std::unique_ptr<TableCopy>& copy() { return copy_; }
+  std::map<std::string, std::unique_ptr<HeldLock>>& named_locks() { return named_locks_; }
 
   // `collects`: it may be sent later, and its failure is then reported through Participant::blame().
   Failure write(Step step, bool collects);
@@ -111,6 +112,7 @@ class Session {
   handler::Transaction x_;
   std::vector<TableId> used_;
   std::unique_ptr<HeldLock> locked_tables_;
+  std::map<std::string, std::unique_ptr<HeldLock>> named_locks_;
   query_id_t locking_query_ = 0;
   std::unique_ptr<TableCopy> copy_;
   Failure snapshot_failure_;  // the next statement gets it

@@ -1,5 +1,7 @@
 #include "settings.h"
 
+#include "ignored_settings.h"
+#include "object_statements.h"
 #include "table_copy.h"
 #include <thread>
 
@@ -10,6 +12,7 @@ namespace {
 
 char* connectstring_value = nullptr;
 char* search_path_value = nullptr;
+char* share_existing_value = nullptr;
 uint connections_value = 0, wait_connected_value = 0, lease_value = 0;
 constexpr uint kLockWaitDefault = 50;
 constexpr int kAtStart = PLUGIN_VAR_READONLY | PLUGIN_VAR_RQCMDARG;
@@ -53,24 +56,46 @@ MYSQL_THDVAR_BOOL(aggregate_pushdown, PLUGIN_VAR_OPCMDARG, "Data nodes compute t
 MYSQL_THDVAR_STR(disk_data, PLUGIN_VAR_NOCMDOPT | PLUGIN_VAR_MEMALLOC,
                  "Setting it runs a statement about a tablespace or a log file group", run_disk_statement, nullptr,
                  nullptr);
+const char* local_table_names[] = {"WARN", "ALLOW", "NDB", nullptr};
+TYPELIB local_table_choices{3, "", local_table_names, nullptr};
+MYSQL_THDVAR_ENUM(
+    local_tables, PLUGIN_VAR_RQCMDARG,
+    "A table of another engine in a shared database: WARN, ALLOW, or NDB = InnoDB, MyISAM and Aria mean NDB", nullptr,
+    nullptr, 0, &local_table_choices);
+MYSQL_THDVAR_BOOL(share_objects, PLUGIN_VAR_OPCMDARG, "New views, triggers, routines and events hold on all servers",
+                  nullptr, nullptr, TRUE);
+MYSQL_THDVAR_BOOL(share_accounts, PLUGIN_VAR_OPCMDARG,
+                  "New accounts and roles hold on all servers, as if they were granted NDB_STORED_USER", nullptr,
+                  nullptr, FALSE);
+MYSQL_THDVAR_BOOL(share_locks, PLUGIN_VAR_OPCMDARG, "GET_LOCK() holds on all servers", nullptr, nullptr, TRUE);
+MYSQL_SYSVAR_STR(
+    share_existing, share_existing_value, PLUGIN_VAR_NOCMDOPT | PLUGIN_VAR_MEMALLOC,
+    "Setting it to a database, or to *, shares the views, triggers, routines and events that this server has there",
+    share_existing_objects, nullptr, nullptr);
 // NOLINTEND
+
+// `otherwise`: without InnoDB.
+ulonglong value_in_innodb(THD* thd, std::string_view name, ulonglong otherwise) {
+  sys_var* variable = find_sys_var(thd, name.data(), name.size(), true);
+  bool is_null = false;
+  return variable == nullptr ? otherwise
+                             : static_cast<ulonglong>(variable->val_int(&is_null, thd, OPT_DEFAULT, &null_clex_str));
+}
 
 }  // namespace
 
-st_mysql_sys_var* variables[] = {MYSQL_SYSVAR(connectstring),
-                                 MYSQL_SYSVAR(tls_search_path),
-                                 MYSQL_SYSVAR(connections),
-                                 MYSQL_SYSVAR(wait_connected),
-                                 MYSQL_SYSVAR(definition_lease),
-                                 MYSQL_SYSVAR(durable),
-                                 MYSQL_SYSVAR(autoincrement_prefetch_sz),
-                                 MYSQL_SYSVAR(lock_wait_timeout),
-                                 MYSQL_SYSVAR(isolation_levels),
-                                 MYSQL_SYSVAR(condition_pushdown),
-                                 MYSQL_SYSVAR(shortcuts),
-                                 MYSQL_SYSVAR(disk_data),
-                                 MYSQL_SYSVAR(aggregate_pushdown),
-                                 nullptr};
+st_mysql_sys_var** variables() {
+  static std::vector<st_mysql_sys_var*> all = ignored_variables();
+  if (all.back() != nullptr)
+    all.insert(all.end(), {MYSQL_SYSVAR(connectstring), MYSQL_SYSVAR(tls_search_path), MYSQL_SYSVAR(connections),
+                           MYSQL_SYSVAR(wait_connected), MYSQL_SYSVAR(definition_lease), MYSQL_SYSVAR(durable),
+                           MYSQL_SYSVAR(autoincrement_prefetch_sz), MYSQL_SYSVAR(lock_wait_timeout),
+                           MYSQL_SYSVAR(isolation_levels), MYSQL_SYSVAR(condition_pushdown), MYSQL_SYSVAR(shortcuts),
+                           MYSQL_SYSVAR(disk_data), MYSQL_SYSVAR(aggregate_pushdown), MYSQL_SYSVAR(local_tables),
+                           MYSQL_SYSVAR(share_objects), MYSQL_SYSVAR(share_accounts), MYSQL_SYSVAR(share_locks),
+                           MYSQL_SYSVAR(share_existing), nullptr});
+  return all.data();
+}
 
 std::string connectstring() { return connectstring_value == nullptr ? "" : connectstring_value; }
 std::string tls_search_path() { return search_path_value == nullptr ? "" : search_path_value; }
@@ -100,6 +125,19 @@ Time lock_wait_timeout(THD* thd) {
   if (bool is_null = false; seconds == kLockWaitDefault && of_innodb != nullptr && has_isolation_levels(thd))
     seconds = static_cast<ulonglong>(of_innodb->val_int(&is_null, thd, OPT_SESSION, &null_clex_str));
   return static_cast<Time>(std::min<ulonglong>(seconds, thd->variables.lock_wait_timeout)) * kSecond;
+}
+
+LocalTables local_tables(THD* thd) { return static_cast<LocalTables>(THDVAR(thd, local_tables)); }
+bool shares_objects(THD* thd) { return THDVAR(thd, share_objects) != 0; }
+bool shares_accounts(THD* thd) { return THDVAR(thd, share_accounts) != 0; }
+bool shares_locks(THD* thd) { return THDVAR(thd, share_locks) != 0; }
+
+meta::FullTextIndex fulltext_rules(THD* thd) {
+  meta::FullTextIndex rules;
+  rules.shortest = static_cast<std::uint8_t>(value_in_innodb(thd, "innodb_ft_min_token_size", rules.shortest));
+  rules.longest = static_cast<std::uint8_t>(value_in_innodb(thd, "innodb_ft_max_token_size", rules.longest));
+  rules.skips_stop_words = value_in_innodb(thd, "innodb_ft_enable_stopword", 1) != 0;
+  return rules;
 }
 
 bool has_isolation_levels(THD* thd) { return THDVAR(thd, isolation_levels) != 0; }

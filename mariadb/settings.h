@@ -3,10 +3,11 @@
 #include "server.h"
 
 #include "base/ids.h"
+#include "meta/table.h"
 
 namespace ndb::mariadb::settings {
 
-extern st_mysql_sys_var* variables[];
+st_mysql_sys_var** variables();  // ends with null
 
 std::string connectstring();
 std::string tls_search_path();  // empty = the default of ndb(7)
@@ -17,7 +18,13 @@ bool durable(THD* thd);
 unsigned prefetched_numbers(THD* thd);
 Time lock_wait_timeout(THD* thd);
 bool has_isolation_levels(THD* thd);
-bool takes_shortcuts(THD* thd);  // shortcuts.h applies these three
+enum class LocalTables : std::uint8_t { warn, allow, ndb };
+LocalTables local_tables(THD* thd);
+bool shares_objects(THD* thd);
+bool shares_accounts(THD* thd);
+bool shares_locks(THD* thd);
+meta::FullTextIndex fulltext_rules(THD* thd);  // by InnoDB's variables; without name and columns
+bool takes_shortcuts(THD* thd);                // shortcuts.h applies these three
 bool pushes_conditions(THD* thd);
 bool pushes_aggregates(THD* thd);
 

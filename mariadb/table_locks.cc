@@ -67,16 +67,19 @@ meta::TableLockId lock_in_the_way(const meta::Catalog& catalog, const std::strin
     return (access == Access::write || t.mode == meta::TableLockMode::write) && same_name(t.name, table);
   };
   for (const auto& [id, lock] : catalog.locks) {
-    if (!lock.ended && std::ranges::any_of(lock.tables, excludes) && !is_held_here(id)) return id;
+    if (!lock.ended && !lock.is_named() && std::ranges::any_of(lock.tables, excludes) && !is_held_here(id)) return id;
   }
   return 0;
 }
 
 }  // namespace
 
-HeldLock::HeldLock(std::shared_ptr<client::Cluster> cluster) : cluster_(std::move(cluster)) {
+HeldLock::HeldLock(std::shared_ptr<client::Cluster> cluster, std::optional<std::uint32_t> holder)
+    : cluster_(std::move(cluster)), is_named_(holder.has_value()) {
+  static std::atomic<std::uint32_t> named{std::random_device()()};  // a session's ids must not repeat
   std::random_device random;
-  id_ = std::uniform_int_distribution<meta::TableLockId>(1)(random);
+  id_ = holder ? std::max<meta::TableLockId>(meta::TableLockId{++named} << 32 | *holder, 1)
+               : std::uniform_int_distribution<meta::TableLockId>(1)(random);
   const std::lock_guard lock(owned_mutex);
   held_locks[id_] = cluster_;
 }
@@ -89,13 +92,54 @@ HeldLock::~HeldLock() {
       abandoned_locks.push_back({id_, cluster_});
       if (abandoned_locks.size() > kAbandonedLocksKept) abandoned_locks.pop_front();
     }
-    if (connections().in_contact() && !unlock_soon(*cluster_, id_)) dictionary().refresh(os::monotonic_now());
+    if (is_refused_ || !connections().in_contact() || unlock_soon(*cluster_, id_)) return;
+    is_named_ ? await_everywhere(false) : void(dictionary().refresh(os::monotonic_now()));
   });
+}
+
+// Other servers may ask any data node.
+void HeldLock::await_everywhere(bool is_held) const {
+  constexpr ulong kPauseMicroseconds = 200;
+  Version version = 0;
+  for (const Time end = os::monotonic_now() + kUnlockPatience; os::monotonic_now() < end;
+       my_sleep(kPauseMicroseconds)) {
+    if (version == 0 && dictionary().refresh_if_in_contact(os::monotonic_now())) {
+      const auto catalog = dictionary().catalog();
+      if (catalog && (*catalog)->locks.contains(id_) == is_held) version = (*catalog)->version;
+    }
+    if (version != 0 && client::TableLocker(*cluster_).all_workers_know(version)) return;
+  }
+}
+
+Result<std::unique_ptr<HeldLock>> HeldLock::try_name(const std::string& name, std::uint32_t holder) {
+  const auto patience = [](const Failure&) {
+    if (current_thd != nullptr && current_thd->killed != NOT_KILLED) return Failure{Error::cancelled, {}};
+    return connections().in_contact() ? Failure{} : Failure{Error::unreachable, connections().trouble()};
+  };
+  auto cluster =
+      connections().in_contact() ? connections().get() : Failure{Error::unreachable, connections().trouble()};
+  if (!cluster) return cluster.failure();
+  std::unique_ptr<HeldLock> lock(new HeldLock(*cluster, holder));
+  const Failure failure =
+      client::TableLocker(**cluster).lock(lock->id_, {{name, meta::TableLockMode::named}}, patience);
+  lock->is_refused_ = failure.error == Error::row_locked;
+  if (failure) return failure;
+  lock->await_everywhere(true);
+  if (Failure f = lock->check()) return f;
+  return lock;
+}
+
+std::optional<std::uint32_t> holder_of_name(const std::string& name) {
+  const auto catalog = dictionary().catalog();
+  if (!catalog) return std::nullopt;
+  const auto has_it = [&](const auto& l) { return l.second.is_named() && l.second.tables.front().name == name; };
+  const auto lock = std::ranges::find_if((*catalog)->locks, has_it);
+  return lock == (*catalog)->locks.end() ? std::nullopt : std::optional(static_cast<std::uint32_t>(lock->first));
 }
 
 Result<std::unique_ptr<HeldLock>> HeldLock::take(THD* thd, std::shared_ptr<client::Cluster> cluster,
                                                  std::vector<meta::LockedTable> tables) {
-  std::unique_ptr<HeldLock> lock(new HeldLock(std::move(cluster)));
+  std::unique_ptr<HeldLock> lock(new HeldLock(std::move(cluster), std::nullopt));
   const LockWait wait(thd);
   const auto patience = [&](const Failure& obstacle) { return wait.may_go_on(obstacle); };
   if (Failure f = client::TableLocker(*lock->cluster_).lock(lock->id_, std::move(tables), patience)) return f;

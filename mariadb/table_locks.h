@@ -14,6 +14,8 @@ class HeldLock {
   // Waits as MariaDB would for a metadata lock. `cluster`: the connection of the session.
   static Result<std::unique_ptr<HeldLock>> take(THD* thd, std::shared_ptr<client::Cluster> cluster,
                                                 std::vector<meta::LockedTable> tables);
+  // A named lock, without waiting: row_locked if another server has it. Its id ends in the 32 bits of `holder`.
+  static Result<std::unique_ptr<HeldLock>> try_name(const std::string& name, std::uint32_t holder);
   ~HeldLock();
   HeldLock(const HeldLock&) = delete;
   HeldLock& operator=(const HeldLock&) = delete;
@@ -22,11 +24,16 @@ class HeldLock {
   Failure check() const;  // it has not ended, as far as the dictionary knows
 
  private:
-  explicit HeldLock(std::shared_ptr<client::Cluster> cluster);
+  HeldLock(std::shared_ptr<client::Cluster> cluster, std::optional<std::uint32_t> holder);
+  void await_everywhere(bool is_held) const;
 
   const std::shared_ptr<client::Cluster> cluster_;
+  const bool is_named_;
   meta::TableLockId id_ = 0;
+  bool is_refused_ = false;
 };
+
+std::optional<std::uint32_t> holder_of_name(const std::string& name);  // as far as the dictionary knows
 
 // For LOCK TABLES and FLUSH TABLES .. WITH READ LOCK. Null: the statement's tables are locked only on this server.
 Result<std::unique_ptr<HeldLock>> lock_named_tables(THD* thd, std::shared_ptr<client::Cluster> cluster);

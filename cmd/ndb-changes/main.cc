@@ -7,6 +7,7 @@
 #include "cli/dispatch.h"
 #include "client/feed_reader.h"
 #include "printer.h"
+#include "sql_script.h"
 
 namespace ndb::changes {
 namespace {
@@ -27,10 +28,11 @@ struct Changes final : cli::Command {
   std::string from = "oldest";
   std::uint64_t interval_ms = 200, timeout_s = 60;
   bool follow = false, before = false;
+  std::vector<std::string> skipped_events;
   std::set<std::string> homes;        // the databases of options.tables
   std::map<TableId, Epoch> restored;  // until these epochs, ndb-restore has written these tables
 
-  std::vector<std::string> formats() const override { return {"json", "tsv"}; }
+  std::vector<std::string> formats() const override { return {"json", "tsv", "sql"}; }
   void declare(cli::Options& o) override {
     o.list("-t,--table", &options.tables, "only this table, TABLE or DATABASE.TABLE; may be given again", "NAME");
     o.text("--from", &from, "begin after this epoch, now, or with the oldest change that is left (default)",
@@ -38,6 +40,8 @@ struct Changes final : cli::Command {
     o.flag("-f,--follow", &follow, "keep printing new changes");
     o.flag("--before", &before, "also print each row as it was before; needs FeedBeforeImages");
     o.flag("--definitions", &options.definitions, "print each change of a definition at its place among the rows");
+    o.list("--skip-event", &skipped_events, "with --format=sql: you have made this change of a definition by hand",
+           "N");
     o.number("--interval", &interval_ms, "with --follow: ask for a durable epoch this often (200)", "MS");
     o.number("--timeout", &timeout_s, "without --follow: give up after this long without progress (60)", "SECONDS");
   }
@@ -50,8 +54,18 @@ struct Changes final : cli::Command {
     if (interval_ms < 10 || interval_ms > 60'000) return tool.usage("--interval is between 10 and 60000");
     options.after = number ? static_cast<Epoch>(epoch) : from == "now" ? options.kNow : options.kOldest;
     options.interval = static_cast<Time>(interval_ms) * kMillisecond;
-    options.runs = !before;  // Printer looks for the old row of each change
-    tool.on_interrupt("--from with the last epoch that was printed continues from there");
+    const bool sql = tool.format_word == "sql";
+    std::set<std::uint64_t> skipped;
+    for (const std::string& text : skipped_events) {
+      std::int64_t event = 0;
+      if (!sql || !parse_number(text, &event) || event <= 0)
+        return tool.usage("--skip-event needs --format=sql and the number of an event");
+      skipped.insert(static_cast<std::uint64_t>(event));
+    }
+    options.definitions = options.definitions || sql;
+    options.runs = !before && !sql;  // Printer looks for the old row of each change
+    tool.on_interrupt(sql ? "--from with the epoch in ndb_changes.position continues from there"
+                          : "--from with the last epoch that was printed continues from there");
     auto cluster = admin::connect_cluster(tool.connectstring);
     if (!cluster) return tool.fail(cluster.failure());
     for (const std::string& name : options.tables) {
@@ -62,9 +76,9 @@ struct Changes final : cli::Command {
         return tool.refuse("table '" + name + "' is an internal one, and cannot be chosen");
       homes.insert(table->definition().database);
     }
-    if (options.definitions && !has_journal(**cluster))
+    if (options.definitions && !sql && !has_journal(**cluster))
       tool.note("warning: changes of definitions are printed as without --definitions until 'ndb-mgm upgrade'");
-    const Failure failure = print(tool, **cluster);
+    const Failure failure = sql ? print_sql(tool, **cluster, skipped) : print(tool, **cluster);
     return failure ? tool.fail(failure) : cli::kExitDone;
   }
 
@@ -107,6 +121,23 @@ struct Changes final : cli::Command {
     }
     if (status) restored = status->restores(cluster.catalog()->cluster_id);
     printer.start(*cluster.catalog(), batch, options.tables, follows);
+    return {};
+  }
+
+  Failure print_sql(const cli::Tool& tool, client::Cluster& cluster, const std::set<std::uint64_t>& skipped) const {
+    client::Feed feed = cluster.feed(options);
+    SqlScript script(tool, cluster, skipped);
+    Time marked = 0;
+    for (bool first = true, last = false; !last && !cli::output_failed(); first = false) {
+      const auto found = next(tool, feed);
+      if (!found) return found.failure();
+      const feed::Batch& batch = **found;
+      last = !follow && batch.epoch >= feed.reader().head();
+      if (batch.changes.empty() && batch.events.empty() && !first && !last && cluster.now() - marked < kSecond)
+        continue;
+      marked = cluster.now();
+      if (Failure f = script.print(batch)) return f;
+    }
     return {};
   }
 

@@ -89,6 +89,9 @@ Failure Cluster::open_table(const meta::Catalog& c, TableId id, Table* t) const 
   for (const meta::UniqueIndex& u : t->definition_->unique) {
     if (Failure f = open_table(c, u.table, &t->unique_.emplace_back())) return f;
   }
+  for (const meta::FullTextIndex& i : t->definition_->fulltext) {
+    if (Failure f = open_table(c, i.table, &t->fulltext_.emplace_back())) return f;
+  }
   const meta::Table& d = *t->definition_;
   if (Failure f = d.side == 0 ? Failure{} : open_table(c, d.side, (t->side_ = std::make_shared<Table>()).get()))
     return f;

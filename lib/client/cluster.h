@@ -87,6 +87,7 @@ class Table {
   const Table& side() const { return *side_; }  // REQUIRES: definition().side != 0
   // The hidden tables of its unique indexes, in the order of definition().unique: for reading only.
   const std::vector<Table>& unique() const { return unique_; }
+  const std::vector<Table>& fulltext() const { return fulltext_; }  // the same for its full-text indexes
   // How its ordered indexes order rows, in the order of definition().ordered (index_range.h).
   const std::vector<std::shared_ptr<const store::SortOrder>>& orders() const { return orders_; }
   bool has_filled_columns() const { return has_filled_columns_; }  // filled_columns.h
@@ -98,7 +99,7 @@ class Table {
   friend class Cluster;
   std::shared_ptr<const meta::Table> definition_;
   std::shared_ptr<const store::RowShape> shape_;
-  std::vector<Table> unique_;
+  std::vector<Table> unique_, fulltext_;
   std::shared_ptr<Table> side_, near_copy_;
   std::vector<std::shared_ptr<const store::SortOrder>> orders_;
   bool has_filled_columns_ = false;
@@ -170,8 +171,8 @@ class Transaction {
   Result<bool> read(const Table& t, Values key, std::string* image, Lock lock, Wait wait);
   Result<bool> read_key(const Table& t, Bytes key, std::string* image, Lock lock, Wait wait);
   Result<bool> read_unique(const Table& t, std::size_t index, Values values, std::string* image, Lock lock, Wait wait);
-  // Locks the rows of a range, or of the whole table, and keeps new ones out; a scan that follows needs no locks. Returns
-  // a checksum of these rows. REQUIRES: locks_ranges(), a lock is asked for, and `wait` is not `skip`.
+  // Locks the rows of a range, or of the whole table, and keeps new ones out; a scan that follows needs no locks.
+  // Returns a checksum of these rows. REQUIRES: locks_ranges(), a lock is asked for, and `wait` is not `skip`.
   Result<std::uint64_t> lock_range(const Table& t, const std::optional<RangeOptions>& range, Lock lock, Wait wait);
   bool locks_ranges() const { return isolation_ >= Isolation::repeatable_read; }
   std::uint8_t flags_of_lock(Wait wait) const;  // for a locking read that add() gets
@@ -393,8 +394,8 @@ class Cluster : public std::enable_shared_from_this<Cluster> {
   // to its owner to repeat a transaction after lock_timeout, since each session has its own patience.
   void act_for_sql_server();
   // A thread that has waited a quarter of a second for rows or locks calls this now and then. If it returns true, the
-  // call fails with `cancelled`, and its transaction is rolled back. A commit of writes is always awaited. A request with
-  // TransactionOptions::lock_wait ends as if that time were over.
+  // call fails with `cancelled`, and its transaction is rolled back. A commit of writes is always awaited. A request
+  // with TransactionOptions::lock_wait ends as if that time were over.
   void interrupt_when(bool (*interrupted)());
   void announce_waits(void (*announce)(bool begins));  // a thread calls it before and after each wait
   // In a child of fork(): the connection is its parent's. The child may only destroy it; using it ends the child.

@@ -49,7 +49,8 @@ std::optional<Failure> LockRequest::take_proposal(ClientMachine& machine) {
   const bool may_pass = disagrees || obstacle_.error == Error::timed_out ||
                         (is_temporary(obstacle_.error) && obstacle_.error != Error::single_user &&
                          obstacle_.error != Error::lease_expired);
-  if (obstacle_ ? !may_pass : tables_.empty()) return obstacle_;
+  const bool has_no_users = tables_.empty() || tables_.front().mode == meta::TableLockMode::named;
+  if (obstacle_ ? !may_pass : has_no_users) return obstacle_;
   proposed_ = !obstacle_;
   if (proposed_) attempts_ = 0;
   return std::nullopt;

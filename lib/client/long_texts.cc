@@ -9,6 +9,10 @@
 
 namespace ndb::client {
 
+namespace {
+constexpr std::uint64_t kPartsInAStep = 32;
+}  // namespace
+
 Result<bool> LongTexts::add_heads(const meta::Table& table, const store::RowShape& shape, std::string* image) {
   std::vector<store::Value> values;
   std::forward_list<std::string> references;
@@ -36,7 +40,6 @@ Result<bool> LongTexts::add_heads(const meta::Table& table, const store::RowShap
 
 Result<bool> LongTexts::check(const meta::Table& former, const meta::Table& table, const store::RowShape& shape,
                               Bytes image) {
-  constexpr std::uint64_t kPartsInAStep = 32;
   for (std::size_t c = 0; c < shape.columns(); c++) {
     const meta::Column& column = table.columns[c];
     const store::Value v = is_long(column.type) ? shape.get(image, static_cast<std::uint16_t>(c)) : store::Value();
@@ -56,6 +59,19 @@ Result<bool> LongTexts::check(const meta::Table& former, const meta::Table& tabl
     if (!p.text.valid()) return store::invalid_text(column);
   }
   return true;
+}
+
+const std::string* LongTexts::whole(TableId side, Bytes reference) {
+  const store::LongValue value = *store::LongValue::of(reference);
+  Text& text = texts_[value.id];
+  while (text.parts < value.parts()) {
+    const std::uint64_t last = std::min(value.parts(), text.parts + kPartsInAStep);
+    const auto data = fetch_(side, value.id, text.parts + 1, last);
+    if (!data) return nullptr;
+    text.bytes += *data;
+    text.parts = last;
+  }
+  return &text.bytes;
 }
 
 }  // namespace ndb::client

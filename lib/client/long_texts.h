@@ -22,13 +22,20 @@ class LongTexts {
   Result<bool> add_heads(const meta::Table& table, const store::RowShape& shape, std::string* image);
   // Tests the columns that take fewer characters than in `former`.
   Result<bool> check(const meta::Table& former, const meta::Table& table, const store::RowShape& shape, Bytes image);
+  // A whole value, without the parts that are missing. Null while it waits for parts.
+  const std::string* whole(TableId side, Bytes reference);
 
  private:
   struct Progress {
     store::TextCheck text;
     std::uint64_t parts = 0;
   };
+  struct Text {
+    std::string bytes;
+    std::uint64_t parts = 0;
+  };
   Fetch fetch_;
+  std::map<std::uint64_t, Text> texts_;                                  // by the id of the value
   std::map<std::pair<std::uint64_t, meta::Charset>, Progress> checked_;  // by the id of the value
 };
 

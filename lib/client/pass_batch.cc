@@ -116,8 +116,8 @@ void PassBatch::take_sources(std::span<const Bytes> images) {
 bool PassBatch::derive(const TableRules& t, Bytes image, LongTexts& texts) {
   std::vector<RowName> parents;
   for (const Reference& ref : t.parents) {
-    auto parent =
-        ref.pending && method_ == Method::compare ? ref.target(t.shape, image, ref.key->columns) : std::nullopt;
+    const bool is_tested = ref.pending && !ref.key->to_index && method_ == Method::compare;
+    auto parent = is_tested ? ref.target(t.shape, image, ref.key->columns) : std::nullopt;
     if (parent && parent->key.empty()) return false;
     if (parent) parents.push_back(std::move(*parent));
   }

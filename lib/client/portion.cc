@@ -11,14 +11,14 @@ namespace {
 constexpr std::size_t kOperationBytesMin = 128;  // a node works for each, however small it is
 }  // namespace
 
-Bytes Portion::cut(Bytes operations, std::uint16_t count, const Routing& routing, std::size_t most) {
+Bytes Portion::cut(Bytes operations, std::uint32_t count, const Routing& routing, std::size_t most) {
   const Bytes rest = operations.substr(begin_);
-  const auto left = static_cast<std::uint16_t>(count - done_);
+  const std::uint32_t left = count - done_;
   bytes_ = rest.size();
-  operations_ = left;
-  if (left > 1 && rest.size() + std::size_t{left} * limits::kRowBytesMax > most) {
+  operations_ = static_cast<std::uint16_t>(left);
+  if (left > UINT16_MAX || (left > 1 && rest.size() + std::size_t{left} * limits::kRowBytesMax > most)) {
     bytes_ = operations_ = 0;
-    for (std::size_t weight = 0; operations_ < left; operations_++) {
+    for (std::size_t weight = 0; operations_ < std::min<std::uint32_t>(left, UINT16_MAX); operations_++) {
       const auto op = load<wire::Operation>(rest.data() + bytes_);
       const std::size_t size = sizeof op + op.key_bytes + op.payload_bytes;
       const bool reads = op.kind < wire::Op::insert || op.kind == wire::Op::update;

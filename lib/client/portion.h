@@ -10,19 +10,20 @@ class Portion {
  public:
   // The operations to send next, out of all `count` of the request. They and the rows that they may read have at most
   // `most` bytes, unless it is a single one.
-  Bytes cut(Bytes operations, std::uint16_t count, const Routing& routing, std::size_t most);
+  Bytes cut(Bytes operations, std::uint32_t count, const Routing& routing, std::size_t most);
   std::uint16_t operations() const { return operations_; }  // of the last cut()
   bool first() const { return done_ == 0; }
   bool last() const { return last_; }
 
   // The node has executed it. `e`: of the first operation that failed without ending the transaction.
   void advance(Error e);
-  std::uint16_t done() const { return done_; }  // operations of earlier portions
+  std::uint32_t done() const { return done_; }  // operations of earlier portions
   Error error() const { return error_; }        // their first
 
  private:
   std::size_t begin_ = 0, bytes_ = 0;
-  std::uint16_t done_ = 0, operations_ = 0;
+  std::uint32_t done_ = 0;
+  std::uint16_t operations_ = 0;
   Error error_ = Error::ok;
   bool last_ = true;
 };

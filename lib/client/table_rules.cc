@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "client/unique_key.h"
+#include "meta/word_table.h"
 
 namespace ndb::client {
 
@@ -24,9 +25,10 @@ std::vector<Reference> references_of(const meta::Catalog& c, const meta::Table& 
   const auto add = [&](const meta::ForeignKey& key, bool pending) {
     if (key.unchecked) return all.push_back({.key = &key, .child = child.id, .pending = pending});  // no row fits
     const meta::Table& parent = *c.table(key.parent);
-    const TableId keyed = *referenced_key(parent, key);
-    all.push_back({&key, child.id, parent.id, column_numbers(parent, key.parent_columns), keyed,
-                   *store::RowShape::make(*c.table(keyed)), pending});
+    const std::vector<std::uint16_t> columns = column_numbers(parent, key.parent_columns);
+    const TableId keyed = referenced_key(parent, key).value_or(0);
+    auto shape = store::RowShape::make(keyed != 0 ? *c.table(keyed) : hidden_table(parent, {"key", columns}));
+    all.push_back({&key, child.id, parent.id, columns, keyed, std::move(*shape), pending});
   };
   for (const meta::ForeignKey& key : child.foreign) add(key, false);
   const meta::Definition& next = child.alteration.target;
@@ -80,8 +82,9 @@ TableRules::TableRules(const meta::Catalog& c, const meta::Table& t)
     }
   }
   for (const TableId id : t.hidden()) {
-    if (id != t.side) ready_.push_back(derived(t, *c.table(id)));
+    if (id != t.side && !is_word_table(*c.table(id))) ready_.push_back(derived(t, *c.table(id)));
   }
+  for (const meta::FullTextIndex& index : t.fulltext) words.emplace_back(t, index, *c.table(index.table));
   const meta::Definition& next = t.alteration.target;
   if (!next) return;
   next_checks_.emplace(*next);
@@ -123,6 +126,8 @@ bool TableRules::touches(Bytes patch) const {
     r.bytes32();
     if (r.bad() || column >= shape.columns() || is_long(table.columns[column].type)) return true;
     if (std::ranges::any_of(ready_, [&](const Derived& d) { return std::ranges::count(d.key, column) > 0; }))
+      return true;
+    if (std::ranges::any_of(words, [&](const WordRows& w) { return std::ranges::count(w.columns(), column) > 0; }))
       return true;
   }
   return false;

@@ -10,6 +10,7 @@
 
 #include "client/checks.h"
 #include "client/long_texts.h"
+#include "client/word_rows.h"
 #include "meta/catalog.h"
 #include "store/row_converter.h"
 #include "wire/messages.h"
@@ -53,7 +54,8 @@ struct Reference {
   const meta::ForeignKey* key = nullptr;
   TableId child = 0, parent = 0;
   std::vector<std::uint16_t> parent_columns{};
-  TableId keyed = 0;  // the table with these columns as its primary key: the parent, or a unique index of it
+  // The table with these columns as its primary key: the parent, or a unique index of it. 0: they are not unique.
+  TableId keyed = 0;
   store::RowShape keyed_shape{};
   bool pending = false;  // it is being added: it restricts, whatever its actions are
 
@@ -69,6 +71,7 @@ class TableRules {
   const meta::Table& table;
   const store::RowShape shape;
   std::vector<Reference> parents, children;
+  std::vector<WordRows> words;  // of its full-text indexes
 
   RowName name_of(Bytes image) const;
   bool touches(Bytes patch) const;  // its consequences depend on the old row
@@ -84,7 +87,9 @@ class TableRules {
   // A rebuild gives each row one counterpart, under the same key. It can be written without looking at it.
   bool mirrored() const { return mirrored_; }
   RowName mirror_of(Bytes key) const;  // REQUIRES: mirrored()
-  bool needs_old_row() const { return !mirrored_ || !ready_.empty() || !parents.empty() || !children.empty(); }
+  bool needs_old_row() const {
+    return !mirrored_ || !ready_.empty() || !parents.empty() || !children.empty() || !words.empty();
+  }
   std::string key_text(Bytes key) const { return store::key_text(table, shape, key); }
   std::string origin_text(TableId derived, Bytes image) const;  // the key of the row that this one is derived from
 

@@ -339,8 +339,8 @@ void Transactions::on_execute_reply(Time now, Bytes body) {
   }
   if (head.state == wire::TxnState::committed) s.finished = true;
   s.begun = true;
-  const auto results = static_cast<std::uint16_t>(s.portion.done() + head.results);
-  s.result.results = s.stage == Stage::writing ? std::min(results, s.plan->count()) : results;
+  const std::uint32_t owners = s.stage == Stage::writing ? s.plan->count() : UINT16_MAX;
+  s.result.results = static_cast<std::uint16_t>(std::min(s.portion.done() + head.results, owners));
   const bool failed_before = head.state != wire::TxnState::aborted && s.portion.error() != Error::ok;
   finish(s, h, failed_before ? s.portion.error() : error, head.state, true);
 }

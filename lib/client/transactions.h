@@ -135,7 +135,7 @@ class Transactions {
     Error verdict = Error::ok;
     std::unique_ptr<WritePlan> plan;
     std::uint16_t uses = 0;
-    std::uint16_t operations = 0;
+    std::uint32_t operations = 0;
     std::uint16_t attempts = 0;
     Error last_error = Error::ok;
     NodeId node = 0;  // where it was sent

@@ -49,12 +49,16 @@ WritePlan::Need WritePlan::advance() {
     request_.clear();
     request_operations_ = 0;
     findings_ = {};
+    words_.inserts.clear();
+    words_.count = 0;
     findings_.refusal = only_inserts() ? plan_inserts() : needs_no_row() ? plan_blind_write() : compute();
     if (request_operations_ > UINT16_MAX)
       findings_.refusal = {Error::txn_too_large,
                            "the write would change more than 65535 rows; change fewer at a time, referring rows first"};
     if (findings_.refusal) return Need::nothing;
+    if (wanted_.empty() && open_searches_.empty()) derive_words();
     if (wanted_.empty()) return open_searches_.empty() ? Need::nothing : Need::search;
+    words_ = {};
     // The first operation names the transaction's anchor, which must not be in a table that an alteration drops.
     if (rules_->catalog().table(wanted_.front().table)->owner != 0)
       wanted_.insert(wanted_.begin(), rows_.begin()->first);
@@ -68,9 +72,10 @@ WritePlan::Need WritePlan::advance() {
   return Need::rows;
 }
 
-std::uint16_t WritePlan::write_request(Writer& request) const {
+std::uint32_t WritePlan::write_request(Writer& request) const {
   request.raw(request_.view());
-  return static_cast<std::uint16_t>(request_operations_);
+  request.raw(words_.inserts.view());
+  return static_cast<std::uint32_t>(request_operations_ + words_.count);
 }
 
 void WritePlan::take_rows(Bytes results) {
@@ -146,6 +151,7 @@ Failure WritePlan::plan_inserts() {
     request_.patch(at, op.head);
     at += sizeof op.head + op.key.size() + op.payload.size();
     t.derive(op.payload, derived);
+    for (const WordRows& index : t.words) index.change(t.shape, {}, op.payload, {}, words_);
   }
   request_.raw(derived.inserts.view());
   request_operations_ = requested_.size() + derived.count;
@@ -299,6 +305,30 @@ Failure WritePlan::derive(const RowName& name, const Row& r) {
   return {};
 }
 
+// It first asks for all long texts, so that it reads each of them once.
+void WritePlan::derive_words() {
+  std::vector<std::pair<const Row*, const WordRows*>> changed;
+  for (const auto& [name, r] : rows_) {
+    for (const WordRows& index : r.rules->words) {
+      if (!index.differ(r.rules->shape, r.before, r.now)) continue;
+      changed.emplace_back(&r, &index);
+      for (const std::uint16_t column : r.rules->table.side == 0 ? std::vector<std::uint16_t>() : index.columns()) {
+        for (const std::string* image : {&r.before, &r.now}) {
+          const store::Value v = image->empty() ? store::Value() : r.rules->shape.get(*image, column);
+          if (v.reference) texts_.whole(r.rules->table.side, v.bytes);
+        }
+      }
+    }
+  }
+  if (!wanted_.empty()) return;
+  for (const auto& [r, index] : changed) {
+    const auto whole = [&, side = r->rules->table.side](Bytes reference) -> Bytes {
+      return *texts_.whole(side, reference);
+    };
+    index->change(r->rules->shape, r->before, r->now, whole, words_);
+  }
+}
+
 void WritePlan::differ(std::vector<DerivedRow> before, std::vector<DerivedRow> now) {
   for (DerivedRow& old : before) {
     if (std::erase(now, old) == 0) removes_.insert(std::move(old.name));
@@ -358,7 +388,9 @@ std::optional<std::string> WritePlan::parts(TableId side, std::uint64_t id, std:
 Failure WritePlan::inspect(const RowName& name, Bytes image) {
   const TableRules& t = rules_->of(name.table);
   for (const Reference& ref : t.parents) {
-    if (Failure f = ref.pending && intent_ == Intent::verify ? check_parent(ref, t, {}, image) : Failure{}) return f;
+    if (Failure f = ref.pending && !ref.key->to_index && intent_ == Intent::verify ? check_parent(ref, t, {}, image)
+                                                                                   : Failure{})
+      return f;
   }
   auto rows = t.derive_next(image, true, texts_);
   if (!rows) return rows.failure();

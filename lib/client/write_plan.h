@@ -48,7 +48,7 @@ class WritePlan {
   enum class Need : std::uint8_t { nothing, rows, search };
   Need advance();  // nothing: the plan is complete, or refused
   // Appends the reads that are needed, or else the owner's operations and those that follow. Returns their number.
-  std::uint16_t write_request(Writer& request) const;
+  std::uint32_t write_request(Writer& request) const;
   void take_rows(Bytes results);  // the OpResults of those reads
 
   // The rows that refer to a locked row: first those of open transactions, then the committed ones.
@@ -103,6 +103,7 @@ class WritePlan {
   Result<std::vector<DerivedRow>> next_rows(const TableRules& t, Bytes image);
   Failure mirror(const TableRules& t, Bytes key, Bytes image, std::uint8_t flags);
   Failure derive(const RowName& name, const Row& r);
+  void derive_words();
   void differ(std::vector<DerivedRow> before, std::vector<DerivedRow> now);
   Failure follow_long_values();
   std::optional<std::string> parts(TableId side, std::uint64_t id, std::uint64_t first, std::uint64_t last);
@@ -110,7 +111,10 @@ class WritePlan {
   void add(wire::Op op, const RowName& name, Bytes payload = {}, std::uint8_t flags = wire::kPlanned);
   // --- write_plan_foreign.cc
   Failure cascade();
-  const Search* search(const Reference& ref, const Row& parent);
+  const Search* search(const TableRules& t, const std::vector<std::uint16_t>& columns, const meta::OrderedIndex* index,
+                       std::span<const store::Value> values);
+  const Search* search_children(const Reference& ref, const Row& parent);
+  bool may_have_parent(const Reference& ref, const TableRules& child, Bytes image, const RowName& target);
   Failure act(const Reference& ref, const Row& parent, const RowName& child, std::vector<RowName>* changed);
   Failure check_parent(const Reference& ref, const TableRules& child, Bytes before, Bytes now);
 
@@ -129,6 +133,7 @@ class WritePlan {
   std::multimap<RowName, std::string> inserts_;  // the same
   Writer request_;
   std::size_t request_operations_ = 0;
+  Derivation words_;  // of full-text indexes; they end the request
   Findings findings_;
   bool raced_ = false;
   View view_ = 0;

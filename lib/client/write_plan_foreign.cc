@@ -8,10 +8,38 @@
 
 namespace ndb::client {
 
+namespace {
+
+std::vector<store::Value> values_in(const store::RowShape& shape, Bytes image,
+                                    const std::vector<std::uint16_t>& columns) {
+  std::vector<store::Value> values;
+  for (const std::uint16_t column : columns) values.push_back(shape.get(image, column));
+  return values;
+}
+
+}  // namespace
+
+// Where many rows may have the values, the child shares the lock of one. True also while rows have to be read.
+bool WritePlan::may_have_parent(const Reference& ref, const TableRules& child, Bytes image, const RowName& target) {
+  const TableRules& parent = rules_->of(ref.parent);
+  const auto fits = [&](Bytes other) { return ref.target(parent.shape, other, ref.parent_columns) == target; };
+  if (std::ranges::any_of(rows_, [&](const auto& r) { return r.second.rules == &parent && fits(r.second.now); }))
+    return true;
+  const Search* candidates = search(parent, ref.parent_columns, referenced_index(parent.table, *ref.key),
+                                    values_in(child.shape, image, ref.key->columns));
+  return candidates == nullptr || std::ranges::any_of(candidates->found, [&](const RowName& name) {
+           if (rows_.contains(name) && rows_.at(name).known) return false;
+           const Read* found = read(name, wire::Op::read_shared);
+           return found == nullptr || fits(found->image);
+         });
+}
+
 Failure WritePlan::check_parent(const Reference& ref, const TableRules& child, Bytes before, Bytes now) {
   const auto target = ref.target(child.shape, now, ref.key->columns);
   if (!target || target == ref.target(child.shape, before, ref.key->columns) || inserts_.contains(*target)) return {};
-  if (const auto own = rows_.find(*target); own != rows_.end() && own->second.known) {
+  if (ref.keyed == 0 && !target->key.empty()) {
+    if (may_have_parent(ref, child, now, *target)) return {};
+  } else if (const auto own = rows_.find(*target); own != rows_.end() && own->second.known) {
     if (!own->second.now.empty()) return {};
   } else if (!target->key.empty() && !removes_.contains(*target)) {
     const Read* parent = read(*target, wire::Op::read_shared);
@@ -40,7 +68,8 @@ Failure WritePlan::cascade() {
     for (const Reference& ref : parent.rules->children) {
       const auto target = ref.target(parent.rules->shape, parent.before, ref.parent_columns);
       if (!target || target == ref.target(parent.rules->shape, parent.successor(), ref.parent_columns)) continue;
-      const Search* children = read(*target, wire::Op::read_exclusive) == nullptr ? nullptr : search(ref, parent);
+      const bool is_locked = ref.keyed == 0 || read(*target, wire::Op::read_exclusive) != nullptr;
+      const Search* children = is_locked ? search_children(ref, parent) : nullptr;
       if (children == nullptr) continue;
       for (const RowName& child : children->found) {
         if (!load(child) || !refers(ref, rows_.at(child), *target)) continue;
@@ -91,26 +120,33 @@ Failure WritePlan::act(const Reference& ref, const Row& parent, const RowName& n
 }
 
 // Null: it is not complete yet, or no child can have these values.
-const WritePlan::Search* WritePlan::search(const Reference& ref, const Row& parent) {
+const WritePlan::Search* WritePlan::search_children(const Reference& ref, const Row& parent) {
   const TableRules& child = rules_->of(ref.child);
-  std::vector<store::Value> values;
-  store::FilterWriter filter;
-  for (std::size_t i = 0; i < ref.parent_columns.size(); i++) {
-    values.push_back(parent.rules->shape.get(parent.before, ref.parent_columns[i]));
+  const std::vector<store::Value> values = values_in(parent.rules->shape, parent.before, ref.parent_columns);
+  for (std::size_t i = 0; i < values.size(); i++) {
     const bool collated = child.shape.column(ref.key->columns[i]).collator != nullptr;  // a shorter text may be equal
     if (Writer unused; !collated && child.shape.encode_patch(ref.key->columns[i], values[i], unused) != Error::ok)
       return nullptr;
-    filter.compare(ref.key->columns[i], store::Compare::eq, values[i]);
+  }
+  return search(child, ref.key->columns, supporting_index(child.table, *ref.key), values);
+}
+
+// Null: it is not complete yet.
+const WritePlan::Search* WritePlan::search(const TableRules& t, const std::vector<std::uint16_t>& columns,
+                                           const meta::OrderedIndex* index, std::span<const store::Value> values) {
+  store::FilterWriter filter;
+  for (std::size_t i = 0; i < values.size(); i++) {
+    filter.compare(columns[i], store::Compare::eq, values[i]);
     if (i > 0) filter.op_and();
   }
-  const auto [at, fresh] = searches_.try_emplace({ref.child, std::string(filter.view())});
+  const auto [at, fresh] = searches_.try_emplace({t.table.id, std::string(filter.view())});
   Search& s = at->second;
   if (!fresh) return s.scans.empty() ? &s : nullptr;
-  s = {ref.child,
+  s = {t.table.id,
        {{.filter = at->first.second},
         {.filter = at->first.second, .parallel = UINT32_MAX, .flags = wire::kScanUncommitted}}};
-  if (const meta::OrderedIndex* index = supporting_index(child.table, *ref.key); index != nullptr && index->ready)
-    set_range(store::SortOrder(*index, child.shape), values, {}, {}, &s.scans[0].range.emplace());
+  if (index != nullptr && index->ready)
+    set_range(store::SortOrder(*index, t.shape), values, {}, {}, &s.scans[0].range.emplace());
   open_searches_.push_back(&s);
   return nullptr;
 }

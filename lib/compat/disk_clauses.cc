@@ -77,6 +77,24 @@ std::vector<ColumnClause> column_clauses(const Statement& statement, const Lexis
   return found;
 }
 
+Statement keyless_partitioning(const Statement& statement, const Lexis& lexis) {
+  Statement words, clause;
+  for (const Word& token : statement) append_opened(token, lexis, &words);
+  const auto is = [&](std::size_t at, std::initializer_list<std::string_view> texts) {
+    return at < words.size() && is_one_of(words[at], texts);
+  };
+  bool has_key = false, is_ndb = false;
+  each_option(words, [&](std::size_t at, bool) {
+    is_ndb = is_ndb || (is(at, {"ENGINE"}) && is(at + (is(at + 1, {"="}) ? 2 : 1), {"NDB", "NDBCLUSTER"}));
+    has_key = has_key || (is(at, {"KEY"}) && !is(at - 1, {"BY", "FOREIGN"}));
+    const std::size_t end = at + (is(at + 5, {"PARTITIONS"}) ? 7 : 5);
+    if (is(at, {"PARTITION"}) && is(at + 2, {"KEY"}) && is(at + 3, {"("}) && is(at + 4, {")"}) && end == words.size())
+      clause.assign(words.begin() + static_cast<std::ptrdiff_t>(at), words.end());
+  });
+  has_key = has_key || std::ranges::any_of(words, [](const Word& w) { return is_one_of(w, {"UNIQUE", "SERIAL"}); });
+  return is(0, {"CREATE"}) && is_ndb && !has_key ? clause : Statement();
+}
+
 std::optional<std::string> tablespace_in(std::string_view statement, const Lexis& lexis) {
   Statement words;
   MariaDbTokens reader(statement.substr(0, kRewrittenBytesMax), lexis);

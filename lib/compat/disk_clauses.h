@@ -18,6 +18,9 @@ struct ColumnClause {
 };
 std::vector<ColumnClause> column_clauses(const Statement& statement, const Lexis& lexis);  // of CREATE or ALTER TABLE
 
+// PARTITION BY KEY () of a new NDB table that has no key: its words. NDB places such rows by a hidden key, as we do.
+Statement keyless_partitioning(const Statement& statement, const Lexis& lexis);
+
 // The name behind TABLESPACE among the options of the table, without its quotes.
 std::optional<std::string> tablespace_in(std::string_view statement, const Lexis& lexis);
 

@@ -90,7 +90,35 @@ class DefinitionReader {
 };
 
 bool may_begin_definition(const MariaDbTokens::Token& token) {
-  return same_name(token.text, "ALTER") || same_name(token.text, "CREATE") || same_name(token.text, "DROP");
+  constexpr std::string_view kWords[] = {"ALTER", "CREATE", "DROP", "GRANT", "REVOKE", "SET"};
+  return std::ranges::any_of(kWords, [&](std::string_view word) { return same_name(token.text, word); });
+}
+
+bool is_word(const Statement& tokens, std::size_t at, std::initializer_list<std::string_view> words) {
+  return at < tokens.size() && std::ranges::any_of(words, [&](auto word) { return same_name(tokens[at].text, word); });
+}
+
+// The statements about tablespaces in a query that consists of one CREATE PROCEDURE with BEGIN and END.
+std::vector<Statement> disk_statements_in_procedure(std::string_view query, const Lexis& lexis) {
+  MariaDbTokens reader(query, lexis);
+  Statement all{reader.next()};
+  if (!is_word(all, 0, {"CREATE"})) return {};
+  while (all.back().kind < TokenKind::end) all.push_back(reader.next());
+  std::vector<Statement> found;
+  bool is_procedure = false;
+  for (std::size_t at = 1, depth = 0; at + 1 < all.size(); at++) {
+    is_procedure = is_procedure || (depth == 0 && is_word(all, at, {"PROCEDURE"}));
+    if (is_word(all, at, {"BEGIN", "CASE"}) && !is_word(all, at - 1, {"END"})) depth++;
+    if (depth == 0 && all[at].text == ";") break;
+    const bool closes = is_word(all, at, {"END"}) && !is_word(all, at + 1, {"IF", "LOOP", "WHILE", "REPEAT", "FOR"});
+    if (closes && depth != 0 && --depth == 0 && is_procedure && all[at + 1].kind == TokenKind::end) return found;
+    if (!is_word(all, at + 1, {"TABLESPACE", "LOGFILE"}) || !is_word(all, at - 1, {";", "BEGIN", "THEN", "ELSE", "DO"}))
+      continue;
+    const auto begin = all.begin() + static_cast<std::ptrdiff_t>(at);
+    const Statement inner(begin, std::find_if(begin, all.end() - 1, [](const auto& t) { return t.text == ";"; }));
+    if (changes_disk_objects(inner)) found.push_back(inner);
+  }
+  return {};
 }
 
 class QueryEditor {
@@ -99,12 +127,9 @@ class QueryEditor {
 
   // `alone`: the statement is the whole query, so its length may change.
   void edit(const Statement& statement, const Lexis& lexis, bool alone) {
-    if (alone && changes_disk_objects(statement)) {
-      const std::string_view text(statement.front().text.begin(), statement.back().text.end());
-      std::string assignment = "SET ndb_disk_data = X'";
-      put_hex_digits(text, &assignment);
-      return replace(text, assignment + "'");
-    }
+    if (alone && changes_disk_objects(statement)) return edit_disk_statement(statement);
+    if (is_word(statement, 0, {"GRANT", "REVOKE", "SET"})) return edit_names_of_mysql(statement);
+    for (const MariaDbTokens::Token& word : keyless_partitioning(statement, lexis)) replace_padded(word.text, "");
     const DefinitionReader::Found found = DefinitionReader(statement).read();
     if (!found.reorganize.empty()) {
       replace_padded(found.reorganize, "FORCE");
@@ -122,6 +147,13 @@ class QueryEditor {
     }
   }
 
+  void edit_disk_statement(const Statement& statement) {
+    const std::string_view text(statement.front().text.begin(), statement.back().text.end());
+    std::string assignment = "SET ndb_disk_data = X'";
+    put_hex_digits(text, &assignment);
+    replace(text, assignment + "'");
+  }
+
   std::optional<std::string> result() const {
     if (edits_.empty()) return {};
     std::string edited;
@@ -134,6 +166,18 @@ class QueryEditor {
   }
 
  private:
+  void edit_names_of_mysql(const Statement& s) {
+    if (is_word(s, 0, {"SET"})) {
+      if (is_word(s, 1, {"@"}) && is_word(s, 2, {"@"}) && is_word(s, 3, {"GLOBAL"}) && is_word(s, 5, {"GTID_PURGED"}))
+        replace_padded({s[1].text.begin(), s[5].text.end()}, "@GTID_PURGED");
+      return;
+    }
+    const auto on = std::ranges::find_if(s, [](const auto& token) { return same_name(token.text, "ON"); });
+    for (auto word = s.begin(); on != s.end() && word != on; ++word) {
+      if (same_name(word->text, "NDB_STORED_USER")) replace_padded(word->text, std::string(kSharedAccountMark));
+    }
+  }
+
   void replace(std::string_view text, std::string by) { edits_[text.data()] = {text.size(), std::move(by)}; }
   void replace_padded(std::string_view text, std::string by) {
     by.resize(std::max(by.size(), text.size()), ' ');
@@ -150,6 +194,8 @@ std::optional<std::string> rewrite_query(std::string_view query, const Lexis& le
   if (query.size() > kRewrittenBytesMax) return {};
   if (query.find(';') == query.npos && !may_begin_definition(MariaDbTokens(query, lexis).next())) return {};
   QueryEditor editor(query);
+  for (const Statement& inner : disk_statements_in_procedure(query, lexis)) editor.edit_disk_statement(inner);
+  if (auto procedure = editor.result()) return procedure;
   MariaDbTokens reader(query, lexis);
   Statement statement;
   for (bool first = true;;) {

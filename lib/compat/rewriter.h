@@ -4,11 +4,14 @@
 //   ENGINE [=] NDB, in CREATE TABLE and ALTER TABLE                        ->   ENGINE [=] NDBCLUSTER
 //   STORAGE DISK or MEMORY of a column; its COLUMN_FORMAT                  ->   `STORAGE`=DISK; nothing
 //   CREATE, ALTER or DROP of a TABLESPACE or a LOGFILE GROUP               ->   SET ndb_disk_data = the statement
+//   PARTITION BY KEY () of an NDB table without a key                      ->   nothing
+//   NDB_STORED_USER among the privileges of GRANT or REVOKE                ->   kSharedAccountMark
+//   SET @@GLOBAL.GTID_PURGED, as in MySQL's dumps                          ->   a variable of the user
 //
 // Literals, quoted names and comments stay as they are. In the comments that MariaDB executes, only the clauses of
 // columns change. Where the tokens of a query are in doubt, the rest of it stays, too. A query with a semicolon keeps
 // its length, because MariaDB has noted its end before a plugin sees it. The engine's name and statements about
-// tablespaces are then left alone.
+// tablespaces are then left alone. The exception is a query that consists of one CREATE PROCEDURE.
 #pragma once
 #include <optional>
 #include <string>
@@ -17,6 +20,8 @@
 namespace ndb::compat {
 
 inline constexpr std::size_t kRewrittenBytesMax = std::size_t{1} << 20;  // a longer query stays as it is
+
+inline constexpr std::string_view kSharedAccountMark = "USAGE/*shared*/";
 
 // What a session's settings mean for its tokens.
 struct Lexis {

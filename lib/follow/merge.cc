@@ -95,6 +95,7 @@ meta::Table renumbered(const TableState& from, const TableState& to) {
   keep(t.primary_key, lost);
   keep(t.distribution_key, lost);
   keep(t.unique, any_lost);
+  keep(t.fulltext, any_lost);
   keep(t.foreign, any_lost);
   keep(t.ordered, [&](meta::OrderedIndex& i) {
     return std::ranges::any_of(i.parts, [&](meta::OrderedIndex::Part& p) { return lost(p.column); });
@@ -120,6 +121,7 @@ TableState merged(const TableState& here, const TableState& before, const TableS
        &T::server_rule, &T::first_number, &T::collation, &T::on_disk, &T::tablespace);
   if (!same_place(a, b)) take_name(&t, a);
   merge_list(&t.unique, b.unique, a.unique);
+  merge_list(&t.fulltext, b.fulltext, a.fulltext);
   merge_list(&t.ordered, b.ordered, a.ordered);
   merge_list(&t.foreign, b.foreign, a.foreign);
   merge_list(&t.checks, b.checks, a.checks);

@@ -40,7 +40,12 @@ RowWriter::RowWriter(Target& target, LocalWrites* local, std::span<Row> rows, St
   }
   // Parts come before their rows, which may need them for an index.
   std::stable_partition(writes.begin(), writes.end(), [](const Write& w) { return w.row->route->side; });
-  writes_.insert(writes_.end(), writes.begin(), writes.end());
+  // They go after them, because a full-text index needs the words of the old value.
+  const auto parts = std::stable_partition(writes_.begin(), writes_.end(), [&](const Write& w) {
+    const meta::Table* owner = target.catalog->table(w.row->route->table->owner);
+    return owner == nullptr || owner->fulltext.empty();
+  });
+  writes_.insert(parts, writes.begin(), writes.end());
 }
 
 std::vector<client::DerivedRow> RowWriter::unique_values(const Row& row, Bytes image) {

@@ -70,7 +70,7 @@ Failure RowSource::by_key(Bytes key) {
 // One row is one moment, and needs no snapshot unless it has long values.
 Result<bool> RowSource::read_alone(Bytes key) {
   if (x_.reads_moments() && !x_.has_moment() && !x_.has_snapshot()) {
-    const Result<bool> exists = x_.cluster().read_settled(table_, key, &one_);
+    Result<bool> exists = x_.cluster().read_settled(table_, key, &one_);
     const bool has_references =
         table_.definition().has_long_values() && one_.find(store::kReferenceMark) != std::string::npos;
     if (!exists || !*exists || !has_references) return exists;

@@ -7,8 +7,8 @@
 //   Result<bool> found = jobs.next(&row);                                   // locks this row, and no later one
 //
 // From client::Isolation::repeatable_read on, it locks the range as far as it has come; Locking::to_end locks all of it
-// at once. Below that, a row is locked after it was scanned, and is returned as it is then, if it still matches. next() fails with
-// row_changed if another transaction has moved a row within the range meanwhile; Wait::skip leaves that row out.
+// at once. Below that, a row is locked after it was scanned, and is returned as it is then, if it still matches. next()
+// fails with row_changed if another transaction has moved a row within the range meanwhile; Wait::skip leaves it out.
 //
 // start() reads the rows that the transaction has written to the table since the last start(). So a transaction that
 // writes much and scans often should keep one Scan.

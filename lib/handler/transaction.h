@@ -134,7 +134,7 @@ class Transaction {
   Failure lock_range(const client::Table& table, const std::optional<client::RangeOptions>& range, Locking locking);
   void note_absent(const client::Table& table, Bytes key, Locking locking) const;  // a locking read has found no row
   Failure lock_again(const Gap& gap);  // verify_failed: its rows have changed
-  // Below that level, a missing row cannot be locked. The transaction relies on there being none, and must not overwrite one.
+  // Below that level, a missing row cannot be locked. The transaction relies on its absence, and must not overwrite it.
   void rely_on_absence(const client::Table& table, Bytes key);
   bool relies_on_absence(const client::Table& table, Bytes key) const;
 

@@ -4,6 +4,7 @@
 #include <sstream>
 
 #include "base/text.h"
+#include "store/domain.h"
 #include "store/text.h"
 #include "meta/listed.h"
 #include "store/long_value.h"
@@ -114,6 +115,8 @@ bool RowBuilder::set_value(std::uint16_t column, const TextField& f, std::string
   if (!hex) {
     Bytes text = f.text;
     if (c.type == meta::Type::tinyint) text = same_name(text, "true") ? "1" : same_name(text, "false") ? "0" : text;
+    if (options_.takes_error_members && c.domain == meta::Domain::enumeration && text == store::error_member(c.members))
+      return values_[column] = store::Value::of_bytes(store::error_member(c.members)), true;
     if (store::value_from_text(c, text, &values_[column], &scratch_[column]) == Error::ok) return true;
     *why = "column '" + c.name + "': '" + shown(f.text) + "' is not a value of its type; " + store::what_it_takes(c);
     return false;

@@ -17,6 +17,7 @@ struct RowOptions {
   std::function<Failure(std::span<const store::Value>, Writer&)> encode{};  // instead of RowShape::encode()
   std::string now{};                                                        // "2026-11-20 12:00:00", for defaults
   bool dry_run = false;                                                     // rows are checked, and have no image
+  bool takes_error_members = false;                                         // of an ENUM, as a change feed has them
 };
 
 class RowBuilder {

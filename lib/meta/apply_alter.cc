@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "meta/apply_rules.h"
+#include "meta/word_table.h"
 
 namespace ndb::meta::rules {
 namespace {
@@ -35,8 +36,7 @@ CommandResult add_index(Change& change, Table t, const AlterTable& x) {
 
 CommandResult drop_index(Change& change, Table t, const AlterTable& x) {
   const auto named = [&](const auto& i) { return same_name(i.name, x.name); };
-  if (std::any_of(t.unique.begin(), t.unique.end(), named)) {
-    std::erase_if(t.unique, named);
+  if (std::erase_if(t.unique, named) + std::erase_if(t.fulltext, named) != 0) {
     return run(change, RedefineTable{std::move(t)});
   }
   if (std::erase_if(t.ordered, named) == 0) {
@@ -47,6 +47,7 @@ CommandResult drop_index(Change& change, Table t, const AlterTable& x) {
     if (supporting_index(t, key) == nullptr)
       return refuse(Error::bad_definition, fmt::format("foreign key \"{}\" needs index \"{}\"", key.name, x.name));
   }
+  if (Failure f = check_children(change.c, t)) return refuse(std::move(f));
   const TableId id = t.id;
   change.definition(std::move(t));
   return done({id});
@@ -67,6 +68,7 @@ CommandResult store_with_hidden(Change& change, const Table& t) {
     const bool taken = t.side != 0 && same_name(hidden.name, side_table(t).name);
     if (taken && change.c.feature_level >= kLevelWithIndexNamedSide) hidden.name = hidden_name(t.name, hidden.id);
   }
+  for (const FullTextIndex& i : t.fulltext) all.emplace_back(*change.c.table(i.table)).name = word_table(t, i).name;
   for (const TableId id : t.copies) {
     all.emplace_back(*change.c.table(id)).columns = t.columns;
     all.back().added = t.added;

@@ -12,15 +12,20 @@ Failure bad_key(const Table& t, const ForeignKey& key, const std::string& why) {
 }
 
 // Equal values of the two columns are equal as store::Value.
-bool comparable(const Column& a, const Column& b) {
+bool comparable(const Catalog& c, const Column& a, const Column& b) {
   if (is_integer(a.type) && is_integer(b.type)) return true;
   if (a.collation != b.collation) return false;
+  const auto is_text = [](const Column& x) { return x.collation != Collation::none && !is_long(x.type); };
+  const auto is_bytes = [](const Column& x) { return x.type == Type::binary || x.type == Type::varbinary; };
+  const bool are_strings = (is_text(a) && is_text(b)) || (is_bytes(a) && is_bytes(b));
+  if (are_strings && c.feature_level >= kLevelWithLooseKeys) return true;
   return same_type(a, b) ||
          (a.type == b.type && (a.type == Type::character || a.type == Type::varchar || a.type == Type::varbinary));
 }
 
-Failure check_key(const Table& t, const ForeignKey& key, const Table& parent) {
-  if (key.columns.size() != key.parent_columns.size() || !referenced_key(parent, key)) {
+Failure check_key(const Catalog& c, const Table& t, const ForeignKey& key, const Table& parent) {
+  const bool has_index = referenced_key(parent, key) || (key.to_index && referenced_index(parent, key) != nullptr);
+  if (key.columns.size() != key.parent_columns.size() || !has_index) {
     return bad_key(
         t, key,
         fmt::format("it needs a primary key or unique index ({}) of table \"{}\" with as many columns as its own",
@@ -29,7 +34,7 @@ Failure check_key(const Table& t, const ForeignKey& key, const Table& parent) {
   for (std::size_t i = 0; i < key.columns.size(); i++) {
     const Column &own = t.columns[key.columns[i]],
                  &other = parent.columns[static_cast<std::size_t>(parent.column(key.parent_columns[i]))];
-    if (!comparable(own, other))
+    if (!comparable(c, own, other))
       return bad_key(t, key,
                      fmt::format("columns \"{}\" and \"{}\" have different {}", own.name, other.name,
                                  own.type == other.type && own.collation != other.collation ? "collations" : "types"));
@@ -60,13 +65,14 @@ bool leads_to(const Catalog& c, const std::string& from, const std::string& to) 
   return false;
 }
 
-Failure attach(const Table& t, const Table& parent, ForeignKey* key) {
+Failure attach(const Catalog& c, const Table& t, const Table& parent, ForeignKey* key) {
   key->parent = parent.name;
   key->unchecked = false;
   if (key->parent_columns.empty() && parent.hidden_key() >= 0)
     return bad_key(t, *key, fmt::format("table \"{}\" has no primary key", parent.name));
   if (key->parent_columns.empty()) key->parent_columns = parent.names(parent.primary_key);
-  return check_key(t, *key, parent);
+  key->to_index = c.feature_level >= kLevelWithLooseKeys && !referenced_key(parent, *key);
+  return check_key(c, t, *key, parent);
 }
 
 // MySQL's schemas often give a foreign key the name of an index that only begins with its columns, or is unique.
@@ -87,7 +93,7 @@ Failure resolve_foreign_keys(const Catalog& c, Table* t) {
     const auto found = same_name(key.parent, t->name) ? Result<const Table*>(t) : user_table(c, key.parent);
     const bool waits = key.unchecked && found.error() == Error::no_such_table;
     if (!found && !waits) return bad_key(*t, key, found.failure().text);
-    if (auto f = waits ? Failure{} : attach(*t, **found, &key)) return f;
+    if (auto f = waits ? Failure{} : attach(c, *t, **found, &key)) return f;
     if (c.feature_level < kLevelWithCycles && *found != t && leads_to(c, key.parent, t->name))
       return bad_key(*t, key, fmt::format("it closes a circle through table \"{}\"", key.parent));
     if (supporting_index(*t, key) != nullptr) continue;
@@ -95,14 +101,19 @@ Failure resolve_foreign_keys(const Catalog& c, Table* t) {
     for (const std::uint16_t column : key.columns) index.parts.push_back({column});
     t->ordered.push_back(std::move(index));
   }
-  const Table* now = c.table(t->name);
+  if (auto f = check_children(c, *t)) return f;
+  return check_at_level(c, *t);
+}
+
+Failure check_children(const Catalog& c, const Table& t) {
+  const Table* now = c.table(t.name);
   for (std::size_t i = 0; now != nullptr && i < now->children.size(); i++) {
     const Table& child = *c.table(now->children[i]);
     for (const ForeignKey& key : child.foreign) {
-      if (auto f = &child != now && key.parent == t->name ? check_key(child, key, *t) : Failure{}) return f;
+      if (auto f = &child != now && key.parent == t.name ? check_key(c, child, key, t) : Failure{}) return f;
     }
   }
-  return check_at_level(c, *t);
+  return {};
 }
 
 void link_parents(Change& change, const Table& before) {
@@ -128,7 +139,7 @@ Failure adopt_children(Change& change, const std::string& name) {
     if (std::ranges::none_of(child.foreign, waits) && !(next && std::ranges::any_of(next->foreign, waits))) continue;
     if (next) return alteration_lock(c, child);
     for (ForeignKey& key : child.foreign) {
-      if (auto f = waits(key) ? attach(child, *c.table(name), &key) : Failure{}) return f;
+      if (auto f = waits(key) ? attach(c, child, *c.table(name), &key) : Failure{}) return f;
     }
     child.rules_view = change.index;
     change.definition(child);

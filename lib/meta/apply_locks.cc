@@ -30,8 +30,10 @@ void forbid_lock(Catalog* c, TableLockId id, std::uint64_t owner) {
 Failure check_conflicts(const Catalog& c, const TableLock& wanted) {
   std::map<std::string, TableLockMode> modes;
   for (const LockedTable& t : wanted.tables) modes[lowered(t.name)] = std::max(modes[lowered(t.name)], t.mode);
-  std::size_t tables = wanted.tables.size();
+  std::size_t locks = 0, tables = wanted.tables.size();
   for (const auto& [id, lock] : c.locks) {
+    if (lock.is_named()) continue;
+    locks++;
     tables += lock.tables.size();
     for (const LockedTable& t : lock.tables) {
       const auto mode = modes.find(lowered(t.name));
@@ -41,9 +43,22 @@ Failure check_conflicts(const Catalog& c, const TableLock& wanted) {
       if (same_copy || (!shared && !lock.ended && lock.owner != wanted.owner)) return locked_by_another(t.name);
     }
   }
-  if (c.locks.size() < kTableLocksMax && tables <= kLockedTablesMax) return {};
+  if (locks < kTableLocksMax && tables <= kLockedTablesMax) return {};
   return {Error::schema_busy,
           fmt::format("the cluster holds at most {} table locks, on {} tables", kTableLocksMax, kLockedTablesMax)};
+}
+
+Failure check_name_is_free(const Catalog& c, const TableLock& wanted) {
+  if (wanted.tables.size() != 1 || wanted.tables.front().name.size() > kLockNameBytesMax)
+    return {Error::bad_message, fmt::format("a named lock has one name of at most {} bytes", kLockNameBytesMax)};
+  std::size_t locks = 0;
+  for (const auto& [id, lock] : c.locks) {
+    if (lock.tables == wanted.tables && lock.owner != wanted.owner)
+      return {Error::row_locked, "another client has a lock of this name"};
+    locks += lock.is_named() ? 1U : 0U;
+  }
+  if (locks < kNamedLocksMax) return {};
+  return {Error::illegal_change, fmt::format("the cluster holds at most {} named locks", kNamedLocksMax)};
 }
 
 Failure check_can_be_copied(const Catalog& c, const Table& t) {
@@ -162,6 +177,7 @@ Failure check_table_locks(const Catalog& c, const Command& command) {
   }
   for (const auto& [id, lock] : c.locks) {
     const bool is_own = command.lock != 0 && lock.owner == own->second.owner;
+    if (lock.is_named()) continue;
     for (std::size_t i = 0; !names.empty() && !is_own && i < lock.tables.size(); i++) {
       const LockedTable& t = lock.tables[i];
       if ((!lock.ended || t.mode == TableLockMode::alter) && names.contains(lowered(t.name)))
@@ -181,6 +197,11 @@ CommandResult run(Change& change, const LockTables& x) {
   TableLock lock{x.owner, x.tables, change.index};
   if (x.id == 0 || std::ranges::count(x.tables, TableLockMode::alter, &LockedTable::mode) > 1)
     return refuse(Error::bad_message, "a lock needs an id, and can alter one table");
+  if (std::ranges::count(x.tables, TableLockMode::named, &LockedTable::mode) != 0) {
+    if (Failure f = check_name_is_free(c, lock)) return refuse(std::move(f));
+    c.locks[x.id] = std::move(lock);
+    return done();
+  }
   for (LockedTable& locked : lock.tables) {
     const auto t = user_table(c, locked.name);
     if (!t) return refuse(t.failure());

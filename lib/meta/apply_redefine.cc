@@ -3,6 +3,7 @@
 #include "meta/apply_rules.h"
 #include "meta/keys.h"
 #include "meta/rebuild.h"
+#include "meta/word_table.h"
 
 namespace ndb::meta::rules {
 namespace {
@@ -126,6 +127,7 @@ Failure prepare_target(Change& change, Table* t, Table target, bool rebuild, con
     });
     u.table = !rebuild && same != t->unique.end() ? same->table : add(hidden_table(target, u));
   }
+  for (FullTextIndex& i : target.fulltext) i.table = kept_index(*t, i)->table;
   std::vector<TableId>* added = &t->alteration.tables;
   if (!failure)
     failure = reorg != nullptr ? add_copies(change, &target, added, reorg->drain, reorg->spread)
@@ -147,7 +149,11 @@ Failure check_new_keys(const Table& t, const Table& target, const Table& request
     };
     if (std::ranges::any_of(t.foreign, same)) continue;
     *any = *any || !requested.foreign[i].unchecked;
-    if (rebuild || (key.parent == t.name && !referenced_key(t, key)))
+    if (key.to_index && !requested.foreign[i].unchecked) {
+      return {Error::bad_definition,
+              fmt::format("foreign key \"{}\" refers to no unique key, so only MariaDB can test the rows", key.name)};
+    }
+    if (rebuild || (key.parent == t.name && !key.to_index && !referenced_key(t, key)))
       return {Error::bad_definition, fmt::format("add foreign key \"{}\" in a statement of its own", key.name)};
   }
   return {};
@@ -167,6 +173,7 @@ CommandResult redefine(Change& change, Table t, const RedefineTable& x, const St
   if (!f) f = check_at_level(c, target);
   if (!f) f = resolve_foreign_keys(c, &target);
   if (!f) f = check_tablespace_of(c, target);
+  if (!f) f = check_fulltext_can_stay(t, target, rebuild);
   if (!f) f = check_new_keys(t, target, x.table, rebuild, &validates);
   if (!f) f = prepare_target(change, &t, target, rebuild, reorg);
   if (f) return refuse(std::move(f));

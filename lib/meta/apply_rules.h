@@ -136,6 +136,7 @@ void record_events(Change& change, const Command& command, const Tables::Map& ta
 
 // ---- foreign keys (apply_foreign.cc)
 // Completes the foreign keys of a definition and adds their indexes. Checks them, and those that refer to it.
+Failure check_children(const Catalog& c, const Table& t);  // their keys still fit this definition of their parent
 Failure resolve_foreign_keys(const Catalog& c, Table* t);
 // Updates Table::children of the parents that the table had before, or has now.
 void link_parents(Change& change, const Table& before);

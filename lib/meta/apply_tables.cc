@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "meta/apply_rules.h"
 #include "meta/keys.h"
+#include "meta/word_table.h"
 
 namespace ndb::meta::rules {
 
@@ -87,7 +88,7 @@ Failure check_at_level(const Catalog& c, const Table& t) {
   std::string wrong = c.feature_level < kLevelWithDatabases ? too_long_before_databases(t) : "";
   if (!wrong.empty()) return {Error::bad_definition, std::move(wrong)};
   if (auto f = check_definition(t)) return f;
-  return level_needed(c, has_long_keys(t) ? kLevelWithLongKeys : 0);
+  return level_needed(c, !t.fulltext.empty() ? kLevelWithFullText : has_long_keys(t) ? kLevelWithLongKeys : 0);
 }
 
 Table as_defined(const Table& t) {
@@ -99,7 +100,9 @@ Table as_defined(const Table& t) {
   d.distribution_key = t.distribution_key;
   for (const UniqueIndex& u : t.unique) d.unique.push_back({u.name, u.columns, 0, u.prefixes});
   for (const OrderedIndex& i : t.ordered) d.ordered.push_back({i.name, i.parts});
+  for (const FullTextIndex& i : t.fulltext) d.fulltext.push_back(i.as_defined());
   d.foreign = t.foreign;
+  for (ForeignKey& key : d.foreign) key.to_index = false;
   d.checks = t.checks;
   d.balance = t.balance;
   d.fully_replicated = t.fully_replicated;
@@ -193,6 +196,11 @@ CommandResult create_table(Change& change, Table t) {
     const auto hidden = add_table(change, hidden_table(t, u));
     if (!hidden) return refuse(hidden.failure());
     u.table = *hidden;
+  }
+  for (FullTextIndex& i : t.fulltext) {
+    const auto hidden = add_table(change, word_table(t, i));
+    if (!hidden) return refuse(hidden.failure());
+    i.table = *hidden;
   }
   std::vector<TableId> copies;
   if (auto f = add_side(change, &t)) return refuse(std::move(f));

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "meta/members.h"
+#include "meta/word_table.h"
 
 namespace ndb::meta {
 
@@ -36,6 +37,10 @@ bool indexes_hold(const Catalog& c, const Table& t) {
     const Table* hidden = c.table(i.table);
     if (hidden == nullptr || hidden->owner != t.id || hidden->primary_key.size() != i.columns.size()) return false;
     if (hidden->columns != hidden_table(t, i).columns) return false;
+  }
+  for (const FullTextIndex& i : t.fulltext) {
+    const Table* hidden = c.table(i.table);
+    if (hidden == nullptr || !is_word_table(*hidden) || hidden->columns != word_table(t, i).columns) return false;
   }
   const auto exists = [&](TableId id) { return c.table(id) != nullptr; };
   if (!std::ranges::all_of(t.hidden(), exists) || !std::ranges::all_of(t.alteration.tables, exists)) return false;

@@ -26,9 +26,10 @@ void encode_without_details(Writer& w, const Databases& databases) {
 }
 
 void encode_client_tail(Writer& w, const Catalog& c) {
+  const bool with_locks = !c.locks.empty() || c.tables.any_newest();
   if (c.feature_level >= kLevelWithMarks) w.u8(c.feature_level);
   if (!c.disk.unused()) encode(w, c.disk);
-  if (c.locks.empty() && std::ranges::none_of(c.databases.all(), &DatabaseDetails::any, &Database::details)) return;
+  if (!with_locks && std::ranges::none_of(c.databases.all(), &DatabaseDetails::any, &Database::details)) return;
   if (c.disk.unused()) {  // release 1.1.0 takes whatever follows the level for tablespaces, and refuses unused ones
     DiskObjects::Lists filler;
     filler.next_id++;
@@ -36,7 +37,7 @@ void encode_client_tail(Writer& w, const Catalog& c) {
   }
   codec::flag(w, c.disk.unused());
   encode(w, c.databases);
-  if (!c.locks.empty()) encode(w, c.locks);
+  if (with_locks) encode(w, c.locks);
 }
 
 }  // namespace
@@ -48,20 +49,23 @@ ClientTables::ClientTables(const Catalog& c, RecentTables recent)
 }
 
 void ClientTables::add(const Table& t) {
-  List& list = recent_.contains(t.id) ? second_ : first_;
+  const bool is_newest = recent_.newest() != nullptr && recent_.newest()->contains(t.id);
+  List& list = is_newest ? third_ : recent_.contains(t.id) ? second_ : first_;
   encode(list.tables, t, codec::in_front(list.last, t.id));
   list.last = &t;
   list.size++;
 }
 
 std::vector<Bytes> ClientTables::parts() {
-  for (List* list : {&first_, &second_}) {
+  for (List* list : {&first_, &second_, &third_}) {
     list->count.clear();
     codec::count(list->count, list->size);
   }
   if (second_.size == 0 && !any_database_ && level_.empty()) return {first_.count.view(), first_.tables.view()};
-  return {first_.count.view(),  first_.tables.view(),  databases_.view(),
-          second_.count.view(), second_.tables.view(), level_.view()};
+  std::vector<Bytes> all{first_.count.view(),  first_.tables.view(),  databases_.view(),
+                         second_.count.view(), second_.tables.view(), level_.view()};
+  if (third_.size != 0) all.insert(all.end(), {third_.count.view(), third_.tables.view()});
+  return all;
 }
 
 void encode_databases_for_client(Writer& w, const Catalog& c) {
@@ -84,8 +88,10 @@ bool decode_client_tables(Reader& r, std::vector<Table>* ascending, Catalog* res
     decode(r, &rest->databases);
   }
   if (r.left() > 0) decode(r, &rest->locks);
-  if (r.bad()) return false;
   std::ranges::inplace_merge(*ascending, ascending->begin() + first_list, {}, &Table::id);
+  const auto two_lists = static_cast<std::ptrdiff_t>(ascending->size());
+  if (r.bad() || (r.left() > 0 && !append_client_tables(r, ascending))) return false;
+  std::ranges::inplace_merge(*ascending, ascending->begin() + two_lists, {}, &Table::id);
   return std::ranges::adjacent_find(*ascending, {}, &Table::id) == ascending->end();
 }
 

@@ -1,7 +1,8 @@
 // The tables and databases in a client's catalog (docs/FORMATS.md).
 //
 //   u32 count, tables that are not recent ·  databases · u32 count, recent tables (meta/recent.h) · u8 level ·
-//   tablespaces · u8 the tablespaces are a filler · databases with their details · table locks
+//   tablespaces · u8 the tablespaces are a filler · databases with their details · table locks ·
+//   u32 count, the newest tables
 //
 // Clients of release 1.0.1 stop reading after the first list, and those of 1.1.0 after the tablespaces. The rest is
 // left out while it is empty; the feature level is left out below kLevelWithMarks, the first one that clients need.
@@ -27,7 +28,7 @@ class ClientTables {
     const Table* last = nullptr;
   };
   RecentTables recent_;
-  List first_, second_;
+  List first_, second_, third_;
   Writer databases_, level_;
   bool any_database_;
 };

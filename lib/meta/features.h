@@ -56,10 +56,13 @@ inline constexpr std::uint8_t kLevelWithViewNotes = 10;        // txn/dropped_in
 inline constexpr std::uint8_t kLevelWithAutomaticLimits = 10;  // of memory and tables, also for older texts
 inline constexpr std::uint8_t kLevelWithChanges = 10;  // one entry for a whole statement: ChangeTable, RenameTables
 inline constexpr std::uint8_t kLevelWithTableLocks = 10;
-inline constexpr std::uint8_t kLevelWithIsolation = 10;     // keepers, range locks, deadlock detection
-inline constexpr std::uint8_t kLevelWithAnyBackupIds = 10;  // below it, they only grow
-inline constexpr std::uint8_t kLevelWithWorkerSpread = 10;  // a reorganisation spreads tables over workers, too
-inline constexpr std::uint8_t kLevelWithQueuedCopies = 10;  // of fully replicated tables, behind an alteration
+inline constexpr std::uint8_t kLevelWithIsolation = 10;  // keepers, range locks, deadlock detection
+inline constexpr std::uint8_t kLevelWithFullText = 10;
+inline constexpr std::uint8_t kLevelWithLooseKeys = 10;      // foreign keys to any index, and from CHAR to VARCHAR
+inline constexpr std::uint8_t kLevelWithSharedObjects = 10;  // of SQL servers: views, routines, accounts and others
+inline constexpr std::uint8_t kLevelWithAnyBackupIds = 10;   // below it, they only grow
+inline constexpr std::uint8_t kLevelWithWorkerSpread = 10;   // a reorganisation spreads tables over workers, too
+inline constexpr std::uint8_t kLevelWithQueuedCopies = 10;   // of fully replicated tables, behind an alteration
 
 inline constexpr std::uint8_t kNewestLevel = 10;
 

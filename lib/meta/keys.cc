@@ -6,6 +6,7 @@
 #include "meta/keys.h"
 #include "meta/listed.h"
 #include "meta/names.h"
+#include "meta/word_table.h"
 
 namespace ndb::meta {
 
@@ -121,7 +122,8 @@ Failure check_ordered(const Table& t) {
   if (t.ordered.size() > limits::kOrderedIndexesMax) {
     return bad(fmt::format("a table takes at most {} ordered indexes", limits::kOrderedIndexesMax));
   }
-  if (!t.ordered.empty() && t.purpose == Purpose::unique_index) return bad("an index has no indexes");
+  if (!t.ordered.empty() && t.purpose == Purpose::unique_index && !is_word_table(t))
+    return bad("an index has no indexes");
   std::vector<std::string> names;
   for (const UniqueIndex& u : t.unique) names.push_back(u.name);
   for (const OrderedIndex& i : t.ordered) {
@@ -155,7 +157,8 @@ Failure check_keys(const Table& t) {
   if (auto f = check_primary_key(t)) return f;
   if (auto f = check_distribution_key(t)) return f;
   if (auto f = check_unique(t)) return f;
-  return check_ordered(t);
+  if (auto f = check_ordered(t)) return f;
+  return check_fulltext(t);
 }
 
 }  // namespace definition

@@ -24,11 +24,24 @@ bool is_recent(const Table& t) {
          (t.alteration.target && is_recent(*t.alteration.target)) || (t.former && is_recent(*t.former));
 }
 
-RecentTables::RecentTables(Tables tables) : tables_(std::move(tables)) {
+bool has_newest_format(const Table& t) {
+  return !t.fulltext.empty() || std::ranges::any_of(t.foreign, &ForeignKey::to_index);
+}
+
+bool is_newest(const Table& t) {
+  return has_newest_format(t) || (t.alteration.target && is_newest(*t.alteration.target)) ||
+         (t.former && is_newest(*t.former));
+}
+
+RecentTables::RecentTables(Tables tables) : RecentTables(std::move(tables), false) {
+  if (tables_.any_newest()) newest_.reset(new RecentTables(tables_, true));
+}
+
+RecentTables::RecentTables(Tables tables, bool only_newest) : tables_(std::move(tables)), only_newest_(only_newest) {
   if (!any()) return;
   std::set<TableId> seen;
   for (const auto& [id, outline] : tables_.outlines()) {  // a hidden table may be the last one to leave the disk
-    if (!outline.recent || outline.purpose == Purpose::user || outline.purpose == Purpose::retired) continue;
+    if (!counts(outline) || outline.purpose == Purpose::user || outline.purpose == Purpose::retired) continue;
     if (const TableId owner = tables_.find(id)->owner; !contains_itself(owner)) connected_.insert(owner);
   }
   for (const auto& [id, outline] : tables_.outlines()) {
@@ -55,7 +68,7 @@ void RecentTables::look_around(TableId first, std::set<TableId>* seen) {
 
 bool RecentTables::contains_itself(TableId id) const {
   const Tables::Outline* t = tables_.outlines().find(id);
-  return t != nullptr && (t->recent || connected_.contains(id));
+  return t != nullptr && (counts(*t) || connected_.contains(id));
 }
 
 bool RecentTables::contains(TableId id) const {
@@ -64,6 +77,11 @@ bool RecentTables::contains(TableId id) const {
 }
 
 bool RecentTables::agrees_with(const RecentTables& other) const {
+  const auto newest_of = [](const RecentTables& r) { return r.newest_ ? *r.newest_ : RecentTables(r.tables_, true); };
+  return same_tables(other) && ((!newest_ && !other.newest_) || newest_of(*this).same_tables(newest_of(other)));
+}
+
+bool RecentTables::same_tables(const RecentTables& other) const {
   const auto differs = [&](TableId id) {
     return tables_.find(id) != nullptr && other.tables_.find(id) != nullptr && contains(id) != other.contains(id);
   };

@@ -1,5 +1,5 @@
-// Tables that programs of release 1.0.1 cannot read. Their clients get a catalog without them, and keep working with
-// the others.
+// Tables that programs of release 1.0.1 cannot read, and among these the *newest*, which those of 1.1.0 cannot read
+// either. Their clients get a catalog without them, and keep working with the others.
 #pragma once
 #include <set>
 
@@ -8,22 +8,30 @@
 namespace ndb::meta {
 
 bool is_recent(const Table& t);  // its definition, or one within it, uses something of feature level 9
+bool is_newest(const Table& t);  // ... of feature level 10
+bool has_newest_format(const Table& t);
 
 // Those tables, and all that a client cannot use without them: their hidden tables, and the tables that foreign keys
 // connect with them.
 class RecentTables {
  public:
   explicit RecentTables(Tables tables);
-  bool any() const { return tables_.any_recent(); }
+  bool any() const { return only_newest_ ? tables_.any_newest() : tables_.any_recent(); }
   bool contains(TableId id) const;
+  const RecentTables* newest() const { return newest_.get(); }  // null: there are none
   // Whether each table that the two have in common is recent in both, or in neither.
   bool agrees_with(const RecentTables& other) const;
 
  private:
+  RecentTables(Tables tables, bool only_newest);
+  bool counts(const Tables::Outline& t) const { return only_newest_ ? t.newest : t.recent; }
+  bool same_tables(const RecentTables& other) const;
   bool contains_itself(TableId id) const;
   void look_around(TableId first, std::set<TableId>* seen);
 
   Tables tables_;
+  bool only_newest_;
+  std::shared_ptr<const RecentTables> newest_;
   std::set<TableId> connected_;  // recent only through foreign keys, or through their hidden tables
 };
 

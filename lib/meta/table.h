@@ -181,6 +181,17 @@ struct UniqueIndex {
   friend bool operator==(const UniqueIndex&, const UniqueIndex&) = default;
 };
 
+// A full-text index: a hidden table with a row for each word of each row (meta/word_table.h). Clients maintain it.
+struct FullTextIndex {
+  std::string name;
+  std::vector<std::uint16_t> columns;
+  std::uint8_t shortest = 3, longest = 84;  // characters of the words that it holds
+  bool skips_stop_words = true;
+  TableId table = 0;
+  FullTextIndex as_defined() const { return {name, columns, shortest, longest, skips_stop_words}; }
+  friend bool operator==(const FullTextIndex&, const FullTextIndex&) = default;
+};
+
 // An ordered index: every replica of a fragment keeps one over its rows (engine/tree.h). It is made with its table, or
 // online: then the replicas build it in the background, and it is ready when all that count have done so
 // (IndexesReady).
@@ -215,6 +226,7 @@ struct ForeignKey {
   // In a request: the parent need not exist, and the rows are not tested. In the catalog: the parent does not exist;
   // the next table with its name takes its place.
   bool unchecked = false;
+  bool to_index = false;  // the parent's columns only begin an ordered index, so many rows may have the same values
   friend bool operator==(const ForeignKey&, const ForeignKey&) = default;
 };
 
@@ -311,10 +323,12 @@ struct Table {
   bool on_disk = false;      // STORAGE DISK: for the columns that say nothing else
   std::string tablespace{};  // for its disk columns; empty = the default one
   DiskPlacement disk{};
+  std::vector<FullTextIndex> fulltext{};
 
   // Even an insert has consequences or conditions (client/write_plan.h).
   bool has_insert_rules() const {
-    return !unique.empty() || !foreign.empty() || !checks.empty() || !copies.empty() || alteration.target;
+    return !unique.empty() || !foreign.empty() || !checks.empty() || !copies.empty() || alteration.target ||
+           !fulltext.empty();
   }
   bool has_rules() const { return has_insert_rules() || has_long_values() || !children.empty(); }
   bool has_long_values() const;
@@ -338,7 +352,7 @@ inline bool same_definition(const Table& a, const Table& b) {
          a.foreign == b.foreign && a.checks == b.checks && a.side == b.side && a.revision == b.revision &&
          a.database == b.database && a.local_name == b.local_name && a.comment == b.comment &&
          a.first_number == b.first_number && a.collation == b.collation && a.on_disk == b.on_disk &&
-         a.tablespace == b.tablespace;
+         a.tablespace == b.tablespace && a.fulltext == b.fulltext;
 }
 
 inline std::uint16_t bucket_of(std::uint64_t hash) {
@@ -387,6 +401,8 @@ void add_hidden_key(Table* t);
 std::optional<TableId> referenced_key(const Table& parent, const ForeignKey& key);
 // The ordered index with exactly the columns of the foreign key, or null.
 const OrderedIndex* supporting_index(const Table& t, const ForeignKey& key);
+// An ordered index of the parent that begins with the columns that the foreign key names, or null.
+const OrderedIndex* referenced_index(const Table& parent, const ForeignKey& key);
 bool uses_rules(const Table& t);  // it needs kLevelWithRules
 // Whether these have attributes that need kLevelWithDetails.
 bool has_details(const Column& c);
@@ -398,8 +414,9 @@ bool needs_rebuild(const Table& from, const Table& to);  // rows change their sh
 std::uint64_t fingerprint(const Table& t);               // of what a user has defined
 
 // Format 1; 2 when the table has unique indexes or holds one; 3 when it has ordered indexes, added columns or defaults
-// that are the time; 4 when it has rules; 5 with a revision; 6 with details. A program that does not support them can
-// read neither the table nor its catalog.
+// that are the time; 4 when it has rules; 5 with a revision; 6 with details; 7 with a full-text index or
+// ForeignKey::to_index. A program that does not support them can read
+// neither the table nor its catalog.
 //
 // `before`: the table in front of this one in the same bytes, if any; a map that both share is written once.
 void encode(Writer& w, const Table& t, const Table* before = nullptr);

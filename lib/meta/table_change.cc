@@ -9,6 +9,7 @@
 #include "meta/keys.h"
 #include "meta/names.h"
 #include "meta/tablespaces.h"
+#include "meta/word_table.h"
 
 namespace ndb::meta {
 namespace {
@@ -125,8 +126,9 @@ bool only_appends(const Table& old, const Table& t) {
     return (c.nullable || c.default_value) && !c.auto_increment && !c.hidden && head_length(t, number) == 0;
   };
   return !needs_rebuild(old, kept) && std::ranges::all_of(t.unique, has_index) &&
-         std::ranges::all_of(t.foreign, has_key) && std::ranges::all_of(t.checks, has_check) &&
-         (old.fully_replicated || !t.fully_replicated) && !indexes_disk_column(old, t) &&
+         !check_fulltext_can_stay(old, t, false) && std::ranges::all_of(t.foreign, has_key) &&
+         std::ranges::all_of(t.checks, has_check) && (old.fully_replicated || !t.fully_replicated) &&
+         !indexes_disk_column(old, t) &&
          std::ranges::all_of(std::span(t.columns).subspan(old.columns.size()), can_be_added);
 }
 

@@ -3,6 +3,8 @@
 
 #include "meta/catalog_codec.h"
 #include "meta/codec.h"
+#include "meta/recent.h"
+#include "meta/word_table.h"
 
 namespace ndb::meta {
 
@@ -100,6 +102,7 @@ constexpr std::uint8_t kFormatOfChanges = 3;  // ordered indexes, added columns,
 constexpr std::uint8_t kFormatOfRules = 4;    // constraints, more kinds of hidden tables, alterations
 constexpr std::uint8_t kFormatOfRevisions = 5;
 constexpr std::uint8_t kFormatOfDetails = 6;
+constexpr std::uint8_t kFormatOfFullText = 7;  // and of foreign keys to ordered indexes
 
 // A flag of a column or of a part of an index shares its byte with this bit, which says that details follow.
 constexpr std::uint8_t kDetailsFollow = 2;
@@ -116,6 +119,7 @@ bool decode_flags(Reader& r, bool* flag) {
 bool has_more(const Column& c) { return c.now_by_default || c.old_rows; }
 
 std::uint8_t format_of(const Table& t) {
+  if (has_newest_format(t)) return kFormatOfFullText;
   if (has_details(t)) return kFormatOfDetails;
   if (t.revision != 0) return kFormatOfRevisions;
   if (uses_rules(t)) return kFormatOfRules;
@@ -305,6 +309,25 @@ void decode_details(Reader& r, Table* t) {
   decode_storage(r, t);
 }
 
+void encode_fulltext(Writer& w, const Table& t) {
+  codec::count(w, t.fulltext.size());
+  for (const FullTextIndex& i : t.fulltext) {
+    w.bytes32(i.name);
+    encode(w, i.columns);
+    w.u8(i.shortest);
+    w.u8(i.longest);
+    codec::flag(w, i.skips_stop_words);
+    w.u32(i.table);
+  }
+  for (const ForeignKey& k : t.foreign) codec::flag(w, k.to_index);
+}
+
+void decode_fulltext(Reader& r, Table* t) {
+  t->fulltext.resize(codec::count(r, kFullTextIndexesMax, 15));
+  for (FullTextIndex& i : t->fulltext) i = {codec::text(r), decode_numbers(r), r.u8(), r.u8(), codec::flag(r), r.u32()};
+  for (ForeignKey& k : t->foreign) k.to_index = codec::flag(r);
+}
+
 bool decode_table(Reader& r, Table* t, const Table* before, std::uint32_t depth);
 
 void decode_rules(Reader& r, Table* t, std::uint32_t depth) {
@@ -342,7 +365,7 @@ void decode_rules(Reader& r, Table* t, std::uint32_t depth) {
 bool decode_table(Reader& r, Table* t, const Table* before, std::uint32_t depth) {
   Table v;
   const std::uint8_t format = r.u8();
-  if (format < codec::kFormat || format > kFormatOfDetails) r.fail();
+  if (format < codec::kFormat || format > kFormatOfFullText) r.fail();
   v.id = r.u32();
   v.name = codec::text(r, limits::kMetaTextBytesMax);
   v.columns.resize(codec::count(r, UINT16_MAX, 13));
@@ -359,6 +382,7 @@ bool decode_table(Reader& r, Table* t, const Table* before, std::uint32_t depth)
   if (format >= kFormatOfRules) decode_rules(r, &v, depth);
   if (format >= kFormatOfRevisions) v.revision = r.u32();
   if (format >= kFormatOfDetails) decode_details(r, &v);
+  if (format >= kFormatOfFullText) decode_fulltext(r, &v);
   if (!r.bad() && format != format_of(v)) r.fail();  // one form only
   if (r.bad()) return false;
   *t = std::move(v);
@@ -444,6 +468,7 @@ void encode(Writer& w, const Table& t, const Table* before) {
   if (format >= kFormatOfRules) encode_rules(w, t);
   if (format >= kFormatOfRevisions) w.u32(t.revision);
   if (format >= kFormatOfDetails) encode_details(w, t);
+  if (format >= kFormatOfFullText) encode_fulltext(w, t);
 }
 
 bool decode(Reader& r, Table* t, const Table* before) { return decode_table(r, t, before, 0); }

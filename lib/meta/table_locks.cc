@@ -21,10 +21,11 @@ void encode(Writer& w, const std::vector<LockedTable>& tables) {
 }
 
 void decode(Reader& r, std::vector<LockedTable>* tables) {
+  static_assert(kLockNameBytesMax <= kFullNameBytesMax);
   tables->resize(codec::count(r, kLockedTablesMax, 5));
   for (LockedTable& t : *tables) {
     t.name = codec::text(r, kFullNameBytesMax + kCopySuffix.size());
-    t.mode = codec::number(r, TableLockMode::write, TableLockMode::read);
+    t.mode = codec::number(r, TableLockMode::named, TableLockMode::read);
   }
 }
 
@@ -42,7 +43,7 @@ void encode(Writer& w, const TableLocks& locks) {
 
 void decode(Reader& r, TableLocks* locks) {
   locks->clear();
-  for (std::uint32_t n = codec::count(r, kTableLocksMax, 21); n > 0 && !r.bad(); n--) {
+  for (std::uint32_t n = codec::count(r, kTableLocksMax + kNamedLocksMax, 21); n > 0 && !r.bad(); n--) {
     const TableLockId id = r.u64();
     if (id == 0 || (!locks->empty() && id <= locks->rbegin()->first)) return r.fail();
     TableLock& lock = (*locks)[id];

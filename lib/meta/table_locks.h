@@ -13,6 +13,7 @@ enum class TableLockMode : std::uint8_t {
   read = 1,  // nobody writes; shared with other such locks
   alter,     // nobody writes, and the owner may fill a copy of the table
   write,     // only the owner reads and writes
+  named,     // of no table, but of any bytes, as for GET_LOCK(). It is the lock's only entry
 };
 
 struct LockedTable {
@@ -28,6 +29,7 @@ struct TableLock {
   Definition result{};                 // from ExchangeTable, while the altered table is sealed
   bool ended = false;                  // it locks nothing any more, but a job keeps its copy from being dropped
   const LockedTable* altered() const;  // null: no table has that mode
+  bool is_named() const { return !tables.empty() && tables.front().mode == TableLockMode::named; }
   friend bool operator==(const TableLock&, const TableLock&) = default;
 };
 
@@ -35,6 +37,7 @@ using TableLockId = std::uint64_t;  // drawn by the owner; 0 = none
 using TableLocks = std::map<TableLockId, TableLock>;
 
 inline constexpr std::size_t kTableLocksMax = 1024, kLockedTablesMax = 4096;  // the second counts those of all locks
+inline constexpr std::size_t kNamedLocksMax = 2048, kLockNameBytesMax = 200;
 
 // A malformed input leaves the reader bad().
 void encode(Writer& w, const std::vector<LockedTable>& tables);

@@ -4,6 +4,7 @@
 #include "base/hash.h"
 #include "base/text.h"
 #include "meta/keys.h"
+#include "meta/recent.h"
 #include "meta/table.h"
 
 namespace ndb::meta {
@@ -35,6 +36,7 @@ std::vector<std::string> Table::names(const std::vector<std::uint16_t>& numbers)
 std::vector<TableId> Table::hidden() const {
   std::vector<TableId> all = copies;
   for (const UniqueIndex& u : unique) all.push_back(u.table);
+  for (const FullTextIndex& i : fulltext) all.push_back(i.table);
   if (side != 0) all.push_back(side);
   return all;
 }
@@ -75,6 +77,16 @@ const OrderedIndex* supporting_index(const Table& t, const ForeignKey& key) {
   return nullptr;
 }
 
+const OrderedIndex* referenced_index(const Table& parent, const ForeignKey& key) {
+  const auto names_it = [&](const std::string& name, const OrderedIndex::Part& p) {
+    return p.prefix == 0 && same_name(name, parent.columns[p.column].name);
+  };
+  const auto found = std::ranges::find_if(parent.ordered, [&](const OrderedIndex& i) {
+    return std::ranges::mismatch(key.parent_columns, i.parts, names_it).in1 == key.parent_columns.end();
+  });
+  return found == parent.ordered.end() ? nullptr : &*found;
+}
+
 bool uses_rules(const Table& t) {
   return t.purpose > Purpose::unique_index || t.side != 0 || !t.foreign.empty() || !t.children.empty() ||
          !t.checks.empty() || t.balance != Balance{} || t.fully_replicated || t.rules_view != 0 || t.since != 0 ||
@@ -92,7 +104,7 @@ bool has_details(const OrderedIndex& i) {
 
 bool has_details(const Table& t) {
   const auto detailed = [](const auto& x) { return has_details(x); };
-  if (t.on_disk || !t.tablespace.empty() || t.disk.any()) return true;
+  if (t.on_disk || !t.tablespace.empty() || t.disk.any() || has_newest_format(t)) return true;
   return !t.server_image.empty() || !t.server_rule.empty() || !t.database.empty() || !t.comment.empty() ||
          t.first_number != 0 || t.collation != Collation::none || std::ranges::any_of(t.columns, detailed) ||
          std::ranges::any_of(t.ordered, detailed) || std::ranges::any_of(t.foreign, &ForeignKey::unchecked) ||

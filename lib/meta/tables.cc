@@ -72,6 +72,7 @@ Tables::Tables(std::vector<Table> ascending) {
     count(t, true);
     for (const std::uint32_t place : places_of(t)) places.emplace_back(place, t.id);
     recent_ += outlines.emplace_back(t.id, outline_of(t)).second.recent;
+    newest_ += outlines.back().second.newest;
     by_id.emplace_back(t.id, std::make_shared<const Table>(std::move(t)));
   }
   std::sort(places.begin(), places.end());
@@ -89,14 +90,16 @@ Tables::Outline Tables::outline_of(const Table& t) {
   const Distribution& d = t.distribution;
   if (!last_groups_ || *last_groups_ != d.groups) last_groups_ = std::make_shared<const std::vector<GroupId>>(d.groups);
   const bool related = !t.foreign.empty() || !t.children.empty() || t.alteration.target;
-  return {last_groups_, t.purpose, t.balance, d.phase != Phase::none, t.fully_replicated, is_recent(t), related};
+  return {last_groups_,       t.purpose,    t.balance,    d.phase != Phase::none,
+          t.fully_replicated, is_recent(t), is_newest(t), related};
 }
 
 void Tables::set_outline(TableId id, const Table* t) {
-  if (const Outline* before = outlines_.find(id)) recent_ -= before->recent;
+  if (const Outline* before = outlines_.find(id)) recent_ -= before->recent, newest_ -= before->newest;
   if (t == nullptr) return void(outlines_.erase(id));
   Outline outline = outline_of(*t);
   recent_ += outline.recent;
+  newest_ += outline.newest;
   outlines_.put(id, std::move(outline));
 }
 

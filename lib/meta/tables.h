@@ -24,7 +24,7 @@ class Tables {
     Purpose purpose;
     Balance balance;
     bool moving, fully_replicated;
-    bool recent, related;  // meta/recent.h; foreign keys lead to it or from it
+    bool recent, newest, related;  // meta/recent.h; foreign keys lead to it or from it
   };
 
   Tables() = default;
@@ -61,6 +61,7 @@ class Tables {
   // Those whose rows are moving between memory and disk.
   const std::set<TableId>& with_storage_passes() const { return with_storage_passes_; }
   bool any_recent() const { return recent_ != 0; }
+  bool any_newest() const { return newest_ != 0; }
   std::size_t text_bytes() const { return text_bytes_; }  // of their columns and checks, about
   // The number of tables that the two do not share.
   std::size_t differences(const Tables& other) const;
@@ -81,7 +82,7 @@ class Tables {
   std::shared_ptr<const std::vector<GroupId>> last_groups_;  // of the outline that was made last
   std::map<GroupId, Use> uses_;
   std::set<TableId> with_new_indexes_, without_parents_, with_storage_passes_;
-  std::size_t text_bytes_ = 0, recent_ = 0;
+  std::size_t text_bytes_ = 0, recent_ = 0, newest_ = 0;
   std::vector<BucketMap> maps_;  // of the last tables, each once
 };
 

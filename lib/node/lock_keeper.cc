@@ -17,6 +17,7 @@ constexpr Time kOwnerFindsNode = 10 * kSecond;  // that it has never had a link 
 Failure LockKeeper::check_rights(env::LinkId link, const std::vector<meta::LockedTable>& tables) const {
   const auto who = context_.out->identity(link);
   for (const meta::LockedTable& locked : tables) {
+    if (locked.mode == meta::TableLockMode::named) continue;
     const meta::Table* t = context_.catalog->table(locked.name);
     if (t == nullptr) return {Error::no_such_table, fmt::format("no such table: \"{}\"", locked.name)};
     if (who && !has_right(*who, env::Right::write, *t))

@@ -20,6 +20,7 @@ struct ParentLookup {
   const client::Reference* reference = nullptr;
   client::Table keyed;                          // the parent, or its unique index
   std::multimap<std::string, std::string> due;  // key in `keyed` -> key of a child; empty: no parent can have it
+  std::set<std::string> values{};               // of all parents, if they are not unique
 };
 
 // One pass over one table.
@@ -35,9 +36,10 @@ class TableTest {
     table_ = *table;
     for (const client::Reference& r : rules_.parents) {
       if (r.pending || r.key->unchecked || !(own || parents.contains(r.parent))) continue;
-      const auto keyed = open(r.key->parent, r.keyed);
+      const auto keyed = open(r.key->parent, r.keyed != 0 ? r.keyed : r.parent);
       if (!keyed) return keyed.failure();
       lookups_.push_back({&r, *keyed, {}});
+      if (Failure f = r.keyed == 0 ? read_values(lookups_.back()) : Failure{}) return f;
     }
     const bool checks = own && !rules_.table.checks.empty();
     return checks || !lookups_.empty() ? scan(checks) : Failure{};
@@ -52,6 +54,17 @@ class TableTest {
       if (index.id() == id) return index;
     }
     return Failure{Error::no_such_table, "table '" + name + "' was altered meanwhile"};
+  }
+
+  Failure read_values(ParentLookup& lookup) {
+    const client::Reference& r = *lookup.reference;
+    auto rows = cluster_.scan(lookup.keyed);
+    for (Bytes image;;) {
+      const auto more = rows ? rows->next(&image) : rows.failure();
+      if (!more || !*more) return more.failure();
+      if (const auto name = r.target(lookup.keyed.shape(), image, r.parent_columns))
+        lookup.values.insert(r.keyed_shape.identity(name->key));
+    }
   }
 
   Failure scan(bool checks) {
@@ -101,6 +114,12 @@ class TableTest {
   static Failure read_present(client::Transaction& x, wire::Op read, const ParentLookup& lookup,
                               const std::vector<std::string>& keys, std::set<std::string>* present) {
     present->clear();
+    if (lookup.reference->keyed == 0) {
+      for (const std::string& key : keys) {
+        if (lookup.values.contains(lookup.reference->keyed_shape.identity(key))) present->insert(key);
+      }
+      return {};
+    }
     for (const std::string& key : keys) {
       if (Failure f = x.add(read, lookup.keyed, key)) return f;
     }

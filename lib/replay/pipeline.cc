@@ -67,12 +67,13 @@ Failure Pipeline::take_event(const Line& line) {
 Failure Pipeline::take_row(const Line& line) {
   auto table = tables_.find(line.table);
   if (table == tables_.end()) {
+    const loading::RowOptions options{.takes_error_members = true};
     const auto route = applier_->route(line.table);
     if (!route) return route.failure();
     table = tables_.emplace(line.table, Table{*route}).first;
-    if (Failure f = *route ? table->second.rows.begin((*route)->layout, {}) : Failure{}) return f;
+    if (Failure f = *route ? table->second.rows.begin((*route)->layout, options) : Failure{}) return f;
     const auto keys = *route ? std::make_shared<meta::Table>(follow::key_table(*(*route)->layout)) : nullptr;
-    if (Failure f = keys ? table->second.keys.begin(keys, {}) : Failure{}) return f;
+    if (Failure f = keys ? table->second.keys.begin(keys, options) : Failure{}) return f;
   }
   auto& [route, rows, keys] = table->second;
   if (!route) return {};

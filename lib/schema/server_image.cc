@@ -46,6 +46,7 @@ std::string signature_of(const meta::Table& t, bool with_all_indexes) {
   for (const meta::OrderedIndex& i : t.ordered) {
     if (i.ready || with_all_indexes) said.ordered.push_back({i.name, i.parts});
   }
+  for (const meta::FullTextIndex& i : t.fulltext) said.fulltext.push_back(i.as_defined());
   std::sort(said.unique.begin(), said.unique.end(), [](const auto& a, const auto& b) { return a.name < b.name; });
   std::sort(said.ordered.begin(), said.ordered.end(), [](const auto& a, const auto& b) { return a.name < b.name; });
   Writer bytes, signature;
@@ -62,12 +63,17 @@ std::optional<ImageEntry> current_image_entry(const meta::Table& t) {
   return complete ? complete : entry_with(t.server_image, signature_of(t, false));
 }
 
-Failure check_image_can_go(const meta::Table& t, std::vector<std::string>* warnings) {
-  if (!current_image_entry(t)) return {};
+std::optional<std::string_view> server_knowledge(const meta::Table& t) {
+  if (!current_image_entry(t)) return "";
   const std::optional<ImageEntry> knowledge = entry_with(t.server_image, kNoSignature);
-  if (knowledge && !knowledge->packed.empty()) {
+  return knowledge ? std::optional(knowledge->packed) : std::nullopt;
+}
+
+Failure check_image_can_go(const meta::Table& t, std::vector<std::string>* warnings) {
+  const std::optional<std::string_view> knowledge = server_knowledge(t);
+  if (knowledge && !knowledge->empty()) {
     return {Error::server_rule,
-            fmt::format("only MariaDB can alter table \"{}\", because only it knows {}", t.name, knowledge->packed)};
+            fmt::format("only MariaDB can alter table \"{}\", because only it knows {}", t.name, *knowledge)};
   }
   if (!knowledge) {
     warnings->push_back(fmt::format(

@@ -12,6 +12,10 @@
 namespace ndb::schema {
 
 inline constexpr std::size_t kImageVersionBytes = 16;
+inline constexpr std::string_view kSequenceStateColumn = "$next";  // of a sequence; MariaDB does not see it
+// Two results of server_knowledge() that a plain MariaDB can be told without the image.
+inline constexpr std::string_view kFullTextKnowledge = "how to keep its full-text index";
+inline constexpr std::string_view kSequenceKnowledge = "that it is a sequence";
 
 struct ImageEntry {
   bool short_name = false;
@@ -29,6 +33,8 @@ std::optional<ImageEntry> current_image_entry(const meta::Table& t);
 
 // An SQL server of release 1.1 died in an ALTER TABLE, and no server can open the table.
 inline bool is_stuck(const meta::Table& t) { return !t.server_rule.empty() && !current_image_entry(t); }
+// The first thing that only the table's image knows. Empty: there is none. Nothing: release 1.1 has not noted it.
+std::optional<std::string_view> server_knowledge(const meta::Table& t);
 // Whether another program may make the table's image obsolete. It may get a warning instead of a refusal.
 Failure check_image_can_go(const meta::Table& t, std::vector<std::string>* warnings);
 

@@ -1,6 +1,5 @@
+#include "base/text.h"
 #include "sim/predicate_check.h"
-
-#include <fmt/format.h>
 
 #include <algorithm>
 #include <set>

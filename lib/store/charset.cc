@@ -19,6 +19,11 @@ constexpr char32_t kWindowsCharacters[] = {0x81,   0x8d,   0x8f,   0x90,   0x9d,
 
 bool continues_character(char c) { return (c & 0xc0) == 0x80; }
 
+// Unicode forbids one in UTF-8, but MySQL and MariaDB store it.
+bool begins_with_surrogate(Bytes text) {
+  return text.size() >= 3 && text[0] == '\xed' && (text[1] & 0xe0) == 0xa0 && continues_character(text[2]);
+}
+
 Bytes behind_ascii(Bytes text) {
   constexpr std::uint64_t kHighBits = 0x8080808080808080;
   while (text.size() >= sizeof kHighBits && (load<std::uint64_t>(text.data()) & kHighBits) == 0)
@@ -62,7 +67,11 @@ bool includes(Charset wide, Charset narrow) {
 
 bool valid_text(Charset charset, Bytes text) {
   for (text = behind_ascii(text); !text.empty(); text = behind_ascii(text)) {
-    if (!has_character(charset, next_character(text))) return false;
+    if (includes(charset, Charset::utf8mb3) && begins_with_surrogate(text)) {
+      text.remove_prefix(3);
+    } else if (!has_character(charset, next_character(text))) {
+      return false;
+    }
   }
   return true;
 }

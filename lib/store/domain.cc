@@ -55,8 +55,8 @@ bool in_domain(const meta::Column& c, const Value& v) {
   std::string ordered;
   switch (c.domain) {
     case Domain::enumeration:
-      // The empty text is MariaDB's value for an invalid one. to_domain() never yields it.
-      return v.bytes.empty() || std::ranges::find(c.members, v.bytes) != c.members.end();
+      // to_domain() never yields the error value.
+      return std::ranges::find(c.members, v.bytes) != c.members.end() || v.bytes == error_member(c.members);
     case Domain::set:
       return order_members(c, v.bytes, &ordered) && ordered == v.bytes;
     case Domain::json:
@@ -78,6 +78,13 @@ bool to_domain(const meta::Column& c, Bytes text, Value* v, std::string* scratch
   if (!order_members(c, text, scratch)) return false;
   v->bytes = *scratch;
   return true;
+}
+
+Bytes error_member(const std::vector<std::string>& members) {
+  for (const Bytes text : {"", "?", "!", "#", "%", "&", "*", "~", "^", "|"}) {
+    if (std::ranges::find(members, text) == members.end()) return text;
+  }
+  return "\x7f";
 }
 
 std::string what_domain_takes(const meta::Column& c) {

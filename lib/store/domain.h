@@ -19,6 +19,8 @@ bool in_domain(const meta::Column& c, const Value& v);
 // The value that a text means: members match under the column's collation, and a SET may list them in any order. The
 // value may view `text`, the column or `scratch`. False: the column does not take it.
 bool to_domain(const meta::Column& c, Bytes text, Value* v, std::string* scratch);
+// The text that stands for MariaDB's value of an invalid member of an ENUM: the empty one, unless that is a member.
+Bytes error_member(const std::vector<std::string>& members);
 std::string what_domain_takes(const meta::Column& c);  // "it takes one of 's', 'l'"
 // Empty if no member of the column equals an earlier one.
 std::string repeated_member(const meta::Column& c);

@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "base/utf8.h"
 #include "meta/listed.h"
+#include "meta/word_table.h"
 
 namespace ndb::text {
 
@@ -189,6 +190,22 @@ bool parse_unique(const Value& o, meta::Table* t, Failure* why) {
     if (u.name.empty()) u.name = meta::default_index_name(*t, u.columns);
   }
   return true;
+}
+
+bool parse_fulltext(const Value& o, meta::Table* t, Failure* why) {
+  auto i = o.find("fulltext");
+  if (i == o.end() || i->is_null()) return true;
+  const auto is_object = [](const Value& v) { return v.is_object(); };
+  if (!i->is_array() || i->size() > meta::kFullTextIndexesMax || !std::all_of(i->begin(), i->end(), is_object)) {
+    *why = bad(fmt::format("'fulltext' is not a list of at most {} indexes", meta::kFullTextIndexesMax));
+    return false;
+  }
+  return std::all_of(i->begin(), i->end(), [&](const Value& v) {
+    meta::FullTextIndex& f = t->fulltext.emplace_back();
+    return get(v, "name", &f.name, why) && parse_key(v, "columns", *t, &f.columns, why) &&
+           get_number(v, "shortest", &f.shortest, why) && get_number(v, "longest", &f.longest, why) &&
+           get(v, "skips_stop_words", &f.skips_stop_words, why);
+  });
 }
 
 bool parse_index(const Value& v, const meta::Table& t, meta::OrderedIndex* index, Failure* why) {
@@ -415,6 +432,7 @@ Result<meta::CreateTable> parse_table(std::string_view json, bool with_old_rows)
   }
   if (!parse_key(o, "primary_key", t, &t.primary_key, &why)) return why;
   if (!parse_key(o, "distribution_key", t, &t.distribution_key, &why)) return why;
+  if (!parse_fulltext(o, &t, &why)) return why;
   if (!parse_unique(o, &t, &why) || !parse_indexes(o, &t, &why) || !parse_constraints(o, &t, &why)) return why;
   if (t.distribution_key == t.primary_key) t.distribution_key.clear();
   return create;
@@ -535,6 +553,15 @@ void write_definition(Json& json, const meta::Table& t, const meta::TableIdentit
   if (!t.ordered.empty()) {
     json.name("indexes").array();
     for (const meta::OrderedIndex& i : t.ordered) write_index(json, i, t);
+    json.end_array();
+  }
+  if (!t.fulltext.empty()) {
+    json.name("fulltext").array();
+    for (const meta::FullTextIndex& f : t.fulltext) {
+      write_names(json.object().member("name", f.name), "columns", t.names(f.columns));
+      json.member("shortest", unsigned{f.shortest}).member("longest", unsigned{f.longest});
+      json.member("skips_stop_words", f.skips_stop_words).end_object();
+    }
     json.end_array();
   }
   if (t.unique.empty()) return;

@@ -1,5 +1,5 @@
-// Hands out snapshots. Clients ask the worker 0 of the lowest data node that they can reach; several keepers at once are
-// safe, so there is no election. A *round* serves all requests that came before it began:
+// Hands out snapshots. Clients ask the worker 0 of the lowest data node that they can reach; several keepers at once
+// are safe, so there is no election. A *round* serves all requests that came before it began:
 //
 //   client          keeper                         every worker in sync, in one view (holds.h)
 //     | keep(open) -->| round(E, its epoch) ------------>| enters E + 1, holds the epochs from max(E, top) on

@@ -1,6 +1,6 @@
 #include "txn/range_locks.h"
 
-#include <ranges>
+#include <algorithm>
 
 #include "base/probe.h"
 
@@ -18,7 +18,7 @@ bool has_row_lock_against(const Branch& branch, LockMode wanted) {
     work::add_bytes(sizeof t);
     return t.lock != 0 && in_conflict(t.mode, wanted);
   };
-  return branch.live > 0 || std::ranges::any_of(branch.touched | std::views::reverse, against);
+  return branch.live > 0 || std::any_of(branch.touched.rbegin(), branch.touched.rend(), against);
 }
 
 }  // namespace

@@ -1,5 +1,5 @@
 // A worker's part in snapshots. A snapshot is the end of an epoch E, so it holds exactly the transactions that were
-// decided up to E. Clients get it from a keeper (keeper.h), and read it at any member of a group that has held it since.
+// decided up to E. Clients get it from a keeper (keeper.h), and read it at any member that has held it since.
 //
 // Below meta::kLevelWithIsolation, and in release 1.1.0, a client opens it itself, by two calls to every worker:
 //

@@ -21,7 +21,7 @@ void TableGate::follow_catalog() {
   if (std::exchange(version_, c.version) == c.version) return;
   std::erase_if(locks_, [&](const auto& l) { return !c.locks.contains(l.first) || c.locks.at(l.first).ended; });
   for (const auto& [id, stored] : c.locks) {
-    if (stored.ended) continue;
+    if (stored.ended || stored.is_named()) continue;
     Lock& lock = locks_[id];
     const bool is_new = std::exchange(lock.since, stored.since) != stored.since;
     lock.owner = stored.owner;

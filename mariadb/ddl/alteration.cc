@@ -5,6 +5,7 @@
 #include "foreign_keys.h"
 #include "key_names.h"
 #include "meta/names.h"
+#include "meta/word_table.h"
 #include "server_image.h"
 #include "store/row.h"
 #include "table_copy.h"
@@ -31,6 +32,7 @@ void Alteration::keep_hidden_key() {
     column = static_cast<std::uint16_t>(column + (column >= place ? 1 : 0));
   };
   for (meta::UniqueIndex& u : target_.unique) std::ranges::for_each(u.columns, shift);
+  for (meta::FullTextIndex& i : target_.fulltext) std::ranges::for_each(i.columns, shift);
   for (meta::OrderedIndex& i : target_.ordered) {
     for (meta::OrderedIndex::Part& p : i.parts) shift(p.column);
   }
@@ -105,6 +107,7 @@ Failure Alteration::plan(TABLE& altered, const Alter_info& statement, const HA_C
   find_origins(statement);
   keep_hidden_key();
   if (Failure f = keep_constraints(statement)) return f;
+  if (Failure f = check_keys_on_generated_columns(altered, target_)) return f;
   keep_stored_names(old_, &target_);
   add_supporting_indexes(&target_, &old_);
   auto image = stored_image(target_, altered, &old_);
@@ -133,6 +136,19 @@ Failure Alteration::give_old_rows_a_value(TABLE& altered, meta::Column* c) {
   return {};
 }
 
+Failure Alteration::check_new_parents_are_unique() const {
+  const auto catalog = dictionary().catalog();
+  for (const meta::ForeignKey& key : std::span(target_.foreign).subspan(kept_keys_)) {
+    const meta::Table* parent = same_name(key.parent, old_.name) ? &target_
+                                : catalog                        ? (*catalog)->table(key.parent)
+                                                                 : nullptr;
+    if (!key.unchecked && parent != nullptr && !referenced_key(*parent, key) &&
+        referenced_index(*parent, key) != nullptr && !key.parent_columns.empty())
+      return {Error::not_supported, fmt::format("only a copy can test foreign key '{}'", key.name)};
+  }
+  return {};
+}
+
 Failure Alteration::make_change(TABLE& altered, const TableName& name) {
   meta::Table t = target_;
   if (!name.is(TableName::of(old_))) place(&t, name.cluster_database(), name.table);
@@ -150,6 +166,8 @@ Failure Alteration::make_change(TABLE& altered, const TableName& name) {
   auto change = schema::change_by_origins(old_, std::move(t), std::move(origins));
   if (!change) return change.failure();
   change_ = std::move(*change);
+  if (Failure f = check_fulltext_can_stay(old_, change_.table, cost() == schema::Cost::rebuilds)) return f;
+  if (Failure f = check_new_parents_are_unique()) return f;
   if (const meta::ForeignKey* key = schema::untestable_key(old_, change_)) {
     if (TableCopy::is_possible())
       return {Error::not_supported, fmt::format("only a copy can test foreign key '{}' beside this change", key->name)};

@@ -35,6 +35,7 @@ class Alteration {
   std::optional<std::vector<std::uint16_t>> renumbered(const std::vector<std::uint16_t>& old_columns) const;
   Failure give_old_rows_a_value(TABLE& altered, meta::Column* c);
   Failure needs_copy_of_rows(std::string why);
+  Failure check_new_parents_are_unique() const;
   Failure make_change(TABLE& altered, const TableName& name);
 
   THD* thd_;

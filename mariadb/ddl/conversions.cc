@@ -2,6 +2,7 @@
 
 #include "definition.h"
 #include "field_codec.h"
+#include "store/domain.h"
 
 namespace ndb::mariadb {
 namespace {
@@ -72,8 +73,8 @@ Conversion between_members(const Field& from, Form form, const Field& to) {
   if (form == Form::set)
     std::erase_if(*after, [&](const std::string& member) { return std::ranges::count(*before, member) == 0; });
   const auto stays = [&](const std::string& member) { return std::ranges::count(*after, member) == 1; };
-  const bool gains_empty = std::ranges::count(*after, "") > std::ranges::count(*before, "");
-  return only_if(form == Form::set ? *before == *after : std::ranges::all_of(*before, stays) && !gains_empty);
+  const bool keeps_error = store::error_member(*before) == store::error_member(*after);
+  return only_if(form == Form::set ? *before == *after : std::ranges::all_of(*before, stays) && keeps_error);
 }
 
 }  // namespace
@@ -110,7 +111,8 @@ Conversion conversion_of(const Field& from, const Field& to, sql_mode_t mode) {
       if (*new_form == *form) return between_members(from, *form, to);
       if (*new_form != Form::varying || from.charset() != to.charset() || !collation_of(to.charset()))
         return needs_copy;
-      return only_if(to.char_length() >= from.char_length());
+      return only_if(to.char_length() >= from.char_length() &&
+                     store::error_member(members_of(from).value_or(std::vector<std::string>())).empty());
     default:
       return needs_copy;
   }

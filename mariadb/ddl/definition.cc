@@ -6,6 +6,8 @@
 #include "meta/names.h"
 #include "partitions.h"
 #include "schema/key_order.h"
+#include "sequence.h"
+#include "settings.h"
 #include "sql/ddl/table_options.h"
 #include "store/long_value.h"
 #include "store/text.h"
@@ -242,7 +244,7 @@ Result<std::vector<meta::OrderedIndex::Part>> parts_of(const TABLE& form, const 
     const KEY_PART_INFO& part = key.key_part[p];
     const Field& field = *form.field[part.fieldnr - 1];
     const int column = t.column(view_of(field.field_name));
-    if (column < 0) return unsupported("indexes on virtual columns");
+    NDB_CHECK(column >= 0);
     const bool compares_bytes = t.columns[static_cast<std::size_t>(column)].collation == meta::Collation::none &&
                                 field.charset() == &my_charset_utf8mb4_nopad_bin;
     if (field.has_charset() && !collation_of(field.charset()) && !compares_bytes && field.get_typelib() == nullptr) {
@@ -257,13 +259,27 @@ Result<std::vector<meta::OrderedIndex::Part>> parts_of(const TABLE& form, const 
   return parts;
 }
 
-Failure add_key(const TABLE& form, const KEY& key, meta::Table* t) {
+// One that stays keeps its rules, whatever InnoDB's variables say by now.
+void add_fulltext(const std::string& name, const std::vector<meta::OrderedIndex::Part>& parts, const Original* original,
+                  meta::Table* t) {
+  meta::FullTextIndex index = settings::fulltext_rules(current_thd);
+  for (std::size_t i = 0; original != nullptr && i < original->table.fulltext.size(); i++) {
+    if (original->table.fulltext[i].name == name) index = original->table.fulltext[i].as_defined();
+  }
+  index.name = name;
+  index.columns.clear();
+  for (const meta::OrderedIndex::Part& p : parts) index.columns.push_back(p.column);
+  t->fulltext.push_back(std::move(index));
+}
+
+Failure add_key(const TABLE& form, const KEY& key, const Original* original, meta::Table* t) {
   const std::string name(view_of(key.name));
   if (key.algorithm == HA_KEY_ALG_LONG_HASH)  // each server would check it alone
     return unsupported(fmt::format("the unique key '{}': it has more than {} bytes", name, MAX_KEY_LENGTH));
   if (key.without_overlaps) return unsupported("WITHOUT OVERLAPS");
   const auto parts = parts_of(form, key, *t);
   if (!parts) return parts.failure();
+  if ((key.flags & HA_FULLTEXT) != 0) return add_fulltext(name, *parts, original, t), Failure{};
   if ((key.flags & HA_NOSAME) == 0) {
     t->ordered.push_back({name, *parts});
     return {};
@@ -291,8 +307,7 @@ void note_server_rules(const TABLE& form, meta::Table* t) {
     const char* name = (*f)->field_name.str;
     if ((*f)->check_constraint != nullptr && !is_json(**f))
       t->server_rule = fmt::format("the CHECK of column \"{}\"", name);
-    if ((*f)->vcol_info != nullptr && (*f)->stored_in_db())
-      t->server_rule = fmt::format("the generated column \"{}\"", name);
+    if ((*f)->vcol_info != nullptr && is_stored(**f)) t->server_rule = fmt::format("the generated column \"{}\"", name);
     if (has_unlisted_members(**f)) t->server_rule = fmt::format("the members of column \"{}\"", name);
     if ((*f)->has_charset() && !collation_of((*f)->charset()) &&
         !view_of((*f)->charset()->cs_name).starts_with("utf8mb4"))
@@ -333,6 +348,42 @@ Result<std::optional<std::string>> value_for_old_rows(Field& field, const meta::
   return std::optional(text);
 }
 
+std::vector<uint> fields_in(TABLE& form, Virtual_column_info& expression) {
+  MY_BITMAP* const read_set = std::exchange(form.read_set, &form.tmp_set);
+  bitmap_clear_all(form.read_set);
+  expression.expr->walk(&Item::register_field_in_read_map, true, nullptr);
+  std::vector<uint> fields;
+  for (uint f = 0; f < form.s->fields; f++) {
+    if (bitmap_is_set(form.read_set, f)) fields.push_back(f);
+  }
+  form.read_set = read_set;
+  return fields;
+}
+
+namespace {
+bool feeds_indexed_virtual_column(const Field& field) {
+  for (Field** f = field.table->vfield; f != nullptr && *f != nullptr; f++) {
+    if (!(*f)->stored_in_db() && is_stored(**f) &&
+        std::ranges::count(fields_in(*field.table, *(*f)->vcol_info), field.field_index) != 0)
+      return true;
+  }
+  return false;
+}
+}  // namespace
+
+Failure check_keys_on_generated_columns(const TABLE& form, const meta::Table& t) {
+  for (const meta::ForeignKey& key : t.foreign) {
+    const bool changes_it = key.on_update > meta::Action::restrict || key.on_delete == meta::Action::set_null;
+    for (Field** f = form.field; *f != nullptr; f++) {
+      if (std::ranges::count(key.columns, t.column(view_of((*f)->field_name))) == 0) continue;
+      if (!(*f)->stored_in_db()) return unsupported("foreign keys on virtual columns");
+      if (changes_it && feeds_indexed_virtual_column(**f))
+        return unsupported("foreign keys that change a column from which an indexed virtual column is computed");
+    }
+  }
+  return {};
+}
+
 void add_supporting_indexes(meta::Table* t, const meta::Table* original) {
   const bool unordered = original != nullptr && original->hidden_key() >= 0 &&
                          std::ranges::count(original->ordered, schema::kInsertionOrder, &meta::OrderedIndex::name) == 0;
@@ -354,10 +405,10 @@ Result<meta::Table> definition_of(THD* thd, TABLE& form, const TableName& name, 
   t.comment = view_of(form.s->comment);
   t.collation = collation_of(form.s->table_charset).value_or(meta::Collation::none);
   for (uint k = 0; k < form.s->keys; k++) {
-    if (form.key_info[k].algorithm == HA_KEY_ALG_LONG_HASH) return add_key(form, form.key_info[k], &t);
+    if (form.key_info[k].algorithm == HA_KEY_ALG_LONG_HASH) return add_key(form, form.key_info[k], original, &t);
   }
   for (Field** f = form.field; *f != nullptr; f++) {
-    if (!(*f)->stored_in_db()) continue;
+    if (!is_stored(**f)) continue;
     auto column = column_of(**f, original != nullptr ? original_of(**f, *original) : std::nullopt);
     if (!column) return column.failure();
     t.columns.push_back(std::move(*column));
@@ -365,8 +416,9 @@ Result<meta::Table> definition_of(THD* thd, TABLE& form, const TableName& name, 
   // Other programs allow slightly longer rows.
   if (original == nullptr || surely_fits(original->table) || !original->table.server_rule.empty()) fit_row(form, &t);
   for (uint k = 0; k < form.s->keys; k++) {
-    if (Failure f = add_key(form, form.key_info[k], &t)) return f;
+    if (Failure f = add_key(form, form.key_info[k], original, &t)) return f;
   }
+  if (form.s->sequence != nullptr) add_sequence_state(&t);
   if (partitions != nullptr) apply_partitions(*partitions, &t);
   if (t.primary_key.empty()) add_hidden_key(&t);
   note_server_rules(form, &t);

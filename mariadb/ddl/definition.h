@@ -18,9 +18,13 @@ Result<meta::Table> definition_of(THD* thd, TABLE& form, const TableName& name, 
                                   const Original* original = nullptr);
 // The default that MariaDB gives to the rows that are there when this field is added. Nothing: NULL.
 Result<std::optional<std::string>> value_for_old_rows(Field& field, const meta::Column& column);
+// Only MariaDB can compute such a column, but the cluster runs the cascades.
+Failure check_keys_on_generated_columns(const TABLE& form, const meta::Table& t);
 // Gives each foreign key its index, so that the catalog adds none that the image does not know.
 void add_supporting_indexes(meta::Table* t, const meta::Table* original = nullptr);
 // Nothing: the cluster does not have it.
 std::optional<meta::Collation> collation_of(const CHARSET_INFO* collation);
+// The numbers of the columns that the expression uses, also through other generated columns.
+std::vector<uint> fields_in(TABLE& form, Virtual_column_info& expression);
 
 }  // namespace ndb::mariadb

@@ -2,7 +2,7 @@
 #pragma once
 #include "server.h"
 
-#include "meta/table.h"
+#include "schema/mariadb_dialect.h"
 
 namespace ndb::mariadb {
 
@@ -10,6 +10,6 @@ namespace ndb::mariadb {
 Failure add_foreign_keys(THD* thd, const Alter_info& statement, meta::Table* t);
 // The constraint that a failure of the cluster names, in the words of SHOW CREATE TABLE.
 std::string violated_constraint(const meta::Table& t, const Failure& failure);
-std::string quoted_name(std::string_view name);
+using schema::quoted_name;
 
 }  // namespace ndb::mariadb

@@ -4,6 +4,7 @@
 #include "discovery.h"
 #include "errors.h"
 #include "ha_ndb.h"
+#include "local_tables.h"
 #include "online_change.h"
 #include "partitions.h"
 #include "schema_client.h"
@@ -132,8 +133,8 @@ bool ha_ndb::leaves_cluster() const {
   const LEX& statement = *ha_thd()->lex;
   return statement.sql_command == SQLCOM_ALTER_TABLE &&
          (statement.create_info.used_fields & HA_CREATE_USED_ENGINE) != 0 && statement.create_info.db_type != nullptr &&
-         !is_ours(statement.create_info.db_type) && statement.query_tables != nullptr &&
-         statement.query_tables->table == table;
+         !is_ours(statement.create_info.db_type) && !is_engine_substituted(ha_thd()) &&
+         statement.query_tables != nullptr && statement.query_tables->table == table;
 }
 
 // As InnoDB does, the engine keeps a table that foreign keys connect with others.

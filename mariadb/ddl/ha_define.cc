@@ -9,9 +9,11 @@
 #include "errors.h"
 #include "foreign_keys.h"
 #include "ha_ndb.h"
+#include "local_tables.h"
 #include "meta/names.h"
 #include "renames.h"
 #include "schema_client.h"
+#include "sequence.h"
 #include "server_image.h"
 #include "statement_hooks.h"
 #include "table_copy.h"
@@ -26,8 +28,11 @@ bool checks_foreign_keys(const THD* thd) { return (thd->variables.option_bits & 
 int ha_ndb::create(const char* path, TABLE* form, HA_CREATE_INFO* info) {
   THD* thd = ha_thd();
   const TABLE_LIST* source = thd->lex->query_tables;
-  const bool alters = thd->lex->sql_command != SQLCOM_CREATE_TABLE && source != nullptr && source->table != nullptr;
+  const bool alters = thd->lex->sql_command != SQLCOM_CREATE_TABLE && thd->lex->sql_command != SQLCOM_CREATE_SEQUENCE &&
+                      source != nullptr && source->table != nullptr;
   if (alters && is_ours(source->table->s->db_type())) {
+    if (source->table->s->sequence != nullptr || form->s->sequence != nullptr)
+      return report(thd, sequence_cannot_be_altered());
     const Failure failure = static_cast<ha_ndb*>(source->table->file)->create_second_table(path, *form, *info);
     return failure ? report_change(thd, failure) : 0;
   }
@@ -38,6 +43,7 @@ int ha_ndb::create(const char* path, TABLE* form, HA_CREATE_INFO* info) {
   auto t = definition_of(thd, *form, TableName::of_path(path), form->part_info);
   Failure failure = t.failure();
   if (!failure && info->alter_info != nullptr) failure = add_foreign_keys(thd, *info->alter_info, &*t);
+  if (!failure) failure = check_keys_on_generated_columns(*form, *t);
   if (failure) return report(thd, failure);
   add_supporting_indexes(&*t);
   take_storage_of_model(thd, &*t);
@@ -58,6 +64,7 @@ int drop_table(handlerton* engine, const char* path) {
     recover_table(TableName::of_path(path), {});
     return ENOENT;
   }
+  substitute_engine(thd);
   const TableCopy* copy = TableCopy::of(thd);
   if (are_tables_final(thd) || (copy != nullptr && copy->stays_in_cluster())) return 0;
   const auto known = dictionary().find(TableName::of_path(path));

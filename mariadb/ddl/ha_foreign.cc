@@ -6,23 +6,11 @@
 namespace ndb::mariadb {
 namespace {
 
-std::string name_list(const std::vector<std::string>& names) {
-  std::string list;
-  for (const std::string& name : names) list += (list.empty() ? "(" : ", ") + quoted_name(name);
-  return list + ")";
-}
-
 std::string constraint_text(const meta::Catalog& catalog, const meta::Table& child, const meta::ForeignKey& key) {
   const TableName parent = parent_of(catalog, child, key);
-  std::string text = fmt::format(
-      "CONSTRAINT {} FOREIGN KEY {} REFERENCES {}{} {}", quoted_name(key.name), name_list(child.names(key.columns)),
-      parent.database == TableName::of(child).database ? "" : quoted_name(parent.database) + ".",
-      quoted_name(parent.table), name_list(key.parent_columns));
-  for (const auto& [event, action] :
-       {std::pair(" ON DELETE ", key.on_delete), std::pair(" ON UPDATE ", key.on_update)}) {
-    if (action != meta::Action::restrict) text += event + std::string(meta::kActions[static_cast<int>(action)]);
-  }
-  return text;
+  const std::string database =
+      parent.database == TableName::of(child).database ? "" : quoted_name(parent.database) + ".";
+  return schema::foreign_key_clause(child, key, database + quoted_name(parent.table));
 }
 
 constexpr enum_fk_option kOptions[] = {FK_OPTION_NO_ACTION, FK_OPTION_RESTRICT, FK_OPTION_CASCADE, FK_OPTION_SET_NULL};
@@ -67,6 +55,8 @@ FOREIGN_KEY_INFO* describe(THD* thd, const meta::Catalog& catalog, const meta::T
     if (other >= 0 && referred->columns[static_cast<std::size_t>(other)].nullable)
       info->set_nullable(thd, true, i, parts);
   }
+  const meta::OrderedIndex* index = key.to_index && referred != nullptr ? referenced_index(*referred, key) : nullptr;
+  if (index != nullptr) info->referenced_key_name = text(index->name.substr(0, index->name.rfind("$order")));
   for (std::size_t i = 0; referred != nullptr && i < referred->unique.size(); i++) {
     if (referenced_key(*referred, key) == referred->unique[i].table)
       info->referenced_key_name = text(referred->unique[i].name);
@@ -86,12 +76,6 @@ void for_references(const meta::Catalog& catalog, const meta::Table& parent, con
 }
 
 }  // namespace
-
-std::string quoted_name(std::string_view name) {
-  std::string text = "`";
-  for (const char c : name) text.append(c == '`' ? 2 : 1, c);
-  return text + "`";
-}
 
 Failure add_foreign_keys(THD* thd, const Alter_info& statement, meta::Table* t) {
   for (const Key& key : items_of(statement.key_list)) {

@@ -65,6 +65,22 @@ bool ha_ndb::rebuild_partitions(const Alter_info& statement) {
   return true;
 }
 
+// MariaDB refuses to add or drop a foreign key of a partitioned table, whatever its engine. So it sees no partitions
+// from the opening of the table until it asks for the table's options.
+void ha_ndb::hide_partitions_from_foreign_keys() {
+  const LEX& lex = *ha_thd()->lex;
+  if ((lex.alter_info.flags & (ALTER_ADD_FOREIGN_KEY | ALTER_DROP_FOREIGN_KEY)) != 0 &&
+      lex.alter_info.partition_flags == 0 && lex.query_tables != nullptr && lex.query_tables->table == table &&
+      table->part_info != nullptr && !leaves_cluster())
+    hidden_partitions_ = std::exchange(table->part_info, nullptr);
+}
+
+bool ha_ndb::show_partitions() {
+  if (hidden_partitions_ == nullptr) return false;
+  table->part_info = std::exchange(hidden_partitions_, nullptr);
+  return true;
+}
+
 // No files can be damaged, so a table that can be read is in order. InnoDB, too, repairs only partitioned tables.
 int ha_ndb::repair(THD* thd, HA_CHECK_OPT*) {
   if (table->part_info == nullptr) return HA_ADMIN_NOT_IMPLEMENTED;

@@ -20,19 +20,6 @@ std::span<Virtual_column_info*> checks_of(const TABLE& form) {
   return {form.check_constraints, count};
 }
 
-// With the numbers of the columns that it uses, so that it does not depend on their names.
-std::vector<uint> fields_in(TABLE& form, Virtual_column_info& expression) {
-  MY_BITMAP* const read_set = std::exchange(form.read_set, &form.tmp_set);
-  bitmap_clear_all(form.read_set);
-  expression.expr->walk(&Item::register_field_in_read_map, true, nullptr);
-  std::vector<uint> fields;
-  for (uint f = 0; f < form.s->fields; f++) {
-    if (bitmap_is_set(form.read_set, f)) fields.push_back(f);
-  }
-  form.read_set = read_set;
-  return fields;
-}
-
 std::string expression_of(Virtual_column_info& expression) {
   String text;
   text.set_charset(system_charset_info);
@@ -91,7 +78,7 @@ bool OnlineChange::is_used_by_rule(const Field& field) const {
     return std::ranges::count(fields_in(altered_, *expression), field.field_index) != 0;
   };
   for (Field** f = altered_.vfield; f != nullptr && *f != nullptr; f++) {
-    if (uses_it((*f)->vcol_info) && ((*f)->stored_in_db() || is_used_by_rule(**f))) return true;
+    if (uses_it((*f)->vcol_info) && (is_stored(**f) || is_used_by_rule(**f))) return true;
   }
   return (field.flags & FIELD_IN_PART_FUNC_FLAG) != 0 || std::ranges::any_of(checks_of(altered_), uses_it);
 }
@@ -100,8 +87,8 @@ std::string OnlineChange::reason_in_column(const Field& old, const Field& field,
   const auto reason = [&](const char* what) {
     return fmt::format("only a copy can {} column '{}'", what, field.field_name.str);
   };
-  if (!field.stored_in_db()) return {};
-  if (!old.stored_in_db() ||
+  if (!is_stored(field)) return {};
+  if (!is_stored(old) ||
       (field.vcol_info != nullptr &&
        (old.vcol_info == nullptr || (expression_of(*field.vcol_info) != with_new_names(*old.vcol_info, statement_) &&
                                      expression_of(*field.vcol_info) != expression_of(*old.vcol_info)))))

@@ -32,7 +32,10 @@ std::string knowledge_in(const TABLE& form) {
   for (Field** f = form.field; *f != nullptr; f++) {
     if (const char* what = special_in(**f)) return fmt::format("the {} of column \"{}\"", what, (*f)->field_name.str);
   }
-  if (form.s->table_type == TABLE_TYPE_SEQUENCE) return "that it is a sequence";
+  for (uint k = 0; k < form.s->keys; k++) {
+    if ((form.key_info[k].flags & HA_FULLTEXT) != 0) return std::string(schema::kFullTextKnowledge);
+  }
+  if (form.s->table_type == TABLE_TYPE_SEQUENCE) return std::string(schema::kSequenceKnowledge);
   const partition_info* partitions = form.part_info;
   return partitions != nullptr && !(partitions->part_type == HASH_PARTITION && partitions->list_of_part_fields)
              ? "its partitions"

@@ -11,7 +11,7 @@
 namespace ndb::mariadb {
 namespace {
 
-std::mutex spared_mutex;
+std::mutex list_mutex, spared_mutex;
 std::set<std::string> spared_folders;
 
 constexpr std::string_view kDatabaseList = "ndb_databases";
@@ -62,6 +62,13 @@ std::string folder_name(const std::string& database) {
   return name;
 }
 
+void remove_empty_folder(const std::string& database) { remove_folder(folder_name(database)); }
+
+void remove_unlisted_folder(const std::string& database) {
+  const std::lock_guard lock(list_mutex);
+  if (!is_listed_database(database)) remove_empty_folder(database);
+}
+
 bool is_listed_database(const std::string& name) {
   const std::string list = "\n" + *os::read_file(in_data_directory(kDatabaseList));
   return name != meta::kDefaultDatabase && list.find("\n" + folder_name(name) + " ") != list.npos;
@@ -79,6 +86,7 @@ SparedFolder::~SparedFolder() {
 
 void match_database_folders(const meta::Catalog& catalog) {
   if (abort_loop) return;  // MariaDB frees its caches of databases before it stops its plugins
+  const std::lock_guard lock(list_mutex);
   const std::string list_path = in_data_directory(kDatabaseList);
   const std::string before = *os::read_file(list_path);
   const std::vector<std::string_view> known = split_words(before, "\n");

@@ -11,6 +11,9 @@ namespace ndb::mariadb {
 void match_database_folders(const meta::Catalog& catalog);
 bool is_listed_database(const std::string& name);  // in that file
 
+void remove_empty_folder(const std::string& database);     // a dropped one, which has stayed for its views
+void remove_unlisted_folder(const std::string& database);  // the same, unless the database has returned meanwhile
+
 std::string folder_name(const std::string& database);
 
 // While it exists, the folder stays: MariaDB is dropping the database here, and removes the folder itself.

@@ -1,4 +1,4 @@
-// Work between a statement's success and its OK packet, for a statement that never calls the engine.
+// Work between a statement's end and its answer, for a statement that never calls the engine.
 #pragma once
 #include "server.h"
 
@@ -21,7 +21,14 @@ class HeldAnswer final : public Protocol_text {
  private:
   bool send_ok(uint status, uint, ulonglong rows, ulonglong insert_id, const char* message) override {
     contain([this] { work_(thd); });
-    return Protocol_text::send_ok(status, thd->get_stmt_da()->unsafe_statement_warn_count(), rows, insert_id, message);
+    const Diagnostics_area& outcome = *thd->get_stmt_da();
+    if (outcome.is_error())
+      return Protocol_text::send_error(outcome.sql_errno(), outcome.message(), outcome.get_sqlstate());
+    return Protocol_text::send_ok(status, outcome.unsafe_statement_warn_count(), rows, insert_id, message);
+  }
+  bool send_error(uint code, const char* message, const char* state) override {
+    if (thd->get_stmt_da()->is_error()) contain([this] { work_(thd); });
+    return Protocol_text::send_error(code, message, state);
   }
 
   void (*work_)(THD*);

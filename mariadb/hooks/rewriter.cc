@@ -5,8 +5,20 @@
 namespace ndb::mariadb {
 namespace {
 
+thread_local const THD* limited_session = nullptr;
+
+// MariaDB has noted the old end of the query, and would use it to find a second statement.
+void take_as_one_statement(THD* thd) {
+  if ((thd->client_capabilities & CLIENT_MULTI_STATEMENTS) != 0) limited_session = thd;
+  thd->client_capabilities &= ~CLIENT_MULTI_STATEMENTS;
+}
+
 void rewrite_event(THD* thd, unsigned int, const void* data) {
   const auto& event = *static_cast<const mysql_event_general*>(data);
+  if (event.event_subclass == MYSQL_AUDIT_GENERAL_STATUS && thd != nullptr && thd == limited_session) {
+    thd->client_capabilities |= CLIENT_MULTI_STATEMENTS;
+    limited_session = nullptr;
+  }
   if (event.event_subclass != MYSQL_AUDIT_GENERAL_LOG || thd == nullptr || thd->get_command() != COM_QUERY) return;
   // Stored programs and EXECUTE log statements that are parsed already.
   if (thd->spcont != nullptr || event.general_query != thd->query() ||
@@ -17,6 +29,7 @@ void rewrite_event(THD* thd, unsigned int, const void* data) {
   if (plain->size() == thd->query_length()) {
     plain->copy(thd->query(), plain->size());
   } else {
+    if (plain->find(';') != plain->npos) take_as_one_statement(thd);
     alloc_query(thd, plain->data(), static_cast<uint>(plain->size()));
   }
 }

@@ -18,8 +18,8 @@ bool are_tables_final(const THD* thd);
 // A client may log in to a database that another server has just created. Call it once the server's logs are set up.
 void hear_of_logins();
 
-// An audit plugin. Before each login and each statement it brings the server's definitions up to date, and it tells
-// the cluster of CREATE DATABASE and ALTER DATABASE.
+// An audit plugin. Before each login and each statement it brings the server's definitions up to date. Afterwards it
+// tells the cluster of the databases and other objects that the statement has changed.
 extern st_mysql_audit synchroniser;
 
 }  // namespace ndb::mariadb

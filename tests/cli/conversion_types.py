@@ -103,9 +103,9 @@ def timestamp(precision):
 
 
 def members(name, *names, charset="utf8mb4"):
-    """The ENUM 0 is the error value, which a lax sql_mode stores. The engine refuses it beside an empty member."""
+    """The ENUM 0 is the error value, which a lax sql_mode stores."""
     edges = (*quoted(*names[:4], names[-1]), *(quoted(",".join(names), ",".join(names[:2])) if name == "SET" else ()))
-    edges = edges if "" in names else ("0", *edges)
+    edges = ("0", *edges)
     return Type(f"{name}({','.join(quoted(*names))}) CHARSET {charset}", "members", tuple(dict.fromkeys(edges)),
                 row_bytes=200, exact="{} + 0")
 

@@ -26,7 +26,6 @@ CONTEXTS = [f"sql_mode = '{STRICT}', time_zone = '+05:30'", f"sql_mode = '{LAX}'
 TIME_CONTEXTS = ["sql_mode = 'TRADITIONAL', time_zone = '-08:00'", "sql_mode = 'TIME_ROUND_FRACTIONAL', time_zone = '+05:30'"]
 INSTANT, ONLINE, COPY = "instant", "online", "copy"
 REFUSALS = (1845, 1846)
-BAD_VALUE = (1264, 1366)
 TABLE_COLUMNS, TABLE_ROW_BYTES = 40, 14000
 PAIRS_PER_SAMPLED_FAILURE = 8
 
@@ -47,13 +46,6 @@ class Case:
     path: str = COPY
     error: int = 0  # InnoDB's
     result: Column = None  # InnoDB's, if it has no error
-
-    def has_unstorable_result(self):
-        """A surrogate in UTF-8, or the error value of an ENUM with an empty member. The engine must refuse these."""
-        cells = [cell for cell in self.result.cells if cell[0] is not None] if self.result else []
-        if self.target.family == "members" and "''" in str(self.target):
-            return (b"", b"0") in cells
-        return "utf8" in str(self.target) and any(b"\xed\xa0\x80" in value for value, _ in cells)
 
     def statements(self):
         rows = ", ".join(f"({value})" for value in self.values)
@@ -225,11 +217,9 @@ class Worker:
 
     def problems(self, cases):
         """Returns pairs of a case and a sentence. Only a statement that fails as a whole is divided."""
-        is_refused = False
         try:
             answer, differences = self.attempt(cases)
             if differences is None:
-                is_refused = answer.error in BAD_VALUE and any(case.has_unstorable_result() for case in cases)
                 whole = f"{answer}, not " + (f"error {cases[0].error}" if cases[0].error else "InnoDB's values")
             elif cases[0].path != COPY and answer.affected > 0:
                 whole = "a copy, though ALGORITHM=INSTANT has named an online algorithm"
@@ -240,7 +230,7 @@ class Worker:
         case = cases[0]
         if len(cases) > 1:
             found = self.problems(cases[:len(cases) // 2]) + self.problems(cases[len(cases) // 2:])
-            is_explained = is_refused or whole.startswith("a copy")
+            is_explained = whole.startswith("a copy")
             together = ", ".join(f"{other.source} to {other.target}" for other in cases[1:])
             return found or ([] if is_explained else [(case, f"{whole}, but only beside {together}")])
         if self.is_as_innodb_by_default(case):
@@ -249,7 +239,7 @@ class Worker:
             for half in case.values[:len(case.values) // 2], case.values[len(case.values) // 2:]:
                 if found := self.problems([self.oracle.answered(case, half)]):
                     return found
-        return [] if is_refused else [(case, whole)]
+        return [(case, whole)]
 
     def is_as_innodb_by_default(self, case):
         other = self.oracle.answered_by_default(case)

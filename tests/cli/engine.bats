@@ -125,7 +125,6 @@ teardown() { close_session; }
 
 @test "what the engine cannot do is refused by name" {
   on 1 "CREATE TABLE t (id INT PRIMARY KEY, body TEXT)"
-  fails 1 "ALTER TABLE t ADD FULLTEXT (body)" 1214 FULLTEXT
   fails 1 "CREATE TABLE u (p POINT NOT NULL, SPATIAL KEY (p))" 1464 SPATIAL
   fails 1 "CREATE TABLE u (a INT) DATA DIRECTORY='$DIR'" 1235 "DATA DIRECTORY"
   fails 1 "XA START 'x'; INSERT INTO t VALUES (1, '')" 1235 XA

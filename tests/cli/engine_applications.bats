@@ -2,6 +2,7 @@
 # Other people's drivers and applications on ENGINE=NDB. They come from Debian's packages, and mysql2 from npm.
 load cluster
 load engine
+load engine_applications
 
 setup_file() {
   start_sql
@@ -15,19 +16,6 @@ setup() {
   cd "$BATS_TEST_TMPDIR" || return 1
 }
 teardown() { end_ours KILL "$BATS_TEST_TMPDIR/php.pid"; }
-
-needs() { (cd "$BATS_TEST_DIRNAME/../.." && . scripts/lib.sh && install_missing "$*"); }
-# unpack PACKAGE..: into the current directory, because installing them would start their services.
-unpack() {
-  apt-get -qq -o "APT::Sandbox::User=$(id -un)" download "$@"
-  for file in ./*.deb; do dpkg-deb -x "$file" .; done
-}
-# has_ndb_tables N: the second server sees them, and the first has no others.
-has_ndb_tables() {
-  for server in 1 2; do
-    gives $server "SELECT count(*), sum(engine LIKE 'ndb%') FROM information_schema.tables WHERE table_schema = '$DB'" "$1 $1"
-  done
-}
 
 # bats test_tags=long
 @test "FreeRADIUS's schema for NDB loads unchanged" {
@@ -160,7 +148,7 @@ END
   disown
   until_true grep -q started php.log
   export -f until_true until_voters json
-  python3 "$BATS_TEST_DIRNAME/wordpress.py" "http://$site" \
+  python3 -B "$BATS_TEST_DIRNAME/wordpress.py" "http://$site" \
     'ndb-sandbox add --nodes=2 && ndb-nodegroup create --nodes=3,4 && ndb-reorg start --all --wait' \
     "until_voters 5 && kill -9 $(cat "$DIR/box/ndb_1.pid") && ndb-mgm wait 1 --state=down" 3>&-
   has_ndb_tables 12

@@ -21,8 +21,8 @@ matrix() { python3 "$BATS_TEST_DIRNAME/conversions.py" "$@" "$DB" "$(socket_of 1
 
 @test "the error value of an ENUM never becomes its empty member" {
   on 1 "CREATE TABLE t (id INT PRIMARY KEY, e ENUM('a', '')); INSERT INTO t VALUES (1, '')"
-  fails 1 "SET sql_mode = ''; INSERT INTO t VALUES (2, 'other')" 1264 "column 'e'"
-  gives 2 "SELECT id, e + 0 FROM t" "1 2"
+  on 1 "SET sql_mode = ''; INSERT INTO t VALUES (2, 'other')"
+  gives 2 "SELECT id, e + 0, length(e) FROM t ORDER BY id" "1 2 0;2 0 0"
 }
 
 @test "a sample of the pairs of types" { matrix --sample=160 --seed=1; }

@@ -32,6 +32,7 @@ has_waited() { [ "$(count_waits)" -gt "$1" ]; }
 begin_all() {
   mariadb --no-defaults --socket="$(socket_of "$1")" --batch --skip-column-names --skip-print-query-on-error --force \
     --unbuffered "$DB" <<<"$2" >"$DIR/beside" 2>&1 3>&- &
+  # shellcheck disable=SC2034 # for `outcome`
   BESIDE=$!
 }
 # begin_waiting SERVER STATEMENTS: the same, and returns when one of them waits for a lock.
@@ -160,7 +161,8 @@ END
 }
 
 @test "ndb-sql and the SQLite extension ask for the same levels" {
-  local other="$(command -v ndb-sql) -e 'UPDATE $DB.t SET v = v + 1' >/dev/null" sum="SELECT sum(v) FROM $DB.t;" level
+  local other sum="SELECT sum(v) FROM $DB.t;" level
+  other="$(command -v ndb-sql) -e 'UPDATE $DB.t SET v = v + 1' >/dev/null"
   # Prints by how much the second sum of a transaction exceeds the first, and a later one the second.
   steps() { grep -E '^[0-9]{5}$' | awk 'NR > 1 { print $1 - last } { last = $1 }' | xargs; }
   for level in "REPEATABLE READ:0 100" "READ COMMITTED:100 0" "DEFAULT:100 0"; do

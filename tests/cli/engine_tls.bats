@@ -28,3 +28,14 @@ teardown_file() { stop_sql; }
   fails 1 'CREATE TABLE staff.other (id INT PRIMARY KEY)' 1296
   fails 1 'ALTER TABLE shop.t ALGORITHM=INPLACE, REORGANIZE PARTITION' 1296
 }
+
+@test "a certificate that is confined to one database shares no object, and reads no shared account" {
+  ndb-sql -e 'CREATE DATABASE IF NOT EXISTS mysql; CREATE TABLE mysql.ndb_accounts (id INT PRIMARY KEY)'
+  [[ $(on 1 'CREATE DEFINER = root@localhost VIEW shop.v AS SELECT 1; SHOW WARNINGS') == *'other servers do not get this change'* ]]
+  gives 1 "SELECT is_shared FROM information_schema.ndb_objects WHERE object_name = 'v'" NO
+  fails 1 'CREATE USER eve; GRANT NDB_STORED_USER ON *.* TO eve' 1296
+  run ndb-sql --ndb-tls-search-path="$CA/sql" -e 'SELECT * FROM mysql.ndb_accounts'
+  [[ $status -eq 1 && $output == *"right 'read'"* ]]
+  run ndb-sql --ndb-tls-search-path="$CA/sql" -e 'CREATE TABLE IF NOT EXISTS mysql.ndb_objects (id INT PRIMARY KEY)'
+  [ "$status" -eq 1 ]
+}

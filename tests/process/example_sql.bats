@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# examples/add-node-sql.sh: NDB's add-node procedure through the mariadb client.
+# The examples that use MariaDB: NDB's add-node procedure through its client, and moving a database in.
 
 EXAMPLE=$BATS_TEST_DIRNAME/../../examples/add-node-sql.sh
 
@@ -11,6 +11,8 @@ EXAMPLE=$BATS_TEST_DIRNAME/../../examples/add-node-sql.sh
   jq -e '.rows == 2000 and .transactions > 0 and .increments > 0 and .increments_found == .increments' <<<"$json"
   jq -e '.rows_on_new_nodes > 800 and .rows_on_new_nodes < 1200' <<<"$json"
 }
+
+@test "a live InnoDB database moves into the cluster" { "$BATS_TEST_DIRNAME/../../examples/move-in.sh" 3>&-; }
 
 @test "a wrong option is a usage error" {
   run "$EXAMPLE" --rows many

@@ -19,8 +19,9 @@ end_node() {
 
 rows_of_text() { awk -v n="$ROWS" 'BEGIN { t = sprintf("%440s", ""); gsub(/ /, "x", t); for (i = 1; i <= n; i++) print i "," t }'; }
 
+# check_rows [LETTER]
 check_rows() {
-  run ndb-sql --format=csv -e "SELECT count(*), sum(length(word)) FROM big"
+  run ndb-sql --format=csv -e "SELECT count(*), sum(length(word)) FROM big WHERE word GLOB '${1:-X}*'"
   echo "$output"
   [ "$status" -eq 0 ]
   [[ "${lines[1]%$'\r'}" == "$ROWS,$((ROWS * 440))" ]]
@@ -30,14 +31,9 @@ check_rows() {
   start_cluster 1 2
   ndb-sql -e 'CREATE TABLE big (id BIGINT PRIMARY KEY, word VARCHAR(500))'
   rows_of_text | ndb-import --table=big --quiet
-  check_rows
-  # One transaction that the ring can never take is refused; in pieces it is taken.
-  run ndb-sql -e "UPDATE big SET word = upper(word)"
-  [ "$status" -eq 1 ]
-  [[ "$output" == *'error 9006: '* ]]
-  local from
-  for from in $(seq 1 1000 "$ROWS"); do echo "UPDATE big SET word = upper(word) WHERE id >= $from AND id < $from + 1000;"; done |
-    ndb-sql
+  check_rows x
+  # One transaction may be larger than the ring, too.
+  ndb-sql -e "UPDATE big SET word = upper(word)"
   end_node 2
   start_node 2 --initial
   ndb-mgm wait 1 2 --timeout=60

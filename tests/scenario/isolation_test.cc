@@ -92,20 +92,26 @@ TEST_CASE("isolation: with 48 nodes, the messages of snapshots do not grow with 
     of_rounds += type == wire::Type::round || type == wire::Type::round_answer ? 1 : 0;
     of_clients += type == wire::Type::snapshot ? 1 : 0;
   };
-  const auto open_in = [&](std::size_t clients) {
-    of_rounds = of_clients = 0;
-    for (std::size_t i = 0; i < clients; i++) readers[i].wants = true;
+  // So many clients open one snapshot after the other. Returns how many they have asked for.
+  const auto open_for = [&](std::size_t clients, Time time) {
+    std::size_t asked = of_rounds = of_clients = 0;
+    const auto ask_again = [&] {
+      for (std::size_t i = 0; i < clients; i++) asked += std::exchange(readers[i].wants, true) ? 0 : 1;
+      return false;
+    };
+    static_cast<void>(run.world.run_until(ask_again, time));
     REQUIRE(run.world.run_until([&] { return std::ranges::none_of(readers, &Reader::wants); }, 10 * kSecond));
+    return asked;
   };
-  open_in(kClients);  // they connect
-  for (const std::size_t clients : {std::size_t{1}, kClients / 4, kClients}) {
-    run.world.run_for(100 * kMillisecond);
-    open_in(clients);
-    INFO(clients << " clients: " << of_rounds << " messages between nodes, " << of_clients << " from clients");
-    CHECK(of_rounds >= kPerRound);
-    CHECK(of_rounds <= 6 * kPerRound);
-    CHECK(of_clients <= 2 * clients);
-  }
+  open_for(kClients, kMillisecond);  // they connect
+  const std::size_t by_few = open_for(kClients / 4, 100 * kMillisecond), between_nodes = of_rounds;
+  const std::size_t by_many = open_for(kClients, 100 * kMillisecond);
+  INFO(by_few << " snapshots took " << between_nodes << " messages between nodes, " << by_many << " took "
+              << of_rounds);
+  CHECK(between_nodes >= kPerRound);
+  CHECK(by_many >= 3 * by_few);
+  CHECK(of_rounds <= between_nodes + between_nodes / 4);
+  CHECK(of_clients <= 2 * by_many);
   run.world.network().on_send = nullptr;
 }
 

@@ -112,7 +112,7 @@ struct Step {
     if (!reads().empty()) plan->take_rows(found.view());
     REQUIRE(plan->advance() == client::WritePlan::Need::nothing);
     Writer w;
-    const std::uint16_t all = plan->write_request(w);
+    const std::uint32_t all = plan->write_request(w);
     error = plan->findings().refusal.error;
     if (error != Error::ok) return {};
     auto said = words(w.view());

@@ -162,7 +162,8 @@ TEST_CASE("a column takes so many characters of its character set") {
   CHECK(latin1.takes("\xe9") == Error::invalid_text);
   CHECK(Keyed(Collation::ascii_bin).takes("é") == Error::invalid_text);
   CHECK(Keyed(Collation::utf8mb3_bin).takes("😀") == Error::invalid_text);
-  CHECK(wide.takes("\xed\xa0\x80") == Error::invalid_text);
+  CHECK(wide.takes("\xed\xa0\x80") == Error::ok);  // a surrogate, as in MariaDB
+  CHECK(wide.takes("\xed\xa0") == Error::invalid_text);
   CHECK(wide.takes(repeated("😀", 255) + "  ") == Error::ok);
   CHECK(wide.takes(repeated("a", 256)) == Error::value_out_of_range);
   CHECK(wide.image("a  ") == wide.image("a"));

@@ -379,6 +379,7 @@ Failure drop_column(std::uint16_t column, meta::Table* t) {
     for (auto& part : i.parts) renumber(part.column, "index '" + i.name + "'");
   }
   for (auto& u : t->unique) renumber_all(u.columns, "index '" + u.name + "'");
+  for (auto& i : t->fulltext) renumber_all(i.columns, "index '" + i.name + "'");
   for (auto& k : t->foreign) renumber_all(k.columns, "foreign key '" + k.name + "'");
   for (auto& k : t->checks) renumber_all(k.columns, "check '" + k.name + "'");
   for (auto* key : {&t->primary_key, &t->distribution_key}) renumber_all(*key, "the primary key");

@@ -1,0 +1,252 @@
+#include "sql_definitions.h"
+
+#include <algorithm>
+
+#include "base/hash.h"
+#include "base/text.h"
+#include "meta/names.h"
+#include "schema/key_order.h"
+#include "schema/mariadb_dialect.h"
+#include "schema/server_image.h"
+#include "sql_text.h"
+
+namespace ndb::changes {
+namespace {
+
+using schema::quoted_name;
+
+// What only an SQL server knows of the table. Empty: nothing.
+std::string secret_of(const meta::Table& t) {
+  const std::string_view known = schema::server_knowledge(t).value_or("its definition");
+  if (known == schema::kSequenceKnowledge) return {};
+  if (!known.empty() && known != schema::kFullTextKnowledge) return std::string(known);
+  return !t.checks.empty() ? "a CHECK constraint" : t.server_rule;
+}
+
+Failure inexpressible(const feed::Event& e, std::string_view what) {
+  return {Error::bad_definition,
+          fmt::format("the change of table '{}' cannot be expressed because of {}; make it by hand, and resume with "
+                      "--skip-event={}",
+                      meta::without_copy_suffix(e.after->name), what, e.number)};
+}
+
+// Whether MODIFY keeps each value as it is.
+bool only_widens(const meta::Column& from, const meta::Column& to) {
+  using meta::Type;
+  if (same_type(from, to)) return true;
+  if (is_integer(from.type) && is_integer(to.type)) return true;  // the cluster has found that all values fit
+  const bool is_string = from.type == Type::varchar || from.type == Type::varbinary || is_long(from.type);
+  if (from.type != to.type || from.domain != to.domain || from.scale != to.scale) return false;
+  return is_string ? from.length <= to.length : from.type == Type::decimal;
+}
+
+class Translation {
+ public:
+  explicit Translation(const meta::Catalog& now) : now_(now) {}
+  Failure add(const feed::Event& e);
+  std::vector<std::string> statements() && { return std::move(statements_); }
+
+ private:
+  void change_database(const feed::Event& e);
+  void create(const meta::Table& t);
+  void rename(const feed::Event& e);
+  Failure alter(const feed::Event& e);
+  Failure change_columns(const feed::Event& e, Clauses* drops, Clauses* adds, meta::Table* renamed);
+  void rename_columns(const meta::Table& from, const meta::Table& to, const std::string& table);
+  static Failure change_keys(const feed::Event& e, const meta::Table& renamed, Clauses* drops, Clauses* adds);
+  Clauses foreign_keys(const meta::Table& t, std::string_view after_kind) const;
+  void alter_table(const std::string& table, const Clauses& clauses);
+
+  const meta::Catalog& now_;
+  std::vector<std::string> statements_;
+};
+
+Failure Translation::add(const feed::Event& e) {
+  if (e.existing || e.implied || e.storage) return {};
+  if (!e.before && !e.after) return change_database(e), Failure{};
+  const bool had = e.before && reaches_sql(*e.before.table), has = e.after && reaches_sql(*e.after.table);
+  if (had && !has) statements_.push_back("DROP TABLE IF EXISTS " + sql_name(*e.before.table));
+  if (!has) return {};
+  const meta::Table& t = *e.after.table;
+  if (!had) {
+    if (const std::string secret = secret_of(t); !secret.empty()) return inexpressible(e, secret);
+    if (e.before) return inexpressible(e, "its earlier rows");
+    return create(t), Failure{};
+  }
+  if (sql_name(*e.before.table) != sql_name(t)) rename(e);
+  if (e.truncates()) statements_.push_back("TRUNCATE TABLE " + sql_name(t));
+  return alter(e);
+}
+
+void Translation::change_database(const feed::Event& e) {
+  const std::optional<meta::Database>& d = e.database_after ? e.database_after : e.database_before;
+  if (!d || d->name == "mysql") return;
+  const std::string name = quoted_name(d->name);
+  if (!e.database_after) return statements_.push_back("DROP DATABASE IF EXISTS " + name);
+  std::string options = " COMMENT " + schema::string_literal(d->details.comment);
+  if (!d->details.server_collation.empty()) {
+    options += " COLLATE " + quoted_name(d->details.server_collation);
+  } else if (d->collation != meta::Collation::none) {
+    options += fmt::format(" COLLATE {}", name_of(d->collation));
+  }
+  statements_.push_back((e.database_before ? "ALTER DATABASE " : "CREATE DATABASE IF NOT EXISTS ") + name + options);
+}
+
+// InnoDB's constraints have one name space for each database, so a copy gets its own when it replaces the table.
+Clauses Translation::foreign_keys(const meta::Table& t, std::string_view after_kind) const {
+  Clauses clauses;
+  if (meta::is_copy(t)) return clauses;
+  for (const meta::ForeignKey& key : t.foreign) {
+    const meta::Table* parent = now_.table(key.parent);
+    const meta::Database* home = now_.databases.in_front_of(key.parent);
+    const std::string database = parent != nullptr                          ? parent->database
+                                 : key.parent.starts_with(t.database + ".") ? t.database
+                                 : home != nullptr                          ? home->name
+                                                                            : "";
+    const std::string name = parent != nullptr  ? sql_name(*parent)
+                             : database.empty() ? qualified_name(meta::kDefaultDatabase, key.parent)
+                                                : qualified_name(database, key.parent.substr(database.size() + 1));
+    clauses.push_back(schema::foreign_key_clause(t, key, name, after_kind));
+  }
+  return clauses;
+}
+
+void Translation::create(const meta::Table& t) {
+  statements_.push_back("CREATE DATABASE IF NOT EXISTS " + quoted_name(database_of(t)));
+  if (schema::server_knowledge(t) == schema::kSequenceKnowledge)
+    return statements_.push_back("CREATE SEQUENCE IF NOT EXISTS " + sql_name(t));
+  Clauses items;
+  for (std::size_t n = 0; n < t.columns.size(); n++) {
+    if (!t.columns[n].hidden) items.push_back(schema::column_clause(t, static_cast<std::uint16_t>(n)));
+  }
+  for (const schema::KeyClause& key : schema::key_clauses(t)) items.push_back(key.text(t));
+  for (std::string& key : foreign_keys(t, "")) items.push_back(std::move(key));
+  statements_.push_back(fmt::format("CREATE TABLE IF NOT EXISTS {} ({}) ENGINE=InnoDB {}", sql_name(t),
+                                    fmt::join(items, ", "), schema::table_options(t)));
+}
+
+void Translation::rename(const feed::Event& e) {
+  statements_.push_back("CREATE DATABASE IF NOT EXISTS " + quoted_name(database_of(*e.after.table)));
+  statements_.push_back(
+      fmt::format("RENAME TABLE IF EXISTS {} TO {}", sql_name(*e.before.table), sql_name(*e.after.table)));
+}
+
+void Translation::alter_table(const std::string& table, const Clauses& clauses) {
+  if (!clauses.empty()) statements_.push_back(fmt::format("ALTER TABLE {} {}", table, fmt::join(clauses, ", ")));
+}
+
+// Gives `renamed`, the old table, the new names of its columns. A dropped column loses its name.
+Failure Translation::change_columns(const feed::Event& e, Clauses* drops, Clauses* adds, meta::Table* renamed) {
+  const meta::Table& t = *e.after.table;
+  for (std::size_t n = 0; n < renamed->columns.size(); n++) {
+    meta::Column& c = renamed->columns[n];
+    const int now = e.after.column(e.before.identity.columns[n]);
+    if (now < 0 && !c.hidden) drops->push_back("DROP COLUMN IF EXISTS " + quoted_name(c.name));
+    c.name = now < 0 ? "" : t.columns[static_cast<std::size_t>(now)].name;
+  }
+  std::string place = " FIRST";
+  int last = -1;
+  bool moves = false;
+  for (std::size_t n = 0; n < t.columns.size(); n++) {
+    const meta::Column& c = t.columns[n];
+    if (c.hidden) continue;
+    const std::string clause = schema::column_clause(t, static_cast<std::uint16_t>(n));
+    if (const int old = e.before.column(e.after.identity.columns[n]); old < 0) {
+      if (c.now_by_default || c.auto_increment)
+        return inexpressible(e, fmt::format("the values of the new column \"{}\"", c.name));
+      adds->push_back(fmt::format("ADD COLUMN IF NOT EXISTS {}{}", clause, place));
+    } else {
+      if (!only_widens(renamed->columns[static_cast<std::size_t>(old)], c))
+        return inexpressible(e, fmt::format("the new type of column \"{}\"", c.name));
+      moves = moves || old < std::exchange(last, old);
+      if (moves || clause != schema::column_clause(*renamed, static_cast<std::uint16_t>(old)))
+        adds->push_back(fmt::format("MODIFY COLUMN {}{}", clause, place));
+    }
+    place = " AFTER " + quoted_name(c.name);
+  }
+  return {};
+}
+
+// By way of other names, since two columns may swap theirs.
+void Translation::rename_columns(const meta::Table& from, const meta::Table& to, const std::string& table) {
+  Clauses away, back;
+  for (std::size_t n = 0; n < from.columns.size(); n++) {
+    if (to.columns[n].name.empty() || to.columns[n].name == from.columns[n].name) continue;
+    away.push_back(fmt::format("RENAME COLUMN IF EXISTS {} TO ndb_changes_{}", quoted_name(from.columns[n].name), n));
+    back.push_back(fmt::format("RENAME COLUMN IF EXISTS ndb_changes_{} TO {}", n, quoted_name(to.columns[n].name)));
+  }
+  alter_table(table, away);
+  alter_table(table, back);
+}
+
+Failure Translation::change_keys(const feed::Event& e, const meta::Table& renamed, Clauses* drops, Clauses* adds) {
+  const meta::Table& t = *e.after.table;
+  if (renamed.names(renamed.primary_key) != t.names(t.primary_key)) return inexpressible(e, "its new primary key");
+  const auto old_keys = schema::key_clauses(renamed), new_keys = schema::key_clauses(t);
+  const auto has = [](const auto& keys, const meta::Table& of, const std::string& text) {
+    return std::ranges::any_of(keys, [&](const schema::KeyClause& key) { return key.text(of) == text; });
+  };
+  const auto is_dropped = [&](const meta::OrderedIndex::Part& p) { return renamed.columns[p.column].name.empty(); };
+  for (const schema::KeyClause& key : old_keys) {
+    if (!has(new_keys, t, key.text(renamed)))
+      (std::ranges::any_of(key.parts, is_dropped) ? drops : adds)
+          ->push_back("DROP INDEX IF EXISTS " + quoted_name(key.name));
+  }
+  for (const schema::KeyClause& key : new_keys) {
+    if (!has(old_keys, renamed, key.text(t))) adds->push_back("ADD " + key.text(t, " IF NOT EXISTS"));
+  }
+  return {};
+}
+
+Failure Translation::alter(const feed::Event& e) {
+  const meta::Table& t = *e.after.table;
+  meta::Table renamed = *e.before.table;
+  Clauses loosen, drops, adds, tighten;
+  if (Failure f = change_columns(e, &drops, &adds, &renamed)) return f;
+  if (Failure f = change_keys(e, renamed, &drops, &adds)) return f;
+  if (schema::table_options(renamed) != schema::table_options(t)) adds.push_back(schema::table_options(t));
+  const bool keeps_name = same_place(renamed, t);
+  if (keeps_name || meta::is_copy(renamed)) {
+    const Clauses old_keys = foreign_keys(renamed, " IF NOT EXISTS"), new_keys = foreign_keys(t, " IF NOT EXISTS");
+    for (std::size_t i = 0; i < old_keys.size(); i++) {
+      if (std::ranges::count(new_keys, old_keys[i]) == 0)
+        loosen.push_back("DROP FOREIGN KEY IF EXISTS " + quoted_name(renamed.foreign[i].name));
+    }
+    for (const std::string& key : new_keys) {
+      if (std::ranges::count(old_keys, key) == 0) tighten.push_back("ADD " + key);
+    }
+  }
+  // Where an SQL server has secrets, the catalog does not show what a statement has done to them.
+  const std::string secret = secret_of(t).empty() ? secret_of(renamed) : secret_of(t);
+  if (!secret.empty() && keeps_name && !e.truncates() && renamed.server_image != t.server_image)
+    return inexpressible(e, secret);
+  const std::string table = sql_name(t);
+  alter_table(table, loosen);
+  alter_table(table, drops);
+  rename_columns(*e.before.table, renamed, table);
+  alter_table(table, adds);
+  alter_table(table, tighten);
+  return {};
+}
+
+}  // namespace
+
+bool reaches_sql(const meta::Table& t) {
+  return t.owner == 0 && t.database != "mysql" && t.name != meta::kApplyStatus &&
+         !(meta::is_copy(t) && !secret_of(t).empty());
+}
+
+std::string sql_name(const meta::Table& t) {
+  const std::string name(meta::own_name(t));
+  return qualified_name(database_of(t), meta::is_copy(t) ? "ndb_changes_copy_" + hex(block_hash(name)) : name);
+}
+
+Result<std::vector<std::string>> statements_for(std::span<const feed::Event> events, const meta::Catalog& now) {
+  Translation translation(now);
+  for (const feed::Event& e : events) {
+    if (Failure f = translation.add(e)) return f;
+  }
+  return std::move(translation).statements();
+}
+
+}  // namespace ndb::changes

@@ -1,0 +1,137 @@
+#include "local_tables.h"
+
+#include <fstream>
+#include <set>
+
+#include "dictionary.h"
+#include "meta/names.h"
+#include "settings.h"
+#include "statement_hooks.h"
+
+namespace ndb::mariadb {
+namespace {
+
+thread_local query_id_t substituting_query = 0;
+
+std::mutex hiding_mutex;
+std::set<std::pair<std::string, std::string>> hiding_tables;
+std::atomic<bool> any_table_hides{false};
+
+bool is_system_database(std::string_view name) {
+  constexpr std::string_view kNames[] = {"mysql", "sys", "performance_schema", "information_schema",
+                                         meta::kInfoDatabase};
+  return std::ranges::any_of(kNames, [&](std::string_view system) { return same_name(name, system); });
+}
+
+bool is_local_table(const TableName& name) {
+  constexpr std::size_t kEngineByte = 3;
+  char path[FN_REFLEN + 1], head[kEngineByte + 1] = {};
+  build_table_filename(path, sizeof path - 1, name.database.c_str(), name.table.c_str(), reg_ext, 0);
+  if (!std::ifstream(path).read(head, sizeof head) || !is_binary_frm_header(reinterpret_cast<uchar*>(head)))
+    return false;
+  const auto is_of = [&](const handlerton* engine) {
+    return engine != nullptr && head[kEngineByte] == engine->db_type;
+  };
+  return !is_of(ndbcluster_hton) && !is_of(ndb_hton);
+}
+
+bool names_an_engine(const LEX& lex) {
+  return lex.sql_command == SQLCOM_CREATE_TABLE || lex.sql_command == SQLCOM_CREATE_SEQUENCE ||
+         (lex.sql_command == SQLCOM_ALTER_TABLE && (lex.create_info.used_fields & HA_CREATE_USED_ENGINE) != 0);
+}
+
+bool is_substituted(const handlerton* engine) {
+  return engine != nullptr &&
+         (engine->db_type == DB_TYPE_INNODB || engine->db_type == DB_TYPE_MYISAM || engine->db_type == DB_TYPE_ARIA);
+}
+
+// Null: it is not known yet.
+const handlerton* requested_engine(THD* thd) {
+  const LEX& lex = *thd->lex;
+  if (!lex.create_info.like())
+    return lex.create_info.db_type != nullptr ? lex.create_info.db_type : ha_default_handlerton(thd);
+  const TABLE_LIST* model = lex.query_tables->next_global;
+  return model != nullptr && model->table != nullptr ? model->table->file->partition_ht() : nullptr;
+}
+
+void substitute_in(partition_element& partition) {
+  if (is_substituted(partition.engine_type)) partition.engine_type = ndbcluster_hton;
+  std::ranges::for_each(items_of(partition.subpartitions), substitute_in);
+}
+
+std::string hiding_text(const TableName& name) {
+  return fmt::format("this server's own table {}.{} hides the cluster's table of that name; rename or drop it",
+                     name.database, name.table);
+}
+
+}  // namespace
+
+bool is_shared_database(const meta::Catalog& catalog, std::string_view name) {
+  return !is_system_database(name) && (name == meta::kDefaultDatabase || find_database(catalog, name) != nullptr);
+}
+
+void substitute_engine(THD* thd, const char* database) {
+  if (thd == nullptr || !names_an_engine(*thd->lex) || settings::local_tables(thd) != settings::LocalTables::ndb)
+    return;
+  const TABLE_LIST* table = thd->lex->query_tables;
+  if (database == nullptr && table != nullptr) database = table->db.str;
+  if (is_engine_substituted(thd) || database == nullptr || thd->lex->tmp_table() || is_system_database(database) ||
+      !is_substituted(requested_engine(thd)))
+    return;
+  substituting_query = thd->query_id;
+  system_variables& session = thd->variables;
+  after_statement(thd, [&session, mode = session.sql_mode, enforced = session.enforced_table_plugin] {
+    session.sql_mode |= mode & MODE_NO_ENGINE_SUBSTITUTION;
+    session.enforced_table_plugin = enforced;
+  });
+  session.sql_mode &= ~MODE_NO_ENGINE_SUBSTITUTION;
+  session.enforced_table_plugin = plugin_int_to_ref(hton2plugin[ndbcluster_hton->slot]);
+  if (partition_info* partitions =
+          thd->lex->sql_command == SQLCOM_CREATE_TABLE ? thd->work_part_info : thd->lex->part_info) {
+    if (is_substituted(partitions->default_engine_type)) partitions->default_engine_type = ndbcluster_hton;
+    std::ranges::for_each(items_of(partitions->partitions), substitute_in);
+  }
+}
+
+bool is_engine_substituted(const THD* thd) { return substituting_query != 0 && substituting_query == thd->query_id; }
+
+void warn_of_new_local_table(THD* thd) {
+  const LEX& lex = *thd->lex;
+  if (!names_an_engine(lex) || lex.tmp_table() || lex.query_tables == nullptr || thd->is_error() ||
+      settings::local_tables(thd) == settings::LocalTables::allow)
+    return;
+  const TableName name{std::string(view_of(lex.query_tables->db)), std::string(view_of(lex.query_tables->table_name))};
+  const auto catalog = dictionary().catalog();
+  if (!catalog || !is_shared_database(**catalog, name.database) || !is_local_table(name)) return;
+  warn(thd, fmt::format("table {}.{} exists only on this server; ENGINE=NDB or ndb_local_tables=NDB shares it",
+                        name.database, name.table));
+}
+
+void find_hidden_tables(const meta::Catalog* before, const meta::Catalog& now) {
+  const meta::Tables::Map none;
+  (before != nullptr ? before->tables.map() : none)
+      .differences(now.tables.map(), [&](TableId, const auto* old, const auto* t) {
+        if (t == nullptr || (*t)->owner != 0 || (old != nullptr && (*old)->name == (*t)->name)) return;
+        const TableName name = TableName::of(**t);
+        if (!is_local_table(name)) return;
+        sql_print_warning("NDB: %s", hiding_text(name).c_str());
+        const std::lock_guard lock(hiding_mutex);
+        hiding_tables.emplace(name.database, name.table);
+        any_table_hides = true;
+      });
+}
+
+void warn_if_it_hides(THD* thd, std::string_view database, std::string_view table) {
+  if (!any_table_hides || settings::local_tables(thd) == settings::LocalTables::allow) return;
+  const TableName name{std::string(database), std::string(table)};
+  const auto catalog = dictionary().catalog();
+  std::unique_lock lock(hiding_mutex);
+  const auto known = hiding_tables.find({name.database, name.table});
+  if (known == hiding_tables.end() || !catalog) return;
+  if (find_table(**catalog, name) != nullptr && is_local_table(name))
+    return lock.unlock(), warn(thd, hiding_text(name));
+  hiding_tables.erase(known);
+  any_table_hides = !hiding_tables.empty();
+}
+
+}  // namespace ndb::mariadb

@@ -1,0 +1,22 @@
+// Tables of other engines in the databases that all servers share. ndb_local_tables says what becomes of them.
+#pragma once
+#include "server.h"
+
+#include "meta/catalog.h"
+
+namespace ndb::mariadb {
+
+bool is_shared_database(const meta::Catalog& catalog, std::string_view name);  // and no system database
+
+// Makes the present CREATE or ALTER TABLE use NDB instead of InnoDB, MyISAM or Aria, if the session wants that.
+// It works at any call of the engine before MariaDB checks the table's engine.
+// `database`: of the new table. CREATE .. SELECT takes that table off the statement's list.
+void substitute_engine(THD* thd, const char* database = nullptr);
+bool is_engine_substituted(const THD* thd);
+
+void warn_of_new_local_table(THD* thd);  // after a statement
+// Logs the new tables that a local one hides. `before` may be null.
+void find_hidden_tables(const meta::Catalog* before, const meta::Catalog& now);
+void warn_if_it_hides(THD* thd, std::string_view database, std::string_view table);  // a statement uses this table
+
+}  // namespace ndb::mariadb

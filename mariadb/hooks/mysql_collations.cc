@@ -1,0 +1,49 @@
+#include "mysql_collations.h"
+
+#include "meta/collation.h"
+
+namespace ndb::mariadb {
+namespace {
+
+constexpr std::array<const char*, 4> kMysqlCollations{"utf8mb4_0900_ai_ci", "utf8mb4_0900_as_ci", "utf8mb4_0900_as_cs",
+                                                      "utf8mb4_0900_bin"};
+constexpr std::size_t kFirstAliasSlot = MY_ALL_CHARSETS_SIZE - kMysqlCollations.size();
+
+// MariaDB looks a name up in its list, and then takes the collation with the number of that entry.
+std::array<charset_info_st, kMysqlCollations.size()> collation_aliases{};
+
+}  // namespace
+
+void add_mysql_collations() {
+  for (std::size_t i = 0; i < kMysqlCollations.size(); i++) {
+    const char* name = kMysqlCollations.at(i);
+    const auto nearest = meta::collation_named(name);
+    const CHARSET_INFO* target = nearest ? get_charset_by_name(name_of(nearest->collation), MYF(0)) : nullptr;
+    if (target == nullptr || get_collation_number(name, MYF(0)) != 0 || all_charsets[kFirstAliasSlot + i] != nullptr)
+      continue;
+    charset_info_st& alias = collation_aliases.at(i) = *target;
+    alias.coll_name = {name, std::strlen(name)};
+    alias.state = 0;  // no list shows it
+    all_charsets[kFirstAliasSlot + i] = &alias;
+  }
+}
+
+void remove_mysql_collations() {
+  for (std::size_t i = 0; i < kMysqlCollations.size(); i++) {
+    if (all_charsets[kFirstAliasSlot + i] == &collation_aliases.at(i)) all_charsets[kFirstAliasSlot + i] = nullptr;
+  }
+}
+
+void note_replaced_collation(THD* thd) {
+  const enum_sql_command command = thd->lex->sql_command;
+  if (thd->is_error() || (command != SQLCOM_CREATE_TABLE && command != SQLCOM_ALTER_TABLE &&
+                          command != SQLCOM_CREATE_DB && command != SQLCOM_ALTER_DB))
+    return;
+  const std::string_view query(thd->query(), thd->query_length());
+  for (const char* name : kMysqlCollations) {
+    const auto nearest = query.find(name) != query.npos ? meta::collation_named(name) : Error::not_supported;
+    if (nearest && !nearest->warning.empty()) warn(thd, nearest->warning);
+  }
+}
+
+}  // namespace ndb::mariadb

@@ -1,0 +1,218 @@
+#include "named_locks.h"
+
+#include <item_create.h>
+
+#include "dictionary.h"
+#include "guard.h"
+#include "meta/features.h"
+#include "os/files.h"
+#include "session.h"
+#include "settings.h"
+#include "table_locks.h"
+
+extern Native_functions_hash native_functions_hash_oracle;
+
+namespace ndb::mariadb {
+namespace {
+
+enum class LockFunction : std::uint8_t { get, release, release_all, is_free, is_used };
+constexpr std::array<std::string_view, 5> kLockFunctions{"get_lock", "release_lock", "release_all_locks",
+                                                         "is_free_lock", "is_used_lock"};
+
+// One call, with its arguments evaluated. Nothing: NULL.
+class LockCall {
+ public:
+  using Value = std::optional<longlong>;
+  LockCall(THD* thd, std::string name)
+      : thd_(thd), name_(std::move(name)), held_(Session::of(thd).named_locks()), items_(thd->free_list) {}
+  ~LockCall() { thd_->free_list = items_; }  // those of local() are on the stack
+  LockCall(const LockCall&) = delete;
+  LockCall& operator=(const LockCall&) = delete;
+
+  Value get(std::optional<double> timeout) {
+    const Time began = os::monotonic_now();
+    Item_null null(thd_);
+    Item_float seconds(thd_, timeout.value_or(0), 0);
+    const Value here = local<Item_func_get_lock>(timeout ? static_cast<Item*>(&seconds) : &null);
+    if (here != 1 || !is_shared() || (held_.contains(name_) && !has_lost_it())) return here;
+    const Failure failure = take_in_cluster(began, timeout.value_or(0));
+    if (!failure) return 1;
+    if (failure.error == Error::no_write_right)
+      return warn(thd_, "the lock holds only on this server: " + failure.sentence()), 1;
+    local<Item_func_release_lock>();
+    if (failure.error == Error::row_locked) return 0;
+    if (failure.error != Error::cancelled) warn(thd_, "the lock cannot be taken: " + failure.sentence());
+    return std::nullopt;
+  }
+
+  Value release() {
+    const bool is_lost = held_.contains(name_) && has_lost_it();
+    const Value here = local<Item_func_release_lock>();
+    if (local<Item_func_is_used_lock>() != static_cast<longlong>(thd_->thread_id)) held_.erase(name_);
+    if (here && !is_lost) return here;
+    return holder_elsewhere() ? Value(0) : std::nullopt;
+  }
+
+  Value release_all() {
+    held_.clear();
+    return Item_func_release_all_locks(thd_).val_int();
+  }
+
+  // A session that has the name here may still be waiting for it.
+  Value is_used() {
+    const Value here = local<Item_func_is_used_lock>();
+    if (thd_->is_error() || !is_shared()) return here;
+    const Value anywhere = holder_elsewhere();
+    return anywhere || (held_.contains(name_) && has_lost_it()) ? anywhere : here;
+  }
+
+ private:
+  template <class Function, class... More>
+  Value local(More... more) {
+    Item_string name(thd_, empty_clex_str, lex_string(name_), &my_charset_bin);
+    Function function(thd_, &name, more...);
+    const longlong value = function.val_int();
+    return function.null_value ? std::nullopt : Value(value);
+  }
+
+  bool is_shared() const {
+    const auto catalog = dictionary().catalog();
+    return settings::shares_locks(thd_) && !thd_->slave_thread &&
+           (!catalog || (*catalog)->feature_level >= meta::kLevelWithTableLocks);
+  }
+  bool has_lost_it() const { return static_cast<bool>(held_.at(name_)->check()); }
+
+  Value holder_elsewhere() const {
+    if (!is_shared() || !dictionary().refresh_if_in_contact(os::monotonic_now())) return std::nullopt;
+    return holder_of_name(name_);
+  }
+
+  Failure take_in_cluster(Time began, double timeout) {
+    constexpr Time kLongestPause = 10 * kMillisecond;
+    held_.erase(name_);
+    const char* stage = thd_proc_info(thd_, "User lock");
+    SCOPE_EXIT([&] { thd_proc_info(thd_, stage); });
+    for (Time pause = kMillisecond;; pause = std::min(2 * pause, kLongestPause)) {
+      auto lock = HeldLock::try_name(name_, static_cast<std::uint32_t>(thd_->thread_id));
+      if (lock) return held_[name_] = std::move(*lock), Failure{};
+      if (thd_->killed != NOT_KILLED || !thd_->is_connected()) return {Error::cancelled, {}};
+      const bool is_over = static_cast<double>(os::monotonic_now() - began) / kSecond >= timeout;
+      if (lock.error() != Error::row_locked || is_over) return lock.failure();
+      thd_wait_begin(thd_, THD_WAIT_USER_LOCK);
+      my_sleep(static_cast<ulong>(pause / kMicrosecond));
+      thd_wait_end(thd_);
+    }
+  }
+
+  THD* thd_;
+  const std::string name_;
+  std::map<std::string, std::unique_ptr<HeldLock>>& held_;
+  Item* items_;
+};
+
+class NamedLockItem final : public Item_func_lock {
+ public:
+  template <class... Arguments>
+  NamedLockItem(THD* thd, LockFunction function, Arguments... arguments)
+      : Item_func_lock(thd, arguments...), function_(function) {}
+
+  LEX_CSTRING func_name_cstring() const override {
+    const std::string_view text = kLockFunctions.at(static_cast<std::size_t>(function_));
+    return {text.data(), text.size()};
+  }
+  bool fix_length_and_dec(THD* thd) override {
+    unsigned_flag = function_ == LockFunction::release_all;
+    if (unsigned_flag) return Item_func_lock::fix_length_and_dec(thd);
+    max_length = function_ == LockFunction::is_used ? 10 : 1;
+    set_maybe_null();
+    return false;
+  }
+  longlong val_int() override {
+    const LockCall::Value value = guarded([&] { return evaluate(); });
+    null_value = !value;
+    return value.value_or(0);
+  }
+
+ private:
+  bool check_arguments() const override {
+    return (arg_count > 0 && args[0]->check_type_general_purpose_string(func_name_cstring())) ||
+           (arg_count > 1 && args[1]->check_type_can_return_real(func_name_cstring()));
+  }
+  Item* shallow_copy(THD* thd) const override { return get_item_copy<NamedLockItem>(thd, this); }
+
+  LockCall::Value evaluate() {
+    if (function_ == LockFunction::release_all) return LockCall(current_thd, {}).release_all();
+    String buffer;
+    const String* given = args[0]->val_str(&buffer);
+    std::string text = given != nullptr ? std::string(given->ptr(), given->length()) : "";
+    if (text.size() <= NAME_LEN) text.resize(std::min(text.size(), text.find('\0')));  // as MariaDB reads it
+    std::optional<double> timeout;
+    if (const double seconds = arg_count > 1 ? args[1]->val_real() : 0; arg_count > 1 && !args[1]->null_value)
+      timeout = seconds;
+    LockCall call(current_thd, text);
+    if (function_ == LockFunction::get) return call.get(timeout);
+    if (text.empty()) return std::nullopt;
+    if (function_ == LockFunction::release) return call.release();
+    const LockCall::Value holder = call.is_used();
+    return function_ == LockFunction::is_used ? holder : LockCall::Value(holder ? 0 : 1);
+  }
+
+  LockFunction function_;
+};
+
+// It takes the place of MariaDB's builder in one table of functions.
+class LockFunctionBuilder final : public Create_func {
+ public:
+  LockFunctionBuilder(Native_functions_hash& functions, LockFunction function)
+      : functions_(functions), function_(function) {
+    const std::string_view name = kLockFunctions.at(static_cast<std::size_t>(function));
+    original_ = reinterpret_cast<Native_func_registry*>(
+        my_hash_search(&functions, reinterpret_cast<const uchar*>(name.data()), name.size()));
+    NDB_CHECK(original_ != nullptr);
+    own_ = {original_->name, this};
+    functions_.remove(original_, 1);
+    functions_.append(&own_, 1);
+  }
+  ~LockFunctionBuilder() override {
+    if (functions_.records != 0 && !functions_.remove(&own_, 1)) functions_.append(original_, 1);
+  }
+  LockFunctionBuilder(const LockFunctionBuilder&) = delete;
+  LockFunctionBuilder& operator=(const LockFunctionBuilder&) = delete;
+
+  // The original tests the arguments, and marks the statement as one with side effects.
+  Item* create_func(THD* thd, const LEX_CSTRING* name, List<Item>* arguments) override {
+    auto* made = static_cast<Item_func*>(original_->builder->create_func(thd, name, arguments));
+    if (made == nullptr) return nullptr;
+    Item** given = made->arguments();
+    if (made->argument_count() == 0) return new (thd->mem_root) NamedLockItem(thd, function_);
+    if (made->argument_count() == 1) return new (thd->mem_root) NamedLockItem(thd, function_, given[0]);
+    return new (thd->mem_root) NamedLockItem(thd, function_, given[0], given[1]);
+  }
+
+ private:
+  Native_functions_hash& functions_;
+  const LockFunction function_;
+  const Native_func_registry* original_;
+  Native_func_registry own_{};
+};
+
+std::deque<LockFunctionBuilder> lock_builders;
+
+}  // namespace
+
+void replace_lock_functions() {
+  for (Native_functions_hash* functions : {&native_functions_hash, &native_functions_hash_oracle}) {
+    for (std::size_t f = 0; f < kLockFunctions.size(); f++)
+      lock_builders.emplace_back(*functions, static_cast<LockFunction>(f));
+  }
+}
+
+void restore_lock_functions() { lock_builders.clear(); }
+
+void release_ended_names(THD* thd) {
+  if (thd->get_command() != COM_RESET_CONNECTION && thd->get_command() != COM_CHANGE_USER) return;
+  if (Session* session = Session::existing(thd); session != nullptr && thd->ull_hash.records == 0)
+    session->named_locks().clear();
+}
+
+}  // namespace ndb::mariadb

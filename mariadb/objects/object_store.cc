@@ -1,0 +1,163 @@
+#include "object_store.h"
+
+#include <random>
+
+#include "client/aggregate.h"
+#include "connections.h"
+#include "meta/names.h"
+#include "os/files.h"
+#include "schema_client.h"
+
+namespace ndb::mariadb {
+namespace {
+
+using store::Value;
+
+constexpr std::string_view kObjectTables[] = {"ndb_objects", "ndb_accounts"};
+constexpr std::uint64_t kDropRemembered_s = std::uint64_t{7} * 24 * 3600;
+enum ObjectColumn : std::uint8_t {
+  kKindColumn,
+  kPlaceColumn,
+  kNameColumn,
+  kStampColumn,
+  kStatementColumn,
+  kServerColumn,
+  kWrittenColumn,
+  kStateColumn
+};
+
+meta::Table object_table(const TableName& name) {
+  const auto bytes = [](const char* column, std::uint32_t length) {
+    return meta::Column{.name = column, .type = meta::Type::varchar, .length = length, .nullable = false};
+  };
+  const auto number = [](const char* column) {
+    return meta::Column{.name = column, .type = meta::Type::ubigint, .nullable = false};
+  };
+  meta::Table t;
+  place(&t, name.database, name.table);
+  t.columns = {
+      bytes("kind", 16),   bytes("place", 1024), bytes("name", 512),  number("stamp"),
+      number("statement"), number("server"),     number("written_s"), {.name = "state", .type = meta::Type::blob}};
+  t.primary_key = {kKindColumn, kPlaceColumn, kNameColumn};
+  return t;
+}
+
+std::array<Value, 3> key_of_object(const ObjectName& name) {
+  return {Value::of_bytes(name.kind), Value::of_bytes(name.database), Value::of_bytes(name.name)};
+}
+
+}  // namespace
+
+bool is_object_table(const TableName& name) {
+  return name.database == "mysql" &&
+         std::ranges::any_of(kObjectTables, [&](auto own) { return same_name(name.table, own); });
+}
+
+ObjectStore::ObjectStore(Of what) : name_{"mysql", std::string(kObjectTables[static_cast<std::size_t>(what)])} {}
+
+Result<client::Table> ObjectStore::open(client::Cluster& cluster) const {
+  auto table = cluster.known_table(name_.in_cluster());
+  if (table && !std::ranges::equal(table->definition().columns, object_table(name_).columns, meta::same_type))
+    return {Error::bad_definition, fmt::format("table '{}' has other columns than the engine needs", table->name())};
+  return table;
+}
+
+Failure ObjectStore::create() const {
+  const Failure failure = SchemaClient(nullptr).create(object_table(name_));
+  dictionary().refresh(os::monotonic_now());
+  const auto catalog = dictionary().catalog();
+  return catalog && exists(**catalog) ? Failure{} : failure;  // another server may have been first
+}
+
+Result<bool> ObjectStore::has_changed(client::Cluster& cluster, const client::Table& table) const {
+  const auto sums = client::aggregate(cluster, table, {.aggregates = {{client::Function::sum, kStampColumn}}});
+  if (!sums) return sums.failure();
+  std::uint64_t sum = 0;
+  for (const auto& [name, entry] : entries_) sum += entry.stamp;
+  return sums->count(0, 0) != entries_.size() || sums->text(0, 0).value_or("0") != std::to_string(sum);
+}
+
+Result<std::set<ObjectName>> ObjectStore::read(client::Snapshot& snapshot, const client::Table& table) {
+  std::map<ObjectName, Entry> changed;
+  std::set<ObjectName> names;
+  for (const auto& [name, entry] : entries_) names.insert(name);
+  auto rows = snapshot.scan(table);
+  for (Bytes image;;) {
+    const Result<bool> more = rows ? rows->next(&image) : rows.failure();
+    if (!more) return more.failure();
+    if (!*more) break;
+    const auto get = [&](ObjectColumn column) { return table.shape().get(image, column); };
+    ObjectName name{std::string(get(kKindColumn).bytes), std::string(get(kPlaceColumn).bytes),
+                    std::string(get(kNameColumn).bytes)};
+    if (entries_.contains(name) && entries_.at(name).stamp == get(kStampColumn).u) {
+      names.erase(name);
+      continue;
+    }
+    Entry& entry =
+        changed[name] = {{}, get(kStatementColumn).u, get(kServerColumn).u, get(kStampColumn).u, get(kWrittenColumn).u};
+    names.insert(std::move(name));
+    if (get(kStateColumn).is_null()) continue;
+    std::string& state = entry.state.emplace();
+    if (Failure f = snapshot.read_value(table, get(kStateColumn), [&](Bytes piece) { state += piece; })) return f;
+  }
+  for (const ObjectName& name : names) entries_.erase(name);
+  entries_.merge(changed);
+  return names;
+}
+
+Result<std::set<ObjectName>> ObjectStore::refresh(const meta::Catalog& catalog) {
+  if (!exists(catalog)) return entries_.clear(), std::set<ObjectName>();
+  const auto cluster = connections().get();
+  const auto table = cluster ? open(**cluster) : cluster.failure();
+  const Result<bool> changed = table ? has_changed(**cluster, *table) : table.failure();
+  if (!changed) return changed.failure();
+  if (!*changed) return std::set<ObjectName>();
+  auto snapshot = (*cluster)->snapshot();
+  return snapshot ? read(*snapshot, *table) : snapshot.failure();
+}
+
+Failure ObjectStore::put(client::Transaction& x, const client::Table& table, const ObjectName& name, const Entry& entry,
+                         bool if_unchanged) const {
+  const auto key = key_of_object(name);
+  std::string image;
+  const Result<bool> found = x.read(table, key, &image, client::Lock::exclusive);
+  if (!found) return found.failure();
+  const std::uint64_t stamp = *found ? table.shape().get(image, kStampColumn).u : 0;
+  if (if_unchanged && stamp != (entries_.contains(name) ? entries_.at(name).stamp : 0))
+    return {Error::version_moved, {}};
+  if (entry.stamp == 0) return *found ? x.remove(table, key) : Failure{};
+  return x.write(table, {{key[0], key[1], key[2], Value::of_uint(entry.stamp), Value::of_uint(entry.statement),
+                          Value::of_uint(entry.server), Value::of_uint(entry.written_s),
+                          entry.state ? Value::of_bytes(*entry.state) : Value::null()}});
+}
+
+Failure ObjectStore::write(std::map<ObjectName, Entry> entries, bool if_unchanged) {
+  constexpr int kAttempts = 5;
+  const auto catalog = dictionary().catalog();
+  if (Failure f = !catalog ? catalog.failure() : exists(**catalog) ? Failure{} : create()) return f;
+  const auto cluster = connections().get();
+  const auto table = cluster ? open(**cluster) : cluster.failure();
+  if (!table) return table.failure();
+  const auto now_s = static_cast<std::uint64_t>(os::unix_now_ns() / kSecond);
+  std::random_device random;
+  for (auto& [name, entry] : entries) entry.stamp = std::uint64_t{random()} + 1, entry.written_s = now_s;
+  for (const auto& [name, old] : entries_) {
+    if (!old.state && old.written_s + kDropRemembered_s < now_s) entries.try_emplace(name);  // its row goes
+  }
+  Failure failure;
+  for (int attempt = 0; attempt < kAttempts; attempt++) {
+    client::Transaction x = (*cluster)->begin({client::Isolation::repeatable_read, 5 * kSecond});
+    failure = {};
+    for (auto e = entries.begin(); !failure && e != entries.end(); ++e)
+      failure = put(x, *table, e->first, e->second, if_unchanged || e->second.stamp == 0);
+    if (!failure) failure = x.commit(true);
+    if (!is_temporary(failure.error) || failure.error == Error::version_moved || failure.error == Error::unreachable)
+      break;
+  }
+  if (failure) return failure;
+  for (auto& [name, entry] : entries)
+    entry.stamp == 0 ? void(entries_.erase(name)) : void(entries_[name] = std::move(entry));
+  return {};
+}
+
+}  // namespace ndb::mariadb

@@ -1,0 +1,46 @@
+// The shared objects in the cluster: the rows of mysql.ndb_objects or mysql.ndb_accounts. As rows, they reach backups,
+// the archive and a second cluster. MariaDB does not see these tables.
+//
+// Whoever may write them can run SQL on every server. They lie in the database `mysql`, so that a certificate which is
+// confined to another database has no right to them.
+#pragma once
+#include "dictionary.h"
+#include "local_objects.h"
+
+namespace ndb::mariadb {
+
+bool is_object_table(const TableName& name);
+
+class ObjectStore {
+ public:
+  struct Entry {
+    std::optional<std::string> state;  // nothing: the object was dropped not long ago
+    std::uint64_t statement = 0;       // a hash of the one that has created or dropped it,
+    std::uint64_t server = 0;          // ... and of that server
+    std::uint64_t stamp = 0;           // random; it changes with each write
+    std::uint64_t written_s = 0;
+  };
+  enum class Of : std::uint8_t { objects, accounts };
+  explicit ObjectStore(Of what);
+
+  // Returns the names whose entries have changed.
+  Result<std::set<ObjectName>> refresh(const meta::Catalog& catalog);
+  bool exists(const meta::Catalog& catalog) const { return find_table(catalog, name_) != nullptr; }
+  const std::map<ObjectName, Entry>& entries() const { return entries_; }
+
+  // All or nothing, and durably. `if_unchanged`: version_moved if another server has written one since refresh().
+  Failure write(std::map<ObjectName, Entry> entries, bool if_unchanged);
+
+ private:
+  Result<client::Table> open(client::Cluster& cluster) const;
+  Failure create() const;
+  Result<bool> has_changed(client::Cluster& cluster, const client::Table& table) const;
+  Result<std::set<ObjectName>> read(client::Snapshot& snapshot, const client::Table& table);
+  Failure put(client::Transaction& x, const client::Table& table, const ObjectName& name, const Entry& entry,
+              bool if_unchanged) const;
+
+  const TableName name_;
+  std::map<ObjectName, Entry> entries_;
+};
+
+}  // namespace ndb::mariadb

@@ -1,0 +1,86 @@
+// The state of a routine or an event is its row in mysql.proc or mysql.event.
+#include <sp_cache.h>
+
+#include "local_objects.h"
+#include "local_tables.h"
+#include "system_table.h"
+
+namespace ndb::mariadb {
+namespace {
+
+class RowObjects : public LocalObjects {
+ public:
+  RowObjects(THD* thd, const char* table) : table_(thd, table) {}
+
+  Result<Objects> read(const meta::Catalog& catalog) override {
+    const auto rows = table_.read([&](const SystemRow& row) { return is_shared_database(catalog, row.at("db")); });
+    if (!rows) return rows.failure();
+    Objects objects;
+    for (const SystemRow& row : *rows) objects[name_in(row)] = state_of(row);
+    return objects;
+  }
+
+  Failure write(const ObjectChanges& changes, const meta::Catalog&) override {
+    std::vector<SystemRow> rows;
+    for (const auto& [name, state] : changes) {
+      if (state) rows.push_back(row_of(*state));
+    }
+    SCOPE_EXIT([] { sp_cache_invalidate(); });
+    return table_.replace(
+        [&](const SystemRow& row) {
+          const auto change = changes.find(name_in(row));
+          return change != changes.end() && !change->second;
+        },
+        rows);
+  }
+
+ protected:
+  static ObjectName name_in(const SystemRow& row) {
+    return {row.contains("type") ? row.at("type") : "EVENT", row.at("db"), row.at("name")};
+  }
+  static std::string state_of(const SystemRow& row) {
+    Writer w;
+    put_row(row, w);
+    return std::string(w.view());
+  }
+  static SystemRow row_of(Bytes state) {
+    Reader r(state);
+    return take_row(r);
+  }
+
+ private:
+  SystemTable table_;
+};
+
+class Routines final : public RowObjects {
+ public:
+  explicit Routines(THD* thd) : RowObjects(thd, "proc") {}
+  bool has_kind(const ObjectName& name) const override {
+    return name.kind == "PROCEDURE" || name.kind == "FUNCTION" || name.kind.starts_with("PACKAGE");
+  }
+};
+
+// The scheduler notes each run in the row. Other servers must know that only of an event that runs once.
+class ScheduledEvents final : public RowObjects {
+ public:
+  explicit ScheduledEvents(THD* thd) : RowObjects(thd, "event") {}
+  bool has_kind(const ObjectName& name) const override { return name.is_event(); }
+  std::string essence(Bytes state) const override {
+    SystemRow row = row_of(state);
+    if (!row.contains("execute_at")) row.erase("last_executed");
+    return state_of(row);
+  }
+  std::string version(Bytes state) const override {
+    SystemRow row = row_of(state);
+    row.erase("last_executed");
+    row.erase("status");
+    return state_of(row);
+  }
+};
+
+}  // namespace
+
+std::unique_ptr<LocalObjects> local_routines(THD* thd) { return std::make_unique<Routines>(thd); }
+std::unique_ptr<LocalObjects> local_events(THD* thd) { return std::make_unique<ScheduledEvents>(thd); }
+
+}  // namespace ndb::mariadb

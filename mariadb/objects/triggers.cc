@@ -1,0 +1,140 @@
+#include "triggers.h"
+
+#include "connections.h"
+#include "meta/features.h"
+#include "meta/names.h"
+
+namespace ndb::mariadb {
+namespace {
+
+TriggerParts parts_in(Bytes state) {
+  Reader r(state);
+  return take_row(r);
+}
+
+std::string state_of_trigger(const TriggerParts& parts) {
+  Writer w;
+  put_row(parts, w);
+  return std::string(w.view());
+}
+
+// Empty: there are no more, or this server may not read them.
+std::vector<meta::SchemaEvent> events_from(std::uint64_t number, const meta::Catalog& catalog) {
+  Writer request;
+  request.u64(number);
+  request.u32(0);
+  request.u8(meta::kNewestLevel);
+  const auto cluster = connections().get();
+  for (const auto& [id, node] : catalog.nodes) {
+    if (!cluster || node.state != meta::NodeState::in_sync || node.group == kNoGroup) continue;
+    const auto answer = (*cluster)->call({id, 0, wire::Type::journal_read, std::string(request.view())});
+    Reader r(answer ? Bytes(*answer) : Bytes());
+    if (r.get<meta::JournalPage>().version < catalog.version || r.bad()) continue;
+    std::vector<meta::SchemaEvent> events;
+    while (r.left() > 0 && !r.bad()) decode(r, &events.emplace_back());
+    if (!r.bad()) return events;
+  }
+  return {};
+}
+
+}  // namespace
+
+std::string Triggers::table_in(Bytes state) { return parts_in(state)["table"]; }
+std::string Triggers::version(Bytes state) const { return parts_in(state)["created"]; }
+
+bool Triggers::has_place(const ObjectName& name, Bytes state, const meta::Catalog& catalog) const {
+  return find_table(catalog, {name.database, table_in(state)}) != nullptr;
+}
+
+void Triggers::note_subject(const ObjectName& trigger, Bytes state, const meta::Catalog& catalog) {
+  if (const meta::Table* t = find_table(catalog, {trigger.database, table_in(state)}))
+    subjects_[trigger] = {t->id, version(state)};
+}
+
+// One whose table has gone or has another name still counts, until it has followed.
+Result<Objects> Triggers::read(const meta::Catalog& catalog) {
+  Objects all;
+  for (const std::string& database : shared_databases(catalog)) {
+    for (const std::string& table : names_in(database, TRG_EXT)) {
+      const auto triggers = read_triggers(thd_, {database, table});
+      if (!triggers) return triggers.failure();
+      for (const auto& [name, parts] : *triggers) {
+        const ObjectName trigger{"TRIGGER", database, name};
+        const std::string state = state_of_trigger(parts);
+        const auto known = subjects_.find(trigger);
+        if (known != subjects_.end() && known->second.version != version(state)) subjects_.erase(known);
+        if (!subjects_.contains(trigger)) note_subject(trigger, state, catalog);
+        if (subjects_.contains(trigger)) all[trigger] = state;
+      }
+    }
+  }
+  std::erase_if(subjects_, [&](const auto& subject) { return !all.contains(subject.first); });
+  return all;
+}
+
+Failure Triggers::write(const ObjectChanges& changes, const meta::Catalog& catalog) {
+  std::map<std::pair<std::string, std::string>, ObjectChanges> by_table;
+  for (const auto& [trigger, state] : changes) {
+    if (const auto old = table_of_trigger(trigger.database, trigger.name))
+      by_table[{trigger.database, *old}][trigger].reset();
+    if (state) by_table[{trigger.database, table_in(*state)}][trigger] = state;
+  }
+  for (const auto& [table, own] : by_table) {
+    if (Failure f = keep_definition_still(thd_, table.first, table.second)) return f;
+  }
+  for (const auto& [table, own] : by_table) {
+    const auto before = read_triggers(thd_, {table.first, table.second});
+    if (!before) return before.failure();
+    TableTriggers now = *before;
+    for (const auto& [trigger, state] : own)
+      state ? void(now[trigger.name] = parts_in(*state)) : void(now.erase(trigger.name));
+    if (Failure f = now != *before ? write_triggers(thd_, {table.first, table.second}, *before, now) : Failure{})
+      return f;
+  }
+  for (const auto& [trigger, state] : changes)
+    state ? note_subject(trigger, *state, catalog) : void(subjects_.erase(trigger));
+  return {};
+}
+
+// TRUNCATE, a rebuild and a copy also give the name to a table with another id.
+bool Triggers::was_dropped(TableId table, const meta::Catalog& catalog) {
+  for (std::vector<meta::SchemaEvent> events; !(events = events_from(next_event_, catalog)).empty();) {
+    for (const meta::SchemaEvent& e : events) {
+      if (e.before && !e.after && !is_copy(*e.before.table)) dropped_[e.before->id] = e.before->name;
+      if (e.before && e.after && is_copy(*e.before.table)) {
+        const auto is_original = [&](const auto& d) { return d.second == meta::without_copy_suffix(e.before->name); };
+        const auto last = std::find_if(dropped_.rbegin(), dropped_.rend(), is_original);
+        if (last != dropped_.rend()) dropped_.erase(last->first);
+      }
+    }
+    next_event_ = events.back().number + 1;
+  }
+  return dropped_.contains(table);
+}
+
+ObjectChanges Triggers::following(const Objects& triggers, const meta::Catalog& catalog) {
+  ObjectChanges changes;
+  for (const auto& [trigger, state] : triggers) {
+    const auto subject = subjects_.find(trigger);
+    if (subject == subjects_.end()) continue;
+    const TableName was{trigger.database, table_in(state)};
+    const meta::Table* t = catalog.table(subject->second.table);
+    if (t == nullptr || t->owner != 0) {
+      if (catalog.table(was.in_cluster() + std::string(meta::kCopySuffix)) != nullptr)
+        continue;  // it may take the name
+      t = find_table(catalog, was);
+      if (t != nullptr && was_dropped(subject->second.table, catalog)) t = nullptr;
+      if (t != nullptr) subject->second.table = t->id;
+    }
+    if (t == nullptr || TableName::of(*t).database != trigger.database) {
+      changes[trigger].reset();
+    } else if (!TableName::of(*t).is(was)) {
+      TriggerParts parts = parts_in(state);
+      move_trigger(&parts, TableName::of(*t).table);
+      changes[trigger] = state_of_trigger(parts);
+    }
+  }
+  return changes;
+}
+
+}  // namespace ndb::mariadb

@@ -1,0 +1,36 @@
+// The triggers on the cluster's tables. Shared or not, they follow their table, whoever renames or drops it.
+#pragma once
+#include "local_objects.h"
+#include "trigger_files.h"
+
+namespace ndb::mariadb {
+
+class Triggers final : public LocalObjects {
+ public:
+  explicit Triggers(THD* thd) : thd_(thd) {}
+
+  bool has_kind(const ObjectName& name) const override { return name.kind == "TRIGGER"; }
+  Result<Objects> read(const meta::Catalog& catalog) override;
+  Failure write(const ObjectChanges& changes, const meta::Catalog& catalog) override;
+  bool has_place(const ObjectName& name, Bytes state, const meta::Catalog& catalog) const override;
+  std::string version(Bytes state) const override;
+
+  // What the changes of the cluster's tables mean for these triggers.
+  ObjectChanges following(const Objects& triggers, const meta::Catalog& catalog);
+  static std::string table_in(Bytes state);
+
+ private:
+  struct Subject {
+    TableId table = 0;
+    std::string version;  // of the trigger
+  };
+  void note_subject(const ObjectName& trigger, Bytes state, const meta::Catalog& catalog);
+  bool was_dropped(TableId table, const meta::Catalog& catalog);
+
+  THD* thd_;
+  std::map<ObjectName, Subject> subjects_;
+  std::uint64_t next_event_ = 1;            // of the journal of definitions
+  std::map<TableId, std::string> dropped_;  // with their names
+};
+
+}  // namespace ndb::mariadb

@@ -1,0 +1,66 @@
+// The state of a view is the text of its file.
+#include <sp_cache.h>
+
+#include <fstream>
+
+#include "discovery.h"
+#include "local_objects.h"
+#include "os/files.h"
+
+namespace ndb::mariadb {
+namespace {
+
+constexpr std::string_view kViewHead = "TYPE=VIEW\n";
+
+bool is_view_file(const std::string& path) {
+  std::string head(kViewHead.size(), '\0');
+  return std::ifstream(path).read(head.data(), std::ssize(head)) && head == kViewHead;
+}
+
+class Views final : public LocalObjects {
+ public:
+  explicit Views(THD* thd) : thd_(thd) {}
+
+  bool has_kind(const ObjectName& name) const override { return name.kind == "VIEW"; }
+
+  Result<Objects> read(const meta::Catalog& catalog) override {
+    Objects views;
+    for (const std::string& database : shared_databases(catalog)) {
+      for (const std::string& name : names_in(database, reg_ext)) {
+        const std::string path = path_of(database, name, reg_ext);
+        if (auto text = is_view_file(path) ? os::read_file(path) : Error::no_such_table)
+          views[{"VIEW", database, name}] = std::move(*text);
+      }
+    }
+    return views;
+  }
+
+  // A local table of the same name stays.
+  bool has_place(const ObjectName& view, Bytes state, const meta::Catalog& catalog) const override {
+    const std::string path = path_of(view.database, view.name, reg_ext);
+    return LocalObjects::has_place(view, state, catalog) && state.starts_with(kViewHead) &&
+           (!os::exists(path) || is_view_file(path));
+  }
+
+  Failure write(const ObjectChanges& changes, const meta::Catalog&) override {
+    SCOPE_EXIT([] { sp_cache_invalidate(); });
+    for (const auto& [view, text] : changes) {
+      const std::string path = path_of(view.database, view.name, reg_ext);
+      if (!text && !is_view_file(path)) continue;
+      if (Failure f = keep_definition_still(thd_, view.database, view.name)) return f;
+      if (Failure f = text ? os::write_file_atomically(path, *text, 0660) : os::remove_file(path)) return f;
+      forget_share(thd_, {view.database, view.name});
+      query_cache_invalidate1(thd_, view.database.c_str());
+    }
+    return {};
+  }
+
+ private:
+  THD* thd_;
+};
+
+}  // namespace
+
+std::unique_ptr<LocalObjects> local_views(THD* thd) { return std::make_unique<Views>(thd); }
+
+}  // namespace ndb::mariadb
