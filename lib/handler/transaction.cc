@@ -262,8 +262,9 @@ Result<bool> Transaction::may_lock(const client::Table& table) {
         x.add(wire::Op::read_exclusive, table, client::any_key(table.definition(), 0xa5), {}, wire::kNoWait);
     return added ? added : x.execute();
   });
-  if (f && f.error != Error::no_write_right) return f;
-  return lockable_[table.id()] = !f;
+  // A table lock refuses the request only after its right has been tested.
+  if (f && f.error != Error::no_write_right && f.error != Error::lock_timeout) return f;
+  return lockable_[table.id()] = f.error != Error::no_write_right;
 }
 
 Failure Transaction::collect_locks(const client::Table& table, std::span<const Bytes> keys, Locking locking) {

@@ -23,6 +23,7 @@ waits() { fails 2 "SET lock_wait_timeout = 0; $1" 1205; }
   open_session 1
   [ "$(say "LOCK TABLES t READ")" = "" ]
   gives 2 "LOCK TABLES t READ; SELECT count(*) FROM t LOCK IN SHARE MODE; UNLOCK TABLES; INSERT INTO other VALUES (1, 1)" 8
+  gives 2 "BEGIN; INSERT INTO other SELECT id + 100, n FROM t; SELECT row_count(); ROLLBACK" 8
   for statement in "UPDATE t SET n = 1" "LOCK TABLES t WRITE" "ALTER TABLE t ADD c INT" "TRUNCATE t" "DROP TABLE t" \
     "RENAME TABLE t TO u"; do waits "$statement"; done
   [ "$(say "LOCK TABLES t WRITE; UPDATE t SET n = 1; SELECT sum(n) FROM t")" = 8 ]

@@ -21,7 +21,7 @@ rows_of_text() { awk -v n="$ROWS" 'BEGIN { t = sprintf("%440s", ""); gsub(/ /, "
 
 # check_rows [LETTER]
 check_rows() {
-  run ndb-sql --format=csv -e "SELECT count(*), sum(length(word)) FROM big WHERE word GLOB '${1:-X}*'"
+  run ndb-sql --format=csv -e "SELECT count(*), sum(length(word)) FROM big WHERE word GLOB '${1:-}*'"
   echo "$output"
   [ "$status" -eq 0 ]
   [[ "${lines[1]%$'\r'}" == "$ROWS,$((ROWS * 440))" ]]
@@ -39,10 +39,10 @@ check_rows() {
   ndb-mgm wait 1 2 --timeout=60
   # What is there now was fetched or kept: the other one goes, too, and this one has it all.
   end_node 1
-  check_rows
+  check_rows X
   start_node 1
   ndb-mgm wait 1 2 --timeout=60
-  check_rows
+  check_rows X
   # And all of it comes back from the disks.
   ndb-sql --durable -e 'INSERT INTO t VALUES (1, 1, NULL)'
   end_node 1
@@ -50,7 +50,7 @@ check_rows() {
   start_node 1
   start_node 2
   ndb-mgm wait 1 2 --timeout=60
-  check_rows
+  check_rows X
   run grep -c 'could not log a required record' "$DIR/node1.log" "$DIR/node2.log"
   [[ "$output" != *:[1-9]* ]]
 }
