@@ -136,8 +136,11 @@ Result<TableId> add_table(Change& change, Table t, GroupId only) {
   t.id = c.next_table;
   t.created = change.index;
   t.distribution = std::move(*distribution);
+  // One entry makes a table and its tables of words, which have consecutive ids.
+  static_assert(limits::kOrderedIndexesMax + kFullTextIndexesMax <= 1u << OrderedIndex::kPlaceBits);
+  const std::size_t first_place = is_word_table(t) ? limits::kOrderedIndexesMax + t.id % kFullTextIndexesMax : 0;
   for (std::size_t i = 0; i < t.ordered.size(); i++) {  // there are no rows yet: all replicas have these indexes
-    t.ordered[i].id = OrderedIndex::make_id(change.index, i);
+    t.ordered[i].id = OrderedIndex::make_id(change.index, first_place + i);
     t.ordered[i].ready = true;
   }
   change.table(std::move(t));

@@ -145,7 +145,8 @@ class NamedLockItem final : public Item_func_lock {
     String buffer;
     const String* given = args[0]->val_str(&buffer);
     std::string text = given != nullptr ? std::string(given->ptr(), given->length()) : "";
-    if (text.size() <= NAME_LEN) text.resize(std::min(text.size(), text.find('\0')));  // as MariaDB reads it
+    // MariaDB reads a name up to its first zero byte, but such a name is not empty.
+    if (text.size() <= NAME_LEN) text.resize(std::min(text.size(), std::max<std::size_t>(text.find('\0'), 1)));
     std::optional<double> timeout;
     if (const double seconds = arg_count > 1 ? args[1]->val_real() : 0; arg_count > 1 && !args[1]->null_value)
       timeout = seconds;

@@ -46,6 +46,12 @@ SELECT * FROM k WHERE MATCH (body) AGAINST ('one');
 END
 }
 
+@test "a search may follow a range of the table's first ordered index" {
+  on 1 "CREATE TABLE t (id INT PRIMARY KEY, body TEXT, FULLTEXT (body)); INSERT INTO t SELECT seq, concat(seq, 'word') FROM seq_1_to_9"
+  gives 2 "SELECT id FROM t FORCE INDEX (PRIMARY) WHERE id > 7 ORDER BY id" '8;9'
+  for id in {1..9}; do finds 2 "${id}word" "$id"; done
+}
+
 @test "the index changes in the row's transaction, and with a cascade" {
   on 1 "CREATE TABLE p (id INT PRIMARY KEY); INSERT INTO p VALUES (1), (2);
         CREATE TABLE t (id INT PRIMARY KEY, body TEXT, FULLTEXT (body), FOREIGN KEY (id) REFERENCES p (id) ON DELETE CASCADE)"

@@ -15,6 +15,7 @@ teardown() { close_session; }
   [ "$(say "SELECT get_lock('a', 0), get_lock('a', 0), get_lock('b', 0)")" = '1 1 1' ]
   gives 2 "SELECT get_lock('a', 0), get_lock('a', 0.1), is_free_lock('a'), is_used_lock('a') IS NOT NULL, release_lock('a'),
            is_free_lock('c'), release_lock('c')" '0 0 0 1 0 1 NULL'
+  gives 2 "SELECT is_free_lock(convert('a' USING ucs2)), get_lock('', 0)" '1 NULL'
   [ "$(say "SELECT release_lock('a')")" = 1 ]
   gives 2 "SELECT get_lock('a', 0)" 0
   begin 2 "SELECT get_lock('a', 600), get_lock('b', 600)"
