@@ -13,7 +13,7 @@ constexpr std::size_t kNoteBytesMax = std::size_t{4} * FN_REFLEN;
 // The lines of a note. Paths have no line ends, since MariaDB encodes names for them.
 enum NoteLine : std::uint8_t { kOldPath, kTableId, kEngine, kCopyPath, kFinalPath, kNoteLines };
 
-std::string path_of(const char* database, const char* table, uint flags) {
+std::string table_path(const char* database, const char* table, uint flags) {
   char path[FN_REFLEN + 1];
   build_table_filename(path, sizeof path - 1, database, table, "", flags);
   return path;
@@ -56,8 +56,8 @@ Failure note_departure(THD* thd, const TABLE_SHARE& share, TableId table) {
   const std::string copy = fmt::format(tmp_file_prefix "-alter-{:x}-{:x}", current_pid, thd->thread_id);
   const std::string text = fmt::format("{}\n{}\n{}\n{}\n{}\n", view_of(share.normalized_path), table,
                                        ha_resolve_storage_engine_name(statement.create_info.db_type),
-                                       path_of(database, copy.c_str(), FN_IS_TMP),
-                                       path_of(database, renames ? statement.name.str : share.table_name.str, 0));
+                                       table_path(database, copy.c_str(), FN_IS_TMP),
+                                       table_path(database, renames ? statement.name.str : share.table_name.str, 0));
   const std::string path = in_data_directory(fmt::format("{}{}", kNotePrefix, thd->thread_id));
   after_statement(thd, [path] { my_delete(path.c_str(), MYF(0)); });
   return os::write_file_atomically(path, text, 0660);
