@@ -8,13 +8,10 @@ medians of the seconds, so less is better.
 import itertools
 import json
 import random
-import statistics
 import sys
 import tempfile
-import time
 
-import pymysql  # type: ignore[import]
-from harness import INNODB, sandbox
+from harness import INNODB, Database, Session, compare_seconds, sandbox
 
 PROGRAMS, DOCUMENTS = sys.argv[1], min(int(sys.argv[2]), 100_000)
 WORDS, VOCABULARY, SEARCHES, LOAD_TURNS = 200, 50_000, 300, 3
@@ -32,16 +29,11 @@ def write_documents(path: str) -> None:
             print(key, " ".join(draw.choices(vocabulary, cum_weights=weights, k=WORDS)), sep="\t", file=file)
 
 
-class Server:
+class Server(Session):
     def __init__(self, socket: str) -> None:
-        self.cursor = pymysql.connect(unix_socket=socket, user="root", autocommit=True).cursor()
-        self.cursor.execute("CREATE DATABASE texts COLLATE utf8mb4_general_ci")
-        self.cursor.execute("USE texts")
-
-    def seconds(self, statement: str) -> float:
-        begin = time.perf_counter()
-        self.cursor.execute(statement)
-        return time.perf_counter() - begin
+        database = Database(socket, "ndbcluster")
+        database.create()
+        super().__init__(database)
 
     def load(self, engine: str, path: str) -> float:
         self.seconds(f"CREATE OR REPLACE TABLE {engine} (id INT PRIMARY KEY, body TEXT, FULLTEXT (body)) ENGINE={engine}")
@@ -61,13 +53,6 @@ class Server:
         return int(self.cursor.fetchone()[0])
 
 
-def compare(name: str, turns: list[list[float]]) -> dict[str, float]:
-    own, other = (statistics.median(seconds) for seconds in zip(*turns))
-    print(f"  {name}_vs_innodb {own / other:.2f}: {own * 1000:.2f} ms against {other * 1000:.2f} ms", file=sys.stderr)
-    return {f"{name}_vs_innodb": round(own / other, 2), f"{name}_seconds": round(own, 6),
-            f"{name}_innodb_seconds": round(other, 6)}
-
-
 def measure(path: str, server: Server) -> dict[str, float]:
     write_documents(path)
     empty = server.bytes_on_one_node()
@@ -77,9 +62,9 @@ def measure(path: str, server: Server) -> dict[str, float]:
     loads = [[server.load(engine, path) for engine in ENGINES]]
     index = server.bytes_on_one_node() - empty - 2 * rows
     print(f"  the index takes {index / 2**20:.0f} MiB on each replica, the rows {rows / 2**20:.0f} MiB", file=sys.stderr)
-    figures = compare("search", [server.search() for _ in range(SEARCHES)])
+    figures = compare_seconds("search", [server.search() for _ in range(SEARCHES)])
     loads += [[server.load(engine, path) for engine in ENGINES] for _ in range(LOAD_TURNS - 1)]
-    return figures | compare("load", loads) | {"index_bytes": index, "indexed_rows_bytes": rows}
+    return figures | compare_seconds("load", loads) | {"index_bytes": index, "indexed_rows_bytes": rows}
 
 
 with (tempfile.TemporaryDirectory(prefix="ndb-measure.") as scratch,

@@ -9,32 +9,22 @@ import json
 import statistics
 import sys
 import tempfile
-import time
 from collections.abc import Callable
 
-import pymysql  # type: ignore[import]
-from harness import INNODB, memory_for, sandbox, sql, write_rows
+import harness
+from harness import INNODB, Figures, memory_for, sandbox, sql, write_rows
 
 PROGRAMS, ROWS = sys.argv[1], min(int(sys.argv[2]), 1_000_000)
 MIGRATION = ["CREATE TABLE {} (id INT PRIMARY KEY, v INT)", "ALTER TABLE {} ADD w INT", "ALTER TABLE {} ADD UNIQUE (v)",
              "ALTER TABLE {} MODIFY w BIGINT", "TRUNCATE {}"]
 MIGRATION_TURNS, COPY_TURNS = 21, 3
 
-Figures = dict[str, float]
 
-
-class Database:
-    """A session in the database for the tables of one engine, whose name it has."""
-
+class Database(harness.Session):
     def __init__(self, socket: str, engine: str) -> None:
-        sql(socket, f"CREATE DATABASE {engine} COLLATE utf8mb4_general_ci")
-        self.cursor = pymysql.connect(unix_socket=socket, user="root", database=engine, autocommit=True,
-                                      init_command=f"SET default_storage_engine = {engine}").cursor()
-
-    def seconds(self, statement: str) -> float:
-        begin = time.perf_counter()
-        self.cursor.execute(statement)
-        return time.perf_counter() - begin
+        database = harness.Database(socket, engine)
+        database.create()
+        super().__init__(database)
 
     def migrate(self, turn: int) -> list[float]:
         return [self.seconds(statement.format(f"m{turn}")) for statement in MIGRATION]
@@ -58,10 +48,7 @@ def compare(name: str, measure: Callable[[Database, int], list[float]], turns: i
     for i, statement in enumerate(statements):
         ours, theirs = (statistics.median(run[i] for run in runs) * 1000 for runs in (ndb, innodb))
         print(f"  {statement:46}{ours:10.1f}{theirs:12.1f}", file=sys.stderr)
-    own, other = (statistics.median(map(sum, runs)) for runs in (ndb, innodb))
-    print(f"  {f'{name}_vs_innodb {own / other:.2f}':46}{own * 1000:10.1f}{other * 1000:12.1f}", file=sys.stderr)
-    return {f"{name}_vs_innodb": round(own / other, 2), f"{name}_seconds": round(own, 4),
-            f"{name}_innodb_seconds": round(other, 4)}
+    return harness.compare_seconds(name, [(sum(own), sum(other)) for own, other in zip(ndb, innodb)])
 
 
 def measure(directory: str, first: str, second: str) -> Figures:

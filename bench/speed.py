@@ -23,7 +23,7 @@ from typing import Any
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../scripts"))
 import cluster  # noqa: E402
-import flex_asynch  # noqa: E402
+import stock  # noqa: E402
 
 Figures = dict[str, float]
 WRITES = ("insert", "update", "delete")
@@ -113,7 +113,7 @@ def keys() -> Figures:
             for phase in ("insert", "read", "update", "delete") for name, servers in clusters.items()]
         measures.insert(3 * len(clusters), ("redis", redis_rates))
         if OPTIONS.stock:
-            measures.append(("ndb", functools.partial(flex_asynch.rates, OPTIONS.stock)))
+            measures.append(("ndb", functools.partial(stock.key_rates, OPTIONS.stock)))
         rates: dict[str, Figures] = {}
         for (name, _), median in zip(measures, medians(*(measure for _, measure in measures), turns=OPTIONS.turns + 2)):
             rates.setdefault(name, {}).update(median)

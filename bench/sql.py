@@ -8,15 +8,12 @@ cluster of two, and with the programs in RELEASE. None waits for its disk at a c
 import contextlib
 import json
 import os
-import re
 import shutil
 import signal
-import statistics
 import sys
 import tempfile
 import time
 from collections.abc import Callable, Iterator
-from dataclasses import dataclass
 
 import harness
 from harness import INNODB, output, sql
@@ -40,15 +37,9 @@ exit 1
 """
 
 
-@dataclass
-class Database:
-    """A server's database for the tables of one engine, whose name it has."""
-    socket: str
-    engine: str
-
+class Database(harness.Database):
     def sysbench(self, test: str, *words: str) -> str:
-        return output("sysbench", test, f"--mysql-socket={self.socket}", "--mysql-user=root", f"--mysql-db={self.engine}",
-                      f"--mysql-storage-engine={self.engine}", f"--table-size={TABLE_ROWS}", *words)
+        return super().sysbench(test, f"--mysql-storage-engine={self.engine}", f"--table-size={TABLE_ROWS}", *words)
 
     def prepare(self) -> "Database":
         sql(self.socket, f"CREATE DATABASE {self.engine}")
@@ -57,8 +48,7 @@ class Database:
         return self
 
     def transaction_rate(self, test: str, *options: str) -> float:
-        report = self.sysbench(test, *options, f"--threads={THREADS}", f"--time={SECONDS}", "run")
-        return float(re.findall(r"transactions: +\d+ +\(([\d.]+) per sec", report)[0])
+        return self.sysbench_rate(test, *options, f"--threads={THREADS}", f"--time={SECONDS}")
 
     def load_rate(self, path: str) -> float:
         table = f"{self.engine}.loaded"
@@ -125,13 +115,7 @@ def galera(directory: str) -> Iterator[list[str]]:
 
 
 def compare(name: str, rate: Callable[[Database], float], ours: Database, **rivals: Database) -> dict[str, float]:
-    turns = [[rate(database) for database in (ours, *rivals.values())] for _ in range(TURNS)]
-    print(f"{name}, in turn with {' and '.join(rivals)}:", *([round(r) for r in turn] for turn in turns), file=sys.stderr)
-    own, *others = (statistics.median(rates) for rates in zip(*turns))
-    figures: dict[str, float] = {f"{name}_per_second": round(own)}
-    for rival, other in zip(rivals, others):
-        figures |= {f"{name}_vs_{rival}": round(own / other, 2), f"{name}_{rival}_per_second": round(other)}
-    return figures
+    return harness.compare_rates(name, rate, TURNS, ours, **rivals)
 
 
 def measure(directory: str, socket: str, release_socket: str) -> dict[str, float]:

@@ -1,0 +1,113 @@
+"""The figures of scripts/bench --only statements, as one line of JSON.
+
+A MariaDB server in front of two data nodes runs each workload on NDB and on InnoDB in turn, and a peer does so too if one is
+given. Ratios compare medians. The exit status is 1 if a result is wrong.
+"""
+import argparse
+import contextlib
+import json
+import os
+import sys
+import tempfile
+from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
+
+import harness
+import shop
+import stock
+import tpcc
+from harness import Database, Figures
+
+# The limit and the aim of each figure. Less is better if the aim is below the limit.
+TARGETS = {"statements_vs_innodb": (2.2, 1), "worst_statement_vs_innodb": (10, 4), "tpcc_vs_innodb": (0.55, 0.9),
+           "read_write_vs_innodb": (0.65, 0.9), "global_lookup_growth": (1.3, 1)}
+PARTS = ["statements", "tpcc", "read_write"]
+
+
+def parse_options() -> argparse.Namespace:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("programs", help="the folder with ndb-sandbox")
+    parser.add_argument("--only", nargs="+", choices=PARTS, default=PARTS, help="the parts to measure")
+    parser.add_argument("--seconds", type=int, default=10, help="of each run of tpcc and read_write (10)")
+    parser.add_argument("--rounds", type=int, default=3, help="runs on each engine (3)")
+    parser.add_argument("--file", default=os.path.join(os.path.dirname(__file__), "statements.tsv"), help="the statements")
+    parser.add_argument("--match", default="", metavar="REGEX", help="only the statements with such names")
+    parser.add_argument("--socket", help="use this running server instead of a new sandbox; "
+                                         "its databases shop_ENGINE, tpcc_ENGINE and sysbench_ENGINE are replaced")
+    parser.add_argument("--no-load", action="store_true",
+                        help="with --socket: use the rows of an earlier run; statements that insert cannot be repeated")
+    parser.add_argument("--peer", metavar="SOCKET", help="also compare with this running MySQL server with NDB")
+    parser.add_argument("--stock", metavar="FOLDER", help="start the peer from this folder's ndb_mgmd and ndbd, and --mysqld")
+    parser.add_argument("--mysqld", metavar="PROGRAM", help="MySQL's server")
+    options = parser.parse_args()
+    if min(options.seconds, options.rounds) < 1:
+        parser.error("--seconds and --rounds must be at least 1")
+    if bool(options.stock) != bool(options.mysqld):
+        parser.error("--stock and --mysqld need each other")
+    if options.no_load and not options.socket:
+        parser.error("--no-load needs --socket")
+    return options
+
+
+class Benchmark:
+    """Has a method for each part. The servers start when a part first needs them."""
+
+    def __init__(self, options: argparse.Namespace, servers: contextlib.ExitStack) -> None:
+        self.options, self.servers = options, servers
+        self.socket, self.peer = options.socket, options.peer
+
+    def start_servers(self) -> None:
+        enter = self.servers.enter_context
+        if not self.socket:
+            directory = enter(tempfile.TemporaryDirectory(prefix="ndb-measure.")) + "/cluster"
+            self.socket = enter(harness.sandbox(self.options.programs, directory, ["--sql-servers=1", "--set=DataMemory=1536M"],
+                                                harness.INNODB))["MYSQL_UNIX_PORT"]
+        if self.options.stock and not self.peer:
+            self.peer = enter(stock.sql_cluster(self.options.stock, self.options.mysqld))
+
+    def databases(self, prefix: str, load: Callable[[Database], object]) -> dict[str, Database]:
+        self.start_servers()
+        found = {"ours": Database(self.socket, "ndbcluster", prefix), "innodb": Database(self.socket, "innodb", prefix)}
+        if self.peer:
+            found["ndb"] = Database(self.peer, "ndbcluster", prefix)
+        if not self.options.no_load:
+            for database in found.values():
+                database.create()
+            with ThreadPoolExecutor() as pool:
+                list(pool.map(load, found.values()))
+        return found
+
+    def statements(self) -> Figures:
+        statements = shop.read_statements(self.options.file, self.options.match)
+        if not statements:
+            sys.exit(f"{self.options.file} has no statement whose name matches '{self.options.match}'")
+        return shop.measure(statements, self.options.rounds, **self.databases("shop_", shop.load))
+
+    def tpcc(self) -> Figures:
+        databases = self.databases("tpcc_", tpcc.load)
+        figures = harness.compare_rates("tpcc", lambda d: tpcc.rate(d, self.options.seconds), self.options.rounds, **databases)
+        tpcc.check(databases["ours"])
+        return figures
+
+    def read_write(self) -> Figures:
+        test = ["oltp_read_write", "--table-size=200000"]
+        databases = self.databases("sysbench_", lambda d: d.sysbench(*test, f"--mysql-storage-engine={d.engine}", "prepare"))
+        run = [*test, "--threads=32", f"--time={self.options.seconds}"]
+        return harness.compare_rates("read_write", lambda d: d.sysbench_rate(*run), self.options.rounds, **databases)
+
+
+def main() -> int:
+    options = parse_options()
+    figures: Figures = {}
+    with contextlib.ExitStack() as servers:
+        benchmark = Benchmark(options, servers)
+        for part in options.only:
+            figures |= getattr(benchmark, part)()
+    targets = {key: {"must": limit, "aim": aim, "met": figures[key] <= limit if aim < limit else figures[key] >= limit}
+               for key, (limit, aim) in TARGETS.items() if key in figures}
+    print(json.dumps({**figures, "targets": targets}))
+    return 1 if figures.get("wrong") else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
