@@ -1,5 +1,6 @@
 #include "cursor.h"
 
+#include "settings.h"
 #include "store/calendar.h"
 
 namespace ndb::mariadb {
@@ -61,6 +62,7 @@ Failure Cursor::point(uint key, Bytes tuple) {
 Failure Cursor::start(client::ScanOptions scan, const Options& options) {
   rows_.set_locking(locking_ = options.locking);
   scan.filter = options.filter;
+  scan.uses_directory = settings::takes_shortcuts(current_thd);
   if (scan.range) {
     scan.range->descending = backwards_;
     scan.range->wanted = options.wanted;

@@ -12,6 +12,8 @@ namespace ndb::client {
 
 using CallId = std::uint32_t;  // 0 = none
 
+inline constexpr Time kLookupPatience = 2 * kSecond;  // of wire::Type::lookup, for which there is always another way
+
 struct Call {
   NodeId node = 0;
   WorkerId worker = 0;

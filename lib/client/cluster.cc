@@ -85,6 +85,9 @@ Failure Cluster::open_table(const meta::Catalog& c, TableId id, Table* t) const 
     core_->with([&](ClientMachine& m) { t->guarded_ = !m.options().replays && !m.acts_for_sql_server(); });
   for (const meta::OrderedIndex& i : t->definition_->ordered) {
     t->orders_.push_back(std::make_shared<store::SortOrder>(i, *t->shape_));
+    if (!i.global) continue;
+    t->directories_.resize(t->orders_.size());
+    if (Failure f = open_table(c, i.directory, &t->directories_.back())) return f;
   }
   for (const meta::UniqueIndex& u : t->definition_->unique) {
     if (Failure f = open_table(c, u.table, &t->unique_.emplace_back())) return f;

@@ -88,6 +88,7 @@ class Table {
   // The hidden tables of its unique indexes, in the order of definition().unique: for reading only.
   const std::vector<Table>& unique() const { return unique_; }
   const std::vector<Table>& fulltext() const { return fulltext_; }  // the same for its full-text indexes
+  const Table& directory(std::size_t ordered) const { return directories_[ordered]; }  // REQUIRES: that one is global
   // How its ordered indexes order rows, in the order of definition().ordered (index_range.h).
   const std::vector<std::shared_ptr<const store::SortOrder>>& orders() const { return orders_; }
   bool has_filled_columns() const { return has_filled_columns_; }  // filled_columns.h
@@ -99,7 +100,7 @@ class Table {
   friend class Cluster;
   std::shared_ptr<const meta::Table> definition_;
   std::shared_ptr<const store::RowShape> shape_;
-  std::vector<Table> unique_, fulltext_;
+  std::vector<Table> unique_, fulltext_, directories_;
   std::shared_ptr<Table> side_, near_copy_;
   std::vector<std::shared_ptr<const store::SortOrder>> orders_;
   bool has_filled_columns_ = false;
@@ -171,8 +172,9 @@ class Transaction {
   Result<bool> read(const Table& t, Values key, std::string* image, Lock lock, Wait wait);
   Result<bool> read_key(const Table& t, Bytes key, std::string* image, Lock lock, Wait wait);
   Result<bool> read_unique(const Table& t, std::size_t index, Values values, std::string* image, Lock lock, Wait wait);
-  // Locks the rows of a range, or of the whole table, and keeps new ones out; a scan that follows needs no locks.
-  // Returns a checksum of these rows. REQUIRES: locks_ranges(), a lock is asked for, and `wait` is not `skip`.
+  // Locks the rows of a range, or of the whole table, and keeps new ones out; a scan that follows needs no locks, but
+  // must turn ScanOptions::uses_directory off. Returns a checksum of these rows.
+  // REQUIRES: locks_ranges(), a lock is asked for, and `wait` is not `skip`.
   Result<std::uint64_t> lock_range(const Table& t, const std::optional<RangeOptions>& range, Lock lock, Wait wait);
   bool locks_ranges() const { return isolation_ >= Isolation::repeatable_read; }
   std::uint8_t flags_of_lock(Wait wait) const;  // for a locking read that add() gets

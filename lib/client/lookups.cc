@@ -12,7 +12,6 @@ namespace ndb::client {
 
 namespace {
 
-constexpr Time kLookupPatience = 2 * kSecond;
 constexpr std::size_t kLookupRequestBytes = 64u << 10;  // of keys, about
 constexpr std::size_t kLookupBytesMax = 64u << 20;      // of rows; the keys that follow stay unanswered
 
@@ -38,7 +37,7 @@ class Lookups::Round {
     if (projection_.emplace(owner.table_.shape(), column_bits_).keeps_all()) projection_.reset();
   }
 
-  void start(ClientMachine& m) {
+  void start(ClientMachine& m, const Homes& homes) {
     const TableId table = owner_.table_.id();
     moment_ = m.snapshots().moment(snapshot_);
     const Routing& routing = moment_ != nullptr ? *moment_->routing : m.routing();
@@ -52,6 +51,8 @@ class Lookups::Round {
       found_[k].emplace();
       if (const auto hash = order_.home(keys_[k], keys_[k])) {
         shares_[routing.read_places(table)[meta::bucket_of(*hash)]].keys.push_back(k);
+      } else if (const auto* buckets = homes.empty() ? nullptr : &homes[k]; buckets != nullptr && *buckets) {
+        for (const FragmentId f : fragments_with(routing, table, **buckets)) shares_[f].keys.push_back(k);
       } else {
         for (const FragmentId f : routing.scanned(table)) shares_[f].keys.push_back(k);
       }
@@ -236,9 +237,11 @@ Result<std::vector<Lookups::Rows>> Lookups::by_ordered_index(std::span<const std
                                                              const Snapshot* snapshot) const {
   if (!possible(*cluster_->catalog(), Access::ordered) || (snapshot != nullptr && !snapshot->open()))
     return std::vector<Rows>(keys.size());
+  const Result<Homes> homes = locate(keys, snapshot);
+  if (!homes) return homes.failure();
   detail::Core& core = *cluster_->core_;
   Round round(*this, keys, snapshot != nullptr ? snapshot->number_ : 0);
-  core.with([&](ClientMachine& m) { round.start(m); });
+  core.with([&](ClientMachine& m) { round.start(m, *homes); });
   while (round.waits()) {
     const bool answered = core.exchange([](ClientMachine&) {}, true, [&] { return round.has_answer(core.machine()); });
     core.with([&](ClientMachine& m) { answered ? round.take_answers(m) : round.cancel(m); });

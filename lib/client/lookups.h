@@ -12,6 +12,7 @@
 #include <optional>
 
 #include "client/cluster.h"
+#include "client/directory.h"
 
 namespace ndb::client {
 
@@ -22,6 +23,7 @@ struct Access {
   // As in ScanOptions. Only an ordered index uses them; a key returns its whole row.
   std::string filter{};
   std::vector<std::uint16_t> columns{};
+  bool uses_directory = true;
 };
 
 class Lookups {
@@ -43,6 +45,8 @@ class Lookups {
   Result<std::vector<std::string>> read(const Table& t, std::span<const std::string> keys, Snapshot* snapshot) const;
   Result<std::vector<Rows>> by_unique_index(std::span<const std::string> keys, Snapshot* snapshot) const;
   Result<std::vector<Rows>> by_ordered_index(std::span<const std::string> keys, const Snapshot* snapshot) const;
+  using Homes = std::vector<std::optional<Buckets>>;  // by key; empty, or nothing: its rows may be anywhere
+  Result<Homes> locate(std::span<const std::string> keys, const Snapshot* snapshot) const;
 
   Cluster* cluster_;
   Table table_;

@@ -155,9 +155,9 @@ class ClientMachine : public env::Machine, private CatalogFetcher::Owner {
   Context context_;
   Links links_{context_};
   CatalogFetcher fetcher_{context_, links_, *this};
-  Scans scans_{context_, links_};
-  Transactions transactions_{context_, links_, scans_};
   Calls calls_{context_, links_};
+  Scans scans_{context_, links_, calls_};
+  Transactions transactions_{context_, links_, scans_};
   Snapshots snapshots_{context_, links_, calls_};
   Heartbeats heartbeats_;
   std::atomic<bool> needs_steps_ = false;

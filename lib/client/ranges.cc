@@ -16,6 +16,7 @@
 
 #include "base/hash.h"
 #include "base/probe.h"
+#include "client/directory.h"
 #include "client/scans.h"
 #include "store/scan_cursor.h"
 #include "wire/aggregation.h"
@@ -46,8 +47,11 @@ std::shared_ptr<const Scans::Ordering> Scans::ordering(TableId table, std::uint6
   const meta::Table& t = *context_.catalog->table(table);
   const meta::OrderedIndex* i = t.ordered_index(index);
   auto shape = store::RowShape::make(t);
-  if (i != nullptr && i->ready && shape) known = std::make_shared<Ordering>(*i, std::move(*shape));
-  return known;
+  if (i == nullptr || !i->ready || !shape) return nullptr;
+  const auto made = std::make_shared<Ordering>(*i, std::move(*shape));
+  made->directory = i->directory;
+  if (i->global) made->directory_shape = *store::RowShape::make(*context_.catalog->table(i->directory));
+  return known = made;
 }
 
 // The catalog has changed since the last step of the scan.
@@ -69,6 +73,8 @@ void Scans::restart_range(Scan& s) {
   const RangeOptions& o = *s.options.range;
   if (const auto hash = s.ordering ? s.ordering->order.home(o.first, o.last) : std::nullopt) {
     s.cursors.emplace_back().fragment = s.routing->read_places(s.table)[meta::bucket_of(*hash)];
+  } else if (s.buckets) {
+    for (const FragmentId f : fragments_with(*s.routing, s.table, *s.buckets)) s.cursors.emplace_back().fragment = f;
   } else {
     for (const FragmentId f : s.routing->scanned(s.table)) s.cursors.emplace_back().fragment = f;
   }

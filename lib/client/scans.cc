@@ -69,6 +69,7 @@ void Scans::close(ScanHandle h) {
   Scan& s = *scans_[h];
   s.used = false;
   s.options.groups.reset();
+  if (s.directory_call != 0) stop_locating(s);
   for (Cursor& c : s.cursors) release(s, c);
 }
 
@@ -168,6 +169,7 @@ void Scans::flush_scan(Scan& s, Time now, env::Outbox& out) {
     context_.refresh();
     return scan_pauses(s, now, Error::not_ready);
   }
+  if (s.options.range && !locate(s)) return;
   if (!s.options.columns.empty()) choose_columns(s);
   if (s.options.range) merge(s);
   if (s.state != ScanState::running) return;
@@ -430,6 +432,7 @@ bool Scans::any_open() const {
 }
 
 void Scans::flush(Time now, env::Outbox& out) {
+  if (!locating_.empty()) wake_located();
   while (!scans_ready_.empty()) {
     ScanHandle h = scans_ready_.back();
     scans_ready_.pop_back();

@@ -16,6 +16,7 @@
 #include <string>
 #include <vector>
 
+#include "client/calls.h"
 #include "client/context.h"
 #include "client/links.h"
 #include "store/projection.h"
@@ -59,11 +60,14 @@ struct ScanOptions {
   // Set by aggregate() (aggregate.h): the data nodes aggregate the rows, and the scan merges their groups into these,
   // which are complete when it has finished. It returns only an empty row now and then, so that its owner can stop.
   std::shared_ptr<store::Groups> groups{};
+  // False: an equality in a global index asks every fragment. A scan that relies on locks needs that, because the
+  // commit that it has waited for may not have reached the index's directory yet.
+  bool uses_directory = true;
 };
 
 class Scans {
  public:
-  Scans(Context& context, Links& links) : context_(context), links_(links) {}
+  Scans(Context& context, Links& links, Calls& calls) : context_(context), links_(links), calls_(calls) {}
 
   // ---- for the owner of the machine
   ScanHandle open(TableId table, ScanOptions options, std::uint64_t tag = 0);  // kNoScan: too many
@@ -122,6 +126,8 @@ class Scans {
     Ordering(const meta::OrderedIndex& index, store::RowShape s) : shape(std::move(s)), order(index, shape) {}
     store::RowShape shape;
     store::SortOrder order;
+    TableId directory = 0;  // of a global index
+    store::RowShape directory_shape;
   };
   struct Strand {       // the rows of one fragment, in the order of an index; one for each cursor
     std::string place;  // of the last row that was received; empty = none yet
@@ -152,6 +158,9 @@ class Scans {
     std::shared_ptr<const Ordering> ordering;      // of a range: null = its index cannot be used now
     std::string column_bits;                       // of its requests, if it has a
     std::optional<store::Projection> projection;
+    std::shared_ptr<const Ordering> located_by;  // the ordering when the range began
+    CallId directory_call = 0;
+    std::optional<std::vector<std::uint16_t>> buckets;  // of its rows, if the directory has named them
     std::vector<Strand> strands;
     std::vector<std::size_t> heads;  // a heap of those with rows, the next row's first
     std::size_t without_rows = 0;    // strands that hold up the others: what they have next is not known
@@ -199,12 +208,19 @@ class Scans {
   void ask_for_range(Scan& s, std::size_t strand, const Route& route, env::Outbox& out);
   static void next_head(Scan& s, std::size_t strand);
   static void merge(Scan& s);
+  // --- ranges_global.cc
+  CallId ask_directory(const Scan& s);
+  bool locate(Scan& s);
+  void stop_locating(Scan& s);
+  void wake_located();
 
   Context& context_;
   Links& links_;
+  Calls& calls_;
   std::map<std::uint64_t, std::shared_ptr<const Ordering>> orderings_;
   std::vector<std::unique_ptr<Scan>> scans_;
   std::vector<ScanHandle> scans_ready_;
+  std::vector<ScanHandle> locating_;  // those with a directory_call
   std::vector<Unwanted> unwanted_;
   std::uint32_t scan_requests_ = 0;
   Writer unpacked_;  // scratch

@@ -2,7 +2,9 @@
 
 #include <algorithm>
 
+#include "client/directory.h"
 #include "client/unique_key.h"
+#include "meta/directory_table.h"
 #include "meta/word_table.h"
 
 namespace ndb::client {
@@ -56,10 +58,13 @@ void Derivation::add(wire::Op op, TableId table, std::uint64_t hash, Bytes key, 
   count++;
 }
 
-void Derivation::insert(TableId table, const store::RowShape& shape, Bytes image) {
+// A directory has the row already only if its owner has the primary key, and that error is the one to report.
+wire::Op insertion_into(const meta::Table& hidden) { return is_directory(hidden) ? wire::Op::write : wire::Op::insert; }
+
+void Derivation::insert(const meta::Table& table, const store::RowShape& shape, Bytes image) {
   store::KeyBuffer buffer;
   const Bytes key = shape.key_of(image, buffer);
-  add(wire::Op::insert, table, shape.hash(key), key, image);
+  add(insertion_into(table), table.id, shape.hash(key), key, image);
 }
 
 std::optional<RowName> Reference::target(const store::RowShape& shape, Bytes image,
@@ -99,6 +104,12 @@ RowName TableRules::mirror_of(Bytes key) const {
 }
 
 TableRules::Derived TableRules::derived(const meta::Table& source, const meta::Table& hidden) {
+  const auto global = std::ranges::find(source.ordered, hidden.id, &meta::OrderedIndex::directory);
+  if (global != source.ordered.end()) {
+    Derived d{hidden, {source, hidden}, {}, nullptr, std::make_shared<DirectoryRows>(source, *global)};
+    for (const meta::OrderedIndex::Part& p : global->parts) d.key.push_back(p.column);
+    return d;
+  }
   const auto index = std::ranges::find(source.unique, hidden.id, &meta::UniqueIndex::table);
   if (index != source.unique.end() && !index->prefixes.empty())
     return {hidden, {source, hidden}, index->columns, &*index};
@@ -137,25 +148,26 @@ template <class Take>
 void TableRules::each_row(const std::vector<Derived>& tables, Bytes image, Bytes old_key, Writer& part, Take take) {
   const store::Value key = store::Value::of_bytes(old_key);
   for (const Derived& d : tables) {
-    if (image.empty() ||
-        std::ranges::any_of(d.key, [&](std::uint16_t c) { return d.converter.from().is_null(image, c); }))
-      continue;
+    const auto is_null = [&](std::uint16_t c) { return d.converter.from().is_null(image, c); };
+    if (image.empty() || (d.directory == nullptr && std::ranges::any_of(d.key, is_null))) continue;
     const bool guard = d.table.purpose == meta::Purpose::key_guard;
     part.clear();
-    if (d.with_prefixes != nullptr) {
+    if (d.directory != nullptr) {
+      if (!d.directory->write(image, d.converter.to(), part)) continue;
+    } else if (d.with_prefixes != nullptr) {
       if (write_prefixes(d, image, part) != Error::ok) continue;  // a head that the plan has yet to replace
     } else if (guard || d.table.purpose == meta::Purpose::unique_index) {
       d.converter.convert(image, part, guard ? &key : nullptr);
     }
-    take(d.table.id, d.converter.to(), part.empty() ? image : part.view());
+    take(d.table, d.converter.to(), part.empty() ? image : part.view());
   }
 }
 
 std::vector<DerivedRow> TableRules::rows_in(const std::vector<Derived>& tables, Bytes image, Bytes old_key) {
   std::vector<DerivedRow> rows;
   Writer part;
-  each_row(tables, image, old_key, part, [&](TableId id, const store::RowShape& its, Bytes row) {
-    rows.push_back({row_name(id, its, row), std::string(row)});
+  each_row(tables, image, old_key, part, [&](const meta::Table& hidden, const store::RowShape& its, Bytes row) {
+    rows.push_back({row_name(hidden.id, its, row), std::string(row)});
   });
   return rows;
 }

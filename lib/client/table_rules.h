@@ -17,6 +17,8 @@
 
 namespace ndb::client {
 
+class DirectoryRows;
+
 struct RowName {
   TableId table = 0;
   std::string key;
@@ -46,8 +48,11 @@ struct Derivation {
   Writer converted, part;               // scratch
 
   void add(wire::Op op, TableId table, std::uint64_t hash, Bytes key, Bytes image);
-  void insert(TableId table, const store::RowShape& shape, Bytes image);
+  void insert(const meta::Table& table, const store::RowShape& shape, Bytes image);
 };
+
+// The operation that gives a hidden table a new row.
+wire::Op insertion_into(const meta::Table& hidden);
 
 // A foreign key.
 struct Reference {
@@ -76,7 +81,7 @@ class TableRules {
   RowName name_of(Bytes image) const;
   bool touches(Bytes patch) const;  // its consequences depend on the old row
   Failure check(Bytes image) const { return checks_.test(shape, image); }
-  std::vector<DerivedRow> derive(Bytes image) const;  // of unique indexes and copies
+  std::vector<DerivedRow> derive(Bytes image) const;  // of unique and global indexes, and of copies
   // Those in the tables that the alteration fills. `checked`: fails unless the row obeys the next definition's checks.
   // There are none while `texts` waits for parts.
   Result<std::vector<DerivedRow>> derive_next(Bytes image, bool checked, LongTexts& texts) const;
@@ -99,6 +104,7 @@ class TableRules {
     store::RowConverter converter;
     std::vector<std::uint16_t> key;  // columns of the source
     const meta::UniqueIndex* with_prefixes = nullptr;
+    std::shared_ptr<const DirectoryRows> directory{};
   };
   static Error write_prefixes(const Derived& d, Bytes image, Writer& row);
   static Derived derived(const meta::Table& source, const meta::Table& hidden);

@@ -214,7 +214,8 @@ Failure WritePlan::compute() {
   for (const RowName& name : removes_) add(Op::remove, name);
   const bool hurries = intent_ == Intent::fill && requested_.size() > 1;
   for (const auto& [name, image] : inserts_)
-    add(Op::insert, name, image, hurries ? wire::kPlanned | wire::kNoWait : wire::kPlanned);
+    add(insertion_into(*rules_->catalog().table(name.table)), name, image,
+        hurries ? wire::kPlanned | wire::kNoWait : wire::kPlanned);
   if (intent_ == Intent::unchecked || intent_ == Intent::restore) return follow_long_values();
   if (!tests_checks()) return {};
   for (const auto& [name, r] : rows_) {

@@ -143,7 +143,7 @@ const WritePlan::Search* WritePlan::search(const TableRules& t, const std::vecto
   Search& s = at->second;
   if (!fresh) return s.scans.empty() ? &s : nullptr;
   s = {t.table.id,
-       {{.filter = at->first.second},
+       {{.filter = at->first.second, .uses_directory = false},
         {.filter = at->first.second, .parallel = UINT32_MAX, .flags = wire::kScanUncommitted}}};
   if (index != nullptr && index->ready)
     set_range(store::SortOrder(*index, t.shape), values, {}, {}, &s.scans[0].range.emplace());

@@ -137,7 +137,8 @@ void RowWriter::begin(client::ClientMachine& m) {
   at_ = end_ = begin_;
   for (std::size_t operations = 0, bytes = 0;
        end_ < writes_.size() && operations < operations_max_ && bytes < kTransactionBytes; end_++) {
-    operations += 1 + writes_[end_].row->route->table->unique.size();
+    const meta::Table& t = *writes_[end_].row->route->table;
+    operations += 1 + t.unique.size() + t.global_indexes();
     bytes += writes_[end_].row->key.size() + writes_[end_].row->image.size();
   }
   handle_ = m.open(0, client::Intent::replay);

@@ -219,6 +219,7 @@ Failure RowSource::hand_out(SortedRows rows) {
 Failure RowSource::set_options(client::ScanOptions options, bool sorted) {
   nothing();
   options_ = std::move(options);
+  if (locks()) options_.uses_directory = false;
   filter_.reset();
   order_ = nullptr;
   sorted_ = sorted && options_.range;

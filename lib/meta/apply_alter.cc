@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "meta/apply_rules.h"
+#include "meta/directory_table.h"
 #include "meta/word_table.h"
 
 namespace ndb::meta::rules {
@@ -21,6 +22,7 @@ CommandResult add_index(Change& change, Table t, const AlterTable& x) {
     auto text = fmt::format("index \"{}\" of table \"{}\" exists already", index.name, t.name);
     return x.if_needed ? nothing_to_do(std::move(text)) : refuse(Error::table_exists, std::move(text));
   }
+  if (index.global) return refuse(Error::illegal_change, "a global index is built by a job: redefine the table");
   index.id = OrderedIndex::make_id(change.index, 0);
   index.ready = false;
   t.ordered.push_back(std::move(index));
@@ -39,6 +41,7 @@ CommandResult drop_index(Change& change, Table t, const AlterTable& x) {
   if (std::erase_if(t.unique, named) + std::erase_if(t.fulltext, named) != 0) {
     return run(change, RedefineTable{std::move(t)});
   }
+  const bool is_global = std::ranges::any_of(t.ordered, [&](const OrderedIndex& i) { return i.global && named(i); });
   if (std::erase_if(t.ordered, named) == 0) {
     auto text = fmt::format("table \"{}\" has no index \"{}\"", t.name, x.name);
     return x.if_needed ? nothing_to_do(std::move(text)) : refuse(Error::no_such_index, std::move(text));
@@ -48,6 +51,7 @@ CommandResult drop_index(Change& change, Table t, const AlterTable& x) {
       return refuse(Error::bad_definition, fmt::format("foreign key \"{}\" needs index \"{}\"", key.name, x.name));
   }
   if (Failure f = check_children(change.c, t)) return refuse(std::move(f));
+  if (is_global) return run(change, RedefineTable{std::move(t)});
   const TableId id = t.id;
   change.definition(std::move(t));
   return done({id});
@@ -69,6 +73,12 @@ CommandResult store_with_hidden(Change& change, const Table& t) {
     if (taken && change.c.feature_level >= kLevelWithIndexNamedSide) hidden.name = hidden_name(t.name, hidden.id);
   }
   for (const FullTextIndex& i : t.fulltext) all.emplace_back(*change.c.table(i.table)).name = word_table(t, i).name;
+  for (const OrderedIndex& i : t.ordered) {
+    if (!i.global) continue;
+    Table& hidden = all.emplace_back(*change.c.table(i.directory));
+    hidden.columns = directory_table(t, i).columns;
+    hidden.name = directory_table(t, i).name;
+  }
   for (const TableId id : t.copies) {
     all.emplace_back(*change.c.table(id)).columns = t.columns;
     all.back().added = t.added;

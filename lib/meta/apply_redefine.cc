@@ -1,6 +1,7 @@
 // Another definition for a table: at once if no row is concerned, else as a job. docs/SCHEMA.md explains its phases.
 #include "base/probe.h"
 #include "meta/apply_rules.h"
+#include "meta/directory_table.h"
 #include "meta/keys.h"
 #include "meta/rebuild.h"
 #include "meta/word_table.h"
@@ -42,7 +43,9 @@ Table completed(const Change& change, const Table& old) {
     OrderedIndex& index = t.ordered[i];
     index.id = OrderedIndex::make_id(change.index, i);
     for (const OrderedIndex& built : place.ordered) {
-      if (built.name == index.name && built.parts == index.parts) index = built;
+      if (built.name != index.name || built.parts != index.parts) continue;
+      index.id = built.id;
+      index.ready = built.ready;
     }
   }
   return t;
@@ -62,6 +65,10 @@ void commit(Change& change, const Table& old, Job* job) {
     for (const UniqueIndex& u : t.unique) {
       const std::string name = hidden_table(t, u).name;
       if (u.table == id && change.c.table(name) == nullptr) hidden.name = name;
+    }
+    if (const auto i = std::ranges::find(t.ordered, id, &OrderedIndex::directory); i != t.ordered.end()) {
+      if (std::string name = directory_table(t, *i).name; change.c.table(name) == nullptr)
+        hidden.name = std::move(name);
     }
     change.definition(std::move(hidden));
   }
@@ -95,6 +102,7 @@ std::vector<Table> tables_of_rebuild(const Table& old, const Table& target) {
   }
   Table& next = tables.emplace_back(as_defined(target));
   next.unique.clear();
+  for (OrderedIndex& i : next.ordered) i.global = false;
   next.foreign.clear();
   next.checks.clear();
   next.fully_replicated = false;
@@ -126,6 +134,10 @@ Failure prepare_target(Change& change, Table* t, Table target, bool rebuild, con
       return x.name == u.name && x.columns == u.columns && x.prefixes == u.prefixes;
     });
     u.table = !rebuild && same != t->unique.end() ? same->table : add(hidden_table(target, u));
+  }
+  for (OrderedIndex& i : target.ordered) {
+    i.directory = rebuild ? 0 : kept_directory(*t, i);
+    if (i.global && i.directory == 0) i.directory = add(directory_table(target, i));
   }
   for (FullTextIndex& i : target.fulltext) i.table = kept_index(*t, i)->table;
   std::vector<TableId>* added = &t->alteration.tables;

@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "meta/apply_rules.h"
+#include "meta/directory_table.h"
 #include "meta/keys.h"
 #include "meta/word_table.h"
 
@@ -44,6 +45,13 @@ std::uint64_t tables_max(const Catalog& c) {
   return most == kDefaultOfNdb && !limits_tables(c, *image) ? limits::kTablesMax : most;
 }
 
+// One entry makes a table, its tables of words and its directories. Those of one kind have consecutive ids.
+std::size_t first_index_place(const Table& t) {
+  static_assert(limits::kOrderedIndexesMax + kFullTextIndexesMax + kGlobalIndexesMax <= 1u << OrderedIndex::kPlaceBits);
+  if (is_word_table(t)) return limits::kOrderedIndexesMax + t.id % kFullTextIndexesMax;
+  return is_directory(t) ? limits::kOrderedIndexesMax + kFullTextIndexesMax + t.id % kGlobalIndexesMax : 0;
+}
+
 }  // namespace
 
 Result<const Table*> user_table(const Catalog& c, const std::string& name) {
@@ -52,7 +60,8 @@ Result<const Table*> user_table(const Catalog& c, const std::string& name) {
   if (t->owner == 0) return t;
   return {Error::bad_definition,
           fmt::format("table \"{}\" holds {} of table \"{}\" and changes with it", t->name,
-                      t->purpose == Purpose::unique_index ? "a unique index" : "data", c.table(t->owner)->name)};
+                      t->purpose == Purpose::unique_index && !is_directory(*t) ? "a unique index" : "data",
+                      c.table(t->owner)->name)};
 }
 
 const Job* alteration_near(const Catalog& c, const Table& t) {
@@ -88,6 +97,7 @@ Failure check_at_level(const Catalog& c, const Table& t) {
   std::string wrong = c.feature_level < kLevelWithDatabases ? too_long_before_databases(t) : "";
   if (!wrong.empty()) return {Error::bad_definition, std::move(wrong)};
   if (auto f = check_definition(t)) return f;
+  if (t.has_global_index()) return level_needed(c, kLevelWithGlobalIndexes);
   return level_needed(c, !t.fulltext.empty() ? kLevelWithFullText : has_long_keys(t) ? kLevelWithLongKeys : 0);
 }
 
@@ -99,7 +109,7 @@ Table as_defined(const Table& t) {
   d.primary_key = t.primary_key;
   d.distribution_key = t.distribution_key;
   for (const UniqueIndex& u : t.unique) d.unique.push_back({u.name, u.columns, 0, u.prefixes});
-  for (const OrderedIndex& i : t.ordered) d.ordered.push_back({i.name, i.parts});
+  for (const OrderedIndex& i : t.ordered) d.ordered.push_back(i.as_defined());
   for (const FullTextIndex& i : t.fulltext) d.fulltext.push_back(i.as_defined());
   d.foreign = t.foreign;
   for (ForeignKey& key : d.foreign) key.to_index = false;
@@ -136,11 +146,8 @@ Result<TableId> add_table(Change& change, Table t, GroupId only) {
   t.id = c.next_table;
   t.created = change.index;
   t.distribution = std::move(*distribution);
-  // One entry makes a table and its tables of words, which have consecutive ids.
-  static_assert(limits::kOrderedIndexesMax + kFullTextIndexesMax <= 1u << OrderedIndex::kPlaceBits);
-  const std::size_t first_place = is_word_table(t) ? limits::kOrderedIndexesMax + t.id % kFullTextIndexesMax : 0;
   for (std::size_t i = 0; i < t.ordered.size(); i++) {  // there are no rows yet: all replicas have these indexes
-    t.ordered[i].id = OrderedIndex::make_id(change.index, first_place + i);
+    t.ordered[i].id = OrderedIndex::make_id(change.index, first_index_place(t) + i);
     t.ordered[i].ready = true;
   }
   change.table(std::move(t));
@@ -204,6 +211,12 @@ CommandResult create_table(Change& change, Table t) {
     const auto hidden = add_table(change, word_table(t, i));
     if (!hidden) return refuse(hidden.failure());
     i.table = *hidden;
+  }
+  for (OrderedIndex& i : t.ordered) {
+    if (!i.global) continue;
+    const auto hidden = add_table(change, directory_table(t, i));
+    if (!hidden) return refuse(hidden.failure());
+    i.directory = *hidden;
   }
   std::vector<TableId> copies;
   if (auto f = add_side(change, &t)) return refuse(std::move(f));

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "meta/directory_table.h"
 #include "meta/members.h"
 #include "meta/word_table.h"
 
@@ -41,6 +42,11 @@ bool indexes_hold(const Catalog& c, const Table& t) {
   for (const FullTextIndex& i : t.fulltext) {
     const Table* hidden = c.table(i.table);
     if (hidden == nullptr || !is_word_table(*hidden) || hidden->columns != word_table(t, i).columns) return false;
+  }
+  for (const OrderedIndex& i : t.ordered) {
+    if (!i.global) continue;
+    const Table* hidden = c.table(i.directory);
+    if (hidden == nullptr || !is_directory(*hidden) || hidden->columns != directory_table(t, i).columns) return false;
   }
   const auto exists = [&](TableId id) { return c.table(id) != nullptr; };
   if (!std::ranges::all_of(t.hidden(), exists) || !std::ranges::all_of(t.alteration.tables, exists)) return false;

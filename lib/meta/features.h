@@ -58,6 +58,7 @@ inline constexpr std::uint8_t kLevelWithChanges = 10;  // one entry for a whole 
 inline constexpr std::uint8_t kLevelWithTableLocks = 10;
 inline constexpr std::uint8_t kLevelWithIsolation = 10;  // keepers, range locks, deadlock detection
 inline constexpr std::uint8_t kLevelWithFullText = 10;
+inline constexpr std::uint8_t kLevelWithGlobalIndexes = 10;
 inline constexpr std::uint8_t kLevelWithLooseKeys = 10;      // foreign keys to any index, and from CHAR to VARCHAR
 inline constexpr std::uint8_t kLevelWithSharedObjects = 10;  // of SQL servers: views, routines, accounts and others
 inline constexpr std::uint8_t kLevelWithAnyBackupIds = 10;   // below it, they only grow

@@ -3,6 +3,7 @@
 
 #include "base/text.h"
 #include "meta/check_definition.h"
+#include "meta/directory_table.h"
 #include "meta/keys.h"
 #include "meta/listed.h"
 #include "meta/names.h"
@@ -122,7 +123,7 @@ Failure check_ordered(const Table& t) {
   if (t.ordered.size() > limits::kOrderedIndexesMax) {
     return bad(fmt::format("a table takes at most {} ordered indexes", limits::kOrderedIndexesMax));
   }
-  if (!t.ordered.empty() && t.purpose == Purpose::unique_index && !is_word_table(t))
+  if (!t.ordered.empty() && t.purpose == Purpose::unique_index && !is_word_table(t) && !is_directory(t))
     return bad("an index has no indexes");
   std::vector<std::string> names;
   for (const UniqueIndex& u : t.unique) names.push_back(u.name);
@@ -158,6 +159,7 @@ Failure check_keys(const Table& t) {
   if (auto f = check_distribution_key(t)) return f;
   if (auto f = check_unique(t)) return f;
   if (auto f = check_ordered(t)) return f;
+  if (auto f = check_global_indexes(t)) return f;
   return check_fulltext(t);
 }
 

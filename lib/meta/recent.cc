@@ -25,7 +25,7 @@ bool is_recent(const Table& t) {
 }
 
 bool has_newest_format(const Table& t) {
-  return !t.fulltext.empty() || std::ranges::any_of(t.foreign, &ForeignKey::to_index);
+  return !t.fulltext.empty() || t.has_global_index() || std::ranges::any_of(t.foreign, &ForeignKey::to_index);
 }
 
 bool is_newest(const Table& t) {

@@ -194,7 +194,7 @@ struct FullTextIndex {
 
 // An ordered index: every replica of a fragment keeps one over its rows (engine/tree.h). It is made with its table, or
 // online: then the replicas build it in the background, and it is ready when all that count have done so
-// (IndexesReady).
+// (IndexesReady). A *global* one also has a hidden table, which clients maintain (meta/directory_table.h).
 struct OrderedIndex {
   struct Part {
     std::uint16_t column = 0;
@@ -206,6 +206,9 @@ struct OrderedIndex {
   std::vector<Part> parts;
   std::uint64_t id = 0;  // no other index of any table ever has it: the version of its creation, and its place in that
   bool ready = false;    // clients may read through it
+  bool global = false;
+  TableId directory = 0;  // of a global one
+  OrderedIndex as_defined() const { return {.name = name, .parts = parts, .global = global}; }
   static constexpr unsigned kPlaceBits = 6;
   static std::uint64_t make_id(Version created, std::size_t place) { return created << kPlaceBits | place; }
   Version created() const { return id >> kPlaceBits; }
@@ -244,7 +247,7 @@ inline constexpr const char* kBalances[] = {"FOR_RP_BY_LDM", "FOR_RA_BY_LDM", "F
 // Why a table exists. All but the first kind are hidden, and belong to a table of a user (docs/SCHEMA.md).
 enum class Purpose : std::uint8_t {
   user,
-  unique_index,
+  unique_index,  // also the table of a full-text or a global index
   side,          // parts of long values, and the counter of AUTO_INCREMENT
   copy,          // all rows of a fully replicated table, on one node group
   next_version,  // the rows in their new shape, during a rebuild
@@ -328,8 +331,10 @@ struct Table {
   // Even an insert has consequences or conditions (client/write_plan.h).
   bool has_insert_rules() const {
     return !unique.empty() || !foreign.empty() || !checks.empty() || !copies.empty() || alteration.target ||
-           !fulltext.empty();
+           !fulltext.empty() || has_global_index();
   }
+  std::size_t global_indexes() const;
+  bool has_global_index() const { return global_indexes() != 0; }
   bool has_rules() const { return has_insert_rules() || has_long_values() || !children.empty(); }
   bool has_long_values() const;
   // The number of the column that is the key of a table that was defined without one; -1: there is none.
@@ -414,9 +419,8 @@ bool needs_rebuild(const Table& from, const Table& to);  // rows change their sh
 std::uint64_t fingerprint(const Table& t);               // of what a user has defined
 
 // Format 1; 2 when the table has unique indexes or holds one; 3 when it has ordered indexes, added columns or defaults
-// that are the time; 4 when it has rules; 5 with a revision; 6 with details; 7 with a full-text index or
-// ForeignKey::to_index. A program that does not support them can read
-// neither the table nor its catalog.
+// that are the time; 4 when it has rules; 5 with a revision; 6 with details; 7 with a full-text index, a global index
+// or ForeignKey::to_index. A program that does not support them can read neither the table nor its catalog.
 //
 // `before`: the table in front of this one in the same bytes, if any; a map that both share is written once.
 void encode(Writer& w, const Table& t, const Table* before = nullptr);

@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "meta/codec.h"
+#include "meta/directory_table.h"
 #include "meta/keys.h"
 #include "meta/names.h"
 #include "meta/tablespaces.h"
@@ -115,6 +116,7 @@ bool only_appends(const Table& old, const Table& t) {
       return x.name == u.name && x.columns == u.columns && x.prefixes == u.prefixes;
     });
   };
+  const auto lacks_directory = [&](const OrderedIndex& i) { return i.global && kept_directory(old, i) == 0; };
   const auto has_key = [&](const ForeignKey& key) {
     return std::ranges::any_of(old.foreign, [&](const ForeignKey& k) {
       return k.parent == key.parent && k.parent_columns == key.parent_columns && k.columns == key.columns;
@@ -126,9 +128,9 @@ bool only_appends(const Table& old, const Table& t) {
     return (c.nullable || c.default_value) && !c.auto_increment && !c.hidden && head_length(t, number) == 0;
   };
   return !needs_rebuild(old, kept) && std::ranges::all_of(t.unique, has_index) &&
-         !check_fulltext_can_stay(old, t, false) && std::ranges::all_of(t.foreign, has_key) &&
-         std::ranges::all_of(t.checks, has_check) && (old.fully_replicated || !t.fully_replicated) &&
-         !indexes_disk_column(old, t) &&
+         std::ranges::none_of(t.ordered, lacks_directory) && !check_fulltext_can_stay(old, t, false) &&
+         std::ranges::all_of(t.foreign, has_key) && std::ranges::all_of(t.checks, has_check) &&
+         (old.fully_replicated || !t.fully_replicated) && !indexes_disk_column(old, t) &&
          std::ranges::all_of(std::span(t.columns).subspan(old.columns.size()), can_be_added);
 }
 

@@ -102,7 +102,7 @@ constexpr std::uint8_t kFormatOfChanges = 3;  // ordered indexes, added columns,
 constexpr std::uint8_t kFormatOfRules = 4;    // constraints, more kinds of hidden tables, alterations
 constexpr std::uint8_t kFormatOfRevisions = 5;
 constexpr std::uint8_t kFormatOfDetails = 6;
-constexpr std::uint8_t kFormatOfFullText = 7;  // and of foreign keys to ordered indexes
+constexpr std::uint8_t kFormatOfFullText = 7;  // also of global indexes, and of foreign keys to ordered ones
 
 // A flag of a column or of a part of an index shares its byte with this bit, which says that details follow.
 constexpr std::uint8_t kDetailsFollow = 2;
@@ -423,7 +423,8 @@ void encode(Writer& w, const OrderedIndex& i) {
     if (p.prefix != 0) w.u16(p.prefix);
   }
   w.u64(i.id);
-  flag(w, i.ready);
+  encode_flags(w, i.ready, i.global);
+  if (i.global) w.u32(i.directory);
 }
 
 void decode(Reader& r, OrderedIndex* i) {
@@ -436,7 +437,8 @@ void decode(Reader& r, OrderedIndex* i) {
     if (p.prefix == 0) r.fail();
   }
   i->id = r.u64();
-  i->ready = flag(r);
+  i->global = decode_flags(r, &i->ready);
+  i->directory = i->global ? r.u32() : 0;
 }
 
 }  // namespace codec

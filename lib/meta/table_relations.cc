@@ -22,6 +22,10 @@ bool Table::has_long_values() const {
   return side != 0 && std::ranges::any_of(columns, [](const Column& c) { return is_long(c.type); });
 }
 
+std::size_t Table::global_indexes() const {
+  return static_cast<std::size_t>(std::ranges::count_if(ordered, &OrderedIndex::global));
+}
+
 int Table::column(std::string_view column_name) const {
   const auto c = std::ranges::find_if(columns, [&](const Column& x) { return same_name(x.name, column_name); });
   return c == columns.end() ? -1 : static_cast<int>(c - columns.begin());
@@ -37,6 +41,9 @@ std::vector<TableId> Table::hidden() const {
   std::vector<TableId> all = copies;
   for (const UniqueIndex& u : unique) all.push_back(u.table);
   for (const FullTextIndex& i : fulltext) all.push_back(i.table);
+  for (const OrderedIndex& i : ordered) {
+    if (i.global) all.push_back(i.directory);
+  }
   if (side != 0) all.push_back(side);
   return all;
 }

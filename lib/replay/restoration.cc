@@ -126,7 +126,8 @@ Failure Restoration::create_tables(std::map<std::uint32_t, meta::Table> definiti
       missing.push_back(id);
       databases.insert(t.database);
       bytes += (wants_disk(t) ? restored_[id].rows * kRemnantBytes : restored_[id].bytes) +
-               restored_[id].rows * (kRowOverhead + t.ordered.size() * kOrderedBytes + t.unique.size() * kUniqueBytes);
+               restored_[id].rows * (kRowOverhead + t.ordered.size() * kOrderedBytes +
+                                     (t.unique.size() + t.global_indexes()) * kUniqueBytes);
     }
   }
   if (options_.dry_run) return check_memory(bytes);

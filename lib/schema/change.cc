@@ -89,7 +89,7 @@ Cost cost_of(const meta::Table& old, const meta::TableChange& change) {
   const bool reads =
       has_new(t.unique, old.unique,
               [](auto& a, auto& b) { return a.columns == b.columns && a.prefixes == b.prefixes; }) ||
-      has_new(t.ordered, old.ordered, [](auto& a, auto& b) { return a.parts == b.parts; }) ||
+      has_new(t.ordered, old.ordered, [](auto& a, auto& b) { return a.parts == b.parts && (b.global || !a.global); }) ||
       has_new(t.checks, old.checks, std::equal_to()) ||
       std::ranges::any_of(t.foreign, [&](const meta::ForeignKey& key) { return is_new_key(old, t, key); }) ||
       (t.fully_replicated && !old.fully_replicated) || moves_columns(old, t);

@@ -5,6 +5,7 @@
 #include "base/hash.h"
 #include "base/text.h"
 #include "base/utf8.h"
+#include "schema/index_comment.h"
 #include "schema/key_order.h"
 #include "store/calendar.h"
 #include "store/text.h"
@@ -228,7 +229,8 @@ std::string KeyClause::text(const meta::Table& t, std::string_view after_kind) c
     list += (list.empty() ? "" : ",") + quoted_name(t.columns[p.column].name);
     list += (p.prefix == 0 ? "" : fmt::format("({})", p.prefix)) + (p.descending ? " DESC" : "");
   }
-  return fmt::format("{}{} {}({})", kind, after_kind, name == kPrimaryKey ? "" : quoted_name(name) + " ", list);
+  return fmt::format("{}{} {}({}){}", kind, after_kind, name == kPrimaryKey ? "" : quoted_name(name) + " ", list,
+                     index_comment(global));
 }
 
 std::vector<KeyClause> key_clauses(const meta::Table& t) {
@@ -239,11 +241,12 @@ std::vector<KeyClause> key_clauses(const meta::Table& t) {
     const meta::OrderedIndex* order = of_keys.emplace_back(key_order(t, key));
     const bool hashed = order == nullptr || !order->ready;
     clauses.push_back({name == kPrimaryKey ? "PRIMARY KEY" : "UNIQUE KEY", name,
-                       hashed ? parts_of(key.columns, key.prefixes) : order->parts, hashed});
+                       hashed ? parts_of(key.columns, key.prefixes) : order->parts, hashed, !hashed && order->global});
   }
   for (const meta::OrderedIndex& i : t.ordered) {
     const bool hidden = is_internal(i) || t.columns[i.parts.front().column].hidden;
-    if (i.ready && !hidden && std::ranges::count(of_keys, &i) == 0) clauses.push_back({"KEY", shown_name(i), i.parts});
+    if (i.ready && !hidden && std::ranges::count(of_keys, &i) == 0)
+      clauses.push_back({"KEY", shown_name(i), i.parts, false, i.global});
   }
   for (const meta::FullTextIndex& i : t.fulltext) clauses.push_back({"FULLTEXT KEY", i.name, parts_of(i.columns)});
   return clauses;

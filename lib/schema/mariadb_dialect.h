@@ -21,6 +21,7 @@ struct KeyClause {
   std::string name;
   std::vector<meta::OrderedIndex::Part> parts;
   bool hashed = false;  // it has no ordered index beside it, so it finds rows only by all its columns
+  bool global = false;
   std::string text(const meta::Table& t, std::string_view after_kind = {}) const;
 };
 std::vector<KeyClause> key_clauses(const meta::Table& t);

@@ -44,7 +44,7 @@ std::string signature_of(const meta::Table& t, bool with_all_indexes) {
   said.collation = t.collation;
   for (const meta::UniqueIndex& u : t.unique) said.unique.push_back({u.name, u.columns, 0, u.prefixes});
   for (const meta::OrderedIndex& i : t.ordered) {
-    if (i.ready || with_all_indexes) said.ordered.push_back({i.name, i.parts});
+    if (i.ready || with_all_indexes) said.ordered.push_back(i.as_defined());
   }
   for (const meta::FullTextIndex& i : t.fulltext) said.fulltext.push_back(i.as_defined());
   std::sort(said.unique.begin(), said.unique.end(), [](const auto& a, const auto& b) { return a.name < b.name; });

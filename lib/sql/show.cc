@@ -67,7 +67,7 @@ void show_indexes(const meta::Table& t, Sink& sink) {
   };
   if (t.hidden_key() < 0 && !t.primary_key.empty()) add(parts_of({"PRIMARY", t.primary_key}), "unique", true);
   for (const meta::UniqueIndex& u : t.unique) add(parts_of(u), "unique", true);
-  for (const meta::OrderedIndex& i : t.ordered) add(i, "ordered", i.ready);
+  for (const meta::OrderedIndex& i : t.ordered) add(i, i.global ? "global" : "ordered", i.ready);
   for (const meta::FullTextIndex& i : t.fulltext) add(parts_of({i.name, i.columns}), "full-text", true);
   give(sink, {"Index", "Kind", "Columns", "State"}, rows);
 }

@@ -68,6 +68,8 @@ class SortOrder {
   bool same(Bytes a, Bytes b) const { return equal_columns(a, b) == parts_.size(); }
   // If all rows between two places have one distribution key: a hash with their bucket (meta::bucket_of).
   std::optional<std::uint64_t> home(Bytes first, Bytes last) const;
+  // The first columns in which all rows between two places are equal, each as its piece of `first`.
+  std::vector<Bytes> shared_values(Bytes first, Bytes last) const;
 
   // The first bytes of a sort key, or of a place, as a number: smaller for the one that comes first, or equal. The byte
   // that tells a null takes a single bit of it, so that 8 bytes of a value lose only one.

@@ -21,6 +21,10 @@ bool take_indexed_text(Bytes* key, std::string* text) {
   return false;
 }
 
+Bytes common_beginning(Bytes a, Bytes b) {
+  return a.substr(0, static_cast<std::size_t>(std::ranges::mismatch(a, b).in1 - a.begin()));
+}
+
 }  // namespace
 
 // Takes a column off the front of a place, and gives the form that it has in an identity (row.h), if it can be part of
@@ -55,7 +59,7 @@ bool SortOrder::take(const Part& p, Bytes* place, std::string* identity) const {
 }
 
 std::optional<std::uint64_t> SortOrder::home(Bytes first, Bytes last) const {
-  Bytes shared = first.substr(0, static_cast<std::size_t>(std::ranges::mismatch(first, last).in1 - first.begin()));
+  Bytes shared = common_beginning(first, last);
   if (shared.empty()) return {};
   const std::vector<std::uint16_t> columns = shape_.distribution_columns();
   std::vector<std::string> identities;  // of the first columns of the index
@@ -72,6 +76,17 @@ std::optional<std::uint64_t> SortOrder::home(Bytes first, Bytes last) const {
     key += identities[n];
   }
   return key_hash(key);
+}
+
+std::vector<Bytes> SortOrder::shared_values(Bytes first, Bytes last) const {
+  std::vector<Bytes> values;
+  Bytes rest = common_beginning(first, last);
+  for (const Part& p : parts_) {
+    const Bytes before = rest;
+    if (std::string identity; !take(p, &rest, &identity)) break;
+    values.push_back(before.substr(0, before.size() - rest.size()));
+  }
+  return values;
 }
 
 }  // namespace ndb::store

@@ -214,7 +214,7 @@ bool parse_index(const Value& v, const meta::Table& t, meta::OrderedIndex* index
     *why = bad("an index is not an object with 'columns'");
     return false;
   }
-  if (!get(v, "name", &index->name, why)) return false;
+  if (!get(v, "name", &index->name, why) || !get(v, "global", &index->global, why)) return false;
   for (const Value& c : *columns) {
     std::string name;
     meta::OrderedIndex::Part part;
@@ -320,7 +320,9 @@ void write_index(Json& json, const meta::OrderedIndex& index, const meta::Table&
     if (p.prefix != 0) json.member("prefix", p.prefix);
     json.end_object();
   }
-  json.end_array().member("ready", index.ready).end_object();
+  json.end_array().member("ready", index.ready);
+  if (index.global) json.member("global", true);
+  json.end_object();
 }
 
 void write_details(Json& json, const meta::Column& c) {
@@ -406,6 +408,7 @@ Result<meta::AlterTable> parse_change(std::string_view text, const meta::Table& 
   x.change = static_cast<meta::AlterTable::Change>(n);
   if (x.change == meta::AlterTable::Change::rename_table) return x;
   if (const auto index = o.find("index"); index != o.end() && !parse_index(*index, t, &x.index, &why)) return why;
+  if (x.index.global) return bad("a global index is built by a job: redefine the table");
   if (const auto column = o.find("column"); column != o.end()) {
     if (!parse_column(*column, &x.column, &why) || !parse_old_rows(*column, &x.column, &why)) return why;
   }

@@ -5,6 +5,7 @@
 #include "disk_data.h"
 #include "meta/names.h"
 #include "partitions.h"
+#include "schema/index_comment.h"
 #include "schema/key_order.h"
 #include "sequence.h"
 #include "settings.h"
@@ -280,8 +281,10 @@ Failure add_key(const TABLE& form, const KEY& key, const Original* original, met
   const auto parts = parts_of(form, key, *t);
   if (!parts) return parts.failure();
   if ((key.flags & HA_FULLTEXT) != 0) return add_fulltext(name, *parts, original, t), Failure{};
+  const Result<bool> global = (key.flags & HA_USES_COMMENT) != 0 ? schema::says_global(view_of(key.comment)) : false;
+  if (!global) return global.failure();
   if ((key.flags & HA_NOSAME) == 0) {
-    t->ordered.push_back({name, *parts});
+    t->ordered.push_back({.name = name, .parts = *parts, .global = *global});
     return {};
   }
   meta::UniqueIndex unique{name, {}};
@@ -290,7 +293,8 @@ Failure add_key(const TABLE& form, const KEY& key, const Original* original, met
     unique.prefixes.push_back(p.prefix);
   }
   if (std::ranges::count(unique.prefixes, 0) == std::ssize(unique.prefixes)) unique.prefixes.clear();
-  if (key.algorithm != HA_KEY_ALG_HASH) t->ordered.push_back({schema::internal_order_name(name), *parts});
+  if (key.algorithm != HA_KEY_ALG_HASH)
+    t->ordered.push_back({.name = schema::internal_order_name(name), .parts = *parts, .global = *global});
   if (name == schema::kPrimaryKey && unique.prefixes.empty()) {
     t->primary_key = unique.columns;
   } else {

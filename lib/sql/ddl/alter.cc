@@ -219,7 +219,7 @@ Failure AlterParser::add(TokenReader& w) {
     const meta::OrderedIndex& index = t_.ordered.back();
     if (has_index(old, index.name))
       return {Error::table_exists, fmt::format("index \"{}\" of table \"{}\" exists already", index.name, old.name)};
-    command(add_index).index = index;
+    if (!index.global) command(add_index).index = index;
   }
   return {};
 }

@@ -5,6 +5,7 @@
 
 #include "base/utf8.h"
 #include "meta/listed.h"
+#include "schema/index_comment.h"
 #include "schema/key_order.h"
 #include "sql/ddl/column_type.h"
 #include "sql/exact.h"
@@ -182,15 +183,29 @@ Failure add_foreign_key(std::string name, TokenReader& w, const DefinitionContex
 
 enum class Structure : std::uint8_t { any, hash, btree };
 
+struct IndexClause {
+  meta::OrderedIndex index;  // perhaps without a name
+  Structure structure = Structure::any;
+};
+
 // What may stand before and behind the columns of an index.
-Failure read_index_options(TokenReader& w, DefinitionContext& context, Structure* structure) {
+Failure read_index_options(TokenReader& w, DefinitionContext& context, IndexClause* clause) {
   while (true) {
     const auto taken = take_algorithm_or_lock(w, context);
     if (!taken) return taken.failure();
     if (w.take("USING")) {
       if (!w.is("HASH") && !w.is("BTREE")) return bad_definition("an index is USING HASH or BTREE, not " + w.item());
-      *structure = same_name(w.item(), "HASH") ? Structure::hash : Structure::btree;
-    } else if (w.is("COMMENT") || w.is("KEY_BLOCK_SIZE")) {
+      clause->structure = same_name(w.item(), "HASH") ? Structure::hash : Structure::btree;
+    } else if (w.take("COMMENT")) {
+      w.take("=");
+      const std::string comment = unquoted(w.item());
+      const Result<bool> global = schema::says_global(comment);
+      if (!global) return global.failure();
+      clause->index.global = *global;
+      if (!same_name(comment, schema::kGlobalOption))
+        context.warn(*global ? "COMMENT of an index is not kept, except for NDB_INDEX"
+                             : "COMMENT of an index is not kept");
+    } else if (w.is("KEY_BLOCK_SIZE")) {
       context.warn(w.item() + " of an index is not kept");
       w.take("=");
       w.item();
@@ -202,20 +217,15 @@ Failure read_index_options(TokenReader& w, DefinitionContext& context, Structure
   }
 }
 
-struct IndexClause {
-  meta::OrderedIndex index;  // perhaps without a name
-  Structure structure = Structure::any;
-};
-
 // "[name] [USING ..] (columns) [options]"
 Result<IndexClause> read_index(std::string name, TokenReader& w, DefinitionContext& context, const meta::Table& t) {
   IndexClause clause;
   clause.index.name = w.is("(") || w.is("USING") ? std::move(name) : w.name();
-  if (Failure f = read_index_options(w, context, &clause.structure)) return f;
+  if (Failure f = read_index_options(w, context, &clause)) return f;
   auto parts = read_parts(w.item(), t);
   if (!parts) return parts.failure();
   clause.index.parts = std::move(*parts);
-  if (Failure f = read_index_options(w, context, &clause.structure)) return f;
+  if (Failure f = read_index_options(w, context, &clause)) return f;
   if (w.is("WHERE")) return bad_definition("an index of some rows only (WHERE) is not supported");
   return clause;
 }
@@ -229,10 +239,12 @@ meta::UniqueIndex as_unique(const meta::OrderedIndex& index) {
   return u;
 }
 
-// A key is a hash index. USING BTREE gives it an ordered index as well, as in NDB.
+// A key is a hash index. USING BTREE gives it an ordered index as well, as in NDB. So does NDB_INDEX=GLOBAL.
 void add_order(IndexClause clause, const std::string& name, meta::Table* t) {
-  if (clause.structure != Structure::btree) return;
-  if (std::ranges::count(t->ordered, clause.index.parts, &meta::OrderedIndex::parts) > 0) return;
+  const bool global = clause.index.global && clause.structure != Structure::hash;
+  if (clause.structure != Structure::btree && !global) return;
+  const auto same = std::ranges::find(t->ordered, clause.index.parts, &meta::OrderedIndex::parts);
+  if (same != t->ordered.end()) return void(same->global |= global);
   clause.index.name = name;
   clause.index.name = free_index_name(*t, clause.index, false);
   t->ordered.push_back(std::move(clause.index));

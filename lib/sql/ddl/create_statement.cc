@@ -2,6 +2,7 @@
 #include "base/text.h"
 #include "meta/databases.h"
 #include "meta/names.h"
+#include "schema/index_comment.h"
 #include "schema/steps.h"
 #include "sql/ddl/alter_statements.h"
 #include "sql/ddl/clauses.h"
@@ -43,7 +44,8 @@ std::string indexes_text(const meta::Table& t) {
     out += ", UNIQUE " + (unnamed ? "" : quoted(u.name) + " ") + index_columns(t, parts_of(u));
   }
   for (const meta::OrderedIndex& i : t.ordered) {
-    if (!t.columns[i.parts.front().column].hidden) out += ", INDEX " + quoted(i.name) + " " + index_columns(t, i);
+    if (!t.columns[i.parts.front().column].hidden)
+      out += ", INDEX " + quoted(i.name) + " " + index_columns(t, i) + schema::index_comment(i.global);
   }
   return out;
 }
@@ -86,7 +88,8 @@ std::vector<std::pair<std::string, std::string>> additions(const meta::Table& t)
   for (const meta::UniqueIndex& u : t.unique)
     all.emplace_back("UNIQUE " + quoted(u.name) + " " + index_columns(t, parts_of(u)), "INDEX " + quoted(u.name));
   for (const meta::OrderedIndex& i : t.ordered)
-    all.emplace_back("INDEX " + quoted(i.name) + " " + index_columns(t, i), "INDEX " + quoted(i.name));
+    all.emplace_back("INDEX " + quoted(i.name) + " " + index_columns(t, i) + schema::index_comment(i.global),
+                     "INDEX " + quoted(i.name));
   for (const meta::ForeignKey& k : t.foreign)
     all.emplace_back(foreign_key_text(t, k, quoted(k.parent)), "CONSTRAINT " + quoted(k.name));
   for (const meta::Check& c : t.checks) all.emplace_back(check_text(c), "CONSTRAINT " + quoted(c.name));
