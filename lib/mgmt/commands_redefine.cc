@@ -1,6 +1,7 @@
 // Another definition for a table: its plan, and a start that is checked against the nodes' memory.
 #include "base/text.h"
 #include "client/checks.h"
+#include "meta/recent.h"
 #include "mgmt/commands.h"
 #include "mgmt/disk_plans.h"
 #include "mgmt/report.h"
@@ -103,6 +104,7 @@ Result<meta::CreateTable> definition_in(const Context& context, const Request& r
   const meta::Table& t = parsed->table;
   Failure f = uses_rules(t) ? level_needed(*context.seen, meta::kLevelWithRules) : Failure{};
   if (!f && has_details(t)) f = level_needed(*context.seen, meta::kLevelWithDetails);  // older servers cannot read it
+  if (!f && has_newest_format(t)) f = level_needed(*context.seen, meta::kLevelWithGlobalIndexes);
   if (!f) f = room_for_definitions(context);
   if (!f) f = check_definition(t);
   if (!f) f = store::RowShape::make(t).failure();
