@@ -1,4 +1,5 @@
 // How the handler reads rows.
+#include "errors.h"
 #include "ha_ndb.h"
 #include "pushdown.h"
 #include "os/files.h"

@@ -1,5 +1,7 @@
 #include "settings.h"
 
+#include <set_var.h>
+
 #include "ignored_settings.h"
 #include "object_statements.h"
 #include "table_copy.h"
