@@ -19,6 +19,12 @@ Failure LockKeeper::check_rights(env::LinkId link, const std::vector<meta::Locke
   for (const meta::LockedTable& locked : tables) {
     if (locked.mode == meta::TableLockMode::named) continue;
     const meta::Table* t = context_.catalog->table(locked.name);
+    meta::Table future;
+    if (t == nullptr && locked.mode == meta::TableLockMode::alter && &locked != &tables.front()) {  // a new companion
+      const meta::Database* home = context_.catalog->databases.in_front_of(future.name = locked.name);
+      if (home != nullptr) future.database = home->name;
+      t = &future;
+    }
     if (t == nullptr) return {Error::no_such_table, fmt::format("no such table: \"{}\"", locked.name)};
     if (who && !has_right(*who, env::Right::write, *t))
       return {Error::no_write_right, who->lacks(env::Right::write) + " on table '" + t->name + "'"};
