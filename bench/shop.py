@@ -15,8 +15,9 @@ SCHEMA = """
 CREATE TABLE users (id INT PRIMARY KEY AUTO_INCREMENT, email VARCHAR(80) NOT NULL UNIQUE, name VARCHAR(40), country CHAR(2),
                     boss INT, KEY (country), KEY (boss));
 CREATE TABLE products (id INT PRIMARY KEY, title VARCHAR(80), price DECIMAL(10,2), weight DOUBLE, body TEXT);
-CREATE TABLE orders (id INT PRIMARY KEY AUTO_INCREMENT, user INT NOT NULL, state VARCHAR(10), made DATETIME, total DECIMAL(12,2),
-                     KEY (user, made), KEY (made), KEY (state, id), FOREIGN KEY (user) REFERENCES users (id));
+CREATE TABLE orders (id INT PRIMARY KEY AUTO_INCREMENT, user INT NOT NULL, state VARCHAR(10), made DATETIME,
+                     total DECIMAL(12,2), KEY (user, made), KEY (made), KEY (state, id),
+                     FOREIGN KEY (user) REFERENCES users (id));
 CREATE TABLE items (ord INT, line INT, product INT NOT NULL, quantity INT, price DECIMAL(10,2), PRIMARY KEY (ord, line),
                     KEY (product), FOREIGN KEY (ord) REFERENCES orders (id) ON DELETE CASCADE);
 CREATE TABLE counters (id INT PRIMARY KEY, n BIGINT);
@@ -75,11 +76,11 @@ def measure(statements: dict[str, str], turns: int, ours: Database, **rivals: Da
     for name, text in statements.items():
         runs: list[tuple[float, ...]] = []
         before, equal = round_trips(sessions[0]), True
-        while len(runs) < turns or (len(runs) < MOST_RUNS and sum(map(sum, runs)) < ENOUGH_SECONDS):
+        while len(runs) < turns or (len(runs) < MOST_RUNS and sum(sum(r) for r in runs) < ENOUGH_SECONDS):
             seconds, results = zip(*(run(session, expand(text, len(runs) + 1)) for session in sessions))
             runs.append(seconds)
             equal &= results[0] == results[1]
-        own, *others = map(statistics.median, zip(*runs))
+        own, *others = (statistics.median(column) for column in zip(*runs))
         ratios.append([own / other for other in others])
         wrong += not equal
         print(f"{name:28}{own * 1e3:10.2f}{(round_trips(sessions[0]) - before) / len(runs):8.0f}",

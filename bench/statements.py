@@ -21,7 +21,7 @@ from harness import Database, Figures
 # The limit and the aim of each figure. Less is better if the aim is below the limit.
 TARGETS = {"statements_vs_innodb": (2.2, 1), "worst_statement_vs_innodb": (10, 4), "tpcc_vs_innodb": (0.55, 0.9),
            "read_write_vs_innodb": (0.65, 0.9), "global_lookup_growth": (1.3, 1)}
-PARTS = ["statements", "tpcc", "read_write"]
+PARTS = ["statements", "tpcc", "read_write", "growth"]
 
 
 def parse_options() -> argparse.Namespace:
@@ -94,6 +94,9 @@ class Benchmark:
         databases = self.databases("sysbench_", lambda d: d.sysbench(*test, f"--mysql-storage-engine={d.engine}", "prepare"))
         run = [*test, "--threads=32", f"--time={self.options.seconds}"]
         return harness.compare_rates("read_write", lambda d: d.sysbench_rate(*run), self.options.rounds, **databases)
+
+    def growth(self) -> Figures:
+        return dict(json.loads(harness.output(f"{self.options.programs}/tests/ndb-growth")))
 
 
 def main() -> int:

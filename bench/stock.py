@@ -51,7 +51,8 @@ def data_nodes(programs: str, parameters: Sequence[str]) -> Iterator[tuple[str, 
         commands = [["ndb_mgmd", "-f", f"{directory}/config.ini", f"--configdir={directory}"],
                     *(["ndbd", f"--ndb-nodeid={node}", f"--ndb-connectstring={address}"] for node in (1, 2))]
         for name, *words in commands:
-            servers.enter_context(running([f"{programs}/{name}", *words, "--nodaemon"], f"{directory}/log", ("127.0.0.1", port)))
+            command = [f"{programs}/{name}", *words, "--nodaemon"]
+            servers.enter_context(running(command, f"{directory}/log", ("127.0.0.1", port)))
         yield directory, address
 
 

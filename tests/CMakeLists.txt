@@ -99,6 +99,11 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU" 
   ndb_background_test(instructions ${CMAKE_SOURCE_DIR}/scripts/instructions --bin ${CMAKE_BINARY_DIR})
 endif()
 
+# tests/growth: the messages of a look-up in a small and a large cluster, for scripts/bench.
+add_executable(ndb-growth growth/main.cc)
+target_link_libraries(ndb-growth PRIVATE sim_runs)
+ndb_optimise_lightly(ndb-growth)
+
 # tests/history: the simulator's check of list-append, for the histories of real clients.
 add_executable(ndb-history history/main.cc)
 target_link_libraries(ndb-history PRIVATE ndb_sim)

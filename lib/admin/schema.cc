@@ -26,11 +26,16 @@ std::string json_of(const meta::Table& t) {
   return json.end_object().text();
 }
 
-// A server of release 1.0 would pass over the details of a definition.
-Failure admit_details(Client& tool, bool any) {
-  const auto level = any ? read_feature_level(tool) : std::uint64_t{meta::kLevelWithDetails};
-  if (!level || *level >= meta::kLevelWithDetails) return level.failure();
-  return meta::level_needed({}, meta::kLevelWithDetails);
+// A server of an earlier release would pass over the details of a definition.
+Failure admit_details(Client& tool, bool any, std::uint8_t needed = meta::kLevelWithDetails) {
+  const auto level = any ? read_feature_level(tool) : std::uint64_t{needed};
+  if (!level || *level >= needed) return level.failure();
+  return meta::level_needed({}, needed);
+}
+
+Failure admit_details(Client& tool, const meta::Table& t) {
+  return admit_details(tool, has_details(t),
+                       t.has_global_index() ? meta::kLevelWithGlobalIndexes : meta::kLevelWithDetails);
 }
 
 Result<Version> change_database(Client& tool, const std::string& verb, const std::string& name, Client::Keys keys) {
@@ -53,7 +58,7 @@ Result<Version> create_table(Client& tool, const meta::Table& table, bool if_not
 }
 
 Result<Version> create_table(Client& tool, const meta::Table& table, bool if_not_exists, const meta::Provenance& from) {
-  if (Failure f = admit_details(tool, has_details(table))) return f;
+  if (Failure f = admit_details(tool, table)) return f;
   text::Json json;
   json.object().member("name", table.name).member("if_not_exists", if_not_exists);
   text::write_definition(json, table);
@@ -71,7 +76,7 @@ Result<Version> alter_table(Client& tool, const meta::AlterTable& change, const 
 
 Result<Client::Reply> redefine_table(Client& tool, const meta::Table& definition, const meta::Table& from,
                                      bool dry_run) {
-  if (Failure f = admit_details(tool, has_details(definition))) return f;
+  if (Failure f = admit_details(tool, definition)) return f;
   meta::Table named = definition;
   take_name(&named, from);
   return tool.change("ndb redefine table", with_lock(tool, {{"based_on", hex(fingerprint(from))}}), {dry_run},

@@ -57,7 +57,7 @@ std::vector<FragmentId> fragments_with(const Routing& routing, TableId table, co
   std::vector<FragmentId> fragments(buckets.size());
   std::ranges::transform(buckets, fragments.begin(), [&](std::uint16_t b) { return routing.read_places(table)[b]; });
   std::ranges::sort(fragments);
-  fragments.erase(std::ranges::unique(fragments).begin(), fragments.end());
+  fragments.erase(std::unique(fragments.begin(), fragments.end()), fragments.end());
   return fragments;
 }
 

@@ -6,7 +6,7 @@ namespace ndb::schema {
 
 Result<bool> says_global(std::string_view comment) {
   constexpr std::string_view kName = "ndb_index=";
-  const std::string text = lowered(comment.substr(0, meta::kCommentBytesMax));
+  const std::string text = lowered(std::string(comment.substr(0, meta::kCommentBytesMax)));
   const std::size_t at = text.find(kName);
   if (at == std::string::npos) return false;
   std::string_view value = std::string_view(text).substr(at + kName.size());

@@ -238,6 +238,7 @@ void World::step_process(ProcessId id, const env::Event& e) {
   NDB_CHECK(!p.stepping);
   if (failed_) return;
   trace_.event(now_, id, e);
+  if (on_frame && e.kind == env::EventKind::frame) on_frame(e.data);
   p.stepping = true;
   p.outbox.begin_step();
   p.outbox.long_round = in_long_round(e);

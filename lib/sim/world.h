@@ -110,6 +110,7 @@ class World {
   // Called after every step of every process.
   std::function<void(ProcessId)> after_step;
   std::function<void(ProcessId, env::Severity, const std::string&)> on_log;
+  std::function<void(Bytes payload)> on_frame;  // that a process receives on a link of its own
 
  private:
   friend class Network;

@@ -153,7 +153,8 @@ class Clauses:
 
     def add_key(self):
         parts = [self.key_part() for _ in range(self.r.randint(1, 2))] + self.r.choice([[], [], ["id"]])
-        return parts[0] and f"ADD {self.r.choice(['KEY', 'UNIQUE'])} {self.name('k')} ({', '.join(filter(None, parts))})"
+        key = parts[0] and f"ADD {self.r.choice(['KEY', 'UNIQUE'])} {self.name('k')} ({', '.join(filter(None, parts))})"
+        return key and key + " COMMENT 'NDB_INDEX=GLOBAL'" * (len(key) % 2)
 
     def change_key(self):
         name = self.take([name for name in self.table.keys if name != "PRIMARY"])

@@ -93,7 +93,7 @@ class Table:
 
     def index(self, r):
         self.indexes += 1
-        return f"KEY k{self.indexes} ({self.parts(r)})"
+        return f"KEY k{self.indexes} ({self.parts(r)})" + " COMMENT 'NDB_INDEX=GLOBAL'" * (self.indexes % 2)
 
     def create(self):
         parts = [f"{c.name} {c.type}" for c in self.readable] + ["mark INT"] + self.keys

@@ -1,5 +1,6 @@
 // CREATE TABLE, ALTER TABLE and JSON from any text. What is accepted must print as a statement that means the same.
 #include "base/utf8.h"
+#include "schema/index_comment.h"
 #include "schema/server_image.h"
 #include "sql/ddl/alter.h"
 #include "sql/ddl/definition.h"
@@ -33,6 +34,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   static const meta::Catalog catalog = one_table();
   const std::string input(reinterpret_cast<const char*>(data), size);
   store::is_json(input);
+  for (const char* head : {"", "NDB_INDEX="}) (void)schema::says_global(head + input);
   read_image(*catalog.table("t"), input);
   if (input.find('\0') != std::string::npos || !is_utf8(input)) return 0;  // a session refuses these first
   const std::string text = sql::without_mysql_comments(input);

@@ -236,4 +236,40 @@ TEST_CASE_METHOD(Shop, "a statement reads the columns that it names, wherever it
   CHECK_THAT(a("EXPLAIN QUERY PLAN SELECT more FROM narrow WHERE v4 > 1"), Catch::Contains("#c"));
 }
 
+TEST_CASE("an equality in a global index asks the directory and the fragments of its rows") {
+  Shop s({.groups = 4, .diskless = true});
+  s.add("g", "id INT PRIMARY KEY, a INT, b INT", ", INDEX (a DESC, b) COMMENT 'NDB_INDEX=GLOBAL')", 900,
+        "i, nullif(min(i / 3, 200), 1), nullif(i, 700)");
+  REQUIRE(s.a(std::string("SET SESSION TRANSACTION ISOLATION LEVEL ") +
+              GENERATE("READ UNCOMMITTED", "REPEATABLE READ")) == "");
+  const auto requests = [&](const std::string& condition) {
+    const std::string query = "SELECT * FROM @g WHERE " + condition + " ORDER BY a DESC, b";
+    s.agree(query);  // it may fetch statistics
+    const std::uint64_t before = s.total(&txn::WorkerCounters::scans);
+    s.agree(query);
+    return s.total(&txn::WorkerCounters::scans) - before;
+  };
+  CHECK(requests("a = 7") <= 4);
+  CHECK(requests("a = 7 AND b > 21") <= 4);
+  CHECK(requests("a = 200 AND b = 800") == 2);
+  CHECK(requests("a = 999") == 1);
+  CHECK(requests("a IN (7, 998, 999)") <= 6);
+  for (const char* anywhere : {"a = 200", "a IS NULL", "a BETWEEN 7 AND 8"}) CHECK(requests(anywhere) >= 8);
+  s.both("UPDATE @g SET a = 999 WHERE id IN (3, 21); UPDATE @g SET b = 5 WHERE id = 800; DELETE FROM @g WHERE id = 22");
+  CHECK(requests("a = 999") <= 3);
+  CHECK(requests("a = 7") == 2);
+  CHECK(requests("a = 200 AND b = 800") == 1);
+  CHECK(s.a("INSERT INTO g VALUES (23, 7, 23)") == "error 630");
+
+  const client::Lookups many(*s.a.cluster, *s.a.cluster->table("g"), {client::Access::ordered});
+  std::vector<std::string> keys(2);
+  REQUIRE(many.encode({{store::Value::of_int(200), store::Value::null()}}, &keys[0]));
+  REQUIRE(many.encode({{store::Value::of_int(200), store::Value::of_int(800)}}, &keys[1]));
+  const std::uint64_t before = s.requests();
+  const auto found = many.find(keys);
+  CHECK(s.requests() - before == 2);
+  CHECK(found->at(0) > "");
+  CHECK(found->at(1) == "");
+}
+
 }  // namespace lookups

@@ -174,6 +174,11 @@ constexpr const char* kChanges[] = {
     "t MODIFY {name} CHAR(20) CHARSET latin1 NOT NULL",
     "t MODIFY {name} VARCHAR(768) COLLATE utf8mb4_unicode_ci NOT NULL",
     "t ADD UNIQUE w ({name}(8))",
+    "t ADD INDEX g ({value}) COMMENT 'NDB_INDEX=GLOBAL'",
+    "t ADD INDEX h ({name}(3), {value} DESC) COMMENT 'NDB_INDEX=GLOBAL'",
+    "t DROP INDEX g, ADD INDEX g ({value})",
+    "t DROP INDEX g, ADD INDEX g ({value}) COMMENT 'NDB_INDEX=GLOBAL'",
+    "t DROP INDEX g, ADD INDEX g (parent, {k}) COMMENT 'NDB_INDEX=GLOBAL'",
     "t ADD x INT, ADD y TEXT",
     "t DROP x, DROP y",
     "t ADD CONSTRAINT f FOREIGN KEY (parent) REFERENCES p ON DELETE SET NULL",
@@ -350,6 +355,7 @@ Verdict run_alter(std::uint64_t seed) {
        {std::string("p (id INT PRIMARY KEY)"), "t (id INT PRIMARY KEY, value INT, k INT NOT NULL, parent INT " + key +
                                                    ", name VARCHAR(20) CHARSET utf8mb4 NOT NULL)"}) {
     meta::Table table = sql::parse_create_table("CREATE TABLE " + t)->table;
+    if (table.name == "t" && seed % 3 == 0) table.ordered.push_back({.name = "g", .parts = {{1}}, .global = true});
     table.on_disk = run.cluster.settings().disk_tables;
     run.redefines_table = true;
     if (databases) table.database = "of_" + (table.local_name = table.name);

@@ -25,6 +25,13 @@ class Range {
     asked_.behind_last = asked_.last.empty() || prng.chance(0.5);
     if (prng.chance(0.3)) asked_.wanted = static_cast<std::uint32_t>(prng.below(50));
   }
+  // Narrows it to the rows that are equal to this one in the first columns.
+  void equal_to(Bytes image, Prng& prng) {
+    store::SortBuffer buffer;
+    asked_.first = asked_.last = order_.beginning(image, prng.between(1, order_.columns()), buffer);
+    asked_.behind_first = false;
+    asked_.behind_last = true;
+  }
   const client::RangeOptions& asked() const { return asked_; }
   std::string key(Bytes image) const {
     store::SortBuffer buffer;
@@ -84,6 +91,8 @@ class RangeReader : public sim::Actor {
   // REQUIRES: none is being read. False: there is no index to use now, or no place for a scan.
   bool begin(client::ClientMachine& m, const meta::OrderedIndex& index, std::uint64_t values) {
     range_ = std::make_unique<Range>(*m.catalog()->table(run_.table.id()), index, prng_, values);
+    if (index.global && !steady_.empty() && prng_.chance(0.8))
+      range_->equal_to(steady_[prng_.below(steady_.size())], prng_);
     client::ScanOptions o;
     o.range = range_->asked();
     if (prng_.chance(0.5)) o.batch_rows = static_cast<std::uint16_t>(1 + prng_.below(40));
@@ -111,6 +120,7 @@ class RangeReader : public sim::Actor {
   ClusterRun& run_;
   Prng prng_;
   std::unique_ptr<Range> range_;
+  std::vector<std::string> steady_;  // images of rows that nobody changes
   client::ScanHandle scan_ = client::kNoScan;
 };
 
@@ -194,7 +204,7 @@ class SlowReader : public RangeReader {
   }
 
   Rows& all_;
-  std::vector<std::string> steady_, before_;  // images: all, and those that were there when the range began
+  std::vector<std::string> before_;                          // the steady rows when the range began
   std::vector<std::pair<std::uint64_t, std::string>> next_;  // being written
   bool writing_ = false;
 };
@@ -203,7 +213,9 @@ class SlowReader : public RangeReader {
 class FinalReader : public RangeReader {
  public:
   FinalReader(ClusterRun& run, const std::map<std::uint64_t, std::string>& rows, std::uint64_t values)
-      : RangeReader(run, run.prng.next()), all_(rows), values_(values) {}
+      : RangeReader(run, run.prng.next()), all_(rows), values_(values) {
+    for (const auto& [id, image] : rows) steady_.push_back(image);
+  }
   bool done = false;
 
   Time act(Time now, client::ClientMachine& m) override {
@@ -239,6 +251,12 @@ class FinalReader : public RangeReader {
   std::size_t next_ = 0;
 };
 
+void add_global_index(ClusterRun& run) {
+  meta::Table t = *run.cluster.newest()->table("t");
+  t.ordered.push_back({.name = "i0", .parts = {{1}}, .global = true});
+  if (!run.ask("ndb redefine table", {}, definition_json(t)).ok()) run.world.fail("a global index is refused");
+}
+
 void check_ranges(ClusterRun& run, const Rows& rows) {
   const auto all = run.scan_all();
   if (run.world.failed()) return;
@@ -266,6 +284,7 @@ Verdict run_index(std::uint64_t seed) {
   };
   std::unique_ptr<SnapshotReader> snapshots;
   if (run.begin()) {
+    if (seed % 2 == 0) add_global_index(run);
     const std::uint64_t n = run.prng.between(1, 4), ids = run.prng.between(5, 600);
     const Time pause = static_cast<Time>(run.prng.between(2, 40)) * kMillisecond;
     rows.durable = !run.cluster.settings().diskless && run.prng.chance(0.5);
@@ -281,7 +300,8 @@ Verdict run_index(std::uint64_t seed) {
     run.faults(draw_length(run.prng), rows.durable ? run.cluster.ruthless_options() : run.cluster.nemesis_options());
     management.end();
     run.calm([&] {
-      return !management.busy() && reader.is_idle() && !run.cluster.newest()->next_job_to_run() && all_ready() &&
+      return !management.busy() && reader.is_idle() && !run.cluster.newest()->next_job_to_run() &&
+             !run.cluster.newest()->current_job() && all_ready() &&
              std::all_of(keepers.begin(), keepers.end(), [](auto& k) { return k->is_idle(); });
     });
     snapshots->finish();

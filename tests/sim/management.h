@@ -4,7 +4,8 @@
 #include <utility>
 #include <vector>
 
-#include "cluster_run.h"
+#include "alteration.h"
+#include "base/text.h"
 #include "meta/members.h"
 
 namespace ndb::simtest {
@@ -91,12 +92,18 @@ class Management {
     return order("ndb drop table", {{"name", name}});
   }
 
-  // Indexes i0 to i3 over whatever columns there are, and columns c0 to c2: some rows are older than those.
+  // Local and global indexes i0 to i3 over any columns, and columns c0 to c2: some rows are older than those.
   sim::Order draw_alteration() {
     const auto alter = [&](const std::string& change) {
       return order("ndb alter table", {{"name", table()}}, "{\"change\":" + change + "}");
     };
     const std::string index = "i" + std::to_string(prng_.below(4));
+    const auto c = run_.cluster.newest();
+    if (const meta::Table* now = c->table(table()); now != nullptr && !now->ordered.empty() && prng_.chance(0.4)) {
+      meta::Table t = *now;
+      t.ordered[prng_.below(t.ordered.size())].global ^= true;
+      return order("ndb redefine table", {{"based_on", hex(fingerprint(*now))}}, definition_json(t));
+    }
     if (prng_.chance(0.3)) return alter("\"drop index\", \"name\":\"" + index + "\"");
     if (prng_.chance(0.2)) {
       const std::string column = "c" + std::to_string(prng_.below(3));

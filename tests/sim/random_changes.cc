@@ -107,6 +107,8 @@ follow::Order RandomChanges::draw_redefinition(const meta::Table& table) {
     if (spare || c.length == 0) t.columns[column].type = c.type, t.columns[column].length = c.length;
   }
   if (kind == 5 && column != id) t.unique.push_back({fmt::format("u{}", prng_.below(2)), {column, id}});
+  if (kind == 5 && (column == id || prng_.chance(0.5)))
+    t.ordered.push_back({.name = fmt::format("i{}", prng_.below(2)), .parts = {{column}}, .global = true});
   if (kind == 6) t.checks.resize(1 - t.checks.size(), {"positive", "id >= 0", {id}});
   if (kind == 7) prng_.chance(0.5) ? void(t.comment = some_column().name) : void(t.on_disk = !t.on_disk);
   if (kind == 8 && one_way) t.primary_key = t.primary_key.size() == 1 ? std::vector{id, k} : std::vector{id};

@@ -103,10 +103,12 @@ void SnapshotReader::plan(const client::ClientMachine& m) {
   }
 }
 
-void SnapshotReader::plan_range(const meta::OrderedIndex& index) {
+void SnapshotReader::plan_range(const meta::OrderedIndex& index, Bytes like) {
   const auto order = std::make_shared<store::SortOrder>(index, rules_->shape);
   client::RangeOptions range{.index = index.id, .first = {}, .last = {}, .descending = prng_.chance(0.5)};
-  if (index.parts[0].column == 1 && prng_.chance(0.5))
+  if (store::SortBuffer buffer; !like.empty())
+    range.first = range.last = order->beginning(like, prng_.between(1, order->columns()), buffer);
+  else if (index.parts[0].column == 1 && prng_.chance(0.5))
     order->append(0, store::Value::of_uint(prng_.below(1000)), prng_.chance(0.5) ? &range.first : &range.last);
   const auto matches = [order, range](Bytes image) {
     store::SortBuffer buffer;
@@ -115,6 +117,13 @@ void SnapshotReader::plan_range(const meta::OrderedIndex& index) {
   };
   readings_.push_back(
       {"a range of " + index.name, rules_->table.id, client::ScanOptions{.range = range}, matches, order});
+}
+
+void SnapshotReader::plan_equalities(const std::vector<std::string>& rows) {
+  for (const meta::OrderedIndex& index : catalog_->table("t")->ordered) {
+    for (int i = 0; i < 4 && index.global && index.ready && !rows.empty(); i++)
+      plan_range(index, rows[prng_.below(rows.size())]);
+  }
 }
 
 void SnapshotReader::start(Reading& r, client::ClientMachine& m) {
@@ -165,6 +174,7 @@ std::string SnapshotReader::broken(const Reading& r) {
         keys_[row.name.table].insert(row.name);
       }
     }
+    plan_equalities(r.found);
     return law_.broken ? law_.broken(found) : "";
   }
   Rows expected = expected_[r.table];

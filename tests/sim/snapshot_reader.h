@@ -46,7 +46,8 @@ class SnapshotReader : public sim::Actor {
 
   void advance(client::ClientMachine& m);
   void plan(const client::ClientMachine& m);
-  void plan_range(const meta::OrderedIndex& index);
+  void plan_range(const meta::OrderedIndex& index, Bytes like = {});  // with a row: an equality with its values
+  void plan_equalities(const std::vector<std::string>& rows);
   void start(Reading& r, client::ClientMachine& m);
   std::optional<Error> collect(Reading& r, client::ClientMachine& m);  // nothing: it goes on
   std::string broken(const Reading& r);
