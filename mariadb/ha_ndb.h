@@ -118,6 +118,7 @@ class ha_ndb : public ::handler, private Participant {
 
   // ---- ha_partitions.cc
   bool check_if_updates_are_ignored(const char* statement) const override;
+  bool check_if_incompatible_data(HA_CREATE_INFO*, uint changes) override { return changes != IS_EQUAL_YES; }
   int repair(THD* thd, HA_CHECK_OPT*) override;
 
   // ---- ha_foreign.cc
@@ -140,6 +141,9 @@ class ha_ndb : public ::handler, private Participant {
   Failure remove_rows_of(const std::vector<bool>& partitions);
   bool truncate_partitions(const Alter_info& statement);
   bool rebuild_partitions(const Alter_info& statement);
+  bool exchange_partition();
+  void disguise_partition_move();
+  void end_disguise();
   void hide_partitions_from_foreign_keys();
   bool show_partitions();  // false: they were not hidden
   Failure bind();
@@ -206,6 +210,7 @@ class ha_ndb : public ::handler, private Participant {
   bool has_frm_ = false;    // for LOCK TABLES (discovery.h)
   bool outdated_ = false;   // and cannot be discovered again now (discovery.h)
   partition_info* hidden_partitions_ = nullptr;
+  std::function<void()> undo_disguise_;
   std::unique_ptr<Binding> binding_;
   std::uint64_t generation_ = 0;  // of the dictionary, when the binding was last checked
   std::shared_ptr<const client::TableSummary> summary_;

@@ -80,6 +80,7 @@ int ha_ndb::open(const char*, int, uint) {
 
 int ha_ndb::close() {
   show_partitions();
+  end_disguise();
   leave_statement();
   binding_.reset();
   return 0;
@@ -163,6 +164,7 @@ void ha_ndb::leave_statement() {
 
 int ha_ndb::reset() {
   show_partitions();
+  end_disguise();
   leave_statement();
   if (get_lock_type() == F_UNLCK) session_ = nullptr;
   filter_.clear();
@@ -176,6 +178,7 @@ int ha_ndb::extra(ha_extra_function operation) {
   if (operation == HA_EXTRA_ADD_CHILDREN_LIST && ha_thd()->lex->sql_command == SQLCOM_ALTER_TABLE) {
     substitute_engine(ha_thd());
     hide_partitions_from_foreign_keys();
+    disguise_partition_move();
   }
   return 0;
 }

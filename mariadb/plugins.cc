@@ -15,6 +15,7 @@
 #include "named_locks.h"
 #include "object_list.h"
 #include "object_thread.h"
+#include "partitions.h"
 #include "rewriter.h"
 #include "sequence.h"
 #include "settings.h"
@@ -63,7 +64,7 @@ void set_calls(handlerton* engine) {
   engine->discover_table_names = discover_table_names;
   engine->discover_table_existence = discover_table_existence;
   engine->show_status = show_status;
-  engine->partition_flags = []() -> uint { return HA_CAN_PARTITION | HA_CAN_PARTITION_UNIQUE; };
+  engine->partition_flags = partition_abilities;
   engine->alter_table_flags = [](alter_table_operations) -> alter_table_operations {
     return HA_PARTITION_FUNCTION_SUPPORTED;
   };

@@ -61,12 +61,22 @@ Failure check_name_is_free(const Catalog& c, const TableLock& wanted) {
   return {Error::illegal_change, fmt::format("the cluster holds at most {} named locks", kNamedLocksMax)};
 }
 
-Failure check_can_be_copied(const Catalog& c, const Table& t) {
-  if (Failure f = alteration_lock(c, t)) return f;
-  if (c.table(copy_name(t)) == nullptr) return {};
+std::string copy_name_for(const Catalog& c, const std::string& name) {
+  return c.table(name) != nullptr ? copy_name(*c.table(name)) : name + std::string(kCopySuffix);
+}
+
+Failure check_can_be_copied(const Catalog& c, const std::string& name) {
+  if (Failure f = c.table(name) != nullptr ? alteration_lock(c, *c.table(name)) : Failure{}) return f;
+  if (c.table(copy_name_for(c, name)) == nullptr) return {};
   return {Error::illegal_change,
           fmt::format("table \"{}\" has a copy from a backup or another cluster; wait for that change, or drop \"{}\"",
-                      t.name, copy_name(t))};
+                      name, copy_name_for(c, name))};
+}
+
+bool changes_too_much(const TableLock& lock) {
+  const std::vector<LockedTable> changed = lock.changed();
+  return !changed.empty() && (changed.size() > 2 || changed[0].mode != TableLockMode::alter ||
+                              (changed.size() == 2 && same_name(changed[0].name, changed[1].name)));
 }
 
 // The tables whose definitions or names the command changes.
@@ -141,24 +151,58 @@ CommandResult replace_by_copy(Change& change, const std::string& name, const Tab
   return done({id});
 }
 
-// False: a job moves or alters it.
-bool drop_copy_of(Change& change, const Table& t) {
-  const CommandResult dropped = run(change, DropTable{copy_name(t), true, true});
-  return dropped.error == Error::ok;
+CommandResult change_companion(Change& change, const LockedTable& companion) {
+  const Catalog& c = change.c;
+  const Table* old = c.table(companion.name);
+  const bool drops = companion.mode == TableLockMode::drop;
+  if (!drops && old != nullptr) return replace_by_copy(change, companion.name, as_defined(*old));
+  const auto t = user_table(c, drops ? companion.name : copy_name_for(c, companion.name));
+  if (!t) return refuse(t.failure());
+  const Tables::Map before = c.tables.map();
+  CommandResult step = drops ? run(change, DropTable{(*t)->name})
+                             : run(change, RenameTables::Pair{(*t)->name, companion.name, (*t)->database}.command());
+  if (step.error == Error::ok) record_events(change, {}, before, c.databases);
+  return step;
+}
+
+// `tables`: TableLock::changed().
+CommandResult exchange_tables(Change& change, const std::vector<LockedTable>& tables, const Table& result) {
+  if (tables.size() > 1) {
+    if (CommandResult step = change_companion(change, tables[1]); step.error != Error::ok) return step;
+  }
+  return replace_by_copy(change, tables[0].name, result);
+}
+
+// Returns the tables that were sealed, which all have the same seal.
+std::map<TableId, Seal> unseal(Catalog& c, const TableLock& lock) {
+  std::map<TableId, Seal> seals;
+  for (const LockedTable& changed : lock.changed()) {
+    if (const Table* t = c.table(changed.name)) seals.insert(c.seals.extract(t->id));
+  }
+  return seals;
+}
+
+// False: a job moves or alters one.
+bool drop_copies(Change& change, const TableLock& lock) {
+  bool are_gone = true;
+  for (const LockedTable& t : lock.tables) {
+    if (t.mode != TableLockMode::alter) continue;
+    are_gone = run(change, DropTable{copy_name_for(change.c, t.name), true, true}).error == Error::ok && are_gone;
+  }
+  return are_gone;
 }
 
 bool end_lock(Change& change, TableLockId id) {
   Catalog& c = change.c;
   TableLock lock = c.locks.extract(id).mapped();
   forbid_lock(&c, id, lock.owner);
-  const Table* altered = lock.altered() != nullptr ? c.table(lock.altered()->name) : nullptr;
-  if (altered == nullptr) return true;
   if (std::exchange(lock.result, {})) {
     NDB_PROBE("meta.lock_ends_before_exchange");
-    remember(&c, c.seals.extract(altered->id).mapped().request, refuse(lock_is_lost()));
+    if (const auto seals = unseal(c, lock); !seals.empty())
+      remember(&c, seals.begin()->second.request, refuse(lock_is_lost()));
     change.view();
   }
-  if (drop_copy_of(change, *altered)) return true;
+  if (drop_copies(change, lock)) return true;
   const bool was_ended = std::exchange(lock.ended, true);
   c.locks[id] = std::move(lock);
   return !was_ended;
@@ -173,7 +217,7 @@ Failure check_table_locks(const Catalog& c, const Command& command) {
   std::set<std::string> names;
   for (const std::string& name : std::visit(NamesInCommand{c}, command.body)) {
     const Table* t = c.table(without_copy_suffix(name));
-    names.insert(lowered(t != nullptr ? t->name : name));
+    names.insert(lowered(t != nullptr ? t->name : std::string(without_copy_suffix(name))));
   }
   for (const auto& [id, lock] : c.locks) {
     const bool is_own = command.lock != 0 && lock.owner == own->second.owner;
@@ -195,8 +239,7 @@ CommandResult run(Change& change, const LockTables& x) {
                                                                 : refuse(lock_is_lost());
   if (c.outcome_of(end_of_lock(x.id, x.owner)) != nullptr) return refuse(lock_is_lost());
   TableLock lock{x.owner, x.tables, change.index};
-  if (x.id == 0 || std::ranges::count(x.tables, TableLockMode::alter, &LockedTable::mode) > 1)
-    return refuse(Error::bad_message, "a lock needs an id, and can alter one table");
+  if (x.id == 0) return refuse(Error::bad_message, "a lock needs an id");
   if (std::ranges::count(x.tables, TableLockMode::named, &LockedTable::mode) != 0) {
     if (Failure f = check_name_is_free(c, lock)) return refuse(std::move(f));
     c.locks[x.id] = std::move(lock);
@@ -204,13 +247,16 @@ CommandResult run(Change& change, const LockTables& x) {
   }
   for (LockedTable& locked : lock.tables) {
     const auto t = user_table(c, locked.name);
+    if (t.error() == Error::no_such_table && locked.mode == TableLockMode::alter && &locked != lock.altered()) continue;
     if (!t) return refuse(t.failure());
     locked.name = (*t)->name;
     if (c.seals.contains((*t)->id)) return refuse(alteration_lock(c, **t));
   }
+  if (changes_too_much(lock)) return refuse(Error::bad_message, "a lock can alter one table and one companion");
   if (Failure f = check_conflicts(c, lock)) return refuse(std::move(f));
-  if (Failure f = lock.altered() != nullptr ? check_can_be_copied(c, *c.table(lock.altered()->name)) : Failure{})
-    return refuse(std::move(f));
+  for (const LockedTable& t : lock.changed()) {
+    if (Failure f = check_can_be_copied(c, t.name)) return refuse(std::move(f));
+  }
   c.locks[x.id] = std::move(lock);
   return done();
 }
@@ -234,23 +280,32 @@ CommandResult run(Change& change, const ExchangeTable& x) {
   if (t == nullptr || altered == nullptr || altered->name != t->name) return refuse(lock_is_lost());
   Catalog copy = c;
   Change trial{copy, change.index};
-  if (CommandResult result = replace_by_copy(trial, t->name, x.result); !result.changed) return result;
+  if (CommandResult result = exchange_tables(trial, lock->second.changed(), x.result); !result.changed) return result;
   lock->second.result = Definition(as_defined(x.result));
-  c.seals[t->id] = {change.index, change.request};
+  for (const LockedTable& changed : lock->second.changed()) {
+    if (const Table* sealed = c.table(changed.name)) c.seals[sealed->id] = {change.index, change.request};
+  }
   change.view();
   return done({t->id});
 }
 
 std::optional<CommandResult> exchange_sealed(Change& change, const std::string& name) {
-  const auto lock = std::ranges::find_if(
-      change.c.locks, [&](const auto& l) { return l.second.result && l.second.altered()->name == name; });
+  const auto lock = std::ranges::find_if(change.c.locks, [&](const auto& l) {
+    return l.second.result && std::ranges::count(l.second.changed(), name, &LockedTable::name) != 0;
+  });
   if (lock == change.c.locks.end()) return std::nullopt;
   const Definition result = std::exchange(lock->second.result, {});
+  const std::vector<LockedTable> tables = lock->second.changed();
+  const auto others = unseal(change.c, lock->second);
   // The seal of a cluster that has stopped ends without waiting for the disks.
   if (has_lost_group(change.c)) return refuse(Error::node_failure, "a node group was lost before the copy was durable");
   NDB_PROBE("meta.copy_replaces_table");
   change.has_recorded = true;
-  return all_or_nothing(change, [&](Change& trial) { return replace_by_copy(trial, name, *result); });
+  return all_or_nothing(change, [&](Change& trial) {
+    CommandResult outcome = exchange_tables(trial, tables, *result);
+    for (const auto& [id, seal] : others) keep_copy_in_backup(trial, id);
+    return outcome;
+  });
 }
 
 }  // namespace ndb::meta::rules

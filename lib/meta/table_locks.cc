@@ -12,6 +12,13 @@ const LockedTable* TableLock::altered() const {
   return found == tables.end() ? nullptr : &*found;
 }
 
+std::vector<LockedTable> TableLock::changed() const {
+  std::vector<LockedTable> found = tables;
+  std::erase_if(found,
+                [](const LockedTable& t) { return t.mode != TableLockMode::alter && t.mode != TableLockMode::drop; });
+  return found;
+}
+
 void encode(Writer& w, const std::vector<LockedTable>& tables) {
   codec::count(w, tables.size());
   for (const LockedTable& t : tables) {
@@ -25,7 +32,7 @@ void decode(Reader& r, std::vector<LockedTable>* tables) {
   tables->resize(codec::count(r, kLockedTablesMax, 5));
   for (LockedTable& t : *tables) {
     t.name = codec::text(r, kFullNameBytesMax + kCopySuffix.size());
-    t.mode = codec::number(r, TableLockMode::named, TableLockMode::read);
+    t.mode = codec::number(r, TableLockMode::drop, TableLockMode::read);
   }
 }
 

@@ -2,6 +2,9 @@
 //
 // A lock is an entry of the catalog. So its end and the exchange of a table for its copy are in one order, and an
 // exchange that comes too late is refused. A lock covers names: it stays when TRUNCATE or a rebuild replaces the table.
+//
+// The first table in mode `alter` may have a *companion*, which changes in the same entry. In mode `alter`, the
+// companion is replaced by a copy of its own, and need not exist before. In mode `drop`, it is dropped.
 #pragma once
 #include <map>
 
@@ -14,6 +17,7 @@ enum class TableLockMode : std::uint8_t {
   alter,     // nobody writes, and the owner may fill a copy of the table
   write,     // only the owner reads and writes
   named,     // of no table, but of any bytes, as for GET_LOCK(). It is the lock's only entry
+  drop,      // nobody writes, and the exchange of the altered table drops this one
 };
 
 struct LockedTable {
@@ -26,9 +30,10 @@ struct TableLock {
   std::uint64_t owner = 0;  // a client's session. Its locks do not conflict with each other
   std::vector<LockedTable> tables{};
   Version since = 0;
-  Definition result{};                 // from ExchangeTable, while the altered table is sealed
-  bool ended = false;                  // it locks nothing any more, but a job keeps its copy from being dropped
-  const LockedTable* altered() const;  // null: no table has that mode
+  Definition result{};                       // from ExchangeTable, while the altered table is sealed
+  bool ended = false;                        // it locks nothing any more, but a job keeps its copy from being dropped
+  const LockedTable* altered() const;        // null: no table has that mode
+  std::vector<LockedTable> changed() const;  // that table and its companion
   bool is_named() const { return !tables.empty() && tables.front().mode == TableLockMode::named; }
   friend bool operator==(const TableLock&, const TableLock&) = default;
 };

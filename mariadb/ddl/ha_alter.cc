@@ -6,6 +6,7 @@
 #include "ha_ndb.h"
 #include "local_tables.h"
 #include "online_change.h"
+#include "partition_move.h"
 #include "partitions.h"
 #include "schema_client.h"
 #include "statement_hooks.h"
@@ -85,11 +86,13 @@ Failure ha_ndb::create_second_table(const char* path, TABLE& altered, const HA_C
   THD* thd = ha_thd();
   NDB_CHECK(options.alter_info != nullptr);
   const Alter_info& statement = *options.alter_info;
-  if ((statement.partition_flags & (ALTER_PARTITION_CONVERT_IN | ALTER_PARTITION_CONVERT_OUT)) != 0)
-    return unsupported("converting a partition");
   PlannedAlteration planned(*table, definition(), altered, statement);
   Alteration& alteration = planned.alteration;
   if (Failure f = alteration.plan(altered, statement, options)) return f;
+  if ((statement.partition_flags & ALTER_PARTITION_CONVERT_OUT) != 0)
+    return PartitionMove(*table, definition()).convert_to_table(path, alteration.target(), statement);
+  if ((statement.partition_flags & ALTER_PARTITION_CONVERT_IN) != 0)
+    return PartitionMove(*table, definition()).convert_to_partition(path, alteration.target(), statement, altered);
   if ((statement.flags & ALTER_ORDER) != 0 && altered.s->primary_key != MAX_KEY) {
     push_warning_printf(thd, Sql_condition::WARN_LEVEL_WARN, ER_UNKNOWN_ERROR,
                         "ORDER BY ignored as the rows of table '%s' come in the order of its primary key",
@@ -139,6 +142,8 @@ bool ha_ndb::leaves_cluster() const {
 
 // As InnoDB does, the engine keeps a table that foreign keys connect with others.
 bool ha_ndb::can_switch_engines() {
+  if (const LEX& lex = *ha_thd()->lex; exchanges_partition(lex))
+    return dynamic_cast<ha_ndb&>(*lex.query_tables->table->file).exchange_partition();
   return !leaves_cluster() || (definition().foreign.empty() && definition().children.empty());
 }
 

@@ -38,8 +38,7 @@ int ha_ndb::create(const char* path, TABLE* form, HA_CREATE_INFO* info) {
   }
   if (!alters && (info->data_file_name != nullptr || info->index_file_name != nullptr))
     return report(thd, unsupported("DATA DIRECTORY and INDEX DIRECTORY"));
-  if (TableName::of_path(path).table.ends_with(meta::kCopySuffix))
-    return report(thd, unsupported(fmt::format("names that end in '{}'", meta::kCopySuffix)));
+  if (const Failure f = check_is_no_copy(TableName::of_path(path))) return report(thd, f);
   auto t = definition_of(thd, *form, TableName::of_path(path), form->part_info);
   Failure failure = t.failure();
   if (!failure && info->alter_info != nullptr) failure = add_foreign_keys(thd, *info->alter_info, &*t);

@@ -3,6 +3,7 @@
 #include "errors.h"
 #include "ha_ndb.h"
 #include "meta/apply_rules.h"
+#include "partition_move.h"
 #include "partitions.h"
 #include "row_conversion.h"
 #include "statement_hooks.h"
@@ -10,6 +11,22 @@
 #include "table_rows.h"
 
 namespace ndb::mariadb {
+namespace {
+
+// MariaDB itself logs such a statement only on a replica.
+bool log_ignored_statement(THD* thd) {
+  return thd->slave_thread || write_bin_log(thd, true, thd->query(), thd->query_length()) == 0;
+}
+
+struct NextErrorMuted final : Internal_error_handler {
+  bool handle_condition(THD* thd, uint, const char*, Sql_condition::enum_warning_level*, const char*,
+                        Sql_condition**) override {
+    thd->pop_internal_handler();
+    return true;
+  }
+};
+
+}  // namespace
 
 // The other rows go into a copy, so that a failure changes nothing.
 Failure ha_ndb::remove_rows_of(const std::vector<bool>& partitions) {
@@ -33,13 +50,15 @@ Failure ha_ndb::remove_rows_of(const std::vector<bool>& partitions) {
   return failure ? failure : bind();
 }
 
-// MariaDB would refuse TRUNCATE and REBUILD PARTITION, which it knows only for partitions that are tables of their own.
+// MariaDB would refuse to truncate, rebuild or exchange a partition that is not a table of its own.
 // It asks this first, and takes the statement as done if the answer is yes. After an error, it gives up anyway.
 bool ha_ndb::check_if_updates_are_ignored(const char*) const {
   THD* thd = ha_thd();
   const Alter_info& statement = thd->lex->alter_info;
   if (thd->lex->sql_command != SQLCOM_ALTER_TABLE || table->part_info == nullptr) return false;
   auto& self = const_cast<ha_ndb&>(*this);
+  self.end_disguise();
+  if (exchanges_partition(*thd->lex)) return true;  // exchange_partition() has run
   if ((statement.partition_flags & ALTER_PARTITION_TRUNCATE) != 0) return self.truncate_partitions(statement);
   return (statement.partition_flags & ALTER_PARTITION_REBUILD) != 0 && self.rebuild_partitions(statement);
 }
@@ -54,7 +73,47 @@ bool ha_ndb::truncate_partitions(const Alter_info& statement) {
     report_change(thd, failure);
     return false;
   }
-  return thd->slave_thread || write_bin_log(thd, true, thd->query(), thd->query_length()) == 0;
+  return log_ignored_statement(thd);
+}
+
+// MariaDB's last test of the other table calls this, because no later failure would keep MariaDB from going on.
+bool ha_ndb::exchange_partition() {
+  THD* thd = ha_thd();
+  end_disguise();
+  Failure failure = PartitionMove(*table, definition()).exchange();
+  if (!failure && !log_ignored_statement(thd)) failure = {Error::os_failed, "the server cannot write its binary log"};
+  if (!failure) return true;
+  report_change(thd, failure);
+  thd->push_internal_handler(new (thd->alloc(sizeof(NextErrorMuted))) NextErrorMuted);  // it would blame foreign keys
+  return false;
+}
+
+// From the opening of the table until the engine has taken over. MariaDB lets EXCHANGE PARTITION get so far only
+// with its partition engine, and its copy would take the other table's name in CONVERT for this table's new one.
+void ha_ndb::disguise_partition_move() {
+  LEX& lex = *ha_thd()->lex;
+  TABLE* first = lex.query_tables != nullptr ? lex.query_tables->table : nullptr;
+  if (first == nullptr || first->part_info == nullptr || !is_ours(first->s->db_type()) || undo_disguise_) return;
+  if (exchanges_partition(lex) && first != table) {
+    first->part_info->default_engine_type = ht;  // the engine has two names
+  } else if (exchanges_partition(lex)) {
+    undo_disguise_ = [this, own = ht, of_partitions = table->part_info->default_engine_type] {
+      ht = own;
+      table->part_info->default_engine_type = of_partitions;
+    };
+    ht = partition_hton;
+  } else if (converts_partition(lex) && first == table) {
+    undo_disguise_ = [&lex, database = lex.first_select_lex()->db, name = lex.name] {
+      lex.first_select_lex()->db = database;
+      lex.name = name;
+    };
+    lex.first_select_lex()->db = lex.query_tables->db;
+    lex.name = {};
+  }
+}
+
+void ha_ndb::end_disguise() {
+  if (undo_disguise_) std::exchange(undo_disguise_, {})();
 }
 
 // It compacts the whole table.

@@ -3,6 +3,8 @@
 namespace ndb::mariadb {
 namespace {
 
+thread_local query_id_t repartitioning_query = 0;
+
 bool takes_any_row(const partition_info& partitions) {
   return partitions.part_type == HASH_PARTITION || (partitions.defined_max_value && !partitions.column_list);
 }
@@ -70,6 +72,29 @@ bool keeps_all_rows(const Alter_info& statement, const partition_info* after) {
   // MariaDB lets a reorganisation of ranges only extend them.
   const ulong harmless = ALTER_PARTITION_ADD | (after->part_type == RANGE_PARTITION ? ALTER_PARTITION_REORGANIZE : 0);
   return (statement.partition_flags & ~harmless) == 0;
+}
+
+// The conditions include all under which MariaDB would skip its question, because a later one must get the truth.
+void allow_online_partitioning(const TABLE& table, HA_CREATE_INFO& options) {
+  THD* thd = table.in_use;
+  if (thd->lex->sql_command != SQLCOM_ALTER_TABLE || options.alter_info == nullptr) return;
+  Alter_info& statement = *options.alter_info;
+  const partition_info* wanted = thd->lex->part_info;
+  const bool is_by_key = statement.partition_flags == ALTER_PARTITION_INFO && wanted != nullptr &&
+                         wanted->part_type == HASH_PARTITION && wanted->list_of_part_fields;
+  const bool copies = statement.algorithm(thd) == Alter_info::ALTER_TABLE_ALGORITHM_COPY ||
+                      thd->variables.alter_algorithm == Alter_info::ALTER_TABLE_ALGORITHM_COPY ||
+                      (statement.flags & (ALTER_ORDER | ALTER_KEYS_ONOFF)) != 0 ||
+                      options.db_type != table.s->db_type();
+  if (copies || (!is_by_key && statement.partition_flags != ALTER_PARTITION_REMOVE)) return;
+  statement.flags |= ALTER_PARTITIONED;  // or MariaDB would see nothing to do
+  repartitioning_query = thd->query_id;
+}
+
+uint partition_abilities() {
+  const query_id_t query = std::exchange(repartitioning_query, 0);
+  const bool claims = query != 0 && current_thd != nullptr && query == current_thd->query_id;
+  return HA_CAN_PARTITION | HA_CAN_PARTITION_UNIQUE | (claims ? HA_USE_AUTO_PARTITION : 0);
 }
 
 }  // namespace ndb::mariadb

@@ -15,4 +15,9 @@ std::optional<std::vector<bool>> named_partitions(const Alter_info& statement, c
 // Whether the partitions after this ALTER TABLE take every row that those before it take.
 bool keeps_all_rows(const Alter_info& statement, const partition_info* after);
 
+// MariaDB makes its writers wait for any change of partitions, unless the engine partitions all tables by itself. For
+// PARTITION BY KEY and REMOVE PARTITIONING, the first call makes the second one claim that, once.
+void allow_online_partitioning(const TABLE& table, HA_CREATE_INFO& options);
+uint partition_abilities();
+
 }  // namespace ndb::mariadb

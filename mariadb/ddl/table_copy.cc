@@ -13,6 +13,16 @@ Failure copy_needs_upgrade() {
   return unsupported("an ALTER TABLE that copies the table below feature level 10; run 'ndb-mgm upgrade'");
 }
 
+meta::Table named_as_copy(meta::Table t) {
+  place(&t, std::string(t.database), std::string(own_name(t)) + std::string(meta::kCopySuffix));
+  return t;
+}
+
+Failure check_is_no_copy(const TableName& name) {
+  if (!name.table.ends_with(meta::kCopySuffix)) return {};
+  return unsupported(fmt::format("names that end in '{}'", meta::kCopySuffix));
+}
+
 TableCopy* TableCopy::of(THD* thd) {
   Session* session = thd != nullptr ? Session::existing(thd) : nullptr;
   return session != nullptr ? session->copy().get() : nullptr;
@@ -23,13 +33,15 @@ bool TableCopy::is_possible() {
   return !catalog || (*catalog)->feature_level >= meta::kLevelWithTableLocks;
 }
 
-Result<TableCopy*> TableCopy::begin(TABLE& source, const meta::Table& old, const std::vector<std::string>& parents) {
+Result<TableCopy*> TableCopy::begin(TABLE& source, const meta::Table& old, const std::vector<std::string>& parents,
+                                    const std::optional<meta::LockedTable>& companion) {
   THD* thd = source.in_use;
   Session& session = Session::of(thd);
   auto catalog = dictionary().catalog();
   if (!catalog) return catalog.failure();
   if (!is_possible()) return copy_needs_upgrade();
   std::vector<meta::LockedTable> tables{{old.name, meta::TableLockMode::alter}};
+  if (companion) tables.push_back(*companion);
   for (const std::string& parent : parents) {
     if ((*catalog)->table(parent) != nullptr) tables.push_back({parent, meta::TableLockMode::read});
   }
@@ -48,7 +60,7 @@ Result<TableCopy*> TableCopy::begin(TABLE& source, const meta::Table& old, const
 
 Failure TableCopy::create(const char* path, meta::Table result, std::size_t first_new_key,
                           const Alter_info& statement) {
-  if ((statement.partition_flags & ALTER_PARTITION_DROP) != 0) {
+  if ((statement.partition_flags & (ALTER_PARTITION_DROP | ALTER_PARTITION_CONVERT_OUT)) != 0) {
     const auto named = named_partitions(statement, source_);
     if (!named) return {Error::bad_definition, {}};
     dropped_partitions_ = *named;
@@ -60,8 +72,7 @@ Failure TableCopy::create(const char* path, meta::Table result, std::size_t firs
 
 Failure TableCopy::create(meta::Table result, std::size_t first_new_key) {
   result_ = std::move(result);
-  meta::Table copy = result_;
-  place(&copy, old_.database, std::string(own_name(old_)) + std::string(meta::kCopySuffix));
+  meta::Table copy = named_as_copy(result_);
   copy.foreign.erase(copy.foreign.begin(), copy.foreign.begin() + static_cast<std::ptrdiff_t>(first_new_key));
   // Without a test of the rows, a new key of the table to itself need not fit the old table.
   std::erase_if(copy.foreign, [&](const meta::ForeignKey& key) { return key.unchecked && key.parent == old_.name; });

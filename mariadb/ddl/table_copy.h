@@ -18,11 +18,15 @@
 namespace ndb::mariadb {
 
 Failure copy_needs_upgrade();
+meta::Table named_as_copy(meta::Table t);
+Failure check_is_no_copy(const TableName& name);  // of a new table
 
 class TableCopy {
  public:
   // It belongs to the session until the statement ends. `parents`: of the foreign keys that the table gains.
-  static Result<TableCopy*> begin(TABLE& source, const meta::Table& old, const std::vector<std::string>& parents = {});
+  // `companion`: another table that changes with the exchange.
+  static Result<TableCopy*> begin(TABLE& source, const meta::Table& old, const std::vector<std::string>& parents = {},
+                                  const std::optional<meta::LockedTable>& companion = {});
   static bool is_possible();       // at the cluster's feature level
   static TableCopy* of(THD* thd);  // null: the statement copies no table of the cluster
 

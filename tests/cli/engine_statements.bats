@@ -98,8 +98,6 @@ ALTER TABLE t REMOVE PARTITIONING; SELECT * FROM t; SHOW TABLES//
 END
   DB=${DB}_1ndbcluster
   fails 2 "ALTER TABLE t PARTITION BY LIST (id) (PARTITION a VALUES IN (1))" 1526
-  fails 2 "ALTER TABLE t PARTITION BY RANGE (id) (PARTITION a VALUES LESS THAN (5), PARTITION b VALUES LESS THAN MAXVALUE);
-           ALTER TABLE t CONVERT PARTITION a TO TABLE u" 1235 "converting"
 }
 
 @test "rows without a key keep their order, and an ENUM takes an invalid value with IGNORE" {

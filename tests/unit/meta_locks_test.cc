@@ -161,6 +161,47 @@ TEST_CASE("the end of a lock drops its copy, and refuses the exchange") {
   CHECK(s.c.table("t")->id == old);
 }
 
+TEST_CASE("a companion changes with its table, or not at all") {
+  const std::string fate = GENERATE("replaced", "made", "dropped");
+  const int ends_after = GENERATE(0, 1, 2);  // entries of the exchange
+  const bool is_older = GENERATE(false, true);
+  CAPTURE(fate, ends_after, is_older);
+  Locks s;
+  if (fate != "made") s.ok(s.create("u"));
+  if (is_older) s.ok(DropTable{"t"}), s.ok(s.create("t"));
+  const auto ids = [&](const std::string& suffix) {
+    const Table* u = s.c.table("u" + suffix);
+    return std::vector<TableId>{s.c.table("t" + suffix)->id, u != nullptr ? u->id : 0};
+  };
+  s.ok(LockTables{kLock, kOwner, {{"t", Mode::alter}, {"u", fate == "dropped" ? Mode::drop : Mode::alter}}});
+  s.refused(Error::schema_busy, s.create("u"));
+  s.refused(Error::schema_busy, s.create("u#sql-copy"));
+  REQUIRE(s.under_lock(s.create(kCopy)).changed);
+  if (fate != "dropped") {
+    CHECK(s.under_lock(ExchangeTable{"t", table_named("t")}).error == Error::no_such_table);
+    REQUIRE(s.under_lock(s.create("u#sql-copy")).changed);
+  }
+  const auto before = ids(""), after = ids("#sql-copy");
+  const RequestId request = ends_after > 0 ? s.begin_exchange(table_named("t")) : RequestId{};
+  CHECK(ids("") == before);
+  if (ends_after > 0) CHECK(s.c.seals.size() == (fate == "made" ? 1 : 2));
+  if (ends_after > 1) s.end_seal();
+  s.ok(UnlockTables{kLock, kOwner});
+  CHECK(ids("") == (ends_after > 1 ? after : before));
+  if (ends_after > 0) CHECK(s.c.outcome_of(request)->error == (ends_after > 1 ? Error::ok : Error::lease_expired));
+  CHECK((s.c.locks.empty() && s.c.seals.empty()));
+  CHECK(s.c.tables.size() == (s.c.table("u") != nullptr ? 2 : 1));
+}
+
+TEST_CASE("a lock has one companion at most, and only beside a table that it alters") {
+  Locks s;
+  s.refused(Error::bad_message, LockTables{kLock, kOwner, {{"t", Mode::drop}}});
+  s.refused(Error::bad_message, LockTables{kLock, kOwner, {{"t", Mode::alter}, {"T", Mode::drop}}});
+  s.refused(Error::bad_message,
+            LockTables{kLock, kOwner, {{"t", Mode::alter}, {"u", Mode::alter}, {"v", Mode::alter}}});
+  s.refused(Error::no_such_table, LockTables{kLock, kOwner, {{"u", Mode::alter}, {"t", Mode::alter}}});
+}
+
 TEST_CASE("a copy that was lost with its node group does not replace the table") {
   Locks s;
   const TableId old = s.c.table("t")->id;
