@@ -95,6 +95,23 @@ uint Binding::key_of_unique(std::size_t index) const {
   return found == keys_.end() ? MAX_KEY : static_cast<uint>(found - keys_.begin());
 }
 
+const Binding::BoundField* Binding::field_of(Item* item) const {
+  item = item->real_item();
+  if (item->type() != Item::FIELD_ITEM) return nullptr;
+  const Field* field = static_cast<Item_field*>(item)->field;
+  return field != nullptr && field->table == &form_ ? bound(*field) : nullptr;
+}
+
+const Binding::BoundField* Binding::field_at(std::uint16_t column) const {
+  const auto found = std::ranges::find(fields_, column, &BoundField::column);
+  return found == fields_.end() ? nullptr : &*found;
+}
+
+store::Value Binding::value_in_record(const BoundField& f, std::string* scratch) const {
+  store::Value value;
+  return !f.field->is_null() && f.codec.read(form_.record[0] + f.offset, &value, scratch) ? value : store::Value();
+}
+
 const store::SortOrder* Binding::primary_order() const {
   if (form_.s->primary_key != MAX_KEY) return keys_[form_.s->primary_key].order;
   const std::vector<meta::OrderedIndex>& indexes = table().definition().ordered;

@@ -28,9 +28,14 @@ class Binding {
   // no_such_table: the two do not describe the same table.
   static Result<std::unique_ptr<Binding>> make(TABLE& table, std::shared_ptr<const KnownTable> known);
 
+  TABLE& form() const { return form_; }
   const KnownTable& known() const { return *known_; }
   const client::Table& table() const { return known_->table; }
-  const BoundField* bound(const Field& field) const;  // null: it is not stored
+  const BoundField* bound(const Field& field) const;       // null: it is not stored
+  const BoundField* field_of(Item* item) const;            // the same, or it is no column of this table
+  const BoundField* field_at(std::uint16_t column) const;  // null: the hidden key
+  store::Value value_in_record(const BoundField& f,
+                               std::string* scratch) const;  // null if the cluster has no such value
   const BoundKey& key(uint number) const { return keys_[number]; }
   uint key_of_unique(std::size_t index) const;
   const store::SortOrder* primary_order() const;  // or null

@@ -35,6 +35,9 @@ class GuardedHandler final : public ha_ndb {
   int extra(ha_extra_function operation) override {
     return guarded([&] { return ha_ndb::extra(operation); }, kReported);
   }
+  void release_auto_increment() override {
+    return guarded([&] { return ha_ndb::release_auto_increment(); });
+  }
   int reset() override {
     return guarded([&] { return ha_ndb::reset(); }, kReported);
   }

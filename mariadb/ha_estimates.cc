@@ -9,9 +9,10 @@ namespace {
 constexpr double kRoundTripCost = 1, kRowCost = 0.05;
 constexpr double kKeyByteCost = 1e-6;  // of a row; it only makes MariaDB prefer the shorter of two indexes
 
-// A loose index scan would start a scan of all fragments for each group. With room for only one key in a block, MariaDB
-// finds its cost infinite.
-constexpr uint kBlockBytes = 1;
+// A loose index scan takes a round trip for each group, which pays only for large groups. MariaDB derives its cost from
+// the size of a block, and finds it infinite if a block has room for only one key.
+constexpr uint kBlockBytesToScan = 1, kBlockBytesToSkip = 16384;
+constexpr double kLargeGroupRows = 1000;
 
 // How many rows have the same values in the first `parts` parts of a key.
 double rows_per_value(const client::TableSummary& summary, const KEY& info, const Binding::BoundKey& key, uint parts) {
@@ -24,11 +25,37 @@ double rows_per_value(const client::TableSummary& summary, const KEY& info, cons
 
 }  // namespace
 
+// Whether the columns of GROUP BY or DISTINCT begin an index, and have few values.
+bool ha_ndb::has_large_groups() const {
+  const SELECT_LEX* select = table->pos_in_table_list == nullptr ? nullptr : table->pos_in_table_list->select_lex;
+  if (select == nullptr || select->join == nullptr || summary_->rows < kLargeGroupRows) return false;
+  std::set<const Binding::BoundField*> fields;
+  for (const ORDER* term = select->join->group_list; term != nullptr; term = term->next)
+    fields.insert(binding_->field_of(*term->item));
+  if (fields.empty() && (select->join->select_distinct || select->with_sum_func)) {
+    for (Item& item : items_of(select->item_list)) {
+      auto* sum = item.type() == Item::SUM_FUNC_ITEM ? static_cast<Item_sum*>(&item) : nullptr;
+      const bool is_of_distinct = sum != nullptr && sum->has_with_distinct() && sum->argument_count() == 1;
+      fields.insert(binding_->field_of(is_of_distinct ? sum->get_arg(0) : &item));
+    }
+  }
+  const auto parts = static_cast<uint>(fields.size());
+  const auto is_grouped = [&](const KEY_PART_INFO& part) { return fields.contains(binding_->bound(*part.field)); };
+  for (uint k = 0; k < table->s->keys && parts != 0; k++) {
+    const KEY& key = table->key_info[k];
+    if (binding_->key(k).order != nullptr && parts <= key.user_defined_key_parts &&
+        std::all_of(key.key_part, key.key_part + parts, is_grouped))
+      return rows_per_value(*summary_, key, binding_->key(k), parts) >= kLargeGroupRows;
+  }
+  return false;
+}
+
 // MariaDB asks for the statistics before it plans a statement.
 void ha_ndb::restrict_plans() {
   // A scan of the table locks many rows at once, and in the same order for all statements.
-  if (session_ != nullptr && cursor_options(Extent::whole).locking.lock != client::Lock::none)
-    table->covering_keys.clear_all();
+  if (session_ != nullptr && row_lock() != client::Lock::none) table->covering_keys.clear_all();
+  if (ahead_) offer_join_buffer();
+  if (ahead_ && has_large_groups()) stats.block_size = kBlockBytesToSkip;
   // Stored statistics of an empty table can still lead to a loose index scan, which takes the order for granted.
   for (uint k = 0; k < table->s->keys; k++) {
     if ((index_flags(k, MAX_REF_PARTS, true) & HA_READ_ORDER) == 0) table->keys_in_use_for_group_by.clear_bit(k);
@@ -45,14 +72,14 @@ int ha_ndb::info(uint flags) {
     stats.mean_rec_length =
         std::min<ulong>(table->s->reclength, (shape.image_bytes_min() + shape.image_bytes_max()) / 2);
     stats.data_file_length = stats.records * stats.mean_rec_length;
-    stats.block_size = kBlockBytes;
-    if (!for_people) restrict_plans();
+    stats.block_size = kBlockBytesToScan;
     for (uint k = 0; summary != summary_ && k < table->s->keys; k++) {
       KEY& key = table->key_info[k];
       for (uint p = 0; p < key.user_defined_key_parts; p++)
         key.rec_per_key[p] = static_cast<ulong>(std::max(1.0, rows_per_value(*summary, key, binding_->key(k), p + 1)));
     }
     summary_ = std::move(summary);
+    if (!for_people) restrict_plans();
   }
   if ((flags & HA_STATUS_AUTO) != 0 && table->found_next_number_field != nullptr) {
     const auto next = NumberSource(ha_thd(), nullptr, cluster_table()).peek();
@@ -63,7 +90,7 @@ int ha_ndb::info(uint flags) {
 
 // The parts that both bounds share select their average of rows. Of those, a range of integers takes as many values as
 // it spans, and another range a fixed share.
-ha_rows ha_ndb::records_in_range(uint key, const key_range* first, const key_range* last, page_range*) {
+double ha_ndb::rows_by_averages(uint key, const key_range* first, const key_range* last) const {
   const KEY& info = table->key_info[key];
   uint equal = 0, at = 0;
   const auto has = [&](const key_range* bound) { return bound != nullptr && bound->length > at; };
@@ -85,6 +112,15 @@ ha_rows ha_ndb::records_in_range(uint key, const key_range* first, const key_ran
       rows /= closed ? 10 : 3;
     }
   }
+  return rows;
+}
+
+ha_rows ha_ndb::records_in_range(uint key, const key_range* first, const key_range* last, page_range*) {
+  double rows = rows_by_averages(key, first, last);
+  const auto bound = [](const key_range* end) { return end == nullptr ? KeyBound{} : KeyBound::of(*end); };
+  if (client::RangeOptions places; !summary_->sample.empty() && binding_->key(key).order != nullptr &&
+                                   set_places(*binding_, key, {bound(first), bound(last)}, &places))
+    rows = std::round(summary_->rows * summary_->sample.share_of(places, rows / summary_->rows));
   return std::max<ha_rows>(static_cast<ha_rows>(rows), 1);  // 0 would be taken for a fact
 }
 
@@ -92,7 +128,7 @@ ha_rows ha_ndb::records_in_range(uint key, const key_range* first, const key_ran
 double ha_ndb::scan_time() { return 4 * kRoundTripCost + static_cast<double>(stats.records) * kRowCost; }
 
 double ha_ndb::read_time(uint key, uint ranges, ha_rows rows) {
-  const double trips = reads_in_batches(key) && ranges >= rows ? 1 : ranges;
+  const double trips = ahead_ && binding_->key(key).primary && ranges >= rows ? 1 : ranges;
   return trips * kRoundTripCost + static_cast<double>(rows) * kRowCost;
 }
 

@@ -44,7 +44,7 @@ class ha_ndb::TextMatches final : public FT_INFO {
   Result<std::string> take_next() {
     if (reads_other_rows() || !allows(owner_.ha_thd(), Shortcut::batched_read)) {
       fetched_.clear();
-      Cursor row(*owner_.table, *owner_.binding_, *owner_.session_, owner_);
+      Cursor row(*owner_.binding_, *owner_.session_);
       if (Failure f = row.by_primary_key(hits_[next_++].key, owner_.cursor_options(Extent::whole))) return f;
       return std::string(row.at_end() ? Bytes() : row.image());
     }

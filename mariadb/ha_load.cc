@@ -58,6 +58,24 @@ int ha_ndb::end_bulk_insert() {
   return error == 0 ? 0 : my_errno = error;
 }
 
+// MariaDB opens the children of a table as it does the tables of a trigger, and then announces no bulk insert.
+void ha_ndb::start_own_bulk() {
+  THD* thd = ha_thd();
+  const LEX& statement = *thd->lex;
+  if (thd->locked_tables_mode <= LTM_LOCK_TABLES || statement.sroutines.records != 0 || table->s->long_unique_table ||
+      !may_report_later() || !allows(thd, Shortcut::late_verdict))
+    return;
+  const enum_sql_command command = statement.sql_command;
+  in_own_bulk_ = command == SQLCOM_INSERT_SELECT || command == SQLCOM_REPLACE_SELECT || command == SQLCOM_LOAD ||
+                 ((command == SQLCOM_INSERT || command == SQLCOM_REPLACE) && statement.many_values.elements > 1);
+  if (in_own_bulk_) start_bulk_insert(0, 0);
+}
+
+void ha_ndb::end_own_bulk() {
+  const int status = std::exchange(in_own_bulk_, false) ? end_bulk_insert() : 0;
+  if (status != 0 && !ha_thd()->is_error()) print_error(status, 0);
+}
+
 // LOAD DATA with IGNORE or LOCAL. Only its answer tells of the rows that it has skipped, so they can be found late.
 bool ha_ndb::skips_rows_later() const {
   THD* thd = ha_thd();
@@ -71,10 +89,16 @@ int ha_ndb::insert_row(Bytes image, const RowNumber& number) {
     return parts_->add(image, number.generated) ? send_part() : 0;
   }
   const bool sure = refills_own_gap(image);
+  const Result<Fate> fate = handles_duplicates_ && !sure ? foresee_fate(image, number) : Fate::unknown;
+  if (!fate) return fail(fate.failure());
+  if (*fate == Fate::duplicate) return HA_ERR_FOUND_DUPP_KEY;
+  const bool may_collect = allows(ha_thd(), Shortcut::batched_write) && may_collect_insert();
   const bool collects =
-      allows(ha_thd(), Shortcut::batched_write) && may_collect_insert() && may_learn_fate_later(image, number);
-  const Step step{Step::Kind::insert, this, {}, std::string(image), sure, collects && handles_duplicates_, number};
-  if (const int error = write(step, sure || collects)) return error;
+      may_collect && (!handles_duplicates_ || skips_rows_later()) && may_learn_fate_later(image, number);
+  Step step{Step::Kind::insert, this, {}, std::string(image), sure, collects && handles_duplicates_, number};
+  step.refusable = *fate == Fate::accepted && may_collect && (in_bulk_ || definition().foreign.empty());
+  const bool goes_later = sure || collects || step.refusable;
+  if (const int error = write(std::move(step), goes_later)) return error;
   if (!number.generated) note_given(image);
   loaded_bytes_ += image.size();
   THD* thd = ha_thd();

@@ -2,11 +2,12 @@
 #pragma once
 #include "server.h"
 
-#include <deque>
-
 #include "cursor.h"
 #include "direct_update.h"
+#include "handler/conflict_probe.h"
 #include "load_parts.h"
+#include "next_inserts.h"
+#include "read_ahead.h"
 
 namespace ndb::mariadb {
 
@@ -58,6 +59,7 @@ class ha_ndb : public ::handler, private Participant {
   int check(THD* thd, HA_CHECK_OPT*) override;
   const COND* cond_push(const COND* condition) override;
   void cond_pop() override { filter_.clear(); }
+  ReadAhead* read_ahead() const { return ahead_.get(); }  // null: the statement reads row by row
 
   // ---- ha_batch.cc: the rows of many keys in one round trip
   ha_rows multi_range_read_info_const(uint key, RANGE_SEQ_IF* ranges, void* parameter, uint count, uint* buffer_size,
@@ -84,7 +86,7 @@ class ha_ndb : public ::handler, private Participant {
   void get_auto_increment(ulonglong offset, ulonglong increment, ulonglong wanted, ulonglong* first,
                           ulonglong* reserved) override;
   void restore_auto_increment(ulonglong previous) override;
-  void release_auto_increment() override { numbers_.end_inserts(); }
+  void release_auto_increment() override;
 
   // ---- ha_load.cc
   void start_bulk_insert(ha_rows rows, uint flags) override;
@@ -148,10 +150,12 @@ class ha_ndb : public ::handler, private Participant {
   bool show_partitions();  // false: they were not hidden
   Failure bind();
   void leave_statement();
+  void forget_reads();
   int fail(const Failure& failure);
 
   enum class Extent : std::uint8_t { whole, unknown };  // of the rows of a cursor that the statement will take
   Failure choose_lock(THD* thd);
+  client::Lock row_lock() const;
   Cursor::Options cursor_options(Extent extent) const;
   Cursor& cursor();
   // Every row has to reach MariaDB through one of its wrappers ha_index_* and ha_rnd_*, which compute virtual columns,
@@ -167,29 +171,29 @@ class ha_ndb : public ::handler, private Participant {
   class TextMatches;
 
   void restrict_plans();
+  bool has_large_groups() const;
+  double rows_by_averages(uint key, const key_range* first, const key_range* last) const;
 
-  struct Batched {  // a row, or a range that the cursor has to read
-    range_id_t id;
-    std::string image;
-    KeyBound first{}, last{};
-    bool is_value() const { return !first.key.empty() && !first.behind && last.behind && first.key == last.key; }
-    const uchar* tuple() const { return reinterpret_cast<const uchar*>(first.key.data()); }
-  };
-  bool reads_in_batches(uint key) const;
-  bool looks_up(uint key) const;
-  Failure fetch_batch();
-  bool is_point(const Batched& range) const;
-  Failure read_batch(const std::vector<Batched>& ranges, ndb::handler::Locking locking);
-  Failure look_up_batch(std::vector<Batched>& ranges);
-  int take_batched(Batched next);
+  void offer_join_buffer();
+  bool wants_join_buffer(uint key) const;
+  Failure fetch_batch(const Cursor::Options& options);
   int next_batched();
 
   int write(Step step, bool collects);
+  bool may_report_later() const;
+  bool may_collect_refusable() const;
+  bool may_collect_cascades();
+  int end_changes();
   int status_of(const Step& step, const Failure& failure);
   Result<uint> key_in_the_way(const Step& step, client::Lock lock);
   bool may_collect_insert() const;
   bool refills_own_gap(Bytes image) const;
   int encode_new_row(const uchar* record);
+
+  // ha_upsert.cc
+  enum class Fate : std::uint8_t { unknown, duplicate, accepted };  // of a new row, by its keys
+  Result<Fate> foresee_fate(Bytes image, const RowNumber& number);
+  Fate known_fate(const ndb::handler::ConflictProbe::ValueOf& row);
 
   NumberSource number_source() const;
   int write_numbered_row(const uchar* record);
@@ -201,6 +205,8 @@ class ha_ndb : public ::handler, private Participant {
   int note_update();
   Failure raise_counter();
 
+  void start_own_bulk();
+  void end_own_bulk();
   bool skips_rows_later() const;
   int insert_row(Bytes image, const RowNumber& number);
   int send_part();
@@ -213,27 +219,31 @@ class ha_ndb : public ::handler, private Participant {
   std::function<void()> undo_disguise_;
   std::unique_ptr<Binding> binding_;
   std::uint64_t generation_ = 0;  // of the dictionary, when the binding was last checked
-  std::shared_ptr<const client::TableSummary> summary_;
+  std::shared_ptr<const Estimates> summary_;
 
   // Of the statement
   Session* session_ = nullptr;
   thr_lock_type lock_type_ = TL_READ;
+  std::unique_ptr<ReadAhead> ahead_;
   std::optional<Cursor> cursor_;
+  std::unique_ptr<ndb::handler::ConflictProbe> probe_;
+  std::unique_ptr<NextInserts> next_inserts_;
+  std::optional<bool> collects_cascades_;
   std::optional<ndb::handler::Table> writes_;
   std::string current_;  // the image of the row that was read last
   std::string filter_;
   Caller caller_ = Caller::server;
   client::Lock lock_ = client::Lock::none;  // of the rows that the statement reads
   bool scan_begins_ = false, handles_duplicates_ = false, in_bulk_ = false, in_batches_ = false, keys_left_ = false;
-  std::deque<Batched> batch_;
-  Binding::Fields batch_fields_;                    // that its rows have; none = all
+  bool in_own_bulk_ = false;
+  std::size_t keys_listed_ = 0;
   range_id_t batch_range_ = nullptr;                // of the row that was taken last
   bool in_open_range_ = false;                      // the cursor is reading that range
   std::size_t loaded_rows_ = 0, loaded_bytes_ = 0;  // of a load, since its last commit
   std::uint64_t skipped_rows_ = 0;                  // ... that MariaDB does not know of
   std::optional<LoadParts> parts_;
   AutoIncrement numbers_;
-  std::optional<DirectUpdate> direct_;
+  Result<DirectUpdate::Counts> direct_ = DirectUpdate::Counts{};
   Writer image_;
   uint duplicate_key_ = MAX_KEY;
   std::string error_text_;

@@ -38,6 +38,11 @@ void ha_ndb::restore_auto_increment(ulonglong previous) {
   next_insert_id = std::max(next_insert_id, auto_inc_interval_for_cur_row.minimum());
 }
 
+void ha_ndb::release_auto_increment() {
+  numbers_.end_inserts();
+  end_own_bulk();
+}
+
 int ha_ndb::write_numbered_row(const uchar* record) {
   THD* thd = ha_thd();
   RowNumber number{numbers_.row_returns(), thd->first_successful_insert_id_in_cur_stmt, numbers_.least()};

@@ -4,6 +4,7 @@
 #include "ha_ndb.h"
 #include "local_tables.h"
 #include "partitions.h"
+#include "shortcuts.h"
 #include "statement_hooks.h"
 #include "table_copy.h"
 
@@ -146,20 +147,29 @@ int ha_ndb::start_stmt(THD* thd, thr_lock_type type) {
   session_ = &session;
   if (const Failure failure = session.join(ht)) return report(thd, failure);
   if (const Failure failure = choose_lock(thd)) return report(thd, failure);
+  forget_reads();
+  if (allows(thd, Shortcut::batched_read)) ahead_ = std::make_unique<ReadAhead>(*binding_, session, cursor_);
   if (lock_ != client::Lock::none) session.will_lock();
   if (lock_ != client::Lock::none) session.note_use(definition().id);
   const Failure failure = leaves_cluster() ? begin_to_leave() : Failure{};
   return failure ? report_change(thd, failure) : 0;
 }
 
+void ha_ndb::forget_reads() {
+  cursor_.reset();
+  ahead_.reset();
+  probe_.reset();
+  next_inserts_.reset();
+  collects_cascades_.reset();
+  in_batches_ = false;
+}
+
 void ha_ndb::leave_statement() {
   parts_.reset();
   numbers_.set_least(0);
-  direct_.reset();
-  cursor_.reset();
+  forget_reads();
   if (session_ != nullptr && session_ == Session::existing(current_thd)) session_->leave(*this);
   writes_.reset();
-  batch_.clear();
 }
 
 int ha_ndb::reset() {
@@ -168,13 +178,16 @@ int ha_ndb::reset() {
   leave_statement();
   if (get_lock_type() == F_UNLCK) session_ = nullptr;
   filter_.clear();
-  handles_duplicates_ = in_bulk_ = false;
+  handles_duplicates_ = in_bulk_ = in_own_bulk_ = false;
   return 0;
 }
 
 int ha_ndb::extra(ha_extra_function operation) {
   if (operation == HA_EXTRA_IGNORE_DUP_KEY) handles_duplicates_ = true;
-  if (operation == HA_EXTRA_NO_IGNORE_DUP_KEY) handles_duplicates_ = false;
+  if (operation == HA_EXTRA_NO_IGNORE_DUP_KEY) {
+    end_own_bulk();
+    handles_duplicates_ = false;
+  }
   if (operation == HA_EXTRA_ADD_CHILDREN_LIST && ha_thd()->lex->sql_command == SQLCOM_ALTER_TABLE) {
     substitute_engine(ha_thd());
     hide_partitions_from_foreign_keys();

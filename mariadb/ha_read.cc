@@ -3,13 +3,14 @@
 #include "ha_ndb.h"
 #include "pushdown.h"
 #include "os/files.h"
+#include "plan.h"
 #include "shortcuts.h"
 #include "table_copy.h"
 
 namespace ndb::mariadb {
 namespace {
 
-constexpr std::uint32_t kFirstRowsOfAll = 256;  // of a range that the statement will probably read to its end
+constexpr std::uint32_t kFirstRowsOfAll = 4096;  // of a range that the statement will probably read to its end
 
 // InnoDB locks the rows from which a statement computes what it writes. CREATE .. SELECT commits in parts, which would
 // lose these locks, so it reads a snapshot.
@@ -41,14 +42,6 @@ bool has_one_source(const THD& thd) {
          lex.sroutines.records == 0 && thd.in_sub_stmt == 0;
 }
 
-// The rows that the statement's LIMIT takes; 0 = it has none.
-ha_rows limit_of(const TABLE& table) {
-  const SELECT_LEX* select = table.pos_in_table_list == nullptr ? nullptr : table.pos_in_table_list->select_lex;
-  if (select == nullptr || select->limit_params.select_limit == nullptr) return 0;
-  Item* limit = select->limit_params.select_limit;
-  return limit->basic_const_item() ? std::max<ha_rows>(limit->val_uint(), 1) : 1;
-}
-
 }  // namespace
 
 // A server whose certificate may not lock the table reads a snapshot instead of locking its sources.
@@ -65,6 +58,11 @@ Failure ha_ndb::choose_lock(THD* thd) {
   return may.failure();
 }
 
+client::Lock ha_ndb::row_lock() const {
+  if (session_->copy() != nullptr && !is_copy_) return client::Lock::none;  // nobody writes
+  return lock_type_ >= TL_FIRST_WRITE ? client::Lock::exclusive : lock_;
+}
+
 Cursor::Options ha_ndb::cursor_options(Extent extent) const {
   const THD& thd = *ha_thd();
   const bool skips = lock_type_ == TL_READ_SKIP_LOCKED || lock_type_ == TL_WRITE_SKIP_LOCKED;
@@ -72,18 +70,22 @@ Cursor::Options ha_ndb::cursor_options(Extent extent) const {
   const client::Wait wait = skips                                  ? client::Wait::skip
                             : thd.variables.lock_wait_timeout == 0 ? client::Wait::refuse
                                                                    : client::Wait::wait;
-  Cursor::Options options{{lock_type_ >= TL_FIRST_WRITE ? client::Lock::exclusive : lock_, wait}, filter_};
-  if (session_->copy() != nullptr && !is_copy_) options.locking = {.newest = true};  // nobody writes
-  options.locking.alone = caller_ == Caller::constant && binding_->key(active_index).primary && has_one_source(thd) &&
-                          (!session_->in_transaction() || thd.tx_isolation <= ISO_READ_COMMITTED);
-  const ha_rows limit = limit_of(*table);
-  const bool together = extent == Extent::whole && limit == 0 && allows(ha_thd(), Shortcut::batched_read);
-  const bool has_limit = limit != 0 && limit != HA_POS_ERROR;  // that of a SELECT without one
-  options.locking.to_end = extent == Extent::whole && !has_limit;
-  options.locking.batch = together ? ndb::handler::kLockedTogether : 1;
-  options.wanted = static_cast<std::uint32_t>(std::min<ha_rows>(limit, limits::kScanBatchRows));
-  if (limit == 0 && extent == Extent::whole) options.wanted = kFirstRowsOfAll;
-  if (!has_limit && extent == Extent::unknown && options.locking.lock != client::Lock::none) options.wanted = 1;
+  Cursor::Options options{{row_lock(), wait}, filter_};
+  ndb::handler::Locking& locking = options.locking;
+  locking.newest = session_->copy() != nullptr && !is_copy_;
+  locking.alone = caller_ == Caller::constant && (binding_->key(active_index).primary || ahead_) &&
+                  has_one_source(thd) && (!session_->in_transaction() || thd.tx_isolation <= ISO_READ_COMMITTED);
+  ha_rows needed = caller_ == Caller::constant ? 0 : rows_needed(*table);
+  if (needed == 0 && extent == Extent::unknown && locking.lock != client::Lock::none) needed = 1;
+  locking.to_end = needed == 0;
+  options.wanted =
+      needed == 0 ? kFirstRowsOfAll : static_cast<std::uint32_t>(std::min<ha_rows>(needed, kFirstRowsOfAll));
+  if (ahead_) {
+    locking.batch = ndb::handler::kLockedTogether;
+    locking.needed = static_cast<std::uint32_t>(std::min<ha_rows>(needed, UINT32_MAX));
+    options.ahead = ahead_.get();
+  }
+  locking.recalls = ahead_ || probe_;
   options.key = active_index;
   options.projects = allows(ha_thd(), Shortcut::projection);
   return options;
@@ -91,11 +93,12 @@ Cursor::Options ha_ndb::cursor_options(Extent extent) const {
 
 Cursor& ha_ndb::cursor() {
   if (session_ == nullptr) session_ = &Session::of(ha_thd());
-  return cursor_ ? *cursor_ : cursor_.emplace(*table, *binding_, *session_, static_cast<Participant&>(*this));
+  return cursor_ ? *cursor_ : cursor_.emplace(*binding_, *session_);
 }
 
 int ha_ndb::take(Bytes image, uchar* record) {
   current_ = image;
+  if (ahead_) ahead_->note_row();
   const bool changes = lock_type_ >= TL_FIRST_WRITE;
   if (changes) writes().will_change(current_);
   const Failure failure =
@@ -142,14 +145,22 @@ void ha_ndb::position(const uchar*) {
   std::memset(ref, 0, ref_length);
   int2store(ref, static_cast<uint16>(key.size()));
   key.copy(reinterpret_cast<char*>(ref) + sizeof(std::uint16_t), key.size());
+  if (!ahead_ || key.empty() || !cursor_ || cursor_->at_end()) return;
+  ahead_->note_position(key);
+  if (row_lock() != client::Lock::none) session_->transaction().hold(cluster_table(), key, row_lock(), current_);
 }
 
 // Another transaction may have deleted a row that was not locked.
 int ha_ndb::rnd_pos(uchar* record, uchar* position) {
-  const Bytes key = view_of(position + sizeof(std::uint16_t), uint2korr(position));
+  const Bytes key = key_at(position);
   if (key.empty()) return HA_ERR_KEY_NOT_FOUND;
-  Cursor single(*table, *binding_, *session_, *this);  // a scan may be under way
-  if (const Failure failure = single.by_primary_key(key, cursor_options(Extent::whole))) return fail(failure);
+  const Cursor::Options options = cursor_options(Extent::whole);
+  Result<ReadAhead::Rows> fetched = ReadAhead::Rows();
+  Failure failure =
+      ahead_ ? session_->attempt([&] { return (fetched = ahead_->row_at(key, options)).failure(); }) : Failure{};
+  Cursor single(*binding_, *session_);  // a scan may be under way
+  if (!failure) failure = single.by_primary_key(key, options, *fetched);
+  if (failure) return fail(failure);
   return single.at_end() ? HA_ERR_KEY_NOT_FOUND : take(single.image(), record);
 }
 
@@ -159,7 +170,7 @@ ha_rows ha_ndb::records() {
   if (session_ == nullptr || table->reginfo.join_tab != nullptr || !allows(ha_thd(), Shortcut::pushed_count))
     return HA_POS_ERROR;
   ndb::handler::Transaction& x = session_->transaction();
-  if (x.changed(cluster_table().id()) != nullptr || cursor_options(Extent::whole).locking.lock != client::Lock::none)
+  if (x.changed(cluster_table().id()) != nullptr || row_lock() != client::Lock::none)
     return HA_POS_ERROR;  // MariaDB then reads the rows
   counters.scans++;
   const Result<std::uint64_t> count = x.committed().count(cluster_table());
@@ -177,10 +188,10 @@ int ha_ndb::check(THD*, HA_CHECK_OPT*) {
 
 const COND* ha_ndb::cond_push(const COND* condition) {
   if (!allows(ha_thd(), Shortcut::pushed_condition)) return condition;
-  PushedCondition pushed = filter_for(const_cast<COND*>(condition), *table, *binding_);
+  PushedCondition pushed = filter_for(const_cast<COND*>(condition), *binding_);
   filter_ = std::move(pushed.filter);
   if (!filter_.empty()) counters.pushed_conditions++;
-  return pushed.whole ? nullptr : condition;
+  return pushed.whole && !pushed.has_expressions ? nullptr : condition;
 }
 
 // ---- indexes
@@ -193,16 +204,16 @@ int ha_ndb::index_init(uint key, bool) {
 int ha_ndb::index_end() {
   active_index = MAX_KEY;
   cursor_.reset();
-  batch_.clear();
+  if (ahead_) ahead_->listed().clear();
   in_open_range_ = false;
-  return 0;
+  return end_changes();
 }
 
 int ha_ndb::read_range(uchar* record, KeyBound first, KeyBound last, bool backwards) {
   Cursor& rows = cursor();
   const bool ends = !(backwards ? first : last).key.empty();
   const Cursor::Options options = cursor_options(ends ? Extent::whole : Extent::unknown);
-  return deliver(rows.range(active_index, std::move(first), std::move(last), backwards, options), record);
+  return deliver(rows.range(active_index, {std::move(first), std::move(last)}, backwards, options), record);
 }
 
 int ha_ndb::index_first(uchar* record) {
@@ -212,6 +223,7 @@ int ha_ndb::index_first(uchar* record) {
 int ha_ndb::index_read_map(uchar* record, const uchar* key, key_part_map parts, ha_rkey_function how) {
   const std::string tuple(view_of(key, calculate_key_len(table, active_index, key, parts)));
   if (caller_ == Caller::range) return begin_range(record, {tuple, how == HA_READ_AFTER_KEY});
+  if (ahead_) ahead_->will_look_up(active_index, key);
   int status = HA_ERR_WRONG_COMMAND;
   switch (how) {
     case HA_READ_KEY_EXACT:
@@ -259,7 +271,8 @@ int ha_ndb::index_next(uchar* record) {
 int ha_ndb::step(uchar* record, bool backwards) {
   if (cursor_ && cursor_->backwards() == backwards) {
     const int status = deliver(cursor_->next(), record);
-    if (status != HA_ERR_END_OF_FILE || !cursor_->bounded()) return status;
+    if (status != HA_ERR_END_OF_FILE || !cursor_->bounded() || (backwards && ahead_ && ahead_->reads_one_value()))
+      return status;
   }
   return resume(record, binding_->key(active_index).order, backwards);
 }
@@ -292,7 +305,7 @@ int ha_ndb::read_range_next() {
 int ha_ndb::begin_range(uchar* record, KeyBound first) {
   Cursor& rows = cursor();
   KeyBound last = end_range == nullptr ? KeyBound{} : KeyBound::of(*end_range);
-  return deliver(rows.range(active_index, std::move(first), std::move(last), false, cursor_options(Extent::whole)),
+  return deliver(rows.range(active_index, {std::move(first), std::move(last)}, false, cursor_options(Extent::whole)),
                  record);
 }
 

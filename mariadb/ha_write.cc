@@ -15,8 +15,12 @@ constexpr int kRacesMax = 16;  // for one row whose rivals keep vanishing
 
 bool is_duplicate(Error e) { return e == Error::row_exists || e == Error::unique_violation; }
 
-// A change of a locked row cannot fail, unless a rule of the table objects.
-bool has_objections(const meta::Table& t) { return t.has_insert_rules() || !t.children.empty(); }
+// These three keep other items where RETURNING has its own.
+bool returns_rows(LEX& statement) {
+  const enum_sql_command command = statement.sql_command;
+  return command != SQLCOM_UPDATE && command != SQLCOM_UPDATE_MULTI && command != SQLCOM_DELETE_MULTI &&
+         statement.has_returning();
+}
 
 }  // namespace
 
@@ -74,6 +78,8 @@ bool ha_ndb::blame(const Step& step, const Failure& failure) {
   if (step.kind != Step::Kind::remove) (void)binding_->decode(step.image, {table->record[0], true}, x);
   const int status = status_of(step, failure);
   if (const Failure taken = take_back_numbers(step, status)) return fail(taken), false;
+  if (step.refusable && step.kind == Step::Kind::insert && (status == HA_ERR_FOUND_DUPP_KEY || ha_thd()->lex->ignore))
+    return fail({Error::stale_view, "the table has got another constraint during the statement"}), false;
   const bool skips = step.may_be_skipped && x.open() && !ha_thd()->is_error();
   const myf flags = skips ? ME_WARNING : 0;
   if (status == HA_ERR_FOUND_DUPP_KEY && duplicate_key_ != MAX_KEY) {
@@ -105,13 +111,49 @@ int ha_ndb::write(Step step, bool collects) {
 
 // ---- rows
 
+// Nothing else happens between one row and the next that would depend on the first one's fate.
+bool ha_ndb::may_report_later() const {
+  THD* thd = ha_thd();
+  const auto own = [&](const meta::ForeignKey& k) { return same_name(k.parent, definition().name); };
+  return table->triggers == nullptr && thd->in_sub_stmt == 0 && !returns_rows(*thd->lex) &&
+         std::ranges::none_of(definition().foreign, own);
+}
+
+// MariaDB then calls end_bulk_insert() or end_changes() before it answers.
+bool ha_ndb::may_collect_refusable() const {
+  THD* thd = ha_thd();
+  return allows(thd, Shortcut::late_verdict) && (in_bulk_ || (inited != NONE && !handles_duplicates_)) &&
+         !thd->lex->ignore && thd->lex->sroutines.records == 0 && !thd->is_bulk_op() && may_report_later();
+}
+
+// The statement must not read what the cascades are yet to change.
+bool ha_ndb::may_collect_cascades() {
+  if (in_bulk_ || !may_collect_refusable()) return false;
+  if (collects_cascades_) return *collects_cascades_;
+  const auto catalog = session_->transaction().cluster().catalog();
+  const auto reach = ndb::handler::reach_of_deletes(*catalog, ndb::handler::newest(cluster_table(), *catalog));
+  bool is_safe = reach.has_value();
+  for (const TABLE_LIST* t = ha_thd()->lex->query_tables; t != nullptr && is_safe; t = t->next_global) {
+    const auto* other =
+        t->table == nullptr || t->prelocking_placeholder ? nullptr : dynamic_cast<ha_ndb*>(t->table->file);
+    is_safe = other == nullptr || !reach->contains(other->definition().id);
+  }
+  return *(collects_cascades_ = is_safe);
+}
+
+// An UPDATE or DELETE has stopped reading the table.
+int ha_ndb::end_changes() {
+  if (session_ == nullptr || handles_duplicates_ || !session_->awaits_verdict(*this) || ha_thd()->is_error()) return 0;
+  const Failure failure = session_->flush();
+  const int status = failure ? fail(failure) : 0;
+  if (status != 0 && !ha_thd()->is_error()) print_error(status, 0);  // MariaDB ignores the result
+  return status;
+}
+
 // The only row of an autocommitted INSERT travels with the commit, unless somebody learns its fate earlier.
 bool ha_ndb::may_collect_insert() const {
   THD* thd = ha_thd();
-  const auto own = [&](const meta::ForeignKey& k) { return same_name(k.parent, definition().name); };
-  if ((handles_duplicates_ && !skips_rows_later()) || table->triggers != nullptr || thd->in_sub_stmt != 0 ||
-      thd->lex->has_returning() || std::ranges::any_of(definition().foreign, own))
-    return false;
+  if (!may_report_later()) return false;
   const TABLE_LIST* tables = thd->lex->query_tables;
   return in_bulk_ || (thd->lex->sql_command == SQLCOM_INSERT && !session_->in_transaction() && thd->spcont == nullptr &&
                       tables != nullptr && tables->next_global == nullptr && !mysql_bin_log.is_open());
@@ -135,6 +177,7 @@ int ha_ndb::encode_new_row(const uchar* record) {
 int ha_ndb::write_row(const uchar* record) {
   if (session_->transaction().has_snapshot()) return fail({Error::read_only_snapshot, {}});
   if (is_copy_ && session_->copy()->leaves_out(*table)) return 0;
+  if (!in_bulk_) start_own_bulk();
   if (table->found_next_number_field != nullptr) return write_numbered_row(record);
   const int error = encode_new_row(record);
   return error != 0 ? error : insert_row(image_.view(), {});
@@ -146,31 +189,37 @@ int ha_ndb::update_row(const uchar* before, const uchar* after) {
   numbers_.settle_row();
   if (!binding_->changes(current_, before, after)) return HA_ERR_RECORD_IS_THE_SAME;
   if (const Failure failure = binding_->encode(after, current_, session_->transaction(), image_)) return fail(failure);
-  store::KeyBuffer old_key, new_key;
-  const Bytes key = shape.key_of(current_, old_key);
-  const bool collects = !has_objections(definition()) && key == shape.key_of(image_.view(), new_key);
-  const bool sure = collects && !definition().has_rules();
-  const int error = write({Step::Kind::update, this, std::string(key), std::string(image_.view()), sure}, collects);
+  if (const Failure failure = session_->will_change(*this, current_)) return fail(failure);
+  using ndb::handler::Effect;
+  auto [effect, patch] = allows(ha_thd(), Shortcut::batched_write)
+                             ? effect_of_update(session_->transaction(), cluster_table(), current_, image_.view())
+                             : ndb::handler::UpdateEffect{Effect::unknown};
+  store::KeyBuffer buffer;
+  Step step{Step::Kind::update, this, std::string(shape.key_of(current_, buffer)), std::string(image_.view())};
+  step.sure = effect == Effect::none;
+  step.patch = std::move(patch);
+  step.refusable =
+      effect == Effect::refusable && number_in(image_.view()) == number_in(current_) && may_collect_refusable();
+  const bool collects = effect < Effect::refusable || step.refusable;
+  const int error = write(std::move(step), collects);
   return error != 0 ? error : note_update();
 }
 
+// It runs here, because MariaDB can still read the row itself if the data node cannot compute a value.
 int ha_ndb::direct_update_rows_init(List<Item>* fields) {
-  const ndb::handler::Transaction& x = session_->transaction();
-  const bool is_possible =
-      !x.active() && !x.has_snapshot() &&
-      direct_.emplace(*table, *binding_).prepare(const_cast<COND*>(pushed_cond), *fields, ha_thd()->lex->value_list);
-  return is_possible ? 0 : HA_ERR_WRONG_COMMAND;
+  ndb::handler::Transaction& x = session_->transaction();
+  if (x.active() || x.has_snapshot()) return HA_ERR_WRONG_COMMAND;
+  DirectUpdate update(*binding_, x);
+  if (!update.prepare(const_cast<COND*>(pushed_cond), *fields, ha_thd()->lex->value_list)) return HA_ERR_WRONG_COMMAND;
+  (void)session_->attempt([&] { return (direct_ = update.run(settings::durable(ha_thd()))).failure(); });
+  const Error e = direct_.error();
+  return e == Error::value_out_of_range || e == Error::row_too_large ? HA_ERR_WRONG_COMMAND : 0;
 }
 
 int ha_ndb::direct_update_rows(ha_rows* changed, ha_rows* found) {
-  Result<DirectUpdate::Counts> counts = DirectUpdate::Counts{};
-  const Failure failure = session_->attempt([&] {
-    counts = direct_->run(session_->transaction(), settings::durable(ha_thd()));
-    return counts.failure();
-  });
-  if (failure) return fail(failure);
-  *changed = counts->changed;
-  *found = counts->found;
+  if (!direct_) return fail(direct_.failure());
+  *changed = direct_->changed;
+  *found = direct_->found;
   // What the wrappers of the read and the update would have counted.
   increment_statistics(&SSV::ha_read_key_count);
   if (*changed != 0) increment_statistics(&SSV::ha_update_count);
@@ -185,8 +234,11 @@ int ha_ndb::delete_row(const uchar*) {
   store::KeyBuffer buffer;
   binding_->known().statistics->count_change();
   const Bytes key = cluster_table().shape().key_of(current_, buffer);
-  return write({Step::Kind::remove, this, std::string(key), {}, !definition().has_rules()},
-               definition().children.empty());
+  if (const Failure failure = session_->will_change(*this, current_)) return fail(failure);
+  Step step{Step::Kind::remove, this, std::string(key), {}, !definition().has_rules()};
+  step.refusable = !definition().children.empty() && may_collect_cascades();
+  const bool collects = definition().children.empty() || step.refusable;
+  return write(std::move(step), collects);
 }
 
 }  // namespace ndb::mariadb

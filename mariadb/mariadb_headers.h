@@ -14,6 +14,7 @@
 #include <sql_base.h>
 #include <sql_db.h>
 #include <sql_plugin.h>
+#include <sql_select.h>
 #include <sql_show.h>
 #include <sql_table.h>
 #include <sql_type_json.h>

@@ -3,7 +3,6 @@
 #include "connections.h"
 #include "dictionary.h"
 #include "errors.h"
-#include "handler/row_source.h"
 #include "os/files.h"
 #include "replica_position.h"
 #include "settings.h"
@@ -17,8 +16,6 @@ namespace {
 constexpr std::size_t kStepsRepeatedMax = 4096;
 constexpr Time kRepeatPause =
     20 * kMillisecond;  // at most; two sessions that have blocked each other draw different ones
-
-bool is_write(const Step& step) { return step.kind <= Step::Kind::remove; }
 
 bool is_fault_of_a_row(Error e) {
   return e == Error::row_exists || e == Error::unique_violation || e == Error::no_parent_row ||
@@ -37,9 +34,11 @@ bool blame_in_its_row(THD* thd, const Step& step, const Failure& failure) {
 
 Session::Session(THD* thd) : thd_(thd) {
   x_.interrupted = [thd] { return thd->killed >= KILL_BAD_DATA; };
-  x_.on_gap = [this](handler::Transaction::Gap gap) {
-    repeatable_ = repeatable_ && gaps_.size() < kStepsRepeatedMax;
-    if (repeatable_) gaps_.push_back(std::move(gap));
+  x_.before_locks = [this] { return replays_ ? x_.flush() : settle(x_.flush()); };
+  x_.on_lock = [this](handler::Transaction::TakenLock lock) {
+    if (replays_) return;
+    repeatable_ = repeatable_ && locks_.size() < kStepsRepeatedMax;
+    if (repeatable_) locks_.push_back(std::move(lock));
   };
 }
 
@@ -180,7 +179,7 @@ Failure Session::apply(const Step& step, bool collects) {
   x_.client().check_foreign_keys((thd_->variables.option_bits & OPTION_NO_FOREIGN_KEY_CHECKS) == 0);
   mark_statement();
   if (collects && batch_ == 0) batch_ = x_.mark();
-  const handler::WriteOptions options{.collects = collects};
+  const handler::WriteOptions options{.collects = collects, .patch = step.patch};
   handler::Table& table = step.table->writes();
   if (step.kind == Step::Kind::remove) return table.remove(step.key, options);
   return (step.kind == Step::Kind::insert ? table.insert(step.image, options)
@@ -189,7 +188,9 @@ Failure Session::apply(const Step& step, bool collects) {
 }
 
 Failure Session::write(Step step, bool collects) {
-  if (Failure f = collects ? Failure{} : flush()) return f;
+  const bool changes_table = !steps_.empty() && steps_.back().table != step.table;
+  const bool joins_batch = collects && !(changes_table && (step.refusable || refusable_ != nullptr));
+  if (Failure f = joins_batch ? Failure{} : flush()) return f;
   if (step.table->cluster_table().definition().has_long_values() &&
       step.image.find(store::kReferenceMark) != std::string::npos)
     repeatable_ = false;  // a transaction that fails gives up its long values
@@ -197,8 +198,20 @@ Failure Session::write(Step step, bool collects) {
   Failure failure = apply(step, collects);
   while (failure && restore(failure)) failure = apply(step, collects);
   if (failure && !collects) return settle(failure);
+  if (collects && step.refusable) {
+    refusable_ = step.table;
+    if (!step.image.empty()) claims_.add(step.table->cluster_table(), step.image);
+  }
   steps_.push_back(std::move(step));
   return settle(failure);
+}
+
+Failure Session::will_change(Participant& table, Bytes image) {
+  return refusable_ == &table && claims_.has_key_of(table.cluster_table(), image) ? flush() : Failure{};
+}
+
+void Session::forget_claims() {
+  if (std::exchange(refusable_, nullptr) != nullptr) claims_.clear();
 }
 
 Failure Session::flush() {
@@ -211,6 +224,7 @@ Failure Session::flush() {
 Failure Session::settle(const Failure& failure) {
   if (failure) return explain(failure);
   if (x_.has_collected()) return {};
+  forget_claims();
   if (batch_ != 0) x_.release(std::exchange(batch_, 0));
   repeatable_ = repeatable_ && steps_.size() < kStepsRepeatedMax;
   if (!repeatable_) steps_.clear();
@@ -220,6 +234,8 @@ Failure Session::settle(const Failure& failure) {
 
 // A deferred write can meet a rule that is newer than its statement. That is not the fault of the present one.
 Failure Session::explain(const Failure& failure) {
+  if (failure.error == Error::txn_too_large && refusable_ != nullptr && x_.open())
+    return find_culprit(failure);  // by its cascades
   if (!is_fault_of_a_row(failure.error)) return failure;
   if (x_.failed() && x_.has_deferred()) return {Error::stale_view, failure.sentence()};
   return batch_ != 0 ? find_culprit(failure) : failure;
@@ -227,7 +243,7 @@ Failure Session::explain(const Failure& failure) {
 
 Failure Session::find_culprit(const Failure& failure) {
   std::vector<Step> batch(steps_.begin() + static_cast<std::ptrdiff_t>(sent_), steps_.end());
-  std::erase_if(batch, [](const Step& step) { return !is_write(step); });
+  forget_claims();
   repeatable_ = false;
   steps_.clear();
   sent_ = 0;
@@ -238,7 +254,7 @@ Failure Session::find_culprit(const Failure& failure) {
     if (!own) continue;
     if (!is_fault_of_a_row(own.error) || !blame_in_its_row(thd_, step, own)) return own;
   }
-  return x_.open() && std::ranges::all_of(batch, &Step::may_be_skipped) && !batch.empty() ? Failure{} : failure;
+  return x_.open() && !batch.empty() ? Failure{} : failure;
 }
 
 Failure Session::commit_part() {
@@ -247,20 +263,13 @@ Failure Session::commit_part() {
   parts_++;
   x_.end();
   steps_.clear();
-  gaps_.clear();
+  locks_.clear();
   sent_ = statement_ = batch_ = 0;
   repeatable_ = true;
   return {};
 }
 
 // ---- temporary errors
-
-void Session::note_lock(Participant& table, client::Lock lock, Bytes image) {
-  repeatable_ = repeatable_ && steps_.size() < kStepsRepeatedMax;
-  if (!repeatable_) return;
-  const Step::Kind kind = lock == client::Lock::shared ? Step::Kind::lock_shared : Step::Kind::lock_exclusive;
-  steps_.push_back({kind, &table, {}, std::string(image)});
-}
 
 Failure Session::attempt(const std::function<Failure()>& read) {
   Failure failure = read();
@@ -269,23 +278,15 @@ Failure Session::attempt(const std::function<Failure()>& read) {
 }
 
 Failure Session::replay() {
+  SCOPE_VALUE(replays_, true);
   x_.end();
   statement_ = batch_ = 0;
   sent_ = 0;
-  for (const handler::Transaction::Gap& gap : gaps_) {
-    if (Failure f = x_.lock_again(gap)) return f;
+  for (const handler::Transaction::TakenLock& lock : locks_) {
+    if (Failure f = x_.lock_again(lock)) return f;
   }
   for (const Step& step : steps_) {
-    if (is_write(step)) {
-      if (Failure f = apply(step, false)) return f;
-      continue;
-    }
-    const client::Table& table = step.table->cluster_table();
-    handler::RowSource row(x_, table,
-                           {step.kind == Step::Kind::lock_shared ? client::Lock::shared : client::Lock::exclusive});
-    store::KeyBuffer buffer;
-    if (Failure f = row.by_key(table.shape().key_of(step.image, buffer))) return f;
-    if (row.at_end() || row.image() != step.image) return {Error::verify_failed, {}};
+    if (Failure f = apply(step, false)) return f;
   }
   sent_ = steps_.size();
   return {};
@@ -338,9 +339,10 @@ int Session::fail(const Failure& failure) {
 void Session::end_statement() {
   if (statement_ != 0 && x_.open()) x_.release(statement_);
   statement_ = batch_ = 0;
+  forget_claims();
   x_.end_statement();
   steps_.clear();
-  gaps_.clear();
+  locks_.clear();
   sent_ = parts_ = 0;
   first_failure_ = 0;
   in_statement_ = repeatable_ = false;
@@ -372,8 +374,7 @@ Failure Session::commit_transaction() {
 }
 
 Failure Session::commit_statement() {
-  const auto may_wait = [](const Step& step) { return step.sure || !is_write(step); };
-  const bool waits = batch_ != 0 && std::ranges::all_of(std::span(steps_).subspan(sent_), may_wait);
+  const bool waits = batch_ != 0 && std::ranges::all_of(std::span(steps_).subspan(sent_), &Step::sure);
   return waits && x_.defer(statement_) ? Failure{} : flush();
 }
 
@@ -397,6 +398,7 @@ int Session::commit(bool all) {
 }
 
 int Session::roll_back(bool all) {
+  if (thd_->is_error()) thd_->set_row_count_func(-1);  // MariaDB may have counted rows that were refused late
   if (all || !in_transaction()) {
     end_transaction();
     return 0;

@@ -15,6 +15,7 @@
 
 #include "auto_increment.h"
 #include "handler/table.h"
+#include "handler/write_effects.h"
 #include "held_answer.h"
 
 namespace ndb::mariadb {
@@ -36,15 +37,17 @@ class Participant {
 };
 
 struct Step {
-  enum class Kind : std::uint8_t { insert, update, remove, lock_shared, lock_exclusive };
+  enum class Kind : std::uint8_t { insert, update, remove };
   Kind kind;
   Participant* table;
   std::string key;              // of the row as it was
-  std::string image;            // as it is written, or was locked
+  std::string image;            // as it is written
   bool sure = false;            // a write that no row can refuse, and that changes no other
   bool may_be_skipped = false;  // if a row refuses it
   RowNumber number{};           // of an insert
   ulong row = 0;                // its number in the statement
+  std::string patch{};          // handler::UpdateEffect
+  bool refusable = false;       // and later writes of its statement could hide that
 };
 
 class Session {
@@ -75,7 +78,9 @@ class Session {
   // `collects`: it may be sent later, and its failure is then reported through Participant::blame().
   Failure write(Step step, bool collects);
   Failure flush();
-  void note_lock(Participant& table, client::Lock lock, Bytes image);
+  Failure will_change(Participant& table, Bytes image);  // sends the batch if this row's change could hide a violation
+  bool awaits_verdict(const Participant& table) const { return refusable_ == &table; }  // on a collected write
+  std::uint64_t count_row() { return ++rows_read_; }
   // Runs a read, and runs it again after a temporary error if the transaction can be restored.
   Failure attempt(const std::function<Failure()>& read);
   Failure settle(const Failure& failure);  // after any other call that may have sent collected writes
@@ -101,6 +106,7 @@ class Session {
   Failure commit_transaction();
   Failure commit_statement();
   Failure explain(const Failure& failure);
+  void forget_claims();
   void end_statement();
   void end_transaction();
 
@@ -120,10 +126,13 @@ class Session {
   bool had_moment_ = false;                               // before the statement
   bool has_level_ = false;                                // the transaction has chosen it
   handler::Transaction::Mark statement_ = 0, batch_ = 0;  // 0 = none
-  std::vector<Step> steps_;                      // all of the statement while it is repeatable, else those of the batch
-  std::vector<handler::Transaction::Gap> gaps_;  // that it has locked while it is repeatable
-  std::size_t sent_ = 0;                         // the steps before the batch
-  bool repeatable_ = false;
+  std::vector<Step> steps_;  // all of the statement while it is repeatable, else those of the batch
+  std::vector<handler::Transaction::TakenLock> locks_;  // that it has taken while it is repeatable
+  std::size_t sent_ = 0;                                // the steps before the batch
+  const Participant* refusable_ = nullptr;              // whose writes in the batch are
+  handler::BatchClaims claims_;
+  std::uint64_t rows_read_ = 0;
+  bool repeatable_ = false, replays_ = false;
   Time first_failure_ = 0;
   std::uint64_t parts_ = 0;  // that the statement has committed
 };

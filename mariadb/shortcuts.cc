@@ -29,6 +29,9 @@ bool changes_rows(enum_sql_command command) {
   }
 }
 
+// Events of rows pass for statements, but have none.
+bool applies_binary_log(const THD& thd) { return thd.slave_thread || thd.rgi_fake != nullptr; }
+
 // Its result can depend on how many rows MariaDB meets, and in which order.
 bool observes_its_reads(LEX& statement) {
   return statement.limit_rows_examined != nullptr || statement.with_rownum || !statement.set_var_list.is_empty();
@@ -63,6 +66,12 @@ bool allows(THD* thd, Shortcut shortcut) {
       return reads;
     case Shortcut::batched_write:
       return changes_rows(command) || command == SQLCOM_LOAD || command == SQLCOM_ALTER_TABLE || thd->slave_thread;
+    case Shortcut::late_verdict:
+    case Shortcut::foreseen_conflict:
+      return ((changes_rows(command) && command != SQLCOM_CREATE_TABLE) || command == SQLCOM_LOAD) &&
+             !applies_binary_log(*thd);
+    case Shortcut::top_rows:
+      return allows(thd, Shortcut::pushed_condition) && !observes_its_reads(statement);
     case Shortcut::direct_update:
       return command == SQLCOM_UPDATE;
   }

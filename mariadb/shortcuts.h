@@ -8,13 +8,16 @@
 namespace ndb::mariadb {
 
 enum class Shortcut : std::uint8_t {
-  pushed_condition,  // pushdown.h
-  pushed_aggregate,  // group_handler.h
-  pushed_count,      // of a whole table
-  projection,        // a scan fetches only the columns that the statement reads
-  batched_read,      // ha_batch.cc, and locks on several rows at once
-  batched_write,     // session.h
-  direct_update,     // direct_update.h
+  pushed_condition,   // pushdown.h
+  pushed_aggregate,   // group_handler.h
+  pushed_count,       // of a whole table
+  projection,         // a scan fetches only the columns that the statement reads
+  batched_read,       // read_ahead.h, and locks on several rows at once
+  batched_write,      // session.h
+  late_verdict,       // on a write that a constraint may refuse, where MariaDB has no call for it
+  foreseen_conflict,  // ha_upsert.cc
+  top_rows,           // top_rows.h
+  direct_update,      // direct_update.h
 };
 
 bool allows(THD* thd, Shortcut shortcut);  // in the statement that is running

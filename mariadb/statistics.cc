@@ -6,9 +6,9 @@
 
 namespace ndb::mariadb {
 
-std::shared_ptr<const client::TableSummary> Statistics::get(const client::Table& table, bool fresh) {
+std::shared_ptr<const Estimates> Statistics::get(const client::Table& table, bool fresh) {
   constexpr Time kTrusted = 10 * kSecond;
-  constexpr double kFewChanges = 50;
+  constexpr double kFewChanges = 50, kRowsWorthSampling = 1000;
   const Time now = os::monotonic_now();
   {
     const std::lock_guard lock(mutex_);
@@ -20,8 +20,10 @@ std::shared_ptr<const client::TableSummary> Statistics::get(const client::Table&
   }
   const auto cluster = connections().get();
   auto summary = cluster ? client::summary_of(**cluster, table) : cluster.failure();
+  auto sample =
+      summary->rows >= kRowsWorthSampling ? handler::IndexSample::draw(**cluster, table) : handler::IndexSample();
   const std::lock_guard lock(mutex_);
-  if (summary) summary_ = std::make_shared<client::TableSummary>(std::move(*summary));
+  if (summary) summary_ = std::make_shared<Estimates>(Estimates{std::move(*summary), std::move(*sample)});
   return summary_;
 }
 

@@ -7,18 +7,23 @@
 #include <mutex>
 
 #include "client/index_range.h"
+#include "handler/index_sample.h"
 
 namespace ndb::mariadb {
+
+struct Estimates : client::TableSummary {
+  handler::IndexSample sample{};  // empty for a small table
+};
 
 class Statistics {
  public:
   // Asks the data nodes if the figures are old, or if this server has changed many rows since. Never null.
-  std::shared_ptr<const client::TableSummary> get(const client::Table& table, bool fresh = false);
+  std::shared_ptr<const Estimates> get(const client::Table& table, bool fresh = false);
   void count_change() { changes_.fetch_add(1, std::memory_order_relaxed); }
 
  private:
   std::mutex mutex_;
-  std::shared_ptr<const client::TableSummary> summary_ = std::make_shared<client::TableSummary>();
+  std::shared_ptr<const Estimates> summary_ = std::make_shared<Estimates>();
   Time asked_at_ = 0;
   std::atomic<std::uint64_t> changes_{0};  // inserts and deletes
 };

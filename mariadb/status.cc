@@ -13,7 +13,7 @@ std::vector<std::pair<const char*, std::uint64_t>> status_figures() {
   client::ClientCounts sum;
   for (const auto& cluster : pool) {
     const client::ClientCounts counts = cluster->counts();
-    sum.sent += counts.sent;
+    sum.sent += counts.sent + counts.scan_waits;
     sum.retries += counts.retries;
     sum.catalog_answers += counts.catalog_answers;
     sum.links_lost += counts.links_lost;
@@ -27,7 +27,7 @@ std::vector<std::pair<const char*, std::uint64_t>> status_figures() {
           {"pushed_conditions", counters.pushed_conditions},
           {"repeated_requests", sum.retries},
           {"repeated_statements", counters.repeated_statements},
-          {"round_trips", sum.sent + counters.scans},
+          {"round_trips", sum.sent},
           {"scans", counters.scans}};
 }
 

@@ -8,7 +8,7 @@ namespace ndb::client {
 
 Result<Aggregates> Aggregates::compute(const Table& t, const AggregateOptions& options,
                                        const std::function<Result<Scan>(const ScanOptions&)>& start, bool in_nodes) {
-  store::Aggregation aggregation{options.group_by, options.aggregates};
+  store::Aggregation aggregation{options.group_by, options.aggregates, options.expressions};
   if (Failure f = aggregation.check(t.shape())) return f;
   Aggregates result;
   result.table_ = t;
@@ -26,6 +26,7 @@ Result<Aggregates> Aggregates::compute(const Table& t, const AggregateOptions& o
     if (options.interrupted && options.interrupted()) return Failure{Error::cancelled, "interrupted"};
     if (in_nodes) continue;
     result.groups_->add({&image, 1});
+    if (result.groups_->is_undecided()) return Error::value_out_of_range;
     if (result.groups_->too_large()) return Error::too_many_groups;
   }
   result.groups_->finish();
@@ -49,11 +50,11 @@ Value Aggregates::extreme(std::size_t group, std::size_t n, std::string* scratch
 
 std::optional<std::string> Aggregates::text(std::size_t group, std::size_t n) const {
   constexpr unsigned kAverageDigits = 4;
-  const auto [function, column] = groups_->aggregation().aggregates[n];
+  const Function function = groups_->aggregation().aggregates[n].function;
   const std::uint64_t values = count(group, n);
   if (function == Function::count_rows || function == Function::count) return std::to_string(values);
   if (values == 0) return {};
-  const meta::Column& c = table_.definition().columns[column];
+  const meta::Column& c = groups_->argument(n);
   if (function == Function::min || function == Function::max) {
     std::string scratch, printed;
     store::value_to_text(c, extreme(group, n, &scratch), &printed);

@@ -27,6 +27,8 @@ struct AggregateOptions {
   std::optional<RangeOptions> range{};           // index_range.h; range_of_filter.h finds one for a filter
   std::size_t bytes_max = limits::kGroupsBytes;  // of the groups in this process; beyond it: too_many_groups
   std::function<bool()> interrupted{};           // asked now and then; if true, the call fails with `cancelled`
+  // As in store::Aggregation. The call fails with value_out_of_range if one is undecided for some row.
+  std::vector<std::string> expressions{};
 };
 
 // The groups, in no order. Without group_by there is exactly one. `n` is a place in AggregateOptions::aggregates.

@@ -192,7 +192,7 @@ Result<bool> Scan::next(Bytes* image) {
     }
     ScanState state = ScanState::running;
     Error error = Error::ok;
-    bool got = false;
+    bool got = false, has_waited = false;
     const bool arrived =
         core_->exchange([](ClientMachine&) {}, true,
                         [&] {
@@ -206,7 +206,9 @@ Result<bool> Scan::next(Bytes* image) {
                             rows_.assign(rows);
                             m.scans().drop(scan_);
                           }
-                          return got || state == ScanState::finished || state == ScanState::failed;
+                          const bool waits = !got && state == ScanState::running;
+                          if (waits && !std::exchange(has_waited, true)) core_->scan_waits++;
+                          return !waits;
                         });
     if (!arrived) return Failure{Error::cancelled, "interrupted"};
     if (!got) {

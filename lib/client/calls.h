@@ -34,6 +34,7 @@ class Calls {
   std::uint64_t answers() const { return answers_; }  // so far
 
   // ---- for the machine
+  Context& context() const { return context_; }
   bool any_open() const { return !calls_.empty(); }
   bool wants_flush() const { return fresh_; }
   void flush(Time now, env::Outbox& out);

@@ -237,6 +237,7 @@ ClientCounts Cluster::counts() const {
   core_->with([&](ClientMachine& m) {
     c = m.counts();
     c.sent += core_->counter_calls;
+    c.scan_waits += core_->scan_waits;
   });
   return c;
 }

@@ -176,6 +176,10 @@ class Transaction {
   // must turn ScanOptions::uses_directory off. Returns a checksum of these rows.
   // REQUIRES: locks_ranges(), a lock is asked for, and `wait` is not `skip`.
   Result<std::uint64_t> lock_range(const Table& t, const std::optional<RangeOptions>& range, Lock lock, Wait wait);
+  // The same for many ranges in one round trip, without waiting. Nothing: another transaction is in the way of that one,
+  // and a part of it may stay locked.
+  Result<std::vector<std::optional<std::uint64_t>>> try_lock_ranges(const Table& t,
+                                                                    std::span<const RangeOptions> ranges, Lock lock);
   bool locks_ranges() const { return isolation_ >= Isolation::repeatable_read; }
   std::uint8_t flags_of_lock(Wait wait) const;  // for a locking read that add() gets
   Isolation isolation() const { return isolation_; }
@@ -200,6 +204,9 @@ class Transaction {
   // Undoes all writes since the mark, and forgets later marks. The mark itself and all locks stay.
   Failure roll_back(Mark mark);
   Failure release(Mark mark);  // forgets it and later marks, and keeps the writes
+  // Says that no row can refuse the operations that are collected now. They then share their request with those behind
+  // the next mark, and are collected again if that request is undone.
+  void vouch_for_collected() { vouched_ = collected(); }
   // The rows that the executed operations and their cascades have written: u32 table, u16 bytes and key, each. It only
   // grows, until rollbacks() changes.
   Bytes written() const { return written_.view(); }
@@ -226,9 +233,12 @@ class Transaction {
     std::uint64_t number;
     std::uint32_t requests;
     std::size_t collected, written, cascaded;
+    std::string joined{};  // operations from before the mark that went with the request after it
   };
   std::vector<Position>::iterator find(Mark mark);
   Failure send_marked(const std::function<void(Error, Bytes)>& each);
+  Failure send_joined(const std::function<void(Error, Bytes)>& each);
+  void collect_joined();
   void note_written(TableId table, Bytes key);
   Result<bool> renumber(const Table& t, Values row, Bytes rival);
   Result<bool> try_insert(const Table& t, Bytes image);
@@ -261,6 +271,7 @@ class Transaction {
   std::vector<Position> marks_;
   std::uint64_t last_mark_ = 0, rollbacks_ = 0;
   std::uint32_t requests_ = 0;  // that were sent
+  std::size_t vouched_ = 0;
   Writer written_;
   std::vector<std::pair<Table, std::vector<std::uint64_t>>> long_values_;  // written for its rows
   std::unique_ptr<detail::RequestAhead> ahead_;
@@ -307,6 +318,7 @@ class Scan {
   ~Scan();
   // The next row; false: no more. The image is valid until the next call.
   Result<bool> next(Bytes* image);
+  bool has_row() const { return at_ < rows_.size(); }  // so next() will not wait
   void keep_going();  // for an owner that is busy between its calls: asks for further rows without waiting
   bool temporary() const { return temporary_; }  // after a failure: scanning again may help
 
@@ -374,6 +386,9 @@ class Cluster : public std::enable_shared_from_this<Cluster> {
   // The same by the values of a unique index: one read of the index, one of the row; when the row is changed between
   // the two, again under locks.
   Result<bool> read_unique(const Table& t, std::size_t index, Values values, std::string* image);
+  // The same in one round trip, and settled. row_changed: another client is changing the row; read it in a snapshot.
+  // REQUIRES: feature level 10.
+  Result<bool> read_unique_settled(const Table& t, std::size_t index, Values values, std::string* image);
   // Many rows in one round trip: an image for each encoded key, empty if there is no such row.
   Result<std::vector<std::string>> read_keys(const Table& t, std::span<const std::string> keys);
   Transaction begin();

@@ -45,6 +45,7 @@ struct ClientOptions {
 struct ClientCounts {
   std::uint64_t sent = 0, answered = 0, retries = 0, outcomes_asked = 0, catalogs = 0, catalog_answers = 0,
                 links_lost = 0;
+  std::uint64_t scan_waits = 0;  // for the rows of a scan or of look-ups, which `sent` does not count
 };
 
 struct Context {

@@ -112,8 +112,8 @@ class Core {
   bool (*interrupted)() = nullptr;  // the same; Cluster::interrupt_when()
 
   void (*announce_wait)(bool begins) = nullptr;  // the same; Cluster::announce_waits()
-  // For side tables, by their ids. The first four: as machine().
-  std::uint64_t long_values = 0, last_hidden_key = 0, counter_calls = 0;
+  // For side tables, by their ids. The first five: as machine().
+  std::uint64_t long_values = 0, last_hidden_key = 0, counter_calls = 0, scan_waits = 0;
   std::map<TableId, std::uint64_t> next_sweep_ms;
   std::mutex numbers_mutex;
   std::map<TableId, NumberBlock> numbers;

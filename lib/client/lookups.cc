@@ -3,17 +3,14 @@
 #include <algorithm>
 
 #include "client/core.h"
+#include "client/lookup_round.h"
 #include "client/snapshot.h"
 #include "client/unique_key.h"
-#include "wire/columns.h"
 #include "wire/lookup.h"
 
 namespace ndb::client {
 
 namespace {
-
-constexpr std::size_t kLookupRequestBytes = 64u << 10;  // of keys, about
-constexpr std::size_t kLookupBytesMax = 64u << 20;      // of rows; the keys that follow stay unanswered
 
 std::string as_rows(Bytes image) {
   if (image.empty()) return {};
@@ -22,143 +19,6 @@ std::string as_rows(Bytes image) {
 }
 
 }  // namespace
-
-// One find() in an ordered index. All requests name the same view of the table's distribution, so each row is read from
-// exactly one fragment. A fragment answers as many keys as a step allows, and is then asked for the rest.
-class Lookups::Round {
- public:
-  Round(const Lookups& owner, std::span<const std::string> keys, std::uint64_t snapshot)
-      : owner_(owner), order_(*owner.table_.orders()[owner.access_.index]), keys_(keys), snapshot_(snapshot) {
-    std::vector<std::uint16_t> columns = owner.access_.columns;
-    if (columns.empty()) return;
-    for (const auto& part : owner.table_.definition().ordered[owner.access_.index].parts)
-      columns.push_back(part.column);
-    column_bits_ = store::Projection::bits_of(columns);
-    if (projection_.emplace(owner.table_.shape(), column_bits_).keeps_all()) projection_.reset();
-  }
-
-  void start(ClientMachine& m, const Homes& homes) {
-    const TableId table = owner_.table_.id();
-    moment_ = m.snapshots().moment(snapshot_);
-    const Routing& routing = moment_ != nullptr ? *moment_->routing : m.routing();
-    found_.resize(keys_.size());
-    if (!routing.knows(table) || !m.routing().knows(table) ||
-        m.catalog()->table(table)->purpose == meta::Purpose::retired)
-      return;
-    view_ = routing.view(table);
-    shares_.resize(routing.fragments(table));
-    for (std::uint32_t k = 0; k < keys_.size(); k++) {
-      found_[k].emplace();
-      if (const auto hash = order_.home(keys_[k], keys_[k])) {
-        shares_[routing.read_places(table)[meta::bucket_of(*hash)]].keys.push_back(k);
-      } else if (const auto* buckets = homes.empty() ? nullptr : &homes[k]; buckets != nullptr && *buckets) {
-        for (const FragmentId f : fragments_with(routing, table, **buckets)) shares_[f].keys.push_back(k);
-      } else {
-        for (const FragmentId f : routing.scanned(table)) shares_[f].keys.push_back(k);
-      }
-    }
-    for (std::size_t f = 0; f < shares_.size(); f++) {
-      shares_[f].route = moment_ != nullptr ? moment_->route(*m.catalog(), table, static_cast<FragmentId>(f))
-                                            : routing.fragment(table, static_cast<FragmentId>(f));
-      shares_[f].route.fragment = static_cast<FragmentId>(f);
-      ask(m, shares_[f]);
-    }
-  }
-
-  bool waits() const {
-    return std::ranges::any_of(shares_, [](const Share& s) { return s.call != 0; });
-  }
-  bool has_answer(ClientMachine& m) const {
-    return std::ranges::any_of(shares_, [&](const Share& s) { return s.call != 0 && m.calls().answered(s.call); });
-  }
-
-  void take_answers(ClientMachine& m) {
-    for (Share& s : shares_) {
-      if (s.call == 0 || !m.calls().answered(s.call)) continue;
-      const Result<std::string> answer = m.calls().take(std::exchange(s.call, 0));
-      if (!answer) m.refresh();
-      answer&& take(*answer, s) ? ask(m, s) : give_up(s);
-    }
-  }
-
-  void cancel(ClientMachine& m) const {
-    for (const Share& s : shares_) m.calls().cancel(s.call);
-  }
-  std::vector<Rows> found() && { return std::move(found_); }
-
- private:
-  struct Share {  // of one fragment
-    Route route;
-    std::vector<std::uint32_t> keys;
-    std::size_t done = 0;
-    CallId call = 0;
-  };
-
-  void give_up(Share& s) {
-    for (; s.done < s.keys.size(); s.done++) found_[s.keys[s.done]].reset();
-  }
-
-  void ask(ClientMachine& m, Share& s) {
-    if (s.done == s.keys.size() || s.route.node == 0 || bytes_ > kLookupBytesMax) return give_up(s);
-    const std::string& filter = owner_.access_.filter;
-    wire::LookupRequest q{};
-    q.table = owner_.table_.id();
-    q.fragment = s.route.fragment;
-    q.view = view_;
-    q.index = order_.id();
-    q.filter_bytes = static_cast<std::uint32_t>(filter.size());
-    if (projection_) q.flags |= wire::kWithColumns;
-    if (snapshot_ != 0) q.flags |= wire::kLookupInSnapshot;
-    Writer w;
-    w.put(q);
-    w.raw(filter);
-    for (; s.done + q.keys < s.keys.size() && q.keys < wire::kLookupKeysMax && w.size() < kLookupRequestBytes; q.keys++)
-      w.bytes16(keys_[s.keys[s.done + q.keys]]);
-    w.patch(0, q);
-    if (projection_) wire::put_columns(w, column_bits_);
-    if (snapshot_ != 0) moment_ != nullptr ? moment_->put_name(w) : w.u64(snapshot_);
-    s.call =
-        m.calls().start({s.route.node, s.route.worker, wire::Type::lookup, std::string(w.view()), kLookupPatience});
-  }
-
-  // False: the answer is malformed.
-  bool take(Bytes answer, Share& s) {
-    for (Reader r(answer); r.left() > 0; s.done++) {
-      const std::uint32_t bytes = r.u32();
-      Bytes rows = bytes == wire::kTooManyRows ? Bytes() : r.raw(bytes);
-      if (r.bad() || s.done == s.keys.size() || !unpack(&rows)) return false;
-      Rows& found = found_[s.keys[s.done]];
-      if (bytes == wire::kTooManyRows) found.reset();
-      if (found) found->append(rows);
-      bytes_ += rows.size();
-    }
-    return !answer.empty();
-  }
-
-  bool unpack(Bytes* rows) {
-    const bool packed = projection_ && !projection_->packs_images();
-    unpacked_.clear();
-    for (Reader r(*rows); r.left() > 0;) {
-      const Bytes row = r.bytes32();
-      if (r.bad() || (packed && !projection_->unpack(row, unpacked_))) return false;
-    }
-    if (packed) *rows = unpacked_.view();
-    return true;
-  }
-
-  const Lookups& owner_;
-  const store::SortOrder& order_;
-  const std::span<const std::string> keys_;
-  const std::uint64_t snapshot_;
-  std::shared_ptr<const Moment> moment_;
-  std::string column_bits_;
-  std::optional<store::Projection> projection_;
-  View view_ = 0;
-  std::vector<Share> shares_;
-  std::vector<Rows> found_;
-  std::size_t bytes_ = 0;
-  Writer unpacked_;  // scratch
-};
 
 bool Lookups::possible(const meta::Catalog& catalog, Access::Way way) {
   return way != Access::ordered || catalog.feature_level >= wire::kLevelWithLookups;
@@ -240,14 +100,22 @@ Result<std::vector<Lookups::Rows>> Lookups::by_ordered_index(std::span<const std
   const Result<Homes> homes = locate(keys, snapshot);
   if (!homes) return homes.failure();
   detail::Core& core = *cluster_->core_;
-  Round round(*this, keys, snapshot != nullptr ? snapshot->number_ : 0);
-  core.with([&](ClientMachine& m) { round.start(m, *homes); });
-  while (round.waits()) {
-    const bool answered = core.exchange([](ClientMachine&) {}, true, [&] { return round.has_answer(core.machine()); });
-    core.with([&](ClientMachine& m) { answered ? round.take_answers(m) : round.cancel(m); });
+  LookupRound::Request request{
+      table_.id(), keys, access_.filter, access_.columns, snapshot != nullptr ? snapshot->number_ : 0, *homes};
+  for (const auto& part : table_.definition().ordered[access_.index].parts) {
+    if (!request.columns.empty()) request.columns.push_back(part.column);
+  }
+  std::unique_ptr<LookupRound> round;
+  core.with([&](ClientMachine& m) {
+    round =
+        std::make_unique<LookupRound>(m.calls(), table_.shape(), *table_.orders()[access_.index], std::move(request));
+  });
+  while (round->waits()) {
+    const bool answered = core.exchange([](ClientMachine&) {}, true, [&] { return round->has_answer(); });
+    core.with([&](ClientMachine&) { answered ? round->take_answers() : round->cancel(); });
     if (!answered) return Failure{Error::cancelled, "interrupted"};
   }
-  return std::move(round).found();
+  return std::move(*round).found();
 }
 
 }  // namespace ndb::client

@@ -41,7 +41,6 @@ class Lookups {
   Result<std::vector<Rows>> find(std::span<const std::string> keys, Snapshot* snapshot = nullptr) const;
 
  private:
-  class Round;
   Result<std::vector<std::string>> read(const Table& t, std::span<const std::string> keys, Snapshot* snapshot) const;
   Result<std::vector<Rows>> by_unique_index(std::span<const std::string> keys, Snapshot* snapshot) const;
   Result<std::vector<Rows>> by_ordered_index(std::span<const std::string> keys, const Snapshot* snapshot) const;

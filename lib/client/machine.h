@@ -157,7 +157,7 @@ class ClientMachine : public env::Machine, private CatalogFetcher::Owner {
   CatalogFetcher fetcher_{context_, links_, *this};
   Calls calls_{context_, links_};
   Scans scans_{context_, links_, calls_};
-  Transactions transactions_{context_, links_, scans_};
+  Transactions transactions_{context_, links_, scans_, calls_};
   Snapshots snapshots_{context_, links_, calls_};
   Heartbeats heartbeats_;
   std::atomic<bool> needs_steps_ = false;

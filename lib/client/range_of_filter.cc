@@ -34,6 +34,10 @@ std::vector<Conjunct> conjuncts_of(Bytes filter) {
     if (item == store::kOr || item == store::kNot) all.resize(begins.back());
     if (item <= store::kNot) continue;
     begins.push_back(all.size());
+    if (item == store::kExpression) {
+      r.bytes16();
+      continue;
+    }
     const std::uint16_t column = r.u16();
     if (item == store::kLikePrefix)
       r.bytes32();

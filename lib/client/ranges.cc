@@ -31,6 +31,7 @@ constexpr std::uint32_t kFirstRows = 64;         // of all fragments, when the o
 constexpr std::uint64_t kLongRange = 1024;       // rows; a shorter one does not read ahead of its owner
 constexpr std::size_t kMergedBytes = 64u << 10;  // in one batch, about
 
+constexpr std::uint32_t kRangeBatchRows = 4 * limits::kScanBatchRows;
 constexpr unsigned kRestartsMax = 16;  // without getting further
 
 // The share of a fragment in so many rows, with what chance may add to it.
@@ -117,7 +118,7 @@ void Scans::ask_for_range(Scan& s, std::size_t strand, const Route& route, env::
   Strand& t = s.strands[strand];
   const std::uint32_t rows =
       t.batch != 0 ? 2u * t.batch : share_of(o.wanted != 0 ? o.wanted : kFirstRows, s.strands.size());
-  t.batch = static_cast<std::uint16_t>(std::min(rows, limits::kScanBatchRows));
+  t.batch = static_cast<std::uint16_t>(std::min(rows, kRangeBatchRows));
   const bool on = !t.place.empty();
   const std::string& first = on && !o.descending ? t.place : o.first;
   const std::string& last = on && o.descending ? t.place : o.last;

@@ -29,6 +29,7 @@ CallId Scans::ask_directory(const Scan& s) {
   w.put(q);
   w.bytes16(key);
   put_snapshot(s, w);
+  context_.counts.scan_waits++;
   return calls_.start({route.node, route.worker, wire::Type::lookup, std::string(w.view()), kLookupPatience});
 }
 

@@ -127,15 +127,25 @@ Error TableRules::write_prefixes(const Derived& d, Bytes image, Writer& row) {
 
 RowName TableRules::name_of(Bytes image) const { return row_name(table.id, shape, image); }
 
+bool TableRules::is_referenced(std::uint16_t column) const {
+  return std::ranges::any_of(children,
+                             [&](const Reference& r) { return std::ranges::count(r.parent_columns, column) > 0; });
+}
+
+bool TableRules::is_constrained(std::uint16_t column) const {
+  const auto has_it = [&](const auto& key) { return std::ranges::count(key.columns, column) > 0; };
+  return shape.column(column).in_key || is_referenced(column) || std::ranges::any_of(table.unique, has_it) ||
+         std::ranges::any_of(parents, [&](const Reference& r) { return has_it(*r.key); });
+}
+
 bool TableRules::touches(Bytes patch) const {
-  if (!parents.empty() || !children.empty() || !table.checks.empty() || !table.copies.empty() ||
-      table.alteration.target)
-    return true;
+  if (!table.checks.empty() || !table.copies.empty() || table.alteration.target) return true;
   for (Reader r(patch); r.left() > 0;) {
     const std::uint16_t column = r.u16();
     r.u8();
     r.bytes32();
     if (r.bad() || column >= shape.columns() || is_long(table.columns[column].type)) return true;
+    if (is_constrained(column)) return true;
     if (std::ranges::any_of(ready_, [&](const Derived& d) { return std::ranges::count(d.key, column) > 0; }))
       return true;
     if (std::ranges::any_of(words, [&](const WordRows& w) { return std::ranges::count(w.columns(), column) > 0; }))

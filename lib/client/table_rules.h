@@ -79,7 +79,9 @@ class TableRules {
   std::vector<WordRows> words;  // of its full-text indexes
 
   RowName name_of(Bytes image) const;
-  bool touches(Bytes patch) const;  // its consequences depend on the old row
+  bool touches(Bytes patch) const;                  // its consequences depend on the old row
+  bool is_referenced(std::uint16_t column) const;   // by a foreign key
+  bool is_constrained(std::uint16_t column) const;  // that, or it is in a primary, unique or foreign key
   Failure check(Bytes image) const { return checks_.test(shape, image); }
   std::vector<DerivedRow> derive(Bytes image) const;  // of unique and global indexes, and of copies
   // Those in the tables that the alteration fills. `checked`: fails unless the row obeys the next definition's checks.

@@ -48,6 +48,7 @@ Transaction& Transaction::operator=(Transaction&& o) noexcept {
   last_mark_ = o.last_mark_;
   rollbacks_ = o.rollbacks_;
   requests_ = o.requests_;
+  vouched_ = o.vouched_;
   written_ = std::move(o.written_);
   long_values_ = std::exchange(o.long_values_, {});
   failure_ = std::move(o.failure_);
@@ -271,6 +272,7 @@ Failure Transaction::send(std::uint8_t flags, const std::function<void(Error, By
 }
 
 void Transaction::start(ClientMachine& m, std::uint8_t flags, detail::Sent* sent) {
+  vouched_ = 0;
   sent->written_before = written_.size();
   m.set_lock_wait(handle_, lock_wait_);
   if (writes_) sent->on_disk = disk_tables_in(m, handle_);

@@ -116,4 +116,24 @@ Result<std::uint64_t> Transaction::lock_range(const Table& t, const std::optiona
   }
 }
 
+Result<std::vector<std::optional<std::uint64_t>>> Transaction::try_lock_ranges(const Table& t,
+                                                                               std::span<const RangeOptions> ranges,
+                                                                               Lock lock) {
+  if (Failure f = execute()) return f;
+  for (const RangeOptions& range : ranges) {
+    const RangeRequest request(t, range);
+    if (Failure f =
+            collect(lock == Lock::shared ? wire::Op::read_shared : wire::Op::read_exclusive, t.id(), request.hash(), {},
+                    request.payload(++ranges_, 0), flags_of_lock(Wait::refuse) | wire::kRange))
+      return f;
+  }
+  std::vector<std::optional<std::uint64_t>> checksums;
+  const auto take = [&](Error e, Bytes sum) {
+    checksums.push_back(e == Error::ok ? std::optional(Reader(sum).u64()) : std::nullopt);
+  };
+  if (Failure f = execute(take)) return f;
+  checksums.resize(ranges.size());
+  return checksums;
+}
+
 }  // namespace ndb::client

@@ -38,6 +38,8 @@ Failure Transaction::roll_back(Mark mark) {
   written_.truncate(at->written);
   cascaded_.resize(at->cascaded);
   marks_.erase(at + 1, marks_.end());
+  vouched_ = std::min(vouched_, marks_.back().collected);
+  if (!marks_.back().joined.empty()) collect_joined();
   return {};
 }
 
@@ -54,9 +56,33 @@ std::vector<DerivedRow> Transaction::take_cascaded() {
   return std::exchange(cascaded_, {});
 }
 
+// REQUIRES: all marks follow exactly the operations that the owner has vouched for.
+Failure Transaction::send_joined(const std::function<void(Error, Bytes)>& each) {
+  std::string earlier, later;
+  core_->with([&](ClientMachine& m) {
+    later = m.take_back(handle_, vouched_);
+    earlier = m.collected(handle_);
+  });
+  collect_again(later);
+  for (Position& p : marks_) p = {p.number, requests_, 0, written_.size(), cascaded_.size(), earlier};
+  const std::size_t written = written_.size();
+  Failure f = send(wire::kWithSteps, each);
+  if (f && open() && written_.size() == written) collect_joined();
+  return f;
+}
+
+// Their request has been undone.
+void Transaction::collect_joined() {
+  collect_again(marks_.back().joined);
+  vouch_for_collected();
+  for (Position& p : marks_) p = {p.number, requests_, vouched_, p.written, p.cascaded};
+}
+
 // A request is undone as a whole, so what was collected before a mark goes in a request of its own. If that fails, no
 // roll_back() could restore the state that the owner has marked.
 Failure Transaction::send_marked(const std::function<void(Error, Bytes)>& each) {
+  if (vouched_ != 0 && marks_.front().collected == vouched_ && marks_.back().collected == vouched_)
+    return send_joined(each);
   while (marks_.back().collected > 0) {
     const auto first = std::ranges::find_if(marks_, [](const Position& p) { return p.collected > 0; });
     const std::size_t before = first->collected;

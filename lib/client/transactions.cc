@@ -47,8 +47,8 @@ bool misses_derived_row(const meta::Catalog& c, Bytes operations, std::size_t do
 
 }  // namespace
 
-Transactions::Transactions(Context& context, Links& links, Scans& scans)
-    : context_(context), links_(links), scans_(scans) {
+Transactions::Transactions(Context& context, Links& links, Scans& scans, Calls& calls)
+    : context_(context), links_(links), scans_(scans), calls_(calls) {
   NDB_CHECK(context_.options.slots > 0 && context_.options.slots <= limits::kClientSlotsMax);
   for (std::uint32_t i = context_.options.slots; i-- > 0;) free_.push_back(i);
   slots_.resize(context_.options.slots);
@@ -116,6 +116,7 @@ void Transactions::send(Handle h, std::uint8_t flags) {
   s.flags = static_cast<std::uint8_t>(flags & ~wire::kBegin);
   if (!s.begun) s.flags |= wire::kBegin;
   s.step++;
+  if ((!s.begun || s.undo_from != 0) && !s.locked_parents.empty()) s.locked_parents.clear();
   s.plan.reset();
   s.verdict = Error::ok;
   s.races = 0;

@@ -10,6 +10,7 @@
 #include "client/write_plan.h"
 #include "client/links.h"
 #include "client/portion.h"
+#include "client/search_batch.h"
 #include "wire/messages.h"
 
 namespace ndb::client {
@@ -56,7 +57,7 @@ class ResultReader {
 
 class Transactions {
  public:
-  Transactions(Context& context, Links& links, Scans& scans);
+  Transactions(Context& context, Links& links, Scans& scans, Calls& calls);
 
   // ---- for the owner of the machine
   Handle open(std::uint64_t tag, Intent intent);
@@ -128,7 +129,8 @@ class Transactions {
     View judged = 0;      // the view in which that was decided; 0: nothing is written
     View rules_view = 0;  // the newest rules that the request obeys
     Intent intent = Intent::write;
-    ScanHandle scan = kNoScan;
+    std::unique_ptr<SearchBatch> searches;
+    std::set<RowName> locked_parents;  // WritePlan::remember_parents_in()
     Stage stage = Stage::plain;
     bool inside = false;  // begun at its node by a stage or portion of a request that may still be repeated
     std::uint8_t races = 0;
@@ -201,6 +203,7 @@ class Transactions {
   Context& context_;
   Links& links_;
   Scans& scans_;
+  Calls& calls_;
   std::shared_ptr<Rules> rules_;        // of the catalog, once they are needed
   std::vector<Gatherer> gatherers_;     // by link
   std::vector<env::LinkId> gathering_;  // those that may hold requests

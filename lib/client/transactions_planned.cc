@@ -62,6 +62,8 @@ bool Transactions::make_plan(Slot& s, Handle h) {
   } else if (s.needs_plan) {
     if (!rules_) rules_ = std::make_shared<Rules>(context_.catalog);
     s.plan = std::make_unique<WritePlan>(rules_, s.intent, operations);
+    if (!s.begun) s.locked_parents.clear();
+    s.plan->remember_parents_in(&s.locked_parents);
     follow_plan(s, h);
   }
   return s.state == SlotState::ready || s.state == SlotState::pausing;
@@ -101,16 +103,12 @@ bool Transactions::continue_searches() {
 
 void Transactions::search(Slot& s, Handle h) {
   Error error = Error::ok;
-  for (WritePlan::Search* next; error == Error::ok && (next = s.plan->next_search()) != nullptr;
-       next->scans.pop_back()) {
-    if (s.scan == kNoScan) s.scan = scans_.open(next->table, next->scans.back());
-    if (s.scan == kNoScan) return searching_.push_back(h);
-    Bytes rows;
-    for (std::uint32_t count = 0; scans_.batch(s.scan, &rows, &count); scans_.drop(s.scan))
-      s.plan->take_found(*next, rows);
-    if (scans_.state(s.scan) == ScanState::running) return searching_.push_back(h);
-    if (scans_.state(s.scan) == ScanState::failed) error = scans_.error(s.scan);
-    scans_.close(std::exchange(s.scan, kNoScan));
+  while (error == Error::ok && s.plan->next_search() != nullptr) {
+    if (s.searches == nullptr) s.searches = std::make_unique<SearchBatch>(*s.plan, scans_, calls_);
+    const std::optional<Error> outcome = s.searches->advance();
+    if (!outcome) return searching_.push_back(h);
+    error = *outcome;
+    s.searches.reset();
   }
   s.state = SlotState::ready;
   ready_.push_back(h);

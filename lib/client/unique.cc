@@ -100,4 +100,16 @@ Result<bool> Cluster::read_unique(const Table& t, std::size_t index, Values valu
   return found;
 }
 
+Result<bool> Cluster::read_unique_settled(const Table& t, std::size_t index, Values values, std::string* image) {
+  Writer key;
+  if (Error e = encode_unique_key(t, index, values, key); e != Error::ok) return e;
+  Transaction x = begin();
+  Error result = Error::row_changed;
+  Failure f = x.add(wire::Op::read, t.unique()[index], key.view(), {}, wire::kFollows | wire::kSettled);
+  if (!f) f = x.send(wire::kCommit, [&](Error e, Bytes row) { result = e, image->assign(row); });
+  if (f) return f;
+  if (result == Error::no_such_row) return false;
+  return result == Error::ok && has(t, index, *image, key.view()) ? Result<bool>(true) : Error::row_changed;
+}
+
 }  // namespace ndb::client

@@ -4,6 +4,7 @@
 
 #include "store/charset.h"
 #include "store/long_value.h"
+#include "store/index_row.h"
 
 namespace ndb::client {
 
@@ -47,15 +48,8 @@ std::optional<std::string> unique_key(const Table& t, std::size_t index, Bytes i
 }
 
 Error key_in(const Table& t, std::size_t index, Bytes row, Writer* key) {
-  const auto& columns = t.definition().unique[index].columns;
-  const auto& prefixes = t.definition().unique[index].prefixes;
-  auto others = static_cast<std::uint16_t>(columns.size());  // columns of the hidden table behind the indexed ones
-  std::vector<Value> values;
-  for (const std::uint16_t c : t.definition().primary_key) {
-    const auto i = static_cast<std::uint16_t>(std::find(columns.begin(), columns.end(), c) - columns.begin());
-    const bool whole = i < columns.size() && (prefixes.empty() || prefixes[i] == 0);
-    values.push_back(t.unique()[index].shape().get(row, whole ? i : others++));
-  }
+  const auto values =
+      store::primary_key_in(t.definition(), t.definition().unique[index], t.unique()[index].shape(), row);
   return t.shape().encode_key(values, *key);
 }
 

@@ -97,6 +97,7 @@ void WritePlan::add(Op op, const RowName& name, Bytes payload, std::uint8_t flag
   request_.raw(name.key);
   request_.raw(payload);
   request_operations_++;
+  if (op == Op::remove && locked_parents_ != nullptr) std::exchange(locked_parents_, nullptr)->clear();
   if (op >= Op::insert) view_ = std::max(view_, rules_->catalog().table(name.table)->rules_view);
 }
 
@@ -229,6 +230,7 @@ Failure WritePlan::compute() {
 }
 
 Failure WritePlan::load_requested() {
+  bool may_cascade = false;
   for (const Requested& op : requested_) {
     if (op.head.kind < Op::insert || !rules_->catalog().table(+op.head.table)->has_rules()) continue;
     const RowName name = op.name();
@@ -241,7 +243,13 @@ Failure WritePlan::load_requested() {
         (has_image && !(shape.valid_image(op.payload) && (removes || shape.key_equals(op.payload, op.key)))))
       return {Error::bad_row_image, {}};
     if (first && op.head.kind == Op::insert) r.known = true;
-    if (op.head.kind != Op::update || r.rules->touches(op.payload)) load(name);
+    if (op.head.kind == Op::update && !r.rules->touches(op.payload)) continue;
+    load(name);
+    may_cascade = may_cascade || (op.head.kind != Op::insert && !r.rules->children.empty());
+  }
+  // A cascade has to find a row as the request's own patches leave it.
+  for (const auto& [name, r] : rows_) {
+    if (may_cascade && !r.rules->parents.empty()) load(name);
   }
   return {};
 }

@@ -45,6 +45,10 @@ class WritePlan {
   WritePlan(const WritePlan&) = delete;
   WritePlan& operator=(const WritePlan&) = delete;
 
+  // Rows that earlier plans of the transaction have found and locked as parents. This one adds to them, and forgets them
+  // if it removes a row. Their owner forgets them when it undoes a request.
+  void remember_parents_in(std::set<RowName>* parents) { locked_parents_ = parents; }
+
   enum class Need : std::uint8_t { nothing, rows, search };
   Need advance();  // nothing: the plan is complete, or refused
   // Appends the reads that are needed, or else the owner's operations and those that follow. Returns their number.
@@ -56,8 +60,13 @@ class WritePlan {
     TableId table = 0;
     std::vector<ScanOptions> scans;  // still to be made, from the back
     std::set<RowName> found{};
+    const meta::OrderedIndex* index = nullptr;  // in which they are one range
+    std::size_t columns = 0;                    // that its filter tests
+    bool alone = false;                         // it shares no request with others (search_batch.h)
   };
-  Search* next_search();  // null: all are complete
+  Search* next_search();                                                       // null: all are complete
+  const std::deque<Search*>& open_searches() const { return open_searches_; }  // some may be complete
+  const store::RowShape& shape_of(const Search& s) const { return rules_->of(s.table).shape; }
   void take_found(Search& search, Bytes rows);
 
   const Findings& findings() const { return findings_; }
@@ -123,6 +132,7 @@ class WritePlan {
   const std::string operations_;
   std::vector<Requested> requested_;
   std::map<RowName, Read> reads_;
+  std::set<RowName>* locked_parents_ = nullptr;
   std::map<std::pair<TableId, std::string>, Search> searches_;  // by table and filter
   std::deque<Search*> open_searches_;
   LongTexts texts_{std::bind_front(&WritePlan::parts, this)};

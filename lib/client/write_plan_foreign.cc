@@ -39,10 +39,16 @@ Failure WritePlan::check_parent(const Reference& ref, const TableRules& child, B
   if (!target || target == ref.target(child.shape, before, ref.key->columns) || inserts_.contains(*target)) return {};
   if (ref.keyed == 0 && !target->key.empty()) {
     if (may_have_parent(ref, child, now, *target)) return {};
-  } else if (const auto own = rows_.find(*target); own != rows_.end() && own->second.known) {
-    if (!own->second.now.empty()) return {};
+  } else if (const auto own = rows_.find(*target);
+             own != rows_.end() && (own->second.known || intent_ == Intent::write)) {
+    if (!own->second.known || !own->second.now.empty()) return {};  // a patch fails without its row
   } else if (!target->key.empty() && !removes_.contains(*target)) {
+    constexpr std::size_t kRememberedMax = 256;
+    if (locked_parents_ != nullptr && locked_parents_->contains(*target)) return {};
     const Read* parent = read(*target, wire::Op::read_shared);
+    if (parent != nullptr && !parent->image.empty() && locked_parents_ != nullptr &&
+        locked_parents_->size() < kRememberedMax)
+      locked_parents_->insert(*target);
     if (parent != nullptr && parent->busy) findings_.locked.push_back(child.name_of(now).key);
     if (parent == nullptr || parent->busy || !parent->image.empty()) return {};
   }
@@ -145,8 +151,11 @@ const WritePlan::Search* WritePlan::search(const TableRules& t, const std::vecto
   s = {t.table.id,
        {{.filter = at->first.second, .uses_directory = false},
         {.filter = at->first.second, .parallel = UINT32_MAX, .flags = wire::kScanUncommitted}}};
-  if (index != nullptr && index->ready)
-    set_range(store::SortOrder(*index, t.shape), values, {}, {}, &s.scans[0].range.emplace());
+  s.columns = values.size();
+  if (index != nullptr && index->ready) {
+    s.index = index;
+    s.alone = set_range(store::SortOrder(*index, t.shape), values, {}, {}, &s.scans[0].range.emplace()) != Error::ok;
+  }
   open_searches_.push_back(&s);
   return nullptr;
 }

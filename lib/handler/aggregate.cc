@@ -16,7 +16,7 @@ Result<std::optional<client::Aggregates>> try_aggregate(Transaction& x, const cl
   const Error e = groups.error();
   if (e == Error::ok && !groups->has_other_spellings()) return std::optional(std::move(*groups));
   const bool rows_may_do = e == Error::ok || e == Error::too_many_groups || e == Error::no_such_table ||
-                           e == Error::no_such_index || e == Error::scan_interrupted;
+                           e == Error::no_such_index || e == Error::scan_interrupted || e == Error::value_out_of_range;
   if (!rows_may_do) return groups.failure();
   return std::optional<client::Aggregates>();
 }

@@ -13,6 +13,12 @@ struct Locking {
   bool to_end = false;     // its owner will want every row of a range, so all of it is locked at once
   bool newest = false;     // without a lock: it is for a rule of the table, and reads in no snapshot
   bool alone = false;      // without a lock: its statement reads one row by its key, and nothing else
+  // Instead of `batch`: its owner will want so many rows at least. Beyond these, a scan locks up to a quarter too many.
+  std::uint32_t needed = 0;
+  bool recalls = false;  // the transaction keeps the rows, and does not ask for them again. Its owner collects no
+  // write that cascades to them
+  bool absent_keys = false;     // a key without a row is locked at every level. REQUIRES: feature level 10
+  std::uint32_t row_bytes = 0;  // of the rows, on average, if they have just been read without a lock
 };
 
 inline constexpr std::uint32_t kLockedTogether = 256;  // a good batch for an owner that reads all rows

@@ -67,9 +67,13 @@ bool LookupCache::add(Bytes key) {
 }
 
 Failure LookupCache::fetch(const CommittedRows& rows) {
+  return fetch([&](std::span<const std::string> keys) { return rows.look_up(lookups_, keys); });
+}
+
+Failure LookupCache::fetch(const Find& find) {
   std::vector<std::string> keys;
   for (std::uint32_t n = first_; n < keys_.size(); n++) keys.emplace_back(keys_.key(n));
-  Result<std::vector<Rows>> found = rows.look_up(lookups_, keys);
+  Result<std::vector<Rows>> found = find(keys);
   for (std::size_t i = 0; i < keys.size(); i++) {
     const Entry& e = entries_.emplace_back(Entry{found ? std::move((*found)[i]) : Rows(), true});
     lost_ += cost_of(e.rows);

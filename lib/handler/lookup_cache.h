@@ -24,6 +24,8 @@ class LookupCache {
   std::size_t begin_batch();  // after a miss: so many keys are worth fetching; 0 = not now
   bool add(Bytes key);        // false: it is known, or in the batch already
   Failure fetch(const CommittedRows& rows);
+  using Find = std::function<Result<std::vector<Rows>>(std::span<const std::string> keys)>;
+  Failure fetch(const Find& find);  // in another way
 
  private:
   struct Entry {

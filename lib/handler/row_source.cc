@@ -23,13 +23,14 @@ void RowSource::Queue::push(Bytes image) {
 }
 
 Bytes RowSource::Queue::pop() {
-  const auto n = load<std::uint32_t>(rows_.data() + at_);
+  const auto n = load<std::uint32_t>(all().data() + at_);
   at_ += sizeof n + n;
-  return Bytes(rows_).substr(at_ - n, n);
+  return all().substr(at_ - n, n);
 }
 
 void RowSource::Queue::clear() {
   rows_.clear();
+  borrowed_ = {};
   at_ = 0;
 }
 
@@ -53,29 +54,44 @@ Failure RowSource::found(const Result<bool>& found) {
   return found.failure();
 }
 
-Failure RowSource::by_key(Bytes key) {
+Failure RowSource::by_key(Bytes key, Fetched fetched) {
   nothing();
   if (const auto* mine = x_.own(table_.id(), key)) {
     one_ = mine->value_or("");
     return found(mine->has_value());
   }
-  if (!locks()) return found(locking_.alone ? read_alone(key) : committed_.read(table_, key, &one_));
-  x_.begin();
-  if (Failure f = x_.flush()) return f;
-  const Result<bool> exists = x_.client().read_key(table_, key, &one_, locking_.lock, locking_.wait);
-  if (exists && !*exists) x_.note_absent(table_, key, locking_);
-  return found(exists);
+  if (fetched || locks()) return found(fetched ? take_one(*fetched) : lock_one(key));
+  const auto read = [&] { return committed_.read(table_, key, &one_); };
+  return found(locking_.alone ? read_alone([&] { return x_.cluster().read_settled(table_, key, &one_); }, read)
+                              : read());
+}
+
+Result<bool> RowSource::take_one(Bytes fetched) {
+  one_ = fetched.empty() ? fetched : Reader(fetched).bytes32();
+  return !one_.empty();
+}
+
+Result<bool> RowSource::lock_one(Bytes key) {
+  const std::string* held = locking_.recalls ? x_.held(table_, key, locking_.lock) : nullptr;
+  one_ = held != nullptr ? Bytes(*held) : Bytes();
+  const Transaction::Key wanted{&table_, key, locking_.lock};
+  if (Failure f = held != nullptr ? Failure{}
+                                  : x_.lock({&wanted, 1}, locking_, [&](std::size_t, Bytes image) { one_ = image; }))
+    return f;
+  return !one_.empty();
 }
 
 // One row is one moment, and needs no snapshot unless it has long values.
-Result<bool> RowSource::read_alone(Bytes key) {
+Result<bool> RowSource::read_alone(const std::function<Result<bool>()>& settled,
+                                   const std::function<Result<bool>()>& in_moment) {
   if (x_.reads_moments() && !x_.has_moment() && !x_.has_snapshot()) {
-    Result<bool> exists = x_.cluster().read_settled(table_, key, &one_);
-    const bool has_references =
-        table_.definition().has_long_values() && one_.find(store::kReferenceMark) != std::string::npos;
-    if (!exists || !*exists || !has_references) return exists;
+    Result<bool> exists = settled();
+    const bool has_references = exists && *exists && table_.definition().has_long_values() &&
+                                one_.find(store::kReferenceMark) != std::string::npos;
+    if (!has_references && exists.error() != Error::row_changed) return exists;
   }
-  return (committed_ = x_.committed()).read(table_, key, &one_);
+  committed_ = x_.committed();
+  return in_moment();
 }
 
 Failure RowSource::read_value(const store::Value& value, const std::function<void(Bytes)>& take) const {
@@ -84,27 +100,44 @@ Failure RowSource::read_value(const store::Value& value, const std::function<voi
   return (is_own ? x_.newest() : committed_).read_value(table_, value, take);
 }
 
-Failure RowSource::by_unique(std::size_t index, client::Values values) {
+Failure RowSource::by_unique(std::size_t index, client::Values values, Fetched fetched) {
   nothing();
-  if (Failure f = locks() ? x_.flush() : Failure{}) return f;  // its cascades may change the row
+  if (Failure f = locks() && !locking_.recalls ? x_.before_locks() : Failure{})
+    return f;  // its cascades may change the row
   if (OwnRows* own = x_.changed(table_.id())) {
     Writer key;
     if (const Error e = encode_unique_key(table_, index, values, key); e != Error::ok) return {e, {}};
     if (const auto keys = own->with(table_, index, key.view()); !keys.empty()) return by_key(*keys.begin());
   }
-  return by_unique_unchanged(index, values);
+  return by_unique_unchanged(index, values, fetched);
 }
 
-Failure RowSource::by_unique_unchanged(std::size_t index, client::Values values) {
-  nothing();
-  if (locks()) {
-    x_.begin();
-    if (Failure f = x_.flush()) return f;
+Result<bool> RowSource::lock_unique(std::size_t index, client::Values values) {
+  const client::Table& hidden = table_.unique()[index];
+  Writer index_key, key;
+  if (const Error e = encode_unique_key(table_, index, values, index_key); e != Error::ok) return e;
+  if (const std::string* held = locking_.recalls ? x_.held(hidden, index_key.view(), locking_.lock) : nullptr) {
+    if (held->empty()) return false;
+    if (const Error e = key_in(table_, index, *held, &key); e != Error::ok) return e;
+    return x_.own(table_.id(), key.view()) != nullptr ? Result<bool>(false) : lock_one(key.view());
   }
-  Failure f = found(locks() ? x_.client().read_unique(table_, index, values, &one_, locking_.lock, locking_.wait)
-                            : committed_.read_unique(table_, index, values, &one_));
-  if (Writer key; !f && at_end_ && locks() && encode_unique_key(table_, index, values, key) == Error::ok)
-    x_.note_absent(table_.unique()[index], key.view(), locking_);
+  x_.begin();
+  if (Failure f = x_.before_locks()) return f;
+  Result<bool> exists = x_.client().read_unique(table_, index, values, &one_, locking_.lock, locking_.wait);
+  store::KeyBuffer buffer;
+  if (exists && *exists) x_.note_lock(table_, table_.shape().key_of(one_, buffer), one_, locking_);
+  if (exists && !*exists && locking_.wait == client::Wait::wait) x_.note_lock(hidden, index_key.view(), {}, locking_);
+  return exists;
+}
+
+Failure RowSource::by_unique_unchanged(std::size_t index, client::Values values, Fetched fetched) {
+  nothing();
+  const auto read = [&] { return committed_.read_unique(table_, index, values, &one_); };
+  const auto settled = [&] { return x_.cluster().read_unique_settled(table_, index, values, &one_); };
+  Failure f = found(fetched          ? take_one(*fetched)
+                    : locks()        ? lock_unique(index, values)
+                    : locking_.alone ? read_alone(settled, read)
+                                     : read());
   store::KeyBuffer buffer;
   at_end_ = at_end_ || x_.own(table_.id(), table_.shape().key_of(image_, buffer)) != nullptr;
   return f;
@@ -195,6 +228,25 @@ Failure RowSource::given(const std::vector<std::string>& images, client::ScanOpt
   return hand_out(std::move(rows));
 }
 
+Failure RowSource::scan_fetched(const client::ScanOptions& options, Bytes fetched) {
+  const bool has_own = x_.changed(table_.id()) != nullptr, descends = options.range && options.range->descending;
+  own_keys_ = {};
+  own_.clear();
+  nothing();
+  if (Failure f = has_own || descends ? set_options(options, true) : Failure{}) return f;
+  if (has_own) set_own_aside();
+  if (!has_own && !descends) return ready_.borrow(fetched), next();
+  SortedRows rows = std::exchange(own_, {});
+  store::KeyBuffer key;
+  store::SortBuffer buffer;
+  for (Reader r(fetched); r.left() > 0;) {
+    const Bytes image = r.bytes32();
+    if (!own_keys_.contains(table_.shape(), table_.shape().key_of(image, key)))
+      rows.emplace_back(order_->sort_key(image, buffer), image);
+  }
+  return hand_out(std::move(rows));
+}
+
 Failure RowSource::sort_behind(std::size_t columns) {
   SortedRows rows;
   store::SortBuffer buffer;
@@ -234,7 +286,7 @@ Failure RowSource::scan(client::ScanOptions options, bool sorted) {
   if (Failure f = set_options(std::move(options), sorted)) return f;
   if (locks()) {
     x_.begin();
-    if (Failure f = x_.flush()) return f;
+    if (Failure f = x_.before_locks()) return f;
   }
   locked_first_.clear();
   const bool has_level = x_.reads_moments() || x_.options().lock_wait;
@@ -283,7 +335,7 @@ bool RowSource::has_locked(std::span<const Bytes> keys) const {
 }
 
 Failure RowSource::start_scan() {
-  piece_ = locked_ = 0;
+  piece_ = locked_ = granted_ = 0;
   if (locks() && locking_.reads_all) options_.parallel = std::max(options_.parallel, kBatchesAhead);
   auto s = committed_.scan(table_, options_);
   if (!s) return s.failure();
@@ -335,12 +387,14 @@ Result<bool> RowSource::bring_up_to_date() {
 Failure RowSource::more() {
   scanned_.clear();
   if (Failure f = !scan_ ? scan_next_piece() : Failure{}) return f;
-  piece_ = !options_.range ? kPieceBytes : std::clamp(2 * piece_, kFirstInOrder, kPieceBytes);
+  const bool hurries = options_.range && options_.range->wanted != 0;  // it waits only for its first row
+  piece_ = !options_.range || hurries ? kPieceBytes : std::clamp(2 * piece_, kFirstInOrder, kPieceBytes);
   Bytes image;
   store::KeyBuffer buffer;
   for (std::size_t rows = 0; scanned_.bytes() < piece_ && (!locks_rows() || rows < lock_batch() || scanned_.empty());
        rows++) {
     if (rows % kRowsUninterrupted == 0 && x_.interrupted()) return {Error::cancelled, "interrupted"};
+    if (hurries && !scanned_.empty() && !scan_->has_row() && !(locks_rows() && rows < next_lock_batch())) break;
     auto more = scan_->next(&image);
     if (!more) return more.failure();
     if (!*more) {
@@ -365,6 +419,12 @@ std::size_t RowSource::lock_batch() const {
   return std::clamp<std::size_t>(locked_ / 4, kLockedTogether, kLockedTogetherMax);
 }
 
+std::size_t RowSource::next_lock_batch() const {
+  const std::size_t needed = locking_.needed;
+  if (needed == 0) return locking_.batch < kLockedTogether ? std::max(locking_.batch, 1u) : lock_batch();
+  return std::clamp<std::size_t>(granted_ < needed ? needed - granted_ : (granted_ - needed) / 4, 1, lock_batch());
+}
+
 // Of the first rows of scanned_. They are views of `room`.
 std::vector<Bytes> RowSource::keys_of_next(std::size_t most, Writer& room) const {
   store::KeyBuffer buffer;
@@ -383,11 +443,13 @@ Failure RowSource::lock_some() {
   const auto ahead = std::exchange(ahead_, nullptr);
   const Result<bool> held = ahead != nullptr && ahead->locking.lock == locking_.lock ? x_.await_locks(*ahead) : false;
   if (!held) return held.failure();
-  const std::size_t most = locking_.batch < kLockedTogether ? std::max(locking_.batch, 1u) : lock_batch();
+  const std::size_t most = next_lock_batch();
   Writer room;
   const std::vector<Bytes> keys = *held ? std::vector<Bytes>() : keys_of_next(most, room);
   std::vector<Bytes> seen(*held ? ahead->asked : keys.size());
-  for (Bytes& image : seen) image = scanned_.pop();
+  Locking locking = locking_;
+  for (Bytes& image : seen) locking.row_bytes += static_cast<std::uint32_t>((image = scanned_.pop()).size());
+  locking.row_bytes = options_.columns.empty() ? locking.row_bytes / static_cast<std::uint32_t>(seen.size()) : 0;
   if (most >= kLockedTogether) locked_ += seen.size();
   ready_.clear();
   bool moved = false;
@@ -395,13 +457,18 @@ Failure RowSource::lock_some() {
     if (image.empty() || (image != seen[i] && !matches(image))) return;
     const bool displaced = sorted_ && !order_->same(seen[i], image);
     moved = moved || displaced;
-    if (!displaced) ready_.push(image);
+    if (!displaced) ready_.push(image), granted_++;
   };
   Reader locked(*held ? ahead->images.view() : Bytes());
-  for (std::size_t i = 0; locked.left() > 0; i++) take(i, locked.bytes32());
+  store::KeyBuffer buffer;
+  for (std::size_t i = 0; locked.left() > 0; i++) {
+    const Bytes image = locked.bytes32();
+    if (x_.on_lock) x_.note_lock(table_, table_.shape().key_of(seen[i], buffer), image, locking_);
+    take(i, image);
+  }
   const bool is_locked = !*held && has_locked(keys);
   for (std::size_t i = 0; is_locked && i < keys.size(); i++) take(i, seen[i]);
-  Failure f = *held || is_locked ? Failure{} : x_.lock(table_, keys, locking_, take);
+  Failure f = *held || is_locked ? Failure{} : x_.lock(table_, keys, locking, take);
   if (!f && moved && locking_.wait != client::Wait::skip) f = {Error::row_changed, {}};
   if (!f) f = lock_ahead();
   if (f) ready_.clear();

@@ -24,17 +24,18 @@ class RowSource {
   void set_locking(Locking locking) { locking_ = locking; }  // for the rows that it has not returned or locked yet
   bool locks() const { return locking_.lock != client::Lock::none; }
 
-  bool locks_range() const { return pieces_.has_value(); }  // instead of each row of this scan
-
   // Each positions on the first row; then next() until at_end().
   void nothing();
-  Failure by_key(Bytes key);
-  Failure by_unique(std::size_t index, client::Values values);  // none of them null
+  // `fetched`: what the data nodes would answer, as for looked_up(). It has to last until the next positioning.
+  using Fetched = std::optional<Bytes>;
+  Failure by_key(Bytes key, Fetched fetched = {});
+  Failure by_unique(std::size_t index, client::Values values, Fetched fetched = {});  // none of them null
   // The same among the rows that the transaction has not changed.
-  Failure by_unique_unchanged(std::size_t index, client::Values values);
+  Failure by_unique_unchanged(std::size_t index, client::Values values, Fetched fetched = {});
   // `sorted`: the owner relies on the order of the range, so the transaction's own rows take their places in it. Such a
   // scan fails with row_changed if a row has moved within the range when it is locked, and others were returned.
   Failure scan(client::ScanOptions options, bool sorted = false);
+  Failure scan_fetched(const client::ScanOptions& options, Bytes fetched);  // a sorted one; the rows ascend
   // After such a scan: puts all its rows in the order of the index without its first columns.
   Failure sort_behind(std::size_t columns);
   // The rows that the data nodes count, without images. REQUIRES: no locks, and no own writes in the table.
@@ -59,16 +60,19 @@ class RowSource {
  private:
   class Queue {
    public:
-    bool empty() const { return at_ == rows_.size(); }
-    std::size_t bytes() const { return rows_.size(); }
-    Bytes rest() const { return Bytes(rows_).substr(at_); }
-    void assign(Bytes rows) { rows_.assign(rows), at_ = 0; }
+    bool empty() const { return at_ == all().size(); }
+    std::size_t bytes() const { return all().size(); }
+    Bytes rest() const { return all().substr(at_); }
+    void assign(Bytes rows) { clear(), rows_.assign(rows); }
+    void borrow(Bytes rows) { clear(), borrowed_ = rows; }
     void push(Bytes image);
     Bytes pop();  // valid until the next push() or clear()
     void clear();
 
    private:
+    Bytes all() const { return borrowed_.empty() ? Bytes(rows_) : borrowed_; }
     std::string rows_;  // u32 bytes, image
+    Bytes borrowed_;
     std::size_t at_ = 0;
   };
   using SortedRows = std::vector<std::pair<std::string, std::string>>;  // sort key and image
@@ -80,7 +84,11 @@ class RowSource {
   Failure lock_all_first();
   bool has_locked(std::span<const Bytes> keys) const;
   bool locks_rows() const { return locks() && !pieces_; }
-  Result<bool> read_alone(Bytes key);
+  Result<bool> read_alone(const std::function<Result<bool>()>& settled, const std::function<Result<bool>()>& in_moment);
+  Result<bool> take_one(Bytes fetched);
+  Result<bool> lock_one(Bytes key);
+  Result<bool> lock_unique(std::size_t index, client::Values values);
+  std::size_t next_lock_batch() const;
   Failure hand_out(SortedRows rows);
   std::uint32_t following_copied(std::uint32_t row) const;
   void next_copied();
@@ -114,6 +122,7 @@ class RowSource {
   std::size_t returned_ = 0;
   std::size_t piece_ = 0;      // so many bytes of rows at once
   std::size_t locked_ = 0;     // rows of the scan, in full batches
+  std::size_t granted_ = 0;    // rows of the scan that it has locked and found to match
   std::uint64_t counted_ = 0;  // rows of a count that were not returned yet
   std::uint64_t passed_ = 0;   // and those before the present one
   TableCopy* copy_ = nullptr;

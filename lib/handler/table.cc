@@ -19,10 +19,6 @@ bool follows_itself(const meta::Table& t) {
   });
 }
 
-bool same_value(const store::RowShape& shape, Bytes a, Bytes b, std::uint16_t column) {
-  return shape.is_null(a, column) == shape.is_null(b, column) && shape.stored(a, column) == shape.stored(b, column);
-}
-
 bool has_new_number(const meta::Table& t, const WriteOptions& options) {
   return std::ranges::count(t.primary_key, options.numbered) != 0;
 }
@@ -34,6 +30,10 @@ bool is_conflict(Error e) { return e == Error::row_exists || e == Error::unique_
 const meta::Table& newest(const client::Table& table, const meta::Catalog& catalog) {
   const meta::Table* now = catalog.table(table.id());
   return now != nullptr ? *now : table.definition();
+}
+
+bool same_value(const store::RowShape& shape, Bytes a, Bytes b, std::uint16_t column) {
+  return shape.is_null(a, column) == shape.is_null(b, column) && shape.stored(a, column) == shape.stored(b, column);
 }
 
 void Table::will_change(Bytes image) {
@@ -148,8 +148,10 @@ Failure Table::change(wire::Op op, Bytes key, Bytes image, const WriteOptions& o
   const bool moves = op == wire::Op::remove && !image.empty();
   if (op == wire::Op::remove && removed(key)) return {};  // by a cascade
   if (moves && outgrown_) return {Error::no_such_table, {}};
-  if (Failure f = op == wire::Op::replace && outgrown_ ? update_known(key, image) : x_.add(op, table_, key, image))
-    return f;
+  Failure f = !options.patch.empty()                 ? x_.add_patch(table_, key, options.patch, image)
+              : op == wire::Op::replace && outgrown_ ? update_known(key, image)
+                                                     : x_.add(op, table_, key, image);
+  if (f) return f;
   if (moves || (options.collects && !x_.should_flush())) return {};
   return options.collects && options.overlaps ? x_.flush_ahead() : x_.flush();
 }

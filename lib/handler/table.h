@@ -23,10 +23,13 @@ struct WriteOptions {
   bool collects = false;
   int numbered = -1;      // the column in which the row has just got an AUTO_INCREMENT number
   bool overlaps = false;  // the nodes may work on a full batch while the next one is collected
+  Bytes patch{};          // of an update that keeps its key: it is sent instead of the image
 };
 
 // Its defaults and its children are those of this definition, even if the engine knows an older one.
 const meta::Table& newest(const client::Table& table, const meta::Catalog& catalog);
+
+bool same_value(const store::RowShape& shape, Bytes a, Bytes b, std::uint16_t column);  // in two images
 
 class Table {
  public:

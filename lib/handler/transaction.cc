@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "client/any_key.h"
 #include "client/side_table.h"
 #include "meta/features.h"
 
@@ -49,6 +48,7 @@ Failure Transaction::commit(bool durable) {
 void Transaction::give_up() {
   if (!active()) return;
   client_->abort();
+  held_.clear();
   changed_.clear();
   undoable_.clear();
   marks_.clear();
@@ -57,6 +57,8 @@ void Transaction::give_up() {
 void Transaction::end() {
   owned_.reset();
   client_ = nullptr;
+  held_.clear();
+  changes_when_held_ = 0;
   changed_.clear();
   undoable_.clear();
   marks_.clear();
@@ -85,6 +87,7 @@ void Transaction::roll_back(Mark mark) {
   const auto at = std::ranges::lower_bound(marks_, mark, {}, &Position::mark);
   if (at == marks_.end() || at->mark != mark || at->collected > 0) return give_up();
   if (has_marks() ? !!client_->roll_back(at->in_cluster) : at->changes != undoable_.size()) return give_up();
+  if (at->changes < changes_when_held_) held_.clear();
   undo_to(at->changes);
   collected_ = collected_bytes_ = 0;
   marks_.erase(at + 1, marks_.end());
@@ -97,6 +100,7 @@ void Transaction::release(Mark mark) {
   marks_.erase(at, marks_.end());
   if (!marks_.empty()) return;
   undoable_.clear();
+  changes_when_held_ = 0;
   for (auto& [id, rows] : changed_) rows.forget_undo();
 }
 
@@ -132,6 +136,14 @@ void Transaction::note(const client::Table& table, Bytes key, Bytes image) {
   collected_bytes_ += image.size();
   if (marks_.empty()) return changed_.try_emplace(table.id(), table).first->second.set_for_good(key, image);
   remember(table, key, image.empty() ? OwnRows::Row() : OwnRows::Row(image));
+}
+
+const client::TableRules* Transaction::rules_of(const client::Table& table) {
+  auto catalog = cluster_->catalog();
+  if (catalog->table(table.id()) == nullptr) return nullptr;
+  if (rules_ == nullptr || &rules_->catalog() != catalog.get())
+    rules_ = std::make_unique<client::Rules>(std::move(catalog));
+  return &rules_->of(table.id());
 }
 
 void Transaction::will_insert(const client::Table& table, bool new_number) {
@@ -178,6 +190,7 @@ bool Transaction::defer(Mark first) {
     return false;
   collected_ = collected_bytes_ = 0;
   keys_given_ = false;
+  client_->vouch_for_collected();
   return has_deferred_ = true;
 }
 
@@ -249,100 +262,6 @@ const OwnRows::Row* Transaction::own(TableId table, Bytes key) const {
 void Transaction::remember(const client::Table& table, Bytes key, OwnRows::Row row) {
   changed_.try_emplace(table.id(), table).first->second.set(key, std::move(row), !marks_.empty());
   if (!marks_.empty()) undoable_.push_back(table.id());
-}
-
-// ---- locks
-
-// A refused lock may end the transaction, so another one tries it first.
-Result<bool> Transaction::may_lock(const client::Table& table) {
-  if (changed_.contains(table.id())) return true;
-  if (const auto known = lockable_.find(table.id()); known != lockable_.end()) return known->second;
-  const Failure f = cluster_->run([&](client::Transaction& x) {
-    const Failure added =
-        x.add(wire::Op::read_exclusive, table, client::any_key(table.definition(), 0xa5), {}, wire::kNoWait);
-    return added ? added : x.execute();
-  });
-  // A table lock refuses the request only after its right has been tested.
-  if (f && f.error != Error::no_write_right && f.error != Error::lock_timeout) return f;
-  return lockable_[table.id()] = f.error != Error::no_write_right;
-}
-
-Failure Transaction::collect_locks(const client::Table& table, std::span<const Bytes> keys, Locking locking) {
-  begin();
-  if (Failure f = flush()) return f;
-  if (Failure f = client_->execute()) return f;  // what the owner of a followed transaction has collected
-  const wire::Op op = locking.lock == client::Lock::shared ? wire::Op::read_shared : wire::Op::read_exclusive;
-  const std::uint8_t flags = client_->flags_of_lock(locking.wait);
-  for (const Bytes key : keys) {
-    if (Failure f = client_->add(op, table, key, {}, flags)) return f;
-  }
-  return {};
-}
-
-Failure Transaction::lock(const client::Table& table, std::span<const Bytes> keys, Locking locking,
-                          const std::function<void(std::size_t, Bytes)>& each) {
-  if (Failure f = collect_locks(table, keys, locking)) return f;
-  std::size_t next = 0;
-  bool busy = false;
-  Failure f = client_->execute([&](Error e, Bytes image) {
-    busy = busy || e == Error::lock_timeout;
-    if (e == Error::ok) each(next, image);
-    if (e == Error::no_such_row) note_absent(table, keys[next], locking);
-    next++;
-  });
-  if (!f && busy && locking.wait == client::Wait::refuse) f = {Error::row_locked, {}};
-  return f;
-}
-
-Result<std::shared_ptr<Transaction::LockedRows>> Transaction::lock_ahead(const client::Table& table,
-                                                                         std::span<const Bytes> keys, Locking locking) {
-  Failure f = collect_locks(table, keys, locking);
-  const auto rows = std::make_shared<LockedRows>(LockedRows{locking, keys.size(), 0, {}, client_->id()});
-  if (!f)
-    f = client_->send_ahead([rows](Error e, Bytes image) {
-      rows->images.bytes32(e == Error::ok ? image : Bytes());
-      rows->answered += e == Error::ok || e == Error::no_such_row ? 1 : 0;
-    });
-  if (f) return f;
-  return rows;
-}
-
-Result<bool> Transaction::await_locks(const LockedRows& rows) {
-  if (!open() || client_->id() != rows.txn) return false;
-  if (Failure f = client_->await()) return f;
-  return rows.answered == rows.asked;
-}
-
-Failure Transaction::lock_range(const client::Table& table, const std::optional<client::RangeOptions>& range,
-                                Locking locking) {
-  begin();
-  if (Failure f = flush()) return f;
-  const Result<std::uint64_t> checksum = client_->lock_range(table, range, locking.lock, locking.wait);
-  if (checksum && on_gap) on_gap({table, locking.lock, {}, range, *checksum});
-  return checksum.failure();
-}
-
-void Transaction::note_absent(const client::Table& table, Bytes key, Locking locking) const {
-  if (on_gap && locks_ranges() && locking.wait != client::Wait::skip) on_gap({table, locking.lock, std::string(key)});
-}
-
-Failure Transaction::lock_again(const Gap& gap) {
-  begin();
-  if (!gap.key.empty()) {
-    std::string image;
-    const Result<bool> found = client_->read_key(gap.table, gap.key, &image, gap.lock);
-    return found && *found ? Failure{Error::verify_failed, {}} : found.failure();
-  }
-  const Result<std::uint64_t> checksum = client_->lock_range(gap.table, gap.range, gap.lock, client::Wait::wait);
-  return checksum && *checksum != gap.checksum ? Failure{Error::verify_failed, {}} : checksum.failure();
-}
-
-void Transaction::rely_on_absence(const client::Table& table, Bytes key) {
-  absent_.emplace(table.id(), table.shape().identity(key));
-}
-
-bool Transaction::relies_on_absence(const client::Table& table, Bytes key) const {
-  return !absent_.empty() && absent_.contains({table.id(), table.shape().identity(key)});
 }
 
 }  // namespace ndb::handler

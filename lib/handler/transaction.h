@@ -20,6 +20,7 @@
 
 #include "client/cluster.h"
 #include "handler/committed_rows.h"
+#include "handler/held_rows.h"
 #include "handler/locking.h"
 #include "handler/own_rows.h"
 
@@ -27,6 +28,10 @@ namespace ndb::handler {
 
 class Transaction {
  public:
+  Transaction() = default;
+  Transaction(const Transaction&) = delete;
+  Transaction& operator=(const Transaction&) = delete;
+
   // REQUIRES: no transaction is active; the cluster outlives every use.
   void attach(client::Cluster& cluster);
   client::Cluster& cluster() const { return *cluster_; }
@@ -76,6 +81,8 @@ class Transaction {
   // The next operation inserts a row. If the client has just given it a number as its key, and another one has chosen
   // the same, that is a temporary error.
   void will_insert(const client::Table& table, bool new_number);
+  // As this client knows them now; null if the table is gone. They last until the next call.
+  const client::TableRules* rules_of(const client::Table& table);
   bool has_collected() const { return collected_ > 0; }
   bool should_flush() const;  // so much is collected
   Failure flush();
@@ -87,6 +94,8 @@ class Transaction {
   bool defer(Mark first);
   bool has_deferred() const { return has_deferred_; }  // at any time of this transaction
   Failure flush_deferred();
+  // What a locking read calls first. An owner that recovers from refused writes puts its own function here.
+  std::function<Failure()> before_locks = [this] { return flush(); };
 
   // ---- snapshots
   // Until end_snapshot(), reads see one moment of the cluster, and writes and locks fail with read_only_snapshot. It is
@@ -112,7 +121,20 @@ class Transaction {
   // that still exist and are not skipped, in order.
   Failure lock(const client::Table& table, std::span<const Bytes> keys, Locking locking,
                const std::function<void(std::size_t, Bytes image)>& each);
-  // The same in two halves, with other work in between. False: the transaction does not hold these locks.
+  // The same for keys of any tables, hidden ones included, in as few round trips as their size allows. `each` also gets
+  // the keys that have no row, with no image.
+  struct Key {
+    const client::Table* table;
+    Bytes bytes;
+    client::Lock lock;
+  };
+  Failure lock(std::span<const Key> keys, Locking locking, const std::function<void(std::size_t, Bytes image)>& each);
+  // A row that it has locked with Locking::recalls, or hold() has got, unless it is own(). Empty: the key has none.
+  const std::string* held(const client::Table& table, Bytes key, client::Lock lock) const {
+    return held_.find(table, key, lock);
+  }
+  void hold(const client::Table& table, Bytes key, client::Lock lock, Bytes image);
+  // lock() in two halves, with other work in between. False: the transaction does not hold these locks.
   struct LockedRows {
     Locking locking;
     std::size_t asked = 0, answered = 0;
@@ -122,19 +144,22 @@ class Transaction {
   Result<std::shared_ptr<LockedRows>> lock_ahead(const client::Table& table, std::span<const Bytes> keys,
                                                  Locking locking);
   Result<bool> await_locks(const LockedRows& rows);
-  // What has no row, at a level that locks_ranges(). An owner that wants to lock it again after a failure hears of it.
-  struct Gap {
-    client::Table table;
-    client::Lock lock;
-    std::string key;  // that is absent; empty for a range
-    std::optional<client::RangeOptions> range{};
-    std::uint64_t checksum = 0;  // of the rows in the range
-  };
-  std::function<void(Gap)> on_gap;
   Failure lock_range(const client::Table& table, const std::optional<client::RangeOptions>& range, Locking locking);
-  void note_absent(const client::Table& table, Bytes key, Locking locking) const;  // a locking read has found no row
-  Failure lock_again(const Gap& gap);  // verify_failed: its rows have changed
-  // Below that level, a missing row cannot be locked. The transaction relies on its absence, and must not overwrite it.
+  // In one round trip, without waiting. False: that one is not locked, or only in part.
+  Result<std::vector<bool>> try_lock_ranges(const client::Table& table, std::span<const client::RangeOptions> ranges,
+                                            client::Lock lock);
+  // An owner that wants to take the same locks again after a failure hears of each.
+  struct TakenLock {
+    std::shared_ptr<const client::Table> table;
+    client::Lock lock;
+    std::string key;  // empty for a range
+    std::optional<client::RangeOptions> range{};
+    std::uint64_t checksum = 0;  // of its rows
+  };
+  std::function<void(TakenLock)> on_lock;
+  void note_lock(const client::Table& table, Bytes key, Bytes image, Locking locking);  // no image: it has no row
+  Failure lock_again(const TakenLock& taken);  // verify_failed: its rows have changed
+  // Unless it locks_ranges(), the transaction can only rely on the absence of a row, and must not overwrite it.
   void rely_on_absence(const client::Table& table, Bytes key);
   bool relies_on_absence(const client::Table& table, Bytes key) const;
 
@@ -147,6 +172,10 @@ class Transaction {
   };
   Failure judge_numbers(Failure f);
   Failure collect_locks(const client::Table& table, std::span<const Bytes> keys, Locking locking);
+  Failure lock_together(std::span<const Key> keys, Locking locking,
+                        const std::function<void(std::size_t, Bytes)>& each);
+  Failure name_anchor(const Key& first);
+  void report(const client::Table& table, TakenLock taken);
   void note(const client::Table& table, Bytes key, Bytes image);  // no image: the row is removed
   void undo_to(std::size_t changes);
 
@@ -155,6 +184,10 @@ class Transaction {
   client::Transaction* client_ = nullptr;
   std::map<TableId, OwnRows> changed_;
   std::vector<TableId> undoable_;  // the table of each change since the first mark
+  std::unique_ptr<client::Rules> rules_;
+  HeldRows held_;
+  std::size_t changes_when_held_ = 0;  // in undoable_; the held rows of hidden tables may show these
+  std::shared_ptr<const client::Table> reported_table_;
   std::vector<Position> marks_;
   Mark last_mark_ = 0;
   bool checks_foreign_keys_ = true;

@@ -159,7 +159,7 @@ class AggregateRewriter {
 
   // Whether SQLite would read only a few rows, or no more than there are groups.
   bool rows_are_faster(const WhereFilter& where) const {
-    const auto& [groups, aggregates] = aggregation_;
+    const auto& [groups, aggregates, expressions] = aggregation_;
     if (is_unique(where.equal) || is_unique({groups.begin(), groups.end()})) return true;
     if (std::ranges::any_of(where.listed, [&](std::uint16_t column) { return leads_index(column); })) return true;
     if (groups.empty() && aggregates.size() == 1) {

@@ -4,6 +4,7 @@
 #include <cmath>
 #include <unordered_map>
 
+#include "handler/index_sample.h"
 #include "store/collator.h"
 #include "store/filter.h"
 
@@ -37,14 +38,9 @@ bool Statistics::sample(client::Cluster& cluster, const client::Table& t, const 
   if (columns_.size() == had && alike && cluster.now() - sampled_at_ < kSampleLasts) return !sample_.empty();
   sampled_at_ = cluster.now();
   rows_when_sampled_ = summary_.rows;
-  sample_.clear();
   different_.clear();
   auto scan = cluster.scan(t, {.batch_rows = kSampleRows / 2, .stable = false, .columns = columns_});
-  Bytes row;
-  for (std::size_t bytes = 0; scan && sample_.size() < kSampleRows && bytes < kSampleBytes; bytes += row.size()) {
-    if (const Result<bool> more = scan->next(&row); !more || !*more) break;
-    sample_.emplace_back(row);
-  }
+  sample_ = std::move(handler::draw_sample(std::move(scan), kSampleRows, kSampleBytes)->images);
   return !sample_.empty();
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "store/computed_rows.h"
 
 namespace ndb::store {
 
@@ -29,7 +30,14 @@ std::size_t Aggregation::add(Aggregate aggregate) {
   return place;
 }
 
+std::uint16_t Aggregation::column_for(const std::string& expression) {
+  const auto place = static_cast<std::size_t>(std::ranges::find(expressions, expression) - expressions.begin());
+  if (place == expressions.size()) expressions.push_back(expression);
+  return static_cast<std::uint16_t>(kComputed + place);
+}
+
 Failure Aggregation::check(const RowShape& shape) const {
+  if (!expressions.empty()) return ComputedRows::make(shape, *this).failure();
   if (group_by.size() > limits::kGroupColumnsMax || aggregates.size() > limits::kAggregatesMax) {
     return {Error::bad_aggregate, fmt::format("a scan groups by at most {} columns, and has at most {} aggregates",
                                               limits::kGroupColumnsMax, limits::kAggregatesMax)};
@@ -54,6 +62,7 @@ std::string Aggregation::encoded() const {
     w.put(a.function);
     w.u16(a.column);
   }
+  for (const std::string& expression : expressions) w.bytes16(expression);
   return std::string(w.view());
 }
 
@@ -64,6 +73,8 @@ Result<Aggregation> Aggregation::parse(Bytes encoded, const RowShape& shape) {
   for (std::uint16_t& column : a.group_by) column = r.u16();
   a.aggregates.resize(r.u8());
   for (Aggregate& aggregate : a.aggregates) aggregate = {r.get<Function>(), r.u16()};
+  while (r.left() > 0 && !r.bad() && a.expressions.size() < limits::kFilterItemsMax)
+    a.expressions.emplace_back(r.bytes16());
   if (!r.done()) return Error::bad_message;
   if (Failure f = a.check(shape)) return f;
   return a;

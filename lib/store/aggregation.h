@@ -2,6 +2,7 @@
 //
 //   u8 n, n × {u16 column}                 GROUP BY
 //   u8 m, m × {u8 function, u16 column}    the aggregates
+//   any number of {u16 length, bytes}      expressions (expression.h)
 #pragma once
 #include <string>
 #include <vector>
@@ -22,8 +23,11 @@ struct Aggregate {
 struct Aggregation {
   std::vector<std::uint16_t> group_by{};
   std::vector<Aggregate> aggregates{};
+  std::vector<std::string> expressions{};  // the column kComputed + n stands for the n-th one
+  static constexpr std::uint16_t kComputed = 0x8000;
 
-  std::size_t add(Aggregate aggregate);  // unless it is there already; returns its place
+  std::size_t add(Aggregate aggregate);                     // unless it is there already; returns its place
+  std::uint16_t column_for(const std::string& expression);  // the same
   // Beyond limits::kGroupColumnsMax or kAggregatesMax; a sum of texts; anything but a count of a TEXT or BLOB column.
   Failure check(const RowShape& shape) const;
   std::string encoded() const;                                             // REQUIRES: check() has passed

@@ -29,6 +29,11 @@ class Collator {
 
   int compare(Bytes a, Bytes b) const;               // negative, zero or positive
   bool begins_with(Bytes text, Bytes prefix) const;  // LIKE 'prefix%': character by character, blanks included
+  // Of two characters that begin with these bytes. If it is true, each of them is that one byte.
+  bool surely_differ(char a, char b) const {
+    const unsigned x = quick_[static_cast<unsigned char>(a)], y = quick_[static_cast<unsigned char>(b)];
+    return x != y && (x | y) < kSlow;
+  }
 
   static constexpr std::size_t key_bytes_max(std::size_t text_bytes) { return 12 * text_bytes + 1; }
   // Returns the end of the key. Only the first `weights` count: unlike a number of characters, that keeps equal texts

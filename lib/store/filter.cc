@@ -1,5 +1,6 @@
 #include "store/filter.h"
 
+#include <algorithm>
 #include <cstring>
 
 #include "base/check.h"
@@ -78,11 +79,23 @@ FilterWriter& FilterWriter::like_prefix(std::uint16_t column, Bytes prefix) {
   return *this;
 }
 
+FilterWriter& FilterWriter::expression(Bytes encoded) {
+  NDB_CHECK(encoded.size() <= Expression::kBytesMax);
+  w_.u8(kExpression);
+  w_.bytes16(encoded);
+  return *this;
+}
+
 FilterWriter& FilterWriter::op_and() { return w_.u8(kAnd), *this; }
 FilterWriter& FilterWriter::op_or() { return w_.u8(kOr), *this; }
 FilterWriter& FilterWriter::op_not() { return w_.u8(kNot), *this; }
 
 // ---- evaluating
+
+bool Filter::is_undecided(Bytes image) const {
+  return std::ranges::any_of(
+      expressions_, [&](const Expression& e) { return e.evaluate(image).state == Expression::Outcome::undecided; });
+}
 
 bool Filter::passes(const Test& t, Bytes image) const {
   if (t.added != 0) [[unlikely]]
@@ -152,6 +165,11 @@ bool Filter::passes_value(const Test& t, const char* p, Bytes image) const {
       return false;
     case Kind::not_null:
       return true;
+    case Kind::expression: {
+      const Expression::Outcome x = expressions_[t.text].evaluate(image);
+      return x.state == Expression::Outcome::known ? (x.value != 0) != t.inverted
+                                                   : x.state != Expression::Outcome::null;
+    }
   }
   return (v - t.lo <= t.span) != t.inverted;
 }

@@ -7,6 +7,7 @@
 //   0x10 IS NULL           {u16 column}
 //   0x20 =  0x21 <>  0x22 <  0x23 <=  0x24 >  0x25 >=     {u16 column, constant}
 //   0x30 LIKE 'prefix%'    {u16 column, u32 length, bytes}
+//   0x40 an expression     {u16 length, bytes} (expression.h); it passes a row for which it is undecided, also under NOT
 //   constant: {u8 1, i64} · {u8 2, u64} · {u8 3, f64} · {u8 4, u32 length, bytes}
 //
 // An empty filter is true for every row. A comparison with a null is unknown, and NOT of unknown is unknown, as in
@@ -23,6 +24,7 @@
 
 #include "base/bytes.h"
 #include "base/errors.h"
+#include "store/expression.h"
 #include "store/row.h"
 
 namespace ndb::store {
@@ -30,13 +32,21 @@ namespace ndb::store {
 enum class Compare : std::uint8_t { eq = 0x20, ne, lt, le, gt, ge };
 
 // The first bytes of items other than comparisons.
-enum FilterItem : std::uint8_t { kAnd = 0x01, kOr = 0x02, kNot = 0x03, kIsNull = 0x10, kLikePrefix = 0x30 };
+enum FilterItem : std::uint8_t {
+  kAnd = 0x01,
+  kOr = 0x02,
+  kNot = 0x03,
+  kIsNull = 0x10,
+  kLikePrefix = 0x30,
+  kExpression = 0x40
+};
 
 class FilterWriter {
  public:
   FilterWriter& compare(std::uint16_t column, Compare op, const Value& constant);  // not null
   FilterWriter& is_null(std::uint16_t column);
   FilterWriter& like_prefix(std::uint16_t column, Bytes prefix);
+  FilterWriter& expression(Bytes encoded);
   FilterWriter& op_and();
   FilterWriter& op_or();
   FilterWriter& op_not();
@@ -51,7 +61,8 @@ class Filter {
  public:
   Filter() = default;  // matches every row
   // bad_message when malformed or beyond limits::kFilter*; no_such_column; value_out_of_range when a constant
-  // cannot be compared with its column. The filter keeps copies of the constants, not the encoding.
+  // cannot be compared with its column. The filter keeps copies of the constants, not the encoding. If it has an
+  // expression, the shape has to outlive it.
   static Result<Filter> parse(Bytes encoded, const RowShape& shape);
 
   // REQUIRES: an image of the shape given to parse().
@@ -63,8 +74,12 @@ class Filter {
     }
     return at == kTrue;
   }
-  std::uint64_t units() const noexcept { return test_count_ / 4; }  // of work (base/work.h) for one row, at most
-  bool tests(const RowShape& shape, std::uint16_t column) const;    // whether the outcome may depend on it
+  bool is_undecided(Bytes image) const;  // one of its expressions is, so matches() may be true in error
+  bool has_expressions() const noexcept { return !expressions_.empty(); }
+  std::uint64_t units() const noexcept {
+    return (test_count_ + expression_items_) / 4;
+  }                                                               // of work (base/work.h) for one row, at most
+  bool tests(const RowShape& shape, std::uint16_t column) const;  // whether the outcome may depend on it
   bool matches_all() const noexcept { return test_count_ == 0; }
 
  private:
@@ -90,8 +105,9 @@ class Filter {
     blank_bytes,  // char(n)
     var_bytes,
     collated,
-    never,     // no value passes
-    not_null,  // every value but null passes
+    never,       // no value passes
+    not_null,    // every value but null passes
+    expression,  // the one with the number `text`
   };
   struct Test {
     Kind kind = Kind::never;
@@ -127,6 +143,8 @@ class Filter {
   std::uint16_t last_end_ = kNone;
   std::uint16_t fixed_end_ = 0;
   std::string texts_;
+  std::vector<Expression> expressions_;
+  std::size_t expression_items_ = 0;
 };
 
 }  // namespace ndb::store

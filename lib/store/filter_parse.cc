@@ -94,6 +94,7 @@ class FilterParser {
     Error e = Error::bad_message;
     if (item == kIsNull) e = is_null(&t);
     if (item == kLikePrefix) e = like_prefix(&t);
+    if (item == kExpression) e = expression(&t);
     if (is_compare(item)) e = compare(static_cast<Compare>(item), &t);
     if (e != Error::ok) return e;
     const auto number = static_cast<std::uint16_t>(f_.tests_.size());
@@ -195,6 +196,16 @@ class FilterParser {
     const bool bytes = t->kind >= Kind::fixed_bytes && t->kind <= Kind::collated;
     if (!bytes || s->column.type == Type::decimal) return Error::value_out_of_range;
     return keep(text, t);
+  }
+
+  Error expression(Test* t) {
+    Result<Expression> parsed = Expression::parse(r_.bytes16(), shape_);
+    if (!parsed) return parsed.error();
+    t->kind = Kind::expression;
+    t->text = static_cast<std::uint32_t>(f_.expressions_.size());
+    f_.expression_items_ += parsed->size();
+    f_.expressions_.push_back(std::move(*parsed));
+    return f_.expression_items_ > limits::kFilterItemsMax ? Error::bad_message : Error::ok;
   }
 
   Error keep(Bytes text, Test* t) {
@@ -366,8 +377,10 @@ class FilterParser {
 bool Filter::tests(const RowShape& shape, std::uint16_t column) const {
   const ColumnShape& c = shape.column(column);
   const std::size_t slot = c.variable ? shape.ends_offset() + std::size_t{2} * c.slot : c.slot;
-  return std::ranges::any_of(tests_,
-                             [&](const Test& t) { return t.added == c.added && (c.added != 0 || t.slot == slot); });
+  return std::ranges::any_of(tests_, [&](const Test& t) {
+    if (t.kind == Kind::expression) return expressions_[t.text].reads(column);
+    return t.added == c.added && (c.added != 0 || t.slot == slot);
+  });
 }
 
 Result<Filter> Filter::parse(Bytes encoded, const RowShape& shape) {

@@ -6,13 +6,34 @@
 
 #include "base/work.h"
 #include "store/collator.h"
+#include "store/computed_rows.h"
 
 namespace ndb::store {
 
 Groups::Groups(const RowShape& shape, Aggregation aggregation, std::size_t bytes_max)
-    : shape_(&shape), aggregation_(std::move(aggregation)), bytes_max_(bytes_max), keys_(shape, aggregation_.group_by) {
+    : shape_(&shape),
+      aggregation_(std::move(aggregation)),
+      bytes_max_(bytes_max),
+      computed_(aggregation_.expressions.empty()
+                    ? nullptr
+                    : std::make_shared<ComputedRows>(std::move(*ComputedRows::make(shape, aggregation_)))),
+      keys_(grouped_shape(), grouping().group_by) {
   accumulators_.reserve(aggregation_.aggregates.size());
-  for (const Aggregate& a : aggregation_.aggregates) accumulators_.emplace_back(shape, a);
+  for (const Aggregate& a : grouping().aggregates) accumulators_.emplace_back(grouped_shape(), a);
+}
+
+const RowShape& Groups::grouped_shape() const { return computed_ ? computed_->shape() : *shape_; }
+const Aggregation& Groups::grouping() const { return computed_ ? computed_->aggregation() : aggregation_; }
+
+const meta::Column& Groups::argument(std::size_t n) const {
+  return grouped_shape().column(grouping().aggregates[n].column).column;
+}
+
+bool Groups::reads(std::uint16_t column) const {
+  if (computed_) return computed_->reads(column);
+  const auto is_of_it = [&](const Aggregate& a) { return a.function != Function::count_rows && a.column == column; };
+  return std::ranges::count(aggregation_.group_by, column) != 0 ||
+         std::ranges::any_of(aggregation_.aggregates, is_of_it);
 }
 
 std::size_t Groups::bytes() const {
@@ -34,6 +55,11 @@ void Groups::make_room() {
 }
 
 void Groups::add(std::span<const Bytes> images) {
+  if (computed_) {
+    const auto rows = computed_->compute(images);
+    is_undecided_ = is_undecided_ || !rows;
+    images = rows.value_or(std::span<const Bytes>());
+  }
   const bool grouped = !aggregation_.group_by.empty();
   std::array<std::uint32_t, Accumulator::kRowsAtOnce> groups;
   work::add(images.size() * (aggregation_.group_by.size() + accumulators_.size()) / 16);
@@ -89,8 +115,8 @@ std::string Groups::identity(std::size_t group) const {
 void Groups::finish() {
   if (aggregation_.group_by.empty()) keys_.number({});
   make_room();
-  const auto is_collated = [&](std::uint16_t column) { return shape_->column(column).collator != nullptr; };
-  if (std::ranges::none_of(aggregation_.group_by, is_collated)) return;
+  const auto is_collated = [&](std::uint16_t column) { return grouped_shape().column(column).collator != nullptr; };
+  if (std::ranges::none_of(grouping().group_by, is_collated)) return;
   std::unordered_map<std::string, std::size_t> lowest;  // the group with the lowest key, by identity
   std::vector<const std::size_t*> leaders(size());
   for (std::size_t group = 0; group < size(); group++) {

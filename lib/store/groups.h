@@ -6,12 +6,15 @@
 //
 // Until finish(), each spelling of a collated text is a group of its own, so data nodes compute no collation keys.
 #pragma once
+#include <memory>
 #include <vector>
 
 #include "store/accumulator.h"
 #include "store/group_keys.h"
 
 namespace ndb::store {
+
+class ComputedRows;
 
 class Groups {
  public:
@@ -23,6 +26,10 @@ class Groups {
   std::size_t bytes() const;  // of memory, about; no less than write() writes
   bool too_large() const { return bytes() > bytes_max_ || size() > INT32_MAX; }
   std::size_t copies() const;  // a row adds at most so many times its size to bytes(), beside a constant
+
+  bool reads(std::uint16_t column) const;
+  const meta::Column& argument(std::size_t n) const;   // of the n-th aggregate. REQUIRES: it has one
+  bool is_undecided() const { return is_undecided_; }  // an expression was for some row, so the groups are useless
 
   void add(std::span<const Bytes> images);
   void write(Writer& w) const;
@@ -39,6 +46,8 @@ class Groups {
   bool has_other_spellings() const;
 
  private:
+  const RowShape& grouped_shape() const;
+  const Aggregation& grouping() const;
   void make_room();
   void write_states(std::size_t group, Writer& w) const;
   std::string identity(std::size_t group) const;
@@ -46,10 +55,11 @@ class Groups {
   const RowShape* shape_;
   Aggregation aggregation_;
   std::size_t bytes_max_;
+  std::shared_ptr<ComputedRows> computed_;  // null: it has no expressions
   GroupKeys keys_;
   std::vector<Accumulator> accumulators_;
   std::size_t room_ = 0;  // of the accumulators, in groups
-  bool joined_spellings_ = false;
+  bool joined_spellings_ = false, is_undecided_ = false;
 };
 
 }  // namespace ndb::store

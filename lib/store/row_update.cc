@@ -1,6 +1,7 @@
 // RowShape::apply_update: an image, changed by a patch.
 #include <cstring>
 
+#include "store/computed_patch.h"
 #include "store/row.h"
 
 namespace ndb::store {
@@ -63,7 +64,7 @@ Error RowShape::apply_update(Bytes old_image, Bytes patch, Writer& new_image) co
     Entry e{};
     if (!read_entry(r, &e)) {
       new_image.truncate(start);
-      return Error::bad_row_image;
+      return apply_computed_patch(*this, old_image, patch, new_image);  // or the patch is malformed
     }
     if (Error error = check_entry(*this, e); error != Error::ok) {
       new_image.truncate(start);

@@ -93,6 +93,8 @@ void ClientRequests::on_execute(const wire::Message& m, env::LinkId link) {
   }
   if (head.number == 0) return refuse(Error::bad_message);
   const bool reads = operations.size() >= sizeof(Operation) && load<Operation>(operations.data()).kind == Op::read;
+  if (reads && (load<Operation>(operations.data()).flags & wire::kFollows) != 0) [[unlikely]]
+    return coordinator_.on_request(head, operations, link, client->session);
   if (reads && head.operations <= kReadsAtOnce && read_now(head, operations, link, m)) return;
   if (head.operations == 1 && write_now(head, operations, link, client->session)) return;
   Replica* only = nullptr;

@@ -364,6 +364,7 @@ void Coordinator::round_done(std::uint32_t n) {
   const bool failed = c.error != Error::ok;
   if (failed && (c.steps.step == 0 || c.doomed)) return abort(n, c.error, true);
   if (c.round == 1 && !failed) {
+    if (c.operations.size() == 1 && follow_index_row(n)) return;
     c.round = 2;
     if (!plan_second_round(c)) return abort(n, Error::not_ready, true);
     if (has_double_writes(c)) return send_round(n, true);

@@ -77,6 +77,7 @@ class Coordinator {
   Error read_operations(Coordination& c, std::uint16_t count) const;
   Error read_steps(Coordination& c) const;
   Error plan_first_round(Coordination& c);
+  bool follow_index_row(std::uint32_t n);  // coordinator_index_reads.cc
   bool plan_second_round(Coordination& c);
   std::uint16_t branch_for(Coordination& c, FragmentRef ref) const;
   void send_round(std::uint32_t n, bool second);

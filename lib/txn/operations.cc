@@ -324,7 +324,10 @@ Progress Operations::read(std::uint32_t id, const Operation& op, Bytes key) {
   }
   const store::Row* row = branch.replica->rows.row(ref);
   if (op.kind == Op::read) {
-    if (locks_.owner(row->lock) == id) return read_held(id, locks_.owned(row->lock), op.hash);
+    const std::uint32_t owner = locks_.owner(row->lock);
+    if (owner == id) return read_held(id, locks_.owned(row->lock), op.hash);
+    if (owner != 0 && (op.flags & wire::kFollows) != 0 && branches_[owner].commit_under_way())
+      return add_result(branch, Error::lock_timeout, {}), Progress::done;
     return row->committed() ? read_stored(id, ref, op.hash) : found(branch, {});
   }
   const LockMode mode = mode_of(op);

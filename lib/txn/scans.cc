@@ -35,6 +35,7 @@ struct Scans::Selection {
   std::optional<store::Projection> projection;
   mutable std::optional<store::Groups> groups;  // of the rows so far
   bool counts_only = false;
+  mutable bool is_undecided = false;  // its groups or its count may be wrong (store/expression.h)
   mutable std::vector<Bytes> passed;  // scratch
   Bytes column_bits;                  // of the projection
 
@@ -68,10 +69,7 @@ struct Scans::Selection {
     store::CursorRows::Needs n = store::CursorRows::Needs::of(shape, filter, projection ? &column_bits : nullptr);
     if (counts_only || groups) n.columns.reset();
     if (!groups) return n;
-    for (const std::uint16_t column : groups->aggregation().group_by) n.columns.set(column);
-    for (const store::Aggregate& aggregate : groups->aggregation().aggregates) {
-      if (aggregate.function != store::Function::count_rows) n.columns.set(aggregate.column);
-    }
+    for (std::uint16_t column = 0; column < shape.columns(); column++) n.columns[column] = groups->reads(column);
     return n;
   }
 
@@ -104,8 +102,11 @@ struct Scans::Selection {
     work::add(units);
     if (groups) work::take_back((found.size() - hashed) * (all_match ? 3 : 2) / 4);  // such a row takes some 30 ns
     const std::span<const Bytes> images(passed.data(), rows);
+    if ((groups || counts_only) && filter.has_expressions())
+      is_undecided |= std::ranges::any_of(images, [&](Bytes image) { return filter.is_undecided(image); });
     if (groups) {
       groups->add(images);
+      is_undecided |= groups->is_undecided();
     } else if (!counts_only) {
       for (const Bytes image : images) put(image, w);
     }
@@ -268,6 +269,7 @@ Error Scans::read(const ScanRequest& q, env::LinkId link, const Source& source, 
     h->scanned += static_cast<std::uint32_t>(part_.found.size());
     h->rows += selection.take(source, part_.found, w);
   }
+  if (selection.is_undecided) return Error::value_out_of_range;
   if (h->cursor != store::kScanEnd && keeps_cursor(q.cursor_use)) keep(name, std::move(cursor));
   if (stalled_) return Error::ok;
   if (selection.groups) selection.groups->write(w);
@@ -386,6 +388,7 @@ Error Scans::read(const RangeRequest& q, env::LinkId link, const Range& range, W
     if (keeps_cursor(q.cursor_use)) keep(name, std::move(cursor));
     return Error::ok;
   }
+  if (selection.is_undecided) return Error::value_out_of_range;
   if (selection.groups) selection.groups->write(rows_);
   if (!cursor->at_end()) {
     h->place_bytes = static_cast<std::uint16_t>(cursor->place().size());

@@ -1,30 +1,14 @@
 #include "direct_update.h"
 
+#include "client/side_table.h"
+#include "constants.h"
+#include "expressions.h"
+#include "handler/table.h"
 #include "shortcuts.h"
+#include "store/computed_patch.h"
 
 namespace ndb::mariadb {
 namespace {
-
-// While it exists, warnings and errors are only noted.
-class TrialConversion final : public Internal_error_handler {
- public:
-  explicit TrialConversion(THD* thd) : thd_(thd), checks_(thd, CHECK_FIELD_WARN) { thd->push_internal_handler(this); }
-  ~TrialConversion() override { thd_->pop_internal_handler(); }
-  TrialConversion(const TrialConversion&) = delete;
-  TrialConversion& operator=(const TrialConversion&) = delete;
-
-  bool clean() const { return clean_; }
-  bool handle_condition(THD*, uint, const char*, Sql_condition::enum_warning_level*, const char*,
-                        Sql_condition**) override {
-    clean_ = false;
-    return true;
-  }
-
- private:
-  THD* thd_;
-  Check_level_instant_set checks_;
-  bool clean_ = true;
-};
 
 bool is_in_primary_key(const Field& field) { return (field.flags & PRI_KEY_FLAG) != 0; }
 
@@ -36,12 +20,14 @@ bool DirectUpdate::suits_statement() const {
   const TABLE_LIST* list = thd->lex->query_tables;
   const TABLE_SHARE& share = *form_.s;
   const meta::Table& t = binding_.table().definition();
-  const bool alone = allows(thd, Shortcut::direct_update) && !thd->in_multi_stmt_transaction_mode() &&
-                     thd->in_sub_stmt == 0 && !thd->is_bulk_op() && !mysql_bin_log.is_open() &&
-                     list->next_global == nullptr && list->view == nullptr && !thd->lex->uses_stored_routines();
-  return alone && share.primary_key != MAX_KEY && binding_.key(share.primary_key).primary && !t.has_rules() &&
-         t.server_rule.empty() && form_.check_constraints == nullptr && form_.vfield == nullptr &&
-         form_.part_info == nullptr && !share.has_update_default_function && !list->has_period();
+  const bool alone =
+      allows(thd, Shortcut::direct_update) && !thd->in_multi_stmt_transaction_mode() && thd->in_sub_stmt == 0 &&
+      !thd->is_bulk_op() && !mysql_bin_log.is_open() &&
+      (list->next_global == nullptr || list->next_global->prelocking_placeholder == TABLE_LIST::PRELOCK_FK) &&
+      list->view == nullptr && !thd->lex->uses_stored_routines();
+  return alone && share.primary_key != MAX_KEY && binding_.key(share.primary_key).primary && t.server_rule.empty() &&
+         form_.check_constraints == nullptr && form_.vfield == nullptr && form_.part_info == nullptr &&
+         !share.has_update_default_function && !list->has_period();
 }
 
 // Into record[0]. Null: these are no field and no constant, or it does not fit.
@@ -83,6 +69,33 @@ bool DirectUpdate::take_value(const Field& field, store::Value* value) {
          (!bound.ordered || bound.codec.has_own_order() || bound.codec.orders_alike(*value));
 }
 
+// MariaDB assigns from left to right, but the data node computes every value from the old row.
+bool DirectUpdate::assign(Item* target, Item* value) {
+  const Binding::BoundField* to = binding_.field_of(target);
+  if (to == nullptr || is_in_primary_key(*to->field) || to->field == form_.found_next_number_field ||
+      is_long(to->codec.column().type))
+    return false;
+  const auto is_assigned = [&](std::uint16_t column) { return std::ranges::count(assigned_, column) != 0; };
+  if (is_assigned(to->column)) return false;
+  if (value->basic_const_item()) {
+    if (targets_.emplace_back(store(target, value)) == nullptr) return false;
+  } else {
+    const std::optional<Computed> computed = value_for_column(value, *to, binding_);
+    if (!computed || std::ranges::any_of(computed->columns, is_assigned)) return false;
+    store::add_computed_entry(computed_.emplace_back(to->column), computed->code, patch_);
+  }
+  assigned_.push_back(to->column);
+  return true;
+}
+
+bool DirectUpdate::encode_constants() {
+  std::vector<std::pair<std::uint16_t, store::Value>> changes;
+  for (const Field* field : targets_) {
+    if (!take_value(*field, &changes.emplace_back(binding_.bound(*field)->column, store::Value()).second)) return false;
+  }
+  return !client::SideTable(x_.cluster(), binding_.table()).encode_patch(changes, patch_, nullptr);
+}
+
 bool DirectUpdate::prepare(Item* condition, List<Item>& fields, List<Item>& values) {
   if (condition == nullptr || !suits_statement()) return false;
   const KEY& key = form_.key_info[form_.s->primary_key];
@@ -93,21 +106,26 @@ bool DirectUpdate::prepare(Item* condition, List<Item>& fields, List<Item>& valu
     return false;
   List_iterator_fast<Item> value(values);
   for (Item& target : items_of(fields)) {
-    Field* field = targets_.emplace_back(store(&target, value++));
-    if (field == nullptr || is_in_primary_key(*field) || field == form_.found_next_number_field) return false;
+    if (!assign(&target, value++)) return false;
   }
   if (!trial.clean()) return false;
   record_.assign(form_.record[0], form_.record[0] + form_.s->reclength);
   for (uint p = 0; p < key.user_defined_key_parts; p++) {
     if (!take_value(*form_.field[key.key_part[p].fieldnr - 1], &key_.emplace_back())) return false;
   }
-  return std::ranges::all_of(targets_, [&](const Field* field) {
-    return take_value(*field, &changes_.emplace_back(binding_.bound(*field)->column, store::Value()).second);
-  });
+  if (!encode_constants()) return false;
+  const client::TableRules* rules = binding_.table().definition().has_rules() ? x_.rules_of(binding_.table()) : nullptr;
+  return rules == nullptr || !rules->touches(patch_.view());
 }
 
-bool DirectUpdate::differs(Bytes image, handler::Transaction& x) {
-  if (binding_.decode(image, {form_.record[0], true}, x)) return true;
+bool DirectUpdate::differs(Bytes image) {
+  const store::RowShape& shape = binding_.table().shape();
+  if (Writer after; !computed_.empty()) {
+    const auto stays = [&](std::uint16_t column) { return handler::same_value(shape, image, after.view(), column); };
+    if (shape.apply_update(image, patch_.view(), after) != Error::ok || !std::ranges::all_of(computed_, stays))
+      return true;
+  }
+  if (binding_.decode(image, {form_.record[0], true}, x_)) return true;
   return std::ranges::any_of(targets_, [&](const Field* field) {
     const bool is_null = field->is_null_in_record(record_.data());
     return field->is_null() != is_null ||
@@ -115,17 +133,17 @@ bool DirectUpdate::differs(Bytes image, handler::Transaction& x) {
   });
 }
 
-Result<DirectUpdate::Counts> DirectUpdate::run(handler::Transaction& x, bool durable) {
+Result<DirectUpdate::Counts> DirectUpdate::run(bool durable) {
   const client::Table& table = binding_.table();
   Writer key;
   if (table.shape().encode_key(key_, key) != Error::ok) return Counts{};
-  client::Transaction own = x.cluster().begin({.lock_wait = x.options().lock_wait});
+  client::Transaction own = x_.cluster().begin({.lock_wait = x_.options().lock_wait});
   std::string old;  // stays empty if the answer is lost, and the commit is learnt by asking
   Failure failure = own.add(wire::Op::read_exclusive, table, key.view());
-  if (!failure) failure = own.update(table, key_, changes_);
+  if (!failure) failure = own.add(wire::Op::update, table, key.view(), patch_.view());
   if (!failure) failure = own.commit(durable, [&](Error, Bytes image) { old += image; });
   if (failure) return failure.error == Error::no_such_row ? Result<Counts>(Counts{}) : failure;
-  return Counts{1, old.empty() || differs(old, x) ? ha_rows{1} : 0};
+  return Counts{1, old.empty() || differs(old) ? ha_rows{1} : 0};
 }
 
 }  // namespace ndb::mariadb

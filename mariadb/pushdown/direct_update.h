@@ -1,5 +1,5 @@
-// An autocommitted UPDATE that gives constants to the row with one primary key. It needs no old values, so the lock,
-// the change and the commit are one request.
+// An autocommitted UPDATE that gives constants, or exact arithmetic on its old values, to the row with one primary key.
+// The lock, the change and the commit are one request.
 #pragma once
 #include "server.h"
 
@@ -11,8 +11,8 @@ namespace ndb::mariadb {
 
 class DirectUpdate {
  public:
-  // Both must outlive it.
-  DirectUpdate(TABLE& form, Binding& binding) : form_(form), binding_(binding) {}
+  // Both must outlive it. `x` only lends its connection.
+  DirectUpdate(Binding& binding, handler::Transaction& x) : form_(binding.form()), binding_(binding), x_(x) {}
 
   // False: the statement has to read the row first. So does one with a value that draws a warning or an error, since
   // that depends on whether the row exists. `condition`: the whole WHERE clause, which the data nodes can evaluate.
@@ -21,22 +21,26 @@ class DirectUpdate {
   struct Counts {
     ha_rows found = 0, changed = 0;
   };
-  Result<Counts> run(handler::Transaction& x, bool durable);  // `x` only lends its connection
+  Result<Counts> run(bool durable);  // value_out_of_range: nothing has happened, and MariaDB has to compute the row
 
  private:
   bool suits_statement() const;
   bool store_key(Item* condition, uint* parts);
   Field* store(Item* target, Item* constant);
   bool take_value(const Field& field, store::Value* value);
-  bool differs(Bytes image, handler::Transaction& x);
+  bool differs(Bytes image);
+  bool assign(Item* target, Item* value);
+  bool encode_constants();
 
   TABLE& form_;
   Binding& binding_;
-  std::vector<Field*> targets_;
+  handler::Transaction& x_;
+  std::vector<Field*> targets_;  // of constants
+  std::vector<std::uint16_t> assigned_, computed_;
+  Writer patch_;
   std::vector<uchar> record_;  // with the key and the new values
   std::deque<std::string> scratch_;
   std::vector<store::Value> key_;
-  std::vector<std::pair<std::uint16_t, store::Value>> changes_;
 };
 
 }  // namespace ndb::mariadb

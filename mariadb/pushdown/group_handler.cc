@@ -13,6 +13,12 @@
 namespace ndb::mariadb {
 namespace {
 
+std::string with_point(std::string digits, unsigned scale) {
+  if (scale == 0) return digits;
+  digits.insert(digits.starts_with('-') ? 1 : 0, scale, '0');
+  return digits.insert(digits.size() - scale, ".");
+}
+
 class GroupHandler final : public group_by_handler {
  public:
   GroupHandler(THD* session, TABLE& source, const Binding& binding, GroupQuery query)
@@ -96,7 +102,11 @@ class GroupHandler final : public group_by_handler {
       if (const int error = store(sum, group)) return error;
     }
     for (std::size_t i = 0; i < query_.keys.size(); i++) {
-      if (const int error = put(*query_.keys[i], groups_->key(group, i))) return error;
+      const GroupQuery::Key& key = query_.keys[i];
+      std::string scratch;
+      const store::Value value =
+          key.expression != nullptr ? groups_->extreme(group, key.place, &scratch) : groups_->key(group, i);
+      if (const int error = put(*key.field, value)) return error;
     }
     TMP_TABLE_PARAM* fields = query_.join->join_tab[query_.join->exec_join_tab_cnt()].tmp_table_param;
     copy_fields(fields);
@@ -121,15 +131,15 @@ class GroupHandler final : public group_by_handler {
     if (kind != Item_sum::COUNT_FUNC && count == 0) return result.set_null(), 0;
     result.set_notnull();
     if (kind == Item_sum::COUNT_FUNC) return result.store(static_cast<longlong>(count), false), 0;
-    if (kind == Item_sum::MIN_FUNC || kind == Item_sum::MAX_FUNC) {
+    if (sum.argument != nullptr && (kind == Item_sum::MIN_FUNC || kind == Item_sum::MAX_FUNC)) {
       std::string scratch;
       if (const int error = put(*sum.argument, groups_->extreme(group, sum.place, &scratch))) return error;
       return field_conv(&result, sum.argument->field), 0;
     }
-    const std::string text = *groups_->text(group, sum.place);
+    const std::string text = with_point(*groups_->text(group, sum.place), sum.scale);
     my_decimal number;
     str2my_decimal(0, text.data(), text.size(), &my_charset_latin1, &number);
-    if (kind == Item_sum::SUM_FUNC) return result.store_decimal(&number), 0;
+    if (kind != Item_sum::AVG_FUNC) return result.store_decimal(&number), 0;
     auto& average = static_cast<Item_sum_avg&>(*sum.item);
     average.direct_add(&number);
     average.Item_sum_sum::add();
@@ -150,8 +160,7 @@ class GroupHandler final : public group_by_handler {
 }  // namespace
 
 const Binding* ha_ndb::binding_without_locks() const {
-  return session_ != nullptr && cursor_options(Extent::whole).locking.lock == client::Lock::none ? binding_.get()
-                                                                                                 : nullptr;
+  return session_ != nullptr && row_lock() == client::Lock::none ? binding_.get() : nullptr;
 }
 
 group_by_handler* create_group_handler(THD* thd, Query* query) {

@@ -32,11 +32,11 @@ bool GroupOrder::can_sort(const ORDER* order) {
   return true;
 }
 
-GroupOrder::GroupOrder(const ORDER* order, const std::vector<const Binding::BoundField*>& keys) {
+GroupOrder::GroupOrder(const ORDER* order, const std::vector<GroupQuery::Key>& keys) {
   THD* thd = current_thd;
   for (; order != nullptr; order = order->next) add_term(*order->item, order->direction == ORDER::ORDER_DESC);
-  for (const Binding::BoundField* key : keys) {
-    Item* item = new (thd->mem_root) Item_field(thd, key->field);
+  for (const GroupQuery::Key& key : keys) {
+    Item* item = key.expression != nullptr ? key.expression : new (thd->mem_root) Item_field(thd, key.field->field);
     if (item == nullptr) throw std::bad_alloc();
     add_term(item, false);
   }

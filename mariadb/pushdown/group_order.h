@@ -4,14 +4,14 @@
 
 #include <variant>
 
-#include "binding.h"
+#include "group_query.h"
 
 namespace ndb::mariadb {
 
 class GroupOrder {
  public:
   static bool can_sort(const ORDER* order);
-  GroupOrder(const ORDER* order, const std::vector<const Binding::BoundField*>& keys);
+  GroupOrder(const ORDER* order, const std::vector<GroupQuery::Key>& keys);
 
   void add_present_row();  // evaluates the terms; rows are numbered from 0
   bool precedes(std::size_t a, std::size_t b) const;

@@ -1,6 +1,7 @@
 #include "group_query.h"
 
-#include "client/range_of_filter.h"
+#include "expressions.h"
+#include "plan.h"
 #include "pushdown.h"
 #include "shortcuts.h"
 #include "store/calendar.h"
@@ -10,34 +11,16 @@ namespace {
 
 using client::Function;
 
+// MariaDB turns DISTINCT into GROUP BY. A small table keeps the order in which its values first occur.
 bool is_plain(const JOIN& join, const Query& query) {
+  constexpr ha_rows kFewRows = 1000;
+  const bool is_large = query.group_by != nullptr && query.from->table->stat_records() > kFewRows;
   const SELECT_LEX& select = *join.select_lex;
-  return !query.distinct && (select.options & SELECT_DISTINCT) == 0 && (join.select_options & OPTION_FOUND_ROWS) == 0 &&
-         join.table_count == 1 && join.rollup.state == ROLLUP::STATE_NONE && select.window_funcs.elements == 0 &&
-         !query.limit->is_with_ties() && (select.uncacheable & ~UNCACHEABLE_EXPLAIN) == 0 &&
+  return !query.distinct && ((select.options & SELECT_DISTINCT) == 0 || is_large) &&
+         (join.select_options & OPTION_FOUND_ROWS) == 0 && join.table_count == 1 &&
+         join.rollup.state == ROLLUP::STATE_NONE && select.window_funcs.elements == 0 && !query.limit->is_with_ties() &&
+         (select.uncacheable & ~UNCACHEABLE_EXPLAIN) == 0 &&
          (query.having == nullptr || !query.having->with_subquery());
-}
-
-// Whether the cluster compares the values as MariaDB does. Only `ordered` needs more than equality.
-bool compares_alike(const Binding::BoundField& f, bool ordered) {
-  const meta::Column& column = f.codec.column();
-  switch (f.codec.form()) {
-    case Form::bit:
-    case Form::blob:
-      return false;
-    case Form::enumeration:
-    case Form::set:
-      return !ordered && !is_long(column.type);
-    case Form::raw:
-      return f.field->type_handler() == &type_handler_string;  // not a UUID or an address
-    case Form::padded:
-    case Form::varying:
-      return column.collation == meta::Collation::none
-                 ? f.field->charset() == &my_charset_bin
-                 : view_of(f.field->charset()->coll_name) == name_of(column.collation);
-    default:
-      return true;
-  }
 }
 
 // MariaDB leaves room for 22 more digits in a sum, and cuts off what then exceeds 65.
@@ -64,11 +47,12 @@ class GroupQueryReader {
     result_.join = tab->join;
     result_.order = query.order_by;
     result_.options = {aggregation_.group_by, aggregation_.aggregates};
+    result_.options.expressions = aggregation_.expressions;
     if (query.where != nullptr) {
       if (!allows(tab->join->thd, Shortcut::pushed_condition)) return {};
-      PushedCondition pushed = filter_for(query.where, table_, binding_);
+      PushedCondition pushed = filter_for(query.where, binding_);
       if (!pushed.whole) return {};
-      result_.options.range = client::range_of_filter(binding_.table(), pushed.filter);
+      result_.options.range = range_for(query.where, binding_);
       result_.options.filter = std::move(pushed.filter);
     }
     if (rows_are_faster(*tab, query)) return {};
@@ -77,20 +61,35 @@ class GroupQueryReader {
 
  private:
   const Binding::BoundField* field_of(Item* item) const {
-    item = item->real_item();
-    if (item->type() != Item::FIELD_ITEM || item->used_tables() != table_.map) return nullptr;
-    const Field* field = static_cast<Item_field*>(item)->field;
-    return field->table == &table_ ? binding_.bound(*field) : nullptr;
+    return item->real_item()->used_tables() == table_.map ? binding_.field_of(item) : nullptr;
   }
 
   bool read_keys(const ORDER* term) {
     for (; term != nullptr; term = term->next) {
       const Binding::BoundField* field = field_of(*term->item);
+      if (field == nullptr && read_computed_key(*term->item)) continue;
       if (field == nullptr || !compares_alike(*field, false)) return false;
-      result_.keys.push_back(field);
+      result_.keys.push_back({field});
       aggregation_.group_by.push_back(field->column);
     }
     return true;
+  }
+
+  bool read_computed_key(Item* item) {
+    const std::optional<Computed> key = expression_for(item, binding_);
+    if (!key || key->columns.size() != 1) return false;
+    const std::uint16_t column = *key->columns.begin();
+    result_.keys.push_back({binding_.field_at(column), item->real_item(), aggregation_.add({Function::min, column})});
+    aggregation_.group_by.push_back(aggregation_.column_for(key->code));
+    computed_keys_.insert(key->code);
+    return true;
+  }
+
+  bool is_key(Item* item) const {
+    const Binding::BoundField* field = field_of(item);
+    if (field != nullptr) return std::ranges::count(aggregation_.group_by, field->column) != 0;
+    const std::optional<Computed> computed = computed_keys_.empty() ? std::nullopt : expression_for(item, binding_);
+    return computed && computed_keys_.contains(computed->code);
   }
 
   // MariaDB has split the expressions around aggregate functions, and lists their parts, too.
@@ -98,12 +97,10 @@ class GroupQueryReader {
     if (item.with_subquery() || item.is_expensive() || (item.used_tables() & ~table_.map) != 0) return false;
     if (item.const_item()) return true;
     if (item.type() == Item::SUM_FUNC_ITEM) return read_sum(static_cast<Item_sum&>(item));
-    if (item.with_sum_func()) return true;
+    if (item.with_sum_func() || is_key(&item)) return true;
     List<Item_field> fields;
     item.walk(&Item::collect_item_field_processor, false, &fields);
-    return !fields.is_empty() && std::ranges::all_of(items_of(fields), [&](Item_field& f) {
-      return std::ranges::count(result_.keys, field_of(&f)) != 0;
-    });
+    return !fields.is_empty() && std::ranges::all_of(items_of(fields), [&](Item_field& f) { return is_key(&f); });
   }
 
   bool read_sum(Item_sum& item) {
@@ -116,10 +113,11 @@ class GroupQueryReader {
       result_.sums.push_back({&item, nullptr, aggregation_.add({Function::count_rows})});
       return true;
     }
-    if (field == nullptr || (!counts && !(adds ? sums_exactly(*field) : compares_alike(*field, true)))) return false;
-    if (!counts && !adds && field->codec.form() == Form::year) return false;  // MariaDB shows the least year 0000 as 0
     const Function extreme = kind == Item_sum::MIN_FUNC ? Function::min : Function::max;
     const Function function = counts ? Function::count : adds ? Function::sum : extreme;
+    if (field == nullptr) return read_computed_sum(item, function);
+    if (!counts && !(adds ? sums_exactly(*field) : compares_alike(*field, true))) return false;
+    if (!counts && !adds && field->codec.form() == Form::year) return false;  // MariaDB shows the least year 0000 as 0
     result_.sums.push_back({&item, field, aggregation_.add({function, field->column})});
     if (const Form form = field->codec.form(); function == extreme && (form == Form::date || form == Form::datetime)) {
       result_.earliest.emplace_back(aggregation_.add({Function::min, field->column}),
@@ -128,10 +126,22 @@ class GroupQueryReader {
     return true;
   }
 
+  // With more digits, those of an average would depend on the branches that a CASE has taken.
+  bool read_computed_sum(Item_sum& item, Function function) {
+    constexpr unsigned kAveragedScaleMax = 5;
+    const std::optional<Computed> x = expression_for(item.get_arg(0), binding_);
+    if (!x || x->is_time || x->columns.empty() ||
+        (item.sum_func() == Item_sum::AVG_FUNC && x->scale > kAveragedScaleMax))
+      return false;
+    result_.sums.push_back({&item, nullptr, aggregation_.add({function, aggregation_.column_for(x->code)}), x->scale});
+    return true;
+  }
+
   // Whether MariaDB's plan reads only a few rows: by keys that one range cannot stand for, or in order up to a LIMIT.
   bool rows_are_faster(const JOIN_TAB& tab, const Query& query) const {
     constexpr ha_rows kShareOfLists = 20;
     const JOIN& join = *tab.join;
+    if (skips_in_index(tab)) return true;
     if (join.ordered_index_usage == JOIN::ordered_index_group_by && join.order == nullptr &&
         !query.limit->is_unlimited())
       return true;
@@ -144,6 +154,7 @@ class GroupQueryReader {
   TABLE& table_;
   const Binding& binding_;
   store::Aggregation aggregation_;
+  std::set<std::string> computed_keys_;
   GroupQuery result_;
 };
 
@@ -152,7 +163,7 @@ class GroupQueryReader {
 bool GroupQuery::accepts(const client::Aggregates& groups) const {
   std::string scratch;
   for (std::size_t i = 0; i < keys.size(); i++) {  // MariaDB joins the group of the zero date with that of 1970
-    for (std::size_t group = 0; keys[i]->codec.form() == Form::timestamp && group < groups.size(); group++) {
+    for (std::size_t group = 0; keys[i].field->codec.form() == Form::timestamp && group < groups.size(); group++) {
       if (const store::Value key = groups.key(group, i); !key.is_null() && key.i < 0) return false;
     }
   }

@@ -1,8 +1,9 @@
 // Decides whether the data nodes can compute the aggregates of a SELECT, and what they are to be asked.
 //
-// They can for one table, a WHERE that is all filter (pushdown.h), GROUP BY of columns, and COUNT, SUM, AVG, MIN
-// and MAX of columns. MariaDB reads the rows if their order could show in the result, as with a sum of DOUBLEs or a
-// column outside GROUP BY, and if the cluster compares a column's values otherwise than MariaDB.
+// They can for one table, a WHERE that is all filter (pushdown.h), GROUP BY of columns or of expressions over one
+// column each (expressions.h), and COUNT, SUM, AVG, MIN and MAX. MariaDB reads the rows if their order could show in the
+// result, as with a sum of DOUBLEs or a column outside GROUP BY, and if the cluster compares a column's values otherwise
+// than MariaDB.
 #pragma once
 #include "server.h"
 
@@ -16,12 +17,19 @@ namespace ndb::mariadb {
 struct GroupQuery {
   struct Sum {  // any aggregate function
     Item_sum* item;
-    const Binding::BoundField* argument;  // null: it counts rows
+    const Binding::BoundField* argument;  // null: it counts rows, or takes an expression
     std::size_t place;                    // among the aggregates of the options
+    unsigned scale = 0;                   // of that expression
+  };
+  struct Key {  // of GROUP BY
+    const Binding::BoundField* field;
+    // An expression over that field. MariaDB computes it again from the group's least value, which has this place.
+    Item* expression = nullptr;
+    std::size_t place = 0;
   };
   JOIN* join = nullptr;
-  ORDER* order = nullptr;                        // of the result
-  std::vector<const Binding::BoundField*> keys;  // of GROUP BY
+  ORDER* order = nullptr;  // of the result
+  std::vector<Key> keys;
   std::vector<Sum> sums;
   std::vector<std::pair<std::size_t, std::int64_t>> earliest;  // minima of dates, each with the first real day
   client::AggregateOptions options;

@@ -1,5 +1,9 @@
 #include "pushdown.h"
 
+#include "client/range_of_filter.h"
+#include "constants.h"
+#include "expressions.h"
+#include "store/calendar.h"
 #include "store/decimal.h"
 #include "store/filter.h"
 
@@ -15,7 +19,8 @@ bool is_literal(Item& item) { return item.type() == Item::CONST_ITEM && item.bas
 class FilterBuilder {
  public:
   using Items = std::optional<std::string>;
-  FilterBuilder(const TABLE& form, const Binding& binding) : form_(form), binding_(binding) {}
+  enum class Mode : std::uint8_t { comparisons, expressions, bounds };  // the last one also compares indexed dates
+  FilterBuilder(const Binding& binding, Mode mode) : binding_(binding), mode_(mode) {}
   bool whole() const { return whole_; }
 
   Items of(Item* item, unsigned depth) {
@@ -24,6 +29,8 @@ class FilterBuilder {
       items = of_list(*static_cast<Item_cond*>(item), depth);
     } else if (item->type() == Item::FUNC_ITEM) {
       items = of_function(*static_cast<Item_func*>(item));
+      const auto computed = !items && mode_ == Mode::expressions ? expression_for(item, binding_) : std::nullopt;
+      if (computed && !computed->is_time) items = store::FilterWriter().expression(computed->code).view();
     }
     whole_ = whole_ && items.has_value();
     return items;
@@ -47,12 +54,7 @@ class FilterBuilder {
     return all;
   }
 
-  const Binding::BoundField* field_of(Item* item) const {
-    item = item->real_item();
-    if (item->type() != Item::FIELD_ITEM) return nullptr;
-    const Field* field = static_cast<Item_field*>(item)->field;
-    return field->table == &form_ ? binding_.bound(*field) : nullptr;
-  }
+  const Binding::BoundField* field_of(Item* item) const { return binding_.field_of(item); }
 
   Items of_function(Item_func& f) {
     Item** args = f.arguments();
@@ -114,7 +116,7 @@ class FilterBuilder {
 
   Items comparison(Item* column, Compare op, Item* constant, const CHARSET_INFO* collation) const {
     const Binding::BoundField* field = field_of(column);
-    if (field == nullptr || !is_literal(*constant)) return std::nullopt;
+    if (field == nullptr) return std::nullopt;
     store::Value value;
     std::string scratch;
     if (!value_for(*field, constant, collation, &value, &scratch)) return std::nullopt;
@@ -124,11 +126,22 @@ class FilterBuilder {
     return std::string(w.view());
   }
 
-  static bool value_for(const Binding::BoundField& field, Item* constant, const CHARSET_INFO* collation,
-                        store::Value* value, std::string* scratch) {
+  bool value_for(const Binding::BoundField& field, Item* constant, const CHARSET_INFO* collation, store::Value* value,
+                 std::string* scratch) const {
     const meta::Column& column = field.codec.column();
     const Form form = field.codec.form();
     const Item_result type = constant->cmp_type();
+    if (mode_ == Mode::bounds && (form == Form::date || form == Form::datetime)) {
+      const std::int64_t unit = form == Form::date ? store::kDayUs : 1;
+      const std::optional<std::int64_t> time = time_constant(constant);
+      *value = store::Value::of_int(time.value_or(0) / unit);
+      return time && *time % unit == 0;
+    }
+    if (const auto text = is_long(column.type) ? std::nullopt : text_constant(constant, field, collation)) {
+      *value = store::Value::of_bytes(*scratch = *text);
+      return true;
+    }
+    if (!is_literal(*constant)) return false;
     if (type == INT_RESULT && (form == Form::integer || form == Form::decimal)) {
       const longlong number = constant->val_int();
       *value = constant->unsigned_flag ? store::Value::of_uint(static_cast<ulonglong>(number))
@@ -142,36 +155,31 @@ class FilterBuilder {
       *value = store::Value::of_bytes(*scratch);
       return e == Error::ok;
     }
-    const bool is_text = (form == Form::varying || form == Form::padded) && !is_long(column.type);
-    if (type != STRING_RESULT || !is_text || collation != field.field->charset()) return false;
-    const bool same_order = column.collation == meta::Collation::none
-                                ? collation == &my_charset_bin
-                                : view_of(collation->coll_name) == name_of(column.collation);
-    const String* text = constant->val_str(&buffer);
-    if (!same_order || text == nullptr ||
-        constant->type_handler()->type_collection() != type_handler_varchar.type_collection())
-      return false;
-    // MariaDB has converted the constant if that was necessary, and compares its bytes under the column's collation.
-    Bytes bytes(text->ptr(), text->length());
-    if (Well_formed_prefix(collation, bytes.data(), bytes.size()).length() != bytes.size() ||
-        !field.codec.text().to_utf8(&bytes, scratch))
-      return false;
-    *value = store::Value::of_bytes(*scratch = std::string(bytes));
-    return true;
+    return false;
   }
 
-  const TABLE& form_;
   const Binding& binding_;
+  const Mode mode_;
   bool whole_ = true;
 };
 
 }  // namespace
 
-PushedCondition filter_for(Item* condition, const TABLE& form, const Binding& binding) {
-  FilterBuilder builder(form, binding);
-  const FilterBuilder::Items items = builder.of(condition, 0);
-  if (!items || !store::Filter::parse(*items, binding.table().shape())) return {};
-  return {*items, builder.whole()};
+// With its expressions, a filter may be too large.
+PushedCondition filter_for(Item* condition, const Binding& binding) {
+  for (const auto mode : {FilterBuilder::Mode::expressions, FilterBuilder::Mode::comparisons}) {
+    FilterBuilder builder(binding, mode);
+    const FilterBuilder::Items items = builder.of(condition, 0);
+    if (!items) break;
+    if (const auto filter = store::Filter::parse(*items, binding.table().shape()))
+      return {*items, builder.whole(), filter->has_expressions()};
+  }
+  return {};
+}
+
+std::optional<client::RangeOptions> range_for(Item* condition, const Binding& binding) {
+  return client::range_of_filter(binding.table(),
+                                 FilterBuilder(binding, FilterBuilder::Mode::bounds).of(condition, 0).value_or(""));
 }
 
 }  // namespace ndb::mariadb

@@ -8,8 +8,10 @@ namespace ndb::mariadb {
 
 struct PushedCondition {
   std::string filter;  // store/filter.h; every row that satisfies the condition passes it
-  bool whole = false;  // ... and no other
+  bool whole = false;  // ... and no other, unless an expression is undecided
+  bool has_expressions = false;
 };
-PushedCondition filter_for(Item* condition, const TABLE& form, const Binding& binding);
+PushedCondition filter_for(Item* condition, const Binding& binding);
+std::optional<client::RangeOptions> range_for(Item* condition, const Binding& binding);  // that has all its rows
 
 }  // namespace ndb::mariadb

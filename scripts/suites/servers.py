@@ -27,8 +27,6 @@ default_storage_engine = {engine}
 secure_file_priv = {folder}
 character_set_server = latin1
 default_time_zone = +03:00
-join_cache_level = 6
-optimizer_switch = mrr=on,mrr_cost_based=off,join_cache_hashed=off
 log_bin_trust_function_creators
 debug_no_sync
 innodb_log_file_size = 16M

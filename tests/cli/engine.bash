@@ -44,6 +44,12 @@ fails() {
   [[ $got == *"ERROR $3 "*"${4:-}"* ]] || { printf 'expected: %s %s\ngot:      %s\n' "$3" "${4:-}" "$got" && false; }
 }
 
+# trips STATEMENTS: the least of three tries, since a refresh of the statistics may fall into one.
+trips() {
+  local counter="SELECT variable_value FROM information_schema.global_status WHERE variable_name = 'Ndb_round_trips'"
+  for _ in 1 2 3; do on 1 "SET @before = ($counter); $1; SELECT ($counter) - @before" | tail -n 1; done | sort -n | head -n 1
+}
+
 # open_session SERVER: a client that stays connected. `say STATEMENTS` prints its answer as `gives` expects it.
 open_session() {
   coproc SESSION {

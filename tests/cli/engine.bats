@@ -135,14 +135,11 @@ teardown() { close_session; }
   gives 2 "SHOW TABLES" t
 }
 
-@test "a read by key takes one round trip and an update two; many keys or a count take one, and one for their snapshot" {
+@test "a read or an increment by key takes one round trip; many keys or a count take one, and one for their snapshot" {
   on 1 "CREATE TABLE t (id INT PRIMARY KEY, n INT); INSERT INTO t SELECT seq, 0 FROM seq_1_to_300"
-  trips() { # the least of several tries, since a refresh of the statistics may fall into one
-    local counter="SELECT variable_value FROM information_schema.global_status WHERE variable_name = 'Ndb_round_trips'"
-    for _ in 1 2 3; do on 1 "SET @before = ($counter); $1; SELECT ($counter) - @before" | tail -n 1; done | sort -n | head -n 1
-  }
   [ "$(trips "SELECT n FROM t WHERE id = 7")" = 1 ]
-  [ "$(trips "UPDATE t SET n = n + 1 WHERE id = 7")" = 2 ]
+  [ "$(trips "UPDATE t SET n = n + 1 WHERE id = 7")" = 1 ]
+  [ "$(trips "UPDATE t SET n = greatest(n, 0) + 1 WHERE id = 7")" = 2 ]
   for query in "SELECT n FROM t WHERE id IN (1, 50, 99, 300)" "SELECT count(*) FROM t"; do
     [ "$(trips "$query")" = 2 ]
     [ "$(trips "SET TRANSACTION ISOLATION LEVEL READ UNCOMMITTED; $query")" = 1 ]

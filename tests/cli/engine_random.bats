@@ -19,11 +19,11 @@ answers() {
          !/^-*$/' "$DIR/script.sql" -
 }
 
-# same_answers FIRST-SEED LAST-SEED STATEMENTS
+# same_answers FIRST-SEED LAST-SEED STATEMENTS [GENERATOR]
 same_answers() {
   local differing=()
   for seed in $(seq "$1" "$2"); do
-    python3 "$BATS_TEST_DIRNAME/random_sql.py" "$seed" "$3" >"$DIR/script.sql"
+    python3 "$BATS_TEST_DIRNAME/${4:-random_sql}.py" "$seed" "$3" >"$DIR/script.sql"
     answers innodb >"$DIR/innodb"
     answers ndbcluster >"$DIR/ndbcluster"
     answers ndbcluster 'ndb_shortcuts = OFF' >"$DIR/plain"
@@ -37,6 +37,11 @@ same_answers() {
 }
 
 @test "3,000 draws" { same_answers 1 5 600; }
+
+@test "600 draws on large tables" { same_answers 1 2 300 random_batches; }
+
+# bats test_tags=long
+@test "18,000 draws on large tables" { same_answers "${NDB_FIRST_SEED:-101}" "${NDB_LAST_SEED:-160}" 300 random_batches; }
 
 # bats test_tags=long
 @test "200,000 draws" { same_answers "${NDB_FIRST_SEED:-101}" "${NDB_LAST_SEED:-300}" 1000; }

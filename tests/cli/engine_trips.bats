@@ -8,12 +8,6 @@ teardown_file() { stop_sql; }
 setup() { new_database; }
 teardown() { close_session; }
 
-# trips STATEMENTS: the least of three tries, since a refresh of the statistics may fall into one.
-trips() {
-  local counter="SELECT variable_value FROM information_schema.global_status WHERE variable_name = 'Ndb_round_trips'"
-  for _ in 1 2 3; do on 1 "SET @before = ($counter); $1; SELECT ($counter) - @before" | tail -n 1; done | sort -n | head -n 1
-}
-
 @test "a login finds the database that another program has just created" {
   for i in 1 2 3 4 5 6 7 8; do
     ndb-sql -e "CREATE DATABASE new$i"
@@ -119,17 +113,16 @@ write_rows() { seq 60000 | awk '{ print $1 "\t" $1 % 7 }' >"$1"; }
   on 1 "CREATE TABLE t $columns; CREATE TABLE i $columns ENGINE=InnoDB;
         INSERT INTO t SELECT seq, IF(seq > 2000, 7, nullif(seq % 500, 3)), seq * 7 % 4001, concat('w', seq) FROM seq_1_to_4000;
         INSERT INTO i SELECT * FROM t"
-  batched="SET join_cache_level = 6, optimizer_switch = 'mrr=on,mrr_cost_based=off'"
   counter="SELECT variable_value FROM information_schema.global_status WHERE variable_name = 'Ndb_scans'"
   for query in "SELECT c, n FROM @ FORCE INDEX (c) WHERE c IN ($(seq -s , 1 100)) OR c IS NULL" \
     "SELECT id FROM @ FORCE INDEX (word) WHERE word IN ($(seq -f "'W%g'" -s , 3950 4050)) ORDER BY id + 0" \
     'SELECT seq, n FROM seq_1_to_200 LEFT JOIN @ FORCE INDEX (c) ON c = seq AND n < 3000 ORDER BY 1, 2' \
     'SELECT a.id, b.n FROM @ a STRAIGHT_JOIN @ b FORCE INDEX (word) ON b.word = concat("w", a.n) WHERE a.id < 200 ORDER BY 1'; do
-    on 1 "$batched; EXPLAIN ${query//@/t}" | grep 'Batched key reads'
+    on 1 "EXPLAIN ${query//@/t}" | grep 'Batched key reads'
     scans=$(on 1 "$counter") batches=$(on 1 "${counter/scans/batched_reads}")
-    diff <(on 1 "$batched; ${query//@/t}") <(on 1 "${query//@/i}")
+    diff <(on 1 "${query//@/t}") <(on 1 "${query//@/i}")
     (($(on 1 "$counter") - scans < 5 && $(on 1 "${counter/scans/batched_reads}") > batches))
     change='BEGIN; UPDATE @ SET c = 9, n = -id WHERE id < 30'
-    diff <(on 1 "$batched; ${change/@/t}; ${query//@/t}") <(on 1 "${change/@/i}; ${query//@/i}")
+    diff <(on 1 "${change/@/t}; ${query//@/t}") <(on 1 "${change/@/i}; ${query//@/i}")
   done
 }

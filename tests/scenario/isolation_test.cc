@@ -2,6 +2,7 @@
 #include <deque>
 
 #include "blocking_client.h"
+#include "client/index_range.h"
 #include "client/snapshot.h"
 
 namespace ndb::simtest::isolation_story {
@@ -56,6 +57,44 @@ TEST_CASE("isolation: an absent key and a table stay locked until their transact
   CHECK_FALSE(x.commit());
   CHECK(w.try_insert(7) == Error::ok);
   CHECK(w.b("SELECT count(*) FROM t") == "4 ");
+}
+
+TEST_CASE("isolation: writes that their owner has vouched for outlast a rollback and a failure of their request") {
+  Accounts w;
+  client::Transaction x = w.begin(Isolation::read_committed);
+  w.image_of(x, 1, Lock::exclusive);
+  REQUIRE_FALSE(x.remove(w.table, {{Value::of_uint(1)}}));
+  x.vouch_for_collected();
+  const client::Mark mark = *x.mark();
+  for (const std::uint64_t k : {2u, 3u, 2u, 4u}) {
+    const std::uint64_t sent = w.a.cluster->counts().sent;
+    REQUIRE_FALSE(x.insert(w.table, {{Value::of_uint(k), Value::of_int(0)}}));
+    CHECK(x.execute().error == (k == 2 ? Error::row_exists : Error::ok));
+    CHECK(w.a.cluster->counts().sent == sent + 1);
+    if (k == 3) REQUIRE_FALSE(x.roll_back(mark));
+  }
+  REQUIRE_FALSE(x.commit());
+  CHECK(w.b("SELECT k FROM t ORDER BY k") == "2 4 ");
+}
+
+TEST_CASE("isolation: many ranges are locked at once, but for those in which another transaction writes") {
+  Accounts w;
+  REQUIRE(w.a("CREATE TABLE r (k BIGINT UNSIGNED PRIMARY KEY, n INT, INDEX (k))").empty());
+  w.table = *w.a.cluster->table("r");
+  std::vector<client::RangeOptions> ranges(3);
+  for (std::uint64_t i = 0; i < ranges.size(); i++)
+    set_range(*w.table.orders().back(), {}, client::IndexBound{Value::of_uint(10 * i)},
+              client::IndexBound{Value::of_uint(10 * i + 8)}, &ranges[i]);
+  client::Transaction writer = w.begin(Isolation::read_committed), x = w.begin(Isolation::repeatable_read);
+  REQUIRE_FALSE(writer.insert(w.table, {{Value::of_uint(15), Value::of_int(0)}}));
+  REQUIRE_FALSE(writer.execute());
+  const auto locked = x.try_lock_ranges(w.table, ranges, Lock::shared);
+  CHECK(*locked == std::vector<std::optional<std::uint64_t>>{0, std::nullopt, 0});
+  for (std::uint64_t k = 0; k < 10; k++) {
+    CHECK(w.try_insert(k) == (k == 9 ? Error::ok : Error::lock_wait_timeout));
+    CHECK(w.try_insert(20 + k) == (k == 9 ? Error::ok : Error::lock_wait_timeout));
+  }
+  CHECK_FALSE(writer.commit());
 }
 
 // Opens one snapshot when it is told to.

@@ -21,6 +21,7 @@ Verdict run_alter(std::uint64_t seed);
 Verdict run_locks(std::uint64_t seed);
 Verdict run_isolation(std::uint64_t seed);
 Verdict run_planted(std::uint64_t seed);
+Verdict run_unique_reads(std::uint64_t seed);
 Verdict run_workers(std::uint64_t seed);
 Verdict run_large(std::uint64_t seed);
 
@@ -46,6 +47,8 @@ const std::vector<Workload>& workloads() {
       {"isolation", "no cycle of dependencies, predicates included; every deadlock ends (I15, I20)", run_isolation},
       {"planted", "the checker of `isolation` notices clients that skip range locks, key locks or snapshots",
        run_planted},
+      {"unique_reads", "a read through a unique index in one round trip never misses a value that moves",
+       run_unique_reads},
       {"workers", "filled nodes get more or fewer workers, and tables spread over them evenly (I8)", run_workers},
       {"large", "clusters of many nodes start, grow, fail and idle like small ones", run_large},
   };

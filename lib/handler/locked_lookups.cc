@@ -1,0 +1,95 @@
+#include "handler/locked_lookups.h"
+
+#include "client/unique_key.h"
+
+namespace ndb::handler {
+namespace {
+
+using FoundRows = std::vector<client::Lookups::Rows>;
+
+Result<FoundRows> lock_keys(Transaction& x, const client::Table& table, std::span<const std::string> keys,
+                            Locking locking) {
+  std::vector<Transaction::Key> wanted;
+  for (const std::string& key : keys) wanted.push_back({&table, key, locking.lock});
+  FoundRows found(keys.size());
+  Writer row;
+  Failure f = x.lock(wanted, locking, [&](std::size_t i, Bytes image) {
+    row.clear();
+    if (!image.empty()) row.bytes32(image);
+    found[i] = row.view();
+  });
+  if (f && f.error != Error::row_locked) return f;
+  return found;
+}
+
+Result<FoundRows> lock_unique_keys(Transaction& x, const client::Table& table, std::size_t index,
+                                   std::span<const std::string> keys, Locking locking) {
+  Result<FoundRows> found = lock_keys(x, table.unique()[index], keys, locking);
+  std::vector<std::string> row_keys;
+  std::vector<client::Lookups::Rows*> places;
+  for (client::Lookups::Rows& index_row : *found) {
+    if (!index_row || index_row->empty()) continue;
+    Writer key;
+    if (const Error e = key_in(table, index, Reader(*index_row).bytes32(), &key); e != Error::ok) return e;
+    row_keys.emplace_back(key.view());
+    places.push_back(&index_row);
+  }
+  Result<FoundRows> rows = lock_keys(x, table, row_keys, locking);
+  if (!rows) return rows;
+  for (std::size_t i = 0; i < places.size(); i++) *places[i] = std::move((*rows)[i]);
+  return found;
+}
+
+Result<FoundRows> lock_ranges_then_read(Transaction& x, const client::Table& table, const client::Lookups& lookups,
+                                        std::span<const std::string> keys, Locking locking) {
+  std::vector<client::RangeOptions> ranges;
+  for (const std::string& key : keys) ranges.push_back({table.orders()[lookups.access().index]->id(), key, key});
+  const Result<std::vector<bool>> locked = x.try_lock_ranges(table, ranges, locking.lock);
+  if (!locked) return locked.failure();
+  Result<FoundRows> found = x.newest().look_up(lookups, keys);
+  for (std::size_t i = 0; i < found->size(); i++) {
+    if (!(*locked)[i]) (*found)[i].reset();
+  }
+  return found;
+}
+
+Result<FoundRows> read_then_lock_rows(Transaction& x, const client::Table& table, const client::Lookups& lookups,
+                                      std::span<const std::string> keys, Locking locking) {
+  Result<FoundRows> found = x.newest().look_up(lookups, keys);
+  std::vector<std::string> row_keys;
+  std::vector<std::pair<std::size_t, Bytes>> seen;  // the place of its key, and its image
+  store::KeyBuffer buffer;
+  for (std::size_t i = 0; i < found->size(); i++) {
+    const client::Lookups::Rows& rows = (*found)[i];
+    for (Reader r(rows ? Bytes(*rows) : Bytes()); r.left() > 0;) {
+      const Bytes image = r.bytes32(), key = table.shape().key_of(image, buffer);
+      if (x.own(table.id(), key) != nullptr) continue;
+      locking.row_bytes = std::max(locking.row_bytes, static_cast<std::uint32_t>(image.size()));
+      row_keys.emplace_back(key);
+      seen.emplace_back(i, image);
+    }
+  }
+  Result<FoundRows> locked = lock_keys(x, table, row_keys, locking);
+  if (!locked) return locked;
+  for (std::size_t i = 0; i < seen.size(); i++) {
+    client::Lookups::Rows &rows = (*found)[seen[i].first], &now = (*locked)[i];
+    if (rows && (!now || Reader(*now).bytes32() != seen[i].second)) rows.reset();
+  }
+  return found;
+}
+
+}  // namespace
+
+Result<FoundRows> lock_and_look_up(Transaction& x, const client::Table& table, const client::Lookups& lookups,
+                                   std::span<const std::string> keys, Locking locking) {
+  const client::Access& access = lookups.access();
+  NDB_CHECK(access.columns.empty());
+  NDB_CHECK(!access.uses_directory);
+  if (access.way == client::Access::primary) return lock_keys(x, table, keys, locking);
+  if (locking.wait == client::Wait::skip) return FoundRows(keys.size());
+  locking.wait = client::Wait::refuse;
+  if (access.way == client::Access::unique) return lock_unique_keys(x, table, access.index, keys, locking);
+  return (x.locks_ranges() ? lock_ranges_then_read : read_then_lock_rows)(x, table, lookups, keys, locking);
+}
+
+}  // namespace ndb::handler

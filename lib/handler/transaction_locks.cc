@@ -1,0 +1,176 @@
+// The locks of a Transaction.
+#include "client/any_key.h"
+#include "handler/transaction.h"
+
+namespace ndb::handler {
+
+// A refused lock may end the transaction, so another one tries it first.
+Result<bool> Transaction::may_lock(const client::Table& table) {
+  if (changed_.contains(table.id())) return true;
+  if (const auto known = lockable_.find(table.id()); known != lockable_.end()) return known->second;
+  const Failure f = cluster_->run([&](client::Transaction& x) {
+    const Failure added =
+        x.add(wire::Op::read_exclusive, table, client::any_key(table.definition(), 0xa5), {}, wire::kNoWait);
+    return added ? added : x.execute();
+  });
+  // A table lock refuses the request only after its right has been tested.
+  if (f && f.error != Error::no_write_right && f.error != Error::lock_timeout) return f;
+  return lockable_[table.id()] = f.error != Error::no_write_right;
+}
+
+Failure Transaction::collect_locks(const client::Table& table, std::span<const Bytes> keys, Locking locking) {
+  begin();
+  if (Failure f = before_locks()) return f;
+  if (Failure f = client_->execute()) return f;  // what the owner of a followed transaction has collected
+  const wire::Op op = locking.lock == client::Lock::shared ? wire::Op::read_shared : wire::Op::read_exclusive;
+  const std::uint8_t flags = client_->flags_of_lock(locking.wait);
+  for (const Bytes key : keys) {
+    if (Failure f = client_->add(op, table, key, {}, flags)) return f;
+  }
+  return {};
+}
+
+Failure Transaction::lock(const client::Table& table, std::span<const Bytes> keys, Locking locking,
+                          const std::function<void(std::size_t, Bytes)>& each) {
+  std::vector<Key> all;
+  all.reserve(keys.size());
+  for (const Bytes key : keys) all.push_back({&table, key, locking.lock});
+  return lock(all, locking, [&](std::size_t i, Bytes image) { image.empty() ? void() : each(i, image); });
+}
+
+Failure Transaction::lock(std::span<const Key> keys, Locking locking,
+                          const std::function<void(std::size_t, Bytes)>& each) {
+  constexpr std::size_t kKeysMax = 4096;
+  for (std::size_t first = 0, last = 0; first < keys.size(); first = last) {
+    for (std::size_t bytes = 0; last < keys.size() && last - first < kKeysMax && bytes < limits::kReadBytesMax; last++)
+      bytes += locking.row_bytes != 0 ? locking.row_bytes : keys[last].table->shape().image_bytes_max();
+    const auto take = [&](std::size_t i, Bytes image) { each(first + i, image); };
+    if (Failure f = lock_together(keys.subspan(first, last - first), locking, take)) return f;
+  }
+  return {};
+}
+
+// The first operation names the anchor. An index may be dropped at any moment, so that has to be its table.
+Failure Transaction::name_anchor(const Key& first) {
+  if (first.table->definition().owner == 0 || client_->id().number != 0) return {};
+  const auto catalog = cluster_->catalog();
+  const meta::Table* owner = catalog->table(first.table->definition().owner);
+  const auto table = owner != nullptr ? cluster_->known_table(owner->name) : Error::no_such_table;
+  if (!table) return table.failure();
+  return client_->add(wire::Op::read, *table,
+                      client::any_key(table->definition(), first.table->shape().hash(first.bytes)));
+}
+
+// Deferred writes change no other row, so they travel along.
+Failure Transaction::lock_together(std::span<const Key> keys, Locking locking,
+                                   const std::function<void(std::size_t, Bytes)>& each) {
+  begin();
+  if (Failure f = before_locks()) return f;
+  if (Failure f = has_deferred_ ? client_->await() : client_->execute()) return f;
+  if (Failure f = name_anchor(keys.front())) return f;
+  const std::size_t earlier = client_->collected();
+  const auto flags =
+      static_cast<std::uint8_t>(client_->flags_of_lock(locking.wait) | (locking.absent_keys ? wire::kAbsent : 0));
+  for (const Key& key : keys) {
+    const wire::Op op = key.lock == client::Lock::shared ? wire::Op::read_shared : wire::Op::read_exclusive;
+    if (Failure f = client_->add(op, *key.table, key.bytes, {}, flags)) return f;
+  }
+  std::size_t results = 0;
+  bool busy = false;
+  Failure f = client_->execute([&](Error e, Bytes image) {
+    const std::size_t i = results++ - earlier;
+    busy = busy || e == Error::lock_timeout;
+    if (i >= keys.size() || (e != Error::ok && e != Error::no_such_row)) return;
+    locking.lock = keys[i].lock;
+    note_lock(*keys[i].table, keys[i].bytes, image, locking);
+    each(i, image);
+  });
+  if (!f && busy && locking.wait == client::Wait::refuse) f = {Error::row_locked, {}};
+  return f;
+}
+
+Result<std::shared_ptr<Transaction::LockedRows>> Transaction::lock_ahead(const client::Table& table,
+                                                                         std::span<const Bytes> keys, Locking locking) {
+  Failure f = collect_locks(table, keys, locking);
+  const auto rows = std::make_shared<LockedRows>(LockedRows{locking, keys.size(), 0, {}, client_->id()});
+  if (!f)
+    f = client_->send_ahead([rows](Error e, Bytes image) {
+      rows->images.bytes32(e == Error::ok ? image : Bytes());
+      rows->answered += e == Error::ok || e == Error::no_such_row ? 1 : 0;
+    });
+  if (f) return f;
+  return rows;
+}
+
+Result<bool> Transaction::await_locks(const LockedRows& rows) {
+  if (!open() || client_->id() != rows.txn) return false;
+  if (Failure f = client_->await()) return f;
+  return rows.answered == rows.asked;
+}
+
+Failure Transaction::lock_range(const client::Table& table, const std::optional<client::RangeOptions>& range,
+                                Locking locking) {
+  begin();
+  if (Failure f = before_locks()) return f;
+  const Result<std::uint64_t> checksum = client_->lock_range(table, range, locking.lock, locking.wait);
+  if (checksum && on_lock) report(table, {{}, locking.lock, {}, range, *checksum});
+  return checksum.failure();
+}
+
+Result<std::vector<bool>> Transaction::try_lock_ranges(const client::Table& table,
+                                                       std::span<const client::RangeOptions> ranges,
+                                                       client::Lock lock) {
+  begin();
+  if (Failure f = before_locks()) return f;
+  const auto checksums = client_->try_lock_ranges(table, ranges, lock);
+  if (!checksums) return checksums.failure();
+  std::vector<bool> locked;
+  for (const std::optional<std::uint64_t>& checksum : *checksums) {
+    if (checksum && on_lock) report(table, {{}, lock, {}, ranges[locked.size()], *checksum});
+    locked.push_back(checksum.has_value());
+  }
+  return locked;
+}
+
+void Transaction::hold(const client::Table& table, Bytes key, client::Lock lock, Bytes image) {
+  if (own(table.id(), key) != nullptr) return;
+  if (table.definition().owner != 0) changes_when_held_ = undoable_.size();
+  held_.add(table, key, lock, image);
+}
+
+void Transaction::note_lock(const client::Table& table, Bytes key, Bytes image, Locking locking) {
+  if (image.empty() && !locking.absent_keys && (!locks_ranges() || locking.wait == client::Wait::skip)) return;
+  if (locking.recalls) hold(table, key, locking.lock, image);
+  if (on_lock && own(table.id(), key) == nullptr)
+    report(table, {{}, locking.lock, std::string(key), {}, block_hash(image)});
+}
+
+void Transaction::report(const client::Table& table, TakenLock taken) {
+  if (reported_table_ == nullptr || &reported_table_->definition() != &table.definition())
+    reported_table_ = std::make_shared<client::Table>(table);
+  taken.table = reported_table_;
+  on_lock(std::move(taken));
+}
+
+Failure Transaction::lock_again(const TakenLock& taken) {
+  begin();
+  Result<std::uint64_t> checksum = std::uint64_t{0};
+  if (taken.key.empty()) {
+    checksum = client_->lock_range(*taken.table, taken.range, taken.lock, client::Wait::wait);
+  } else {
+    const Key key{taken.table.get(), taken.key, taken.lock};
+    const Locking locking{.absent_keys = taken.checksum == block_hash("")};
+    if (Failure f = lock({&key, 1}, locking, [&](std::size_t, Bytes image) { checksum = block_hash(image); })) return f;
+  }
+  return checksum && *checksum != taken.checksum ? Failure{Error::verify_failed, {}} : checksum.failure();
+}
+
+void Transaction::rely_on_absence(const client::Table& table, Bytes key) {
+  absent_.emplace(table.id(), table.shape().identity(key));
+}
+
+bool Transaction::relies_on_absence(const client::Table& table, Bytes key) const {
+  return !absent_.empty() && absent_.contains({table.id(), table.shape().identity(key)});
+}
+
+}  // namespace ndb::handler

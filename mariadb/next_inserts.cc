@@ -1,0 +1,88 @@
+#include "next_inserts.h"
+
+#include "constants.h"
+#include "plan.h"
+
+namespace ndb::mariadb {
+namespace {
+
+bool is_in_constraint(const meta::Table& t, std::uint16_t column) {
+  const auto has_it = [&](const auto& key) { return std::ranges::count(key.columns, column) != 0; };
+  return std::ranges::count(t.primary_key, column) != 0 || std::ranges::any_of(t.unique, has_it) ||
+         std::ranges::any_of(t.foreign, has_it);
+}
+
+}  // namespace
+
+NextInserts::NextInserts(Binding& binding) : binding_(binding), scratch_(binding.table().shape().columns()) {
+  const TABLE& form = binding.form();
+  LEX& statement = *form.in_use->lex;
+  for (Item& item : items_of(statement.field_list)) targets_.push_back(binding.field_of(&item));
+  if (targets_.empty() && statement.query_tables->view == nullptr) {
+    for (Field** field = form.field; *field != nullptr; field++) {
+      if ((*field)->invisible == VISIBLE) targets_.push_back(binding.bound(**field));
+    }
+  }
+  for (const Binding::BoundField*& target : targets_) {
+    if (target != nullptr && !is_in_constraint(binding.table().definition(), target->column)) target = nullptr;
+    gives_number_ = gives_number_ || (target != nullptr && target->field == form.found_next_number_field);
+  }
+  if (statement.sql_command == SQLCOM_INSERT || statement.sql_command == SQLCOM_REPLACE)
+    rows_ = items_of(statement.many_values);
+}
+
+store::Value NextInserts::in_record(std::uint16_t column) {
+  const Binding::BoundField* field = binding_.field_at(column);
+  if (field == nullptr || field->field->vcol_info != nullptr) return {};
+  const store::Value value = binding_.value_in_record(*field, &scratch_[column]);
+  const bool is_generated = field->field == binding_.form().found_next_number_field && (!gives_number_ || value.u == 0);
+  return is_generated ? store::Value() : value;
+}
+
+void NextInserts::preview(const Each& each) {
+  const enum_sql_command command = binding_.form().in_use->lex->sql_command;
+  command == SQLCOM_INSERT_SELECT || command == SQLCOM_REPLACE_SELECT ? preview_select(each) : preview_values(each);
+}
+
+// A BLOB keeps its value outside the record, where the present row still needs it.
+void NextInserts::preview_values(const Each& each) {
+  TABLE& form = binding_.form();
+  const std::size_t present = form.in_use->get_stmt_da()->current_row_for_warning();
+  if (present <= previewed_) return;
+  const std::string record(view_of(form.record[0], form.s->reclength));
+  SCOPE_VALUE(form.auto_increment_field_not_null, form.auto_increment_field_not_null);
+  const TrialConversion trial(form.in_use);
+  const auto store_keys = [&](List_item& row) {
+    List_iterator_fast<Item> items(row);
+    return row.elements == targets_.size() && std::ranges::all_of(targets_, [&](const Binding::BoundField* target) {
+             Item* item = items++;
+             if (target == nullptr) return true;
+             if (item->type() == Item::CONTEXTUALLY_TYPED_VALUE_ITEM && target->field == form.found_next_number_field)
+               return target->field->reset() == 0;
+             return target->codec.form() != Form::blob && is_plain_constant(item) &&
+                    item->save_in_field(target->field, false) >= 0;
+           });
+  };
+  bool wants_more = true;
+  for (previewed_ = present; wants_more && previewed_ < rows_.size(); previewed_++)
+    wants_more = !store_keys(rows_[previewed_]) || each(std::bind_front(&NextInserts::in_record, this));
+  std::ranges::copy(record, form.record[0]);
+}
+
+void NextInserts::preview_select(const Each& each) {
+  LEX& statement = *binding_.form().in_use->lex;
+  const auto items = items_of(statement.first_select_lex()->item_list);
+  if (items.size() != targets_.size() || statement.unit.is_unit_op() || has_limit(statement)) return;
+  std::vector<ReadAhead::Source> sources(scratch_.size());
+  for (std::size_t i = 0; i < items.size(); i++) {
+    if (targets_[i] == nullptr || items[i].get().const_item()) continue;
+    sources[targets_[i]->column] = ReadAhead::Source::of(&items[i].get(), *targets_[i]);
+    if (sources[targets_[i]->column].table == nullptr) return;
+  }
+  const auto row = [&](std::uint16_t c) {
+    return sources[c].table != nullptr ? sources[c].value(&scratch_[c]) : in_record(c);
+  };
+  ReadAhead::preview(sources, [&] { return each(row); });
+}
+
+}  // namespace ndb::mariadb

@@ -1,0 +1,31 @@
+// The keys of the rows that an INSERT or REPLACE will offer next: from its list of VALUES, or from the tables that its
+// SELECT reads.
+#pragma once
+#include "server.h"
+
+#include "handler/conflict_probe.h"
+#include "read_ahead.h"
+
+namespace ndb::mariadb {
+
+class NextInserts {
+ public:
+  using Each = std::function<bool(const handler::ConflictProbe::ValueOf& row)>;  // false: enough
+
+  explicit NextInserts(Binding& binding);  // it must outlive this
+  void preview(const Each& each);          // REQUIRES: the present row is in record[0]
+
+ private:
+  void preview_values(const Each& each);
+  void preview_select(const Each& each);
+  store::Value in_record(std::uint16_t column);
+
+  Binding& binding_;
+  std::vector<const Binding::BoundField*> targets_;  // of a row's items; null unless the field is in a key
+  std::vector<std::reference_wrapper<List_item>> rows_;
+  std::size_t previewed_ = 0;
+  bool gives_number_ = false;
+  std::vector<std::string> scratch_;  // by column
+};
+
+}  // namespace ndb::mariadb

@@ -1,0 +1,38 @@
+// Evaluates parts of a statement before MariaDB does, without any trace.
+#pragma once
+#include "server.h"
+
+namespace ndb::mariadb {
+
+// Whether it has one value during the statement, and evaluating it has no effect besides warnings.
+bool is_plain_constant(Item* item);
+Item* without_cache(Item* item);  // a cache would keep MariaDB from giving these warnings later
+
+// While it exists, warnings and errors are only noted.
+class TrialConversion final : public Internal_error_handler {
+ public:
+  explicit TrialConversion(THD* thd) : thd_(thd), checks_(thd, CHECK_FIELD_WARN), cut_fields_(thd->cuted_fields) {
+    thd->push_internal_handler(this);
+  }
+  ~TrialConversion() override {
+    thd_->pop_internal_handler();
+    thd_->cuted_fields = cut_fields_;
+  }
+  TrialConversion(const TrialConversion&) = delete;
+  TrialConversion& operator=(const TrialConversion&) = delete;
+
+  bool clean() const { return clean_; }
+  bool handle_condition(THD*, uint, const char*, Sql_condition::enum_warning_level*, const char*,
+                        Sql_condition**) override {
+    clean_ = false;
+    return true;
+  }
+
+ private:
+  THD* thd_;
+  Check_level_instant_set checks_;
+  ha_rows cut_fields_;
+  bool clean_ = true;
+};
+
+}  // namespace ndb::mariadb

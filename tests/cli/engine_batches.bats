@@ -1,0 +1,148 @@
+#!/usr/bin/env bats
+# The round trips of a statement grow with its batches, and its locks stay those of reading row by row.
+# engine_random.bats compares the answers with InnoDB's.
+load cluster
+load engine
+
+setup_file() {
+  start_sql
+  on 1 "CREATE DATABASE shop; USE shop;
+    CREATE TABLE users (id INT PRIMARY KEY, email VARCHAR(30) UNIQUE, n INT, note TEXT);
+    CREATE TABLE orders (id INT PRIMARY KEY, user INT, state INT, total DECIMAL(9,2), made DATE, KEY (state),
+                         FOREIGN KEY (user) REFERENCES users (id));
+    CREATE TABLE items (ord INT, line INT, PRIMARY KEY (ord, line), FOREIGN KEY (ord) REFERENCES orders (id) ON DELETE CASCADE);
+    INSERT INTO users SELECT seq, concat('u', seq), 0, seq * 7 FROM seq_1_to_2000;
+    INSERT INTO orders SELECT seq, 1 + seq % 1900, seq % 20 = 0, seq * 37 % 1009, '2020-01-01' + INTERVAL seq HOUR FROM seq_1_to_8000;
+    INSERT INTO items SELECT id, seq FROM orders, seq_1_to_2 WHERE id <= 1000; ANALYZE TABLE users, orders, items"
+  export DB=shop
+}
+teardown_file() { stop_sql; }
+teardown() { close_session; }
+
+# within TRIPS STATEMENTS
+within() {
+  local taken
+  taken=$(trips "$2")
+  ((taken >= 1 && taken <= $1)) || { echo "$taken round trips instead of $1: ${2:0:200}" && false; }
+}
+
+# writes_within TRIPS STATEMENT
+writes_within() {
+  for level in 'READ COMMITTED' 'REPEATABLE READ'; do within "$1" "SET TRANSACTION ISOLATION LEVEL $level; BEGIN; $2; ROLLBACK"; done
+}
+
+rows_read() {
+  on 1 "FLUSH STATUS; $1; SHOW SESSION STATUS LIKE 'Rows_read'" | tail -n 1 | cut -f 2
+}
+
+@test "a read by a unique key and an increment by key take one round trip" {
+  within 1 "SELECT * FROM users WHERE email = 'U77'"
+  within 1 "SELECT * FROM users WHERE email = 'nobody'"
+  within 1 'UPDATE users SET n = n + 1 WHERE id = 2000'
+  gives 2 "SELECT n FROM users WHERE email = 'u2000'" 3
+  fails 1 'UPDATE users SET n = n * 2000000000 WHERE id = 2000' 1264
+  within 2 'BEGIN; SELECT n FROM users WHERE id = 1999 FOR UPDATE; UPDATE users SET n = n + 1 WHERE id = 1999; COMMIT'
+}
+
+@test "a page over a join reads only its own rows" {
+  for order in 'o.id DESC' 'o.state'; do
+    page="SELECT o.id, email FROM orders o LEFT JOIN users u ON u.id = o.user ORDER BY $order LIMIT 20"
+    within 5 "$page"
+    (($(rows_read "$page") <= 41))
+  done
+  within 6 'SELECT id, (SELECT count(*) FROM orders WHERE user = u.id) FROM users u ORDER BY id LIMIT 50'
+  within 15 'SELECT * FROM users u LEFT JOIN orders o ON o.id = u.id ORDER BY u.note LIMIT 100'
+}
+
+@test "subqueries and joins take a few round trips for thousands of keys" {
+  within 40 'SELECT count(*) FROM users u WHERE NOT EXISTS (SELECT 1 FROM orders WHERE user = u.id AND total > u.n)'
+  within 60 'SELECT sum((SELECT total FROM orders WHERE id = u.id * 2)) FROM users u'
+  within 20 'SELECT sum((SELECT count(*) FROM items WHERE line = u.id)) FROM users u WHERE id < 200'
+  within 40 'SELECT sum(line) FROM users u STRAIGHT_JOIN orders o ON o.user = u.id STRAIGHT_JOIN items ON ord = o.id'
+  writes_within 30 'SELECT sum(total) FROM users u STRAIGHT_JOIN orders o ON o.user = u.id WHERE u.id < 300 FOR UPDATE'
+}
+
+@test "the data nodes evaluate expressions, and send few rows for DISTINCT and the top rows" {
+  (($(rows_read 'SELECT DISTINCT state FROM orders') < 6))
+  (($(rows_read "SELECT id FROM users WHERE note LIKE '%1_34%' OR id % 1000 = 1") < 20))
+  (($(rows_read 'SELECT id FROM orders ORDER BY total DESC, id LIMIT 5') < 800))
+  [ "$(rows_read "SELECT month(made), sum(total * state) FROM orders WHERE made > '2020-02-01' GROUP BY 1")" = 0 ]
+}
+
+@test "writes to tables with constraints go in batches" {
+  writes_within 20 'UPDATE orders SET total = total + 1 WHERE id <= 1000'
+  writes_within 80 'UPDATE orders SET user = user + 1 WHERE id <= 1000' # a request reads few parents that may be wide
+  writes_within 5 'INSERT INTO users (id) SELECT seq FROM seq_3001_to_4000'
+  writes_within 30 'UPDATE orders SET total = -1 WHERE total >= 0 ORDER BY id LIMIT 1000'
+  writes_within 80 "UPDATE users SET email = concat('x', email) WHERE id <= 500"
+  writes_within 40 'UPDATE users u JOIN orders o ON o.user = u.id SET total = -u.id WHERE u.id <= 300'
+  writes_within 30 'DELETE FROM orders WHERE id <= 500'
+}
+
+@test "upserts, REPLACE and IGNORE go in batches" {
+  rows=$(seq 1901 2100 | sed "s/.*/(&, 'u&', 5, '')/" | paste -sd ,)
+  writes_within 40 "INSERT INTO users VALUES $rows ON DUPLICATE KEY UPDATE n = n + VALUES(n)"
+  writes_within 40 "INSERT IGNORE INTO users VALUES $rows"
+  writes_within 10 "REPLACE INTO items VALUES $(seq -f '(%g, 1)' -s , 901 1100)"
+  writes_within 25 'INSERT IGNORE INTO items SELECT id, 1 FROM orders WHERE id BETWEEN 901 AND 1100'
+}
+
+@test "a batch fails at the row at which InnoDB would, although a later row makes room" {
+  fails 1 "UPDATE users SET email = concat('u', id + 1) WHERE id > 1990 ORDER BY id" 1062 "'u1992'"
+  fails 1 "INSERT INTO users (id, email) VALUES (3001, 'u3001'), (3002, 'u5'), (6, 'x')" 1062 "'u5'"
+  fails 1 "INSERT INTO users (id, email) SELECT 2005 - seq, concat('u', 2005 - seq) FROM seq_1_to_9" 1062 "'2000'"
+  printf '3001\tu3001\n7\tx\n' >"$BATS_TEST_TMPDIR/rows"
+  fails 1 "LOAD DATA INFILE '$BATS_TEST_TMPDIR/rows' INTO TABLE users (id, email)" 1062 "'7'"
+  fails 1 'DELETE FROM users WHERE id > 1890 ORDER BY id DESC' 1451
+  gives 2 "SELECT count(*) FROM users WHERE email = concat('u', id)" 2000
+}
+
+@test "a transaction reads a parent once, unless it may have gone since" {
+  within 5 'BEGIN; INSERT INTO items VALUES (7, 7); INSERT INTO items VALUES (7, 8); INSERT INTO items VALUES (7, 9); ROLLBACK'
+  for end in 'ROLLBACK TO s' 'DELETE FROM orders WHERE id = 9001' 'ROLLBACK; BEGIN'; do
+    fails 1 "BEGIN; INSERT INTO items VALUES (7, 7); SAVEPOINT s; INSERT INTO orders (id) VALUES (9001);
+             INSERT INTO items VALUES (9001, 1); $end; SELECT n FROM users WHERE id = 1 FOR UPDATE;
+             INSERT INTO items VALUES (9001, 2)" 1452
+  done
+}
+
+@test "a statement does not wait for a row that it has only foreseen, and locks those that it uses" {
+  open_session 2
+  say 'BEGIN; SELECT id FROM orders WHERE user = 3 FOR UPDATE'
+  update='UPDATE users u STRAIGHT_JOIN orders o FORCE INDEX (user) ON o.user = u.id SET total = 1 WHERE u.id < 9'
+  for level in 'READ COMMITTED' 'REPEATABLE READ'; do
+    on 1 "SET TRANSACTION ISOLATION LEVEL $level; BEGIN; $update AND reverse(email) <> '3u'"
+    fails 1 "SET innodb_lock_wait_timeout = 1; SET TRANSACTION ISOLATION LEVEL $level; BEGIN; $update" 1205
+  done
+  say "$update"
+  fails 1 'SET innodb_lock_wait_timeout = 1; INSERT INTO orders (id, user) VALUES (9000, 7)' 1205
+}
+
+@test "LIMIT locks only its own rows, and two statements can ignore the same duplicates" {
+  open_session 2
+  say 'SET TRANSACTION ISOLATION LEVEL READ COMMITTED; BEGIN; SELECT id FROM users ORDER BY id LIMIT 30 FOR UPDATE'
+  gives 1 'SELECT id FROM users ORDER BY id LIMIT 2 FOR UPDATE SKIP LOCKED' '31;32'
+  ignore="INSERT IGNORE INTO users (id, email) VALUES (100, 'u100'), (101, 'new'), (5000, 'u102'), (103, 'u103')"
+  say "$ignore"
+  gives 1 "$ignore; SELECT row_count()" 0
+}
+
+@test "upserts of the same rows on two servers lose no update" {
+  on 1 'CREATE TABLE tally (id INT PRIMARY KEY, name INT UNIQUE, n INT)'
+  rows=$(seq 20 | sed 's/.*/(i * 5 + &, i * 5 + &, 1)/' | paste -sd ,)
+  upsert="INSERT INTO tally VALUES $rows ON DUPLICATE KEY UPDATE n = n + 1"
+  retried="FOR i IN 1..40 DO BEGIN DECLARE again BOOL; DECLARE CONTINUE HANDLER FOR 1213 SET again = 1;
+           REPEAT SET again = 0; $upsert; UNTIL NOT again END REPEAT; END; END FOR"
+  on 2 "$retried" --delimiter=// 3>&- &
+  on 1 "$retried" --delimiter=//
+  wait $!
+  gives 1 'SELECT sum(n) FROM tally' 1600
+}
+
+@test "the optimiser knows a rare value from a common one, and other engines keep their plans" {
+  estimate() { on 1 "EXPLAIN SELECT * FROM orders FORCE INDEX (state) WHERE state = $1" | cut -f 9; }
+  (($(estimate 1) < 1000 && $(estimate 0) > 7000))
+  on 1 'CREATE TABLE local (KEY (user)) ENGINE=InnoDB SELECT * FROM orders LIMIT 500'
+  gives 1 "SELECT @@join_cache_level, @@optimizer_switch LIKE '%,mrr=off,%'" '2 1'
+  [[ $(on 1 'EXPLAIN SELECT * FROM users u STRAIGHT_JOIN local l ON l.user = u.n') != *'join buffer'* ]]
+}
