@@ -1,6 +1,7 @@
 #include "connections.h"
 
 #include "admin/connect.h"
+#include "client/own_node_id.h"
 #include "dictionary.h"
 #include "guard.h"
 #include "meta/features.h"
@@ -16,9 +17,24 @@ constexpr Time kConnectTimeout = 2 * kSecond;
 constexpr Time kNodePatience = 10 * kSecond;  // of an operation whose data nodes are all down
 constexpr Time kRetryPause = 250 * kMillisecond;
 
+void name_present_user(wire::SqlUser& user) {
+  const THD* thd = current_thd;
+  if (thd == nullptr) return;
+  const Security_context& login = thd->main_security_ctx;
+  user.connection = thd->thread_id;
+  user.account = login.user == nullptr ? "" : login.user;
+  if (login.user != nullptr && login.host_or_ip != nullptr) user.account.append("@").append(login.host_or_ip);
+}
+
 Result<std::shared_ptr<client::Cluster>> open_connection() {
-  auto cluster = admin::connect_cluster(settings::connectstring(), kConnectTimeout, kNodePatience);
+  std::string servers = settings::connectstring();
+  if (settings::node_id() != 0) servers += fmt::format(",nodeid={}", settings::node_id());
+  auto cluster = admin::connect_cluster(servers, kConnectTimeout, kNodePatience);
   if (!cluster) return cluster;
+  const Failure refusal =
+      client::blame_node_id({Error::unreachable, {}}, (*cluster)->catalog().get(), (*cluster)->options().node);
+  if (!refusal.text.empty()) return refusal;
+  (*cluster)->name_users(name_present_user);
   (*cluster)->act_for_sql_server();
   (*cluster)->interrupt_when([] { return current_thd != nullptr && current_thd->killed >= KILL_BAD_DATA; });
   (*cluster)->announce_waits(
@@ -44,6 +60,8 @@ Connections& connections() {
 void Connections::start() {
   if (const std::string path = settings::tls_search_path(); !path.empty())
     ::setenv(os::kSearchPathVariable, path.c_str(), 1);
+  admin::process_name().sql_server = true;
+  admin::process_name().sql_port = static_cast<std::uint16_t>(opt_disable_networking ? 0 : mysqld_port);
   stopping_ = false;
   thread_ = std::thread([this] { run(); });
   std::unique_lock lock(mutex_);

@@ -15,7 +15,7 @@ namespace {
 char* connectstring_value = nullptr;
 char* search_path_value = nullptr;
 char* share_existing_value = nullptr;
-uint connections_value = 0, wait_connected_value = 0, lease_value = 0;
+uint connections_value = 0, wait_connected_value = 0, lease_value = 0, node_id_value = 0;
 constexpr uint kLockWaitDefault = 50;
 constexpr int kAtStart = PLUGIN_VAR_READONLY | PLUGIN_VAR_RQCMDARG;
 
@@ -24,6 +24,8 @@ MYSQL_SYSVAR_STR(connectstring, connectstring_value, kAtStart, "The cluster's ma
                  nullptr, nullptr, "localhost:1186");
 MYSQL_SYSVAR_STR(tls_search_path, search_path_value, kAtStart, "The directory of this server's client certificate",
                  nullptr, nullptr, "");
+MYSQL_SYSVAR_UINT(nodeid, node_id_value, kAtStart, "The node id of a [mysqld] section that this server uses; 0 = none",
+                  nullptr, nullptr, 0, 0, limits::kNodeIdMax, 0);
 MYSQL_SYSVAR_UINT(connections, connections_value, kAtStart,
                   "Connections to the cluster, which the sessions share; 0 = by processors and max_connections",
                   nullptr, nullptr, 0, 0, 64, 0);
@@ -89,17 +91,31 @@ ulonglong value_in_innodb(THD* thd, std::string_view name, ulonglong otherwise) 
 st_mysql_sys_var** variables() {
   static std::vector<st_mysql_sys_var*> all = ignored_variables();
   if (all.back() != nullptr)
-    all.insert(all.end(), {MYSQL_SYSVAR(connectstring), MYSQL_SYSVAR(tls_search_path), MYSQL_SYSVAR(connections),
-                           MYSQL_SYSVAR(wait_connected), MYSQL_SYSVAR(definition_lease), MYSQL_SYSVAR(durable),
-                           MYSQL_SYSVAR(autoincrement_prefetch_sz), MYSQL_SYSVAR(lock_wait_timeout),
-                           MYSQL_SYSVAR(isolation_levels), MYSQL_SYSVAR(condition_pushdown), MYSQL_SYSVAR(shortcuts),
-                           MYSQL_SYSVAR(disk_data), MYSQL_SYSVAR(aggregate_pushdown), MYSQL_SYSVAR(local_tables),
-                           MYSQL_SYSVAR(share_objects), MYSQL_SYSVAR(share_accounts), MYSQL_SYSVAR(share_locks),
-                           MYSQL_SYSVAR(share_existing), nullptr});
+    all.insert(all.end(), {MYSQL_SYSVAR(connectstring),
+                           MYSQL_SYSVAR(tls_search_path),
+                           MYSQL_SYSVAR(connections),
+                           MYSQL_SYSVAR(wait_connected),
+                           MYSQL_SYSVAR(definition_lease),
+                           MYSQL_SYSVAR(durable),
+                           MYSQL_SYSVAR(autoincrement_prefetch_sz),
+                           MYSQL_SYSVAR(lock_wait_timeout),
+                           MYSQL_SYSVAR(isolation_levels),
+                           MYSQL_SYSVAR(condition_pushdown),
+                           MYSQL_SYSVAR(shortcuts),
+                           MYSQL_SYSVAR(disk_data),
+                           MYSQL_SYSVAR(aggregate_pushdown),
+                           MYSQL_SYSVAR(local_tables),
+                           MYSQL_SYSVAR(share_objects),
+                           MYSQL_SYSVAR(share_accounts),
+                           MYSQL_SYSVAR(share_locks),
+                           MYSQL_SYSVAR(share_existing),
+                           MYSQL_SYSVAR(nodeid),
+                           nullptr});
   return all.data();
 }
 
 std::string connectstring() { return connectstring_value == nullptr ? "" : connectstring_value; }
+NodeId node_id() { return static_cast<NodeId>(node_id_value); }
 std::string tls_search_path() { return search_path_value == nullptr ? "" : search_path_value; }
 
 // One connection keeps about eight processors busy, and has room for the transactions and scans of 256 sessions.

@@ -10,6 +10,7 @@ namespace ndb::mariadb::settings {
 st_mysql_sys_var** variables();  // ends with null
 
 std::string connectstring();
+NodeId node_id();               // 0 = that of the connect string, if any
 std::string tls_search_path();  // empty = the default of ndb(7)
 unsigned connections();
 Time wait_connected();

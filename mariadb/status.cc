@@ -31,9 +31,28 @@ std::vector<std::pair<const char*, std::uint64_t>> status_figures() {
           {"scans", counters.scans}};
 }
 
+// Under NDB's names: proxies compare the last two.
+std::vector<std::pair<const char*, std::uint64_t>> health_figures() {
+  const auto cluster = connections().get();
+  const auto catalog = cluster ? (*cluster)->catalog() : std::make_shared<const meta::Catalog>();
+  const auto data_nodes = std::ranges::count_if(catalog->nodes, [](const auto& entry) {
+    const meta::Node& n = entry.second;
+    return n.type == meta::NodeType::data && !n.disabled;
+  });
+  const bool serves = cluster && connections().in_contact();
+  return {{"cluster_node_id", cluster ? (*cluster)->options().node : 0},
+          {"config_generation", catalog->generation},
+          {"number_of_data_nodes", data_nodes},
+          {"number_of_ready_data_nodes", serves ? (*cluster)->serving_nodes() : 0}};
+}
+
 int show_figures(THD* thd, st_mysql_show_var* variable, void*, system_status_var*, enum_var_type) {
   decltype(status_figures()) figures;
-  contain([&] { figures = status_figures(); });
+  contain([&] {
+    figures = status_figures();
+    std::ranges::copy(health_figures(), std::back_inserter(figures));
+    std::ranges::sort(figures, {}, [](const auto& figure) { return std::string_view(figure.first); });
+  });
   auto* list = static_cast<st_mysql_show_var*>(thd->calloc((figures.size() + 1) * sizeof(st_mysql_show_var)));
   for (std::size_t i = 0; list != nullptr && i < figures.size(); i++)
     list[i] = {figures[i].first, thd->memdup(&figures[i].second, sizeof(std::uint64_t)), SHOW_ULONGLONG};

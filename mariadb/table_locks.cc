@@ -76,10 +76,9 @@ meta::TableLockId lock_in_the_way(const meta::Catalog& catalog, const std::strin
 
 HeldLock::HeldLock(std::shared_ptr<client::Cluster> cluster, std::optional<std::uint32_t> holder)
     : cluster_(std::move(cluster)), is_named_(holder.has_value()) {
-  static std::atomic<std::uint32_t> named{std::random_device()()};  // a session's ids must not repeat
-  std::random_device random;
-  id_ = holder ? std::max<meta::TableLockId>(meta::TableLockId{++named} << 32 | *holder, 1)
-               : std::uniform_int_distribution<meta::TableLockId>(1)(random);
+  static std::atomic<std::uint32_t> taken{std::random_device()()};  // a session's ids must not repeat
+  const auto connection = holder.value_or(current_thd == nullptr ? 0 : current_thd->thread_id);
+  id_ = std::max<meta::TableLockId>(meta::TableLockId{++taken} << 32 | connection, 1);
   const std::lock_guard lock(owned_mutex);
   held_locks[id_] = cluster_;
 }

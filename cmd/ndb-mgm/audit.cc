@@ -4,18 +4,12 @@
 #include "cli/tool.h"
 #include "commands.h"
 #include "text/json.h"
+#include "view/letters.h"
 
 namespace ndb::cli {
 namespace {
 
-// A request's names could otherwise forge lines, or command the terminal.
-std::string printable(std::string text) {
-  for (std::size_t i = 0; i < text.size(); i++) {
-    const bool c1 = text[i] == '\xc2' && i + 1 < text.size() && (text[i + 1] & 0xe0) == 0x80;
-    if (c1 || std::iscntrl(static_cast<unsigned char>(text[i])) != 0) text.replace(i, c1 ? 2 : 1, "?");
-  }
-  return text;
-}
+using view::printable;
 
 struct Audit final : Command {
   void declare(Options&) override {}

@@ -1,5 +1,6 @@
 // A health check for cron and for monitoring systems, with the exit statuses of monitoring plugins.
 #include "base/text.h"
+#include "admin/activity.h"
 #include "admin/job.h"
 #include "admin/status.h"
 #include "cli/tool.h"
@@ -12,6 +13,12 @@ namespace {
 
 // Of this subcommand alone; a monitoring system reads them.
 enum PluginStatus : int { kPluginOk = 0, kPluginWarning = 1, kPluginCritical = 2 };
+
+// A user's text must not pass for performance data.
+std::string without_bars(std::string text) {
+  std::ranges::replace(text, '|', '?');
+  return text;
+}
 
 struct Check final : Command {
   bool quiet = false;
@@ -32,6 +39,7 @@ struct Check final : Command {
       if (!read) return unreachable(tool, read.failure());
       jobs = std::move(*read);
     }
+    if (Failure f = add_activity(tool, &*status)) return unreachable(tool, f);
     const auto found = view::findings(*status, jobs, limits);
     const view::Severity worst = found.empty() ? view::Severity::info : found[0].severity;
     if (tool.json()) {
@@ -78,10 +86,10 @@ struct Check final : Command {
     std::string line = worst == view::Severity::info      ? "OK: " + nodes
                        : worst == view::Severity::warning ? "WARNING: " + found[0].sentence
                                                           : "CRITICAL: " + found[0].sentence;
-    print_line(fmt::format("{} | data_nodes={};;;0;{}{}", line, serving, all, data));
+    print_line(fmt::format("{} | data_nodes={};;;0;{}{}", without_bars(line), serving, all, data));
     for (const view::Finding& f : found) {
-      if (f.severity == view::Severity::info) continue;
-      print_line(f.sentence + (f.advice.empty() ? "" : "; " + f.advice));
+      if (f.severity == view::Severity::info && !f.is_notable) continue;
+      print_line(without_bars(f.sentence + (f.advice.empty() ? "" : "; " + f.advice)));
     }
   }
 };

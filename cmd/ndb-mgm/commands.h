@@ -12,6 +12,8 @@ std::unique_ptr<Command> make_status();
 std::unique_ptr<Command> make_wait();
 std::unique_ptr<Command> make_why();
 std::unique_ptr<Command> make_check();
+std::unique_ptr<Command> make_transactions();
+std::unique_ptr<Command> make_kill();
 std::unique_ptr<Command> make_restart();
 std::unique_ptr<Command> make_stop();
 std::unique_ptr<Command> make_start();

@@ -78,15 +78,24 @@ struct Show final : Command {
       print_line("* " + pending.failure().sentence());
     else if (!pending->empty())
       print_line("* a change of the configuration requires a restart: 'ndb-mgm rolling-restart --pending'");
+    print_sql_servers(s);
     return kExitDone;
   }
 
  private:
-  static std::string host_part(const std::string& address) { return address.substr(0, address.rfind(':')); }
+  static void print_sql_servers(const ClusterStatus& s) {
+    Table table({"sql server", "host", "address", "port", "node", "certificate"});
+    for (const wire::ClientInfo& c : s.sql_servers) {
+      table.row({view::program_of(c.name), c.name.host, view::host_of_address(c.address),
+                 c.name.sql_port == 0 ? "-" : std::to_string(c.name.sql_port),
+                 c.node == 0 ? "-" : std::to_string(c.node), c.certificate});
+    }
+    if (!table.empty()) print("\n" + table.text(Format::table));
+  }
 
   static std::string host_of(const ClusterStatus& s, const NodeStatus& n) {
     for (const auto& c : s.clients) {
-      if (c.node == n.id && n.type == "api") return host_part(c.address);
+      if (c.node == n.id && n.type == "api") return view::host_of_address(c.address);
     }
     return n.host.empty() ? n.address : n.host;
   }
@@ -95,7 +104,7 @@ struct Show final : Command {
   static void add_clients(const ClusterStatus& s, Table* table) {
     std::map<std::string, std::size_t> hosts;
     for (const auto& c : s.clients) {
-      if (c.node == 0) ++hosts[host_part(c.address)];
+      if (c.node == 0) ++hosts[view::host_of_address(c.address)];
     }
     for (const auto& [host, count] : hosts) {
       table->row({"-", "client", host, count == 1 ? "connected" : fmt::format("{} connected", count), "", "", "", ""});

@@ -67,6 +67,11 @@ std::string stock_show(const ClusterStatus& s) {
       ++count;
       lines += show_node(s, n, master);
     }
+    for (const wire::ClientInfo& server : s.sql_servers) {
+      if (server.node != 0 || std::string_view(part.type) != "api") continue;
+      ++count;
+      lines += fmt::format("id=0\t@{}  ({})\n", view::host_of_address(server.address), version_words({}));
+    }
     text += fmt::format("{}\t{} node(s)\n{}\n", part.header, count, lines);
   }
   return text;

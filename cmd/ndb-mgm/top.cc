@@ -8,6 +8,7 @@
 #include <csignal>
 #include <cstdlib>
 
+#include "admin/activity.h"
 #include "admin/job.h"
 #include "admin/status.h"
 #include "cli/tool.h"
@@ -128,6 +129,7 @@ struct Top final : Command {
       if (!jobs) return jobs.failure();
       view->jobs = std::move(*jobs);
     }
+    if (Failure f = add_activity(tool, &*status)) return f;
     view->status = std::move(*status);
     const view::ClusterTotals totals = view::cluster_totals(view->status);
     remember(&view->reads, totals.reads_per_s);

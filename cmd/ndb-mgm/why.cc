@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "admin/activity.h"
 #include "admin/job.h"
 #include "admin/status.h"
 #include "view/findings.h"
@@ -50,6 +51,7 @@ struct Why final : Command {
       if (!read) return tool.fail(read.failure());
       jobs = std::move(*read);
     }
+    if (Failure f = add_activity(tool, &*status)) return tool.fail(f);
     auto found = view::findings(*status, jobs);
     add_pending_restarts(tool, *status, &found);
     if (!nodes.empty()) {

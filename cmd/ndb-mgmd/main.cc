@@ -115,6 +115,10 @@ mgmt::ServerOptions server_options(const Options& o, const Plan& p, std::uint64_
   s.seed = os::random_seed();
   s.port = port;
   s.has_pages = p.web.has_value();
+  if (p.web && !p.web->first.empty()) {
+    const auto& [host, web_port] = *p.web;
+    s.page_address = fmt::format("{}:{}", host.find(':') == host.npos ? host : "[" + host + "]", web_port);
+  }
   s.borrows_file = !p.borrowed_text.empty();
   s.config_text = s.borrows_file ? p.borrowed_text : p.file_text;
   s.config_source = o.config_file;

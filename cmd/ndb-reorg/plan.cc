@@ -1,7 +1,8 @@
 #include <algorithm>
 
+#include "admin/activity.h"
 #include "base/text.h"
-#include "view/json_value.h"
+#include "view/json_records.h"
 #include "commands.h"
 #include "text/json.h"
 #include "stock.h"
@@ -69,6 +70,24 @@ std::string list_of(const JsonValue& v) {
 }
 std::string known(const JsonValue& v) { return v.is_null() ? "?" : show_count(v.number()); }
 
+using Broadcasts = std::vector<view::Activity::Broadcast>;
+
+void add_broadcasts(Broadcasts all, Plan* plan) {
+  std::erase_if(all, [&](const auto& b) { return !same_name(b.table, plan->table); });
+  if (!all.empty()) plan->json.insert(plan->json.rfind('}'), ",\"broadcasts\":" + view::json_of_record(all));
+}
+
+void print_broadcasts(const Tool& tool, const Broadcasts& all, const std::vector<std::string>& tables) {
+  constexpr std::size_t kNamed = 5;
+  std::size_t named = 0;
+  for (const view::Activity::Broadcast& b : all) {
+    if (std::ranges::none_of(tables, [&](const std::string& t) { return same_name(t, b.table); })) continue;
+    if (named++ == kNamed) return;
+    tool.note(fmt::format("{} look-ups in index '{}' of table '{}' have asked all {} fragments; to ask one: {}",
+                          show_count(b.lookups), b.index, b.table, b.fragments, b.cure));
+  }
+}
+
 struct PlanCommand final : Command {
   TableOptions which;
   StockReorg stock;
@@ -97,7 +116,10 @@ struct PlanCommand final : Command {
       if (!plan) return refused(tool, plan.failure());
       plans.push_back(std::move(*plan));
     }
+    const auto activity = read_activity(tool, true);  // an earlier release counts no look-ups
+    for (Plan& plan : plans) add_broadcasts(activity->broadcasts, &plan);
     print_plans(tool, plans);
+    if (tool.format() == Format::table) print_broadcasts(tool, activity->broadcasts, *tables);
     return kExitDone;
   }
 };

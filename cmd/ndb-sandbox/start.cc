@@ -10,7 +10,7 @@ std::string json_of(const sandbox::Sandbox& box, const std::string& address, con
   text::Json j;
   j.object().member("format_version", 1).member("changed", started.changed);
   j.member("directory", box.directory().path()).member("connectstring", address).member("replicas", started.replicas);
-  j.name("nodes").array();
+  j.member("page", started.page).name("nodes").array();
   for (const NodeId id : started.data_nodes) j.value(id);
   return j.end_array().end_object().text();
 }
@@ -38,6 +38,7 @@ struct Start final : SandboxCommand {
     print_line(fmt::format("{}a cluster of {} data node{} serves on {}; its files are in {}",
                            started->changed ? "" : "nothing to do: ", nodes, nodes == 1 ? "" : "s", *address,
                            box.directory().path()));
+    if (!started->page.empty()) print_line("its status page is " + started->page);
     print(fmt::format(R"text(try next:
   eval "$(ndb-sandbox env --dir={})"
   ndb-mgm show

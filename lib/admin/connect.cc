@@ -1,6 +1,10 @@
 #include "admin/connect.h"
 
+#include <unistd.h>
+
 #include <algorithm>
+#include <cerrno>
+#include <climits>
 #include <cstdlib>
 
 #include "admin/settings.h"
@@ -280,6 +284,15 @@ const text::Answer& Management::last_reply() const { return impl_->reply; }
 
 std::string Management::draw_request_id() { return hex(os::random_seed()) + hex(os::random_seed()); }
 
+wire::ClientName& process_name() {
+  static wire::ClientName name = [] {
+    char host[HOST_NAME_MAX + 1] = {};
+    ::gethostname(host, HOST_NAME_MAX);
+    return wire::ClientName{program_invocation_short_name, host};
+  }();
+  return name;
+}
+
 client::ClientOptions client_options(const ConnectString& c) {
   client::ClientOptions o;
   do {
@@ -287,6 +300,8 @@ client::ClientOptions client_options(const ConnectString& c) {
   } while (o.session == 0);
   o.seed = os::random_seed();
   o.node = c.node_id;
+  o.name = process_name();
+  o.name.process = static_cast<std::uint32_t>(::getpid());
   o.is_local = os::is_local_host;
   o.management = c.servers;
   o.data_nodes = c.data_nodes;

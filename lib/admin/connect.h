@@ -63,6 +63,9 @@ class Management {
   std::unique_ptr<Impl> impl_;
 };
 
+// The name that new connections give to operators. A program may change it before it connects.
+wire::ClientName& process_name();
+
 // Fresh random session and seed, the servers of `c`.
 client::ClientOptions client_options(const ConnectString& c);
 

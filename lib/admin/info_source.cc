@@ -1,5 +1,6 @@
 #include "admin/info_source.h"
 
+#include "admin/activity.h"
 #include "admin/config.h"
 #include "admin/job.h"
 #include "admin/status.h"
@@ -19,6 +20,8 @@ class InfoSource final : public info::Management {
     return std::move(stored->config);
   }
   Result<std::vector<Job>> jobs() override { return read_jobs(tool_); }
+  Result<view::Activity> activity() override { return read_activity(tool_); }
+  Result<view::Usage> usage() override { return read_usage(tool_); }
 
  private:
   Client& tool_;

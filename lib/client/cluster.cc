@@ -63,6 +63,18 @@ void Cluster::act_for_sql_server() {
   core_->with([](ClientMachine& m) { m.act_for_sql_server(); });
 }
 
+void Cluster::name_users(void (*name)(wire::SqlUser&)) {
+  core_->with([&](ClientMachine&) { core_->name_user = name; });
+}
+
+const ClientOptions& Cluster::options() const { return core_->machine().options(); }
+
+std::size_t Cluster::serving_nodes() const {
+  std::size_t nodes = 0;
+  core_->with([&](ClientMachine& m) { nodes = m.serving_nodes(); });
+  return nodes;
+}
+
 void Cluster::interrupt_when(bool (*interrupted)()) {
   core_->with([&](ClientMachine&) { core_->interrupted = interrupted; });
 }

@@ -415,6 +415,9 @@ class Cluster : public std::enable_shared_from_this<Cluster> {
   // with TransactionOptions::lock_wait ends as if that time were over.
   void interrupt_when(bool (*interrupted)());
   void announce_waits(void (*announce)(bool begins));  // a thread calls it before and after each wait
+  void name_users(void (*name)(wire::SqlUser&));  // a thread calls it for each transaction and snapshot that it opens
+  const ClientOptions& options() const;
+  std::size_t serving_nodes() const;  // data nodes in sync that it has a link to
   // In a child of fork(): the connection is its parent's. The child may only destroy it; using it ends the child.
   bool inherited() const;
   Time now() const;    // the host's clock

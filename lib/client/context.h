@@ -11,6 +11,7 @@
 #include "client/moment.h"
 #include "env/limits.h"
 #include "meta/catalog.h"
+#include "wire/client_names.h"
 
 namespace ndb::client {
 
@@ -39,6 +40,7 @@ struct ClientOptions {
   Time node_patience = kNever;
   // For each host, the name or address of this one from which it is called; the key "" stands for all other hosts.
   std::map<std::string, std::string> bind_addresses{};
+  wire::ClientName name{};  // for operators
 };
 
 // Counted since the start.

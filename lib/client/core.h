@@ -111,7 +111,8 @@ class Core {
   std::size_t batched = 0;          // slots that batches hold; as machine()
   bool (*interrupted)() = nullptr;  // the same; Cluster::interrupt_when()
 
-  void (*announce_wait)(bool begins) = nullptr;  // the same; Cluster::announce_waits()
+  void (*announce_wait)(bool begins) = nullptr;               // the same; Cluster::announce_waits()
+  void (*name_user)(wire::SqlUser&) = [](wire::SqlUser&) {};  // the same; Cluster::name_users()
   // For side tables, by their ids. The first five: as machine().
   std::uint64_t long_values = 0, last_hidden_key = 0, counter_calls = 0, scan_waits = 0;
   std::map<TableId, std::uint64_t> next_sweep_ms;

@@ -7,15 +7,17 @@ namespace ndb::client {
 namespace {
 
 constexpr Time kInspectionPatience = 3 * kSecond;
+constexpr std::size_t kLocksInspectedMax = 250'000;  // beyond these, a worker gives one page
 
 using WorkerAddress = std::pair<NodeId, WorkerId>;
 
-Result<std::vector<WorkerAddress>> serving_workers(Cluster& cluster, std::string_view subject) {
+Result<std::vector<WorkerAddress>> serving_workers(Cluster& cluster, std::string_view subject,
+                                                   std::uint8_t level = wire::kLevelWithInspection) {
   cluster.refresh();
   const auto catalog = cluster.catalog();
-  if (catalog->feature_level < wire::kLevelWithInspection) {
+  if (catalog->feature_level < level) {
     return {Error::illegal_change,
-            fmt::format("{} needs feature level {}; 'ndb-mgm upgrade' raises it", subject, wire::kLevelWithInspection)};
+            fmt::format("{} needs feature level {}; 'ndb-mgm upgrade' raises it", subject, level)};
   }
   std::vector<WorkerAddress> workers;
   for (const auto& [id, node] : catalog->nodes) {
@@ -42,7 +44,9 @@ bool means_silence(Error e) { return e == Error::node_failure || e == Error::not
 // `read` takes the items of one answer, and returns whether to ask again with the call that it has changed.
 template <class T, class Read>
 Result<Inspected<T>> inspect_workers(Cluster& cluster, wire::Inspection what, Read read) {
-  const auto workers = serving_workers(cluster, "this table of ndbinfo");
+  const auto workers =
+      serving_workers(cluster, "this table of ndbinfo",
+                      what >= wire::Inspection::all_locks ? wire::kLevelWithActivity : wire::kLevelWithInspection);
   if (!workers) return workers.failure();
   Inspected<T> all;
   for (const WorkerAddress& at : *workers) {
@@ -65,37 +69,53 @@ Result<Inspected<T>> inspect_workers(Cluster& cluster, wire::Inspection what, Re
   return all;
 }
 
-}  // namespace
-
-Result<Inspected<wire::WorkerFigures>> inspect_figures(Cluster& cluster) {
-  const auto read = [](Reader& r, WorkerAddress at, auto* all, wire::InspectionCall*) {
-    all->items.push_back({at.first, at.second, r.get<wire::WorkerFigures>()});
-    return false;
-  };
-  return inspect_workers<wire::WorkerFigures>(cluster, wire::Inspection::figures, read);
-}
-
-Result<Inspected<wire::ReplicaMemory>> inspect_memory(Cluster& cluster) {
+template <class T>
+Result<Inspected<T>> inspect_replicas(Cluster& cluster, wire::Inspection what) {
   const auto read = [](Reader& r, WorkerAddress at, auto* all, wire::InspectionCall* next) {
     const bool more = r.u8() != 0 && r.left() != 0;
     while (r.left() != 0) {
-      const auto replica = r.get<wire::ReplicaMemory>();
+      const auto replica = r.get<T>();
       all->items.push_back({at.first, at.second, replica});
       next->table = replica.table;
       next->argument = replica.fragment + std::uint64_t{1};
     }
     return more;
   };
-  return inspect_workers<wire::ReplicaMemory>(cluster, wire::Inspection::memory, read);
+  return inspect_workers<T>(cluster, what, read);
+}
+
+}  // namespace
+
+Result<Inspected<wire::WorkerFigures>> inspect_figures(Cluster& cluster) {
+  const auto read = [](Reader& r, WorkerAddress at, auto* all, wire::InspectionCall*) {
+    if (r.left() < offsetof(wire::WorkerFigures, lookup_calls)) r.fail();
+    std::string bytes(r.raw(r.left()));
+    bytes.resize(sizeof(wire::WorkerFigures));
+    all->items.push_back({at.first, at.second, load<wire::WorkerFigures>(bytes.data())});
+    return false;
+  };
+  return inspect_workers<wire::WorkerFigures>(cluster, wire::Inspection::figures, read);
+}
+
+Result<Inspected<wire::ReplicaMemory>> inspect_memory(Cluster& cluster) {
+  return inspect_replicas<wire::ReplicaMemory>(cluster, wire::Inspection::memory);
+}
+
+Result<Inspected<wire::ReplicaCounters>> inspect_counters(Cluster& cluster) {
+  return inspect_replicas<wire::ReplicaCounters>(cluster, wire::Inspection::counters);
 }
 
 Result<Inspected<wire::RowLock>> inspect_locks(Cluster& cluster) {
-  const auto read = [](Reader& r, WorkerAddress at, auto* all, wire::InspectionCall*) {
-    if (r.u8() != 0) all->incomplete.insert(at.first);
+  const bool in_pages = cluster.catalog()->feature_level >= wire::kLevelWithActivity;
+  const auto read = [&](Reader& r, WorkerAddress at, auto* all, wire::InspectionCall* next) {
+    next->argument = in_pages ? r.u64() : r.u8();
     while (r.left() != 0) all->items.push_back({at.first, at.second, r.get<wire::RowLock>()});
-    return false;
+    const bool goes_on = in_pages && all->items.size() < kLocksInspectedMax;
+    if (next->argument != 0 && !goes_on) all->incomplete.insert(at.first);
+    return next->argument != 0 && goes_on;
   };
-  return inspect_workers<wire::RowLock>(cluster, wire::Inspection::locks, read);
+  return inspect_workers<wire::RowLock>(cluster, in_pages ? wire::Inspection::all_locks : wire::Inspection::locks,
+                                        read);
 }
 
 // A node that fails meanwhile is passed over: it packs its rows when it restores them.

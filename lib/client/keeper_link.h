@@ -25,6 +25,8 @@ class KeeperLink {
 
   Time due() const;                        // for the next list
   void renew(Time now, env::Outbox& out);  // sends it, if it is due
+  Time listed_at() const { return listed_; }
+  NodeId node() const { return keeper_; }
 
  private:
   NodeId choose(Time now, env::Outbox& out);

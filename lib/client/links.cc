@@ -75,10 +75,20 @@ Time Links::patience(const Route& r, Time now, env::Outbox& out) {
 void Links::keep_table_locks(Time now, env::Outbox& out) {
   const meta::Catalog* c = context_.catalog.get();
   const auto is_own = [&](const auto& lock) { return lock.second.owner == context_.options.session; };
-  if (c == nullptr || std::ranges::none_of(c->locks, is_own)) return;
-  for (const auto& [id, node] : c->nodes) {
+  if (c != nullptr && std::ranges::any_of(c->locks, is_own)) reach_all(now, out);
+}
+
+void Links::reach_all(Time now, env::Outbox& out) {
+  for (const auto& [id, node] : context_.catalog->nodes) {
     if (node.type == meta::NodeType::data && node.state == meta::NodeState::in_sync) up(id, now, out);
   }
+}
+
+std::size_t Links::serving_nodes() const {
+  return static_cast<std::size_t>(std::ranges::count_if(peers_, [&](const Peer& p) {
+    const meta::Node* node = p.state == Peer::State::up && !p.closing ? context_.catalog->node(p.node) : nullptr;
+    return node != nullptr && node->state == meta::NodeState::in_sync;
+  }));
 }
 
 void Links::connect_peers(Time now, env::Outbox& out) {
@@ -159,6 +169,9 @@ void Links::on_hello(Time now, Peer& p, Bytes body, env::Outbox& out) {
   p.view = hello.view;
   p.feature_level = hello.feature_level();
   if (p.worker_link == 0) {
+    const wire::ClientName& name = context_.options.name;
+    if (p.feature_level >= wire::kLevelWithActivity && !name.program.empty())
+      wire::write_record(out.link(p.link), name);
     p.worker_links = hello.worker_links;
     while (p.workers.size() < p.worker_links) {
       Peer& worker = p.workers.emplace_back();

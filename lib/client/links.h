@@ -47,6 +47,8 @@ class Links {
 
   void keep_table_locks(Time now, env::Outbox& out);  // a node without a link to their owner would end them
   void connect_peers(Time now, env::Outbox& out);
+  void reach_all(Time now, env::Outbox& out);  // the data nodes in sync. REQUIRES: there is a catalog
+  std::size_t serving_nodes() const;           // of these, those with a link
   void greet(Writer& w, std::uint8_t worker_link) const;
   void close(Peer& p, env::Outbox& out);
   void catalog_changed(Time now, env::Outbox& out);

@@ -37,6 +37,8 @@ void ClientMachine::flush(Time now, env::Outbox& out) {
   calls_.flush(now, out);
   if (snapshots_.busy() || now >= snapshots_.due()) flush_snapshots(now, out);
   if (!snapshots_.busy()) out.wake_at(snapshots_.due());
+  // The connection on which an SQL server keeps renewing its catalog also serves its health checks.
+  if (context_.refresh_now && context_.options.name.sql_server && context_.for_sql_server) links_.reach_all(now, out);
   fetcher_.flush(now, out);
   links_.keep_table_locks(now, out);
   links_.connect_peers(now, out);

@@ -92,11 +92,13 @@ class ClientMachine : public env::Machine, private CatalogFetcher::Owner {
   // Why the last attempt to reach a node failed; empty = none did.
   const std::string& trouble() const { return context_.trouble; }
   bool misses_a_node() const { return links_.any_lost(); }
+  std::size_t serving_nodes() const { return links_.serving_nodes(); }
 
   // --- transactions
   // kNoHandle: all slots are in use.
   Handle open(std::uint64_t tag = 0, Intent intent = Intent::write) { return transactions_.open(tag, intent); }
   void set_intent(Handle h, Intent intent) { transactions_.set_intent(h, intent); }  // of its next requests
+  wire::SqlUser& user(Handle h) { return transactions_.user(h); }                    // to be set before its first one
   // Its requests wait so long for locks, and then get lock_wait_timeout; a deadlock ends it with `deadlock`. With
   // kNodesLockWait, and below meta::kLevelWithIsolation, TransactionDeadlockDetectionTimeout ends it with lock_timeout.
   void set_lock_wait(Handle h, Time most) { transactions_.set_lock_wait(h, most); }

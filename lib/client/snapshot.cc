@@ -25,7 +25,7 @@ Failure Snapshot::fix() {
   if (!open()) return snapshot_is_closed();
   if (id_ != 0) return {};
   Failure failure{Error::cancelled, {}};
-  core_->exchange([&](ClientMachine& m) { id_ = m.snapshots().open(); }, true,
+  core_->exchange([&](ClientMachine& m) { core_->name_user(m.snapshots().user(id_ = m.snapshots().open())); }, true,
                   [&] {
                     const Snapshots& all = core_->machine().snapshots();
                     if (all.opening(id_)) return false;

@@ -115,6 +115,18 @@ void Snapshots::talk_to_keeper(Time now, env::Outbox& out) {
     s.routing = context_.routing;
   });
   keeper_.renew(now, out);
+  if (std::exchange(named_with_, keeper_.listed_at()) != keeper_.listed_at()) name_users(now, out);
+}
+
+void Snapshots::name_users(Time now, env::Outbox& out) {
+  wire::SnapshotUsers users;
+  for (const auto& [id, s] : all_) {
+    if (users.items.size() == wire::SnapshotUsers::kMax) break;
+    if (s.stage == Stage::open && s.view != 0)
+      users.items.push_back({s.epoch, static_cast<std::uint64_t>((now - s.opened_at) / kMillisecond), s.user});
+  }
+  if (const Peer* keeper = users.items.empty() ? nullptr : links_.up(keeper_.node(), now, out))
+    wire::write_record(out.link(keeper->link), users, 0, 0);
 }
 
 Failure Snapshots::await_catalog(Snapshot& s, Time now) {
@@ -123,6 +135,7 @@ Failure Snapshots::await_catalog(Snapshot& s, Time now) {
     return {known > s.view || now >= s.retries.deadline ? Error::stale_view : Error::ok, {}};
   s.number = ++last_;
   context_.moments[s.number] = std::make_shared<Moment>(Moment{s.epoch, s.routing});
+  s.opened_at = now;
   s.stage = Stage::open;
   return {};
 }

@@ -37,6 +37,7 @@ class Snapshots {
 
   // ---- for the owner of the machine
   SnapshotId open();
+  wire::SqlUser& user(SnapshotId id) { return all_.at(id).user; }
   bool opening(SnapshotId id) const { return all_.at(id).stage < Stage::open; }
   const Failure& failure(SnapshotId id) const { return all_.at(id).failure; }  // why it could not be opened
   void close(SnapshotId id);                                                   // at any time
@@ -85,6 +86,8 @@ class Snapshots {
     std::vector<Member> members;
     Retries retries;
     Time reached_at = 0;  // since then some node has been out of reach
+    Time opened_at = 0;
+    wire::SqlUser user;
     Failure failure;
   };
   struct Part {  // the keys of a read that one fragment has
@@ -107,6 +110,7 @@ class Snapshots {
   Failure advance(Snapshot& s, Time now, env::Outbox& out);
   Failure begin(Snapshot& s, Time now, env::Outbox& out);
   void talk_to_keeper(Time now, env::Outbox& out);
+  void name_users(Time now, env::Outbox& out);
   Failure await_catalog(Snapshot& s, Time now);
   void attempt_failed(Snapshot& s, Failure f, Time now);
   void release(Snapshot& s);
@@ -125,6 +129,7 @@ class Snapshots {
   std::vector<CallId> ending_;
   std::uint64_t last_ = 0;  // of ids and numbers
   Epoch least_epoch_ = 0;
+  Time named_with_ = 0;  // the list of that time
   bool busy_ = false, fresh_ = false;
 };
 

@@ -132,7 +132,10 @@ Failure Transaction::collect(wire::Op op, TableId table, std::uint64_t hash, Byt
   if (Failure f = ahead_ != nullptr ? await() : Failure{}) return f;
   Failure failure;
   core_->with([&](ClientMachine& m) {
-    if (handle_ == kNoHandle) handle_ = m.open(0, intent_);
+    if (handle_ == kNoHandle) {
+      handle_ = m.open(0, intent_);
+      if (handle_ != kNoHandle) core_->name_user(m.user(handle_));
+    }
     if (handle_ == kNoHandle) {
       failure = {Error::too_many_open, "too many transactions of this client are open"};
     } else if (m.operations(handle_) >= limits::kOperationsPerRequestMax) {

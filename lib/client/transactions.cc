@@ -74,6 +74,7 @@ Handle Transactions::open(std::uint64_t tag, Intent intent) {
   s.judged = s.rules_view = 0;
   s.intent = in_effect(intent);
   s.lock_wait = kNodesLockWait;
+  s.label.user.connection = 0;
   s.attempts = 0;
   s.last_error = Error::ok;
   s.node = 0;
@@ -178,7 +179,13 @@ void Transactions::drop_number(Slot& s) {
 constexpr std::uint8_t kGathered = wire::kBegin | wire::kCommit | wire::kDurable;
 constexpr std::size_t kRequestBytesMax = limits::kFrameBytesMax - 1024;  // a larger frame would close the link
 
+[[gnu::noinline]] void Transactions::write_label(Slot& s, Writer& w) {
+  if (s.number >= kFirstReadNumber || context_.catalog->feature_level < wire::kLevelWithActivity) return;
+  if (std::exchange(s.label.number, s.number) != s.number) wire::write_record(w, s.label, s.route.worker, 0);
+}
+
 inline void Transactions::write_request(Slot& s, Handle h, Writer& w) {
+  if (s.label.user.connection != 0) write_label(s, w);
   const Bytes operations =
       s.portion.cut(s.request.view().substr(kHead), s.operations, *context_.routing, context_.options.portion_bytes);
   s.uses++;

@@ -63,6 +63,7 @@ class Transactions {
   Handle open(std::uint64_t tag, Intent intent);
   void add(Handle h, wire::Op op, TableId table, std::uint64_t hash, Bytes key, Bytes payload, std::uint8_t flags);
   void set_intent(Handle h, Intent intent) { slots_[h]->intent = in_effect(intent); }
+  wire::SqlUser& user(Handle h) { return slots_[h]->label.user; }
   void set_lock_wait(Handle h, Time most) { slots_[h]->lock_wait = most; }
   void give_up(Handle h) { slots_[h]->gives_up = true; }
   std::size_t operations(Handle h) const { return slots_[h]->operations; }
@@ -151,7 +152,8 @@ class Transactions {
     Epoch durable_when = 0;                 // committed; durable when this epoch is
     Time deadline = 0, sent_at = 0, next_try = 0, unreached_since = 0;
     Time executed_at = 0;  // when its last request was sent
-    Writer request;        // Execute and its operations, kept for repeats
+    wire::TransactionUser label;
+    Writer request;  // Execute and its operations, kept for repeats
     Portion portion;
     Writer reply;
     RequestResult result;
@@ -168,6 +170,7 @@ class Transactions {
 
   bool try_send(Slot& s, Handle h, Time now, env::Outbox& out);  // false: no route or no link now
   void write_request(Slot& s, Handle h, Writer& w);
+  void write_label(Slot& s, Writer& w);
   bool is_patient(const Slot& s) const {
     return s.lock_wait != kNodesLockWait && context_.catalog->feature_level >= meta::kLevelWithIsolation;
   }

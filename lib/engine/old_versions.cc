@@ -123,6 +123,7 @@ void OldVersions::replace(const Replacement& change, Sequence highest, const Ord
     hides = hides || (!shows && !after.empty() && r->reader->needs(after, hash));
   }
   if (!shows && !hides) return;
+  const std::uint64_t used_before = used_bytes_;
   const Bytes image = shows ? before : Bytes{};
   Version& version = waiting_.emplace_back(Version{next_++, since, epoch, {std::string(image)}});
   add_entry(by_hash_, std::move(key), version);
@@ -134,6 +135,7 @@ void OldVersions::replace(const Replacement& change, Sequence highest, const Ord
   }
   work::add_bytes(image.size());
   used_bytes_ += kVersionOverhead + image.size();
+  if (for_snapshot) snapshots_.note_need(since.epoch, epoch, used_bytes_ - used_before);
   highest_epoch_ = std::max(highest_epoch_, epoch);
   if (cold == nullptr || image.empty()) return;
   version.old.whole = std::make_unique<HeldImage>(cold->log(), at, cold->name_of(hash));

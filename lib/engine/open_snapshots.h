@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <utility>
 
 #include "base/ids.h"
 
@@ -24,6 +25,7 @@ class OpenSnapshots {
     Holder* holder;
     std::uint64_t ticket;  // from the same sequence as those of cursors
     bool fixed;
+    mutable std::uint64_t more_bytes = 0;  // of versions than the fixed one before it needs, modulo 2^64
   };
   using Handle = std::multimap<Epoch, Registration>::iterator;
 
@@ -34,12 +36,14 @@ class OpenSnapshots {
   }
   // REQUIRES: it is opening, and the epoch is not below its bound.
   Handle fix(Handle handle, Epoch epoch) {
-    const Registration fixed{handle->second.holder, handle->second.ticket, true};
+    Registration fixed{handle->second.holder, handle->second.ticket, true};
+    if (!fixed_.contains(epoch)) fixed.more_bytes = std::exchange(more_bytes_at(fixed_.lower_bound(epoch)), 0);
     opening_.erase(handle);
     return fixed_.emplace(epoch, fixed);
   }
   void leave(Handle handle) {
     size_--;
+    if (handle->second.fixed) more_bytes_at(std::next(handle)) += handle->second.more_bytes;
     (handle->second.fixed ? fixed_ : opening_).erase(handle);
   }
 
@@ -64,11 +68,28 @@ class OpenSnapshots {
   Epoch highest() const { return opening_.empty() ? fixed_.rbegin()->first : UINT64_MAX; }
   const Registration& oldest() const { return (first_of(fixed_) == lowest() ? fixed_ : opening_).begin()->second; }
 
+  // For operators: the snapshots of the epochs [from, to) need a new version of this size.
+  void note_need(Epoch from, Epoch to, std::uint64_t bytes) const {
+    more_bytes_at(fixed_.lower_bound(from)) += bytes;
+    more_bytes_at(fixed_.lower_bound(to)) -= bytes;
+  }
+  // Calls each(epoch, bytes) for so many of the oldest epochs.
+  template <class Each>
+  void each_need(std::size_t most, Each each) const {
+    std::uint64_t bytes = 0;
+    for (auto at = fixed_.begin(); at != fixed_.end() && most-- > 0; at = fixed_.upper_bound(at->first))
+      each(at->first, bytes += at->second.more_bytes);
+  }
+
  private:
   using ByEpoch = std::multimap<Epoch, Registration>;
   static Epoch first_of(const ByEpoch& all) { return all.empty() ? UINT64_MAX : all.begin()->first; }
+  std::uint64_t& more_bytes_at(ByEpoch::const_iterator at) const {
+    return at == fixed_.end() ? more_bytes_at_end_ : at->second.more_bytes;
+  }
 
   ByEpoch opening_, fixed_;
+  mutable std::uint64_t more_bytes_at_end_ = 0;
   std::size_t size_ = 0;
   std::uint64_t generation_ = 0;
 };

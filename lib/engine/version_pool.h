@@ -31,6 +31,7 @@ class VersionPool {
   VersionPool& operator=(const VersionPool&) = delete;
 
   void set_budget(std::uint64_t bytes) { budget_bytes_ = bytes; }
+  std::uint64_t budget_bytes() const { return budget_bytes_; }
   std::uint64_t used_bytes() const { return used_bytes_; }
 
   // ---- for fragments

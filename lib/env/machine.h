@@ -16,6 +16,7 @@
 #include "base/ids.h"
 #include "base/work.h"
 #include "env/identity.h"
+#include "env/use.h"
 
 namespace ndb::env {
 
@@ -127,6 +128,7 @@ class Outbox {
     bool touched = false;
     bool urgent = false;
     std::shared_ptr<const Identity> identity;
+    LinkUse use;
   };
   Out& slot(LinkId id) {
     if (id >= out_.size()) out_.resize(id + 1);
@@ -146,8 +148,10 @@ class Outbox {
     if (buffer.capacity() <= kSpareBytesMax && spare_.size() < kSparesMax) spare_.push_back(std::move(buffer));
   }
   void begin_step() { wake = kNever; }
-  std::size_t links_max = SIZE_MAX;  // so many can be open at the same time
-  work::StepTime longest_step;       // of the last minute or two; an environment with a clock sets it
+  std::size_t links_max = SIZE_MAX;   // so many can be open at the same time
+  work::StepTime longest_step;        // of the last minute or two; an environment with a clock sets it
+  const ThreadUse* thread = nullptr;  // the same
+  ThreadUse thread_use() const { return thread != nullptr ? *thread : ThreadUse{}; }
   // The input of this step has been waiting since then at most: what came while the thread was busy is as old as the
   // round of steps before. 0 = it has not waited.
   Time input_since = 0;

@@ -5,6 +5,7 @@
 #include "config/config.h"
 #include "view/job.h"
 #include "view/status.h"
+#include "view/usage.h"
 
 namespace ndb::info {
 
@@ -15,6 +16,8 @@ class Management {
   virtual Result<view::ClusterStatus> fresh_status() = 0;  // asks the data nodes, too
   virtual Result<config::Config> configuration(std::uint64_t generation) = 0;
   virtual Result<std::vector<view::Job>> jobs() = 0;
+  virtual Result<view::Activity> activity() = 0;
+  virtual Result<view::Usage> usage() = 0;
 };
 
 }  // namespace ndb::info

@@ -47,7 +47,7 @@ Failure fill_processes(const Sources& sources, Contents* out) {
   if (!status) return status.failure();
   const auto figures = figures_by_node(sources.cluster);
   for (const view::NodeStatus& n : status->nodes) {
-    if (!n.connected) continue;
+    if (!n.connected || std::ranges::count(status->sql_servers, n.id, &wire::ClientInfo::node) != 0) continue;
     const auto own = figures.find(n.id);
     const wire::Process p = own == figures.end() ? wire::Process{} : own->second.process;
     const std::string version(p.version, ::strnlen(p.version, sizeof p.version));
@@ -57,6 +57,10 @@ Failure fill_processes(const Sources& sources, Contents* out) {
                             (n.port == 0 ? "" : fmt::format(":{}", n.port));
     add_row(out, n.id, node_type_word(n), if_any(version), if_any(p.id), kNull, if_any(program),
             if_any(host.empty() ? "" : uri));
+  }
+  for (const wire::ClientInfo& s : status->sql_servers) {
+    add_row(out, s.node, "API", kNull, s.name.process, kNull, s.name.program,
+            fmt::format("mysql://{}:{}", view::host_of_address(s.address), s.name.sql_port));
   }
   return {};
 }
@@ -73,11 +77,11 @@ Failure fill_membership(const Sources& sources, Contents* out) {
 }
 
 Failure fill_memoryusage(const Sources& sources, Contents* out) {
-  const auto pages = [](std::uint64_t bytes) { return (bytes + limits::kPageBytes - 1) / limits::kPageBytes; };
   const auto status = sources.management.fresh_status();
   for (const view::NodeStatus& n : status->nodes) {
     if (!is_running_data_node(n) || !n.memory_used || !n.memory_total) continue;
-    add_row(out, n.id, "Data memory", *n.memory_used, pages(*n.memory_used), *n.memory_total, pages(*n.memory_total));
+    add_row(out, n.id, "Data memory", *n.memory_used, pages_of(*n.memory_used), *n.memory_total,
+            pages_of(*n.memory_total));
   }
   return status.failure();
 }
@@ -100,6 +104,9 @@ Failure fill_counters(const Sources& sources, Contents* out) {
     add("DBLQH", 0, "ROWS_SCANNED", f.scanned_rows);
     add("DBLQH", 0, "ROWS_COPIED", f.copied_rows);
     add("DBLQH", 0, "ROWS_MOVED", f.moved_rows);
+    add("DBSPJ", 0, "SCAN_BATCHES_RETURNED", f.lookup_calls);
+    add("DBSPJ", 0, "RANGE_SCANS_RECEIVED", f.lookup_keys);
+    add("DBSPJ", 0, "SCAN_ROWS_RETURNED", f.lookup_rows);
   }
   warn_of_gaps(*figures, out);
   return figures.failure();

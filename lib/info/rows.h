@@ -24,8 +24,29 @@ Failure fill_dict_obj_info(const Sources& sources, Contents* out);
 Failure fill_table_fragments(const Sources& sources, Contents* out);
 Failure fill_table_distribution_status(const Sources& sources, Contents* out);
 Failure fill_memory_per_fragment(const Sources& sources, Contents* out);
-Failure fill_cluster_locks(const Sources& sources, Contents* out);
+Failure fill_operations_per_fragment(const Sources& sources, Contents* out);
+Failure fill_locks_per_fragment(const Sources& sources, Contents* out);
+Failure fill_dictionary_tables(const Sources& sources, Contents* out);
 Failure fill_jobs(const Sources& sources, Contents* out);
+
+// ---- transaction_rows.cc
+Failure fill_cluster_transactions(const Sources& sources, Contents* out);
+Failure fill_cluster_operations(const Sources& sources, Contents* out);
+Failure fill_cluster_locks(const Sources& sources, Contents* out);
+Failure fill_server_transactions(const Sources& sources, Contents* out);
+Failure fill_server_operations(const Sources& sources, Contents* out);
+Failure fill_server_locks(const Sources& sources, Contents* out);
+
+// ---- usage_rows.cc
+Failure fill_cpustat(const Sources& sources, Contents* out);
+Failure fill_threads(const Sources& sources, Contents* out);
+Failure fill_threadstat(const Sources& sources, Contents* out);
+Failure fill_disk_write_speed_aggregate(const Sources& sources, Contents* out);
+Failure fill_logbuffers(const Sources& sources, Contents* out);
+Failure fill_resources(const Sources& sources, Contents* out);
+Failure fill_restart_info(const Sources& sources, Contents* out);
+Failure fill_tc_time_track_stats(const Sources& sources, Contents* out);
+Failure fill_transporters(const Sources& sources, Contents* out);
 
 // ---- disk_rows.cc
 Failure fill_files(const Sources& sources, Contents* out);
@@ -44,6 +65,8 @@ template <class T>
 Value value_of(const std::optional<T>& known) {
   return known ? value_of(*known) : Value();
 }
+
+inline std::uint64_t pages_of(std::uint64_t bytes) { return (bytes + limits::kPageBytes - 1) / limits::kPageBytes; }
 
 // Null in the place of 0 or an empty text.
 template <class T>

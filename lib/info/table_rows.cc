@@ -1,4 +1,4 @@
-// The tables about tables: their fragments, memory, locks and jobs.
+// The tables about tables: their fragments, memory, traffic and jobs.
 #include "info/rows.h"
 #include "meta/names.h"
 
@@ -36,10 +36,37 @@ void add_fragment(const meta::Catalog& c, TableId table, FragmentId f, const met
           backups[1], backups[2], alive, members - alive, kNull);
 }
 
-const char* operation_word(wire::Op op) {
-  if (op == wire::Op::insert) return "INSERT";
-  if (op == wire::Op::remove) return "DELETE";
-  return op > wire::Op::insert ? "UPDATE" : "READ";
+const char* type_word(const meta::Table& t) {
+  return t.purpose == meta::Purpose::unique_index ? "Unique hash index" : "User table";
+}
+
+std::ptrdiff_t fragments_of(const meta::Table* t) {
+  return t == nullptr ? 0 : std::ranges::count_if(t->distribution.groups, [](GroupId g) { return g != kNoGroup; });
+}
+
+// With those of its copies.
+std::ptrdiff_t all_fragments_of(const meta::Catalog& catalog, const meta::Table& t) {
+  std::ptrdiff_t fragments = fragments_of(&t);
+  for (const TableId copy : t.copies) fragments += fragments_of(catalog.table(copy));
+  return fragments;
+}
+
+// Calls each(counters, add) for every replica. add() makes a row of the replica's names and its own arguments.
+template <class Each>
+Failure each_counted_replica(const Sources& sources, Contents* out, Each each) {
+  const auto counters = client::inspect_counters(sources.cluster);
+  const auto catalog = sources.cluster.catalog();
+  for (const auto& item : counters->items) {
+    const meta::Table* t = catalog->table(item.value.table);
+    if (t == nullptr) continue;
+    const meta::Table* parent = catalog->table(t->owner);
+    each(item.value, [&](auto... figures) {
+      add_row(out, qualified_name(*catalog, *t), if_any(parent == nullptr ? "" : qualified_name(*catalog, *parent)),
+              type_word(*t), t->id, item.node, item.worker, item.value.fragment, figures...);
+    });
+  }
+  warn_of_gaps(*counters, out);
+  return counters.failure();
 }
 
 }  // namespace
@@ -67,19 +94,13 @@ Failure fill_table_fragments(const Sources& sources, Contents* out) {
 
 Failure fill_table_distribution_status(const Sources& sources, Contents* out) {
   const auto catalog = present_catalog(sources);
-  const auto fragments_of = [](const meta::Table* t) {
-    return t == nullptr ? 0 : std::ranges::count_if(t->distribution.groups, [](GroupId g) { return g != kNoGroup; });
-  };
   for (const auto& [id, t] : catalog->tables) {
-    const auto partitions = fragments_of(t.get());
-    auto fragments = partitions;
-    for (const TableId copy : t->copies) fragments += fragments_of(catalog->table(copy));
     const bool moves = t->distribution.phase != meta::Phase::none;
     const char* state = t->purpose == meta::Purpose::retired        ? "DROPPING"
                         : t->purpose == meta::Purpose::next_version ? "CREATING"
                                                                     : "ACTIVE";
     add_row(out, kNull, id, moves || t->alteration.target != 0 ? "ALTER_TABLE" : "IDLE", kNull, kNull, state, "NORMAL",
-            partitions, fragments, kNull, kNull, moves);
+            fragments_of(t.get()), all_fragments_of(*catalog, *t), kNull, kNull, moves);
   }
   return {};
 }
@@ -97,8 +118,7 @@ Failure fill_memory_per_fragment(const Sources& sources, Contents* out) {
     const meta::Table* t = catalog->table(m.table);
     if (t == nullptr) continue;  // it is newer than the question, or gone
     if (!m.is_index) {
-      add(qualified_name(*catalog, *t), catalog->table(t->owner),
-          t->purpose == meta::Purpose::unique_index ? "Unique hash index" : "User table", t->id);
+      add(qualified_name(*catalog, *t), catalog->table(t->owner), type_word(*t), t->id);
     } else if (const meta::OrderedIndex* index = t->ordered_index(m.index)) {
       add(fmt::format("sys/def/{}/{}", t->id, index->name), t->owner != 0 ? catalog->table(t->owner) : t,
           "Ordered index", 0);
@@ -108,21 +128,36 @@ Failure fill_memory_per_fragment(const Sources& sources, Contents* out) {
   return memory.failure();
 }
 
-Failure fill_cluster_locks(const Sources& sources, Contents* out) {
-  using enum wire::RowLock::Flags;
-  const auto locks = client::inspect_locks(sources.cluster);
-  for (const auto& [node, worker, l] : locks->items) {
-    add_row(out, node, worker, l.table, l.fragment, l.row, if_any(l.transaction),
-            (l.flags & kExclusive) != 0 ? "X" : "S", (l.flags & kWaits) != 0 ? "W" : "H",
-            (l.flags & kFirstHolder) != 0 ? "*" : "", operation_word(l.operation), l.duration_ms, l.number,
-            if_any(l.waits_for));
+Failure fill_operations_per_fragment(const Sources& sources, Contents* out) {
+  using wire::Op;
+  return each_counted_replica(sources, out, [](const wire::ReplicaCounters& c, const auto& add) {
+    add(c.reads(), c.of(Op::insert), c.of(Op::update) + c.of(Op::replace), c.of(Op::write), c.of(Op::remove), kNull,
+        kNull, kNull, kNull, kNull, kNull, c.scans, c.examined_rows, c.returned_rows, kNull, kNull, kNull, kNull, kNull,
+        kNull, kNull, kNull);
+  });
+}
+
+Failure fill_locks_per_fragment(const Sources& sources, Contents* out) {
+  return each_counted_replica(sources, out, [](const wire::ReplicaCounters& c, const auto& add) {
+    const std::uint64_t x = c.of(wire::Op::read_exclusive) + c.writes(), s = c.of(wire::Op::read_shared);
+    const std::uint64_t x_at_once = x - std::min(x, c.exclusive.granted), s_at_once = s - std::min(s, c.shared.granted);
+    add(x_at_once + c.exclusive.begun, x_at_once, c.exclusive.granted, c.exclusive.failed, s_at_once + c.shared.begun,
+        s_at_once, c.shared.granted, c.shared.failed, c.granted_wait_us / 1000, c.failed_wait_us / 1000);
+  });
+}
+
+Failure fill_dictionary_tables(const Sources& sources, Contents* out) {
+  const auto catalog = present_catalog(sources);
+  for (const auto& [id, t] : catalog->tables) {
+    if (t->owner != 0) continue;
+    const auto shape = store::RowShape::make(*t);
+    add_row(out, id, t->database.empty() ? meta::kDefaultDatabase : t->database, own_name(*t), "Retrieved",
+            t->columns.size(), t->primary_key.size(), fmt::to_string(fmt::join(t->names(t->primary_key), ",")),
+            t->disk.any() ? "disk" : "memory", kNull, kNull, 0, t->fully_replicated, kNull, shape->image_bytes_max(),
+            kNull, kNull, if_any(t->disk.tablespace), "HashMapPartition", kNull, all_fragments_of(*catalog, *t),
+            fragments_of(t.get()), meta::kBalances[static_cast<int>(t->balance)], kNull, "locked", kNull, kNull, kNull);
   }
-  warn_of_gaps(*locks, out);
-  for (const NodeId node : locks->incomplete) {
-    out->warnings.push_back(
-        fmt::format("node {} has more locks than the {} that a worker lists", node, wire::kLocksListedMax));
-  }
-  return locks.failure();
+  return {};
 }
 
 Failure fill_jobs(const Sources& sources, Contents* out) {

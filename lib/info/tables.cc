@@ -32,6 +32,13 @@ std::vector<Table> tables_up_to_files() {
       {"dict_obj_info",
        {{"type"}, {"id"}, {"version"}, {"state"}, {"parent_obj_type"}, {"parent_obj_id"}, {"fq_name", text}},
        fill_dict_obj_info},
+      {"dictionary_tables",
+       {{"table_id"}, {"database_name", text}, {"table_name", text}, {"status", text}, {"attributes"},
+        {"primary_key_cols"}, {"primary_key", text}, {"storage", text}, {"logging"}, {"dynamic"}, {"read_backup"},
+        {"fully_replicated"}, {"checksum"}, {"row_size"}, {"min_rows"}, {"max_rows"}, {"tablespace"},
+        {"fragment_type", text}, {"hash_map", text}, {"fragments"}, {"partitions"}, {"partition_balance", text},
+        {"contains_GCI"}, {"single_user_mode", text}, {"force_var_part"}, {"GCI_bits"}, {"author_bits"}},
+       fill_dictionary_tables},
       {"diskpagebuffer",
        {{"node_id"}, {"block_instance"}, {"pages_written"}, {"pages_written_lcp"}, {"pages_read"}, {"log_waits"},
         {"page_requests_direct_return"}, {"page_requests_wait_queue"}, {"page_requests_wait_io"}, {"cache_bytes"},
@@ -95,12 +102,107 @@ std::vector<Table> tables_from_jobs() {
   // clang-format on
 }
 
+std::vector<Table> tables_of_traffic() {
+  using enum Type;
+  // clang-format off
+  return {
+      {"cluster_operations",
+       {{"node_id"}, {"block_instance"}, {"transid"}, {"operation_type", text}, {"state", text}, {"tableid"},
+        {"fragmentid"}, {"client_node_id"}, {"client_block_ref"}, {"tc_node_id"}, {"tc_block_no"},
+        {"tc_block_instance"}},
+       fill_cluster_operations},
+      {"cluster_transactions",
+       {{"node_id"}, {"block_instance"}, {"transid"}, {"state", text}, {"count_operations"},
+        {"outstanding_operations"}, {"inactive_seconds"}, {"client_node_id"}, {"client_block_ref"}},
+       fill_cluster_transactions},
+      {"locks_per_fragment",
+       {{"fq_name", text}, {"parent_fq_name", text}, {"type", text}, {"table_id"}, {"node_id"}, {"block_instance"},
+        {"fragment_num"}, {"ex_req"}, {"ex_imm_ok"}, {"ex_wait_ok"}, {"ex_wait_fail"}, {"sh_req"}, {"sh_imm_ok"},
+        {"sh_wait_ok"}, {"sh_wait_fail"}, {"wait_ok_millis"}, {"wait_fail_millis"}},
+       fill_locks_per_fragment},
+      {"operations_per_fragment",
+       {{"fq_name", text}, {"parent_fq_name", text}, {"type", text}, {"table_id"}, {"node_id"}, {"block_instance"},
+        {"fragment_num"}, {"tot_key_reads"}, {"tot_key_inserts"}, {"tot_key_updates"}, {"tot_key_writes"},
+        {"tot_key_deletes"}, {"tot_key_refs"}, {"tot_key_attrinfo_bytes"}, {"tot_key_keyinfo_bytes"},
+        {"tot_key_prog_bytes"}, {"tot_key_inst_exec"}, {"tot_key_bytes_returned"}, {"tot_frag_scans"},
+        {"tot_scan_rows_examined"}, {"tot_scan_rows_returned"}, {"tot_scan_bytes_returned"}, {"tot_scan_prog_bytes"},
+        {"tot_scan_bound_bytes"}, {"tot_scan_inst_exec"}, {"tot_qd_frag_scans"}, {"conc_frag_scans"},
+        {"conc_qd_frag_scans"}, {"tot_commits"}},
+       fill_operations_per_fragment},
+      {"tc_time_track_stats",
+       {{"node_id"}, {"block_number"}, {"block_instance"}, {"comm_node_id"}, {"upper_bound"}, {"scans"},
+        {"scan_errors"}, {"scan_fragments"}, {"scan_fragment_errors"}, {"transactions"}, {"transaction_errors"},
+        {"read_key_ops"}, {"write_key_ops"}, {"index_key_ops"}, {"key_op_errors"}},
+       fill_tc_time_track_stats},
+  };
+  // clang-format on
+}
+
+std::vector<Table> tables_of_usage() {
+  using enum Type;
+  // clang-format off
+  return {
+      {"cpustat",
+       {{"node_id"}, {"thr_no"}, {"OS_user"}, {"OS_system"}, {"OS_idle"}, {"thread_exec"}, {"thread_sleeping"},
+        {"thread_spinning"}, {"thread_send"}, {"thread_buffer_full"}, {"elapsed_time"}},
+       fill_cpustat},
+      {"disk_write_speed_aggregate",
+       {{"node_id"}, {"thr_no"}, {"backup_lcp_speed_last_sec"}, {"redo_speed_last_sec"},
+        {"backup_lcp_speed_last_10sec"}, {"redo_speed_last_10sec"}, {"std_dev_backup_lcp_speed_last_10sec"},
+        {"std_dev_redo_speed_last_10sec"}, {"backup_lcp_speed_last_60sec"}, {"redo_speed_last_60sec"},
+        {"std_dev_backup_lcp_speed_last_60sec"}, {"std_dev_redo_speed_last_60sec"}, {"slowdowns_due_to_io_lag"},
+        {"slowdowns_due_to_high_cpu"}, {"disk_write_speed_set_to_min"}, {"current_target_disk_write_speed"}},
+       fill_disk_write_speed_aggregate},
+      {"logbuffers",
+       {{"node_id"}, {"log_type", text}, {"log_id"}, {"log_part"}, {"total"}, {"used"}},
+       fill_logbuffers},
+      {"resources",
+       {{"node_id"}, {"resource_name", text}, {"reserved"}, {"used"}, {"max"}, {"spare"}},
+       fill_resources},
+      {"restart_info",
+       {{"node_id"}, {"node_restart_status", text}, {"node_restart_status_int"}, {"secs_to_complete_node_failure"},
+        {"secs_to_allocate_node_id"}, {"secs_to_include_in_heartbeat_protocol"},
+        {"secs_until_wait_for_ndbcntr_master"}, {"secs_wait_for_ndbcntr_master"}, {"secs_to_get_start_permitted"},
+        {"secs_to_wait_for_lcp_for_copy_meta_data"}, {"secs_to_copy_meta_data"}, {"secs_to_include_node"},
+        {"secs_starting_node_to_request_local_recovery"}, {"secs_for_local_recovery"}, {"secs_restore_fragments"},
+        {"secs_undo_disk_data"}, {"secs_exec_redo_log"}, {"secs_index_rebuild"},
+        {"secs_to_synchronize_starting_node"}, {"secs_wait_lcp_for_restart"}, {"secs_wait_subscription_handover"},
+        {"total_restart_secs"}},
+       fill_restart_info},
+      {"threads",
+       {{"node_id"}, {"thr_no"}, {"thread_name", text}, {"thread_description", text}},
+       fill_threads},
+      {"threadstat",
+       {{"node_id"}, {"thr_no"}, {"thr_nm", text}, {"c_loop"}, {"c_exec"}, {"c_wait"}, {"c_l_sent_prioa"},
+        {"c_l_sent_priob"}, {"c_r_sent_prioa"}, {"c_r_sent_priob"}, {"os_tid"}, {"os_now"}, {"os_ru_utime"},
+        {"os_ru_stime"}, {"os_ru_minflt"}, {"os_ru_majflt"}, {"os_ru_nvcsw"}, {"os_ru_nivcsw"}},
+       fill_threadstat},
+      {"transporters",
+       {{"node_id"}, {"remote_node_id"}, {"status", text}, {"remote_address", text}, {"bytes_sent"},
+        {"bytes_received"}, {"connect_count"}, {"overloaded"}, {"overload_count"}, {"slowdown"}, {"slowdown_count"}},
+       fill_transporters},
+  };
+  // clang-format on
+}
+
+// The table of a server has the columns of the cluster's, behind the connection.
+void add_server_table(std::vector<Table>* list, std::string_view like, Table table) {
+  table.columns = std::ranges::find(*list, like, &Table::name)->columns;
+  table.columns.insert(table.columns.begin(), Column{"mysql_connection_id"});
+  list->push_back(std::move(table));
+}
+
 }  // namespace
 
 std::span<const Table> tables() {
   static const std::vector<Table> all = [] {
     std::vector<Table> list = tables_up_to_files();
-    std::ranges::move(tables_from_jobs(), std::back_inserter(list));
+    for (const auto more : {tables_from_jobs, tables_of_traffic, tables_of_usage})
+      std::ranges::move(more(), std::back_inserter(list));
+    add_server_table(&list, "cluster_locks", {"server_locks", {}, fill_server_locks});
+    add_server_table(&list, "cluster_operations", {"server_operations", {}, fill_server_operations});
+    add_server_table(&list, "cluster_transactions", {"server_transactions", {}, fill_server_transactions});
+    std::ranges::sort(list, {}, &Table::name);
     return list;
   }();
   return all;

@@ -68,7 +68,13 @@ void ndb_metrics(Context&, Session&, const Request&);
 std::string metrics_page(const Context&, Exposition exposition);
 void ndb_map(Context&, Session&, const Request&);
 void ndb_job_record(Context&, Session&, const Request&);
-std::string status_page(const Context&);
+std::string status_page(const Context&, bool shows_keys);
+
+// --- What clients are doing
+void ndb_activity(Context&, Session&, const Request&);
+void ndb_usage(Context&, Session&, const Request&);
+void ndb_kill(Context&, Session&, const Request&);
+view::Activity activity_with_load(const Context&, const Answers& answers, const MayRead& may_read);
 
 // --- Ports
 void get_connection_parameter(Context&, Session&, const Request&);

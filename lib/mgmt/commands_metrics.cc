@@ -8,6 +8,7 @@ std::string metrics_page(const Context& context, Exposition exposition) {
   const meta::Job* job = context.seen->running_job();
   MetricsInput in{*context.seen, seen, context.monitor};
   in.now = context.now;
+  in.load = &context.load;
   in.version = context.options.version;
   in.sessions = context.sessions.all().size();
   in.old_catalog = context.core.has_old_catalog();

@@ -124,7 +124,7 @@ void ndb_job_record(Context& context, Session& s, const Request& r) {
   context.answer(s, Reply(reply_header(r)).ok().done_json(j.end_array().end_object().text()));
 }
 
-std::string status_page(const Context& context) {
+std::string status_page(const Context& context, bool shows_keys) {
   const meta::Catalog& c = *context.seen;
   const meta::Job* job = c.current_job();
   view::StatusPage p;
@@ -134,6 +134,8 @@ std::string status_page(const Context& context) {
   if (auto backups = view::JsonValue::parse(backups_json(context, view::StatusPage::kBackups)))
     p.backups = std::move(*backups);
   if (auto status = view::parse_status(status_json(c, what_is_seen(context)))) p.status = std::move(*status);
+  p.status.activity =
+      activity_with_load(context, context.surveys.latest(), [&](const meta::Table&) { return shows_keys; });
   if (auto jobs = view::parse_jobs(jobs_json(c, job != nullptr ? progress_of(context, *job) : Progress{})))
     p.jobs = std::move(*jobs);
   if (auto map = view::parse_map(map_json(c, {}, false, {}))) p.map = std::move(*map);

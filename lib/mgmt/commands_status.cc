@@ -227,6 +227,12 @@ Seen what_is_seen(const Context& context) {
       seen.longest_steps[id] = {report->last.longest_step_us, report->last.longest_step};
     }
   }
+  seen.sql_servers = context.load.sql_servers(*context.seen);
+  for (const wire::ClientInfo& server : seen.sql_servers) {
+    if (server.node != 0) seen.addresses[server.node] = without_port(server.address);
+  }
+  if (const std::string& address = context.options.page_address; !address.empty())
+    seen.page = fmt::format("http{}://{}/", context.out->certificate_expires_s != 0 ? "s" : "", address);
   const work::StepTime& own = context.out->longest_step;
   seen.longest_steps[context.options.node] = {static_cast<std::uint32_t>(own.took / kMicrosecond), own.text()};
   if (context.plane.started()) {

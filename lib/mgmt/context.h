@@ -17,6 +17,7 @@
 #include "mgmt/orders.h"
 #include "mgmt/row_passes.h"
 #include "mgmt/sessions.h"
+#include "mgmt/surveys.h"
 #include "mgmt/table_sizes.h"
 
 namespace ndb::mgmt {
@@ -67,6 +68,8 @@ struct Context {
   const RowPasses& passes;
   Access& access;
   TableSizes& sizes;
+  LoadMonitor& load;
+  Surveys& surveys;
 
   std::shared_ptr<const meta::Catalog> catalog() const { return member.catalog(); }
   std::int64_t now_s() const { return (now + out->unix_offset) / kSecond; }

@@ -245,6 +245,30 @@ void work_metrics(MetricsPage& page, const MetricsInput& in, const std::vector<D
   number(Metric::node_relayed_messages, &Statistics::relayed_messages);
 }
 
+void load_metrics(MetricsPage& page, const MetricsInput& in, const std::vector<DataNode>& nodes) {
+  page.begin(Metric::node_processor);
+  for (const DataNode& n : nodes) {
+    std::size_t number = 0;
+    for (const view::Usage::Thread& t : in.load->threads(n.heartbeat->node)) {
+      page.add({{"node", n.id}, {"thread", std::to_string(number++)}},
+               seconds_text(static_cast<Time>(t.total.user_us + t.total.system_us) * kMicrosecond));
+    }
+  }
+  page.begin(Metric::sql_servers);
+  page.add({}, in.seen.sql_servers.size());
+  const auto each = [&](Metric of_tables, Metric of_fragments, std::uint64_t wire::Traffic::*count) {
+    page.begin(of_tables);
+    for (const auto& [name, series] : in.load->tables().all()) page.add({{"table", name.first}}, series.total.*count);
+    page.begin(of_fragments);
+    for (const auto& [name, series] : in.load->fragments().all())
+      page.add({{"table", name.first}, {"fragment", name.second}}, series.total.*count);
+  };
+  each(Metric::table_rows_read, Metric::fragment_rows_read, &wire::Traffic::reads);
+  each(Metric::table_rows_written, Metric::fragment_rows_written, &wire::Traffic::writes);
+  each(Metric::table_rows_scanned, Metric::fragment_rows_scanned, &wire::Traffic::scanned_rows);
+  each(Metric::table_lock_waits, Metric::fragment_lock_waits, &wire::Traffic::lock_waits);
+}
+
 void tablespace_metrics(MetricsPage& page, const meta::Catalog& c, const std::vector<DataNode>& nodes) {
   page.begin(Metric::tablespace_size);
   for (const meta::Tablespace& s : c.disk.spaces()) page.add({{"tablespace", s.name}}, s.open_bytes());
@@ -330,6 +354,7 @@ std::string metrics_text(const MetricsInput& in, Exposition exposition) {
   cluster_metrics(page, in);
   state_metrics(page, in, nodes);
   work_metrics(page, in, nodes);
+  if (in.load != nullptr) load_metrics(page, in, nodes);
   tablespace_metrics(page, in.catalog, nodes);
   data_file_metrics(page, nodes);
   job_metrics(page, in);

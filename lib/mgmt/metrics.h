@@ -4,6 +4,7 @@
 #include <string>
 
 #include "meta/catalog.h"
+#include "mgmt/load_monitor.h"
 #include "mgmt/monitor.h"
 #include "mgmt/report.h"
 
@@ -23,6 +24,7 @@ struct MetricsInput {
   std::string_view version = {};  // of the answering server
   std::size_t sessions = 0;
   bool old_catalog = false;  // the server has not heard from a leader since its start
+  const LoadMonitor* load = nullptr;
 };
 
 std::string metrics_text(const MetricsInput& in, Exposition exposition);

@@ -73,6 +73,7 @@ struct ServerOptions {
   bool borrows_file = false;            // `config_text` is another server's file, and counts only for a first start
   bool has_certificate = false;
   bool has_pages = false;             // it serves the status page, and so keeps the sizes of tables
+  std::string page_address;           // "host:port"
   bool default_logic = true;          // the first generation gets what its file leaves open: the cluster's name
   bool node_id_checks = true;         // a node id is given only to callers from its configured host
   std::string log_name = "MgmtSrvr";  // in the lines of the cluster log

@@ -10,6 +10,7 @@
 #include "text/json.h"
 #include "text/table.h"
 #include "view/figures.h"
+#include "view/json_records.h"
 
 namespace ndb::mgmt {
 
@@ -273,6 +274,8 @@ std::string status_json(const meta::Catalog& c, const Seen& seen) {
   j.end_array();
   if (!c.disk.unused()) write_disk_data(j.name("disk"), disk_data_of(c, seen));
   if (seen.fresh != nullptr) write_clients(j, *seen.fresh);
+  view::write_json(j.name("sql_servers"), seen.sql_servers);
+  if (!seen.page.empty()) j.member("page", seen.page);
   j.name("nodes").array();
   for (const auto& [id, node] : c.nodes) write_node(j, c, node, seen);
   j.end_array().name("groups").array();

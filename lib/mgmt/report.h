@@ -9,6 +9,7 @@
 
 #include "config/config.h"
 #include "meta/catalog.h"
+#include "wire/activity.h"
 #include "wire/messages.h"
 #include "text/json.h"
 
@@ -61,6 +62,8 @@ struct Seen {
     std::uint64_t reads_per_s = 0, writes_per_s = 0, read_p99_us = 0, transaction_p99_us = 0;
   };
   std::map<NodeId, Load> loads;  // of the last second
+  std::vector<wire::ClientInfo> sql_servers;
+  std::string page;  // the URL of the answering server's status page
 };
 // What nodes report of the replicas they hold; what is missing is unknown.
 struct Replica {

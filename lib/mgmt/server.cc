@@ -33,10 +33,10 @@ Server::Server(log::Store& store, ConfigFiles& files, ServerOptions options)
       peers_(plane_.peers()),
       leader_(plane_.leader()),
       seen_(member_.catalog()),
-      context_{now_,    out_,      seen_, options_,        files_,         plane_,          member_,
-               peers_,  leader_,   file_, stored_catalog_, stored_config_, stored_cluster_, current_at_latest_,
-               *this,   sessions_, log_,  node_ids_,       orders_,        ports_,          monitor_,
-               passes_, access_,   sizes_} {
+      context_{now_,    out_,      seen_,  options_,        files_,         plane_,          member_,
+               peers_,  leader_,   file_,  stored_catalog_, stored_config_, stored_cluster_, current_at_latest_,
+               *this,   sessions_, log_,   node_ids_,       orders_,        ports_,          monitor_,
+               passes_, access_,   sizes_, load_,           surveys_} {
   load();
 }
 
@@ -123,6 +123,7 @@ void Server::act() {
   monitor_.step(now_, context_.now_s(), *seen_, plane_.driver(), *out_);
   const std::uint64_t p99_us = monitor_.samples().empty() ? 0 : monitor_.samples().back().transaction_p99_us;
   if (plane_.started() && !member_.failed) passes_.step(now_, member_, runs_passes(), p99_us, *out_);
+  surveys_.step(context_);
   sessions_.check_waiting();
   if (options_.has_pages) sizes_.step(context_);
   web_.step();
@@ -223,6 +224,15 @@ void Server::on_message(env::LinkId link, const wire::Message& m) {
       if (ours && peers_.kind_of(link) == wire::PeerKind::data)
         monitor_.on_statistics(now_, peers_.node_of(link), m.body);
       break;
+    case wire::Type::load_report:
+    case wire::Type::sql_servers:
+      if (ours && peers_.kind_of(link) == wire::PeerKind::data) load_.on_message(now_, *seen_, peers_.node_of(link), m);
+      break;
+    case wire::Type::worker_survey:
+    case wire::Type::node_survey:
+    case wire::Type::killed:
+      if (ours && peers_.kind_of(link) == wire::PeerKind::data) surveys_.on_message(peers_.node_of(link), m);
+      break;
     case wire::Type::pass_report:
       if (ours && peers_.kind_of(link) == wire::PeerKind::data) passes_.on_report(m.body);
       break;
@@ -249,6 +259,7 @@ void Server::on_peer_change(const control::Peers::Change& c) {
   if (c.kind == What::stranger) on_stranger(c);
   if (c.kind == What::up && c.peer != wire::PeerKind::api && peers_.known(c.link)) on_hello(*peers_.hello_of(c.link));
   if (c.kind == What::down) forget_orders(context_, c.node);
+  if (c.kind == What::down) load_.forget(c.node);
   if (c.kind == What::up) node_ids_.release(c.node);  // it is used
   if (c.kind == What::up) orders_.ended.erase(c.node);
   if (c.kind == What::up) orders_.too_old.erase(c.node);

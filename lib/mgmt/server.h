@@ -139,6 +139,8 @@ class Server final : public env::Machine, private ServerCore, private control::P
   Monitor monitor_;
   RowPasses passes_{options_.seed ^ 0x7061};
   TableSizes sizes_;
+  LoadMonitor load_;
+  Surveys surveys_;
   Context context_;
   Sessions sessions_{context_};
   Web web_{context_};

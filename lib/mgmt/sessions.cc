@@ -226,6 +226,9 @@ void Sessions::check_waiting() {
       case Waiting::Kind::pieces:
         if (!std::exchange(made_piece, true)) w.done = w.piece(*find(w.link, w.session));
         break;
+      case Waiting::Kind::polled:
+        w.done = w.piece(*find(w.link, w.session));
+        break;
       case Waiting::Kind::backup:
         finish_backup(context_, w);
         break;

@@ -55,6 +55,7 @@ struct Waiting {
     seal,
     turn,  // of its certificate (Sessions::must_wait)
     pieces,
+    polled,  // `piece` says in each step whether it has answered
     catalog
   } kind = Kind::version;
   env::LinkId link = 0;

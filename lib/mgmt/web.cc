@@ -59,21 +59,24 @@ void Web::serve(env::LinkId id, Link& link) {
       break;
   }
   link.since = context_.now;
-  context_.out->link(id).raw(text::http_bytes(answer(request), request.close, request.method == "HEAD"));
+  // Without certificates, a visitor may be somebody who cannot reach the data nodes.
+  const auto visitor = context_.out->identity(id);
+  const bool shows_keys = visitor && visitor->has(env::Right::read, "");
+  context_.out->link(id).raw(text::http_bytes(answer(request, shows_keys), request.close, request.method == "HEAD"));
   link.ends = request.close;
 }
 
-text::HttpAnswer Web::answer(const text::HttpRequest& r) {
+text::HttpAnswer Web::answer(const text::HttpRequest& r, bool shows_keys) {
   if (r.method != "GET" && r.method != "HEAD") return {405, kPlain, "pages can only be read\n"};
   if (!context_.core.is_current()) return {503, kPlain, "this server has just started\n"};
   const bool openmetrics = r.accept.find("application/openmetrics-text") != std::string::npos;
   if (r.path != "/metrics" && r.path != "/") return {404, kPlain, "there are two pages: / and /metrics\n"};
-  const Page& p = page(r.path, openmetrics);
+  const Page& p = page(r.path, openmetrics, shows_keys);
   return {200, p.type, p.body};
 }
 
-const Web::Page& Web::page(const std::string& path, bool openmetrics) {
-  Page& p = pages_[path + (openmetrics ? "+" : "")];
+const Web::Page& Web::page(const std::string& path, bool openmetrics, bool shows_keys) {
+  Page& p = pages_[path + (openmetrics ? "+" : "") + (shows_keys ? " keys" : "")];
   if (!p.body.empty() && context_.now - p.made < kPageFresh) return p;
   p.made = context_.now;
   if (path == "/metrics") {
@@ -82,7 +85,7 @@ const Web::Page& Web::page(const std::string& path, bool openmetrics) {
     p.body = metrics_page(context_, openmetrics ? Exposition::openmetrics : Exposition::text);
   } else {
     p.type = "text/html; charset=utf-8";
-    p.body = status_page(context_);
+    p.body = status_page(context_, shows_keys);
   }
   return p;
 }

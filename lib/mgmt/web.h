@@ -39,8 +39,8 @@ class Web {
   };
   void open(env::LinkId link);
   void serve(env::LinkId id, Link& link);
-  text::HttpAnswer answer(const text::HttpRequest& request);
-  const Page& page(const std::string& path, bool openmetrics);
+  text::HttpAnswer answer(const text::HttpRequest& request, bool shows_keys);
+  const Page& page(const std::string& path, bool openmetrics, bool shows_keys);
   void close(env::LinkId id, Link& link);
 
   Context& context_;

@@ -100,7 +100,6 @@ void Node::step(Time now, const env::Event& event, env::Outbox& out) {
       break;
     default:
       if (!peers_.on_event(now, event, out)) worker_links_.on_event(event);
-      break;
   }
   plane_.run();
   if (member_.failed) die(member_.failure);
@@ -117,6 +116,7 @@ void Node::step(Time now, const env::Event& event, env::Outbox& out) {
   continue_stop();
   heartbeat();
   reports_.send_due();
+  activity_.tick();
   worker_links_.tick();
   if (context_.catalog) lock_keeper_.tick();
   plane_.finish();
@@ -184,6 +184,10 @@ void Node::on_control(const wire::Message& m, env::LinkId link) {
       return on_client_heartbeat(m, link);
     case wire::Type::table_lock:
       return lock_keeper_.on_call(m, link);
+    case wire::Type::client_name:
+    case wire::Type::survey:
+    case wire::Type::kill:
+      return activity_.on_message(m, link);
     case wire::Type::alive:
       return peer_watch_.heard(sender(link));
     case wire::Type::worker_link_state:
@@ -255,6 +259,7 @@ void Node::on_peer_change(const control::Peers::Change& c) {
     if (c.kind == Kind::down) workers_.tell_all({.kind = Directive::Kind::node_down, .node = c.node});
   }
   worker_links_.on_peer_change(c);
+  activity_.on_peer_change(c);
   if (c.peer == wire::PeerKind::api) {
     if (c.kind == Kind::down) client_leases_.forget(c.link);
     workers_.client_changed(c);

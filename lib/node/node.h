@@ -16,6 +16,7 @@
 #include "base/text.h"
 #include "control/plane.h"
 #include "env/machine.h"
+#include "node/activity.h"
 #include "node/client_leases.h"
 #include "node/disk_watch.h"
 #include "node/epoch_orders.h"
@@ -119,6 +120,7 @@ class Node : public env::Machine, private control::Plane::Owner {
   WorkerLinks worker_links_{context_};
   ClientLeases client_leases_;
   LockKeeper lock_keeper_{context_};
+  Activity activity_{context_, progress_};
 
   std::shared_ptr<const meta::Catalog> expected_;  // by the stored log, until the first step
   std::uint64_t state_told_ = 0;

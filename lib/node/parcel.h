@@ -37,7 +37,7 @@ namespace ndb::node {
 struct Directive {
   enum class Kind : std::uint8_t {
     messages,   // from `link` and `node` (0 = a client): bytes [a, b) of the parcel; backlog = unsent bytes of the link
-    client_up,  // link, session a, node
+    client_up,  // link, session a, wire::PublicId b, node
     client_here,  // the same; its link comes with this parcel (env::Parcel::links)
     client_down,  // link
     node_up,      // node, link
@@ -55,6 +55,8 @@ struct Directive {
     stored,       // an order to its disk has ended: tag a, status
     report_on,    // table a: its fragments are in the reports that follow
     report,       // report your counters, and those fragments; the reports before number a are answered
+    survey,       // wire::Survey with the request `number` from `link`, for a items
+    kill,         // wire::Kill likewise, of the id a; b: it is a dry run
   } kind = Kind::messages;
   NodeId node = 0;
   env::LinkId link = 0;

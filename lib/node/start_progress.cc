@@ -11,6 +11,8 @@ void StartProgress::describe(bool wanted, bool damaged, wire::Heartbeat* h) {
   const meta::Node* self = context_.self();
   std::string what;
   int percent = 0;
+  const std::size_t reached = context_.in_sync() ? 3 : !context_.admitted() ? 0 : context_.workers.recovered() ? 2 : 1;
+  if (reached > milestones_ms_.size()) milestones_ms_.resize(reached, static_cast<std::uint64_t>(age() / kMillisecond));
   if (context_.in_sync()) {
     stage_.clear();
     return;

@@ -18,10 +18,12 @@ class StartProgress {
   void describe(bool wanted, bool damaged, wire::Heartbeat* h);
   std::string standing(bool wanted, bool damaged) const;
   std::string stage() const { return cluster_waits_.empty() ? stage_ : "waiting " + cluster_waits_; }
+  const std::vector<std::uint64_t>& milestones_ms() const { return milestones_ms_; }  // wire::NodeSurvey::start_ms
 
  private:
   const Context& context_;
   Time began_ = 0;
+  std::vector<std::uint64_t> milestones_ms_;
   std::string cluster_waits_;
   std::uint32_t cluster_waits_s_ = 0;
   Time cluster_waits_since_ = 0;

@@ -4,6 +4,7 @@
 #include <tuple>
 
 #include "base/text.h"
+#include "node/link_tally.h"
 #include "txn/owned_rows.h"
 
 namespace ndb::node {
@@ -44,6 +45,25 @@ void WorkerPart::set_catalog(const std::shared_ptr<const meta::Catalog>& catalog
   joining_ = self != nullptr && self->state == meta::NodeState::joining;
 }
 
+void WorkerPart::answer_survey(const Directive& asked) {
+  wire::WorkerSurvey survey = worker_.surveyor().survey(asked.a);
+  survey.request = static_cast<std::uint32_t>(asked.number);
+  for (env::LinkId link = 1; asked.a == 0 && link < own_.size(); link++) {
+    if (owns(link))
+      tally_link(*out_, link, own_[link].client ? own_[link].api_node : routes_.node_of(link), &survey.links);
+  }
+  wire::write_record(out_->link(asked.link), survey, kControl, options_.worker);
+}
+
+void WorkerPart::kill(const Directive& asked) {
+  const wire::Kill order{static_cast<std::uint32_t>(asked.number), asked.a, asked.b != 0};
+  const wire::Killed killed = worker_.surveyor().kill(order);
+  for (env::LinkId link = 1; !order.dry_run && link < own_.size(); link++) {
+    if (owns(link) && own_[link].client && worker_.surveyor().client_of(link) == order.id) out_->close(link);
+  }
+  wire::write_record(out_->link(asked.link), killed, kControl, options_.worker);
+}
+
 void WorkerPart::obey(const Directive& w) {
   using Kind = Directive::Kind;
   switch (w.kind) {
@@ -51,11 +71,13 @@ void WorkerPart::obey(const Directive& w) {
       break;  // step() has the bytes
     case Kind::client_up:
     case Kind::client_here:
-      worker_.client_up(w.link, w.a, w.node, w.identity);
-      break;
+      return worker_.client_up(w.link, w.a, w.node, w.identity, w.b);
     case Kind::client_down:
-      worker_.client_down(w.link);
-      break;
+      return worker_.client_down(w.link);
+    case Kind::survey:
+      return answer_survey(w);
+    case Kind::kill:
+      return kill(w);
     case Kind::node_up:
       links_[w.node] = w.link;
       worker_.node_up(w.node, w.link);
@@ -130,7 +152,10 @@ void WorkerPart::take(const wire::Message* m, std::size_t n, env::LinkId link, N
 void WorkerPart::run() {
   // With a piece of each background job in every step, a round of many small frames would last longer than a lease.
   deferred_ = out_->long_round;
-  if (deferred_) worker_.backup().keep_up();
+  if (deferred_) {
+    worker_.backup().keep_up();
+    worker_.surveyor().note_busy_step();
+  }
   if (!deferred_ && now_ >= worker_.wake()) worker_.on_time();
   if (epoch_step_ == wire::EpochStep::make_visible && worker_.roles_settled() &&
       !std::exchange(epoch_step_begun_, true))
@@ -311,6 +336,7 @@ void WorkerPart::tell(FromWorker* r, bool details) {
   tell_status(&r->status);
   tell_job(r);
   passes_.tell(r->passes);
+  worker_.surveyor().tell(r->passes);
   const bool asked = reports_ != reports_told_;
   r->has_details = asked || (details && now_ >= next_details_);
   if (r->has_details) {

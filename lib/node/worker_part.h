@@ -58,6 +58,8 @@ class WorkerPart final : public env::Part, private reorg::RowAccess, private reo
   void tell_backup(FromWorker* r);
   void tell_job(FromWorker* r);
   std::string fragments_text() const;
+  void answer_survey(const Directive& asked);
+  void kill(const Directive& asked);
   // worker_part_parcels.cc
   bool owns(env::LinkId link) const { return link < own_.size() && own_[link].here; }
   void hear(ToWorker& directives);

@@ -138,6 +138,7 @@ void Workers::client_changed(const control::Peers::Change& c) {
                       .node = c.node,
                       .link = c.link,
                       .a = reader ? sessions_.next() : c.session,
+                      .b = wire::id_of_client(c.session),
                       .identity = identity};
   if (c.worker_links == 0) {
     tell_all(directive);

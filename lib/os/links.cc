@@ -91,6 +91,7 @@ void Loop::Impl::announce(std::unique_ptr<Link> owned) {
   outbox.give_back(slot.bytes);
   slot.unsent = 0;
   slot.urgent = false;
+  slot.use = {};
   slot.identity = l.channel->identity;
   links[l.id] = std::move(owned);
   ++link_count;
@@ -110,6 +111,7 @@ void Loop::Impl::take_over(std::unique_ptr<Link> owned) {
   NDB_CHECK(links[l.id] == nullptr);
   outbox.slot(l.id).bytes.clear();
   outbox.slot(l.id).urgent = false;
+  outbox.slot(l.id).use = {};
   outbox.slot(l.id).unsent = l.unsent();
   l.channel->socket.enter(reactor);
   attach(l);
@@ -229,6 +231,7 @@ void Loop::Impl::receive(Link& l) {
 bool Loop::Impl::received(Link& l, Moved m) {
   ++counts.receives;
   counts.bytes_in += m.bytes;
+  outbox.slot(l.id).use.received_bytes += m.bytes;
   if (m.io == Io::ended || m.io == Io::broken) {
     end(l, m.io == Io::ended ? Why::peer_ended : Why::broken);
     run_due();
@@ -370,7 +373,11 @@ void Loop::Impl::send_iov(Link& l, std::size_t total) {
     end(l, Why::broken);
     return;
   }
+  env::LinkUse& use = outbox.slot(l.id).use;
+  use.sent_bytes += total;
   if (taken < total) {
+    use.slowdowns += l.unsent() == 0;
+    use.overloads += l.unsent() <= limits::kFrameBytesFull && l.unsent() + total - taken > limits::kFrameBytesFull;
     note_buffered(l, total - taken);
     for (const iovec& v : iov) {
       std::size_t skip = std::min(taken, v.iov_len);

@@ -148,12 +148,14 @@ void Loop::Impl::timed_step(env::Machine& m, Time now, const env::Event& event, 
     constexpr Time kAwake = 20 * kMicrosecond;  // between two steps of a thread that has not slept in between
     input_since = now - stepped_until < kAwake ? round_began : now;
     round_began = flushed_at = now;
+    step_watch.count_round();
     unix_offset = unix_now_ns() - now;
   }
   out.input_since = input_since;
   out.round_began = round_began;
   out.long_round = event.kind != env::EventKind::timer && now - round_began > kLongRound;
   out.unix_offset = unix_offset;
+  out.thread = &step_watch.use();
   out.begin_step();
   step_watch.begin(now);
   m.step(now, event, out);

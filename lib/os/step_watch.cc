@@ -2,6 +2,7 @@
 
 #include <malloc.h>
 #include <sys/resource.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <ctime>
@@ -34,7 +35,15 @@ Time StepWatch::processor_time() noexcept {
 std::uint64_t StepWatch::page_faults() noexcept {
   rusage u{};
   ::getrusage(RUSAGE_THREAD, &u);
-  return static_cast<std::uint64_t>(u.ru_minflt + u.ru_majflt);
+  const auto us = [](timeval t) { return static_cast<std::uint64_t>(t.tv_sec * 1'000'000 + t.tv_usec); };
+  if (use_.id == 0) use_.id = static_cast<std::uint64_t>(::gettid());
+  use_.user_us = us(u.ru_utime);
+  use_.system_us = us(u.ru_stime);
+  use_.minor_faults = static_cast<std::uint64_t>(u.ru_minflt);
+  use_.major_faults = static_cast<std::uint64_t>(u.ru_majflt);
+  use_.sleeps = static_cast<std::uint64_t>(u.ru_nvcsw);
+  use_.preemptions = static_cast<std::uint64_t>(u.ru_nivcsw);
+  return use_.minor_faults + use_.major_faults;
 }
 
 void StepWatch::begin(Time now) noexcept {
@@ -44,6 +53,7 @@ void StepWatch::begin(Time now) noexcept {
     looked_ = now;
   }
   began_ = now;
+  use_.steps++;
   work_before_ = work::begin_step();
 }
 

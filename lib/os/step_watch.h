@@ -20,13 +20,16 @@ class StepWatch {
   void begin(Time now) noexcept;
   // True: *text is worth a line in the log.
   bool end(Time now, work::StepTime* longest, std::string* text);
+  void count_round() noexcept { use_.rounds++; }
+  const env::ThreadUse& use() const noexcept { return use_; }
 
  private:
   static Time processor_time() noexcept;
-  static std::uint64_t page_faults() noexcept;
+  std::uint64_t page_faults() noexcept;  // renews use_
   void turn_minutes(Time now);
   bool at_once(Time now, Time processor);
 
+  env::ThreadUse use_;
   Time began_ = 0;
   std::uint64_t work_before_ = 0;
   Time processor_ = 0;        // when last looked at

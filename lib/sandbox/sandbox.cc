@@ -108,7 +108,7 @@ Failure Sandbox::launch(const std::vector<NodeId>& servers, Refusals refusals) {
     std::vector<std::string> words;
     if (id == kServerId) {
       words = {"ndb-mgmd", "--config-file=" + directory_.file(Directory::kConfiguration), "--bind-address=127.0.0.1",
-               "--port-file=" + directory_.file(Directory::kPort)};
+               "--port-file=" + directory_.file(Directory::kPort), "--metrics-address=127.0.0.1:0"};
       if (directory_.servers().empty() && !directory_.nodes_with_files().empty())
         words.emplace_back("--no-wait");  // it cannot serve before they run
     } else {
@@ -197,6 +197,7 @@ Failure Sandbox::start_servers(Started* started) {
   }
   if (Failure f = launch(down)) return f;
   started->replicas = cluster->replicas;
+  started->page = cluster->page;
   started->changed = !launched_.empty();
   return await_data_nodes(started->data_nodes);
 }
@@ -239,6 +240,7 @@ Result<Sandbox::Started> Sandbox::add(std::uint64_t nodes, std::uint64_t sql_ser
   if (!cluster) return cluster.failure();
   Started added;
   added.replicas = cluster->replicas;
+  added.page = cluster->page;
   if (sql_servers != 0) {
     const std::uint64_t all = sql_.count() + std::min<std::uint64_t>(sql_servers, UINT32_MAX);
     if (Failure f = check_sql_servers(all)) return f;

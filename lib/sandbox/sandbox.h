@@ -30,6 +30,7 @@ class Sandbox {
     bool changed = false;
     std::vector<NodeId> data_nodes;
     std::uint64_t replicas = 0;
+    std::string page;  // the address of the status page
   };
   // Makes the sandbox if there is none, and starts those of its servers that do not run. It then has at least so many
   // SQL servers.

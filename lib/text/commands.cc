@@ -89,6 +89,8 @@ constexpr CommandSpec kCommands[] = {
     {"ndb audit", "", operate},
     {"ndb map", "table,drain,#plan", observe},
     {"ndb job record", "#job", observe},
+    {"ndb activity", "#brief", observe},
+    {"ndb usage", "", observe},
     // --- our own: changing
     {"ndb apply config", NDB_BULK "," NDB_CHANGE ",#expect_generation,message,who,source,#accept_warnings", operate},
     {"ndb rollback config", NDB_CHANGE ",#generation!,#expect_generation,message,who", operate},
@@ -125,6 +127,7 @@ constexpr CommandSpec kCommands[] = {
     {"ndb restart node", "nodes!,#initial,#nostart,#abort,#force,#dry_run", operate},
     {"ndb start node", "nodes!", operate},
     {"ndb set live", "nodes!,name!,value,#keep,#dry_run", operate},
+    {"ndb kill", "request,#id!,#dry_run", operate},
     {"ndb report failure", "#node!,text!", join},
 };
 

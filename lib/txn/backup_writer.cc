@@ -160,6 +160,7 @@ void BackupWriter::keep_up() {
 void BackupWriter::flush(BlockKind kind, Writer* block) {
   if (!block->empty()) files_->write(kind, block->view());
   progress_.bytes += block->size();
+  context_.counters.checkpoint_bytes += block->size();
   block->clear();
 }
 

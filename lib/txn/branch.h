@@ -121,6 +121,9 @@ struct Branch {
     return touched.empty() && wait_ticket == 0 && promised == 0 && promised_splits == 0 && replica->ranged == 0;
   }
   bool waits_for_lock() const { return wait_ticket != 0 && (wait_lock != 0 || waits_for_range); }
+  wire::Op pending_kind() const {  // of the operation that is next
+    return operations_left != 0 && input_at < input.size() ? load<wire::Op>(input.data() + input_at) : wire::Op::read;
+  }
   bool is_patient() const { return (flags & kBranchPatient) != 0; }
   bool commit_under_way() const {
     return state == BranchState::logging || state == BranchState::prepared || state == BranchState::finishing;

@@ -159,6 +159,9 @@ void Checkpoints::step() {
   if (disk_.checkpoint_backlog() < kCheckpointBacklog) {
     const Bytes piece = writer_->step(kCheckpointPiece);
     if (!piece.empty()) disk_.write_checkpoint(id_, piece);
+    context_.counters.checkpoint_bytes += piece.size();
+  } else {
+    context_.counters.checkpoint_waits++;
   }
   if (!writer_->scanned()) return;
   disk_.write_checkpoint(id_, writer_->end(context_.epoch));

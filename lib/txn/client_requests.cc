@@ -170,6 +170,16 @@ Error ClientRequests::find_only(const Execute& head, Bytes operations, Replica**
   return image;
 }
 
+// The first reads of the request were counted, but they will be executed again.
+[[gnu::noinline]] void ClientRequests::uncount_reads(const wire::Message& m, std::uint16_t count) {
+  Bytes operations = m.body.substr(sizeof(Execute)), key, payload;
+  Replica* r = nullptr;
+  meta::Targets targets;
+  for (Operation op; count-- > 0 && next_operation(operations, &op, &key, &payload);) {
+    if (route(op, false, &r, &targets) == Error::ok) TrafficMeter::uncount(*r, Op::read);
+  }
+}
+
 // Answers plain reads, which need no transaction. False: the request has other operations, or rows of other workers.
 [[gnu::flatten]] bool ClientRequests::read_now(const Execute& head, Bytes operations, env::LinkId link,
                                                const wire::Message& m) {
@@ -184,6 +194,7 @@ Error ClientRequests::find_only(const Execute& head, Bytes operations, Replica**
   for (std::uint16_t i = 0; i < head.operations; i++) {
     if (operations.size() >= sizeof(Operation) && load<Operation>(operations.data()).kind != Op::read) {
       w.truncate(before);
+      uncount_reads(m, i);
       return false;
     }
     Error e = Error::bad_message;
@@ -201,6 +212,7 @@ Error ClientRequests::find_only(const Execute& head, Bytes operations, Replica**
     }
     if (e != Error::ok) {
       w.truncate(before);
+      uncount_reads(m, i);
       if (i > 0 && e == Error::stale_view) return false;
       clients_.refuse(link, client, head.request, e);
       return true;
@@ -210,9 +222,11 @@ Error ClientRequests::find_only(const Execute& head, Bytes operations, Replica**
     const Bytes image = row == nullptr ? Bytes{} : row->remnant() ? read_remnant(*r, ref, op.hash, &cold) : row->view();
     w.put(OpResult{ref == 0 ? Error::no_such_row : Error::ok, 0, static_cast<std::uint32_t>(image.size())});
     w.raw(image);
+    context_.traffic.count(*r, Op::read, op.hash, key);
   }
   if (cold.missing_bytes != 0) [[unlikely]] {
     w.truncate(before);
+    uncount_reads(m, head.operations);
     if (const Error e = context_.deferred->defer(m, {link}); e != Error::ok)
       clients_.refuse(link, client, head.request, e);
     return true;

@@ -31,6 +31,7 @@ class ClientRequests {
   Error authorise(const Clients::Client& client, const wire::Execute& head, Bytes operations) const;
   Error admit(const Clients::Client& client, env::LinkId link) const;
   Error route(const wire::Operation& op, bool locks, Replica** replica, meta::Targets* targets) const;
+  void uncount_reads(const wire::Message& m, std::uint16_t count);
   bool read_now(const wire::Execute& head, Bytes operations, env::LinkId link, const wire::Message& m);
   bool write_now(const wire::Execute& head, Bytes operation, env::LinkId link, std::uint64_t session);
   struct ColdReads {  // of one request

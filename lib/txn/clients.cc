@@ -7,14 +7,29 @@
 namespace ndb::txn {
 
 void Clients::up(env::LinkId link, std::uint64_t session, NodeId api_node,
-                 std::shared_ptr<const env::Identity> identity) {
+                 std::shared_ptr<const env::Identity> identity, wire::PublicId id) {
   if (link >= clients_.size()) clients_.resize(link + 1);
   if (identity) {
     const auto holder = holders_.find(session);
     if (holder != holders_.end() && holder->second != identity->name) return;
     holders_.emplace(session, identity->name);
   }
-  clients_[link] = {session, api_node, true, identity && identity->restricted() ? std::move(identity) : nullptr};
+  clients_[link] = {session, api_node, true, identity && identity->restricted() ? std::move(identity) : nullptr, id};
+}
+
+void Clients::on_user(env::LinkId link, Bytes body) {
+  auto told = wire::read_record<wire::TransactionUser>(body);
+  if (!told || find(link) == nullptr) return;
+  std::vector<wire::TransactionUser>& users = users_[link];
+  users.resize(limits::kClientWritesMax);
+  const std::size_t place = told->number % limits::kClientWritesMax;
+  users[place] = std::move(*told);
+}
+
+wire::SqlUser Clients::user_of(env::LinkId link, std::uint64_t transaction) const {
+  if (!users_.contains(link)) return {};
+  const wire::TransactionUser& told = users_.at(link)[transaction % limits::kClientWritesMax];
+  return told.number == transaction ? told.user : wire::SqlUser{};
 }
 
 bool Clients::allows(const Client& client, env::Right right, TableId table) const {
@@ -38,6 +53,7 @@ bool Clients::down(env::LinkId link) {
   if (find(link) == nullptr) return false;
   if (const auto holder = holders_.find(clients_[link].session); holder != holders_.end()) holders_.erase(holder);
   clients_[link] = {};
+  users_.erase(link);
   for (HeldReply& h : held_) {
     if (h.link == link) h.link = 0;
   }

@@ -16,12 +16,16 @@ class Clients {
     NodeId api_node = 0;
     bool up = false;
     std::shared_ptr<const env::Identity> restricted;  // null: it may use all tables
+    wire::PublicId id = 0;
   };
 
   explicit Clients(Context& context) : context_(context) {}
 
   // A link is ignored if another certificate uses its session: it could abort the transactions of that one.
-  void up(env::LinkId link, std::uint64_t session, NodeId api_node, std::shared_ptr<const env::Identity> identity);
+  void up(env::LinkId link, std::uint64_t session, NodeId api_node, std::shared_ptr<const env::Identity> identity,
+          wire::PublicId id);
+  void on_user(env::LinkId link, Bytes body);  // wire::TransactionUser
+  wire::SqlUser user_of(env::LinkId link, std::uint64_t transaction) const;
   // Table 0 stands for all. A hidden table counts as its owner.
   bool allows(const Client& client, env::Right right, TableId table) const;
   // It may write the table, or one whose foreign key refers to it.
@@ -50,6 +54,8 @@ class Clients {
   };
 
   Context& context_;
+  // By link, and by the number modulo limits::kClientWritesMax, which no two open transactions of a client share.
+  std::map<env::LinkId, std::vector<wire::TransactionUser>> users_;
   std::vector<Client> clients_;                        // by link
   std::multimap<std::uint64_t, std::string> holders_;  // of sessions: the certificate of each link
   std::deque<HeldReply> held_;                         // ascending by epoch

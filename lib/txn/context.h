@@ -13,6 +13,7 @@
 #include "engine/memory.h"
 #include "wire/inspection.h"
 #include "txn/node_memory.h"
+#include "txn/traffic_meter.h"
 #include "wire/messages.h"
 
 namespace ndb::txn {
@@ -39,6 +40,8 @@ struct WorkerOptions {
 struct WorkerCounters {
   std::uint64_t reads = 0, writes = 0, commits = 0, aborts = 0, lock_waits = 0, scans = 0, scanned_rows = 0;
   std::uint64_t stream_records = 0, copied_rows = 0, fetched_rows = 0, moved_rows = 0;
+  std::uint64_t lookup_calls = 0, lookup_keys = 0, lookup_rows = 0;
+  std::uint64_t redo_bytes = 0, checkpoint_bytes = 0, checkpoint_waits = 0;  // as in wire::Meters
   // How long requests of clients took here, from their arrival to the step that answers them: plain reads; requests of
   // transactions that lock, write or involve other nodes; batches of scans. Without the wait for a durable epoch.
   Histogram read_time, transaction_time, scan_time;
@@ -179,6 +182,7 @@ struct Context {
   class TableGate* gate = nullptr;
   DeferredReads* deferred = nullptr;  // for requests that wait for a data file, or for a commit
   WorkerCounters counters;
+  TrafficMeter traffic;
   OpenViews views;
   std::uint32_t open = 0;      // branches and coordinations that are open
   bool out_of_memory = false;  // a change that must be applied found no memory: the node has to stop

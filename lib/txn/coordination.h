@@ -55,7 +55,9 @@ struct Coordination {
   std::uint32_t request = 0;
   std::uint8_t flags = 0;
   std::uint8_t wait_flags = 0;
-  std::uint64_t writes = 0;  // operations, of all requests
+  std::uint64_t writes = 0;     // operations, of all requests
+  std::uint64_t requested = 0;  // the same with the reads
+  Time began = 0;
   View view = 0;
   Time since = 0;
   Time arrived = 0;  // the request under way
@@ -83,7 +85,7 @@ struct Coordination {
     clear_buffers({&body, &results}, limits::kPooledBytesMax);
     reader.clear();
     outstanding = 0;
-    writes = 0;
+    writes = requested = 0;
     awaited = 0;
     round = 0;
     epoch = 0;

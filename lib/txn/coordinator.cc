@@ -32,6 +32,7 @@ std::uint32_t Coordinator::open(const TxnId& t, env::LinkId link) {
   c.reset();
   c.txn = t;
   c.link = link;
+  c.began = context_.now;
   c.view = context_.catalog->view;
   context_.views.begin(c.view);
   return n;
@@ -40,6 +41,13 @@ std::uint32_t Coordinator::open(const TxnId& t, env::LinkId link) {
 void Coordinator::abandon(const TxnId& t, env::LinkId link) {
   const std::uint32_t n = find(t);
   if (n != 0 && coordinations_[n].link == link && !coordinations_[n].decided()) abort(n, Error::txn_aborted, false);
+}
+
+void Coordinator::kill(std::uint32_t n) {
+  const bool is_idle = coordinations_[n].state == CoordinationState::open;
+  if (is_idle) killed_.push_back(coordinations_[n].txn);
+  if (killed_.size() > limits::kClientWritesMax) killed_.pop_front();
+  abort(n, Error::killed, !is_idle);
 }
 
 std::uint32_t Coordinator::find_or_adopted(const TxnId& t) const {
@@ -58,7 +66,8 @@ void Coordinator::on_request(const wire::Execute& head, Bytes operations, env::L
     abort(n, coordinations_[n].error, true);
     n = 0;
   }
-  if (n == 0 && !begins) return refuse(Error::no_such_txn, TxnState::aborted);
+  if (n == 0 && !begins)
+    return refuse(std::erase(killed_, txn) != 0 ? Error::killed : Error::no_such_txn, TxnState::aborted);
   if (n != 0 && begins) return refuse(Error::not_ready, TxnState::open);  // the first request is being worked on
   if (n == 0) {
     const env::Identity* who = link == kOwnLink ? nullptr : clients_.find(link)->restricted.get();
@@ -74,6 +83,7 @@ void Coordinator::on_request(const wire::Execute& head, Bytes operations, env::L
   if ((c.state != CoordinationState::open && !gives_up) || c.link != link)
     return refuse(Error::bad_message, TxnState::open);
   c.request = head.request;
+  c.requested += head.operations;
   c.flags = head.flags;
   c.wait_flags = head.reserved;
   c.since = context_.now;

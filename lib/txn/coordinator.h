@@ -44,6 +44,7 @@ class Coordinator {
   void on_message(const wire::Message& m, NodeId from);
   void on_time();                                  // periodic
   bool give_up(const TxnId& t, env::LinkId link);  // wire::kGiveUp. False: it is not coordinated here
+  void kill(std::uint32_t n);                      // for an operator. REQUIRES: it is not decided
 
   // ---- the decide record (RecordEffects)
   void decided(std::uint32_t n);             // committed, and its changes are visible at the anchor
@@ -118,6 +119,7 @@ class Coordinator {
   TxnMap<Requested> requested_;
   std::map<TxnId, std::uint32_t> adopted_;
   std::vector<std::uint32_t> lost_;
+  std::deque<TxnId> killed_;  // the last ones whose clients do not know it yet
   static constexpr std::uint32_t kOpenOfReaderMax = 1024;
   std::unordered_map<std::string, std::uint32_t> open_by_reader_;  // by Coordination::reader
   ReplicaList deciders_{&Replica::decides};  // primaries with decisions that are not confirmed, or in takeover

@@ -11,6 +11,8 @@ constexpr Time kReportLasts = 3 * kReportAgain;
 constexpr Time kSearchPause = kMillisecond;
 constexpr Time kQuestionLasts = 50 * kMillisecond;
 constexpr Time kBrokenLasts = 20 * kMillisecond;
+constexpr Time kLongWait = 250 * kMillisecond, kLongWaitRemembered = kSecond;
+constexpr std::size_t kLongWaitsMax = 16;
 
 TxnId waiter_of(const WaitGraph::Edge& e) { return e.wait.waiter; }
 TxnId blocker_of(const WaitGraph::Edge& e) { return e.wait.blocker; }
@@ -94,7 +96,8 @@ WaitEdge Deadlocks::edge(std::uint32_t waiter, std::uint32_t blocker, std::uint3
           static_cast<std::uint32_t>(std::min<Time>((context_.now - b.parked) / kMicrosecond, UINT32_MAX)),
           may_yield ? range->serial : 0,
           blocking_range,
-          range != nullptr && !may_yield ? std::uint8_t{UINT8_MAX} : b.weight};
+          range != nullptr && !may_yield ? std::uint8_t{UINT8_MAX} : b.weight,
+          b.replica->ref.table};
 }
 
 std::vector<WaitEdge> Deadlocks::waits() const {
@@ -119,10 +122,28 @@ std::vector<WaitEdge> Deadlocks::waits() const {
   return all;
 }
 
+void Deadlocks::remember_long(const std::vector<WaitEdge>& waits) {
+  std::erase_if(long_waits_, [&](const auto& w) { return context_.now - w.second.first > kLongWaitRemembered; });
+  for (const WaitEdge& e : waits) {
+    if (e.waited_us * kMicrosecond < kLongWait) continue;
+    const TxnId blocker = e.blocker;
+    if (long_waits_.size() < kLongWaitsMax || long_waits_.contains(blocker)) long_waits_[blocker] = {context_.now, e};
+  }
+}
+
+std::vector<WaitEdge> Deadlocks::recent_long_waits() const {
+  std::vector<WaitEdge> recent;
+  for (const auto& [blocker, seen] : long_waits_) {
+    if (context_.now - seen.first <= kLongWaitRemembered) recent.push_back(seen.second);
+  }
+  return recent;
+}
+
 // Of too many waits, those that have lasted longest are reported: a deadlock is among them sooner or later.
 void Deadlocks::report(bool is_asked) {
   constexpr auto kYoung = static_cast<std::uint32_t>(limits::kWaitReportedAfter / kMicrosecond);
   std::vector<WaitEdge> all = waits();
+  remember_long(all);
   const bool has_young = std::erase_if(all, [](const WaitEdge& e) { return e.waited_us < kYoung; }) != 0;
   context_.report_waits_at = has_young     ? context_.now + limits::kWaitReportedAfter
                              : all.empty() ? kNever
@@ -177,12 +198,26 @@ void Deadlocks::break_cycles() {
   }
   for (WaitGraph graph(std::move(lasting)); !graph.edges().empty();) {
     NDB_PROBE("txn.deadlock_found");
-    const auto [victim, error] = weakest(graph.cycle());
+    const std::vector<WaitGraph::Edge> cycle = graph.cycle();
+    const auto [victim, error] = weakest(cycle);
+    if (error == Error::deadlock) remember(cycle, waiter_of(victim));
     context_.send(victim.at.node, victim.at.worker, wire::Type::wait_broken,
                   BrokenWait{victim.wait.ticket, victim.wait.branch, error});
     broken_[waiter_of(victim)] = context_.now;
     if (context_.step_full()) break;
     graph.remove(waiter_of(victim));
+  }
+}
+
+void Deadlocks::remember(std::vector<WaitGraph::Edge> cycle, const TxnId& victim) {
+  std::ranges::rotate(cycle, std::ranges::find(cycle, victim, waiter_of));
+  cycle.resize(std::min(cycle.size(), wire::Deadlock::kMembersMax));
+  if (last_.size() == wire::Deadlock::kKept) last_.pop_front();
+  wire::Deadlock& deadlock = last_.emplace_back();
+  deadlock.when_s = context_.out->unix_ms(context_.now) / 1000;
+  for (const WaitGraph::Edge& e : cycle) {
+    const TxnId t = waiter_of(e);
+    deadlock.members.push_back({wire::id_of_transaction(t), wire::id_of_client(t.session), e.wait.table});
   }
 }
 

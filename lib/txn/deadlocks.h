@@ -39,6 +39,11 @@ class Deadlocks {
   void on_time();
   Time wake() const { return std::min(context_.report_waits_at, search_at_); }
 
+  // ---- for operators
+  const std::deque<wire::Deadlock>& last() const { return last_; }  // that this worker has detected
+  // One for each blocker, also if it has just ended: a writer that times out pauses before it waits again.
+  std::vector<WaitEdge> recent_long_waits() const;
+
  private:
   struct Report {
     Time received = 0;
@@ -49,15 +54,18 @@ class Deadlocks {
   std::vector<WaitEdge> waits() const;
   WaitEdge edge(std::uint32_t waiter, std::uint32_t blocker, std::uint32_t blocking_range) const;
   void report(bool is_asked);
+  void remember_long(const std::vector<WaitEdge>& waits);
   // ---- at the detector
   void take_report(Context::Member from, Reader in);
   void search();
   void break_cycles();
+  void remember(std::vector<WaitGraph::Edge> cycle, const TxnId& victim);
 
   Context& context_;
   Participant& participant_;
   std::uint64_t heard_ = 0;  // the detector's last question
   bool has_reported_ = false;
+  std::map<TxnId, std::pair<Time, WaitEdge>> long_waits_;  // by blocker, with the time when it was seen
 
   std::map<Context::Member, Report> reports_;
   std::uint64_t question_ = 0;
@@ -66,6 +74,7 @@ class Deadlocks {
   std::map<TxnId, Time> broken_;  // their other waits are about to end, too
   Time search_at_ = kNever;
   Time searched_ = 0;
+  std::deque<wire::Deadlock> last_;
 };
 
 }  // namespace ndb::txn

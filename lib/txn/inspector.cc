@@ -32,8 +32,12 @@ Error Inspector::answer(const Clients::Client& client, const wire::InspectionCal
     case wire::Inspection::memory:
       list_memory({call.table, static_cast<FragmentId>(call.argument)}, w);
       return Error::ok;
+    case wire::Inspection::counters:
+      list_counters({call.table, static_cast<FragmentId>(call.argument)}, w);
+      return Error::ok;
     case wire::Inspection::locks:
-      list_locks(client, w);
+    case wire::Inspection::all_locks:
+      list_locks(client, call, w);
       return Error::ok;
     case wire::Inspection::compact:
       if (context_.catalog->table(call.table) == nullptr) return Error::no_such_table;
@@ -64,7 +68,10 @@ wire::WorkerFigures Inspector::figures() const {
           .scans = c.scans,
           .scanned_rows = c.scanned_rows,
           .copied_rows = c.copied_rows,
-          .moved_rows = c.moved_rows};
+          .moved_rows = c.moved_rows,
+          .lookup_calls = c.lookup_calls,
+          .lookup_keys = c.lookup_keys,
+          .lookup_rows = c.lookup_rows};
 }
 
 void Inspector::list_memory(FragmentRef from, Writer& w) const {
@@ -82,13 +89,30 @@ void Inspector::list_memory(FragmentRef from, Writer& w) const {
   w.patch<std::uint8_t>(0, 1);
 }
 
-void Inspector::list_locks(const Clients::Client& client, Writer& w) const {
+void Inspector::list_counters(FragmentRef from, Writer& w) const {
+  w.u8(0);
+  for (std::size_t listed = 0; listed < wire::kReplicasListedMax; listed++) {
+    const Replica* r = replicas_.next(&from);
+    if (r == nullptr) return;
+    wire::ReplicaCounters counters = r->counters.exact();
+    counters.table = r->ref.table;
+    counters.fragment = r->ref.fragment;
+    w.put(counters);
+  }
+  w.patch<std::uint8_t>(0, 1);
+}
+
+void Inspector::list_locks(const Clients::Client& client, const wire::InspectionCall& call, Writer& w) const {
   // Clients::allows() passes a table that has been dropped.
   const auto visible = [&](TableId table) {
     return context_.catalog->table(table) != nullptr && clients_.allows(client, env::Right::read, table);
   };
   std::vector<wire::RowLock> locks;
-  w.u8(locks_.list(visible, &locks) ? 0 : 1);
+  if (call.what == wire::Inspection::all_locks) {
+    w.u64(locks_.list_from(call.argument, visible, &locks));
+  } else {
+    w.u8(locks_.list(visible, &locks) ? 0 : 1);
+  }
   for (const wire::RowLock& lock : locks) w.put(lock);
 }
 

@@ -29,7 +29,8 @@ class Inspector {
   Error answer(const Clients::Client& client, const wire::InspectionCall& call, Writer& w);
   wire::WorkerFigures figures() const;
   void list_memory(FragmentRef from, Writer& w) const;
-  void list_locks(const Clients::Client& client, Writer& w) const;
+  void list_counters(FragmentRef from, Writer& w) const;
+  void list_locks(const Clients::Client& client, const wire::InspectionCall& call, Writer& w) const;
 
   Context& context_;
   const wire::Process process_;

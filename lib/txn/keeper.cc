@@ -22,17 +22,20 @@ void Keeper::set_used(Client& client, std::vector<Epoch> used) {
   client.used = std::move(used);
 }
 
-void Keeper::on_call(env::LinkId link, std::uint32_t request, const wire::SnapshotCall& call, Reader epochs) {
+void Keeper::on_call(env::LinkId link, wire::PublicId id, std::uint32_t request, const wire::SnapshotCall& call,
+                     Reader epochs) {
   const auto refuse = [&](Error e) { context_.answer_call(link, request, e); };
   if ((call.snapshot & wire::kKeepLeave) != 0) return client_down(link), refuse(Error::ok);
   if (context_.worker != 0 || epochs.left() > limits::kClientEpochsMax * sizeof(Epoch))
     return refuse(Error::bad_message);
   if (!context_.in_sync(context_.node) || !context_.serving()) return refuse(Error::not_ready);
   Client& client = clients_[link];
+  client.id = id;
   wake_ = context_.now;
   if ((call.snapshot & wire::kKeepList) != 0) {
     std::vector<Epoch> used(epochs.left() / sizeof(Epoch));
     for (Epoch& epoch : used) epoch = epochs.u64();
+    std::erase_if(used, [&](Epoch epoch) { return revoked_.contains({epoch, id}); });
     work::add(used.size() / 16);
     if (epochs_ + used.size() - client.used.size() > limits::kHeldEpochsMax) return refuse(Error::too_many_open);
     set_used(client, std::move(used));
@@ -62,6 +65,34 @@ void Keeper::disturb() {
   pending_ = 0;
   for (const env::LinkId link : asking_) clients_.at(link).stage = Stage::waiting;
   if (wake_ == kNever) return;
+  holds_changed_ = true;
+  wake_ = context_.now;
+}
+
+// ---- for operators
+
+void Keeper::on_users(env::LinkId link, Bytes body) {
+  auto users = wire::read_record<wire::SnapshotUsers>(body);
+  if (!users || users->items.size() > wire::SnapshotUsers::kMax || !clients_.contains(link)) return;
+  clients_[link].users = std::move(*users);
+  clients_[link].users_told = context_.now;
+}
+
+wire::SnapshotUsers::Item Keeper::user_of(env::LinkId link, Epoch epoch) const {
+  if (!clients_.contains(link)) return {epoch, 0, {}};
+  const Client& client = clients_.at(link);
+  const auto told = std::ranges::find(client.users.items, epoch, &wire::SnapshotUsers::Item::epoch);
+  if (told == client.users.items.end()) return {epoch, 0, {}};
+  const auto since_ms = static_cast<std::uint64_t>((context_.now - client.users_told) / kMillisecond);
+  return {epoch, told->age_ms + since_ms, told->user};
+}
+
+// One that is forgotten here appears in lists again, but its hold never returns.
+void Keeper::revoke(env::LinkId link, Epoch epoch) {
+  Client& client = clients_.at(link);
+  if (revoked_.size() >= limits::kHeldEpochsMax) revoked_.erase(revoked_.begin());
+  revoked_.emplace(epoch, client.id);
+  epochs_ -= std::erase(client.used, epoch);
   holds_changed_ = true;
   wake_ = context_.now;
 }

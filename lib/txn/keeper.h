@@ -24,7 +24,8 @@ class Keeper {
  public:
   explicit Keeper(Context& context) : context_(context) {}
 
-  void on_call(env::LinkId link, std::uint32_t request, const wire::SnapshotCall& call, Reader epochs);
+  void on_call(env::LinkId link, wire::PublicId id, std::uint32_t request, const wire::SnapshotCall& call,
+               Reader epochs);
   void on_answer(const wire::Message& m, NodeId from);
   void end_step() {
     if (context_.now >= wake_) [[unlikely]]
@@ -34,6 +35,17 @@ class Keeper {
   void disturb();  // the view has changed, or a link between nodes
   void client_down(env::LinkId link);
 
+  // ---- for operators
+  void on_users(env::LinkId link, Bytes body);  // wire::SnapshotUsers
+  wire::SnapshotUsers::Item user_of(env::LinkId link, Epoch epoch) const;
+  template <class Each>
+  void each_use(Each each) const {
+    for (const auto& [link, client] : clients_) {
+      for (const Epoch epoch : client.used) each(link, epoch);
+    }
+  }
+  void revoke(env::LinkId link, Epoch epoch);  // that client's lists no longer hold it
+
  private:
   enum class Stage : std::uint8_t { none, waiting, first_round, second_round };
   struct Client {
@@ -41,6 +53,9 @@ class Keeper {
     Stage stage = Stage::none;
     std::uint32_t request = 0;
     View view = 0;
+    wire::PublicId id = 0;
+    wire::SnapshotUsers users;
+    Time users_told = 0;
   };
   struct Orphans {  // the epochs of a client that may be turning to another keeper
     Time until = 0;
@@ -59,6 +74,7 @@ class Keeper {
   std::set<env::LinkId> asking_;
   std::deque<Orphans> orphans_;
   std::size_t epochs_ = 0;  // in all lists
+  std::set<std::pair<Epoch, wire::PublicId>> revoked_;
 
   std::vector<Context::Member> members_;  // of `view_`
   View view_ = 0;

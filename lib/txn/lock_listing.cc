@@ -3,7 +3,6 @@
 
 #include "base/hash.h"
 #include "txn/lock_table.h"
-#include "txn/operation_input.h"
 
 namespace ndb::txn {
 
@@ -14,20 +13,19 @@ constexpr std::size_t kPlaceOfWaiter = limits::kChargedLocksMax;
 
 std::uint64_t request_number(std::uint32_t branch, std::size_t place) { return branch * (kPlaceOfWaiter + 1) + place; }
 
-wire::RowLock request_of(const Branch& branch, store::RowRef row, LockMode mode, Time duration) {
-  const Bytes id(reinterpret_cast<const char*>(&branch.txn), sizeof branch.txn);
+// All nodes must agree on it, also those of release 1.1.
+std::uint64_t listed_id(const Context& context, const TxnId& t) {
+  if (context.catalog->feature_level >= wire::kLevelWithActivity) return wire::id_of_transaction(t);
+  return block_hash(Bytes(reinterpret_cast<const char*>(&t), sizeof t)) >> 1 | 1;
+}
+
+wire::RowLock request_of(const Context& context, const Branch& branch, store::RowRef row, LockMode mode, Time since) {
   return {.table = branch.replica->ref.table,
           .fragment = branch.replica->ref.fragment,
           .flags = mode == LockMode::exclusive ? std::uint8_t{wire::RowLock::kExclusive} : std::uint8_t{0},
           .row = row,
-          .transaction = branch.moves_rows() ? 0 : block_hash(id) >> 1 | 1,
-          .duration_ms = static_cast<std::uint64_t>(duration / kMillisecond)};
-}
-
-wire::Op pending_operation(const Branch& branch) {
-  Bytes rest = branch.input.view().substr(std::min(branch.input_at, branch.input.size())), key, payload;
-  wire::Operation op{};
-  return branch.operations_left != 0 && next_operation(rest, &op, &key, &payload) ? op.kind : wire::Op::read;
+          .transaction = branch.moves_rows() ? 0 : listed_id(context, branch.txn),
+          .duration_ms = static_cast<std::uint64_t>((context.now - since) / kMillisecond)};
 }
 
 }  // namespace
@@ -46,7 +44,7 @@ LockTable::Holder LockTable::first_holder(std::uint32_t lock, std::uint32_t but)
 wire::RowLock LockTable::describe(Holder holder) const {
   const Branch& branch = branches_[holder.first];
   const Touched& t = branch.touched[holder.second];
-  wire::RowLock held = request_of(branch, locks_[t.lock].row, t.mode, context_.now - locks_[t.lock].granted);
+  wire::RowLock held = request_of(context_, branch, locks_[t.lock].row, t.mode, locks_[t.lock].granted);
   if (first_holder(t.lock, 0) == holder) held.flags |= wire::RowLock::kFirstHolder;
   held.operation = t.removed                    ? wire::Op::remove
                    : t.inserted                 ? wire::Op::insert
@@ -54,6 +52,36 @@ wire::RowLock LockTable::describe(Holder holder) const {
                                                 : wire::Op::read;
   held.number = request_number(holder.first, holder.second);
   return held;
+}
+
+wire::RowLock LockTable::describe_wait(std::uint32_t id) const {
+  const Branch& branch = branches_[id];
+  wire::RowLock wait = request_of(context_, branch, locks_[branch.wait_lock].row, branch.wait_mode, branch.parked);
+  wait.flags |= wire::RowLock::kWaits;
+  wait.operation = branch.pending_kind();
+  wait.number = request_number(id, kPlaceOfWaiter);
+  if (const Holder holder = first_holder(branch.wait_lock, id); holder.first != 0)
+    wait.waits_for = request_number(holder.first, holder.second);
+  return wait;
+}
+
+std::uint64_t LockTable::list_from(std::uint64_t number, const std::function<bool(TableId)>& visible,
+                                   std::vector<wire::RowLock>* page) const {
+  std::size_t visited = 0;
+  for (const std::uint32_t id : branches_) {
+    if (request_number(id, kPlaceOfWaiter) < number) continue;
+    if (++visited > wire::kLocksInPage) return request_number(id, 0);
+    const Branch& branch = branches_[id];
+    if (branch.replica == nullptr || !visible(branch.replica->ref.table)) continue;
+    const std::size_t first = number - std::min(number, request_number(id, 0));
+    for (std::size_t place = std::max(first, branch.released); place < branch.touched.size(); place++) {
+      if (++visited > wire::kLocksInPage) return request_number(id, place);
+      work::add(1);
+      if (branch.touched[place].lock != 0) page->push_back(describe({id, place}));
+    }
+    if (branch.wait_lock != 0) page->push_back(describe_wait(id));
+  }
+  return 0;
 }
 
 bool LockTable::list(const std::function<bool(TableId)>& visible, std::vector<wire::RowLock>* all) const {
@@ -69,16 +97,9 @@ bool LockTable::list(const std::function<bool(TableId)>& visible, std::vector<wi
     const Branch& branch = branches_[id];
     if (branch.wait_lock == 0) continue;
     if (all->size() + 2 > wire::kLocksListedMax) return false;
-    wire::RowLock wait =
-        request_of(branch, locks_[branch.wait_lock].row, branch.wait_mode, context_.now - branch.parked);
-    wait.flags |= wire::RowLock::kWaits;
-    wait.operation = pending_operation(branch);
-    wait.number = request_number(id, kPlaceOfWaiter);
-    if (const Holder holder = first_holder(branch.wait_lock, id); holder.first != 0) {
-      wait.waits_for = request_number(holder.first, holder.second);
-      if (awaited.insert(holder).second) all->push_back(describe(holder));
-    }
-    all->push_back(wait);
+    const Holder holder = first_holder(branch.wait_lock, id);
+    if (holder.first != 0 && awaited.insert(holder).second) all->push_back(describe(holder));
+    all->push_back(describe_wait(id));
   }
   for (const std::uint32_t id : ids) {
     const Branch& branch = branches_[id];

@@ -202,6 +202,8 @@ void LockTable::park(std::uint32_t id) {
 void LockTable::park_for_lock(std::uint32_t id) {
   park(id);
   context_.counters.lock_waits += branches_[id].refusal == Error::ok ? 1 : 0;
+  if (const Branch& b = branches_[id]; b.refusal == Error::ok)
+    context_.traffic.count_wait(*b.replica, b.pending_kind());
   if (context_.catalog->feature_level >= meta::kLevelWithIsolation)
     context_.report_waits_at = std::min(context_.report_waits_at, context_.now + limits::kWaitReportedAfter);
 }
@@ -233,8 +235,14 @@ void LockTable::blockers(std::uint32_t n, const std::function<void(std::uint32_t
   }
 }
 
+void LockTable::end_wait(const Branch& branch, bool granted) const {
+  if (branch.waits_for_lock() && (branch.refusal == Error::ok || branch.state == BranchState::waiting))
+    TrafficMeter::end_wait(*branch.replica, branch.pending_kind(), granted, context_.now - branch.parked);
+}
+
 void LockTable::wake(std::uint32_t id) {
   Branch& branch = branches_[id];
+  end_wait(branch, true);
   branch.wait_ticket = 0;
   branch.wait_lock = 0;
   branch.wait_next = 0;
@@ -244,6 +252,7 @@ void LockTable::wake(std::uint32_t id) {
 void LockTable::leave(std::uint32_t id) {
   Branch& branch = branches_[id];
   if (branch.wait_ticket == 0) return;
+  end_wait(branch, false);
   branch.wait_ticket = 0;
   if (branch.wait_lock == 0) return;
   const std::uint32_t n = branch.wait_lock;

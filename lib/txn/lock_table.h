@@ -62,6 +62,14 @@ class LockTable {
   // The requests on visible tables: first those that wait, with what they wait for. False: wire::kLocksListedMax has
   // cut the list short.
   bool list(const std::function<bool(TableId)>& visible, std::vector<wire::RowLock>* all) const;
+  // A page of all requests, from this wire::RowLock::number on. Returns where the next page begins; 0 = nowhere.
+  std::uint64_t list_from(std::uint64_t number, const std::function<bool(TableId)>& visible,
+                          std::vector<wire::RowLock>* page) const;
+  Holder first_holder(std::uint32_t lock, std::uint32_t but) const;
+  store::RowRef row_of(std::uint32_t lock) const { return locks_[lock].row; }
+  static std::uint64_t bytes_of(const Branch& b) {  // its locks and changes
+    return (b.touched.size() - b.released) * (sizeof(Touched) + sizeof(Lock)) + b.changes.size();
+  }
 
  private:
   struct Lock {
@@ -80,7 +88,8 @@ class LockTable {
     std::uint64_t ticket;
   };
 
-  Holder first_holder(std::uint32_t lock, std::uint32_t but) const;
+  void end_wait(const Branch& branch, bool granted) const;
+  wire::RowLock describe_wait(std::uint32_t id) const;
   wire::RowLock describe(Holder holder) const;
   static std::size_t touch(Branch& branch, store::RowRef row, std::uint32_t lock, LockMode mode);
   Grant join(std::uint32_t id, std::uint32_t lock, LockMode mode, std::size_t* touched);

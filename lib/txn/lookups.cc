@@ -60,6 +60,8 @@ Error Scans::look_up(Bytes request, env::LinkId link, Writer& w) {
     part_.needs = store::CursorRows::Needs::of(r.table.shape, *filter, projection ? &bits : nullptr);
   }
   std::size_t served = 0, ahead = 0;  // rows before the first that has to be read, and from there on
+  const Bytes first_key = Reader(keys).bytes16();
+  std::size_t answered = 0, returned = 0;  // keys and rows
   for (std::uint16_t n = 0; n < q.keys && ahead < kRowsAhead; n++) {
     if (n > 0 && (context_.step_full() || w.size() - begin >= limits::kScanBatchBytes)) break;
     const Bytes key = keys.bytes16();
@@ -71,6 +73,7 @@ Error Scans::look_up(Bytes request, env::LinkId link, Writer& w) {
       continue;
     }
     served += part_.found.size();
+    answered++;
     work::add(kSeekUnits + key.size() / 256 + filter->units() * part_.found.size());
     context_.counters.scanned_rows += part_.found.size();
     const std::size_t length_at = w.size();
@@ -80,11 +83,18 @@ Error Scans::look_up(Bytes request, env::LinkId link, Writer& w) {
       work::add_bytes(row.image.size());
       if (!reads_here(source, row) || !filter->matches(row.image)) continue;
       projection ? projection->pack(row.image, w) : w.bytes32(row.image);
+      returned++;
     }
     w.patch(length_at, static_cast<std::uint32_t>(w.size() - length_at - sizeof(std::uint32_t)));
   }
   stalled_ = ahead != 0 && served < kRowsAhead / 4;
-  context_.counters.scans += !stalled_;
+  if (stalled_) return Error::ok;
+  context_.counters.scans++;
+  context_.counters.lookup_calls++;
+  context_.counters.lookup_keys += answered;
+  context_.counters.lookup_rows += returned;
+  context_.traffic.count_scan(r, true, served, returned);
+  context_.traffic.count_lookups(r, tree->order(), first_key, first_key, answered);
   return Error::ok;
 }
 

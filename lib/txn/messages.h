@@ -162,6 +162,7 @@ struct WaitEdge {
   std::uint32_t range;           // the serial number of the range that waits, if that may yield; else 0
   std::uint32_t blocking_range;  // of the blocker's last range, if only that is in the way; else 0
   std::uint8_t weight;
+  TableId table = 0;
 };
 // detector -> worker
 struct BrokenWait {

@@ -237,6 +237,7 @@ void Participant::run(std::uint32_t id) {
       branch.state = BranchState::waiting;
       return;
     }
+    if (op.kind <= Op::remove) context_.traffic.count(*branch.replica, op.kind, op.hash, key);  // not a double write
     if (progress == Progress::failed && (branch.flags & kBranchKeepGoing) == 0) {
       const Error e = context_.serving() ? branch.first_error : Error::node_failure;  // it tells of the row (I6)
       return branch.steps.step != 0 && wire::fails_alone(e) ? await_request(id, e) : fail(id, e);

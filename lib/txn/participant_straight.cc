@@ -19,6 +19,7 @@ namespace ndb::txn {
     end(id);
     return false;
   }
+  context_.traffic.count(r, write.op.kind, w.hash, write.key);
   answers_client(branch, head, link);
   branch.straight = true;
   branch.state = BranchState::logging;

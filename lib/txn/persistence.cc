@@ -72,7 +72,9 @@ void Persistence::log_state(const Replica& r, Bytes state) {
 
 void Persistence::end_step() {
   if (!logs() || redo_->empty()) return;
-  if (!disk_->append(redo_->take(disk_->durable(), context_.epoch))) {
+  const Bytes blocks = redo_->take(disk_->durable(), context_.epoch);
+  context_.counters.redo_bytes += blocks.size();
+  if (!disk_->append(blocks)) {
     context_.log(env::Severity::critical, "the redo log is full: a replica could not log a required record");
     failed_ = true;
   }

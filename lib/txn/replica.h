@@ -18,6 +18,7 @@
 
 #include "meta/catalog.h"
 #include "engine/fragment.h"
+#include "txn/fragment_counters.h"
 #include "txn/outcomes.h"
 #include "txn/record.h"
 #include "txn/state_rest.h"
@@ -128,6 +129,7 @@ struct Replica {
   Role role = Role::backup;
   NodeId primary = 0;
   WorkerId primary_worker = 0;
+  FragmentCounters counters;
 
   // ---- stream
   Sequence appended = 0;

@@ -274,6 +274,7 @@ Error Scans::read(const ScanRequest& q, env::LinkId link, const Source& source, 
   if (stalled_) return Error::ok;
   if (selection.groups) selection.groups->write(w);
   if (q.cursor == 0) context_.counters.scans++;
+  context_.traffic.count_scan(r, q.cursor == 0, h->scanned, h->rows);
   context_.counters.scanned_rows += h->scanned;
   return Error::ok;
 }
@@ -397,6 +398,9 @@ Error Scans::read(const RangeRequest& q, env::LinkId link, const Range& range, W
   }
   w.raw(rows_.view());
   context_.counters.scans++;
+  const bool begins = q.cursor_use != wire::kContinueCursor;
+  context_.traffic.count_scan(r, begins, h->scanned, h->rows);
+  if (begins) context_.traffic.count_lookups(r, range.tree->order(), range.first.key, range.last.key, 1);
   context_.counters.scanned_rows += h->scanned;
   return Error::ok;
 }

@@ -68,7 +68,7 @@ void Snapshots::on_call(const wire::Message& m, env::LinkId link) {
   if (!allowed) return context_.answer_call(link, request, Error::no_read_right);
   const NodeId single = context_.catalog->single_user;
   if (single != 0 && client->api_node != single) return context_.answer_call(link, request, Error::single_user);
-  if (call.step == wire::SnapshotStep::keep) return keeper_.on_call(link, request, call, in);
+  if (call.step == wire::SnapshotStep::keep) return keeper_.on_call(link, client->id, request, call, in);
   result_.clear();
   Error e = Error::bad_message;
   if (call.step == wire::SnapshotStep::begin) e = begin(name, *client, call.argument);
@@ -249,7 +249,7 @@ Error Snapshots::read(const Name& name, TableId table, Reader& keys, bool* misse
     const FragmentRef fragment{table, read_places(moment->table->distribution)[meta::bucket_of(hash)]};
     const Result<Replica*> found = replica_of(*moment, fragment);
     if (!found) return found.error();
-    const Replica& r = **found;
+    Replica& r = **found;
     if (r.role == Role::primary && participant_.will_show(r, moment->epoch, key, hash, moment->is_kept))
       return await(*moment, r);
     const Bytes image = r.rows.image_as_of(key, hash, moment->epoch, missed);
@@ -257,6 +257,7 @@ Error Snapshots::read(const Name& name, TableId table, Reader& keys, bool* misse
     work::add_bytes(image.size());
     result_.bytes32(image);
     context_.counters.reads++;
+    context_.traffic.count(r, wire::Op::read, hash, key);
   } while (keys.left() > 0 && --left > 0 && result_.size() < limits::kScanBatchBytes && !context_.step_full());
   context_.counters.read_time.add(context_.now - context_.arrival());
   return Error::ok;

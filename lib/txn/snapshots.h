@@ -70,6 +70,11 @@ class Snapshots {
   void client_down(env::LinkId link);
   void expire();  // those whose clients hang between the two calls
 
+  // ---- for operators (snapshots_survey.cc)
+  void on_users(env::LinkId link, Bytes body) { keeper_.on_users(link, body); }
+  std::size_t list(std::size_t most, std::vector<wire::OpenSnapshot>* listed) const;  // returns how many it leaves out
+  std::vector<Epoch> kill(const wire::Kill& order);
+
  private:
   enum class State : std::uint8_t { begun, settling, open };
   // What a worker knows of one snapshot. One that has lost its versions stays, to tell its client why.
@@ -101,7 +106,12 @@ class Snapshots {
     Name name;
     std::uint32_t request = 0;
   };
+  struct Use {
+    Name name;
+    Epoch epoch = 0;
+  };
 
+  std::vector<Use> uses() const;
   Error begin(const Name& name, const Clients::Client& client, View view);
   bool has_room(env::LinkId link, const Clients::Client& client) const;
   Error fix(const Name& name, Epoch epoch);

@@ -133,7 +133,11 @@ void Worker::on_message(const wire::Message& m, env::LinkId link, NodeId from) {
   if (type == Type::table_users) return gate_.on_call(m, link);
   if (type == Type::snapshot) return snapshots_.on_call(m, link);
   if (type == wire::kInspect.type) return inspector_.on_call(m, link);
-  if (from == 0) return;  // the rest is sent by data nodes only
+  if (from == 0) {
+    if (type == Type::transaction_user) clients_.on_user(link, m.body);
+    if (type == Type::snapshot_users) snapshots_.on_users(link, m.body);
+    return;  // the rest is sent by data nodes only
+  }
   switch (type) {
     case Type::stream:
     case Type::stream_ack:
@@ -207,6 +211,7 @@ void Worker::on_time() {
   }
   index_builder_.step();
   compactor_.step();
+  surveyor_.on_time();
   if (context_.now < context_.next_round) return;
   compactor_.watch();
   inspector_.on_time();

@@ -19,6 +19,7 @@
 //   FileServer                                                          redo and backups, for clients
 //   DiskData                                                            data files: reads, cleaning, repairs
 //   Inspector                                                           figures and locks, for ndbinfo
+//   Surveyor                                                            load and open transactions, for operators
 //
 //   below all of them: Replicas (the rows), IndexBuilder, Compactor, Context (time, catalog, links, work)
 //
@@ -57,6 +58,7 @@
 #include "txn/row_restorer.h"
 #include "txn/scans.h"
 #include "txn/snapshots.h"
+#include "txn/surveyor.h"
 #include "txn/table_gate.h"
 #include "txn/takeover.h"
 
@@ -81,8 +83,8 @@ class Worker {
   Time wake() const;
   void set_catalog(std::shared_ptr<const meta::Catalog> catalog);
   void client_up(env::LinkId link, std::uint64_t session, NodeId api_node,
-                 std::shared_ptr<const env::Identity> identity = {}) {
-    clients_.up(link, session, api_node, std::move(identity));
+                 std::shared_ptr<const env::Identity> identity = {}, wire::PublicId id = 0) {
+    clients_.up(link, session, api_node, std::move(identity), id);
   }
   void client_down(env::LinkId link);
   void node_up(NodeId node, env::LinkId link);
@@ -127,6 +129,7 @@ class Worker {
   const DiskData& disk_data() const { return disk_data_; }
   Replication& replication() { return replication_; }
   Coordinator& coordinator() { return coordinator_; }
+  Surveyor& surveyor() { return surveyor_; }
   BackupWriter& backup() { return backup_; }
   const BackupWriter& backup() const { return backup_; }
   const std::vector<TableId>& indexing() const { return index_builder_.unfinished(); }
@@ -166,6 +169,7 @@ class Worker {
   BackupWriter backup_;
   FileServer files_;
   Inspector inspector_;
+  Surveyor surveyor_{context_, replicas_, clients_, persistence_, participant_, coordinator_, snapshots_, deadlocks_};
   DiskData disk_data_;
 };
 

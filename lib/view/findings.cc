@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "meta/listed.h"
+#include "view/activity_findings.h"
 #include "view/disk_findings.h"
 #include "view/figures.h"
 #include "view/numbers.h"
@@ -224,6 +225,7 @@ std::vector<Finding> findings(const ClusterStatus& status, const std::vector<Job
   }
   c.seals();
   add_disk_findings(status.disk, &c.found);
+  add_activity_findings(status, &c.found);
   for (const Job& j : jobs) c.job(j);
   std::stable_sort(c.found.begin(), c.found.end(),
                    [](const Finding& a, const Finding& b) { return a.severity > b.severity; });

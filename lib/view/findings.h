@@ -20,7 +20,8 @@ struct Finding {
   Severity severity = Severity::info;
   NodeId node = 0;  // 0: not about one node
   std::string sentence;
-  std::string advice;  // may be empty
+  std::string advice;       // may be empty
+  bool is_notable = false;  // a health check mentions it even if it is only information
 };
 
 struct FindingLimits {

@@ -18,6 +18,9 @@ table{border-collapse:collapse;width:100%;font-variant-numeric:tabular-nums}tabl
 th,td{text-align:left;padding:.35rem 1rem .35rem 0;border-bottom:1px solid var(--line);vertical-align:top}
 th{font-weight:400;color:var(--soft);vertical-align:bottom}.n{text-align:right;white-space:nowrap}
 td.long{overflow-wrap:anywhere}th.n{white-space:normal}.wide{overflow-x:auto}
+.heat1{opacity:.2}.heat2{opacity:.4}.heat3{opacity:.6}.heat4{opacity:.8}
+p.waits{border-left:2px solid var(--line);padding-left:.75rem}
+p.depth2{margin-left:1rem}p.depth3{margin-left:2rem}p.depth4{margin-left:3rem}
 .charts{padding:0 92px 0 52px}.charts svg{overflow:visible}
 @media(max-width:44rem){body{margin:1.25rem auto;padding:0 1rem}.band-name{display:none}
 .cards tr{display:flex;flex-wrap:wrap;padding:.4rem 0;border-bottom:1px solid var(--line)}

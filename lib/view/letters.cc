@@ -44,4 +44,12 @@ std::vector<std::string> wrapped(std::string_view text, std::size_t width) {
   return lines;
 }
 
+std::string printable(std::string text) {
+  for (std::size_t i = 0; i < text.size(); i++) {
+    const bool c1 = text[i] == '\xc2' && i + 1 < text.size() && (text[i + 1] & 0xe0) == 0x80;
+    if (c1 || std::iscntrl(static_cast<unsigned char>(text[i])) != 0) text.replace(i, c1 ? 2 : 1, "?");
+  }
+  return text;
+}
+
 }  // namespace ndb::view

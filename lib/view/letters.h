@@ -13,4 +13,7 @@ std::string shortened(std::string_view text, std::size_t width);
 // Lines of at most `width` letters, broken at blanks where there are any. All but the first are indented.
 std::vector<std::string> wrapped(std::string_view text, std::size_t width);
 
+// With '?' for each control character. A user's text could otherwise forge lines, or command the terminal.
+std::string printable(std::string text);
+
 }  // namespace ndb::view

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
-#include "view/json_value.h"
+#include "view/json_records.h"
 #include "env/identity.h"
 
 namespace ndb::view {
@@ -174,6 +174,8 @@ Result<ClusterStatus> parse_status(std::string_view json) {
   s.sealed = {o["sealed"]["tables"].number(), o["sealed"]["table"].text, o["sealed"]["truncates"].boolean()};
   s.disk = read_disk_data(o["disk"]);
   s.clients_left_out = o["clients_left_out"].number();
+  read_json(o["sql_servers"], s.sql_servers);
+  s.page = o["page"].text;
   for (const JsonValue& c : o["clients"].items) {
     auto& client = s.clients.emplace_back();
     client.node = static_cast<NodeId>(c["node"].number());

@@ -8,6 +8,7 @@
 
 #include "base/errors.h"
 #include "base/ids.h"
+#include "view/activity.h"
 #include "view/disk_data.h"
 
 namespace ndb::view {
@@ -82,6 +83,9 @@ struct ClusterStatus {
   };
   std::vector<Client> clients;  // only with `fresh`
   std::uint64_t clients_left_out = 0;
+  std::vector<wire::ClientInfo> sql_servers;
+  std::string page;   // the address of the answering server's status page; empty: it has none
+  Activity activity;  // empty unless it was added (admin/activity.h)
   DiskData disk;
   struct Sealed {  // tables that are about to be dropped or truncated
     std::uint64_t tables = 0;

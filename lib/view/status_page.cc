@@ -4,6 +4,8 @@
 #include <span>
 
 #include "base/text.h"
+#include "view/activity_page.h"
+#include "view/activity_tables.h"
 #include "view/figures.h"
 #include "view/html.h"
 #include "view/letters.h"
@@ -45,20 +47,34 @@ std::string_view class_of(const NodeStatus& n) {
   return n.state == "joining" || n.state == "not_started" ? "warning" : "critical";
 }
 
+std::string processor_cell(const Load& load, NodeId node) {
+  const auto use = std::ranges::find(load.processors, node, &Load::Processors::node);
+  if (use == load.processors.end()) return "";
+  return fmt::format("{} %", use->percent) + (use->threads == 1 ? "" : fmt::format(" of {}", 100 * use->threads));
+}
+
+void add_last_deadlocks(Html& page, const StatusPage& p) {
+  std::vector<Html::Row> rows;
+  for (const Activity::Deadlock& d : p.status.activity.deadlocks)
+    rows.push_back({{ago(p.now_s - static_cast<std::int64_t>(d.when_s)), deadlock_sentence(p.status.activity, d)}});
+  if (!rows.empty()) page.add("h2", "Last deadlocks").table({"#When", "Transactions"}, rows);
+}
+
 void add_data_nodes(Html& page, const ClusterStatus& s) {
   std::vector<Html::Row> rows;
   for (const NodeStatus& n : s.nodes) {
     if (!n.data()) continue;
     const auto memory = memory_percent(n);
-    rows.push_back({{std::to_string(n.id), n.host, n.group ? std::to_string(*n.group) : "",
-                     node_condition(n) + (n.doing.empty() || !n.connected ? "" : ", " + n.doing), count_cell(n.rows),
-                     memory ? fmt::format("{} %", *memory) : "", count_cell(n.reads_per_s), count_cell(n.writes_per_s),
-                     latency_cell(n.read_p99_us), latency_cell(n.transaction_p99_us)},
-                    class_of(n)});
+    rows.push_back(
+        {{std::to_string(n.id), n.host, n.group ? std::to_string(*n.group) : "",
+          node_condition(n) + (n.doing.empty() || !n.connected ? "" : ", " + n.doing), count_cell(n.rows),
+          memory ? fmt::format("{} %", *memory) : "", count_cell(n.reads_per_s), count_cell(n.writes_per_s),
+          latency_cell(n.read_p99_us), latency_cell(n.transaction_p99_us), processor_cell(s.activity.load, n.id)},
+         class_of(n)});
   }
   page.add("h2", "Data nodes");
   page.table({"#Node", "Host", "#Group", "State", "#Rows", "#Memory", "#Reads/s", "#Writes/s", "#p99 of reads",
-              "#p99 of transactions"},
+              "#p99 of transactions", "#CPU"},
              rows);
 }
 
@@ -149,12 +165,17 @@ void add_events(Html& page, const StatusPage& p) {
 std::string status_page(const StatusPage& p) {
   Html page(p.status.name.empty() ? "Cluster" : p.status.name, true);
   add_summary(page, p);
+  add_waiting(page, p.status.activity);
   add_data_nodes(page, p.status);
+  add_traffic(page, p.status.activity.load);
+  add_sql_servers(page, p.status);
   add_management_servers(page, p.status);
   if (p.samples.size() > 2) {
     const LoadCharts load(p.samples);
     page.add("h2", "Clients").charts(charts_svg(load.times, {load.requests, load.waits}, {}, true));
   }
+  add_long_running(page, p.status.activity);
+  add_last_deadlocks(page, p);
   add_tables(page, p.tables);
   add_disk_data(page, p.status.disk);
   if (!p.map.rows.empty()) page.add("h2", "Where the rows are").picture(map_svg(p.map, false));

@@ -113,6 +113,29 @@ std::string job_line(const Job& j, const TopLayout& w) {
   return s + bar + right(std::to_string(percent), 4) + " %  " + job_activity(j) + job_speed(j);
 }
 
+// The busiest tables and fragments, in at most so many lines.
+std::vector<Line> traffic_lines(const Load& load, std::size_t room) {
+  constexpr std::size_t kName = 32, kFigure = 11, kHeadings = 4, kListed = 5;
+  const std::size_t each = std::min(kListed, (room - std::min(room, kHeadings)) / 2);
+  std::vector<Line> lines;
+  const auto add = [&](const char* title, const auto& items, const auto& name_of_item) {
+    if (each == 0 || items.empty()) return;
+    lines.push_back({});
+    lines.push_back({left(title, kName), Style::soft});
+    for (const char* name : {"READS/S", "WRITES/S", "SCANNED/S", "WAITS/S"}) lines.back().text += right(name, kFigure);
+    for (const auto& item : std::span(items).first(std::min(each, items.size()))) {
+      lines.push_back({left(shortened(name_of_item(item), kName), kName)});
+      item.per_s.with_fields([&](auto... n) { ((lines.back().text += right(number(n, kFigure), kFigure)), ...); });
+    }
+  };
+  add("TABLE", load.tables, [](const Load::Table& t) { return t.name; });
+  add("FRAGMENT", load.fragments, [](const Load::Fragment& f) {
+    const std::string place = fmt::format(" #{}, node {}", f.fragment, f.node);
+    return shortened(f.table, kName - place.size()) + place;
+  });
+  return lines;
+}
+
 void add_wrapped(std::vector<Line>* lines, std::string_view text, std::size_t width, Style style) {
   for (std::string& part : wrapped(text, width)) lines->push_back({std::move(part), style});
 }
@@ -158,6 +181,8 @@ std::vector<std::string> top_lines(const TopView& v, std::size_t width, std::siz
     all.push_back(std::move(l));
   all.insert(all.end(), tail.begin(), tail.end());
   if (height != 0 && all.size() > height) all.resize(height);
+  for (Line& l : traffic_lines(s.activity.load, height == 0 ? SIZE_MAX : height - all.size()))
+    all.push_back(std::move(l));
   std::vector<std::string> out;
   for (const Line& l : all) out.push_back(painted(l, width, colour));
   return out;

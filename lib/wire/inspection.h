@@ -15,10 +15,34 @@ enum class Inspection : std::uint8_t {
   locks,        // u8: 1 = some are left out, then RowLock
   compact,      // u64: the ticket of a pass that begins after this call. The client must be able to write `table`
   compacted,    // u8: 1 = the pass with the ticket `argument` has ended
+  // From kLevelWithActivity on:
+  all_locks,  // u64: the `argument` of the next call, or 0 at the end; then RowLock
+  counters,   // as `memory`, with ReplicaCounters
 };
 
 inline constexpr std::size_t kLocksListedMax = 4096;    // by one worker
 inline constexpr std::size_t kReplicasListedMax = 512;  // in one answer
+inline constexpr std::size_t kLocksInPage = 2048;
+inline constexpr std::size_t kOperationKinds = static_cast<std::size_t>(Op::remove) + 1;
+
+// What clients have done in a replica since its worker made it. It goes over the wire as it is.
+struct ReplicaCounters {
+  struct Waits {
+    std::uint64_t begun = 0, granted = 0, failed = 0;
+  };
+  TableId table = 0;
+  std::uint32_t fragment = 0;
+  std::uint64_t operations[kOperationKinds] = {};  // that were executed, by Op
+  std::uint64_t scans = 0, examined_rows = 0, returned_rows = 0;
+  Waits shared, exclusive;
+  std::uint64_t granted_wait_us = 0, failed_wait_us = 0;
+
+  std::uint64_t of(Op kind) const { return operations[static_cast<std::size_t>(kind)]; }
+  std::uint64_t reads() const { return of(Op::read) + of(Op::read_shared) + of(Op::read_exclusive); }
+  std::uint64_t writes() const {
+    return of(Op::insert) + of(Op::update) + of(Op::replace) + of(Op::write) + of(Op::remove);
+  }
+};
 
 #pragma pack(push, 1)
 struct InspectionCall {
@@ -39,6 +63,7 @@ struct WorkerFigures {
   std::uint64_t redo_bytes = 0, redo_used_bytes = 0;  // of the ring; 0 = it has none
   std::uint64_t reads = 0, writes = 0, commits = 0, aborts = 0, lock_waits = 0;
   std::uint64_t scans = 0, scanned_rows = 0, copied_rows = 0, moved_rows = 0;
+  std::uint64_t lookup_calls = 0, lookup_keys = 0, lookup_rows = 0;  // from kLevelWithActivity on
 };
 
 // The rows of a replica, or one of its ordered indexes.

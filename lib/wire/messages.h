@@ -107,6 +107,18 @@ enum class Type : std::uint16_t {
   waits,  // txn/deadlocks.h
   waits_wanted,
   wait_broken,
+  // --- client -> data node: wire/client_names.h
+  client_name = 140,
+  transaction_user,
+  snapshot_users,
+  // --- data node <-> management server: wire/activity.h
+  load_report,
+  sql_servers,
+  survey,
+  worker_survey,
+  node_survey,
+  kill,
+  killed,
 };
 
 // All that a client may send after its hello, and the right that it needs. Other messages from clients are dropped.
@@ -132,6 +144,9 @@ inline constexpr ClientMessage kClientMessages[] = {
     {Type::backup_read, "backup_read", env::Right::read, "on all tables"},
     {Type::snapshot, "snapshot", env::Right::read, "on each table that it reads"},
     {Type::journal_read, "journal_read", env::Right::read, "on all tables"},
+    {Type::client_name, "client_name", env::Right::observe, ""},
+    {Type::transaction_user, "transaction_user", env::Right::observe, ""},
+    {Type::snapshot_users, "snapshot_users", env::Right::observe, ""},
 };
 constexpr env::Right right_for(Type type) {
   const auto found = std::ranges::find(kClientMessages, type, &ClientMessage::type);

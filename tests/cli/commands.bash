@@ -18,6 +18,9 @@ cluster_rows() {
   reads 'ndb-mgm wait 1 2'
   runs 'ndb-sql -e "CREATE TABLE t (id BIGINT PRIMARY KEY, n INT)"' 'rows_are t 0'
   changes 'ndb-import --table=t --ignore-existing rows.csv' 'rows_are t 1000'
+  given 'hold_row'
+  changes 'ndb-mgm kill "$(cat held)"' '! open_transaction'
+  given 'end_ours KILL holder.pid'
 
   changes 'ndb-config apply new.ini' 'node_is 4 true'
   changes 'ndb-config set TransactionInactiveTimeout=50000' 'in_force TransactionInactiveTimeout 50000'
@@ -73,6 +76,7 @@ cluster_rows() {
   reads 'ndb-mgm show'
   reads 'ndb-mgm status 1 2'
   reads 'ndb-mgm why'
+  reads 'ndb-mgm transactions'
   reads 'ndb-mgm audit'
   reads 'ndb-mgm check'
   reads 'ndb-mgm events'
@@ -158,6 +162,14 @@ hold_backup() {
   freeze "$(cat ndb_2.pid)"
   ndb-mgm backup start "$1"
   until_true ls "BACKUP/BACKUP-$1/part.1.0.new"
+}
+open_transaction() { ndb-mgm transactions --format=json | jq -e '.transactions[] | select(.state == "idle").id'; }
+hold_row() {
+  mkfifo statements
+  ndb-sql <>statements >/dev/null 2>&1 3>&- &
+  echo $! >holder.pid
+  echo 'BEGIN; UPDATE t SET n = n + 1 WHERE id = 1;' >statements
+  until_true open_transaction >held
 }
 in_box() { (eval "$(ndb-sandbox env --dir="$1")" && "${@:2}"); }
 runs_in() { grep -qsaF -- "$DIR/$1/" /proc/[0-9]*/cmdline; }

@@ -139,8 +139,9 @@ def seen_by(name):
     query = "SELECT DISTINCT fq_name FROM ndbinfo.cluster_locks JOIN ndbinfo.dict_obj_info ON id = tableid ORDER BY 1"
     done = subprocess.run(["ndb-sql", "--format=tsv", "-e", query], capture_output=True, text=True, check=True,
                           env=dict(os.environ, NDB_TLS_SEARCH_PATH=os.environ["CA"] + "/" + name))
-    return done.stdout.split()[1:], "more locks than the 4096" in done.stderr
-assert seen_by("operator")[1] and "main/def/wide" in seen_by("operator")[0]
+    return done.stdout.split()[1:], "more locks than" in done.stderr
+assert rows("SELECT count(*) > 9900 FROM ndbinfo.cluster_locks") == [(1,)]
+assert not seen_by("operator")[1] and "main/def/wide" in seen_by("operator")[0]
 assert "main/def/rates" in seen_by("clerk")[0] and "main/def/wide" not in seen_by("clerk")[0]
 assert seen_by("monitor") == ([], False)
 holder.execute("ROLLBACK")

@@ -174,6 +174,8 @@ ndb-mgm upgrade
 ndb-mgm check
 ndb-mgm why
 ndb-mgm audit
+ndb-mgm transactions
+ndb-mgm kill 123456789012
 ndb-mgm top
 ndb-mgm map
 ndb-mgm metrics

@@ -2,7 +2,7 @@
 # A MariaDB server with the engine, for a cluster that is no sandbox. It has no accounts, InnoDB or network port, so it starts
 # at once. The server and the engine are those beside the ndb-sql on PATH.
 
-# start_sql_server DIRECTORY: for the cluster of $NDB_CONNECTSTRING. Its process id is in DIRECTORY.started.
+# start_sql_server DIRECTORY [OPTION..]: for the cluster of $NDB_CONNECTSTRING. Its process id is in DIRECTORY.started.
 start_sql_server() {
   local engine
   engine=$(dirname "$(command -v ndb-sql)")/mariadb
@@ -11,7 +11,7 @@ start_sql_server() {
   "$engine/server/usr/sbin/mariadbd" --defaults-file="$engine/ndb.cnf" --basedir="$engine/server/usr" --plugin-dir="$engine" \
     --datadir="$1" --tmpdir="$1" --socket="$SQL_SOCKET" --user="$(id -un)" --skip-networking --skip-grant-tables \
     --skip-innodb --default-storage-engine=NDBCLUSTER --default-tmp-storage-engine=MyISAM --default-time-zone=+00:00 \
-    --ndb-connectstring="$NDB_CONNECTSTRING" --ndb-wait-connected=60 >"$1.log" 2>&1 3>&- &
+    --ndb-connectstring="$NDB_CONNECTSTRING" --ndb-wait-connected=60 "${@:2}" >"$1.log" 2>&1 3>&- &
   echo $! >"$1.started"
   for _ in $(seq 1200); do
     through_mariadb -e 'DO 1' 2>/dev/null && return 0

@@ -1,0 +1,39 @@
+// The node's side of wire/activity.h: it knows its clients by name, and passes surveys and kills on to its workers.
+#pragma once
+#include <deque>
+#include <map>
+
+#include "node/start_progress.h"
+#include "wire/activity.h"
+
+namespace ndb::node {
+
+class Activity {
+ public:
+  Activity(const Context& context, const StartProgress& start) : context_(context), start_(start) {}
+
+  void on_peer_change(const control::Peers::Change& change);
+  void on_message(const wire::Message& m, env::LinkId link);  // client_name, survey, kill
+  void tick() {
+    if (context_.now >= next_report_ || sql_servers_changed_) [[unlikely]]
+      report();
+  }
+
+ private:
+  void report();
+  void answer(const wire::Survey& survey, env::LinkId link);
+  void kill(const wire::Kill& order, env::LinkId link);
+  wire::Meters meters() const;
+
+  const Context& context_;
+  const StartProgress& start_;
+  const control::Peers& peers_ = context_.plane.peers();
+  std::map<env::LinkId, wire::ClientInfo> clients_;
+  std::deque<wire::ClientInfo> departed_;  // the last ones, since past deadlocks name them
+  std::set<env::LinkId> sql_servers_;
+  std::map<NodeId, std::uint64_t> connects_;
+  bool sql_servers_changed_ = false;
+  Time next_report_ = 0;
+};
+
+}  // namespace ndb::node
