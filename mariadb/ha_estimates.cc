@@ -1,13 +1,15 @@
 // What the handler tells the optimiser and SHOW TABLE STATUS.
 #include "ha_ndb.h"
 #include "partitions.h"
+#include "plan.h"
+#include "statement_hooks.h"
 
 namespace ndb::mariadb {
 namespace {
 
 // In MariaDB's unit, the read of a page. A round trip costs as much as some dozens of rows in a scan.
 constexpr double kRoundTripCost = 1, kRowCost = 0.05;
-constexpr double kKeyByteCost = 1e-6;  // of a row; it only makes MariaDB prefer the shorter of two indexes
+constexpr double kKeyByteCost = 1e-6;  // of a row; it only makes MariaDB prefer a global or shorter index
 
 // A loose index scan takes a round trip for each group, which pays only for large groups. MariaDB derives its cost from
 // the size of a block, and finds it infinite if a block has room for only one key.
@@ -21,6 +23,23 @@ double rows_per_value(const client::TableSummary& summary, const KEY& info, cons
   const auto known = key.order == nullptr ? summary.rows_per_value.end() : summary.rows_per_value.find(key.order->id());
   return known == summary.rows_per_value.end() || known->second.size() < parts ? summary.rows
                                                                                : known->second[parts - 1];
+}
+
+// By default, MariaDB orders a join as if it had no LIMIT. This asks it, for one statement over NDB tables alone, to begin
+// with the table of ORDER BY where that promises to be far cheaper.
+void plan_for_limit(THD* thd) {
+  constexpr ulonglong kGainNeeded = 100;
+  LEX& statement = *thd->lex;
+  ulonglong& gain = thd->variables.optimizer_join_limit_pref_ratio;
+  if (gain != 0 || statement.sql_command != SQLCOM_SELECT || statement.query_tables == nullptr ||
+      statement.query_tables->next_global == nullptr || !has_limit(statement) || statement.uses_stored_routines() ||
+      !statement.stmt_var_list.is_empty())
+    return;
+  for (const TABLE_LIST* t = statement.query_tables; t != nullptr; t = t->next_global) {
+    if (t->derived == nullptr && (t->table == nullptr || !is_ours(t->table->file->ht))) return;
+  }
+  after_statement(thd, [&gain] { gain = 0; });
+  gain = kGainNeeded;
 }
 
 }  // namespace
@@ -55,6 +74,7 @@ void ha_ndb::restrict_plans() {
   // A scan of the table locks many rows at once, and in the same order for all statements.
   if (session_ != nullptr && row_lock() != client::Lock::none) table->covering_keys.clear_all();
   if (ahead_) offer_join_buffer();
+  if (ahead_ && !summary_->sample.empty()) plan_for_limit(ha_thd());
   if (ahead_ && has_large_groups()) stats.block_size = kBlockBytesToSkip;
   // Stored statistics of an empty table can still lead to a loose index scan, which takes the order for granted.
   for (uint k = 0; k < table->s->keys; k++) {
@@ -134,7 +154,9 @@ double ha_ndb::read_time(uint key, uint ranges, ha_rows rows) {
 
 // Without ranges, MariaDB asks what the index adds to read_time().
 double ha_ndb::keyread_time(uint key, uint ranges, ha_rows rows) {
-  const double bytes = static_cast<double>(rows) * table->key_info[key].key_length;
+  const store::SortOrder* order = binding_->key(key).order;
+  const bool is_global = order != nullptr && definition().ordered_index(order->id())->global;
+  const double bytes = is_global ? 0 : static_cast<double>(rows) * table->key_info[key].key_length;
   return bytes * kKeyByteCost + (ranges == 0 ? 0 : ranges * kRoundTripCost + static_cast<double>(rows) * kRowCost);
 }
 

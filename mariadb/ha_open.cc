@@ -8,6 +8,8 @@
 #include "statement_hooks.h"
 #include "table_copy.h"
 
+#include <sql_parse.h>
+
 namespace ndb::mariadb {
 
 static bool creates_temporary_table() { return current_thd != nullptr && current_thd->lex->tmp_table(); }

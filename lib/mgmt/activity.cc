@@ -129,9 +129,19 @@ std::string cure_of(const meta::Table& t, const meta::OrderedIndex& index, std::
     return std::ranges::all_of(some, [&](std::uint16_t column) { return std::ranges::count(all, column) != 0; });
   };
   if (columns.empty() || is_within(t.distribution_key.empty() ? t.primary_key : t.distribution_key, columns)) return {};
+  const auto serves_them = [&](const meta::OrderedIndex& i) {
+    return i.global && i.parts.front().column == columns.front();
+  };
+  if (std::ranges::any_of(t.ordered, serves_them)) return {};
   if (is_within(columns, t.primary_key)) return alter_statement(t, "PARTITION BY KEY", columns);
-  return alter_statement(t, "ADD INDEX " + schema::quoted_name(index.name + "_global"), columns) +
-         " COMMENT 'NDB_INDEX=GLOBAL'";
+  // The index of a key stays, and gets a global one beside it.
+  const std::string name = schema::shown_name(index);
+  const bool is_own = std::ranges::any_of(schema::key_clauses(t),
+                                          [&](const auto& key) { return key.kind == "KEY" && key.name == name; });
+  const schema::KeyClause global{"INDEX", is_own ? name : t.columns[columns.front()].name + "_global", index.parts,
+                                 false, true};
+  return alter_statement(t, (is_own ? "DROP INDEX " + schema::quoted_name(name) + ", ADD " : "ADD ") + global.text(t),
+                         {});
 }
 
 void add_broadcasts(const Answers& answers, const meta::Catalog& c, Activity* a) {

@@ -11,10 +11,10 @@ namespace {
 
 using client::Function;
 
-// MariaDB turns DISTINCT into GROUP BY. A small table keeps the order in which its values first occur.
+// MariaDB turns DISTINCT into GROUP BY. Few rows are cheaper to read, and keep the order in which their values first occur.
 bool is_plain(const JOIN& join, const Query& query) {
-  constexpr ha_rows kFewRows = 1000;
-  const bool is_large = query.group_by != nullptr && query.from->table->stat_records() > kFewRows;
+  constexpr double kFewRows = 1000;
+  const bool is_large = query.group_by != nullptr && join.join_record_count > kFewRows;
   const SELECT_LEX& select = *join.select_lex;
   return !query.distinct && ((select.options & SELECT_DISTINCT) == 0 || is_large) &&
          (join.select_options & OPTION_FOUND_ROWS) == 0 && join.table_count == 1 &&

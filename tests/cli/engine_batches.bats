@@ -50,6 +50,9 @@ rows_read() {
     within 5 "$page"
     (($(rows_read "$page") <= 41))
   done
+  page='SELECT o.id, note FROM users u JOIN orders o ON o.user = u.id ORDER BY o.state LIMIT 3'
+  (($(rows_read "$page") <= 7))
+  [ "$(on 1 "$page; SELECT @@optimizer_join_limit_pref_ratio" | tail -n 1)" = 0 ]
   within 6 'SELECT id, (SELECT count(*) FROM orders WHERE user = u.id) FROM users u ORDER BY id LIMIT 50'
   within 15 'SELECT * FROM users u LEFT JOIN orders o ON o.id = u.id ORDER BY u.note LIMIT 100'
 }

@@ -43,11 +43,16 @@ drill() { python3 -B "$BATS_TEST_DIRNAME/drills.py" "$@"; }
   done >"$DIR/lookups.sql"
   on 1 "source $DIR/lookups.sql" >/dev/null
   diff - <(ndb-reorg plan --all --format=json | jq -r '.plans[].broadcasts[]?.cure' | sort) <<EOS
-ALTER TABLE \`$DB\`.\`t\` ADD INDEX \`c_global\` (\`c\`\`d\`) COMMENT 'NDB_INDEX=GLOBAL'
+ALTER TABLE \`$DB\`.\`t\` DROP INDEX \`c\`, ADD INDEX \`c\` (\`c\`\`d\`) COMMENT 'NDB_INDEX=GLOBAL'
 ALTER TABLE \`$DB\`.\`t\` PARTITION BY KEY (\`a\`)
 EOS
   on 1 "$(ndb-reorg plan --table="$DB.t" 2>&1 | sed -n 's/.*have asked all 4 fragments; to ask one: \(.*PARTITION.*\)/\1/p')"
   [[ $(ndb-reorg plan --table="$DB.t" 2>&1) != *PARTITION* ]]
+  on 1 "source $DIR/lookups.sql" >/dev/null
+  on 1 "$(ndb-reorg plan --all --format=json | jq -er '.plans[].broadcasts[]?.cure')"
+  [[ $(on 2 'SHOW CREATE TABLE t') == *NDB_INDEX=GLOBAL* ]]
+  on 1 "source $DIR/lookups.sql" >/dev/null
+  [[ $(ndb-reorg plan --table="$DB.t" 2>&1) != *'to ask one'* ]]
 }
 
 @test "an SQL server takes a node id, and its health check follows the data nodes" {

@@ -44,8 +44,8 @@ def digest(query, columns):
 
 def number(r, depth=0):
     if depth > 2 or r.random() < 0.3 * depth + 0.1:
-        return r.choice(["i.n", "i.n", "i.price", "i.id", "i.kind", "year(i.day)", "month(i.made)", "day(i.day)", "hour(i.made)",
-                         *(["3", "(-2)", "0.25", "100"] if depth else ["i.big", "i.u"])])
+        return r.choice(["i.n", "i.n", "i.price", "i.id", "i.kind", "year(i.day)", "month(i.made)", "day(i.day)",
+                         "hour(i.made)", *(["3", "(-2)", "0.25", "100"] if depth else ["i.big", "i.u"])])
     a, b = number(r, depth + 1), number(r, depth + 1)
     return r.choice([
         lambda: f"({a} {r.choice('+-*')} {b})", lambda: f"({a} {r.choice('+-*')} {b})",
@@ -100,7 +100,8 @@ def joined(r):
         digest(f"owner o {join} item i ON i.owner = o.id {join} part p ON p.item = i.id WHERE {some}", "o.id, i.n, p.n") + lock,
         f"SELECT i.id, word, o.name FROM item i {join} owner o ON o.id = i.owner "
         f"ORDER BY {r.choice(['', 'i.price, '])}i.id{r.choice(['', ' DESC'])} LIMIT {r.choice([3, 40])}{lock}",
-        digest(f"owner o WHERE {r.choice(['', 'NOT '])}EXISTS (SELECT 1 FROM item i WHERE i.owner = o.id AND i.n > o.code)", "id"),
+        digest(f"owner o WHERE {r.choice(['', 'NOT '])}EXISTS (SELECT 1 FROM item i WHERE i.owner = o.id AND i.n > o.code)",
+               "id"),
         digest(f"owner o WHERE {some}", "id, (SELECT made FROM item WHERE owner = o.id ORDER BY made DESC LIMIT 1)"),
         digest(f"owner o WHERE {span(r, 'id')}", "id, (SELECT sum(item) FROM part WHERE n = o.id)"),
         digest(f"owner o WHERE {span(r, 'id')}", "id, (SELECT count(*) FROM owner b WHERE b.name = o.name)"),
@@ -131,7 +132,8 @@ def change(r):
                        "n = 4, big = n", "big = big * big * big * big DIV 7 % 999", "u = nullif(n, n)", "n = n + 0, u = u"])
     return r.choice([
         f"UPDATE item SET {direct} WHERE id = {r.randint(1, 99)}", f"UPDATE item SET {direct} WHERE id = {r.randint(1, 99)}",
-        f"UPDATE item SET {r.choice(['price = price + 1', 'owner = owner + 55', 'kind = 1 - kind'])} WHERE {span(r, 'id')} {order}",
+        f"UPDATE item SET {r.choice(['price = price + 1', 'owner = owner + 55', 'kind = 1 - kind'])} "
+        f"WHERE {span(r, 'id')} {order}",
         f"UPDATE owner SET code = code {r.choice('+-^')} {r.choice([1, 2, 2])} WHERE {span(r, 'id')} {order}",
         f"UPDATE tag SET id = id {r.choice('+-')} 1 {order}",
         f"UPDATE owner o JOIN item i ON i.owner = o.id SET i.n = o.code WHERE {span(r, r.choice(['o.id', 'i.id']))}",
