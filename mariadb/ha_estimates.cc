@@ -25,8 +25,8 @@ double rows_per_value(const client::TableSummary& summary, const KEY& info, cons
                                                                                : known->second[parts - 1];
 }
 
-// By default, MariaDB orders a join as if it had no LIMIT. This asks it, for one statement over NDB tables alone, to begin
-// with the table of ORDER BY where that promises to be far cheaper.
+// By default, MariaDB orders a join as if it had no LIMIT. This asks it, for one statement over NDB tables alone, to
+// begin with the table of ORDER BY where that promises to be far cheaper.
 void plan_for_limit(THD* thd) {
   constexpr ulonglong kGainNeeded = 100;
   LEX& statement = *thd->lex;

@@ -1,8 +1,8 @@
 // Foresees the keys that one statement will look up in one open table, and fetches their rows together.
 //
 // MariaDB asks for one key at a time, but its plan says which columns of other tables supply the values. The cursors of
-// those tables have their next rows in memory, or can foresee them in turn. Unlike MariaDB's join buffer, this keeps the
-// order of the rows, so a LIMIT still ends the statement early; it also serves subqueries and writes.
+// those tables have their next rows in memory, or can foresee them in turn. Unlike MariaDB's join buffer, this keeps
+// the order of the rows, so a LIMIT still ends the statement early; it also serves subqueries and writes.
 #pragma once
 #include "server.h"
 

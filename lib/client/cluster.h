@@ -176,8 +176,8 @@ class Transaction {
   // must turn ScanOptions::uses_directory off. Returns a checksum of these rows.
   // REQUIRES: locks_ranges(), a lock is asked for, and `wait` is not `skip`.
   Result<std::uint64_t> lock_range(const Table& t, const std::optional<RangeOptions>& range, Lock lock, Wait wait);
-  // The same for many ranges in one round trip, without waiting. Nothing: another transaction is in the way of that one,
-  // and a part of it may stay locked.
+  // The same for many ranges in one round trip, without waiting. Nothing: another transaction is in the way of that
+  // one, and a part of it may stay locked.
   Result<std::vector<std::optional<std::uint64_t>>> try_lock_ranges(const Table& t,
                                                                     std::span<const RangeOptions> ranges, Lock lock);
   bool locks_ranges() const { return isolation_ >= Isolation::repeatable_read; }

@@ -45,8 +45,8 @@ class WritePlan {
   WritePlan(const WritePlan&) = delete;
   WritePlan& operator=(const WritePlan&) = delete;
 
-  // Rows that earlier plans of the transaction have found and locked as parents. This one adds to them, and forgets them
-  // if it removes a row. Their owner forgets them when it undoes a request.
+  // Rows that earlier plans of the transaction have found and locked as parents. This one adds to them, and forgets
+  // them if it removes a row. Their owner forgets them when it undoes a request.
   void remember_parents_in(std::set<RowName>* parents) { locked_parents_ = parents; }
 
   enum class Need : std::uint8_t { nothing, rows, search };

@@ -9,7 +9,8 @@ namespace ndb::handler {
 bool may_aggregate(Transaction& x, const client::Table& table);
 
 // REQUIRES: may_aggregate(). Nothing: the engine has to read the rows after all. The groups may be too many, or have
-// other spellings, between which the order of the rows would choose; an expression may be undecided; or the table has changed.
+// other spellings, between which the order of the rows would choose; an expression may be undecided; or the table has
+// changed.
 Result<std::optional<client::Aggregates>> try_aggregate(Transaction& x, const client::Table& table,
                                                         client::AggregateOptions options);
 

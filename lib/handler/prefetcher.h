@@ -21,8 +21,8 @@ class Prefetcher {
     double expected_keys = 0;                 // in the whole statement; 0 = unknown
     std::size_t first_batch = 0;
   };
-  // The rows of a key or a range in the order of the index, each u32 bytes and image. They last until the next call that
-  // is not const. Nothing: the owner has to read them itself.
+  // The rows of a key or a range in the order of the index, each u32 bytes and image. They last until the next call
+  // that is not const. Nothing: the owner has to read them itself.
   using Rows = std::optional<Bytes>;
   using EachKey = std::function<bool(Bytes key)>;  // false: enough
   using NextKeys = std::function<void(const EachKey&)>;

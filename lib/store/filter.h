@@ -7,7 +7,7 @@
 //   0x10 IS NULL           {u16 column}
 //   0x20 =  0x21 <>  0x22 <  0x23 <=  0x24 >  0x25 >=     {u16 column, constant}
 //   0x30 LIKE 'prefix%'    {u16 column, u32 length, bytes}
-//   0x40 an expression     {u16 length, bytes} (expression.h); it passes a row for which it is undecided, also under NOT
+//   0x40 an expression     {u16 length, bytes} (expression.h); a row passes if it is undecided, also under NOT
 //   constant: {u8 1, i64} · {u8 2, u64} · {u8 3, f64} · {u8 4, u32 length, bytes}
 //
 // An empty filter is true for every row. A comparison with a null is unknown, and NOT of unknown is unknown, as in

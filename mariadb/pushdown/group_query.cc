@@ -11,7 +11,8 @@ namespace {
 
 using client::Function;
 
-// MariaDB turns DISTINCT into GROUP BY. Few rows are cheaper to read, and keep the order in which their values first occur.
+// MariaDB turns DISTINCT into GROUP BY. Few rows are cheaper to read, and keep the order in which their values first
+// occur.
 bool is_plain(const JOIN& join, const Query& query) {
   constexpr double kFewRows = 1000;
   const bool is_large = query.group_by != nullptr && join.join_record_count > kFewRows;

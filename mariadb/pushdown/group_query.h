@@ -1,9 +1,9 @@
 // Decides whether the data nodes can compute the aggregates of a SELECT, and what they are to be asked.
 //
 // They can for one table, a WHERE that is all filter (pushdown.h), GROUP BY of columns or of expressions over one
-// column each (expressions.h), and COUNT, SUM, AVG, MIN and MAX. MariaDB reads the rows if their order could show in the
-// result, as with a sum of DOUBLEs or a column outside GROUP BY, and if the cluster compares a column's values otherwise
-// than MariaDB.
+// column each (expressions.h), and COUNT, SUM, AVG, MIN and MAX. MariaDB reads the rows if their order could show in
+// the result, as with a sum of DOUBLEs or a column outside GROUP BY, and if the cluster compares a column's values
+// otherwise than MariaDB.
 #pragma once
 #include "server.h"
 
