@@ -38,6 +38,7 @@ class ValueClient : public sim::Actor {
     m.release(std::exchange(handle_, client::kNoHandle));
     next_ = now + static_cast<Time>(model_.run.prng.below(8000)) * kMicrosecond;
   }
+  void lost() override { handle_ = client::kNoHandle; }
 
  private:
   void pass_on(client::ClientMachine& m) {
@@ -49,7 +50,7 @@ class ValueClient : public sim::Actor {
 
   void read(client::ClientMachine& m) {
     turn_ = model_.acknowledged;
-    Writer key;
+    ndb::Writer key;
     key.u64(kPassedValue);
     m.add(handle_, wire::Op::read, m.catalog()->table(table_.id())->unique.front().table, key_hash(key.view()),
           key.view(), {}, wire::kFollows | wire::kSettled);
