@@ -67,6 +67,8 @@ void drop_database(handlerton* engine, char* path) {
   const std::string name = TableName::of_path((std::string(path) + "/table").c_str()).database;
   backlog().forget_database(name);
   if (is_recovering()) return;
+  // MariaDB removes the folder after this call, and fails if the thread that shares objects has come first.
+  if (current_thd != nullptr) after_statement(current_thd, [spared = std::make_shared<SparedFolder>(name)] {});
   if (const Failure failure = SchemaClient(current_thd).drop_database(name)) fail_drop(current_thd, failure);
 }
 

@@ -32,6 +32,7 @@ Failure Transaction::collect_locks(const client::Table& table, std::span<const B
 
 Failure Transaction::lock(const client::Table& table, std::span<const Bytes> keys, Locking locking,
                           const std::function<void(std::size_t, Bytes)>& each) {
+  if (has_snapshot()) return {Error::read_only_snapshot, {}};  // even without keys
   std::vector<Key> all;
   all.reserve(keys.size());
   for (const Bytes key : keys) all.push_back({&table, key, locking.lock});

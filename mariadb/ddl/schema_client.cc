@@ -4,7 +4,6 @@
 #include "admin/schema.h"
 #include "client/side_table.h"
 #include "connections.h"
-#include "database_folders.h"
 #include "database_statements.h"
 #include "definition.h"
 #include "meta/names.h"
@@ -177,7 +176,6 @@ Failure SchemaClient::publish_database(const meta::Database& database) {
 Failure SchemaClient::drop_database(const std::string& name) {
   const auto catalog = dictionary().catalog();
   if (!catalog || find_database(**catalog, name) == nullptr) return {};
-  const SparedFolder spared(name);
   return in_turn([&] { return schema_->drop_database({name, true}); });
 }
 

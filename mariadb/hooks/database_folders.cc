@@ -12,7 +12,7 @@ namespace ndb::mariadb {
 namespace {
 
 std::mutex list_mutex, spared_mutex;
-std::set<std::string> spared_folders;
+std::multiset<std::string> spared_folders;
 
 constexpr std::string_view kDatabaseList = "ndb_databases";
 
@@ -81,7 +81,7 @@ SparedFolder::SparedFolder(const std::string& database) : folder_(folder_name(da
 
 SparedFolder::~SparedFolder() {
   const std::lock_guard lock(spared_mutex);
-  spared_folders.erase(folder_);
+  spared_folders.erase(spared_folders.find(folder_));
 }
 
 void match_database_folders(const meta::Catalog& catalog) {

@@ -152,7 +152,17 @@ class Translator {
     return all;
   }
 
+  // MariaDB rounds such a constant when it looks it up in an index, so its answer depends on its plan.
+  bool is_finer_than_key(Item* constant, Item* column) const {
+    const Binding::BoundField* key = binding_.field_of(column);
+    if (key == nullptr || (key->field->flags & PART_KEY_FLAG) == 0 || !constant->const_item()) return false;
+    if (column->cmp_type() != TIME_RESULT) return is_exact_number(*column) && constant->decimals > column->decimals;
+    const auto tick = static_cast<std::int64_t>(log_10_int[TIME_SECOND_PART_DIGITS - key->field->decimals()]);
+    return time_constant(constant).value_or(0) % (key->codec.form() == Form::date ? store::kDayUs : tick) != 0;
+  }
+
   Term comparison(Item_func::Functype how, Item* x, Item* y, const Item_func& f) {
+    if (how == Item_func::EQ_FUNC && (is_finer_than_key(x, y) || is_finer_than_key(y, x))) return {};
     if (x->cmp_type() == TIME_RESULT || y->cmp_type() == TIME_RESULT) return compared(how, time(x), time(y));
     if (x->cmp_type() != STRING_RESULT) return compared(how, of(x), of(y));
     return compared(how,

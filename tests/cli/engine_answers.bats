@@ -134,3 +134,16 @@ SQL
   done
   gives 2 "SHOW DATABASES LIKE 'nowhere'; SHOW TABLES" t
 }
+
+@test "a constant that is finer than its indexed column counts the same rows" {
+  like_innodb <<'SQL'
+CREATE TABLE t (id INT PRIMARY KEY, k INT, d DECIMAL(5,1), day DATE, at DATETIME, KEY (k), KEY (d), KEY (day), KEY (at))
+INSERT INTO t SELECT seq, seq, seq, '2020-01-01' + INTERVAL seq DAY, '2020-01-01' + INTERVAL seq DAY FROM seq_1_to_300
+SELECT count(d) FROM t WHERE k = 2.5
+SELECT count(d) FROM t WHERE 2.5 = id
+SELECT count(k) FROM t WHERE d = 2.99
+SELECT count(k) FROM t WHERE day = '2020-01-03 10:00:00'
+SELECT count(k) FROM t WHERE at = '2020-01-03 00:00:00.25'
+SELECT id, (SELECT count(d) FROM t WHERE k = 2.5 AND at IS NOT NULL) FROM t WHERE id = 1
+SQL
+}

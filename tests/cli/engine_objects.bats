@@ -160,3 +160,8 @@ shown() {
   gives 1 "SELECT e + 0, hex(s), nextval(s) FROM odd WHERE MATCH (body) AGAINST ('word');
            SELECT * FROM texts WHERE MATCH (body) AGAINST ('tea')" '0 EDA080 3;tea'
 }
+
+@test "DROP DATABASE succeeds while the server forgets the database's objects" {
+  on 1 "$(for _ in {1..60}; do echo "CREATE VIEW $DB.v AS SELECT 1; DROP DATABASE $DB; CREATE DATABASE $DB;"; done)"
+  gives 2 'SHOW TABLES' ''
+}

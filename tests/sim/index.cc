@@ -254,7 +254,9 @@ class FinalReader : public RangeReader {
 void add_global_index(ClusterRun& run) {
   meta::Table t = *run.cluster.newest()->table("t");
   t.ordered.push_back({.name = "i0", .parts = {{1}}, .global = true});
-  if (!run.ask("ndb redefine table", {}, definition_json(t)).ok()) run.world.fail("a global index is refused");
+  const bool key_leaves_room = t.columns[t.primary_key.back()].length <= limits::kIndexBytesMax - 16;
+  const text::Answer answer = run.ask("ndb redefine table", {}, definition_json(t));
+  if (answer.ok() != key_leaves_room) run.world.fail("the answer to a global index: " + answer.value("result"));
 }
 
 void check_ranges(ClusterRun& run, const Rows& rows) {
