@@ -210,7 +210,7 @@ void Deadlocks::break_cycles() {
 }
 
 void Deadlocks::remember(std::vector<WaitGraph::Edge> cycle, const TxnId& victim) {
-  std::ranges::rotate(cycle, std::ranges::find(cycle, victim, waiter_of));
+  std::rotate(cycle.begin(), std::ranges::find(cycle, victim, waiter_of), cycle.end());
   cycle.resize(std::min(cycle.size(), wire::Deadlock::kMembersMax));
   if (last_.size() == wire::Deadlock::kKept) last_.pop_front();
   wire::Deadlock& deadlock = last_.emplace_back();

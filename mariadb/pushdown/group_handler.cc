@@ -39,6 +39,8 @@ class GroupHandler final : public group_by_handler {
     if (failure) return true;
     if (!groups_ || !query_.accepts(*groups_)) return false;
     counters.pushed_aggregates++;
+    for (std::size_t group = 0; group < groups_->size(); group++)
+      source_.file->rows_read += groups_->count(group, query_.row_count);
     return true;
   }
 

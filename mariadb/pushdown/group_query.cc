@@ -44,6 +44,7 @@ class GroupQueryReader {
     for (Item& item : items_of(*query.select)) {
       if (!read_item(item)) return {};
     }
+    result_.row_count = aggregation_.add({Function::count_rows});
     if ((result_.keys.empty() && result_.sums.empty()) || aggregation_.check(binding_.table().shape())) return {};
     result_.join = tab->join;
     result_.order = query.order_by;

@@ -31,6 +31,7 @@ struct GroupQuery {
   ORDER* order = nullptr;  // of the result
   std::vector<Key> keys;
   std::vector<Sum> sums;
+  std::size_t row_count = 0;                                   // its place among the aggregates
   std::vector<std::pair<std::size_t, std::int64_t>> earliest;  // minima of dates, each with the first real day
   client::AggregateOptions options;
 

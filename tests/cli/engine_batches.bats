@@ -69,7 +69,9 @@ rows_read() {
   (($(rows_read 'SELECT DISTINCT state FROM orders') < 6))
   (($(rows_read "SELECT id FROM users WHERE note LIKE '%1_34%' OR id % 1000 = 1") < 20))
   (($(rows_read 'SELECT id FROM orders ORDER BY total DESC, id LIMIT 5') < 800))
-  [ "$(rows_read "SELECT month(made), sum(total * state) FROM orders WHERE made > '2020-02-01' GROUP BY 1")" = 0 ]
+  sums="SELECT month(made), sum(total * state) FROM orders WHERE made > '2020-02-01' GROUP BY 1"
+  [ "$(on 1 "FLUSH STATUS; $sums; SHOW STATUS WHERE variable_name LIKE 'Handler_read%' AND value > 0" | grep -c Handler)" = 0 ]
+  gives 1 "SELECT count(*) FROM orders WHERE made > '2020-02-01'" "$(rows_read "$sums")"
 }
 
 @test "writes to tables with constraints go in batches" {

@@ -138,8 +138,9 @@ shown() {
   [ "$(as cy 1 "SELECT m FROM $DB.t")" = 8 ]
   on 1 'DROP USER cy@localhost'
   is_denied cy 2 'SELECT 1'
-  run grep -rl sesame "$DIR/box"
-  [ "$status" -eq 1 ]
+  run grep -rls sesame "$DIR/box" # the servers remove files meanwhile
+  [ -z "$output" ] || { echo "$output" && false; }
+  grep -rqs ada "$DIR/box"
 }
 
 @test "a backup and the changes after it bring objects, sequences and full-text indexes to another cluster" {
