@@ -138,8 +138,9 @@ shown() {
   [ "$(as cy 1 "SELECT m FROM $DB.t")" = 8 ]
   on 1 'DROP USER cy@localhost'
   is_denied cy 2 'SELECT 1'
-  run grep -rls sesame "$DIR/box" # the servers remove files meanwhile
-  [ -z "$output" ] || { echo "$output" && false; }
+  # The servers remove files meanwhile. A match or any other error fails the test.
+  found=$(LC_ALL=C grep -rl sesame "$DIR/box" 2>&1 | sed '/: No such file or directory$/d')
+  [ -z "$found" ] || { echo "$found" && false; }
   grep -rqs ada "$DIR/box"
 }
 
