@@ -35,8 +35,8 @@ teardown() {
     line=$(grep -m 1 -oP "^ {4,}([$] |[* ]+root )?\K$2.*" "$ROOT/docs/$1.md")
     bash -e -o pipefail -c "$(sed "s/1186/$PORT/; s/ndb_49/ndb_10/; s|/var/lib/prometheus/node-exporter/||g" <<<"$line")"
   }
-  [ "$(command_in PROTOCOL printf | head -n 3)" = "$(grep -A 3 '^    \$ printf' "$ROOT/docs/PROTOCOL.md" | sed '1d; s/^ *//')" ]
-  lists_nodes() { [ "$(command_in FORMATS sqlite3 | cut -d '|' -f 1 | paste -s)" = $'1\t2' ]; }
+  [ "$(command_in internals/PROTOCOL printf | head -n 3)" = "$(grep -A 3 '^    \$ printf' "$ROOT/docs/internals/PROTOCOL.md" | sed '1d; s/^ *//')" ]
+  lists_nodes() { [ "$(command_in internals/FORMATS sqlite3 | cut -d '|' -f 1 | paste -s)" = $'1\t2' ]; }
   until_true lists_nodes # the readable copy of the catalog lags by up to a second
   command_in METRICS 'ndb-mgm metrics'
   grep -q '^ndb_' ndb.prom
@@ -46,7 +46,7 @@ teardown() {
 
 @test "the scripts that the book names have the options that it gives them" {
   cd "$ROOT" || return 1
-  grep -ohP '(?<![\w/])scripts/[a-z-]+( +--?[a-z-]+( [^-` ]+)?)+' README.md docs/*.md | sort -u >"$DIR/calls"
+  grep -ohP '(?<![\w/])scripts/[a-z-]+( +--?[a-z-]+( [^-` ]+)?)+' README.md docs/*.md docs/internals/*.md | sort -u >"$DIR/calls"
   [ -s "$DIR/calls" ]
   while read -ra words; do
     for word in "${words[@]}"; do
@@ -58,10 +58,10 @@ teardown() {
 
 @test "the README's table names every page, and every link has a target" {
   cd "$ROOT" || return 1
-  for page in docs/*.md; do
+  for page in docs/*.md docs/internals/*.md; do
     grep '^|' README.md | grep -F "($page)"
   done
-  for page in ./*.md docs/*.md docs/decisions/*.md ansible/README.md; do
+  for page in ./*.md docs/*.md docs/internals/*.md docs/decisions/*.md {ansible,mariadb}/README.md; do
     grep -oP '\]\(\K[^)#: ]+(?=[)#])' "$page" | (cd "$(dirname "$page")" && xargs -r ls -d >/dev/null)
   done
 }

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # The failure matrix with real processes. A test's name is its cell, word for word what the manual pages print
 # (scripts/matrix) and what tests/scenario tells; what is done and what is expected is read from the name. The process that is
-# lost kills itself, as kill -9 would, at a fault point (docs/TESTING.md): nothing is left to time.
+# lost kills itself, as kill -9 would, at a fault point (docs/internals/TESTING.md): nothing is left to time.
 
 setup() {
   load ../cli/cluster
