@@ -8,17 +8,18 @@ teardown() {
   rm -rf "$DIR"
 }
 
-@test "the tutorial and the operations guide run, and each block ends with the output that is shown" {
+@test "the tutorial, the operations guide and the upgrade run, and each block ends with the output that is shown" {
   cd "$DIR" || return 1
   awk '/^ *```/ { margin = index($0, "`") } # a block in a numbered step is indented
        { $0 = substr($0, margin) }
        /^```sh$/ { print "{"; end = "} >output"; next }
        /^```text$/ { print "ends_with <<\"SHOWN\""; end = "SHOWN"; next }
        /^```$/ { print end; end = "" }
-       end' "$ROOT"/docs/{TUTORIAL,OPERATIONS}.md >book.sh
+       end' "$ROOT/docs/TUTORIAL.md" <(sed "/^## Stop$/r $ROOT/docs/UPGRADING.md" "$ROOT/docs/OPERATIONS.md") >book.sh
   ends_with() { cat >shown && tail -n "$(wc -l <shown)" output | tr -d '\r' | diff shown -; }
   export DIR && export -f ends_with
   grep -q shutdown book.sh
+  grep -q 'ndb-mgm upgrade' book.sh
   LD_LIBRARY_PATH=$BIN timeout 300 bash -eux -o pipefail book.sh 3>&- || { cat output && false; }
 }
 
