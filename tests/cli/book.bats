@@ -4,7 +4,7 @@ load cluster
 
 setup() { DIR=$(mktemp -d) ROOT=$BATS_TEST_DIRNAME/../..; }
 teardown() {
-  end_ours KILL "$DIR"/*.started "$DIR"/*.pid "$DIR"/cluster/*.pid "$DIR"/backups/ARCHIVE/*.pid
+  end_ours KILL "$DIR"/*.started "$DIR"/*.pid "$DIR"/cluster/{,sql/}*.pid "$DIR"/backups/ARCHIVE/*.pid
   rm -rf "$DIR"
 }
 
@@ -20,7 +20,7 @@ teardown() {
   export DIR && export -f ends_with
   grep -q shutdown book.sh
   grep -q 'ndb-mgm upgrade' book.sh
-  LD_LIBRARY_PATH=$BIN timeout 300 bash -eux -o pipefail book.sh 3>&- || { cat output && false; }
+  timeout 300 bash -eux -o pipefail book.sh 3>&- || { cat output && false; }
 }
 
 @test "the commands of the reference run" {
