@@ -1,7 +1,7 @@
 # shellcheck shell=bash disable=SC2154
 # The steps of add-node.sh --stock. NDB's programs start the processes, load rows and count them; these tools do the rest.
 for program in ndb_mgmd ndbd ndb_restore ndb_import ndb_desc ndb_select_count ndb_reorganize; do
-  [ -x "${NDB_STOCK:-}/$program" ] || fail "NDB_STOCK has to name a folder with $program; see docs/STOCK.md"
+  [ -x "${NDB_STOCK:-}/$program" ] || fail "NDB_STOCK has to name a folder with $program; see docs/internals/TESTING.md"
 done
 PATH=$PATH:$NDB_STOCK
 port=$(python3 -c 'import socket; print(socket.create_server(("127.0.0.1", 0)).getsockname()[1])')

@@ -7,7 +7,7 @@
 #   --json     what is done goes to standard error; standard output is one JSON line
 #   --keep     leave the cluster running, and its files
 #   --dir DIR  where the files go (a scratch directory that is removed at the end)
-#   --stock    the same job on NDB Cluster's own programs, which are in $NDB_STOCK (docs/STOCK.md)
+#   --stock    the same job on NDB Cluster's own programs, which are in $NDB_STOCK (docs/internals/TESTING.md)
 #
 # Everything runs on 127.0.0.1. The programs are looked for in $NDB_BIN, else in build/release, else in $PATH.
 # Exit status: 0 nothing lost, nothing doubled, no client saw an error, replicas equal. 1 otherwise. 2 usage.
