@@ -91,7 +91,7 @@ def steps_table(columns, cell):
 
 
 def seconds(step, figures):
-    if step + "_seconds" not in figures:
+    if step in ("count", "kill") or step + "_seconds" not in figures:  # these two take no time at any size
         return ""
     return f"{figures[step + '_seconds']:.1f} ({figures[step + '_processor_seconds']:.1f})"
 
@@ -105,14 +105,19 @@ def sentence(size, words, clauses, figures):
     return f"* {size:,} {words}:\n" + ";\n".join(textwrap.fill(c, 119, initial_indent="  ", subsequent_indent="  ") for c in said) + "."
 
 
+def largest(found, scenario):
+    """[(size, figures)] of the largest size, or [] if the scenario was not measured."""
+    return sorted(found.get(scenario, {}).items())[-1:]
+
+
 def tables(found):
-    columns = [(f"{size:,} rows", figures) for size, figures in sorted(found.get("rows", {}).items())]
-    columns += [(f"{size:,} wide rows, 2 GB", figures) for size, figures in found.get("wide", {}).items()]
+    columns = [(f"{size:,} rows", figures) for size, figures in largest(found, "rows")]
+    columns += [(f"{size:,} wide rows, 2 GB", figures) for size, figures in largest(found, "wide")]
     lines = ["Elapsed seconds, and in brackets the processor seconds of the cluster's processes:", "", *steps_table(columns, seconds), "",
              "The clients' p99 latency · their longest pause, in milliseconds:", "",
              *steps_table(columns, latencies), ""]
     for scenario, (words, *clauses) in OTHERS.items():
-        lines += [sentence(size, words, clauses, figures) for size, figures in sorted(found.get(scenario, {}).items())]
+        lines += [sentence(size, words, clauses, figures) for size, figures in largest(found, scenario)]
     return "\n".join(lines)
 
 
