@@ -1,5 +1,5 @@
 // How results of SQL statements are printed: a table for people; CSV, TSV and JSON for programs. What these three hold,
-// ndb-import reads back as the same values (docs/FORMATS.md, section 10).
+// ndb-import reads back as the same values (docs/internals/FORMATS.md, section 10).
 #pragma once
 #include <functional>
 #include <memory>

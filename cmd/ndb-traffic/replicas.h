@@ -1,4 +1,4 @@
-// What the nodes themselves say they hold of a table: `ndb describe table` (docs/PROTOCOL.md).
+// What the nodes themselves say they hold of a table: `ndb describe table` (docs/internals/PROTOCOL.md).
 #pragma once
 #include <map>
 #include <string>

@@ -1,4 +1,4 @@
-// Writes the change feed of a cluster into its archive (docs/FEED.md), from where the last run has stopped.
+// Writes the change feed of a cluster into its archive (docs/internals/FEED.md), from where the last run has stopped.
 #pragma once
 #include <functional>
 #include <string>

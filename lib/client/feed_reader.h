@@ -1,4 +1,4 @@
-// The deterministic core of a change feed (docs/FEED.md): it reads the redo logs of one member of each node group and
+// The deterministic core of a change feed (docs/internals/FEED.md): it reads the redo logs of one member of each node group and
 // delivers the changes of durable epochs, each exactly once. client/cluster.h has the blocking interface, Feed.
 #pragma once
 #include <map>

@@ -1,6 +1,6 @@
 // What follows from the writes of one request: rows of unique indexes and of other hidden tables, the actions of
 // foreign keys, the parts of long values; and whether the constraints allow them. All of it is part of the owner's
-// transaction, so two-phase commit makes all changes or none (docs/SCHEMA.md).
+// transaction, so two-phase commit makes all changes or none (docs/internals/TABLES.md).
 //
 // A plan is a pure function of the request and of rows that were read under locks. advance() computes it from the
 // start, as far as these rows allow, and says what it needs next. Plain inserts need nothing, and neither

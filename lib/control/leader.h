@@ -2,7 +2,7 @@
 // of the whole cluster, and the wanted membership of the log. Every management server and data node holds one Leader.
 // It acts while Member::leading(), and always stores heartbeats (management servers receive all of them, for reports).
 //
-// Leases (docs/PROTOCOL.md, section 5). By its own clock, a data node may serve until `sent` + lease, where `sent` is
+// Leases (docs/internals/PROTOCOL.md, section 5). By its own clock, a data node may serve until `sent` + lease, where `sent` is
 // when it sent the heartbeat that was answered. The leader counts from its answer, which is later, and adds a margin
 // for clock drift. So a node that is declared dead for silence has already stopped serving (invariant I6). A node that
 // is given a shorter lease keeps a longer one that it has: the leader waits for the one that ends last. A new leader

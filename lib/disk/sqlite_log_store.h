@@ -1,4 +1,4 @@
-// A Store in one SQLite file (docs/FORMATS.md): write-ahead log, synchronous=FULL, on a thread of its own.
+// A Store in one SQLite file (docs/internals/FORMATS.md): write-ahead log, synchronous=FULL, on a thread of its own.
 //
 // Promises: what is reported as stored survives the loss of power. Orders are carried out in their order; those that
 // wait together share one transaction and one fsync. After the first failed write or fsync nothing more is written:

@@ -1,5 +1,5 @@
 // Checkpoints: all rows of a worker's fragments in one file, written in the background while transactions continue
-// (docs/FORMATS.md). Fuzzy: each row is as it was when the scan reached it; replaying redo from `from` on brings all
+// (docs/internals/FORMATS.md). Fuzzy: each row is as it was when the scan reached it; replaying redo from `from` on brings all
 // rows up to date.
 //
 //   file    "NDBCKPT1", then chunks: head · for each fragment (fragment · records .. · rows .. · fragment_end) · end

@@ -22,7 +22,7 @@ struct Placement {
 
 class ColdRows {
  public:
-  // An entry of a checkpoint begins with one of these (docs/FORMATS.md).
+  // An entry of a checkpoint begins with one of these (docs/internals/FORMATS.md).
   enum class Entry : std::uint8_t { image, segment, layout, remnant };
   // Where a pass over the rows has come to.
   struct Pass {

@@ -58,7 +58,7 @@ void SegmentWriter::add(const Batch& batch, bool doubtful) {
   for (const TableId id : batch.vanished) put({.kind = EntryKind::dropped, .table = id, .epoch = batch.epoch}, {});
   epoch_ = batch.epoch;
   time_ms_ = batch.time_ms;
-  // This kind uses two fields for other purposes (docs/FORMATS.md).
+  // This kind uses two fields for other purposes (docs/internals/FORMATS.md).
   put({.kind = EntryKind::complete, .fragment = doubtful, .epoch = epoch_, .number = time_ms_}, {});
 }
 

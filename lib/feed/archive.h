@@ -1,4 +1,4 @@
-// The archive: the change feed in files, for point-in-time recovery (docs/FEED.md; docs/FORMATS.md, section 12). Each
+// The archive: the change feed in files, for point-in-time recovery (docs/internals/FEED.md; docs/internals/FORMATS.md, section 12). Each
 // segment has the form of a backup's part, with a head, blocks of entries, and an end that names its epochs.
 #pragma once
 #include <functional>

@@ -1,4 +1,4 @@
-// Committed changes outside a stream: in backups, in archives and on their way to readers (docs/FORMATS.md).
+// Committed changes outside a stream: in backups, in archives and on their way to readers (docs/internals/FORMATS.md).
 //
 //   entry head, 40 bytes   u32 bytes in all · u8 kind · u8 flags · u16 fragment · u32 table · u32 0 · u64 epoch ·
 //                          u64 session · u64 number, then changes as in a stream record (store/change.h)

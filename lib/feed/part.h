@@ -1,4 +1,4 @@
-// One file of a backup: what one worker of one data node has written of it (docs/FORMATS.md).
+// One file of a backup: what one worker of one data node has written of it (docs/internals/FORMATS.md).
 //
 //   file      header · blocks .. · index · trailer
 //   header    "NDBPART1" · u32 crc32c of what follows · u32 bytes of the envelope · PartName: u64 backup ·

@@ -1,4 +1,4 @@
-// Reads the committed changes out of one worker's redo log, from one epoch mark to the next (docs/FEED.md). It does no
+// Reads the committed changes out of one worker's redo log, from one epoch mark to the next (docs/internals/FEED.md). It does no
 // input or output: its owner fetches what wanted() names and passes it to on_bytes().
 //
 // It first finds its place with a binary search over the epochs in the heads of blocks.

@@ -1,4 +1,4 @@
-// Rows as text files hold them: one Record a row, read piece by piece. docs/FORMATS.md, section 10, has the formats;
+// Rows as text files hold them: one Record a row, read piece by piece. docs/internals/FORMATS.md, section 10, has the formats;
 // what ndb-sql prints in one of them, ndb-import reads back as the same values.
 #pragma once
 #include <string>

@@ -1,4 +1,4 @@
-// The tables and databases in a client's catalog (docs/FORMATS.md).
+// The tables and databases in a client's catalog (docs/internals/FORMATS.md).
 //
 //   u32 count, tables that are not recent ·  databases · u32 count, recent tables (meta/recent.h) · u8 level ·
 //   tablespaces · u8 the tablespaces are a filler · databases with their details · table locks ·

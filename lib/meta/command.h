@@ -212,7 +212,7 @@ struct IndexesReady {
 };
 
 // Gives a table another definition; columns are matched by name. If rows must be checked or copied, this starts a job
-// (docs/SCHEMA.md), and the result has its id.
+// (docs/internals/TABLES.md), and the result has its id.
 struct RedefineTable {
   Table table;
   std::uint64_t based_on = 0;  // fingerprint() of the definition that it was made from; 0 = any

@@ -1,4 +1,4 @@
-// The identities of tables and columns, and the journal of changes of definitions (docs/FEED.md). Both exist from
+// The identities of tables and columns, and the journal of changes of definitions (docs/internals/FEED.md). Both exist from
 // kLevelWithJournal on.
 //
 // apply() compares the definitions before and after each entry of the metadata log, and appends one event for each that

@@ -3,7 +3,7 @@
 // key -> 64-bit hash -> bucket (3840 a table) -> fragment (`map`) -> node group -> replicas = the group's members.
 //
 // The distribution alone decides about double writing during a reorganisation: the write targets of a bucket are one
-// fragment, or two (docs/REORG.md).
+// fragment, or two (docs/internals/REORG.md).
 #pragma once
 #include <memory>
 #include <optional>
@@ -89,7 +89,7 @@ inline bool same_type(const Column& a, const Column& b) {
          a.domain == b.domain && a.members == b.members;
 }
 
-enum class Phase : std::uint8_t {  // of a reorganisation (docs/REORG.md)
+enum class Phase : std::uint8_t {  // of a reorganisation (docs/internals/REORG.md)
   none = 0,
   prepare,   // new fragments exist, empty, invisible           reads old   writes old
   doubling,  // waiting for every node to have this view        reads old   writes old, then new
@@ -244,7 +244,7 @@ struct Check {
 enum class Balance : std::uint8_t { rp_by_ldm, ra_by_ldm, rp_by_node, ra_by_node };
 inline constexpr const char* kBalances[] = {"FOR_RP_BY_LDM", "FOR_RA_BY_LDM", "FOR_RP_BY_NODE", "FOR_RA_BY_NODE"};
 
-// Why a table exists. All but the first kind are hidden, and belong to a table of a user (docs/SCHEMA.md).
+// Why a table exists. All but the first kind are hidden, and belong to a table of a user (docs/internals/TABLES.md).
 enum class Purpose : std::uint8_t {
   user,
   unique_index,  // also the table of a full-text or a global index

@@ -1,4 +1,4 @@
-// The bytes of a table (docs/FORMATS.md, section 5).
+// The bytes of a table (docs/internals/FORMATS.md, section 5).
 #include <algorithm>
 
 #include "meta/catalog_codec.h"

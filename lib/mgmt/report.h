@@ -1,4 +1,4 @@
-// The JSON about the cluster for people and tools (docs/PROTOCOL.md, section 3.2), made from a catalog and the reports
+// The JSON about the cluster for people and tools (docs/internals/PROTOCOL.md, section 3.2), made from a catalog and the reports
 // of the processes. Pure.
 #pragma once
 #include <map>

@@ -1,5 +1,5 @@
 // A management server: one machine that holds a member of the metadata log, the links to the other processes, the
-// services that run beside the leader, and the text sessions of operators (docs/PROTOCOL.md).
+// services that run beside the leader, and the text sessions of operators (docs/internals/PROTOCOL.md).
 //
 // Promises
 //  * First start: the management server with the lowest node id begins the log and proposes the configuration as

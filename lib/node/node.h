@@ -1,5 +1,5 @@
 // A data node: one member of the metadata log, the links to its peers, the services that run beside a leader, and W
-// workers (docs/ARCHITECTURE.md). A single worker is stepped here; several are parts (worker_part.h).
+// workers (docs/internals/ARCHITECTURE.md). A single worker is stepped here; several are parts (worker_part.h).
 //
 //   frame in -> messages to worker kControl: here
 //            -> messages to worker w: its reorg::Mover, else txn::Worker

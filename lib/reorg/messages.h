@@ -1,4 +1,4 @@
-// Messages of a reorganisation, between workers and to the leader (docs/PROTOCOL.md).
+// Messages of a reorganisation, between workers and to the leader (docs/internals/PROTOCOL.md).
 #pragma once
 #include <vector>
 

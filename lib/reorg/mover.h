@@ -1,5 +1,5 @@
 // Carries out a reorganisation: one mover beside each worker. It reads the phase of each table from the catalog and
-// does the work of that phase for every fragment whose primary is on its worker (docs/REORG.md):
+// does the work of that phase for every fragment whose primary is on its worker (docs/internals/REORG.md):
 //
 //   copying    share-locks moving rows a range at a time, sends them to their new primary, unlocks on its answer
 //   deciding   holds back writes to a few buckets at a time and compares count and checksum with the new primary's

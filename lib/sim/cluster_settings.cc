@@ -1,4 +1,4 @@
-// What a seed draws for a cluster: docs/TESTING.md lists the dimensions.
+// What a seed draws for a cluster: docs/internals/TESTING.md lists the dimensions.
 #include <algorithm>
 
 #include "sim/cluster.h"

@@ -1,4 +1,4 @@
-// A change of one row as streams, the redo log, row moves and backups carry it (docs/FORMATS.md):
+// A change of one row as streams, the redo log, row moves and backups carry it (docs/internals/FORMATS.md):
 //
 //   change, 16 bytes   u8 kind · u8 flags · u16 key bytes · u32 image bytes · u64 hash, then key, then image
 //                      (put: no key, it is in the image; remove: no image)

@@ -1,4 +1,4 @@
-// The row of a side table that bounds the AUTO_INCREMENT counter of its table (docs/FORMATS.md).
+// The row of a side table that bounds the AUTO_INCREMENT counter of its table (docs/internals/FORMATS.md).
 #pragma once
 #include "store/long_value.h"
 #include "store/row.h"

@@ -1,4 +1,4 @@
-// Records of a fragment's replication stream (docs/FORMATS.md). The same bytes are sent to the backups, kept in a
+// Records of a fragment's replication stream (docs/internals/FORMATS.md). The same bytes are sent to the backups, kept in a
 // buffer until they are committed, and written to the redo log. A record's sequence number is its position in the
 // stream, from 1. It is not stored: the message that carries records gives the number of the first one.
 //

@@ -1,4 +1,4 @@
-// The format of the redo log (docs/FORMATS.md): blocks of entries, each block with a checksum and its own position. A
+// The format of the redo log (docs/internals/FORMATS.md): blocks of entries, each block with a checksum and its own position. A
 // block holds the entries of one step of a worker. RedoWriter makes blocks, RedoReader reads them.
 //
 //   block head, 56 bytes   u32 magic · u32 crc32c of all that follows · u32 bytes in all · u32 flags · u64 position ·
@@ -65,7 +65,7 @@ struct RedoEntryHead {
   Epoch epoch;
 };
 static_assert(sizeof(RedoEntryHead) == 28);
-// The record of a `complete` entry; only feeds read it (docs/FEED.md).
+// The record of a `complete` entry; only feeds read it (docs/internals/FEED.md).
 struct EpochMark {
   Version version = 0;        // of the worker's catalog
   Epoch covers_after = 0;     // in this life, the log has every change of the epochs after this one

@@ -1,5 +1,5 @@
 // The most common record of a stream: a whole transaction that puts or removes one row. Runs of them are committed
-// together, and the redo log packs them (docs/FORMATS.md):
+// together, and the redo log packs them (docs/internals/FORMATS.md):
 //
 //   u8 marks · u64 session and u64 number, or u8 step from the number before · u16 bytes, unless they are the same as
 //   before · u64 hash · the image or, of a removed row, the key

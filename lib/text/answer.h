@@ -1,5 +1,5 @@
 // The client's side of the management protocol: requests as text, and answers read from a stream of bytes
-// (docs/PROTOCOL.md, section 1). request.h and reply.h are the server's side.
+// (docs/internals/PROTOCOL.md, section 1). request.h and reply.h are the server's side.
 //
 // Promises: bytes may be cut anywhere. Memory is bounded: an answer is at most as long as a frame.
 #pragma once

@@ -1,4 +1,4 @@
-// Replies of the management protocol (docs/PROTOCOL.md, section 1).
+// Replies of the management protocol (docs/internals/PROTOCOL.md, section 1).
 #pragma once
 #include <cstdint>
 #include <string>

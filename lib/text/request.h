@@ -1,4 +1,4 @@
-// Requests of the management protocol, read from a stream of bytes (docs/PROTOCOL.md, section 1).
+// Requests of the management protocol, read from a stream of bytes (docs/internals/PROTOCOL.md, section 1).
 //
 //   get status            a command of the table
 //   types: "NDB MGM"      its arguments, in any order

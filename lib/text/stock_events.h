@@ -1,5 +1,5 @@
 // Events as NDB's clients read them: blocks of "name=value" lines, with the numbers and fields of NDB's event types
-// (docs/PROTOCOL.md, section 7). What NDB has no type for is an InfoEvent: a text.
+// (docs/internals/PROTOCOL.md, section 7). What NDB has no type for is an InfoEvent: a text.
 #pragma once
 #include <cstdint>
 #include <string>

@@ -1,4 +1,4 @@
-// Table definitions as JSON: read by `ndb create table` and shown by `ndb describe table` (docs/PROTOCOL.md). Every
+// Table definitions as JSON: read by `ndb create table` and shown by `ndb describe table` (docs/internals/PROTOCOL.md). Every
 // definition that is shown can be read again. Only text/table.cc uses the JSON library.
 #pragma once
 #include <string>

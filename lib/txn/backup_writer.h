@@ -1,4 +1,4 @@
-// This worker's share of a backup (meta/backup.h, docs/BACKUP.md): the rows of the fragments that this node writes, and
+// This worker's share of a backup (meta/backup.h, docs/internals/BACKUP.md): the rows of the fragments that this node writes, and
 // every change that is committed to them until the backup's epoch is durable. Together they give the rows at the end of
 // that epoch.
 //

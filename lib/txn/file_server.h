@@ -1,4 +1,4 @@
-// Serves pieces of this worker's files to clients: the redo log to change feeds (docs/FEED.md), and parts of backups.
+// Serves pieces of this worker's files to clients: the redo log to change feeds (docs/internals/FEED.md), and parts of backups.
 // It keeps no redo for a reader, so no reader can hold up a writer.
 #pragma once
 #include <deque>

@@ -1,5 +1,5 @@
 // The state of a replica besides its rows: prepared transactions, decisions, outcomes. Checkpoints, the redo log and
-// the first batch of a fill contain it (docs/FORMATS.md).
+// the first batch of a fill contain it (docs/internals/FORMATS.md).
 #pragma once
 #include "base/bytes.h"
 #include "txn/context.h"

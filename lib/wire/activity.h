@@ -1,4 +1,4 @@
-// What data nodes tell management servers about their clients and their load (docs/PROTOCOL.md, "Activity").
+// What data nodes tell management servers about their clients and their load (docs/internals/PROTOCOL.md, "Activity").
 #pragma once
 #include "base/hash.h"
 #include "env/use.h"

@@ -1,4 +1,4 @@
-// The call Type::counter (docs/PROTOCOL.md, "Counters"): u32 request, u32 side table and CounterChange, answered with
+// The call Type::counter (docs/internals/PROTOCOL.md, "Counters"): u32 request, u32 side table and CounterChange, answered with
 // CounterReply. Numbers stop at 2^64 - 1, which is never given out.
 #pragma once
 #include <algorithm>

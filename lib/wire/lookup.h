@@ -1,4 +1,4 @@
-// The call `lookup` (docs/PROTOCOL.md, "Look-ups"): the rows of one fragment for many values of an ordered index. Nodes
+// The call `lookup` (docs/internals/PROTOCOL.md, "Look-ups"): the rows of one fragment for many values of an ordered index. Nodes
 // before kLevelWithLookups drop it.
 //
 //   request   u32 request, LookupRequest, the filter, the keys, the columns (columns.h), the u64 of a snapshot

@@ -1,5 +1,5 @@
 // Every message on a frame link. Hot ones (execute .. stream_ack) have fixed heads that are copied as they are,
-// followed by variable parts; the others are written with Writer and read with Reader. docs/PROTOCOL.md describes the
+// followed by variable parts; the others are written with Writer and read with Reader. docs/internals/PROTOCOL.md describes the
 // exchanges.
 #pragma once
 #include <cstdint>
@@ -248,7 +248,7 @@ struct HeartbeatOk {
 void encode(Writer& w, const HeartbeatOk& h);
 bool decode(Reader& r, HeartbeatOk* h);
 
-// Closing an epoch, step by step (docs/PROTOCOL.md). A node answers a step when its condition holds there.
+// Closing an epoch, step by step (docs/internals/PROTOCOL.md). A node answers a step when its condition holds there.
 enum class EpochStep : std::uint8_t {
   // It is in a later epoch, and every decision it made up to this one is visible at all participants.
   enter = 1,
@@ -381,7 +381,7 @@ struct OpResult {
 };
 static_assert(sizeof(OpResult) == 8);
 
-// Each request of a scan carries its position in a fragment (docs/PROTOCOL.md, section 9). To read all batches as of
+// Each request of a scan carries its position in a fragment (docs/internals/PROTOCOL.md, section 9). To read all batches as of
 // one moment, it also asks for a cursor at the node, which is named by link, scan number and fragment.
 enum CursorUse : std::uint8_t {
   kNoCursor = 0,        // the rows as they are

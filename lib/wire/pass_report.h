@@ -1,4 +1,4 @@
-// What a worker tells the management servers about its part of an alteration's pass (docs/PROTOCOL.md).
+// What a worker tells the management servers about its part of an alteration's pass (docs/internals/PROTOCOL.md).
 #pragma once
 #include <vector>
 

@@ -1,4 +1,4 @@
-// The call Type::snapshot (docs/PROTOCOL.md, "Snapshots"): u32 request, then SnapshotCall.
+// The call Type::snapshot (docs/internals/PROTOCOL.md, "Snapshots"): u32 request, then SnapshotCall.
 #pragma once
 #include <cstdint>
 

@@ -1,4 +1,4 @@
-// The calls about table locks (docs/PROTOCOL.md, "Table locks"). Each begins with u32 request.
+// The calls about table locks (docs/internals/PROTOCOL.md, "Table locks"). Each begins with u32 request.
 //
 //   Type::table_lock, to a data node    u64 id, the tables (meta/table_locks.h); none ends the lock.
 //                                       The answer is the u64 version of a catalog that has the change.

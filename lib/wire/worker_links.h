@@ -1,4 +1,4 @@
-// Links between the workers of two data nodes (docs/PROTOCOL.md, section 4). The messages have a fixed size and are
+// Links between the workers of two data nodes (docs/internals/PROTOCOL.md, section 4). The messages have a fixed size and are
 // copied as they are; a receiver refuses any other size.
 #pragma once
 #include "wire/messages.h"

@@ -10,7 +10,7 @@ using log::Log;
 using log::Role;
 using World = test::LogStory;
 
-// Messages by hand, as docs/FORMATS.md says.
+// Messages by hand, as docs/internals/FORMATS.md says.
 std::string append_entries(std::uint64_t term, std::uint64_t previous, std::uint64_t previous_term,
                            std::uint32_t entries = 0, std::uint64_t committed = 0, std::uint64_t entry_term = 0) {
   Writer w;

@@ -14,7 +14,7 @@ namespace {
 const std::string kAlive = "check connection reply\nresult: Ok\n\n";
 
 // Which arguments a command has, as clients know it: those of NDB send what its own server demands, ours what
-// docs/PROTOCOL.md says. This does not come from the server's table, which is what is tested here.
+// docs/internals/PROTOCOL.md says. This does not come from the server's table, which is what is tested here.
 struct Command {
   std::string name;
   std::string needs_numbers, needs_texts, numbers, texts;  // joined by commas

@@ -1,4 +1,4 @@
-// Who gets which node id from a management server: a row of the rules each (docs/PROTOCOL.md).
+// Who gets which node id from a management server: a row of the rules each (docs/internals/PROTOCOL.md).
 #include "mgmt_server_world.h"
 
 using namespace ndb;
