@@ -43,14 +43,16 @@ void EventRunner::queue(const ObjectName& event, bool runs) {
   auto element = std::make_unique<Event_queue_element>();
   if (runs && !Events::get_db_repository()->load_named_event(thd_, &database, &name, element.get()))
     return queue_of_scheduler->update_event(thd_, &database, &name, element.release());
-  thd_->clear_error();  // it may have been dropped
+  if (runs && thd_->is_error() && thd_->get_stmt_da()->sql_errno() != ER_EVENT_DOES_NOT_EXIST) unread_.insert(event);
+  thd_->clear_error();
   queue_of_scheduler->drop_event(thd_, &database, &name);
 }
 
 void EventRunner::follow(const std::set<ObjectName>& shared, const std::set<ObjectName>& changed) {
   const bool has_led = leads();
   choose_role(has_scheduler() && !shared.empty());
-  for (const ObjectName& event : changed) queue(event, leads() || !shared.contains(event));
+  unread_.insert(changed.begin(), changed.end());
+  for (const ObjectName& event : std::exchange(unread_, {})) queue(event, leads() || !shared.contains(event));
   if (has_led != leads()) std::ranges::for_each(shared, [&](const ObjectName& event) { queue(event, leads()); });
   if (int error = 0; scheduler_is_held.exchange(false)) {
     for (const ObjectName& event : shared) queue(event, false);

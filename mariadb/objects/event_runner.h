@@ -23,6 +23,7 @@ class EventRunner {
 
   THD* thd_;
   std::unique_ptr<HeldLock> lead_;
+  std::set<ObjectName> unread_;  // their table may have been locked
   Time next_try_ = 0;
 };
 

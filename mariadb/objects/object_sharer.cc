@@ -182,8 +182,9 @@ ObjectSharer::Entries ObjectSharer::changes_in(const Family& family, const Objec
     };
     const bool joins =
         (report.shares && report.shares(name)) || std::ranges::any_of(report.renames, takes_it) ||
-        (name.is_account() ? is_new && report.shares_new_accounts
-                           : report.shares_new && (is_new || kind.version(known->second) != kind.version(state)));
+        ((report.creates & family.bit) != 0 &&
+         (name.is_account() ? is_new && report.shares_new_accounts
+                            : report.shares_new && (is_new || kind.version(known->second) != kind.version(state))));
     if (unpushed_new_.contains(name) ||
         (is_shared(name) ? is_new || kind.essence(known->second) != kind.essence(state) : joins))
       wanted.push_back(name);
@@ -229,10 +230,21 @@ Result<Objects> ObjectSharer::read_with_idle_events(Family& family, const Object
   return family.objects->read(*catalog_);
 }
 
+// A statement may just have written an object that it has yet to report. That object must still be new then.
+void ObjectSharer::leave_unreported(const Family& family, const Entries& written, Objects* now) const {
+  const auto is_local = [&](const auto& object) { return !is_shared(object.first) && !written.contains(object.first); };
+  for (auto object = now->begin(); object != now->end();) {
+    const auto known = family.known.find(object->first);
+    if (is_local(*object) && known != family.known.end()) object->second = known->second;
+    object = is_local(*object) && known == family.known.end() ? now->erase(object) : std::next(object);
+  }
+}
+
 Result<bool> ObjectSharer::push(Family& family, const ObjectReport& report) {
   auto now = read_with_idle_events(family, report);
   if (!now) return unpushed_ |= family.bit, now.failure();
   const Entries entries = changes_in(family, *now, report);
+  if ((report.creates & family.bit) == 0) leave_unreported(family, entries, &*now);
   Failure failure;
   if (!entries.empty()) {
     const ObjectName& first = entries.begin()->first;

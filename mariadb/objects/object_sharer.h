@@ -26,6 +26,7 @@ struct ObjectReport {
   std::set<ObjectName> unshares{};
   std::vector<std::pair<ObjectName, ObjectName>> renames{};  // of accounts
   std::optional<TableName> new_table{};                      // the triggers of an earlier one must not return
+  unsigned creates = 0;  // the families in which it can have made or replaced an object
 };
 
 class ObjectSharer {
@@ -58,6 +59,7 @@ class ObjectSharer {
   Failure follow_tables();
   Failure apply(Family& family);
   Entries changes_in(const Family& family, const Objects& now, const ObjectReport& report);
+  void leave_unreported(const Family& family, const Entries& written, Objects* now) const;
   Result<bool> push(Family& family, const ObjectReport& report);
   Result<Objects> read_with_idle_events(Family& family, const ObjectReport& report);
   void follow_events();

@@ -150,6 +150,7 @@ bool share_changed_objects(THD* thd) {
   ObjectReport report{families_of(lex), hash_of_statement(*thd),
                       settings::shares_objects(thd) && cluster_shares_objects(), settings::shares_accounts(thd)};
   if (report.families == 0) return false;
+  report.creates = (report.families & kRoutines) != 0 ? unsigned{kRoutines} : report.families;
   if (report.families == kAccounts) add_named_accounts(thd, &report);
   if (lex.sql_command == SQLCOM_CREATE_TABLE && !thd->is_error() && !lex.create_info.if_not_exists() &&
       lex.query_tables != nullptr)

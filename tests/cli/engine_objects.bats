@@ -120,6 +120,16 @@ shown() {
   on 1 'DROP EVENT tick'
 }
 
+# The INSERT stands for a CREATE EVENT that has written its row, but has not ended yet.
+@test "a new event is shared, although the server has looked for expired ones during its statement" {
+  on 1 "$OBJECTS; SET GLOBAL event_scheduler = ON; SET sql_mode = '';
+        INSERT INTO mysql.event SET db = '$DB', name = 'late', body = 'DO 1', body_utf8 = 'DO 1', definer = current_user(),
+          status = 'DISABLED', interval_value = 1, interval_field = 'DAY', starts = now(), originator = 1;
+        DO sleep(1); CREATE EVENT IF NOT EXISTS late ON SCHEDULE EVERY 1 DAY DO DO 1"
+  gives 2 "SELECT name FROM mysql.event WHERE db = '$DB' ORDER BY name" 'e;late'
+  on 1 'DROP EVENT late'
+}
+
 @test "marked accounts are shared with their grants, a revocation holds at once, and no log has a password" {
   on 1 "CREATE TABLE t (n INT, m INT); INSERT INTO t VALUES (7, 8);
         CREATE USER ada@localhost IDENTIFIED BY 'sesame', bob@localhost IDENTIFIED BY 'sesame';
