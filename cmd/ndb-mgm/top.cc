@@ -48,6 +48,7 @@ class Screen {
     ::tcgetattr(STDIN_FILENO, &g_before);
     termios quiet = g_before;
     quiet.c_lflag &= ~static_cast<tcflag_t>(ICANON | ECHO);
+    quiet.c_lflag |= NOFLSH;  // Ctrl-C would discard pending output, in the middle of a character or a code
     ::tcsetattr(STDIN_FILENO, TCSANOW, &quiet);
     for (const int signal : {SIGINT, SIGTERM, SIGHUP, SIGQUIT}) handle(signal, ended_by_signal);
     handle(SIGWINCH, resized);

@@ -98,6 +98,7 @@ EOS
   run ndb-mgm top --once
   [[ "$status" -eq 0 && "$output" == *"NODE  GROUP"*"serves"* && "$output" != *$'\e'* ]]
   run in_terminal 60 12 ndb-mgm top
+  cat -v <<<"$output"
   [[ "$output" == *$'\e[?1049h'* && "$output" == *$'\e[?25h\e[?1049l'*"status 0 echo while it ran 0"* ]]
   kill_all node4
   sees_it() { [[ "$(ndb-mgm top --once | sed -n 2p)" == "node 4 is down"* ]]; }
