@@ -82,27 +82,27 @@ void encode(Writer& w, const raft_message& m, std::size_t bytes_max) {
   w.u8(kLogFormat);
   w.u8(static_cast<std::uint8_t>(m.type));
   switch (m.type) {
-    case RAFT_IO_APPEND_ENTRIES:
+    case kAppendEntries:
       encode_append(w, m.append_entries, bytes_max);
       break;
-    case RAFT_IO_APPEND_ENTRIES_RESULT:
+    case kAppendEntriesResult:
       w.u64(m.append_entries_result.term);
       w.u64(m.append_entries_result.rejected);
       w.u64(m.append_entries_result.last_log_index);
       break;
-    case RAFT_IO_REQUEST_VOTE:
+    case kRequestVote:
       w.u64(m.request_vote.term);
       w.u64(m.request_vote.candidate_id);
       w.u64(m.request_vote.last_log_index);
       w.u64(m.request_vote.last_log_term);
       w.u8(static_cast<std::uint8_t>((m.request_vote.disrupt_leader ? 1 : 0) | (m.request_vote.pre_vote ? 2 : 0)));
       break;
-    case RAFT_IO_REQUEST_VOTE_RESULT:
+    case kRequestVoteResult:
       w.u64(m.request_vote_result.term);
       w.u8(static_cast<std::uint8_t>((m.request_vote_result.vote_granted ? 1 : 0) |
-                                     (m.request_vote_result.pre_vote == raft_tribool_true ? 2 : 0)));
+                                     (is_pre_vote(m.request_vote_result) ? 2 : 0)));
       break;
-    case RAFT_IO_TIMEOUT_NOW:
+    case kTimeoutNow:
       w.u64(m.timeout_now.term);
       w.u64(m.timeout_now.last_log_index);
       w.u64(m.timeout_now.last_log_term);
@@ -115,7 +115,7 @@ void encode(Writer& w, const raft_message& m, std::size_t bytes_max) {
 std::size_t encode_piece(Writer& w, std::uint64_t term, const Snapshot& s, std::size_t offset) {
   const std::size_t bytes = std::min(limits::kMetaPieceBytes, s.data.size() - offset);
   w.u8(kLogFormat);
-  w.u8(RAFT_IO_INSTALL_SNAPSHOT);
+  w.u8(kInstallSnapshot);
   w.u64(term);
   w.u64(s.index);
   w.u64(s.term);
@@ -134,15 +134,15 @@ bool decode(Bytes bytes, Message* m) {
   std::uint8_t flags = 0;
   bool fits = true;
   switch (m->type) {
-    case RAFT_IO_APPEND_ENTRIES:
+    case kAppendEntries:
       fits = decode_append(r, m);
       break;
-    case RAFT_IO_APPEND_ENTRIES_RESULT:
+    case kAppendEntriesResult:
       m->term = r.u64();
       m->rejected = r.u64();
       m->index = r.u64();
       break;
-    case RAFT_IO_REQUEST_VOTE:
+    case kRequestVote:
       m->term = r.u64();
       m->id = r.u64();
       m->index = r.u64();
@@ -150,14 +150,14 @@ bool decode(Bytes bytes, Message* m) {
       flags = r.u8();
       fits = m->id != 0 && m->index_term <= m->term && (m->index == 0) == (m->index_term == 0);
       break;
-    case RAFT_IO_REQUEST_VOTE_RESULT:
+    case kRequestVoteResult:
       m->term = r.u64();
       flags = r.u8();
       break;
-    case RAFT_IO_INSTALL_SNAPSHOT:
+    case kInstallSnapshot:
       fits = decode_snapshot(r, m);
       break;
-    case RAFT_IO_TIMEOUT_NOW:
+    case kTimeoutNow:
       m->term = r.u64();
       m->index = r.u64();
       m->index_term = r.u64();
@@ -236,7 +236,7 @@ raft_entry* build_entries(const std::vector<Entry>& entries) {
   for (std::size_t i = 0; i < entries.size(); ++i) {
     const Entry& e = entries[i];
     built[i].term = e.term;
-    built[i].type = e.type;
+    built[i].type = static_cast<EntryType>(e.type);
     built[i].buf.base = at;
     built[i].buf.len = e.data.size();
     built[i].batch = batch;

@@ -1,4 +1,4 @@
-// Raft's messages and memberships as bytes (docs/FORMATS.md). Private to the metadata log.
+// Raft's messages and memberships as bytes (docs/internals/FORMATS.md). Private to the metadata log.
 //
 // Decoding copies everything out of the input and checks every bound, and every rule of the protocol that can be
 // checked without the receiver's state. libraft trusts its input (its assertions are compiled out), so a message

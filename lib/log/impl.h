@@ -2,7 +2,7 @@
 // Private.
 //
 // How a call runs: time is set, libraft is called, and run_until_idle() then runs the completions that libraft
-// expects "later" (sends, its own snapshots) until none is left. Where libraft 0.15 is looser than the Raft paper,
+// expects "later" (sends, its own snapshots) until none is left. Where libraft is looser than the Raft paper,
 // this code is strict:
 //
 // - A leader counts replicas only once an entry of its own term is stored here (paper, 5.4.2). Until then the answers
@@ -69,6 +69,7 @@ struct Log::Impl {
 
   Failure start(Time now);
   void run_until_idle();
+  void settle() { raft.settle(memberships.empty() ? 0 : memberships.rbegin()->first); }
   void at(Time t);
   void hold_back();
   template <class Call>
@@ -79,7 +80,7 @@ struct Log::Impl {
   bool leading() const { return running() && raft.state == RAFT_LEADER; }
   bool calm() const;
   bool may_change_membership() const;
-  std::uint64_t term_of(std::uint64_t index) const;  // 0 = not in the log
+  std::uint64_t term_of(std::uint64_t index) const { return raft.term_of(index); }
 
   void receive(std::uint64_t from, codec::Message&& m);
   void vote(std::uint64_t from, raft_message& request);
@@ -125,11 +126,10 @@ struct Log::Impl {
   std::optional<Store::State> loaded;  // ahead of the start
   const std::uint64_t id;
   Prng prng;
-  Raft raft{};
+  Libraft raft;
   raft_io io{};
   raft_fsm fsm{};
-  raft_io_tick_cb tick_cb = nullptr;
-  raft_io_recv_cb recv_cb = nullptr;
+  raft_term term_in_store = 0;
   bool started = false;
   Failure failure;
   Time now = 0;

@@ -71,7 +71,7 @@ bool Log::vote_alone(Time now, std::uint64_t term, const std::vector<std::uint64
   if (!i.running() || i.leading() || store_awaited() != 0) return false;
   if (last_index() == 0 || last_index() < i.known_committed) return false;
   codec::Message m;
-  m.type = RAFT_IO_APPEND_ENTRIES;
+  m.type = kAppendEntries;
   m.index = last_index();
   m.index_term = last_term();
   m.commit = commit_index();
@@ -102,7 +102,7 @@ void Log::tick(Time now) {
   i.send_pieces();
   i.hold_back();
   i.before_self_election();
-  i.tick_cb(&i.io);
+  i.raft.tick();
   i.run_until_idle();
 }
 
@@ -184,14 +184,10 @@ bool Log::propose(Time now, std::string data) {
   i.at(now);
   if (!i.leading() || data.empty()) return false;
   raft_buffer buffer = codec::build_buffer(data);
-  auto* request = new ApplyRequest{};
-  int rv = raft_apply(&i.raft, request, &buffer, 1, [](ApplyRequest* r, int, void*) { delete r; });
-  if (rv != 0) {
-    raft_free(buffer.base);
-    delete request;
-  }
+  const bool taken = submit<ApplyRequest>([&](auto* r, auto done) { return raft_apply(&i.raft, r, &buffer, 1, done); });
+  if (!taken) raft_free(buffer.base);
   i.run_until_idle();
-  return rv == 0;
+  return taken;
 }
 
 std::vector<MemberInfo> Log::members() const {
@@ -209,11 +205,9 @@ template <class Call>
 bool Log::Impl::change(Time t, Call call) {
   at(t);
   if (!leading() || !may_change_membership()) return false;
-  auto* request = new ChangeRequest{};
-  int rv = call(&raft, request, [](ChangeRequest* r, int) { delete r; });
-  if (rv != 0) delete request;
+  const bool taken = submit<ChangeRequest>([&](auto* r, auto done) { return call(&raft, r, done); });
   run_until_idle();
-  return rv == 0;
+  return taken;
 }
 
 bool Log::add(Time now, std::uint64_t raft_id) {
@@ -244,11 +238,10 @@ bool Log::transfer(Time now, std::uint64_t raft_id) {
   Impl& i = *impl_;
   i.at(now);
   if (!i.leading()) return false;
-  auto* request = new TransferRequest{};
-  int rv = raft_transfer(&i.raft, request, raft_id, [](TransferRequest* r) { delete r; });
-  if (rv != 0) delete request;
+  const bool taken =
+      submit<TransferRequest>([&](auto* r, auto done) { return raft_transfer(&i.raft, r, raft_id, done); });
   i.run_until_idle();
-  return rv == 0;
+  return taken;
 }
 
 // --- Impl: start, steps and end
@@ -302,6 +295,7 @@ Failure Log::Impl::start(Time start_now) {
   raft_set_snapshot_trailing(&raft, trailing);
   raft_set_max_catch_up_round_duration(&raft, static_cast<unsigned>(limits::kMetaPromotion / kMillisecond));
   raft_set_pre_vote(&raft, true);
+  raft.lift_limits();
   int rv = raft_start(&raft);
   if (failure) return failure;
   if (rv != 0) {
@@ -330,6 +324,7 @@ void Log::Impl::run_until_idle() {
       f();
     }
     if (!running()) return;
+    settle();
     if (store.failed()) {
       fail_to_write();
       return;
@@ -345,8 +340,8 @@ void Log::Impl::run_until_idle() {
     if ((exact || raft.last_stored > stored_index) && install == nullptr) raft.last_stored = stored_index;
     if (raft.state == RAFT_LEADER && barrier_term != raft.current_term) {
       barrier_term = raft.current_term;
-      auto* request = new BarrierRequest{};
-      if (raft_barrier(&raft, request, [](BarrierRequest* r, int) { delete r; }) != 0) delete request;
+      if (log.last_term() != barrier_term)
+        submit<BarrierRequest>([&](auto* r, auto done) { return raft_barrier(&raft, r, done); });
       continue;
     }
     if (!held.empty() && (raft.state != RAFT_LEADER || stored_term == raft.current_term)) {
@@ -370,14 +365,13 @@ bool Log::Impl::announce_commit() {
   announced_to.resize(raft.configuration.n);
   bool tells = is_new;
   for (unsigned i = 0; i < raft.configuration.n; ++i) {
-    auto& progress = raft.leader_state.progress[i];
-    const std::uint64_t can_commit = std::min(progress.match_index, raft.commit_index);
+    const std::uint64_t can_commit = std::min(raft.match_index(i), raft.commit_index);
     const bool has_more = can_commit > std::exchange(announced_to[i], can_commit);
     if (!is_new && (!has_more || raft.configuration.servers[i].id == id)) continue;
-    progress.last_send = 0;
+    raft.make_heartbeat_due(i);
     tells = true;
   }
-  if (tells) tick_cb(&io);
+  if (tells) raft.tick();
   return tells;
 }
 
@@ -391,7 +385,7 @@ bool Log::Impl::calm() const {
 
 bool Log::Impl::may_change_membership() const {
   return raft.transfer == nullptr && raft.configuration_uncommitted_index == 0 && raft.leader_state.promotee_id == 0 &&
-         raft.leader_state.change == nullptr && term_of(raft.commit_index) == raft.current_term;
+         !raft.changes_membership() && term_of(raft.commit_index) == raft.current_term;
 }
 
 bool lone_voter(const std::vector<MemberInfo>& members, std::uint64_t id) {
@@ -430,20 +424,12 @@ void Log::Impl::hold_back() {
 // libraft makes a lone voter leader when its time-out ends, without an election and in the current term. Here it first
 // gets a new term.
 void Log::Impl::before_self_election() {
-  if (raft.state != RAFT_FOLLOWER || !lone_voter(log.members(), id)) return;
+  if (raft.state != RAFT_FOLLOWER || !lone_voter(log.members(), id) || !raft.may_campaign()) return;
   auto ms = static_cast<raft_time>(now / kMillisecond);
   if (ms - raft.election_timer_start < raft.follower_state.randomized_election_timeout) return;
   if (set_term(raft.current_term + 1) != 0 || set_vote(id) != 0) return;
   ++raft.current_term;
   raft.voted_for = id;
-}
-
-std::uint64_t Log::Impl::term_of(std::uint64_t index) const {
-  const RaftLog& l = raft.log;
-  if (index != 0 && index == l.snapshot.last_index) return l.snapshot.last_term;
-  std::size_t n = l.size == 0 ? 0 : (l.back + l.size - l.front) % l.size;
-  if (index <= l.offset || index > l.offset + n) return 0;
-  return l.entries[(l.front + (index - l.offset - 1)) % l.size].term;
 }
 
 }  // namespace ndb::log

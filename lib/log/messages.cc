@@ -19,27 +19,30 @@ void Log::Impl::hand_over(std::uint64_t from, raft_message& m) {
   std::string address = codec::address_of(from);
   m.server_id = from;
   m.server_address = address.c_str();
-  recv_cb(&io, &m);
+  raft.receive(m);
 }
 
 void Log::Impl::receive(std::uint64_t from, codec::Message&& m) {
   raft_message out{};
-  out.type = m.type;
+  out.type = static_cast<MessageType>(m.type);
   switch (m.type) {
-    case RAFT_IO_APPEND_ENTRIES:
+    case kAppendEntries:
       receive_append(from, std::move(m));
       return;
-    case RAFT_IO_INSTALL_SNAPSHOT:
+    case kInstallSnapshot:
       receive_snapshot(from, std::move(m));
       return;
-    case RAFT_IO_APPEND_ENTRIES_RESULT:
-      out.append_entries_result = {m.term, m.rejected, m.index};
+    case kAppendEntriesResult:
+      out.append_entries_result = {};
+      out.append_entries_result.term = m.term;
+      out.append_entries_result.rejected = m.rejected;
+      out.append_entries_result.last_log_index = m.index;
       if (raft.state == RAFT_LEADER && m.term == raft.current_term && stored_term != raft.current_term) {
         if (held.size() < kHeldResultsMax) held.push_back({from, out});
         return;
       }
       break;
-    case RAFT_IO_REQUEST_VOTE:
+    case kRequestVote:
       if (m.id != from || m.index < known_committed) return;
       out.request_vote.term = m.term;
       out.request_vote.candidate_id = m.id;
@@ -49,14 +52,16 @@ void Log::Impl::receive(std::uint64_t from, codec::Message&& m) {
       out.request_vote.pre_vote = m.pre_vote;
       vote(from, out);
       return;
-    case RAFT_IO_REQUEST_VOTE_RESULT:
+    case kRequestVoteResult:
       out.request_vote_result.term = m.term;
       out.request_vote_result.vote_granted = m.flag;
-      out.request_vote_result.pre_vote = m.pre_vote ? raft_tribool_true : raft_tribool_false;
+      set_pre_vote(&out.request_vote_result, m.pre_vote);
       break;
-    case RAFT_IO_TIMEOUT_NOW:
+    case kTimeoutNow:
       if (lone_voter(log.members(), id)) return;  // libraft would lead without an election
-      out.timeout_now = {m.term, m.index, m.index_term};
+      out.timeout_now.term = m.term;
+      out.timeout_now.last_log_index = m.index;
+      out.timeout_now.last_log_term = m.index_term;
       break;
     default:
       return;
@@ -105,14 +110,14 @@ void Log::Impl::receive_append(std::uint64_t from, codec::Message&& m) {
     verified_index = 0;
   }
   raft_message out{};
-  out.type = RAFT_IO_APPEND_ENTRIES;
+  out.type = kAppendEntries;
   out.append_entries.term = m.term;
   out.append_entries.prev_log_index = m.index;
   out.append_entries.prev_log_term = m.index_term;
   out.append_entries.leader_commit = m.commit;
   out.append_entries.n_entries = static_cast<unsigned>(m.entries.size());
   out.append_entries.entries = codec::build_entries(m.entries);
-  checking_index = m.index + m.entries.size();
+  checking_index = m.term < raft.current_term ? 0 : m.index + m.entries.size();
   rejected = false;
   hand_over(from, out);
   if (!rejected && m.term == verified_term && m.term == raft.current_term) {
@@ -143,7 +148,8 @@ void Log::Impl::skip_committed(codec::Message* m) const {
 void Log::Impl::step_down(std::uint64_t from, std::uint64_t leader_term) {
   if (raft.state == RAFT_FOLLOWER) return;
   raft_message out{};
-  out.type = RAFT_IO_APPEND_ENTRIES;
+  out.type = kAppendEntries;
+  out.append_entries = {};
   out.append_entries.term = leader_term;
   hand_over(from, out);
 }
@@ -159,7 +165,7 @@ bool Log::Impl::take_back_conflict(std::uint64_t from, const codec::Message& m) 
       if (mine == 0 || mine == e.term) continue;
       if (e.index <= raft.commit_index) {
         contradicts = true;
-      } else if (raft.configuration_index >= e.index || raft.configuration_uncommitted_index >= e.index) {
+      } else if (raft.committed_membership() >= e.index || raft.configuration_uncommitted_index >= e.index) {
         step_down(from, m.term);
         install_configuration(e.index - 1);
       }
@@ -180,7 +186,7 @@ void Log::Impl::install_configuration(std::uint64_t index) {
   codec::build_configuration(i->second, &c);
   raft_configuration_close(&raft.configuration);
   raft.configuration = c;
-  raft.configuration_index = i->first;
+  raft.committed_membership() = i->first;
   raft.configuration_uncommitted_index = 0;
 }
 
@@ -232,7 +238,7 @@ void Log::Impl::receive_snapshot(std::uint64_t from, codec::Message&& m) {
   if (raft.state == RAFT_LEADER && m.term == raft.current_term) return;
   if (!take_piece(from, &m)) return;
   raft_message out{};
-  out.type = RAFT_IO_INSTALL_SNAPSHOT;
+  out.type = kInstallSnapshot;
   out.install_snapshot.term = m.term;
   out.install_snapshot.last_index = m.index;
   out.install_snapshot.last_term = m.index_term;
@@ -244,7 +250,7 @@ void Log::Impl::receive_snapshot(std::uint64_t from, codec::Message&& m) {
     verified_term = m.term;
     verified_index = 0;
   }
-  checking_index = m.index;
+  checking_index = m.term < raft.current_term ? 0 : m.index;
   rejected = false;
   hand_over(from, out);
   if (!rejected && m.term == verified_term && m.term == raft.current_term) {

@@ -9,7 +9,7 @@ std::uint64_t Log::store_awaited() const {
 }
 
 std::uint64_t Log::successor() const {
-  const Raft& raft = impl_->raft;
+  const Libraft& raft = impl_->raft;
   if (!impl_->leading()) return 0;
   std::uint64_t found = 0;
   unsigned voters = 0, complete = 0;
@@ -17,7 +17,7 @@ std::uint64_t Log::successor() const {
     const auto& server = raft.configuration.servers[i];
     if (server.role != RAFT_VOTER) continue;
     ++voters;
-    if (server.id == impl_->id || raft.leader_state.progress[i].match_index < last_index()) continue;
+    if (server.id == impl_->id || raft.match_index(i) < last_index()) continue;
     if (complete++ == 0) found = server.id;
   }
   return 2 * complete > voters ? found : 0;

@@ -14,7 +14,7 @@ const std::string kElsewhere(8, '\0');                             // in place o
 }  // namespace
 
 void Log::Impl::connect_io() {
-  io.version = 2;
+  io.version = 1;
   io.impl = this;
   io.init = [](raft_io*, RaftId, const char*) { return 0; };
   io.close = [](raft_io* i, raft_io_close_cb cb) { static_cast<Impl*>(i->impl)->close(cb); };
@@ -22,9 +22,7 @@ void Log::Impl::connect_io() {
     return static_cast<Impl*>(i->impl)->load(t, v, s, first, e, n);
   };
   io.start = [](raft_io* i, unsigned, raft_io_tick_cb tick, raft_io_recv_cb recv) {
-    auto* self = static_cast<Impl*>(i->impl);
-    self->tick_cb = tick;
-    self->recv_cb = recv;
+    static_cast<Impl*>(i->impl)->raft.connect(tick, recv);
     return 0;
   };
   io.bootstrap = [](raft_io* i, const raft_configuration* c) { return static_cast<Impl*>(i->impl)->bootstrap(*c); };
@@ -47,10 +45,6 @@ void Log::Impl::connect_io() {
   };
   io.time = [](raft_io* i) { return static_cast<raft_time>(static_cast<Impl*>(i->impl)->now / kMillisecond); };
   io.random = [](raft_io* i, int min, int max) { return static_cast<Impl*>(i->impl)->random(min, max); };
-  io.async_work = [](raft_io* i, raft_io_async_work* r, raft_io_async_work_cb cb) {
-    static_cast<Impl*>(i->impl)->later.push_back([r, cb] { cb(r, r->work(r)); });
-    return 0;
-  };
   fsm.version = 1;
   fsm.data = this;
   fsm.apply = [](raft_fsm* f, const raft_buffer* b, void** result) {
@@ -132,7 +126,7 @@ int Log::Impl::load(raft_term* term, RaftId* vote, raft_snapshot** snapshot_out,
       return RAFT_IOERR;
     }
   }
-  *term = s.term;
+  *term = term_in_store = s.term;
   *vote = s.vote;
   *start_index = s.entries.empty() ? s.snapshot.index + 1 : s.entries.front().index;
   *n = s.entries.size();
@@ -160,32 +154,32 @@ int Log::Impl::bootstrap(const raft_configuration& c) {
 }
 
 int Log::Impl::set_term(raft_term term) {
-  store.set_term(term);
+  if (std::exchange(term_in_store, term) != term) store.set_term(term);  // this clears the vote
   return store.failed() ? RAFT_IOERR : 0;
 }
 
 int Log::Impl::set_vote(RaftId voted) {
-  store.set_vote(voted);
+  if (voted != 0) store.set_vote(voted);
   return store.failed() ? RAFT_IOERR : 0;
 }
 
 int Log::Impl::send(raft_io_send* request, const raft_message& message, raft_io_send_cb cb) {
-  const bool unfit = message.type == RAFT_IO_REQUEST_VOTE && raft_last_index(&raft) < known_committed;
+  const bool unfit = message.type == kRequestVote && raft_last_index(&raft) < known_committed;
   if (message.server_id != 0 && message.server_id != id && !unfit) {  // 0: an answer without a known leader is dropped
     raft_message m = message;
-    if (m.type == RAFT_IO_APPEND_ENTRIES_RESULT) {
+    if (m.type == kAppendEntriesResult) {
       raft_append_entries_result& r = m.append_entries_result;
       rejected = rejected || r.rejected != 0;
       std::uint64_t same = raft.commit_index;  // the leader has these for certain
       if (verified_term == raft.current_term) same = std::max({same, verified_index, checking_index});
-      if (r.rejected == 0) r.last_log_index = std::min(same, stored_index);
+      r.last_log_index = r.rejected == 0 ? std::min(same, stored_index) : log.last_index();
     }
-    if (m.type == RAFT_IO_REQUEST_VOTE_RESULT && !m.request_vote_result.vote_granted) {
+    if (m.type == kRequestVoteResult && !m.request_vote_result.vote_granted) {
       // libraft answers a pre-vote request with the candidate's own term. Then a candidate with an old term and a long
       // log, and one with a later term and a shorter log, would refuse each other for good.
       m.request_vote_result.term = std::max(m.request_vote_result.term, raft.current_term);
     }
-    if (m.type == RAFT_IO_INSTALL_SNAPSHOT) {
+    if (m.type == kInstallSnapshot) {
       send_snapshot(m);
       if (cb != nullptr) later.push_back([request, cb] { cb(request, 0); });
       return 0;
@@ -193,7 +187,7 @@ int Log::Impl::send(raft_io_send* request, const raft_message& message, raft_io_
     Writer w;
     codec::encode(w, m, kMessageBytes);
     Send out{message.server_id, std::string(w.view())};
-    std::uint64_t after = m.type == RAFT_IO_APPEND_ENTRIES ? must_be_stored_before(m) : 0;
+    std::uint64_t after = m.type == kAppendEntries ? must_be_stored_before(m) : 0;
     if (after > 0) {
       delayed.push_back({after, std::move(out)});
     } else {
@@ -228,7 +222,8 @@ int Log::Impl::append(raft_io_append* request, const raft_entry* entries, unsign
     const raft_entry& e = entries[i];
     if (e.type == RAFT_BARRIER) std::memset(e.buf.base, 0, e.buf.len);  // libraft leaves it uninitialised
     if (e.type == RAFT_CHANGE) codec::zero_padding(e.buf);
-    copies.push_back({next_index, e.term, e.type, std::string(static_cast<const char*>(e.buf.base), e.buf.len)});
+    copies.push_back({next_index, e.term, static_cast<std::uint16_t>(e.type),
+                      std::string(static_cast<const char*>(e.buf.base), e.buf.len)});
     if (e.type == RAFT_CHANGE) memberships[next_index] = copies.back().data;
     if (e.type == RAFT_COMMAND && log.appending != nullptr) dead = log.appending(log.owner, copies.back().data) || dead;
     ++next_index;
@@ -253,6 +248,7 @@ void Log::Impl::complete_append(const PendingAppend& a) {
 
 int Log::Impl::truncate(raft_index index) {
   NDB_CHECK(index > raft.commit_index && index <= next_index);
+  if (index == next_index) return 0;
   store.truncate(index);
   delayed.clear();
   memberships.erase(memberships.lower_bound(index), memberships.end());
@@ -328,10 +324,8 @@ int Log::Impl::random(int min, int max) {
 }
 
 int Log::Impl::apply(const raft_buffer& buffer) {
-  const RaftLog& l = raft.log;
   std::uint64_t index = raft.last_applied + 1;
   NDB_CHECK(term_of(index) != 0);
-  NDB_CHECK(l.entries[(l.front + (index - l.offset - 1)) % l.size].buf.base == buffer.base);
   log.applied.push_back({index, std::string(static_cast<const char*>(buffer.base), buffer.len)});
   return 0;
 }
