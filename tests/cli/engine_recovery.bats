@@ -39,8 +39,15 @@ survives() {
   survives 'ALTER TABLE t ENGINE=NDB' t 100
 }
 
+@test "rows that were copied survive a crash of all data nodes once their source has gone" {
+  for verb in DROP TRUNCATE; do
+    on 1 "CREATE OR REPLACE TABLE old SELECT seq FROM seq_1_to_100; CREATE OR REPLACE TABLE new LIKE old"
+    survives "INSERT INTO new SELECT * FROM old; $verb TABLE old" new 100
+  done
+}
+
 # bats test_tags=long
-@test "so does a copy in parts, and one by CREATE TABLE .. SELECT" {
+@test "a copy in parts survives such a crash, and so does one by CREATE TABLE .. SELECT" {
   innodb_table t 120000
   survives 'ALTER TABLE t ENGINE=NDB, RENAME TO u' u 120000
   innodb_table t 100
