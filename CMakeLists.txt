@@ -8,6 +8,7 @@ project(ndb-tools VERSION ${version} LANGUAGES CXX)
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_POSITION_INDEPENDENT_CODE ON)  # the libraries are also part of the SQLite extension
 set(CMAKE_CXX_VISIBILITY_PRESET hidden)
@@ -25,7 +26,7 @@ option(NDB_HARDEN "checked library calls, stack protection, PIE, read-only reloc
 option(NDB_FUZZ "build tests/fuzz with libFuzzer (clang)" OFF)
 
 find_program(NDB_LLD ld.lld NAMES ld.lld ld.lld-14)
-if(NDB_LLD)
+if(NDB_LLD AND NOT CMAKE_CROSSCOMPILING)
   add_link_options(-fuse-ld=lld)
 endif()
 add_link_options(-Wl,--as-needed)  # a tool loads only the libraries that it uses
@@ -37,9 +38,17 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
                       -Wno-error=maybe-uninitialized -Wno-error=dangling-pointer -Wno-error=stringop-overread)
   # With the default of 40 %, g++ stops inlining half way through a library that is compiled as one file.
   add_compile_options(--param=inline-unit-growth=100)
+  if(CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13)
+    # Later versions suspect every function that takes a temporary and returns a reference.
+    add_compile_options(-Wno-dangling-reference -Wno-error=free-nonheap-object)
+  endif()
   if(NDB_SANITIZE STREQUAL "thread")
     add_compile_options(-Wno-tsan)  # Asio has fences
   endif()
+endif()
+if(CMAKE_SYSTEM_PROCESSOR STREQUAL "aarch64")
+  # Replicas must compute the same bytes on every processor, so char has a sign, and a product is rounded before it is added.
+  add_compile_options(-fsigned-char -ffp-contract=off -Wno-psabi)
 endif()
 set(CMAKE_CXX_FLAGS_DEBUG "-O1 -g1")
 set(CMAKE_CXX_FLAGS_RELEASE "-O2")
@@ -62,6 +71,9 @@ if(NDB_FUZZ)
 endif()
 
 find_package(Threads REQUIRED)
+if(POLICY CMP0167)
+  cmake_policy(SET CMP0167 NEW)
+endif()
 find_package(Boost 1.81 REQUIRED)  # Asio, headers only
 find_package(SQLite3 REQUIRED)
 find_package(ZLIB REQUIRED)

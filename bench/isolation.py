@@ -10,7 +10,7 @@ import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-import pymysql  # type: ignore[import]
+import pymysql  # type: ignore
 
 import harness
 from sql import LOADED_ROWS, TURNS, Database, compare, run

@@ -3,25 +3,8 @@
 
 say() { printf '== %s\n' "$*" >&2; }
 
-# Installs what scripts/packages lists (and the packages named) and is not there yet. Needs root or sudo only when something is missing.
-install_packages() { install_missing "$(sed 's/#.*//' scripts/packages) $*"; }
-install_demo_packages() { install_missing "$(sed '/^# tests$/,$d; s/#.*//' scripts/packages)"; }
-install_missing() {
-  local missing=() p
-  for p in $1; do
-    dpkg-query -W -f='${Status}' "$p" 2>/dev/null | grep -q 'ok installed' || missing+=("$p")
-  done
-  [ "${#missing[@]}" -eq 0 ] && return 0
-  say "installing: ${missing[*]}"
-  local as_root=()
-  if [ "$(id -u)" -ne 0 ]; then
-    command -v sudo >/dev/null || { echo "not root and no sudo; install: ${missing[*]}" >&2; return 1; }
-    as_root=(sudo)
-  fi
-  "${as_root[@]}" env DEBIAN_FRONTEND=noninteractive apt-get update -qq </dev/null
-  "${as_root[@]}" env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends \
-    "${missing[@]}" </dev/null >/dev/null
-}
+# shellcheck source=scripts/install.sh
+. scripts/install.sh
 
 # build PRESET [TARGET..]: configures once, builds.
 build() {
@@ -45,4 +28,15 @@ build_revision() {
     (cd "$tree" && build release "${@:2}" && touch "built-${*:2}") || return
   fi
   echo "$PWD/$tree/build/release"
+}
+
+# wrap_programs FROM PATTERN TO COMMAND..: for each such program in one folder, writes a script into the other that runs it
+# through the command.
+wrap_programs() {
+  local program
+  mkdir -p "$3"
+  find "$1" -maxdepth 1 -type f -executable -name "$2" | while read -r program; do
+    printf '#!/bin/bash\nexec %s"$@"\n' "$(printf '%q ' "${@:4}" "$program")" >"$3/${program##*/}"
+    chmod +x "$3/${program##*/}"
+  done
 }

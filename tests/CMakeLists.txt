@@ -1,6 +1,12 @@
-# Catch2 v2's main costs 12 s to compile, so it is compiled once.
-add_library(test_main STATIC test_main.cc)
-target_compile_options(test_main PRIVATE -O0 -g0)
+find_package(Catch2 3 QUIET)
+if(NOT Catch2_FOUND)
+  add_library(test_main STATIC test_main.cc)  # it costs 12 s, so it is compiled once
+  target_compile_options(test_main PRIVATE -O0 -g0)
+else()
+  add_library(test_main INTERFACE)
+  target_include_directories(test_main SYSTEM INTERFACE catch2-3)
+  target_link_libraries(test_main INTERFACE Catch2::Catch2WithMain)
+endif()
 
 # Sets RESULT to the sources to compile for these tests: several at once (together.cmake), except those that define something in a
 # namespace of the project.
@@ -48,9 +54,11 @@ foreach(s IN LISTS unit_sources)
   list(APPEND unit_${folder}_sources ${s})
 endforeach()
 list(REMOVE_DUPLICATES unit_folders)
+add_custom_target(units)
 foreach(folder IN LISTS unit_folders)
   ndb_tests_together(sources unit_${folder} ${unit_${folder}_sources})
   add_executable(unit_${folder} ${sources})
+  add_dependencies(units unit_${folder})
   target_include_directories(unit_${folder} PRIVATE ${CMAKE_SOURCE_DIR}/lib ${CMAKE_SOURCE_DIR}/tests ${CMAKE_CURRENT_SOURCE_DIR}/unit)
   target_link_libraries(unit_${folder} PRIVATE test_main ndb_${folder})
   ndb_optimise_lightly(unit_${folder})  # they run for a moment and are a third of what there is to compile
@@ -95,7 +103,8 @@ ndb_background_test(scenarios_long $<TARGET_FILE:scenarios> [long])
 add_executable(ndb-count count/main.cc)
 target_link_libraries(ndb-count PRIVATE sim_runs)
 ndb_compile_together(ndb-count)
-if(CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION MATCHES "^12")
+if(CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION MATCHES "^12"
+   AND CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
   ndb_background_test(instructions ${CMAKE_SOURCE_DIR}/scripts/instructions --bin ${CMAKE_BINARY_DIR})
 endif()
 

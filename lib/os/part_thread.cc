@@ -68,8 +68,8 @@ void PartThread::take_in() {
 void PartThread::give_out() {
   std::unique_ptr<env::Parcel> parcel = part_.parcel();
   if (parcel == nullptr) return;
-  while (!out_.put(parcel)) {  // the machine's loop is in a long step, after which it takes parcels
-    waits_for_room_.store(true);
+  while (!out_.put(parcel)) {        // the machine's loop is in a long step, after which it takes parcels
+    waits_for_room_.exchange(true);  // pairs with take(): either that sees the flag, or put() sees the room
     if (out_.put(parcel)) break;
     if (ending_.load()) return;
     machine_loop_.reactor.wake();

@@ -482,6 +482,9 @@ int rename(sqlite3_vtab* v, const char*) {
 
 }  // namespace
 
+// Later versions of SQLite add members, which iVersion leaves unused.
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wmissing-field-initializers"
 const sqlite3_module kModule = {
     .iVersion = 2,
     .xCreate = connect,
@@ -508,5 +511,6 @@ const sqlite3_module kModule = {
     .xRollbackTo = rollback_to,
     .xShadowName = nullptr,
 };
+#pragma GCC diagnostic pop
 
 }  // namespace ndb::sql

@@ -71,6 +71,7 @@ struct Session::State {
   std::optional<std::uint64_t> counted;
   std::map<sqlite3_stmt*, Comparisons> comparisons;  // of statements that have run since one was last prepared
   const Comparisons& comparisons_of(sqlite3_stmt* statement);
+  bool tolerates_rowid = false;      // the statement does not name it
   bool may_split_row_value = false;  // a plan was offered an equality that may be a part of a row-value IN on a text
   bool avoids_row_values = false;    // plans leave those to SQLite
   bool durable = false;

@@ -26,6 +26,13 @@ bool spells_exact(const Session::State& s, const std::string& sql) {
          ((has("using") || has("natural")) && std::ranges::any_of(all, names_exact_table));
 }
 
+bool spells_rowid(const std::string& sql) {
+  return std::ranges::any_of(tokens(sql), [](const Token& t) {
+    const std::string name = lowered(unquoted(std::string(t.text)));
+    return t.kind != Token::Kind::string && (name == "rowid" || name == "_rowid_" || name == "oid");
+  });
+}
+
 // The name in SELECT count(*) FROM name.
 std::optional<std::string> counted_table(const std::string& sql) {
   constexpr std::string_view kBegin[] = {"SELECT", "COUNT", "(", "*", ")", "FROM"};
@@ -38,7 +45,7 @@ std::optional<std::string> counted_table(const std::string& sql) {
 }  // namespace
 
 bool note_column(Session::State& s, bool read, const char* table, const char* column, const char* trigger) {
-  if (read && s.registered.count(table) != 0 && std::string_view(column) == "ROWID") return false;
+  if (read && s.registered.count(table) != 0 && std::string_view(column) == "ROWID") return s.tolerates_rowid;
   const auto exact = s.exact.find(table);
   if (exact == s.exact.end()) return true;
   const std::string name = lowered(column == nullptr ? table : std::string(table) + "." + column);
@@ -78,13 +85,18 @@ Statement::~Statement() {
   state_.row_numbers.clear();
   state_.forget_fetched_rows();
   state_.counted.reset();
-  state_.avoids_row_values = false;
+  state_.avoids_row_values = state_.tolerates_rowid = false;
 }
 
 Failure Statement::prepare(const std::string& sql) {
   if (compile(sql) != SQLITE_OK) {
     std::string why = sqlite3_errmsg(state_.db);
-    if (why.find(".ROWID is prohibited") != std::string::npos) why = "no such column: rowid";
+    if (why.find(".ROWID is prohibited") != std::string::npos) {
+      // Newer versions of SQLite ask for it by themselves, in a join within parentheses.
+      state_.tolerates_rowid = !state_.tolerates_rowid && !state_.fires_trigger && !any_text(sql, spells_rowid);
+      if (state_.tolerates_rowid) return prepare(sql);
+      why = "no such column: rowid";
+    }
     if (why.starts_with("UPSERT"))
       why += "; use INSERT OR REPLACE, or INSERT OR IGNORE and then UPDATE in one transaction";
     if (why.find("RETURNING is not") != std::string::npos) why += "; SELECT the rows in the same transaction";
@@ -103,11 +115,15 @@ bool Statement::may_be_exact(const std::string& sql) {
   const auto first = words(sql, 3);
   if (first.empty() || first[0] == "DROP" || first[0] == "PRAGMA") return false;
   if (first.size() == 3 && first[0] == "CREATE" && first[2] != "TABLE") return false;
+  return any_text(sql, [&](const std::string& text) { return spells_exact(state_, text); });
+}
+
+bool Statement::any_text(const std::string& sql, const std::function<bool(const std::string&)>& test) {
   std::set<std::string> views = state_.views;
   for (std::vector<std::string> texts{sql}; !texts.empty();) {
     const std::string text = std::move(texts.back());
     texts.pop_back();
-    if (spells_exact(state_, text)) return true;
+    if (test(text)) return true;
     for (const Token& t : views.empty() ? std::vector<Token>() : tokens(text)) {
       const std::string name = lowered(unquoted(std::string(t.text)));
       if (views.erase(name) != 0) texts.push_back(own_table("", name).view);

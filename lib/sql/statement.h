@@ -33,6 +33,7 @@ class Statement {
 
  private:
   int compile(const std::string& sql);
+  bool any_text(const std::string& sql, const std::function<bool(const std::string&)>& test);  // or of its views
   bool may_be_exact(const std::string& sql);
   Failure translate_it(const std::string& sql);
   TableColumns table(const std::string& schema, const std::string& table);

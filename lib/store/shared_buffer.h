@@ -1,6 +1,7 @@
 // The changes of a transaction, up to 32 MiB, which only grow until they are cleared. A copy shares their memory and
 // keeps the bytes that it was made with, so a checkpoint or a fill can take them at once and read them over many steps.
 #pragma once
+#include <atomic>
 #include <memory>
 #include <utility>
 
@@ -37,7 +38,11 @@ class SharedBuffer {
     unshared() != nullptr && bytes_->capacity() <= kKept ? bytes_->clear() : bytes_.reset();
   }
   // The memory, to be taken before clear(); null if a copy needs it.
-  Writer* unshared() { return bytes_.use_count() == 1 ? bytes_.get() : nullptr; }
+  Writer* unshared() {
+    if (bytes_.use_count() != 1) return nullptr;
+    std::atomic_thread_fence(std::memory_order_acquire);  // use_count() does not order another thread's last reads
+    return bytes_.get();
+  }
 
  private:
   std::shared_ptr<Writer> bytes_;

@@ -83,7 +83,8 @@ Body backup_aborted(std::uint64_t id, unsigned error) {
 }
 
 Body saved(std::uint64_t number, std::int64_t when_s, std::string_view text) {
-  return {kSavedEvent, fmt::format("data=25 {} {} {} {}\n", number, when_s, kInfoEvent, words_of(text))};
+  return {kSavedEvent,
+          fmt::format("data=25 {} {} {} {}\n", number, when_s, fmt::underlying(kInfoEvent), words_of(text))};
 }
 
 std::string block(const Body& body, std::int64_t when_s, NodeId node) {

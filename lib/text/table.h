@@ -1,5 +1,5 @@
-// Table definitions as JSON: read by `ndb create table` and shown by `ndb describe table` (docs/internals/PROTOCOL.md). Every
-// definition that is shown can be read again. Only text/table.cc uses the JSON library.
+// Table definitions as JSON: read by `ndb create table` and shown by `ndb describe table` (docs/internals/PROTOCOL.md).
+// Every definition that is shown can be read again. Only text/table.cc uses the JSON library.
 #pragma once
 #include <string>
 #include <string_view>

@@ -11,7 +11,7 @@ import time
 from dataclasses import dataclass, field
 from pathlib import Path
 
-import pymysql  # type: ignore[import]
+import pymysql  # type: ignore
 
 from .places import BIN, TESTS
 from .sandbox import Sandbox

@@ -2,6 +2,7 @@
 # scripts/lint, in a copy of the history: it finds faults in new files, and leaves those of release 1.0.1 alone.
 
 setup() {
+  command -v clang-tidy-14 || skip 'this system has no clang-tidy 14'
   local root=$BATS_TEST_DIRNAME/../..
   git clone --quiet --shared --no-checkout "$root" "$BATS_TEST_TMPDIR/tree"
   cd "$BATS_TEST_TMPDIR/tree" || return 1

@@ -26,7 +26,7 @@ std::uint32_t resident_chunks(const Memory& memory) {
   std::uint32_t n = 0;
   for (std::uint32_t c = 0; c < kChunks; c++) {
     unsigned char resident = 0;
-    REQUIRE(::mincore(memory.page(c * Memory::kChunkPages + 1), 1, &resident) == 0);
+    REQUIRE(::mincore(memory.page(c * Memory::kChunkPages + 2), 1, &resident) == 0);  // aligned for pages of 64 KiB
     n += resident & 1;
   }
   return n;

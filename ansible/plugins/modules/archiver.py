@@ -7,7 +7,7 @@ import subprocess
 import time
 from dataclasses import dataclass
 
-from ansible.module_utils.basic import AnsibleModule  # type: ignore[import]
+from ansible.module_utils.basic import AnsibleModule  # type: ignore
 
 DOCUMENTATION = r"""
 module: archiver

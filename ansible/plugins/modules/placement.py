@@ -4,8 +4,8 @@ import os
 import re
 import socket
 
-from ansible.module_utils.basic import AnsibleModule  # type: ignore[import]
-from ansible_collections.ndb.cluster.plugins.module_utils.tools import DONE, OPTIONS, Tools  # type: ignore[import]
+from ansible.module_utils.basic import AnsibleModule  # type: ignore
+from ansible_collections.ndb.cluster.plugins.module_utils.tools import DONE, OPTIONS, Tools  # type: ignore
 
 DOCUMENTATION = r"""
 module: placement

@@ -3,8 +3,8 @@
 from collections.abc import Iterator
 from typing import Any
 
-from ansible.module_utils.basic import AnsibleModule  # type: ignore[import]
-from ansible_collections.ndb.cluster.plugins.module_utils.tools import OPTIONS, Tools, listed  # type: ignore[import]
+from ansible.module_utils.basic import AnsibleModule  # type: ignore
+from ansible_collections.ndb.cluster.plugins.module_utils.tools import OPTIONS, Tools, listed  # type: ignore
 
 DOCUMENTATION = r"""
 module: replicas

@@ -1,0 +1,58 @@
+#!/usr/bin/env bats
+# A cluster moves from the programs in NDB_OLD_BIN to those in NDB_BIN under SQL traffic. SQL server 1 is new, and 2 stays old.
+# scripts/try-upgrade runs it.
+load ../cli/cluster
+load ../cli/engine
+load ../cli/engine_traffic
+load ../cli/sql_server
+load replace
+
+setup() {
+  DEFAULTS=HeartbeatIntervalDbDb=1500 old start_mgmd 1 2
+  for node in 1 2; do old start_node $node; done
+  await_sync
+  new start_sql_server "$DIR/sql1"
+  old start_sql_server "$DIR/sql2"
+  export NDB_SQL_SOCKETS="$DIR/sql1/socket $DIR/sql2/socket"
+  new_database
+}
+teardown() {
+  stop_traffic
+  stop_cluster
+}
+
+@test "the servers are replaced one by one, and put back, and no transfer is lost" {
+  open_bank
+  replace new mgmd 1 2
+  replace old 1 mgmd 2
+  replace new 2 1 mgmd
+  ndb-mgm upgrade
+  traffic_goes_on
+  on 1 'ALTER TABLE account ADD note INT'
+  close_bank
+}
+
+@test "each SQL server reads, writes and alters the tables of the other" {
+  for maker in 1 2; do
+    other=$((3 - maker))
+    on $maker "CREATE TABLE t (id INT AUTO_INCREMENT PRIMARY KEY, name VARCHAR(9) UNIQUE, kind ENUM('a', 'b'), body TEXT,
+                 made TIMESTAMP(3) NULL, n INT CHECK (n > 0), twice INT AS (2 * n) STORED) CHARSET utf8mb4;
+               INSERT INTO t (name, kind, made, n) VALUES ('Zoë', 'b', '2020-02-02', 1)"
+    fails $other "INSERT INTO t (name) VALUES ('ZOE')" 1062
+    fails $other 'UPDATE t SET n = 0' 4025
+    on $other "UPDATE t SET n = 2 WHERE name = 'zoe'; ALTER TABLE t ADD more INT DEFAULT 7"
+    gives $maker 'SELECT name, kind, date(made), twice, more FROM t; DROP TABLE t' 'Zoë b 2020-02-02 4 7'
+  done
+}
+
+@test "MariaDB 10.11 says which definitions and values need 11.8" {
+  [[ $(on 1 'SELECT version()') == 11.* && $(on 2 'SELECT version()') == 10.* ]] || skip 'both have the same MariaDB'
+  for column in 'VECTOR(2)' 'VARCHAR(9) COLLATE utf8mb4_0900_ai_ci UNIQUE' 'TEXT DEFAULT (format_bytes(id))'; do
+    on 1 "CREATE OR REPLACE TABLE t (id INT PRIMARY KEY, c $column)"
+    fails 2 'SELECT * FROM t' 1235 'needs MariaDB 11.8'
+  done
+  on 1 "CREATE TABLE late (at TIMESTAMP); INSERT INTO late VALUES ('2100-01-01')"
+  gives 1 'SELECT year(at) FROM late' 2100
+  fails 2 'SELECT * FROM late' 1296 "'at'"
+  fails 1 'CREATE TABLE near (id INT PRIMARY KEY, v VECTOR(2) NOT NULL, VECTOR INDEX (v))' 1235 'vector indexes'
+}
