@@ -16,8 +16,8 @@ bool is_key_field(const Field& field, uint key) {
   if (key == MAX_KEY || (field.flags & PART_KEY_FLAG) == 0) return false;
   if ((field.flags & BLOB_FLAG) == 0) return true;
   const KEY& info = field.table->key_info[key];
-  return (info.flags & HA_FULLTEXT) == 0 && std::ranges::count(std::span(info.key_part, info.user_defined_key_parts),
-                                                               field.field_index + 1, &KEY_PART_INFO::fieldnr) != 0;
+  return !is_fulltext(info) && std::ranges::count(std::span(info.key_part, info.user_defined_key_parts),
+                                                  field.field_index + 1, &KEY_PART_INFO::fieldnr) != 0;
 }
 
 bool is_in_ordered_index(const meta::Table& t, std::uint16_t column) {
@@ -59,7 +59,7 @@ bool Binding::bind_keys() {
     const KEY& key = form_.key_info[k];
     const std::string_view name = view_of(key.name);
     BoundKey& bound = keys_.emplace_back();
-    if ((key.flags & HA_FULLTEXT) != 0) {
+    if (is_fulltext(key)) {
       bound.fulltext = static_cast<std::size_t>(std::ranges::find(t.fulltext, name, &meta::FullTextIndex::name) -
                                                 t.fulltext.begin());
       if (bound.fulltext == t.fulltext.size()) return false;

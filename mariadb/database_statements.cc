@@ -30,7 +30,7 @@ meta::Database local_database(THD* thd, const std::string& name) {
   meta::Database database{name};
   Schema_specification_st options;
   if (load_db_opt_by_name(thd, name.c_str(), &options) == 0) {
-    database.collation = collation_of(options.default_table_charset).value_or(meta::Collation::none);
+    set_default_collation(&database, collation_of(options.default_table_charset).value_or(meta::Collation::none));
     if (database.collation == meta::Collation::none)
       database.details.server_collation = view_of(options.default_table_charset->coll_name);
   }

@@ -50,6 +50,20 @@ int define_by_statement(THD* thd, TABLE_SHARE* share, const KnownTable& known, b
   return status;
 }
 
+// A newer MariaDB may have used a type, a collation or a function that this one lacks. That is no damage.
+int define_by_image(THD* thd, TABLE_SHARE* share, const std::string& frm) {
+  constexpr std::size_t kVersionOffset = 51;
+  const auto* image = reinterpret_cast<const uchar*>(frm.data());
+  const int status = share->init_from_binary_frm_image(thd, false, image, frm.size());
+  const uint series = frm.size() < FRM_HEADER_SIZE ? 0 : uint4korr(image + kVersionOffset) / 100;
+  if (status == 0 || series <= MYSQL_VERSION_ID / 100) return status;
+  const std::string cause = thd->is_error() ? thd->get_stmt_da()->message() : "";
+  thd->clear_error();
+  return report(
+      thd, {Error::not_supported, fmt::format("the definition of table '{}' needs MariaDB {}.{}; this server says: {}",
+                                              share->table_name.str, series / 100, series % 100, cause)});
+}
+
 // Below meta::kLevelWithChanges, no image is current between two steps of an ALTER TABLE on another server.
 Result<std::shared_ptr<const KnownTable>> await_image(THD* thd, const TableName& name) {
   const auto lacks_rules = [](const KnownTable& k) {
@@ -105,6 +119,7 @@ void forget_share(THD* thd, const TableName& open) {
 }
 
 int discover_table(handlerton* engine, THD* thd, TABLE_SHARE* share) {
+  if (only_counts_vector_indexes(*share)) return share->db_plugin = nullptr, 0;  // there are none
   const auto known = await_image(thd, {share->db.str, share->table_name.str});
   const bool exists = known.error() != Error::no_such_table;
   if (!known && exists) return report(thd, known.failure());
@@ -113,14 +128,12 @@ int discover_table(handlerton* engine, THD* thd, TABLE_SHARE* share) {
   if (!exists) return HA_ERR_NO_SUCH_TABLE;
   const std::string& frm = (*known)->frm;
   if (frm.empty()) return define_by_statement(thd, share, **known, false);
-  if (const int status =
-          share->init_from_binary_frm_image(thd, false, reinterpret_cast<const uchar*>(frm.data()), frm.size()))
-    return status;
+  if (const int status = define_by_image(thd, share, frm)) return status;
   take_version(share, **known);
   return 0;
 }
 
-int discover_table_names(handlerton* engine, LEX_CSTRING* database, MY_DIR*, handlerton::discovered_list* result) {
+int discover_table_names(handlerton* engine, DatabaseToList* database, MY_DIR*, handlerton::discovered_list* result) {
   if (engine != ndbcluster_hton) return 0;
   THD* thd = current_thd;
   dictionary().renew(thd);
@@ -152,7 +165,7 @@ void remove_own_frm(const char* path) {
   if (!os::exists(file)) return;
   char name[NAME_CHAR_LEN + 1];
   LEX_CSTRING engine{name, 0};
-  if (dd_frm_type(current_thd, const_cast<char*>(file.c_str()), &engine, nullptr, nullptr) == TABLE_TYPE_NORMAL &&
+  if (type_in_frm(current_thd, const_cast<char*>(file.c_str()), &engine) == TABLE_TYPE_NORMAL &&
       (same_name(view_of(engine), "ndbcluster") || same_name(view_of(engine), "ndb")))
     (void)os::remove_file(file);
 }
@@ -169,7 +182,7 @@ void remove_frm_afterwards(THD* thd, const char* path) {
 bool write_own_frm(THD* thd, const TABLE_SHARE& open, const KnownTable& known) {
   if (os::exists(std::string(open.normalized_path.str) + reg_ext)) return true;
   TABLE_SHARE share;
-  init_tmp_table_share(thd, &share, open.db.str, 0, open.table_name.str, open.normalized_path.str);
+  name_share(thd, &share, open);
   share.db_plugin = ha_lock_engine(nullptr, open.db_type());
   const bool failed = known.frm.empty()
                           ? define_by_statement(thd, &share, known, true) != 0

@@ -7,7 +7,7 @@
 namespace ndb::mariadb {
 
 int discover_table(handlerton* engine, THD* thd, TABLE_SHARE* share);
-int discover_table_names(handlerton* engine, LEX_CSTRING* database, MY_DIR*, handlerton::discovered_list* result);
+int discover_table_names(handlerton* engine, DatabaseToList* database, MY_DIR*, handlerton::discovered_list* result);
 int discover_table_existence(handlerton* engine, const char* database, const char* table);
 
 // MariaDB writes an .frm file in ALTER TABLE, which would hide later changes by other servers.

@@ -40,7 +40,7 @@ std::int64_t day_of(std::int64_t microseconds) { return microseconds / kDayUs - 
 }  // namespace
 
 std::optional<std::vector<std::string>> members_of(const Field& field) {
-  const TYPELIB& names = *field.get_typelib();
+  const TYPELIB& names = *typelib_of(field);
   std::vector<std::string> members;
   for (uint i = 0; i < names.count; i++) {
     Bytes text(names.type_names[i], names.type_lengths[i]);
@@ -182,9 +182,9 @@ bool FieldCodec::read_number(const uchar* at, Value* value, std::string* scratch
 bool FieldCodec::read_time(const uchar* at, Value* value) const {
   MYSQL_TIME t{};
   if (form_ == Form::timestamp) {
-    timeval since{};
+    TimestampValue since{};
     my_timestamp_from_binary(&since, at, decimals_);
-    *value = Value::of_int(since.tv_sec * kSecondUs + since.tv_usec);
+    *value = Value::of_int(since.tv_sec * kSecondUs + static_cast<std::int64_t>(since.tv_usec));
     return true;
   }
   if (form_ == Form::time) {
@@ -294,7 +294,7 @@ bool FieldCodec::write_time(std::int64_t value, uchar* at) const {
   MYSQL_TIME t{};
   if (form_ == Form::timestamp) {
     value = std::max<std::int64_t>(value, 0);  // the zero date
-    const timeval since{value / kSecondUs, value % kSecondUs};
+    const TimestampValue since{value / kSecondUs, static_cast<std::uint32_t>(value % kSecondUs)};
     my_timestamp_to_binary(&since, at, decimals_);
     return since.tv_sec <= TIMESTAMP_MAX_VALUE;
   }

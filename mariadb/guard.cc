@@ -43,9 +43,10 @@ void guard_calls_about_tables(handlerton* engine) {
 template <auto kCall>
 void guard_end_of_transaction(handlerton* engine) {
   static const auto inner = engine->*kCall;
-  engine->*kCall = [](handlerton* h, THD* thd, bool all) {
+  engine->*kCall = [](auto... arguments) {
+    THD* thd = std::get<THD*>(std::tuple(arguments...));
     int status = HA_ERR_GENERIC;
-    if (!guarded([&] { return status = inner(h, thd, all), true; }, false))
+    if (!guarded([&] { return status = inner(arguments...), true; }, false))
       contain([&] { Session::of(thd).roll_back(true); });
     return status;
   };

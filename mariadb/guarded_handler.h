@@ -103,12 +103,6 @@ class GuardedHandler final : public ha_ndb {
   const COND* cond_push(const COND* condition) override {
     return guarded([&] { return ha_ndb::cond_push(condition); }, condition);
   }
-  ha_rows multi_range_read_info_const(uint key, RANGE_SEQ_IF* ranges, void* parameter, uint count, uint* size,
-                                      uint* flags, Cost_estimate* cost) override {
-    return guarded(
-        [&] { return ha_ndb::multi_range_read_info_const(key, ranges, parameter, count, size, flags, cost); },
-        HA_POS_ERROR);
-  }
   ha_rows multi_range_read_info(uint key, uint ranges, uint rows, uint parts, uint* size, uint* flags,
                                 Cost_estimate* cost) override {
     return guarded([&] { return ha_ndb::multi_range_read_info(key, ranges, rows, parts, size, flags, cost); },

@@ -36,17 +36,13 @@ bool ha_ndb::wants_join_buffer(uint key) const {
   return row_lock() != client::Lock::none || !ahead_->can_foresee(tab->ref);
 }
 
-ha_rows ha_ndb::multi_range_read_info_const(uint key, RANGE_SEQ_IF* ranges, void* parameter, uint count,
-                                            uint* buffer_size, uint* flags, Cost_estimate* cost) {
-  bool values = ahead_ && (*flags & HA_MRR_USE_DEFAULT_IMPL) == 0;
-  const ha_rows rows = ::handler::multi_range_read_info_const(key, ranges, parameter, count, buffer_size, flags, cost);
-  cost->idx_io_count = 0;  // an index has no blocks to read
+bool ha_ndb::takes_batches(RANGE_SEQ_IF* ranges, void* parameter, uint count, uint flags) {
+  bool values = ahead_ && (flags & HA_MRR_USE_DEFAULT_IMPL) == 0;
   KEY_MULTI_RANGE range;
   uint seen = 0;
-  for (range_seq_t at = ranges->init(parameter, count, *flags); values && !ranges->next(at, &range); seen++)
+  for (range_seq_t at = ranges->init(parameter, count, flags); values && !ranges->next(at, &range); seen++)
     values = (range.range_flag & EQ_RANGE) != 0;
-  if (values && seen > 1) *flags &= ~uint{HA_MRR_USE_DEFAULT_IMPL};
-  return rows;
+  return values && seen > 1;
 }
 
 ha_rows ha_ndb::multi_range_read_info(uint key, uint ranges, uint rows, uint parts, uint* buffer_size, uint* flags,

@@ -11,10 +11,7 @@ namespace {
 constexpr double kRoundTripCost = 1, kRowCost = 0.05;
 constexpr double kKeyByteCost = 1e-6;  // of a row; it only makes MariaDB prefer a global or shorter index
 
-// A loose index scan takes a round trip for each group, which pays only for large groups. MariaDB derives its cost from
-// the size of a block, and finds it infinite if a block has room for only one key.
-constexpr uint kBlockBytesToScan = 1, kBlockBytesToSkip = 16384;
-constexpr double kLargeGroupRows = 1000;
+constexpr double kLargeGroupRows = 1000;  // from here on, a loose index scan pays
 
 // How many rows have the same values in the first `parts` parts of a key.
 double rows_per_value(const client::TableSummary& summary, const KEY& info, const Binding::BoundKey& key, uint parts) {
@@ -145,15 +142,14 @@ ha_rows ha_ndb::records_in_range(uint key, const key_range* first, const key_ran
 }
 
 // A scan is the last resort even for a small table: it asks every fragment, and locks more rows.
-double ha_ndb::scan_time() { return 4 * kRoundTripCost + static_cast<double>(stats.records) * kRowCost; }
+double ha_ndb::scan_cost() { return 4 * kRoundTripCost + static_cast<double>(stats.records) * kRowCost; }
 
-double ha_ndb::read_time(uint key, uint ranges, ha_rows rows) {
+double ha_ndb::read_cost(uint key, uint ranges, ha_rows rows) {
   const double trips = ahead_ && binding_->key(key).primary && ranges >= rows ? 1 : ranges;
   return trips * kRoundTripCost + static_cast<double>(rows) * kRowCost;
 }
 
-// Without ranges, MariaDB asks what the index adds to read_time().
-double ha_ndb::keyread_time(uint key, uint ranges, ha_rows rows) {
+double ha_ndb::index_cost(uint key, uint ranges, ha_rows rows) {
   const store::SortOrder* order = binding_->key(key).order;
   const bool is_global = order != nullptr && definition().ordered_index(order->id())->global;
   const double bytes = is_global ? 0 : static_cast<double>(rows) * table->key_info[key].key_length;

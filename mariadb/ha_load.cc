@@ -107,7 +107,7 @@ int ha_ndb::insert_row(Bytes image, const RowNumber& number) {
   if (const Failure failure = raise_counter()) return fail(failure);
   if (const Failure failure = session_->commit_part()) return fail(failure);
   // A function could read the table, and would miss the rows that are on their way.
-  if (collects && !definition().has_long_values() && thd->lex->sroutines.records == 0) {
+  if (collects && !refers_to_itself() && !definition().has_long_values() && thd->lex->sroutines.records == 0) {
     const bool checks = (thd->variables.option_bits & OPTION_NO_FOREIGN_KEY_CHECKS) == 0;
     parts_.emplace(session_->transaction().cluster(), cluster_table(),
                    LoadParts::Options{checks, settings::durable(thd)});

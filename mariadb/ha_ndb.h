@@ -11,9 +11,9 @@
 
 namespace ndb::mariadb {
 
-class ha_ndb : public ::handler, private Participant {
+class ha_ndb : public CostedHandler, private Participant {
  public:
-  ha_ndb(handlerton* engine, TABLE_SHARE* share) : ::handler(engine, share) {}
+  ha_ndb(handlerton* engine, TABLE_SHARE* share) : CostedHandler(engine, share) {}
 
   // ---- ha_open.cc: what it can do, opening, statements
   Table_flags table_flags() const override;
@@ -62,8 +62,7 @@ class ha_ndb : public ::handler, private Participant {
   ReadAhead* read_ahead() const { return ahead_.get(); }  // null: the statement reads row by row
 
   // ---- ha_batch.cc: the rows of many keys in one round trip
-  ha_rows multi_range_read_info_const(uint key, RANGE_SEQ_IF* ranges, void* parameter, uint count, uint* buffer_size,
-                                      uint* flags, Cost_estimate* cost) override;
+  bool takes_batches(RANGE_SEQ_IF* ranges, void* parameter, uint count, uint flags) override;
   ha_rows multi_range_read_info(uint key, uint ranges, uint rows, uint parts, uint* buffer_size, uint* flags,
                                 Cost_estimate* cost) override;
   int multi_range_read_init(RANGE_SEQ_IF* ranges, void* parameter, uint count, uint mode, HANDLER_BUFFER*) override;
@@ -95,10 +94,9 @@ class ha_ndb : public ::handler, private Participant {
   // ---- ha_estimates.cc
   int info(uint flags) override;
   ha_rows records_in_range(uint key, const key_range* first, const key_range* last, page_range*) override;
-  double scan_time() override;
-  double read_time(uint key, uint ranges, ha_rows rows) override;
-  double keyread_time(uint key, uint ranges, ha_rows rows) override;
-  double key_scan_time(uint) override { return scan_time(); }
+  double scan_cost() override;
+  double read_cost(uint key, uint ranges, ha_rows rows) override;
+  double index_cost(uint key, uint ranges, ha_rows rows) override;
   int analyze(THD* thd, HA_CHECK_OPT*) override;
   void update_create_info(HA_CREATE_INFO* info) override;
 
@@ -180,6 +178,7 @@ class ha_ndb : public ::handler, private Participant {
   int next_batched();
 
   int write(Step step, bool collects);
+  bool refers_to_itself() const;
   bool may_report_later() const;
   bool may_collect_refusable() const;
   bool may_collect_cascades();

@@ -18,7 +18,7 @@ static bool creates_temporary_table() { return current_thd != nullptr && current
   return HA_REC_NOT_IN_SEQ | HA_NULL_IN_KEY | HA_CAN_INDEX_BLOBS | HA_PARTIAL_COLUMN_READ | HA_HAS_RECORDS |
          HA_BINLOG_ROW_CAPABLE | HA_CAN_TABLE_CONDITION_PUSHDOWN | HA_CAN_DIRECT_UPDATE_AND_DELETE | HA_CAN_HASH_KEYS |
          HA_CAN_GEOMETRY | HA_CAN_VIRTUAL_COLUMNS | HA_CAN_SKIP_LOCKED | HA_CAN_SQL_HANDLER | HA_AUTO_PART_KEY |
-         HA_CAN_FULLTEXT | HA_CAN_FULLTEXT_EXT | (stands_in_ ? HA_NO_COPY_ON_ALTER : 0) |
+         HA_CAN_FULLTEXT | HA_CAN_FULLTEXT_EXT | kNoCopyBesideWriters | (stands_in_ ? HA_NO_COPY_ON_ALTER : 0) |
          (creates_temporary_table() ? 0 : HA_CAN_TABLES_WITHOUT_ROLLBACK);
 }
 
@@ -27,7 +27,7 @@ ulong ha_ndb::index_flags(uint key, uint part, bool) const {
   constexpr ulong kRanges = HA_READ_NEXT | HA_READ_PREV | HA_READ_RANGE | HA_KEYREAD_ONLY | HA_KEY_SCAN_NOT_ROR;
   if (table_share == nullptr || table_share->key_info == nullptr) return kRanges | HA_READ_ORDER;
   const KEY& info = table_share->key_info[key];
-  if ((info.flags & HA_FULLTEXT) != 0) return 0;
+  if (is_fulltext(info)) return 0;
   if (info.algorithm == HA_KEY_ALG_HASH && (info.flags & HA_NOSAME) != 0)
     return HA_ONLY_WHOLE_INDEX | HA_KEY_SCAN_NOT_ROR;
   for (uint p = 0; p <= part && p < info.user_defined_key_parts; p++) {
@@ -38,7 +38,7 @@ ulong ha_ndb::index_flags(uint key, uint part, bool) const {
 }
 
 const char* ha_ndb::index_type(uint key) {
-  if ((table_share->key_info[key].flags & HA_FULLTEXT) != 0) return "FULLTEXT";
+  if (is_fulltext(table_share->key_info[key])) return "FULLTEXT";
   return (index_flags(key, 0, false) & HA_READ_RANGE) != 0 ? "BTREE" : "HASH";
 }
 

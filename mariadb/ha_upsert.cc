@@ -43,8 +43,10 @@ Result<ha_ndb::Fate> ha_ndb::foresee_fate(Bytes image, const RowNumber& number) 
     probe_->add(row);
     // The first row goes alone, so two statements with the same rows take turns instead of meeting in a deadlock.
     if (next_inserts_ != nullptr && !is_first) {
-      next_inserts_->preview(
-          [&](const Probe::ValueOf& next) { return probe_->add(next), probe_->added() < kRowsProbedTogether; });
+      const auto add = [&](const Probe::ValueOf& next) {
+        return probe_->add(next), probe_->added() < kRowsProbedTogether;
+      };
+      if (Failure f = next_inserts_->preview(add)) return f;
     }
     if (ignores && probe_->added() == 1) return fate;  // an insert finds out as quickly
     if (Failure f = session_->attempt([&] { return probe_->lock_added(); })) return f;

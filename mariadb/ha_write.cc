@@ -111,12 +111,18 @@ int ha_ndb::write(Step step, bool collects) {
 
 // ---- rows
 
+bool ha_ndb::refers_to_itself() const {
+  return std::ranges::any_of(definition().foreign,
+                             [&](const auto& k) { return same_name(k.parent, definition().name); });
+}
+
 // Nothing else happens between one row and the next that would depend on the first one's fate.
 bool ha_ndb::may_report_later() const {
   THD* thd = ha_thd();
-  const auto own = [&](const meta::ForeignKey& k) { return same_name(k.parent, definition().name); };
   return table->triggers == nullptr && thd->in_sub_stmt == 0 && !returns_rows(*thd->lex) &&
-         std::ranges::none_of(definition().foreign, own);
+         (!refers_to_itself() ||
+          (allows(thd, Shortcut::late_verdict) && ndb::handler::NamedParents::can_follow(definition()) &&
+           (!thd->lex->ignore || thd->lex->sql_command == SQLCOM_LOAD)));
 }
 
 // MariaDB then calls end_bulk_insert() or end_changes() before it answers.
@@ -225,8 +231,7 @@ int ha_ndb::direct_update_rows(ha_rows* changed, ha_rows* found) {
   if (*changed != 0) increment_statistics(&SSV::ha_update_count);
   ha_thd()->inc_examined_row_count(*found);
   index_rows_read[table->s->primary_key] += *found;
-  rows_read += *found;
-  rows_changed += *changed;
+  count_rows(*this, *found, *changed);
   return 0;
 }
 

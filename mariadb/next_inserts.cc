@@ -1,6 +1,7 @@
 #include "next_inserts.h"
 
 #include "constants.h"
+#include "next_records.h"
 #include "plan.h"
 
 namespace ndb::mariadb {
@@ -39,9 +40,13 @@ store::Value NextInserts::in_record(std::uint16_t column) {
   return is_generated ? store::Value() : value;
 }
 
-void NextInserts::preview(const Each& each) {
-  const enum_sql_command command = binding_.form().in_use->lex->sql_command;
-  command == SQLCOM_INSERT_SELECT || command == SQLCOM_REPLACE_SELECT ? preview_select(each) : preview_values(each);
+Failure NextInserts::preview(const Each& each) {
+  LEX& statement = *binding_.form().in_use->lex;
+  if (statement.sql_command != SQLCOM_INSERT_SELECT && statement.sql_command != SQLCOM_REPLACE_SELECT)
+    return preview_values(each), Failure{};
+  const JOIN* join = statement.first_select_lex()->join;
+  if (join == nullptr || statement.unit.is_unit_op() || has_limit(statement)) return {};
+  return join->aggr_tables == 0 && preview_columns(each) ? Failure{} : preview_computed(each);
 }
 
 // A BLOB keeps its value outside the record, where the present row still needs it.
@@ -69,20 +74,52 @@ void NextInserts::preview_values(const Each& each) {
   std::ranges::copy(record, form.record[0]);
 }
 
-void NextInserts::preview_select(const Each& each) {
+bool NextInserts::preview_columns(const Each& each) {
   LEX& statement = *binding_.form().in_use->lex;
   const auto items = items_of(statement.first_select_lex()->item_list);
-  if (items.size() != targets_.size() || statement.unit.is_unit_op() || has_limit(statement)) return;
+  if (items.size() != targets_.size()) return false;
   std::vector<ReadAhead::Source> sources(scratch_.size());
   for (std::size_t i = 0; i < items.size(); i++) {
     if (targets_[i] == nullptr || items[i].get().const_item()) continue;
     sources[targets_[i]->column] = ReadAhead::Source::of(&items[i].get(), *targets_[i]);
-    if (sources[targets_[i]->column].table == nullptr) return;
+    if (sources[targets_[i]->column].table == nullptr) return false;
   }
   const auto row = [&](std::uint16_t c) {
     return sources[c].table != nullptr ? sources[c].value(&scratch_[c]) : in_record(c);
   };
   ReadAhead::preview(sources, [&] { return each(row); });
+  return true;
+}
+
+Failure NextInserts::preview_computed(const Each& each) {
+  constexpr std::size_t kFutilePreviewsMax = 16;
+  TABLE& form = binding_.form();
+  JOIN& join = *form.in_use->lex->first_select_lex()->join;
+  const List<Item>* results =
+      join.aggr_tables == 0 ? &join.fields_list : join.join_tab[join.exec_join_tab_cnt() + join.aggr_tables - 1].fields;
+  futile_previews_ += std::exchange(previewed_, join.send_records) + 1 >= join.send_records ? 1U : 0U;
+  if (results == nullptr || results->elements != targets_.size() || futile_previews_ > kFutilePreviewsMax ||
+      form.in_use->lex->limit_rows_examined != nullptr)
+    return {};
+  std::vector<std::pair<Item*, Field*>> computed;
+  std::vector<Field*> columns;
+  auto target = targets_.begin();
+  for (Item& item : items_of(*results)) {
+    const Binding::BoundField* to = *target++;
+    if (to == nullptr || is_plain_constant(&item)) continue;
+    if (to->codec.form() == Form::blob || !is_plain_expression(&item, &columns)) return {};
+    computed.emplace_back(&item, to->field);
+  }
+  const std::string record(view_of(form.record[0], form.s->reclength));
+  SCOPE_VALUE(form.auto_increment_field_not_null, form.auto_increment_field_not_null);
+  const TrialConversion trial(form.in_use);
+  const bool is_restored = preview_records(columns, [&] {
+    const auto stores = [](const auto& c) { return c.first->save_in_field(c.second, false) >= 0; };
+    return !std::ranges::all_of(computed, stores) || each(std::bind_front(&NextInserts::in_record, this));
+  });
+  std::ranges::copy(record, form.record[0]);
+  if (form.in_use->killed != NOT_KILLED) return {Error::cancelled, {}};
+  return is_restored ? Failure{} : Failure{Error::os_failed, "an intermediate result cannot be read"};
 }
 
 }  // namespace ndb::mariadb

@@ -13,17 +13,18 @@ class NextInserts {
   using Each = std::function<bool(const handler::ConflictProbe::ValueOf& row)>;  // false: enough
 
   explicit NextInserts(Binding& binding);  // it must outlive this
-  void preview(const Each& each);          // REQUIRES: the present row is in record[0]
+  Failure preview(const Each& each);       // REQUIRES: the present row is in record[0]
 
  private:
   void preview_values(const Each& each);
-  void preview_select(const Each& each);
+  bool preview_columns(const Each& each);  // false: the keys are not just columns of the cluster's tables
+  Failure preview_computed(const Each& each);
   store::Value in_record(std::uint16_t column);
 
   Binding& binding_;
   std::vector<const Binding::BoundField*> targets_;  // of a row's items; null unless the field is in a key
   std::vector<std::reference_wrapper<List_item>> rows_;
-  std::size_t previewed_ = 0;
+  std::size_t previewed_ = 0, futile_previews_ = 0;
   bool gives_number_ = false;
   std::vector<std::string> scratch_;  // by column
 };

@@ -29,23 +29,21 @@ namespace {
 using Mark = ndb::handler::Transaction::Mark;
 
 void set_transaction_calls(handlerton* engine) {
-  engine->prepare = [](handlerton*, THD* thd, bool) { return Session::of(thd).prepare(); };
-  engine->commit = [](handlerton*, THD* thd, bool all) { return Session::of(thd).commit(all); };
-  engine->rollback = [](handlerton*, THD* thd, bool all) { return Session::of(thd).roll_back(all); };
+  engine->prepare = transaction_call([](THD* thd, bool) { return Session::of(thd).prepare(); });
+  engine->commit = transaction_call([](THD* thd, bool all) { return Session::of(thd).commit(all); });
+  engine->rollback = transaction_call([](THD* thd, bool all) { return Session::of(thd).roll_back(all); });
   // A savepoint is not released: MariaDB may release one and keep later ones.
   engine->savepoint_offset = sizeof(Mark);
-  engine->savepoint_set = [](handlerton*, THD* thd, void* place) {
+  engine->savepoint_set = transaction_call([](THD* thd, void* place) {
     Mark mark = 0;
     const int status = Session::of(thd).set_savepoint(&mark);
     std::memcpy(place, &mark, sizeof mark);
     return status;
-  };
-  engine->savepoint_rollback = [](handlerton*, THD* thd, void* place) {
-    return Session::of(thd).roll_back_to(load<Mark>(static_cast<const char*>(place)));
-  };
-  engine->savepoint_rollback_can_release_mdl = [](handlerton*, THD* thd) {
-    return !Session::of(thd).transaction().has_changes();
-  };
+  });
+  engine->savepoint_rollback = transaction_call(
+      [](THD* thd, void* place) { return Session::of(thd).roll_back_to(load<Mark>(static_cast<const char*>(place))); });
+  engine->savepoint_rollback_can_release_mdl =
+      transaction_call([](THD* thd) { return !Session::of(thd).transaction().has_changes(); });
 }
 
 void set_calls(handlerton* engine) {
@@ -75,7 +73,7 @@ void set_calls(handlerton* engine) {
 int start_ndbcluster(void* handle) {
   ndbcluster_hton = static_cast<handlerton*>(handle);
   set_calls(ndbcluster_hton);
-  ndbcluster_hton->close_connection = [](handlerton*, THD* thd) { return Session::close(thd), 0; };
+  ndbcluster_hton->close_connection = transaction_call([](THD* thd) { return Session::close(thd), 0; });
   ndbcluster_hton->signal_ddl_recovery_done = [](handlerton*) {
     hear_of_logins();
     contain(end_recovery);
@@ -83,9 +81,8 @@ int start_ndbcluster(void* handle) {
     return 0;
   };
   ndbcluster_hton->pre_shutdown = [] { contain([] { object_thread().stop(); }); };
-  ndbcluster_hton->start_consistent_snapshot = [](handlerton* engine, THD* thd) {
-    return Session::of(thd).begin_snapshot(engine), 0;
-  };
+  ndbcluster_hton->start_consistent_snapshot =
+      transaction_call([](THD* thd) { return Session::of(thd).begin_snapshot(ndbcluster_hton), 0; });
   guard_engine(ndbcluster_hton);
   return 0;
 }

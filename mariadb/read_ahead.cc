@@ -1,6 +1,7 @@
 #include "read_ahead.h"
 
 #include "ha_ndb.h"
+#include "next_records.h"
 #include "plan.h"
 
 namespace ndb::mariadb {
@@ -76,6 +77,20 @@ bool ReadAhead::preview(std::span<const Source> sources, const std::function<boo
   return innermost != nullptr && !innermost->is_previewing_ && innermost->next_rows(each);
 }
 
+void ReadAhead::preview_columns(std::span<Field* const> columns, const std::function<bool()>& each) {
+  uchar* record = binding_.form().record[0];
+  const std::string present(view_of(record, binding_.form().s->reclength));
+  std::string scratch;
+  const auto decode = [&](Field* field) {
+    const Binding::BoundField* f = binding_.bound(*field);
+    const store::Value value = f != nullptr ? binding_.table().shape().get(previewed_, f->column) : store::Value();
+    field->set_notnull();
+    return !value.is_null() && !value.reference && f->codec.write(value, record + f->offset, &scratch);
+  };
+  next_rows([&] { return (!previewed_.empty() && !std::ranges::all_of(columns, decode)) || each(); });
+  std::ranges::copy(present, record);
+}
+
 bool ReadAhead::next_values(const std::function<bool(client::Values)>& each) const {
   const JOIN_TAB* tab = binding_.form().reginfo.join_tab;
   if (tab == nullptr || ref_ != &tab->ref || static_cast<int>(present_->key) != ref_->key) return false;
@@ -113,12 +128,7 @@ bool ReadAhead::next_sorted(READ_RECORD& rows, const std::function<bool()>& each
     }
     return false;
   }
-  const std::string record(view_of(rows.record(), rows.table->s->reclength));
-  const ha_rows place = rows.unpack_counter;
-  while (rows.read_record() == 0 && each()) {
-  }
-  rows.unpack_counter = place;
-  std::ranges::copy(record, rows.record());
+  preview_sorted(rows, each);
   return false;
 }
 

@@ -28,6 +28,8 @@ class ReadAhead {
   // Previews the rows that these sources will probably have next, until `each` returns false.
   static bool preview(std::span<const Source> sources, const std::function<bool()>& each);
 
+  void preview_columns(std::span<Field* const> columns, const std::function<bool()>& each);  // next_records.h
+
   // All must outlive it.
   ReadAhead(Binding& binding, Session& session, const std::optional<Cursor>& cursor)
       : binding_(binding), session_(session), cursor_(cursor) {}

@@ -2,7 +2,7 @@
 //
 // Inside the namespace ndb, `handler` names lib/handler; MariaDB's class is `::handler`.
 #pragma once
-#include "mariadb_headers.h"
+#include "server_version.h"
 
 #include <functional>
 #include <string_view>
@@ -34,6 +34,8 @@ inline bool is_ours(const handlerton* engine) {
 
 // The cluster also stores a virtual column that is in an index.
 inline bool is_stored(const Field& field) { return field.stored_in_db() || (field.flags & PART_KEY_FLAG) != 0; }
+
+inline bool is_fulltext(const KEY& key) { return key.algorithm == HA_KEY_ALG_FULLTEXT; }
 
 // It stays a warning in a strict sql_mode.
 inline void warn(THD* thd, const std::string& text,

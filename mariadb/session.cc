@@ -189,7 +189,9 @@ Failure Session::apply(const Step& step, bool collects) {
 
 Failure Session::write(Step step, bool collects) {
   const bool changes_table = !steps_.empty() && steps_.back().table != step.table;
-  const bool joins_batch = collects && !(changes_table && (step.refusable || refusable_ != nullptr));
+  const bool is_late_parent =
+      step.kind == Step::Kind::insert && parents_.contains(step.table->cluster_table(), step.image);
+  const bool joins_batch = collects && !is_late_parent && !(changes_table && (step.refusable || refusable_ != nullptr));
   if (Failure f = joins_batch ? Failure{} : flush()) return f;
   if (step.table->cluster_table().definition().has_long_values() &&
       step.image.find(store::kReferenceMark) != std::string::npos)
@@ -202,6 +204,7 @@ Failure Session::write(Step step, bool collects) {
     refusable_ = step.table;
     if (!step.image.empty()) claims_.add(step.table->cluster_table(), step.image);
   }
+  if (collects && !step.image.empty()) parents_.add(step.table->cluster_table(), step.image);
   steps_.push_back(std::move(step));
   return settle(failure);
 }
@@ -212,6 +215,7 @@ Failure Session::will_change(Participant& table, Bytes image) {
 
 void Session::forget_claims() {
   if (std::exchange(refusable_, nullptr) != nullptr) claims_.clear();
+  parents_.clear();
 }
 
 Failure Session::flush() {

@@ -131,6 +131,7 @@ class Session {
   std::size_t sent_ = 0;                                // the steps before the batch
   const Participant* refusable_ = nullptr;              // whose writes in the batch are
   handler::BatchClaims claims_;
+  handler::NamedParents parents_;
   std::uint64_t rows_read_ = 0;
   bool repeatable_ = false, replays_ = false;
   Time first_failure_ = 0;

@@ -61,7 +61,13 @@ MYSQL_THDVAR_STR(disk_data, PLUGIN_VAR_NOCMDOPT | PLUGIN_VAR_MEMALLOC,
                  "Setting it runs a statement about a tablespace or a log file group", run_disk_statement, nullptr,
                  nullptr);
 const char* local_table_names[] = {"WARN", "ALLOW", "NDB", nullptr};
-TYPELIB local_table_choices{3, "", local_table_names, nullptr};
+TYPELIB local_table_choices = [] {
+  TYPELIB choices{};
+  choices.count = std::size(local_table_names) - 1;
+  choices.name = "";
+  choices.type_names = local_table_names;
+  return choices;
+}();
 MYSQL_THDVAR_ENUM(
     local_tables, PLUGIN_VAR_RQCMDARG,
     "A table of another engine in a shared database: WARN, ALLOW, or NDB = InnoDB, MyISAM and Aria mean NDB", nullptr,

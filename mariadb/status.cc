@@ -53,7 +53,7 @@ int show_figures(THD* thd, st_mysql_show_var* variable, void*, system_status_var
     std::ranges::copy(health_figures(), std::back_inserter(figures));
     std::ranges::sort(figures, {}, [](const auto& figure) { return std::string_view(figure.first); });
   });
-  auto* list = static_cast<st_mysql_show_var*>(thd->calloc((figures.size() + 1) * sizeof(st_mysql_show_var)));
+  auto* list = static_cast<st_mysql_show_var*>(thd_calloc(thd, (figures.size() + 1) * sizeof(st_mysql_show_var)));
   for (std::size_t i = 0; list != nullptr && i < figures.size(); i++)
     list[i] = {figures[i].first, thd->memdup(&figures[i].second, sizeof(std::uint64_t)), SHOW_ULONGLONG};
   *variable = {variable->name, list, list == nullptr ? SHOW_UNDEF : SHOW_ARRAY};

@@ -13,9 +13,10 @@ handlerton* local_engine() {
 }
 
 // Passes each call on to a handler of the local engine, which takes part in transactions by itself.
-class TemporaryTable final : public ::handler {
+class TemporaryTable final : public WrappingHandler {
  public:
-  TemporaryTable(handlerton* engine, TABLE_SHARE* share, ::handler* rows) : ::handler(engine, share), rows_(rows) {}
+  TemporaryTable(handlerton* engine, TABLE_SHARE* share, ::handler* rows)
+      : WrappingHandler(engine, share), rows_(rows) {}
 
   Table_flags table_flags() const override { return rows_->ha_table_flags() & ~(HA_DUPLICATE_POS | HA_HAS_RECORDS); }
   ulong index_flags(uint key, uint part, bool all_parts) const override {
@@ -29,6 +30,7 @@ class TemporaryTable final : public ::handler {
   int create(const char* path, TABLE* form, HA_CREATE_INFO* info) override {
     if (form->s->next_number_keypart != 0)
       return report(ha_thd(), unsupported("AUTO_INCREMENT in a later part of a key of a temporary table"));
+    if (has_vector_index(*form->s)) return report(ha_thd(), unsupported("vector indexes"));
     return add_default_options() ? rows_->ha_create(path, form, info) : HA_ERR_OUT_OF_MEM;
   }
   int open(const char* path, int mode, uint flags) override {
@@ -63,7 +65,6 @@ class TemporaryTable final : public ::handler {
   void init_table_handle_for_HANDLER() override { rows_->init_table_handle_for_HANDLER(); }
   int extra(ha_extra_function operation) override { return rows_->extra(operation); }
   int reset() override { return rows_->ha_reset(); }
-  void column_bitmaps_signal() override { rows_->column_bitmaps_signal(); }
   bool get_error_message(int error, String* text) override { return rows_->get_error_message(error, text); }
 
   // ---- reads
@@ -117,13 +118,12 @@ class TemporaryTable final : public ::handler {
     return rows_->records_in_range(key, first, last, pages);
   }
   ha_rows estimate_rows_upper_bound() override { return rows_->estimate_rows_upper_bound(); }
-  double scan_time() override { return rows_->scan_time(); }
-  double read_time(uint key, uint ranges, ha_rows rows) override { return rows_->read_time(key, ranges, rows); }
   void update_create_info(HA_CREATE_INFO* info) override { rows_->update_create_info(info); }
   int analyze(THD* thd, HA_CHECK_OPT* options) override { return rows_->ha_analyze(thd, options); }
   int check(THD* thd, HA_CHECK_OPT* options) override { return rows_->ha_check(thd, options); }
 
  private:
+  ::handler& wrapped() override { return *rows_; }
   // The local engine expects its own table options in the share.
   bool add_default_options() {
     engine_option_value* none = nullptr;

@@ -1,7 +1,8 @@
 // Text between a character set of MariaDB and the cluster's encoding, UTF-8.
 //
 // Some character sets have characters that Unicode lacks, or two codes for one of Unicode's. A character that would not
-// come back as it was is stored as an *escape*: a private code point that contains its bytes (docs/internals/FORMATS.md).
+// come back as it was is stored as an *escape*: a private code point that contains its bytes
+// (docs/internals/FORMATS.md).
 #pragma once
 #include "server.h"
 

@@ -1,4 +1,5 @@
-// The directory ARCHIVE beside the backups, and the files that the archiver keeps in it (docs/internals/FORMATS.md, section 12).
+// The directory ARCHIVE beside the backups, and the files that the archiver keeps in it (docs/internals/FORMATS.md,
+// section 12).
 #pragma once
 #include <string>
 #include <vector>

@@ -72,9 +72,9 @@ struct Mark {
   std::uint64_t number = 0;
 };
 
-// A table as it was defined when it was looked up. Cheap to copy. After TRUNCATE or a rebuild (docs/internals/TABLES.md) its
-// operations fail with no_such_table: look it up again. It stays the same table when that is renamed. Rows that it
-// writes have the defaults in columns that were added since.
+// A table as it was defined when it was looked up. Cheap to copy. After TRUNCATE or a rebuild
+// (docs/internals/TABLES.md) its operations fail with no_such_table: look it up again. It stays the same table when
+// that is renamed. Rows that it writes have the defaults in columns that were added since.
 class Table {
  public:
   Table() = default;
@@ -332,8 +332,8 @@ class Scan {
   bool temporary_ = false;
 };
 
-// The committed changes of tables, each exactly once, in batches of whole durable epochs (docs/internals/FEED.md). Its types are
-// in client/feed_reader.h.
+// The committed changes of tables, each exactly once, in batches of whole durable epochs (docs/internals/FEED.md). Its
+// types are in client/feed_reader.h.
 //
 //   auto feed = cluster->feed({.after = last_epoch, .tables = {"accounts"}});
 //   for (auto batch = feed.next(); batch; batch = feed.next()) ...  // remember (*batch)->epoch to resume there

@@ -1,5 +1,5 @@
-// The definitions as they were at the position of a feed (docs/internals/FEED.md). It takes the present catalog, undoes the
-// events of the journal back to that position, and then redoes them between the batches.
+// The definitions as they were at the position of a feed (docs/internals/FEED.md). It takes the present catalog, undoes
+// the events of the journal back to that position, and then redoes them between the batches.
 #pragma once
 #include <set>
 

@@ -1,5 +1,6 @@
-// The deterministic core of a change feed (docs/internals/FEED.md): it reads the redo logs of one member of each node group and
-// delivers the changes of durable epochs, each exactly once. client/cluster.h has the blocking interface, Feed.
+// The deterministic core of a change feed (docs/internals/FEED.md): it reads the redo logs of one member of each node
+// group and delivers the changes of durable epochs, each exactly once. client/cluster.h has the blocking interface,
+// Feed.
 #pragma once
 #include <map>
 #include <optional>

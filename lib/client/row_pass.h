@@ -1,6 +1,6 @@
-// One pass of an alteration over rows of its table (docs/internals/TABLES.md): copying, verifying, or removing the long values of
-// dropped columns. Its owner scans the rows and runs the transactions: a worker of a data node for each of its
-// fragments (node/fragment_passes.h), or a management server for the whole table (mgmt/server_pass.h).
+// One pass of an alteration over rows of its table (docs/internals/TABLES.md): copying, verifying, or removing the long
+// values of dropped columns. Its owner scans the rows and runs the transactions: a worker of a data node for each of
+// its fragments (node/fragment_passes.h), or a management server for the whole table (mgmt/server_pass.h).
 //
 // A key goes through up to three queues, each slower and more thorough than the one before:
 //

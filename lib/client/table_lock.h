@@ -1,5 +1,5 @@
-// Locks on tables in the whole cluster (docs/internals/TABLES.md, "Table locks"). They belong to a connection, and end with its
-// lease. The requests of other clients wait, and fail with lock_timeout after their deadline.
+// Locks on tables in the whole cluster (docs/internals/TABLES.md, "Table locks"). They belong to a connection, and end
+// with its lease. The requests of other clients wait, and fail with lock_timeout after their deadline.
 #pragma once
 #include "client/cluster.h"
 #include "meta/table_locks.h"

@@ -1,6 +1,6 @@
-// Beside the leader: ends seals (meta::Seal), and those steps of alterations (docs/internals/TABLES.md) that only wait. Either
-// is complete when all data nodes know of it, and everything that was decided until then is visible and durable. The
-// first steps of an alteration need not be durable.
+// Beside the leader: ends seals (meta::Seal), and those steps of alterations (docs/internals/TABLES.md) that only wait.
+// Either is complete when all data nodes know of it, and everything that was decided until then is visible and durable.
+// The first steps of an alteration need not be durable.
 #pragma once
 #include <map>
 

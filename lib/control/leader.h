@@ -2,14 +2,14 @@
 // of the whole cluster, and the wanted membership of the log. Every management server and data node holds one Leader.
 // It acts while Member::leading(), and always stores heartbeats (management servers receive all of them, for reports).
 //
-// Leases (docs/internals/PROTOCOL.md, section 5). By its own clock, a data node may serve until `sent` + lease, where `sent` is
-// when it sent the heartbeat that was answered. The leader counts from its answer, which is later, and adds a margin
-// for clock drift. So a node that is declared dead for silence has already stopped serving (invariant I6). A node that
-// is given a shorter lease keeps a longer one that it has: the leader waits for the one that ends last. A new leader
-// waits kLeaderSilence (with the longest lease of the log) before it acts on silence, even that of a node that was just
-// let in, because an earlier leader may have answered up to two election times after it lost its majority. So the log
-// holds the longest lease that may be given (AllowLease). Longer leases are given once the entry has been applied; the
-// entry for shorter ones is written when no longer lease can still be valid (leader_lease.cc).
+// Leases (docs/internals/PROTOCOL.md, section 5). By its own clock, a data node may serve until `sent` + lease, where
+// `sent` is when it sent the heartbeat that was answered. The leader counts from its answer, which is later, and adds a
+// margin for clock drift. So a node that is declared dead for silence has already stopped serving (invariant I6). A
+// node that is given a shorter lease keeps a longer one that it has: the leader waits for the one that ends last. A new
+// leader waits kLeaderSilence (with the longest lease of the log) before it acts on silence, even that of a node that
+// was just let in, because an earlier leader may have answered up to two election times after it lost its majority. So
+// the log holds the longest lease that may be given (AllowLease). Longer leases are given once the entry has been
+// applied; the entry for shorter ones is written when no longer lease can still be valid (leader_lease.cc).
 //
 // A joining node serves no requests, so its silence does no harm. As long as it is linked and no writer waits for its
 // acknowledgements (Heartbeat::awaited), it is given limits::kJoiningPatience, so a node that is reading its files or

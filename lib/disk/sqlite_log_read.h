@@ -1,5 +1,5 @@
-// The reading half of the metadata file (docs/internals/FORMATS.md, section 6): checks its owner and integrity, and reads its
-// content. For the store itself, for `ndb-node --check-files` and `--dump`.
+// The reading half of the metadata file (docs/internals/FORMATS.md, section 6): checks its owner and integrity, and
+// reads its content. For the store itself, for `ndb-node --check-files` and `--dump`.
 #pragma once
 #include <string>
 

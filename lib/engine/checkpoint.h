@@ -1,6 +1,6 @@
 // Checkpoints: all rows of a worker's fragments in one file, written in the background while transactions continue
-// (docs/internals/FORMATS.md). Fuzzy: each row is as it was when the scan reached it; replaying redo from `from` on brings all
-// rows up to date.
+// (docs/internals/FORMATS.md). Fuzzy: each row is as it was when the scan reached it; replaying redo from `from` on
+// brings all rows up to date.
 //
 //   file    "NDBCKPT1", then chunks: head · for each fragment (fragment · records .. · rows .. · fragment_end) · end
 //   chunk   u32 bytes in all · u32 crc32c of all that follows · u32 number, from 0 · u8 kind · u8[3] 0, then its body

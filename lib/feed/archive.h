@@ -1,5 +1,6 @@
-// The archive: the change feed in files, for point-in-time recovery (docs/internals/FEED.md; docs/internals/FORMATS.md, section 12). Each
-// segment has the form of a backup's part, with a head, blocks of entries, and an end that names its epochs.
+// The archive: the change feed in files, for point-in-time recovery (docs/internals/FEED.md; docs/internals/FORMATS.md,
+// section 12). Each segment has the form of a backup's part, with a head, blocks of entries, and an end that names its
+// epochs.
 #pragma once
 #include <functional>
 #include <string>

@@ -55,7 +55,8 @@ Failure misfit(const Table& table, Epoch epoch) {
 }
 
 // Around the commit point of a reorganisation, some transactions write a row first in its old fragment and others in
-// its new one. Their double writes give the order: one of the fragments has all changes of the epoch (docs/internals/BACKUP.md).
+// its new one. Their double writes give the order: one of the fragments has all changes of the epoch
+// (docs/internals/BACKUP.md).
 void order_moving_rows(std::vector<Logged>& all) {
   using Row = std::tuple<TableId, Epoch, std::uint64_t>;
   const auto row_of = [](const Logged& l) { return Row{+l.entry.table, +l.entry.epoch, +l.change.head.hash}; };

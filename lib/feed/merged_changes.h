@@ -1,9 +1,9 @@
 // What the changes of a backup or an archive have made of each row, whoever recorded them.
 //
-// While rows move between fragments (docs/internals/REORG.md), a change is recorded in two of them. Within one epoch the fragment
-// that was written to all the time has every change of a row, in order, and any other has some of them: the driver
-// closes an epoch between the first phase and the last. So for each row the longest record of its last epoch is the
-// right one.
+// While rows move between fragments (docs/internals/REORG.md), a change is recorded in two of them. Within one epoch
+// the fragment that was written to all the time has every change of a row, in order, and any other has some of them:
+// the driver closes an epoch between the first phase and the last. So for each row the longest record of its last epoch
+// is the right one.
 #pragma once
 #include <cstdint>
 #include <string>

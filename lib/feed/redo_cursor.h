@@ -1,5 +1,5 @@
-// Reads the committed changes out of one worker's redo log, from one epoch mark to the next (docs/internals/FEED.md). It does no
-// input or output: its owner fetches what wanted() names and passes it to on_bytes().
+// Reads the committed changes out of one worker's redo log, from one epoch mark to the next (docs/internals/FEED.md).
+// It does no input or output: its owner fetches what wanted() names and passes it to on_bytes().
 //
 // It first finds its place with a binary search over the epochs in the heads of blocks.
 // Memory: the changes between two marks, and about two reads.

@@ -71,4 +71,33 @@ bool BatchClaims::has_key_of(const client::Table& table, Bytes image) const {
          });
 }
 
+bool NamedParents::can_follow(const meta::Table& table) {
+  return std::ranges::all_of(table.foreign, [&](const meta::ForeignKey& key) {
+    return !same_name(key.parent, table.name) || key.parent_columns == table.names(table.primary_key);
+  });
+}
+
+// Values that make no key cannot be those of a later row.
+void NamedParents::add(const client::Table& table, Bytes image) {
+  for (const meta::ForeignKey& key : table.definition().foreign) {
+    if (!same_name(key.parent, table.name())) continue;
+    std::vector<store::Value> values(key.columns.size());
+    std::ranges::transform(key.columns, values.begin(), [&](std::uint16_t c) { return table.shape().get(image, c); });
+    if (values.size() != table.definition().primary_key.size() || std::ranges::any_of(values, &store::Value::is_null))
+      continue;
+    if (Writer parent; table.shape().encode_key(values, parent) == Error::ok)
+      keys_.add(table.shape().identity(parent.view()));
+  }
+}
+
+bool NamedParents::contains(const client::Table& table, Bytes image) const {
+  store::KeyBuffer buffer;
+  return keys_.size() != 0 &&
+         keys_.find(table.shape().identity(table.shape().key_of(image, buffer))) != KeyNumbers::kNone;
+}
+
+void NamedParents::clear() {
+  if (keys_.size() != 0) keys_ = {};
+}
+
 }  // namespace ndb::handler

@@ -36,4 +36,16 @@ class BatchClaims {
   KeyNumbers keys_;
 };
 
+// The parents that the writes of one batch name in their own table. Such a row may be inserted only in a later batch.
+class NamedParents {
+ public:
+  static bool can_follow(const meta::Table& table);  // each foreign key to itself names the primary key
+  void add(const client::Table& table, Bytes image);
+  bool contains(const client::Table& table, Bytes image) const;
+  void clear();
+
+ private:
+  KeyNumbers keys_;
+};
+
 }  // namespace ndb::handler

@@ -1,5 +1,5 @@
-// Rows as text files hold them: one Record a row, read piece by piece. docs/internals/FORMATS.md, section 10, has the formats;
-// what ndb-sql prints in one of them, ndb-import reads back as the same values.
+// Rows as text files hold them: one Record a row, read piece by piece. docs/internals/FORMATS.md, section 10, has the
+// formats; what ndb-sql prints in one of them, ndb-import reads back as the same values.
 #pragma once
 #include <string>
 #include <vector>

@@ -1,4 +1,5 @@
-// Another definition for a table: at once if no row is concerned, else as a job. docs/internals/TABLES.md explains its phases.
+// Another definition for a table: at once if no row is concerned, else as a job. docs/internals/TABLES.md explains its
+// phases.
 #include "base/probe.h"
 #include "meta/apply_rules.h"
 #include "meta/directory_table.h"

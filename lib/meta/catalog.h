@@ -170,8 +170,8 @@ struct Job {
   std::uint64_t rows_moved = 0;    // so far, without the tables that are moving
   bool undoing = false;            // the moving tables are rolled back: copies are being removed
   Pace pace;
-  // An alteration (docs/internals/TABLES.md) runs beside other jobs. Its `queue` has the fully replicated tables whose copies
-  // follow the node groups, without `drain`, when it has ended. It has no lots, and these instead:
+  // An alteration (docs/internals/TABLES.md) runs beside other jobs. Its `queue` has the fully replicated tables whose
+  // copies follow the node groups, without `drain`, when it has ended. It has no lots, and these instead:
   TableId table = 0;
   bool copies = false;           // a reorganisation has begun it, for the copies of a fully replicated table
   View view = 0;                 // in which its present step began

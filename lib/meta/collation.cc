@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "meta/features.h"
 #include "meta/table.h"
 
 namespace ndb::meta {
@@ -24,7 +25,7 @@ constexpr CharsetFacts kCharsets[] = {
 struct CollationFacts {
   const char* name;
   Charset charset;
-  std::uint32_t number;  // in MySQL
+  std::uint32_t number;  // in MySQL; 0: it has none
 };
 constexpr CollationFacts kCollations[] = {
     {"binary", Charset::binary, 63},
@@ -42,10 +43,14 @@ constexpr CollationFacts kCollations[] = {
     {"utf8mb3_unicode_520_ci", Charset::utf8mb3, 214},
     {"latin1_general_ci", Charset::latin1, 48},
     {"latin1_general_cs", Charset::latin1, 49},
+    {"utf8mb4_uca1400_ai_ci", Charset::utf8mb4, 0},
+    {"utf8mb3_uca1400_ai_ci", Charset::utf8mb3, 0},
+    {"utf8mb4_uca1400_nopad_ai_ci", Charset::utf8mb4, 0},
 };
 static_assert(std::size(kCollations) == static_cast<std::size_t>(kLastCollation) + 1);
 
-// The defaults of MySQL 8 and of MariaDB 11, and their variants without rules of a language.
+// The defaults of MySQL 8 and of MariaDB 11, and their variants without rules of a language. One that is also listed
+// above is replaced only below its feature level.
 struct Substitute {
   const char* name;
   std::uint32_t number;  // in MySQL; 0: it has none
@@ -63,13 +68,14 @@ constexpr Substitute kSubstitutes[] = {
     {"utf8mb4_uca1400_as_ci", 0, Collation::utf8mb4_unicode_520_ci, "ignores accents"},
     {"utf8mb4_uca1400_as_cs", 0, Collation::utf8mb4_bin, "orders by code points"},
     {"utf8mb3_uca1400_ai_ci", 0, Collation::utf8mb3_unicode_520_ci, "follows Unicode 5.2"},
+    {"utf8mb4_uca1400_nopad_ai_ci", 0, Collation::utf8mb4_unicode_520_ci, kOlderAndPadded},
 };
 
 const CharsetFacts& facts_of(Charset s) { return kCharsets[static_cast<std::size_t>(s)]; }
 
 template <class Matches>
-std::optional<FoundCollation> find_collation(Matches matches) {
-  for (std::size_t i = 0; i < std::size(kCollations); i++) {
+std::optional<FoundCollation> find_collation(Matches matches, Collation last = kLastCollation) {
+  for (std::size_t i = 0; i <= static_cast<std::size_t>(last); i++) {
     if (matches(kCollations[i])) return FoundCollation{static_cast<Collation>(i)};
   }
   for (const Substitute& s : kSubstitutes) {
@@ -121,6 +127,12 @@ Result<FoundCollation> collation_named(std::string_view name) {
     if (c.charset == charset) known.append(known.empty() ? "" : ", ").append(c.name);
   }
   return {Error::bad_definition, fmt::format("collation \"{}\" is unknown; {} has {}", name, name_of(charset), known)};
+}
+
+FoundCollation at_level(Collation c, std::uint8_t feature_level) {
+  const std::string_view name = name_of(c);
+  return *find_collation([&](const auto& known) { return name == known.name; },
+                         feature_level < kLevelWithUnicode14 ? Collation::latin1_general_cs : kLastCollation);
 }
 
 Result<FoundCollation> collation_numbered(std::uint32_t number) {

@@ -33,8 +33,13 @@ enum class Collation : std::uint8_t {
   utf8mb3_unicode_520_ci,
   latin1_general_ci,
   latin1_general_cs,
+  utf8mb4_uca1400_ai_ci,  // from here on, they need kLevelWithUnicode14
+  utf8mb3_uca1400_ai_ci,
+  utf8mb4_uca1400_nopad_ai_ci,
 };
-inline constexpr Collation kLastCollation = Collation::latin1_general_cs;
+inline constexpr Collation kLastCollation = Collation::utf8mb4_uca1400_nopad_ai_ci;
+
+constexpr bool follows_unicode_14(Collation c) { return c >= Collation::utf8mb4_uca1400_ai_ci; }
 
 const char* name_of(Charset s);
 const char* name_of(Collation c);  // none is "binary"
@@ -51,6 +56,7 @@ struct FoundCollation {
   std::string warning{};  // not empty: the cluster lacks the collation, and this one is the nearest
 };
 Result<FoundCollation> collation_named(std::string_view name);
+FoundCollation at_level(Collation c, std::uint8_t feature_level);  // or the nearest one that this level has
 // By the number that MySQL gives it, as in NDB's backups.
 Result<FoundCollation> collation_numbered(std::uint32_t number);
 

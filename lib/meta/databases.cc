@@ -24,6 +24,17 @@ std::string in_double_quotes(std::string_view name) {
 
 }  // namespace
 
+void set_default_collation(Database* d, Collation c) {
+  d->collation = follows_unicode_14(c) ? Collation::none : c;
+  if (follows_unicode_14(c)) d->details.server_collation = name_of(c);
+}
+
+Collation default_collation(const Database& d) {
+  if (d.collation != Collation::none || d.details.server_collation.empty()) return d.collation;
+  const auto found = collation_named(d.details.server_collation);
+  return found && found->warning.empty() ? found->collation : Collation::none;
+}
+
 Database at_level(Database d, std::uint8_t feature_level) {
   if (feature_level < kLevelWithDatabaseDetails) d.details = {};
   return d;

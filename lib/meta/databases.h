@@ -34,6 +34,9 @@ struct Database {
 inline bool same_options(const Database& a, const Database& b) {
   return a.collation == b.collation && a.details == b.details;
 }
+// Clients of release 1.1 read all databases, so a collation that they do not know is kept as `server_collation`.
+void set_default_collation(Database* d, Collation c);
+Collation default_collation(const Database& d);
 Database at_level(Database d, std::uint8_t feature_level);  // without what that level cannot store
 std::string wrong_details(const DatabaseDetails& details);  // empty = fine, else a sentence
 std::string storable_comment(std::string_view comment);     // as much of it as fits, on one line

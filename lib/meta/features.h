@@ -1,5 +1,5 @@
 // The feature levels. A cluster uses only what its level allows, so servers of the previous release can run in it until
-// an operator raises the level. docs/OPERATIONS.md says which release brought which level.
+// an operator raises the level. docs/UPGRADING.md says which release brought which level.
 #pragma once
 #include <cstdint>
 
@@ -59,6 +59,7 @@ inline constexpr std::uint8_t kLevelWithTableLocks = 10;
 inline constexpr std::uint8_t kLevelWithIsolation = 10;  // keepers, range locks, deadlock detection
 inline constexpr std::uint8_t kLevelWithFullText = 10;
 inline constexpr std::uint8_t kLevelWithGlobalIndexes = 10;
+inline constexpr std::uint8_t kLevelWithUnicode14 = 10;      // the uca1400 collations
 inline constexpr std::uint8_t kLevelWithLooseKeys = 10;      // foreign keys to any index, and from CHAR to VARCHAR
 inline constexpr std::uint8_t kLevelWithSharedObjects = 10;  // of SQL servers: views, routines, accounts and others
 inline constexpr std::uint8_t kLevelWithAnyBackupIds = 10;   // below it, they only grow

@@ -1,5 +1,5 @@
-// What a change feed must know about the past to interpret redo logs (docs/internals/FEED.md): which nodes held rows in which
-// epochs, and which epochs a restart of the cluster has undone.
+// What a change feed must know about the past to interpret redo logs (docs/internals/FEED.md): which nodes held rows in
+// which epochs, and which epochs a restart of the cluster has undone.
 #pragma once
 #include <vector>
 

@@ -1,5 +1,5 @@
-// The identities of tables and columns, and the journal of changes of definitions (docs/internals/FEED.md). Both exist from
-// kLevelWithJournal on.
+// The identities of tables and columns, and the journal of changes of definitions (docs/internals/FEED.md). Both exist
+// from kLevelWithJournal on.
 //
 // apply() compares the definitions before and after each entry of the metadata log, and appends one event for each that
 // differs. An event belongs at the beginning of the epoch after the durable one: no row of an earlier epoch was written

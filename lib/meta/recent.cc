@@ -24,8 +24,13 @@ bool is_recent(const Table& t) {
          (t.alteration.target && is_recent(*t.alteration.target)) || (t.former && is_recent(*t.former));
 }
 
+bool uses_unicode_14(const Table& t) {
+  return follows_unicode_14(t.collation) || std::ranges::any_of(t.columns, follows_unicode_14, &Column::collation);
+}
+
 bool has_newest_format(const Table& t) {
-  return !t.fulltext.empty() || t.has_global_index() || std::ranges::any_of(t.foreign, &ForeignKey::to_index);
+  return uses_unicode_14(t) || !t.fulltext.empty() || t.has_global_index() ||
+         std::ranges::any_of(t.foreign, &ForeignKey::to_index);
 }
 
 bool is_newest(const Table& t) {

@@ -9,6 +9,7 @@ namespace ndb::meta {
 
 bool is_recent(const Table& t);  // its definition, or one within it, uses something of feature level 9
 bool is_newest(const Table& t);  // ... of feature level 10
+bool uses_unicode_14(const Table& t);
 bool has_newest_format(const Table& t);
 
 // Those tables, and all that a client cannot use without them: their hidden tables, and the tables that foreign keys

@@ -1,4 +1,5 @@
-// Locks on tables in the whole cluster (docs/internals/TABLES.md, "Table locks"), and the copy that ALTER TABLE fills under one.
+// Locks on tables in the whole cluster (docs/internals/TABLES.md, "Table locks"), and the copy that ALTER TABLE fills
+// under one.
 //
 // A lock is an entry of the catalog. So its end and the exchange of a table for its copy are in one order, and an
 // exchange that comes too late is refused. A lock covers names: it stays when TRUNCATE or a rebuild replaces the table.

@@ -13,7 +13,9 @@ Result<meta::Database> database_in(const Context& context, const Request& r) {
   const meta::DatabaseDetails details{std::string(r.text("server_collation")), std::string(r.text("comment"))};
   if (auto wrong = wrong_details(details); !wrong.empty()) return {Error::bad_definition, std::move(wrong)};
   if (Failure f = details.any() ? level_needed(*context.seen, meta::kLevelWithDatabaseDetails) : Failure{}) return f;
-  return meta::Database{std::string(r.text("database")), found->collation, false, details};
+  meta::Database d{std::string(r.text("database")), {}, false, details};
+  set_default_collation(&d, at_level(found->collation, context.seen->feature_level).collation);
+  return d;
 }
 
 }  // namespace

@@ -1,5 +1,5 @@
-// The JSON about the cluster for people and tools (docs/internals/PROTOCOL.md, section 3.2), made from a catalog and the reports
-// of the processes. Pure.
+// The JSON about the cluster for people and tools (docs/internals/PROTOCOL.md, section 3.2), made from a catalog and
+// the reports of the processes. Pure.
 #pragma once
 #include <map>
 #include <set>

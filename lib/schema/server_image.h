@@ -1,4 +1,5 @@
-// MariaDB's own definitions of a table, as the catalog keeps them in meta::Table::server_image (docs/internals/FORMATS.md).
+// MariaDB's own definitions of a table, as the catalog keeps them in meta::Table::server_image
+// (docs/internals/FORMATS.md).
 //
 // An image has what the catalog cannot say, such as display widths and expressions. It is stored with a signature of
 // the definition that it belongs to, so any other definition makes it obsolete. The entries follow each other:

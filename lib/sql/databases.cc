@@ -159,9 +159,10 @@ Failure show_databases(const DatabaseStatement& x, const meta::Catalog& catalog,
 
 std::string create_statement(const meta::Database& d) {
   std::string create = "CREATE DATABASE " + quoted(d.name);
-  if (d.collation == meta::Collation::none) return create;
-  return fmt::format("{} DEFAULT CHARACTER SET {} COLLATE {}", create, name_of(charset_of(d.collation)),
-                     name_of(d.collation));
+  const meta::Collation collation = default_collation(d);
+  if (collation == meta::Collation::none) return create;
+  return fmt::format("{} DEFAULT CHARACTER SET {} COLLATE {}", create, name_of(charset_of(collation)),
+                     name_of(collation));
 }
 
 void add_database_functions(Session::State& s) {

@@ -55,10 +55,13 @@ Failure Session::about_databases(const DatabaseStatement& x, Sink& sink) {
   const std::string name = x.name.value_or(database().empty() ? std::string(meta::kDefaultDatabase) : database());
   if (!is_utf8(name)) return {Error::bad_definition, "the name of the database is not UTF-8"};
   const meta::Database* now = catalog->databases.find(name);
-  const auto collation = x.charset.choose(now != nullptr ? now->collation : meta::Collation::none);
+  const auto collation = x.charset.choose(now != nullptr ? default_collation(*now) : meta::Collation::none);
   if (!collation) return collation.failure();
   meta::Database wanted{name, *collation, false, now != nullptr ? now->details : meta::DatabaseDetails{}};
   if (x.charset.given()) wanted.details.server_collation.clear();
+  const meta::FoundCollation stored = at_level(*collation, state_->cluster->catalog()->feature_level);
+  if (!stored.warning.empty()) sink.warning(stored.warning);
+  set_default_collation(&wanted, stored.collation);
   if (Failure f = x.verb == DatabaseStatement::Verb::drop && now != nullptr ? secure_commits() : Failure{}) return f;
   Failure failure = in_turn([&] {
     return wait_for(x.verb == DatabaseStatement::Verb::create ? schema_->create_database({wanted, x.if_needed})

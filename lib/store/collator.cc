@@ -49,6 +49,10 @@ Bytes table_of(Collation c) {
     case Collation::utf8mb3_unicode_520_ci:
     case Collation::utf8mb4_unicode_520_ci:
       return pinned(kUnicode520, 0x0203344b06eab842);
+    case Collation::utf8mb3_uca1400_ai_ci:
+    case Collation::utf8mb4_uca1400_ai_ci:
+    case Collation::utf8mb4_uca1400_nopad_ai_ci:
+      return pinned(kUnicode1400, 0xa699a18c63df8927);
     case Collation::none:
     case Collation::ascii_bin:
     case Collation::utf8mb3_bin:
@@ -60,7 +64,7 @@ Bytes table_of(Collation c) {
 
 bool follows_unicode(Collation c) {
   return c == Collation::utf8mb3_unicode_ci || c == Collation::utf8mb4_unicode_ci ||
-         c == Collation::utf8mb3_unicode_520_ci || c == Collation::utf8mb4_unicode_520_ci;
+         c == Collation::utf8mb3_unicode_520_ci || c == Collation::utf8mb4_unicode_520_ci || follows_unicode_14(c);
 }
 
 // Unicode's tables do not list the character: its weights follow from its code point, or are those of all supplementary
@@ -83,7 +87,7 @@ class Collator::Reader {
   std::uint32_t next() {  // kNoWeight at the end
     while (taken_ == weights_.count) {
       if (rest_.empty()) return kNoWeight;
-      collator_.find(next_character(rest_), &weights_);
+      collator_.take(rest_, &weights_);
       taken_ = 0;
     }
     return weights_.at[taken_++];
@@ -107,7 +111,8 @@ const Collator& Collator::of(Collation collation) {
 
 Collator::Collator(Collation collation)
     : charset_(charset_of(collation)), one_weight_each_(!follows_unicode(collation)), table_(table_of(collation)) {
-  blank_ = Reader(*this, " ").next();
+  if (follows_unicode_14(collation)) contractions_ = Contractions(pinned(kContractions1400, 0x70a76966daf11152));
+  if (collation != Collation::utf8mb4_uca1400_nopad_ai_ci) blank_ = Reader(*this, " ").next();
   rank_weights();
   quick_.fill(kSlow);
   for (unsigned byte = 0; byte < 0x80; byte++) {
@@ -118,7 +123,7 @@ Collator::Collator(Collation collation)
 }
 
 void Collator::rank_weights() {
-  std::set<std::uint32_t> ascii;
+  std::set<std::uint32_t> ascii{blank_};
   for (unsigned byte = 0; byte < 0x80; byte++) {
     Weights w;
     find(byte, &w);
@@ -147,6 +152,13 @@ void Collator::find(char32_t c, Weights* weights) const {
   weights->at[0] = kForeignWeights + c;
 }
 
+void Collator::take(Bytes& text, Weights* weights) const {
+  const char32_t c = next_character(text);
+  if (!contractions_.may_begin_with(c) || !has_character(charset_, c) || !contractions_.take(c, text, weights))
+    find(c, weights);
+}
+
+// Of a contraction, only the first character can be ASCII, and it keeps its weight.
 int Collator::compare(Bytes a, Bytes b) const {
   std::size_t same = 0;  // ASCII characters
   for (const std::size_t n = std::min(a.size(), b.size()); same < n; same++) {
@@ -154,6 +166,7 @@ int Collator::compare(Bytes a, Bytes b) const {
     if (x == kSlow || y == kSlow) break;
     if (x != y) return x - y;
   }
+  if (same > 0 && contractions_.may_begin_with(static_cast<unsigned char>(a[same - 1]))) same--;
   Reader left(*this, a.substr(same)), right(*this, b.substr(same));
   while (true) {
     std::uint32_t x = left.next(), y = right.next();
@@ -179,7 +192,7 @@ bool Collator::begins_with(Bytes text, Bytes prefix) const {
 }
 
 char* Collator::write_key(Bytes text, char* to, std::size_t weights) const {
-  const Bytes quick = without_blanks(text.substr(0, weights));
+  const Bytes quick = !pads() ? text.substr(0, weights) : without_blanks(text.substr(0, weights));
   unsigned seen = 0;
 #pragma GCC unroll 4
   for (std::size_t i = 0; i < quick.size(); i++) {
@@ -240,7 +253,7 @@ std::size_t Collator::bytes_for(Bytes text, std::size_t n) const {
   for (std::size_t characters = 0, weights = 0; characters < n || weights < n; characters++) {
     if (rest.empty()) return Bytes::npos;
     Weights w;
-    find(next_character(rest), &w);
+    take(rest, &w);
     weights += w.count;
   }
   return text.size() - rest.size();

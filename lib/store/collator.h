@@ -1,6 +1,7 @@
 // Compares texts under a collation: by the weights of their characters, and as if blanks followed both without end. So
 // 'a' equals 'a ', and 'a\t' comes before both. Any bytes are accepted. A character that the character set lacks, or a
-// byte that is not UTF-8, equals only itself and comes behind all others.
+// byte that is not UTF-8, equals only itself and comes behind all others. A NO PAD collation pads with a weight below
+// all others instead, so its blanks count.
 //
 // The *collation key* of a text compares with another one (memcmp) as the texts do. It has a code for each weight:
 //
@@ -45,12 +46,14 @@ class Collator {
   std::size_t bytes_for(Bytes text, std::size_t n) const;
   // Whether each character has one weight, so that equal texts have equal prefixes.
   bool one_weight_each() const noexcept { return one_weight_each_; }
+  bool pads() const noexcept { return blank_ != 0; }
 
  private:
   class Reader;
   explicit Collator(meta::Collation collation);
   void rank_weights();
   void find(char32_t c, Weights* weights) const;
+  void take(Bytes& text, Weights* weights) const;  // its first character or contraction
   char* write_weight(std::uint32_t weight, char* to) const;
   char* write_any(Bytes text, char* to, std::size_t weights) const;
 
@@ -58,7 +61,8 @@ class Collator {
   meta::Charset charset_;
   bool one_weight_each_;
   WeightTable table_;
-  std::uint32_t blank_ = 0;                 // its weight
+  Contractions contractions_;
+  std::uint32_t blank_ = 0;                 // its weight; 0 with NO PAD
   std::uint8_t end_ = 0, wide_ = 0;         // ranks: of the end, and of weights beyond 16 bits
   std::vector<std::uint8_t> ranks_;         // by weight
   std::array<bool, 256> is_gap_{};          // by rank

@@ -1,5 +1,5 @@
-// Records of a fragment's replication stream (docs/internals/FORMATS.md). The same bytes are sent to the backups, kept in a
-// buffer until they are committed, and written to the redo log. A record's sequence number is its position in the
+// Records of a fragment's replication stream (docs/internals/FORMATS.md). The same bytes are sent to the backups, kept
+// in a buffer until they are committed, and written to the redo log. A record's sequence number is its position in the
 // stream, from 1. It is not stored: the message that carries records gives the number of the first one.
 //
 //   record head, 32 bytes   u32 bytes in all · u8 kind · u8 pieced · u16 changes · u64 session · u64 number · u64 epoch

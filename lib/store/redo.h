@@ -1,5 +1,5 @@
-// The format of the redo log (docs/internals/FORMATS.md): blocks of entries, each block with a checksum and its own position. A
-// block holds the entries of one step of a worker. RedoWriter makes blocks, RedoReader reads them.
+// The format of the redo log (docs/internals/FORMATS.md): blocks of entries, each block with a checksum and its own
+// position. A block holds the entries of one step of a worker. RedoWriter makes blocks, RedoReader reads them.
 //
 //   block head, 56 bytes   u32 magic · u32 crc32c of all that follows · u32 bytes in all · u32 flags · u64 position ·
 //                          u64 life · u64 durable · u64 epoch · u32 crc of the block before · u32 0

@@ -1,5 +1,5 @@
-// The header of one file of the redo ring (docs/internals/FORMATS.md): the owner of the file, and the position of its first byte.
-// It is rewritten each time the file is reused; its fields are in the file's first sector.
+// The header of one file of the redo ring (docs/internals/FORMATS.md): the owner of the file, and the position of its
+// first byte. It is rewritten each time the file is reused; its fields are in the file's first sector.
 #pragma once
 #include <string>
 

@@ -376,7 +376,8 @@ Error RowShape::encode_key(std::span<const Value> values, Writer& key) const {
       e = Error::value_out_of_range;
     } else if (values[i].bytes.size() <= s.bytes) {
       key.bytes16(values[i].bytes);
-    } else if (const Bytes text = without_blanks(values[i].bytes); s.collator != nullptr && text.size() <= s.bytes) {
+    } else if (const Bytes text = without_blanks(values[i].bytes);
+               s.collator != nullptr && s.collator->pads() && text.size() <= s.bytes) {
       key.bytes16(text);
     } else {
       e = Error::value_out_of_range;

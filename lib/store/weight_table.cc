@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "store/charset.h"
 
 namespace ndb::store {
 namespace {
@@ -50,6 +51,32 @@ void WeightTable::find(char32_t code_point, Weights* weights) const {
   weights->count = run.count;
   for (std::uint32_t i = 0; i < run.count; i++) weights->at[i] = weights_[run.weights + i];
   if (run.step != 0) weights->at[run.count - 1] += code_point - run.first;
+}
+
+Contractions::Contractions(Bytes encoded) {
+  for (std::uint32_t head = 0; next_table_number(encoded, &head);) {
+    std::u32string characters;
+    for (std::uint32_t c = 0; characters.size() < head / 16 && next_table_number(encoded, &c);) characters += c;
+    Weights& weights = weights_[characters];
+    NDB_CHECK(head % 16 <= Weights::kMax);
+    while (weights.count < head % 16) next_table_number(encoded, &weights.at[weights.count++]);
+    begins_.resize(std::max<std::size_t>(begins_.size(), characters.front() + 1));
+    begins_[characters.front()] = true;
+  }
+}
+
+bool Contractions::take(char32_t first, Bytes& rest, Weights* weights) const {
+  constexpr std::size_t kLongest = 3;
+  std::u32string characters(1, first);
+  bool is_found = false;
+  for (Bytes next = rest; !next.empty() && (next.front() & 0x80) != 0 && characters.size() < kLongest;) {
+    const auto found = weights_.find(characters += next_character(next));
+    if (found == weights_.end()) continue;
+    *weights = found->second;
+    rest = next;
+    is_found = true;
+  }
+  return is_found;
 }
 
 }  // namespace ndb::store

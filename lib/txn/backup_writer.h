@@ -1,6 +1,6 @@
-// This worker's share of a backup (meta/backup.h, docs/internals/BACKUP.md): the rows of the fragments that this node writes, and
-// every change that is committed to them until the backup's epoch is durable. Together they give the rows at the end of
-// that epoch.
+// This worker's share of a backup (meta/backup.h, docs/internals/BACKUP.md): the rows of the fragments that this node
+// writes, and every change that is committed to them until the backup's epoch is durable. Together they give the rows
+// at the end of that epoch.
 //
 //   catalog: copying, a new attempt   ->  records changes, copies the rows a little at a time       copied
 //   catalog: closing, epoch E         ->  ... when E is durable, every change of E is in the log    written

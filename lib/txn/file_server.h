@@ -1,5 +1,5 @@
-// Serves pieces of this worker's files to clients: the redo log to change feeds (docs/internals/FEED.md), and parts of backups.
-// It keeps no redo for a reader, so no reader can hold up a writer.
+// Serves pieces of this worker's files to clients: the redo log to change feeds (docs/internals/FEED.md), and parts of
+// backups. It keeps no redo for a reader, so no reader can hold up a writer.
 #pragma once
 #include <deque>
 #include <map>

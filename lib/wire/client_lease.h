@@ -1,5 +1,6 @@
-// The message client_heartbeat, which begins and renews the lease of a client's link (docs/internals/PROTOCOL.md, section 5).
-// From a client, it promises the next one within its interval. From a data node, it asks for another interval.
+// The message client_heartbeat, which begins and renews the lease of a client's link (docs/internals/PROTOCOL.md,
+// section 5). From a client, it promises the next one within its interval. From a data node, it asks for another
+// interval.
 #pragma once
 #include <optional>
 

@@ -1,5 +1,5 @@
-// The call Type::counter (docs/internals/PROTOCOL.md, "Counters"): u32 request, u32 side table and CounterChange, answered with
-// CounterReply. Numbers stop at 2^64 - 1, which is never given out.
+// The call Type::counter (docs/internals/PROTOCOL.md, "Counters"): u32 request, u32 side table and CounterChange,
+// answered with CounterReply. Numbers stop at 2^64 - 1, which is never given out.
 #pragma once
 #include <algorithm>
 #include <cstdint>

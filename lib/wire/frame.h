@@ -1,4 +1,5 @@
-// Frames and messages (docs/internals/FORMATS.md). A frame is what one step sends on one link; it carries whole messages.
+// Frames and messages (docs/internals/FORMATS.md). A frame is what one step sends on one link; it carries whole
+// messages.
 //
 //   frame header, 24 bytes          u32 magic "NDBF" · u32 payload bytes · u32 crc32c · u32 reserved 0 · u64 epoch
 //                                   (the crc covers the header with a zero crc, then the payload)

@@ -1,5 +1,5 @@
-// The call kInspect (docs/internals/PROTOCOL.md, "Inspection"): what a worker tells for ndbinfo, and OPTIMIZE TABLE. The request
-// is u32 request, then InspectionCall. Nodes before kLevelWithInspection drop it.
+// The call kInspect (docs/internals/PROTOCOL.md, "Inspection"): what a worker tells for ndbinfo, and OPTIMIZE TABLE.
+// The request is u32 request, then InspectionCall. Nodes before kLevelWithInspection drop it.
 #pragma once
 #include "wire/messages.h"
 

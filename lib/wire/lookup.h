@@ -1,5 +1,5 @@
-// The call `lookup` (docs/internals/PROTOCOL.md, "Look-ups"): the rows of one fragment for many values of an ordered index. Nodes
-// before kLevelWithLookups drop it.
+// The call `lookup` (docs/internals/PROTOCOL.md, "Look-ups"): the rows of one fragment for many values of an ordered
+// index. Nodes before kLevelWithLookups drop it.
 //
 //   request   u32 request, LookupRequest, the filter, the keys, the columns (columns.h), the u64 of a snapshot
 //   a key     u16 bytes, and the beginning that the sort keys of its rows share (store/sort_order.h)

@@ -1,6 +1,6 @@
 // Every message on a frame link. Hot ones (execute .. stream_ack) have fixed heads that are copied as they are,
-// followed by variable parts; the others are written with Writer and read with Reader. docs/internals/PROTOCOL.md describes the
-// exchanges.
+// followed by variable parts; the others are written with Writer and read with Reader. docs/internals/PROTOCOL.md
+// describes the exchanges.
 #pragma once
 #include <cstdint>
 #include <optional>
@@ -381,8 +381,8 @@ struct OpResult {
 };
 static_assert(sizeof(OpResult) == 8);
 
-// Each request of a scan carries its position in a fragment (docs/internals/PROTOCOL.md, section 9). To read all batches as of
-// one moment, it also asks for a cursor at the node, which is named by link, scan number and fragment.
+// Each request of a scan carries its position in a fragment (docs/internals/PROTOCOL.md, section 9). To read all
+// batches as of one moment, it also asks for a cursor at the node, which is named by link, scan number and fragment.
 enum CursorUse : std::uint8_t {
   kNoCursor = 0,        // the rows as they are
   kOpenCursor = 1,      // the same; unless this batch is the last, a cursor stays open

@@ -1,5 +1,5 @@
-// Links between the workers of two data nodes (docs/internals/PROTOCOL.md, section 4). The messages have a fixed size and are
-// copied as they are; a receiver refuses any other size.
+// Links between the workers of two data nodes (docs/internals/PROTOCOL.md, section 4). The messages have a fixed size
+// and are copied as they are; a receiver refuses any other size.
 #pragma once
 #include "wire/messages.h"
 

@@ -55,9 +55,10 @@ Failure Alteration::keep_constraints(const Alter_info& statement) {
   target_.foreign = old_.foreign;
   for (const Alter_drop& drop : items_of(statement.drop_list)) {
     if (drop.type != Alter_drop::FOREIGN_KEY) continue;
-    if (std::erase_if(target_.foreign, [&](const meta::ForeignKey& k) { return same_name(k.name, drop.name); }) != 0)
+    if (std::erase_if(target_.foreign,
+                      [&](const meta::ForeignKey& k) { return same_name(k.name, text_of(drop.name)); }) != 0)
       continue;
-    my_error(ER_CANT_DROP_FIELD_OR_KEY, MYF(0), "FOREIGN KEY", drop.name);
+    my_error(ER_CANT_DROP_FIELD_OR_KEY, MYF(0), "FOREIGN KEY", text_of(drop.name));
     return {Error::bad_definition, {}};
   }
   for (meta::ForeignKey& key : target_.foreign) {

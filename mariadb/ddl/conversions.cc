@@ -23,7 +23,7 @@ bool is_same_type(const Field& from, const Field& to, Form form) {
          from.pack_length() == to.pack_length() && same_length && from.decimals() == to.decimals() &&
          from.charset() == to.charset() && from.is_unsigned() == to.is_unsigned() &&
          (form != Form::year || from.field_length == to.field_length) &&
-         (from.get_typelib() == nullptr || members_of(from) == members_of(to));
+         (typelib_of(from) == nullptr || members_of(from) == members_of(to));
 }
 
 int whole_digits(const Field& number, Form form) {

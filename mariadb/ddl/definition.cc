@@ -144,7 +144,7 @@ Failure set_type(const Field& field, meta::Column* c) {
 
 bool has_unlisted_members(const Field& field) {
   meta::Column c;
-  return field.get_typelib() != nullptr && !set_type(field, &c) && c.members.empty();
+  return typelib_of(field) != nullptr && !set_type(field, &c) && c.members.empty();
 }
 
 bool is_json(const Field& field) {
@@ -183,6 +183,10 @@ bool keep_stored_type(const Field& field, const OriginalColumn& was, meta::Colum
   const auto shown = bare_column_of(was.field);
   if (!shown || !same_type(*shown, *c) || was.field.charset() != field.charset() ||
       was.field.pack_length() != field.pack_length() || is_long(was.stored.type) != is_long(c->type))
+    return false;
+  // An index needs the true collation, which the cluster may have lacked when it got the column.
+  if (follows_unicode_14(c->collation) && was.stored.collation != c->collation && (field.flags & PART_KEY_FLAG) != 0 &&
+      typelib_of(field) == nullptr)
     return false;
   const auto type = [](auto& x) {
     return std::tie(x.type, x.length, x.collation, x.characters, x.size_limit, x.domain, x.members);
@@ -248,7 +252,7 @@ Result<std::vector<meta::OrderedIndex::Part>> parts_of(const TABLE& form, const 
     NDB_CHECK(column >= 0);
     const bool compares_bytes = t.columns[static_cast<std::size_t>(column)].collation == meta::Collation::none &&
                                 field.charset() == &my_charset_utf8mb4_nopad_bin;
-    if (field.has_charset() && !collation_of(field.charset()) && !compares_bytes && field.get_typelib() == nullptr) {
+    if (field.has_charset() && !collation_of(field.charset()) && !compares_bytes && typelib_of(field) == nullptr) {
       return unsupported(fmt::format("the collation {} in an index (column '{}')", field.charset()->coll_name.str,
                                      field.field_name.str));
     }
@@ -280,7 +284,7 @@ Failure add_key(const TABLE& form, const KEY& key, const Original* original, met
   if (key.without_overlaps) return unsupported("WITHOUT OVERLAPS");
   const auto parts = parts_of(form, key, *t);
   if (!parts) return parts.failure();
-  if ((key.flags & HA_FULLTEXT) != 0) return add_fulltext(name, *parts, original, t), Failure{};
+  if (is_fulltext(key)) return add_fulltext(name, *parts, original, t), Failure{};
   const Result<bool> global = (key.flags & HA_USES_COMMENT) != 0 ? schema::says_global(view_of(key.comment)) : false;
   if (!global) return global.failure();
   if ((key.flags & HA_NOSAME) == 0) {
@@ -330,8 +334,12 @@ Failure apply_comment(THD* thd, meta::Table* t) {
 }  // namespace
 
 std::optional<meta::Collation> collation_of(const CHARSET_INFO* collation) {
-  const auto found = meta::collation_named(view_of(collation->coll_name));
-  return found && found->warning.empty() ? std::optional(found->collation) : std::nullopt;
+  const auto found = meta::collation_named(canonical_name(*collation));
+  if (!found || !found->warning.empty()) return std::nullopt;
+  const auto catalog = dictionary().catalog();
+  if (catalog && at_level(found->collation, (*catalog)->feature_level).collation != found->collation)
+    return std::nullopt;
+  return found->collation;
 }
 
 Result<std::optional<std::string>> value_for_old_rows(Field& field, const meta::Column& column) {
@@ -404,6 +412,7 @@ void add_supporting_indexes(meta::Table* t, const meta::Table* original) {
 Result<meta::Table> definition_of(THD* thd, TABLE& form, const TableName& name, partition_info* partitions,
                                   const Original* original) {
   if (form.s->versioned != VERS_UNDEFINED) return unsupported("system versioning");
+  if (has_vector_index(*form.s)) return unsupported("vector indexes");
   meta::Table t;
   place(&t, name.cluster_database(), name.table);
   t.comment = view_of(form.s->comment);

@@ -56,7 +56,11 @@ enum_alter_inplace_result ha_ndb::check_if_supported_inplace_alter(TABLE* altere
   if (const std::string reason = planned->online.reason_for_copy(*info); !reason.empty()) {
     if (TableCopy::is_possible() || !alteration.obstacle().empty() || info->ignore) {
       info->unsupported_reason = thd->strdup(reason.c_str());
-      return HA_ALTER_INPLACE_NOT_SUPPORTED;
+      if (info->alter_info->requested_lock != Alter_info::ALTER_TABLE_LOCK_NONE ||
+          info->alter_info->algorithm(thd) != Alter_info::ALTER_TABLE_ALGORITHM_DEFAULT)
+        return HA_ALTER_INPLACE_NOT_SUPPORTED;
+      info->report_unsupported_error("LOCK=NONE", "LOCK=SHARED");  // the server's own error may lack the reason
+      return HA_ALTER_ERROR;
     }
     planned->online.replace_copy();
     return HA_ALTER_INPLACE_COPY_NO_LOCK;
@@ -151,6 +155,7 @@ bool ha_ndb::can_switch_engines() {
 Failure ha_ndb::begin_to_leave() {
   THD* thd = ha_thd();
   if (TableCopy::of(thd) != nullptr) return {};
+  if (!keep_writers_out(*table)) return {Error::cancelled, {}};
   if (Failure f = TableCopy::begin(*table, definition()).failure()) return f;
   if (Failure f = note_departure(thd, *table_share, definition().id)) return f;
   has_frm_ = false;

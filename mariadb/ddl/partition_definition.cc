@@ -16,7 +16,8 @@ struct CreationClauses {
     options.row_type = table.s->row_type;
     options.alter_info = &items;
     items.db = table.s->db;
-    items.table_name = options.alias = table.s->table_name;
+    items.table_name = table.s->table_name;
+    options.alias = table.s->table_name;
     table.use_all_columns();
     return !mysql_prepare_alter_table(table.in_use, &table, &options, &items, &context);
   }
@@ -65,7 +66,7 @@ Result<meta::Table> without_partitions(TABLE& partitioned, const meta::Table& ol
 
   const TABLE_SHARE& model = *partitioned.s;
   TABLE_SHARE share;
-  init_tmp_table_share(thd, &share, model.db.str, 0, model.table_name.str, model.normalized_path.str);
+  name_share(thd, &share, model);
   SCOPE_EXIT([&] { free_table_share(&share); });
   TABLE form;
   if (share.init_from_binary_frm_image(thd, false, frm.str, frm.length) != 0 ||

@@ -28,7 +28,7 @@ struct NamedPartition {
 
 Result<NamedPartition> find_partition(TABLE& table, const char* name) {
   NamedPartition found;
-  found.element = table.part_info->get_part_elem(name, nullptr, 0, &found.number);
+  found.element = table.part_info->get_part_elem(partition_named(name), nullptr, 0, &found.number);
   if (found.element == nullptr) return server_error(ER_UNKNOWN_PARTITION, name, table.alias.c_ptr());
   if (found.number == NOT_A_PARTITION_ID) return server_error(ER_PARTITION_INSTEAD_OF_SUBPARTITION);
   return found;
@@ -194,7 +194,7 @@ Failure PartitionMove::convert_to_partition(const char* path, meta::Table result
     return server_error(ER_WRONG_OBJECT, named.db.str, named.table_name.str, "BASE TABLE");
   TABLE& other = *named.table;
   if (Failure f = check_defined_as_partition(other, table_, nullptr)) return f;
-  const auto partition = find_partition(altered, thd_->lex->part_info->partitions.head()->partition_name);
+  const auto partition = find_partition(altered, text_of(thd_->lex->part_info->partitions.head()->partition_name));
   Failure f = partition ? await_readers(other) : partition.failure();
   if (!f) f = lock_existing(other, meta::TableLockMode::drop).failure();
   if (!f) f = check_rows_belong(other, altered, partition->number);

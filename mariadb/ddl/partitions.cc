@@ -10,7 +10,7 @@ bool takes_any_row(const partition_info& partitions) {
 }
 
 bool has_name(const partition_element& partition, const char* name) {
-  return my_strcasecmp(system_charset_info, name, partition.partition_name) == 0;
+  return same_identifier(name, text_of(partition.partition_name));
 }
 
 bool is_named_in(const Alter_info& statement, const partition_element& partition) {
@@ -83,8 +83,7 @@ void allow_online_partitioning(const TABLE& table, HA_CREATE_INFO& options) {
   const bool is_by_key = statement.partition_flags == ALTER_PARTITION_INFO && wanted != nullptr &&
                          wanted->part_type == HASH_PARTITION && wanted->list_of_part_fields;
   const bool copies = statement.algorithm(thd) == Alter_info::ALTER_TABLE_ALGORITHM_COPY ||
-                      thd->variables.alter_algorithm == Alter_info::ALTER_TABLE_ALGORITHM_COPY ||
-                      (statement.flags & (ALTER_ORDER | ALTER_KEYS_ONOFF)) != 0 ||
+                      session_prefers_copies(*thd) || (statement.flags & (ALTER_ORDER | ALTER_KEYS_ONOFF)) != 0 ||
                       options.db_type != table.s->db_type();
   if (copies || (!is_by_key && statement.partition_flags != ALTER_PARTITION_REMOVE)) return;
   statement.flags |= ALTER_PARTITIONED;  // or MariaDB would see nothing to do

@@ -22,7 +22,8 @@ const char* special_in(const Field& field) {
   const bool has_own_type =
       (form_of(field) == Form::raw && field.real_type() == MYSQL_TYPE_STRING &&
        field.type_handler() != &type_handler_string) ||
-      field.type() == MYSQL_TYPE_GEOMETRY || (is_fraction && field.is_unsigned()) ||
+      view_of(field.type_handler()->name().lex_cstring()) == "vector" || field.type() == MYSQL_TYPE_GEOMETRY ||
+      (is_fraction && field.is_unsigned()) ||
       (field.cmp_type() == REAL_RESULT && field.decimals() < FLOATING_POINT_DECIMALS) ||
       ((field.flags & ZEROFILL_FLAG) != 0 && (field.type() != MYSQL_TYPE_YEAR || field.field_length != 4));
   return has_own_type ? "type" : nullptr;
@@ -33,7 +34,7 @@ std::string knowledge_in(const TABLE& form) {
     if (const char* what = special_in(**f)) return fmt::format("the {} of column \"{}\"", what, (*f)->field_name.str);
   }
   for (uint k = 0; k < form.s->keys; k++) {
-    if ((form.key_info[k].flags & HA_FULLTEXT) != 0) return std::string(schema::kFullTextKnowledge);
+    if (is_fulltext(form.key_info[k])) return std::string(schema::kFullTextKnowledge);
   }
   if (form.s->table_type == TABLE_TYPE_SEQUENCE) return std::string(schema::kSequenceKnowledge);
   const partition_info* partitions = form.part_info;

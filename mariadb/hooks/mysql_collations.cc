@@ -40,7 +40,9 @@ void note_replaced_collation(THD* thd) {
                           command != SQLCOM_CREATE_DB && command != SQLCOM_ALTER_DB))
     return;
   const std::string_view query(thd->query(), thd->query_length());
-  for (const char* name : kMysqlCollations) {
+  for (const charset_info_st& alias : collation_aliases) {
+    const char* name = alias.coll_name.str;
+    if (name == nullptr) continue;  // the server has the collation itself
     const auto nearest = query.find(name) != query.npos ? meta::collation_named(name) : Error::not_supported;
     if (nearest && !nearest->warning.empty()) warn(thd, nearest->warning);
   }

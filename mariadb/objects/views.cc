@@ -50,7 +50,7 @@ class Views final : public LocalObjects {
       if (Failure f = keep_definition_still(thd_, view.database, view.name)) return f;
       if (Failure f = text ? os::write_file_atomically(path, *text, 0660) : os::remove_file(path)) return f;
       forget_share(thd_, {view.database, view.name});
-      query_cache_invalidate1(thd_, view.database.c_str());
+      forget_cached_queries(thd_, lex_string(view.database));
     }
     return {};
   }

@@ -3,10 +3,12 @@
 namespace ndb::mariadb {
 namespace {
 
+constexpr int kNestingMax = 8;
 constexpr std::string_view kPureFunctions[] = {"+",
                                                "-",
                                                "*",
                                                "DIV",
+                                               "MOD",
                                                "concat",
                                                "lcase",
                                                "ucase",
@@ -19,21 +21,24 @@ constexpr std::string_view kPureFunctions[] = {"+",
                                                "date_add_interval"};
 
 // A view's constant column is no literal: an outer join can make it NULL.
-bool is_made_of_literals(Item* item, int depth) {
+bool is_made_of_literals(Item* item, int depth, std::vector<Field*>* columns) {
+  if (columns != nullptr && item->real_item()->type() == Item::FIELD_ITEM)
+    return columns->push_back(static_cast<Item_field*>(item->real_item())->field), true;
   if (item->get_item_splocal() != nullptr) return true;
   if (item->type() == Item::CONST_ITEM || item->type() == Item::NULL_ITEM)
     return item->basic_const_item() && item->is_evaluable_expression();
   Item_func* f = item->type() == Item::FUNC_ITEM && depth > 0 ? item->get_item_func() : nullptr;
   return f != nullptr && !f->is_expensive() && std::ranges::count(kPureFunctions, f->func_name()) != 0 &&
          std::all_of(f->arguments(), f->arguments() + f->argument_count(),
-                     [&](Item* argument) { return is_made_of_literals(argument, depth - 1); });
+                     [&](Item* argument) { return is_made_of_literals(argument, depth - 1, columns); });
 }
 
 }  // namespace
 
-bool is_plain_constant(Item* item) {
-  constexpr int kNestingMax = 8;
-  return item->const_item() && is_made_of_literals(item, kNestingMax);
+bool is_plain_constant(Item* item) { return item->const_item() && is_made_of_literals(item, kNestingMax, nullptr); }
+
+bool is_plain_expression(Item* item, std::vector<Field*>* columns) {
+  return is_made_of_literals(item, kNestingMax, columns);
 }
 
 Item* without_cache(Item* item) {

@@ -6,6 +6,7 @@ namespace ndb::mariadb {
 
 // Whether it has one value during the statement, and evaluating it has no effect besides warnings.
 bool is_plain_constant(Item* item);
+bool is_plain_expression(Item* item, std::vector<Field*>* columns);  // the same for each row of these, which it adds
 Item* without_cache(Item* item);  // a cache would keep MariaDB from giving these warnings later
 
 // While it exists, warnings and errors are only noted.

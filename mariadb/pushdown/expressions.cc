@@ -84,7 +84,7 @@ Term number_constant(Item& item) {
 bool has_collation_of_cluster(const Binding::BoundField& f) {
   const meta::Collation collation = f.codec.column().collation;
   return collation == meta::Collation::none ? f.field->charset() == &my_charset_bin
-                                            : view_of(f.field->charset()->coll_name) == name_of(collation);
+                                            : canonical_name(*f.field->charset()) == name_of(collation);
 }
 
 class Translator {

@@ -40,7 +40,7 @@ class GroupHandler final : public group_by_handler {
     if (!groups_ || !query_.accepts(*groups_)) return false;
     counters.pushed_aggregates++;
     for (std::size_t group = 0; group < groups_->size(); group++)
-      source_.file->rows_read += groups_->count(group, query_.row_count);
+      count_rows(*source_.file, groups_->count(group, query_.row_count), 0);
     return true;
   }
 

@@ -5,6 +5,7 @@ import unicodedata
 
 LATIN1 = [bytes([b]).decode("cp1252", "ignore") or chr(b) for b in range(256)]
 AWKWARD = "  \t\0aAsSßæÆeéÉ\u0301\u00a0\u00adǆﬃ\ufdfa\ufffdяЯσςΣ中가😀😁𝐀"
+CONTRACTING = ["lL·\u0387", "иЙ\u0306", "เแกข", "\u0cc6\u0cc2\u0cd5", "\u0fb2\u0f71\u0f80", "\U00011347\U0001133e"]
 
 
 def alphabet(charset):
@@ -14,8 +15,10 @@ def alphabet(charset):
 
 def text(takes, length):
     letters = ""
+    script = random.choice(CONTRACTING) if random.random() < 0.2 else AWKWARD
     while len(letters) < length:
-        c = random.choice([random.choice(AWKWARD), random.choice(LATIN1), chr(random.randrange(0x3400)),
+        c = random.choice([*random.choices(script, k=1 if script == AWKWARD else 9), random.choice(LATIN1),
+                           chr(random.randrange(0x3400)),
                            chr(random.randrange(random.choice([0x80, 0x10000, 0x20000, 0x110000])))])
         letters += c if takes(c) else ""
     return letters

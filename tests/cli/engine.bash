@@ -20,7 +20,7 @@ socket_of() { cut -d ' ' -f "$1" <<<"$NDB_SQL_SOCKETS"; }
 
 # on SERVER STATEMENTS [OPTION..]: in the database $DB, with rows as lines of tab-separated fields.
 on() {
-  mariadb --no-defaults --socket="$(socket_of "$1")" --default-character-set=utf8mb4 --batch --skip-column-names \
+  mariadb --no-defaults --socket="$(socket_of "$1")" --default-character-set=utf8mb4 --batch --skip-column-names --skip-ssl \
     ${DB:+--database="$DB"} "${@:3}" -e "$2"
 }
 

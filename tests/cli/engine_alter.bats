@@ -185,3 +185,17 @@ open_gate() {
   ndb-sandbox start --dir="$DIR/box" 3>&-
   gives 2 "SELECT * FROM u" 7
 }
+
+@test "keys under the collations of Unicode 14 find and order what InnoDB's do" {
+  for collation in utf8mb4_uca1400_ai_ci utf8mb4_uca1400_nopad_ai_ci utf8mb3_uca1400_ai_ci; do
+    like innodb <<END
+CREATE OR REPLACE TABLE t (k VARCHAR(9) PRIMARY KEY, body TEXT, KEY (body(2))) COLLATE $collation;
+INSERT IGNORE INTO t (k) VALUES ('col·legi'), ('COLLEGI'), ('a'), ('A '), ('a\t'), ('เก'), ('ข'), ('й'), ('и'), ('ß'), ('ss'), ('');
+UPDATE t SET body = k;
+SELECT hex(k) FROM t ORDER BY k;
+SELECT hex(k) FROM t WHERE k IN ('Collegi', 'a ', 'Й') ORDER BY k DESC;
+SELECT hex(k) FROM t FORCE INDEX (body) WHERE body = 'collegi' OR body LIKE 'A%' OR body = 'เก' ORDER BY k;
+SELECT count(*) FROM t WHERE k LIKE 'co%' OR k > 'и';
+END
+  done
+}

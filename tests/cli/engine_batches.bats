@@ -92,6 +92,49 @@ rows_read() {
   writes_within 25 'INSERT IGNORE INTO items SELECT id, 1 FROM orders WHERE id BETWEEN 901 AND 1100'
 }
 
+# as_in_innodb STATEMENTS: with and without shortcuts, they give the rows, counts, warnings and errors of InnoDB.
+as_in_innodb() {
+  local way
+  for way in InnoDB,ON NDB,ON NDB,OFF; do
+    mariadb --no-defaults --socket="$(socket_of 1)" --batch --force --show-warnings --skip-print-query-on-error \
+      <<<"DROP DATABASE IF EXISTS way; CREATE DATABASE way; USE way;
+          SET default_storage_engine = ${way%,*}, ndb_shortcuts = ${way#*,}, ndb_local_tables = ALLOW; $1" 2>&1 |
+      sed '/Code 1008/d; s/ fails (.*//' >"$BATS_TEST_TMPDIR/$way"
+    diff "$BATS_TEST_TMPDIR/InnoDB,ON" "$BATS_TEST_TMPDIR/$way"
+  done
+}
+
+@test "upserts with computed keys, and of groups, go in batches" {
+  sources=('id + 1500, 1 FROM shop.orders WHERE id <= 1000' 'id % 2500, count(*) FROM shop.orders GROUP BY 1'
+    'id % 2500 + 1, sum(total) FROM shop.orders GROUP BY id % 2500 ORDER BY NULL' 'DISTINCT total * 3, 1 FROM shop.orders'
+    'SQL_BUFFER_RESULT id, user FROM shop.orders WHERE id < 2500' 'id * 2, user FROM shop.orders WHERE id < 900 ORDER BY total, id'
+    'k + 1, c FROM (SELECT total k, count(*) c FROM shop.orders GROUP BY 1) d')
+  script='CREATE TABLE sums (k INT PRIMARY KEY, n INT); INSERT INTO sums SELECT seq, 1 FROM seq_1_to_2000;'
+  on 1 "$script"
+  for source in "${sources[@]}"; do
+    upsert="INSERT INTO sums SELECT $source ON DUPLICATE KEY UPDATE n = n + VALUES(n)"
+    writes_within 100 "$upsert"
+    for write in "$upsert" "SET STATEMENT tmp_memory_table_size = 0 FOR REPLACE INTO sums SELECT $source"; do
+      script+="$write; SELECT row_count(), count(*), sum(k * n) FROM sums;"
+    done
+  done
+  as_in_innodb "$script INSERT IGNORE INTO sums SELECT 9000 DIV (id - 9), 1 FROM shop.orders WHERE id < 20 ORDER BY id"
+}
+
+@test "a table that refers to itself is written in batches, but a parent must precede its child" {
+  tree='CREATE TABLE tree (id INT PRIMARY KEY, up INT, FOREIGN KEY (up) REFERENCES tree (id));'
+  fill='INSERT INTO tree SELECT seq, nullif(seq DIV 2, 0) FROM seq_1_to_1000;'
+  on 1 "$tree"
+  writes_within 40 "$fill UPDATE tree SET up = 1"
+  printf '3001\t3002\n3002\t1\n3003\t3001\n3004\t3002\n' >"$BATS_TEST_TMPDIR/rows"
+  as_in_innodb "$tree $fill INSERT INTO tree VALUES (2001, 2002), (2002, 1); INSERT INTO tree VALUES (2003, 2003), (2004, 2003);
+    INSERT INTO tree VALUES (4, 1), (5, 2005), (2005, 1) ON DUPLICATE KEY UPDATE up = VALUES(up);
+    INSERT INTO tree VALUES (4, 1), (2006, 1), (5, 2006) ON DUPLICATE KEY UPDATE up = VALUES(up);
+    REPLACE INTO tree VALUES (999, 1), (2007, 998), (998, 1); UPDATE tree SET up = id + 1 WHERE id BETWEEN 990 AND 1000;
+    LOAD DATA INFILE '$BATS_TEST_TMPDIR/rows' IGNORE INTO TABLE tree; SELECT row_count();
+    DELETE FROM tree WHERE id > 2000 ORDER BY id; SELECT * FROM tree ORDER BY id"
+}
+
 @test "a batch fails at the row at which InnoDB would, although a later row makes room" {
   fails 1 "UPDATE users SET email = concat('u', id + 1) WHERE id > 1990 ORDER BY id" 1062 "'u1992'"
   fails 1 "INSERT INTO users (id, email) VALUES (3001, 'u3001'), (3002, 'u5'), (6, 'x')" 1062 "'u5'"

@@ -66,6 +66,7 @@ END
 
 @test "a table moves to another engine and back" {
   on 1 "CREATE TABLE t (id SERIAL, body TEXT); INSERT INTO t (body) VALUES ('a'), (repeat('b', 50000))"
+  fails 1 'ALTER TABLE t ENGINE = InnoDB, LOCK = NONE' 1846
   gives 1 "ALTER TABLE t ENGINE = InnoDB; SELECT engine, (SELECT sum(length(body)) FROM t) FROM information_schema.tables
     WHERE table_schema = '$DB'" "InnoDB 50001"
   fails 2 "SELECT * FROM t" 1146

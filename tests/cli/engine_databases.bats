@@ -17,6 +17,7 @@ teardown() {
   [ ! -d "$DIR/target" ] || ndb-sandbox destroy --dir="$DIR/target"
 }
 
+by_default() { on 1 'SELECT @@collation_server'; }
 # has_options DATABASE EXPECTED: its collation and comment, on both servers.
 has_options() {
   local query="SELECT default_collation_name, schema_comment FROM information_schema.schemata WHERE schema_name = '$1'"
@@ -91,7 +92,7 @@ clerk_fails() {
   done
   clerk_fails 'CREATE OR REPLACE TABLE main.`pay.card` (id INT PRIMARY KEY)' 1050
   clerk "ALTER DATABASE PAY CHARSET ascii COMMENT 'mine'; DROP DATABASE PAY; DROP DATABASE MAIN"
-  has_options pay 'utf8mb4_general_ci '
+  has_options pay "$(by_default) "
   gives 2 'SHOW TABLES FROM pay; SELECT * FROM pay.card' 'card;1'
 }
 
@@ -156,8 +157,8 @@ clerk_fails() {
   kill_server sql/1
   start_again
   until_true has_options fresh 'cp1251_general_ci '
-  until_true has_options earlier 'utf8mb4_general_ci new'
-  agree() { has_options twice 'utf8mb4_general_ci 1' || has_options twice 'utf8mb4_general_ci 2'; }
+  until_true has_options earlier "$(by_default) new"
+  agree() { has_options twice "$(by_default) 1" || has_options twice "$(by_default) 2"; }
   until_true agree
   has_options brief ''
 }

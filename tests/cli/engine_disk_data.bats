@@ -7,7 +7,7 @@ setup_file() { start_sql --sql-servers=2 --nodes=1 --replicas=1; }
 teardown_file() { stop_sql; }
 setup() { new_database; }
 
-shows() { on "$1" "SHOW CREATE TABLE $2" | grep -F -- "$3"; }
+shows() { on "$1" "SHOW CREATE TABLE $2" | tr -d "'" | grep -F -- "$3"; } # 11.8 quotes the value of an option
 cluster_shows() { ndb-sql --format=tsv -e "SHOW CREATE TABLE $DB.$1" | grep -F -- "$2"; }
 
 @test "tablespaces and log file groups take NDB's statements, and the plain spelling" {

@@ -152,7 +152,7 @@ COLUMNS
 }
 
 @test "a default that MariaDB cannot hold fails only the inserts that need it" {
-  by_ndb_sql "CREATE TABLE t (ts TIMESTAMP DEFAULT '2100-01-01', d DATE DEFAULT CURRENT_DATE, t TIME DEFAULT CURRENT_TIME)"
+  by_ndb_sql "CREATE TABLE t (ts TIMESTAMP DEFAULT '2200-01-01', d DATE DEFAULT CURRENT_DATE, t TIME DEFAULT CURRENT_TIME)"
   gives 1 'SET timestamp = 90000, time_zone = "+00:00"; INSERT INTO t (ts) VALUES (NULL); SELECT * FROM t' 'NULL 1970-01-02 01:00:00'
   fails 1 'INSERT INTO t () VALUES ()' 1292
 }

@@ -17,7 +17,7 @@ traffic() {
   touch "$files.out" "$DIR/$DB.running"
   (while [ -e "$DIR/$DB.running" ]; do
     "${@:3}" | mariadb --no-defaults --socket="$(socket_of "$2")" --batch --skip-column-names --force --unbuffered \
-      --skip-print-query-on-error --delimiter=// "$DB" || sleep 0.05
+      --skip-ssl --skip-print-query-on-error --delimiter=// "$DB" || sleep 0.05
   done) >"$files.out" 2>"$files.err" 3>&- &
   TRAFFIC+=($!)
 }

@@ -54,8 +54,16 @@ alters_before_upgrade() {
     ALTER TABLE e ADD id INT AUTO_INCREMENT PRIMARY KEY; INSERT INTO e (n) VALUES (4)'
   refused_with 1452 'INSERT INTO early.t (n) VALUES (9)'
   [ "$(through_mariadb early -e 'SELECT count(*), sum(word), sum(x) FROM t; SELECT * FROM r; SELECT * FROM e' | xargs)" = '3 19 3.75 6 4 8 1' ]
-  through_mariadb -e 'DROP DATABASE early'
+  through_mariadb -e "DROP DATABASE early; CREATE DATABASE unicode;
+    CREATE TABLE unicode.t (name VARCHAR(9) COLLATE utf8mb4_uca1400_ai_ci); INSERT INTO unicode.t VALUES ('Col·legi')"
+  refused_with 1235 'ALTER TABLE unicode.t ADD UNIQUE (name)'
   end_and_wait "$DIR/early.started"
+}
+# The cluster lacked the collation when it got the column.
+indexes_after_upgrade() {
+  ndb-mgm upgrade
+  through_mariadb unicode -e 'ALTER TABLE t ADD UNIQUE (name)'
+  refused_with 1062 "INSERT INTO unicode.t VALUES ('COLLEGI')"
 }
 releases=("$BATS_TEST_DIRNAME"/../fixtures/releases/*.tar.xz)
 
@@ -77,6 +85,7 @@ releases=("$BATS_TEST_DIRNAME"/../fixtures/releases/*.tar.xz)
       [[ $status -eq 1 && $output == *unique* ]]
     fi
     if [ -e mariadb.sql ]; then serves_mariadb; fi
+    if [ -e mariadb.sql ]; then indexes_after_upgrade; fi
     cd / && stop_cluster
   done
 }

@@ -22,8 +22,8 @@ std::string TestTable::definition(const std::string& name, bool unique) {
 
 std::string TestTable::definition_with_names(const std::string& name, bool unique, Prng& prng) {
   meta::Table t = text::parse_table(definition(name, unique))->table;
-  const auto collation =
-      static_cast<meta::Collation>(prng.between(1, static_cast<std::uint64_t>(meta::kLastCollation)));
+  const auto collation = static_cast<meta::Collation>(
+      prng.between(1, static_cast<std::uint64_t>(meta::Collation::latin1_general_cs)));  // those of level 9
   const std::uint32_t longest = (limits::kIndexBytesMax - 8) / bytes_per_character(charset_of(collation));
   t.columns.push_back({.name = "name", .type = meta::Type::varchar, .nullable = false});
   set_collation(&t.columns.back(), collation, prng.chance(0.3) ? longest : 20);

@@ -35,6 +35,8 @@ TEST_CASE("collations have names, and MySQL 8's default has a nearest one") {
   CHECK(collation_numbered(8)->collation == default_collation(*charset_named("latin1")));
   CHECK(collation_named("utf8mb4_bin")->warning.empty());
   CHECK(collation_named("utf8mb4_0900_ai_ci")->collation == Collation::utf8mb4_unicode_520_ci);
+  CHECK(at_level(Collation::utf8mb4_uca1400_ai_ci, 9).collation == Collation::utf8mb4_unicode_520_ci);
+  CHECK(at_level(Collation::utf8mb4_uca1400_ai_ci, 10).warning.empty());
   CHECK_FALSE(collation_named("utf8mb4_0900_ai_ci")->warning.empty());
   CHECK(collation_named("ascii_klingon_ci").failure().text ==
         "collation \"ascii_klingon_ci\" is unknown; ascii has ascii_general_ci, ascii_bin");

@@ -91,7 +91,8 @@ std::string disagreement(const Keyed& t, Bytes a, Bytes b, int order) {
 
 std::string awkward_text(Prng& prng) {
   static const std::vector<std::string> pieces = {
-      "a", "A", " ", " ", "\t", std::string(1, 0), "s", "b", "ß", "ä", "\u00a0", "\u0301", "\ufdfa", "😀", "中", "\xff"};
+      "a",    "A", " ", " ", "\t", std::string(1, 0), "s", "b", "ß", "ä", "\u00a0", "\u0301", "\ufdfa", "😀", "中",
+      "\xff", "l", "·", "เ", "ก"};
   std::string text;
   for (std::uint64_t n = prng.below(5); n > 0; n--) text += pieces[prng.below(prng.chance(0.6) ? 6 : pieces.size())];
   return text;
@@ -106,20 +107,27 @@ std::string repeated(Bytes text, std::size_t times) {
 }  // namespace
 
 TEST_CASE("collations know case, accents, expansions and trailing blanks") {
-  const std::tuple<Collation, Bytes, Bytes, int> cases[] = {{Collation::utf8mb4_general_ci, "Abc", "abc ", 0},
-                                                            {Collation::utf8mb4_general_ci, "ß", "s", 0},
-                                                            {Collation::utf8mb4_general_ci, "😀", "😁", 0},
-                                                            {Collation::utf8mb4_unicode_ci, "Straße", "STRASSE", 0},
-                                                            {Collation::utf8mb4_unicode_ci, "e\u0301", "É", 0},
-                                                            {Collation::utf8mb4_unicode_520_ci, "😀", "😁", -1},
-                                                            {Collation::utf8mb4_bin, "a", "a  ", 0},
-                                                            {Collation::utf8mb4_bin, "a\t", "a", -1},
-                                                            {Collation::utf8mb4_bin, "B", "a", -1},
-                                                            {Collation::latin1_swedish_ci, "z", "Å", -1},
-                                                            {Collation::latin1_swedish_ci, "ü", "Y", 0},
-                                                            {Collation::latin1_bin, "€", "é", -1},
-                                                            {Collation::ascii_general_ci, "e", "é", -1},
-                                                            {Collation::utf8mb3_general_ci, "\ufffd", "😀", -1}};
+  const std::tuple<Collation, Bytes, Bytes, int> cases[] = {
+      {Collation::utf8mb4_general_ci, "Abc", "abc ", 0},
+      {Collation::utf8mb4_general_ci, "ß", "s", 0},
+      {Collation::utf8mb4_general_ci, "😀", "😁", 0},
+      {Collation::utf8mb4_unicode_ci, "Straße", "STRASSE", 0},
+      {Collation::utf8mb4_unicode_ci, "e\u0301", "É", 0},
+      {Collation::utf8mb4_unicode_520_ci, "😀", "😁", -1},
+      {Collation::utf8mb4_uca1400_ai_ci, "col·legi", "COLLEGI ", 0},
+      {Collation::utf8mb4_uca1400_ai_ci, "и\u0306", "Й", 0},
+      {Collation::utf8mb4_uca1400_ai_ci, "al·b", "ala", 1},
+      {Collation::utf8mb3_uca1400_ai_ci, "เก", "ข", -1},
+      {Collation::utf8mb4_uca1400_nopad_ai_ci, "a", "A ", -1},
+      {Collation::utf8mb4_uca1400_nopad_ai_ci, "a", "a\t", -1},
+      {Collation::utf8mb4_bin, "a", "a  ", 0},
+      {Collation::utf8mb4_bin, "a\t", "a", -1},
+      {Collation::utf8mb4_bin, "B", "a", -1},
+      {Collation::latin1_swedish_ci, "z", "Å", -1},
+      {Collation::latin1_swedish_ci, "ü", "Y", 0},
+      {Collation::latin1_bin, "€", "é", -1},
+      {Collation::ascii_general_ci, "e", "é", -1},
+      {Collation::utf8mb3_general_ci, "\ufffd", "😀", -1}};
   for (const auto& [collation, a, b, order] : cases) {
     INFO(name_of(collation) << " " << a << " " << b);
     CHECK(disagreement(Keyed(collation), a, b, order) == "");
@@ -151,7 +159,8 @@ TEST_CASE("the hashes of collated keys are frozen") {
   CHECK(hashes ==
         "01848ca675d7eb08 3109041c1281055c 459af0aebc05e234 e83d92ea885de04b 0775f3c659b8191a "
         "6a02166e5a3f8d76 ce411482c6723e08 feb43c53b7dd8aba 2701b8fa19790e3e b96f6198e50ac546 "
-        "48f0a66ebe9eb202 a330eb045b2d87ef 71d4459ee683d348 d99e6dc0838ce10a ");
+        "48f0a66ebe9eb202 a330eb045b2d87ef 71d4459ee683d348 d99e6dc0838ce10a 4cf9cb4f038e5b63 "
+        "76bc84832b5f4d1c d50f3dd96cfeb234 ");
 }
 
 TEST_CASE("a column takes so many characters of its character set") {

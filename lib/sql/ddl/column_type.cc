@@ -147,7 +147,10 @@ Result<bool> CharsetClauses::take(TokenReader& w, DefinitionContext& context) {
   const auto found = meta::collation_named(name);
   if (!found) return found.failure();
   context.warn(found->warning);
-  collation_ = found->collation;
+  const auto stored =
+      at_level(found->collation, context.catalog != nullptr ? context.catalog->feature_level : UINT8_MAX);
+  context.warn(stored.warning);
+  collation_ = stored.collation;
   return true;
 }
 

@@ -211,7 +211,7 @@ std::string create_statement(const meta::Table& t, const meta::Catalog* catalog,
   for (const meta::ForeignKey& k : t.foreign) out += ", " + foreign_key_text(t, k, written(k.parent, near));
   for (const meta::Check& c : t.checks) out += ", " + check_text(c);
   const meta::Database* home = catalog == nullptr ? nullptr : catalog->databases.find(t.database);
-  return out + ")" + options_text(t, home == nullptr ? meta::Collation::none : home->collation);
+  return out + ")" + options_text(t, home == nullptr ? meta::Collation::none : default_collation(*home));
 }
 
 }  // namespace ndb::sql

@@ -57,7 +57,7 @@ Failure read_table(TokenReader& w, DefinitionContext& context, meta::Table* t) {
   const std::string body = inside(w.item());
   if (body.empty()) return bad_definition("syntax error: write CREATE TABLE name (columns)");
   if (TokenReader like(body); like.take("LIKE") && w.at_end()) return copy_definition(like, context, t);
-  t->collation = context.home.collation;
+  t->collation = default_collation(context.home);
   if (Failure f = set_options(w, context, t)) return f;  // first, because columns inherit the character set
   return read_elements(body, context, t);
 }

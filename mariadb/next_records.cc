@@ -1,0 +1,58 @@
+#include "next_records.h"
+
+#include "ha_ndb.h"
+#include "plan.h"
+
+namespace ndb::mariadb {
+namespace {
+
+std::string position_in(TABLE& table) {
+  table.file->position(table.record[0]);
+  return std::string(view_of(table.file->ref, table.file->ref_length));
+}
+
+// A table in memory cannot note its position, so the scan returns there from the start.
+bool preview_scan(TABLE& table, const std::function<bool()>& each) {
+  ::handler& file = *table.file;
+  uchar* record = table.record[0];
+  const bool is_in_memory = table.s->db_type() == heap_hton;
+  const std::string present = position_in(table);
+  if (!is_in_memory && file.remember_rnd_pos() != 0) return true;
+  while (file.ha_rnd_next(record) == 0 && each()) {
+  }
+  if (!is_in_memory) return file.restart_rnd_next(record) == 0 && position_in(table) == present;
+  for (int error = file.ha_rnd_init(true); error == 0 && (error = file.ha_rnd_next(record)) == 0;) {
+    if (position_in(table) == present) return true;
+  }
+  return false;
+}
+
+}  // namespace
+
+void preview_sorted(READ_RECORD& rows, const std::function<bool()>& each) {
+  const std::string record(view_of(rows.record(), rows.table->s->reclength));
+  SCOPE_VALUE(rows.unpack_counter, rows.unpack_counter);
+  SCOPE_VALUE(rows.cache_pos, rows.cache_pos);
+  while (rows.read_record() == 0 && each()) {
+  }
+  std::ranges::copy(record, rows.record());
+}
+
+bool preview_records(std::span<Field* const> columns, const std::function<bool()>& each) {
+  if (columns.empty()) return true;
+  TABLE& table = *columns.front()->table;
+  const auto is_elsewhere = [&](const Field* f) { return f->table != &table || (f->flags & BLOB_FLAG) != 0; };
+  if (std::ranges::any_of(columns, is_elsewhere) || table.const_table || table.null_row) return true;
+  if (auto* own = dynamic_cast<ha_ndb*>(table.file); own != nullptr && own->read_ahead() != nullptr)
+    return own->read_ahead()->preview_columns(columns, each), true;
+  const JOIN_TAB* tab = table.reginfo.join_tab;
+  if (table.s->tmp_table != INTERNAL_TMP_TABLE || table.s->blob_fields != 0 || tab == nullptr || table.status != 0 ||
+      (tab->aggr == nullptr && tab->join->table_count != 1))  // a join buffer may have supplied the record
+    return true;
+  SCOPE_VALUE(table.status, table.status);
+  if (READ_RECORD* sorted = sorted_rows(table)) return preview_sorted(*sorted, each), true;
+  const bool scans = table.file->inited == ::handler::RND && tab->read_record.read_record_func == rr_sequential;
+  return !scans || preview_scan(table, each);
+}
+
+}  // namespace ndb::mariadb

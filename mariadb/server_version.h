@@ -1,0 +1,190 @@
+// What differs between MariaDB 10.11 and 11.8. No other source of the engine tests the version.
+#pragma once
+#include "mariadb_headers.h"
+
+#include <string_view>
+
+namespace ndb::mariadb {
+
+// The costs that an engine reports, in the unit of 10.11: the read of a page.
+class Costs {
+ protected:
+  ~Costs() = default;
+  virtual double scan_cost() = 0;
+  virtual double read_cost(uint key, uint ranges, ha_rows rows) = 0;
+  virtual double index_cost(uint key, uint ranges, ha_rows rows) = 0;  // without ranges: what it adds to read_cost()
+  // The optimiser considers these ranges. True: the engine would read them in batches.
+  virtual bool takes_batches(RANGE_SEQ_IF* ranges, void* parameter, uint count, uint flags) = 0;
+};
+
+// A loose index scan takes a round trip for each group, which pays only for large groups. 10.11 derives its cost from
+// the size of a block, and finds it infinite if a block has room for only one key.
+inline constexpr uint kBlockBytesToScan = 1, kBlockBytesToSkip = 16384;
+
+#if MYSQL_VERSION_ID < 110000
+
+using DatabaseToList = LEX_CSTRING;
+using TimestampValue = timeval;
+inline constexpr ::handler::Table_flags kNoCopyBesideWriters = 0;
+
+// Turns a lambda without captures into a function for a handlerton's calls about transactions.
+template <class Call>
+auto transaction_call(Call) {
+  return [](handlerton*, auto... arguments) { return Call()(arguments...); };
+}
+
+inline const char* text_of(const char* name) { return name; }
+inline const char* partition_named(const char* name) { return name; }
+inline bool same_identifier(const char* a, const char* b) { return my_strcasecmp(system_charset_info, a, b) == 0; }
+inline const TYPELIB* typelib_of(const Field& field) { return field.get_typelib(); }
+inline bool has_vector_index(const TABLE_SHARE&) { return false; }
+inline bool only_counts_vector_indexes(const TABLE_SHARE&) { return false; }
+inline bool keep_writers_out(const TABLE&) { return true; }
+inline bool session_prefers_copies(const THD& thd) {
+  return thd.variables.alter_algorithm == Alter_info::ALTER_TABLE_ALGORITHM_COPY;
+}
+inline void count_rows(::handler& file, ha_rows read, ha_rows updated) {
+  file.rows_read += read;
+  file.rows_changed += updated;
+}
+inline void forget_cached_queries(THD* thd, const LEX_CSTRING& database) { query_cache.invalidate(thd, database.str); }
+inline Table_type type_in_frm(THD* thd, char* path, LEX_CSTRING* engine) {
+  return dd_frm_type(thd, path, engine, nullptr, nullptr);
+}
+inline void name_share(THD* thd, TABLE_SHARE* share, const TABLE_SHARE& as) {
+  init_tmp_table_share(thd, share, as.db.str, 0, as.table_name.str, as.normalized_path.str);
+}
+
+class CostedHandler : public ::handler, protected Costs {
+ public:
+  using ::handler::handler;
+  double scan_time() final { return scan_cost(); }
+  double key_scan_time(uint) final { return scan_cost(); }
+  double read_time(uint key, uint ranges, ha_rows rows) final { return read_cost(key, ranges, rows); }
+  double keyread_time(uint key, uint ranges, ha_rows rows) final { return index_cost(key, ranges, rows); }
+  ha_rows multi_range_read_info_const(uint key, RANGE_SEQ_IF* ranges, void* parameter, uint count, uint* size,
+                                      uint* flags, Cost_estimate* cost) final {
+    const uint offered = *flags;
+    const ha_rows rows = ::handler::multi_range_read_info_const(key, ranges, parameter, count, size, flags, cost);
+    cost->idx_io_count = 0;  // an index has no blocks to read
+    if (takes_batches(ranges, parameter, count, offered)) *flags &= ~uint{HA_MRR_USE_DEFAULT_IMPL};
+    return rows;
+  }
+};
+
+// The base of a handler that passes its calls on to another.
+class WrappingHandler : public ::handler {
+ public:
+  using ::handler::handler;
+  void column_bitmaps_signal() final { wrapped().column_bitmaps_signal(); }
+  double scan_time() final { return wrapped().scan_time(); }
+  double read_time(uint key, uint ranges, ha_rows rows) final { return wrapped().read_time(key, ranges, rows); }
+
+ private:
+  virtual ::handler& wrapped() = 0;
+};
+
+#else
+
+using DatabaseToList = const LEX_CSTRING;
+using TimestampValue = my_timeval;
+// An online copy of this server would miss the writes of the others.
+inline constexpr ::handler::Table_flags kNoCopyBesideWriters = HA_NO_ONLINE_ALTER;
+
+template <class Call>
+auto transaction_call(Call call) {
+  return call;
+}
+
+inline const char* text_of(const LEX_CSTRING& name) { return name.str; }
+inline Lex_ident_partition partition_named(const char* name) { return Lex_ident_partition(Lex_cstring_strlen(name)); }
+inline bool same_identifier(const char* a, const char* b) { return partition_named(a).streq(partition_named(b)); }
+inline const TYPELIB* typelib_of(const Field& field) {
+  const bool has_members = field.real_type() == MYSQL_TYPE_ENUM || field.real_type() == MYSQL_TYPE_SET;
+  return has_members ? static_cast<const Field_enum&>(field).typelib() : nullptr;
+}
+inline bool has_vector_index(const TABLE_SHARE& share) { return share.total_keys != share.keys; }
+// Around each rename and drop, the server discovers the table into a private share, even under an interim name.
+inline bool only_counts_vector_indexes(const TABLE_SHARE& share) { return share.tdc == nullptr; }
+// For a copy into another engine, the server weakens its metadata lock. A second one stays. False: it has an error.
+inline bool keep_writers_out(const TABLE& table) {
+  THD* thd = table.in_use;
+  if (thd->lex->alter_info.requested_lock == Alter_info::ALTER_TABLE_LOCK_NONE) {
+    my_error(ER_ALTER_OPERATION_NOT_SUPPORTED_REASON, MYF(0), "LOCK=NONE", "only a copy can change the engine",
+             "LOCK=SHARED");
+    return false;
+  }
+  MDL_request request;
+  MDL_REQUEST_INIT(&request, MDL_key::TABLE, table.s->db.str, table.s->table_name.str, MDL_SHARED_NO_WRITE,
+                   MDL_STATEMENT);
+  return thd->locked_tables_mode != LTM_NONE ||
+         !thd->mdl_context.acquire_lock(&request, static_cast<double>(thd->variables.lock_wait_timeout));
+}
+inline bool session_prefers_copies(const THD&) { return false; }
+inline void count_rows(::handler& file, ha_rows read, ha_rows updated) {
+  file.rows_stats.read += read;
+  file.rows_stats.updated += updated;
+}
+inline void forget_cached_queries(THD* thd, const LEX_CSTRING& database) { query_cache.invalidate(thd, database); }
+inline Table_type type_in_frm(THD* thd, char* path, LEX_CSTRING* engine) {
+  return dd_frm_type(thd, path, engine, nullptr);
+}
+inline void name_share(THD* thd, TABLE_SHARE* share, const TABLE_SHARE& as) {
+  init_tmp_table_share(thd, share, as.db.str, 0, as.table_name.str, as.normalized_path.str, true);
+}
+
+// 11.8 counts milliseconds, and adds the server's own work for each row.
+class CostedHandler : public ::handler, protected Costs {
+ public:
+  using ::handler::handler;
+  IO_AND_CPU_COST scan_time() final { return in_time(scan_cost()); }
+  IO_AND_CPU_COST key_scan_time(uint, ha_rows) final { return scan_time(); }
+  IO_AND_CPU_COST rnd_pos_time(ha_rows) final { return {}; }  // an index delivers whole rows
+  // Apart from the estimate of ranges, only that of a loose index scan counts blocks.
+  IO_AND_CPU_COST keyread_time(uint key, ulong ranges, ha_rows rows, ulonglong blocks) final {
+    constexpr double kProhibitive = 1e12;
+    if (blocks != 0 && !weighs_ranges_ && stats.block_size == kBlockBytesToScan) return in_time(kProhibitive);
+    return in_time(read_cost(key, static_cast<uint>(ranges), rows) + index_cost(key, 0, rows));
+  }
+  void update_optimizer_costs(OPTIMIZER_COSTS* each) final {
+    each->row_lookup_cost = 0;
+    each->key_next_find_cost = each->row_next_find_cost;
+    each->key_copy_cost = each->row_copy_cost;
+  }
+  ha_rows multi_range_read_info_const(uint key, RANGE_SEQ_IF* ranges, void* parameter, uint count, uint* size,
+                                      uint* flags, ha_rows limit, Cost_estimate* cost) final {
+    SCOPE_VALUE(weighs_ranges_, true);
+    const uint offered = *flags;
+    const ha_rows rows =
+        ::handler::multi_range_read_info_const(key, ranges, parameter, count, size, flags, limit, cost);
+    if (takes_batches(ranges, parameter, count, offered)) *flags &= ~uint{HA_MRR_USE_DEFAULT_IMPL};
+    return rows;
+  }
+
+ private:
+  static IO_AND_CPU_COST in_time(double pages) {
+    constexpr double kPageMilliseconds = 0.002;
+    return {0, pages * kPageMilliseconds};
+  }
+  bool weighs_ranges_ = false;
+};
+
+// The server derives its costs from the statistics of the wrapped handler.
+class WrappingHandler : public ::handler {
+ public:
+  using ::handler::handler;
+  void column_bitmaps_signal(bool for_update) final { wrapped().column_bitmaps_signal(for_update); }
+
+ private:
+  virtual ::handler& wrapped() = 0;
+};
+
+#endif
+
+// 11.8 has MySQL's default collation as another name of one of its own.
+inline std::string_view canonical_name(CHARSET_INFO& collation) {
+  const std::string_view name(collation.coll_name.str, collation.coll_name.length);
+  return name == "utf8mb4_0900_ai_ci" ? "utf8mb4_uca1400_nopad_ai_ci" : name;
+}
+
+}  // namespace ndb::mariadb
