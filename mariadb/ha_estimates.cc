@@ -25,7 +25,6 @@ double rows_per_value(const client::TableSummary& summary, const KEY& info, cons
 // By default, MariaDB orders a join as if it had no LIMIT. This asks it, for one statement over NDB tables alone, to
 // begin with the table of ORDER BY where that promises to be far cheaper.
 void plan_for_limit(THD* thd) {
-  constexpr ulonglong kGainNeeded = 10;  // MariaDB charges that plan a scan of its whole first table
   LEX& statement = *thd->lex;
   ulonglong& gain = thd->variables.optimizer_join_limit_pref_ratio;
   if (gain != 0 || statement.sql_command != SQLCOM_SELECT || statement.query_tables == nullptr ||
@@ -36,7 +35,7 @@ void plan_for_limit(THD* thd) {
     if (t->derived == nullptr && (t->table == nullptr || !is_ours(t->table->file->ht))) return;
   }
   after_statement(thd, [&gain] { gain = 0; });
-  gain = kGainNeeded;
+  gain = kGainForLimit;
 }
 
 }  // namespace

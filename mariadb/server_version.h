@@ -26,6 +26,8 @@ inline constexpr uint kBlockBytesToScan = 1, kBlockBytesToSkip = 16384;
 using DatabaseToList = LEX_CSTRING;
 using TimestampValue = timeval;
 inline constexpr ::handler::Table_flags kNoCopyBesideWriters = 0;
+// How much cheaper a join that begins with the table of ORDER BY must seem. The server charges it a whole scan.
+inline constexpr ulonglong kGainForLimit = 10;
 
 // Turns a lambda without captures into a function for a handlerton's calls about transactions.
 template <class Call>
@@ -90,6 +92,7 @@ using DatabaseToList = const LEX_CSTRING;
 using TimestampValue = my_timeval;
 // An online copy of this server would miss the writes of the others.
 inline constexpr ::handler::Table_flags kNoCopyBesideWriters = HA_NO_ONLINE_ALTER;
+inline constexpr ulonglong kGainForLimit = 2;
 
 template <class Call>
 auto transaction_call(Call call) {
@@ -105,7 +108,7 @@ inline const TYPELIB* typelib_of(const Field& field) {
 }
 inline bool has_vector_index(const TABLE_SHARE& share) { return share.total_keys != share.keys; }
 // Around each rename and drop, the server discovers the table into a private share, even under an interim name.
-inline bool only_counts_vector_indexes(const TABLE_SHARE& share) { return share.tdc == nullptr; }
+inline bool only_counts_vector_indexes(const TABLE_SHARE& share) { return share.tmp_table != NO_TMP_TABLE; }
 // For a copy into another engine, the server weakens its metadata lock. A second one stays. False: it has an error.
 inline bool keep_writers_out(const TABLE& table) {
   THD* thd = table.in_use;

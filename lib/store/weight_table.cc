@@ -56,7 +56,8 @@ void WeightTable::find(char32_t code_point, Weights* weights) const {
 Contractions::Contractions(Bytes encoded) {
   for (std::uint32_t head = 0; next_table_number(encoded, &head);) {
     std::u32string characters;
-    for (std::uint32_t c = 0; characters.size() < head / 16 && next_table_number(encoded, &c);) characters += c;
+    for (std::uint32_t c = 0; characters.size() < head / 16 && next_table_number(encoded, &c);)
+      characters += char32_t{c};
     Weights& weights = weights_[characters];
     NDB_CHECK(head % 16 <= Weights::kMax);
     while (weights.count < head % 16) next_table_number(encoded, &weights.at[weights.count++]);

@@ -23,14 +23,15 @@ job_waits() { ndb-reorg status --format=json | grep -q '"state":"running"'; }
 # like ENGINE: the script on standard input has the same rows, warnings and errors with this engine as with NDB. MyISAM
 # stands for MariaDB's own copy: InnoDB leaves out some tests of the rows, or names a wrong value.
 like() {
-  local engine options
+  local engine options edit
   cat >"$DIR/script.sql"
   for engine in "$1" ndbcluster; do
     options="default_storage_engine = $engine"
-    if [ "$engine" = myisam ]; then options+=", alter_algorithm = COPY"; fi
+    edit=
+    if [ "$engine" = myisam ]; then edit='s/ALTER TABLE [a-z]* /&ALGORITHM = COPY, /g'; fi
     on 1 "DROP DATABASE $DB; CREATE DATABASE $DB"
     mariadb --no-defaults --socket="$(socket_of 1)" --batch --force --unbuffered --skip-print-query-on-error \
-      --init-command="SET $options" "$DB" <"$DIR/script.sql" 2>&1 |
+      --init-command="SET $options" "$DB" < <(sed "$edit" "$DIR/script.sql") 2>&1 |
       sed -E 's/^(ERROR (4025|1452) [^:]*):.*/\1/; s/`[^` ]*`\.`[^` ]*`\.//' >"$DIR/$engine"
   done
   diff "$DIR/$1" "$DIR/ndbcluster"
