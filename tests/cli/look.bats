@@ -84,11 +84,11 @@ while seen.count(b"\x1b[J") < 2:
     seen += os.read(terminal, 65536)
 before = termios.tcgetattr(terminal)[3] & termios.ECHO
 os.write(terminal, b"\x03")
+_, status = os.waitpid(child, 0)  # first: a read that overlaps the exit can fail before the last bytes
 try:
     while piece := os.read(terminal, 65536): seen += piece
 except OSError:
     pass
-_, status = os.waitpid(child, 0)
 print(seen.decode())
 print("status", os.waitstatus_to_exitcode(status), "echo while it ran", before)
 EOS
