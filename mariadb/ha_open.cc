@@ -12,7 +12,9 @@
 
 namespace ndb::mariadb {
 
-static bool creates_temporary_table() { return current_thd != nullptr && current_thd->lex->tmp_table(); }
+static bool creates_temporary_table() {
+  return current_thd != nullptr && current_thd->lex->is_lex_started && current_thd->lex->tmp_table();
+}
 
 ::handler::Table_flags ha_ndb::table_flags() const {
   return HA_REC_NOT_IN_SEQ | HA_NULL_IN_KEY | HA_CAN_INDEX_BLOBS | HA_PARTIAL_COLUMN_READ | HA_HAS_RECORDS |

@@ -7,9 +7,11 @@
 namespace ndb::mariadb {
 namespace {
 
-// An expression of a stored program has no command of its own.
-bool is_query(enum_sql_command command) {
-  return command == SQLCOM_SELECT || command == SQLCOM_SET_OPTION || command == SQLCOM_END;
+// An expression of a stored program has no command of its own. Neither has the server's own work on its tables, and
+// most of its LEX is then uninitialised, or left from an earlier statement.
+bool is_query(const THD& thd) {
+  const enum_sql_command command = thd.lex->sql_command;
+  return command == SQLCOM_SELECT || command == SQLCOM_SET_OPTION || (command == SQLCOM_END && thd.spcont != nullptr);
 }
 
 bool changes_rows(enum_sql_command command) {
@@ -52,12 +54,12 @@ bool allows(THD* thd, Shortcut shortcut) {
   if (!settings::takes_shortcuts(thd)) return false;
   LEX& statement = *thd->lex;
   const enum_sql_command command = statement.sql_command;
-  const bool reads = is_query(command) || changes_rows(command);
+  const bool reads = is_query(*thd) || changes_rows(command);
   switch (shortcut) {
     case Shortcut::pushed_condition:
       return reads && settings::pushes_conditions(thd) && statement.limit_rows_examined == nullptr;
     case Shortcut::pushed_aggregate:
-      return (is_query(command) || command == SQLCOM_INSERT_SELECT) && settings::pushes_aggregates(thd) &&
+      return (is_query(*thd) || command == SQLCOM_INSERT_SELECT) && settings::pushes_aggregates(thd) &&
              !observes_its_reads(statement) && !statement.uses_stored_routines();
     case Shortcut::pushed_count:
       return reads && !observes_its_reads(statement) && !skips_rows(statement);

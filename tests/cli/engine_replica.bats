@@ -6,6 +6,7 @@ load engine_traffic
 
 # Server 3 leaves the sandbox, and becomes the primary.
 setup_file() {
+  export MALLOC_PERTURB_=90 # a replica's threads leave much of their state uninitialised
   start_sql --nodes=1 --sql-servers=3
   local sql=$DIR/box/sql
   PRIMARY_PORT=$(cat "$sql/3.port")
@@ -39,7 +40,6 @@ is_like_primary() {
   diff <(on 3 "$query") <(on 2 "$query")
 }
 
-# bats test_tags=long
 @test "a killed replica applies no transaction twice, not even its first" {
   follow 1 'master_use_gtid = slave_pos'
   on 3 'CREATE DATABASE shop CHARSET cp1251'
@@ -59,8 +59,14 @@ is_like_primary() {
   done
 }
 
+@test "a replica removes its old positions, in a thread that has no statement" {
+  insert t 200
+  is_like_primary
+  until_true gives 2 "SELECT count(*) < 100 FROM mysql.$(cat "$DIR/box/sql/1/ndb_replica")" 1
+}
+
 # bats test_tags=long
-@test "nor does one that is killed at work, with one thread or several" {
+@test "a replica that is killed at work applies nothing twice, with one thread or several" {
   has_moved() { [ "$(on 1 'SELECT @@gtid_slave_pos')" != "$1" ]; }
   for threads in 0 3; do
     for table in t short; do
