@@ -181,7 +181,8 @@ class ha_ndb : public CostedHandler, private Participant {
   bool refers_to_itself() const;
   bool may_report_later() const;
   bool may_collect_refusable() const;
-  bool may_collect_cascades();
+  bool may_collect_cascades(Step::Kind kind);
+  bool report_refusal(const Step& step, int status, const Failure& failure);
   int end_changes();
   int status_of(const Step& step, const Failure& failure);
   Result<uint> key_in_the_way(const Step& step, client::Lock lock);
@@ -191,6 +192,7 @@ class ha_ndb : public CostedHandler, private Participant {
 
   // ha_upsert.cc
   enum class Fate : std::uint8_t { unknown, duplicate, accepted };  // of a new row, by its keys
+  ndb::handler::ConflictProbe* conflict_probe();                    // null: no fate can be foreseen
   Result<Fate> foresee_fate(Bytes image, const RowNumber& number);
   Fate known_fate(const ndb::handler::ConflictProbe::ValueOf& row);
 
@@ -201,14 +203,22 @@ class ha_ndb : public CostedHandler, private Participant {
   Failure take_back_numbers(const Step& step, int status);
   std::uint64_t number_in(Bytes image) const;
   void note_given(Bytes image);
-  int note_update();
+  RowNumber present_numbers() const;
+  int note_update(bool is_collected);
   Failure raise_counter();
 
   void start_own_bulk();
   void end_own_bulk();
-  bool skips_rows_later() const;
+  bool meets_conflicts_later(Bytes image) const;
+  int insert_step(Step step);
   int insert_row(Bytes image, const RowNumber& number);
   int send_part();
+
+  // ha_load_conflicts.cc
+  int load_row(Step step);
+  int load_later(Step step);
+  int write_waiting_rows();
+  int replace_rows_by(const Step& step);
 
   bool stands_in_ = false;  // for the second table of an ALTER TABLE that has needed none
   bool is_copy_ = false;    // that ALTER TABLE fills (table_copy.h)
@@ -227,7 +237,7 @@ class ha_ndb : public CostedHandler, private Participant {
   std::optional<Cursor> cursor_;
   std::unique_ptr<ndb::handler::ConflictProbe> probe_;
   std::unique_ptr<NextInserts> next_inserts_;
-  std::optional<bool> collects_cascades_;
+  std::map<Step::Kind, bool> collects_cascades_;
   std::optional<ndb::handler::Table> writes_;
   std::string current_;  // the image of the row that was read last
   std::string filter_;
@@ -236,10 +246,13 @@ class ha_ndb : public CostedHandler, private Participant {
   bool scan_begins_ = false, handles_duplicates_ = false, in_bulk_ = false, in_batches_ = false, keys_left_ = false;
   bool in_own_bulk_ = false;
   std::size_t keys_listed_ = 0;
-  range_id_t batch_range_ = nullptr;                // of the row that was taken last
-  bool in_open_range_ = false;                      // the cursor is reading that range
-  std::size_t loaded_rows_ = 0, loaded_bytes_ = 0;  // of a load, since its last commit
-  std::uint64_t skipped_rows_ = 0;                  // ... that MariaDB does not know of
+  range_id_t batch_range_ = nullptr;                    // of the row that was taken last
+  bool in_open_range_ = false;                          // the cursor is reading that range
+  std::size_t loaded_rows_ = 0, loaded_bytes_ = 0;      // of a load, since its last commit
+  std::uint64_t skipped_rows_ = 0, replaced_rows_ = 0;  // ... that MariaDB does not know of
+  std::deque<Step> waiting_;                            // ... whose keys are not locked yet
+  std::size_t waiting_bytes_ = 0;
+  bool expects_conflicts_ = true;
   std::optional<LoadParts> parts_;
   AutoIncrement numbers_;
   Result<DirectUpdate::Counts> direct_ = DirectUpdate::Counts{};

@@ -93,15 +93,20 @@ bool ha_ndb::may_learn_fate_later(Bytes image, const RowNumber& number) const {
          number_source().has_passed(numbers_.after_given(number_in(image)));
 }
 
+RowNumber ha_ndb::present_numbers() const {
+  return {false, ha_thd()->first_successful_insert_id_in_cur_stmt, numbers_.least()};
+}
+
 // A collected row has been refused. Unless the statement goes on, it ends as if it had stopped at this row.
 Failure ha_ndb::take_back_numbers(const Step& step, int status) {
-  if (step.kind != Step::Kind::insert || table->found_next_number_field == nullptr) return {};
+  if (table->found_next_number_field == nullptr) return {};
   const bool taken = is_taken(step.number, status);
   if (step.may_be_skipped && !taken) return {};
   THD* thd = ha_thd();
   thd->first_successful_insert_id_in_cur_stmt = step.number.insert_id;
   numbers_.set_least(step.number.least);
-  if (status == HA_ERR_FOUND_DUPP_KEY && counts_duplicates(*thd->lex)) note_given(step.image);
+  if (step.kind == Step::Kind::insert && status == HA_ERR_FOUND_DUPP_KEY && counts_duplicates(*thd->lex))
+    note_given(step.image);
   if (!taken) return {};
   const Failure failure = number_source().recover();
   return failure ? failure : number_taken();
@@ -122,11 +127,11 @@ void ha_ndb::note_given(Bytes image) {
     numbers_.set_least(std::max(numbers_.least(), numbers_.after_given(number)));
 }
 
-// current_ has become image_.
-int ha_ndb::note_update() {
+// current_ has become image_. After collected rows, end_changes() raises the counter.
+int ha_ndb::note_update(bool is_collected) {
   if (number_in(image_.view()) == number_in(current_)) return 0;
   note_given(image_.view());
-  const Failure failure = in_bulk_ ? Failure{} : raise_counter();
+  const Failure failure = in_bulk_ || is_collected ? Failure{} : raise_counter();
   return failure ? fail(failure) : 0;
 }
 

@@ -164,12 +164,13 @@ void ha_ndb::forget_reads() {
   ahead_.reset();
   probe_.reset();
   next_inserts_.reset();
-  collects_cascades_.reset();
+  collects_cascades_.clear();
   in_batches_ = false;
 }
 
 void ha_ndb::leave_statement() {
   parts_.reset();
+  waiting_.clear();
   numbers_.set_least(0);
   forget_reads();
   if (session_ != nullptr && session_ == Session::existing(current_thd)) session_->leave(*this);

@@ -75,28 +75,36 @@ int ha_ndb::status_of(const Step& step, const Failure& failure) {
 bool ha_ndb::blame(const Step& step, const Failure& failure) {
   ndb::handler::Transaction& x = session_->transaction();
   if (!x.open()) x.end();  // its own writes are gone
-  if (step.kind != Step::Kind::remove) (void)binding_->decode(step.image, {table->record[0], true}, x);
-  const int status = status_of(step, failure);
+  return report_refusal(step, status_of(step, failure), failure);
+}
+
+bool ha_ndb::report_refusal(const Step& step, int status, const Failure& failure) {
+  ndb::handler::Transaction& x = session_->transaction();
   if (const Failure taken = take_back_numbers(step, status)) return fail(taken), false;
   if (step.refusable && step.kind == Step::Kind::insert && (status == HA_ERR_FOUND_DUPP_KEY || ha_thd()->lex->ignore))
     return fail({Error::stale_view, "the table has got another constraint during the statement"}), false;
   const bool skips = step.may_be_skipped && x.open() && !ha_thd()->is_error();
   const myf flags = skips ? ME_WARNING : 0;
   if (status == HA_ERR_FOUND_DUPP_KEY && duplicate_key_ != MAX_KEY) {
+    const std::string present(view_of(table->record[0], table->s->reclength));
+    if (!step.image.empty()) (void)binding_->decode(step.image, {table->record[0], true}, x);
     print_keydup_error(table, &table->key_info[duplicate_key_], flags);
+    std::ranges::copy(present, table->record[0]);
   } else if (status == HA_ERR_FOUND_DUPP_KEY) {  // in a key that another server is adding
     my_message(ER_DUP_ENTRY, failure.sentence().c_str(), flags);
   } else {
     print_error(status, flags);
   }
   skipped_rows_ += skips ? 1 : 0;
+  expects_conflicts_ = true;
   return skips;
 }
 
 int ha_ndb::write(Step step, bool collects) {
   if (session_->transaction().has_snapshot()) return fail({Error::read_only_snapshot, {}});
   if (collects && allows(ha_thd(), Shortcut::batched_write)) {
-    const Failure failure = session_->write(std::move(step), true);
+    const Bytes before = step.kind == Step::Kind::insert ? Bytes() : current_;
+    const Failure failure = session_->write(std::move(step), true, before);
     return failure ? fail(failure) : 0;
   }
   for (int races = 0;; races++) {
@@ -121,8 +129,7 @@ bool ha_ndb::may_report_later() const {
   THD* thd = ha_thd();
   return table->triggers == nullptr && thd->in_sub_stmt == 0 && !returns_rows(*thd->lex) &&
          (!refers_to_itself() ||
-          (allows(thd, Shortcut::late_verdict) && ndb::handler::NamedParents::can_follow(definition()) &&
-           (!thd->lex->ignore || thd->lex->sql_command == SQLCOM_LOAD)));
+          (allows(thd, Shortcut::late_verdict) && ndb::handler::BatchOrder::can_follow(definition())));
 }
 
 // MariaDB then calls end_bulk_insert() or end_changes() before it answers.
@@ -133,24 +140,26 @@ bool ha_ndb::may_collect_refusable() const {
 }
 
 // The statement must not read what the cascades are yet to change.
-bool ha_ndb::may_collect_cascades() {
-  if (in_bulk_ || !may_collect_refusable()) return false;
-  if (collects_cascades_) return *collects_cascades_;
+bool ha_ndb::may_collect_cascades(Step::Kind kind) {
+  if (!may_collect_refusable()) return false;
+  if (const auto known = collects_cascades_.find(kind); known != collects_cascades_.end()) return known->second;
   const auto catalog = session_->transaction().cluster().catalog();
-  const auto reach = ndb::handler::reach_of_deletes(*catalog, ndb::handler::newest(cluster_table(), *catalog));
+  const auto reach_of = kind == Step::Kind::remove ? ndb::handler::reach_of_deletes : ndb::handler::reach_of_updates;
+  const auto reach = reach_of(*catalog, ndb::handler::newest(cluster_table(), *catalog));
   bool is_safe = reach.has_value();
   for (const TABLE_LIST* t = ha_thd()->lex->query_tables; t != nullptr && is_safe; t = t->next_global) {
     const auto* other =
         t->table == nullptr || t->prelocking_placeholder ? nullptr : dynamic_cast<ha_ndb*>(t->table->file);
     is_safe = other == nullptr || !reach->contains(other->definition().id);
   }
-  return *(collects_cascades_ = is_safe);
+  return collects_cascades_[kind] = is_safe;
 }
 
 // An UPDATE or DELETE has stopped reading the table.
 int ha_ndb::end_changes() {
-  if (session_ == nullptr || handles_duplicates_ || !session_->awaits_verdict(*this) || ha_thd()->is_error()) return 0;
-  const Failure failure = session_->flush();
+  if (session_ == nullptr || handles_duplicates_) return 0;
+  Failure failure = session_->awaits_verdict(*this) && !ha_thd()->is_error() ? session_->flush() : Failure{};
+  if (Failure raised = raise_counter(); !failure) failure = std::move(raised);
   const int status = failure ? fail(failure) : 0;
   if (status != 0 && !ha_thd()->is_error()) print_error(status, 0);  // MariaDB ignores the result
   return status;
@@ -195,7 +204,6 @@ int ha_ndb::update_row(const uchar* before, const uchar* after) {
   numbers_.settle_row();
   if (!binding_->changes(current_, before, after)) return HA_ERR_RECORD_IS_THE_SAME;
   if (const Failure failure = binding_->encode(after, current_, session_->transaction(), image_)) return fail(failure);
-  if (const Failure failure = session_->will_change(*this, current_)) return fail(failure);
   using ndb::handler::Effect;
   auto [effect, patch] = allows(ha_thd(), Shortcut::batched_write)
                              ? effect_of_update(session_->transaction(), cluster_table(), current_, image_.view())
@@ -204,11 +212,13 @@ int ha_ndb::update_row(const uchar* before, const uchar* after) {
   Step step{Step::Kind::update, this, std::string(shape.key_of(current_, buffer)), std::string(image_.view())};
   step.sure = effect == Effect::none;
   step.patch = std::move(patch);
-  step.refusable =
-      effect == Effect::refusable && number_in(image_.view()) == number_in(current_) && may_collect_refusable();
-  const bool collects = effect < Effect::refusable || step.refusable;
+  step.number = present_numbers();
+  step.cascades_later = effect == Effect::cascading && may_collect_cascades(step.kind);
+  const bool refusable = step.cascades_later || (effect == Effect::refusable && may_collect_refusable());
+  step.refusable = refusable;
+  const bool collects = effect < Effect::refusable || refusable;
   const int error = write(std::move(step), collects);
-  return error != 0 ? error : note_update();
+  return error != 0 ? error : note_update(refusable);
 }
 
 // It runs here, because MariaDB can still read the row itself if the data node cannot compute a value.
@@ -239,9 +249,9 @@ int ha_ndb::delete_row(const uchar*) {
   store::KeyBuffer buffer;
   binding_->known().statistics->count_change();
   const Bytes key = cluster_table().shape().key_of(current_, buffer);
-  if (const Failure failure = session_->will_change(*this, current_)) return fail(failure);
   Step step{Step::Kind::remove, this, std::string(key), {}, !definition().has_rules()};
-  step.refusable = !definition().children.empty() && may_collect_cascades();
+  step.number = present_numbers();
+  step.refusable = step.cascades_later = !definition().children.empty() && may_collect_cascades(step.kind);
   const bool collects = definition().children.empty() || step.refusable;
   return write(std::move(step), collects);
 }

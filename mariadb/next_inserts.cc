@@ -44,9 +44,14 @@ Failure NextInserts::preview(const Each& each) {
   LEX& statement = *binding_.form().in_use->lex;
   if (statement.sql_command != SQLCOM_INSERT_SELECT && statement.sql_command != SQLCOM_REPLACE_SELECT)
     return preview_values(each), Failure{};
-  const JOIN* join = statement.first_select_lex()->join;
-  if (join == nullptr || statement.unit.is_unit_op() || has_limit(statement)) return {};
-  return join->aggr_tables == 0 && preview_columns(each) ? Failure{} : preview_computed(each);
+  const bool is_union = statement.unit.is_unit_op();
+  const SELECT_LEX* select = is_union ? statement.unit.fake_select_lex : statement.first_select_lex();
+  JOIN* join = select != nullptr && select == statement.current_select ? select->join : nullptr;
+  if (join == nullptr || join->send_records + 1 >= statement.unit.lim.get_select_limit()) return {};
+  ha_rows left = statement.unit.lim.get_select_limit() - join->send_records - 1;
+  const Each up_to_limit = [&](const handler::ConflictProbe::ValueOf& row) { return each(row) && --left != 0; };
+  return !is_union && join->aggr_tables == 0 && preview_columns(up_to_limit) ? Failure{}
+                                                                             : preview_computed(*join, up_to_limit);
 }
 
 // A BLOB keeps its value outside the record, where the present row still needs it.
@@ -91,10 +96,9 @@ bool NextInserts::preview_columns(const Each& each) {
   return true;
 }
 
-Failure NextInserts::preview_computed(const Each& each) {
+Failure NextInserts::preview_computed(JOIN& join, const Each& each) {
   constexpr std::size_t kFutilePreviewsMax = 16;
   TABLE& form = binding_.form();
-  JOIN& join = *form.in_use->lex->first_select_lex()->join;
   const List<Item>* results =
       join.aggr_tables == 0 ? &join.fields_list : join.join_tab[join.exec_join_tab_cnt() + join.aggr_tables - 1].fields;
   futile_previews_ += std::exchange(previewed_, join.send_records) + 1 >= join.send_records ? 1U : 0U;
@@ -110,13 +114,22 @@ Failure NextInserts::preview_computed(const Each& each) {
     if (to->codec.form() == Form::blob || !is_plain_expression(&item, &columns)) return {};
     computed.emplace_back(&item, to->field);
   }
+  const auto is_packable = [&](const Field* f) {
+    return f->table == join.join_tab->table && (f->flags & BLOB_FLAG) == 0;
+  };
+  if (!local_source_ && !columns.empty() && LocalSource::can_read(join) && std::ranges::all_of(columns, is_packable))
+    local_source_.emplace(join, columns);
+  if (local_source_ && local_source_->fetch() != 0)
+    return {Error::os_failed, "a table of another engine cannot be read"};
   const std::string record(view_of(form.record[0], form.s->reclength));
   SCOPE_VALUE(form.auto_increment_field_not_null, form.auto_increment_field_not_null);
   const TrialConversion trial(form.in_use);
-  const bool is_restored = preview_records(columns, [&] {
+  const auto show = [&] {
     const auto stores = [](const auto& c) { return c.first->save_in_field(c.second, false) >= 0; };
     return !std::ranges::all_of(computed, stores) || each(std::bind_front(&NextInserts::in_record, this));
-  });
+  };
+  if (local_source_) local_source_->preview(show);
+  const bool is_restored = local_source_ || preview_records(columns, show);
   std::ranges::copy(record, form.record[0]);
   if (form.in_use->killed != NOT_KILLED) return {Error::cancelled, {}};
   return is_restored ? Failure{} : Failure{Error::os_failed, "an intermediate result cannot be read"};

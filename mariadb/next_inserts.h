@@ -4,6 +4,7 @@
 #include "server.h"
 
 #include "handler/conflict_probe.h"
+#include "local_source.h"
 #include "read_ahead.h"
 
 namespace ndb::mariadb {
@@ -18,13 +19,14 @@ class NextInserts {
  private:
   void preview_values(const Each& each);
   bool preview_columns(const Each& each);  // false: the keys are not just columns of the cluster's tables
-  Failure preview_computed(const Each& each);
+  Failure preview_computed(JOIN& join, const Each& each);
   store::Value in_record(std::uint16_t column);
 
   Binding& binding_;
   std::vector<const Binding::BoundField*> targets_;  // of a row's items; null unless the field is in a key
   std::vector<std::reference_wrapper<List_item>> rows_;
   std::size_t previewed_ = 0, futile_previews_ = 0;
+  std::optional<LocalSource> local_source_;
   bool gives_number_ = false;
   std::vector<std::string> scratch_;  // by column
 };

@@ -33,8 +33,11 @@ void preview_sorted(READ_RECORD& rows, const std::function<bool()>& each) {
   const std::string record(view_of(rows.record(), rows.table->s->reclength));
   SCOPE_VALUE(rows.unpack_counter, rows.unpack_counter);
   SCOPE_VALUE(rows.cache_pos, rows.cache_pos);
+  IO_CACHE* file = my_b_inited(&rows.sort_info->io_cache) ? &rows.sort_info->io_cache : nullptr;
+  const my_off_t position = file != nullptr ? my_b_tell(file) : 0;
   while (rows.read_record() == 0 && each()) {
   }
+  if (file != nullptr) my_b_seek(file, position);
   std::ranges::copy(record, rows.record());
 }
 
@@ -46,11 +49,14 @@ bool preview_records(std::span<Field* const> columns, const std::function<bool()
   if (auto* own = dynamic_cast<ha_ndb*>(table.file); own != nullptr && own->read_ahead() != nullptr)
     return own->read_ahead()->preview_columns(columns, each), true;
   const JOIN_TAB* tab = table.reginfo.join_tab;
-  if (table.s->tmp_table != INTERNAL_TMP_TABLE || table.s->blob_fields != 0 || tab == nullptr || table.status != 0 ||
+  READ_RECORD* sorted = sorted_rows(table);
+  const bool is_at_hand =
+      table.s->tmp_table == INTERNAL_TMP_TABLE || (sorted != nullptr && sorted->sort_info->using_addon_fields());
+  if (!is_at_hand || table.s->blob_fields != 0 || tab == nullptr || (sorted == nullptr && table.status != 0) ||
       (tab->aggr == nullptr && tab->join->table_count != 1))  // a join buffer may have supplied the record
     return true;
   SCOPE_VALUE(table.status, table.status);
-  if (READ_RECORD* sorted = sorted_rows(table)) return preview_sorted(*sorted, each), true;
+  if (sorted != nullptr) return preview_sorted(*sorted, each), true;
   const bool scans = table.file->inited == ::handler::RND && tab->read_record.read_record_func == rr_sequential;
   return !scans || preview_scan(table, each);
 }

@@ -57,7 +57,9 @@ READ_RECORD* sorted_rows(const TABLE& table) {
   JOIN_TAB* tab = table.reginfo.join_tab;
   SORT_INFO* result = tab != nullptr ? tab->filesort_result : nullptr;
   const bool is_read = result != nullptr && tab->read_record.table == &table && tab->read_record.sort_info == result;
-  return is_read && result->has_filesort_result_in_memory() && !my_b_inited(&result->io_cache) ? &tab->read_record
+  if (!is_read) return nullptr;
+  const bool is_in_file = my_b_inited(&result->io_cache);
+  return (is_in_file ? result->using_addon_fields() : result->has_filesort_result_in_memory()) ? &tab->read_record
                                                                                                : nullptr;
 }
 

@@ -10,7 +10,7 @@ bool has_limit(LEX& statement);
 ha_rows rows_needed(const TABLE& table);
 double expected_lookups(const TABLE& table);  // 0 = unknown
 bool skips_in_index(const JOIN_TAB& tab);     // from group to group
-// The rest of a sort whose result is in memory, and is being read; or null.
+// The rest of a sort that is being read: its rows, or their positions if these are in memory. Else null.
 READ_RECORD* sorted_rows(const TABLE& table);
 
 }  // namespace ndb::mariadb

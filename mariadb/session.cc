@@ -179,7 +179,8 @@ Failure Session::apply(const Step& step, bool collects) {
   x_.client().check_foreign_keys((thd_->variables.option_bits & OPTION_NO_FOREIGN_KEY_CHECKS) == 0);
   mark_statement();
   if (collects && batch_ == 0) batch_ = x_.mark();
-  const handler::WriteOptions options{.collects = collects, .patch = step.patch};
+  const handler::WriteOptions options{
+      .collects = collects, .patch = step.patch, .cascades_later = collects && step.cascades_later};
   handler::Table& table = step.table->writes();
   if (step.kind == Step::Kind::remove) return table.remove(step.key, options);
   return (step.kind == Step::Kind::insert ? table.insert(step.image, options)
@@ -187,11 +188,12 @@ Failure Session::apply(const Step& step, bool collects) {
       .failure();
 }
 
-Failure Session::write(Step step, bool collects) {
+Failure Session::write(Step step, bool collects, Bytes before) {
   const bool changes_table = !steps_.empty() && steps_.back().table != step.table;
-  const bool is_late_parent =
-      step.kind == Step::Kind::insert && parents_.contains(step.table->cluster_table(), step.image);
-  const bool joins_batch = collects && !is_late_parent && !(changes_table && (step.refusable || refusable_ != nullptr));
+  const handler::BatchOrder::Write ordered{&step.table->cluster_table(), before, step.image, step.refusable,
+                                           step.cascades_later};
+  const bool joins_batch =
+      collects && order_.admits(ordered) && !(changes_table && (step.refusable || refusable_ != nullptr));
   if (Failure f = joins_batch ? Failure{} : flush()) return f;
   if (step.table->cluster_table().definition().has_long_values() &&
       step.image.find(store::kReferenceMark) != std::string::npos)
@@ -200,22 +202,15 @@ Failure Session::write(Step step, bool collects) {
   Failure failure = apply(step, collects);
   while (failure && restore(failure)) failure = apply(step, collects);
   if (failure && !collects) return settle(failure);
-  if (collects && step.refusable) {
-    refusable_ = step.table;
-    if (!step.image.empty()) claims_.add(step.table->cluster_table(), step.image);
-  }
-  if (collects && !step.image.empty()) parents_.add(step.table->cluster_table(), step.image);
+  if (collects && step.refusable) refusable_ = step.table;
+  if (collects) order_.add(ordered);
   steps_.push_back(std::move(step));
   return settle(failure);
 }
 
-Failure Session::will_change(Participant& table, Bytes image) {
-  return refusable_ == &table && claims_.has_key_of(table.cluster_table(), image) ? flush() : Failure{};
-}
-
 void Session::forget_claims() {
-  if (std::exchange(refusable_, nullptr) != nullptr) claims_.clear();
-  parents_.clear();
+  refusable_ = nullptr;
+  order_.clear();
 }
 
 Failure Session::flush() {
@@ -223,6 +218,10 @@ Failure Session::flush() {
   Failure failure = x_.flush();
   while (failure && restore(failure)) failure = x_.flush();
   return settle(failure);
+}
+
+Failure Session::flush_skippable() {
+  return !steps_.empty() && steps_.back().may_be_skipped && !steps_.back().refusable ? flush() : Failure{};
 }
 
 Failure Session::settle(const Failure& failure) {

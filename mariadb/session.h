@@ -14,6 +14,7 @@
 #include <functional>
 
 #include "auto_increment.h"
+#include "handler/batch_order.h"
 #include "handler/table.h"
 #include "handler/write_effects.h"
 #include "held_answer.h"
@@ -44,10 +45,11 @@ struct Step {
   std::string image;            // as it is written
   bool sure = false;            // a write that no row can refuse, and that changes no other
   bool may_be_skipped = false;  // if a row refuses it
-  RowNumber number{};           // of an insert
+  RowNumber number{};
   ulong row = 0;                // its number in the statement
   std::string patch{};          // handler::UpdateEffect
   bool refusable = false;       // and later writes of its statement could hide that
+  bool cascades_later = false;  // handler::WriteOptions
 };
 
 class Session {
@@ -75,10 +77,11 @@ class Session {
   std::unique_ptr<TableCopy>& copy() { return copy_; }
   std::map<std::string, std::unique_ptr<HeldLock>>& named_locks() { return named_locks_; }
 
-  // `collects`: it may be sent later, and its failure is then reported through Participant::blame().
-  Failure write(Step step, bool collects);
+  // `collects`: it may be sent later, and its failure is then reported through Participant::blame(). `before`: the
+  // row that it updates or removes.
+  Failure write(Step step, bool collects, Bytes before = {});
   Failure flush();
-  Failure will_change(Participant& table, Bytes image);  // sends the batch if this row's change could hide a violation
+  Failure flush_skippable();  // such rows look like written ones, and would be in the way of others
   bool awaits_verdict(const Participant& table) const { return refusable_ == &table; }  // on a collected write
   std::uint64_t count_row() { return ++rows_read_; }
   // Runs a read, and runs it again after a temporary error if the transaction can be restored.
@@ -130,8 +133,7 @@ class Session {
   std::vector<handler::Transaction::TakenLock> locks_;  // that it has taken while it is repeatable
   std::size_t sent_ = 0;                                // the steps before the batch
   const Participant* refusable_ = nullptr;              // whose writes in the batch are
-  handler::BatchClaims claims_;
-  handler::NamedParents parents_;
+  handler::BatchOrder order_;
   std::uint64_t rows_read_ = 0;
   bool repeatable_ = false, replays_ = false;
   Time first_failure_ = 0;

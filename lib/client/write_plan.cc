@@ -4,6 +4,7 @@
 
 #include "base/probe.h"
 #include "base/text.h"
+#include "client/plan_flags.h"
 #include "store/long_value.h"
 
 namespace ndb::client {
@@ -92,6 +93,7 @@ void WritePlan::take_rows(Bytes results) {
 }
 
 void WritePlan::add(Op op, const RowName& name, Bytes payload, std::uint8_t flags) {
+  if (op == Op::remove) flags &= static_cast<std::uint8_t>(~kFinalRemove);
   request_.put(wire::Operation{op, flags, static_cast<std::uint16_t>(name.key.size()),
                                static_cast<std::uint32_t>(payload.size()), name.table, name.hash});
   request_.raw(name.key);

@@ -3,6 +3,7 @@
 #include "base/probe.h"
 #include "base/text.h"
 #include "client/index_range.h"
+#include "client/plan_flags.h"
 #include "client/write_plan.h"
 #include "store/filter.h"
 
@@ -69,8 +70,14 @@ Failure WritePlan::cascade() {
   for (const auto& [name, r] : rows_) {
     if (!r.rules->children.empty()) changed.push_back(name);
   }
+  std::set<RowName> ended;
+  for (const Requested& op : requested_) {
+    if (op.head.kind == wire::Op::remove && (op.head.flags & kFinalRemove) != 0 && rows_.contains(op.name()))
+      ended.insert(op.name());
+  }
   for (std::size_t i = 0; i < changed.size(); i++) {
-    const Row parent = rows_.at(changed[i]);
+    Row parent = rows_.at(changed[i]);
+    if (ended.contains(changed[i])) parent.now.clear();
     for (const Reference& ref : parent.rules->children) {
       const auto target = ref.target(parent.rules->shape, parent.before, ref.parent_columns);
       if (!target || target == ref.target(parent.rules->shape, parent.successor(), ref.parent_columns)) continue;
@@ -92,6 +99,12 @@ Failure WritePlan::cascade() {
     return {Error::row_referenced,
             fmt::format("foreign key '{}': row {} of table '{}' refers to the row", ref->key->name,
                         child.rules->key_text(name.key), child.rules->table.name)};
+  }
+  for (const RowName& name : ended) {  // a row in its place is a new one
+    const Row& r = row(name);
+    for (const Reference& ref : r.rules->parents) {
+      if (Failure f = check_parent(ref, *r.rules, {}, r.now)) return f;
+    }
   }
   return {};
 }

@@ -28,6 +28,7 @@ class ConflictProbe {
   };
   static constexpr int kPrimary = -1;
   State state_of(int unique_index, const ValueOf& row);
+  bool knows_all_parents() const { return knows_all_parents_; }
   bool has_parents(const ValueOf& row) const;  // false: one is missing, or not known. REQUIRES: it ignores
 
  private:

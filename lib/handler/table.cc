@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "client/plan_flags.h"
 #include "handler/rivals.h"
 #include "handler/row_source.h"
 
@@ -139,7 +140,7 @@ Failure Table::put_at_new_key(std::optional<Bytes> old_key, Bytes key, Bytes ima
     if (Failure f = change(wire::Op::remove, *old_key, image, options)) return f;
   }
   const Failure f = change(replaces ? wire::Op::write : wire::Op::insert, key, image, options);
-  const bool cascades = old_key && !newest(table_, *x_.cluster().catalog()).children.empty();
+  const bool cascades = old_key && !options.cascades_later && !newest(table_, *x_.cluster().catalog()).children.empty();
   return f || !cascades ? f : x_.flush();  // the next row may have the same children
 }
 
@@ -148,9 +149,10 @@ Failure Table::change(wire::Op op, Bytes key, Bytes image, const WriteOptions& o
   const bool moves = op == wire::Op::remove && !image.empty();
   if (op == wire::Op::remove && removed(key)) return {};  // by a cascade
   if (moves && outgrown_) return {Error::no_such_table, {}};
+  const std::uint8_t flags = op == wire::Op::remove && !moves && options.cascades_later ? client::kFinalRemove : 0;
   Failure f = !options.patch.empty()                 ? x_.add_patch(table_, key, options.patch, image)
               : op == wire::Op::replace && outgrown_ ? update_known(key, image)
-                                                     : x_.add(op, table_, key, image);
+                                                     : x_.add(op, table_, key, image, flags);
   if (f) return f;
   if (moves || (options.collects && !x_.should_flush())) return {};
   return options.collects && options.overlaps ? x_.flush_ahead() : x_.flush();

@@ -21,9 +21,10 @@ struct WriteOptions {
   OnConflict conflict = OnConflict::fail;
   // It may be sent later, with others. Their failure then comes from a later call, and takes the statement with it.
   bool collects = false;
-  int numbered = -1;      // the column in which the row has just got an AUTO_INCREMENT number
-  bool overlaps = false;  // the nodes may work on a full batch while the next one is collected
-  Bytes patch{};          // of an update that keeps its key: it is sent instead of the image
+  int numbered = -1;            // the column in which the row has just got an AUTO_INCREMENT number
+  bool overlaps = false;        // the nodes may work on a full batch while the next one is collected
+  Bytes patch{};                // of an update that keeps its key: it is sent instead of the image
+  bool cascades_later = false;  // with those of its batch, which the engine tests with write_effects.h
 };
 
 // Its defaults and its children are those of this definition, even if the engine knows an older one.

@@ -114,10 +114,10 @@ void Transaction::undo_to(std::size_t changes) {
 
 // ---- writes
 
-Failure Transaction::add(wire::Op op, const client::Table& table, Bytes key, Bytes image) {
+Failure Transaction::add(wire::Op op, const client::Table& table, Bytes key, Bytes image, std::uint8_t flags) {
   if (has_snapshot()) return {Error::read_only_snapshot, {}};
   begin();
-  if (Failure f = client_->add(op, table, key, image)) return f;
+  if (Failure f = client_->add(op, table, key, image, flags)) return f;
   note(table, key, op == wire::Op::remove ? Bytes() : image);
   return {};
 }

@@ -76,7 +76,7 @@ class Transaction {
 
   // ---- writes (table.h)
   // Collects an operation. A remove with an image moves the row to that one's key, and the write of that image follows.
-  Failure add(wire::Op op, const client::Table& table, Bytes key, Bytes image);
+  Failure add(wire::Op op, const client::Table& table, Bytes key, Bytes image, std::uint8_t flags = 0);
   Failure add_patch(const client::Table& table, Bytes key, Bytes patch, Bytes image);  // `image`: as it will be read
   // The next operation inserts a row. If the client has just given it a number as its key, and another one has chosen
   // the same, that is a temporary error.

@@ -1,20 +1,25 @@
 #include "handler/write_effects.h"
 
 #include "base/text.h"
-#include "client/unique_key.h"
+#include "handler/batch_order.h"
 #include "handler/table.h"
 
 namespace ndb::handler {
 namespace {
 
-std::vector<std::string> claims_of(const client::Table& table, Bytes image) {
-  store::KeyBuffer buffer;
-  std::vector<std::string> claims{table.shape().identity(table.shape().key_of(image, buffer)) + '\0'};
-  for (std::size_t i = 0; i < table.unique().size(); i++) {
-    if (const auto key = unique_key(table, i, image))
-      claims.push_back(table.unique()[i].shape().identity(*key) + static_cast<char>(i + 1));
-  }
-  return claims;
+using Columns = std::vector<std::uint16_t>;
+
+// Whether two rows of the child could collide, or one break a rule, only until a later parent changes.
+bool may_break_briefly(const meta::Table& child, const meta::ForeignKey& key) {
+  const auto changed_in = [&](const Columns& columns) {
+    return std::ranges::count_if(key.columns, [&](std::uint16_t c) { return std::ranges::count(columns, c) != 0; });
+  };
+  const auto has_part = [&](const Columns& columns, bool has_prefixes) {
+    return changed_in(columns) != 0 && (has_prefixes || changed_in(columns) != std::ssize(key.columns));
+  };
+  return !child.checks.empty() || has_part(child.primary_key, false) ||
+         std::ranges::any_of(child.unique, [&](const auto& u) { return has_part(u.columns, !u.prefixes.empty()); }) ||
+         std::ranges::any_of(child.foreign, [&](const auto& k) { return &k != &key && changed_in(k.columns) != 0; });
 }
 
 }  // namespace
@@ -29,7 +34,7 @@ UpdateEffect effect_of_update(Transaction& x, const client::Table& table, Bytes 
   Writer patch;
   for (std::uint16_t c = 0; c < static_cast<std::uint16_t>(shape.columns()); c++) {
     if (same_value(shape, before, after, c)) continue;
-    if (rules->is_referenced(c) || (shape.column(c).in_key && !rules->children.empty())) return {Effect::unknown};
+    if (rules->is_referenced(c) || (shape.column(c).in_key && !rules->children.empty())) return {Effect::cascading};
     if (rules->is_constrained(c)) effect = Effect::refusable;
     if (effect == Effect::none && shape.encode_patch(c, shape.get(after, c), patch) != Error::ok)
       effect = Effect::hidden;
@@ -39,7 +44,7 @@ UpdateEffect effect_of_update(Transaction& x, const client::Table& table, Bytes 
   return {effect, std::string(patch.view())};
 }
 
-std::optional<std::set<TableId>> reach_of_deletes(const meta::Catalog& catalog, const meta::Table& table) {
+Reach reach_of_deletes(const meta::Catalog& catalog, const meta::Table& table) {
   std::map<TableId, meta::Action> actions;
   std::set<TableId> changed;
   for (std::vector<const meta::Table*> parents{&table}; !parents.empty();) {
@@ -47,10 +52,13 @@ std::optional<std::set<TableId>> reach_of_deletes(const meta::Catalog& catalog, 
     parents.pop_back();
     for (const std::string& name : parent.children) {
       const meta::Table* child = catalog.table(name);
-      if (child == nullptr || child->id == table.id || child->alteration.target) return std::nullopt;
+      if (child == nullptr || child->alteration.target) return std::nullopt;
       for (const meta::ForeignKey& key : child->foreign) {
         if (!same_name(key.parent, parent.name)) continue;
         const meta::Action action = std::max(key.on_delete, meta::Action::restrict);
+        if (child->id == table.id &&
+            (parent.id != table.id || action != meta::Action::restrict || !BatchOrder::can_follow(table)))
+          return std::nullopt;
         if (actions.emplace(child->id, action).first->second != action) return std::nullopt;
         const bool is_updated = parent.id != table.id && actions.at(parent.id) == meta::Action::set_null;
         if (is_updated && key.parent_columns != parent.names(parent.primary_key)) return std::nullopt;
@@ -61,43 +69,31 @@ std::optional<std::set<TableId>> reach_of_deletes(const meta::Catalog& catalog, 
   return changed;
 }
 
-void BatchClaims::add(const client::Table& table, Bytes image) {
-  for (const std::string& claim : claims_of(table, image)) keys_.add(claim);
-}
-
-bool BatchClaims::has_key_of(const client::Table& table, Bytes image) const {
-  return keys_.size() != 0 && std::ranges::any_of(claims_of(table, image), [&](const std::string& claim) {
-           return keys_.find(claim) != KeyNumbers::kNone;
-         });
-}
-
-bool NamedParents::can_follow(const meta::Table& table) {
-  return std::ranges::all_of(table.foreign, [&](const meta::ForeignKey& key) {
-    return !same_name(key.parent, table.name) || key.parent_columns == table.names(table.primary_key);
-  });
-}
-
-// Values that make no key cannot be those of a later row.
-void NamedParents::add(const client::Table& table, Bytes image) {
-  for (const meta::ForeignKey& key : table.definition().foreign) {
-    if (!same_name(key.parent, table.name())) continue;
-    std::vector<store::Value> values(key.columns.size());
-    std::ranges::transform(key.columns, values.begin(), [&](std::uint16_t c) { return table.shape().get(image, c); });
-    if (values.size() != table.definition().primary_key.size() || std::ranges::any_of(values, &store::Value::is_null))
-      continue;
-    if (Writer parent; table.shape().encode_key(values, parent) == Error::ok)
-      keys_.add(table.shape().identity(parent.view()));
+Reach reach_of_updates(const meta::Catalog& catalog, const meta::Table& table) {
+  std::map<TableId, std::pair<TableId, meta::Action>> causes;
+  std::set<TableId> changed;
+  using Change = std::pair<const meta::Table*, std::vector<std::string>>;  // no columns: any
+  for (std::vector<Change> parents{{&table, {}}}; !parents.empty();) {
+    const auto [parent, columns] = std::move(parents.back());
+    parents.pop_back();
+    for (const std::string& name : parent->children) {
+      const meta::Table* child = catalog.table(name);
+      if (child == nullptr || child->alteration.target) return std::nullopt;
+      for (const meta::ForeignKey& key : child->foreign) {
+        if (!same_name(key.parent, parent->name) ||
+            (!columns.empty() && std::ranges::find_first_of(columns, key.parent_columns, same_name) == columns.end()))
+          continue;
+        const std::pair cause(parent->id, std::max(key.on_update, meta::Action::restrict));
+        if (child->id == table.id || key.to_index || causes.emplace(child->id, cause).first->second != cause)
+          return std::nullopt;
+        if (cause.second == meta::Action::restrict) continue;
+        if (may_break_briefly(*child, key)) return std::nullopt;
+        changed.insert(child->id);
+        parents.emplace_back(child, child->names(key.columns));
+      }
+    }
   }
-}
-
-bool NamedParents::contains(const client::Table& table, Bytes image) const {
-  store::KeyBuffer buffer;
-  return keys_.size() != 0 &&
-         keys_.find(table.shape().identity(table.shape().key_of(image, buffer))) != KeyNumbers::kNone;
-}
-
-void NamedParents::clear() {
-  if (keys_.size() != 0) keys_ = {};
+  return changed;
 }
 
 }  // namespace ndb::handler

@@ -54,6 +54,8 @@ rows_read() {
   (($(rows_read "$page") <= 7))
   [ "$(on 1 "$page; SELECT @@optimizer_join_limit_pref_ratio" | tail -n 1)" = 0 ]
   within 6 'SELECT id, (SELECT count(*) FROM orders WHERE user = u.id) FROM users u ORDER BY id LIMIT 50'
+  sorted='SELECT o.id, line FROM orders o LEFT JOIN items ON ord = o.id AND line = 1 ORDER BY total, o.id'
+  cmp <(on 1 "SET sort_buffer_size = 4096; $sorted") <(on 1 "SET ndb_shortcuts = OFF; $sorted") # the sort is in a file
   within 15 'SELECT * FROM users u LEFT JOIN orders o ON o.id = u.id ORDER BY u.note LIMIT 100'
 }
 
@@ -109,14 +111,26 @@ as_in_innodb() {
     'id % 2500 + 1, sum(total) FROM shop.orders GROUP BY id % 2500 ORDER BY NULL' 'DISTINCT total * 3, 1 FROM shop.orders'
     'SQL_BUFFER_RESULT id, user FROM shop.orders WHERE id < 2500' 'id * 2, user FROM shop.orders WHERE id < 900 ORDER BY total, id'
     'k + 1, c FROM (SELECT total k, count(*) c FROM shop.orders GROUP BY 1) d')
+  sources+=('seq * 3, 1 FROM seq_1_to_3000' 'id, 1 FROM shop.orders ORDER BY id LIMIT 1500, 1000'
+    'id, 1 FROM shop.users UNION ALL SELECT ord * 3, line FROM shop.items' 'a, b FROM shop.in_InnoDB ORDER BY b, a')
+  for engine in InnoDB Aria MyISAM MEMORY; do
+    on 1 "CREATE TABLE in_$engine (a CHAR(9), b INT) ENGINE=$engine SELECT id a, nullif(user, 7) b FROM orders WHERE id < 3000"
+    sources+=("a, b FROM shop.in_$engine WHERE b > 5 AND b % 3 <> 0")
+  done
   script='CREATE TABLE sums (k INT PRIMARY KEY, n INT); INSERT INTO sums SELECT seq, 1 FROM seq_1_to_2000;'
   on 1 "$script"
   for source in "${sources[@]}"; do
-    upsert="INSERT INTO sums SELECT $source ON DUPLICATE KEY UPDATE n = n + VALUES(n)"
+    upsert="INSERT INTO sums SELECT $source ON DUPLICATE KEY UPDATE sums.n = sums.n + VALUES(n)"
     writes_within 100 "$upsert"
-    for write in "$upsert" "SET STATEMENT tmp_memory_table_size = 0 FOR REPLACE INTO sums SELECT $source"; do
+    for write in "$upsert" "SET STATEMENT tmp_memory_table_size = 0, sort_buffer_size = 4096 FOR REPLACE INTO sums SELECT $source"; do
       script+="$write; SELECT row_count(), count(*), sum(k * n) FROM sums;"
     done
+  done
+  for engine in NDB InnoDB Aria MyISAM; do
+    staged="CREATE OR REPLACE TEMPORARY TABLE stage (t TEXT) ENGINE=$engine SELECT seq + 1500 a, md5(seq) t FROM seq_1_to_1500;
+            REPLACE INTO sums SELECT a, ascii(t) FROM stage"
+    writes_within 100 "$staged"
+    script+="$staged; SELECT row_count(), count(*), sum(k * n) FROM sums;"
   done
   as_in_innodb "$script INSERT IGNORE INTO sums SELECT 9000 DIV (id - 9), 1 FROM shop.orders WHERE id < 20 ORDER BY id"
 }
@@ -126,13 +140,65 @@ as_in_innodb() {
   fill='INSERT INTO tree SELECT seq, nullif(seq DIV 2, 0) FROM seq_1_to_1000;'
   on 1 "$tree"
   writes_within 40 "$fill UPDATE tree SET up = 1"
+  writes_within 80 "${fill/INSERT/INSERT IGNORE} DELETE FROM tree ORDER BY id DESC"
   printf '3001\t3002\n3002\t1\n3003\t3001\n3004\t3002\n' >"$BATS_TEST_TMPDIR/rows"
   as_in_innodb "$tree $fill INSERT INTO tree VALUES (2001, 2002), (2002, 1); INSERT INTO tree VALUES (2003, 2003), (2004, 2003);
     INSERT INTO tree VALUES (4, 1), (5, 2005), (2005, 1) ON DUPLICATE KEY UPDATE up = VALUES(up);
     INSERT INTO tree VALUES (4, 1), (2006, 1), (5, 2006) ON DUPLICATE KEY UPDATE up = VALUES(up);
     REPLACE INTO tree VALUES (999, 1), (2007, 998), (998, 1); UPDATE tree SET up = id + 1 WHERE id BETWEEN 990 AND 1000;
     LOAD DATA INFILE '$BATS_TEST_TMPDIR/rows' IGNORE INTO TABLE tree; SELECT row_count();
+    INSERT IGNORE INTO tree VALUES (1, 1), (2010, 2011), (2011, 1), (2012, 2011), (2013, 2013), (2010, 2012), (2014, 2015);
+    REPLACE INTO tree VALUES (997, 1), (2012, 1), (2010, 1); REPLACE INTO tree VALUES (997, 1), (2010, 1), (2012, 1);
+    DELETE FROM tree WHERE id IN (400, 800, 801) ORDER BY id; DELETE FROM tree WHERE id IN (401, 802, 803) ORDER BY id DESC;
     DELETE FROM tree WHERE id > 2000 ORDER BY id; SELECT * FROM tree ORDER BY id"
+}
+
+# family ON-DELETE ON-UPDATE
+family() {
+  local actions="ON DELETE $1 ON UPDATE $2"
+  echo "CREATE TABLE p (id INT AUTO_INCREMENT PRIMARY KEY, code INT UNIQUE);
+    CREATE TABLE c (p INT, line INT, UNIQUE (p, line), FOREIGN KEY (p) REFERENCES p (id) $actions);
+    CREATE TABLE g (p INT, line INT, n INT, FOREIGN KEY (p, line) REFERENCES c (p, line) $actions);
+    CREATE TABLE pair (a INT, b INT, PRIMARY KEY (a, b), FOREIGN KEY (a) REFERENCES p (code) ${actions//SET NULL/CASCADE},
+                       FOREIGN KEY (b) REFERENCES p (code) ${actions//SET NULL/CASCADE});
+    INSERT INTO p SELECT seq, seq FROM seq_1_to_400; INSERT INTO c SELECT id, seq FROM p, seq_1_to_2 WHERE id > 20;
+    INSERT INTO g SELECT *, p FROM c; INSERT INTO pair SELECT p, p - line * 2 FROM c;"
+}
+
+@test "parents are replaced, and change their keys, in batches" {
+  on 1 "$(family CASCADE CASCADE)"
+  writes=('UPDATE p SET code = -code ORDER BY id' 'UPDATE p SET id = id + 1000 ORDER BY id'
+    'REPLACE INTO p SELECT seq, seq + 300 FROM seq_1_to_300'
+    'INSERT INTO p SELECT seq, 0 FROM seq_1_to_400 ON DUPLICATE KEY UPDATE code = code + 500')
+  for write in "${writes[@]}"; do writes_within 100 "$write"; done
+  for write in "${writes[@]}" 'UPDATE p SET '{'id = id','code = code'}' + 1 ORDER BY id'{,' DESC'} \
+    'REPLACE INTO p VALUES (1, 1), (30, 31), (31, 30), (30, 30), (5000, 5000)' 'UPDATE p SET id = least(id, 9) * 1000 ORDER BY id'; do
+    script+="BEGIN; $write; SELECT row_count(), sum(id * code) FROM p; SELECT sum(p), count(*) FROM c;
+             SELECT sum(p * n), count(*) FROM g; SELECT sum(a * b + a) FROM pair;
+             INSERT INTO p VALUES () RETURNING id; ROLLBACK;"
+  done
+  for action in CASCADE 'SET NULL' RESTRICT; do as_in_innodb "$(family "$action" "$action") $script"; done
+}
+
+@test "LOAD DATA skips and replaces rows in batches" {
+  rows=$BATS_TEST_TMPDIR/rows
+  seq 3000 | awk '{ print $1 % 2900 "\t" ($1 % 500 ? $1 % 2900 : $1 + 7) "\t" $1 % 3 }' >"$rows"
+  for shape in 'id INT PRIMARY KEY, code INT, note TEXT' 'id INT PRIMARY KEY, code CHAR(9) UNIQUE, note INT' \
+    'id INT UNIQUE, code INT UNIQUE, note INT'; do
+    table="CREATE OR REPLACE TABLE loaded ($shape); INSERT INTO loaded SELECT seq, seq, 1 FROM seq_1_to_2000;"
+    on 1 "$table"
+    for way in IGNORE REPLACE; do
+      load="LOAD DATA INFILE '$rows' $way INTO TABLE loaded"
+      writes_within "$([[ $shape == *TEXT ]] && echo 600 || echo 150)" "$load" # a request locks few rows that may be wide
+      load+="; SELECT row_count(), count(*), sum(id * code + note) FROM loaded;"
+      script+="$table $load $table CREATE TABLE kid (id INT REFERENCES loaded (id) ON DELETE CASCADE);
+        INSERT INTO kid VALUES (5), (1507); $load SELECT * FROM kid ORDER BY id;
+        CREATE OR REPLACE TABLE kid (id INT REFERENCES loaded (id)); INSERT INTO kid VALUES (1200); $load DROP TABLE kid;"
+    done
+  done
+  as_in_innodb "$script"
+  run on 1 "$table LOAD DATA INFILE '$rows' REPLACE INTO TABLE loaded" -vv
+  [ "$output" = "$(on 1 "$table LOAD DATA INFILE '$rows' REPLACE INTO TABLE loaded" -vv --init-command='SET ndb_shortcuts = OFF')" ]
 }
 
 @test "a batch fails at the row at which InnoDB would, although a later row makes room" {

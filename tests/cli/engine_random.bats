@@ -8,14 +8,15 @@ setup_file() { start_sql --sql-servers=1; }
 teardown_file() { stop_sql; }
 
 # answers ENGINE [SETTING]: each statement of the script with its rows, or the number of its error. A new primary key can be a
-# duplicate and also leave a child behind, and an engine may report either.
+# duplicate and also leave a child behind or make it a duplicate, and an engine may report either.
 answers() {
   on 1 "DROP DATABASE IF EXISTS $1; CREATE DATABASE $1"
   mariadb --no-defaults --socket="$(socket_of 1)" --default-character-set=utf8mb4 --batch --skip-column-names --verbose \
     --force --unbuffered --delimiter=// --init-command="SET default_storage_engine = $1${2:+, $2}" \
     "$1" <"$DIR/script.sql" 2>&1 |
-    awk 'NR == FNR { if (!/^(EXECUTE|INSERT INTO probe|SELECT f\(\))/) key = /UPDATE t0 SET id /; changes_key[FNR ":"] = key; next }
-         /^ERROR / { $0 = changes_key[$6] && ($2 == 1062 || $2 == 1451) ? "ERROR 1062 or 1451" : $1 " " $2 }
+    awk 'NR == FNR { if (!/^(EXECUTE|INSERT INTO probe|SELECT f\(\))/) key = /UPDATE (t0|item|owner) SET id /
+                     changes_key[FNR ":"] = key; next }
+         /^ERROR / { $0 = changes_key[$6] && $2 ~ /1062|1451|1761/ ? "ERROR 1062, 1451 or 1761" : $1 " " $2 }
          !/^-*$/' "$DIR/script.sql" -
 }
 

@@ -29,9 +29,10 @@ def tables(r):
            f"big BIGINT, price DECIMAL({r.choice([6, 30])},2), day DATE, made DATETIME, "
            f"word {r.choice(['VARCHAR(12)', 'CHAR(12)', 'TEXT'])} {text}, KEY (owner, made{r.choice(['', ' DESC'])}), "
            "KEY (kind, u), KEY (made), FOREIGN KEY (owner) REFERENCES owner (id) "
-           f"ON DELETE {r.choice(['CASCADE', 'CASCADE', 'SET NULL', 'RESTRICT'])})")
+           f"ON DELETE {r.choice(['CASCADE', 'CASCADE', 'SET NULL', 'RESTRICT'])} "
+           f"ON UPDATE {r.choice(['CASCADE', 'CASCADE', 'SET NULL', 'RESTRICT'])})")
     yield ("CREATE TABLE part (item INT, line INT, n INT, PRIMARY KEY (item, line), FOREIGN KEY (item) REFERENCES item (id) "
-           f"ON DELETE {r.choice(['CASCADE', 'CASCADE', 'RESTRICT'])})")
+           f"ON DELETE {r.choice(['CASCADE', 'CASCADE', 'RESTRICT'])} ON UPDATE CASCADE)")
     yield f"CREATE TABLE tag (id INT PRIMARY KEY, name VARCHAR(9) {text} UNIQUE, n INT)"
     yield from contexts.TABLES + FILL
     if r.random() < 0.3:  # the data nodes leave these to MariaDB
@@ -121,6 +122,8 @@ def upsert(r):
     rows = "VALUES " + ", ".join(f"({row()})" for _ in range(r.choice([1, 3, 30])))
     if table == "tag" and r.random() < 0.4:
         rows = r.choice([f"SELECT id, name, code FROM owner WHERE {span(r, 'id', 99)} ORDER BY id",
+                         f"SELECT seq * {r.randint(1, 9)} % 70, concat('t', seq), 1 FROM seq_1_to_50 WHERE seq % 4 > 0",
+                         "SELECT boss, name, 1 FROM owner WHERE boss > 0 UNION SELECT 7, 't7', 2 ORDER BY 1, 2 LIMIT 3, 30",
                          f"SELECT u, NULL, count(*) FROM item i WHERE {span(r, 'i.id')} GROUP BY u ORDER BY u"])
     return r.choice([f"{r.choice(['INSERT', 'REPLACE', 'REPLACE'])} INTO {table} {rows}", f"INSERT IGNORE INTO {table} {rows}",
                      f"INSERT {r.choice(['', '', 'IGNORE '])}INTO {table} {rows} ON DUPLICATE KEY UPDATE {update}"])
@@ -135,6 +138,8 @@ def change(r):
         f"UPDATE item SET {r.choice(['price = price + 1', 'owner = owner + 55', 'kind = 1 - kind'])} "
         f"WHERE {span(r, 'id')} {order}",
         f"UPDATE owner SET code = code {r.choice('+-^')} {r.choice([1, 2, 2])} WHERE {span(r, 'id')} {order}",
+        f"UPDATE owner SET id = -id WHERE {span(r, 'abs(id)')} AND id % 2 {order}",
+        f"UPDATE item SET id = {r.choice(['-id', 'id + 1', 'id - 1'])} WHERE {span(r, 'abs(id)')} {order}",
         f"UPDATE tag SET id = id {r.choice('+-')} 1 {order}",
         f"UPDATE owner o JOIN item i ON i.owner = o.id SET i.n = o.code WHERE {span(r, r.choice(['o.id', 'i.id']))}",
         f"UPDATE item i JOIN owner o ON o.code = i.n SET i.owner = o.id + 20 WHERE {span(r, 'i.id')}",

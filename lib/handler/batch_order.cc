@@ -1,0 +1,78 @@
+#include "handler/batch_order.h"
+
+#include "base/text.h"
+#include "client/unique_key.h"
+
+namespace ndb::handler {
+namespace {
+
+using Identities = std::vector<std::string>;
+
+Identities primary_key_of(const client::Table& table, Bytes image) {
+  store::KeyBuffer buffer;
+  return {table.shape().identity(table.shape().key_of(image, buffer))};
+}
+
+Identities all_keys_of(const client::Table& table, Bytes image) {
+  Identities keys = primary_key_of(table, image);
+  keys.front() += '\0';
+  for (std::size_t i = 0; i < table.unique().size(); i++) {
+    if (const auto key = unique_key(table, i, image))
+      keys.push_back(table.unique()[i].shape().identity(*key) + static_cast<char>(i + 1));
+  }
+  return keys;
+}
+
+// In the same table. Values that make no key cannot be those of another row.
+Identities parents_of(const client::Table& table, Bytes image) {
+  Identities parents;
+  for (const meta::ForeignKey& key : table.definition().foreign) {
+    if (!same_name(key.parent, table.name())) continue;
+    std::vector<store::Value> values(key.columns.size());
+    std::ranges::transform(key.columns, values.begin(), [&](std::uint16_t c) { return table.shape().get(image, c); });
+    if (values.size() != table.definition().primary_key.size() || std::ranges::any_of(values, &store::Value::is_null))
+      continue;
+    if (Writer parent; table.shape().encode_key(values, parent) == Error::ok)
+      parents.push_back(table.shape().identity(parent.view()));
+  }
+  return parents;
+}
+
+}  // namespace
+
+bool BatchOrder::can_follow(const meta::Table& table) {
+  return std::ranges::all_of(table.foreign, [&](const meta::ForeignKey& key) {
+    return !same_name(key.parent, table.name) || key.parent_columns == table.names(table.primary_key);
+  });
+}
+
+bool BatchOrder::admits(const Write& write) const {
+  if (!write.refusable && !write.before.empty() && !write.after.empty()) return true;  // it changes no key
+  const auto has = [&](const KeyNumbers& set, auto keys_of, Bytes image) {
+    return set.size() != 0 && !image.empty() && std::ranges::any_of(keys_of(*write.table, image), [&](Bytes key) {
+             return set.find(key) != KeyNumbers::kNone;
+           });
+  };
+  if (has(claimed_, all_keys_of, write.before) || has(vacated_, all_keys_of, write.after)) return false;
+  if (write.after.empty())
+    return !has(named_, primary_key_of, write.before) && !has(removed_, parents_of, write.before);
+  return !write.before.empty() || !has(named_, primary_key_of, write.after);
+}
+
+void BatchOrder::add(const Write& write) {
+  const auto add_to = [&](KeyNumbers& set, auto keys_of, Bytes image) {
+    for (const std::string& key : keys_of(*write.table, image)) set.add(key);
+  };
+  if (write.after.empty()) return write.refusable ? add_to(removed_, primary_key_of, write.before) : void();
+  add_to(named_, parents_of, write.after);
+  if (write.refusable) add_to(claimed_, all_keys_of, write.after);
+  if (write.changes_children) add_to(vacated_, all_keys_of, write.before);
+}
+
+void BatchOrder::clear() {
+  for (KeyNumbers* set : {&claimed_, &vacated_, &named_, &removed_}) {
+    if (set->size() != 0) *set = {};
+  }
+}
+
+}  // namespace ndb::handler
