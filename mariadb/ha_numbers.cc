@@ -25,7 +25,7 @@ NumberSource ha_ndb::number_source() const { return {ha_thd(), &session_->transa
 
 void ha_ndb::get_auto_increment(ulonglong, ulonglong, ulonglong wanted, ulonglong* first, ulonglong* reserved) {
   // If a collected row is refused, the statement ends before it draws more.
-  const Failure failure = handles_duplicates_ ? Failure{} : session_->flush();
+  const Failure failure = handles_duplicates_ && !session_->awaits_verdict(*this) ? Failure{} : session_->flush();
   const auto drawn = failure ? failure : numbers_.draw(number_source(), *table, wanted);
   if (!drawn) fail(drawn.failure());
   *first = drawn ? drawn->first : ULONGLONG_MAX;

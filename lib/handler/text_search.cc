@@ -206,6 +206,7 @@ Result<std::vector<TextSearch::Hit>> TextSearch::run(Bytes query, Mode mode, dou
       const double idf = std::log10(ratio == 1 ? kRatioOfCommonWord : ratio);
       hit.rank += static_cast<float>(word->rows.at(key) * idf * idf);
     }
+    if (hit.rank == 0) hit.rank = std::numeric_limits<float>::epsilon();  // SQL would take the row for no match
   }
   std::ranges::sort(
       hits, [](const Hit& a, const Hit& b) { return a.rank != b.rank ? a.rank > b.rank : comes_first(a.key, b.key); });

@@ -117,10 +117,11 @@ void ObjectThread::serve() {
   thd->tx_read_only = false;
   thd->variables.sql_mode = 0;
   thd->variables.time_zone = my_tz_OFFSET0;
-  std::optional<ObjectSharer> sharer(std::in_place, thd);
+  std::optional<ObjectSharer> sharer;
+  while (!contain([&] { sharer.emplace(thd); })) changed_.wait_for(lock, kObjectBeat);
   for (auto beat = std::chrono::steady_clock::now(); is_running_ || !requests_.empty();) {
     changed_.wait_until(lock, beat, [&] { return !is_running_ || !requests_.empty(); });
-    const std::deque<Request*> requests = std::exchange(requests_, {});
+    const std::vector<Request*> requests = std::exchange(requests_, {});
     lock.unlock();
     // Statements wait for this thread. So what has failed before must not wait for a lock again.
     for (const Request* request : requests) work_in(thd, *sharer, *request->work, trouble_.empty() ? 1 : 0);

@@ -6,7 +6,6 @@
 #include "server.h"
 
 #include <condition_variable>
-#include <deque>
 #include <thread>
 
 #include "object_sharer.h"
@@ -35,7 +34,7 @@ class ObjectThread {
   };
   std::mutex mutex_;
   std::condition_variable changed_;
-  std::deque<Request*> requests_;
+  std::vector<Request*> requests_;  // taking them must allocate nothing
   bool is_running_ = false;
   std::atomic<Version> checked_{0};
   std::atomic<bool> is_idle_{false};  // there are no shared objects and no triggers

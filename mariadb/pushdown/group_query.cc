@@ -24,6 +24,15 @@ bool is_plain(const JOIN& join, const Query& query) {
          (query.having == nullptr || !query.having->with_subquery());
 }
 
+// If MariaDB reads the groups in order and then sorts them, its expressions see an average rounded.
+bool may_round_averages(const JOIN& join, const Query& query) {
+  const auto is_average = [](Item& i) {
+    return i.type() == Item::SUM_FUNC_ITEM && static_cast<Item_sum&>(i).sum_func() == Item_sum::AVG_FUNC;
+  };
+  return join.need_tmp && join.simple_group && query.group_by != nullptr &&
+         std::ranges::any_of(items_of(*query.select), is_average);
+}
+
 // MariaDB leaves room for 22 more digits in a sum, and cuts off what then exceeds 65.
 bool sums_exactly(const Binding::BoundField& f) {
   return f.codec.form() == Form::integer ||
@@ -39,7 +48,7 @@ class GroupQueryReader {
   std::optional<GroupQuery> run(const Query& query) {
     JOIN_TAB* tab = table_.reginfo.join_tab;
     if (tab == nullptr || !takes_pushed_groups(*tab->join) || !is_plain(*tab->join, query) ||
-        !read_keys(query.group_by))
+        may_round_averages(*tab->join, query) || !read_keys(query.group_by))
       return {};
     for (Item& item : items_of(*query.select)) {
       if (!read_item(item)) return {};

@@ -115,6 +115,14 @@ same_in_mariadb() {
   pushes 0 "CREATE TABLE u SELECT n, max(r) AS r FROM t GROUP BY n HAVING r = 1; SELECT * FROM u" "2 1;4 1"
 }
 
+@test "an expression sees as many digits of an average as MariaDB's own plan gives it" {
+  on 1 "CREATE TABLE t (id INT PRIMARY KEY, k INT, n INT, KEY (k)); INSERT INTO t SELECT seq, seq % 7, seq % 11 FROM seq_1_to_200"
+  for hint in FORCE IGNORE; do
+    query="SELECT k, avg(n) * 1000 FROM t $hint INDEX (k) WHERE k > 2 GROUP BY k ORDER BY count(*), k"
+    diff <(on 1 "$query") <(on 1 "SET ndb_aggregate_pushdown = OFF; $query")
+  done
+}
+
 @test "columns on disk are filtered, grouped and added up" {
   in_sqlite "CREATE TABLE t (id INT PRIMARY KEY, k INT, g VARBINARY(200), d DECIMAL(9,2), INDEX (k)) STORAGE DISK"
   on 1 "INSERT INTO t SELECT seq, seq % 10, repeat(seq % 3, 200), seq / 100 FROM seq_1_to_3000"

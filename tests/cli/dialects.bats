@@ -30,7 +30,7 @@ teardown() {
   [ -z "${PG:-}" ] || { as_postgres pg_ctl -D "$PG/data" -m immediate stop; rm -rf "$PG"; }
 }
 
-install() { (cd "$BATS_TEST_DIRNAME/../.." && . scripts/lib.sh && install_missing "$*"); }
+install() { (unset RES_OPTIONS && cd "$BATS_TEST_DIRNAME/../.." && . scripts/lib.sh && install_missing "$*"); }
 
 # inserts: the rows as standard SQL.
 inserts() {

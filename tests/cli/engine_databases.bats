@@ -137,7 +137,7 @@ clerk_fails() {
 # bats test_tags=long
 @test "a DROP DATABASE that the cluster refuses fails, and leaves the database" {
   on 1 'CREATE DATABASE stays CHARSET cp1251'
-  ndb-mgm single-user enter "$(ndb-mgm -e show | grep -oP '^id=\K\d+' | tail -n 1)"
+  ndb-mgm single-user enter 50
   run on 1 'DROP DATABASE stays'
   ndb-mgm single-user exit
   [[ $output == *'ERROR 1296'* ]]

@@ -23,7 +23,11 @@ teardown() {
 serves() { timeout 120 mariadb --no-defaults --socket="$(socket_of 2)" "$DB" -e "SELECT count(*) FROM t" >/dev/null 2>&1; }
 
 # If it has ended, its log says where.
-server_lives() { [ "$(on 2 "SELECT 1")" = 1 ] && kill -0 "$SERVER" || { tail -n 70 "$DIR/box/sql/2.log" && false; }; }
+server_lives() {
+  if [ "$(on 2 "SELECT 1")" = 1 ] && kill -0 "$SERVER"; then return; fi
+  until_true test ! -e "/proc/$SERVER/fd/0" || true
+  tail -n 100 "$DIR/box/sql/2.log" && false
+}
 
 @test "an exception and a failed check each cost their session its transaction" {
   open_session 2

@@ -3,6 +3,7 @@
 The first server writes both tables. The second one searches the table of the cluster.
 """
 import random
+import re
 import sys
 
 from sql_session import Session
@@ -48,14 +49,17 @@ def write():
             first.run(step)
 
 
-def search(mixes_prefixes_and_phrases):
+def search(ignores_case):
     columns = draw.choice(["body", "title, body"])
     against = (quoted(boolean_query()) + " IN BOOLEAN MODE" if draw.random() < 0.7
                else quoted(" ".join(draw.choices(WORDS, k=draw.randrange(1, 4)))))
-    if '"' in against and not mixes_prefixes_and_phrases:
-        against = against.replace("*", "")
+    if '"' in against and not ignores_case:
+        against = re.sub('"[^"]*"', lambda phrase: phrase[0].lower(), against.replace("*", ""))
     query = f"SELECT id FROM @ WHERE MATCH ({columns}) AGAINST ({against}) ORDER BY id"
     ours, theirs = second.ask(query.replace("@", "ours")), first.ask(query.replace("@", "theirs"))
+    if ours.rows != theirs.rows:
+        # InnoDB loses a row whose lowered relevance is exactly 0, which depends on its estimate of the table's size.
+        theirs = first.ask(query.replace("@", "theirs").replace("<", ">"))
     if (ours.rows, ours.error) != (theirs.rows, theirs.error):
         print(query, ours, theirs, *first.run(f"SELECT id, {columns} FROM theirs WHERE id IN "
               f"({b','.join(row[0] for row in set(ours.rows) ^ set(theirs.rows)).decode() or 'NULL'}) LIMIT 3"), sep="\n  ")
@@ -73,8 +77,9 @@ for collation in ("utf8mb4_general_ci", "utf8mb4_unicode_ci", "utf8mb4_bin", "la
     for _ in range(3):
         for _ in range(40):
             write()
-        # InnoDB contradicts itself twice. Behind a phrase, it finds a prefix only in an index that it has written out, as
+        # InnoDB contradicts itself. Behind a phrase, it finds a prefix only in an index that it has written out, as
         # it does with a new one. But a new index has only lower-case words, even if the collation is binary.
+        # With that collation, it also misses a phrase with capitals in a text that has exactly this phrase.
         is_new = not collation.endswith("_bin")
         for change in ("DROP KEY body", "ADD FULLTEXT (body)", "DROP KEY title", "ADD FULLTEXT (title, body)") * is_new:
             first.run("ALTER TABLE theirs " + change)
