@@ -19,6 +19,11 @@ bool is_lack_of_right(Error e) {
   return e == Error::no_read_right || e == Error::no_write_right || e == Error::not_authorised;
 }
 
+// A statement about a table changes its triggers without naming them.
+bool may_have_made(const ObjectReport& report, ObjectFamily family, const ObjectName& name, bool is_new) {
+  return (report.creates & family) != 0 && ((family == kTriggers && !is_new) || report.may_name(name));
+}
+
 void keep_replaced(const ObjectName& name, Bytes state) {
   const std::string title = fmt::format("{} {}.{}", name.kind, name.database, name.name);
   sql_print_warning("NDB: the cluster's %s replaces this server's own%s", title.c_str(),
@@ -182,7 +187,7 @@ ObjectSharer::Entries ObjectSharer::changes_in(const Family& family, const Objec
     };
     const bool joins =
         (report.shares && report.shares(name)) || std::ranges::any_of(report.renames, takes_it) ||
-        ((report.creates & family.bit) != 0 &&
+        (may_have_made(report, family.bit, name, is_new) &&
          (name.is_account() ? is_new && report.shares_new_accounts
                             : report.shares_new && (is_new || kind.version(known->second) != kind.version(state))));
     if (unpushed_new_.contains(name) ||
@@ -231,12 +236,16 @@ Result<Objects> ObjectSharer::read_with_idle_events(Family& family, const Object
 }
 
 // A statement may just have written an object that it has yet to report. That object must still be new then.
-void ObjectSharer::leave_unreported(const Family& family, const Entries& written, Objects* now) const {
-  const auto is_local = [&](const auto& object) { return !is_shared(object.first) && !written.contains(object.first); };
+void ObjectSharer::leave_unreported(const Family& family, const ObjectReport& report, const Entries& written,
+                                    Objects* now) const {
   for (auto object = now->begin(); object != now->end();) {
-    const auto known = family.known.find(object->first);
-    if (is_local(*object) && known != family.known.end()) object->second = known->second;
-    object = is_local(*object) && known == family.known.end() ? now->erase(object) : std::next(object);
+    const ObjectName& name = object->first;
+    const auto known = family.known.find(name);
+    const bool is_new = known == family.known.end();
+    const bool is_left =
+        !is_shared(name) && !written.contains(name) && !may_have_made(report, family.bit, name, is_new);
+    if (is_left && !is_new) object->second = known->second;
+    object = is_left && is_new ? now->erase(object) : std::next(object);
   }
 }
 
@@ -244,7 +253,7 @@ Result<bool> ObjectSharer::push(Family& family, const ObjectReport& report) {
   auto now = read_with_idle_events(family, report);
   if (!now) return unpushed_ |= family.bit, now.failure();
   const Entries entries = changes_in(family, *now, report);
-  if ((report.creates & family.bit) == 0) leave_unreported(family, entries, &*now);
+  leave_unreported(family, report, entries, &*now);
   Failure failure;
   if (!entries.empty()) {
     const ObjectName& first = entries.begin()->first;

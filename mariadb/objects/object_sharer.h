@@ -26,7 +26,8 @@ struct ObjectReport {
   std::set<ObjectName> unshares{};
   std::vector<std::pair<ObjectName, ObjectName>> renames{};  // of accounts
   std::optional<TableName> new_table{};                      // the triggers of an earlier one must not return
-  unsigned creates = 0;  // the families in which it can have made or replaced an object
+  unsigned creates = 0;                               // the families in which it can have made or replaced an object
+  std::function<bool(const ObjectName&)> may_name{};  // false: another statement has made it, and will report it
 };
 
 class ObjectSharer {
@@ -59,7 +60,7 @@ class ObjectSharer {
   Failure follow_tables();
   Failure apply(Family& family);
   Entries changes_in(const Family& family, const Objects& now, const ObjectReport& report);
-  void leave_unreported(const Family& family, const Entries& written, Objects* now) const;
+  void leave_unreported(const Family& family, const ObjectReport& report, const Entries& written, Objects* now) const;
   Result<bool> push(Family& family, const ObjectReport& report);
   Result<Objects> read_with_idle_events(Family& family, const ObjectReport& report);
   void follow_events();

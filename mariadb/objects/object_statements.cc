@@ -87,6 +87,21 @@ std::uint64_t hash_of_statement(const THD& thd) {
   return block_hash(text) | 1;
 }
 
+// MariaDB has freed the parsed names by now, so the text has to tell. Only plain words look the same there in every
+// character set. FLUSH PRIVILEGES names no account, but may bring any.
+std::function<bool(const ObjectName&)> objects_named_in(const THD& thd) {
+  const auto words_of = [](std::string text) {
+    std::ranges::replace_if(
+        text, [](unsigned char c) { return c >= 0x80 || (std::isalnum(c) == 0 && c != '_'); }, ' ');
+    return ' ' + lowered(std::move(text)) + ' ';
+  };
+  return [=, text = words_of({thd.query(), thd.query_length()}),
+          all = thd.lex->sql_command == SQLCOM_FLUSH](const ObjectName& object) {
+    const std::string word = words_of(object.name);
+    return all || object.name.empty() || std::ranges::count(word, ' ') > 2 || text.find(word) != std::string::npos;
+  };
+}
+
 // Without a host, the name may be that of a role.
 std::vector<ObjectName> accounts_named(const THD& thd, const LEX_USER& user) {
   if (user.user.str == current_user.str) return {{"ACCOUNT", thd.security_ctx->priv_host, thd.security_ctx->priv_user}};
@@ -151,6 +166,7 @@ bool share_changed_objects(THD* thd) {
                       settings::shares_objects(thd) && cluster_shares_objects(), settings::shares_accounts(thd)};
   if (report.families == 0) return false;
   report.creates = (report.families & kRoutines) != 0 ? unsigned{kRoutines} : report.families;
+  report.may_name = objects_named_in(*thd);
   if (report.families == kAccounts) add_named_accounts(thd, &report);
   if (lex.sql_command == SQLCOM_CREATE_TABLE && !thd->is_error() && !lex.create_info.if_not_exists() &&
       lex.query_tables != nullptr)

@@ -104,6 +104,14 @@ shown() {
   fails 2 'CREATE VIEW v AS SELECT 4' 1050
 }
 
+@test "sessions that create objects at the same time each keep their own setting" {
+  on 1 "SET ndb_share_objects = OFF; $(seq -f 'CREATE VIEW own%g AS SELECT 1;' 300)" 3>&- &
+  on 1 "$(seq -f 'CREATE VIEW shared%g AS SELECT 1;' 20)"
+  wait $!
+  gives 1 "SELECT left(object_name, 3), is_shared, count(*) FROM information_schema.ndb_objects WHERE object_schema = '$DB'
+           GROUP BY 1, 2" 'own NO 300;sha YES 20'
+}
+
 @test "an event runs on one server at a time, and on another when that one is killed" {
   on 1 "CREATE TABLE runs (server INT, at DATETIME(6))"
   for server in 1 2; do on $server 'SET GLOBAL event_scheduler = ON'; done
