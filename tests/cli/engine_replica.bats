@@ -18,6 +18,12 @@ setup_file() {
     --pid-file="$DIR/primary.started" --skip-name-resolve --innodb-log-file-size=16M --server-id=3 --log-bin=log \
     --binlog-format=ROW >"$DIR/primary.log" 2>&1 3>&- &
   PATIENCE=60 until_true on 3 "SET sql_log_bin = 0; GRANT REPLICATION SLAVE ON *.* TO replica@'127.0.0.1' IDENTIFIED BY 'x'"
+  follow 1 'master_use_gtid = slave_pos'
+  on 3 'CREATE DATABASE shop CHARSET cp1251'
+  catches_up 1
+  DB=shop gives 2 'SELECT @@character_set_database' cp1251
+  on 3 'CREATE TABLE shop.t (n INT); SET sql_log_bin = 0; CREATE TABLE shop.short (n INT)'
+  on 1 'CREATE TABLE shop.short (n INT) ENGINE=NDB'
 }
 teardown_file() {
   end_ours KILL "$DIR/primary.started" "$DIR/first.started"
@@ -40,13 +46,8 @@ is_like_primary() {
   diff <(on 3 "$query") <(on 2 "$query")
 }
 
+# bats test_tags=long
 @test "a killed replica applies no transaction twice, not even its first" {
-  follow 1 'master_use_gtid = slave_pos'
-  on 3 'CREATE DATABASE shop CHARSET cp1251'
-  catches_up 1
-  DB=shop gives 2 'SELECT @@character_set_database' cp1251
-  on 3 'CREATE TABLE shop.t (n INT); SET sql_log_bin = 0; CREATE TABLE shop.short (n INT)'
-  on 1 'CREATE TABLE shop.short (n INT) ENGINE=NDB'
   for table in t short; do
     catches_up 1
     on 1 'SET GLOBAL innodb_flush_log_at_trx_commit = 0, GLOBAL innodb_flush_log_at_timeout = 600'
