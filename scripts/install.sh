@@ -47,7 +47,7 @@ list_missing() {
 
 install_missing() {
   has_apt || { list_missing "$1"; return; }
-  local missing apt=(env DEBIAN_FRONTEND=noninteractive apt-get -qq)
+  local missing apt=(env DEBIAN_FRONTEND=noninteractive apt-get -qq -o DPkg::Lock::Timeout=1800)
   mapfile -t missing < <(missing_packages "$1")
   [ "${#missing[@]}" -gt 0 ] || return 0
   if [ "$(id -u)" -ne 0 ]; then

@@ -93,7 +93,10 @@ Failure invalid_text(const meta::Column& column) {
 Bytes prefix_of(const meta::Column& column, Bytes value, std::uint32_t length) {
   if (column.collation == meta::Collation::none || value.size() <= length) return value.substr(0, length);
   Bytes rest = value;
-  for (; length > 0 && !rest.empty(); length--) next_character(rest);
+  for (; length > 0 && !rest.empty(); length--) {
+    if (begins_with_surrogate(rest)) rest.remove_prefix(2);
+    next_character(rest);
+  }
   return value.substr(0, value.size() - rest.size());
 }
 

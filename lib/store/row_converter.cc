@@ -5,6 +5,8 @@
 #include <forward_list>
 
 #include "base/text.h"
+#include "store/charset.h"
+#include "store/domain.h"
 #include "store/text.h"
 
 namespace ndb::store {
@@ -18,6 +20,15 @@ std::string hidden_key_from(const RowShape& shape, Bytes image) {
   hidden.u64(block_hash(key));
   hidden.u64(block_hash(key.insert(0, "hidden")));
   return std::string(hidden.view());
+}
+
+// MariaDB drops the blanks at the end that a narrower VARCHAR has no room for, unless both have the same layout.
+Bytes without_surplus_blanks(const meta::Column& from, const meta::Column& to, Bytes text) {
+  if (from.characters == 0 || to.characters == 0 || to.domain != meta::Domain::plain ||
+      (from.collation == to.collation && (counted_bytes(from) > UINT8_MAX) == (counted_bytes(to) > UINT8_MAX)))
+    return text;
+  const Bytes fitting = prefix_of(to, text, to.characters);
+  return without_blanks(text).size() <= fitting.size() ? fitting : text;
 }
 }  // namespace
 
@@ -78,11 +89,16 @@ Failure RowConverter::convert(Bytes image, Writer& out, const Value* last) const
       if (values[i].is_null() || values[i].reference || same_type(from, to) ||
           (is_integer(from.type) && is_integer(to.type)))
         continue;
+      if (from.domain == meta::Domain::enumeration && to.domain == from.domain &&
+          values[i].bytes == error_member(from.members)) {
+        values[i].bytes = error_member(to.members);
+        continue;
+      }
       value_to_text(from, values[i], &texts.emplace_front());
       const Value& v = values[i];
       if (v.kind == Value::Kind::float64 && is_integer(to.type) && v.d == std::floor(v.d))
         texts.front() = fmt::format("{:.0f}", v.d);  // not "1e+05"
-      text = texts.front();
+      text = without_surplus_blanks(from, to, texts.front());
       // "5.00" is an integer, and "2026-01-01 00:00:00" a date.
       const std::size_t rest = is_integer(to.type)           ? text.find('.')
                                : to.type == meta::Type::date ? text.find(' ')

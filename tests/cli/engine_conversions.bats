@@ -25,6 +25,14 @@ matrix() { python3 "$BATS_TEST_DIRNAME/conversions.py" "$@" "$DB" "$(socket_of 1
   gives 2 "SELECT id, e + 0, length(e) FROM t ORDER BY id" "1 2 0;2 0 0"
 }
 
+@test "the error value of an ENUM, surplus blanks and a surrogate do not stop a change" {
+  on 1 "CREATE TABLE t (e ENUM('a', 'b'), v VARCHAR(100), s VARBINARY(9)); SET sql_mode = '';
+        INSERT INTO t VALUES ('other', 'ab     ', X'EDA08061')"
+  on 1 "ALTER TABLE t MODIFY e ENUM('b', 'a'), MODIFY v VARCHAR(3), LOCK=NONE; ALTER TABLE t MODIFY s VARCHAR(2)"
+  gives 2 'SELECT e + 0, hex(v), hex(s) FROM t' '0 616220 EDA08061'
+  fails 1 'ALTER TABLE t MODIFY v VARCHAR(2)' 1265
+}
+
 @test "a sample of the pairs of types" { matrix --sample=160 --seed=1; }
 
 # bats test_tags=long

@@ -22,12 +22,22 @@ def install():
     submit("#wp-submit", user_login="ada", user_pass=password)
 
 
+def open_publish_panel(_):
+    """A busy editor can miss a click."""
+    if browser.execute_script("return wp.data.select('core/editor').getEditedPostContent()").count(TEXT) == 0:
+        return False
+    if browser.execute_script("return document.querySelector('.editor-post-publish-panel') !== null"):
+        return True
+    find(".editor-post-publish-panel__toggle[aria-disabled=false]").click()
+    return False
+
+
 def publish():
     browser.get(site + "/wp-admin/post-new.php")
     find(".edit-post-welcome-guide .components-modal__header button").click()
     find(".editor-post-title__input").send_keys(TITLE + "\n")
     find("p.wp-block-paragraph").send_keys(TEXT)
-    find(".editor-post-publish-panel__toggle[aria-disabled=false]").click()
+    WebDriverWait(browser, PATIENCE).until(open_publish_panel)
     find(".editor-post-publish-panel .editor-post-publish-button").click()
     return find(".post-publish-panel__postpublish-header a").get_attribute("href")
 
