@@ -25,13 +25,16 @@ static bool creates_temporary_table() {
 }
 
 // An ordered index leads straight to the rows in memory, so MariaDB may scan it instead of the table, and skip a sort.
-ulong ha_ndb::index_flags(uint key, uint part, bool) const {
+ulong ha_ndb::index_flags(uint key, uint part, bool all_parts) const {
   constexpr ulong kRanges = HA_READ_NEXT | HA_READ_PREV | HA_READ_RANGE | HA_KEYREAD_ONLY | HA_KEY_SCAN_NOT_ROR;
   if (table_share == nullptr || table_share->key_info == nullptr) return kRanges | HA_READ_ORDER;
   const KEY& info = table_share->key_info[key];
   if (is_fulltext(info)) return 0;
   if (info.algorithm == HA_KEY_ALG_HASH && (info.flags & HA_NOSAME) != 0)
     return HA_ONLY_WHOLE_INDEX | HA_KEY_SCAN_NOT_ROR;
+  const enum_sql_command command = all_parts || table == nullptr ? SQLCOM_END : ha_thd()->lex->sql_command;
+  if (command == SQLCOM_SHOW_CREATE || command == SQLCOM_SHOW_KEYS)
+    return kRanges | HA_READ_ORDER;  // or they omit DESC
   for (uint p = 0; p <= part && p < info.user_defined_key_parts; p++) {
     const enum_field_types type = table_share->field[info.key_part[p].fieldnr - 1]->real_type();
     if (type == MYSQL_TYPE_ENUM || type == MYSQL_TYPE_SET) return kRanges;  // the cluster orders them by their texts

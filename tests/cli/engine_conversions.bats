@@ -33,6 +33,12 @@ matrix() { python3 "$BATS_TEST_DIRNAME/conversions.py" "$@" "$DB" "$(socket_of 1
   fails 1 'ALTER TABLE t MODIFY v VARCHAR(2)' 1265
 }
 
+@test "an index on an ENUM shows its direction, and sorts by the members' numbers" {
+  on 1 "CREATE TABLE t (e ENUM('z', 'a'), KEY (e DESC)); INSERT INTO t VALUES ('a'), ('z')"
+  [[ $(on 2 'SHOW CREATE TABLE t') == *' DESC)'* ]]
+  gives 2 'SELECT e FROM t FORCE INDEX (e) ORDER BY e DESC' 'a;z'
+}
+
 @test "a sample of the pairs of types" { matrix --sample=160 --seed=1; }
 
 # bats test_tags=long

@@ -113,7 +113,7 @@ class Comparison:
                               f"SET default_storage_engine = {engine}"):
                 session.run(statement)
         self.second = [Session(sockets[1], self.databases[1]) for _ in COUNTED_IDS]
-        self.tables, self.settings = {}, ""
+        self.tables, self.settings, self.zone = {}, "", ""
 
     def close(self):
         for session, database in zip((self.innodb, self.ndb), self.databases):
@@ -137,7 +137,11 @@ class Comparison:
             self.both(statement, self.r.choice([self.ndb, self.second[0]]))
 
     def choose_settings(self):
-        self.settings = f"SET sql_mode = '{self.r.choice(MODES)}', time_zone = '{self.r.choice(ZONES)}'"
+        mode, zone = self.r.choice(MODES), self.r.choice(ZONES)
+        # InnoDB has to copy, which would compute a stored column anew from a TIMESTAMP in another zone.
+        if not any("STORED" in table.text and "timestamp" in table.text for table in self.tables.values()):
+            self.zone = zone
+        self.settings = f"SET sql_mode = '{mode}', time_zone = '{self.zone}'"
         self.script.append(self.settings)
         for session in self.innodb, self.ndb, *self.second:
             session.run(self.settings)
@@ -162,6 +166,7 @@ class Comparison:
         with_writers = self.r.random() < 0.75
         tolerated = {self.both(f"INSERT INTO t (id) VALUES ({id_})") for id_ in EARLY_IDS if with_writers}
         old_rows = stored_rows(self.innodb, self.tables)
+        survivors = self.survivors_in_aria(statement) if "IGNORE" in statement.text else None
         expected = self.innodb.ask(statement.copying)
         if expected.error in LIMITS_OF_INNODB:
             return
@@ -179,7 +184,7 @@ class Comparison:
         self.counts.update(["failed" if answer.error else "succeeded"])
         self.compare_definitions()
         if skips_rows and self.tables["t"].keys_with_duplicates():
-            return self.compare_survivors()
+            return self.compare_survivors(survivors)
         if writers:
             # Until an online change has failed, writers obey its rules, too.
             self.replay(writers, tolerated | RETRYABLE | (ROW_ERRORS if answer.error in ROW_ERRORS else set()))
@@ -241,10 +246,17 @@ class Comparison:
             found = self.second[0].run(f"SELECT id FROM t FORCE INDEX (`{key}`) ORDER BY {first}")
             require_same(ids, found, f"the index {key} differs from its table")
 
-    def compare_survivors(self):
+    def survivors_in_aria(self, statement):
+        """With a new primary key, InnoDB's ALTER IGNORE also loses the row before each duplicate."""
+        steps = ("CREATE OR REPLACE TABLE witness LIKE t", "ALTER TABLE witness ENGINE=Aria",
+                 "INSERT IGNORE INTO witness SELECT * FROM t", statement.copying.replace("TABLE t", "TABLE witness", 1))
+        return None if any(self.innodb.ask(step).error for step in steps) else self.innodb.run("SELECT count(*) FROM witness")
+
+    def compare_survivors(self, in_aria):
         """Of rows with one key, ALTER IGNORE keeps the one that it reads first. So the tables need the same rows again."""
         if len(self.tables["t"].keys_with_duplicates()) == 1:
-            require(*(session.run("SELECT count(*) FROM t") for session in (self.innodb, self.second[0])), "the count differs")
+            count = "SELECT count(*) FROM t"
+            require(in_aria or self.innodb.run(count), self.second[0].run(count), "the count differs")
         self.compare_keys()
         self.renew_rows("t", range(1, LAST_ID + 1))
 
