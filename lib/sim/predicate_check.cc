@@ -10,7 +10,9 @@ namespace {
 class Dependencies {
  public:
   Dependencies(const std::vector<PredicateTxn>& history, const std::map<std::uint64_t, Writers>& rows)
-      : history_(history), rows_(rows), later_(history.size()) {}
+      : history_(history), rows_(rows), later_(history.size()) {
+    for (const PredicateTxn& x : history) ended_.push_back(x.ended);
+  }
 
   std::string broken() {
     if (std::string wrong = add_writes(); !wrong.empty()) return wrong;
@@ -43,6 +45,10 @@ class Dependencies {
         found[writers[i]]++;
         wrote_.insert(writers[i]);
         if (i > 0) order(writers[i - 1], writers[i]);
+      }
+      for (std::size_t i = writers.size(); i-- > 1;) {
+        if (history_[writers[i - 1]].ended == kNever)
+          ended_[writers[i - 1]] = std::min(ended_[writers[i - 1]], ended_[writers[i]]);
       }
     }
     for (std::size_t t = 0; t < history_.size(); t++) {
@@ -97,7 +103,7 @@ class Dependencies {
       open.pop_back();
       if (at == to) return true;
       for (const std::size_t next : later_[at]) {
-        if (history_[next].began <= history_[to].ended && seen.insert(next).second) open.push_back(next);
+        if (history_[next].began <= ended_[to] && seen.insert(next).second) open.push_back(next);
       }
     }
     return false;
@@ -105,8 +111,8 @@ class Dependencies {
 
   bool decide(const Choice& c) {
     const PredicateTxn& reader = history_[c.reader];
-    if (c.enters == c.reader || history_[c.leaves].began > reader.ended) return order(c.reader, c.enters), true;
-    if (history_[c.enters].ended < reader.began || reaches(c.enters, c.reader)) {
+    if (c.enters == c.reader || history_[c.leaves].began > ended_[c.reader]) return order(c.reader, c.enters), true;
+    if (ended_[c.enters] < reader.began || reaches(c.enters, c.reader)) {
       if (c.leaves == c.reader) order(c.reader, c.enters);  // it has changed a row that it should have found
       return order(c.leaves, c.reader), true;
     }
@@ -134,6 +140,7 @@ class Dependencies {
   const std::vector<PredicateTxn>& history_;
   const std::map<std::uint64_t, Writers>& rows_;
   std::vector<std::set<std::size_t>> later_;
+  std::vector<Time> ended_;  // at the latest: one with an unknown outcome has ended before the next writer of its row
   std::set<std::size_t> wrote_;
   std::vector<Choice> choices_;
 };

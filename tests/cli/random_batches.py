@@ -56,12 +56,17 @@ def number(r, depth=0):
         lambda: f"CASE WHEN {condition(r, 2)} THEN {a} WHEN {condition(r, 2)} THEN {b} {r.choice(['', 'ELSE 1.5'])} END"])()
 
 
+def comparison(a, op, b):
+    """With any engine, MariaDB's look-up in an index of integers takes 0.25 for 0, so the answer would depend on the plan."""
+    return f"{a} + 0 {op} {b} + 0" if op in ("=", "<>") and {a, b} == {"0.25", "i.kind"} else f"{a} {op} {b}"
+
+
 def condition(r, depth=0):
     if depth < 2 and r.random() < 0.25:
         return f"{r.choice(['', 'NOT '])}({condition(r, depth + 1)} {r.choice(['AND', 'OR'])} {condition(r, depth + 1)})"
     op, no = r.choice(["=", "<>", "<", "<=", ">", ">="]), r.choice(["", "", "NOT "])
     return r.choice([
-        lambda: f"{number(r, depth + 1)} {op} {number(r, depth + 1)}",
+        lambda: comparison(number(r, depth + 1), op, number(r, depth + 1)),
         lambda: f"{number(r, depth + 1)} {no}{r.choice(['BETWEEN 2 AND 30.5', 'IN (1, 12, -3)', 'IN (2, NULL)'])}",
         lambda: f"{number(r, depth + 1)} IS {no}NULL",
         lambda: f"i.word {no}LIKE '{''.join(r.choices(PIECES, k=r.randint(1, 4)))}'",
