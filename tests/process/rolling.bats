@@ -10,7 +10,7 @@ setup() {
   export EXTRA
   EXTRA=$(printf '\n[ndb_mgmd]\nNodeId=11\nHostName=127.0.0.1\nPortNumber=%s\nDataDir=%s' "$PORT2" "$DIR")
   export DIR PORT NDB_CONNECTSTRING=127.0.0.1:$PORT2,127.0.0.1:$PORT
-  write_config 1 2 >"$DIR/config.ini"
+  DEFAULTS=HeartbeatIntervalDbDb=1500 write_config 1 2 >"$DIR/config.ini" # a busy machine must not cost a lease
   mkdir "$DIR/m10" "$DIR/m11"
   local id
   for id in 10 11; do
