@@ -101,7 +101,7 @@ boot() {
 crash() {
   local host=$1 outer cgroup=$dir/disks/cgroup/ndb-hosts${dir//\//-}-$1 end=$((SECONDS + 30))
   outer=$(cat "$dir/$host.pid")
-  kill -KILL "$(pid_of "$host")"
+  pid_of "$host" | xargs -r kill -KILL || true # a host that has failed to start has no process
   while [ -e "/proc/$outer" ] || ! find "$cgroup" -depth -type d -exec rmdir {} + 2>/dev/null; do
     [ "$SECONDS" -lt "$end" ] || fail "host $host does not end"
     sleep 0.1
@@ -120,7 +120,10 @@ await_ssh() {
 }
 
 up() {
-  local n=${1:-6} i outer names=()
+  local n=${1:-6} i outer names=() need
+  for need in ansible-playbook:ansible-core ip:iproute2 nft:nftables sshd:openssh-server systemctl:systemd; do
+    PATH=$PATH:/usr/sbin command -v "${need%:*}" >/dev/null || fail "install the package ${need#*:} first"
+  done
   [ ! -e "$dir/control.pid" ] || fail "the hosts of $dir are running; end them with: $0 down"
   mkdir -p "$dir/disks" "$dir/collections/ansible_collections/ndb"
   ln -sfn "$here/../ansible" "$dir/collections/ansible_collections/ndb/cluster"

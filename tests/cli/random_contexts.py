@@ -93,6 +93,8 @@ def query_context(r, t, other):
         [f"IF {one} > 3 THEN SELECT 'more'; END IF"],
         [f"SET @x = {one}", "SELECT @x"],
         [f"{totals(r, t)} INTO @x, @y", "SELECT @x, @y"],
+        # If MariaDB finds no MIN or MAX in an index, it leaves the count of the query before.
+        ["SELECT 1"] * q.startswith(("SELECT min(", "SELECT max(")) +
         [f"{q.replace('SELECT', r.choice(['SELECT', 'SELECT SQL_CALC_FOUND_ROWS']))} ORDER BY x, y LIMIT 2",
          "SELECT found_rows()"],
         [f"PREPARE s FROM 'SELECT count(*), sum(id) FROM {t.name} WHERE {column.name} {r.choice('<=>')} ?'",
