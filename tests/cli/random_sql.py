@@ -187,6 +187,8 @@ def script(seed, count):
             yield r.choice(["BEGIN", "BEGIN", "COMMIT", "ROLLBACK",
                             "SAVEPOINT a", "SAVEPOINT b", "ROLLBACK TO a", "ROLLBACK TO b"])
         elif draw < 0.5:
+            if t.partitions:  # if the last SELECT has pruned all partitions, an ordered write to InnoDB finds no row
+                yield f"SELECT id FROM {t.name} WHERE id = 0"
             yield from contexts.write_context(r, change(r, t) if draw < 0.4 else contexts.joined_change(r, t, other))
             yield "SELECT row_count()"
             if r.random() < 0.7:  # else the next write meets this one before anything has read it
