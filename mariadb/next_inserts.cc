@@ -44,10 +44,12 @@ Failure NextInserts::preview(const Each& each) {
   LEX& statement = *binding_.form().in_use->lex;
   if (statement.sql_command != SQLCOM_INSERT_SELECT && statement.sql_command != SQLCOM_REPLACE_SELECT)
     return preview_values(each), Failure{};
-  const bool is_union = statement.unit.is_unit_op();
+  const bool is_union = statement.unit.is_unit_op() || statement.unit.fake_select_lex != nullptr;
   const SELECT_LEX* select = is_union ? statement.unit.fake_select_lex : statement.first_select_lex();
-  JOIN* join = select != nullptr && select == statement.current_select ? select->join : nullptr;
-  if (join == nullptr || join->send_records + 1 >= statement.unit.lim.get_select_limit()) return {};
+  JOIN* join = select != nullptr ? select->join : nullptr;
+  if (join == nullptr || join->optimization_state != JOIN::OPTIMIZATION_DONE ||
+      join->send_records + 1 >= statement.unit.lim.get_select_limit())
+    return {};
   ha_rows left = statement.unit.lim.get_select_limit() - join->send_records - 1;
   const Each up_to_limit = [&](const handler::ConflictProbe::ValueOf& row) { return each(row) && --left != 0; };
   return !is_union && join->aggr_tables == 0 && preview_columns(up_to_limit) ? Failure{}
