@@ -31,7 +31,7 @@ int ha_ndb::load_row(Step step) {
   return failure ? fail(failure) : insert_step(std::move(step));
 }
 
-// While IGNORE meets no conflicts, it is quicker to just insert the rows.
+// Until IGNORE meets a conflict, it is quicker to just insert the rows.
 int ha_ndb::load_later(Step step) {
   if (step.may_be_skipped && waiting_.empty() &&
       (!expects_conflicts_ || conflict_probe() == nullptr || !probe_->knows_all_parents()))
@@ -49,7 +49,7 @@ int ha_ndb::write_waiting_rows() {
   const auto present_row = static_cast<long>(conditions.current_row_for_warning());
   const std::string present_record(view_of(table->record[0], table->s->reclength));
   Writer present_image = std::exchange(image_, {});
-  expects_conflicts_ = false;
+  expects_conflicts_ = skipped_rows_ != 0;
   int status = 0;
   while (status == 0 && !waiting_.empty()) {
     const Step step = std::move(waiting_.front());
