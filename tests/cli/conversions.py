@@ -112,10 +112,6 @@ class Oracle:
         error = table.alter([case]).error
         return replace(case, error=error, result=None if error else table.read([case.target])[0])
 
-    def keeps_ascii(self, case, value):
-        self.answered(case, [value])
-        return (self.session.run(f"SELECT BINARY c0 FROM {self.copied.name}")[0][0] or b"").isascii()
-
     def answered_by_default(self, case):
         """With the algorithm that InnoDB chooses. Where that is no copy, it has some errors of its own."""
         self.stored.context = None
@@ -231,17 +227,12 @@ class Worker:
                 return [found for case, found in differences.items() if not self.is_as_innodb_by_default(case)]
         except Failed as failure:
             self.table.types, whole = None, str(failure)
-        case, cannot_hold = cases[0], "ENGINE=NDB cannot hold" in whole
+        case = cases[0]
         if len(cases) > 1:
             found = self.problems(cases[:len(cases) // 2]) + self.problems(cases[len(cases) // 2:])
-            is_explained = whole.startswith("a copy") or cannot_hold
+            is_explained = whole.startswith("a copy")
             together = ", ".join(f"{other.source} to {other.target}" for other in cases[1:])
             return found or ([] if is_explained else [(case, f"{whole}, but only beside {together}")])
-        if cannot_hold and not case.error and "CHARSET ascii" in str(case.target):
-            # InnoDB keeps any byte in such a column. The cluster refuses those that are no ASCII.
-            ascii_values = [value for value in case.values if self.oracle.keeps_ascii(case, value)]
-            if len(ascii_values) < len(case.values):
-                return self.problems([self.oracle.answered(case, ascii_values)]) if ascii_values else []
         if self.is_as_innodb_by_default(case):
             return []
         if len(case.values) > 1 and not case.error:
