@@ -97,7 +97,7 @@ Result<Order> Definitions::follow(const feed::Event& e) {
   x.if_needed = true;
   const bool drops = x.change == drop_datafile || x.change == drop_tablespace || x.change == drop_logfile_group;
   if (drops && target_.options.keeps_dropped) return Order{};
-  return once(target_, {"ndb change disk objects", text::write_disk_change(x)});
+  return once(target_, {{"ndb change disk objects", text::write_disk_change(x)}});
 }
 
 Result<Order> Definitions::follow_table(const feed::Event& e) {

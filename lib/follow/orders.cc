@@ -2,10 +2,35 @@
 
 #include "meta/apply_rules.h"
 #include "schema/change.h"
-#include "schema/steps.h"
-#include "text/table.h"
 
 namespace ndb::follow {
+namespace {
+
+meta::Table with_checks(meta::Table t, bool unchecked) {
+  for (meta::ForeignKey& key : t.foreign) key.unchecked = unchecked;
+  return t;
+}
+
+meta::TableChange change_between(const TableState& here, const TableState& wanted) {
+  meta::TableChange change;
+  change.table = *wanted.table;
+  for (const std::uint64_t identity : wanted.identity.columns) {
+    const int own = here.column(identity);
+    change.origins.push_back(own < 0 ? meta::kNewColumn : static_cast<std::uint16_t>(own));
+  }
+  return change;
+}
+
+// The whole change as one request. None: it is a single step anyway, or no request can say it.
+Order change_order(const TableState& here, const TableState& wanted) {
+  meta::TableChange change = change_between(here, wanted);
+  const auto planned = schema::change_by_origins(*here.table, change.table, change.origins);
+  if (!planned || schema::steps_of(*here.table, *planned).size() < 2) return {};
+  change.table = with_checks(change.table, true);
+  return {schema::change_request(here->name, change), wanted.identity};
+}
+
+}  // namespace
 
 Order once(const Target& target, Order order) {
   order.optional = true;
@@ -13,16 +38,12 @@ Order once(const Target& target, Order order) {
 }
 
 Order definition_order(const char* verb, const TableState& state, bool unchecked) {
-  meta::Table t = *state.table;
-  for (meta::ForeignKey& key : t.foreign) key.unchecked = unchecked;
-  text::Json json;
-  text::write_definition(json.object().member("name", t.name), t);
-  return {fmt::format("ndb {} table", verb), {}, json.end_object().text(), state.identity};
+  const meta::Table t = with_checks(*state.table, unchecked);
+  return {std::string_view(verb) == "create" ? schema::create_request(t, false) : schema::redefine_request(t),
+          state.identity};
 }
 
-Order alter_order(const meta::AlterTable& change, const meta::Table& t) {
-  return {"ndb alter table", {{"name", t.name}}, text::write_change(change, t)};
-}
+Order alter_order(const meta::AlterTable& change, const meta::Table& t) { return {schema::alter_request(change, t)}; }
 
 Order rename_order(const meta::Table& t, const meta::Table& to) {
   meta::AlterTable change;
@@ -32,19 +53,12 @@ Order rename_order(const meta::Table& t, const meta::Table& to) {
   return alter_order(change, t);
 }
 
-Order drop_order(const meta::Table& t, bool unchecked) {
-  Order order{"ndb drop table", {{"name", t.name}}};
-  if (unchecked) order.keys.emplace_back("unchecked", "1");
-  return order;
-}
+Order drop_order(const meta::Table& t, bool unchecked) { return {schema::drop_request(t.name, false, unchecked)}; }
 
 Order database_order(const std::string& verb, const meta::Database& d) {
-  Order order{"ndb " + verb + " database", {{"database", d.name}}};
-  if (verb == "drop") return order;
-  order.keys.emplace_back("collation", name_of(d.collation));
-  if (!d.details.server_collation.empty()) order.keys.emplace_back("server_collation", d.details.server_collation);
-  if (!d.details.comment.empty()) order.keys.emplace_back("comment", d.details.comment);
-  return order;
+  if (verb == "create") return {schema::request_for(meta::CreateDatabase{d})};
+  if (verb == "alter") return {schema::request_for(meta::AlterDatabase{d})};
+  return {schema::request_for(meta::DropDatabase{d.name})};
 }
 
 meta::Table with_suffix(meta::Table t, const std::string& suffix) {
@@ -53,50 +67,20 @@ meta::Table with_suffix(meta::Table t, const std::string& suffix) {
 }
 
 std::vector<schema::Rename> renames_towards(const TableState& here, const TableState& wanted) {
-  std::vector<std::string> names, new_names(here->columns.size());
-  for (const meta::Column& c : here->columns) names.push_back(c.name);
-  for (std::size_t i = 0; i < wanted->columns.size(); i++) {
-    const int own = here.column(wanted.identity.columns[i]);
-    (own >= 0 ? new_names[static_cast<std::size_t>(own)] : new_names.emplace_back()) = wanted->columns[i].name;
-  }
-  return schema::renames_towards(std::move(names), new_names);
-}
-
-// The whole change as one request. None: it is a single step anyway, or no request can say it.
-static Order change_order(const TableState& here, const TableState& wanted) {
-  std::vector<std::uint16_t> origins;
-  for (const std::uint64_t identity : wanted.identity.columns) {
-    const int own = here.column(identity);
-    origins.push_back(own < 0 ? meta::kNewColumn : static_cast<std::uint16_t>(own));
-  }
-  const auto change = schema::change_by_origins(*here.table, *wanted.table, origins);
-  if (!change || schema::steps_of(*here.table, *change).size() < 2) return {};
-  Order order = definition_order("redefine", {meta::Definition(*wanted.table), wanted.identity}, true);
-  order.keys = {{"from", here->name}, {"origins", text::write_origins(origins)}};
-  return order;
+  return schema::renames_of(*here.table, change_between(here, wanted));
 }
 
 Order column_order(const TableState& here, const TableState& wanted, bool rebuilds) {
-  meta::AlterTable change;
-  change.revision = wanted->revision != 0 ? here->revision : 0;  // whoever wants a revision sets it afterwards
-  if (const std::vector<schema::Rename> renames = renames_towards(here, wanted); !renames.empty()) {
-    change.change = meta::AlterTable::Change::rename_column;
-    change.name = renames.front().from;
-    change.new_name = renames.front().to;
-    return alter_order(change, *here.table);
-  }
-  for (std::size_t i = 0; i < wanted->columns.size(); i++) {
-    const meta::Column& c = wanted->columns[i];
-    if (here.column(wanted.identity.columns[i]) >= 0 || c.auto_increment) continue;
-    if (!c.old_rows && (rebuilds || !c.nullable || c.default_value)) continue;
-    change.change = meta::AlterTable::Change::add_column;
-    change.column = c;
-    Order order = alter_order(change, *here.table);
+  std::optional<meta::AlterTable> step = schema::next_column_step(*here.table, change_between(here, wanted), rebuilds);
+  if (!step) return {};
+  step->revision = wanted->revision != 0 ? here->revision : 0;  // whoever wants a revision sets it afterwards
+  Order order = alter_order(*step, *here.table);
+  if (step->change == meta::AlterTable::Change::add_column) {
     order.identity = here.identity;
-    order.identity.columns.push_back(wanted.identity.columns[i]);
-    return order;
+    const auto added = static_cast<std::size_t>(wanted->column(step->column.name));
+    order.identity.columns.push_back(wanted.identity.columns[added]);
   }
-  return {};
+  return order;
 }
 
 Result<Order> order_towards(Target& target, const TableState& here, const TableState& goal, bool rebuilds) {

@@ -1,17 +1,14 @@
-// The requests to a management server by which an applier changes definitions. Its owner sends them.
+// How an applier changes definitions: lib/schema plans each step, and the applier's owner has it carried out.
 #pragma once
 #include "follow/merge.h"
 #include "follow/target.h"
-#include "meta/command.h"
+#include "schema/requests.h"
 #include "schema/steps.h"
-#include "text/answer.h"
 
 namespace ndb::follow {
 
-struct Order {
-  std::string command{};  // empty: there is nothing to do
-  text::Keys keys{};
-  std::string bulk{};
+// Without a command, there is nothing to do.
+struct Order : schema::Request {
   meta::TableIdentity identity{};  // as in meta::Provenance
   bool optional = false;           // it repeats no event, and a refusal is no failure
   explicit operator bool() const { return !command.empty(); }
@@ -29,8 +26,7 @@ meta::Table with_suffix(meta::Table t, const std::string& suffix);  // to its na
 
 // By which the columns of `here` get their names in `wanted`, and leave those of its new columns free.
 std::vector<schema::Rename> renames_towards(const TableState& here, const TableState& wanted);
-// The next step by which the columns of `here` get their names in `wanted`. It also adds columns, except those
-// that a rebuild gives their defaults.
+// The order for schema::next_column_step().
 Order column_order(const TableState& here, const TableState& wanted, bool rebuilds);
 // The next step by which a table of the target gets this definition, or is created if there is none.
 Result<Order> order_towards(Target& target, const TableState& here, const TableState& goal, bool rebuilds);

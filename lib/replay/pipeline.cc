@@ -120,8 +120,12 @@ Failure Pipeline::run() {
 }
 
 Result<Version> Pipeline::carry_out(const follow::Order& order) {
-  const auto reply = tool_.change(order.command, order.keys, {}, order.bulk);
-  return reply ? admin::await_redefinition(tool_, *reply) : reply.failure();
+  Result<Version> outcome = Version{0};
+  const Failure failure = executor_.get().in_turn([&] {
+    const auto reply = tool_.change(order.command, order.keys, {}, order.bulk);
+    return outcome = reply ? admin::await_redefinition(tool_, *reply) : reply.failure();
+  });
+  return failure ? Result<Version>(failure) : outcome;
 }
 
 }  // namespace ndb::apply

@@ -3,6 +3,7 @@
 #include "follow/applier.h"
 #include "load/row_builder.h"
 #include "replay/disjoint_numbers.h"
+#include "replay/tool_executor.h"
 
 namespace ndb::apply {
 
@@ -29,6 +30,7 @@ class Pipeline {
 
   admin::Client& tool_;
   client::Cluster& cluster_;
+  restore::ToolExecutor executor_{tool_, cluster_, kSecond};  // then the applier plans again
   const follow::Options rules_;
   client::ClientMachine machine_;
   const std::unique_ptr<client::Host> host_;

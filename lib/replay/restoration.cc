@@ -6,32 +6,12 @@
 #include "base/hash.h"
 #include "base/text.h"
 #include "view/numbers.h"
-#include "admin/management_schema.h"
 #include "admin/schema.h"
 #include "client/side_table.h"
 #include "replay/constraints.h"
+#include "replay/tool_executor.h"
 
 namespace ndb::restore {
-
-namespace {
-
-// It says what it waits for, such as the alteration of a parent. The rows are written through other connections.
-class RestoreRequester final : public schema::Requester {
- public:
-  RestoreRequester(client::Schema& schema, Time patience) : schema_(schema), patience_(patience) {}
-  bool is_interrupted() const override { return false; }
-  Failure may_wait(const Failure& busy, Time waited) override {
-    schema_.waits(busy);
-    return patience_ != 0 && waited >= patience_ ? busy : Failure{};
-  }
-  Failure await(Version) override { return {}; }
-
- private:
-  client::Schema& schema_;
-  const Time patience_;
-};
-
-}  // namespace
 
 bool has_column(const meta::Table& t, const std::string& name) { return t.column(name) >= 0; }
 
@@ -131,9 +111,8 @@ Failure Restoration::create_tables(std::map<std::uint32_t, meta::Table> definiti
     }
   }
   if (options_.dry_run) return check_memory(bytes);
-  const auto requests = admin::management_schema(tool_);
-  RestoreRequester requester(*requests, options_.load.patience);
-  schema::Executor executor(*requests, **cluster, requester);
+  ToolExecutor of_tool(tool_, **cluster, options_.load.patience);
+  schema::Executor& executor = of_tool.get();
   if (Failure f = create_databases(executor, *catalog, std::move(databases))) return f;
   if (Failure f = create_tablespaces(executor, *catalog, &definitions, missing)) return f;
   return create_missing(executor, definitions, std::move(missing), derived);

@@ -19,6 +19,13 @@ std::vector<std::string> column_names(const meta::Table& t) {
   return names;
 }
 
+meta::AlterTable command_for(const meta::Table& t, const Rename& rename) {
+  meta::AlterTable command = command_for(t, meta::AlterTable::Change::rename_column);
+  command.name = rename.from;
+  command.new_name = rename.to;
+  return command;
+}
+
 }  // namespace
 
 std::vector<Rename> renames_towards(std::vector<std::string> names, const std::vector<std::string>& wanted) {
@@ -72,13 +79,11 @@ std::vector<Step> steps_of(const meta::Table& old, const meta::TableChange& chan
   if (as_defined(first) != as_defined(now)) steps.emplace_back(first);
   now = first;
   for (const Rename& rename : renames_towards(column_names(first), column_names(change.table))) {
-    meta::AlterTable command = command_for(old, rename_column);
-    command.name = rename.from;
-    command.new_name = now.columns[rename.column].name = rename.to;
+    now.columns[rename.column].name = rename.to;
     for (meta::ForeignKey& key : now.foreign) {
       if (same_name(key.parent, old.name)) std::ranges::replace(key.parent_columns, rename.from, rename.to);
     }
-    steps.emplace_back(std::move(command));
+    steps.emplace_back(command_for(old, rename));
   }
   meta::Table last = change.table;
   take_name(&last, old);
@@ -91,6 +96,30 @@ std::vector<Step> steps_of(const meta::Table& old, const meta::TableChange& chan
     steps.emplace_back(std::move(command));
   }
   return steps;
+}
+
+std::vector<Rename> renames_of(const meta::Table& old, const meta::TableChange& change) {
+  std::vector<std::string> wanted(old.columns.size());
+  for (std::size_t i = 0; i < change.table.columns.size(); i++) {
+    const std::uint16_t origin = change.origins[i];
+    (origin != meta::kNewColumn ? wanted[origin] : wanted.emplace_back()) = change.table.columns[i].name;
+  }
+  return renames_towards(column_names(old), wanted);
+}
+
+std::optional<meta::AlterTable> next_column_step(const meta::Table& old, const meta::TableChange& change,
+                                                 bool rebuilds) {
+  if (const std::vector<Rename> renames = renames_of(old, change); !renames.empty())
+    return command_for(old, renames.front());
+  for (std::size_t i = 0; i < change.table.columns.size(); i++) {
+    const meta::Column& c = change.table.columns[i];
+    if (change.origins[i] != meta::kNewColumn || c.auto_increment) continue;
+    if (!c.old_rows && (rebuilds || !c.nullable || c.default_value)) continue;
+    meta::AlterTable addition = command_for(old, meta::AlterTable::Change::add_column);
+    addition.column = c;
+    return addition;
+  }
+  return std::nullopt;
 }
 
 }  // namespace ndb::schema

@@ -20,4 +20,11 @@ using Step = std::variant<meta::AlterTable, meta::Table>;  // a table stands for
 // The one that can fail and take long comes as early as it can. REQUIRES: meta::check_change() passes.
 std::vector<Step> steps_of(const meta::Table& old, const meta::TableChange& change);
 
+// For a program that plans anew after each step. Its change need not be valid until the columns have their names.
+std::vector<Rename> renames_of(const meta::Table& old, const meta::TableChange& change);
+// The first rename, or else the first column that can be added at once. If the change `rebuilds` the table, a column
+// without a value for the old rows waits for that.
+std::optional<meta::AlterTable> next_column_step(const meta::Table& old, const meta::TableChange& change,
+                                                 bool rebuilds);
+
 }  // namespace ndb::schema

@@ -153,7 +153,7 @@ follow::Order RandomChanges::draw_swap(const meta::Table& t, const meta::Table& 
   const std::string aside = "aside" + suffix_;
   const meta::RenameTables swap{
       {{t.name, aside, ""}, {other.name, t.name, t.database}, {aside, other.name, other.database}}};
-  return {"ndb rename tables", {}, text::write_renames(swap)};
+  return {schema::request_for(swap)};
 }
 
 void RandomChanges::alter_now_and_then() {
