@@ -17,8 +17,9 @@ std::uint64_t little_endian(const uchar* at, uint bytes) {
   return number;
 }
 
-// Only a column of utf8mb4 can hold escapes. The cluster has one for each collation that it lacks.
+// The cluster has a column of utf8mb4 for each collation that it lacks.
 TextCodec::Escapes escapes_in(const meta::Column& column) {
+  if (is_ascii(column)) return TextCodec::Escapes::of_ascii;
   return charset_of(column.collation) == meta::Charset::utf8mb4 ? TextCodec::Escapes::yes : TextCodec::Escapes::no;
 }
 

@@ -1,12 +1,13 @@
 #include "text_codec.h"
 
+#include "dictionary.h"
+
 namespace ndb::mariadb {
 namespace {
 
 // Plane 15 has the codes of one and two bytes. Those of three exist only in EUC-JP, where all have the same first byte.
 constexpr my_wc_t kFirstEscape = 0xF0000, kFirstLongEscape = 0x100000;
 constexpr char kLongCodeLead = '\x8F';
-constexpr Bytes kEscapeLeads = "\xF3\xF4";  // in UTF-8
 
 const uchar* begin_of(Bytes text) { return reinterpret_cast<const uchar*>(text.data()); }
 
@@ -39,13 +40,8 @@ TextCodec::TextCodec(const CHARSET_INFO* charset, Escapes escapes)
       verbatim_(charset == &my_charset_bin || view_of(charset->cs_name).starts_with("utf8")),
       ascii_based_(my_charset_is_ascii_based(charset) != 0),
       escapes_(escapes == Escapes::yes && !verbatim_ && charset->mbminlen == 1 &&
-               view_of(charset->cs_name) != "latin1") {}
-
-bool TextCodec::has_seven_bits(Bytes text) {
-  char all = 0;
-  for (const char c : text) all = static_cast<char>(all | c);
-  return (all & 0x80) == 0;
-}
+               view_of(charset->cs_name) != "latin1"),
+      is_ascii_(escapes == Escapes::of_ascii) {}
 
 // Takes the first character off the text, and returns its code point or its escape.
 std::optional<my_wc_t> TextCodec::take_character(Bytes* text, bool keeps_ascii_apart) const {
@@ -56,15 +52,10 @@ std::optional<my_wc_t> TextCodec::take_character(Bytes* text, bool keeps_ascii_a
   if (size <= 0) return std::nullopt;
   const Bytes code = text->substr(0, static_cast<std::size_t>(size));
   text->remove_prefix(code.size());
-  if (keeps_ascii_apart) return has_seven_bits(code) ? character : escape_of(code);
+  if (keeps_ascii_apart) return store::has_seven_bits(code) ? character : escape_of(code);
   std::string back;
   if (!escapes_ || (known > 0 && append_character(*charset_, character, &back) && back == code)) return character;
   return escape_of(code);
-}
-
-bool TextCodec::needs_escape(Bytes text) const {
-  std::string scratch;
-  return escapes_ && to_utf8(&text, &scratch) && text.find_first_of(kEscapeLeads) != Bytes::npos;
 }
 
 std::optional<std::string> TextCodec::utf8_of(Bytes text, bool keeps_ascii_apart) const {
@@ -78,6 +69,11 @@ std::optional<std::string> TextCodec::utf8_of(Bytes text, bool keeps_ascii_apart
 
 // A stored text that is all ASCII is read as it is, so no other text may turn into one.
 bool TextCodec::encode(Bytes* text, std::string* scratch) const {
+  if (is_ascii_) {
+    *text = *scratch = store::with_ascii_escapes(*text);
+    const auto catalog = dictionary().catalog();
+    return catalog && (*catalog)->feature_level >= meta::kLevelWithAsciiEscapes;
+  }
   std::optional<std::string> utf8 = utf8_of(*text, false);
   if (utf8 && escapes_ && is_same(*utf8)) utf8 = utf8_of(*text, true);
   if (utf8) *text = *scratch = std::move(*utf8);
@@ -85,6 +81,10 @@ bool TextCodec::encode(Bytes* text, std::string* scratch) const {
 }
 
 bool TextCodec::decode(Bytes* text, std::string* scratch) const {
+  if (is_ascii_) {
+    *text = *scratch = store::without_ascii_escapes(*text);
+    return true;
+  }
   std::string converted;
   converted.reserve(text->size());
   for (const uchar *at = begin_of(*text), *end = at + text->size(); at < end;) {

@@ -6,32 +6,28 @@
 #pragma once
 #include "server.h"
 
-#include "base/bytes.h"
+#include "store/ascii.h"
 
 namespace ndb::mariadb {
 
 class TextCodec {
  public:
-  enum class Escapes : std::uint8_t { no, yes };
+  enum class Escapes : std::uint8_t { no, yes, of_ascii };
   TextCodec(const CHARSET_INFO* charset, Escapes escapes);
 
   // Each replaces `text`, which may then view `scratch`. False: the other side has no such text.
   bool to_utf8(Bytes* text, std::string* scratch) const { return is_same(*text) || encode(text, scratch); }
   bool from_utf8(Bytes* text, std::string* scratch) const { return is_same(*text) || decode(text, scratch); }
 
-  bool uses_escapes() const { return escapes_; }
-  bool needs_escape(Bytes text) const;  // for one of its characters
-
  private:
-  bool is_same(Bytes text) const { return verbatim_ || (ascii_based_ && has_seven_bits(text)); }
-  static bool has_seven_bits(Bytes text);
+  bool is_same(Bytes text) const { return verbatim_ || (ascii_based_ && store::has_seven_bits(text)); }
   std::optional<my_wc_t> take_character(Bytes* text, bool keeps_ascii_apart) const;
   std::optional<std::string> utf8_of(Bytes text, bool keeps_ascii_apart) const;
   bool encode(Bytes* text, std::string* scratch) const;
   bool decode(Bytes* text, std::string* scratch) const;
 
   const CHARSET_INFO* charset_;
-  bool verbatim_, ascii_based_, escapes_;
+  bool verbatim_, ascii_based_, escapes_, is_ascii_;
 };
 
 }  // namespace ndb::mariadb

@@ -9,6 +9,7 @@
 #include "schema/server_image.h"
 #include "sql_definitions.h"
 #include "sql_text.h"
+#include "store/ascii.h"
 
 namespace ndb::changes {
 namespace {
@@ -183,13 +184,14 @@ Result<std::string> SqlRows::long_literal(const feed::Table& table, Bytes key, s
                                           const store::Value& value) {
   const meta::Table& t = *table.definition;
   const std::string variable = fmt::format("@ndb_value_{}", variables_++);
-  const Result<std::string> bytes = long_bytes(t, value);
+  Result<std::string> bytes = long_bytes(t, value);
   if (!bytes && (bytes.error() != Error::row_changed || t.hidden_key() >= 0)) return bytes.failure();
   if (!bytes) {
     out_.put(fmt::format("SET {} = IFNULL((SELECT {} FROM {} WHERE {}), '0');\n", variable,
                          schema::quoted_name(t.columns[column].name), sql_name(t), key_condition(table, key)));
     return variable;
   }
+  if (is_ascii(t.columns[column])) bytes = store::without_ascii_escapes(*bytes);
   out_.put(fmt::format("SET {} = X'';\n", variable));
   for (std::size_t at = 0; at < bytes->size(); at += kLongPieceBytes) {
     out_.put(fmt::format("SET {0} = CONCAT({0}, {1});\n", variable,
@@ -198,7 +200,8 @@ Result<std::string> SqlRows::long_literal(const feed::Table& table, Bytes key, s
   }
   out_.put(require(variable + " IS NOT NULL",
                    fmt::format("'a value has {} bytes; raise max_allowed_packet'", bytes->size())));
-  return is_binary(t.columns[column].type) ? variable : fmt::format("CONVERT({} USING utf8mb4)", variable);
+  const bool takes_bytes = is_binary(t.columns[column].type) || is_ascii(t.columns[column]);
+  return takes_bytes ? variable : fmt::format("CONVERT({} USING utf8mb4)", variable);
 }
 
 Result<std::string> SqlRows::long_bytes(const meta::Table& t, const store::Value& value) {

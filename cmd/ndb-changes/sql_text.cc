@@ -6,6 +6,7 @@
 #include "base/utf8.h"
 #include "meta/names.h"
 #include "schema/mariadb_dialect.h"
+#include "store/ascii.h"
 #include "store/domain.h"
 #include "store/text.h"
 
@@ -26,6 +27,8 @@ std::string value_literal(const meta::Column& column, const store::Value& value)
   if (column.type == Type::float32 || column.type == Type::float64) return fmt::format("{:.17e}", value.d);
   if (column.type == Type::timestamp && value.i == 0) return "0";
   if (column.domain == meta::Domain::enumeration && value.bytes == store::error_member(column.members)) return "0";
+  if (is_ascii(column) && !store::has_seven_bits(value.bytes))
+    return "_ascii " + schema::hex_literal(store::without_ascii_escapes(value.bytes));
   std::string text;
   store::value_to_text(column, value, &text);
   if (column.type <= Type::decimal || column.type == Type::year || column.type == Type::bit) return text;

@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "meta/keys.h"
+#include "store/ascii.h"
 #include "store/long_value.h"
 #include "store/value_head.h"
 
@@ -46,13 +47,15 @@ Result<bool> LongTexts::check(const meta::Table& former, const meta::Table& tabl
     if (!v.reference) continue;
     const meta::Charset charset = charset_of(column.collation);
     const meta::Column& before = former.columns[static_cast<std::size_t>(former.column(column.name))];
-    if (store::includes(charset, charset_of(before.collation))) continue;
+    const bool needs_seven_bits = store::crosses_ascii(before, column);
+    if (!needs_seven_bits && store::includes(charset, charset_of(before.collation))) continue;
     const store::LongValue value = *store::LongValue::of(v.bytes);
     Progress& p = checked_.try_emplace({value.id, charset}, Progress{store::TextCheck(charset)}).first->second;
     while (p.parts < value.parts()) {
       const std::uint64_t last = std::min(value.parts(), p.parts + kPartsInAStep);
       const auto data = fetch_(table.side, value.id, p.parts + 1, last);
       if (!data) return false;
+      if (needs_seven_bits && !store::has_seven_bits(*data)) return store::invalid_text(column);
       p.text.take(*data);
       p.parts = last;
     }

@@ -9,6 +9,7 @@
 #include "client/numbers.h"
 #include "meta/keys.h"
 #include "client/snapshot.h"
+#include "store/ascii.h"
 #include "store/charset.h"
 #include "store/domain.h"
 #include "store/filter.h"
@@ -199,6 +200,7 @@ Failure SideTable::check_text(const meta::Column& column, const Value& v) {
   const bool json = column.domain == meta::Domain::json && v.reference;
   if ((column.collation == meta::Collation::none && !json) || !is_long(column.type)) return {};
   const meta::Charset charset = charset_of(column.collation);
+  if (!v.reference && is_ascii(column) && !store::in_domain(column, v)) return store::out_of_range(column);
   if (!v.reference) return store::valid_text(charset, v.bytes) ? Failure{} : store::invalid_text(column);
   const auto value = LongValue::of(v.bytes);
   std::string claim;
@@ -209,7 +211,13 @@ Failure SideTable::check_text(const meta::Column& column, const Value& v) {
     return f || store::is_json(whole) ? f : store::out_of_range(column);
   }
   store::TextCheck check(charset);
-  if (Failure f = read(v, [&](Bytes piece) { check.take(piece); })) return f;
+  std::uint64_t characters = 0;  // of ascii
+  const auto take = [&](Bytes piece) {
+    check.take(piece);
+    if (is_ascii(column)) characters += store::characters_in(piece);
+  };
+  if (Failure f = read(v, take)) return f;
+  if (column.size_limit != 0 && characters > column.size_limit) return store::out_of_range(column);
   return check.valid() ? Failure{} : store::invalid_text(column);
 }
 

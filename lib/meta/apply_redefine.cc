@@ -2,6 +2,7 @@
 // phases.
 #include "base/probe.h"
 #include "meta/apply_rules.h"
+#include "meta/ascii.h"
 #include "meta/directory_table.h"
 #include "meta/keys.h"
 #include "meta/rebuild.h"
@@ -89,7 +90,7 @@ Failure drop_retired(Change& change, Job* job) {
 }
 
 // The hidden tables of a rebuild. Where two rows could get the same key, the guard says whose the new row is.
-std::vector<Table> tables_of_rebuild(const Table& old, const Table& target) {
+std::vector<Table> tables_of_rebuild(const Table& old, const Table& target, std::uint8_t level) {
   std::vector<Table> tables;
   const auto same = [&](std::uint16_t a, std::uint16_t b) {
     const Column &x = old.columns[a], &y = target.columns[b];
@@ -97,7 +98,8 @@ std::vector<Table> tables_of_rebuild(const Table& old, const Table& target) {
   };
   if (!std::ranges::equal(old.primary_key, target.primary_key, same)) {
     Table& guard = tables.emplace_back(hidden_table(target, {"", target.primary_key}));
-    const std::uint32_t bytes = std::max(limits::kShortKeyBytesMax, key_bytes_max(old));
+    const std::uint32_t escapes = level >= kLevelWithAsciiEscapes ? key_bytes_for_escapes(old) : 0;
+    const std::uint32_t bytes = std::max(limits::kShortKeyBytesMax, key_bytes_max(old) + escapes);
     guard.columns.push_back({.name = "$old key", .type = Type::varbinary, .length = bytes});
     guard.purpose = Purpose::key_guard;
   }
@@ -124,7 +126,7 @@ Failure prepare_target(Change& change, Table* t, Table target, bool rebuild, con
   TableId place = target.id = t->id;
   target.side = t->side;
   if (rebuild) {
-    for (Table& hidden : tables_of_rebuild(*t, target)) place = add(std::move(hidden));
+    for (Table& hidden : tables_of_rebuild(*t, target, change.c.feature_level)) place = add(std::move(hidden));
   } else {
     target.added = t->added;
     target.copies = t->copies;

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "base/text.h"
+#include "meta/ascii.h"
 #include "meta/check_definition.h"
 #include "meta/keys.h"
 #include "meta/names.h"
@@ -36,8 +37,9 @@ std::string wrong_text_index(const Table& t, const FullTextIndex& index) {
 Table word_table(const Table& t, const FullTextIndex& index) {
   Table hidden;
   hidden.name = fmt::format("{}${}", t.name, index.name);
+  const std::uint32_t key_bytes = key_bytes_max(t) + key_bytes_for_escapes(t);
   hidden.columns = {{.name = kWordName, .type = Type::varbinary, .length = kWordKeyBytesMax, .nullable = false},
-                    {.name = "$row", .type = Type::varbinary, .length = key_bytes_max(t), .nullable = false},
+                    {.name = "$row", .type = Type::varbinary, .length = key_bytes, .nullable = false},
                     {.name = "$count", .type = Type::usmallint, .nullable = false}};
   hidden.primary_key = {kWordColumn, kRowKeyColumn};
   hidden.distribution_key = {kWordColumn};

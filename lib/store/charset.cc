@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "base/utf8.h"
+#include "store/ascii.h"
 #include "store/value.h"
 
 namespace ndb::store {
@@ -69,9 +70,10 @@ bool valid_text(Charset charset, Bytes text) {
   for (text = behind_ascii(text); !text.empty(); text = behind_ascii(text)) {
     if (includes(charset, Charset::utf8mb3) && begins_with_surrogate(text)) {
       text.remove_prefix(3);
-    } else if (!has_character(charset, next_character(text))) {
-      return false;
+      continue;
     }
+    const char32_t c = next_character(text);
+    if (charset == Charset::ascii ? !is_ascii_escape(c) : !has_character(charset, c)) return false;
   }
   return true;
 }

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "base/text.h"
+#include "store/ascii.h"
 #include "store/collator.h"
 #include "store/long_value.h"
 
@@ -40,13 +41,12 @@ bool order_members(const meta::Column& c, Bytes text, std::string* ordered) {
   return true;
 }
 
-// MySQL counts a character of latin1 as one byte. Those of a value in parts cannot be counted here.
+// MySQL counts a character of latin1 or ascii as one byte. Those of a value in parts cannot be counted here.
 bool has_room(const meta::Column& c, const Value& v) {
-  const bool latin1 = charset_of(c.collation) == meta::Charset::latin1;
+  const bool counts_characters = charset_of(c.collation) == meta::Charset::latin1 || is_ascii(c);
   const auto parts = v.reference ? LongValue::of(v.bytes) : std::nullopt;
-  if (parts) return parts->bytes <= std::uint64_t{c.size_limit} * (latin1 ? 3 : 1);
-  if (v.bytes.size() <= c.size_limit || !latin1) return v.bytes.size() <= c.size_limit;
-  return std::ranges::count_if(v.bytes, [](char b) { return (b & 0xc0) != 0x80; }) <= c.size_limit;
+  if (parts) return parts->bytes <= std::uint64_t{c.size_limit} * (counts_characters ? 3 : 1);
+  return v.bytes.size() <= c.size_limit || (counts_characters && characters_in(v.bytes) <= c.size_limit);
 }
 
 }  // namespace

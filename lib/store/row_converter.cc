@@ -5,8 +5,10 @@
 #include <forward_list>
 
 #include "base/text.h"
+#include "store/ascii.h"
 #include "store/charset.h"
 #include "store/domain.h"
+#include "store/long_value.h"
 #include "store/text.h"
 
 namespace ndb::store {
@@ -29,6 +31,17 @@ Bytes without_surplus_blanks(const meta::Column& from, const meta::Column& to, B
     return text;
   const Bytes fitting = prefix_of(to, text, to.characters);
   return without_blanks(text).size() <= fitting.size() ? fitting : text;
+}
+
+// client::LongTexts tests the characters of a value in parts.
+Failure check_ascii(const meta::Column& from, const meta::Column& to, const Value& v) {
+  if (!v.reference) {
+    const bool is_text = from.type != meta::Type::decimal;
+    return is_text && crosses_ascii(from, to) && !has_seven_bits(v.bytes) ? invalid_text(to) : Failure{};
+  }
+  const bool has_fitted = is_ascii(from) && from.size_limit != 0 && from.size_limit <= to.size_limit;
+  if (!is_ascii(to) || to.size_limit == 0 || has_fitted) return {};
+  return LongValue::of(v.bytes)->bytes <= to.size_limit ? Failure{} : out_of_range(to);
 }
 }  // namespace
 
@@ -86,6 +99,7 @@ Failure RowConverter::convert(Bytes image, Writer& out, const Value* last) const
       if (values[i].reference && to.domain == meta::Domain::json && from.domain != to.domain)
         return {Error::value_out_of_range,
                 fmt::format("column '{}': a value that is stored in parts cannot become JSON", to.name)};
+      if (Failure f = values[i].kind == Value::Kind::bytes ? check_ascii(from, to, values[i]) : Failure{}) return f;
       if (values[i].is_null() || values[i].reference || same_type(from, to) ||
           (is_integer(from.type) && is_integer(to.type)))
         continue;

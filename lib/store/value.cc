@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "env/limits.h"
+#include "store/ascii.h"
 #include "store/charset.h"
 #include "store/decimal.h"
 #include "store/domain.h"
@@ -145,11 +146,15 @@ Error decimal_to_stored(const meta::Column& c, const Value& v, char* out) {
   return Error::ok;
 }
 
+bool fits_with_escapes(const meta::Column& c, Bytes text) {
+  return text.size() <= length_with_escapes(c) && characters_in(text) <= c.length;
+}
+
 }  // namespace
 
 bool fits_variable(const meta::Column& c, const Value& v) {
   if (v.kind != Value::Kind::bytes || (is_restricted(c) && !in_domain(c, v))) return false;
-  if (!is_long(c.type)) return v.bytes.size() <= c.length && !v.reference;
+  if (!is_long(c.type)) return (v.bytes.size() <= c.length || fits_with_escapes(c, v.bytes)) && !v.reference;
   return v.bytes.size() <= limits::kRowBytesMax && v.reference == LongValue::of(v.bytes).has_value();
 }
 
@@ -211,7 +216,7 @@ std::uint32_t stored_bytes(const meta::Column& c) {
     case Type::varchar:
     case Type::binary:
     case Type::varbinary:
-      return c.length <= limits::kRowBytesMax ? c.length : 0;
+      return c.length <= limits::kRowBytesMax ? length_with_escapes(c) : 0;
     case Type::text:
     case Type::blob:
       return limits::kRowBytesMax;

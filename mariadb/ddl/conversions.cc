@@ -56,12 +56,17 @@ Conversion between_strings(const Field& from, Form form, const Field& to, Form n
       from.has_charset() && to.has_charset() && collation_of(from.charset()) && collation_of(to.charset());
   if ((!same_charset && !are_known) || (form == Form::blob && new_form != Form::blob)) return needs_copy;
   const bool has_all_characters = same_charset || view_of(to.charset()->cs_name) == "utf8mb4";
+  // No other character set has the bytes above 127 that a column of ascii may hold.
+  const bool is_ascii = view_of(from.charset()->cs_name) == "ascii";
+  if (is_ascii && collation_of(from.charset()).has_value() != collation_of(to.charset()).has_value()) return needs_copy;
+  const Conversion with_room = widens_if(same_charset || !is_ascii);
   if (new_form == Form::blob) {
     const std::uint64_t bytes = form == Form::blob ? bytes_of_blob(from) : from.field_length;
     const std::uint64_t growth = same_charset || from.charset()->mbmaxlen > 1 ? 1 : 3;  // of a character in UTF-8
-    return only_if(has_all_characters && bytes_of_blob(to) >= std::min<std::uint64_t>(bytes * growth, UINT32_MAX));
+    const bool has_room = bytes_of_blob(to) >= std::min<std::uint64_t>(bytes * growth, UINT32_MAX);
+    return has_all_characters && has_room ? with_room : needs_copy;
   }
-  if (to.char_length() >= from.char_length() && has_all_characters) return widens;
+  if (to.char_length() >= from.char_length() && has_all_characters) return with_room;
   const bool is_tested = (are_known || !to.has_charset()) && to.char_length() != 0;
   return is_tested && new_form == Form::varying ? may_refuse : needs_copy;
 }

@@ -35,7 +35,7 @@ TEXTS = (*quoted("", " ", "a", "a  ", " a", "A\\0", "é", "€", "я", "漢", "�
                  "123e4567-e89b-12d3-a456-426614174000", "sixteen letters."), "concat('a', space(30))")
 BYTES = ("x'00'", "x'6100'", "x'E9'", "x'81'", "x'FFFE'", "x'EDA080'", "x'9A1B2C3D111142228333444455556666'")
 # The cluster lacks cp1251. Each set has its widest character, and the bytes that this takes there and in the cluster.
-CHARSETS = {"latin1": ("€", 1, 3), "ascii": ("~", 1, 1), "utf8mb3": ("漢", 3, 3), "utf8mb4": ("😀", 4, 4), "cp1251": ("№", 1, 3)}
+CHARSETS = {"latin1": ("€", 1, 3), "ascii": ("~", 1, 3), "utf8mb3": ("漢", 3, 3), "utf8mb4": ("😀", 4, 4), "cp1251": ("№", 1, 3)}
 LONG_VALUE_ROW_BYTES = 600
 
 
@@ -59,15 +59,21 @@ def bit(bits):
     return Type(f"BIT({bits})", "number", ("0", "1", str(2**bits - 1), str(2**(bits - 1))), ("65", "2024"))
 
 
+def stray_bytes(charset, length):
+    return ("x'C3A9'", f"repeat(x'FF', {length})") if charset == "ascii" else ()
+
+
 def text(name, length, charset, collation=""):
     widest, _, stored_bytes = CHARSETS[charset]
     return Type(f"{name}({length}) CHARSET {charset}" + (f" COLLATE {charset}_{collation}" if collation else ""), "string",
-                (f"repeat('x', {length})", f"repeat('{widest}', {length})"), TEXTS, length * stored_bytes + 4)
+                (f"repeat('x', {length})", f"repeat('{widest}', {length})", *stray_bytes(charset, length)), TEXTS,
+                length * stored_bytes + 4)
 
 
 def long_text(name, length, charset):
     widest, own_bytes, _ = CHARSETS[charset]
     edges = (f"repeat('x', {length})", f"repeat('{widest}', {length // own_bytes})", f"concat('a', space({length - 1}))")
+    edges += stray_bytes(charset, length)
     return Type(f"{name} CHARSET {charset}", "string", edges, (*TEXTS, "repeat('y', 256)"), LONG_VALUE_ROW_BYTES)
 
 

@@ -33,6 +33,27 @@ matrix() { python3 "$BATS_TEST_DIRNAME/conversions.py" "$@" "$DB" "$(socket_of 1
   fails 1 'ALTER TABLE t MODIFY v VARCHAR(2)' 1265
 }
 
+@test "a column of ascii keeps bytes above 127, and finds and sorts them as InnoDB does" {
+  local engine answers=()
+  for engine in InnoDB NDBCLUSTER; do
+    on 1 "DROP TABLE IF EXISTS t;
+          CREATE TABLE t (k VARCHAR(600) PRIMARY KEY, c CHAR(2) COLLATE ascii_bin DEFAULT X'80', u VARCHAR(3), body TEXT,
+                          KEY (c), UNIQUE (u(2)), KEY (body(3))) CHARSET ascii ENGINE=$engine;
+          INSERT IGNORE INTO t VALUES (X'C3A9', X'C3A9', X'C3A961', repeat(X'E9', 65535)), (X'E3A9', '~', X'C3A962', ''),
+                                      (repeat(X'FF', 600), X'FF', X'C3AA', X'80'), ('z', '?', '??', '?');
+          INSERT INTO t (k) VALUES (X'E3A9');
+          ALTER TABLE t MODIFY k VARCHAR(700), MODIFY body MEDIUMTEXT"
+    answers+=("$(on 1 "SELECT md5(k), hex(c), hex(u), md5(body) FROM t ORDER BY k;
+                       SELECT hex(c) FROM t FORCE INDEX (c) WHERE c > '?' ORDER BY c DESC;
+                       SELECT hex(max(u)), count(*) FROM t IGNORE INDEX (c) WHERE c LIKE '__';
+                       SELECT hex(c) FROM t WHERE k = _ascii X'C3A9'; SELECT hex(c) FROM t WHERE body LIKE _ascii X'E925'")")
+    fails 1 'ALTER TABLE t MODIFY u VARCHAR(3) CHARSET utf8mb4' 1366
+  done
+  diff <(echo "${answers[0]}") <(echo "${answers[1]}")
+  gives 2 "SELECT length(body) FROM t WHERE k = X'C3A9'" 65535
+  fails 1 "INSERT INTO t (k) VALUES ('é')" 1366
+}
+
 @test "an index on an ENUM shows its direction, and sorts by the members' numbers" {
   on 1 "CREATE TABLE t (e ENUM('z', 'a'), KEY (e DESC)); INSERT INTO t VALUES ('a'), ('z')"
   [[ $(on 2 'SHOW CREATE TABLE t') == *' DESC)'* ]]

@@ -117,3 +117,12 @@ is_equal() { diff -a <(dump "$(socket_of 1)" "$@") <(dump "$MARIADB_DIR/socket" 
   [[ $status -eq 1 && $output == *"--from=$(position)"* ]]
   is_equal
 }
+
+@test "bytes above 127 in a column of ascii arrive as they are" {
+  on 1 "CREATE TABLE t (k VARCHAR(2) PRIMARY KEY, body TEXT) CHARSET ascii;
+        INSERT INTO t VALUES (X'C3A9', repeat(X'E9', 60000)), (X'FF', X'80'), ('??', '')"
+  catch_up
+  on 2 "DELETE FROM t WHERE k = X'FF'"
+  catch_up
+  [ "$(maria -e "SELECT group_concat(hex(k), ':', body = repeat(X'E9', 60000) ORDER BY k) FROM $DB.t")" = 3F3F:0,C3A9:1 ]
+}
