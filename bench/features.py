@@ -7,6 +7,7 @@ Clusters have two data nodes. Ratios compare the medians of alternating runs.
 import contextlib
 import json
 import os
+import shutil
 import statistics
 import subprocess
 import sys
@@ -325,7 +326,9 @@ def rates_of_cockroach():
 
 
 def others():
-    systems = {"ours": rates_of_ours, "valkey": rates_of_valkey, "cockroach": rates_of_cockroach}
+    systems = {"ours": rates_of_ours, "valkey": rates_of_valkey}
+    if shutil.which("cockroach"):
+        systems["cockroach"] = rates_of_cockroach
     turns = [{name: rates() for name, rates in systems.items()} for _ in range(TURNS)]
     return {f"{name}_{kind}_per_second": statistics.median(turn[name][i] for turn in turns)
             for name in systems for i, kind in enumerate(("reads", "writes"))}

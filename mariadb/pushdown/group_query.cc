@@ -33,6 +33,15 @@ bool may_round_averages(const JOIN& join, const Query& query) {
          std::ranges::any_of(items_of(*query.select), is_average);
 }
 
+// The expressions around aggregate functions read their parts from a temporary table, whose columns have no boolean
+// type. JSON would show 1 for true.
+bool may_lose_booleans(const Query& query) {
+  const auto is_around = [](Item& i) { return i.with_sum_func() && i.type() != Item::SUM_FUNC_ITEM; };
+  const auto is_boolean = [&](Item& i) { return !is_around(i) && !i.const_item() && i.type_handler()->is_bool_type(); };
+  return (query.having != nullptr || std::ranges::any_of(items_of(*query.select), is_around)) &&
+         std::ranges::any_of(items_of(*query.select), is_boolean);
+}
+
 // MariaDB leaves room for 22 more digits in a sum, and cuts off what then exceeds 65.
 bool sums_exactly(const Binding::BoundField& f) {
   return f.codec.form() == Form::integer ||
@@ -48,7 +57,7 @@ class GroupQueryReader {
   std::optional<GroupQuery> run(const Query& query) {
     JOIN_TAB* tab = table_.reginfo.join_tab;
     if (tab == nullptr || !takes_pushed_groups(*tab->join) || !is_plain(*tab->join, query) ||
-        may_round_averages(*tab->join, query) || !read_keys(query.group_by))
+        may_round_averages(*tab->join, query) || may_lose_booleans(query) || !read_keys(query.group_by))
       return {};
     for (Item& item : items_of(*query.select)) {
       if (!read_item(item)) return {};
@@ -128,7 +137,8 @@ class GroupQueryReader {
     const Function function = counts ? Function::count : adds ? Function::sum : extreme;
     if (field == nullptr) return read_computed_sum(item, function);
     if (!counts && !(adds ? sums_exactly(*field) : compares_alike(*field, true))) return false;
-    if (!counts && !adds && field->codec.form() == Form::year) return false;  // MariaDB shows the least year 0000 as 0
+    // MariaDB shows an extreme without leading zeros, also the year 0000.
+    if (function == extreme && (field->field->flags & ZEROFILL_FLAG) != 0) return false;
     result_.sums.push_back({&item, field, aggregation_.add({function, field->column})});
     if (const Form form = field->codec.form(); function == extreme && (form == Form::date || form == Form::datetime)) {
       result_.earliest.emplace_back(aggregation_.add({Function::min, field->column}),

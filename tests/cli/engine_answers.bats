@@ -147,3 +147,17 @@ SELECT count(k) FROM t WHERE at = '2020-01-03 00:00:00.25'
 SELECT id, (SELECT count(d) FROM t WHERE k = 2.5 AND at IS NOT NULL) FROM t WHERE id = 1
 SQL
 }
+
+@test "an expression around an aggregate sees the types of its parts" {
+  like_innodb <<'SQL'
+CREATE TABLE t (id INT PRIMARY KEY, a INT, z INT(5) ZEROFILL, y YEAR, f FLOAT, p DOUBLE(6,2), at TIME(2), KEY (a), KEY (z))
+INSERT INTO t VALUES (1, 1, 1, 0, 0.1, 1.5, '1:00'), (2, 2, 2, 2020, 1.1, 2, '2:00')
+SELECT json_array(max(a = 2), min(id > 5), max(IF(a = 1, TRUE, FALSE))) FROM t
+SELECT json_array(a = 1, count(*)) FROM t GROUP BY a
+SELECT count(a) FROM t HAVING json_array(max(a = 1)) = '[true]'
+SELECT max(z), concat(max(z)), count(a) FROM t
+SELECT concat(z, count(*)) FROM t GROUP BY z
+SELECT min(y), concat(min(y)) FROM t
+SELECT concat(max(f)), json_array(min(f), max(p), max(at)), hex(max(f)), max(at) + 0, concat(max(p)) FROM t
+SQL
+}
