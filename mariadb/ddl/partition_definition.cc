@@ -33,6 +33,10 @@ Failure check_defined_as_partition(TABLE& table, TABLE& partitioned, partition_e
   const TABLE_SHARE &own = *table.s, &wanted = *partitioned.s;
   if (!is_ours(own.db_type()) || own.sequence != nullptr || table.part_info != nullptr)
     return server_error(ER_TABLES_DIFFERENT_METADATA);
+  const auto format_of = [](const TABLE_SHARE& s) {
+    return s.row_type == ROW_TYPE_DEFAULT ? ROW_TYPE_DYNAMIC : s.row_type;
+  };
+  if (format_of(own) != format_of(wanted)) return server_error(ER_PARTITION_EXCHANGE_DIFFERENT_OPTION, "ROW_FORMAT");
   CreationClauses clauses;
   if (!clauses.read(partitioned)) return {Error::bad_definition, {}};
   clauses.options.db_type = own.db_type();  // the engine has two names

@@ -44,7 +44,10 @@ bool is_made_of_literals(Item* item, int depth, std::vector<Field*>* columns) {
 
 }  // namespace
 
-bool is_plain_constant(Item* item) { return item->const_item() && is_made_of_literals(item, kNestingMax, nullptr); }
+// MariaDB aborts if a row is asked for its value or its type of field.
+bool is_plain_constant(Item* item) {
+  return item->const_item() && item->cmp_type() != ROW_RESULT && is_made_of_literals(item, kNestingMax, nullptr);
+}
 
 bool is_plain_expression(Item* item, std::vector<Field*>* columns) {
   return is_made_of_literals(item, kNestingMax, columns);

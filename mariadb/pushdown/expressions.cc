@@ -61,9 +61,8 @@ Term compared(Item_func::Functype how, const Term& x, const Term& y) {
 }
 
 bool is_exact_number(const Item& item) {
-  const enum_field_types type = item.field_type();
-  return (item.cmp_type() == INT_RESULT || item.cmp_type() == DECIMAL_RESULT) && type != MYSQL_TYPE_YEAR &&
-         type != MYSQL_TYPE_BIT;
+  return (item.cmp_type() == INT_RESULT || item.cmp_type() == DECIMAL_RESULT) && item.field_type() != MYSQL_TYPE_YEAR &&
+         item.field_type() != MYSQL_TYPE_BIT;
 }
 
 Term number_constant(Item& item) {
@@ -303,9 +302,9 @@ std::optional<std::string> text_constant(Item* constant, const Binding::BoundFie
 
 std::optional<std::int64_t> time_constant(Item* constant) {
   constant = without_cache(constant);
+  if (!is_plain_constant(constant)) return std::nullopt;
   const enum_field_types type = constant->field_type();
-  if (!is_plain_constant(constant) ||
-      (type != MYSQL_TYPE_DATE && type != MYSQL_TYPE_DATETIME && constant->cmp_type() != STRING_RESULT))
+  if (type != MYSQL_TYPE_DATE && type != MYSQL_TYPE_DATETIME && constant->cmp_type() != STRING_RESULT)
     return std::nullopt;
   THD* thd = current_thd;
   const TrialConversion trial(thd);

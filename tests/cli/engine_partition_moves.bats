@@ -131,3 +131,13 @@ END
   ndb-restore -c "$second" --to-epoch=latest --include-databases="$DB" "$DIR/backups"
   diff <(rows) <(rows -c "$second")
 }
+
+@test "a table must have the partition's ROW_FORMAT" {
+  like innodb <<END
+$TABLES; ALTER TABLE u ROW_FORMAT=COMPACT; ALTER TABLE w ROW_FORMAT=REDUNDANT;
+ALTER TABLE t ${MOVES[0]};
+ALTER TABLE t ${MOVES[2]};
+ALTER TABLE u ROW_FORMAT=DYNAMIC; ALTER TABLE t ${MOVES[0]}; SELECT * FROM u;
+END
+  [ "$(grep -c ERROR "$DIR/innodb")" -eq 2 ]
+}
