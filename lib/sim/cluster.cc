@@ -289,6 +289,11 @@ void Cluster::look_for_restarts(const meta::Catalog& c) {
       p.durable_rounds++;
     }
   }
+  for (NodeId id = 1; id <= data_nodes() && c.version >= checks_.newest();
+       id++) {  // one that joins a group fetches rows
+    const meta::Node* n = c.node(id);
+    if (n != nullptr && n->state != meta::NodeState::in_sync) processes_[data_[id - 1u]].durable_rounds = 0;
+  }
   for (const auto& [id, g] : c.groups) {
     if (g.restarted <= restart_seen_) continue;
     restart_seen_ = g.restarted;

@@ -136,6 +136,7 @@ void Network::give_up(std::uint32_t connection, std::uint32_t life, unsigned dir
   c->pipe[direction].items.clear();
   c->pipe[direction].bytes = 0;
   c->pipe[direction].stalled = c->pipe[direction].unacked = false;
+  c->end[direction].lost = true;  // a paused sender may write again before it hears of this
   End& other = c->end[1 - direction];
   if (!other.gone) {
     other.half_open = true;

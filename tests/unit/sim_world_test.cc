@@ -270,6 +270,35 @@ TEST_CASE("a short cut delays, a long one breaks") {
   CHECK(!p.notes.order_broken);
 }
 
+TEST_CASE("nothing follows what a connection has lost while its sender was paused") {
+  struct Ticker : env::Machine {
+    env::LinkId link = 0;
+    std::uint64_t sent = 0;
+    void step(Time now, const env::Event& e, env::Outbox& out) override {
+      if (e.kind == env::EventKind::start) out.connect(7, "server", 99, false);
+      if (e.kind == env::EventKind::link_up) link = e.link;
+      if (e.kind == env::EventKind::link_down) link = 0;
+      if (link != 0 && e.kind == env::EventKind::timer) put(out, link, kPing, ++sent);
+      out.wake_at(now + kMillisecond);
+    }
+  };
+  Pair p(6);
+  p.world.network().settings.keep_alive_most = 3600 * kSecond;
+  p.world.spec(p.client).make = [](const sim::StartInfo&) { return std::make_unique<Ticker>(); };
+  p.world.start(p.server);
+  p.world.start(p.client);
+  p.world.run_for(kSecond / 10);
+  p.world.network().cut(p.client, p.server);
+  p.world.run_for(kSecond / 10);
+  p.world.pause(p.client);
+  p.world.run_for(11 * kSecond);
+  p.world.network().heal(p.client, p.server);
+  p.world.resume(p.client);
+  p.world.run_for(kSecond);
+  CHECK(p.notes.pings > 0);
+  CHECK(p.notes.last_ping == p.notes.pings);
+}
+
 TEST_CASE("a broken connection loses a tail and both ends hear of it") {
   Pair p(5);
   p.world.start(p.server);
