@@ -79,6 +79,10 @@ Result<meta::CommandBody> command_in(const Context& context, const Request& r, s
   if (old == nullptr) return Failure{Error::no_such_table, fmt::format("no such table: '{}'", r.text("from"))};
   if (based_on != 0 && based_on != fingerprint(*old))
     return Failure{Error::version_moved, fmt::format("table \"{}\" was altered meanwhile", old->name)};
+  // The origins count the columns of the version that the requester has seen.
+  const auto expected = static_cast<Version>(std::max<std::int64_t>(r.number("expect_version"), 0));
+  if (expected != 0 && (expected < context.seen->changed_version || expected > context.seen->version))
+    return Failure{Error::version_moved, fmt::format("version {} is not the current one; look again", expected)};
   const auto parsed = text::parse_table(r.bulk, true);
   const auto origins = parsed ? text::parse_origins(r.text("origins")) : parsed.failure();
   const auto change = origins ? schema::change_by_origins(*old, parsed->table, *origins) : origins.failure();
