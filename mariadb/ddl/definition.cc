@@ -227,13 +227,15 @@ bool surely_fits(const meta::Table& t) {
   return bytes <= limits::kRowBytesMax;
 }
 
-// A row has room for less than MariaDB's. The widest columns that are in no key are stored like TEXT.
+// A row has room for less than MariaDB's. The widest columns are stored like TEXT; one that is in a key only if it
+// could exceed a row by itself.
 void fit_row(const TABLE& form, meta::Table* t) {
   while (!surely_fits(*t)) {
     meta::Column* widest = nullptr;
     for (Field** f = form.field; *f != nullptr; f++) {
       const int number = t->column(view_of((*f)->field_name));
-      if (number < 0 || ((*f)->flags & PART_KEY_FLAG) != 0 || form_of(**f) != Form::varying) continue;
+      const bool stays = ((*f)->flags & PART_KEY_FLAG) != 0 && (*f)->field_length <= limits::kRowBytesMax;
+      if (number < 0 || stays || form_of(**f) != Form::varying) continue;
       meta::Column& c = t->columns[static_cast<std::size_t>(number)];
       if (!is_long(c.type) && (widest == nullptr || c.length > widest->length)) widest = &c;
     }
@@ -433,6 +435,7 @@ Result<meta::Table> definition_of(THD* thd, TABLE& form, const TableName& name, 
   }
   if (form.s->sequence != nullptr) add_sequence_state(&t);
   if (partitions != nullptr) apply_partitions(*partitions, &t);
+  if (t.columns.empty()) return unsupported("a table that has only virtual columns");
   if (t.primary_key.empty()) add_hidden_key(&t);
   note_server_rules(form, &t);
   if (Failure f = apply_comment(thd, &t)) return f;

@@ -176,3 +176,16 @@ BEGIN NOT ATOMIC DECLARE r ROW(a INT, b INT) DEFAULT (2, 2); DELETE FROM t WHERE
 SELECT * FROM t ORDER BY id
 SQL
 }
+
+@test "a VARCHAR that is longer than a row has indexes on its prefix" {
+  like_innodb <<'SQL'
+CREATE TABLE t (id INT PRIMARY KEY, v VARCHAR(65000)) CHARSET latin1
+INSERT INTO t VALUES (1, repeat('ab', 30000)), (2, 'abc'), (3, NULL)
+CREATE INDEX short ON t (v(2))
+ALTER TABLE t ADD UNIQUE (v(10))
+INSERT IGNORE INTO t VALUES (4, repeat('ab', 5)), (5, repeat('b', 65000))
+SELECT id, length(v) FROM t FORCE INDEX (short) WHERE v LIKE 'ab%' OR v > 'b' ORDER BY id
+SELECT id FROM t FORCE INDEX (v) WHERE v = repeat('ab', 30000)
+SQL
+  fails 1 'CREATE TABLE computed (n INT AS (1))' 1235 'only virtual columns'
+}
