@@ -99,6 +99,12 @@ class ha_ndb::TextMatches final : public FT_INFO {
   std::deque<std::string> fetched_;  // the rows of the next hits
 };
 
+static std::string in_lower_case(Bytes word) {
+  std::string lower(2 * word.size(), '\0');
+  lower.resize(my_charset_utf8mb4_bin.casedn(word.data(), word.size(), lower.data(), lower.size()));
+  return lower;
+}
+
 FT_INFO* ha_ndb::ft_init_ext(uint flags, uint key, String* query) {
   constexpr double kCountedRowsMax = 10'000;  // for the ranks; of more rows, an estimate does as well
   if (key == NO_SUCH_KEY) return my_error(ER_TABLE_HAS_NO_FT, MYF(0)), nullptr;
@@ -117,16 +123,16 @@ FT_INFO* ha_ndb::ft_init_ext(uint flags, uint key, String* query) {
   }
   Bytes text(query->ptr(), query->length());
   std::string scratch;
-  if (!binding_->bound(*table->field[table->key_info[key].key_part[0].fieldnr - 1])
-           ->codec.text()
-           .to_utf8(&text, &scratch))
-    text = {};
+  const Field& field = *table->field[table->key_info[key].key_part[0].fieldnr - 1];
+  if (!binding_->bound(field)->codec.text().to_utf8(&text, &scratch)) text = {};
   const TextSearch::Mode mode = (flags & FT_BOOL) != 0     ? TextSearch::Mode::boolean
                                 : (flags & FT_EXPAND) != 0 ? TextSearch::Mode::expanded
                                                            : TextSearch::Mode::natural;
   const std::size_t index = binding_->key(key).fulltext;
   counters.scans++;
-  auto hits = TextSearch(rows, cluster_table(), index, x.interrupted).run(text, mode, table_rows);
+  TextSearch search(rows, cluster_table(), index, x.interrupted);
+  if (!view_of(field.charset()->coll_name).ends_with("_ci")) search.set_lower_case(in_lower_case);
+  auto hits = search.run(text, mode, table_rows);
   if (hits.error() == Error::bad_definition) my_message(ER_PARSE_ERROR, hits.failure().text.c_str(), MYF(0));
   if (!hits) return fail(hits.failure()), nullptr;
   return new TextMatches(*this, index, rows, std::move(*hits));

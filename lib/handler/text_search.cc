@@ -111,13 +111,23 @@ Failure TextSearch::read_texts(const Matches& rows,
   return {};
 }
 
+bool TextSearch::continues_with(Bytes text, std::span<const std::string> keys) const {
+  store::Word word;
+  return std::ranges::all_of(keys, [&](const std::string& key) {
+    return rules_.next_word(&text, &word) &&
+           (rules_.key_of(word.text) == key || (lower_case_ && rules_.key_of(lower_case_(word.text)) == key));
+  });
+}
+
 // A phrase lies within one column, but words are near each other across columns.
 bool TextSearch::has_phrase(const Texts& texts, const std::vector<std::string>& keys, std::uint64_t distance) const {
   std::vector<std::string> words;
   for (Bytes text : texts) {
-    if (distance == 0) words.clear();
-    for (store::Word word; rules_.next_word(&text, &word);) words.push_back(rules_.key_of(word.text));
-    if (distance == 0 && std::search(words.begin(), words.end(), keys.begin(), keys.end()) != words.end()) return true;
+    for (store::Word word; rules_.next_word(&text, &word);) {
+      std::string key = rules_.key_of(word.text);
+      if (distance == 0 && key == keys.front() && continues_with(text, std::span(keys).subspan(1))) return true;
+      if (distance != 0) words.push_back(std::move(key));
+    }
   }
   return distance != 0 && has_words_near(words, keys, distance);
 }

@@ -25,6 +25,8 @@ class TextSearch {
   // `index`: its place in the table's definition. The table must outlive this.
   TextSearch(CommittedRows rows, const client::Table& table, std::size_t index, std::function<bool()> interrupted);
 
+  // For a collation that minds case. InnoDB still compares the words behind the first of a phrase in lower case.
+  void set_lower_case(std::function<std::string(Bytes)> of_word) { lower_case_ = std::move(of_word); }
   Result<std::vector<Hit>> run(Bytes query, Mode mode, double table_rows);  // the best first
 
  private:
@@ -52,6 +54,7 @@ class TextSearch {
   Failure expand(Matches* rows);
   using Texts = std::vector<std::string>;  // of the index's columns
   Failure read_texts(const Matches& rows, const std::function<void(const std::string& key, const Texts&)>& each);
+  bool continues_with(Bytes text, std::span<const std::string> keys) const;
   bool has_phrase(const Texts& texts, const std::vector<std::string>& keys, std::uint64_t distance) const;
 
   CommittedRows rows_;
@@ -59,6 +62,7 @@ class TextSearch {
   const meta::FullTextIndex& index_;
   store::WordRules rules_;
   std::function<bool()> interrupted_;
+  std::function<std::string(Bytes)> lower_case_;
   std::map<std::pair<std::string, bool>, WordList> lists_;
 };
 

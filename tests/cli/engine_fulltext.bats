@@ -82,3 +82,12 @@ END
   ndb-restore "$DIR/backups" --include-databases="$DB"
   gives 2 "$counts" '0;30;2970'
 }
+
+@test "in a binary collation, a phrase meets capitals as it does in InnoDB" {
+  like innodb <<'END'
+CREATE TABLE t (id INT PRIMARY KEY, body TEXT, FULLTEXT (body)) COLLATE utf8mb4_bin;
+INSERT INTO t VALUES (1, 'green Tea tea'), (2, 'green Tea'), (3, 'Green tea green'), (4, 'tea green TEA'), (5, 'green tea');
+SELECT id FROM t WHERE MATCH (body) AGAINST ('"green tea"' IN BOOLEAN MODE) ORDER BY id;
+END
+  [ "$(wc -l <"$DIR/innodb")" -gt 2 ]
+}
