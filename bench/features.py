@@ -121,8 +121,11 @@ def feeds(source, target):
         time.sleep(0.2)
         return max((1000 * s["lag_seconds"] for s in target.answer("ndb-apply", "--status")["sources"]), default=0)
 
+    def update(operations, *options):  # the table stays, so that a feed finds it whenever it starts
+        return bench(source, "--table=hot", f"--rows={HOT_ROWS}", "--existing", "--phases=update", f"--operations={operations}", *options)
+
     def full_speed():
-        return updates(source, 1_000_000)["ops_per_second"]
+        return update(1_000_000)["ops_per_second"]
 
     alone, followed, ages = [], [], []
     for _ in range(TURNS + 2):
@@ -132,7 +135,7 @@ def feeds(source, target):
         ages += seen
     rate = statistics.median(followed)
     with follower(source, f"{PROGRAMS}/ndb-apply", "-c", target.connectstring), repeating(applied_ms_ago) as lags:
-        updates(source, 250_000, "--rate=50000")
+        update(250_000, "--rate=50000")
     return {"feed_changes_per_second": rate, "feed_lag_ms": max(ages), "apply_lag_ms": statistics.median(lags),
             "feed_writer_ratio": rate / statistics.median(alone)}
 
