@@ -15,7 +15,7 @@ namespace {
 
 static_assert(os::Ticker::kPeriod <= wire::kClientIntervalMin);
 
-class LoopHost : public client::Host {
+class LoopHost final : public client::Host {
  public:
   explicit LoopHost(env::Machine& machine) : loop_(std::make_unique<os::Loop>(machine, options_for(machine))) {
     auto* client = dynamic_cast<client::ClientMachine*>(&machine);

@@ -15,8 +15,9 @@ bool DefinitionFeed::reach(Time now, ClientMachine& m, View view) {
   const bool reached = journal_.reach(now, m, opened_ ? view : std::max(view, m.catalog()->view));
   for (auto& events = journal_.events(); !events.empty(); events.pop_front()) {
     const meta::SchemaEvent& e = coming_.emplace_back(std::move(events.front()));
-    if (!e.before && !e.after) continue;
-    std::shared_ptr<Fate>& fate = fates_[e.before ? e.before->id : e.after->id];
+    const meta::Table* table = (e.before ? e.before : e.after).table.get();
+    if (table == nullptr) continue;
+    std::shared_ptr<Fate>& fate = fates_[table->id];
     if (!fate) fate = std::make_shared<Fate>();
     *fate = {e.after, e.number, e.truncates() ? e.number : fate->emptied, std::move(fate->identified)};
     if (e.before && e.after && !e.replaces() && e.before.identity != e.after.identity &&

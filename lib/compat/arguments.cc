@@ -180,10 +180,14 @@ const Arguments::Entry* Arguments::last(std::string_view key) const {
   return found == entries_.rend() ? nullptr : &*found;
 }
 
-bool Arguments::flag(std::string_view key, bool otherwise) const { return has(key) ? last(key)->on : otherwise; }
+bool Arguments::flag(std::string_view key, bool otherwise) const {
+  const Entry* entry = last(key);
+  return entry != nullptr ? entry->on : otherwise;
+}
 
 std::optional<std::string> Arguments::value(std::string_view key) const {
-  return has(key) ? last(key)->value : std::nullopt;
+  const Entry* entry = last(key);
+  return entry != nullptr ? entry->value : std::nullopt;
 }
 
 std::string Arguments::text(std::string_view key, std::string_view otherwise) const {

@@ -32,7 +32,8 @@ bool is_sized_by_host(const Config& c, const Node& n) { return is_automatic(c, n
 // Rows get three quarters of what the program and the disk cache leave. The rest is for transactions, scans and feeds.
 std::optional<std::uint64_t> automatic_data_memory(const Config& c, const Node& n, std::uint64_t host_bytes) {
   if (!is_automatic(c, n)) return std::nullopt;
-  const std::uint64_t total = is_sized_by_host(c, n) ? host_bytes / data_nodes_on_host(c, n) : total_memory(c, n);
+  const std::uint64_t total =
+      is_sized_by_host(c, n) ? host_bytes / std::max<std::uint64_t>(data_nodes_on_host(c, n), 1) : total_memory(c, n);
   if (total == 0) return std::nullopt;
   const std::uint64_t fixed = kProgramBytes + effective_number(c, n, "DiskPageBufferMemory");
   const std::uint64_t mebibytes = (total - std::min(total, fixed)) / 4 * 3 >> 20;

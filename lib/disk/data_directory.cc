@@ -284,8 +284,9 @@ void DataDirectory::write(store::FileId file, std::uint64_t offset, std::shared_
 void DataDirectory::read(store::FileId file, std::uint64_t offset, std::size_t bytes, std::uint64_t tag) {
   Impl& d = *impl_;
   Impl::Request& r = d.new_request(file, tag);
-  NDB_CHECK(r.file != nullptr);
-  const std::size_t unit = d.options.key != nullptr ? kDataBlock : r.file->sector_bytes;
+  const auto* source = r.file.get();
+  NDB_CHECK(source != nullptr);
+  const std::size_t unit = d.options.key != nullptr ? kDataBlock : source->sector_bytes;
   r.skip = offset % unit;
   r.offset = offset - r.skip;
   r.bytes = bytes;

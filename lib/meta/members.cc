@@ -4,7 +4,10 @@
 
 namespace ndb::meta {
 
-std::uint32_t wanted_replicas(const Catalog& c) { return c.config() != nullptr ? c.config()->replicas : c.replicas; }
+std::uint32_t wanted_replicas(const Catalog& c) {
+  const auto* config = c.config();
+  return config != nullptr ? config->replicas : c.replicas;
+}
 
 bool is_newcomer(const Catalog& c, const Node& n) {
   const Group* g = c.group(n.group);

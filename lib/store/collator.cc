@@ -116,7 +116,7 @@ Collator::Collator(Collation collation)
   rank_weights();
   quick_.fill(kSlow);
   for (unsigned byte = 0; byte < 0x80; byte++) {
-    Weights w;
+    Weights w{};
     find(byte, &w);
     if (w.count == 1 && w.at[0] >= blank_) quick_[byte] = ranks_[w.at[0]];
   }

@@ -11,7 +11,7 @@ LoadCharts::LoadCharts(const std::vector<LoadSample>& samples) {
     waits.series[0].values.push_back(static_cast<double>(s.read_p99_us));
     waits.series[1].values.push_back(static_cast<double>(s.transaction_p99_us));
     const double passed = last == nullptr ? 0 : s.at_s - last->at_s;
-    const bool more = passed > 0 && s.rows_moved > last->rows_moved;
+    const bool more = last != nullptr && passed > 0 && s.rows_moved > last->rows_moved;
     moved.series[0].values.push_back(more ? static_cast<double>(s.rows_moved - last->rows_moved) / passed : 0);
     last = &s;
   }
