@@ -16,6 +16,7 @@ setup() {
 teardown() {
   [ -z "${LISTENER:-}" ] || kill "$LISTENER"
   [ -z "${SERVER:-}" ] || kill -9 "$SERVER" || true
+  chmod -R u+rwX "$DIR" || true # only root removes what a test has protected
   rm -rf "$DIR"
 }
 
