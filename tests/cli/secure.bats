@@ -5,7 +5,7 @@ load cluster.bash
 intruder() { python3 -B "$BATS_TEST_DIRNAME/intruder.py" "$@"; }
 cert() { ndb-cert "$@" --dir="$CA"; }
 as() { NDB_TLS_SEARCH_PATH=$CA/$1 "${@:2}"; }
-node() { start_node "$@" --ndb-tls-search-path="$CA" --filesystem-password-file="$PASSWORD"; }
+node() { start_node "$@" --port-file="$DIR/node$1.port" --ndb-tls-search-path="$CA" --filesystem-password-file="$PASSWORD"; }
 value() { ndb-sql --format=tsv -e "$1" | tail -n 1; }
 # refused WORDS COMMAND..
 refused() {
@@ -40,7 +40,7 @@ setup_file() {
 }
 teardown_file() { stop_cluster; }
 setup() {
-  NODE_PORT=$(ss -Hltnp | sed -n "s/.*127.0.0.1:\([0-9]*\) .*pid=$(cat "$DIR/node1.started"),.*/\1/p")
+  NODE_PORT=$(cat "$DIR/node1.port") # only root can see the sockets of a process that forbids core files
 }
 
 @test "ndb-cert can be repeated, and keeps keys to their owner" {
