@@ -235,7 +235,8 @@ void Mover::finish(Task& t) {
 void Mover::send_batch(Task& t, std::uint32_t hold, std::uint64_t start, FragmentId to, std::uint32_t rows,
                        Bytes changes) {
   const std::uint64_t number = next_batch_++;
-  if (!send(t, number, t.batches[number] = {to, 0, hold, start, rows}, changes)) fail_batch(t, number, now_ + kRetry);
+  if (!send(t, number, t.batches[number] = {to, 0, hold, start, rows, t.rows_max}, changes))
+    fail_batch(t, number, now_ + kRetry);
 }
 
 // False: the new fragment has no primary, or it is out of reach.
@@ -296,7 +297,7 @@ void Mover::pump_copy(Time now, Task& t) {
     scratch_.clear();
     const FragmentId to = t.targets[t.target];
     const std::uint64_t start = t.cursor;
-    Taken k = rows_.take(t.from, to, t.cursor, pace_.rows(kBatchRows, kCopyBeside), scratch_);
+    Taken k = rows_.take(t.from, to, t.cursor, std::min(t.rows_max, pace_.rows(kBatchRows, kCopyBeside)), scratch_);
     pace_.moved(k.rows);
     t.waiting += k.waiting;
     if (k.again) {
@@ -413,7 +414,13 @@ void Mover::on_move_ack(Time now, const wire::Message& m) {
     wish(now);
     return;
   }
-  if (w.error != Error::ok && !is_temporary(w.error)) t->error = w.error;
+  const std::size_t fewer = std::min<std::size_t>(i->second.rows, i->second.limit) / 2;
+  if (w.error == Error::txn_too_large && fewer != 0) {
+    NDB_PROBE("reorg.batch_too_large");
+    t->rows_max = std::min(t->rows_max, fewer);
+  } else if (w.error != Error::ok && !is_temporary(w.error) && phase_ == meta::Phase::copying) {
+    t->error = w.error;  // in a later phase, the job can only go forward
+  }
   const Time retry = now + (w.error == Error::redo_full ? kRetryFull : kRetry);
   if (i->second.in_doubt && w.error != Error::ok) {  // this node may not be the primary, so it proves nothing
     i->second.node = 0;

@@ -61,6 +61,7 @@ class Mover {
     std::uint32_t hold = 0;
     std::uint64_t start = 0;  // cursor to go back to when it fails
     std::uint32_t rows = 0;
+    std::size_t limit = 0;  // its task's rows_max at that time
     bool in_doubt = false;  // its link broke: it may still arrive
   };
   struct Task {  // one fragment whose primary is here, in one phase
@@ -69,9 +70,10 @@ class Mover {
     std::size_t target = 0;  // copying: which one is being filled
     std::uint64_t cursor = 0;
     std::map<std::uint64_t, Batch> batches;
-    std::uint32_t waiting = 0;     // rows in lock queues
-    std::uint16_t lo = 0, hi = 0;  // deciding
-    std::set<FragmentId> asked;    // whose answers to this attempt are awaited
+    std::size_t rows_max = kBatchRows;  // it shrinks until a batch fits the receiver's share of its redo log
+    std::uint32_t waiting = 0;          // rows in lock queues
+    std::uint16_t lo = 0, hi = 0;       // deciding
+    std::set<FragmentId> asked;         // whose answers to this attempt are awaited
     std::uint32_t attempt = 0;
     std::vector<store::BucketSum> sums;  // sums here of [lo, hi), when the others were requested
     std::uint32_t differences = 0;       // in succession, although nothing changed

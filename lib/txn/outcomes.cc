@@ -90,11 +90,13 @@ std::uint64_t Outcomes::encode_after(std::uint64_t session, std::size_t bytes_ma
   w.u32(0);
   std::uint32_t n = 0;
   for (std::uint64_t s : rest) {
-    if (w.size() - head_at >= bytes_max) {
+    const std::size_t before = w.size();
+    encode_session(s, w);
+    if (n > 0 && w.size() - head_at > bytes_max) {
+      w.truncate(before);
       w.patch(head_at, n);
       return session;
     }
-    encode_session(s, w);
     n++;
     session = s;
   }

@@ -50,9 +50,9 @@ class Outcomes {
     return shortly_after(i == sessions_.end() ? evicted_ : i->second->evicted_before, began);
   }
   bool evicted_lately(Time now) const { return shortly_after(evicted_, now); }
-  // Writes the outcomes of sessions with ids above `session` (0 = from the first), about `bytes_max` bytes. Returns the
-  // last session written, UINT64_MAX at the end. merge() adds such outcomes to this object; of two transaction numbers
-  // that share a slot the newer one stays.
+  // Writes the outcomes of sessions with ids above `session` (0 = from the first): as many as fit `bytes_max`, but at
+  // least one. Returns the last session written, UINT64_MAX at the end. merge() adds such outcomes to this object; of
+  // two transaction numbers that share a slot the newer one stays.
   std::uint64_t encode_after(std::uint64_t session, std::size_t bytes_max, Writer& w) const;
   bool merge(Reader& r, Time now);
   // Not a transaction: its outcome arrives in a new fragment after all those of an old one, in the view of cleaning.

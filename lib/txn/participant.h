@@ -142,6 +142,7 @@ class Participant {
   void append(std::uint32_t id, RecordKind kind);
   Bytes changes_of_record(std::uint32_t id);
   Error admit_record(std::uint32_t id) const;
+  std::size_t piece_bytes(const Branch& branch) const;
   Error admit_piece(std::uint32_t id);
   void continue_pieces(std::uint32_t id);
   void append_piece(std::uint32_t id);

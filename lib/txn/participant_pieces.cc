@@ -14,9 +14,17 @@ constexpr Time kPatience = 2 * kSecond;             // for its turn, and for eac
 constexpr Time kCheckpointPatience = 60 * kSecond;  // the same if the redo log may have to turn over
 }  // namespace
 
+// Where a redo log grants little, pieces are so small that no record takes more than half of that.
+std::size_t Participant::piece_bytes(const Branch& branch) const {
+  const std::size_t usual = context_.piece_bytes();
+  if (branch.changes.size() <= limits::kPageBytes || !space_.takes_any_size()) return usual;
+  const std::uint64_t fitting = space_.smallest_share(*branch.replica) / (2 * kPiecesAtLeast);
+  return fitting == 0 ? usual : std::min<std::uint64_t>(usual, fitting);
+}
+
 bool Participant::needs_pieces(std::uint32_t id) const {
   const Branch& branch = branches_[id];
-  return branch.changes.size() > kPiecesAtLeast * context_.piece_bytes() && branch.live > 0 &&
+  return branch.changes.size() > kPiecesAtLeast * piece_bytes(branch) && branch.live > 0 &&
          branch.replica->stager != id && context_.catalog->feature_level >= meta::kLevelWithPieces;
 }
 
@@ -41,8 +49,8 @@ Error Participant::admit_piece(std::uint32_t id) {
     r.stager = id;
     r.stager_bytes = branch.changes.size();
   }
-  if (r.stager != id || r.buffer.size() > kWindowPieces * context_.piece_bytes()) return Error::stream_full;
-  return space_.admit_piece(r, std::min(branch.changes.size(), context_.piece_bytes() + limits::kPageBytes));
+  if (r.stager != id || r.buffer.size() > kWindowPieces * piece_bytes(branch)) return Error::stream_full;
+  return space_.admit_piece(r, std::min(branch.changes.size(), piece_bytes(branch) + limits::kPageBytes));
 }
 
 void Participant::continue_pieces(std::uint32_t id) {
@@ -74,8 +82,9 @@ void Participant::append_piece(std::uint32_t id) {
   changes_.u32(branch.staged_bytes);
   const std::size_t from = branch.staged_upto;
   Bytes rest = branch.changes.view().substr(from);
+  const std::size_t enough = piece_bytes(branch);
   std::uint32_t count = 0;
-  for (ChangeView c; branch.staged_upto - from < context_.piece_bytes() && next_change(rest, &c);) {
+  for (ChangeView c; branch.staged_upto - from < enough && next_change(rest, &c);) {
     const std::size_t at = std::exchange(branch.staged_upto, branch.changes.size() - rest.size());
     if (c.head.kind == ChangeKind::none) continue;
     changes_.raw(branch.changes.view().substr(at, branch.staged_upto - at));

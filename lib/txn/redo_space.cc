@@ -47,9 +47,14 @@ Error RedoSpace::admit(const Replica& r, std::size_t bytes) const {
   return admit_piece(r, bytes);
 }
 
+std::uint64_t RedoSpace::smallest_share(const Replica& r) const {
+  std::uint64_t least = share();
+  for (const RemoteReplica& p : r.remotes) least = std::min(least, shares_[place(p.node, p.worker)]);
+  return least;
+}
+
 Error RedoSpace::admit_piece(const Replica& r, std::size_t bytes) const {
-  std::uint64_t most = share();
-  for (const RemoteReplica& p : r.remotes) most = std::min(most, shares_[place(p.node, p.worker)]);
+  const std::uint64_t most = smallest_share(r);
   if (most == kAny) return bytes > limits::kRedoUnderWayMax ? Error::txn_too_large : Error::ok;
   if (most == 0 || stalled()) return Error::redo_full;
   const std::uint64_t log_bytes = bytes + kEndBytes;

@@ -28,6 +28,8 @@ class RedoSpace {
   // accepted already.
   Error admit(const Replica& r, std::size_t bytes) const;
   Error admit_piece(const Replica& r, std::size_t bytes) const;  // of changes that were admitted as a whole
+  // The least that the replicas of this stream grant to this worker; 0 while one of them is low.
+  std::uint64_t smallest_share(const Replica& r) const;
   // A transaction is admitted piece by piece, and checkpoints make room for the next ones.
   bool takes_any_size() const { return context_.catalog->feature_level >= meta::kLevelWithIsolation; }
   // For data that no writer waits for: it must not use reserved space.

@@ -5,7 +5,8 @@
 namespace ndb::txn {
 
 namespace {
-constexpr std::size_t kMoveBytes = 128u << 10;  // of one batch, about: it must fit a small redo log as one record
+constexpr std::size_t kMoveBytes =
+    128u << 10;  // of one batch, about; the mover asks for fewer rows if that is too much
 }  // namespace
 
 RowMoves::RowMoves(Context& context, Replicas& replicas, const Persistence& persistence, RedoSpace& space,
@@ -137,7 +138,7 @@ std::uint64_t RowMoves::drop(FragmentRef from, std::uint64_t cursor, std::size_t
 }
 
 std::uint64_t RowMoves::outcomes(FragmentRef from, std::uint64_t session, Writer& w) const {
-  constexpr std::size_t kOutcomesBytes = 16u << 10;
+  constexpr std::size_t kOutcomesBytes = 5u << 10;  // a whole session, and less than any share of a redo log
   const Replica* r = replicas_.find(from);
   return r == nullptr ? UINT64_MAX : r->outcomes.encode_after(session, kOutcomesBytes, w);
 }

@@ -55,6 +55,14 @@ check_rows() {
   [[ "$output" != *:[1-9]* ]]
 }
 
+@test "transactions of every size commit, however many primaries share the smallest ring" {
+  REPLICAS=4 start_cluster 1 2 3 4
+  ndb-sql -e 'CREATE TABLE big (id BIGINT PRIMARY KEY, word VARCHAR(500))'
+  rows_of_text | ndb-import --table=big --quiet
+  for rows in 2000 4000 8000 16000 "$ROWS"; do ndb-sql -e "UPDATE big SET word = 'r$rows' || substr(word, ${#rows} + 2) WHERE id <= $rows"; done
+  check_rows "r$ROWS"
+}
+
 # How far a node's redo log has been written since its first start; its process has ended.
 log_end() { ndb-node --check-files --datadir="$DIR" --ndb-nodeid="$1" | sed -n 's/.*redo log: good.* to \([0-9]*\), complete.*/\1/p'; }
 

@@ -15,6 +15,7 @@ namespace {
 struct FakeRows : RowAccess {
   std::vector<std::size_t> takes, drops;
   std::uint64_t served_now = 0;
+  bool all_move = false;
   std::uint32_t locked_rows = 0;  // of each range
   bool is_primary(FragmentRef) const override { return true; }
   Taken take(FragmentRef, FragmentId, std::uint64_t cursor, std::size_t rows_max, Writer&) override {
@@ -22,7 +23,7 @@ struct FakeRows : RowAccess {
     Taken t;
     t.hold = static_cast<std::uint32_t>(takes.size());
     t.next = cursor + 1;
-    t.rows = 1;
+    t.rows = all_move ? static_cast<std::uint32_t>(rows_max) : 1;
     t.waiting = locked_rows;
     return t;
   }
@@ -80,8 +81,8 @@ struct Moving {
     for (const meta::Phase p : phases) s.ok(meta::AdvanceReorg{1, p, 0});
     mover.set_catalog(now, std::make_shared<meta::Catalog>(s.c));
   }
-  // The new primaries hold what they were sent.
-  void answer() {
+  // The new primaries hold what they were sent, or refuse it.
+  void answer(Error error = Error::ok) {
     const std::string sent(links.out.view());
     links.out.clear();
     Bytes rest = sent;
@@ -89,6 +90,11 @@ struct Moving {
     bool damaged = false;
     while (wire::next_message(rest, &m, &damaged)) {
       m.type = static_cast<std::uint16_t>(wire::Type::move_ack);
+      auto word = load<MoveMessage>(m.body.data());
+      word.error = error;
+      Writer body;
+      body.put(word);
+      if (error != Error::ok) m.body = body.view();
       mover.on_message(now, m, 3);
     }
   }
@@ -106,6 +112,19 @@ TEST_CASE("without clients a mover takes large batches, as many as may be under 
   m.mover.pump(m.now);
   CHECK(m.rows.takes.size() == 4);
   CHECK(m.rows.takes.front() >= 512);
+}
+
+TEST_CASE("batches shrink until they fit the receiver's redo log, and only a single row ends the attempt") {
+  Moving m;
+  m.rows.all_move = true;
+  m.enter({meta::Phase::doubling, meta::Phase::copying});
+  for (std::size_t rows = kBatchRows; rows > 0; rows /= 2) {
+    m.mover.pump(m.now += kSecond);
+    CHECK(std::exchange(m.rows.takes, {}) == std::vector<std::size_t>(kBatchesMax, rows));
+    m.answer(Error::txn_too_large);
+  }
+  m.mover.pump(m.now += kSecond);
+  CHECK(m.rows.takes.empty());
 }
 
 TEST_CASE("a mover waits for a bounded number of locked rows") {
@@ -164,6 +183,17 @@ TEST_CASE("cleaning keeps the same pace beside clients") {
   m.now += kSecond;
   m.mover.pump(m.now);
   CHECK(m.rows.drops.size() == 6);
+}
+
+TEST_CASE("outcomes that the new fragment refuses are sent again, because the job cannot roll back") {
+  Moving m;
+  m.enter({meta::Phase::doubling, meta::Phase::copying, meta::Phase::deciding, meta::Phase::switched,
+           meta::Phase::settling, meta::Phase::cleaning});
+  for (int i = 0; i < 10; i++) {
+    m.mover.pump(m.now += kSecond);
+    m.answer(i == 0 ? Error::txn_too_large : Error::ok);
+  }
+  CHECK_FALSE(m.rows.drops.empty());
 }
 
 TEST_CASE("buckets are equal when every new primary has answered the same question") {

@@ -14,6 +14,7 @@ int carry(const Outcomes& from, Outcomes& to, std::size_t bytes_max) {
   for (std::uint64_t at = 0; at != kEnd; chunks++) {
     Writer w;
     at = from.encode_after(at, bytes_max, w);
+    CHECK(w.size() <= bytes_max);
     Reader in(w.view());
     REQUIRE(to.merge(in, 0));
     REQUIRE(in.done());
