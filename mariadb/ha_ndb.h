@@ -4,6 +4,7 @@
 
 #include "cursor.h"
 #include "direct_update.h"
+#include "foreign_keys.h"
 #include "handler/conflict_probe.h"
 #include "load_parts.h"
 #include "next_inserts.h"
@@ -35,6 +36,7 @@ class ha_ndb : public CostedHandler, private Participant {
   void print_error(int error, myf flags) override;
   bool is_fatal_error(int error, uint flags) override;
   bool get_error_message(int error, String* text) override;
+  bool get_foreign_dup_key(char* table_name, uint table_bytes, char* key_name, uint key_bytes) override;
 
   // ---- ha_read.cc
   int rnd_init(bool scan) override;
@@ -258,6 +260,7 @@ class ha_ndb : public CostedHandler, private Participant {
   Result<DirectUpdate::Counts> direct_ = DirectUpdate::Counts{};
   Writer image_;
   uint duplicate_key_ = MAX_KEY;
+  TablesAndKeys child_keys_;  // where a cascade may have made the duplicate
   std::string error_text_;
 };
 

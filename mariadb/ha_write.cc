@@ -58,8 +58,12 @@ int ha_ndb::status_of(const Step& step, const Failure& failure) {
   if (!is_duplicate(failure.error) && !orphan && failure.error != Error::row_referenced) return fail(failure);
   const bool locks = handles_duplicates_ && ha_thd()->lex->duplicates != DUP_ERROR && session_->transaction().open();
   Result<uint> key = is_duplicate(failure.error) ? table->s->primary_key : MAX_KEY;
+  child_keys_.clear();
+  if (is_duplicate(failure.error) && step.kind == Step::Kind::update && !definition().children.empty() &&
+      session_->transaction().open())
+    child_keys_ = keys_under_cascades(definition(), failure.error == Error::row_exists);
   // A row without a parent may be a duplicate, too, and that counts first.
-  if (orphan || (is_duplicate(failure.error) && (locks || !definition().unique.empty()))) {
+  if (orphan || !child_keys_.empty() || (is_duplicate(failure.error) && (locks || !definition().unique.empty()))) {
     const Failure f = session_->attempt([&] {
       key = key_in_the_way(step, locks ? client::Lock::exclusive : client::Lock::none);
       return key.failure();
@@ -67,6 +71,7 @@ int ha_ndb::status_of(const Step& step, const Failure& failure) {
     if (f) return fail(f);
   }
   duplicate_key_ = *key;
+  if (*key == MAX_KEY && !child_keys_.empty()) return HA_ERR_FOREIGN_DUPLICATE_KEY;
   if (is_duplicate(failure.error) || *key != MAX_KEY) return HA_ERR_FOUND_DUPP_KEY;
   error_text_ = violated_constraint(definition(), failure);
   return orphan ? HA_ERR_NO_REFERENCED_ROW : HA_ERR_ROW_IS_REFERENCED;
@@ -85,10 +90,11 @@ bool ha_ndb::report_refusal(const Step& step, int status, const Failure& failure
     return fail({Error::stale_view, "the table has got another constraint during the statement"}), false;
   const bool skips = step.may_be_skipped && x.open() && !ha_thd()->is_error();
   const myf flags = skips ? ME_WARNING : 0;
-  if (status == HA_ERR_FOUND_DUPP_KEY && duplicate_key_ != MAX_KEY) {
+  const bool in_child = status == HA_ERR_FOREIGN_DUPLICATE_KEY;
+  if (in_child || (status == HA_ERR_FOUND_DUPP_KEY && duplicate_key_ != MAX_KEY)) {
     const std::string present(view_of(table->record[0], table->s->reclength));
     if (!step.image.empty()) (void)binding_->decode(step.image, {table->record[0], true}, x);
-    print_keydup_error(table, &table->key_info[duplicate_key_], flags);
+    in_child ? print_error(status, flags) : print_keydup_error(table, &table->key_info[duplicate_key_], flags);
     std::ranges::copy(present, table->record[0]);
   } else if (status == HA_ERR_FOUND_DUPP_KEY) {  // in a key that another server is adding
     my_message(ER_DUP_ENTRY, failure.sentence().c_str(), flags);
@@ -112,8 +118,9 @@ int ha_ndb::write(Step step, bool collects) {
     if (!failure) return 0;
     if (ha_thd()->is_error() || !session_->transaction().open()) return fail(failure);
     const int status = status_of(step, failure);
-    if (status != HA_ERR_FOUND_DUPP_KEY || duplicate_key_ != MAX_KEY) return status;
-    if (races == kRacesMax) return fail(failure);
+    const bool in_child = status == HA_ERR_FOREIGN_DUPLICATE_KEY;  // or the row's own rival has vanished
+    if (!in_child && (status != HA_ERR_FOUND_DUPP_KEY || duplicate_key_ != MAX_KEY)) return status;
+    if (races == kRacesMax) return in_child ? status : fail(failure);
   }
 }
 

@@ -2,6 +2,8 @@
 #pragma once
 #include "server.h"
 
+#include <set>
+
 #include "schema/mariadb_dialect.h"
 
 namespace ndb::mariadb {
@@ -10,6 +12,9 @@ namespace ndb::mariadb {
 Failure add_foreign_keys(THD* thd, const Alter_info& statement, meta::Table* t);
 // The constraint that a failure of the cluster names, in the words of SHOW CREATE TABLE.
 std::string violated_constraint(const meta::Table& t, const Failure& failure);
+// The primary keys, or else the unique indexes, in which a cascading update of this table can change values.
+using TablesAndKeys = std::set<std::pair<std::string, std::string>>;
+TablesAndKeys keys_under_cascades(const meta::Table& t, bool primary);
 using schema::quoted_name;
 
 }  // namespace ndb::mariadb

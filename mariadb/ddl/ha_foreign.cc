@@ -123,6 +123,37 @@ std::string violated_constraint(const meta::Table& t, const Failure& failure) {
   return named.size() == 1 ? named.front() : all.size() == 1 ? all.front() : failure.sentence();
 }
 
+TablesAndKeys keys_under_cascades(const meta::Table& t, bool primary) {
+  const auto catalog = dictionary().catalog();
+  TablesAndKeys keys;
+  std::set<const meta::ForeignKey*> followed;
+  using Change = std::pair<const meta::Table*, std::vector<std::string>>;  // no columns: any
+  for (std::vector<Change> changes{{&t, {}}}; catalog && !changes.empty();) {
+    const Change change = std::move(changes.back());
+    changes.pop_back();
+    const std::vector<std::string>& changed = change.second;
+    for_references(**catalog, *change.first, [&](const meta::Table& child, const meta::ForeignKey& key) {
+      const bool is_reached =
+          changed.empty() || std::ranges::find_first_of(changed, key.parent_columns, same_name) != changed.end();
+      if (!is_reached || key.on_update != meta::Action::cascade || !followed.insert(&key).second) return;
+      changes.emplace_back(&child, child.names(key.columns));
+      for (const auto& u : primary ? std::vector<meta::UniqueIndex>{{"PRIMARY", child.primary_key}} : child.unique) {
+        if (std::ranges::find_first_of(u.columns, key.columns) != u.columns.end())
+          keys.emplace(TableName::of(child).table, u.name);
+      }
+    });
+  }
+  return keys;
+}
+
+// The data nodes do not say which key has refused a row, so it is known only if no other can have.
+bool ha_ndb::get_foreign_dup_key(char* table_name, uint table_bytes, char* key_name, uint key_bytes) {
+  if (child_keys_.size() != 1) return false;
+  strmake(table_name, child_keys_.begin()->first.c_str(), table_bytes - 1);
+  strmake(key_name, child_keys_.begin()->second.c_str(), key_bytes - 1);
+  return true;
+}
+
 char* ha_ndb::get_foreign_key_create_info() {
   const auto catalog = dictionary().catalog();
   std::vector<std::string> constraints;

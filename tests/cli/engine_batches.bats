@@ -180,6 +180,20 @@ family() {
   for action in CASCADE 'SET NULL' RESTRICT; do as_in_innodb "$(family "$action" "$action") $script"; done
 }
 
+@test "a cascade that makes a duplicate in a child names that child, and IGNORE does not skip it" {
+  for write in 'UPDATE'{,' IGNORE'}' p SET a = 1 WHERE a >= 2 ORDER BY a' 'UPDATE p SET a = a + 6 ORDER BY a' \
+    'INSERT INTO p VALUES (2, 2) ON DUPLICATE KEY UPDATE a = 1' 'UPDATE p SET a = 4, b = 4 WHERE a = 1'; do
+    script+="BEGIN; $write; SELECT * FROM p ORDER BY b; SELECT * FROM c ORDER BY b; ROLLBACK;"
+  done
+  for key in 'PRIMARY KEY (a)' 'UNIQUE one (a)' 'PRIMARY KEY (a, b)'; do
+    as_in_innodb "CREATE TABLE p (a INT, b INT, PRIMARY KEY (a, b)); INSERT INTO p VALUES (1, 1), (2, 2), (3, 3), (4, 4);
+      CREATE TABLE c (a INT, b INT, $key, FOREIGN KEY (a, b) REFERENCES p (a, b) ON UPDATE CASCADE);
+      SET STATEMENT foreign_key_checks = 0 FOR INSERT INTO c VALUES (1, 1), (2, 2), (8, 2);
+      $script UPDATE p SET a = a + 6 ORDER BY a; UPDATE p SET a = 8 WHERE a = 2 AND b = 2; UPDATE p SET a = 7, b = 7 WHERE a > 2"
+    grep -q 'ERROR 1761' "$BATS_TEST_TMPDIR/NDB,ON"
+  done
+}
+
 @test "LOAD DATA skips and replaces rows in batches" {
   rows=$BATS_TEST_TMPDIR/rows
   seq 3000 | awk '{ print $1 % 2900 "\t" ($1 % 500 ? $1 % 2900 : $1 + 7) "\t" $1 % 3 }' >"$rows"
