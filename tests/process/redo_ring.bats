@@ -60,6 +60,10 @@ check_rows() {
   ndb-sql -e 'CREATE TABLE big (id BIGINT PRIMARY KEY, word VARCHAR(500))'
   rows_of_text | ndb-import --table=big --quiet
   for rows in 2000 4000 8000 16000 "$ROWS"; do ndb-sql -e "UPDATE big SET word = 'r$rows' || substr(word, ${#rows} + 2) WHERE id <= $rows"; done
+  ndb-sql --durable -e 'INSERT INTO t VALUES (1, 1, NULL)'
+  for node in 1 2 3 4; do end_node $node; done
+  for node in 1 2 3 4; do start_node $node; done
+  ndb-mgm wait 1 2 3 4 --timeout=60
   check_rows "r$ROWS"
 }
 
