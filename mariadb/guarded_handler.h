@@ -23,6 +23,9 @@ class GuardedHandler final : public ha_ndb {
   int discover_check_version() override {
     return guarded([&] { return ha_ndb::discover_check_version(); }, 1);
   }
+  bool get_foreign_dup_key(char* child, uint child_bytes, char* key, uint key_bytes) override {
+    return guarded([&] { return ha_ndb::get_foreign_dup_key(child, child_bytes, key, key_bytes); }, false);
+  }
   bool can_switch_engines() override {
     return guarded([&] { return ha_ndb::can_switch_engines(); }, false);
   }
