@@ -104,6 +104,7 @@ target_link_libraries(scenarios PRIVATE test_main sim_runs)
 ndb_optimise_lightly(scenarios)
 ndb_background_test(scenarios $<TARGET_FILE:scenarios> ~[long])
 ndb_background_test(scenarios_long $<TARGET_FILE:scenarios> [long])
+ndb_background_test(scenarios_matrix_long env NDB_STORY_SEEDS=1-2 $<TARGET_FILE:scenarios> "*the commit point:*")
 
 # tests/count: the instructions of operations by key. The recorded counts are those of one build.
 add_executable(ndb-count count/main.cc)

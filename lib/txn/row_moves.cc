@@ -5,8 +5,7 @@
 namespace ndb::txn {
 
 namespace {
-constexpr std::size_t kMoveBytes =
-    128u << 10;  // of one batch, about; the mover asks for fewer rows if that is too much
+constexpr std::size_t kMoveBytes = 128u << 10;  // of one batch, about; a small redo log makes the mover ask for less
 }  // namespace
 
 RowMoves::RowMoves(Context& context, Replicas& replicas, const Persistence& persistence, RedoSpace& space,

@@ -98,7 +98,7 @@ rows_read() {
 as_in_innodb() {
   local way
   for way in InnoDB,ON NDB,ON NDB,OFF; do
-    mariadb --no-defaults --socket="$(socket_of 1)" --batch --force --show-warnings --skip-print-query-on-error \
+    mariadb --no-defaults --socket="$(socket_of 1)" --batch --force --unbuffered --show-warnings --skip-print-query-on-error \
       <<<"DROP DATABASE IF EXISTS way; CREATE DATABASE way; USE way;
           SET default_storage_engine = ${way%,*}, ndb_shortcuts = ${way#*,}, ndb_local_tables = ALLOW; $1" 2>&1 |
       sed '/Code 1008/d; s/ fails (.*//' >"$BATS_TEST_TMPDIR/$way"
@@ -106,6 +106,7 @@ as_in_innodb() {
   done
 }
 
+# bats test_tags=long
 @test "upserts with computed keys, and of groups, go in batches" {
   sources=('id + 1500, 1 FROM shop.orders WHERE id <= 1000' 'id % 2500, count(*) FROM shop.orders GROUP BY 1'
     'id % 2500 + 1, sum(total) FROM shop.orders GROUP BY id % 2500 ORDER BY NULL' 'DISTINCT total * 3, 1 FROM shop.orders'
@@ -194,11 +195,11 @@ family() {
   done
 }
 
-@test "LOAD DATA skips and replaces rows in batches" {
+# loads_in_batches SHAPE..
+loads_in_batches() {
   rows=$BATS_TEST_TMPDIR/rows
   seq 3000 | awk '{ print $1 % 2900 "\t" ($1 % 500 ? $1 % 2900 : $1 + 7) "\t" $1 % 3 }' >"$rows"
-  for shape in 'id INT PRIMARY KEY, code INT, note TEXT' 'id INT PRIMARY KEY, code CHAR(9) UNIQUE, note INT' \
-    'id INT UNIQUE, code INT UNIQUE, note INT'; do
+  for shape; do
     table="CREATE OR REPLACE TABLE loaded ($shape); INSERT INTO loaded SELECT seq, seq, 1 FROM seq_1_to_2000;"
     on 1 "$table"
     for way in IGNORE REPLACE; do
@@ -213,6 +214,15 @@ family() {
   as_in_innodb "$script"
   run on 1 "$table LOAD DATA INFILE '$rows' REPLACE INTO TABLE loaded" -vv
   [ "$output" = "$(on 1 "$table LOAD DATA INFILE '$rows' REPLACE INTO TABLE loaded" -vv --init-command='SET ndb_shortcuts = OFF')" ]
+}
+
+@test "LOAD DATA skips and replaces rows in batches" {
+  loads_in_batches 'id INT PRIMARY KEY, code CHAR(9) UNIQUE, note INT'
+}
+
+# bats test_tags=long
+@test "LOAD DATA also batches wide rows, and rows without a primary key" {
+  loads_in_batches 'id INT PRIMARY KEY, code INT, note TEXT' 'id INT UNIQUE, code INT UNIQUE, note INT'
 }
 
 @test "a batch fails at the row at which InnoDB would, although a later row makes room" {

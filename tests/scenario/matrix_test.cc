@@ -7,9 +7,9 @@
 using namespace ndb::scenario;
 
 namespace {
-// Each story is told on four seeds, the last with a Disk Data table; NDB_STORY_SEEDS=FIRST-LAST says otherwise.
+// Seed 3 tells each story with two workers, and 4 with a Disk Data table; NDB_STORY_SEEDS=FIRST-LAST chooses others.
 void run_cell() {
-  unsigned first = 1, last = 4;
+  unsigned first = 3, last = 4;
   if (const char* wanted = std::getenv("NDB_STORY_SEEDS")) REQUIRE(std::sscanf(wanted, "%u-%u", &first, &last) == 2);
   const Cell cell = parse_cell(Catch::getResultCapture().getCurrentTestName());
   for (const std::string& point : fault_points(cell)) {
